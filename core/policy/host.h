@@ -119,7 +119,6 @@ struct policy_task {
 
 enum host_what { /* something a verdict can read; READ_STATUS and those after it are a probe's */
     READ_CONSTANT = 0, /* the same as long as the policy lives */
-    READ_NOW,
     READ_HOLDER,
     READ_EPOCH,
     READ_PAUSED,
@@ -153,13 +152,15 @@ struct host_read { /* what was read, and what it was worth: itself, or a hash of
 struct host_notes { /* of the verdict that runs now */
     bool open;      /* one runs */
     bool lasting;   /* it may be kept */
+    bool aged;      /* it has read an age */
     int count;
     struct host_read read[HOST_READS_MAX];
 };
 
 struct host_memo { /* one verdict on one node */
     bool kept;
-    uint64_t age; /* policy->memo_age when it was made */
+    uint64_t age;     /* policy->memo_age when it was made */
+    int64_t until_ms; /* from then on it is asked again */
     int count, size;
     struct host_read *read;
     struct policy_verdict verdict;
@@ -498,7 +499,8 @@ void verdict_drop(struct policy *policy);
  * meanwhile, unless that code is pure (`pure = true` of a probe): it may have changed a
  * variable of the policy. A verdict that asked for the time of day, for a random number, that
  * wrote a log line, or that read more than HOST_READS_MAX fields is never kept. Ages
- * (fit_for …) are kept for as long as the clock stands.
+ * (fit_for …) are kept for as long as the clock stands; if the verdict says when it may change,
+ * until then, and for a second at most.
  *
  * So verdicts may read what tasks leave behind, but leave nothing for one another: one that
  * counts its own calls counts too few.

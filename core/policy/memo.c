@@ -4,7 +4,9 @@
 #include <assert.h>
 #include <string.h>
 
-/* ---- What a field of group, node or probe is worth now ------------------------------------ */
+#define WORDS_KEPT_MS 1000 /* "fit for 12 s of 600 s" is said anew after this time */
+
+/* ---- What a field of group, node or probe is worth now; of an age, when it began ---------- */
 
 static uint64_t of_text(const char *text) /* FNV-1a */
 {
@@ -29,7 +31,7 @@ static uint64_t of_moves(const struct group *group)
     uint64_t hash = (uint64_t)group->n_moves;
 
     for (int i = 0; i < group->n_moves; i++) {
-        hash = (hash ^ (uint64_t)(group->now_ms - group->move_ms[i])) * 0x100000001b3u;
+        hash = (hash ^ (uint64_t)group->move_ms[i]) * 0x100000001b3u;
     }
     return hash;
 }
@@ -50,9 +52,9 @@ static uint64_t of_health(const struct group *group, const struct host_read *rea
     case READ_RUN:
         return (uint64_t)health->run;
     case READ_SINCE_AGE:
-        return (uint64_t)(group->now_ms - health->since_ms);
+        return (uint64_t)health->since_ms;
     case READ_SEEN_AGE:
-        return health->seen_ms == 0 ? UINT64_MAX : (uint64_t)(group->now_ms - health->seen_ms);
+        return (uint64_t)health->seen_ms;
     case READ_LAST:
         return health->last;
     default:
@@ -78,8 +80,6 @@ static uint64_t worth(const struct group *group, const struct host_read *read)
     const struct group_node *node = &group->node[read->node];
 
     switch ((enum host_what)read->what) {
-    case READ_NOW:
-        return (uint64_t)group->now_ms;
     case READ_HOLDER:
         return (uint64_t)group->holder;
     case READ_EPOCH:
@@ -93,13 +93,13 @@ static uint64_t worth(const struct group *group, const struct host_read *read)
     case READ_STATE_WHY:
         return of_text(node->state_why);
     case READ_STATE_AGE:
-        return (uint64_t)(group->now_ms - node->state_since_ms);
+        return (uint64_t)node->state_since_ms;
     case READ_FIT:
         return node->fit;
     case READ_FIT_WHY:
         return of_text(node->fit_why);
     case READ_FIT_AGE:
-        return (uint64_t)(group->now_ms - node->fit_since_ms);
+        return (uint64_t)node->fit_since_ms;
     case READ_SERVING:
         return node->serving;
     case READ_SERVING_WHY:
@@ -120,6 +120,12 @@ static uint64_t worth(const struct group *group, const struct host_read *read)
 
 /* ---- Notes of a verdict that runs ---------------------------------------------------------- */
 
+static bool is_age(const struct policy *policy, enum host_what what)
+{
+    return what == READ_STATE_AGE || what == READ_FIT_AGE || what == READ_SINCE_AGE ||
+           what == READ_SEEN_AGE || (what == READ_MOVES && policy->group->n_moves > 0);
+}
+
 void memo_note(struct policy *policy, enum host_what what, int node, int probe)
 {
     struct host_notes *notes = &policy->notes;
@@ -128,6 +134,7 @@ void memo_note(struct policy *policy, enum host_what what, int node, int probe)
     if (!notes->open || what == READ_CONSTANT) {
         return;
     }
+    notes->aged = notes->aged || is_age(policy, what);
     for (int i = 0; i < notes->count; i++) {
         const struct host_read *old = &notes->read[i];
 
@@ -188,7 +195,7 @@ struct host_memo *memo_of(struct policy *policy, enum host_verdict verdict, int 
 bool memo_recall(
     const struct policy *policy, const struct host_memo *memo, struct policy_verdict *verdict)
 {
-    if (!memo->kept || memo->age != policy->memo_age) {
+    if (!memo->kept || memo->age != policy->memo_age || policy->group->now_ms >= memo->until_ms) {
         return false;
     }
     for (int i = 0; i < memo->count; i++) {
@@ -206,7 +213,19 @@ bool memo_recall(
 void memo_begin(struct policy *policy)
 {
     policy->notes.open = policy->notes.lasting = true;
+    policy->notes.aged = false;
     policy->notes.count = 0;
+}
+
+/* A verdict that has read an age may change at any moment, unless it says when. */
+static int64_t kept_until_ms(const struct policy *policy, const struct policy_verdict *verdict)
+{
+    int64_t now_ms = policy->group->now_ms;
+
+    if (verdict->again_ms == GROUP_NEVER_MS) {
+        return policy->notes.aged ? now_ms + 1 : GROUP_NEVER_MS;
+    }
+    return verdict->again_ms < now_ms + WORDS_KEPT_MS ? verdict->again_ms : now_ms + WORDS_KEPT_MS;
 }
 
 void memo_keep(struct policy *policy, struct host_memo *memo, const struct policy_verdict *verdict)
@@ -228,6 +247,7 @@ void memo_keep(struct policy *policy, struct host_memo *memo, const struct polic
     }
     memo->count = notes->count;
     memo->age = policy->memo_age;
+    memo->until_ms = kept_until_ms(policy, verdict);
     memo->verdict = *verdict;
     memo->kept = true;
 }

@@ -219,10 +219,10 @@ static void again(struct policy *policy, struct policy_verdict *verdict)
     if (seconds >= 0 && seconds < 1e9) {
         int64_t ms = (int64_t)(seconds * 1000);
 
-        /* Rounded up, and never "at once": that would be asked without end. */
-        ms += (lua_Number)ms < seconds * 1000;
+        /* Rounded up, but for the error of a subtraction; and never "at once": that would be asked
+         * without end. */
+        ms += (lua_Number)ms < seconds * 1000 - 1e-6;
         verdict->again_ms = policy->group->now_ms + (ms > 0 ? ms : 1);
-        memo_note(policy, READ_NOW, 0, 0);
     }
 }
 

@@ -209,6 +209,26 @@ START_TEST(when_to_ask_again_is_counted_from_now)
 }
 END_TEST
 
+START_TEST(a_guard_that_says_when_it_may_change_is_asked_only_then_and_once_a_second)
+{
+    load_guard("function(node) return node.fit_for >= 1.5, 'soon', 1.5 - node.fit_for end");
+    fake_group->node[0].fit_since_ms = fake_group->now_ms;
+    ck_assert_int_eq(guard(0), 1);
+    fake_group->now_ms += 999;
+    ck_assert_int_eq(guard(0), 0);
+    fake_group->now_ms += 1;
+    ck_assert_int_eq(guard(0), 1);
+    fake_group->now_ms += 499;
+    ck_assert_int_eq(guard(0), 0);
+    fake_group->now_ms += 1;
+    ck_assert_int_eq(guard(0), 1);
+    ck_assert_int_eq(verdict.answer, GROUP_YES);
+    fake_group->node[0].fit_since_ms = fake_group->now_ms; /* the age begins anew */
+    ck_assert_int_eq(guard(0), 1);
+    ck_assert_int_eq(verdict.answer, GROUP_NO);
+}
+END_TEST
+
 static const char *const never[] = {"now()", "wall()", "random()", "log('x')"};
 
 START_TEST(who_asks_for_time_or_chance_or_logs_is_asked_each_time)
@@ -346,6 +366,7 @@ static Suite *suite(void)
     tcase_add_loop_test(t, a_change_of_any_field_is_noticed, 0, COUNT(fields));
     tcase_add_loop_test(t, an_age_is_kept_as_long_as_the_clock_stands, 0, COUNT(ages));
     tcase_add_test(t, when_to_ask_again_is_counted_from_now);
+    tcase_add_test(t, a_guard_that_says_when_it_may_change_is_asked_only_then_and_once_a_second);
     tcase_add_loop_test(t, who_asks_for_time_or_chance_or_logs_is_asked_each_time, 0, COUNT(never));
     tcase_add_test(t, what_a_task_leaves_behind_is_seen);
     tcase_add_test(t, a_task_under_way_counts_too);

@@ -397,7 +397,7 @@ START_TEST(what_a_tripwire_asks_at_once_decides_here_too)
     hang_up(false);
     replay("");
     cli_ends(0);
-    cli_says("12:01:46.557  failover server01 -> server02  failover server01 -> server02");
+    cli_says("12:01:46.556  failover server01 -> server02  failover server01 -> server02");
     cli_says("decisions: old 1, new 1, the same 1");
     cli_says_not("left out");
     /* A tripwire helps a policy that asks less often; without one it sees the next beats. */
