@@ -73,6 +73,7 @@ static enum baton_err load(
         .read = read_module,
         .read_arg = stage,
         .declares = true,
+        .chunks = &stage->chunks,
     };
 
     (void)scenario;
@@ -95,6 +96,7 @@ void stage_close(struct stage *stage)
     if (stage == NULL) {
         return;
     }
+    policy_chunks_free(stage->chunks);
     while (stage->modules != NULL) {
         struct stage_module *module = stage->modules;
 

@@ -20,6 +20,7 @@ struct stage {
     char *policy_text;      /* read once, so that a thousand runs read no file */
     size_t policy_len;
     struct stage_module *modules; /* likewise, when they are asked for first */
+    struct policy_chunk *chunks;
 };
 
 /* From a configuration file; `group` NULL: its first that is enabled; `lua_directory` NULL:

@@ -148,14 +148,65 @@ static void add_file(struct policy *policy)
     policy->file[policy->n_files++] = memory_zeroed(1, HOST_FILE_MAX);
 }
 
+struct policy_chunk {
+    struct policy_chunk *next;
+    char name[HOST_FILE_MAX + 1]; /* of its file, as Lua has it */
+    char *code;
+    size_t len;
+};
+
+void policy_chunks_free(struct policy_chunk *chunks)
+{
+    while (chunks != NULL) {
+        struct policy_chunk *next = chunks->next;
+
+        free(chunks->code);
+        free(chunks);
+        chunks = next;
+    }
+}
+
+static int append_code(lua_State *L, const void *code, size_t len, void *arg)
+{
+    struct policy_chunk *chunk = arg;
+
+    (void)L;
+    chunk->code = realloc(chunk->code, chunk->len + len);
+    memcpy(chunk->code + chunk->len, code, len);
+    chunk->len += len;
+    return 0;
+}
+
+/* The text of the file in `slot` as a function, or the error. Only what was compiled here is ever
+ * read as bytecode. Returns as lua_load. [-0, +1] */
+static int compile(lua_State *L, int slot, const char *text, size_t len)
+{
+    struct policy *policy = host_policy(L);
+    struct policy_chunk **kept = policy->source->chunks, *chunk, made = {0};
+    int status;
+
+    snprintf(made.name, sizeof made.name, "@%s", policy->file[slot]);
+    for (chunk = kept != NULL ? *kept : NULL; chunk != NULL; chunk = chunk->next) {
+        if (strcmp(chunk->name, made.name) == 0) {
+            return luaL_loadbufferx(L, chunk->code, chunk->len, chunk->name, "b");
+        }
+    }
+    text = bom_skip(text, &len);
+    status = luaL_loadbufferx(L, text, len, made.name, "t");
+    if (status == LUA_OK && kept != NULL) {
+        lua_dump(L, append_code, &made, 0);
+        made.next = *kept;
+        *kept = memcpy(malloc(sizeof made), &made, sizeof made);
+    }
+    return status;
+}
+
 /* Read and compile module `name`. [-0, +1] MAY_THROW */
 static void load_module(lua_State *L, const char *name, int slot)
 {
     struct policy *policy = host_policy(L);
     const struct policy_source *source = policy->source;
-    char chunk[HOST_FILE_MAX + 1] = "@";
     struct baton_error error = {0};
-    const char *code;
     char *text = NULL;
     size_t len = 0;
     int status;
@@ -168,9 +219,7 @@ static void load_module(lua_State *L, const char *name, int slot)
     if (!policy->generic) {
         digest(policy, text, len);
     }
-    snprintf(chunk + 1, sizeof chunk - 1, "%s", policy->file[slot]);
-    code = bom_skip(text, &len);
-    status = luaL_loadbufferx(L, code, len, chunk, "t"); /* protected: comes back */
+    status = compile(L, slot, text, len);
     free(text);
     if (status != LUA_OK) {
         limits_rethrow(L, status);
@@ -270,9 +319,6 @@ static void run_prelude(lua_State *L)
 static int load(lua_State *L)
 {
     struct policy *policy = host_policy(L);
-    size_t len = policy->source->len;
-    const char *code = bom_skip(policy->source->text, &len);
-    char chunk[HOST_FILE_MAX + 1];
     int status;
 
     lua_newtable(L);
@@ -291,8 +337,7 @@ static int load(lua_State *L)
     lua_setmetatable(L, -2);
     lua_pop(L, 1);
 
-    snprintf(chunk, sizeof chunk, "@%s", policy->file[1]);
-    status = luaL_loadbufferx(L, code, len, chunk, "t");
+    status = compile(L, 1, policy->source->text, policy->source->len);
     if (status != LUA_OK) {
         limits_rethrow(L, status);
         return lua_error(L);

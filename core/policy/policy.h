@@ -84,7 +84,12 @@ struct policy_source {
     bool checks;   /* add the checks that every policy gets (lua/preflight.lua) to its own; they are
                       no part of policy_digest, as they decide nothing */
     bool declares; /* remember what policy_declared tells */
+    /* For one who loads the same texts again and again: a list in which each file is kept as it was
+     * compiled, empty at first, and freed with policy_chunks_free. NULL: nothing is kept. */
+    struct policy_chunk **chunks;
 };
+
+void policy_chunks_free(struct policy_chunk *chunks);
 
 struct policy_limits {
     size_t memory_max;    /* bytes; 0: default */
