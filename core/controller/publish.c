@@ -5,33 +5,42 @@
 #include <stdio.h>
 #include <string.h>
 
+/* Into a text of the same size that is all zero. Cheap, as it is done after every event. */
+static void copy_text(char *to, const char *text)
+{
+    memcpy(to, text, strlen(text) + 1);
+}
+
 static void describe_probe(
     struct group_member_probe *probe, const char *name, const struct group_health *health)
 {
-    snprintf(probe->name, sizeof probe->name, "%s", name);
+    copy_text(probe->name, name);
     probe->status = health->status;
     probe->last = health->last;
     probe->resting = health->resting;
     probe->run = health->run;
     probe->latency_us = health->latency_us;
     probe->value = health->value;
-    snprintf(probe->detail, sizeof probe->detail, "%s", health->detail);
+    copy_text(probe->detail, health->detail);
 }
 
-static void describe(const struct controller *c, struct group_member *member)
+/* Returns how many bytes of it are filled in: those behind its last probe are not touched. */
+static size_t describe(const struct controller *c, struct group_member *member)
 {
     const struct group *g = c->group;
     const struct group_node *n = &g->node[c->keeper->self];
+    size_t size =
+        offsetof(struct group_member, probe) + (size_t)g->rules.n_probes * sizeof member->probe[0];
     int i;
 
-    memset(member, 0, sizeof *member);
+    memset(member, 0, size);
     member->node = c->keeper->self;
     member->state = n->state;
     member->serving = n->serving;
     member->fit = n->fit;
-    snprintf(member->state_why, sizeof member->state_why, "%s", n->state_why);
-    snprintf(member->fit_why, sizeof member->fit_why, "%s", n->fit_why);
-    snprintf(member->serving_why, sizeof member->serving_why, "%s", n->serving_why);
+    copy_text(member->state_why, n->state_why);
+    copy_text(member->fit_why, n->fit_why);
+    copy_text(member->serving_why, n->serving_why);
     member->rests = (n->start_fails > 0 && world_now_ms(c->world) < n->start_rest_ms) ||
                     g->peers->difference[0] != '\0';
     member->hold = (int)g->hold;
@@ -40,6 +49,7 @@ static void describe(const struct controller *c, struct group_member *member)
     for (i = 0; i < g->rules.n_probes; i++) {
         describe_probe(&member->probe[i], g->rules.probe[i].name, &n->health[i]);
     }
+    return size;
 }
 
 /* Do the others act on the difference? */
@@ -127,13 +137,14 @@ static void waited(void *arg, uint64_t request, const struct world_result *resul
     publish_review(c);
 }
 
-static void publish(struct controller *c, const struct group_member *member)
+static void publish(struct controller *c, const struct group_member *member, size_t size)
 {
     struct keeper_publication *p = &c->keeper->publication;
     struct world_request request = keeper_request(c, WORLD_LEASE, c->keeper->times.renew_ms);
 
     keeper_drop(c, &p->timer);
-    memcpy(&p->last, member, sizeof p->last);
+    memset(&p->last, 0, sizeof p->last);
+    memcpy(&p->last, member, size);
     p->made = true;
     p->made_ms = world_now_ms(c->world);
     p->next_ms = 0;
@@ -148,20 +159,21 @@ void publish_review(struct controller *c)
     struct keeper_publication *p = &k->publication;
     struct group_member now;
     int64_t at_ms = p->next_ms;
+    size_t size;
 
     if (!k->lease.ours || p->request != 0) {
         return;
     }
-    describe(c, &now);
+    size = describe(c, &now);
     if (p->made) {
         /* Both were all zero before they were filled in, what is between their fields too. */
-        if (memcmp(&now, &p->last, sizeof now) == 0) { /* NOLINT(*-comparison,cert-*) */
+        if (memcmp(&now, &p->last, size) == 0) { /* NOLINT(*-comparison,cert-*) */
             return;
         }
         at_ms = p->made_ms + (matters(&now, &p->last) ? KEEPER_SOON_MS : k->times.renew_ms);
     }
     if (at_ms <= world_now_ms(c->world)) {
-        publish(c, &now);
+        publish(c, &now, size);
         return;
     }
     if (p->timer == 0 || p->timer_ms != at_ms) {
