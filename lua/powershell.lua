@@ -53,25 +53,43 @@ local function encoded(script)
     return { "powershell.exe", "-NoProfile", "-NonInteractive", "-EncodedCommand", to_base64(utf16le(script)) }
 end
 
--- The same few scripts are sent again and again: encoded once. Only so many are kept, so that one
--- with a value that is never the same twice fills no memory.
+local function make_request(script, values)
+    for i = 1, values.n do
+        values[i] = powershell.quote(values[i])
+    end
+    local text = HEAD .. "try {\n" .. script:format(table.unpack(values, 1, values.n)) .. "\n"
+        .. "} catch { [Console]::Error.WriteLine($_.Exception.GetBaseException().Message); exit 1 }\n"
+    local command = encoded(text)
+    if #table.concat(command, " ") > LINE_MAX then
+        return { command = encoded(BOOTSTRAP), input = to_base64(text) }
+    end
+    return { command = command }
+end
+
+-- The same few scripts are sent again and again with the same values, so each is encoded once: `kept` is a tree
+-- by script and values. Only so many are kept, so that a value that is never the same twice fills no memory.
 local KEPT_MAX = 128
 local kept, n_kept = {}, 0
 
-local function made(text)
-    local request = kept[text]
-    if request then
-        return request
+local function find_request(script, ...)
+    local at = kept[script]
+    for i = 1, select("#", ...) do
+        at = at and at[tostring((select(i, ...)))]
     end
-    request = { command = encoded(text) }
-    if #table.concat(request.command, " ") > LINE_MAX then
-        return { command = encoded(BOOTSTRAP), input = to_base64(text) }
-    end
+    return at and at[true]
+end
+
+local function keep_request(request, ...)
     if n_kept == KEPT_MAX then
         kept, n_kept = {}, 0
     end
-    kept[text], n_kept = request, n_kept + 1
-    return request
+    local at = kept
+    for i = 1, select("#", ...) do
+        local key = tostring((select(i, ...)))
+        at[key] = at[key] or {}
+        at = at[key]
+    end
+    at[true], n_kept = request, n_kept + 1
 end
 
 --- What runs a script on a Windows node: `command` and, where it is too long for a command line,
@@ -81,13 +99,13 @@ end
 ---@param ... string|number  quoted here
 ---@return { command: string[], input: string? }
 function powershell.request(script, ...)
-    local values = {}
-    for i = 1, select("#", ...) do
-        values[i] = powershell.quote((select(i, ...)))
+    local request = find_request(script, ...)
+    if not request then
+        request = make_request(script, table.pack(...))
+        if not request.input then
+            keep_request(request, script, ...)
+        end
     end
-    local text = HEAD .. "try {\n" .. script:format(table.unpack(values)) .. "\n"
-        .. "} catch { [Console]::Error.WriteLine($_.Exception.GetBaseException().Message); exit 1 }\n"
-    local request = made(text)
     return { command = request.command, input = request.input }
 end
 
