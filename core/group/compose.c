@@ -37,6 +37,7 @@ void compose_step(
     step->kind = kind;
     step->node = node;
     step->action = action;
+    step->row = plan->row;
 }
 
 static void add_list(

@@ -40,9 +40,12 @@ const struct decision_row *group_decision(const struct group *group)
     const struct group_plan *plan =
         &group->plan
              [group->plan[0].kind == GROUP_PLAN_NONE && group->plan[1].kind != GROUP_PLAN_NONE];
-    bool busy = plan->kind != GROUP_PLAN_NONE && plan->step < plan->n_steps;
 
-    return ask_during(group, busy ? plan->steps[plan->step].node : GROUP_NOBODY);
+    if (plan->kind == GROUP_PLAN_NONE || plan->step == plan->n_steps) {
+        return ask_during(group, GROUP_NOBODY);
+    }
+    return plan->steps[plan->step].row != NULL ? plan->steps[plan->step].row
+                                               : ask_during(group, plan->steps[plan->step].node);
 }
 
 /* Nothing there has answered for a while: neither a heartbeat nor a look. */
@@ -75,7 +78,7 @@ enum baton_err decide_may_move(
     int blind;
 
     facts_gather(g, &now);
-    now.leave = SITUATION_ORDERED;
+    now.leaves = true;
     now.target = node;
     now.stuck = by_operator ? GROUP_NOBODY : now.stuck;
     now.server[node].lacks = now.server[node].lacks && !by_operator;
@@ -101,6 +104,18 @@ enum baton_err decide_may_move(
             node_unseen_why(g, node));
     }
     return baton_fail(error, BATON_REFUSED, "%s", row->why);
+}
+
+/* What the table says if the policy wants to repair the holder. */
+const struct decision_row *decide_repair(const struct group *g)
+{
+    struct situation_facts facts;
+    struct situation now;
+
+    facts_gather(g, &now);
+    now.repair = true;
+    situation_facts(&now, &facts);
+    return decision_take(facts.set);
 }
 
 /* It ends before its grant, or its start has failed and is not undone. */
@@ -141,6 +156,7 @@ void decide_move(struct group *g, struct group_effects *fx, struct group_plan *p
     int node = facts.server[row->server];
     bool room = compose_has_room(g, plan);
 
+    plan->row = row;
     if (room && row->order == DECISION_STOP && plan->granted && node == plan->taker) {
         compose_undo(g, plan);
     } else if (room && row->order == DECISION_STOP) {
@@ -244,25 +260,26 @@ static void stop_other(
             peer_abandon(g, fx, row->why);
         }
         n->retry_after_ms = g->now_ms + GROUP_RESTORE_MS;
-        plan_begin(g, fx, GROUP_PLAN_EVICT, node, 0, row->why, NULL);
+        plan_begin(g, fx, GROUP_PLAN_EVICT, node, 0, row, row->why, NULL);
     }
 }
 
-static void start(struct group *g, struct group_effects *fx, int node, const char *why)
+static void start(
+    struct group *g, struct group_effects *fx, int node, const struct decision_row *row)
 {
     if (g->peers != NULL && node == g->peers->self && node != g->holder) {
-        peer_start(g, fx, why);
+        peer_start(g, fx, row);
     } else if (g->phase == GROUP_SETTLING) {
         settle_release(g, fx);
         g->phase = GROUP_RUNNING;
         node_follow(g, fx, node);
-        if (plan_begin(g, fx, GROUP_PLAN_START, node, 0, why, NULL) != BATON_OK) {
+        if (plan_begin(g, fx, GROUP_PLAN_START, node, 0, row, row->why, NULL) != BATON_OK) {
             g->phase = GROUP_SETTLING;
         }
     } else {
         plan_begin(
-            g, fx, node == g->holder ? GROUP_PLAN_RESTORE : GROUP_PLAN_FAILOVER, node, 0, why,
-            NULL);
+            g, fx, node == g->holder ? GROUP_PLAN_RESTORE : GROUP_PLAN_FAILOVER, node, 0, row,
+            row->why, NULL);
     }
 }
 
@@ -313,12 +330,13 @@ static bool carry_out(
         settle_adopt(g, fx, node, row->why);
         return true;
     case DECISION_START:
-        start(g, fx, node, row->why);
+        start(g, fx, node, row);
         break;
     case DECISION_STOP:
     case DECISION_FENCE:
         if (node == g->holder) {
-            plan_begin(g, fx, GROUP_PLAN_FAILOVER, facts->server[DECISION_NEXT], 0, row->why, NULL);
+            plan_begin(
+                g, fx, GROUP_PLAN_FAILOVER, facts->server[DECISION_NEXT], 0, row, row->why, NULL);
         } else if (!g->shadow) {
             stop_other(g, fx, row, node);
         }
@@ -329,7 +347,7 @@ static bool carry_out(
         }
         break;
     case DECISION_TELL:
-    case DECISION_REPAIR: /* the policy does that (order_remedy) */
+    case DECISION_REPAIR: /* only when the policy wants one: decide_repair */
         break;
     }
     return false;

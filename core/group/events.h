@@ -199,8 +199,8 @@ struct group_record {
     int node;          /* or GROUP_NOBODY */
     int step, attempt; /* -1: none */
     int from, to;      /* TRANSITION: states; PLAN_BEGIN: nodes */
-    int row;           /* TRANSITION: the row of the machine */
-    int outcome;       /* STEP_END, PLAN_END: enum group_outcome */
+    int row;     /* TRANSITION: of the machine; STEP_BEGIN, GRANT: of the table of decisions */
+    int outcome; /* STEP_END, PLAN_END: enum group_outcome */
     /* DRILL: of one that is planned its wall time; of one that is done how long clients had no
      * answer, there and back, in ms; -1: not known. NOTE "told": the way to that node */
     int64_t value[2];

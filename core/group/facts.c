@@ -28,15 +28,10 @@ static bool answers(const struct group *g, int node)
     return false;
 }
 
-/* Something is missing there without which the policy says that no start makes sense, or somebody
- * works on it. */
+/* Something is missing there without which the policy says that no start makes sense. */
 static bool lacks(const struct group *g, int node)
 {
     int i;
-
-    if (g->node[node].maintenance[0] != '\0' && node != g->holder) {
-        return true;
-    }
 
     for (i = 0; i < g->rules.n_probes; i++) {
         const struct group_health *health = &g->node[node].health[i];
@@ -187,6 +182,7 @@ static void describe(const struct group *g, int holder, int node, struct situati
         node == g->holder ? n->verdict == GROUP_NO && n->serving != GROUP_NO : n->fit != GROUP_YES;
     s->silent = !s->seen && !n->stranger; /* a fence might hit the new machine, and spare the old */
     s->rests = !ordered && n->start_fails > 0 && g->now_ms < n->start_rest_ms;
+    s->maintenance = n->maintenance[0] != '\0' && node != g->holder;
     s->lacks = !ordered && lacks(g, node);
     s->fails = n->start_fails + gave_up(g, node) + (n->forgetful && node != holder);
 }
@@ -215,7 +211,7 @@ void facts_gather(const struct group *g, struct situation *now)
                   : g->paused                                    ? now->holder
                   : g->phase == GROUP_SETTLING && g->memory.open ? g->memory.open_taker
                                                                  : GROUP_NOBODY;
-    now->leave = moves ? SITUATION_ORDERED : SITUATION_STAYS;
+    now->leaves = moves;
     now->stuck = facts_stuck(g);
     now->worked = g->moved_to;
     now->may_fence = g->peers == NULL && g->rules.fence_unconfirmed && g->now_ms >= g->fence_ms;

@@ -82,7 +82,8 @@ enum baton_err group_set_rules(
 enum baton_err group_may(
     const struct group *group, int node, enum fsm_event event, struct baton_error *error);
 
-/* What the group does now, as a row of the table of decisions. */
+/* What the group does now, as a row of the table of decisions; during an order, the row that gave
+ * it. */
 const struct decision_row *group_decision(const struct group *group);
 
 /* May `remedy` be tried on `node` now? As group_may; the error says how many tries are

@@ -193,7 +193,8 @@ static bool is_last_choice(const struct group *g, int node)
         }
     }
     facts_gather(g, &now);
-    return !now.server[g->holder].serves && now.server[node].seen && !now.server[node].lacks;
+    return !now.server[g->holder].serves && now.server[node].seen && !now.server[node].lacks &&
+           !now.server[node].maintenance;
 }
 
 enum baton_err group_may(
@@ -271,6 +272,9 @@ enum baton_err group_may_remedy(
         return baton_fail(
             error, BATON_REFUSED, "%s was tried %d times on %s within %lld s", rules->action.name,
             n->remedy_tries[remedy], n->name, (long long)(rules->within_ms / 1000));
+    }
+    if (node == group->holder && decide_repair(group)->order != DECISION_REPAIR) {
+        return baton_fail(error, BATON_REFUSED, "%s", decide_repair(group)->why);
     }
     if (shadow_told(group, GROUP_PLAN_REMEDY, node, remedy)) {
         return baton_fail(error, BATON_REFUSED, "in shadow nothing is tried, and this was told");

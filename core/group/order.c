@@ -23,8 +23,8 @@ enum baton_err order_propose(
         return baton_fail(error, err, "%s", refused.text);
     }
     err = plan_begin(
-        g, fx, promote ? GROUP_PLAN_FAILOVER : GROUP_PLAN_FAILBACK, node, 0, ev->u.propose.why,
-        error);
+        g, fx, promote ? GROUP_PLAN_FAILOVER : GROUP_PLAN_FAILBACK, node, 0, NULL,
+        ev->u.propose.why, error);
     if (err == BATON_OK) {
         alert_granted(g, promote ? GROUP_PLAN_FAILOVER : GROUP_PLAN_FAILBACK);
     }
@@ -48,7 +48,9 @@ enum baton_err order_remedy(
         n->remedy_first_ms[remedy] = g->now_ms;
     }
     n->remedy_tries[remedy]++;
-    return plan_begin(g, fx, GROUP_PLAN_REMEDY, ev->u.remedy.node, remedy, ev->u.remedy.why, error);
+    return plan_begin(
+        g, fx, GROUP_PLAN_REMEDY, ev->u.remedy.node, remedy,
+        ev->u.remedy.node == g->holder ? decide_repair(g) : NULL, ev->u.remedy.why, error);
 }
 
 /* ---- The operator's commands ---- */
@@ -93,7 +95,7 @@ static enum baton_err move_to(
         kind = holder != NULL ? GROUP_PLAN_MOVE : GROUP_PLAN_START;
     }
     g->stuck = GROUP_NOBODY; /* who did not stop a while ago is asked again */
-    if (plan_begin(g, fx, kind, node, 0, why, error) != BATON_OK) {
+    if (plan_begin(g, fx, kind, node, 0, NULL, why, error) != BATON_OK) {
         return error != NULL ? error->code : BATON_REFUSED;
     }
     g->plan[0].by_operator = true;

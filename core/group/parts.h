@@ -134,6 +134,7 @@ bool decide_waits_for(const struct group *g, const struct group_plan *plan);
 void decide_move(struct group *g, struct group_effects *fx, struct group_plan *plan);
 enum baton_err decide_may_move(
     const struct group *g, int node, bool by_operator, struct baton_error *error);
+const struct decision_row *decide_repair(const struct group *g);
 int64_t decide_wake_ms(const struct group *g);
 
 /* rules.c */
@@ -160,7 +161,7 @@ void compose_announce(
 /* plan.c */
 enum baton_err plan_begin(
     struct group *g, struct group_effects *fx, enum group_plan_kind kind, int node, int action,
-    const char *why, struct baton_error *error);
+    const struct decision_row *row, const char *why, struct baton_error *error);
 void plan_resume(struct group *g, struct group_effects *fx);
 void plan_advance(struct group *g, struct group_effects *fx, struct group_plan *plan);
 void plan_cancelled(
@@ -241,7 +242,7 @@ bool peer_asks(struct group *g, const struct group_plan *plan);
 bool peer_asked(
     struct group *g, struct group_effects *fx, struct group_plan *plan, enum group_outcome outcome,
     const char *detail);
-void peer_start(struct group *g, struct group_effects *fx, const char *why);
+void peer_start(struct group *g, struct group_effects *fx, const struct decision_row *row);
 void peer_take_up(struct group *g, struct group_effects *fx, const char *why);
 void peer_begin_release(struct group *g, struct group_effects *fx, const char *why);
 

@@ -187,7 +187,7 @@ void peer_gather(const struct group *g, struct situation *now)
     }
     self->seen = true;
     if (begins) {
-        self->out = self->rests = self->lacks = false;
+        self->out = self->rests = self->lacks = self->maintenance = false;
         now->target = p->self;
         now->unsure = peer_waits_to_begin(g);
         now->paused = now->paused && !p->passed; /* that was begun before the pause */

@@ -170,7 +170,7 @@ bool peer_asked(
 }
 
 /* The store says that the baton is ours, and this node does not serve yet. */
-static void begin_granted(struct group *g, struct group_effects *fx)
+static void begin_granted(struct group *g, struct group_effects *fx, const struct decision_row *row)
 {
     struct group_peers *p = g->peers;
     struct group_node *n = &g->node[p->self];
@@ -191,6 +191,7 @@ static void begin_granted(struct group *g, struct group_effects *fx)
     plan = compose_open(g, kind, p->self, ++g->plan_id, why);
     plan->from = GROUP_NOBODY;
     plan->granted = true;
+    plan->row = row;
     g->holder = p->self;
     p->had_epoch = p->epoch;
     node_new_role(g, p->self);
@@ -202,14 +203,14 @@ static void begin_granted(struct group *g, struct group_effects *fx)
 
 /* This node is to serve, and has not held the baton until now: it has it already, or asks for it.
  */
-void peer_start(struct group *g, struct group_effects *fx, const char *why)
+void peer_start(struct group *g, struct group_effects *fx, const struct decision_row *row)
 {
     enum group_plan_kind kind = g->peers->was_held ? GROUP_PLAN_FAILOVER : GROUP_PLAN_START;
 
     if (peer_is_named(g)) {
-        begin_granted(g, fx);
+        begin_granted(g, fx, row);
     } else {
-        plan_begin(g, fx, kind, g->peers->self, 0, why, NULL);
+        plan_begin(g, fx, kind, g->peers->self, 0, row, row->why, NULL);
     }
 }
 

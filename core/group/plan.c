@@ -89,10 +89,11 @@ static bool is_fenced_first(const struct group *g, int node)
 }
 
 /* Begin a plan. A handover takes the taker through its edge of the machine first; where
- * the machine refuses, nothing has begun. `action` is the remedy's, else 0. */
+ * the machine refuses, nothing has begun. `action` is the remedy's, else 0. `row` has given the
+ * order; NULL: the table is asked later, or not at all. */
 enum baton_err plan_begin(
     struct group *g, struct group_effects *fx, enum group_plan_kind kind, int node, int action,
-    const char *why, struct baton_error *error)
+    const struct decision_row *row, const char *why, struct baton_error *error)
 {
     struct group_plan *plan = &g->plan[kind == GROUP_PLAN_EVICT ? 1 : 0];
     enum baton_err err;
@@ -108,6 +109,7 @@ enum baton_err plan_begin(
         }
     }
     plan = compose_open(g, kind, node, ++g->plan_id, why);
+    plan->row = row;
     if (kind == GROUP_PLAN_EVICT && g->peers == NULL && is_fenced_first(g, node)) {
         compose_fence(g, plan, node);
     } else if (kind == GROUP_PLAN_EVICT) {

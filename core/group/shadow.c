@@ -168,7 +168,7 @@ static void both_serve(struct group *g, struct group_effects *fx)
 
         if (i != g->holder && n->serving == GROUP_YES && n->serving_run >= run && !g->paused &&
             g->plan[1].kind == GROUP_PLAN_NONE) {
-            plan_begin(g, fx, GROUP_PLAN_EVICT, i, 0, "it serves without the baton", NULL);
+            plan_begin(g, fx, GROUP_PLAN_EVICT, i, 0, NULL, "it serves without the baton", NULL);
         }
     }
 }

@@ -55,23 +55,10 @@ static int best_place(const struct situation *now)
     return best;
 }
 
-/* A holder that serves is left for a reason only, and for a server without the same trouble. */
-static int place_beside_holder(const struct situation *now)
+static bool is_wanted_elsewhere(const struct situation *now)
 {
-    int i, end = now->leave == SITUATION_PREFERRED ? now->holder : now->n_servers;
-
-    if (now->leave == SITUATION_ORDERED && now->target != GROUP_NOBODY) {
-        const struct situation_server *target = &now->server[now->target];
-
-        return target->seen && !target->maintenance ? now->target : now->holder;
-    }
-    for (i = 0; i < end && now->leave != SITUATION_STAYS; i++) {
-        if (i != now->holder && is_place(now, i) &&
-            (!now->server[i].badly || now->leave == SITUATION_ORDERED)) {
-            return i;
-        }
-    }
-    return now->holder;
+    return now->leaves && now->target != GROUP_NOBODY && now->server[now->target].seen &&
+           !now->server[now->target].maintenance;
 }
 
 /* The best place for the service now: the list behind "ready" and "away". */
@@ -82,7 +69,7 @@ static int next_place(const struct situation *now)
     if (holder_serves(now)) {
         bool stays = is_stuck(now) && now->stuck == now->holder && !(now->may_fence && badly);
 
-        return stays ? now->holder : place_beside_holder(now);
+        return !stays && is_wanted_elsewhere(now) ? now->target : now->holder;
     }
     if (is_stuck(now) && !(now->stuck == now->holder && now->may_fence)) {
         return is_place(now, now->stuck) ? now->stuck : GROUP_NOBODY; /* completed where it is */
@@ -121,21 +108,6 @@ static bool may_fence(const struct situation *now, const struct situation_facts 
     /* Clients are answered. A planned move shoots nobody, nor does a server that is only unseen. */
     return (facts->set & DECISION_OTHER) != 0 ? (facts->set & DECISION_HIDDEN) == 0
                                               : now->server[now->holder].badly;
-}
-
-/* If all reachable servers are unfit, a move or a restart would not help: the cause is common to
- * them. The same holds if only one server is reachable, or it would be restarted again and again.
- */
-static bool is_alike(const struct situation *now)
-{
-    int i;
-
-    for (i = 0; i < now->n_servers; i++) {
-        if (now->server[i].seen && !now->server[i].badly) {
-            return false;
-        }
-    }
-    return true;
 }
 
 static enum decision_fact holder_is(const struct situation *now, int holder)
@@ -190,16 +162,9 @@ static int in_the_way(const struct situation *now, const struct situation_facts 
     return is_stuck(now) ? now->stuck : GROUP_NOBODY;
 }
 
-static bool is_repairable(const struct situation *now, const struct situation_facts *facts)
-{
-    bool badly = (facts->set & DECISION_SERVES) != 0 && now->server[now->holder].badly;
-
-    return now->repair && ((facts->set & DECISION_PART) != 0 || (badly && !is_alike(now)) ||
-                           ((facts->set & DECISION_SERVES) != 0 && now->unheard));
-}
-
 /* A reload is no death: few bad answers of a holder don't count yet. But where another server runs,
- * it may have been moved there by hand, and they count at once. */
+ * it may have been moved there by hand, and they count at once. So they do for a repair: to restart
+ * what is down is to start it. */
 static bool still_serves(const struct situation *now)
 {
     int i;
@@ -209,7 +174,7 @@ static bool still_serves(const struct situation *now)
             return false;
         }
     }
-    return now->holder != GROUP_NOBODY && now->server[now->holder].wavers;
+    return now->holder != GROUP_NOBODY && now->server[now->holder].wavers && !now->repair;
 }
 
 static void find_facts(const struct situation *now, struct situation_facts *facts)
@@ -229,7 +194,8 @@ static void find_facts(const struct situation *now, struct situation_facts *fact
     add(facts, DECISION_READY, server[DECISION_NEXT] != GROUP_NOBODY);
     add(facts, DECISION_AWAY,
         server[DECISION_NEXT] != GROUP_NOBODY && server[DECISION_NEXT] != server[DECISION_HOLDER]);
-    add(facts, DECISION_REPAIRABLE, is_repairable(now, facts));
+    add(facts, DECISION_REPAIRABLE,
+        now->repair && (facts->set & (DECISION_SERVES | DECISION_PART)) != 0);
     add(facts, DECISION_FENCEABLE, may_fence(now, facts));
     /* An order on a server that is silent, and may be fenced, is not waited for. */
     add(facts, DECISION_BUSY,

@@ -25,13 +25,6 @@ struct situation_server {
     int fails;        /* starts in a row that failed */
 };
 
-enum situation_leave { /* why a holder that serves is left */
-    SITUATION_STAYS = 0,
-    SITUATION_ORDERED,   /* an operator wants it elsewhere: at `target`, or anywhere */
-    SITUATION_BADLY,     /* it serves badly, and the policy gives it up */
-    SITUATION_PREFERRED, /* a preferred server has been fit for long enough */
-};
-
 struct situation {
     int n_servers; /* in order of priority */
     struct situation_server server[GROUP_NODES_MAX];
@@ -41,13 +34,12 @@ struct situation {
     bool busy;     /* an order is under way */
     int ordered;   /* the server that carries out the order */
     bool unsure, paused;
-    enum situation_leave leave;
+    bool leaves;    /* an operator or the policy wants the service at `target`, though it serves */
     int target;     /* of the move that is under way or asked for */
     int worked;     /* was the last one to serve well */
     int stuck;      /* was asked to stop a moment ago, and did not */
     bool may_fence; /* the policy has a fence that did not fail a moment ago */
-    bool repair;    /* the policy has a repair left for the holder */
-    bool unheard;   /* all parts of the holder are up, but clients get no answer */
+    bool repair;    /* the policy wants to repair the holder, and has an attempt left */
 };
 
 /* The facts now, and the one server that each name of the table means, or GROUP_NOBODY. */

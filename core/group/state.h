@@ -2,6 +2,7 @@
 #ifndef BATON_GROUP_STATE_H
 #define BATON_GROUP_STATE_H
 
+#include "group/decision.h"
 #include "group/rules.h"
 
 enum group_outcome {
@@ -118,8 +119,9 @@ struct group_step_state {
     int node;
     int action; /* index in its list; for REMEDY in rules.remedy */
     int attempt;
-    bool unasked;       /* the node could not even be asked to stop */
-    int64_t record_seq; /* its begin record */
+    const struct decision_row *row; /* that gave the order of which it is a part; NULL: none did */
+    bool unasked;                   /* the node could not even be asked to stop */
+    int64_t record_seq;             /* its begin record */
     int64_t began_ms, ended_ms, due_ms;
     char detail[GROUP_TEXT_MAX];
 };
@@ -131,8 +133,9 @@ struct group_plan {
     int from, taker; /* GROUP_NOBODY where there is none */
     bool granted, undoing;
     bool by_operator;
-    bool for_maintenance; /* `from` is in maintenance when it is done */
-    int step, n_steps;    /* current, count */
+    bool for_maintenance;           /* `from` is in maintenance when it is done */
+    int step, n_steps;              /* current, count */
+    const struct decision_row *row; /* that gave its last order */
     int64_t began_ms;
     char why[GROUP_TEXT_MAX];
     struct group_step_state *steps; /* [group.steps_max] */

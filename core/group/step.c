@@ -34,6 +34,10 @@ static struct group_record *record_any(
     record->node = step->node;
     record->step = index;
     record->attempt = step->attempt;
+    if (kind == GROUP_REC_STEP_BEGIN && step->row != NULL) {
+        record->row = step->row->id;
+        effects_copy(record->text, sizeof record->text, step->row->why);
+    }
     group_step_words(g, step->kind, step->action, record->name, sizeof record->name);
     return record;
 }
@@ -107,6 +111,7 @@ static void begin_recording(struct group *g, struct group_effects *fx, struct gr
         /* An operator's failover is none of the policy's. */
         record->plan_kind = (int)(plan->by_operator ? GROUP_PLAN_MOVE : plan->kind);
         record->node = plan->taker;
+        record->row = step->row->id;
         marks_sign(g, record);
         record_start(g, fx, plan);
     } else {

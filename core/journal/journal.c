@@ -287,10 +287,10 @@ static const char *outcome_of(const struct group_record *record)
 static void name_ends(
     struct store_record *to, const struct group *group, const struct group_record *record)
 {
+    to->row = record->row;
     if (record->kind == GROUP_REC_TRANSITION) {
         copy(to->from, sizeof to->from, fsm_state_name((enum fsm_state)record->from));
         copy(to->to, sizeof to->to, fsm_state_name((enum fsm_state)record->to));
-        to->row = record->row;
     } else if (record->kind == GROUP_REC_PLAN_BEGIN) {
         if (record->from != GROUP_NOBODY) {
             copy(to->from, sizeof to->from, group_node_name(group, record->from));

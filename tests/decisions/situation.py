@@ -5,7 +5,6 @@ import os
 C = ctypes.CDLL(os.environ["SITUATION"])
 SERVERS_MAX = 16
 NAMES = ["", "holder", "next", "other", "hidden", "in the way"]   # in the order of enum decision_server
-STAYS, ORDERED, BADLY, PREFERRED = range(4)                       # enum situation_leave
 
 
 def fields(words, kind):
@@ -18,8 +17,8 @@ class Server(ctypes.Structure):
 
 class Situation(ctypes.Structure):
     _fields_ = (fields("n_servers", ctypes.c_int) + [("server", Server * SERVERS_MAX)] + fields("holder", ctypes.c_int) +
-                fields("elsewhere recorded busy", ctypes.c_bool) + fields("ordered", ctypes.c_int) + fields("unsure paused", ctypes.c_bool) +
-                fields("leave target worked stuck", ctypes.c_int) + fields("may_fence repair unheard", ctypes.c_bool))
+                fields("elsewhere recorded busy", ctypes.c_bool) + fields("ordered", ctypes.c_int) + fields("unsure paused leaves", ctypes.c_bool) +
+                fields("target worked stuck", ctypes.c_int) + fields("may_fence repair", ctypes.c_bool))
 
 
 class Facts(ctypes.Structure):

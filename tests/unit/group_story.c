@@ -133,7 +133,11 @@ static void watch_truth(struct story *s)
 static void remember(struct story *s, const struct group_record *r)
 {
     struct group_memory *m = &s->memory;
+    size_t used = strlen(s->rows);
 
+    if (r->kind != GROUP_REC_TRANSITION && r->row != 0) {
+        snprintf(s->rows + used, sizeof s->rows - used, " %d", r->row);
+    }
     group_memory_take(&s->recall, r, s->now_ms);
     memcpy(m->must_stop, s->recall.must_stop, sizeof m->must_stop);
     memcpy(m->told, s->recall.told, sizeof m->told);

@@ -71,6 +71,7 @@ struct story {
     int made_two;               /* starts by the group beside one that served, not unseen by hand */
     bool steps_in_trace;
     char trace[STORY_TRACE_MAX];
+    char rows[64]; /* of the table of decisions, one for each step that was recorded: " 46 80" */
     struct story_run run[GROUP_PLANS], late; /* `late`: cancelled, and heard of all the same */
     struct story_look look[STORY_NODES_MAX];
 };

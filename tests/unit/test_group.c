@@ -1882,6 +1882,43 @@ START_TEST(a_remedy_is_tried_so_often_and_no_more)
 }
 END_TEST
 
+START_TEST(nothing_is_restarted_in_place_while_another_server_may_serve_unseen)
+{
+    struct group_event remedy = {.kind = GROUP_EV_REMEDY, .u.remedy.why = "smtp failed"};
+    struct baton_error error;
+
+    story_normal(&s, 2);
+    s.node[1].serving = s.node[1].by_hand = s.node[1].stop_fails = true;
+    story_pass(&s, 9000);
+    s.node[1].up = false;
+    story_pass(&s, 9000);
+    s.node[0].serving = false;
+    story_pass(&s, 2000);
+    holder_fails("smtp failed 3/3");
+    ck_assert_int_eq(story_feed(&s, &remedy, &error), BATON_REFUSED);
+    ck_assert_str_eq(
+        error.text, "this one may serve unseen: it is seen again, or a person confirms it out");
+    s.two_served = 0; /* that was done by hand */
+    story_end(&s);
+}
+END_TEST
+
+START_TEST(each_step_is_recorded_with_the_row_that_ordered_it)
+{
+    struct group_event remedy = {.kind = GROUP_EV_REMEDY, .u.remedy.why = "smtp failed"};
+
+    story_normal(&s, 2);
+    holder_fails("smtp failed 3/3");
+    ck_assert_int_eq(story_feed(&s, &remedy, NULL), BATON_OK);
+    ck_assert_int_eq(group_decision(s.group)->id, 42);
+    story_pass(&s, 1000);
+    ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "unfit", NULL), BATON_OK);
+    story_pass(&s, 2000);
+    ck_assert_str_eq(s.rows, " 42 46 46 46 80 80 80 80");
+    story_end(&s);
+}
+END_TEST
+
 /* ---- probes ---- */
 
 static void observe(enum group_outcome outcome)
@@ -2841,6 +2878,8 @@ int main(void)
     tcase_add_test(tc, where_a_restore_fails_the_next_server_is_started);
     tcase_add_test(tc, while_nobody_can_start_it_all_are_tried_again_and_again);
     tcase_add_test(tc, a_remedy_is_tried_so_often_and_no_more);
+    tcase_add_test(tc, nothing_is_restarted_in_place_while_another_server_may_serve_unseen);
+    tcase_add_test(tc, each_step_is_recorded_with_the_row_that_ordered_it);
     tcase_add_test(tc, what_had_failed_before_a_restore_says_nothing_after_it);
     tcase_add_test(tc, rise_and_fall_count_runs_and_unknown_is_not_failed);
     tcase_add_test(tc, an_answer_that_was_waited_for_with_patience_fails_at_once);

@@ -35,8 +35,8 @@ static const char *words(const struct situation *now, const struct decision_row 
     int i;
 
     used = (size_t)snprintf(
-        text, sizeof text, "row %d; holder %d, target %d, stuck %d, worked %d, leave %d", row->id,
-        now->holder, now->target, now->stuck, now->worked, (int)now->leave);
+        text, sizeof text, "row %d; holder %d, target %d, stuck %d, worked %d, leaves %d", row->id,
+        now->holder, now->target, now->stuck, now->worked, now->leaves);
     for (i = 0; i < now->n_servers; i++) {
         const struct situation_server *s = &now->server[i];
 
@@ -119,15 +119,15 @@ static void try_group(struct situation *now)
     for (now->holder = GROUP_NOBODY; now->holder < SERVERS; now->holder++) {
         for (now->target = GROUP_NOBODY; now->target < SERVERS; now->target++) {
             for (now->stuck = GROUP_NOBODY; now->stuck < SERVERS; now->stuck++) {
-                for (flags = 0; flags < 256; flags++) {
-                    now->leave = (enum situation_leave)(flags & 3);
-                    now->busy = (flags & 12) == 4;
-                    now->unsure = (flags & 12) == 8;
-                    now->paused = (flags & 12) == 12;
-                    now->may_fence = (flags & 16) != 0;
-                    now->repair = (flags & 32) != 0;
-                    now->recorded = (flags & 64) != 0;
-                    now->worked = (flags & 128) != 0;
+                for (flags = 0; flags < 128; flags++) {
+                    now->busy = (flags & 3) == 1;
+                    now->unsure = (flags & 3) == 2;
+                    now->paused = (flags & 3) == 3;
+                    now->leaves = (flags & 4) != 0;
+                    now->may_fence = (flags & 8) != 0;
+                    now->repair = (flags & 16) != 0;
+                    now->recorded = (flags & 32) != 0;
+                    now->worked = (flags & 64) != 0;
                     try_one(now);
                 }
             }
@@ -201,27 +201,23 @@ START_TEST(where_nobody_serves_the_best_place_is_started)
 }
 END_TEST
 
-START_TEST(a_holder_that_serves_is_left_for_a_server_without_its_trouble)
+START_TEST(a_holder_that_serves_is_left_only_if_somebody_wants_that)
 {
     struct situation now = three;
 
     now.holder = 1;
     now.server[1] = kinds[0];
     gives(&now, 40, GROUP_NOBODY);
-    now.leave = SITUATION_PREFERRED;
-    gives(&now, 46, 1);
-    now.server[0].badly = true;
-    gives(&now, 40, GROUP_NOBODY);
-    now.leave = SITUATION_BADLY;
-    gives(&now, 46, 1);
-    now.server[2].badly = true;
-    gives(&now, 40, GROUP_NOBODY);
-    now.leave = SITUATION_ORDERED;
     now.target = 2;
+    gives(&now, 40, GROUP_NOBODY);
+    now.leaves = true;
     gives(&now, 46, 1);
+    now.repair = true;
+    gives(&now, 42, 1);
+    now.repair = false;
     now.server[2].maintenance = true;
     gives(&now, 40, GROUP_NOBODY);
-    now.target = GROUP_NOBODY;
+    now.target = 0;
     gives(&now, 46, 1);
     now.stuck = 1;
     gives(&now, 40, GROUP_NOBODY);
@@ -258,7 +254,7 @@ int main(void)
 
     tcase_add_test(tests, every_situation_of_two_servers_keeps_both_promises);
     tcase_add_test(tests, where_nobody_serves_the_best_place_is_started);
-    tcase_add_test(tests, a_holder_that_serves_is_left_for_a_server_without_its_trouble);
+    tcase_add_test(tests, a_holder_that_serves_is_left_only_if_somebody_wants_that);
     tcase_add_test(tests, who_stands_in_the_way_is_fenced);
     suite_add_tcase(suite, tests);
     srunner_run_all(runner, CK_NORMAL);

@@ -112,7 +112,7 @@ export function row_words(row) {
     case "transition": return [`${row.from} → ${row.to}`, `${row.node}: ${row.text ?? ""}`, sign[row.to]];
     case "plan-begin": return [of, `${row.from && row.from !== row.to ? `${row.from} → ${row.to}` : row.node}: ${row.text ?? ""}`, "move"];
     case "plan-end": return [`${of} ended`, `${row.node}: ${row.text ?? ""}`, bad ? "fail" : "ok"];
-    case "step-begin": return ["step", `${row.name} on ${row.node}`, "idle"];
+    case "step-begin": return ["step", `${row.name} on ${row.node}${row.text ? `: ${row.text}` : ""}`, "idle"];
     case "step-end": return ["step ended", `${row.name} on ${row.node}: ${row.outcome}${row.text ? `, ${row.text}` : ""}`,
         bad && row.name !== "look" ? "fail" : "ok"];
     case "grant": return ["baton", `${row.node} has it, epoch ${row.epoch}: ${row.text ?? ""}`, "baton"];
