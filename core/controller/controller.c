@@ -161,6 +161,7 @@ enum baton_err controller_new(
         group.forgot_ms = setup->failsafe ? lease_hold_ms(setup->times.ttl_ms) : 0;
     }
     group.now_ms = world_now_ms(c->world);
+    group.wall_ms = c->world->ops->wall_ms(c->world);
     err = group_new(&group, &c->group, error);
     if (err != BATON_OK) {
         memory_free(c);

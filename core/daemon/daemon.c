@@ -201,9 +201,7 @@ enum baton_err daemon_recall(
         names[i] = group->node[i].name;
     }
     memory->holder = GROUP_NOBODY;
-    err = journal_recall(
-        daemon->journal, group->name, names, group->n_nodes,
-        daemon->world->ops->wall_ms(daemon->world), memory, error);
+    err = journal_recall(daemon->journal, group->name, names, group->n_nodes, memory, error);
     if (err == BATON_INVALID) {
         memory->paused = true;
         snprintf(memory->paused_why, sizeof memory->paused_why, "%s", error->text);

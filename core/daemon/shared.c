@@ -31,39 +31,34 @@ static int find(const struct shared *shared, int group)
 /* What the store has kept counts. Only the numbers of records go on from the journal here, too: its
  * holder is an old one, and may be configured no more. */
 static enum baton_err merge(
-    struct shared *shared, int group, bool known, struct group_recall *recall,
-    struct group_memory *memory, struct baton_error *error)
+    struct shared *shared, int group, bool known, struct group_memory *memory,
+    struct baton_error *error)
 {
-    struct world *world = shared->daemon->world;
-    int64_t wall_ms = world->ops->wall_ms(world);
     const struct pool_group *what = &shared->group[group];
+    struct group_memory own;
     enum baton_err err;
 
     if (!known) {
-        err = daemon_recall(shared->daemon, shared->config[group], memory, error);
-        group_memory_back(memory, wall_ms, recall);
-        return err;
+        return daemon_recall(shared->daemon, shared->config[group], memory, error);
     }
-    err = journal_recall(
-        shared->daemon->journal, what->name, what->node, what->n_nodes, wall_ms, memory, error);
+    err =
+        journal_recall(shared->daemon->journal, what->name, what->node, what->n_nodes, &own, error);
     if (err != BATON_OK && err != BATON_INVALID) {
         return err;
     }
-    recall->seq_max = memory->seq_max > recall->seq_max ? memory->seq_max : recall->seq_max;
-    recall->plan_id_max =
-        memory->plan_id_max > recall->plan_id_max ? memory->plan_id_max : recall->plan_id_max;
-    group_memory_now(recall, wall_ms, memory);
+    memory->seq_max = own.seq_max > memory->seq_max ? own.seq_max : memory->seq_max;
+    memory->plan_id_max =
+        own.plan_id_max > memory->plan_id_max ? own.plan_id_max : memory->plan_id_max;
     return BATON_OK;
 }
 
-static void on_took(void *arg, int group, bool known, struct group_recall *recall)
+static void on_took(void *arg, int group, bool known, struct group_memory *memory)
 {
     struct shared *shared = arg;
-    struct group_memory memory = {.holder = GROUP_NOBODY};
     struct baton_error error;
 
-    if (merge(shared, group, known, recall, &memory, &error) != BATON_OK ||
-        daemon_add_group(shared->daemon, shared->config[group], &memory, &error) != BATON_OK) {
+    if (merge(shared, group, known, memory, &error) != BATON_OK ||
+        daemon_add_group(shared->daemon, shared->config[group], memory, &error) != BATON_OK) {
         daemon_log(
             shared->daemon, WORLD_ALERT, shared->group[group].name,
             "nobody watches it: %s; then start this controller again", error.text);

@@ -158,21 +158,21 @@ static int clear(struct group *g, const struct group_event *ev)
 }
 
 /* What the journal remembers: which nodes, since when. */
-void alert_recall(struct group *g, const struct group_memory *memory)
+void alert_recall(struct group *g, const struct group_setup *setup)
 {
-    int i;
+    for (int i = 0; i <= GROUP_NODES_MAX; i++) {
+        int64_t wall_ms = setup->memory.alert_wall_ms[i];
+        int64_t at_ms = group_recalled_ms(setup, wall_ms);
+        int node = i < GROUP_NODES_MAX ? i : GROUP_NOBODY;
 
-    for (i = 0; i <= GROUP_NODES_MAX; i++) {
-        if ((i >= g->n_nodes && i != GROUP_NODES_MAX) || memory->alert_ago_ms[i] <= 0) {
-            continue;
-        }
-        if (make_room(&g->alerts)) {
-            struct group_alert *alert = &g->alerts.alert[g->alerts.count++];
-
-            memset(alert, 0, sizeof *alert);
-            alert->node = alert->about = i < GROUP_NODES_MAX ? i : GROUP_NOBODY;
-            alert->began_ms = alert->heard_ms = g->now_ms - memory->alert_ago_ms[i];
-            effects_copy(alert->by, sizeof alert->by, "the history");
+        if (node < g->n_nodes && wall_ms > 0 && g->now_ms - at_ms < GROUP_ALERT_MS &&
+            make_room(&g->alerts)) {
+            g->alerts.alert[g->alerts.count++] = (struct group_alert){
+                .node = node,
+                .about = node,
+                .by = "the history",
+                .began_ms = at_ms,
+                .heard_ms = at_ms};
         }
     }
 }

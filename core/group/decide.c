@@ -357,12 +357,12 @@ static bool carry_out(
 static bool has_recorded_holder(
     const struct group *g, const struct decision_row *row, const struct situation_facts *facts)
 {
-    if (g->phase != GROUP_SETTLING || g->peers != NULL || g->memory.holder == GROUP_NOBODY) {
+    if (g->phase != GROUP_SETTLING || g->peers != NULL || g->recorded.holder == GROUP_NOBODY) {
         return false;
     }
     return (facts->set & DECISION_OUT) == 0 || (g->paused && row->order == DECISION_WAIT) ||
-           (g->memory.open && g->memory.open_granted && row->order == DECISION_START &&
-            facts->server[DECISION_NEXT] == g->memory.holder);
+           (g->recorded.open.kind != GROUP_PLAN_NONE && g->recorded.open.granted &&
+            row->order == DECISION_START && facts->server[DECISION_NEXT] == g->recorded.holder);
 }
 
 void decide(struct group *g, struct group_effects *fx)

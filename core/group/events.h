@@ -194,11 +194,12 @@ struct group_record {
     int64_t seq; /* rises by one in each group */
     enum group_record_kind kind;
     int64_t epoch;
-    int64_t plan_id;   /* 0: none */
-    int plan_kind;     /* enum group_plan_kind */
-    int node;          /* or GROUP_NOBODY */
-    int step, attempt; /* -1: none */
-    int from, to;      /* TRANSITION: states; PLAN_BEGIN: nodes */
+    int64_t plan_id;                /* 0: none */
+    int plan_kind;                  /* enum group_plan_kind */
+    int node;                       /* or GROUP_NOBODY */
+    int step, attempt;              /* -1: none */
+    enum group_step_kind step_kind; /* STEP_BEGIN, STEP_END */
+    int from, to;                   /* TRANSITION: states; PLAN_BEGIN: nodes */
     int row;     /* TRANSITION: of the machine; STEP_BEGIN, GRANT: of the table of decisions */
     int outcome; /* STEP_END, PLAN_END: enum group_outcome */
     /* DRILL: of one that is planned its wall time; of one that is done how long clients had no

@@ -6,7 +6,7 @@
 /* Who was granted the baton last. */
 int facts_holder(const struct group *g)
 {
-    return g->phase == GROUP_SETTLING && g->peers == NULL ? g->memory.holder : g->holder;
+    return g->phase == GROUP_SETTLING && g->peers == NULL ? g->recorded.holder : g->holder;
 }
 
 /* Does anything there answer? As an answer to a ping says nothing of what runs there, it counts
@@ -142,7 +142,7 @@ static bool somebody_serves(const struct group *g)
 static bool is_out(const struct group *g, int holder, int node)
 {
     const struct group_node *n = &g->node[node];
-    const struct group_memory *memory = &g->memory;
+    const struct group_recorded *recorded = &g->recorded;
 
     if (n->serving == GROUP_YES || n->out) {
         return n->serving != GROUP_YES;
@@ -153,8 +153,8 @@ static bool is_out(const struct group *g, int holder, int node)
     /* At the start the record says that all but its holder were out; not after a pause, though. A
      * shadow goes by who serves. */
     return g->phase == GROUP_SETTLING && ((g->shadow && somebody_serves(g)) ||
-                                          (node != holder && !n->may_serve && memory->known &&
-                                           !memory->paused && memory->holder != GROUP_NOBODY));
+                                          (node != holder && !n->may_serve && recorded->known &&
+                                           !recorded->paused && recorded->holder != GROUP_NOBODY));
 }
 
 /* A part of the service is enough to be seen serving. Where a start has failed it may be all there
@@ -207,10 +207,11 @@ void facts_gather(const struct group *g, struct situation *now)
     }
     now->recorded = now->holder != GROUP_NOBODY && g->peers == NULL && !g->node[now->holder].met;
     now->ordered = GROUP_NOBODY;
-    now->target = moves                                          ? plan->taker
-                  : g->paused                                    ? now->holder
-                  : g->phase == GROUP_SETTLING && g->memory.open ? g->memory.open_taker
-                                                                 : GROUP_NOBODY;
+    now->target = moves       ? plan->taker
+                  : g->paused ? now->holder
+                  : g->phase == GROUP_SETTLING && g->recorded.open.kind != GROUP_PLAN_NONE
+                      ? g->recorded.open.taker
+                      : GROUP_NOBODY;
     now->leaves = moves;
     now->stuck = facts_stuck(g);
     now->worked = g->moved_to;

@@ -35,8 +35,10 @@ void forced_take(struct group *g, struct group_effects *fx, int node)
 /* As it was before a restart. What fails from its first answer on had failed there already. */
 void forced_recall(struct group *g, const struct group_memory *memory)
 {
-    g->forced = memory->forced ? g->memory.holder : GROUP_NOBODY;
-    g->forced_unasked = memory->forced ? UINT32_MAX : 0;
+    if (memory->forced && memory->forced_node == g->recorded.holder) {
+        g->forced = g->recorded.holder;
+        g->forced_unasked = UINT32_MAX;
+    }
 }
 
 static void learn(struct group *g)

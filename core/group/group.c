@@ -51,8 +51,15 @@ static void make_nodes(struct group *g, const struct group_setup *setup)
     }
 }
 
+/* The moment `wall_ms` of the memory by the group's clock. It is in the past, also if the wall
+ * clock was set back since. */
+int64_t group_recalled_ms(const struct group_setup *setup, int64_t wall_ms)
+{
+    return setup->now_ms - (setup->wall_ms > wall_ms ? setup->wall_ms - wall_ms : 1);
+}
+
 /* A command that a node was given goes on when we are gone, up to its deadline. */
-static void recall_starts(struct group *g, const struct group_memory *memory)
+static void recall_starts(struct group *g, const struct group_setup *setup)
 {
     const struct group_list_rules *start = &g->rules.list[GROUP_LIST_START];
     int64_t longest_ms = 0;
@@ -65,23 +72,27 @@ static void recall_starts(struct group *g, const struct group_memory *memory)
         longest_ms = ms > longest_ms ? ms : longest_ms;
     }
     for (i = 0; i < g->n_nodes; i++) {
-        if (memory->start_ago_ms[i] > 0) {
-            node_may_start(g, i, g->now_ms - memory->start_ago_ms[i] + longest_ms);
+        if (setup->memory.start_wall_ms[i] > 0) {
+            node_may_start(
+                g, i, group_recalled_ms(setup, setup->memory.start_wall_ms[i]) + longest_ms);
         }
     }
 }
 
-static void recall(struct group *g, const struct group_memory *memory)
+static void recall(struct group *g, const struct group_setup *setup)
 {
+    const struct group_memory *memory = &setup->memory;
+    bool known = memory->seq_max > 0;
     int i;
 
-    g->memory = *memory;
-    g->memory.holder = memory->known ? memory->holder : GROUP_NOBODY;
+    g->recorded = (struct group_recorded){
+        known, memory->paused, known ? memory->holder : GROUP_NOBODY, memory->epoch, memory->open};
     g->epoch = g->checked_epoch = g->marked_epoch = memory->epoch;
     g->token = memory->token;
     g->paused = memory->paused;
-    g->moved_to = g->memory.holder;
-    g->moved_ms = memory->granted_ago_ms > 0 ? g->now_ms - memory->granted_ago_ms : INT64_MIN;
+    g->moved_to = g->recorded.holder;
+    g->moved_ms =
+        memory->granted_wall_ms > 0 ? group_recalled_ms(setup, memory->granted_wall_ms) : INT64_MIN;
     effects_copy(
         g->paused_why, sizeof g->paused_why,
         memory->paused && memory->paused_why[0] == '\0' ? "before the restart"
@@ -89,8 +100,10 @@ static void recall(struct group *g, const struct group_memory *memory)
     g->plan_id = memory->plan_id_max;
     g->seq = g->recorded_seq = memory->seq_max;
     /* What a shadow would have done moved nothing. */
-    for (i = memory->n_moves - 1; i >= 0 && g->n_moves < GROUP_MOVES_MAX && !g->shadow; i--) {
-        g->move_ms[g->n_moves++] = g->now_ms - memory->moves_ago_ms[i];
+    for (i = 0; i < memory->n_moves && !g->shadow; i++) {
+        if (setup->wall_ms - memory->move_wall_ms[i] < GROUP_DAY_MS) {
+            g->move_ms[g->n_moves++] = group_recalled_ms(setup, memory->move_wall_ms[i]);
+        }
     }
     for (i = 0; i < g->n_nodes; i++) {
         effects_copy(g->node[i].maintenance, sizeof g->node[i].maintenance, memory->maintenance[i]);
@@ -98,7 +111,7 @@ static void recall(struct group *g, const struct group_memory *memory)
         g->node[i].told = memory->told[i];
         g->node[i].stranger = g->marks && memory->told[i] && memory->told_way[i] != g->node[i].way;
     }
-    alert_recall(g, memory);
+    alert_recall(g, setup);
 }
 
 enum baton_err group_new(
@@ -122,7 +135,7 @@ enum baton_err group_new(
         shadow_begin(g);
     }
     make_nodes(g, setup);
-    recall(g, &setup->memory);
+    recall(g, setup);
     rules_make_steps(g);
     if (setup->peers) {
         enum baton_err err = peer_begin(g, setup, error);
@@ -132,7 +145,7 @@ enum baton_err group_new(
             return err;
         }
     }
-    recall_starts(g, &setup->memory);
+    recall_starts(g, setup);
     forced_recall(g, &setup->memory);
     rules_rest_probes(g);
     *out = g;

@@ -153,6 +153,6 @@ void marks_believe(struct group *g, struct group_effects *fx)
     g->epoch = g->checked_epoch = g->marked_epoch > g->epoch ? g->marked_epoch : g->epoch;
     g->token = 0; /* that was not ours */
     settle_again(g, fx, text);
-    g->memory.known = false; /* whoever serves is adopted, with an epoch of its own */
-    g->memory.holder = GROUP_NOBODY;
+    g->recorded.known = false; /* whoever serves is adopted, with an epoch of its own */
+    g->recorded.holder = GROUP_NOBODY;
 }

@@ -268,9 +268,9 @@ static enum baton_err command_confirm_out(
         g->holder = GROUP_NOBODY;
         node_transit(g, fx, node, FSM_LOST, 0, why, NULL);
         node_judge(g, node);
-    } else if (g->memory.holder == node && g->phase == GROUP_SETTLING) {
+    } else if (g->recorded.holder == node && g->phase == GROUP_SETTLING) {
         effects_record(g, fx, GROUP_REC_RELEASE, why)->node = node;
-        g->memory.holder = GROUP_NOBODY;
+        g->recorded.holder = GROUP_NOBODY;
     }
     if (g->hold == GROUP_HOLD_UNCONFIRMED || g->hold == GROUP_HOLD_TWO_SERVE) {
         hold_end(g, fx, why);

@@ -51,6 +51,9 @@
 
 #define GROUP_LOOK_TRIES        3 /* looks after a stop, while the service still runs */
 
+/* group.c */
+int64_t group_recalled_ms(const struct group_setup *setup, int64_t wall_ms);
+
 /* effects.c */
 struct group_record *effects_record(
     struct group *g, struct group_effects *fx, enum group_record_kind kind, const char *text);
@@ -96,7 +99,7 @@ void node_follow(struct group *g, struct group_effects *fx, int node);
 bool node_in_plan(const struct group *g, int node);
 
 /* alert.c */
-void alert_recall(struct group *g, const struct group_memory *memory);
+void alert_recall(struct group *g, const struct group_setup *setup);
 void alert_take(struct group *g, struct group_effects *fx, const struct group_event *ev);
 void alert_moved(struct group *g); /* somebody holds the baton, maybe another one */
 void alert_review(struct group *g, struct group_effects *fx);

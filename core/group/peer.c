@@ -13,6 +13,8 @@
 enum baton_err peer_begin(
     struct group *g, const struct group_setup *setup, struct baton_error *error)
 {
+    const struct group_recorded *recorded = &g->recorded;
+    bool held = recorded->holder == setup->self;
     struct group_peers *p;
 
     if (setup->shadow || setup->self < 0 || setup->self >= setup->n_nodes ||
@@ -27,16 +29,14 @@ enum baton_err peer_begin(
     p->self = setup->self;
     p->candidate_ms = setup->candidate_ms;
     p->holder = GROUP_NOBODY;
-    p->had_epoch = setup->memory.holder == setup->self ? setup->memory.epoch : 0;
+    p->had_epoch = held ? recorded->epoch : 0;
     /* Who held it when he stopped had promised nothing since. */
-    if (!setup->memory.known || setup->memory.holder != setup->self) {
-        p->forgot_ms = setup->now_ms + setup->forgot_ms;
-    }
+    p->forgot_ms = held ? 0 : setup->now_ms + setup->forgot_ms;
     /* It was given away when we stopped, or was about to be. Nobody knows what came of it. */
-    if (setup->memory.known && (setup->memory.holder != setup->self ||
-                                (setup->memory.open && !setup->memory.open_granted &&
-                                 setup->memory.open_taker != setup->self))) {
-        p->given_epoch = setup->memory.epoch;
+    if (recorded->known &&
+        (!held || (recorded->open.kind != GROUP_PLAN_NONE && !recorded->open.granted &&
+                   recorded->open.taker != setup->self))) {
+        p->given_epoch = recorded->epoch;
     }
     return BATON_OK;
 }
@@ -142,7 +142,7 @@ static void take_store(struct group *g, struct group_effects *fx, const struct g
     if (p->holder != GROUP_NOBODY && p->holder != p->self) {
         p->vouched_ms = 0;
     }
-    if (epoch == 0 && !p->told && !g->memory.known) {
+    if (epoch == 0 && !p->told && !g->recorded.known) {
         p->forgot_ms = 0; /* nobody ever held it: there was nobody to promise it to */
     }
     p->told = true;

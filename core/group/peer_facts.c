@@ -63,7 +63,7 @@ bool peer_goes_on(const struct group *g)
 static bool is_coming_in(const struct group *g)
 {
     const struct group_peers *p = g->peers;
-    bool may_be_ours = !g->memory.known || g->memory.holder == p->self;
+    bool may_be_ours = !g->recorded.known || g->recorded.holder == p->self;
 
     if (p->evict_owed || g->now_ms - g->born_ms >= g->rules.settle_ms) {
         return false;

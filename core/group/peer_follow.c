@@ -206,15 +206,15 @@ static void interrupted(struct group *g, struct group_effects *fx)
 {
     struct group_record *record;
 
-    if (!g->memory.open) {
+    if (g->recorded.open.kind == GROUP_PLAN_NONE) {
         return;
     }
-    g->memory.open = false;
     record = effects_record(
         g, fx, GROUP_REC_PLAN_END, "interrupted by a restart; the store says how far it came");
-    record->plan_id = g->memory.open_id;
-    record->plan_kind = g->memory.open_kind;
+    record->plan_id = g->recorded.open.id;
+    record->plan_kind = g->recorded.open.kind;
     record->outcome = GROUP_FAIL;
+    g->recorded.open.kind = GROUP_PLAN_NONE;
 }
 
 /* Who holds it, where it is not us: as the store says. */
@@ -226,11 +226,12 @@ static void follow_word(struct group *g, struct group_effects *fx)
     if (g->holder != p->self && g->holder != other) {
         g->holder = other;
     }
-    if (p->told && g->memory.holder == p->self && (g->holder == p->self || p->holder != p->self)) {
-        if (g->holder != p->self && g->epoch == g->memory.epoch) {
+    if (p->told && g->recorded.holder == p->self &&
+        (g->holder == p->self || p->holder != p->self)) {
+        if (g->holder != p->self && g->epoch == g->recorded.epoch) {
             effects_record(g, fx, GROUP_REC_RELEASE, "the store does not name it")->node = p->self;
         }
-        g->memory.holder = GROUP_NOBODY;
+        g->recorded.holder = GROUP_NOBODY;
     }
     if (g->phase == GROUP_SETTLING && p->told &&
         (self_of(g)->serving_seen_ms > 0 || g->now_ms - g->born_ms >= g->rules.settle_ms)) {

@@ -128,17 +128,19 @@ enum baton_err plan_begin(
  * they are safe to run twice. */
 void plan_resume(struct group *g, struct group_effects *fx)
 {
-    int taker = g->memory.holder;
-    enum group_plan_kind kind = (enum group_plan_kind)g->memory.open_kind;
+    int taker = g->recorded.holder;
+    enum group_plan_kind kind = (enum group_plan_kind)g->recorded.open.kind;
     struct group_plan *plan;
 
+    g->recorded.open.kind = GROUP_PLAN_NONE;
     g->holder = taker;
     g->node[taker].out = false;
     node_transit(
         g, fx, taker, FSM_RESUMED, kind == GROUP_PLAN_FAILBACK ? FSM_PLANNED_BACK : 0,
         "interrupted by a restart after the grant: it goes on", NULL);
     plan = compose_open(
-        g, kind, taker, g->memory.open_id, "interrupted by a restart after the grant: it goes on");
+        g, kind, taker, g->recorded.open.id,
+        "interrupted by a restart after the grant: it goes on");
     plan->from = GROUP_NOBODY;
     plan->granted = true;
     compose_start(g, plan, taker);

@@ -9,21 +9,20 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define GROUP_NODES_MAX     16
-#define GROUP_PROBES_MAX    32
-#define GROUP_ACTIONS_MAX   16 /* in one list of a policy */
-#define GROUP_NAME_MAX      64
-#define GROUP_TEXT_MAX      256
-#define GROUP_MOVES_MAX     32
-#define GROUP_EFFECTS_MAX   128
-#define GROUP_DAY_MS        (24 * 3600 * INT64_C(1000))
-#define GROUP_NOBODY        (-1)
-#define GROUP_STRANGER      (-2) /* peers: the baton names a node that is not in our configuration */
-#define GROUP_NEVER_MS      INT64_MAX
-#define GROUP_ALERTS_MAX    1024                        /* of outside alarms that are told apart */
-#define GROUP_START_KEPT_MS (24 * 3600 * INT64_C(1000)) /* no start takes longer */
-#define GROUP_ALERT_MS      (24 * 3600 * INT64_C(1000)) /* not heard again: it does not stand */
-#define GROUP_WANTED_MS     (15 * 60 * INT64_C(1000))   /* what an alarm wants is tried so long */
+#define GROUP_NODES_MAX   16
+#define GROUP_PROBES_MAX  32
+#define GROUP_ACTIONS_MAX 16 /* in one list of a policy */
+#define GROUP_NAME_MAX    64
+#define GROUP_TEXT_MAX    256
+#define GROUP_MOVES_MAX   32
+#define GROUP_EFFECTS_MAX 128
+#define GROUP_DAY_MS      (24 * 3600 * INT64_C(1000))
+#define GROUP_NOBODY      (-1)
+#define GROUP_STRANGER    (-2) /* peers: the baton names a node that is not in our configuration */
+#define GROUP_NEVER_MS    INT64_MAX
+#define GROUP_ALERTS_MAX  1024                        /* of outside alarms that are told apart */
+#define GROUP_ALERT_MS    (24 * 3600 * INT64_C(1000)) /* not heard again: it does not stand */
+#define GROUP_WANTED_MS   (15 * 60 * INT64_C(1000))   /* what an alarm wants is tried so long */
 
 /* No epoch, plan or record has a larger number: what says so was never given out, and one more must
  * be possible. */
@@ -119,35 +118,37 @@ struct group_drills {
     char last[GROUP_TEXT_MAX];
 };
 
-/* What the journal remembers of a group; zeroed with holder = GROUP_NOBODY where it
- * remembers nothing. */
+/* A handover that was begun and has no end in the records. */
+struct group_open_move {
+    int kind; /* enum group_plan_kind; 0: there is none */
+    int64_t id;
+    int taker;
+    bool granted;
+};
+
+/* What a group remembers over a restart: see memory.h. Times are ms since 1970, UTC; 0: never. */
 struct group_memory {
-    bool known;     /* there is a record at all */
+    int64_t seq_max; /* highest record number; 0: there is no record */
+    int64_t plan_id_max;
     int64_t epoch;  /* the highest ever granted */
     uint64_t token; /* drawn at random for that grant; 0: not known */
     int holder;     /* node index, or GROUP_NOBODY */
+    int64_t granted_wall_ms;
+    bool forced; /* an operator chose `forced_node` although it was not fit: forced.c */
+    int forced_node;
     bool paused;
-    char paused_why[GROUP_TEXT_MAX]; /* "" where it is not known */
-    bool open;                       /* a handover was under way */
-    int64_t open_id;
-    int open_kind; /* enum group_plan_kind */
-    int open_taker;
-    bool open_granted; /* the baton had been granted for it */
-    int64_t plan_id_max;
-    int64_t seq_max; /* highest record number */
+    char paused_why[GROUP_TEXT_MAX]; /* "" if it is not known */
+    struct group_open_move open;
     int n_moves;
-    int64_t moves_ago_ms[GROUP_MOVES_MAX]; /* age of each recent unplanned handover */
-    bool forced;                           /* an operator chose the holder by force: forced.c */
+    int64_t move_wall_ms[GROUP_MOVES_MAX]; /* unplanned handovers; the newest is the last */
     struct group_drills drills;
-    char maintenance[GROUP_NODES_MAX][GROUP_TEXT_MAX]; /* see struct group_node */
-    int64_t start_ago_ms[GROUP_NODES_MAX]; /* age of the last start or remedy on each node, where
-                                              nobody saw its end; 0: none */
-    bool must_stop[GROUP_NODES_MAX];       /* see struct group_node */
-    bool told[GROUP_NODES_MAX];            /* likewise */
+    char maintenance[GROUP_NODES_MAX][GROUP_TEXT_MAX]; /* these three as in struct group_node */
+    bool must_stop[GROUP_NODES_MAX];
+    bool told[GROUP_NODES_MAX];
     uint32_t told_way[GROUP_NODES_MAX]; /* by which way it was told: see struct group_node_rules */
-    int64_t granted_ago_ms;             /* age of the last grant; 0: none, or not known */
-    int64_t alert_ago_ms[GROUP_NODES_MAX + 1]; /* age of the alarm that stands, of each node and, at
-                                                  last, of the service; 0: none */
+    int64_t start_wall_ms[GROUP_NODES_MAX]; /* of a start or remedy whose end nobody saw */
+    int64_t
+        alert_wall_ms[GROUP_NODES_MAX + 1]; /* of the alarm that stands; the last: of the service */
 };
 
 struct group_setup {
@@ -156,15 +157,15 @@ struct group_setup {
     struct group_node_rules node[GROUP_NODES_MAX];
     const struct group_rules *rules; /* copied */
     struct group_memory memory;
-    int64_t now_ms;
-    bool shadow;          /* takes no action: something else moves the service */
-    bool marks;           /* the nodes remember the last epoch: see marks.c */
-    uint64_t token;       /* marks: drawn at random, stands beside every epoch that is granted */
-    bool peers;           /* there is a Baton on every node */
-    int self;             /* peers: the node of this Baton */
-    int64_t candidate_ms; /* peers: how long a node leaves a free baton to each one before it */
-    int64_t forgot_ms;    /* peers: for so long after the start no free baton is taken, because a
-                             promise may be forgotten: one ttl with failsafe, else 0 */
+    int64_t now_ms, wall_ms; /* the same moment by the group's clock, and by that of `memory` */
+    bool shadow;             /* takes no action: something else moves the service */
+    bool marks;              /* the nodes remember the last epoch: see marks.c */
+    uint64_t token;          /* marks: drawn at random, stands beside every epoch that is granted */
+    bool peers;              /* there is a Baton on every node */
+    int self;                /* peers: the node of this Baton */
+    int64_t candidate_ms;    /* peers: how long a node leaves a free baton to each one before it */
+    int64_t forgot_ms;       /* peers: for so long after the start no free baton is taken, because a
+                                promise may be forgotten: one ttl with failsafe, else 0 */
 };
 
 #endif

@@ -32,7 +32,7 @@ static bool seen_lately(const struct group *g, struct group_effects *fx)
 bool settle_is_over(const struct group *g, struct group_effects *fx)
 {
     int64_t age_ms = g->now_ms - g->born_ms;
-    int recorded = g->memory.holder, i;
+    int recorded = g->recorded.holder, i;
     bool judged = true, serves = false;
 
     if (marks_pending(g)) {
@@ -71,8 +71,8 @@ static void mark_others_out(struct group *g, int holder)
 void settle_adopt(struct group *g, struct group_effects *fx, int node, const char *why)
 {
     struct group_node *n = &g->node[node];
-    bool by_record =
-        g->phase == GROUP_SETTLING && g->memory.known && g->memory.holder == node && g->epoch > 0;
+    bool by_record = g->phase == GROUP_SETTLING && g->recorded.known &&
+                     g->recorded.holder == node && g->epoch > 0;
     int from = g->holder;
     struct group_record *record;
 
@@ -111,31 +111,30 @@ static void close_interrupted(struct group *g, struct group_effects *fx, const c
 {
     struct group_record *record = effects_record(g, fx, GROUP_REC_PLAN_END, why);
 
-    g->memory.open = false;
-    record->plan_id = g->memory.open_id;
-    record->plan_kind = g->memory.open_kind;
+    record->plan_id = g->recorded.open.id;
+    record->plan_kind = g->recorded.open.kind;
+    g->recorded.open.kind = GROUP_PLAN_NONE;
     record->outcome = GROUP_FAIL;
-    effects_notice(fx, GROUP_NOTICE_CANCELLED, g->memory.open_taker, "%s", why);
+    effects_notice(fx, GROUP_NOTICE_CANCELLED, g->recorded.open.taker, "%s", why);
 }
 
 /* Who was granted the baton before the start still has it, and a start there that was interrupted
  * goes on: its steps are safe to run twice. */
 void settle_go_on(struct group *g, struct group_effects *fx, bool alone)
 {
-    int holder = g->memory.holder;
+    int holder = g->recorded.holder;
     struct group_node *n = &g->node[holder];
     /* What the move had stopped, or not started yet, is started in a pause, too. */
-    bool owed = g->memory.open && !g->shadow && n->whole != GROUP_YES;
+    bool owed = g->recorded.open.kind != GROUP_PLAN_NONE && !g->shadow && n->whole != GROUP_YES;
 
-    if (alone && !n->stranger && g->memory.open && g->memory.open_granted && !g->paused &&
-        !g->shadow) {
-        g->memory.open = false;
+    if (alone && !n->stranger && g->recorded.open.kind != GROUP_PLAN_NONE &&
+        g->recorded.open.granted && !g->paused && !g->shadow) {
         mark_others_out(g, holder);
         g->phase = GROUP_RUNNING;
         plan_resume(g, fx);
         return;
     }
-    if (g->memory.open) {
+    if (g->recorded.open.kind != GROUP_PLAN_NONE) {
         close_interrupted(g, fx, "interrupted by a restart: what is seen now decides");
     }
     settle_adopt(
@@ -146,13 +145,13 @@ void settle_go_on(struct group *g, struct group_effects *fx, bool alone)
 /* Nobody has the baton any more, whatever the record says. */
 void settle_release(struct group *g, struct group_effects *fx)
 {
-    if (g->memory.open) {
+    if (g->recorded.open.kind != GROUP_PLAN_NONE) {
         close_interrupted(g, fx, "interrupted by a restart: what is seen now decides");
     }
-    if (g->memory.holder != GROUP_NOBODY) {
+    if (g->recorded.holder != GROUP_NOBODY) {
         effects_record(g, fx, GROUP_REC_RELEASE, "seen stopped at start-up")->node =
-            g->memory.holder;
-        g->memory.holder = GROUP_NOBODY;
+            g->recorded.holder;
+        g->recorded.holder = GROUP_NOBODY;
     }
 }
 
@@ -176,12 +175,12 @@ void settle_again(struct group *g, struct group_effects *fx, const char *why)
         effects_look(fx, i);
     }
     if (g->phase == GROUP_RUNNING) { /* else the record is still all that is known */
-        g->memory.known = g->holder != GROUP_NOBODY;
-        g->memory.holder = g->holder;
+        g->recorded.known = g->holder != GROUP_NOBODY;
+        g->recorded.holder = g->holder;
     }
-    g->memory.paused = true; /* the record does not say whom he started */
+    g->recorded.paused = true; /* the record does not say whom he started */
     shadow_forget(g);
-    if (g->memory.open) {
+    if (g->recorded.open.kind != GROUP_PLAN_NONE) {
         close_interrupted(g, fx, "interrupted by a restart; an operator had the group in hand");
     }
     g->holder = GROUP_NOBODY;

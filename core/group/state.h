@@ -89,7 +89,7 @@ enum group_plan_kind {
     GROUP_PLAN_START,    /* start-up: nobody serves, the preferred fit node does from now on */
 };
 
-enum group_step_kind {
+enum group_step_kind {  /* journals keep these numbers: a new one comes last */
     GROUP_STEP_ASK = 0, /* hooks that may veto a planned move */
     GROUP_STEP_STOP,
     GROUP_STEP_LOOK,   /* does it serve? GROUP_NO confirms it out */
@@ -236,6 +236,14 @@ struct group_peers {
     int hold[GROUP_NODES_MAX];   /* enum group_hold of its Baton */
 };
 
+/* What the journal said at the start, as long as nothing that is seen has replaced it. */
+struct group_recorded {
+    bool known, paused;
+    int holder;
+    int64_t epoch;
+    struct group_open_move open;
+};
+
 struct group {
     char name[GROUP_NAME_MAX];
     struct group_rules rules;
@@ -266,7 +274,7 @@ struct group {
     int64_t plan_id, seq, recorded_seq;
     int n_moves;
     int64_t move_ms[GROUP_MOVES_MAX]; /* times of recent unplanned handovers */
-    struct group_memory memory;
+    struct group_recorded recorded;
     struct group_alerts alerts;
     int moved_to;          /* who had the baton last */
     int64_t moved_ms;      /* since when he has it; INT64_MIN: longer than anybody remembers */

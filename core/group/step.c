@@ -33,6 +33,7 @@ static struct group_record *record_any(
     record->epoch = plan->epoch;
     record->node = step->node;
     record->step = index;
+    record->step_kind = step->kind;
     record->attempt = step->attempt;
     if (kind == GROUP_REC_STEP_BEGIN && step->row != NULL) {
         record->row = step->row->id;

@@ -324,6 +324,9 @@ static void fill_record(
     copy(to->text, sizeof to->text, record->text);
     to->value[0] = record->kind == GROUP_REC_DRILL || record->value[0] > 0 ? record->value[0] : -1;
     to->value[1] = record->kind == GROUP_REC_DRILL ? record->value[1] : -1;
+    if (record->kind == GROUP_REC_STEP_BEGIN || record->kind == GROUP_REC_STEP_END) {
+        to->value[0] = (int64_t)record->step_kind + 1;
+    }
 }
 
 void journal_record(
@@ -370,9 +373,9 @@ void journal_history(
 
 enum baton_err journal_recall(
     struct journal *journal, const char *group, const char *const *node_names, int n_nodes,
-    int64_t wall_ms, struct group_memory *memory, struct baton_error *error)
+    struct group_memory *memory, struct baton_error *error)
 {
-    struct recall recall = {group, node_names, n_nodes, wall_ms, memory, false};
+    struct recall recall = {group, node_names, n_nodes, memory, false};
     struct job *job = calloc(1, sizeof *job);
     enum baton_err err;
 

@@ -26,7 +26,6 @@ struct recall { /* on the stack of the one who waits */
     const char *group;
     const char *const *node_names;
     int n_nodes;
-    int64_t wall_ms;
     struct group_memory *memory;
     bool done;
 };

@@ -41,6 +41,17 @@ static int64_t value_at(sqlite3_stmt *stmt, int column)
                                                             : sqlite3_column_int64(stmt, column);
 }
 
+/* Older versions kept the kind of a step only as the first word of its name. */
+static enum group_step_kind step_kind_of(const struct group_record *record)
+{
+    if (record->value[0] > 0) {
+        return (enum group_step_kind)(record->value[0] - 1);
+    }
+    return strncmp(record->name, "start", 5) == 0    ? GROUP_STEP_START
+           : strncmp(record->name, "remedy", 6) == 0 ? GROUP_STEP_REMEDY
+                                                     : GROUP_STEP_LOOK;
+}
+
 /* False where the row has numbers that were never given. */
 static bool read_record(
     sqlite3_stmt *stmt, const char *const *names, int n_nodes, struct group_record *record)
@@ -59,6 +70,9 @@ static bool read_record(
     snprintf(record->text, sizeof record->text, "%s", text_at(stmt, 8));
     record->value[0] = value_at(stmt, 10);
     record->value[1] = value_at(stmt, 11);
+    if (record->kind == GROUP_REC_STEP_BEGIN || record->kind == GROUP_REC_STEP_END) {
+        record->step_kind = step_kind_of(record);
+    }
     return record->seq >= 0 && record->seq <= GROUP_NUMBER_MAX && record->epoch >= 0 &&
            record->epoch <= GROUP_NUMBER_MAX && record->plan_id >= 0 &&
            record->plan_id <= GROUP_NUMBER_MAX;
@@ -66,7 +80,7 @@ static bool read_record(
 
 /* A note or a step of a node that is no more is nobody's. Who had the baton is told by his name. */
 static void take(
-    struct group_recall *recall, struct group_record *record, const char *node, int64_t wall_ms,
+    struct group_memory *memory, struct group_record *record, const char *node, int64_t wall_ms,
     char stranger[GROUP_NAME_MAX])
 {
     bool gone = record->node == STRANGER;
@@ -78,12 +92,12 @@ static void take(
         record->kind = GROUP_REC_HOLD;
     }
     record->node = gone ? GROUP_NOBODY : record->node;
-    group_memory_take(recall, record, wall_ms > 0 ? wall_ms : 1); /* 0 means: never */
+    group_memory_take(memory, record, wall_ms > 0 ? wall_ms : 1); /* 0 means: never */
 }
 
 static enum baton_err take_all(
     struct store *store, sqlite3_stmt *stmt, const char *const *names, int n_nodes,
-    struct group_recall *recall, char stranger[GROUP_NAME_MAX], struct baton_error *error)
+    struct group_memory *memory, char stranger[GROUP_NAME_MAX], struct baton_error *error)
 {
     struct group_record record;
     int rc;
@@ -93,14 +107,14 @@ static enum baton_err take_all(
             return store_damaged(
                 store->file, "its records have numbers that were never given", error);
         }
-        take(recall, &record, text_at(stmt, 5), sqlite3_column_int64(stmt, 9), stranger);
+        take(memory, &record, text_at(stmt, 5), sqlite3_column_int64(stmt, 9), stranger);
     }
     return rc == SQLITE_DONE ? BATON_OK : store_fail(store, "read", error);
 }
 
 enum baton_err store_recall(
     struct store *store, const char *group, const char *const *node_names, int n_nodes,
-    int64_t wall_ms, struct group_memory *memory, struct baton_error *error)
+    struct group_memory *memory, struct baton_error *error)
 {
     /* Without room on the disk a journal of an older Baton has no values yet. */
     const char *sql =
@@ -110,17 +124,15 @@ enum baton_err store_recall(
             : "SELECT seq, kind, epoch, plan, plan_kind, node, name, outcome, text, wall_ms,"
               " NULL, NULL FROM record WHERE grp = ?1 ORDER BY seq";
     char stranger[GROUP_NAME_MAX] = "";
-    struct group_recall recall;
     sqlite3_stmt *stmt = NULL;
     enum baton_err err = store_prepare(store, sql, &stmt, error);
 
-    group_memory_init(&recall);
+    group_memory_init(memory);
     if (err == BATON_OK) {
         sqlite3_bind_text(stmt, 1, group, -1, SQLITE_STATIC);
-        err = take_all(store, stmt, node_names, n_nodes, &recall, stranger, error);
+        err = take_all(store, stmt, node_names, n_nodes, memory, stranger, error);
     }
     sqlite3_finalize(stmt);
-    group_memory_now(&recall, wall_ms, memory);
     if (err == BATON_OK && stranger[0] != '\0') {
         err = baton_fail(
             error, BATON_INVALID,

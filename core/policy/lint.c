@@ -334,7 +334,7 @@ static void set_stage(struct lint *lint, int holder)
         .name = site->group,
         .n_nodes = site->n_nodes,
         .rules = &rules,
-        .memory = {.known = holder != GROUP_NOBODY, .holder = holder, .epoch = 1},
+        .memory = {.seq_max = holder != GROUP_NOBODY, .holder = holder, .epoch = 1},
         .now_ms = LINT_DAY_MS,
     };
     struct baton_error error;

@@ -15,7 +15,7 @@ static void keep(struct pool_member *member);
 
 static bool keep_is_open(const struct pool_member *member)
 {
-    return member->recall != NULL;
+    return member->memory != NULL;
 }
 
 /* ---- Both have it -------------------------------------------------------------------------- */
@@ -87,8 +87,8 @@ static void keep(struct pool_member *member)
         return;
     }
     if (member->text == NULL) {
-        member->text = kept_write(member->recall, pool_group_of(member));
-        member->text_seq = member->recall->seq_max;
+        member->text = kept_write(member->memory, pool_group_of(member));
+        member->text_seq = member->memory->seq_max;
     }
     member->keeping = pool_ask(
         member->pool, WORLD_POOL_KEEP, member, member->text, KEEP_TIMEOUT_MS, kept, member);
@@ -97,7 +97,7 @@ static void keep(struct pool_member *member)
 bool keep_is_done(const struct pool_member *member)
 {
     return !keep_is_open(member) ||
-           (member->text == NULL && member->recall->seq_max <= member->seq);
+           (member->text == NULL && member->memory->seq_max <= member->seq);
 }
 
 void keep_begin(struct pool_member *member, const char *text, int64_t revision)
@@ -106,14 +106,14 @@ void keep_begin(struct pool_member *member, const char *text, int64_t revision)
     int group = (int)(member - member->pool->member);
     bool known = text[0] != '\0';
 
-    member->recall = memory_zeroed(1, sizeof *member->recall);
-    group_memory_init(member->recall);
+    member->memory = memory_zeroed(1, sizeof *member->memory);
+    group_memory_init(member->memory);
     if (known) {
-        kept_read(text, pool_group_of(member), member->recall);
+        kept_read(text, pool_group_of(member), member->memory);
     }
     member->revision = revision;
     member->seq = -1;
-    setup->took(setup->arg, group, known, member->recall);
+    setup->took(setup->arg, group, known, member->memory);
     keep(member);
 }
 
@@ -122,8 +122,8 @@ void keep_end(struct pool_member *member)
     pool_stop(member->pool, &member->keeping);
     free(member->text);
     member->text = NULL;
-    memory_free(member->recall);
-    member->recall = NULL;
+    memory_free(member->memory);
+    member->memory = NULL;
     settle(member);
 }
 
@@ -171,7 +171,7 @@ void keep_record(
     }
     job = memory_zeroed(1, sizeof *job);
     for (i = 0; i < count; i++) {
-        group_memory_take(member->recall, &records[i], wall_ms);
+        group_memory_take(member->memory, &records[i], wall_ms);
     }
     *job = (struct pool_job){
         .member = member, .seq = records[count - 1].seq, .done = done, .arg = arg};

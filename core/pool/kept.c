@@ -16,21 +16,16 @@ static json_t *node_json(const struct pool_group *group, int node)
     return node >= 0 && node < group->n_nodes ? text_json(group->node[node]) : json_null();
 }
 
-static json_t *open_json(const struct group_recall *recall, const struct pool_group *group)
+/* A list, as older versions kept several. */
+static json_t *open_json(const struct group_open_move *open, const struct pool_group *group)
 {
-    json_t *all = json_array();
-    int i;
-
-    for (i = 0; i < recall->n_open; i++) {
-        const struct group_recall_plan *plan = &recall->open[i];
-
-        json_array_append_new(
-            all, json_pack(
-                     "{s:I, s:s, s:o, s:b}", "id", (json_int_t)plan->id, "kind",
-                     group_plan_name((enum group_plan_kind)plan->kind), "taker",
-                     node_json(group, plan->taker), "granted", (int)plan->granted));
+    if (open->kind == GROUP_PLAN_NONE) {
+        return json_array();
     }
-    return all;
+    return json_pack(
+        "[{s:I, s:s, s:o, s:b}]", "id", (json_int_t)open->id, "kind",
+        group_plan_name((enum group_plan_kind)open->kind), "taker", node_json(group, open->taker),
+        "granted", (int)open->granted);
 }
 
 static json_t *times_json(const int64_t *time, int count)
@@ -59,13 +54,13 @@ static json_t *nodes_json(const int64_t *time, const struct pool_group *group)
 }
 
 /* The service's own is the one without a name. */
-static json_t *alerts_json(const struct group_recall *recall, const struct pool_group *group)
+static json_t *alerts_json(const struct group_memory *memory, const struct pool_group *group)
 {
-    json_t *all = nodes_json(recall->alert_wall_ms, group);
+    json_t *all = nodes_json(memory->alert_wall_ms, group);
 
-    if (recall->alert_wall_ms[GROUP_NODES_MAX] > 0) {
+    if (memory->alert_wall_ms[GROUP_NODES_MAX] > 0) {
         json_object_set_new(
-            all, "", json_integer((json_int_t)recall->alert_wall_ms[GROUP_NODES_MAX]));
+            all, "", json_integer((json_int_t)memory->alert_wall_ms[GROUP_NODES_MAX]));
     }
     return all;
 }
@@ -80,7 +75,7 @@ static json_t *drills_json(const struct group_drills *drills)
 }
 
 /* What was said or begun of each server, and is not over. */
-static json_t *servers_json(const struct group_recall *recall, const struct pool_group *group)
+static json_t *servers_json(const struct group_memory *memory, const struct pool_group *group)
 {
     json_t *all = json_object();
     int i;
@@ -89,25 +84,26 @@ static json_t *servers_json(const struct group_recall *recall, const struct pool
         json_object_set_new(
             all, group->node[i],
             json_pack(
-                "{s:o, s:b, s:b, s:I}", "maintenance", text_json(recall->maintenance[i]),
-                "must_stop", (int)recall->must_stop[i], "told", (int)recall->told[i], "told_way",
-                (json_int_t)recall->told_way[i]));
+                "{s:o, s:b, s:b, s:I}", "maintenance", text_json(memory->maintenance[i]),
+                "must_stop", (int)memory->must_stop[i], "told", (int)memory->told[i], "told_way",
+                (json_int_t)memory->told_way[i]));
     }
     return all;
 }
 
-char *kept_write(const struct group_recall *recall, const struct pool_group *group)
+char *kept_write(const struct group_memory *memory, const struct pool_group *group)
 {
     json_t *object = json_pack(
         "{s:i, s:I, s:I, s:I, s:o, s:o, s:b, s:o, s:o, s:o, s:I, s:o, s:o, s:o, s:o, s:o}",
-        "version", KEPT_VERSION, "seq", (json_int_t)recall->seq_max, "plan",
-        (json_int_t)recall->plan_id_max, "epoch", (json_int_t)recall->epoch, "token",
-        json_sprintf("%016" PRIx64, recall->token), "holder", node_json(group, recall->holder),
-        "paused", (int)recall->paused, "paused_why", text_json(recall->paused_why), "open",
-        open_json(recall, group), "moves", times_json(recall->move_wall_ms, recall->n_moves),
-        "granted", (json_int_t)recall->granted_wall_ms, "alerts", alerts_json(recall, group),
-        "drills", drills_json(&recall->drills), "starts", nodes_json(recall->start_wall_ms, group),
-        "forced", node_json(group, recall->forced), "servers", servers_json(recall, group));
+        "version", KEPT_VERSION, "seq", (json_int_t)memory->seq_max, "plan",
+        (json_int_t)memory->plan_id_max, "epoch", (json_int_t)memory->epoch, "token",
+        json_sprintf("%016" PRIx64, memory->token), "holder", node_json(group, memory->holder),
+        "paused", (int)memory->paused, "paused_why", text_json(memory->paused_why), "open",
+        open_json(&memory->open, group), "moves", times_json(memory->move_wall_ms, memory->n_moves),
+        "granted", (json_int_t)memory->granted_wall_ms, "alerts", alerts_json(memory, group),
+        "drills", drills_json(&memory->drills), "starts", nodes_json(memory->start_wall_ms, group),
+        "forced", node_json(group, memory->forced ? memory->forced_node : GROUP_NOBODY), "servers",
+        servers_json(memory, group));
     char *text = json_dumps(object, JSON_COMPACT);
 
     json_decref(object);
@@ -140,22 +136,14 @@ static int node_of(const struct pool_group *group, const char *name)
     return GROUP_NOBODY;
 }
 
-static void read_open(
-    const json_t *object, const struct pool_group *group, struct group_recall *recall)
+static struct group_open_move read_open(const json_t *all, const struct pool_group *group)
 {
-    const json_t *all = json_object_get(object, "open"), *one;
-    size_t i;
+    const json_t *last = json_array_get(all, json_array_size(all) - 1);
 
-    json_array_foreach(all, i, one)
-    {
-        if (i < GROUP_OPEN_MAX) {
-            recall->open[recall->n_open++] = (struct group_recall_plan){
-                number(one, "id"),
-                (int)group_plan_named(json_string_value(json_object_get(one, "kind"))),
-                node_of(group, json_string_value(json_object_get(one, "taker"))),
-                json_is_true(json_object_get(one, "granted"))};
-        }
-    }
+    return (struct group_open_move){
+        (int)group_plan_named(json_string_value(json_object_get(last, "kind"))), number(last, "id"),
+        node_of(group, json_string_value(json_object_get(last, "taker"))),
+        json_is_true(json_object_get(last, "granted"))};
 }
 
 static void read_nodes(json_t *object, const struct pool_group *group, int64_t *time, int count)
@@ -174,7 +162,7 @@ static void read_nodes(json_t *object, const struct pool_group *group, int64_t *
 }
 
 static void read_times(
-    const json_t *object, const struct pool_group *group, struct group_recall *recall)
+    const json_t *object, const struct pool_group *group, struct group_memory *memory)
 {
     const json_t *moves = json_object_get(object, "moves"), *one;
     size_t i;
@@ -182,16 +170,16 @@ static void read_times(
     json_array_foreach(moves, i, one)
     {
         if (i < GROUP_MOVES_MAX) {
-            recall->move_wall_ms[recall->n_moves++] = (int64_t)json_integer_value(one);
+            memory->move_wall_ms[memory->n_moves++] = (int64_t)json_integer_value(one);
         }
     }
     read_nodes(
-        json_object_get(object, "alerts"), group, recall->alert_wall_ms, GROUP_NODES_MAX + 1);
-    read_nodes(json_object_get(object, "starts"), group, recall->start_wall_ms, GROUP_NODES_MAX);
+        json_object_get(object, "alerts"), group, memory->alert_wall_ms, GROUP_NODES_MAX + 1);
+    read_nodes(json_object_get(object, "starts"), group, memory->start_wall_ms, GROUP_NODES_MAX);
 }
 
 static void read_servers(
-    json_t *object, const struct pool_group *group, struct group_recall *recall)
+    json_t *object, const struct pool_group *group, struct group_memory *memory)
 {
     const char *name;
     json_t *value;
@@ -201,11 +189,11 @@ static void read_servers(
         int node = node_of(group, name);
 
         if (node != GROUP_NOBODY) {
-            copy(recall->maintenance[node], GROUP_TEXT_MAX, value, "maintenance");
-            recall->must_stop[node] = json_is_true(json_object_get(value, "must_stop"));
-            recall->told_way[node] =
+            copy(memory->maintenance[node], GROUP_TEXT_MAX, value, "maintenance");
+            memory->must_stop[node] = json_is_true(json_object_get(value, "must_stop"));
+            memory->told_way[node] =
                 (uint32_t)json_integer_value(json_object_get(value, "told_way"));
-            recall->told[node] = json_is_true(json_object_get(value, "told"));
+            memory->told[node] = json_is_true(json_object_get(value, "told"));
         }
     }
 }
@@ -229,42 +217,43 @@ static bool is_counted(int64_t value)
     return value >= 0 && value <= GROUP_NUMBER_MAX;
 }
 
-void kept_read(const char *text, const struct pool_group *group, struct group_recall *recall)
+void kept_read(const char *text, const struct pool_group *group, struct group_memory *memory)
 {
     json_error_t error;
     json_t *object = json_loads(text, JSON_REJECT_DUPLICATES, &error);
     const char *holder = json_string_value(json_object_get(object, "holder"));
     const char *token = json_string_value(json_object_get(object, "token"));
 
-    group_memory_init(recall);
-    recall->seq_max = number(object, "seq");
-    recall->plan_id_max = number(object, "plan");
-    recall->epoch = number(object, "epoch");
-    if (number(object, "version") != KEPT_VERSION || !is_counted(recall->seq_max) ||
-        !is_counted(recall->plan_id_max) || !is_counted(recall->epoch)) {
-        group_memory_init(recall);
-        recall->paused = true;
+    group_memory_init(memory);
+    memory->seq_max = number(object, "seq");
+    memory->plan_id_max = number(object, "plan");
+    memory->epoch = number(object, "epoch");
+    if (number(object, "version") != KEPT_VERSION || !is_counted(memory->seq_max) ||
+        !is_counted(memory->plan_id_max) || !is_counted(memory->epoch)) {
+        group_memory_init(memory);
+        memory->paused = true;
         snprintf(
-            recall->paused_why, sizeof recall->paused_why,
+            memory->paused_why, sizeof memory->paused_why,
             "what another controller kept of this group can't be read: %.100s",
             object == NULL ? error.text : "it is of another version, or damaged");
         json_decref(object);
         return;
     }
-    recall->token = token != NULL ? strtoull(token, NULL, 16) : 0;
-    recall->holder = node_of(group, holder);
-    recall->paused = json_is_true(json_object_get(object, "paused"));
-    copy(recall->paused_why, sizeof recall->paused_why, object, "paused_why");
-    recall->granted_wall_ms = number(object, "granted");
-    recall->forced = node_of(group, json_string_value(json_object_get(object, "forced")));
-    read_open(object, group, recall);
-    read_times(object, group, recall);
-    read_servers(json_object_get(object, "servers"), group, recall);
-    read_drills(json_object_get(object, "drills"), &recall->drills);
-    if (holder != NULL && recall->holder == GROUP_NOBODY) {
-        recall->paused = true;
+    memory->token = token != NULL ? strtoull(token, NULL, 16) : 0;
+    memory->holder = node_of(group, holder);
+    memory->paused = json_is_true(json_object_get(object, "paused"));
+    copy(memory->paused_why, sizeof memory->paused_why, object, "paused_why");
+    memory->granted_wall_ms = number(object, "granted");
+    memory->forced_node = node_of(group, json_string_value(json_object_get(object, "forced")));
+    memory->forced = memory->forced_node != GROUP_NOBODY;
+    memory->open = read_open(json_object_get(object, "open"), group);
+    read_times(object, group, memory);
+    read_servers(json_object_get(object, "servers"), group, memory);
+    read_drills(json_object_get(object, "drills"), &memory->drills);
+    if (holder != NULL && memory->holder == GROUP_NOBODY) {
+        memory->paused = true;
         snprintf(
-            recall->paused_why, sizeof recall->paused_why,
+            memory->paused_why, sizeof memory->paused_why,
             "%.64s had the baton, and this configuration has no such node: make sure that it does "
             "not serve",
             holder);

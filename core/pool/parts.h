@@ -34,7 +34,7 @@ struct pool_member { /* a group */
     uint64_t request; /* TAKE or GIVE */
     int64_t again_ms; /* not asked for before */
     /* While it is ours, and until the store has the last records: */
-    struct group_recall *recall;
+    struct group_memory *memory;
     int64_t revision; /* of what is kept */
     int64_t seq;      /* of the last record in that; -1: nothing of ours is there yet */
     char *text;       /* on its way there … */
@@ -100,8 +100,8 @@ void keep_record(
 /* ---- kept.c ------------------------------------------------------------------------------- */
 
 /* As JSON, nodes by their names; malloc'd. */
-char *kept_write(const struct group_recall *recall, const struct pool_group *group);
+char *kept_write(const struct group_memory *memory, const struct pool_group *group);
 /* What can't be understood pauses the group, and says why. */
-void kept_read(const char *text, const struct pool_group *group, struct group_recall *recall);
+void kept_read(const char *text, const struct pool_group *group, struct group_memory *memory);
 
 #endif

@@ -35,9 +35,9 @@ struct pool_group {
     const char *node[GROUP_NODES_MAX];
 };
 
-/* The group is this one's: watch it. `recall` is what the last one kept; where nobody did (`known`
+/* The group is this one's: watch it. `memory` is what the last one kept; where nobody did (`known`
  * false) it is to be filled with what is known here. Numbers of records and plans may be raised. */
-typedef void pool_took_fn(void *arg, int group, bool known, struct group_recall *recall);
+typedef void pool_took_fn(void *arg, int group, bool known, struct group_memory *memory);
 /* It is not any more: its controller has to be gone when this returns. */
 typedef void pool_lost_fn(void *arg, int group, const char *why);
 /* Is something under way there, so that it can't be given now? */

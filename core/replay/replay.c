@@ -54,7 +54,6 @@ static void remember(const struct replay *r, struct group_memory *memory)
 {
     const struct group *group = controller_group(r->controller);
 
-    memory->known = group->seq > 0;
     memory->epoch = group->epoch;
     memory->holder = group->holder;
     memory->plan_id_max = group->plan_id;
@@ -80,7 +79,7 @@ static enum baton_err begin(struct replay *r, struct baton_error *error)
     struct controller_setup setup = {
         .name = r->setup.group,
         .n_nodes = r->setup.n_nodes,
-        .memory = {.holder = GROUP_NOBODY, .open_taker = GROUP_NOBODY},
+        .memory = {.holder = GROUP_NOBODY},
         .world = &r->clock.world,
         .shadow = true,
         .fed = true,

@@ -120,7 +120,7 @@ static uint64_t mix_group(uint64_t hash, const struct group *g, int64_t now_ms)
     hash = mix_left(hash, now_ms, g->rest_until_ms);
     if (g->phase == GROUP_SETTLING) {
         hash = mix_age(hash, now_ms, g->born_ms);
-        hash = mix(hash, (uint64_t)(g->memory.holder + 1) << 1 | g->memory.open);
+        hash = mix(hash, (uint64_t)(g->recorded.holder + 1) << 8 | (uint64_t)g->recorded.open.kind);
     }
     for (i = 0; i < g->n_moves; i++) {
         hash = mix_left(hash, now_ms, g->move_ms[i] + GROUP_DAY_MS);
@@ -154,17 +154,12 @@ static uint64_t mix_peers(uint64_t hash, const struct group *g, int64_t now_ms)
 }
 
 /* What a daemon that starts now would know. */
-static uint64_t mix_recall(uint64_t hash, const struct group_recall *recall)
+static uint64_t mix_memory(uint64_t hash, const struct group_memory *memory)
 {
-    int i;
-
-    hash = mix(hash, (uint64_t)(recall->holder + 1) << 8 | recall->paused);
-    for (i = 0; i < recall->n_open; i++) {
-        hash =
-            mix(hash, (uint64_t)recall->open[i].kind << 16 |
-                          (uint64_t)(recall->open[i].taker + 1) << 8 | recall->open[i].granted);
-    }
-    return hash;
+    hash = mix(hash, (uint64_t)(memory->holder + 1) << 8 | memory->paused);
+    return mix(
+        hash, (uint64_t)memory->open.kind << 16 | (uint64_t)(memory->open.taker + 1) << 8 |
+                  memory->open.granted);
 }
 
 static uint64_t mix_seat(uint64_t hash, const struct run *run, int index)
@@ -173,7 +168,7 @@ static uint64_t mix_seat(uint64_t hash, const struct run *run, int index)
     int64_t now_ms = world_now_ms(sim_door(run->sim, seat->place));
 
     hash = mix(hash, (uint64_t)(seat->controller != NULL) << 1 | seat->home_down);
-    hash = mix_recall(hash, &seat->recall);
+    hash = mix_memory(hash, &seat->memory);
     if (seat->controller != NULL) {
         const struct group *g = controller_group(seat->controller);
 

@@ -137,7 +137,7 @@ static enum baton_err restart_with_machine(struct run *run, int node, struct bat
 
     seat_kill(run, seat, true);
     if (run_among_peers(run)) {
-        group_memory_init(&run->seat[seat].recall);
+        group_memory_init(&run->seat[seat].memory);
     }
     return start_again(run, seat, error);
 }

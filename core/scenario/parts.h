@@ -142,7 +142,7 @@ struct run_seat { /* of a Baton: the one controller, or among peers the one on a
     int node;                      /* among peers; else GROUP_NOBODY */
     struct policy_site site;       /* as it sees it */
     struct controller *controller; /* NULL: the daemon is down */
-    struct group_recall recall;    /* what its journal knows */
+    struct group_memory memory;    /* what its journal knows */
     bool home_down;                /* it is down because its machine is */
 };
 

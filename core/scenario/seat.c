@@ -91,7 +91,7 @@ void seat_init(struct run *run)
         seat->run = run;
         seat->node = run_among_peers(run) ? i : GROUP_NOBODY;
         seat->place = run_among_peers(run) ? SIM_NODE + i : SIM_CONTROLLER;
-        group_memory_init(&seat->recall);
+        group_memory_init(&seat->memory);
         see(run, i);
     }
 }
@@ -156,7 +156,7 @@ static void set_up(struct run *run, int index, struct controller_setup *setup)
         setup->failsafe = peers->failsafe;
         setup->guardian = peers->guardian;
     }
-    group_memory_now(&seat->recall, world->ops->wall_ms(world), &setup->memory);
+    setup->memory = seat->memory;
 }
 
 enum baton_err seat_start(struct run *run, int index, struct baton_error *error)

@@ -278,7 +278,7 @@ static void recorded(struct run *run, const struct sim_told *told)
     for (i = 0; i < told->n_records; i++) {
         const struct group_record *record = &told->record[i];
 
-        group_memory_take(&seat->recall, record, wall_ms);
+        group_memory_take(&seat->memory, record, wall_ms);
         if (run_among_peers(run)) {
             continue;
         }

@@ -9,8 +9,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#define WALL_MS INT64_C(1764021600000)
-
 const char *remember_file(void)
 {
     static char file[96];
@@ -50,7 +48,7 @@ static void recall(const char *from)
     int64_t id;
 
     if (store_open(from, &store, &error) == BATON_OK) {
-        if (store_recall(store, "mail", nodes, 2, WALL_MS, &memory, &error) == BATON_OK) {
+        if (store_recall(store, "mail", nodes, 2, &memory, &error) == BATON_OK) {
             begin_with(&memory);
         }
         store_last_id(store, &id, &error);

@@ -57,9 +57,7 @@ void story_begin(struct story *s, int n_nodes)
     int i;
 
     memset(s, 0, sizeof *s);
-    s->memory.holder = GROUP_NOBODY;
-    s->memory.open_taker = GROUP_NOBODY;
-    group_memory_init(&s->recall);
+    group_memory_init(&s->memory);
     s->now_ms = 1000;
     s->look_every_ms = 2000;
     s->step_ms = 100;
@@ -68,27 +66,16 @@ void story_begin(struct story *s, int n_nodes)
         s->node[i] = (struct story_node){
             .up = true, .verdict = GROUP_YES, .verdict_why = "all well", .fence_outcome = GROUP_OK};
     }
-    s->memory.n_moves = n_nodes; /* only until story_boot */
-}
-
-static void remember_more(struct story *s)
-{
-    struct group_memory memory;
-
-    group_memory_now(&s->recall, s->now_ms, &memory);
-    s->memory.n_moves = memory.n_moves;
-    memcpy(s->memory.moves_ago_ms, memory.moves_ago_ms, sizeof memory.moves_ago_ms);
-    s->memory.forced = memory.forced;
-    s->memory.granted_ago_ms = memory.granted_ago_ms;
+    s->n_nodes = n_nodes;
 }
 
 void story_boot(struct story *s)
 {
-    struct group_setup setup = {.name = "mail", .rules = &s->rules, .now_ms = s->now_ms};
+    struct group_setup setup = {
+        .name = "mail", .rules = &s->rules, .now_ms = s->now_ms, .wall_ms = s->now_ms};
     struct baton_error error;
-    int i, n_nodes = s->group != NULL ? s->group->n_nodes : s->memory.n_moves;
+    int i, n_nodes = s->n_nodes;
 
-    remember_more(s);
     group_free(s->group);
     memset(s->run, 0, sizeof s->run);
     memset(&s->late, 0, sizeof s->late);
@@ -132,63 +119,15 @@ static void watch_truth(struct story *s)
 /* What a journal would remember, had the daemon died now. */
 static void remember(struct story *s, const struct group_record *r)
 {
-    struct group_memory *m = &s->memory;
     size_t used = strlen(s->rows);
 
     if (r->kind != GROUP_REC_TRANSITION && r->row != 0) {
         snprintf(s->rows + used, sizeof s->rows - used, " %d", r->row);
     }
-    group_memory_take(&s->recall, r, s->now_ms);
-    memcpy(m->must_stop, s->recall.must_stop, sizeof m->must_stop);
-    memcpy(m->told, s->recall.told, sizeof m->told);
-    m->known = true;
-    m->seq_max = r->seq;
-    switch (r->kind) {
-    case GROUP_REC_GRANT:
-        ck_assert_msg(
-            r->epoch > m->epoch, "epoch %lld after %lld", (long long)r->epoch, (long long)m->epoch);
-        m->epoch = r->epoch;
-        m->holder = r->node;
-        m->open_granted = m->open && r->plan_id == m->open_id;
-        break;
-    case GROUP_REC_RELEASE:
-        m->holder = GROUP_NOBODY;
-        break;
-    case GROUP_REC_PLAN_BEGIN:
-        m->plan_id_max = r->plan_id;
-        if (r->plan_kind == GROUP_PLAN_FAILOVER || r->plan_kind == GROUP_PLAN_FAILBACK ||
-            r->plan_kind == GROUP_PLAN_MOVE || r->plan_kind == GROUP_PLAN_START) {
-            m->open = true;
-            m->open_granted = false;
-            m->open_id = r->plan_id;
-            m->open_kind = r->plan_kind;
-            m->open_taker = r->node;
-        }
-        break;
-    case GROUP_REC_PLAN_END:
-        if (m->open && r->plan_id == m->open_id) {
-            m->open = false;
-        }
-        break;
-    case GROUP_REC_STEP_BEGIN:
-    case GROUP_REC_STEP_END:
-        if (group_memory_starts(r->name) &&
-            (r->kind == GROUP_REC_STEP_BEGIN || r->outcome != GROUP_UNKNOWN)) {
-            m->start_ago_ms[r->node] = r->kind == GROUP_REC_STEP_BEGIN;
-        }
-        break;
-    case GROUP_REC_PAUSE:
-        m->paused = true;
-        break;
-    case GROUP_REC_RESUME:
-        m->paused = false;
-        break;
-    case GROUP_REC_NOTE:
-        memcpy(m->maintenance, s->recall.maintenance, sizeof m->maintenance);
-        break;
-    default:
-        break;
+    if (r->kind == GROUP_REC_GRANT && r->epoch <= s->memory.epoch) {
+        ck_abort_msg("epoch %lld after %lld", (long long)r->epoch, (long long)s->memory.epoch);
     }
+    group_memory_take(&s->memory, r, s->now_ms);
 }
 
 static void trace_effect(struct story *s, const struct group_effect *e)

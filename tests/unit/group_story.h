@@ -65,10 +65,10 @@ struct story {
     int64_t journal_ms;    /* the journal is written, or tried again, then */
     int64_t die_at_record; /* stop answering records after this seq: kill -9 */
     bool dead;
-    struct group_memory memory; /* what the journal remembers … */
-    struct group_recall recall; /* … and what else it remembers */
-    int two_served;             /* instants at which two nodes served */
-    int made_two;               /* starts by the group beside one that served, not unseen by hand */
+    struct group_memory memory; /* what the journal remembers */
+    int n_nodes;
+    int two_served; /* instants at which two nodes served */
+    int made_two;   /* starts by the group beside one that served, not unseen by hand */
     bool steps_in_trace;
     char trace[STORY_TRACE_MAX];
     char rows[64]; /* of the table of decisions, one for each step that was recorded: " 46 80" */

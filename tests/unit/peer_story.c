@@ -72,7 +72,7 @@ void peer_story_begin(struct peer_story *s, int n_nodes)
         s->node[i].down = true;
         s->node[i].verdict = GROUP_YES;
         s->node[i].verdict_why = "all well";
-        group_memory_init(&s->node[i].recall);
+        group_memory_init(&s->node[i].memory);
     }
 }
 
@@ -534,7 +534,7 @@ static void write_journal(struct peer_story *s, int node)
 
     ev.u.recorded.why = "no space left on device";
     for (i = 0; i < n->n_waiting && !n->journal_full; i++) {
-        group_memory_take(&n->recall, &n->waiting[i], s->now_ms);
+        group_memory_take(&n->memory, &n->waiting[i], s->now_ms);
         ev.u.recorded.seq = n->waiting[i].seq;
     }
     n->journal_ms = s->now_ms + 2000;
@@ -782,7 +782,8 @@ void peer_story_boot(struct peer_story *s, int node)
     setup.self = node;
     setup.candidate_ms = 2000;
     setup.forgot_ms = s->failsafe ? PEER_TTL_MS : 0;
-    group_memory_now(&n->recall, s->now_ms, &setup.memory);
+    setup.memory = n->memory;
+    setup.wall_ms = s->now_ms;
     ck_assert_msg(group_new(&setup, &n->group, &error) == BATON_OK, "%s", error.text);
     ev.u.proven.stop_at_ms = n->guard_ms != 0 ? n->guard_ms - PEER_STOP_MS : 0;
     ev.u.proven.why = "the guardian";

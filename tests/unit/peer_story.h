@@ -83,7 +83,7 @@ struct peer_node {
     const char *verdict_why;
     struct group *group;
     struct group_effects fx;
-    struct group_recall recall; /* its journal */
+    struct group_memory memory; /* its journal */
     struct group_record waiting[PEER_WAIT_MAX];
     int n_waiting;
     int64_t journal_ms;

@@ -211,9 +211,7 @@ static enum baton_err recall(struct group_memory *memory, struct baton_error *er
     struct journal_setup setup = {bench.directory, bench.base, bench.keep_ms};
     enum baton_err err = journal_open(&setup, &bench.journal, error);
 
-    return err == BATON_OK
-               ? journal_recall(bench.journal, "mail", nodes, 2, BENCH_WALL_MS, memory, error)
-               : err;
+    return err == BATON_OK ? journal_recall(bench.journal, "mail", nodes, 2, memory, error) : err;
 }
 
 static enum baton_err tell_journal(struct baton_error *error)

@@ -708,9 +708,11 @@ END_TEST
 START_TEST(an_alarm_from_before_the_restart_is_known_after_it)
 {
     struct group_memory memory = {.holder = GROUP_NOBODY};
+    struct world *world;
 
-    memory.alert_ago_ms[1] = 5000;
     with_alerts("observe");
+    world = sim_door(sim, SIM_CONTROLLER);
+    memory.alert_wall_ms[1] = world->ops->wall_ms(world) - 5000;
     start_with(memory);
     sim_run(sim, 10000);
     ck_assert_int_eq(said_of(1), GROUP_FAIL);

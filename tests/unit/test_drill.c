@@ -29,7 +29,7 @@ static struct sim *sim;
 static struct world *shadow;
 static struct controller *controller;
 static struct policy_site site;
-static struct group_recall recall;
+static struct group_memory memory;
 static const char *lua;
 static char story[4096];
 static struct baton_error error;
@@ -74,7 +74,7 @@ static void on_told(void *arg, const struct sim_told *told)
 
     (void)arg;
     for (i = 0; told->kind == SIM_TOLD_RECORD && i < told->n_records; i++) {
-        group_memory_take(&recall, &told->record[i], world->ops->wall_ms(world));
+        group_memory_take(&memory, &told->record[i], world->ops->wall_ms(world));
     }
 }
 
@@ -93,7 +93,7 @@ static void set_up(void)
     site.n_nodes = 2;
     site.node[0] = (struct policy_node_site){"server01", "10.9.0.1", "ssh", 1, NULL};
     site.node[1] = (struct policy_node_site){"server02", "10.9.0.2", "ssh", 2, NULL};
-    group_memory_init(&recall);
+    group_memory_init(&memory);
     story[0] = '\0';
     lua = seen;
     shadow = NULL;
@@ -124,7 +124,7 @@ static void start(void)
     snprintf(setup.node[1].name, sizeof setup.node[1].name, "server02");
     setup.node[0].priority = 1;
     setup.node[1].priority = 2;
-    group_memory_now(&recall, wall_ms(), &setup.memory);
+    setup.memory = memory;
     policy_new(&source, &site, NULL, setup.world, &setup.policy, &error);
     ck_assert_msg(setup.policy != NULL, "%s", error.text);
     ck_assert_msg(controller_new(&setup, &controller, &error) == BATON_OK, "%s", error.text);

@@ -190,7 +190,7 @@ END_TEST
 START_TEST(two_serve_and_the_record_names_one_then_the_other_is_stopped)
 {
     story_begin(&s, 2);
-    s.memory.known = true;
+    s.memory.seq_max = 1;
     s.memory.epoch = 7;
     s.memory.holder = 1;
     s.node[0].serving = s.node[1].serving = true;
@@ -276,7 +276,7 @@ START_TEST(one_serves_but_the_recorded_holder_cannot_be_seen_then_hold)
     struct baton_error error;
 
     story_begin(&s, 2);
-    s.memory.known = true;
+    s.memory.seq_max = 1;
     s.memory.epoch = 3;
     s.memory.holder = 0;
     s.node[0].up = false;
@@ -300,7 +300,7 @@ START_TEST(who_was_seen_serving_is_not_out_by_the_record)
     struct baton_error error;
 
     story_begin(&s, 3);
-    s.memory.known = true;
+    s.memory.seq_max = 1;
     s.memory.epoch = 3;
     s.memory.holder = 0;
     s.node[0].up = false;
@@ -338,12 +338,12 @@ static void looked(int node, enum group_answer serving)
 START_TEST(an_interrupted_start_does_not_go_on_beside_who_was_seen_serving)
 {
     story_begin(&s, 2);
-    s.memory.known = true;
+    s.memory.seq_max = 1;
     s.memory.epoch = 3;
     s.memory.holder = 0;
-    s.memory.open = s.memory.open_granted = true;
-    s.memory.open_kind = GROUP_PLAN_FAILOVER;
-    s.memory.open_taker = 0;
+    s.memory.open.granted = true;
+    s.memory.open.kind = GROUP_PLAN_FAILOVER;
+    s.memory.open.taker = 0;
     s.node[1].up = false;
     s.node[1].serving = true;
     story_boot(&s);
@@ -407,7 +407,7 @@ END_TEST
 START_TEST(a_recorded_holder_that_cannot_be_seen_keeps_the_baton)
 {
     story_begin(&s, 2);
-    s.memory.known = true;
+    s.memory.seq_max = 1;
     s.memory.epoch = 3;
     s.memory.holder = 0;
     s.node[0].up = false;
@@ -1513,7 +1513,7 @@ START_TEST(a_node_that_can_not_be_reached_takes_nothing_not_even_by_force)
     struct baton_error error;
 
     story_begin(&s, 2);
-    s.memory.known = true;
+    s.memory.seq_max = 1;
     s.memory.epoch = 3;
     s.memory.holder = 0;
     s.node[0].serving = true;
@@ -2275,7 +2275,7 @@ START_TEST(a_start_that_a_killed_daemon_left_behind_is_waited_for_too)
     story_normal(&s, 2);
     holder_fails("smtp failed 3/3");
     story_propose(&s, 1, FSM_PROMOTE, "unfit", NULL);
-    while (s.memory.start_ago_ms[1] == 0) {
+    while (s.memory.start_wall_ms[1] == 0) {
         story_pass(&s, 50);
     }
     s.run[0].busy = false;
@@ -2594,7 +2594,8 @@ START_TEST(a_resume_during_start_up_keeps_the_record)
     struct baton_error error;
 
     story_begin(&s, 2);
-    s.memory.known = s.memory.paused = true;
+    s.memory.seq_max = 1;
+    s.memory.paused = true;
     s.memory.epoch = 3;
     s.memory.holder = 0;
     s.node[0].up = false;
@@ -2614,18 +2615,17 @@ START_TEST(a_handover_that_is_set_aside_by_a_resume_is_over_for_the_next_restart
 
     story_begin(&s, 2);
     s.marks = true; /* the nodes are asked first, so nothing is decided yet */
-    s.memory = (struct group_memory){
-        .known = true, .paused = true, .epoch = 3, .open = true, .open_granted = true};
-    s.memory.open_id = s.memory.plan_id_max = 7;
-    s.memory.open_kind = GROUP_PLAN_FAILOVER;
-    s.memory.n_moves = 2; /* nodes */
+    s.memory =
+        (struct group_memory){.seq_max = 1, .paused = true, .epoch = 3, .open.granted = true};
+    s.memory.open.id = s.memory.plan_id_max = 7;
+    s.memory.open.kind = GROUP_PLAN_FAILOVER;
     s.node[0].serving = true;
     story_boot(&s);
     story_pass(&s, 1000);
     story_order(&s, GROUP_CMD_RESUME, GROUP_NOBODY, false, NULL, &error);
     story_pass(&s, 15000);
     ck_assert_int_eq(s.group->node[0].state, FSM_ACTIVE);
-    ck_assert(!s.memory.open);
+    ck_assert_int_eq(s.memory.open.kind, GROUP_PLAN_NONE);
     story_end(&s);
 }
 END_TEST

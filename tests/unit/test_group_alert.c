@@ -213,8 +213,8 @@ START_TEST(what_stood_before_a_restart_stands_after_it)
 {
     begin();
     story_pass(&s, 400000); /* the last move is long ago */
-    s.memory.alert_ago_ms[0] = 60000;
-    s.memory.alert_ago_ms[GROUP_NODES_MAX] = 30000;
+    s.memory.alert_wall_ms[0] = s.now_ms - 60000;
+    s.memory.alert_wall_ms[GROUP_NODES_MAX] = s.now_ms - 30000;
     story_boot(&s);
     story_pass(&s, 5000);
     s.group->rules.alert_failover = true;

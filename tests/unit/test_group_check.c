@@ -317,62 +317,66 @@ END_TEST
 
 /* ---- the fold of the records ---- */
 
-static struct group_recall recall;
+static struct group_memory memory;
 
 static void remember(enum group_record_kind kind, int64_t plan_id, const char *name)
 {
-    struct group_record record = {.kind = kind, .seq = recall.seq_max + 1, .plan_id = plan_id};
+    struct group_record record = {.kind = kind, .seq = memory.seq_max + 1, .plan_id = plan_id};
 
     record.plan_kind = GROUP_PLAN_FAILOVER;
-    record.epoch = recall.epoch + 1;
+    record.epoch = memory.epoch + 1;
     snprintf(record.name, sizeof record.name, "%s", name);
-    group_memory_take(&recall, &record, 1000 * record.seq);
-    group_memory_take(&recall, &record, 0); /* the same again is nothing new */
+    group_memory_take(&memory, &record, 1000 * record.seq);
+    group_memory_take(&memory, &record, 0); /* the same again is nothing new */
 }
 
 START_TEST(only_the_newest_of_many_plans_and_moves_are_remembered)
 {
-    struct group_memory memory;
     int i;
 
-    group_memory_init(&recall);
-    for (i = 1; i <= GROUP_MOVES_MAX + GROUP_OPEN_MAX; i++) {
+    group_memory_init(&memory);
+    for (i = 1; i <= GROUP_MOVES_MAX + 1; i++) {
         remember(GROUP_REC_PLAN_BEGIN, i, "");
         remember(GROUP_REC_GRANT, 0, "");
     }
-    ck_assert_int_eq(recall.n_moves, GROUP_MOVES_MAX);
-    ck_assert_int_eq(recall.n_open, GROUP_OPEN_MAX);
-    remember(GROUP_REC_PLAN_END, i - 1, "");
-    ck_assert_int_eq(recall.n_open, GROUP_OPEN_MAX - 1);
-    group_memory_now(&recall, 1000 * recall.seq_max, &memory);
-    ck_assert(memory.open && memory.open_id == i - 2);
-    remember(GROUP_REC_GRANT, i - 2, "");
+    ck_assert_int_eq(memory.n_moves, GROUP_MOVES_MAX);
+    remember(GROUP_REC_PLAN_END, i - 2, "");
+    ck_assert(memory.open.id == i - 1 && !memory.open.granted);
+    remember(GROUP_REC_GRANT, i - 1, "");
     remember(GROUP_REC_PAUSE, 0, "");
-    group_memory_now(&recall, 1000 * recall.seq_max, &memory);
-    ck_assert(memory.open_granted && memory.paused && memory.holder == 0);
+    ck_assert(memory.open.granted && memory.paused && memory.holder == 0);
     remember(GROUP_REC_RELEASE, 0, "");
     remember(GROUP_REC_RESUME, 0, "");
-    group_memory_now(&recall, 1000 * recall.seq_max, &memory);
     ck_assert(!memory.paused && memory.holder == GROUP_NOBODY);
     remember(GROUP_REC_NOTE, 0, GROUP_NOTE_MOVES);
-    ck_assert_int_eq(recall.n_moves, 0);
+    ck_assert_int_eq(memory.n_moves, 0);
 }
 END_TEST
 
 START_TEST(alarms_and_drills_are_remembered)
 {
-    struct group_memory memory;
-
-    group_memory_init(&recall);
+    group_memory_init(&memory);
     remember(GROUP_REC_NOTE, 0, "alert");
     remember(GROUP_REC_NOTE, 0, "readiness");
     remember(GROUP_REC_DRILL, 0, "began");
-    group_memory_now(&recall, 1000 * recall.seq_max + 5, &memory);
-    ck_assert_int_eq(memory.alert_ago_ms[0], 2005);
+    ck_assert_int_eq(memory.alert_wall_ms[0], 1000);
     ck_assert(memory.drills.open);
     remember(GROUP_REC_NOTE, 0, "all-clear");
-    group_memory_now(&recall, 1000 * recall.seq_max, &memory);
-    ck_assert_int_eq(memory.alert_ago_ms[0], 0);
+    ck_assert_int_eq(memory.alert_wall_ms[0], 0);
+}
+END_TEST
+
+START_TEST(moves_of_the_last_day_count_after_a_restart)
+{
+    s.now_ms += 2 * GROUP_DAY_MS;
+    s.memory.n_moves = 3;
+    s.memory.move_wall_ms[0] = s.now_ms - GROUP_DAY_MS;
+    s.memory.move_wall_ms[1] = s.now_ms - 5000;
+    s.memory.move_wall_ms[2] = s.now_ms + 5000; /* the clock was set back since */
+    story_boot(&s);
+    ck_assert_int_eq(group_moves(s.group), 2);
+    ck_assert_int_eq(s.group->move_ms[0], s.now_ms - 5000);
+    ck_assert_int_eq(s.group->move_ms[1], s.now_ms - 1);
 }
 END_TEST
 
@@ -498,6 +502,7 @@ int main(void)
     tcase_add_test(tc, a_shadow_looks_on_after_what_a_real_one_would_have_done);
     tcase_add_test(tc, a_promise_where_there_is_no_store);
     tcase_add_test(tc, alarms_and_drills_are_remembered);
+    tcase_add_test(tc, moves_of_the_last_day_count_after_a_restart);
     tcase_add_test(tc, probes_rest_where_the_policy_says_so);
     tcase_add_test(tc, the_oldest_move_makes_room);
     tcase_add_test(tc, what_is_only_told_is_kept_and_moves_nothing);

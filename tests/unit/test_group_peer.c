@@ -787,7 +787,7 @@ START_TEST(the_same_epoch_granted_to_another_node_is_not_the_one_that_was_known)
     to_server02();
     peer_story_kill(&s, 0);
     set_back(1, GROUP_NOBODY, 0);
-    s.node[0].recall.epoch = 1; /* it was down at that move */
+    s.node[0].memory.epoch = 1; /* it was down at that move */
     peer_story_pass(&s, 1000);
     peer_story_boot(&s, 0);
     peer_story_pass(&s, 10000);

@@ -98,10 +98,10 @@ static void check_now(void)
         if (n->group != NULL && n->group->hold == GROUP_HOLD_FROZEN) {
             give_up(n->group->hold_why);
         }
-        if (n->recall.epoch < epoch_seen[i]) {
+        if (n->memory.epoch < epoch_seen[i]) {
             give_up("the epoch in a journal went back");
         }
-        epoch_seen[i] = n->recall.epoch;
+        epoch_seen[i] = n->memory.epoch;
     }
 }
 

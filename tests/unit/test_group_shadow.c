@@ -22,7 +22,7 @@ static void begin(int n_nodes)
     story_begin(&s, n_nodes);
     s.shadow = true;
     s.steps_in_trace = true;
-    s.memory.known = true;
+    s.memory.seq_max = 1;
     s.memory.epoch = 7;
     s.memory.holder = 0;
     s.node[0].serving = true;
@@ -60,7 +60,7 @@ START_TEST(a_failover_ends_at_its_first_step_and_is_told_once)
     ck_assert_int_eq(s.group->n_moves, 0);
     ck_assert_int_eq(s.group->would->kind, GROUP_PLAN_FAILOVER);
     ck_assert_str_eq(s.group->would->end, "stop: address on server01: would run it");
-    ck_assert(!s.memory.open);
+    ck_assert_int_eq(s.memory.open.kind, GROUP_PLAN_NONE);
     story_end(&s);
 }
 END_TEST
@@ -337,11 +337,12 @@ START_TEST(what_a_real_one_left_half_done_is_not_gone_on_with)
 {
     story_begin(&s, 2);
     s.shadow = s.steps_in_trace = true;
-    s.memory.known = s.memory.open = s.memory.open_granted = true;
+    s.memory.seq_max = 1;
+    s.memory.open.granted = true;
     s.memory.epoch = 3;
-    s.memory.holder = s.memory.open_taker = 1;
-    s.memory.open_id = s.memory.plan_id_max = 5;
-    s.memory.open_kind = GROUP_PLAN_FAILOVER;
+    s.memory.holder = s.memory.open.taker = 1;
+    s.memory.open.id = s.memory.plan_id_max = 5;
+    s.memory.open.kind = GROUP_PLAN_FAILOVER;
     story_boot(&s);
     story_pass(&s, 60000);
     ck_assert(!s.node[0].serving && !s.node[1].serving);
@@ -380,7 +381,8 @@ START_TEST(what_it_would_have_done_is_no_move_that_counts)
         story_verdict(&s, 0, GROUP_YES, "all well");
     }
     ck_assert_int_eq(s.group->hold, GROUP_HOLD_NONE);
-    s.memory.n_moves = 3;
+    s.memory.n_moves = 1;
+    s.memory.move_wall_ms[0] = s.now_ms;
     story_boot(&s);
     ck_assert_int_eq(s.group->n_moves, 0);
     story_end(&s);

@@ -31,7 +31,7 @@ static const char *const nodes[] = {"server01", "server02"};
 
 static enum baton_err recall(struct group_memory *memory, struct baton_error *error)
 {
-    return journal_recall(bench.journal, "mail", nodes, 2, BENCH_WALL_MS, memory, error);
+    return journal_recall(bench.journal, "mail", nodes, 2, memory, error);
 }
 
 /* ---- What it keeps ---- */
@@ -361,7 +361,7 @@ START_TEST(a_new_journal_remembers_nothing)
 
     bench_open(&bench);
     ck_assert_int_eq(recall(&m, NULL), BATON_OK);
-    ck_assert(!m.known && !m.paused && !m.open);
+    ck_assert(m.seq_max == 0 && !m.paused && m.open.kind == GROUP_PLAN_NONE);
     ck_assert_int_eq(m.holder, GROUP_NOBODY);
     ck_assert_int_eq(m.epoch, 0);
     ck_assert_int_eq(m.n_moves, 0);
@@ -377,7 +377,6 @@ START_TEST(the_last_grant_names_holder_and_epoch)
     tell_plan(GROUP_REC_GRANT, 2, GROUP_PLAN_FAILOVER, 2, 1);
     bench_reopen(&bench);
     ck_assert_int_eq(recall(&m, NULL), BATON_OK);
-    ck_assert(m.known);
     ck_assert_int_eq(m.holder, 1);
     ck_assert_int_eq(m.epoch, 2);
     ck_assert_int_eq(m.seq_max, 2);
@@ -398,21 +397,22 @@ START_TEST(an_interrupted_handover_is_remembered_with_its_grant)
     tell_plan(GROUP_REC_PLAN_END, 1, GROUP_PLAN_FAILBACK, 1, 0);
     tell_plan(GROUP_REC_PLAN_BEGIN, 2, GROUP_PLAN_REMEDY, 1, 0);
     ck_assert_int_eq(recall(&m, NULL), BATON_OK);
-    ck_assert_msg(!m.open, "a plan that ended, or a remedy, is no open handover");
+    ck_assert_msg(
+        m.open.kind == GROUP_PLAN_NONE, "a plan that ended, or a remedy, is no open handover");
     tell_plan(GROUP_REC_PLAN_BEGIN, 3, GROUP_PLAN_FAILOVER, 1, 1);
     ck_assert_int_eq(recall(&m, NULL), BATON_OK);
-    ck_assert(m.open && !m.open_granted);
-    ck_assert_int_eq(m.open_id, 3);
-    ck_assert_int_eq(m.open_kind, GROUP_PLAN_FAILOVER);
-    ck_assert_int_eq(m.open_taker, 1);
+    ck_assert(m.open.kind != GROUP_PLAN_NONE && !m.open.granted);
+    ck_assert_int_eq(m.open.id, 3);
+    ck_assert_int_eq(m.open.kind, GROUP_PLAN_FAILOVER);
+    ck_assert_int_eq(m.open.taker, 1);
     tell_plan(GROUP_REC_GRANT, 3, GROUP_PLAN_FAILOVER, 2, 1);
     bench_reopen(&bench);
     ck_assert_int_eq(recall(&m, NULL), BATON_OK);
-    ck_assert(m.open && m.open_granted);
+    ck_assert(m.open.kind != GROUP_PLAN_NONE && m.open.granted);
     ck_assert_int_eq(m.holder, 1);
     tell_plan(GROUP_REC_PLAN_END, 3, GROUP_PLAN_FAILOVER, 2, 1);
     ck_assert_int_eq(recall(&m, NULL), BATON_OK);
-    ck_assert(!m.open);
+    ck_assert(m.open.kind == GROUP_PLAN_NONE);
 }
 END_TEST
 
@@ -436,7 +436,7 @@ START_TEST(a_pause_outlives_a_restart)
 }
 END_TEST
 
-START_TEST(unplanned_moves_of_a_day_are_remembered_newest_first)
+START_TEST(unplanned_moves_are_remembered_with_their_times)
 {
     struct group_memory m = {0};
     struct group_record r;
@@ -454,10 +454,9 @@ START_TEST(unplanned_moves_of_a_day_are_remembered_newest_first)
     bench.wall_ms = BENCH_WALL_MS + hour;
     tell_plan(GROUP_REC_GRANT, 5, GROUP_PLAN_FAILOVER, 0, 0);
     ck_assert_int_eq(recall(&m, NULL), BATON_OK);
-    ck_assert_int_eq(m.n_moves, 3);
-    ck_assert_int_eq(m.moves_ago_ms[0], 0); /* the clock was set back since */
-    ck_assert_int_eq(m.moves_ago_ms[1], hour);
-    ck_assert_int_eq(m.moves_ago_ms[2], 23 * hour);
+    ck_assert_int_eq(m.n_moves, 4);
+    ck_assert_int_eq(m.move_wall_ms[1], BENCH_WALL_MS - 23 * hour);
+    ck_assert_int_eq(m.move_wall_ms[2], BENCH_WALL_MS - hour);
 
     r = bench_record(&bench, GROUP_REC_NOTE); /* an operator allowed more */
     snprintf(r.name, sizeof r.name, GROUP_NOTE_MOVES);
@@ -475,8 +474,7 @@ START_TEST(a_holder_that_is_configured_no_more_is_named)
 
     bench_open(&bench);
     tell_plan(GROUP_REC_GRANT, 1, GROUP_PLAN_START, 5, 0);
-    ck_assert_int_eq(
-        journal_recall(bench.journal, "mail", others, 2, BENCH_WALL_MS, &m, &error), BATON_INVALID);
+    ck_assert_int_eq(journal_recall(bench.journal, "mail", others, 2, &m, &error), BATON_INVALID);
     ck_assert_int_eq(m.holder, GROUP_NOBODY);
     ck_assert_int_eq(m.epoch, 5);
     ck_assert_ptr_nonnull(strstr(error.text, "server01"));
@@ -534,10 +532,7 @@ static struct group_record any_record(uint64_t *random, int64_t *plan_id)
         r.value[1] = (*random >> 58) % 2 == 0 ? -1 : 80;
     }
     if (r.kind == GROUP_REC_STEP_BEGIN || r.kind == GROUP_REC_STEP_END) {
-        static const char *const steps[] = {
-            "start: mail", "remedy: restart", "look", "start the queue"};
-
-        snprintf(r.name, sizeof r.name, "%s", steps[(*random >> 46) % 4]);
+        r.step_kind = (enum group_step_kind)((*random >> 46) % (GROUP_STEP_RELEASE + 1));
         r.outcome = (int)(*random >> 52) % 3;
     }
     bench.wall_ms += (int64_t)(*random >> 36) % 3600000;
@@ -546,42 +541,28 @@ static struct group_record any_record(uint64_t *random, int64_t *plan_id)
 
 START_TEST(the_fold_of_the_same_records_remembers_the_same)
 {
-    struct group_recall fold, again;
-    struct group_memory folded = {0}, recalled = {0};
+    struct group_memory folded, recalled;
     uint64_t random = (uint64_t)_i + 1;
-    int64_t plan_id = 0, wall_ms;
-    int i;
+    int64_t plan_id = 0;
 
     bench_open(&bench);
     bench.wall_ms = BENCH_WALL_MS - 40 * 3600 * INT64_C(1000);
-    group_memory_init(&fold);
-    for (i = 0; i < 120; i++) {
+    group_memory_init(&folded);
+    for (int i = 0; i < 120; i++) {
         struct group_record r = any_record(&random, &plan_id);
 
         ck_assert_int_eq(bench_write(&bench, &r, 1), BATON_OK);
-        group_memory_take(&fold, &r, bench.wall_ms);
-        group_memory_take(&fold, &r, bench.wall_ms + 1); /* given again */
-        wall_ms = bench.wall_ms + (i % 3 - 1) * 1800000;
-        ck_assert_int_eq(
-            journal_recall(bench.journal, "mail", nodes, 2, wall_ms, &recalled, NULL), BATON_OK);
-        group_memory_now(&fold, wall_ms, &folded);
-        ck_assert_int_eq(folded.known, recalled.known);
-        ck_assert_int_eq(folded.seq_max, recalled.seq_max);
-        ck_assert_int_eq(folded.plan_id_max, recalled.plan_id_max);
-        ck_assert_int_eq(folded.epoch, recalled.epoch);
-        ck_assert_int_eq(folded.holder, recalled.holder);
-        ck_assert_int_eq(folded.paused, recalled.paused);
-        ck_assert_int_eq(folded.open, recalled.open);
-        ck_assert_int_eq(folded.open_id, recalled.open_id);
-        ck_assert_int_eq(folded.n_moves, recalled.n_moves);
+        group_memory_take(&folded, &r, bench.wall_ms);
+        group_memory_take(&folded, &r, bench.wall_ms + 1); /* given again */
+        ck_assert_int_eq(recall(&recalled, NULL), BATON_OK);
+        ck_assert(
+            folded.open.kind == recalled.open.kind && folded.open.id == recalled.open.id &&
+            folded.open.target == recalled.open.target &&
+            folded.open.granted == recalled.open.granted);
+        memcpy(&recalled.open, &folded.open, sizeof folded.open); /* its padding may differ */
         ck_assert_msg(
             memcmp(&folded, &recalled, sizeof folded) == 0,
-            "after record %d of seed %d they differ in the handover or the age of moves", i, _i);
-        group_memory_back(&folded, wall_ms, &again);
-        group_memory_now(&again, wall_ms, &recalled);
-        ck_assert_msg(
-            memcmp(&folded, &recalled, sizeof folded) == 0,
-            "after record %d of seed %d the way there and back loses something", i, _i);
+            "after record %d of seed %d they differ", i, _i);
     }
 }
 END_TEST
@@ -605,6 +586,22 @@ static void age_journal(void)
         SQLITE_OK);
     sqlite3_close(db);
 }
+
+START_TEST(an_upgrade_forgets_no_start_without_an_end)
+{
+    struct group_record r = bench_record(&bench, GROUP_REC_STEP_BEGIN);
+    struct group_memory m;
+
+    bench_open(&bench);
+    r.node = 1;
+    strcpy(r.name, "start postfix");
+    ck_assert_int_eq(bench_write(&bench, &r, 1), BATON_OK);
+    age_journal();
+    bench_open(&bench);
+    ck_assert_int_eq(recall(&m, NULL), BATON_OK);
+    ck_assert(m.start_wall_ms[0] == 0 && m.start_wall_ms[1] > 0);
+}
+END_TEST
 
 START_TEST(an_upgrade_forgets_no_drill)
 {
@@ -1084,9 +1081,10 @@ int main(void)
     tcase_add_test(tc, the_last_grant_names_holder_and_epoch);
     tcase_add_test(tc, an_interrupted_handover_is_remembered_with_its_grant);
     tcase_add_test(tc, a_pause_outlives_a_restart);
-    tcase_add_test(tc, unplanned_moves_of_a_day_are_remembered_newest_first);
+    tcase_add_test(tc, unplanned_moves_are_remembered_with_their_times);
     tcase_add_loop_test(tc, the_fold_of_the_same_records_remembers_the_same, 0, 4);
     tcase_add_test(tc, an_upgrade_forgets_no_drill);
+    tcase_add_test(tc, an_upgrade_forgets_no_start_without_an_end);
     tcase_add_test(tc, a_holder_that_is_configured_no_more_is_named);
     tcase_add_test(tc, completions_come_in_the_order_of_the_calls);
     tcase_add_test(tc, records_given_again_are_fine_others_of_their_number_are_not);

@@ -57,7 +57,7 @@ static struct seat {
     bool joined;        /* it knows of a lease */
     struct pool *pool;
     bool runs[GROUPS]; /* a controller of the group is there */
-    struct group_recall recall[GROUPS];
+    struct group_memory memory[GROUPS];
     int64_t seq[GROUPS]; /* of its next record */
     int written, refused;
     bool busy;
@@ -326,18 +326,18 @@ static void grant(int i, int g, int64_t epoch)
     world->ops->record(world, group_name[g], NULL, &one, 1, on_recorded, &seat[i]);
 }
 
-static void on_took(void *arg, int g, bool known, struct group_recall *recall)
+static void on_took(void *arg, int g, bool known, struct group_memory *memory)
 {
     struct seat *one = arg;
 
     ck_assert(!one->runs[g]);
     if (!known) {
-        recall->epoch = 1; /* as its own journal says */
-        recall->seq_max = 5;
+        memory->epoch = 1; /* as its own journal says */
+        memory->seq_max = 5;
     }
     one->runs[g] = true;
-    one->recall[g] = *recall;
-    one->seq[g] = recall->seq_max;
+    one->memory[g] = *memory;
+    one->seq[g] = memory->seq_max;
 }
 
 static void on_lost(void *arg, int g, const char *why)
@@ -513,9 +513,9 @@ START_TEST(who_dies_leaves_its_groups_and_what_it_knew)
     ck_assert(seat[0].runs[g] || seat[2].runs[g]);
     for (int i = 0; i < SEATS; i += 2) {
         if (seat[i].runs[g]) {
-            ck_assert_int_eq(seat[i].recall[g].epoch, 8);
-            ck_assert_int_eq(seat[i].recall[g].holder, 1);
-            ck_assert_uint_eq(seat[i].recall[g].token, 0xab);
+            ck_assert_int_eq(seat[i].memory[g].epoch, 8);
+            ck_assert_int_eq(seat[i].memory[g].holder, 1);
+            ck_assert_uint_eq(seat[i].memory[g].token, 0xab);
         }
     }
 }
@@ -575,7 +575,7 @@ static int know_the_last(int i)
     int n = 0;
 
     for (int g = 0; g < GROUPS; g++) {
-        n += seat[i].runs[g] && seat[i].recall[g].epoch == LAST_EPOCH;
+        n += seat[i].runs[g] && seat[i].memory[g].epoch == LAST_EPOCH;
     }
     return n;
 }
@@ -685,7 +685,7 @@ END_TEST
 
 START_TEST(all_that_records_say_arrives)
 {
-    struct group_recall sent, got;
+    struct group_memory sent, got;
     char *text, *again;
 
     memset(&sent, 0, sizeof sent);
@@ -696,15 +696,14 @@ START_TEST(all_that_records_say_arrives)
     sent.holder = 1;
     sent.paused = true;
     snprintf(sent.paused_why, sizeof sent.paused_why, "the \"rack\" is moved, müde");
-    sent.n_open = 2;
-    sent.open[0] = (struct group_recall_plan){11, GROUP_PLAN_MOVE, 0, true};
-    sent.open[1] = (struct group_recall_plan){12, GROUP_PLAN_FAILOVER, GROUP_NOBODY, false};
+    sent.open = (struct group_open_move){GROUP_PLAN_MOVE, 11, 0, true};
     sent.n_moves = 2;
     sent.move_wall_ms[0] = 1797761862056;
     sent.move_wall_ms[1] = 1797761862999;
     sent.granted_wall_ms = 1797761863000;
     sent.start_wall_ms[1] = 4;
-    sent.forced = 1;
+    sent.forced = true;
+    sent.forced_node = 1;
     sent.must_stop[0] = sent.told[1] = true;
     snprintf(sent.maintenance[1], sizeof sent.maintenance[1], "new disks");
     sent.alert_wall_ms[1] = 5;
@@ -725,7 +724,7 @@ START_TEST(all_that_records_say_arrives)
     ck_assert_str_eq(again, text);
     ck_assert_str_eq(got.paused_why, sent.paused_why);
     ck_assert_int_eq(got.start_wall_ms[1], 4);
-    ck_assert_int_eq(got.forced, 1);
+    ck_assert(got.forced && got.forced_node == 1 && got.open.id == 11);
     ck_assert(got.must_stop[0] && !got.must_stop[1]);
     ck_assert(!got.told[0] && got.told[1]);
     ck_assert_str_eq(got.maintenance[1], "new disks");
@@ -745,7 +744,7 @@ static const struct {
 
 START_TEST(what_cannot_be_understood_pauses_the_group)
 {
-    struct group_recall got;
+    struct group_memory got;
 
     kept_read(odd[_i].text, &group[0], &got);
     ck_assert(got.paused);
