@@ -20,6 +20,18 @@ char *text_format(const char *format, ...)
     return text;
 }
 
+void text_append(struct text_buffer *buffer, const char *format, ...)
+{
+    size_t room = buffer->len < buffer->size ? buffer->size - buffer->len : 0;
+    va_list args;
+    int len;
+
+    va_start(args, format);
+    len = vsnprintf(room > 0 ? buffer->text + buffer->len : NULL, room, format, args);
+    va_end(args);
+    buffer->len += len > 0 ? (size_t)len : 0;
+}
+
 /* How long the letter is that begins so; 0: none does (RFC 3629, section 4). */
 static size_t letter_size(unsigned char lead)
 {

@@ -5,6 +5,7 @@
 #ifndef BATON_BASE_TEXT_H
 #define BATON_BASE_TEXT_H
 
+#include <stddef.h>
 #include <stdint.h>
 
 /* FNV-1a of `text`, going on from `hash`; begin with TEXT_HASH. NULL counts as empty. The result is
@@ -14,6 +15,16 @@ uint64_t text_hash(uint64_t hash, const char *text);
 
 /* As sprintf, into a text as long as it takes; freed with free(). */
 char *text_format(const char *format, ...) __attribute__((format(printf, 1, 2)));
+
+/* A text that is built piece by piece in a buffer of the caller's, and cut when that is full. */
+struct text_buffer {
+    char *text;
+    size_t size;
+    size_t len; /* as of snprintf: it counts on when the buffer is full */
+};
+
+void text_append(struct text_buffer *buffer, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
 
 /* In place: each byte that belongs to no letter of UTF-8 becomes a question mark, and a letter that
  * is cut off at the end is left out. */

@@ -119,8 +119,8 @@ static struct group_alert stand(struct group *g, const struct group_event *ev, b
                       : is_stale(g, alert.began_ms, false) ? GROUP_NOBODY
                                                            : g->holder;
     }
-    effects_copy(alert.name, sizeof alert.name, ev->u.alert.name);
-    effects_copy(alert.by, sizeof alert.by, ev->u.alert.by);
+    SET_TEXT(alert.name, ev->u.alert.name);
+    SET_TEXT(alert.by, ev->u.alert.by);
     alert.heard_ms = g->now_ms;
     if (known != NULL) {
         *known = alert;
@@ -128,7 +128,7 @@ static struct group_alert stand(struct group *g, const struct group_event *ev, b
         a->alert[a->count++] = alert;
     } else {
         a->more = alert;
-        effects_copy(a->more.name, sizeof a->more.name, "more alarms than are told apart");
+        SET_TEXT(a->more.name, "more alarms than are told apart");
     }
     return alert;
 }
@@ -277,7 +277,7 @@ static void want(
     g->alerts.wants = kind;
     g->alerts.wants_node = node;
     g->alerts.wants_until_ms = g->now_ms + GROUP_WANTED_MS;
-    effects_copy(g->alerts.why, sizeof g->alerts.why, g->alerts.said);
+    SET_TEXT(g->alerts.why, g->alerts.said);
     answer(to, GROUP_ALERT_WANTED, "a %s is wanted", group_plan_name(kind));
     if (is_barred(g, to)) {
         alert_drop(g);
@@ -349,8 +349,8 @@ static void put_into_words(struct group *g, const struct group_event *ev)
     const char *name = ev->u.alert.name, *text = ev->u.alert.text;
     bool service = ev->u.alert.node == GROUP_NOBODY;
 
-    effects_text(
-        g->alerts.said, sizeof g->alerts.said, "%s%s, says %.80s%s%.*s%s%.80s",
+    FORMAT_TEXT(
+        g->alerts.said, "%s%s, says %.80s%s%.*s%s%.80s",
         service && !ev->u.alert.down ? ""
         : service                    ? "the service"
                                      : g->node[ev->u.alert.node].name,
@@ -364,7 +364,6 @@ static void put_into_words(struct group *g, const struct group_event *ev)
 void alert_take(struct group *g, struct group_effects *fx, const struct group_event *ev)
 {
     struct group_alert_answer *to = ev->u.alert.answer;
-    struct group_record *record;
     char text[GROUP_TEXT_MAX];
 
     memset(to, 0, sizeof *to);
@@ -382,15 +381,13 @@ void alert_take(struct group *g, struct group_effects *fx, const struct group_ev
         to->about = ev->u.alert.node;
         all_clear(g, ev, to);
     }
-    effects_copy(g->alerts.done, sizeof g->alerts.done, to->text);
+    SET_TEXT(g->alerts.done, to->text);
     g->alerts.heard_ms = g->now_ms;
     if (!to->changed && to->end != GROUP_ALERT_WANTED) {
         return; /* said again and again, it would fill the history */
     }
-    effects_text(text, sizeof text, "%.165s; %.85s", g->alerts.said, to->text);
-    record = effects_record(g, fx, GROUP_REC_NOTE, text);
-    record->node = ev->u.alert.node;
-    effects_copy(record->name, sizeof record->name, note_name(g, ev));
+    FORMAT_TEXT(text, "%.165s; %.85s", g->alerts.said, to->text);
+    effects_note(g, fx, ev->u.alert.node, note_name(g, ev), text);
     effects_notice(fx, GROUP_NOTICE_ALERT, ev->u.alert.node, "%s", text);
 }
 
@@ -417,18 +414,16 @@ void alert_granted(struct group *g, enum group_plan_kind kind)
 
 void alert_review(struct group *g, struct group_effects *fx)
 {
-    struct group_record *record;
     char text[GROUP_TEXT_MAX];
 
     if (g->alerts.wants == GROUP_PLAN_NONE || g->now_ms < g->alerts.wants_until_ms) {
         return;
     }
-    effects_text(
-        text, sizeof text, "no %s came of it within %d min: %.200s",
-        group_plan_name(g->alerts.wants), (int)(GROUP_WANTED_MS / 60000), g->alerts.why);
+    FORMAT_TEXT(
+        text, "no %s came of it within %d min: %.200s", group_plan_name(g->alerts.wants),
+        (int)(GROUP_WANTED_MS / 60000), g->alerts.why);
     alert_drop(g);
-    record = effects_record(g, fx, GROUP_REC_NOTE, text);
-    effects_text(record->name, sizeof record->name, "alert-over");
+    effects_note(g, fx, GROUP_NOBODY, "alert-over", text);
     effects_notice(fx, GROUP_NOTICE_ALERT, GROUP_NOBODY, "%s", text);
 }
 

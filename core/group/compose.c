@@ -139,7 +139,7 @@ struct group_plan *compose_open(
     plan->from = plan_is_handover(kind) ? g->holder : GROUP_NOBODY;
     plan->taker = node;
     plan->began_ms = g->now_ms;
-    effects_copy(plan->why, sizeof plan->why, why);
+    SET_TEXT(plan->why, why);
     return plan;
 }
 
@@ -152,7 +152,7 @@ void compose_record(struct group *g, struct group_effects *fx, const struct grou
     record->node = plan->taker;
     record->from = plan->from;
     record->to = plan->taker;
-    effects_copy(record->name, sizeof record->name, group_plan_name(plan->kind));
+    SET_TEXT(record->name, group_plan_name(plan->kind));
 }
 
 void compose_announce(

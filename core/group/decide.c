@@ -8,8 +8,7 @@ static bool may_decide(const struct group *g)
     if (g->peers != NULL && peer_has_no_right(g)) {
         return g->plan[1].kind == GROUP_PLAN_NONE;
     }
-    return g->plan[0].kind == GROUP_PLAN_NONE && g->plan[1].kind == GROUP_PLAN_NONE &&
-           g->hold != GROUP_HOLD_FROZEN && g->hold != GROUP_HOLD_EPOCH;
+    return plan_none(g) && g->hold != GROUP_HOLD_FROZEN && g->hold != GROUP_HOLD_EPOCH;
 }
 
 static const struct decision_row *ask(const struct group *g, struct situation_facts *facts)
@@ -136,11 +135,10 @@ static void end_move(
            : stuck                                                          ? from
                                                                             : GROUP_NOBODY;
     if (node != GROUP_NOBODY) {
-        effects_text(
-            why, sizeof why, "%s is not confirmed out: %s", g->node[node].name,
-            node_unseen_why(g, node));
+        FORMAT_TEXT(
+            why, "%s is not confirmed out: %s", g->node[node].name, node_unseen_why(g, node));
     } else {
-        effects_text(why, sizeof why, "%s", row->why);
+        FORMAT_TEXT(why, "%s", row->why);
     }
     plan_cancelled(g, fx, plan, why);
     if (node != GROUP_NOBODY && !planned && !g->shadow) {
@@ -257,7 +255,7 @@ static void stop_other(
     /* One that was stopped and serves again does not wait for the pause between tries. */
     if (first || g->now_ms >= n->retry_after_ms) {
         if (g->peers != NULL) {
-            peer_abandon(g, fx, row->why);
+            plan_abandon(g, fx, &g->plan[0], row->why);
         }
         n->retry_after_ms = g->now_ms + GROUP_RESTORE_MS;
         plan_begin(g, fx, GROUP_PLAN_EVICT, node, 0, row, row->why, NULL);
@@ -389,11 +387,6 @@ void decide(struct group *g, struct group_effects *fx)
     }
 }
 
-static int64_t sooner(const struct group *g, int64_t at, int64_t than)
-{
-    return than > g->now_ms && than < at ? than : at;
-}
-
 /* What is decided may change then, although nothing happens. */
 int64_t decide_wake_ms(const struct group *g)
 {
@@ -403,16 +396,16 @@ int64_t decide_wake_ms(const struct group *g)
     if (!may_decide(g)) {
         return at;
     }
-    at = sooner(g, at, g->stuck_until_ms);
-    at = sooner(g, at, g->fence_ms);
+    at = sooner_ms(g, at, g->stuck_until_ms);
+    at = sooner_ms(g, at, g->fence_ms);
     for (i = 0; i < g->n_nodes; i++) {
         const struct group_node *n = &g->node[i];
 
-        at = sooner(g, at, n->start_fails > 0 ? n->start_rest_ms : 0);
-        at = sooner(g, at, n->retry_after_ms);
-        at = sooner(g, at, n->part_ms > 0 ? n->part_ms + GROUP_LEAVE_MS : 0);
-        at = sooner(g, at, n->serving == GROUP_UNSURE ? node_unseen_ms(g, i) + GROUP_SILENT_MS : 0);
-        at = sooner(
+        at = sooner_ms(g, at, n->retry_after_ms);
+        at = sooner_ms(g, at, n->part_ms > 0 ? n->part_ms + GROUP_LEAVE_MS : 0);
+        at = sooner_ms(
+            g, at, n->serving == GROUP_UNSURE ? node_unseen_ms(g, i) + GROUP_SILENT_MS : 0);
+        at = sooner_ms(
             g, at,
             i == g->holder && n->serving == GROUP_NO ? n->serving_since_ms + GROUP_LEAVE_MS : 0);
     }

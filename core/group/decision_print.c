@@ -1,34 +1,15 @@
 /* The table of decisions as text for people. */
+#include "base/text.h"
 #include "decision.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
 #define COLUMNS  80
 #define TEXT_MAX 256
 
-struct out {
-    char *buffer;
-    size_t size, used; /* `used` counts on where the buffer is full */
-};
-
-static void put(struct out *out, const char *format, ...) __attribute__((format(printf, 2, 3)));
-
-static void put(struct out *out, const char *format, ...)
-{
-    size_t room = out->used < out->size ? out->size - out->used : 0;
-    va_list args;
-    int n;
-
-    va_start(args, format);
-    n = vsnprintf(room > 0 ? out->buffer + out->used : NULL, room, format, args);
-    va_end(args);
-    out->used += n > 0 ? (size_t)n : 0;
-}
-
 /* The rest of a line that has `indent` columns already, and lines below it that begin there. */
-static void put_folded(struct out *out, int indent, const char *text)
+static void put_folded(struct text_buffer *out, int indent, const char *text)
 {
     int column = indent;
 
@@ -36,14 +17,14 @@ static void put_folded(struct out *out, int indent, const char *text)
         int len = (int)strcspn(text, " ");
 
         if (column > indent && column + 1 + len > COLUMNS) {
-            put(out, "\n%*s", indent, "");
+            text_append(out, "\n%*s", indent, "");
             column = indent;
         }
-        put(out, "%s%.*s", column > indent ? " " : "", len, text);
+        text_append(out, "%s%.*s", column > indent ? " " : "", len, text);
         column += len + (column > indent);
         text += len + (text[len] == ' ');
     }
-    put(out, "\n");
+    text_append(out, "\n");
 }
 
 /* What all rows from one on have in common is said once. */
@@ -59,7 +40,7 @@ static const struct {
 };
 #define PARTS (sizeof parts / sizeof parts[0])
 
-static void put_row(struct out *out, const struct decision_row *row, unsigned said)
+static void put_row(struct text_buffer *out, const struct decision_row *row, unsigned said)
 {
     char text[TEXT_MAX] = "";
     size_t used = 0;
@@ -75,16 +56,17 @@ static void put_row(struct out *out, const struct decision_row *row, unsigned sa
                 i < DECISION_FACTS ? "" : "not ", decision_fact_name((enum decision_fact)bit));
         }
     }
-    put(out, "%3d  %-6s %-10s  ", row->id, decision_order_name(row->order),
+    text_append(
+        out, "%3d  %-6s %-10s  ", row->id, decision_order_name(row->order),
         decision_server_name(row->server));
     put_folded(out, 24, text);
-    put(out, "     ");
+    text_append(out, "     ");
     put_folded(out, 5, row->why);
 }
 
 size_t decision_print_text(char *buffer, size_t size)
 {
-    struct out out = {buffer, size, 0};
+    struct text_buffer out = {buffer, size, 0};
     const struct decision_row *rows;
     size_t count, i, part = 0;
     unsigned fact;
@@ -94,17 +76,18 @@ size_t decision_print_text(char *buffer, size_t size)
         &out, 0,
         "What a group does next. One row matches what is true now; its order is given, its end "
         "awaited, and the table is asked again. \"tell\" is to wait, and to tell a person.");
-    put(&out, "\nrow  order              if\n");
+    text_append(&out, "\nrow  order              if\n");
     for (i = 0; i < count; i++) {
         if (part < PARTS && rows[i].id >= parts[part].first) {
-            put(&out, "\n%s\n", parts[part++].text);
+            text_append(&out, "\n%s\n", parts[part++].text);
         }
         put_row(&out, &rows[i], parts[part - 1].bars);
     }
-    put(&out, "\nWhat is true when. The holder is the server that was granted the baton last.\n\n");
+    text_append(
+        &out, "\nWhat is true when. The holder is the server that was granted the baton last.\n\n");
     for (fact = 1; fact < 1u << DECISION_FACTS; fact <<= 1) {
-        put(&out, "%-8s", decision_fact_name((enum decision_fact)fact));
+        text_append(&out, "%-8s", decision_fact_name((enum decision_fact)fact));
         put_folded(&out, 8, decision_fact_meaning((enum decision_fact)fact));
     }
-    return out.used;
+    return out.len;
 }

@@ -22,7 +22,7 @@ void drill_note(struct group *g, struct group_effects *fx, const struct group_ev
 
     record->node = ev->u.drill.node;
     memcpy(record->value, ev->u.drill.value, sizeof record->value);
-    effects_text(record->name, sizeof record->name, "%s", group_drill_name(what));
+    FORMAT_TEXT(record->name, "%s", group_drill_name(what));
     if (what == GROUP_DRILL_DONE || what == GROUP_DRILL_FAILED) {
         effects_notice(
             fx, what == GROUP_DRILL_DONE ? GROUP_NOTICE_DRILLED : GROUP_NOTICE_DRILL_FAILED,
@@ -46,11 +46,11 @@ void group_drill_take(
     if (what == GROUP_DRILL_PLANNED) {
         drills->at_ms = value[0];
         text += strcspn(text, " "); /* it begins with the time, for people */
-        effects_copy(drills->why, sizeof drills->why, text + (*text == ' '));
+        SET_TEXT(drills->why, text + (*text == ' '));
     } else if (what == GROUP_DRILL_DONE || what == GROUP_DRILL_FAILED) {
         memcpy(drills->outage_ms, value, sizeof drills->outage_ms);
         drills->last_ms = wall_ms;
         drills->done = what == GROUP_DRILL_DONE;
-        effects_copy(drills->last, sizeof drills->last, text);
+        SET_TEXT(drills->last, text);
     }
 }

@@ -48,7 +48,7 @@ struct group_record *effects_record(
     record->node = GROUP_NOBODY;
     record->step = record->attempt = -1;
     record->from = record->to = -1;
-    effects_copy(record->text, sizeof record->text, text);
+    SET_TEXT(record->text, text);
     return record;
 }
 
@@ -58,7 +58,7 @@ struct group_record *effects_note(
     struct group_record *record = effects_record(g, fx, GROUP_REC_NOTE, text);
 
     record->node = node;
-    effects_copy(record->name, sizeof record->name, name);
+    SET_TEXT(record->name, name);
     return record;
 }
 
@@ -87,7 +87,7 @@ void effects_transition(
     effect->u.notice.row = row->id;
     effect->u.notice.from = from;
     effect->u.notice.to = row->to;
-    effects_copy(effect->u.notice.text, sizeof effect->u.notice.text, text);
+    SET_TEXT(effect->u.notice.text, text);
 }
 
 void effects_run(

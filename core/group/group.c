@@ -41,12 +41,12 @@ static void make_nodes(struct group *g, const struct group_setup *setup)
     for (i = 0; i < g->n_nodes; i++) {
         struct group_node *n = &g->node[i];
 
-        effects_copy(n->name, sizeof n->name, setup->node[i].name);
+        SET_TEXT(n->name, setup->node[i].name);
         n->priority = setup->node[i].priority;
         n->way = setup->node[i].way;
         n->state_since_ms = n->fit_since_ms = setup->now_ms;
-        effects_text(n->fit_why, sizeof n->fit_why, "not judged yet");
-        effects_text(n->verdict_why, sizeof n->verdict_why, "not judged yet");
+        FORMAT_TEXT(n->fit_why, "not judged yet");
+        FORMAT_TEXT(n->verdict_why, "not judged yet");
         n->health = memory_zeroed((size_t)g->rules.n_probes + 1, sizeof n->health[0]);
     }
 }
@@ -93,10 +93,9 @@ static void recall(struct group *g, const struct group_setup *setup)
     g->moved_to = g->recorded.holder;
     g->moved_ms =
         memory->granted_wall_ms > 0 ? group_recalled_ms(setup, memory->granted_wall_ms) : INT64_MIN;
-    effects_copy(
-        g->paused_why, sizeof g->paused_why,
-        memory->paused && memory->paused_why[0] == '\0' ? "before the restart"
-                                                        : memory->paused_why);
+    SET_TEXT(
+        g->paused_why, memory->paused && memory->paused_why[0] == '\0' ? "before the restart"
+                                                                       : memory->paused_why);
     g->plan_id = memory->plan_id_max;
     g->seq = g->recorded_seq = memory->seq_max;
     /* What a shadow would have done moved nothing. */
@@ -106,7 +105,7 @@ static void recall(struct group *g, const struct group_setup *setup)
         }
     }
     for (i = 0; i < g->n_nodes; i++) {
-        effects_copy(g->node[i].maintenance, sizeof g->node[i].maintenance, memory->maintenance[i]);
+        SET_TEXT(g->node[i].maintenance, memory->maintenance[i]);
         g->node[i].must_stop = memory->must_stop[i];
         g->node[i].told = memory->told[i];
         g->node[i].stranger = g->marks && memory->told[i] && memory->told_way[i] != g->node[i].way;
@@ -124,7 +123,7 @@ enum baton_err group_new(
         return BATON_INVALID;
     }
     g = memory_zeroed(1, sizeof *g);
-    effects_copy(g->name, sizeof g->name, setup->name);
+    SET_TEXT(g->name, setup->name);
     g->rules = *setup->rules;
     g->now_ms = g->born_ms = setup->now_ms;
     g->holder = g->hold_node = g->forced = g->stuck = GROUP_NOBODY;
@@ -202,7 +201,7 @@ static void take_verdict(struct group *g, const struct group_event *ev)
     struct group_node *n = &g->node[ev->u.verdict.node];
 
     n->verdict = ev->u.verdict.fit;
-    effects_copy(n->verdict_why, sizeof n->verdict_why, ev->u.verdict.why);
+    SET_TEXT(n->verdict_why, ev->u.verdict.why);
     node_judge(g, ev->u.verdict.node);
 }
 
@@ -211,9 +210,8 @@ static void awoke(struct group *g, struct group_effects *fx, int64_t still_ms)
     char why[GROUP_TEXT_MAX];
     int i;
 
-    effects_text(
-        why, sizeof why,
-        "this machine stood still for %lld s: what it knew is old, and all is asked anew",
+    FORMAT_TEXT(
+        why, "this machine stood still for %lld s: what it knew is old, and all is asked anew",
         (long long)((still_ms + 500) / 1000));
     for (i = 0; i < g->n_nodes; i++) {
         if (peer_is_self(g, i)) {
@@ -226,10 +224,7 @@ static void awoke(struct group *g, struct group_effects *fx, int64_t still_ms)
 /* For people: nothing is decided by it. */
 static void note_readiness(struct group *g, struct group_effects *fx, const struct group_event *ev)
 {
-    struct group_record *record = effects_record(g, fx, GROUP_REC_NOTE, ev->u.readiness.why);
-
-    record->node = ev->u.readiness.node;
-    effects_text(record->name, sizeof record->name, "readiness");
+    effects_note(g, fx, ev->u.readiness.node, "readiness", ev->u.readiness.why);
     effects_notice(
         fx, ev->u.readiness.ready ? GROUP_NOTICE_READY : GROUP_NOTICE_UNREADY, ev->u.readiness.node,
         "%s", ev->u.readiness.why);
@@ -387,13 +382,9 @@ int64_t group_wake_ms(const struct group *group)
     for (i = 0; i < group->n_nodes; i++) {
         const struct group_node *n = &group->node[i];
 
-        if (n->start_fails > 0 && n->start_rest_ms > group->now_ms) {
-            at = earlier(at, n->start_rest_ms);
-        }
+        at = sooner_ms(group, at, n->start_fails > 0 ? n->start_rest_ms : 0);
     }
-    if (group_kept_ms(group) > group->now_ms) {
-        at = earlier(at, group_kept_ms(group));
-    }
+    at = sooner_ms(group, at, group_kept_ms(group));
     return earlier(at, earlier(decide_wake_ms(group), alert_wake_ms(group)));
 }
 

@@ -11,24 +11,19 @@
  * itself, and a full journal hides the lesser ones: they come again if they must. */
 static int rank_of(enum group_hold hold)
 {
-    switch (hold) {
-    case GROUP_HOLD_FROZEN:
-        return 4;
-    case GROUP_HOLD_EPOCH:
-        return 3;
-    case GROUP_HOLD_POLICY:
-        return 2;
-    case GROUP_HOLD_JOURNAL:
-        return 1;
-    default:
-        return 0;
-    }
+    static const int ranks[] = {
+        [GROUP_HOLD_JOURNAL] = 1,
+        [GROUP_HOLD_POLICY] = 2,
+        [GROUP_HOLD_EPOCH] = 3,
+        [GROUP_HOLD_FROZEN] = 4};
+
+    return (unsigned)hold <= GROUP_HOLD_EPOCH ? ranks[hold] : 0;
 }
 
-/* Who is told of these must know which node; the others are one, whoever says so. */
-static bool is_of_node(enum group_hold hold)
+/* Is this Baton itself out of order? Else the hold, if any, waits for a node. */
+bool hold_is_fault(enum group_hold hold)
 {
-    return hold == GROUP_HOLD_UNCONFIRMED || hold == GROUP_HOLD_TWO_SERVE;
+    return rank_of(hold) > 0;
 }
 
 /* One that stands already is not told again: its reason may come in other words each second. */
@@ -46,17 +41,17 @@ void hold_begin(
     if (rank_of(hold) < rank_of(g->hold)) {
         return;
     }
-    if (g->hold == hold && (g->hold_node == node || !is_of_node(hold))) {
-        effects_copy(g->hold_why, sizeof g->hold_why, why);
+    if (g->hold == hold && (g->hold_node == node || hold_is_fault(hold))) {
+        SET_TEXT(g->hold_why, why);
         return;
     }
     g->hold = hold;
     g->hold_since_ms = g->now_ms;
     g->hold_node = node;
-    effects_copy(g->hold_why, sizeof g->hold_why, why);
+    SET_TEXT(g->hold_why, why);
     record = effects_record(g, fx, GROUP_REC_HOLD, why);
     record->node = node;
-    effects_copy(record->name, sizeof record->name, group_hold_name(hold));
+    SET_TEXT(record->name, group_hold_name(hold));
     effects_notice(fx, GROUP_NOTICE_HOLD, node, "%s", why);
 }
 
@@ -70,8 +65,8 @@ void hold_until_out(
     va_list args;
 
     if (g->peers == NULL) {
-        effects_text(
-            way, sizeof way,
+        FORMAT_TEXT(
+            way,
             "; when it is switched off for certain, say so: "
             "baton confirm-out %s %s --reason \"how I know\"",
             g->name, g->node[node].name);
@@ -90,7 +85,7 @@ void hold_end(struct group *g, struct group_effects *fx, const char *why)
     if (g->hold == GROUP_HOLD_NONE) {
         return;
     }
-    effects_text(text, sizeof text, "hold \"%s\" ends: %.180s", group_hold_name(g->hold), why);
+    FORMAT_TEXT(text, "hold \"%s\" ends: %.180s", group_hold_name(g->hold), why);
     g->hold = GROUP_HOLD_NONE;
     g->hold_why[0] = '\0';
     g->hold_node = GROUP_NOBODY;

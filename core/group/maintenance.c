@@ -7,7 +7,7 @@ void maintenance_begin(struct group *g, struct group_effects *fx, int node, cons
 {
     struct group_node *n = &g->node[node];
 
-    effects_copy(n->maintenance, sizeof n->maintenance, why);
+    SET_TEXT(n->maintenance, why);
     effects_note(g, fx, node, GROUP_NOTE_MAINTENANCE, why);
     effects_notice(fx, GROUP_NOTICE_NOTED, node, "%s: %s", n->name, why);
     node_judge(g, node);

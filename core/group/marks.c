@@ -52,28 +52,6 @@ bool marks_pending(const struct group *g)
     return false;
 }
 
-/* Nothing that runs is undone: it may be another controller's by now. */
-static void abandon(struct group *g, struct group_effects *fx, struct group_plan *plan)
-{
-    static const char why[] = "another controller grants too: it is left as it is";
-    int taker = plan->taker;
-    bool taking = plan_is_handover(plan->kind), granted = plan->granted;
-
-    if (plan->kind == GROUP_PLAN_NONE) {
-        return;
-    }
-    step_abandon(g, fx, plan, why);
-    plan_close(g, fx, plan, GROUP_FAIL, why);
-    if (taking && granted) {
-        effects_record(g, fx, GROUP_REC_RELEASE, why)->node = taker;
-        g->holder = GROUP_NOBODY;
-        node_new_role(g, taker);
-    }
-    if (taking) {
-        node_transit(g, fx, taker, granted ? FSM_LOST : FSM_CANCELLED, 0, why, NULL);
-    }
-}
-
 static void meet_stranger(struct group *g, struct group_effects *fx, int node)
 {
     struct group_node *n = &g->node[node];
@@ -128,8 +106,9 @@ void marks_take(struct group *g, struct group_effects *fx, const struct group_ev
         return;
     }
     g->marked_epoch = epoch > g->marked_epoch ? epoch : g->marked_epoch;
-    for (i = 0; i < GROUP_PLANS; i++) {
-        abandon(g, fx, &g->plan[i]);
+    for (i = 0; i < GROUP_PLANS;
+         i++) { /* nothing is undone: it may be another controller's by now */
+        plan_abandon(g, fx, &g->plan[i], "another controller grants too: it is left as it is");
     }
     hold_begin(
         g, fx, GROUP_HOLD_EPOCH, node,
@@ -145,8 +124,8 @@ void marks_believe(struct group *g, struct group_effects *fx)
 {
     char text[GROUP_TEXT_MAX];
 
-    effects_text(
-        text, sizeof text,
+    FORMAT_TEXT(
+        text,
         "an operator says that this controller is the right one; epoch %lld is taken as the last",
         (long long)g->marked_epoch);
     effects_record(g, fx, GROUP_REC_NOTE, text);

@@ -22,9 +22,8 @@ enum baton_err may_move(const struct group *g, bool by_operator, struct baton_er
     if (g->paused) {
         return baton_fail(error, BATON_REFUSED, "the group is paused: %s", g->paused_why);
     }
-    if (g->hold == GROUP_HOLD_FROZEN || g->hold == GROUP_HOLD_POLICY ||
-        g->hold == GROUP_HOLD_JOURNAL || g->hold == GROUP_HOLD_TWO_SERVE ||
-        g->hold == GROUP_HOLD_EPOCH || (g->hold != GROUP_HOLD_NONE && !by_operator)) {
+    if (hold_is_fault(g->hold) || g->hold == GROUP_HOLD_TWO_SERVE ||
+        (g->hold != GROUP_HOLD_NONE && !by_operator)) {
         return baton_fail(
             error, BATON_REFUSED, "the group is on hold (%s): %s", group_hold_name(g->hold),
             g->hold_why);
@@ -59,7 +58,7 @@ static enum baton_err may_start(const struct group *g, int node, struct baton_er
         return baton_fail(
             error, BATON_REFUSED,
             "%s rests for %lld s more: %d %s to it in a row failed when it should start", n->name,
-            (long long)((n->start_rest_ms - g->now_ms + 999) / 1000), n->start_fails,
+            seconds_until(g, n->start_rest_ms), n->start_fails,
             n->start_fails == 1 ? "move" : "moves");
     }
     for (int i = 0; n->forgetful && i < g->n_nodes; i++) {
@@ -115,8 +114,7 @@ enum baton_err may_leave(const struct group *g, int to, struct baton_error *erro
         error, BATON_REFUSED,
         "after %d unplanned moves within a day %s is not left for %lld s more; `baton failover %s` "
         "moves it at once",
-        group_moves(g), g->node[g->holder].name, (long long)((until_ms - g->now_ms + 999) / 1000),
-        g->name);
+        group_moves(g), g->node[g->holder].name, seconds_until(g, until_ms), g->name);
 }
 
 /* While a start may go on there whose end nobody saw, the holder can't be confirmed out: stopped
@@ -132,7 +130,7 @@ enum baton_err may_stop(const struct group *g, struct baton_error *error)
         error, BATON_REFUSED,
         "an interrupted start may still go on on %s, and could not be stopped for certain; try "
         "again in %lld s",
-        holder->name, (long long)((holder->start_until_ms - g->now_ms + 999) / 1000));
+        holder->name, seconds_until(g, holder->start_until_ms));
 }
 
 static enum baton_err may_promote(const struct group *g, int node, struct baton_error *error)
@@ -166,7 +164,7 @@ static enum baton_err may_reclaim(const struct group *g, int node, struct baton_
         return baton_fail(
             error, BATON_REFUSED,
             "the last planned move came to nothing: the next not before %lld s",
-            (long long)((g->rest_until_ms - g->now_ms + 999) / 1000));
+            seconds_until(g, g->rest_until_ms));
     }
     if (alert_may_reclaim(g, node, error) != BATON_OK || may_leave(g, node, error) != BATON_OK ||
         may_stop(g, error) != BATON_OK) {

@@ -125,8 +125,7 @@ void group_memory_take(
     case GROUP_REC_PAUSE:
     case GROUP_REC_RESUME:
         memory->paused = record->kind == GROUP_REC_PAUSE;
-        effects_copy(
-            memory->paused_why, sizeof memory->paused_why, memory->paused ? record->text : "");
+        SET_TEXT(memory->paused_why, memory->paused ? record->text : "");
         break;
     case GROUP_REC_DRILL:
         drill(memory, record, wall_ms);

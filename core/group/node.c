@@ -51,13 +51,13 @@ enum baton_err node_transit(
     }
     n->state = row->to;
     n->state_since_ms = g->now_ms;
-    effects_copy(n->state_why, sizeof n->state_why, why);
+    SET_TEXT(n->state_why, why);
     record = effects_record(g, fx, GROUP_REC_TRANSITION, why);
     record->node = node;
     record->from = (int)from;
     record->to = (int)row->to;
     record->row = row->id;
-    effects_copy(record->name, sizeof record->name, fsm_event_name(event));
+    SET_TEXT(record->name, fsm_event_name(event));
     effects_transition(fx, node, row, from, why);
     return BATON_OK;
 }
@@ -86,6 +86,52 @@ void node_new_role(struct group *g, int node)
             n->health[i].since_ms = g->now_ms;
         }
     }
+}
+
+/* The holder is one no more. */
+void node_release(struct group *g, struct group_effects *fx, int node, const char *why)
+{
+    effects_record(g, fx, GROUP_REC_RELEASE, why)->node = node;
+    g->holder = GROUP_NOBODY;
+    node_new_role(g, node);
+}
+
+/* It has become the holder, and nothing is known of what it is about to run. */
+void node_granted(struct group *g, int node)
+{
+    struct group_node *n = &g->node[node];
+
+    g->holder = node;
+    node_new_role(g, node);
+    n->out = false;
+    n->serving = GROUP_UNSURE;
+    n->serving_run = 0;
+}
+
+/* It is taken as the holder as it is. */
+void node_adopted(struct group *g, struct group_effects *fx, int node, const char *why)
+{
+    struct group_node *n = &g->node[node];
+
+    node_judge(g, node);
+    if (n->state == FSM_STANDBY) {
+        node_transit(g, fx, node, FSM_FORGOTTEN, FSM_IDLE, why, NULL);
+    }
+    if (n->state == FSM_UNKNOWN) {
+        node_transit(g, fx, node, FSM_ADOPTED, 0, why, NULL);
+    }
+    effects_notice(
+        fx, GROUP_NOTICE_ADOPTED, node, "%s is the holder with epoch %lld: %s", n->name,
+        (long long)g->epoch, why);
+}
+
+/* It has given up the baton, or lost it: `how` is FSM_RELEASED or FSM_LOST. */
+void node_stepped_down(
+    struct group *g, struct group_effects *fx, int node, enum fsm_event how, const char *why)
+{
+    node_new_role(g, node);
+    node_transit(g, fx, node, how, 0, why, NULL);
+    node_judge(g, node);
 }
 
 static void begin_anew(struct group *g, int node, int probe)
@@ -138,7 +184,7 @@ void node_forget(struct group *g, struct group_effects *fx, int node, const char
     node_ask_anew(g, node);
     n->serving_run = 0;
     n->verdict = GROUP_UNSURE;
-    effects_copy(n->verdict_why, sizeof n->verdict_why, why);
+    SET_TEXT(n->verdict_why, why);
     node_judge(g, node);
     effects_look(fx, node);
 }
@@ -163,7 +209,7 @@ void node_forget_starting(struct group *g, int node, bool all, int64_t fit_ms)
     }
     if (any && n->verdict == GROUP_NO) {
         n->verdict = GROUP_UNSURE;
-        effects_copy(n->verdict_why, sizeof n->verdict_why, "just started");
+        SET_TEXT(n->verdict_why, "just started");
         node_judge(g, node);
     }
 }
@@ -222,7 +268,7 @@ void node_observed(struct group *g, const struct group_event *ev)
     h->seen_ms = g->now_ms;
     h->latency_us = ev->u.observed.latency_us;
     h->value = ev->u.observed.value;
-    effects_copy(h->detail, sizeof h->detail, ev->u.observed.detail);
+    SET_TEXT(h->detail, ev->u.observed.detail);
     needed = h->last == GROUP_OK ? rules->rise : rules->fall;
     if (h->run >= needed && h->status != h->last) {
         h->status = h->last;
@@ -259,16 +305,7 @@ void node_start_failed(struct group *g, int node)
 /* Clients are answered there, as far as can be seen. */
 bool node_is_well(const struct group *g, int node)
 {
-    int i;
-
-    for (i = 0; i < g->rules.n_probes; i++) {
-        const struct group_health *health = &g->node[node].health[i];
-
-        if (g->rules.probe[i].own && !health->resting && health->status == GROUP_FAIL) {
-            return false;
-        }
-    }
-    return g->node[node].serving == GROUP_YES;
+    return g->node[node].serving == GROUP_YES && facts_own(g, node) != GROUP_NO;
 }
 
 /* It can't be seen since then; and why. */
@@ -297,9 +334,9 @@ bool node_looked(
     if (is_old_news(g, serving, began_ms)) {
         char words[GROUP_TEXT_MAX];
 
-        effects_text(
-            words, sizeof words, "the answer is from %lld s ago: %s",
-            (long long)((g->now_ms - began_ms) / 1000), detail);
+        FORMAT_TEXT(
+            words, "the answer is from %lld s ago: %s", (long long)((g->now_ms - began_ms) / 1000),
+            detail);
         node_looked(g, node, GROUP_UNSURE, began_ms, words);
         return false;
     }
@@ -309,9 +346,9 @@ bool node_looked(
     if (serving == GROUP_NO && g->now_ms < n->start_until_ms && node != facts_holder(g)) {
         char words[GROUP_TEXT_MAX];
 
-        effects_text(
-            words, sizeof words, "a start whose end was not seen may go on there for %lld s: %s",
-            (long long)((n->start_until_ms - g->now_ms + 999) / 1000), detail);
+        FORMAT_TEXT(
+            words, "a start whose end was not seen may go on there for %lld s: %s",
+            seconds_until(g, n->start_until_ms), detail);
         return node_looked(g, node, GROUP_UNSURE, began_ms, words);
     }
     if (serving != GROUP_UNSURE) {
@@ -335,7 +372,7 @@ bool node_looked(
     n->serving_since_ms = n->serving_run == 1 ? g->now_ms : n->serving_since_ms;
     n->serving = serving;
     n->serving_seen_ms = g->now_ms;
-    effects_copy(n->serving_why, sizeof n->serving_why, detail);
+    SET_TEXT(n->serving_why, detail);
     if (serving == GROUP_YES) {
         n->must_stop = n->must_stop && facts_own(g, node) != GROUP_YES;
         n->restore_owed = n->incomplete;
@@ -404,28 +441,28 @@ void node_judge(struct group *g, int node)
     enum group_answer fit = n->verdict;
     char why[GROUP_TEXT_MAX];
 
-    effects_copy(why, sizeof why, n->verdict_why);
+    SET_TEXT(why, n->verdict_why);
     if (g->holder == node && g->phase == GROUP_RUNNING && n->serving == GROUP_NO &&
         n->serving_run >= g->rules.look_fall && fit != GROUP_NO && !node_about_to_fail(g, node)) {
         fit = GROUP_NO;
-        effects_text(why, sizeof why, "it holds the baton but does not serve: %s", n->serving_why);
+        FORMAT_TEXT(why, "it holds the baton but does not serve: %s", n->serving_why);
     } else if (g->holder != node && n->maintenance[0] != '\0') {
         fit = GROUP_NO;
-        effects_copy(why, sizeof why, n->maintenance);
+        SET_TEXT(why, n->maintenance);
     } else if (g->holder != node && n->stranger) {
         fit = GROUP_NO;
-        effects_copy(why, sizeof why, marks_stranger);
+        SET_TEXT(why, marks_stranger);
     } else if (
         g->holder != node && g->peers != NULL && node == g->peers->self &&
         g->peers->difference[0] != '\0') {
         fit = GROUP_NO;
-        effects_copy(why, sizeof why, g->peers->difference);
+        SET_TEXT(why, g->peers->difference);
     }
     if (fit != n->fit) {
         n->fit = fit;
         n->fit_since_ms = g->now_ms;
     }
-    effects_copy(n->fit_why, sizeof n->fit_why, why);
+    SET_TEXT(n->fit_why, why);
 }
 
 static void follow_holder(struct group *g, struct group_effects *fx, int node)
@@ -457,9 +494,7 @@ static void follow_other(struct group *g, struct group_effects *fx, int node)
             node_transit(g, fx, node, FSM_UNFIT, 0, n->fit_why, NULL);
         }
         break;
-    case FSM_ACTIVE:
-    case FSM_FAILING_OVER:
-    case FSM_FAILING_BACK:
+    default:
         break;
     }
 }

@@ -177,7 +177,7 @@ static enum baton_err command_pause(
     }
     g->paused = true;
     alert_drop(g);
-    effects_copy(g->paused_why, sizeof g->paused_why, why);
+    SET_TEXT(g->paused_why, why);
     effects_record(g, fx, GROUP_REC_PAUSE, why);
     effects_notice(fx, GROUP_NOTICE_PAUSED, GROUP_NOBODY, "%s", why);
     return BATON_OK;
@@ -198,8 +198,7 @@ static enum baton_err command_resume(
     if (g->hold == GROUP_HOLD_EPOCH && g->peers != NULL) {
         return baton_fail(error, BATON_REFUSED, "the lease store has to raise its epoch first");
     }
-    if (was_paused && g->peers == NULL &&
-        (g->plan[0].kind != GROUP_PLAN_NONE || g->plan[1].kind != GROUP_PLAN_NONE)) {
+    if (was_paused && g->peers == NULL && !plan_none(g)) {
         return baton_fail(
             error, BATON_REFUSED, "what was under way when the group was paused is not over yet");
     }
@@ -264,10 +263,8 @@ static enum baton_err command_confirm_out(
         if (g->peers != NULL) {
             g->peers->given_epoch = g->peers->epoch;
         }
-        effects_record(g, fx, GROUP_REC_RELEASE, why)->node = node;
-        g->holder = GROUP_NOBODY;
-        node_transit(g, fx, node, FSM_LOST, 0, why, NULL);
-        node_judge(g, node);
+        node_release(g, fx, node, why);
+        node_stepped_down(g, fx, node, FSM_LOST, why);
     } else if (g->recorded.holder == node && g->phase == GROUP_SETTLING) {
         effects_record(g, fx, GROUP_REC_RELEASE, why)->node = node;
         g->recorded.holder = GROUP_NOBODY;
@@ -314,15 +311,6 @@ static enum baton_err command_maintenance(
     return err;
 }
 
-static enum baton_err command_reload(struct group *g, struct group_effects *fx, const char *why)
-{
-    struct group_record *record = effects_record(g, fx, GROUP_REC_NOTE, why);
-
-    effects_text(record->name, sizeof record->name, "reload");
-    effects_notice(fx, GROUP_NOTICE_NOTED, GROUP_NOBODY, "%s", why);
-    return BATON_OK;
-}
-
 enum baton_err order_operator(
     struct group *g, struct group_effects *fx, const struct group_event *ev,
     struct baton_error *error)
@@ -330,9 +318,9 @@ enum baton_err order_operator(
     const char *reason = ev->u.operator.reason;
     char why[GROUP_TEXT_MAX];
 
-    effects_text(
-        why, sizeof why, "%s by %s%s%s", group_command_name(ev->u.operator.command),
-        ev->u.operator.by, reason != NULL ? ": " : "", reason != NULL ? reason : "");
+    FORMAT_TEXT(
+        why, "%s by %s%s%s", group_command_name(ev->u.operator.command), ev->u.operator.by,
+        reason != NULL ? ": " : "", reason != NULL ? reason : "");
     if (reason == NULL &&
         (ev->u.operator.force || ev->u.operator.command == GROUP_CMD_CONFIRM_OUT)) {
         return baton_fail(
@@ -358,7 +346,9 @@ enum baton_err order_operator(
     case GROUP_CMD_MAINTAINED:
         return command_maintenance(g, fx, ev, why, error);
     case GROUP_CMD_RELOAD:
-        return command_reload(g, fx, why);
+        effects_note(g, fx, GROUP_NOBODY, "reload", why);
+        effects_notice(fx, GROUP_NOTICE_NOTED, GROUP_NOBODY, "%s", why);
+        return BATON_OK;
     case GROUP_CMD_DRILL:
         break; /* the controller's */
     }

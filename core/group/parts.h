@@ -51,6 +51,22 @@
 
 #define GROUP_LOOK_TRIES        3 /* looks after a stop, while the service still runs */
 
+/* `at_ms` if it is still to come and before `first_ms`; else `first_ms`. */
+static inline int64_t sooner_ms(const struct group *g, int64_t first_ms, int64_t at_ms)
+{
+    return at_ms > g->now_ms && at_ms < first_ms ? at_ms : first_ms;
+}
+
+/* Whole seconds until then, for "%lld s". */
+static inline long long seconds_until(const struct group *g, int64_t at_ms)
+{
+    return (at_ms - g->now_ms + 999) / 1000;
+}
+
+/* Into an array of char; what is too long is cut. */
+#define SET_TEXT(array, text)   effects_copy(array, sizeof(array), text)
+#define FORMAT_TEXT(array, ...) effects_text(array, sizeof(array), __VA_ARGS__)
+
 /* group.c */
 int64_t group_recalled_ms(const struct group_setup *setup, int64_t wall_ms);
 
@@ -80,6 +96,11 @@ enum baton_err node_transit(
     const char *why, struct baton_error *error);
 unsigned node_facts(const struct group *g, int node);
 void node_new_role(struct group *g, int node);
+void node_release(struct group *g, struct group_effects *fx, int node, const char *why);
+void node_granted(struct group *g, int node);
+void node_adopted(struct group *g, struct group_effects *fx, int node, const char *why);
+void node_stepped_down(
+    struct group *g, struct group_effects *fx, int node, enum fsm_event how, const char *why);
 void node_forget_failures(struct group *g, int node);
 void node_ask_anew(struct group *g, int node);
 void node_forget(struct group *g, struct group_effects *fx, int node, const char *why);
@@ -118,6 +139,7 @@ void forced_review(struct group *g, struct group_effects *fx);
 /* settle.c */
 bool settle_is_over(const struct group *g, struct group_effects *fx);
 void settle_go_on(struct group *g, struct group_effects *fx, bool alone);
+void settle_close_move(struct group *g, struct group_effects *fx, const char *why);
 void settle_release(struct group *g, struct group_effects *fx);
 void settle_again(struct group *g, struct group_effects *fx, const char *why);
 void settle_adopt(struct group *g, struct group_effects *fx, int node, const char *why);
@@ -169,12 +191,15 @@ void plan_resume(struct group *g, struct group_effects *fx);
 void plan_advance(struct group *g, struct group_effects *fx, struct group_plan *plan);
 void plan_cancelled(
     struct group *g, struct group_effects *fx, struct group_plan *plan, const char *why);
+void plan_abandon(
+    struct group *g, struct group_effects *fx, struct group_plan *plan, const char *why);
 void plan_failed(struct group *g, struct group_effects *fx, struct group_plan *plan);
 void plan_step_failed(struct group *g, struct group_effects *fx, struct group_plan *plan);
 void plan_close(
     struct group *g, struct group_effects *fx, struct group_plan *plan, enum group_outcome outcome,
     const char *why);
 bool plan_is_handover(enum group_plan_kind kind);
+bool plan_none(const struct group *g);
 bool plan_is_planned(enum group_plan_kind kind);
 int plan_not_out(const struct group *g, int taker);
 int plan_rival(const struct group *g, const struct group_plan *plan, int node);
@@ -193,6 +218,7 @@ void hold_begin(
 void hold_until_out(
     struct group *g, struct group_effects *fx, enum group_hold hold, int node, const char *format,
     ...) __attribute__((format(printf, 5, 6)));
+bool hold_is_fault(enum group_hold hold);
 void hold_end(struct group *g, struct group_effects *fx, const char *why);
 int64_t hold_backoff_ms(int64_t first_ms, int factor, int tries, int64_t most_ms);
 void hold_count_move(struct group *g); /* an unplanned one, now */
@@ -260,7 +286,6 @@ int64_t peer_turn_ms(const struct group *g);
 
 /* peer_follow.c */
 void peer_follow(struct group *g, struct group_effects *fx);
-void peer_abandon(struct group *g, struct group_effects *fx, const char *why);
 int64_t peer_wake_ms(const struct group *g);
 
 /* peer_may.c */

@@ -132,7 +132,7 @@ static void take_store(struct group *g, struct group_effects *fx, const struct g
     p->word_ms = g->now_ms;
     p->passed = ev->u.store.passed;
     p->how = ev->u.store.how;
-    effects_copy(p->why, sizeof p->why, ev->u.store.why != NULL ? ev->u.store.why : "");
+    SET_TEXT(p->why, ev->u.store.why != NULL ? ev->u.store.why : "");
     p->was_held = p->was_held || p->holder != GROUP_NOBODY || (p->told && epoch > g->epoch);
     if (epoch > g->epoch) {
         peer_count_move(g, p->told ? p->how : GROUP_PLAN_NONE, false);
@@ -183,12 +183,9 @@ static void take_proven(struct group *g, struct group_effects *fx, const struct 
         p->lease_ms = until_ms > p->lease_ms ? until_ms : p->lease_ms;
     }
     p->proof_told = true;
-    effects_copy(
-        p->difference, sizeof p->difference,
-        ev->u.proven.difference != NULL ? ev->u.proven.difference : "");
+    SET_TEXT(p->difference, ev->u.proven.difference != NULL ? ev->u.proven.difference : "");
     node_judge(g, p->self);
-    effects_copy(
-        p->refusal, sizeof p->refusal, ev->u.proven.refusal != NULL ? ev->u.proven.refusal : "");
+    SET_TEXT(p->refusal, ev->u.proven.refusal != NULL ? ev->u.proven.refusal : "");
     peer_weigh(p);
     if (served && peer_may_serve(g) && before != p->failsafe) {
         effects_notice(
@@ -229,7 +226,7 @@ static void mirror_probes(struct group *g, struct group_node *n, const struct gr
         h->seen_ms = from->run > 0 ? g->now_ms : 0;
         h->latency_us = from->latency_us;
         h->value = from->value;
-        effects_copy(h->detail, sizeof h->detail, from->detail);
+        SET_TEXT(h->detail, from->detail);
     }
 }
 
@@ -270,10 +267,10 @@ static void take_member(struct group *g, const struct group_event *ev)
     }
     n->serving_seen_ms = m != &silent ? g->now_ms : 0;
     n->out = m->serving == GROUP_NO;
-    effects_copy(n->state_why, sizeof n->state_why, m->state_why);
-    effects_copy(n->fit_why, sizeof n->fit_why, m->fit_why);
-    effects_copy(n->verdict_why, sizeof n->verdict_why, m->fit_why);
-    effects_copy(n->serving_why, sizeof n->serving_why, m->serving_why);
+    SET_TEXT(n->state_why, m->state_why);
+    SET_TEXT(n->fit_why, m->fit_why);
+    SET_TEXT(n->verdict_why, m->fit_why);
+    SET_TEXT(n->serving_why, m->serving_why);
 }
 
 /* ---- A promise ---- */

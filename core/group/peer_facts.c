@@ -89,10 +89,8 @@ bool peer_has_no_right(const struct group *g)
 static bool is_candidate(const struct group *g, int node)
 {
     const struct group_peers *p = g->peers;
-    int hold = p->hold[node];
 
-    if (!p->alive[node] || p->rests[node] || hold == GROUP_HOLD_FROZEN ||
-        hold == GROUP_HOLD_POLICY || hold == GROUP_HOLD_JOURNAL || hold == GROUP_HOLD_EPOCH) {
+    if (!p->alive[node] || p->rests[node] || hold_is_fault((enum group_hold)p->hold[node])) {
         return false;
     }
     return g->node[node].fit == GROUP_YES || (g->node[node].fit == GROUP_UNSURE &&

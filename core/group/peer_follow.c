@@ -7,11 +7,6 @@ static struct group_node *self_of(const struct group *g)
     return &g->node[g->peers->self];
 }
 
-static bool idle(const struct group *g)
-{
-    return g->plan[0].kind == GROUP_PLAN_NONE && g->plan[1].kind == GROUP_PLAN_NONE;
-}
-
 /* ---- The dead man ---- */
 
 /* It is stopped and confirmed out, and the store is being asked to pass or release it: the answer
@@ -30,22 +25,6 @@ static bool gives_away(const struct group *g)
     return step->status == GROUP_STEP_RUNNING &&
            (step->kind == GROUP_STEP_RELEASE ||
             (step->kind == GROUP_STEP_GRANT && plan->taker != g->peers->self));
-}
-
-void peer_abandon(struct group *g, struct group_effects *fx, const char *why)
-{
-    struct group_plan *plan = &g->plan[0];
-    bool taking = plan_is_handover(plan->kind) && plan->taker == g->peers->self;
-    bool granted = plan->granted;
-
-    if (plan->kind == GROUP_PLAN_NONE) {
-        return;
-    }
-    step_abandon(g, fx, plan, why);
-    plan_close(g, fx, plan, GROUP_FAIL, why);
-    if (taking) {
-        node_transit(g, fx, g->peers->self, granted ? FSM_LOST : FSM_CANCELLED, 0, why, NULL);
-    }
 }
 
 static const char *why_lost(const struct group *g)
@@ -71,11 +50,9 @@ static void lose(struct group *g, struct group_effects *fx)
     effects_notice(
         fx, GROUP_NOTICE_LEASE, p->self, "%s does not hold the baton any more: %s%s", n->name, why,
         n->out ? "" : "; it is stopped");
-    effects_record(g, fx, GROUP_REC_RELEASE, why)->node = p->self;
+    node_release(g, fx, p->self, why);
     p->evict_owed = !n->out;
-    g->holder = GROUP_NOBODY;
-    node_new_role(g, p->self);
-    peer_abandon(g, fx, why);
+    plan_abandon(g, fx, &g->plan[0], why);
     if (n->state == FSM_ACTIVE || n->state == FSM_DEGRADED) {
         node_transit(g, fx, p->self, FSM_LOST, 0, why, NULL);
     }
@@ -105,22 +82,12 @@ static void let_be(struct group *g, struct group_effects *fx)
 static void adopt(struct group *g, struct group_effects *fx, const char *why)
 {
     struct group_peers *p = g->peers;
-    struct group_node *n = self_of(g);
 
     g->holder = p->self;
     p->had_epoch = p->epoch;
     p->evict_owed = false;
-    n->out = false;
-    node_judge(g, p->self);
-    if (n->state == FSM_STANDBY) {
-        node_transit(g, fx, p->self, FSM_FORGOTTEN, FSM_IDLE, why, NULL);
-    }
-    if (n->state == FSM_UNKNOWN) {
-        node_transit(g, fx, p->self, FSM_ADOPTED, 0, why, NULL);
-    }
-    effects_notice(
-        fx, GROUP_NOTICE_ADOPTED, p->self, "%s is the holder with epoch %lld: %s", n->name,
-        (long long)g->epoch, why);
+    self_of(g)->out = false;
+    node_adopted(g, fx, p->self, why);
 }
 
 /* The store names this node: what serves is the holder's from now on. What does not is started, as
@@ -131,7 +98,7 @@ static void follow_own(struct group *g, struct group_effects *fx)
     bool bars = g->hold == GROUP_HOLD_FROZEN || g->hold == GROUP_HOLD_EPOCH ||
                 (!p->passed && (g->paused || g->hold == GROUP_HOLD_JOURNAL));
 
-    if (g->holder == p->self || !peer_is_named(g) || !idle(g)) {
+    if (g->holder == p->self || !peer_is_named(g) || !plan_none(g)) {
         return;
     }
     if (self_of(g)->serving == GROUP_YES) {
@@ -148,7 +115,7 @@ static void give_back(struct group *g, struct group_effects *fx)
     struct group_peers *p = g->peers;
 
     if (p->mine && p->epoch <= p->given_epoch && p->epoch == g->epoch && g->holder != p->self &&
-        idle(g) && self_of(g)->out && g->now_ms < p->lease_ms && g->now_ms >= p->retry_ms) {
+        plan_none(g) && self_of(g)->out && g->now_ms < p->lease_ms && g->now_ms >= p->retry_ms) {
         peer_begin_release(g, fx, "it was to be given away, and the store still names this node");
     }
 }
@@ -201,22 +168,6 @@ static void tell_rogues(struct group *g, struct group_effects *fx)
 
 /* ---- All of it ---- */
 
-/* A handover that a restart interrupted: the store knows how far it came. */
-static void interrupted(struct group *g, struct group_effects *fx)
-{
-    struct group_record *record;
-
-    if (g->recorded.open.kind == GROUP_PLAN_NONE) {
-        return;
-    }
-    record = effects_record(
-        g, fx, GROUP_REC_PLAN_END, "interrupted by a restart; the store says how far it came");
-    record->plan_id = g->recorded.open.id;
-    record->plan_kind = g->recorded.open.kind;
-    record->outcome = GROUP_FAIL;
-    g->recorded.open.kind = GROUP_PLAN_NONE;
-}
-
 /* Who holds it, where it is not us: as the store says. */
 static void follow_word(struct group *g, struct group_effects *fx)
 {
@@ -244,7 +195,7 @@ void peer_follow(struct group *g, struct group_effects *fx)
 {
     struct group_peers *p = g->peers;
 
-    interrupted(g, fx);
+    settle_close_move(g, fx, "interrupted by a restart; the store says how far it came");
     peer_weigh(p);
     if (g->holder == p->self && !peer_may_serve(g) && !gives_away(g)) {
         lose(g, fx);
@@ -264,28 +215,23 @@ void peer_follow(struct group *g, struct group_effects *fx)
     tell_rogues(g, fx);
 }
 
-static int64_t sooner(const struct group *g, int64_t at, int64_t than)
-{
-    return than > g->now_ms && than < at ? than : at;
-}
-
 int64_t peer_wake_ms(const struct group *g)
 {
     const struct group_peers *p = g->peers;
     const struct group_node *n = self_of(g);
     int64_t at = GROUP_NEVER_MS;
 
-    at = sooner(g, at, g->born_ms + g->rules.settle_ms);
-    at = sooner(g, at, p->retry_ms);
-    at = sooner(g, at, p->promised_ms);
-    at = sooner(g, at, p->forgot_ms);
-    at = sooner(g, at, n->retry_after_ms);
+    at = sooner_ms(g, at, g->born_ms + g->rules.settle_ms);
+    at = sooner_ms(g, at, p->retry_ms);
+    at = sooner_ms(g, at, p->promised_ms);
+    at = sooner_ms(g, at, p->forgot_ms);
+    at = sooner_ms(g, at, n->retry_after_ms);
     if (g->holder == p->self || n->serving == GROUP_YES || n->may_serve) {
-        at = sooner(g, at, p->stop_at_ms);
-        at = sooner(g, at, p->lease_ms);
+        at = sooner_ms(g, at, p->stop_at_ms);
+        at = sooner_ms(g, at, p->lease_ms);
     }
     if (p->told && p->holder == GROUP_NOBODY) {
-        at = sooner(g, at, peer_turn_ms(g));
+        at = sooner_ms(g, at, peer_turn_ms(g));
     }
     return at;
 }

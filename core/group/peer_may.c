@@ -37,7 +37,7 @@ static enum baton_err may_pass(const struct group *g, int node, struct baton_err
 {
     const struct group_peers *p = g->peers;
     const char *name = g->node[node].name;
-    int hold = p->hold[node];
+    enum group_hold hold = (enum group_hold)p->hold[node];
 
     if (!p->mine || g->now_ms >= p->lease_ms) {
         return baton_fail(
@@ -54,11 +54,9 @@ static enum baton_err may_pass(const struct group *g, int node, struct baton_err
             error, BATON_REFUSED, "the Baton of %s is not heard of: nobody would start it there",
             name);
     }
-    if (hold == GROUP_HOLD_FROZEN || hold == GROUP_HOLD_POLICY || hold == GROUP_HOLD_JOURNAL ||
-        hold == GROUP_HOLD_EPOCH) {
+    if (hold_is_fault(hold)) {
         return baton_fail(
-            error, BATON_REFUSED, "the Baton of %s is on hold (%s)", name,
-            group_hold_name((enum group_hold)hold));
+            error, BATON_REFUSED, "the Baton of %s is on hold (%s)", name, group_hold_name(hold));
     }
     return BATON_OK;
 }
@@ -82,7 +80,7 @@ static enum baton_err may_take(const struct group *g, struct baton_error *error)
         return baton_fail(
             error, BATON_REFUSED,
             "start-up is not over: another node may serve already, and says so within %lld s",
-            (long long)((peer_cold_ms(g) - g->now_ms + 999) / 1000));
+            seconds_until(g, peer_cold_ms(g)));
     }
     return BATON_OK;
 }
@@ -107,12 +105,12 @@ enum baton_err peer_can_move(const struct group *g, int node, struct baton_error
         return baton_fail(
             error, BATON_REFUSED,
             "%s leaves the baton to whoever holds it, or may hold it, for %lld s more",
-            g->node[node].name, (long long)((peer_free_ms(g) - g->now_ms + 999) / 1000));
+            g->node[node].name, seconds_until(g, peer_free_ms(g)));
     }
     if (g->now_ms < p->retry_ms) {
         return baton_fail(
             error, BATON_REFUSED, "it came to nothing, and is tried again in %lld s: %s",
-            (long long)((p->retry_ms - g->now_ms + 999) / 1000), p->refused_why);
+            seconds_until(g, p->retry_ms), p->refused_why);
     }
     return BATON_OK;
 }

@@ -38,26 +38,7 @@ static void passed_on(struct group *g, struct group_effects *fx, struct group_pl
     p->mine = false;
     p->vouched_ms = 0;
     g->holder = plan->taker;
-    node_new_role(g, p->self);
-    node_transit(g, fx, p->self, FSM_RELEASED, 0, "stopped, and the baton is passed on", NULL);
-    node_judge(g, p->self);
-}
-
-static void taken(struct group *g, struct group_plan *plan)
-{
-    struct group_peers *p = g->peers;
-    struct group_node *n = &g->node[p->self];
-
-    if (plan->kind == GROUP_PLAN_RESTORE) {
-        return; /* it serves already; peer_follow adopts it */
-    }
-    g->holder = p->self;
-    p->had_epoch = p->epoch;
-    plan->granted = true;
-    node_new_role(g, p->self);
-    n->out = false;
-    n->serving = GROUP_UNSURE;
-    n->serving_run = 0;
+    node_stepped_down(g, fx, p->self, FSM_RELEASED, "stopped, and the baton is passed on");
 }
 
 /* The grant is made, says the store: is it still worth anything? A word may have told of it before,
@@ -88,7 +69,11 @@ static bool granted(struct group *g, struct group_effects *fx, struct group_plan
         if (!peer_may_serve(g) || peer_promised(g)) {
             return false; /* it is ours, and taken up when it is proven */
         }
-        taken(g, plan);
+        if (plan->kind != GROUP_PLAN_RESTORE) { /* else it serves already; peer_follow adopts it */
+            p->had_epoch = p->epoch;
+            plan->granted = true;
+            node_granted(g, p->self);
+        }
     } else {
         passed_on(g, fx, plan);
     }
@@ -105,11 +90,8 @@ static void given_up(struct group *g, struct group_effects *fx, const struct gro
     if (plan->kind == GROUP_PLAN_EVICT || plan->undoing || g->holder != p->self) {
         return;
     }
-    effects_record(g, fx, GROUP_REC_RELEASE, "it may have been passed on")->node = p->self;
-    g->holder = GROUP_NOBODY;
-    node_new_role(g, p->self);
-    node_transit(g, fx, p->self, FSM_RELEASED, 0, "the baton may have been passed on", NULL);
-    node_judge(g, p->self);
+    node_release(g, fx, p->self, "it may have been passed on");
+    node_stepped_down(g, fx, p->self, FSM_RELEASED, "the baton may have been passed on");
 }
 
 static bool grant_ended(
@@ -164,7 +146,7 @@ bool peer_asked(
     bool good = plan->steps[plan->step].kind == GROUP_STEP_GRANT ? grant_ended(g, fx, plan, outcome)
                                                                  : release_ended(g, plan, outcome);
 
-    effects_copy(g->peers->refused_why, sizeof g->peers->refused_why, detail);
+    SET_TEXT(g->peers->refused_why, detail);
     peer_weigh(g->peers);
     return good;
 }
@@ -218,11 +200,11 @@ void peer_start(struct group *g, struct group_effects *fx, const struct decision
 void peer_take_up(struct group *g, struct group_effects *fx, const char *why)
 {
     const struct group_peers *p = g->peers;
-    struct group_plan *plan = &g->plan[0];
+    struct group_plan *plan;
 
-    if (plan->kind != GROUP_PLAN_NONE || g->plan[1].kind != GROUP_PLAN_NONE || p->mine ||
-        g->node[p->self].serving != GROUP_YES || g->now_ms < p->retry_ms ||
-        g->now_ms >= p->lease_ms || g->hold == GROUP_HOLD_JOURNAL || g->hold == GROUP_HOLD_EPOCH) {
+    if (!plan_none(g) || p->mine || g->node[p->self].serving != GROUP_YES ||
+        g->now_ms < p->retry_ms || g->now_ms >= p->lease_ms || g->hold == GROUP_HOLD_JOURNAL ||
+        g->hold == GROUP_HOLD_EPOCH) {
         return;
     }
     plan = compose_open(g, GROUP_PLAN_RESTORE, p->self, ++g->plan_id, why);

@@ -25,6 +25,11 @@ bool plan_is_handover(enum group_plan_kind kind)
            kind == GROUP_PLAN_START;
 }
 
+bool plan_none(const struct group *g)
+{
+    return g->plan[0].kind == GROUP_PLAN_NONE && g->plan[1].kind == GROUP_PLAN_NONE;
+}
+
 bool plan_is_planned(enum group_plan_kind kind)
 {
     return kind == GROUP_PLAN_FAILBACK || kind == GROUP_PLAN_MOVE;
@@ -158,11 +163,30 @@ void plan_close(
     record->plan_kind = (int)plan->kind;
     record->node = plan->taker;
     record->outcome = (int)outcome;
-    effects_copy(record->name, sizeof record->name, group_plan_name(plan->kind));
+    SET_TEXT(record->name, group_plan_name(plan->kind));
     if (plan->for_maintenance && outcome != GROUP_OK) {
         maintenance_called_off(g, fx, plan->from);
     }
     plan->kind = GROUP_PLAN_NONE;
+}
+
+/* This Baton has lost the right to go on: the plan ends where it is, and nothing is undone. */
+void plan_abandon(
+    struct group *g, struct group_effects *fx, struct group_plan *plan, const char *why)
+{
+    bool taking = plan_is_handover(plan->kind) && peer_is_self(g, plan->taker);
+
+    if (plan->kind == GROUP_PLAN_NONE) {
+        return;
+    }
+    step_abandon(g, fx, plan, why);
+    plan_close(g, fx, plan, GROUP_FAIL, why);
+    if (taking && plan->granted && g->peers == NULL) {
+        node_release(g, fx, plan->taker, why);
+    }
+    if (taking) {
+        node_transit(g, fx, plan->taker, plan->granted ? FSM_LOST : FSM_CANCELLED, 0, why, NULL);
+    }
 }
 
 static void completed(struct group *g, struct group_effects *fx, struct group_plan *plan)
@@ -173,12 +197,11 @@ static void completed(struct group *g, struct group_effects *fx, struct group_pl
     bool was_fit = plan_is_handover(kind) && g->forced != taker;
     char why[GROUP_TEXT_MAX];
 
-    effects_text(
-        why, sizeof why, "%s done in %lld ms", group_plan_name(kind),
-        (long long)(g->now_ms - plan->began_ms));
+    FORMAT_TEXT(
+        why, "%s done in %lld ms", group_plan_name(kind), (long long)(g->now_ms - plan->began_ms));
     plan_close(g, fx, plan, GROUP_OK, why);
     if (plan->for_maintenance && g->peers != NULL) { /* the other one does not serve yet */
-        effects_copy(g->peers->leaves, sizeof g->peers->leaves, plan->why);
+        SET_TEXT(g->peers->leaves, plan->why);
     } else if (plan->for_maintenance) {
         maintenance_begin(g, fx, plan->from, plan->why);
     }
@@ -269,7 +292,7 @@ void plan_failed(struct group *g, struct group_effects *fx, struct group_plan *p
     int taker = plan->taker;
     char why[GROUP_TEXT_MAX];
 
-    effects_copy(why, sizeof why, plan->why); /* what failed; see plan_step_failed */
+    SET_TEXT(why, plan->why); /* what failed; see plan_step_failed */
     if (g->node[taker].out) {
         if (g->peers == NULL) {
             struct group_record *record = effects_record(g, fx, GROUP_REC_RELEASE, why);
@@ -342,7 +365,7 @@ static void start_failed(
         restore_failed(g, fx, plan, why);
         return;
     }
-    effects_copy(plan->why, sizeof plan->why, why);
+    SET_TEXT(plan->why, why);
     node_start_failed(g, plan->taker);
     node_looked(g, plan->taker, step->unasked ? GROUP_UNSURE : GROUP_NO, g->now_ms, step->detail);
     plan->n_steps = plan->step + 1;
@@ -355,9 +378,8 @@ void plan_step_failed(struct group *g, struct group_effects *fx, struct group_pl
     const struct group_step_state *step = &plan->steps[plan->step];
     char why[GROUP_TEXT_MAX], words[GROUP_TEXT_MAX];
 
-    effects_text(
-        why, sizeof why, "%s on %s: %s",
-        group_step_words(g, step->kind, step->action, words, sizeof words),
+    FORMAT_TEXT(
+        why, "%s on %s: %s", group_step_words(g, step->kind, step->action, words, sizeof words),
         group_node_name(g, step->node), step->detail);
     if (g->shadow && !shadow_goes_on(plan)) {
         shadow_end(g, fx, plan, "%s", why);
@@ -365,7 +387,7 @@ void plan_step_failed(struct group *g, struct group_effects *fx, struct group_pl
     }
     switch (step->kind) {
     case GROUP_STEP_ASK:
-        effects_text(why, sizeof why, "vetoed by a before-move hook: %s", step->detail);
+        FORMAT_TEXT(why, "vetoed by a before-move hook: %s", step->detail);
         plan_cancelled(g, fx, plan, why);
         return;
     case GROUP_STEP_GRANT:

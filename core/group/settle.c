@@ -90,32 +90,28 @@ void settle_adopt(struct group *g, struct group_effects *fx, int node, const cha
     n->role_ms = 0;
     mark_others_out(g, node);
     if (from != GROUP_NOBODY) {
-        node_new_role(g, from);
-        node_transit(g, fx, from, FSM_RELEASED, 0, why, NULL);
-        node_judge(g, from);
+        node_stepped_down(g, fx, from, FSM_RELEASED, why);
     }
-    node_judge(g, node);
-    if (n->state == FSM_UNKNOWN) {
-        node_transit(g, fx, node, FSM_ADOPTED, 0, why, NULL);
-    } else if (n->state == FSM_STANDBY) {
-        node_transit(g, fx, node, FSM_FORGOTTEN, FSM_IDLE, why, NULL);
-        node_transit(g, fx, node, FSM_ADOPTED, 0, why, NULL);
-    }
-    effects_notice(
-        fx, GROUP_NOTICE_ADOPTED, node, "%s is the holder with epoch %lld: %s", n->name,
-        (long long)g->epoch, why);
+    node_adopted(g, fx, node, why);
 }
 
-/* A handover that a restart interrupted does not go on, nor after the next restart. */
-static void close_interrupted(struct group *g, struct group_effects *fx, const char *why)
+/* A handover that a restart interrupted, if any, does not go on, nor after the next restart. */
+void settle_close_move(struct group *g, struct group_effects *fx, const char *why)
 {
-    struct group_record *record = effects_record(g, fx, GROUP_REC_PLAN_END, why);
+    struct group_open_move *open = &g->recorded.open;
+    struct group_record *record;
 
-    record->plan_id = g->recorded.open.id;
-    record->plan_kind = g->recorded.open.kind;
-    g->recorded.open.kind = GROUP_PLAN_NONE;
+    if (open->kind == GROUP_PLAN_NONE) {
+        return;
+    }
+    record = effects_record(g, fx, GROUP_REC_PLAN_END, why);
+    record->plan_id = open->id;
+    record->plan_kind = open->kind;
     record->outcome = GROUP_FAIL;
-    effects_notice(fx, GROUP_NOTICE_CANCELLED, g->recorded.open.taker, "%s", why);
+    open->kind = GROUP_PLAN_NONE;
+    if (g->peers == NULL) { /* among peers it may have been completed by another one */
+        effects_notice(fx, GROUP_NOTICE_CANCELLED, open->taker, "%s", why);
+    }
 }
 
 /* Who was granted the baton before the start still has it, and a start there that was interrupted
@@ -134,9 +130,7 @@ void settle_go_on(struct group *g, struct group_effects *fx, bool alone)
         plan_resume(g, fx);
         return;
     }
-    if (g->recorded.open.kind != GROUP_PLAN_NONE) {
-        close_interrupted(g, fx, "interrupted by a restart: what is seen now decides");
-    }
+    settle_close_move(g, fx, "interrupted by a restart: what is seen now decides");
     settle_adopt(
         g, fx, holder, n->serving == GROUP_YES ? "it serves, as recorded" : "the record names it");
     n->restore_owed = n->incomplete = owed;
@@ -145,9 +139,7 @@ void settle_go_on(struct group *g, struct group_effects *fx, bool alone)
 /* Nobody has the baton any more, whatever the record says. */
 void settle_release(struct group *g, struct group_effects *fx)
 {
-    if (g->recorded.open.kind != GROUP_PLAN_NONE) {
-        close_interrupted(g, fx, "interrupted by a restart: what is seen now decides");
-    }
+    settle_close_move(g, fx, "interrupted by a restart: what is seen now decides");
     if (g->recorded.holder != GROUP_NOBODY) {
         effects_record(g, fx, GROUP_REC_RELEASE, "seen stopped at start-up")->node =
             g->recorded.holder;
@@ -180,9 +172,7 @@ void settle_again(struct group *g, struct group_effects *fx, const char *why)
     }
     g->recorded.paused = true; /* the record does not say whom he started */
     shadow_forget(g);
-    if (g->recorded.open.kind != GROUP_PLAN_NONE) {
-        close_interrupted(g, fx, "interrupted by a restart; an operator had the group in hand");
-    }
+    settle_close_move(g, fx, "interrupted by a restart; an operator had the group in hand");
     g->holder = GROUP_NOBODY;
     g->phase = GROUP_SETTLING;
     g->born_ms = g->now_ms;

@@ -103,23 +103,21 @@ static void put_into_words(const struct group *g, const struct group_plan *plan,
 
     switch (plan->kind) {
     case GROUP_PLAN_REMEDY:
-        effects_text(
-            what, sizeof what, "tried %s on %s", g->rules.remedy[plan->steps[0].action].action.name,
-            taker);
+        FORMAT_TEXT(
+            what, "tried %s on %s", g->rules.remedy[plan->steps[0].action].action.name, taker);
         break;
     case GROUP_PLAN_RESTORE:
-        effects_text(what, sizeof what, "started it again on %s", taker);
+        FORMAT_TEXT(what, "started it again on %s", taker);
         break;
     case GROUP_PLAN_EVICT:
-        effects_text(what, sizeof what, "stopped it on %s", taker);
+        FORMAT_TEXT(what, "stopped it on %s", taker);
         break;
     default:
         if (plan->from == GROUP_NOBODY) {
-            effects_text(
-                what, sizeof what, "started it on %s, epoch %lld", taker, (long long)g->epoch + 1);
+            FORMAT_TEXT(what, "started it on %s, epoch %lld", taker, (long long)g->epoch + 1);
         } else {
-            effects_text(
-                what, sizeof what, "failed %s from %s to %s, epoch %lld",
+            FORMAT_TEXT(
+                what, "failed %s from %s to %s, epoch %lld",
                 plan->kind == GROUP_PLAN_FAILBACK ? "back" : "over", group_node_name(g, plan->from),
                 taker, (long long)g->epoch + 1);
         }
@@ -138,7 +136,7 @@ void shadow_end(
     would->from = plan->from;
     would->taker = plan->taker;
     would->at_ms = plan->began_ms;
-    effects_copy(would->why, sizeof would->why, plan->why);
+    SET_TEXT(would->why, plan->why);
     va_start(args, format);
     vsnprintf(would->end, sizeof would->end, format, args);
     va_end(args);
@@ -173,25 +171,14 @@ static void both_serve(struct group *g, struct group_effects *fx)
     }
 }
 
-static void give_up(struct group *g, struct group_effects *fx, int node, const char *why)
-{
-    struct group_node *n = &g->node[node];
-
-    node_new_role(g, node);
-    n->out = n->serving == GROUP_NO;
-    g->holder = GROUP_NOBODY;
-    node_transit(g, fx, node, n->out ? FSM_RELEASED : FSM_LOST, 0, why, NULL);
-    node_judge(g, node);
-}
-
 static void take_as_holder(struct group *g, struct group_effects *fx, int node)
 {
     char why[GROUP_TEXT_MAX], now[GROUP_TEXT_MAX];
     int i;
 
-    effects_text(now, sizeof now, "%s serves by now", g->node[node].name);
-    effects_text(
-        why, sizeof why, "seen serving%s%s%s", g->holder == GROUP_NOBODY ? "" : ", and ",
+    FORMAT_TEXT(now, "%s serves by now", g->node[node].name);
+    FORMAT_TEXT(
+        why, "seen serving%s%s%s", g->holder == GROUP_NOBODY ? "" : ", and ",
         g->holder == GROUP_NOBODY ? "" : g->node[g->holder].name,
         g->holder == GROUP_NOBODY ? "" : " is not: something else moved it");
     for (i = 0; i < GROUP_PLANS; i++) {
@@ -201,7 +188,11 @@ static void take_as_holder(struct group *g, struct group_effects *fx, int node)
         }
     }
     if (g->holder != GROUP_NOBODY) {
-        give_up(g, fx, g->holder, why);
+        int old = g->holder;
+
+        g->node[old].out = g->node[old].serving == GROUP_NO;
+        g->holder = GROUP_NOBODY;
+        node_stepped_down(g, fx, old, g->node[old].out ? FSM_RELEASED : FSM_LOST, why);
     }
     node_new_role(g, node);
     settle_adopt(g, fx, node, why);

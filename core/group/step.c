@@ -11,14 +11,8 @@
 
 static struct group_step_ref ref_of(const struct group *g, const struct group_plan *plan)
 {
-    struct group_step_ref ref;
-
-    ref.plan_slot = (int)(plan - g->plan);
-    ref.plan_id = plan->id;
-    ref.epoch = plan->epoch;
-    ref.step = plan->step;
-    ref.attempt = plan->steps[plan->step].attempt;
-    return ref;
+    return (struct group_step_ref){
+        (int)(plan - g->plan), plan->id, plan->epoch, plan->step, plan->steps[plan->step].attempt};
 }
 
 static struct group_record *record_any(
@@ -37,7 +31,7 @@ static struct group_record *record_any(
     record->attempt = step->attempt;
     if (kind == GROUP_REC_STEP_BEGIN && step->row != NULL) {
         record->row = step->row->id;
-        effects_copy(record->text, sizeof record->text, step->row->why);
+        SET_TEXT(record->text, step->row->why);
     }
     group_step_words(g, step->kind, step->action, record->name, sizeof record->name);
     return record;
@@ -132,7 +126,6 @@ static void granted(struct group *g, struct group_effects *fx, struct group_plan
 
     g->epoch++;
     g->token = g->own_token;
-    g->holder = plan->taker;
     plan->epoch = g->epoch;
     plan->granted = true;
     if (plan->kind == GROUP_PLAN_FAILOVER && !plan->by_operator) {
@@ -141,19 +134,14 @@ static void granted(struct group *g, struct group_effects *fx, struct group_plan
             g->node[from].given_up = true;
         }
     }
-    node_new_role(g, plan->taker);
-    g->node[plan->taker].out = false;
+    node_granted(g, plan->taker);
     g->node[plan->taker].met = true;
-    g->node[plan->taker].serving = GROUP_UNSURE;
-    g->node[plan->taker].serving_run = 0;
     if (from != GROUP_NOBODY && from != plan->taker) {
-        node_new_role(g, from);
-        if (g->node[from].out) {
-            node_transit(g, fx, from, FSM_RELEASED, 0, "stopped and confirmed out", NULL);
-        } else {
-            node_transit(g, fx, from, FSM_LOST, 0, "it serves again, without the baton", NULL);
-        }
-        node_judge(g, from);
+        bool out = g->node[from].out;
+
+        node_stepped_down(
+            g, fx, from, out ? FSM_RELEASED : FSM_LOST,
+            out ? "stopped and confirmed out" : "it serves again, without the baton");
     }
 }
 
@@ -204,7 +192,7 @@ static void end_attempt(
     const struct group_action_rules *action = group_step_action(g, step->kind, step->action);
 
     step->ended_ms = g->now_ms;
-    effects_copy(step->detail, sizeof step->detail, detail);
+    SET_TEXT(step->detail, detail);
     record_step(g, fx, plan, GROUP_REC_STEP_END, outcome, detail);
     if (outcome == GROUP_UNKNOWN &&
         (step->kind == GROUP_STEP_START || step->kind == GROUP_STEP_REMEDY)) {
@@ -297,7 +285,7 @@ static void shadowed(
 
     step->ended_ms = g->now_ms;
     step->status = GROUP_STEP_SKIPPED;
-    effects_copy(step->detail, sizeof step->detail, detail);
+    SET_TEXT(step->detail, detail);
     record_step(g, fx, plan, GROUP_REC_STEP_END, GROUP_UNKNOWN, detail);
     shadow_end(
         g, fx, plan, "%s on %s: %s",
@@ -360,11 +348,9 @@ static void overdue(struct group *g, struct group_effects *fx, struct group_plan
 
     effects_run(fx, GROUP_DO_CANCEL, &ref, step);
     if (g->now_ms < step->due_ms) {
-        effects_text(
-            detail, sizeof detail, "%s does not answer any more", g->node[step->node].name);
+        FORMAT_TEXT(detail, "%s does not answer any more", g->node[step->node].name);
     } else {
-        effects_text(
-            detail, sizeof detail, "timed out after %lld ms", (long long)deadline_of(g, step));
+        FORMAT_TEXT(detail, "timed out after %lld ms", (long long)deadline_of(g, step));
     }
     if (step->kind == GROUP_STEP_GRANT || step->kind == GROUP_STEP_RELEASE) {
         peer_asked(g, fx, plan, GROUP_UNKNOWN, detail);
@@ -372,44 +358,26 @@ static void overdue(struct group *g, struct group_effects *fx, struct group_plan
     end_attempt(g, fx, plan, GROUP_UNKNOWN, false, detail);
 }
 
-/* Somebody may have started another node since it was confirmed out. */
-static bool start_refused(struct group *g, struct group_effects *fx, struct group_plan *plan)
+/* What has become impossible since the step was recorded; false if it may run. Somebody may have
+ * started another node since that was confirmed out, and among peers the lease may be gone. */
+static bool is_outdated(struct group *g, struct group_plan *plan)
 {
     struct group_step_state *step = &plan->steps[plan->step];
-    int rival = plan_rival(g, plan, step->node);
-    char detail[GROUP_TEXT_MAX];
-
-    if (step->kind != GROUP_STEP_START || rival == GROUP_NOBODY) {
-        return false;
-    }
-    effects_text(
-        detail, sizeof detail, "not begun: %s is not confirmed out any more (%s)",
-        g->node[rival].name, g->node[rival].serving_why);
-    effects_copy(step->detail, sizeof step->detail, detail);
-    record_step(g, fx, plan, GROUP_REC_STEP_END, GROUP_FAIL, detail);
-    step->status = GROUP_STEP_FAILED;
-    plan_step_failed(g, fx, plan);
-    return true;
-}
-
-/* Among peers: what has become impossible since it was recorded. */
-static bool outdated(struct group *g, struct group_effects *fx, struct group_plan *plan)
-{
-    struct group_step_state *step = &plan->steps[plan->step];
+    bool starts = step->kind == GROUP_STEP_START;
     bool asks = step->kind == GROUP_STEP_GRANT || step->kind == GROUP_STEP_RELEASE;
+    int rival = plan_rival(g, plan, step->node);
 
-    if (g->peers == NULL || (asks && peer_asks(g, plan)) ||
-        (!asks &&
-         (step->kind != GROUP_STEP_START || (g->holder == step->node && peer_may_serve(g))))) {
+    if (g->peers != NULL && asks && !peer_asks(g, plan)) {
+        SET_TEXT(step->detail, "not asked for: the baton or the lease is not what it was");
+    } else if (g->peers != NULL && starts && (g->holder != step->node || !peer_may_serve(g))) {
+        SET_TEXT(step->detail, "not begun: the lease is not proven");
+    } else if (starts && rival != GROUP_NOBODY) {
+        FORMAT_TEXT(
+            step->detail, "not begun: %s is not confirmed out any more (%s)", g->node[rival].name,
+            g->node[rival].serving_why);
+    } else {
         return false;
     }
-    effects_copy(
-        step->detail, sizeof step->detail,
-        asks ? "not asked for: the baton or the lease is not what it was"
-             : "not begun: the lease is not proven");
-    record_step(g, fx, plan, GROUP_REC_STEP_END, GROUP_FAIL, step->detail);
-    step->status = GROUP_STEP_FAILED;
-    plan_step_failed(g, fx, plan);
     return true;
 }
 
@@ -451,7 +419,7 @@ static bool answers_again(struct group *g, struct group_effects *fx, struct grou
         return false;
     }
     step->status = GROUP_STEP_SKIPPED;
-    effects_text(why, sizeof why, "%s answers again", g->node[step->node].name);
+    FORMAT_TEXT(why, "%s answers again", g->node[step->node].name);
     node_forget_failures(g, step->node); /* they said only "no answer" */
     if (plan->granted) {
         plan_failed(g, fx, plan);
@@ -496,16 +464,16 @@ bool step_advance(struct group *g, struct group_effects *fx, struct group_plan *
         if (g->recorded_seq < step->record_seq && !is_urgent(g, plan)) {
             return false;
         }
-        if (outdated(g, fx, plan)) {
+        if (is_outdated(g, plan)) {
+            record_step(g, fx, plan, GROUP_REC_STEP_END, GROUP_FAIL, step->detail);
+            step->status = GROUP_STEP_FAILED;
+            plan_step_failed(g, fx, plan);
             return true;
         }
         if (step->kind == GROUP_STEP_GRANT && g->peers == NULL) {
             granted(g, fx, plan);
             step->status = GROUP_STEP_DONE;
             plan->step++;
-            return true;
-        }
-        if (start_refused(g, fx, plan)) {
             return true;
         }
         run(g, fx, plan);

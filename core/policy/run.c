@@ -1,3 +1,4 @@
+#include "base/text.h"
 #include "policy/host.h"
 
 #include <assert.h>
@@ -8,29 +9,6 @@
 
 #define TRACEBACK_LEVELS 8   /* that are shown … */
 #define TRACEBACK_COUNT  200 /* … and looked at: finding each costs as much as it is deep */
-
-struct sentence { /* a text that is built piece by piece and cut when full */
-    char *buffer;
-    size_t size, len;
-};
-
-__attribute__((format(printf, 2, 3))) static void say(
-    struct sentence *sentence, const char *format, ...)
-{
-    va_list args;
-    int written;
-
-    va_start(args, format);
-    written =
-        vsnprintf(sentence->buffer + sentence->len, sentence->size - sentence->len, format, args);
-    va_end(args);
-    if (written > 0) {
-        sentence->len += (size_t)written;
-        if (sentence->len >= sentence->size) {
-            sentence->len = sentence->size - 1;
-        }
-    }
-}
 
 static const char *source_name(const lua_Debug *ar)
 {
@@ -94,7 +72,7 @@ static const char *placed_in(const struct policy *policy, const char *text, cons
     return NULL;
 }
 
-static void trace(lua_State *co, struct sentence *sentence)
+static void trace(lua_State *co, struct text_buffer *sentence)
 {
     lua_Debug ar;
     int shown = 0, more = 0, level;
@@ -109,21 +87,22 @@ static void trace(lua_State *co, struct sentence *sentence)
             continue;
         }
         shown++;
-        say(sentence, "\n  %s:%d", source_name(&ar), ar.currentline);
+        text_append(sentence, "\n  %s:%d", source_name(&ar), ar.currentline);
         if (ar.name != NULL) {
-            say(sentence, ": in %s '%s'", ar.namewhat, ar.name);
+            text_append(sentence, ": in %s '%s'", ar.namewhat, ar.name);
         } else if (*ar.what == 'L') {
-            say(sentence, ": in a function from line %d", ar.linedefined);
+            text_append(sentence, ": in a function from line %d", ar.linedefined);
         }
     }
     if (more > 0) {
-        say(sentence, "\n  … and %s%d more", level == TRACEBACK_COUNT ? "at least " : "", more);
+        text_append(
+            sentence, "\n  … and %s%d more", level == TRACEBACK_COUNT ? "at least " : "", more);
     }
 }
 
 /* What was thrown, with its place before it, without running any script. */
 static void say_thrown(
-    const struct policy *policy, lua_State *co, const char *where, struct sentence *sentence)
+    const struct policy *policy, lua_State *co, const char *where, struct text_buffer *sentence)
 {
     const char *text, *file, *rest;
 
@@ -132,21 +111,22 @@ static void say_thrown(
         text = lua_tostring(co, -1);
         file = placed_in(policy, text, &rest);
         if (file != NULL) {
-            say(sentence, "%s%s", file, rest);
+            text_append(sentence, "%s%s", file, rest);
         } else if (where != NULL) {
-            say(sentence, "%s: %s", where, text);
+            text_append(sentence, "%s: %s", where, text);
         } else {
-            say(sentence, "%s", text);
+            text_append(sentence, "%s", text);
         }
         break;
     case LUA_TNUMBER:
-        say(sentence, "%s: %.14g", where, (double)lua_tonumber(co, -1));
+        text_append(sentence, "%s: %.14g", where, (double)lua_tonumber(co, -1));
         break;
     case LUA_TNONE:
-        say(sentence, "%s: failed without a word", where);
+        text_append(sentence, "%s: failed without a word", where);
         break;
     default:
-        say(sentence, "%s: an error was raised that is no text but a %s", where,
+        text_append(
+            sentence, "%s: an error was raised that is no text but a %s", where,
             lua_typename(co, lua_type(co, -1)));
     }
 }
@@ -156,7 +136,7 @@ static void say_thrown(
 static void explain(struct policy *policy, lua_State *co, int status, struct run_failure *failure)
 {
     struct host_limits *limits = &policy->limits;
-    struct sentence sentence = {.buffer = failure->text, .size = sizeof failure->text};
+    struct text_buffer sentence = {.text = failure->text, .size = sizeof failure->text};
     char where[HOST_FILE_MAX + 16], cap[80];
 
     failure->text[0] = '\0';
@@ -165,11 +145,11 @@ static void explain(struct policy *policy, lua_State *co, int status, struct run
     run_where(co, true, where, sizeof where);
     if (limits->broken) {
         failure->code = BATON_LIMIT;
-        say(&sentence, "%s", limits->why);
+        text_append(&sentence, "%s", limits->why);
     } else if (status == LUA_ERRMEM) {
         failure->code = BATON_LIMIT;
         limits_say_cap(limits, cap, sizeof cap);
-        say(&sentence, "%s: %s", where, cap);
+        text_append(&sentence, "%s: %s", where, cap);
         limits->broken = true;
         snprintf(limits->why, sizeof limits->why, "%s", failure->text);
     } else {
