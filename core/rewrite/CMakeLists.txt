@@ -1,5 +1,5 @@
 # Paths in the files of a service, rewritten. Pure.
-add_library(baton_rewrite STATIC rewrite.c head.c prefix.c drive.c xml.c xml_text.c json.c failover_config.c charset.c charsets.c
+add_library(baton_rewrite STATIC rewrite.c head.c prefix.c drive.c xml.c xml_text.c json.c failover_config.c charset.c
                                  fold.c sha256.c)
 target_link_libraries(baton_rewrite PUBLIC baton_base PRIVATE PkgConfig::CRYPTO)
 

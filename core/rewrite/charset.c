@@ -1,5 +1,8 @@
 #include "parts.h"
 
+#include <errno.h>
+#include <iconv.h>
+#include <stdio.h>
 #include <string.h>
 
 /* RFC 3629: no longer than needed, no surrogates, nothing above 10FFFF. */
@@ -63,9 +66,6 @@ int charset_decode(const struct charset *charset, const uint8_t *at, size_t left
     case CHARSET_TABLE:
         *c = at[0] < 0x80 ? at[0] : charset->high[at[0] - 0x80];
         return *c == 0 && at[0] != 0 ? CHARSET_WRONG : 1;
-    case CHARSET_ASCII:
-        *c = at[0];
-        return at[0] < 0x80 ? 1 : CHARSET_WRONG;
     }
     return CHARSET_WRONG;
 }
@@ -116,45 +116,63 @@ int charset_encode(const struct charset *charset, uint32_t c, uint8_t out[4])
             }
         }
         break;
-    case CHARSET_ASCII:
-        break;
     }
     out[0] = (uint8_t)c;
     return c < 0x80 ? 1 : 0;
 }
 
+/* What one byte alone stands for: 0 if nothing, CHARSET_WRONG if it is only a part of something. */
+static int32_t decode_byte(iconv_t converter, int byte)
+{
+    char in = (char)byte, *from = &in;
+    uint8_t out[4];
+    char *to = (char *)out;
+    size_t in_left = 1, out_left = sizeof out;
+
+    if (iconv(converter, &from, &in_left, &to, &out_left) == (size_t)-1) {
+        return errno == EILSEQ ? 0 : CHARSET_WRONG;
+    }
+    iconv(converter, NULL, NULL, &to, &out_left); /* a letter may be held back for its accent */
+    return out_left == sizeof out - 2 ? out[0] << 8 | out[1] : CHARSET_WRONG;
+}
+
+/* False unless libc knows the encoding, and it is ASCII with one byte for each further letter. */
+static bool fill_table(const char *name, struct charset *out)
+{
+    iconv_t converter = iconv_open("UTF-16BE", name);
+    bool fits = true;
+
+    if (converter == (iconv_t)-1) { /* NOLINT(performance-no-int-to-ptr) */
+        return false;
+    }
+    for (int byte = 1; byte < 256 && fits; byte++) {
+        int32_t c = decode_byte(converter, byte);
+
+        fits = byte < 0x80 ? c == byte : c == 0 || c >= 0x80;
+        if (byte >= 0x80) {
+            out->high[byte - 0x80] = (uint16_t)c;
+        }
+    }
+    iconv_close(converter);
+    return fits;
+}
+
 bool charset_find(const char *name, struct charset *out)
 {
     static const char *const same[][2] = {
-        {"latin1", "iso-8859-1"},      {"latin-1", "iso-8859-1"},  {"iso8859-1", "iso-8859-1"},
-        {"iso_8859-1", "iso-8859-1"},  {"cp1252", "windows-1252"}, {"cp1250", "windows-1250"},
-        {"cp1251", "windows-1251"},    {"cp850", "ibm850"},        {"cp437", "ibm437"},
-        {"iso-latin-1", "iso-8859-1"}, {"tis-620", "windows-874"}, {"latin2", "iso-8859-2"},
-    };
-    size_t i;
+        {"latin-1", "iso-8859-1"}, {"iso-latin-1", "iso-8859-1"}, {"tis-620", "windows-874"}};
 
-    for (i = 0; i < sizeof same / sizeof same[0]; i++) {
-        if (strcasecmp(same[i][0], name) == 0) {
-            name = same[i][1];
-        }
+    for (size_t i = 0; i < sizeof same / sizeof same[0]; i++) {
+        name = strcasecmp(same[i][0], name) == 0 ? same[i][1] : name;
     }
     if (strcasecmp(name, "utf-8") == 0 || strcasecmp(name, "utf8") == 0) {
         *out = (struct charset){.kind = CHARSET_UTF8, .name = "UTF-8"};
         return true;
     }
-    if (strcasecmp(name, "us-ascii") == 0 || strcasecmp(name, "ascii") == 0) {
-        *out = (struct charset){.kind = CHARSET_ASCII, .name = "US-ASCII"};
-        return true;
-    }
-    for (i = 0; i < n_charset_tables; i++) {
-        const struct charset_table *table = &charset_tables[i];
-
-        if (strcasecmp(table->name, name) == 0) {
-            *out = (struct charset){CHARSET_TABLE, table->high, table->name};
-            return true;
-        }
-    }
-    return false;
+    *out = (struct charset){.kind = CHARSET_TABLE};
+    snprintf(out->name, sizeof out->name, "%s", name);
+    /* No name is the locale's encoding to iconv, and a slash begins its options. */
+    return name[0] != '\0' && strchr(name, '/') == NULL && fill_table(name, out);
 }
 
 int64_t charset_lines(const struct charset *charset, const uint8_t *at, size_t len)

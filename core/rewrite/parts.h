@@ -17,25 +17,17 @@
 
 /* ---- Encodings --------------------------------------------------------------------------- */
 
-struct charset_table {
-    const char *name; /* small letters */
-    uint16_t high[128];
-};
-extern const struct charset_table charset_tables[];
-extern const size_t n_charset_tables;
-
 enum charset_kind {
     CHARSET_UTF8 = 0,
     CHARSET_UTF16LE,
     CHARSET_UTF16BE,
     CHARSET_TABLE, /* ASCII and 128 more */
-    CHARSET_ASCII,
 };
 
 struct charset {
     enum charset_kind kind;
-    const uint16_t *high;
-    const char *name;
+    char name[64];
+    uint16_t high[128]; /* TABLE: what the bytes from 0x80 on stand for; 0: nothing */
 };
 
 #define CHARSET_WRONG (-1)

@@ -176,7 +176,7 @@ START_TEST(what_can_not_be_written_is_refused)
     static const char in[] = "<?xml version='1.0' encoding='us-ascii'?><c/>";
 
     ck_assert_ptr_null(edited(in, sizeof in - 1, "\\\\NÄS", NULL, -1));
-    ck_assert_ptr_nonnull(strstr(error.text, "can't be written in the file's encoding, US-ASCII"));
+    ck_assert_ptr_nonnull(strstr(error.text, "can't be written in the file's encoding, us-ascii"));
     ck_assert_ptr_null(edited(in, sizeof in - 1, "a\xFF", NULL, -1));
     ck_assert_ptr_nonnull(strstr(error.text, "no text of UTF-8"));
 }
