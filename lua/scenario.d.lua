@@ -392,7 +392,7 @@ alert = {}
 ---@return Deed
 function alert.down(node, options) end
 
---- … or that all is clear.
+--- A monitoring system outside says that all is clear.
 ---@param node? string|{ name?: string, text?: string, since?: number, at?: string }
 ---@param options? { name?: string, text?: string, since?: number, at?: string }
 ---@return Deed

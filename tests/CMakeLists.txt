@@ -5,7 +5,7 @@
 # build folder. It ends with 0, with 77 where it can't run here (its last line says why), or otherwise.
 #   ALL         only run by `tools/test --all`
 #   LONG        only run by `tools/test --long`, or by its name
-#   SANITIZED   … which runs it in the build with sanitizers
+#   SANITIZED   `tools/test --all` runs it in the build with sanitizers
 #   ALONE       it has quick failovers in it, for which a busy machine is a broken one: one at a time,
 #               with little beside it
 #   NICE        it computes for long, and gets what the others leave of the processors

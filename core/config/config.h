@@ -80,8 +80,9 @@ struct config_group {
     bool enabled;   /* IsEnabled of a failoverConfig.xml, where one is named */
     int self;       /* among peers: which of the nodes this is, or GROUP_NOBODY: the group is none
                        of this node's business */
-    int n_guardian; /* among peers: how the guardian stops the service, in order; … */
-    struct config_command *guardian; /* … then it removes the floating address itself */
+    int n_guardian; /* among peers: how the guardian stops the service, in order */
+    struct config_command
+        *guardian; /* after these commands the guardian removes the floating address itself */
 };
 
 /* One <stop>: what the guardian runs, without a policy and without a shell. */

@@ -27,10 +27,10 @@ char *files_resolve(const char *file, const char *path);
 enum files_rule {
     FILES_READABLE = 0, /* a file that can be read and that not everybody may write; for those who
                            act by it as FILES_TRUSTED */
-    FILES_TRUSTED, /* … and only its owner, root or us, may write, nor, for those, any folder on the
-                      way to it */
-    FILES_SECRET, /* … and only its owner may read */
-    FILES_FOLDER, /* a folder that only its owner, root or us, may write */
+    FILES_TRUSTED, /* readable, and only its owner, root or we may write it or a folder on the way
+                      to it */
+    FILES_SECRET,  /* trusted, and only its owner may read it */
+    FILES_FOLDER,  /* a folder that only its owner, root or us, may write */
 };
 bool files_check(
     enum files_rule rule, const char *what, const char *path, const char *file, int line,

@@ -15,9 +15,9 @@ bool value_word(const char *text, const char **wants); /* of a policy's setting 
 bool value_user(const char *text, const char **wants); /* of ssh and hooks */
 bool value_host(const char *text, const char **wants); /* name or address; never an option */
 bool value_interface(const char *text, const char **wants);
-bool value_address(const char *text, const char **wants);  /* IPv4 or IPv6 */
-bool value_listen(const char *text, const char **wants);   /* … or all that this host has */
-bool value_prefixed(const char *text, const char **wants); /* … with its prefix length */
+bool value_address(const char *text, const char **wants); /* IPv4 or IPv6 */
+bool value_listen(const char *text, const char **wants); /* an address, or all that this host has */
+bool value_prefixed(const char *text, const char **wants); /* an address with its prefix length */
 bool value_endpoint(const char *text, const char **wants); /* http(s)://HOST:PORT */
 bool value_prefix(const char *text, const char **wants);   /* of keys in a store */
 bool value_command(const char *text, const char **wants);  /* words, with no shell in mind */

@@ -63,8 +63,8 @@ struct control_client {
     struct control *control;
     const struct control_client_ops *ops;
     bool may_act;
-    char who[64]; /* "root", "uid 1000", the name of a token … */
-    char via[96]; /* … and "socket", "API from 10.0.0.5" */
+    char who[64]; /* "root", "uid 1000", the name of a token */
+    char via[96]; /* "socket", "API from 10.0.0.5" */
     bool watching;
     char watched[GROUP_NAME_MAX]; /* empty: all groups */
     json_t *id;                   /* of the request at hand, or NULL */
@@ -157,7 +157,7 @@ void control_wait_begin(struct control_client *client, const struct controller *
 void control_wait_news(
     struct control_client *client, const struct controller *controller,
     const struct controller_news *news, json_t *line);
-/* … or the drill: two of them. */
+/* The client waits for a drill, which is two moves. */
 void control_wait_drill(struct control_client *client, const struct controller *controller);
 void control_wait_end(struct control_client *client);
 /* Answer {"ok":true} with the keys of `answer` (NULL: none; takes the reference) when the journal

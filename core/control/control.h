@@ -97,11 +97,12 @@
 #include "controller/controller.h"
 #include "journal/journal.h"
 
-#define CONTROL_LINE_MAX    (64 * 1024)   /* bytes of one request, its newline included */
-#define CONTROL_CLIENTS_MAX 64            /* connections at once … */
-#define CONTROL_LOOKERS_MAX 56            /* … the last of them for those who may act */
-#define CONTROL_UNSENT_MAX  (1024 * 1024) /* more than this, and more to say: dropped */
-#define CONTROL_ROWS_MAX    5000          /* of history in one answer */
+#define CONTROL_LINE_MAX    (64 * 1024) /* bytes of one request, its newline included */
+#define CONTROL_CLIENTS_MAX 64          /* connections at once */
+#define CONTROL_LOOKERS_MAX                                                                        \
+    56 /* of these, for who may only look; the rest is kept for who may act */
+#define CONTROL_UNSENT_MAX (1024 * 1024) /* more than this, and more to say: dropped */
+#define CONTROL_ROWS_MAX   5000          /* of history in one answer */
 
 struct config_api;
 struct control;

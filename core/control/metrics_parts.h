@@ -8,7 +8,7 @@
 #include <uthash.h>
 
 #define METRICS_LATENCIES 10 /* upper bounds of the histogram of probes */
-#define METRICS_DURATIONS 10 /* … and of handovers */
+#define METRICS_DURATIONS 10 /* upper bounds of the histogram of handovers */
 #define METRICS_KINDS     4  /* of handovers */
 #define METRICS_ENDS      3  /* completed, cancelled, failed */
 #define METRICS_NOTICES   (GROUP_NOTICE_NOTED + 1)

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum level { /* one series, or more, for each … */
+enum level { /* a metric has one series, or more, for each of these */
     DAEMON = 0,
     GROUP,
     NODE,

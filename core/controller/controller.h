@@ -63,17 +63,17 @@ struct controller_setup {
     bool shadow;                /* the group's, see group.h; the world must be a shadow too */
     bool fed;                   /* makes no probe and no look: all is told it */
     bool marks;                 /* the nodes are to remember the last epoch (group/marks.c) */
-    bool peers;                 /* a Baton on every node … */
-    int self;                   /* … and this one is that node's: it looks at no other */
+    bool peers;                 /* a Baton on every node */
+    int self;                   /* peers: the node of this Baton, which looks at no other */
     struct lease_times times;   /* peers */
     bool failsafe;              /* peers: ask the others where the store is out of reach */
     bool guardian;              /* peers: there is one, and it is to be armed */
-    int64_t delay_ms;           /* nothing is observed before … */
-    double phase;               /* … and then each probe's beat comes this part of its interval
-                                   earlier once, 0 to 1: so many groups do not ask all at once */
-    int64_t ready_every_ms;     /* all checks of readiness are made within that; 0: none is */
-    int64_t drilled_ms;         /* wall time of the last planned move that ended well; 0: none */
-    readiness_fact_fn *fact;    /* what no node can say, but the drill; may be NULL */
+    int64_t delay_ms;           /* nothing is observed before this time has passed */
+    double phase; /* once, each probe comes this part of its interval earlier, 0 to 1: so many
+                     groups do not ask all at once */
+    int64_t ready_every_ms;  /* all checks of readiness are made within that; 0: none is */
+    int64_t drilled_ms;      /* wall time of the last planned move that ended well; 0: none */
+    readiness_fact_fn *fact; /* what no node can say, but the drill; may be NULL */
     void *fact_arg;
     controller_news_fn *news; /* may be NULL */
     void *news_arg;
@@ -130,7 +130,7 @@ enum controller_drill_phase {
 };
 struct controller_drill {
     enum controller_drill_phase phase;
-    int home, away;                   /* … from which to which node; else of the last one */
+    int home, away; /* the drill goes from `home` to `away`; if none runs, the last one did */
     int64_t took_ms[2], outage_ms[2]; /* of the moves that are over; -1: not known */
     struct group_drills kept;         /* what is planned, and how the last one ended */
 };
@@ -183,7 +183,7 @@ struct controller_observation {
 };
 void controller_observed(
     struct controller *controller, const struct controller_observation *observation);
-/* … and whether a node was seen serving. */
+/* Tell it whether a node was seen serving. */
 void controller_looked(
     struct controller *controller, int node, enum group_answer serving, const char *detail);
 
@@ -195,13 +195,13 @@ const struct policy *controller_policy(const struct controller *controller);
 struct controller_lease {
     int64_t sent_ms;       /* the last renewal that succeeded was sent then */
     int64_t answered_ms;   /* the store answered last, whatever it was */
-    int64_t renewals;      /* that succeeded since the start … */
-    int64_t failures;      /* … and that did not */
+    int64_t renewals;      /* that succeeded since the start */
+    int64_t failures;      /* renewals that failed since the start */
     char store[128];       /* what answered the last one: its endpoint, as the detail says it */
     char store_error[256]; /* why the last one failed; "" where it succeeded */
     char refusal[256];     /* why the store takes nothing that is written; "": it does */
     bool asks_peers;       /* failsafe: it asks the others now */
-    int64_t vouched_ms;    /* … and when it asked them the last time that all said yes */
+    int64_t vouched_ms;    /* when it last asked the others and all said yes */
     char peers_error[256]; /* why not all did; "" where they did */
     int64_t guard_ms;      /* the guardian is armed until then; 0: it is not */
     char guard_error[256]; /* why there is none that listens; "" where there is */

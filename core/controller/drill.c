@@ -8,7 +8,7 @@
 #include <string.h>
 
 #define DRILL_STAY_MS   3000   /* there at least, for the probes to look at it */
-#define DRILL_BACK_MS   180000 /* … and at most, for the old holder to be fit again */
+#define DRILL_BACK_MS   180000 /* there at most, for the old holder to be fit again */
 #define DRILL_ANSWER_MS 3000   /* after a move, for clients to be answered */
 
 static void beat(void *arg, uint64_t request, const struct world_result *result);

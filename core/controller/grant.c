@@ -53,8 +53,8 @@ void grant_run(struct controller *c, struct act_step *step, const struct group_e
 
     (void)effect;
     k->grant.step = step;
-    k->word.revision = 0;  /* what it was told last is not what it will know then … */
-    k->word.waits = false; /* … nor is what waits for the guardian */
+    k->word.revision = 0;  /* what it was told last is not what it will know then */
+    k->word.waits = false; /* nor does it know what waits for the guardian */
     word_again(c);
     if (step->kind == GROUP_STEP_GRANT && plan->taker == k->self && guard_wanted(c) &&
         !guard_stands_for_service(c)) {

@@ -9,8 +9,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#define BROKEN_MS      1000  /* between two lines of the log that say so … */
-#define BROKEN_SAME_MS 60000 /* … and in the same words */
+#define BROKEN_MS      1000  /* between two lines of the log that say that the policy is broken */
+#define BROKEN_SAME_MS 60000 /* between two such lines with the same words */
 
 void judge_start(struct controller *c)
 {

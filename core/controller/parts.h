@@ -49,12 +49,12 @@ struct schedule_slot {
     int64_t expected_ms; /* when the timer should end */
     int64_t began_ms;
     bool busy, again;
-    enum group_outcome urgent; /* asked quickly until it is settled whether it is so … */
-    bool asked;                /* … and was since then */
+    enum group_outcome urgent; /* asked quickly until it is settled whether it is so */
+    bool asked;                /* it was asked since it became urgent */
     uint64_t wire;             /* the tripwire; 0: none */
-    int64_t wire_ms;           /* … and when the last one was made */
-    bool wire_blind;           /* … which could not be, as the log was told */
-    bool kept;                 /* LOOK: kept before, as … */
+    int64_t wire_ms;           /* when the last tripwire was made */
+    bool wire_blind;           /* the last tripwire could not be made, and the log says so */
+    bool kept;                 /* LOOK: one was kept before */
     enum group_outcome kept_outcome;
     int64_t kept_ms;
 };
@@ -118,8 +118,8 @@ struct keeper_lease {
     int64_t told_ms;   /* when the log said so last */
     bool ours;         /* there is one in the store that we know of */
     int64_t answered_ms, renewals, failures; /* for controller_lease */
-    char detail[256];                        /* of the last one … */
-    bool failed;                             /* … and whether it failed */
+    char detail[256];                        /* of the last one */
+    bool failed;                             /* the last one has failed */
 };
 
 /* The watch of the store's words. */
@@ -151,7 +151,7 @@ struct keeper_guard {
     uint64_t request;
     bool asked;        /* the guardian has said at the start what it holds */
     int64_t until_ms;  /* it is armed until then; 0: it is not */
-    int64_t wanted_ms; /* … and asked to be until then */
+    int64_t wanted_ms; /* it was asked to be armed until then */
     int64_t next_ms;   /* after a failure: not asked before */
     bool doubtful;     /* it may be armed, although it did not say so */
     bool silent;
@@ -220,8 +220,9 @@ struct marks {
     uint64_t asked_token[GROUP_NODES_MAX];
     bool untold[GROUP_NODES_MAX];        /* it is to be told once that is over */
     int64_t done_epoch[GROUP_NODES_MAX]; /* it was asked for this one, and did not say no; -1 */
-    int64_t sent_ms[GROUP_NODES_MAX], good_ms[GROUP_NODES_MAX]; /* … when; 0: never */
-    int64_t said_epoch[GROUP_NODES_MAX];                        /* that it remembers */
+    int64_t sent_ms[GROUP_NODES_MAX],
+        good_ms[GROUP_NODES_MAX];        /* when it was last asked, and last agreed; 0: never */
+    int64_t said_epoch[GROUP_NODES_MAX]; /* that it remembers */
     struct {
         bool waits; /* a step that runs once that node has answered */
         int node;
@@ -231,7 +232,7 @@ struct marks {
 
 #define READY_START_MS 5000  /* after the start, which is for other things */
 #define READY_FIRST_MS 500   /* between two checks, until each was made once */
-#define READY_LEAST_MS 200   /* … and later, however many there are */
+#define READY_LEAST_MS 200   /* between two checks later on, however many there are */
 #define READY_WAIT_MS  5000  /* while a plan runs */
 #define READY_FACT_MS  15000 /* what costs no node anything, while it is not so */
 #define READY_AGAIN_MS                                                                             \
@@ -268,7 +269,7 @@ struct meter {
     bool answered;         /* at all */
     bool gap;              /* not by the last one */
     int64_t good_ms;       /* last answer; or the beginning */
-    int64_t good_began_ms; /* … of a connection that began then */
+    int64_t good_began_ms; /* when the connection of the last answer began */
     int64_t longest_ms;    /* without an answer */
 };
 
@@ -446,7 +447,7 @@ void guard_ask(struct controller *c);
 void guard_review(struct controller *c);
 bool guard_wanted(const struct controller *c); /* there is a guardian to be armed */
 bool guard_stands(const struct controller *c);
-/* … and what serves here, or may, is stopped by it in time. */
+/* The guardian would stop in time what serves here, or may. */
 bool guard_stands_for_service(const struct controller *c); /* it is armed, where it has to be */
 bool guard_arm(struct controller *c); /* false: there is no proof to arm it with */
 void guard_stop(struct controller *c);

@@ -26,7 +26,7 @@ struct readiness_item {       /* one check on one node, or for the group */
     bool busy;                /* it is, now */
     enum group_outcome outcome;
     int64_t since_ms; /* of the world's clock: its outcome has been this since */
-    int64_t at_ms;    /* … and it was asked last */
+    int64_t at_ms;    /* when it was asked last */
     char detail[GROUP_TEXT_MAX];
     char advice[READINESS_ADVICE_MAX]; /* "" where it is ok, or nobody knows one */
 };

@@ -11,7 +11,7 @@
 #include <stdbool.h>
 
 #define CHECK_TIME_MS     3000  /* to explore one group in */
-#define CHECK_TIME_ALL_MS 30000 /* … all of them, however many there are */
+#define CHECK_TIME_ALL_MS 30000 /* to explore all groups in, however many there are */
 
 /* What to begin the line with that says what was checked; a number of 16 digits follows. */
 #define CHECK_DIGEST "digest "

@@ -70,7 +70,7 @@ void daemon_trim_soon(struct daemon *daemon);
 enum baton_err daemon_add_group(
     struct daemon *daemon, const struct config_group *group, const struct group_memory *memory,
     struct baton_error *error);
-/* … and no more; the service is not touched. */
+/* Stop watching a group. Its service is not touched. */
 void daemon_drop_group(struct daemon *daemon, int index);
 /* What the journal knows of a group. */
 enum baton_err daemon_recall(

@@ -16,8 +16,8 @@
 #include <utlist.h>
 
 #define TRIAL_OUTPUT_MAX (64 * 1024)
-#define TRIAL_PATIENCE_S 60  /* the deadline: so long for loading … */
-#define TRIAL_GROUP_S    5   /* … and so long for each group more */
+#define TRIAL_PATIENCE_S 60  /* the deadline for loading */
+#define TRIAL_GROUP_S    5   /* added to the deadline for each group */
 #define TRIAL_END_MS     500 /* to wait for the child when the daemon ends */
 #define TRIAL_PATH_MAX   4096
 #define TRIAL_WARNING    ": warning: "

@@ -10,7 +10,7 @@
 
 struct mapping {
     uintptr_t from, to;
-    bool from_file; /* not writable, of a file: nothing in it can be lost … */
+    bool from_file; /* not writable, of a file: it can be read again */
 };
 
 void trim_start(void)
@@ -74,7 +74,7 @@ size_t trim_now(void)
         if (read_header(line, &mapping)) {
             continue;
         }
-        /* … unless a page of it was written: relocations, before it was made read-only. */
+        /* A mapping with a written page stays: it was relocated before it was made read-only. */
         if (mapping.from_file && strncmp(line, anonymous, sizeof anonymous - 1) == 0 &&
             strtoul(line + sizeof anonymous - 1, NULL, 10) == 0) {
             dropped += drop(&mapping);

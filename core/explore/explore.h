@@ -88,10 +88,10 @@ struct explore_failure {
     char text[GROUP_TEXT_MAX * 2]; /* what went wrong, when, on which node */
     int faults;                    /* so many deeds it takes */
     uint64_t seed;                 /* of the random run that found it; 0: none did */
-    bool replays;                  /* it was seen to: false is a fault of the explorer … */
-    bool untried;                  /* … unless the time ended before it was played again */
-    bool cut;                      /* … or before it was as short as could be found */
-    char *scenario;                /* Lua text that shows it */
+    bool replays;   /* it was seen to fail again; false is a bug, unless it is `untried` */
+    bool untried;   /* the time ended before it was played again */
+    bool cut;       /* the time ended before it was as short as could be found */
+    char *scenario; /* Lua text that shows it */
 };
 
 struct explore_result {

@@ -208,8 +208,8 @@ struct player {
     char (*effect)[SIM_NAME_MAX]; /* [MENU_EFFECTS_MAX] that were seen; NULL: not wanted */
     int n_effects;
     char wrong[GROUP_TEXT_MAX];      /* a command that hit the wrong node; "": none did */
-    int failed;                      /* node to which a move just failed; or GROUP_NOBODY … */
-    char failed_why[GROUP_TEXT_MAX]; /* … and the step that did, in its own words */
+    int failed;                      /* node to which a move just failed; or GROUP_NOBODY */
+    char failed_why[GROUP_TEXT_MAX]; /* the step at which that move failed, in its own words */
     sim_told_fn *told;               /* of the run */
     void *told_arg;
     int n_places, n_before; /* n_before: of them, those before the repairs */
@@ -307,7 +307,7 @@ struct unit_result {
     bool failed, stopped, broken; /* broken: a run could not be played, `verdict` says why */
     uint64_t seed;
     struct verdict verdict; /* of the first failure */
-    struct story story;     /* … and what was played */
+    struct story story;     /* what was played until the first failure */
 };
 
 struct work {

@@ -17,11 +17,11 @@
 
 #define JOBS_MAX         1024  /* that wait; more are refused */
 #define OBSERVATIONS_MAX 4096  /* that wait; newer ones are dropped */
-#define QUIET_MS         10000 /* observations wait so long to be written together … */
-#define RECORD_MS        1000  /* … but those that led to a record only so long after it */
-#define CLOSE_ROUNDS     16    /* completions of the end may give more, so many times over */
-#define HISTORY_ROW_US   20    /* after an answer the next one waits so long for each of its rows */
-#define QUERY_TEXTS      5     /* of a question to the history */
+#define QUIET_MS         10000 /* observations wait so long to be written together */
+#define RECORD_MS        1000 /* observations that led to a record are written this long after it */
+#define CLOSE_ROUNDS     16   /* completions of the end may give more, so many times over */
+#define HISTORY_ROW_US   20   /* after an answer the next one waits so long for each of its rows */
+#define QUERY_TEXTS      5    /* of a question to the history */
 
 static const char **query_text(struct journal_query *query, int i)
 {

@@ -88,7 +88,7 @@ struct lease_word {
     int64_t granted_at;       /* revision of the baton key: another one is another grant */
     enum group_plan_kind how; /* of the last grant: FAILOVER, FAILBACK, MOVE, START; RESTORE
                                  where it was taken up on a node that served already */
-    bool passed;              /* … by the former holder, in one transaction */
+    bool passed;              /* the former holder made the grant, in one transaction */
     char why[GROUP_TEXT_MAX];
     bool paused;
     char paused_why[GROUP_TEXT_MAX];

@@ -40,7 +40,7 @@
 #define HOST_METERED    31  /* one of so many turns is measured: asking for the time costs, too */
 #define HOST_TASK_COST  200 /* instructions that starting or resuming a coroutine counts for */
 #define HOST_LINE_COST                                                                             \
-    5000 /* … and a line of the log, which other groups want to be read in, too */
+    5000 /* instructions that a line of the log counts for: other groups use the log, too */
 
 struct host_birth { /* a table made while loading */
     const void *table;
@@ -75,12 +75,12 @@ struct host_limits {
     int64_t entries, instructions;
     int64_t began_ms;               /* this entry, by the world's clock */
     bool slow;                      /* it takes long: from now on its time is counted */
-    int64_t seen_ms, seen_ns;       /* clock and meter when last looked at … */
-    int64_t slow_ns;                /* … and what was counted */
+    int64_t seen_ms, seen_ns;       /* clock and meter when last looked at */
+    int64_t slow_ns;                /* processor time counted since the entry became slow */
     int64_t turns, ran_ns;          /* how often a coroutine was resumed, and what that took */
     bool crowded;                   /* memory was refused last to a table with too many keys */
     bool broken;                    /* a limit was reached in this entry: nothing may catch it */
-    char why[BATON_ERROR_TEXT_MAX]; /* … where and which */
+    char why[BATON_ERROR_TEXT_MAX]; /* which limit was reached, and where */
 };
 
 /* One coroutine that may wait. A root is what policy_run returned; the others are
@@ -108,8 +108,9 @@ struct policy_task {
     /* roots only */
     enum policy_entry entry;
     int node;
-    bool ordered;                 /* its requests have the number of an order */
-    bool asked_ports, asked_more; /* … whether something answers on the network, and other things */
+    bool ordered; /* its requests have the number of an order */
+    bool asked_ports,
+        asked_more; /* it has asked whether a port answers; it has asked anything else */
     policy_done_fn *done;
     void *arg;
     /* texts: the first byte says it all */
@@ -519,9 +520,9 @@ void memo_begin(struct policy *policy);
 void memo_keep(struct policy *policy, struct host_memo *memo, const struct policy_verdict *verdict);
 /* A bit for each probe that has failed there. */
 uint32_t memo_failed(const struct group *group, int node);
-/* Where a verdict runs: it reads this (node, probe: 0 where they mean nothing) … */
+/* The verdict that runs, if any, reads this. `node` and `probe` are 0 if they mean nothing. */
 void memo_note(struct policy *policy, enum host_what what, int node, int probe);
-/* … and this one is not to be kept. */
+/* The verdict that runs is not to be kept. */
 void memo_never(struct policy *policy);
 
 /* ---- facts.c -------------------------------------------------------------------------- */

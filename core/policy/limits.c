@@ -5,8 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#define STEP_MAX  500 /* instructions between two calls of the hook … */
-#define STEP_SLOW 20  /* … and when they take their time */
+#define STEP_MAX  500 /* instructions between two calls of the hook */
+#define STEP_SLOW 20  /* instructions between two calls of the hook if they are slow */
 
 /* One instruction can go through all of a text, and that takes 7 ns a byte where they are zeros:
  * Lua compares from one to the next. So the hook comes the sooner the longer the texts are that

@@ -20,7 +20,7 @@ struct lint {
     void *arg;
     int count;
     uint32_t read;     /* probes that some verdict read */
-    uint32_t read_fit; /* … that `fit` read */
+    uint32_t read_fit; /* probes that `fit` read */
     bool broke;        /* a verdict broke a rule, and that has been said */
     struct group *group;
     struct group_effects *fx;

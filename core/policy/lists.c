@@ -5,9 +5,9 @@
 #include <lauxlib.h>
 #include <lualib.h>
 
-/* What an element counts for, in instructions: it is read and written, … */
+/* What an element counts for, in instructions: it is read and written. */
 #define ELEMENT_COST 2
-#define ASKED_COST   16 /* … or a metamethod in C is asked for it */
+#define ASKED_COST   16 /* an element that a metamethod in C is asked for */
 
 /* A place in a list as the library reads it: 1e15 and "7" are numbers to it, too. */
 static lua_Integer place(lua_State *L, int index, lua_Integer otherwise)

@@ -105,7 +105,7 @@ bool probes_requests(lua_State *L, int index, int64_t timeout_ms, struct world_r
         request_read(L, kind, GROUP_NOBODY, request);
         request->timeout_ms = timeout_ms;
         luaL_ref(L, LUA_REGISTRYINDEX); /* it owns an array of the request */
-        luaL_ref(L, LUA_REGISTRYINDEX); /* … and the strings */
+        luaL_ref(L, LUA_REGISTRYINDEX); /* it owns the strings of the request */
     }
     policy->blame_line = 0;
     return true;

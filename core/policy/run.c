@@ -7,8 +7,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#define TRACEBACK_LEVELS 8   /* that are shown … */
-#define TRACEBACK_COUNT  200 /* … and looked at: finding each costs as much as it is deep */
+#define TRACEBACK_LEVELS 8 /* levels of a traceback that are shown */
+#define TRACEBACK_COUNT                                                                            \
+    200 /* levels that are looked at: finding each costs as much as it is deep */
 
 static const char *source_name(const lua_Debug *ar)
 {

@@ -21,8 +21,8 @@ struct pool_job {
     int64_t seq;
     world_recorded_fn *done;
     void *arg;
-    bool written; /* by the journal, which had nothing against it … */
-    bool refused; /* … or had */
+    bool written; /* the journal has written them */
+    bool refused; /* the journal has refused them */
     struct baton_error error;
     struct pool_job *prev, *next;
 };
@@ -37,8 +37,8 @@ struct pool_member { /* a group */
     struct group_memory *memory;
     int64_t revision; /* of what is kept */
     int64_t seq;      /* of the last record in that; -1: nothing of ours is there yet */
-    char *text;       /* on its way there … */
-    int64_t text_seq; /* … with all records up to this one */
+    char *text;       /* on its way there */
+    int64_t text_seq; /* `text` has all records up to this one */
     uint64_t keeping; /* that request, or the pause before it is made again */
     struct pool_job *jobs;
 };

@@ -9,7 +9,7 @@
 
 #define END_TIMEOUT_MS 1000
 #define END_KEPT_MS    2000 /* at most, until the store has all that the next one is to know */
-#define END_LOOK_MS    20   /* … looked at so often */
+#define END_LOOK_MS    20   /* how often it is asked whether the store has all */
 
 static void renew(struct pool *pool);
 static void take_more(struct pool *pool);

@@ -18,8 +18,8 @@ struct program {
     const char *const *argv; /* argv[0]: a path, or a name looked for in SPAWN_PATH */
     const char *const *env;  /* ends with NULL; NULL: spawn_environment's */
     bool sweep;              /* when it has ended, kill what it left in its process group */
-    bool reaped;             /* … and all else that it started, wherever that went: reaper.h */
-    bool bound; /* when we are gone it and its process group are killed, and not before */
+    bool reaped; /* when it has ended, kill all that it started, wherever that went: reaper.h */
+    bool bound;  /* when we are gone it and its process group are killed, and not before */
     const struct rights_user *user; /* NULL, or who runs it, of one that is reaped */
     bool lends;                     /* it gets our capabilities, see rights.h */
 };

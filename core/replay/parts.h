@@ -14,7 +14,7 @@
 struct clock_due {
     int64_t at_ms;
     uint64_t id;
-    world_done_fn *done; /* a request's, or … */
+    world_done_fn *done; /* of a request; else NULL */
     world_recorded_fn *recorded;
     void *arg;
     int64_t seq;

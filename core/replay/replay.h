@@ -26,7 +26,7 @@
 
 #define REPLAY_GAP_MS  180000 /* nothing recorded for so long, and three times the slowest probe */
 #define REPLAY_SAME_MS 500    /* decisions no further apart are the same */
-#define REPLAY_PAIR_MS 600000 /* … and up to here the same at another time */
+#define REPLAY_PAIR_MS 600000 /* decisions no further apart are the same one at another time */
 
 struct replay;
 

@@ -34,8 +34,8 @@ struct runner_call {
 };
 
 struct runner_end {
-    int32_t code;   /* -1: it was killed by … */
-    int32_t signal; /* … this; 0: nobody saw its end */
+    int32_t code;   /* -1: it was killed */
+    int32_t signal; /* that killed it; 0: nobody saw its end */
 };
 
 /* How many bytes it are; 0: more than `size`, or too many words. `env` may be NULL. */

@@ -17,7 +17,7 @@ struct line {
     char *text;
     size_t used, size, word_max;
     bool script; /* the next word is one, for a shell */
-    bool raw;    /* … and it is PowerShell, shown within braces */
+    bool raw;    /* the script is PowerShell, shown within braces */
 };
 
 static void put(struct line *line, const char *text, size_t len)

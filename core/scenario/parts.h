@@ -49,8 +49,8 @@ struct watch { /* of one expectation */
     int64_t at_ms;        /* when it was broken first, or met; MOVES: the last */
     struct moment was;    /* then */
     int64_t gap_ms;       /* OUTAGE: the one under way began then; -1: none */
-    int64_t longest_ms;   /* … the longest */
-    int64_t longest_from; /* … and when that began */
+    int64_t longest_ms;   /* OUTAGE: the longest one */
+    int64_t longest_from; /* OUTAGE: when the longest one began */
     int moves;
     size_t said; /* SAID: so much of its text, whole lines of it */
 };
@@ -159,8 +159,8 @@ struct run {
     bool texts;            /* lines are made, if only to look for words in them */
     int next_at, n_at;     /* of the `at`s, in order of time */
     int *order;
-    int n_steps; /* events that wait for a step … */
-    int *seen;   /* … and how often it came; both as many as the scenario has events */
+    int n_steps; /* events that wait for a step */
+    int *seen;   /* how often the step of each event came; as long as the scenario's events */
     int n_pending;
     struct run_pending pending[RUN_PENDING_MAX];
     struct run_asking *asking; /* NULL where no lines are made */

@@ -55,15 +55,15 @@ struct scenario_deed {
     int node; /* COMMAND; or GROUP_NOBODY */
     bool force;
     char reason[GROUP_TEXT_MAX]; /* ALERT: its text */
-    bool down;                   /* ALERT … */
-    char name[GROUP_NAME_MAX];   /* … its name, or "" */
-    int64_t since_ms;            /* … it began then; -1: it does not say */
+    bool down;                   /* ALERT: an alarm; else an all-clear */
+    char name[GROUP_NAME_MAX];   /* ALERT: its name, or "" */
+    int64_t since_ms;            /* ALERT: it began then; -1: it does not say */
 };
 
 enum scenario_when_kind {
     SCENARIO_AT = 0,
     SCENARIO_STEP_BEGINS, /* step("start postfix", { on = "server02", nth = 2, after = 0.5 }) */
-    SCENARIO_STEP_ENDS,   /* … { ends = true } */
+    SCENARIO_STEP_ENDS,   /* step("start postfix", { ends = true }) */
 };
 
 struct scenario_event {

@@ -78,7 +78,7 @@ struct reading {
     int64_t at_last_ms;        /* time of the last `at`, and its line */
     int at_line;
     int64_t named_ms;    /* the last time that anything names */
-    int64_t promised_ms; /* … that an expectation names, and its line */
+    int64_t promised_ms; /* the last time that an expectation names */
     int promised_line;
     size_t memory;
     int memory_line;

@@ -167,7 +167,7 @@ struct world_request {
     const char *group;   /* for logs; may be NULL */
     bool acts;           /* made by what is there to change something: a step or a remedy, not a
                             probe, a look or a verification. The shadow world asks; others ignore it */
-    bool starts; /* … and a start or a remedy: on this machine it ends with who asked for it, or
+    bool starts; /* made by a start or a remedy: on this machine it ends with who asked for it, or
                     it could come to its end after another node has started */
     int64_t
         order; /* when that began to which it belongs, by the world's clock: a server starts
@@ -286,9 +286,9 @@ struct world_request {
         } mark;
         struct {
             const char *pid_file; /* begins with its number */
-            const char *asks;     /* as of exec, or NULL; … */
-            int port;             /* … or where it listens: the simulated world's, too */
-        } process; /* FAIL as soon as it has ended, OK at the deadline. UNKNOWN: no such file */
+            const char *asks;     /* as of exec, or NULL */
+            int port; /* where it listens; only the simulated world reads this and `asks` */
+        } process;    /* FAIL as soon as it has ended, OK at the deadline. UNKNOWN: no such file */
         struct {
             enum world_pool_op op;
             const char *self; /* name of the controller that asks */

@@ -71,9 +71,9 @@ struct wsman_answer {
     char shell[WSMAN_ID_MAX]; /* of CREATE */
     char command[WSMAN_ID_MAX];
     struct wsman_stream out, err; /* of RECEIVE */
-    bool done;                    /* the command has ended … */
+    bool done;                    /* the command has ended */
     bool has_exit;
-    int64_t exit_code; /* … with this */
+    int64_t exit_code; /* if `has_exit` */
 };
 
 /* Read the answer to `ask`. BATON_INVALID: it is none, with what is wrong; BATON_LIMIT: too

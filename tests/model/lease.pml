@@ -104,8 +104,8 @@ byte daemon[N];
 bool serves[N], starting[N]; /* starting: decided, not done */
 byte left[N];                /* until nothing may serve here; the guardian knows it too */
 bool left_slow[N];
-bool holds[N]; /* it believes that it has the baton … */
-byte with[N];  /* … of this epoch */
+bool holds[N]; /* it believes that it has the baton */
+byte with[N];  /* the epoch of the baton that it believes to have */
 bool doubt[N]; /* a pass or release of ours may be under way still */
 
 byte renewal[N], age[N];

@@ -19,7 +19,7 @@ struct fake;
 
 /* Listen on `socket`. Fails the test where that can't be. */
 struct fake *fake_new(struct event_base *base, const char *socket);
-/* … and by https, with its files in `directory`. */
+/* Listen by https, too, with its files in `directory`. */
 struct fake *fake_new_with_api(
     struct event_base *base, const char *socket, const struct config_api *api,
     const char *directory);
@@ -40,7 +40,7 @@ int fake_reloads(const struct fake *fake);
 void fake_refuse_reload(struct fake *fake);
 /* "mail" is one of several Batons' from now on: moves are passed on. */
 void fake_share(struct fake *fake);
-void fake_share_mine(struct fake *fake); /* … and this is the Baton of who holds it */
+void fake_share_mine(struct fake *fake); /* as fake_share, and this is the Baton of the holder */
 /* What came of one; and what the other Batons say then. */
 void fake_answer_wish(struct fake *fake, bool refused, const char *text);
 void fake_moved(struct fake *fake, int holder, int64_t epoch, enum fsm_state state);

@@ -22,8 +22,8 @@ struct story_node {
     const char *verdict_why;
     bool stop_fails, start_fails, stop_lies, start_hangs, verify_fails;
     bool answer_lost;      /* it does what it is told, but nobody hears of it */
-    int64_t start_lost_ms; /* the next start is lost sight of, and takes effect so much later … */
-    int64_t serves_ms;     /* … which is then; 0: none is under way */
+    int64_t start_lost_ms; /* the next start is lost sight of, and takes effect so much later */
+    int64_t serves_ms;     /* when the lost start takes effect; 0: none is under way */
     int fence_outcome;     /* enum group_outcome */
     bool by_hand;          /* what serves there was started by hand */
 };

@@ -70,8 +70,8 @@ struct peer_run {
 };
 
 struct peer_node {
-    bool down;          /* the daemon does not run … */
-    int64_t stalled_ms; /* … or stands still until then */
+    bool down;          /* the daemon does not run */
+    int64_t stalled_ms; /* the daemon stands still until then */
     int life;           /* how often it was started */
     bool serving;       /* the truth */
     bool by_hand;       /* nobody's Baton has started it, or taken it up */

@@ -20,9 +20,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define PATIENCE_MS 1000  /* for one request … */
-#define NODE_MS     5000  /* … and for one by a shell, each of whose calls is looked at … */
-#define WELL_MS     20000 /* … and for one that has to come through, on a busy machine too */
+#define PATIENCE_MS 1000  /* for one request */
+#define NODE_MS     5000  /* for a request by a shell, each of whose calls is looked at */
+#define WELL_MS     20000 /* for a request that has to come through, on a busy machine too */
 #define WAIT_MAX_S  30
 
 static char folder[64], hooks[80], marks[80], identity[80], known_hosts[80], url[64];

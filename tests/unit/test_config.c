@@ -201,7 +201,7 @@ END_TEST
 
 START_TEST(the_shipped_example_loads)
 {
-    /* … from where its policy is. */
+    /* It is loaded in the folder where its policy is. */
     FILE *example = fopen(SOURCE_DIR "/core/config/example.xml", "rb");
     char text[8192];
     size_t len;

@@ -637,13 +637,13 @@ START_TEST(the_loop_goes_on_while_a_reload_is_checked_and_one_more_waits)
     kill(pid, SIGHUP);
     check = catch_check(pid, true);
     beats_on();
-    put_file("policy.lua", "return policy {\n  probes = }\n"); /* it has read the other one … */
+    put_file("policy.lua", "return policy {\n  probes = }\n"); /* it has read the other one */
     kill(pid, SIGHUP);
     beats_on();
     kill(-check, SIGCONT);
     wait_for_state("RELOADING=1");
     wait_for_state("READY=1");
-    wait_for_state("RELOADING=1"); /* … and what came after is not forgotten */
+    wait_for_state("RELOADING=1"); /* what came after READY=1 is not forgotten */
     wait_for_state("READY=1");
     beats_on();
     kill(pid, SIGTERM);

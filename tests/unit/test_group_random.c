@@ -14,7 +14,7 @@
 #define STORIES     3000
 #define ACTIONS_MAX 40
 #define BOUND_MS    200000 /* to one node serving, once nothing is wrong any more */
-#define STEADY_MS   10000  /* … and it stays so */
+#define STEADY_MS   10000  /* for so long that node has to go on serving */
 
 static struct story s;
 static uint64_t seed, state;

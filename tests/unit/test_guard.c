@@ -67,7 +67,7 @@ static bool are_gone(void *arg)
 
 static void kill_guardian(void)
 {
-    long pids[2] = {guardian_pid(), 0}; /* … and of what writes its log, into the folder */
+    long pids[2] = {guardian_pid(), 0}; /* the guardian, and what writes its log into the folder */
     char path[96];
     FILE *file;
 

@@ -142,7 +142,8 @@ static void check_memory(int64_t records)
         bool granted = strcmp(kind, "plan-begin") != 0;
 
         ck_assert_int_eq(m.plan_id_max, plan);
-        if (granted) { /* … or the one of the handover before, which may never have come to it */
+        if (granted) { /* else the epoch is that of a handover before, which may never have been
+                          granted */
             ck_assert_int_eq(m.epoch, plan);
             ck_assert_int_eq(m.holder, plan % 2);
         }

@@ -311,7 +311,7 @@ START_TEST(without_a_journal_records_are_acknowledged_in_order_and_later)
     ck_assert_int_eq(last_seq, 10);
     f.world->ops->observe(f.world, "mail", "server01", "smtp", GROUP_OK, 1, "fine");
     f.world->ops->record(f.world, "mail", NULL, records, 2, recorded, NULL);
-    /* … and the one that waits is let go by live_free. */
+    /* The record that waits is let go by live_free. */
 }
 END_TEST
 

@@ -52,7 +52,7 @@ static struct seat {
     struct world world; /* first */
     bool cut_off;       /* from the store */
     bool stopped;       /* SIGSTOP: nothing happens there */
-    bool woken;         /* … and it has not noticed yet */
+    bool woken;         /* it was stopped, runs again, and has not noticed yet */
     int lost_gives;     /* so many of its next GIVEs do not get through */
     bool joined;        /* it knows of a lease */
     struct pool *pool;

@@ -22,7 +22,7 @@ static struct {
     enum world_outcome outcome;
     int64_t at_ms;
     char detail[128], out[128];
-    int64_t seq; /* of a record … */
+    int64_t seq; /* of a record */
     char failed[128];
 } end;
 

@@ -20,9 +20,9 @@ struct end {
     enum world_outcome outcome;
     int64_t at_ms, value; /* true time */
     char detail[GROUP_TEXT_MAX];
-    struct lease_word word; /* of a watch, without the members … */
+    struct lease_word word; /* of a watch, without the members */
     int members;
-    bool served[GROUP_NODES_MAX]; /* … but for what they say of themselves */
+    bool served[GROUP_NODES_MAX]; /* what each member says of itself */
     struct world_mark mark;
     struct world_question question;
     char holder[GROUP_NAME_MAX];

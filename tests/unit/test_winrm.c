@@ -304,7 +304,7 @@ START_TEST(a_request_cancelled_at_once_leaves_nothing)
 }
 END_TEST
 
-/* … and `down` finds nothing open there. */
+/* The fixture's `down` finds nothing open there afterwards. */
 START_TEST(an_end_closes_a_shell_that_is_only_being_made)
 {
     const char *argv[] = {"sleep", "600", NULL};

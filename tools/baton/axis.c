@@ -6,10 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define WIDTH       1060.0 /* that fits a page … */
-#define WIDTH_MAX   2400.0 /* … and that may be scrolled, where a second were too short else */
-#define SCALE_LEAST 0.009  /* px a ms: less needs a wider page … */
-#define SCALE_GOOD  0.012  /* … with that much */
+#define WIDTH       1060.0 /* that fits a page */
+#define WIDTH_MAX   2400.0 /* with scrolling, if a second would be too short otherwise */
+#define SCALE_LEAST 0.009  /* px a ms: less needs a wider page */
+#define SCALE_GOOD  0.012  /* px a ms on a wider page */
 #define SCALE_FINE  0.025  /* leave out no more than this takes */
 #define SCALE_MAX   0.08
 #define TICK_PX     58.0 /* room for a label */

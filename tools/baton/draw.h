@@ -13,9 +13,9 @@
 
 #define DRAW_FLAG       17 /* height of a row of flags */
 
-#define LANE_ROD        17 /* of a lane, from its top: the baton, … */
+#define LANE_ROD        17 /* from the top of a lane to the baton */
 #define LANE_STATE      23
-#define LANE_STATES     24 /* … and how high that bar is */
+#define LANE_STATES     24 /* height of the bar of states */
 #define LANE_TRUTH      50
 #define LANE_TRUTHS     11
 #define LANE_ROWS       67 /* probes, then steps */

@@ -50,8 +50,8 @@ struct api_streams {
     struct stream *streams;
     int count, observing, ticks;
     bool hurries;           /* `deliver` comes soon */
-    int64_t last_id;        /* of the events that are kept: */
-    struct told kept[KEPT]; /* … event N is at N % KEPT */
+    int64_t last_id;        /* of the last event that is kept */
+    struct told kept[KEPT]; /* event N is at N % KEPT */
     int n_observed;
     struct told observed[OBSERVED_MAX];
     int n_standing;

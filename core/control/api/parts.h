@@ -25,10 +25,10 @@
 #define API_VISITS_MAX   512   /* connections at once */
 #define API_STREAMS_MAX  256   /* of events */
 #define API_PATIENCE_MS  10000 /* for a whole request to come */
-#define API_CROWDED_MS   2000  /* … and where there are too many */
+#define API_CROWDED_MS   2000  /* for a whole request to come if there are too many clients */
 #define API_IDLE_MS      60000 /* between two requests of one connection */
-#define API_RATE         100   /* requests a second and person or address, on average … */
-#define API_BURST        300   /* … and at once */
+#define API_RATE         100   /* requests a second and person or address, on average */
+#define API_BURST        300   /* requests at once of one person or address */
 #define API_FAILED_RATE  1     /* the same of wrong tokens */
 #define API_FAILED_BURST 20
 

@@ -92,7 +92,7 @@ struct etcd_site {
 struct etcd_memory {
     int64_t lease; /* 0: none, or it is gone */
     bool known;    /* looked up once: the lease of an earlier run is taken up once only */
-    bool gone;     /* … and nobody has been told yet */
+    bool gone;     /* the lease of the earlier run is gone, and nobody has been told yet */
     int64_t member_revision, seen_revision;
     int seen_keys;
     int64_t seen_lease[GROUP_NODES_MAX]; /* of the Baton of each node; 0: none */
@@ -139,10 +139,10 @@ enum etcd_stage {
     ETCD_STAGE_ALL = 0, /* all keys */
     ETCD_STAGE_CHECK,   /* WATCH: all keys, without their values, while nothing is new */
     ETCD_STAGE_KEEP,    /* RENEW: keep the lease alive */
-    ETCD_STAGE_PROOF,   /* … by the server that leads, see op.c */
+    ETCD_STAGE_PROOF,   /* RENEW: have the leading server confirm the lease, see op.c */
     ETCD_STAGE_GRANT,
-    ETCD_STAGE_BATON,  /* RENEW: bind the baton to the new lease; … */
-    ETCD_STAGE_MEMBER, /* … and the member */
+    ETCD_STAGE_BATON,  /* RENEW: bind the baton to the new lease */
+    ETCD_STAGE_MEMBER, /* RENEW: bind the member to the new lease */
     ETCD_STAGE_CHANGE, /* the transaction */
     ETCD_STAGE_OFFER,  /* offer our configuration, and read the agreed one */
     ETCD_STAGE_AGREE,  /* PUBLISH: ours becomes the agreed one */
@@ -232,10 +232,11 @@ struct etcd_pool_memory {
 
 enum etcd_pool_stage {
     ETCD_POOL_LOOK = 0, /* who is there, or has the group, and what is kept */
-    ETCD_POOL_GRANT,    /* RENEW: a lease … */
-    ETCD_POOL_JOIN,     /* … and the name bound to it */
+    ETCD_POOL_GRANT,    /* RENEW: get a lease */
+    ETCD_POOL_JOIN,     /* RENEW: bind our name to the lease */
     ETCD_POOL_ALIVE,    /* RENEW: keep it alive */
-    ETCD_POOL_PROOF,    /* … by the server that leads, see op.c; and who is there */
+    ETCD_POOL_PROOF,    /* RENEW: have the leading server confirm the lease (op.c), and list the
+                           members */
     ETCD_POOL_CHANGE,   /* the transaction */
     ETCD_POOL_REVOKE,
 };

@@ -22,7 +22,7 @@ struct guardian;
 /* One group that is watched over. */
 struct ward {
     struct guardian_request setup; /* the last SETUP; its group is the ward's name */
-    unsigned connection;           /* … and by which connection */
+    unsigned connection;           /* the connection by which `setup` came */
     enum guardian_state state;
     int64_t until_ms, epoch;
     int64_t fired_ms, over_ms;

@@ -91,7 +91,8 @@ enum guardian_word {
 
 enum guardian_state {
     GUARDIAN_NONE = 0, /* no such group */
-    GUARDIAN_DISARMED, /* … and never fired, since it was armed first */
+    GUARDIAN_DISARMED, /* the group is known, not armed, and has not fired since it was first armed
+                        */
     GUARDIAN_ARMED,
     GUARDIAN_FIRING, /* it is stopping the service */
     GUARDIAN_FIRED,  /* it has stopped the service, all that it tried succeeded */

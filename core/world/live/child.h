@@ -41,11 +41,11 @@ struct child_setup {
     struct program program;
     const char *input;
     size_t input_len;
-    bool talks;                 /* mux.h: its standard input stays open, for mux_say */
-    const char *until;          /* dialog.h: how the line begins that ends an answer; else NULL */
-    size_t output_max;          /* of each of output and errors */
-    size_t errors_min;          /* … but keep at least so much of the errors */
-    int64_t term_ms;            /* the group gets SIGTERM then; 0: never */
+    bool talks;        /* mux.h: its standard input stays open, for mux_say */
+    const char *until; /* dialog.h: how the line begins that ends an answer; else NULL */
+    size_t output_max; /* of each of output and errors */
+    size_t errors_min; /* at least this much of the errors is kept, whatever output_max says */
+    int64_t term_ms;   /* the group gets SIGTERM then; 0: never */
     struct runner_link *runner; /* NULL, or by whom it is started, as that one's user */
     const char *input_file;     /* NULL, or its standard input; then `input` is not */
     child_done_fn *done;

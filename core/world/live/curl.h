@@ -33,8 +33,8 @@ struct curl_transfer {
     CURLcode *early; /* where what comes of the look-up goes while it begins; else NULL */
     struct curl_slist *addresses, *connect_to;
     char *host;    /* whose name is resolved */
-    char **known;  /* NULL, or where its addresses are kept for later transfers, malloc'd … */
-    bool by_known; /* … and where there are some the name is not resolved */
+    char **known;  /* NULL, or where its addresses are kept for later transfers, malloc'd */
+    bool by_known; /* if `known` has addresses, they are used and the name is not resolved */
     int port, lane;
     bool added;
     int socket_error; /* errno where no socket could be made or watched; libcurl doesn't tell */

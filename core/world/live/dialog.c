@@ -13,8 +13,8 @@ struct question {
     struct evbuffer *said; /* of the answer */
     size_t said_max;
     const char *until;
-    size_t column; /* of the line that is heard now: so much was compared with `until` … */
-    bool differs;  /* … and is something else */
+    size_t column; /* of the line that is heard now: so much was compared with `until` */
+    bool differs;  /* the line that is heard now is not `until` */
     bool answered, cut;
     child_done_fn *done; /* NULL: nobody waits for it any more */
     void *arg;

@@ -16,13 +16,13 @@
 #define EXEC_ERRORS_MIN 2048 /* bytes, for the sentence of what went wrong */
 #define EXEC_GRACE_MS   1000 /* at most, between SIGTERM and SIGKILL */
 #define EXEC_LATE       124  /* what timeout(1) on the node says */
-#define EXEC_KILLED     137  /* … where SIGTERM did not do */
+#define EXEC_KILLED     137  /* what timeout(1) says if SIGTERM was not enough */
 
 struct exec {
     struct live_request head;
-    struct child *child;   /* local … */
-    struct ssh_call *call; /* … by ssh … */
-    struct winrm_run *run; /* … or by winrm */
+    struct child *child;   /* a local command */
+    struct ssh_call *call; /* a command by ssh */
+    struct winrm_run *run; /* a command by WinRM */
     int64_t term_ms;
 };
 

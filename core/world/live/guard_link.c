@@ -14,7 +14,7 @@
 #include <utlist.h>
 
 #define LINK_AGAIN_MS     100  /* until the next try to connect */
-#define LINK_SENT_AWAY_MS 2000 /* … where it does not want us */
+#define LINK_SENT_AWAY_MS 2000 /* until the next try if the guardian has sent us away */
 #define LINK_START_MS     1000 /* between two starts of a guardian */
 #define LINK_READS        64   /* in one turn of the loop */
 

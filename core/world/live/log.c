@@ -26,7 +26,7 @@ struct log {
     int fd;
     pthread_t writer;
     pthread_mutex_t lock;
-    pthread_cond_t some, end;            /* … of the writer */
+    pthread_cond_t some, end;            /* there are lines to write; the writer has ended */
     struct entry queue[LOG_QUEUE_LINES]; /* a ring */
     int first, count;
     long dropped, dropped_unsaid;

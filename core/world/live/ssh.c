@@ -54,9 +54,9 @@ struct ssh_call {
     struct ssh *ssh;
     struct master *master;     /* NULL: there is no room for another */
     bool by_master;            /* else it connects by itself */
-    struct mux *mux;           /* running by the master … */
-    struct question *question; /* … asked of one that runs there … */
-    struct child *child;       /* … or by an ssh of its own */
+    struct mux *mux;           /* the command runs by the master connection */
+    struct question *question; /* the command is a question to a program that runs there */
+    struct child *child;       /* the command has an ssh of its own */
     struct child_setup setup;
     char *input; /* owned */
     int64_t began_us, term_ms, timeout_ms;

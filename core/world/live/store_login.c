@@ -8,9 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PATIENCE_MS     2000 /* the next one has twice as long, … */
+#define PATIENCE_MS     2000 /* for the first login; each further one has twice as long */
 #define PATIENCE_MS_MAX 32000
-#define REFUSED_MS      1000 /* … and comes so much later where we were not let in */
+#define REFUSED_MS      1000 /* until the next login if we were not let in */
 
 static void wait(struct store_login *login, int64_t ms)
 {

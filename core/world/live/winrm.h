@@ -27,7 +27,7 @@ struct winrm_run;
 
 #define WINRM_SHELLS_MAX 4
 #define WINRM_IDLE_MS    60000  /* until a shell that nobody uses is deleted */
-#define WINRM_LOST_MS    180000 /* … and until the host does it by itself */
+#define WINRM_LOST_MS    180000 /* until the host deletes an unused shell by itself */
 #define WINRM_TIDY_MS    10000  /* for one message that only tidies up */
 #define WINRM_RECEIVE_MS 20000  /* the host says at the latest then that there is no output yet */
 

@@ -26,7 +26,7 @@ struct winrm {
 struct winrm_host {
     struct winrm *winrm;
     char *name, *address, *url; /* the URL has the node's name in its certificate */
-    char *realm_name;           /* … and this is that name */
+    char *realm_name;           /* the node's name in its certificate */
     char *user, *secret, *keytab, *ca_file, *fingerprint;
     enum config_winrm_auth auth;
     int port;
@@ -75,8 +75,8 @@ struct winrm_shell {
     bool condemned; /* deleted after the signal */
     bool given_up;  /* something may run on in it, or come there late: nothing else is asked of the
                        host before it is deleted, or forgotten there */
-    bool owed;      /* … and the last try to delete it had no answer */
-    int64_t until_us; /* … which is then */
+    bool owed;      /* it is given up, and the last try to delete it had no answer */
+    int64_t until_us; /* when the host forgets a shell that was given up */
     char id[WSMAN_ID_MAX];
     struct winrm_call *call;
     struct event *idle;

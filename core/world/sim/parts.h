@@ -80,9 +80,9 @@ enum event_end {
     END_THERE, /* an address */
     END_NOT_THERE,
     END_NOT_OURS, /* among peers: of another node */
-    END_SAID,     /* the detail is its text; it is so … */
-    END_SAID_NO,  /* … or is not */
-    END_UNASKED,  /* … or it could not be asked */
+    END_SAID,     /* the answer is yes, and the detail is its text */
+    END_SAID_NO,  /* the answer is no, and the detail is its text */
+    END_UNASKED,  /* it could not be asked, and the detail says why */
 };
 
 /* What only few events carry. */
@@ -126,7 +126,7 @@ struct event {
     bool asks;     /* EXEC: `words` is a question */
     bool starts;   /* as in its request */
     bool effect;   /* something is still to be changed on the node */
-    bool applied;  /* … and was; RECORD: is durable */
+    bool applied;  /* the effect has taken place; RECORD: it is durable */
     bool lost;     /* RECORD: not written, the daemon was killed; an order: its machine went off */
     bool held;     /* due while its Baton hung: waits until that goes on */
     bool parked;   /* likewise, its node */
@@ -192,8 +192,9 @@ struct sim_spell { /* an ACTION fault that is in force */
 
 enum serve_blame {
     BLAME_NONE = 0,
-    BLAME_UNLESS_WOKEN, /* … and one hung, its guardian overdue, when the other took over */
-    BLAME_ALWAYS        /* … and one must not */
+    BLAME_UNLESS_WOKEN, /* two serve, and one hung with its guardian overdue when the other took
+                           over */
+    BLAME_ALWAYS        /* two serve, and one of them must not */
 };
 
 struct sim_guard { /* of a node */
@@ -212,16 +213,17 @@ struct sim_inside {
     int n_known;
     char known[SIM_KNOWN_MAX][SIM_NAME_MAX]; /* effects that the policy declares, each once */
     bool starts[SIM_NODES_MAX];              /* who serves at the start */
-    bool several;                            /* … and there were more than one */
-    bool had_all[SIM_NODES_MAX];             /* all that serving takes … */
-    enum serve_cause cause[SIM_NODES_MAX];   /* … since then, by this */
+    bool several;                            /* more than one served at the start */
+    bool had_all[SIM_NODES_MAX];             /* it had all that serving takes */
+    enum serve_cause cause[SIM_NODES_MAX];   /* what gave it all that serving takes */
     int64_t cause_ms[SIM_NODES_MAX];
-    uint8_t blamed[SIM_NODES_MAX][SIM_NODES_MAX]; /* enum serve_blame: both have all … */
+    uint8_t blamed[SIM_NODES_MAX][SIM_NODES_MAX]; /* enum serve_blame: of two that both have all
+                                                     that serving takes */
     bool two_blamed, two_woken;                   /* the overlap that there is now */
     struct sim_peers setup;
     struct sim_guard guard[SIM_NODES_MAX];
-    bool sight[SIM_NODES_MAX];       /* whoever acts there could look … */
-    int64_t sight_ms[SIM_NODES_MAX]; /* … for so long in all, while it ran */
+    bool sight[SIM_NODES_MAX];       /* whoever acts there could look */
+    int64_t sight_ms[SIM_NODES_MAX]; /* how long in all it could be looked at while it ran */
     bool serving_known[SIM_NODES_MAX];
     uint64_t loss_state; /* random, for lost packets only */
 };
@@ -394,12 +396,12 @@ struct store_word {
 
 struct sim_store {
     bool lost;
-    struct store_keys now, before; /* … the last grant */
+    struct store_keys now, before; /* `before`: as they were before the last grant */
     int64_t member_lease[SIM_NODES_MAX];
     struct group_member *member[SIM_NODES_MAX]; /* NULL: none published */
     int n_leases, n_before;
     struct store_lease *lease;
-    struct store_lease *lease_before; /* … the last grant */
+    struct store_lease *lease_before; /* as they were before the last grant */
     int64_t leases_made;
     struct store_word *word; /* of revision now.revision; NULL: not made yet */
     struct {                 /* what each Baton knows of its own lease; of a run */

@@ -103,7 +103,7 @@ enum sim_fault_kind {
     SIM_REFUSE_STOP, /* its stop fails and it goes on running */
     SIM_REFUSE_START,
     SIM_OBEY,
-    SIM_BRING_UP, /* somebody's hand, or another program: a thing is up … */
+    SIM_BRING_UP, /* somebody's hand, or another program: a thing is up */
     SIM_BRING_DOWN,
     SIM_CUT, /* a link */
     SIM_LOSSY,
@@ -228,8 +228,8 @@ struct sim_node {
  * WATCH and a LISTEN are no requests here. Whoever is told changes nothing in the world. */
 enum sim_told_kind {
     SIM_TOLD_LOG = 0, /* a line of the daemon's log */
-    SIM_TOLD_REQUEST, /* a request was made … */
-    SIM_TOLD_ANSWER,  /* … and ended, with what came of it */
+    SIM_TOLD_REQUEST, /* a request was made */
+    SIM_TOLD_ANSWER,  /* a request has ended, with what came of it */
     SIM_TOLD_OBSERVED,
     SIM_TOLD_RECORD, /* records became durable */
     SIM_TOLD_FAULT,
@@ -278,8 +278,9 @@ struct sim_seat {
 struct sim {
     int64_t now_ms; /* true time; what a seat calls now is world_now_ms of its door */
     struct sim_seat seat[1 + SIM_NODES_MAX]; /* the controller's, and one for each node */
-    bool peers;                              /* the seats of the nodes are taken … */
-    int64_t guard_ms; /* … and a guardian takes so long; sim_set_peers sets it to the most it may */
+    bool peers;                              /* there is a daemon on every node */
+    int64_t
+        guard_ms; /* how long a guardian takes to stop; sim_set_peers sets it to the most it may */
     int n_nodes;
     struct sim_node node[SIM_NODES_MAX];
     struct sim_link link[SIM_PLACES][SIM_PLACES]; /* [from][to] */
@@ -305,8 +306,8 @@ struct sim {
         int64_t since_ms;
         int64_t outage_ms, outage_longest_ms; /* since sim_account_from */
         int64_t two_ms;                       /* two nodes or more served at once, in all */
-        int64_t two_blamed_ms; /* … by a command, and not beside what a hand or the start had
-                                  just brought up */
+        int64_t two_blamed_ms; /* the part of two_ms that a command caused, and not a person or the
+                                  start of the story */
         int64_t two_woken_ms;  /* two served because one woke up after its lease, until its guardian
                                   was through: see above. Neither blamed nor avoidable */
         int64_t two_first_ms;  /* when that first began; -1: never */
@@ -345,7 +346,7 @@ void sim_changed(struct sim *sim);
 void sim_moves_with_baton(struct sim *sim, const char *thing);
 /* An effect that an action of the policy declares: faults may name it, and its thing. */
 void sim_declares(struct sim *sim, const char *effect);
-/* … and where it is at the start. More than one call: several serve. */
+/* This node serves at the start. More than one call: several serve. */
 void sim_serves_at_start(struct sim *sim, int node);
 
 /* Among peers: the times that the store and the guardians go by. To be said before the first
