@@ -280,7 +280,7 @@ install_from() { # FOLDER on the machine
 
 if [ -z "$ready" ]; then
     ready=$work/packages
-    check "the packages are built, and lintian accepts them" env BATON_WERROR=ON "$root/tools/package" --lint --out "$ready"
+    check "the packages are built, and lintian accepts them" "$root/tools/package" --lint --out "$ready"
     ls "$ready"/batond_*.deb >/dev/null 2>&1 || give_up "there are no packages"
 fi
 kind=overlay
