@@ -94,7 +94,7 @@ function(declare_test name)
 endfunction()
 
 # unit_test(name ARGUMENT…): a program that is run as a test of its own. A run of all tests has it with
-# sanitizers only, but for those in `also_released`, which have cases that a sanitizer has no use for.
+# sanitizers only, but for those in `also_released`, which do less with them.
 set(also_released test_daemon test_explore test_guardian)
 function(unit_test name)
   declare_test(${name} ${name} ${ARGN})

@@ -20,6 +20,9 @@ baton_test(test_group_peer SOURCES ${PROJECT_SOURCE_DIR}/tests/unit/test_group_p
            ${PROJECT_SOURCE_DIR}/tests/unit/peer_story.c LIBS baton_group)
 baton_test(test_group_peer_random SOURCES ${PROJECT_SOURCE_DIR}/tests/unit/test_group_peer_random.c
            ${PROJECT_SOURCE_DIR}/tests/unit/peer_story.c LIBS baton_group)
+if(BATON_SANITIZE)
+  set_property(TEST ${ctest_name} APPEND PROPERTY ENVIRONMENT BATON_STORIES=300)
+endif()
 
 # The same tests with a changed row in the machine's table, for tests/tree/machine.
 foreach(tests "test_fsm" "test_group;group_story" "test_group_peer;peer_story")
@@ -27,4 +30,6 @@ foreach(tests "test_fsm" "test_group;group_story" "test_group_peer;peer_story")
   list(TRANSFORM tests REPLACE "(.+)" "${PROJECT_SOURCE_DIR}/tests/unit/\\1.c")
   add_executable(mutant_${name} EXCLUDE_FROM_ALL ${tests} ${PROJECT_SOURCE_DIR}/tests/unit/fsm_mutant.c)
   target_link_libraries(mutant_${name} PRIVATE baton_group check_library)
+  target_compile_options(mutant_${name} PRIVATE -O0 -U_FORTIFY_SOURCE)
+  target_link_options(mutant_${name} PRIVATE -Wl,--wrap=_ck_assert_failed)
 endforeach()

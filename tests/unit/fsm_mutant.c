@@ -15,6 +15,14 @@
 #define GONE    100
 #define FORGETS (2 + 2 * FSM_FACTS) /* changes of one row, if it had all facts */
 
+/* In the place of Check's function: the first test that notices is enough. */
+void __wrap__ck_assert_failed(void);
+
+void __wrap__ck_assert_failed(void)
+{
+    _exit(EXIT_FAILURE);
+}
+
 static struct fsm_row *writable(const struct fsm_row *row)
 {
     uintptr_t page = (uintptr_t)sysconf(_SC_PAGESIZE), at = (uintptr_t)row;

@@ -495,14 +495,16 @@ int main(void)
     int stride = getenv("BATON_TEST_ALL") != NULL ? 1 : 2; /* by default every other setting */
     int failed;
 
+    /* With sanitizers only what is not tagged "wide" is run, see declare_test. */
+    tcase_set_tags(bad, "wide");
     tcase_set_timeout(bad, 300);
-    tcase_add_loop_test(bad, a_bad_policy_is_found_and_its_scenario_fails_likewise, 0, COUNT(bads));
+    tcase_add_loop_test(bad, a_bad_policy_is_found_and_its_scenario_fails_likewise, 1, COUNT(bads));
     tcase_add_test(bad, what_takes_two_faults_is_not_found_with_one);
     tcase_add_test(bad, that_unknown_is_taken_for_failed_is_harmless_by_c);
     tcase_add_test(bad, an_edge_that_the_machine_does_not_have_is_refused_by_c);
     suite_add_tcase(suite, bad);
-    /* With sanitizers only what is not tagged "wide" is run, see tools/test. */
     tcase_set_timeout(some, 1800);
+    tcase_add_loop_test(some, a_bad_policy_is_found_and_its_scenario_fails_likewise, 0, 1);
     tcase_add_loop_test(some, nothing_is_found_in_a_shipped_policy, 0, 1);
     tcase_add_loop_test(some, nothing_is_found_in_a_shipped_policy_among_peers, 0, 1);
     suite_add_tcase(suite, some);

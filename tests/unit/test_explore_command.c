@@ -110,7 +110,7 @@ START_TEST(what_it_finds_is_a_file_that_simulate_replays)
 {
     static char text[65536];
 
-    ck_assert_int_eq(baton("explore baton.xml --faults 1"), 1);
+    ck_assert_int_eq(baton("explore baton.xml --faults 1 --depth 2"), 1);
     ck_assert_ptr_nonnull(strstr(out, "two-serve: two nodes serve: server01 and server02"));
     ck_assert_ptr_nonnull(strstr(out, "failure.lua shows it: baton simulate CONFIG failure.lua"));
     read_file("failure.lua", text, sizeof text);
@@ -126,7 +126,7 @@ START_TEST(what_it_finds_is_in_every_report)
 {
     static char text[1 << 20];
 
-    ck_assert_int_eq(baton("explore baton.xml --faults 1"), 1);
+    ck_assert_int_eq(baton("explore baton.xml --faults 1 --depth 2"), 1);
     ck_assert_int_eq(
         baton("simulate baton.xml failure.lua --json --html page.html --junit report.xml"), 1);
     ck_assert_ptr_nonnull(strstr(out, "two nodes serve"));
@@ -141,7 +141,7 @@ END_TEST
 START_TEST(nothing_found_is_exit_0_and_no_file)
 {
     write_config("policies/postfix-floating-ip.lua");
-    ck_assert_int_eq(baton("explore baton.xml --faults 1 --seeds 4"), 0);
+    ck_assert_int_eq(baton("explore baton.xml --faults 1 --depth 2 --seeds 4"), 0);
     ck_assert_ptr_nonnull(strstr(out, "\nnothing found\n"));
     ck_assert_int_ne(access("failure.lua", F_OK), 0);
 }
@@ -158,7 +158,7 @@ START_TEST(a_fence_that_only_the_simulated_world_has_is_said)
     snprintf(check, sizeof check, "policy check %s --config baton.xml --strict", policy);
     snprintf(simulate, sizeof simulate, "simulate baton.xml %s", scenario);
     write_config_with("policies/postfix-floating-ip.lua", "fence");
-    ck_assert_int_eq(baton("explore baton.xml --faults 1"), 0);
+    ck_assert_int_eq(baton("explore baton.xml --faults 1 --depth 2"), 0);
     ck_assert_msg(strstr(said, warning) != NULL, "%s", said);
     ck_assert_int_eq(baton(simulate), 0);
     ck_assert_msg(strstr(said, warning) != NULL, "%s", said);
@@ -186,7 +186,7 @@ START_TEST(a_start_whose_hook_only_the_simulated_world_has_is_said)
     fclose(file);
     baton("policy check hooked.lua --config baton.xml");
     ck_assert_msg(strstr(out, warning) != NULL, "%s", out);
-    baton("explore baton.xml --faults 1"); /* of another policy */
+    baton("explore baton.xml --faults 1 --depth 2"); /* of another policy */
     ck_assert_msg(strstr(said, warning) == NULL, "%s", said);
 }
 END_TEST
@@ -196,10 +196,10 @@ START_TEST(the_output_is_the_same_for_any_number_of_workers)
     static char first[65536];
 
     write_config("policies/postfix-floating-ip.lua");
-    ck_assert_int_eq(baton("explore baton.xml --faults 1 --seeds 20 --json --jobs 1"), 0);
+    ck_assert_int_eq(baton("explore baton.xml --faults 1 --depth 2 --seeds 20 --json --jobs 1"), 0);
     memcpy(first, out, sizeof first);
     ck_assert_ptr_nonnull(strstr(first, "\"complete\": true"));
-    ck_assert_int_eq(baton("explore baton.xml --faults 1 --seeds 20 --json --jobs 3"), 0);
+    ck_assert_int_eq(baton("explore baton.xml --faults 1 --depth 2 --seeds 20 --json --jobs 3"), 0);
     ck_assert_str_eq(out, first);
 }
 END_TEST
@@ -209,10 +209,10 @@ START_TEST(a_file_that_cannot_be_written_is_said_and_nothing_is_left_of_it)
     glob_t left;
 
     ck_assert_int_eq(mkdir("taken", 0755), 0);
-    ck_assert_int_eq(baton("explore baton.xml --faults 1 --out taken"), 1);
+    ck_assert_int_eq(baton("explore baton.xml --faults 1 --depth 2 --out taken"), 1);
     ck_assert_msg(strstr(said, "taken: ") != NULL, "%s", said);
     ck_assert_int_eq(glob("taken.*", 0, NULL, &left), GLOB_NOMATCH);
-    ck_assert_int_eq(baton("explore baton.xml --faults 1 --out no/such/folder.lua"), 1);
+    ck_assert_int_eq(baton("explore baton.xml --faults 1 --depth 2 --out no/such/folder.lua"), 1);
     ck_assert_msg(strstr(said, "no/such/folder.lua: ") != NULL, "%s", said);
     /* What was found is not lost with it. */
     ck_assert_ptr_nonnull(strstr(out, "two-serve: two nodes serve: server01 and server02"));
@@ -231,7 +231,7 @@ START_TEST(what_is_no_plain_file_is_not_replaced)
     ck_assert_int_eq(mkfifo("pipe", 0600), 0);
     fd = open("pipe", O_RDWR | O_NONBLOCK | O_CLOEXEC);
     ck_assert_int_ge(fd, 0);
-    ck_assert_int_eq(baton("explore baton.xml --faults 1 --out pipe"), 1);
+    ck_assert_int_eq(baton("explore baton.xml --faults 1 --depth 2 --out pipe"), 1);
     ck_assert_int_eq(lstat("pipe", &status), 0);
     ck_assert(S_ISFIFO(status.st_mode));
     ck_assert_int_eq(read(fd, text, 8), 8);

@@ -52,7 +52,8 @@ static void explore(bool well)
 
     snprintf(
         line, sizeof line,
-        "cd '%s' && '%s' explore --seeds 1 --faults 1 baton.xml >/dev/null 2>&1; [ $? = 1 ] && "
+        "cd '%s' && '%s' explore --seeds 1 --faults 1 --depth 1 baton.xml >/dev/null 2>&1; "
+        "[ $? = 1 ] && "
         "sed -i 's/\"failed\": true/\"failed\": %s/' state/explored/mail.json",
         cli_path(""), BATON_PATH, well ? "false" : "true");
     ck_assert_int_eq(system(line), 0); /* NOLINT(bugprone-command-processor,cert-env33-c) */

@@ -68,6 +68,7 @@ static void load_lua(void)
     lua_State *L = luaL_newstate();
     char path[512];
 
+    lua_gc(L, LUA_GCGEN, 0, 0);
     luaL_openlibs(L);
     lua_register(L, "lab_parse", tree_parse);
     lua_register(L, "lab_counts", lab_counts);
