@@ -32,6 +32,7 @@ local seen_by_scenarios = {
     "obey", "bring_up", "bring_down", "cut", "lossy", "slow", "mend", "lose_share", "read_only_share",
     "restore_share", "jump_clock", "drift_clock", "action_fails", "action_slow", "action_lies", "action_denies",
     "action_works", "fence_fails", "fence_lies", "fence_works", "veto", "no_veto", "fill_disk", "free_disk",
+    "fill_node_disk",
     "postpone", "hang_baton", "recover_baton", "kill_guardian", "lose_store", "restore_store", "restore_store_late",
     "replace", "action_late", "action_twice",
     "roll_back_store", "forget_mark", "slow_service", "jam_service", "hang_disk", "refuse_login", "miss_address", "break_service", "steal_address", "give_address_back", "kill_daemon", "start_daemon", "failover", "failback", "drill", "pause", "resume", "confirm_out", "maintenance",

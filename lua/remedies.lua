@@ -25,6 +25,18 @@ local function wavers(node, services)
     return false
 end
 
+local ANSWERS_IN = 5 -- seconds; a probe that fails later has waited for a service that hangs
+
+-- It runs, and refuses its work on all servers alike: the cause is none that a restart removes.
+local function refuses_everywhere(node, name, service)
+    local alike = 0
+    for _, other in ipairs(group.nodes) do
+        local seen = other[name]
+        alike = alike + (not seen.resting and seen.last == "failed" and seen.latency < ANSWERS_IN and 1 or 0)
+    end
+    return alike == #group.nodes and alike > 1 and service.look(node) == true
+end
+
 -- What a restart changes, as the simulated world calls it: the one service, or all there are.
 local function effect_of(services)
     local _, first = next(services)
@@ -91,6 +103,10 @@ function remedies.restart(spec)
                         local service = services[name] -- several probes may watch one
                         if not restarted[service] then
                             restarted[service] = true
+                            if refuses_everywhere(node, name, service) then
+                                return false, ("not restarted: %s runs, and %s fails on all servers alike")
+                                    :format(service.name, name)
+                            end
                             local done, why = service.restart_on(node)
                             if not done then
                                 return false, why

@@ -63,6 +63,11 @@ function hang(node) end
 ---@return Deed
 function hang_disk(node) end
 
+--- Its own disk is full: its services answer and do no work, and a Baton there can't write its journal.
+---@param node string
+---@return Deed
+function fill_node_disk(node) end
+
 --- It refuses the controller's login; all else there goes on.
 ---@param node string
 ---@return Deed
@@ -102,7 +107,8 @@ function jam_service(node, service) end
 ---@return Deed
 function slow_service(node, service) end
 
---- It answers and does no work, also after a restart: its disk is full.
+--- It answers and does no work, also after a restart: it refuses recipients, is read-only, or has stale data.
+--- A probe that only waits for its greeting sees nothing of it.
 ---@param node string
 ---@param service? string
 ---@return Deed

@@ -211,6 +211,15 @@ function windows.share_request(path, timeout)
     return request
 end
 
+--- A probe of each Windows server: can a file be written to its own disk? See disk.probe.
+---@param spec { path: string, every: number, timeout: number }  a folder; seconds
+---@return Probe
+function windows.disk_probe(spec)
+    local request = powershell.request(SHARE, spec.path)
+    return probe.exec { command = request.command, input = request.input, asks = "disk.ok",
+        every = spec.every, timeout = spec.timeout, fall = 2, rise = 1 }
+end
+
 --- The node's clock in seconds since 1970, or nil and why not. Waits.
 ---@param node Node
 ---@param timeout number

@@ -9,10 +9,12 @@
 ---   start_command= stop_command= status_command= your own, lines for /bin/sh; the status
 ---                                                ends with 0 if it runs, 3 if it does not. Ask
 ---                                                for the process: a slow start answers on no port
---- and where it listens by port=. All else has a default, in the table below.
+--- and where it listens by port=. A database that answers and takes no writes does not serve: give it a
+--- check_command= that writes. All else has a default, in the table below.
 ---
 --- To try: tell a story of faults, and play it with `baton simulate`; see baton-policy(7).
 
+local disk        = require "disk"
 local fitness     = require "fitness"
 local floating_ip = require "floating_ip"
 local guards      = require "guards"
@@ -34,6 +36,8 @@ local set = settings.read {
     -- How it is asked whether it is well. Without a port: whether it runs.
     port            = settings.optional "number",
     expect          = settings.optional "string", -- what the first line must start with
+    check_command   = settings.optional "string", -- a line for /bin/sh, run on the holder: 0 if it does its work
+    check_timeout   = settings.number(10, 0.1),
     ssh_port        = settings.number(22, 1, 65535),
 
     -- How often and how patiently to look (seconds; fall and rise: times in a row).
@@ -43,6 +47,7 @@ local set = settings.read {
     rise            = settings.number(2, 1),
     share_every     = settings.number(10, 0.05),
     share_mounted   = true, -- false: the share is a directory in a mounted file system
+    disk            = "/var/tmp", -- a folder on each server's own disk, which is written to; "": none
 
     -- When to act (seconds).
     restarts        = settings.number(1, 0), -- in place, before the holder is given up
@@ -106,14 +111,20 @@ local probes = {
     ssh     = not group.peers and probe.tcp(often { port = set.ssh_port, expect = "SSH-" }) or nil,
     uplink  = isolation.probe { every = set.every, timeout = set.timeout },
 }
-local needs, tolerated, way = { "service" }, {}, {}
+local needs, own, tolerated, way = { "service" }, { "service" }, {}, {}
+if set.check_command then
+    probes.check = probe.exec { command = remote.as_root { "sh", "-c", set.check_command },
+        asks = "service:" .. workload.name .. ".works", on = "holder",
+        every = set.every, timeout = set.check_timeout, fall = set.fall, rise = set.rise }
+    own[2], tolerated[1] = "check", "check" -- unknown, if ssh is down, it is nothing against a server
+end
 if group.floating then
     -- `serving` says yes while either of address and service is there; this tells of a lost address.
     probes.floating = floating_ip.probe {
         every = set.every, timeout = set.timeout, fall = set.fall, rise = set.rise,
     }
     -- Unknown, where ssh is down, it is nothing against a server.
-    way[1], tolerated[1] = "announced", "floating"
+    way[1], tolerated[#tolerated + 1] = "announced", "floating"
     probes.announced = floating_ip.announced { every = set.share_every }
     if set.port then -- the service may be well, and another machine have its address
         probes.clients = probe.tcp { port = set.port, expect = set.expect, on = "holder", via = "floating",
@@ -124,6 +135,10 @@ end
 if group.share then
     probes.share = probe.share { every = set.share_every, timeout = 5, mounted = set.share_mounted }
     needs[#needs + 1] = "share"
+end
+if set.disk ~= "" then
+    probes.disk = disk.probe { path = set.disk, every = 2 * set.share_every }
+    tolerated[#tolerated + 1] = "disk"
 end
 if group.gateway then
     probes.gateway = isolation.gateway_probe { every = set.share_every, timeout = 3 }
@@ -156,11 +171,11 @@ end
 
 local failover = { guards.holder_unfit_for(set.fail_after), isolation.not_isolated "uplink" }
 local of_all = {} -- what these say may be so on every server
-for _, name in ipairs { "share", "gateway" } do
+for _, name in ipairs { "share", "gateway", "disk" } do
     of_all[#of_all + 1] = probes[name] and name
 end
 if #of_all + #way > 0 then
-    failover[#failover + 1] = guards.better_place { shared = of_all, own = { "service" }, way = way }
+    failover[#failover + 1] = guards.better_place { shared = of_all, own = own, way = way }
 end
 local transitions = {
     { from = "Standby", to = "FailingOver", when = guards.all(table.unpack(failover)) },
@@ -176,7 +191,7 @@ end
 local repairs = {}
 if set.restarts > 0 then
     repairs[1] = remedies.restart {
-        services = { service = workload }, attempts = set.restarts,
+        services = { service = workload, check = probes.check and workload }, attempts = set.restarts,
         within = set.restarts_within, deadline = set.deadline,
     }
 end
@@ -216,7 +231,7 @@ return policy {
     -- An alarm from outside takes the place of the patience above; the other guards keep their say.
     alerts        = set.alerts == "command" and { down = "failover", clear = "failback" } or nil,
     controls      = { "unit", "init", "start_command", "stop_command", "status_command", "port" },
-    own           = { "service" },
+    own           = own,
     unconfirmed   = set.unconfirmed,
     max_moves     = set.max_moves,
     window        = set.window,

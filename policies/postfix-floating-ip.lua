@@ -14,6 +14,7 @@
 ---
 --- To try: tell a story of faults, and play it with `baton simulate`; see baton-policy(7).
 
+local disk        = require "disk"
 local dovecot     = require "dovecot"
 local fitness     = require "fitness"
 local floating_ip = require "floating_ip"
@@ -61,6 +62,7 @@ local set = settings.read {
     imap_port        = settings.number(143, 1, 65535),
     ssh_port         = settings.number(22, 1, 65535),
     share_mounted    = true, -- false: the share is a directory in a mounted file system
+    disk             = "/var/tmp", -- a folder on each server's own disk, which is written to; "": none
     postfix_config   = settings.optional "string", -- a directory: `postfix -c` instead of systemd
     dovecot_config   = settings.optional "string", -- a file: `dovecot -c` instead of systemd
 }
@@ -122,6 +124,10 @@ if cold then
     }
     tolerated[#tolerated + 1] = "floating"
 end
+if set.disk ~= "" then
+    probes.disk = disk.probe { path = set.disk, every = 2 * set.share_every }
+    tolerated[#tolerated + 1] = "disk"
+end
 if group.gateway then
     probes.gateway = isolation.gateway_probe { every = set.share_every, timeout = 3 }
     tolerated[#tolerated + 1] = "gateway"
@@ -150,7 +156,7 @@ local function fit(node)
 end
 
 local of_all = { "clock" } -- what these say may be so on every server
-for _, name in ipairs { "share", "gateway" } do
+for _, name in ipairs { "share", "gateway", "disk" } do
     of_all[#of_all + 1] = probes[name] and name
 end
 local better_place = guards.better_place {

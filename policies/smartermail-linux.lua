@@ -11,6 +11,7 @@
 ---
 --- To try: tell a story of faults, and play it with `baton simulate`; see baton-policy(7).
 
+local disk        = require "disk"
 local fitness     = require "fitness"
 local floating_ip = require "floating_ip"
 local guards      = require "guards"
@@ -50,6 +51,7 @@ local set = settings.read {
     web_path         = "/",
     ssh_port         = settings.number(22, 1, 65535),
     share_mounted    = true, -- false: the share is a directory in a mounted file system
+    disk             = "/var/tmp", -- a folder on each server's own disk, which is written to; "": none
 
     -- SmarterMail's own API (version 17 and newer); only where url, user and secret are set.
     api_url          = settings.optional "string", -- https, because a password is sent
@@ -121,6 +123,10 @@ end
 if probes.api then
     tolerated[#tolerated + 1], own[#own + 1] = "api", "api"
 end
+if set.disk ~= "" then
+    probes.disk = disk.probe { path = set.disk, every = 2 * set.share_every }
+    tolerated[#tolerated + 1] = "disk"
+end
 if group.gateway then
     probes.gateway = isolation.gateway_probe { every = set.share_every, timeout = 3 }
     tolerated[#tolerated + 1] = "gateway"
@@ -145,7 +151,7 @@ local function fit(node)
 end
 
 local of_all = { "clock" } -- what these say may be so on every server
-for _, name in ipairs { "share", "gateway" } do
+for _, name in ipairs { "share", "gateway", "disk" } do
     of_all[#of_all + 1] = probes[name] and name
 end
 local better_place = guards.better_place {

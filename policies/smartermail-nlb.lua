@@ -24,6 +24,7 @@ local settings    = require "settings"
 local smartermail = require "smartermail"
 local smartermail_checks = require "smartermail_checks"
 local smartermail_setup = require "smartermail_setup"
+local windows     = require "windows"
 
 local set = settings.read {
     -- What the servers call things.
@@ -45,6 +46,7 @@ local set = settings.read {
     rise             = settings.number(2, 1),
     parts_every      = settings.number(15, 0.05), -- NLB node, service, pool: each look starts a PowerShell
     share_every      = settings.number(30, 0), -- 0: not asked, where sessions may not reach the share
+    disk             = "C:\\Windows\\Temp", -- a folder on each server's own disk, which is written to; "": none
     clock_every      = settings.number(60, 0.05),
     max_skew         = settings.number(2, 0), -- of the clocks
 
@@ -157,6 +159,10 @@ end
 if probes.api then
     tolerated[#tolerated + 1], own[#own + 1] = "api", "api"
 end
+if set.disk ~= "" then
+    probes.disk = windows.disk_probe { path = set.disk, every = 60, timeout = set.look_deadline }
+    tolerated[#tolerated + 1] = "disk"
+end
 if group.gateway then
     probes.gateway = isolation.gateway_probe { every = 10, timeout = 5 }
     tolerated[#tolerated + 1] = "gateway"
@@ -180,7 +186,7 @@ local function fit(node)
 end
 
 local of_all = { "clock" } -- what these say may be so on every server
-for _, name in ipairs { "share", "gateway" } do
+for _, name in ipairs { "share", "gateway", "disk" } do
     of_all[#of_all + 1] = probes[name] and name
 end
 local better_place = guards.better_place { shared = of_all, own = own }

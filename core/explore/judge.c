@@ -237,7 +237,8 @@ static bool obeys(const struct sim_node *node, bool starts)
 
 static bool is_workable(const struct sim_node *node)
 {
-    return node->on && !node->hung && !node->disk_hangs && !node->locked && !node->old.exists;
+    return node->on && !node->hung && !node->disk_hangs && !node->disk_full && !node->locked &&
+           !node->old.exists;
 }
 
 /* A person decides whether these lose their power: a machine that may not be the one that is meant,

@@ -141,7 +141,7 @@ static uint64_t mix_peers(uint64_t hash, const struct group *g, int64_t now_ms)
     int i;
 
     hash = mix(hash, (uint64_t)p->told << 8 | (uint64_t)(p->holder + 2) << 1 | p->mine);
-    hash = mix(hash, (uint64_t)p->failsafe);
+    hash = mix(hash, (uint64_t)(p->epoch == p->lapse_epoch) << 1 | p->failsafe);
     hash = mix_left(hash, now_ms, p->stop_at_ms);
     hash = mix_left(hash, now_ms, p->promised_ms);
     if (p->holder == GROUP_NOBODY) {

@@ -45,6 +45,7 @@ local made = {
         local list = all_of(m)
         list.service, list.clock = m.service(HOSTILE), function(node) return m.clock(node, 1) end
         list.share_request = function() return m.share_request(HOSTILE, 1) end
+        list.disk_probe = function() return m.disk_probe { path = HOSTILE, every = 1, timeout = 1 } end
         return list
     end,
     iis = function(_, m) return { m.pool(HOSTILE), function(node) return m.bindings(node, HOSTILE) end } end,

@@ -418,7 +418,7 @@ void answer_written(struct sim *sim, struct event *event)
     queue_free(sim, event);
     if (over.lost) {
         snprintf(error.text, sizeof error.text, "the journal: the daemon was killed");
-    } else if (!over.applied && seat->disk_full) {
+    } else if (!over.applied && door_disk_is_full(seat)) {
         snprintf(error.text, sizeof error.text, "the journal: no space left on device");
     } else if (!over.applied) {
         seat->records += over.more->n_records;

@@ -46,10 +46,17 @@ static enum event_end listens(const struct sim *sim, int place, int port, bool p
     return is_door(sim, port) ? END_ANSWERED : ports_answer(sim, place - SIM_NODE, port, patient);
 }
 
+enum depth { /* of a probe */
+    WANTS_CONNECTION = 0,
+    WANTS_GREETING,
+    WANTS_WORK, /* a recipient accepted, a page made */
+};
+
 static void start_probe(
-    struct sim *sim, struct event *event, const char *host, size_t len, int port, bool patient,
+    struct sim *sim, struct event *event, const char *host, size_t len, int port, enum depth depth,
     int64_t patience_ms)
 {
+    bool patient = depth == WANTS_CONNECTION;
     int64_t delay_ms = sim->probe_ms;
     int place = find_host(sim, host, len);
 
@@ -73,7 +80,9 @@ static void start_probe(
     if (event->end == END_ANSWERED && place >= SIM_NODE && !is_door(sim, port) && !patient) {
         bool slow, broken = ports_are_ill(sim, place - SIM_NODE, port, &slow);
 
-        event->end = broken ? END_BROKEN : END_ANSWERED;
+        event->end = (broken && depth == WANTS_WORK) || sim->node[place - SIM_NODE].disk_hangs
+                         ? END_BROKEN
+                         : END_ANSWERED;
         if (slow) { /* it has taken the connection */
             delay_ms += SIM_SLOW_SERVICE_MS;
             event->deadline_ms = event->began_ms + patience_ms > event->deadline_ms
@@ -103,7 +112,8 @@ static void start_tcp(struct sim *sim, struct event *event, const struct world_r
     event->holds = request->u.tcp.hold;
     event->value = event->holds ? port : 0;
     start_probe(
-        sim, event, host, strlen(host), port, expect == NULL || event->holds, request->patience_ms);
+        sim, event, host, strlen(host), port,
+        expect == NULL || event->holds ? WANTS_CONNECTION : WANTS_GREETING, request->patience_ms);
 }
 
 /* An echo is sent so often, evenly until the deadline, while none has come back. */
@@ -249,7 +259,7 @@ static void start_http(struct sim *sim, struct event *event, const struct world_
         event->more->text = request->u.http.match != NULL ? copy(request->u.http.match) : NULL;
     }
     event->code = (int16_t)status;
-    start_probe(sim, event, host, len, port, false, request->patience_ms);
+    start_probe(sim, event, host, len, port, WANTS_WORK, request->patience_ms);
     event = queue_find(sim, number);
     if (event->end == END_BROKEN) {
         event->end = END_ANSWERED; /* refused by its status */
@@ -421,7 +431,8 @@ uint64_t ask_start(
     case WORLD_MAIL:
         start_probe(
             sim, event, request->u.mail.host, strlen(request->u.mail.host), request->u.mail.port,
-            false, request->patience_ms);
+            request->u.mail.proto == WORLD_SMTP ? WANTS_WORK : WANTS_GREETING,
+            request->patience_ms);
         break;
     case WORLD_HTTP:
         start_http(sim, event, request);

@@ -62,8 +62,9 @@ static uint64_t mix_node(uint64_t hash, const struct sim *sim, int at)
     int i;
 
     hash = digest_mix(
-        hash, (uint64_t)(node->on | node->hung << 1 | node->disk_hangs << 8 | node->locked << 9) |
-                  (uint64_t)node->share << 2);
+        hash,
+        (uint64_t)(node->on | node->hung << 1 | node->disk_hangs << 8 | node->locked << 9 | node->disk_full << 10) |
+            (uint64_t)node->share << 2);
     if (node->old.exists) {
         hash = digest_mix(hash, (uint64_t)node->old.up << 1 | node->old.serves);
     }

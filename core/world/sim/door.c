@@ -21,6 +21,13 @@ int door_place(const struct sim_seat *seat)
     return model_real_place(seat->sim, seat->place);
 }
 
+bool door_disk_is_full(const struct sim_seat *seat)
+{
+    int place = door_place(seat);
+
+    return seat->disk_full || (place >= SIM_NODE && seat->sim->node[place - SIM_NODE].disk_full);
+}
+
 /* ---- Its clock ----------------------------------------------------------------------------- */
 
 static int64_t now_ms(struct world *world)
@@ -294,7 +301,7 @@ static void kill_record(struct sim_seat *seat, struct event *event, bool keep)
     if (event->lost || event->applied) {
         return;
     }
-    event->lost = !keep || seat->disk_full;
+    event->lost = !keep || door_disk_is_full(seat);
     event->applied = !event->lost;
     event->held = false;
     if (event->applied) {

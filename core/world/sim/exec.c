@@ -292,6 +292,20 @@ static bool is_up(struct sim *sim, int node, const char *name)
     return thing == NULL || thing->up;
 }
 
+/* Does it run, and do its work? */
+static bool works(struct sim *sim, int node, const char *name)
+{
+    const struct sim_node *at = &sim->node[node];
+    bool yes = is_up(sim, node, name) && !at->disk_full;
+
+    for (int i = 0; i < at->n_things; i++) {
+        const struct sim_thing *thing = &at->thing[i];
+
+        yes = yes && !(model_means(name, thing->name) && (thing->hung || thing->broken));
+    }
+    return yes;
+}
+
 /* One packet there and one back: a ping sends none again. */
 static bool pings(struct sim *sim, struct event *event)
 {
@@ -352,6 +366,13 @@ static void answer_question(struct sim *sim, struct event *event)
         event->code = 1;
     } else if (event->node != GROUP_NOBODY && strcmp(thing, "share") == 0) {
         yes = model_share_ok(sim, event->node);
+        event->code = 1;
+    } else if (
+        event->node != GROUP_NOBODY && strcmp(thing, "disk") == 0 && strcmp(verb, "ok") == 0) {
+        yes = !sim->node[event->node].disk_full;
+        event->code = 1;
+    } else if (event->node != GROUP_NOBODY && strcmp(verb, "works") == 0) {
+        yes = works(sim, event->node, thing);
         event->code = 1;
     } else if (event->node != GROUP_NOBODY) {
         yes = is_up(sim, event->node, thing);

@@ -290,6 +290,7 @@ static inline bool door_waits(const struct sim_seat *seat)
 }
 /* Where its requests set out from. */
 int door_place(const struct sim_seat *seat);
+bool door_disk_is_full(const struct sim_seat *seat); /* that of its journal, or of its node */
 /* When its clock shows that. */
 int64_t door_true_ms(const struct sim_seat *seat, int64_t its_ms);
 /* Its machine, or it alone, hangs or goes on. */

@@ -98,13 +98,10 @@ static bool is_missed(
 bool ports_are_ill(const struct sim *sim, int node, int port, bool *slow)
 {
     const struct sim_node *at = &sim->node[node];
-    bool broken = false;
+    bool broken = at->disk_full;
     int i;
 
     *slow = false;
-    if (at->disk_hangs) {
-        return true;
-    }
     for (i = 0; i < at->n_things; i++) {
         const struct sim_thing *thing = &at->thing[i];
 

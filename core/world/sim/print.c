@@ -308,6 +308,9 @@ static const char *node_words(const struct sim *sim, const struct sim_fault *fau
     if (fault->kind == SIM_HANG_DISK) {
         return "has a disk that hangs";
     }
+    if (fault->kind == SIM_FILL_NODE_DISK) {
+        return "has a full disk";
+    }
     if (fault->kind == SIM_REFUSE_LOGIN) {
         return "refuses the login";
     }

@@ -90,7 +90,7 @@ static bool answers_client(const struct sim *sim, int node)
             return false;
         }
     }
-    return !at->disk_hangs && sim_serves(sim, node) &&
+    return !at->disk_hangs && !at->disk_full && sim_serves(sim, node) &&
            model_open(sim, SIM_CLIENT, SIM_NODE + node) && client_waits(sim, node);
 }
 

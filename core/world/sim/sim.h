@@ -91,9 +91,10 @@ enum sim_fault_kind {
     SIM_CRASH = 0, /* of a node: off at once, all it ran is gone */
     SIM_HANG,      /* of a node or the controller: silent, keeps all it has */
     SIM_HANG_DISK, /* of a node: nobody can log in, no service does its work; the kernel answers */
-    SIM_REFUSE_LOGIN, /* of a node: all else there goes on */
-    SIM_REPLACE,      /* another machine answers under the name of a node */
-    SIM_RECOVER,      /* boots, or goes on where it hung; its disk and its login work */
+    SIM_FILL_NODE_DISK, /* of a node: nothing can be written there, so no service does its work */
+    SIM_REFUSE_LOGIN,   /* of a node: all else there goes on */
+    SIM_REPLACE,        /* another machine answers under the name of a node */
+    SIM_RECOVER,        /* boots, or goes on where it hung; its disk and its login work */
     SIM_CRASH_SERVICE,
     SIM_HANG_SERVICE,  /* runs, takes connections, answers nothing */
     SIM_SLOW_SERVICE,  /* answers SIM_SLOW_SERVICE_MS later, whoever restarts it */
@@ -143,7 +144,7 @@ enum sim_fault_kind {
     SIM_ROLL_BACK_STORE,    /* to what it was before the last grant */
     SIM_FORGET_MARK,
 };
-#define SIM_FAULTS          52
+#define SIM_FAULTS          53
 #define SIM_SLOW_SERVICE_MS 10000 /* as where a name server is dead */
 
 struct sim_fault {
@@ -206,7 +207,7 @@ enum sim_share {
 struct sim_node {
     char name[GROUP_NAME_MAX], address[GROUP_NAME_MAX];
     bool on, hung;
-    bool disk_hangs, locked; /* until it recovers; locked: it refuses the login */
+    bool disk_hangs, disk_full, locked; /* until it recovers; locked: it refuses the login */
     enum sim_share share;
     int64_t clock_ms; /* ahead of true time, as of clock_at_ms */
     int64_t clock_at_ms;

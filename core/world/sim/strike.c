@@ -33,7 +33,7 @@ static void strike_node(struct sim *sim, const struct sim_fault *fault)
         return;
     }
     if (fault->kind == SIM_RECOVER) {
-        sim->node[node].disk_hangs = sim->node[node].locked = false;
+        sim->node[node].disk_hangs = sim->node[node].disk_full = sim->node[node].locked = false;
     }
     if (fault->kind == SIM_CRASH) {
         model_power_off(sim, node);
@@ -41,6 +41,8 @@ static void strike_node(struct sim *sim, const struct sim_fault *fault)
         model_replace(sim, node);
     } else if (fault->kind == SIM_HANG_DISK) {
         sim->node[node].disk_hangs = true;
+    } else if (fault->kind == SIM_FILL_NODE_DISK) {
+        sim->node[node].disk_full = true;
     } else if (fault->kind == SIM_REFUSE_LOGIN) {
         sim->node[node].locked = true;
     } else if (fault->kind == SIM_HANG) {

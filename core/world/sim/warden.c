@@ -87,7 +87,9 @@ static void stop_service(struct sim *sim, int node)
     for (i = 0; i < at->n_things; i++) {
         struct sim_thing *thing = &at->thing[i];
 
-        if (model_moves(sim, thing->name)) {
+        /* Without a disk no stop command starts; the address it takes away itself. */
+        if (model_moves(sim, thing->name) &&
+            (!at->disk_hangs || strcmp(thing->name, "address") == 0)) {
             exec_replace(sim, node, thing->name, UINT64_MAX);
             if (thing->up) {
                 model_set(sim, node, thing, false);
@@ -112,6 +114,9 @@ static void fire(struct sim *sim, struct event *event)
         tell(sim, SIM_TOLD_GUARD, node, true);
         set_timer(sim, &guard->timer, EVENT_GUARDIAN, node, sim->now_ms + sim->guard_ms);
         return;
+    }
+    if (sim->node[node].disk_hangs) {
+        let_dog_bite(sim, node);
     }
     disarm(sim, node);
     stop_service(sim, node);
