@@ -157,6 +157,7 @@ enum baton_err controller_new(
     if (setup->peers && !setup->shadow) { /* a shadow takes no baton, and follows who serves */
         group.peers = true;
         group.self = setup->self;
+        group.watchdog = setup->guardian && setup->times.watchdog_ms > 0;
         group.candidate_ms = setup->times.renew_ms;
         group.forgot_ms = setup->failsafe ? lease_hold_ms(setup->times.ttl_ms) : 0;
     }

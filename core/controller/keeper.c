@@ -168,11 +168,15 @@ static bool must_let_lapse(const struct controller *c)
 static void due(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
+    struct keeper *k = c->keeper;
+    int64_t now_ms = world_now_ms(c->world);
 
     (void)request;
     (void)result;
-    c->keeper->lease.timer = 0;
-    if (must_let_lapse(c)) {
+    k->lease.timer = 0;
+    if (group_lets_lease_lapse(c->group) && now_ms - k->lease.sent_ms < 2 * k->times.ttl_ms) {
+        k->lease.timer = keeper_sleep(c, now_ms + k->times.renew_ms / 2, due);
+    } else if (must_let_lapse(c)) {
         struct world_request read = keeper_request(c, WORLD_LEASE, c->keeper->times.renew_ms / 2);
 
         read.u.lease.op = WORLD_LEASE_WATCH;

@@ -42,7 +42,7 @@ static size_t describe(const struct controller *c, struct group_member *member)
     copy_text(member->fit_why, n->fit_why);
     copy_text(member->serving_why, n->serving_why);
     member->rests = (n->start_fails > 0 && world_now_ms(c->world) < n->start_rest_ms) ||
-                    g->peers->difference[0] != '\0';
+                    g->peers->difference[0] != '\0' || n->maintenance[0] != '\0';
     member->hold = (int)g->hold;
     member->policy = policy_digest(c->policy);
     member->n_probes = g->rules.n_probes;

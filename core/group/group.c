@@ -105,7 +105,9 @@ static void recall(struct group *g, const struct group_setup *setup)
         }
     }
     for (i = 0; i < g->n_nodes; i++) {
-        SET_TEXT(g->node[i].maintenance, memory->maintenance[i]);
+        effects_copy(
+            memory->leaving[i] ? g->node[i].leaving : g->node[i].maintenance, GROUP_TEXT_MAX,
+            memory->maintenance[i]);
         g->node[i].must_stop = memory->must_stop[i];
         g->node[i].told = memory->told[i];
         g->node[i].stranger = g->marks && memory->told[i] && memory->told_way[i] != g->node[i].way;
@@ -329,6 +331,7 @@ static void follow(struct group *g, struct group_effects *fx)
         plan_advance(g, fx, &g->plan[i]);
     }
     for (i = 0; i < g->n_nodes; i++) {
+        maintenance_review(g, fx, i);
         node_follow(g, fx, i); /* a plan that ended frees its nodes */
     }
 }

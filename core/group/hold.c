@@ -56,7 +56,7 @@ void hold_begin(
 }
 
 /* It ends when that node is confirmed out: what an operator can do for it comes last, and whole.
- * Among peers nobody has to. */
+ * Among peers its lease says that. */
 void hold_until_out(
     struct group *g, struct group_effects *fx, enum group_hold hold, int node, const char *format,
     ...)
@@ -70,6 +70,8 @@ void hold_until_out(
             "; when it is switched off for certain, say so: "
             "baton confirm-out %s %s --reason \"how I know\"",
             g->name, g->node[node].name);
+    } else if (node == g->holder) {
+        SET_TEXT(way, "; if it can't be mended, switch it off: another server takes over then");
     }
     va_start(args, format);
     vsnprintf(why, sizeof why - strlen(way), format, args);

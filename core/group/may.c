@@ -174,25 +174,24 @@ static enum baton_err may_reclaim(const struct group *g, int node, struct baton_
 }
 
 /* Nobody is fit, and the holder has not served for a while: a server that the policy finds unfit is
- * better than none, where it can be reached and has all that a start needs. */
+ * better than none, if it can be reached and has all that a start needs. A holder whose parts are
+ * all up, and whose clients get no answer, is left only for a server that does not have the same
+ * trouble. */
 static bool is_last_choice(const struct group *g, int node)
 {
     const struct group_node *holder = g->holder == GROUP_NOBODY ? NULL : &g->node[g->holder];
     struct situation now;
-    int i;
+    const struct situation_server *there = &now.server[node];
 
-    if (g->peers != NULL || holder == NULL || holder->fit != GROUP_NO ||
-        g->now_ms - holder->fit_since_ms < GROUP_LEAVE_MS) {
+    if (holder == NULL || holder->fit != GROUP_NO ||
+        g->now_ms - holder->fit_since_ms < GROUP_LEAVE_MS ||
+        may_best(g, g->holder) != GROUP_NOBODY) {
         return false;
     }
-    for (i = 0; i < g->n_nodes; i++) {
-        if (i != g->holder && g->node[i].fit == GROUP_YES) {
-            return false;
-        }
-    }
     facts_gather(g, &now);
-    return !now.server[g->holder].serves && now.server[node].seen && !now.server[node].lacks &&
-           !now.server[node].maintenance;
+    return there->seen && !there->lacks && !there->maintenance &&
+           (!now.server[g->holder].serves ||
+            (facts_own(g, g->holder) == GROUP_NO && facts_own(g, node) != GROUP_NO));
 }
 
 enum baton_err group_may(

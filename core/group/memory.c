@@ -31,7 +31,7 @@ static void grant(struct group_memory *memory, const struct group_record *record
 
 static void note(struct group_memory *memory, const struct group_record *record, int64_t wall_ms)
 {
-    bool all;
+    bool all, leaving = strcmp(record->name, GROUP_NOTE_LEAVING) == 0;
     enum group_answer stands = group_alert_noted(record->name, &all);
 
     if (strcmp(record->name, GROUP_NOTE_MOVES) == 0) {
@@ -41,7 +41,10 @@ static void note(struct group_memory *memory, const struct group_record *record,
         memory->forced_node = record->node;
     } else if (strcmp(record->name, GROUP_NOTE_FREE) == 0) {
         memory->forced = false;
-    } else if (record->node != GROUP_NOBODY && strcmp(record->name, GROUP_NOTE_MAINTENANCE) == 0) {
+    } else if (
+        record->node != GROUP_NOBODY &&
+        (leaving || strcmp(record->name, GROUP_NOTE_MAINTENANCE) == 0)) {
+        memory->leaving[record->node] = leaving;
         effects_copy(memory->maintenance[record->node], GROUP_TEXT_MAX, record->text);
     } else if (record->node != GROUP_NOBODY && strcmp(record->name, GROUP_NOTE_MAINTAINED) == 0) {
         memory->maintenance[record->node][0] = '\0';

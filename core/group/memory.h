@@ -10,12 +10,13 @@
 
 #define GROUP_NOTE_MOVES       "moves-allowed" /* an operator resumed: those before do not count */
 #define GROUP_NOTE_FORCED      "forced" /* an operator chose that node, though it was not fit */
-#define GROUP_NOTE_FREE        "forced-over"     /* that choice no longer counts */
-#define GROUP_NOTE_MAINTENANCE "maintenance"     /* somebody works on that node */
-#define GROUP_NOTE_MAINTAINED  "maintenance-end" /* the maintenance of that node has ended */
-#define GROUP_NOTE_HOLD_OVER   "hold-over"       /* nothing holds the group any more */
-#define GROUP_NOTE_TOLD        "told"            /* that node remembers an epoch from now on */
-#define GROUP_NOTE_OUT         "confirm-out"     /* an operator vouched that it is switched off */
+#define GROUP_NOTE_FREE        "forced-over"       /* that choice no longer counts */
+#define GROUP_NOTE_MAINTENANCE "maintenance"       /* somebody works on that node */
+#define GROUP_NOTE_LEAVING     "maintenance-asked" /* it begins when another node serves */
+#define GROUP_NOTE_MAINTAINED  "maintenance-end"   /* the maintenance of that node has ended */
+#define GROUP_NOTE_HOLD_OVER   "hold-over"         /* nothing holds the group any more */
+#define GROUP_NOTE_TOLD        "told"              /* that node remembers an epoch from now on */
+#define GROUP_NOTE_OUT         "confirm-out"       /* an operator vouched that it is switched off */
 
 /* Nothing is remembered. */
 void group_memory_init(struct group_memory *memory);

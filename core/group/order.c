@@ -307,7 +307,9 @@ static enum baton_err command_maintenance(
     move.u.operator.command = GROUP_CMD_FAILOVER;
     move.u.operator.node = GROUP_NOBODY;
     err = command_move(g, fx, &move, why, error);
-    g->plan[0].for_maintenance = err == BATON_OK;
+    if (err == BATON_OK) {
+        maintenance_ask(g, fx, node, why);
+    }
     return err;
 }
 

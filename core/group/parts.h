@@ -281,6 +281,7 @@ bool peer_is_named(const struct group *g);
 bool peer_waits_to_begin(const struct group *g);
 bool peer_goes_on(const struct group *g);
 bool peer_has_no_right(const struct group *g);
+bool peer_has_successor(const struct group *g);
 int64_t peer_cold_ms(const struct group *g);
 int64_t peer_turn_ms(const struct group *g);
 
@@ -295,7 +296,8 @@ enum baton_err peer_may(const struct group *g, int node, struct baton_error *err
 
 /* maintenance.c */
 void maintenance_begin(struct group *g, struct group_effects *fx, int node, const char *why);
-void maintenance_called_off(const struct group *g, struct group_effects *fx, int node);
+void maintenance_ask(struct group *g, struct group_effects *fx, int node, const char *why);
+void maintenance_review(struct group *g, struct group_effects *fx, int node);
 enum baton_err maintenance_end(
     struct group *g, struct group_effects *fx, int node, const char *why,
     struct baton_error *error);

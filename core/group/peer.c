@@ -28,6 +28,7 @@ enum baton_err peer_begin(
     p = g->peers = memory_zeroed(1, sizeof *p);
     p->self = setup->self;
     p->candidate_ms = setup->candidate_ms;
+    p->watchdog = setup->watchdog;
     p->holder = GROUP_NOBODY;
     p->had_epoch = held ? recorded->epoch : 0;
     /* Who held it when he stopped had promised nothing since. */

@@ -97,6 +97,17 @@ static bool is_candidate(const struct group *g, int node)
                                               !p->was_held); /* not judged yet, at a cold start */
 }
 
+/* Would another node take the baton if it were free? */
+bool peer_has_successor(const struct group *g)
+{
+    for (int i = 0; i < g->n_nodes; i++) {
+        if (i != g->peers->self && is_candidate(g, i)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* At a cold start all come up at once, the best not always first. Who serves already and does not
  * hear the store by the end of the settling time is stopped then, which takes a moment. */
 int64_t peer_cold_ms(const struct group *g)
@@ -145,7 +156,7 @@ static void describe_other(const struct group *g, int node, struct situation *no
     const struct group_peers *p = g->peers;
     const struct group_node *n = &g->node[node];
     struct situation_server *s = &now->server[node];
-    bool holds = now->holder == node;
+    bool holds = now->holder == node, lacks = s->lacks;
     bool free = now->holder == GROUP_NOBODY && !now->elsewhere && !runs_here(g);
 
     *s = (struct situation_server){.out = true, .lacks = true, .badly = n->fit != GROUP_YES};
@@ -161,7 +172,7 @@ static void describe_other(const struct group *g, int node, struct situation *no
 
         s->seen = p->alive[node];
         s->rests = p->rests[node] && !ordered;
-        s->lacks = peer_can_move(g, node, NULL) != BATON_OK;
+        s->lacks = lacks || peer_can_move(g, node, NULL) != BATON_OK;
     }
 }
 

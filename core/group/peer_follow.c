@@ -27,10 +27,51 @@ static bool gives_away(const struct group *g)
             (step->kind == GROUP_STEP_GRANT && plan->taker != g->peers->self));
 }
 
+/* A handover needs the journal, and a stop that works. If the stop has failed, only a watchdog can
+ * make sure that the service ends. */
+static bool cannot_hand_over(const struct group *g)
+{
+    const struct group_plan *plan = &g->plan[0];
+    const struct group_step_state *step = &plan->steps[plan->step];
+    bool hangs = plan->kind != GROUP_PLAN_NONE && plan->step < plan->n_steps &&
+                 step->status == GROUP_STEP_RECORDING &&
+                 g->now_ms - step->began_ms >= GROUP_LEAVE_MS;
+
+    return hangs ||
+           (g->hold == GROUP_HOLD_JOURNAL &&
+            g->now_ms - self_of(g)->fit_since_ms >= GROUP_LEAVE_MS) ||
+           (g->peers->watchdog && facts_stuck(g) == g->peers->self);
+}
+
+/* Clients get no answer here, another node could serve, and the baton can't be handed over, as if
+ * this server's disk is full or hangs. It is given up as if the store were out of reach. */
+static void step_down(struct group *g)
+{
+    struct group_peers *p = g->peers;
+
+    if (g->holder == p->self && p->mine && !p->failsafe && !g->paused &&
+        self_of(g)->fit == GROUP_NO &&
+        (self_of(g)->serving == GROUP_NO || facts_own(g, p->self) == GROUP_NO) &&
+        cannot_hand_over(g) && peer_has_successor(g)) {
+        p->given_epoch = p->lapse_epoch = p->epoch;
+        p->vouched_ms = 0;
+    }
+}
+
+bool group_lets_lease_lapse(const struct group *group)
+{
+    const struct group_peers *p = group->peers;
+
+    return p->mine && p->epoch == p->lapse_epoch && (self_of(group)->out || p->watchdog);
+}
+
 static const char *why_lost(const struct group *g)
 {
     const struct group_peers *p = g->peers;
 
+    if (p->mine && p->epoch == p->lapse_epoch) {
+        return "it does not serve, and can't hand over";
+    }
     if (p->told && p->holder != p->self && p->holder != GROUP_NOBODY) {
         return "the store names another holder";
     }
@@ -120,25 +161,6 @@ static void give_back(struct group *g, struct group_effects *fx)
     }
 }
 
-/* This node was to go to maintenance, and has passed the baton on. */
-static void review_maintenance(struct group *g, struct group_effects *fx)
-{
-    struct group_peers *p = g->peers;
-    int other = g->holder;
-
-    if (p->leaves[0] == '\0' || other == GROUP_NOBODY) {
-        return;
-    }
-    if (other == p->self) {
-        maintenance_called_off(g, fx, p->self);
-    } else if (g->node[other].state == FSM_ACTIVE && g->node[other].serving == GROUP_YES) {
-        maintenance_begin(g, fx, p->self, p->leaves);
-    } else {
-        return;
-    }
-    p->leaves[0] = '\0';
-}
-
 /* ---- The others ---- */
 
 /* That is its own Baton's business: here it is only said, once, where it goes on. */
@@ -196,6 +218,7 @@ void peer_follow(struct group *g, struct group_effects *fx)
     struct group_peers *p = g->peers;
 
     settle_close_move(g, fx, "interrupted by a restart; the store says how far it came");
+    step_down(g);
     peer_weigh(p);
     if (g->holder == p->self && !peer_may_serve(g) && !gives_away(g)) {
         lose(g, fx);
@@ -211,7 +234,6 @@ void peer_follow(struct group *g, struct group_effects *fx)
     if (g->holder == p->self && p->holder == GROUP_NOBODY) { /* our lease was gone for a moment */
         peer_take_up(g, fx, "the lease was gone and the baton is free: it serves on");
     }
-    review_maintenance(g, fx);
     tell_rogues(g, fx);
 }
 

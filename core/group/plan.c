@@ -164,9 +164,6 @@ void plan_close(
     record->node = plan->taker;
     record->outcome = (int)outcome;
     SET_TEXT(record->name, group_plan_name(plan->kind));
-    if (plan->for_maintenance && outcome != GROUP_OK) {
-        maintenance_called_off(g, fx, plan->from);
-    }
     plan->kind = GROUP_PLAN_NONE;
 }
 
@@ -200,11 +197,6 @@ static void completed(struct group *g, struct group_effects *fx, struct group_pl
     FORMAT_TEXT(
         why, "%s done in %lld ms", group_plan_name(kind), (long long)(g->now_ms - plan->began_ms));
     plan_close(g, fx, plan, GROUP_OK, why);
-    if (plan->for_maintenance && g->peers != NULL) { /* the other one does not serve yet */
-        SET_TEXT(g->peers->leaves, plan->why);
-    } else if (plan->for_maintenance) {
-        maintenance_begin(g, fx, plan->from, plan->why);
-    }
     if (!peer_is_self(g, taker)) {
         effects_notice(
             fx, GROUP_NOTICE_LEASE, taker,

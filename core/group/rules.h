@@ -142,8 +142,9 @@ struct group_memory {
     int n_moves;
     int64_t move_wall_ms[GROUP_MOVES_MAX]; /* unplanned handovers; the newest is the last */
     struct group_drills drills;
-    char maintenance[GROUP_NODES_MAX][GROUP_TEXT_MAX]; /* these three as in struct group_node */
-    bool must_stop[GROUP_NODES_MAX];
+    char maintenance[GROUP_NODES_MAX][GROUP_TEXT_MAX]; /* see struct group_node */
+    bool leaving[GROUP_NODES_MAX];                     /* that maintenance has not begun yet */
+    bool must_stop[GROUP_NODES_MAX];                   /* see struct group_node */
     bool told[GROUP_NODES_MAX];
     uint32_t told_way[GROUP_NODES_MAX]; /* by which way it was told: see struct group_node_rules */
     int64_t start_wall_ms[GROUP_NODES_MAX]; /* of a start or remedy whose end nobody saw */
@@ -162,10 +163,11 @@ struct group_setup {
     bool marks;              /* the nodes remember the last epoch: see marks.c */
     uint64_t token;          /* marks: drawn at random, stands beside every epoch that is granted */
     bool peers;              /* there is a Baton on every node */
-    int self;                /* peers: the node of this Baton */
-    int64_t candidate_ms;    /* peers: how long a node leaves a free baton to each one before it */
-    int64_t forgot_ms;       /* peers: for so long after the start no free baton is taken, because a
-                                promise may be forgotten: one ttl with failsafe, else 0 */
+    bool watchdog;        /* peers: this machine is reset if its service can't be stopped in time */
+    int self;             /* peers: the node of this Baton */
+    int64_t candidate_ms; /* peers: how long a node leaves a free baton to each one before it */
+    int64_t forgot_ms;    /* peers: for so long after the start no free baton is taken, because a
+                             promise may be forgotten: one ttl with failsafe, else 0 */
 };
 
 #endif

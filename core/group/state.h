@@ -56,6 +56,7 @@ struct group_node {
     bool rogue_told; /* said once that it serves without the baton */
     bool restore_owed;                /* a cancelled handover may have stopped it: start it again */
     char maintenance[GROUP_TEXT_MAX]; /* an operator works on it: by whom, and why; "": nobody */
+    char leaving[GROUP_TEXT_MAX];     /* likewise, as soon as another server serves in its place */
     bool incomplete;         /* a part is missing there: that another one runs says nothing */
     enum group_answer whole; /* are all parts up? As the last look said, if it can tell */
     int64_t part_ms;         /* looks miss a part since then; 0: they do not */
@@ -133,7 +134,6 @@ struct group_plan {
     int from, taker; /* GROUP_NOBODY where there is none */
     bool granted, undoing;
     bool by_operator;
-    bool for_maintenance;           /* `from` is in maintenance when it is done */
     int step, n_steps;              /* current, count */
     const struct decision_row *row; /* that gave its last order */
     int64_t began_ms;
@@ -197,13 +197,15 @@ struct group_would {
 struct group_peers {
     int self;
     int64_t candidate_ms;
-    bool told;        /* the store has said something since the start */
-    int holder;       /* what it said last: a node, GROUP_NOBODY or GROUP_STRANGER */
-    bool mine;        /* bound to our own lease */
-    int64_t epoch;    /* of the last grant that it told of */
-    int64_t known_at; /* the store's revision of the last grant that is not in doubt; 0: none */
-    int known_holder; /* the node that got it by that grant */
-    bool passed;      /* the last grant was made by the holder before */
+    bool watchdog;       /* see struct group_setup */
+    int64_t lapse_epoch; /* this baton could not be handed over: its lease is to run out */
+    bool told;           /* the store has said something since the start */
+    int holder;          /* what it said last: a node, GROUP_NOBODY or GROUP_STRANGER */
+    bool mine;           /* bound to our own lease */
+    int64_t epoch;       /* of the last grant that it told of */
+    int64_t known_at;    /* the store's revision of the last grant that is not in doubt; 0: none */
+    int known_holder;    /* the node that got it by that grant */
+    bool passed;         /* the last grant was made by the holder before */
     enum group_plan_kind how;
     char why[GROUP_TEXT_MAX];
     int64_t word_ms; /* when it said so */
@@ -229,8 +231,6 @@ struct group_peers {
     char difference[GROUP_TEXT_MAX]; /* from the agreed configuration; "": none */
     bool let_be;                 /* it serves, nobody has the baton and this node never had it */
     bool evict_owed;             /* lost while it served or was being started */
-    char leaves[GROUP_TEXT_MAX]; /* why this node is in maintenance when another one serves; "":
-                                    it is not to be */
     bool alive[GROUP_NODES_MAX]; /* it publishes */
     bool rests[GROUP_NODES_MAX]; /* starts there failed a moment ago */
     int hold[GROUP_NODES_MAX];   /* enum group_hold of its Baton */
@@ -326,8 +326,9 @@ struct group_member {
     enum fsm_state state;
     enum group_answer serving, fit;
     char state_why[GROUP_TEXT_MAX], fit_why[GROUP_TEXT_MAX], serving_why[GROUP_TEXT_MAX / 2];
-    bool rests;      /* starts there failed a moment ago: others go first */
-    int hold;        /* enum group_hold of its Baton */
+    bool rests; /* it takes no baton now: starts there failed a moment ago, it is in maintenance, or
+                   has another configuration */
+    int hold;   /* enum group_hold of its Baton */
     uint64_t policy; /* digest: all Batons should run the same */
     int n_probes;
     struct group_member_probe probe[GROUP_PROBES_MAX];

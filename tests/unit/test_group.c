@@ -576,6 +576,21 @@ START_TEST(maintenance_of_the_holder_begins_when_another_server_serves)
 }
 END_TEST
 
+START_TEST(a_restart_in_the_move_does_not_forget_the_maintenance)
+{
+    story_normal(&s, 2);
+    ck_assert_int_eq(story_order(&s, GROUP_CMD_MAINTENANCE, 0, false, "disks", NULL), BATON_OK);
+    while (s.memory.holder != 1) {
+        story_pass(&s, 50);
+    }
+    story_boot(&s);
+    story_pass(&s, 30000);
+    ck_assert(s.node[1].serving);
+    ck_assert_str_eq(s.group->node[0].maintenance, "maintenance by root: disks");
+    story_end(&s);
+}
+END_TEST
+
 START_TEST(maintenance_does_not_begin_where_no_other_server_takes_over)
 {
     struct baton_error error;
@@ -2810,6 +2825,7 @@ int main(void)
     tcase_add_test(tc, an_unfit_server_is_better_than_none);
     tcase_add_test(tc, a_server_in_maintenance_is_no_target);
     tcase_add_test(tc, maintenance_of_the_holder_begins_when_another_server_serves);
+    tcase_add_test(tc, a_restart_in_the_move_does_not_forget_the_maintenance);
     tcase_add_test(tc, maintenance_does_not_begin_where_no_other_server_takes_over);
     tcase_add_test(tc, a_holder_that_is_silent_is_fenced_before_it_is_asked);
     tcase_add_test(tc, a_silent_holder_that_answers_again_is_not_fenced);

@@ -457,7 +457,8 @@ START_TEST(a_node_that_cannot_be_stopped_keeps_the_baton)
         &s, "2: server02 Active → Degraded: disk full\n"
             "2: [failover] failover begins: server02 → server01: server02 is not fit\n"
             "2: [cancelled] failover to server01 cancelled: server02 is not confirmed out: done\n"
-            "2: [hold] server02 is not confirmed out: done\n");
+            "2: [hold] server02 is not confirmed out: done; if it can't be mended, switch it off: "
+            "another server takes over then\n");
     ck_assert_int_eq(s.store.holder, 1);
     peer_story_end(&s);
 }
@@ -1130,6 +1131,21 @@ START_TEST(maintenance_does_not_begin_where_the_other_one_gives_the_baton_back)
 }
 END_TEST
 
+START_TEST(a_holder_whose_journal_hangs_gives_up_a_dead_service)
+{
+    peer_story_normal(&s, 2);
+    s.write_ms = GROUP_DAY_MS;
+    s.node[0].serving = false;
+    peer_story_verdict(&s, 0, GROUP_NO, "smtp failed 3/3");
+    peer_story_pass(&s, 29000);
+    ck_assert(!group_lets_lease_lapse(group_of(0)));
+    peer_story_pass(&s, 40000);
+    ck_traced("server01 does not hold the baton any more: it does not serve, and can't hand over");
+    ck_assert(group_lets_lease_lapse(group_of(0)));
+    peer_story_end(&s);
+}
+END_TEST
+
 START_TEST(an_alarm_told_to_the_wrong_baton_says_whom_to_tell)
 {
     struct group_alert_answer answer = {0};
@@ -1351,6 +1367,7 @@ int main(void)
     tcase_add_test(tc, who_is_out_is_the_stores_to_say);
     tcase_add_test(tc, maintenance_of_the_holder_begins_when_the_other_one_serves);
     tcase_add_test(tc, maintenance_does_not_begin_where_the_other_one_gives_the_baton_back);
+    tcase_add_test(tc, a_holder_whose_journal_hangs_gives_up_a_dead_service);
     tcase_add_test(tc, an_alarm_told_to_the_wrong_baton_says_whom_to_tell);
     tcase_add_test(tc, the_store_refuses_to_pass_it_on_and_it_stays);
     tcase_add_test(tc, a_step_without_a_lease_or_on_the_node_of_another_baton_is_caught);

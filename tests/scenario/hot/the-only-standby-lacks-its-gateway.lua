@@ -1,0 +1,10 @@
+-- The standby can't ping the gateway, so it is unfit. But the holder takes no mail any more: the worse place
+-- is better than none.
+return scenario "the only standby lacks its gateway, and the holder takes no mail" {
+    set { failback = false },
+    at(30, cut("server02", "gateway")),
+    at(60, break_service "server01"),
+    expect.serves("server02", { from = 60, by = 240 }),
+    expect.never "two nodes serve",
+    ends(260),
+}

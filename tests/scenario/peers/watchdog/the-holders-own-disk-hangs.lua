@@ -1,0 +1,9 @@
+-- The holder can't stop its service. It lets its lease run out, and the watchdog resets it before that is over.
+return scenario "the holder's own disk hangs" {
+    set { failback = false },
+    at(60, hang_disk "server01"),
+    expect.said "the watchdog switches server01 off",
+    expect.serves("server02", { from = 60, by = 150 }),
+    expect.never "two nodes serve",
+    ends(160),
+}
