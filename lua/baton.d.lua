@@ -127,7 +127,7 @@ param = {}
 ---@field transitions? Transition[]    if missing, it never moves by itself
 ---@field remedies? Remedy[]
 ---@field stop? Action[]                on the old holder, in order; also on a rogue
----@field start? Action[]               on the taker, in order, with the baton
+---@field start? Action[]               on the target, in order, with the baton
 ---@field fence? Action[]               when the old holder can't be seen out
 ---@field verify? (Probe|Action)[]      the end of a handover
 ---@field unconfirmed? "hold"|"fence"   a holder that can't be confirmed out: wait for an

@@ -250,7 +250,7 @@ function guards.within_hours(spec)
 end
 
 -- What makes a place no better than the one the service is in: the probe has failed on the
--- holder, and the taker has not been seen well by it since.
+-- holder, and the target has not been seen well by it since.
 local function seen_well_since(node, holder, name)
     local there = holder[name]
     if not there.failed then

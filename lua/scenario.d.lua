@@ -9,7 +9,7 @@ function scenario(name) end
 
 ---@class Scenario
 ---@class Part
----@class Deed : Part
+---@class ScenarioAction : Part
 ---@class Moment
 
 --- When it must hold; without any of these, at the end.
@@ -29,9 +29,9 @@ function set(settings) end
 ---@return Part
 function serving(nodes) end
 
---- One deed or more, at that time, or when a step of a handover begins.
+--- One action or more, at that time, or when a step of a handover begins.
 ---@param when number|Moment
----@param ... Deed
+---@param ... ScenarioAction
 ---@return Part
 function at(when, ...) end
 
@@ -50,104 +50,104 @@ function ends(time) end
 
 --- Off at once; all that it ran is gone.
 ---@param node string
----@return Deed
+---@return ScenarioAction
 function crash(node) end
 
 --- Says nothing, does nothing, keeps all it has; or "controller", a machine that is suspended.
 ---@param node string
----@return Deed
+---@return ScenarioAction
 function hang(node) end
 
 --- Its own disk hangs: it answers pings, but nobody can log in, and no service does its work.
 ---@param node string
----@return Deed
+---@return ScenarioAction
 function hang_disk(node) end
 
 --- Its own disk is full: its services answer and do no work, and a Baton there can't write its journal.
 ---@param node string
----@return Deed
+---@return ScenarioAction
 function fill_node_disk(node) end
 
 --- It refuses the controller's login; all else there goes on.
 ---@param node string
----@return Deed
+---@return ScenarioAction
 function refuse_login(node) end
 
 --- The daemon is restarted with another machine under this name, and the old one goes on unseen until
 --- `recover`. Among peers the old one is off, and the new one has an empty journal.
 ---@param node string
----@return Deed
+---@return ScenarioAction
 function replace(node) end
 
 --- Boots, or goes on where it hung; its disk and its login work.
 ---@param node string
----@return Deed
+---@return ScenarioAction
 function recover(node) end
 
 ---@param node string
 ---@param service? string
----@return Deed
+---@return ScenarioAction
 function crash_service(node, service) end
 
 --- Takes connections, answers nothing.
 ---@param node string
 ---@param service? string
----@return Deed
+---@return ScenarioAction
 function hang_service(node, service) end
 
 --- Takes connections and answers nothing, also after a restart.
 ---@param node string
 ---@param service? string
----@return Deed
+---@return ScenarioAction
 function jam_service(node, service) end
 
 --- It answers 10 s late, also after a restart.
 ---@param node string
 ---@param service? string
----@return Deed
+---@return ScenarioAction
 function slow_service(node, service) end
 
 --- It answers and does no work, also after a restart: it refuses recipients, is read-only, or has stale data.
 --- A probe that only waits for its greeting sees nothing of it.
 ---@param node string
 ---@param service? string
----@return Deed
+---@return ScenarioAction
 function break_service(node, service) end
 
 --- Runs again, or goes on.
 ---@param node string
 ---@param service? string
----@return Deed
+---@return ScenarioAction
 function recover_service(node, service) end
 
 --- It can't be stopped.
 ---@param node string
 ---@param service? string
----@return Deed
+---@return ScenarioAction
 function refuse_stop(node, service) end
 
 --- It can't be started.
 ---@param node string
 ---@param service? string
----@return Deed
+---@return ScenarioAction
 function refuse_start(node, service) end
 
 --- It can be stopped and started again.
 ---@param node string
 ---@param service? string
----@return Deed
+---@return ScenarioAction
 function obey(node, service) end
 
 --- Somebody's hand starts it: "address", "service:postfix".
 ---@param node string
 ---@param thing string
----@return Deed
+---@return ScenarioAction
 function bring_up(node, thing) end
 
 --- Somebody's hand stops it.
 ---@param node string
 ---@param thing string
----@return Deed
+---@return ScenarioAction
 function bring_down(node, thing) end
 
 -- ---- Faults: network, share, clocks, disks --------------------------------------------------------
@@ -156,76 +156,76 @@ function bring_down(node, thing) end
 ---@param one string
 ---@param other string
 ---@param options? { one_way?: boolean }  from the first to the second only
----@return Deed
+---@return ScenarioAction
 function cut(one, other, options) end
 
 ---@param one string
 ---@param other string
 ---@param part number  of the packets that are lost: 0.3
 ---@param options? { one_way?: boolean }  from the first to the second only
----@return Deed
+---@return ScenarioAction
 function lossy(one, other, part, options) end
 
 ---@param one string
 ---@param other string
 ---@param seconds number
 ---@param options? { one_way?: boolean }  from the first to the second only
----@return Deed
+---@return ScenarioAction
 function slow(one, other, seconds, options) end
 
 --- The link is as it should be.
 ---@param one string
 ---@param other string
 ---@param options? { one_way?: boolean }  from the first to the second only
----@return Deed
+---@return ScenarioAction
 function mend(one, other, options) end
 
 --- The share is gone, on one node or everywhere.
 ---@param node? string
----@return Deed
+---@return ScenarioAction
 function lose_share(node) end
 
 ---@param node? string
----@return Deed
+---@return ScenarioAction
 function read_only_share(node) end
 
 ---@param node? string
----@return Deed
+---@return ScenarioAction
 function restore_share(node) end
 
 ---@param node string
 ---@param seconds number  -3600: an hour back
----@return Deed
+---@return ScenarioAction
 function jump_clock(node, seconds) end
 
 ---@param node string
 ---@param ppm number  so many parts per million ahead
----@return Deed
+---@return ScenarioAction
 function drift_clock(node, ppm) end
 
 --- Another machine on the network answers for the floating address.
----@return Deed
+---@return ScenarioAction
 function steal_address() end
 
----@return Deed
+---@return ScenarioAction
 function give_address_back() end
 
 --- The network misses it when the address moves next, until it is announced again.
----@return Deed
+---@return ScenarioAction
 function miss_address() end
 
 --- The journal's disk is full.
 ---@param node? string
----@return Deed
+---@return ScenarioAction
 function fill_disk(node) end
 
 ---@param node? string
----@return Deed
+---@return ScenarioAction
 function free_disk(node) end
 
 --- The answer that is due next comes later.
 ---@param seconds number
----@return Deed
+---@return ScenarioAction
 function postpone(seconds) end
 
 -- ---- Faults: actions, fences, hooks -----------------------------------------------------------------
@@ -237,99 +237,99 @@ function postpone(seconds) end
 --- It does nothing, and fails. Effects are those of the policy: "address.add".
 ---@param effect string
 ---@param options? EffectOptions
----@return Deed
+---@return ScenarioAction
 function action_fails(effect, options) end
 
 ---@param effect string
 ---@param seconds number  longer than it should take
 ---@param options? EffectOptions
----@return Deed
+---@return ScenarioAction
 function action_slow(effect, seconds, options) end
 
 --- The order arrives late, also if it was cancelled meanwhile.
 ---@param effect string
 ---@param seconds number
 ---@param options? EffectOptions
----@return Deed
+---@return ScenarioAction
 function action_late(effect, seconds, options) end
 
 --- The order arrives in time, and once more later. Orders to the daemon's own machine arrive once.
 ---@param effect string
 ---@param seconds number  between the two
 ---@param options? EffectOptions
----@return Deed
+---@return ScenarioAction
 function action_twice(effect, seconds, options) end
 
 --- It does nothing, and reports success.
 ---@param effect string
 ---@param options? EffectOptions
----@return Deed
+---@return ScenarioAction
 function action_lies(effect, options) end
 
 --- It does it, and reports failure.
 ---@param effect string
 ---@param options? EffectOptions
----@return Deed
+---@return ScenarioAction
 function action_denies(effect, options) end
 
 --- As it should, again.
 ---@param effect string
 ---@param options? EffectOptions
----@return Deed
+---@return ScenarioAction
 function action_works(effect, options) end
 
 --- The node goes on.
----@return Deed
+---@return ScenarioAction
 function fence_fails() end
 
 --- Success is reported, and the node goes on.
----@return Deed
+---@return ScenarioAction
 function fence_lies() end
 
----@return Deed
+---@return ScenarioAction
 function fence_works() end
 
 --- A before-move hook says no.
----@return Deed
+---@return ScenarioAction
 function veto() end
 
----@return Deed
+---@return ScenarioAction
 function no_veto() end
 
 -- ---- Faults: with a Baton on every node ---------------------------------------------------------------
 
 --- Its daemon alone is stopped.
 ---@param node string
----@return Deed
+---@return ScenarioAction
 function hang_baton(node) end
 
 ---@param node string
----@return Deed
+---@return ScenarioAction
 function recover_baton(node) end
 
 ---@param node string
----@return Deed
+---@return ScenarioAction
 function kill_guardian(node) end
 
 --- The lease store answers nobody.
----@return Deed
+---@return ScenarioAction
 function lose_store() end
 
 --- It answers again, and leases have their whole time anew.
----@return Deed
+---@return ScenarioAction
 function restore_store() end
 
 --- It answers again, and what ran out meanwhile is gone.
----@return Deed
+---@return ScenarioAction
 function restore_store_late() end
 
 --- To what it was before a grant.
----@return Deed
+---@return ScenarioAction
 function roll_back_store() end
 
 --- The node's mark of the last grant is lost.
 ---@param node string
----@return Deed
+---@return ScenarioAction
 function forget_mark(node) end
 
 -- ---- The daemon, and who commands it --------------------------------------------------------------------
@@ -341,52 +341,52 @@ function forget_mark(node) end
 --- Killed at once. Among peers the node comes first: kill_daemon("server01", { restart = 2 }).
 ---@param node? string|KillOptions
 ---@param options? KillOptions
----@return Deed
+---@return ScenarioAction
 function kill_daemon(node, options) end
 
 ---@param node? string  among peers
----@return Deed
+---@return ScenarioAction
 function start_daemon(node) end
 
 --- As `baton failover`.
 ---@param options? { to?: string, force?: boolean, reason?: string, at?: string }
----@return Deed
+---@return ScenarioAction
 function failover(options) end
 
 --- As `baton failback`.
 ---@param options? { at?: string }
----@return Deed
+---@return ScenarioAction
 function failback(options) end
 
 --- As `baton drill`: there and back.
 ---@param options? { reason?: string, at?: string }
----@return Deed
+---@return ScenarioAction
 function drill(options) end
 
 ---@param options? { reason?: string, at?: string }
----@return Deed
+---@return ScenarioAction
 function pause(options) end
 
 ---@param options? { at?: string }
----@return Deed
+---@return ScenarioAction
 function resume(options) end
 
 --- As `baton confirm-out`.
 ---@param node string
 ---@param options? { reason?: string, at?: string }
----@return Deed
+---@return ScenarioAction
 function confirm_out(node, options) end
 
 --- As `baton maintenance`: somebody works on that server.
 ---@param node string
 ---@param options? { reason?: string, at?: string }
----@return Deed
+---@return ScenarioAction
 function maintenance(node, options) end
 
 --- As `baton maintenance --end`.
 ---@param node string
 ---@param options? { reason?: string, at?: string }
----@return Deed
+---@return ScenarioAction
 function maintenance_over(node, options) end
 
 alert = {}
@@ -395,13 +395,13 @@ alert = {}
 --- `name`: which of its alarms; `since`: the time at which it began.
 ---@param node? string|{ name?: string, text?: string, since?: number, at?: string }
 ---@param options? { name?: string, text?: string, since?: number, at?: string }
----@return Deed
+---@return ScenarioAction
 function alert.down(node, options) end
 
 --- A monitoring system outside says that all is clear.
 ---@param node? string|{ name?: string, text?: string, since?: number, at?: string }
 ---@param options? { name?: string, text?: string, since?: number, at?: string }
----@return Deed
+---@return ScenarioAction
 function alert.clear(node, options) end
 
 -- ---- What must hold -----------------------------------------------------------------------------------------

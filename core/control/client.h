@@ -184,7 +184,7 @@ void control_wait_verdict(struct control_client *client, bool completed, const c
 bool control_peers_move(
     struct control_client *client, const struct controller *controller, int64_t plan_before,
     const char *to, bool wait);
-/* Has a move that this Baton began gone over to the taker's own one, which makes the rest of it?
+/* Has a move that this Baton began gone over to the target's own one, which makes the rest of it?
  * Then that one is followed. */
 bool control_peers_took_over(struct control_client *client);
 /* The same for a pause or a resume. */

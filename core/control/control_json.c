@@ -184,7 +184,7 @@ static json_t *plan_json(
     set_int(object, "id", plan->id);
     set_text(object, "kind", group_plan_name(plan->kind));
     set_node(object, "from", group, plan->from);
-    set_node(object, "taker", group, plan->taker);
+    set_node(object, "taker", group, plan->target);
     set_int(object, "epoch", plan->epoch);
     set_bool(object, "granted", plan->granted);
     set_bool(object, "undoing", plan->undoing);
@@ -229,7 +229,7 @@ static json_t *would_json(const struct moment *moment, const struct group *group
     object = json_object();
     set_text(object, "kind", group_plan_name(would->kind));
     set_node(object, "from", group, would->from);
-    set_node(object, "taker", group, would->taker);
+    set_node(object, "taker", group, would->target);
     set(object, "time", control_json_time(moment->wall_ms - ago_ms(moment, would->at_ms)));
     set_int(object, "for_ms", ago_ms(moment, would->at_ms));
     set_text(object, "why", would->why);
@@ -375,7 +375,7 @@ json_t *control_json_plan_event(
     set_int(object, "plan", plan->id);
     set_text(object, "kind", group_plan_name(plan->kind));
     set_node(object, "from", group, plan->from);
-    set_node(object, "taker", group, plan->taker);
+    set_node(object, "taker", group, plan->target);
     set_int(object, "steps", plan->n_steps);
     return object;
 }

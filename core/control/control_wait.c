@@ -99,7 +99,7 @@ void control_wait_begin(struct control_client *client, const struct controller *
     const struct group *group = controller_group(controller);
     const struct group_plan *plan = &group->plan[0];
 
-    control_wait_note(client, controller, plan->taker);
+    control_wait_note(client, controller, plan->target);
     wait->plan_id = plan->id;
     wait->gone = evtimer_new(client->control->setup.base, on_gone, client);
     if (plan->kind == GROUP_PLAN_NONE) {
@@ -133,7 +133,7 @@ static bool is_under_way(const struct group *group, char *text, size_t size)
                         plan->kind == GROUP_PLAN_MOVE
                     ? "to"
                     : "on",
-                group_node_name(group, plan->taker));
+                group_node_name(group, plan->target));
             return true;
         }
     }

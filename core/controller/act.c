@@ -44,7 +44,7 @@ static void ask_hooks(struct act_step *step, int64_t timeout_ms)
     const struct group_plan *plan = &c->group->plan[step->ref.plan_slot];
     struct world_request request = {.kind = WORLD_HOOK, .timeout_ms = timeout_ms};
     struct world_pair fact[BELL_FACTS];
-    struct bell_ring ring = {.node = plan->taker, .holder = c->group->holder};
+    struct bell_ring ring = {.node = plan->target, .holder = c->group->holder};
     char epoch[24];
 
     ring.epoch = c->group->epoch;

@@ -105,7 +105,7 @@ static void conclude(
         snprintf(
             answer->text, sizeof answer->text, "a %s from %s to %s begins%s",
             group_plan_name(plan->kind), group_node_name(c->group, plan->from),
-            group_node_name(c->group, plan->taker),
+            group_node_name(c->group, plan->target),
             c->group->shadow ? ", but in shadow it is only written down" : "");
     } else if (said->end == GROUP_ALERT_WANTED) {
         find_reason(c, answer);

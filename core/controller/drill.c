@@ -112,16 +112,16 @@ static void not_there(struct controller *c)
 
 /* A node that died a moment ago is fit until its probes have failed often enough. So nothing is
  * stopped before the one that takes over has answered. */
-static void look_first(struct controller *c, int taker)
+static void look_first(struct controller *c, int target)
 {
     c->drill.looks_ms = world_now_ms(c->world);
-    schedule_look_now(c, taker);
+    schedule_look_now(c, target);
 }
 
 /* GROUP_YES: it has answered; GROUP_NO: it does not. */
-static enum group_answer answers(struct controller *c, int taker)
+static enum group_answer answers(struct controller *c, int target)
 {
-    const struct group_node *n = &c->group->node[taker];
+    const struct group_node *n = &c->group->node[target];
     int64_t now = world_now_ms(c->world);
     int64_t until = c->drill.looks_ms + c->group->rules.look_deadline_ms + DRILL_LOOK_MS;
 

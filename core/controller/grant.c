@@ -36,11 +36,11 @@ static void ask(struct controller *c)
     bool release = step->kind == GROUP_STEP_RELEASE;
 
     request.acts = true;
-    request.u.lease.op = release                  ? WORLD_LEASE_RELEASE
-                         : plan->taker == k->self ? WORLD_LEASE_ACQUIRE
-                                                  : WORLD_LEASE_PASS;
+    request.u.lease.op = release                   ? WORLD_LEASE_RELEASE
+                         : plan->target == k->self ? WORLD_LEASE_ACQUIRE
+                                                   : WORLD_LEASE_PASS;
     request.u.lease.epoch = step->ref.epoch + (release ? 0 : 1);
-    request.u.lease.to = group_node_name(c->group, plan->taker);
+    request.u.lease.to = group_node_name(c->group, plan->target);
     request.u.lease.how = plan->kind;
     request.u.lease.why = plan->why;
     step->request = world_start(c->world, &request, answered, c);
@@ -56,7 +56,7 @@ void grant_run(struct controller *c, struct act_step *step, const struct group_e
     k->word.revision = 0;  /* what it was told last is not what it will know then */
     k->word.waits = false; /* nor does it know what waits for the guardian */
     word_again(c);
-    if (step->kind == GROUP_STEP_GRANT && plan->taker == k->self && guard_wanted(c) &&
+    if (step->kind == GROUP_STEP_GRANT && plan->target == k->self && guard_wanted(c) &&
         !guard_stands_for_service(c)) {
         k->grant.arming = true;
         if (!guard_arm(c)) {

@@ -173,12 +173,12 @@ static int asked_before(const struct controller *c, const struct group_effect *e
         if (plan->granted || effect->u.run.kind == GROUP_STEP_REMEDY) {
             return GROUP_NOBODY;
         }
-        node = plan->taker; /* that nobody waits for it later */
+        node = plan->target; /* that nobody waits for it later */
     }
     return is_fresh(c, node) ? GROUP_NOBODY : node;
 }
 
-/* What comes before a start waits for the taker's answer only where the holder still serves. */
+/* What comes before a start waits for the target's answer only where the holder still serves. */
 static bool waits(const struct controller *c, const struct group_effect *effect)
 {
     const struct group_plan *plan = &c->group->plan[effect->u.run.ref.plan_slot];

@@ -279,7 +279,7 @@ struct drill {
     struct controller_drill says;
     uint64_t timer;
     char by[GROUP_NAME_MAX * 3], reason[GROUP_TEXT_MAX];
-    int64_t looks_ms; /* the next taker is looked at since then, and must answer; 0: no more */
+    int64_t looks_ms; /* the next target is looked at since then, and must answer; 0: no more */
     int64_t plan_id, began_ms, over_ms; /* of the move that runs, or did last; over_ms 0: it runs */
     char heard[GROUP_TEXT_MAX];         /* why it came to nothing */
     struct meter meter;

@@ -74,7 +74,7 @@ enum explore_failure_kind {
     EXPLORE_TWO_SERVE = 0, /* at some instant two nodes served */
     EXPLORE_FROZEN,        /* an invariant of the group broke */
     EXPLORE_NOT_SERVED,    /* faults stopped, a fit node is there, and nobody serves in time */
-    EXPLORE_RESTLESS,      /* it serves, but goes on moving though nothing happens */
+    EXPLORE_LIVELOCK,      /* it serves, but goes on moving though nothing happens */
     EXPLORE_LOST_DATA,     /* a fence or stop hit a node that no step of a plan names */
     EXPLORE_BROKEN,        /* the policy broke a rule or a cap, or diverged */
     EXPLORE_FAILED_MOVE,   /* a move was undone after the grant, though nothing was ever wrong
@@ -86,7 +86,7 @@ enum explore_failure_kind {
 struct explore_failure {
     enum explore_failure_kind kind;
     char text[GROUP_TEXT_MAX * 2]; /* what went wrong, when, on which node */
-    int faults;                    /* so many deeds it takes */
+    int faults;                    /* so many actions it takes */
     uint64_t seed;                 /* of the random run that found it; 0: none did */
     bool replays;   /* it was seen to fail again; false is a bug, unless it is `untried` */
     bool untried;   /* the time ended before it was played again */

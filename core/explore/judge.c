@@ -27,9 +27,9 @@ static void fail(
 }
 
 /* NULL while it is down. */
-static const struct group *group_at(const struct run *run, int seat)
+static const struct group *group_at(const struct run *run, int instance)
 {
-    struct controller *controller = run_controller_at(run, seat);
+    struct controller *controller = run_controller_at(run, instance);
 
     return controller == NULL ? NULL : controller_group(controller);
 }
@@ -85,22 +85,22 @@ static bool fallen(struct player *player, struct verdict *verdict)
     return true;
 }
 
-int judge_moves(const struct scenario_deed *deed)
+int judge_moves(const struct scenario_action *action)
 {
-    return deed->kind == SCENARIO_FAULT && deed->fault.kind == SIM_LOSSY ? 4 : 2;
+    return action->kind == SCENARIO_FAULT && action->fault.kind == SIM_LOSSY ? 4 : 2;
 }
 
-unsigned judge_strikes(const struct scenario_deed *deed)
+unsigned judge_strikes(const struct scenario_action *action)
 {
-    const struct sim_fault *fault = &deed->fault;
+    const struct sim_fault *fault = &action->fault;
 
-    if (deed->kind == SCENARIO_COMMAND) {
+    if (action->kind == SCENARIO_COMMAND) {
         return 0;
     }
-    if (deed->kind != SCENARIO_FAULT && deed->at != GROUP_NOBODY) {
-        return 1u << deed->at;
+    if (action->kind != SCENARIO_FAULT && action->at != GROUP_NOBODY) {
+        return 1u << action->at;
     }
-    if (deed->kind != SCENARIO_FAULT || fault->kind == SIM_BRING_UP) {
+    if (action->kind != SCENARIO_FAULT || fault->kind == SIM_BRING_UP) {
         return ~0u; /* an address that two nodes have may lead to either */
     }
     if (fault->place >= SIM_NODE && fault->other < SIM_NODE) {
@@ -122,7 +122,7 @@ void judge_failed(struct player *player, int node, const char *notice)
     snprintf(player->failed_why, sizeof player->failed_why, "%.*s", (int)strcspn(why, "\n"), why);
 }
 
-/* Where nothing was ever wrong with the taker, the next move to it fails as well. */
+/* Where nothing was ever wrong with the target, the next move to it fails as well. */
 static bool failed_move(struct player *player, struct verdict *verdict)
 {
     struct sim *sim = run_sim(player->run);
@@ -164,7 +164,7 @@ static bool bad_holds(struct player *player, struct verdict *verdict)
 {
     int i;
 
-    for (i = 0; i < run_seats(player->run); i++) {
+    for (i = 0; i < run_instances(player->run); i++) {
         const struct group *group = group_at(player->run, i);
 
         if (group != NULL && bad_hold(player, verdict, group)) {
@@ -198,7 +198,7 @@ static bool waits_well(const struct player *player)
 {
     int i;
 
-    for (i = 0; i < run_seats(player->run); i++) {
+    for (i = 0; i < run_instances(player->run); i++) {
         const struct group *group = group_at(player->run, i);
 
         if (group != NULL && good_hold(player, group)) {
@@ -296,7 +296,7 @@ int judge_place(const struct player *player)
     const struct sim *sim = run_sim(player->run);
     int i, j;
 
-    for (i = 0; i < run_seats(player->run); i++) {
+    for (i = 0; i < run_instances(player->run); i++) {
         if (sim->n_spells > 0 || person_decides(group_at(player->run, i))) {
             return GROUP_NOBODY;
         }
@@ -362,7 +362,7 @@ bool judge_now(struct player *player, struct verdict *verdict)
     }
     if (course->moves > course->moves_max) {
         fail(
-            player, verdict, EXPLORE_RESTLESS, "the baton moved %d times for %d fault%s, at %.3f s",
+            player, verdict, EXPLORE_LIVELOCK, "the baton moved %d times for %d fault%s, at %.3f s",
             course->moves, course->faults, course->faults == 1 ? "" : "s",
             seconds(run_now_ms(player->run)));
         return true;
@@ -372,9 +372,9 @@ bool judge_now(struct player *player, struct verdict *verdict)
 
 /* ---- Rest -------------------------------------------------------------------------------- */
 
-static bool in_doubt(const struct player *player, int seat, int node)
+static bool in_doubt(const struct player *player, int instance, int node)
 {
-    const struct controller *controller = run_controller_at(player->run, seat);
+    const struct controller *controller = run_controller_at(player->run, instance);
     const struct policy_table *table = policy_table(controller_policy(controller));
     const struct group *group = controller_group(controller);
     const struct group_node *n = &group->node[node];
@@ -400,10 +400,10 @@ static bool in_doubt(const struct player *player, int seat, int node)
 }
 
 /* Does a guard wait for a time that comes soon? */
-static bool guard_waits(const struct player *player, int seat)
+static bool guard_waits(const struct player *player, int instance)
 {
     struct controller_why why[16];
-    const struct controller *controller = run_controller_at(player->run, seat);
+    const struct controller *controller = run_controller_at(player->run, instance);
     int n = controller_why(controller, why, 16), i;
     int64_t soon = controller_group(controller)->now_ms + EXPLORE_PATIENCE_MS;
 
@@ -417,9 +417,9 @@ static bool guard_waits(const struct player *player, int seat)
 
 /* Among peers a node's own Baton is asked of it, and the time at which a lease that is renewed
  * every few seconds would be over is no time that anything waits for. */
-static bool seat_rests(const struct player *player, int seat)
+static bool instance_rests(const struct player *player, int instance)
 {
-    const struct group *group = group_at(player->run, seat);
+    const struct group *group = group_at(player->run, instance);
     bool peers = group != NULL && group->peers != NULL;
     int64_t wake_ms;
     int i;
@@ -433,14 +433,14 @@ static bool seat_rests(const struct player *player, int seat)
         }
     }
     for (i = 0; i < group->n_nodes; i++) {
-        if ((!peers || i == seat) && in_doubt(player, seat, i)) {
+        if ((!peers || i == instance) && in_doubt(player, instance, i)) {
             return false;
         }
     }
     wake_ms = group_wake_ms(group);
     return (wake_ms > group->now_ms + EXPLORE_PATIENCE_MS ||
             (peers && wake_ms == group->peers->stop_at_ms)) &&
-           !guard_waits(player, seat);
+           !guard_waits(player, instance);
 }
 
 bool judge_rests(const struct player *player)
@@ -450,8 +450,8 @@ bool judge_rests(const struct player *player)
     if (run_now_ms(player->run) - player->course.place_ms < REST_LEAST_MS) {
         return false;
     }
-    for (i = 0; i < run_seats(player->run); i++) {
-        if (!seat_rests(player, i)) {
+    for (i = 0; i < run_instances(player->run); i++) {
+        if (!instance_rests(player, i)) {
             return false;
         }
     }
@@ -470,7 +470,7 @@ static void blame(const struct player *player, const struct group *group)
 
     snprintf(
         text, sizeof text, "%lld plans in %.0f s of one run, the last on %s: %s (%s)",
-        (long long)group->plan_id, seconds(run_now_ms(player->run)), group->node[plan->taker].name,
+        (long long)group->plan_id, seconds(run_now_ms(player->run)), group->node[plan->target].name,
         name, plan->why);
     limit_blame(player->limit, text);
 }
@@ -479,7 +479,7 @@ void judge_endless(const struct player *player)
 {
     int i;
 
-    for (i = 0; i < run_seats(player->run); i++) {
+    for (i = 0; i < run_instances(player->run); i++) {
         const struct group *group = group_at(player->run, i);
 
         if (group != NULL && group->plan_id >= ENDLESS_PLANS) {
@@ -508,7 +508,7 @@ bool judge_done(struct player *player, struct verdict *verdict)
 {
     int holder = run_holder(player->run, NULL), i;
 
-    for (i = 0; i < run_seats(player->run); i++) {
+    for (i = 0; i < run_instances(player->run); i++) {
         const struct group *group = group_at(player->run, i);
 
         if (group == NULL) {

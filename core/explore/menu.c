@@ -31,53 +31,54 @@ static const struct menu_portion portions[] = {
 
 #define POWER      ".power" /* the thing that a fence switches off */
 
-/* ---- One deed after another -------------------------------------------------------------- */
+/* ---- One action after another -------------------------------------------------------------- */
 
-static int find(const struct menu *menu, const struct scenario_deed *deed)
+static int find(const struct menu *menu, const struct scenario_action *action)
 {
     int i;
 
     for (i = 0; i < menu->n; i++) {
-        if (menu_same(&menu->item[i].deed, deed)) {
+        if (menu_same(&menu->item[i].action, action)) {
             return i;
         }
     }
     return -1;
 }
 
-void menu_add(struct menu *menu, const struct scenario_deed *deed, bool lifts)
+void menu_add(struct menu *menu, const struct scenario_action *action, bool lifts)
 {
-    if (menu->n < MENU_MAX && find(menu, deed) < 0) {
+    if (menu->n < MENU_MAX && find(menu, action) < 0) {
         struct menu_item *item = &menu->item[menu->n++];
 
         memset(item, 0, sizeof *item);
-        item->deed = *deed;
+        item->action = *action;
         item->lifts = lifts;
         item->lift = -1;
     }
 }
 
-struct scenario_deed *menu_blank(struct scenario_deed *deed, enum scenario_deed_kind kind)
+struct scenario_action *menu_blank(struct scenario_action *action, enum scenario_action_kind kind)
 {
-    memset(deed, 0, sizeof *deed);
-    deed->kind = kind;
-    deed->at = deed->node = GROUP_NOBODY;
-    deed->fault.place = deed->fault.other = SIM_NOWHERE;
-    return deed;
+    memset(action, 0, sizeof *action);
+    action->kind = kind;
+    action->at = action->node = GROUP_NOBODY;
+    action->fault.place = action->fault.other = SIM_NOWHERE;
+    return action;
 }
 
-static struct scenario_deed *a_fault(struct scenario_deed *deed, const struct menu_portion *portion)
+static struct scenario_action *a_fault(
+    struct scenario_action *action, const struct menu_portion *portion)
 {
     const struct sim_fault_row *row = sim_fault_row(portion->kind);
 
-    menu_blank(deed, SCENARIO_FAULT);
-    deed->fault.kind = portion->kind;
+    menu_blank(action, SCENARIO_FAULT);
+    action->fault.kind = portion->kind;
     if (row->in_ms) {
-        deed->fault.ms = (int64_t)(portion->size * 1000);
+        action->fault.ms = (int64_t)(portion->size * 1000);
     } else {
-        deed->fault.value = portion->size;
+        action->fault.value = portion->size;
     }
-    return deed;
+    return action;
 }
 
 static bool is_service(const char *thing)
@@ -90,27 +91,27 @@ static void add_of_nodes(
     struct menu *menu, const struct sim *sim, const struct menu_portion *portion)
 {
     enum sim_shape shape = sim_fault_row(portion->kind)->shape;
-    struct scenario_deed deed;
+    struct scenario_action action;
     int i, j;
 
     for (i = 0; i < sim->n_nodes; i++) {
-        a_fault(&deed, portion)->fault.place = SIM_NODE + i;
+        a_fault(&action, portion)->fault.place = SIM_NODE + i;
         if (shape == SIM_SHAPE_NODE || shape == SIM_SHAPE_CLOCK || shape == SIM_SHAPE_SHARE) {
-            menu_add(menu, &deed, false);
+            menu_add(menu, &action, false);
             continue;
         }
         for (j = 0; j < sim->node[i].n_things; j++) {
             const char *thing = sim->node[i].thing[j].name;
 
-            a_fault(&deed, portion)->fault.place = SIM_NODE + i;
+            a_fault(&action, portion)->fault.place = SIM_NODE + i;
             if (is_service(thing) && shape == SIM_SHAPE_SERVICE) {
                 snprintf(
-                    deed.fault.what, sizeof deed.fault.what, "%s",
+                    action.fault.what, sizeof action.fault.what, "%s",
                     thing[7] == ':' ? thing + 8 : "");
-                menu_add(menu, &deed, false);
+                menu_add(menu, &action, false);
             } else if (shape == SIM_SHAPE_THING) {
-                snprintf(deed.fault.what, sizeof deed.fault.what, "%s", thing);
-                menu_add(menu, &deed, false);
+                snprintf(action.fault.what, sizeof action.fault.what, "%s", thing);
+                menu_add(menu, &action, false);
             }
         }
     }
@@ -119,13 +120,13 @@ static void add_of_nodes(
 void menu_add_link(
     struct menu *menu, const struct menu_portion *portion, int place, int other, bool one_way)
 {
-    struct scenario_deed deed;
+    struct scenario_action action;
 
-    a_fault(&deed, portion);
-    deed.fault.place = place;
-    deed.fault.other = other;
-    deed.fault.one_way = one_way;
-    menu_add(menu, &deed, false);
+    a_fault(&action, portion);
+    action.fault.place = place;
+    action.fault.other = other;
+    action.fault.one_way = one_way;
+    menu_add(menu, &action, false);
 }
 
 /* Links that the controller's requests go over, and the nodes' to the share. */
@@ -156,15 +157,15 @@ static void add_links(
 }
 
 /* An order is late on the way to one node, while another one can be started. */
-static void add_action(struct menu *menu, const struct sim *sim, struct scenario_deed *deed)
+static void add_action(struct menu *menu, const struct sim *sim, struct scenario_action *action)
 {
-    if (deed->fault.kind != SIM_ACTION_LATE) {
-        menu_add(menu, deed, false);
+    if (action->fault.kind != SIM_ACTION_LATE) {
+        menu_add(menu, action, false);
         return;
     }
     for (int i = 0; i < sim->n_nodes; i++) {
-        deed->fault.place = SIM_NODE + i;
-        menu_add(menu, deed, false);
+        action->fault.place = SIM_NODE + i;
+        menu_add(menu, action, false);
     }
 }
 
@@ -173,22 +174,22 @@ static void add_portion(
 {
     const struct sim *sim = run_sim(player->run);
     const struct policy_site *site = player->setup->run.site;
-    struct scenario_deed deed;
+    struct scenario_action action;
     int i;
 
     switch (sim_fault_row(portion->kind)->shape) {
     case SIM_SHAPE_JOURNAL:
         for (i = 0; site->self != NULL && i < sim->n_nodes; i++) {
-            a_fault(&deed, portion)->fault.place = SIM_NODE + i;
-            menu_add(menu, &deed, false);
+            a_fault(&action, portion)->fault.place = SIM_NODE + i;
+            menu_add(menu, &action, false);
         }
         if (site->self == NULL) {
-            menu_add(menu, a_fault(&deed, portion), false);
+            menu_add(menu, a_fault(&action, portion), false);
         }
         break;
     case SIM_SHAPE_NONE:
     case SIM_SHAPE_TIME:
-        menu_add(menu, a_fault(&deed, portion), false);
+        menu_add(menu, a_fault(&action, portion), false);
         break;
     case SIM_SHAPE_LINK:
     case SIM_SHAPE_LINK_VALUE:
@@ -198,9 +199,9 @@ static void add_portion(
     case SIM_SHAPE_ACTION_TIME:
         for (i = 0; i < player->n_effects; i++) {
             if (strstr(player->effect[i], POWER) == NULL || portion->kind != SIM_ACTION_LIES) {
-                a_fault(&deed, portion);
-                memcpy(deed.fault.what, player->effect[i], SIM_NAME_MAX);
-                add_action(menu, sim, &deed);
+                a_fault(&action, portion);
+                memcpy(action.fault.what, player->effect[i], SIM_NAME_MAX);
+                add_action(menu, sim, &action);
             }
         }
         break;
@@ -208,13 +209,13 @@ static void add_portion(
         if (site->share == NULL) {
             break;
         }
-        menu_add(menu, a_fault(&deed, portion), false);
+        menu_add(menu, a_fault(&action, portion), false);
         add_of_nodes(menu, sim, portion);
         break;
     default:
         if (site->self == NULL && (portion->kind == SIM_HANG || portion->kind == SIM_JUMP_CLOCK)) {
-            a_fault(&deed, portion)->fault.place = SIM_CONTROLLER;
-            menu_add(menu, &deed, false);
+            a_fault(&action, portion)->fault.place = SIM_CONTROLLER;
+            menu_add(menu, &action, false);
         }
         add_of_nodes(menu, sim, portion);
         break;
@@ -227,26 +228,26 @@ static void add_daemon(struct menu *menu, int at)
         int64_t restart_ms;
         bool kept;
     } kills[] = {{5000, true}, {5000, false}, {30000, true}};
-    struct scenario_deed deed;
+    struct scenario_action action;
     size_t i;
 
     for (i = 0; i < sizeof kills / sizeof kills[0]; i++) {
-        menu_blank(&deed, SCENARIO_KILL)->restart_ms = kills[i].restart_ms;
-        deed.keep_records = kills[i].kept;
-        deed.at = at;
-        menu_add(menu, &deed, false);
+        menu_blank(&action, SCENARIO_KILL)->restart_ms = kills[i].restart_ms;
+        action.keep_records = kills[i].kept;
+        action.at = at;
+        menu_add(menu, &action, false);
     }
 }
 
 static void add_command(struct menu *menu, int at, enum group_command command, int node)
 {
-    struct scenario_deed deed;
+    struct scenario_action action;
 
-    menu_blank(&deed, SCENARIO_COMMAND)->command = command;
-    deed.at = at;
-    deed.node = node;
-    snprintf(deed.reason, sizeof deed.reason, "explored");
-    menu_add(menu, &deed, false);
+    menu_blank(&action, SCENARIO_COMMAND)->command = command;
+    action.at = at;
+    action.node = node;
+    snprintf(action.reason, sizeof action.reason, "explored");
+    menu_add(menu, &action, false);
 }
 
 static void add_operator(struct menu *menu, int at, int n_nodes)
@@ -266,13 +267,13 @@ static void add_operator(struct menu *menu, int at, int n_nodes)
 /* Behind all faults: what lifts them. */
 static void add_lifts(struct menu *menu)
 {
-    struct scenario_deed deed;
+    struct scenario_action action;
     int i, n = menu->n;
 
     for (i = 0; i < n; i++) {
-        if (menu_lift(&menu->item[i].deed, &deed)) {
-            menu_add(menu, &deed, true);
-            menu->item[i].lift = find(menu, &deed);
+        if (menu_lift(&menu->item[i].action, &action)) {
+            menu_add(menu, &action, true);
+            menu->item[i].lift = find(menu, &action);
         }
     }
 }
@@ -280,7 +281,7 @@ static void add_lifts(struct menu *menu)
 /* ---- What the policy does ------------------------------------------------------------------ */
 
 static void scout_one(
-    struct player *player, enum story_start start, const struct scenario_deed *deed)
+    struct player *player, enum story_start start, const struct scenario_action *action)
 {
     struct story *story = calloc(1, sizeof *story);
     struct verdict verdict;
@@ -288,8 +289,8 @@ static void scout_one(
     if (!limit_is_over(player->limit)) {
         story->start = start;
         story->repaired_ms = -1;
-        if (deed != NULL) {
-            story_add(story, 30000, deed, false);
+        if (action != NULL) {
+            story_add(story, 30000, action, false);
         }
         player_play(player, story, &verdict);
     }
@@ -310,13 +311,13 @@ static void scout(struct menu *menu, struct player *player)
 
     scout_one(player, STORY_NONE, NULL);
     for (i = 0; i < menu->n; i++) {
-        const struct scenario_deed *deed = &menu->item[i].deed;
+        const struct scenario_action *action = &menu->item[i].action;
 
-        if (deed->kind == SCENARIO_COMMAND ||
-            (deed->kind == SCENARIO_FAULT &&
-             (deed->fault.kind == SIM_CRASH || deed->fault.kind == SIM_CRASH_SERVICE ||
-              deed->fault.kind == SIM_BRING_DOWN || deed->fault.kind == SIM_BRING_UP))) {
-            scout_one(player, STORY_ONE, deed);
+        if (action->kind == SCENARIO_COMMAND ||
+            (action->kind == SCENARIO_FAULT &&
+             (action->fault.kind == SIM_CRASH || action->fault.kind == SIM_CRASH_SERVICE ||
+              action->fault.kind == SIM_BRING_DOWN || action->fault.kind == SIM_BRING_UP))) {
+            scout_one(player, STORY_ONE, action);
         }
     }
     qsort(player->effect, (size_t)player->n_effects, sizeof player->effect[0], by_name);
@@ -352,8 +353,8 @@ static void drop_impossible(struct menu *menu, struct player *player)
     image_keep(player, &image);
     for (i = 0; i < menu->n; i++) {
         image_restore(player, &image);
-        if (menu->item[i].deed.kind != SCENARIO_FAULT ||
-            run_do(player->run, &menu->item[i].deed, &error) == BATON_OK) {
+        if (menu->item[i].action.kind != SCENARIO_FAULT ||
+            run_do(player->run, &menu->item[i].action, &error) == BATON_OK) {
             memmove(&menu->item[n++], &menu->item[i], sizeof menu->item[0]);
         }
     }
@@ -381,39 +382,40 @@ enum baton_err menu_fill(struct menu *menu, struct player *player, struct baton_
     return BATON_OK;
 }
 
-/* ---- What goes with a deed ------------------------------------------------------------------- */
+/* ---- What goes with an action -------------------------------------------------------------------
+ */
 
-bool menu_lift(const struct scenario_deed *deed, struct scenario_deed *lift)
+bool menu_lift(const struct scenario_action *action, struct scenario_action *lift)
 {
     const struct sim_fault_row *row;
 
-    *lift = *deed;
-    if (deed->kind == SCENARIO_COMMAND) {
+    *lift = *action;
+    if (action->kind == SCENARIO_COMMAND) {
         lift->command = GROUP_CMD_RESUME;
-        return deed->command == GROUP_CMD_PAUSE;
+        return action->command == GROUP_CMD_PAUSE;
     }
-    if (deed->kind != SCENARIO_FAULT) {
+    if (action->kind != SCENARIO_FAULT) {
         return false; /* a daemon that was killed is started again by itself */
     }
-    row = sim_fault_row(deed->fault.kind);
-    if (deed->fault.kind == SIM_JUMP_CLOCK) {
-        lift->fault.ms = -deed->fault.ms; /* it is set right again */
+    row = sim_fault_row(action->fault.kind);
+    if (action->fault.kind == SIM_JUMP_CLOCK) {
+        lift->fault.ms = -action->fault.ms; /* it is set right again */
         return true;
     }
-    if (deed->fault.kind == SIM_DRIFT_CLOCK) {
+    if (action->fault.kind == SIM_DRIFT_CLOCK) {
         lift->fault.value = 0;
-        return deed->fault.value != 0;
+        return action->fault.value != 0;
     }
     lift->fault.kind = row->lifted_by;
     lift->fault.ms = 0;
     lift->fault.value = 0;
     lift->fault.times = 0;
     /* A hand that takes back what it did is another hand: the group may have moved meanwhile. */
-    return !row->lifts && row->lifted_by != deed->fault.kind && deed->fault.kind != SIM_BRING_UP &&
-           deed->fault.kind != SIM_BRING_DOWN;
+    return !row->lifts && row->lifted_by != action->fault.kind &&
+           action->fault.kind != SIM_BRING_UP && action->fault.kind != SIM_BRING_DOWN;
 }
 
-bool menu_same(const struct scenario_deed *a, const struct scenario_deed *b)
+bool menu_same(const struct scenario_action *a, const struct scenario_action *b)
 {
     const struct sim_fault *f = &a->fault, *g = &b->fault;
 
@@ -436,32 +438,32 @@ bool menu_same(const struct scenario_deed *a, const struct scenario_deed *b)
     }
 }
 
-void menu_vary(struct scenario_deed *deed, double draw)
+void menu_vary(struct scenario_action *action, double draw)
 {
-    if (deed->kind == SCENARIO_KILL) {
-        deed->restart_ms = (int64_t)(draw * draw * 40000);
+    if (action->kind == SCENARIO_KILL) {
+        action->restart_ms = (int64_t)(draw * draw * 40000);
         return;
     }
-    if (deed->kind != SCENARIO_FAULT) {
+    if (action->kind != SCENARIO_FAULT) {
         return;
     }
-    switch (deed->fault.kind) {
+    switch (action->fault.kind) {
     case SIM_LOSSY:
-        deed->fault.value = (double)(int)(5 + draw * 90) / 100;
+        action->fault.value = (double)(int)(5 + draw * 90) / 100;
         break;
     case SIM_SLOW:
-        deed->fault.ms = 50 + (int64_t)(draw * draw * 4000);
+        action->fault.ms = 50 + (int64_t)(draw * draw * 4000);
         break;
     case SIM_ACTION_SLOW:
     case SIM_ACTION_LATE:
     case SIM_ACTION_TWICE:
-        deed->fault.ms = 500 + (int64_t)(draw * draw * 40000);
+        action->fault.ms = 500 + (int64_t)(draw * draw * 40000);
         break;
     case SIM_JUMP_CLOCK:
-        deed->fault.ms = (int64_t)((draw - 0.5) * 7200000);
+        action->fault.ms = (int64_t)((draw - 0.5) * 7200000);
         break;
     case SIM_POSTPONE:
-        deed->fault.ms = 100 + (int64_t)(draw * draw * 20000);
+        action->fault.ms = 100 + (int64_t)(draw * draw * 20000);
         break;
     default:
         break;
@@ -478,17 +480,17 @@ static bool is_recognisable(const struct run *run, int node)
 }
 
 bool menu_sensible(
-    const struct explore_setup *setup, const struct run *run, const struct scenario_deed *deed)
+    const struct explore_setup *setup, const struct run *run, const struct scenario_action *action)
 {
     const struct sim *sim = run_sim(run);
 
-    if (deed->kind == SCENARIO_COMMAND && deed->command == GROUP_CMD_CONFIRM_OUT) {
+    if (action->kind == SCENARIO_COMMAND && action->command == GROUP_CMD_CONFIRM_OUT) {
         /* Nobody vouches for what is not true. */
-        return !sim->node[deed->node].on && !sim->node[deed->node].old.exists;
+        return !sim->node[action->node].on && !sim->node[action->node].old.exists;
     }
-    if (deed->kind == SCENARIO_FAULT && deed->fault.kind == SIM_REPLACE &&
+    if (action->kind == SCENARIO_FAULT && action->fault.kind == SIM_REPLACE &&
         setup->run.peers == NULL) {
-        return is_recognisable(run, deed->fault.place - SIM_NODE);
+        return is_recognisable(run, action->fault.place - SIM_NODE);
     }
-    return setup->run.peers == NULL || menu_peers_sensible(run, deed);
+    return setup->run.peers == NULL || menu_peers_sensible(run, action);
 }

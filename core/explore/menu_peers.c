@@ -105,7 +105,7 @@ static bool all_heard(const struct run *run)
     int i;
 
     run_holder(run, &epoch);
-    for (i = 0; i < run_seats(run); i++) {
+    for (i = 0; i < run_instances(run); i++) {
         const struct controller *controller = run_controller_at(run, i);
 
         if (controller != NULL && controller_group(controller)->epoch != epoch) {
@@ -124,14 +124,14 @@ static bool is_nobodys(const struct run *run, int node)
     return epoch == 0 && sim_serves(run_sim(run), node);
 }
 
-bool menu_peers_sensible(const struct run *run, const struct scenario_deed *deed)
+bool menu_peers_sensible(const struct run *run, const struct scenario_action *action)
 {
     const struct sim *sim = run_sim(run);
-    enum sim_fault_kind kind = deed->fault.kind;
-    bool fault = deed->kind == SCENARIO_FAULT;
-    int node = deed->kind == SCENARIO_KILL ? deed->at
-               : fault                     ? deed->fault.place - SIM_NODE
-                                           : GROUP_NOBODY;
+    enum sim_fault_kind kind = action->fault.kind;
+    bool fault = action->kind == SCENARIO_FAULT;
+    int node = action->kind == SCENARIO_KILL ? action->at
+               : fault                       ? action->fault.place - SIM_NODE
+                                             : GROUP_NOBODY;
 
     if (fault && kind == SIM_ROLL_BACK_STORE) {
         return all_heard(run);

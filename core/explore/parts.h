@@ -37,13 +37,13 @@ void limit_extend(struct limit *limit, int64_t by_ms);
 void limit_blame(struct limit *limit, const char *text);
 const char *limit_blamed(const struct limit *limit); /* "": nobody said anything */
 
-/* ---- menu.c: the deeds that are worth trying ------------------------------------------ */
+/* ---- menu.c: the actions that are worth trying ------------------------------------------ */
 
 #define MENU_MAX         512
 #define MENU_EFFECTS_MAX 32
 
 struct menu_item {
-    struct scenario_deed deed;
+    struct scenario_action action;
     bool lifts; /* tried only where what it lifts was done before */
     int lift;   /* item that lifts this one, or -1 */
 };
@@ -58,8 +58,8 @@ struct menu_portion {
     enum sim_fault_kind kind;
     double size; /* seconds, parts per million or share lost; 0 where it has none */
 };
-void menu_add(struct menu *menu, const struct scenario_deed *deed, bool lifts);
-struct scenario_deed *menu_blank(struct scenario_deed *deed, enum scenario_deed_kind kind);
+void menu_add(struct menu *menu, const struct scenario_action *action, bool lifts);
+struct scenario_action *menu_blank(struct scenario_action *action, enum scenario_action_kind kind);
 void menu_add_link(
     struct menu *menu, const struct menu_portion *portion, int place, int other, bool one_way);
 
@@ -67,7 +67,7 @@ void menu_add_link(
 /* A Baton and its guardian are not both out of action: who kills both leaves nothing that could
  * stop the service in time, but a watchdog. And a store is not set back to before what nobody has
  * heard of yet. */
-bool menu_peers_sensible(const struct run *run, const struct scenario_deed *deed);
+bool menu_peers_sensible(const struct run *run, const struct scenario_action *action);
 const struct menu_portion *menu_peer_portions(int *n);
 void menu_add_peer_links(
     struct menu *menu, const struct sim *sim, const struct policy_site *site,
@@ -76,14 +76,14 @@ void menu_add_peer_links(
 struct player;
 /* For the group of this player: what there is, and what its policy is seen to do. */
 enum baton_err menu_fill(struct menu *menu, struct player *player, struct baton_error *error);
-/* The deed that ends what `deed` began; false where it ends by itself. */
-bool menu_lift(const struct scenario_deed *deed, struct scenario_deed *lift);
-bool menu_same(const struct scenario_deed *a, const struct scenario_deed *b);
-/* Same deed, another size: for random runs. `draw` is uniform from 0 to 1. */
-void menu_vary(struct scenario_deed *deed, double draw);
+/* The action that ends what `action` began; false where it ends by itself. */
+bool menu_lift(const struct scenario_action *action, struct scenario_action *lift);
+bool menu_same(const struct scenario_action *a, const struct scenario_action *b);
+/* Same action, another size: for random runs. `draw` is uniform from 0 to 1. */
+void menu_vary(struct scenario_action *action, double draw);
 /* May it be done now? What nobody would do, and no one could survive, may not. */
 bool menu_sensible(
-    const struct explore_setup *setup, const struct run *run, const struct scenario_deed *deed);
+    const struct explore_setup *setup, const struct run *run, const struct scenario_action *action);
 
 /* ---- story.c: what happens in one run -------------------------------------------------- */
 
@@ -92,8 +92,8 @@ enum story_start {
     STORY_NONE,
     STORY_TWO,
 };
-#define STORY_STARTS    3
-#define STORY_DEEDS_MAX 40
+#define STORY_STARTS      3
+#define STORY_ACTIONS_MAX 40
 
 struct story {
     enum story_start start;
@@ -101,8 +101,8 @@ struct story {
     struct {
         int64_t at_ms; /* rising; the world's own events of that moment come first */
         bool repair;   /* one of the repairs at the end */
-        struct scenario_deed deed;
-    } step[STORY_DEEDS_MAX];
+        struct scenario_action action;
+    } step[STORY_ACTIONS_MAX];
     int64_t repaired_ms; /* when all was repaired; -1: not yet */
     int64_t end_ms;      /* when it was found to fail */
 };
@@ -121,7 +121,8 @@ struct stem {
 };
 
 /* Insert in order of time, behind those of the same moment. False: it is full. */
-bool story_add(struct story *story, int64_t at_ms, const struct scenario_deed *deed, bool repair);
+bool story_add(
+    struct story *story, int64_t at_ms, const struct scenario_action *action, bool repair);
 void story_remove(struct story *story, int index);
 /* Random, by this seed. */
 void story_random(const struct menu *menu, uint64_t seed, struct story *story);
@@ -151,7 +152,7 @@ struct seen_entry {
 /* How a run has gone so far. A copy of memory has its own. */
 struct course {
     int64_t points;      /* seen */
-    int64_t place_ms;    /* of the last point or deed */
+    int64_t place_ms;    /* of the last point or action */
     int64_t fault_ms;    /* of the last fault */
     int64_t repaired_ms; /* -1: not yet */
     int64_t epoch;       /* of the last grant */
@@ -166,7 +167,7 @@ enum play_end {
     PLAY_OK = 0,
     PLAY_WAITS,   /* on hold for an operator */
     PLAY_SAME,    /* came to a state that was seen before */
-    PLAY_NOTHING, /* the deed changed nothing, or can't be done now */
+    PLAY_NOTHING, /* the action changed nothing, or can't be done now */
     PLAY_CUT,     /* the time ended: nobody knows what would have come of it */
     PLAY_FAILED,
     PLAY_ERROR, /* could not be played: see the error */
@@ -236,7 +237,8 @@ void image_restore(struct player *player, const struct image *image);
 /* All events up to this moment. */
 void player_go(struct player *player, int64_t until_ms, struct verdict *verdict);
 void player_do(
-    struct player *player, const struct scenario_deed *deed, bool repair, struct verdict *verdict);
+    struct player *player, const struct scenario_action *action, bool repair,
+    struct verdict *verdict);
 /* A place on the way. True where a run went on from the same state before. */
 bool player_seen(struct player *player);
 /* From after the last fault to the end. */
@@ -266,9 +268,9 @@ void judge_endless(const struct player *player);
 bool judge_done(struct player *player, struct verdict *verdict);
 /* So many moves more it may cause: there and back. A line that loses packets is a fault again
  * and again. */
-int judge_moves(const struct scenario_deed *deed);
-/* Which nodes may this deed harm? What concerns more than one node harms all. */
-unsigned judge_strikes(const struct scenario_deed *deed);
+int judge_moves(const struct scenario_action *action);
+/* Which nodes may this action harm? What concerns more than one node harms all. */
+unsigned judge_strikes(const struct scenario_action *action);
 /* A move to this node was undone, and this is the notice of it: it ends with why. */
 void judge_failed(struct player *player, int node, const char *notice);
 /* Sees every request go by, of the Baton at this place. */

@@ -151,8 +151,8 @@ static bool note(struct player *player, struct verdict *verdict)
     } else if (course->unserved_ms < 0) {
         course->unserved_ms = run_now_ms(run);
     }
-    for (i = 0; i <= run_seats(run); i++) {
-        course->filled = course->filled || sim->seat[i].disk_full;
+    for (i = 0; i <= run_instances(run); i++) {
+        course->filled = course->filled || sim->instance[i].disk_full;
     }
     holder = run_holder(run, NULL);
     if (holder >= 0 && holder != course->holder) {
@@ -195,23 +195,24 @@ void player_go(struct player *player, int64_t until_ms, struct verdict *verdict)
 }
 
 void player_do(
-    struct player *player, const struct scenario_deed *deed, bool repair, struct verdict *verdict)
+    struct player *player, const struct scenario_action *action, bool repair,
+    struct verdict *verdict)
 {
     struct baton_error error = {0};
 
-    if (!repair && !menu_sensible(player->setup, player->run, deed)) {
+    if (!repair && !menu_sensible(player->setup, player->run, action)) {
         verdict->end = PLAY_NOTHING;
         return;
     }
-    player->course.struck |= judge_strikes(deed);
-    if (run_do(player->run, deed, &error) != BATON_OK) {
+    player->course.struck |= judge_strikes(action);
+    if (run_do(player->run, action, &error) != BATON_OK) {
         verdict->end = repair ? PLAY_ERROR : PLAY_NOTHING;
         snprintf(verdict->text, sizeof verdict->text, "%.500s", error.text);
         return;
     }
     if (!repair) {
         player->course.faults++;
-        player->course.moves_max += judge_moves(deed);
+        player->course.moves_max += judge_moves(action);
         player->course.fault_ms = run_now_ms(player->run);
         player->course.repaired_ms = -1;
     }
@@ -420,7 +421,7 @@ void player_play(struct player *player, struct story *story, struct verdict *ver
         if (verdict_is_final(verdict)) {
             return;
         }
-        player_do(player, &story->step[i].deed, story->step[i].repair, verdict);
+        player_do(player, &story->step[i].action, story->step[i].repair, verdict);
         if (verdict_is_final(verdict)) {
             return;
         }

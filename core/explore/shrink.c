@@ -36,7 +36,7 @@ static bool better(struct shrinking *s)
         return false;
     }
     s->played = s->trial;
-    if (s->verdict->kind == EXPLORE_NOT_SERVED || s->verdict->kind == EXPLORE_RESTLESS) {
+    if (s->verdict->kind == EXPLORE_NOT_SERVED || s->verdict->kind == EXPLORE_LIVELOCK) {
         forget_repairs(&s->played);
     }
     player_play(s->player, &s->played, &verdict);

@@ -1,14 +1,15 @@
-/* What happens in one run: deeds, each with its moment. */
+/* What happens in one run: actions, each with its moment. */
 #include "parts.h"
 
 #include <assert.h>
 #include <string.h>
 
-bool story_add(struct story *story, int64_t at_ms, const struct scenario_deed *deed, bool repair)
+bool story_add(
+    struct story *story, int64_t at_ms, const struct scenario_action *action, bool repair)
 {
     int i = story->n;
 
-    if (story->n == STORY_DEEDS_MAX) {
+    if (story->n == STORY_ACTIONS_MAX) {
         return false;
     }
     for (; i > 0 && story->step[i - 1].at_ms > at_ms; i--) {
@@ -16,7 +17,7 @@ bool story_add(struct story *story, int64_t at_ms, const struct scenario_deed *d
     }
     story->step[i].at_ms = at_ms;
     story->step[i].repair = repair;
-    story->step[i].deed = *deed;
+    story->step[i].action = *action;
     story->n++;
     return true;
 }
@@ -56,15 +57,15 @@ void story_random(const struct menu *menu, uint64_t seed, struct story *story)
     story->repaired_ms = -1;
     story->start = kind < STORY_STARTS && kind > 0 ? (enum story_start)kind : STORY_ONE;
     for (i = 0; i < n; i++) {
-        struct scenario_deed deed, lift;
+        struct scenario_action action, lift;
         int64_t at_ms = (int64_t)(draw_unit(&state) * 60000);
         int64_t lasts_ms = (int64_t)(draw_unit(&state) * draw_unit(&state) * 60000);
 
-        deed = menu->item[draw(&state) % (uint64_t)menu->n].deed;
-        menu_vary(&deed, draw_unit(&state));
-        story_add(story, at_ms, &deed, false);
+        action = menu->item[draw(&state) % (uint64_t)menu->n].action;
+        menu_vary(&action, draw_unit(&state));
+        story_add(story, at_ms, &action, false);
         /* Half of them end before the rest does. */
-        if (draw(&state) % 2 == 0 && menu_lift(&deed, &lift)) {
+        if (draw(&state) % 2 == 0 && menu_lift(&action, &lift)) {
             story_add(story, at_ms + lasts_ms, &lift, true);
         }
     }

@@ -120,7 +120,7 @@ static bool try_one(
     struct story *story = place->story;
     struct player *player = &place->player;
     const struct work *work = place->work;
-    const struct scenario_deed *deed = &work->menu->item[item].deed;
+    const struct scenario_action *action = &work->menu->item[item].action;
     struct verdict verdict;
 
     verdict.end = PLAY_OK;
@@ -128,13 +128,13 @@ static bool try_one(
     atomic_store_explicit(&place->trial->item, item, memory_order_relaxed);
     image_restore(player, &place->image[at]);
     player->story = NULL;
-    player_do(player, deed, false, &verdict);
+    player_do(player, action, false, &verdict);
     if (verdict.end == PLAY_NOTHING ||
         (verdict.end == PLAY_OK && run_digest(player->run) == place->image[at].digest)) {
         return true;
     }
     *story = *before;
-    story_add(story, stem->place_ms[at], deed, false);
+    story_add(story, stem->place_ms[at], action, false);
     player->story = story;
     story->end_ms = run_now_ms(player->run);
     if (verdict.end == PLAY_OK) {
@@ -173,12 +173,12 @@ static void play_stem(
     player->story = story;
     player_begin(player, stem->start);
     for (i = 0; i < stem->n && verdict->end == PLAY_OK; i++) {
-        const struct scenario_deed *deed = &place->work->menu->item[stem->step[i].item].deed;
+        const struct scenario_action *action = &place->work->menu->item[stem->step[i].item].action;
 
         player_go(player, stem->step[i].at_ms, verdict);
         if (verdict->end == PLAY_OK) {
-            player_do(player, deed, false, verdict);
-            story_add(story, stem->step[i].at_ms, deed, false);
+            player_do(player, action, false, verdict);
+            story_add(story, stem->step[i].at_ms, action, false);
         }
         if (verdict->end == PLAY_OK && stem->step[i].repaired_ms >= 0) {
             player_go(player, stem->step[i].repaired_ms, verdict);

@@ -279,17 +279,18 @@ static int take_answers(struct hand *hand, int64_t first, struct unit_result *re
 static void say_trial(const struct crew *crew, const struct hand *hand, char *text, size_t size)
 {
     struct unit_trial *trial = &crew->shared->trial[hand - crew->hand];
-    const struct scenario_deed *deed = &crew->work->menu->item[atomic_load(&trial->item)].deed;
+    const struct scenario_action *action =
+        &crew->work->menu->item[atomic_load(&trial->item)].action;
     double at_s = (double)atomic_load(&trial->at_ms) / 1000;
 
     if (crew->work->stem == NULL) {
         snprintf(text, size, "--seeds 1 --seed %lld", (long long)atomic_load(&trial->seed));
-    } else if (deed->kind == SCENARIO_FAULT) {
-        snprintf(text, size, "%s at %.3f s", sim_fault_row(deed->fault.kind)->name, at_s);
+    } else if (action->kind == SCENARIO_FAULT) {
+        snprintf(text, size, "%s at %.3f s", sim_fault_row(action->fault.kind)->name, at_s);
     } else {
         snprintf(
             text, size, "%s at %.3f s",
-            deed->kind == SCENARIO_COMMAND ? group_command_name(deed->command) : "kill_daemon",
+            action->kind == SCENARIO_COMMAND ? group_command_name(action->command) : "kill_daemon",
             at_s);
     }
 }

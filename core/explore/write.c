@@ -57,27 +57,27 @@ static void put_text_option(FILE *out, const char *key, const char *text, size_t
 }
 
 /* { to = …, force = true, at = …, reason = … } */
-static void put_options(FILE *out, const struct sim *sim, const struct scenario_deed *deed)
+static void put_options(FILE *out, const struct sim *sim, const struct scenario_action *action)
 {
-    bool to = deed->command == GROUP_CMD_FAILOVER && deed->node != GROUP_NOBODY;
+    bool to = action->command == GROUP_CMD_FAILOVER && action->node != GROUP_NOBODY;
 
     fputs("{ ", out);
     if (to) {
-        put_text_option(out, "to", sim->node[deed->node].name, SIM_NAME_MAX);
+        put_text_option(out, "to", sim->node[action->node].name, SIM_NAME_MAX);
         fputs(", ", out);
     }
-    if (deed->force) {
+    if (action->force) {
         fputs("force = true, ", out);
     }
-    if (deed->at != GROUP_NOBODY) {
-        put_text_option(out, "at", sim->node[deed->at].name, SIM_NAME_MAX);
+    if (action->at != GROUP_NOBODY) {
+        put_text_option(out, "at", sim->node[action->at].name, SIM_NAME_MAX);
         fputs(", ", out);
     }
-    put_text_option(out, "reason", deed->reason, GROUP_TEXT_MAX);
+    put_text_option(out, "reason", action->reason, GROUP_TEXT_MAX);
     fputs(" }", out);
 }
 
-static void put_command(FILE *out, const struct sim *sim, const struct scenario_deed *deed)
+static void put_command(FILE *out, const struct sim *sim, const struct scenario_action *action)
 {
     static const char *const words[] = {
         [GROUP_CMD_FAILOVER] = "failover ", [GROUP_CMD_FAILBACK] = "failback ",
@@ -85,54 +85,54 @@ static void put_command(FILE *out, const struct sim *sim, const struct scenario_
         [GROUP_CMD_DRILL] = "drill ",
     };
 
-    if (deed->command == GROUP_CMD_CONFIRM_OUT) {
+    if (action->command == GROUP_CMD_CONFIRM_OUT) {
         fputs("confirm_out(", out);
-        put_quoted(out, deed->node < 0 ? "" : sim->node[deed->node].name, SIM_NAME_MAX);
+        put_quoted(out, action->node < 0 ? "" : sim->node[action->node].name, SIM_NAME_MAX);
         fputs(", ", out);
-        put_options(out, sim, deed);
+        put_options(out, sim, action);
         fputs(")", out);
         return;
     }
-    fputs(words[deed->command], out);
-    put_options(out, sim, deed);
+    fputs(words[action->command], out);
+    put_options(out, sim, action);
 }
 
-static void put_deed(FILE *out, const struct sim *sim, const struct scenario_deed *deed)
+static void put_action(FILE *out, const struct sim *sim, const struct scenario_action *action)
 {
     char text[GROUP_TEXT_MAX];
 
-    switch (deed->kind) {
+    switch (action->kind) {
     case SCENARIO_FAULT:
-        sim_fault_print(sim, &deed->fault, text, sizeof text);
+        sim_fault_print(sim, &action->fault, text, sizeof text);
         fputs(text, out);
         break;
     case SCENARIO_KILL:
-        if (deed->at != GROUP_NOBODY) {
+        if (action->at != GROUP_NOBODY) {
             fputs("kill_daemon(", out);
-            put_quoted(out, sim->node[deed->at].name, SIM_NAME_MAX);
+            put_quoted(out, sim->node[action->at].name, SIM_NAME_MAX);
             fputs(", { ", out);
         } else {
             fputs("kill_daemon { ", out);
         }
-        if (deed->restart_ms >= 0) {
+        if (action->restart_ms >= 0) {
             fputs("restart = ", out);
-            put_time(out, deed->restart_ms);
+            put_time(out, action->restart_ms);
             fputs(", ", out);
         }
         fprintf(
-            out, "records = \"%s\" }%s", deed->keep_records ? "kept" : "lost",
-            deed->at != GROUP_NOBODY ? ")" : "");
+            out, "records = \"%s\" }%s", action->keep_records ? "kept" : "lost",
+            action->at != GROUP_NOBODY ? ")" : "");
         break;
     case SCENARIO_START:
-        if (deed->at != GROUP_NOBODY) {
+        if (action->at != GROUP_NOBODY) {
             fputs("start_daemon ", out);
-            put_quoted(out, sim->node[deed->at].name, SIM_NAME_MAX);
+            put_quoted(out, sim->node[action->at].name, SIM_NAME_MAX);
         } else {
             fputs("start_daemon()", out);
         }
         break;
     case SCENARIO_COMMAND:
-        put_command(out, sim, deed);
+        put_command(out, sim, action);
         break;
     case SCENARIO_ALERT: /* no explorer's menu has it */
         break;
@@ -158,8 +158,8 @@ static bool by_hand(const struct story *story)
     int i;
 
     for (i = 0; i < story->n; i++) {
-        if (story->step[i].deed.kind == SCENARIO_FAULT &&
-            story->step[i].deed.fault.kind == SIM_BRING_UP) {
+        if (story->step[i].action.kind == SCENARIO_FAULT &&
+            story->step[i].action.fault.kind == SIM_BRING_UP) {
             return true;
         }
     }
@@ -189,14 +189,14 @@ static void put_expectation(
         put_time(out, story->end_ms + TAIL_MS);
         fputs(" },\n", out);
         break;
-    case EXPLORE_RESTLESS:
+    case EXPLORE_LIVELOCK:
         if (strncmp(verdict->text, "on hold", 7) == 0) {
             fputs("  expect.hold(\"none\"),\n", out);
         } else {
             int i, most = EXPLORE_MOVES_SPARE + (story->start != STORY_ONE ? 2 : 0);
 
             for (i = 0; i < story->n; i++) {
-                most += story->step[i].repair ? 0 : judge_moves(&story->step[i].deed);
+                most += story->step[i].repair ? 0 : judge_moves(&story->step[i].action);
             }
             fprintf(out, "  expect.moves { at_most = %d },\n", most);
         }
@@ -252,7 +252,7 @@ static char *write_text(
         fputs("  at(", out);
         put_time(out, story->step[i].at_ms);
         fputs(", ", out);
-        put_deed(out, sim, &story->step[i].deed);
+        put_action(out, sim, &story->step[i].action);
         fputs("),\n", out);
     }
     put_expectation(out, player, story, verdict, said);
@@ -347,7 +347,7 @@ static bool holds(const struct run *run, enum group_hold hold)
 {
     int i;
 
-    for (i = 0; i < run_seats(run); i++) {
+    for (i = 0; i < run_instances(run); i++) {
         const struct controller *controller = run_controller_at(run, i);
 
         if (controller != NULL && controller_group(controller)->hold == hold) {

@@ -31,7 +31,7 @@ static struct verdict check_nodes(const struct group *g)
         if (g->node[i].state == FSM_STANDBY && g->holder == i) {
             return (struct verdict){1, "a node is Standby with the baton"};
         }
-        if (is_taking(g->node[i].state) && (!handover || g->plan[0].taker != i)) {
+        if (is_taking(g->node[i].state) && (!handover || g->plan[0].target != i)) {
             return (struct verdict){4, "a node takes over and no handover to it runs"};
         }
     }

@@ -93,16 +93,16 @@ void compose_grant(struct group *g, struct group_plan *plan, bool start)
     int i;
 
     for (i = 0; i < g->n_nodes && g->peers == NULL; i++) {
-        g->node[i].out = g->node[i].out || (i != plan->taker && g->node[i].serving != GROUP_YES);
+        g->node[i].out = g->node[i].out || (i != plan->target && g->node[i].serving != GROUP_YES);
     }
-    compose_step(g, plan, GROUP_STEP_GRANT, plan->taker, 0);
-    if (!peer_is_self(g, plan->taker)) {
+    compose_step(g, plan, GROUP_STEP_GRANT, plan->target, 0);
+    if (!peer_is_self(g, plan->target)) {
         return; /* its own Baton starts it */
     }
     if (start) {
-        compose_start(g, plan, plan->taker);
+        compose_start(g, plan, plan->target);
     } else {
-        add_verify(g, plan, plan->taker);
+        add_verify(g, plan, plan->target);
     }
 }
 
@@ -116,12 +116,12 @@ void compose_undo(struct group *g, struct group_plan *plan)
 
         if (step->kind == GROUP_STEP_START && step->attempt > 0 &&
             g->rules.list[GROUP_LIST_START].action[step->action].has_undo) {
-            compose_step(g, plan, GROUP_STEP_UNDO, plan->taker, step->action);
+            compose_step(g, plan, GROUP_STEP_UNDO, plan->target, step->action);
         }
     }
-    compose_stop(g, plan, plan->taker);
+    compose_stop(g, plan, plan->target);
     if (g->peers != NULL) {
-        compose_step(g, plan, GROUP_STEP_RELEASE, plan->taker, 0);
+        compose_step(g, plan, GROUP_STEP_RELEASE, plan->target, 0);
     }
 }
 
@@ -137,7 +137,7 @@ struct group_plan *compose_open(
     plan->id = id;
     plan->epoch = g->epoch;
     plan->from = plan_is_handover(kind) ? g->holder : GROUP_NOBODY;
-    plan->taker = node;
+    plan->target = node;
     plan->began_ms = g->now_ms;
     SET_TEXT(plan->why, why);
     return plan;
@@ -149,9 +149,9 @@ void compose_record(struct group *g, struct group_effects *fx, const struct grou
 
     record->plan_id = plan->id;
     record->plan_kind = (int)plan->kind;
-    record->node = plan->taker;
+    record->node = plan->target;
     record->from = plan->from;
-    record->to = plan->taker;
+    record->to = plan->target;
     SET_TEXT(record->name, group_plan_name(plan->kind));
 }
 
@@ -169,7 +169,7 @@ void compose_announce(
         notice = GROUP_NOTICE_FAILBACK;
     }
     effects_notice(
-        fx, notice, plan->taker, "%s begins: %s → %s: %s", group_plan_name(plan->kind),
+        fx, notice, plan->target, "%s begins: %s → %s: %s", group_plan_name(plan->kind),
         plan_is_handover(plan->kind) ? group_node_name(g, plan->from) : "here",
-        group_node_name(g, plan->taker), plan->why);
+        group_node_name(g, plan->target), plan->why);
 }

@@ -155,18 +155,18 @@ void decide_move(struct group *g, struct group_effects *fx, struct group_plan *p
     bool room = compose_has_room(g, plan);
 
     plan->row = row;
-    if (room && row->order == DECISION_STOP && plan->granted && node == plan->taker) {
+    if (room && row->order == DECISION_STOP && plan->granted && node == plan->target) {
         compose_undo(g, plan);
     } else if (room && row->order == DECISION_STOP) {
         if (plan->n_steps == 0 && plan_is_planned(plan->kind)) {
-            compose_step(g, plan, GROUP_STEP_ASK, plan->taker, 0);
+            compose_step(g, plan, GROUP_STEP_ASK, plan->target, 0);
         }
         compose_stop(g, plan, node);
     } else if (room && row->order == DECISION_FENCE) {
         compose_fence(g, plan, node);
     } else if (
         room && (row->order == DECISION_START || row->order == DECISION_ADOPT) &&
-        node == plan->taker && !plan->granted) {
+        node == plan->target && !plan->granted) {
         if (g->shadow) {
             shadow_end(g, fx, plan, "nothing had to be stopped; the grant is left out");
             return;

@@ -172,7 +172,7 @@ static void describe(const struct group *g, int holder, int node, struct situati
 {
     const struct group_node *n = &g->node[node];
     bool ordered =
-        g->plan[0].by_operator && g->plan[0].taker == node && plan_is_handover(g->plan[0].kind);
+        g->plan[0].by_operator && g->plan[0].target == node && plan_is_handover(g->plan[0].kind);
 
     s->seen = facts_seen(g, node);
     s->out = is_out(g, holder, node);
@@ -207,10 +207,10 @@ void facts_gather(const struct group *g, struct situation *now)
     }
     now->recorded = now->holder != GROUP_NOBODY && g->peers == NULL && !g->node[now->holder].met;
     now->ordered = GROUP_NOBODY;
-    now->target = moves       ? plan->taker
+    now->target = moves       ? plan->target
                   : g->paused ? now->holder
                   : g->phase == GROUP_SETTLING && g->recorded.open.kind != GROUP_PLAN_NONE
-                      ? g->recorded.open.taker
+                      ? g->recorded.open.target
                       : GROUP_NOBODY;
     now->leaves = moves;
     now->stuck = facts_stuck(g);

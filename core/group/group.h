@@ -8,7 +8,7 @@
  *
  * The order of a handover: stop the old holder, confirm every other node out (by a
  * fresh look, or a fence that reports success), grant the baton with the next epoch,
- * start on the taker, verify through the floating address. Each step is in the journal
+ * start on the target, verify through the floating address. Each step is in the journal
  * before it runs and after it ended: a step waits in GROUP_STEP_RECORDING until
  * GROUP_EV_RECORDED has acknowledged its record.
  *

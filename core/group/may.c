@@ -35,12 +35,12 @@ enum baton_err may_move(const struct group *g, bool by_operator, struct baton_er
     if (plan->kind != GROUP_PLAN_NONE) {
         return baton_fail(
             error, BATON_REFUSED, "a %s %s %s is under way", group_plan_name(plan->kind),
-            plan->kind == GROUP_PLAN_REMEDY ? "of" : "to", group_node_name(g, plan->taker));
+            plan->kind == GROUP_PLAN_REMEDY ? "of" : "to", group_node_name(g, plan->target));
     }
     if (g->plan[1].kind != GROUP_PLAN_NONE) {
         return baton_fail(
             error, BATON_REFUSED, "%s is being stopped because it serves without the baton",
-            group_node_name(g, g->plan[1].taker));
+            group_node_name(g, g->plan[1].target));
     }
     return BATON_OK;
 }

@@ -9,11 +9,11 @@ bool node_in_plan(const struct group *g, int node)
 {
     const struct group_plan *plan = &g->plan[0];
 
-    if (plan->kind != GROUP_PLAN_NONE && (plan->from == node || plan->taker == node)) {
+    if (plan->kind != GROUP_PLAN_NONE && (plan->from == node || plan->target == node)) {
         return true;
     }
     plan = &g->plan[1];
-    return plan->kind != GROUP_PLAN_NONE && plan->taker == node;
+    return plan->kind != GROUP_PLAN_NONE && plan->target == node;
 }
 
 /* What C itself can vouch for. Facts that depend on the occasion (IDLE, HOLDER_GONE,
@@ -508,7 +508,7 @@ void node_follow(struct group *g, struct group_effects *fx, int node)
         return;
     }
     if ((plan_is_handover(plan->kind) || plan->kind == GROUP_PLAN_RESTORE) &&
-        (plan->from == node || plan->taker == node)) {
+        (plan->from == node || plan->target == node)) {
         return;
     }
     if (g->holder == node) {

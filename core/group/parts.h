@@ -201,7 +201,7 @@ void plan_close(
 bool plan_is_handover(enum group_plan_kind kind);
 bool plan_none(const struct group *g);
 bool plan_is_planned(enum group_plan_kind kind);
-int plan_not_out(const struct group *g, int taker);
+int plan_not_out(const struct group *g, int target);
 int plan_rival(const struct group *g, const struct group_plan *plan, int node);
 
 /* step.c */

@@ -36,7 +36,7 @@ enum baton_err peer_begin(
     /* It was given away when we stopped, or was about to be. Nobody knows what came of it. */
     if (recorded->known &&
         (!held || (recorded->open.kind != GROUP_PLAN_NONE && !recorded->open.granted &&
-                   recorded->open.taker != setup->self))) {
+                   recorded->open.target != setup->self))) {
         p->given_epoch = recorded->epoch;
     }
     return BATON_OK;
@@ -162,7 +162,7 @@ static void lease_gone(struct group *g)
         p->gone_epoch = p->epoch > p->gone_epoch ? p->epoch : p->gone_epoch;
         p->mine = false;
     }
-    if (plan->kind != GROUP_PLAN_NONE && plan->taker == p->self && plan->step < plan->n_steps &&
+    if (plan->kind != GROUP_PLAN_NONE && plan->target == p->self && plan->step < plan->n_steps &&
         plan->steps[plan->step].kind == GROUP_STEP_GRANT &&
         plan->steps[plan->step].status == GROUP_STEP_RUNNING) {
         p->void_plan = plan->id;
@@ -293,7 +293,7 @@ static enum baton_err take_promise(
             error, BATON_REFUSED, "%s %s", n->name,
             n->serving == GROUP_YES ? "serves" : "is not seen stopped");
     }
-    if (g->plan[0].kind != GROUP_PLAN_NONE && g->plan[0].taker == p->self &&
+    if (g->plan[0].kind != GROUP_PLAN_NONE && g->plan[0].target == p->self &&
         g->plan[0].kind != GROUP_PLAN_REMEDY) {
         return baton_fail(error, BATON_REFUSED, "%s is about to take the baton", n->name);
     }

@@ -168,7 +168,7 @@ static void describe_other(const struct group *g, int node, struct situation *no
         s->out = false;
         s->seen = true;
     } else if (now->holder == p->self) {
-        bool ordered = g->plan[0].by_operator && g->plan[0].taker == node;
+        bool ordered = g->plan[0].by_operator && g->plan[0].target == node;
 
         s->seen = p->alive[node];
         s->rests = p->rests[node] && !ordered;

@@ -24,7 +24,7 @@ static bool gives_away(const struct group *g)
     }
     return step->status == GROUP_STEP_RUNNING &&
            (step->kind == GROUP_STEP_RELEASE ||
-            (step->kind == GROUP_STEP_GRANT && plan->taker != g->peers->self));
+            (step->kind == GROUP_STEP_GRANT && plan->target != g->peers->self));
 }
 
 /* A handover needs the journal, and a stop that works. If the stop has failed, only a watchdog can

@@ -14,7 +14,7 @@ bool peer_asks(struct group *g, const struct group_plan *plan)
     if (g->epoch != plan->epoch || g->now_ms >= p->lease_ms) {
         return false;
     }
-    if (step->kind == GROUP_STEP_GRANT && plan->taker == p->self) {
+    if (step->kind == GROUP_STEP_GRANT && plan->target == p->self) {
         if (p->holder != GROUP_NOBODY || (peer_free_ms(g) > g->now_ms && g->holder != p->self)) {
             return false;
         }
@@ -37,7 +37,7 @@ static void passed_on(struct group *g, struct group_effects *fx, struct group_pl
     p->gone_epoch = plan->epoch;
     p->mine = false;
     p->vouched_ms = 0;
-    g->holder = plan->taker;
+    g->holder = plan->target;
     node_stepped_down(g, fx, p->self, FSM_RELEASED, "stopped, and the baton is passed on");
 }
 
@@ -46,14 +46,14 @@ static void passed_on(struct group *g, struct group_effects *fx, struct group_pl
 static bool granted(struct group *g, struct group_effects *fx, struct group_plan *plan)
 {
     struct group_peers *p = g->peers;
-    bool to_self = plan->taker == p->self;
+    bool to_self = plan->target == p->self;
     bool told = g->epoch > plan->epoch;
 
     if (p->void_plan == plan->id || g->epoch > plan->epoch + 1 ||
-        (told && p->holder != plan->taker)) {
+        (told && p->holder != plan->target)) {
         return false;
     }
-    p->holder = plan->taker;
+    p->holder = plan->target;
     p->epoch = plan->epoch + 1;
     p->passed = !to_self;
     p->how = plan->kind;
@@ -62,7 +62,7 @@ static bool granted(struct group *g, struct group_effects *fx, struct group_plan
     if (!told) {
         p->mine = to_self;
         peer_count_move(g, plan->kind, plan->by_operator);
-        peer_note_grant(g, fx, plan->epoch + 1, plan->taker, plan->why)->plan_id = plan->id;
+        peer_note_grant(g, fx, plan->epoch + 1, plan->target, plan->why)->plan_id = plan->id;
     }
     if (to_self) {
         peer_weigh(p);
@@ -98,7 +98,7 @@ static bool grant_ended(
     struct group *g, struct group_effects *fx, struct group_plan *plan, enum group_outcome outcome)
 {
     struct group_peers *p = g->peers;
-    bool to_self = plan->taker == p->self;
+    bool to_self = plan->target == p->self;
     int64_t refused_ms = p->let_be ? GROUP_TAKE_UP_MS : GROUP_REFUSED_MS;
 
     if (outcome == GROUP_OK) {
@@ -208,7 +208,7 @@ void peer_take_up(struct group *g, struct group_effects *fx, const char *why)
         return;
     }
     plan = compose_open(g, GROUP_PLAN_RESTORE, p->self, ++g->plan_id, why);
-    compose_step(g, plan, GROUP_STEP_GRANT, plan->taker, 0);
+    compose_step(g, plan, GROUP_STEP_GRANT, plan->target, 0);
     compose_record(g, fx, plan);
 }
 
@@ -217,6 +217,6 @@ void peer_begin_release(struct group *g, struct group_effects *fx, const char *w
 {
     struct group_plan *plan = compose_open(g, GROUP_PLAN_EVICT, g->peers->self, ++g->plan_id, why);
 
-    compose_step(g, plan, GROUP_STEP_RELEASE, plan->taker, 0);
+    compose_step(g, plan, GROUP_STEP_RELEASE, plan->target, 0);
     compose_record(g, fx, plan);
 }

@@ -11,8 +11,8 @@
  *   stop       [ask] stop… look
  *   fence      is it off already… (fence look)…
  *   start      grant start… verify…|look
- *   undo       undo… stop… look, on the taker, where the start has failed and another one is better
- * off
+ *   undo       undo… stop… look, on the target, where the start has failed and another one is
+ * better off
  */
 #include "parts.h"
 
@@ -35,13 +35,14 @@ bool plan_is_planned(enum group_plan_kind kind)
     return kind == GROUP_PLAN_FAILBACK || kind == GROUP_PLAN_MOVE;
 }
 
-/* The first node but `taker` that is not confirmed out. Among peers the others are by the store. */
-int plan_not_out(const struct group *g, int taker)
+/* The first node but `target` that is not confirmed out. Among peers the others are by the store.
+ */
+int plan_not_out(const struct group *g, int target)
 {
     int i;
 
     for (i = 0; i < g->n_nodes; i++) {
-        if (i != taker && !g->node[i].out && peer_is_self(g, i)) {
+        if (i != target && !g->node[i].out && peer_is_self(g, i)) {
             return i;
         }
     }
@@ -66,7 +67,7 @@ int plan_rival(const struct group *g, const struct group_plan *plan, int node)
     return GROUP_NOBODY;
 }
 
-/* Take the taker through its edge of the machine. In shadow it is only asked whether there
+/* Take the target through its edge of the machine. In shadow it is only asked whether there
  * is one: nothing will come of it. */
 static enum baton_err enter(
     struct group *g, struct group_effects *fx, enum group_plan_kind kind, int node, const char *why,
@@ -93,7 +94,7 @@ static bool is_fenced_first(const struct group *g, int node)
            (!facts_seen(g, node) || node == facts_stuck(g));
 }
 
-/* Begin a plan. A handover takes the taker through its edge of the machine first; where
+/* Begin a plan. A handover takes the target through its edge of the machine first; where
  * the machine refuses, nothing has begun. `action` is the remedy's, else 0. `row` has given the
  * order; NULL: the table is asked later, or not at all. */
 enum baton_err plan_begin(
@@ -133,22 +134,22 @@ enum baton_err plan_begin(
  * they are safe to run twice. */
 void plan_resume(struct group *g, struct group_effects *fx)
 {
-    int taker = g->recorded.holder;
+    int target = g->recorded.holder;
     enum group_plan_kind kind = (enum group_plan_kind)g->recorded.open.kind;
     struct group_plan *plan;
 
     g->recorded.open.kind = GROUP_PLAN_NONE;
-    g->holder = taker;
-    g->node[taker].out = false;
+    g->holder = target;
+    g->node[target].out = false;
     node_transit(
-        g, fx, taker, FSM_RESUMED, kind == GROUP_PLAN_FAILBACK ? FSM_PLANNED_BACK : 0,
+        g, fx, target, FSM_RESUMED, kind == GROUP_PLAN_FAILBACK ? FSM_PLANNED_BACK : 0,
         "interrupted by a restart after the grant: it goes on", NULL);
     plan = compose_open(
-        g, kind, taker, g->recorded.open.id,
+        g, kind, target, g->recorded.open.id,
         "interrupted by a restart after the grant: it goes on");
     plan->from = GROUP_NOBODY;
     plan->granted = true;
-    compose_start(g, plan, taker);
+    compose_start(g, plan, target);
     effects_record(g, fx, GROUP_REC_NOTE, plan->why)->plan_id = plan->id;
     compose_announce(g, fx, plan);
 }
@@ -161,7 +162,7 @@ void plan_close(
 
     record->plan_id = plan->id;
     record->plan_kind = (int)plan->kind;
-    record->node = plan->taker;
+    record->node = plan->target;
     record->outcome = (int)outcome;
     SET_TEXT(record->name, group_plan_name(plan->kind));
     plan->kind = GROUP_PLAN_NONE;
@@ -171,7 +172,7 @@ void plan_close(
 void plan_abandon(
     struct group *g, struct group_effects *fx, struct group_plan *plan, const char *why)
 {
-    bool taking = plan_is_handover(plan->kind) && peer_is_self(g, plan->taker);
+    bool taking = plan_is_handover(plan->kind) && peer_is_self(g, plan->target);
 
     if (plan->kind == GROUP_PLAN_NONE) {
         return;
@@ -179,53 +180,53 @@ void plan_abandon(
     step_abandon(g, fx, plan, why);
     plan_close(g, fx, plan, GROUP_FAIL, why);
     if (taking && plan->granted && g->peers == NULL) {
-        node_release(g, fx, plan->taker, why);
+        node_release(g, fx, plan->target, why);
     }
     if (taking) {
-        node_transit(g, fx, plan->taker, plan->granted ? FSM_LOST : FSM_CANCELLED, 0, why, NULL);
+        node_transit(g, fx, plan->target, plan->granted ? FSM_LOST : FSM_CANCELLED, 0, why, NULL);
     }
 }
 
 static void completed(struct group *g, struct group_effects *fx, struct group_plan *plan)
 {
     enum group_plan_kind kind = plan->kind;
-    int taker = plan->taker;
+    int target = plan->target;
     bool taken_up = kind == GROUP_PLAN_RESTORE && plan->steps[0].kind == GROUP_STEP_GRANT;
-    bool was_fit = plan_is_handover(kind) && g->forced != taker;
+    bool was_fit = plan_is_handover(kind) && g->forced != target;
     char why[GROUP_TEXT_MAX];
 
     FORMAT_TEXT(
         why, "%s done in %lld ms", group_plan_name(kind), (long long)(g->now_ms - plan->began_ms));
     plan_close(g, fx, plan, GROUP_OK, why);
-    if (!peer_is_self(g, taker)) {
+    if (!peer_is_self(g, target)) {
         effects_notice(
-            fx, GROUP_NOTICE_LEASE, taker,
+            fx, GROUP_NOTICE_LEASE, target,
             "the baton is passed to %s, epoch %lld: its own Baton "
             "starts it there",
-            group_node_name(g, taker), (long long)g->epoch);
+            group_node_name(g, target), (long long)g->epoch);
         return;
     }
-    g->node[taker].must_stop = false;
-    g->node[taker].part_ms = 0;                                    /* it is looked at anew */
+    g->node[target].must_stop = false;
+    g->node[target].part_ms = 0;                                   /* it is looked at anew */
     if (kind == GROUP_PLAN_RESTORE || kind == GROUP_PLAN_REMEDY) { /* its probes say more */
-        g->node[taker].restore_owed = g->node[taker].incomplete = false;
+        g->node[target].restore_owed = g->node[target].incomplete = false;
     }
     if (kind != GROUP_PLAN_EVICT) {
         node_forget_starting(
-            g, taker, !plan_is_handover(kind) && !taken_up, was_fit ? plan->began_ms : -1);
+            g, target, !plan_is_handover(kind) && !taken_up, was_fit ? plan->began_ms : -1);
     }
     if (plan_is_handover(kind)) {
-        node_transit(g, fx, taker, FSM_COMPLETED, FSM_VERIFIED, why, NULL);
+        node_transit(g, fx, target, FSM_COMPLETED, FSM_VERIFIED, why, NULL);
         effects_notice(
-            fx, GROUP_NOTICE_COMPLETED, taker, "%s to %s done in %lld ms, epoch %lld",
-            group_plan_name(kind), group_node_name(g, taker),
+            fx, GROUP_NOTICE_COMPLETED, target, "%s to %s done in %lld ms, epoch %lld",
+            group_plan_name(kind), group_node_name(g, target),
             (long long)(g->now_ms - plan->began_ms), (long long)g->epoch);
     } else if (!taken_up) {
         effects_notice(
-            fx, kind == GROUP_PLAN_EVICT ? GROUP_NOTICE_ROGUE : GROUP_NOTICE_REMEDY, taker,
-            "%s: %s", group_node_name(g, taker), why);
+            fx, kind == GROUP_PLAN_EVICT ? GROUP_NOTICE_ROGUE : GROUP_NOTICE_REMEDY, target,
+            "%s: %s", group_node_name(g, target), why);
     }
-    effects_look(fx, taker);
+    effects_look(fx, target);
 }
 
 /* Did this plan ask the holder that still is the holder to stop; `done`: and did a part of it? */
@@ -249,7 +250,7 @@ void plan_cancelled(
     struct group *g, struct group_effects *fx, struct group_plan *plan, const char *why)
 {
     enum group_plan_kind kind = plan->kind;
-    int taker = plan->taker;
+    int target = plan->target;
 
     if (g->shadow) {
         shadow_end(g, fx, plan, "%s", why);
@@ -265,12 +266,12 @@ void plan_cancelled(
         g->node[g->holder].dropped = !facts_seen(g, g->holder);
     }
     plan_close(g, fx, plan, GROUP_FAIL, why);
-    if (peer_is_self(g, taker)) {
-        node_transit(g, fx, taker, FSM_CANCELLED, 0, why, NULL);
+    if (peer_is_self(g, target)) {
+        node_transit(g, fx, target, FSM_CANCELLED, 0, why, NULL);
     }
     effects_notice(
-        fx, GROUP_NOTICE_CANCELLED, taker, "%s to %s cancelled: %s", group_plan_name(kind),
-        group_node_name(g, taker), why);
+        fx, GROUP_NOTICE_CANCELLED, target, "%s to %s cancelled: %s", group_plan_name(kind),
+        group_node_name(g, target), why);
     if (plan_is_planned(kind)) {
         g->rest_until_ms = g->now_ms + GROUP_REST_MS;
     }
@@ -281,29 +282,29 @@ void plan_failed(struct group *g, struct group_effects *fx, struct group_plan *p
 {
     enum group_plan_kind kind = plan->kind;
     bool undone = plan->undoing;
-    int taker = plan->taker;
+    int target = plan->target;
     char why[GROUP_TEXT_MAX];
 
     SET_TEXT(why, plan->why); /* what failed; see plan_step_failed */
-    if (g->node[taker].out) {
+    if (g->node[target].out) {
         if (g->peers == NULL) {
             struct group_record *record = effects_record(g, fx, GROUP_REC_RELEASE, why);
 
-            record->node = taker;
+            record->node = target;
             record->plan_id = plan->id;
         }
         g->holder = GROUP_NOBODY;
-        node_new_role(g, taker);
+        node_new_role(g, target);
     }
     plan_close(g, fx, plan, GROUP_FAIL, why);
-    node_transit(g, fx, taker, FSM_FAILED, 0, why, NULL);
+    node_transit(g, fx, target, FSM_FAILED, 0, why, NULL);
     if (plan_is_planned(kind)) {
         g->rest_until_ms = g->now_ms + GROUP_REST_MS;
     }
     effects_notice(
-        fx, GROUP_NOTICE_FAILED, taker, "%s to %s failed%s%s: %s", group_plan_name(kind),
-        group_node_name(g, taker), undone ? " and is undone" : "",
-        undone && g->holder == taker ? ", but can't be confirmed out: it keeps the baton" : "",
+        fx, GROUP_NOTICE_FAILED, target, "%s to %s failed%s%s: %s", group_plan_name(kind),
+        group_node_name(g, target), undone ? " and is undone" : "",
+        undone && g->holder == target ? ", but can't be confirmed out: it keeps the baton" : "",
         why);
 }
 
@@ -339,8 +340,8 @@ static bool is_called_off(const struct group *g, const struct group_plan *plan)
 static void restore_failed(
     struct group *g, struct group_effects *fx, struct group_plan *plan, const char *why)
 {
-    effects_notice(fx, GROUP_NOTICE_REMEDY, plan->taker, "restore failed: %s", why);
-    node_start_failed(g, plan->taker);
+    effects_notice(fx, GROUP_NOTICE_REMEDY, plan->target, "restore failed: %s", why);
+    node_start_failed(g, plan->target);
     plan_close(g, fx, plan, GROUP_FAIL, why);
 }
 
@@ -351,15 +352,15 @@ static void start_failed(
 {
     const struct group_step_state *step = &plan->steps[plan->step];
 
-    g->node[plan->taker].must_stop = true;
-    g->node[plan->taker].incomplete = step->kind == GROUP_STEP_START;
+    g->node[plan->target].must_stop = true;
+    g->node[plan->target].incomplete = step->kind == GROUP_STEP_START;
     if (!plan->granted) {
         restore_failed(g, fx, plan, why);
         return;
     }
     SET_TEXT(plan->why, why);
-    node_start_failed(g, plan->taker);
-    node_looked(g, plan->taker, step->unasked ? GROUP_UNSURE : GROUP_NO, g->now_ms, step->detail);
+    node_start_failed(g, plan->target);
+    node_looked(g, plan->target, step->unasked ? GROUP_UNSURE : GROUP_NO, g->now_ms, step->detail);
     plan->n_steps = plan->step + 1;
     plan->step++;
 }
@@ -394,8 +395,8 @@ void plan_step_failed(struct group *g, struct group_effects *fx, struct group_pl
         start_failed(g, fx, plan, why);
         return;
     case GROUP_STEP_REMEDY:
-        g->node[plan->taker].must_stop = true;
-        effects_notice(fx, GROUP_NOTICE_REMEDY, plan->taker, "remedy failed: %s", why);
+        g->node[plan->target].must_stop = true;
+        effects_notice(fx, GROUP_NOTICE_REMEDY, plan->target, "remedy failed: %s", why);
         plan_close(g, fx, plan, GROUP_FAIL, why);
         return;
     case GROUP_STEP_LOOK:
@@ -426,7 +427,7 @@ void plan_step_failed(struct group *g, struct group_effects *fx, struct group_pl
 /* All steps of an eviction are over: is it out? */
 static void evicted(struct group *g, struct group_effects *fx, struct group_plan *plan)
 {
-    int node = plan->taker;
+    int node = plan->target;
 
     if (plan->steps[0].kind == GROUP_STEP_RELEASE) {
         plan_close(g, fx, plan, GROUP_OK, plan->why);

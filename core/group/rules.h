@@ -122,7 +122,7 @@ struct group_drills {
 struct group_open_move {
     int kind; /* enum group_plan_kind; 0: there is none */
     int64_t id;
-    int taker;
+    int target;
     bool granted;
 };
 

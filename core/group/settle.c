@@ -110,7 +110,7 @@ void settle_close_move(struct group *g, struct group_effects *fx, const char *wh
     record->outcome = GROUP_FAIL;
     open->kind = GROUP_PLAN_NONE;
     if (g->peers == NULL) { /* among peers it may have been completed by another one */
-        effects_notice(fx, GROUP_NOTICE_CANCELLED, open->taker, "%s", why);
+        effects_notice(fx, GROUP_NOTICE_CANCELLED, open->target, "%s", why);
     }
 }
 

@@ -19,7 +19,7 @@
 void shadow_begin(struct group *g)
 {
     g->would = memory_zeroed(1, sizeof *g->would);
-    g->would->holder = g->would->from = g->would->taker = GROUP_NOBODY;
+    g->would->holder = g->would->from = g->would->target = GROUP_NOBODY;
 }
 
 /* A start is a failover from nobody, told again under the other name by the policy. */
@@ -87,7 +87,7 @@ bool shadow_told(const struct group *g, enum group_plan_kind kind, int node, int
 
 static void mark_told(struct group *g, const struct group_plan *plan)
 {
-    struct group_node *n = &g->node[plan->taker];
+    struct group_node *n = &g->node[plan->target];
 
     if (plan->kind == GROUP_PLAN_REMEDY) {
         n->would_remedies |= 1u << (unsigned)plan->steps[0].action;
@@ -98,28 +98,28 @@ static void mark_told(struct group *g, const struct group_plan *plan)
 
 static void put_into_words(const struct group *g, const struct group_plan *plan, char *to)
 {
-    const char *taker = group_node_name(g, plan->taker);
+    const char *target = group_node_name(g, plan->target);
     char what[GROUP_TEXT_MAX];
 
     switch (plan->kind) {
     case GROUP_PLAN_REMEDY:
         FORMAT_TEXT(
-            what, "tried %s on %s", g->rules.remedy[plan->steps[0].action].action.name, taker);
+            what, "tried %s on %s", g->rules.remedy[plan->steps[0].action].action.name, target);
         break;
     case GROUP_PLAN_RESTORE:
-        FORMAT_TEXT(what, "started it again on %s", taker);
+        FORMAT_TEXT(what, "started it again on %s", target);
         break;
     case GROUP_PLAN_EVICT:
-        FORMAT_TEXT(what, "stopped it on %s", taker);
+        FORMAT_TEXT(what, "stopped it on %s", target);
         break;
     default:
         if (plan->from == GROUP_NOBODY) {
-            FORMAT_TEXT(what, "started it on %s, epoch %lld", taker, (long long)g->epoch + 1);
+            FORMAT_TEXT(what, "started it on %s, epoch %lld", target, (long long)g->epoch + 1);
         } else {
             FORMAT_TEXT(
                 what, "failed %s from %s to %s, epoch %lld",
                 plan->kind == GROUP_PLAN_FAILBACK ? "back" : "over", group_node_name(g, plan->from),
-                taker, (long long)g->epoch + 1);
+                target, (long long)g->epoch + 1);
         }
     }
     effects_text(to, GROUP_TEXT_MAX, "would have %s: %s", what, plan->why);
@@ -134,7 +134,7 @@ void shadow_end(
 
     would->kind = plan->kind;
     would->from = plan->from;
-    would->taker = plan->taker;
+    would->target = plan->target;
     would->at_ms = plan->began_ms;
     SET_TEXT(would->why, plan->why);
     va_start(args, format);
@@ -143,7 +143,7 @@ void shadow_end(
     put_into_words(g, plan, would->text);
     mark_told(g, plan);
     plan_close(g, fx, plan, GROUP_UNKNOWN, would->text);
-    effects_notice(fx, GROUP_NOTICE_SHADOWED, would->taker, "%s", would->text);
+    effects_notice(fx, GROUP_NOTICE_SHADOWED, would->target, "%s", would->text);
 }
 
 /* Its current step has failed: is what follows still worth looking at? */

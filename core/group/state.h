@@ -130,8 +130,8 @@ struct group_step_state {
 struct group_plan {
     enum group_plan_kind kind; /* GROUP_PLAN_NONE: this slot is free */
     int64_t id;
-    int64_t epoch;   /* under which its steps run; the next one after the grant */
-    int from, taker; /* GROUP_NOBODY where there is none */
+    int64_t epoch;    /* under which its steps run; the next one after the grant */
+    int from, target; /* GROUP_NOBODY where there is none */
     bool granted, undoing;
     bool by_operator;
     int step, n_steps;              /* current, count */
@@ -185,7 +185,7 @@ struct group_alerts {
 /* What a group in shadow would have done last. */
 struct group_would {
     enum group_plan_kind kind; /* GROUP_PLAN_NONE: nothing yet */
-    int from, taker;           /* GROUP_NOBODY where there is none */
+    int from, target;          /* GROUP_NOBODY where there is none */
     int64_t at_ms;             /* when it was decided */
     char why[GROUP_TEXT_MAX];
     char text[GROUP_TEXT_MAX]; /* "would have failed over from server01 to server02, …" */

@@ -105,7 +105,7 @@ static void begin_recording(struct group *g, struct group_effects *fx, struct gr
         record->plan_id = plan->id;
         /* An operator's failover is none of the policy's. */
         record->plan_kind = (int)(plan->by_operator ? GROUP_PLAN_MOVE : plan->kind);
-        record->node = plan->taker;
+        record->node = plan->target;
         record->row = step->row->id;
         marks_sign(g, record);
         record_start(g, fx, plan);
@@ -119,7 +119,7 @@ static void begin_recording(struct group *g, struct group_effects *fx, struct gr
     step->record_seq = g->seq;
 }
 
-/* The record of the grant is durable: from here on the taker holds the baton. */
+/* The record of the grant is durable: from here on the target holds the baton. */
 static void granted(struct group *g, struct group_effects *fx, struct group_plan *plan)
 {
     int from = g->holder;
@@ -130,13 +130,13 @@ static void granted(struct group *g, struct group_effects *fx, struct group_plan
     plan->granted = true;
     if (plan->kind == GROUP_PLAN_FAILOVER && !plan->by_operator) {
         hold_count_move(g);
-        if (from != GROUP_NOBODY && from != plan->taker) {
+        if (from != GROUP_NOBODY && from != plan->target) {
             g->node[from].given_up = true;
         }
     }
-    node_granted(g, plan->taker);
-    g->node[plan->taker].met = true;
-    if (from != GROUP_NOBODY && from != plan->taker) {
+    node_granted(g, plan->target);
+    g->node[plan->target].met = true;
+    if (from != GROUP_NOBODY && from != plan->target) {
         bool out = g->node[from].out;
 
         node_stepped_down(

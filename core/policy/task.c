@@ -495,7 +495,7 @@ static bool is_ordered(const struct policy *policy, enum policy_entry entry, int
     for (int i = 0; i < GROUP_PLANS; i++) {
         const struct group_plan *plan = &group->plan[i];
 
-        if (plan->kind != GROUP_PLAN_NONE && (plan->from == node || plan->taker == node)) {
+        if (plan->kind != GROUP_PLAN_NONE && (plan->from == node || plan->target == node)) {
             return false;
         }
     }

@@ -24,7 +24,7 @@ static json_t *open_json(const struct group_open_move *open, const struct pool_g
     }
     return json_pack(
         "[{s:I, s:s, s:o, s:b}]", "id", (json_int_t)open->id, "kind",
-        group_plan_name((enum group_plan_kind)open->kind), "taker", node_json(group, open->taker),
+        group_plan_name((enum group_plan_kind)open->kind), "taker", node_json(group, open->target),
         "granted", (int)open->granted);
 }
 

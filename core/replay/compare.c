@@ -27,7 +27,7 @@ static bool like(const struct replay_decision *a, const struct replay_decision *
     for (i = 0; i < 2; i++) { /* a start is a failover from nobody */
         kind[i] = kind[i] == GROUP_PLAN_START ? GROUP_PLAN_FAILOVER : kind[i];
     }
-    return kind[0] == kind[1] && a->taker == b->taker;
+    return kind[0] == kind[1] && a->target == b->target;
 }
 
 static int64_t apart_ms(const struct replay_decision *a, const struct replay_decision *b)

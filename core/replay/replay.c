@@ -24,7 +24,7 @@ static void take_decision(struct replay *r, const struct group *group)
     d->wall_ms = would->at_ms;
     d->kind = would->kind;
     d->from = would->from;
-    d->taker = would->taker;
+    d->target = would->target;
     memcpy(d->why, would->why, sizeof d->why);
     memcpy(d->other, r->then.paused[0] != '\0' ? r->then.paused : r->then.hold, sizeof d->other);
 }
@@ -320,7 +320,7 @@ static void ask_new(const struct replay *r, struct replay_decision *d)
     int i, n = controller_why(r->controller, why, WHY_MAX);
 
     for (i = 0; i < n && i < WHY_MAX; i++) {
-        if (why[i].node == d->taker && why[i].to == to) {
+        if (why[i].node == d->target && why[i].to == to) {
             snprintf(
                 d->other, sizeof d->other, "%s%s%s", why[i].why,
                 why[i].legal[0] != '\0' ? "; " : "", why[i].legal);
@@ -359,7 +359,7 @@ static void old_decided(struct replay *r, const struct replay_record *record)
     d->wall_ms = record->wall_ms;
     d->kind = kind;
     d->from = record->from;
-    d->taker = record->node;
+    d->target = record->node;
     d->by_operator = kind == GROUP_PLAN_MOVE;
     snprintf(d->why, sizeof d->why, "%s", record->text);
     if (moves(kind)) {
@@ -427,15 +427,15 @@ static void follow_look(struct replay *r, int node, enum group_answer serving)
     feed_look(r, node);
 }
 
-/* The old one knew who serves when its move was done, and went on from there at once. The taker
+/* The old one knew who serves when its move was done, and went on from there at once. The target
  * comes first: there is no moment at which nobody serves. */
-static void follow_move(struct replay *r, int taker)
+static void follow_move(struct replay *r, int target)
 {
     int i;
 
-    follow_look(r, taker, GROUP_YES);
+    follow_look(r, target, GROUP_YES);
     for (i = 0; i < r->setup.n_nodes; i++) {
-        if (i != taker && r->look[i].serving == GROUP_YES) {
+        if (i != target && r->look[i].serving == GROUP_YES) {
             follow_look(r, i, GROUP_NO);
         }
     }

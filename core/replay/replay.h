@@ -66,7 +66,7 @@ enum baton_err replay_observed(
 struct replay_record {
     int64_t wall_ms;
     const char *kind, *plan_kind; /* group_record_name, group_plan_name; never NULL */
-    int node, from;               /* or GROUP_NOBODY; PLAN_BEGIN: taker, and from whom */
+    int node, from;               /* or GROUP_NOBODY; PLAN_BEGIN: target, and from whom */
     bool done;                    /* PLAN_END: well */
     const char *text;
     const char *name; /* of a note, which may be that of an alarm; NULL: none */
@@ -84,7 +84,7 @@ enum baton_err replay_end(struct replay *replay, struct baton_error *error);
 struct replay_decision {
     int64_t wall_ms;
     enum group_plan_kind kind;
-    int from, taker; /* GROUP_NOBODY where there is none */
+    int from, target; /* GROUP_NOBODY where there is none */
     bool by_operator;
     int64_t order; /* among those of one moment */
     char why[GROUP_TEXT_MAX];

@@ -90,7 +90,7 @@ void ask_begins(struct run *run, const struct sim_told *told)
     slot = &run->asking->asked[run->asking->n_asked++];
     memset(slot, 0, sizeof *slot);
     slot->request = told->request;
-    slot->seat = seat_at(run, told->place);
+    slot->instance = instance_at(run, told->place);
     slot->node = told->node;
     slot->entry = -1;
     slot->kind = ask_changes(asked)          ? RUN_COMMAND
@@ -183,7 +183,7 @@ void ask_ends(struct run *run, const struct sim_told *told)
 
     for (i = 0; i < run->asking->n_asked; i++) {
         if (run->asking->asked[i].request == told->request &&
-            run->asking->asked[i].seat == seat_at(run, told->place)) {
+            run->asking->asked[i].instance == instance_at(run, told->place)) {
             if (run->asking->asked[i].kind == RUN_QUESTION) {
                 question_ends(run, &run->asking->asked[i], told);
             } else {
@@ -212,13 +212,13 @@ bool ask_changing(const struct run *run, int node, const char *thing)
     return false;
 }
 
-/* Nothing is answered any more to the Baton of this seat; -1: to anybody. */
-void ask_forget(struct run *run, int seat)
+/* Nothing is answered any more to the Baton of this instance; -1: to anybody. */
+void ask_forget(struct run *run, int instance)
 {
     int i;
 
     for (i = run->asking != NULL ? run->asking->n_asked - 1 : -1; i >= 0; i--) {
-        if (seat < 0 || run->asking->asked[i].seat == seat) {
+        if (instance < 0 || run->asking->asked[i].instance == instance) {
             forget(run, i);
         }
     }

@@ -91,7 +91,7 @@ static uint64_t mix_plan(uint64_t hash, const struct group_plan *plan)
     if (plan->kind == GROUP_PLAN_NONE) {
         return hash;
     }
-    hash = mix(hash, (uint64_t)(plan->from + 1) << 8 | (uint64_t)(plan->taker + 1));
+    hash = mix(hash, (uint64_t)(plan->from + 1) << 8 | (uint64_t)(plan->target + 1));
     hash =
         mix(hash, (uint64_t)plan->granted | (uint64_t)plan->undoing << 1 |
                       (uint64_t)plan->by_operator << 2 | (uint64_t)plan->step << 3 |
@@ -158,19 +158,19 @@ static uint64_t mix_memory(uint64_t hash, const struct group_memory *memory)
 {
     hash = mix(hash, (uint64_t)(memory->holder + 1) << 8 | memory->paused);
     return mix(
-        hash, (uint64_t)memory->open.kind << 16 | (uint64_t)(memory->open.taker + 1) << 8 |
+        hash, (uint64_t)memory->open.kind << 16 | (uint64_t)(memory->open.target + 1) << 8 |
                   memory->open.granted);
 }
 
-static uint64_t mix_seat(uint64_t hash, const struct run *run, int index)
+static uint64_t mix_instance(uint64_t hash, const struct run *run, int index)
 {
-    const struct run_seat *seat = &run->seat[index];
-    int64_t now_ms = world_now_ms(sim_door(run->sim, seat->place));
+    const struct run_instance *instance = &run->instance[index];
+    int64_t now_ms = world_now_ms(sim_door(run->sim, instance->place));
 
-    hash = mix(hash, (uint64_t)(seat->controller != NULL) << 1 | seat->home_down);
-    hash = mix_memory(hash, &seat->memory);
-    if (seat->controller != NULL) {
-        const struct group *g = controller_group(seat->controller);
+    hash = mix(hash, (uint64_t)(instance->controller != NULL) << 1 | instance->home_down);
+    hash = mix_memory(hash, &instance->memory);
+    if (instance->controller != NULL) {
+        const struct group *g = controller_group(instance->controller);
 
         hash = mix_group(hash, g, now_ms);
         hash = g->peers != NULL ? mix_peers(hash, g, now_ms) : hash;
@@ -183,8 +183,8 @@ uint64_t run_digest(const struct run *run)
     uint64_t hash = sim_digest(run->sim);
     int i;
 
-    for (i = 0; i < run->n_seats; i++) {
-        hash = mix_seat(hash, run, i);
+    for (i = 0; i < run->n_instances; i++) {
+        hash = mix_instance(hash, run, i);
     }
     hash = mix(hash, (uint64_t)run->next_at);
     for (i = 0; i < run->n_pending; i++) {

@@ -125,7 +125,7 @@ void environment_open(lua_State *L)
     lua_newtable(L);
     open_libraries(L, lua_gettop(L));
     words_open(L);
-    deed_open(L);
+    actions_open(L);
     expect_open(L);
     lua_newtable(L);
     lua_pushcfunction(L, no_word);

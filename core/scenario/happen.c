@@ -88,16 +88,16 @@ void happen_step(struct run *run, const char *name, int node, bool begins)
 }
 
 /* The time after a kill is over; where the machine is off, it is started with that. */
-static enum baton_err start_again(struct run *run, int seat, struct baton_error *error)
+static enum baton_err start_again(struct run *run, int instance, struct baton_error *error)
 {
-    if (run->seat[seat].controller != NULL) {
+    if (run->instance[instance].controller != NULL) {
         return BATON_OK;
     }
-    if (seat_is_off(run, seat)) {
-        run->seat[seat].home_down = true;
+    if (instance_is_off(run, instance)) {
+        run->instance[instance].home_down = true;
         return BATON_OK;
     }
-    return seat_start(run, seat, error);
+    return instance_start(run, instance, error);
 }
 
 enum baton_err happen_next(struct run *run, struct baton_error *error)
@@ -119,7 +119,7 @@ enum baton_err happen_next(struct run *run, struct baton_error *error)
     if (event < 0) {
         return start_again(run, -1 - event, error);
     }
-    err = run_do(run, &run->scenario->event[event].deed, &inner);
+    err = run_do(run, &run->scenario->event[event].action, &inner);
     if (err != BATON_OK) {
         return baton_fail(
             error, err, "%s:%d: %.900s", run->scenario->file, run->scenario->event[event].line,
@@ -133,13 +133,13 @@ enum baton_err happen_next(struct run *run, struct baton_error *error)
 /* Another machine takes a restart of the daemon. Among peers it has an empty journal. */
 static enum baton_err restart_with_machine(struct run *run, int node, struct baton_error *error)
 {
-    int seat = seat_find(run, node);
+    int instance = instance_find(run, node);
 
-    seat_kill(run, seat, true);
+    instance_kill(run, instance, true);
     if (run_among_peers(run)) {
-        group_memory_init(&run->seat[seat].memory);
+        group_memory_init(&run->instance[instance].memory);
     }
-    return start_again(run, seat, error);
+    return start_again(run, instance, error);
 }
 
 static enum baton_err do_fault(
@@ -154,92 +154,93 @@ static enum baton_err do_fault(
         err = restart_with_machine(run, fault->place - SIM_NODE, error);
     }
     if (err == BATON_OK) {
-        err = seat_follow_machines(run, error);
+        err = instance_follow_machines(run, error);
     }
     return err;
 }
 
-static void do_kill(struct run *run, const struct scenario_deed *deed)
+static void do_kill(struct run *run, const struct scenario_action *action)
 {
-    int seat = seat_find(run, deed->at);
+    int instance = instance_find(run, action->at);
     struct run_entry entry = {
-        .kind = RUN_DAEMON, .node = run->seat[seat].node, .level = WORLD_WARNING};
+        .kind = RUN_DAEMON, .node = run->instance[instance].node, .level = WORLD_WARNING};
     char text[SCENARIO_TIME_MAX], who[GROUP_TEXT_MAX];
 
-    seat_words(run, seat, who, sizeof who);
-    if (run->seat[seat].controller == NULL) {
+    instance_words(run, instance, who, sizeof who);
+    if (run->instance[instance].controller == NULL) {
         told_line(run, &entry, "%s is down already", who);
         return;
     }
-    if (deed->restart_ms >= 0) {
+    if (action->restart_ms >= 0) {
         told_line(
             run, &entry, "%s is killed, and starts again after %s", who,
-            scenario_time(deed->restart_ms, text));
-        happen_later(run, run->sim->now_ms + deed->restart_ms, -1 - seat);
+            scenario_time(action->restart_ms, text));
+        happen_later(run, run->sim->now_ms + action->restart_ms, -1 - instance);
     } else {
         told_line(run, &entry, "%s is killed", who);
     }
-    seat_kill(run, seat, deed->keep_records);
+    instance_kill(run, instance, action->keep_records);
 }
 
 static enum baton_err do_start(
-    struct run *run, const struct scenario_deed *deed, struct baton_error *error)
+    struct run *run, const struct scenario_action *action, struct baton_error *error)
 {
-    int seat = seat_find(run, deed->at);
+    int instance = instance_find(run, action->at);
     struct run_entry entry = {
-        .kind = RUN_DAEMON, .node = run->seat[seat].node, .level = WORLD_WARNING};
+        .kind = RUN_DAEMON, .node = run->instance[instance].node, .level = WORLD_WARNING};
     char who[GROUP_TEXT_MAX];
 
-    seat_words(run, seat, who, sizeof who);
-    if (run->seat[seat].controller != NULL) {
+    instance_words(run, instance, who, sizeof who);
+    if (run->instance[instance].controller != NULL) {
         told_line(run, &entry, "%s runs already", who);
         return BATON_OK;
     }
-    if (seat_is_off(run, seat)) {
+    if (instance_is_off(run, instance)) {
         told_line(
             run, &entry, "%s can't start: %s is off", who,
-            run_node_name(run, run_among_peers(run) ? run->seat[seat].node : run->sim->home));
+            run_node_name(
+                run, run_among_peers(run) ? run->instance[instance].node : run->sim->home));
         return BATON_OK;
     }
-    return seat_start(run, seat, error);
+    return instance_start(run, instance, error);
 }
 
 static void print_command(
-    const struct run *run, const struct scenario_deed *deed, char *text, size_t size)
+    const struct run *run, const struct scenario_action *action, char *text, size_t size)
 {
-    bool on = deed->command != GROUP_CMD_FAILOVER;
+    bool on = action->command != GROUP_CMD_FAILOVER;
 
     snprintf(
-        text, size, "operator: %s%s%s%s%s%s%s", group_command_name(deed->command),
-        deed->node == GROUP_NOBODY ? ""
-        : on                       ? " "
-                                   : " to ",
-        deed->node == GROUP_NOBODY ? "" : run_node_name(run, deed->node),
-        deed->force ? ", forced" : "", deed->reason[0] != '\0' ? " (" : "", deed->reason,
-        deed->reason[0] != '\0' ? ")" : "");
+        text, size, "operator: %s%s%s%s%s%s%s", group_command_name(action->command),
+        action->node == GROUP_NOBODY ? ""
+        : on                         ? " "
+                                     : " to ",
+        action->node == GROUP_NOBODY ? "" : run_node_name(run, action->node),
+        action->force ? ", forced" : "", action->reason[0] != '\0' ? " (" : "", action->reason,
+        action->reason[0] != '\0' ? ")" : "");
 }
 
 /* Its line comes before what follows from it; whether it was refused is known after. */
-static void do_command(struct run *run, const struct scenario_deed *deed)
+static void do_command(struct run *run, const struct scenario_action *action)
 {
     struct run_entry entry = {
-        .kind = RUN_OPERATOR, .node = deed->node, .level = WORLD_INFO, .outcome = GROUP_OK};
+        .kind = RUN_OPERATOR, .node = action->node, .level = WORLD_INFO, .outcome = GROUP_OK};
     struct baton_error refused = {0};
     char text[GROUP_TEXT_MAX * 2], who[GROUP_TEXT_MAX];
-    int seat = seat_find(run, deed->at), line;
+    int instance = instance_find(run, action->at), line;
 
-    print_command(run, deed, text, sizeof text);
-    seat_words(run, seat, who, sizeof who);
-    entry.baton = run->seat[seat].node;
+    print_command(run, action, text, sizeof text);
+    instance_words(run, instance, who, sizeof who);
+    entry.baton = run->instance[instance].node;
     line = told_line(run, &entry, "%s", text);
-    if (run->seat[seat].controller == NULL) {
+    if (run->instance[instance].controller == NULL) {
         baton_fail(&refused, BATON_IO, "%s is down", who);
-    } else if (sim_hangs(run->sim, run->seat[seat].place)) {
+    } else if (sim_hangs(run->sim, run->instance[instance].place)) {
         baton_fail(&refused, BATON_IO, "%s does not answer", who);
     } else {
         controller_command(
-            run->seat[seat].controller, deed->command, deed->node, deed->force, "operator",
-            deed->reason[0] != '\0' ? deed->reason : NULL, &refused);
+            run->instance[instance].controller, action->command, action->node, action->force,
+            "operator", action->reason[0] != '\0' ? action->reason : NULL, &refused);
     }
     if (refused.code != BATON_OK) {
         told_more(run, line, GROUP_FAIL, "%s: refused: %.600s", text, refused.text);
@@ -247,65 +248,67 @@ static void do_command(struct run *run, const struct scenario_deed *deed)
 }
 
 /* What a monitoring system says; what came of it stands in the same line. */
-static void do_alert(struct run *run, const struct scenario_deed *deed)
+static void do_alert(struct run *run, const struct scenario_action *action)
 {
     struct run_entry entry = {
-        .kind = RUN_ALERT, .node = deed->node, .level = WORLD_INFO, .outcome = GROUP_OK};
+        .kind = RUN_ALERT, .node = action->node, .level = WORLD_INFO, .outcome = GROUP_OK};
     struct controller_alert alert = {
-        .down = deed->down,
-        .node = deed->node,
+        .down = action->down,
+        .node = action->node,
         .by = "monitoring",
-        .name = deed->name,
-        .text = deed->reason};
+        .name = action->name,
+        .text = action->reason};
     struct controller_alert_answer answer;
-    int seat = seat_find(run, deed->at), line;
+    int instance = instance_find(run, action->at), line;
     char text[GROUP_TEXT_MAX], who[GROUP_TEXT_MAX];
 
     snprintf(
         text, sizeof text, "monitoring: %s%s%s%.*s",
-        deed->node != GROUP_NOBODY ? run_node_name(run, deed->node) : "the service",
-        deed->down ? " is down" : ": all clear", deed->name[0] != '\0' ? ", " : "", GROUP_NAME_MAX,
-        deed->name);
-    seat_words(run, seat, who, sizeof who);
-    entry.baton = run->seat[seat].node;
+        action->node != GROUP_NOBODY ? run_node_name(run, action->node) : "the service",
+        action->down ? " is down" : ": all clear", action->name[0] != '\0' ? ", " : "",
+        GROUP_NAME_MAX, action->name);
+    instance_words(run, instance, who, sizeof who);
+    entry.baton = run->instance[instance].node;
     line = told_line(run, &entry, "%s", text);
-    if (run->seat[seat].controller == NULL || sim_hangs(run->sim, run->seat[seat].place)) {
+    if (run->instance[instance].controller == NULL ||
+        sim_hangs(run->sim, run->instance[instance].place)) {
         told_more(
             run, line, GROUP_FAIL, "%s: %s %s", text, who,
-            run->seat[seat].controller == NULL ? "is down" : "does not answer");
+            run->instance[instance].controller == NULL ? "is down" : "does not answer");
         return;
     }
-    if (deed->since_ms >= 0) {
-        struct world *world = sim_door(run->sim, run->seat[seat].place);
+    if (action->since_ms >= 0) {
+        struct world *world = sim_door(run->sim, run->instance[instance].place);
 
-        alert.since_ms = world->ops->wall_ms(world) - (run->sim->now_ms - deed->since_ms);
+        alert.since_ms = world->ops->wall_ms(world) - (run->sim->now_ms - action->since_ms);
     }
-    controller_alert(run->seat[seat].controller, &alert, &answer);
+    controller_alert(run->instance[instance].controller, &alert, &answer);
     told_more(
         run, line, answer.end == CONTROLLER_ALERT_REFUSED ? GROUP_FAIL : GROUP_OK, "%s: %s: %s",
         text, controller_alerted_name(answer.end), answer.text);
 }
 
-enum baton_err run_do(struct run *run, const struct scenario_deed *deed, struct baton_error *error)
+enum baton_err run_do(
+    struct run *run, const struct scenario_action *action, struct baton_error *error)
 {
     enum baton_err err = BATON_OK;
 
-    restless_stir(run);
-    switch (deed->kind) {
+    livelock_reset(run);
+    switch (action->kind) {
     case SCENARIO_FAULT:
-        err = do_fault(run, &deed->fault, error);
+        err = do_fault(run, &action->fault, error);
         break;
     case SCENARIO_KILL:
-        do_kill(run, deed);
+        do_kill(run, action);
         break;
     case SCENARIO_START:
-        err = do_start(run, deed, error);
+        err = do_start(run, action, error);
         break;
     case SCENARIO_COMMAND:
-        do_command(run, deed);
+        do_command(run, action);
         break;
     case SCENARIO_ALERT:
-        do_alert(run, deed);
+        do_alert(run, action);
         break;
     }
     run_look(run);

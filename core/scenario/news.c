@@ -33,7 +33,7 @@ static void news_step_begins(
     told_point(run, RUN_STEP, news->node, true, name);
     happen_step(run, name, news->node, true);
     if (news->effect->u.run.kind == GROUP_STEP_REMEDY && attempt <= 1) {
-        restless_remedy(run, controller_group(controller), plan);
+        livelock_remedy(run, controller_group(controller), plan);
     }
     if (news->effect->u.run.kind == GROUP_STEP_FENCE) {
         told_first(run, SCENARIO_NEVER_FENCE);
@@ -132,10 +132,10 @@ static void news_answer(struct run *run, const struct controller_news *news)
 
 void news_told(void *arg, const struct controller *controller, const struct controller_news *news)
 {
-    const struct run_seat *seat = arg;
-    struct run *run = seat->run;
+    const struct run_instance *instance = arg;
+    struct run *run = instance->run;
 
-    run->speaker = seat->node;
+    run->speaker = instance->node;
     switch (news->kind) {
     case CONTROLLER_STATUS:
         news_status(run, controller, news);

@@ -1,20 +1,20 @@
 /* What the files of core/scenario know of one another; nobody else includes it. For those
  * that read a scenario's file see words.h.
  *
- *   run.c       life of a run: the world, the Batons, the scenario's clock
- *   seat.c      the Batons: started, killed, down with their machine
- *   build.c     the world of a run
- *   happen.c    deeds done: faults, kills, commands; steps that are waited for
- *   told.c      what the world says: points, counts, lines of the timeline
- *   news.c      … and the controller
- *   timeline.c  entries, spans and the pool of their texts
- *   ask.c       requests in the timeline
- *   command.c   a request as it would be typed
- *   check.c     what a scenario expects, watched while the run goes on
- *   restless.c  does the policy come to rest?
- *   still.c     why nothing moves while nobody serves
- *   verdict.c   what was expected, said in words when it is over
- *   digest.c    a hash of all that decides how it goes on
+ *   run.c      life of a run: the world, the Batons, the scenario's clock
+ *   instance.c the Batons: started, killed, down with their machine
+ *   build.c    the world of a run
+ *   happen.c   actions done: faults, kills, commands; steps that are waited for
+ *   told.c     what the world says: points, counts, lines of the timeline
+ *   news.c     … and the controller
+ *   timeline.c entries, spans and the pool of their texts
+ *   ask.c      requests in the timeline
+ *   command.c  a request as it would be typed
+ *   check.c    what a scenario expects, watched while the run goes on
+ *   livelock.c does the policy come to rest?
+ *   still.c    why nothing moves while nobody serves
+ *   verdict.c  what was expected, said in words when it is over
+ *   digest.c   a hash of all that decides how it goes on
  */
 #ifndef BATON_SCENARIO_PARTS_H
 #define BATON_SCENARIO_PARTS_H
@@ -22,7 +22,7 @@
 #include "group/memory.h"
 #include "scenario/run.h"
 
-#define RUN_PENDING_MAX 64  /* deeds that wait for their time: after a step, restarts */
+#define RUN_PENDING_MAX 64  /* actions that wait for their time: after a step, restarts */
 #define RUN_ASKED_MAX   64  /* requests under way that the timeline tells of */
 #define RUN_ANSWERS_MAX 128 /* questions whose last answer is remembered */
 #define STILL_TOLD_MAX  32  /* reasons why nothing moves, for one outage */
@@ -32,14 +32,14 @@
 
 struct moment {
     int n_nodes;
-    unsigned up; /* set of seats whose Baton runs; while it is down no node is in any state, among
-                    peers its own */
+    unsigned up; /* set of instances whose Baton runs; while it is down no node is in any state,
+                    among peers its own */
     enum fsm_state state[GROUP_NODES_MAX];
     enum group_answer fit[GROUP_NODES_MAX];
     int holder; /* by the controller, among peers by the lease store */
     int64_t epoch;
     enum group_hold hold; /* among peers the holder's, or of the first Baton that has one */
-    int hold_seat;
+    int hold_instance;
     unsigned serves; /* set of nodes, in truth */
     bool client;
 };
@@ -85,14 +85,14 @@ void timeline_span(
 /* ---- A run --------------------------------------------------------------------------------------
  */
 
-struct run_pending { /* a deed whose time is known now */
+struct run_pending { /* an action whose time is known now */
     int64_t at_ms;
-    int event; /* of the scenario; -1 - i: the Baton of seat i starts again */
+    int event; /* of the scenario; -1 - i: the Baton of instance i starts again */
 };
 
 struct run_asked { /* a request under way: where its end belongs */
     uint64_t request;
-    int seat;           /* whose it is */
+    int instance;       /* whose it is */
     enum run_kind kind; /* COMMAND, QUESTION, HOOK */
     int entry;          /* -1: none */
     int node;
@@ -123,7 +123,7 @@ struct run_point { /* the last one; in words when they are asked for */
     char words[GROUP_NAME_MAX * 4];
 };
 
-struct restless {    /* what the policy does without a new fault */
+struct livelock {    /* what the policy does without a new fault */
     int64_t from_ms; /* counted since then */
     int remedies;
     int64_t at_ms; /* it was too much then; -1: never */
@@ -136,7 +136,7 @@ struct still { /* nobody serves, and nothing is done about it */
     uint64_t told[STILL_TOLD_MAX]; /* hashes of the reasons that stand in the timeline */
 };
 
-struct run_seat { /* of a Baton: the one controller, or among peers the one on a node */
+struct run_instance { /* of a Baton: the one controller, or among peers the one on a node */
     struct run *run;
     int place;                     /* its door: SIM_CONTROLLER or SIM_NODE + i */
     int node;                      /* among peers; else GROUP_NOBODY */
@@ -152,12 +152,12 @@ struct run {
     struct policy_site site;
     struct world_pair *param;
     struct sim *sim;
-    int n_seats;
-    struct run_seat *seat; /* [n_seats] */
-    int speaker;           /* node whose Baton says what is told now; or GROUP_NOBODY */
-    bool staged;           /* it is said what goes where the baton goes */
-    bool texts;            /* lines are made, if only to look for words in them */
-    int next_at, n_at;     /* of the `at`s, in order of time */
+    int n_instances;
+    struct run_instance *instance; /* [n_instances] */
+    int speaker;                   /* node whose Baton says what is told now; or GROUP_NOBODY */
+    bool staged;                   /* it is said what goes where the baton goes */
+    bool texts;                    /* lines are made, if only to look for words in them */
+    int next_at, n_at;             /* of the `at`s, in order of time */
     int *order;
     int n_steps; /* events that wait for a step */
     int *seen;   /* how often the step of each event came; as long as the scenario's events */
@@ -184,7 +184,7 @@ struct run {
     char frozen[GROUP_TEXT_MAX], broken[GROUP_TEXT_MAX];
     int64_t points;
     struct run_point *point;
-    struct restless restless;
+    struct livelock livelock;
     struct still still;
     struct run_figures figures;
     struct baton_error failed; /* what went wrong where nothing can be returned */
@@ -195,22 +195,22 @@ static inline bool run_among_peers(const struct run *run)
     return run->setup.peers != NULL;
 }
 
-/* seat.c */
-void seat_init(struct run *run);
-void seat_fini(struct run *run);
-enum baton_err seat_start(struct run *run, int seat, struct baton_error *error);
-void seat_kill(struct run *run, int seat, bool keep_records);
-/* The one that a deed or a command is for: of that node, or, where it names none, the first
+/* instance.c */
+void instance_init(struct run *run);
+void instance_fini(struct run *run);
+enum baton_err instance_start(struct run *run, int instance, struct baton_error *error);
+void instance_kill(struct run *run, int instance, bool keep_records);
+/* The one that an action or a command is for: of that node, or, where it names none, the first
  * whose Baton runs and answers; the first one where there is none. */
-int seat_find(const struct run *run, int node);
+int instance_find(const struct run *run, int node);
 /* Of a place of the world; told of what no Baton does: -1. */
-int seat_at(const struct run *run, int place);
+int instance_at(const struct run *run, int place);
 /* Its machine is off. */
-bool seat_is_off(const struct run *run, int seat);
+bool instance_is_off(const struct run *run, int instance);
 /* A machine went off, or is on again. */
-enum baton_err seat_follow_machines(struct run *run, struct baton_error *error);
+enum baton_err instance_follow_machines(struct run *run, struct baton_error *error);
 /* "the daemon", or "the Baton of server01". Returns `text`. */
-const char *seat_words(const struct run *run, int seat, char *text, size_t size);
+const char *instance_words(const struct run *run, int instance, char *text, size_t size);
 
 /* run.c */
 const char *run_node_name(const struct run *run, int node);
@@ -243,7 +243,7 @@ void told_point(struct run *run, enum run_kind kind, int node, bool begins, cons
 /* It happened, maybe for the first time. */
 void told_first(struct run *run, enum scenario_never what);
 
-/* news.c; `arg` is the seat */
+/* news.c; `arg` is the instance */
 void news_told(void *arg, const struct controller *controller, const struct controller_news *news);
 
 /* ask.c */
@@ -251,7 +251,7 @@ bool ask_changes(const struct world_request *asked);
 void ask_begins(struct run *run, const struct sim_told *told);
 void ask_ends(struct run *run, const struct sim_told *told);
 bool ask_changing(const struct run *run, int node, const char *thing);
-void ask_forget(struct run *run, int seat);
+void ask_forget(struct run *run, int instance);
 
 /* command.c */
 void command_print(const struct world_request *request, char *text, size_t size);
@@ -266,9 +266,9 @@ void check_span(struct run *run, int64_t from_ms, int64_t to_ms, bool last);
 void check_said(struct run *run, const char *text);
 void check_moved(struct run *run);
 
-/* restless.c */
-void restless_stir(struct run *run); /* the scenario did something */
-void restless_remedy(struct run *run, const struct group *group, const struct group_plan *plan);
+/* livelock.c */
+void livelock_reset(struct run *run); /* the scenario did something */
+void livelock_remedy(struct run *run, const struct group *group, const struct group_plan *plan);
 
 /* still.c */
 void still_look(struct run *run);

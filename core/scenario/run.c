@@ -1,7 +1,7 @@
 /* Life of a run: the world, the daemon in it, and the scenario's clock beside the world's.
  *
  * What the world does at a moment comes before what the scenario lets happen then; so a
- * deed that is done between two steps of a run falls on the same place when it is written
+ * action that is done between two steps of a run falls on the same place when it is written
  * down with its time and read again. */
 #include "base/memory.h"
 #include "parts.h"
@@ -38,16 +38,16 @@ static void take_groups(const struct run *run, struct moment *now)
 
     now->up = 0;
     now->hold = GROUP_HOLD_NONE;
-    for (i = 0; i < run->n_seats; i++) {
-        const struct run_seat *seat = &run->seat[i];
+    for (i = 0; i < run->n_instances; i++) {
+        const struct run_instance *instance = &run->instance[i];
         const struct group *g =
-            seat->controller != NULL ? controller_group(seat->controller) : NULL;
+            instance->controller != NULL ? controller_group(instance->controller) : NULL;
 
         now->up |= g != NULL ? 1u << i : 0;
         if (g != NULL && g->hold != GROUP_HOLD_NONE &&
-            (now->hold == GROUP_HOLD_NONE || seat->node == now->holder)) {
+            (now->hold == GROUP_HOLD_NONE || instance->node == now->holder)) {
             now->hold = g->hold;
-            now->hold_seat = i;
+            now->hold_instance = i;
         }
         for (node = peers ? i : 0; node < (peers ? i + 1 : now->n_nodes); node++) {
             now->state[node] = g != NULL ? g->node[node].state : FSM_UNKNOWN;
@@ -58,7 +58,7 @@ static void take_groups(const struct run *run, struct moment *now)
 
 static void take_moment(struct run *run, struct moment *now)
 {
-    const struct controller *controller = run->seat[0].controller;
+    const struct controller *controller = run->instance[0].controller;
     int i;
 
     *now = run->moment;
@@ -130,7 +130,7 @@ static enum baton_err prepare(struct run *run, struct baton_error *error)
     }
     run->outage_from_ms = run->effect_ms = -1;
     run->last_holder = run->moment.holder = run->speaker = GROUP_NOBODY;
-    run->frozen_ms = run->broken_ms = run->fallen_ms = run->restless.at_ms = -1;
+    run->frozen_ms = run->broken_ms = run->fallen_ms = run->livelock.at_ms = -1;
     run->state_line = -1;
     run->point = memory_zeroed(1, sizeof *run->point);
     run->order = memory_zeroed((size_t)scenario->n_events + 1, sizeof run->order[0]);
@@ -146,11 +146,11 @@ static enum baton_err begin(struct run *run, struct baton_error *error)
     enum baton_err err = BATON_OK;
     int i;
 
-    seat_init(run);
+    instance_init(run);
     run->moment.n_nodes = run->site.n_nodes;
     run->served_stale = true;
-    for (i = 0; i < run->n_seats && err == BATON_OK; i++) {
-        err = seat_start(run, i, error);
+    for (i = 0; i < run->n_instances && err == BATON_OK; i++) {
+        err = instance_start(run, i, error);
     }
     return err;
 }
@@ -184,7 +184,7 @@ void run_free(struct run *run)
     if (run->sim != NULL) {
         run->sim->told = NULL;
     }
-    seat_fini(run);
+    instance_fini(run);
     ask_forget(run, -1);
     sim_free(run->sim);
     timeline_free(&run->timeline);
@@ -231,27 +231,27 @@ static enum baton_err diverges(struct run *run, struct baton_error *error)
 enum baton_err run_step(struct run *run, int64_t until_ms, bool *more, struct baton_error *error)
 {
     int64_t world_ms = sim_due_ms(run->sim);
-    int64_t deed_ms = happen_due_ms(run);
+    int64_t action_ms = happen_due_ms(run);
     enum baton_err err = BATON_OK;
 
-    if (world_ms > until_ms && deed_ms > until_ms) {
+    if (world_ms > until_ms && action_ms > until_ms) {
         sim_run(run->sim, until_ms);
         *more = false;
         return BATON_OK;
     }
     *more = true;
-    if (world_ms <= deed_ms) {
+    if (world_ms <= action_ms) {
         sim_step(run->sim, world_ms);
         if (run->sim->stuck > RUN_STUCK_MAX) {
             return diverges(run, error);
         }
         run_look(run);
         still_look(run);
-        /* A watchdog or a fence has no deed of its own. */
-        err = run_among_peers(run) ? seat_follow_machines(run, error) : BATON_OK;
+        /* A watchdog or a fence has no action of its own. */
+        err = run_among_peers(run) ? instance_follow_machines(run, error) : BATON_OK;
     } else {
-        if (deed_ms > run->sim->now_ms) {
-            sim_run(run->sim, deed_ms);
+        if (action_ms > run->sim->now_ms) {
+            sim_run(run->sim, action_ms);
         }
         err = happen_next(run, error);
     }
@@ -296,23 +296,23 @@ struct sim *run_sim(const struct run *run)
     return run->sim;
 }
 
-int run_seats(const struct run *run)
+int run_instances(const struct run *run)
 {
-    return run->n_seats;
+    return run->n_instances;
 }
 
-struct controller *run_controller_at(const struct run *run, int seat)
+struct controller *run_controller_at(const struct run *run, int instance)
 {
-    return run->seat[seat].controller;
+    return run->instance[instance].controller;
 }
 
 struct controller *run_controller(const struct run *run)
 {
     int i;
 
-    for (i = 0; i < run->n_seats; i++) {
-        if (run->seat[i].controller != NULL) {
-            return run->seat[i].controller;
+    for (i = 0; i < run->n_instances; i++) {
+        if (run->instance[i].controller != NULL) {
+            return run->instance[i].controller;
         }
     }
     return NULL;

@@ -96,7 +96,8 @@ void run_free(struct run *run);
 enum baton_err run_step(struct run *run, int64_t until_ms, bool *more, struct baton_error *error);
 /* Something happens now: a fault, a kill, a command. A command that is refused is
  * BATON_OK; the timeline has it. */
-enum baton_err run_do(struct run *run, const struct scenario_deed *deed, struct baton_error *error);
+enum baton_err run_do(
+    struct run *run, const struct scenario_action *action, struct baton_error *error);
 
 /* To the scenario's end, and look at what it expects. BATON_OK where all holds. On
  * BATON_REFUSED the error is the first expectation that does not hold: "file:line: expected
@@ -114,9 +115,9 @@ const char *run_point(const struct run *run);
 int64_t run_now_ms(const struct run *run);
 struct sim *run_sim(const struct run *run);
 /* The Batons: 1, or among peers one for each node, in the order of the nodes. */
-int run_seats(const struct run *run);
+int run_instances(const struct run *run);
 /* NULL while it is down. */
-struct controller *run_controller_at(const struct run *run, int seat);
+struct controller *run_controller_at(const struct run *run, int instance);
 /* Of the first that runs; NULL: none does. */
 struct controller *run_controller(const struct run *run);
 /* Who holds the baton, by the controller or by the lease store; and its last epoch, which may be

@@ -33,7 +33,7 @@
 #define SCENARIO_TAIL_MS     60000 /* after the last thing named, without `ends` */
 #define SCENARIO_NEAR_MAX_MS (24 * 3600 * INT64_C(1000)) /* what is named later needs `ends` */
 
-enum scenario_deed_kind {
+enum scenario_action_kind {
     SCENARIO_FAULT = 0,
     SCENARIO_KILL,    /* kill_daemon { restart = 5, records = "kept" }: kill -9 */
     SCENARIO_START,   /* start_daemon() */
@@ -44,8 +44,8 @@ enum scenario_deed_kind {
                        monitoring system outside says */
 };
 
-struct scenario_deed {
-    enum scenario_deed_kind kind;
+struct scenario_action {
+    enum scenario_action_kind kind;
     struct sim_fault fault; /* FAULT */
     int64_t restart_ms;     /* KILL: so long after; -1: not by itself */
     bool keep_records;      /* KILL: what was not acknowledged yet is in the journal */
@@ -74,7 +74,7 @@ struct scenario_event {
                                   only its kind, "stop", or only its action's name */
     int step_node;             /* or GROUP_NOBODY: any */
     int nth;                   /* 1: the first */
-    struct scenario_deed deed;
+    struct scenario_action action;
 };
 
 enum scenario_expect_kind {

@@ -36,7 +36,8 @@ static bool is_new(struct still *still, uint64_t reason)
     return true;
 }
 
-static void tell(struct run *run, const struct run_seat *seat, const struct controller_why *why)
+static void tell(
+    struct run *run, const struct run_instance *instance, const struct controller_why *why)
 {
     struct run_entry entry = {
         .kind = RUN_NOTICE, .node = why->node, .level = WORLD_WARNING, .name = "still"};
@@ -45,21 +46,21 @@ static void tell(struct run *run, const struct run_seat *seat, const struct cont
     if (!is_new(&run->still, hash_of(illegal ? why->legal : why->why))) {
         return;
     }
-    run->speaker = seat->node;
+    run->speaker = instance->node;
     told_line(
         run, &entry, "nothing moves: %s → %s: %s%s%s", run_node_name(run, why->node),
         fsm_state_name(why->to), why->why, illegal ? "; not allowed now: " : "", why->legal);
     run->speaker = GROUP_NOBODY;
 }
 
-static void tell_reasons(struct run *run, const struct run_seat *seat)
+static void tell_reasons(struct run *run, const struct run_instance *instance)
 {
     struct controller_why why[WHY_MAX];
-    int n = controller_why(seat->controller, why, WHY_MAX), i;
+    int n = controller_why(instance->controller, why, WHY_MAX), i;
 
     for (i = 0; i < n && i < WHY_MAX; i++) {
         if (why[i].to == FSM_FAILING_OVER) {
-            tell(run, seat, &why[i]);
+            tell(run, instance, &why[i]);
         }
     }
 }
@@ -68,8 +69,8 @@ static bool is_under_way(const struct run *run)
 {
     int i, slot;
 
-    for (i = 0; i < run->n_seats; i++) {
-        const struct controller *controller = run->seat[i].controller;
+    for (i = 0; i < run->n_instances; i++) {
+        const struct controller *controller = run->instance[i].controller;
 
         for (slot = 0; controller != NULL && slot < GROUP_PLANS; slot++) {
             if (controller_group(controller)->plan[slot].kind != GROUP_PLAN_NONE) {
@@ -94,9 +95,9 @@ void still_look(struct run *run)
         run->still.since_ms = run->sim->now_ms;
         return;
     }
-    for (i = 0; i < run->n_seats && run->sim->now_ms - run->still.since_ms >= STILL_MS; i++) {
-        if (run->seat[i].controller != NULL && !sim_hangs(run->sim, run->seat[i].place)) {
-            tell_reasons(run, &run->seat[i]);
+    for (i = 0; i < run->n_instances && run->sim->now_ms - run->still.since_ms >= STILL_MS; i++) {
+        if (run->instance[i].controller != NULL && !sim_hangs(run->sim, run->instance[i].place)) {
+            tell_reasons(run, &run->instance[i]);
         }
     }
 }

@@ -230,7 +230,7 @@ void told_moment(struct run *run, const struct moment *now)
         told_first(run, SCENARIO_NEVER_NOBODY);
     }
     if (now->hold != GROUP_HOLD_NONE && now->hold != run->moment.hold) {
-        const char *why = controller_group(run->seat[now->hold_seat].controller)->hold_why;
+        const char *why = controller_group(run->instance[now->hold_instance].controller)->hold_why;
 
         if (now->hold == GROUP_HOLD_FROZEN && run->frozen_ms < 0) {
             run->frozen_ms = run->sim->now_ms;
@@ -269,7 +269,7 @@ static void granted(struct run *run, const struct group_record *record)
  * instead. */
 static void recorded(struct run *run, const struct sim_told *told)
 {
-    struct run_seat *seat = &run->seat[seat_at(run, told->place)];
+    struct run_instance *instance = &run->instance[instance_at(run, told->place)];
     struct world *world = sim_door(run->sim, told->place);
     int64_t wall_ms = world->ops->wall_ms(world);
     int i;
@@ -278,7 +278,7 @@ static void recorded(struct run *run, const struct sim_told *told)
     for (i = 0; i < told->n_records; i++) {
         const struct group_record *record = &told->record[i];
 
-        group_memory_take(&seat->memory, record, wall_ms);
+        group_memory_take(&instance->memory, record, wall_ms);
         if (run_among_peers(run)) {
             continue;
         }
@@ -326,8 +326,8 @@ static void logged(struct run *run, const struct sim_told *told)
     run->level = log->level; /* its news come next */
     /* The grant of an adoption is no step: nothing is under way then. */
     if (run->n_steps > 0 && strcmp(log->event, "grant") == 0 && !run_among_peers(run) &&
-        run->seat[0].controller != NULL &&
-        controller_group(run->seat[0].controller)->plan[0].kind != GROUP_PLAN_NONE) {
+        run->instance[0].controller != NULL &&
+        controller_group(run->instance[0].controller)->plan[0].kind != GROUP_PLAN_NONE) {
         happen_step(run, group_step_name(GROUP_STEP_GRANT), told->node, true);
     }
     if (run->texts && !comes_twice(log)) {

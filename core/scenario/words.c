@@ -17,7 +17,7 @@ static char *copy(const char *text)
 
 /* ---- at, step ---------------------------------------------------------------------------- */
 
-/* at(TIME or step(…), deed, …) */
+/* at(TIME or step(…), action, …) */
 static int at(lua_State *L)
 {
     const struct words_item *when = words_item(L, 1);
@@ -35,12 +35,12 @@ static int at(lua_State *L)
         first.at_ms = words_seconds(L, 1, "at");
     }
     for (i = 0; i < count; i++) {
-        const struct words_item *deed = words_item(L, i + 2);
+        const struct words_item *action = words_item(L, i + 2);
 
-        if (deed == NULL || deed->kind != ITEM_DEED) {
+        if (action == NULL || action->kind != ITEM_ACTION) {
             return luaL_error(
                 L, "at(…): its argument %d is no fault and no command but a %s", i + 2,
-                deed != NULL ? "part of the scenario" : luaL_typename(L, i + 2));
+                action != NULL ? "part of the scenario" : luaL_typename(L, i + 2));
         }
     }
     events =
@@ -49,7 +49,7 @@ static int at(lua_State *L)
     for (i = 0; i < count; i++) {
         events->event[i] = first;
         events->event[i].line = events->item.line;
-        events->event[i].deed = ((const struct words_deed *)words_item(L, i + 2))->deed;
+        events->event[i].action = ((const struct words_action *)words_item(L, i + 2))->action;
     }
     return 1;
 }
@@ -140,7 +140,7 @@ static void fill_events(lua_State *L, struct reading *reading, const struct word
     int i;
 
     if (scenario->n_events + events->count > SCENARIO_EVENTS_MAX) {
-        words_blame(L, line, "a scenario has at most %d deeds", SCENARIO_EVENTS_MAX);
+        words_blame(L, line, "a scenario has at most %d actions", SCENARIO_EVENTS_MAX);
     }
     if (events->event[0].when == SCENARIO_AT) {
         int64_t at_ms = events->event[0].at_ms;
@@ -157,8 +157,8 @@ static void fill_events(lua_State *L, struct reading *reading, const struct word
         const struct scenario_event *event = &events->event[i];
         int64_t until_ms = event->when == SCENARIO_AT ? event->at_ms : reading->at_last_ms;
 
-        if (event->deed.kind == SCENARIO_KILL && event->deed.restart_ms > 0) {
-            until_ms += event->deed.restart_ms;
+        if (event->action.kind == SCENARIO_KILL && event->action.restart_ms > 0) {
+            until_ms += event->action.restart_ms;
         }
         reading->named_ms = until_ms > reading->named_ms ? until_ms : reading->named_ms;
         scenario->event[scenario->n_events++] = *event;
@@ -256,7 +256,7 @@ static void fill_item(lua_State *L, struct reading *reading, struct words_item *
         reading->ends_line = item->line;
         reading->scenario->end_ms = ((const struct words_ends *)item)->at_ms;
         return;
-    case ITEM_DEED:
+    case ITEM_ACTION:
         words_blame(L, item->line, "this happens at no time: put it into at(TIME, …)");
         return;
     case ITEM_STEP:

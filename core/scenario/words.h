@@ -3,7 +3,7 @@
  *   read.c         the closed Lua state: its limits, its errors
  *   environment.c  what is in it
  *   words.c        what stands in a scenario: scenario, at, step, set, serving, ends
- *   deed.c         what happens: faults, kills, commands
+ *   action.c       what happens: faults, kills, commands
  *   expect.c       what must hold
  *
  * Each word makes an item: a userdata that remembers its line, so that a mistake which shows
@@ -23,7 +23,7 @@
 #define WORDS_SELF             "\1"               /* the file's name, within Lua: any length fits */
 
 enum words_item_kind {
-    ITEM_DEED = 0,
+    ITEM_ACTION = 0,
     ITEM_STEP,   /* step(…), as the first argument of at */
     ITEM_EVENTS, /* at(…) */
     ITEM_EXPECT,
@@ -38,12 +38,12 @@ struct words_item {
     int line;
 };
 
-struct words_deed {
+struct words_action {
     struct words_item item;
-    struct scenario_deed deed;
+    struct scenario_action action;
 };
 
-struct words_events { /* all deeds of one `at`; a `step` has one event without a deed */
+struct words_events { /* all actions of one `at`; a `step` has one event without an action */
     struct words_item item;
     int count;
     struct scenario_event event[];
@@ -113,9 +113,9 @@ bool words_option(lua_State *L, int index, const char *key);
 /* environment.c: a table with all that a scenario sees. [-0, +1] */
 void environment_open(lua_State *L);
 
-/* words.c, deed.c, expect.c: put their words into the table on the top. [-0, +0] */
+/* words.c, action.c, expect.c: put their words into the table on the top. [-0, +0] */
 void words_open(lua_State *L);
-void deed_open(lua_State *L);
+void actions_open(lua_State *L);
 void expect_open(lua_State *L);
 /* Read the list at `index` into the scenario. */
 void words_fill(lua_State *L, int index);

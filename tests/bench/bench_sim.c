@@ -180,7 +180,7 @@ static void failure(int count)
     make_scenario(SERVES_MS);
     set("unconfirmed", "fence");
     for (i = 0; i < count; i++) {
-        struct scenario_deed crash = {
+        struct scenario_action crash = {
             .kind = SCENARIO_FAULT, .fault = {.kind = SIM_CRASH, .place = SIM_NODE}};
         struct run *run = begin();
         struct baton_error error;

@@ -5,10 +5,10 @@ local minihost = require "minihost"
 local equal, says, refuses, test = minihost.equal, minihost.says, minihost.refuses, minihost.test
 local observed = minihost.observed
 
-local function pair(holder, taker, options)
+local function pair(holder, target, options)
     local host = minihost.new(options or {})
     holder.holds = true
-    return host, host.node("server01", holder), host.node("server02", taker or {})
+    return host, host.node("server01", holder), host.node("server02", target or {})
 end
 
 test("holder_unfit_for: nobody holds", function()
@@ -20,28 +20,28 @@ test("holder_unfit_for: nobody holds", function()
 end)
 
 test("holder_unfit_for: says how long of how long, why, and when it clears", function()
-    local host, _, taker = pair { fit = false, fit_for = 4, fit_why = "smtp failed 3/3" }
-    local holds, why, again = host.require "guards".holder_unfit_for(6)(taker, host.group)
+    local host, _, target = pair { fit = false, fit_for = 4, fit_why = "smtp failed 3/3" }
+    local holds, why, again = host.require "guards".holder_unfit_for(6)(target, host.group)
     equal(holds, false)
     equal(why, "server01 unfit for 4 s of 6 s: smtp failed 3/3")
     equal(again, 2)
 end)
 
 test("holder_unfit_for: true when the time is over, and at once with 0", function()
-    local host, holder, taker = pair { fit = false, fit_for = 6 }
+    local host, holder, target = pair { fit = false, fit_for = 6 }
     local guards = host.require "guards"
-    equal((guards.holder_unfit_for(6)(taker, host.group)), true)
+    equal((guards.holder_unfit_for(6)(target, host.group)), true)
     holder.fit_for = 0
-    equal((guards.holder_unfit_for(6)(taker, host.group)), false)
-    equal((guards.holder_unfit_for(0)(taker, host.group)), true)
+    equal((guards.holder_unfit_for(6)(target, host.group)), false)
+    equal((guards.holder_unfit_for(0)(target, host.group)), true)
 end)
 
 test("holder_unfit_for: a fit or unknown holder is not given up", function()
-    local host, holder, taker = pair { fit = true, fit_for = 900 }
+    local host, holder, target = pair { fit = true, fit_for = 900 }
     local guard = host.require "guards".holder_unfit_for(0)
-    equal({ guard(taker, host.group) }, { false, "server01 holds the baton and is fit" })
+    equal({ guard(target, host.group) }, { false, "server01 holds the baton and is fit" })
     holder.fit, holder.fit_why = nil, "share is unknown"
-    local holds, why, again = guard(taker, host.group)
+    local holds, why, again = guard(target, host.group)
     equal(holds, false)
     equal(why, "can't say whether server01 is fit: share is unknown")
     equal(again, nil)
@@ -195,54 +195,54 @@ test("isolation: while the gateway answers no witness is asked", function()
 end)
 
 test("not_isolated: a heartbeat that fails counts once the gateway has answered since", function()
-    local host, holder, taker = pair({ uplink = observed("ok", { since_for = 600, seen_for = 0.9 }),
+    local host, holder, target = pair({ uplink = observed("ok", { since_for = 600, seen_for = 0.9 }),
         alive = observed("failed", { since_for = 0.1, seen_for = 0.05, latency = 0.05 }) },
         { uplink = observed "resting" })
     local guard = host.require "guards".not_isolated("uplink", { probe = "alive", fails_in = 0.2 })
-    equal({ guard(taker, host.group) },
+    equal({ guard(target, host.group) },
         { false, "server01 is silent, and so may be all others: waiting for uplink" })
     holder.uplink = observed("ok", { since_for = 600, seen_for = 0.25 })
-    equal((guard(taker, host.group)), true)
+    equal((guard(target, host.group)), true)
 end)
 
 test("not_isolated: blocks while the probe has failed where it is made", function()
-    local host, holder, taker = pair({ uplink = observed("failed", { detail = "no answer from gateway 10.9.0.254" }) },
+    local host, holder, target = pair({ uplink = observed("failed", { detail = "no answer from gateway 10.9.0.254" }) },
         { uplink = observed "resting" })
     local guard = host.require "guards".not_isolated "uplink"
-    equal({ guard(taker, host.group) },
+    equal({ guard(target, host.group) },
         { false, "the controller may be the one that is cut off: no answer from gateway 10.9.0.254" })
     holder.uplink = observed "unknown"
-    equal((guard(taker, host.group)), true)
+    equal((guard(target, host.group)), true)
 end)
 
 test("not_isolated: what was seen while it was cut off does not count", function()
-    local host, holder, taker = pair({ uplink = observed("ok", { since_for = 2 }),
+    local host, holder, target = pair({ uplink = observed("ok", { since_for = 2 }),
         smtp = observed("failed", { seen_for = 1.5, latency = 1 }) }, { uplink = observed "resting" })
     local guard = host.require "guards".not_isolated "uplink"
-    equal({ guard(taker, host.group) },
+    equal({ guard(target, host.group) },
         { false, "the controller may have been cut off until 2 s ago: waiting for a fresh look by smtp" })
     holder.smtp = observed("failed", { seen_for = 0.5, latency = 1, last = "ok" })
-    equal({ guard(taker, host.group) },
+    equal({ guard(target, host.group) },
         { false, "server01 may be well again: the last look by smtp did not fail" })
     holder.smtp = observed("failed", { seen_for = 0.5, latency = 1 })
-    equal((guard(taker, host.group)), true)
+    equal((guard(target, host.group)), true)
     holder.smtp = observed "ok" -- unfit for another reason
-    equal((guard(taker, host.group)), true)
+    equal((guard(target, host.group)), true)
 end)
 
-test("better_place: a fault of the shared thing waits for a fresh look from the taker", function()
-    local host, holder, taker = pair({ smtp = observed "ok", share = observed("failed", { since_for = 2 }) },
+test("better_place: a fault of the shared thing waits for a fresh look from the target", function()
+    local host, holder, target = pair({ smtp = observed "ok", share = observed("failed", { since_for = 2 }) },
         { smtp = observed "ok", share = observed("ok", { seen_for = 8 }) })
     local guard = host.require "guards".better_place { shared = { "share" }, own = { "smtp" } }
-    equal({ guard(taker, host.group) }, { false, "share failed on server01: waiting for a fresh look from server02" })
-    taker.share = observed("ok", { seen_for = 1, last = "failed" })
-    equal((guard(taker, host.group)), false)
-    taker.share = observed("ok", { seen_for = 1 })
-    equal((guard(taker, host.group)), true)
-    taker.share = observed "failed"
-    equal({ guard(taker, host.group) }, { false, "share failed on server02 too: there is no better place" })
+    equal({ guard(target, host.group) }, { false, "share failed on server01: waiting for a fresh look from server02" })
+    target.share = observed("ok", { seen_for = 1, last = "failed" })
+    equal((guard(target, host.group)), false)
+    target.share = observed("ok", { seen_for = 1 })
+    equal((guard(target, host.group)), true)
+    target.share = observed "failed"
+    equal({ guard(target, host.group) }, { false, "share failed on server02 too: there is no better place" })
     holder.smtp = observed "failed"
-    equal({ guard(taker, host.group) }, { true, "smtp failed on server01 itself" })
+    equal({ guard(target, host.group) }, { true, "smtp failed on server01 itself" })
 end)
 
 test("fitness.needs: names all that failed; unknown hides nothing", function()

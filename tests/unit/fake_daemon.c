@@ -204,7 +204,7 @@ static void finish(struct controller *c)
     const char *text = "failover to server02 done in 240 ms, epoch 8";
 
     plan->kind = GROUP_PLAN_NONE;
-    if (c->group->peers != NULL) { /* the rest is made by the taker's own */
+    if (c->group->peers != NULL) { /* the rest is made by the target's own */
         fake_moved(c->fake, 1, 8, FSM_STANDBY);
         c->group->peers->mine = false;
         notice = GROUP_NOTICE_LEASE;
@@ -256,7 +256,7 @@ static void begin(struct controller *c)
     plan->kind = GROUP_PLAN_MOVE;
     plan->id = 41;
     plan->from = 0;
-    plan->taker = 1;
+    plan->target = 1;
     plan->began_ms = NOW_MS;
     plan->step = 0;
     plan->n_steps = 3;

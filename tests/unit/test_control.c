@@ -816,7 +816,7 @@ START_TEST(a_move_that_was_passed_on_ends_when_the_node_is_active)
 }
 END_TEST
 
-START_TEST(a_move_that_the_takers_baton_ends_is_followed_to_its_end)
+START_TEST(a_move_that_the_targets_baton_ends_is_followed_to_its_end)
 {
     char story[512] = "";
     int fd = dial();
@@ -916,7 +916,7 @@ int main(void)
     tcase_add_test(tcase, a_pause_that_does_not_get_into_the_store_is_refused);
     tcase_add_test(tcase, who_waits_for_a_move_hears_that_another_controller_has_the_group);
     tcase_add_test(tcase, a_move_that_was_passed_on_ends_when_the_node_is_active);
-    tcase_add_test(tcase, a_move_that_the_takers_baton_ends_is_followed_to_its_end);
+    tcase_add_test(tcase, a_move_that_the_targets_baton_ends_is_followed_to_its_end);
     tcase_add_test(tcase, a_move_that_another_baton_refuses_says_why);
     tcase_add_test(tcase, a_passed_on_move_that_ends_elsewhere_has_failed);
     tcase_add_test(tcase, who_waits_for_a_baton_that_never_answers_is_told_so);

@@ -449,15 +449,15 @@ END_TEST
 START_TEST(a_full_disk_touches_nothing_and_loses_no_record)
 {
     normal();
-    sim->seat[0].disk_full = true;
+    sim->instance[0].disk_full = true;
     service_dies(0);
     sim_run(sim, 40000);
     ck_has("the journal can't be written, so nothing is moved");
     ck_assert(sim_thing(&sim->node[0], "address")->up);
-    sim->seat[0].disk_full = false;
+    sim->instance[0].disk_full = false;
     sim_run(sim, 60000);
     ck_assert_int_eq(controller_group(controller)->holder, 1);
-    ck_assert_int_eq(sim->seat[0].records, controller_group(controller)->seq);
+    ck_assert_int_eq(sim->instance[0].records, controller_group(controller)->seq);
     tear_down();
 }
 END_TEST
@@ -475,7 +475,7 @@ START_TEST(a_controller_that_ends_in_mid_write_loses_no_record)
     controller_free(controller);
     controller = NULL;
     sim_run(sim, 20000);
-    ck_assert_int_eq(sim->seat[0].records, seq);
+    ck_assert_int_eq(sim->instance[0].records, seq);
     tear_down();
 }
 END_TEST

@@ -227,7 +227,7 @@ END_TEST
 START_TEST(the_status_as_json_says_so)
 {
     json_t *json, *group;
-    const char *kind, *from, *taker;
+    const char *kind, *from, *target;
 
     wait_until_status_says(SHADOW_SOCKET, "Standby");
     take_file("ok-server01");
@@ -240,11 +240,11 @@ START_TEST(the_status_as_json_says_so)
     ck_assert_int_eq(
         json_unpack(
             json_object_get(group, "would"), "{s:s,s:s,s:s}", "kind", &kind, "from", &from, "taker",
-            &taker),
+            &target),
         0);
     ck_assert_str_eq(kind, "failover");
     ck_assert_str_eq(from, "server01");
-    ck_assert_str_eq(taker, "server02");
+    ck_assert_str_eq(target, "server02");
     json_decref(json);
 }
 END_TEST

@@ -99,10 +99,10 @@ END_TEST
 START_TEST(what_was_found_stays_when_there_is_no_time_to_shorten_it)
 {
     struct verdict verdict = {.end = PLAY_FAILED, .kind = EXPLORE_TWO_SERVE, .text = "two"};
-    struct scenario_deed deed = {.kind = SCENARIO_KILL, .at = GROUP_NOBODY, .restart_ms = 1000};
+    struct scenario_action action = {.kind = SCENARIO_KILL, .at = GROUP_NOBODY, .restart_ms = 1000};
     int before;
 
-    story_add(&story, 61234, &deed, false);
+    story_add(&story, 61234, &action, false);
     story.end_ms = 62000;
     ck_assert(!shrink(player, &story, &verdict)); /* the first try has no end */
     before = told;

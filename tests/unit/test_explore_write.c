@@ -1,5 +1,5 @@
 /* What the explorer can do it can write down, and what it has written is read as the same: each
- * deed of its menu, with one controller and among peers, and what is expected for each kind of
+ * action of its menu, with one controller and among peers, and what is expected for each kind of
  * failure. */
 #include "base/memory.h"
 #include "daemon/stage.h"
@@ -78,22 +78,22 @@ static struct scenario *again(const struct story *story, enum explore_failure_ki
     return scenario;
 }
 
-START_TEST(each_deed_is_read_as_it_was_written)
+START_TEST(each_action_is_read_as_it_was_written)
 {
     static struct story story;
     int i;
 
     ck_assert_int_gt(menu.n, 50);
     for (i = 0; i < menu.n; i++) {
-        const struct scenario_deed *deed = &menu.item[i].deed;
+        const struct scenario_action *action = &menu.item[i].action;
         struct scenario *scenario;
 
         story = (struct story){.start = i % STORY_STARTS, .repaired_ms = 2000, .end_ms = 3250};
-        story_add(&story, 1500, deed, i % 2 == 0);
+        story_add(&story, 1500, action, i % 2 == 0);
         scenario = again(&story, EXPLORE_NOT_SERVED);
         ck_assert_int_eq(scenario->n_events, 1);
         ck_assert_int_eq(scenario->event[0].at_ms, 1500);
-        ck_assert_msg(menu_same(&scenario->event[0].deed, deed), "item %d is another", i);
+        ck_assert_msg(menu_same(&scenario->event[0].action, action), "item %d is another", i);
         scenario_free(scenario);
     }
 }
@@ -103,7 +103,7 @@ END_TEST
 START_TEST(each_failure_is_expected_not_to_happen)
 {
     static const bool expected[] = {
-        [EXPLORE_TWO_SERVE] = true, [EXPLORE_NOT_SERVED] = true,  [EXPLORE_RESTLESS] = true,
+        [EXPLORE_TWO_SERVE] = true, [EXPLORE_NOT_SERVED] = true,  [EXPLORE_LIVELOCK] = true,
         [EXPLORE_BROKEN] = false,   [EXPLORE_FAILED_MOVE] = true,
     };
     static struct story story = {.repaired_ms = 2000, .end_ms = 3000};
@@ -122,11 +122,11 @@ int main(void)
     int failed;
 
     tcase_add_checked_fixture(one, set_up_one, tear_down);
-    tcase_add_test(one, each_deed_is_read_as_it_was_written);
+    tcase_add_test(one, each_action_is_read_as_it_was_written);
     tcase_add_loop_test(one, each_failure_is_expected_not_to_happen, 0, EXPLORE_FAILED_MOVE + 1);
     suite_add_tcase(suite, one);
     tcase_add_checked_fixture(peers, set_up_peers, tear_down);
-    tcase_add_test(peers, each_deed_is_read_as_it_was_written);
+    tcase_add_test(peers, each_action_is_read_as_it_was_written);
     suite_add_tcase(suite, peers);
     srunner_run_all(runner, CK_NORMAL);
     failed = srunner_ntests_failed(runner);

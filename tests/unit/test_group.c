@@ -343,7 +343,7 @@ START_TEST(an_interrupted_start_does_not_go_on_beside_who_was_seen_serving)
     s.memory.holder = 0;
     s.memory.open.granted = true;
     s.memory.open.kind = GROUP_PLAN_FAILOVER;
-    s.memory.open.taker = 0;
+    s.memory.open.target = 0;
     s.node[1].up = false;
     s.node[1].serving = true;
     story_boot(&s);
@@ -917,7 +917,7 @@ START_TEST(a_node_whose_start_failed_rests_and_is_tried_again_by_itself)
 }
 END_TEST
 
-START_TEST(a_taker_that_cannot_be_asked_is_not_asked_to_start_again)
+START_TEST(a_target_that_cannot_be_asked_is_not_asked_to_start_again)
 {
     struct baton_error error;
 
@@ -2842,7 +2842,7 @@ int main(void)
     tcase_add_test(tc, a_start_that_fails_where_no_other_server_can_serve_is_not_undone);
     tcase_add_test(tc, where_no_server_is_fit_the_others_are_tried_too);
     tcase_add_test(tc, a_node_whose_start_failed_rests_and_is_tried_again_by_itself);
-    tcase_add_test(tc, a_taker_that_cannot_be_asked_is_not_asked_to_start_again);
+    tcase_add_test(tc, a_target_that_cannot_be_asked_is_not_asked_to_start_again);
     tcase_add_test(tc, an_undo_that_cannot_be_confirmed_keeps_the_baton);
     tcase_add_test(tc, a_step_that_never_ends_is_ended_by_its_deadline);
     tcase_add_test(tc, a_late_end_of_a_step_is_dropped);

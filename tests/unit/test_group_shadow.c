@@ -340,7 +340,7 @@ START_TEST(what_a_real_one_left_half_done_is_not_gone_on_with)
     s.memory.seq_max = 1;
     s.memory.open.granted = true;
     s.memory.epoch = 3;
-    s.memory.holder = s.memory.open.taker = 1;
+    s.memory.holder = s.memory.open.target = 1;
     s.memory.open.id = s.memory.plan_id_max = 5;
     s.memory.open.kind = GROUP_PLAN_FAILOVER;
     story_boot(&s);

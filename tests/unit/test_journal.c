@@ -404,7 +404,7 @@ START_TEST(an_interrupted_handover_is_remembered_with_its_grant)
     ck_assert(m.open.kind != GROUP_PLAN_NONE && !m.open.granted);
     ck_assert_int_eq(m.open.id, 3);
     ck_assert_int_eq(m.open.kind, GROUP_PLAN_FAILOVER);
-    ck_assert_int_eq(m.open.taker, 1);
+    ck_assert_int_eq(m.open.target, 1);
     tell_plan(GROUP_REC_GRANT, 3, GROUP_PLAN_FAILOVER, 2, 1);
     bench_reopen(&bench);
     ck_assert_int_eq(recall(&m, NULL), BATON_OK);

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SEATS      3
+#define INSTANCES  3
 #define GROUPS     30
 #define EVENTS     4096
 #define TTL_MS     10000
@@ -18,24 +18,24 @@
 /* ---- The store, and a world for each controller -------------------------------------------- */
 
 struct entry {
-    int has; /* a seat; -1: nobody */
+    int has; /* an instance; -1: nobody */
     char kept[4096];
     int64_t revision;
 };
 
-static const char *const controller_name[SEATS] = {"control01", "control02", "control03"};
+static const char *const controller_name[INSTANCES] = {"control01", "control02", "control03"};
 
 static struct store {
-    int64_t until_ms[SEATS]; /* the lease; 0: none */
+    int64_t until_ms[INSTANCES]; /* the lease; 0: none */
     int64_t revision;
     struct entry entry[GROUPS];
-    char says[SEATS][16];
+    char says[INSTANCES][16];
 } store;
 
 struct event {
     uint64_t id; /* 0: free */
     int64_t at_ms;
-    int seat;
+    int instance;
     world_done_fn *done;
     world_recorded_fn *recorded;
     void *arg;
@@ -48,7 +48,7 @@ static struct event event[EVENTS];
 static uint64_t last_id;
 static int64_t now_ms;
 
-static struct seat {
+static struct instance {
     struct world world; /* first */
     bool cut_off;       /* from the store */
     bool stopped;       /* SIGSTOP: nothing happens there */
@@ -62,22 +62,22 @@ static struct seat {
     int written, refused;
     bool busy;
     bool last_words; /* each controller has a record still when it ends */
-} seat[SEATS];
+} instance[INSTANCES];
 
 static struct pool_group group[GROUPS];
 static char group_name[GROUPS][16];
 
-static struct seat *seat_of(struct world *world)
+static struct instance *instance_of(struct world *world)
 {
-    return (struct seat *)world;
+    return (struct instance *)world;
 }
 
-static int number_of(const struct seat *one)
+static int number_of(const struct instance *one)
 {
-    return (int)(one - seat);
+    return (int)(one - instance);
 }
 
-static struct event *put(struct seat *one, int64_t in_ms)
+static struct event *put(struct instance *one, int64_t in_ms)
 {
     int i = 0;
 
@@ -88,7 +88,7 @@ static struct event *put(struct seat *one, int64_t in_ms)
     memset(&event[i], 0, sizeof event[i]);
     event[i].id = ++last_id;
     event[i].at_ms = now_ms + in_ms;
-    event[i].seat = number_of(one);
+    event[i].instance = number_of(one);
     return &event[i];
 }
 
@@ -105,7 +105,7 @@ static int find_group(const char *name)
 
 static void expire(void)
 {
-    for (int i = 0; i < SEATS; i++) {
+    for (int i = 0; i < INSTANCES; i++) {
         if (store.until_ms[i] != 0 && store.until_ms[i] <= now_ms) {
             store.until_ms[i] = 0;
             for (int g = 0; g < GROUPS; g++) {
@@ -117,17 +117,17 @@ static void expire(void)
 
 static enum world_outcome renew(struct event *to, int self, int64_t ttl_ms, const char *says)
 {
-    if (!seat[self].joined && store.until_ms[self] != 0) { /* its name is taken still */
+    if (!instance[self].joined && store.until_ms[self] != 0) { /* its name is taken still */
         return WORLD_FAIL;
     }
-    if (seat[self].joined && store.until_ms[self] == 0) {
-        seat[self].joined = false;
+    if (instance[self].joined && store.until_ms[self] == 0) {
+        instance[self].joined = false;
         return WORLD_FAIL;
     }
     snprintf(store.says[self], sizeof store.says[self], "%s", says);
-    seat[self].joined = true;
+    instance[self].joined = true;
     store.until_ms[self] = now_ms + ttl_ms;
-    for (int i = 0; i < SEATS; i++) {
+    for (int i = 0; i < INSTANCES; i++) {
         if (store.until_ms[i] != 0) {
             strcat(to->out, controller_name[i]);
             strcat(to->out, " ");
@@ -161,7 +161,7 @@ static enum world_outcome keep(
     return WORLD_OK;
 }
 
-static void ask(struct seat *one, struct event *to, const struct world_request *request)
+static void ask(struct instance *one, struct event *to, const struct world_request *request)
 {
     int self = number_of(one);
     struct entry *entry = &store.entry[request->group != NULL ? find_group(request->group) : 0];
@@ -214,12 +214,13 @@ static int64_t world_wall(struct world *world)
 static uint64_t start(
     struct world *world, const struct world_request *request, world_done_fn *done, void *arg)
 {
-    struct event *to = put(seat_of(world), request->kind == WORLD_SLEEP ? request->timeout_ms : 1);
+    struct event *to =
+        put(instance_of(world), request->kind == WORLD_SLEEP ? request->timeout_ms : 1);
 
     to->done = done;
     to->arg = arg;
     if (request->kind == WORLD_POOL) {
-        ask(seat_of(world), to, request);
+        ask(instance_of(world), to, request);
     }
     return to->id;
 }
@@ -236,7 +237,7 @@ static void record(
     struct world *world, const char *name, const struct group *names,
     const struct group_record *records, int count, world_recorded_fn *done, void *arg)
 {
-    struct event *to = put(seat_of(world), 2);
+    struct event *to = put(instance_of(world), 2);
 
     (void)name;
     (void)names;
@@ -266,8 +267,8 @@ static void check_one(void)
     for (int g = 0; g < GROUPS; g++) {
         int runs = 0;
 
-        for (int i = 0; i < SEATS; i++) {
-            runs += seat[i].runs[g] && !seat[i].stopped && !seat[i].woken;
+        for (int i = 0; i < INSTANCES; i++) {
+            runs += instance[i].runs[g] && !instance[i].stopped && !instance[i].woken;
         }
         ck_assert_msg(runs <= 1, "%s runs %d times at %d ms", group_name[g], runs, (int)now_ms);
     }
@@ -281,7 +282,7 @@ static void run_for(int64_t ms)
         struct event *next = NULL, due;
 
         for (int i = 0; i < EVENTS; i++) {
-            if (event[i].id != 0 && !seat[event[i].seat].stopped &&
+            if (event[i].id != 0 && !instance[event[i].instance].stopped &&
                 (next == NULL || event[i].at_ms < next->at_ms ||
                  (event[i].at_ms == next->at_ms && event[i].id < next->id))) {
                 next = &event[i];
@@ -308,7 +309,7 @@ static void run_for(int64_t ms)
 
 static void on_recorded(void *arg, int64_t seq, const struct baton_error *failed)
 {
-    struct seat *one = arg;
+    struct instance *one = arg;
 
     (void)seq;
     one->written += failed == NULL;
@@ -318,17 +319,21 @@ static void on_recorded(void *arg, int64_t seq, const struct baton_error *failed
 /* server02 gets the baton with this epoch. */
 static void grant(int i, int g, int64_t epoch)
 {
-    struct world *world = pool_world(seat[i].pool);
+    struct world *world = pool_world(instance[i].pool);
     struct group_record one = {
-        .kind = GROUP_REC_GRANT, .seq = ++seat[i].seq[g], .node = 1, .epoch = epoch, .plan_id = 7};
+        .kind = GROUP_REC_GRANT,
+        .seq = ++instance[i].seq[g],
+        .node = 1,
+        .epoch = epoch,
+        .plan_id = 7};
 
     snprintf(one.name, sizeof one.name, "00000000000000ab");
-    world->ops->record(world, group_name[g], NULL, &one, 1, on_recorded, &seat[i]);
+    world->ops->record(world, group_name[g], NULL, &one, 1, on_recorded, &instance[i]);
 }
 
 static void on_took(void *arg, int g, bool known, struct group_memory *memory)
 {
-    struct seat *one = arg;
+    struct instance *one = arg;
 
     ck_assert(!one->runs[g]);
     if (!known) {
@@ -342,7 +347,7 @@ static void on_took(void *arg, int g, bool known, struct group_memory *memory)
 
 static void on_lost(void *arg, int g, const char *why)
 {
-    struct seat *one = arg;
+    struct instance *one = arg;
 
     ck_assert(one->runs[g]);
     ck_assert_str_ne(why, "");
@@ -355,7 +360,7 @@ static void on_lost(void *arg, int g, const char *why)
 static bool is_busy(void *arg, int g)
 {
     (void)g;
-    return ((struct seat *)arg)->busy;
+    return ((struct instance *)arg)->busy;
 }
 
 static int n_groups = GROUPS; /* in the configuration of the next one */
@@ -363,7 +368,7 @@ static int n_groups = GROUPS; /* in the configuration of the next one */
 static void begin(int i)
 {
     struct pool_setup setup = {
-        .world = &seat[i].world,
+        .world = &instance[i].world,
         .self = controller_name[i],
         .ttl_ms = TTL_MS,
         .renew_ms = RENEW_MS,
@@ -373,11 +378,11 @@ static void begin(int i)
         .took = on_took,
         .lost = on_lost,
         .busy = is_busy,
-        .arg = &seat[i],
+        .arg = &instance[i],
     };
 
-    seat[i].world.ops = &ops;
-    seat[i].pool = pool_new(&setup);
+    instance[i].world.ops = &ops;
+    instance[i].pool = pool_new(&setup);
 }
 
 static int count(int i)
@@ -385,7 +390,7 @@ static int count(int i)
     int n = 0;
 
     for (int g = 0; g < GROUPS; g++) {
-        n += seat[i].runs[g];
+        n += instance[i].runs[g];
     }
     return n;
 }
@@ -399,7 +404,7 @@ static void up(void)
 {
     memset(&store, 0, sizeof store);
     memset(event, 0, sizeof event);
-    memset(seat, 0, sizeof seat);
+    memset(instance, 0, sizeof instance);
     now_ms = 1000;
     for (int g = 0; g < GROUPS; g++) {
         store.entry[g].has = -1;
@@ -410,15 +415,15 @@ static void up(void)
 
 static void down(void)
 {
-    for (int i = 0; i < SEATS; i++) {
-        seat[i].stopped = false;
-        pool_free(seat[i].pool);
+    for (int i = 0; i < INSTANCES; i++) {
+        instance[i].stopped = false;
+        pool_free(instance[i].pool);
     }
 }
 
 static void begin_all(void)
 {
-    for (int i = 0; i < SEATS; i++) {
+    for (int i = 0; i < INSTANCES; i++) {
         begin(i);
     }
     run_for(10000);
@@ -432,14 +437,14 @@ START_TEST(one_alone_has_all)
     struct pool_state state;
 
     begin(0);
-    ck_assert_str_eq(pool_whose(seat[0].pool, "mail01"), "");
+    ck_assert_str_eq(pool_whose(instance[0].pool, "mail01"), "");
     run_for(100);
     ck_assert_int_eq(count(0), GROUPS);
-    pool_look(seat[0].pool, &state);
+    pool_look(instance[0].pool, &state);
     ck_assert_int_eq(state.n_here, GROUPS);
     ck_assert_int_eq(state.n_controllers, 1);
-    ck_assert_str_eq(pool_whose(seat[0].pool, "mail01"), "control01");
-    ck_assert_ptr_null(pool_whose(seat[0].pool, "nosuch"));
+    ck_assert_str_eq(pool_whose(instance[0].pool, "mail01"), "control01");
+    ck_assert_ptr_null(pool_whose(instance[0].pool, "nosuch"));
 }
 END_TEST
 
@@ -450,12 +455,12 @@ START_TEST(who_has_other_groups_in_its_configuration_is_named)
     begin(0);
     begin(1);
     run_for(10000);
-    pool_look(seat[0].pool, &state);
+    pool_look(instance[0].pool, &state);
     ck_assert_str_eq(state.other, "");
     n_groups = GROUPS - 1;
     begin(2);
     run_for(10000);
-    pool_look(seat[0].pool, &state);
+    pool_look(instance[0].pool, &state);
     ck_assert_str_eq(state.other, "control03");
 }
 END_TEST
@@ -469,13 +474,13 @@ START_TEST(who_comes_gets_a_share_and_nothing_else_moves)
     run_for(10000);
     ck_assert_int_gt(count(0), 0);
     ck_assert_int_gt(count(1), 0);
-    memcpy(before, seat[0].runs, sizeof before);
+    memcpy(before, instance[0].runs, sizeof before);
     begin(2);
     run_for(10000);
     ck_assert_int_eq(all(), GROUPS);
     ck_assert_int_gt(count(2), 0);
     for (int g = 0; g < GROUPS; g++) {
-        ck_assert(!seat[0].runs[g] || before[g]); /* nothing went from control02 to control01 */
+        ck_assert(!instance[0].runs[g] || before[g]); /* nothing went from control02 to control01 */
     }
 }
 END_TEST
@@ -484,11 +489,11 @@ START_TEST(a_move_under_way_is_ended_where_it_began)
 {
     begin(0);
     run_for(100);
-    seat[0].busy = true;
+    instance[0].busy = true;
     begin(1);
     run_for(30000);
     ck_assert_int_eq(count(0), GROUPS);
-    seat[0].busy = false;
+    instance[0].busy = false;
     run_for(10000);
     ck_assert_int_gt(count(1), 0);
     ck_assert_int_eq(all(), GROUPS);
@@ -500,22 +505,22 @@ START_TEST(who_dies_leaves_its_groups_and_what_it_knew)
     int g = 0;
 
     begin_all();
-    while (!seat[1].runs[g]) {
+    while (!instance[1].runs[g]) {
         g++;
     }
     grant(1, g, 8);
     run_for(10);
-    ck_assert_int_eq(seat[1].written, 1);
-    seat[1].stopped = true; /* for good */
-    memset(seat[1].runs, 0, sizeof seat[1].runs);
+    ck_assert_int_eq(instance[1].written, 1);
+    instance[1].stopped = true; /* for good */
+    memset(instance[1].runs, 0, sizeof instance[1].runs);
     run_for(TTL_MS + RENEW_MS + 100);
     ck_assert_int_eq(all(), GROUPS);
-    ck_assert(seat[0].runs[g] || seat[2].runs[g]);
-    for (int i = 0; i < SEATS; i += 2) {
-        if (seat[i].runs[g]) {
-            ck_assert_int_eq(seat[i].memory[g].epoch, 8);
-            ck_assert_int_eq(seat[i].memory[g].holder, 1);
-            ck_assert_uint_eq(seat[i].memory[g].token, 0xab);
+    ck_assert(instance[0].runs[g] || instance[2].runs[g]);
+    for (int i = 0; i < INSTANCES; i += 2) {
+        if (instance[i].runs[g]) {
+            ck_assert_int_eq(instance[i].memory[g].epoch, 8);
+            ck_assert_int_eq(instance[i].memory[g].holder, 1);
+            ck_assert_uint_eq(instance[i].memory[g].token, 0xab);
         }
     }
 }
@@ -530,7 +535,7 @@ START_TEST(a_group_that_is_given_in_vain_is_given_again)
 {
     begin(0);
     run_for(100);
-    seat[0].lost_gives = 3;
+    instance[0].lost_gives = 3;
     begin(1);
     run_for(30000);
     ck_assert_int_gt(count(1), 0);
@@ -546,8 +551,8 @@ START_TEST(who_ends_in_a_move_leaves_it_the_time_to_end)
     begin(0);
     run_for(100);
     begin(1);
-    seat[0].busy = true;
-    pool_end(seat[0].pool, on_ended, &ended);
+    instance[0].busy = true;
+    pool_end(instance[0].pool, on_ended, &ended);
     run_for(STOP_MS - 100);
     ck_assert(!ended);
     ck_assert_int_eq(all(), 0);
@@ -562,7 +567,7 @@ START_TEST(who_ends_leaves_them_at_once)
     bool ended = false;
 
     begin_all();
-    pool_end(seat[2].pool, on_ended, &ended);
+    pool_end(instance[2].pool, on_ended, &ended);
     ck_assert_int_eq(count(2), 0);
     run_for(RENEW_MS + POOL_REFUSED_MS);
     ck_assert(ended);
@@ -575,7 +580,7 @@ static int know_the_last(int i)
     int n = 0;
 
     for (int g = 0; g < GROUPS; g++) {
-        n += seat[i].runs[g] && seat[i].memory[g].epoch == LAST_EPOCH;
+        n += instance[i].runs[g] && instance[i].memory[g].epoch == LAST_EPOCH;
     }
     return n;
 }
@@ -588,8 +593,8 @@ START_TEST(who_ends_leaves_its_last_records)
     run_for(100);
     begin(1);
     run_for(100);
-    seat[0].last_words = true;
-    pool_end(seat[0].pool, on_ended, &ended);
+    instance[0].last_words = true;
+    pool_end(instance[0].pool, on_ended, &ended);
     run_for(RENEW_MS + POOL_REFUSED_MS + 200);
     ck_assert(ended);
     ck_assert_int_eq(know_the_last(1), GROUPS);
@@ -600,12 +605,12 @@ START_TEST(who_gives_a_group_gives_its_last_records_first)
 {
     begin(0);
     run_for(100);
-    seat[0].last_words = true;
+    instance[0].last_words = true;
     begin(1);
     run_for(10000);
     ck_assert_int_gt(count(1), 0);
     ck_assert_int_eq(know_the_last(1), count(1));
-    ck_assert_int_eq(seat[0].refused, 0);
+    ck_assert_int_eq(instance[0].refused, 0);
 }
 END_TEST
 
@@ -615,8 +620,8 @@ START_TEST(who_ends_cut_off_from_the_store_ends_all_the_same)
 
     begin(0);
     run_for(100);
-    seat[0].last_words = seat[0].cut_off = true;
-    pool_end(seat[0].pool, on_ended, &ended);
+    instance[0].last_words = instance[0].cut_off = true;
+    pool_end(instance[0].pool, on_ended, &ended);
     run_for(3100);
     ck_assert(ended);
 }
@@ -625,12 +630,12 @@ END_TEST
 START_TEST(who_is_cut_off_lets_go_before_others_take)
 {
     begin_all();
-    seat[0].cut_off = true;
+    instance[0].cut_off = true;
     run_for(TTL_MS - STOP_MS + 10);
     ck_assert_int_eq(count(0), 0);
     run_for(STOP_MS + RENEW_MS + 100); /* check_one looks at each moment */
     ck_assert_int_eq(all(), GROUPS);
-    seat[0].cut_off = false;
+    instance[0].cut_off = false;
     run_for(10000);
     ck_assert_int_gt(count(0), 0);
     ck_assert_int_eq(all(), GROUPS);
@@ -643,12 +648,12 @@ START_TEST(who_was_cut_off_for_a_moment_keeps_nothing_from_the_others)
 {
     begin(0);
     run_for(100);
-    seat[0].cut_off = true;
+    instance[0].cut_off = true;
     run_for(1000);
     begin(1);
     run_for(TTL_MS - STOP_MS - 1000);
     ck_assert_int_eq(count(0), 0);
-    seat[0].cut_off = false;
+    instance[0].cut_off = false;
     run_for(20000);
     ck_assert_int_eq(all(), GROUPS);
     ck_assert_int_gt(count(1), 0);
@@ -660,22 +665,22 @@ START_TEST(who_slept_writes_nothing_any_more)
     int g = 0;
 
     begin_all();
-    while (!seat[0].runs[g]) {
+    while (!instance[0].runs[g]) {
         g++;
     }
-    seat[0].stopped = true;
+    instance[0].stopped = true;
     run_for(3 * TTL_MS);
     ck_assert_int_eq(count(1) + count(2), GROUPS);
     for (int i = 0; i < EVENTS; i++) { /* the loop has not seen yet what is due */
-        event[i].at_ms += event[i].id != 0 && event[i].seat == 0 ? 3 * TTL_MS : 0;
+        event[i].at_ms += event[i].id != 0 && event[i].instance == 0 ? 3 * TTL_MS : 0;
     }
     grant(0, g, 9);
-    seat[0].woken = true;
-    seat[0].stopped = false;
+    instance[0].woken = true;
+    instance[0].stopped = false;
     run_for(100);
-    ck_assert_int_eq(seat[0].written, 0);
-    ck_assert_int_eq(seat[0].refused, 1);
-    ck_assert(!seat[0].runs[g]);
+    ck_assert_int_eq(instance[0].written, 0);
+    ck_assert_int_eq(instance[0].refused, 1);
+    ck_assert(!instance[0].runs[g]);
     ck_assert_ptr_null(strstr(store.entry[g].kept, "\"epoch\":9"));
 }
 END_TEST

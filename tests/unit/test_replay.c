@@ -91,16 +91,16 @@ static void seconds(int from, int to, int holder, int fails, int well)
 }
 
 static void record(
-    enum group_record_kind kind, enum group_plan_kind plan, int from, int taker, const char *text)
+    enum group_record_kind kind, enum group_plan_kind plan, int from, int target, const char *text)
 {
     struct group_record r = bench_record(&bench, kind);
 
     r.plan_id = plan == GROUP_PLAN_NONE ? 0 : 1;
     r.plan_kind = (int)plan;
-    r.node = taker;
+    r.node = target;
     if (kind == GROUP_REC_PLAN_BEGIN) {
         r.from = from;
-        r.to = taker;
+        r.to = target;
     } else if (kind == GROUP_REC_PLAN_END) {
         r.outcome = GROUP_OK;
     }
@@ -108,12 +108,12 @@ static void record(
     ck_assert_int_eq(bench_write(&bench, &r, 1), BATON_OK);
 }
 
-static void failover(int second, int from, int taker, const char *why)
+static void failover(int second, int from, int target, const char *why)
 {
     at(second);
-    record(GROUP_REC_PLAN_BEGIN, GROUP_PLAN_FAILOVER, from, taker, why);
+    record(GROUP_REC_PLAN_BEGIN, GROUP_PLAN_FAILOVER, from, target, why);
     at(second + 1);
-    record(GROUP_REC_PLAN_END, GROUP_PLAN_FAILOVER, from, taker, "failover done");
+    record(GROUP_REC_PLAN_END, GROUP_PLAN_FAILOVER, from, target, "failover done");
 }
 
 /* server01 fails at 100 s; 6 s after it is unfit, at 102 s, the service is moved. */

@@ -618,10 +618,10 @@ END_TEST
 
 START_TEST(a_run_is_driven_event_by_event)
 {
-    struct scenario_deed kill = {.kind = SCENARIO_KILL, .restart_ms = 1000};
-    struct scenario_deed crash = {
+    struct scenario_action kill = {.kind = SCENARIO_KILL, .restart_ms = 1000};
+    struct scenario_action crash = {
         .kind = SCENARIO_FAULT, .fault = {.kind = SIM_CRASH, .place = SIM_NODE, .other = -1}};
-    struct scenario_deed nonsense = {
+    struct scenario_action nonsense = {
         .kind = SCENARIO_FAULT, .fault = {.kind = SIM_CRASH, .place = SIM_SHARE, .other = -1}};
     bool more = true;
 
@@ -657,16 +657,16 @@ static uint64_t digest_at(int64_t at_ms)
     return run_digest(run);
 }
 
-static void let(enum scenario_deed_kind kind, enum sim_fault_kind fault)
+static void let(enum scenario_action_kind kind, enum sim_fault_kind fault)
 {
-    struct scenario_deed deed = {
+    struct scenario_action action = {
         .kind = kind,
         .node = GROUP_NOBODY,
         .restart_ms = 5000,
         .fault = {.kind = fault, .place = SIM_CONTROLLER, .other = SIM_NODE + 1},
     };
 
-    ck_assert_msg(run_do(run, &deed, &error) == BATON_OK, "%s", error.text);
+    ck_assert_msg(run_do(run, &action, &error) == BATON_OK, "%s", error.text);
 }
 
 START_TEST(the_digest_is_of_what_matters_from_now_on)

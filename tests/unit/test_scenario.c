@@ -70,24 +70,24 @@ START_TEST(a_story_is_read_in_order)
     ck_assert_int_eq(s->n_events, 4);
     ck_assert_int_eq(s->event[0].line, 4);
     ck_assert_int_eq(s->event[0].at_ms, 60000);
-    ck_assert_int_eq(s->event[0].deed.fault.kind, SIM_CRASH);
-    ck_assert_int_eq(s->event[0].deed.fault.place, SIM_NODE);
-    ck_assert_int_eq(s->event[1].deed.fault.place, SIM_CLIENT);
-    ck_assert_int_eq(s->event[1].deed.fault.other, SIM_NODE + 1);
-    ck_assert(s->event[1].deed.fault.one_way);
+    ck_assert_int_eq(s->event[0].action.fault.kind, SIM_CRASH);
+    ck_assert_int_eq(s->event[0].action.fault.place, SIM_NODE);
+    ck_assert_int_eq(s->event[1].action.fault.place, SIM_CLIENT);
+    ck_assert_int_eq(s->event[1].action.fault.other, SIM_NODE + 1);
+    ck_assert(s->event[1].action.fault.one_way);
     ck_assert_int_eq(s->event[2].when, SCENARIO_STEP_ENDS);
     ck_assert_str_eq(s->event[2].step, "start postfix");
     ck_assert_int_eq(s->event[2].step_node, 1);
     ck_assert_int_eq(s->event[2].nth, 2);
     ck_assert_int_eq(s->event[2].at_ms, 500);
-    ck_assert_int_eq(s->event[2].deed.kind, SCENARIO_KILL);
-    ck_assert_int_eq(s->event[2].deed.restart_ms, 5000);
-    ck_assert(s->event[2].deed.keep_records);
+    ck_assert_int_eq(s->event[2].action.kind, SCENARIO_KILL);
+    ck_assert_int_eq(s->event[2].action.restart_ms, 5000);
+    ck_assert(s->event[2].action.keep_records);
     ck_assert_int_eq(s->event[3].at_ms, 300250);
-    ck_assert_int_eq(s->event[3].deed.command, GROUP_CMD_FAILOVER);
-    ck_assert_int_eq(s->event[3].deed.node, 1);
-    ck_assert(s->event[3].deed.force);
-    ck_assert_str_eq(s->event[3].deed.reason, "drill");
+    ck_assert_int_eq(s->event[3].action.command, GROUP_CMD_FAILOVER);
+    ck_assert_int_eq(s->event[3].action.node, 1);
+    ck_assert(s->event[3].action.force);
+    ck_assert_str_eq(s->event[3].action.reason, "drill");
     ck_assert_int_eq(s->end_ms, 300250 + SCENARIO_TAIL_MS);
     scenario_free(s);
 }
@@ -160,11 +160,11 @@ START_TEST(a_story_can_be_made_by_loops_and_functions)
     ck_assert_int_eq(s->n_events, 9);
     ck_assert_int_eq(s->event[4].at_ms, 80000);
     ck_assert_int_eq(s->event[4].line, 4);
-    ck_assert_str_eq(s->event[0].deed.fault.what, "postfix");
-    ck_assert_int_eq(s->event[6].deed.fault.place, SIM_NOWHERE);
-    ck_assert_int_eq(s->event[7].deed.fault.place, SIM_NODE + 1);
-    ck_assert_int_eq(s->event[8].deed.fault.place, SIM_CONTROLLER);
-    ck_assert_int_eq(s->event[8].deed.fault.ms, -3600000);
+    ck_assert_str_eq(s->event[0].action.fault.what, "postfix");
+    ck_assert_int_eq(s->event[6].action.fault.place, SIM_NOWHERE);
+    ck_assert_int_eq(s->event[7].action.fault.place, SIM_NODE + 1);
+    ck_assert_int_eq(s->event[8].action.fault.place, SIM_CONTROLLER);
+    ck_assert_int_eq(s->event[8].action.fault.ms, -3600000);
     ck_assert_int_eq(s->end_ms, 200000);
     scenario_free(s);
 }
@@ -198,11 +198,11 @@ START_TEST(every_fault_can_be_written_as_its_shape_says)
             arguments[row->shape]);
         s = read_for(text, sim_fault_wants_peers(row->kind) ? &peers : &site);
         ck_assert_msg(s != NULL, "%s", error.text);
-        ck_assert_int_eq(s->event[0].deed.fault.kind, i);
+        ck_assert_int_eq(s->event[0].action.fault.kind, i);
         if (row->shape == SIM_SHAPE_ACTION || row->shape == SIM_SHAPE_ACTION_TIME) {
-            ck_assert_str_eq(s->event[0].deed.fault.what, "address.add");
-            ck_assert_int_eq(s->event[0].deed.fault.place, SIM_NODE);
-            ck_assert_int_eq(s->event[0].deed.fault.times, 2);
+            ck_assert_str_eq(s->event[0].action.fault.what, "address.add");
+            ck_assert_int_eq(s->event[0].action.fault.place, SIM_NODE);
+            ck_assert_int_eq(s->event[0].action.fault.times, 2);
         }
         scenario_free(s);
     }
@@ -369,16 +369,16 @@ START_TEST(among_peers_a_baton_is_named_by_its_node)
         &peers);
 
     ck_assert_msg(s != NULL, "%s", error.text);
-    ck_assert_int_eq(s->event[0].deed.at, 1);
-    ck_assert_int_eq(s->event[0].deed.restart_ms, 5000);
-    ck_assert(s->event[0].deed.keep_records);
-    ck_assert_int_eq(s->event[1].deed.at, 0);
-    ck_assert_int_eq(s->event[1].deed.restart_ms, -1);
-    ck_assert_int_eq(s->event[2].deed.at, 0);
-    ck_assert_int_eq(s->event[3].deed.at, 0);
-    ck_assert_int_eq(s->event[3].deed.node, 1);
-    ck_assert_int_eq(s->event[4].deed.at, GROUP_NOBODY);
-    ck_assert_int_eq(s->event[5].deed.at, 1);
+    ck_assert_int_eq(s->event[0].action.at, 1);
+    ck_assert_int_eq(s->event[0].action.restart_ms, 5000);
+    ck_assert(s->event[0].action.keep_records);
+    ck_assert_int_eq(s->event[1].action.at, 0);
+    ck_assert_int_eq(s->event[1].action.restart_ms, -1);
+    ck_assert_int_eq(s->event[2].action.at, 0);
+    ck_assert_int_eq(s->event[3].action.at, 0);
+    ck_assert_int_eq(s->event[3].action.node, 1);
+    ck_assert_int_eq(s->event[4].action.at, GROUP_NOBODY);
+    ck_assert_int_eq(s->event[5].action.at, 1);
     scenario_free(s);
 }
 END_TEST
@@ -468,7 +468,7 @@ START_TEST(too_much_is_refused)
     ck_assert_ptr_null(read_text("local list = {}\n"
                                  "for i = 1, 300 do list[i] = at(i, crash 'server01') end\n"
                                  "return scenario 'x' { list }\n"));
-    ck_assert_str_eq(error.text, "a.lua:2: a scenario has at most 256 deeds");
+    ck_assert_str_eq(error.text, "a.lua:2: a scenario has at most 256 actions");
     ck_assert_ptr_null(read_text("local list = {}\n"
                                  "for i = 1, 300 do list[i] = expect.serves 'server01' end\n"
                                  "return scenario 'x' { list }\n"));

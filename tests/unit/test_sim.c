@@ -1385,7 +1385,7 @@ START_TEST(records_are_told_when_they_are_durable)
     ck_told("2 record 3, the first 7\n");
     ck_assert_int_eq(end.seq, 9);
     ck_assert_str_eq(end.failed, "");
-    ck_assert_int_eq(sim->seat[0].records, 3);
+    ck_assert_int_eq(sim->instance[0].records, 3);
 }
 END_TEST
 
@@ -1402,7 +1402,7 @@ START_TEST(a_daemon_that_hangs_is_answered_when_it_goes_on)
     sim_run(sim, 60000);
     ck_assert_int_eq(end.count, count);
     ck_assert(is_up(1, "address"));
-    ck_assert_int_eq(sim->seat[0].records, 0);
+    ck_assert_int_eq(sim->instance[0].records, 0);
     story_len = 0;
     inject((struct sim_fault){.kind = SIM_RECOVER, .place = SIM_CONTROLLER});
     sim_run(sim, 60001);
@@ -1429,12 +1429,12 @@ START_TEST(a_daemon_that_is_killed_is_not_answered)
     ck_assert_str_eq(end.failed, "the journal: the daemon was killed");
     sim_run(sim, 1000);
     ck_assert_int_eq(end.count, count + 2);
-    ck_assert_int_eq(sim->seat[0].records, 0);
+    ck_assert_int_eq(sim->instance[0].records, 0);
     ck_assert(is_up(1, "address"));
     start(&wait); /* the new one */
     record(1, 1);
     sim_run(sim, 1002);
-    ck_assert_int_eq(sim->seat[0].records, 1);
+    ck_assert_int_eq(sim->instance[0].records, 1);
 }
 END_TEST
 
@@ -1446,7 +1446,7 @@ START_TEST(records_under_way_are_kept_where_it_is_said)
     sim_run(sim, 100);
     ck_assert_str_eq(end.failed, "");
     ck_told("0 record 2, the first 1\n");
-    ck_assert_int_eq(sim->seat[0].records, 2);
+    ck_assert_int_eq(sim->instance[0].records, 2);
 }
 END_TEST
 
@@ -1474,9 +1474,9 @@ START_TEST(a_controller_lives_on_its_node)
     ck_assert_str_eq(tcp("server02", 22), "no answer within 1000 ms");
     ck_assert_str_eq(tcp("server01", 25), "answered");
     inject((struct sim_fault){.kind = SIM_HANG, .place = NODE(0)});
-    ck_assert(sim->seat[0].hung);
+    ck_assert(sim->instance[0].hung);
     inject((struct sim_fault){.kind = SIM_RECOVER, .place = SIM_CONTROLLER});
-    ck_assert(!sim->seat[0].hung && !sim->node[0].hung);
+    ck_assert(!sim->instance[0].hung && !sim->node[0].hung);
 }
 END_TEST
 

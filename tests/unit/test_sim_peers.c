@@ -412,9 +412,9 @@ START_TEST(each_baton_has_a_journal_of_its_own)
     sim_run(sim, 100);
     ck_assert_str_eq(said[0], "written");
     ck_assert_str_eq(said[1], "the journal: no space left on device");
-    ck_assert_int_eq(sim->seat[1].records, 1);
+    ck_assert_int_eq(sim->instance[1].records, 1);
     strike(SIM_FREE_DISK, SIM_NOWHERE);
-    ck_assert(!sim->seat[2].disk_full);
+    ck_assert(!sim->instance[2].disk_full);
 }
 END_TEST
 

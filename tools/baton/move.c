@@ -61,14 +61,14 @@ static void print_step(const json_t *step)
 static void print_move_event(const json_t *line)
 {
     const char *event = text_at(line, "event");
-    const char *taker = text_at(line, "taker");
+    const char *target = text_at(line, "taker");
 
     if (strcmp(event, "plan") == 0) {
         printf("%s of %s", text_at(line, "kind"), text_at(line, "group"));
         if (text_at(line, "from")[0] != '\0') {
             printf(" from %s", text_at(line, "from"));
         }
-        printf(" to %s\n", taker[0] != '\0' ? taker : "nobody");
+        printf(" to %s\n", target[0] != '\0' ? target : "nobody");
         fflush(stdout);
     } else if (strcmp(event, "passed-on") == 0) {
         peers_print_passed(line, "move", text_at(line, "group"));

@@ -17,16 +17,16 @@ static const char *node_name(const struct replaying *r, int node)
 static const char *decision_words(
     const struct replaying *r, const struct replay_decision *d, char *text, size_t size)
 {
-    const char *kind = group_plan_name(d->kind), *taker = node_name(r, d->taker);
+    const char *kind = group_plan_name(d->kind), *target = node_name(r, d->target);
 
     if (d->kind == GROUP_PLAN_REMEDY || d->kind == GROUP_PLAN_RESTORE) {
-        snprintf(text, size, "%s on %s", kind, taker);
+        snprintf(text, size, "%s on %s", kind, target);
     } else if (d->from == GROUP_NOBODY) {
-        snprintf(text, size, "start on %s", taker);
+        snprintf(text, size, "start on %s", target);
     } else {
         snprintf(
             text, size, "%s %s %s %s", kind, node_name(r, d->from), print_fancy() ? "→" : "->",
-            taker);
+            target);
     }
     return text;
 }
@@ -307,7 +307,7 @@ static json_t *decision_json(const struct replaying *r, const struct replay_deci
     }
     return json_pack(
         "{s:o,s:s,s:o,s:o,s:b,s:s,s:s}", "time", time_json(d->wall_ms), "kind",
-        group_plan_name(d->kind), "from", node_json(r, d->from), "taker", node_json(r, d->taker),
+        group_plan_name(d->kind), "from", node_json(r, d->from), "taker", node_json(r, d->target),
         "by_operator", d->by_operator, "why", d->why, "other", d->other);
 }
 

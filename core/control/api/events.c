@@ -99,7 +99,7 @@ static json_t *moving_json(const struct group *group)
     }
     return json_pack(
         "{s:s,s:o,s:o,s:i,s:i}", "kind", group_plan_name(plan->kind), "from",
-        node_or_null(group, plan->from), "taker", node_or_null(group, plan->taker), "step",
+        node_or_null(group, plan->from), "taker", node_or_null(group, plan->target), "step",
         plan->step, "steps", plan->n_steps);
 }
 

@@ -233,7 +233,7 @@ function go() {
     draw();
 }
 
-const deeds = {
+const handlers = {
     skip(event) { event.preventDefault(); document.getElementById("main").focus(); }, // after a # is where we are
     logout() { login(null); start(); },
     retry() { stream.retry(); },
@@ -245,7 +245,7 @@ const deeds = {
 
 document.addEventListener("click", event => {
     const button = event.target.closest("[data-do]"), what = button?.dataset.do;
-    if (what in deeds) deeds[what](event);
+    if (what in handlers) handlers[what](event);
     else if (what) open_order(what, known.group, button.dataset.node);
     draw();
 });

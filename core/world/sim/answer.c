@@ -384,10 +384,10 @@ static void work(struct sim *sim, struct event *event)
 
 void answer_due(struct sim *sim, struct event *event)
 {
-    const struct sim_seat *seat = door_of(sim, event);
+    const struct sim_instance *instance = door_of(sim, event);
     /* What runs on its machine hangs with that, but not with the Baton alone. */
-    bool held =
-        event->phase == PHASE_ANSWERS ? door_waits(seat) : seat->hung && event->from == event->to;
+    bool held = event->phase == PHASE_ANSWERS ? door_waits(instance)
+                                              : instance->hung && event->from == event->to;
 
     queue_take(sim, event);
     if (queue_is_nobodys(event)) {
@@ -411,17 +411,18 @@ void answer_written(struct sim *sim, struct event *event)
 {
     struct event over = *event;
     struct baton_error error = {BATON_IO, ""};
-    struct sim_seat *seat = door_of(sim, event);
-    struct sim_told told = {.kind = SIM_TOLD_RECORD, .place = seat->place, .node = GROUP_NOBODY};
+    struct sim_instance *instance = door_of(sim, event);
+    struct sim_told told = {
+        .kind = SIM_TOLD_RECORD, .place = instance->place, .node = GROUP_NOBODY};
 
     event->more = NULL;
     queue_free(sim, event);
     if (over.lost) {
         snprintf(error.text, sizeof error.text, "the journal: the daemon was killed");
-    } else if (!over.applied && door_disk_is_full(seat)) {
+    } else if (!over.applied && door_disk_is_full(instance)) {
         snprintf(error.text, sizeof error.text, "the journal: no space left on device");
     } else if (!over.applied) {
-        seat->records += over.more->n_records;
+        instance->records += over.more->n_records;
         told.record = over.more->record;
         told.n_records = over.more->n_records;
         if (sim->told != NULL) {
@@ -436,16 +437,16 @@ void answer_written(struct sim *sim, struct event *event)
 /* ---- Later ----------------------------------------------------------------------------------- */
 
 /* In the order in which they were due. */
-static struct event *first_waiting(struct sim *sim, const struct sim_seat *seat, int node)
+static struct event *first_waiting(struct sim *sim, const struct sim_instance *instance, int node)
 {
     struct event *first = NULL;
     int i;
 
     for (i = 0; i < sim->queue->n_events; i++) {
         struct event *event = &sim->queue->event[i];
-        bool waits =
-            event->phase != PHASE_FREE && (seat != NULL ? event->held && door_of(sim, event) == seat
-                                                        : event->parked && event->node == node);
+        bool waits = event->phase != PHASE_FREE &&
+                     (instance != NULL ? event->held && door_of(sim, event) == instance
+                                       : event->parked && event->node == node);
 
         if (waits && (first == NULL || event->at_ms < first->at_ms ||
                       (event->at_ms == first->at_ms && event->number < first->number))) {
@@ -455,19 +456,19 @@ static struct event *first_waiting(struct sim *sim, const struct sim_seat *seat,
     return first;
 }
 
-static void go_on(struct sim *sim, const struct sim_seat *seat, int node)
+static void go_on(struct sim *sim, const struct sim_instance *instance, int node)
 {
     struct event *event;
 
-    while ((event = first_waiting(sim, seat, node)) != NULL) {
+    while ((event = first_waiting(sim, instance, node)) != NULL) {
         event->held = event->parked = false;
         queue_put(sim, event, sim->now_ms);
     }
 }
 
-void answer_resume(struct sim *sim, const struct sim_seat *seat)
+void answer_resume(struct sim *sim, const struct sim_instance *instance)
 {
-    go_on(sim, seat, GROUP_NOBODY);
+    go_on(sim, instance, GROUP_NOBODY);
 }
 
 void answer_unpark(struct sim *sim, int node)

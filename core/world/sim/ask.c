@@ -277,13 +277,13 @@ static void start_http(struct sim *sim, struct event *event, const struct world_
 static void start_on_node(struct sim *sim, struct event *event, const char *node)
 {
     int64_t way_ms = 0, work_ms = sim->exec_ms, most_ms = event->deadline_ms - event->began_ms;
-    const struct sim_seat *seat = door_of(sim, event);
+    const struct sim_instance *instance = door_of(sim, event);
     struct exec_delays delays = {0};
 
-    event->from = (int8_t)door_place(seat);
+    event->from = (int8_t)door_place(instance);
     event->node = (int8_t)model_find_node(sim, node);
     event->to = (int8_t)(event->node == GROUP_NOBODY ? event->from : SIM_NODE + event->node);
-    if (seat->place != SIM_CONTROLLER && event->to != event->from) {
+    if (instance->place != SIM_CONTROLLER && event->to != event->from) {
         event->effect = false;
         answer_no(sim, event, END_NOT_OURS);
         return;
@@ -403,16 +403,18 @@ static void tell_request(
 }
 
 uint64_t ask_start(
-    struct sim_seat *seat, const struct world_request *request, world_done_fn *done, void *arg)
+    struct sim_instance *instance, const struct world_request *request, world_done_fn *done,
+    void *arg)
 {
-    struct sim *sim = seat->sim;
+    struct sim *sim = instance->sim;
     struct event *event = queue_new(sim);
     uint64_t number = event->number;
 
     event->u.done = done;
     event->arg = arg;
-    event->seat = (int8_t)(seat - sim->seat);
-    event->deadline_ms = door_true_ms(seat, world_now_ms(&seat->world) + request->timeout_ms);
+    event->instance = (int8_t)(instance - sim->instance);
+    event->deadline_ms =
+        door_true_ms(instance, world_now_ms(&instance->world) + request->timeout_ms);
     event->code = -1;
     event->order = request->order;
     event->starts = request->starts;

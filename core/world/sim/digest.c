@@ -121,10 +121,10 @@ static uint64_t hash_event(const struct sim *sim, const struct event *event)
     if (event->phase == PHASE_WAITS && event->holds) { /* since when is all the same */
         return digest_mix(
             event->more != NULL ? digest_mix_text(hash, event->more->words) : hash,
-            (uint64_t)event->value << 16 | (uint64_t)event->seat << 8 | (uint64_t)event->node);
+            (uint64_t)event->value << 16 | (uint64_t)event->instance << 8 | (uint64_t)event->node);
     }
     hash = digest_mix(hash, (uint64_t)(event->at_ms - sim->now_ms));
-    hash = digest_mix(hash, (uint64_t)event->seat << 48 | (uint64_t)(event->late_ms));
+    hash = digest_mix(hash, (uint64_t)event->instance << 48 | (uint64_t)(event->late_ms));
     hash = digest_mix(
         hash, (uint64_t)(event->node + 1) | (uint64_t)(event->to + 1) << 8 |
                   (uint64_t)event->effect << 16 | (uint64_t)event->held << 17 |
@@ -148,7 +148,7 @@ static uint64_t hash_event(const struct sim *sim, const struct event *event)
 /* Whom the floating address leads to is decided by who took it last. */
 uint64_t sim_digest(const struct sim *sim)
 {
-    const struct sim_seat *controller = &sim->seat[0];
+    const struct sim_instance *controller = &sim->instance[0];
     uint64_t hash = 4, events = 0;
     bool lossy = false;
     int i;

@@ -6,37 +6,38 @@
 #include <math.h>
 #include <string.h>
 
-static struct sim_seat *seat_of(struct world *world)
+static struct sim_instance *instance_of(struct world *world)
 {
-    return (struct sim_seat *)world;
+    return (struct sim_instance *)world;
 }
 
-static int node_of(const struct sim_seat *seat)
+static int node_of(const struct sim_instance *instance)
 {
-    return seat->place == SIM_CONTROLLER ? GROUP_NOBODY : seat->place - SIM_NODE;
+    return instance->place == SIM_CONTROLLER ? GROUP_NOBODY : instance->place - SIM_NODE;
 }
 
-int door_place(const struct sim_seat *seat)
+int door_place(const struct sim_instance *instance)
 {
-    return model_real_place(seat->sim, seat->place);
+    return model_real_place(instance->sim, instance->place);
 }
 
-bool door_disk_is_full(const struct sim_seat *seat)
+bool door_disk_is_full(const struct sim_instance *instance)
 {
-    int place = door_place(seat);
+    int place = door_place(instance);
 
-    return seat->disk_full || (place >= SIM_NODE && seat->sim->node[place - SIM_NODE].disk_full);
+    return instance->disk_full ||
+           (place >= SIM_NODE && instance->sim->node[place - SIM_NODE].disk_full);
 }
 
 /* ---- Its clock ----------------------------------------------------------------------------- */
 
 static int64_t now_ms(struct world *world)
 {
-    const struct sim_seat *seat = seat_of(world);
+    const struct sim_instance *instance = instance_of(world);
 
-    return seat->place == SIM_CONTROLLER
-               ? seat->sim->now_ms
-               : model_clock_ms(seat->sim, node_of(seat), seat->sim->now_ms);
+    return instance->place == SIM_CONTROLLER
+               ? instance->sim->now_ms
+               : model_clock_ms(instance->sim, node_of(instance), instance->sim->now_ms);
 }
 
 /* Rounding apart, the inverse of model_clock_ms: the first moment at which it shows that. */
@@ -56,9 +57,11 @@ static int64_t node_true_ms(const struct sim *sim, int node, int64_t its_ms)
     return true_ms;
 }
 
-int64_t door_true_ms(const struct sim_seat *seat, int64_t its_ms)
+int64_t door_true_ms(const struct sim_instance *instance, int64_t its_ms)
 {
-    return seat->place == SIM_CONTROLLER ? its_ms : node_true_ms(seat->sim, node_of(seat), its_ms);
+    return instance->place == SIM_CONTROLLER
+               ? its_ms
+               : node_true_ms(instance->sim, node_of(instance), its_ms);
 }
 
 static bool ends_at_deadline(const struct event *event)
@@ -77,7 +80,7 @@ void door_clock_changed(struct sim *sim, int node, const struct sim_node *before
         int64_t its_ms;
         bool ends;
 
-        if (event->phase == PHASE_FREE || event->seat != 1 + node ||
+        if (event->phase == PHASE_FREE || event->instance != 1 + node ||
             event->deadline_ms <= sim->now_ms) {
             continue;
         }
@@ -96,35 +99,35 @@ void door_clock_changed(struct sim *sim, int node, const struct sim_node *before
 
 static int64_t wall_ms(struct world *world)
 {
-    return model_wall_ms(seat_of(world)->sim, node_of(seat_of(world)));
+    return model_wall_ms(instance_of(world)->sim, node_of(instance_of(world)));
 }
 
 static uint64_t random_number(struct world *world)
 {
-    return model_random(&seat_of(world)->sim->random_state);
+    return model_random(&instance_of(world)->sim->random_state);
 }
 
 /* ---- What it asks for ------------------------------------------------------------------------ */
 
-/* A new daemon has taken the seat. */
-static void begin(struct sim_seat *seat)
+/* A new daemon has taken the instance. */
+static void begin(struct sim_instance *instance)
 {
-    sim_account(seat->sim);
-    if (seat->place != SIM_CONTROLLER && !door_waits(seat)) {
-        serve_wakes(seat->sim, seat);
+    sim_account(instance->sim);
+    if (instance->place != SIM_CONTROLLER && !door_waits(instance)) {
+        serve_wakes(instance->sim, instance);
     }
-    seat->killed = false;
+    instance->killed = false;
 }
 
 static uint64_t start(
     struct world *world, const struct world_request *request, world_done_fn *done, void *arg)
 {
-    struct sim_seat *seat = seat_of(world);
+    struct sim_instance *instance = instance_of(world);
 
-    if (seat->killed) {
-        begin(seat);
+    if (instance->killed) {
+        begin(instance);
     }
-    return ask_start(seat, request, done, arg);
+    return ask_start(instance, request, done, arg);
 }
 
 /* What a node was told to do it does all the same; a process on the controller's own machine
@@ -140,7 +143,7 @@ static void let_go(struct sim *sim, struct event *event)
 
 static void cancel(struct world *world, uint64_t request)
 {
-    struct sim *sim = seat_of(world)->sim;
+    struct sim *sim = instance_of(world)->sim;
     struct event *event = queue_find(sim, request);
 
     if (event != NULL && event->kind != EVENT_RECORD) {
@@ -154,8 +157,8 @@ static void record(
     struct world *world, const char *group, const struct group *names,
     const struct group_record *records, int count, world_recorded_fn *done, void *arg)
 {
-    struct sim_seat *seat = seat_of(world);
-    struct sim *sim = seat->sim;
+    struct sim_instance *instance = instance_of(world);
+    struct sim *sim = instance->sim;
     struct event *event = queue_new(sim);
 
     (void)group;
@@ -163,10 +166,10 @@ static void record(
     assert(count > 0);
     event->kind = EVENT_RECORD;
     event->phase = PHASE_ANSWERS;
-    event->seat = (int8_t)(seat - sim->seat);
+    event->instance = (int8_t)(instance - sim->instance);
     event->u.recorded = done;
     event->arg = arg;
-    event->lost = seat->killed;
+    event->lost = instance->killed;
     queue_more(event, "");
     event->more->n_records = count;
     event->more->seq = records[count - 1].seq;
@@ -181,8 +184,8 @@ static void observe(
     struct world *world, const char *group, const char *node, const char *probe,
     enum group_outcome outcome, int64_t latency_us, const char *detail)
 {
-    struct sim *sim = seat_of(world)->sim;
-    struct sim_told told = {.kind = SIM_TOLD_OBSERVED, .place = seat_of(world)->place};
+    struct sim *sim = instance_of(world)->sim;
+    struct sim_told told = {.kind = SIM_TOLD_OBSERVED, .place = instance_of(world)->place};
 
     (void)group;
     (void)latency_us;
@@ -198,13 +201,13 @@ static void observe(
 
 static void log_line(struct world *world, const struct world_log *line)
 {
-    const struct sim_seat *seat = seat_of(world);
-    struct sim *sim = seat->sim;
-    struct sim_told told = {.kind = SIM_TOLD_LOG, .place = seat->place, .log = line};
+    const struct sim_instance *instance = instance_of(world);
+    struct sim *sim = instance->sim;
+    struct sim_told told = {.kind = SIM_TOLD_LOG, .place = instance->place, .log = line};
 
     if (line->level >= sim->trace_level) {
         sim_say(
-            sim, "%s%s%s: %s", sim->peers ? sim_place_name(sim, seat->place) : "",
+            sim, "%s%s%s: %s", sim->peers ? sim_place_name(sim, instance->place) : "",
             sim->peers ? " " : "", line->event, line->text);
     }
     if (sim->told != NULL) {
@@ -231,50 +234,50 @@ void door_open(struct sim *sim)
     int i;
 
     for (i = 0; i <= SIM_NODES_MAX; i++) {
-        sim->seat[i].world.ops = &door_ops;
-        sim->seat[i].sim = sim;
-        sim->seat[i].place = i == 0 ? SIM_CONTROLLER : SIM_NODE + i - 1;
+        sim->instance[i].world.ops = &door_ops;
+        sim->instance[i].sim = sim;
+        sim->instance[i].place = i == 0 ? SIM_CONTROLLER : SIM_NODE + i - 1;
     }
 }
 
-static struct sim_seat *find_seat(const struct sim *sim, int place)
+static struct sim_instance *find_instance(const struct sim *sim, int place)
 {
     int at = place == SIM_CONTROLLER ? 0 : 1 + place - SIM_NODE;
 
     assert(at >= 0);
     assert(at == 0 || (sim->peers && at <= sim->n_nodes));
-    return &((struct sim *)sim)->seat[at];
+    return &((struct sim *)sim)->instance[at];
 }
 
 struct world *sim_door(struct sim *sim, int place)
 {
-    return &find_seat(sim, place)->world;
+    return &find_instance(sim, place)->world;
 }
 
 bool sim_hangs(const struct sim *sim, int place)
 {
-    const struct sim_seat *seat = find_seat(sim, place);
+    const struct sim_instance *instance = find_instance(sim, place);
 
-    return door_waits(seat) ||
-           (door_place(seat) >= SIM_NODE && sim->node[door_place(seat) - SIM_NODE].hung);
+    return door_waits(instance) ||
+           (door_place(instance) >= SIM_NODE && sim->node[door_place(instance) - SIM_NODE].hung);
 }
 
-void door_hang(struct sim_seat *seat, bool hung, bool stopped)
+void door_hang(struct sim_instance *instance, bool hung, bool stopped)
 {
-    bool waited = door_waits(seat), away = waited || (seat->killed && seat->sim->peers);
+    bool waited = door_waits(instance), away = waited || (instance->killed && instance->sim->peers);
 
     if (waited && !hung && !stopped) {
-        if (!seat->sim->peers || !seat->killed) {
-            serve_wakes(seat->sim, seat);
+        if (!instance->sim->peers || !instance->killed) {
+            serve_wakes(instance->sim, instance);
         }
-        seat->hung = seat->stopped = false;
-        answer_resume(seat->sim, seat);
+        instance->hung = instance->stopped = false;
+        answer_resume(instance->sim, instance);
         return;
     }
-    seat->hung = hung;
-    seat->stopped = stopped;
-    if (!away && door_waits(seat)) {
-        seat->away_ms = seat->sim->now_ms;
+    instance->hung = hung;
+    instance->stopped = stopped;
+    if (!away && door_waits(instance)) {
+        instance->away_ms = instance->sim->now_ms;
     }
 }
 
@@ -293,19 +296,20 @@ void door_end_records(struct sim *sim)
     }
 }
 
-static void kill_record(struct sim_seat *seat, struct event *event, bool keep)
+static void kill_record(struct sim_instance *instance, struct event *event, bool keep)
 {
-    struct sim *sim = seat->sim;
-    struct sim_told told = {.kind = SIM_TOLD_RECORD, .place = seat->place, .node = GROUP_NOBODY};
+    struct sim *sim = instance->sim;
+    struct sim_told told = {
+        .kind = SIM_TOLD_RECORD, .place = instance->place, .node = GROUP_NOBODY};
 
     if (event->lost || event->applied) {
         return;
     }
-    event->lost = !keep || door_disk_is_full(seat);
+    event->lost = !keep || door_disk_is_full(instance);
     event->applied = !event->lost;
     event->held = false;
     if (event->applied) {
-        seat->records += event->more->n_records;
+        instance->records += event->more->n_records;
         told.record = event->more->record;
         told.n_records = event->more->n_records;
         if (sim->told != NULL) {
@@ -317,17 +321,18 @@ static void kill_record(struct sim_seat *seat, struct event *event, bool keep)
 }
 
 /* The first of those that were made after that. */
-static struct event *next_made(struct sim_seat *seat, uint64_t number)
+static struct event *next_made(struct sim_instance *instance, uint64_t number)
 {
-    struct sim *sim = seat->sim;
+    struct sim *sim = instance->sim;
     struct event *next = NULL;
     int i;
 
     for (i = 0; i < sim->queue->n_events; i++) {
         struct event *event = &sim->queue->event[i];
 
-        if (event->phase != PHASE_FREE && door_of(sim, event) == seat && !queue_is_nobodys(event) &&
-            event->number > number && (next == NULL || event->number < next->number)) {
+        if (event->phase != PHASE_FREE && door_of(sim, event) == instance &&
+            !queue_is_nobodys(event) && event->number > number &&
+            (next == NULL || event->number < next->number)) {
             next = event;
         }
     }
@@ -336,22 +341,22 @@ static struct event *next_made(struct sim_seat *seat, uint64_t number)
 
 void sim_kill(struct sim *sim, int place, bool keep_records)
 {
-    struct sim_seat *seat = find_seat(sim, place);
+    struct sim_instance *instance = find_instance(sim, place);
     struct event *event;
     uint64_t number = 0;
 
     sim_account(sim);
-    if (sim->peers && !seat->killed && !door_waits(seat)) {
-        seat->away_ms = sim->now_ms;
+    if (sim->peers && !instance->killed && !door_waits(instance)) {
+        instance->away_ms = sim->now_ms;
     }
-    seat->killed = true;
-    seat->stopped = false; /* the next one is not */
-    keys_forget(sim, seat);
-    vouch_forget(sim, seat);
-    while ((event = next_made(seat, number)) != NULL) {
+    instance->killed = true;
+    instance->stopped = false; /* the next one is not */
+    keys_forget(sim, instance);
+    vouch_forget(sim, instance);
+    while ((event = next_made(instance, number)) != NULL) {
         number = event->number;
         if (event->kind == EVENT_RECORD) {
-            kill_record(seat, event, keep_records);
+            kill_record(instance, event, keep_records);
         } else if (event->phase == PHASE_WORKS && event->effect && !event->held) {
             event->u.done = NULL; /* a hook's program outlives the daemon that started it */
         } else {

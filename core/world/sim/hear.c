@@ -49,12 +49,12 @@ static struct store_word *take_word(struct sim *sim)
 static bool is_mine(const struct sim *sim, const struct event *event)
 {
     const struct store_word *word = event->more->word;
-    int64_t lease = sim->store->seat[event->seat].lease;
+    int64_t lease = sim->store->instance[event->instance].lease;
 
     /* Before the first renewal of a run: the lease that it will take up. */
     return word->holder_lease != 0 &&
-           (sim->store->seat[event->seat].known ? word->holder_lease == lease
-                                                : word->word.holder == event->seat - 1);
+           (sim->store->instance[event->instance].known ? word->holder_lease == lease
+                                                        : word->word.holder == event->instance - 1);
 }
 
 bool hear_tell(struct sim *sim, struct event *event)
@@ -94,7 +94,7 @@ void hear_result(struct sim *sim, const struct event *event, struct world_result
     struct sim_store *store = sim->store;
 
     if (event->op == WORLD_LEASE_RENEW && event->end == END_SAID_NO) {
-        store->seat[event->seat].gone = false; /* and now it is told */
+        store->instance[event->instance].gone = false; /* and now it is told */
     } else if (event->op == WORLD_LEASE_WISH && event->end == END_SAID) {
         result->value = event->value;
     } else if (event->more->word != NULL) {

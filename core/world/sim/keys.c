@@ -52,10 +52,10 @@ int sim_holder(const struct sim *sim, int64_t *epoch)
     return store != NULL ? store->now.holder : GROUP_NOBODY;
 }
 
-void keys_forget(struct sim *sim, const struct sim_seat *seat)
+void keys_forget(struct sim *sim, const struct sim_instance *instance)
 {
     if (sim->store != NULL) {
-        memset(&sim->store->seat[seat - sim->seat], 0, sizeof sim->store->seat[0]);
+        memset(&sim->store->instance[instance - sim->instance], 0, sizeof sim->store->instance[0]);
     }
 }
 
@@ -139,7 +139,7 @@ static void refuse_with_holder(struct sim *sim, struct event *event, const char 
         answer_says(
             event, END_SAID_NO, "%s: %s has the baton with epoch %" PRId64 "%s", what,
             sim->node[now->holder].name, now->epoch,
-            now->holder == event->seat - 1 && now->holder_lease != event->more->ask->lease
+            now->holder == event->instance - 1 && now->holder_lease != event->more->ask->lease
                 ? ", under another lease"
                 : "");
     }
@@ -150,7 +150,7 @@ static void renew(struct sim *sim, struct event *event, struct store_ask *ask)
 {
     struct sim_store *store = sim->store;
     uint64_t number = event->number; /* a new timer may move the event */
-    int self = event->seat - 1;
+    int self = event->instance - 1;
     struct store_lease *lease;
     bool heard = event->u.done != NULL; /* else its Baton is another one by now */
 
@@ -165,13 +165,14 @@ static void renew(struct sim *sim, struct event *event, struct store_ask *ask)
     } else {
         lease = ttl_new(sim, self, ask->ttl_ms);
         event = queue_find(sim, number);
-        store->seat[event->seat].gone = store->seat[event->seat].gone || (heard && ask->known);
+        store->instance[event->instance].gone =
+            store->instance[event->instance].gone || (heard && ask->known);
     }
     if (heard) {
-        store->seat[event->seat].lease = lease->id;
-        store->seat[event->seat].known = true;
+        store->instance[event->instance].lease = lease->id;
+        store->instance[event->instance].known = true;
     }
-    if (heard && store->seat[event->seat].gone) {
+    if (heard && store->instance[event->instance].gone) {
         answer_says(event, END_SAID_NO, "the lease was gone; there is a new one");
     } else {
         answer_says(event, END_SAID, "renewed");
@@ -185,7 +186,7 @@ static void acquire(struct sim *sim, struct event *event, struct store_ask *ask)
     if (ttl_find(sim->store, ask->lease) == NULL) {
         answer_says(event, END_SAID_NO, "the lease of this Baton is gone");
     } else if (now->holder == GROUP_NOBODY && now->epoch == ask->epoch - 1) {
-        grant(sim, ask, event->seat - 1, ask->lease, false);
+        grant(sim, ask, event->instance - 1, ask->lease, false);
         answer_says(event, END_SAID, "taken with epoch %" PRId64, ask->epoch);
     } else if (now->holder_lease == ask->lease && now->epoch == ask->epoch) {
         answer_says(event, END_SAID, "taken with epoch %" PRId64 " already", ask->epoch);
@@ -236,7 +237,7 @@ static void release(struct sim *sim, struct event *event, struct store_ask *ask)
 static void publish(struct sim *sim, struct event *event, struct store_ask *ask)
 {
     struct sim_store *store = sim->store;
-    int self = event->seat - 1;
+    int self = event->instance - 1;
 
     if (ttl_find(store, ask->lease) == NULL) {
         answer_says(event, END_SAID_NO, "the lease of this Baton is gone");
@@ -346,17 +347,17 @@ void keys_start(struct sim *sim, struct event *event, const struct world_request
     event->from = (int8_t)door_place(door_of(sim, event));
     event->to = SIM_STORE;
     queue_more(event, "");
-    if (store == NULL || event->seat == 0) {
+    if (store == NULL || event->instance == 0) {
         answer_says(event, END_UNASKED, "there is no lease store");
         answer_no(sim, event, END_UNASKED);
         return;
     }
     event->more->ask = copy_ask(sim, request);
-    event->more->ask->lease = store->seat[event->seat].lease;
-    event->more->ask->known = store->seat[event->seat].known;
+    event->more->ask->lease = store->instance[event->instance].lease;
+    event->more->ask->known = store->instance[event->instance].known;
     event->effect = event->op != WORLD_LEASE_WATCH;
     if (needs_lease(request->u.lease.op) &&
-        (event->more->ask->lease == 0 || store->seat[event->seat].gone)) {
+        (event->more->ask->lease == 0 || store->instance[event->instance].gone)) {
         event->effect = false;
         answer_says(event, END_UNASKED, "this Baton has no lease in the store yet");
         answer_no(sim, event, END_UNASKED);

@@ -299,10 +299,10 @@ void model_power_off(struct sim *sim, int node)
     lose_commands(sim, node);
     warden_node_off(sim, node);
     for (i = 0; i <= sim->n_nodes; i++) {
-        struct sim_seat *seat = &sim->seat[i];
+        struct sim_instance *instance = &sim->instance[i];
 
-        if (door_place(seat) == SIM_NODE + node) { /* dead, which is another thing */
-            seat->hung = seat->stopped = false;
+        if (door_place(instance) == SIM_NODE + node) { /* dead, which is another thing */
+            instance->hung = instance->stopped = false;
         }
     }
 }

@@ -115,11 +115,11 @@ struct event {
     int heap_at;        /* -1: not in the heap */
     int next;           /* free: the next free one */
     int16_t code;       /* exit code, status; -1: none */
-    int8_t seat;        /* whose request or records it is: its place in sim->seat. Of no request: of
-                           which node's clock it is, or 0 */
-    int8_t from;        /* the place that asked */
-    int8_t to;          /* the place that is asked */
-    int8_t node;        /* the node that it is about, or GROUP_NOBODY */
+    int8_t instance; /* whose request or records it is: its place in sim->instance. Of no request:
+                    of which node's clock it is, or 0 */
+    int8_t from;     /* the place that asked */
+    int8_t to;       /* the place that is asked */
+    int8_t node;     /* the node that it is about, or GROUP_NOBODY */
     uint8_t kind, phase, end;
     uint8_t spell; /* enum sim_fault_kind of it, or 0 for none: SIM_CRASH is no spell */
     uint8_t op;    /* of the kind: enum world_address_op, event_hook, world_lease_op … */
@@ -266,7 +266,7 @@ void serve_count(struct sim *sim, enum serve_cause cause);
  * start, where several served, in the time that one could look there. -1: nothing, or there
  * was time enough to see it. */
 int64_t serve_outside_ms(const struct sim *sim, int node);
-void serve_wakes(struct sim *sim, const struct sim_seat *seat); /* its Baton goes on */
+void serve_wakes(struct sim *sim, const struct sim_instance *instance); /* its Baton goes on */
 /* How many machines serve that have lost their names. */
 int serve_replaced(const struct sim *sim);
 /* The node that the floating address leads to, or GROUP_NOBODY. */
@@ -275,26 +275,27 @@ int serve_floating(const struct sim *sim);
 /* ---- door.c ------------------------------------------------------------------------------ */
 
 void door_open(struct sim *sim);
-static inline struct sim_seat *door_of(struct sim *sim, const struct event *event)
+static inline struct sim_instance *door_of(struct sim *sim, const struct event *event)
 {
-    return &sim->seat[event->seat];
+    return &sim->instance[event->instance];
 }
 /* Whose Baton looks after this node. */
-static inline const struct sim_seat *door_at(const struct sim *sim, int node)
+static inline const struct sim_instance *door_at(const struct sim *sim, int node)
 {
-    return &sim->seat[sim->peers ? 1 + node : 0];
+    return &sim->instance[sim->peers ? 1 + node : 0];
 }
-static inline bool door_waits(const struct sim_seat *seat)
+static inline bool door_waits(const struct sim_instance *instance)
 {
-    return seat->hung || seat->stopped;
+    return instance->hung || instance->stopped;
 }
 /* Where its requests set out from. */
-int door_place(const struct sim_seat *seat);
-bool door_disk_is_full(const struct sim_seat *seat); /* that of its journal, or of its node */
+int door_place(const struct sim_instance *instance);
+bool door_disk_is_full(
+    const struct sim_instance *instance); /* that of its journal, or of its node */
 /* When its clock shows that. */
-int64_t door_true_ms(const struct sim_seat *seat, int64_t its_ms);
+int64_t door_true_ms(const struct sim_instance *instance, int64_t its_ms);
 /* Its machine, or it alone, hangs or goes on. */
-void door_hang(struct sim_seat *seat, bool hung, bool stopped);
+void door_hang(struct sim_instance *instance, bool hung, bool stopped);
 /* Of a node, whose clock went by `before` until now: what waits for a time of it is due anew. */
 void door_clock_changed(struct sim *sim, int node, const struct sim_node *before);
 /* Whoever waits for a record frees what it holds when it hears that nothing comes of it. */
@@ -308,7 +309,8 @@ bool ask_is_patient(const struct event *event);
 void ask_hang_up(struct sim *sim, int node);
 /* Take a request. Returns its number. */
 uint64_t ask_start(
-    struct sim_seat *seat, const struct world_request *request, world_done_fn *done, void *arg);
+    struct sim_instance *instance, const struct world_request *request, world_done_fn *done,
+    void *arg);
 
 /* ---- ports.c ----------------------------------------------------------------------------- */
 
@@ -338,7 +340,7 @@ void answer_due(struct sim *sim, struct event *event);
 /* Records are written, or not. */
 void answer_written(struct sim *sim, struct event *event);
 /* A Baton or a node goes on where it hung, and with it what waited for it. */
-void answer_resume(struct sim *sim, const struct sim_seat *seat);
+void answer_resume(struct sim *sim, const struct sim_instance *instance);
 void answer_unpark(struct sim *sim, int node);
 /* The answer that is due next, of a request that somebody waits for; NULL: none. */
 struct event *answer_next(struct sim *sim);
@@ -408,7 +410,7 @@ struct sim_store {
     struct {                 /* what each Baton knows of its own lease; of a run */
         int64_t lease;
         bool known, gone;
-    } seat[1 + SIM_NODES_MAX];
+    } instance[1 + SIM_NODES_MAX];
 };
 
 struct store_ask {
@@ -432,7 +434,7 @@ void keys_start(struct sim *sim, struct event *event, const struct world_request
 void keys_work(struct sim *sim, struct event *event);
 void keys_late(struct sim *sim, struct event *event);
 /* A Baton is gone, and with it what it knew of its lease. */
-void keys_forget(struct sim *sim, const struct sim_seat *seat);
+void keys_forget(struct sim *sim, const struct sim_instance *instance);
 int64_t keys_changed(struct sim *sim); /* it is another revision now: which */
 void keys_tell_baton(struct sim *sim);
 void keys_free_baton(struct sim *sim);
@@ -475,7 +477,7 @@ void vouch_late(struct sim *sim, struct event *event);
 void vouch_result(
     const struct event *event, struct world_result *result, struct world_question *question);
 /* Those whom this Baton asked, or that asked it, hear no more of it. */
-void vouch_forget(struct sim *sim, const struct sim_seat *seat);
+void vouch_forget(struct sim *sim, const struct sim_instance *instance);
 
 /* ---- warden.c ---------------------------------------------------------------------------- */
 

@@ -148,9 +148,9 @@ void sim_account_from(struct sim *sim)
 /* ---- Who is to blame ------------------------------------------------------------------------ */
 
 /* Among peers one that is down can't see what is done on its node, and nobody else does. */
-static bool is_away(const struct sim *sim, const struct sim_seat *seat)
+static bool is_away(const struct sim *sim, const struct sim_instance *instance)
 {
-    return door_waits(seat) || (sim->peers && seat->killed);
+    return door_waits(instance) || (sim->peers && instance->killed);
 }
 
 int64_t serve_outside_ms(const struct sim *sim, int node)
@@ -168,17 +168,17 @@ int64_t serve_outside_ms(const struct sim *sim, int node)
     return ago_ms <= SIM_HAND_MS ? ago_ms : -1;
 }
 
-void serve_wakes(struct sim *sim, const struct sim_seat *seat)
+void serve_wakes(struct sim *sim, const struct sim_instance *instance)
 {
     struct sim_inside *inside = sim->inside;
     int i;
 
     for (i = 0; i < sim->n_nodes; i++) {
-        if (door_at(sim, i) != seat) {
+        if (door_at(sim, i) != instance) {
             continue;
         }
-        if (inside->cause_ms[i] < seat->away_ms) {
-            inside->cause_ms[i] += sim->now_ms - seat->away_ms;
+        if (inside->cause_ms[i] < instance->away_ms) {
+            inside->cause_ms[i] += sim->now_ms - instance->away_ms;
         } else {
             inside->cause_ms[i] = sim->now_ms;
         }
@@ -274,10 +274,10 @@ static void keep_sight(struct sim *sim)
     int i;
 
     for (i = 0; i < sim->n_nodes; i++) {
-        const struct sim_seat *seat = door_at(sim, i);
+        const struct sim_instance *instance = door_at(sim, i);
 
-        sim->inside->sight[i] = !door_waits(seat) && !model_is_silent(sim, SIM_NODE + i) &&
-                                model_open(sim, door_place(seat), SIM_NODE + i);
+        sim->inside->sight[i] = !door_waits(instance) && !model_is_silent(sim, SIM_NODE + i) &&
+                                model_open(sim, door_place(instance), SIM_NODE + i);
     }
 }
 

@@ -264,8 +264,8 @@ struct sim_told {
 typedef void sim_told_fn(void *arg, const struct sim_told *told);
 
 /* A Baton in this world: the one controller, or among peers the one on a node. */
-struct sim_seat {
-    struct world world; /* first: a struct world * is a struct sim_seat * */
+struct sim_instance {
+    struct world world; /* first: a struct world * is a struct sim_instance * */
     struct sim *sim;
     int place;       /* SIM_CONTROLLER, or SIM_NODE + i: the Baton of node i */
     bool hung;       /* its machine is: answers wait until it goes on */
@@ -277,9 +277,9 @@ struct sim_seat {
 };
 
 struct sim {
-    int64_t now_ms; /* true time; what a seat calls now is world_now_ms of its door */
-    struct sim_seat seat[1 + SIM_NODES_MAX]; /* the controller's, and one for each node */
-    bool peers;                              /* there is a daemon on every node */
+    int64_t now_ms; /* true time; what an instance calls now is world_now_ms of its door */
+    struct sim_instance instance[1 + SIM_NODES_MAX]; /* the controller's, and one for each node */
+    bool peers;                                      /* there is a daemon on every node */
     int64_t
         guard_ms; /* how long a guardian takes to stop; sim_set_peers sets it to the most it may */
     int n_nodes;

@@ -9,15 +9,15 @@
  */
 
 /* Of the Batons that are there. */
-static void hang_seats(struct sim *sim, int place, bool hung)
+static void hang_instances(struct sim *sim, int place, bool hung)
 {
     int i;
 
     for (i = 0; i <= sim->n_nodes; i++) {
-        struct sim_seat *seat = &sim->seat[i];
+        struct sim_instance *instance = &sim->instance[i];
 
-        if (door_place(seat) == place && (i > 0) == sim->peers && seat->hung != hung) {
-            door_hang(seat, hung, seat->stopped);
+        if (door_place(instance) == place && (i > 0) == sim->peers && instance->hung != hung) {
+            door_hang(instance, hung, instance->stopped);
         }
     }
 }
@@ -29,7 +29,7 @@ static void strike_node(struct sim *sim, const struct sim_fault *fault)
     if (fault->place == SIM_CONTROLLER && sim->home != GROUP_NOBODY) {
         node = sim->home;
     } else if (fault->place == SIM_CONTROLLER) {
-        hang_seats(sim, SIM_CONTROLLER, fault->kind == SIM_HANG);
+        hang_instances(sim, SIM_CONTROLLER, fault->kind == SIM_HANG);
         return;
     }
     if (fault->kind == SIM_RECOVER) {
@@ -51,7 +51,7 @@ static void strike_node(struct sim *sim, const struct sim_fault *fault)
             sim->node[node].hung_at_ms = sim->now_ms;
         }
         sim->node[node].hung = sim->node[node].on;
-        hang_seats(sim, SIM_NODE + node, sim->node[node].on);
+        hang_instances(sim, SIM_NODE + node, sim->node[node].on);
     } else if (sim->node[node].old.exists) {
         model_put_back(sim, node);
     } else if (!sim->node[node].on) {
@@ -61,7 +61,7 @@ static void strike_node(struct sim *sim, const struct sim_fault *fault)
         sim->node[node].hung = false;
         sim->node[node].suspended_ms += sim->now_ms - sim->node[node].hung_at_ms;
         answer_unpark(sim, node);
-        hang_seats(sim, SIM_NODE + node, false);
+        hang_instances(sim, SIM_NODE + node, false);
     }
 }
 
@@ -248,8 +248,8 @@ static void strike_journal(struct sim *sim, const struct sim_fault *fault)
     int i;
 
     for (i = 0; i <= sim->n_nodes; i++) {
-        if (fault->place < SIM_NODE || fault->place == sim->seat[i].place) {
-            sim->seat[i].disk_full = fault->kind == SIM_FILL_DISK;
+        if (fault->place < SIM_NODE || fault->place == sim->instance[i].place) {
+            sim->instance[i].disk_full = fault->kind == SIM_FILL_DISK;
         }
     }
 }
@@ -257,15 +257,16 @@ static void strike_journal(struct sim *sim, const struct sim_fault *fault)
 static void strike_baton(struct sim *sim, const struct sim_fault *fault)
 {
     int node = fault->place - SIM_NODE;
-    struct sim_seat *seat = &sim->seat[1 + node];
+    struct sim_instance *instance = &sim->instance[1 + node];
 
     if (fault->kind == SIM_KILL_GUARDIAN) {
         warden_kill(sim, node);
     } else if (fault->kind == SIM_FORGET_MARK) {
         memset(&sim->node[node].mark, 0, sizeof sim->node[node].mark);
     } else if (
-        sim->node[node].on && !seat->killed && seat->stopped != (fault->kind == SIM_HANG_BATON)) {
-        door_hang(seat, seat->hung, fault->kind == SIM_HANG_BATON);
+        sim->node[node].on && !instance->killed &&
+        instance->stopped != (fault->kind == SIM_HANG_BATON)) {
+        door_hang(instance, instance->hung, fault->kind == SIM_HANG_BATON);
     }
 }
 

@@ -35,7 +35,7 @@ static uint64_t mix_lease(uint64_t hash, const struct sim *sim, int64_t id)
     bits |= (uint64_t)(store->now.holder_lease == id) << 1;
     for (i = 0; id != 0 && i < sim->n_nodes; i++) {
         bits |= (uint64_t)(store->member_lease[i] == id) << (16 + i);
-        bits |= (uint64_t)(store->seat[1 + i].lease == id) << (32 + i);
+        bits |= (uint64_t)(store->instance[1 + i].lease == id) << (32 + i);
     }
     return digest_mix(hash, bits);
 }
@@ -62,8 +62,9 @@ static uint64_t mix_store(uint64_t hash, const struct sim *sim)
     hash =
         mix_lease(mix_lease(hash, sim, store->now.holder_lease), sim, store->before.holder_lease);
     for (i = 0; i < sim->n_nodes; i++) {
-        hash = mix_lease(hash, sim, store->seat[1 + i].lease);
-        hash = digest_mix(hash, store->seat[1 + i].known | (uint64_t)store->seat[1 + i].gone << 1);
+        hash = mix_lease(hash, sim, store->instance[1 + i].lease);
+        hash = digest_mix(
+            hash, store->instance[1 + i].known | (uint64_t)store->instance[1 + i].gone << 1);
         if (store->member[i] != NULL) {
             hash = digest_mix(mix_member(hash, store->member[i]), (uint64_t)i);
         }
@@ -97,14 +98,15 @@ uint64_t summary_mix(uint64_t hash, const struct sim *sim)
         hash = mix_mark(hash, sim, &sim->node[i].mark);
     }
     for (i = 0; sim->peers && i < sim->n_nodes; i++) {
-        const struct sim_seat *seat = &sim->seat[1 + i];
+        const struct sim_instance *instance = &sim->instance[1 + i];
         const struct sim_guard *guard = &sim->inside->guard[i];
 
         hash = digest_mix(
-            hash, seat->hung | (uint64_t)seat->stopped << 1 | (uint64_t)seat->killed << 2 |
-                      (uint64_t)seat->disk_full << 3 | (uint64_t)guard->there << 4 |
-                      (uint64_t)guard->armed << 5 | (uint64_t)guard->firing << 6 |
-                      (uint64_t)guard->woken << 7 | (uint64_t)guard->killed << 8);
+            hash, instance->hung | (uint64_t)instance->stopped << 1 |
+                      (uint64_t)instance->killed << 2 | (uint64_t)instance->disk_full << 3 |
+                      (uint64_t)guard->there << 4 | (uint64_t)guard->armed << 5 |
+                      (uint64_t)guard->firing << 6 | (uint64_t)guard->woken << 7 |
+                      (uint64_t)guard->killed << 8);
     }
     return sim->store != NULL ? mix_store(hash, sim) : hash;
 }
@@ -118,7 +120,7 @@ uint64_t summary_mix_event(uint64_t hash, const struct sim *sim, const struct ev
     }
     if (event->kind == EVENT_GUARD) {
         hash = digest_mix(
-            hash, (uint64_t)(event->value - model_clock_ms(sim, event->seat - 1, sim->now_ms)));
+            hash, (uint64_t)(event->value - model_clock_ms(sim, event->instance - 1, sim->now_ms)));
     }
     if (more == NULL) {
         return hash;

@@ -5,7 +5,7 @@
 #include <stdio.h>
 
 /* The oldest question that has come to this Baton goes to whoever listens there. */
-static void bring_together(struct sim *sim, const struct sim_seat *seat)
+static void bring_together(struct sim *sim, const struct sim_instance *instance)
 {
     struct event *question = NULL, *listens = NULL;
     int i;
@@ -16,11 +16,11 @@ static void bring_together(struct sim *sim, const struct sim_seat *seat)
         if (event->phase != PHASE_WAITS || event->kind != EVENT_PEER || event->held) {
             continue;
         }
-        if (event->op == WORLD_PEER_LISTEN && door_of(sim, event) == seat) {
+        if (event->op == WORLD_PEER_LISTEN && door_of(sim, event) == instance) {
             listens = event;
         } else if (
-            event->op == WORLD_PEER_ASK && event->to == seat->place && !event->more->talk->asked &&
-            (question == NULL || event->number < question->number)) {
+            event->op == WORLD_PEER_ASK && event->to == instance->place &&
+            !event->more->talk->asked && (question == NULL || event->number < question->number)) {
             question = event;
         }
     }
@@ -94,7 +94,7 @@ void vouch_start(struct sim *sim, struct event *event, const struct world_reques
     event->from = event->to = (int8_t)door_place(door_of(sim, event));
     queue_more(event, "");
     event->more->talk = memory_zeroed(1, sizeof *event->more->talk);
-    if (event->seat == 0 || !sim->inside->setup.failsafe) {
+    if (event->instance == 0 || !sim->inside->setup.failsafe) {
         answer_says(event, END_UNASKED, "the Batons don't ask each other");
         answer_no(sim, event, END_UNASKED);
         return;
@@ -117,16 +117,16 @@ void vouch_start(struct sim *sim, struct event *event, const struct world_reques
 /* A question has come to the node. */
 void vouch_work(struct sim *sim, struct event *event)
 {
-    const struct sim_seat *seat = &sim->seat[1 + event->node];
+    const struct sim_instance *instance = &sim->instance[1 + event->node];
 
-    if (seat->killed) {
+    if (instance->killed) {
         answer_says(event, END_UNASKED, "connection refused");
         answer_back(sim, event);
         return;
     }
     event->phase = PHASE_WAITS;
     queue_put(sim, event, event->deadline_ms);
-    bring_together(sim, seat);
+    bring_together(sim, instance);
 }
 
 void vouch_late(struct sim *sim, struct event *event)
@@ -150,7 +150,7 @@ void vouch_result(
     }
 }
 
-void vouch_forget(struct sim *sim, const struct sim_seat *seat)
+void vouch_forget(struct sim *sim, const struct sim_instance *instance)
 {
     int i;
 
@@ -158,7 +158,7 @@ void vouch_forget(struct sim *sim, const struct sim_seat *seat)
         struct event *event = &sim->queue->event[i];
 
         if (event->phase == PHASE_WAITS && event->kind == EVENT_PEER &&
-            event->op == WORLD_PEER_ASK && event->to == seat->place) {
+            event->op == WORLD_PEER_ASK && event->to == instance->place) {
             event->more->talk->asked = true; /* nobody else hears of it */
         }
     }

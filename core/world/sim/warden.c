@@ -20,7 +20,7 @@ static void set_timer(
         event = queue_new(sim);
         event->kind = (uint8_t)kind;
         event->phase = PHASE_ANSWERS;
-        event->seat = (int8_t)(kind == EVENT_GUARDIAN ? 1 + node : 0); /* whose clock */
+        event->instance = (int8_t)(kind == EVENT_GUARDIAN ? 1 + node : 0); /* whose clock */
         event->node = (int8_t)node;
         event->from = event->to = (int8_t)(SIM_NODE + node);
         *timer = event->number;
@@ -52,7 +52,7 @@ static void let_dog_bite(struct sim *sim, int node)
         return;
     }
     if (guard->armed) {
-        last_ms = door_true_ms(&sim->seat[1 + node], guard->until_ms);
+        last_ms = door_true_ms(&sim->instance[1 + node], guard->until_ms);
         last_ms +=
             times->guardian_ms > times->watchdog_ms ? times->guardian_ms - times->watchdog_ms : 0;
         fed_ms = last_ms < fed_ms ? last_ms : fed_ms;
@@ -201,12 +201,12 @@ void warden_start(struct sim *sim, struct event *event, const struct world_reque
     event->op = (uint8_t)request->u.guard.op;
     event->from = event->to = (int8_t)door_place(door_of(sim, event));
     queue_more(event, "");
-    if (event->seat == 0 || !sim->inside->setup.guardian) {
+    if (event->instance == 0 || !sim->inside->setup.guardian) {
         answer_says(event, END_UNASKED, "there is no guardian");
         answer_no(sim, event, END_UNASKED);
         return;
     }
-    event->node = (int8_t)(event->seat - 1);
+    event->node = (int8_t)(event->instance - 1);
     event->value = request->u.guard.until_ms;
     event->more->seq = request->u.guard.epoch;
     event->effect = request->u.guard.op != WORLD_GUARD_ASK;
@@ -216,7 +216,7 @@ void warden_start(struct sim *sim, struct event *event, const struct world_reque
 static void arm(struct sim *sim, uint64_t number, int node, int64_t until_ms, int64_t epoch)
 {
     struct sim_guard *guard = guard_of(sim, node);
-    int64_t true_ms = door_true_ms(&sim->seat[1 + node], until_ms);
+    int64_t true_ms = door_true_ms(&sim->instance[1 + node], until_ms);
 
     guard->armed = true;
     guard->killed = false;

@@ -6,14 +6,14 @@
 #include <stdio.h>
 #include <string.h>
 
-static struct words_deed *make(lua_State *L, enum scenario_deed_kind kind)
+static struct words_action *make(lua_State *L, enum scenario_action_kind kind)
 {
-    struct words_deed *made = words_make(L, ITEM_DEED, sizeof *made, 0);
+    struct words_action *made = words_make(L, ITEM_ACTION, sizeof *made, 0);
 
-    made->deed.kind = kind;
-    made->deed.at = made->deed.node = GROUP_NOBODY;
-    made->deed.restart_ms = -1;
-    made->deed.fault.place = made->deed.fault.other = SIM_NOWHERE;
+    made->action.kind = kind;
+    made->action.at = made->action.node = GROUP_NOBODY;
+    made->action.restart_ms = -1;
+    made->action.fault.place = made->action.fault.other = SIM_NOWHERE;
     return made;
 }
 
@@ -216,7 +216,7 @@ static int fault(lua_State *L)
         read_number(L, 1, row, &read);
         break;
     }
-    make(L, SCENARIO_FAULT)->deed.fault = read;
+    make(L, SCENARIO_FAULT)->action.fault = read;
     return 1;
 }
 
@@ -244,13 +244,13 @@ static int whose(lua_State *L, const char *word, int options, int *at)
 static int kill_daemon(lua_State *L)
 {
     static const char *const keys[] = {"restart", "records", NULL};
-    struct scenario_deed deed = {.restart_ms = -1};
-    struct words_deed *made;
-    int options = whose(L, "kill_daemon", 1, &deed.at);
+    struct scenario_action action = {.restart_ms = -1};
+    struct words_action *made;
+    int options = whose(L, "kill_daemon", 1, &action.at);
 
     words_options(L, options, "kill_daemon", keys);
     if (words_option(L, options, "restart")) {
-        deed.restart_ms = words_seconds(L, -1, "restart");
+        action.restart_ms = words_seconds(L, -1, "restart");
     }
     if (words_option(L, options, "records")) {
         const char *records = words_text(L, -1, "kill_daemon", "records", GROUP_NAME_MAX);
@@ -258,12 +258,12 @@ static int kill_daemon(lua_State *L)
         if (strcmp(records, "kept") != 0 && strcmp(records, "lost") != 0) {
             return words_unknown(L, "fate of records", records, "kept, lost");
         }
-        deed.keep_records = strcmp(records, "kept") == 0;
+        action.keep_records = strcmp(records, "kept") == 0;
     }
     made = make(L, SCENARIO_KILL);
-    made->deed.at = deed.at;
-    made->deed.restart_ms = deed.restart_ms;
-    made->deed.keep_records = deed.keep_records;
+    made->action.at = action.at;
+    made->action.restart_ms = action.restart_ms;
+    made->action.keep_records = action.keep_records;
     return 1;
 }
 
@@ -273,7 +273,7 @@ static int start_daemon(lua_State *L)
     int at;
 
     whose(L, "start_daemon", 0, &at);
-    make(L, SCENARIO_START)->deed.at = at;
+    make(L, SCENARIO_START)->action.at = at;
     return 1;
 }
 
@@ -282,20 +282,20 @@ static int start_daemon(lua_State *L)
 
 static int command(lua_State *L, enum group_command which, int node, int options)
 {
-    struct words_deed *made = make(L, SCENARIO_COMMAND);
+    struct words_action *made = make(L, SCENARIO_COMMAND);
 
-    made->deed.command = which;
-    made->deed.node = node;
+    made->action.command = which;
+    made->action.node = node;
     if (words_option(L, options, "to")) {
-        made->deed.node = words_node(L, lua_gettop(L), "to");
+        made->action.node = words_node(L, lua_gettop(L), "to");
         lua_pop(L, 1);
     }
     if (words_option(L, options, "force")) {
-        made->deed.force = lua_toboolean(L, -1);
+        made->action.force = lua_toboolean(L, -1);
         lua_pop(L, 1);
     }
     if (words_option(L, options, "at")) {
-        made->deed.at = words_node(L, lua_gettop(L), "at");
+        made->action.at = words_node(L, lua_gettop(L), "at");
         lua_pop(L, 1);
         if (!among_peers(L)) {
             return luaL_error(L, "at: one controller takes all commands, not one on each node");
@@ -303,8 +303,8 @@ static int command(lua_State *L, enum group_command which, int node, int options
     }
     if (words_option(L, options, "reason")) {
         snprintf(
-            made->deed.reason, sizeof made->deed.reason, "%s",
-            words_text(L, -1, "reason", "it", sizeof made->deed.reason));
+            made->action.reason, sizeof made->action.reason, "%s",
+            words_text(L, -1, "reason", "it", sizeof made->action.reason));
         lua_pop(L, 1);
     }
     return 1;
@@ -391,34 +391,34 @@ static int alert(lua_State *L, const char *word, bool down)
 {
     static const char *const keys[] = {"at", "name", "text", "since", NULL};
     int options = lua_type(L, 1) == LUA_TSTRING ? 2 : 1;
-    struct words_deed *made;
+    struct words_action *made;
 
     words_count(L, word, 0, options);
     made = make(L, SCENARIO_ALERT);
-    made->deed.down = down;
-    made->deed.since_ms = -1;
+    made->action.down = down;
+    made->action.since_ms = -1;
     if (options == 2) {
-        made->deed.node = words_node(L, 1, word);
+        made->action.node = words_node(L, 1, word);
     }
     words_options(L, options, word, keys);
     if (words_option(L, options, "at")) {
-        made->deed.at = words_node(L, lua_gettop(L), "at");
+        made->action.at = words_node(L, lua_gettop(L), "at");
         lua_pop(L, 1);
     }
     if (words_option(L, options, "name")) {
         snprintf(
-            made->deed.name, sizeof made->deed.name, "%s",
-            words_text(L, -1, word, "name", sizeof made->deed.name));
+            made->action.name, sizeof made->action.name, "%s",
+            words_text(L, -1, word, "name", sizeof made->action.name));
         lua_pop(L, 1);
     }
     if (words_option(L, options, "text")) {
         snprintf(
-            made->deed.reason, sizeof made->deed.reason, "%s",
-            words_text(L, -1, word, "text", sizeof made->deed.reason));
+            made->action.reason, sizeof made->action.reason, "%s",
+            words_text(L, -1, word, "text", sizeof made->action.reason));
         lua_pop(L, 1);
     }
     if (words_option(L, options, "since")) {
-        made->deed.since_ms = words_seconds(L, -1, "since");
+        made->action.since_ms = words_seconds(L, -1, "since");
         lua_pop(L, 1);
     }
     return 1;
@@ -439,7 +439,7 @@ static int no_alert(lua_State *L)
     return words_unknown(L, "alert", luaL_tolstring(L, 2, NULL), "down, clear");
 }
 
-void deed_open(lua_State *L)
+void actions_open(lua_State *L)
 {
     static const luaL_Reg alerts[] = {{"down", alert_down}, {"clear", alert_clear}, {NULL, NULL}};
     static const luaL_Reg words[] = {

@@ -6,57 +6,57 @@
 #include <stdio.h>
 #include <string.h>
 
-static struct world *door(const struct run *run, int seat)
+static struct world *door(const struct run *run, int instance)
 {
-    return sim_door(run->sim, run->seat[seat].place);
+    return sim_door(run->sim, run->instance[instance].place);
 }
 
 /* What it runs on; GROUP_NOBODY: a machine of its own. */
-static int machine(const struct run *run, int seat)
+static int machine(const struct run *run, int instance)
 {
-    return run_among_peers(run) ? run->seat[seat].node : run->sim->home;
+    return run_among_peers(run) ? run->instance[instance].node : run->sim->home;
 }
 
-const char *seat_words(const struct run *run, int seat, char *text, size_t size)
+const char *instance_words(const struct run *run, int instance, char *text, size_t size)
 {
     if (run_among_peers(run)) {
-        snprintf(text, size, "the Baton of %s", run_node_name(run, run->seat[seat].node));
+        snprintf(text, size, "the Baton of %s", run_node_name(run, run->instance[instance].node));
     } else {
         snprintf(text, size, "the daemon");
     }
     return text;
 }
 
-int seat_at(const struct run *run, int place)
+int instance_at(const struct run *run, int place)
 {
     int i;
 
-    for (i = 0; i < run->n_seats; i++) {
-        if (run->seat[i].place == place) {
+    for (i = 0; i < run->n_instances; i++) {
+        if (run->instance[i].place == place) {
             return i;
         }
     }
     return -1;
 }
 
-int seat_find(const struct run *run, int node)
+int instance_find(const struct run *run, int node)
 {
     int i;
 
     if (run_among_peers(run) && node != GROUP_NOBODY) {
         return node;
     }
-    for (i = 0; i < run->n_seats; i++) {
-        if (run->seat[i].controller != NULL && !sim_hangs(run->sim, run->seat[i].place)) {
+    for (i = 0; i < run->n_instances; i++) {
+        if (run->instance[i].controller != NULL && !sim_hangs(run->sim, run->instance[i].place)) {
             return i;
         }
     }
     return 0;
 }
 
-bool seat_is_off(const struct run *run, int seat)
+bool instance_is_off(const struct run *run, int instance)
 {
-    int node = machine(run, seat);
+    int node = machine(run, instance);
 
     return node != GROUP_NOBODY && !run->sim->node[node].on;
 }
@@ -64,49 +64,49 @@ bool seat_is_off(const struct run *run, int seat)
 /* ---- Life -------------------------------------------------------------------------------- */
 
 /* Its own node is the one that it acts on, the others have a Baton each. */
-static void see(struct run *run, int seat)
+static void see(struct run *run, int instance)
 {
-    struct policy_site *site = &run->seat[seat].site;
+    struct policy_site *site = &run->instance[instance].site;
     int i;
 
     *site = run->site;
     if (!run_among_peers(run)) {
         return;
     }
-    site->self = site->node[seat].name;
+    site->self = site->node[instance].name;
     for (i = 0; i < site->n_nodes; i++) {
-        site->node[i].transport = i == seat ? "local" : "peer";
+        site->node[i].transport = i == instance ? "local" : "peer";
     }
 }
 
-void seat_init(struct run *run)
+void instance_init(struct run *run)
 {
     int i;
 
-    run->n_seats = run_among_peers(run) ? run->site.n_nodes : 1;
-    run->seat = memory_zeroed((size_t)run->n_seats, sizeof run->seat[0]);
-    for (i = 0; i < run->n_seats; i++) {
-        struct run_seat *seat = &run->seat[i];
+    run->n_instances = run_among_peers(run) ? run->site.n_nodes : 1;
+    run->instance = memory_zeroed((size_t)run->n_instances, sizeof run->instance[0]);
+    for (i = 0; i < run->n_instances; i++) {
+        struct run_instance *instance = &run->instance[i];
 
-        seat->run = run;
-        seat->node = run_among_peers(run) ? i : GROUP_NOBODY;
-        seat->place = run_among_peers(run) ? SIM_NODE + i : SIM_CONTROLLER;
-        group_memory_init(&seat->memory);
+        instance->run = run;
+        instance->node = run_among_peers(run) ? i : GROUP_NOBODY;
+        instance->place = run_among_peers(run) ? SIM_NODE + i : SIM_CONTROLLER;
+        group_memory_init(&instance->memory);
         see(run, i);
     }
 }
 
-void seat_fini(struct run *run)
+void instance_fini(struct run *run)
 {
     int i;
 
-    for (i = 0; i < run->n_seats; i++) {
-        if (run->seat[i].controller != NULL) {
-            sim_kill(run->sim, run->seat[i].place, false);
-            controller_free(run->seat[i].controller);
+    for (i = 0; i < run->n_instances; i++) {
+        if (run->instance[i].controller != NULL) {
+            sim_kill(run->sim, run->instance[i].place, false);
+            controller_free(run->instance[i].controller);
         }
     }
-    memory_free(run->seat);
+    memory_free(run->instance);
 }
 
 /* A policy that does not take what the scenario sets says so of itself; the line to mend is
@@ -132,7 +132,7 @@ static enum baton_err not_loaded(
 static void set_up(struct run *run, int index, struct controller_setup *setup)
 {
     const struct run_peers *peers = run->setup.peers;
-    struct run_seat *seat = &run->seat[index];
+    struct run_instance *instance = &run->instance[index];
     struct world *world = door(run, index);
     int i;
 
@@ -141,7 +141,7 @@ static void set_up(struct run *run, int index, struct controller_setup *setup)
         .n_nodes = run->site.n_nodes,
         .world = world,
         .news = news_told,
-        .news_arg = seat,
+        .news_arg = instance,
     };
     for (i = 0; i < setup->n_nodes; i++) {
         snprintf(setup->node[i].name, sizeof setup->node[i].name, "%s", run->site.node[i].name);
@@ -151,19 +151,19 @@ static void set_up(struct run *run, int index, struct controller_setup *setup)
     setup->marks = peers == NULL;
     if (peers != NULL) {
         setup->peers = true;
-        setup->self = seat->node;
+        setup->self = instance->node;
         setup->times = peers->times;
         setup->failsafe = peers->failsafe;
         setup->guardian = peers->guardian;
     }
-    setup->memory = seat->memory;
+    setup->memory = instance->memory;
 }
 
-enum baton_err seat_start(struct run *run, int index, struct baton_error *error)
+enum baton_err instance_start(struct run *run, int index, struct baton_error *error)
 {
-    struct run_seat *seat = &run->seat[index];
+    struct run_instance *instance = &run->instance[index];
     struct run_entry entry = {
-        .kind = RUN_DAEMON, .node = seat->node, .begins = true, .level = WORLD_INFO};
+        .kind = RUN_DAEMON, .node = instance->node, .begins = true, .level = WORLD_INFO};
     struct controller_setup setup;
     struct baton_error inner = {0};
     char text[GROUP_TEXT_MAX];
@@ -171,59 +171,59 @@ enum baton_err seat_start(struct run *run, int index, struct baton_error *error)
 
     set_up(run, index, &setup);
     err = run->setup.load(
-        run->setup.load_arg, setup.world, run->scenario, &seat->site, &setup.policy, &inner);
+        run->setup.load_arg, setup.world, run->scenario, &instance->site, &setup.policy, &inner);
     if (err != BATON_OK) {
         return not_loaded(run, err, &inner, error);
     }
     if (!run->staged) {
         build_on_stage(run, setup.policy);
     }
-    err = controller_new(&setup, &seat->controller, error);
+    err = controller_new(&setup, &instance->controller, error);
     if (err != BATON_OK) {
         policy_free(setup.policy);
         return err;
     }
-    seat->home_down = false;
-    told_line(run, &entry, "%s starts", seat_words(run, index, text, sizeof text));
+    instance->home_down = false;
+    told_line(run, &entry, "%s starts", instance_words(run, index, text, sizeof text));
     run_look(run);
     return BATON_OK;
 }
 
-void seat_kill(struct run *run, int index, bool keep_records)
+void instance_kill(struct run *run, int index, bool keep_records)
 {
-    struct run_seat *seat = &run->seat[index];
+    struct run_instance *instance = &run->instance[index];
 
-    if (seat->controller == NULL) {
+    if (instance->controller == NULL) {
         return;
     }
-    sim_kill(run->sim, seat->place, keep_records);
-    controller_free(seat->controller);
-    seat->controller = NULL;
+    sim_kill(run->sim, instance->place, keep_records);
+    controller_free(instance->controller);
+    instance->controller = NULL;
     ask_forget(run, index);
     run_look(run);
 }
 
-enum baton_err seat_follow_machines(struct run *run, struct baton_error *error)
+enum baton_err instance_follow_machines(struct run *run, struct baton_error *error)
 {
     char text[GROUP_TEXT_MAX];
     int i;
 
-    for (i = 0; i < run->n_seats; i++) {
-        struct run_seat *seat = &run->seat[i];
+    for (i = 0; i < run->n_instances; i++) {
+        struct run_instance *instance = &run->instance[i];
         int node = machine(run, i);
 
         if (node == GROUP_NOBODY) {
             continue;
         }
-        if (!run->sim->node[node].on && seat->controller != NULL) {
-            seat->home_down = true;
+        if (!run->sim->node[node].on && instance->controller != NULL) {
+            instance->home_down = true;
             told_line(
                 run, &(struct run_entry){.kind = RUN_DAEMON, .node = node, .level = WORLD_WARNING},
-                "%s is down with %s, on which it runs", seat_words(run, i, text, sizeof text),
+                "%s is down with %s, on which it runs", instance_words(run, i, text, sizeof text),
                 run_node_name(run, node));
-            seat_kill(run, i, false);
-        } else if (run->sim->node[node].on && seat->home_down) {
-            enum baton_err err = seat_start(run, i, error);
+            instance_kill(run, i, false);
+        } else if (run->sim->node[node].on && instance->home_down) {
+            enum baton_err err = instance_start(run, i, error);
 
             if (err != BATON_OK) {
                 return err;
