@@ -1,4 +1,4 @@
-add_library(baton_controller STATIC controller.c schedule.c tripwire.c judge.c act.c ledger.c bell.c keeper.c word.c
+add_library(baton_controller STATIC controller.c schedule.c tripwire.c judge.c act.c ledger.c hook_queue.c keeper.c word.c
                                     publish.c guard.c failsafe.c grant.c wish.c marks.c
                                     readiness.c ready.c drill.c appointment.c meter.c alert.c)
 target_link_libraries(baton_controller PUBLIC baton_policy baton_lease)

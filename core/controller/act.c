@@ -43,19 +43,19 @@ static void ask_hooks(struct act_step *step, int64_t timeout_ms)
     struct controller *c = step->controller;
     const struct group_plan *plan = &c->group->plan[step->ref.plan_slot];
     struct world_request request = {.kind = WORLD_HOOK, .timeout_ms = timeout_ms};
-    struct world_pair fact[BELL_FACTS];
-    struct bell_ring ring = {.node = plan->target, .holder = c->group->holder};
+    struct world_pair fact[HOOK_CALL_FACTS];
+    struct hook_call call = {.node = plan->target, .holder = c->group->holder};
     char epoch[24];
 
-    ring.epoch = c->group->epoch;
-    ring.hold = c->group->hold;
-    snprintf(ring.plan, sizeof ring.plan, "%s", group_plan_name(plan->kind));
-    snprintf(ring.text, sizeof ring.text, "%s", plan->why);
+    call.epoch = c->group->epoch;
+    call.hold = c->group->hold;
+    snprintf(call.plan, sizeof call.plan, "%s", group_plan_name(plan->kind));
+    snprintf(call.text, sizeof call.text, "%s", plan->why);
     request.group = c->group->name;
     request.u.hook.event = "before-move";
     request.u.hook.wall_ms = c->world->ops->wall_ms(c->world);
     request.u.hook.fact = fact;
-    request.u.hook.n_facts = bell_facts(c, &ring, "before-move", fact, epoch, sizeof epoch);
+    request.u.hook.n_facts = hook_call_facts(c, &call, "before-move", fact, epoch, sizeof epoch);
     step->request = world_start(c->world, &request, request_over, step);
 }
 
@@ -220,37 +220,37 @@ static void notice(
     struct controller *c, const struct group_effect *effect, const struct group_record *ended)
 {
     enum group_plan_kind kind = plan_of(c, effect, ended);
-    struct bell_ring ring = {.notice = effect->u.notice.notice, .node = effect->u.notice.node};
+    struct hook_call call = {.notice = effect->u.notice.notice, .node = effect->u.notice.node};
     char text[GROUP_TEXT_MAX * 2];
 
-    ring.moved = ring.notice == GROUP_NOTICE_TRANSITION;
-    ring.from = effect->u.notice.from;
-    ring.to = effect->u.notice.to;
-    ring.holder = c->group->holder;
-    ring.epoch = c->group->epoch;
-    ring.hold = c->group->hold;
-    ring.wall_ms = c->world->ops->wall_ms(c->world);
+    call.moved = call.notice == GROUP_NOTICE_TRANSITION;
+    call.from = effect->u.notice.from;
+    call.to = effect->u.notice.to;
+    call.holder = c->group->holder;
+    call.epoch = c->group->epoch;
+    call.hold = c->group->hold;
+    call.wall_ms = c->world->ops->wall_ms(c->world);
     snprintf(
-        ring.plan, sizeof ring.plan, "%s", kind == GROUP_PLAN_NONE ? "" : group_plan_name(kind));
-    snprintf(ring.text, sizeof ring.text, "%s", effect->u.notice.text);
-    if (ring.moved) {
+        call.plan, sizeof call.plan, "%s", kind == GROUP_PLAN_NONE ? "" : group_plan_name(kind));
+    snprintf(call.text, sizeof call.text, "%s", effect->u.notice.text);
+    if (call.moved) {
         snprintf(
-            text, sizeof text, "%s %s → %s: %s", group_node_name(c->group, ring.node),
-            fsm_state_name(ring.from), fsm_state_name(ring.to), ring.text);
+            text, sizeof text, "%s %s → %s: %s", group_node_name(c->group, call.node),
+            fsm_state_name(call.from), fsm_state_name(call.to), call.text);
     } else {
-        snprintf(text, sizeof text, "%s", ring.text);
+        snprintf(text, sizeof text, "%s", call.text);
     }
-    controller_log(c, level_of(ring.notice), ring.node, group_notice_name(ring.notice), "%s", text);
+    controller_log(c, level_of(call.notice), call.node, group_notice_name(call.notice), "%s", text);
     controller_tell(
         c, &(struct controller_news){
                .kind = CONTROLLER_NOTICE,
-               .notice = ring.notice,
-               .node = ring.node,
+               .notice = call.notice,
+               .node = call.node,
                .effect = effect,
                .text = text});
-    drill_heard(c, ring.notice, ring.text);
-    if (!c->group->shadow && ring.notice < GROUP_NOTICES) {
-        bell_add(c, &ring);
+    drill_heard(c, call.notice, call.text);
+    if (!c->group->shadow && call.notice < GROUP_NOTICES) {
+        hook_queue_add(c, &call);
     }
 }
 

@@ -196,7 +196,7 @@ void controller_free(struct controller *controller)
     schedule_stop(controller);
     ready_stop(controller);
     drill_stop(controller);
-    bell_stop(controller);
+    hook_queue_stop(controller);
     ledger_stop(controller);
     if (controller->wake != 0) {
         world_cancel(controller->world, controller->wake);

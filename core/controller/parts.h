@@ -8,7 +8,7 @@
  *   alert.c       what monitoring systems outside say, and what came of it
  *   marks.c       what the nodes remember of the last epoch
  *   ledger.c      records on their way to the journal, in order, none lost
- *   bell.c        hooks of notices, one after another
+ *   hook_queue.c  hooks of notices, one after another
  *   ready.c       the checks of readiness, one after another; readiness.c what they said
  *
  *   drill.c       a planned move there and back; meter.c what it costs the clients
@@ -84,7 +84,7 @@ struct ledger {
     bool failed;
 };
 
-struct bell_ring {
+struct hook_call {
     enum group_notice notice;
     int node, holder;
     int64_t epoch, wall_ms;
@@ -95,8 +95,8 @@ struct bell_ring {
     char text[GROUP_TEXT_MAX];
 };
 
-struct bell {
-    struct bell_ring *ring; /* the first is the one that runs */
+struct hook_queue {
+    struct hook_call *call; /* the first is the one that runs */
     int count, size;
     int64_t dropped;
     uint64_t request; /* of the one that runs; 0: none */
@@ -302,7 +302,7 @@ struct controller {
     struct schedule_slot *slot;
     struct act_step step[GROUP_PLANS];
     struct ledger ledger;
-    struct bell bell;
+    struct hook_queue hook_queue;
     bool taking;                                        /* an event happens to the group now */
     struct group_event pending[CONTROLLER_PENDING_MAX]; /* ends known at once, fed next */
     char pending_text[CONTROLLER_PENDING_MAX][GROUP_TEXT_MAX];
@@ -407,13 +407,13 @@ void ledger_add(struct controller *c, const struct group_record *record);
 void ledger_write(struct controller *c);
 void ledger_stop(struct controller *c);
 
-/* bell.c */
-void bell_add(struct controller *c, const struct bell_ring *ring);
-void bell_stop(struct controller *c);
-int bell_facts(
-    struct controller *c, const struct bell_ring *ring, const char *event, struct world_pair *fact,
+/* hook_queue.c */
+void hook_queue_add(struct controller *c, const struct hook_call *call);
+void hook_queue_stop(struct controller *c);
+int hook_call_facts(
+    struct controller *c, const struct hook_call *call, const char *event, struct world_pair *fact,
     char *epoch, size_t epoch_size);
-#define BELL_FACTS 11
+#define HOOK_CALL_FACTS 11
 
 /* keeper.c; `review` follows up what the group is now, after everything that happened */
 void keeper_start(struct controller *c, const struct controller_setup *setup);

@@ -228,7 +228,7 @@ static int tell_one(int fd, const char *script)
     return fd;
 }
 
-static struct guardian_answer set_dog(int fd, const char *path, int timeout_ms)
+static struct guardian_answer set_watchdog(int fd, const char *path, int timeout_ms)
 {
     struct guardian_request request;
 
@@ -529,7 +529,7 @@ START_TEST(the_watchdog_is_not_fed_beyond_the_bound_unless_the_stop_succeeds)
 
     tell(fd, "mail", budget_ms, scripts);
     put("dog");
-    ck_assert_int_eq(set_dog(fd, path_of("dog"), timeout_ms).word, GUARDIAN_DONE);
+    ck_assert_int_eq(set_watchdog(fd, path_of("dog"), timeout_ms).word, GUARDIAN_DONE);
     UNTIL(size_of("dog") >= 3); /* nothing is armed */
     until_ms = now_ms() + 1500;
     say_to(fd, GUARDIAN_ARM, "mail", until_ms);
@@ -556,7 +556,7 @@ START_TEST(a_watchdog_shorter_than_the_budget_leaves_the_stop_its_time)
 
     put("dog");
     tell(fd, "mail", 25000, scripts);
-    ck_assert_int_eq(set_dog(fd, path_of("dog"), 300).word, GUARDIAN_DONE);
+    ck_assert_int_eq(set_watchdog(fd, path_of("dog"), 300).word, GUARDIAN_DONE);
     until_ms = now_ms();
     say_to(fd, GUARDIAN_ARM, "mail", until_ms);
     size = size_of("dog");
@@ -574,7 +574,7 @@ START_TEST(the_watchdog_rests_after_an_end_in_good_order)
     int fd = tell_one(dial_up(), "true");
 
     put("dog");
-    ck_assert_int_eq(set_dog(fd, path_of("dog"), 600).word, GUARDIAN_DONE);
+    ck_assert_int_eq(set_watchdog(fd, path_of("dog"), 600).word, GUARDIAN_DONE);
     UNTIL(size_of("dog") > 0);
     kill(guardian, SIGTERM);
     ck_assert_int_eq(end_of(guardian), 0);
@@ -590,7 +590,7 @@ START_TEST(asked_to_end_while_armed_it_guards_on)
     int fd = tell_one(dial_up(), "true");
 
     put("dog");
-    ck_assert_int_eq(set_dog(fd, path_of("dog"), 600).word, GUARDIAN_DONE);
+    ck_assert_int_eq(set_watchdog(fd, path_of("dog"), 600).word, GUARDIAN_DONE);
     say_to(fd, GUARDIAN_ARM, "mail", now_ms() + FAR_MS);
     kill(guardian, SIGTERM);
     kill(guardian, SIGINT);
@@ -614,15 +614,15 @@ START_TEST(the_watchdog_is_not_taken_away_while_armed)
     struct guardian_answer answer;
 
     put("dog");
-    ck_assert_int_eq(set_dog(fd, "/nonexistent/watchdog", 600).word, GUARDIAN_REFUSED);
-    ck_assert_int_eq(set_dog(fd, path_of("dog"), 600).word, GUARDIAN_DONE);
+    ck_assert_int_eq(set_watchdog(fd, "/nonexistent/watchdog", 600).word, GUARDIAN_REFUSED);
+    ck_assert_int_eq(set_watchdog(fd, path_of("dog"), 600).word, GUARDIAN_DONE);
     say_to(fd, GUARDIAN_ARM, "mail", now_ms() + FAR_MS);
-    answer = set_dog(fd, "", 0);
+    answer = set_watchdog(fd, "", 0);
     ck_assert_int_eq(answer.word, GUARDIAN_DONE);
     ck_assert_str_ne(answer.text, "");
     ck_assert(ends_with("dog", '\n'));
     say_to(fd, GUARDIAN_DISARM, "mail", 0);
-    ck_assert_str_eq(set_dog(fd, "", 0).text, "");
+    ck_assert_str_eq(set_watchdog(fd, "", 0).text, "");
     ck_assert(ends_with("dog", 'V'));
     close(fd);
 }

@@ -133,7 +133,7 @@ struct api *api_new(struct control *control, const struct config_api *config, co
     api->directory = strdup(directory);
     api->http = evhttp_new(control->setup.base);
     api->tick = event_new(control->setup.base, -1, EV_PERSIST, on_tick, api);
-    api->purses = api_purses_new();
+    api->rate_limits = api_rate_limits_new();
     api->keys = api_keys_new(directory);
     api->streams = api_streams_new(api);
     evhttp_set_bevcb(api->http, on_connection, api);
@@ -186,7 +186,7 @@ void api_free(struct api *api)
     api_visits_free(api);
     event_free(api->tick);
     SSL_CTX_free(api->tls);
-    free(api->purses);
+    free(api->rate_limits);
     api_keys_free(api->keys);
     free(api->directory);
     free(api);

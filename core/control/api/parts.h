@@ -36,7 +36,7 @@ struct api_visit;
 struct api_call;
 struct api_streams;
 struct api_scrape;
-struct api_purses;
+struct api_rate_limits;
 
 struct api_keys;
 
@@ -55,7 +55,7 @@ struct api {
     struct event *tick; /* each second */
     struct api_visit *visits;
     int n_visits;
-    struct api_purses *purses;
+    struct api_rate_limits *rate_limits;
     struct api_call *calls;
     struct api_keys *keys;
     struct api_streams *streams;
@@ -85,11 +85,11 @@ int api_visit_verify(int good, X509_STORE_CTX *store); /* for SSL_CTX_set_verify
 void api_visits_tick(struct api *api);
 void api_visits_free(struct api *api);
 
-#define API_PURSE_NAME 72 /* "person NAME", or an address */
+#define API_RATE_KEY 72 /* "person NAME", or an address */
 
 /* May they ask once more, now? `failed`: they have shown a wrong token. */
-struct api_purses *api_purses_new(void);
-bool api_purse_pay(struct api *api, const char *name, bool failed);
+struct api_rate_limits *api_rate_limits_new(void);
+bool api_rate_allows(struct api *api, const char *name, bool failed);
 
 /* ---- login.c ---------------------------------------------------------------------------- */
 

@@ -438,7 +438,7 @@ static bool let_in(struct way *way)
     if (way->route->role == ANYBODY) {
         return true;
     }
-    if (way->login == API_WRONG && !api_purse_pay(way->api, from, true)) {
+    if (way->login == API_WRONG && !api_rate_allows(way->api, from, true)) {
         evhttp_add_header(headers, "Retry-After", "1");
         api_refuse(
             way->request, 429, "limit",
@@ -470,13 +470,13 @@ static bool let_in(struct way *way)
 static bool pay(struct way *way)
 {
     const char *from = api_from(way->request);
-    char name[API_PURSE_NAME];
+    char name[API_RATE_KEY];
 
     way->login = api_login(way->api, way->request, &way->person, way->why, sizeof way->why);
     snprintf(
         name, sizeof name, "%s%s", way->login == API_KNOWN ? "person " : "",
         way->login == API_KNOWN ? way->person.name : from);
-    if (api_purse_pay(way->api, name, false)) {
+    if (api_rate_allows(way->api, name, false)) {
         return true;
     }
     evhttp_add_header(evhttp_request_get_output_headers(way->request), "Retry-After", "1");

@@ -182,45 +182,45 @@ long api_visit_certificate(const struct api_visit *visit)
 
 /* ---- How often -------------------------------------------------------------------------- */
 
-/* What somebody may still spend; it comes back with time. Who is known has a purse of their own, so
- * that strangers at the same address take nothing from them. */
-struct purse {
-    char of[API_PURSE_NAME];
+/* What somebody may still spend; it comes back with time. Who is known has a token bucket of their
+ * own, so that strangers at the same address take nothing from them. */
+struct bucket {
+    char of[API_RATE_KEY];
     double requests, failures; /* spent */
     int64_t seen_ms;
 };
 
-#define PURSES 1024
-#define PLACES 8 /* where the purse of a name may be */
+#define BUCKETS 1024
+#define PLACES  8 /* where the token bucket of a name may be */
 
-struct api_purses {
-    struct purse purse[PURSES];
+struct api_rate_limits {
+    struct bucket bucket[BUCKETS];
 };
 
-struct api_purses *api_purses_new(void)
+struct api_rate_limits *api_rate_limits_new(void)
 {
-    return calloc(1, sizeof(struct api_purses));
+    return calloc(1, sizeof(struct api_rate_limits));
 }
 
 /* The one of that name; else the place that was seen longest ago is theirs now. */
-static struct purse *find_place(struct api_purses *purses, const char *name)
+static struct bucket *find_place(struct api_rate_limits *rate_limits, const char *name)
 {
     unsigned hash = 2166136261U, i; /* FNV-1a */
-    struct purse *found;
+    struct bucket *found;
     const char *at;
 
     for (at = name; *at != '\0'; at++) {
         hash = (hash ^ (unsigned char)*at) * 16777619U;
     }
-    found = &purses->purse[hash % PURSES];
+    found = &rate_limits->bucket[hash % BUCKETS];
     for (i = 0; i < PLACES; i++) {
-        struct purse *purse = &purses->purse[(hash + i) % PURSES];
+        struct bucket *bucket = &rate_limits->bucket[(hash + i) % BUCKETS];
 
-        if (strcmp(purse->of, name) == 0) {
-            return purse;
+        if (strcmp(bucket->of, name) == 0) {
+            return bucket;
         }
-        if (purse->seen_ms < found->seen_ms) {
-            found = purse;
+        if (bucket->seen_ms < found->seen_ms) {
+            found = bucket;
         }
     }
     memset(found, 0, sizeof *found);
@@ -233,16 +233,16 @@ static double less(double spent, double back)
     return spent > back ? spent - back : 0;
 }
 
-bool api_purse_pay(struct api *api, const char *name, bool failed)
+bool api_rate_allows(struct api *api, const char *name, bool failed)
 {
-    struct purse *purse = find_place(api->purses, name);
-    double *spent = failed ? &purse->failures : &purse->requests;
+    struct bucket *bucket = find_place(api->rate_limits, name);
+    double *spent = failed ? &bucket->failures : &bucket->requests;
     int64_t now_ms = now_of(api);
-    double seconds = (double)(now_ms - purse->seen_ms) / 1000;
+    double seconds = (double)(now_ms - bucket->seen_ms) / 1000;
 
-    purse->requests = less(purse->requests, seconds * API_RATE);
-    purse->failures = less(purse->failures, seconds * API_FAILED_RATE);
-    purse->seen_ms = now_ms;
+    bucket->requests = less(bucket->requests, seconds * API_RATE);
+    bucket->failures = less(bucket->failures, seconds * API_FAILED_RATE);
+    bucket->seen_ms = now_ms;
     if (*spent >= (failed ? API_FAILED_BURST : API_BURST)) {
         return false;
     }

@@ -44,21 +44,21 @@ static void drop_daemon(struct guardian *g)
     }
 }
 
-static void say_fired(const struct ward *ward, char *text, size_t size)
+static void say_fired(const struct guarded_group *guarded, char *text, size_t size)
 {
-    bool stopped = ward->state == GUARDIAN_FIRED;
+    bool stopped = guarded->state == GUARDIAN_FIRED;
 
     snprintf(
         text, size,
         "group %s: the daemon was silent, and the guardian %s the service (epoch %" PRId64 ")",
-        ward->setup.group, stopped ? "stopped" : "could not stop", ward->epoch);
+        guarded->setup.group, stopped ? "stopped" : "could not stop", guarded->epoch);
 }
 
 static void answer(
     struct guardian *g, int fd, const struct guardian_head *head, enum guardian_word word,
     const char *group, const char *text)
 {
-    const struct ward *ward = group != NULL ? ward_find(g, group) : NULL;
+    const struct guarded_group *guarded = group != NULL ? guarded_find(g, group) : NULL;
     struct guardian_answer message;
 
     memset(&message, 0, sizeof message);
@@ -67,17 +67,19 @@ static void answer(
         head != NULL ? head->number : 0};
     message.word = (int32_t)word;
     message.instance = g->instance;
-    if (ward != NULL) {
-        message.state = (int32_t)ward->state;
-        message.until_ms = ward->until_ms;
-        message.epoch = ward->epoch;
-        message.fired_ms = ward->fired_ms;
-        message.over_ms = ward->over_ms;
+    if (guarded != NULL) {
+        message.state = (int32_t)guarded->state;
+        message.until_ms = guarded->until_ms;
+        message.epoch = guarded->epoch;
+        message.fired_ms = guarded->fired_ms;
+        message.over_ms = guarded->over_ms;
     }
     if (text != NULL) {
         snprintf(message.text, sizeof message.text, "%s", text);
-    } else if (ward != NULL && (ward->state == GUARDIAN_FIRED || ward->state == GUARDIAN_FAILED)) {
-        say_fired(ward, message.text, sizeof message.text);
+    } else if (
+        guarded != NULL &&
+        (guarded->state == GUARDIAN_FIRED || guarded->state == GUARDIAN_FAILED)) {
+        say_fired(guarded, message.text, sizeof message.text);
     }
     if (send(fd, &message, sizeof message, MSG_DONTWAIT | MSG_NOSIGNAL) < 0 && fd == g->daemon) {
         drop_daemon(g); /* it has not read its answers; it may come again */
@@ -91,21 +93,21 @@ static void carry_out(struct guardian *g, const struct guardian_request *request
 
     switch (request->head.op) {
     case GUARDIAN_WATCHDOG:
-        failed = dog_set(g, request->path, request->budget_ms, now_ms);
+        failed = watchdog_set(g, request->path, request->budget_ms, now_ms);
         break;
     case GUARDIAN_SETUP:
-        failed = ward_setup(g, request);
+        failed = guarded_setup(g, request);
         break;
     case GUARDIAN_ARM:
-        failed = ward_arm(g, request, now_ms);
+        failed = guarded_arm(g, request, now_ms);
         break;
     case GUARDIAN_DISARM:
-        failed = ward_disarm(g, request);
+        failed = guarded_disarm(g, request);
         break;
     default: /* HELLO, ASK: the answer has it all */
         break;
     }
-    done = failed == NULL || (request->head.op == GUARDIAN_WATCHDOG && g->dog.fd >= 0);
+    done = failed == NULL || (request->head.op == GUARDIAN_WATCHDOG && g->watchdog.fd >= 0);
     answer(g, g->daemon, &request->head, done ? GUARDIAN_DONE : GUARDIAN_REFUSED, group, failed);
 }
 
@@ -181,7 +183,7 @@ static void reap(struct guardian *g)
         if (pid == g->logger) {
             say_died(g);
         }
-        ward_reaped(g, pid, status, guardian_now_ms());
+        guarded_reaped(g, pid, status, guardian_now_ms());
     }
 }
 
@@ -194,7 +196,7 @@ static void hear_signals(struct guardian *g)
     while (read(g->signals, &info, sizeof info) == (ssize_t)sizeof info) {
         if (info.ssi_signo == SIGTERM && !g->leaving) {
             g->leaving = true;
-            if (ward_any_armed(g)) {
+            if (guarded_any_armed(g)) {
                 say(g, LOG_NOTICE, "asked to end, and will when nothing is armed any more");
             }
         }
@@ -206,11 +208,11 @@ static void hear_signals(struct guardian *g)
 
 static void set_timer(const struct guardian *g)
 {
-    int64_t due_ms = dog_due_ms(g, guardian_now_ms());
+    int64_t due_ms = watchdog_due_ms(g, guardian_now_ms());
     struct itimerspec when = {0};
 
-    for (int i = 0; i < g->n_wards; i++) {
-        int64_t each_ms = ward_due_ms(&g->ward[i]);
+    for (int i = 0; i < g->n_guarded; i++) {
+        int64_t each_ms = guarded_due_ms(&g->guarded[i]);
 
         due_ms = each_ms < due_ms ? each_ms : due_ms;
     }
@@ -229,15 +231,15 @@ static void tick(struct guardian *g)
     if (read(g->timer, &turns, sizeof turns) < 0) {
         turns = 0; /* woken by something else; the clock is looked at all the same */
     }
-    for (int i = 0; i < g->n_wards; i++) {
-        ward_tick(g, &g->ward[i], guardian_now_ms());
+    for (int i = 0; i < g->n_guarded; i++) {
+        guarded_tick(g, &g->guarded[i], guardian_now_ms());
     }
-    dog_tick(g, guardian_now_ms());
+    watchdog_tick(g, guardian_now_ms());
 }
 
 void guardian_loop(struct guardian *g)
 {
-    while (!g->leaving || ward_any_armed(g)) {
+    while (!g->leaving || guarded_any_armed(g)) {
         struct pollfd wait[WAITS] = {
             [WAIT_TIMER] = {.fd = g->timer, .events = POLLIN},
             [WAIT_SIGNALS] = {.fd = g->signals, .events = POLLIN},

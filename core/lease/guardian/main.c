@@ -268,7 +268,8 @@ static int prepare(struct guardian *g, const struct options *options)
 
 int main(int argc, char **argv)
 {
-    static struct guardian guardian = {.listener = -1, .daemon = -1, .log = -1, .dog = {.fd = -1}};
+    static struct guardian guardian = {
+        .listener = -1, .daemon = -1, .log = -1, .watchdog = {.fd = -1}};
     struct guardian *g = &guardian;
     struct options options;
     int told = -1, rc = END_GOOD;
@@ -300,7 +301,7 @@ int main(int argc, char **argv)
     }
     guardian_started();
     guardian_loop(g);
-    dog_close(g);
+    watchdog_close(g);
     if (!g->activated) {
         unlink(options.socket);
     }

@@ -20,8 +20,8 @@
 struct guardian;
 
 /* One group that is watched over. */
-struct ward {
-    struct guardian_request setup; /* the last SETUP; its group is the ward's name */
+struct guarded_group {
+    struct guardian_request setup; /* the last SETUP; it names the group */
     unsigned connection;           /* the connection by which `setup` came */
     enum guardian_state state;
     int64_t until_ms, epoch;
@@ -36,8 +36,8 @@ struct ward {
     int n_failed;
 };
 
-struct dog { /* the hardware watchdog */
-    int fd;  /* -1: none */
+struct watchdog { /* the hardware watchdog */
+    int fd;       /* -1: none */
     char path[GUARDIAN_PATH_MAX];
     int64_t promised_ms; /* what the daemon reckons with */
     int64_t timeout_ms;  /* what the device does; not more */
@@ -55,34 +55,35 @@ struct guardian {
     const char *log_path;
     int64_t logger_ms; /* when it was started last */
     bool leaving;      /* asked to end: as soon as nothing is armed */
-    struct dog dog;
-    int n_wards;
-    struct ward ward[GUARDIAN_GROUPS_MAX];
+    struct watchdog watchdog;
+    int n_guarded;
+    struct guarded_group guarded[GUARDIAN_GROUPS_MAX];
 };
 
 int64_t guardian_now_ms(void); /* CLOCK_BOOTTIME */
 
-/* ---- ward.c: what is armed, and stopping it ---- */
+/* ---- guarded.c: what is armed, and stopping it ---- */
 
-struct ward *ward_find(struct guardian *g, const char *name);
+struct guarded_group *guarded_find(struct guardian *g, const char *name);
 /* These carry out a request that was checked. NULL, or why not. */
-const char *ward_setup(struct guardian *g, const struct guardian_request *request);
-const char *ward_arm(struct guardian *g, const struct guardian_request *request, int64_t now_ms);
-const char *ward_disarm(struct guardian *g, const struct guardian_request *request);
-/* When ward_tick wants to be called next. */
-int64_t ward_due_ms(const struct ward *ward);
-void ward_tick(struct guardian *g, struct ward *ward, int64_t now_ms);
+const char *guarded_setup(struct guardian *g, const struct guardian_request *request);
+const char *guarded_arm(struct guardian *g, const struct guardian_request *request, int64_t now_ms);
+const char *guarded_disarm(struct guardian *g, const struct guardian_request *request);
+/* When guarded_tick wants to be called next. */
+int64_t guarded_due_ms(const struct guarded_group *guarded);
+void guarded_tick(struct guardian *g, struct guarded_group *guarded, int64_t now_ms);
 /* A child has ended; one that is nobody's (any more) is fine. */
-void ward_reaped(struct guardian *g, pid_t pid, int status, int64_t now_ms);
+void guarded_reaped(struct guardian *g, pid_t pid, int status, int64_t now_ms);
 /* Is there anything that the guardian must stay for? */
-bool ward_any_armed(const struct guardian *g);
+bool guarded_any_armed(const struct guardian *g);
 
 /* ---- run.c ---- */
 
 /* Start a command in a process group of its own, as any process of root: default signals, normal
  * priority, killable for want of memory, no input or output. -1 with errno. Doesn't block. */
 pid_t run_command(
-    struct guardian *g, const struct ward *ward, const struct guardian_command *command);
+    struct guardian *g, const struct guarded_group *guarded,
+    const struct guardian_command *command);
 
 /* ---- address.c ---- */
 
@@ -90,16 +91,16 @@ pid_t run_command(
  * there, or the interface is not), or an errno. `removed` says whether it was there. */
 int address_remove(const char *address, const char *interface, bool *removed);
 
-/* ---- dog.c: the hardware watchdog ---- */
+/* ---- watchdog.c: the hardware watchdog ---- */
 
 /* `path` "": none any more. NULL, or why not: then it is as before, or there is none. */
-const char *dog_set(struct guardian *g, const char *path, int64_t timeout_ms, int64_t now_ms);
+const char *watchdog_set(struct guardian *g, const char *path, int64_t timeout_ms, int64_t now_ms);
 /* The last moment at which it may be fed. */
-int64_t dog_last_ms(const struct guardian *g);
-int64_t dog_due_ms(const struct guardian *g, int64_t now_ms);
-void dog_tick(struct guardian *g, int64_t now_ms);
+int64_t watchdog_last_ms(const struct guardian *g);
+int64_t watchdog_due_ms(const struct guardian *g, int64_t now_ms);
+void watchdog_tick(struct guardian *g, int64_t now_ms);
 /* At the end: with the magic close where nothing is armed. */
-void dog_close(struct guardian *g);
+void watchdog_close(struct guardian *g);
 
 /* ---- say.c: the log ---- */
 

@@ -58,7 +58,7 @@ static void become(int null, char *const *argv, char *const *env)
 }
 
 pid_t run_command(
-    struct guardian *g, const struct ward *ward, const struct guardian_command *command)
+    struct guardian *g, const struct guarded_group *guarded, const struct guardian_command *command)
 {
     char group[sizeof "BATON_GROUP=" + GUARDIAN_NAME_MAX], epoch[64];
     char path[] = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
@@ -73,8 +73,8 @@ pid_t run_command(
         word += strlen(word) + 1;
     }
     argv[command->n_words] = NULL;
-    snprintf(group, sizeof group, "BATON_GROUP=%s", ward->setup.group);
-    snprintf(epoch, sizeof epoch, "BATON_EPOCH=%" PRId64, ward->epoch);
+    snprintf(group, sizeof group, "BATON_GROUP=%s", guarded->setup.group);
+    snprintf(epoch, sizeof epoch, "BATON_EPOCH=%" PRId64, guarded->epoch);
     pid = fork();
     if (pid == 0) {
         become(g->null, argv, env);

@@ -315,9 +315,9 @@ static void work_for_peers(struct sim *sim, struct event *event)
     } else if (event->kind == EVENT_PEER) {
         vouch_work(sim, event);
     } else if (event->kind == EVENT_GUARD) {
-        warden_work(sim, event);
+        sim_guardian_work(sim, event);
     } else {
-        warden_mark_work(sim, event);
+        sim_guardian_mark_work(sim, event);
         answer_back(sim, event);
     }
 }
@@ -338,7 +338,7 @@ static void nobodys_due(struct sim *sim, struct event *event)
     if (event->kind == EVENT_EXPIRE) {
         ttl_expire(sim, event);
     } else {
-        warden_due(sim, event);
+        sim_guardian_due(sim, event);
     }
 }
 

@@ -455,7 +455,7 @@ uint64_t ask_start(
         vouch_start(sim, event, request);
         break;
     case WORLD_GUARD:
-        warden_start(sim, event, request);
+        sim_guardian_start(sim, event, request);
         break;
     case WORLD_MARK:
         start_mark(sim, event, request);

@@ -1,25 +1,25 @@
 /* What the files of core/world/sim know of one another; nobody else includes it.
  *
- *   sim.c     life and time
- *   door.c    the doors: a struct world's calls; each one's clock, hanging and being killed
- *   queue.c   what is due, by time and then by number
- *   model.c   places, links, nodes and their things
- *   serve.c   who serves, and for how long nobody or too many did
- *   ask.c     a request is made: where it goes, and what it finds there
- *   ports.c   … and which service of a node it finds at a port
- *   answer.c  what it meets on its way, and what its answer says
- *   exec.c    what a command, an address request or a hook does to a node
- *   order.c   what a node checks before it carries out an order
- *   fault.c   the one table of faults; is one possible here and now?
- *   strike.c  what each does
- *   keys.c    the lease store: its keys and leases, and what a request does to them
- *   ttl.c     … how its leases run out, and what becomes of it when it is lost
- *   hear.c    … what it says of them, and who waits for that
- *   vouch.c   what the Batons of the nodes ask each other
- *   warden.c  the guardian and the watchdog of each node, and the mark it keeps
- *   print.c   faults as a scenario writes them and in words
- *   digest.c  a hash of all that decides how it goes on
- *   summary.c … and of what there is among peers only
+ *   sim.c      life and time
+ *   door.c     the doors: a struct world's calls; each one's clock, hanging and being killed
+ *   queue.c    what is due, by time and then by number
+ *   model.c    places, links, nodes and their things
+ *   serve.c    who serves, and for how long nobody or too many did
+ *   ask.c      a request is made: where it goes, and what it finds there
+ *   ports.c    … and which service of a node it finds at a port
+ *   answer.c   what it meets on its way, and what its answer says
+ *   exec.c     what a command, an address request or a hook does to a node
+ *   order.c    what a node checks before it carries out an order
+ *   fault.c    the one table of faults; is one possible here and now?
+ *   strike.c   what each does
+ *   keys.c     the lease store: its keys and leases, and what a request does to them
+ *   ttl.c      … how its leases run out, and what becomes of it when it is lost
+ *   hear.c     … what it says of them, and who waits for that
+ *   vouch.c    what the Batons of the nodes ask each other
+ *   guardian.c the guardian and the watchdog of each node, and the mark it keeps
+ *   print.c    faults as a scenario writes them and in words
+ *   digest.c   a hash of all that decides how it goes on
+ *   summary.c  … and of what there is among peers only
  */
 #ifndef BATON_WORLD_SIM_PARTS_H
 #define BATON_WORLD_SIM_PARTS_H
@@ -48,7 +48,7 @@ enum event_kind {
     /* no requests: */
     EVENT_EXPIRE,   /* a lease in the store runs out */
     EVENT_GUARDIAN, /* a guardian begins to stop the service, or is through */
-    EVENT_DOG,      /* a watchdog was not fed */
+    EVENT_WATCHDOG, /* a watchdog was not fed */
 };
 
 enum event_phase {
@@ -203,8 +203,8 @@ struct sim_guard { /* of a node */
     bool woken;       /* its node went on when it was overdue, and it is not through yet */
     int64_t until_ms; /* of the node's clock */
     int64_t epoch;
-    uint64_t timer; /* the number of its event; 0: none */
-    uint64_t dog;   /* likewise, of the watchdog */
+    uint64_t timer;    /* the number of its event; 0: none */
+    uint64_t watchdog; /* likewise, of the watchdog */
 };
 
 struct sim_inside {
@@ -479,20 +479,21 @@ void vouch_result(
 /* Those whom this Baton asked, or that asked it, hear no more of it. */
 void vouch_forget(struct sim *sim, const struct sim_instance *instance);
 
-/* ---- warden.c ---------------------------------------------------------------------------- */
+/* ---- guardian.c ---------------------------------------------------------------------------- */
 
-void warden_start(struct sim *sim, struct event *event, const struct world_request *request);
-void warden_work(struct sim *sim, struct event *event);
-void warden_due(struct sim *sim, struct event *event); /* the guardian's own, or the watchdog's */
-void warden_kill(struct sim *sim, int node);
-void warden_node_hangs(struct sim *sim, int node);
-void warden_node_goes_on(struct sim *sim, int node);
-void warden_node_off(struct sim *sim, int node);
-void warden_node_boots(struct sim *sim, int node);
+void sim_guardian_start(struct sim *sim, struct event *event, const struct world_request *request);
+void sim_guardian_work(struct sim *sim, struct event *event);
+void sim_guardian_due(
+    struct sim *sim, struct event *event); /* the guardian's own, or the watchdog's */
+void sim_guardian_kill(struct sim *sim, int node);
+void sim_guardian_node_hangs(struct sim *sim, int node);
+void sim_guardian_node_goes_on(struct sim *sim, int node);
+void sim_guardian_node_off(struct sim *sim, int node);
+void sim_guardian_node_boots(struct sim *sim, int node);
 /* It should have stopped the service by now, and its node hangs. */
-bool warden_overdue(const struct sim *sim, int node);
+bool sim_guardian_overdue(const struct sim *sim, int node);
 
-void warden_mark_work(struct sim *sim, struct event *event);
+void sim_guardian_mark_work(struct sim *sim, struct event *event);
 
 /* ---- fault.c, strike.c --------------------------------------------------------------------- */
 

@@ -205,7 +205,7 @@ static bool is_blamed(const struct sim *sim, enum serve_cause late, int early)
 /* It goes on, or will, after its guardian was due. */
 static bool woken(const struct sim *sim, int node)
 {
-    return warden_overdue(sim, node) || sim->inside->guard[node].woken;
+    return sim_guardian_overdue(sim, node) || sim->inside->guard[node].woken;
 }
 
 /* A service that comes up on a node that has just woken up, by itself or by a command that was

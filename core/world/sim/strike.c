@@ -47,7 +47,7 @@ static void strike_node(struct sim *sim, const struct sim_fault *fault)
         sim->node[node].locked = true;
     } else if (fault->kind == SIM_HANG) {
         if (sim->node[node].on && !sim->node[node].hung) {
-            warden_node_hangs(sim, node);
+            sim_guardian_node_hangs(sim, node);
             sim->node[node].hung_at_ms = sim->now_ms;
         }
         sim->node[node].hung = sim->node[node].on;
@@ -57,7 +57,7 @@ static void strike_node(struct sim *sim, const struct sim_fault *fault)
     } else if (!sim->node[node].on) {
         model_boot(sim, node);
     } else if (sim->node[node].hung) {
-        warden_node_goes_on(sim, node);
+        sim_guardian_node_goes_on(sim, node);
         sim->node[node].hung = false;
         sim->node[node].suspended_ms += sim->now_ms - sim->node[node].hung_at_ms;
         answer_unpark(sim, node);
@@ -260,7 +260,7 @@ static void strike_baton(struct sim *sim, const struct sim_fault *fault)
     struct sim_instance *instance = &sim->instance[1 + node];
 
     if (fault->kind == SIM_KILL_GUARDIAN) {
-        warden_kill(sim, node);
+        sim_guardian_kill(sim, node);
     } else if (fault->kind == SIM_FORGET_MARK) {
         memset(&sim->node[node].mark, 0, sizeof sim->node[node].mark);
     } else if (

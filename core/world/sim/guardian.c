@@ -42,13 +42,13 @@ static void tell(struct sim *sim, enum sim_told_kind kind, int node, bool up)
  */
 
 /* It is fed no later than so that the machine is gone when the service must be. */
-static void let_dog_bite(struct sim *sim, int node)
+static void let_watchdog_expire(struct sim *sim, int node)
 {
     const struct lease_times *times = &sim->inside->setup.times;
     struct sim_guard *guard = guard_of(sim, node);
     int64_t fed_ms = sim->now_ms, last_ms;
 
-    if (times->watchdog_ms == 0 || guard->dog != 0) {
+    if (times->watchdog_ms == 0 || guard->watchdog != 0) {
         return;
     }
     if (guard->armed) {
@@ -57,7 +57,7 @@ static void let_dog_bite(struct sim *sim, int node)
             times->guardian_ms > times->watchdog_ms ? times->guardian_ms - times->watchdog_ms : 0;
         fed_ms = last_ms < fed_ms ? last_ms : fed_ms;
     }
-    set_timer(sim, &guard->dog, EVENT_DOG, node, fed_ms + times->watchdog_ms);
+    set_timer(sim, &guard->watchdog, EVENT_WATCHDOG, node, fed_ms + times->watchdog_ms);
 }
 
 static void reset(struct sim *sim, int node)
@@ -116,26 +116,26 @@ static void fire(struct sim *sim, struct event *event)
         return;
     }
     if (sim->node[node].disk_hangs) {
-        let_dog_bite(sim, node);
+        let_watchdog_expire(sim, node);
     }
     disarm(sim, node);
     stop_service(sim, node);
     tell(sim, SIM_TOLD_GUARD, node, false);
 }
 
-void warden_due(struct sim *sim, struct event *event)
+void sim_guardian_due(struct sim *sim, struct event *event)
 {
     if (event->kind == EVENT_GUARDIAN) {
         fire(sim, event);
     } else {
         int node = event->node; /* NOLINT(*-signed-char-misuse,cert-str34-c) */
 
-        ttl_stop_timer(sim, &guard_of(sim, node)->dog);
+        ttl_stop_timer(sim, &guard_of(sim, node)->watchdog);
         reset(sim, node);
     }
 }
 
-bool warden_overdue(const struct sim *sim, int node)
+bool sim_guardian_overdue(const struct sim *sim, int node)
 {
     const struct sim_guard *guard = guard_of(sim, node);
     const struct event *event = guard->armed ? queue_find((struct sim *)sim, guard->timer) : NULL;
@@ -144,12 +144,12 @@ bool warden_overdue(const struct sim *sim, int node)
            (guard->firing || event->deadline_ms <= sim->now_ms);
 }
 
-void warden_kill(struct sim *sim, int node)
+void sim_guardian_kill(struct sim *sim, int node)
 {
     struct sim_guard *guard = guard_of(sim, node);
 
     if (guard->there && guard->armed) {
-        let_dog_bite(sim, node);
+        let_watchdog_expire(sim, node);
     }
     disarm(sim, node);
     guard->there = false;
@@ -162,31 +162,31 @@ bool sim_guardian_is_dead(const struct sim *sim, int node)
     return sim->peers && guard_of(sim, node)->killed;
 }
 
-void warden_node_hangs(struct sim *sim, int node)
+void sim_guardian_node_hangs(struct sim *sim, int node)
 {
-    let_dog_bite(sim, node);
+    let_watchdog_expire(sim, node);
 }
 
-void warden_node_goes_on(struct sim *sim, int node)
+void sim_guardian_node_goes_on(struct sim *sim, int node)
 {
     struct sim_guard *guard = guard_of(sim, node);
 
-    guard->woken = guard->woken || warden_overdue(sim, node);
+    guard->woken = guard->woken || sim_guardian_overdue(sim, node);
     if (guard->there) {
-        ttl_stop_timer(sim, &guard->dog);
+        ttl_stop_timer(sim, &guard->watchdog);
     }
 }
 
-void warden_node_off(struct sim *sim, int node)
+void sim_guardian_node_off(struct sim *sim, int node)
 {
     struct sim_guard *guard = guard_of(sim, node);
 
-    ttl_stop_timer(sim, &guard->dog);
+    ttl_stop_timer(sim, &guard->watchdog);
     disarm(sim, node);
     guard->there = false;
 }
 
-void warden_node_boots(struct sim *sim, int node)
+void sim_guardian_node_boots(struct sim *sim, int node)
 {
     guard_of(sim, node)->there = sim->inside->setup.guardian;
     guard_of(sim, node)->killed = false;
@@ -195,7 +195,7 @@ void warden_node_boots(struct sim *sim, int node)
 /* ---- What its Baton says to it
  * ------------------------------------------------------------------- */
 
-void warden_start(struct sim *sim, struct event *event, const struct world_request *request)
+void sim_guardian_start(struct sim *sim, struct event *event, const struct world_request *request)
 {
     event->kind = EVENT_GUARD;
     event->op = (uint8_t)request->u.guard.op;
@@ -230,7 +230,7 @@ static void arm(struct sim *sim, uint64_t number, int node, int64_t until_ms, in
     }
 }
 
-void warden_work(struct sim *sim, struct event *event)
+void sim_guardian_work(struct sim *sim, struct event *event)
 {
     int node = event->node; /* NOLINT(*-signed-char-misuse,cert-str34-c) */
     struct sim_guard *guard = guard_of(sim, node);
@@ -240,7 +240,7 @@ void warden_work(struct sim *sim, struct event *event)
     event->effect = false;
     if (!guard->there) { /* its Baton starts another one, that knows nothing */
         guard->there = true;
-        ttl_stop_timer(sim, &guard->dog);
+        ttl_stop_timer(sim, &guard->watchdog);
     }
     if (op == WORLD_GUARD_ASK) {
         event->value = guard->until_ms;
@@ -259,7 +259,7 @@ void warden_work(struct sim *sim, struct event *event)
 
 /* ---- The mark of a grant --------------------------------------------------------------------- */
 
-void warden_mark_work(struct sim *sim, struct event *event)
+void sim_guardian_mark_work(struct sim *sim, struct event *event)
 {
     struct world_mark *there = &sim->node[event->node].mark, *wanted = &event->more->mark;
     bool writes = event->op == WORLD_MARK_WRITE, fails, older;
