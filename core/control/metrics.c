@@ -1,5 +1,5 @@
 /* What is counted: from the controllers' news, and as time passes. */
-#include "control/metrics_parts.h"
+#include "control/metrics_internal.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /* Prometheus' text format 0.0.4: a growing text, written without a float or a locale. */
-#include "control/metrics_parts.h"
+#include "control/metrics_internal.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* What the kernel says of batond, by the names that every exporter gives it. */
-#include "control/metrics_parts.h"
+#include "control/metrics_internal.h"
 
 #include <dirent.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* Each metric: its name, its type, what it says, and where its value stands. */
-#include "control/metrics_parts.h"
+#include "control/metrics_internal.h"
 
 #include <stdlib.h>
 #include <string.h>

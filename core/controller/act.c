@@ -1,5 +1,5 @@
 /* The group's effects, carried out: records, steps, looks, notices. */
-#include "parts.h"
+#include "internal.h"
 
 #include <assert.h>
 #include <stdio.h>

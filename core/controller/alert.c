@@ -1,6 +1,6 @@
 /* What a monitoring system outside says: told to the probes that listen for it and to the group,
  * and what came of it, in words for those who sent it. */
-#include "parts.h"
+#include "internal.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* A drill that is planned for a time. It is kept in the journal, so that a restart does not forget
  * it. */
 #include "base/date.h"
-#include "parts.h"
+#include "internal.h"
 
 #include <stdio.h>
 

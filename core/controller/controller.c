@@ -1,6 +1,6 @@
 /* Life of a controller, commands, reload, and the one way of an event into the group. */
 #include "base/memory.h"
-#include "parts.h"
+#include "internal.h"
 
 #include <assert.h>
 #include <stdarg.h>

@@ -2,7 +2,7 @@
  * of the two costs the clients (meter.c). Both are an operator's moves like any other: the group
  * refuses them, hooks may veto them, nothing is forced. What can't be gone on with ends where the
  * service is safe: on the node that has it. */
-#include "parts.h"
+#include "internal.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* Failsafe: the store does not answer, and the holder asks all other nodes to vouch for it, that
  * they do not serve and leave the baton alone. One no, or one that is silent, and the lease goes
  * on running out. And the other way round: what another holder asks us, the group answers. */
-#include "parts.h"
+#include "internal.h"
 
 #include <stdio.h>
 

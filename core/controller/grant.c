@@ -3,7 +3,7 @@
  * While one is under way no word is asked for: one that was read before it and heard after it
  * would say the opposite. Where a guardian is to be armed it is armed before the store is asked,
  * so that a baton is never held by a node that could not be stopped. */
-#include "parts.h"
+#include "internal.h"
 
 #include <stdio.h>
 

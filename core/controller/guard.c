@@ -3,7 +3,7 @@
  * all the proof there is before the store has answered.
  *
  * What runs already is left running where the guardian is silent; but nothing is started. */
-#include "parts.h"
+#include "internal.h"
 
 #include <stdio.h>
 

@@ -1,7 +1,7 @@
 /* Hooks of notices: one after another, in the order in which things happened. What they
  * say is logged and changes nothing; only `before-move` is asked (act.c). */
 #include "base/memory.h"
-#include "parts.h"
+#include "internal.h"
 
 #include <stdio.h>
 #include <string.h>

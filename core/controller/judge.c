@@ -4,7 +4,7 @@
  *
  * Among peers it judges this node alone; what the others are fit for their own Batons say. */
 #include "base/memory.h"
-#include "parts.h"
+#include "internal.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -4,7 +4,7 @@
  * Here: its life, and the lease. A renewal proves the lease from the moment before it was sent,
  * and waits no longer than until the next one is due. In shadow the store is only watched. */
 #include "base/memory.h"
-#include "parts.h"
+#include "internal.h"
 
 #include <stdio.h>
 #include <string.h>

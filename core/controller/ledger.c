@@ -1,6 +1,6 @@
 /* Records on their way to the journal: in order, all of them, again where it failed. */
 #include "base/memory.h"
-#include "parts.h"
+#include "internal.h"
 
 #include <string.h>
 

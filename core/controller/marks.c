@@ -2,7 +2,7 @@
  * half minute; and before anything is started or evicted, so that what another controller has done
  * a moment ago is not undone. In a planned move that is before the old holder stops, so that nobody
  * waits for it. What they say goes to the group. */
-#include "parts.h"
+#include "internal.h"
 
 #include <string.h>
 

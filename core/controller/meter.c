@@ -3,7 +3,7 @@
  *
  * One begins every 25 ms, whether those before it have ended or not: who waits for one that got
  * lost sees the service come back a second late. They count in the order in which they began. */
-#include "parts.h"
+#include "internal.h"
 
 #include <string.h>
 

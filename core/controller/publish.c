@@ -1,6 +1,6 @@
 /* What this node's Baton says of it, published for the others: at once where they act on it, and
  * that it was looked at afresh with each renewal. */
-#include "parts.h"
+#include "internal.h"
 
 #include <stdio.h>
 #include <string.h>

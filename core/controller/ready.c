@@ -7,7 +7,7 @@
  * What no node is asked for is believed at once, and while it is not so it is looked up again soon:
  * whoever has just run `baton explore` waits to see it. */
 #include "base/memory.h"
-#include "parts.h"
+#include "internal.h"
 
 #include <stdio.h>
 #include <string.h>

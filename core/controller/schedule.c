@@ -1,7 +1,7 @@
 /* Probes and looks: each has a slot with its own beat. A beat that comes while the one
  * before still runs is left out, so nothing piles up. Among peers this node alone is looked at. */
 #include "base/memory.h"
-#include "parts.h"
+#include "internal.h"
 
 #include <stdio.h>
 #include <string.h>

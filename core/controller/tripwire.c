@@ -1,6 +1,6 @@
 /* A connection to the holder's service that is held open, or its process. That it ends proves
  * nothing, but is a reason to ask at once instead of at the next beat. */
-#include "parts.h"
+#include "internal.h"
 
 /* Longer than a server waits for a client that says nothing: it is the server that ends it. */
 #define TRIPWIRE_MS (3600 * INT64_C(1000))

@@ -1,7 +1,7 @@
 /* Commands among peers: a pause is put into the store, for all; a move is made by the Baton that
  * holds the baton, and where that is another one, the wish is put into the store and the answer
  * waited for. A wish that nobody takes up is withdrawn, so that it is not done an hour later. */
-#include "parts.h"
+#include "internal.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* What the store says: watched without a pause, and told to the group, of each node what its
  * own Baton says of it first, then who has the baton. Each word is told once. */
 #include "base/text.h"
-#include "parts.h"
+#include "internal.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* A Baton on every node: what that is to the daemon. */
-#include "daemon/parts.h"
+#include "daemon/internal.h"
 
 #include <string.h>
 

@@ -1,6 +1,6 @@
 /* From whoever started it to who it is to be: before the first thread, file of its own or child. */
 #include "base/text.h"
-#include "daemon/parts.h"
+#include "daemon/internal.h"
 #include "rights/filter.h"
 #include "rights/rights.h"
 #include "world/live/runner_link.h"

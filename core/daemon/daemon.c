@@ -1,9 +1,9 @@
 /* Start, run and end. */
 #include "base/text.h"
 #include "daemon/facts.h"
+#include "daemon/internal.h"
 #include "daemon/loader.h"
 #include "daemon/notify.h"
-#include "daemon/parts.h"
 #include "daemon/trim.h"
 #include "world/shadow/shadow.h"
 

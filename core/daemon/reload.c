@@ -1,6 +1,6 @@
 /* Another configuration for the same groups and nodes, without losing their state. */
+#include "daemon/internal.h"
 #include "daemon/loader.h"
-#include "daemon/parts.h"
 #include "daemon/rehearse.h"
 
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /* Groups that are shared with other controllers: those that the pool says are this one's are
  * watched, each from where the last one left it. */
-#include "daemon/parts.h"
+#include "daemon/internal.h"
 #include "pool/pool.h"
 
 #include <stdlib.h>

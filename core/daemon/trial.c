@@ -4,8 +4,8 @@
  * Reloads that are asked for while one is tried are tried together when it is over: the files
  * may have changed since it read them. */
 #include "daemon/check.h"
+#include "daemon/internal.h"
 #include "daemon/notify.h"
-#include "daemon/parts.h"
 #include "world/live/child.h"
 
 #include <inttypes.h>

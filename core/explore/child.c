@@ -1,6 +1,6 @@
 /* A child for one thing each: so that this process keeps its memory as it is, whatever a run
  * does with the child's. */
-#include "parts.h"
+#include "internal.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,6 +1,6 @@
 #include "explore/explore.h"
 
-#include "parts.h"
+#include "internal.h"
 
 #include <stdlib.h>
 #include <string.h>

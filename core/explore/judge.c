@@ -1,5 +1,5 @@
 /* What must never be, what must be in the end, and when a run is at rest. */
-#include "parts.h"
+#include "internal.h"
 
 #include <string.h>
 

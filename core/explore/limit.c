@@ -1,6 +1,6 @@
 /* When a search ends: after its time, or when it is told to. All its processes ask for it before
  * each run and at each event, so nothing goes on for long after it. */
-#include "parts.h"
+#include "internal.h"
 
 #include <time.h>
 

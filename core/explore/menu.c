@@ -1,7 +1,7 @@
 /* What might go wrong, for one group: every kind of fault of the simulated world for each
  * node, thing, link and effect that the policy can notice, kills of the daemon, and the
  * operator's commands. */
-#include "parts.h"
+#include "internal.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* What might go wrong where every node has a Baton: the lease store and the ways to it, the ways
  * between the nodes, each Baton and its guardian, and clocks that run as fast and as slow as the
  * margin of a lease allows. */
-#include "parts.h"
+#include "internal.h"
 
 /* Half of it each, so that two clocks that run apart are still within it. */
 #define DRIFT (LEASE_DRIFT_PPM / 2.0)

@@ -1,6 +1,6 @@
 /* Memory by the page, all zero: what nobody touches costs nothing. */
 #include "base/memory.h"
-#include "parts.h"
+#include "internal.h"
 
 #include <sys/mman.h>
 

@@ -1,6 +1,6 @@
 /* One run: from a copy of memory, through its faults, the repairs and what follows, to rest. */
 #include "base/memory.h"
-#include "parts.h"
+#include "internal.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 /* What ends the faults of a run: each thing that was broken is whole again, each clock right,
  * each node on. */
-#include "parts.h"
+#include "internal.h"
 
 #include <string.h>
 

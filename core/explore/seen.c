@@ -1,6 +1,6 @@
 /* The states from which a run went on before: a hash table with open addressing, in memory
  * that the workers share with the parent. */
-#include "parts.h"
+#include "internal.h"
 
 #include <stdlib.h>
 #include <string.h>

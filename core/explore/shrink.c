@@ -1,5 +1,5 @@
 /* A story that fails, made shorter and rounder as long as it fails in the same way. */
-#include "parts.h"
+#include "internal.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* What happens in one run: actions, each with its moment. */
-#include "parts.h"
+#include "internal.h"
 
 #include <assert.h>
 #include <string.h>

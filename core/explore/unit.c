@@ -1,5 +1,5 @@
 /* A piece of work: all faults at all places of one stem, or some random runs. */
-#include "parts.h"
+#include "internal.h"
 
 #include <stdlib.h>
 #include <string.h>

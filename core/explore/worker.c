@@ -1,7 +1,7 @@
 /* Processes: each has a region of memory of its own for its runs. They are told through a
  * pipe that there is work, take the next unit from a number that they share, and write what
  * came of it into another pipe. */
-#include "parts.h"
+#include "internal.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,6 +1,6 @@
 /* A story as a scenario that `baton simulate` replays to the same failure. */
 #include "base/memory.h"
-#include "parts.h"
+#include "internal.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -10,7 +10,7 @@
  * One that names no node counts only when it changes from clear to down, and not in the first
  * minutes after a move: then it speaks of what that move has mended. */
 #include "base/memory.h"
-#include "parts.h"
+#include "internal.h"
 
 #include <stdarg.h>
 #include <stdio.h>

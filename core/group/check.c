@@ -1,7 +1,7 @@
 /* The invariants of the design, checked after every step over what the group is and what
  * it is about to do. None of them can break unless this program has a bug; then the group
  * is frozen: what runs goes on running, nothing is started, stopped or moved any more. */
-#include "parts.h"
+#include "internal.h"
 
 #include <stddef.h>
 

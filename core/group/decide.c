@@ -1,6 +1,6 @@
 /* What the table of decisions says is carried out: one order at a time, and when it has ended the
  * table is asked again. What a person sees as one move are several orders of one plan. */
-#include "parts.h"
+#include "internal.h"
 
 /* Among peers, who serves without a right is stopped whatever is under way. */
 static bool may_decide(const struct group *g)
@@ -152,18 +152,18 @@ void decide_move(struct group *g, struct group_effects *fx, struct group_plan *p
     struct situation_facts facts;
     const struct decision_row *row = ask(g, &facts);
     int node = facts.server[row->server];
-    bool room = compose_has_room(g, plan);
+    bool room = move_steps_have_room(g, plan);
 
     plan->row = row;
     if (room && row->order == DECISION_STOP && plan->granted && node == plan->target) {
-        compose_undo(g, plan);
+        move_steps_undo(g, plan);
     } else if (room && row->order == DECISION_STOP) {
         if (plan->n_steps == 0 && plan_is_planned(plan->kind)) {
-            compose_step(g, plan, GROUP_STEP_ASK, plan->target, 0);
+            move_steps_add(g, plan, GROUP_STEP_ASK, plan->target, 0);
         }
-        compose_stop(g, plan, node);
+        move_steps_stop(g, plan, node);
     } else if (room && row->order == DECISION_FENCE) {
-        compose_fence(g, plan, node);
+        move_steps_fence(g, plan, node);
     } else if (
         room && (row->order == DECISION_START || row->order == DECISION_ADOPT) &&
         node == plan->target && !plan->granted) {
@@ -171,7 +171,7 @@ void decide_move(struct group *g, struct group_effects *fx, struct group_plan *p
             shadow_end(g, fx, plan, "nothing had to be stopped; the grant is left out");
             return;
         }
-        compose_grant(g, plan, row->order == DECISION_START);
+        move_steps_grant(g, plan, row->order == DECISION_START);
     } else {
         end_move(g, fx, plan, row, node);
     }

@@ -1,6 +1,6 @@
 /* What is kept of drills: one that is planned, one under way, how the last one ended. The
  * controller makes them (core/controller/drill.c), as two moves of an operator. */
-#include "parts.h"
+#include "internal.h"
 
 #include <string.h>
 

@@ -1,6 +1,6 @@
 /* Filling the list of effects. */
 #include "base/text.h"
-#include "parts.h"
+#include "internal.h"
 
 #include <assert.h>
 #include <stdarg.h>

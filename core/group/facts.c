@@ -1,5 +1,5 @@
 /* What is known of a group at this moment, as the table of decisions wants it (situation.h). */
-#include "parts.h"
+#include "internal.h"
 
 #include <string.h>
 

@@ -1,6 +1,6 @@
 /* The calls of group.h: set-up, one step, questions. */
 #include "base/memory.h"
-#include "parts.h"
+#include "internal.h"
 
 #include <string.h>
 
@@ -147,7 +147,7 @@ enum baton_err group_new(
         }
     }
     recall_starts(g, setup);
-    forced_recall(g, &setup->memory);
+    override_recall(g, &setup->memory);
     rules_rest_probes(g);
     *out = g;
     return BATON_OK;
@@ -260,9 +260,9 @@ static enum baton_err take(
         }
         break;
     case GROUP_EV_PROPOSE:
-        return order_propose(g, fx, ev, error);
+        return commands_propose(g, fx, ev, error);
     case GROUP_EV_REMEDY:
-        return order_remedy(g, fx, ev, error);
+        return commands_remedy(g, fx, ev, error);
     case GROUP_EV_RECORDED:
         recorded(g, fx, ev->u.recorded.seq);
         break;
@@ -276,7 +276,7 @@ static enum baton_err take(
         hold_begin(g, fx, GROUP_HOLD_POLICY, GROUP_NOBODY, "%s", ev->u.policy_broken.why);
         break;
     case GROUP_EV_OPERATOR:
-        return order_operator(g, fx, ev, error);
+        return commands_operator(g, fx, ev, error);
     case GROUP_EV_MARKED:
         marks_take(g, fx, ev);
         break;
@@ -315,7 +315,7 @@ static void follow(struct group *g, struct group_effects *fx)
         return;
     }
     shadow_review(g);
-    forced_review(g, fx);
+    override_review(g, fx);
     alert_review(g, fx);
     if (g->peers != NULL) {
         peer_follow(g, fx);

@@ -1,7 +1,7 @@
 /* Why the group makes no move. */
 #include "base/text.h"
 #include "group/memory.h"
-#include "parts.h"
+#include "internal.h"
 
 #include <stdarg.h>
 #include <stdio.h>

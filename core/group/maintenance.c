@@ -1,7 +1,7 @@
 /* Somebody works on a server: it is no target, nothing is started or repaired there, and all else
  * goes on. What would serve there beside the holder is stopped as ever. */
 #include "group/memory.h"
-#include "parts.h"
+#include "internal.h"
 
 void maintenance_begin(struct group *g, struct group_effects *fx, int node, const char *why)
 {

@@ -12,7 +12,7 @@
  * says nothing of the server that was told, which may still serve.
  */
 #include "group/memory.h"
-#include "parts.h"
+#include "internal.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 /* What records mean for a group that begins again. */
 #include "group/memory.h"
-#include "parts.h"
+#include "internal.h"
 
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /* Names for logs, JSON and hooks: stable, lower case, one word. */
-#include "parts.h"
+#include "internal.h"
 
 #include <string.h>
 

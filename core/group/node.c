@@ -1,5 +1,5 @@
 /* One node: its transitions, what is seen of it, what is thought of it. */
-#include "parts.h"
+#include "internal.h"
 
 #include <assert.h>
 #include <stdio.h>

@@ -5,7 +5,7 @@
  * lease stands, or the others vouch for us. A baton that we wanted to give away, and do not
  * know whether the store has done it, gives no right. */
 #include "base/memory.h"
-#include "parts.h"
+#include "internal.h"
 
 #include <assert.h>
 #include <string.h>

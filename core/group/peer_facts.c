@@ -1,7 +1,7 @@
 /* Among peers: what the lease store says of who may serve, as the table of decisions wants it. Each
  * Baton acts on its own server only. Of the others it knows what their Batons publish, and that
  * whoever has no lease has stopped. */
-#include "parts.h"
+#include "internal.h"
 
 static const struct group_node *self_of(const struct group *g)
 {

@@ -1,6 +1,6 @@
 /* Among peers: who holds the baton follows the store and our lease. What is done then, the table of
  * decisions says, as everywhere. Safe to do twice. */
-#include "parts.h"
+#include "internal.h"
 
 static struct group_node *self_of(const struct group *g)
 {

@@ -1,5 +1,5 @@
 /* Among peers: whose Baton decides, and what stands against a move that is this one's to make. */
-#include "parts.h"
+#include "internal.h"
 
 /* Where another node's Baton decides. BATON_OK where it is this one's business. */
 enum baton_err peer_decides(const struct group *g, int node, struct baton_error *error)

@@ -1,6 +1,6 @@
 /* Among peers: our own steps in the store (a grant, a release), and the plans that begin with a
  * baton that we have, or with one that we want to be rid of. */
-#include "parts.h"
+#include "internal.h"
 
 /* A grant or release is about to be asked for. False: it makes no sense any more. */
 bool peer_asks(struct group *g, const struct group_plan *plan)
@@ -163,14 +163,14 @@ static void begin_granted(struct group *g, struct group_effects *fx, const struc
     struct group_plan *plan;
 
     if (kind == GROUP_PLAN_MOVE && n->fit != GROUP_YES) {
-        forced_take(g, fx, p->self); /* only an operator does that */
+        override_take(g, fx, p->self); /* only an operator does that */
     }
     node_transit(
         g, fx, p->self, back ? FSM_RECLAIM : FSM_PROMOTE,
         FSM_IDLE | FSM_HOLDER_GONE | FSM_PREFERRED | FSM_REACHABLE |
             (n->state != FSM_STANDBY ? FSM_FORCED : 0u),
         why, NULL);
-    plan = compose_open(g, kind, p->self, ++g->plan_id, why);
+    plan = move_steps_open(g, kind, p->self, ++g->plan_id, why);
     plan->from = GROUP_NOBODY;
     plan->granted = true;
     plan->row = row;
@@ -178,9 +178,9 @@ static void begin_granted(struct group *g, struct group_effects *fx, const struc
     p->had_epoch = p->epoch;
     node_new_role(g, p->self);
     n->out = false;
-    compose_start(g, plan, p->self);
-    compose_record(g, fx, plan);
-    compose_announce(g, fx, plan);
+    move_steps_start(g, plan, p->self);
+    move_steps_record(g, fx, plan);
+    move_steps_announce(g, fx, plan);
 }
 
 /* This node is to serve, and has not held the baton until now: it has it already, or asks for it.
@@ -207,16 +207,17 @@ void peer_take_up(struct group *g, struct group_effects *fx, const char *why)
         g->hold == GROUP_HOLD_EPOCH) {
         return;
     }
-    plan = compose_open(g, GROUP_PLAN_RESTORE, p->self, ++g->plan_id, why);
-    compose_step(g, plan, GROUP_STEP_GRANT, plan->target, 0);
-    compose_record(g, fx, plan);
+    plan = move_steps_open(g, GROUP_PLAN_RESTORE, p->self, ++g->plan_id, why);
+    move_steps_add(g, plan, GROUP_STEP_GRANT, plan->target, 0);
+    move_steps_record(g, fx, plan);
 }
 
 /* Among peers: it is stopped here, and the store still names this node. */
 void peer_begin_release(struct group *g, struct group_effects *fx, const char *why)
 {
-    struct group_plan *plan = compose_open(g, GROUP_PLAN_EVICT, g->peers->self, ++g->plan_id, why);
+    struct group_plan *plan =
+        move_steps_open(g, GROUP_PLAN_EVICT, g->peers->self, ++g->plan_id, why);
 
-    compose_step(g, plan, GROUP_STEP_RELEASE, plan->target, 0);
-    compose_record(g, fx, plan);
+    move_steps_add(g, plan, GROUP_STEP_RELEASE, plan->target, 0);
+    move_steps_record(g, fx, plan);
 }

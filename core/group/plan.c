@@ -14,7 +14,7 @@
  *   undo       undo… stop… look, on the target, where the start has failed and another one is
  * better off
  */
-#include "parts.h"
+#include "internal.h"
 
 #include <assert.h>
 #include <string.h>
@@ -114,19 +114,19 @@ enum baton_err plan_begin(
             return err;
         }
     }
-    plan = compose_open(g, kind, node, ++g->plan_id, why);
+    plan = move_steps_open(g, kind, node, ++g->plan_id, why);
     plan->row = row;
     if (kind == GROUP_PLAN_EVICT && g->peers == NULL && is_fenced_first(g, node)) {
-        compose_fence(g, plan, node);
+        move_steps_fence(g, plan, node);
     } else if (kind == GROUP_PLAN_EVICT) {
-        compose_stop(g, plan, node);
+        move_steps_stop(g, plan, node);
     } else if (kind == GROUP_PLAN_REMEDY) {
-        compose_step(g, plan, GROUP_STEP_REMEDY, node, action);
+        move_steps_add(g, plan, GROUP_STEP_REMEDY, node, action);
     } else if (kind == GROUP_PLAN_RESTORE) {
-        compose_start(g, plan, node);
+        move_steps_start(g, plan, node);
     }
-    compose_record(g, fx, plan);
-    compose_announce(g, fx, plan);
+    move_steps_record(g, fx, plan);
+    move_steps_announce(g, fx, plan);
     return BATON_OK;
 }
 
@@ -144,14 +144,14 @@ void plan_resume(struct group *g, struct group_effects *fx)
     node_transit(
         g, fx, target, FSM_RESUMED, kind == GROUP_PLAN_FAILBACK ? FSM_PLANNED_BACK : 0,
         "interrupted by a restart after the grant: it goes on", NULL);
-    plan = compose_open(
+    plan = move_steps_open(
         g, kind, target, g->recorded.open.id,
         "interrupted by a restart after the grant: it goes on");
     plan->from = GROUP_NOBODY;
     plan->granted = true;
-    compose_start(g, plan, target);
+    move_steps_start(g, plan, target);
     effects_record(g, fx, GROUP_REC_NOTE, plan->why)->plan_id = plan->id;
-    compose_announce(g, fx, plan);
+    move_steps_announce(g, fx, plan);
 }
 
 void plan_close(

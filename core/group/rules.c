@@ -1,7 +1,7 @@
 /* What a policy lays down: could a group work by it, and what a group keeps when it is given
  * another one. */
 #include "base/memory.h"
-#include "parts.h"
+#include "internal.h"
 
 #include <string.h>
 
@@ -59,7 +59,7 @@ void rules_make_steps(struct group *g)
 {
     int i;
 
-    g->steps_max = compose_steps_max(&g->rules, g->n_nodes);
+    g->steps_max = move_steps_max(&g->rules, g->n_nodes);
     for (i = 0; i < GROUP_PLANS; i++) {
         memory_free(g->plan[i].steps);
         g->plan[i].steps = memory_zeroed((size_t)g->steps_max, sizeof g->plan[i].steps[0]);
@@ -118,7 +118,7 @@ enum baton_err group_set_rules(
         n->health = health;
         memset(n->remedy_tries, 0, sizeof n->remedy_tries);
     }
-    forced_keep(group, rules);
+    override_keep(group, rules);
     group->rules = *rules;
     rules_make_steps(group);
     rules_rest_probes(group);

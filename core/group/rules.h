@@ -134,7 +134,7 @@ struct group_memory {
     uint64_t token; /* drawn at random for that grant; 0: not known */
     int holder;     /* node index, or GROUP_NOBODY */
     int64_t granted_wall_ms;
-    bool forced; /* an operator chose `forced_node` although it was not fit: forced.c */
+    bool forced; /* an operator chose `forced_node` although it was not fit: override.c */
     int forced_node;
     bool paused;
     char paused_why[GROUP_TEXT_MAX]; /* "" if it is not known */

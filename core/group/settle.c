@@ -1,6 +1,6 @@
 /* The start, and the end of a pause: until everybody has answered, or had the time for it, nothing
  * is decided. What is recorded and what is seen then are facts of the table as any other. */
-#include "parts.h"
+#include "internal.h"
 
 /* Who was asked at the start has answered by then, or will not. */
 static int64_t time_to_answer(const struct group *g)

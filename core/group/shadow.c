@@ -9,7 +9,7 @@
  * As nothing that it decides happens, it must follow what does: the node that is seen
  * serving, when the holder is not, is the holder from then on. */
 #include "base/memory.h"
-#include "parts.h"
+#include "internal.h"
 
 #include <stdarg.h>
 #include <stdio.h>

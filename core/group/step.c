@@ -4,7 +4,7 @@
  *                ↑           ↓
  *                └────── RESTING
  */
-#include "parts.h"
+#include "internal.h"
 
 #include <assert.h>
 #include <string.h>

@@ -1,8 +1,8 @@
 /* The journal's calls: taking jobs, handing back what is done, on the loop. */
 #include "journal/journal.h"
 
+#include "internal.h"
 #include "journal/directory.h"
-#include "parts.h"
 
 #include <assert.h>
 #include <errno.h>

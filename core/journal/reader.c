@@ -1,6 +1,6 @@
 /* The reader: a thread of its own for questions to the history, with a connection of its own. A
  * search may go through millions of observations, and no record of a move waits for that. */
-#include "parts.h"
+#include "internal.h"
 
 #include <utlist.h>
 

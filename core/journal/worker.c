@@ -1,6 +1,6 @@
 /* The worker: one thread, and all that is done with the store while it runs. */
+#include "internal.h"
 #include "journal/directory.h"
-#include "parts.h"
 
 #include <assert.h>
 #include <errno.h>

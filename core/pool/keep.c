@@ -1,6 +1,6 @@
 /* Records on their way to two places: the journal of this controller, and the store, where the next
  * one finds what they say. Done is what both have. */
-#include "parts.h"
+#include "internal.h"
 
 #include "base/memory.h"
 

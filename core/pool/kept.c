@@ -1,6 +1,6 @@
 /* What one controller leaves to the next: the words of its records. */
 #include "base/text_json.h"
-#include "parts.h"
+#include "internal.h"
 
 #include <inttypes.h>
 #include <stdio.h>

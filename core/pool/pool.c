@@ -1,5 +1,5 @@
 /* The lease of this controller, who else is there, and whose each group is. */
-#include "parts.h"
+#include "internal.h"
 
 #include "base/memory.h"
 

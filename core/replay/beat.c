@@ -1,6 +1,6 @@
 /* Which of the recorded observations the policy would have made: on the beat of its own probe,
  * or at once, as the controller does where something is urgent to know. */
-#include "parts.h"
+#include "internal.h"
 
 /* A beat is a little early where the one before was late. */
 static int64_t slack_ms(int64_t every_ms)

@@ -1,7 +1,7 @@
 /* The world of a replay. Pauses end and records are written, in virtual time; nothing else can
  * be asked: what is observed comes from the history, past this world. A step that asks for
  * anything at all is answered "shadowed": whether it would look first is not recorded. */
-#include "parts.h"
+#include "internal.h"
 
 #include "base/memory.h"
 

@@ -1,6 +1,6 @@
 /* Old decisions and new ones, side by side in the order of time. */
 #include "base/memory.h"
-#include "parts.h"
+#include "internal.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 #include "base/memory.h"
 #include "group/memory.h"
-#include "parts.h"
+#include "internal.h"
 
 #include <stdio.h>
 #include <string.h>

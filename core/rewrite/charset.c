@@ -1,4 +1,4 @@
-#include "parts.h"
+#include "internal.h"
 
 #include <errno.h>
 #include <iconv.h>

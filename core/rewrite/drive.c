@@ -2,7 +2,7 @@
  * between two paths. With a drive letter: a letter that a path may begin with, a colon and a slash.
  * Of Linux: a value that begins with a slash, as "in/out" and "https://…" have one in the middle,
  * too. */
-#include "parts.h"
+#include "internal.h"
 
 #include <string.h>
 

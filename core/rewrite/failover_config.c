@@ -1,6 +1,6 @@
 /* failoverConfig.xml: three settings, found by local name at any depth. The file is gone through by
  * the rewriter, with no rules, which knows what is well-formed; it tells where elements are. */
-#include "parts.h"
+#include "internal.h"
 
 #include <stdio.h>
 #include <stdlib.h>

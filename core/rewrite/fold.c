@@ -1,6 +1,6 @@
 /* Letters without regard to case: what file systems that ignore it take for the same. Made from the
  * simple upper case of Unicode, the BMP; a run is of one distance, at each letter or each other. */
-#include "parts.h"
+#include "internal.h"
 
 static const struct run {
     uint16_t first, last;

@@ -1,5 +1,5 @@
 /* Encoding and format, by how a file begins. */
-#include "parts.h"
+#include "internal.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* JSON, RFC 8259, a character at a time: what is well-formed goes on, its strings are values. */
-#include "parts.h"
+#include "internal.h"
 
 #include <string.h>
 

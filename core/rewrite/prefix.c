@@ -4,7 +4,7 @@
  * longest where several are. Characters that might belong to one wait in a queue until that is
  * decided; then what was replaced is written, or the first of them goes out as it came and the
  * next is where a prefix might begin. */
-#include "parts.h"
+#include "internal.h"
 
 #include "base/memory.h"
 

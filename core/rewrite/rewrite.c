@@ -1,5 +1,5 @@
 /* Pieces in, characters to the format, bytes out. */
-#include "parts.h"
+#include "internal.h"
 
 #include "base/memory.h"
 

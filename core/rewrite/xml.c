@@ -1,6 +1,6 @@
 /* XML 1.0, a character at a time: what is well-formed goes on; text, CDATA and attributes are
  * values. There is no DOCTYPE, so no entities but the five, and nothing to expand or to fetch. */
-#include "xml_parts.h"
+#include "xml_internal.h"
 
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /* The values of XML: text, CDATA, attributes, and the references in them. */
-#include "xml_parts.h"
+#include "xml_internal.h"
 
 #include <stdio.h>
 #include <string.h>

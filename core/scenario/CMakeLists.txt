@@ -1,4 +1,4 @@
-# See words.h for those that read a scenario's file, parts.h for those that run one.
+# See words.h for those that read a scenario's file, internal.h for those that run one.
 add_library(baton_scenario STATIC scenario.c read.c environment.c words.c action.c expect.c
                                   run.c instance.c build.c happen.c told.c news.c ask.c timeline.c command.c
                                   check.c livelock.c still.c verdict.c digest.c)

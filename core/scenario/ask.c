@@ -1,7 +1,7 @@
 /* Requests in the timeline: a command that changes something has its line as it is given, a
  * question only where its answer is another than before. */
 #include "base/memory.h"
-#include "parts.h"
+#include "internal.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* The world of a run, as the configuration, the scenario and the policy say it. */
 #include "base/memory.h"
-#include "parts.h"
+#include "internal.h"
 
 #include <stdio.h>
 #include <stdlib.h>

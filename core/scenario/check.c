@@ -1,7 +1,7 @@
 /* What a scenario expects, watched while the run goes on: nothing is kept of the past but
  * what each expectation needs. What is so at a moment is so until the next one; what lasted
  * no time was not. */
-#include "parts.h"
+#include "internal.h"
 
 #include <string.h>
 

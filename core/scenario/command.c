@@ -1,7 +1,7 @@
 /* A request as it would be typed at a shell. */
 #include "base/base64.h"
 #include "base/memory.h"
-#include "parts.h"
+#include "internal.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 /* A hash of all that decides how a run goes on. Times are taken relative to now, epochs and
  * numbers are left out: what happened before is in it only as far as it still matters. */
-#include "parts.h"
+#include "internal.h"
 
 #define AGE_STEP_MS 100
 #define AGE_MAX_MS  60000 /* what is older is old; a guard that waits longer has its timer */

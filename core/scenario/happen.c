@@ -1,5 +1,5 @@
 /* What the scenario lets happen: faults, kills and commands, at a time or at a step. */
-#include "parts.h"
+#include "internal.h"
 
 #include <assert.h>
 #include <stdio.h>

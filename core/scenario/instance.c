@@ -1,7 +1,7 @@
 /* The Batons of a run: the one controller, or among peers one on each node. Each has its own
  * policy, its own journal, and goes down with its machine. */
 #include "base/memory.h"
-#include "parts.h"
+#include "internal.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* Does the policy come to rest? One that goes on acting although the scenario lets nothing happen
  * would do so for ever. */
-#include "parts.h"
+#include "internal.h"
 
 #include <stdio.h>
 

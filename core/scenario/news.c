@@ -1,5 +1,5 @@
 /* The controller's news: steps, notices, probes whose status changed. */
-#include "parts.h"
+#include "internal.h"
 
 #include <stdio.h>
 #include <string.h>

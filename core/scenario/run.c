@@ -4,7 +4,7 @@
  * action that is done between two steps of a run falls on the same place when it is written
  * down with its time and read again. */
 #include "base/memory.h"
-#include "parts.h"
+#include "internal.h"
 
 #include <inttypes.h>
 #include <stdio.h>

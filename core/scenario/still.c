@@ -1,5 +1,5 @@
 /* Why nothing moves while nobody serves: what `baton why` would say, in the timeline. */
-#include "parts.h"
+#include "internal.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* The lines of the timeline and the spans of its lanes. Texts lie in chunks that grow, so that
  * a line is one pointer and none is ever moved. */
 #include "base/memory.h"
-#include "parts.h"
+#include "internal.h"
 
 #include <string.h>
 

@@ -2,7 +2,7 @@
  * explorer, lines for people. A thing that is said twice, as the controller's log and its
  * news, is one line. Nothing is done here: whoever is told changes nothing. */
 #include "base/memory.h"
-#include "parts.h"
+#include "internal.h"
 
 #include <inttypes.h>
 #include <stdarg.h>

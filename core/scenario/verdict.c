@@ -1,6 +1,6 @@
 /* When a run is over: each expectation in words, whether it held, and what was instead. */
 #include "base/memory.h"
-#include "parts.h"
+#include "internal.h"
 
 #include <stdarg.h>
 #include <stdio.h>

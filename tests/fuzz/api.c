@@ -1,6 +1,6 @@
 /* A request to the API, as it comes out of TLS. The target shows an operator's token in its second
  * line, so that what is behind the door is reached too. */
-#include "control/api/parts.h"
+#include "control/api/internal.h"
 #include "control/tokens.h"
 #include "fake_daemon.h"
 #include "fuzz.h"

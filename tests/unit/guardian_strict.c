@@ -1,6 +1,6 @@
 /* Linked to the guardian: memory may be asked for before its start and never after. Whoever asks
  * later ends the process by SIGABRT, and the tests fail. */
-#include "lease/guardian/parts.h"
+#include "lease/guardian/internal.h"
 
 #include <stdlib.h>
 

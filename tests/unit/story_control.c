@@ -1,6 +1,6 @@
 /* The control socket and the API answer. */
 #include "bad_calls.h"
-#include "control/api/parts.h"
+#include "control/api/internal.h"
 #include "control/tokens.h"
 #include "fake_daemon.h"
 #include "story.h"

@@ -1,6 +1,6 @@
 /* The API over scripted controllers and their clock: how much, how often, how long, and its files.
  * What it answers is asked by tests/live/api.sh. */
-#include "control/api/parts.h"
+#include "control/api/internal.h"
 #include "control/tokens.h"
 #include "fake_daemon.h"
 #include "temporary.h"

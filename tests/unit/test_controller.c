@@ -1,5 +1,5 @@
 /* Whole stories through controller, group and a real policy, in the simulated world. */
-#include "controller/parts.h"
+#include "controller/internal.h"
 #include "world/shadow/shadow.h"
 #include "world/sim/sim.h"
 

@@ -2,7 +2,7 @@
  * stays as it was found, and a policy that never comes to rest is named. No clock is asked: the
  * search is told to end at an event. */
 #include "daemon/rehearse.h"
-#include "explore/parts.h"
+#include "explore/internal.h"
 
 #include <check.h>
 #include <stdlib.h>

@@ -3,7 +3,7 @@
  * failure. */
 #include "base/memory.h"
 #include "daemon/stage.h"
-#include "explore/parts.h"
+#include "explore/internal.h"
 
 #include <check.h>
 #include <stdlib.h>

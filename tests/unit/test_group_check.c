@@ -1,7 +1,7 @@
 /* What can't happen unless Baton has a bug is made to happen here: each invariant is seen broken,
  * and nothing that the broken step wanted to run is run. And what a policy can't lay down. */
+#include "group/internal.h"
 #include "group/memory.h"
-#include "group/parts.h"
 #include "group_story.h"
 
 #include <check.h>

@@ -1,6 +1,6 @@
 /* Stories of groups that share a leased baton, one for each node: what happens, told in the words
  * of their traces. "1: …" is said by the Baton of server01. */
-#include "group/parts.h"
+#include "group/internal.h"
 #include "peer_story.h"
 
 #include <check.h>

@@ -1,5 +1,5 @@
 /* Controllers that share groups, in virtual time, around one store. */
-#include "pool/parts.h"
+#include "pool/internal.h"
 
 #include <check.h>
 #include <stdio.h>

@@ -3,7 +3,7 @@
 #include "scenario/run.h"
 
 #include "base/memory.h"
-#include "scenario/parts.h"
+#include "scenario/internal.h"
 
 #include <check.h>
 #include <stdio.h>

@@ -4,7 +4,7 @@
 #include "live_server.h"
 #include "windows_fixture.h"
 
-#include "world/live/winrm_parts.h"
+#include "world/live/winrm_internal.h"
 
 #include <arpa/inet.h>
 #include <netinet/in.h>

@@ -1,5 +1,5 @@
 /* Listening, with TLS. */
-#include "control/api/parts.h"
+#include "control/api/internal.h"
 
 #include "tls/tls.h"
 

@@ -1,5 +1,5 @@
 /* Answers, and the client of control that waits for one. */
-#include "control/api/parts.h"
+#include "control/api/internal.h"
 #include "control/page/page.h"
 
 #include <event2/buffer.h>

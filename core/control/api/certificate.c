@@ -1,6 +1,6 @@
 /* A certificate of our own, for those who bring none: TLS from the first minute. It is signed by
  * itself, so clients are given it, or its fingerprint, by another way (baton token list). */
-#include "control/api/parts.h"
+#include "control/api/internal.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,4 +1,4 @@
-#include "control/api/parts.h"
+#include "control/api/internal.h"
 
 __asm__(".section .rodata\n"
         ".local api_text, api_text_end\n"

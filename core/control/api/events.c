@@ -2,7 +2,7 @@
  *
  * What is said is put into words once, and goes out to everybody at most so often: many groups that
  * change at once cost each listener one write. The last ones are kept for who comes back. */
-#include "control/api/parts.h"
+#include "control/api/internal.h"
 
 #include "base/text.h"
 

@@ -1,7 +1,7 @@
 /* Idempotency-Key (draft-ietf-httpapi-idempotency-key-header): a request that comes again is not
  * made again. The last ones are in a file, so that it is the same after a restart: who had no
  * answer as batond ended asks once more. */
-#include "control/api/parts.h"
+#include "control/api/internal.h"
 
 #include <fcntl.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* Who asks: a token, or a certificate. */
-#include "control/api/parts.h"
+#include "control/api/internal.h"
 #include "control/tokens.h"
 
 #include "base/base64.h"

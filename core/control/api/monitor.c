@@ -1,5 +1,5 @@
 /* What monitoring systems read: metrics, and a group's verdict. */
-#include "control/api/parts.h"
+#include "control/api/internal.h"
 #include "control/verdict.h"
 
 #include <event2/buffer.h>

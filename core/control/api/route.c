@@ -1,5 +1,5 @@
 /* From a path, its query and a JSON body to the request that the control socket would have got. */
-#include "control/api/parts.h"
+#include "control/api/internal.h"
 #include "control/machine.h"
 #include "control/page/page.h"
 #include "control/when.h"

@@ -1,5 +1,5 @@
 /* Connections: how many there are, how long each may take, how often an address may ask. */
-#include "control/api/parts.h"
+#include "control/api/internal.h"
 
 #include <event2/bufferevent_ssl.h>
 #include <event2/listener.h>

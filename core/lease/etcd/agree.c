@@ -10,7 +10,7 @@
  * A new configuration is agreed when every server of the old one has it, or was struck out by a
  * person. A server that is merely silent may serve under failsafe. */
 #include "base/text.h"
-#include "parts.h"
+#include "internal.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /* What an answer of the gateway means. */
-#include "parts.h"
+#include "internal.h"
 
 #include <inttypes.h>
 #include <stdio.h>

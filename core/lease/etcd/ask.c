@@ -1,5 +1,5 @@
 /* The bodies of the calls about a group. */
-#include "parts.h"
+#include "internal.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* What the bodies of calls are made of. 64-bit numbers are strings in the gateway's JSON, keys and
  * values base64. */
 #include "base/base64.h"
-#include "parts.h"
+#include "internal.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

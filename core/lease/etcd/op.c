@@ -7,7 +7,7 @@
  * the answers to both have the same raft term, whoever answered the renewal was leading, or
  * asked the one that was. Where not, the lease is renewed once more.
  */
-#include "parts.h"
+#include "internal.h"
 
 #include <assert.h>
 #include <inttypes.h>

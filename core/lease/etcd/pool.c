@@ -1,7 +1,7 @@
 /* Controllers that share groups: an operation, call by call. Each can be sent twice, and arrive
  * late: a transaction names the revision of what it changes. */
 #include "base/base64.h"
-#include "parts.h"
+#include "internal.h"
 
 #include <inttypes.h>
 #include <stdio.h>

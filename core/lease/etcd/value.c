@@ -1,5 +1,5 @@
 /* The values of the keys: JSON objects, each with the version of its form. */
-#include "parts.h"
+#include "internal.h"
 
 #include <inttypes.h>
 #include <math.h>

@@ -1,6 +1,6 @@
 /* All keys of a group, read at one revision. */
 #include "base/base64.h"
-#include "parts.h"
+#include "internal.h"
 
 #include <inttypes.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* Taking the floating address away, by rtnetlink itself (rtnetlink(7), RTM_DELADDR). */
-#include "lease/guardian/parts.h"
+#include "lease/guardian/internal.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

@@ -1,5 +1,5 @@
 /* What is armed, and stopping it when its time has come. */
-#include "lease/guardian/parts.h"
+#include "lease/guardian/internal.h"
 
 #include <errno.h>
 #include <inttypes.h>

@@ -1,5 +1,5 @@
 /* The guardian's loop: one daemon, its clock, its children. */
-#include "lease/guardian/parts.h"
+#include "lease/guardian/internal.h"
 
 #include <errno.h>
 #include <inttypes.h>

@@ -7,7 +7,7 @@
  * in the daemon's cgroup, and what kills all of that ("systemctl kill", MemoryMax=,
  * KillMode=control-group) takes the guardian too.
  */
-#include "lease/guardian/parts.h"
+#include "lease/guardian/internal.h"
 #include "process/given.h"
 #include "rights/filter.h"
 

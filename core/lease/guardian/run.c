@@ -1,5 +1,5 @@
 /* A stop command as a child. */
-#include "lease/guardian/parts.h"
+#include "lease/guardian/internal.h"
 
 #include <errno.h>
 #include <fcntl.h>

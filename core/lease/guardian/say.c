@@ -1,6 +1,6 @@
 /* The guardian's log: a process that may wait for a disk, so that the guardian need not. */
 #include "base/date.h"
-#include "lease/guardian/parts.h"
+#include "lease/guardian/internal.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -12,7 +12,7 @@
  * Fed each third of T, and once more just before the bound, so that a stop has all of its
  * budget before the machine goes.
  */
-#include "lease/guardian/parts.h"
+#include "lease/guardian/internal.h"
 
 #include <errno.h>
 #include <fcntl.h>

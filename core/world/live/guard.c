@@ -1,7 +1,7 @@
 /* Requests to this node's guardian: see guard.h for the connection. */
 #include "world/live/guard.h"
 
-#include "world/live/parts.h"
+#include "world/live/internal.h"
 
 #include <inttypes.h>
 #include <stdio.h>

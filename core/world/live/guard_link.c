@@ -2,7 +2,7 @@
 
 #include "process/spawn.h"
 #include "world/live/child.h"
-#include "world/live/parts.h"
+#include "world/live/internal.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* The lease store: etcd. An operation is a dialogue of core/lease/etcd, carried on here. */
-#include "world/live/parts.h"
+#include "world/live/internal.h"
 #include "world/live/store.h"
 
 #include <event2/event_struct.h>

@@ -2,7 +2,7 @@
 
 #include "world/live/announce.h"
 #include "world/live/guard.h"
-#include "world/live/parts.h"
+#include "world/live/internal.h"
 #include "world/live/peer.h"
 #include "world/live/ping.h"
 #include "world/live/runner_link.h"

@@ -4,8 +4,8 @@
  *
  * The script holds a lock, compares, writes a new file beside the old one, has it on the disk
  * and puts it in place. What is there and can't be understood is left as it is. */
+#include "world/live/internal.h"
 #include "world/live/mark_windows.h"
-#include "world/live/parts.h"
 
 #include <inttypes.h>
 #include <stdio.h>

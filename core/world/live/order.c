@@ -2,7 +2,7 @@
  * void. A packet may be lost, and sent again by the kernel for minutes; a virtual machine may be
  * suspended in the middle of a start. Whatever of that goes on when another server has been started
  * would make two. The check is the server's own: ssh_words.h, address_far.c, order_windows.c. */
-#include "world/live/parts.h"
+#include "world/live/internal.h"
 
 #include <stdio.h>
 #include <stdlib.h>

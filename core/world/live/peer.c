@@ -3,7 +3,7 @@
 
 #include "base/text_json.h"
 #include "world/live/curl.h"
-#include "world/live/parts.h"
+#include "world/live/internal.h"
 
 #include <jansson.h>
 #include <stddef.h>

@@ -1,5 +1,5 @@
 /* The peers' door, open and closed: see peer.h. */
-#include "world/live/peer_parts.h"
+#include "world/live/peer_internal.h"
 
 #include <errno.h>
 #include <event2/listener.h>

@@ -1,7 +1,7 @@
 /* One visitor at the peers' door: see peer.h. */
 #include "base/text_json.h"
 #include "tls/tls.h"
-#include "world/live/peer_parts.h"
+#include "world/live/peer_internal.h"
 
 #include <arpa/inet.h>
 #include <event2/buffer.h>

@@ -6,7 +6,7 @@
  */
 #include "world/live/ping.h"
 
-#include "world/live/parts.h"
+#include "world/live/internal.h"
 #include "world/live/resolve.h"
 #include "world/live/tcp.h"
 

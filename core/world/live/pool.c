@@ -1,6 +1,6 @@
 /* What a controller that shares groups with others asks of the store: a dialogue of
  * core/lease/etcd/pool.c, carried on here. */
-#include "world/live/parts.h"
+#include "world/live/internal.h"
 #include "world/live/store.h"
 
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* The table of requests: see request.h. */
-#include "world/live/parts.h"
+#include "world/live/internal.h"
 
 #include <assert.h>
 #include <stddef.h>

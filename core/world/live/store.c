@@ -1,6 +1,6 @@
 /* The store's servers, and what every transfer to one of them has. */
 #include "base/text_json.h"
-#include "world/live/store_parts.h"
+#include "world/live/store_internal.h"
 
 #include "world/live/resolve.h"
 

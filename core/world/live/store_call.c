@@ -1,5 +1,5 @@
 /* One call: to one server, then to more of them, until one has a good answer. */
-#include "world/live/store_parts.h"
+#include "world/live/store_internal.h"
 
 #include "world/live/secret.h"
 

@@ -2,7 +2,7 @@
  * So there is one for all calls, and none that is tired of waiting ends it or begins it anew:
  * servers that are busy with many would never end one. */
 #include "world/live/secret.h"
-#include "world/live/store_parts.h"
+#include "world/live/store_internal.h"
 
 #include <stdio.h>
 #include <stdlib.h>

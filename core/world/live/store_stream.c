@@ -1,5 +1,5 @@
 /* A watch that stays open: its answer comes line by line and never ends by itself. */
-#include "world/live/store_parts.h"
+#include "world/live/store_internal.h"
 
 #include <event2/event_struct.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* Windows hosts, and the life of the transport. */
-#include "world/live/winrm_parts.h"
+#include "world/live/winrm_internal.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -3,7 +3,7 @@
 #include "base/text.h"
 #include "world/live/request.h"
 #include "world/live/secret.h"
-#include "world/live/winrm_parts.h"
+#include "world/live/winrm_internal.h"
 
 #include <errno.h>
 #include <openssl/evp.h>

@@ -2,7 +2,7 @@
 #include "world/live/child.h"
 #include "world/live/order_windows.h"
 #include "world/live/request.h"
-#include "world/live/winrm_parts.h"
+#include "world/live/winrm_internal.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 /* The shells of a host: made when a run wants one, handed out, tidied up. */
 #include "world/live/request.h"
-#include "world/live/winrm_parts.h"
+#include "world/live/winrm_internal.h"
 
 #include <stdio.h>
 #include <stdlib.h>

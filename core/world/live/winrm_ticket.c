@@ -9,7 +9,7 @@
 #include "world/live/child.h"
 #include "world/live/request.h"
 #include "world/live/secret.h"
-#include "world/live/winrm_parts.h"
+#include "world/live/winrm_internal.h"
 
 #include <errno.h>
 #include <fcntl.h>

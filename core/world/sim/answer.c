@@ -1,6 +1,6 @@
 /* What a request meets on its way, and what its answer says. */
 #include "base/memory.h"
-#include "parts.h"
+#include "internal.h"
 
 #include <assert.h>
 #include <stdarg.h>

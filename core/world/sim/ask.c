@@ -1,6 +1,6 @@
 /* A request is made: where it goes, and what it finds there. */
 #include "base/memory.h"
-#include "parts.h"
+#include "internal.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /* A hash of all that decides how the world goes on. Times count from now. */
-#include "parts.h"
+#include "internal.h"
 
 #include <string.h>
 

@@ -1,6 +1,6 @@
 /* The doors: a struct world's calls; each one's clock, hanging and being killed. */
 #include "base/memory.h"
-#include "parts.h"
+#include "internal.h"
 
 #include <assert.h>
 #include <math.h>

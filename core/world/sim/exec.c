@@ -1,5 +1,5 @@
 /* What a command, an address request or a hook does to a node, and what a question finds. */
-#include "parts.h"
+#include "internal.h"
 
 #include <stdio.h>
 #include <string.h>

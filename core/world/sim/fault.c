@@ -1,5 +1,5 @@
 /* The one table of faults, and what each does. */
-#include "parts.h"
+#include "internal.h"
 
 #include <assert.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* The guardian and the watchdog of each node, and the mark that it keeps. */
-#include "parts.h"
+#include "internal.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* What the store says of all that it has, and who waits for that. */
 #include "base/memory.h"
-#include "parts.h"
+#include "internal.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* The lease store: its keys and leases, and what a request does to them. As etcd does it: a change
  * is one transaction at one revision, and what was done may be asked for again. */
 #include "base/memory.h"
-#include "parts.h"
+#include "internal.h"
 
 #include <inttypes.h>
 #include <stdio.h>

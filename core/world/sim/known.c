@@ -1,7 +1,7 @@
 /* What a fault may name: the things and effects that the policy declares, and what there is on a
  * node. A name that nobody knows would make a story that never happens. */
 #include "base/near.h"
-#include "parts.h"
+#include "internal.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* Places, links, nodes and their things. */
-#include "parts.h"
+#include "internal.h"
 
 #include <assert.h>
 #include <stdio.h>

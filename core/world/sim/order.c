@@ -1,5 +1,5 @@
 /* What a node checks before it carries out an order: the model of world/live/order.c. */
-#include "parts.h"
+#include "internal.h"
 
 void order_stamp(const struct sim *sim, struct event *event)
 {

@@ -1,5 +1,5 @@
 /* Which port of a node is whose: where only one of several services is down, the others answer. */
-#include "parts.h"
+#include "internal.h"
 
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /* Faults as a scenario writes them, and in words. */
-#include "parts.h"
+#include "internal.h"
 
 #include <math.h>
 #include <stdarg.h>

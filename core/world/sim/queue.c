@@ -2,7 +2,7 @@
  * its table while the heap moves only small entries; its number holds its place there, so
  * that it is found without a search. */
 #include "base/memory.h"
-#include "parts.h"
+#include "internal.h"
 
 #include <assert.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* Who serves, and for how long nobody or too many did. */
-#include "parts.h"
+#include "internal.h"
 
 #include <string.h>
 

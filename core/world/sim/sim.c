@@ -1,7 +1,7 @@
 /* Life and time. */
 #include "world/sim/sim.h"
 #include "base/memory.h"
-#include "parts.h"
+#include "internal.h"
 
 #include <stdarg.h>
 #include <stdio.h>

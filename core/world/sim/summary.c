@@ -1,6 +1,6 @@
 /* The part of the digest that there is among peers only. Numbers of leases, revisions and tokens
  * rise or are drawn; what counts is which of them are the same. */
-#include "parts.h"
+#include "internal.h"
 
 static uint64_t mix_member(uint64_t hash, const struct group_member *member)
 {

@@ -1,7 +1,7 @@
 /* The leases of the store: how they run out, and what of them is left when the store was lost or
  * rolled back. */
 #include "base/memory.h"
-#include "parts.h"
+#include "internal.h"
 
 #include <assert.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* What the Batons of the nodes ask each other: whether one serves, and will not for a while. */
 #include "base/memory.h"
-#include "parts.h"
+#include "internal.h"
 
 #include <stdio.h>
 

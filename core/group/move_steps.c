@@ -1,5 +1,5 @@
 /* The steps of a plan, in their order. */
-#include "parts.h"
+#include "internal.h"
 
 #include <assert.h>
 #include <string.h>
@@ -16,17 +16,17 @@ static int longest_order(const struct group_rules *rules)
 }
 
 /* A move is a stop, a fence and a start, and each may come again. */
-int compose_steps_max(const struct group_rules *rules, int n_nodes)
+int move_steps_max(const struct group_rules *rules, int n_nodes)
 {
     return (4 + n_nodes) * longest_order(rules);
 }
 
-bool compose_has_room(const struct group *g, const struct group_plan *plan)
+bool move_steps_have_room(const struct group *g, const struct group_plan *plan)
 {
     return plan->n_steps + longest_order(&g->rules) <= g->steps_max;
 }
 
-void compose_step(
+void move_steps_add(
     const struct group *g, struct group_plan *plan, enum group_step_kind kind, int node, int action)
 {
     struct group_step_state *step;
@@ -47,13 +47,13 @@ static void add_list(
     int i;
 
     for (i = 0; i < g->rules.list[list].count; i++) {
-        compose_step(g, plan, kind, node, i);
+        move_steps_add(g, plan, kind, node, i);
     }
 }
 
 /* Is it off already? Else it is fenced. A level counts if it reports success, or if a look after it
  * agrees. */
-void compose_fence(const struct group *g, struct group_plan *plan, int node)
+void move_steps_fence(const struct group *g, struct group_plan *plan, int node)
 {
     int i;
 
@@ -61,15 +61,15 @@ void compose_fence(const struct group *g, struct group_plan *plan, int node)
         add_list(g, plan, GROUP_STEP_STATUS, GROUP_LIST_FENCE, node);
     }
     for (i = 0; i < g->rules.list[GROUP_LIST_FENCE].count; i++) {
-        compose_step(g, plan, GROUP_STEP_FENCE, node, i);
-        compose_step(g, plan, GROUP_STEP_LOOK, node, 0);
+        move_steps_add(g, plan, GROUP_STEP_FENCE, node, i);
+        move_steps_add(g, plan, GROUP_STEP_LOOK, node, 0);
     }
 }
 
-void compose_stop(const struct group *g, struct group_plan *plan, int node)
+void move_steps_stop(const struct group *g, struct group_plan *plan, int node)
 {
     add_list(g, plan, GROUP_STEP_STOP, GROUP_LIST_STOP, node);
-    compose_step(g, plan, GROUP_STEP_LOOK, node, 0);
+    move_steps_add(g, plan, GROUP_STEP_LOOK, node, 0);
 }
 
 static void add_verify(const struct group *g, struct group_plan *plan, int node)
@@ -77,36 +77,36 @@ static void add_verify(const struct group *g, struct group_plan *plan, int node)
     if (g->rules.list[GROUP_LIST_VERIFY].count > 0) {
         add_list(g, plan, GROUP_STEP_VERIFY, GROUP_LIST_VERIFY, node);
     } else {
-        compose_step(g, plan, GROUP_STEP_LOOK, node, 0);
+        move_steps_add(g, plan, GROUP_STEP_LOOK, node, 0);
     }
 }
 
-void compose_start(const struct group *g, struct group_plan *plan, int node)
+void move_steps_start(const struct group *g, struct group_plan *plan, int node)
 {
     add_list(g, plan, GROUP_STEP_START, GROUP_LIST_START, node);
     add_verify(g, plan, node);
 }
 
 /* All others are out, as the table has found. `start`: else it serves already. */
-void compose_grant(struct group *g, struct group_plan *plan, bool start)
+void move_steps_grant(struct group *g, struct group_plan *plan, bool start)
 {
     int i;
 
     for (i = 0; i < g->n_nodes && g->peers == NULL; i++) {
         g->node[i].out = g->node[i].out || (i != plan->target && g->node[i].serving != GROUP_YES);
     }
-    compose_step(g, plan, GROUP_STEP_GRANT, plan->target, 0);
+    move_steps_add(g, plan, GROUP_STEP_GRANT, plan->target, 0);
     if (!peer_is_self(g, plan->target)) {
         return; /* its own Baton starts it */
     }
     if (start) {
-        compose_start(g, plan, plan->target);
+        move_steps_start(g, plan, plan->target);
     } else {
         add_verify(g, plan, plan->target);
     }
 }
 
-void compose_undo(struct group *g, struct group_plan *plan)
+void move_steps_undo(struct group *g, struct group_plan *plan)
 {
     int i;
 
@@ -116,16 +116,16 @@ void compose_undo(struct group *g, struct group_plan *plan)
 
         if (step->kind == GROUP_STEP_START && step->attempt > 0 &&
             g->rules.list[GROUP_LIST_START].action[step->action].has_undo) {
-            compose_step(g, plan, GROUP_STEP_UNDO, plan->target, step->action);
+            move_steps_add(g, plan, GROUP_STEP_UNDO, plan->target, step->action);
         }
     }
-    compose_stop(g, plan, plan->target);
+    move_steps_stop(g, plan, plan->target);
     if (g->peers != NULL) {
-        compose_step(g, plan, GROUP_STEP_RELEASE, plan->target, 0);
+        move_steps_add(g, plan, GROUP_STEP_RELEASE, plan->target, 0);
     }
 }
 
-struct group_plan *compose_open(
+struct group_plan *move_steps_open(
     struct group *g, enum group_plan_kind kind, int node, int64_t id, const char *why)
 {
     struct group_plan *plan = &g->plan[kind == GROUP_PLAN_EVICT ? 1 : 0];
@@ -143,7 +143,7 @@ struct group_plan *compose_open(
     return plan;
 }
 
-void compose_record(struct group *g, struct group_effects *fx, const struct group_plan *plan)
+void move_steps_record(struct group *g, struct group_effects *fx, const struct group_plan *plan)
 {
     struct group_record *record = effects_record(g, fx, GROUP_REC_PLAN_BEGIN, plan->why);
 
@@ -155,7 +155,7 @@ void compose_record(struct group *g, struct group_effects *fx, const struct grou
     SET_TEXT(record->name, group_plan_name(plan->kind));
 }
 
-void compose_announce(
+void move_steps_announce(
     const struct group *g, struct group_effects *fx, const struct group_plan *plan)
 {
     enum group_notice notice = GROUP_NOTICE_FAILOVER;

@@ -1,11 +1,11 @@
 /* Wishes of the policy and commands of the operator: carried out, or refused with a
  * reason. */
 #include "group/memory.h"
-#include "parts.h"
+#include "internal.h"
 
 /* ---- The policy's wishes ---- */
 
-enum baton_err order_propose(
+enum baton_err commands_propose(
     struct group *g, struct group_effects *fx, const struct group_event *ev,
     struct baton_error *error)
 {
@@ -31,7 +31,7 @@ enum baton_err order_propose(
     return err;
 }
 
-enum baton_err order_remedy(
+enum baton_err commands_remedy(
     struct group *g, struct group_effects *fx, const struct group_event *ev,
     struct baton_error *error)
 {
@@ -73,7 +73,7 @@ static enum baton_err move_to(
             error, BATON_REFUSED, "%s: %s; when that is over: baton maintenance %s %s --end",
             n->name, n->maintenance, g->name, n->name);
     }
-    if (may_stop(g, error) != BATON_OK ||
+    if (admit_stop(g, error) != BATON_OK ||
         (g->peers == NULL && decide_may_move(g, node, true, error) != BATON_OK)) {
         return BATON_REFUSED;
     }
@@ -99,7 +99,7 @@ static enum baton_err move_to(
         return error != NULL ? error->code : BATON_REFUSED;
     }
     g->plan[0].by_operator = true;
-    forced_take(g, fx, node);
+    override_take(g, fx, node);
     return BATON_OK;
 }
 
@@ -125,11 +125,11 @@ static enum baton_err command_move(
 {
     bool back = ev->u.operator.command == GROUP_CMD_FAILBACK;
     int node = ev->u.operator.node;
-    enum baton_err err = may_move(g, true, error);
+    enum baton_err err = admit_move(g, true, error);
 
     if (err == BATON_OK && g->peers != NULL) {
         if (node == GROUP_NOBODY && g->peers->holder == GROUP_NOBODY) {
-            node = may_best(g, g->holder);
+            node = admission_best_target(g, g->holder);
         }
         err = peer_decides(g, node, error);
     }
@@ -147,7 +147,7 @@ static enum baton_err command_move(
             error, BATON_REFUSED, "nobody holds the baton: `baton failover %s` starts it", g->name);
     }
     if (node == GROUP_NOBODY) {
-        node = may_best(g, back ? GROUP_NOBODY : g->holder);
+        node = admission_best_target(g, back ? GROUP_NOBODY : g->holder);
     }
     if (node == GROUP_NOBODY) {
         return nobody_fit(g, error);
@@ -313,7 +313,7 @@ static enum baton_err command_maintenance(
     return err;
 }
 
-enum baton_err order_operator(
+enum baton_err commands_operator(
     struct group *g, struct group_effects *fx, const struct group_event *ev,
     struct baton_error *error)
 {

@@ -1,8 +1,8 @@
 /* What xml.c, the markup, and xml_text.c, the values, share. */
-#ifndef BATON_REWRITE_XML_PARTS_H
-#define BATON_REWRITE_XML_PARTS_H
+#ifndef BATON_REWRITE_XML_INTERNAL_H
+#define BATON_REWRITE_XML_INTERNAL_H
 
-#include "parts.h"
+#include "internal.h"
 
 enum xml_state {
     IN_TEXT = 0,

@@ -4,8 +4,8 @@
  * copies it and wakes the worker. The worker does job after job and hands each back through
  * a list and an eventfd. It sleeps without a time limit while nothing waits.
  */
-#ifndef BATON_JOURNAL_PARTS_H
-#define BATON_JOURNAL_PARTS_H
+#ifndef BATON_JOURNAL_INTERNAL_H
+#define BATON_JOURNAL_INTERNAL_H
 
 #include "journal/journal.h"
 #include "journal/store.h"

@@ -1,8 +1,8 @@
 /* What store.c, store_call.c, store_login.c and store_stream.c share. */
-#ifndef BATON_WORLD_LIVE_STORE_PARTS_H
-#define BATON_WORLD_LIVE_STORE_PARTS_H
+#ifndef BATON_WORLD_LIVE_STORE_INTERNAL_H
+#define BATON_WORLD_LIVE_STORE_INTERNAL_H
 
-#include "world/live/parts.h"
+#include "world/live/internal.h"
 #include "world/live/store.h"
 
 #include <event2/event_struct.h>

@@ -1,8 +1,8 @@
 /* The inside of the rewriter. rewrite.c takes pieces apart into characters and gives them to xml.c
  * or json.c, which know what is a value and hand its characters to prefix.c; that replaces
  * prefixes. What is not a value, or not replaced, goes out as the bytes that came in. */
-#ifndef BATON_REWRITE_PARTS_H
-#define BATON_REWRITE_PARTS_H
+#ifndef BATON_REWRITE_INTERNAL_H
+#define BATON_REWRITE_INTERNAL_H
 
 #include "rewrite.h"
 #include "sha256.h"

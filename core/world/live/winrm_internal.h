@@ -6,8 +6,8 @@
  *   winrm_run.c     one command, from its line to its exit code
  *   winrm_ticket.c  Kerberos tickets, got beforehand by kinit and kvno
  */
-#ifndef BATON_WORLD_LIVE_WINRM_PARTS_H
-#define BATON_WORLD_LIVE_WINRM_PARTS_H
+#ifndef BATON_WORLD_LIVE_WINRM_INTERNAL_H
+#define BATON_WORLD_LIVE_WINRM_INTERNAL_H
 
 #include "world/live/curl.h"
 #include "world/live/winrm.h"

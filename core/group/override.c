@@ -2,7 +2,7 @@
  * policy would undo it in the same moment: as long as it serves, until it is fit, and while
  * nothing fails there but what had failed already. A restart remembers it by two notes. */
 #include "group/memory.h"
-#include "parts.h"
+#include "internal.h"
 
 #include <string.h>
 
@@ -20,7 +20,7 @@ static uint32_t failed_probes(const struct group *g, int node)
 }
 
 /* An operator moves it there. */
-void forced_take(struct group *g, struct group_effects *fx, int node)
+void override_take(struct group *g, struct group_effects *fx, int node)
 {
     if (g->node[node].fit == GROUP_YES) {
         g->forced = GROUP_NOBODY;
@@ -33,7 +33,7 @@ void forced_take(struct group *g, struct group_effects *fx, int node)
 }
 
 /* As it was before a restart. What fails from its first answer on had failed there already. */
-void forced_recall(struct group *g, const struct group_memory *memory)
+void override_recall(struct group *g, const struct group_memory *memory)
 {
     if (memory->forced && memory->forced_node == g->recorded.holder) {
         g->forced = g->recorded.holder;
@@ -57,7 +57,7 @@ static void learn(struct group *g)
 }
 
 /* By other rules: what had failed there is known by its name. */
-void forced_keep(struct group *g, const struct group_rules *rules)
+void override_keep(struct group *g, const struct group_rules *rules)
 {
     uint32_t failed = 0;
     int to, from;
@@ -72,7 +72,7 @@ void forced_keep(struct group *g, const struct group_rules *rules)
     g->forced_failed = failed;
 }
 
-bool forced_stays(const struct group *g)
+bool override_stays(const struct group *g)
 {
     return g->holder != GROUP_NOBODY && g->forced == g->holder &&
            g->node[g->holder].serving == GROUP_YES &&
@@ -80,7 +80,7 @@ bool forced_stays(const struct group *g)
 }
 
 /* It is over when it is fit, or when another one holds the baton. */
-void forced_review(struct group *g, struct group_effects *fx)
+void override_review(struct group *g, struct group_effects *fx)
 {
     int node = g->forced;
 

@@ -5,8 +5,8 @@
  *   clock.c    its world: a virtual clock, and nothing that could be asked
  *   compare.c  decisions side by side
  */
-#ifndef BATON_REPLAY_PARTS_H
-#define BATON_REPLAY_PARTS_H
+#ifndef BATON_REPLAY_INTERNAL_H
+#define BATON_REPLAY_INTERNAL_H
 
 #include "replay/replay.h"
 #include "world/shadow/shadow.h"

@@ -5,8 +5,8 @@
  * forked (a vfork would hold it until a disk that hangs has given the program), sockets don't
  * block. The clock is CLOCK_BOOTTIME in ms: a machine that slept has let its leases run out.
  */
-#ifndef BATON_LEASE_GUARDIAN_PARTS_H
-#define BATON_LEASE_GUARDIAN_PARTS_H
+#ifndef BATON_LEASE_GUARDIAN_INTERNAL_H
+#define BATON_LEASE_GUARDIAN_INTERNAL_H
 
 #include "lease/guardian/protocol.h"
 

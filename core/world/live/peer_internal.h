@@ -1,8 +1,8 @@
 /* What peer_door.c and peer_visitor.c share. */
-#ifndef BATON_WORLD_LIVE_PEER_PARTS_H
-#define BATON_WORLD_LIVE_PEER_PARTS_H
+#ifndef BATON_WORLD_LIVE_PEER_INTERNAL_H
+#define BATON_WORLD_LIVE_PEER_INTERNAL_H
 
-#include "world/live/parts.h"
+#include "world/live/internal.h"
 #include "world/live/peer.h"
 #include "world/live/peer_tls.h"
 

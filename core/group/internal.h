@@ -1,33 +1,33 @@
 /* What the files of core/group know of one another; nobody else includes it, but for the tests
  * that break the invariants.
  *
- *   group.c   the calls of group.h: set-up, one step, questions
- *   rules.c   what a policy lays down
- *   node.c    one node: its transitions, verdicts, looks, probes' health
- *   facts.c   what is known now, for the table of decisions
- *   decide.c  what the table says is carried out, one order after the other
- *   settle.c  start-up: until everybody has answered; who has the baton then
- *   plan.c    a handover as a list of steps, what follows on each end
- *   compose.c which steps these are
- *   step.c    one step: recorded, run, ended, tried again
- *   hold.c    why no move is made, and until when
- *   may.c     what stands against a move or a remedy, in words
- *   order.c   wishes of the policy and commands of the operator: carried out or refused
- *   alert.c   alarms from outside: which stand, and what they want
- *   forced.c  what an operator chose by force stays there
- *   shadow.c  what a group does that may do nothing: tells, once, and follows
- *   peer.c    among peers: what the store, our lease and the others say
+ *   group.c       the calls of group.h: set-up, one step, questions
+ *   rules.c       what a policy lays down
+ *   node.c        one node: its transitions, verdicts, looks, probes' health
+ *   facts.c       what is known now, for the table of decisions
+ *   decide.c      what the table says is carried out, one order after the other
+ *   settle.c      start-up: until everybody has answered; who has the baton then
+ *   plan.c        a handover as a list of steps, what follows on each end
+ *   move_steps.c  which steps these are
+ *   step.c        one step: recorded, run, ended, tried again
+ *   hold.c        why no move is made, and until when
+ *   admission.c   what stands against a move or a remedy, in words
+ *   commands.c    wishes of the policy and commands of the operator: carried out or refused
+ *   alert.c       alarms from outside: which stand, and what they want
+ *   override.c    what an operator chose by force stays there
+ *   shadow.c      what a group does that may do nothing: tells, once, and follows
+ *   peer.c        among peers: what the store, our lease and the others say
  *   peer_facts.c  what that means for the table of decisions
  *   peer_follow.c who holds the baton follows it
  *   peer_step.c   grants and releases in the store
  *   peer_may.c    whose Baton decides
- *   marks.c   what the nodes remember of the last epoch
- *   drill.c   what is kept of drills
- *   check.c   the invariants
- *   effects.c filling the list of effects
+ *   marks.c       what the nodes remember of the last epoch
+ *   drill.c       what is kept of drills
+ *   check.c       the invariants
+ *   effects.c     filling the list of effects
  */
-#ifndef BATON_GROUP_PARTS_H
-#define BATON_GROUP_PARTS_H
+#ifndef BATON_GROUP_INTERNAL_H
+#define BATON_GROUP_INTERNAL_H
 
 #include "group/group.h"
 #include "group/situation.h"
@@ -129,12 +129,12 @@ void alert_drop(struct group *g);
 int64_t alert_wake_ms(const struct group *g);
 enum baton_err alert_may_reclaim(const struct group *g, int node, struct baton_error *error);
 
-/* forced.c */
-void forced_take(struct group *g, struct group_effects *fx, int node);
-void forced_recall(struct group *g, const struct group_memory *memory);
-void forced_keep(struct group *g, const struct group_rules *rules);
-bool forced_stays(const struct group *g);
-void forced_review(struct group *g, struct group_effects *fx);
+/* override.c */
+void override_take(struct group *g, struct group_effects *fx, int node);
+void override_recall(struct group *g, const struct group_memory *memory);
+void override_keep(struct group *g, const struct group_rules *rules);
+bool override_stays(const struct group *g);
+void override_review(struct group *g, struct group_effects *fx);
 
 /* settle.c */
 bool settle_is_over(const struct group *g, struct group_effects *fx);
@@ -166,21 +166,21 @@ int64_t decide_wake_ms(const struct group *g);
 void rules_make_steps(struct group *g); /* anew, for the rules that it has */
 void rules_rest_probes(struct group *g);
 
-/* compose.c */
-int compose_steps_max(const struct group_rules *rules, int n_nodes);
-void compose_step(
+/* move_steps.c */
+int move_steps_max(const struct group_rules *rules, int n_nodes);
+void move_steps_add(
     const struct group *g, struct group_plan *plan, enum group_step_kind kind, int node,
     int action);
-bool compose_has_room(const struct group *g, const struct group_plan *plan);
-void compose_stop(const struct group *g, struct group_plan *plan, int node);
-void compose_fence(const struct group *g, struct group_plan *plan, int node);
-void compose_start(const struct group *g, struct group_plan *plan, int node);
-void compose_grant(struct group *g, struct group_plan *plan, bool start);
-void compose_undo(struct group *g, struct group_plan *plan);
-struct group_plan *compose_open(
+bool move_steps_have_room(const struct group *g, const struct group_plan *plan);
+void move_steps_stop(const struct group *g, struct group_plan *plan, int node);
+void move_steps_fence(const struct group *g, struct group_plan *plan, int node);
+void move_steps_start(const struct group *g, struct group_plan *plan, int node);
+void move_steps_grant(struct group *g, struct group_plan *plan, bool start);
+void move_steps_undo(struct group *g, struct group_plan *plan);
+struct group_plan *move_steps_open(
     struct group *g, enum group_plan_kind kind, int node, int64_t id, const char *why);
-void compose_record(struct group *g, struct group_effects *fx, const struct group_plan *plan);
-void compose_announce(
+void move_steps_record(struct group *g, struct group_effects *fx, const struct group_plan *plan);
+void move_steps_announce(
     const struct group *g, struct group_effects *fx, const struct group_plan *plan);
 
 /* plan.c */
@@ -223,20 +223,20 @@ void hold_end(struct group *g, struct group_effects *fx, const char *why);
 int64_t hold_backoff_ms(int64_t first_ms, int factor, int tries, int64_t most_ms);
 void hold_count_move(struct group *g); /* an unplanned one, now */
 
-/* may.c */
-int may_best(const struct group *g, int except);
-enum baton_err may_stop(const struct group *g, struct baton_error *error);
-enum baton_err may_leave(const struct group *g, int to, struct baton_error *error);
-enum baton_err may_move(const struct group *g, bool by_operator, struct baton_error *error);
+/* admission.c */
+int admission_best_target(const struct group *g, int except);
+enum baton_err admit_stop(const struct group *g, struct baton_error *error);
+enum baton_err admit_leaving(const struct group *g, int to, struct baton_error *error);
+enum baton_err admit_move(const struct group *g, bool by_operator, struct baton_error *error);
 
-/* order.c */
-enum baton_err order_propose(
+/* commands.c */
+enum baton_err commands_propose(
     struct group *g, struct group_effects *fx, const struct group_event *ev,
     struct baton_error *error);
-enum baton_err order_remedy(
+enum baton_err commands_remedy(
     struct group *g, struct group_effects *fx, const struct group_event *ev,
     struct baton_error *error);
-enum baton_err order_operator(
+enum baton_err commands_operator(
     struct group *g, struct group_effects *fx, const struct group_event *ev,
     struct baton_error *error);
 

@@ -1,6 +1,6 @@
 /* What the explorer's files share. */
-#ifndef BATON_EXPLORE_PARTS_H
-#define BATON_EXPLORE_PARTS_H
+#ifndef BATON_EXPLORE_INTERNAL_H
+#define BATON_EXPLORE_INTERNAL_H
 
 #include "explore/explore.h"
 

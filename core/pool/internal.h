@@ -1,7 +1,7 @@
 /* What the files of core/pool share: pool.c has the lease and who has what, keep.c hands records on
  * to the store, kept.c says what stands there. */
-#ifndef BATON_POOL_PARTS_H
-#define BATON_POOL_PARTS_H
+#ifndef BATON_POOL_INTERNAL_H
+#define BATON_POOL_INTERNAL_H
 
 #include "pool/pool.h"
 #include "world/front.h"

@@ -16,8 +16,8 @@
  *   verdict.c  what was expected, said in words when it is over
  *   digest.c   a hash of all that decides how it goes on
  */
-#ifndef BATON_SCENARIO_PARTS_H
-#define BATON_SCENARIO_PARTS_H
+#ifndef BATON_SCENARIO_INTERNAL_H
+#define BATON_SCENARIO_INTERNAL_H
 
 #include "group/memory.h"
 #include "scenario/run.h"

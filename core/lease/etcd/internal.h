@@ -1,6 +1,6 @@
 /* What the files of core/lease/etcd share. */
-#ifndef BATON_LEASE_ETCD_PARTS_H
-#define BATON_LEASE_ETCD_PARTS_H
+#ifndef BATON_LEASE_ETCD_INTERNAL_H
+#define BATON_LEASE_ETCD_INTERNAL_H
 
 #include "base/text_json.h"
 #include "lease/etcd/etcd.h"

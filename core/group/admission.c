@@ -1,8 +1,8 @@
 /* May it be moved, or a remedy be tried? What stands against it, in words. Changes nothing. */
-#include "parts.h"
+#include "internal.h"
 
 /* The best node to move to: fit, not holding, in order of preference. */
-int may_best(const struct group *g, int except)
+int admission_best_target(const struct group *g, int except)
 {
     int i;
 
@@ -15,7 +15,7 @@ int may_best(const struct group *g, int except)
     return GROUP_NOBODY;
 }
 
-enum baton_err may_move(const struct group *g, bool by_operator, struct baton_error *error)
+enum baton_err admit_move(const struct group *g, bool by_operator, struct baton_error *error)
 {
     const struct group_plan *plan = &g->plan[0];
 
@@ -96,7 +96,7 @@ int64_t group_kept_ms(const struct group *group)
  * failed it does not serve, and may be left at once, unless the policy gave up the other server for
  * the same reason a moment ago, and that one is not seen well since: then the probe may be wrong.
  */
-enum baton_err may_leave(const struct group *g, int to, struct baton_error *error)
+enum baton_err admit_leaving(const struct group *g, int to, struct baton_error *error)
 {
     int64_t until_ms = group_kept_ms(g);
     bool well = g->holder != GROUP_NOBODY && node_is_well(g, g->holder);
@@ -119,7 +119,7 @@ enum baton_err may_leave(const struct group *g, int to, struct baton_error *erro
 
 /* While a start may go on there whose end nobody saw, the holder can't be confirmed out: stopped
  * now, it would leave nobody who serves until then. */
-enum baton_err may_stop(const struct group *g, struct baton_error *error)
+enum baton_err admit_stop(const struct group *g, struct baton_error *error)
 {
     const struct group_node *holder = g->holder == GROUP_NOBODY ? NULL : &g->node[g->holder];
 
@@ -141,14 +141,14 @@ static enum baton_err may_promote(const struct group *g, int node, struct baton_
             error, BATON_REFUSED, "%s is Active and fit: there is nothing to fail over from",
             g->node[g->holder].name);
     }
-    if (forced_stays(g)) {
+    if (override_stays(g)) {
         return baton_fail(
             error, BATON_REFUSED,
             "%s was chosen by force and serves: it stays until it is fit, something else fails "
             "there, or an operator moves it",
             g->node[g->holder].name);
     }
-    if (may_leave(g, node, error) != BATON_OK) {
+    if (admit_leaving(g, node, error) != BATON_OK) {
         return BATON_REFUSED;
     }
     return may_start(g, node, error);
@@ -166,8 +166,8 @@ static enum baton_err may_reclaim(const struct group *g, int node, struct baton_
             "the last planned move came to nothing: the next not before %lld s",
             seconds_until(g, g->rest_until_ms));
     }
-    if (alert_may_reclaim(g, node, error) != BATON_OK || may_leave(g, node, error) != BATON_OK ||
-        may_stop(g, error) != BATON_OK) {
+    if (alert_may_reclaim(g, node, error) != BATON_OK ||
+        admit_leaving(g, node, error) != BATON_OK || admit_stop(g, error) != BATON_OK) {
         return BATON_REFUSED;
     }
     return may_start(g, node, error);
@@ -185,7 +185,7 @@ static bool is_last_choice(const struct group *g, int node)
 
     if (holder == NULL || holder->fit != GROUP_NO ||
         g->now_ms - holder->fit_since_ms < GROUP_LEAVE_MS ||
-        may_best(g, g->holder) != GROUP_NOBODY) {
+        admission_best_target(g, g->holder) != GROUP_NOBODY) {
         return false;
     }
     facts_gather(g, &now);
@@ -205,7 +205,7 @@ enum baton_err group_may(
 
     err = group->peers != NULL ? peer_decides(group, node, error) : BATON_OK;
     if (err == BATON_OK) {
-        err = may_move(group, false, error);
+        err = admit_move(group, false, error);
     }
     if (err == BATON_OK && node == group->holder) {
         err = baton_fail(error, BATON_REFUSED, "%s holds the baton already", n->name);
@@ -249,7 +249,7 @@ enum baton_err group_may_remedy(
 {
     const struct group_remedy_rules *rules = &group->rules.remedy[remedy];
     const struct group_node *n = &group->node[node];
-    enum baton_err err = may_move(group, true, error);
+    enum baton_err err = admit_move(group, true, error);
 
     if (err != BATON_OK) {
         return err;

@@ -1,7 +1,7 @@
 /* Private to the metrics: metrics.c counts, metrics_text.c writes, metrics_page.c knows the format,
  * metrics_process.c what the kernel says of batond. */
-#ifndef BATON_CONTROL_METRICS_PARTS_H
-#define BATON_CONTROL_METRICS_PARTS_H
+#ifndef BATON_CONTROL_METRICS_INTERNAL_H
+#define BATON_CONTROL_METRICS_INTERNAL_H
 
 #include "control/metrics.h"
 

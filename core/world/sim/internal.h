@@ -21,8 +21,8 @@
  *   digest.c   a hash of all that decides how it goes on
  *   summary.c  … and of what there is among peers only
  */
-#ifndef BATON_WORLD_SIM_PARTS_H
-#define BATON_WORLD_SIM_PARTS_H
+#ifndef BATON_WORLD_SIM_INTERNAL_H
+#define BATON_WORLD_SIM_INTERNAL_H
 
 #include "world/sim/sim.h"
 

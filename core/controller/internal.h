@@ -24,8 +24,8 @@
  *   grant.c       steps that the store has to take
  *   wish.c        commands that are carried out elsewhere, and those from elsewhere
  */
-#ifndef BATON_CONTROLLER_PARTS_H
-#define BATON_CONTROLLER_PARTS_H
+#ifndef BATON_CONTROLLER_INTERNAL_H
+#define BATON_CONTROLLER_INTERNAL_H
 
 #include "controller/controller.h"
 

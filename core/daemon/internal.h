@@ -1,8 +1,8 @@
 /* The inside of the daemon: daemon.c starts and ends it, batons.c has what it is among peers,
  * shared.c which groups it has where there are <controllers>, trial.c has new policies checked
  * before reload.c takes them. */
-#ifndef BATON_DAEMON_PARTS_H
-#define BATON_DAEMON_PARTS_H
+#ifndef BATON_DAEMON_INTERNAL_H
+#define BATON_DAEMON_INTERNAL_H
 
 #include "config/config.h"
 #include "control/control.h"

@@ -9,8 +9,8 @@
  *   events.c   streams of what happens
  *   monitor.c  what monitoring systems read
  */
-#ifndef BATON_CONTROL_API_PARTS_H
-#define BATON_CONTROL_API_PARTS_H
+#ifndef BATON_CONTROL_API_INTERNAL_H
+#define BATON_CONTROL_API_INTERNAL_H
 
 #include "control/api/api.h"
 #include "control/client.h"

@@ -1,6 +1,6 @@
 /* What live.c and request.c share. */
-#ifndef BATON_WORLD_LIVE_PARTS_H
-#define BATON_WORLD_LIVE_PARTS_H
+#ifndef BATON_WORLD_LIVE_INTERNAL_H
+#define BATON_WORLD_LIVE_INTERNAL_H
 
 #include "world/live/child.h"
 #include "world/live/hooks.h"
