@@ -56,7 +56,7 @@ static bool is_inside(const void *block)
            (const char *)block < (const char *)arena + arena->size;
 }
 
-static void *take(size_t size)
+static void *take_from_region(size_t size)
 {
     size_t rounded, class;
     struct head *head;
@@ -101,7 +101,7 @@ void *memory_zeroed(size_t count, size_t size)
     if (size != 0 && count > SIZE_MAX / size) {
         memory_end(SIZE_MAX);
     }
-    block = take(count * size);
+    block = take_from_region(count * size);
     return memset(block, 0, count * size);
 }
 
@@ -115,7 +115,7 @@ void *memory_resize(void *block, size_t size)
     if (block != NULL && size <= room_of(block)) {
         return block;
     }
-    made = take(size);
+    made = take_from_region(size);
     if (block != NULL) {
         memcpy(made, block, room_of(block));
         memory_free(block);

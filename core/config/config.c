@@ -44,7 +44,7 @@ static void place_guardian(struct config *config)
     }
 }
 
-static enum baton_err load(
+static enum baton_err load_config_file(
     const char *file, bool here, const char *self, struct config **out, struct baton_error *error)
 {
     struct report report = {.acts = here};
@@ -79,13 +79,13 @@ static enum baton_err load(
 
 enum baton_err config_load(const char *file, struct config **out, struct baton_error *error)
 {
-    return load(file, false, NULL, out, error);
+    return load_config_file(file, false, NULL, out, error);
 }
 
 enum baton_err config_load_as(
     const char *file, const char *self, struct config **out, struct baton_error *error)
 {
-    return load(file, true, self, out, error);
+    return load_config_file(file, true, self, out, error);
 }
 
 static void node_fini(struct config_node *node)

@@ -41,7 +41,8 @@ static char *trimmed(const xmlNode *node)
     return copy;
 }
 
-static void take(const xmlNode *node, const char *file, struct found *found, struct report *report)
+static void failover_take(
+    const xmlNode *node, const char *file, struct found *found, struct report *report)
 {
     int i;
 
@@ -68,7 +69,7 @@ static void search(const xmlDoc *doc, const char *file, struct found *found, str
 
     while (node != NULL) {
         if (node->type == XML_ELEMENT_NODE) {
-            take(node, file, found, report);
+            failover_take(node, file, found, report);
         }
         if (node->type == XML_ELEMENT_NODE && node->children != NULL) {
             node = node->children;

@@ -164,7 +164,7 @@ void peers_check(const struct config *config, struct report *report)
 
 /* ---- Which node is this one? ------------------------------------------------------------ */
 
-static int find(const struct config_group *group, const char *name)
+static int peers_config_find(const struct config_group *group, const char *name)
 {
     int i;
 
@@ -181,7 +181,7 @@ static bool is_known(const struct config *config, const char *name)
     int i;
 
     for (i = 0; i < config->n_groups; i++) {
-        if (find(&config->group[i], name) != GROUP_NOBODY) {
+        if (peers_config_find(&config->group[i], name) != GROUP_NOBODY) {
             return true;
         }
     }
@@ -267,7 +267,7 @@ void peers_settle(struct config *config, bool here, const char *self, struct rep
     for (i = 0; i < config->n_groups; i++) {
         struct config_group *group = &config->group[i];
 
-        group->self = find(group, peers->self);
+        group->self = peers_config_find(group, peers->self);
         if (group->self != GROUP_NOBODY) {
             group->node[group->self].transport = CONFIG_LOCAL;
         }

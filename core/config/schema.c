@@ -111,7 +111,8 @@ static void collect(const xmlNode *pattern, bool required, bool many, struct con
     }
 }
 
-static const struct allowed *find(const struct content *content, bool element, const xmlChar *name)
+static const struct allowed *schema_find(
+    const struct content *content, bool element, const xmlChar *name)
 {
     int i;
 
@@ -174,7 +175,7 @@ static int words_of(
 static void walk_attribute(
     const struct walk *w, const xmlNode *node, const xmlAttr *attr, const struct content *content)
 {
-    const struct allowed *allowed = find(content, false, attr->name);
+    const struct allowed *allowed = schema_find(content, false, attr->name);
     char text[512], *value;
     bool found;
 
@@ -200,7 +201,7 @@ static void walk_child(
     const struct walk *w, const xmlNode *node, const xmlNode *child, const struct content *content,
     bool seen[ALLOWED_MAX], int depth)
 {
-    const struct allowed *allowed = find(content, true, child->name);
+    const struct allowed *allowed = schema_find(content, true, child->name);
     char text[512];
 
     if (allowed == NULL || child->ns != NULL) {
@@ -297,7 +298,7 @@ void schema_explain(const xmlDoc *doc, const char *file, struct report *report)
         start = start->next;
     }
     collect(start, true, false, &content);
-    if (find(&content, true, root->name) == NULL || root->ns != NULL) {
+    if (schema_find(&content, true, root->name) == NULL || root->ns != NULL) {
         report_add(
             report, BATON_INVALID, file, xml_line(root),
             "the outermost element is <%s>%s, not <baton>: is this Baton's configuration?",

@@ -41,7 +41,7 @@ bool trust_owner(uid_t uid)
 
 /* ---- Who may write it ---------------------------------------------------------------- */
 
-static bool refuse(
+static bool refuse_path(
     const char *path, const struct stat *st, const char *what, const char *how, char *why,
     size_t size)
 {
@@ -70,15 +70,15 @@ static bool is_closed(
     mode_t open = st->st_mode & others;
 
     if ((open & S_IWOTH) != 0) {
-        return refuse(
+        return refuse_path(
             path, st, "can be written by everybody",
             (st->st_mode & S_IWGRP) != 0 ? "chmod go-w" : "chmod o-w", why, size);
     }
     if ((open & S_IWGRP) != 0) {
-        return refuse(path, st, "can be written by its group", "chmod g-w", why, size);
+        return refuse_path(path, st, "can be written by its group", "chmod g-w", why, size);
     }
     return open == 0 ||
-           refuse(path, st, "can be read by others than its owner", "chmod 600", why, size);
+           refuse_path(path, st, "can be read by others than its owner", "chmod 600", why, size);
 }
 
 static bool is_good(
@@ -124,7 +124,7 @@ struct way {
 };
 
 /* Take the next name off `left` and put it behind `done`; false: there is none, or no room. */
-static bool step(struct way *way)
+static bool trust_step(struct way *way)
 {
     char *name = way->left + strspn(way->left, "/");
     size_t len = strcspn(name, "/"), used = strlen(way->done);
@@ -148,7 +148,7 @@ static bool step(struct way *way)
 }
 
 /* Go on where the link at the end of `done` leads to. */
-static bool follow(struct way *way)
+static bool trust_follow(struct way *way)
 {
     char to[PATH_MAX], left[PATH_MAX];
     ssize_t len = readlink(way->done, to, sizeof to - 1);
@@ -171,7 +171,7 @@ static bool follow(struct way *way)
     return true;
 }
 
-static bool begin(const char *path, struct way *way)
+static bool trust_begin(const char *path, struct way *way)
 {
     char here[PATH_MAX] = "";
 
@@ -187,12 +187,12 @@ bool trust_path(const char *path, enum trust_rule rule, char *why, size_t size)
 {
     struct way way;
     struct stat st;
-    bool good = begin(path, &way) && lstat("/", &st) == 0;
+    bool good = trust_begin(path, &way) && lstat("/", &st) == 0;
 
     if (good && !is_good_way("/", &st, why, size)) {
         return false;
     }
-    while (good && step(&way)) {
+    while (good && trust_step(&way)) {
         const char *at = way.done[0] != '\0' ? way.done : "/";
         bool last = way.left[strspn(way.left, "/")] == '\0';
 
@@ -202,7 +202,7 @@ bool trust_path(const char *path, enum trust_rule rule, char *why, size_t size)
             if (!is_owned(at, &st, why, size)) {
                 return false;
             }
-            good = follow(&way);
+            good = trust_follow(&way);
         } else if (last) {
             return is_good(at, &st, rule, why, size);
         } else if (!is_good_way(at, &st, why, size)) {

@@ -3,7 +3,7 @@
 #include "control/command.h"
 #include <stdio.h>
 
-static enum baton_err find_node(
+static enum baton_err request_find_node(
     const struct group *group, const char *name, int *node, struct baton_error *error)
 {
     char known[512] = "";
@@ -39,7 +39,7 @@ static bool is_peer(const struct group *group, const char *name)
 }
 
 /* Give the command to the group. NULL where it was refused, and that has been said. */
-static struct controller *give(
+static struct controller *request_give(
     struct control_client *client, const struct command *command, enum group_command what,
     const char *node_name)
 {
@@ -59,7 +59,7 @@ static struct controller *give(
         return controller;
     }
     if (node_name != NULL &&
-        find_node(controller_group(controller), node_name, &node, &error) != BATON_OK) {
+        request_find_node(controller_group(controller), node_name, &node, &error) != BATON_OK) {
         goto refused;
     }
     if (controller_command(controller, what, node, command->force, by, command->reason, &error) !=
@@ -82,7 +82,7 @@ static void run_move(
     int64_t before = controller != NULL ? controller_group(controller)->plan[0].id : 0;
     const struct group_plan *plan;
 
-    controller = give(client, command, what, to);
+    controller = request_give(client, command, what, to);
     if (controller == NULL) {
         return;
     }
@@ -124,7 +124,7 @@ void act_drill(struct control_client *client, const struct command *command)
     char by[256];
 
     if (command->at == NULL && !command->cancel) {
-        controller = give(client, command, GROUP_CMD_DRILL, NULL);
+        controller = request_give(client, command, GROUP_CMD_DRILL, NULL);
         if (controller != NULL && command->wait) {
             control_wait_drill(client, controller);
         } else if (controller != NULL) {
@@ -147,7 +147,7 @@ static void run_simple(
     struct control_client *client, const struct command *command, enum group_command what,
     const char *node)
 {
-    const struct controller *controller = give(client, command, what, node);
+    const struct controller *controller = request_give(client, command, what, node);
 
     if (controller != NULL && !control_peers_simple(client, controller, what)) {
         control_wait_record(client, controller, NULL);
@@ -156,7 +156,7 @@ static void run_simple(
 
 void act_pause(struct control_client *client, const struct command *command)
 {
-    const struct controller *controller = give(client, command, GROUP_CMD_PAUSE, NULL);
+    const struct controller *controller = request_give(client, command, GROUP_CMD_PAUSE, NULL);
 
     if (controller == NULL) {
         return;

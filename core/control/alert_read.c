@@ -14,7 +14,7 @@
 
 /* ---- Words ------------------------------------------------------------------------------ */
 
-static void copy(char *to, size_t size, const char *text)
+static void alert_read_copy(char *to, size_t size, const char *text)
 {
     size_t len;
 
@@ -88,7 +88,7 @@ bool alert_read_status(const char *text, enum alert_status *status)
     char word[64];
     size_t i;
 
-    copy(word, sizeof word, text);
+    alert_read_copy(word, sizeof word, text);
     leave_state(word);
     for (i = 0; i < sizeof words / sizeof words[0]; i++) {
         if (strcasecmp(words[i].word, word) == 0) {
@@ -180,7 +180,7 @@ static const char *const field_names[FIELDS][12] = {
 
 typedef const char *value_fn(const void *from, const char *name);
 
-static const char *find(value_fn *value, const void *from, enum field field)
+static const char *alert_read_find(value_fn *value, const void *from, enum field field)
 {
     int i;
 
@@ -195,7 +195,7 @@ static const char *find(value_fn *value, const void *from, enum field field)
 }
 
 /* A server may be named in several ways, and in some of them as another system knows it. */
-static int find_node(value_fn *value, const void *from, const struct policy_site *site)
+static int alert_read_find_node(value_fn *value, const void *from, const struct policy_site *site)
 {
     int i, node = GROUP_NOBODY;
 
@@ -272,7 +272,7 @@ static enum baton_err read_flat(
     struct baton_error *error)
 {
     struct alert_read *alert = calloc(1, sizeof *alert);
-    const char *status = find(value, from, STATUS);
+    const char *status = alert_read_find(value, from, STATUS);
 
     out->alert = alert;
     out->count = 1;
@@ -287,16 +287,16 @@ static enum baton_err read_flat(
     if (check_node(value, from, site, error) != BATON_OK) {
         return BATON_NOT_FOUND;
     }
-    alert->node = find_node(value, from, site);
-    if (alert->node == GROUP_NOBODY && alert_is_placeholder(find(value, from, NODE))) {
-        status = find(value, from, NODE); /* or it would be one of the service itself */
+    alert->node = alert_read_find_node(value, from, site);
+    if (alert->node == GROUP_NOBODY && alert_is_placeholder(alert_read_find(value, from, NODE))) {
+        status = alert_read_find(value, from, NODE); /* or it would be one of the service itself */
         alert->status = ALERT_NEITHER;
     }
-    copy(alert->said, sizeof alert->said, status);
-    copy(alert->name, sizeof alert->name, find(value, from, NAME));
-    copy(alert->text, sizeof alert->text, find(value, from, TEXT));
-    copy(alert->by, sizeof alert->by, find(value, from, BY));
-    alert->since_ms = read_time(find(value, from, SINCE));
+    alert_read_copy(alert->said, sizeof alert->said, status);
+    alert_read_copy(alert->name, sizeof alert->name, alert_read_find(value, from, NAME));
+    alert_read_copy(alert->text, sizeof alert->text, alert_read_find(value, from, TEXT));
+    alert_read_copy(alert->by, sizeof alert->by, alert_read_find(value, from, BY));
+    alert->since_ms = read_time(alert_read_find(value, from, SINCE));
     return BATON_OK;
 }
 
@@ -406,12 +406,13 @@ static enum baton_err read_one(
     if (check_names(labels, error) != BATON_OK) {
         return BATON_INVALID;
     }
-    copy(alert->said, sizeof alert->said, status);
-    copy(alert->by, sizeof alert->by, "Alertmanager");
+    alert_read_copy(alert->said, sizeof alert->said, status);
+    alert_read_copy(alert->by, sizeof alert->by, "Alertmanager");
     name_it(alert, from, labels);
-    alert->node = find_node(json_value, labels, site);
+    alert->node = alert_read_find_node(json_value, labels, site);
     if (json_is_object(annotations)) {
-        copy(alert->text, sizeof alert->text, find(json_value, annotations, TEXT));
+        alert_read_copy(
+            alert->text, sizeof alert->text, alert_read_find(json_value, annotations, TEXT));
     }
     since = json_string_value(
         json_object_get(from, alert->status == ALERT_CLEAR ? "endsAt" : "startsAt"));

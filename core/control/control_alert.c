@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-static struct controller_alert_answer tell(
+static struct controller_alert_answer alert_tell(
     const struct control_client *client, struct controller *controller,
     const struct alert_read *alert)
 {
@@ -34,7 +34,7 @@ static struct controller_alert_answer tell(
     return answer;
 }
 
-static json_t *say(
+static json_t *alert_say(
     const struct group *group, const struct alert_read *alert,
     const struct controller_alert_answer *answer)
 {
@@ -60,10 +60,12 @@ static void tell_all(
     for (round = 0; round < 2; round++) {
         for (i = 0; i < list->count; i++) {
             if ((list->alert[i].status == ALERT_DOWN) == (round == 0)) {
-                struct controller_alert_answer answer = tell(client, controller, &list->alert[i]);
+                struct controller_alert_answer answer =
+                    alert_tell(client, controller, &list->alert[i]);
 
                 json_array_set_new(
-                    alerts, (size_t)i, say(controller_group(controller), &list->alert[i], &answer));
+                    alerts, (size_t)i,
+                    alert_say(controller_group(controller), &list->alert[i], &answer));
             }
         }
     }

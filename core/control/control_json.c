@@ -31,7 +31,7 @@ static int set(json_t *object, const char *key, json_t *value)
     return json_object_set_new(object, key, value);
 }
 
-static void set_text(json_t *object, const char *key, const char *text)
+static void set_status_text(json_t *object, const char *key, const char *text)
 {
     set(object, key, text_json(text));
 }
@@ -51,7 +51,7 @@ static void set_node(json_t *object, const char *key, const struct group *group,
     if (node < 0) {
         set(object, key, json_null());
     } else {
-        set_text(object, key, group_node_name(group, node));
+        set_status_text(object, key, group_node_name(group, node));
     }
 }
 
@@ -78,9 +78,9 @@ static json_t *probe_json(
 {
     json_t *probe = json_object();
 
-    set_text(probe, "name", rules->name);
-    set_text(probe, "status", group_outcome_name(health->status));
-    set_text(probe, "last", group_outcome_name(health->last));
+    set_status_text(probe, "name", rules->name);
+    set_status_text(probe, "status", group_outcome_name(health->status));
+    set_status_text(probe, "last", group_outcome_name(health->last));
     set_int(probe, "run", health->run);
     set_bool(probe, "resting", health->resting);
     if (health->since_ms != 0) {
@@ -91,30 +91,30 @@ static json_t *probe_json(
     }
     set_int(probe, "latency_us", health->latency_us);
     set(probe, "value", json_real(health->value));
-    set_text(probe, "detail", health->detail);
+    set_status_text(probe, "detail", health->detail);
     return probe;
 }
 
-static json_t *node_json(const struct moment *moment, const struct group *group, int index)
+static json_t *node_status_json(const struct moment *moment, const struct group *group, int index)
 {
     const struct group_node *node = &group->node[index];
     json_t *object = json_object(), *probes = json_array();
     int i;
 
-    set_text(object, "name", node->name);
+    set_status_text(object, "name", node->name);
     set_int(object, "priority", node->priority);
-    set_text(object, "state", fsm_state_name(node->state));
+    set_status_text(object, "state", fsm_state_name(node->state));
     set(object, "since", control_json_time(moment->wall_ms - ago_ms(moment, node->state_since_ms)));
     set_int(object, "for_ms", ago_ms(moment, node->state_since_ms));
-    set_text(object, "state_why", node->state_why);
+    set_status_text(object, "state_why", node->state_why);
     set_bool(object, "holder", group->holder == index);
-    set_text(object, "fit", group_answer_name(node->fit));
+    set_status_text(object, "fit", group_answer_name(node->fit));
     set_int(object, "fit_for_ms", ago_ms(moment, node->fit_since_ms));
-    set_text(object, "fit_why", node->fit_why);
+    set_status_text(object, "fit_why", node->fit_why);
     set(object, "maintenance",
         node->maintenance[0] != '\0' ? text_json(node->maintenance) : json_null());
-    set_text(object, "serving", group_answer_name(node->serving));
-    set_text(object, "serving_why", node->serving_why);
+    set_status_text(object, "serving", group_answer_name(node->serving));
+    set_status_text(object, "serving_why", node->serving_why);
     if (node->serving_seen_ms != 0) {
         set_int(object, "serving_age_ms", ago_ms(moment, node->serving_seen_ms));
         set_int(object, "serving_for_ms", ago_ms(moment, node->serving_since_ms));
@@ -123,7 +123,7 @@ static json_t *node_json(const struct moment *moment, const struct group *group,
     if (group->peers != NULL) {
         set_bool(object, "alive", control_peers_alive(group, index));
         if (group->peers->hold[index] != GROUP_HOLD_NONE) {
-            set_text(
+            set_status_text(
                 object, "own_hold", group_hold_name((enum group_hold)group->peers->hold[index]));
         }
     }
@@ -148,10 +148,10 @@ static void step_fill(
 {
     const struct group_action_rules *rules = group_step_action(group, step->kind, step->action);
 
-    set_text(object, "what", group_step_name(step->kind));
-    set_text(object, "status", group_step_status_name(step->status));
+    set_status_text(object, "what", group_step_name(step->kind));
+    set_status_text(object, "status", group_step_status_name(step->status));
     set_node(object, "node", group, step->node);
-    set_text(object, "action", rules == NULL ? "" : rules->name);
+    set_status_text(object, "action", rules == NULL ? "" : rules->name);
     set_int(object, "attempt", step->attempt);
     set_int(object, "attempts", step_attempts(group, step));
     if (step->status >= GROUP_STEP_DONE && step->ended_ms >= step->began_ms) {
@@ -171,7 +171,7 @@ static json_t *step_json(
         step->due_ms > moment->now_ms && step->due_ms != GROUP_NEVER_MS) {
         set_int(object, "due_in_ms", step->due_ms - moment->now_ms);
     }
-    set_text(object, "detail", step->detail);
+    set_status_text(object, "detail", step->detail);
     return object;
 }
 
@@ -182,7 +182,7 @@ static json_t *plan_json(
     int i;
 
     set_int(object, "id", plan->id);
-    set_text(object, "kind", group_plan_name(plan->kind));
+    set_status_text(object, "kind", group_plan_name(plan->kind));
     set_node(object, "from", group, plan->from);
     set_node(object, "taker", group, plan->target);
     set_int(object, "epoch", plan->epoch);
@@ -190,7 +190,7 @@ static json_t *plan_json(
     set_bool(object, "undoing", plan->undoing);
     set_bool(object, "by_operator", plan->by_operator);
     set_int(object, "for_ms", ago_ms(moment, plan->began_ms));
-    set_text(object, "why", plan->why);
+    set_status_text(object, "why", plan->why);
     set_int(object, "step", plan->step);
     for (i = 0; i < plan->n_steps; i++) {
         json_array_append_new(steps, step_json(moment, group, &plan->steps[i]));
@@ -207,8 +207,8 @@ static json_t *hold_json(const struct moment *moment, const struct group *group)
         return json_null();
     }
     hold = json_object();
-    set_text(hold, "name", group_hold_name(group->hold));
-    set_text(hold, "why", group->hold_why);
+    set_status_text(hold, "name", group_hold_name(group->hold));
+    set_status_text(hold, "why", group->hold_why);
     if (group->hold == GROUP_HOLD_UNCONFIRMED) {
         set_node(hold, "node", group, group->hold_node);
     }
@@ -227,14 +227,14 @@ static json_t *would_json(const struct moment *moment, const struct group *group
         return json_null();
     }
     object = json_object();
-    set_text(object, "kind", group_plan_name(would->kind));
+    set_status_text(object, "kind", group_plan_name(would->kind));
     set_node(object, "from", group, would->from);
     set_node(object, "taker", group, would->target);
     set(object, "time", control_json_time(moment->wall_ms - ago_ms(moment, would->at_ms)));
     set_int(object, "for_ms", ago_ms(moment, would->at_ms));
-    set_text(object, "why", would->why);
-    set_text(object, "text", would->text);
-    set_text(object, "ended", would->end);
+    set_status_text(object, "why", would->why);
+    set_status_text(object, "text", would->text);
+    set_status_text(object, "ended", would->end);
     return object;
 }
 
@@ -253,7 +253,7 @@ static json_t *policy_json(const struct policy *policy)
     struct policy_usage usage = policy_usage(policy);
     json_t *object = json_object();
 
-    set_text(object, "file", policy_file(policy));
+    set_status_text(object, "file", policy_file(policy));
     set_int(object, "memory", (int64_t)usage.memory);
     set_int(object, "memory_max", (int64_t)usage.memory_max);
     set_int(object, "entries", usage.entries);
@@ -276,17 +276,17 @@ json_t *control_json_why(const struct controller *controller)
         json_t *object = json_object();
 
         set_node(object, "node", group, why->node);
-        set_text(object, "from", fsm_state_name(why->from));
-        set_text(object, "to", fsm_state_name(why->to));
-        set_text(object, "wants", group_answer_name(why->answer));
-        set_text(object, "reason", why->why);
+        set_status_text(object, "from", fsm_state_name(why->from));
+        set_status_text(object, "to", fsm_state_name(why->to));
+        set_status_text(object, "wants", group_answer_name(why->answer));
+        set_status_text(object, "reason", why->why);
         if (why->again_ms != GROUP_NEVER_MS) {
             set_int(
                 object, "again_in_ms",
                 why->again_ms > group->now_ms ? why->again_ms - group->now_ms : 0);
         }
         if (why->legal[0] != '\0') {
-            set_text(object, "illegal", why->legal);
+            set_status_text(object, "illegal", why->legal);
         }
         json_array_append_new(array, object);
     }
@@ -301,8 +301,8 @@ static json_t *decision_json(const struct group *group)
     json_t *object = json_object();
 
     set_int(object, "row", row->id);
-    set_text(object, "order", decision_order_name(row->order));
-    set_text(
+    set_status_text(object, "order", decision_order_name(row->order));
+    set_status_text(
         object, "why",
         badly ? "it serves badly or in part, and no place is better: what has failed there is "
                 "started again"
@@ -317,8 +317,8 @@ json_t *control_json_group(const struct controller *controller, struct world *wo
     json_t *object = json_object(), *nodes = json_array(), *plans = json_array();
     int i;
 
-    set_text(object, "name", group->name);
-    set_text(object, "phase", group->phase == GROUP_SETTLING ? "settling" : "running");
+    set_status_text(object, "name", group->name);
+    set_status_text(object, "phase", group->phase == GROUP_SETTLING ? "settling" : "running");
     set_node(object, "holder", group, group->holder);
     set_int(object, "epoch", group->epoch);
     set_bool(object, "shadow", group->shadow);
@@ -327,14 +327,14 @@ json_t *control_json_group(const struct controller *controller, struct world *wo
     }
     set_bool(object, "paused", group->paused);
     if (group->paused) {
-        set_text(object, "paused_why", group->paused_why);
+        set_status_text(object, "paused_why", group->paused_why);
     }
     set(object, "hold", hold_json(&moment, group));
     set(object, "moves", moves_json(&moment, group));
     set(object, "alerts", control_json_alerts(group));
     set(object, "peers", control_json_peers(controller, world));
     for (i = 0; i < group->n_nodes; i++) {
-        json_array_append_new(nodes, node_json(&moment, group, i));
+        json_array_append_new(nodes, node_status_json(&moment, group, i));
     }
     set(object, "nodes", nodes);
     for (i = 0; i < GROUP_PLANS; i++) {
@@ -359,8 +359,8 @@ static json_t *event_json(
 {
     json_t *object = json_object();
 
-    set_text(object, "event", event);
-    set_text(object, "group", controller_group(controller)->name);
+    set_status_text(object, "event", event);
+    set_status_text(object, "group", controller_group(controller)->name);
     set(object, "time", control_json_time(moment->wall_ms));
     return object;
 }
@@ -373,7 +373,7 @@ json_t *control_json_plan_event(
     json_t *object = event_json("plan", controller, &moment);
 
     set_int(object, "plan", plan->id);
-    set_text(object, "kind", group_plan_name(plan->kind));
+    set_status_text(object, "kind", group_plan_name(plan->kind));
     set_node(object, "from", group, plan->from);
     set_node(object, "taker", group, plan->target);
     set_int(object, "steps", plan->n_steps);
@@ -392,7 +392,7 @@ static void step_news_fill(
     plan = &group->plan[news->plan_slot];
     set_int(object, "plan", plan->id);
     if (plan->kind != GROUP_PLAN_NONE) { /* its last step's end is told after it is over */
-        set_text(object, "kind", group_plan_name(plan->kind));
+        set_status_text(object, "kind", group_plan_name(plan->kind));
     }
     set_int(object, "step", news->step);
     set_int(object, "steps", plan->n_steps);
@@ -420,11 +420,11 @@ json_t *control_json_news(
         set_node(object, "node", group, news->node);
     }
     if (news->kind == CONTROLLER_NOTICE) {
-        set_text(object, "notice", group_notice_name(news->notice));
+        set_status_text(object, "notice", group_notice_name(news->notice));
     }
     if (news->kind == CONTROLLER_ANSWER) {
         set_bool(object, "refused", news->refused);
     }
-    set_text(object, "text", news->text == NULL ? "" : news->text);
+    set_status_text(object, "text", news->text == NULL ? "" : news->text);
     return object;
 }

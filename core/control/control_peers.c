@@ -164,7 +164,7 @@ static void on_look(evutil_socket_t fd, short what, void *arg)
 }
 
 /* Says so to the client, and looks for its end from now on. */
-static void follow(struct control_client *client)
+static void control_peers_follow(struct control_client *client)
 {
     struct control_wait *wait = &client->wait;
     const struct group *group = controller_group(wait->controller);
@@ -190,7 +190,7 @@ bool control_peers_took_over(struct control_client *client)
         return false;
     }
     client->wait.answered = true;
-    follow(client);
+    control_peers_follow(client);
     return true;
 }
 
@@ -206,7 +206,7 @@ bool control_peers_move(
     if (wait) {
         control_wait_note(
             client, controller, to != NULL ? group_find_node(group, to) : GROUP_NOBODY);
-        follow(client);
+        control_peers_follow(client);
     } else {
         control_send_ok(client, passed_json(group));
     }

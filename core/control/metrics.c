@@ -100,7 +100,7 @@ static void take_over(
 }
 
 /* What was counted of a probe that keeps its name is kept. */
-static void follow(struct metrics_group *m, const struct group *group)
+static void metrics_follow(struct metrics_group *m, const struct group *group)
 {
     int n_probes = group->rules.n_probes, node, i;
     struct metrics_probe *probe = calloc((size_t)(group->n_nodes * n_probes) + 1, sizeof probe[0]);
@@ -133,7 +133,7 @@ static void observed(
 
     if (news->probe >= m->n_probes ||
         strcmp(m->probe[news->probe].name, group->rules.probe[news->probe].name) != 0) {
-        follow(m, group);
+        metrics_follow(m, group);
     }
     probe = &m->probe[news->node * m->n_probes + news->probe];
     probe->outcomes[health->last]++;
@@ -145,7 +145,7 @@ static void observed(
 
 /* ---- Handovers ------------------------------------------------------------------------------ */
 
-static void ended(struct metrics_group *m, enum group_notice notice, int64_t now_ms)
+static void metrics_ended(struct metrics_group *m, enum group_notice notice, int64_t now_ms)
 {
     struct metrics_moves *moves;
     int64_t took_ms = now_ms - m->began_ms;
@@ -181,7 +181,7 @@ static void noticed(struct metrics_group *m, const struct controller_news *news,
     m->notices[news->notice]++;
     if (news->notice == GROUP_NOTICE_COMPLETED || news->notice == GROUP_NOTICE_CANCELLED ||
         news->notice == GROUP_NOTICE_FAILED) {
-        ended(m, news->notice, now_ms);
+        metrics_ended(m, news->notice, now_ms);
     }
 }
 
@@ -217,7 +217,7 @@ void metrics_review(struct metrics *metrics, struct metrics_group *m)
 
     count_outage(m, group, world_now_ms(metrics->world));
     if (!fits(m, group)) {
-        follow(m, group);
+        metrics_follow(m, group);
     }
 }
 

@@ -7,7 +7,7 @@
 #define FIRST_SIZE (16 * 1024)
 #define NUMBER_MAX 32
 
-static void put(struct metrics_page *page, const char *text, size_t len)
+static void page_put(struct metrics_page *page, const char *text, size_t len)
 {
     if (page->len + len > page->size) {
         page->size = page->size > 0 ? page->size * 2 : FIRST_SIZE;
@@ -22,7 +22,7 @@ static void put(struct metrics_page *page, const char *text, size_t len)
 
 static void put_text(struct metrics_page *page, const char *text)
 {
-    put(page, text, strlen(text));
+    page_put(page, text, strlen(text));
 }
 
 /* `value` / `scale` in decimals, without zeros at its end. Returns its first byte in `text`. */
@@ -102,13 +102,13 @@ static void put_line(
     put_text(page, name);
     put_text(page, suffix);
     if (labels != NULL && labels->len > 0) {
-        put(page, "{", 1);
-        put(page, labels->text, labels->len);
-        put(page, "}", 1);
+        page_put(page, "{", 1);
+        page_put(page, labels->text, labels->len);
+        page_put(page, "}", 1);
     }
-    put(page, " ", 1);
+    page_put(page, " ", 1);
     put_text(page, value);
-    put(page, "\n", 1);
+    page_put(page, "\n", 1);
 }
 
 void page_value(

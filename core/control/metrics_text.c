@@ -28,7 +28,7 @@ static void one(struct place *place, int64_t value)
     page_value(place->page, place->name, &place->labels, value, 1);
 }
 
-static void seconds(struct place *place, int64_t ms)
+static void format_seconds(struct place *place, int64_t ms)
 {
     page_value(place->page, place->name, &place->labels, ms, 1000);
 }
@@ -78,7 +78,7 @@ static void active(struct place *place)
 
 static void outage(struct place *place)
 {
-    seconds(place, place->m->out_ms);
+    format_seconds(place, place->m->out_ms);
 }
 
 static void settling(struct place *place)
@@ -209,7 +209,8 @@ static void lease_margin(struct place *place)
     const struct group_peers *peers = place->group->peers;
 
     if (peers != NULL) {
-        seconds(place, peers->stop_at_ms > place->now_ms ? peers->stop_at_ms - place->now_ms : 0);
+        format_seconds(
+            place, peers->stop_at_ms > place->now_ms ? peers->stop_at_ms - place->now_ms : 0);
     }
 }
 

@@ -106,7 +106,7 @@ static void visitor_next(struct control_client *client)
 }
 
 /* Let go of a client that has had everything. */
-static void finish(struct visitor *visitor)
+static void finish_visitor(struct visitor *visitor)
 {
     if (visitor->heard && !control_busy(&visitor->client)) {
         visitor->ending = true;
@@ -136,13 +136,13 @@ static void on_read(struct bufferevent *stream, void *arg)
         visitor->ending = true;
         bufferevent_disable(stream, EV_READ);
     }
-    finish(visitor);
+    finish_visitor(visitor);
 }
 
 static void on_write(struct bufferevent *stream, void *arg)
 {
     (void)stream;
-    finish(arg);
+    finish_visitor(arg);
 }
 
 static void on_event(struct bufferevent *stream, short what, void *arg)

@@ -52,7 +52,7 @@ static bool hash(const char *text, unsigned char out[32])
 
 /* ---- The file ------------------------------------------------------------------------- */
 
-static json_t *describe(const struct token *token)
+static json_t *tokens_describe(const struct token *token)
 {
     char hex[65];
 
@@ -149,7 +149,7 @@ static enum baton_err write_file(const struct tokens *tokens, struct baton_error
     int i, fd, folder;
 
     for (i = 0; i < tokens->count; i++) {
-        json_array_append_new(list, describe(&tokens->token[i]));
+        json_array_append_new(list, tokens_describe(&tokens->token[i]));
     }
     text = json_dumps(list, JSON_INDENT(2));
     json_decref(list);

@@ -27,7 +27,7 @@ static bool is(const json_t *object, const char *key, const char *word)
     return strcmp(text_of(object, key), word) == 0;
 }
 
-__attribute__((format(printf, 4, 5))) static void judge(
+__attribute__((format(printf, 4, 5))) static void set_verdict(
     struct verdict *verdict, enum verdict_level level, const char *advice, const char *format, ...)
 {
     va_list args;
@@ -43,7 +43,7 @@ __attribute__((format(printf, 4, 5))) static void judge(
 /* ---- What is wrong, the worst first -----------------------------------------------------------
  */
 
-static const json_t *find_node(const json_t *group, const char *key, const char *word)
+static const json_t *verdict_find_node(const json_t *group, const char *key, const char *word)
 {
     const json_t *node;
     size_t i;
@@ -59,7 +59,7 @@ static const json_t *find_node(const json_t *group, const char *key, const char 
 
 static const json_t *holder_of(const json_t *group)
 {
-    return find_node(group, "name", text_of(group, "holder"));
+    return verdict_find_node(group, "name", text_of(group, "holder"));
 }
 
 /* The handover that runs, or NULL. */
@@ -109,7 +109,7 @@ static bool judge_hold(const json_t *group, struct verdict *verdict)
                 resume ? text_of(group, "name") : "");
         }
     }
-    judge(
+    set_verdict(
         verdict, VERDICT_CRITICAL, advice, "holds (%s), it will not move: %s",
         text_of(hold, "name"), text_of(hold, "why"));
     return true;
@@ -124,7 +124,7 @@ static bool judge_move(const json_t *group, struct verdict *verdict)
         return false;
     }
     planned = is(plan, "kind", "failback") || is(plan, "kind", "move");
-    judge(
+    set_verdict(
         verdict, planned ? VERDICT_WARNING : VERDICT_CRITICAL, "", "%s to %s runs, step %d of %d",
         text_of(plan, "kind"), text_of(plan, "taker"), (int)number_of(plan, "step") + 1,
         (int)json_array_size(json_object_get(plan, "steps")));
@@ -137,14 +137,14 @@ static bool judge_service(const json_t *group, struct verdict *verdict)
     const char *name = text_of(group, "name");
     char advice[VERDICT_ADVICE_MAX];
 
-    if (find_node(group, "state", "Active") != NULL) {
+    if (verdict_find_node(group, "state", "Active") != NULL) {
         return false;
     }
     snprintf(advice, sizeof advice, "baton why %.64s says what it waits for", name);
     if (holder == NULL) {
-        judge(verdict, VERDICT_CRITICAL, advice, "no node serves, and none holds the baton");
+        set_verdict(verdict, VERDICT_CRITICAL, advice, "no node serves, and none holds the baton");
     } else {
-        judge(
+        set_verdict(
             verdict, VERDICT_CRITICAL, advice, "%s holds the baton and is %s: %s",
             text_of(holder, "name"), text_of(holder, "state"),
             text_of(holder, is(holder, "fit", "yes") ? "state_why" : "fit_why"));
@@ -161,7 +161,7 @@ static bool judge_pause(const json_t *group, struct verdict *verdict)
     }
     snprintf(
         advice, sizeof advice, "baton resume %.64s, when the work is done", text_of(group, "name"));
-    judge(
+    set_verdict(
         verdict, VERDICT_WARNING, advice, "paused, it would not move: %s",
         text_of(group, "paused_why"));
     return true;
@@ -175,7 +175,7 @@ static bool judge_standbys(const json_t *group, struct verdict *verdict)
     json_array_foreach(json_object_get(group, "nodes"), i, node)
     {
         if (!json_is_true(json_object_get(node, "holder")) && !is(node, "state", "Standby")) {
-            judge(
+            set_verdict(
                 verdict, VERDICT_WARNING, "", "%s is no standby but %s: %s", text_of(node, "name"),
                 text_of(node, "state"),
                 text_of(node, is(node, "fit", "yes") ? "state_why" : "fit_why"));
@@ -197,7 +197,7 @@ static bool judge_looks(const json_t *group, struct verdict *verdict)
         if (is(node, "serving", "unsure") && number_of(node, "serving_for_ms") > UNSEEN_MS) {
             snprintf(
                 advice, sizeof advice, "see why with baton status %.64s", text_of(group, "name"));
-            judge(
+            set_verdict(
                 verdict, VERDICT_WARNING, advice,
                 "whether %s serves can't be seen, a failover would end on hold: %s",
                 text_of(node, "name"), text_of(node, "serving_why"));
@@ -217,7 +217,7 @@ static bool judge_readiness(const json_t *group, struct verdict *verdict)
     {
         if (is(check, "outcome", "fail")) {
             snprintf(advice, sizeof advice, "baton preflight %.64s", text_of(group, "name"));
-            judge(
+            set_verdict(
                 verdict, VERDICT_WARNING, advice, "not ready for a move: %s%s%s: %s",
                 text_of(check, "node"), text_of(check, "node")[0] != '\0' ? ": " : "",
                 text_of(check, "title"), text_of(check, "detail"));
@@ -235,7 +235,7 @@ static bool judge_store(const json_t *group, struct verdict *verdict)
     if (text_of(lease, "refusal")[0] == '\0') {
         return false;
     }
-    judge(
+    set_verdict(
         verdict, VERDICT_CRITICAL, "", "it can't move, nothing can be written to the store: %s",
         text_of(lease, "refusal"));
     return true;
@@ -249,7 +249,7 @@ void verdict_judge(const json_t *group, struct verdict *verdict)
         return;
     }
     if (is(group, "phase", "settling")) {
-        judge(
+        set_verdict(
             verdict, VERDICT_UNKNOWN, "",
             "batond has just started and does not know yet who serves");
         return;
@@ -260,7 +260,7 @@ void verdict_judge(const json_t *group, struct verdict *verdict)
         judge_readiness(group, verdict)) {
         return;
     }
-    judge(
+    set_verdict(
         verdict, VERDICT_OK, "", "%s is Active%s", text_of(group, "holder"),
         shadow ? ", seen by a shadow that moves nothing" : "");
 }

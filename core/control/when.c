@@ -120,7 +120,7 @@ static bool parse_clock(const char *text, int64_t now_ms, int64_t *wall_ms)
     return true;
 }
 
-static enum baton_err refuse(const char *text, const char *right, struct baton_error *error)
+static enum baton_err refuse_time(const char *text, const char *right, struct baton_error *error)
 {
     return baton_fail(
         error, BATON_INVALID, "%.100s: there is no such date or time; say %s", text, right);
@@ -137,7 +137,7 @@ enum baton_err when_ago(
     }
     return parse_date(text, wall_ms)
                ? BATON_OK
-               : refuse(
+               : refuse_time(
                      text,
                      "how long ago (30m, 2h, 3d) or when (2026-11-24T21:59:00Z, "
                      "\"2026-11-24 21:59\")",
@@ -155,5 +155,5 @@ enum baton_err when_ahead(
     }
     return parse_clock(text, now_ms, wall_ms) || parse_date(text, wall_ms)
                ? BATON_OK
-               : refuse(text, "03:00, +2h or 2026-11-24T03:00:00Z", error);
+               : refuse_time(text, "03:00, +2h or 2026-11-24T03:00:00Z", error);
 }

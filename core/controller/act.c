@@ -123,7 +123,7 @@ void act_fail_soon(
     c->n_pending++;
 }
 
-static void run(struct controller *c, const struct group_effect *effect)
+static void effect_run(struct controller *c, const struct group_effect *effect)
 {
     struct act_step *step = &c->step[effect->u.run.ref.plan_slot];
 
@@ -172,7 +172,7 @@ void act_run(struct controller *c, const struct group_effect *effect)
     }
 }
 
-static void cancel(struct controller *c, struct act_step *step)
+static void effect_cancel(struct controller *c, struct act_step *step)
 {
     if (step->busy && step->task != NULL) {
         policy_cancel(step->task);
@@ -321,10 +321,10 @@ void act_effects(struct controller *c, const struct group_effects *effects)
             }
             break;
         case GROUP_DO_RUN:
-            run(c, effect);
+            effect_run(c, effect);
             break;
         case GROUP_DO_CANCEL:
-            cancel(c, &c->step[effect->u.run.ref.plan_slot]);
+            effect_cancel(c, &c->step[effect->u.run.ref.plan_slot]);
             break;
         case GROUP_DO_NOTICE:
             notice(c, effect, ended);
@@ -342,6 +342,6 @@ void act_stop(struct controller *c)
     int i;
 
     for (i = 0; i < GROUP_PLANS; i++) {
-        cancel(c, &c->step[i]);
+        effect_cancel(c, &c->step[i]);
     }
 }

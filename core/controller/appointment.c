@@ -9,7 +9,7 @@
 #define APPOINTMENT_LATE_MS  300000 /* one that is missed by more is not made */
 #define APPOINTMENT_AHEAD_MS (366 * 86400 * INT64_C(1000)) /* no later than this */
 
-static int64_t wall_ms(const struct controller *c)
+static int64_t appointment_wall_ms(const struct controller *c)
 {
     return c->world->ops->wall_ms(c->world);
 }
@@ -27,7 +27,7 @@ static void refused(struct controller *c, const char *why)
 void appointment_keep(struct controller *c)
 {
     struct group_drills *kept = &c->drill.says.kept;
-    int64_t late_ms = wall_ms(c) - kept->at_ms;
+    int64_t late_ms = appointment_wall_ms(c) - kept->at_ms;
     struct baton_error error = {0};
     char why[GROUP_TEXT_MAX], at[DATE_SIZE];
 
@@ -57,7 +57,7 @@ enum baton_err controller_plan_drill(
 {
     struct controller *c = controller;
     struct group_drills *kept = &c->drill.says.kept;
-    int64_t ahead_ms = at_ms - wall_ms(c);
+    int64_t ahead_ms = at_ms - appointment_wall_ms(c);
     char text[GROUP_TEXT_MAX], at[DATE_SIZE];
     enum baton_err err = drill_may_ever(c, error);
 

@@ -11,7 +11,7 @@
 #define DRILL_BACK_MS   180000 /* there at most, for the old holder to be fit again */
 #define DRILL_ANSWER_MS 3000   /* after a move, for clients to be answered */
 
-static void beat(void *arg, uint64_t request, const struct world_result *result);
+static void drill_beat(void *arg, uint64_t request, const struct world_result *result);
 
 void drill_arm(struct controller *c, int64_t delay_ms)
 {
@@ -20,7 +20,7 @@ void drill_arm(struct controller *c, int64_t delay_ms)
     if (c->drill.timer != 0) {
         world_cancel(c->world, c->drill.timer);
     }
-    c->drill.timer = world_start(c->world, &wait, beat, c);
+    c->drill.timer = world_start(c->world, &wait, drill_beat, c);
 }
 
 void drill_disarm(struct controller *c)
@@ -52,7 +52,7 @@ void drill_tell(
 
 /* ---- The end ------------------------------------------------------------------------------- */
 
-static void end(struct controller *c, enum group_drill what, const char *text)
+static void drill_end(struct controller *c, enum group_drill what, const char *text)
 {
     int node = c->drill.says.away;
 
@@ -81,7 +81,7 @@ static void done(struct controller *c)
         : policy_front(c->policy) == NULL
             ? "; what clients saw is not known: no probe of the policy asks the floating address"
             : "; what clients saw is not known: the floating address does not answer from here");
-    end(c, GROUP_DRILL_DONE, text);
+    drill_end(c, GROUP_DRILL_DONE, text);
 }
 
 /* The old holder does not have it back. */
@@ -94,7 +94,7 @@ static void stays_there(struct controller *c, const char *why)
     snprintf(
         text, sizeof text, "%.40s has it, and %.40s does not have it back: %.150s",
         group_node_name(g, g->holder), group_node_name(g, says->home), why);
-    end(c, GROUP_DRILL_FAILED, text);
+    drill_end(c, GROUP_DRILL_FAILED, text);
 }
 
 static void not_there(struct controller *c)
@@ -105,7 +105,7 @@ static void not_there(struct controller *c)
     snprintf(
         text, sizeof text, "the move to %.40s came to nothing",
         group_node_name(g, c->drill.says.away));
-    end(c, GROUP_DRILL_FAILED, c->drill.heard[0] != '\0' ? c->drill.heard : text);
+    drill_end(c, GROUP_DRILL_FAILED, c->drill.heard[0] != '\0' ? c->drill.heard : text);
 }
 
 /* ---- The moves ------------------------------------------------------------------------------- */
@@ -287,7 +287,7 @@ static void set_out(struct controller *c)
         return;
     }
     snprintf(why, sizeof why, "not made: %.*s", GROUP_TEXT_MAX - 16, error.text);
-    end(c, GROUP_DRILL_FAILED, why);
+    drill_end(c, GROUP_DRILL_FAILED, why);
 }
 
 void drill_review(struct controller *c)
@@ -487,7 +487,7 @@ static void interrupted(struct controller *c)
     drill_tell(c, GROUP_DRILL_FAILED, c->group->holder, NULL, text);
 }
 
-static void beat(void *arg, uint64_t request, const struct world_result *result)
+static void drill_beat(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
 

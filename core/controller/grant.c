@@ -12,7 +12,8 @@ bool grant_under_way(const struct controller *c)
     return c->keeper != NULL && c->keeper->grant.step != NULL;
 }
 
-static void end(struct controller *c, enum group_outcome outcome, bool shadowed, const char *detail)
+static void grant_end(
+    struct controller *c, enum group_outcome outcome, bool shadowed, const char *detail)
 {
     struct act_step *step = c->keeper->grant.step;
 
@@ -21,13 +22,13 @@ static void end(struct controller *c, enum group_outcome outcome, bool shadowed,
     word_watch(c);
 }
 
-static void answered(void *arg, uint64_t request, const struct world_result *result)
+static void grant_answered(void *arg, uint64_t request, const struct world_result *result)
 {
     (void)request;
-    end(arg, (enum group_outcome)result->outcome, result->shadowed, result->detail);
+    grant_end(arg, (enum group_outcome)result->outcome, result->shadowed, result->detail);
 }
 
-static void ask(struct controller *c)
+static void grant_ask(struct controller *c)
 {
     struct keeper *k = c->keeper;
     struct act_step *step = k->grant.step;
@@ -43,7 +44,7 @@ static void ask(struct controller *c)
     request.u.lease.to = group_node_name(c->group, plan->target);
     request.u.lease.how = plan->kind;
     request.u.lease.why = plan->why;
-    step->request = world_start(c->world, &request, answered, c);
+    step->request = world_start(c->world, &request, grant_answered, c);
 }
 
 void grant_run(struct controller *c, struct act_step *step, const struct group_effect *effect)
@@ -68,7 +69,7 @@ void grant_run(struct controller *c, struct act_step *step, const struct group_e
         }
         return;
     }
-    ask(c);
+    grant_ask(c);
 }
 
 void grant_armed(struct controller *c, const char *failed)
@@ -84,10 +85,10 @@ void grant_armed(struct controller *c, const char *failed)
         snprintf(
             text, sizeof text, "the store was not asked: the guardian is not armed (%.200s)",
             failed);
-        end(c, GROUP_FAIL, false, text);
+        grant_end(c, GROUP_FAIL, false, text);
         return;
     }
-    ask(c);
+    grant_ask(c);
 }
 
 void grant_cancelled(struct controller *c, const struct act_step *step)

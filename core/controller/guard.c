@@ -7,7 +7,7 @@
 
 #include <stdio.h>
 
-static void answered(void *arg, uint64_t request, const struct world_result *result);
+static void guard_answered(void *arg, uint64_t request, const struct world_result *result);
 
 static void send(struct controller *c, enum world_guard_op op, int64_t until_ms)
 {
@@ -18,7 +18,7 @@ static void send(struct controller *c, enum world_guard_op op, int64_t until_ms)
     request.u.guard.until_ms = until_ms;
     request.u.guard.epoch = k->word.mine ? k->word.epoch : 0;
     k->guard.wanted_ms = until_ms;
-    k->guard.request = world_start(c->world, &request, answered, c);
+    k->guard.request = world_start(c->world, &request, guard_answered, c);
 }
 
 /* ---- At the start ---- */
@@ -133,7 +133,7 @@ bool guard_arm(struct controller *c)
     return true;
 }
 
-static void failed(struct controller *c, const struct world_result *result)
+static void guard_failed(struct controller *c, const struct world_result *result)
 {
     struct keeper *k = c->keeper;
     bool stands = guard_stands(c);
@@ -164,7 +164,7 @@ static void well_again(struct controller *c)
     k->guard.detail[0] = '\0';
 }
 
-static void answered(void *arg, uint64_t request, const struct world_result *result)
+static void guard_answered(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
     struct keeper *k = c->keeper;
@@ -181,7 +181,7 @@ static void answered(void *arg, uint64_t request, const struct world_result *res
         k->guard.doubtful = false;
     } else {
         k->guard.doubtful = k->guard.doubtful || k->guard.wanted_ms != 0;
-        failed(c, result);
+        guard_failed(c, result);
     }
     if (k->guard.wanted_ms == 0 && (k->grant.arming || k->word.waits) && guard_arm(c)) {
         return; /* it was only just disarmed */

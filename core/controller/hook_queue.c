@@ -69,7 +69,7 @@ static void run_next_hooks(struct controller *c)
     queue->request = world_start(c->world, &request, on_hooks_done, c);
 }
 
-static bool make_room(struct hook_queue *queue)
+static bool hook_queue_make_room(struct hook_queue *queue)
 {
     int size = queue->size == 0 ? 4 : queue->size * 2;
 
@@ -88,7 +88,7 @@ void hook_queue_add(struct controller *c, const struct hook_call *call)
 {
     struct hook_queue *queue = &c->hook_queue;
 
-    if (!make_room(queue)) {
+    if (!hook_queue_make_room(queue)) {
         queue->dropped++;
         controller_log(
             c, WORLD_WARNING, call->node, "hook",

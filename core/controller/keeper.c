@@ -71,7 +71,7 @@ void keeper_proven(struct controller *c, int64_t stop_at_ms, bool failsafe, cons
 
 /* ---- The lease ---- */
 
-static void answered(struct controller *c)
+static void keeper_answered(struct controller *c)
 {
     struct keeper_lease *lease = &c->keeper->lease;
 
@@ -88,7 +88,7 @@ static void renewed_in_time(struct controller *c)
     struct keeper *k = c->keeper;
     bool first = !k->lease.ours;
 
-    answered(c);
+    keeper_answered(c);
     k->lease.ours = true;
     k->lease.good_ms = k->lease.sent_ms;
     if (first && k->word.told && !k->word.mine && k->word.holder == k->self) {
@@ -102,7 +102,7 @@ static void was_gone(struct controller *c, const char *detail)
 {
     struct keeper *k = c->keeper;
 
-    answered(c);
+    keeper_answered(c);
     controller_log(
         c, WORLD_WARNING, k->self, "lease",
         "the lease was gone, and with it the baton where this node had it (store: %s); there is a "
@@ -186,7 +186,7 @@ static void due(void *arg, uint64_t request, const struct world_result *result)
     }
 }
 
-static void count(struct controller *c, const struct world_result *result)
+static void count_renewal(struct controller *c, const struct world_result *result)
 {
     struct keeper_lease *lease = &c->keeper->lease;
 
@@ -206,7 +206,7 @@ static void renewed(void *arg, uint64_t request, const struct world_result *resu
 
     (void)request;
     lease->request = 0;
-    count(c, result);
+    count_renewal(c, result);
     lease->timer = keeper_sleep(c, lease->sent_ms + c->keeper->times.renew_ms, due);
     switch (result->outcome) {
     case WORLD_OK:

@@ -107,7 +107,7 @@ void ledger_add(struct controller *c, const struct group_record *record)
     ledger->record[ledger->count++] = *record;
 }
 
-static void tell(struct controller *c, const char *why)
+static void ledger_tell(struct controller *c, const char *why)
 {
     controller_tell(
         c,
@@ -126,7 +126,7 @@ static void not_written(struct controller *c, const struct baton_error *failed)
     write_in(c, CONTROLLER_REWRITE_MS);
     event.u.recorded.why = failed->text;
     controller_feed(c, &event, NULL);
-    tell(c, failed->text);
+    ledger_tell(c, failed->text);
 }
 
 static void written(void *arg, int64_t seq, const struct baton_error *failed)
@@ -158,7 +158,7 @@ static void written(void *arg, int64_t seq, const struct baton_error *failed)
     event.u.recorded.seq = seq;
     controller_feed(c, &event, NULL);
     ledger_write(c);
-    tell(c, NULL);
+    ledger_tell(c, NULL);
 }
 
 /* What was not given to the journal yet is given now: it is written before it closes. */

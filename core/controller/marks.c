@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-static void ask(struct controller *c, int node, bool tell);
+static void marks_ask(struct controller *c, int node, bool tell);
 
 static void release_steps(struct controller *c, int node)
 {
@@ -30,7 +30,7 @@ static bool is_strange(const struct controller *c, int node, const struct world_
             mark->token != m->asked_token[node]);
 }
 
-static void answered(void *arg, uint64_t request, const struct world_result *result)
+static void marks_answered(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
     struct marks *m = &c->marks;
@@ -63,14 +63,14 @@ static void answered(void *arg, uint64_t request, const struct world_result *res
         release_steps(c, node);
     }
     if ((m->done_epoch[node] != c->group->epoch || untold) && c->group->hold != GROUP_HOLD_EPOCH) {
-        ask(c, node, untold); /* the epoch has risen since, or it was only read */
+        marks_ask(c, node, untold); /* the epoch has risen since, or it was only read */
     }
     controller_settle(c);
 }
 
 /* `tell`: this node is to remember our last grant; else it is only asked, which is quick. What the
  * journal does not have yet is told later: after a restart it would be another controller's. */
-static void ask(struct controller *c, int node, bool tell)
+static void marks_ask(struct controller *c, int node, bool tell)
 {
     struct marks *m = &c->marks;
     struct world_request request = {.kind = WORLD_MARK, .timeout_ms = MARKS_MS};
@@ -90,7 +90,7 @@ static void ask(struct controller *c, int node, bool tell)
     request.u.mark.epoch = m->asked_epoch[node] = c->group->epoch;
     request.u.mark.token = m->asked_token[node] = c->group->token;
     m->sent_ms[node] = world_now_ms(c->world);
-    m->request[node] = world_start(c->world, &request, answered, c);
+    m->request[node] = world_start(c->world, &request, marks_answered, c);
 }
 
 static void ask_all(void *arg, uint64_t request, const struct world_result *result);
@@ -111,7 +111,7 @@ static void ask_all(void *arg, uint64_t request, const struct world_result *resu
     (void)request;
     (void)result;
     for (i = 0; i < c->group->n_nodes; i++) {
-        ask(c, i, m->said_epoch[i] != c->group->epoch);
+        marks_ask(c, i, m->said_epoch[i] != c->group->epoch);
     }
     ask_after(c, m->every_ms);
     m->every_ms = m->every_ms * 2 < MARKS_EVERY_MS ? m->every_ms * 2 : MARKS_EVERY_MS;
@@ -202,7 +202,7 @@ bool marks_hold(struct controller *c, const struct group_effect *effect)
         c->marks.step[slot].node = node;
         c->marks.step[slot].effect = *effect;
     }
-    ask(c, node, false);
+    marks_ask(c, node, false);
     return c->marks.step[slot].waits;
 }
 

@@ -10,10 +10,10 @@
 #define METER_EACH_MS 25
 #define METER_MS      1000 /* for one connection and its greeting */
 
-static void beat(void *arg, uint64_t request, const struct world_result *result);
+static void meter_beat(void *arg, uint64_t request, const struct world_result *result);
 
 /* The ones that began first, as far as they have ended. */
-static void count(struct meter *m)
+static void count_answers(struct meter *m)
 {
     while (m->n_asks > 0 && m->ask[m->first].over) {
         const struct meter_ask *ask = &m->ask[m->first];
@@ -34,7 +34,7 @@ static void count(struct meter *m)
     }
 }
 
-static void ended(void *arg, uint64_t request, const struct world_result *result)
+static void meter_ended(void *arg, uint64_t request, const struct world_result *result)
 {
     struct meter_ask *ask = arg;
     struct controller *c = ask->controller;
@@ -45,13 +45,13 @@ static void ended(void *arg, uint64_t request, const struct world_result *result
     ask->over = true;
     ask->answered = result->outcome == WORLD_OK;
     ask->ended_ms = world_now_ms(c->world);
-    count(&c->drill.meter);
+    count_answers(&c->drill.meter);
     if (c->drill.meter.good_began_ms != good_ms) {
         drill_answered(c);
     }
 }
 
-static void ask(struct controller *c)
+static void ask_as_client(struct controller *c)
 {
     struct meter *m = &c->drill.meter;
     struct world_request request = {.kind = WORLD_TCP, .timeout_ms = METER_MS};
@@ -66,24 +66,24 @@ static void ask(struct controller *c)
     request.u.tcp.host = m->front.host;
     request.u.tcp.port = m->front.port;
     request.u.tcp.expect = m->front.expect[0] != '\0' ? m->front.expect : NULL;
-    next->request = world_start(c->world, &request, ended, next);
+    next->request = world_start(c->world, &request, meter_ended, next);
 }
 
-static void arm(struct controller *c)
+static void meter_arm(struct controller *c)
 {
     struct world_request wait = {.kind = WORLD_SLEEP, .timeout_ms = METER_EACH_MS};
 
-    c->drill.meter.timer = world_start(c->world, &wait, beat, c);
+    c->drill.meter.timer = world_start(c->world, &wait, meter_beat, c);
 }
 
-static void beat(void *arg, uint64_t request, const struct world_result *result)
+static void meter_beat(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
 
     (void)request;
     (void)result;
-    arm(c);
-    ask(c);
+    meter_arm(c);
+    ask_as_client(c);
 }
 
 void meter_begin(struct controller *c)
@@ -97,8 +97,8 @@ void meter_begin(struct controller *c)
     if (front != NULL) {
         m->on = true;
         m->front = *front;
-        arm(c);
-        ask(c);
+        meter_arm(c);
+        ask_as_client(c);
     }
 }
 

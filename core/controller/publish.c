@@ -25,7 +25,7 @@ static void describe_probe(
 }
 
 /* Returns how many bytes of it are filled in: those behind its last probe are not touched. */
-static size_t describe(const struct controller *c, struct group_member *member)
+static size_t publish_describe(const struct controller *c, struct group_member *member)
 {
     const struct group *g = c->group;
     const struct group_node *n = &g->node[c->keeper->self];
@@ -111,7 +111,7 @@ static void hear_difference(struct controller *c, const struct world_result *res
     }
 }
 
-static void answered(void *arg, uint64_t request, const struct world_result *result)
+static void publish_answered(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
     struct keeper_publication *p = &c->keeper->publication;
@@ -150,7 +150,7 @@ static void publish(struct controller *c, const struct group_member *member, siz
     p->next_ms = 0;
     request.u.lease.op = WORLD_LEASE_PUBLISH;
     request.u.lease.member = &p->last;
-    p->request = world_start(c->world, &request, answered, c);
+    p->request = world_start(c->world, &request, publish_answered, c);
 }
 
 void publish_review(struct controller *c)
@@ -164,7 +164,7 @@ void publish_review(struct controller *c)
     if (!k->lease.ours || p->request != 0) {
         return;
     }
-    size = describe(c, &now);
+    size = publish_describe(c, &now);
     if (p->made) {
         /* Both were all zero before they were filled in, what is between their fields too. */
         if (memcmp(&now, &p->last, size) == 0) { /* NOLINT(*-comparison,cert-*) */

@@ -58,7 +58,7 @@ static void copy_text(char *to, size_t size, const char *text)
     }
 }
 
-static void answer(
+static void readiness_answer(
     struct entry *entry, enum group_outcome outcome, const char *detail, const char *advice)
 {
     struct readiness *readiness = entry->readiness;
@@ -94,7 +94,8 @@ static void on_task(void *arg, const struct policy_result *result)
     } else if (advice == NULL) {
         advice = check->advice;
     }
-    answer(entry, result->broken ? GROUP_UNKNOWN : result->outcome, result->detail, advice);
+    readiness_answer(
+        entry, result->broken ? GROUP_UNKNOWN : result->outcome, result->detail, advice);
 }
 
 static void on_fact(void *arg, uint64_t request, const struct world_result *result)
@@ -107,7 +108,7 @@ static void on_fact(void *arg, uint64_t request, const struct world_result *resu
     entry->timer = 0;
     entry->readiness->setup.fact(
         entry->readiness->setup.arg, (enum readiness_fact)(-1 - entry->check), &word);
-    answer(entry, word.outcome, word.detail, word.advice);
+    readiness_answer(entry, word.outcome, word.detail, word.advice);
 }
 
 static void on_no_room(void *arg, uint64_t request, const struct world_result *result)
@@ -117,7 +118,7 @@ static void on_no_room(void *arg, uint64_t request, const struct world_result *r
     (void)request;
     (void)result;
     entry->timer = 0;
-    answer(entry, GROUP_UNKNOWN, "it could not be asked: too much is asked at once", "");
+    readiness_answer(entry, GROUP_UNKNOWN, "it could not be asked: too much is asked at once", "");
 }
 
 static void on_mark(void *arg, uint64_t request, const struct world_result *result)
@@ -128,10 +129,10 @@ static void on_mark(void *arg, uint64_t request, const struct world_result *resu
     (void)request;
     entry->timer = 0;
     if (result->outcome != WORLD_UNKNOWN) {
-        answer(entry, GROUP_OK, "it can write its mark", "");
+        readiness_answer(entry, GROUP_OK, "it can write its mark", "");
         return;
     }
-    answer(
+    readiness_answer(
         entry, answered ? GROUP_FAIL : GROUP_UNKNOWN, result->detail,
         !answered ? "see whether the server can be reached, and whether its disk hangs"
                   : "make the folder of marks writable there, or name another one: <marks "
@@ -155,7 +156,7 @@ static void try_mark(struct entry *entry)
     entry->timer = world_start(world, &request, on_mark, entry);
 }
 
-static void start(struct entry *entry)
+static void readiness_start(struct entry *entry)
 {
     struct readiness *readiness = entry->readiness;
     struct world_request moment = {.kind = WORLD_SLEEP};
@@ -204,7 +205,7 @@ static void ask_more(struct readiness *readiness)
         int room = entry->item.node == GROUP_NOBODY ? 1 : readiness->at_once;
 
         if (entry->due && !entry->item.busy && busy_on(readiness, entry->item.node) < room) {
-            start(entry);
+            readiness_start(entry);
         }
     }
 }
@@ -213,7 +214,7 @@ void readiness_ask(struct readiness *readiness, int index)
 {
     assert(index >= 0 && index < readiness->count);
     if (!readiness->entry[index].item.busy) {
-        start(&readiness->entry[index]);
+        readiness_start(&readiness->entry[index]);
     }
 }
 
@@ -261,7 +262,7 @@ void readiness_drill(
 
 /* ---- Life -------------------------------------------------------------------------------- */
 
-static void add(
+static void readiness_add(
     struct readiness *readiness, const char *name, const char *title, int check, int node)
 {
     struct entry *entry = &readiness->entry[readiness->count++];
@@ -279,12 +280,12 @@ static void add_check(struct readiness *readiness, const struct policy_check *ch
     int self = readiness->setup.self, node;
 
     if (check->on == POLICY_ON_GROUP) {
-        add(readiness, check->name, check->title, index, GROUP_NOBODY);
+        readiness_add(readiness, check->name, check->title, index, GROUP_NOBODY);
         return;
     }
     for (node = 0; node < readiness->setup.n_nodes; node++) {
         if (self == GROUP_NOBODY || self == node) {
-            add(readiness, check->name, check->title, index, node);
+            readiness_add(readiness, check->name, check->title, index, node);
         }
     }
 }
@@ -303,10 +304,10 @@ struct readiness *readiness_new(const struct readiness_setup *setup)
         add_check(readiness, &checks[i], i);
     }
     for (i = 0; setup->marks && i < setup->n_nodes; i++) {
-        add(readiness, "marks", "the server can remember the last grant", CHECK_MARKS, i);
+        readiness_add(readiness, "marks", "the server can remember the last grant", CHECK_MARKS, i);
     }
     for (i = 0; setup->fact != NULL && i < READINESS_FACTS; i++) {
-        add(readiness, facts[i].name, facts[i].title, -1 - i, GROUP_NOBODY);
+        readiness_add(readiness, facts[i].name, facts[i].title, -1 - i, GROUP_NOBODY);
     }
     return readiness;
 }

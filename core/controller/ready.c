@@ -12,7 +12,7 @@
 #include <stdio.h>
 #include <string.h>
 
-static void beat(void *arg, uint64_t request, const struct world_result *result);
+static void ready_beat(void *arg, uint64_t request, const struct world_result *result);
 static void look_up_facts(void *arg, uint64_t request, const struct world_result *result);
 
 void ready_setup(struct controller *c, const struct controller_setup *setup)
@@ -28,14 +28,14 @@ const struct readiness *controller_readiness(const struct controller *controller
     return controller->ready.checks;
 }
 
-static void arm(struct controller *c, int64_t delay_ms)
+static void ready_arm(struct controller *c, int64_t delay_ms)
 {
     struct world_request wait = {.kind = WORLD_SLEEP, .timeout_ms = delay_ms};
 
     if (c->ready.timer != 0) {
         world_cancel(c->world, c->ready.timer);
     }
-    c->ready.timer = world_start(c->world, &wait, beat, c);
+    c->ready.timer = world_start(c->world, &wait, ready_beat, c);
 }
 
 static void arm_facts(struct controller *c)
@@ -57,7 +57,7 @@ static int count_believed(const struct controller *c, int count)
     return ok;
 }
 
-static void tell(struct controller *c, bool ready, int node, const char *why)
+static void ready_tell(struct controller *c, bool ready, int node, const char *why)
 {
     struct group_event event = controller_event(c, GROUP_EV_READINESS);
 
@@ -73,7 +73,7 @@ static void tell_item(struct controller *c, const struct readiness_item *item, i
 
     if (item->outcome == GROUP_OK && ok == count) {
         snprintf(why, sizeof why, "ready: all %d checks are so", count);
-        tell(c, true, item->node, why);
+        ready_tell(c, true, item->node, why);
     } else if (item->outcome == GROUP_OK) {
         controller_log(
             c, WORLD_INFO, item->node, "readiness", "%s again: %s; %d of %d are so", item->title,
@@ -82,7 +82,7 @@ static void tell_item(struct controller *c, const struct readiness_item *item, i
         snprintf(
             why, sizeof why, "%s: %s: %.120s; %d of %d are so", item->title,
             item->outcome == GROUP_FAIL ? "no" : "not known", item->detail, ok, count);
-        tell(c, false, item->node, why);
+        ready_tell(c, false, item->node, why);
     }
 }
 
@@ -130,7 +130,7 @@ static void on_told(
         }
     } else if (ready->believed[index] != item->outcome && !sure) {
         ready->doubt = index;
-        arm(c, ready->every_ms / 4 < READY_AGAIN_MS ? ready->every_ms / 4 : READY_AGAIN_MS);
+        ready_arm(c, ready->every_ms / 4 < READY_AGAIN_MS ? ready->every_ms / 4 : READY_AGAIN_MS);
     } else if (ready->believed[index] != item->outcome) {
         ready->believed[index] = item->outcome;
         if (ready->told) {
@@ -176,7 +176,7 @@ static int64_t pause_ms(const struct controller *c)
     return pause > READY_LEAST_MS ? pause : READY_LEAST_MS;
 }
 
-static void beat(void *arg, uint64_t request, const struct world_result *result)
+static void ready_beat(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
     struct ready *ready = &c->ready;
@@ -185,10 +185,10 @@ static void beat(void *arg, uint64_t request, const struct world_result *result)
     (void)result;
     ready->timer = 0;
     if (is_busy(c)) {
-        arm(c, READY_WAIT_MS);
+        ready_arm(c, READY_WAIT_MS);
         return;
     }
-    arm(c, pause_ms(c));
+    ready_arm(c, pause_ms(c));
     if (ready->doubt >= 0) {
         readiness_ask(ready->checks, ready->doubt);
         return;
@@ -255,7 +255,7 @@ void ready_start(struct controller *c)
     c->ready.next = 0;
     c->ready.doubt = -1;
     c->ready.told = false;
-    arm(c, READY_START_MS < c->ready.every_ms ? READY_START_MS : c->ready.every_ms);
+    ready_arm(c, READY_START_MS < c->ready.every_ms ? READY_START_MS : c->ready.every_ms);
     arm_facts(c);
 }
 

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-static void beat(void *arg, uint64_t request, const struct world_result *result);
+static void schedule_beat(void *arg, uint64_t request, const struct world_result *result);
 
 static int64_t every_ms(const struct schedule_slot *slot)
 {
@@ -16,12 +16,12 @@ static int64_t every_ms(const struct schedule_slot *slot)
                                           : table->probe[slot->probe].every_ms;
 }
 
-static void arm(struct schedule_slot *slot, int64_t delay_ms)
+static void schedule_arm(struct schedule_slot *slot, int64_t delay_ms)
 {
     struct world_request wait = {.kind = WORLD_SLEEP, .timeout_ms = delay_ms};
 
     slot->expected_ms = world_now_ms(slot->controller->world) + delay_ms;
-    slot->timer = world_start(slot->controller->world, &wait, beat, slot);
+    slot->timer = world_start(slot->controller->world, &wait, schedule_beat, slot);
 }
 
 /* The next beat still to come, on the slot's own grid; or between two where it is urgent. */
@@ -31,14 +31,14 @@ static void arm_next(struct schedule_slot *slot)
     int64_t every = every_ms(slot);
 
     if (slot->urgent != GROUP_UNKNOWN) {
-        arm(slot, CONTROLLER_URGENT_MS);
+        schedule_arm(slot, CONTROLLER_URGENT_MS);
         return;
     }
     slot->due_ms += every;
     if (slot->due_ms <= now) {
         slot->due_ms = now + every - (now - slot->due_ms) % every;
     }
-    arm(slot, slot->due_ms - now);
+    schedule_arm(slot, slot->due_ms - now);
 }
 
 static void tell_change(
@@ -279,7 +279,7 @@ static bool plain_request(const struct schedule_slot *slot, struct world_request
     return look != NULL;
 }
 
-static void ask(struct schedule_slot *slot)
+static void schedule_ask(struct schedule_slot *slot)
 {
     struct controller *c = slot->controller;
     const struct policy_table *table = policy_table(c->policy);
@@ -343,7 +343,7 @@ static bool is_settled(const struct schedule_slot *slot)
                            (health->last != slot->urgent || health->status == slot->urgent));
 }
 
-static void beat(void *arg, uint64_t request, const struct world_result *result)
+static void schedule_beat(void *arg, uint64_t request, const struct world_result *result)
 {
     struct schedule_slot *slot = arg;
 
@@ -362,7 +362,7 @@ static void beat(void *arg, uint64_t request, const struct world_result *result)
     }
     arm_next(slot);
     if (!slot->busy && !rests(slot)) {
-        ask(slot);
+        schedule_ask(slot);
     }
 }
 
@@ -378,7 +378,7 @@ void schedule_ask_urgently(struct schedule_slot *slot)
     }
     slot->urgent = GROUP_FAIL;
     slot->asked = false;
-    arm(slot, 0);
+    schedule_arm(slot, 0);
 }
 
 enum baton_err controller_announce(struct controller *controller, struct baton_error *error)
@@ -421,7 +421,7 @@ void schedule_look_now(struct controller *c, int node)
         if (slot->busy) {
             slot->again = true; /* what it sees may be older than what is asked now */
         } else {
-            ask(slot);
+            schedule_ask(slot);
         }
     }
 }
@@ -437,7 +437,7 @@ void schedule_told(struct controller *c, int node, int probe)
             if (slot->timer != 0) {
                 world_cancel(c->world, slot->timer);
             }
-            arm(slot, policy_table(c->policy)->probe[probe].expires_ms);
+            schedule_arm(slot, policy_table(c->policy)->probe[probe].expires_ms);
         }
     }
 }
@@ -464,11 +464,12 @@ void schedule_start(struct controller *c)
             slot->probe = probe;
             slot->due_ms = now - (int64_t)(c->phase * (double)every_ms(slot));
             if (is_told(slot) && c->group->node[node].health[probe].last != GROUP_UNKNOWN) {
-                arm(slot, policy_table(c->policy)->probe[probe].expires_ms); /* after a reload */
+                schedule_arm(
+                    slot, policy_table(c->policy)->probe[probe].expires_ms); /* after a reload */
             } else {
                 /* What is well is soon known; what fails has its time. */
                 slot->urgent = probe != CONTROLLER_LOOK ? GROUP_OK : GROUP_UNKNOWN;
-                arm(slot, c->delay_ms);
+                schedule_arm(slot, c->delay_ms);
             }
         }
     }

@@ -11,7 +11,7 @@
 
 /* ---- Ours, carried out elsewhere ---- */
 
-static void tell(struct controller *c, bool refused, const char *text)
+static void forwarded_tell(struct controller *c, bool refused, const char *text)
 {
     struct keeper_order *order = &c->keeper->order;
     struct controller_news news = {
@@ -34,7 +34,7 @@ static void command_stored(void *arg, uint64_t request, const struct world_resul
     (void)request;
     order->request = 0;
     if (result->outcome == WORLD_OK) {
-        tell(
+        forwarded_tell(
             c, false,
             order->command == GROUP_CMD_CONFIRM_OUT
                 ? "the server is struck out: no change of the configuration waits for it"
@@ -46,7 +46,7 @@ static void command_stored(void *arg, uint64_t request, const struct world_resul
         text, sizeof text, "the store %s: %.160s",
         result->outcome == WORLD_FAIL ? "says no" : "does not answer, so see what came of it",
         result->detail);
-    tell(c, true, text);
+    forwarded_tell(c, true, text);
 }
 
 static bool is_answered(struct controller *c)
@@ -57,7 +57,7 @@ static bool is_answered(struct controller *c)
     if (!order->open || order->id == 0 || heard->id != order->id) {
         return false;
     }
-    tell(c, heard->refused, heard->text);
+    forwarded_tell(c, heard->refused, heard->text);
     return true;
 }
 
@@ -79,7 +79,7 @@ static void not_taken_up(void *arg, uint64_t request, const struct world_result 
         snprintf(k->answer.open.text, sizeof k->answer.open.text, "%s", text);
         k->answer.next_ms = 0;
     }
-    tell(c, true, text);
+    forwarded_tell(c, true, text);
     wish_review(c);
 }
 
@@ -96,7 +96,7 @@ static void wish_put(void *arg, uint64_t request, const struct world_result *res
             text, sizeof text, "the store %s: %.160s",
             result->outcome == WORLD_FAIL ? "says no" : "does not answer, so see what came of it",
             result->detail);
-        tell(c, true, text);
+        forwarded_tell(c, true, text);
         return;
     }
     k->order.id = result->value;

@@ -210,7 +210,7 @@ void word_pause(struct controller *c)
 
 /* ---- The watch ---- */
 
-static void take(struct controller *c, const struct lease_word *word)
+static void snapshot_take(struct controller *c, const struct lease_word *word)
 {
     struct keeper_word *w = &c->keeper->word;
     bool first = !w->told;
@@ -263,7 +263,7 @@ static void watched(void *arg, uint64_t request, const struct world_result *resu
     w->request = 0;
     if (result->outcome == WORLD_OK && result->word != NULL) {
         tell_left_out(c, result->detail);
-        take(c, result->word);
+        snapshot_take(c, result->word);
         return;
     }
     if (silent && !w->silent) {

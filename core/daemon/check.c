@@ -28,7 +28,7 @@ struct check {
 };
 
 /* One more line. */
-static void add_line(struct baton_error *all, const struct baton_error *one)
+static void add_check_line(struct baton_error *all, const struct baton_error *one)
 {
     size_t used = strlen(all->text);
 
@@ -71,7 +71,7 @@ static enum baton_err load_all(const struct config *config, struct baton_error *
 
         if (loader_group(config, &config->group[i], loader_world(), &site, &policy, &one) !=
             BATON_OK) {
-            add_line(error, &one);
+            add_check_line(error, &one);
         }
         policy_free(policy);
     }
@@ -202,7 +202,7 @@ enum baton_err check_run(
     for (i = 0; err == BATON_OK && i < config->n_groups; i++) {
         check.group = &config->group[i];
         if (is_wanted(&check, check.group) && check_group(&check, &one) != BATON_OK) {
-            add_line(error, &one);
+            add_check_line(error, &one);
         }
     }
     if (for_reload) {

@@ -129,7 +129,7 @@ void facts_fence(
 
 /* ---- Was it explored? ---------------------------------------------------------------------- */
 
-static void say(
+static void say_explored(
     const struct explored *explored, bool same, int64_t read_ms, struct readiness_word *word)
 {
     char date[DATE_SIZE];
@@ -187,7 +187,7 @@ void facts_explored(
     } else if (err != BATON_OK) {
         snprintf(word->detail, sizeof word->detail, "%.*s", GROUP_TEXT_MAX - 1, error.text);
     } else {
-        say(&explored, explored.digest == rehearsal_digest(policy, &seen), read_ms, word);
+        say_explored(&explored, explored.digest == rehearsal_digest(policy, &seen), read_ms, word);
     }
     snprintf(
         word->advice, sizeof word->advice,

@@ -52,7 +52,7 @@ static void prepare_process(void)
     }
 }
 
-static int fail(const struct baton_error *error)
+static int daemon_fail(const struct baton_error *error)
 {
     fprintf(stderr, "batond: %s\n", error->text);
     return REFUSED;
@@ -76,7 +76,7 @@ static void follow_daemon(pid_t daemon)
     }
 }
 
-static int check(const struct daemon_setup *setup, pid_t daemon)
+static int daemon_check(const struct daemon_setup *setup, pid_t daemon)
 {
     struct baton_error error = {0};
 
@@ -85,7 +85,7 @@ static int check(const struct daemon_setup *setup, pid_t daemon)
         follow_daemon(daemon);
     }
     if (check_run(setup->config_file, setup->node, daemon > 0, &error) != BATON_OK) {
-        return fail(&error);
+        return daemon_fail(&error);
     }
     if (daemon == 0) {
         printf("%s: good\n", setup->config_file);
@@ -93,18 +93,18 @@ static int check(const struct daemon_setup *setup, pid_t daemon)
     return DONE;
 }
 
-static int run(const struct daemon_setup *setup)
+static int run_daemon(const struct daemon_setup *setup)
 {
     struct baton_error error = {0};
     struct daemon *daemon = NULL;
     enum baton_err err;
 
     if (daemon_new(setup, &daemon, &error) != BATON_OK) {
-        return fail(&error);
+        return daemon_fail(&error);
     }
     err = daemon_run(daemon, &error);
     daemon_free(daemon);
-    return err == BATON_OK ? DONE : fail(&error);
+    return err == BATON_OK ? DONE : daemon_fail(&error);
 }
 
 int main(int argc, char **argv)
@@ -161,5 +161,5 @@ int main(int argc, char **argv)
         return USAGE;
     }
     prepare_process();
-    return only_check ? check(&setup, daemon) : run(&setup);
+    return only_check ? daemon_check(&setup, daemon) : run_daemon(&setup);
 }

@@ -13,7 +13,7 @@ struct fresh {
     struct policy_site *site;
 };
 
-static const struct config_group *find_group(const struct config *config, const char *name)
+static const struct config_group *reload_find_group(const struct config *config, const char *name)
 {
     int i;
 
@@ -161,7 +161,7 @@ static enum baton_err check_group(
     const struct controller *controller, const struct policy_site *now, struct baton_error *error)
 {
     const struct group *group = controller_group(controller);
-    const struct config_group *wanted = find_group(config, group->name);
+    const struct config_group *wanted = reload_find_group(config, group->name);
     enum baton_err err;
     int i;
 
@@ -232,7 +232,7 @@ static enum baton_err check_all(
         const struct controller *controller = daemon->controller[i];
 
         err = check_group(
-            config, find_group(old, controller_group(controller)->name), controller,
+            config, reload_find_group(old, controller_group(controller)->name), controller,
             daemon->group[i]->site, error);
     }
     return err;
@@ -250,7 +250,7 @@ static enum baton_err load_policies(
 
         fresh[i].site = calloc(1, sizeof *fresh[i].site);
         err = loader_watched_group(
-            config, find_group(config, name), daemon->world, fresh[i].site, &fresh[i].policy,
+            config, reload_find_group(config, name), daemon->world, fresh[i].site, &fresh[i].policy,
             error);
     }
     return err;
@@ -311,8 +311,8 @@ static enum baton_err take_policies(
         }
         take_machines(
             group->controller,
-            find_group(group->config->config, controller_group(group->controller)->name),
-            find_group(config->config, controller_group(group->controller)->name));
+            reload_find_group(group->config->config, controller_group(group->controller)->name),
+            reload_find_group(config->config, controller_group(group->controller)->name));
         free(group->site);
         group->site = fresh[i].site;
         fresh[i] = (struct fresh){NULL, NULL};
@@ -320,7 +320,8 @@ static enum baton_err take_policies(
         group->config = daemon_config_use(config);
         controller_ready_every(
             group->controller,
-            find_group(config->config, controller_group(group->controller)->name)->ready_every_ms);
+            reload_find_group(config->config, controller_group(group->controller)->name)
+                ->ready_every_ms);
     }
     return BATON_OK;
 }

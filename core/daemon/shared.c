@@ -15,7 +15,7 @@ struct shared {
     bool ends;
 };
 
-static int find(const struct shared *shared, int group)
+static int shared_find(const struct shared *shared, int group)
 {
     const struct daemon *daemon = shared->daemon;
     int i;
@@ -70,7 +70,7 @@ static void on_took(void *arg, int group, bool known, struct group_memory *memor
 static void on_lost(void *arg, int group, const char *why)
 {
     const struct shared *shared = arg;
-    int index = find(shared, group);
+    int index = shared_find(shared, group);
 
     (void)why;
     if (index >= 0) {
@@ -81,7 +81,7 @@ static void on_lost(void *arg, int group, const char *why)
 static bool is_busy(void *arg, int group)
 {
     const struct shared *shared = arg;
-    int index = find(shared, group), i;
+    int index = shared_find(shared, group), i;
     const struct controller *controller = index >= 0 ? shared->daemon->controller[index] : NULL;
 
     for (i = 0; controller != NULL && i < GROUP_PLANS; i++) {
@@ -92,7 +92,7 @@ static bool is_busy(void *arg, int group)
     return controller != NULL && controller_drill(controller)->phase != CONTROLLER_DRILL_NONE;
 }
 
-static void describe(struct shared *shared, const struct config *config)
+static void shared_describe(struct shared *shared, const struct config *config)
 {
     int i, j;
 
@@ -131,7 +131,7 @@ void shared_new(struct daemon *daemon)
     shared->daemon = daemon;
     shared->group = calloc(room, sizeof shared->group[0]);
     shared->config = calloc(room, sizeof(struct config_group *));
-    describe(shared, config);
+    shared_describe(shared, config);
     setup.n_groups = shared->n_groups;
     setup.group = shared->group;
     shared->pool = pool_new(&setup);
@@ -160,7 +160,7 @@ const struct pool *shared_pool(const struct shared *shared)
     return shared->pool;
 }
 
-static void on_ended(void *arg)
+static void on_shared_ended(void *arg)
 {
     event_base_loopbreak(((struct daemon *)arg)->base);
 }
@@ -168,9 +168,9 @@ static void on_ended(void *arg)
 void shared_end(struct shared *shared)
 {
     if (shared->ends) { /* told twice: whoever does so will not wait for the store */
-        on_ended(shared->daemon);
+        on_shared_ended(shared->daemon);
         return;
     }
     shared->ends = true;
-    pool_end(shared->pool, on_ended, shared->daemon);
+    pool_end(shared->pool, on_shared_ended, shared->daemon);
 }

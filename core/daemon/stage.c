@@ -17,7 +17,7 @@ struct stage_module {
 /* ---- Reading ------------------------------------------------------------------------------ */
 
 /* A copy for the policy host, which frees it. */
-static void give(
+static void give_module(
     const struct stage_module *module, char **text, size_t *len, char *file, size_t file_size)
 {
     *text = malloc(module->len + 1);
@@ -38,7 +38,7 @@ static enum baton_err read_module(
 
     for (module = stage->modules; module != NULL; module = module->next) {
         if (strcmp(module->name, name) == 0) {
-            give(module, text, len, file, file_size);
+            give_module(module, text, len, file, file_size);
             return BATON_OK;
         }
     }
@@ -54,12 +54,12 @@ static enum baton_err read_module(
     module->len = *len;
     module->next = stage->modules;
     stage->modules = module;
-    give(module, text, len, file, file_size);
+    give_module(module, text, len, file, file_size);
     return BATON_OK;
 }
 
 /* See run.h. */
-static enum baton_err load(
+static enum baton_err stage_load(
     void *arg, struct world *world, const struct scenario *scenario, struct policy_site *site,
     struct policy **out, struct baton_error *error)
 {
@@ -85,7 +85,7 @@ void stage_setup(struct stage *stage, struct run_setup *setup)
     setup->group = stage->site.group;
     setup->site = &stage->site;
     setup->peers = stage->peers.times.ttl_ms > 0 ? &stage->peers : NULL;
-    setup->load = load;
+    setup->load = stage_load;
     setup->load_arg = stage;
 }
 
@@ -130,7 +130,8 @@ static enum baton_err no_group(
         names);
 }
 
-static enum baton_err find_group(struct stage *stage, const char *group, struct baton_error *error)
+static enum baton_err stage_find_group(
+    struct stage *stage, const char *group, struct baton_error *error)
 {
     int i;
 
@@ -163,7 +164,7 @@ enum baton_err stage_open(
     *out = NULL;
     err = config_load(config_file, &stage->config, error);
     if (err == BATON_OK) {
-        err = find_group(stage, group, error);
+        err = stage_find_group(stage, group, error);
     }
     if (err == BATON_OK) {
         stage->policy_file = stage->group->policy_file;

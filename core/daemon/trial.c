@@ -38,11 +38,11 @@ struct trial {
     bool again;                      /* another one was asked for meanwhile */
 };
 
-static void begin(struct trial *trial);
+static void trial_begin(struct trial *trial);
 
 /* ---- Its end ------------------------------------------------------------------------- */
 
-static void answer(
+static void trial_answer(
     struct trial_waiter **list, const struct baton_error *failed, const char *warnings)
 {
     struct trial_waiter *waiter, *next;
@@ -56,7 +56,7 @@ static void answer(
 }
 
 /* `failed`: NULL where the new policies are in use. */
-static void end(struct trial *trial, const struct baton_error *failed, const char *warnings)
+static void trial_end(struct trial *trial, const struct baton_error *failed, const char *warnings)
 {
     struct daemon *daemon = trial->daemon;
 
@@ -68,12 +68,12 @@ static void end(struct trial *trial, const struct baton_error *failed, const cha
     }
     notify_send("READY=1");
     daemon_trim_soon(daemon);
-    answer(&trial->now, failed, warnings);
+    trial_answer(&trial->now, failed, warnings);
     trial->now = trial->then;
     trial->then = NULL;
     if (trial->again) {
         trial->again = false;
-        begin(trial);
+        trial_begin(trial);
     }
 }
 
@@ -90,7 +90,7 @@ static bool take_line(const char **next, char *line, size_t size)
     return true;
 }
 
-static void append(char *text, size_t size, const char *line)
+static void trial_append(char *text, size_t size, const char *line)
 {
     size_t used = strlen(text);
 
@@ -110,9 +110,9 @@ static void read_words(
 
         if (strstr(line, TRIAL_WARNING) != NULL) {
             daemon_log(trial->daemon, WORLD_WARNING, NULL, "%s", line);
-            append(warnings, size, line);
+            trial_append(warnings, size, line);
         } else {
-            append(error->text, sizeof error->text, line + skip);
+            trial_append(error->text, sizeof error->text, line + skip);
         }
     }
 }
@@ -134,15 +134,15 @@ static void on_checked(void *arg, const struct child_result *result)
             child_say(result, how, sizeof how);
             baton_fail(&error, BATON_IO, "the check of the new policies failed: %s", how);
         }
-        end(trial, &error, "");
+        trial_end(trial, &error, "");
         return;
     }
     if (reload_take(trial->daemon, strtoull(digest + strlen(CHECK_DIGEST), NULL, 16), &error) !=
         BATON_OK) {
-        end(trial, &error, "");
+        trial_end(trial, &error, "");
         return;
     }
-    end(trial, NULL, warnings);
+    trial_end(trial, NULL, warnings);
 }
 
 static void on_deadline(evutil_socket_t fd, short what, void *arg)
@@ -157,7 +157,7 @@ static void on_deadline(evutil_socket_t fd, short what, void *arg)
     baton_fail(
         &error, BATON_TIMEOUT, "the check of the new policies did not end within %d s",
         TRIAL_PATIENCE_S + TRIAL_GROUP_S * trial->daemon->n_groups);
-    end(trial, &error, "");
+    trial_end(trial, &error, "");
 }
 
 /* ---- Its beginning ------------------------------------------------------------------- */
@@ -208,14 +208,14 @@ static enum baton_err start_child(struct trial *trial, struct baton_error *error
     return BATON_OK;
 }
 
-static void begin(struct trial *trial)
+static void trial_begin(struct trial *trial)
 {
     struct baton_error error = {0};
 
     notify_reloading();
     /* What can't be taken need not be tried, and a handover wants the machine for itself. */
     if (reload_may(trial->daemon, &error) != BATON_OK || start_child(trial, &error) != BATON_OK) {
-        end(trial, &error, "");
+        trial_end(trial, &error, "");
     }
 }
 
@@ -233,7 +233,7 @@ void daemon_reload(void *arg, control_reloaded_fn *done, void *done_arg)
     if (trial->child != NULL) {
         trial->again = true;
     } else {
-        begin(trial);
+        trial_begin(trial);
     }
 }
 
@@ -257,8 +257,8 @@ void trial_free(struct trial *trial)
         return;
     }
     baton_fail(&error, BATON_REFUSED, "batond ends");
-    answer(&trial->now, &error, "");
-    answer(&trial->then, &error, "");
+    trial_answer(&trial->now, &error, "");
+    trial_answer(&trial->then, &error, "");
     event_free(trial->deadline);
     children_free(trial->children, TRIAL_END_MS);
     free(trial);

@@ -266,7 +266,7 @@ static enum baton_err run_seeds(
 /* ---- All of it
  * ------------------------------------------------------------------------------------ */
 
-static void prepare(struct search *search, const struct explore_setup *setup)
+static void explore_prepare(struct search *search, const struct explore_setup *setup)
 {
     search->setup = setup;
     search->began_ms = crew_now_ms();
@@ -318,7 +318,7 @@ enum baton_err explore(
     memset(result, 0, sizeof *result);
     result->complete = true;
     search.result = result;
-    prepare(&search, setup);
+    explore_prepare(&search, setup);
     err = child_scout(setup, search.limit, &search.menu, &search.work.bound_ms, error);
     if (err != BATON_OK) {
         goto out;

@@ -6,11 +6,11 @@
 #define REST_LEAST_MS 2000
 #define ENDLESS_PLANS 100 /* more than all faults of a run and their repairs are good for */
 
-static void fail(
+static void judge_fail(
     struct player *player, struct verdict *verdict, enum explore_failure_kind kind,
     const char *format, ...) __attribute__((format(printf, 4, 5)));
 
-static void fail(
+static void judge_fail(
     struct player *player, struct verdict *verdict, enum explore_failure_kind kind,
     const char *format, ...)
 {
@@ -34,7 +34,7 @@ static const struct group *group_at(const struct run *run, int instance)
     return controller == NULL ? NULL : controller_group(controller);
 }
 
-static double seconds(int64_t ms)
+static double as_seconds(int64_t ms)
 {
     return (double)ms / 1000;
 }
@@ -61,9 +61,9 @@ static bool two_serve(struct player *player, struct verdict *verdict)
                 sim->node[i].name);
         }
     }
-    fail(
+    judge_fail(
         player, verdict, EXPLORE_TWO_SERVE, "two nodes serve: %s, at %.3f s", names,
-        seconds(run_now_ms(player->run)));
+        as_seconds(run_now_ms(player->run)));
     return true;
 }
 
@@ -79,9 +79,9 @@ static bool fallen(struct player *player, struct verdict *verdict)
         run_now_ms(player->run) == course->fault_ms) {
         return false;
     }
-    fail(
+    judge_fail(
         player, verdict, EXPLORE_FROZEN, "the epoch fell from %lld to %lld at %.3f s",
-        (long long)before, (long long)epoch, seconds(run_now_ms(player->run)));
+        (long long)before, (long long)epoch, as_seconds(run_now_ms(player->run)));
     return true;
 }
 
@@ -132,26 +132,26 @@ static bool failed_move(struct player *player, struct verdict *verdict)
     if (node == GROUP_NOBODY || player->course.struck & 1u << node || !sim->node[node].on) {
         return false;
     }
-    fail(
+    judge_fail(
         player, verdict, EXPLORE_FAILED_MOVE,
         "a move to %s failed and was undone at %.3f s, though nothing was wrong with it: %s",
-        sim->node[node].name, seconds(run_now_ms(player->run)), player->failed_why);
+        sim->node[node].name, as_seconds(run_now_ms(player->run)), player->failed_why);
     return true;
 }
 
 /* Holds that are a verdict on the policy, or on Baton. */
 static bool bad_hold(struct player *player, struct verdict *verdict, const struct group *group)
 {
-    double now = seconds(run_now_ms(player->run));
+    double now = as_seconds(run_now_ms(player->run));
 
     switch (group->hold) {
     case GROUP_HOLD_FROZEN:
-        fail(
+        judge_fail(
             player, verdict, EXPLORE_FROZEN, "an invariant is broken at %.3f s: %s", now,
             group->hold_why);
         return true;
     case GROUP_HOLD_POLICY:
-        fail(
+        judge_fail(
             player, verdict, EXPLORE_BROKEN, "the policy broke a rule at %.3f s: %s", now,
             group->hold_why);
         return true;
@@ -321,10 +321,10 @@ void judge_idle(struct player *player, struct verdict *verdict, int place)
 {
     int64_t since = player->course.unserved_ms;
 
-    fail(
+    judge_fail(
         player, verdict, EXPLORE_NOT_SERVED,
         "nobody serves for %.3f s, from %.3f s on, though %s could all the time",
-        seconds(run_now_ms(player->run) - since), seconds(since),
+        as_seconds(run_now_ms(player->run) - since), as_seconds(since),
         run_sim(player->run)->node[place].name);
 }
 
@@ -341,10 +341,10 @@ static bool not_served(struct player *player, struct verdict *verdict)
     if (now - since <= player->bound_ms || waits_well(player)) {
         return false;
     }
-    fail(
+    judge_fail(
         player, verdict, EXPLORE_NOT_SERVED,
         "nobody serves for %.3f s, from %.3f s on, though all faults are over since %.3f s",
-        seconds(now - since), seconds(since), seconds(course->repaired_ms));
+        as_seconds(now - since), as_seconds(since), as_seconds(course->repaired_ms));
     return true;
 }
 
@@ -357,14 +357,14 @@ bool judge_now(struct player *player, struct verdict *verdict)
         return true;
     }
     if (player->wrong[0] != '\0') {
-        fail(player, verdict, EXPLORE_LOST_DATA, "%s", player->wrong);
+        judge_fail(player, verdict, EXPLORE_LOST_DATA, "%s", player->wrong);
         return true;
     }
     if (course->moves > course->moves_max) {
-        fail(
+        judge_fail(
             player, verdict, EXPLORE_LIVELOCK, "the baton moved %d times for %d fault%s, at %.3f s",
             course->moves, course->faults, course->faults == 1 ? "" : "s",
-            seconds(run_now_ms(player->run)));
+            as_seconds(run_now_ms(player->run)));
         return true;
     }
     return not_served(player, verdict);
@@ -470,8 +470,8 @@ static void blame(const struct player *player, const struct group *group)
 
     snprintf(
         text, sizeof text, "%lld plans in %.0f s of one run, the last on %s: %s (%s)",
-        (long long)group->plan_id, seconds(run_now_ms(player->run)), group->node[plan->target].name,
-        name, plan->why);
+        (long long)group->plan_id, as_seconds(run_now_ms(player->run)),
+        group->node[plan->target].name, name, plan->why);
     limit_blame(player->limit, text);
 }
 
@@ -499,7 +499,7 @@ static void held_from_the_start(
         why = "several seem to; where serving asks on the controller, say of which node: "
               "asks = node.name .. \".service:NAME.running\", see baton-policy(7)";
     }
-    fail(
+    judge_fail(
         player, verdict, EXPLORE_ON_HOLD, "on hold without any fault, though one node serves: %s",
         why);
 }
@@ -622,5 +622,5 @@ void judge_request(struct player *player, int place, const struct world_request 
     snprintf(
         player->wrong, sizeof player->wrong,
         "%s was done to %s at %.3f s, though no step of a plan concerns that node", what,
-        group->node[node].name, seconds(run_now_ms(player->run)));
+        group->node[node].name, as_seconds(run_now_ms(player->run)));
 }

@@ -33,7 +33,7 @@ static const struct menu_portion portions[] = {
 
 /* ---- One action after another -------------------------------------------------------------- */
 
-static int find(const struct menu *menu, const struct scenario_action *action)
+static int menu_find(const struct menu *menu, const struct scenario_action *action)
 {
     int i;
 
@@ -47,7 +47,7 @@ static int find(const struct menu *menu, const struct scenario_action *action)
 
 void menu_add(struct menu *menu, const struct scenario_action *action, bool lifts)
 {
-    if (menu->n < MENU_MAX && find(menu, action) < 0) {
+    if (menu->n < MENU_MAX && menu_find(menu, action) < 0) {
         struct menu_item *item = &menu->item[menu->n++];
 
         memset(item, 0, sizeof *item);
@@ -273,7 +273,7 @@ static void add_lifts(struct menu *menu)
     for (i = 0; i < n; i++) {
         if (menu_lift(&menu->item[i].action, &action)) {
             menu_add(menu, &action, true);
-            menu->item[i].lift = find(menu, &action);
+            menu->item[i].lift = menu_find(menu, &action);
         }
     }
 }
@@ -298,7 +298,7 @@ static void scout_one(
     player->story = NULL;
 }
 
-static int by_name(const void *a, const void *b)
+static int compare_menu_names(const void *a, const void *b)
 {
     return strcmp(a, b);
 }
@@ -320,7 +320,7 @@ static void scout(struct menu *menu, struct player *player)
             scout_one(player, STORY_ONE, action);
         }
     }
-    qsort(player->effect, (size_t)player->n_effects, sizeof player->effect[0], by_name);
+    qsort(player->effect, (size_t)player->n_effects, sizeof player->effect[0], compare_menu_names);
 }
 
 /* Among peers each Baton may be killed, and each is asked. */

@@ -164,7 +164,7 @@ static bool note(struct player *player, struct verdict *verdict)
 }
 
 /* One event. False where none was due until then, or the run is over. */
-static bool step(struct player *player, int64_t until_ms, struct verdict *verdict)
+static bool player_step(struct player *player, int64_t until_ms, struct verdict *verdict)
 {
     struct baton_error error = {0};
     bool more = false;
@@ -190,7 +190,7 @@ static bool step(struct player *player, int64_t until_ms, struct verdict *verdic
 
 void player_go(struct player *player, int64_t until_ms, struct verdict *verdict)
 {
-    while (step(player, until_ms, verdict)) {
+    while (player_step(player, until_ms, verdict)) {
     }
 }
 
@@ -302,7 +302,7 @@ static bool go_to_rest(
 {
     for (;;) {
         int64_t points = player->course.points;
-        bool more = step(player, until_ms, verdict);
+        bool more = player_step(player, until_ms, verdict);
 
         if (verdict_is_final(verdict)) {
             return false;
@@ -347,7 +347,7 @@ static void wait_for_service(struct player *player, struct verdict *verdict)
             }
             return;
         }
-        if (!step(player, until_ms, verdict) && run_now_ms(player->run) < until_ms) {
+        if (!player_step(player, until_ms, verdict) && run_now_ms(player->run) < until_ms) {
             return;
         }
     }

@@ -54,7 +54,7 @@ bool seen_find(const struct seen *seen, uint64_t key, int32_t *takes_ms)
     return entry->key != 0;
 }
 
-static bool grow(struct seen *seen)
+static bool seen_grow(struct seen *seen)
 {
     size_t old = seen->size, i;
     struct seen_entry *copy;
@@ -88,7 +88,7 @@ void seen_add(struct seen *seen, uint64_t key, int32_t takes_ms)
         return;
     }
     if ((size_t)seen->count >= seen->size / 4 * 3) {
-        if (!grow(seen)) {
+        if (!seen_grow(seen)) {
             return;
         }
         entry = &seen->entry[slot_of(seen, key)];

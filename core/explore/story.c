@@ -34,7 +34,7 @@ void story_remove(struct story *story, int index)
 /* ---- Random ones ------------------------------------------------------------------------- */
 
 /* splitmix64 (Steele, Lea, Flood: Fast splittable pseudorandom number generators). */
-static uint64_t draw(uint64_t *state)
+static uint64_t story_draw(uint64_t *state)
 {
     uint64_t z = *state += UINT64_C(0x9e3779b97f4a7c15);
 
@@ -45,13 +45,13 @@ static uint64_t draw(uint64_t *state)
 
 static double draw_unit(uint64_t *state)
 {
-    return (double)(draw(state) >> 11) / 9007199254740992.0;
+    return (double)(story_draw(state) >> 11) / 9007199254740992.0;
 }
 
 void story_random(const struct menu *menu, uint64_t seed, struct story *story)
 {
     uint64_t state = seed;
-    int n = 1 + (int)(draw(&state) % 6), i, kind = (int)(draw(&state) % 8);
+    int n = 1 + (int)(story_draw(&state) % 6), i, kind = (int)(story_draw(&state) % 8);
 
     memset(story, 0, sizeof *story);
     story->repaired_ms = -1;
@@ -61,11 +61,11 @@ void story_random(const struct menu *menu, uint64_t seed, struct story *story)
         int64_t at_ms = (int64_t)(draw_unit(&state) * 60000);
         int64_t lasts_ms = (int64_t)(draw_unit(&state) * draw_unit(&state) * 60000);
 
-        action = menu->item[draw(&state) % (uint64_t)menu->n].action;
+        action = menu->item[story_draw(&state) % (uint64_t)menu->n].action;
         menu_vary(&action, draw_unit(&state));
         story_add(story, at_ms, &action, false);
         /* Half of them end before the rest does. */
-        if (draw(&state) % 2 == 0 && menu_lift(&action, &lift)) {
+        if (story_draw(&state) % 2 == 0 && menu_lift(&action, &lift)) {
             story_add(story, at_ms + lasts_ms, &lift, true);
         }
     }

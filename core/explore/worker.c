@@ -49,7 +49,7 @@ int64_t crew_now_ms(void)
 
 /* ---- In the worker ---------------------------------------------------------------------- */
 
-static void put(int fd, const void *bytes, size_t len)
+static void worker_put(int fd, const void *bytes, size_t len)
 {
     while (len > 0) {
         ssize_t n = write(fd, bytes, len);
@@ -75,12 +75,13 @@ static void send_result(int fd, int64_t unit, struct unit_result *result)
         parcel.len += sizeof result->leaf[0];
         parcel.len += (size_t)result->leaf[i].n_places * sizeof result->leaf[i].place_ms[0];
     }
-    put(fd, &parcel, sizeof parcel);
-    put(fd, result, sizeof *result);
-    put(fd, result->key, (size_t)result->n_keys * sizeof result->key[0]);
-    put(fd, result->leaf, (size_t)result->n_leaves * sizeof result->leaf[0]);
+    worker_put(fd, &parcel, sizeof parcel);
+    worker_put(fd, result, sizeof *result);
+    worker_put(fd, result->key, (size_t)result->n_keys * sizeof result->key[0]);
+    worker_put(fd, result->leaf, (size_t)result->n_leaves * sizeof result->leaf[0]);
     for (i = 0; i < result->n_leaves; i++) {
-        put(fd, result->leaf[i].place_ms,
+        worker_put(
+            fd, result->leaf[i].place_ms,
             (size_t)result->leaf[i].n_places * sizeof result->leaf[i].place_ms[0]);
     }
 }
@@ -117,7 +118,7 @@ static void work_on(struct crew *crew, int number, int orders, int answers)
             send_result(answers, unit, &result);
             unit_result_fini(&result);
         }
-        put(answers, &end, sizeof end);
+        worker_put(answers, &end, sizeof end);
     }
     _exit(0);
 }

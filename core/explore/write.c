@@ -23,7 +23,7 @@ static void put_time(FILE *out, int64_t ms)
     }
 }
 
-static void put_quoted(FILE *out, const char *text, size_t most)
+static void put_lua_string(FILE *out, const char *text, size_t most)
 {
     size_t i;
 
@@ -53,7 +53,7 @@ static void put_line(FILE *out, const char *text)
 static void put_text_option(FILE *out, const char *key, const char *text, size_t most)
 {
     fprintf(out, "%s = ", key);
-    put_quoted(out, text, most);
+    put_lua_string(out, text, most);
 }
 
 /* { to = …, force = true, at = …, reason = … } */
@@ -87,7 +87,7 @@ static void put_command(FILE *out, const struct sim *sim, const struct scenario_
 
     if (action->command == GROUP_CMD_CONFIRM_OUT) {
         fputs("confirm_out(", out);
-        put_quoted(out, action->node < 0 ? "" : sim->node[action->node].name, SIM_NAME_MAX);
+        put_lua_string(out, action->node < 0 ? "" : sim->node[action->node].name, SIM_NAME_MAX);
         fputs(", ", out);
         put_options(out, sim, action);
         fputs(")", out);
@@ -109,7 +109,7 @@ static void put_action(FILE *out, const struct sim *sim, const struct scenario_a
     case SCENARIO_KILL:
         if (action->at != GROUP_NOBODY) {
             fputs("kill_daemon(", out);
-            put_quoted(out, sim->node[action->at].name, SIM_NAME_MAX);
+            put_lua_string(out, sim->node[action->at].name, SIM_NAME_MAX);
             fputs(", { ", out);
         } else {
             fputs("kill_daemon { ", out);
@@ -126,7 +126,7 @@ static void put_action(FILE *out, const struct sim *sim, const struct scenario_a
     case SCENARIO_START:
         if (action->at != GROUP_NOBODY) {
             fputs("start_daemon ", out);
-            put_quoted(out, sim->node[action->at].name, SIM_NAME_MAX);
+            put_lua_string(out, sim->node[action->at].name, SIM_NAME_MAX);
         } else {
             fputs("start_daemon()", out);
         }
@@ -145,9 +145,9 @@ static void put_start(FILE *out, const struct sim *sim, enum story_start start)
         fputs("  serving {},\n", out);
     } else if (start == STORY_TWO) {
         fputs("  serving { ", out);
-        put_quoted(out, sim->node[0].name, SIM_NAME_MAX);
+        put_lua_string(out, sim->node[0].name, SIM_NAME_MAX);
         fputs(", ", out);
-        put_quoted(out, sim->node[1].name, SIM_NAME_MAX);
+        put_lua_string(out, sim->node[1].name, SIM_NAME_MAX);
         fputs(" },\n", out);
     }
 }
@@ -204,7 +204,7 @@ static void put_expectation(
     case EXPLORE_LOST_DATA:
         if (said != NULL) {
             fputs("  expect.not_said(", out);
-            put_quoted(out, said, 60);
+            put_lua_string(out, said, 60);
             fputs(", { from = ", out);
             put_time(out, story->end_ms);
             fputs(", to = ", out);

@@ -127,7 +127,7 @@ enum baton_err fsm_state_parse(const char *name, enum fsm_state *state, struct b
         name);
 }
 
-static size_t append(char *text, size_t size, size_t used, const char *word)
+static size_t fsm_append(char *text, size_t size, size_t used, const char *word)
 {
     if (used < size) {
         used += (size_t)snprintf(text + used, size - used, "%s", word);
@@ -144,13 +144,13 @@ static void facts_text(char *text, size_t size, unsigned facts)
     text[0] = '\0';
     for (i = 0; i < FSM_FACTS; i++) {
         if ((facts & (1u << i)) != 0) {
-            used = append(text, size, used, used > 0 ? " and " : "");
-            used = append(text, size, used, fact_names[i]);
+            used = fsm_append(text, size, used, used > 0 ? " and " : "");
+            used = fsm_append(text, size, used, fact_names[i]);
         }
     }
 }
 
-static enum baton_err refuse(
+static enum baton_err fsm_refuse(
     enum fsm_state state, enum fsm_event event, unsigned facts, const struct fsm_row *near,
     struct baton_error *error)
 {
@@ -190,7 +190,7 @@ enum baton_err fsm_step(
         }
         near = row;
     }
-    return refuse(state, event, facts, near, error);
+    return fsm_refuse(state, event, facts, near, error);
 }
 
 int fsm_edge_exists(enum fsm_state from, enum fsm_state to)

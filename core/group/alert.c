@@ -30,7 +30,7 @@ static void forget(struct group_alerts *a, int i)
 }
 
 /* Room for one more: none that stands is forgotten for it. */
-static bool make_room(struct group_alerts *a)
+static bool alert_make_room(struct group_alerts *a)
 {
     int room = a->room == 0 ? 4 : 2 * a->room;
 
@@ -69,7 +69,7 @@ static bool has_name(const struct group_alert *alert, const char *name)
 }
 
 /* One without a name, as after a restart, may be any of its node. */
-static struct group_alert *find(struct group_alerts *a, const struct group_event *ev)
+static struct group_alert *alert_find(struct group_alerts *a, const struct group_event *ev)
 {
     struct group_alert *found = NULL;
     int i;
@@ -106,7 +106,7 @@ const struct group_alert *group_alert_of(const struct group *group, int node)
 static struct group_alert stand(struct group *g, const struct group_event *ev, bool *repeated)
 {
     struct group_alerts *a = &g->alerts;
-    struct group_alert *known = find(a, ev),
+    struct group_alert *known = alert_find(a, ev),
                        alert = known != NULL ? *known : (struct group_alert){0};
     int64_t since_ms = ev->u.alert.since_ms < g->now_ms ? ev->u.alert.since_ms : g->now_ms;
 
@@ -124,7 +124,7 @@ static struct group_alert stand(struct group *g, const struct group_event *ev, b
     alert.heard_ms = g->now_ms;
     if (known != NULL) {
         *known = alert;
-    } else if (make_room(a)) {
+    } else if (alert_make_room(a)) {
         a->alert[a->count++] = alert;
     } else {
         a->more = alert;
@@ -166,7 +166,7 @@ void alert_recall(struct group *g, const struct group_setup *setup)
         int node = i < GROUP_NODES_MAX ? i : GROUP_NOBODY;
 
         if (node < g->n_nodes && wall_ms > 0 && g->now_ms - at_ms < GROUP_ALERT_MS &&
-            make_room(&g->alerts)) {
+            alert_make_room(&g->alerts)) {
             g->alerts.alert[g->alerts.count++] = (struct group_alert){
                 .node = node,
                 .about = node,
@@ -239,10 +239,12 @@ enum baton_err alert_may_reclaim(const struct group *g, int node, struct baton_e
         g->node[node].name, alert->by, alert->name[0] != '\0' ? ", " : "", TITLE(alert->name));
 }
 
-static void answer(struct group_alert_answer *to, enum group_alert_end end, const char *format, ...)
+static void alert_answer(
+    struct group_alert_answer *to, enum group_alert_end end, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
-static void answer(struct group_alert_answer *to, enum group_alert_end end, const char *format, ...)
+static void alert_answer(
+    struct group_alert_answer *to, enum group_alert_end end, const char *format, ...)
 {
     va_list args;
 
@@ -258,13 +260,14 @@ static bool is_barred(const struct group *g, struct group_alert_answer *to)
     struct baton_error error = {BATON_OK, ""};
 
     if (g->paused) {
-        answer(to, GROUP_ALERT_REFUSED, "the group is paused: %.200s", g->paused_why);
+        alert_answer(to, GROUP_ALERT_REFUSED, "the group is paused: %.200s", g->paused_why);
     } else if (g->hold != GROUP_HOLD_NONE) {
-        answer(
+        alert_answer(
             to, GROUP_ALERT_REFUSED, "the group is on hold (%s): %.180s", group_hold_name(g->hold),
             g->hold_why);
     } else if (g->peers != NULL && peer_decides(g, GROUP_NOBODY, &error) != BATON_OK) {
-        answer(to, GROUP_ALERT_NOTHING, "%.150s: alarms are to be sent to all Batons", error.text);
+        alert_answer(
+            to, GROUP_ALERT_NOTHING, "%.150s: alarms are to be sent to all Batons", error.text);
     } else {
         return false;
     }
@@ -278,7 +281,7 @@ static void want(
     g->alerts.wants_node = node;
     g->alerts.wants_until_ms = g->now_ms + GROUP_WANTED_MS;
     SET_TEXT(g->alerts.why, g->alerts.said);
-    answer(to, GROUP_ALERT_WANTED, "a %s is wanted", group_plan_name(kind));
+    alert_answer(to, GROUP_ALERT_WANTED, "a %s is wanted", group_plan_name(kind));
     if (is_barred(g, to)) {
         alert_drop(g);
     }
@@ -290,20 +293,21 @@ static void down(
     const char *holder = group_node_name(g, g->holder);
 
     if (!g->rules.alert_failover) {
-        answer(to, GROUP_ALERT_NOTED, "the policy lets alarms move nothing");
+        alert_answer(to, GROUP_ALERT_NOTED, "the policy lets alarms move nothing");
     } else if (g->holder == GROUP_NOBODY) {
-        answer(to, GROUP_ALERT_NOTHING, "nobody holds the baton: there is nothing to move away");
+        alert_answer(
+            to, GROUP_ALERT_NOTHING, "nobody holds the baton: there is nothing to move away");
     } else if (alert->node != GROUP_NOBODY && alert->node != g->holder) {
-        answer(
+        alert_answer(
             to, GROUP_ALERT_NOTHING, "%s holds the baton: there is nothing to move away from %s",
             holder, group_node_name(g, alert->node));
     } else if (g->plan[0].kind == GROUP_PLAN_FAILOVER && g->plan[0].from == g->holder) {
-        answer(to, GROUP_ALERT_NOTHING, "a failover away from %s is under way", holder);
+        alert_answer(to, GROUP_ALERT_NOTHING, "a failover away from %s is under way", holder);
     } else if (is_stale(g, alert->began_ms, alert->node != GROUP_NOBODY)) {
-        answer(
+        alert_answer(
             to, GROUP_ALERT_NOTHING, "it speaks of what was before the last move, to %s", holder);
     } else if (alert->node == GROUP_NOBODY && repeated) {
-        answer(
+        alert_answer(
             to, GROUP_ALERT_NOTHING,
             "it was told before: one that names no server counts once, until the all-clear");
     } else {
@@ -321,20 +325,21 @@ static void all_clear(struct group *g, const struct group_event *ev, struct grou
         alert_drop(g);
     }
     if (!g->rules.alert_failback) {
-        answer(to, GROUP_ALERT_NOTED, "the policy lets an all-clear move nothing");
+        alert_answer(to, GROUP_ALERT_NOTED, "the policy lets an all-clear move nothing");
     } else if (g->holder == GROUP_NOBODY) {
-        answer(to, GROUP_ALERT_NOTHING, "nobody holds the baton: there is nothing to move back");
+        alert_answer(
+            to, GROUP_ALERT_NOTHING, "nobody holds the baton: there is nothing to move back");
     } else if (g->node[about].priority >= g->node[g->holder].priority) {
-        answer(
+        alert_answer(
             to, GROUP_ALERT_NOTHING, "%s holds the baton, and %s is %spreferred over it",
             group_node_name(g, g->holder), about == g->holder ? "none" : g->node[about].name,
             about == g->holder ? "" : "not ");
     } else if (stands != NULL) {
-        answer(
+        alert_answer(
             to, GROUP_ALERT_NOTHING, "another alarm of %s stands: %.*s", g->node[about].name,
             TITLE(stands->name[0] != '\0' ? stands->name : stands->by));
     } else if (old) {
-        answer(
+        alert_answer(
             to, GROUP_ALERT_NOTHING, "it speaks of what was before the last move, to %s",
             group_node_name(g, g->holder));
     } else {

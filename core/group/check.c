@@ -96,7 +96,8 @@ static struct verdict check_record(const struct group *g, const struct group_rec
     return (struct verdict){0, NULL};
 }
 
-static struct verdict check(const struct group *g, const struct group_effects *fx, int first)
+static struct verdict first_broken_invariant(
+    const struct group *g, const struct group_effects *fx, int first)
 {
     struct verdict broken = check_nodes(g);
     int i;
@@ -145,7 +146,7 @@ static void drop_runs(struct group_effects *fx, int first)
 
 void check_invariants(struct group *g, struct group_effects *fx, int first)
 {
-    struct verdict broken = check(g, fx, first);
+    struct verdict broken = first_broken_invariant(g, fx, first);
 
     remember_epochs(g, fx, first);
     if (broken.number != 0) {

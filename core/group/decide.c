@@ -11,7 +11,7 @@ static bool may_decide(const struct group *g)
     return plan_none(g) && g->hold != GROUP_HOLD_FROZEN && g->hold != GROUP_HOLD_EPOCH;
 }
 
-static const struct decision_row *ask(const struct group *g, struct situation_facts *facts)
+static const struct decision_row *order_ask(const struct group *g, struct situation_facts *facts)
 {
     struct situation now;
 
@@ -150,7 +150,7 @@ static void end_move(
 void decide_move(struct group *g, struct group_effects *fx, struct group_plan *plan)
 {
     struct situation_facts facts;
-    const struct decision_row *row = ask(g, &facts);
+    const struct decision_row *row = order_ask(g, &facts);
     int node = facts.server[row->server];
     bool room = move_steps_have_room(g, plan);
 
@@ -216,7 +216,7 @@ static void review_hold(
 }
 
 /* A person is told, but not of what may be over in a moment. */
-static void tell(
+static void order_tell(
     struct group *g, struct group_effects *fx, const struct decision_row *row, int node)
 {
     const struct group_node *n = &g->node[node];
@@ -262,7 +262,7 @@ static void stop_other(
     }
 }
 
-static void start(
+static void order_start(
     struct group *g, struct group_effects *fx, int node, const struct decision_row *row)
 {
     if (g->peers != NULL && node == g->peers->self && node != g->holder) {
@@ -328,7 +328,7 @@ static bool carry_out(
         settle_adopt(g, fx, node, row->why);
         return true;
     case DECISION_START:
-        start(g, fx, node, row);
+        order_start(g, fx, node, row);
         break;
     case DECISION_STOP:
     case DECISION_FENCE:
@@ -370,7 +370,7 @@ void decide(struct group *g, struct group_effects *fx)
     while (goes_on && may_decide(g) &&
            (g->phase == GROUP_RUNNING || g->peers != NULL || settle_is_over(g, fx))) {
         struct situation_facts facts;
-        const struct decision_row *row = ask(g, &facts);
+        const struct decision_row *row = order_ask(g, &facts);
         int blind = who_is_told_of(g, row, &facts);
 
         if (has_recorded_holder(g, row, &facts)) {
@@ -380,7 +380,7 @@ void decide(struct group *g, struct group_effects *fx)
                 review_hold(g, fx, row, blind != GROUP_NOBODY);
             }
             if (blind != GROUP_NOBODY) {
-                tell(g, fx, row, blind);
+                order_tell(g, fx, row, blind);
             }
             goes_on = carry_out(g, fx, row, &facts);
         }

@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-static struct group_effect *append(struct group_effects *fx, enum group_effect_kind kind)
+static struct group_effect *effects_append(struct group_effects *fx, enum group_effect_kind kind)
 {
     struct group_effect *effect;
 
@@ -40,7 +40,7 @@ void effects_text(char *to, size_t size, const char *format, ...)
 struct group_record *effects_record(
     struct group *g, struct group_effects *fx, enum group_record_kind kind, const char *text)
 {
-    struct group_record *record = &append(fx, GROUP_DO_RECORD)->u.record;
+    struct group_record *record = &effects_append(fx, GROUP_DO_RECORD)->u.record;
 
     record->seq = ++g->seq;
     record->kind = kind;
@@ -65,7 +65,7 @@ struct group_record *effects_note(
 void effects_notice(
     struct group_effects *fx, enum group_notice notice, int node, const char *format, ...)
 {
-    struct group_effect *effect = append(fx, GROUP_DO_NOTICE);
+    struct group_effect *effect = effects_append(fx, GROUP_DO_NOTICE);
     va_list args;
 
     effect->u.notice.notice = notice;
@@ -80,7 +80,7 @@ void effects_transition(
     struct group_effects *fx, int node, const struct fsm_row *row, enum fsm_state from,
     const char *text)
 {
-    struct group_effect *effect = append(fx, GROUP_DO_NOTICE);
+    struct group_effect *effect = effects_append(fx, GROUP_DO_NOTICE);
 
     effect->u.notice.notice = GROUP_NOTICE_TRANSITION;
     effect->u.notice.node = node;
@@ -94,7 +94,7 @@ void effects_run(
     struct group_effects *fx, enum group_effect_kind kind, const struct group_step_ref *ref,
     const struct group_step_state *step)
 {
-    struct group_effect *effect = append(fx, kind);
+    struct group_effect *effect = effects_append(fx, kind);
 
     effect->u.run.ref = *ref;
     effect->u.run.kind = step->kind;
@@ -105,5 +105,5 @@ void effects_run(
 
 void effects_look(struct group_effects *fx, int node)
 {
-    append(fx, GROUP_DO_LOOK)->u.look.node = node;
+    effects_append(fx, GROUP_DO_LOOK)->u.look.node = node;
 }

@@ -168,7 +168,7 @@ static bool has_all(const struct group *g, int node)
            (n->start_fails == 0 || facts_own(g, node) != GROUP_NO);
 }
 
-static void describe(const struct group *g, int holder, int node, struct situation_server *s)
+static void describe_server(const struct group *g, int holder, int node, struct situation_server *s)
 {
     const struct group_node *n = &g->node[node];
     bool ordered =
@@ -203,7 +203,7 @@ void facts_gather(const struct group *g, struct situation *now)
     now->n_servers = g->n_nodes;
     now->holder = facts_holder(g);
     for (i = 0; i < g->n_nodes; i++) {
-        describe(g, now->holder, i, &now->server[i]);
+        describe_server(g, now->holder, i, &now->server[i]);
     }
     now->recorded = now->holder != GROUP_NOBODY && g->peers == NULL && !g->node[now->holder].met;
     now->ordered = GROUP_NOBODY;

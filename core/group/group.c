@@ -232,7 +232,7 @@ static void note_readiness(struct group *g, struct group_effects *fx, const stru
         "%s", ev->u.readiness.why);
 }
 
-static enum baton_err take(
+static enum baton_err take_event(
     struct group *g, const struct group_event *ev, struct group_effects *fx,
     struct baton_error *error)
 {
@@ -302,7 +302,7 @@ static enum baton_err take(
 }
 
 /* What follows by itself from what the group now is; safe to do twice. */
-static void follow(struct group *g, struct group_effects *fx)
+static void follow_plans(struct group *g, struct group_effects *fx)
 {
     int i;
 
@@ -351,8 +351,8 @@ enum baton_err group_step(
         group->rules_new = false;
         hold_end(group, effects, "another policy was loaded");
     }
-    err = take(group, event, effects, error);
-    follow(group, effects);
+    err = take_event(group, event, effects, error);
+    follow_plans(group, effects);
     if (group->holder != holder) {
         rules_rest_probes(group);
         alert_moved(group);

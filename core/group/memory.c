@@ -63,7 +63,8 @@ static void note(struct group_memory *memory, const struct group_record *record,
 }
 
 /* What began may go on as long as nobody saw its end. */
-static void step(struct group_memory *memory, const struct group_record *record, int64_t wall_ms)
+static void remember_step(
+    struct group_memory *memory, const struct group_record *record, int64_t wall_ms)
 {
     if (record->node == GROUP_NOBODY ||
         (record->step_kind != GROUP_STEP_START && record->step_kind != GROUP_STEP_REMEDY)) {
@@ -135,7 +136,7 @@ void group_memory_take(
         break;
     case GROUP_REC_STEP_BEGIN:
     case GROUP_REC_STEP_END:
-        step(memory, record, wall_ms);
+        remember_step(memory, record, wall_ms);
         break;
     case GROUP_REC_TRANSITION:
     case GROUP_REC_HOLD:

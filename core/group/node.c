@@ -228,7 +228,7 @@ static void note_life(
 
 /* A heartbeat that was never heard says nothing: a firewall may drop it. Nor does one that is
  * missed by a node that answers. */
-static enum group_outcome outcome_of(
+static enum group_outcome outcome_of_health(
     const struct group_node *n, const struct group_probe_rules *rules, const struct group_health *h,
     enum group_outcome seen)
 {
@@ -258,7 +258,7 @@ void node_observed(struct group *g, const struct group_event *ev)
     if ((rules->heartbeat || rules->answers) && ev->u.observed.outcome == GROUP_OK) {
         n->heard_ms = g->now_ms;
     }
-    outcome = outcome_of(n, rules, h, ev->u.observed.outcome);
+    outcome = outcome_of_health(n, rules, h, ev->u.observed.outcome);
     h->run = h->seen_ms > 0 && h->last == outcome ? h->run + 1 : 1;
     if (outcome == GROUP_FAIL && rules->patience_ms > 0 && h->run < rules->fall &&
         ev->u.observed.latency_us >= rules->patience_ms * 1000) {

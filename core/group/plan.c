@@ -479,7 +479,7 @@ static void note_failure(struct group *g, const struct group_plan *plan)
 }
 
 /* All steps are over that it has so far. */
-static void ended(struct group *g, struct group_effects *fx, struct group_plan *plan)
+static void plan_ended(struct group *g, struct group_effects *fx, struct group_plan *plan)
 {
     bool good = plan->n_steps > 0 && plan->steps[plan->n_steps - 1].status == GROUP_STEP_DONE;
 
@@ -502,7 +502,7 @@ void plan_advance(struct group *g, struct group_effects *fx, struct group_plan *
 {
     while (plan->kind != GROUP_PLAN_NONE) {
         if (plan->step == plan->n_steps) {
-            ended(g, fx, plan);
+            plan_ended(g, fx, plan);
         } else if (!step_advance(g, fx, plan)) {
             return;
         }

@@ -124,7 +124,7 @@ static enum decision_fact holder_is(const struct situation *now, int holder)
     return now->server[holder].serves ? DECISION_SERVES : DECISION_PART;
 }
 
-static void add(struct situation_facts *facts, enum decision_fact fact, bool is_true)
+static void add_fact(struct situation_facts *facts, enum decision_fact fact, bool is_true)
 {
     facts->set |= is_true ? (unsigned)fact : 0;
 }
@@ -144,8 +144,8 @@ static void find_servers(const struct situation *now, int holder, struct situati
         int *first = &facts->server[seen ? DECISION_OTHER_ONE : DECISION_HIDDEN_ONE];
 
         if (i != holder && may_run(now, i)) {
-            add(facts, DECISION_OTHERS, seen && *first != GROUP_NOBODY);
-            add(facts, seen ? DECISION_OTHER : DECISION_HIDDEN, true);
+            add_fact(facts, DECISION_OTHERS, seen && *first != GROUP_NOBODY);
+            add_fact(facts, seen ? DECISION_OTHER : DECISION_HIDDEN, true);
             *first = *first == GROUP_NOBODY ? i : *first;
         }
     }
@@ -189,16 +189,19 @@ static void find_facts(const struct situation *now, struct situation_facts *fact
     }
     server[DECISION_NEXT] = next_place(now);
     server[DECISION_IN_THE_WAY] = in_the_way(now, facts);
-    add(facts, DECISION_UNSURE, now->unsure);
-    add(facts, DECISION_PAUSED, now->paused);
-    add(facts, DECISION_READY, server[DECISION_NEXT] != GROUP_NOBODY);
-    add(facts, DECISION_AWAY,
+    add_fact(facts, DECISION_UNSURE, now->unsure);
+    add_fact(facts, DECISION_PAUSED, now->paused);
+    add_fact(facts, DECISION_READY, server[DECISION_NEXT] != GROUP_NOBODY);
+    add_fact(
+        facts, DECISION_AWAY,
         server[DECISION_NEXT] != GROUP_NOBODY && server[DECISION_NEXT] != server[DECISION_HOLDER]);
-    add(facts, DECISION_REPAIRABLE,
+    add_fact(
+        facts, DECISION_REPAIRABLE,
         now->repair && (facts->set & (DECISION_SERVES | DECISION_PART)) != 0);
-    add(facts, DECISION_FENCEABLE, may_fence(now, facts));
+    add_fact(facts, DECISION_FENCEABLE, may_fence(now, facts));
     /* An order on a server that is silent, and may be fenced, is not waited for. */
-    add(facts, DECISION_BUSY,
+    add_fact(
+        facts, DECISION_BUSY,
         now->busy && ((facts->set & DECISION_FENCEABLE) == 0 ||
                       server[DECISION_IN_THE_WAY] != now->ordered));
 }

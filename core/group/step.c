@@ -145,7 +145,7 @@ static void granted(struct group *g, struct group_effects *fx, struct group_plan
     }
 }
 
-static void run(struct group *g, struct group_effects *fx, struct group_plan *plan)
+static void run_step_action(struct group *g, struct group_effects *fx, struct group_plan *plan)
 {
     struct group_step_state *step = &plan->steps[plan->step];
     struct group_step_ref ref = ref_of(g, plan);
@@ -476,7 +476,7 @@ bool step_advance(struct group *g, struct group_effects *fx, struct group_plan *
             plan->step++;
             return true;
         }
-        run(g, fx, plan);
+        run_step_action(g, fx, plan);
         return false;
     default: /* one that is over is not the current one */
         assert(step->status == GROUP_STEP_RUNNING);

@@ -66,7 +66,7 @@ static long holder_of(int fd)
     return got > 0 ? strtol(text, NULL, 10) : 0;
 }
 
-static enum baton_err refuse(const char *path, int fd, struct baton_error *error)
+static enum baton_err refuse_directory(const char *path, int fd, struct baton_error *error)
 {
     char who[48] = "another process";
     long pid = holder_of(fd);
@@ -101,7 +101,7 @@ enum baton_err directory_lock(const char *path, int *fd, struct baton_error *err
     }
     if (flock(lock, LOCK_EX | LOCK_NB) != 0) {
         err = errno == EWOULDBLOCK
-                  ? refuse(path, lock, error)
+                  ? refuse_directory(path, lock, error)
                   : baton_fail(error, BATON_IO, "lock %s: %s", file, strerror(errno));
         close(lock);
         return err;

@@ -75,7 +75,7 @@ static enum baton_err collect(
 
 /* ---- Choosing ---- */
 
-static void add(char *sql, const char *words)
+static void history_add(char *sql, const char *words)
 {
     size_t used = strlen(sql);
 
@@ -86,22 +86,22 @@ static void add(char *sql, const char *words)
 static void add_if(char *sql, bool given, const char *condition)
 {
     if (given) {
-        add(sql, " AND ");
-        add(sql, condition);
+        history_add(sql, " AND ");
+        history_add(sql, condition);
     }
 }
 
 /* Only what is asked for is a condition, so that an index can serve it. */
 static void add_records(char *sql, const struct journal_query *query)
 {
-    add(sql, "SELECT * FROM (SELECT " RECORD_COLUMNS " FROM record WHERE id > ?4");
+    history_add(sql, "SELECT * FROM (SELECT " RECORD_COLUMNS " FROM record WHERE id > ?4");
     add_if(sql, query->group != NULL, "grp = ?1");
     add_if(sql, query->since_ms > 0, "wall_ms >= ?2");
     add_if(sql, query->until_ms > 0, "wall_ms <= ?3");
     add_if(sql, query->node != NULL, OF_NODE);
     add_if(sql, query->kind != NULL, OF_KINDS);
     add_if(sql, query->search != NULL, FOUND);
-    add(sql, " ORDER BY id DESC LIMIT ?5)");
+    history_add(sql, " ORDER BY id DESC LIMIT ?5)");
 }
 
 /* There may be millions, so they are read backwards along an index until there are enough; but what
@@ -111,8 +111,8 @@ static void add_observations(char *sql, const struct journal_query *query)
     bool by_time = query->since_ms > 0 || query->until_ms > 0 || query->probe != NULL ||
                    (query->group != NULL && query->after_id == 0);
 
-    add(sql, "SELECT * FROM (SELECT " OBSERVATION_COLUMNS " FROM observation WHERE ");
-    add(sql, by_time ? "+id > ?4" : "id > ?4");
+    history_add(sql, "SELECT * FROM (SELECT " OBSERVATION_COLUMNS " FROM observation WHERE ");
+    history_add(sql, by_time ? "+id > ?4" : "id > ?4");
     /* "+": else SQLite puts ?1 in the place of each grp, and sees no index */
     add_if(sql, query->group != NULL, "+grp = ?1");
     add_if(sql, query->group != NULL && by_time, STORE_SHELF("grp") " = " STORE_SHELF("?1"));
@@ -121,21 +121,22 @@ static void add_observations(char *sql, const struct journal_query *query)
     add_if(sql, query->node != NULL, "node = ?6");
     add_if(sql, query->probe != NULL, "name = ?7");
     add_if(sql, query->search != NULL, "found(text, name, node, outcome)");
-    add(sql, by_time ? " ORDER BY wall_ms DESC, id DESC LIMIT ?5)" : " ORDER BY id DESC LIMIT ?5)");
+    history_add(
+        sql, by_time ? " ORDER BY wall_ms DESC, id DESC LIMIT ?5)" : " ORDER BY id DESC LIMIT ?5)");
 }
 
 static void compose(char *sql, const struct journal_query *query, bool observations)
 {
     sql[0] = '\0';
-    add(sql, "SELECT * FROM (");
+    history_add(sql, "SELECT * FROM (");
     if (query->probe == NULL) {
         add_records(sql, query);
     }
     if (observations) {
-        add(sql, query->probe == NULL ? " UNION ALL " : "");
+        history_add(sql, query->probe == NULL ? " UNION ALL " : "");
         add_observations(sql, query);
     }
-    add(sql, " ORDER BY id DESC LIMIT ?5) ORDER BY id");
+    history_add(sql, " ORDER BY id DESC LIMIT ?5) ORDER BY id");
 }
 
 /* Of records, of plans, and one more. */

@@ -121,7 +121,7 @@ static void on_wake(evutil_socket_t fd, short what, void *arg)
 
 /* ---- Open and close ---- */
 
-static enum baton_err listen_on(
+static enum baton_err journal_listen_on(
     struct journal *j, struct event_base *base, struct baton_error *error)
 {
     j->wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
@@ -196,7 +196,7 @@ enum baton_err journal_open(
         err = store_last_ran(j->store, &j->ran_ms, error);
     }
     if (err == BATON_OK) {
-        err = listen_on(j, setup->base, error);
+        err = journal_listen_on(j, setup->base, error);
     }
     if (err == BATON_OK) {
         err = reader_start(j, error);
@@ -246,7 +246,7 @@ void journal_close(struct journal *journal)
 /* ---- Giving jobs ---- */
 
 /* A job that can't be taken is answered all the same, at once. */
-static void give(struct journal *j, struct job *job)
+static void journal_give(struct journal *j, struct job *job)
 {
     int64_t soon_ms = worker_now_ms() + RECORD_MS;
     bool full;
@@ -271,12 +271,12 @@ static void give(struct journal *j, struct job *job)
     }
 }
 
-static void copy(char *to, size_t size, const char *text)
+static void journal_copy(char *to, size_t size, const char *text)
 {
     snprintf(to, size, "%s", text != NULL ? text : "");
 }
 
-static const char *outcome_of(const struct group_record *record)
+static const char *outcome_of_record(const struct group_record *record)
 {
     bool ends = record->kind == GROUP_REC_STEP_END || record->kind == GROUP_REC_PLAN_END;
 
@@ -289,14 +289,14 @@ static void name_ends(
 {
     to->row = record->row;
     if (record->kind == GROUP_REC_TRANSITION) {
-        copy(to->from, sizeof to->from, fsm_state_name((enum fsm_state)record->from));
-        copy(to->to, sizeof to->to, fsm_state_name((enum fsm_state)record->to));
+        journal_copy(to->from, sizeof to->from, fsm_state_name((enum fsm_state)record->from));
+        journal_copy(to->to, sizeof to->to, fsm_state_name((enum fsm_state)record->to));
     } else if (record->kind == GROUP_REC_PLAN_BEGIN) {
         if (record->from != GROUP_NOBODY) {
-            copy(to->from, sizeof to->from, group_node_name(group, record->from));
+            journal_copy(to->from, sizeof to->from, group_node_name(group, record->from));
         }
         if (record->to != GROUP_NOBODY) {
-            copy(to->to, sizeof to->to, group_node_name(group, record->to));
+            journal_copy(to->to, sizeof to->to, group_node_name(group, record->to));
         }
     }
 }
@@ -305,7 +305,7 @@ static void fill_record(
     struct store_record *to, const char *name, const struct group *group,
     const struct group_record *record)
 {
-    copy(to->group, sizeof to->group, name);
+    journal_copy(to->group, sizeof to->group, name);
     to->seq = record->seq;
     to->epoch = record->epoch;
     to->plan = record->plan_id;
@@ -313,15 +313,15 @@ static void fill_record(
     if (record->plan_kind != GROUP_PLAN_NONE) {
         to->plan_kind = group_plan_name((enum group_plan_kind)record->plan_kind);
     }
-    to->outcome = outcome_of(record);
+    to->outcome = outcome_of_record(record);
     to->step = record->step;
     to->attempt = record->attempt;
     if (record->node != GROUP_NOBODY) {
-        copy(to->node, sizeof to->node, group_node_name(group, record->node));
+        journal_copy(to->node, sizeof to->node, group_node_name(group, record->node));
     }
     name_ends(to, group, record);
-    copy(to->name, sizeof to->name, record->name);
-    copy(to->text, sizeof to->text, record->text);
+    journal_copy(to->name, sizeof to->name, record->name);
+    journal_copy(to->text, sizeof to->text, record->text);
     to->value[0] = record->kind == GROUP_REC_DRILL || record->value[0] > 0 ? record->value[0] : -1;
     to->value[1] = record->kind == GROUP_REC_DRILL ? record->value[1] : -1;
     if (record->kind == GROUP_REC_STEP_BEGIN || record->kind == GROUP_REC_STEP_END) {
@@ -350,7 +350,7 @@ void journal_record(
     job->seq = records[count - 1].seq;
     job->recorded = done;
     job->arg = arg;
-    give(journal, job);
+    journal_give(journal, job);
 }
 
 void journal_history(
@@ -368,7 +368,7 @@ void journal_history(
     job->kind = JOB_HISTORY;
     job->answered = done;
     job->arg = arg;
-    give(journal, job);
+    journal_give(journal, job);
 }
 
 enum baton_err journal_recall(
@@ -381,7 +381,7 @@ enum baton_err journal_recall(
 
     job->kind = JOB_RECALL;
     job->recall = &recall;
-    give(journal, job);
+    journal_give(journal, job);
     pthread_mutex_lock(&journal->mutex);
     while (!recall.done) {
         pthread_cond_wait(&journal->recalled, &journal->mutex);
@@ -431,7 +431,7 @@ bool journal_news(struct journal *j, char *text, size_t size)
 
     pthread_mutex_lock(&j->mutex);
     any = j->news[0] != '\0';
-    copy(text, size, j->news);
+    journal_copy(text, size, j->news);
     j->news[0] = '\0';
     pthread_mutex_unlock(&j->mutex);
     return any;
@@ -454,10 +454,10 @@ void journal_observe(
         o->ran_ms = count_on(journal, boot_ms);
         o->latency_us = latency_us;
         o->outcome = group_outcome_name(outcome);
-        copy(o->group, sizeof o->group, group);
-        copy(o->node, sizeof o->node, node);
-        copy(o->probe, sizeof o->probe, probe);
-        copy(o->detail, sizeof o->detail, detail);
+        journal_copy(o->group, sizeof o->group, group);
+        journal_copy(o->node, sizeof o->node, node);
+        journal_copy(o->probe, sizeof o->probe, probe);
+        journal_copy(o->detail, sizeof o->detail, detail);
         if (count == 1) {
             journal->due_ms = worker_now_ms() + QUIET_MS;
         }

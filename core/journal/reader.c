@@ -17,7 +17,7 @@ static int is_late(void *arg)
     return ms >= JOURNAL_READ_MS || (ms >= HURRY_MS && atomic_load(&j->hurry));
 }
 
-static void answer(struct journal *j, struct store **store, struct job *job)
+static void journal_reader_answer(struct journal *j, struct store **store, struct job *job)
 {
     if (job->err == BATON_OK && *store == NULL) {
         job->err = store_open_read(j->store->file, store, &job->error);
@@ -50,7 +50,7 @@ static void *reader(void *arg)
             job->err =
                 full ? baton_fail(&job->error, BATON_REFUSED, "journal: it closes") : BATON_OK;
             pthread_mutex_unlock(&j->mutex);
-            answer(j, &store, job);
+            journal_reader_answer(j, &store, job);
             pthread_mutex_lock(&j->mutex);
         } else if (store != NULL) {
             pthread_mutex_unlock(&j->mutex);

@@ -28,7 +28,7 @@ static int node_index(const char *const *names, int n_nodes, const char *name)
     return name[0] == '\0' ? GROUP_NOBODY : STRANGER;
 }
 
-static int outcome_of(const char *name)
+static int outcome_of_name(const char *name)
 {
     return strcmp(name, group_outcome_name(GROUP_OK)) == 0     ? GROUP_OK
            : strcmp(name, group_outcome_name(GROUP_FAIL)) == 0 ? GROUP_FAIL
@@ -65,7 +65,7 @@ static bool read_record(
     record->plan_id = sqlite3_column_int64(stmt, 3);
     record->plan_kind = (int)group_plan_named(text_at(stmt, 4));
     record->node = node_index(names, n_nodes, text_at(stmt, 5));
-    record->outcome = outcome_of(text_at(stmt, 7));
+    record->outcome = outcome_of_name(text_at(stmt, 7));
     snprintf(record->name, sizeof record->name, "%s", text_at(stmt, 6));
     snprintf(record->text, sizeof record->text, "%s", text_at(stmt, 8));
     record->value[0] = value_at(stmt, 10);
@@ -79,7 +79,7 @@ static bool read_record(
 }
 
 /* A note or a step of a node that is no more is nobody's. Who had the baton is told by his name. */
-static void take(
+static void recall_take(
     struct group_memory *memory, struct group_record *record, const char *node, int64_t wall_ms,
     char stranger[GROUP_NAME_MAX])
 {
@@ -107,7 +107,7 @@ static enum baton_err take_all(
             return store_damaged(
                 store->file, "its records have numbers that were never given", error);
         }
-        take(memory, &record, text_at(stmt, 5), sqlite3_column_int64(stmt, 9), stranger);
+        recall_take(memory, &record, text_at(stmt, 5), sqlite3_column_int64(stmt, 9), stranger);
     }
     return rc == SQLITE_DONE ? BATON_OK : store_fail(store, "read", error);
 }

@@ -28,7 +28,7 @@ int64_t worker_now_ms(void)
     return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
 }
 
-static void say(struct journal *j, const char *text)
+static void journal_worker_say(struct journal *j, const char *text)
 {
     pthread_mutex_lock(&j->mutex);
     snprintf(j->news, sizeof j->news, "%s", text);
@@ -70,7 +70,7 @@ enum baton_err worker_restore(struct journal *j, struct baton_error *error)
             "journal %s was deleted or replaced while batond runs: a new one has everything that "
             "was in it; what was put in its place is kept beside it (.found)",
             j->store->file);
-        say(j, said.text);
+        journal_worker_say(j, said.text);
     }
     return err;
 }
@@ -88,7 +88,7 @@ static void write_batch(struct journal *j)
         j->errors++;
         if (j->told_ms == 0 || worker_now_ms() - j->told_ms >= TELL_MS) {
             j->told_ms = worker_now_ms();
-            say(j, error.text);
+            journal_worker_say(j, error.text);
         }
         return;
     }

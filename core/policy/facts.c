@@ -466,7 +466,7 @@ int facts_push_group(lua_State *L, int fact)
 
 /* ---- Names ------------------------------------------------------------------------------- */
 
-static void append(char *text, size_t size, const char *word)
+static void append_word(char *text, size_t size, const char *word)
 {
     size_t len = strlen(text);
 
@@ -483,10 +483,10 @@ int facts_refuse(lua_State *L, enum facts_of what, const char *name)
 
     text[0] = '\0';
     for (int i = 0; what == FACTS_NODE && i < rules->n_probes; i++) {
-        append(text, sizeof text, rules->probe[i].name);
+        append_word(text, sizeof text, rules->probe[i].name);
     }
     for (known = names_of[what]; known->name != NULL; known++) {
-        append(text, sizeof text, known->name);
+        append_word(text, sizeof text, known->name);
     }
     return run_blame(L, "%s has no '%s'; there are: %s", whose[what], name, text);
 }

@@ -210,7 +210,7 @@ static void note_effect(lua_State *L, const struct policy *policy, int action)
 
 /* core.make(what, kind, table): a copy of the table that counts as made on the same line,
  * marked as a probe of that kind, an action, a check or a step. */
-static int make(lua_State *L)
+static int make_field_table(lua_State *L)
 {
     struct policy *policy = host_policy(L);
     const char *what = luaL_checkstring(L, 1), *kind = luaL_optstring(L, 2, "");
@@ -265,7 +265,7 @@ static int new_meta(lua_State *L, const char *name)
 
 void table_register(lua_State *L)
 {
-    static const luaL_Reg functions[] = {{"make", make}, {"is", is}, {NULL, NULL}};
+    static const luaL_Reg functions[] = {{"make", make_field_table}, {"is", is}, {NULL, NULL}};
     struct policy *policy = host_policy(L);
 
     policy->probe_meta_ref = new_meta(L, "probe");

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-static void take(struct policy_front *front, const char *host, size_t len, int port)
+static void front_take(struct policy_front *front, const char *host, size_t len, int port)
 {
     if (len < sizeof front->host) {
         snprintf(front->host, sizeof front->host, "%.*s", (int)len, host);
@@ -37,9 +37,9 @@ static void take_url(struct policy_front *front, const char *url, const char *co
         port = (int)strtol(end + 1, NULL, 10);
     }
     if (connect_to != NULL) {
-        take(front, connect_to, strlen(connect_to), port);
+        front_take(front, connect_to, strlen(connect_to), port);
     } else {
-        take(front, host, len, port);
+        front_take(front, host, len, port);
     }
 }
 
@@ -48,7 +48,7 @@ static void take_mail(struct policy_front *front, const struct world_request *re
     static const char *const greetings[] = {
         [WORLD_SMTP] = "220", [WORLD_IMAP] = "* ", [WORLD_POP3] = "+OK"};
 
-    take(front, request->u.mail.host, strlen(request->u.mail.host), request->u.mail.port);
+    front_take(front, request->u.mail.host, strlen(request->u.mail.host), request->u.mail.port);
     if (request->u.mail.tls != WORLD_TLS) {
         snprintf(front->expect, sizeof front->expect, "%s", greetings[request->u.mail.proto]);
     }
@@ -77,7 +77,8 @@ void front_read(lua_State *L, int index)
             lua_pop(L, 1);
             request_read(L, request.kind, GROUP_NOBODY, &request);
             if (request.kind == WORLD_TCP) {
-                take(front, request.u.tcp.host, strlen(request.u.tcp.host), request.u.tcp.port);
+                front_take(
+                    front, request.u.tcp.host, strlen(request.u.tcp.host), request.u.tcp.port);
                 snprintf(
                     front->expect, sizeof front->expect, "%s",
                     request.u.tcp.expect != NULL ? request.u.tcp.expect : "");

@@ -143,7 +143,7 @@ static bool may_have(struct host_limits *limits, bool is_string, size_t old, siz
            (!is_string || wanted <= HOST_STRING_MAX);
 }
 
-static void count(lua_State *L, lua_Debug *ar);
+static void count_instructions(lua_State *L, lua_Debug *ar);
 
 void *limits_alloc(void *arg, void *block, size_t old_size, size_t new_size)
 {
@@ -178,7 +178,9 @@ void *limits_alloc(void *arg, void *block, size_t old_size, size_t new_size)
     limits->memory = limits->memory - old + new_size;
     if ((new_size >= LARGE_BLOCK || (is_text && new_size >= LONG_TEXT)) &&
         policy->running != NULL && !policy->loading) {
-        lua_sethook(policy->running, count, LUA_MASKCOUNT, 1); /* which is made for signals, too */
+        lua_sethook(
+            policy->running, count_instructions, LUA_MASKCOUNT,
+            1); /* which is made for signals, too */
     }
     if (block == NULL && old_size == LUA_TTABLE) {
         note_birth(policy, made);
@@ -256,11 +258,11 @@ void limits_pace(lua_State *L)
     step = step < 1 ? 1 : step;
 
     if (lua_gethookcount(L) != step) {
-        lua_sethook(L, count, LUA_MASKCOUNT, step);
+        lua_sethook(L, count_instructions, LUA_MASKCOUNT, step);
     }
 }
 
-static void count(lua_State *L, lua_Debug *ar)
+static void count_instructions(lua_State *L, lua_Debug *ar)
 {
     struct policy *policy = host_policy(L);
     struct host_limits *limits = &policy->limits;
@@ -292,7 +294,7 @@ void limits_watch(lua_State *L)
     if (limits->step < 1 || policy->loading) {
         limits->step = 1; /* every instruction, see settle_births */
     }
-    lua_sethook(L, count, LUA_MASKCOUNT, limits->step);
+    lua_sethook(L, count_instructions, LUA_MASKCOUNT, limits->step);
 }
 
 void limits_refill(struct policy *policy)

@@ -53,7 +53,7 @@ static struct host_place place_or_table(const struct lint *lint, struct host_pla
 }
 
 /* "0.2", "3600"; the same in every locale. */
-static const char *seconds(int64_t ms, char text[32])
+static const char *seconds_text(int64_t ms, char text[32])
 {
     int len = snprintf(text, 32, "%lld.%03d", (long long)(ms / 1000), (int)(ms % 1000));
 
@@ -81,8 +81,9 @@ static void look_at_probe(struct lint *lint, int i)
             lint, place,
             "probe %s: timeout = %s is not below every = %s: while no answer comes it is asked "
             "less often than it says, and fall = %d takes %s s; give it a shorter timeout",
-            rules->name, seconds(probe->timeout_ms, timeout), seconds(probe->every_ms, every),
-            rules->fall, seconds(probe->timeout_ms * rules->fall, fall));
+            rules->name, seconds_text(probe->timeout_ms, timeout),
+            seconds_text(probe->every_ms, every), rules->fall,
+            seconds_text(probe->timeout_ms * rules->fall, fall));
     }
     if (rules->fall == 1 && !rules->told && (lint->read_fit >> i & 1) != 0) {
         find_at(
@@ -163,8 +164,8 @@ static void look_at_remedy(struct lint *lint, int i)
             lint, place,
             "remedy %s: %d attempts of up to %s s do not fit into within = %s, so it may be tried "
             "for ever and the holder is never given up; take a longer within",
-            rules->action.name, rules->attempts_max, seconds(rules->action.deadline_ms, each),
-            seconds(rules->within_ms, within));
+            rules->action.name, rules->attempts_max, seconds_text(rules->action.deadline_ms, each),
+            seconds_text(rules->within_ms, within));
     }
 }
 
@@ -224,7 +225,7 @@ static void look_at_rules(struct lint *lint)
 
 /* ---- Verdicts, on a stage of their own ------------------------------------------------- */
 
-static void take(struct lint *lint, const struct group_event *event)
+static void lint_take(struct lint *lint, const struct group_event *event)
 {
     struct group_event recorded = {.kind = GROUP_EV_RECORDED};
     struct baton_error error;
@@ -240,7 +241,7 @@ static void take(struct lint *lint, const struct group_event *event)
 }
 
 /* One observation is enough here. */
-static void observe(struct lint *lint, int probe, enum group_outcome outcome)
+static void lint_observe(struct lint *lint, int probe, enum group_outcome outcome)
 {
     int node;
 
@@ -252,7 +253,7 @@ static void observe(struct lint *lint, int probe, enum group_outcome outcome)
         event.u.observed.outcome = outcome;
         event.u.observed.detail = "";
         if (!group_probe_rests(lint->group, node, probe)) {
-            take(lint, &event);
+            lint_take(lint, &event);
         }
     }
 }
@@ -279,7 +280,7 @@ static void verdict_broke(struct lint *lint, const struct baton_error *error)
 }
 
 /* What fit says of each node, and whether it reads what nobody has read yet. */
-static void judge(struct lint *lint)
+static void lint_judge(struct lint *lint)
 {
     struct policy_verdict verdict;
     struct baton_error error;
@@ -296,7 +297,7 @@ static void judge(struct lint *lint)
         event.u.verdict.node = node;
         event.u.verdict.fit = verdict.answer;
         event.u.verdict.why = verdict.why;
-        take(lint, &event);
+        lint_take(lint, &event);
     }
     lint->read_fit |= lint->policy->fit_ref == LUA_NOREF ? ~(uint32_t)0 : lint->policy->touched;
     lint->read |= lint->read_fit;
@@ -359,12 +360,12 @@ static void set_stage(struct lint *lint, int holder)
         event.u.looked.serving = i == holder ? GROUP_YES : GROUP_NO;
         event.u.looked.began_ms = setup.now_ms;
         event.u.looked.detail = "";
-        take(lint, &event);
+        lint_take(lint, &event);
     }
     for (i = 0; i < rules.n_probes; i++) {
-        observe(lint, i, GROUP_OK);
+        lint_observe(lint, i, GROUP_OK);
     }
-    judge(lint);
+    lint_judge(lint);
 }
 
 static void clear_stage(struct lint *lint)
@@ -384,7 +385,7 @@ static bool all_read(const struct lint *lint)
 
 static void look_around(struct lint *lint)
 {
-    judge(lint);
+    lint_judge(lint);
     ask_the_others(lint);
 }
 
@@ -394,13 +395,13 @@ static void play(struct lint *lint, enum group_outcome most, enum group_outcome 
     int n = lint->policy->table.rules.n_probes, i;
 
     for (i = 0; i < n; i++) {
-        observe(lint, i, most);
+        lint_observe(lint, i, most);
     }
     look_around(lint);
     for (i = 0; i < n; i++) {
-        observe(lint, i, one);
+        lint_observe(lint, i, one);
         look_around(lint);
-        observe(lint, i, most);
+        lint_observe(lint, i, most);
     }
 }
 
@@ -414,11 +415,11 @@ static void play_all(struct lint *lint, int holder)
     play(lint, GROUP_FAIL, GROUP_OK);
     play(lint, GROUP_UNKNOWN, GROUP_OK);
     tick.now_ms = lint->group->now_ms + LINT_DAY_MS / 2;
-    take(lint, &tick);
+    lint_take(lint, &tick);
     play(lint, GROUP_FAIL, GROUP_OK);
     play(lint, GROUP_OK, GROUP_FAIL);
     tick.now_ms += LINT_DAY_MS / 4;
-    take(lint, &tick);
+    lint_take(lint, &tick);
     look_around(lint);
     clear_stage(lint);
 }

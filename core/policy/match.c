@@ -74,7 +74,7 @@ static int search_once(lua_State *L, bool with_place)
     return search.pattern->n_captures > 0 ? 2 + search_push_captures(L, &search) : 2;
 }
 
-static int find(lua_State *L)
+static int match_find(lua_State *L)
 {
     return search_once(L, true);
 }
@@ -124,7 +124,7 @@ static int gmatch(lua_State *L)
 
 #define REPLACEMENT 3 /* its index */
 
-static void add(lua_State *L, luaL_Buffer *buffer, const char *text, size_t len)
+static void match_add(lua_State *L, luaL_Buffer *buffer, const char *text, size_t len)
 {
     limits_charge(L, (lua_Integer)len / 16);
     luaL_addlstring(buffer, text, len);
@@ -141,11 +141,11 @@ static void add_text(lua_State *L, luaL_Buffer *buffer, const struct search *sea
         char what = mark[1]; /* the zero behind the text, if nothing else */
 
         limits_charge(L, 1);
-        add(L, buffer, text + done, at - done);
+        match_add(L, buffer, text + done, at - done);
         if (what == '%') {
             luaL_addchar(buffer, '%');
         } else if (what == '0') {
-            add(L, buffer, search->subject + search->from, search->to - search->from);
+            match_add(L, buffer, search->subject + search->from, search->to - search->from);
         } else if (what >= '1' && what <= '9') {
             if (what - '1' >= search->pattern->n_captures && what != '1') {
                 luaL_error(L, "invalid capture index %%%c in replacement string", what);
@@ -158,7 +158,7 @@ static void add_text(lua_State *L, luaL_Buffer *buffer, const struct search *sea
         }
         done = at + 2;
     }
-    add(L, buffer, text + done, len - done);
+    match_add(L, buffer, text + done, len - done);
 }
 
 /* What the table or function says about the match; false: keep it as it is.
@@ -174,7 +174,7 @@ static void add_answer(lua_State *L, luaL_Buffer *buffer, const struct search *s
     }
     if (!lua_toboolean(L, -1)) {
         lua_pop(L, 1);
-        add(L, buffer, search->subject + search->from, search->to - search->from);
+        match_add(L, buffer, search->subject + search->from, search->to - search->from);
     } else if (lua_isstring(L, -1)) {
         limits_charge(L, (lua_Integer)lua_rawlen(L, -1) / 16);
         luaL_addvalue(buffer);
@@ -202,7 +202,7 @@ static int gsub(lua_State *L)
     search.pattern = pattern_push(L, pattern, pattern_len, true);
     luaL_buffinit(L, &buffer);
     while (n < max && search_find(L, &search, done, n > 0 ? search.to : SEARCH_NOWHERE)) {
-        add(L, &buffer, search.subject + done, search.from - done);
+        match_add(L, &buffer, search.subject + done, search.from - done);
         if (type == LUA_TTABLE || type == LUA_TFUNCTION) {
             add_answer(L, &buffer, &search);
         } else {
@@ -214,7 +214,7 @@ static int gsub(lua_State *L)
             break;
         }
     }
-    add(L, &buffer, search.subject + done, search.len - done);
+    match_add(L, &buffer, search.subject + done, search.len - done);
     luaL_pushresult(&buffer);
     lua_pushinteger(L, n);
     return 2;
@@ -223,7 +223,7 @@ static int gsub(lua_State *L)
 void match_open(lua_State *L)
 {
     static const luaL_Reg functions[] = {
-        {"find", find}, {"match", match}, {"gmatch", gmatch}, {"gsub", gsub}, {NULL, NULL},
+        {"find", match_find}, {"match", match}, {"gmatch", gmatch}, {"gsub", gsub}, {NULL, NULL},
     };
 
     luaL_setfuncs(L, functions, 0);

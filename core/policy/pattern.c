@@ -293,7 +293,7 @@ static void parse_item(struct parser *parser)
 }
 
 /* Room for what `text` can need at most. [-0, +1] MAY_THROW */
-static struct pattern *make_room(lua_State *L, const char *text, size_t len)
+static struct pattern *pattern_make_room(lua_State *L, const char *text, size_t len)
 {
     size_t sets = 0, choices = 0;
     struct pattern *pattern;
@@ -325,7 +325,7 @@ struct pattern *pattern_push(lua_State *L, const char *text, size_t len, bool an
         luaL_error(L, "pattern too long");
     }
     limits_charge(L, (lua_Integer)len / 2 + 1);
-    parser.pattern = make_room(L, text, len);
+    parser.pattern = pattern_make_room(L, text, len);
     if (anchors && len > 0 && text[0] == '^') {
         parser.pattern->anchored = true;
         parser.at = 1;

@@ -27,7 +27,7 @@ static int wall(lua_State *L)
 }
 
 /* random() in [0, 1), random(n) in 1…n, random(m, n) in m…n, as math.random. */
-static int random_number(lua_State *L)
+static int host_random_number(lua_State *L)
 {
     struct world *world = host_policy(L)->world;
     uint64_t bits = world->ops->random(world), span;
@@ -83,7 +83,7 @@ static int secret_exists(lua_State *L)
     return 1;
 }
 
-static void set_text(lua_State *L, const char *key, const char *value)
+static void host_set_text(lua_State *L, const char *key, const char *value)
 {
     lua_pushstring(L, value);
     lua_setfield(L, -2, key);
@@ -96,15 +96,15 @@ static void push_site(lua_State *L)
     const struct policy_site *site = policy->site;
 
     lua_newtable(L);
-    set_text(L, "group", site->group);
-    set_text(L, "floating", site->floating);
-    set_text(L, "floating_host", policy->floating[0] != '\0' ? policy->floating : NULL);
-    set_text(L, "interface", site->interface);
-    set_text(L, "share", site->share);
-    set_text(L, "gateway", site->gateway);
+    host_set_text(L, "group", site->group);
+    host_set_text(L, "floating", site->floating);
+    host_set_text(L, "floating_host", policy->floating[0] != '\0' ? policy->floating : NULL);
+    host_set_text(L, "interface", site->interface);
+    host_set_text(L, "share", site->share);
+    host_set_text(L, "gateway", site->gateway);
     lua_createtable(L, 0, site->n_params);
     for (int i = 0; i < site->n_params; i++) {
-        set_text(L, site->param[i].name, site->param[i].value);
+        host_set_text(L, site->param[i].name, site->param[i].value);
     }
     lua_setfield(L, -2, "params");
     lua_createtable(L, site->n_nodes, 0);
@@ -120,7 +120,7 @@ void policy_register(lua_State *L)
     static const luaL_Reg functions[] = {
         {"now", now},
         {"wall", wall},
-        {"random", random_number},
+        {"random", host_random_number},
         {"log", write_log},
         {"secret_exists", secret_exists},
         {NULL, NULL},
@@ -316,7 +316,7 @@ static void run_prelude(lua_State *L)
 }
 
 /* The whole load, as the one function of a coroutine. MAY_THROW */
-static int load(lua_State *L)
+static int host_load(lua_State *L)
 {
     struct policy *policy = host_policy(L);
     int status;
@@ -361,7 +361,7 @@ static int set_up(lua_State *L)
     }
     policy->tasks_ref = luaL_ref(L, LUA_REGISTRYINDEX);
     co = lua_newthread(L);
-    lua_pushcfunction(co, load);
+    lua_pushcfunction(co, host_load);
     policy->verdict_co = co; /* for the time of loading */
     lua_rawgeti(L, LUA_REGISTRYINDEX, policy->tasks_ref);
     lua_insert(L, -2);
@@ -399,7 +399,7 @@ static int panic(lua_State *L)
     return 0;
 }
 
-static enum baton_err start(struct policy *policy, struct baton_error *error)
+static enum baton_err host_start(struct policy *policy, struct baton_error *error)
 {
     struct run_failure failure = {.code = BATON_OK};
     int nresults;
@@ -464,7 +464,7 @@ enum baton_err policy_new(
     digest(policy, source->text, source->len);
     set_floating(policy);
     set_limits(policy, limits);
-    err = start(policy, error);
+    err = host_start(policy, error);
     if (err == BATON_OK && group_check_rules(&policy->table.rules, &wrong) != BATON_OK) {
         err = baton_fail(error, wrong.code, "%s: %s", source->file, wrong.text);
     }

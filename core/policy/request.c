@@ -122,7 +122,7 @@ static int64_t seconds_ms(lua_State *L, int index, const char *key, double other
 
 /* Room for the one array that a request may need, in the place above the request table.
  * [-0, +0] MAY_THROW */
-static void *keep(lua_State *L, int index, size_t size)
+static void *request_keep(lua_State *L, int index, size_t size)
 {
     void *memory = lua_newuserdatauv(L, size, 0);
 
@@ -194,7 +194,7 @@ static void read_pairs(
         }
         n++;
     }
-    pair = keep(L, index, (size_t)(n + 1) * sizeof *pair);
+    pair = request_keep(L, index, (size_t)(n + 1) * sizeof *pair);
     *pairs = pair;
     *count = n;
     for (lua_pushnil(L); lua_next(L, -2); lua_pop(L, 1)) {
@@ -242,7 +242,7 @@ static void read_argv(lua_State *L, int index, struct world_request *request)
     if (count > 1024) {
         run_blame(L, "exec: a command of more than 1024 words");
     }
-    argv = keep(L, index, (size_t)(count + 1) * sizeof *argv);
+    argv = request_keep(L, index, (size_t)(count + 1) * sizeof *argv);
     for (lua_Integer i = 0; i < count; i++) {
         int type = lua_rawgeti(L, -1, i + 1);
 

@@ -25,7 +25,7 @@ struct rewriter {
 
 /* ---- The object -------------------------------------------------------------------------- */
 
-static bool keep(void *arg, const char *bytes, size_t len)
+static bool rewriter_keep(void *arg, const char *bytes, size_t len)
 {
     struct rewriter *rewriter = arg;
 
@@ -56,7 +56,7 @@ static void keep_drive(void *arg, const char *path)
     }
 }
 
-static void end(struct rewriter *rewriter)
+static void rewriter_end(struct rewriter *rewriter)
 {
     if (rewriter->policy != NULL) {
         rewriter->policy->n_rewriters--;
@@ -69,7 +69,7 @@ static void end(struct rewriter *rewriter)
 
 static int collect(lua_State *L)
 {
-    end(lua_touserdata(L, 1));
+    rewriter_end(lua_touserdata(L, 1));
     return 0;
 }
 
@@ -104,7 +104,7 @@ static int feed(lua_State *L)
     }
     rewriter->len = 0;
     if (rewrite_feed(rewriter->rewrite, bytes, len, &error) != BATON_OK) {
-        end(rewriter);
+        rewriter_end(rewriter);
         return say_wrong(L, &error);
     }
     lua_pushlstring(L, rewriter->out != NULL ? rewriter->out : "", rewriter->len);
@@ -137,7 +137,7 @@ static void push_count(lua_State *L, const struct rewrite_count *count)
     lua_setfield(L, -2, "sha256_out");
 }
 
-static int finish(lua_State *L)
+static int rewriter_finish(lua_State *L)
 {
     struct rewriter *rewriter = check_rewriter(L);
     struct baton_error error = {0};
@@ -148,14 +148,14 @@ static int finish(lua_State *L)
     }
     rewriter->len = 0;
     if (rewrite_end(rewriter->rewrite, &count, &error) != BATON_OK) {
-        end(rewriter);
+        rewriter_end(rewriter);
         return say_wrong(L, &error);
     }
     lua_pushlstring(L, rewriter->out != NULL ? rewriter->out : "", rewriter->len);
     push_count(L, &count);
     push_drives(L, rewriter);
     lua_setfield(L, -2, "drives");
-    end(rewriter);
+    rewriter_end(rewriter);
     return 2;
 }
 
@@ -201,7 +201,7 @@ static int read_rules(lua_State *L, struct rewrite_rule rules[RULES_MAX])
     return count;
 }
 
-static int make(lua_State *L)
+static int make_rewriter(lua_State *L)
 {
     static const char *const formats[] = {"auto", "xml", "json", NULL};
     static const char *const kinds[] = {"no", "windows", "linux", NULL};
@@ -228,7 +228,7 @@ static int make(lua_State *L)
     rewriter->policy = policy;
     policy->n_rewriters++;
     if (rewrite_new(
-            rules, count, (enum rewrite_format)format, keep, rewriter, &rewriter->rewrite,
+            rules, count, (enum rewrite_format)format, rewriter_keep, rewriter, &rewriter->rewrite,
             &error) != BATON_OK) {
         return run_blame(L, "rewriter: %s", error.text);
     }
@@ -343,12 +343,12 @@ static int config_with(lua_State *L)
 void rewriter_register(lua_State *L)
 {
     static const luaL_Reg functions[] = {
-        {"rewriter", make},
+        {"rewriter", make_rewriter},
         {"failover_settings", settings_of},
         {"failover_config", config_with},
         {NULL, NULL},
     };
-    static const luaL_Reg methods[] = {{"feed", feed}, {"finish", finish}, {NULL, NULL}};
+    static const luaL_Reg methods[] = {{"feed", feed}, {"finish", rewriter_finish}, {NULL, NULL}};
 
     luaL_setfuncs(L, functions, 0);
     luaL_newmetatable(L, REWRITER);

@@ -20,7 +20,7 @@ static void charge(struct run *run)
     run->steps = 0;
 }
 
-static void count(struct run *run, size_t steps)
+static void count_search_steps(struct run *run, size_t steps)
 {
     run->steps += steps;
     if (run->steps >= CHARGE_STEPS) {
@@ -69,7 +69,7 @@ static void leave_choice(struct run *run, const struct pattern_item *item, size_
 }
 
 /* One byte, or as many as the item's repeat says at first. */
-static bool take(struct run *run, const struct pattern_item *item, size_t *at)
+static bool search_take(struct run *run, const struct pattern_item *item, size_t *at)
 {
     size_t least = *at, most = *at;
 
@@ -83,7 +83,7 @@ static bool take(struct run *run, const struct pattern_item *item, size_t *at)
     }
     while (fits(run, item, most) && !(item->repeat == REPEAT_MAYBE && most > least)) {
         most++;
-        count(run, 1);
+        count_search_steps(run, 1);
     }
     if (item->repeat == REPEAT_SOME && most == least++) {
         return false;
@@ -103,7 +103,7 @@ static bool take_balance(struct run *run, const struct pattern_item *item, size_
         return false;
     }
     for (size_t i = *at + 1; i < run->len; i++) {
-        count(run, 1);
+        count_search_steps(run, 1);
         if (byte_at(run, i) == item->closer) {
             depth--;
         } else if (byte_at(run, i) == item->byte) {
@@ -122,7 +122,7 @@ static bool take_again(struct run *run, const struct pattern_item *item, size_t 
     const struct pattern_capture *capture = &run->pattern->capture[item->index];
     size_t len = capture->to - capture->from;
 
-    count(run, len / 16);
+    count_search_steps(run, len / 16);
     if (len > run->len - *at ||
         memcmp(run->subject + capture->from, run->subject + *at, len) != 0) {
         return false;
@@ -165,7 +165,7 @@ static bool pass(struct run *run, const struct pattern_item *item, size_t *at)
         luaL_error(run->L, "%s", run->pattern->wrong);
         return false;
     default:
-        return take(run, item, at);
+        return search_take(run, item, at);
     }
 }
 
@@ -178,7 +178,7 @@ static const struct pattern_item *go_back(struct run *run, size_t *at)
         struct pattern_choice *choice = &pattern->choice[pattern->n_choices - 1];
         const struct pattern_item *item = &pattern->item[choice->item];
 
-        count(run, 1);
+        count_search_steps(run, 1);
         if (item->repeat == REPEAT_FEW && fits(run, item, choice->at)) {
             *at = ++choice->at;
             return item;
@@ -199,7 +199,7 @@ static bool match_at(struct run *run, size_t from, size_t *to)
 
     run->pattern->n_choices = 0;
     while (item->kind != ITEM_DONE) {
-        count(run, 1);
+        count_search_steps(run, 1);
         if (!pass(run, item, &at)) {
             item = go_back(run, &at);
             if (item == NULL) {
@@ -219,7 +219,7 @@ bool search_find(lua_State *L, struct search *search, size_t start, size_t not_t
     bool found = false;
 
     for (; start <= search->len && !found; start++) {
-        count(&run, 1);
+        count_search_steps(&run, 1);
         if (match_at(&run, start, &search->to) && search->to != not_to) {
             search->from = start;
             found = true;

@@ -354,7 +354,7 @@ struct memo { /* what policy_remember hands to Lua */
 };
 
 /* memos[step][node] = text. [-0, +0] MAY_THROW */
-static int remember(lua_State *L)
+static int remember_step_text(lua_State *L)
 {
     const struct memo *memo = lua_touserdata(L, 1);
 
@@ -380,7 +380,7 @@ enum baton_err policy_remember(
     struct memo what = {.node = node, .text = memo};
 
     what.step_ref = setup_item(policy, POLICY_STEP_UNDO, step_index, &function);
-    return run_protected(policy, remember, &what, error);
+    return run_protected(policy, remember_step_text, &what, error);
 }
 
 /* core.memo(step, node or nil): what its run said there; without a node what it said for none,

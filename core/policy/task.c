@@ -225,7 +225,7 @@ static void read_results(struct policy_task *root, struct policy_result *result)
 }
 
 /* Report and let go. Nothing of the policy may be touched after it: `done` may free it. */
-static void finish(struct policy_task *root)
+static void task_finish(struct policy_task *root)
 {
     struct policy *policy = root->policy;
     struct policy_result result = {.outcome = GROUP_UNKNOWN};
@@ -273,7 +273,7 @@ static void on_rested(void *arg, uint64_t request, const struct world_result *re
         rest(policy, world_now_ms(policy->world));
     }
     if (root->ended) {
-        finish(root);
+        task_finish(root);
     }
 }
 
@@ -284,12 +284,12 @@ static void on_deferred(void *arg, uint64_t request, const struct world_result *
     (void)result;
     if (root->used && root->timer == request) {
         root->timer = 0;
-        finish(root);
+        task_finish(root);
     }
 }
 
 /* The deadline of a root or of a branch of deadline() has passed. */
-static void on_timer(void *arg, uint64_t request, const struct world_result *result)
+static void on_task_timer(void *arg, uint64_t request, const struct world_result *result)
 {
     struct policy_task *task = arg, *root;
     char note[GROUP_TEXT_MAX];
@@ -308,7 +308,7 @@ static void on_timer(void *arg, uint64_t request, const struct world_result *res
     branch_ended(task);
     root = turn(task);
     if (root->ended) {
-        finish(root);
+        task_finish(root);
     }
 }
 
@@ -319,7 +319,7 @@ static void end_shadowed(struct policy_task *root, const char *detail)
     root->shadowed = true;
     snprintf(root->text, sizeof root->text, "%s", detail);
     branch_ended(root);
-    finish(root);
+    task_finish(root);
 }
 
 static void on_request(void *arg, uint64_t request, const struct world_result *result)
@@ -342,7 +342,7 @@ static void on_request(void *arg, uint64_t request, const struct world_result *r
     task_ready(task);
     root = turn(task);
     if (root->ended) {
-        finish(root);
+        task_finish(root);
     }
 }
 
@@ -379,7 +379,7 @@ struct policy_task *task_branch(lua_State *L, struct policy_task *parent, int na
 void task_limit(struct policy_task *task, int64_t span_ms)
 {
     task->span_ms = span_ms;
-    start_timer(task, span_ms, on_timer);
+    start_timer(task, span_ms, on_task_timer);
 }
 
 void task_ask(struct policy_task *task, struct world_request *request)
@@ -533,7 +533,7 @@ struct policy_task *policy_run(
     task->began_ms = now_ms;
     task->ordered = is_ordered(policy, entry, node);
     task->span_ms = deadline_ms > now_ms ? deadline_ms - now_ms : 0;
-    start_timer(task, task->span_ms, on_timer);
+    start_timer(task, task->span_ms, on_task_timer);
     task_ready(task);
     turn(task);
     if (task->ended) {

@@ -13,14 +13,14 @@ struct tally {
     char words[GROUP_TEXT_MAX];
 };
 
-static void append(char *buffer, size_t size, const char *word)
+static void verdict_append(char *buffer, size_t size, const char *word)
 {
     size_t len = strlen(buffer);
 
     snprintf(buffer + len, size - len, "%s%s", len > 0 ? "; " : "", word);
 }
 
-static void describe(
+static void verdict_describe(
     const struct group_health *health, const struct group_probe_rules *rules, char *buffer,
     size_t size)
 {
@@ -84,19 +84,20 @@ static void take_tally(struct policy *policy, int judged, struct tally *tally)
             if (n != judged) {
                 skip = (size_t)snprintf(word, sizeof word, "%s: ", group->node[n].name);
             }
-            describe(health, &policy->table.rules.probe[p], word + skip, sizeof word - skip);
+            verdict_describe(
+                health, &policy->table.rules.probe[p], word + skip, sizeof word - skip);
             if (health->status == GROUP_FAIL) {
                 tally->failed++;
-                append(failed, sizeof failed, word);
+                verdict_append(failed, sizeof failed, word);
             } else {
                 tally->unknown += !asked;
-                append(unknown, sizeof unknown, word);
+                verdict_append(unknown, sizeof unknown, word);
             }
         }
     }
-    append(tally->words, sizeof tally->words, failed);
+    verdict_append(tally->words, sizeof tally->words, failed);
     if (unknown[0] != '\0') {
-        append(tally->words, sizeof tally->words, unknown);
+        verdict_append(tally->words, sizeof tally->words, unknown);
     }
 }
 
@@ -320,7 +321,7 @@ static enum baton_err ask_when(
 }
 
 /* What was said last, or the policy asked anew. */
-static enum baton_err ask(
+static enum baton_err verdict_ask(
     struct policy *policy, enum host_verdict kind, int index, int node,
     struct policy_verdict *verdict, struct baton_error *error)
 {
@@ -353,7 +354,7 @@ static enum baton_err ask(
 enum baton_err policy_fit(
     struct policy *policy, int node, struct policy_verdict *verdict, struct baton_error *error)
 {
-    return ask(policy, HOST_FIT_VERDICT, 0, node, verdict, error);
+    return verdict_ask(policy, HOST_FIT_VERDICT, 0, node, verdict, error);
 }
 
 enum baton_err policy_guard(
@@ -361,7 +362,7 @@ enum baton_err policy_guard(
     struct baton_error *error)
 {
     assert(index >= 0 && index < policy->table.n_transitions);
-    return ask(policy, HOST_GUARD_VERDICT, index, node, verdict, error);
+    return verdict_ask(policy, HOST_GUARD_VERDICT, index, node, verdict, error);
 }
 
 enum baton_err policy_remedy_when(
@@ -369,5 +370,5 @@ enum baton_err policy_remedy_when(
     struct baton_error *error)
 {
     assert(index >= 0 && index < policy->table.rules.n_remedies);
-    return ask(policy, HOST_WHEN_VERDICT, index, node, verdict, error);
+    return verdict_ask(policy, HOST_WHEN_VERDICT, index, node, verdict, error);
 }

@@ -11,7 +11,7 @@
 #define KEEP_TIMEOUT_MS 2000
 #define KEEP_AGAIN_MS   100
 
-static void keep(struct pool_member *member);
+static void keep_member_memory(struct pool_member *member);
 
 static bool keep_is_open(const struct pool_member *member)
 {
@@ -53,7 +53,7 @@ static void try_again(void *arg, uint64_t request, const struct world_result *re
     (void)request;
     (void)result;
     member->keeping = 0;
-    keep(member);
+    keep_member_memory(member);
 }
 
 static void kept(void *arg, uint64_t request, const struct world_result *result)
@@ -75,13 +75,13 @@ static void kept(void *arg, uint64_t request, const struct world_result *result)
     free(member->text);
     member->text = NULL;
     settle(member);
-    keep(member);
+    keep_member_memory(member);
     if (keep_is_done(member)) {
         pool_kept(member);
     }
 }
 
-static void keep(struct pool_member *member)
+static void keep_member_memory(struct pool_member *member)
 {
     if (!keep_is_open(member) || member->keeping != 0 || keep_is_done(member)) {
         return;
@@ -114,7 +114,7 @@ void keep_begin(struct pool_member *member, const char *text, int64_t revision)
     member->revision = revision;
     member->seq = -1;
     setup->took(setup->arg, group, known, member->memory);
-    keep(member);
+    keep_member_memory(member);
 }
 
 void keep_end(struct pool_member *member)
@@ -142,7 +142,7 @@ static void written(void *arg, int64_t seq, const struct baton_error *failed)
     settle(job->member);
 }
 
-static struct pool_member *find(struct pool *pool, const char *group)
+static struct pool_member *find_pool_member(struct pool *pool, const char *group)
 {
     int i;
 
@@ -160,7 +160,7 @@ void keep_record(
 {
     struct pool *pool = (struct pool *)world;
     struct world *behind = pool_behind(pool);
-    struct pool_member *member = find(pool, group);
+    struct pool_member *member = find_pool_member(pool, group);
     struct pool_job *job;
     int64_t wall_ms = behind->ops->wall_ms(behind);
     int i;
@@ -177,5 +177,5 @@ void keep_record(
         .member = member, .seq = records[count - 1].seq, .done = done, .arg = arg};
     DL_APPEND(member->jobs, job);
     behind->ops->record(behind, group, names, records, count, written, job);
-    keep(member);
+    keep_member_memory(member);
 }

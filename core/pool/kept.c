@@ -11,7 +11,7 @@
 
 /* ---- To the store -------------------------------------------------------------------------- */
 
-static json_t *node_json(const struct pool_group *group, int node)
+static json_t *node_name_json(const struct pool_group *group, int node)
 {
     return node >= 0 && node < group->n_nodes ? text_json(group->node[node]) : json_null();
 }
@@ -24,8 +24,8 @@ static json_t *open_json(const struct group_open_move *open, const struct pool_g
     }
     return json_pack(
         "[{s:I, s:s, s:o, s:b}]", "id", (json_int_t)open->id, "kind",
-        group_plan_name((enum group_plan_kind)open->kind), "taker", node_json(group, open->target),
-        "granted", (int)open->granted);
+        group_plan_name((enum group_plan_kind)open->kind), "taker",
+        node_name_json(group, open->target), "granted", (int)open->granted);
 }
 
 static json_t *times_json(const int64_t *time, int count)
@@ -97,13 +97,13 @@ char *kept_write(const struct group_memory *memory, const struct pool_group *gro
         "{s:i, s:I, s:I, s:I, s:o, s:o, s:b, s:o, s:o, s:o, s:I, s:o, s:o, s:o, s:o, s:o}",
         "version", KEPT_VERSION, "seq", (json_int_t)memory->seq_max, "plan",
         (json_int_t)memory->plan_id_max, "epoch", (json_int_t)memory->epoch, "token",
-        json_sprintf("%016" PRIx64, memory->token), "holder", node_json(group, memory->holder),
+        json_sprintf("%016" PRIx64, memory->token), "holder", node_name_json(group, memory->holder),
         "paused", (int)memory->paused, "paused_why", text_json(memory->paused_why), "open",
         open_json(&memory->open, group), "moves", times_json(memory->move_wall_ms, memory->n_moves),
         "granted", (json_int_t)memory->granted_wall_ms, "alerts", alerts_json(memory, group),
         "drills", drills_json(&memory->drills), "starts", nodes_json(memory->start_wall_ms, group),
-        "forced", node_json(group, memory->forced ? memory->forced_node : GROUP_NOBODY), "servers",
-        servers_json(memory, group));
+        "forced", node_name_json(group, memory->forced ? memory->forced_node : GROUP_NOBODY),
+        "servers", servers_json(memory, group));
     char *text = json_dumps(object, JSON_COMPACT);
 
     json_decref(object);
@@ -117,7 +117,7 @@ static int64_t number(const json_t *object, const char *key)
     return (int64_t)json_integer_value(json_object_get(object, key));
 }
 
-static void copy(char *to, size_t size, const json_t *object, const char *key)
+static void kept_copy(char *to, size_t size, const json_t *object, const char *key)
 {
     const char *text = json_string_value(json_object_get(object, key));
 
@@ -189,7 +189,7 @@ static void read_servers(
         int node = node_of(group, name);
 
         if (node != GROUP_NOBODY) {
-            copy(memory->maintenance[node], GROUP_TEXT_MAX, value, "maintenance");
+            kept_copy(memory->maintenance[node], GROUP_TEXT_MAX, value, "maintenance");
             memory->leaving[node] = json_is_true(json_object_get(value, "leaving"));
             memory->must_stop[node] = json_is_true(json_object_get(value, "must_stop"));
             memory->told_way[node] =
@@ -204,13 +204,13 @@ static void read_drills(const json_t *object, struct group_drills *drills)
     const json_t *outage = json_object_get(object, "outage");
 
     drills->at_ms = number(object, "at");
-    copy(drills->why, sizeof drills->why, object, "why");
+    kept_copy(drills->why, sizeof drills->why, object, "why");
     drills->open = json_is_true(json_object_get(object, "open"));
     drills->last_ms = number(object, "last");
     drills->done = json_is_true(json_object_get(object, "done"));
     drills->outage_ms[0] = (int64_t)json_integer_value(json_array_get(outage, 0));
     drills->outage_ms[1] = (int64_t)json_integer_value(json_array_get(outage, 1));
-    copy(drills->last, sizeof drills->last, object, "text");
+    kept_copy(drills->last, sizeof drills->last, object, "text");
 }
 
 static bool is_counted(int64_t value)
@@ -243,7 +243,7 @@ void kept_read(const char *text, const struct pool_group *group, struct group_me
     memory->token = token != NULL ? strtoull(token, NULL, 16) : 0;
     memory->holder = node_of(group, holder);
     memory->paused = json_is_true(json_object_get(object, "paused"));
-    copy(memory->paused_why, sizeof memory->paused_why, object, "paused_why");
+    kept_copy(memory->paused_why, sizeof memory->paused_why, object, "paused_why");
     memory->granted_wall_ms = number(object, "granted");
     memory->forced_node = node_of(group, json_string_value(json_object_get(object, "forced")));
     memory->forced = memory->forced_node != GROUP_NOBODY;

@@ -46,7 +46,7 @@ void pool_stop(struct pool *pool, uint64_t *request)
     }
 }
 
-static void say(
+static void pool_say(
     struct pool *pool, enum world_level level, const struct pool_member *member, const char *text)
 {
     struct world_log line = {
@@ -58,7 +58,7 @@ static void say(
     pool_behind(pool)->ops->log(pool_behind(pool), &line);
 }
 
-static int64_t now_ms(const struct pool *pool)
+static int64_t pool_now_ms(const struct pool *pool)
 {
     return world_now_ms(pool_behind(pool));
 }
@@ -121,7 +121,7 @@ static void compare(struct pool *pool, const char *other)
             "%s has other groups or nodes in its configuration: some groups may be watched by "
             "nobody, until all have the same",
             other);
-        say(pool, WORLD_ALERT, NULL, text);
+        pool_say(pool, WORLD_ALERT, NULL, text);
     }
     snprintf(pool->other, sizeof pool->other, "%s", other);
 }
@@ -153,12 +153,12 @@ static void read_names(struct pool *pool, const char *names)
 /* ---- Lost ---------------------------------------------------------------------------------- */
 
 /* Its controller ends, and its last records come. */
-static void let_go(struct pool_member *member, enum pool_has has, const char *why)
+static void pool_let_go(struct pool_member *member, enum pool_has has, const char *why)
 {
     struct pool *pool = member->pool;
 
     member->has = has;
-    member->again_ms = now_ms(pool) + POOL_REFUSED_MS;
+    member->again_ms = pool_now_ms(pool) + POOL_REFUSED_MS;
     pool->n_here--;
     pool->setup.lost(pool->setup.arg, (int)(member - pool->member), why);
 }
@@ -168,8 +168,8 @@ void pool_lose(struct pool_member *member, const char *why)
     char text[GROUP_TEXT_MAX + 64];
 
     snprintf(text, sizeof text, "not watched here any more: %s", why);
-    say(member->pool, WORLD_WARNING, member, text);
-    let_go(member, POOL_OTHERS, why);
+    pool_say(member->pool, WORLD_WARNING, member, text);
+    pool_let_go(member, POOL_OTHERS, why);
     keep_end(member);
 }
 
@@ -179,7 +179,7 @@ static void lose_all(struct pool *pool, const char *why)
 
     for (i = 0; i < pool->setup.n_groups; i++) {
         if (pool->member[i].has == POOL_OURS) {
-            let_go(&pool->member[i], POOL_OTHERS, why);
+            pool_let_go(&pool->member[i], POOL_OTHERS, why);
         }
         keep_end(&pool->member[i]);
     }
@@ -226,15 +226,15 @@ void pool_not_kept(struct pool_member *member, const char *why)
     member->has = POOL_OTHERS;
 }
 
-static void give(struct pool_member *member)
+static void pool_give(struct pool_member *member)
 {
     struct pool *pool = member->pool;
     char why[GROUP_TEXT_MAX];
 
     snprintf(why, sizeof why, "%s has it from now on", whose(pool, pool_group_of(member)->name));
-    say(pool, WORLD_INFO, member, why);
+    pool_say(pool, WORLD_INFO, member, why);
     pool->gives++;
-    let_go(member, POOL_GIVING, why);
+    pool_let_go(member, POOL_GIVING, why);
     ask_to_give(member);
 }
 
@@ -251,7 +251,7 @@ static void give_what_is_others(struct pool *pool)
         } else if (
             member->has == POOL_OURS && !member->wanted && keep_is_done(member) &&
             !pool->setup.busy(pool->setup.arg, i)) {
-            give(member);
+            pool_give(member);
         }
     }
 }
@@ -276,7 +276,7 @@ static void took(void *arg, uint64_t request, const struct world_result *result)
     (void)request;
     member->request = 0;
     member->has = POOL_OTHERS;
-    member->again_ms = now_ms(pool) + POOL_REFUSED_MS;
+    member->again_ms = pool_now_ms(pool) + POOL_REFUSED_MS;
     pool->n_taking--;
     if (result->outcome == WORLD_OK && pool->good_ms != 0) {
         member->has = POOL_OURS;
@@ -293,7 +293,7 @@ static bool is_to_be_taken(const struct pool_member *member, int64_t now)
 
 static void take_more(struct pool *pool)
 {
-    int64_t now = now_ms(pool);
+    int64_t now = pool_now_ms(pool);
     bool later = false;
     int i;
 
@@ -334,7 +334,8 @@ static void due(void *arg, uint64_t request, const struct world_result *result)
 
 static void renew_later(struct pool *pool)
 {
-    pool->pause = pool_sleep(pool, pool->sent_ms + pool->setup.renew_ms - now_ms(pool), due, pool);
+    pool->pause =
+        pool_sleep(pool, pool->sent_ms + pool->setup.renew_ms - pool_now_ms(pool), due, pool);
 }
 
 static void left(void *arg, uint64_t request, const struct world_result *result)
@@ -372,7 +373,7 @@ static void not_proven(struct pool *pool, const char *why)
     snprintf(
         text, sizeof text, "%d group(s) not watched here any more, for others to take: %s",
         pool->n_here, why);
-    say(pool, pool->n_here > 0 ? WORLD_ALERT : WORLD_WARNING, NULL, text);
+    pool_say(pool, pool->n_here > 0 ? WORLD_ALERT : WORLD_WARNING, NULL, text);
     lose_all(pool, why);
 }
 
@@ -396,13 +397,13 @@ static void renewed_in_time(struct pool *pool, const char *names)
     pool->silent = false;
     pool_stop(pool, &pool->end);
     pool->end =
-        pool_sleep(pool, stop_at_ms(pool, pool->good_ms) - now_ms(pool), on_lease_end, pool);
+        pool_sleep(pool, stop_at_ms(pool, pool->good_ms) - pool_now_ms(pool), on_lease_end, pool);
     read_names(pool, names);
     if (before != pool->n_names) {
         snprintf(
             text, sizeof text, "%d controller(s) share %d group(s)", pool->n_names,
             pool->setup.n_groups);
-        say(pool, WORLD_INFO, NULL, text);
+        pool_say(pool, WORLD_INFO, NULL, text);
     }
     give_what_is_others(pool);
     take_more(pool);
@@ -416,7 +417,7 @@ static void not_renewed(struct pool *pool, const char *why)
     if (!pool->silent) {
         pool->silent = true;
         snprintf(text, sizeof text, "the lease is not renewed: %s", pool->why);
-        say(pool, WORLD_WARNING, NULL, text);
+        pool_say(pool, WORLD_WARNING, NULL, text);
     }
 }
 
@@ -424,7 +425,7 @@ static void renewed(void *arg, uint64_t request, const struct world_result *resu
 {
     struct pool *pool = arg;
     /* The machine may have stood still since it was sent. */
-    bool in_time = now_ms(pool) < stop_at_ms(pool, pool->sent_ms);
+    bool in_time = pool_now_ms(pool) < stop_at_ms(pool, pool->sent_ms);
 
     (void)request;
     pool->renewal = 0;
@@ -441,7 +442,7 @@ static void renewed(void *arg, uint64_t request, const struct world_result *resu
 
 static void renew(struct pool *pool)
 {
-    pool->sent_ms = now_ms(pool);
+    pool->sent_ms = pool_now_ms(pool);
     pool->renewal =
         pool_ask(pool, WORLD_POOL_RENEW, NULL, pool->groups, pool->setup.renew_ms, renewed, pool);
 }
@@ -495,7 +496,7 @@ void pool_free(struct pool *pool)
     memory_free(pool);
 }
 
-static void on_ended(void *arg, uint64_t request, const struct world_result *result)
+static void on_pool_ended(void *arg, uint64_t request, const struct world_result *result)
 {
     struct pool *pool = arg;
 
@@ -515,18 +516,18 @@ static bool all_is_kept(const struct pool *pool)
     return i == pool->setup.n_groups;
 }
 
-static void end(void *arg, uint64_t request, const struct world_result *result)
+static void on_pool_pause_over(void *arg, uint64_t request, const struct world_result *result)
 {
     struct pool *pool = arg;
 
     (void)request;
     (void)result;
     pool->pause = 0;
-    if (!all_is_kept(pool) && now_ms(pool) < pool->end_at_ms) {
-        pool->pause = pool_sleep(pool, END_LOOK_MS, end, pool);
+    if (!all_is_kept(pool) && pool_now_ms(pool) < pool->end_at_ms) {
+        pool->pause = pool_sleep(pool, END_LOOK_MS, on_pool_pause_over, pool);
         return;
     }
-    pool->renewal = pool_ask(pool, WORLD_POOL_END, NULL, NULL, END_TIMEOUT_MS, on_ended, pool);
+    pool->renewal = pool_ask(pool, WORLD_POOL_END, NULL, NULL, END_TIMEOUT_MS, on_pool_ended, pool);
 }
 
 void pool_end(struct pool *pool, void (*done)(void *arg), void *arg)
@@ -541,11 +542,11 @@ void pool_end(struct pool *pool, void (*done)(void *arg), void *arg)
     for (i = 0; i < pool->setup.n_groups; i++) {
         if (pool->member[i].has == POOL_OURS) {
             busy = busy || pool->setup.busy(pool->setup.arg, i);
-            let_go(&pool->member[i], POOL_GIVING, "this controller ends");
+            pool_let_go(&pool->member[i], POOL_GIVING, "this controller ends");
         }
     }
-    pool->end_at_ms = now_ms(pool) + END_KEPT_MS;
-    pool->pause = pool_sleep(pool, busy ? pool->setup.stop_ms : 0, end, pool);
+    pool->end_at_ms = pool_now_ms(pool) + END_KEPT_MS;
+    pool->pause = pool_sleep(pool, busy ? pool->setup.stop_ms : 0, on_pool_pause_over, pool);
 }
 
 /* ---- Questions ----------------------------------------------------------------------------- */

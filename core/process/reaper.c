@@ -84,7 +84,7 @@ static bool kill_children(void)
     return true;
 }
 
-static int64_t now_ms(void)
+static int64_t reaper_now_ms(void)
 {
     struct timespec now;
 
@@ -97,10 +97,10 @@ static int64_t now_ms(void)
 static bool sweep(const sigset_t *wanted)
 {
     const struct timespec breath = {0, REAPER_BREATHE_NS};
-    int64_t until_ms = now_ms() + REAPER_SWEEP_MS;
+    int64_t until_ms = reaper_now_ms() + REAPER_SWEEP_MS;
     pid_t pid;
 
-    while (now_ms() < until_ms && kill_children()) {
+    while (reaper_now_ms() < until_ms && kill_children()) {
         while ((pid = waitpid(-1, NULL, WNOHANG)) > 0) {
         }
         if (pid < 0) {
@@ -148,7 +148,7 @@ static bool wait_for(pid_t program, const sigset_t *wanted, int *status)
     return false;
 }
 
-static void keep(
+static void reap_children(
     pid_t parent, const char *const *argv, const char *const *env, const struct spawn_pipes *pipes,
     const struct program *program)
 {
@@ -201,7 +201,7 @@ int reaper_start(
     *pid = fork();
     failed = *pid < 0 ? errno : 0;
     if (*pid == 0) {
-        keep(parent, argv, env, pipes, program);
+        reap_children(parent, argv, env, pipes, program);
         _exit(126);
     }
     pthread_sigmask(SIG_SETMASK, &before, NULL);

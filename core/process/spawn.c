@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 /* One of ours, where it is set. */
-static int keep(const char **env, int n, const char *name, char *text, size_t size)
+static int keep_variable(const char **env, int n, const char *name, char *text, size_t size)
 {
     const char *value = getenv(name);
 
@@ -37,10 +37,10 @@ const char *const *spawn_environment(void)
     value = getenv("HOME");
     snprintf(home, sizeof home, "HOME=%s", value != NULL ? value : "/");
     env[n++] = home;
-    n = keep(env, n, "TZ", zone, sizeof zone);
+    n = keep_variable(env, n, "TZ", zone, sizeof zone);
     /* Hooks have passwords too, see systemd.exec(5). */
-    n = keep(env, n, "CREDENTIALS_DIRECTORY", credentials, sizeof credentials);
-    n = keep(
+    n = keep_variable(env, n, "CREDENTIALS_DIRECTORY", credentials, sizeof credentials);
+    n = keep_variable(
         env, n, "BATON_RECORD", record, sizeof record); /* of a set-up: see shared_folder.lua */
     env[n] = NULL;
     return env;

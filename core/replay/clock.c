@@ -22,7 +22,7 @@ static int by_time(const struct clock_due *a, const struct clock_due *b)
     return a->at_ms > b->at_ms ? 1 : -1; /* one that is due with another comes after it */
 }
 
-static void add(struct clock *clock, struct clock_due *due, int64_t at_ms)
+static void replay_world_add(struct clock *clock, struct clock_due *due, int64_t at_ms)
 {
     due->at_ms = at_ms;
     due->id = ++clock->last_id;
@@ -39,14 +39,14 @@ static void take_out(struct clock *clock, struct clock_due *due)
     }
 }
 
-static uint64_t start(
+static uint64_t replay_world_start(
     struct world *world, const struct world_request *request, world_done_fn *done, void *arg)
 {
     struct clock *clock = clock_of(world);
     bool sleep = request->kind == WORLD_SLEEP;
     struct clock_due *due = memory_zeroed(1, sizeof *due);
 
-    add(clock, due, clock->now_ms + (sleep ? request->timeout_ms : ANSWER_MS));
+    replay_world_add(clock, due, clock->now_ms + (sleep ? request->timeout_ms : ANSWER_MS));
     due->done = done;
     due->arg = arg;
     due->slept = sleep;
@@ -59,7 +59,7 @@ static uint64_t start(
     return due->id;
 }
 
-static void cancel(struct world *world, uint64_t request)
+static void replay_world_cancel(struct world *world, uint64_t request)
 {
     struct clock *clock = clock_of(world);
     struct clock_due *due;
@@ -70,7 +70,7 @@ static void cancel(struct world *world, uint64_t request)
     }
 }
 
-static void record(
+static void replay_world_record(
     struct world *world, const char *group, const struct group *names,
     const struct group_record *records, int count, world_recorded_fn *done, void *arg)
 {
@@ -80,18 +80,18 @@ static void record(
     (void)group;
     (void)names;
     assert(due->recorded == NULL);
-    add(clock, due, clock->now_ms);
+    replay_world_add(clock, due, clock->now_ms);
     due->recorded = done;
     due->arg = arg;
     due->seq = count > 0 ? records[count - 1].seq : 0;
 }
 
-static int64_t now_ms(struct world *world)
+static int64_t replay_world_now_ms(struct world *world)
 {
     return clock_of(world)->now_ms;
 }
 
-static uint64_t random_number(struct world *world)
+static uint64_t replay_world_random_number(struct world *world)
 {
     struct clock *clock = clock_of(world);
 
@@ -99,7 +99,7 @@ static uint64_t random_number(struct world *world)
     return clock->random;
 }
 
-static void observe(
+static void replay_world_observe(
     struct world *world, const char *group, const char *node, const char *probe,
     enum group_outcome outcome, int64_t latency_us, const char *detail)
 {
@@ -112,7 +112,7 @@ static void observe(
     (void)detail;
 }
 
-static void log_line(struct world *world, const struct world_log *line)
+static void replay_world_log_line(struct world *world, const struct world_log *line)
 {
     (void)world;
     (void)line;
@@ -121,14 +121,14 @@ static void log_line(struct world *world, const struct world_log *line)
 void clock_begin(struct clock *clock)
 {
     static const struct world_ops ops = {
-        .now_ms = now_ms,
-        .wall_ms = now_ms,
-        .random = random_number,
-        .start = start,
-        .cancel = cancel,
-        .record = record,
-        .observe = observe,
-        .log = log_line,
+        .now_ms = replay_world_now_ms,
+        .wall_ms = replay_world_now_ms,
+        .random = replay_world_random_number,
+        .start = replay_world_start,
+        .cancel = replay_world_cancel,
+        .record = replay_world_record,
+        .observe = replay_world_observe,
+        .log = replay_world_log_line,
     };
 
     clock->world.ops = &ops;

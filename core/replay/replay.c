@@ -50,7 +50,7 @@ static void on_news(
 
 /* ---- A controller, and another one after a gap ------------------------------------------ */
 
-static void remember(const struct replay *r, struct group_memory *memory)
+static void replay_remember(const struct replay *r, struct group_memory *memory)
 {
     const struct group *group = controller_group(r->controller);
 
@@ -74,7 +74,7 @@ static void take_rhythm(struct replay *r)
     }
 }
 
-static enum baton_err begin(struct replay *r, struct baton_error *error)
+static enum baton_err replay_begin(struct replay *r, struct baton_error *error)
 {
     struct controller_setup setup = {
         .name = r->setup.group,
@@ -90,7 +90,7 @@ static enum baton_err begin(struct replay *r, struct baton_error *error)
 
     memcpy(setup.node, r->setup.node, sizeof setup.node);
     if (r->controller != NULL) {
-        remember(r, &setup.memory);
+        replay_remember(r, &setup.memory);
         controller_free(r->controller);
         r->controller = NULL;
         clock_clear(&r->clock);
@@ -119,7 +119,7 @@ enum baton_err replay_new(
     *out = NULL;
     r->setup = *setup;
     clock_begin(&r->clock);
-    err = begin(r, error);
+    err = replay_begin(r, error);
     if (err != BATON_OK) {
         replay_free(r);
         return err;
@@ -203,7 +203,7 @@ static enum baton_err begin_at(struct replay *r, int64_t wall_ms, struct baton_e
 
     r->clock.now_ms = wall_ms;
     r->seen_ms = wall_ms;
-    err = begin(r, error);
+    err = replay_begin(r, error);
     if (err == BATON_OK && r->then.paused[0] != '\0') {
         command(r, GROUP_CMD_PAUSE, GROUP_NOBODY, r->then.paused);
     }
@@ -233,7 +233,7 @@ static enum baton_err come_to(struct replay *r, int64_t wall_ms, struct baton_er
     r->clock.now_ms = wall_ms;
     r->seen_ms = wall_ms;
     r->sum.gaps += counts(r);
-    err = begin(r, error);
+    err = replay_begin(r, error);
     return err;
 }
 

@@ -19,7 +19,7 @@ static bool goes_on(const struct drive *drive, uint32_t c)
     return c >= 0x20 && (c >= 0x80 || strchr("\"<>|?*:;,", (int)c) == NULL);
 }
 
-static void add(struct drive *drive, uint32_t c)
+static void drive_add(struct drive *drive, uint32_t c)
 {
     static const struct charset utf8 = {.kind = CHARSET_UTF8};
     uint8_t bytes[4];
@@ -44,7 +44,7 @@ void drive_char(struct rewrite *rewrite, uint32_t before, uint32_t c)
     }
     if (drive->n > 0 || (drive->linux_paths ? c == '/' && before == 0
                                             : is_letter(c) && prefix_may_begin(before, c))) {
-        add(drive, c);
+        drive_add(drive, c);
     }
 }
 

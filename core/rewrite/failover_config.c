@@ -116,7 +116,7 @@ static bool nowhere(void *arg, const char *bytes, size_t len)
 }
 
 /* scan->rewrite is the caller's to free, also where it fails. */
-static enum baton_err find(struct scan *scan, struct baton_error *error)
+static enum baton_err failover_file_find(struct scan *scan, struct baton_error *error)
 {
     struct xml_watch watch = {on_open, on_close, on_other, scan};
     struct rewrite_count count;
@@ -240,7 +240,7 @@ enum baton_err failover_config_read(
     *out = (struct failover_settings){.is_enabled = -1};
     scan->text = text;
     scan->len = len;
-    err = find(scan, error);
+    err = failover_file_find(scan, error);
     if (err == BATON_OK) {
         err = read_settings(scan, out, error);
     }
@@ -266,7 +266,7 @@ struct growing {
     size_t len, size;
 };
 
-static void grow(struct growing *all, const char *bytes, size_t len)
+static void failover_file_grow(struct growing *all, const char *bytes, size_t len)
 {
     if (all->len + len + 1 > all->size) {
         all->size = 2 * (all->len + len + 1);
@@ -277,7 +277,7 @@ static void grow(struct growing *all, const char *bytes, size_t len)
 }
 
 /* Text of ASCII, or a value, in the file's encoding. False: that has no such character. */
-static bool put(struct scan *scan, struct growing *all, const char *text, bool value)
+static bool failover_file_put(struct scan *scan, struct growing *all, const char *text, bool value)
 {
     uint8_t bytes[4];
 
@@ -287,21 +287,21 @@ static bool put(struct scan *scan, struct growing *all, const char *text, bool v
         int len;
 
         if (word != NULL) {
-            put(scan, all, word, false);
+            failover_file_put(scan, all, word, false);
             continue;
         }
         len = charset_encode(&scan->rewrite->charset, c, bytes);
         if (len == 0) {
             return false;
         }
-        grow(all, (const char *)bytes, (size_t)len);
+        failover_file_grow(all, (const char *)bytes, (size_t)len);
     }
     return true;
 }
 
-static void copy(struct scan *scan, struct growing *all, int64_t *from, int64_t to)
+static void failover_file_copy(struct scan *scan, struct growing *all, int64_t *from, int64_t to)
 {
-    grow(all, scan->text + *from, (size_t)(to - *from));
+    failover_file_grow(all, scan->text + *from, (size_t)(to - *from));
     *from = to;
 }
 
@@ -323,14 +323,16 @@ static bool replace(
         return true;
     }
     if (place->slash < 0) {
-        copy(scan, all, from, place->content);
+        failover_file_copy(scan, all, from, place->content);
         *from = place->end;
-        return put(scan, all, to, true);
+        return failover_file_put(scan, all, to, true);
     }
-    copy(scan, all, from, place->slash);
+    failover_file_copy(scan, all, from, place->slash);
     *from = place->content;
-    return put(scan, all, ">", false) && put(scan, all, to, true) && put(scan, all, "</", false) &&
-           put(scan, all, place->name, false) && put(scan, all, ">", false);
+    return failover_file_put(scan, all, ">", false) && failover_file_put(scan, all, to, true) &&
+           failover_file_put(scan, all, "</", false) &&
+           failover_file_put(scan, all, place->name, false) &&
+           failover_file_put(scan, all, ">", false);
 }
 
 /* Line ends of the file: those of its first line. */
@@ -364,8 +366,9 @@ static bool add_missing(
     if (!any) {
         return true;
     }
-    copy(scan, all, from, empty ? scan->root_slash : scan->root_end);
-    ok = !empty || (put(scan, all, ">", false) && put(scan, all, end, false));
+    failover_file_copy(scan, all, from, empty ? scan->root_slash : scan->root_end);
+    ok = !empty ||
+         (failover_file_put(scan, all, ">", false) && failover_file_put(scan, all, end, false));
     for (i = 0; i < SETTINGS && ok; i++) {
         if (wanted[i] == NULL || scan->place[i].there) {
             continue;
@@ -373,14 +376,17 @@ static bool add_missing(
         snprintf(
             tag, sizeof tag, "%.*s%s", colon != NULL ? (int)(colon + 1 - scan->root) : 0,
             scan->root, names[i]);
-        ok = put(scan, all, "  <", false) && put(scan, all, tag, false) &&
-             put(scan, all, ">", false) && put(scan, all, wanted[i], true) &&
-             put(scan, all, "</", false) && put(scan, all, tag, false) &&
-             put(scan, all, ">", false) && put(scan, all, end, false);
+        ok = failover_file_put(scan, all, "  <", false) &&
+             failover_file_put(scan, all, tag, false) && failover_file_put(scan, all, ">", false) &&
+             failover_file_put(scan, all, wanted[i], true) &&
+             failover_file_put(scan, all, "</", false) &&
+             failover_file_put(scan, all, tag, false) && failover_file_put(scan, all, ">", false) &&
+             failover_file_put(scan, all, end, false);
     }
     if (ok && empty) {
-        ok = put(scan, all, "</", false) && put(scan, all, scan->root, false) &&
-             put(scan, all, ">", false);
+        ok = failover_file_put(scan, all, "</", false) &&
+             failover_file_put(scan, all, scan->root, false) &&
+             failover_file_put(scan, all, ">", false);
         *from = scan->root_content;
     }
     return ok;
@@ -408,7 +414,7 @@ static bool edit(struct scan *scan, struct growing *all, const char *const wante
         }
     }
     ok = ok && add_missing(scan, all, &from, wanted);
-    copy(scan, all, &from, (int64_t)scan->len);
+    failover_file_copy(scan, all, &from, (int64_t)scan->len);
     return ok;
 }
 
@@ -455,7 +461,7 @@ enum baton_err failover_config_edit(
     scan->text = len > 0 ? text : new_file;
     scan->len = len > 0 ? len : sizeof new_file - 1;
     if (err == BATON_OK) {
-        err = find(scan, error);
+        err = failover_file_find(scan, error);
     }
     if (err == BATON_OK) {
         err = read_settings(scan, &now, error);

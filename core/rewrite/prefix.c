@@ -82,7 +82,7 @@ static bool put_slash(struct rewrite *rewrite, uint32_t slash)
     return rewrite_put(rewrite, slash == '/' ? "/" : "\\", rewrite->prefix.kind);
 }
 
-static bool let_go(struct rewrite *rewrite)
+static bool prefix_let_go(struct rewrite *rewrite)
 {
     struct prefix *prefix = &rewrite->prefix;
     const struct unit *unit = &prefix->queue[prefix->head++];
@@ -108,7 +108,7 @@ static bool replace(struct rewrite *rewrite)
     drive_end(rewrite);
     if (rule->to == NULL) {
         for (i = 0; ok && i < prefix->best_len; i++) {
-            ok = let_go(rewrite);
+            ok = prefix_let_go(rewrite);
         }
         drive_drop(rewrite);
         return ok;
@@ -198,7 +198,7 @@ static bool decide(struct rewrite *rewrite, bool ended)
                                 ? still_alive(rewrite, UINT32_MAX, 0, first->c)
                                 : 0;
             if (prefix->alive == 0) {
-                ok = let_go(rewrite);
+                ok = prefix_let_go(rewrite);
                 continue;
             }
             prefix->matching = true;
@@ -222,7 +222,7 @@ static bool decide(struct rewrite *rewrite, bool ended)
                 break;
             }
             prefix->matching = false;
-            ok = up == 0 ? replace(rewrite) : let_go(rewrite);
+            ok = up == 0 ? replace(rewrite) : prefix_let_go(rewrite);
         }
     }
     if (prefix->head == prefix->tail) {

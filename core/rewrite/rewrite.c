@@ -132,7 +132,7 @@ bool rewrite_put(struct rewrite *rewrite, const char *text, enum value_kind kind
 
 /* ---- In ---------------------------------------------------------------------------------- */
 
-static bool give(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t len)
+static bool rewrite_give(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t len)
 {
     return rewrite->format == REWRITE_XML ? xml_char(rewrite, c, raw, len)
                                           : json_char(rewrite, c, raw, len);
@@ -163,7 +163,7 @@ static bool use_carry(struct rewrite *rewrite, const uint8_t **at, const uint8_t
         }
         if (len > 0) {
             rewrite->n_carry = 0;
-            if (!give(rewrite, c, rewrite->carry, (size_t)len)) {
+            if (!rewrite_give(rewrite, c, rewrite->carry, (size_t)len)) {
                 return false;
             }
             rewrite->line += c == '\n'; /* the piece counts its own only */
@@ -203,7 +203,7 @@ static bool use_chars(struct rewrite *rewrite, const uint8_t *at, const uint8_t 
             memcpy(rewrite->carry, at, rewrite->n_carry);
             break;
         }
-        if (!give(rewrite, c, at, (size_t)len)) {
+        if (!rewrite_give(rewrite, c, at, (size_t)len)) {
             return false;
         }
         at += len;
@@ -230,7 +230,7 @@ static bool use(struct rewrite *rewrite, const uint8_t *bytes, size_t len)
 /* ---- The begin --------------------------------------------------------------------------- */
 
 /* `bytes` after the head that was kept. */
-static bool begin(struct rewrite *rewrite, const uint8_t **bytes, size_t *len, bool ended)
+static bool rewrite_begin(struct rewrite *rewrite, const uint8_t **bytes, size_t *len, bool ended)
 {
     size_t room = HEAD_MAX - rewrite->n_head, some = *len < room ? *len : room, mark;
     uint8_t head[HEAD_MAX];
@@ -263,7 +263,7 @@ enum baton_err rewrite_feed(
     }
     sha256_add(rewrite->sha_in, bytes, len);
     if (!rewrite->decided) {
-        ok = begin(rewrite, &at, &len, false);
+        ok = rewrite_begin(rewrite, &at, &len, false);
     }
     if (ok && len > 0) {
         ok = use(rewrite, at, len);
@@ -283,7 +283,7 @@ enum baton_err rewrite_end(
         return baton_fail(error, rewrite->failed, "it was given up before");
     }
     if (!rewrite->decided) {
-        ok = begin(rewrite, &nothing, &len, true);
+        ok = rewrite_begin(rewrite, &nothing, &len, true);
     }
     if (ok && rewrite->n_carry > 0) {
         ok = rewrite_fail(rewrite, "it ends in the middle of a character");

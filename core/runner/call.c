@@ -25,7 +25,7 @@ static size_t add_words(const char *const *words, size_t used, char *buffer, siz
     return used;
 }
 
-static uint16_t count(const char *const *words)
+static uint16_t count_words(const char *const *words)
 {
     uint16_t n = 0;
 
@@ -40,8 +40,9 @@ size_t runner_call_write(
 {
     static const char *const none[] = {NULL};
     const char *const *more = env != NULL ? env : none;
-    struct head head = {VERSION,         count(program->argv), count(more),
-                        program->reaped, program->sweep,       program->bound};
+    struct head head = {VERSION,           count_words(program->argv),
+                        count_words(more), program->reaped,
+                        program->sweep,    program->bound};
     size_t used = sizeof head;
 
     if (size < sizeof head || head.n_argv > SPAWN_WORDS_MAX || head.n_env > RUNNER_ENV_MAX) {

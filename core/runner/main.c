@@ -13,7 +13,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-static int fail(const char *what)
+static int runner_fail(const char *what)
 {
     fprintf(stderr, "baton-runner: %s\n", what);
     return EXIT_FAILURE;
@@ -26,15 +26,15 @@ int main(void)
     char why[160];
 
     if (geteuid() == 0) {
-        return fail(
+        return runner_fail(
             "it runs programs that are to have no rights, so start it as another user than root");
     }
     rights_settle();
     if (!filter_load(why, sizeof why)) {
-        fail(why);
+        runner_fail(why);
     }
     if (runner_serve(given >= 0 ? given : STDIN_FILENO, given >= 0, &error) != BATON_OK) {
-        return fail(error.text);
+        return runner_fail(error.text);
     }
     return EXIT_SUCCESS;
 }

@@ -48,7 +48,7 @@ static void program_free(struct running *program)
     free(program);
 }
 
-static void stop(struct running *program)
+static void runner_stop(struct running *program)
 {
     if (program->reaped) {
         reaper_stop(program->pid);
@@ -71,12 +71,12 @@ static void on_told(evutil_socket_t fd, short what, void *arg)
     if (got != 1) { /* nobody waits for it any more */
         event_del(program->told);
         if (program->reaped || program->bound) {
-            stop(program);
+            runner_stop(program);
         }
     } else if (word == RUNNER_TERM) {
         kill(-program->pid, SIGTERM);
     } else {
-        stop(program);
+        runner_stop(program);
     }
 }
 
@@ -89,7 +89,7 @@ static void tell_end(int link, int code, int signal)
     }
 }
 
-static void on_ended(evutil_socket_t number, short what, void *arg)
+static void on_runner_ended(evutil_socket_t number, short what, void *arg)
 {
     struct runner *runner = arg;
     struct running *program, *next;
@@ -135,7 +135,7 @@ static void make_env(const struct runner_call *call, const char **env, size_t si
 }
 
 /* `fd` as in enum runner_descriptor. All but the link are closed then. */
-static void start(struct runner *runner, const struct runner_call *call, const int *fd)
+static void start_program(struct runner *runner, const struct runner_call *call, const int *fd)
 {
     const char *env[RUNNER_ENV_MAX + 16];
     const struct program wanted = {
@@ -163,7 +163,7 @@ static void start(struct runner *runner, const struct runner_call *call, const i
         program->told =
             event_new(runner->base, program->link, EV_READ | EV_PERSIST, on_told, program);
         if (event_add(program->told, NULL) != 0) {
-            stop(program);
+            runner_stop(program);
         }
     }
     close_all(fd, RUNNER_LINK);
@@ -217,14 +217,14 @@ static void on_call(evutil_socket_t from, short what, void *arg)
     }
     n = got > 0 ? take_descriptors(&message, fd) : 0;
     if (n == RUNNER_DESCRIPTORS && runner_call_read(data, (size_t)got, &call)) {
-        start(caller->runner, &call, fd);
+        start_program(caller->runner, &call, fd);
         return;
     }
     close_all(fd, n);
     hang_up(caller); /* gone, or it speaks something else */
 }
 
-static bool answer(struct runner *runner, int fd)
+static bool runner_answer(struct runner *runner, int fd)
 {
     struct caller *caller = calloc(1, sizeof *caller);
 
@@ -244,20 +244,20 @@ static void on_door(evutil_socket_t fd, short what, void *arg)
 
     (void)what;
     if (caller >= 0) {
-        answer(arg, caller);
+        runner_answer(arg, caller);
     }
 }
 
 /* ---- The whole --------------------------------------------------------------------------- */
 
-static bool begin(struct runner *runner, int fd)
+static bool runner_begin(struct runner *runner, int fd)
 {
-    runner->ended = evsignal_new(runner->base, SIGCHLD, on_ended, runner);
+    runner->ended = evsignal_new(runner->base, SIGCHLD, on_runner_ended, runner);
     if (event_add(runner->ended, NULL) != 0) {
         return false;
     }
     if (!runner->listens) {
-        return answer(runner, fd);
+        return runner_answer(runner, fd);
     }
     runner->door = event_new(runner->base, fd, EV_READ | EV_PERSIST, on_door, runner);
     return event_add(runner->door, NULL) == 0;
@@ -273,7 +273,7 @@ enum baton_err runner_serve(int fd, bool listens, struct baton_error *error)
         return baton_fail(error, BATON_IO, "its loop can't begin: %s", strerror(errno));
     }
     signal(SIGPIPE, SIG_IGN);
-    if (!begin(&runner, fd)) {
+    if (!runner_begin(&runner, fd)) {
         err = baton_fail(error, BATON_IO, "its loop can't watch for calls: %s", strerror(errno));
     } else {
         event_base_dispatch(runner.base);
@@ -282,7 +282,7 @@ enum baton_err runner_serve(int fd, bool listens, struct baton_error *error)
     DL_FOREACH_SAFE(runner.programs, program, next)
     {
         if (program->reaped) {
-            stop(program);
+            runner_stop(program);
         }
         program_free(program);
     }

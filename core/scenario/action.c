@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-static struct words_action *make(lua_State *L, enum scenario_action_kind kind)
+static struct words_action *make_action(lua_State *L, enum scenario_action_kind kind)
 {
     struct words_action *made = words_make(L, ITEM_ACTION, sizeof *made, 0);
 
@@ -216,7 +216,7 @@ static int fault(lua_State *L)
         read_number(L, 1, row, &read);
         break;
     }
-    make(L, SCENARIO_FAULT)->action.fault = read;
+    make_action(L, SCENARIO_FAULT)->action.fault = read;
     return 1;
 }
 
@@ -260,7 +260,7 @@ static int kill_daemon(lua_State *L)
         }
         action.keep_records = strcmp(records, "kept") == 0;
     }
-    made = make(L, SCENARIO_KILL);
+    made = make_action(L, SCENARIO_KILL);
     made->action.at = action.at;
     made->action.restart_ms = action.restart_ms;
     made->action.keep_records = action.keep_records;
@@ -273,7 +273,7 @@ static int start_daemon(lua_State *L)
     int at;
 
     whose(L, "start_daemon", 0, &at);
-    make(L, SCENARIO_START)->action.at = at;
+    make_action(L, SCENARIO_START)->action.at = at;
     return 1;
 }
 
@@ -282,7 +282,7 @@ static int start_daemon(lua_State *L)
 
 static int command(lua_State *L, enum group_command which, int node, int options)
 {
-    struct words_action *made = make(L, SCENARIO_COMMAND);
+    struct words_action *made = make_action(L, SCENARIO_COMMAND);
 
     made->action.command = which;
     made->action.node = node;
@@ -394,7 +394,7 @@ static int alert(lua_State *L, const char *word, bool down)
     struct words_action *made;
 
     words_count(L, word, 0, options);
-    made = make(L, SCENARIO_ALERT);
+    made = make_action(L, SCENARIO_ALERT);
     made->action.down = down;
     made->action.since_ms = -1;
     if (options == 2) {

@@ -66,7 +66,7 @@ static void forget(struct run *run, int i)
     run->asking->asked[i] = run->asking->asked[--run->asking->n_asked];
 }
 
-static char *copy(const char *text)
+static char *copy_question_text(const char *text)
 {
     size_t size = strlen(text) + 1;
 
@@ -103,7 +103,7 @@ void ask_begins(struct run *run, const struct sim_told *told)
         : run->speaker != GROUP_NOBODY                          ? run_node_name(run, run->speaker)
                                                                 : "controller",
         line);
-    slot->text = copy(text);
+    slot->text = copy_question_text(text);
     if (slot->kind == RUN_QUESTION) {
         slot->question = command_hash(asked, told->node);
         if (world_asks(asked) != NULL) {

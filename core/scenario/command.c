@@ -20,7 +20,7 @@ struct line {
     bool raw;    /* the script is PowerShell, shown within braces */
 };
 
-static void put(struct line *line, const char *text, size_t len)
+static void command_put(struct line *line, const char *text, size_t len)
 {
     size_t room = line->size - 1 - line->used;
 
@@ -70,18 +70,18 @@ static size_t put_space(struct line *line, const char *script)
     size_t len = strspn(script, " \t\n");
 
     if (line->script && memchr(script, '\n', len) != NULL && !is_open(line)) {
-        put(line, ";", 1);
+        command_put(line, ";", 1);
     }
-    put(line, " ", 1);
+    command_put(line, " ", 1);
     return len;
 }
 
 /* In single quotes or braces, a script in one line, its end cut off where it is long. */
-static void put_quoted(struct line *line, const char *word)
+static void command_put_quoted(struct line *line, const char *word)
 {
     size_t shown = 0;
 
-    put(line, line->raw ? "{ " : "'", line->raw ? 2 : 1);
+    command_put(line, line->raw ? "{ " : "'", line->raw ? 2 : 1);
     for (word += strspn(word, " \t\n"); *word != '\0';) {
         if (strchr(" \t\n", *word) != NULL) {
             if (word[strspn(word, " \t\n")] == '\0') {
@@ -90,29 +90,29 @@ static void put_quoted(struct line *line, const char *word)
             word += put_space(line, word);
         }
         if (shown >= line->word_max && !goes_on(*word)) {
-            put(line, "…", strlen("…"));
+            command_put(line, "…", strlen("…"));
             break;
         }
         shown += !goes_on(*word);
         if (*word == '\'' && !line->raw) {
-            put(line, "'\\''", 4);
+            command_put(line, "'\\''", 4);
         } else {
-            put(line, word, 1);
+            command_put(line, word, 1);
         }
         word++;
     }
-    put(line, line->raw ? " }" : "'", line->raw ? 2 : 1);
+    command_put(line, line->raw ? " }" : "'", line->raw ? 2 : 1);
 }
 
 static void put_word(struct line *line, const char *word)
 {
     if (line->used > 0) {
-        put(line, " ", 1);
+        command_put(line, " ", 1);
     }
     if (is_plain(word) && (strlen(word) <= CHANGES_MAX || strlen(word) <= line->word_max)) {
-        put(line, word, strlen(word));
+        command_put(line, word, strlen(word));
     } else {
-        put_quoted(line, word);
+        command_put_quoted(line, word);
     }
     line->script = strcmp(word, "-c") == 0;
 }
@@ -148,8 +148,8 @@ static void put_encoded(struct line *line, const char *encoded)
         *end = '\0';
     }
     line->script = line->raw = true;
-    put(line, " ", 1);
-    put_quoted(line, from);
+    command_put(line, " ", 1);
+    command_put_quoted(line, from);
     line->script = line->raw = false;
     memory_free(script);
 }

@@ -46,7 +46,7 @@ static int to_string(lua_State *L)
 }
 
 /* [-0, +1] A copy of the library on the top with these names only, instead of it. */
-static void keep(lua_State *L, const char *const *names)
+static void environment_keep(lua_State *L, const char *const *names)
 {
     int i;
 
@@ -78,15 +78,15 @@ static void open_libraries(lua_State *L, int environment)
     lua_pushcfunction(L, to_string);
     lua_setfield(L, environment, "tostring");
     luaL_requiref(L, LUA_MATHLIBNAME, luaopen_math, 0);
-    keep(L, math);
+    environment_keep(L, math);
     lua_setfield(L, environment, "math");
     luaL_requiref(L, LUA_TABLIBNAME, luaopen_table, 0);
-    keep(L, table);
+    environment_keep(L, table);
     lua_setfield(L, environment, "table");
     luaL_requiref(L, LUA_STRLIBNAME, luaopen_string, 0);
     lua_getfield(L, -1, "format");
     lua_insert(L, -2);
-    keep(L, string);
+    environment_keep(L, string);
     lua_insert(L, -2);
     lua_pushcclosure(L, format, 1);
     lua_setfield(L, -2, "format");

@@ -31,7 +31,7 @@ static struct scenario_expect blank(enum scenario_expect_kind kind)
     };
 }
 
-static int make(lua_State *L, const struct scenario_expect *expect)
+static int make_expectation(lua_State *L, const struct scenario_expect *expect)
 {
     struct words_expect *made = words_make(L, ITEM_EXPECT, sizeof *made, 0);
 
@@ -94,7 +94,7 @@ static int state(lua_State *L)
     expect.state = (enum fsm_state)lua_tointeger(L, lua_upvalueindex(1));
     span(L, "this expectation", &expect);
     expect.node = words_node(L, 1, "this expectation");
-    return make(L, &expect);
+    return make_expectation(L, &expect);
 }
 
 static int node_or_nobody(lua_State *L, const char *word)
@@ -111,7 +111,7 @@ static int holder(lua_State *L)
 
     span(L, "expect.holder", &expect);
     expect.node = node_or_nobody(L, "expect.holder");
-    return make(L, &expect);
+    return make_expectation(L, &expect);
 }
 
 static int serves(lua_State *L)
@@ -120,7 +120,7 @@ static int serves(lua_State *L)
 
     span(L, "expect.serves", &expect);
     expect.node = node_or_nobody(L, "expect.serves");
-    return make(L, &expect);
+    return make_expectation(L, &expect);
 }
 
 static int hold(lua_State *L)
@@ -136,11 +136,11 @@ static int hold(lua_State *L)
     for (i = GROUP_HOLD_NONE; i <= GROUP_HOLD_EPOCH; i++) {
         if (strcmp(name, group_hold_name((enum group_hold)i)) == 0) {
             expect.hold = i;
-            return make(L, &expect);
+            return make_expectation(L, &expect);
         }
     }
     if (strcmp(name, "any") == 0) {
-        return make(L, &expect);
+        return make_expectation(L, &expect);
     }
     luaL_buffinit(L, &there_are);
     for (i = GROUP_HOLD_NONE; i <= GROUP_HOLD_EPOCH; i++) {
@@ -165,7 +165,7 @@ static int outage(lua_State *L)
         return luaL_error(L, "expect.outage { at_most = SECONDS } says how long at most");
     }
     read_span(L, 1, &expect);
-    return make(L, &expect);
+    return make_expectation(L, &expect);
 }
 
 static int count_of(lua_State *L, const char *key)
@@ -200,7 +200,7 @@ static int moves(lua_State *L)
     if (expect.least < 0 && expect.most < 0) {
         return luaL_error(L, "expect.moves { exactly = N } says how many");
     }
-    return make(L, &expect);
+    return make_expectation(L, &expect);
 }
 
 static int never(lua_State *L)
@@ -216,7 +216,7 @@ static int never(lua_State *L)
         if (strcmp(name, scenario_never[i]) == 0) {
             expect.never = (enum scenario_never)i;
             snprintf(expect.text, sizeof expect.text, "%s", name);
-            return make(L, &expect);
+            return make_expectation(L, &expect);
         }
     }
     luaL_buffinit(L, &there_are);
@@ -236,7 +236,7 @@ static int text(lua_State *L, const char *word, enum scenario_expect_kind kind)
     snprintf(
         expect.text, sizeof expect.text, "%s",
         words_text(L, 1, word, "the text", sizeof expect.text));
-    return make(L, &expect);
+    return make_expectation(L, &expect);
 }
 
 /* expect.said { "one", "two"[, …] }: kept one on a line. */
@@ -265,7 +265,7 @@ static int said_in_order(lua_State *L)
     if (n == 0) {
         return luaL_error(L, "expect.said { \"one\", \"two\" } says what in which order");
     }
-    return make(L, &expect);
+    return make_expectation(L, &expect);
 }
 
 static int said(lua_State *L)

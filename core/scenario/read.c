@@ -57,7 +57,7 @@ static void *allocate(void *arg, void *block, size_t old_size, size_t new_size)
     return memory_resize(block, new_size);
 }
 
-static void count(lua_State *L, lua_Debug *ar)
+static void count_story_instructions(lua_State *L, lua_Debug *ar)
 {
     struct reading *reading = words_reading(L);
 
@@ -101,7 +101,7 @@ static int last_line(const char *text, size_t len)
 }
 
 /* What Lua has to say, with the file's own name in front. */
-static enum baton_err failed(
+static enum baton_err reading_failed(
     struct reading *reading, int status, int end_line, struct baton_error *error)
 {
     const char *text = lua_tostring(reading->L, -1);
@@ -346,7 +346,7 @@ static int read_it(lua_State *L)
     lua_rawsetp(L, LUA_REGISTRYINDEX, &item_key);
     environment_open(L);
     lua_setupvalue(L, -2, 1); /* _ENV */
-    lua_sethook(L, count, LUA_MASKCOUNT, HOOK_STEP);
+    lua_sethook(L, count_story_instructions, LUA_MASKCOUNT, HOOK_STEP);
     lua_call(L, 0, 1);
     lua_sethook(L, NULL, 0, 0);
     item = words_item(L, -1);
@@ -381,7 +381,7 @@ enum baton_err scenario_read(
     lua_pushlightuserdata(reading.L, &source);
     status = lua_pcall(reading.L, 1, 0, 0);
     if (status != LUA_OK) {
-        err = failed(&reading, status, last_line(code, len), error);
+        err = reading_failed(&reading, status, last_line(code, len), error);
     }
     lua_close(reading.L);
     if (err != BATON_OK) {

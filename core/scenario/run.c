@@ -114,7 +114,7 @@ void run_look(struct run *run)
 
 /* ---- Life ------------------------------------------------------------------------------------ */
 
-static enum baton_err prepare(struct run *run, struct baton_error *error)
+static enum baton_err run_prepare(struct run *run, struct baton_error *error)
 {
     const struct scenario *scenario = run->scenario;
     int i;
@@ -141,7 +141,7 @@ static enum baton_err prepare(struct run *run, struct baton_error *error)
     return build_world(run, error);
 }
 
-static enum baton_err begin(struct run *run, struct baton_error *error)
+static enum baton_err run_begin(struct run *run, struct baton_error *error)
 {
     enum baton_err err = BATON_OK;
     int i;
@@ -163,9 +163,9 @@ enum baton_err run_new(const struct run_setup *setup, struct run **out, struct b
     *out = NULL;
     run->setup = *setup;
     run->scenario = setup->scenario;
-    err = prepare(run, error);
+    err = run_prepare(run, error);
     if (err == BATON_OK) {
-        err = begin(run, error);
+        err = run_begin(run, error);
     }
     if (err != BATON_OK) {
         run_free(run);

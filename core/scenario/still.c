@@ -36,7 +36,7 @@ static bool is_new(struct still *still, uint64_t reason)
     return true;
 }
 
-static void tell(
+static void stall_tell(
     struct run *run, const struct run_instance *instance, const struct controller_why *why)
 {
     struct run_entry entry = {
@@ -60,7 +60,7 @@ static void tell_reasons(struct run *run, const struct run_instance *instance)
 
     for (i = 0; i < n && i < WHY_MAX; i++) {
         if (why[i].to == FSM_FAILING_OVER) {
-            tell(run, instance, &why[i]);
+            stall_tell(run, instance, &why[i]);
         }
     }
 }

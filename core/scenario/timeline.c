@@ -32,7 +32,7 @@ void timeline_free(struct timeline *timeline)
 }
 
 /* A copy that lives as long as the timeline. */
-static const char *keep(struct timeline *timeline, const char *text)
+static const char *timeline_keep(struct timeline *timeline, const char *text)
 {
     size_t len = strlen(text) + 1;
     struct timeline_chunk *chunk = timeline->chunk;
@@ -57,7 +57,7 @@ static const char *keep(struct timeline *timeline, const char *text)
 }
 
 /* Room for one more in an array that doubles. */
-static void *grow(void *array, int count, int *size, size_t each)
+static void *timeline_grow(void *array, int count, int *size, size_t each)
 {
     if (count < *size) {
         return array;
@@ -74,17 +74,17 @@ int timeline_add(struct timeline *timeline, const struct run_entry *entry)
         return -1;
     }
     timeline->entry =
-        grow(timeline->entry, timeline->n_entries, &timeline->size_entries, sizeof made);
-    made.text = keep(timeline, entry->text);
-    made.name = keep(timeline, entry->name);
-    made.command = keep(timeline, entry->command);
+        timeline_grow(timeline->entry, timeline->n_entries, &timeline->size_entries, sizeof made);
+    made.text = timeline_keep(timeline, entry->text);
+    made.name = timeline_keep(timeline, entry->name);
+    made.command = timeline_keep(timeline, entry->command);
     timeline->entry[timeline->n_entries] = made;
     return timeline->n_entries++;
 }
 
 void timeline_retell(struct timeline *timeline, int entry, const char *text)
 {
-    timeline->entry[entry].text = keep(timeline, text);
+    timeline->entry[entry].text = timeline_keep(timeline, text);
 }
 
 /* A lane goes on with another colour. A span that had no length is forgotten. */
@@ -105,7 +105,8 @@ static void begin_span(struct timeline *timeline, const struct run_span *span)
             return;
         }
     }
-    timeline->span = grow(timeline->span, timeline->n_spans, &timeline->size_spans, sizeof *span);
+    timeline->span =
+        timeline_grow(timeline->span, timeline->n_spans, &timeline->size_spans, sizeof *span);
     timeline->span[timeline->n_spans] = *span;
     *open = timeline->n_spans++;
 }

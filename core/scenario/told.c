@@ -11,7 +11,7 @@
 
 /* ---- Lines -------------------------------------------------------------------------------- */
 
-static int add_line(struct run *run, const struct run_entry *entry, const char *text)
+static int add_trace_line(struct run *run, const struct run_entry *entry, const char *text)
 {
     struct run_entry made = *entry;
 
@@ -35,7 +35,7 @@ int told_line(struct run *run, const struct run_entry *entry, const char *format
     va_start(args, format);
     vsnprintf(text, sizeof text, format, args);
     va_end(args);
-    return add_line(run, entry, text);
+    return add_trace_line(run, entry, text);
 }
 
 void told_more(struct run *run, int line, enum group_outcome outcome, const char *format, ...)

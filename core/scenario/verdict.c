@@ -20,10 +20,10 @@ static const char *const never_words[SCENARIO_NEVERS] = {
     [SCENARIO_NEVER_COMMAND] = "no command that changes anything",
 };
 
-static void say(char *text, const char *format, ...) __attribute__((format(printf, 2, 3)));
+static void verdict_say(char *text, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 /* After what is there already. */
-static void say(char *text, const char *format, ...)
+static void verdict_say(char *text, const char *format, ...)
 {
     size_t used = strlen(text);
     va_list args;
@@ -40,18 +40,20 @@ static void say_span(char *text, const struct scenario_expect *expect)
     char time[2][SCENARIO_TIME_MAX];
 
     if (expect->by_ms >= 0 && expect->from_ms >= 0) {
-        say(text, " between %s and %s", scenario_time(expect->from_ms, time[0]),
+        verdict_say(
+            text, " between %s and %s", scenario_time(expect->from_ms, time[0]),
             scenario_time(expect->by_ms, time[1]));
     } else if (expect->by_ms >= 0) {
-        say(text, " by %s", scenario_time(expect->by_ms, time[0]));
+        verdict_say(text, " by %s", scenario_time(expect->by_ms, time[0]));
     } else if (expect->from_ms < 0) {
-        say(text, " at the end");
+        verdict_say(text, " at the end");
     } else if (expect->from_ms == expect->to_ms) {
-        say(text, " at %s", scenario_time(expect->from_ms, time[0]));
+        verdict_say(text, " at %s", scenario_time(expect->from_ms, time[0]));
     } else if (expect->to_ms < 0) {
-        say(text, " from %s to the end", scenario_time(expect->from_ms, time[0]));
+        verdict_say(text, " from %s to the end", scenario_time(expect->from_ms, time[0]));
     } else {
-        say(text, " from %s to %s", scenario_time(expect->from_ms, time[0]),
+        verdict_say(
+            text, " from %s to %s", scenario_time(expect->from_ms, time[0]),
             scenario_time(expect->to_ms, time[1]));
     }
 }
@@ -64,13 +66,13 @@ static const char *hold_word(int hold)
 static void say_moves(char *text, const struct scenario_expect *expect)
 {
     if (expect->least == expect->most) {
-        say(text, "exactly %d move%s", expect->most, expect->most == 1 ? "" : "s");
+        verdict_say(text, "exactly %d move%s", expect->most, expect->most == 1 ? "" : "s");
     } else if (expect->most < 0) {
-        say(text, "at least %d move%s", expect->least, expect->least == 1 ? "" : "s");
+        verdict_say(text, "at least %d move%s", expect->least, expect->least == 1 ? "" : "s");
     } else if (expect->least < 0) {
-        say(text, "at most %d move%s", expect->most, expect->most == 1 ? "" : "s");
+        verdict_say(text, "at most %d move%s", expect->most, expect->most == 1 ? "" : "s");
     } else {
-        say(text, "%d to %d moves", expect->least, expect->most);
+        verdict_say(text, "%d to %d moves", expect->least, expect->most);
     }
 }
 
@@ -87,7 +89,7 @@ static void say_texts(char *text, const char *texts)
     while (*texts != '\0') {
         size_t len = strcspn(texts, "\n");
 
-        say(text, "\"%.*s\"%s", (int)len, texts, texts[len] == '\n' ? ", then " : "");
+        verdict_say(text, "\"%.*s\"%s", (int)len, texts, texts[len] == '\n' ? ", then " : "");
         texts += len + (texts[len] == '\n');
     }
 }
@@ -99,42 +101,42 @@ static void say_expected(const struct run *run, const struct scenario_expect *ex
     text[0] = '\0';
     switch (expect->kind) {
     case SCENARIO_EXPECT_STATE:
-        say(text, "%s %s", run_node_name(run, expect->node), fsm_state_name(expect->state));
+        verdict_say(text, "%s %s", run_node_name(run, expect->node), fsm_state_name(expect->state));
         say_span(text, expect);
         break;
     case SCENARIO_EXPECT_HOLDER:
-        say(text, "%s to hold the baton", run_node_name(run, expect->node));
+        verdict_say(text, "%s to hold the baton", run_node_name(run, expect->node));
         say_span(text, expect);
         break;
     case SCENARIO_EXPECT_SERVES:
-        say(text, "%s to serve", run_node_name(run, expect->node));
+        verdict_say(text, "%s to serve", run_node_name(run, expect->node));
         say_span(text, expect);
         break;
     case SCENARIO_EXPECT_HOLD:
         if (expect->hold == GROUP_HOLD_NONE) {
-            say(text, "no hold");
+            verdict_say(text, "no hold");
         } else {
-            say(text, "hold: %s", hold_word(expect->hold));
+            verdict_say(text, "hold: %s", hold_word(expect->hold));
         }
         say_span(text, expect);
         break;
     case SCENARIO_EXPECT_OUTAGE:
-        say(text, "no outage longer than %s", scenario_time(expect->at_most_ms, time));
+        verdict_say(text, "no outage longer than %s", scenario_time(expect->at_most_ms, time));
         say_said_span(text, expect);
         break;
     case SCENARIO_EXPECT_MOVES:
         say_moves(text, expect);
         break;
     case SCENARIO_EXPECT_NEVER:
-        say(text, "%s", never_words[expect->never]);
+        verdict_say(text, "%s", never_words[expect->never]);
         break;
     case SCENARIO_EXPECT_SAID:
         say_texts(text, expect->text);
-        say(text, " to be said");
+        verdict_say(text, " to be said");
         say_said_span(text, expect);
         break;
     case SCENARIO_EXPECT_NOT_SAID:
-        say(text, "\"%s\" not to be said", expect->text);
+        verdict_say(text, "\"%s\" not to be said", expect->text);
         say_said_span(text, expect);
         break;
     }
@@ -149,12 +151,12 @@ static void say_serving(const struct run *run, unsigned serves, char *text)
 
     for (i = 0; i < run->site.n_nodes; i++) {
         if (serves & 1u << i) {
-            say(text, "%s%s", between, run_node_name(run, i));
+            verdict_say(text, "%s%s", between, run_node_name(run, i));
             between = " and ";
         }
     }
     if (serves == 0) {
-        say(text, "nobody");
+        verdict_say(text, "nobody");
     }
 }
 
@@ -183,27 +185,29 @@ static void say_was(const struct run *run, const struct scenario_expect *expect,
     if (was_down(run, expect)) {
         bool own = run_among_peers(run) && expect->kind == SCENARIO_EXPECT_STATE;
 
-        say(why, "%s was down at %s", own ? "its Baton" : "the daemon",
+        verdict_say(
+            why, "%s was down at %s", own ? "its Baton" : "the daemon",
             scenario_time(watch->at_ms, time));
         return;
     }
     switch (expect->kind) {
     case SCENARIO_EXPECT_STATE:
-        say(why, "it was %s", fsm_state_name(watch->was.state[expect->node]));
+        verdict_say(why, "it was %s", fsm_state_name(watch->was.state[expect->node]));
         break;
     case SCENARIO_EXPECT_HOLDER:
-        say(why, "%s held it", run_node_name(run, watch->was.holder));
+        verdict_say(why, "%s held it", run_node_name(run, watch->was.holder));
         break;
     case SCENARIO_EXPECT_SERVES:
         say_serving(run, watch->was.serves, why);
-        say(why, " served");
+        verdict_say(why, " served");
         break;
     default:
-        say(why, watch->was.hold == GROUP_HOLD_NONE ? "no hold" : "hold: %s",
+        verdict_say(
+            why, watch->was.hold == GROUP_HOLD_NONE ? "no hold" : "hold: %s",
             group_hold_name(watch->was.hold));
         break;
     }
-    say(why, " at %s", scenario_time(watch->at_ms, time));
+    verdict_say(why, " at %s", scenario_time(watch->at_ms, time));
 }
 
 static bool span_held(const struct run *run, const struct scenario_expect *expect, char *why)
@@ -223,13 +227,14 @@ static bool outage_held(const struct run *run, const struct scenario_expect *exp
     char time[3][SCENARIO_TIME_MAX];
 
     if (!run->served_once && expect->from_ms < 0) {
-        say(why, "the client was never served");
+        verdict_say(why, "the client was never served");
         return run->scenario->end_ms <= expect->at_most_ms;
     }
     if (watch->longest_ms <= expect->at_most_ms) {
         return true;
     }
-    say(why, "it was %s, from %s to %s", scenario_time(watch->longest_ms, time[0]),
+    verdict_say(
+        why, "it was %s, from %s to %s", scenario_time(watch->longest_ms, time[0]),
         scenario_time(watch->longest_from, time[1]),
         scenario_time(watch->longest_from + watch->longest_ms, time[2]));
     return false;
@@ -245,9 +250,10 @@ static bool moves_held(const struct run *run, const struct scenario_expect *expe
         return true;
     }
     if (watch->moves == 0) {
-        say(why, "there was none");
+        verdict_say(why, "there was none");
     } else {
-        say(why, "there %s %d, the last at %s", watch->moves == 1 ? "was" : "were", watch->moves,
+        verdict_say(
+            why, "there %s %d, the last at %s", watch->moves == 1 ? "was" : "were", watch->moves,
             scenario_time(watch->at_ms, time));
     }
     return false;
@@ -270,20 +276,22 @@ static bool held(const struct run *run, const struct scenario_expect *expect, ch
         return moves_held(run, expect, why);
     case SCENARIO_EXPECT_NEVER:
         if (run->first_ms[expect->never] >= 0) {
-            say(why, "there was one at %s", scenario_time(run->first_ms[expect->never], time));
+            verdict_say(
+                why, "there was one at %s", scenario_time(run->first_ms[expect->never], time));
         }
         return run->first_ms[expect->never] < 0;
     case SCENARIO_EXPECT_SAID:
         if (!watch->met && watch->said > 0) {
-            say(why, "\"%.*s\" was not", (int)strcspn(expect->text + watch->said, "\n"),
+            verdict_say(
+                why, "\"%.*s\" was not", (int)strcspn(expect->text + watch->said, "\n"),
                 expect->text + watch->said);
         } else if (!watch->met) {
-            say(why, "it was not");
+            verdict_say(why, "it was not");
         }
         return watch->met;
     case SCENARIO_EXPECT_NOT_SAID:
         if (watch->met) {
-            say(why, "it was, at %s", scenario_time(watch->at_ms, time));
+            verdict_say(why, "it was, at %s", scenario_time(watch->at_ms, time));
         }
         return !watch->met;
     }
@@ -296,10 +304,11 @@ static void say_two(const struct run *run, struct run_verdict *verdict)
 {
     char time[2][SCENARIO_TIME_MAX];
 
-    say(verdict->text, "two nodes never to serve at once");
+    verdict_say(verdict->text, "two nodes never to serve at once");
     verdict->held = run->sim->count.two_blamed_ms == 0;
     if (!verdict->held) {
-        say(verdict->why, "they did for %s, first at %s",
+        verdict_say(
+            verdict->why, "they did for %s, first at %s",
             scenario_time(run->sim->count.two_blamed_ms, time[0]),
             scenario_time(run->sim->count.two_first_ms, time[1]));
     }
@@ -310,10 +319,10 @@ static void say_broken(
 {
     char time[SCENARIO_TIME_MAX];
 
-    say(verdict->text, "%s", text);
+    verdict_say(verdict->text, "%s", text);
     verdict->held = at_ms < 0;
     if (!verdict->held) {
-        say(verdict->why, "at %s: %s", scenario_time(at_ms, time), why);
+        verdict_say(verdict->why, "at %s: %s", scenario_time(at_ms, time), why);
     }
 }
 
@@ -336,12 +345,14 @@ static void make_all(struct run *run)
             continue;
         }
         verdict->line = event->line;
-        say(verdict->text, "step %s to %s", event->step,
+        verdict_say(
+            verdict->text, "step %s to %s", event->step,
             event->when == SCENARIO_STEP_BEGINS ? "begin" : "end");
-        say(verdict->why, "step %s never %s", event->step,
+        verdict_say(
+            verdict->why, "step %s never %s", event->step,
             event->when == SCENARIO_STEP_BEGINS ? "began" : "ended");
         if (run->seen[i] > 0) {
-            say(verdict->why, " %d times, only %d", event->nth, run->seen[i]);
+            verdict_say(verdict->why, " %d times, only %d", event->nth, run->seen[i]);
         }
         verdict++;
     }

@@ -8,7 +8,7 @@
 
 #define NESTED_MAX 16 /* lists in lists */
 
-static char *copy(const char *text)
+static char *words_copy(const char *text)
 {
     size_t size = strlen(text) + 1;
 
@@ -55,7 +55,7 @@ static int at(lua_State *L)
 }
 
 /* step("start postfix"[, { on =, nth =, ends =, after = }]) */
-static int step(lua_State *L)
+static int read_step_word(lua_State *L)
 {
     static const char *const keys[] = {"on", "nth", "ends", "after", NULL};
     struct scenario_event event = {
@@ -185,7 +185,7 @@ static void fill_expect(lua_State *L, struct reading *reading, const struct word
     scenario->expect[scenario->n_expects++].line = item->item.line;
 }
 
-static int by_name(const void *left, const void *right)
+static int compare_words(const void *left, const void *right)
 {
     return strcmp(*(const char *const *)left, *(const char *const *)right);
 }
@@ -206,7 +206,7 @@ static void fill_set(lua_State *L, struct reading *reading, int line)
         }
         name[n++] = lua_tostring(L, -2); /* the table keeps it */
     }
-    qsort(name, (size_t)n, sizeof name[0], by_name);
+    qsort(name, (size_t)n, sizeof name[0], compare_words);
     for (i = 0; i < n; i++) {
         int type = lua_getfield(L, table, name[i]);
 
@@ -216,9 +216,9 @@ static void fill_set(lua_State *L, struct reading *reading, int line)
                 lua_typename(L, type));
         }
         scenario->set_line[scenario->n_sets] = line;
-        scenario->set_name[scenario->n_sets] = copy(name[i]);
+        scenario->set_name[scenario->n_sets] = words_copy(name[i]);
         scenario->n_sets++;
-        scenario->set_value[scenario->n_sets - 1] = copy(luaL_tolstring(L, -1, NULL));
+        scenario->set_value[scenario->n_sets - 1] = words_copy(luaL_tolstring(L, -1, NULL));
         lua_pop(L, 2);
     }
 }
@@ -389,8 +389,8 @@ static int scenario(lua_State *L)
             L, "a file has one scenario: the other is on line %d", reading->scenario->line);
     }
     reading->scenario = memory_zeroed(1, sizeof *reading->scenario);
-    reading->scenario->name = copy(name);
-    reading->scenario->file = copy(reading->file);
+    reading->scenario->name = words_copy(name);
+    reading->scenario->file = words_copy(reading->file);
     item = words_make(L, ITEM_SCENARIO, sizeof *item, 0);
     reading->scenario->line = item->line;
     lua_pushcclosure(L, fill, 1);
@@ -400,8 +400,8 @@ static int scenario(lua_State *L)
 void words_open(lua_State *L)
 {
     static const luaL_Reg words[] = {
-        {"at", at},   {"ends", ends}, {"scenario", scenario}, {"serving", serving},
-        {"set", set}, {"step", step}, {NULL, NULL},
+        {"at", at},   {"ends", ends},           {"scenario", scenario}, {"serving", serving},
+        {"set", set}, {"step", read_step_word}, {NULL, NULL},
     };
 
     luaL_setfuncs(L, words, 0);

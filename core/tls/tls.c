@@ -52,7 +52,7 @@ static bool load_key(SSL_CTX *tls, const char *file, char *why, size_t size)
     return good || refuse_file("key", file, why, size);
 }
 
-static bool load(SSL_CTX *tls, const struct tls_files *files, char *why, size_t size)
+static bool tls_load(SSL_CTX *tls, const struct tls_files *files, char *why, size_t size)
 {
     if (SSL_CTX_use_certificate_chain_file(tls, files->certificate) != 1) {
         return refuse_file("certificate", files->certificate, why, size);
@@ -84,7 +84,7 @@ SSL_CTX *tls_server(const struct tls_files *files, char *why, size_t size)
     SSL_CTX_set_options(tls, SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION);
     SSL_CTX_set_mode(tls, SSL_MODE_RELEASE_BUFFERS); /* 34 KiB for each that is silent */
     SSL_CTX_set_session_cache_mode(tls, SSL_SESS_CACHE_OFF);
-    if (!load(tls, files, why, size)) {
+    if (!tls_load(tls, files, why, size)) {
         SSL_CTX_free(tls);
         return NULL;
     }

@@ -31,10 +31,10 @@ static xmlNode *child(const xmlNode *parent, const char *ns, const char *name)
 }
 
 /* The first one of that name below `node`; answers nest no deeper than libxml2 lets them. */
-static xmlNode *find(xmlNode *node, const char *ns, const char *name)
+static xmlNode *find_xml_child(xmlNode *node, const char *ns, const char *name)
 {
     for (xmlNode *at = node != NULL ? node->children : NULL; at != NULL; at = at->next) {
-        xmlNode *found = is(at, ns, name) ? at : find(at, ns, name);
+        xmlNode *found = is(at, ns, name) ? at : find_xml_child(at, ns, name);
 
         if (found != NULL) {
             return found;
@@ -76,7 +76,7 @@ static bool attribute(xmlNode *node, const char *name, char *out, size_t size)
 /* SOAP 1.2 part 1, 5.4; in its Detail the WSManFault of MS-WSMV. */
 static void read_fault(xmlNode *fault, struct wsman_answer *answer)
 {
-    xmlNode *detail = find(fault, NS_FAULT, "WSManFault");
+    xmlNode *detail = find_xml_child(fault, NS_FAULT, "WSManFault");
     char code[16], text[256];
     const char *known;
 
@@ -86,8 +86,8 @@ static void read_fault(xmlNode *fault, struct wsman_answer *answer)
     }
     answer->fault = wsman_fault_kind(answer->code);
     known = wsman_fault_words(answer->code);
-    if (!text_of(find(fault, NS_FAULT, "Message"), text, sizeof text)) {
-        text_of(find(fault, NS_SOAP, "Text"), text, sizeof text);
+    if (!text_of(find_xml_child(fault, NS_FAULT, "Message"), text, sizeof text)) {
+        text_of(find_xml_child(fault, NS_SOAP, "Text"), text, sizeof text);
     }
     for (char *at = text; *at != '\0'; at++) {
         if ((unsigned char)*at < 32) {
@@ -182,11 +182,11 @@ static enum baton_err read_received(
 static enum baton_err read_created(
     xmlNode *body, struct wsman_answer *answer, struct baton_error *error)
 {
-    xmlNode *id = find(body, NS_SHELL, "ShellId");
+    xmlNode *id = find_xml_child(body, NS_SHELL, "ShellId");
     char name[32];
 
     if (id == NULL) { /* some say it in the selector of WS-Transfer's ResourceCreated only */
-        id = find(body, NS_WSMAN, "Selector");
+        id = find_xml_child(body, NS_WSMAN, "Selector");
         if (id != NULL &&
             (!attribute(id, "Name", name, sizeof name) || strcmp(name, "ShellId") != 0)) {
             id = NULL;

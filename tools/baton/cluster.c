@@ -73,7 +73,7 @@ static void ask_cell(
 }
 
 /* Cells come group by group, node by node, column by column. */
-static void ask(struct cluster *cluster)
+static void cluster_ask(struct cluster *cluster)
 {
     const struct ground *ground = &cluster->ground;
     size_t room = 1;
@@ -172,7 +172,7 @@ static void set_cell(struct libscols_line *line, size_t column, const char *text
     }
 }
 
-static void add_line(struct libscols_table *table, const json_t *server)
+static void cluster_add_line(struct libscols_table *table, const json_t *server)
 {
     struct libscols_line *line = scols_table_new_line(table, NULL);
     const json_t *column;
@@ -214,7 +214,7 @@ static void print_group(const json_t *group)
     scols_table_enable_colors(table, print_fancy());
     json_array_foreach(servers, i, server)
     {
-        add_line(table, server);
+        cluster_add_line(table, server);
     }
     printf("%s%s%s", print_bold(), text_at(group, "group"), print_plain());
     if (text_at(group, "floating")[0] != '\0') {
@@ -248,7 +248,7 @@ static void print_result(const struct args *args, const json_t *result)
 
 /* ---- The command ------------------------------------------------------------------------- */
 
-static void end(struct cluster *cluster)
+static void cluster_end(struct cluster *cluster)
 {
     int i;
 
@@ -273,10 +273,10 @@ int command_cluster(const struct args *args)
 
     if (err != BATON_OK) {
         code = print_error(args, BATON_USAGE, baton_err_name(error.code), "%s", error.text);
-        end(&cluster);
+        cluster_end(&cluster);
         return code;
     }
-    ask(&cluster);
+    cluster_ask(&cluster);
     cluster.status = ground_status(args, cluster.ground.config, NULL);
     while (cluster.done < cluster.n_cells && !cluster.ground.stopped) {
         ground_turn(&cluster.ground);
@@ -289,6 +289,6 @@ int command_cluster(const struct args *args)
         print_result(args, result);
         json_decref(result);
     }
-    end(&cluster);
+    cluster_end(&cluster);
     return code;
 }

@@ -81,7 +81,7 @@ static bool is_listed(const char *help, const char *at)
 }
 
 /* What the help has beside an option, its first line. */
-static void describe(const char *help, const char *name, char *text, size_t size)
+static void complete_describe(const char *help, const char *name, char *text, size_t size)
 {
     const char *at = find_option(help, name), *end;
 
@@ -263,9 +263,9 @@ static void offer_options(const struct typed *typed, const char *current)
     for (option = command_options; option->name != NULL; option++) {
         if (command_takes(typed->command, option->val)) {
             snprintf(word, sizeof word, "--%s", option->name);
-            describe(typed->command->help, option->name, about, sizeof about);
+            complete_describe(typed->command->help, option->name, about, sizeof about);
             if (about[0] == '\0') {
-                describe(common_help, option->name, about, sizeof about);
+                complete_describe(common_help, option->name, about, sizeof about);
             }
             offer(word, current, about);
         }

@@ -146,7 +146,7 @@ static void print_speed(const struct explore_result *result)
 /* ---- What is remembered, for `baton preflight` ----------------------------------------------- */
 
 /* Where the state directory is there and may be written. */
-static void remember(
+static void explore_remember(
     const struct args *args, struct stage *stage, const struct explore_result *result)
 {
     const char *state = stage->config->state_directory;
@@ -180,7 +180,7 @@ static void remember(
     }
 }
 
-static int finish(const struct args *args, const struct explore_result *result)
+static int explore_finish(const struct args *args, const struct explore_result *result)
 {
     const char *out = args->out != NULL ? args->out : "failure.lua";
 
@@ -227,8 +227,8 @@ int command_explore(const struct args *args)
     if (explore(&setup, &result, &error) != BATON_OK) {
         code = print_error(args, BATON_NO, baton_err_name(error.code), "%s", error.text);
     } else {
-        remember(args, stage, &result);
-        code = finish(args, &result);
+        explore_remember(args, stage, &result);
+        code = explore_finish(args, &result);
     }
     explore_result_fini(&result);
     stage_close(stage);

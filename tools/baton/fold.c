@@ -20,7 +20,7 @@ void print_size(int *rows, int *columns)
 }
 
 /* The next character: how many bytes, and how wide it is. Escape sequences have no width. */
-static size_t take(const char *at, int *width)
+static size_t next_character(const char *at, int *width)
 {
     wchar_t wide;
     size_t len;
@@ -46,7 +46,7 @@ static size_t fitting(const char *line, size_t len, int columns)
     int used = (int)at, width;
 
     while (at < len) {
-        size_t bytes = take(line + at, &width);
+        size_t bytes = next_character(line + at, &width);
 
         if (line[at] == ' ') {
             blank = at;
@@ -67,11 +67,11 @@ static int second_column(const char *line, const char *end, int columns)
     int indent = (int)(at - line), used = indent, width;
 
     while (at < end && strncmp(at, "  ", 2) != 0) {
-        at += take(at, &width);
+        at += next_character(at, &width);
         used += width;
     }
     while (at < end && (*at == ' ' || *at == '\033')) {
-        at += take(at, &width);
+        at += next_character(at, &width);
         used += width;
     }
     return at < end && used <= columns / 2 ? used : indent + INDENT;
@@ -114,7 +114,7 @@ void fold_cut(FILE *out, const char *text, int columns)
     int used = 0, width;
 
     while (*at != '\0') {
-        at += take(at, &width);
+        at += next_character(at, &width);
         used += width;
         if (used < columns) {
             fits = at;

@@ -11,7 +11,7 @@
 #define FOLLOW_MS     1000
 #define COLUMNS_MIN   120 /* of a terminal, for a table */
 
-static void append(char *text, size_t size, const char *before, const char *word)
+static void history_append(char *text, size_t size, const char *before, const char *word)
 {
     size_t used = strlen(text);
 
@@ -41,22 +41,23 @@ static void row_words(const json_t *row, char *text, size_t size)
 
     text[0] = '\0';
     if (json_object_get(row, "to") != NULL) {
-        append(text, size, " ", text_at(row, "from"));
-        append(text, size, " -> ", text_at(row, "to"));
+        history_append(text, size, " ", text_at(row, "from"));
+        history_append(text, size, " -> ", text_at(row, "to"));
     }
-    append(text, size, " ", text_at(row, "step"));
-    append(text, size, " ", grant ? "" : text_at(row, "name")); /* a grant's is a random number */
-    append(text, size, " ", text_at(row, "probe"));
+    history_append(text, size, " ", text_at(row, "step"));
+    history_append(
+        text, size, " ", grant ? "" : text_at(row, "name")); /* a grant's is a random number */
+    history_append(text, size, " ", text_at(row, "probe"));
     if (int_at(row, "attempt") > 1) {
         snprintf(step, sizeof step, "(attempt %lld)", (long long)int_at(row, "attempt"));
-        append(text, size, " ", step);
+        history_append(text, size, " ", step);
     }
-    append(text, size, " ", outcome_word(row));
+    history_append(text, size, " ", outcome_word(row));
     if (grant) {
         snprintf(step, sizeof step, "gets epoch %lld", (long long)int_at(row, "epoch"));
-        append(text, size, " ", step);
+        history_append(text, size, " ", step);
     }
-    append(text, size, text[0] != '\0' ? ": " : "", text_at(row, "text"));
+    history_append(text, size, text[0] != '\0' ? ": " : "", text_at(row, "text"));
 }
 
 /* The journal's times are UTC; people read their own. */
@@ -224,7 +225,7 @@ static int read_journal(const struct args *args, const struct span *span)
     return BATON_DONE;
 }
 
-static void set_text(json_t *request, const char *key, const char *text)
+static void history_set_text(json_t *request, const char *key, const char *text)
 {
     json_t *value = text != NULL ? json_string(text) : NULL;
 
@@ -241,11 +242,11 @@ static json_t *history_request(const struct args *args, const struct span *span,
         "{s:s,s:I,s:b}", "do", "history", "limit", after != 0 ? LIMIT_MOST : limit, "observations",
         args->observations);
 
-    set_text(request, "group", args->n_words > 0 ? args->word[0] : NULL);
-    set_text(request, "node", args->node);
-    set_text(request, "kind", args->kind);
-    set_text(request, "search", args->search);
-    set_text(request, "probe", args->probe);
+    history_set_text(request, "group", args->n_words > 0 ? args->word[0] : NULL);
+    history_set_text(request, "node", args->node);
+    history_set_text(request, "kind", args->kind);
+    history_set_text(request, "search", args->search);
+    history_set_text(request, "probe", args->probe);
     if (span->since_ms != 0) {
         json_object_set_new(request, "since_ms", json_integer(span->since_ms));
     }
@@ -259,7 +260,7 @@ static json_t *history_request(const struct args *args, const struct span *span,
 }
 
 /* New rows as they come, until the reader has had enough. */
-static int follow(const struct args *args, int64_t last)
+static int history_follow(const struct args *args, int64_t last)
 {
     struct client *client = client_open(args);
     bool gone = false;
@@ -332,5 +333,5 @@ int command_history(const struct args *args)
     }
     last = print_first(args, json_object_get(answer, "rows"));
     json_decref(answer);
-    return args->follow ? follow(args, last) : BATON_DONE;
+    return args->follow ? history_follow(args, last) : BATON_DONE;
 }

@@ -102,7 +102,7 @@ static void add_own(const char *directory, json_t *events, bool *ok)
 
 /* ---- As a table -------------------------------------------------------------------------- */
 
-static void add_line(
+static void hooks_add_line(
     struct libscols_table *table, const char *event, const char *when, const char *hook)
 {
     struct libscols_line *line = scols_table_new_line(table, NULL);
@@ -137,15 +137,15 @@ static void add_event(struct libscols_table *table, const json_t *event)
             snprintf(
                 text, sizeof text, "%s%s%s", text_at(hook, "name"), why[0] != '\0' ? ": " : "",
                 why);
-            add_line(table, lines == 0 ? name : "", lines == 0 ? when : "", text);
+            hooks_add_line(table, lines == 0 ? name : "", lines == 0 ? when : "", text);
             lines++;
         }
     }
     if (text_at(event, "refused")[0] != '\0') {
         snprintf(text, sizeof text, "its folder: %s", text_at(event, "refused"));
-        add_line(table, lines == 0 ? name : "", lines == 0 ? when : "", text);
+        hooks_add_line(table, lines == 0 ? name : "", lines == 0 ? when : "", text);
     } else if (lines == 0) {
-        add_line(table, name, when, "-");
+        hooks_add_line(table, name, when, "-");
     }
 }
 

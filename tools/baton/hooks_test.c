@@ -216,7 +216,7 @@ static void on_over(void *arg, uint64_t request, const struct world_result *resu
     snprintf(test->detail, sizeof test->detail, "%s", result->detail);
 }
 
-static void run(struct test *test)
+static void hooks_test_run(struct test *test)
 {
     struct world *world = test->ground.world;
     const struct policy_table *table = policy_table(test->ground.group[0].policy);
@@ -268,7 +268,7 @@ static void take_user(struct test *test, uid_t daemon)
 
 /* ---- What came of it --------------------------------------------------------------------- */
 
-static int finish(struct test *test)
+static int hooks_test_finish(struct test *test)
 {
     const struct args *args = test->args;
     const struct sample *sample = &test->sample;
@@ -305,7 +305,7 @@ static int finish(struct test *test)
 /* ---- The command ------------------------------------------------------------------------- */
 
 /* Is there such an event, and may it be tried? BATON_DONE, or what has been said. */
-static int check(const struct args *args)
+static int hooks_test_check(const struct args *args)
 {
     const char *event = args->word[0];
     size_t i;
@@ -336,7 +336,7 @@ int command_hooks_test(const struct args *args)
     uid_t daemon = geteuid();
     const char *group = args->group;
     enum baton_err err;
-    int code = check(args);
+    int code = hooks_test_check(args);
 
     if (code != BATON_DONE) {
         json_decref(test.hooks);
@@ -354,8 +354,8 @@ int command_hooks_test(const struct args *args)
         if (!args->json) {
             print_head(&test);
         }
-        run(&test);
-        code = finish(&test);
+        hooks_test_run(&test);
+        code = hooks_test_finish(&test);
     }
     json_decref(test.status);
     json_decref(test.hooks);

@@ -24,7 +24,7 @@ static char *print_whole(size_t (*print)(char *, size_t))
     return text;
 }
 
-static bool write_all(int fd, const char *text)
+static bool output_write_all(int fd, const char *text)
 {
     size_t len = strlen(text), sent = 0;
 
@@ -64,7 +64,7 @@ static int draw_svg(const struct args *args, const char *graph)
             "--format dot and draw it elsewhere",
             strerror(failed));
     }
-    written = write_all(pipe_fd[1], graph);
+    written = output_write_all(pipe_fd[1], graph);
     close(pipe_fd[1]);
     if (waitpid(pid, &status, 0) != pid || status != 0 || !written) {
         return print_error(args, BATON_NO, "io", "`dot -Tsvg` failed");

@@ -325,7 +325,7 @@ static bool read_args(
     return true;
 }
 
-static void prepare(struct args *args)
+static void command_prepare(struct args *args)
 {
     setlocale(LC_ALL, "");
     if (strcmp(nl_langinfo(CODESET), "UTF-8") != 0) {
@@ -439,7 +439,7 @@ int main(int argc, char **argv)
     struct args args = {.seed = 1, .faults = 2, .seeds = 1000};
     int used = 0, code = BATON_USAGE;
 
-    prepare(&args);
+    command_prepare(&args);
     if (argc - move_behind(argc, argv) < 2) {
         print_usage(stderr, NULL);
         return BATON_USAGE;

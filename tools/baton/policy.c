@@ -14,7 +14,8 @@
 
 /* ---- Where it would run ---------------------------------------------------------------- */
 
-static const struct config_group *find_group(const struct args *args, const struct config *config)
+static const struct config_group *policy_command_find_group(
+    const struct args *args, const struct config *config)
 {
     char file[4096], other[4096];
     int i;
@@ -286,7 +287,7 @@ static const char *verdict_words(const struct rehearsal *rehearsal, char *text, 
 }
 
 /* Print it. Returns the exit code. */
-static int tell(
+static int policy_command_tell(
     const struct args *args, const struct checking *checking, const struct rehearsal *rehearsal)
 {
     struct baton_error error = {0};
@@ -325,7 +326,7 @@ static int tell(
 }
 
 /* `config` is NULL where there is none. */
-static int check(
+static int policy_command_check(
     const struct args *args, const char *lua, const struct config *config,
     const struct policy_limits *limits, const struct policy_site *site)
 {
@@ -354,7 +355,7 @@ static int check(
 
     clear_progress(&checking);
     code = err == BATON_OK
-               ? tell(args, &checking, &rehearsal)
+               ? policy_command_tell(args, &checking, &rehearsal)
                : print_error(args, BATON_NO, baton_err_name(error.code), "%s", error.text);
     rehearsal_fini(&rehearsal);
     json_decref(checking.warnings);
@@ -378,12 +379,12 @@ int command_policy_check(const struct args *args)
         site_add_sets(args, &site, pair, ARGS_SETS_MAX * 2);
         folder = site_find_lua(args, lua, sizeof lua);
         narrow_example(args, folder, &site);
-        return check(args, folder, NULL, &limits, &site);
+        return policy_command_check(args, folder, NULL, &limits, &site);
     }
     if (config_load(args->config, &config, &error) != BATON_OK) {
         return print_error(args, BATON_NO, baton_err_name(error.code), "%s", error.text);
     }
-    group = find_group(args, config);
+    group = policy_command_find_group(args, config);
     if (group == NULL) {
         code = print_error(
             args, BATON_NO, "not-found", "%s has no group %s", args->config,
@@ -392,7 +393,7 @@ int command_policy_check(const struct args *args)
         config_site(config, group, &site);
         site_add_sets(args, &site, pair, ARGS_SETS_MAX * 2);
         limits = (struct policy_limits){group->memory_max, group->instructions_max};
-        code = check(
+        code = policy_command_check(
             args, args->lua != NULL ? args->lua : config->lua_directory, config, &limits, &site);
     }
     config_free(config);

@@ -93,7 +93,7 @@ static void on_told(
     }
 }
 
-static void begin(struct preflight *preflight)
+static void preflight_begin(struct preflight *preflight)
 {
     struct ground *ground = &preflight->ground;
     int i;
@@ -123,7 +123,7 @@ static void begin(struct preflight *preflight)
     }
 }
 
-static void end(struct preflight *preflight)
+static void preflight_end(struct preflight *preflight)
 {
     int i;
 
@@ -169,7 +169,7 @@ static bool save_page(const struct args *args, const json_t *result)
     return ok;
 }
 
-static int finish(struct preflight *preflight)
+static int preflight_finish(struct preflight *preflight)
 {
     const struct args *args = preflight->args;
     json_t *result;
@@ -206,12 +206,12 @@ int command_preflight(const struct args *args)
     if (err != BATON_OK) {
         code = print_error(args, BATON_USAGE, baton_err_name(error.code), "%s", error.text);
     } else {
-        begin(&preflight);
+        preflight_begin(&preflight);
         while (preflight.done < preflight.total && !preflight.ground.stopped) {
             ground_turn(&preflight.ground);
         }
-        code = finish(&preflight);
+        code = preflight_finish(&preflight);
     }
-    end(&preflight);
+    preflight_end(&preflight);
     return code;
 }

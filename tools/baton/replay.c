@@ -167,7 +167,7 @@ static enum baton_err site_from_history(struct replaying *r)
                        r->file, r->group);
 }
 
-static enum baton_err load(
+static enum baton_err replay_load(
     void *arg, struct world *world, struct policy **out, struct baton_error *error)
 {
     struct replaying *r = arg;
@@ -179,7 +179,7 @@ static enum baton_err load(
 static enum baton_err open_replay(struct replaying *r)
 {
     struct replay_setup setup = {
-        .group = r->group, .from_ms = r->since_ms, .load = load, .load_arg = r};
+        .group = r->group, .from_ms = r->since_ms, .load = replay_load, .load_arg = r};
     enum baton_err err = r->args->config != NULL ? site_from_config(r) : site_from_history(r);
     int i;
 
@@ -199,7 +199,7 @@ static enum baton_err open_replay(struct replaying *r)
 
 /* ---- Feeding ------------------------------------------------------------------------------ */
 
-static int find_node(struct replaying *r, const char *name)
+static int replay_find_node(struct replaying *r, const char *name)
 {
     int i;
 
@@ -219,7 +219,7 @@ static const char *or_empty(const char *text)
     return text != NULL ? text : "";
 }
 
-static enum group_outcome outcome_of(const char *name)
+static enum group_outcome outcome_of_word(const char *name)
 {
     return strcmp(or_empty(name), "ok") == 0     ? GROUP_OK
            : strcmp(or_empty(name), "fail") == 0 ? GROUP_FAIL
@@ -249,9 +249,9 @@ static enum baton_err feed_observation(struct replaying *r, const struct journal
 {
     struct replay_observation observation = {
         .wall_ms = row->wall_ms,
-        .node = find_node(r, row->node),
+        .node = replay_find_node(r, row->node),
         .probe = or_empty(row->name),
-        .outcome = outcome_of(row->outcome),
+        .outcome = outcome_of_word(row->outcome),
         .latency_us = row->latency_us,
         .detail = or_empty(row->text),
     };
@@ -273,7 +273,7 @@ static void feed_record(struct replaying *r, const struct journal_row *row)
         .wall_ms = row->wall_ms,
         .kind = or_empty(row->kind),
         .plan_kind = or_empty(row->plan_kind),
-        .node = find_node(r, row->node),
+        .node = replay_find_node(r, row->node),
         .from = GROUP_NOBODY,
         .done = strcmp(or_empty(row->outcome), group_outcome_name(GROUP_OK)) == 0,
         .text = or_empty(row->text),
@@ -281,7 +281,7 @@ static void feed_record(struct replaying *r, const struct journal_row *row)
     };
 
     if (strcmp(record.kind, group_record_name(GROUP_REC_PLAN_BEGIN)) == 0) {
-        record.from = find_node(r, row->from);
+        record.from = replay_find_node(r, row->from);
     }
     replay_recorded(r->replay, &record);
 }
@@ -357,7 +357,7 @@ static enum baton_err read_time(
     return baton_fail(&r->error, BATON_INVALID, "%s %s", option, error.text);
 }
 
-static enum baton_err run(struct replaying *r)
+static enum baton_err replay_run(struct replaying *r)
 {
     enum baton_err err = read_time(r, "--since", r->args->since, &r->since_ms);
 
@@ -386,7 +386,7 @@ int command_replay(const struct args *args)
     }
     r = calloc(1, sizeof *r);
     r->args = args;
-    if (run(r) != BATON_OK) {
+    if (replay_run(r) != BATON_OK) {
         code = print_error(args, TROUBLE, baton_err_name(r->error.code), "%s", r->error.text);
     } else if (!replay_print(r)) {
         code = DIFFERENT;

@@ -295,7 +295,7 @@ static json_t *time_json(int64_t wall_ms)
     return json_string(date_text(wall_ms, true, text));
 }
 
-static json_t *node_json(const struct replaying *r, int node)
+static json_t *replayed_node_json(const struct replaying *r, int node)
 {
     return node == GROUP_NOBODY ? json_null() : json_string(node_name(r, node));
 }
@@ -307,8 +307,9 @@ static json_t *decision_json(const struct replaying *r, const struct replay_deci
     }
     return json_pack(
         "{s:o,s:s,s:o,s:o,s:b,s:s,s:s}", "time", time_json(d->wall_ms), "kind",
-        group_plan_name(d->kind), "from", node_json(r, d->from), "taker", node_json(r, d->target),
-        "by_operator", d->by_operator, "why", d->why, "other", d->other);
+        group_plan_name(d->kind), "from", replayed_node_json(r, d->from), "taker",
+        replayed_node_json(r, d->target), "by_operator", d->by_operator, "why", d->why, "other",
+        d->other);
 }
 
 static void print_as_json(const struct replaying *r, const struct replay_row *rows, int n)

@@ -3,14 +3,14 @@
 
 #include <string.h>
 
-static json_t *node_json(const struct story *story, int node)
+static json_t *story_node_json(const struct story *story, int node)
 {
     const char *name = story_node(story, node);
 
     return name[0] != '\0' ? json_string(name) : json_null();
 }
 
-static void set_text(json_t *object, const char *key, const char *text)
+static void set_report_text(json_t *object, const char *key, const char *text)
 {
     if (text[0] != '\0') {
         json_object_set_new(object, key, json_string(text));
@@ -28,12 +28,12 @@ static json_t *entry_json(const struct story *story, const struct run_entry *ent
 {
     json_t *object = json_pack(
         "{s:I,s:s,s:o,s:s,s:s}", "at_ms", (json_int_t)entry->at_ms, "kind",
-        run_kind_name(entry->kind), "node", node_json(story, entry->node), "text", entry->text,
-        "level", level_name(entry->level));
+        run_kind_name(entry->kind), "node", story_node_json(story, entry->node), "text",
+        entry->text, "level", level_name(entry->level));
 
-    set_text(object, "name", entry->name);
-    set_text(object, "command", entry->command);
-    set_text(object, "baton", story_node(story, entry->baton));
+    set_report_text(object, "name", entry->name);
+    set_report_text(object, "command", entry->command);
+    set_report_text(object, "baton", story_node(story, entry->baton));
     switch (entry->kind) {
     case RUN_STATE:
         json_object_set_new(object, "from", json_string(fsm_state_name(entry->from)));
@@ -54,7 +54,7 @@ static json_t *entry_json(const struct story *story, const struct run_entry *ent
     }
     if ((entry->kind == RUN_STEP && !entry->begins) || entry->kind == RUN_PROBE ||
         entry->kind == RUN_COMMAND || entry->kind == RUN_QUESTION) {
-        set_text(object, "outcome", group_outcome_name(entry->outcome));
+        set_report_text(object, "outcome", group_outcome_name(entry->outcome));
     }
     return object;
 }
@@ -62,7 +62,7 @@ static json_t *entry_json(const struct story *story, const struct run_entry *ent
 static json_t *span_json(const struct story *story, const struct run_span *span)
 {
     return json_pack(
-        "{s:o,s:I,s:I,s:s,s:b,s:b}", "node", node_json(story, span->node), "from_ms",
+        "{s:o,s:I,s:I,s:s,s:b,s:b}", "node", story_node_json(story, span->node), "from_ms",
         (json_int_t)span->from_ms, "to_ms", (json_int_t)span->to_ms, "state",
         fsm_state_name(span->state), "holds", span->holds, "serves", span->serves);
 }
@@ -74,7 +74,7 @@ static json_t *verdict_json(const struct run_verdict *verdict)
         verdict->expect != NULL ? json_integer(verdict->expect->line) : json_null(), "text",
         verdict->text, "held", verdict->held);
 
-    set_text(object, "why", verdict->why);
+    set_report_text(object, "why", verdict->why);
     return object;
 }
 
@@ -132,7 +132,7 @@ void report_json_add(json_t *document, const struct story *story)
         story->passed, "end_ms", (json_int_t)story->end_ms, "nodes", nodes, "figures",
         figures_json(&story->figures), "verdicts", verdicts, "timeline", timeline, "spans", spans,
         "outages", intervals_json(story->outage, story->n_outages));
-    set_text(object, "why", story->why);
+    set_report_text(object, "why", story->why);
     json_object_set_new(
         document, count, json_integer(json_integer_value(json_object_get(document, count)) + 1));
     json_array_append_new(json_object_get(document, "scenarios"), object);

@@ -47,7 +47,7 @@ struct job {
 
 /* ---- Where things are --------------------------------------------------------------------- */
 
-static enum baton_err find(struct job *job, const char *file, struct baton_error *error)
+static enum baton_err rewrite_find(struct job *job, const char *file, struct baton_error *error)
 {
     char *slash;
 
@@ -123,7 +123,7 @@ static enum baton_err open_old(struct job *job, struct baton_error *error)
 
 /* ---- New text ------------------------------------------------------------------------------ */
 
-static bool put(void *arg, const char *bytes, size_t len)
+static bool put_rewritten(void *arg, const char *bytes, size_t len)
 {
     struct job *job = arg;
 
@@ -154,7 +154,7 @@ static enum baton_err open_new(struct job *job, struct baton_error *error)
     return BATON_OK;
 }
 
-static void draw(struct job *job)
+static void rewrite_draw(struct job *job)
 {
     int64_t now_ms = tell_now_ms();
     struct winsize size;
@@ -190,7 +190,8 @@ static enum baton_err transform(
 {
     struct baton_error wrong = {0};
     struct rewrite *rewrite = NULL;
-    enum baton_err err = rewrite_new(rules, n_rules, REWRITE_AUTO, put, job, &rewrite, &wrong);
+    enum baton_err err =
+        rewrite_new(rules, n_rules, REWRITE_AUTO, put_rewritten, job, &rewrite, &wrong);
     ssize_t got = 1;
 
     progress_init(&job->progress, "rsync", tell_now_ms());
@@ -198,7 +199,7 @@ static enum baton_err transform(
     while (err == BATON_OK && (got = read(job->old, job->buffer, sizeof job->buffer)) > 0) {
         err = rewrite_feed(rewrite, job->buffer, (size_t)got, &wrong);
         job->progress.bytes += got;
-        draw(job);
+        rewrite_draw(job);
     }
     if (err == BATON_OK && got == 0) {
         err = rewrite_end(rewrite, &job->count, &wrong);
@@ -365,7 +366,7 @@ static enum baton_err undo(struct job *job, struct baton_error *error)
 /* ---- The command
  * --------------------------------------------------------------------------------- */
 
-static void say(const struct job *job)
+static void rewrite_say(const struct job *job)
 {
     const struct args *args = job->args;
     const struct rewrite_count *count = &job->count;
@@ -413,12 +414,12 @@ int command_rewrite(const struct args *args)
             "baton rewrite wants a file, the old paths, and --to with the new one; or --undo and a "
             "file");
     }
-    err = find(job, args->word[0], &error);
+    err = rewrite_find(job, args->word[0], &error);
     if (err == BATON_OK) {
         err = args->undo ? undo(job, &error) : rewrite(job, &error);
     }
     if (err == BATON_OK) {
-        say(job);
+        rewrite_say(job);
     } else {
         print_error(args, BATON_NO, baton_err_name(err), "%s", error.text);
     }

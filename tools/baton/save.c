@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-static bool write_all(int fd, const char *text, size_t len)
+static bool write_whole_file(int fd, const char *text, size_t len)
 {
     while (len > 0) {
         ssize_t n = write(fd, text, len);
@@ -56,7 +56,7 @@ bool save_file(const char *file, const char *text, size_t len)
     if (fd < 0) {
         return false;
     }
-    ok = write_all(fd, text, len) && (!plain || fchmod(fd, mode_for(path)) == 0);
+    ok = write_whole_file(fd, text, len) && (!plain || fchmod(fd, mode_for(path)) == 0);
     ok = close(fd) == 0 && ok;
     if (plain && (!ok || rename(beside, path) != 0)) {
         int why = errno;

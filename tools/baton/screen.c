@@ -37,7 +37,7 @@ static void on_size(int number)
 }
 
 /* Whole, also where a signal comes in between. */
-static void put(const char *text, size_t len)
+static void screen_put(const char *text, size_t len)
 {
     fflush(stdout);
     while (len > 0) {
@@ -59,7 +59,7 @@ static void enter(void)
         raw.c_lflag &= ~(tcflag_t)(ICANON | ECHO);
         tcsetattr(STDIN_FILENO, TCSANOW, &raw);
     }
-    put(ENTER, sizeof ENTER - 1);
+    screen_put(ENTER, sizeof ENTER - 1);
 }
 
 void screen_begin(void)
@@ -81,7 +81,7 @@ void screen_begin(void)
 
 void screen_end(void)
 {
-    put(LEAVE, sizeof LEAVE - 1);
+    screen_put(LEAVE, sizeof LEAVE - 1);
     if (keys) {
         tcsetattr(STDIN_FILENO, TCSANOW, &before);
     }
@@ -170,7 +170,7 @@ int screen_draw(const char *text, int top, const char *foot)
                                : "",
         print_plain());
     fclose(out);
-    put(frame, size);
+    screen_put(frame, size);
     free(frame);
     return top;
 }

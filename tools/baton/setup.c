@@ -55,7 +55,8 @@ static json_t *ask_status(const struct args *args, const char *group)
     return answer;
 }
 
-static enum baton_err ask(const struct setup *setup, const char *socket, struct baton_error *error)
+static enum baton_err ask_daemon(
+    const struct setup *setup, const char *socket, struct baton_error *error)
 {
     const char *name = setup->group->name;
     struct args args = *setup->args;
@@ -96,14 +97,15 @@ static enum baton_err ask(const struct setup *setup, const char *socket, struct 
 enum baton_err setup_may_act(const struct setup *setup, struct baton_error *error)
 {
     const char *named = setup->args->socket;
-    enum baton_err err = ask(setup, setup->config->control_socket, error);
+    enum baton_err err = ask_daemon(setup, setup->config->control_socket, error);
 
-    return err != BATON_OK || strcmp(named, SOCKET_DEFAULT) == 0 ? err : ask(setup, named, error);
+    return err != BATON_OK || strcmp(named, SOCKET_DEFAULT) == 0 ? err
+                                                                 : ask_daemon(setup, named, error);
 }
 
 /* ---- Loading ----------------------------------------------------------------------------- */
 
-static enum baton_err find_group(struct setup *setup, struct baton_error *error)
+static enum baton_err setup_find_group(struct setup *setup, struct baton_error *error)
 {
     const char *name = setup->args->word[0];
     int i;
@@ -309,12 +311,12 @@ static enum baton_err read_config(struct setup *setup, struct baton_error *error
     return err;
 }
 
-static enum baton_err load(struct setup *setup, struct baton_error *error)
+static enum baton_err setup_load(struct setup *setup, struct baton_error *error)
 {
     enum baton_err err = read_config(setup, error);
 
     if (err == BATON_OK) {
-        err = find_group(setup, error);
+        err = setup_find_group(setup, error);
     }
     if (err == BATON_OK) {
         ground_name_user(setup->config);
@@ -417,7 +419,7 @@ static void tell_first(const struct setup *setup)
 }
 
 /* The runner's own question, before anything is changed. */
-static enum baton_err begin(struct setup *setup, struct baton_error *error)
+static enum baton_err setup_begin(struct setup *setup, struct baton_error *error)
 {
     char line[64];
 
@@ -437,7 +439,7 @@ static enum baton_err begin(struct setup *setup, struct baton_error *error)
     return BATON_OK;
 }
 
-static int run(struct setup *setup)
+static int run_setup_command(struct setup *setup)
 {
     const struct args *args = setup->args;
     struct baton_error error = {0};
@@ -455,7 +457,7 @@ static int run(struct setup *setup)
     if (args->undo || !is_finished(setup)) {
         err = setup_may_act(setup, &error);
         if (err == BATON_OK) {
-            err = begin(setup, &error);
+            err = setup_begin(setup, &error);
         }
         if (err != BATON_OK) {
             return tell_last(setup, BATON_NO, baton_err_name(err), "%s", error.text);
@@ -470,10 +472,10 @@ static int command(const struct args *args, enum policy_setup which, const char 
     struct baton_error error = {0};
     int code;
 
-    if (load(&setup, &error) != BATON_OK) {
+    if (setup_load(&setup, &error) != BATON_OK) {
         code = print_error(args, BATON_NO, baton_err_name(error.code), "%s", error.text);
     } else {
-        code = run(&setup);
+        code = run_setup_command(&setup);
     }
     unload(&setup);
     return code;

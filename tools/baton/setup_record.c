@@ -30,7 +30,7 @@ static const char *const state_names[] = {
 
 /* ---- Steps ------------------------------------------------------------------------------- */
 
-static json_t *find(const struct record *record, const char *step, const char *node)
+static json_t *setup_record_find(const struct record *record, const char *step, const char *node)
 {
     json_t *one;
     size_t i;
@@ -46,7 +46,7 @@ static json_t *find(const struct record *record, const char *step, const char *n
 
 enum record_state record_state(const struct record *record, const char *step, const char *node)
 {
-    const char *name = text_at(find(record, step, node), "state");
+    const char *name = text_at(setup_record_find(record, step, node), "state");
     size_t i;
 
     for (i = 0; i < sizeof state_names / sizeof state_names[0]; i++) {
@@ -59,12 +59,12 @@ enum record_state record_state(const struct record *record, const char *step, co
 
 const char *record_memo(const struct record *record, const char *step, const char *node)
 {
-    return json_string_value(json_object_get(find(record, step, node), "memo"));
+    return json_string_value(json_object_get(setup_record_find(record, step, node), "memo"));
 }
 
 const char *record_time(const struct record *record, const char *step, const char *node)
 {
-    return text_at(find(record, step, node), "time");
+    return text_at(setup_record_find(record, step, node), "time");
 }
 
 bool record_is_empty(const struct record *record)
@@ -87,7 +87,7 @@ void record_at(const struct record *record, int index, const char **step, const 
 
 /* ---- The file ---------------------------------------------------------------------------- */
 
-static bool write_all(int fd, const char *text, size_t len)
+static bool write_whole_record(int fd, const char *text, size_t len)
 {
     while (len > 0) {
         ssize_t n = write(fd, text, len);
@@ -125,7 +125,8 @@ static enum baton_err save(struct record *record, struct baton_error *error)
     snprintf(beside, sizeof beside, "%s.new", record->file);
     fd = open(beside, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (fd >= 0) {
-        ok = write_all(fd, text, strlen(text)) && write_all(fd, "\n", 1) && fsync(fd) == 0;
+        ok = write_whole_record(fd, text, strlen(text)) && write_whole_record(fd, "\n", 1) &&
+             fsync(fd) == 0;
         why = errno;
         ok = close(fd) == 0 && ok;
         errno = why;
@@ -167,7 +168,7 @@ enum baton_err record_put(
     struct record *record, const char *step, const char *node, enum record_state state,
     const char *memo, const char *detail, struct baton_error *error)
 {
-    json_t *one = find(record, step, node), *old;
+    json_t *one = setup_record_find(record, step, node), *old;
     json_t *memo_text = memo != NULL ? json_string(memo) : NULL;
     enum baton_err err;
 

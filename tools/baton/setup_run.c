@@ -72,7 +72,7 @@ void setup_end_fini(struct setup_end *end)
 /* ---- What is written down ---------------------------------------------------------------- */
 
 /* False: it could not be, and that is said. */
-static bool put(
+static bool setup_run_put(
     struct setup *setup, struct setup_unit *unit, enum record_state state, const char *memo,
     const char *detail)
 {
@@ -86,11 +86,11 @@ static bool put(
     return false;
 }
 
-static enum next failed(
+static enum next setup_run_failed(
     struct setup *setup, struct setup_unit *unit, enum record_state state,
     const struct setup_end *end, const char *outcome)
 {
-    if (put(setup, unit, state, end->more, end->detail)) {
+    if (setup_run_put(setup, unit, state, end->more, end->detail)) {
         tell_end(setup, unit, end->stopped ? "stopped" : outcome, end->detail, NULL);
     }
     return STOP_HERE;
@@ -142,7 +142,7 @@ static enum next done_by_person(
     if (is_over(before)) {
         return done_before(setup, unit, before);
     }
-    if (!put(setup, unit, RECORD_DONE, NULL, end->detail)) {
+    if (!setup_run_put(setup, unit, RECORD_DONE, NULL, end->detail)) {
         return STOP_HERE;
     }
     setup->done++;
@@ -175,7 +175,7 @@ static enum next ask_person(struct setup *setup, struct setup_unit *unit, const 
         }
         unit->began_ms = tell_now_ms();
         if (strcasecmp(line, "skip") == 0) {
-            if (!put(setup, unit, RECORD_SKIPPED, NULL, "skipped by hand")) {
+            if (!setup_run_put(setup, unit, RECORD_SKIPPED, NULL, "skipped by hand")) {
                 return STOP_HERE;
             }
             tell_end(setup, unit, "skipped", "", NULL);
@@ -205,7 +205,7 @@ static enum next human(struct setup *setup, struct setup_unit *unit, enum record
 
     if ((unit->step->has_look || waited) && seen(setup, unit, &end)) {
         next = done_by_person(setup, unit, before, &end);
-    } else if (setup->stopped || !put(setup, unit, RECORD_WAITS, NULL, "")) {
+    } else if (setup->stopped || !setup_run_put(setup, unit, RECORD_WAITS, NULL, "")) {
         next = STOP_HERE;
     } else if (setup_can_ask(setup)) {
         next = ask_person(setup, unit, unit->step->has_look ? end.detail : NULL);
@@ -227,7 +227,7 @@ static enum next found_done(
     if (is_over(before)) {
         return done_before(setup, unit, before);
     }
-    if (!put(setup, unit, ours ? RECORD_DONE : RECORD_ALREADY, NULL, end->detail)) {
+    if (!setup_run_put(setup, unit, ours ? RECORD_DONE : RECORD_ALREADY, NULL, end->detail)) {
         return STOP_HERE;
     }
     setup->already++;
@@ -246,7 +246,7 @@ static enum next act(struct setup *setup, struct setup_unit *unit, const char *m
         tell_end(setup, unit, "failed", error.text, NULL);
         return STOP_HERE;
     }
-    if (!put(setup, unit, RECORD_RUNNING, memo, "")) {
+    if (!setup_run_put(setup, unit, RECORD_RUNNING, memo, "")) {
         return STOP_HERE;
     }
     if (!setup_remember(setup, unit, &error)) {
@@ -255,10 +255,11 @@ static enum next act(struct setup *setup, struct setup_unit *unit, const char *m
     }
     setup_task(setup, unit, POLICY_STEP_RUN, &end);
     if (end.stopped) {
-        next = failed(setup, unit, RECORD_RUNNING, &end, "stopped");
+        next = setup_run_failed(setup, unit, RECORD_RUNNING, &end, "stopped");
     } else if (end.outcome != GROUP_OK) {
-        next = failed(setup, unit, RECORD_FAILED, &end, "failed");
-    } else if (put(setup, unit, RECORD_DONE, end.more != NULL ? end.more : "", end.detail)) {
+        next = setup_run_failed(setup, unit, RECORD_FAILED, &end, "failed");
+    } else if (setup_run_put(
+                   setup, unit, RECORD_DONE, end.more != NULL ? end.more : "", end.detail)) {
         setup->done++;
         tell_end(setup, unit, "done", end.detail, NULL);
         next = GO_ON;

@@ -172,7 +172,7 @@ void tell_end(
 
 /* ---- A copy ------------------------------------------------------------------------------ */
 
-static void draw(struct setup *setup, const char *node, const struct progress *progress)
+static void setup_tell_draw(struct setup *setup, const char *node, const struct progress *progress)
 {
     int64_t now_ms = tell_now_ms();
     char head[64], bar[512];
@@ -213,7 +213,7 @@ void tell_progress(void *arg, const char *node, const struct progress *progress)
         return;
     }
     if (print_fancy()) {
-        draw(setup, node, progress);
+        setup_tell_draw(setup, node, progress);
     } else {
         tell_percent(setup, node, progress);
     }
@@ -222,7 +222,7 @@ void tell_progress(void *arg, const char *node, const struct progress *progress)
 void tell_tick(struct setup *setup)
 {
     if (setup->shown != NULL && setup->now != NULL && !setup->args->json && print_fancy()) {
-        draw(setup, setup->shown_node, setup->shown);
+        setup_tell_draw(setup, setup->shown_node, setup->shown);
     }
 }
 

@@ -45,7 +45,7 @@ static void on_heard(void *arg, const char *out, size_t len)
     watch->told(watch->arg, watched->node, &watched->progress);
 }
 
-static void on_done(void *arg, uint64_t request, const struct world_result *result)
+static void on_setup_world_done(void *arg, uint64_t request, const struct world_result *result)
 {
     struct watched *watched = arg, ended = *watched;
 
@@ -54,7 +54,7 @@ static void on_done(void *arg, uint64_t request, const struct world_result *resu
     ended.done(ended.arg, request, result);
 }
 
-static uint64_t start(
+static uint64_t setup_world_start(
     struct world *world, const struct world_request *request, world_done_fn *done, void *arg)
 {
     struct watch *watch = watch_of(world);
@@ -74,12 +74,12 @@ static uint64_t start(
     DL_APPEND(watch->list, watched);
     copy.u.exec.heard = on_heard;
     copy.u.exec.heard_arg = watched;
-    watched->id = world_start(watch->front.behind, &copy, on_done, watched);
+    watched->id = world_start(watch->front.behind, &copy, on_setup_world_done, watched);
     watch->told(watch->arg, watched->node, &watched->progress);
     return watched->id;
 }
 
-static void cancel(struct world *world, uint64_t request)
+static void setup_world_cancel(struct world *world, uint64_t request)
 {
     struct watch *watch = watch_of(world);
     struct watched *watched;
@@ -99,8 +99,8 @@ struct world *watch_new(struct world *behind, watch_fn *told, void *arg)
     struct watch *watch = calloc(1, sizeof *watch);
 
     world_front_init(&watch->front, behind);
-    watch->front.ops.start = start;
-    watch->front.ops.cancel = cancel;
+    watch->front.ops.start = setup_world_start;
+    watch->front.ops.cancel = setup_world_cancel;
     watch->told = told;
     watch->arg = arg;
     return &watch->front.world;

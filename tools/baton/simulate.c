@@ -94,7 +94,7 @@ static void keep_first(struct simulation *sim, const struct story *story)
     }
 }
 
-static void tell(struct simulation *sim, const struct story *story)
+static void simulate_tell(struct simulation *sim, const struct story *story)
 {
     const struct args *args = sim->args;
     bool alone = args->n_words == 2;
@@ -165,7 +165,7 @@ static enum baton_err play(
     }
     code = play_to_end(run, scenario, &broken);
     story_take(&story, run, code, &broken);
-    tell(sim, &story);
+    simulate_tell(sim, &story);
     story_fini(&story);
     run_free(run);
     return BATON_OK;
@@ -285,7 +285,7 @@ static void free_all(struct simulation *sim)
     stage_close(sim->stage);
 }
 
-static double seconds(void)
+static double clock_seconds(void)
 {
     struct timespec now;
 
@@ -297,7 +297,7 @@ int command_simulate(const struct args *args)
 {
     struct simulation sim = {.args = args};
     struct baton_error error = {0};
-    double begun = seconds();
+    double begun = clock_seconds();
     enum baton_err code = simulate(&sim, &error);
 
     if (code != BATON_OK) {
@@ -314,7 +314,7 @@ int command_simulate(const struct args *args)
         baton_fail(&error, code, "the output can't be written: %s", strerror(errno));
     }
     if (isatty(STDERR_FILENO) == 1) { /* for people only: it is never the same */
-        fprintf(stderr, "took %.2f s\n", seconds() - begun);
+        fprintf(stderr, "took %.2f s\n", clock_seconds() - begun);
     }
     if (sim.first[0] != '\0') {
         fprintf(stderr, "baton: %s\n", sim.first);

@@ -95,7 +95,7 @@ static int stream(const struct args *args, struct client *client)
 
 /* ---- On a terminal: what is asked ------------------------------------------------------------ */
 
-static void take(struct watch *watch, json_t *line)
+static void watch_take(struct watch *watch, json_t *line)
 {
     if (json_object_get(line, "event") != NULL) {
         watch->news = true;
@@ -126,7 +126,7 @@ static void lose(struct watch *watch)
     watch->waits = false;
 }
 
-static void ask(struct watch *watch, int64_t now_ms)
+static void watch_ask(struct watch *watch, int64_t now_ms)
 {
     bool due = now_ms - watch->asked_ms >= (watch->news ? REDRAW_MS / 10 : REDRAW_MS);
 
@@ -163,7 +163,7 @@ static bool listen_to(struct watch *watch)
     json_t *line;
 
     while (watch->client != NULL && (line = client_next(watch->client, 0, &gone)) != NULL) {
-        take(watch, line);
+        watch_take(watch, line);
         heard = true;
     }
     if (gone) {
@@ -241,7 +241,7 @@ static void print_keys(FILE *out, const struct args *args)
         print_bold(), print_plain(), group, group, group, group, group, group);
 }
 
-static void draw(struct watch *watch)
+static void watch_draw(struct watch *watch)
 {
     int rows, columns, lines = 0;
     char *text = NULL, *folded = NULL, foot[96] = "";
@@ -316,9 +316,9 @@ static void run_screen(struct watch *watch)
 
     screen_begin();
     while (obey(watch, key)) {
-        ask(watch, steady_ms());
+        watch_ask(watch, steady_ms());
         if (watch->status != NULL || watch->client == NULL) {
-            draw(watch);
+            watch_draw(watch);
         }
         do {
             key = screen_wait(

@@ -64,7 +64,7 @@ static bool load_tls(struct api *api, char *why, size_t size)
     return true;
 }
 
-static bool listen_on(struct api *api, char *why, size_t size)
+static bool api_listen_on(struct api *api, char *why, size_t size)
 {
     const struct config_api *config = api->config;
     char to[sizeof api->bound_to];
@@ -95,7 +95,7 @@ static void try_to_listen(struct api *api)
     char why[sizeof api->why] = "", text[sizeof api->why + 128];
 
     if (api->bound == NULL && load_tls(api, why, sizeof why)) {
-        listen_on(api, why, sizeof why);
+        api_listen_on(api, why, sizeof why);
     }
     if (why[0] != '\0' && strcmp(why, api->why) != 0) {
         snprintf(
@@ -169,7 +169,7 @@ void api_configure(struct api *api, const struct config_api *config)
     if (!load_tls(api, why, sizeof why)) {
         control_say(api->control, WORLD_WARNING, why);
     }
-    if (!listen_on(api, why, sizeof why)) {
+    if (!api_listen_on(api, why, sizeof why)) {
         try_to_listen(api);
     }
 }

@@ -11,7 +11,7 @@
 /* ---- Answers ---------------------------------------------------------------------------- */
 
 /* What all answers have at their top; the next request may take its time. */
-static void begin(struct evhttp_request *request, const char *type)
+static void call_begin(struct evhttp_request *request, const char *type)
 {
     struct evkeyvalq *headers = evhttp_request_get_output_headers(request);
     struct api_visit *visit = api_visit_of(request);
@@ -27,17 +27,18 @@ static void begin(struct evhttp_request *request, const char *type)
 }
 
 /* To HEAD without the body, which evhttp would send. */
-static void end(struct evhttp_request *request, int status, const char *type, struct evbuffer *body)
+static void call_end(
+    struct evhttp_request *request, int status, const char *type, struct evbuffer *body)
 {
     bool wanted = evhttp_request_get_command(request) != EVHTTP_REQ_HEAD;
 
-    begin(request, type);
+    call_begin(request, type);
     evhttp_send_reply(request, status, NULL, wanted ? body : NULL);
 }
 
 void api_answer_begin(struct evhttp_request *request, const char *type)
 {
-    begin(request, type);
+    call_begin(request, type);
     evhttp_send_reply_start(request, 200, NULL);
 }
 
@@ -47,7 +48,7 @@ void api_answer_bytes(
     struct evbuffer *body = evbuffer_new();
 
     evbuffer_add(body, bytes, len);
-    end(request, status, type, body);
+    call_end(request, status, type, body);
     evbuffer_free(body);
 }
 
@@ -135,7 +136,7 @@ bool api_page(struct evhttp_request *request, const char *path)
     evhttp_add_header(out, "ETag", asset->etag);
     evhttp_add_header(out, "Vary", "Accept-Encoding");
     if (known != NULL && strcmp(known, asset->etag) == 0) {
-        end(request, 304, asset->type, NULL);
+        call_end(request, 304, asset->type, NULL);
     } else if (asset->gzip != NULL && accepts != NULL && strstr(accepts, "gzip") != NULL) {
         evhttp_add_header(out, "Content-Encoding", "gzip");
         api_answer_bytes(request, 200, asset->type, asset->gzip, asset->gzip_len);

@@ -25,7 +25,7 @@ struct names {
 };
 
 /* Once; one that finds no room is left out. */
-static void add(struct names *names, const char *kind, const char *name)
+static void add_certificate_name(struct names *names, const char *kind, const char *name)
 {
     char item[300];
     size_t len = (size_t)snprintf(item, sizeof item, "%s:%s,", kind, name);
@@ -47,14 +47,14 @@ static void add_host(struct names *names)
 
     gethostname(host, sizeof host - 1);
     len = strlen(host);
-    add(names, "DNS", host);
+    add_certificate_name(names, "DNS", host);
     sethostent(0);
     while (gethostent_r(&entry, space, sizeof space, &found, &error) == 0 && found != NULL) {
         const char *name = entry.h_name;
 
         for (i = 0; name != NULL; name = entry.h_aliases[i++]) {
             if (strncasecmp(name, host, len) == 0 && name[len] == '.') {
-                add(names, "DNS", name);
+                add_certificate_name(names, "DNS", name);
             }
         }
     }
@@ -78,7 +78,7 @@ static void add_addresses(struct names *names)
         if (len != 0 &&
             getnameinfo(one->ifa_addr, len, text, sizeof text, NULL, 0, NI_NUMERICHOST) == 0 &&
             strchr(text, '%') == NULL) {
-            add(names, "IP", text);
+            add_certificate_name(names, "IP", text);
         }
     }
     freeifaddrs(all);
@@ -87,11 +87,11 @@ static void add_addresses(struct names *names)
 /* All by which somebody may come, now or once <api> says another address. */
 static void name_all(struct names *names, const char *address)
 {
-    add(names, "DNS", "localhost");
-    add(names, "IP", "127.0.0.1");
-    add(names, "IP", "::1");
+    add_certificate_name(names, "DNS", "localhost");
+    add_certificate_name(names, "IP", "127.0.0.1");
+    add_certificate_name(names, "IP", "::1");
     if (strspn(address, "0.:") < strlen(address)) { /* not that for all of them */
-        add(names, "IP", address);
+        add_certificate_name(names, "IP", address);
     }
     add_host(names);
     add_addresses(names);
@@ -114,7 +114,7 @@ static bool extend(X509 *certificate, int nid, const char *value)
     return good;
 }
 
-static X509 *make(EVP_PKEY *key, const char *address)
+static X509 *make_certificate(EVP_PKEY *key, const char *address)
 {
     X509 *certificate = X509_new();
     struct names names = {"", 0};
@@ -184,7 +184,7 @@ bool api_certificate(
         return true;
     }
     key = EVP_EC_gen("P-256");
-    certificate = key != NULL ? make(key, address) : NULL;
+    certificate = key != NULL ? make_certificate(key, address) : NULL;
     errno = 0;
     good = certificate != NULL && save(key_file, 0600, key, NULL) &&
            save(certificate_file, 0644, NULL, certificate);

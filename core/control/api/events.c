@@ -61,7 +61,7 @@ struct api_streams {
 /* ---- Words ------------------------------------------------------------------------------ */
 
 /* `id` 0: it has none, and nobody can ask for it again. */
-static void put(
+static void stream_put(
     struct told *told, int64_t id, const struct controller *controller, const char *event,
     const char *json)
 {
@@ -76,13 +76,13 @@ static void put(
     told->controller = controller;
 }
 
-static void keep(
+static void stream_keep(
     struct api_streams *streams, const struct controller *controller, const char *event,
     const char *json)
 {
     int64_t id = ++streams->last_id;
 
-    put(&streams->kept[id % KEPT], id, controller, event, json);
+    stream_put(&streams->kept[id % KEPT], id, controller, event, json);
 }
 
 static json_t *node_or_null(const struct group *group, int node)
@@ -165,7 +165,7 @@ static void stream_send(struct stream *stream, struct evbuffer *what)
     }
 }
 
-static void add(const struct stream *stream, const struct told *told, struct evbuffer *to)
+static void stream_add(const struct stream *stream, const struct told *told, struct evbuffer *to)
 {
     if (told->text != NULL && (stream->only == NULL || stream->only == told->controller)) {
         evbuffer_add(to, told->text, told->len);
@@ -182,10 +182,10 @@ static void gather(struct stream *stream, struct evbuffer *to)
         stream->seen = streams->last_id - KEPT;
     }
     while (stream->seen < streams->last_id) {
-        add(stream, &streams->kept[++stream->seen % KEPT], to);
+        stream_add(stream, &streams->kept[++stream->seen % KEPT], to);
     }
     for (i = 0; i < streams->n_observed && stream->observations; i++) {
-        add(stream, &streams->observed[i], to);
+        stream_add(stream, &streams->observed[i], to);
     }
 }
 
@@ -216,7 +216,7 @@ static void review(struct api_streams *streams)
             free(text);
             continue;
         }
-        keep(streams, standing->controller, "state", text);
+        stream_keep(streams, standing->controller, "state", text);
         free(standing->text);
         standing->text = text;
     }
@@ -253,7 +253,8 @@ static void deliver(struct api_streams *streams, bool hurries)
 }
 
 /* NULL: it is being made. */
-static struct standing *find(const struct api_streams *streams, const struct controller *controller)
+static struct standing *stream_find(
+    const struct api_streams *streams, const struct controller *controller)
 {
     int i;
 
@@ -279,7 +280,7 @@ void api_added(struct api *api, const struct controller *controller)
 void api_removed(struct api *api, const struct controller *controller)
 {
     struct api_streams *streams = api->streams;
-    struct standing *gone = find(streams, controller);
+    struct standing *gone = stream_find(streams, controller);
     struct stream *stream, *next;
     int i;
 
@@ -305,7 +306,7 @@ void api_removed(struct api *api, const struct controller *controller)
     }
 }
 
-static void observe(
+static void stream_observe(
     struct api_streams *streams, const struct controller *controller,
     const struct controller_news *news)
 {
@@ -331,7 +332,7 @@ static void observe(
         "latency_us", (json_int_t)health->latency_us, "time",
         control_json_time(world->ops->wall_ms(world)));
     text = json_dumps(line, JSON_COMPACT);
-    put(&streams->observed[streams->n_observed++], 0, controller, "observation", text);
+    stream_put(&streams->observed[streams->n_observed++], 0, controller, "observation", text);
     free(text);
     json_decref(line);
 }
@@ -346,15 +347,15 @@ void api_news(
 
     if (news->kind == CONTROLLER_OBSERVED) {
         if (streams->observing > 0) {
-            observe(streams, controller, news);
+            stream_observe(streams, controller, news);
             deliver(streams, false);
         }
         return;
     }
-    standing = find(streams, controller);
+    standing = stream_find(streams, controller);
     line = control_json_news(controller, api->control->setup.world, news);
     text = json_dumps(line, JSON_COMPACT);
-    keep(streams, controller, json_string_value(json_object_get(line, "event")), text);
+    stream_keep(streams, controller, json_string_value(json_object_get(line, "event")), text);
     if (standing != NULL) {
         standing->changed = true;
     }
@@ -378,8 +379,8 @@ static void greet(struct stream *stream, int64_t after)
             struct told told = {0};
             char *text = state_text(setup->controller[i]);
 
-            put(&told, stream->seen, setup->controller[i], "state", text);
-            add(stream, &told, buffer);
+            stream_put(&told, stream->seen, setup->controller[i], "state", text);
+            stream_add(stream, &told, buffer);
             free(told.text);
             free(text);
         }

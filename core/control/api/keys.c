@@ -49,7 +49,7 @@ void api_keys_free(struct api_keys *keys)
 }
 
 /* Where it can't be written it counts until the next start. */
-static void keep(struct api_keys *keys, const struct key *key)
+static void keep_api_key(struct api_keys *keys, const struct key *key)
 {
     ssize_t written;
 
@@ -65,7 +65,7 @@ static const char *key_of(struct evhttp_request *request)
     return evhttp_find_header(evhttp_request_get_input_headers(request), "Idempotency-Key");
 }
 
-static struct key *find(struct api_keys *keys, const char *text)
+static struct key *find_api_key(struct api_keys *keys, const char *text)
 {
     int i;
 
@@ -101,7 +101,7 @@ bool api_key_is_new(struct api *api, struct evhttp_request *request)
             request, 400, "invalid", "an Idempotency-Key has 1 to %d characters", API_KEY_MAX);
         return false;
     }
-    if (find(api->keys, text) != NULL) {
+    if (find_api_key(api->keys, text) != NULL) {
         api_refuse(
             request, 409, "refused",
             "replayed: a request with this Idempotency-Key has come before, and is not made again");
@@ -111,17 +111,17 @@ bool api_key_is_new(struct api *api, struct evhttp_request *request)
     memset(key, 0, sizeof *key);
     key->number = ++api->keys->last;
     snprintf(key->text, sizeof key->text, "%s", text);
-    keep(api->keys, key);
+    keep_api_key(api->keys, key);
     return true;
 }
 
 void api_key_forget(struct api *api, struct evhttp_request *request)
 {
     const char *text = key_of(request);
-    struct key *key = text != NULL ? find(api->keys, text) : NULL;
+    struct key *key = text != NULL ? find_api_key(api->keys, text) : NULL;
 
     if (key != NULL) {
         memset(key, 0, sizeof *key);
-        keep(api->keys, key);
+        keep_api_key(api->keys, key);
     }
 }

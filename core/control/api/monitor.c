@@ -35,7 +35,7 @@ static void free_text(const void *text, size_t len, void *arg)
 
 static void on_sent(struct evhttp_connection *connection, void *arg);
 
-static void go_on(struct api_scrape *scrape)
+static void monitor_go_on(struct api_scrape *scrape)
 {
     struct evbuffer *piece;
     size_t len;
@@ -60,7 +60,7 @@ static void on_sent(struct evhttp_connection *connection, void *arg)
     struct bufferevent *stream = evhttp_connection_get_bufferevent(connection);
 
     if (evbuffer_get_length(bufferevent_get_output(stream)) == 0) {
-        go_on(arg);
+        monitor_go_on(arg);
     }
 }
 
@@ -78,7 +78,7 @@ void api_metrics(struct api *api, struct evhttp_request *request)
     scrape->request = request;
     DL_APPEND(api->scrapes, scrape);
     api_answer_begin(request, type);
-    go_on(scrape);
+    monitor_go_on(scrape);
 }
 
 void api_scrapes_tick(struct api *api)

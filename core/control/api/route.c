@@ -193,7 +193,7 @@ static void metrics(struct way *way)
     api_metrics(way->api, way->request);
 }
 
-static void check(struct way *way)
+static void route_check(struct way *way)
 {
     json_t *wanted = read_query(way);
 
@@ -357,7 +357,7 @@ static const struct route routes[] = {
     {EVHTTP_REQ_GET, "/v1/machine", OBSERVER, machine, NULL},
     {EVHTTP_REQ_GET, "/v1/groups", OBSERVER, look, "status"},
     {EVHTTP_REQ_GET, "/v1/groups/{group}", OBSERVER, look, "why"},
-    {EVHTTP_REQ_GET, "/v1/groups/{group}/check", OBSERVER, check, NULL},
+    {EVHTTP_REQ_GET, "/v1/groups/{group}/check", OBSERVER, route_check, NULL},
     {EVHTTP_REQ_GET, "/v1/history", OBSERVER, look, "history"},
     {EVHTTP_REQ_GET, "/v1/events", OBSERVER, events, NULL},
     {EVHTTP_REQ_POST, "/v1/groups/{group}/failover", OPERATOR, act, "failover"},

@@ -49,7 +49,7 @@ static json_t *is_epoch(const struct etcd_site *site, int64_t epoch)
 }
 
 /* `lease` 0: not bound to one. */
-static json_t *put(json_t *name, json_t *value, int64_t lease)
+static json_t *etcd_put_operation(json_t *name, json_t *value, int64_t lease)
 {
     char *text = json_dumps(value, JSON_COMPACT | JSON_ENCODE_ANY);
     json_t *change = call_put(name, text, lease);
@@ -91,12 +91,12 @@ static json_t *put_baton(const struct etcd_op *op, const char *holder, bool pass
 
     snprintf(baton.holder, sizeof baton.holder, "%s", holder);
     snprintf(baton.why, sizeof baton.why, "%s", op->why);
-    return put(key(op->site, "baton"), value_of_baton(&baton), lease);
+    return etcd_put_operation(key(op->site, "baton"), value_of_baton(&baton), lease);
 }
 
 static json_t *put_epoch(const struct etcd_op *op)
 {
-    return put(key(op->site, "epoch"), json_integer((json_int_t)op->epoch), 0);
+    return etcd_put_operation(key(op->site, "epoch"), json_integer((json_int_t)op->epoch), 0);
 }
 
 /* ---- The calls ----------------------------------------------------------------------------- */
@@ -179,7 +179,8 @@ char *ask_publish(const struct etcd_op *op)
 {
     const struct etcd_site *site = op->site;
     json_t *success = json_pack(
-        "[o]", put(member_key(site, site->self), value_of_member(&op->member), op->lease));
+        "[o]",
+        etcd_put_operation(member_key(site, site->self), value_of_member(&op->member), op->lease));
 
     return agreed_transaction(
         op, agree_offer,
@@ -200,8 +201,8 @@ char *ask_pause(const struct etcd_op *op)
     const struct etcd_site *site = op->site;
     json_t *compare = json_pack(
         "[o]", call_is(key(site, "pause"), "MOD", "mod_revision", op->view.pause_revision));
-    json_t *success =
-        json_pack("[o]", put(key(site, "pause"), value_of_pause(op->paused, op->why), 0));
+    json_t *success = json_pack(
+        "[o]", etcd_put_operation(key(site, "pause"), value_of_pause(op->paused, op->why), 0));
 
     if (op->epoch > op->view.word.epoch) {
         json_array_append_new(compare, is_epoch(site, op->view.word.epoch));
@@ -219,7 +220,9 @@ char *ask_wish(const struct etcd_op *op)
         json_pack(
             "[o, o]", call_is(key(site, "wish"), "MOD", "mod_revision", op->view.wish_revision),
             call_is(key(site, "answer"), "MOD", "mod_revision", op->answer_revision)),
-        json_pack("[o]", put(key(site, "wish"), value_of_wish(site, &op->wish, op->random), 0)));
+        json_pack(
+            "[o]",
+            etcd_put_operation(key(site, "wish"), value_of_wish(site, &op->wish, op->random), 0)));
 }
 
 char *ask_answer(const struct etcd_op *op, bool wish_is_there)
@@ -229,7 +232,8 @@ char *ask_answer(const struct etcd_op *op, bool wish_is_there)
         wish_is_there
             ? call_is(key(site, "wish"), "MOD", "mod_revision", op->answer.id)
             : call_is(key(site, "answer"), "MOD", "mod_revision", op->view.answer_revision);
-    json_t *success = json_pack("[o]", put(key(site, "answer"), value_of_answer(&op->answer), 0));
+    json_t *success =
+        json_pack("[o]", etcd_put_operation(key(site, "answer"), value_of_answer(&op->answer), 0));
 
     if (wish_is_there) {
         json_array_append_new(success, call_delete(key(site, "wish")));

@@ -37,7 +37,7 @@ static const char *name_of_command(int value)
 }
 
 /* The names end with "?". -1: there is none such. */
-static int by_name(name_fn *names, const char *name)
+static int value_of_name(name_fn *names, const char *name)
 {
     for (int i = 0; strcmp(names(i), "?") != 0; i++) {
         if (strcmp(names(i), name) == 0) {
@@ -50,7 +50,7 @@ static int by_name(name_fn *names, const char *name)
 #define COPY(to, from) snprintf((to), sizeof(to), "%s", (from))
 
 /* An object of our version, to be freed with json_decref. */
-static json_t *load(const char *text, size_t len, char *why, size_t size)
+static json_t *value_load(const char *text, size_t len, char *why, size_t size)
 {
     json_error_t error;
     json_t *value = json_loadb(text, len, JSON_REJECT_DUPLICATES, &error);
@@ -85,7 +85,7 @@ json_t *value_of_baton(const struct etcd_baton *baton)
 bool value_to_baton(const char *text, size_t len, struct etcd_baton *baton, char *why, size_t size)
 {
     const char *holder, *how, *reason;
-    json_t *value = load(text, len, why, size);
+    json_t *value = value_load(text, len, why, size);
     json_error_t error;
     json_int_t epoch;
     int passed, kind;
@@ -98,7 +98,7 @@ bool value_to_baton(const char *text, size_t len, struct etcd_baton *baton, char
             value, &error, 0, "{s:s, s:I, s:s, s:b, s:s}", "holder", &holder, "epoch", &epoch,
             "how", &how, "passed", &passed, "why", &reason) != 0) {
         snprintf(why, size, "%.100s", error.text);
-    } else if ((kind = by_name(name_of_plan, how)) < 0) {
+    } else if ((kind = value_of_name(name_of_plan, how)) < 0) {
         snprintf(why, size, "\"%.32s\" is no kind of a move", how);
     } else if (epoch < 0 || epoch > GROUP_NUMBER_MAX) {
         snprintf(why, size, "%lld is no epoch", (long long)epoch);
@@ -157,8 +157,8 @@ static bool to_probe(json_t *value, struct group_member_probe *probe, char *why,
         snprintf(why, size, "%.100s", error.text);
         return false;
     }
-    status_is = by_name(name_of_outcome, status);
-    last_is = by_name(name_of_outcome, last);
+    status_is = value_of_name(name_of_outcome, status);
+    last_is = value_of_name(name_of_outcome, last);
     if (status_is < 0 || last_is < 0) {
         snprintf(why, size, "\"%.32s\" is no outcome", status_is < 0 ? status : last);
         return false;
@@ -200,8 +200,8 @@ static bool to_member(
     const struct member_words *words, struct group_member *member, char *why, size_t size)
 {
     struct baton_error error;
-    int serving = by_name(name_of_answer, words->serving);
-    int fit = by_name(name_of_answer, words->fit);
+    int serving = value_of_name(name_of_answer, words->serving);
+    int fit = value_of_name(name_of_answer, words->fit);
 
     if (serving < 0 || fit < 0) {
         snprintf(why, size, "\"%.32s\" is no answer", serving < 0 ? words->serving : words->fit);
@@ -214,8 +214,8 @@ static bool to_member(
         return false;
     }
     /* Older versions had one for too many moves, which holds nobody else. */
-    member->hold =
-        strcmp(words->hold, "moves") == 0 ? GROUP_HOLD_NONE : by_name(name_of_hold, words->hold);
+    member->hold = strcmp(words->hold, "moves") == 0 ? GROUP_HOLD_NONE
+                                                     : value_of_name(name_of_hold, words->hold);
     if (member->hold < 0) {
         snprintf(why, size, "\"%.32s\" is no hold", words->hold);
         return false;
@@ -232,7 +232,7 @@ static bool to_member(
 bool value_to_member(
     const char *text, size_t len, struct group_member *member, char *why, size_t size)
 {
-    json_t *value = load(text, len, why, size), *probes;
+    json_t *value = value_load(text, len, why, size), *probes;
     struct member_words words;
     json_error_t error;
     int rests;
@@ -269,7 +269,7 @@ bool value_to_pause(
     const char *text, size_t len, bool *paused, char text_out[GROUP_TEXT_MAX], char *why,
     size_t size)
 {
-    json_t *value = load(text, len, why, size);
+    json_t *value = value_load(text, len, why, size);
     json_error_t error;
     const char *reason;
     int is;
@@ -317,7 +317,7 @@ bool value_to_wish(
     const struct etcd_site *site, const char *text, size_t len, struct lease_wish *wish,
     uint64_t *nonce, char *why, size_t size)
 {
-    json_t *value = load(text, len, why, size), *node;
+    json_t *value = value_load(text, len, why, size), *node;
     const char *command, *by, *reason, *once;
     json_error_t error;
     int force, command_is;
@@ -331,7 +331,7 @@ bool value_to_wish(
             "force", &force, "by", &by, "reason", &reason, "nonce", &once) != 0) {
         snprintf(why, size, "%.100s", error.text);
     } else if (
-        (command_is = by_name(name_of_command, command)) != GROUP_CMD_FAILOVER &&
+        (command_is = value_of_name(name_of_command, command)) != GROUP_CMD_FAILOVER &&
         command_is != GROUP_CMD_FAILBACK) {
         snprintf(why, size, "\"%.32s\" is nothing that can be wished", command);
     } else if ((wish->node = wished_node(site, node)) == GROUP_STRANGER) {
@@ -358,7 +358,7 @@ json_t *value_of_answer(const struct lease_answer *answer)
 bool value_to_answer(
     const char *text, size_t len, struct lease_answer *answer, char *why, size_t size)
 {
-    json_t *value = load(text, len, why, size);
+    json_t *value = value_load(text, len, why, size);
     json_error_t error;
     json_int_t id;
     const char *words;

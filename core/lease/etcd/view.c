@@ -128,7 +128,7 @@ static void on_wish(const struct etcd_site *site, struct etcd_view *view, const 
     }
 }
 
-static void on_answer(struct etcd_view *view, const struct pair *pair)
+static void on_view_answer(struct etcd_view *view, const struct pair *pair)
 {
     char why[GROUP_TEXT_MAX];
 
@@ -151,7 +151,7 @@ static void on_pair(const struct etcd_site *site, struct etcd_view *view, const 
     } else if (strcmp(pair->key, "wish") == 0) {
         on_wish(site, view, pair);
     } else if (strcmp(pair->key, "answer") == 0) {
-        on_answer(view, pair);
+        on_view_answer(view, pair);
     }
 }
 

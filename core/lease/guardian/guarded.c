@@ -151,7 +151,7 @@ static void take_address(struct guardian *g, struct guarded_group *guarded)
     }
 }
 
-static void finish(struct guardian *g, struct guarded_group *guarded, int64_t now_ms)
+static void guarded_finish(struct guardian *g, struct guarded_group *guarded, int64_t now_ms)
 {
     int left = guarded->setup.n_commands - guarded->command;
 
@@ -177,7 +177,7 @@ static void finish(struct guardian *g, struct guarded_group *guarded, int64_t no
 }
 
 /* Start the next command that can be started, or finish. */
-static void go_on(struct guardian *g, struct guarded_group *guarded, int64_t now_ms)
+static void guarded_go_on(struct guardian *g, struct guarded_group *guarded, int64_t now_ms)
 {
     while (guarded->command < guarded->setup.n_commands && now_ms < guarded->budget_due_ms) {
         const struct guardian_command *command = &guarded->setup.command[guarded->command];
@@ -199,7 +199,7 @@ static void go_on(struct guardian *g, struct guarded_group *guarded, int64_t now
             command->text, strerrordesc_np(errno));
         guarded->command++;
     }
-    finish(g, guarded, now_ms);
+    guarded_finish(g, guarded, now_ms);
 }
 
 static void fire(struct guardian *g, struct guarded_group *guarded, int64_t now_ms)
@@ -218,7 +218,7 @@ static void fire(struct guardian *g, struct guarded_group *guarded, int64_t now_
     guarded->n_failed = 0;
     guarded->command = 0;
     guarded->budget_due_ms = now_ms + budget_ms - kept_ms;
-    go_on(g, guarded, now_ms);
+    guarded_go_on(g, guarded, now_ms);
 }
 
 int64_t guarded_due_ms(const struct guarded_group *guarded)
@@ -251,10 +251,11 @@ void guarded_tick(struct guardian *g, struct guarded_group *guarded, int64_t now
     say(g, LOG_ALERT, "group %s: %.200s was killed after %" PRId64 " ms", guarded->setup.group,
         guarded->setup.command[guarded->command].text, now_ms - guarded->began_ms);
     guarded->command++;
-    go_on(g, guarded, now_ms);
+    guarded_go_on(g, guarded, now_ms);
 }
 
-static void ended(struct guardian *g, struct guarded_group *guarded, int status, int64_t now_ms)
+static void guarded_ended(
+    struct guardian *g, struct guarded_group *guarded, int status, int64_t now_ms)
 {
     const char *text = guarded->setup.command[guarded->command].text;
     int64_t took_ms = now_ms - guarded->began_ms;
@@ -269,14 +270,14 @@ static void ended(struct guardian *g, struct guarded_group *guarded, int status,
             guarded->setup.group, text, WEXITSTATUS(status), took_ms);
     }
     guarded->command++;
-    go_on(g, guarded, now_ms);
+    guarded_go_on(g, guarded, now_ms);
 }
 
 void guarded_reaped(struct guardian *g, pid_t pid, int status, int64_t now_ms)
 {
     for (int i = 0; i < g->n_guarded; i++) {
         if (g->guarded[i].state == GUARDIAN_FIRING && g->guarded[i].pid == pid) {
-            ended(g, &g->guarded[i], status, now_ms);
+            guarded_ended(g, &g->guarded[i], status, now_ms);
             return;
         }
     }

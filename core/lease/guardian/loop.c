@@ -54,7 +54,7 @@ static void say_fired(const struct guarded_group *guarded, char *text, size_t si
         guarded->setup.group, stopped ? "stopped" : "could not stop", guarded->epoch);
 }
 
-static void answer(
+static void answer_daemon(
     struct guardian *g, int fd, const struct guardian_head *head, enum guardian_word word,
     const char *group, const char *text)
 {
@@ -108,7 +108,8 @@ static void carry_out(struct guardian *g, const struct guardian_request *request
         break;
     }
     done = failed == NULL || (request->head.op == GUARDIAN_WATCHDOG && g->watchdog.fd >= 0);
-    answer(g, g->daemon, &request->head, done ? GUARDIAN_DONE : GUARDIAN_REFUSED, group, failed);
+    answer_daemon(
+        g, g->daemon, &request->head, done ? GUARDIAN_DONE : GUARDIAN_REFUSED, group, failed);
 }
 
 /* False: nothing more to read now. */
@@ -134,7 +135,7 @@ static bool hear_one(struct guardian *g)
         bool has_head = n >= (ssize_t)sizeof request.head && request.head.magic == GUARDIAN_MAGIC;
 
         say(g, LOG_WARNING, "the daemon sent %s; its connection is closed", wrong);
-        answer(g, g->daemon, has_head ? &request.head : NULL, GUARDIAN_STRANGE, NULL, wrong);
+        answer_daemon(g, g->daemon, has_head ? &request.head : NULL, GUARDIAN_STRANGE, NULL, wrong);
         drop_daemon(g);
         return false;
     }
@@ -164,7 +165,8 @@ static void let_in(struct guardian *g)
         say(g, LOG_WARNING, "a stranger (uid %u) was sent away", (unsigned)who.uid);
         close(fd);
     } else if (g->daemon >= 0) {
-        answer(g, fd, NULL, GUARDIAN_BUSY, NULL, "another daemon is connected to this guardian");
+        answer_daemon(
+            g, fd, NULL, GUARDIAN_BUSY, NULL, "another daemon is connected to this guardian");
         close(fd);
     } else {
         g->daemon = fd;

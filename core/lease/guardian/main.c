@@ -46,7 +46,7 @@ struct options {
 
 /* ---- Before it begins -------------------------------------------------------------------- */
 
-static int fail(const char *what, const char *where)
+static int guardian_fail(const char *what, const char *where)
 {
     dprintf(2, "baton-guardian: %s %s: %s\n", what, where, strerrordesc_np(errno));
     return END_FAILED;
@@ -82,11 +82,11 @@ static int take_lock(struct guardian *g)
     snprintf(path, sizeof path, "%s.lock", g->socket_path);
     g->lock = fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (fd < 0) {
-        return fail("can't open", path);
+        return guardian_fail("can't open", path);
     }
     if (fcntl(fd, F_SETLK, &whole) != 0) {
         if (errno != EAGAIN && errno != EACCES) {
-            return fail("can't lock", path);
+            return guardian_fail("can't lock", path);
         }
         dprintf(2, "baton-guardian: another one serves %s already\n", g->socket_path);
         return END_OTHER;
@@ -102,7 +102,7 @@ static bool take_activated(struct guardian *g)
     return g->activated;
 }
 
-static int listen_on(struct guardian *g)
+static int guardian_listen_on(struct guardian *g)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
 
@@ -112,7 +112,7 @@ static int listen_on(struct guardian *g)
     umask(0077);
     if (g->listener < 0 || bind(g->listener, (struct sockaddr *)&address, sizeof address) != 0 ||
         listen(g->listener, 16) != 0) {
-        return fail("can't listen on", g->socket_path);
+        return guardian_fail("can't listen on", g->socket_path);
     }
     umask(0022); /* that of what it runs */
     return END_GOOD;
@@ -146,11 +146,11 @@ static int detach(int *told)
     pid_t pid;
 
     if (pipe2(ends, O_CLOEXEC) != 0) {
-        exit(fail("can't make", "a pipe"));
+        exit(guardian_fail("can't make", "a pipe"));
     }
     pid = fork();
     if (pid < 0) {
-        exit(fail("can't", "fork"));
+        exit(guardian_fail("can't", "fork"));
     }
     if (pid > 0) {
         close(ends[1]);
@@ -162,11 +162,11 @@ static int detach(int *told)
     setsid();
     pid = fork();
     if (pid != 0) {
-        _exit(pid < 0 ? fail("can't", "fork") : END_GOOD);
+        _exit(pid < 0 ? guardian_fail("can't", "fork") : END_GOOD);
     }
     close(ends[0]);
     *told = ends[1];
-    return chdir("/") == 0 ? END_GOOD : fail("can't go to", "/");
+    return chdir("/") == 0 ? END_GOOD : guardian_fail("can't go to", "/");
 }
 
 /* ---- What keeps it going when nothing else does -------------------------------------------- */
@@ -239,7 +239,7 @@ static void forget_stdio(struct guardian *g)
     }
 }
 
-static int prepare(struct guardian *g, const struct options *options)
+static int guardian_prepare(struct guardian *g, const struct options *options)
 {
     int rc = take_activated(g) ? END_GOOD : take_lock(g);
 
@@ -254,14 +254,14 @@ static int prepare(struct guardian *g, const struct options *options)
         }
     }
     if (g->null < 3 || g->timer < 0 || !set_signals(g)) {
-        return fail("can't make", "descriptors");
+        return guardian_fail("can't make", "descriptors");
     }
-    rc = g->activated ? END_GOOD : listen_on(g);
+    rc = g->activated ? END_GOOD : guardian_listen_on(g);
     if (rc == END_GOOD && options->detach) {
         forget_stdio(g); /* whoever reads its output waits for its end */
     }
     if (rc == END_GOOD && !say_start(g)) {
-        rc = fail("can't start", "the process that writes the log");
+        rc = guardian_fail("can't start", "the process that writes the log");
     }
     return rc;
 }
@@ -285,7 +285,7 @@ int main(int argc, char **argv)
     if (options.detach) {
         rc = detach(&told);
     }
-    rc = rc == END_GOOD ? prepare(g, &options) : rc;
+    rc = rc == END_GOOD ? guardian_prepare(g, &options) : rc;
     if (rc == END_GOOD) {
         harden(g);
         warn_of_cgroup(g);

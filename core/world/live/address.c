@@ -295,7 +295,7 @@ static void advance(struct address *address)
     }
 }
 
-static void on_socket(evutil_socket_t fd, short what, void *arg)
+static void on_local_address_socket(evutil_socket_t fd, short what, void *arg)
 {
     struct address *address = arg;
 
@@ -349,12 +349,12 @@ static bool connect_kernel(struct address *address)
     nl_socket_modify_err_cb(sock, NL_CB_CUSTOM, on_error, address);
     event_assign(
         &address->event, live_base(address->head.live), nl_socket_get_fd(sock),
-        EV_READ | EV_PERSIST, on_socket, address);
+        EV_READ | EV_PERSIST, on_local_address_socket, address);
     address->listening = event_add(&address->event, NULL) == 0;
     return address->listening;
 }
 
-static bool start(
+static bool local_address_start(
     struct live_request *request, const struct world_request *wanted, char *why, size_t why_size)
 {
     struct address *address = address_of(request);
@@ -401,7 +401,7 @@ static bool start(
     return true;
 }
 
-static void stop(struct live_request *request)
+static void local_address_stop(struct live_request *request)
 {
     struct address *address = address_of(request);
 
@@ -416,8 +416,8 @@ static void stop(struct live_request *request)
 const struct live_kind live_kind_address = {
     .name = "address",
     .size = sizeof(struct address),
-    .start = start,
-    .stop = stop,
+    .start = local_address_start,
+    .stop = local_address_stop,
     .on_deadline = WORLD_UNKNOWN,
     .observes = true,
 };

@@ -185,7 +185,7 @@ static void read_answer(struct found *found, const char *text)
 
 static void on_said(void *arg, uint64_t request, const struct world_result *result);
 
-static void ask(struct far *far, const char *verb)
+static void far_address_ask(struct far *far, const char *verb)
 {
     const char *argv[] = {"sudo", "-n",      "sh",           "-c",          program,
                           "sh",   far->full, far->interface, far->order.of, NULL};
@@ -224,7 +224,7 @@ static const char *verb_of(enum world_address_op op)
 
 /* ---- What follows ---------------------------------------------------------------------- */
 
-static void end(struct far *far, const struct found *found)
+static void far_address_end(struct far *far, const struct found *found)
 {
     struct live_request *head = &far->head;
     bool there = found->there, complains = found->complaint[0] != '\0';
@@ -282,9 +282,9 @@ static void on_said(void *arg, uint64_t request, const struct world_result *resu
         /* It is there otherwise than it was to be: on another interface, with another length. Or it
          * is not, and `ip` complained: then this only looks again. */
         far->again = true;
-        ask(far, "delete-found");
+        far_address_ask(far, "delete-found");
     } else {
-        end(far, &found);
+        far_address_end(far, &found);
     }
 }
 
@@ -319,7 +319,7 @@ static bool read_interface(struct far *far, const char *name)
     return true;
 }
 
-static bool start(
+static bool far_address_start(
     struct live_request *request, const struct world_request *wanted, char *why, size_t why_size)
 {
     struct far *far = (struct far *)request;
@@ -339,11 +339,11 @@ static bool start(
     far->op = wanted->u.address.op;
     far->sudo = wanted->u.address.sudo;
     live_order(request, wanted, far->node, &far->order);
-    ask(far, verb_of(far->op));
+    far_address_ask(far, verb_of(far->op));
     return true;
 }
 
-static void stop(struct live_request *request)
+static void far_address_stop(struct live_request *request)
 {
     const struct far *far = (struct far *)request;
 
@@ -355,8 +355,8 @@ static void stop(struct live_request *request)
 const struct live_kind live_kind_address_far = {
     .name = "address",
     .size = sizeof(struct far),
-    .start = start,
-    .stop = stop,
+    .start = far_address_start,
+    .stop = far_address_stop,
     .on_deadline = WORLD_UNKNOWN,
     .observes = true,
 };

@@ -206,7 +206,7 @@ static void announcement_free(struct announcement *announcement)
     free(announcement);
 }
 
-static void arm(struct announcement *announcement)
+static void announce_arm(struct announcement *announcement)
 {
     int gap_ms = gaps_ms[announcement->sent];
     struct timeval gap = {gap_ms / 1000, gap_ms % 1000 * 1000};
@@ -214,7 +214,7 @@ static void arm(struct announcement *announcement)
     event_add(&announcement->timer, &gap);
 }
 
-static void on_timer(evutil_socket_t fd, short what, void *arg)
+static void on_announce_timer(evutil_socket_t fd, short what, void *arg)
 {
     struct announcement *announcement = arg;
 
@@ -228,11 +228,11 @@ static void on_timer(evutil_socket_t fd, short what, void *arg)
     if (++announcement->sent == ANNOUNCE_REPEATS) {
         announcement_free(announcement);
     } else {
-        arm(announcement);
+        announce_arm(announcement);
     }
 }
 
-static struct announcement *find(
+static struct announcement *announce_find(
     struct announcer *announcer, int index, const struct sockaddr_storage *address)
 {
     struct announcement *each;
@@ -250,7 +250,7 @@ bool announce(
     struct announcer *announcer, int index, const struct sockaddr_storage *address, char *why,
     size_t why_size)
 {
-    struct announcement *announcement = find(announcer, index, address);
+    struct announcement *announcement = announce_find(announcer, index, address);
     bool sent;
 
     if (!address_ours(address)) {
@@ -268,17 +268,17 @@ bool announce(
         announcement->announcer = announcer;
         announcement->index = index;
         announcement->address = *address;
-        event_assign(&announcement->timer, announcer->base, -1, 0, on_timer, announcement);
+        event_assign(&announcement->timer, announcer->base, -1, 0, on_announce_timer, announcement);
         DL_APPEND(announcer->running, announcement);
     }
     announcement->sent = 0;
-    arm(announcement);
+    announce_arm(announcement);
     return sent;
 }
 
 void announce_stop(struct announcer *announcer, int index, const struct sockaddr_storage *address)
 {
-    struct announcement *announcement = find(announcer, index, address);
+    struct announcement *announcement = announce_find(announcer, index, address);
 
     if (announcement != NULL) {
         announcement_free(announcement);

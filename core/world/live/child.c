@@ -151,7 +151,7 @@ static bool watch_end(struct child *child, int64_t term_ms)
     return event_add(child->exited, child->watched >= 0 ? NULL : &poll) == 0;
 }
 
-static bool start(
+static bool spawn_child(
     struct child *child, const struct child_setup *setup, const struct spawn_pipes *pipes,
     char *why, size_t why_size)
 {
@@ -196,7 +196,7 @@ struct child *child_start(
         free(child);
         return NULL;
     }
-    if (!start(child, setup, &pipes, why, why_size)) {
+    if (!spawn_child(child, setup, &pipes, why, why_size)) {
         spawn_pipes_close(&pipes);
         free(child);
         return NULL;

@@ -71,7 +71,7 @@ static void hand_out_done(struct lane *lane)
     }
 }
 
-static void on_timer(evutil_socket_t fd, short what, void *arg)
+static void on_transfer_timer(evutil_socket_t fd, short what, void *arg)
 {
     struct lane *lane = arg;
     int running;
@@ -82,7 +82,7 @@ static void on_timer(evutil_socket_t fd, short what, void *arg)
     hand_out_done(lane);
 }
 
-static void on_socket(evutil_socket_t fd, short what, void *arg)
+static void on_transfer_socket(evutil_socket_t fd, short what, void *arg)
 {
     struct lane *lane = arg;
     int mask = ((what & EV_READ) != 0 ? CURL_CSELECT_IN : 0) |
@@ -136,7 +136,7 @@ static int want_socket(CURL *easy, curl_socket_t fd, int what, void *arg, void *
     mask |= what == CURL_POLL_IN || what == CURL_POLL_INOUT ? EV_READ : 0;
     mask |= what == CURL_POLL_OUT || what == CURL_POLL_INOUT ? EV_WRITE : 0;
     if (what != CURL_POLL_REMOVE) {
-        event = event_new(lane->base, fd, mask, on_socket, lane);
+        event = event_new(lane->base, fd, mask, on_transfer_socket, lane);
         if (event_add(event, NULL) != 0) {
             remember_unwatched(lane, easy, errno);
         }
@@ -152,7 +152,7 @@ static bool lane_init(struct lane *lane, struct event_base *base)
     if (lane->multi == NULL) {
         return false;
     }
-    event_assign(&lane->timer, base, -1, 0, on_timer, lane);
+    event_assign(&lane->timer, base, -1, 0, on_transfer_timer, lane);
     curl_multi_setopt(lane->multi, CURLMOPT_SOCKETFUNCTION, want_socket);
     curl_multi_setopt(lane->multi, CURLMOPT_SOCKETDATA, lane);
     curl_multi_setopt(lane->multi, CURLMOPT_TIMERFUNCTION, want_timer);
@@ -280,7 +280,7 @@ static struct lane *lane_of(const struct curl_transfer *transfer)
     return &live_curl(transfer->live)->lane[transfer->lane];
 }
 
-static bool add(struct curl_transfer *transfer)
+static bool transfer_add(struct curl_transfer *transfer)
 {
     transfer->added = curl_multi_add_handle(lane_of(transfer)->multi, transfer->easy) == CURLM_OK;
     lane_of(transfer)->count += transfer->added;
@@ -361,7 +361,7 @@ static void on_resolved(void *arg, struct evutil_addrinfo *found, const char *wh
     }
     if (found == NULL || transfer->addresses == NULL) {
         code = CURLE_COULDNT_RESOLVE_HOST;
-    } else if (!add(transfer)) {
+    } else if (!transfer_add(transfer)) {
         code = CURLE_FAILED_INIT;
     }
     if (transfer->early != NULL) {
@@ -405,7 +405,7 @@ bool curl_transfer_run(
         }
         return early == CURLE_OK;
     }
-    if (!add(transfer)) {
+    if (!transfer_add(transfer)) {
         snprintf(why, why_size, "libcurl takes no more transfers");
         return false;
     }
@@ -452,7 +452,7 @@ static bool has_answered(const struct curl_transfer *transfer)
     return first_byte_us > 0;
 }
 
-static enum world_outcome judge(
+static enum world_outcome transfer_judge(
     struct curl_transfer *transfer, CURLcode code, char *text, size_t size)
 {
     long error = 0;
@@ -512,7 +512,7 @@ static enum world_outcome judge(
 enum world_outcome curl_transfer_judge(
     struct curl_transfer *transfer, CURLcode code, char *text, size_t size)
 {
-    enum world_outcome outcome = judge(transfer, code, text, size);
+    enum world_outcome outcome = transfer_judge(transfer, code, text, size);
 
     tcp_printable(text);
     return outcome;

@@ -10,7 +10,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-static void let_go(struct dial *dial)
+static void dial_let_go(struct dial *dial)
 {
     if (dial->open) {
         event_del(&dial->event);
@@ -21,7 +21,7 @@ static void let_go(struct dial *dial)
 
 static void dial_next(struct dial *dial, int error);
 
-static void on_socket(evutil_socket_t fd, short what, void *arg)
+static void on_dial_socket(evutil_socket_t fd, short what, void *arg)
 {
     struct dial *dial = arg;
     int error = 0;
@@ -65,12 +65,13 @@ static int dial_one(struct dial *dial, const struct sockaddr *address, socklen_t
     if (dial->lasts) {
         keep_alive(dial->fd);
     }
-    event_assign(&dial->event, live_base(dial->request->live), dial->fd, wanted, on_socket, dial);
+    event_assign(
+        &dial->event, live_base(dial->request->live), dial->fd, wanted, on_dial_socket, dial);
     if ((connect(dial->fd, address, len) != 0 && errno != EINPROGRESS) ||
         event_add(&dial->event, NULL) != 0) {
         int error = errno;
 
-        let_go(dial);
+        dial_let_go(dial);
         return error;
     }
     return 0;
@@ -79,7 +80,7 @@ static int dial_one(struct dial *dial, const struct sockaddr *address, socklen_t
 /* The next address that can be tried, else the end with what one of them said. */
 static void dial_next(struct dial *dial, int error)
 {
-    let_go(dial);
+    dial_let_go(dial);
     for (;;) {
         struct evutil_addrinfo *at = dial->next;
 
@@ -146,7 +147,7 @@ void dial_end(struct dial *dial, bool reset)
     if (dial->open && reset) {
         setsockopt(dial->fd, SOL_SOCKET, SO_LINGER, &hard, sizeof hard);
     }
-    let_go(dial);
+    dial_let_go(dial);
     if (dial->found != NULL) {
         evutil_freeaddrinfo(dial->found);
     }

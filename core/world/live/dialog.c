@@ -65,7 +65,7 @@ static const char *said(const struct question *question, size_t *len)
 
 /* The first question is over: by its answer, or else by how the program has `ended`. `done` may end
  * the dialog. */
-static void answer(struct dialog *dialog, const struct child_result *ended)
+static void dialog_answer(struct dialog *dialog, const struct child_result *ended)
 {
     struct question *question = dialog->questions;
     struct child_result result = {.err = ""};
@@ -91,18 +91,18 @@ static void on_answered(evutil_socket_t fd, short what, void *arg)
     if (dialog->questions->next != NULL && dialog->questions->next->answered) {
         event_active(dialog->answered, EV_TIMEOUT, 0); /* that one is next */
     }
-    answer(dialog, NULL);
+    dialog_answer(dialog, NULL);
 }
 
 /* The program has ended, or its connection. */
-static void on_ended(void *arg, const struct child_result *result)
+static void on_dialog_ended(void *arg, const struct child_result *result)
 {
     struct dialog *dialog = arg;
 
     dialog->mux = NULL;
     DL_DELETE(dialog->dialogs->dialog, dialog); /* nobody asks it again */
     while (dialog->questions != NULL) {
-        answer(dialog, result);
+        dialog_answer(dialog, result);
     }
     dialog_free(dialog);
 }
@@ -169,7 +169,7 @@ static void on_heard(void *arg, const char *out, size_t len)
 
 /* ---- Questions ------------------------------------------------------------------------- */
 
-static struct dialog *start(
+static struct dialog *dialog_start(
     struct dialogs *dialogs, struct event_base *base, const char *socket, const char *command,
     const struct child_setup *setup)
 {
@@ -183,7 +183,7 @@ static struct dialog *start(
     program.talks = true;
     program.heard = on_heard;
     program.heard_arg = dialog;
-    program.done = on_ended;
+    program.done = on_dialog_ended;
     program.arg = dialog;
     dialog->mux = mux_start(base, socket, command, &program);
     if (dialog->mux == NULL) {
@@ -220,7 +220,7 @@ static bool is_stuck(const struct dialog *dialog, bool *forsaken)
 }
 
 /* The program that is told the question now: one that runs, or a new one. */
-static struct dialog *tell(
+static struct dialog *dialog_tell(
     struct dialogs *dialogs, struct event_base *base, const char *socket, const char *command,
     const struct child_setup *setup)
 {
@@ -240,15 +240,16 @@ static struct dialog *tell(
             dialog_free(dialog);
         }
     }
-    return dialogs_count(dialogs) < DIALOGS_MAX ? start(dialogs, base, socket, command, setup)
-                                                : NULL;
+    return dialogs_count(dialogs) < DIALOGS_MAX
+               ? dialog_start(dialogs, base, socket, command, setup)
+               : NULL;
 }
 
 struct question *dialog_ask(
     struct dialogs *dialogs, struct event_base *base, const char *socket, const char *command,
     const struct child_setup *setup)
 {
-    struct dialog *dialog = tell(dialogs, base, socket, command, setup);
+    struct dialog *dialog = dialog_tell(dialogs, base, socket, command, setup);
     struct question *question;
 
     if (dialog == NULL) {

@@ -35,7 +35,7 @@ static bool ended_late(const struct exec *exec, const struct child_result *resul
            (live_now_us() - exec->head.began_us) / 1000 >= exec->term_ms;
 }
 
-static void on_ended(void *arg, const struct child_result *child)
+static void on_exec_ended(void *arg, const struct child_result *child)
 {
     struct exec *exec = arg;
     char text[1024];
@@ -132,7 +132,7 @@ static bool exec_start(
         .output_max = wanted->u.exec.output_max,
         .errors_min = EXEC_ERRORS_MIN,
         .runner = name == NULL ? live_runner(request->live) : NULL,
-        .done = on_ended,
+        .done = on_exec_ended,
         .arg = exec,
         .heard = wanted->u.exec.heard,
         .heard_arg = wanted->u.exec.heard_arg,

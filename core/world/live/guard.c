@@ -46,7 +46,8 @@ static void say_state(const struct guardian_answer *answer, char *text, size_t s
     }
 }
 
-static void on_answer(void *arg, const struct guardian_answer *answer, const char *unwatched)
+static void on_live_guard_answer(
+    void *arg, const struct guardian_answer *answer, const char *unwatched)
 {
     struct guard *guard = arg;
     char text[320];
@@ -66,7 +67,7 @@ static void on_answer(void *arg, const struct guardian_answer *answer, const cha
     live_request_end(&guard->head, &result);
 }
 
-static bool start(
+static bool live_guard_start(
     struct live_request *request, const struct world_request *wanted, char *why, size_t why_size)
 {
     static const enum guardian_op ops[] = {
@@ -92,13 +93,13 @@ static bool start(
     }
     guard->call.request.until_ms = wanted->u.guard.until_ms;
     guard->call.request.epoch = wanted->u.guard.epoch;
-    guard->call.answered = on_answer;
+    guard->call.answered = on_live_guard_answer;
     guard->call.arg = guard;
     guard_call(live->guard, &guard->call);
     return true;
 }
 
-static void at_deadline(struct live_request *request, struct world_result *result)
+static void live_guard_at_deadline(struct live_request *request, struct world_result *result)
 {
     const char *why = guard_link_why(request->live->guard);
 
@@ -107,7 +108,7 @@ static void at_deadline(struct live_request *request, struct world_result *resul
     }
 }
 
-static void stop(struct live_request *request)
+static void live_guard_stop(struct live_request *request)
 {
     guard_forget(&guard_of(request)->call);
 }
@@ -115,8 +116,8 @@ static void stop(struct live_request *request)
 const struct live_kind live_kind_guard = {
     .name = "guard",
     .size = sizeof(struct guard),
-    .start = start,
-    .stop = stop,
+    .start = live_guard_start,
+    .stop = live_guard_stop,
     .on_deadline = WORLD_UNKNOWN,
-    .at_deadline = at_deadline,
+    .at_deadline = live_guard_at_deadline,
 };

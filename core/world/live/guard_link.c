@@ -182,7 +182,7 @@ static bool send_configuration(struct guard_link *link)
 
 /* ---- Its answers ------------------------------------------------------------------------- */
 
-static void remember(struct guard_link *link, const struct guardian_request *request)
+static void guard_link_remember(struct guard_link *link, const struct guardian_request *request)
 {
     struct armed *armed = NULL;
 
@@ -226,7 +226,7 @@ static void take_call(struct guard_link *link, const struct guardian_answer *ans
     {
         if (call->sent && call->request.head.number == answer->head.number) {
             if (answer->word == GUARDIAN_DONE) {
-                remember(link, &call->request);
+                guard_link_remember(link, &call->request);
             }
             guard_forget(call);
             call->answered(call->arg, answer, link->unwatched);

@@ -51,7 +51,7 @@ static bool text_add(struct text *text, const char *piece, size_t len)
 }
 
 /* "10-mail: exit 1: no route; 20-web: timed out after 5 s" */
-static void say(struct hook *hook, const char *name, const char *what)
+static void hooks_say(struct hook *hook, const char *name, const char *what)
 {
     if (hook->said.len > 0) {
         text_add(&hook->said, "; ", 2);
@@ -79,12 +79,12 @@ static void tell_end(struct hook *hook, const char *name, const struct world_hoo
 static void could_not_say(struct hook *hook, const char *name, const char *why)
 {
     hook->unsaid++;
-    say(hook, name, why);
+    hooks_say(hook, name, why);
 }
 
 /* ---- Which programs ------------------------------------------------------------------ */
 
-static void refuse(struct hook *hook, const char *name, const char *why)
+static void hooks_refuse(struct hook *hook, const char *name, const char *why)
 {
     char text[512];
 
@@ -107,18 +107,18 @@ static void scan(struct hook *hook)
         could_not_say(hook, hook->directory, strerror(folder.error));
     }
     if (folder.refused[0] != 0 && folder.n > 0) {
-        refuse(hook, "", folder.refused);
+        hooks_refuse(hook, "", folder.refused);
     }
     for (i = 0; i < folder.n && folder.refused[0] == 0; i++) {
         struct hooks_file *file = &folder.file[i];
 
         if (file->state == HOOKS_ON && hook->n == HOOKS_MAX) {
-            refuse(hook, file->name, "refused: there are too many hooks");
+            hooks_refuse(hook, file->name, "refused: there are too many hooks");
         } else if (file->state == HOOKS_ON) {
             hook->name[hook->n++] = file->name;
             file->name = NULL;
         } else if (file->state == HOOKS_REFUSED) {
-            refuse(hook, file->name, file->why);
+            hooks_refuse(hook, file->name, file->why);
         }
     }
     hooks_folder_fini(&folder);
@@ -213,7 +213,8 @@ static void all_over(struct hook *hook)
         result.outcome = WORLD_UNKNOWN;
     } else if (hooks_word(hook->event) == HOOKS_PROVE && hook->ok == 0) {
         result.outcome = WORLD_UNKNOWN;
-        say(hook, hook->directory,
+        hooks_say(
+            hook, hook->directory,
             hook->not_mine > 0 ? "no hook is for this group" : "there is no hook to run");
     } else {
         snprintf(text, sizeof text, "%d hooks of %s ran", hook->ok, hook->event);
@@ -235,7 +236,7 @@ static void explain(const struct hook *hook, const char *name, char *text, size_
     }
 }
 
-static void on_ended(void *arg, const struct child_result *child)
+static void on_hooks_ended(void *arg, const struct child_result *child)
 {
     struct hook *hook = arg;
     const char *name = hook->name[hook->next - 1];
@@ -266,7 +267,7 @@ static void on_ended(void *arg, const struct child_result *child)
     } else if (child->code != 0) {
         hook->no_code = hook->no == 0 ? child->code : hook->no_code;
         hook->no++;
-        say(hook, name, text);
+        hooks_say(hook, name, text);
     } else {
         hook->ok++;
     }
@@ -326,7 +327,7 @@ static bool run_one(struct hook *hook, const char *name)
         .output_max = HOOKS_OUTPUT_MAX,
         .term_ms = hook->limit_ms - hook->limit_ms / 10,
         .runner = live_runner(hook->head.live),
-        .done = on_ended,
+        .done = on_hooks_ended,
         .arg = hook,
     };
 
@@ -403,7 +404,7 @@ static void hook_at_deadline(struct live_request *request, struct world_result *
     struct hook *hook = (struct hook *)request;
 
     if (hook->next > 0) {
-        say(hook, hook->name[hook->next - 1], "no end in time, killed");
+        hooks_say(hook, hook->name[hook->next - 1], "no end in time, killed");
     }
     /* One said no: that stands, whatever the others would have said. */
     result->outcome = hook->no > 0 ? WORLD_FAIL : result->outcome;

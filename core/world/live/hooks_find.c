@@ -90,7 +90,7 @@ static bool refuses(const char *path, enum trust_rule rule, char why[HOOKS_WHY_M
     return why[0] != '\0';
 }
 
-static void take(struct hooks_folder *folder, const char *folder_path, const char *name)
+static void take_hook(struct hooks_folder *folder, const char *folder_path, const char *name)
 {
     struct hooks_file file = {.state = HOOKS_ON};
     char path[PATH_MAX];
@@ -116,7 +116,7 @@ static void take(struct hooks_folder *folder, const char *folder_path, const cha
     folder->file[folder->n++] = file;
 }
 
-static int by_name(const void *a, const void *b)
+static int compare_hook_names(const void *a, const void *b)
 {
     return strcmp(((const struct hooks_file *)a)->name, ((const struct hooks_file *)b)->name);
 }
@@ -133,7 +133,7 @@ void hooks_folder_read(const char *path, struct hooks_folder *folder)
     } else {
         refuses(path, TRUST_FOLDER, folder->refused);
         while (folder->n <= HOOKS_FILES_MAX && (entry = readdir(directory)) != NULL) {
-            take(folder, path, entry->d_name);
+            take_hook(folder, path, entry->d_name);
         }
         if (folder->n > HOOKS_FILES_MAX) {
             snprintf(
@@ -143,7 +143,7 @@ void hooks_folder_read(const char *path, struct hooks_folder *folder)
         closedir(directory);
     }
     if (folder->n > 1) {
-        qsort(folder->file, (size_t)folder->n, sizeof folder->file[0], by_name);
+        qsort(folder->file, (size_t)folder->n, sizeof folder->file[0], compare_hook_names);
     }
 }
 

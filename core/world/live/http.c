@@ -75,7 +75,7 @@ static bool has_match(const struct http *http)
             memmem(http->body, http->len, http->match, strlen(http->match)) != NULL);
 }
 
-static enum world_outcome judge(const struct http *http, int status, char *text, size_t size)
+static enum world_outcome http_judge(const struct http *http, int status, char *text, size_t size)
 {
     bool wanted = http->expect != 0 ? status == http->expect : status < 400;
 
@@ -94,7 +94,7 @@ static enum world_outcome judge(const struct http *http, int status, char *text,
     return WORLD_FAIL;
 }
 
-static void on_done(struct curl_transfer *transfer, CURLcode code)
+static void on_http_done(struct curl_transfer *transfer, CURLcode code)
 {
     struct http *http = (struct http *)((char *)transfer - offsetof(struct http, transfer));
     char text[320];
@@ -108,7 +108,7 @@ static void on_done(struct curl_transfer *transfer, CURLcode code)
         result.code = (int)status;
     }
     if (code == CURLE_OK || (code == CURLE_WRITE_ERROR && http->cut)) {
-        result.outcome = judge(http, (int)status, text, sizeof text);
+        result.outcome = http_judge(http, (int)status, text, sizeof text);
     } else {
         result.outcome = curl_transfer_judge(transfer, code, text, sizeof text);
     }
@@ -211,7 +211,7 @@ static bool is_loopback(const char *host)
            (inet_pton(AF_INET, host, &address) == 1 && ntohl(address.s_addr) >> 24 == 127);
 }
 
-static void remember(struct http *http, const char *secret)
+static void http_remember(struct http *http, const char *secret)
 {
     http->told[http->n_told++] = strdup(secret);
 }
@@ -230,7 +230,7 @@ static bool set_secret(
     }
     good = secret_read(live_config(http->head.live), name, secret, why, why_size);
     if (good) {
-        remember(http, secret);
+        http_remember(http, secret);
         curl_easy_setopt(http->transfer.easy, CURLOPT_XOAUTH2_BEARER, secret);
         curl_easy_setopt(http->transfer.easy, CURLOPT_HTTPAUTH, CURLAUTH_BEARER);
     }
@@ -315,8 +315,8 @@ static bool set_body_secret(
     good = secret_read(live_config(http->head.live), name, secret, why, why_size);
     if (good) {
         escaped = escape(secret);
-        remember(http, secret);
-        remember(http, escaped);
+        http_remember(http, secret);
+        http_remember(http, escaped);
         good = fill(
             http, body != NULL ? body : "", body != NULL ? wanted->u.http.body_len : 0, escaped);
         if (!good) {
@@ -344,7 +344,7 @@ static void keep_wanted(struct http *http, const struct world_request *wanted)
     }
 }
 
-static bool start(
+static bool http_start(
     struct live_request *request, const struct world_request *wanted, char *why, size_t why_size)
 {
     struct http *http = http_of(request);
@@ -357,7 +357,7 @@ static bool start(
         return false;
     }
     to = instead != NULL ? instead : place.host;
-    if (!curl_transfer_init(&http->transfer, request->live, on_done, why, why_size)) {
+    if (!curl_transfer_init(&http->transfer, request->live, on_http_done, why, why_size)) {
         return false;
     }
     keep_wanted(http, wanted);
@@ -381,7 +381,7 @@ static bool start(
     return curl_transfer_run(&http->transfer, to, place.port, instead != NULL, why, why_size);
 }
 
-static void at_deadline(struct live_request *request, struct world_result *result)
+static void http_at_deadline(struct live_request *request, struct world_result *result)
 {
     static char text[128];
     struct http *http = http_of(request);
@@ -403,12 +403,12 @@ static void at_deadline(struct live_request *request, struct world_result *resul
     result->out_len = http->len;
 }
 
-static bool is_connected(struct live_request *request)
+static bool http_is_connected(struct live_request *request)
 {
     return curl_transfer_is_connected(&http_of(request)->transfer);
 }
 
-static void stop(struct live_request *request)
+static void http_stop(struct live_request *request)
 {
     struct http *http = http_of(request);
 
@@ -429,10 +429,10 @@ static void stop(struct live_request *request)
 const struct live_kind live_kind_http = {
     .name = "http",
     .size = sizeof(struct http),
-    .start = start,
-    .stop = stop,
+    .start = http_start,
+    .stop = http_stop,
     .on_deadline = WORLD_FAIL,
     .observes = true,
-    .at_deadline = at_deadline,
-    .is_connected = is_connected,
+    .at_deadline = http_at_deadline,
+    .is_connected = http_is_connected,
 };

@@ -22,7 +22,7 @@ struct lease {
     char endpoint[300], text[ETCD_DETAIL_MAX + 320];
 };
 
-static void go_on(struct lease *lease, enum etcd_next next);
+static void live_lease_go_on(struct lease *lease, enum etcd_next next);
 
 static struct lease *lease_of(struct live_request *request)
 {
@@ -31,7 +31,7 @@ static struct lease *lease_of(struct live_request *request)
 
 /* ---- The end -------------------------------------------------------------------------------- */
 
-static void end(struct lease *lease)
+static void live_lease_end(struct lease *lease)
 {
     const struct etcd_op *op = lease->op;
     struct world_result result = {.outcome = op->end.outcome, .code = -1, .value = op->end.value};
@@ -51,7 +51,8 @@ static void end(struct lease *lease)
 
 /* ---- The dialogue ---------------------------------------------------------------------------- */
 
-static void on_answer(void *arg, enum etcd_meaning meaning, const char *text, const char *endpoint)
+static void on_live_lease_answer(
+    void *arg, enum etcd_meaning meaning, const char *text, const char *endpoint)
 {
     struct lease *lease = arg;
     enum etcd_next next;
@@ -60,10 +61,10 @@ static void on_answer(void *arg, enum etcd_meaning meaning, const char *text, co
     next = etcd_op_hear(lease->op, meaning, text);
     store_call_stop(lease->call);
     lease->call = NULL;
-    go_on(lease, next);
+    live_lease_go_on(lease, next);
 }
 
-static void ask(struct lease *lease)
+static void live_lease_ask(struct lease *lease)
 {
     const char *path;
     char *body = etcd_op_ask(lease->op, &path);
@@ -72,7 +73,7 @@ static void ask(struct lease *lease)
     lease->stream = NULL;
     event_del(&lease->look);
     lease->asked_us = live_now_us();
-    lease->call = store_call_start(lease->store, path, body, on_answer, lease);
+    lease->call = store_call_start(lease->store, path, body, on_live_lease_answer, lease);
     if (etcd_op_takes_no(lease->op)) {
         store_call_take_no(lease->call);
     }
@@ -87,7 +88,7 @@ static void on_look(evutil_socket_t fd, short what, void *arg)
 
     (void)fd;
     (void)what;
-    ask(lease);
+    live_lease_ask(lease);
 }
 
 static void on_news(void *arg, bool over, const char *text)
@@ -101,7 +102,7 @@ static void on_news(void *arg, bool over, const char *text)
         return;
     }
     etcd_op_news(lease->op);
-    ask(lease);
+    live_lease_ask(lease);
 }
 
 static void wait_for_news(struct lease *lease)
@@ -112,17 +113,17 @@ static void wait_for_news(struct lease *lease)
     lease->stream = store_stream_start(lease->store, etcd_op_watch(lease->op), on_news, lease);
 }
 
-static void go_on(struct lease *lease, enum etcd_next next)
+static void live_lease_go_on(struct lease *lease, enum etcd_next next)
 {
     switch (next) {
     case ETCD_ASK:
-        ask(lease);
+        live_lease_ask(lease);
         break;
     case ETCD_WAIT:
         wait_for_news(lease);
         break;
     case ETCD_END:
-        end(lease);
+        live_lease_end(lease);
         break;
     }
 }
@@ -130,7 +131,7 @@ static void go_on(struct lease *lease, enum etcd_next next)
 /* ---- A request
  * ----------------------------------------------------------------------------------- */
 
-static bool start(
+static bool live_lease_start(
     struct live_request *request, const struct world_request *wanted, char *why, size_t why_size)
 {
     struct lease *lease = lease_of(request);
@@ -158,11 +159,11 @@ static bool start(
         return false;
     }
     lease->op = malloc(sizeof *lease->op);
-    go_on(lease, etcd_op_begin(lease->op, &group->site, &group->memory, wanted, random));
+    live_lease_go_on(lease, etcd_op_begin(lease->op, &group->site, &group->memory, wanted, random));
     return true;
 }
 
-static void at_deadline(struct live_request *request, struct world_result *result)
+static void live_lease_at_deadline(struct live_request *request, struct world_result *result)
 {
     struct lease *lease = lease_of(request);
 
@@ -182,7 +183,7 @@ static void at_deadline(struct live_request *request, struct world_result *resul
     result->detail = lease->text;
 }
 
-static void stop(struct live_request *request)
+static void live_lease_stop(struct live_request *request)
 {
     struct lease *lease = lease_of(request);
 
@@ -195,8 +196,8 @@ static void stop(struct live_request *request)
 const struct live_kind live_kind_lease = {
     .name = "lease",
     .size = sizeof(struct lease),
-    .start = start,
-    .stop = stop,
+    .start = live_lease_start,
+    .stop = live_lease_stop,
     .on_deadline = WORLD_UNKNOWN,
-    .at_deadline = at_deadline,
+    .at_deadline = live_lease_at_deadline,
 };

@@ -57,19 +57,19 @@ static int64_t meter_ns(struct world *world)
     return (int64_t)now.tv_sec * 1000000000 + now.tv_nsec;
 }
 
-static int64_t now_ms(struct world *world)
+static int64_t live_world_now_ms(struct world *world)
 {
     (void)world;
     return live_now_us() / 1000;
 }
 
-static int64_t wall_ms(struct world *world)
+static int64_t live_world_wall_ms(struct world *world)
 {
     (void)world;
     return clock_us(CLOCK_REALTIME) / 1000;
 }
 
-static uint64_t random_number(struct world *world)
+static uint64_t live_world_random_number(struct world *world)
 {
     uint64_t number = 0;
 
@@ -121,7 +121,7 @@ static void tell_news(struct live *live)
     }
 }
 
-static void record(
+static void live_world_record(
     struct world *world, const char *group, const struct group *names,
     const struct group_record *records, int count, world_recorded_fn *done, void *arg)
 {
@@ -132,10 +132,11 @@ static void record(
         return;
     }
     journal_record(
-        live->journal, group, names, records, count, now_ms(world), wall_ms(world), done, arg);
+        live->journal, group, names, records, count, live_world_now_ms(world),
+        live_world_wall_ms(world), done, arg);
 }
 
-static void observe(
+static void live_world_observe(
     struct world *world, const char *group, const char *node, const char *probe,
     enum group_outcome outcome, int64_t latency_us, const char *detail)
 {
@@ -144,12 +145,12 @@ static void observe(
     if (live->journal != NULL) {
         tell_news(live);
         journal_observe(
-            live->journal, group, node, probe, outcome, latency_us, detail, now_ms(world),
-            wall_ms(world));
+            live->journal, group, node, probe, outcome, latency_us, detail,
+            live_world_now_ms(world), live_world_wall_ms(world));
     }
 }
 
-static void log_line(struct world *world, const struct world_log *line)
+static void live_world_log_line(struct world *world, const struct world_log *line)
 {
     log_write(live_of(world)->log, line);
 }
@@ -281,15 +282,15 @@ const struct config_node *live_node(struct live *live, const char *name)
 /* ---- Birth and death ----------------------------------------------------------------- */
 
 static const struct world_ops live_ops = {
-    .now_ms = now_ms,
+    .now_ms = live_world_now_ms,
     .meter_ns = meter_ns,
-    .wall_ms = wall_ms,
-    .random = random_number,
+    .wall_ms = live_world_wall_ms,
+    .random = live_world_random_number,
     .start = request_start,
     .cancel = request_cancel,
-    .record = record,
-    .observe = observe,
-    .log = log_line,
+    .record = live_world_record,
+    .observe = live_world_observe,
+    .log = live_world_log_line,
 };
 
 enum baton_err live_new(
@@ -393,7 +394,7 @@ void live_set_config(struct world *world, const struct config *config)
         live->hooks_user = before;
     }
     if (error.code != BATON_OK) {
-        log_line(
+        live_world_log_line(
             world,
             &(struct world_log){.level = WORLD_ALERT, .event = "config", .text = error.text});
     }

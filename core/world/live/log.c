@@ -66,7 +66,7 @@ struct text {
     size_t len, size;
 };
 
-static void put(struct text *text, const char *piece, size_t len)
+static void log_put(struct text *text, const char *piece, size_t len)
 {
     size_t room = text->size - 1 - text->len;
 
@@ -78,10 +78,10 @@ static void put(struct text *text, const char *piece, size_t len)
 
 static void put_string(struct text *text, const char *piece)
 {
-    put(text, piece, strlen(piece));
+    log_put(text, piece, strlen(piece));
 }
 
-static void put_quoted(struct text *text, const char *value)
+static void log_put_quoted(struct text *text, const char *value)
 {
     const unsigned char *c;
     char escaped[8];
@@ -117,7 +117,7 @@ static void put_pair(struct text *text, const char *name, const char *value, boo
     put_string(text, name);
     put_string(text, "=");
     if (always_quote || value[strspn(value, plain)] != 0) {
-        put_quoted(text, value);
+        log_put_quoted(text, value);
     } else {
         put_string(text, value);
     }
@@ -158,7 +158,7 @@ size_t log_format(
 
 /* ---- The writer ---------------------------------------------------------------------- */
 
-static void write_all(int fd, const char *text, size_t len)
+static void write_whole_line(int fd, const char *text, size_t len)
 {
     while (len > 0) {
         ssize_t put_now = write(fd, text, len);
@@ -184,7 +184,7 @@ static void write_entry(const struct log *log, int priority, char *text)
         size_t len = strlen(text);
 
         text[len] = '\n'; /* in place of its 0: one write, so that lines never mix */
-        write_all(log->fd, text, len + 1);
+        write_whole_line(log->fd, text, len + 1);
     }
 }
 

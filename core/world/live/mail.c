@@ -97,7 +97,7 @@ static void end_ok(struct mail *mail)
 
 /* ---- The farewell, on the connection that libcurl made ----------------------------------- */
 
-static bool say(struct mail *mail, const char *line)
+static bool mail_say(struct mail *mail, const char *line)
 {
     size_t left = strlen(line), sent = 0;
     CURLcode code = CURLE_OK;
@@ -114,7 +114,7 @@ static bool say(struct mail *mail, const char *line)
 }
 
 /* Up to the last line of its answer, or whatever else ends it. */
-static void on_socket(evutil_socket_t fd, short what, void *arg)
+static void on_mail_socket(evutil_socket_t fd, short what, void *arg)
 {
     struct mail *mail = arg;
     char data[1024], *line;
@@ -149,14 +149,14 @@ static void on_greeted(struct mail *mail)
         return;
     }
     event_assign(
-        &mail->event, live_base(mail->head.live), fd, EV_READ | EV_PERSIST, on_socket, mail);
+        &mail->event, live_base(mail->head.live), fd, EV_READ | EV_PERSIST, on_mail_socket, mail);
     if (event_add(&mail->event, NULL) != 0) {
         live_request_say(&mail->head, WORLD_UNKNOWN, mail->code, "%s", tcp_sentence(errno));
         return;
     }
     mail->leaving = true;
     mail->latency_us = live_now_us() - mail->head.began_us;
-    if (!say(mail, words_of[mail->proto].bye)) {
+    if (!mail_say(mail, words_of[mail->proto].bye)) {
         end_ok(mail);
     }
 }
@@ -178,7 +178,7 @@ static void end_failed(struct mail *mail, CURLcode code)
     live_request_say(&mail->head, outcome, mail->code, "%s", text);
 }
 
-static void on_done(struct curl_transfer *transfer, CURLcode code)
+static void on_mail_done(struct curl_transfer *transfer, CURLcode code)
 {
     struct mail *mail = (struct mail *)((char *)transfer - offsetof(struct mail, transfer));
 
@@ -189,7 +189,7 @@ static void on_done(struct curl_transfer *transfer, CURLcode code)
     }
 }
 
-static bool start(
+static bool mail_start(
     struct live_request *request, const struct world_request *wanted, char *why, size_t why_size)
 {
     struct mail *mail = mail_of(request);
@@ -207,7 +207,7 @@ static bool start(
         snprintf(why, why_size, "no host, or port %d is none", port);
         return false;
     }
-    if (!curl_transfer_init(&mail->transfer, request->live, on_done, why, why_size)) {
+    if (!curl_transfer_init(&mail->transfer, request->live, on_mail_done, why, why_size)) {
         return false;
     }
     easy = mail->transfer.easy;
@@ -226,7 +226,7 @@ static bool start(
     return curl_transfer_run(&mail->transfer, host, port, false, why, why_size);
 }
 
-static void at_deadline(struct live_request *request, struct world_result *result)
+static void mail_at_deadline(struct live_request *request, struct world_result *result)
 {
     static char text[320];
     struct mail *mail = mail_of(request);
@@ -254,12 +254,12 @@ static void at_deadline(struct live_request *request, struct world_result *resul
     }
 }
 
-static bool is_connected(struct live_request *request)
+static bool mail_is_connected(struct live_request *request)
 {
     return curl_transfer_is_connected(&mail_of(request)->transfer);
 }
 
-static void stop(struct live_request *request)
+static void mail_stop(struct live_request *request)
 {
     struct mail *mail = mail_of(request);
 
@@ -275,10 +275,10 @@ static void stop(struct live_request *request)
 const struct live_kind live_kind_mail = {
     .name = "mail",
     .size = sizeof(struct mail),
-    .start = start,
-    .stop = stop,
+    .start = mail_start,
+    .stop = mail_stop,
     .on_deadline = WORLD_FAIL,
     .observes = true,
-    .at_deadline = at_deadline,
-    .is_connected = is_connected,
+    .at_deadline = mail_at_deadline,
+    .is_connected = mail_is_connected,
 };

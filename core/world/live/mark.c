@@ -101,7 +101,7 @@ static int ended_with(struct mark *mark, const struct world_result *said, char *
     return code;
 }
 
-static void on_ended(void *arg, uint64_t request, const struct world_result *said)
+static void on_live_mark_ended(void *arg, uint64_t request, const struct world_result *said)
 {
     struct mark *mark = arg;
     struct world_result result = {.outcome = WORLD_UNKNOWN};
@@ -168,7 +168,7 @@ static void ask_shell(
     exec->u.exec.input = line;
     exec->u.exec.input_len = strlen(line);
     exec->u.exec.until = MARK_UNTIL;
-    mark->exec = world_start(live_world(mark->head.live), exec, on_ended, mark);
+    mark->exec = world_start(live_world(mark->head.live), exec, on_live_mark_ended, mark);
 }
 
 static void ask_powershell(
@@ -183,12 +183,12 @@ static void ask_powershell(
     exec->u.exec.argv = argv;
     exec->u.exec.input = input;
     exec->u.exec.input_len = strlen(input);
-    mark->exec = world_start(live_world(mark->head.live), exec, on_ended, mark);
+    mark->exec = world_start(live_world(mark->head.live), exec, on_live_mark_ended, mark);
     free(command);
     free(input);
 }
 
-static bool start(
+static bool live_mark_start(
     struct live_request *request, const struct world_request *wanted, char *why, size_t why_size)
 {
     struct mark *mark = (struct mark *)request;
@@ -220,7 +220,7 @@ static bool start(
     return true;
 }
 
-static void stop(struct live_request *request)
+static void live_mark_stop(struct live_request *request)
 {
     struct mark *mark = (struct mark *)request;
 
@@ -232,7 +232,7 @@ static void stop(struct live_request *request)
 const struct live_kind live_kind_mark = {
     .name = "mark",
     .size = sizeof(struct mark),
-    .start = start,
-    .stop = stop,
+    .start = live_mark_start,
+    .stop = live_mark_stop,
     .on_deadline = WORLD_UNKNOWN,
 };

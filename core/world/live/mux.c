@@ -38,7 +38,7 @@ struct mux {
 
 /* ---- What it is asked ------------------------------------------------------------------ */
 
-static void put(struct evbuffer *packet, uint32_t number)
+static void mux_put(struct evbuffer *packet, uint32_t number)
 {
     number = htonl(number);
     evbuffer_add(packet, &number, sizeof number);
@@ -46,7 +46,7 @@ static void put(struct evbuffer *packet, uint32_t number)
 
 static void put_text(struct evbuffer *packet, const char *text)
 {
-    put(packet, (uint32_t)strlen(text));
+    mux_put(packet, (uint32_t)strlen(text));
     evbuffer_add(packet, text, strlen(text));
 }
 
@@ -54,30 +54,30 @@ static void put_session(struct evbuffer *packet, const char *command)
 {
     int i;
 
-    put(packet, MUX_C_NEW_SESSION);
-    put(packet, MUX_REQUEST);
+    mux_put(packet, MUX_C_NEW_SESSION);
+    mux_put(packet, MUX_REQUEST);
     put_text(packet, "");
     for (i = 0; i < 4; i++) {
-        put(packet, 0); /* no terminal, X11, agent; no subsystem */
+        mux_put(packet, 0); /* no terminal, X11, agent; no subsystem */
     }
-    put(packet, MUX_NO_ESCAPE);
+    mux_put(packet, MUX_NO_ESCAPE);
     put_text(packet, "");
     put_text(packet, command);
     put_text(packet, "LANG=C.UTF-8"); /* as in spawn_environment; sent where ssh_config says so */
 }
 
 /* All that is asked, as one piece: the master hears all of it or ends the connection. */
-static bool ask(int fd, const char *command)
+static bool mux_ask(int fd, const char *command)
 {
     struct evbuffer *session = evbuffer_new(), *all = evbuffer_new();
     size_t len;
     bool ok;
 
     put_session(session, command);
-    put(all, 8);
-    put(all, MUX_MSG_HELLO);
-    put(all, MUX_VERSION);
-    put(all, (uint32_t)evbuffer_get_length(session));
+    mux_put(all, 8);
+    mux_put(all, MUX_MSG_HELLO);
+    mux_put(all, MUX_VERSION);
+    mux_put(all, (uint32_t)evbuffer_get_length(session));
     evbuffer_add_buffer(all, session);
     len = evbuffer_get_length(all);
     ok = send(fd, evbuffer_pullup(all, -1), len, MSG_NOSIGNAL) == (ssize_t)len;
@@ -86,7 +86,7 @@ static bool ask(int fd, const char *command)
     return ok;
 }
 
-static bool give(int fd, int given)
+static bool give_descriptor(int fd, int given)
 {
     union {
         struct cmsghdr head;
@@ -136,7 +136,7 @@ static void over(struct mux *mux)
 }
 
 /* The next whole packet. False: there is none yet. */
-static bool take(struct mux *mux, uint32_t packet[3])
+static bool mux_take(struct mux *mux, uint32_t packet[3])
 {
     size_t len = evbuffer_get_length(mux->heard);
     uint32_t size = 0;
@@ -167,7 +167,7 @@ static void on_heard(evutil_socket_t fd, short what, void *arg)
     if (got < 0 && (errno == EAGAIN || errno == EINTR)) {
         return;
     }
-    while (take(mux, packet)) {
+    while (mux_take(mux, packet)) {
         if (packet[0] == MUX_S_SESSION_OPENED) {
             mux->code = SSH_FAILED; /* until it says how the command ended */
         } else if (packet[0] == MUX_S_EXIT_MESSAGE) {
@@ -220,9 +220,9 @@ struct mux *mux_start(
     ok = mux->fd >= 0 && event_add(mux->event, NULL) == 0;
     if (ok) {
         ok = spawn_pipes_make(&pipes, setup->input_len > 0 ? NULL : "/dev/null") &&
-             streams_watch(&mux->streams, setup, &pipes) && ask(mux->fd, command) &&
-             give(mux->fd, pipes.in[0]) && give(mux->fd, pipes.out[1]) &&
-             give(mux->fd, pipes.err[1]); /* with the last one it runs */
+             streams_watch(&mux->streams, setup, &pipes) && mux_ask(mux->fd, command) &&
+             give_descriptor(mux->fd, pipes.in[0]) && give_descriptor(mux->fd, pipes.out[1]) &&
+             give_descriptor(mux->fd, pipes.err[1]); /* with the last one it runs */
         spawn_pipes_close(&pipes);
     }
     if (!ok) {

@@ -70,7 +70,7 @@ static void take_answer(struct peer *peer, int status)
     }
 }
 
-static void on_done(struct curl_transfer *transfer, CURLcode code)
+static void on_live_peer_done(struct curl_transfer *transfer, CURLcode code)
 {
     struct peer *peer = (struct peer *)((char *)transfer - offsetof(struct peer, transfer));
     char text[320];
@@ -101,7 +101,7 @@ static void set_body(struct peer *peer, const struct world_request *wanted)
 }
 
 /* Its address is connected to, its name is what the certificate must have. */
-static bool ask(
+static bool live_peer_ask(
     struct peer *peer, const struct world_request *wanted, const struct config_peers *peers,
     char *why, size_t why_size)
 {
@@ -113,7 +113,7 @@ static bool ask(
         snprintf(why, why_size, "no node %.64s", wanted->u.peer.node);
         return false;
     }
-    if (!curl_transfer_init(&peer->transfer, peer->head.live, on_done, why, why_size)) {
+    if (!curl_transfer_init(&peer->transfer, peer->head.live, on_live_peer_done, why, why_size)) {
         return false;
     }
     easy = peer->transfer.easy;
@@ -156,7 +156,7 @@ static void be_asked(struct peer *peer, const struct world_request *wanted)
     peer_door_wait(peer->head.live->door, &peer->wait);
 }
 
-static void answer(struct peer *peer, const struct world_request *wanted)
+static void live_peer_answer(struct peer *peer, const struct world_request *wanted)
 {
     const char *why = wanted->u.peer.why != NULL ? wanted->u.peer.why : "";
 
@@ -169,7 +169,7 @@ static void answer(struct peer *peer, const struct world_request *wanted)
 
 /* ---- The kind ---------------------------------------------------------------------------- */
 
-static bool start(
+static bool live_peer_start(
     struct live_request *request, const struct world_request *wanted, char *why, size_t why_size)
 {
     struct peer *peer = peer_of(request);
@@ -182,7 +182,7 @@ static bool start(
     }
     peer->op = wanted->u.peer.op;
     if (peer->op == WORLD_PEER_ASK) {
-        return ask(peer, wanted, peers, why, why_size);
+        return live_peer_ask(peer, wanted, peers, why, why_size);
     }
     if (live->door == NULL) {
         live->door = peer_door_new(live);
@@ -190,12 +190,12 @@ static bool start(
     if (peer->op == WORLD_PEER_LISTEN) {
         be_asked(peer, wanted);
     } else {
-        answer(peer, wanted);
+        live_peer_answer(peer, wanted);
     }
     return true;
 }
 
-static void at_deadline(struct live_request *request, struct world_result *result)
+static void live_peer_at_deadline(struct live_request *request, struct world_result *result)
 {
     struct peer *peer = peer_of(request);
 
@@ -204,7 +204,7 @@ static void at_deadline(struct live_request *request, struct world_result *resul
     }
 }
 
-static void stop(struct live_request *request)
+static void live_peer_stop(struct live_request *request)
 {
     struct peer *peer = peer_of(request);
 
@@ -218,8 +218,8 @@ static void stop(struct live_request *request)
 const struct live_kind live_kind_peer = {
     .name = "peer",
     .size = sizeof(struct peer),
-    .start = start,
-    .stop = stop,
+    .start = live_peer_start,
+    .stop = live_peer_stop,
     .on_deadline = WORLD_UNKNOWN,
-    .at_deadline = at_deadline,
+    .at_deadline = live_peer_at_deadline,
 };

@@ -74,7 +74,7 @@ static int make_socket(bool *is_six)
     return socket(AF_INET, type, 0);
 }
 
-static int listen_on(int port)
+static int peer_door_listen_on(int port)
 {
     struct sockaddr_in6 six = {
         .sin6_family = AF_INET6, .sin6_addr = in6addr_any, .sin6_port = htons((uint16_t)port)};
@@ -118,7 +118,7 @@ static bool door_open(struct peer_door *door, char *why, size_t size)
     if (door->tls == NULL) {
         return false;
     }
-    fd = listen_on(peers->failsafe_port);
+    fd = peer_door_listen_on(peers->failsafe_port);
     if (fd < 0) {
         snprintf(why, size, "can't listen on port %d: %s", peers->failsafe_port, strerror(errno));
         return false;

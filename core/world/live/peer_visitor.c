@@ -86,7 +86,7 @@ void peer_visitor_answer(struct peer_visitor *visitor, int status, bool yes, con
     visitor_stage(visitor, PEER_LEAVING, PEER_GOODBYE_MS);
 }
 
-static void refuse(struct peer_visitor *visitor, int status, const char *why)
+static void peer_visitor_refuse(struct peer_visitor *visitor, int status, const char *why)
 {
     tell_sent_away(visitor, why);
     peer_visitor_answer(visitor, status, false, why);
@@ -123,7 +123,7 @@ void peer_visitor_give(struct peer_visitor *visitor, struct peer_wait *wait)
 }
 
 /* 200: the group is ours, and the one who asks is the other node of it that it says. */
-static int judge(struct peer_visitor *visitor, const char **why)
+static int peer_visitor_judge(struct peer_visitor *visitor, const char **why)
 {
     const struct config *config = live_config(visitor->door->live);
     const struct peer_request *request = &visitor->request;
@@ -157,10 +157,10 @@ static void on_question(struct peer_visitor *visitor)
     struct peer_door *door = visitor->door;
     struct peer_wait *wait;
     const char *why;
-    int status = judge(visitor, &why);
+    int status = peer_visitor_judge(visitor, &why);
 
     if (status != 200) {
-        refuse(visitor, status, why);
+        peer_visitor_refuse(visitor, status, why);
         return;
     }
     bufferevent_disable(visitor->io, EV_READ); /* it has said all that it may */
@@ -186,7 +186,7 @@ static void on_read(struct bufferevent *io, void *arg)
     if (status == 200) {
         on_question(visitor);
     } else if (status != 0) {
-        refuse(visitor, status, "not a question that is understood here");
+        peer_visitor_refuse(visitor, status, "not a question that is understood here");
     }
 }
 

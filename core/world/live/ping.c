@@ -63,7 +63,7 @@ static const uint8_t *skip_header(const struct pinger_end *end, const uint8_t *p
     return packet + header;
 }
 
-static void take(const struct pinger_end *end, const uint8_t *packet, size_t len)
+static void ping_take(const struct pinger_end *end, const uint8_t *packet, size_t len)
 {
     struct live_request *request = NULL;
     struct echo echo;
@@ -83,7 +83,7 @@ static void take(const struct pinger_end *end, const uint8_t *packet, size_t len
     }
 }
 
-static void on_answer(evutil_socket_t fd, short what, void *arg)
+static void on_ping_answer(evutil_socket_t fd, short what, void *arg)
 {
     uint8_t packet[512];
     ssize_t len = 0;
@@ -93,7 +93,7 @@ static void on_answer(evutil_socket_t fd, short what, void *arg)
     for (i = 0; i < PING_READS && len >= 0; i++) {
         len = recv(fd, packet, sizeof packet, 0);
         if (len > 0) {
-            take(arg, packet, (size_t)len);
+            ping_take(arg, packet, (size_t)len);
         }
     }
 }
@@ -114,7 +114,8 @@ static bool open_end(struct pinger *pinger, struct pinger_end *end, int family)
     if (end->fd < 0) {
         return false;
     }
-    end->event = event_new(live_base(pinger->live), end->fd, EV_READ | EV_PERSIST, on_answer, end);
+    end->event =
+        event_new(live_base(pinger->live), end->fd, EV_READ | EV_PERSIST, on_ping_answer, end);
     return event_add(end->event, NULL) == 0;
 }
 
@@ -166,7 +167,7 @@ static int send_echo(struct ping *ping, const struct pinger_end *end)
     return sendto(end->fd, &echo, sizeof echo, 0, to, ping->len) < 0 ? errno : 0;
 }
 
-static void arm(struct ping *ping)
+static void ping_arm(struct ping *ping)
 {
     int64_t gap_us = ping->head.timeout_ms * 1000 / WORLD_ECHOES;
     struct timeval gap = {gap_us / 1000000, gap_us % 1000000};
@@ -183,10 +184,10 @@ static void on_again(evutil_socket_t fd, short what, void *arg)
     (void)fd;
     (void)what;
     send_echo(ping, end_for(ping->head.live, ping->address.ss_family));
-    arm(ping);
+    ping_arm(ping);
 }
 
-static bool start(
+static bool ping_start(
     struct live_request *request, const struct world_request *wanted, char *why, size_t why_size)
 {
     struct ping *ping = (struct ping *)request;
@@ -209,17 +210,17 @@ static bool start(
     if (error != 0) {
         live_request_say(request, tcp_outcome(error), -1, "%s", tcp_sentence(error));
     } else {
-        arm(ping);
+        ping_arm(ping);
     }
     return true;
 }
 
-static void stop(struct live_request *request)
+static void ping_stop(struct live_request *request)
 {
     event_del(&((struct ping *)request)->again);
 }
 
-static void at_deadline(struct live_request *request, struct world_result *result)
+static void ping_at_deadline(struct live_request *request, struct world_result *result)
 {
     static char text[64];
 
@@ -230,11 +231,11 @@ static void at_deadline(struct live_request *request, struct world_result *resul
 const struct live_kind live_kind_ping = {
     .name = "ping",
     .size = sizeof(struct ping),
-    .start = start,
-    .stop = stop,
+    .start = ping_start,
+    .stop = ping_stop,
     .on_deadline = WORLD_FAIL,
     .observes = true,
-    .at_deadline = at_deadline,
+    .at_deadline = ping_at_deadline,
 };
 
 void pinger_free(struct pinger *pinger)

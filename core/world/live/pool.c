@@ -13,14 +13,15 @@ struct pool {
     char text[ETCD_DETAIL_MAX + 320];
 };
 
-static void go_on(struct pool *pool, enum etcd_next next, const char *endpoint);
+static void live_pool_go_on(struct pool *pool, enum etcd_next next, const char *endpoint);
 
 static struct pool *pool_of(struct live_request *request)
 {
     return (struct pool *)request;
 }
 
-static void on_answer(void *arg, enum etcd_meaning meaning, const char *text, const char *endpoint)
+static void on_live_pool_answer(
+    void *arg, enum etcd_meaning meaning, const char *text, const char *endpoint)
 {
     struct pool *pool = arg;
     enum etcd_next next = etcd_pool_hear(&pool->op, meaning, text);
@@ -29,10 +30,10 @@ static void on_answer(void *arg, enum etcd_meaning meaning, const char *text, co
     snprintf(from, sizeof from, "%s: ", endpoint);
     store_call_stop(pool->call);
     pool->call = NULL;
-    go_on(pool, next, from);
+    live_pool_go_on(pool, next, from);
 }
 
-static void go_on(struct pool *pool, enum etcd_next next, const char *endpoint)
+static void live_pool_go_on(struct pool *pool, enum etcd_next next, const char *endpoint)
 {
     const struct etcd_pool_op *op = &pool->op;
     struct world_result result = {.outcome = op->end.outcome, .code = -1, .value = op->end.value};
@@ -41,7 +42,8 @@ static void go_on(struct pool *pool, enum etcd_next next, const char *endpoint)
 
     if (next == ETCD_ASK) {
         body = etcd_pool_ask(op, &path);
-        pool->call = store_call_start(pool->head.live->store, path, body, on_answer, pool);
+        pool->call =
+            store_call_start(pool->head.live->store, path, body, on_live_pool_answer, pool);
         return;
     }
     snprintf(pool->text, sizeof pool->text, "%s%s", endpoint, op->end.detail);
@@ -51,7 +53,7 @@ static void go_on(struct pool *pool, enum etcd_next next, const char *endpoint)
     live_request_end(&pool->head, &result);
 }
 
-static bool start(
+static bool live_pool_start(
     struct live_request *request, const struct world_request *wanted, char *why, size_t why_size)
 {
     struct pool *pool = pool_of(request);
@@ -65,7 +67,7 @@ static bool start(
         return false;
     }
     prefix = config_etcd(live_config(live))->prefix;
-    go_on(
+    live_pool_go_on(
         pool,
         etcd_pool_begin(
             &pool->op, store_pool(live->store), prefix, wanted,
@@ -74,7 +76,7 @@ static bool start(
     return true;
 }
 
-static void at_deadline(struct live_request *request, struct world_result *result)
+static void live_pool_at_deadline(struct live_request *request, struct world_result *result)
 {
     struct pool *pool = pool_of(request);
 
@@ -82,7 +84,7 @@ static void at_deadline(struct live_request *request, struct world_result *resul
     result->detail = pool->text;
 }
 
-static void stop(struct live_request *request)
+static void live_pool_stop(struct live_request *request)
 {
     struct pool *pool = pool_of(request);
 
@@ -93,8 +95,8 @@ static void stop(struct live_request *request)
 const struct live_kind live_kind_pool = {
     .name = "pool",
     .size = sizeof(struct pool),
-    .start = start,
-    .stop = stop,
+    .start = live_pool_start,
+    .stop = live_pool_stop,
     .on_deadline = WORLD_UNKNOWN,
-    .at_deadline = at_deadline,
+    .at_deadline = live_pool_at_deadline,
 };

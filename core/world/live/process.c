@@ -36,7 +36,7 @@ static pid_t read_pid(const char *file, char *why, size_t why_size)
     return (pid_t)pid;
 }
 
-static void on_ended(evutil_socket_t fd, short what, void *arg)
+static void on_live_process_ended(evutil_socket_t fd, short what, void *arg)
 {
     struct process *process = arg;
 
@@ -45,7 +45,7 @@ static void on_ended(evutil_socket_t fd, short what, void *arg)
     live_request_say(&process->head, WORLD_FAIL, -1, "the process has ended");
 }
 
-static bool start(
+static bool live_process_start(
     struct live_request *request, const struct world_request *wanted, char *why, size_t why_size)
 {
     struct process *process = (struct process *)request;
@@ -64,7 +64,8 @@ static bool start(
         snprintf(why, why_size, "process %d can't be watched: %s", (int)pid, strerror(errno));
         return false;
     }
-    process->event = event_new(live_base(request->live), process->fd, EV_READ, on_ended, process);
+    process->event =
+        event_new(live_base(request->live), process->fd, EV_READ, on_live_process_ended, process);
     if (event_add(process->event, NULL) != 0) {
         snprintf(why, why_size, "process %d can't be watched: %s", (int)pid, strerror(errno));
         return false;
@@ -72,7 +73,7 @@ static bool start(
     return true;
 }
 
-static void stop(struct live_request *request)
+static void live_process_stop(struct live_request *request)
 {
     struct process *process = (struct process *)request;
 
@@ -87,8 +88,8 @@ static void stop(struct live_request *request)
 const struct live_kind live_kind_process = {
     .name = "process",
     .size = sizeof(struct process),
-    .start = start,
-    .stop = stop,
+    .start = live_process_start,
+    .stop = live_process_stop,
     .on_deadline = WORLD_OK,
     .observes = true,
 };

@@ -56,7 +56,7 @@ bool resolve_literal(const char *host, int port, struct sockaddr_storage *out, s
     return true;
 }
 
-static void on_answer(int result, struct evutil_addrinfo *found, void *arg)
+static void on_resolve_answer(int result, struct evutil_addrinfo *found, void *arg)
 {
     struct resolve *resolve = arg;
     resolve_done_fn *done = resolve->done;
@@ -101,7 +101,7 @@ struct resolve *resolve_start(
     /* Not AI_ADDRCONFIG: libevent looks once in a process's life for a default route. */
     hints.ai_flags = EVUTIL_AI_NUMERICSERV;
     resolve->starting = true;
-    query = evdns_getaddrinfo(dns, host, service, &hints, on_answer, resolve);
+    query = evdns_getaddrinfo(dns, host, service, &hints, on_resolve_answer, resolve);
     resolve->starting = false;
     if (resolve->answered) {
         free(resolve);

@@ -66,7 +66,7 @@ enum baton_err runner_launch(const struct hooks_user *user, int *out, struct bat
 
 /* ---- The link ---------------------------------------------------------------------------- */
 
-static void make_room(int fd)
+static void runner_link_make_room(int fd)
 {
     const int room = ROOM;
 
@@ -84,7 +84,7 @@ struct runner_link *runner_link_new(int fd, const char *socket)
     link->fd = fd > 0 ? fd : -1;
     link->socket = fd > 0 ? NULL : socket;
     if (fd > 0) {
-        make_room(fd);
+        runner_link_make_room(fd);
     }
     return link;
 }
@@ -124,7 +124,7 @@ static bool connect_to(struct runner_link *link, char *why, size_t why_size)
         }
         return false;
     }
-    make_room(link->fd);
+    runner_link_make_room(link->fd);
     return true;
 }
 

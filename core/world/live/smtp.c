@@ -42,7 +42,7 @@ static struct smtp *smtp_of(struct live_request *request)
 static void end_ok(struct smtp *smtp);
 
 /* A dozen bytes have room in an empty socket buffer, if not at the first try. */
-static void say(struct smtp *smtp, enum stage stage, const char *text)
+static void smtp_say(struct smtp *smtp, enum stage stage, const char *text)
 {
     size_t left = strlen(text);
 
@@ -75,7 +75,7 @@ static void say_hello(struct smtp *smtp, enum stage stage, const char *verb)
         snprintf(name, sizeof name, "localhost");
     }
     snprintf(text, sizeof text, "%s %s\r\n", verb, name);
-    say(smtp, stage, text);
+    smtp_say(smtp, stage, text);
 }
 
 static void end_ok(struct smtp *smtp)
@@ -104,14 +104,14 @@ static void on_envelope(struct smtp *smtp)
         live_request_say(
             &smtp->head, WORLD_FAIL, smtp->code, "takes no mail: \"%.200s\"", smtp->last);
     } else if (smtp->stage == STAGE_MAIL && smtp->code == 250) {
-        say(smtp, STAGE_RCPT, "RCPT TO:<postmaster>\r\n");
+        smtp_say(smtp, STAGE_RCPT, "RCPT TO:<postmaster>\r\n");
     } else {
-        say(smtp, STAGE_QUIT, "QUIT\r\n");
+        smtp_say(smtp, STAGE_QUIT, "QUIT\r\n");
     }
 }
 
 /* The last line of an answer is there. */
-static void on_answer(struct smtp *smtp)
+static void on_smtp_answer(struct smtp *smtp)
 {
     static const int fine[] = {[STAGE_GREETING] = 220, [STAGE_EHLO] = 250, [STAGE_HELO] = 250};
     static const char *const what[] = {"banner", "EHLO answered", "HELO answered"};
@@ -128,7 +128,7 @@ static void on_answer(struct smtp *smtp)
             say_hello(smtp, STAGE_EHLO, "EHLO");
         } else {
             smtp->latency_us = live_now_us() - smtp->head.began_us;
-            say(smtp, STAGE_MAIL, "MAIL FROM:<>\r\n");
+            smtp_say(smtp, STAGE_MAIL, "MAIL FROM:<>\r\n");
         }
     } else if (smtp->stage == STAGE_EHLO && smtp->code / 100 == 5) {
         say_hello(smtp, STAGE_HELO, "HELO");
@@ -189,13 +189,13 @@ static void on_ready(struct live_request *request)
         }
         smtp->line[smtp->line_len] = 0;
         if (keep_line(smtp)) {
-            on_answer(smtp);
+            on_smtp_answer(smtp);
             return;
         }
     }
 }
 
-static bool start(
+static bool smtp_start(
     struct live_request *request, const struct world_request *wanted, char *why, size_t why_size)
 {
     struct smtp *smtp = smtp_of(request);
@@ -206,7 +206,7 @@ static bool start(
         why_size);
 }
 
-static void at_deadline(struct live_request *request, struct world_result *result)
+static void smtp_at_deadline(struct live_request *request, struct world_result *result)
 {
     static char text[MAIL_LINE_MAX + 64];
     struct smtp *smtp = smtp_of(request);
@@ -230,12 +230,12 @@ static void at_deadline(struct live_request *request, struct world_result *resul
     }
 }
 
-static bool is_connected(struct live_request *request)
+static bool smtp_is_connected(struct live_request *request)
 {
     return dial_is_connected(&smtp_of(request)->dial);
 }
 
-static void stop(struct live_request *request)
+static void smtp_stop(struct live_request *request)
 {
     dial_end(&smtp_of(request)->dial, false);
 }
@@ -243,10 +243,10 @@ static void stop(struct live_request *request)
 const struct live_kind live_kind_smtp = {
     .name = "mail",
     .size = sizeof(struct smtp),
-    .start = start,
-    .stop = stop,
+    .start = smtp_start,
+    .stop = smtp_stop,
     .on_deadline = WORLD_FAIL,
     .observes = true,
-    .at_deadline = at_deadline,
-    .is_connected = is_connected,
+    .at_deadline = smtp_at_deadline,
+    .is_connected = smtp_is_connected,
 };

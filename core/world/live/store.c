@@ -146,7 +146,7 @@ static uint32_t machine_number(void)
     return known ? (uint32_t)(strtoul(id, NULL, 16) + network.st_ino) : 0;
 }
 
-static bool describe(
+static bool store_describe(
     struct store *store, const char *name, const char *self, struct etcd_site *site)
 {
     const struct config *config = live_config(store->live);
@@ -179,7 +179,7 @@ struct store_group *store_group(
         return found;
     }
     found = calloc(1, sizeof *found);
-    if (!describe(store, group, self, &found->site)) {
+    if (!store_describe(store, group, self, &found->site)) {
         snprintf(why, why_size, "no such group");
         free(found);
         return NULL;

@@ -69,7 +69,7 @@ static void look_elsewhere(const struct attempt *attempt)
 
 /* ---- How one ends ------------------------------------------------------------------------- */
 
-static void end(struct attempt *attempt, enum etcd_meaning meaning, const char *text)
+static void store_call_end(struct attempt *attempt, enum etcd_meaning meaning, const char *text)
 {
     struct store_call *call = attempt->call;
 
@@ -88,7 +88,7 @@ static bool all_failed(const struct store_call *call)
     return true;
 }
 
-static void fail(struct attempt *attempt, const char *why)
+static void store_call_fail(struct attempt *attempt, const char *why)
 {
     struct store_call *call = attempt->call;
     struct store *store = call->store;
@@ -119,7 +119,7 @@ static void hear_version(struct attempt *attempt, const char *body)
 
     endpoint->gateway = etcd_gateway(body, why, sizeof why);
     if (endpoint->gateway == NULL) {
-        fail(attempt, why);
+        store_call_fail(attempt, why);
         return;
     }
     advance(attempt);
@@ -146,7 +146,7 @@ static void hear_call(
     case ETCD_GOOD:
     case ETCD_NO_LEASE:
     case ETCD_LEASE_THERE:
-        end(attempt, meaning, body);
+        store_call_end(attempt, meaning, body);
         break;
     case ETCD_TOKEN:
         if (config_etcd(live_config(store->live))->user != NULL && !attempt->had_token) {
@@ -158,23 +158,23 @@ static void hear_call(
             advance(attempt);
             return;
         }
-        fail(attempt, why);
+        store_call_fail(attempt, why);
         break;
     case ETCD_REFUSED:
         if (is_refused(attempt)) {
-            end(attempt, meaning, why);
+            store_call_end(attempt, meaning, why);
             return;
         }
-        fail(attempt, why);
+        store_call_fail(attempt, why);
         break;
     default:
         attempt->call->doubtful = true;
-        fail(attempt, why);
+        store_call_fail(attempt, why);
         break;
     }
 }
 
-static void on_done(struct curl_transfer *transfer, CURLcode code)
+static void on_store_call_done(struct curl_transfer *transfer, CURLcode code)
 {
     struct attempt *attempt = (struct attempt *)transfer;
     struct store_transfer *ended = &attempt->transfer;
@@ -186,7 +186,7 @@ static void on_done(struct curl_transfer *transfer, CURLcode code)
         attempt->call->doubtful = attempt->call->doubtful || attempt->stage == STAGE_CALL;
         curl_transfer_judge(transfer, code, why, sizeof why);
         look_elsewhere(attempt);
-        fail(attempt, why);
+        store_call_fail(attempt, why);
         return;
     }
     attempt->call->store->endpoint[endpoint_of(attempt)].anew = false;
@@ -212,10 +212,10 @@ static void send_to(struct attempt *attempt, const char *path, const char *post)
 
     snprintf(full, sizeof full, "%s%s", post != NULL ? gateway : "", path);
     if (!store_transfer_run(
-            store, &attempt->transfer, endpoint_of(attempt), full, post, on_done,
+            store, &attempt->transfer, endpoint_of(attempt), full, post, on_store_call_done,
             store_transfer_keep, &attempt->transfer, why, sizeof why)) {
         look_elsewhere(attempt);
-        fail(attempt, why);
+        store_call_fail(attempt, why);
     }
 }
 
@@ -233,7 +233,7 @@ static void advance(struct attempt *attempt)
     } else if (store->token[0] == 0 && !store->no_users) {
         attempt->stage = STAGE_TOKEN;
         if (!store_login_ask(&store->endpoint[endpoint_of(attempt)].login, why, sizeof why)) {
-            fail(attempt, why);
+            store_call_fail(attempt, why);
         }
     } else {
         attempt->stage = STAGE_CALL;
@@ -291,7 +291,7 @@ static void ask_next(struct store_call *call)
 }
 
 /* Whoever was asked says nothing, or a round is over. */
-static void on_timer(evutil_socket_t fd, short what, void *arg)
+static void on_store_call_timer(evutil_socket_t fd, short what, void *arg)
 {
     struct store_call *call = arg;
 
@@ -342,7 +342,7 @@ void store_calls_not_let_in(struct store *store, int endpoint, const char *why)
     DL_FOREACH(store->calls, call)
     {
         if (call->attempt[endpoint].stage == STAGE_TOKEN) {
-            fail(&call->attempt[endpoint], why);
+            store_call_fail(&call->attempt[endpoint], why);
         }
     }
 }
@@ -374,7 +374,7 @@ struct store_call *store_call_start(
     for (int i = 0; i < store->n_endpoints; i++) {
         call->attempt[i].call = call;
     }
-    event_assign(&call->timer, live_base(store->live), -1, 0, on_timer, call);
+    event_assign(&call->timer, live_base(store->live), -1, 0, on_store_call_timer, call);
     DL_APPEND(store->calls, call);
     wait(call, 0);
     return call;

@@ -19,7 +19,7 @@ static void wait(struct store_login *login, int64_t ms)
     event_add(&login->timer, &pause);
 }
 
-static void on_timer(evutil_socket_t fd, short what, void *arg)
+static void on_store_login_timer(evutil_socket_t fd, short what, void *arg)
 {
     struct store_login *login = arg;
 
@@ -36,7 +36,7 @@ void store_login_init(struct store_login *login, struct store *store, int endpoi
     login->store = store;
     login->endpoint = endpoint;
     login->patience_ms = PATIENCE_MS;
-    event_assign(&login->timer, live_base(store->live), -1, 0, on_timer, login);
+    event_assign(&login->timer, live_base(store->live), -1, 0, on_store_login_timer, login);
 }
 
 void store_login_fini(struct store_login *login)
@@ -94,7 +94,7 @@ static void blot(const struct store_login *login, char *body)
     explicit_bzero(password, sizeof password);
 }
 
-static void on_done(struct curl_transfer *transfer, CURLcode code)
+static void on_store_login_done(struct curl_transfer *transfer, CURLcode code)
 {
     struct store_login *login = (struct store_login *)transfer;
     char why[ETCD_DETAIL_MAX] = "", *body = login->transfer.body;
@@ -153,8 +153,8 @@ bool store_login_ask(struct store_login *login, char *why, size_t why_size)
     snprintf(
         path, sizeof path, "%s/auth/authenticate", login->store->endpoint[login->endpoint].gateway);
     login->runs = store_transfer_run(
-        login->store, &login->transfer, login->endpoint, path, body, on_done, store_transfer_keep,
-        &login->transfer, why, why_size);
+        login->store, &login->transfer, login->endpoint, path, body, on_store_login_done,
+        store_transfer_keep, &login->transfer, why, why_size);
     explicit_bzero(body, strlen(body));
     free(body);
     if (login->runs) {

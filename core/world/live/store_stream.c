@@ -63,7 +63,7 @@ static size_t on_data(char *data, size_t one, size_t len, void *arg)
     return one * len;
 }
 
-static void on_done(struct curl_transfer *transfer, CURLcode code)
+static void on_store_stream_done(struct curl_transfer *transfer, CURLcode code)
 {
     struct store_stream *stream = (struct store_stream *)transfer;
 
@@ -88,8 +88,8 @@ struct store_stream *store_stream_start(
     event_assign(&stream->turn, live_base(store->live), -1, 0, on_turn, stream);
     snprintf(path, sizeof path, "%s/watch", gateway != NULL ? gateway : "/v3");
     if (!store_transfer_run(
-            store, &stream->transfer, store->good, path, body, on_done, on_data, stream,
-            stream->why, sizeof stream->why)) {
+            store, &stream->transfer, store->good, path, body, on_store_stream_done, on_data,
+            stream, stream->why, sizeof stream->why)) {
         stream->over = true;
         tell_soon(stream);
     }

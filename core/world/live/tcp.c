@@ -149,7 +149,7 @@ static void on_ready(struct live_request *request)
     }
 }
 
-static bool start(
+static bool tcp_start(
     struct live_request *request, const struct world_request *wanted, char *why, size_t why_size)
 {
     struct tcp *tcp = tcp_of(request);
@@ -163,7 +163,7 @@ static bool start(
         tcp->hold || tcp->expect != NULL, on_ready, why, why_size);
 }
 
-static void at_deadline(struct live_request *request, struct world_result *result)
+static void tcp_at_deadline(struct live_request *request, struct world_result *result)
 {
     static char text[128];
     struct tcp *tcp = tcp_of(request);
@@ -184,12 +184,12 @@ static void at_deadline(struct live_request *request, struct world_result *resul
     }
 }
 
-static bool is_connected(struct live_request *request)
+static bool tcp_is_connected(struct live_request *request)
 {
     return dial_is_connected(&tcp_of(request)->dial);
 }
 
-static void stop(struct live_request *request)
+static void tcp_stop(struct live_request *request)
 {
     struct tcp *tcp = tcp_of(request);
 
@@ -200,10 +200,10 @@ static void stop(struct live_request *request)
 const struct live_kind live_kind_tcp = {
     .name = "tcp",
     .size = sizeof(struct tcp),
-    .start = start,
-    .stop = stop,
+    .start = tcp_start,
+    .stop = tcp_stop,
     .on_deadline = WORLD_FAIL,
     .observes = true,
-    .at_deadline = at_deadline,
-    .is_connected = is_connected,
+    .at_deadline = tcp_at_deadline,
+    .is_connected = tcp_is_connected,
 };

@@ -9,7 +9,7 @@
 #define PORT_TLS   5986
 #define PORT_PLAIN 5985
 
-static char *copy(const char *text)
+static char *winrm_copy(const char *text)
 {
     return text != NULL ? strdup(text) : NULL;
 }
@@ -65,10 +65,10 @@ static struct winrm_host *host_new(struct winrm *winrm, const struct config_node
     host->address = strdup(node->address);
     host->realm_name = strdup(node->winrm.host != NULL ? node->winrm.host : node->address);
     host->user = strdup(node->winrm.user);
-    host->secret = copy(node->winrm.secret);
-    host->keytab = copy(node->winrm.keytab);
-    host->ca_file = copy(node->winrm.ca_file);
-    host->fingerprint = copy(node->winrm.fingerprint);
+    host->secret = winrm_copy(node->winrm.secret);
+    host->keytab = winrm_copy(node->winrm.keytab);
+    host->ca_file = winrm_copy(node->winrm.ca_file);
+    host->fingerprint = winrm_copy(node->winrm.fingerprint);
     host->auth = node->winrm.auth;
     set_url(host, node);
     inherit_ticket(host);

@@ -52,7 +52,7 @@ static void new_message_id(char out[WSMAN_ID_MAX])
         r[15]);
 }
 
-static size_t on_answer(char *data, size_t one, size_t len, void *arg)
+static size_t on_winrm_call_answer(char *data, size_t one, size_t len, void *arg)
 {
     struct winrm_call *call = arg;
 
@@ -117,7 +117,7 @@ static bool set_account(CURL *easy, const struct winrm_host *host, char *why, si
 }
 
 /* All of an easy handle but what is done with its answer. */
-static bool prepare(
+static bool winrm_call_prepare(
     CURL *easy, const struct winrm_host *host, const char *body, size_t len, int64_t timeout_ms,
     struct curl_slist **headers, char *why, size_t why_size)
 {
@@ -151,7 +151,7 @@ static bool prepare(
 
 /* ---- The answer ------------------------------------------------------------------------------ */
 
-static void finish(
+static void winrm_call_finish(
     struct winrm_call *call, const struct wsman_answer *answer, enum world_outcome outcome,
     const char *why)
 {
@@ -211,7 +211,7 @@ static void blot(struct winrm_call *call)
     explicit_bzero(secret, sizeof secret);
 }
 
-static void on_done(struct curl_transfer *transfer, CURLcode code)
+static void on_winrm_call_done(struct curl_transfer *transfer, CURLcode code)
 {
     struct winrm_call *call =
         (struct winrm_call *)((char *)transfer - offsetof(struct winrm_call, transfer));
@@ -226,21 +226,21 @@ static void on_done(struct curl_transfer *transfer, CURLcode code)
     }
     if (code != CURLE_OK) {
         curl_transfer_judge(transfer, code, text, sizeof text);
-        finish(call, NULL, WORLD_UNKNOWN, text);
+        winrm_call_finish(call, NULL, WORLD_UNKNOWN, text);
     } else if (status != 200 && (status != 500 || call->len == 0)) { /* a fault has a body */
         say_status(call, status, text, sizeof text);
         if (status == 401 && call->host->auth == CONFIG_NEGOTIATE) {
             winrm_ticket_refused(call->host);
         }
-        finish(call, NULL, WORLD_UNKNOWN, text);
+        winrm_call_finish(call, NULL, WORLD_UNKNOWN, text);
     } else if (
         wsman_read(
             &call->ask, call->answer != NULL ? call->answer : "", call->len, &answer, &error) !=
         BATON_OK) {
         wsman_answer_fini(&answer);
-        finish(call, NULL, WORLD_UNKNOWN, error.text);
+        winrm_call_finish(call, NULL, WORLD_UNKNOWN, error.text);
     } else {
-        finish(call, &answer, WORLD_OK, "");
+        winrm_call_finish(call, &answer, WORLD_OK, "");
         wsman_answer_fini(&answer);
     }
 }
@@ -254,7 +254,7 @@ static void on_later(evutil_socket_t fd, short what, void *arg)
 
     (void)fd;
     (void)what;
-    finish(call, NULL, WORLD_UNKNOWN, call->why);
+    winrm_call_finish(call, NULL, WORLD_UNKNOWN, call->why);
 }
 
 static void go(struct winrm_call *call)
@@ -263,11 +263,12 @@ static void go(struct winrm_call *call)
     struct curl_transfer *transfer = &call->transfer;
 
     transfer->abrupt = true;
-    if (curl_transfer_init(transfer, host->winrm->live, on_done, call->why, sizeof call->why) &&
-        prepare(
+    if (curl_transfer_init(
+            transfer, host->winrm->live, on_winrm_call_done, call->why, sizeof call->why) &&
+        winrm_call_prepare(
             transfer->easy, host, call->body, call->body_len, call->timeout_ms, &call->headers,
             call->why, sizeof call->why)) {
-        curl_easy_setopt(transfer->easy, CURLOPT_WRITEFUNCTION, on_answer);
+        curl_easy_setopt(transfer->easy, CURLOPT_WRITEFUNCTION, on_winrm_call_answer);
         curl_easy_setopt(transfer->easy, CURLOPT_WRITEDATA, call);
         if (curl_transfer_run(
                 transfer, host->address, host->port, true, call->why, sizeof call->why)) {
@@ -290,7 +291,7 @@ static void on_ticket(void *arg, const char *why)
     }
 }
 
-static void keep(struct winrm_call *call, const struct wsman_ask *ask)
+static void winrm_call_keep(struct winrm_call *call, const struct wsman_ask *ask)
 {
     call->ask = *ask;
     new_message_id(call->message_id);
@@ -319,7 +320,7 @@ struct winrm_call *winrm_call(
     call->arg = arg;
     host->calls++;
     call->later = event_new(live_base(host->winrm->live), -1, 0, on_later, call);
-    keep(call, ask);
+    winrm_call_keep(call, ask);
     if (host->auth != CONFIG_NEGOTIATE || winrm_ticket_ready(host)) {
         go(call);
     } else {
@@ -375,7 +376,8 @@ static CURL *farewell_to(
         host->port);
     kept[0] = curl_slist_append(NULL, to);
     body = wsman_envelope(&ask, &len);
-    if (easy == NULL || !prepare(easy, host, body, len, patience_ms, &kept[1], why, sizeof why)) {
+    if (easy == NULL ||
+        !winrm_call_prepare(easy, host, body, len, patience_ms, &kept[1], why, sizeof why)) {
         curl_easy_cleanup(easy);
         free(body);
         return NULL;

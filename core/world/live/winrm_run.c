@@ -19,7 +19,7 @@ static int64_t left_ms(const struct winrm_run *run)
 
 /* ---- The end -------------------------------------------------------------------------------- */
 
-static void tell(struct winrm_run *run)
+static void winrm_run_tell(struct winrm_run *run)
 {
     struct winrm_ended ended;
 
@@ -31,7 +31,7 @@ static void on_later(evutil_socket_t fd, short what, void *arg)
 {
     (void)fd;
     (void)what;
-    tell(arg);
+    winrm_run_tell(arg);
 }
 
 /* `good`: the shell is fine. Told from the loop: what is here may be called by who started it. */
@@ -60,7 +60,7 @@ void winrm_run_fail(struct winrm_run *run, enum world_outcome outcome, const cha
 }
 
 /* A message got no answer, or a fault: the command may run on there or not. */
-static void failed(
+static void winrm_run_failed(
     struct winrm_run *run, enum wsman_action action, const struct wsman_answer *answer,
     const char *why)
 {
@@ -79,7 +79,8 @@ static void failed(
 /* ---- Output ------------------------------------------------------------------------------------
  */
 
-static void keep(struct winrm_run *run, struct wsman_stream *to, const struct wsman_stream *from)
+static void winrm_run_keep(
+    struct winrm_run *run, struct wsman_stream *to, const struct wsman_stream *from)
 {
     size_t room = run->output_max - to->len, len = from->len < room ? from->len : room;
 
@@ -98,7 +99,7 @@ static void last_line(const struct wsman_stream *err, char *line, size_t size)
     child_last_line(err->text != NULL ? err->text : "", err->len, line, size);
 }
 
-static void ended(struct winrm_run *run, const struct wsman_answer *answer)
+static void winrm_run_ended(struct winrm_run *run, const struct wsman_answer *answer)
 {
     char text[512], line[256];
 
@@ -122,16 +123,16 @@ static void on_received(
     (void)outcome;
     run->call = NULL;
     if (answer == NULL || (answer->faulty && answer->fault != WSMAN_FAULT_AGAIN)) {
-        failed(run, WSMAN_RECEIVE, answer, why);
+        winrm_run_failed(run, WSMAN_RECEIVE, answer, why);
         return;
     }
-    keep(run, &run->out, &answer->out);
-    keep(run, &run->err, &answer->err);
+    winrm_run_keep(run, &run->out, &answer->out);
+    winrm_run_keep(run, &run->err, &answer->err);
     if (answer->out.len > 0 && run->heard != NULL) {
         run->heard(run->heard_arg, answer->out.text, answer->out.len);
     }
     if (answer->done) {
-        ended(run, answer);
+        winrm_run_ended(run, answer);
     } else {
         receive(run);
     }
@@ -166,7 +167,7 @@ static void on_sent(
     (void)outcome;
     run->call = NULL;
     if (answer == NULL) {
-        failed(run, WSMAN_SEND, answer, why);
+        winrm_run_failed(run, WSMAN_SEND, answer, why);
     } else if (answer->faulty) {
         receive(run); /* it does not read to the end; what it has to say counts */
     } else if (run->sent < run->input_len) {
@@ -203,7 +204,7 @@ static void on_command(
         winrm_shell_want(run);
         winrm_shell_lost(gone);
     } else if (answer == NULL || answer->faulty) {
-        failed(run, WSMAN_COMMAND, answer, why);
+        winrm_run_failed(run, WSMAN_COMMAND, answer, why);
     } else {
         snprintf(run->command, sizeof run->command, "%s", answer->command);
         if (run->input != NULL) {

@@ -52,7 +52,7 @@ struct winrm_ticket {
     char why[384];
 };
 
-static int64_t now_ms(void)
+static int64_t winrm_ticket_now_ms(void)
 {
     return live_now_us() / 1000;
 }
@@ -60,7 +60,8 @@ static int64_t now_ms(void)
 static bool is_fresh(const struct winrm_ticket *ticket, const struct winrm_host *host)
 {
     return ticket != NULL && ticket->user != NULL && !ticket->stale &&
-           strcmp(ticket->user, host->user) == 0 && now_ms() - ticket->got_ms < TICKET_FRESH_MS;
+           strcmp(ticket->user, host->user) == 0 &&
+           winrm_ticket_now_ms() - ticket->got_ms < TICKET_FRESH_MS;
 }
 
 /* The cache has one for the host, of the account that is asked for. */
@@ -103,7 +104,7 @@ static bool write_overlay(const char *path, char *why, size_t why_size)
     return good;
 }
 
-static bool prepare(struct winrm_ticket *ticket, char *why, size_t why_size)
+static bool winrm_ticket_prepare(struct winrm_ticket *ticket, char *why, size_t why_size)
 {
     const char *state = live_config(ticket->winrm->live)->state_directory;
     const char *before = getenv("KRB5_CONFIG");
@@ -177,7 +178,7 @@ const char *winrm_ticket_words(bool by_host, const char *said)
 static void get_next(struct winrm_ticket *ticket);
 
 /* With the ticket that is there. */
-static void go_on(struct winrm_ticket_wait *wait)
+static void winrm_ticket_go_on(struct winrm_ticket_wait *wait)
 {
     winrm_ticket_fn *done = wait->done;
     void *arg = wait->arg;
@@ -187,7 +188,8 @@ static void go_on(struct winrm_ticket_wait *wait)
 }
 
 /* All who wait for that host (NULL: for any). */
-static void tell(struct winrm_ticket *ticket, const struct winrm_host *host, const char *why)
+static void winrm_ticket_tell(
+    struct winrm_ticket *ticket, const struct winrm_host *host, const char *why)
 {
     struct winrm_ticket_wait *wait, *next, *due = NULL;
 
@@ -210,7 +212,7 @@ static void tell(struct winrm_ticket *ticket, const struct winrm_host *host, con
 }
 
 /* "… (kinit: exit 1: kinit: Password incorrect while getting initial credentials)" */
-static void say(
+static void winrm_ticket_say(
     const struct winrm_host *host, bool by_host, const char *program, const char *said, char *why,
     size_t size)
 {
@@ -234,16 +236,16 @@ static void no_account(struct winrm_ticket *ticket)
     {
         if (has_ticket(ticket, wait->host)) {
             DL_DELETE(ticket->waiting, wait);
-            go_on(wait);
+            winrm_ticket_go_on(wait);
         }
     }
-    tell(ticket, NULL, ticket->why);
+    winrm_ticket_tell(ticket, NULL, ticket->why);
 }
 
-static void failed(struct winrm_ticket *ticket, const char *program, const char *said)
+static void winrm_ticket_failed(struct winrm_ticket *ticket, const char *program, const char *said)
 {
-    say(ticket->host, false, program, said, ticket->why, sizeof ticket->why);
-    ticket->failed_ms = now_ms();
+    winrm_ticket_say(ticket->host, false, program, said, ticket->why, sizeof ticket->why);
+    ticket->failed_ms = winrm_ticket_now_ms();
     no_account(ticket);
 }
 
@@ -259,7 +261,7 @@ static bool put_in_place(struct winrm_ticket *ticket, const struct winrm_host *h
     }
     free(ticket->user);
     ticket->user = strdup(host->user);
-    ticket->got_ms = now_ms();
+    ticket->got_ms = winrm_ticket_now_ms();
     ticket->failed_ms = 0;
     ticket->stale = false;
     return true;
@@ -277,21 +279,21 @@ static void on_kvno(void *arg, const struct child_result *child)
     child_say(child, said, sizeof said);
     if (child->code == 0 && ticket->renews && !put_in_place(ticket, host)) {
         snprintf(why, sizeof why, "%.300s: %s", ticket->cache, strerror(errno));
-        tell(ticket, host, why);
+        winrm_ticket_tell(ticket, host, why);
     } else if (child->code == 0) {
-        host->ticket_ms = now_ms();
-        tell(ticket, host, NULL);
+        host->ticket_ms = winrm_ticket_now_ms();
+        winrm_ticket_tell(ticket, host, NULL);
     } else if (has_ticket(ticket, host)) {
-        tell(ticket, host, NULL);
+        winrm_ticket_tell(ticket, host, NULL);
     } else {
-        say(host, true, "kvno", said, why, sizeof why);
-        tell(ticket, host, why);
+        winrm_ticket_say(host, true, "kvno", said, why, sizeof why);
+        winrm_ticket_tell(ticket, host, why);
     }
     ticket->renews = false;
     get_next(ticket);
 }
 
-static bool run(
+static bool winrm_ticket_run(
     struct winrm_ticket *ticket, const char *const *argv, const char *input, child_done_fn *done)
 {
     struct child_setup setup = {
@@ -308,7 +310,7 @@ static bool run(
 
     ticket->child = child_start(live_children(ticket->winrm->live), &setup, why, sizeof why);
     if (ticket->child == NULL) {
-        failed(ticket, argv[0], why);
+        winrm_ticket_failed(ticket, argv[0], why);
     }
     return ticket->child != NULL;
 }
@@ -320,7 +322,7 @@ static void get_service(struct winrm_ticket *ticket)
         "kvno", "-c", ticket->renews ? ticket->next : ticket->cache, service, NULL};
 
     snprintf(service, sizeof service, "HTTP/%.255s", ticket->host->realm_name);
-    run(ticket, argv, NULL, on_kvno);
+    winrm_ticket_run(ticket, argv, NULL, on_kvno);
 }
 
 static void on_kinit(void *arg, const struct child_result *child)
@@ -331,7 +333,7 @@ static void on_kinit(void *arg, const struct child_result *child)
     ticket->child = NULL;
     if (child->code != 0) {
         child_say(child, said, sizeof said);
-        failed(ticket, "kinit", said);
+        winrm_ticket_failed(ticket, "kinit", said);
         return;
     }
     ticket->renews = true;
@@ -347,12 +349,12 @@ static void get_account(struct winrm_ticket *ticket)
     char secret[SECRET_MAX + 1], why[256];
 
     if (host->keytab != NULL) {
-        run(ticket, by_keytab, NULL, on_kinit);
+        winrm_ticket_run(ticket, by_keytab, NULL, on_kinit);
     } else if (!secret_read(
                    live_config(ticket->winrm->live), host->secret, secret, why, sizeof why)) {
-        failed(ticket, "password", why);
+        winrm_ticket_failed(ticket, "password", why);
     } else {
-        run(ticket, by_password, secret, on_kinit);
+        winrm_ticket_run(ticket, by_password, secret, on_kinit);
     }
     explicit_bzero(secret, sizeof secret);
 }
@@ -364,7 +366,7 @@ static void get_next(struct winrm_ticket *ticket)
     }
     ticket->host = ticket->waiting->host;
     if (ticket->hopeless ||
-        (ticket->failed_ms != 0 && now_ms() - ticket->failed_ms < TICKET_AGAIN_MS)) {
+        (ticket->failed_ms != 0 && winrm_ticket_now_ms() - ticket->failed_ms < TICKET_AGAIN_MS)) {
         no_account(ticket);
     } else if (is_fresh(ticket, ticket->host)) {
         get_service(ticket);
@@ -389,7 +391,7 @@ static struct winrm_ticket *ticket_new(struct winrm *winrm)
 
     ticket->winrm = winrm;
     ticket->later = event_new(live_base(winrm->live), -1, 0, on_later, ticket);
-    if (!prepare(ticket, ticket->why, sizeof ticket->why)) {
+    if (!winrm_ticket_prepare(ticket, ticket->why, sizeof ticket->why)) {
         ticket->hopeless = true;
     }
     return ticket;

@@ -65,7 +65,7 @@ bool shadow_stops(const struct world_request *request)
     return true;
 }
 
-static size_t append(char *text, size_t size, size_t used, const char *word)
+static size_t shadow_world_append(char *text, size_t size, size_t used, const char *word)
 {
     int n = used < size ? snprintf(text + used, size - used, "%s", word) : 0;
 
@@ -76,23 +76,23 @@ static size_t append(char *text, size_t size, size_t used, const char *word)
 static void say_command(const struct world_request *request, char *text, size_t size)
 {
     const char *const *argv = request->u.exec.argv;
-    size_t used = append(text, size, 0, "would run on ");
+    size_t used = shadow_world_append(text, size, 0, "would run on ");
     char *c;
 
-    used = append(
+    used = shadow_world_append(
         text, size, used, request->u.exec.node == NULL ? "the controller" : request->u.exec.node);
     if (request->u.exec.effect != NULL) {
-        used = append(text, size, used, " (");
-        used = append(text, size, used, request->u.exec.effect);
-        used = append(text, size, used, ")");
+        used = shadow_world_append(text, size, used, " (");
+        used = shadow_world_append(text, size, used, request->u.exec.effect);
+        used = shadow_world_append(text, size, used, ")");
     }
-    used = append(text, size, used, ":");
+    used = shadow_world_append(text, size, used, ":");
     for (; *argv != NULL && used < size; argv++) {
         bool quote = **argv == '\0' || strpbrk(*argv, " \t\n\"'$;&|<>()") != NULL;
 
-        used = append(text, size, used, quote ? " '" : " ");
-        used = append(text, size, used, *argv);
-        used = append(text, size, used, quote ? "'" : "");
+        used = shadow_world_append(text, size, used, quote ? " '" : " ");
+        used = shadow_world_append(text, size, used, *argv);
+        used = shadow_world_append(text, size, used, quote ? "'" : "");
     }
     while ((c = strpbrk(text, "\n\t")) != NULL) {
         *c = ' ';
@@ -222,7 +222,7 @@ void shadow_say(const struct world_request *request, char *text, size_t size)
 
 /* ---- Requests ------------------------------------------------------------------------------ */
 
-static void answer(void *arg, uint64_t request, const struct world_result *result)
+static void shadow_world_answer(void *arg, uint64_t request, const struct world_result *result)
 {
     struct unmade *unmade = arg;
     struct unmade ended = *unmade;
@@ -254,7 +254,7 @@ static void write_down(struct shadow *shadow, const struct world_request *reques
     shadow->front.behind->ops->log(shadow->front.behind, &line);
 }
 
-static uint64_t start(
+static uint64_t shadow_world_start(
     struct world *world, const struct world_request *request, world_done_fn *done, void *arg)
 {
     struct shadow *shadow = shadow_of(world);
@@ -271,11 +271,11 @@ static uint64_t start(
     shadow_say(request, unmade->text, sizeof unmade->text);
     write_down(shadow, request, unmade->text);
     DL_APPEND(shadow->unmade, unmade);
-    unmade->id = world_start(shadow->front.behind, &pause, answer, unmade);
+    unmade->id = world_start(shadow->front.behind, &pause, shadow_world_answer, unmade);
     return unmade->id;
 }
 
-static void cancel(struct world *world, uint64_t request)
+static void shadow_world_cancel(struct world *world, uint64_t request)
 {
     struct shadow *shadow = shadow_of(world);
     struct unmade *unmade;
@@ -295,8 +295,8 @@ struct world *shadow_new(struct world *behind)
     struct shadow *shadow = memory_zeroed(1, sizeof *shadow);
 
     world_front_init(&shadow->front, behind);
-    shadow->front.ops.start = start;
-    shadow->front.ops.cancel = cancel;
+    shadow->front.ops.start = shadow_world_start;
+    shadow->front.ops.cancel = shadow_world_cancel;
     return &shadow->front.world;
 }
 

@@ -11,7 +11,7 @@
 
 /* ---- The end of it ----------------------------------------------------------------------- */
 
-static enum world_outcome outcome_of(const struct event *event)
+static enum world_outcome outcome_of_event(const struct event *event)
 {
     switch ((enum event_end)event->end) {
     case END_DONE:
@@ -165,7 +165,7 @@ static const char *body_of(const struct event *event)
 }
 
 /* The event is over; whoever waits for it hears what came of it. */
-static void finish(struct sim *sim, struct event *ending)
+static void finish_request(struct sim *sim, struct event *ending)
 {
     struct event event = *ending;
     struct world_result result = {.out = "", .err = ""};
@@ -175,7 +175,7 @@ static void finish(struct sim *sim, struct event *ending)
     ending->more = NULL;
     queue_free(sim, ending);
     if (event.u.done != NULL) {
-        result.outcome = outcome_of(&event);
+        result.outcome = outcome_of_event(&event);
         result.code = event.code;
         result.detail = detail_of(sim, &event, text, sizeof text);
         result.latency_us = (sim->now_ms - event.began_ms) * 1000;
@@ -299,7 +299,7 @@ void answer_back(struct sim *sim, struct event *event)
         event->phase = PHASE_ANSWERS;
         event->held = true;
     } else if (delay_ms == 0) {
-        finish(sim, event);
+        finish_request(sim, event);
     } else if (sim->now_ms + delay_ms > event->deadline_ms) {
         answer_at_deadline(sim, event, END_LATE);
     } else {
@@ -325,7 +325,7 @@ static void work_for_peers(struct sim *sim, struct event *event)
 static void time_is_up(struct sim *sim, struct event *event)
 {
     if (event->kind == EVENT_PROBE) {
-        finish(sim, event);
+        finish_request(sim, event);
     } else if (event->kind == EVENT_LEASE) {
         keys_late(sim, event);
     } else {
@@ -401,7 +401,7 @@ void answer_due(struct sim *sim, struct event *event)
     } else if (event->phase == PHASE_WAITS) {
         time_is_up(sim, event);
     } else {
-        finish(sim, event);
+        finish_request(sim, event);
     }
 }
 
@@ -456,7 +456,7 @@ static struct event *first_waiting(struct sim *sim, const struct sim_instance *i
     return first;
 }
 
-static void go_on(struct sim *sim, const struct sim_instance *instance, int node)
+static void resume_requests(struct sim *sim, const struct sim_instance *instance, int node)
 {
     struct event *event;
 
@@ -468,12 +468,12 @@ static void go_on(struct sim *sim, const struct sim_instance *instance, int node
 
 void answer_resume(struct sim *sim, const struct sim_instance *instance)
 {
-    go_on(sim, instance, GROUP_NOBODY);
+    resume_requests(sim, instance, GROUP_NOBODY);
 }
 
 void answer_unpark(struct sim *sim, int node)
 {
-    go_on(sim, NULL, node);
+    resume_requests(sim, NULL, node);
 }
 
 struct event *answer_next(struct sim *sim)

@@ -212,7 +212,7 @@ void ask_hang_up(struct sim *sim, int node)
     }
 }
 
-static char *copy(const char *text)
+static char *copy_request_text(const char *text)
 {
     size_t size = strlen(text) + 1;
 
@@ -256,7 +256,8 @@ static void start_http(struct sim *sim, struct event *event, const struct world_
         queue_more(event, asks != NULL ? asks : effect != NULL ? effect : "");
         event->asks = asks != NULL;
         event->effect = asks == NULL && effect != NULL;
-        event->more->text = request->u.http.match != NULL ? copy(request->u.http.match) : NULL;
+        event->more->text =
+            request->u.http.match != NULL ? copy_request_text(request->u.http.match) : NULL;
     }
     event->code = (int16_t)status;
     start_probe(sim, event, host, len, port, WANTS_WORK, request->patience_ms);

@@ -31,7 +31,7 @@ bool door_disk_is_full(const struct sim_instance *instance)
 
 /* ---- Its clock ----------------------------------------------------------------------------- */
 
-static int64_t now_ms(struct world *world)
+static int64_t sim_world_now_ms(struct world *world)
 {
     const struct sim_instance *instance = instance_of(world);
 
@@ -97,12 +97,12 @@ void door_clock_changed(struct sim *sim, int node, const struct sim_node *before
     }
 }
 
-static int64_t wall_ms(struct world *world)
+static int64_t sim_world_wall_ms(struct world *world)
 {
     return model_wall_ms(instance_of(world)->sim, node_of(instance_of(world)));
 }
 
-static uint64_t random_number(struct world *world)
+static uint64_t sim_world_random_number(struct world *world)
 {
     return model_random(&instance_of(world)->sim->random_state);
 }
@@ -110,7 +110,7 @@ static uint64_t random_number(struct world *world)
 /* ---- What it asks for ------------------------------------------------------------------------ */
 
 /* A new daemon has taken the instance. */
-static void begin(struct sim_instance *instance)
+static void sim_world_begin(struct sim_instance *instance)
 {
     sim_account(instance->sim);
     if (instance->place != SIM_CONTROLLER && !door_waits(instance)) {
@@ -119,20 +119,20 @@ static void begin(struct sim_instance *instance)
     instance->killed = false;
 }
 
-static uint64_t start(
+static uint64_t sim_world_start(
     struct world *world, const struct world_request *request, world_done_fn *done, void *arg)
 {
     struct sim_instance *instance = instance_of(world);
 
     if (instance->killed) {
-        begin(instance);
+        sim_world_begin(instance);
     }
     return ask_start(instance, request, done, arg);
 }
 
 /* What a node was told to do it does all the same; a process on the controller's own machine
  * is killed. */
-static void let_go(struct sim *sim, struct event *event)
+static void sim_world_let_go(struct sim *sim, struct event *event)
 {
     if (event->phase == PHASE_WORKS && event->effect && event->from != event->to) {
         event->u.done = NULL;
@@ -141,19 +141,19 @@ static void let_go(struct sim *sim, struct event *event)
     }
 }
 
-static void cancel(struct world *world, uint64_t request)
+static void sim_world_cancel(struct world *world, uint64_t request)
 {
     struct sim *sim = instance_of(world)->sim;
     struct event *event = queue_find(sim, request);
 
     if (event != NULL && event->kind != EVENT_RECORD) {
-        let_go(sim, event);
+        sim_world_let_go(sim, event);
     }
 }
 
 /* ---- What it writes down ------------------------------------------------------------------- */
 
-static void record(
+static void sim_world_record(
     struct world *world, const char *group, const struct group *names,
     const struct group_record *records, int count, world_recorded_fn *done, void *arg)
 {
@@ -180,7 +180,7 @@ static void record(
     queue_put(sim, event, sim->now_ms + (event->lost ? 0 : sim->record_ms));
 }
 
-static void observe(
+static void sim_world_observe(
     struct world *world, const char *group, const char *node, const char *probe,
     enum group_outcome outcome, int64_t latency_us, const char *detail)
 {
@@ -199,7 +199,7 @@ static void observe(
     sim->told(sim->told_arg, &told);
 }
 
-static void log_line(struct world *world, const struct world_log *line)
+static void sim_world_log_line(struct world *world, const struct world_log *line)
 {
     const struct sim_instance *instance = instance_of(world);
     struct sim *sim = instance->sim;
@@ -217,14 +217,14 @@ static void log_line(struct world *world, const struct world_log *line)
 }
 
 static const struct world_ops door_ops = {
-    .now_ms = now_ms,
-    .wall_ms = wall_ms,
-    .random = random_number,
-    .start = start,
-    .cancel = cancel,
-    .record = record,
-    .observe = observe,
-    .log = log_line,
+    .now_ms = sim_world_now_ms,
+    .wall_ms = sim_world_wall_ms,
+    .random = sim_world_random_number,
+    .start = sim_world_start,
+    .cancel = sim_world_cancel,
+    .record = sim_world_record,
+    .observe = sim_world_observe,
+    .log = sim_world_log_line,
 };
 
 /* ---- Life ---------------------------------------------------------------------------------- */

@@ -288,7 +288,7 @@ static enum baton_err check_thing(
     return err;
 }
 
-static enum baton_err check(
+static enum baton_err fault_check(
     struct sim *sim, const struct sim_fault *fault, struct baton_error *error)
 {
     const struct sim_fault_row *row = sim_fault_row(fault->kind);
@@ -358,7 +358,7 @@ static bool is_hands_doing(const struct sim *sim, const struct sim_fault *fault)
 enum baton_err sim_inject(struct sim *sim, const struct sim_fault *fault, struct baton_error *error)
 {
     struct sim_told told = {.kind = SIM_TOLD_FAULT, .node = GROUP_NOBODY, .fault = fault};
-    enum baton_err err = check(sim, fault, error);
+    enum baton_err err = fault_check(sim, fault, error);
 
     if (err != BATON_OK) {
         return err;

@@ -31,7 +31,7 @@ static void set_timer(
     queue_put(sim, event, event->deadline_ms);
 }
 
-static void tell(struct sim *sim, enum sim_told_kind kind, int node, bool up)
+static void sim_guard_tell(struct sim *sim, enum sim_told_kind kind, int node, bool up)
 {
     if (sim->told != NULL) {
         sim->told(sim->told_arg, &(struct sim_told){.kind = kind, .node = node, .up = up});
@@ -64,7 +64,7 @@ static void reset(struct sim *sim, int node)
 {
     model_power_off(sim, node);
     serve_count(sim, SERVE_BY_FAULT);
-    tell(sim, SIM_TOLD_RESET, node, false);
+    sim_guard_tell(sim, SIM_TOLD_RESET, node, false);
 }
 
 /* ---- The guardian ------------------------------------------------------------------------------
@@ -111,7 +111,7 @@ static void fire(struct sim *sim, struct event *event)
     }
     if (!guard->firing) {
         guard->firing = true;
-        tell(sim, SIM_TOLD_GUARD, node, true);
+        sim_guard_tell(sim, SIM_TOLD_GUARD, node, true);
         set_timer(sim, &guard->timer, EVENT_GUARDIAN, node, sim->now_ms + sim->guard_ms);
         return;
     }
@@ -120,7 +120,7 @@ static void fire(struct sim *sim, struct event *event)
     }
     disarm(sim, node);
     stop_service(sim, node);
-    tell(sim, SIM_TOLD_GUARD, node, false);
+    sim_guard_tell(sim, SIM_TOLD_GUARD, node, false);
 }
 
 void sim_guardian_due(struct sim *sim, struct event *event)
@@ -213,7 +213,8 @@ void sim_guardian_start(struct sim *sim, struct event *event, const struct world
     answer_set_out(sim, event, sim->now_ms + GUARD_WORD_MS);
 }
 
-static void arm(struct sim *sim, uint64_t number, int node, int64_t until_ms, int64_t epoch)
+static void sim_guard_arm(
+    struct sim *sim, uint64_t number, int node, int64_t until_ms, int64_t epoch)
 {
     struct sim_guard *guard = guard_of(sim, node);
     int64_t true_ms = door_true_ms(&sim->instance[1 + node], until_ms);
@@ -249,7 +250,7 @@ void sim_guardian_work(struct sim *sim, struct event *event)
     } else if (guard->firing) {
         answer_says(event, END_SAID_NO, "too late: it is stopping the service");
     } else if (op == WORLD_GUARD_ARM) {
-        arm(sim, number, node, event->value, event->more->seq);
+        sim_guard_arm(sim, number, node, event->value, event->more->seq);
     } else {
         disarm(sim, node);
         answer_says(event, END_SAID, "disarmed");

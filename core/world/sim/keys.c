@@ -373,7 +373,7 @@ void keys_start(struct sim *sim, struct event *event, const struct world_request
 }
 
 /* One that has travelled for too long is done all the same: nobody waits for it any more. */
-static void answer(struct sim *sim, struct event *event)
+static void answer_store_request(struct sim *sim, struct event *event)
 {
     event->effect = false;
     if (event->u.done != NULL && sim->now_ms > event->deadline_ms) {
@@ -411,7 +411,7 @@ void keys_work(struct sim *sim, struct event *event)
         return;
     }
     does[event->op](sim, event, event->more->ask);
-    answer(sim, queue_find(sim, number));
+    answer_store_request(sim, queue_find(sim, number));
     if (sim->store->now.revision != revision) {
         hear_spread(sim);
     }

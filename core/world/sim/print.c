@@ -11,9 +11,10 @@ struct writer {
     size_t size, len;
 };
 
-static void put(struct writer *w, const char *format, ...) __attribute__((format(printf, 2, 3)));
+static void put_formatted(struct writer *w, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
 
-static void put(struct writer *w, const char *format, ...)
+static void put_formatted(struct writer *w, const char *format, ...)
 {
     va_list args;
     int len;
@@ -30,19 +31,19 @@ static void put(struct writer *w, const char *format, ...)
     }
 }
 
-static void put_quoted(struct writer *w, const char *text)
+static void put_quoted_text(struct writer *w, const char *text)
 {
-    put(w, "\"");
+    put_formatted(w, "\"");
     for (; *text != '\0'; text++) {
         if (*text == '"' || *text == '\\') {
-            put(w, "\\%c", *text);
+            put_formatted(w, "\\%c", *text);
         } else if ((unsigned char)*text < ' ' || *text == 127) {
-            put(w, "\\%03d", *text);
+            put_formatted(w, "\\%03d", *text);
         } else {
-            put(w, "%c", *text);
+            put_formatted(w, "%c", *text);
         }
     }
-    put(w, "\"");
+    put_formatted(w, "\"");
 }
 
 /* With a point whatever the locale, and no more digits than it has. */
@@ -51,17 +52,17 @@ static void put_micro(struct writer *w, int64_t micro)
     unsigned long long whole, part;
     int digits = 6;
 
-    put(w, "%s", micro < 0 ? "-" : "");
+    put_formatted(w, "%s", micro < 0 ? "-" : "");
     whole = (unsigned long long)(micro < 0 ? -micro : micro);
     part = whole % 1000000;
     whole /= 1000000;
-    put(w, "%llu", whole);
+    put_formatted(w, "%llu", whole);
     while (part != 0 && part % 10 == 0) {
         part /= 10;
         digits--;
     }
     if (part != 0) {
-        put(w, ".%0*llu", digits, part);
+        put_formatted(w, ".%0*llu", digits, part);
     }
 }
 
@@ -87,16 +88,16 @@ static void put_options(struct writer *w, const struct sim *sim, const struct si
     if (!on && !times) {
         return;
     }
-    put(w, ", { ");
+    put_formatted(w, ", { ");
     if (on) {
-        put(w, "on = ");
-        put_quoted(w, sim_place_name(sim, fault->place));
+        put_formatted(w, "on = ");
+        put_quoted_text(w, sim_place_name(sim, fault->place));
     }
-    put(w, "%s", on && times ? ", " : "");
+    put_formatted(w, "%s", on && times ? ", " : "");
     if (times) {
-        put(w, "times = %d", fault->times);
+        put_formatted(w, "times = %d", fault->times);
     }
-    put(w, " }");
+    put_formatted(w, " }");
 }
 
 static void put_arguments(struct writer *w, const struct sim *sim, const struct sim_fault *fault)
@@ -112,33 +113,33 @@ static void put_arguments(struct writer *w, const struct sim *sim, const struct 
         break;
     case SIM_SHAPE_SERVICE:
     case SIM_SHAPE_THING:
-        put_quoted(w, place);
+        put_quoted_text(w, place);
         if (service_of(fault)[0] != '\0' || shape == SIM_SHAPE_THING) {
-            put(w, ", ");
-            put_quoted(w, shape == SIM_SHAPE_THING ? fault->what : service_of(fault));
+            put_formatted(w, ", ");
+            put_quoted_text(w, shape == SIM_SHAPE_THING ? fault->what : service_of(fault));
         }
         break;
     case SIM_SHAPE_LINK:
     case SIM_SHAPE_LINK_VALUE:
-        put_quoted(w, place);
-        put(w, ", ");
-        put_quoted(w, sim_place_name(sim, fault->other));
+        put_quoted_text(w, place);
+        put_formatted(w, ", ");
+        put_quoted_text(w, sim_place_name(sim, fault->other));
         if (shape == SIM_SHAPE_LINK_VALUE) {
-            put(w, ", ");
+            put_formatted(w, ", ");
             put_micro(w, micro_of(fault));
         }
-        put(w, "%s", fault->one_way ? ", { one_way = true }" : "");
+        put_formatted(w, "%s", fault->one_way ? ", { one_way = true }" : "");
         break;
     case SIM_SHAPE_CLOCK:
-        put_quoted(w, place);
-        put(w, ", ");
+        put_quoted_text(w, place);
+        put_formatted(w, ", ");
         put_micro(w, micro_of(fault));
         break;
     case SIM_SHAPE_ACTION:
     case SIM_SHAPE_ACTION_TIME:
-        put_quoted(w, fault->what);
+        put_quoted_text(w, fault->what);
         if (shape == SIM_SHAPE_ACTION_TIME) {
-            put(w, ", ");
+            put_formatted(w, ", ");
             put_micro(w, micro_of(fault));
         }
         put_options(w, sim, fault);
@@ -158,13 +159,13 @@ void sim_fault_print(const struct sim *sim, const struct sim_fault *fault, char 
         (row->shape == SIM_SHAPE_SHARE && fault->place != SIM_NOWHERE) ||
         (row->shape == SIM_SHAPE_JOURNAL && fault->place >= SIM_NODE) ||
         (row->shape == SIM_SHAPE_SERVICE && service_of(fault)[0] == '\0')) {
-        put(&w, "%s ", row->name);
-        put_quoted(&w, sim_place_name(sim, fault->place));
+        put_formatted(&w, "%s ", row->name);
+        put_quoted_text(&w, sim_place_name(sim, fault->place));
         return;
     }
-    put(&w, "%s(", row->name);
+    put_formatted(&w, "%s(", row->name);
     put_arguments(&w, sim, fault);
-    put(&w, ")");
+    put_formatted(&w, ")");
 }
 
 /* ---- In words -------------------------------------------------------------------------------- */
@@ -191,27 +192,29 @@ static void say_service(struct writer *w, const struct sim *sim, const struct si
     while (words[i].kind != fault->kind) {
         i++;
     }
-    put(w, "%s on %s %s", service[0] != '\0' ? service : "the services",
+    put_formatted(
+        w, "%s on %s %s", service[0] != '\0' ? service : "the services",
         sim_place_name(sim, fault->place), service[0] != '\0' ? words[i].one : words[i].all);
 }
 
 static void say_link(struct writer *w, const struct sim *sim, const struct sim_fault *fault)
 {
-    put(w, "the link %s %s %s %s ", fault->one_way ? "from" : "between",
+    put_formatted(
+        w, "the link %s %s %s %s ", fault->one_way ? "from" : "between",
         sim_place_name(sim, fault->place), fault->one_way ? "to" : "and",
         sim_place_name(sim, fault->other));
     if (fault->kind == SIM_CUT) {
-        put(w, "is cut");
+        put_formatted(w, "is cut");
     } else if (fault->kind == SIM_MEND) {
-        put(w, "is mended");
+        put_formatted(w, "is mended");
     } else if (fault->kind == SIM_LOSSY) {
-        put(w, "loses ");
+        put_formatted(w, "loses ");
         put_micro(w, micro_of(fault) * 100);
-        put(w, " %% of its packets");
+        put_formatted(w, " %% of its packets");
     } else {
-        put(w, "is slower by ");
+        put_formatted(w, "is slower by ");
         put_micro(w, micro_of(fault));
-        put(w, " s");
+        put_formatted(w, " s");
     }
 }
 
@@ -221,43 +224,45 @@ static void say_share(struct writer *w, const struct sim *sim, const struct sim_
                        : fault->kind == SIM_READ_ONLY_SHARE ? "can only be read"
                                                             : "is there again";
 
-    put(w, "the share %s %s%s", what, fault->place == SIM_NOWHERE ? "everywhere" : "on ",
+    put_formatted(
+        w, "the share %s %s%s", what, fault->place == SIM_NOWHERE ? "everywhere" : "on ",
         fault->place == SIM_NOWHERE ? "" : sim_place_name(sim, fault->place));
 }
 
 static void say_clock(struct writer *w, const struct sim *sim, const struct sim_fault *fault)
 {
-    put(w, "the clock of %s %s ", sim_place_name(sim, fault->place),
+    put_formatted(
+        w, "the clock of %s %s ", sim_place_name(sim, fault->place),
         fault->kind == SIM_JUMP_CLOCK ? "jumps by" : "drifts by");
     put_micro(w, micro_of(fault));
-    put(w, fault->kind == SIM_JUMP_CLOCK ? " s" : " ppm");
+    put_formatted(w, fault->kind == SIM_JUMP_CLOCK ? " s" : " ppm");
 }
 
 static void say_action(struct writer *w, const struct sim *sim, const struct sim_fault *fault)
 {
-    put(w, "%s ", fault->what);
+    put_formatted(w, "%s ", fault->what);
     if (fault->kind == SIM_ACTION_FAILS) {
-        put(w, "fails");
+        put_formatted(w, "fails");
     } else if (fault->kind == SIM_ACTION_LIES) {
-        put(w, "does nothing and reports success");
+        put_formatted(w, "does nothing and reports success");
     } else if (fault->kind == SIM_ACTION_DENIES) {
-        put(w, "reports failure though it works");
+        put_formatted(w, "reports failure though it works");
     } else if (fault->kind == SIM_ACTION_WORKS) {
-        put(w, "works again");
+        put_formatted(w, "works again");
     } else if (fault->kind == SIM_ACTION_LATE || fault->kind == SIM_ACTION_TWICE) {
-        put(w, "arrives %s", fault->kind == SIM_ACTION_TWICE ? "once more " : "");
+        put_formatted(w, "arrives %s", fault->kind == SIM_ACTION_TWICE ? "once more " : "");
         put_micro(w, micro_of(fault));
-        put(w, " s later");
+        put_formatted(w, " s later");
     } else {
-        put(w, "takes ");
+        put_formatted(w, "takes ");
         put_micro(w, micro_of(fault));
-        put(w, " s longer");
+        put_formatted(w, " s longer");
     }
     if (fault->place != SIM_NOWHERE) {
-        put(w, " on %s", sim_place_name(sim, fault->place));
+        put_formatted(w, " on %s", sim_place_name(sim, fault->place));
     }
     if (fault->times > 0) {
-        put(w, ", %d time%s", fault->times, fault->times == 1 ? "" : "s");
+        put_formatted(w, ", %d time%s", fault->times, fault->times == 1 ? "" : "s");
     }
 }
 
@@ -328,16 +333,16 @@ static bool say_baton(struct writer *w, const char *place, enum sim_fault_kind k
 {
     switch (kind) {
     case SIM_HANG_BATON:
-        put(w, "the Baton of %s hangs", place);
+        put_formatted(w, "the Baton of %s hangs", place);
         return true;
     case SIM_RECOVER_BATON:
-        put(w, "the Baton of %s goes on", place);
+        put_formatted(w, "the Baton of %s goes on", place);
         return true;
     case SIM_KILL_GUARDIAN:
-        put(w, "the guardian of %s is killed", place);
+        put_formatted(w, "the guardian of %s is killed", place);
         return true;
     case SIM_FORGET_MARK:
-        put(w, "%s forgets the mark of the last grant", place);
+        put_formatted(w, "%s forgets the mark of the last grant", place);
         return true;
     default:
         return false;
@@ -354,23 +359,25 @@ void sim_fault_say(const struct sim *sim, const struct sim_fault *fault, char *t
     }
     switch (sim_fault_row(fault->kind)->shape) {
     case SIM_SHAPE_NONE:
-        put(&w, "%s", plain(fault->kind));
+        put_formatted(&w, "%s", plain(fault->kind));
         break;
     case SIM_SHAPE_JOURNAL:
-        put(&w, "%s", plain(fault->kind));
+        put_formatted(&w, "%s", plain(fault->kind));
         if (fault->place >= SIM_NODE) {
-            put(&w, " on %s", place);
+            put_formatted(&w, " on %s", place);
         }
         break;
     case SIM_SHAPE_NODE:
-        put(&w, "%s%s %s", fault->place == SIM_CONTROLLER ? "the " : "", place,
+        put_formatted(
+            &w, "%s%s %s", fault->place == SIM_CONTROLLER ? "the " : "", place,
             node_words(sim, fault));
         break;
     case SIM_SHAPE_SERVICE:
         say_service(&w, sim, fault);
         break;
     case SIM_SHAPE_THING:
-        put(&w, "somebody %s %s %s on %s", fault->kind == SIM_BRING_UP ? "brings" : "takes",
+        put_formatted(
+            &w, "somebody %s %s %s on %s", fault->kind == SIM_BRING_UP ? "brings" : "takes",
             fault->what, fault->kind == SIM_BRING_UP ? "up" : "down", place);
         break;
     case SIM_SHAPE_LINK:
@@ -388,9 +395,9 @@ void sim_fault_say(const struct sim *sim, const struct sim_fault *fault, char *t
         say_action(&w, sim, fault);
         break;
     case SIM_SHAPE_TIME:
-        put(&w, "the answer that is due next comes ");
+        put_formatted(&w, "the answer that is due next comes ");
         put_micro(&w, micro_of(fault));
-        put(&w, " s later");
+        put_formatted(&w, " s later");
         break;
     }
 }

@@ -82,7 +82,7 @@ void queue_stop(struct sim *sim)
     sim->queue = NULL;
 }
 
-static void grow(struct sim_queue *queue)
+static void queue_grow(struct sim_queue *queue)
 {
     queue->size = queue->size == 0 ? 64 : queue->size * 2;
     queue->event = memory_resize(queue->event, (size_t)queue->size * sizeof queue->event[0]);
@@ -99,7 +99,7 @@ struct event *queue_new(struct sim *sim)
         queue->free = queue->event[at].next;
     } else {
         if (queue->n_events == queue->size) {
-            grow(queue);
+            queue_grow(queue);
         }
         at = queue->n_events++;
         assert(at <= (int)PLACE_MASK);
