@@ -70,7 +70,7 @@ enum baton_err group_step(
 int64_t group_wake_ms(const struct group *group);
 
 /* Among peers: is the lease not to be renewed? That frees a baton which can't be handed over, once
- * the service here is stopped or a watchdog sees to that. */
+ * the service here is seen to be stopped. */
 bool group_lets_lease_lapse(const struct group *group);
 
 /* A reload has given a node another address: `way` as in struct group_node_rules. */

@@ -27,8 +27,8 @@ static bool gives_away(const struct group *g)
             (step->kind == GROUP_STEP_GRANT && plan->target != g->peers->self));
 }
 
-/* A handover needs the journal, and a stop that works. If the stop has failed, only a watchdog can
- * make sure that the service ends. */
+/* A handover needs the journal, and a stop that works. If the stop has failed, a watchdog may end
+ * the service; the lease is kept until this Baton ends with it. */
 static bool cannot_hand_over(const struct group *g)
 {
     const struct group_plan *plan = &g->plan[0];
@@ -62,7 +62,7 @@ bool group_lets_lease_lapse(const struct group *group)
 {
     const struct group_peers *p = group->peers;
 
-    return p->mine && p->epoch == p->lapse_epoch && (self_of(group)->out || p->watchdog);
+    return p->mine && p->epoch == p->lapse_epoch && self_of(group)->out;
 }
 
 static const char *why_lost(const struct group *g)

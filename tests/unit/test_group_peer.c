@@ -1142,6 +1142,10 @@ START_TEST(a_holder_whose_journal_hangs_gives_up_a_dead_service)
     peer_story_pass(&s, 40000);
     ck_traced("server01 does not hold the baton any more: it does not serve, and can't hand over");
     ck_assert(group_lets_lease_lapse(group_of(0)));
+    /* Only once it is seen stopped: a guardian whose stop reports success feeds the watchdog on. */
+    group_of(0)->peers->watchdog = true;
+    group_of(0)->node[0].out = false;
+    ck_assert(!group_lets_lease_lapse(group_of(0)));
     peer_story_end(&s);
 }
 END_TEST

@@ -1,4 +1,4 @@
--- The holder can't stop its service. It lets its lease run out, and the watchdog resets it before that is over.
+-- The holder can't stop its service. It keeps its lease until the watchdog has reset it.
 return scenario "the holder's own disk hangs" {
     set { failback = false },
     at(60, hang_disk "server01"),
