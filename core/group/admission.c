@@ -8,7 +8,7 @@ int admission_best_target(const struct group *g, int except)
 
     for (i = 0; i < g->n_nodes; i++) {
         if (i != except && g->node[i].fit == GROUP_YES &&
-            (peer_is_self(g, i) || g->peers->alive[i])) {
+            (g->peers == NULL || i == g->peers->self || g->peers->alive[i])) {
             return i;
         }
     }

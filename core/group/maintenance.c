@@ -47,10 +47,10 @@ enum baton_err maintenance_end(
 {
     struct group_node *n = &g->node[node];
 
-    if (n->maintenance[0] == '\0') {
+    if (n->maintenance[0] == '\0' && n->leaving[0] == '\0') {
         return baton_fail(error, BATON_REFUSED, "%s is not in maintenance", n->name);
     }
-    n->maintenance[0] = '\0';
+    n->maintenance[0] = n->leaving[0] = '\0';
     effects_note(g, fx, node, GROUP_NOTE_MAINTAINED, why);
     effects_notice(fx, GROUP_NOTICE_NOTED, node, "%s: %s", n->name, why);
     node_judge(g, node);

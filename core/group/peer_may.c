@@ -123,7 +123,8 @@ enum baton_err peer_may(const struct group *g, int node, struct baton_error *err
 
     if (err == BATON_OK && node != p->self && p->rests[node]) {
         err = baton_fail(
-            error, BATON_REFUSED, "%s rests: a start there failed a moment ago",
+            error, BATON_REFUSED,
+            "%s rests: a start there failed a moment ago, or it is in maintenance",
             g->node[node].name);
     } else if (err == BATON_OK && node == p->self && peer_turn_ms(g) > g->now_ms) {
         err = baton_fail(

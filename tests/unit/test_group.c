@@ -576,6 +576,18 @@ START_TEST(maintenance_of_the_holder_begins_when_another_server_serves)
 }
 END_TEST
 
+START_TEST(a_maintenance_that_has_not_begun_can_be_ended)
+{
+    story_normal(&s, 2);
+    ck_assert_int_eq(story_order(&s, GROUP_CMD_MAINTENANCE, 0, false, "disks", NULL), BATON_OK);
+    ck_assert_int_eq(story_order(&s, GROUP_CMD_MAINTAINED, 0, false, NULL, NULL), BATON_OK);
+    story_pass(&s, 30000);
+    ck_assert(s.node[1].serving);
+    ck_assert_str_eq(s.group->node[0].maintenance, "");
+    story_end(&s);
+}
+END_TEST
+
 START_TEST(a_restart_in_the_move_does_not_forget_the_maintenance)
 {
     story_normal(&s, 2);
@@ -2826,6 +2838,7 @@ int main(void)
     tcase_add_test(tc, a_server_in_maintenance_is_no_target);
     tcase_add_test(tc, maintenance_of_the_holder_begins_when_another_server_serves);
     tcase_add_test(tc, a_restart_in_the_move_does_not_forget_the_maintenance);
+    tcase_add_test(tc, a_maintenance_that_has_not_begun_can_be_ended);
     tcase_add_test(tc, maintenance_does_not_begin_where_no_other_server_takes_over);
     tcase_add_test(tc, a_holder_that_is_silent_is_fenced_before_it_is_asked);
     tcase_add_test(tc, a_silent_holder_that_answers_again_is_not_fenced);
