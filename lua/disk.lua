@@ -8,6 +8,9 @@ local disk = {}
 -- the output, whose end is waited for.
 local WRITE = [[
 timeout -s KILL "$2" sh -c '
+case $(stat -f -c "%b %a" -- "$1" </dev/null 2>/dev/null) in
+[1-9]*" 0") echo "$1: no space is left but for root" >&2; exit 1 ;;
+esac
 f=$(mktemp -- "$1/.baton-XXXXXX" </dev/null 2>&1) || { echo "$f" >&2; exit 1; }
 said=$(dd if=/dev/zero of="$f" bs=4096 count=1 conv=fsync status=none </dev/null 2>&1)
 code=$?
@@ -19,7 +22,8 @@ code=$?
 exit $code
 ]]
 
-local TIMEOUT = 10 -- seconds: a disk that is only busy has answered by then
+-- Seconds. The script gives up 3 s earlier, before it is ended from outside: that would tell nothing.
+local TIMEOUT = 12
 
 --- A probe of each Linux server: a small file is written, synced and removed. Of use in `tolerated` of
 --- fitness.needs, and in `shared` of guards.better_place: a disk that is full on all servers moves nothing.
@@ -27,7 +31,7 @@ local TIMEOUT = 10 -- seconds: a disk that is only busy has answered by then
 ---@return Probe
 function disk.probe(spec)
     return probe.exec {
-        command = { "sh", "-c", WRITE, "sh", spec.path, tostring(TIMEOUT - 1) }, asks = "disk.ok",
+        command = { "sh", "-c", WRITE, "sh", spec.path, tostring(TIMEOUT - 3) }, asks = "disk.ok",
         every = spec.every, timeout = TIMEOUT, fall = 2, rise = 1,
     }
 end

@@ -333,7 +333,8 @@ function guards.better_place(spec)
             end
             for _, name in ipairs(shared) do
                 local better, why = seen_well_since(node, holder, name)
-                if not better then
+                -- What the target is fit with says nothing against it, if the holder has another fault.
+                if not better and not (#failed > 1 and node.fit and node[name].failed) then
                     return false, why
                 end
             end

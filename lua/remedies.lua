@@ -28,13 +28,19 @@ end
 local ANSWERS_IN = 5 -- seconds; a probe that fails later has waited for a service that hangs
 
 -- It runs, and refuses its work on all servers alike: the cause is none that a restart removes.
-local function refuses_everywhere(node, name, service)
-    local alike = 0
+local function refuses_everywhere(name, service)
     for _, other in ipairs(group.nodes) do
         local seen = other[name]
-        alike = alike + (not seen.resting and seen.last == "failed" and seen.latency < ANSWERS_IN and 1 or 0)
+        if #group.nodes == 1 or seen.resting or seen.last ~= "failed" or seen.latency >= ANSWERS_IN then
+            return false
+        end
     end
-    return alike == #group.nodes and alike > 1 and service.look(node) == true
+    for _, other in ipairs(group.nodes) do
+        if service.look(other) ~= true then -- it is off or stopped there, which is another trouble
+            return false
+        end
+    end
+    return true
 end
 
 -- What a restart changes, as the simulated world calls it: the one service, or all there are.
@@ -103,7 +109,7 @@ function remedies.restart(spec)
                         local service = services[name] -- several probes may watch one
                         if not restarted[service] then
                             restarted[service] = true
-                            if refuses_everywhere(node, name, service) then
+                            if refuses_everywhere(name, service) then
                                 return false, ("not restarted: %s runs, and %s fails on all servers alike")
                                     :format(service.name, name)
                             end
