@@ -39,8 +39,8 @@ function(script file)
     set_property(TEST ${ctest_name} APPEND PROPERTY LABELS sanitized)
   endif()
   if(T_ALONE)
-    # With ctest -j 5 one more runs beside it.
-    set_tests_properties(${ctest_name} PROPERTIES PROCESSORS 4 RESOURCE_LOCK quick)
+    # With ctest -j 5 two more run beside it: by their COST, those that are NICE.
+    set_tests_properties(${ctest_name} PROPERTIES PROCESSORS 3 RESOURCE_LOCK quick)
   endif()
   if(T_COST)
     set_tests_properties(${ctest_name} PROPERTIES COST ${T_COST})
