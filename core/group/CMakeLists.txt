@@ -20,9 +20,6 @@ baton_test(test_group_peer SOURCES ${PROJECT_SOURCE_DIR}/tests/unit/test_group_p
            ${PROJECT_SOURCE_DIR}/tests/unit/peer_story.c LIBS baton_group)
 baton_test(test_group_peer_random SOURCES ${PROJECT_SOURCE_DIR}/tests/unit/test_group_peer_random.c
            ${PROJECT_SOURCE_DIR}/tests/unit/peer_story.c LIBS baton_group)
-if(BATON_SANITIZE)
-  set_property(TEST ${ctest_name} APPEND PROPERTY ENVIRONMENT BATON_STORIES=300)
-endif()
 
 # The same tests with a changed row in the machine's table, for tests/tree/machine.
 foreach(tests "test_fsm" "test_group;group_story" "test_group_peer;peer_story")
