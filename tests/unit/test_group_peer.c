@@ -547,6 +547,30 @@ START_TEST(a_start_that_is_under_way_when_the_lease_ends_is_broken_off)
 }
 END_TEST
 
+/* Whatever was decided before, the lease is asked once more right before a start. */
+START_TEST(no_start_is_begun_when_the_lease_has_run_out_while_it_was_recorded)
+{
+    static struct group_effects fx;
+    struct group *g;
+    struct group_step_state *step;
+
+    peer_story_normal(&s, 2);
+    s.write_ms = 500;
+    g = group_of(1);
+    peer_story_kill(&s, 0);
+    s.node[0].serving = false;
+    do {
+        peer_story_pass(&s, 50);
+        step = &g->plan[0].steps[g->plan[0].step];
+    } while (step->kind != GROUP_STEP_START || step->status != GROUP_STEP_RECORDING);
+    g->now_ms = g->peers->stop_at_ms;
+    g->recorded_seq = step->record_seq;
+    ck_assert(step_advance(g, &fx, &g->plan[0]));
+    ck_assert_str_eq(fx.effect[0].u.record.text, "not begun: the lease is not proven");
+    peer_story_end(&s);
+}
+END_TEST
+
 START_TEST(a_daemon_that_stands_still_is_stopped_by_its_guardian)
 {
     peer_story_normal(&s, 2);
@@ -1342,6 +1366,7 @@ int main(void)
     tcase_add_test(tc, a_holder_that_is_cut_off_for_a_moment_takes_up_where_it_was);
     tcase_add_test(tc, a_start_that_is_under_way_when_the_lease_ends_is_broken_off);
     tcase_add_test(tc, a_daemon_that_stands_still_is_stopped_by_its_guardian);
+    tcase_add_test(tc, no_start_is_begun_when_the_lease_has_run_out_while_it_was_recorded);
     tcase_add_test(tc, all_others_vouch_while_the_store_is_away_and_the_service_goes_on);
     tcase_add_test(tc, one_who_says_nothing_is_enough_to_stop);
     tcase_add_test(tc, who_lost_it_and_was_stopped_vouches_for_the_next_one);
