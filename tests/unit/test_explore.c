@@ -492,7 +492,8 @@ int main(void)
     TCase *some = tcase_create("one controller, and two peers");
     TCase *whole = tcase_create("how it looks, all of it");
     SRunner *runner = srunner_create(suite);
-    int stride = getenv("BATON_TEST_ALL") != NULL ? 1 : 2; /* by default every other setting */
+    bool all = getenv("BATON_TEST_ALL") != NULL;
+    int stride = all ? 1 : 2; /* by default every other setting */
     int failed;
 
     /* With sanitizers only what is not tagged "wide" is run, see declare_test. */
@@ -525,7 +526,9 @@ int main(void)
     tcase_add_test(whole, if_servers_check_no_order_two_serve);
     tcase_add_test(whole, pruning_hides_nothing);
     tcase_add_test(whole, the_number_of_workers_changes_nothing);
-    suite_add_tcase(suite, whole);
+    if (all) {
+        suite_add_tcase(suite, whole);
+    }
     tcase_set_timeout(how, 300);
     tcase_add_test(how, without_guardians_two_serve);
     tcase_add_test(how, a_random_failure_is_found_again_by_its_seed_alone);
