@@ -49,12 +49,14 @@ struct schedule_slot {
     int64_t expected_ms; /* when the timer should end */
     int64_t began_ms;
     bool busy, again;
-    enum group_outcome urgent; /* asked quickly until it is settled whether it is so */
-    bool asked;                /* it was asked since it became urgent */
-    uint64_t wire;             /* the tripwire; 0: none */
-    int64_t wire_ms;           /* when the last tripwire was made */
-    bool wire_blind;           /* the last tripwire could not be made, and the log says so */
-    bool kept;                 /* LOOK: one was kept before */
+    /* The outcome that is expected: the probe is repeated at once until it confirms or refutes that
+     * outcome. GROUP_UNKNOWN: the probe runs at its usual interval. */
+    enum group_outcome urgent;
+    bool asked;      /* the probe has run since `urgent` was set */
+    uint64_t wire;   /* the tripwire; 0: none */
+    int64_t wire_ms; /* when the last tripwire was made */
+    bool wire_blind; /* the last tripwire could not be made, and the log says so */
+    bool kept;       /* LOOK: one was kept before */
     enum group_outcome kept_outcome;
     int64_t kept_ms;
 };
