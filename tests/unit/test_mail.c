@@ -22,6 +22,7 @@ static const struct server_script smtp = {
          {"STARTTLS", "220 go ahead\r\n", SERVER_TLS},
          {"MAIL FROM:<>", "250 2.1.0 Ok\r\n", SERVER_GO_ON},
          {"RCPT TO:<postmaster>", "250 2.1.5 Ok\r\n", SERVER_GO_ON},
+         {"RSET", "250 2.0.0 Ok\r\n", SERVER_GO_ON},
          {"QUIT", "221 bye\r\n", SERVER_CLOSE}},
 };
 static const struct server_script smtp_tls = {
@@ -48,6 +49,7 @@ static const struct server_script helo_only = {
          {"HELO ", "250 mail.test\r\n", SERVER_GO_ON},
          {"MAIL FROM:<>", "250 2.1.0 Ok\r\n", SERVER_GO_ON},
          {"RCPT TO:<postmaster>", "250 2.1.5 Ok\r\n", SERVER_GO_ON},
+         {"RSET", "250 2.0.0 Ok\r\n", SERVER_GO_ON},
          {"QUIT", "221 bye\r\n", SERVER_CLOSE}},
 };
 static const struct server_script shutting_down = {
@@ -68,7 +70,8 @@ static const struct server_script quit_unheard = {
     .line =
         {{"EHLO ", EHLO, SERVER_GO_ON},
          {"MAIL FROM:<>", "250 2.1.0 Ok\r\n", SERVER_GO_ON},
-         {"RCPT TO:<postmaster>", "250 2.1.5 Ok\r\n", SERVER_GO_ON}},
+         {"RCPT TO:<postmaster>", "250 2.1.5 Ok\r\n", SERVER_GO_ON},
+         {"RSET", "250 2.0.0 Ok\r\n", SERVER_GO_ON}},
 };
 static const struct server_script imap = {
     .banner = "* OK [CAPABILITY IMAP4rev1 LOGINDISABLED] ready\r\n",
@@ -163,7 +166,7 @@ START_TEST(an_smtp_server_is_greeted_and_left_politely)
 {
     ask(&smtp, WORLD_SMTP, WORLD_PLAIN, 10000);
     says(WORLD_OK, 250, "220 mail.test ESMTP");
-    heard("EHLO|MAIL FROM:<>|RCPT TO:<postmaster>|QUIT|");
+    heard("EHLO|MAIL FROM:<>|RCPT TO:<postmaster>|RSET|QUIT|");
     ck_assert_int_eq(server.n_closed, 1);
 }
 END_TEST
@@ -193,6 +196,7 @@ START_TEST(a_server_that_has_no_room_for_mail_has_failed)
             {"EHLO ", EHLO, SERVER_GO_ON},
             {"MAIL ", envelope->mail, SERVER_GO_ON},
             {"QUIT", "221 bye\r\n", SERVER_CLOSE},
+            {"RSET", "452 4.3.0 That counts for nothing\r\n", SERVER_GO_ON},
             {"RCPT ", envelope->rcpt, SERVER_GO_ON}}};
 
     ask(&script, WORLD_SMTP, WORLD_PLAIN, 10000);
@@ -382,7 +386,7 @@ START_TEST(a_server_that_never_answers_quit_is_ok_and_does_not_hold_the_loop_up)
     says(WORLD_OK, 250, "220 mail.test ESMTP (did not answer to the end)");
     ck_assert_int_lt(a.latency_us, 1500000); /* up to the answer to EHLO */
     ck_assert_int_gt(ticks, 10);
-    heard("EHLO|MAIL FROM:<>|RCPT TO:<postmaster>|QUIT|");
+    heard("EHLO|MAIL FROM:<>|RCPT TO:<postmaster>|RSET|QUIT|");
 }
 END_TEST
 

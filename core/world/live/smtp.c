@@ -1,5 +1,5 @@
-/* SMTP without TLS (RFC 5321): greeting, EHLO, MAIL, RCPT, QUIT. mail.c does the rest by libcurl,
- * which takes nearly twice the processor time for the same. */
+/* SMTP without TLS (RFC 5321): greeting, EHLO, MAIL, RCPT, RSET, QUIT. mail.c does the rest by
+ * libcurl, which takes nearly twice the processor time for the same. */
 #include "world/live/dial.h"
 #include "world/live/mail.h"
 #include "world/live/tcp.h"
@@ -18,6 +18,7 @@ enum stage {
     STAGE_HELO, /* of a server that refuses EHLO: 3.2 */
     STAGE_MAIL, /* from here on only "no room" counts against it */
     STAGE_RCPT,
+    STAGE_RSET, /* from here on nothing does */
     STAGE_QUIT
 };
 
@@ -57,7 +58,7 @@ static void smtp_say(struct smtp *smtp, enum stage stage, const char *text)
             break;
         }
     }
-    if (left > 0 && stage == STAGE_QUIT) { /* it has hung up, and answered all that counts */
+    if (left > 0 && stage >= STAGE_RSET) { /* it has hung up, and answered all that counts */
         end_ok(smtp);
     } else if (left > 0) {
         live_request_say(
@@ -105,6 +106,8 @@ static void on_envelope(struct smtp *smtp)
             &smtp->head, WORLD_FAIL, smtp->code, "takes no mail: \"%.200s\"", smtp->last);
     } else if (smtp->stage == STAGE_MAIL && smtp->code == 250) {
         smtp_say(smtp, STAGE_RCPT, "RCPT TO:<postmaster>\r\n");
+    } else if (smtp->stage == STAGE_RCPT) {
+        smtp_say(smtp, STAGE_RSET, "RSET\r\n");
     } else {
         smtp_say(smtp, STAGE_QUIT, "QUIT\r\n");
     }
@@ -118,6 +121,10 @@ static void on_smtp_answer(struct smtp *smtp)
 
     if (smtp->stage == STAGE_QUIT) {
         end_ok(smtp);
+        return;
+    }
+    if (smtp->stage == STAGE_RSET) {
+        smtp_say(smtp, STAGE_QUIT, "QUIT\r\n");
         return;
     }
     smtp->code = mail_reply_code(smtp->last);
@@ -144,7 +151,7 @@ static bool keep_line(struct smtp *smtp)
     bool more = mail_reply_code(smtp->line) >= 0 && smtp->line[3] == '-';
 
     smtp->line_len = 0;
-    if (smtp->stage != STAGE_QUIT) {
+    if (smtp->stage < STAGE_RSET) {
         tcp_printable(smtp->line);
         memcpy(smtp->last, smtp->line, sizeof smtp->last);
         if (smtp->banner[0] == 0) {
@@ -217,7 +224,7 @@ static void smtp_at_deadline(struct live_request *request, struct world_result *
     if (!dial_was_connected(&smtp->dial, result, text, sizeof text)) {
         return;
     }
-    if (smtp->stage == STAGE_QUIT) { /* it has answered all that counts */
+    if (smtp->stage >= STAGE_RSET) { /* it has answered all that counts */
         result->outcome = WORLD_OK;
         result->latency_us = smtp->latency_us;
         snprintf(text, sizeof text, "%s (did not answer to the end)", smtp->banner);
