@@ -1,7 +1,7 @@
 /* What the files of the policy host share. Nobody outside core/policy includes this
  * but the tests of its parts.
  *
- *   policy.c   life of a policy, its modules, loading
+ *   policy.c   life of a policy, loading; module.c its files
  *   limits.c   memory cap, instruction budget, where tables were made
  *   sandbox.c  the closed environment; strings.c its string library
  *   match.c    find, match, gmatch, gsub; pattern.h what they share with pattern.c, which
@@ -367,6 +367,24 @@ bool sandbox_deliberate(lua_State *L, int level);
 
 /* Primitives of site, time and log into the table on the top. [-0, +0] MAY_THROW */
 void policy_register(lua_State *L);
+
+/* ---- module.c ------------------------------------------------------------------------- */
+
+/* The text counts for policy_digest. */
+void module_digest(struct policy *policy, const char *text, size_t len);
+
+/* Room for the name of one more file. */
+void module_add_file(struct policy *policy);
+
+/* The text of the file in `slot` as a function, or the error. Only what was compiled here is ever
+ * read as bytecode. Returns as lua_load. [-0, +1] */
+int module_compile(lua_State *L, int slot, const char *text, size_t len);
+
+/* Read and compile module `name`. [-0, +1] MAY_THROW */
+void module_load(lua_State *L, const char *name, int slot);
+
+/* require(name), for scripts. */
+int module_require(lua_State *L);
 
 /* ---- slots.c ------------------------------------------------------------------------ */
 
