@@ -412,22 +412,9 @@ static enum baton_err may_now(const struct controller *c, int *standby, struct b
     if (c->drill.says.phase != CONTROLLER_DRILL_NONE) {
         return baton_fail(error, BATON_REFUSED, "a drill of %s is under way already", g->name);
     }
-    if (g->paused) {
-        return baton_fail(error, BATON_REFUSED, "the group is paused: %s", g->paused_why);
-    }
-    if (g->hold != GROUP_HOLD_NONE) {
-        return baton_fail(
-            error, BATON_REFUSED, "the group is on hold (%s): %s", group_hold_name(g->hold),
-            g->hold_why);
-    }
-    if (g->phase == GROUP_SETTLING) {
-        return baton_fail(
-            error, BATON_REFUSED, "start-up is not over: who serves is not known yet");
-    }
-    if (g->plan[0].kind != GROUP_PLAN_NONE || g->plan[1].kind != GROUP_PLAN_NONE) {
-        return baton_fail(
-            error, BATON_REFUSED, "a %s is under way",
-            group_plan_name(g->plan[g->plan[0].kind == GROUP_PLAN_NONE].kind));
+    err = group_admit_move(g, false, error);
+    if (err != BATON_OK) {
+        return err;
     }
     if (g->holder == GROUP_NOBODY || !serves(g, g->holder) ||
         g->node[g->holder].serving != GROUP_YES) {

@@ -15,7 +15,7 @@ int admission_best_target(const struct group *g, int except)
     return GROUP_NOBODY;
 }
 
-enum baton_err admit_move(const struct group *g, bool by_operator, struct baton_error *error)
+enum baton_err group_admit_move(const struct group *g, bool by_operator, struct baton_error *error)
 {
     const struct group_plan *plan = &g->plan[0];
 
@@ -205,7 +205,7 @@ enum baton_err group_may(
 
     err = group->peers != NULL ? peer_decides(group, node, error) : BATON_OK;
     if (err == BATON_OK) {
-        err = admit_move(group, false, error);
+        err = group_admit_move(group, false, error);
     }
     if (err == BATON_OK && node == group->holder) {
         err = baton_fail(error, BATON_REFUSED, "%s holds the baton already", n->name);
@@ -249,7 +249,7 @@ enum baton_err group_may_remedy(
 {
     const struct group_remedy_rules *rules = &group->rules.remedy[remedy];
     const struct group_node *n = &group->node[node];
-    enum baton_err err = admit_move(group, true, error);
+    enum baton_err err = group_admit_move(group, true, error);
 
     if (err != BATON_OK) {
         return err;

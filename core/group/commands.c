@@ -125,7 +125,7 @@ static enum baton_err command_move(
 {
     bool back = ev->u.operator.command == GROUP_CMD_FAILBACK;
     int node = ev->u.operator.node;
-    enum baton_err err = admit_move(g, true, error);
+    enum baton_err err = group_admit_move(g, true, error);
 
     if (err == BATON_OK && g->peers != NULL) {
         if (node == GROUP_NOBODY && g->peers->holder == GROUP_NOBODY) {

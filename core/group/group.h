@@ -110,6 +110,10 @@ enum group_answer group_alert_noted(const char *name, bool *all);
  * that fails is not tried again and again. */
 int64_t group_start_rest_ms(int fails);
 
+/* May a move begin now? BATON_REFUSED, with the reason: it is paused, on hold, starts up, or
+ * something is under way. An operator may move it in a hold that is no fault. */
+enum baton_err group_admit_move(const struct group *g, bool by_operator, struct baton_error *error);
+
 /* Unplanned moves within the last day that no operator wanted. */
 int group_moves(const struct group *group);
 

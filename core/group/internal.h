@@ -227,7 +227,6 @@ void hold_count_move(struct group *g); /* an unplanned one, now */
 int admission_best_target(const struct group *g, int except);
 enum baton_err admit_stop(const struct group *g, struct baton_error *error);
 enum baton_err admit_leaving(const struct group *g, int to, struct baton_error *error);
-enum baton_err admit_move(const struct group *g, bool by_operator, struct baton_error *error);
 
 /* commands.c */
 enum baton_err commands_propose(
