@@ -25,7 +25,8 @@
 ---@field last "ok"|"failed"|"unknown"  the last observation, before rise and fall
 ---@field run integer      so many observations in a row ended like the last one
 ---@field latency number   seconds, of the last observation
----@field value number     what it measured, if it measures (clock: the offset in seconds)
+---@field value number     what it measured, if it measures (clock: the offset in seconds; smtp and http:
+---   the code with which the server refused, else 0)
 ---@field detail string    the last observation in words
 ---@field since_for number seconds since `status` is what it is
 ---@field seen_for number  seconds since the last observation

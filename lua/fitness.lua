@@ -33,6 +33,27 @@ function fitness.failed_everywhere(name)
     return asked > 1
 end
 
+--- Why the failures of probes that ask the floating address say nothing of the holder: another machine has that
+--- address, or had it when they were made.
+---@param holder Node
+---@param taken string    the probe that fails while another machine has it
+---@param names string[]  the probes that ask there
+---@return string? why    nil: they count
+function fitness.misled(holder, taken, names)
+    local thief, old = holder[taken], nil
+    if thief.failed or thief.last == "failed" then
+        return thief.detail
+    end
+    for _, name in ipairs(names) do
+        local seen = holder[name]
+        if seen.failed and seen.last == "failed" and seen.seen_for + seen.latency <= thief.since_for then
+            return nil
+        end
+        old = old or seen.failed and name or nil
+    end
+    return thief.ok and old and ("%s failed while %s did: waiting for a fresh look"):format(old, taken) or nil
+end
+
 --- A function for `fit`: true when all probes in the list are ok, false when one has failed,
 --- nil (can't say) when one is unknown and none has failed.
 ---

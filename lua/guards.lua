@@ -9,6 +9,7 @@
 -- state_for, moves), so that a reload of the policy forgets nothing.
 
 local damping   = require "damping"
+local fitness   = require "fitness"
 local isolation = require "isolation"
 local seconds   = require "duration".words
 
@@ -277,17 +278,6 @@ local function first_failed(node, names)
     end
 end
 
--- Has one failed by a look that began no longer ago than so many seconds?
-local function failed_since(node, names, s)
-    for _, name in ipairs(names) do
-        local seen = node[name]
-        if seen.failed and seen.last == "failed" and seen.seen_for + seen.latency <= s then
-            return true
-        end
-    end
-    return false
-end
-
 local function all_among(names, set)
     for _, name in ipairs(names) do
         if not set[name] then
@@ -301,7 +291,7 @@ end
 --- that all nodes share (the share, the time), and `node` has not been seen well by it since.
 --- It keeps a fault of the shared thing, which one node notices a moment before the other,
 --- from moving the service. A failed probe among `own` is reason enough, whatever the
---- shared ones say.
+--- shared ones say, unless it has just failed on `node`, too.
 ---
 --- What only the probes in `way` say, which ask for the holder as clients do, is no reason either: another
 --- machine may have taken the address. Where the `own` ones ask that address, too, `taken` is the probe that says
@@ -319,14 +309,14 @@ function guards.better_place(spec)
             return true, "nobody holds the baton"
         end
         local failed = holder.failed_probes
-        local taken = spec.taken and holder[spec.taken]
-        if taken and taken.failed then
-            return false, taken.detail
+        local misled = spec.taken and fitness.misled(holder, spec.taken, own)
+        if misled then
+            return false, misled
         end
         if #failed > 0 then
             local fault = first_failed(holder, own)
-            if fault and taken and taken.ok and not failed_since(holder, own, taken.since_for) then
-                return false, ("%s failed while %s did: waiting for a fresh look"):format(fault, spec.taken)
+            if fault and node[fault].last == "failed" and not node[fault].resting then
+                return false, ("%s failed on %s too: there is no better place"):format(fault, node.name)
             end
             if fault then
                 return true, ("%s failed on %s itself"):format(fault, holder.name)

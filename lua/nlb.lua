@@ -154,6 +154,40 @@ function nlb.probe(spec)
         on = spec.on or "holder", pure = true, run = part.look }
 end
 
+-- $1: the address. 0: a cluster's MAC address, as NLB makes them for unicast, multicast and IGMP multicast.
+-- 1: another one, which is printed. 3: none is known, as behind a router.
+local NEIGHBOUR = [[
+mac=$(ip -o neighbour show to "$1" | sed -n 's/.* lladdr \([0-9a-f:]*\).*/\1/p' | head -n 1)
+case $mac in
+'') exit 3 ;;
+0[23]:bf:* | 01:00:5e:7f:*) exit 0 ;;
+esac
+echo "$mac"
+exit 1]]
+
+--- A probe of the holder, for `tolerated` of fitness.needs and `taken` of guards.better_place: it fails where
+--- another machine answers for the cluster's address, with that one's MAC address. The monitor asks its own
+--- table of neighbours, so it sees that only in the cluster's network. Nothing is announced: a cluster has the same
+--- MAC address whichever node is started.
+---@param spec { every: number }  seconds
+---@return Probe
+function nlb.address_probe(spec)
+    local address = group.floating:match "^[^/]+"
+    local met -- the cluster itself has answered here; else a router may do so for it, by proxy ARP
+    return probe.custom {
+        every = spec.every, timeout = 4, fall = 2, rise = 1, on = "holder", pure = true,
+        run = function()
+            local result = exec { command = { "sh", "-c", NEIGHBOUR, "sh", address }, asks = "address.free", timeout = 3 }
+            met = met or result.ok
+            if met and result.failed and result.code == 1 then
+                return false, ("%s has %s, too: take it away there"):format(result.out:match "[%x:]+" or "another machine",
+                    address)
+            end
+            return true, result.ok and "the cluster answers for " .. address or "no other machine is seen with " .. address
+        end,
+    }
+end
+
 --- Has `node` its part of the cluster started, as another node says? Waits.
 ---@param other Node
 ---@param node Node

@@ -1,5 +1,6 @@
 --- Remedies: what is tried on a node before anything moves.
 
+local fitness     = require "fitness"
 local floating_ip = require "floating_ip"
 
 local remedies = {}
@@ -35,8 +36,9 @@ local function refuses_everywhere(name, service)
             return false
         end
     end
+    -- Off or stopped is another trouble. Who refuses with a code runs: among peers no more is known of the others.
     for _, other in ipairs(group.nodes) do
-        if service.look(other) ~= true then -- it is off or stopped there, which is another trouble
+        if other[name].value < 400 and service.look(other) ~= true then
             return false
         end
     end
@@ -58,6 +60,8 @@ end
 ---@field services table<string, Service>  by the name of the probe that watches each
 ---@field reach? string      the probe that says whether the node can be reached ("ssh"); not asked
 ---                            with a Baton on every node, where each restarts its own service
+---@field taken? string      the probe that fails where another machine has the address at which the services are
+---                            asked: then their probes say nothing of them
 ---@field on? "holder"|"any" "any": only nodes that do not hold the baton ("holder")
 ---@field attempts? integer  restarts within `within`; then the holder may be given up (1)
 ---@field within? number     seconds (600)
@@ -84,6 +88,10 @@ function remedies.restart(spec)
             local names = failed(node, services, on == "any")
             if #names == 0 then
                 return false, "nothing to restart"
+            end
+            local misled = spec.taken and fitness.misled(node, spec.taken, names)
+            if misled then
+                return false, misled
             end
             local list = table.concat(names, ", ")
             -- The last observation counts: a server that has just died was reachable until

@@ -179,7 +179,7 @@ if set.restarts > 0 then
     -- It is done when the slowest probe that had failed is ok again.
     local patience = math.max(set.restart_deadline, probes.api and set.api_every + 5 or 0)
     repairs[1] = remedies.restart { services = services, on = "holder", attempts = set.restarts,
-        within = set.restarts_within, deadline = patience }
+        taken = "announced", within = set.restarts_within, deadline = patience }
 end
 -- First: without the address, as after a move that was called off, no restart brings an answer.
 table.insert(repairs, 1, remedies.put_address_back { probe = "floating", within = set.restarts_within,

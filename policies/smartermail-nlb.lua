@@ -144,6 +144,11 @@ for _, name in ipairs(names) do
     probes[name] = clients[name]
     needs[#needs + 1], own[#own + 1] = name, name
 end
+local taken = group.floating and "neighbour"
+if taken then
+    probes[taken] = nlb.address_probe { every = set.every } -- as soon as the clients' probes
+    tolerated[#tolerated + 1] = taken
+end
 if group.share and set.share_every > 0 then
     probes.share = probe.share { every = set.share_every, timeout = set.look_deadline }
     needs[#needs + 1] = "share"
@@ -189,7 +194,7 @@ local of_all = { "clock" } -- what these say may be so on every server
 for _, name in ipairs { "share", "gateway", "disk" } do
     of_all[#of_all + 1] = probes[name] and name
 end
-local better_place = guards.better_place { shared = of_all, own = own }
+local better_place = guards.better_place { shared = of_all, own = own, taken = taken }
 
 local transitions = {
     { from = "Standby", to = "FailingOver",
@@ -213,7 +218,7 @@ if set.restarts > 0 then
     -- It is done when the slowest probe that had failed is ok again.
     local patience = math.max(set.deadline, set.parts_every + 5, probes.api and set.api_every + 5 or 0)
     repairs[1] = remedies.restart { services = services, on = "holder", reach = "winrm", attempts = set.restarts,
-        within = set.restarts_within, deadline = patience }
+        taken = taken, within = set.restarts_within, deadline = patience }
 end
 
 -- A node of the cluster that was stopped by hand, or by a move that was called off. Such a move may have

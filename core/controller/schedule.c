@@ -249,9 +249,11 @@ static void task_over(void *arg, const struct policy_result *result)
 
 static void request_over(void *arg, uint64_t request, const struct world_result *result)
 {
+    bool refused = result->outcome == WORLD_FAIL && result->code >= CONTROLLER_REFUSED;
     struct policy_result seen = {
         .outcome = (enum group_outcome)result->outcome,
         .latency_us = result->latency_us,
+        .value = refused ? result->code : 0,
         .detail = result->detail,
     };
 

@@ -83,6 +83,9 @@ static void start_probe(
         event->end = (broken && depth == WANTS_WORK) || sim->node[place - SIM_NODE].disk_hangs
                          ? END_BROKEN
                          : END_ANSWERED;
+        if (event->end == END_BROKEN) {
+            event->code = 452;
+        }
         if (slow) { /* it has taken the connection */
             delay_ms += SIM_SLOW_SERVICE_MS;
             event->deadline_ms = event->began_ms + patience_ms > event->deadline_ms

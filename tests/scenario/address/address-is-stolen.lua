@@ -8,5 +8,6 @@ return scenario "another machine has the floating address" {
     expect.said("another machine has 10", { by = 100 }),
     expect.active("server01", { by = 330 }),
     expect.never "a move",
+    expect.not_said "restart in place",
     ends(400),
 }
