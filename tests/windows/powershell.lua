@@ -350,13 +350,23 @@ end
 -- ---- Expressions -------------------------------------------------------------------------------
 
 local function variable_name(node)
-    local name = node.text:gsub("^[%$@]", ""):gsub("^{(.*)}$", "%1")
-    return name:lower()
+    node.name = node.name or node.text:gsub("^[%$@]", ""):gsub("^{(.*)}$", "%1"):lower()
+    return node.name
 end
 
 local handlers = {}
 
+-- The grammar wraps each value in one node for each rank of operators.
+local function unwrapped(node)
+    while #node == 1 and #node.words == 0 and node.type:find "_expression$" do
+        node = node[1]
+    end
+    return node
+end
+
 function eval(node, scope)
+    node.inner = node.inner or unwrapped(node)
+    node = node.inner
     local handler = handlers[node.type]
     if handler then
         return handler(node, scope)
@@ -379,7 +389,7 @@ end
 -- PowerShell takes five characters for a single quote; each one doubled is itself.
 local QUOTES = { "'", "\u{2018}", "\u{2019}", "\u{201A}", "\u{201B}" }
 
-handlers["verbatim_string_characters"] = function(node)
+local function verbatim(node)
     local inner
     for _, quote in ipairs(QUOTES) do
         if node.text:sub(1, #quote) == quote then
@@ -418,6 +428,11 @@ handlers["verbatim_string_characters"] = function(node)
         end
     end
     return table.concat(out)
+end
+
+function handlers.verbatim_string_characters(node)
+    node.value = node.value or verbatim(node)
+    return node.value
 end
 
 local ESCAPES = { n = "\n", r = "\r", t = "\t", ["0"] = "\0" }
@@ -1081,12 +1096,14 @@ end
 
 -- ---- A script ----------------------------------------------------------------------------------
 
+local parsed = {} -- by their text: the same scripts come again and again
+
 local function parse(script)
-    local tree, why = lab_parse(script)
-    if not tree then
-        powershell.throw("parse error: " .. why)
+    if not parsed[script] then
+        local tree, why = lab_parse(script)
+        parsed[script] = tree or powershell.throw("parse error: " .. why)
     end
-    return tree
+    return parsed[script]
 end
 
 function powershell.block(_, script, scope)
