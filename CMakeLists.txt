@@ -9,8 +9,9 @@ set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 if(NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE Release)
 endif()
-# Assertions stay on in release builds.
+# Assertions stay on in release builds. -O3 takes a tenth longer to compile, and makes nothing quicker.
 string(REPLACE "-DNDEBUG" "" CMAKE_C_FLAGS_RELEASE "${CMAKE_C_FLAGS_RELEASE}")
+string(REPLACE "-O3" "-O2" CMAKE_C_FLAGS_RELEASE "${CMAKE_C_FLAGS_RELEASE}")
 string(REPLACE "-DNDEBUG" "" CMAKE_C_FLAGS_RELWITHDEBINFO "${CMAKE_C_FLAGS_RELWITHDEBINFO}")
 
 option(BATON_SANITIZE "build with AddressSanitizer and UndefinedBehaviorSanitizer" OFF)
@@ -94,8 +95,10 @@ function(declare_test name)
 endfunction()
 
 # unit_test(name ARGUMENT…): a program that is run as a test of its own. A run of all tests has it with
-# sanitizers only, but for those in `also_released`, which do less with them.
-set(also_released test_daemon test_explore test_guardian)
+# sanitizers only, but for those in `also_released`, which do less with them: what is tagged "wide" is
+# left out, and of what is tried by chance one in ONE_IN.
+set(also_released test_daemon test_explore test_explore_command test_guardian test_group_random
+    test_group_peer_random test_policy_match test_rewrite_bad)
 function(unit_test name)
   declare_test(${name} ${name} ${ARGN})
   if(BATON_SANITIZE)
@@ -118,7 +121,8 @@ function(baton_test name)
   endif()
   add_executable(${name} ${T_SOURCES})
   target_include_directories(${name} PRIVATE ${PROJECT_SOURCE_DIR}/tests/unit)
-  target_compile_definitions(${name} PRIVATE SOURCE_DIR="${PROJECT_SOURCE_DIR}")
+  target_compile_definitions(${name} PRIVATE SOURCE_DIR="${PROJECT_SOURCE_DIR}"
+                             ONE_IN=$<IF:$<BOOL:${BATON_SANITIZE}>,8,1>)
   target_link_libraries(${name} PRIVATE ${T_LIBS} check_library)
   # The test itself is compiled in half the time; what it tests is as released.
   target_compile_options(${name} PRIVATE -O0 -U_FORTIFY_SOURCE)

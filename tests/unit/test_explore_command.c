@@ -296,7 +296,7 @@ END_TEST
 int main(void)
 {
     Suite *suite = suite_create("explore, the command");
-    TCase *tc = tcase_create("command");
+    TCase *tc = tcase_create("command"), *wide = tcase_create("searches that find nothing");
     SRunner *runner;
     int failed;
 
@@ -305,15 +305,19 @@ int main(void)
     tcase_add_test(tc, what_it_finds_is_a_file_that_simulate_replays);
     tcase_add_test(tc, what_it_finds_is_in_every_report);
     tcase_add_test(tc, nothing_found_is_exit_0_and_no_file);
-    tcase_add_test(tc, a_fence_that_only_the_simulated_world_has_is_said);
-    tcase_add_test(tc, a_start_whose_hook_only_the_simulated_world_has_is_said);
-    tcase_add_test(tc, the_output_is_the_same_for_any_number_of_workers);
     tcase_add_test(tc, a_file_that_cannot_be_written_is_said_and_nothing_is_left_of_it);
     tcase_add_test(tc, what_is_no_plain_file_is_not_replaced);
     tcase_add_test(tc, what_is_wrong_with_the_arguments_is_exit_2);
     tcase_add_test(tc, a_policy_that_does_not_load_is_said_with_its_line);
     tcase_add_test(tc, an_interrupt_ends_it_and_its_workers);
     suite_add_tcase(suite, tc);
+    tcase_set_tags(wide, "wide");
+    tcase_set_timeout(wide, 300);
+    tcase_add_checked_fixture(wide, set_up, tear_down);
+    tcase_add_test(wide, a_fence_that_only_the_simulated_world_has_is_said);
+    tcase_add_test(wide, a_start_whose_hook_only_the_simulated_world_has_is_said);
+    tcase_add_test(wide, the_output_is_the_same_for_any_number_of_workers);
+    suite_add_tcase(suite, wide);
     runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
     failed = srunner_ntests_failed(runner);

@@ -10,11 +10,11 @@
 
 #define COUNT(array) ((int)(sizeof(array) / sizeof((array)[0])))
 
-#define PAIRS        200000 /* of pattern and subject, at random */
-#define SUBJECT_MAX  14     /* bytes */
-#define PATTERN_MAX  10     /* pieces */
-#define PIECE_MAX    6      /* bytes */
-#define ROUNDS_MAX   40     /* of one gmatch */
+#define PAIRS        (200000 / ONE_IN) /* of pattern and subject, at random */
+#define SUBJECT_MAX  14                /* bytes */
+#define PATTERN_MAX  10                /* pieces */
+#define PIECE_MAX    6                 /* bytes */
+#define ROUNDS_MAX   40                /* of one gmatch */
 
 static struct policy policy; /* as far as limits_charge needs it */
 static struct world world;

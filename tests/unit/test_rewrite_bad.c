@@ -241,7 +241,7 @@ START_TEST(what_libxml2_takes_is_taken_and_nothing_else)
         "<domains><domain name='ä'><path>C:\\SmarterMail\\Domains\\日</path></domain></domains>",
     };
     static const char pool[] = "<>/!?-[]&;#='\"x \n\tD1:.";
-    int taken = 0, i, rounds = 20000;
+    int taken = 0, i, rounds = 20000 / ONE_IN;
 
     seed = (uint64_t)_i + 1;
     for (i = 0; i < rounds; i++) {
