@@ -97,8 +97,8 @@ endfunction()
 # unit_test(name ARGUMENT…): a program that is run as a test of its own. A run of all tests has it with
 # sanitizers only, but for those in `also_released`, which do less with them: what is tagged "wide" is
 # left out, and of what is tried by chance one in ONE_IN.
-set(also_released test_daemon test_explore test_explore_command test_guardian test_group_random
-    test_group_peer_random test_policy_match test_rewrite_bad)
+set(also_released test_daemon test_explore test_explore_command test_guardian test_policy_match
+    test_rewrite_bad)
 function(unit_test name)
   declare_test(${name} ${name} ${ARGN})
   if(BATON_SANITIZE)

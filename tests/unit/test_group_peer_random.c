@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define STORIES     (1500 / ONE_IN)
+#define STORIES     1500
 #define ACTIONS_MAX 40
 #define BOUND_MS    200000 /* to one node serving, once nothing is wrong any more */
 #define STEADY_MS   10000  /* for so long that node has to go on serving */
