@@ -128,7 +128,8 @@ ok "and who is there" says_who
 # The next one knows who has the baton, and with which epoch.
 of 2 failover "$group" --to server02 --reason test --wait >"$work/said" || fail "no failover: $(cat "$work/said")"
 ok "control02 moves $group" is_now "$group" server02 2 2
-other=$(watched 2 | tail -n 1)
+has_another() { other=$(watched 2 | grep -vxm 1 "$group"); } # groups are still on their way to it
+ok "control02 has another group" has_another
 of 2 pause "$other" --reason "work on the rack" >/dev/null || fail "no pause of $other"
 kill -9 "${controller[2]}"
 ok "control02 is killed: the others watch its groups" all_are_watched_by 1 3
