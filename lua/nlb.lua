@@ -173,17 +173,18 @@ exit 1]]
 ---@return Probe
 function nlb.address_probe(spec)
     local address = group.floating:match "^[^/]+"
+    local command = { "sh", "-c", NEIGHBOUR, "sh", address }
     local met -- the cluster itself has answered here; else a router may do so for it, by proxy ARP
     return probe.custom {
         every = spec.every, timeout = 4, fall = 2, rise = 1, on = "holder", pure = true,
         run = function()
-            local result = exec { command = { "sh", "-c", NEIGHBOUR, "sh", address }, asks = "address.free", timeout = 3 }
+            local result = exec { command = command, asks = "address.free", timeout = 3 }
             met = met or result.ok
             if met and result.failed and result.code == 1 then
-                return false, ("%s has %s, too: take it away there"):format(result.out:match "[%x:]+" or "another machine",
-                    address)
+                local mac = result.out:match "[%x:]+" or "another machine"
+                return false, ("%s has %s, too: take it away there"):format(mac, address)
             end
-            return true, result.ok and "the cluster answers for " .. address or "no other machine is seen with " .. address
+            return true, (result.ok and "the cluster answers for " or "no other machine is seen with ") .. address
         end,
     }
 end
