@@ -2315,6 +2315,23 @@ START_TEST(a_start_that_a_killed_daemon_left_behind_is_waited_for_too)
 }
 END_TEST
 
+/* The daemon was killed in a remedy on the standby: nothing runs there yet, and that proves
+ * nothing. */
+START_TEST(a_standby_on_which_a_start_may_go_on_is_not_confirmed_out_by_a_look)
+{
+    story_normal(&s, 2);
+    s.memory.start_wall_ms[1] = s.now_ms;
+    story_boot(&s);
+    story_pass(&s, 3000);
+    ck_assert_int_eq(s.group->node[1].serving, GROUP_UNSURE);
+    ck_assert_ptr_nonnull(strstr(s.group->node[1].serving_why, "a start whose end was not seen"));
+    story_pass(&s, 30000);
+    ck_assert_int_eq(s.group->node[1].serving, GROUP_NO);
+    ck_assert(s.group->node[1].out);
+    story_end(&s);
+}
+END_TEST
+
 START_TEST(after_a_start_without_a_good_end_the_next_stop_is_not_left_out)
 {
     story_normal(&s, 2);
@@ -2924,6 +2941,7 @@ int main(void)
     tcase_add_test(tc, a_daemon_killed_at_any_record_of_a_failover_ends_with_one_node_serving);
     tcase_add_test(tc, a_start_that_was_lost_sight_of_is_waited_for_before_another_node_starts);
     tcase_add_test(tc, a_start_that_a_killed_daemon_left_behind_is_waited_for_too);
+    tcase_add_test(tc, a_standby_on_which_a_start_may_go_on_is_not_confirmed_out_by_a_look);
     tcase_add_test(tc, after_a_start_without_a_good_end_the_next_stop_is_not_left_out);
     tcase_add_test(tc, an_interrupted_failover_goes_on_after_its_grant);
     tcase_add_test(tc, an_interrupted_failback_goes_on_after_its_grant);
