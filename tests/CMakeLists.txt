@@ -108,6 +108,7 @@ foreach(name another-machine controllers fence-share late-order page preflight-l
 endforeach()
 script(live/anywhere.sh ALL COST 40)
 script(live/postfix-status.sh ALL)
+script(live/nlb-neighbour.sh ALL)
 script(live/package.sh ALL NICE BUILDS lab COST 300)
 foreach(name drill shadow smartermail-linux)
   script(live/${name}.sh ALL SANITIZED ALONE BUILDS lab COST 500)
