@@ -75,7 +75,7 @@ script(tree/readme BUILDS programs)
 script(tree/annotations SANITIZED BUILDS baton)
 script(tree/completion ALL SANITIZED BUILDS baton COST 20)
 script(tree/threads ALL NICE COST 60)
-script(scenario/run NICE BUILDS baton COST 60)
+script(scenario/run BUILDS baton COST 60)
 script(model/run ALL NICE COST 60)
 script(fuzz/run LONG NICE)
 
