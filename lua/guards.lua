@@ -315,7 +315,8 @@ function guards.better_place(spec)
         end
         if #failed > 0 then
             local fault = first_failed(holder, own)
-            if fault and node[fault].last == "failed" and not node[fault].resting then
+            -- Once it has failed there often enough to count, `fit` says what that means.
+            if fault and node[fault].ok and node[fault].last == "failed" then
                 return false, ("%s failed on %s too: there is no better place"):format(fault, node.name)
             end
             if fault then

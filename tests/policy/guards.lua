@@ -245,6 +245,14 @@ test("better_place: a fault of the shared thing waits for a fresh look from the 
     equal({ guard(target, host.group) }, { true, "smtp failed on server01 itself" })
 end)
 
+test("better_place: a target that has just failed alike is none; one that is fit with that fault is", function()
+    local host, _, target = pair({ smtp = observed "failed" }, { smtp = observed("ok", { last = "failed" }) })
+    local guard = host.require "guards".better_place { shared = {}, own = { "smtp" } }
+    equal({ guard(target, host.group) }, { false, "smtp failed on server02 too: there is no better place" })
+    target.smtp = observed "failed" -- as on a cold standby
+    equal((guard(target, host.group)), true)
+end)
+
 test("fitness.needs: names all that failed; unknown hides nothing", function()
     local host = minihost.new {}
     local fit = host.require "fitness".needs { "share", "smtp", shared = { "share" }, tolerated = { "clock" } }
