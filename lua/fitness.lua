@@ -33,6 +33,10 @@ function fitness.failed_everywhere(name)
     return asked > 1
 end
 
+-- Seconds. A probe that took longer has waited for a service that hangs. To wait for the next such one, each time
+-- that the address was in doubt for a moment, might never end.
+local CONNECTS_IN = 4
+
 --- Why the failures of probes that ask the floating address say nothing of the holder: another machine has that
 --- address, or had it when they were made.
 ---@param holder Node
@@ -46,7 +50,8 @@ function fitness.misled(holder, taken, names)
     end
     for _, name in ipairs(names) do
         local seen = holder[name]
-        if seen.failed and seen.last == "failed" and seen.seen_for + seen.latency <= thief.since_for then
+        if seen.failed and seen.last == "failed"
+            and seen.seen_for + math.min(seen.latency, CONNECTS_IN) <= thief.since_for then
             return nil
         end
         old = old or seen.failed and name or nil

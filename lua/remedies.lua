@@ -28,6 +28,20 @@ end
 
 local ANSWERS_IN = 5 -- seconds; a probe that fails later has waited for a service that hangs
 
+local REFUSAL = 400 -- a probe's value from here on: the service runs, and says no with that code
+
+-- Every server answers these probes with the code of a refusal. That is known without a look, among peers too.
+local function all_say_no(names)
+    for _, name in ipairs(names) do
+        for _, other in ipairs(group.nodes) do
+            if other[name].last ~= "failed" or other[name].value < REFUSAL then
+                return false
+            end
+        end
+    end
+    return #group.nodes > 1
+end
+
 -- It runs, and refuses its work on all servers alike: the cause is none that a restart removes.
 local function refuses_everywhere(name, service)
     for _, other in ipairs(group.nodes) do
@@ -36,9 +50,8 @@ local function refuses_everywhere(name, service)
             return false
         end
     end
-    -- Off or stopped is another trouble. Who refuses with a code runs: among peers no more is known of the others.
     for _, other in ipairs(group.nodes) do
-        if other[name].value < 400 and service.look(other) ~= true then
+        if service.look(other) ~= true then -- it is off or stopped there, which is another trouble
             return false
         end
     end
@@ -84,8 +97,8 @@ function remedies.restart(spec)
             if node.holds ~= (on == "holder") then
                 return false, "the other remedy's business"
             end
-            -- A standby that has just booted answers before that counts, and needs no help.
-            local names = failed(node, services, on == "any")
+            -- What has just booted or got well answers before that counts, and needs no help.
+            local names = failed(node, services, true)
             if #names == 0 then
                 return false, "nothing to restart"
             end
@@ -94,6 +107,9 @@ function remedies.restart(spec)
                 return false, misled
             end
             local list = table.concat(names, ", ")
+            if all_say_no(names) then -- and the attempt is kept for a fault that it can mend
+                return false, list .. " is refused on all servers alike"
+            end
             -- The last observation counts: a server that has just died was reachable until
             -- the probe has failed often enough, and a restart there would only cost time.
             if not group.peers and (not node[reach].ok or node[reach].last ~= "ok") then
@@ -148,8 +164,9 @@ function remedies.start(spec)
         within = 60,
         when = function(node)
             for name in pairs(services) do
-                if node[name].failed and node[name].last == "failed" and node[name].since_for >= FAILED_FOR then
-                    return true, ("%s failed, and no other server took over: %s"):format(name, node[name].detail)
+                local seen = node[name]
+                if seen.failed and seen.last == "failed" and seen.value < REFUSAL and seen.since_for >= FAILED_FOR then
+                    return true, ("%s failed, and no other server took over: %s"):format(name, seen.detail)
                 end
             end
             return false, "nothing has failed for long"

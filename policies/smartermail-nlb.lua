@@ -146,7 +146,7 @@ for _, name in ipairs(names) do
 end
 local taken = group.floating and "neighbour"
 if taken then
-    probes[taken] = nlb.address_probe { every = set.every } -- as soon as the clients' probes
+    probes[taken] = nlb.address_probe { every = set.every, unless = { "winrm", "service", parts.web and "pool" } }
     tolerated[#tolerated + 1] = taken
 end
 if group.share and set.share_every > 0 then

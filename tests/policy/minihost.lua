@@ -17,7 +17,7 @@ end
 minihost.slurp = slurp
 
 local good = { ok = true, failed = false, unknown = false, resting = false, status = "ok", last = "ok", run = 5,
-    detail = "fine", since_for = 100, seen_for = 1, latency = 0.01 }
+    detail = "fine", since_for = 100, seen_for = 1, value = 0, latency = 0.01 }
 
 -- A probe as a node shows it: "ok", "failed", "unknown" or "resting", with other fields.
 function minihost.observed(status, fields)
