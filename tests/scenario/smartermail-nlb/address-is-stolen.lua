@@ -1,12 +1,1 @@
--- Another machine answers for the cluster's address. No move would help: a person is told who has it.
-return scenario "another machine has the cluster's address" {
-    at(60,  steal_address()),
-    at(300, give_address_back()),
-    expect.holder("server01", { from = 20, to = 400 }),
-    expect.degraded("server01", { from = 90, to = 299 }),
-    expect.said("another machine has 10", { by = 100 }),
-    expect.active("server01", { by = 330 }),
-    expect.never "a move",
-    expect.not_said "restart in place",
-    ends(400),
-}
+../address/address-is-stolen.lua
