@@ -110,7 +110,6 @@ static uint64_t digest_of(const struct group_member *m)
         hash = add_text(hash, m->probe[i].name);
         hash = add_number(hash, (uint64_t)m->probe[i].status);
         hash = add_number(hash, (uint64_t)m->probe[i].last + (m->probe[i].resting ? 1000 : 0));
-        hash = add_number(hash, m->probe[i].value >= CONTROLLER_REFUSED);
         hash = add_number(hash, (uint64_t)m->probe[i].run);
     }
     return hash;
