@@ -38,7 +38,7 @@
 #define CONTROLLER_BEATS_KEPT  10   /* of so many answers to a heartbeat one is kept */
 #define CONTROLLER_STALL_MS    2000 /* a beat so late: this process stood still */
 #define CONTROLLER_LOOK        (-1) /* "probe" number of a look */
-#define CONTROLLER_REFUSED     400  /* codes of SMTP and HTTP from here on; no exit status */
+#define CONTROLLER_REFUSED     400  /* codes of mail and HTTP from here on; no exit status */
 
 /* One probe on one node, or the look at one node. */
 struct schedule_slot {

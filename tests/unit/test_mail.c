@@ -403,7 +403,7 @@ START_TEST(an_imap_server_is_greeted_without_a_login)
     ck_assert_ptr_nonnull(strstr(server.heard, "tls:BATON LOGOUT"));
     server_down(&server);
     ask(&imap_bye, WORLD_IMAP, WORLD_PLAIN, 10000);
-    says(WORLD_FAIL, -1, "banner \"* BYE too many\"");
+    says(WORLD_FAIL, 421, "banner \"* BYE too many\"");
 }
 END_TEST
 
@@ -420,7 +420,7 @@ START_TEST(a_pop3_server_is_greeted_without_a_login)
     heard("CAPA|STLS|tls:CAPA|tls:QUIT|");
     server_down(&server);
     ask(&pop3_err, WORLD_POP3, WORLD_PLAIN, 10000);
-    says(WORLD_FAIL, -1, "banner \"-ERR locked\"");
+    says(WORLD_FAIL, 421, "banner \"-ERR locked\"");
 }
 END_TEST
 

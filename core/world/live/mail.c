@@ -21,15 +21,20 @@
 
 #define MAIL_REPLY_MAX 8192 /* of all lines that our farewell brings */
 
+/* IMAP and POP3 refuse a client without a number (RFC 9051 7.1.5, RFC 1939 3). Such a refusal gets
+ * the one that SMTP has for it, so that a policy tells all three from a service that is dead. */
+#define MAIL_NOT_AVAILABLE 421
+
 struct words {
     const char *scheme, *scheme_tls;
     const char *bye;
+    const char *refusal; /* how the line begins; NULL: with a reply code */
 };
 
 static const struct words words_of[] = {
-    [WORLD_SMTP] = {"smtp", "smtps", "QUIT\r\n"},
-    [WORLD_IMAP] = {"imap", "imaps", "BATON LOGOUT\r\n"},
-    [WORLD_POP3] = {"pop3", "pop3s", "QUIT\r\n"},
+    [WORLD_SMTP] = {"smtp", "smtps", "QUIT\r\n", NULL},
+    [WORLD_IMAP] = {"imap", "imaps", "BATON LOGOUT\r\n", "* BYE"},
+    [WORLD_POP3] = {"pop3", "pop3s", "QUIT\r\n", "-ERR"},
 };
 
 struct mail {
@@ -64,6 +69,8 @@ int mail_reply_code(const char *line)
 
 static void keep_line(struct mail *mail, const char *line, size_t len)
 {
+    const char *refusal = words_of[mail->proto].refusal;
+
     len = len < MAIL_LINE_MAX ? len : MAIL_LINE_MAX - 1;
     memcpy(mail->last, line, len);
     mail->last[len] = 0;
@@ -71,7 +78,11 @@ static void keep_line(struct mail *mail, const char *line, size_t len)
     if (mail->n_lines++ == 0) {
         memcpy(mail->banner, mail->last, sizeof mail->banner);
     }
-    mail->code = mail->proto == WORLD_SMTP ? mail_reply_code(mail->last) : -1;
+    if (refusal == NULL) {
+        mail->code = mail_reply_code(mail->last);
+    } else if (strncmp(mail->banner, refusal, strlen(refusal)) == 0) {
+        mail->code = MAIL_NOT_AVAILABLE;
+    }
 }
 
 /* CURLOPT_HEADERFUNCTION: one line each, up to the end of the greeting. */
