@@ -26,7 +26,7 @@
 ---@field run integer      so many observations in a row ended like the last one
 ---@field latency number   seconds, of the last observation
 ---@field value number     what it measured, if it measures (clock: the offset in seconds; smtp and http:
----   the code with which the server refused, else 0)
+---   the code with which the server refused, else 0; imap and pop3: 421 if it greets with a refusal)
 ---@field detail string    the last observation in words
 ---@field since_for number seconds since `status` is what it is
 ---@field seen_for number  seconds since the last observation
@@ -653,7 +653,7 @@ function grace(s) end
 function within_hours(spec) end
 
 --- The holder's only fault is not one that this node shares.
----@param spec { shared: string[], own: string[] }
+---@param spec { shared: string[], own: string[], way?: string[], taken?: { probe: string, explains: string[] } }
 ---@return Guard
 function better_place(spec) end
 

@@ -37,18 +37,18 @@ end
 -- that the address was in doubt for a moment, might never end.
 local CONNECTS_IN = 4
 
---- Why the failures of probes that ask the floating address say nothing of the holder: another machine has that
---- address, or had it when they were made.
----@param holder Node
----@param taken string    the probe that fails while another machine has it
----@param names string[]  the probes that ask there
----@return string? why    nil: they count
-function fitness.misled(holder, taken, names)
-    local thief, old = holder[taken], nil
+---@class Taken
+---@field probe string       the one that fails while another machine has the floating address
+---@field explains string[]  the probes that ask at that address
+
+-- Why the probes that ask at the address say nothing of the holder: another machine has it, or had it when they
+-- were made. nil: they count.
+local function misled(holder, taken)
+    local thief, old = holder[taken.probe], nil
     if thief.failed or thief.last == "failed" then
         return thief.detail
     end
-    for _, name in ipairs(names) do
+    for _, name in ipairs(taken.explains) do
         local seen = holder[name]
         if seen.failed and seen.last == "failed"
             and seen.seen_for + math.min(seen.latency, CONNECTS_IN) <= thief.since_for then
@@ -56,7 +56,30 @@ function fitness.misled(holder, taken, names)
         end
         old = old or seen.failed and name or nil
     end
-    return thief.ok and old and ("%s failed while %s did: waiting for a fresh look"):format(old, taken) or nil
+    return thief.ok and old and ("%s failed while %s did: waiting for a fresh look"):format(old, taken.probe) or nil
+end
+
+--- Those of the holder's failed probes that another machine with the floating address does not explain.
+---@param holder Node
+---@param failed string[]
+---@param taken? Taken
+---@return string[] failed
+---@return string? why    why some were left out
+function fitness.unexplained(holder, failed, taken)
+    local why = taken and misled(holder, taken)
+    if not why then
+        return failed
+    end
+    local explained, rest = { [taken.probe] = true }, {}
+    for _, name in ipairs(taken.explains) do
+        explained[name] = true
+    end
+    for _, name in ipairs(failed) do
+        if not explained[name] then
+            rest[#rest + 1] = name
+        end
+    end
+    return rest, why
 end
 
 --- A function for `fit`: true when all probes in the list are ok, false when one has failed,

@@ -270,9 +270,17 @@ local function seen_well_since(node, holder, name)
     return true
 end
 
-local function first_failed(node, names)
+local function set_of(names)
+    local set = {}
+    for _, name in ipairs(names or {}) do
+        set[name] = true
+    end
+    return set
+end
+
+local function first_among(names, set)
     for _, name in ipairs(names) do
-        if node[name].failed then
+        if set[name] then
             return name
         end
     end
@@ -294,27 +302,23 @@ end
 --- shared ones say, unless it has just failed on `node`, too.
 ---
 --- What only the probes in `way` say, which ask for the holder as clients do, is no reason either: another
---- machine may have taken the address. Where the `own` ones ask that address, too, `taken` is the probe that says
---- so: while it fails, none of them is a reason.
----@param spec { shared: string[], own: string[], way?: string[], taken?: string }  names of probes
+--- machine may have taken the address. If others ask at that address, too, `taken` names them: they are no
+--- reason while another machine has it.
+---@param spec { shared: string[], own: string[], way?: string[], taken?: Taken }  names of probes
 ---@return Guard
 function guards.better_place(spec)
-    local shared, own, is_way = spec.shared, spec.own, {}
-    for _, name in ipairs(spec.way or {}) do
-        is_way[name] = true
-    end
+    local shared, own, is_way = spec.shared, spec.own, set_of(spec.way)
     return function(node, group)
         local holder = group.holder
         if holder == nil then
             return true, "nobody holds the baton"
         end
-        local failed = holder.failed_probes
-        local misled = spec.taken and fitness.misled(holder, spec.taken, own)
-        if misled then
+        local failed, misled = fitness.unexplained(holder, holder.failed_probes, spec.taken)
+        if misled and #failed == 0 then
             return false, misled
         end
         if #failed > 0 then
-            local fault = first_failed(holder, own)
+            local fault = first_among(own, set_of(failed))
             -- Once it has failed there often enough to count, `fit` says what that means.
             if fault and node[fault].ok and node[fault].last == "failed" then
                 return false, ("%s failed on %s too: there is no better place"):format(fault, node.name)

@@ -169,8 +169,7 @@ exit 1]]
 --- another machine answers for the cluster's address, with that one's MAC address. The monitor asks its own
 --- table of neighbours, so it sees that only in the cluster's network. Nothing is announced: a cluster has the same
 --- MAC address whichever node is started.
----@param spec { every: number, unless?: string[] }  seconds; probes that don't ask at the address. While one of
----   them fails this one is unknown: the holder has a fault of its own, and the monitor may be the only one misled
+---@param spec { every: number }  seconds
 ---@return Probe
 function nlb.address_probe(spec)
     local address = group.floating:match "^[^/]+"
@@ -178,12 +177,7 @@ function nlb.address_probe(spec)
     local met -- the cluster itself has answered here; else a router may do so for it, by proxy ARP
     return probe.custom {
         every = spec.every, timeout = 4, fall = 2, rise = 1, on = "holder", pure = true,
-        run = function(node)
-            for _, name in ipairs(spec.unless or {}) do
-                if node[name].failed then
-                    return nil, ("not asked while %s fails"):format(name)
-                end
-            end
+        run = function()
             local result = exec { command = command, asks = "address.free", timeout = 3 }
             met = met or result.ok
             if met and result.failed and result.code == 1 then

@@ -73,8 +73,7 @@ end
 ---@field services table<string, Service>  by the name of the probe that watches each
 ---@field reach? string      the probe that says whether the node can be reached ("ssh"); not asked
 ---                            with a Baton on every node, where each restarts its own service
----@field taken? string      the probe that fails where another machine has the address at which the services are
----                            asked: then their probes say nothing of them
+---@field taken? Taken       for services that are asked at the floating address, which another machine may have
 ---@field on? "holder"|"any" "any": only nodes that do not hold the baton ("holder")
 ---@field attempts? integer  restarts within `within`; then the holder may be given up (1)
 ---@field within? number     seconds (600)
@@ -98,13 +97,9 @@ function remedies.restart(spec)
                 return false, "the other remedy's business"
             end
             -- What has just booted or got well answers before that counts, and needs no help.
-            local names = failed(node, services, true)
+            local names, misled = fitness.unexplained(node, failed(node, services, true), spec.taken)
             if #names == 0 then
-                return false, "nothing to restart"
-            end
-            local misled = spec.taken and fitness.misled(node, spec.taken, names)
-            if misled then
-                return false, misled
+                return false, misled or "nothing to restart"
             end
             local list = table.concat(names, ", ")
             if all_say_no(names) then -- and the attempt is kept for a fault that it can mend

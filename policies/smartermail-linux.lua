@@ -118,7 +118,7 @@ if group.share then
 end
 -- A spool that grows and a licence that ends move nothing: the next server has the same.
 for name, made in pairs(smartermail.api_probes(set)) do
-    probes[name] = made
+    probes[name], names[#names + 1] = made, name
 end
 if probes.api then
     tolerated[#tolerated + 1], own[#own + 1] = "api", "api"
@@ -154,9 +154,8 @@ local of_all = { "clock" } -- what these say may be so on every server
 for _, name in ipairs { "share", "gateway", "disk" } do
     of_all[#of_all + 1] = probes[name] and name
 end
-local better_place = guards.better_place {
-    shared = of_all, own = own, taken = "announced",
-}
+local taken = { probe = "announced", explains = names } -- all of these ask at the floating address
+local better_place = guards.better_place { shared = of_all, own = own, taken = taken }
 
 local transitions = {
     { from = "Standby", to = "FailingOver",
@@ -179,7 +178,7 @@ if set.restarts > 0 then
     -- It is done when the slowest probe that had failed is ok again.
     local patience = math.max(set.restart_deadline, probes.api and set.api_every + 5 or 0)
     repairs[1] = remedies.restart { services = services, on = "holder", attempts = set.restarts,
-        taken = "announced", within = set.restarts_within, deadline = patience }
+        taken = taken, within = set.restarts_within, deadline = patience }
 end
 -- First: without the address, as after a move that was called off, no restart brings an answer.
 table.insert(repairs, 1, remedies.put_address_back { probe = "floating", within = set.restarts_within,

@@ -144,10 +144,11 @@ for _, name in ipairs(names) do
     probes[name] = clients[name]
     needs[#needs + 1], own[#own + 1] = name, name
 end
-local taken = group.floating and "neighbour"
-if taken then
-    probes[taken] = nlb.address_probe { every = set.every, unless = { "winrm", "service", parts.web and "pool" } }
-    tolerated[#tolerated + 1] = taken
+local taken -- another machine with the cluster's address explains what is asked there, and nothing else
+if group.floating then
+    probes.neighbour = nlb.address_probe { every = set.every }
+    tolerated[#tolerated + 1] = "neighbour"
+    taken = { probe = "neighbour", explains = names }
 end
 if group.share and set.share_every > 0 then
     probes.share = probe.share { every = set.share_every, timeout = set.look_deadline }
@@ -159,7 +160,7 @@ if share then
 end
 -- A spool that grows and a licence that ends move nothing: the next server has the same.
 for name, made in pairs(smartermail.api_probes(set)) do
-    probes[name] = made
+    probes[name], names[#names + 1] = made, name
 end
 if probes.api then
     tolerated[#tolerated + 1], own[#own + 1] = "api", "api"
