@@ -92,7 +92,7 @@ param = {}
 ---@alias Look fun(node: Node): boolean|Result|nil, string?, boolean?
 ---@alias Guard fun(node: Node, group: Group): boolean, string?, number?
 
---- One edge that the policy may wish for. `when` returns whether, why, and the seconds after
+--- One edge that the policy may propose. `when` returns whether, why, and the seconds after
 --- which it should be asked again although nothing was observed. An edge that the machine
 --- does not have is refused when the policy is loaded.
 ---@class Transition

@@ -96,7 +96,7 @@ function guards.preferred_fit_for(s)
             return true, node.wanted_why
         end
         -- Standing by counts too: a node that has just given the baton up by an operator's
-        -- wish was fit all the time, and must not take it back at once.
+        -- command was fit all the time, and must not take it back at once.
         local since = math.min(node.fit_for, node.state_for)
         if since >= s then
             return true, ("%s preferred, fit for %s"):format(node.name, seconds(since))

@@ -224,7 +224,7 @@ enum baton_err controller_command(
     event.u.operator.by = by;
     event.u.operator.reason = reason;
     return controller->keeper != NULL && command != GROUP_CMD_RELOAD
-               ? wish_command(controller, &event, error)
+               ? forward_command(controller, &event, error)
                : controller_feed(controller, &event, error);
 }
 

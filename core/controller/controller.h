@@ -31,7 +31,7 @@ enum controller_news_kind {
     CONTROLLER_NOTICE = 0, /* a notice of the group */
     CONTROLLER_STEP,       /* a step began, ended or is tried again */
     CONTROLLER_STATUS,     /* a probe's status or a verdict changed */
-    CONTROLLER_ANSWER,     /* peers: what came of a wish that was passed on */
+    CONTROLLER_ANSWER,     /* peers: what came of a command that was passed on */
     CONTROLLER_RECORDED,   /* all up to group->recorded_seq; `text`: nothing could be, and why */
     CONTROLLER_OBSERVED,   /* a probe was made: group->node[node].health[probe] has what it saw.
                               Thousands come each second: who has no use for it returns at once */

@@ -1,6 +1,6 @@
 /* Steps that the store has to take: a grant to this node or to another one, a release.
  *
- * While one is under way no word is asked for: one that was read before it and heard after it
+ * While one is under way no snapshot is asked for: one that was read before it and heard after it
  * would say the opposite. Where a guardian is to be armed it is armed before the store is asked,
  * so that a baton is never held by a node that could not be stopped. */
 #include "internal.h"
@@ -19,7 +19,7 @@ static void grant_end(
 
     c->keeper->grant = (struct keeper_grant){NULL, false};
     act_end(step, outcome, shadowed, detail);
-    word_watch(c);
+    snapshot_watch(c);
 }
 
 static void grant_answered(void *arg, uint64_t request, const struct world_result *result)
@@ -54,9 +54,9 @@ void grant_run(struct controller *c, struct act_step *step, const struct group_e
 
     (void)effect;
     k->grant.step = step;
-    k->word.revision = 0;  /* what it was told last is not what it will know then */
-    k->word.waits = false; /* nor does it know what waits for the guardian */
-    word_again(c);
+    k->snapshot.revision = 0;  /* what it was told last is not what it will know then */
+    k->snapshot.waits = false; /* nor does it know what waits for the guardian */
+    snapshot_again(c);
     if (step->kind == GROUP_STEP_GRANT && plan->target == k->self && guard_wanted(c) &&
         !guard_stands_for_service(c)) {
         k->grant.arming = true;
@@ -65,7 +65,7 @@ void grant_run(struct controller *c, struct act_step *step, const struct group_e
             step->busy = false;
             act_fail_soon(
                 c, &step->ref, GROUP_FAIL, "the store was not asked: the lease is not proven");
-            word_watch(c);
+            snapshot_watch(c);
         }
         return;
     }
@@ -95,6 +95,6 @@ void grant_cancelled(struct controller *c, const struct act_step *step)
 {
     if (grant_under_way(c) && c->keeper->grant.step == step) {
         c->keeper->grant = (struct keeper_grant){NULL, false};
-        word_watch(c);
+        snapshot_watch(c);
     }
 }

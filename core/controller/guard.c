@@ -16,7 +16,7 @@ static void send(struct controller *c, enum world_guard_op op, int64_t until_ms)
 
     request.u.guard.op = op;
     request.u.guard.until_ms = until_ms;
-    request.u.guard.epoch = k->word.mine ? k->word.epoch : 0;
+    request.u.guard.epoch = k->snapshot.mine ? k->snapshot.epoch : 0;
     k->guard.wanted_ms = until_ms;
     k->guard.request = world_start(c->world, &request, guard_answered, c);
 }
@@ -80,7 +80,7 @@ static bool is_needed(const struct controller *c)
     const struct keeper *k = c->keeper;
     const struct group_node *n = &c->group->node[k->self];
 
-    return c->group->holder == k->self || c->group->peers->mine || k->word.mine ||
+    return c->group->holder == k->self || c->group->peers->mine || k->snapshot.mine ||
            k->grant.arming || (grant_under_way(c) && !n->out) || n->may_serve ||
            n->serving == GROUP_YES;
 }
@@ -183,12 +183,12 @@ static void guard_answered(void *arg, uint64_t request, const struct world_resul
         k->guard.doubtful = k->guard.doubtful || k->guard.wanted_ms != 0;
         guard_failed(c, result);
     }
-    if (k->guard.wanted_ms == 0 && (k->grant.arming || k->word.waits) && guard_arm(c)) {
+    if (k->guard.wanted_ms == 0 && (k->grant.arming || k->snapshot.waits) && guard_arm(c)) {
         return; /* it was only just disarmed */
     }
     grant_armed(c, ok && guard_stands(c) ? NULL : ok ? "the proof has run out" : result->detail);
-    if (k->word.waits) {
-        word_deliver(c);
+    if (k->snapshot.waits) {
+        snapshot_deliver(c);
     }
     controller_settle(c);
 }

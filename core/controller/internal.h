@@ -3,7 +3,7 @@
  *   controller.c  life, commands, reload, the one way of an event into the group
  *   schedule.c    probes and looks: when, and what came of them
  *   tripwire.c    what tells at once that the holder's service ends, and what that says
- *   judge.c       the policy's verdicts, remedies and wishes
+ *   judge.c       the policy's verdicts, remedies and proposals
  *   act.c         the group's effects carried out: steps, notices
  *   alert.c       what monitoring systems outside say, and what came of it
  *   marks.c       what the nodes remember of the last epoch
@@ -17,12 +17,12 @@
  * Among peers, for the one keeper:
  *
  *   keeper.c      its life, and the lease: renewed in time, and what that proves
- *   word.c        what the store says, told to the group
+ *   snapshot.c    what the store says, told to the group
  *   publish.c     what this node's Baton says of it, for the others
  *   guard.c       the guardian: armed while this node may serve
  *   failsafe.c    the other nodes are asked to vouch for this one, and the other way round
  *   grant.c       steps that the store has to take
- *   wish.c        commands that are carried out elsewhere, and those from elsewhere
+ *   forward.c     commands that are carried out elsewhere, and those from elsewhere
  */
 #ifndef BATON_CONTROLLER_INTERNAL_H
 #define BATON_CONTROLLER_INTERNAL_H
@@ -125,10 +125,10 @@ struct keeper_lease {
     bool failed;                             /* the last one has failed */
 };
 
-/* The watch of the store's words. */
-struct keeper_word {
+/* The watch of the store's snapshots. */
+struct keeper_snapshot {
     uint64_t request, timer;
-    int64_t began_ms, revision; /* of the last word */
+    int64_t began_ms, revision; /* of the last snapshot */
     int holder;
     bool told, mine, paused, waits; /* waits: the group is told when the guardian has answered */
     bool silent;
@@ -138,7 +138,7 @@ struct keeper_word {
     enum group_plan_kind how;
     bool passed;
     char why[GROUP_TEXT_MAX], paused_why[GROUP_TEXT_MAX];
-    char left_out[GROUP_TEXT_MAX]; /* what could not be read of the last word, as it was told */
+    char left_out[GROUP_TEXT_MAX]; /* what could not be read of the last snapshot, as it was told */
 };
 
 struct keeper_publication {
@@ -176,17 +176,17 @@ struct keeper_grant {
     bool arming;
 };
 
-struct keeper_order { /* ours, carried out by another Baton */
+struct keeper_forwarded { /* ours, carried out by another Baton */
     uint64_t request, timer;
     bool open;
     enum group_command command;
-    int64_t id; /* of the wish; 0: not known yet */
+    int64_t id; /* of the forwarded command; 0: not known yet */
     char by[GROUP_NAME_MAX + GROUP_NAME_MAX], reason[GROUP_TEXT_MAX];
 };
 
-struct keeper_answer { /* ours, to the wish of another Baton */
+struct keeper_answer { /* ours, to the forwarded command of another Baton */
     uint64_t request;
-    int64_t next_ms, handled; /* handled: the last wish that was dealt with */
+    int64_t next_ms, handled; /* handled: the last forwarded command that was dealt with */
     struct lease_answer open; /* id 0: none */
 };
 
@@ -196,12 +196,12 @@ struct keeper {
     struct lease_times times;
     char service[1024]; /* the settings that say what the policy controls */
     struct keeper_lease lease;
-    struct keeper_word word;
+    struct keeper_snapshot snapshot;
     struct keeper_publication publication;
     struct keeper_guard guard;
     struct keeper_failsafe safe;
     struct keeper_grant grant;
-    struct keeper_order order;
+    struct keeper_forwarded order;
     struct keeper_answer answer;
     struct lease_answer heard; /* the last answer that the store had */
 };
@@ -433,12 +433,13 @@ bool keeper_shadow(const struct controller *c);
 /* "05:31:07 UTC", of a moment of the world's clock. Returns `text`. */
 const char *keeper_clock(const struct controller *c, int64_t at_ms, char text[16]);
 
-/* word.c */
-void word_watch(struct controller *c);
-void word_again(struct controller *c); /* whatever is under way may be older than what we know */
-void word_deliver(struct controller *c);
-void word_pause(struct controller *c);
-void word_stop(struct controller *c);
+/* snapshot.c */
+void snapshot_watch(struct controller *c);
+void snapshot_again(
+    struct controller *c); /* whatever is under way may be older than what we know */
+void snapshot_deliver(struct controller *c);
+void snapshot_pause(struct controller *c);
+void snapshot_stop(struct controller *c);
 
 /* publish.c */
 void publish_review(struct controller *c);
@@ -466,11 +467,11 @@ void grant_armed(struct controller *c, const char *failed);
 bool grant_under_way(const struct controller *c);
 void grant_cancelled(struct controller *c, const struct act_step *step);
 
-/* wish.c */
-enum baton_err wish_command(
+/* forward.c */
+enum baton_err forward_command(
     struct controller *c, const struct group_event *event, struct baton_error *error);
-void wish_heard(struct controller *c, const struct lease_word *word, bool first);
-void wish_review(struct controller *c);
-void wish_stop(struct controller *c);
+void forward_heard(struct controller *c, const struct store_snapshot *snapshot, bool first);
+void forward_review(struct controller *c);
+void forward_stop(struct controller *c);
 
 #endif

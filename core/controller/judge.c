@@ -1,5 +1,5 @@
 /* The policy's part: is each node fit, should a remedy be tried, is it time to move?
- * Asked after everything that happened; what it wishes goes to the group, which may
+ * Asked after everything that happened; what it proposes goes to the group, which may
  * refuse. The reasons are kept for `baton why`.
  *
  * Among peers it judges this node alone; what the others are fit for their own Batons say. */
@@ -109,7 +109,7 @@ static bool judge_remedies(struct controller *c)
     return false;
 }
 
-static bool wish(
+static bool propose_move(
     struct controller *c, int node, enum fsm_event on, const struct policy_verdict *verdict,
     struct controller_why *why)
 {
@@ -155,7 +155,7 @@ static void judge_transitions(struct controller *c)
             why->legal[0] = '\0';
             memcpy(why->why, verdict.why, sizeof why->why);
             if (verdict.answer == GROUP_YES &&
-                wish(c, node, table->transition[t].on, &verdict, why)) {
+                propose_move(c, node, table->transition[t].on, &verdict, why)) {
                 return;
             }
         }

@@ -91,9 +91,9 @@ static void renewed_in_time(struct controller *c)
     keeper_answered(c);
     k->lease.ours = true;
     k->lease.good_ms = k->lease.sent_ms;
-    if (first && k->word.told && !k->word.mine && k->word.holder == k->self) {
-        k->word.revision = 0; /* the baton may be bound to the lease that was taken up */
-        word_again(c);
+    if (first && k->snapshot.told && !k->snapshot.mine && k->snapshot.holder == k->self) {
+        k->snapshot.revision = 0; /* the baton may be bound to the lease that was taken up */
+        snapshot_again(c);
     }
     keeper_proven(c, lease_stop_at_ms(&k->times, k->lease.sent_ms), false, "the lease was renewed");
 }
@@ -111,7 +111,7 @@ static void was_gone(struct controller *c, const char *detail)
     k->lease.ours = true;
     k->lease.good_ms = 0;
     publish_afresh(c);
-    word_again(c);
+    snapshot_again(c);
     keeper_proven(c, 0, false, detail);
 }
 
@@ -257,7 +257,7 @@ void keeper_read_policy(struct controller *c)
 void keeper_begin(struct controller *c)
 {
     renew(c);
-    word_watch(c);
+    snapshot_watch(c);
     if (c->keeper->failsafe) {
         failsafe_listen(c);
     }
@@ -271,10 +271,10 @@ void keeper_start(struct controller *c, const struct controller_setup *setup)
     k->times = setup->times;
     k->guardian = setup->guardian && !setup->shadow;
     k->failsafe = setup->failsafe && !setup->shadow;
-    k->word.holder = GROUP_NOBODY;
+    k->snapshot.holder = GROUP_NOBODY;
     keeper_read_policy(c);
     if (setup->shadow) {
-        word_watch(c);
+        snapshot_watch(c);
     } else {
         guard_ask(c);
     }
@@ -285,14 +285,14 @@ void keeper_review(struct controller *c)
     if (c->keeper == NULL) {
         return;
     }
-    word_pause(c);
+    snapshot_pause(c);
     if (keeper_shadow(c)) {
         return;
     }
     guard_review(c);
     failsafe_review(c);
     publish_review(c);
-    wish_review(c);
+    forward_review(c);
 }
 
 void keeper_stop(struct controller *c)
@@ -304,11 +304,11 @@ void keeper_stop(struct controller *c)
     }
     keeper_drop(c, &k->lease.request);
     keeper_drop(c, &k->lease.timer);
-    word_stop(c);
+    snapshot_stop(c);
     publish_stop(c);
     guard_stop(c);
     failsafe_stop(c);
-    wish_stop(c);
+    forward_stop(c);
     memory_free(k);
     c->keeper = NULL;
 }

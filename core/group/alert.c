@@ -1,9 +1,9 @@
 /* Alarms of monitoring systems outside. "Down" and "all clear" are words, not commands of an
  * operator who accepts a risk. Where the policy's rules take them for more than a note, they open a
- * wish: the policy's guards see it (`node.wanted`), and a move that they propose then is refused or
- * carried out as any other: never while paused or on hold, never to a node that is not fit. The
- * wish is gone when it was granted, when the alarm is over, when somebody else has the baton, and
- * after a while.
+ * request: the policy's guards see it (`node.wanted`), and a move that they propose then is refused
+ * or carried out as any other: never while paused or on hold, never to a node that is not fit. The
+ * request is gone when it was granted, when the alarm is over, when somebody else has the baton,
+ * and after a while.
  *
  * Monitoring systems repeat themselves, and are late. So an alarm counts for the node that it was
  * about when it began: once the baton has moved since, it says nothing any more of who has it now.

@@ -1,9 +1,9 @@
-/* Wishes of the policy and commands of the operator: carried out, or refused with a
+/* Proposals of the policy and commands of the operator: carried out, or refused with a
  * reason. */
 #include "group/memory.h"
 #include "internal.h"
 
-/* ---- The policy's wishes ---- */
+/* ---- The policy's proposals ---- */
 
 enum baton_err commands_propose(
     struct group *g, struct group_effects *fx, const struct group_event *ev,

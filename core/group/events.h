@@ -13,8 +13,8 @@ enum group_event_kind {
     GROUP_EV_OBSERVED,   /* a probe ended */
     GROUP_EV_LOOKED,     /* somebody looked whether a node serves */
     GROUP_EV_VERDICT,    /* the policy's word on a node's fitness */
-    GROUP_EV_PROPOSE,    /* the policy wishes a transition */
-    GROUP_EV_REMEDY,     /* the policy wishes a remedy */
+    GROUP_EV_PROPOSE,    /* the policy proposes a transition */
+    GROUP_EV_REMEDY,     /* the policy proposes a remedy */
     GROUP_EV_RECORDED,   /* the journal has all records up to seq */
     GROUP_EV_UNRECORDED, /* the journal could not be written */
     GROUP_EV_STEP_ENDED,
@@ -50,7 +50,7 @@ enum group_alert_end {
     GROUP_ALERT_NOTED = 0, /* the policy lets it move nothing */
     GROUP_ALERT_NOTHING,   /* there is nothing to move, or it is too old */
     GROUP_ALERT_REFUSED,   /* the group is paused, on hold, or has moved enough */
-    GROUP_ALERT_WANTED,    /* it is a wish now: the policy's guards see it */
+    GROUP_ALERT_WANTED,    /* the policy sees that now: the policy's guards see it */
 };
 
 struct group_alert_answer {
@@ -149,7 +149,7 @@ struct group_event {
             const char *text;
         } drill;
         struct {
-            int64_t epoch, granted_at; /* as in struct lease_word */
+            int64_t epoch, granted_at; /* as in struct store_snapshot */
             int holder;
             bool mine, passed;
             enum group_plan_kind how;

@@ -4,7 +4,7 @@
  * of effects. It makes no system call, reads no clock and keeps no pointer that it was
  * given. C decides here what is legal: who may hold the baton, in which order a handover
  * goes, what counts as confirmed out. When a move is wise is the policy's business; its
- * wishes come in as GROUP_EV_PROPOSE and are carried out or refused with a reason.
+ * proposals come in as GROUP_EV_PROPOSE and are carried out or refused with a reason.
  *
  * The order of a handover: stop the old holder, confirm every other node out (by a
  * fresh look, or a fence that reports success), grant the baton with the next epoch,
@@ -27,7 +27,7 @@
  * the same; a start on another node is to pass the baton on.
  *
  * An alarm of a monitoring system outside (`alerts`) moves nothing by itself: where the policy's
- * rules say so it is a wish that its guards can see, and that they grant or not (alert.c).
+ * rules say so it is a request that its guards can see, and that they grant or not (alert.c).
  *
  * With `marks` the nodes remember the last epoch that anybody granted (marks.c). A controller that
  * finds a newer one there, or its own epoch with another token, is a second one or has an old copy
@@ -118,7 +118,7 @@ enum baton_err group_admit_move(const struct group *g, bool by_operator, struct 
 int group_moves(const struct group *group);
 
 /* A policy leaves a holder that serves no sooner than then: the more often the service was moved
- * within a day without an operator's wish, the longer. In the past: at once. */
+ * within a day without an operator's command, the longer. In the past: at once. */
 int64_t group_kept_ms(const struct group *group);
 
 /* Does a probe rest on a node now (see enum group_probe_on)? */

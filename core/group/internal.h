@@ -12,7 +12,7 @@
  *   step.c        one step: recorded, run, ended, tried again
  *   hold.c        why no move is made, and until when
  *   admission.c   what stands against a move or a remedy, in words
- *   commands.c    wishes of the policy and commands of the operator: carried out or refused
+ *   commands.c    proposals of the policy and commands of the operator: carried out or refused
  *   alert.c       alarms from outside: which stand, and what they want
  *   override.c    what an operator chose by force stays there
  *   shadow.c      what a group does that may do nothing: tells, once, and follows

@@ -130,7 +130,7 @@ static void take_store(struct group *g, struct group_effects *fx, const struct g
     p->holder = ev->u.store.holder;
     p->mine = mine;
     p->epoch = epoch;
-    p->word_ms = g->now_ms;
+    p->snapshot_ms = g->now_ms;
     p->passed = ev->u.store.passed;
     p->how = ev->u.store.how;
     SET_TEXT(p->why, ev->u.store.why != NULL ? ev->u.store.why : "");

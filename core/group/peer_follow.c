@@ -174,7 +174,7 @@ static void tell_rogues(struct group *g, struct group_effects *fx)
         bool rogue = p->told && p->holder != GROUP_NOBODY && i != p->self && i != p->holder &&
                      n->serving == GROUP_YES && p->alive[i] &&
                      g->now_ms - n->serving_since_ms >= GROUP_RESTORE_MS &&
-                     g->now_ms - p->word_ms >= GROUP_RESTORE_MS;
+                     g->now_ms - p->snapshot_ms >= GROUP_RESTORE_MS;
 
         if (rogue && !n->rogue_told) {
             effects_notice(
@@ -191,7 +191,7 @@ static void tell_rogues(struct group *g, struct group_effects *fx)
 /* ---- All of it ---- */
 
 /* Who holds it, where it is not us: as the store says. */
-static void follow_word(struct group *g, struct group_effects *fx)
+static void follow_snapshot(struct group *g, struct group_effects *fx)
 {
     struct group_peers *p = g->peers;
     int other = p->told && p->holder >= 0 && p->holder != p->self ? p->holder : GROUP_NOBODY;
@@ -223,7 +223,7 @@ void peer_follow(struct group *g, struct group_effects *fx)
     if (g->holder == p->self && !peer_may_serve(g) && !gives_away(g)) {
         lose(g, fx);
     }
-    follow_word(g, fx);
+    follow_snapshot(g, fx);
     p->evict_owed = p->evict_owed && !self_of(g)->out;
     let_be(g, fx);
     if (g->hold == GROUP_HOLD_FROZEN) {

@@ -115,7 +115,7 @@ enum baton_err peer_can_move(const struct group *g, int node, struct baton_error
     return BATON_OK;
 }
 
-/* As the policy wishes: in its turn. */
+/* As the policy proposes: in its turn. */
 enum baton_err peer_may(const struct group *g, int node, struct baton_error *error)
 {
     const struct group_peers *p = g->peers;

@@ -41,8 +41,8 @@ static void passed_on(struct group *g, struct group_effects *fx, struct group_pl
     node_stepped_down(g, fx, p->self, FSM_RELEASED, "stopped, and the baton is passed on");
 }
 
-/* The grant is made, says the store: is it still worth anything? A word may have told of it before,
- * and of what came after. */
+/* The grant is made, says the store: is it still worth anything? A snapshot may have told of it
+ * before, and of what came after. */
 static bool granted(struct group *g, struct group_effects *fx, struct group_plan *plan)
 {
     struct group_peers *p = g->peers;

@@ -81,7 +81,7 @@ static enum baton_err enter(
     if (!peer_is_self(g, node)) {
         return BATON_OK; /* its own Baton takes it there */
     }
-    /* The policy's wishes have been refused by then; an operator's needed --force. */
+    /* The policy's proposals have been refused by then; an operator's needed --force. */
     facts |= n->fit != GROUP_YES || n->state != FSM_STANDBY ? FSM_FORCED : 0;
     return g->shadow ? fsm_step(n->state, event, node_facts(g, node) | facts, &row, error)
                      : node_transit(g, fx, node, event, facts, why, error);

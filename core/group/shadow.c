@@ -1,6 +1,6 @@
 /* In shadow: something else moves the service, and this group only says what it would do.
  *
- * It decides as any other: the policy's wishes, remedies, rogues and a holder that does not
+ * It decides as any other: the policy's proposals, remedies, rogues and a holder that does not
  * serve become plans, whose steps are run as far as they only look. The first one that
  * would change anything is answered "shadowed", and there the plan ends; a grant is left out
  * in the same way. What would have been is told once, and again only when what is seen has

@@ -208,7 +208,7 @@ struct group_peers {
     bool passed;         /* the last grant was made by the holder before */
     enum group_plan_kind how;
     char why[GROUP_TEXT_MAX];
-    int64_t word_ms; /* when it said so */
+    int64_t snapshot_ms; /* when it said so */
     int64_t free_since_ms;
     bool was_held;          /* somebody held it since our start */
     int64_t stop_at_ms;     /* from then on we must not serve; 0: not proven at all */
@@ -293,18 +293,18 @@ struct group {
 
 /* What the keeper of the lease tells a group, and what the group makes of it:
  *
- *   STORE     is told once for every word of the store, in the order of its revisions, read so
+ *   STORE     is told once for every snapshot of the store, in the order of its revisions, read so
  *             that it is not older than the last answer of the store; and again where only `mine`
  *             changed, as when a lease is taken up. One whose epoch is below ours is an old copy of
  *             the store, and believed: it says what the next grant will be made from.
  *   PROVEN    with `failsafe` false speaks of our lease, which gives a right to serve only together
  *             with a baton that is bound to it. 0 says that the lease is gone, and with it the
- *             baton: that one is not ours any more, whatever a late word says. What the others have
- *             vouched for (`failsafe`) stands until its own end, or until the store names another
- *             holder. The first PROVEN before the first STORE is what the guardian still holds.
- *   GRANT     to this node is made as WORLD_LEASE_ACQUIRE, to another one as WORLD_LEASE_PASS, each
- *             with the epoch of the plan + 1; RELEASE with the epoch of the plan. FAIL means that
- *             it was not done and will not be; whoever does not know that says UNKNOWN.
+ *             baton: that one is not ours any more, whatever a late snapshot says. What the others
+ * have vouched for (`failsafe`) stands until its own end, or until the store names another holder.
+ * The first PROVEN before the first STORE is what the guardian still holds. GRANT     to this node
+ * is made as WORLD_LEASE_ACQUIRE, to another one as WORLD_LEASE_PASS, each with the epoch of the
+ * plan + 1; RELEASE with the epoch of the plan. FAIL means that it was not done and will not be;
+ * whoever does not know that says UNKNOWN.
  *
  * A node whose Baton asked to pass or release the baton and got no answer starts nothing with that
  * epoch any more, even if the store goes on naming it: the transaction may still arrive. It

@@ -63,8 +63,8 @@ int64_t lease_hold_ms(int64_t hold_ms);
 
 /* ---- What the store says --------------------------------------------------------------- */
 
-/* A wish of an operator, made on any node, carried out by the one that can. */
-struct lease_wish {
+/* A command of an operator, made on any node, carried out by the one that can. */
+struct forwarded_command {
     int64_t id; /* 0: there is none. Rises; the store's revision at which it was put */
     enum group_command command; /* FAILOVER or FAILBACK */
     int node;                   /* or GROUP_NOBODY */
@@ -72,15 +72,15 @@ struct lease_wish {
     char by[GROUP_NAME_MAX], reason[GROUP_TEXT_MAX];
 };
 
-/* What came of a wish. */
+/* What came of a forwarded command. */
 struct lease_answer {
-    int64_t id; /* of the wish; 0: none yet */
+    int64_t id; /* of the forwarded command; 0: none yet */
     bool refused;
     char text[GROUP_TEXT_MAX];
 };
 
 /* All that the store says of a group, read at one revision. */
-struct lease_word {
+struct store_snapshot {
     int64_t revision;
     int64_t epoch;            /* of the last grant; 0: there was none */
     int holder;               /* node, GROUP_NOBODY or GROUP_STRANGER */
@@ -92,7 +92,7 @@ struct lease_word {
     char why[GROUP_TEXT_MAX];
     bool paused;
     char paused_why[GROUP_TEXT_MAX];
-    struct lease_wish wish;
+    struct forwarded_command forwarded;
     struct lease_answer answer;
     int n_members; /* whose leases are alive */
     struct group_member member[GROUP_NODES_MAX];

@@ -116,7 +116,7 @@ static void news_notice(struct run *run, const struct controller_news *news)
     told_line(run, &entry, "%s", news->text);
 }
 
-/* What came of a wish that another node's Baton carried out. */
+/* What came of a command that another node's Baton carried out. */
 static void news_answer(struct run *run, const struct controller_news *news)
 {
     struct run_entry entry = {

@@ -61,9 +61,9 @@ enum world_lease_op {
                               it names this node; or makes one. FAIL: the lease was gone, and with
                               it the baton and what was published; there is a new one now */
     WORLD_LEASE_WATCH,     /* ends OK as soon as the store has something newer than revision
-                              `seen` (at once where that is 0), with `word`; UNKNOWN at the deadline,
-                              which says only that nothing was new or the store is out of reach:
-                              `code` is 0 where it answered, else -1 */
+                              `seen` (at once where that is 0), with `snapshot`; UNKNOWN at the
+                              deadline,     which says only that nothing was new or the store is out of
+                              reach:     `code` is 0 where it answered, else -1 */
     WORLD_LEASE_ACQUIRE,   /* nobody has the baton and the last epoch is `epoch` - 1: take it. Every
                               earlier grant of this epoch is excluded by the transaction */
     WORLD_LEASE_PASS,      /* this one has it with `epoch` - 1 and `to` has a live lease: now `to`
@@ -72,12 +72,12 @@ enum world_lease_op {
     WORLD_LEASE_PUBLISH,   /* `member`, for as long as the lease lives */
     WORLD_LEASE_PAUSE, /* `why` not NULL: the group is paused, for all; NULL: no more. A lower epoch
                           in the store is raised to `epoch` */
-    WORLD_LEASE_WISH,  /* put `wish`; its id is the revision that it gets, in `value` */
-    WORLD_LEASE_ANSWER,     /* put `answer`, and the wish of that id is gone */
+    WORLD_LEASE_FORWARD,    /* put `forwarded`; its id is the revision that it gets, in `value` */
+    WORLD_LEASE_ANSWER,     /* put `answer`, and the forwarded command of that id is gone */
     WORLD_LEASE_STRIKE_OUT, /* `to` is gone for good: no change of the configuration waits for it */
 };
 
-/* In the detail of a word, before what of it could not be read and is left out. */
+/* In the detail of a snapshot, before what of it could not be read and is left out. */
 #define WORLD_LEFT_OUT "left out: "
 
 /* A ping sends so many, evenly until its deadline, while none has come back: one lost packet says
@@ -213,7 +213,7 @@ struct world_request {
         struct {
             const char *node;        /* NULL: on the controller itself */
             const char *const *argv; /* ends with NULL; never through a shell locally; for a
-                                        remote shell each word is quoted */
+                                        remote shell each snapshot is quoted */
             const char *input;
             size_t input_len;
             const char *until;    /* NULL, or how the line begins that ends an answer to `input`, of
@@ -258,11 +258,11 @@ struct world_request {
             const char *to;      /* PASS, STRIKE_OUT */
             const char *service; /* what the policy controls, which all must have alike; NULL: as it
                                     was said last */
-            enum group_plan_kind how;          /* ACQUIRE, PASS */
-            const char *why;                   /* ACQUIRE, PASS, PAUSE */
-            const struct group_member *member; /* PUBLISH */
-            const struct lease_wish *wish;     /* WISH */
-            const struct lease_answer *answer; /* ANSWER */
+            enum group_plan_kind how;                  /* ACQUIRE, PASS */
+            const char *why;                           /* ACQUIRE, PASS, PAUSE */
+            const struct group_member *member;         /* PUBLISH */
+            const struct forwarded_command *forwarded; /* WISH */
+            const struct lease_answer *answer;         /* ANSWER */
         } lease;
         struct {
             enum world_peer_op op;
@@ -346,7 +346,7 @@ struct world_result {
     int64_t value; /* LEASE WISH, GUARD ASK, POOL TAKE and KEEP */
     const char *difference; /* LEASE PUBLISH: how our configuration differs from the agreed one;
                                NULL: it does not */
-    const struct lease_word *word;         /* LEASE WATCH */
+    const struct store_snapshot *snapshot; /* LEASE WATCH */
     const struct world_question *question; /* PEER LISTEN */
     struct world_mark mark;                /* MARK */
 };

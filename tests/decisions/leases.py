@@ -7,7 +7,7 @@ from model import EVER, NOBODY, RESTS
 from explore import distances, path, BOUND
 
 OFF, CUT, REFUSE, RUN, LEASE, FAILS, REST, PER = range(8)
-KEY, TTL, FREE, WISH, PAUSED, BUDGET = range(6)
+KEY, TTL, FREE, WANTED, PAUSED, BUDGET = range(6)
 STORE_TTL, OWN_TTL = 4, 3     # the own end comes first: what is between is for the stop, and a margin
 
 
@@ -30,8 +30,8 @@ class Leases:
         alive = [i for i in range(self.n) if not s[i * PER + OFF] and not s[i * PER + CUT] and not s[i * PER + REST]]
         if s[g + KEY] == NOBODY:
             return me if me in alive and s[g + FREE] > alive.index(me) else NOBODY
-        if s[g + WISH] in alive:
-            return s[g + WISH]
+        if s[g + WANTED] in alive:
+            return s[g + WANTED]
         if s[o + RUN] == 2:
             return me
         order = sorted(alive, key=lambda i: (s[i * PER + FAILS], i != me, i))
@@ -73,8 +73,8 @@ class Leases:
                 s[g + KEY], s[g + TTL], s[o + LEASE] = (me if do == "adopt" else best), STORE_TTL, 0
                 if s[g + KEY] == me:
                     s[o + LEASE] = self.own
-                if s[g + WISH] == s[g + KEY]:
-                    s[g + WISH] = NOBODY
+                if s[g + WANTED] == s[g + KEY]:
+                    s[g + WANTED] = NOBODY
         elif do == "start":
             s[o + RUN] = 1 if s[o + REFUSE] else 2
             s[o + FAILS] = min(s[o + FAILS] + 1, len(RESTS) - 1) if s[o + REFUSE] else 0
@@ -116,7 +116,7 @@ class Leases:
                 out.append((w + "loses power for %d ticks" % t, put((o + OFF, t), (o + RUN, 0), (o + LEASE, 0)), lambda s, o=o: not s[o + OFF]))
             out.append((w + "'s service dies", put((o + RUN, 1)), lambda s, o=o: s[o + RUN] == 2))
             out.append((w + "can't start it any more", put((o + REFUSE, EVER)), lambda s, o=o: not s[o + REFUSE]))
-            out.append(("the operator moves it to " + w, put((g + WISH, i)), lambda s, i=i: s[g + KEY] not in (i, NOBODY)))
+            out.append(("the operator moves it to " + w, put((g + WANTED, i)), lambda s, i=i: s[g + KEY] not in (i, NOBODY)))
         out.append(("the store is away for 6 ticks", put(*[(i * PER + CUT, 6) for i in range(self.n)]), lambda s: True))
         out.append(("the operator pauses", put((g + PAUSED, 1)), lambda s: not s[g + PAUSED]))
         out.append(("the operator resumes", put((g + PAUSED, 0)), lambda s: s[g + PAUSED]))

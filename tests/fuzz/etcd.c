@@ -17,7 +17,7 @@ static const struct etcd_site site = {
 static enum etcd_next begin(struct etcd_op *op, struct etcd_memory *memory, int what)
 {
     static const struct group_member member = {.state = FSM_STANDBY};
-    static const struct lease_wish wish = {.command = GROUP_CMD_FAILOVER, .node = 1};
+    static const struct forwarded_command forwarded = {.command = GROUP_CMD_FAILOVER, .node = 1};
     static const struct lease_answer answer = {.id = 12};
     struct world_request request = {.kind = WORLD_LEASE};
 
@@ -27,7 +27,7 @@ static enum etcd_next begin(struct etcd_op *op, struct etcd_memory *memory, int 
     request.u.lease.to = "server02";
     request.u.lease.why = "maintenance";
     request.u.lease.member = &member;
-    request.u.lease.wish = &wish;
+    request.u.lease.forwarded = &forwarded;
     request.u.lease.answer = &answer;
     memory->lease = what % 2 == 0 ? 77 : 0;
     return etcd_op_begin(op, &site, memory, &request, 4711);
@@ -70,7 +70,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (next != ETCD_END) {
         etcd_op_late(&op);
     }
-    op.seen = op.view.word.revision; /* from there a watch goes on */
+    op.seen = op.view.snapshot.revision; /* from there a watch goes on */
     free(etcd_op_watch(&op));
     return 0;
 }

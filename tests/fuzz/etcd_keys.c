@@ -52,25 +52,25 @@ static json_t *answer_of(const uint8_t *data, size_t size)
     return json_pack("{s:{s:i, s:i}, s:o}", "header", "revision", 100, "raft_term", 2, "kvs", kvs);
 }
 
-/* As core/controller/word.c does. */
-static void tell(const struct lease_word *word)
+/* As core/controller/snapshot.c does. */
+static void tell(const struct store_snapshot *snapshot)
 {
     const struct group_memory nothing = {.holder = GROUP_NOBODY};
     struct group *group = some_group(&nothing, true);
     struct group_event event = {.kind = GROUP_EV_MEMBER};
 
-    for (int i = 0; i < word->n_members; i++) {
-        event.u.member.node = word->member[i].node;
-        event.u.member.member = &word->member[i];
+    for (int i = 0; i < snapshot->n_members; i++) {
+        event.u.member.node = snapshot->member[i].node;
+        event.u.member.member = &snapshot->member[i];
         some_group_step(group, &event);
     }
     event = (struct group_event){.kind = GROUP_EV_STORE};
-    event.u.store.epoch = word->epoch;
-    event.u.store.granted_at = word->granted_at;
-    event.u.store.holder = word->holder;
-    event.u.store.passed = word->passed;
-    event.u.store.how = word->how;
-    event.u.store.why = word->why;
+    event.u.store.epoch = snapshot->epoch;
+    event.u.store.granted_at = snapshot->granted_at;
+    event.u.store.holder = snapshot->holder;
+    event.u.store.passed = snapshot->passed;
+    event.u.store.how = snapshot->how;
+    event.u.store.why = snapshot->why;
     some_group_step(group, &event);
     group_free(group);
 }
@@ -82,10 +82,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct etcd_view view;
 
     fuzz_must(body != NULL && etcd_view_read(&site, body, true, &view, why, sizeof why));
-    fuzz_must(view.word.n_members <= GROUP_NODES_MAX);
-    fuzz_must(view.word.holder == GROUP_NOBODY || view.word.holder < site.n_nodes);
-    fuzz_must(view.word.epoch >= 0 && view.word.epoch < INT64_MAX);
-    tell(&view.word);
+    fuzz_must(view.snapshot.n_members <= GROUP_NODES_MAX);
+    fuzz_must(view.snapshot.holder == GROUP_NOBODY || view.snapshot.holder < site.n_nodes);
+    fuzz_must(view.snapshot.epoch >= 0 && view.snapshot.epoch < INT64_MAX);
+    tell(&view.snapshot);
     free(body);
     json_decref(answer);
     return 0;

@@ -1,5 +1,5 @@
 -- The hook that vetoes planned moves is still in place when the primary dies. It has no say in
--- that: a failover is no wish.
+-- that: a failover is not planned.
 return scenario "a veto does not stop a failover" {
     set { unconfirmed = "fence", failback = false },
     at(50, veto()),

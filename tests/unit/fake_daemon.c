@@ -299,7 +299,8 @@ static void on_put(evutil_socket_t fd, short what, void *arg)
 
     (void)fd;
     (void)what;
-    fake_answer_wish(fake, refused, refused ? "the store does not answer" : "the store has it");
+    fake_answer_forwarded(
+        fake, refused, refused ? "the store does not answer" : "the store has it");
 }
 
 bool controller_awaits_store(const struct controller *controller, enum group_command command)
@@ -596,7 +597,7 @@ void fake_share_mine(struct fake *fake)
     fake->mail.group->peers->mine = true;
 }
 
-void fake_answer_wish(struct fake *fake, bool refused, const char *text)
+void fake_answer_forwarded(struct fake *fake, bool refused, const char *text)
 {
     tell(
         &fake->mail,

@@ -42,7 +42,7 @@ void fake_refuse_reload(struct fake *fake);
 void fake_share(struct fake *fake);
 void fake_share_mine(struct fake *fake); /* as fake_share, and this is the Baton of the holder */
 /* What came of one; and what the other Batons say then. */
-void fake_answer_wish(struct fake *fake, bool refused, const char *text);
+void fake_answer_forwarded(struct fake *fake, bool refused, const char *text);
 void fake_moved(struct fake *fake, int holder, int64_t epoch, enum fsm_state state);
 void fake_wait_ms(struct fake *fake, int64_t ms); /* time passes */
 /* Leave a reload pending until fake_end_reload. */

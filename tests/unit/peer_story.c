@@ -277,17 +277,17 @@ static void obey(struct peer_story *s, int node)
 {
     struct peer_node *n = &s->node[node];
 
-    if (n->word.paused != n->group->paused) {
+    if (n->snapshot.paused != n->group->paused) {
         peer_story_order(
-            s, node, n->word.paused ? GROUP_CMD_PAUSE : GROUP_CMD_RESUME, GROUP_NOBODY, false, NULL,
-            NULL);
+            s, node, n->snapshot.paused ? GROUP_CMD_PAUSE : GROUP_CMD_RESUME, GROUP_NOBODY, false,
+            NULL, NULL);
     }
 }
 
-static void tell_word(struct peer_story *s, int node)
+static void tell_snapshot(struct peer_story *s, int node)
 {
     struct peer_node *n = &s->node[node];
-    const struct peer_store *w = &n->word;
+    const struct peer_store *w = &n->snapshot;
     struct group_event ev = {.kind = GROUP_EV_STORE};
     int i;
 
@@ -325,8 +325,8 @@ static void renewed(struct peer_story *s, const struct peer_flight *f)
     }
     n->lease = f->new_lease;
     prove(s, f->node, f->sent_ms, false);
-    if (n->seen > 0 && n->mine_told != (n->word.lease != 0 && n->word.lease == n->lease)) {
-        tell_word(s, f->node);
+    if (n->seen > 0 && n->mine_told != (n->snapshot.lease != 0 && n->snapshot.lease == n->lease)) {
+        tell_snapshot(s, f->node);
     }
 }
 
@@ -362,10 +362,10 @@ static void answered(struct peer_story *s, struct peer_flight *f)
         break;
     case PEER_WATCH:
         n->watching = false;
-        if (f->outcome == GROUP_OK && f->word.revision > n->seen) {
-            n->seen = f->word.revision;
-            n->word = f->word;
-            tell_word(s, f->node);
+        if (f->outcome == GROUP_OK && f->snapshot.revision > n->seen) {
+            n->seen = f->snapshot.revision;
+            n->snapshot = f->snapshot;
+            tell_snapshot(s, f->node);
         }
         break;
     case PEER_GRANT:
@@ -393,9 +393,9 @@ static void fly_one(struct peer_story *s, struct peer_flight *f)
         f->answers_ms = f->ask == PEER_WATCH ? GROUP_NEVER_MS : trip(s, f->node);
         lose_once(s, f);
     }
-    if (f->ask == PEER_WATCH && f->arrived && f->word.revision == 0 &&
+    if (f->ask == PEER_WATCH && f->arrived && f->snapshot.revision == 0 &&
         s->store.revision > f->seen) {
-        f->word = s->store;
+        f->snapshot = s->store;
         f->answers_ms = trip(s, f->node);
         f->outcome = GROUP_OK;
     }
@@ -544,7 +544,7 @@ static void write_journal(struct peer_story *s, int node)
     peer_story_feed(s, node, &ev, NULL);
 }
 
-/* A word that was read before a grant is not heard after it. */
+/* A snapshot that was read before a grant is not heard after it. */
 static void stop_watching(struct peer_story *s, int node)
 {
     int i;

@@ -60,7 +60,7 @@ struct peer_flight {
     char why[GROUP_TEXT_MAX];
     enum group_outcome outcome;
     int64_t new_lease;
-    struct peer_store word;
+    struct peer_store snapshot;
 };
 
 struct peer_run {
@@ -93,7 +93,7 @@ struct peer_node {
     /* the keeper */
     int64_t lease, renewed_ms, asked_ms, proven_ms, seen;
     bool watching, renewing;
-    struct peer_store word;
+    struct peer_store snapshot;
     bool mine_told;
     struct group_member said;
     int64_t said_ms, said_lease;

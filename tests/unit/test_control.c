@@ -801,12 +801,12 @@ START_TEST(a_move_that_was_passed_on_ends_when_the_node_is_active)
     fake_share(fake);
     send_move(fd, ",\"to\":\"server02\",\"wait\":true");
     assert_event(fd, "passed-on");
-    fake_answer_wish(fake, false, "begun");
+    fake_answer_forwarded(fake, false, "begun");
     assert_event(fd, "answer");
     fake_moved(fake, 1, 8, FSM_FAILING_OVER); /* it has the baton, but does not serve yet */
-    fake_answer_wish(fake, false, "begun");
+    fake_answer_forwarded(fake, false, "begun");
     assert_event(fd, "answer");
-    fake_answer_wish(fake, false, "begun"); /* still heard: it waits on */
+    fake_answer_forwarded(fake, false, "begun"); /* still heard: it waits on */
     assert_event(fd, "answer");
     fake_moved(fake, 1, 8, FSM_ACTIVE); /* nothing tells of it: it is looked for */
     assert_end(fd, true, "server02 holds it and is active");
@@ -844,7 +844,7 @@ START_TEST(a_move_that_another_baton_refuses_says_why)
     fake_share(fake);
     send_move(fd, ",\"wait\":true");
     assert_event(fd, "passed-on");
-    fake_answer_wish(fake, true, "server02 is not fit: smtp fail");
+    fake_answer_forwarded(fake, true, "server02 is not fit: smtp fail");
     assert_end(fd, false, "server02 is not fit: smtp fail");
     close(fd);
 }
@@ -884,7 +884,7 @@ START_TEST(a_watcher_hears_the_answer)
     fake_share(fake);
     put(fd, "{\"do\":\"watch\"}\n");
     json_decref(get(fd));
-    fake_answer_wish(fake, true, "no node is fit");
+    fake_answer_forwarded(fake, true, "no node is fit");
     line = get(fd);
     ck_assert_str_eq(text_of(line, "event"), "answer");
     ck_assert(json_is_true(json_object_get(line, "refused")));

@@ -714,7 +714,7 @@ END_TEST
 
 /* ---- words that come late, or from elsewhere ---- */
 
-static void word(int node, int64_t epoch, int holder, bool mine)
+static void snapshot(int node, int64_t epoch, int holder, bool mine)
 {
     struct group_event ev = {.kind = GROUP_EV_STORE};
 
@@ -754,7 +754,7 @@ START_TEST(the_guardian_vouches_for_what_serves_until_its_lease_is_taken_up)
     peer_story_boot(&s, 0);
     group_of(0)->rules.settle_ms = 500;
     peer_story_feed(&s, 0, &gone, NULL); /* the lease of the Baton before */
-    word(0, 1, 0, false);
+    snapshot(0, 1, 0, false);
     s.steps_in_trace = true;
     peer_story_pass(&s, 1000);
     ck_assert_msg(!traced("stop"), "it was stopped:\n%s", s.trace);
@@ -789,7 +789,7 @@ START_TEST(a_store_that_is_set_back_right_after_its_own_grant_is_believed)
         peer_story_pass(&s, 50);
     }
     s.trace[0] = '\0';
-    set_back(1, GROUP_NOBODY, 0); /* before it has said a word of that grant */
+    set_back(1, GROUP_NOBODY, 0); /* before it has said a snapshot of that grant */
     peer_story_pass(&s, 1000);
     peer_story_expect(
         &s, "2: [hold] the store is at epoch 1, and was at 2 before: it is an old copy, or another "
@@ -846,13 +846,13 @@ START_TEST(a_store_that_names_the_holder_before_a_move_again_holds_him_too)
 }
 END_TEST
 
-START_TEST(a_baton_whose_lease_is_gone_is_not_ours_again_by_a_late_word)
+START_TEST(a_baton_whose_lease_is_gone_is_not_ours_again_by_a_late_snapshot)
 {
     peer_story_normal(&s, 2);
     proven(0, 0);
     ck_assert_int_eq(group_of(0)->holder, GROUP_NOBODY);
     proven(0, s.now_ms + 4000); /* of a new lease */
-    word(0, 1, 0, true);
+    snapshot(0, 1, 0, true);
     ck_assert_int_eq(group_of(0)->holder, GROUP_NOBODY);
     ck_assert(!group_of(0)->peers->mine);
     peer_story_end(&s);
@@ -931,7 +931,7 @@ END_TEST
 START_TEST(the_store_told_of_the_grant_and_of_its_end_before_the_answer_came)
 {
     ask_for_grant();
-    word(1, 2, GROUP_NOBODY, false);
+    snapshot(1, 2, GROUP_NOBODY, false);
     answer_grant();
     ck_assert_int_eq(group_of(1)->holder, GROUP_NOBODY);
     ck_assert(!group_of(1)->peers->mine);
@@ -939,7 +939,7 @@ START_TEST(the_store_told_of_the_grant_and_of_its_end_before_the_answer_came)
 }
 END_TEST
 
-START_TEST(the_word_that_it_is_ours_comes_before_the_answer)
+START_TEST(the_snapshot_that_it_is_ours_comes_before_the_answer)
 {
     peer_story_normal(&s, 2);
     s.steps_in_trace = true;
@@ -948,7 +948,7 @@ START_TEST(the_word_that_it_is_ours_comes_before_the_answer)
     while (!s.node[1].run[0].busy) {
         peer_story_pass(&s, 50);
     }
-    word(1, 2, 1, true);
+    snapshot(1, 2, 1, true);
     ck_assert_int_eq(group_of(1)->holder, GROUP_NOBODY); /* nothing before the guardian is armed */
     peer_story_pass(&s, 2000);
     ck_serves(1);
@@ -1075,9 +1075,9 @@ END_TEST
 START_TEST(the_right_store_is_back_and_the_hold_ends)
 {
     to_server02();
-    word(0, 1, GROUP_NOBODY, false);
+    snapshot(0, 1, GROUP_NOBODY, false);
     ck_assert_int_eq(group_of(0)->hold, GROUP_HOLD_EPOCH);
-    word(0, 2, 1, false);
+    snapshot(0, 2, 1, false);
     ck_assert_int_eq(group_of(0)->hold, GROUP_HOLD_NONE);
     peer_story_end(&s);
 }
@@ -1255,7 +1255,7 @@ START_TEST(the_store_names_another_holder_while_something_runs_here)
     while (group_of(0)->plan[0].kind == GROUP_PLAN_NONE) {
         peer_story_pass(&s, 50);
     }
-    word(0, 2, 1, false);
+    snapshot(0, 2, 1, false);
     ck_assert_int_eq(group_of(0)->holder, 1);
     ck_traced("the store names another holder");
     peer_story_end(&s);
@@ -1323,12 +1323,12 @@ START_TEST(a_baton_that_comes_back_waits_until_it_has_looked_and_until_its_promi
     s.node[0].serving = false;
     peer_story_boot(&s, 0);
     proven(0, s.now_ms + 4000);
-    word(0, 1, 0, true);
+    snapshot(0, 1, 0, true);
     ck_assert_int_eq(group_of(0)->holder, GROUP_NOBODY);
     peer_story_end(&s);
     peer_story_normal(&s, 2);
     ck_assert_int_eq(ask(1, 1, &error), BATON_OK);
-    word(1, 2, 1, true);
+    snapshot(1, 2, 1, true);
     ck_assert_int_eq(group_of(1)->holder, GROUP_NOBODY);
     peer_story_end(&s);
 }
@@ -1378,12 +1378,12 @@ int main(void)
     tcase_add_test(tc, a_store_that_is_set_back_right_after_its_own_grant_is_believed);
     tcase_add_test(tc, the_same_epoch_granted_to_another_node_is_not_the_one_that_was_known);
     tcase_add_test(tc, a_store_that_names_the_holder_before_a_move_again_holds_him_too);
-    tcase_add_test(tc, a_baton_whose_lease_is_gone_is_not_ours_again_by_a_late_word);
+    tcase_add_test(tc, a_baton_whose_lease_is_gone_is_not_ours_again_by_a_late_snapshot);
     tcase_add_test(tc, a_grant_to_a_lease_that_went_meanwhile_is_not_believed);
     tcase_add_test(tc, the_store_says_nothing_at_all_until_the_grant_is_overdue);
     tcase_add_test(tc, a_grant_whose_lease_is_not_proven_any_more_starts_nothing);
     tcase_add_test(tc, the_store_told_of_the_grant_and_of_its_end_before_the_answer_came);
-    tcase_add_test(tc, the_word_that_it_is_ours_comes_before_the_answer);
+    tcase_add_test(tc, the_snapshot_that_it_is_ours_comes_before_the_answer);
     tcase_add_test(tc, a_store_that_went_back_holds_the_group_until_somebody_says_it_is_right);
     tcase_add_test(tc, a_free_baton_is_taken_however_often_it_was_moved);
     tcase_add_test(tc, another_node_that_serves_unasked_is_told_of_once_and_left_to_its_baton);

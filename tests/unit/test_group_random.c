@@ -178,7 +178,7 @@ static void by_hand(int node)
     story_say(&s, "-- server%02d is %s by hand\n", node + 1, n->serving ? "started" : "stopped");
 }
 
-static void wish(int node)
+static void propose_move(int node)
 {
     enum fsm_event on = chance(60) ? FSM_PROMOTE : FSM_RECLAIM;
 
@@ -243,7 +243,7 @@ static void act(void)
     } else if (what < 50) {
         story_verdict(&s, node, verdicts[below(4)], "a verdict");
     } else if (what < 68) {
-        wish(node);
+        propose_move(node);
     } else if (what < 80) {
         command(node);
     } else if (what < 85) {

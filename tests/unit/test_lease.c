@@ -38,10 +38,10 @@ static struct {
     enum world_outcome outcome;
     int code;
     int64_t value;
-    bool refused, has_word;
+    bool refused, has_snapshot;
     char detail[1024], out[1024];
 } a;
-static struct lease_word word;
+static struct store_snapshot snapshot;
 
 /* ---- etcd --------------------------------------------------------------------------------- */
 
@@ -117,9 +117,9 @@ static void keep(void *arg, uint64_t request, const struct world_result *result)
     a.code = result->code;
     a.value = result->value;
     a.refused = result->refused;
-    a.has_word = result->word != NULL;
-    if (result->word != NULL) {
-        word = *result->word;
+    a.has_snapshot = result->snapshot != NULL;
+    if (result->snapshot != NULL) {
+        snapshot = *result->snapshot;
     }
     snprintf(a.detail, sizeof a.detail, "%s", result->detail);
     snprintf(a.out, sizeof a.out, "%s", result->out);
@@ -191,7 +191,7 @@ static void look(const char *node)
 
     ask(&request);
     ck_outcome(WORLD_OK);
-    ck_assert(a.has_word);
+    ck_assert(a.has_snapshot);
 }
 
 static void renew(const char *node, enum world_outcome outcome)
@@ -264,10 +264,10 @@ static void down(void)
 START_TEST(an_empty_store_has_no_holder_and_epoch_0)
 {
     look(A);
-    ck_assert_int_eq(word.holder, GROUP_NOBODY);
-    ck_assert_int_eq(word.epoch, 0);
-    ck_assert_int_eq(word.n_members, 0);
-    ck_assert(!word.mine);
+    ck_assert_int_eq(snapshot.holder, GROUP_NOBODY);
+    ck_assert_int_eq(snapshot.epoch, 0);
+    ck_assert_int_eq(snapshot.n_members, 0);
+    ck_assert(!snapshot.mine);
 }
 END_TEST
 
@@ -283,11 +283,11 @@ START_TEST(the_baton_is_taken_once_and_names_its_holder)
     ck_outcome(WORLD_FAIL);
     ck_assert_ptr_nonnull(strstr(a.detail, "server01 has the baton with epoch 1"));
     look(A);
-    ck_assert(word.mine && word.holder == 0 && word.epoch == 1 && !word.passed);
-    ck_assert_int_eq(word.how, GROUP_PLAN_FAILOVER);
-    ck_assert_str_eq(word.why, "a test");
+    ck_assert(snapshot.mine && snapshot.holder == 0 && snapshot.epoch == 1 && !snapshot.passed);
+    ck_assert_int_eq(snapshot.how, GROUP_PLAN_FAILOVER);
+    ck_assert_str_eq(snapshot.why, "a test");
     look(B);
-    ck_assert(!word.mine && word.holder == 0);
+    ck_assert(!snapshot.mine && snapshot.holder == 0);
 }
 END_TEST
 
@@ -401,7 +401,7 @@ START_TEST(it_is_passed_to_a_node_that_lives_in_one_transaction)
     do_it(WORLD_LEASE_PASS, A, 2, B);
     ck_outcome(WORLD_OK);
     look(B);
-    ck_assert(word.mine && word.holder == 1 && word.epoch == 2 && word.passed);
+    ck_assert(snapshot.mine && snapshot.holder == 1 && snapshot.epoch == 2 && snapshot.passed);
     do_it(WORLD_LEASE_PASS, A, 3, B);
     ck_outcome(WORLD_FAIL);
 }
@@ -413,16 +413,16 @@ START_TEST(what_is_published_is_read_by_the_others_as_it_was)
     member_state = FSM_UNKNOWN; /* as it is at first */
     publish(A, "all well");
     look(B);
-    ck_assert_int_eq(word.n_members, 1);
-    ck_assert_int_eq(word.member[0].state, FSM_UNKNOWN);
+    ck_assert_int_eq(snapshot.n_members, 1);
+    ck_assert_int_eq(snapshot.member[0].state, FSM_UNKNOWN);
     member_state = FSM_STANDBY;
     publish(A, "share failed 3/3");
     look(B);
-    ck_assert_int_eq(word.n_members, 1);
-    ck_assert_int_eq(word.member[0].node, 0);
-    ck_assert_int_eq(word.member[0].state, FSM_STANDBY);
-    ck_assert_str_eq(word.member[0].fit_why, "share failed 3/3");
-    ck_assert_str_eq(word.member[0].probe[0].detail, "220 caf? \"mail\"");
+    ck_assert_int_eq(snapshot.n_members, 1);
+    ck_assert_int_eq(snapshot.member[0].node, 0);
+    ck_assert_int_eq(snapshot.member[0].state, FSM_STANDBY);
+    ck_assert_str_eq(snapshot.member[0].fit_why, "share failed 3/3");
+    ck_assert_str_eq(snapshot.member[0].probe[0].detail, "220 caf? \"mail\"");
 }
 END_TEST
 
@@ -434,17 +434,17 @@ START_TEST(a_lease_that_is_not_renewed_runs_out_and_all_that_hung_on_it)
     publish(A, "all well");
     do_it(WORLD_LEASE_ACQUIRE, A, 1, NULL);
     look(B);
-    while (word.holder != GROUP_NOBODY || word.n_members > 0) {
-        request.u.lease.seen = word.revision;
+    while (snapshot.holder != GROUP_NOBODY || snapshot.n_members > 0) {
+        request.u.lease.seen = snapshot.revision;
         ask(&request);
         ck_outcome(WORLD_OK);
     }
-    ck_assert_int_eq(word.epoch, 1);
+    ck_assert_int_eq(snapshot.epoch, 1);
     renew(A, WORLD_FAIL); /* gone; there is a new one */
     ck_assert_ptr_nonnull(strstr(a.detail, "the lease was gone"));
     renew(A, WORLD_OK);
     look(A);
-    ck_assert(!word.mine);
+    ck_assert(!snapshot.mine);
     do_it(WORLD_LEASE_ACQUIRE, A, 2, NULL);
     ck_outcome(WORLD_OK);
 }
@@ -460,11 +460,11 @@ START_TEST(it_is_passed_to_a_node_that_has_another_lease_by_now)
     renew(B, WORLD_OK);
     publish(B, "all well");
     look(A);
-    ck_assert_int_eq(word.n_members, 1);
+    ck_assert_int_eq(snapshot.n_members, 1);
     request.timeout_ms = TTL_MS / 4;
-    while (word.n_members > 0) {
+    while (snapshot.n_members > 0) {
         renew(A, WORLD_OK);
-        request.u.lease.seen = word.revision;
+        request.u.lease.seen = snapshot.revision;
         ask(&request);
     }
     renew(B, WORLD_FAIL); /* gone; there is a new one */
@@ -472,7 +472,7 @@ START_TEST(it_is_passed_to_a_node_that_has_another_lease_by_now)
     do_it(WORLD_LEASE_PASS, A, 2, B);
     ck_outcome(WORLD_OK);
     look(B);
-    ck_assert(word.mine && word.epoch == 2);
+    ck_assert(snapshot.mine && snapshot.epoch == 2);
 }
 END_TEST
 
@@ -488,22 +488,22 @@ START_TEST(a_daemon_that_starts_again_takes_up_the_lease_of_its_baton)
     ck_assert_int_eq(live_new(&setup, &f.world, NULL), BATON_OK);
     renew(A, WORLD_OK);
     look(A);
-    ck_assert(word.mine);
-    ck_assert_int_eq(word.epoch, 1);
+    ck_assert(snapshot.mine);
+    ck_assert_int_eq(snapshot.epoch, 1);
     live_free(first);
 }
 END_TEST
 
-static struct lease_word heard;
+static struct store_snapshot heard;
 static bool is_heard;
 
 static void hear(void *arg, uint64_t request, const struct world_result *result)
 {
     (void)arg;
     (void)request;
-    is_heard = result->outcome == WORLD_OK && result->word != NULL;
+    is_heard = result->outcome == WORLD_OK && result->snapshot != NULL;
     if (is_heard) {
-        heard = *result->word;
+        heard = *result->snapshot;
     }
 }
 
@@ -520,7 +520,7 @@ START_TEST(who_watches_hears_of_a_change_when_it_is_made)
     renew(A, WORLD_OK);
     look(B);
     request.timeout_ms = 30000;
-    request.u.lease.seen = word.revision;
+    request.u.lease.seen = snapshot.revision;
     is_heard = false;
     world_start(f.world, &request, hear, NULL);
     do_it(WORLD_LEASE_ACQUIRE, A, 1, NULL);
@@ -537,16 +537,16 @@ START_TEST(a_watch_without_news_ends_at_its_deadline_and_says_that_the_store_ans
     renew(A, WORLD_OK);
     look(B);
     request.timeout_ms = 300;
-    request.u.lease.seen = word.revision;
+    request.u.lease.seen = snapshot.revision;
     ask(&request);
     ck_outcome(WORLD_UNKNOWN);
     ck_assert_int_eq(a.code, 0);
 }
 END_TEST
 
-START_TEST(a_pause_a_wish_and_its_answer_are_heard_by_all)
+START_TEST(a_pause_a_forwarded_command_and_its_answer_are_heard_by_all)
 {
-    struct lease_wish wish = {
+    struct forwarded_command forwarded = {
         .command = GROUP_CMD_FAILOVER, .node = 1, .force = true, .by = "root", .reason = "why not"};
     struct lease_answer answer = {.refused = true, .text = "not now"};
     struct world_request request = question(WORLD_LEASE_PAUSE, A);
@@ -554,32 +554,33 @@ START_TEST(a_pause_a_wish_and_its_answer_are_heard_by_all)
     ask(&request);
     ck_outcome(WORLD_OK);
     look(B);
-    ck_assert(word.paused);
-    ck_assert_str_eq(word.paused_why, "a test");
+    ck_assert(snapshot.paused);
+    ck_assert_str_eq(snapshot.paused_why, "a test");
     request.u.lease.why = NULL;
     ask(&request);
     look(B);
-    ck_assert(!word.paused);
+    ck_assert(!snapshot.paused);
 
-    request = question(WORLD_LEASE_WISH, A);
-    request.u.lease.wish = &wish;
+    request = question(WORLD_LEASE_FORWARD, A);
+    request.u.lease.forwarded = &forwarded;
     ask(&request);
     ck_outcome(WORLD_OK);
     look(B);
-    ck_assert_int_eq(word.wish.id, a.has_word ? word.wish.id : 0);
-    ck_assert(word.wish.id > 0 && word.wish.node == 1 && word.wish.force);
-    ck_assert_str_eq(word.wish.reason, "why not");
+    ck_assert_int_eq(snapshot.forwarded.id, a.has_snapshot ? snapshot.forwarded.id : 0);
+    ck_assert(
+        snapshot.forwarded.id > 0 && snapshot.forwarded.node == 1 && snapshot.forwarded.force);
+    ck_assert_str_eq(snapshot.forwarded.reason, "why not");
 
-    answer.id = word.wish.id;
+    answer.id = snapshot.forwarded.id;
     request = question(WORLD_LEASE_ANSWER, B);
     request.u.lease.answer = &answer;
     ask(&request);
     ck_outcome(WORLD_OK);
     look(A);
-    ck_assert_int_eq(word.wish.id, 0);
-    ck_assert_int_eq(word.answer.id, answer.id);
-    ck_assert(word.answer.refused);
-    ck_assert_str_eq(word.answer.text, "not now");
+    ck_assert_int_eq(snapshot.forwarded.id, 0);
+    ck_assert_int_eq(snapshot.answer.id, answer.id);
+    ck_assert(snapshot.answer.refused);
+    ck_assert_str_eq(snapshot.answer.text, "not now");
 }
 END_TEST
 
@@ -617,7 +618,7 @@ START_TEST(of_two_that_want_it_at_once_exactly_one_gets_it)
         renew(A, WORLD_OK);
         renew(B, WORLD_OK);
         look(A);
-        do_it(WORLD_LEASE_RELEASE, word.holder == 0 ? A : B, epoch, NULL);
+        do_it(WORLD_LEASE_RELEASE, snapshot.holder == 0 ? A : B, epoch, NULL);
         ck_outcome(WORLD_OK);
     }
 }
@@ -766,7 +767,7 @@ START_TEST(the_loss_of_one_member_of_three_is_not_noticed)
             ck_outcome(WORLD_OK);
         }
         look(A);
-        ck_assert(word.mine);
+        ck_assert(snapshot.mine);
         start_member(dead);
         wait_for_member(dead);
         ask(&request);
@@ -801,7 +802,7 @@ START_TEST(a_member_that_hangs_is_passed_over)
         renew(A, WORLD_OK);
     }
     look(A);
-    ck_assert(word.mine);
+    ck_assert(snapshot.mine);
 }
 END_TEST
 
@@ -881,7 +882,7 @@ START_TEST(it_says_who_it_is_where_the_store_asks)
     do_it(WORLD_LEASE_ACQUIRE, A, 1, NULL);
     ck_outcome(WORLD_OK);
     look(A);
-    ck_assert(word.mine);
+    ck_assert(snapshot.mine);
 }
 END_TEST
 
@@ -1093,7 +1094,7 @@ int main(void)
     tcase_add_test(one, a_daemon_that_starts_again_takes_up_the_lease_of_its_baton);
     tcase_add_test(one, who_watches_hears_of_a_change_when_it_is_made);
     tcase_add_test(one, a_watch_without_news_ends_at_its_deadline_and_says_that_the_store_answers);
-    tcase_add_test(one, a_pause_a_wish_and_its_answer_are_heard_by_all);
+    tcase_add_test(one, a_pause_a_forwarded_command_and_its_answer_are_heard_by_all);
     tcase_add_test(one, of_two_that_want_it_at_once_exactly_one_gets_it);
     tcase_add_test(one, it_says_who_it_is_where_the_store_asks);
     tcase_add_test(one, a_wrong_password_is_named);

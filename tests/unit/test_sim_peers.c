@@ -20,7 +20,7 @@ struct end {
     enum world_outcome outcome;
     int64_t at_ms, value; /* true time */
     char detail[GROUP_TEXT_MAX];
-    struct lease_word word; /* of a watch, without the members */
+    struct store_snapshot snapshot; /* of a watch, without the members */
     int members;
     bool served[GROUP_NODES_MAX]; /* what each member says of itself */
     struct world_mark mark;
@@ -85,12 +85,12 @@ static void on_done(void *arg, uint64_t request, const struct world_result *resu
     end->value = result->value;
     end->mark = result->mark;
     snprintf(end->detail, sizeof end->detail, "%s", result->detail);
-    if (result->word != NULL) {
-        end->word = *result->word;
-        end->members = result->word->n_members;
+    if (result->snapshot != NULL) {
+        end->snapshot = *result->snapshot;
+        end->members = result->snapshot->n_members;
         for (i = 0; i < end->members; i++) {
-            end->served[result->word->member[i].node] =
-                result->word->member[i].serving == GROUP_YES;
+            end->served[result->snapshot->member[i].node] =
+                result->snapshot->member[i].serving == GROUP_YES;
         }
     }
     if (result->question != NULL) {
@@ -208,7 +208,7 @@ static struct end *watch(int node, int64_t seen, int64_t timeout_ms)
 }
 
 /* All that the store says now. */
-static struct end *word(int node)
+static struct end *snapshot(int node)
 {
     return come_to(watch(node, 0, 1000));
 }
@@ -438,13 +438,13 @@ START_TEST(the_baton_is_taken_passed_and_released)
     says(pass(0, 1, 3), WORLD_FAIL, "not passed: server01 has the baton with epoch 1");
     says(pass(0, 1, 2), WORLD_OK, "passed to server02 with epoch 2");
     says(pass(0, 1, 2), WORLD_OK, "passed to server02 with epoch 2 already");
-    end = word(1);
-    ck_assert(end->word.mine && end->word.passed);
-    ck_assert_int_eq(end->word.holder, 1);
-    ck_assert_int_eq(end->word.epoch, 2);
-    ck_assert_int_eq(end->word.how, GROUP_PLAN_FAILBACK);
-    ck_assert_str_eq(end->word.why, "the preferred one is well");
-    ck_assert(!word(0)->word.mine);
+    end = snapshot(1);
+    ck_assert(end->snapshot.mine && end->snapshot.passed);
+    ck_assert_int_eq(end->snapshot.holder, 1);
+    ck_assert_int_eq(end->snapshot.epoch, 2);
+    ck_assert_int_eq(end->snapshot.how, GROUP_PLAN_FAILBACK);
+    ck_assert_str_eq(end->snapshot.why, "the preferred one is well");
+    ck_assert(!snapshot(0)->snapshot.mine);
     says(release(0, 2), WORLD_FAIL, "not released: server02 has the baton with epoch 2");
     says(release(1, 2), WORLD_OK, "released with epoch 2");
     says(release(1, 2), WORLD_OK, "nobody has it any more, epoch 2");
@@ -478,7 +478,7 @@ START_TEST(a_lease_runs_out_by_true_time_from_when_the_store_heard_of_it)
     sim_run(sim, 505 + TTL_MS);
     ck_assert_int_eq(sim_holder(sim, &epoch), GROUP_NOBODY);
     ck_assert_int_eq(epoch, 1);
-    ck_assert_int_eq(word(1)->members, 0);
+    ck_assert_int_eq(snapshot(1)->members, 0);
     says(renew(0), WORLD_FAIL, "the lease was gone; there is a new one");
     says(renew(0), WORLD_OK, "renewed");
 }
@@ -490,11 +490,11 @@ START_TEST(a_new_daemon_takes_up_the_lease_of_the_baton)
     ok(acquire(0, 1));
     sim_run(sim, 4000);
     sim_kill(sim, NODE(0), false);
-    ck_assert(word(0)->word.mine); /* the one that it will take up */
+    ck_assert(snapshot(0)->snapshot.mine); /* the one that it will take up */
     says(renew(0), WORLD_OK, "renewed");
     sim_run(sim, 4000 + TTL_MS);
     ck_assert_int_eq(sim_holder(sim, NULL), 0);
-    ck_assert(word(0)->word.mine);
+    ck_assert(snapshot(0)->snapshot.mine);
     sim_run(sim, 60000);
     ck_assert_int_eq(sim_holder(sim, NULL), GROUP_NOBODY);
 }
@@ -507,17 +507,17 @@ START_TEST(who_watches_hears_of_what_is_newer_and_of_nothing_else)
 
     ok(renew(0));
     ok(publish(0, GROUP_YES));
-    first = word(1);
+    first = snapshot(1);
     ck_assert_int_eq(first->members, 1);
     ck_assert(first->served[0]);
-    seen = first->word.revision;
+    seen = first->snapshot.revision;
     waits = watch(1, seen, 5000);
     ok(renew(0)); /* is no news */
     sim_run(sim, sim->now_ms + 1000);
     ck_assert_int_eq(waits->count, 0);
     ok(publish(0, GROUP_NO));
     come_to(waits);
-    ck_assert_int_eq(waits->word.revision, seen + 1);
+    ck_assert_int_eq(waits->snapshot.revision, seen + 1);
     ck_assert(!waits->served[0]);
     waits = watch(1, seen + 1, 5000);
     says(come_to(waits), WORLD_UNKNOWN, "nothing new");
@@ -531,11 +531,11 @@ START_TEST(who_watches_hears_of_a_lease_that_ran_out)
 
     ok(renew(0));
     ok(acquire(0, 1));
-    waits = watch(1, word(1)->word.revision, 60000);
+    waits = watch(1, snapshot(1)->snapshot.revision, 60000);
     come_to(waits);
     ck_assert_int_eq(waits->at_ms, 5 + TTL_MS);
-    ck_assert_int_eq(waits->word.holder, GROUP_NOBODY);
-    ck_assert_int_eq(waits->word.epoch, 1);
+    ck_assert_int_eq(waits->snapshot.holder, GROUP_NOBODY);
+    ck_assert_int_eq(waits->snapshot.epoch, 1);
 }
 END_TEST
 
@@ -545,7 +545,7 @@ START_TEST(who_watches_over_a_cut_link_hears_when_it_is_mended)
     int64_t seen;
 
     ok(renew(0));
-    seen = word(1)->word.revision;
+    seen = snapshot(1)->snapshot.revision;
     waits = watch(1, seen, 20000);
     sim_run(sim, 1000);
     cut(SIM_STORE, NODE(1));
@@ -555,7 +555,7 @@ START_TEST(who_watches_over_a_cut_link_hears_when_it_is_mended)
     mend(SIM_STORE, NODE(1));
     ck_assert_int_eq(come_to(waits)->at_ms, 3000);
     cut(NODE(1), SIM_STORE);
-    waits = watch(1, waits->word.revision, 2000);
+    waits = watch(1, waits->snapshot.revision, 2000);
     says(come_to(waits), WORLD_UNKNOWN, "no answer within 2000 ms");
     ck_assert_int_eq(waits->code, -1);
 }
@@ -618,36 +618,37 @@ START_TEST(a_lease_that_was_lost_is_told_though_the_first_answer_was_not_heard)
 }
 END_TEST
 
-START_TEST(a_pause_a_wish_and_its_answer_are_for_all)
+START_TEST(a_pause_a_forwarded_command_and_its_answer_are_for_all)
 {
-    struct world_request request = lease(WORLD_LEASE_WISH);
-    struct lease_wish wish = {.command = GROUP_CMD_FAILOVER, .node = 2, .by = "operator"};
+    struct world_request request = lease(WORLD_LEASE_FORWARD);
+    struct forwarded_command forwarded = {
+        .command = GROUP_CMD_FAILOVER, .node = 2, .by = "operator"};
     struct lease_answer answer = {.refused = true, .text = "server03 is not fit"};
     struct end *end;
 
-    request.u.lease.wish = &wish;
+    request.u.lease.forwarded = &forwarded;
     end = come_to(start(1, &request));
     ok(end);
     answer.id = end->value;
-    end = word(0);
-    ck_assert_int_eq(end->word.wish.id, answer.id);
-    ck_assert_int_eq(end->word.wish.node, 2);
+    end = snapshot(0);
+    ck_assert_int_eq(end->snapshot.forwarded.id, answer.id);
+    ck_assert_int_eq(end->snapshot.forwarded.node, 2);
     request = lease(WORLD_LEASE_ANSWER);
     request.u.lease.answer = &answer;
     ok(come_to(start(0, &request)));
     ok(come_to(start(0, &request))); /* twice is fine */
-    end = word(1);
-    ck_assert_int_eq(end->word.wish.id, 0);
-    ck_assert_int_eq(end->word.answer.id, answer.id);
-    ck_assert_str_eq(end->word.answer.text, "server03 is not fit");
+    end = snapshot(1);
+    ck_assert_int_eq(end->snapshot.forwarded.id, 0);
+    ck_assert_int_eq(end->snapshot.answer.id, answer.id);
+    ck_assert_str_eq(end->snapshot.answer.text, "server03 is not fit");
     request = lease(WORLD_LEASE_PAUSE);
     request.u.lease.why = "new disks";
     ok(come_to(start(1, &request)));
-    ck_assert(word(0)->word.paused);
-    ck_assert_str_eq(word(0)->word.paused_why, "new disks");
+    ck_assert(snapshot(0)->snapshot.paused);
+    ck_assert_str_eq(snapshot(0)->snapshot.paused_why, "new disks");
     request.u.lease.why = NULL;
     ok(come_to(start(2, &request)));
-    ck_assert(!word(0)->word.paused);
+    ck_assert(!snapshot(0)->snapshot.paused);
 }
 END_TEST
 
@@ -702,13 +703,13 @@ START_TEST(a_store_that_is_rolled_back_has_forgotten_the_last_grant)
     ok(acquire(0, 1));
     ok(pass(0, 1, 2));
     ok(renew(2));
-    waits = watch(1, word(1)->word.revision, 60000);
+    waits = watch(1, snapshot(1)->snapshot.revision, 60000);
     sim_run(sim, 1000);
     strike(SIM_ROLL_BACK_STORE, SIM_NOWHERE);
     come_to(waits);
-    ck_assert_int_eq(waits->word.epoch, 1);
-    ck_assert_int_eq(waits->word.holder, 0);
-    ck_assert(word(0)->word.mine);
+    ck_assert_int_eq(waits->snapshot.epoch, 1);
+    ck_assert_int_eq(waits->snapshot.holder, 0);
+    ck_assert(snapshot(0)->snapshot.mine);
     says(renew(2), WORLD_FAIL, "the lease was gone; there is a new one");
     ok(renew(1));
     sim_run(sim, 1000 + TTL_MS - 1); /* each lease has its whole time */
@@ -1213,7 +1214,7 @@ START_TEST(who_writes_it_down_is_told)
     renew(1);
     acquire(1, 1);
     guard(1, WORLD_GUARD_ARM, 100);
-    word(0); /* waiting for news is no request here */
+    snapshot(0); /* waiting for news is no request here */
     sim_run(sim, 60000);
     ck_assert_str_eq(
         trace, "0 server02 asks\n5 server02 asks\n10 the baton: 1\n10 server02 asks\n"
@@ -1234,7 +1235,7 @@ static uint64_t story_digest(int64_t shift_ms, bool other)
     ok(acquire(0, 1));
     ok(guard(0, WORLD_GUARD_ARM, world_now_ms(sim_door(sim, NODE(0))) + 5000));
     ok(mark(NODE(0), 0, WORLD_MARK_WRITE, 1, 99));
-    watch(1, word(1)->word.revision, 5000);
+    watch(1, snapshot(1)->snapshot.revision, 5000);
     peer_ask(0, 1);
     peer_listen(2);
     sim_run(sim, sim->now_ms + 100);
@@ -1307,7 +1308,7 @@ static Suite *suite(void)
     tcase_add_test(t, what_comes_late_to_the_store_is_done_all_the_same);
     tcase_add_test(t, an_answer_of_the_store_can_be_postponed);
     tcase_add_test(t, a_lease_that_was_lost_is_told_though_the_first_answer_was_not_heard);
-    tcase_add_test(t, a_pause_a_wish_and_its_answer_are_for_all);
+    tcase_add_test(t, a_pause_a_forwarded_command_and_its_answer_are_for_all);
     tcase_add_test(t, while_the_store_is_lost_no_lease_runs_out);
     tcase_add_test(t, or_what_ran_out_meanwhile_is_gone_at_once);
     tcase_add_test(t, a_store_that_is_rolled_back_has_forgotten_the_last_grant);

@@ -301,7 +301,7 @@ void agree_read(struct etcd_op *op, const char *body)
     struct key_name name = offer_name(site, op->target);
     const char *claim;
 
-    *found = (struct etcd_agreement){.state = ETCD_AGREED, .revision = op->view.word.revision};
+    *found = (struct etcd_agreement){.state = ETCD_AGREED, .revision = op->view.snapshot.revision};
     snprintf(found->target_offer, sizeof found->target_offer, "%s", text_in(pairs, name.text));
     json_object_foreach(claims, claim, unused)
     {

@@ -204,38 +204,40 @@ char *ask_pause(const struct etcd_op *op)
     json_t *success = json_pack(
         "[o]", etcd_put_operation(key(site, "pause"), value_of_pause(op->paused, op->why), 0));
 
-    if (op->epoch > op->view.word.epoch) {
-        json_array_append_new(compare, is_epoch(site, op->view.word.epoch));
+    if (op->epoch > op->view.snapshot.epoch) {
+        json_array_append_new(compare, is_epoch(site, op->view.snapshot.epoch));
         json_array_append_new(success, put_epoch(op));
     }
     return transaction(site, compare, success);
 }
 
-char *ask_wish(const struct etcd_op *op)
+char *ask_forward(const struct etcd_op *op)
 {
     const struct etcd_site *site = op->site;
 
     return transaction(
         site,
         json_pack(
-            "[o, o]", call_is(key(site, "wish"), "MOD", "mod_revision", op->view.wish_revision),
+            "[o, o]",
+            call_is(key(site, "wish"), "MOD", "mod_revision", op->view.forwarded_revision),
             call_is(key(site, "answer"), "MOD", "mod_revision", op->answer_revision)),
         json_pack(
             "[o]",
-            etcd_put_operation(key(site, "wish"), value_of_wish(site, &op->wish, op->random), 0)));
+            etcd_put_operation(
+                key(site, "wish"), value_of_forwarded(site, &op->forwarded, op->random), 0)));
 }
 
-char *ask_answer(const struct etcd_op *op, bool wish_is_there)
+char *ask_answer(const struct etcd_op *op, bool forwarded_is_there)
 {
     const struct etcd_site *site = op->site;
     json_t *compare =
-        wish_is_there
+        forwarded_is_there
             ? call_is(key(site, "wish"), "MOD", "mod_revision", op->answer.id)
             : call_is(key(site, "answer"), "MOD", "mod_revision", op->view.answer_revision);
     json_t *success =
         json_pack("[o]", etcd_put_operation(key(site, "answer"), value_of_answer(&op->answer), 0));
 
-    if (wish_is_there) {
+    if (forwarded_is_there) {
         json_array_append_new(success, call_delete(key(site, "wish")));
     }
     return transaction(site, json_pack("[o]", compare), success);

@@ -16,8 +16,8 @@
  *   epoch        of the last grant; put in the same transaction as the baton, never deleted
  *   member/NAME  what the Baton of NAME publishes, bound to its lease
  *   pause        put, never deleted, so that its revision only rises
- *   wish         of an operator; its revision is its id
- *   answer       to the last wish that was carried out or refused
+ *   wish         a command that was forwarded; its revision is its id
+ *   answer       to the last forwarded command that was carried out or refused
  *
  * The configuration that all Batons must share (agree.c), below PREFIX/:
  *
@@ -104,18 +104,18 @@ struct etcd_view {
     bool done;    /* of a transaction: its comparisons held. Then there are no keys */
     int n_keys;
     int64_t newest; /* highest revision of a key */
-    int64_t baton_lease, wish_revision, answer_revision, pause_revision;
-    uint64_t wish_nonce;
+    int64_t baton_lease, forwarded_revision, answer_revision, pause_revision;
+    uint64_t forwarded_nonce;
     char holder[GROUP_NAME_MAX]; /* the name in the baton */
     int64_t member_lease[GROUP_NODES_MAX], member_revision[GROUP_NODES_MAX];
-    struct lease_word word;           /* all but `mine` */
+    struct store_snapshot snapshot;   /* all but `mine` */
     char skipped[GROUP_TEXT_MAX + 1]; /* what could not be read, and why; "" */
 };
 
 /* Read the answer to a range or a transaction over the group's keys; without `values` only their
  * number, revisions and leases. False, with the sentence, where it isn't one. Something in a key
- * that can't be read never breaks the rest: a member is left out, a wish or answer is none, a baton
- * has a stranger for its holder (nobody takes it then), a pause pauses. */
+ * that can't be read never breaks the rest: a member is left out, a forwarded command or answer is
+ * none, a baton has a stranger for its holder (nobody takes it then), a pause pauses. */
 bool etcd_view_read(
     const struct etcd_site *site, const char *body, bool values, struct etcd_view *view, char *why,
     size_t size);
@@ -146,7 +146,7 @@ enum etcd_stage {
     ETCD_STAGE_CHANGE, /* the transaction */
     ETCD_STAGE_OFFER,  /* offer our configuration, and read the agreed one */
     ETCD_STAGE_AGREE,  /* PUBLISH: ours becomes the agreed one */
-    ETCD_STAGE_LATE,   /* ANSWER to a wish that isn't there any more */
+    ETCD_STAGE_LATE,   /* ANSWER to a forwarded command that isn't there any more */
 };
 
 /* How our configuration stands to the agreed one. */
@@ -180,7 +180,7 @@ struct etcd_op {
     bool paused, rebind;
     char why[GROUP_TEXT_MAX];
     struct group_member member;
-    struct lease_wish wish;
+    struct forwarded_command forwarded;
     struct lease_answer answer;
     struct etcd_view view;
     struct etcd_end end;
@@ -199,7 +199,7 @@ char *etcd_op_ask(const struct etcd_op *op, const char **path);
 bool etcd_op_takes_no(const struct etcd_op *op);
 
 /* Its answer: ETCD_GOOD, ETCD_NO_LEASE or ETCD_LEASE_THERE with the body, or ETCD_REFUSED with the
- * sentence. What it means is in `end` and `view.word` when this says ETCD_END. */
+ * sentence. What it means is in `end` and `view.snapshot` when this says ETCD_END. */
 enum etcd_next etcd_op_hear(struct etcd_op *op, enum etcd_meaning meaning, const char *body);
 
 /* WATCH: the stream has news. The next call reads all, whatever was asked before. */

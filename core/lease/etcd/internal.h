@@ -27,7 +27,8 @@ struct etcd_baton {
 json_t *value_of_baton(const struct etcd_baton *baton);
 json_t *value_of_member(const struct group_member *member);
 json_t *value_of_pause(bool paused, const char *why);
-json_t *value_of_wish(const struct etcd_site *site, const struct lease_wish *wish, uint64_t nonce);
+json_t *value_of_forwarded(
+    const struct etcd_site *site, const struct forwarded_command *forwarded, uint64_t nonce);
 json_t *value_of_answer(const struct lease_answer *answer);
 
 /* Read a value of `len` bytes. False, with the sentence: not JSON, another version, not ours.
@@ -38,8 +39,8 @@ bool value_to_member(
 bool value_to_pause(
     const char *text, size_t len, bool *paused, char text_out[GROUP_TEXT_MAX], char *why,
     size_t size);
-bool value_to_wish(
-    const struct etcd_site *site, const char *text, size_t len, struct lease_wish *wish,
+bool value_to_forwarded(
+    const struct etcd_site *site, const char *text, size_t len, struct forwarded_command *forwarded,
     uint64_t *nonce, char *why, size_t size);
 bool value_to_answer(
     const char *text, size_t len, struct lease_answer *answer, char *why, size_t size);
@@ -74,8 +75,8 @@ char *ask_publish(const struct etcd_op *op);
 /* A transaction of nothing but what `fill`, a function of agree.c, adds. */
 char *ask_agreement(const struct etcd_op *op, void (*fill)(const struct etcd_op *, json_t *));
 char *ask_pause(const struct etcd_op *op);
-char *ask_wish(const struct etcd_op *op);
-char *ask_answer(const struct etcd_op *op, bool wish_is_there);
+char *ask_forward(const struct etcd_op *op);
+char *ask_answer(const struct etcd_op *op, bool forwarded_is_there);
 /* Bind the baton, or the member, to another lease. */
 char *ask_rebind(const struct etcd_op *op, bool baton);
 

@@ -49,7 +49,7 @@ const char *etcd_op_name(enum world_lease_op op)
         [WORLD_LEASE_RENEW] = "renew",     [WORLD_LEASE_WATCH] = "watch",
         [WORLD_LEASE_ACQUIRE] = "acquire", [WORLD_LEASE_PASS] = "pass",
         [WORLD_LEASE_RELEASE] = "release", [WORLD_LEASE_PUBLISH] = "publish",
-        [WORLD_LEASE_PAUSE] = "pause",     [WORLD_LEASE_WISH] = "wish",
+        [WORLD_LEASE_PAUSE] = "pause",     [WORLD_LEASE_FORWARD] = "forward",
         [WORLD_LEASE_ANSWER] = "answer",   [WORLD_LEASE_STRIKE_OUT] = "strike out",
     };
 
@@ -60,7 +60,7 @@ const char *etcd_op_name(enum world_lease_op op)
 
 static bool baton_is_free(const struct etcd_view *view)
 {
-    return view->word.holder == GROUP_NOBODY;
+    return view->snapshot.holder == GROUP_NOBODY;
 }
 
 static bool baton_is_ours(const struct etcd_op *op)
@@ -77,11 +77,11 @@ static enum etcd_next end_with_holder(
     if (baton_is_free(view)) {
         return etcd_end(
             &op->end, outcome, "%s: nobody has the baton, the last epoch is %" PRId64, what,
-            view->word.epoch);
+            view->snapshot.epoch);
     }
     return etcd_end(
         &op->end, outcome, "%s: %s has the baton with epoch %" PRId64 "%s", what,
-        view->holder[0] != 0 ? view->holder : "somebody unknown", view->word.epoch,
+        view->holder[0] != 0 ? view->holder : "somebody unknown", view->snapshot.epoch,
         strcmp(view->holder, op->site->self) == 0 && !baton_is_ours(op) ? ", under another lease"
                                                                         : "");
 }
@@ -211,13 +211,13 @@ static bool is_new(const struct etcd_op *op)
 {
     const struct etcd_memory *memory = op->memory;
 
-    return op->view.newest > op->seen || op->view.word.revision < op->seen ||
+    return op->view.newest > op->seen || op->view.snapshot.revision < op->seen ||
            memory->seen_revision != op->seen || memory->seen_keys != op->view.n_keys;
 }
 
 static enum etcd_next watch_heard(struct etcd_op *op)
 {
-    struct lease_word *word = &op->view.word;
+    struct store_snapshot *snapshot = &op->view.snapshot;
     struct etcd_memory *memory = op->memory;
 
     if (op->seen > 0 && !is_new(op)) {
@@ -227,15 +227,15 @@ static enum etcd_next watch_heard(struct etcd_op *op)
     if (op->stage == ETCD_STAGE_CHECK) {
         return go(op, ETCD_STAGE_ALL);
     }
-    memory->seen_revision = word->revision;
+    memory->seen_revision = snapshot->revision;
     memory->seen_keys = op->view.n_keys;
     memcpy(memory->seen_lease, op->view.member_lease, sizeof memory->seen_lease);
     /* Before the first renewal of a run: the lease that it will take up. */
-    word->mine = memory->known ? memory->lease != 0 && op->view.baton_lease == memory->lease
-                               : may_take_up(op->site, op->view.baton_lease) &&
-                                     strcmp(op->view.holder, op->site->self) == 0;
+    snapshot->mine = memory->known ? memory->lease != 0 && op->view.baton_lease == memory->lease
+                                   : may_take_up(op->site, op->view.baton_lease) &&
+                                         strcmp(op->view.holder, op->site->self) == 0;
     return etcd_end(
-        &op->end, WORLD_OK, "revision %" PRId64 "%s%s", word->revision,
+        &op->end, WORLD_OK, "revision %" PRId64 "%s%s", snapshot->revision,
         op->view.skipped[0] != 0 ? "; " WORLD_LEFT_OUT : "", op->view.skipped);
 }
 
@@ -278,11 +278,11 @@ static enum etcd_next acquire_heard(struct etcd_op *op, enum etcd_meaning meanin
     if (op->view.done) {
         return etcd_end(&op->end, WORLD_OK, "taken with epoch %" PRId64, op->epoch);
     }
-    if (baton_is_ours(op) && op->view.word.epoch == op->epoch) {
+    if (baton_is_ours(op) && op->view.snapshot.epoch == op->epoch) {
         return etcd_end(&op->end, WORLD_OK, "taken with epoch %" PRId64 " already", op->epoch);
     }
     if (op->site->shared[0] != '\0' && baton_is_free(&op->view) &&
-        op->view.word.epoch == op->epoch - 1) {
+        op->view.snapshot.epoch == op->epoch - 1) {
         return judge_agreement(op, "not taken");
     }
     return end_with_holder(op, WORLD_FAIL, "not taken");
@@ -295,13 +295,14 @@ static enum etcd_next pass_judge(struct etcd_op *op)
     const struct etcd_view *view = &op->view;
     const char *to = op->site->node[op->to];
 
-    if (strcmp(view->holder, to) == 0 && view->word.passed && view->word.epoch == op->epoch) {
+    if (strcmp(view->holder, to) == 0 && view->snapshot.passed &&
+        view->snapshot.epoch == op->epoch) {
         return etcd_end(
             &op->end, WORLD_OK, "passed to %s with epoch %" PRId64 " already", to, op->epoch);
     }
-    if (!baton_is_ours(op) || view->word.epoch != op->epoch - 1) {
+    if (!baton_is_ours(op) || view->snapshot.epoch != op->epoch - 1) {
         return end_with_holder(
-            op, view->word.epoch >= op->epoch ? WORLD_UNKNOWN : WORLD_FAIL, "not passed");
+            op, view->snapshot.epoch >= op->epoch ? WORLD_UNKNOWN : WORLD_FAIL, "not passed");
     }
     if (op->site->shared[0] != '\0' && op->stage != ETCD_STAGE_ALL &&
         op->to_lease == view->member_lease[op->to] && op->to_lease != 0) {
@@ -334,13 +335,14 @@ static enum etcd_next release_heard(struct etcd_op *op)
     if (op->view.done) {
         return etcd_end(&op->end, WORLD_OK, "released with epoch %" PRId64, op->epoch);
     }
-    if (baton_is_free(&op->view) && op->view.word.epoch == op->epoch) {
+    if (baton_is_free(&op->view) && op->view.snapshot.epoch == op->epoch) {
         return etcd_end(&op->end, WORLD_OK, "nobody has it any more, epoch %" PRId64, op->epoch);
     }
     return end_with_holder(op, WORLD_FAIL, "not released");
 }
 
-/* ---- Member, pause, wish, answer ------------------------------------------------------------- */
+/* ---- Member, pause, forwarded command, answer
+ * ------------------------------------------------------------- */
 
 static enum etcd_next publish_heard(struct etcd_op *op, enum etcd_meaning meaning, const char *body)
 {
@@ -350,7 +352,7 @@ static enum etcd_next publish_heard(struct etcd_op *op, enum etcd_meaning meanin
         return end_without_lease(op, "this Baton");
     }
     if (op->stage == ETCD_STAGE_CHANGE && op->view.done) {
-        op->memory->member_revision = op->view.word.revision;
+        op->memory->member_revision = op->view.snapshot.revision;
         if (site->shared[0] != '\0') {
             agree_read(op, body);
         }
@@ -373,45 +375,45 @@ static enum etcd_next publish_heard(struct etcd_op *op, enum etcd_meaning meanin
 
 static enum etcd_next pause_heard(struct etcd_op *op)
 {
-    const struct lease_word *word = &op->view.word;
+    const struct store_snapshot *snapshot = &op->view.snapshot;
 
-    if (!op->view.done && (word->epoch < op->epoch || word->paused != op->paused ||
-                           (op->paused && strcmp(word->paused_why, op->why) != 0))) {
+    if (!op->view.done && (snapshot->epoch < op->epoch || snapshot->paused != op->paused ||
+                           (op->paused && strcmp(snapshot->paused_why, op->why) != 0))) {
         return again(op, ETCD_STAGE_CHANGE);
     }
     return etcd_end(&op->end, WORLD_OK, op->paused ? "paused" : "not paused any more");
 }
 
-static enum etcd_next wish_heard(struct etcd_op *op)
+static enum etcd_next forwarded_heard(struct etcd_op *op)
 {
     const struct etcd_view *view = &op->view;
 
-    if (view->done || (view->word.wish.id != 0 && view->wish_nonce == op->random)) {
-        op->end.value = view->done ? view->word.revision : view->wish_revision;
-        return etcd_end(&op->end, WORLD_OK, "wish %" PRId64, op->end.value);
+    if (view->done || (view->snapshot.forwarded.id != 0 && view->forwarded_nonce == op->random)) {
+        op->end.value = view->done ? view->snapshot.revision : view->forwarded_revision;
+        return etcd_end(&op->end, WORLD_OK, "command %" PRId64, op->end.value);
     }
     if (op->stage == ETCD_STAGE_ALL) {
         op->answer_revision = view->answer_revision;
     } else if (view->answer_revision != op->answer_revision) {
         return etcd_end(
             &op->end, WORLD_UNKNOWN,
-            "a wish was answered meanwhile, which may have been this one: \"%.200s\"; see what "
-            "came of it before wishing again",
-            view->word.answer.text);
+            "a command was answered meanwhile, which may have been this one: \"%.200s\"; see what "
+            "came of it before you give it again",
+            view->snapshot.answer.text);
     }
     return again(op, ETCD_STAGE_CHANGE);
 }
 
 static enum etcd_next answer_heard(struct etcd_op *op)
 {
-    const struct lease_answer *there = &op->view.word.answer;
+    const struct lease_answer *there = &op->view.snapshot.answer;
 
     if (op->view.done || there->id == op->answer.id) {
-        return etcd_end(&op->end, WORLD_OK, "answered wish %" PRId64, op->answer.id);
+        return etcd_end(&op->end, WORLD_OK, "answered command %" PRId64, op->answer.id);
     }
     if (there->id > op->answer.id) {
         return etcd_end(
-            &op->end, WORLD_FAIL, "wish %" PRId64 " is past: %" PRId64 " is answered already",
+            &op->end, WORLD_FAIL, "command %" PRId64 " is past: %" PRId64 " is answered already",
             op->answer.id, there->id);
     }
     return again(op, ETCD_STAGE_LATE);
@@ -441,8 +443,8 @@ static void copy_request(struct etcd_op *op, const struct world_request *request
     if (request->u.lease.member != NULL) {
         op->member = *request->u.lease.member;
     }
-    if (request->u.lease.wish != NULL) {
-        op->wish = *request->u.lease.wish;
+    if (request->u.lease.forwarded != NULL) {
+        op->forwarded = *request->u.lease.forwarded;
     }
     if (request->u.lease.answer != NULL) {
         op->answer = *request->u.lease.answer;
@@ -480,7 +482,7 @@ enum etcd_next etcd_op_begin(
     case WORLD_LEASE_STRIKE_OUT:
         return go(op, ETCD_STAGE_OFFER);
     case WORLD_LEASE_PAUSE:
-    case WORLD_LEASE_WISH:
+    case WORLD_LEASE_FORWARD:
         return go(op, ETCD_STAGE_ALL);
     default:
         return go(op, ETCD_STAGE_CHANGE);
@@ -500,8 +502,8 @@ static char *ask_change(const struct etcd_op *op)
         return ask_publish(op);
     case WORLD_LEASE_PAUSE:
         return ask_pause(op);
-    case WORLD_LEASE_WISH:
-        return ask_wish(op);
+    case WORLD_LEASE_FORWARD:
+        return ask_forward(op);
     case WORLD_LEASE_STRIKE_OUT:
         return ask_agreement(op, agree_strike_out);
     default:
@@ -564,8 +566,8 @@ static enum etcd_next heard(struct etcd_op *op, enum etcd_meaning meaning, const
                              : etcd_end(&op->end, WORLD_FAIL, "the Baton of %s runs", op->target);
     case WORLD_LEASE_PAUSE:
         return pause_heard(op);
-    case WORLD_LEASE_WISH:
-        return wish_heard(op);
+    case WORLD_LEASE_FORWARD:
+        return forwarded_heard(op);
     default:
         return answer_heard(op);
     }

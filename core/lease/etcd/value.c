@@ -256,7 +256,8 @@ bool value_to_member(
     return good;
 }
 
-/* ---- Pause, wish, answer ------------------------------------------------------------------------
+/* ---- Pause, forwarded command, answer
+ * ------------------------------------------------------------------------
  */
 
 json_t *value_of_pause(bool paused, const char *why)
@@ -289,21 +290,24 @@ bool value_to_pause(
     return good;
 }
 
-json_t *value_of_wish(const struct etcd_site *site, const struct lease_wish *wish, uint64_t nonce)
+json_t *value_of_forwarded(
+    const struct etcd_site *site, const struct forwarded_command *forwarded, uint64_t nonce)
 {
-    bool named = wish->node >= 0 && wish->node < site->n_nodes;
+    bool named = forwarded->node >= 0 && forwarded->node < site->n_nodes;
     char text[24];
 
     snprintf(text, sizeof text, "%016" PRIx64, nonce);
     return json_pack(
         "{s:i, s:s, s:o, s:b, s:o, s:o, s:s}", "version", ETCD_VERSION, "command",
-        group_command_name(wish->command), "node",
-        named ? text_json(site->node[wish->node]) : json_null(), "force", (int)wish->force, "by",
-        text_json(wish->by), "reason", text_json(wish->reason), "nonce", text);
+        group_command_name(forwarded->command), "node",
+        named ? text_json(site->node[forwarded->node]) : json_null(), "force",
+        (int)forwarded->force, "by", text_json(forwarded->by), "reason",
+        text_json(forwarded->reason), "nonce", text);
 }
 
-/* The node that a wish names, GROUP_NOBODY for null, GROUP_STRANGER for one that isn't ours. */
-static int wished_node(const struct etcd_site *site, const json_t *node)
+/* The node that a forwarded command names, GROUP_NOBODY for null, GROUP_STRANGER for one that isn't
+ * ours. */
+static int forwarded_target(const struct etcd_site *site, const json_t *node)
 {
     for (int i = 0; json_is_string(node) && i < site->n_nodes; i++) {
         if (strcmp(site->node[i], json_string_value(node)) == 0) {
@@ -313,8 +317,8 @@ static int wished_node(const struct etcd_site *site, const json_t *node)
     return json_is_null(node) ? GROUP_NOBODY : GROUP_STRANGER;
 }
 
-bool value_to_wish(
-    const struct etcd_site *site, const char *text, size_t len, struct lease_wish *wish,
+bool value_to_forwarded(
+    const struct etcd_site *site, const char *text, size_t len, struct forwarded_command *forwarded,
     uint64_t *nonce, char *why, size_t size)
 {
     json_t *value = value_load(text, len, why, size), *node;
@@ -333,14 +337,14 @@ bool value_to_wish(
     } else if (
         (command_is = value_of_name(name_of_command, command)) != GROUP_CMD_FAILOVER &&
         command_is != GROUP_CMD_FAILBACK) {
-        snprintf(why, size, "\"%.32s\" is nothing that can be wished", command);
-    } else if ((wish->node = wished_node(site, node)) == GROUP_STRANGER) {
+        snprintf(why, size, "\"%.32s\" is no command that can be forwarded", command);
+    } else if ((forwarded->node = forwarded_target(site, node)) == GROUP_STRANGER) {
         snprintf(why, size, "it names a node that is not in the configuration");
     } else {
-        wish->command = (enum group_command)command_is;
-        wish->force = force != 0;
-        COPY(wish->by, by);
-        COPY(wish->reason, reason);
+        forwarded->command = (enum group_command)command_is;
+        forwarded->force = force != 0;
+        COPY(forwarded->by, by);
+        COPY(forwarded->reason, reason);
         *nonce = strtoull(once, NULL, 16);
         good = true;
     }

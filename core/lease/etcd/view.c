@@ -39,27 +39,27 @@ static int node_of(const struct etcd_site *site, const char *name)
 
 static void on_baton(const struct etcd_site *site, struct etcd_view *view, const struct pair *pair)
 {
-    struct lease_word *word = &view->word;
+    struct store_snapshot *snapshot = &view->snapshot;
     struct etcd_baton baton;
     char why[GROUP_TEXT_MAX];
 
     view->baton_lease = pair->lease;
-    word->holder = GROUP_STRANGER;
+    snapshot->holder = GROUP_STRANGER;
     if (!value_to_baton(pair->value, pair->len, &baton, why, sizeof why)) {
         skip(view, pair->key, why);
         return;
     }
     snprintf(view->holder, sizeof view->holder, "%s", baton.holder);
-    word->holder = node_of(site, baton.holder);
-    if (word->holder == GROUP_STRANGER) {
+    snapshot->holder = node_of(site, baton.holder);
+    if (snapshot->holder == GROUP_STRANGER) {
         snprintf(why, sizeof why, "%.64s is not a node of the configuration", baton.holder);
         skip(view, pair->key, why);
     }
-    word->how = baton.how;
-    word->passed = baton.passed;
-    snprintf(word->why, sizeof word->why, "%s", baton.why);
-    if (baton.epoch > word->epoch) {
-        word->epoch = baton.epoch;
+    snapshot->how = baton.how;
+    snapshot->passed = baton.passed;
+    snprintf(snapshot->why, sizeof snapshot->why, "%s", baton.why);
+    if (baton.epoch > snapshot->epoch) {
+        snapshot->epoch = baton.epoch;
     }
 }
 
@@ -69,18 +69,18 @@ static void on_epoch(struct etcd_view *view, const struct pair *pair)
     char *end = NULL;
     int64_t epoch = strtoll(pair->value, &end, 10);
 
-    view->word.granted_at = pair->revision;
+    view->snapshot.granted_at = pair->revision;
     if (pair->len == 0 || *end != 0 || epoch < 1 || epoch > GROUP_NUMBER_MAX) {
         skip(view, pair->key, "it is no epoch");
-        view->word.holder = GROUP_STRANGER;
-    } else if (epoch > view->word.epoch) {
-        view->word.epoch = epoch;
+        view->snapshot.holder = GROUP_STRANGER;
+    } else if (epoch > view->snapshot.epoch) {
+        view->snapshot.epoch = epoch;
     }
 }
 
 static void on_member(const struct etcd_site *site, struct etcd_view *view, const struct pair *pair)
 {
-    struct lease_word *word = &view->word;
+    struct store_snapshot *snapshot = &view->snapshot;
     int node = node_of(site, pair->key + strlen("member/"));
     char why[GROUP_TEXT_MAX];
 
@@ -94,35 +94,39 @@ static void on_member(const struct etcd_site *site, struct etcd_view *view, cons
         return;
     }
     view->member_lease[node] = pair->lease;
-    if (word->n_members == GROUP_NODES_MAX ||
-        !value_to_member(pair->value, pair->len, &word->member[word->n_members], why, sizeof why)) {
+    if (snapshot->n_members == GROUP_NODES_MAX ||
+        !value_to_member(
+            pair->value, pair->len, &snapshot->member[snapshot->n_members], why, sizeof why)) {
         skip(view, pair->key, why);
         return;
     }
-    word->member[word->n_members++].node = node;
+    snapshot->member[snapshot->n_members++].node = node;
 }
 
 static void on_pause(struct etcd_view *view, const struct pair *pair)
 {
-    struct lease_word *word = &view->word;
+    struct store_snapshot *snapshot = &view->snapshot;
     char why[GROUP_TEXT_MAX];
 
     view->pause_revision = pair->revision;
-    if (!value_to_pause(pair->value, pair->len, &word->paused, word->paused_why, why, sizeof why)) {
+    if (!value_to_pause(
+            pair->value, pair->len, &snapshot->paused, snapshot->paused_why, why, sizeof why)) {
         skip(view, pair->key, why);
-        word->paused = true;
-        snprintf(word->paused_why, sizeof word->paused_why, "a pause that can't be read");
+        snapshot->paused = true;
+        snprintf(snapshot->paused_why, sizeof snapshot->paused_why, "a pause that can't be read");
     }
 }
 
-static void on_wish(const struct etcd_site *site, struct etcd_view *view, const struct pair *pair)
+static void on_forwarded(
+    const struct etcd_site *site, struct etcd_view *view, const struct pair *pair)
 {
     char why[GROUP_TEXT_MAX];
 
-    view->wish_revision = pair->revision;
-    if (value_to_wish(
-            site, pair->value, pair->len, &view->word.wish, &view->wish_nonce, why, sizeof why)) {
-        view->word.wish.id = pair->revision;
+    view->forwarded_revision = pair->revision;
+    if (value_to_forwarded(
+            site, pair->value, pair->len, &view->snapshot.forwarded, &view->forwarded_nonce, why,
+            sizeof why)) {
+        view->snapshot.forwarded.id = pair->revision;
     } else {
         skip(view, pair->key, why);
     }
@@ -133,7 +137,7 @@ static void on_view_answer(struct etcd_view *view, const struct pair *pair)
     char why[GROUP_TEXT_MAX];
 
     view->answer_revision = pair->revision;
-    if (!value_to_answer(pair->value, pair->len, &view->word.answer, why, sizeof why)) {
+    if (!value_to_answer(pair->value, pair->len, &view->snapshot.answer, why, sizeof why)) {
         skip(view, pair->key, why);
     }
 }
@@ -149,7 +153,7 @@ static void on_pair(const struct etcd_site *site, struct etcd_view *view, const 
     } else if (strcmp(pair->key, "pause") == 0) {
         on_pause(view, pair);
     } else if (strcmp(pair->key, "wish") == 0) {
-        on_wish(site, view, pair);
+        on_forwarded(site, view, pair);
     } else if (strcmp(pair->key, "answer") == 0) {
         on_view_answer(view, pair);
     }
@@ -205,7 +209,7 @@ bool etcd_view_read(
     size_t i;
 
     memset(view, 0, sizeof *view);
-    view->word.holder = GROUP_NOBODY;
+    view->snapshot.holder = GROUP_NOBODY;
     if (revision <= 0 || revision > GROUP_NUMBER_MAX) {
         snprintf(
             why, size, "an answer that can't be read: %.100s",
@@ -213,15 +217,15 @@ bool etcd_view_read(
         json_decref(answer);
         return false;
     }
-    view->word.revision = revision;
+    view->snapshot.revision = revision;
     view->term = answer_number(header, "raft_term");
     view->done = json_is_true(json_object_get(answer, "succeeded"));
     json_array_foreach(kvs, i, kv)
     {
         read_pair(site, kv, values, view);
     }
-    if (view->baton_lease == 0 && view->holder[0] == 0 && view->word.holder == GROUP_NOBODY) {
-        view->word.granted_at = 0; /* the epoch's alone */
+    if (view->baton_lease == 0 && view->holder[0] == 0 && view->snapshot.holder == GROUP_NOBODY) {
+        view->snapshot.granted_at = 0; /* the epoch's alone */
     }
     json_decref(answer);
     return true;

@@ -43,7 +43,7 @@ static void live_lease_end(struct lease *lease)
         lease->endpoint[0] != 0 && op->end.detail[0] != 0 ? ": " : "", op->end.detail);
     result.detail = lease->text;
     if (op->op == WORLD_LEASE_WATCH && op->end.outcome == WORLD_OK) {
-        result.word = &op->view.word;
+        result.snapshot = &op->view.snapshot;
         result.code = 0;
     }
     live_request_end(&lease->head, &result);

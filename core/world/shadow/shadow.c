@@ -65,9 +65,9 @@ bool shadow_stops(const struct world_request *request)
     return true;
 }
 
-static size_t shadow_world_append(char *text, size_t size, size_t used, const char *word)
+static size_t shadow_world_append(char *text, size_t size, size_t used, const char *snapshot)
 {
-    int n = used < size ? snprintf(text + used, size - used, "%s", word) : 0;
+    int n = used < size ? snprintf(text + used, size - used, "%s", snapshot) : 0;
 
     return used + (n > 0 ? (size_t)n : 0);
 }
@@ -130,16 +130,16 @@ static void say_lease(const struct world_request *request, char *text, size_t si
             text, size, "would %s the group in the store, for all nodes",
             request->u.lease.why != NULL ? "pause" : "resume");
         break;
-    case WORLD_LEASE_WISH:
+    case WORLD_LEASE_FORWARD:
         snprintf(
             text, size, "would ask the other Batons for a %s",
-            group_command_name(request->u.lease.wish->command));
+            group_command_name(request->u.lease.forwarded->command));
         break;
     case WORLD_LEASE_STRIKE_OUT:
         snprintf(text, size, "would strike out %s", request->u.lease.to);
         break;
     case WORLD_LEASE_ANSWER:
-        snprintf(text, size, "would answer the wish of another Baton");
+        snprintf(text, size, "would answer the command of another Baton");
         break;
     }
 }

@@ -5,56 +5,56 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-void hear_release(struct store_word *word)
+void hear_release(struct shared_snapshot *snapshot)
 {
-    if (word != NULL && --word->refs == 0) {
-        memory_free(word);
+    if (snapshot != NULL && --snapshot->refs == 0) {
+        memory_free(snapshot);
     }
 }
 
 /* One for all who hear of the same revision. */
-static struct store_word *take_word(struct sim *sim)
+static struct shared_snapshot *take_snapshot(struct sim *sim)
 {
     struct sim_store *store = sim->store;
     const struct store_keys *now = &store->now;
-    struct lease_word *word;
+    struct store_snapshot *snapshot;
     int i;
 
-    if (store->word == NULL) {
-        store->word = memory_zeroed(1, sizeof *store->word);
-        store->word->refs = 1;
-        store->word->holder_lease = now->holder_lease;
-        word = &store->word->word;
-        word->revision = now->revision;
-        word->epoch = now->epoch;
-        word->holder = now->holder;
-        word->granted_at = now->granted_at;
-        word->how = now->how;
-        word->passed = now->passed;
-        snprintf(word->why, sizeof word->why, "%s", now->why);
-        word->paused = now->paused;
-        snprintf(word->paused_why, sizeof word->paused_why, "%s", now->paused_why);
-        word->wish = now->wish;
-        word->answer = now->answer;
+    if (store->snapshot == NULL) {
+        store->snapshot = memory_zeroed(1, sizeof *store->snapshot);
+        store->snapshot->refs = 1;
+        store->snapshot->holder_lease = now->holder_lease;
+        snapshot = &store->snapshot->snapshot;
+        snapshot->revision = now->revision;
+        snapshot->epoch = now->epoch;
+        snapshot->holder = now->holder;
+        snapshot->granted_at = now->granted_at;
+        snapshot->how = now->how;
+        snapshot->passed = now->passed;
+        snprintf(snapshot->why, sizeof snapshot->why, "%s", now->why);
+        snapshot->paused = now->paused;
+        snprintf(snapshot->paused_why, sizeof snapshot->paused_why, "%s", now->paused_why);
+        snapshot->forwarded = now->forwarded;
+        snapshot->answer = now->answer;
         for (i = 0; i < sim->n_nodes; i++) {
             if (store->member[i] != NULL) {
-                word->member[word->n_members++] = *store->member[i];
+                snapshot->member[snapshot->n_members++] = *store->member[i];
             }
         }
     }
-    store->word->refs++;
-    return store->word;
+    store->snapshot->refs++;
+    return store->snapshot;
 }
 
 static bool is_mine(const struct sim *sim, const struct event *event)
 {
-    const struct store_word *word = event->more->word;
+    const struct shared_snapshot *snapshot = event->more->snapshot;
     int64_t lease = sim->store->instance[event->instance].lease;
 
     /* Before the first renewal of a run: the lease that it will take up. */
-    return word->holder_lease != 0 &&
-           (sim->store->instance[event->instance].known ? word->holder_lease == lease
-                                                        : word->word.holder == event->instance - 1);
+    return snapshot->holder_lease != 0 && (sim->store->instance[event->instance].known
+                                               ? snapshot->holder_lease == lease
+                                               : snapshot->snapshot.holder == event->instance - 1);
 }
 
 bool hear_tell(struct sim *sim, struct event *event)
@@ -67,7 +67,7 @@ bool hear_tell(struct sim *sim, struct event *event)
         sim->now_ms + way_ms > event->deadline_ms) {
         return false;
     }
-    event->more->word = take_word(sim);
+    event->more->snapshot = take_snapshot(sim);
     event->code = 0;
     answer_says(event, END_SAID, "revision %" PRId64, sim->store->now.revision);
     event->phase = PHASE_ANSWERS;
@@ -95,10 +95,10 @@ void hear_result(struct sim *sim, const struct event *event, struct world_result
 
     if (event->op == WORLD_LEASE_RENEW && event->end == END_SAID_NO) {
         store->instance[event->instance].gone = false; /* and now it is told */
-    } else if (event->op == WORLD_LEASE_WISH && event->end == END_SAID) {
+    } else if (event->op == WORLD_LEASE_FORWARD && event->end == END_SAID) {
         result->value = event->value;
-    } else if (event->more->word != NULL) {
-        event->more->word->word.mine = is_mine(sim, event);
-        result->word = &event->more->word->word;
+    } else if (event->more->snapshot != NULL) {
+        event->more->snapshot->snapshot.mine = is_mine(sim, event);
+        result->snapshot = &event->more->snapshot->snapshot;
     }
 }

@@ -92,10 +92,10 @@ struct event_more {
     struct group_record *record;
     int n_records;
     int64_t seq;
-    struct store_ask *ask;   /* LEASE: what it asks for */
-    struct store_word *word; /* LEASE WATCH: what it has heard */
-    struct peer_talk *talk;  /* PEER */
-    struct world_mark mark;  /* MARK */
+    struct store_ask *ask;            /* LEASE: what it asks for */
+    struct shared_snapshot *snapshot; /* LEASE WATCH: what it has heard */
+    struct peer_talk *talk;           /* PEER */
+    struct world_mark mark;           /* MARK */
 };
 
 struct event {
@@ -387,13 +387,13 @@ struct store_keys { /* all but the members, and what a roll-back brings back */
     enum group_plan_kind how;
     bool passed, paused;
     char why[GROUP_TEXT_MAX], paused_why[GROUP_TEXT_MAX];
-    struct lease_wish wish;
+    struct forwarded_command forwarded;
     struct lease_answer answer;
 };
 
-struct store_word {
+struct shared_snapshot {
     int refs;
-    struct lease_word word; /* all but `mine` */
+    struct store_snapshot snapshot; /* all but `mine` */
     int64_t holder_lease;
 };
 
@@ -406,8 +406,8 @@ struct sim_store {
     struct store_lease *lease;
     struct store_lease *lease_before; /* as they were before the last grant */
     int64_t leases_made;
-    struct store_word *word; /* of revision now.revision; NULL: not made yet */
-    struct {                 /* what each Baton knows of its own lease; of a run */
+    struct shared_snapshot *snapshot; /* of revision now.revision; NULL: not made yet */
+    struct {                          /* what each Baton knows of its own lease; of a run */
         int64_t lease;
         bool known, gone;
     } instance[1 + SIM_NODES_MAX];
@@ -421,7 +421,7 @@ struct store_ask {
     bool pauses;
     char why[GROUP_TEXT_MAX];
     struct group_member *member;
-    struct lease_wish wish;
+    struct forwarded_command forwarded;
     struct lease_answer answer;
 };
 
@@ -459,7 +459,7 @@ void hear_spread(struct sim *sim);
 bool hear_tell(struct sim *sim, struct event *event);
 /* What whoever asked the store hears. */
 void hear_result(struct sim *sim, const struct event *event, struct world_result *result);
-void hear_release(struct store_word *word);
+void hear_release(struct shared_snapshot *snapshot);
 
 /* ---- vouch.c ----------------------------------------------------------------------------- */
 

@@ -27,7 +27,7 @@ void keys_free(struct sim *sim)
     for (i = 0; i < SIM_NODES_MAX; i++) {
         memory_free(store->member[i]);
     }
-    hear_release(store->word);
+    hear_release(store->snapshot);
     memory_free(store->lease);
     memory_free(store->lease_before);
     memory_free(store);
@@ -65,8 +65,8 @@ int64_t keys_changed(struct sim *sim)
 {
     struct sim_store *store = sim->store;
 
-    hear_release(store->word);
-    store->word = NULL;
+    hear_release(store->snapshot);
+    store->snapshot = NULL;
     return ++store->now.revision;
 }
 
@@ -274,35 +274,35 @@ static void strike_out(struct sim *sim, struct event *event, struct store_ask *a
     }
 }
 
-static void wish(struct sim *sim, struct event *event, struct store_ask *ask)
+static void forwarded(struct sim *sim, struct event *event, struct store_ask *ask)
 {
     struct store_keys *now = &sim->store->now;
 
-    now->wish = ask->wish;
-    now->wish.id = event->value = keys_changed(sim);
-    answer_says(event, END_SAID, "wish %" PRId64, now->wish.id);
+    now->forwarded = ask->forwarded;
+    now->forwarded.id = event->value = keys_changed(sim);
+    answer_says(event, END_SAID, "command %" PRId64, now->forwarded.id);
 }
 
-static void answer_wish(struct sim *sim, struct event *event, struct store_ask *ask)
+static void answer_forwarded(struct sim *sim, struct event *event, struct store_ask *ask)
 {
     struct store_keys *now = &sim->store->now;
 
     if (now->answer.id == ask->answer.id) {
-        answer_says(event, END_SAID, "answered wish %" PRId64 " already", ask->answer.id);
+        answer_says(event, END_SAID, "answered command %" PRId64 " already", ask->answer.id);
         return;
     }
     if (now->answer.id > ask->answer.id) {
         answer_says(
-            event, END_SAID_NO, "wish %" PRId64 " is past: %" PRId64 " is answered already",
+            event, END_SAID_NO, "command %" PRId64 " is past: %" PRId64 " is answered already",
             ask->answer.id, now->answer.id);
         return;
     }
     keys_changed(sim);
     now->answer = ask->answer;
-    if (now->wish.id == ask->answer.id) {
-        memset(&now->wish, 0, sizeof now->wish);
+    if (now->forwarded.id == ask->answer.id) {
+        memset(&now->forwarded, 0, sizeof now->forwarded);
     }
-    answer_says(event, END_SAID, "answered wish %" PRId64, ask->answer.id);
+    answer_says(event, END_SAID, "answered command %" PRId64, ask->answer.id);
 }
 
 /* ---- There and back -------------------------------------------------------------------------- */
@@ -328,8 +328,8 @@ static struct store_ask *copy_ask(struct sim *sim, const struct world_request *r
         ask->member = memory_zeroed(1, sizeof *ask->member);
         *ask->member = *request->u.lease.member;
     }
-    if (request->u.lease.op == WORLD_LEASE_WISH) {
-        ask->wish = *request->u.lease.wish;
+    if (request->u.lease.op == WORLD_LEASE_FORWARD) {
+        ask->forwarded = *request->u.lease.forwarded;
     }
     if (request->u.lease.op == WORLD_LEASE_ANSWER) {
         ask->answer = *request->u.lease.answer;
@@ -392,8 +392,8 @@ void keys_work(struct sim *sim, struct event *event)
         [WORLD_LEASE_RELEASE] = release,
         [WORLD_LEASE_PUBLISH] = publish,
         [WORLD_LEASE_PAUSE] = pause_or_resume,
-        [WORLD_LEASE_WISH] = wish,
-        [WORLD_LEASE_ANSWER] = answer_wish,
+        [WORLD_LEASE_FORWARD] = forwarded,
+        [WORLD_LEASE_ANSWER] = answer_forwarded,
         [WORLD_LEASE_STRIKE_OUT] = strike_out,
     };
     int64_t revision = sim->store->now.revision;

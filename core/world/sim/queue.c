@@ -59,7 +59,7 @@ void queue_drop_more(struct event *event)
     if (event->more != NULL) {
         if (event->kind >= EVENT_LEASE) {
             keys_ask_free(event->more->ask);
-            hear_release(event->more->word);
+            hear_release(event->more->snapshot);
             memory_free(event->more->talk);
         }
         memory_free(event->more->record);

@@ -43,12 +43,12 @@ static uint64_t mix_lease(uint64_t hash, const struct sim *sim, int64_t id)
 static uint64_t mix_keys(uint64_t hash, const struct store_keys *keys)
 {
     hash = digest_mix(
-        hash, (uint64_t)(keys->holder + 1) | (uint64_t)keys->how << 8 |
-                  (uint64_t)keys->passed << 16 | (uint64_t)keys->paused << 17 |
-                  (uint64_t)(keys->wish.id != 0) << 18 |
-                  (uint64_t)(keys->answer.id > keys->wish.id) << 19 |
-                  (uint64_t)keys->answer.refused << 20 | (uint64_t)keys->wish.command << 24 |
-                  (uint64_t)(keys->wish.node + 1) << 32 | (uint64_t)keys->wish.force << 40);
+        hash,
+        (uint64_t)(keys->holder + 1) | (uint64_t)keys->how << 8 | (uint64_t)keys->passed << 16 |
+            (uint64_t)keys->paused << 17 | (uint64_t)(keys->forwarded.id != 0) << 18 |
+            (uint64_t)(keys->answer.id > keys->forwarded.id) << 19 |
+            (uint64_t)keys->answer.refused << 20 | (uint64_t)keys->forwarded.command << 24 |
+            (uint64_t)(keys->forwarded.node + 1) << 32 | (uint64_t)keys->forwarded.force << 40);
     return digest_mix(hash, (uint64_t)keys->epoch);
 }
 
@@ -136,11 +136,11 @@ uint64_t summary_mix_event(uint64_t hash, const struct sim *sim, const struct ev
             hash = mix_member(hash, more->ask->member);
         }
     }
-    if (more->word != NULL) {
+    if (more->snapshot != NULL) {
         hash = digest_mix(
-            hash, (uint64_t)(more->word->word.revision == sim->store->now.revision) |
-                      (uint64_t)(more->word->word.holder + 2) << 8 |
-                      (uint64_t)more->word->word.epoch << 16);
+            hash, (uint64_t)(more->snapshot->snapshot.revision == sim->store->now.revision) |
+                      (uint64_t)(more->snapshot->snapshot.holder + 2) << 8 |
+                      (uint64_t)more->snapshot->snapshot.epoch << 16);
     }
     if (more->talk != NULL) {
         hash = digest_mix_text(hash, more->talk->holder);

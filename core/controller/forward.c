@@ -1,6 +1,7 @@
 /* Commands among peers: a pause is put into the store, for all; a move is made by the Baton that
- * holds the baton, and where that is another one, the wish is put into the store and the answer
- * waited for. A wish that nobody takes up is withdrawn, so that it is not done an hour later. */
+ * holds the baton, and where that is another one, the command is put into the store and the answer
+ * waited for. A forwarded command that nobody takes up is withdrawn, so that it is not done an hour
+ * later. */
 #include "internal.h"
 
 #include <stdio.h>
@@ -13,7 +14,7 @@
 
 static void forwarded_tell(struct controller *c, bool refused, const char *text)
 {
-    struct keeper_order *order = &c->keeper->order;
+    struct keeper_forwarded *order = &c->keeper->order;
     struct controller_news news = {
         .kind = CONTROLLER_ANSWER, .node = GROUP_NOBODY, .refused = refused, .text = text};
 
@@ -28,7 +29,7 @@ static void forwarded_tell(struct controller *c, bool refused, const char *text)
 static void command_stored(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
-    struct keeper_order *order = &c->keeper->order;
+    struct keeper_forwarded *order = &c->keeper->order;
     char text[GROUP_TEXT_MAX];
 
     (void)request;
@@ -52,7 +53,7 @@ static void command_stored(void *arg, uint64_t request, const struct world_resul
 static bool is_answered(struct controller *c)
 {
     const struct lease_answer *heard = &c->keeper->heard;
-    struct keeper_order *order = &c->keeper->order;
+    struct keeper_forwarded *order = &c->keeper->order;
 
     if (!order->open || order->id == 0 || heard->id != order->id) {
         return false;
@@ -80,10 +81,10 @@ static void not_taken_up(void *arg, uint64_t request, const struct world_result 
         k->answer.next_ms = 0;
     }
     forwarded_tell(c, true, text);
-    wish_review(c);
+    forward_review(c);
 }
 
-static void wish_put(void *arg, uint64_t request, const struct world_result *result)
+static void on_forwarded(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
     struct keeper *k = c->keeper;
@@ -107,7 +108,7 @@ static void wish_put(void *arg, uint64_t request, const struct world_result *res
 
 static void open_order(struct controller *c, const struct group_event *event)
 {
-    struct keeper_order *order = &c->keeper->order;
+    struct keeper_forwarded *order = &c->keeper->order;
 
     order->open = true;
     order->id = 0;
@@ -135,7 +136,7 @@ static bool store_went_back(const struct group *g)
  * every node, and no epoch is granted twice. */
 static void put_pause(struct controller *c)
 {
-    struct keeper_order *order = &c->keeper->order;
+    struct keeper_forwarded *order = &c->keeper->order;
     struct world_request request = keeper_request(c, WORLD_LEASE, c->keeper->times.renew_ms);
     char why[GROUP_TEXT_MAX];
 
@@ -151,35 +152,35 @@ static void put_pause(struct controller *c)
     order->request = world_start(c->world, &request, command_stored, c);
 }
 
-static void put_wish(struct controller *c, const struct group_event *event)
+static void put_forwarded(struct controller *c, const struct group_event *event)
 {
-    struct keeper_order *order = &c->keeper->order;
+    struct keeper_forwarded *order = &c->keeper->order;
     struct world_request request = keeper_request(c, WORLD_LEASE, c->keeper->times.renew_ms);
-    struct lease_wish wish = {.command = order->command};
+    struct forwarded_command forwarded = {.command = order->command};
 
-    wish.node = event->u.operator.node;
-    wish.force = event->u.operator.force;
-    snprintf(wish.by, sizeof wish.by, "%.*s", GROUP_NAME_MAX - 1, order->by);
-    snprintf(wish.reason, sizeof wish.reason, "%s", order->reason);
+    forwarded.node = event->u.operator.node;
+    forwarded.force = event->u.operator.force;
+    snprintf(forwarded.by, sizeof forwarded.by, "%.*s", GROUP_NAME_MAX - 1, order->by);
+    snprintf(forwarded.reason, sizeof forwarded.reason, "%s", order->reason);
     request.acts = true;
-    request.u.lease.op = WORLD_LEASE_WISH;
-    request.u.lease.wish = &wish;
-    order->request = world_start(c->world, &request, wish_put, c);
+    request.u.lease.op = WORLD_LEASE_FORWARD;
+    request.u.lease.forwarded = &forwarded;
+    order->request = world_start(c->world, &request, on_forwarded, c);
 }
 
-/* Whose Baton makes a move: the holder's; with no holder that of the node that is wished, or of
+/* Whose Baton makes a move: the holder's; with no holder that of the target, or of
  * the first one that is fit. */
-static int mover(const struct controller *c, int wished)
+static int mover(const struct controller *c, int target)
 {
     const struct keeper *k = c->keeper;
     const struct group *g = c->group;
     int i;
 
-    if (k->word.holder != GROUP_NOBODY || wished != GROUP_NOBODY) {
-        return k->word.holder != GROUP_NOBODY ? k->word.holder : wished;
+    if (k->snapshot.holder != GROUP_NOBODY || target != GROUP_NOBODY) {
+        return k->snapshot.holder != GROUP_NOBODY ? k->snapshot.holder : target;
     }
     for (i = 0; i < g->n_nodes; i++) {
-        if (g->node[i].fit == GROUP_YES && (i == k->self || k->word.alive[i])) {
+        if (g->node[i].fit == GROUP_YES && (i == k->self || k->snapshot.alive[i])) {
             return i;
         }
     }
@@ -225,24 +226,24 @@ enum baton_err controller_strike_out(
     return BATON_OK;
 }
 
-enum baton_err wish_command(
+enum baton_err forward_command(
     struct controller *c, const struct group_event *event, struct baton_error *error)
 {
     struct keeper *k = c->keeper;
     enum group_command command = event->u.operator.command;
-    bool pauses = command == GROUP_CMD_PAUSE ||
-                  (command == GROUP_CMD_RESUME && (k->word.paused || store_went_back(c->group)));
+    bool pauses = command == GROUP_CMD_PAUSE || (command == GROUP_CMD_RESUME &&
+                                                 (k->snapshot.paused || store_went_back(c->group)));
     bool moves = command == GROUP_CMD_FAILOVER || command == GROUP_CMD_FAILBACK;
     int node = moves ? mover(c, event->u.operator.node) : k->self;
 
-    if (keeper_shadow(c) || !k->word.told || (!pauses && (node == k->self || node < 0)) ||
+    if (keeper_shadow(c) || !k->snapshot.told || (!pauses && (node == k->self || node < 0)) ||
         (command == GROUP_CMD_PAUSE && c->group->paused)) {
         return controller_feed(c, event, error);
     }
     if (k->order.open) {
         return refuse_second_order(k, error);
     }
-    if (moves && !k->word.alive[node]) {
+    if (moves && !k->snapshot.alive[node]) {
         return baton_fail(
             error, BATON_REFUSED,
             "the Baton of %s would have to do it, and is not heard of: see whether batond runs "
@@ -256,31 +257,31 @@ enum baton_err wish_command(
     if (pauses) {
         put_pause(c);
     } else {
-        put_wish(c, event);
+        put_forwarded(c, event);
     }
     return BATON_OK;
 }
 
 /* ---- From elsewhere ---- */
 
-static void carry_out(struct controller *c, const struct lease_wish *wish, bool late)
+static void carry_out(struct controller *c, const struct forwarded_command *forwarded, bool late)
 {
     struct keeper_answer *answer = &c->keeper->answer;
     struct group_event event = controller_event(c, GROUP_EV_OPERATOR);
     struct baton_error error = {BATON_OK, ""};
     enum baton_err err;
 
-    event.u.operator.command = wish->command;
-    event.u.operator.node = wish->node;
-    event.u.operator.force = wish->force;
-    event.u.operator.by = wish->by;
-    event.u.operator.reason = wish->reason[0] != '\0' ? wish->reason : NULL;
+    event.u.operator.command = forwarded->command;
+    event.u.operator.node = forwarded->node;
+    event.u.operator.force = forwarded->force;
+    event.u.operator.by = forwarded->by;
+    event.u.operator.reason = forwarded->reason[0] != '\0' ? forwarded->reason : NULL;
     err = late ? baton_fail(
                      &error, BATON_REFUSED,
                      "it was made before the Baton of %s started: ask again if it still holds",
                      group_node_name(c->group, c->keeper->self))
                : controller_take(c, &event, &error);
-    answer->handled = answer->open.id = wish->id;
+    answer->handled = answer->open.id = forwarded->id;
     answer->open.refused = err != BATON_OK;
     answer->next_ms = 0;
     snprintf(
@@ -288,26 +289,27 @@ static void carry_out(struct controller *c, const struct lease_wish *wish, bool 
         err != BATON_OK ? error.text : "it is being carried out");
 }
 
-void wish_heard(struct controller *c, const struct lease_word *word, bool first)
+void forward_heard(struct controller *c, const struct store_snapshot *snapshot, bool first)
 {
     struct keeper *k = c->keeper;
-    const struct lease_wish *wish = &word->wish;
-    bool moves = wish->command == GROUP_CMD_FAILOVER || wish->command == GROUP_CMD_FAILBACK;
+    const struct forwarded_command *forwarded = &snapshot->forwarded;
+    bool moves =
+        forwarded->command == GROUP_CMD_FAILOVER || forwarded->command == GROUP_CMD_FAILBACK;
 
-    k->heard = word->answer;
+    k->heard = snapshot->answer;
     is_answered(c);
-    if (wish->id != k->answer.open.id) {
+    if (forwarded->id != k->answer.open.id) {
         k->answer.open.id = 0; /* it is gone */
     }
-    if (wish->id == 0 || wish->id == k->answer.handled || !moves ||
-        wish->node >= c->group->n_nodes || mover(c, wish->node) != k->self) {
+    if (forwarded->id == 0 || forwarded->id == k->answer.handled || !moves ||
+        forwarded->node >= c->group->n_nodes || mover(c, forwarded->node) != k->self) {
         return;
     }
     controller_log(
-        c, WORLD_INFO, k->self, "command", "%s is wished by %s%s%s",
-        group_command_name(wish->command), wish->by, wish->reason[0] != '\0' ? ": " : "",
-        wish->reason);
-    carry_out(c, wish, first);
+        c, WORLD_INFO, k->self, "command", "%s was asked for by %s%s%s",
+        group_command_name(forwarded->command), forwarded->by,
+        forwarded->reason[0] != '\0' ? ": " : "", forwarded->reason);
+    carry_out(c, forwarded, first);
 }
 
 static void answer_put(void *arg, uint64_t request, const struct world_result *result)
@@ -324,7 +326,7 @@ static void answer_put(void *arg, uint64_t request, const struct world_result *r
     }
 }
 
-void wish_review(struct controller *c)
+void forward_review(struct controller *c)
 {
     struct keeper_answer *answer = &c->keeper->answer;
     struct world_request request = keeper_request(c, WORLD_LEASE, c->keeper->times.renew_ms);
@@ -338,7 +340,7 @@ void wish_review(struct controller *c)
     answer->request = world_start(c->world, &request, answer_put, c);
 }
 
-void wish_stop(struct controller *c)
+void forward_stop(struct controller *c)
 {
     keeper_drop(c, &c->keeper->order.request);
     keeper_drop(c, &c->keeper->order.timer);

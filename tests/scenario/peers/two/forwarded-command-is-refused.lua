@@ -1,6 +1,6 @@
--- A wish that can't be carried out: the server that should take over is down. Whoever wished it is
+-- A move that can't be carried out: the server that should take over is down. Whoever asked for it is
 -- told so, and the service stays.
-return scenario "a wish is refused" {
+return scenario "a forwarded command is refused" {
     at(60,  crash "server02"),
     at(90,  failover { to = "server02", at = "server01", reason = "it is down" }),
     at(150, recover "server02"),

@@ -1,5 +1,5 @@
 /* What the store says: watched without a pause, and told to the group, of each node what its
- * own Baton says of it first, then who has the baton. Each word is told once. */
+ * own Baton says of it first, then who has the baton. Each snapshot is told once. */
 #include "base/text.h"
 #include "internal.h"
 
@@ -8,9 +8,9 @@
 
 static void watched(void *arg, uint64_t request, const struct world_result *result);
 
-void word_watch(struct controller *c)
+void snapshot_watch(struct controller *c)
 {
-    struct keeper_word *w = &c->keeper->word;
+    struct keeper_snapshot *w = &c->keeper->snapshot;
     struct world_request request = keeper_request(c, WORLD_LEASE, KEEPER_WATCH_MS);
 
     if (w->request != 0 || w->timer != 0 || w->waits || grant_under_way(c)) {
@@ -22,20 +22,20 @@ void word_watch(struct controller *c)
     w->request = world_start(c->world, &request, watched, c);
 }
 
-void word_again(struct controller *c)
+void snapshot_again(struct controller *c)
 {
-    struct keeper_word *w = &c->keeper->word;
+    struct keeper_snapshot *w = &c->keeper->snapshot;
 
     keeper_drop(c, &w->request);
     keeper_drop(c, &w->timer);
-    word_watch(c);
+    snapshot_watch(c);
 }
 
 /* ---- The baton ---- */
 
-void word_deliver(struct controller *c)
+void snapshot_deliver(struct controller *c)
 {
-    struct keeper_word *w = &c->keeper->word;
+    struct keeper_snapshot *w = &c->keeper->snapshot;
     struct group_event event = controller_event(c, GROUP_EV_STORE);
 
     w->waits = false;
@@ -49,26 +49,26 @@ void word_deliver(struct controller *c)
     if (c->group->peers != NULL) {
         controller_take(c, &event, NULL);
     }
-    word_watch(c);
+    snapshot_watch(c);
 }
 
-static void take_baton(struct controller *c, const struct lease_word *word)
+static void take_baton(struct controller *c, const struct store_snapshot *snapshot)
 {
-    struct keeper_word *w = &c->keeper->word;
+    struct keeper_snapshot *w = &c->keeper->snapshot;
     /* The lease of an earlier run may end before it is taken up. The first renewal would then prove
      * a new one, to which no baton is bound. */
-    bool mine = word->mine && c->keeper->lease.ours;
-    bool same = w->told && w->revision == word->revision && w->mine == mine;
+    bool mine = snapshot->mine && c->keeper->lease.ours;
+    bool same = w->told && w->revision == snapshot->revision && w->mine == mine;
 
     w->told = true;
-    w->revision = word->revision;
-    w->holder = word->holder;
+    w->revision = snapshot->revision;
+    w->holder = snapshot->holder;
     w->mine = mine;
-    w->epoch = word->epoch;
-    w->granted_at = word->granted_at;
-    w->how = word->how;
-    w->passed = word->passed;
-    snprintf(w->why, sizeof w->why, "%s", word->why);
+    w->epoch = snapshot->epoch;
+    w->granted_at = snapshot->granted_at;
+    w->how = snapshot->how;
+    w->passed = snapshot->passed;
+    snprintf(w->why, sizeof w->why, "%s", snapshot->why);
     if (same) {
         return;
     }
@@ -77,7 +77,7 @@ static void take_baton(struct controller *c, const struct lease_word *word)
         w->waits = true;
         return;
     }
-    word_deliver(c);
+    snapshot_deliver(c);
 }
 
 /* ---- The others ---- */
@@ -146,7 +146,7 @@ static void warn_of_policy(struct controller *c, int node, const struct group_me
 static void tell_member(struct controller *c, int node, const struct group_member *member)
 {
     struct group_event event = controller_event(c, GROUP_EV_MEMBER);
-    struct keeper_word *w = &c->keeper->word;
+    struct keeper_snapshot *w = &c->keeper->snapshot;
     uint64_t digest = member != NULL ? digest_of(member) : 0;
 
     if (w->told && w->alive[node] == (member != NULL) && w->member[node] == digest) {
@@ -166,16 +166,16 @@ static void tell_member(struct controller *c, int node, const struct group_membe
     controller_take(c, &event, NULL);
 }
 
-static void take_members(struct controller *c, const struct lease_word *word)
+static void take_members(struct controller *c, const struct store_snapshot *snapshot)
 {
     int node, i;
 
     for (node = 0; node < c->group->n_nodes; node++) {
         const struct group_member *member = NULL;
 
-        for (i = 0; i < word->n_members; i++) {
-            if (word->member[i].node == node) {
-                member = &word->member[i];
+        for (i = 0; i < snapshot->n_members; i++) {
+            if (snapshot->member[i].node == node) {
+                member = &snapshot->member[i];
             }
         }
         if (node != c->keeper->self) {
@@ -186,10 +186,10 @@ static void take_members(struct controller *c, const struct lease_word *word)
 
 /* ---- The pause ---- */
 
-void word_pause(struct controller *c)
+void snapshot_pause(struct controller *c)
 {
-    const struct keeper_word *w = &c->keeper->word;
-    const struct keeper_order *order = &c->keeper->order;
+    const struct keeper_snapshot *w = &c->keeper->snapshot;
+    const struct keeper_forwarded *order = &c->keeper->order;
     struct group_event event = controller_event(c, GROUP_EV_OPERATOR);
     bool own = order->open && order->command == GROUP_CMD_RESUME;
 
@@ -210,24 +210,24 @@ void word_pause(struct controller *c)
 
 /* ---- The watch ---- */
 
-static void snapshot_take(struct controller *c, const struct lease_word *word)
+static void snapshot_take(struct controller *c, const struct store_snapshot *snapshot)
 {
-    struct keeper_word *w = &c->keeper->word;
+    struct keeper_snapshot *w = &c->keeper->snapshot;
     bool first = !w->told;
 
     if (w->silent) {
         controller_log(c, WORLD_INFO, c->keeper->self, "store", "it is heard again");
     }
     w->silent = false;
-    take_members(c, word);
-    w->paused = word->paused;
-    snprintf(w->paused_why, sizeof w->paused_why, "%s", word->paused_why);
-    take_baton(c, word);
+    take_members(c, snapshot);
+    w->paused = snapshot->paused;
+    snprintf(w->paused_why, sizeof w->paused_why, "%s", snapshot->paused_why);
+    take_baton(c, snapshot);
     if (!keeper_shadow(c)) {
-        wish_heard(c, word, first);
+        forward_heard(c, snapshot, first);
     }
     controller_settle(c);
-    word_watch(c);
+    snapshot_watch(c);
 }
 
 static void rested(void *arg, uint64_t request, const struct world_result *result)
@@ -236,14 +236,14 @@ static void rested(void *arg, uint64_t request, const struct world_result *resul
 
     (void)request;
     (void)result;
-    c->keeper->word.timer = 0;
-    word_watch(c);
+    c->keeper->snapshot.timer = 0;
+    snapshot_watch(c);
 }
 
 /* Another version's keys, or somebody's hand in them. */
 static void tell_left_out(struct controller *c, const char *detail)
 {
-    struct keeper_word *w = &c->keeper->word;
+    struct keeper_snapshot *w = &c->keeper->snapshot;
     const char *part = strstr(detail, WORLD_LEFT_OUT);
     const char *text = part != NULL ? part + strlen(WORLD_LEFT_OUT) : "";
 
@@ -256,14 +256,14 @@ static void tell_left_out(struct controller *c, const char *detail)
 static void watched(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
-    struct keeper_word *w = &c->keeper->word;
+    struct keeper_snapshot *w = &c->keeper->snapshot;
     bool silent = result->outcome != WORLD_OK && result->code != 0;
 
     (void)request;
     w->request = 0;
-    if (result->outcome == WORLD_OK && result->word != NULL) {
+    if (result->outcome == WORLD_OK && result->snapshot != NULL) {
         tell_left_out(c, result->detail);
-        snapshot_take(c, result->word);
+        snapshot_take(c, result->snapshot);
         return;
     }
     if (silent && !w->silent) {
@@ -274,12 +274,12 @@ static void watched(void *arg, uint64_t request, const struct world_result *resu
     if (silent || world_now_ms(c->world) == w->began_ms) {
         w->timer = keeper_sleep(c, world_now_ms(c->world) + c->keeper->times.renew_ms, rested);
     } else {
-        word_watch(c);
+        snapshot_watch(c);
     }
 }
 
-void word_stop(struct controller *c)
+void snapshot_stop(struct controller *c)
 {
-    keeper_drop(c, &c->keeper->word.request);
-    keeper_drop(c, &c->keeper->word.timer);
+    keeper_drop(c, &c->keeper->snapshot.request);
+    keeper_drop(c, &c->keeper->snapshot.timer);
 }
