@@ -327,7 +327,7 @@ function restore_store_late() end
 ---@return ScenarioAction
 function roll_back_store() end
 
---- The node's mark of the last grant is lost.
+--- The node's fencing token is lost.
 ---@param node string
 ---@return ScenarioAction
 function forget_mark(node) end

@@ -1,4 +1,4 @@
-/* Reading XML that nobody vouches for: no network, no DOCTYPE (so no entities, internal or
+/* Reading XML that is not trusted: no network, no DOCTYPE (so no entities, internal or
  * external, and no expansion), a bounded size. */
 #ifndef BATON_CONFIG_XML_H
 #define BATON_CONFIG_XML_H

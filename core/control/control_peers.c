@@ -72,8 +72,8 @@ static json_t *failsafe_json(
     const struct group_peers *p, const struct controller_lease *lease, int64_t now_ms)
 {
     return json_pack(
-        "{s:b,s:b,s:o,s:o}", "serves", p->failsafe, "asks", lease->asks_peers, "vouched_ago_ms",
-        ago(now_ms, lease->vouched_ms), "error", text_or_null(lease->peers_error));
+        "{s:b,s:b,s:o,s:o}", "serves", p->by_consent, "asks", lease->asks_peers, "vouched_ago_ms",
+        ago(now_ms, lease->consent_ms), "error", text_or_null(lease->peers_error));
 }
 
 json_t *control_json_peers(const struct controller *controller, struct world *world)
@@ -91,7 +91,7 @@ json_t *control_json_peers(const struct controller *controller, struct world *wo
         "{s:o,s:o,s:b,s:b,s:b,s:o,s:o,s:o,s:o,s:o}", "self", node_or_null(group, p->self),
         "decides", node_or_null(group, p->holder), "told", p->told, "mine", p->mine, "stranger",
         p->holder == GROUP_STRANGER, "alive", alive_json(group), "promised_for_ms",
-        left(now_ms, p->promised_ms), "lease", lease_json(p, &lease, now_ms), "guardian",
+        left(now_ms, p->consent_given_ms), "lease", lease_json(p, &lease, now_ms), "guardian",
         guardian_json(&lease, now_ms), "failsafe", failsafe_json(p, &lease, now_ms));
 }
 

@@ -238,7 +238,7 @@ static void guardian(struct place *place)
 static void failsafe(struct place *place)
 {
     if (place->group->peers != NULL) {
-        one(place, place->group->peers->failsafe);
+        one(place, place->group->peers->by_consent);
     }
 }
 
@@ -392,7 +392,7 @@ static const struct metric {
     {"baton_guardian_armed", GROUP, "gauge", guardian,
      "1 while the guardian would stop the service here if batond did not go on."},
     {"baton_failsafe", GROUP, "gauge", failsafe,
-     "1 while this node serves without the store, because all others vouch for it."},
+     "1 while this node serves without the store, because all others consent."},
     {"baton_peer_alive", NODE, "gauge", alive, "1 where the node's own Baton says something."},
 
     {"baton_lua_seconds_total", GROUP, "counter", lua_time,

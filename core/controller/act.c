@@ -135,7 +135,7 @@ static void effect_run(struct controller *c, const struct group_effect *effect)
     if (step->kind == GROUP_STEP_STOP) {
         schedule_let_go(c, effect->u.run.node);
     }
-    if (!marks_hold(c, effect)) {
+    if (!fencing_token_hold(c, effect)) {
         act_run(c, effect);
     }
 }
@@ -181,7 +181,7 @@ static void effect_cancel(struct controller *c, struct act_step *step)
         world_cancel(c->world, step->request);
     }
     grant_cancelled(c, step);
-    marks_forget(c, (int)(step - c->step));
+    fencing_token_forget(c, (int)(step - c->step));
     step->busy = false;
     step->task = NULL;
     step->request = 0;

@@ -79,7 +79,7 @@ void controller_settle(struct controller *c)
         drill_review(c);
         judge(c);
         keeper_review(c);
-        marks_review(c);
+        fencing_token_review(c);
     } while (c->n_pending > 0);
     c->settling = false;
     arm_wake(c);
@@ -152,14 +152,14 @@ enum baton_err controller_new(
     group.rules = &policy_table(setup->policy)->rules;
     group.memory = setup->memory;
     group.shadow = setup->shadow;
-    group.marks = setup->marks && !setup->fed;
-    group.token = group.marks ? c->world->ops->random(c->world) : 0;
+    group.fencing_tokens = setup->fencing_tokens && !setup->fed;
+    group.token = group.fencing_tokens ? c->world->ops->random(c->world) : 0;
     if (setup->peers && !setup->shadow) { /* a shadow takes no baton, and follows who serves */
         group.peers = true;
         group.self = setup->self;
         group.watchdog = setup->guardian && setup->times.watchdog_ms > 0;
         group.candidate_ms = setup->times.renew_ms;
-        group.forgot_ms = setup->failsafe ? lease_hold_ms(setup->times.ttl_ms) : 0;
+        group.forgot_ms = setup->peer_consent ? lease_hold_ms(setup->times.ttl_ms) : 0;
     }
     group.now_ms = world_now_ms(c->world);
     group.wall_ms = c->world->ops->wall_ms(c->world);
@@ -179,7 +179,7 @@ enum baton_err controller_new(
     ready_setup(c, setup);
     ready_start(c);
     drill_start(c, &setup->memory.drills);
-    marks_begin(c);
+    fencing_token_begin(c);
     arm_wake(c);
     *out = c;
     return BATON_OK;
@@ -191,7 +191,7 @@ void controller_free(struct controller *controller)
         return;
     }
     act_stop(controller);
-    marks_stop(controller);
+    fencing_token_stop(controller);
     keeper_stop(controller);
     schedule_stop(controller);
     ready_stop(controller);

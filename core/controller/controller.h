@@ -62,13 +62,13 @@ struct controller_setup {
     struct world *world;        /* borrowed */
     bool shadow;                /* the group's, see group.h; the world must be a shadow too */
     bool fed;                   /* makes no probe and no look: all is told it */
-    bool marks;                 /* the nodes are to remember the last epoch (group/marks.c) */
-    bool peers;                 /* a Baton on every node */
-    int self;                   /* peers: the node of this Baton, which looks at no other */
-    struct lease_times times;   /* peers */
-    bool failsafe;              /* peers: ask the others where the store is out of reach */
-    bool guardian;              /* peers: there is one, and it is to be armed */
-    int64_t delay_ms;           /* nothing is observed before this time has passed */
+    bool fencing_tokens;      /* the nodes are to remember the last epoch (group/fencing_token.c) */
+    bool peers;               /* a Baton on every node */
+    int self;                 /* peers: the node of this Baton, which looks at no other */
+    struct lease_times times; /* peers */
+    bool peer_consent;        /* peers: ask the others where the store is out of reach */
+    bool guardian;            /* peers: there is one, and it is to be armed */
+    int64_t delay_ms;         /* nothing is observed before this time has passed */
     double phase; /* once, each probe comes this part of its interval earlier, 0 to 1: so many
                      groups do not ask all at once */
     int64_t ready_every_ms;  /* all checks of readiness are made within that; 0: none is */
@@ -201,7 +201,7 @@ struct controller_lease {
     char store_error[256]; /* why the last one failed; "" where it succeeded */
     char refusal[256];     /* why the store takes nothing that is written; "": it does */
     bool asks_peers;       /* failsafe: it asks the others now */
-    int64_t vouched_ms;    /* when it last asked the others and all said yes */
+    int64_t consent_ms;    /* when it last asked the others and all said yes */
     char peers_error[256]; /* why not all did; "" where they did */
     int64_t guard_ms;      /* the guardian is armed until then; 0: it is not */
     char guard_error[256]; /* why there is none that listens; "" where there is */

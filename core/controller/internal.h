@@ -1,28 +1,28 @@
 /* What the files of core/controller know of one another; nobody else includes it.
  *
- *   controller.c  life, commands, reload, the one way of an event into the group
- *   schedule.c    probes and looks: when, and what came of them
- *   tripwire.c    what tells at once that the holder's service ends, and what that says
- *   judge.c       the policy's verdicts, remedies and proposals
- *   act.c         the group's effects carried out: steps, notices
- *   alert.c       what monitoring systems outside say, and what came of it
- *   marks.c       what the nodes remember of the last epoch
- *   ledger.c      records on their way to the journal, in order, none lost
- *   hook_queue.c  hooks of notices, one after another
- *   ready.c       the checks of readiness, one after another; readiness.c what they said
+ *   controller.c    life, commands, reload, the one way of an event into the group
+ *   schedule.c      probes and looks: when, and what came of them
+ *   tripwire.c      what tells at once that the holder's service ends, and what that says
+ *   judge.c         the policy's verdicts, remedies and proposals
+ *   act.c           the group's effects carried out: steps, notices
+ *   alert.c         what monitoring systems outside say, and what came of it
+ *   fencing_token.c what the nodes remember of the last epoch
+ *   ledger.c        records on their way to the journal, in order, none lost
+ *   hook_queue.c    hooks of notices, one after another
+ *   ready.c         the checks of readiness, one after another; readiness.c what they said
  *
- *   drill.c       a planned move there and back; meter.c what it costs the clients
- *   appointment.c when one is planned for
+ *   drill.c         a planned move there and back; meter.c what it costs the clients
+ *   appointment.c   when one is planned for
  *
  * Among peers, for the one keeper:
  *
- *   keeper.c      its life, and the lease: renewed in time, and what that proves
- *   snapshot.c    what the store says, told to the group
- *   publish.c     what this node's Baton says of it, for the others
- *   guard.c       the guardian: armed while this node may serve
- *   failsafe.c    the other nodes are asked to vouch for this one, and the other way round
- *   grant.c       steps that the store has to take
- *   forward.c     commands that are carried out elsewhere, and those from elsewhere
+ *   keeper.c        its life, and the lease: renewed in time, and what that proves
+ *   snapshot.c      what the store says, told to the group
+ *   publish.c       what this node's Baton says of it, for the others
+ *   guard.c         the guardian: armed while this node may serve
+ *   peer_consent.c  the other nodes are asked for their consent, and the other way round
+ *   grant.c         steps that the store has to take
+ *   forward.c       commands that are carried out elsewhere, and those from elsewhere
  */
 #ifndef BATON_CONTROLLER_INTERNAL_H
 #define BATON_CONTROLLER_INTERNAL_H
@@ -110,7 +110,7 @@ struct hook_queue {
 #define KEEPER_WATCH_MS 60000 /* for one request that waits for news */
 #define KEEPER_TELL_MS  60000 /* between two log lines that say the same of a store that is away */
 #define KEEPER_SOON_MS  250   /* between two publications of what others act on */
-#define KEEPER_HOLD_MAX 3600000 /* nobody is promised anything for longer: the longest ttl */
+#define KEEPER_HOLD_MAX 3600000 /* no consent is given for longer: the longest ttl */
 
 /* The lease: renewed each `renew_ms`. */
 struct keeper_lease {
@@ -161,11 +161,11 @@ struct keeper_guard {
     char detail[256]; /* of the last failure; "" where there is none */
 };
 
-struct keeper_failsafe {
+struct keeper_consent {
     uint64_t timer, ask[GROUP_NODES_MAX];
     int64_t due_ms, asked_ms;
     int open, no; /* of the asks of this round */
-    bool vouched; /* the last round succeeded */
+    bool granted; /* the last round succeeded */
     char why[GROUP_TEXT_MAX];
     uint64_t listen; /* or the answer */
 };
@@ -192,14 +192,14 @@ struct keeper_answer { /* ours, to the forwarded command of another Baton */
 
 struct keeper {
     int self;
-    bool guardian, failsafe;
+    bool guardian, peer_consent;
     struct lease_times times;
     char service[1024]; /* the settings that say what the policy controls */
     struct keeper_lease lease;
     struct keeper_snapshot snapshot;
     struct keeper_publication publication;
     struct keeper_guard guard;
-    struct keeper_failsafe safe;
+    struct keeper_consent consent;
     struct keeper_grant grant;
     struct keeper_forwarded order;
     struct keeper_answer answer;
@@ -207,14 +207,14 @@ struct keeper {
 };
 
 /* Another controller is noticed so soon: after the start or a grant, and where nothing moves. */
-#define MARKS_SOON_MS  1000
-#define MARKS_EVERY_MS 30000
-#define MARKS_MS       2000 /* for one question; what can't be asked in that time says nothing */
-#define MARKS_FRESH_MS 1000 /* nothing is started by an older answer */
-#define MARKS_LATER_MS 100  /* after a grant: first it is served again */
+#define TOKENS_SOON_MS  1000
+#define TOKENS_EVERY_MS 30000
+#define TOKENS_MS       2000 /* for one question; what can't be asked in that time says nothing */
+#define TOKENS_FRESH_MS 1000 /* nothing is started by an older answer */
+#define TOKENS_LATER_MS 100  /* after a grant: first it is served again */
 
 /* What the nodes are asked to remember. */
-struct marks {
+struct fencing_tokens {
     bool on;
     int64_t epoch;    /* that the nodes are told, or will be */
     int64_t every_ms; /* they are asked again after that; longer each time */
@@ -290,7 +290,7 @@ struct drill {
 
 struct controller {
     struct drill drill;
-    struct marks marks;
+    struct fencing_tokens fencing_tokens;
     struct ready ready;
     struct group *group;
     struct keeper *keeper; /* NULL: not among peers */
@@ -364,13 +364,13 @@ void act_fail_soon(
 
 void act_run(struct controller *c, const struct group_effect *effect);
 
-/* marks.c */
-void marks_begin(struct controller *c);
-void marks_review(struct controller *c);
+/* fencing_token.c */
+void fencing_token_begin(struct controller *c);
+void fencing_token_review(struct controller *c);
 /* True: the step waits until its node was asked whether another controller grants too. */
-bool marks_hold(struct controller *c, const struct group_effect *effect);
-void marks_forget(struct controller *c, int plan_slot); /* the step is cancelled */
-void marks_stop(struct controller *c);
+bool fencing_token_hold(struct controller *c, const struct group_effect *effect);
+void fencing_token_forget(struct controller *c, int plan_slot); /* the step is cancelled */
+void fencing_token_stop(struct controller *c);
 
 /* ready.c; ready_start after the policy was bound, also after a reload */
 void ready_setup(struct controller *c, const struct controller_setup *setup);
@@ -428,7 +428,7 @@ struct world_request keeper_request(
     const struct controller *c, enum world_kind kind, int64_t timeout_ms);
 uint64_t keeper_sleep(struct controller *c, int64_t until_ms, world_done_fn *done);
 void keeper_drop(struct controller *c, uint64_t *request);
-void keeper_proven(struct controller *c, int64_t stop_at_ms, bool failsafe, const char *why);
+void keeper_proven(struct controller *c, int64_t stop_at_ms, bool by_consent, const char *why);
 bool keeper_shadow(const struct controller *c);
 /* "05:31:07 UTC", of a moment of the world's clock. Returns `text`. */
 const char *keeper_clock(const struct controller *c, int64_t at_ms, char text[16]);
@@ -456,10 +456,10 @@ bool guard_stands_for_service(const struct controller *c); /* it is armed, where
 bool guard_arm(struct controller *c); /* false: there is no proof to arm it with */
 void guard_stop(struct controller *c);
 
-/* failsafe.c */
-void failsafe_review(struct controller *c);
-void failsafe_listen(struct controller *c);
-void failsafe_stop(struct controller *c);
+/* peer_consent.c */
+void peer_consent_review(struct controller *c);
+void peer_consent_listen(struct controller *c);
+void peer_consent_stop(struct controller *c);
 
 /* grant.c */
 void grant_run(struct controller *c, struct act_step *step, const struct group_effect *effect);

@@ -56,12 +56,12 @@ const char *keeper_clock(const struct controller *c, int64_t at_ms, char text[16
     return text;
 }
 
-void keeper_proven(struct controller *c, int64_t stop_at_ms, bool failsafe, const char *why)
+void keeper_proven(struct controller *c, int64_t stop_at_ms, bool by_consent, const char *why)
 {
     struct group_event event = controller_event(c, GROUP_EV_PROVEN);
 
     event.u.proven.stop_at_ms = stop_at_ms;
-    event.u.proven.failsafe = failsafe;
+    event.u.proven.by_consent = by_consent;
     event.u.proven.why = why;
     event.u.proven.refusal =
         c->keeper->publication.refusal[0] != '\0' ? c->keeper->publication.refusal : NULL;
@@ -134,7 +134,7 @@ static void unanswered(struct controller *c, const char *detail)
         c, WORLD_WARNING, k->self, "lease", "not renewed for %.1f s (store: %s)%s%s%s",
         (double)(now - k->lease.silent_ms) / 1000, detail, holds ? "; serving until " : "",
         holds ? keeper_clock(c, peers->stop_at_ms, at) : "", holds ? " at the latest" : "");
-    failsafe_review(c);
+    peer_consent_review(c);
 }
 
 static void due(void *arg, uint64_t request, const struct world_result *result);
@@ -258,8 +258,8 @@ void keeper_begin(struct controller *c)
 {
     renew(c);
     snapshot_watch(c);
-    if (c->keeper->failsafe) {
-        failsafe_listen(c);
+    if (c->keeper->peer_consent) {
+        peer_consent_listen(c);
     }
 }
 
@@ -270,7 +270,7 @@ void keeper_start(struct controller *c, const struct controller_setup *setup)
     k->self = setup->self;
     k->times = setup->times;
     k->guardian = setup->guardian && !setup->shadow;
-    k->failsafe = setup->failsafe && !setup->shadow;
+    k->peer_consent = setup->peer_consent && !setup->shadow;
     k->snapshot.holder = GROUP_NOBODY;
     keeper_read_policy(c);
     if (setup->shadow) {
@@ -290,7 +290,7 @@ void keeper_review(struct controller *c)
         return;
     }
     guard_review(c);
-    failsafe_review(c);
+    peer_consent_review(c);
     publish_review(c);
     forward_review(c);
 }
@@ -307,7 +307,7 @@ void keeper_stop(struct controller *c)
     snapshot_stop(c);
     publish_stop(c);
     guard_stop(c);
-    failsafe_stop(c);
+    peer_consent_stop(c);
     forward_stop(c);
     memory_free(k);
     c->keeper = NULL;
@@ -342,9 +342,10 @@ void controller_lease(const struct controller *controller, struct controller_lea
         say_endpoint(k->lease.detail, out->store, sizeof out->store);
     }
     snprintf(out->refusal, sizeof out->refusal, "%s", k->publication.refusal);
-    out->asks_peers = k->safe.open > 0 || controller->group->peers->failsafe;
-    out->vouched_ms = k->safe.vouched ? k->safe.asked_ms : 0;
-    snprintf(out->peers_error, sizeof out->peers_error, "%s", k->safe.no > 0 ? k->safe.why : "");
+    out->asks_peers = k->consent.open > 0 || controller->group->peers->by_consent;
+    out->consent_ms = k->consent.granted ? k->consent.asked_ms : 0;
+    snprintf(
+        out->peers_error, sizeof out->peers_error, "%s", k->consent.no > 0 ? k->consent.why : "");
     out->guard_ms = k->guard.until_ms;
     snprintf(out->guard_error, sizeof out->guard_error, "%s", k->guard.detail);
 }

@@ -8,13 +8,13 @@
 #include <stdio.h>
 #include <string.h>
 
-#define CHECK_MARKS  INT_MAX
-#define MARKS_TRY_MS 10000
+#define CHECK_FENCING_TOKENS INT_MAX
+#define TOKENS_TRY_MS        10000
 
 struct entry {
     struct readiness *readiness;
     struct readiness_item item;
-    int check; /* of the policy, CHECK_MARKS, or -1 - fact */
+    int check; /* of the policy, CHECK_FENCING_TOKENS, or -1 - fact */
     bool due;  /* asked when there is room on its node */
     struct policy_task *task;
     uint64_t timer; /* a fact ends no sooner than a task would */
@@ -121,7 +121,7 @@ static void on_no_room(void *arg, uint64_t request, const struct world_result *r
     readiness_answer(entry, GROUP_UNKNOWN, "it could not be asked: too much is asked at once", "");
 }
 
-static void on_mark(void *arg, uint64_t request, const struct world_result *result)
+static void on_fencing_token(void *arg, uint64_t request, const struct world_result *result)
 {
     struct entry *entry = arg;
     bool answered = result->code > 0 && result->code != 255; /* 255 is ssh's own */
@@ -129,31 +129,32 @@ static void on_mark(void *arg, uint64_t request, const struct world_result *resu
     (void)request;
     entry->timer = 0;
     if (result->outcome != WORLD_UNKNOWN) {
-        readiness_answer(entry, GROUP_OK, "it can write its mark", "");
+        readiness_answer(entry, GROUP_OK, "it can write its fencing token", "");
         return;
     }
     readiness_answer(
         entry, answered ? GROUP_FAIL : GROUP_UNKNOWN, result->detail,
-        !answered ? "see whether the server can be reached, and whether its disk hangs"
-                  : "make the folder of marks writable there, or name another one: <marks "
-                    "directory=\"…\"/>. "
-                    "Until then this server is the last choice, and a second monitor is not "
-                    "noticed there");
+        !answered
+            ? "see whether the server can be reached, and whether its disk hangs"
+            : "make the folder for fencing tokens writable there, or name another one: <marks "
+              "directory=\"…\"/>. "
+              "Until then this server is the last choice, and a second monitor is not "
+              "noticed there");
 }
 
 /* ---- Asking ------------------------------------------------------------------------------ */
 
-static void try_mark(struct entry *entry)
+static void try_fencing_token(struct entry *entry)
 {
     struct world *world = entry->readiness->setup.world;
     const struct policy_site *site = policy_of_site(entry->readiness->setup.policy);
     struct world_request request = {
-        .kind = WORLD_MARK, .timeout_ms = MARKS_TRY_MS, .group = site->group};
+        .kind = WORLD_FENCING_TOKEN, .timeout_ms = TOKENS_TRY_MS, .group = site->group};
 
-    request.u.mark.op = WORLD_MARK_TRY;
-    request.u.mark.node = site->node[entry->item.node].name;
-    request.u.mark.epoch = world->ops->wall_ms(world); /* only a higher one is written */
-    entry->timer = world_start(world, &request, on_mark, entry);
+    request.u.fencing_token.op = WORLD_FENCING_TOKEN_TRY;
+    request.u.fencing_token.node = site->node[entry->item.node].name;
+    request.u.fencing_token.epoch = world->ops->wall_ms(world); /* only a higher one is written */
+    entry->timer = world_start(world, &request, on_fencing_token, entry);
 }
 
 static void readiness_start(struct entry *entry)
@@ -166,8 +167,8 @@ static void readiness_start(struct entry *entry)
 
     entry->due = false;
     entry->item.busy = true;
-    if (entry->check == CHECK_MARKS) {
-        try_mark(entry);
+    if (entry->check == CHECK_FENCING_TOKENS) {
+        try_fencing_token(entry);
         return;
     }
     if (entry->check < 0) {
@@ -303,8 +304,9 @@ struct readiness *readiness_new(const struct readiness_setup *setup)
     for (i = 0; i < n_checks; i++) {
         add_check(readiness, &checks[i], i);
     }
-    for (i = 0; setup->marks && i < setup->n_nodes; i++) {
-        readiness_add(readiness, "marks", "the server can remember the last grant", CHECK_MARKS, i);
+    for (i = 0; setup->fencing_tokens && i < setup->n_nodes; i++) {
+        readiness_add(
+            readiness, "marks", "the server can remember the last grant", CHECK_FENCING_TOKENS, i);
     }
     for (i = 0; setup->fact != NULL && i < READINESS_FACTS; i++) {
         readiness_add(readiness, facts[i].name, facts[i].title, -1 - i, GROUP_NOBODY);

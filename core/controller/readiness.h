@@ -55,7 +55,7 @@ struct readiness_setup {
     struct policy *policy; /* borrowed; it must be bound to a group */
     struct world *world;
     int n_nodes;
-    bool marks;              /* the nodes keep marks: check that each one can */
+    bool fencing_tokens;     /* the nodes keep fencing tokens: check that each one can */
     int self;                /* among peers: the one node that may be asked; else GROUP_NOBODY */
     readiness_fact_fn *fact; /* NULL: there are no facts */
     readiness_told_fn *told; /* may be NULL */

@@ -240,7 +240,7 @@ void ready_start(struct controller *c)
         .world = c->world,
         .n_nodes = c->group->n_nodes,
         .self = c->keeper != NULL ? c->keeper->self : GROUP_NOBODY,
-        .marks = c->group->marks,
+        .fencing_tokens = c->group->fencing_tokens,
         .fact = say_fact,
         .told = on_told,
         .arg = c,

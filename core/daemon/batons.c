@@ -81,12 +81,12 @@ void batons_tell(struct daemon *daemon)
 void batons_setup(
     const struct config *config, const struct config_group *group, struct controller_setup *setup)
 {
-    setup->marks = config->peers == NULL && (group->marks == NULL || group->marks[0] != 0);
+    setup->fencing_tokens = config->peers == NULL && (group->marks == NULL || group->marks[0] != 0);
     setup->peers = config->peers != NULL;
     if (setup->peers) {
         setup->self = group->self;
         setup->times = config->peers->times;
-        setup->failsafe = config->peers->failsafe;
+        setup->peer_consent = config->peers->failsafe;
         setup->guardian = config->peers->guardian;
     }
 }

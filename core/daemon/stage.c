@@ -150,7 +150,7 @@ void stage_among(struct stage *stage, const struct config_peers *peers)
 {
     if (peers != NULL) {
         stage->peers = (struct run_peers){
-            .times = peers->times, .guardian = peers->guardian, .failsafe = peers->failsafe};
+            .times = peers->times, .guardian = peers->guardian, .peer_consent = peers->failsafe};
     }
 }
 

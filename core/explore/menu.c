@@ -470,7 +470,7 @@ void menu_vary(struct scenario_action *action, double draw)
     }
 }
 
-/* A machine can be told from another one only if the journal says that it keeps a mark. */
+/* A machine can be told from another one only if the journal says that it keeps a fencing token. */
 static bool is_recognisable(const struct run *run, int node)
 {
     const struct controller *controller = run_controller_at(run, 0);
@@ -485,7 +485,7 @@ bool menu_sensible(
     const struct sim *sim = run_sim(run);
 
     if (action->kind == SCENARIO_COMMAND && action->command == GROUP_CMD_CONFIRM_OUT) {
-        /* Nobody vouches for what is not true. */
+        /* Nobody confirms what is not true. */
         return !sim->node[action->node].on && !sim->node[action->node].old.exists;
     }
     if (action->kind == SCENARIO_FAULT && action->fault.kind == SIM_REPLACE &&

@@ -262,7 +262,8 @@ enum baton_err group_may_remedy(
     }
     if (n->maintenance[0] != '\0' || n->stranger) {
         return baton_fail(
-            error, BATON_REFUSED, "%s: %s", n->name, n->stranger ? marks_stranger : n->maintenance);
+            error, BATON_REFUSED, "%s: %s", n->name,
+            n->stranger ? fencing_token_stranger : n->maintenance);
     }
     if (n->remedy_tries[remedy] >= rules->attempts_max &&
         group->now_ms - n->remedy_first_ms[remedy] < rules->within_ms) {

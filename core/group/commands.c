@@ -214,7 +214,7 @@ static enum baton_err command_resume(
         }
     }
     if (g->hold == GROUP_HOLD_EPOCH) {
-        marks_believe(g, fx);
+        fencing_token_believe(g, fx);
     }
     g->rest_until_ms = g->fence_ms = g->now_ms;
     g->fence_fails = 0;

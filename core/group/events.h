@@ -20,16 +20,16 @@ enum group_event_kind {
     GROUP_EV_STEP_ENDED,
     GROUP_EV_POLICY_BROKEN, /* the policy can't be trusted: hold */
     GROUP_EV_OPERATOR,
-    GROUP_EV_MARKED,    /* what a node remembers of the last epoch that anybody granted */
-    GROUP_EV_ALERT,     /* a monitoring system outside says "down" or "all clear" */
+    GROUP_EV_FENCING_TOKEN, /* what a node remembers of the last epoch that anybody granted */
+    GROUP_EV_ALERT,         /* a monitoring system outside says "down" or "all clear" */
     GROUP_EV_READINESS, /* what must be so for the group to be ready is not, or is again: noted */
     GROUP_EV_DRILL,     /* a drill is planned, has begun, has ended: noted */
     /* among peers */
     GROUP_EV_STORE,   /* what the lease store says */
-    GROUP_EV_PROVEN,  /* our lease was renewed, or the others vouch for us; or it is gone */
+    GROUP_EV_PROVEN,  /* our lease was renewed, or the others consent; or it is gone */
     GROUP_EV_MEMBER,  /* what a node's own Baton says of it, or that it says nothing any more */
-    GROUP_EV_PROMISE, /* the holder asks us not to take the baton for a while. BATON_OK is the
-                         promise; BATON_REFUSED where we serve, hold it or are about to take it */
+    GROUP_EV_CONSENT, /* the holder asks us not to take the baton for a while. BATON_OK is the
+ consent; BATON_REFUSED where we serve, hold it or are about to take it */
 };
 
 enum group_command {
@@ -37,7 +37,7 @@ enum group_command {
     GROUP_CMD_FAILBACK,     /* to the preferred fit node */
     GROUP_CMD_PAUSE,
     GROUP_CMD_RESUME,      /* ends a pause and clears a hold */
-    GROUP_CMD_CONFIRM_OUT, /* the operator vouches that `node` is switched off */
+    GROUP_CMD_CONFIRM_OUT, /* the operator confirms that `node` is switched off */
     GROUP_CMD_MAINTENANCE, /* somebody works on `node`: the service goes elsewhere and stays there
                             */
     GROUP_CMD_MAINTAINED,  /* that is over */
@@ -136,7 +136,7 @@ struct group_event {
             enum group_outcome outcome; /* FAIL: it knows of a newer grant, or of another one */
             int64_t asked_epoch;        /* it was asked to remember this one; 0: only asked */
             int64_t epoch;              /* OK, FAIL: it remembers this one */
-        } marked;
+        } fencing_token;
         struct {
             bool ready;
             int node; /* or GROUP_NOBODY */
@@ -157,7 +157,7 @@ struct group_event {
         } store;
         struct {
             int64_t stop_at_ms; /* 0: the lease is gone, or was never there */
-            bool failsafe;
+            bool by_consent;
             const char *why;
             const char *refusal;    /* why the store takes nothing that is written; NULL: it does */
             const char *difference; /* from the agreed configuration; NULL or "": none */
@@ -169,7 +169,7 @@ struct group_event {
         struct {
             int64_t until_ms, epoch;
             int holder;
-        } promise;
+        } consent;
     } u;
 };
 

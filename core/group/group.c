@@ -87,7 +87,7 @@ static void recall(struct group *g, const struct group_setup *setup)
 
     g->recorded = (struct group_recorded){
         known, memory->paused, known ? memory->holder : GROUP_NOBODY, memory->epoch, memory->open};
-    g->epoch = g->checked_epoch = g->marked_epoch = memory->epoch;
+    g->epoch = g->checked_epoch = g->nodes_epoch = memory->epoch;
     g->token = memory->token;
     g->paused = memory->paused;
     g->moved_to = g->recorded.holder;
@@ -110,7 +110,8 @@ static void recall(struct group *g, const struct group_setup *setup)
             memory->maintenance[i]);
         g->node[i].must_stop = memory->must_stop[i];
         g->node[i].told = memory->told[i];
-        g->node[i].stranger = g->marks && memory->told[i] && memory->told_way[i] != g->node[i].way;
+        g->node[i].stranger =
+            g->fencing_tokens && memory->told[i] && memory->told_way[i] != g->node[i].way;
     }
     alert_recall(g, setup);
 }
@@ -130,7 +131,7 @@ enum baton_err group_new(
     g->now_ms = g->born_ms = setup->now_ms;
     g->holder = g->hold_node = g->forced = g->stuck = GROUP_NOBODY;
     g->shadow = setup->shadow;
-    g->marks = setup->marks && !setup->shadow && !setup->peers;
+    g->fencing_tokens = setup->fencing_tokens && !setup->shadow && !setup->peers;
     g->own_token = setup->token;
     if (g->shadow) {
         shadow_begin(g);
@@ -277,8 +278,8 @@ static enum baton_err take_event(
         break;
     case GROUP_EV_OPERATOR:
         return commands_operator(g, fx, ev, error);
-    case GROUP_EV_MARKED:
-        marks_take(g, fx, ev);
+    case GROUP_EV_FENCING_TOKEN:
+        fencing_token_take(g, fx, ev);
         break;
     case GROUP_EV_ALERT:
         alert_take(g, fx, ev);
@@ -292,7 +293,7 @@ static enum baton_err take_event(
     case GROUP_EV_STORE:
     case GROUP_EV_PROVEN:
     case GROUP_EV_MEMBER:
-    case GROUP_EV_PROMISE:
+    case GROUP_EV_CONSENT:
         if (g->peers == NULL) {
             return baton_fail(error, BATON_REFUSED, "there is no lease store");
         }

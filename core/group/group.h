@@ -29,9 +29,9 @@
  * An alarm of a monitoring system outside (`alerts`) moves nothing by itself: where the policy's
  * rules say so it is a request that its guards can see, and that they grant or not (alert.c).
  *
- * With `marks` the nodes remember the last epoch that anybody granted (marks.c). A controller that
- * finds a newer one there, or its own epoch with another token, is a second one or has an old copy
- * of its state: its group holds until an operator says that it is the right one.
+ * With `fencing_tokens` the nodes remember the last epoch that anybody granted (fencing_token.c). A
+ * controller that finds a newer one there, or its own epoch with another token, is a second one or
+ * has an old copy of its state: its group holds until an operator says that it is the right one.
  *
  * Ownership: a group owns all its memory, allocated in group_new; group_step never
  * allocates. The fields of the structs here may be read by anyone who has the group and

@@ -1,30 +1,30 @@
 /* What the files of core/group know of one another; nobody else includes it, but for the tests
  * that break the invariants.
  *
- *   group.c       the calls of group.h: set-up, one step, questions
- *   rules.c       what a policy lays down
- *   node.c        one node: its transitions, verdicts, looks, probes' health
- *   facts.c       what is known now, for the table of decisions
- *   decide.c      what the table says is carried out, one order after the other
- *   settle.c      start-up: until everybody has answered; who has the baton then
- *   plan.c        a handover as a list of steps, what follows on each end
- *   move_steps.c  which steps these are
- *   step.c        one step: recorded, run, ended, tried again
- *   hold.c        why no move is made, and until when
- *   admission.c   what stands against a move or a remedy, in words
- *   commands.c    proposals of the policy and commands of the operator: carried out or refused
- *   alert.c       alarms from outside: which stand, and what they want
- *   override.c    what an operator chose by force stays there
- *   shadow.c      what a group does that may do nothing: tells, once, and follows
- *   peer.c        among peers: what the store, our lease and the others say
- *   peer_facts.c  what that means for the table of decisions
- *   peer_follow.c who holds the baton follows it
- *   peer_step.c   grants and releases in the store
- *   peer_may.c    whose Baton decides
- *   marks.c       what the nodes remember of the last epoch
- *   drill.c       what is kept of drills
- *   check.c       the invariants
- *   effects.c     filling the list of effects
+ *   group.c         the calls of group.h: set-up, one step, questions
+ *   rules.c         what a policy lays down
+ *   node.c          one node: its transitions, verdicts, looks, probes' health
+ *   facts.c         what is known now, for the table of decisions
+ *   decide.c        what the table says is carried out, one order after the other
+ *   settle.c        start-up: until everybody has answered; who has the baton then
+ *   plan.c          a handover as a list of steps, what follows on each end
+ *   move_steps.c    which steps these are
+ *   step.c          one step: recorded, run, ended, tried again
+ *   hold.c          why no move is made, and until when
+ *   admission.c     what stands against a move or a remedy, in words
+ *   commands.c      proposals of the policy and commands of the operator: carried out or refused
+ *   alert.c         alarms from outside: which stand, and what they want
+ *   override.c      what an operator chose by force stays there
+ *   shadow.c        what a group does that may do nothing: tells, once, and follows
+ *   peer.c          among peers: what the store, our lease and the others say
+ *   peer_facts.c    what that means for the table of decisions
+ *   peer_follow.c   who holds the baton follows it
+ *   peer_step.c     grants and releases in the store
+ *   peer_may.c      whose Baton decides
+ *   fencing_token.c what the nodes remember of the last epoch
+ *   drill.c         what is kept of drills
+ *   check.c         the invariants
+ *   effects.c       filling the list of effects
  */
 #ifndef BATON_GROUP_INTERNAL_H
 #define BATON_GROUP_INTERNAL_H
@@ -258,7 +258,7 @@ enum baton_err peer_take(
     struct baton_error *error);
 bool peer_is_self(const struct group *g, int node); /* true where there are no peers */
 bool peer_may_serve(const struct group *g);
-bool peer_promised(const struct group *g);
+bool peer_gave_consent(const struct group *g);
 int64_t peer_free_ms(const struct group *g);
 void peer_weigh(struct group_peers *p);
 void peer_count_move(struct group *g, enum group_plan_kind how, bool by_operator);
@@ -304,12 +304,12 @@ enum baton_err maintenance_end(
 /* drill.c */
 void drill_note(struct group *g, struct group_effects *fx, const struct group_event *ev);
 
-/* marks.c */
-extern const char marks_stranger[]; /* what is said of one */
-void marks_take(struct group *g, struct group_effects *fx, const struct group_event *ev);
-void marks_sign(const struct group *g, struct group_record *record);
-bool marks_pending(const struct group *g);
-void marks_believe(struct group *g, struct group_effects *fx);
+/* fencing_token.c */
+extern const char fencing_token_stranger[]; /* what is said of one */
+void fencing_token_take(struct group *g, struct group_effects *fx, const struct group_event *ev);
+void fencing_token_sign(const struct group *g, struct group_record *record);
+bool fencing_token_pending(const struct group *g);
+void fencing_token_believe(struct group *g, struct group_effects *fx);
 
 /* check.c */
 void check_invariants(struct group *g, struct group_effects *fx, int first);

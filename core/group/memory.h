@@ -16,7 +16,7 @@
 #define GROUP_NOTE_MAINTAINED  "maintenance-end"   /* the maintenance of that node has ended */
 #define GROUP_NOTE_HOLD_OVER   "hold-over"         /* nothing holds the group any more */
 #define GROUP_NOTE_TOLD        "told"              /* that node remembers an epoch from now on */
-#define GROUP_NOTE_OUT         "confirm-out"       /* an operator vouched that it is switched off */
+#define GROUP_NOTE_OUT         "confirm-out" /* an operator confirmed that it is switched off */
 
 /* Nothing is remembered. */
 void group_memory_init(struct group_memory *memory);

@@ -16,7 +16,7 @@ bool node_in_plan(const struct group *g, int node)
     return plan->kind != GROUP_PLAN_NONE && plan->target == node;
 }
 
-/* What C itself can vouch for. Facts that depend on the occasion (IDLE, HOLDER_GONE,
+/* What C itself knows. Facts that depend on the occasion (IDLE, HOLDER_GONE,
  * FORCED, …) are the caller's. */
 unsigned node_facts(const struct group *g, int node)
 {
@@ -341,7 +341,7 @@ bool node_looked(
         return false;
     }
     if (serving == GROUP_NO && n->stranger) {
-        return node_looked(g, node, GROUP_UNSURE, began_ms, marks_stranger);
+        return node_looked(g, node, GROUP_UNSURE, began_ms, fencing_token_stranger);
     }
     if (serving == GROUP_NO && g->now_ms < n->start_until_ms && node != facts_holder(g)) {
         char words[GROUP_TEXT_MAX];
@@ -451,7 +451,7 @@ void node_judge(struct group *g, int node)
         SET_TEXT(why, n->maintenance);
     } else if (g->holder != node && n->stranger) {
         fit = GROUP_NO;
-        SET_TEXT(why, marks_stranger);
+        SET_TEXT(why, fencing_token_stranger);
     } else if (
         g->holder != node && g->peers != NULL && node == g->peers->self &&
         g->peers->difference[0] != '\0') {

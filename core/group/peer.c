@@ -2,7 +2,7 @@
  * acted on in peer_follow.c, so that its order does not matter.
  *
  * This node may serve until `stop_at_ms`: as long as the baton is bound to our lease and the
- * lease stands, or the others vouch for us. A baton that we wanted to give away, and do not
+ * lease stands, or the others consent. A baton that we wanted to give away, and do not
  * know whether the store has done it, gives no right. */
 #include "base/memory.h"
 #include "internal.h"
@@ -31,7 +31,7 @@ enum baton_err peer_begin(
     p->watchdog = setup->watchdog;
     p->holder = GROUP_NOBODY;
     p->had_epoch = held ? recorded->epoch : 0;
-    /* Who held it when he stopped had promised nothing since. */
+    /* Who held it when he stopped had given no consent since. */
     p->forgot_ms = held ? 0 : setup->now_ms + setup->forgot_ms;
     /* It was given away when we stopped, or was about to be. Nobody knows what came of it. */
     if (recorded->known &&
@@ -56,8 +56,8 @@ void peer_weigh(struct group_peers *p)
 {
     int64_t by_lease_ms = p->mine && p->epoch > p->given_epoch ? p->lease_ms : 0;
 
-    p->failsafe = p->vouched_ms > by_lease_ms;
-    p->stop_at_ms = p->failsafe ? p->vouched_ms : by_lease_ms;
+    p->by_consent = p->consent_ms > by_lease_ms;
+    p->stop_at_ms = p->by_consent ? p->consent_ms : by_lease_ms;
 }
 
 /* ---- The store ---- */
@@ -141,10 +141,10 @@ static void take_store(struct group *g, struct group_effects *fx, const struct g
     }
     p->tried_epoch = epoch >= p->tried_epoch ? 0 : p->tried_epoch;
     if (p->holder != GROUP_NOBODY && p->holder != p->self) {
-        p->vouched_ms = 0;
+        p->consent_ms = 0;
     }
     if (epoch == 0 && !p->told && !g->recorded.known) {
-        p->forgot_ms = 0; /* nobody ever held it: there was nobody to promise it to */
+        p->forgot_ms = 0; /* nobody ever held it: there was nobody to give consent to */
     }
     p->told = true;
 }
@@ -173,14 +173,14 @@ static void take_proven(struct group *g, struct group_effects *fx, const struct 
 {
     struct group_peers *p = g->peers;
     int64_t until_ms = ev->u.proven.stop_at_ms;
-    bool before = p->failsafe, served = g->holder == p->self && peer_may_serve(g);
+    bool before = p->by_consent, served = g->holder == p->self && peer_may_serve(g);
 
-    if (ev->u.proven.failsafe || (!p->proof_told && !p->told)) {
-        p->vouched_ms = until_ms > p->vouched_ms ? until_ms : p->vouched_ms;
+    if (ev->u.proven.by_consent || (!p->proof_told && !p->told)) {
+        p->consent_ms = until_ms > p->consent_ms ? until_ms : p->consent_ms;
     }
-    if (!ev->u.proven.failsafe && until_ms == 0) {
+    if (!ev->u.proven.by_consent && until_ms == 0) {
         lease_gone(g);
-    } else if (!ev->u.proven.failsafe) {
+    } else if (!ev->u.proven.by_consent) {
         p->lease_ms = until_ms > p->lease_ms ? until_ms : p->lease_ms;
     }
     p->proof_told = true;
@@ -188,11 +188,12 @@ static void take_proven(struct group *g, struct group_effects *fx, const struct 
     node_judge(g, p->self);
     SET_TEXT(p->refusal, ev->u.proven.refusal != NULL ? ev->u.proven.refusal : "");
     peer_weigh(p);
-    if (served && peer_may_serve(g) && before != p->failsafe) {
+    if (served && peer_may_serve(g) && before != p->by_consent) {
         effects_notice(
             fx, GROUP_NOTICE_LEASE, p->self, "%s%s%s",
-            p->failsafe ? "the store is out of reach, and all other nodes vouch for this one"
-                        : "the lease in the store is proven again",
+            p->by_consent
+                ? "the store is out of reach, and all other nodes consent that this one serves"
+                : "the lease in the store is proven again",
             ev->u.proven.why != NULL ? ": " : "", ev->u.proven.why != NULL ? ev->u.proven.why : "");
     }
 }
@@ -274,16 +275,16 @@ static void take_member(struct group *g, const struct group_event *ev)
     SET_TEXT(n->serving_why, m->serving_why);
 }
 
-/* ---- A promise ---- */
+/* ---- Consent for the holder ---- */
 
 /* The holder is cut off from the store and asks us not to take the baton. What might still come
  * of a grant that we asked for must be older than his. */
-static enum baton_err take_promise(
+static enum baton_err give_consent(
     struct group *g, const struct group_event *ev, struct baton_error *error)
 {
     struct group_peers *p = g->peers;
     const struct group_node *n = &g->node[p->self];
-    int64_t epoch = ev->u.promise.epoch;
+    int64_t epoch = ev->u.consent.epoch;
 
     if (g->holder == p->self || p->mine) {
         return baton_fail(error, BATON_REFUSED, "%s holds the baton itself", n->name);
@@ -303,7 +304,7 @@ static enum baton_err take_promise(
             "%s asked the store for the baton, and does not know what came of it", n->name);
     }
     if (g->epoch > epoch || (p->told && p->holder != GROUP_NOBODY && p->epoch == epoch &&
-                             p->holder != ev->u.promise.holder)) {
+                             p->holder != ev->u.consent.holder)) {
         return baton_fail(
             error, BATON_REFUSED, "the baton was granted to %s with epoch %lld",
             p->holder >= 0 ? group_node_name(g, p->holder) : "another node", (long long)g->epoch);
@@ -311,22 +312,22 @@ static enum baton_err take_promise(
     if (g->recorded_seq < g->seq) {
         return baton_fail(error, BATON_REFUSED, "the journal of %s lags behind", n->name);
     }
-    if (ev->u.promise.until_ms > p->promised_ms) {
-        p->promised_ms = ev->u.promise.until_ms;
+    if (ev->u.consent.until_ms > p->consent_given_ms) {
+        p->consent_given_ms = ev->u.consent.until_ms;
     }
-    p->promised_epoch = epoch > p->promised_epoch ? epoch : p->promised_epoch;
+    p->consent_given_epoch = epoch > p->consent_given_epoch ? epoch : p->consent_given_epoch;
     return BATON_OK;
 }
 
-bool peer_promised(const struct group *g)
+bool peer_gave_consent(const struct group *g)
 {
     const struct group_peers *p = g->peers;
 
-    /* Who was promised it has passed it on himself. */
-    if (p->mine && p->passed && p->epoch > p->promised_epoch && p->promised_epoch > 0) {
+    /* Who had our consent has passed it on himself. */
+    if (p->mine && p->passed && p->epoch > p->consent_given_epoch && p->consent_given_epoch > 0) {
         return false;
     }
-    return g->now_ms < p->promised_ms;
+    return g->now_ms < p->consent_given_ms;
 }
 
 /* No free baton is taken before. */
@@ -334,7 +335,7 @@ int64_t peer_free_ms(const struct group *g)
 {
     const struct group_peers *p = g->peers;
 
-    return p->forgot_ms > p->promised_ms ? p->forgot_ms : p->promised_ms;
+    return p->forgot_ms > p->consent_given_ms ? p->forgot_ms : p->consent_given_ms;
 }
 
 enum baton_err peer_take(
@@ -354,8 +355,8 @@ enum baton_err peer_take(
         take_member(g, ev);
         break;
     default:
-        assert(ev->kind == GROUP_EV_PROMISE);
-        err = take_promise(g, ev, error);
+        assert(ev->kind == GROUP_EV_CONSENT);
+        err = give_consent(g, ev, error);
     }
     peer_weigh(g->peers);
     return err;

@@ -54,7 +54,7 @@ bool peer_goes_on(const struct group *g)
         return false;
     }
     return p->had_epoch == 0 ||
-           (p->vouched_ms == 0 &&
+           (p->consent_ms == 0 &&
             (is_being_taken_up(g) || (g->now_ms >= p->retry_ms && g->hold != GROUP_HOLD_JOURNAL)));
 }
 
@@ -139,14 +139,14 @@ int64_t peer_turn_ms(const struct group *g)
 
 /* ---- The facts ---- */
 
-/* The baton is ours, and whether it serves here is seen in a moment; or it is promised to another
+/* The baton is ours, and whether it serves here is seen in a moment; or we gave consent to another
  * node for a while. */
 bool peer_waits_to_begin(const struct group *g)
 {
     const struct group_peers *p = g->peers;
 
-    return peer_promised(g) || (self_of(g)->serving_seen_ms == 0 && !p->passed &&
-                                g->now_ms - g->born_ms < g->rules.settle_ms);
+    return peer_gave_consent(g) || (self_of(g)->serving_seen_ms == 0 && !p->passed &&
+                                    g->now_ms - g->born_ms < g->rules.settle_ms);
 }
 
 /* Another node that holds the baton is looked after by its own Baton; so is one that serves while

@@ -49,12 +49,12 @@ static void step_down(struct group *g)
 {
     struct group_peers *p = g->peers;
 
-    if (g->holder == p->self && p->mine && !p->failsafe && !g->paused &&
+    if (g->holder == p->self && p->mine && !p->by_consent && !g->paused &&
         self_of(g)->fit == GROUP_NO &&
         (self_of(g)->serving == GROUP_NO || facts_own(g, p->self) == GROUP_NO) &&
         cannot_hand_over(g) && peer_has_successor(g)) {
         p->given_epoch = p->lapse_epoch = p->epoch;
-        p->vouched_ms = 0;
+        p->consent_ms = 0;
     }
 }
 
@@ -245,7 +245,7 @@ int64_t peer_wake_ms(const struct group *g)
 
     at = sooner_ms(g, at, g->born_ms + g->rules.settle_ms);
     at = sooner_ms(g, at, p->retry_ms);
-    at = sooner_ms(g, at, p->promised_ms);
+    at = sooner_ms(g, at, p->consent_given_ms);
     at = sooner_ms(g, at, p->forgot_ms);
     at = sooner_ms(g, at, n->retry_after_ms);
     if (g->holder == p->self || n->serving == GROUP_YES || n->may_serve) {

@@ -36,7 +36,7 @@ static void passed_on(struct group *g, struct group_effects *fx, struct group_pl
     plan->granted = true;
     p->gone_epoch = plan->epoch;
     p->mine = false;
-    p->vouched_ms = 0;
+    p->consent_ms = 0;
     g->holder = plan->target;
     node_stepped_down(g, fx, p->self, FSM_RELEASED, "stopped, and the baton is passed on");
 }
@@ -66,7 +66,7 @@ static bool granted(struct group *g, struct group_effects *fx, struct group_plan
     }
     if (to_self) {
         peer_weigh(p);
-        if (!peer_may_serve(g) || peer_promised(g)) {
+        if (!peer_may_serve(g) || peer_gave_consent(g)) {
             return false; /* it is ours, and taken up when it is proven */
         }
         if (plan->kind != GROUP_PLAN_RESTORE) { /* else it serves already; peer_follow adopts it */

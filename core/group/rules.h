@@ -160,14 +160,14 @@ struct group_setup {
     struct group_memory memory;
     int64_t now_ms, wall_ms; /* the same moment by the group's clock, and by that of `memory` */
     bool shadow;             /* takes no action: something else moves the service */
-    bool marks;              /* the nodes remember the last epoch: see marks.c */
-    uint64_t token;          /* marks: drawn at random, stands beside every epoch that is granted */
-    bool peers;              /* there is a Baton on every node */
-    bool watchdog;        /* peers: this machine is reset if its service can't be stopped in time */
-    int self;             /* peers: the node of this Baton */
+    bool fencing_tokens;     /* the nodes remember the last epoch: see fencing_token.c */
+    uint64_t token; /* fencing tokens: drawn at random, stands beside every epoch that is granted */
+    bool peers;     /* there is a Baton on every node */
+    bool watchdog;  /* peers: this machine is reset if its service can't be stopped in time */
+    int self;       /* peers: the node of this Baton */
     int64_t candidate_ms; /* peers: how long a node leaves a free baton to each one before it */
     int64_t forgot_ms;    /* peers: for so long after the start no free baton is taken, because a
-                             promise may be forgotten: one ttl with failsafe, else 0 */
+                             consent may be forgotten: one ttl with failsafe, else 0 */
 };
 
 #endif

@@ -35,7 +35,7 @@ bool settle_is_over(const struct group *g, struct group_effects *fx)
     int recorded = g->recorded.holder, i;
     bool judged = true, serves = false;
 
-    if (marks_pending(g)) {
+    if (fencing_token_pending(g)) {
         return false;
     }
     if (recorded != GROUP_NOBODY && g->node[recorded].serving == GROUP_YES) {
@@ -54,7 +54,7 @@ bool settle_is_over(const struct group *g, struct group_effects *fx)
 }
 
 /* Whoever doesn't serve is out: it was seen so, or the record gives it no right. */
-static void mark_others_out(struct group *g, int holder)
+static void confirm_others_out(struct group *g, int holder)
 {
     int i;
 
@@ -81,14 +81,14 @@ void settle_adopt(struct group *g, struct group_effects *fx, int node, const cha
         g->token = g->own_token;
         record = effects_record(g, fx, GROUP_REC_GRANT, why);
         record->node = node;
-        marks_sign(g, record);
+        fencing_token_sign(g, record);
         g->adopted_seq = record->seq;
     }
     g->holder = node;
     g->phase = GROUP_RUNNING;
     n->out = false;
     n->role_ms = 0;
-    mark_others_out(g, node);
+    confirm_others_out(g, node);
     if (from != GROUP_NOBODY) {
         node_stepped_down(g, fx, from, FSM_RELEASED, why);
     }
@@ -125,7 +125,7 @@ void settle_go_on(struct group *g, struct group_effects *fx, bool alone)
 
     if (alone && !n->stranger && g->recorded.open.kind != GROUP_PLAN_NONE &&
         g->recorded.open.granted && !g->paused && !g->shadow) {
-        mark_others_out(g, holder);
+        confirm_others_out(g, holder);
         g->phase = GROUP_RUNNING;
         plan_resume(g, fx);
         return;

@@ -85,7 +85,7 @@ bool shadow_told(const struct group *g, enum group_plan_kind kind, int node, int
     return ((n->would_plans | plans) & bit_of(kind)) != 0;
 }
 
-static void mark_told(struct group *g, const struct group_plan *plan)
+static void set_reported(struct group *g, const struct group_plan *plan)
 {
     struct group_node *n = &g->node[plan->target];
 
@@ -141,7 +141,7 @@ void shadow_end(
     vsnprintf(would->end, sizeof would->end, format, args);
     va_end(args);
     put_into_words(g, plan, would->text);
-    mark_told(g, plan);
+    set_reported(g, plan);
     plan_close(g, fx, plan, GROUP_UNKNOWN, would->text);
     effects_notice(fx, GROUP_NOTICE_SHADOWED, would->target, "%s", would->text);
 }

@@ -47,9 +47,9 @@ struct group_node {
     bool out;        /* confirmed out, and nobody started anything there since */
     bool may_serve;  /* it was seen serving, and not stopped since */
     bool met;        /* it has answered a look since the start or a resume, or was granted */
-    bool told;       /* it has remembered an epoch, and no operator vouched for it since */
+    bool told;       /* it has remembered an epoch, and nobody confirmed it out since */
     bool stranger;   /* it has another address now, or remembers none: it may be another machine */
-    bool forgetful;  /* it answers, but could not keep its mark: it is the last choice */
+    bool forgetful;  /* it answers, but could not keep its fencing token: it is the last choice */
     bool dropped;    /* as the holder it can't be seen, and the policy wants another one */
     int64_t role_ms; /* looks that began before this moment say nothing any more: its
                       * role changed then, or the last look began */
@@ -210,16 +210,16 @@ struct group_peers {
     char why[GROUP_TEXT_MAX];
     int64_t snapshot_ms; /* when it said so */
     int64_t free_since_ms;
-    bool was_held;          /* somebody held it since our start */
-    int64_t stop_at_ms;     /* from then on we must not serve; 0: not proven at all */
-    bool failsafe;          /* proven by the other nodes, not by the store */
-    int64_t lease_ms;       /* our lease in the store stands until then; 0: it is gone */
-    int64_t vouched_ms;     /* the others, or the guardian, vouch for us until then */
-    bool proof_told;        /* something of this was said since the start */
-    int64_t promised_ms;    /* the baton is not taken before, as was promised to the holder */
-    int64_t promised_epoch; /* the epoch with which that holder had it */
-    int64_t forgot_ms;      /* nor before: a promise may be forgotten */
-    int64_t gone_epoch;     /* our batons up to this one are over for certain */
+    bool was_held;               /* somebody held it since our start */
+    int64_t stop_at_ms;          /* from then on we must not serve; 0: not proven at all */
+    bool by_consent;             /* proven by the other nodes, not by the store */
+    int64_t lease_ms;            /* our lease in the store stands until then; 0: it is gone */
+    int64_t consent_ms;          /* the others, or the guardian, let us serve until then */
+    bool proof_told;             /* something of this was said since the start */
+    int64_t consent_given_ms;    /* the baton is not taken before, the holder has our consent */
+    int64_t consent_given_epoch; /* the epoch with which that holder had it */
+    int64_t forgot_ms;           /* nor before: consent may be forgotten */
+    int64_t gone_epoch;          /* our batons up to this one are over for certain */
     int64_t given_epoch; /* those up to this one were to be given away: nothing starts with them */
     int64_t had_epoch;   /* what it was granted for is done: with this one we have served */
     int64_t tried_epoch; /* we asked for this one and do not know what came of it */
@@ -282,11 +282,11 @@ struct group {
     bool shadow;
     struct group_would *would; /* in shadow only */
     struct group_peers *peers; /* NULL: one controller acts on all nodes */
-    bool marks;
-    uint64_t token, own_token;    /* of the last grant, 0: not known; of ours */
-    int64_t adopted_seq;          /* of the record of the last grant that did not wait for it */
-    int64_t marked_epoch;         /* the highest that a node is known to remember */
-    bool marked[GROUP_NODES_MAX]; /* the node was asked since the start */
+    bool fencing_tokens;
+    uint64_t token, own_token; /* of the last grant, 0: not known; of ours */
+    int64_t adopted_seq;       /* of the record of the last grant that did not wait for it */
+    int64_t nodes_epoch;       /* the highest that a node is known to remember */
+    bool token_asked[GROUP_NODES_MAX]; /* the node was asked since the start */
 };
 
 /* ---- Among peers -------------------------------------------------------------------- */
@@ -297,14 +297,14 @@ struct group {
  *             that it is not older than the last answer of the store; and again where only `mine`
  *             changed, as when a lease is taken up. One whose epoch is below ours is an old copy of
  *             the store, and believed: it says what the next grant will be made from.
- *   PROVEN    with `failsafe` false speaks of our lease, which gives a right to serve only together
+ *   PROVEN    without `by_consent` speaks of our lease, which gives a right to serve only together
  *             with a baton that is bound to it. 0 says that the lease is gone, and with it the
- *             baton: that one is not ours any more, whatever a late snapshot says. What the others
- * have vouched for (`failsafe`) stands until its own end, or until the store names another holder.
- * The first PROVEN before the first STORE is what the guardian still holds. GRANT     to this node
- * is made as WORLD_LEASE_ACQUIRE, to another one as WORLD_LEASE_PASS, each with the epoch of the
- * plan + 1; RELEASE with the epoch of the plan. FAIL means that it was not done and will not be;
- * whoever does not know that says UNKNOWN.
+ *             baton: that one is not ours any more, whatever a late snapshot says. The consent of
+ *             the others stands until its own end, or until the store names another holder. The
+ *             first PROVEN before the first STORE is what the guardian still holds.
+ *   GRANT     to this node is made as WORLD_LEASE_ACQUIRE, to another one as WORLD_LEASE_PASS, each
+ *             with the epoch of the plan + 1; RELEASE with the epoch of the plan. FAIL means that
+ *             it was not done and will not be; whoever does not know that says UNKNOWN.
  *
  * A node whose Baton asked to pass or release the baton and got no answer starts nothing with that
  * epoch any more, even if the store goes on naming it: the transaction may still arrive. It

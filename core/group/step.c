@@ -107,7 +107,7 @@ static void begin_recording(struct group *g, struct group_effects *fx, struct gr
         record->plan_kind = (int)(plan->by_operator ? GROUP_PLAN_MOVE : plan->kind);
         record->node = plan->target;
         record->row = step->row->id;
-        marks_sign(g, record);
+        fencing_token_sign(g, record);
         record_start(g, fx, plan);
     } else {
         if (step->kind == GROUP_STEP_RELEASE && plan->undoing) {

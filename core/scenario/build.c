@@ -84,7 +84,7 @@ static enum baton_err make_world(struct run *run, struct baton_error *error)
             sim, &(struct sim_peers){
                      .times = peers->times,
                      .guardian = peers->guardian,
-                     .failsafe = peers->failsafe,
+                     .peer_consent = peers->peer_consent,
                  });
     }
     return BATON_OK;

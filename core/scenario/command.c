@@ -239,7 +239,7 @@ static void print(struct line *line, const struct world_request *request)
     case WORLD_LEASE:
     case WORLD_PEER:
     case WORLD_GUARD:
-    case WORLD_MARK:
+    case WORLD_FENCING_TOKEN:
     case WORLD_PROCESS:
     case WORLD_POOL:
         break;

@@ -141,9 +141,9 @@ static uint64_t mix_peers(uint64_t hash, const struct group *g, int64_t now_ms)
     int i;
 
     hash = mix(hash, (uint64_t)p->told << 8 | (uint64_t)(p->holder + 2) << 1 | p->mine);
-    hash = mix(hash, (uint64_t)(p->epoch == p->lapse_epoch) << 1 | p->failsafe);
+    hash = mix(hash, (uint64_t)(p->epoch == p->lapse_epoch) << 1 | p->by_consent);
     hash = mix_left(hash, now_ms, p->stop_at_ms);
-    hash = mix_left(hash, now_ms, p->promised_ms);
+    hash = mix_left(hash, now_ms, p->consent_given_ms);
     if (p->holder == GROUP_NOBODY) {
         hash = mix_age(hash, now_ms, p->free_since_ms);
     }

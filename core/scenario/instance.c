@@ -148,12 +148,12 @@ static void set_up(struct run *run, int index, struct controller_setup *setup)
         setup->node[i].priority = run->site.node[i].priority;
         setup->node[i].way = run->sim->node[i].old.exists;
     }
-    setup->marks = peers == NULL;
+    setup->fencing_tokens = peers == NULL;
     if (peers != NULL) {
         setup->peers = true;
         setup->self = instance->node;
         setup->times = peers->times;
-        setup->failsafe = peers->failsafe;
+        setup->peer_consent = peers->peer_consent;
         setup->guardian = peers->guardian;
     }
     setup->memory = instance->memory;

@@ -64,7 +64,7 @@ struct run_span {
 /* A Baton on every node, the baton in a lease store. */
 struct run_peers {
     struct lease_times times;
-    bool guardian, failsafe;
+    bool guardian, peer_consent;
 };
 
 struct run_setup {

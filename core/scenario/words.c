@@ -176,9 +176,9 @@ static void fill_expect(lua_State *L, struct reading *reading, const struct word
             L, item->item.line, "a scenario has at most %d expectations", SCENARIO_EXPECTS_MAX);
     }
     for (i = 0; i < 3; i++) {
-        if (times[i] > reading->promised_ms) {
-            reading->promised_ms = times[i];
-            reading->promised_line = item->item.line;
+        if (times[i] > reading->expected_ms) {
+            reading->expected_ms = times[i];
+            reading->expected_line = item->item.line;
         }
     }
     scenario->expect[scenario->n_expects] = item->expect;
@@ -300,13 +300,13 @@ static void fill_list(lua_State *L, struct reading *reading, int index, int dept
 /* Who writes milliseconds would wait for years to go by: a long scenario is asked for by `ends`. */
 static int64_t end_of_named(lua_State *L, const struct reading *reading)
 {
-    bool promised = reading->promised_ms > reading->named_ms;
-    int64_t named_ms = promised ? reading->promised_ms : reading->named_ms;
+    bool expected = reading->expected_ms > reading->named_ms;
+    int64_t named_ms = expected ? reading->expected_ms : reading->named_ms;
     char text[2][SCENARIO_TIME_MAX];
 
     if (named_ms > SCENARIO_NEAR_MAX_MS) {
         words_blame(
-            L, promised ? reading->promised_line : reading->at_line,
+            L, expected ? reading->expected_line : reading->at_line,
             "%s is more than a day, and times are in seconds; if it is meant, write ends(%s) too",
             scenario_time(named_ms, text[0]),
             scenario_number(named_ms + SCENARIO_TAIL_MS, text[1]));
@@ -330,10 +330,10 @@ static void fill_end(lua_State *L, struct reading *reading)
             scenario_number(scenario->end_ms, text[0]),
             scenario_number(reading->at_last_ms, text[1]), reading->at_line);
     }
-    if (scenario->end_ms < reading->promised_ms) {
+    if (scenario->end_ms < reading->expected_ms) {
         words_blame(
-            L, reading->promised_line, "%s lies after the end of the scenario at %s",
-            scenario_time(reading->promised_ms, text[0]), scenario_time(scenario->end_ms, text[1]));
+            L, reading->expected_line, "%s lies after the end of the scenario at %s",
+            scenario_time(reading->expected_ms, text[0]), scenario_time(scenario->end_ms, text[1]));
     }
 }
 

@@ -78,8 +78,8 @@ struct reading {
     int64_t at_last_ms;        /* time of the last `at`, and its line */
     int at_line;
     int64_t named_ms;    /* the last time that anything names */
-    int64_t promised_ms; /* the last time that an expectation names */
-    int promised_line;
+    int64_t expected_ms; /* the last time that an expectation names */
+    int expected_line;
     size_t memory;
     int memory_line;
     int instructions;

@@ -41,15 +41,15 @@ enum world_kind {
     WORLD_PING,      /* an ICMP echo */
     WORLD_MAIL,      /* smtp, imap, pop3: banner, greeting (EHLO, CAPABILITY, CAPA), end */
     WORLD_HTTP,
-    WORLD_EXEC,    /* a program, on the controller or on a node through its transport */
-    WORLD_ADDRESS, /* a floating address on a node, by netlink or by its `ip` */
-    WORLD_HOOK,    /* all programs in hooks/EVENT.d, in order of their names */
-    WORLD_LEASE,   /* the lease store */
-    WORLD_PEER,    /* the Baton of another node, asked directly */
-    WORLD_GUARD,   /* this node's guardian */
-    WORLD_MARK,    /* what a node remembers of the last epoch that anybody granted */
-    WORLD_PROCESS, /* the end of a process, on the machine that asks */
-    WORLD_POOL,    /* the store, where several controllers share groups */
+    WORLD_EXEC,          /* a program, on the controller or on a node through its transport */
+    WORLD_ADDRESS,       /* a floating address on a node, by netlink or by its `ip` */
+    WORLD_HOOK,          /* all programs in hooks/EVENT.d, in order of their names */
+    WORLD_LEASE,         /* the lease store */
+    WORLD_PEER,          /* the Baton of another node, asked directly */
+    WORLD_GUARD,         /* this node's guardian */
+    WORLD_FENCING_TOKEN, /* what a node remembers of the last epoch that anybody granted */
+    WORLD_PROCESS,       /* the end of a process, on the machine that asks */
+    WORLD_POOL,          /* the store, where several controllers share groups */
 };
 
 /* What is asked of the lease store. OK: it is so, or was done in one transaction. FAIL: the
@@ -87,8 +87,8 @@ enum world_lease_op {
 /* What is asked of the Baton of another node, over mutual TLS. */
 enum world_peer_op {
     WORLD_PEER_ASK = 0, /* "do you not serve, and will you not take the baton for `hold_ms`, while
-                           `holder` has it with `epoch`?" OK: so it is, and promised from when it
-                           was asked. FAIL: no. UNKNOWN: no answer */
+                           `holder` has it with `epoch`?" OK: so it is, and consent is given from
+                           when it was asked. FAIL: no. UNKNOWN: no answer */
     WORLD_PEER_LISTEN,  /* ends OK when one asks, with `question` */
     WORLD_PEER_ANSWER,  /* to the question `ticket`: `yes`, and `why` */
 };
@@ -100,14 +100,16 @@ enum world_guard_op {
     WORLD_GUARD_ASK,     /* OK: it is armed, until `value`; FAIL: it is not armed */
 };
 
-/* Asked of a node by the controller that acts on it. A mark is an epoch and the token that was
- * drawn for it, so that two controllers that grant the same epoch don't look alike. */
-enum world_mark_op {
-    WORLD_MARK_READ = 0, /* OK: `mark` is what is there, epoch 0 where nothing is */
-    WORLD_MARK_WRITE,    /* OK: `epoch` and `token` stand there now, and what stood there was older
-                            or the same. FAIL: newer, or another token; `mark` says which. Atomic
-                            and durable */
-    WORLD_MARK_TRY,      /* as WRITE, in a file of its own: could the node keep a mark? */
+/* Asked of a node by the controller that acts on it. A fencing token is an epoch and the token that
+ * was drawn for it, so that two controllers that grant the same epoch don't look alike. */
+enum world_fencing_token_op {
+    WORLD_FENCING_TOKEN_READ =
+        0,                     /* OK: `fencing_token` is what is there, epoch 0 where nothing is */
+    WORLD_FENCING_TOKEN_WRITE, /* OK: `epoch` and `token` stand there now, and what stood there was
+                         older or the same. FAIL: newer, or another token; `fencing_token` says
+                         which. Atomic and durable */
+    WORLD_FENCING_TOKEN_TRY, /* as WRITE, in a file of its own: could the node keep a fencing token?
+                              */
 };
 
 /* What a controller that shares groups with others asks of the store. Outcomes as of
@@ -279,11 +281,11 @@ struct world_request {
             int64_t epoch;
         } guard;
         struct {
-            enum world_mark_op op;
+            enum world_fencing_token_op op;
             const char *node;
             int64_t epoch;
             uint64_t token;
-        } mark;
+        } fencing_token;
         struct {
             const char *pid_file; /* begins with its number */
             const char *asks;     /* as of exec, or NULL */
@@ -326,7 +328,7 @@ struct world_question { /* of another node's Baton */
     int64_t epoch, hold_ms;
 };
 
-struct world_mark {
+struct world_fencing_token {
     int64_t epoch; /* 0: none */
     uint64_t token;
 };
@@ -346,9 +348,9 @@ struct world_result {
     int64_t value; /* LEASE WISH, GUARD ASK, POOL TAKE and KEEP */
     const char *difference; /* LEASE PUBLISH: how our configuration differs from the agreed one;
                                NULL: it does not */
-    const struct store_snapshot *snapshot; /* LEASE WATCH */
-    const struct world_question *question; /* PEER LISTEN */
-    struct world_mark mark;                /* MARK */
+    const struct store_snapshot *snapshot;    /* LEASE WATCH */
+    const struct world_question *question;    /* PEER LISTEN */
+    struct world_fencing_token fencing_token; /* FENCING_TOKEN */
 };
 
 typedef void world_done_fn(void *arg, uint64_t request, const struct world_result *result);

@@ -90,7 +90,7 @@ void story_boot(struct story *s)
     }
     setup.memory = s->memory;
     setup.shadow = s->shadow;
-    setup.marks = s->marks;
+    setup.fencing_tokens = s->marks;
     setup.token = 0xabc;
     ck_assert_msg(group_new(&setup, &s->group, &error) == BATON_OK, "%s", error.text);
     s->looked_ms = s->now_ms;

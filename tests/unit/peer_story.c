@@ -256,7 +256,7 @@ static void prove(struct peer_story *s, int node, int64_t sent_ms, bool failsafe
     struct peer_node *n = &s->node[node];
 
     ev.u.proven.stop_at_ms = sent_ms == 0 ? 0 : stop_at(sent_ms);
-    ev.u.proven.failsafe = failsafe;
+    ev.u.proven.by_consent = failsafe;
     n->proven_ms = sent_ms == 0 ? 0 : sent_ms > n->proven_ms ? sent_ms : n->proven_ms;
     peer_story_feed(s, node, &ev, NULL);
 }
@@ -451,14 +451,14 @@ static bool all_promise(struct peer_story *s, int node)
     int i;
 
     for (i = 0; i < s->n_nodes; i++) {
-        struct group_event ev = {.kind = GROUP_EV_PROMISE};
+        struct group_event ev = {.kind = GROUP_EV_CONSENT};
 
         if (i == node) {
             continue;
         }
-        ev.u.promise.until_ms = s->now_ms + PEER_TTL_MS;
-        ev.u.promise.epoch = g->epoch;
-        ev.u.promise.holder = node;
+        ev.u.consent.until_ms = s->now_ms + PEER_TTL_MS;
+        ev.u.consent.epoch = g->epoch;
+        ev.u.consent.holder = node;
         if (s->node[node].apart || s->node[i].apart || !is_awake(s, i) ||
             peer_story_feed(s, i, &ev, NULL) != BATON_OK) {
             return false;

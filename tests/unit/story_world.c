@@ -251,11 +251,11 @@ static enum baton_err ask_nodes(struct turn *turn, struct baton_error *error)
         request.u.exec.input_len = 5;
         request.u.exec.output_max = 100;
         err = ask(turn, "program on a node", &request, "words", error);
-        request = (struct world_request){.kind = WORLD_MARK, .group = group.name};
-        request.u.mark.op = WORLD_MARK_WRITE;
-        request.u.mark.node = group.node[i].name;
-        request.u.mark.epoch = 7;
-        request.u.mark.token = 9;
+        request = (struct world_request){.kind = WORLD_FENCING_TOKEN, .group = group.name};
+        request.u.fencing_token.op = WORLD_FENCING_TOKEN_WRITE;
+        request.u.fencing_token.node = group.node[i].name;
+        request.u.fencing_token.epoch = 7;
+        request.u.fencing_token.token = 9;
         err = err == BATON_OK ? ask(turn, "mark", &request, NULL, error) : err;
     }
     return err;

@@ -262,7 +262,7 @@ END_TEST
 
 static const struct {
     int n_nodes;
-    bool failsafe;
+    bool peer_consent;
     struct shipped shipped;
 } peer_groups[] = {
     {2, false, {"policies/postfix-floating-ip.lua", {{0}}, 0}},
@@ -282,7 +282,9 @@ static void open_peers(int i, struct policy_site *site, bool guardian)
     site->n_params = peer_groups[i].shipped.n_sets;
     open_stage(peer_groups[i].shipped.file, site);
     stage->peers = (struct run_peers){
-        .times = lease_times_default(), .guardian = guardian, .failsafe = peer_groups[i].failsafe};
+        .times = lease_times_default(),
+        .guardian = guardian,
+        .peer_consent = peer_groups[i].peer_consent};
 }
 
 START_TEST(nothing_is_found_in_a_shipped_policy_among_peers)

@@ -38,8 +38,8 @@ static void set_up(bool peers)
             &error) == BATON_OK,
         "%s", error.text);
     if (peers) {
-        stage->peers =
-            (struct run_peers){.times = lease_times_default(), .guardian = true, .failsafe = true};
+        stage->peers = (struct run_peers){
+            .times = lease_times_default(), .guardian = true, .peer_consent = true};
     }
     stage_setup(stage, &setup.run);
     ck_assert_int_eq(player_init(&player, &setup, 60000, &error), BATON_OK);

@@ -255,7 +255,7 @@ END_TEST
 
 START_TEST(a_promise_where_there_is_no_store)
 {
-    struct group_event ev = {.kind = GROUP_EV_PROMISE};
+    struct group_event ev = {.kind = GROUP_EV_CONSENT};
     struct baton_error error;
 
     ck_assert_int_eq(story_feed(&s, &ev, &error), BATON_REFUSED);

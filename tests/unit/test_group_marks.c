@@ -9,12 +9,12 @@ static struct story s;
 
 static void marked(int node, enum group_outcome outcome, int64_t asked_epoch, int64_t epoch)
 {
-    struct group_event ev = {.kind = GROUP_EV_MARKED};
+    struct group_event ev = {.kind = GROUP_EV_FENCING_TOKEN};
 
-    ev.u.marked.node = node;
-    ev.u.marked.outcome = outcome;
-    ev.u.marked.asked_epoch = asked_epoch;
-    ev.u.marked.epoch = epoch;
+    ev.u.fencing_token.node = node;
+    ev.u.fencing_token.outcome = outcome;
+    ev.u.fencing_token.asked_epoch = asked_epoch;
+    ev.u.fencing_token.epoch = epoch;
     story_feed(&s, &ev, NULL);
 }
 

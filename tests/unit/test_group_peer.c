@@ -601,8 +601,9 @@ START_TEST(all_others_vouch_while_the_store_is_away_and_the_service_goes_on)
     s.node[0].cut = s.node[1].cut = false;
     peer_story_pass(&s, 8000);
     peer_story_expect(
-        &s, "1: [lease] the store is out of reach, and all other nodes vouch for this one\n"
-            "1:   grant on server01\n");
+        &s,
+        "1: [lease] the store is out of reach, and all other nodes consent that this one serves\n"
+        "1:   grant on server01\n");
     ck_serves(0);
     ck_assert_int_eq(s.store.epoch, 2);
     peer_story_end(&s);
@@ -627,11 +628,11 @@ END_TEST
 
 static enum baton_err ask(int node, int64_t epoch, struct baton_error *error)
 {
-    struct group_event ev = {.kind = GROUP_EV_PROMISE};
+    struct group_event ev = {.kind = GROUP_EV_CONSENT};
 
-    ev.u.promise.until_ms = s.now_ms + 10000;
-    ev.u.promise.epoch = epoch;
-    ev.u.promise.holder = 0;
+    ev.u.consent.until_ms = s.now_ms + 10000;
+    ev.u.consent.epoch = epoch;
+    ev.u.consent.holder = 0;
     return peer_story_feed(&s, node, &ev, error);
 }
 
@@ -646,11 +647,11 @@ START_TEST(who_lost_it_and_was_stopped_vouches_for_the_next_one)
     s.node[0].cut = false;
     peer_story_pass(&s, 5000);
     {
-        struct group_event ev = {.kind = GROUP_EV_PROMISE};
+        struct group_event ev = {.kind = GROUP_EV_CONSENT};
 
-        ev.u.promise.until_ms = s.now_ms + 10000;
-        ev.u.promise.epoch = 2;
-        ev.u.promise.holder = 1;
+        ev.u.consent.until_ms = s.now_ms + 10000;
+        ev.u.consent.epoch = 2;
+        ev.u.consent.holder = 1;
         ck_assert_msg(peer_story_feed(&s, 0, &ev, &error) == BATON_OK, "%s", error.text);
     }
     peer_story_end(&s);

@@ -191,7 +191,7 @@ static void command(int node)
     bool force = chance(20);
 
     if (what == GROUP_CMD_CONFIRM_OUT && (s.node[node].serving || s.node[node].up)) {
-        return; /* nobody vouches for what isn't so */
+        return; /* nobody confirms what is not true */
     }
     if (what == GROUP_CMD_PAUSE && chance(60)) {
         what = GROUP_CMD_RESUME;

@@ -14,7 +14,7 @@ static char directory[96];
 static struct {
     bool ended;
     enum world_outcome outcome;
-    struct world_mark mark;
+    struct world_fencing_token fencing_token;
     char detail[512];
 } a;
 
@@ -45,7 +45,7 @@ static void keep(void *arg, uint64_t request, const struct world_result *result)
     (void)request;
     a.ended = true;
     a.outcome = result->outcome;
-    a.mark = result->mark;
+    a.fencing_token = result->fencing_token;
     snprintf(a.detail, sizeof a.detail, "%s", result->detail);
 }
 
@@ -55,15 +55,16 @@ static bool has_ended(void *arg)
     return a.ended;
 }
 
-static void ask(enum world_mark_op op, const char *name, int64_t epoch, uint64_t token)
+static void ask(enum world_fencing_token_op op, const char *name, int64_t epoch, uint64_t token)
 {
-    struct world_request request = {.kind = WORLD_MARK, .timeout_ms = 10000, .group = name};
+    struct world_request request = {
+        .kind = WORLD_FENCING_TOKEN, .timeout_ms = 10000, .group = name};
 
     memset(&a, 0, sizeof a);
-    request.u.mark.op = op;
-    request.u.mark.node = "server01";
-    request.u.mark.epoch = epoch;
-    request.u.mark.token = token;
+    request.u.fencing_token.op = op;
+    request.u.fencing_token.node = "server01";
+    request.u.fencing_token.epoch = epoch;
+    request.u.fencing_token.token = token;
     world_start(f.world, &request, keep, NULL);
     fixture_until(&f, has_ended, NULL);
 }
@@ -71,14 +72,14 @@ static void ask(enum world_mark_op op, const char *name, int64_t epoch, uint64_t
 static void expect(enum world_outcome outcome, int64_t epoch, uint64_t token)
 {
     ck_assert_msg(
-        a.outcome == outcome && a.mark.epoch == epoch && a.mark.token == token,
-        "outcome %d, epoch %" PRId64 ", token %" PRIx64 ": %s", (int)a.outcome, a.mark.epoch,
-        a.mark.token, a.detail);
+        a.outcome == outcome && a.fencing_token.epoch == epoch && a.fencing_token.token == token,
+        "outcome %d, epoch %" PRId64 ", token %" PRIx64 ": %s", (int)a.outcome,
+        a.fencing_token.epoch, a.fencing_token.token, a.detail);
 }
 
 START_TEST(a_node_that_was_never_marked_has_epoch_0)
 {
-    ask(WORLD_MARK_READ, "mail", 0, 0);
+    ask(WORLD_FENCING_TOKEN_READ, "mail", 0, 0);
     expect(WORLD_OK, 0, 0);
     ck_assert(!fixture_has(&f, "marks")); /* reading leaves nothing behind */
 }
@@ -86,9 +87,9 @@ END_TEST
 
 START_TEST(a_mark_is_read_as_it_was_written)
 {
-    ask(WORLD_MARK_WRITE, "mail", 7, 0xfedcba9876543210);
+    ask(WORLD_FENCING_TOKEN_WRITE, "mail", 7, 0xfedcba9876543210);
     expect(WORLD_OK, 7, 0xfedcba9876543210);
-    ask(WORLD_MARK_READ, "mail", 0, 0);
+    ask(WORLD_FENCING_TOKEN_READ, "mail", 0, 0);
     expect(WORLD_OK, 7, 0xfedcba9876543210);
     ck_assert_str_eq(fixture_text(&f, "marks/mail@server01"), "7 fedcba9876543210\n");
 }
@@ -96,29 +97,29 @@ END_TEST
 
 START_TEST(the_same_again_is_fine_and_a_newer_epoch_takes_its_place)
 {
-    ask(WORLD_MARK_WRITE, "mail", 7, 0xa);
-    ask(WORLD_MARK_WRITE, "mail", 7, 0xa);
+    ask(WORLD_FENCING_TOKEN_WRITE, "mail", 7, 0xa);
+    ask(WORLD_FENCING_TOKEN_WRITE, "mail", 7, 0xa);
     expect(WORLD_OK, 7, 0xa);
-    ask(WORLD_MARK_WRITE, "mail", 9, 0xb);
+    ask(WORLD_FENCING_TOKEN_WRITE, "mail", 9, 0xb);
     expect(WORLD_OK, 9, 0xb);
 }
 END_TEST
 
 START_TEST(an_older_epoch_is_refused_and_told_what_is_there)
 {
-    ask(WORLD_MARK_WRITE, "mail", 9, 0xb);
-    ask(WORLD_MARK_WRITE, "mail", 7, 0xa);
+    ask(WORLD_FENCING_TOKEN_WRITE, "mail", 9, 0xb);
+    ask(WORLD_FENCING_TOKEN_WRITE, "mail", 7, 0xa);
     expect(WORLD_FAIL, 9, 0xb);
     ck_assert_str_eq(a.detail, "server01 was given epoch 9 by somebody else");
-    ask(WORLD_MARK_READ, "mail", 0, 0);
+    ask(WORLD_FENCING_TOKEN_READ, "mail", 0, 0);
     expect(WORLD_OK, 9, 0xb);
 }
 END_TEST
 
 START_TEST(the_same_epoch_with_another_token_is_refused)
 {
-    ask(WORLD_MARK_WRITE, "mail", 9, 0xb);
-    ask(WORLD_MARK_WRITE, "mail", 9, 0xc);
+    ask(WORLD_FENCING_TOKEN_WRITE, "mail", 9, 0xb);
+    ask(WORLD_FENCING_TOKEN_WRITE, "mail", 9, 0xc);
     expect(WORLD_FAIL, 9, 0xb);
 }
 END_TEST
@@ -127,13 +128,13 @@ START_TEST(what_is_no_mark_is_left_as_it_is_and_says_nothing)
 {
     char path[128], longest[3000] = "";
 
-    ask(WORLD_MARK_WRITE, "mail", 9, 0xb);
+    ask(WORLD_FENCING_TOKEN_WRITE, "mail", 9, 0xb);
     snprintf(path, sizeof path, "%s/mail@server01", directory);
     fixture_file(&f, "marks/mail@server01", 0600, "9223372036854775807 a\n");
-    ask(WORLD_MARK_READ, "mail", 0, 0);
+    ask(WORLD_FENCING_TOKEN_READ, "mail", 0, 0);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN); /* no epoch could come after it */
     fixture_file(&f, "marks/mail@server01", 0600, "x7 a\n");
-    ask(WORLD_MARK_WRITE, "mail", 10, 0xc);
+    ask(WORLD_FENCING_TOKEN_WRITE, "mail", 10, 0xc);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_ptr_nonnull(strstr(a.detail, "marks/mail@server01 holds no mark"));
     ck_assert_str_eq(fixture_text(&f, "marks/mail@server01"), "x7 a\n");
@@ -141,10 +142,10 @@ START_TEST(what_is_no_mark_is_left_as_it_is_and_says_nothing)
     longest[sizeof longest - 2] = '\n';
     memcpy(longest, "10 ", 3);
     fixture_file(&f, "marks/mail@server01", 0600, longest);
-    ask(WORLD_MARK_WRITE, "mail", 10, 0xc);
+    ask(WORLD_FENCING_TOKEN_WRITE, "mail", 10, 0xc);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     fixture_file(&f, "marks/mail@server01", 0600, "");
-    ask(WORLD_MARK_WRITE, "mail", 10, 0xc);
+    ask(WORLD_FENCING_TOKEN_WRITE, "mail", 10, 0xc);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
 }
 END_TEST
@@ -152,11 +153,11 @@ END_TEST
 START_TEST(a_directory_that_can_t_be_made_says_nothing)
 {
     fixture_file(&f, "marks", 0600, "in the way");
-    ask(WORLD_MARK_WRITE, "mail", 1, 0xa);
+    ask(WORLD_FENCING_TOKEN_WRITE, "mail", 1, 0xa);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
-    ask(WORLD_MARK_WRITE, "other", 1, 0xa);
+    ask(WORLD_FENCING_TOKEN_WRITE, "other", 1, 0xa);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
-    ck_assert_str_eq(a.detail, "group other keeps no marks");
+    ck_assert_str_eq(a.detail, "group other keeps no fencing tokens");
 }
 END_TEST
 
@@ -179,15 +180,16 @@ static bool all_ended(void *arg)
 
 START_TEST(of_several_that_mark_one_epoch_exactly_one_wins)
 {
-    struct world_request request = {.kind = WORLD_MARK, .timeout_ms = 20000, .group = "mail"};
+    struct world_request request = {
+        .kind = WORLD_FENCING_TOKEN, .timeout_ms = 20000, .group = "mail"};
     int i;
 
     won = ended = 0;
-    request.u.mark.op = WORLD_MARK_WRITE;
-    request.u.mark.node = "server01";
-    request.u.mark.epoch = 3;
+    request.u.fencing_token.op = WORLD_FENCING_TOKEN_WRITE;
+    request.u.fencing_token.node = "server01";
+    request.u.fencing_token.epoch = 3;
     for (i = 0; i < 8; i++) {
-        request.u.mark.token = (uint64_t)i + 1;
+        request.u.fencing_token.token = (uint64_t)i + 1;
         world_start(f.world, &request, race_ends, NULL);
     }
     fixture_until(&f, all_ended, NULL);
@@ -197,9 +199,10 @@ END_TEST
 
 START_TEST(a_world_ends_while_a_mark_is_asked_for)
 {
-    struct world_request request = {.kind = WORLD_MARK, .timeout_ms = 20000, .group = "mail"};
+    struct world_request request = {
+        .kind = WORLD_FENCING_TOKEN, .timeout_ms = 20000, .group = "mail"};
 
-    request.u.mark.node = "server01";
+    request.u.fencing_token.node = "server01";
     world_start(f.world, &request, keep, NULL);
     live_free(f.world);
     f.world = NULL;
@@ -226,7 +229,7 @@ static void learn(void)
     fixture_file(&f, "sh", 0755, script);
     snprintf(path, sizeof path, "%s:%s", f.dir, getenv("PATH"));
     setenv("PATH", path, 1);
-    ask(WORLD_MARK_READ, "mail", 0, 0);
+    ask(WORLD_FENCING_TOKEN_READ, "mail", 0, 0);
     expect(WORLD_OK, 0, 0);
     snprintf(path, sizeof path, "%s/words", f.dir);
     file = fopen(path, "re");

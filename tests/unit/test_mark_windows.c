@@ -23,7 +23,7 @@ static struct config_secret secret = {.name = secret_name, .file = secret_file};
 static struct {
     bool ended;
     enum world_outcome outcome;
-    struct world_mark mark;
+    struct world_fencing_token fencing_token;
     char detail[512];
 } a;
 
@@ -70,7 +70,7 @@ static void keep(void *arg, uint64_t request, const struct world_result *result)
     (void)request;
     a.ended = true;
     a.outcome = result->outcome;
-    a.mark = result->mark;
+    a.fencing_token = result->fencing_token;
     snprintf(a.detail, sizeof a.detail, "%s", result->detail);
 }
 
@@ -80,15 +80,16 @@ static bool has_ended(void *arg)
     return a.ended;
 }
 
-static void ask(enum world_mark_op op, int64_t epoch, uint64_t token)
+static void ask(enum world_fencing_token_op op, int64_t epoch, uint64_t token)
 {
-    struct world_request request = {.kind = WORLD_MARK, .timeout_ms = 20000, .group = "mail"};
+    struct world_request request = {
+        .kind = WORLD_FENCING_TOKEN, .timeout_ms = 20000, .group = "mail"};
 
     memset(&a, 0, sizeof a);
-    request.u.mark.op = op;
-    request.u.mark.node = "server01";
-    request.u.mark.epoch = epoch;
-    request.u.mark.token = token;
+    request.u.fencing_token.op = op;
+    request.u.fencing_token.node = "server01";
+    request.u.fencing_token.epoch = epoch;
+    request.u.fencing_token.token = token;
     world_start(f.world, &request, keep, NULL);
     fixture_until(&f, has_ended, NULL);
 }
@@ -96,9 +97,9 @@ static void ask(enum world_mark_op op, int64_t epoch, uint64_t token)
 static void expect(enum world_outcome outcome, int64_t epoch, uint64_t token)
 {
     ck_assert_msg(
-        a.outcome == outcome && a.mark.epoch == epoch && a.mark.token == token,
-        "outcome %d, epoch %" PRId64 ", token %" PRIx64 ": %s", (int)a.outcome, a.mark.epoch,
-        a.mark.token, a.detail);
+        a.outcome == outcome && a.fencing_token.epoch == epoch && a.fencing_token.token == token,
+        "outcome %d, epoch %" PRId64 ", token %" PRIx64 ": %s", (int)a.outcome,
+        a.fencing_token.epoch, a.fencing_token.token, a.detail);
 }
 
 static void expect_file(const char *suffix, const char *text)
@@ -119,7 +120,7 @@ static void put_file(const char *suffix, const char *text)
 
 START_TEST(a_node_that_was_never_marked_has_epoch_0)
 {
-    ask(WORLD_MARK_READ, 0, 0);
+    ask(WORLD_FENCING_TOKEN_READ, 0, 0);
     expect(WORLD_OK, 0, 0);
     ck_assert_str_eq(
         windows_lua(
@@ -130,9 +131,9 @@ END_TEST
 
 START_TEST(a_mark_is_read_as_it_was_written)
 {
-    ask(WORLD_MARK_WRITE, 7, 0xfedcba9876543210);
+    ask(WORLD_FENCING_TOKEN_WRITE, 7, 0xfedcba9876543210);
     expect(WORLD_OK, 7, 0xfedcba9876543210);
-    ask(WORLD_MARK_READ, 0, 0);
+    ask(WORLD_FENCING_TOKEN_READ, 0, 0);
     expect(WORLD_OK, 7, 0xfedcba9876543210);
     expect_file("", "7 fedcba9876543210");
     expect_file(".new", "nil");
@@ -144,30 +145,30 @@ END_TEST
 
 START_TEST(only_a_newer_epoch_takes_its_place)
 {
-    ask(WORLD_MARK_WRITE, 9, 0xb);
-    ask(WORLD_MARK_WRITE, 9, 0xb);
+    ask(WORLD_FENCING_TOKEN_WRITE, 9, 0xb);
+    ask(WORLD_FENCING_TOKEN_WRITE, 9, 0xb);
     expect(WORLD_OK, 9, 0xb);
-    ask(WORLD_MARK_WRITE, 9, 0xc);
+    ask(WORLD_FENCING_TOKEN_WRITE, 9, 0xc);
     expect(WORLD_FAIL, 9, 0xb);
-    ask(WORLD_MARK_WRITE, 7, 0xa);
+    ask(WORLD_FENCING_TOKEN_WRITE, 7, 0xa);
     expect(WORLD_FAIL, 9, 0xb);
     ck_assert_str_eq(a.detail, "server01 was given epoch 9 by somebody else");
-    ask(WORLD_MARK_WRITE, 10, 0xd); /* more digits, but more */
+    ask(WORLD_FENCING_TOKEN_WRITE, 10, 0xd); /* more digits, but more */
     expect(WORLD_OK, 10, 0xd);
-    ask(WORLD_MARK_READ, 0, 0);
+    ask(WORLD_FENCING_TOKEN_READ, 0, 0);
     expect(WORLD_OK, 10, 0xd);
 }
 END_TEST
 
 START_TEST(what_is_no_mark_is_left_as_it_is_and_says_nothing)
 {
-    ask(WORLD_MARK_WRITE, 9, 0xb);
+    ask(WORLD_FENCING_TOKEN_WRITE, 9, 0xb);
     put_file("", "'9 00000000'");
-    ask(WORLD_MARK_WRITE, 10, 0xc);
+    ask(WORLD_FENCING_TOKEN_WRITE, 10, 0xc);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_msg(strstr(a.detail, "mail@server01 holds no mark") != NULL, "%s", a.detail);
     expect_file("", "9 00000000");
-    ask(WORLD_MARK_READ, 0, 0);
+    ask(WORLD_FENCING_TOKEN_READ, 0, 0);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
 }
 END_TEST
@@ -175,21 +176,21 @@ END_TEST
 /* ReplaceFile failed between its two names; or the first writer died while it wrote. */
 START_TEST(a_new_file_alone_counts_where_it_is_whole)
 {
-    ask(WORLD_MARK_WRITE, 9, 0xb);
+    ask(WORLD_FENCING_TOKEN_WRITE, 9, 0xb);
     put_file("", "nil");
     put_file(".new", "'11 000000000000000e'");
-    ask(WORLD_MARK_READ, 0, 0);
+    ask(WORLD_FENCING_TOKEN_READ, 0, 0);
     expect(WORLD_OK, 11, 0xe);
-    ask(WORLD_MARK_WRITE, 10, 0xc);
+    ask(WORLD_FENCING_TOKEN_WRITE, 10, 0xc);
     expect(WORLD_FAIL, 11, 0xe);
-    ask(WORLD_MARK_WRITE, 11, 0xe);
+    ask(WORLD_FENCING_TOKEN_WRITE, 11, 0xe);
     expect(WORLD_OK, 11, 0xe);
     expect_file("", "11 000000000000000e");
     put_file("", "nil");
     put_file(".new", "'12 0000'");
-    ask(WORLD_MARK_READ, 0, 0);
+    ask(WORLD_FENCING_TOKEN_READ, 0, 0);
     expect(WORLD_OK, 0, 0);
-    ask(WORLD_MARK_WRITE, 1, 0xa);
+    ask(WORLD_FENCING_TOKEN_WRITE, 1, 0xa);
     expect(WORLD_OK, 1, 0xa);
 }
 END_TEST
@@ -199,7 +200,7 @@ START_TEST(names_are_not_pasted)
     char hostile[] = "C:\\it's $(exit 5) \"%PATH%\" ü☃";
 
     group.marks = hostile;
-    ask(WORLD_MARK_WRITE, 4, 0xa);
+    ask(WORLD_FENCING_TOKEN_WRITE, 4, 0xa);
     expect(WORLD_OK, 4, 0xa);
     ck_assert_str_eq(
         windows_lua(
@@ -212,11 +213,11 @@ END_TEST
 
 START_TEST(a_lock_that_stays_says_nothing)
 {
-    ask(WORLD_MARK_WRITE, 9, 0xb);
+    ask(WORLD_FENCING_TOKEN_WRITE, 9, 0xb);
     windows_lua(
         &lab, "held = { key = 'c:\\\\programdata\\\\baton\\\\marks\\\\mail@server01.lock',"
               "access = 'write', share = 'none' }; lab.server01.open[held] = held");
-    ask(WORLD_MARK_WRITE, 10, 0xc);
+    ask(WORLD_FENCING_TOKEN_WRITE, 10, 0xc);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_msg(strstr(a.detail, "being used by another process") != NULL, "%s", a.detail);
     expect_file("", "9 000000000000000b");
@@ -241,14 +242,15 @@ static bool all_ended(void *arg)
 
 START_TEST(of_several_that_mark_one_epoch_exactly_one_wins)
 {
-    struct world_request request = {.kind = WORLD_MARK, .timeout_ms = 20000, .group = "mail"};
+    struct world_request request = {
+        .kind = WORLD_FENCING_TOKEN, .timeout_ms = 20000, .group = "mail"};
 
     won = ended = 0;
-    request.u.mark.op = WORLD_MARK_WRITE;
-    request.u.mark.node = "server01";
-    request.u.mark.epoch = 3;
+    request.u.fencing_token.op = WORLD_FENCING_TOKEN_WRITE;
+    request.u.fencing_token.node = "server01";
+    request.u.fencing_token.epoch = 3;
     for (int i = 0; i < RACERS; i++) {
-        request.u.mark.token = (uint64_t)i + 1;
+        request.u.fencing_token.token = (uint64_t)i + 1;
         world_start(f.world, &request, race_ends, NULL);
     }
     fixture_until(&f, all_ended, NULL);
@@ -309,22 +311,22 @@ static bool one_ended(void *arg)
 
 START_TEST(an_order_after_its_last_moment_does_nothing)
 {
-    ask(_i == 0 ? WORLD_MARK_READ : WORLD_MARK_WRITE, 1, 0xa);
+    ask(_i == 0 ? WORLD_FENCING_TOKEN_READ : WORLD_FENCING_TOKEN_WRITE, 1, 0xa);
     order(STOP, 1, false, WORLD_OK);
     windows_lua(&lab, "lab.server01.uptime_ahead_s = 40");
     order(START, 2, true, WORLD_UNKNOWN);
     ck_assert_str_eq(a.detail, SSH_LATE);
     ck_assert(is_stopped(NULL));
-    ask(WORLD_MARK_READ, 0, 0);
+    ask(WORLD_FENCING_TOKEN_READ, 0, 0);
     order(START, 3, true, WORLD_OK);
 }
 END_TEST
 
 START_TEST(a_start_ends_at_its_last_moment)
 {
-    ask(WORLD_MARK_READ, 0, 0);
+    ask(WORLD_FENCING_TOKEN_READ, 0, 0);
     order(STOP, 1, false, WORLD_OK);
-    ask(WORLD_MARK_READ, 0, 0);
+    ask(WORLD_FENCING_TOKEN_READ, 0, 0);
     windows_lua(&lab, "lab.server01.uptime_ahead_s = 19");
     send_script(SLOW, 2, true, keep);
     fixture_until(&f, has_ended, NULL);
@@ -348,7 +350,7 @@ START_TEST(a_newer_order_ends_an_older_one_that_still_runs)
     won = ended = 0;
     send_script(SLOW, 1, true, race_ends);
     while (!is_stopped(NULL)) {
-        ask(WORLD_MARK_READ, 0, 0);
+        ask(WORLD_FENCING_TOKEN_READ, 0, 0);
     }
     order(STOP, 2, false, WORLD_OK);
     fixture_until(&f, one_ended, NULL);

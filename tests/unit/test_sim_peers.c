@@ -23,7 +23,7 @@ struct end {
     struct store_snapshot snapshot; /* of a watch, without the members */
     int members;
     bool served[GROUP_NODES_MAX]; /* what each member says of itself */
-    struct world_mark mark;
+    struct world_fencing_token fencing_token;
     struct world_question question;
     char holder[GROUP_NAME_MAX];
 };
@@ -34,7 +34,8 @@ static int n_ends;
 
 static struct sim_peers peers(void)
 {
-    return (struct sim_peers){.times = lease_times_default(), .guardian = true, .failsafe = true};
+    return (struct sim_peers){
+        .times = lease_times_default(), .guardian = true, .peer_consent = true};
 }
 
 static void make(const struct sim_peers *setup)
@@ -83,7 +84,7 @@ static void on_done(void *arg, uint64_t request, const struct world_result *resu
     end->outcome = result->outcome;
     end->at_ms = sim->now_ms;
     end->value = result->value;
-    end->mark = result->mark;
+    end->fencing_token = result->fencing_token;
     snprintf(end->detail, sizeof end->detail, "%s", result->detail);
     if (result->snapshot != NULL) {
         end->snapshot = *result->snapshot;
@@ -272,15 +273,16 @@ static struct end *peer_answer(int node, uint64_t ticket, bool yes, const char *
     return start(node, &request);
 }
 
-static struct end *mark(int place, int node, enum world_mark_op op, int64_t epoch, uint64_t token)
+static struct end *mark(
+    int place, int node, enum world_fencing_token_op op, int64_t epoch, uint64_t token)
 {
-    struct world_request request = {.kind = WORLD_MARK, .timeout_ms = 1000};
+    struct world_request request = {.kind = WORLD_FENCING_TOKEN, .timeout_ms = 1000};
     struct end *end = &ends[n_ends++];
 
-    request.u.mark.op = op;
-    request.u.mark.node = names[node];
-    request.u.mark.epoch = epoch;
-    request.u.mark.token = token;
+    request.u.fencing_token.op = op;
+    request.u.fencing_token.node = names[node];
+    request.u.fencing_token.epoch = epoch;
+    request.u.fencing_token.token = token;
     world_start(sim_door(sim, place), &request, on_done, end);
     return come_to(end);
 }
@@ -987,27 +989,27 @@ END_TEST
 
 START_TEST(a_node_keeps_the_mark_of_the_newest_grant)
 {
-    struct end *end = mark(NODE(0), 0, WORLD_MARK_READ, 0, 0);
+    struct end *end = mark(NODE(0), 0, WORLD_FENCING_TOKEN_READ, 0, 0);
 
     ok(end);
-    ck_assert_int_eq(end->mark.epoch, 0);
-    ok(mark(NODE(0), 0, WORLD_MARK_WRITE, 3, 33));
-    ok(mark(NODE(0), 0, WORLD_MARK_WRITE, 3, 33));
-    end = mark(NODE(0), 0, WORLD_MARK_WRITE, 3, 34);
+    ck_assert_int_eq(end->fencing_token.epoch, 0);
+    ok(mark(NODE(0), 0, WORLD_FENCING_TOKEN_WRITE, 3, 33));
+    ok(mark(NODE(0), 0, WORLD_FENCING_TOKEN_WRITE, 3, 33));
+    end = mark(NODE(0), 0, WORLD_FENCING_TOKEN_WRITE, 3, 34);
     ck_assert_int_eq(end->outcome, WORLD_FAIL);
-    ck_assert_uint_eq(end->mark.token, 33);
-    ck_assert_int_eq(mark(NODE(0), 0, WORLD_MARK_WRITE, 2, 22)->outcome, WORLD_FAIL);
-    ok(mark(NODE(0), 0, WORLD_MARK_WRITE, 4, 44));
+    ck_assert_uint_eq(end->fencing_token.token, 33);
+    ck_assert_int_eq(mark(NODE(0), 0, WORLD_FENCING_TOKEN_WRITE, 2, 22)->outcome, WORLD_FAIL);
+    ok(mark(NODE(0), 0, WORLD_FENCING_TOKEN_WRITE, 4, 44));
     strike(SIM_CRASH, NODE(0));
     sim_kill(sim, NODE(0), false);
     strike(SIM_RECOVER, NODE(0));
-    end = mark(NODE(0), 0, WORLD_MARK_READ, 0, 0);
-    ck_assert_int_eq(end->mark.epoch, 4);
-    ck_assert_uint_eq(end->mark.token, 44);
-    strike(SIM_FORGET_MARK, NODE(0));
-    ck_assert_int_eq(mark(NODE(0), 0, WORLD_MARK_READ, 0, 0)->mark.epoch, 0);
+    end = mark(NODE(0), 0, WORLD_FENCING_TOKEN_READ, 0, 0);
+    ck_assert_int_eq(end->fencing_token.epoch, 4);
+    ck_assert_uint_eq(end->fencing_token.token, 44);
+    strike(SIM_FORGET_FENCING_TOKEN, NODE(0));
+    ck_assert_int_eq(mark(NODE(0), 0, WORLD_FENCING_TOKEN_READ, 0, 0)->fencing_token.epoch, 0);
     says(
-        mark(NODE(0), 1, WORLD_MARK_READ, 0, 0), WORLD_FAIL,
+        mark(NODE(0), 1, WORLD_FENCING_TOKEN_READ, 0, 0), WORLD_FAIL,
         "only that node's own Baton acts there");
 }
 END_TEST
@@ -1019,17 +1021,20 @@ START_TEST(one_controller_marks_over_the_link_to_the_node)
     tear_down();
     sim = sim_new(1);
     sim_add_node(sim, names[0], "");
-    ok(mark(SIM_CONTROLLER, 0, WORLD_MARK_WRITE, 1, 11));
+    ok(mark(SIM_CONTROLLER, 0, WORLD_FENCING_TOKEN_WRITE, 1, 11));
     cut(NODE(0), SIM_CONTROLLER);
-    ck_assert_int_eq(mark(SIM_CONTROLLER, 0, WORLD_MARK_WRITE, 2, 22)->outcome, WORLD_UNKNOWN);
-    ck_assert_int_eq(sim->node[0].mark.epoch, 2); /* done, and not answered */
+    ck_assert_int_eq(
+        mark(SIM_CONTROLLER, 0, WORLD_FENCING_TOKEN_WRITE, 2, 22)->outcome, WORLD_UNKNOWN);
+    ck_assert_int_eq(sim->node[0].fencing_token.epoch, 2); /* done, and not answered */
     mend(NODE(0), SIM_CONTROLLER);
     inject((struct sim_fault){
         .kind = SIM_ACTION_FAILS, .place = NODE(0), .what = "mark.write", .times = 1});
-    says(mark(SIM_CONTROLLER, 0, WORLD_MARK_WRITE, 3, 33), WORLD_UNKNOWN, "mark.write fails");
-    end = mark(SIM_CONTROLLER, 0, WORLD_MARK_READ, 0, 0);
+    says(
+        mark(SIM_CONTROLLER, 0, WORLD_FENCING_TOKEN_WRITE, 3, 33), WORLD_UNKNOWN,
+        "mark.write fails");
+    end = mark(SIM_CONTROLLER, 0, WORLD_FENCING_TOKEN_READ, 0, 0);
     ok(end);
-    ck_assert_int_eq(end->mark.epoch, 2);
+    ck_assert_int_eq(end->fencing_token.epoch, 2);
 }
 END_TEST
 
@@ -1139,9 +1144,9 @@ static const struct {
     {{.kind = SIM_ROLL_BACK_STORE, .place = SIM_NOWHERE},
      "roll_back_store()",
      "the lease store is put back to what it was before the last grant"},
-    {{.kind = SIM_FORGET_MARK, .place = NODE(2)},
+    {{.kind = SIM_FORGET_FENCING_TOKEN, .place = NODE(2)},
      "forget_mark \"server03\"",
-     "server03 forgets the mark of the last grant"},
+     "server03 forgets its fencing token"},
     {{.kind = SIM_FILL_DISK, .place = NODE(1)},
      "fill_disk \"server02\"",
      "the journal's disk is full on server02"},
@@ -1234,7 +1239,7 @@ static uint64_t story_digest(int64_t shift_ms, bool other)
     ok(publish(1, other ? GROUP_YES : GROUP_NO));
     ok(acquire(0, 1));
     ok(guard(0, WORLD_GUARD_ARM, world_now_ms(sim_door(sim, NODE(0))) + 5000));
-    ok(mark(NODE(0), 0, WORLD_MARK_WRITE, 1, 99));
+    ok(mark(NODE(0), 0, WORLD_FENCING_TOKEN_WRITE, 1, 99));
     watch(1, snapshot(1)->snapshot.revision, 5000);
     peer_ask(0, 1);
     peer_listen(2);
@@ -1258,9 +1263,9 @@ END_TEST
 
 START_TEST(each_thing_that_decides_is_in_the_digest)
 {
-    static const enum sim_fault_kind kinds[] = {SIM_HANG_BATON,  SIM_KILL_GUARDIAN,
-                                                SIM_LOSE_STORE,  SIM_ROLL_BACK_STORE,
-                                                SIM_FORGET_MARK, SIM_FILL_DISK};
+    static const enum sim_fault_kind kinds[] = {SIM_HANG_BATON,           SIM_KILL_GUARDIAN,
+                                                SIM_LOSE_STORE,           SIM_ROLL_BACK_STORE,
+                                                SIM_FORGET_FENCING_TOKEN, SIM_FILL_DISK};
     uint64_t seen[COUNT(kinds) + 1];
     int i, j;
 
@@ -1271,7 +1276,7 @@ START_TEST(each_thing_that_decides_is_in_the_digest)
         ok(renew(0));
         ok(acquire(0, 1));
         ok(guard(0, WORLD_GUARD_ARM, 60000));
-        ok(mark(NODE(0), 0, WORLD_MARK_WRITE, 1, 99));
+        ok(mark(NODE(0), 0, WORLD_FENCING_TOKEN_WRITE, 1, 99));
         if (i < COUNT(kinds)) {
             strike(kinds[i], NODE(0));
         }

@@ -131,7 +131,7 @@ static const struct {
     {PEERS("'told':true,'decides':'server01','mine':true,'lease':{'error':'refused'},'guardian':{"
            "'error':'it has ended'},'failsafe':{'serves':true,'vouched_ago_ms':100}"),
      {"not proven any more; not renewed yet", "refused", "none: it has ended",
-      "all other nodes vouched 100 ms ago"}},
+      "all other nodes consented 100 ms ago"}},
     {PEERS("'told':true,'decides':'server01','mine':true,'lease':{'refusal':'it is full'}"),
      {"nothing can be written: it is full", "CRITICAL",
       "it can't move, nothing can be written to the store: it is full"}},

@@ -70,8 +70,8 @@ const struct command commands[] = {
      "Example:\n"
      "  baton resume mail\n"},
     {"confirm-out", "GROUP NODE --reason TEXT", "r", 2, 2, command_confirm_out,
-     "vouch that a node is off and does not serve",
-     "You vouch for it: if the node does serve, two will. The reason is recorded.\n"
+     "confirm that a node is off and does not serve",
+     "Be sure of it: if the node does serve, two will. The reason is recorded.\n"
      "With a Baton on every node it strikes out a server that is gone for good.\n"
      "\n"
      "Example:\n"

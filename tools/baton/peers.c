@@ -89,7 +89,7 @@ static void print_failsafe(FILE *out, const json_t *group)
 
     if (bool_at(failsafe, "serves")) {
         fprintf(
-            out, "    failsafe  %sthe store is out of reach%s; all other nodes vouched %s ago\n",
+            out, "    failsafe  %sthe store is out of reach%s; all other nodes consented %s ago\n",
             print_colour("unknown"), print_plain(),
             print_age(int_at(failsafe, "vouched_ago_ms"), text, sizeof text));
     } else if (bool_at(failsafe, "asks")) {
@@ -116,7 +116,7 @@ void peers_print(FILE *out, const json_t *group)
     print_failsafe(out, group);
     if (json_is_integer(json_object_get(peers, "promised_for_ms"))) {
         fprintf(
-            out, "    promised  takes no baton for %s\n",
+            out, "    consent   takes no baton for %s\n",
             print_age(int_at(peers, "promised_for_ms"), text, sizeof text));
     }
 }

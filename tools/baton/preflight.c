@@ -107,7 +107,8 @@ static void preflight_begin(struct preflight *preflight)
             .world = ground->world,
             .n_nodes = ground->group[i].config->n_nodes,
             .self = ground->group[i].self,
-            .marks = ground->group[i].self == GROUP_NOBODY && (marks == NULL || marks[0] != '\0'),
+            .fencing_tokens =
+                ground->group[i].self == GROUP_NOBODY && (marks == NULL || marks[0] != '\0'),
             .fact = say_fact,
             .told = on_told,
             .arg = run,

@@ -103,7 +103,7 @@ groups:
         annotations:
           summary: "{{ $labels.group }}: the lease store does not answer {{ $labels.instance }}"
           description: >-
-            Without it the holder serves only as long as all other servers vouch for it, and nothing moves.
+            Without it the holder serves only as long as all other servers consent, and nothing moves.
             Look at etcd: etcdctl endpoint health --cluster; then baton status {{ $labels.group }}.
 
       - alert: BatonControllerCutOff

@@ -46,7 +46,7 @@ function consequence({ what, group, node, to }, rows) {
     case "pause": return el("p", null, `Baton goes on watching ${name}, but moves it no more. If ${holder?.name ?? "its server"} fails meanwhile, ${
         name} is down until you resume.`);
     case "confirm-out": return [
-        el("p", null, `You vouch that ${node} is off, or does not serve ${name}. Baton starts ${name} on another server at once.`),
+        el("p", null, `You confirm that ${node} is off, or does not serve ${name}. Baton starts ${name} on another server at once.`),
         el("p.bad", null, icon("warn"), ` If ${node} still serves, two servers write the same data.`),
         el("label.check", null, el("input", { type: "checkbox", required: true }), `I have seen that ${node} is off or stopped`)];
     default: return el("p", null, group.hold ? advice(group).risk

@@ -39,10 +39,10 @@ struct guarded_group {
 struct watchdog { /* the hardware watchdog */
     int fd;       /* -1: none */
     char path[GUARDIAN_PATH_MAX];
-    int64_t promised_ms; /* what the daemon reckons with */
-    int64_t timeout_ms;  /* what the device does; not more */
-    int64_t fed_ms;      /* last */
-    bool told;           /* that it can't be fed */
+    int64_t configured_ms; /* what the daemon reckons with */
+    int64_t timeout_ms;    /* what the device does; not more */
+    int64_t fed_ms;        /* last */
+    bool told;             /* that it can't be fed */
 };
 
 struct guardian {

@@ -33,9 +33,9 @@ int64_t watchdog_last_ms(const struct guardian *g)
 
     for (int i = 0; i < g->n_guarded; i++) {
         const struct guarded_group *guarded = &g->guarded[i];
-        int64_t grace_ms = guarded->setup.budget_ms > g->watchdog.promised_ms
+        int64_t grace_ms = guarded->setup.budget_ms > g->watchdog.configured_ms
                                ? guarded->setup.budget_ms
-                               : g->watchdog.promised_ms;
+                               : g->watchdog.configured_ms;
         bool binds = guarded->state == GUARDIAN_ARMED || guarded->state == GUARDIAN_FIRING ||
                      guarded->state == GUARDIAN_FAILED;
         int64_t last_of_it_ms = guarded->until_ms + grace_ms - g->watchdog.timeout_ms;
@@ -92,14 +92,14 @@ void watchdog_close(struct guardian *g)
 /* A real device; false: it does not take so short a time. Its own is whole seconds. */
 static bool set_device_time(struct watchdog *watchdog)
 {
-    int seconds = (int)(watchdog->promised_ms / 1000);
+    int seconds = (int)(watchdog->configured_ms / 1000);
 
     if (ioctl(watchdog->fd, WDIOC_SETTIMEOUT, &seconds) != 0 &&
         ioctl(watchdog->fd, WDIOC_GETTIMEOUT, &seconds) != 0) {
         return false;
     }
     watchdog->timeout_ms = (int64_t)seconds * 1000;
-    return seconds > 0 && watchdog->timeout_ms <= watchdog->promised_ms;
+    return seconds > 0 && watchdog->timeout_ms <= watchdog->configured_ms;
 }
 
 static const char *watchdog_open(struct guardian *g, const char *path, int64_t timeout_ms)
@@ -111,7 +111,8 @@ static const char *watchdog_open(struct guardian *g, const char *path, int64_t t
         return errno == EBUSY ? "another program has the watchdog (systemd's RuntimeWatchdogSec?)"
                               : "the watchdog can't be opened";
     }
-    g->watchdog = (struct watchdog){.fd = fd, .promised_ms = timeout_ms, .timeout_ms = timeout_ms};
+    g->watchdog =
+        (struct watchdog){.fd = fd, .configured_ms = timeout_ms, .timeout_ms = timeout_ms};
     snprintf(g->watchdog.path, sizeof g->watchdog.path, "%s", path);
     if (fstat(fd, &info) != 0 || (S_ISCHR(info.st_mode) && !set_device_time(&g->watchdog))) {
         if (write(fd, "V", 1) == 1) { /* opening it has set it going, and nobody reckons with it */
@@ -130,7 +131,7 @@ static const char *watchdog_change(struct guardian *g, int64_t timeout_ms)
     struct watchdog before = g->watchdog;
     struct stat info;
 
-    g->watchdog.promised_ms = g->watchdog.timeout_ms = timeout_ms;
+    g->watchdog.configured_ms = g->watchdog.timeout_ms = timeout_ms;
     if (fstat(g->watchdog.fd, &info) == 0 &&
         (!S_ISCHR(info.st_mode) || set_device_time(&g->watchdog))) {
         return NULL;
@@ -145,7 +146,7 @@ const char *watchdog_set(struct guardian *g, const char *path, int64_t timeout_m
     const char *failed = NULL;
 
     if (g->watchdog.fd >= 0 && strcmp(path, g->watchdog.path) == 0) {
-        return timeout_ms != g->watchdog.promised_ms ? watchdog_change(g, timeout_ms) : NULL;
+        return timeout_ms != g->watchdog.configured_ms ? watchdog_change(g, timeout_ms) : NULL;
     }
     if (g->watchdog.fd >= 0 && guarded_any_armed(g)) {
         return "a group is armed: the watchdog is another one only when none is";

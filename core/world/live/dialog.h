@@ -9,8 +9,9 @@
 struct dialog;
 struct question;
 
-/* By one master. Each group has two on a node (address_far.c, mark.c). With more than two groups
- * there, further questions start a program each, so that sessions are left for commands; see ssh.c.
+/* By one master. Each group has two on a node (address_far.c, token_file.c). With more than two
+ * groups there, further questions start a program each, so that sessions are left for commands; see
+ * ssh.c.
  */
 #define DIALOGS_MAX 4
 

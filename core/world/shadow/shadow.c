@@ -57,8 +57,8 @@ bool shadow_stops(const struct world_request *request)
         return true;
     case WORLD_GUARD:
         return request->u.guard.op != WORLD_GUARD_ASK;
-    case WORLD_MARK:
-        return request->u.mark.op != WORLD_MARK_READ;
+    case WORLD_FENCING_TOKEN:
+        return request->u.fencing_token.op != WORLD_FENCING_TOKEN_READ;
     case WORLD_HOOK:
         break;
     }
@@ -207,10 +207,10 @@ void shadow_say(const struct world_request *request, char *text, size_t size)
     case WORLD_GUARD:
         say_guard(request, text, size);
         break;
-    case WORLD_MARK:
+    case WORLD_FENCING_TOKEN:
         snprintf(
-            text, size, "would mark %s with epoch %lld", request->u.mark.node,
-            (long long)request->u.mark.epoch);
+            text, size, "would give %s the fencing token of epoch %lld",
+            request->u.fencing_token.node, (long long)request->u.fencing_token.epoch);
         break;
     case WORLD_POOL:
         snprintf(text, size, "would share groups with other controllers");

@@ -147,9 +147,9 @@ static void result_for_peers(
     if (event->kind == EVENT_LEASE) {
         hear_result(sim, event, result);
     } else if (event->kind == EVENT_PEER) {
-        vouch_result(event, result, question);
-    } else if (event->kind == EVENT_MARK) {
-        result->mark = event->more->mark;
+        sim_consent_result(event, result, question);
+    } else if (event->kind == EVENT_FENCING_TOKEN) {
+        result->fencing_token = event->more->fencing_token;
     } else if (event->kind == EVENT_GUARD) {
         result->value = event->value;
     }
@@ -313,11 +313,11 @@ static void work_for_peers(struct sim *sim, struct event *event)
     if (event->kind == EVENT_LEASE) {
         keys_work(sim, event);
     } else if (event->kind == EVENT_PEER) {
-        vouch_work(sim, event);
+        sim_consent_work(sim, event);
     } else if (event->kind == EVENT_GUARD) {
         sim_guardian_work(sim, event);
     } else {
-        sim_guardian_mark_work(sim, event);
+        sim_fencing_token_work(sim, event);
         answer_back(sim, event);
     }
 }
@@ -329,7 +329,7 @@ static void time_is_up(struct sim *sim, struct event *event)
     } else if (event->kind == EVENT_LEASE) {
         keys_late(sim, event);
     } else {
-        vouch_late(sim, event);
+        sim_consent_late(sim, event);
     }
 }
 

@@ -368,25 +368,26 @@ static void start_hook(struct sim *sim, struct event *event, const struct world_
     answer_set_out(sim, event, sim->now_ms + sim->exec_ms);
 }
 
-static void start_mark(struct sim *sim, struct event *event, const struct world_request *request)
+static void start_fencing_token(
+    struct sim *sim, struct event *event, const struct world_request *request)
 {
-    bool writes = request->u.mark.op == WORLD_MARK_WRITE;
+    bool writes = request->u.fencing_token.op == WORLD_FENCING_TOKEN_WRITE;
 
-    event->kind = EVENT_MARK;
-    event->op = (uint8_t)request->u.mark.op;
+    event->kind = EVENT_FENCING_TOKEN;
+    event->op = (uint8_t)request->u.fencing_token.op;
     event->effect = writes;
     queue_more(event, writes ? "mark.write" : "");
     if (writes) {
-        event->more->mark.epoch = request->u.mark.epoch;
-        event->more->mark.token = request->u.mark.token;
+        event->more->fencing_token.epoch = request->u.fencing_token.epoch;
+        event->more->fencing_token.token = request->u.fencing_token.token;
     }
-    if (model_find_node(sim, request->u.mark.node) == GROUP_NOBODY) {
+    if (model_find_node(sim, request->u.fencing_token.node) == GROUP_NOBODY) {
         event->effect = false;
         answer_says(event, END_UNASKED, "there is no node of that name");
         answer_no(sim, event, END_UNASKED);
         return;
     }
-    start_on_node(sim, event, request->u.mark.node);
+    start_on_node(sim, event, request->u.fencing_token.node);
 }
 
 bool ask_is_patient(const struct event *event)
@@ -456,13 +457,13 @@ uint64_t ask_start(
         keys_start(sim, event, request);
         break;
     case WORLD_PEER:
-        vouch_start(sim, event, request);
+        sim_consent_start(sim, event, request);
         break;
     case WORLD_GUARD:
         sim_guardian_start(sim, event, request);
         break;
-    case WORLD_MARK:
-        start_mark(sim, event, request);
+    case WORLD_FENCING_TOKEN:
+        start_fencing_token(sim, event, request);
         break;
     case WORLD_PROCESS:
         start_process(sim, event, request);

@@ -352,7 +352,7 @@ void sim_kill(struct sim *sim, int place, bool keep_records)
     instance->killed = true;
     instance->stopped = false; /* the next one is not */
     keys_forget(sim, instance);
-    vouch_forget(sim, instance);
+    sim_consent_forget(sim, instance);
     while ((event = next_made(instance, number)) != NULL) {
         number = event->number;
         if (event->kind == EVENT_RECORD) {

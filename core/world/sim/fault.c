@@ -111,8 +111,8 @@ static const struct sim_fault_row rows[SIM_FAULTS] = {
       "the lease store is there again, and leases whose time is over are gone at once" },
     { SIM_ROLL_BACK_STORE, "roll_back_store", SIM_SHAPE_NONE, false, SIM_ROLL_BACK_STORE, false, 0, 0,
       "the lease store is again what it was before the last grant, as by an old copy of it" },
-    { SIM_FORGET_MARK, "forget_mark", SIM_SHAPE_NODE, false, SIM_FORGET_MARK, false, 0, 0,
-      "a node has lost the mark that the last grant left there" },
+    { SIM_FORGET_FENCING_TOKEN, "forget_mark", SIM_SHAPE_NODE, false, SIM_FORGET_FENCING_TOKEN, false, 0, 0,
+      "a node has lost its fencing token" },
 };
 /* clang-format on */
 

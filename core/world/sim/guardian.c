@@ -1,4 +1,4 @@
-/* The guardian and the watchdog of each node, and the mark that it keeps. */
+/* The guardian and the watchdog of each node, and the fencing token that it keeps. */
 #include "internal.h"
 
 #include <inttypes.h>
@@ -258,12 +258,14 @@ void sim_guardian_work(struct sim *sim, struct event *event)
     answer_back(sim, queue_find(sim, number));
 }
 
-/* ---- The mark of a grant --------------------------------------------------------------------- */
+/* ---- The fencing token of a grant
+ * --------------------------------------------------------------------- */
 
-void sim_guardian_mark_work(struct sim *sim, struct event *event)
+void sim_fencing_token_work(struct sim *sim, struct event *event)
 {
-    struct world_mark *there = &sim->node[event->node].mark, *wanted = &event->more->mark;
-    bool writes = event->op == WORLD_MARK_WRITE, fails, older;
+    struct world_fencing_token *there = &sim->node[event->node].fencing_token,
+                               *wanted = &event->more->fencing_token;
+    bool writes = event->op == WORLD_FENCING_TOKEN_WRITE, fails, older;
 
     older = there->epoch < wanted->epoch ||
             (there->epoch == wanted->epoch && there->token == wanted->token);

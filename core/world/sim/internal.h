@@ -1,25 +1,25 @@
 /* What the files of core/world/sim know of one another; nobody else includes it.
  *
- *   sim.c      life and time
- *   door.c     the doors: a struct world's calls; each one's clock, hanging and being killed
- *   queue.c    what is due, by time and then by number
- *   model.c    places, links, nodes and their things
- *   serve.c    who serves, and for how long nobody or too many did
- *   ask.c      a request is made: where it goes, and what it finds there
- *   ports.c    … and which service of a node it finds at a port
- *   answer.c   what it meets on its way, and what its answer says
- *   exec.c     what a command, an address request or a hook does to a node
- *   order.c    what a node checks before it carries out an order
- *   fault.c    the one table of faults; is one possible here and now?
- *   strike.c   what each does
- *   keys.c     the lease store: its keys and leases, and what a request does to them
- *   ttl.c      … how its leases run out, and what becomes of it when it is lost
- *   hear.c     … what it says of them, and who waits for that
- *   vouch.c    what the Batons of the nodes ask each other
- *   guardian.c the guardian and the watchdog of each node, and the mark it keeps
- *   print.c    faults as a scenario writes them and in words
- *   digest.c   a hash of all that decides how it goes on
- *   summary.c  … and of what there is among peers only
+ *   sim.c          life and time
+ *   door.c         the doors: a struct world's calls; each one's clock, hanging and being killed
+ *   queue.c        what is due, by time and then by number
+ *   model.c        places, links, nodes and their things
+ *   serve.c        who serves, and for how long nobody or too many did
+ *   ask.c          a request is made: where it goes, and what it finds there
+ *   ports.c        … and which service of a node it finds at a port
+ *   answer.c       what it meets on its way, and what its answer says
+ *   exec.c         what a command, an address request or a hook does to a node
+ *   order.c        what a node checks before it carries out an order
+ *   fault.c        the one table of faults; is one possible here and now?
+ *   strike.c       what each does
+ *   keys.c         the lease store: its keys and leases, and what a request does to them
+ *   ttl.c          … how its leases run out, and what becomes of it when it is lost
+ *   hear.c         … what it says of them, and who waits for that
+ *   peer_consent.c what the Batons of the nodes ask each other
+ *   guardian.c     the guardian and the watchdog of each node, and the fencing token it keeps
+ *   print.c        faults as a scenario writes them and in words
+ *   digest.c       a hash of all that decides how it goes on
+ *   summary.c      … and of what there is among peers only
  */
 #ifndef BATON_WORLD_SIM_INTERNAL_H
 #define BATON_WORLD_SIM_INTERNAL_H
@@ -43,7 +43,7 @@ enum event_kind {
     EVENT_RECORD,
     EVENT_LEASE,
     EVENT_PEER,
-    EVENT_MARK,
+    EVENT_FENCING_TOKEN,
     EVENT_GUARD,
     /* no requests: */
     EVENT_EXPIRE,   /* a lease in the store runs out */
@@ -92,10 +92,10 @@ struct event_more {
     struct group_record *record;
     int n_records;
     int64_t seq;
-    struct store_ask *ask;            /* LEASE: what it asks for */
-    struct shared_snapshot *snapshot; /* LEASE WATCH: what it has heard */
-    struct peer_talk *talk;           /* PEER */
-    struct world_mark mark;           /* MARK */
+    struct store_ask *ask;                    /* LEASE: what it asks for */
+    struct shared_snapshot *snapshot;         /* LEASE WATCH: what it has heard */
+    struct peer_talk *talk;                   /* PEER */
+    struct world_fencing_token fencing_token; /* FENCING_TOKEN */
 };
 
 struct event {
@@ -461,7 +461,8 @@ bool hear_tell(struct sim *sim, struct event *event);
 void hear_result(struct sim *sim, const struct event *event, struct world_result *result);
 void hear_release(struct shared_snapshot *snapshot);
 
-/* ---- vouch.c ----------------------------------------------------------------------------- */
+/* ---- peer_consent.c -----------------------------------------------------------------------------
+ */
 
 struct peer_talk {
     char holder[GROUP_NAME_MAX];
@@ -470,14 +471,14 @@ struct peer_talk {
     bool asked; /* ASK: a LISTEN has taken it */
 };
 
-void vouch_start(struct sim *sim, struct event *event, const struct world_request *request);
-void vouch_work(struct sim *sim, struct event *event);
-void vouch_late(struct sim *sim, struct event *event);
+void sim_consent_start(struct sim *sim, struct event *event, const struct world_request *request);
+void sim_consent_work(struct sim *sim, struct event *event);
+void sim_consent_late(struct sim *sim, struct event *event);
 /* What whoever asked or listened hears; `question` is the caller's, to point to. */
-void vouch_result(
+void sim_consent_result(
     const struct event *event, struct world_result *result, struct world_question *question);
 /* Those whom this Baton asked, or that asked it, hear no more of it. */
-void vouch_forget(struct sim *sim, const struct sim_instance *instance);
+void sim_consent_forget(struct sim *sim, const struct sim_instance *instance);
 
 /* ---- guardian.c ---------------------------------------------------------------------------- */
 
@@ -493,7 +494,7 @@ void sim_guardian_node_boots(struct sim *sim, int node);
 /* It should have stopped the service by now, and its node hangs. */
 bool sim_guardian_overdue(const struct sim *sim, int node);
 
-void sim_guardian_mark_work(struct sim *sim, struct event *event);
+void sim_fencing_token_work(struct sim *sim, struct event *event);
 
 /* ---- fault.c, strike.c --------------------------------------------------------------------- */
 
@@ -519,7 +520,7 @@ void strike_fault(struct sim *sim, const struct sim_fault *fault);
 uint64_t digest_mix(uint64_t hash, uint64_t value);
 uint64_t digest_mix_text(uint64_t hash, const char *text);
 uint64_t digest_mix_double(uint64_t hash, double value);
-/* The store, guardians and marks. */
+/* The store, guardians and fencing tokens. */
 uint64_t summary_mix(uint64_t hash, const struct sim *sim);
 /* What a request to the store or to another Baton carries. */
 uint64_t summary_mix_event(uint64_t hash, const struct sim *sim, const struct event *event);

@@ -329,12 +329,12 @@ void model_replace(struct sim *sim, int node)
     if (!sim->peers && !at->old.exists) {
         at->old.exists = true;
         at->old.serves = sim_serves(sim, node);
-        at->old.mark = at->mark;
+        at->old.fencing_token = at->fencing_token;
         for (int i = 0; i < at->n_things; i++) {
             at->old.up |= (unsigned)(at->thing[i].up && !at->hung) << i;
         }
     }
-    memset(&at->mark, 0, sizeof at->mark);
+    memset(&at->fencing_token, 0, sizeof at->fencing_token);
     model_power_off(sim, node);
     model_boot(sim, node);
 }
@@ -350,7 +350,7 @@ void model_put_back(struct sim *sim, int node)
             model_set(sim, node, &at->thing[i], true);
         }
     }
-    at->mark = at->old.mark;
+    at->fencing_token = at->old.fencing_token;
     memset(&at->old, 0, sizeof at->old);
 }
 

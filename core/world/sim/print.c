@@ -341,8 +341,8 @@ static bool say_baton(struct writer *w, const char *place, enum sim_fault_kind k
     case SIM_KILL_GUARDIAN:
         put_formatted(w, "the guardian of %s is killed", place);
         return true;
-    case SIM_FORGET_MARK:
-        put_formatted(w, "%s forgets the mark of the last grant", place);
+    case SIM_FORGET_FENCING_TOKEN:
+        put_formatted(w, "%s forgets its fencing token", place);
         return true;
     default:
         return false;

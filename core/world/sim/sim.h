@@ -29,7 +29,7 @@
  * or is killed by itself. The lease store is a place with a clock that is right; what is asked of
  * it goes over the link there, is done, and its answer sets out: so it may be done and nobody hears
  * of it. What the Batons ask each other goes over the links between their nodes. Each node has a
- * memory for the mark of a grant, which survives all but being forgotten.
+ * memory for the fencing token of a grant, which survives all but being forgotten.
  *
  * A guardian lives on each node beside its Baton and outlives it. At the moment until which it was
  * armed last it begins to bring down all that moves with the baton, whatever refuses to stop, takes
@@ -142,7 +142,7 @@ enum sim_fault_kind {
     SIM_RESTORE_STORE,      /* each lease has its whole time again, as after a new leader */
     SIM_RESTORE_STORE_LATE, /* or its time went on, and what is over is gone at once */
     SIM_ROLL_BACK_STORE,    /* to what it was before the last grant */
-    SIM_FORGET_MARK,
+    SIM_FORGET_FENCING_TOKEN,
 };
 #define SIM_FAULTS          53
 #define SIM_SLOW_SERVICE_MS 10000 /* as where a name server is dead */
@@ -212,13 +212,13 @@ struct sim_node {
     int64_t clock_ms; /* ahead of true time, as of clock_at_ms */
     int64_t clock_at_ms;
     double drift_ppm;
-    struct world_mark mark;
+    struct world_fencing_token fencing_token;
     int64_t newest_order;             /* that it has heard since it booted */
     int64_t hung_at_ms, suspended_ms; /* when it began to hang last; how long it hung before */
     struct {                          /* the machine that had this name before; nobody reaches it */
         bool exists, serves;
         unsigned up; /* its things, a bit each */
-        struct world_mark mark;
+        struct world_fencing_token fencing_token;
     } old;
     int64_t jumped_ms; /* what its clock has jumped by, in all: its monotonic clock has not */
     int n_things;
@@ -354,8 +354,8 @@ void sim_serves_at_start(struct sim *sim, int node);
  * request. The store's own clock is true time. */
 struct sim_peers {
     struct lease_times times;
-    bool guardian; /* there is one on each node */
-    bool failsafe; /* the Batons answer each other */
+    bool guardian;     /* there is one on each node */
+    bool peer_consent; /* the Batons answer each other */
 };
 /* The times are taken as they are, checked or not. */
 void sim_set_peers(struct sim *sim, const struct sim_peers *peers);

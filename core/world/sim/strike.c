@@ -261,8 +261,8 @@ static void strike_baton(struct sim *sim, const struct sim_fault *fault)
 
     if (fault->kind == SIM_KILL_GUARDIAN) {
         sim_guardian_kill(sim, node);
-    } else if (fault->kind == SIM_FORGET_MARK) {
-        memset(&sim->node[node].mark, 0, sizeof sim->node[node].mark);
+    } else if (fault->kind == SIM_FORGET_FENCING_TOKEN) {
+        memset(&sim->node[node].fencing_token, 0, sizeof sim->node[node].fencing_token);
     } else if (
         sim->node[node].on && !instance->killed &&
         instance->stopped != (fault->kind == SIM_HANG_BATON)) {
@@ -297,7 +297,7 @@ static void strike_flag(struct sim *sim, enum sim_fault_kind kind)
 void strike_fault(struct sim *sim, const struct sim_fault *fault)
 {
     if (fault->kind == SIM_HANG_BATON || fault->kind == SIM_RECOVER_BATON ||
-        fault->kind == SIM_KILL_GUARDIAN || fault->kind == SIM_FORGET_MARK) {
+        fault->kind == SIM_KILL_GUARDIAN || fault->kind == SIM_FORGET_FENCING_TOKEN) {
         strike_baton(sim, fault);
         return;
     }

@@ -79,15 +79,18 @@ static uint64_t mix_store(uint64_t hash, const struct sim *sim)
     return digest_mix(hash, leases);
 }
 
-static uint64_t mix_mark(uint64_t hash, const struct sim *sim, const struct world_mark *mark)
+static uint64_t mix_fencing_token(
+    uint64_t hash, const struct sim *sim, const struct world_fencing_token *fencing_token)
 {
     int i = 0;
 
-    while (i < sim->n_nodes &&
-           (sim->node[i].mark.epoch != mark->epoch || sim->node[i].mark.token != mark->token)) {
+    while (i < sim->n_nodes && (sim->node[i].fencing_token.epoch != fencing_token->epoch ||
+                                sim->node[i].fencing_token.token != fencing_token->token)) {
         i++;
     }
-    return mark->epoch == 0 ? hash : digest_mix(hash, (uint64_t)mark->epoch << 8 | (uint64_t)i);
+    return fencing_token->epoch == 0
+               ? hash
+               : digest_mix(hash, (uint64_t)fencing_token->epoch << 8 | (uint64_t)i);
 }
 
 uint64_t summary_mix(uint64_t hash, const struct sim *sim)
@@ -95,7 +98,7 @@ uint64_t summary_mix(uint64_t hash, const struct sim *sim)
     int i;
 
     for (i = 0; i < sim->n_nodes; i++) {
-        hash = mix_mark(hash, sim, &sim->node[i].mark);
+        hash = mix_fencing_token(hash, sim, &sim->node[i].fencing_token);
     }
     for (i = 0; sim->peers && i < sim->n_nodes; i++) {
         const struct sim_instance *instance = &sim->instance[1 + i];
@@ -125,7 +128,7 @@ uint64_t summary_mix_event(uint64_t hash, const struct sim *sim, const struct ev
     if (more == NULL) {
         return hash;
     }
-    hash = mix_mark(hash, sim, &more->mark);
+    hash = mix_fencing_token(hash, sim, &more->fencing_token);
     if (more->ask != NULL) {
         hash = mix_lease(hash, sim, more->ask->lease);
         hash = digest_mix(

@@ -1,4 +1,4 @@
--- The holder's lease ran out while it was cut off and the others vouched for it. Back at the store
+-- The holder's lease ran out while it was cut off and the others consented. Back at the store
 -- it has a new lease, to which no baton is bound yet, and just then its daemon hangs. The guardian
 -- must not believe in that lease: it stops the service before a promise of the others ends.
 return scenario "the daemon hangs between a new lease and the baton" {

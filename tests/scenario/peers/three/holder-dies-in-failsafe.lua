@@ -1,6 +1,6 @@
 -- The holder dies while the store is away and the others had promised: when it is back their promise
 -- is over soon, and one of them serves.
-return scenario "the holder dies while the others vouch for it" {
+return scenario "the holder dies while the others consent" {
     set { failback = false },
     at(60,  lose_store()),
     at(100, crash "server01"),

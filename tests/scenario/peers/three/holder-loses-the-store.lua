@@ -1,6 +1,6 @@
--- Only the holder's way to the store is gone. The others vouch for it, and promise to leave the
+-- Only the holder's way to the store is gone. The others consent, and promise to leave the
 -- baton alone although its lease is over: the service stays where it is.
-return scenario "the holder loses sight of the store, and all vouch for it" {
+return scenario "the holder loses sight of the store, and all consent" {
     at(60,  cut("server01", "store")),
     at(200, mend("server01", "store")),
     expect.serves("server01", { from = 20, to = 260 }),

@@ -1,5 +1,5 @@
 -- It went on by the others' word; then one of them dies. Its promise ends, and with it the service.
-return scenario "one node dies while the others vouch" {
+return scenario "one node dies while the others consent" {
     at(60,  lose_store()),
     at(120, crash "server02"),
     at(240, restore_store()),

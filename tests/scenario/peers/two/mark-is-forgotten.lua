@@ -1,6 +1,6 @@
--- A node forgets the mark of the last grant: its disk was replaced. Nothing moves for that, and the
+-- A node forgets its fencing token: its disk was replaced. Nothing moves for that, and the
 -- next move goes as it should.
-return scenario "a node forgets the mark of the last grant" {
+return scenario "a node forgets its fencing token" {
     set { failback = false },
     at(60,  forget_mark "server01"),
     at(70,  forget_mark "server02"),

@@ -1,15 +1,16 @@
 /* A constant script: what it is about comes on standard input, as base64 of UTF-8, so that
  * no code page and no quoting is in the way.
  *
- * What it promises is what mark.c's script for a shell promises. A file that nobody else may open
- * is the lock. The new mark is on the disk (FlushFileBuffers) before it takes the old one's
- * place, and once more after that, so that its name is there, too. ReplaceFile can fail between the
- * two names it changes; then only the new file is there, which is whole, and counts. A new file
- * that is no mark was never in place: its writer died, and told nobody that it was written.
+ * What it promises is what token_file.c's script for a shell promises. A file that nobody else may
+ * open is the lock. The new fencing token is on the disk (FlushFileBuffers) before it takes the old
+ * one's place, and once more after that, so that its name is there, too. ReplaceFile can fail
+ * between the two names it changes; then only the new file is there, which is whole, and counts. A
+ * new file that is no fencing token was never in place: its writer died, and told nobody that it
+ * was written.
  *
  * The directory is for SYSTEM, administrators and its owner: all users may make files below
  * C:\ProgramData. */
-#include "world/live/mark_windows.h"
+#include "world/live/token_file_windows.h"
 
 #include "base/base64.h"
 #include "base/text.h"
@@ -74,12 +75,13 @@ static const char script[] =
     "    [Console]::Out.Write(\"over 9 $up\"); exit 9\n"
     "}\n";
 
-char *mark_windows_command(void)
+char *token_file_windows_command(void)
 {
     return wsman_encoded(script);
 }
 
-char *mark_windows_input(const char *directory, const char *file, int64_t epoch, const char *token)
+char *token_file_windows_input(
+    const char *directory, const char *file, int64_t epoch, const char *token)
 {
     char *text = text_format("%s\n%s\n%" PRId64 "\n%s", directory, file, epoch, token);
     char *coded = base64_encode(text, strlen(text));

@@ -1,4 +1,4 @@
-/* Failsafe: the store does not answer, and the holder asks all other nodes to vouch for it, that
+/* Failsafe: the store does not answer, and the holder asks all other nodes for their consent, that
  * they do not serve and leave the baton alone. One no, or one that is silent, and the lease goes
  * on running out. And the other way round: what another holder asks us, the group answers. */
 #include "internal.h"
@@ -9,7 +9,7 @@
 
 static void drop_round(struct controller *c)
 {
-    struct keeper_failsafe *s = &c->keeper->safe;
+    struct keeper_consent *s = &c->keeper->consent;
     int i;
 
     for (i = 0; i < c->group->n_nodes; i++) {
@@ -21,31 +21,31 @@ static void drop_round(struct controller *c)
 static void round_over(struct controller *c)
 {
     struct keeper *k = c->keeper;
-    struct keeper_failsafe *s = &k->safe;
+    struct keeper_consent *s = &k->consent;
     int64_t stop_at_ms = lease_stop_at_ms(&k->times, s->asked_ms);
     char at[16];
 
     if (s->no > 0) {
         controller_log(
-            c, WORLD_WARNING, k->self, "failsafe", "not all other nodes vouch for this one: %s",
-            s->why);
-        s->vouched = false;
+            c, WORLD_WARNING, k->self, "failsafe",
+            "not all other nodes consent that this one serves: %s", s->why);
+        s->granted = false;
         return;
     }
-    if (!s->vouched) {
+    if (!s->granted) {
         controller_log(
             c, WORLD_WARNING, k->self, "failsafe",
-            "all other nodes vouch for this one: serving until %s, and on while they do",
+            "all other nodes consent that this one serves: serving until %s, and on while they do",
             keeper_clock(c, stop_at_ms, at));
     }
-    s->vouched = true;
-    keeper_proven(c, stop_at_ms, true, "all other nodes vouch for this one");
+    s->granted = true;
+    keeper_proven(c, stop_at_ms, true, "all other nodes consent that this one serves");
 }
 
-static void vouched(void *arg, uint64_t request, const struct world_result *result)
+static void on_consent(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
-    struct keeper_failsafe *s = &c->keeper->safe;
+    struct keeper_consent *s = &c->keeper->consent;
     int i;
 
     for (i = 0; i < c->group->n_nodes && s->ask[i] != request; i++) {
@@ -63,7 +63,7 @@ static void vouched(void *arg, uint64_t request, const struct world_result *resu
 static void ask_all(struct controller *c)
 {
     struct keeper *k = c->keeper;
-    struct keeper_failsafe *s = &k->safe;
+    struct keeper_consent *s = &k->consent;
     struct world_request request = keeper_request(c, WORLD_PEER, k->times.renew_ms);
     int i;
 
@@ -78,7 +78,7 @@ static void ask_all(struct controller *c)
         if (i != k->self) {
             request.u.peer.node = group_node_name(c->group, i);
             s->open++;
-            s->ask[i] = world_start(c->world, &request, vouched, c);
+            s->ask[i] = world_start(c->world, &request, on_consent, c);
         }
     }
     if (s->open == 0) {
@@ -94,12 +94,12 @@ static int64_t when_to_ask(const struct controller *c)
     int64_t sent_ms = lease_sent_ms(&k->times, p->stop_at_ms);
 
     /* Our list of servers counts only if it is the agreed one. */
-    if (!k->failsafe || p->difference[0] != '\0' || c->group->holder != k->self ||
+    if (!k->peer_consent || p->difference[0] != '\0' || c->group->holder != k->self ||
         world_now_ms(c->world) >= p->stop_at_ms) {
         return GROUP_NEVER_MS;
     }
-    if (p->failsafe || k->safe.asked_ms >= sent_ms) {
-        return k->safe.asked_ms + k->times.renew_ms;
+    if (p->by_consent || k->consent.asked_ms >= sent_ms) {
+        return k->consent.asked_ms + k->times.renew_ms;
     }
     return sent_ms + (p->stop_at_ms - sent_ms) / 2;
 }
@@ -110,14 +110,14 @@ static void due(void *arg, uint64_t request, const struct world_result *result)
 
     (void)request;
     (void)result;
-    c->keeper->safe.timer = 0;
+    c->keeper->consent.timer = 0;
     ask_all(c);
-    failsafe_review(c);
+    peer_consent_review(c);
 }
 
-void failsafe_review(struct controller *c)
+void peer_consent_review(struct controller *c)
 {
-    struct keeper_failsafe *s = &c->keeper->safe;
+    struct keeper_consent *s = &c->keeper->consent;
     int64_t at_ms = when_to_ask(c);
 
     if (s->timer != 0 && s->due_ms == at_ms) {
@@ -128,8 +128,8 @@ void failsafe_review(struct controller *c)
     if (at_ms != GROUP_NEVER_MS) {
         s->timer = keeper_sleep(c, at_ms, due);
     }
-    if (!c->group->peers->failsafe && s->vouched) {
-        s->vouched = false;
+    if (!c->group->peers->by_consent && s->granted) {
+        s->granted = false;
     }
 }
 
@@ -137,37 +137,37 @@ void failsafe_review(struct controller *c)
 
 static void heard(void *arg, uint64_t request, const struct world_result *result);
 
-void failsafe_listen(struct controller *c)
+void peer_consent_listen(struct controller *c)
 {
     struct world_request request = keeper_request(c, WORLD_PEER, KEEPER_WATCH_MS);
 
     request.u.peer.op = WORLD_PEER_LISTEN;
-    c->keeper->safe.listen = world_start(c->world, &request, heard, c);
+    c->keeper->consent.listen = world_start(c->world, &request, heard, c);
 }
 
 static void listen_again(void *arg, uint64_t request, const struct world_result *result)
 {
     (void)request;
     (void)result;
-    failsafe_listen(arg);
+    peer_consent_listen(arg);
 }
 
-static enum baton_err promise(
+static enum baton_err give_consent(
     struct controller *c, const struct world_question *question, struct baton_error *error)
 {
-    struct group_event event = controller_event(c, GROUP_EV_PROMISE);
+    struct group_event event = controller_event(c, GROUP_EV_CONSENT);
 
-    event.u.promise.holder = group_find_node(c->group, question->holder);
-    event.u.promise.epoch = question->epoch;
-    event.u.promise.until_ms = event.now_ms + lease_hold_ms(question->hold_ms);
-    if (event.u.promise.holder == GROUP_NOBODY || event.u.promise.holder == c->keeper->self) {
+    event.u.consent.holder = group_find_node(c->group, question->holder);
+    event.u.consent.epoch = question->epoch;
+    event.u.consent.until_ms = event.now_ms + lease_hold_ms(question->hold_ms);
+    if (event.u.consent.holder == GROUP_NOBODY || event.u.consent.holder == c->keeper->self) {
         return baton_fail(
             error, BATON_REFUSED, "%s is none of the other nodes in the configuration here",
             question->holder);
     }
     if (question->hold_ms <= 0 || question->hold_ms > KEEPER_HOLD_MAX) {
         return baton_fail(
-            error, BATON_REFUSED, "a promise for %lld ms is none that is made here",
+            error, BATON_REFUSED, "consent is not given for as long as %lld ms",
             (long long)question->hold_ms);
     }
     return controller_feed(c, &event, error);
@@ -182,26 +182,27 @@ static void heard(void *arg, uint64_t request, const struct world_result *result
     struct baton_error error = {BATON_OK, "it does not serve here, and nobody takes the baton"};
 
     (void)request;
-    k->safe.listen = 0;
+    k->consent.listen = 0;
     if (result->outcome != WORLD_OK || question == NULL) {
-        k->safe.listen = keeper_sleep(c, world_now_ms(c->world) + k->times.renew_ms, listen_again);
+        k->consent.listen =
+            keeper_sleep(c, world_now_ms(c->world) + k->times.renew_ms, listen_again);
         return;
     }
     answer.u.peer.op = WORLD_PEER_ANSWER;
     answer.u.peer.ticket = question->ticket;
-    answer.u.peer.yes = promise(c, question, &error) == BATON_OK;
+    answer.u.peer.yes = give_consent(c, question, &error) == BATON_OK;
     answer.u.peer.why = error.text;
     controller_log(
         c, WORLD_WARNING, k->self, "failsafe",
         "%s can't reach the store and asks whether this node leaves it the baton: %s%s%s",
         question->holder, answer.u.peer.yes ? "yes" : "no", answer.u.peer.yes ? "" : ", ",
         answer.u.peer.yes ? "" : error.text);
-    k->safe.listen = world_start(c->world, &answer, listen_again, c);
+    k->consent.listen = world_start(c->world, &answer, listen_again, c);
 }
 
-void failsafe_stop(struct controller *c)
+void peer_consent_stop(struct controller *c)
 {
     drop_round(c);
-    keeper_drop(c, &c->keeper->safe.timer);
-    keeper_drop(c, &c->keeper->safe.listen);
+    keeper_drop(c, &c->keeper->consent.timer);
+    keeper_drop(c, &c->keeper->consent.listen);
 }

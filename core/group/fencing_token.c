@@ -18,12 +18,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-const char marks_stranger[] =
-    "another machine answers under this name, or none: the mark of the old one is not found";
+const char fencing_token_stranger[] =
+    "another machine answers under this name, or none: the old one's fencing token is not found";
 
-void marks_sign(const struct group *g, struct group_record *record)
+void fencing_token_sign(const struct group *g, struct group_record *record)
 {
-    if (g->marks) {
+    if (g->fencing_tokens) {
         snprintf(record->name, sizeof record->name, "%016llx", (unsigned long long)g->own_token);
     }
 }
@@ -40,12 +40,12 @@ void group_set_way(struct group *group, int node, uint32_t way)
 }
 
 /* At start-up nothing is decided before each node was asked, or could not be. */
-bool marks_pending(const struct group *g)
+bool fencing_token_pending(const struct group *g)
 {
     int i;
 
-    for (i = 0; g->marks && i < g->n_nodes; i++) {
-        if (!g->marked[i] && g->now_ms - g->born_ms < g->rules.settle_ms) {
+    for (i = 0; g->fencing_tokens && i < g->n_nodes; i++) {
+        if (!g->token_asked[i] && g->now_ms - g->born_ms < g->rules.settle_ms) {
             return true;
         }
     }
@@ -60,12 +60,12 @@ static void meet_stranger(struct group *g, struct group_effects *fx, int node)
     n->met = false;
     n->out =
         n->out && g->phase == GROUP_RUNNING; /* it was seen out before, or the record says so */
-    node_looked(g, node, GROUP_UNSURE, g->now_ms, marks_stranger);
+    node_looked(g, node, GROUP_UNSURE, g->now_ms, fencing_token_stranger);
     effects_notice(
         fx, GROUP_NOTICE_UNREADY, node,
         "%s: %s. The old one may still serve. If it is off: baton confirm-out %s %s --reason \"how "
         "I know\"",
-        n->name, marks_stranger, g->name, n->name);
+        n->name, fencing_token_stranger, g->name, n->name);
 }
 
 /* Is it the machine that was told before? Under a new address it has to prove that. */
@@ -84,28 +84,28 @@ static void recognise(
             node_forget(g, fx, node, "the old machine answers again");
         }
         n->told = true;
-    } else if (n->stranger ? !g->marked[node] : answered && epoch == 0 && n->told) {
+    } else if (n->stranger ? !g->token_asked[node] : answered && epoch == 0 && n->told) {
         meet_stranger(g, fx, node);
     }
 }
 
-void marks_take(struct group *g, struct group_effects *fx, const struct group_event *ev)
+void fencing_token_take(struct group *g, struct group_effects *fx, const struct group_event *ev)
 {
-    int node = ev->u.marked.node, i;
+    int node = ev->u.fencing_token.node, i;
     struct group_node *n = &g->node[node];
-    int64_t epoch = ev->u.marked.epoch;
-    bool answered = ev->u.marked.outcome != GROUP_UNKNOWN;
+    int64_t epoch = ev->u.fencing_token.epoch;
+    bool answered = ev->u.fencing_token.outcome != GROUP_UNKNOWN;
 
     recognise(g, fx, node, answered, epoch);
-    g->marked[node] = true;
-    n->forgetful = answered ? n->forgetful && epoch < ev->u.marked.asked_epoch
+    g->token_asked[node] = true;
+    n->forgetful = answered ? n->forgetful && epoch < ev->u.fencing_token.asked_epoch
                             : n->forgetful || facts_seen(g, node);
     /* An answer to a question of before our last grant may know of that one. */
-    if (ev->u.marked.outcome != GROUP_FAIL ||
-        (ev->u.marked.asked_epoch < g->epoch && epoch <= g->epoch)) {
+    if (ev->u.fencing_token.outcome != GROUP_FAIL ||
+        (ev->u.fencing_token.asked_epoch < g->epoch && epoch <= g->epoch)) {
         return;
     }
-    g->marked_epoch = epoch > g->marked_epoch ? epoch : g->marked_epoch;
+    g->nodes_epoch = epoch > g->nodes_epoch ? epoch : g->nodes_epoch;
     for (i = 0; i < GROUP_PLANS;
          i++) { /* nothing is undone: it may be another controller's by now */
         plan_abandon(g, fx, &g->plan[i], "another controller grants too: it is left as it is");
@@ -120,16 +120,16 @@ void marks_take(struct group *g, struct group_effects *fx, const struct group_ev
 }
 
 /* The operator says that this controller is the right one: its next grant is the newest. */
-void marks_believe(struct group *g, struct group_effects *fx)
+void fencing_token_believe(struct group *g, struct group_effects *fx)
 {
     char text[GROUP_TEXT_MAX];
 
     FORMAT_TEXT(
         text,
         "an operator says that this controller is the right one; epoch %lld is taken as the last",
-        (long long)g->marked_epoch);
+        (long long)g->nodes_epoch);
     effects_record(g, fx, GROUP_REC_NOTE, text);
-    g->epoch = g->checked_epoch = g->marked_epoch > g->epoch ? g->marked_epoch : g->epoch;
+    g->epoch = g->checked_epoch = g->nodes_epoch > g->epoch ? g->nodes_epoch : g->epoch;
     g->token = 0; /* that was not ours */
     settle_again(g, fx, text);
     g->recorded.known = false; /* whoever serves is adopted, with an epoch of its own */

@@ -87,14 +87,14 @@ static void start_answer(struct sim *sim, struct event *event, const struct worl
     queue_put(sim, question, sim->now_ms + way_ms);
 }
 
-void vouch_start(struct sim *sim, struct event *event, const struct world_request *request)
+void sim_consent_start(struct sim *sim, struct event *event, const struct world_request *request)
 {
     event->kind = EVENT_PEER;
     event->op = (uint8_t)request->u.peer.op;
     event->from = event->to = (int8_t)door_place(door_of(sim, event));
     queue_more(event, "");
     event->more->talk = memory_zeroed(1, sizeof *event->more->talk);
-    if (event->instance == 0 || !sim->inside->setup.failsafe) {
+    if (event->instance == 0 || !sim->inside->setup.peer_consent) {
         answer_says(event, END_UNASKED, "the Batons don't ask each other");
         answer_no(sim, event, END_UNASKED);
         return;
@@ -115,7 +115,7 @@ void vouch_start(struct sim *sim, struct event *event, const struct world_reques
 }
 
 /* A question has come to the node. */
-void vouch_work(struct sim *sim, struct event *event)
+void sim_consent_work(struct sim *sim, struct event *event)
 {
     const struct sim_instance *instance = &sim->instance[1 + event->node];
 
@@ -129,7 +129,7 @@ void vouch_work(struct sim *sim, struct event *event)
     bring_together(sim, instance);
 }
 
-void vouch_late(struct sim *sim, struct event *event)
+void sim_consent_late(struct sim *sim, struct event *event)
 {
     if (event->op == WORLD_PEER_ASK) {
         answer_at_deadline(sim, event, END_SILENT);
@@ -139,7 +139,7 @@ void vouch_late(struct sim *sim, struct event *event)
     }
 }
 
-void vouch_result(
+void sim_consent_result(
     const struct event *event, struct world_result *result, struct world_question *question)
 {
     const struct peer_talk *talk = event->more->talk;
@@ -150,7 +150,7 @@ void vouch_result(
     }
 }
 
-void vouch_forget(struct sim *sim, const struct sim_instance *instance)
+void sim_consent_forget(struct sim *sim, const struct sim_instance *instance)
 {
     int i;
 

@@ -1,21 +1,21 @@
 /* What a node remembers of the last epoch that anybody granted: a small file there, read and
  * written by a script over the node's transport, like any command: of the shell, and on Windows of
- * PowerShell (mark_windows.c).
+ * PowerShell (fencing_token_windows.c).
  *
  * The script holds a lock, compares, writes a new file beside the old one, has it on the disk
  * and puts it in place. What is there and can't be understood is left as it is. */
 #include "world/live/internal.h"
-#include "world/live/mark_windows.h"
+#include "world/live/token_file_windows.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define MARK_NEWER 3 /* how the script ends where the node knows better */
-#define MARK_UNTIL "over "
+#define FENCING_TOKEN_NEWER 3 /* how the script ends where the node knows better */
+#define FENCING_TOKEN_UNTIL "over "
 
-struct mark {
+struct token_file {
     struct live_request head;
     uint64_t exec; /* the command's request; 0: none */
     char node[GROUP_NAME_MAX];
@@ -24,8 +24,8 @@ struct mark {
 /* $1 is the directory, $2 the file. They are part of the command, and a restricted key may run just
  * that command (baton-security(7)): so what is read can't choose where something is written. Lines
  * "EPOCH TOKEN" are read, at most 18 decimal digits, which any shell can compare, and 16
- * hexadecimal ones; with epoch 0 the mark is only read, which runs no program. The answer is "EPOCH
- * TOKEN" or what is wrong, then "over CODE UPTIME". */
+ * hexadecimal ones; with epoch 0 the fencing token is only read, which runs no program. The answer
+ * is "EPOCH TOKEN" or what is wrong, then "over CODE UPTIME". */
 static const char script[] =
     "umask 077\n"
     "LC_ALL=C\n" /* in others there are more digits than ten */
@@ -72,23 +72,24 @@ static const char as_owner[] =
     "    exec sudo -n sh -c \"$script\" sh \"$@\"\n"
     "eval \"$script\"\n";
 
-static bool read_mark(const char *text, struct world_mark *mark)
+static bool read_fencing_token(const char *text, struct world_fencing_token *file)
 {
     int end = 0;
 
-    /* NOLINTNEXTLINE(cert-err34-c): a number that is too large is no mark of ours */
-    return sscanf(text, "%" SCNd64 " %" SCNx64 " %n", &mark->epoch, &mark->token, &end) == 2 &&
-           text[end] == '\0' && mark->epoch >= 0 && mark->epoch <= GROUP_NUMBER_MAX;
+    /* NOLINTNEXTLINE(cert-err34-c): a number that is too large is no fencing token of ours */
+    return sscanf(text, "%" SCNd64 " %" SCNx64 " %n", &file->epoch, &file->token, &end) == 2 &&
+           text[end] == '\0' && file->epoch >= 0 && file->epoch <= GROUP_NUMBER_MAX;
 }
 
 /* How the script has ended, and in `text` what it said before. */
-static int ended_with(struct mark *mark, const struct world_result *said, char *text, size_t size)
+static int ended_with(
+    struct token_file *file, const struct world_result *said, char *text, size_t size)
 {
     char *end;
     int code;
     const char *over = said->out;
 
-    while (over != NULL && strncmp(over, MARK_UNTIL, strlen(MARK_UNTIL)) != 0) {
+    while (over != NULL && strncmp(over, FENCING_TOKEN_UNTIL, strlen(FENCING_TOKEN_UNTIL)) != 0) {
         over = strchr(over, '\n');
         over = over != NULL ? over + 1 : NULL;
     }
@@ -96,39 +97,39 @@ static int ended_with(struct mark *mark, const struct world_result *said, char *
     if (over == NULL) {
         return said->code;
     }
-    code = (int)strtol(over + strlen(MARK_UNTIL), &end, 10);
-    live_heard_uptime(&mark->head, mark->node, (int64_t)(strtod(end, NULL) * 1000));
+    code = (int)strtol(over + strlen(FENCING_TOKEN_UNTIL), &end, 10);
+    live_heard_uptime(&file->head, file->node, (int64_t)(strtod(end, NULL) * 1000));
     return code;
 }
 
-static void on_live_mark_ended(void *arg, uint64_t request, const struct world_result *said)
+static void on_token_file_ended(void *arg, uint64_t request, const struct world_result *said)
 {
-    struct mark *mark = arg;
+    struct token_file *file = arg;
     struct world_result result = {.outcome = WORLD_UNKNOWN};
     char text[GROUP_TEXT_MAX], out[GROUP_TEXT_MAX / 2], line[GROUP_TEXT_MAX / 2];
 
     (void)request;
-    mark->exec = 0;
+    file->exec = 0;
     result.detail = text;
-    result.code = ended_with(mark, said, out, sizeof out);
+    result.code = ended_with(file, said, out, sizeof out);
     child_last_line(out, strlen(out), line, sizeof line);
-    if (said->cut || (result.code != 0 && result.code != MARK_NEWER) ||
-        !read_mark(out, &result.mark)) {
+    if (said->cut || (result.code != 0 && result.code != FENCING_TOKEN_NEWER) ||
+        !read_fencing_token(out, &result.fencing_token)) {
         snprintf(
-            text, sizeof text, "%s: the mark of the last epoch can't be kept: %s", mark->node,
-            said->cut || result.code == 0 ? "what is there is no mark"
+            text, sizeof text, "%s: the fencing token can't be kept: %s", file->node,
+            said->cut || result.code == 0 ? "what is there is no fencing token"
             : line[0] != '\0'             ? line
                                           : said->detail);
     } else if (result.code == 0) {
         result.outcome = WORLD_OK;
-        snprintf(text, sizeof text, "epoch %" PRId64, result.mark.epoch);
+        snprintf(text, sizeof text, "epoch %" PRId64, result.fencing_token.epoch);
     } else {
         result.outcome = WORLD_FAIL;
         snprintf(
-            text, sizeof text, "%s was given epoch %" PRId64 " by somebody else", mark->node,
-            result.mark.epoch);
+            text, sizeof text, "%s was given epoch %" PRId64 " by somebody else", file->node,
+            result.fencing_token.epoch);
     }
-    live_request_end(&mark->head, &result);
+    live_request_end(&file->head, &result);
 }
 
 /* False: none are kept. */
@@ -137,102 +138,103 @@ static bool directory_of(
 {
     const struct config *config = live_config(live);
     const struct config_node *at = live_node(live, node);
-    const char *marks = NULL;
+    const char *directory = NULL;
     bool found = false;
 
     for (int i = 0; i < config->n_groups; i++) {
         if (strcmp(config->group[i].name, group) == 0) {
             found = true;
-            marks = config->group[i].marks;
+            directory = config->group[i].marks;
         }
     }
-    if (marks == NULL && at != NULL && at->transport == CONFIG_LOCAL) {
+    if (directory == NULL && at != NULL && at->transport == CONFIG_LOCAL) {
         snprintf(out, size, "%s/marks", config->state_directory);
-    } else if (marks == NULL && at != NULL && at->transport == CONFIG_WINRM) {
-        snprintf(out, size, "%s", MARK_WINDOWS_DIRECTORY);
+    } else if (directory == NULL && at != NULL && at->transport == CONFIG_WINRM) {
+        snprintf(out, size, "%s", TOKEN_FILE_WINDOWS_DIRECTORY);
     } else {
-        snprintf(out, size, "%s", marks != NULL ? marks : CONFIG_MARKS);
+        snprintf(out, size, "%s", directory != NULL ? directory : CONFIG_MARKS);
     }
     return found && out[0] != 0;
 }
 
 static void ask_shell(
-    struct mark *mark, struct world_request *exec, const char *directory, const char *file,
+    struct token_file *file, struct world_request *exec, const char *directory, const char *name,
     int64_t epoch, const char *token)
 {
-    const char *argv[] = {"sh", "-c", as_owner, "sh", script, directory, file, NULL};
+    const char *argv[] = {"sh", "-c", as_owner, "sh", script, directory, name, NULL};
     char line[64];
 
     snprintf(line, sizeof line, "%" PRId64 " %s\n", epoch, token);
     exec->u.exec.argv = argv;
     exec->u.exec.input = line;
     exec->u.exec.input_len = strlen(line);
-    exec->u.exec.until = MARK_UNTIL;
-    mark->exec = world_start(live_world(mark->head.live), exec, on_live_mark_ended, mark);
+    exec->u.exec.until = FENCING_TOKEN_UNTIL;
+    file->exec = world_start(live_world(file->head.live), exec, on_token_file_ended, file);
 }
 
 static void ask_powershell(
-    struct mark *mark, struct world_request *exec, const char *directory, const char *file,
+    struct token_file *file, struct world_request *exec, const char *directory, const char *name,
     int64_t epoch, const char *token)
 {
-    char *command = mark_windows_command();
-    char *input = mark_windows_input(directory, file, epoch, token);
+    char *command = token_file_windows_command();
+    char *input = token_file_windows_input(directory, name, epoch, token);
     const char *argv[] = {"powershell.exe",  "-NoProfile", "-NonInteractive",
                           "-EncodedCommand", command,      NULL};
 
     exec->u.exec.argv = argv;
     exec->u.exec.input = input;
     exec->u.exec.input_len = strlen(input);
-    mark->exec = world_start(live_world(mark->head.live), exec, on_live_mark_ended, mark);
+    file->exec = world_start(live_world(file->head.live), exec, on_token_file_ended, file);
     free(command);
     free(input);
 }
 
-static bool live_mark_start(
+static bool token_file_start(
     struct live_request *request, const struct world_request *wanted, char *why, size_t why_size)
 {
-    struct mark *mark = (struct mark *)request;
+    struct token_file *file = (struct token_file *)request;
     char directory[512];
-    bool write = wanted->u.mark.op != WORLD_MARK_READ;
-    const struct config_node *node = live_node(request->live, wanted->u.mark.node);
-    int64_t epoch = write ? wanted->u.mark.epoch : 0;
-    char file[GROUP_NAME_MAX * 2 + 8], token[24];
+    bool write = wanted->u.fencing_token.op != WORLD_FENCING_TOKEN_READ;
+    const struct config_node *node = live_node(request->live, wanted->u.fencing_token.node);
+    int64_t epoch = write ? wanted->u.fencing_token.epoch : 0;
+    char name[GROUP_NAME_MAX * 2 + 8], token[24];
     struct world_request exec = {.kind = WORLD_EXEC, .timeout_ms = request->timeout_ms};
 
     if (!directory_of(
-            request->live, wanted->group, wanted->u.mark.node, directory, sizeof directory)) {
-        snprintf(why, why_size, "group %s keeps no marks", wanted->group);
+            request->live, wanted->group, wanted->u.fencing_token.node, directory,
+            sizeof directory)) {
+        snprintf(why, why_size, "group %s keeps no fencing tokens", wanted->group);
         return false;
     }
-    snprintf(mark->node, sizeof mark->node, "%s", wanted->u.mark.node);
+    snprintf(file->node, sizeof file->node, "%s", wanted->u.fencing_token.node);
     snprintf(
-        file, sizeof file, "%s@%s%s", wanted->group, wanted->u.mark.node,
-        wanted->u.mark.op == WORLD_MARK_TRY ? "@try" : "");
-    snprintf(token, sizeof token, "%016" PRIx64, wanted->u.mark.token);
+        name, sizeof name, "%s@%s%s", wanted->group, wanted->u.fencing_token.node,
+        wanted->u.fencing_token.op == WORLD_FENCING_TOKEN_TRY ? "@try" : "");
+    snprintf(token, sizeof token, "%016" PRIx64, wanted->u.fencing_token.token);
     exec.group = wanted->group;
-    exec.u.exec.node = mark->node;
+    exec.u.exec.node = file->node;
     exec.u.exec.output_max = 1024;
     if (node == NULL || node->transport != CONFIG_WINRM) {
-        ask_shell(mark, &exec, directory, file, epoch, token);
+        ask_shell(file, &exec, directory, name, epoch, token);
     } else {
-        ask_powershell(mark, &exec, directory, file, epoch, token);
+        ask_powershell(file, &exec, directory, name, epoch, token);
     }
     return true;
 }
 
-static void live_mark_stop(struct live_request *request)
+static void token_file_stop(struct live_request *request)
 {
-    struct mark *mark = (struct mark *)request;
+    struct token_file *file = (struct token_file *)request;
 
-    if (mark->exec != 0) {
-        world_cancel(live_world(request->live), mark->exec);
+    if (file->exec != 0) {
+        world_cancel(live_world(request->live), file->exec);
     }
 }
 
-const struct live_kind live_kind_mark = {
+const struct live_kind live_kind_fencing_token = {
     .name = "mark",
-    .size = sizeof(struct mark),
-    .start = live_mark_start,
-    .stop = live_mark_stop,
+    .size = sizeof(struct token_file),
+    .start = token_file_start,
+    .stop = token_file_stop,
     .on_deadline = WORLD_UNKNOWN,
 };

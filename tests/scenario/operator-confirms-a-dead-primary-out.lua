@@ -1,6 +1,6 @@
 -- A technician has pulled the plug and says so. That word is what Baton waits for: the standby
 -- serves at once, and the old primary, back from the workshop, joins as a standby.
-return scenario "an operator vouches for a dead primary" {
+return scenario "an operator confirms a dead primary out" {
     set { unconfirmed = "hold", failback = false },
     at(60,  crash "server01"),
     at(180, confirm_out("server01", { reason = "the plug is pulled" })),

@@ -6,35 +6,36 @@
 
 #include <string.h>
 
-static void marks_ask(struct controller *c, int node, bool tell);
+static void fencing_token_ask(struct controller *c, int node, bool tell);
 
 static void release_steps(struct controller *c, int node)
 {
     int i;
 
     for (i = 0; i < GROUP_PLANS; i++) {
-        if (c->marks.step[i].waits && c->marks.step[i].node == node) {
-            c->marks.step[i].waits = false;
-            act_run(c, &c->marks.step[i].effect);
+        if (c->fencing_tokens.step[i].waits && c->fencing_tokens.step[i].node == node) {
+            c->fencing_tokens.step[i].waits = false;
+            act_run(c, &c->fencing_tokens.step[i].effect);
         }
     }
 }
 
 /* Has somebody else granted what this node remembers? */
-static bool is_strange(const struct controller *c, int node, const struct world_mark *mark)
+static bool is_strange(
+    const struct controller *c, int node, const struct world_fencing_token *fencing_token)
 {
-    const struct marks *m = &c->marks;
+    const struct fencing_tokens *m = &c->fencing_tokens;
 
-    return mark->epoch > m->asked_epoch[node] ||
-           (mark->epoch == m->asked_epoch[node] && m->asked_token[node] != 0 &&
-            mark->token != m->asked_token[node]);
+    return fencing_token->epoch > m->asked_epoch[node] ||
+           (fencing_token->epoch == m->asked_epoch[node] && m->asked_token[node] != 0 &&
+            fencing_token->token != m->asked_token[node]);
 }
 
-static void marks_answered(void *arg, uint64_t request, const struct world_result *result)
+static void fencing_token_answered(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
-    struct marks *m = &c->marks;
-    struct group_event event = controller_event(c, GROUP_EV_MARKED);
+    struct fencing_tokens *m = &c->fencing_tokens;
+    struct group_event event = controller_event(c, GROUP_EV_FENCING_TOKEN);
     bool untold;
     int node = 0;
 
@@ -42,38 +43,38 @@ static void marks_answered(void *arg, uint64_t request, const struct world_resul
         node++;
     }
     m->request[node] = 0;
-    event.u.marked.node = node;
-    event.u.marked.asked_epoch = m->asked_epoch[node];
-    event.u.marked.epoch = result->mark.epoch;
-    event.u.marked.outcome = (enum group_outcome)result->outcome;
-    if (result->outcome == WORLD_OK && is_strange(c, node, &result->mark)) {
-        event.u.marked.outcome = GROUP_FAIL; /* it was only read */
+    event.u.fencing_token.node = node;
+    event.u.fencing_token.asked_epoch = m->asked_epoch[node];
+    event.u.fencing_token.epoch = result->fencing_token.epoch;
+    event.u.fencing_token.outcome = (enum group_outcome)result->outcome;
+    if (result->outcome == WORLD_OK && is_strange(c, node, &result->fencing_token)) {
+        event.u.fencing_token.outcome = GROUP_FAIL; /* it was only read */
     }
-    if (event.u.marked.outcome == GROUP_UNKNOWN) {
+    if (event.u.fencing_token.outcome == GROUP_UNKNOWN) {
         controller_log(c, WORLD_DEBUG, node, "mark", "%s", result->detail);
     }
-    if (event.u.marked.outcome != GROUP_FAIL) {
+    if (event.u.fencing_token.outcome != GROUP_FAIL) {
         m->done_epoch[node] = m->asked_epoch[node];
         m->good_ms[node] = m->sent_ms[node];
     }
-    m->said_epoch[node] = result->mark.epoch;
+    m->said_epoch[node] = result->fencing_token.epoch;
     untold = m->untold[node];
     controller_take(c, &event, NULL);
     if (m->done_epoch[node] == c->group->epoch) {
         release_steps(c, node);
     }
     if ((m->done_epoch[node] != c->group->epoch || untold) && c->group->hold != GROUP_HOLD_EPOCH) {
-        marks_ask(c, node, untold); /* the epoch has risen since, or it was only read */
+        fencing_token_ask(c, node, untold); /* the epoch has risen since, or it was only read */
     }
     controller_settle(c);
 }
 
 /* `tell`: this node is to remember our last grant; else it is only asked, which is quick. What the
  * journal does not have yet is told later: after a restart it would be another controller's. */
-static void marks_ask(struct controller *c, int node, bool tell)
+static void fencing_token_ask(struct controller *c, int node, bool tell)
 {
-    struct marks *m = &c->marks;
-    struct world_request request = {.kind = WORLD_MARK, .timeout_ms = MARKS_MS};
+    struct fencing_tokens *m = &c->fencing_tokens;
+    struct world_request request = {.kind = WORLD_FENCING_TOKEN, .timeout_ms = TOKENS_MS};
     bool durable = c->group->recorded_seq >= c->group->adopted_seq;
     /* Whoever was told before is asked first: another machine under its name has nothing. */
     bool met = !c->group->node[node].told || m->said_epoch[node] > 0;
@@ -84,13 +85,14 @@ static void marks_ask(struct controller *c, int node, bool tell)
     }
     request.group = c->group->name;
     /* Before the first grant of ours there is nothing to be remembered. */
-    request.u.mark.op =
-        tell && durable && met && c->group->token != 0 ? WORLD_MARK_WRITE : WORLD_MARK_READ;
-    request.u.mark.node = group_node_name(c->group, node);
-    request.u.mark.epoch = m->asked_epoch[node] = c->group->epoch;
-    request.u.mark.token = m->asked_token[node] = c->group->token;
+    request.u.fencing_token.op = tell && durable && met && c->group->token != 0
+                                     ? WORLD_FENCING_TOKEN_WRITE
+                                     : WORLD_FENCING_TOKEN_READ;
+    request.u.fencing_token.node = group_node_name(c->group, node);
+    request.u.fencing_token.epoch = m->asked_epoch[node] = c->group->epoch;
+    request.u.fencing_token.token = m->asked_token[node] = c->group->token;
     m->sent_ms[node] = world_now_ms(c->world);
-    m->request[node] = world_start(c->world, &request, marks_answered, c);
+    m->request[node] = world_start(c->world, &request, fencing_token_answered, c);
 }
 
 static void ask_all(void *arg, uint64_t request, const struct world_result *result);
@@ -99,22 +101,22 @@ static void ask_after(struct controller *c, int64_t delay_ms)
 {
     struct world_request wait = {.kind = WORLD_SLEEP, .timeout_ms = delay_ms};
 
-    c->marks.timer = world_start(c->world, &wait, ask_all, c);
+    c->fencing_tokens.timer = world_start(c->world, &wait, ask_all, c);
 }
 
 static void ask_all(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
-    struct marks *m = &c->marks;
+    struct fencing_tokens *m = &c->fencing_tokens;
     int i;
 
     (void)request;
     (void)result;
     for (i = 0; i < c->group->n_nodes; i++) {
-        marks_ask(c, i, m->said_epoch[i] != c->group->epoch);
+        fencing_token_ask(c, i, m->said_epoch[i] != c->group->epoch);
     }
     ask_after(c, m->every_ms);
-    m->every_ms = m->every_ms * 2 < MARKS_EVERY_MS ? m->every_ms * 2 : MARKS_EVERY_MS;
+    m->every_ms = m->every_ms * 2 < TOKENS_EVERY_MS ? m->every_ms * 2 : TOKENS_EVERY_MS;
 }
 
 void controller_set_way(struct controller *controller, int node, uint32_t way)
@@ -122,28 +124,28 @@ void controller_set_way(struct controller *controller, int node, uint32_t way)
     group_set_way(controller->group, node, way);
 }
 
-void marks_begin(struct controller *c)
+void fencing_token_begin(struct controller *c)
 {
     int i;
 
     for (i = 0; i < GROUP_NODES_MAX; i++) {
-        c->marks.done_epoch[i] = -1;
+        c->fencing_tokens.done_epoch[i] = -1;
     }
-    c->marks.on = c->group->marks;
-    if (c->marks.on) {
-        c->marks.epoch = c->group->epoch;
-        c->marks.every_ms = MARKS_SOON_MS;
+    c->fencing_tokens.on = c->group->fencing_tokens;
+    if (c->fencing_tokens.on) {
+        c->fencing_tokens.epoch = c->group->epoch;
+        c->fencing_tokens.every_ms = TOKENS_SOON_MS;
         ask_all(c, 0, NULL);
     }
 }
 
-void marks_review(struct controller *c)
+void fencing_token_review(struct controller *c)
 {
-    if (c->marks.on && c->marks.epoch != c->group->epoch) {
-        world_cancel(c->world, c->marks.timer);
-        c->marks.epoch = c->group->epoch;
-        c->marks.every_ms = MARKS_SOON_MS;
-        ask_after(c, MARKS_LATER_MS);
+    if (c->fencing_tokens.on && c->fencing_tokens.epoch != c->group->epoch) {
+        world_cancel(c->world, c->fencing_tokens.timer);
+        c->fencing_tokens.epoch = c->group->epoch;
+        c->fencing_tokens.every_ms = TOKENS_SOON_MS;
+        ask_after(c, TOKENS_LATER_MS);
     }
 }
 
@@ -155,8 +157,8 @@ static bool is_own_will(const struct group_plan *plan)
 
 static bool is_fresh(const struct controller *c, int node)
 {
-    return c->marks.done_epoch[node] >= 0 &&
-           world_now_ms(c->world) - c->marks.good_ms[node] < MARKS_FRESH_MS;
+    return c->fencing_tokens.done_epoch[node] >= 0 &&
+           world_now_ms(c->world) - c->fencing_tokens.good_ms[node] < TOKENS_FRESH_MS;
 }
 
 /* Who is to be asked before this step runs, or GROUP_NOBODY. */
@@ -188,40 +190,40 @@ static bool waits(const struct controller *c, const struct group_effect *effect)
            (kind == GROUP_STEP_STOP && plan->kind != GROUP_PLAN_FAILOVER);
 }
 
-bool marks_hold(struct controller *c, const struct group_effect *effect)
+bool fencing_token_hold(struct controller *c, const struct group_effect *effect)
 {
     int slot = effect->u.run.ref.plan_slot;
-    int node = c->marks.on ? asked_before(c, effect) : GROUP_NOBODY;
+    int node = c->fencing_tokens.on ? asked_before(c, effect) : GROUP_NOBODY;
 
     if (node == GROUP_NOBODY) {
         return false;
     }
-    c->marks.done_epoch[node] = -1;
+    c->fencing_tokens.done_epoch[node] = -1;
     if (waits(c, effect)) {
-        c->marks.step[slot].waits = true;
-        c->marks.step[slot].node = node;
-        c->marks.step[slot].effect = *effect;
+        c->fencing_tokens.step[slot].waits = true;
+        c->fencing_tokens.step[slot].node = node;
+        c->fencing_tokens.step[slot].effect = *effect;
     }
-    marks_ask(c, node, false);
-    return c->marks.step[slot].waits;
+    fencing_token_ask(c, node, false);
+    return c->fencing_tokens.step[slot].waits;
 }
 
-void marks_forget(struct controller *c, int plan_slot)
+void fencing_token_forget(struct controller *c, int plan_slot)
 {
-    c->marks.step[plan_slot].waits = false;
+    c->fencing_tokens.step[plan_slot].waits = false;
 }
 
-void marks_stop(struct controller *c)
+void fencing_token_stop(struct controller *c)
 {
     int i;
 
-    if (!c->marks.on) {
+    if (!c->fencing_tokens.on) {
         return;
     }
-    world_cancel(c->world, c->marks.timer);
+    world_cancel(c->world, c->fencing_tokens.timer);
     for (i = 0; i < c->group->n_nodes; i++) {
-        if (c->marks.request[i] != 0) {
-            world_cancel(c->world, c->marks.request[i]);
+        if (c->fencing_tokens.request[i] != 0) {
+            world_cancel(c->world, c->fencing_tokens.request[i]);
         }
     }
 }
