@@ -164,7 +164,7 @@ end
 
 -- Asks on behalf of all probes of one API, with one token. The question goes out with `asks` for
 -- the simulated world, which has no JSON: it says yes or no.
-local function door(api)
+local function api_client(api)
     local token, until_time = nil, 0
     local timeout = api.timeout or 5
 
@@ -393,10 +393,10 @@ end
 ---@field licence_every number
 
 -- nil where address, user or secret is missing.
-local function door_of(set)
+local function api_client_of(set)
     local timeout = 5
     if set.api_url and set.api_user and set.api_secret then
-        return door { url = set.api_url, user = set.api_user, secret = secret(set.api_secret),
+        return api_client { url = set.api_url, user = set.api_user, secret = secret(set.api_secret),
             ca_file = set.api_ca_file, timeout = timeout }, timeout
     end
 end
@@ -407,7 +407,7 @@ end
 ---@param days number
 ---@return (fun(node: Node): boolean?, string)?
 function smartermail.licence_look(set, days)
-    local ask = door_of(set)
+    local ask = api_client_of(set)
     return ask and function(node)
         return ask(node, "settings/sysadmin/license-notifications", "licence.valid", licence_lasts(days))
     end
@@ -427,7 +427,7 @@ end
 ---@param set SmarterMailApiSettings
 ---@return table<string, Probe>
 function smartermail.api_probes(set)
-    local ask, timeout = door_of(set)
+    local ask, timeout = api_client_of(set)
     if not ask then
         return {}
     end

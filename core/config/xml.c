@@ -13,7 +13,7 @@
 struct reading {
     const char *file;
     struct report *report;
-    bool told; /* the first error says it; those that follow from it don't */
+    bool reported; /* the first error says it; those that follow from it don't */
 };
 
 /* Stops before anything of a DOCTYPE is looked at. */
@@ -26,12 +26,12 @@ static void on_doctype(
     (void)name;
     (void)external_id;
     (void)system_id;
-    if (!reading->told) {
+    if (!reading->reported) {
         report_add(
             reading->report, BATON_INVALID, reading->file, xmlSAX2GetLineNumber(parser),
             "a DOCTYPE isn't allowed (it could pull in other files): remove it");
     }
-    reading->told = true;
+    reading->reported = true;
     xmlStopParser(parser);
 }
 
@@ -63,10 +63,10 @@ static void on_error(void *arg, xmlErrorPtr found)
     struct reading *reading = parser->_private;
     size_t len = found->message != NULL ? strlen(found->message) : 0;
 
-    if (reading->told || found->level < XML_ERR_ERROR) {
+    if (reading->reported || found->level < XML_ERR_ERROR) {
         return;
     }
-    reading->told = true;
+    reading->reported = true;
     while (len > 0 && strchr("\n !", found->message[len - 1]) != NULL) {
         len--;
     }
@@ -88,10 +88,10 @@ static xmlDoc *parse(const char *text, size_t len, const char *file, struct repo
     doc = xmlCtxtReadMemory(
         parser, text, (int)len, NULL, NULL, XML_PARSE_NONET | XML_PARSE_BIG_LINES);
     xmlSetStructuredErrorFunc(NULL, NULL);
-    if (doc == NULL && !reading.told) {
+    if (doc == NULL && !reading.reported) {
         report_add(report, BATON_INVALID, file, 0, "is no XML that can be read");
     }
-    if (reading.told) {
+    if (reading.reported) {
         xmlFreeDoc(doc);
         doc = NULL;
     }

@@ -119,7 +119,7 @@ static json_t *node_status_json(const struct moment *moment, const struct group 
         set_int(object, "serving_age_ms", ago_ms(moment, node->serving_seen_ms));
         set_int(object, "serving_for_ms", ago_ms(moment, node->serving_since_ms));
     }
-    set_bool(object, "out", node->out);
+    set_bool(object, "out", node->confirmed_out);
     if (group->peers != NULL) {
         set_bool(object, "alive", control_peers_alive(group, index));
         if (group->peers->hold[index] != GROUP_HOLD_NONE) {

@@ -89,8 +89,8 @@ json_t *control_json_peers(const struct controller *controller, struct world *wo
     controller_lease(controller, &lease);
     return json_pack(
         "{s:o,s:o,s:b,s:b,s:b,s:o,s:o,s:o,s:o,s:o}", "self", node_or_null(group, p->self),
-        "decides", node_or_null(group, p->holder), "told", p->told, "mine", p->mine, "stranger",
-        p->holder == GROUP_STRANGER, "alive", alive_json(group), "promised_for_ms",
+        "decides", node_or_null(group, p->holder), "told", p->has_snapshot, "mine", p->mine,
+        "stranger", p->holder == GROUP_STRANGER, "alive", alive_json(group), "promised_for_ms",
         left(now_ms, p->consent_given_ms), "lease", lease_json(p, &lease, now_ms), "guardian",
         guardian_json(&lease, now_ms), "failsafe", failsafe_json(p, &lease, now_ms));
 }

@@ -228,17 +228,17 @@ static void tell_silent_steps(
 {
     struct control_wait *wait = &client->wait;
 
-    for (; wait->told < news->step && wait->told < plan->n_steps; wait->told++) {
+    for (; wait->next_step < news->step && wait->next_step < plan->n_steps; wait->next_step++) {
         struct controller_news silent = *news;
 
-        silent.step = wait->told;
-        silent.text = plan->steps[wait->told].detail;
-        if (plan->steps[wait->told].status >= GROUP_STEP_DONE) {
+        silent.step = wait->next_step;
+        silent.text = plan->steps[wait->next_step].detail;
+        if (plan->steps[wait->next_step].status >= GROUP_STEP_DONE) {
             control_send(
                 client, control_json_news(wait->controller, client->control->setup.world, &silent));
         }
     }
-    wait->told = news->step + 1;
+    wait->next_step = news->step + 1;
 }
 
 /* The way back is another plan. */
@@ -250,7 +250,7 @@ static void follow_plan(struct control_client *client, const struct controller_n
     if (wait->drill && news->kind == CONTROLLER_STEP && news->plan_slot == 0 &&
         plan->kind != GROUP_PLAN_NONE && plan->id != wait->plan_id) {
         wait->plan_id = plan->id;
-        wait->told = 0;
+        wait->next_step = 0;
         control_send(
             client, control_json_plan_event(wait->controller, client->control->setup.world, plan));
     }

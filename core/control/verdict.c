@@ -40,8 +40,7 @@ __attribute__((format(printf, 4, 5))) static void set_verdict(
     text_mend(verdict->text);
 }
 
-/* ---- What is wrong, the worst first -----------------------------------------------------------
- */
+/* ---- What is wrong, the worst first ---------------------------------------------------------- */
 
 static const json_t *verdict_find_node(const json_t *group, const char *key, const char *word)
 {

@@ -61,8 +61,7 @@ static void put_plain(FILE *out, const char *text)
     }
 }
 
-/* ---- Nagios -----------------------------------------------------------------------------------
- */
+/* ---- Nagios ---------------------------------------------------------------------------------- */
 
 /* 'label'=value[unit];[warn];[crit];[min];[max], by the plugins' guidelines. */
 static void put_figures(FILE *out, const json_t *group, bool alone)
@@ -145,8 +144,7 @@ static void put_nagios(
     fputc('\n', out);
 }
 
-/* ---- PRTG -------------------------------------------------------------------------------------
- */
+/* ---- PRTG ------------------------------------------------------------------------------------ */
 
 /* Takes the reference of `value`. */
 static void add_channel(
@@ -251,8 +249,7 @@ static void put_prtg(FILE *out, const json_t *groups, const struct verdict *verd
                  summary_json(groups, verdict, count)));
 }
 
-/* ---- JSON, and the calls ----------------------------------------------------------------------
- */
+/* ---- JSON, and the calls --------------------------------------------------------------------- */
 
 static void put_plain_json(
     FILE *out, const json_t *groups, const struct verdict *verdict, size_t count,

@@ -45,14 +45,14 @@ static int tell_probes(struct controller *c, const struct controller_alert *aler
         alert->text[0] != '\0' ? ": " : "", alert->text);
     said.detail = detail;
     for (said.probe = 0; said.probe < table->rules.n_probes; said.probe++) {
-        if (!table->rules.probe[said.probe].told) {
+        if (!table->rules.probe[said.probe].external) {
             continue;
         }
         count++;
         for (said.node = 0; said.node < c->group->n_nodes; said.node++) {
             if (speaks_of(c, alert, about, said.node)) {
                 controller_observed(c, &said);
-                schedule_told(c, said.node, said.probe);
+                schedule_external(c, said.node, said.probe);
             }
         }
     }

@@ -332,8 +332,7 @@ void drill_heard(struct controller *c, enum group_notice notice, const char *tex
     }
 }
 
-/* ---- The order --------------------------------------------------------------------------------
- */
+/* ---- The order ------------------------------------------------------------------------------- */
 
 /* What can't be, whenever it is. */
 enum baton_err drill_may_ever(const struct controller *c, struct baton_error *error)
@@ -495,8 +494,7 @@ const struct controller_drill *controller_drill(const struct controller *control
     return &controller->drill.says;
 }
 
-/* ---- Life --------------------------------------------------------------------------------------
- */
+/* ---- Life ------------------------------------------------------------------------------------ */
 
 void drill_start(struct controller *c, const struct group_drills *kept)
 {

@@ -36,7 +36,7 @@ static void fencing_token_answered(void *arg, uint64_t request, const struct wor
     struct controller *c = arg;
     struct fencing_tokens *m = &c->fencing_tokens;
     struct group_event event = controller_event(c, GROUP_EV_FENCING_TOKEN);
-    bool untold;
+    bool write_due;
     int node = 0;
 
     while (m->request[node] != request) {
@@ -58,13 +58,14 @@ static void fencing_token_answered(void *arg, uint64_t request, const struct wor
         m->good_ms[node] = m->sent_ms[node];
     }
     m->said_epoch[node] = result->fencing_token.epoch;
-    untold = m->untold[node];
+    write_due = m->write_due[node];
     controller_take(c, &event, NULL);
     if (m->done_epoch[node] == c->group->epoch) {
         release_steps(c, node);
     }
-    if ((m->done_epoch[node] != c->group->epoch || untold) && c->group->hold != GROUP_HOLD_EPOCH) {
-        fencing_token_ask(c, node, untold); /* the epoch has risen since, or it was only read */
+    if ((m->done_epoch[node] != c->group->epoch || write_due) &&
+        c->group->hold != GROUP_HOLD_EPOCH) {
+        fencing_token_ask(c, node, write_due); /* the epoch has risen since, or it was only read */
     }
     controller_settle(c);
 }
@@ -77,9 +78,9 @@ static void fencing_token_ask(struct controller *c, int node, bool tell)
     struct world_request request = {.kind = WORLD_FENCING_TOKEN, .timeout_ms = TOKENS_MS};
     bool durable = c->group->recorded_seq >= c->group->adopted_seq;
     /* Whoever was told before is asked first: another machine under its name has nothing. */
-    bool met = !c->group->node[node].told || m->said_epoch[node] > 0;
+    bool met = !c->group->node[node].has_token || m->said_epoch[node] > 0;
 
-    m->untold[node] = m->request[node] != 0 && (m->untold[node] || tell);
+    m->write_due[node] = m->request[node] != 0 && (m->write_due[node] || tell);
     if (m->request[node] != 0) {
         return; /* and then once more, where that was for an older epoch */
     }

@@ -236,7 +236,7 @@ enum baton_err forward_command(
     bool moves = command == GROUP_CMD_FAILOVER || command == GROUP_CMD_FAILBACK;
     int node = moves ? mover(c, event->u.operator.node) : k->self;
 
-    if (keeper_shadow(c) || !k->snapshot.told || (!pauses && (node == k->self || node < 0)) ||
+    if (keeper_shadow(c) || !k->snapshot.received || (!pauses && (node == k->self || node < 0)) ||
         (command == GROUP_CMD_PAUSE && c->group->paused)) {
         return controller_feed(c, event, error);
     }

@@ -81,7 +81,7 @@ static bool is_needed(const struct controller *c)
     const struct group_node *n = &c->group->node[k->self];
 
     return c->group->holder == k->self || c->group->peers->mine || k->snapshot.mine ||
-           k->grant.arming || (grant_under_way(c) && !n->out) || n->may_serve ||
+           k->grant.arming || (grant_under_way(c) && !n->confirmed_out) || n->may_serve ||
            n->serving == GROUP_YES;
 }
 
@@ -98,7 +98,7 @@ bool guard_stands(const struct controller *c)
 
 bool guard_stands_for_service(const struct controller *c)
 {
-    return guard_stands(c) && !c->group->node[c->keeper->self].out;
+    return guard_stands(c) && !c->group->node[c->keeper->self].confirmed_out;
 }
 
 /* The best proof there is; 0: none. A lease that the baton is not bound to proves nothing for
@@ -208,7 +208,8 @@ void guard_review(struct controller *c)
         if (until_ms > k->guard.until_ms) {
             send(c, WORLD_GUARD_ARM, until_ms);
         }
-    } else if ((k->guard.until_ms != 0 || k->guard.doubtful) && n->out && !grant_under_way(c)) {
+    } else if (
+        (k->guard.until_ms != 0 || k->guard.doubtful) && n->confirmed_out && !grant_under_way(c)) {
         send(c, WORLD_GUARD_DISARM, 0);
     }
 }

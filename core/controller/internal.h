@@ -115,11 +115,11 @@ struct hook_queue {
 /* The lease: renewed each `renew_ms`. */
 struct keeper_lease {
     uint64_t request, timer;
-    int64_t sent_ms;   /* of the renewal under way, or the last one */
-    int64_t good_ms;   /* when the last one that succeeded was sent; 0: there was none */
-    int64_t silent_ms; /* unanswered since; 0: the last one was answered */
-    int64_t told_ms;   /* when the log said so last */
-    bool ours;         /* there is one in the store that we know of */
+    int64_t sent_ms;     /* of the renewal under way, or the last one */
+    int64_t good_ms;     /* when the last one that succeeded was sent; 0: there was none */
+    int64_t silent_ms;   /* unanswered since; 0: the last one was answered */
+    int64_t reported_ms; /* when the log said so last */
+    bool ours;           /* there is one in the store that we know of */
     int64_t answered_ms, renewals, failures; /* for controller_lease */
     char detail[256];                        /* of the last one */
     bool failed;                             /* the last one has failed */
@@ -130,7 +130,8 @@ struct keeper_snapshot {
     uint64_t request, timer;
     int64_t began_ms, revision; /* of the last snapshot */
     int holder;
-    bool told, mine, paused, waits; /* waits: the group is told when the guardian has answered */
+    bool received, mine, paused,
+        waits; /* waits: the group is told when the guardian has answered */
     bool silent;
     bool alive[GROUP_NODES_MAX];
     uint64_t member[GROUP_NODES_MAX]; /* digest of what was told of each node last */
@@ -221,7 +222,7 @@ struct fencing_tokens {
     uint64_t timer, request[GROUP_NODES_MAX];
     int64_t asked_epoch[GROUP_NODES_MAX]; /* by the question under way, or the last one */
     uint64_t asked_token[GROUP_NODES_MAX];
-    bool untold[GROUP_NODES_MAX];        /* it is to be told once that is over */
+    bool write_due[GROUP_NODES_MAX];     /* it is to be told once that is over */
     int64_t done_epoch[GROUP_NODES_MAX]; /* it was asked for this one, and did not say no; -1 */
     int64_t sent_ms[GROUP_NODES_MAX],
         good_ms[GROUP_NODES_MAX];        /* when it was last asked, and last agreed; 0: never */
@@ -248,9 +249,9 @@ struct ready {
     readiness_fact_fn *fact;
     void *fact_arg;
     uint64_t timer, fact_timer;
-    int next;  /* that is asked next */
-    int doubt; /* that said otherwise than before, once; -1: none */
-    bool told; /* each was made once, and what they say was told */
+    int next;      /* that is asked next */
+    int doubt;     /* that said otherwise than before, once; -1: none */
+    bool reported; /* each was made once, and what they say was told */
     enum group_outcome *believed;
 };
 
@@ -341,7 +342,7 @@ void schedule_look_now(struct controller *c, int node);
 /* Has it failed? Now, and quickly again until `fall` failures in a row or one ok settle it. */
 void schedule_ask_urgently(struct schedule_slot *slot);
 /* A probe that is never made was told something: that is true until it expires. */
-void schedule_told(struct controller *c, int node, int probe);
+void schedule_external(struct controller *c, int node, int probe);
 
 /* tripwire.c: after a probe that saw this: the holder of a service that is well has one. */
 void tripwire_tend(struct schedule_slot *slot, enum group_outcome seen);

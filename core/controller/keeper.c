@@ -75,12 +75,12 @@ static void keeper_answered(struct controller *c)
 {
     struct keeper_lease *lease = &c->keeper->lease;
 
-    if (lease->told_ms != 0) {
+    if (lease->reported_ms != 0) {
         controller_log(
             c, WORLD_INFO, c->keeper->self, "lease", "renewed again, after %.1f s",
             (double)(world_now_ms(c->world) - lease->silent_ms) / 1000);
     }
-    lease->silent_ms = lease->told_ms = 0;
+    lease->silent_ms = lease->reported_ms = 0;
 }
 
 static void renewed_in_time(struct controller *c)
@@ -91,7 +91,7 @@ static void renewed_in_time(struct controller *c)
     keeper_answered(c);
     k->lease.ours = true;
     k->lease.good_ms = k->lease.sent_ms;
-    if (first && k->snapshot.told && !k->snapshot.mine && k->snapshot.holder == k->self) {
+    if (first && k->snapshot.received && !k->snapshot.mine && k->snapshot.holder == k->self) {
         k->snapshot.revision = 0; /* the baton may be bound to the lease that was taken up */
         snapshot_again(c);
     }
@@ -126,10 +126,10 @@ static void unanswered(struct controller *c, const char *detail)
     if (k->lease.silent_ms == 0) {
         k->lease.silent_ms = k->lease.good_ms != 0 ? k->lease.good_ms : k->lease.sent_ms;
     }
-    if (!holds && k->lease.told_ms != 0 && now - k->lease.told_ms < KEEPER_TELL_MS) {
+    if (!holds && k->lease.reported_ms != 0 && now - k->lease.reported_ms < KEEPER_TELL_MS) {
         return;
     }
-    k->lease.told_ms = now;
+    k->lease.reported_ms = now;
     controller_log(
         c, WORLD_WARNING, k->self, "lease", "not renewed for %.1f s (store: %s)%s%s%s",
         (double)(now - k->lease.silent_ms) / 1000, detail, holds ? "; serving until " : "",

@@ -75,8 +75,8 @@ static void readiness_answer(
     copy_text(item->detail, sizeof item->detail, detail);
     copy_text(item->advice, sizeof item->advice, outcome == GROUP_OK ? "" : advice);
     ask_more(readiness);
-    if (readiness->setup.told != NULL) {
-        readiness->setup.told(readiness->setup.arg, item, &before);
+    if (readiness->setup.on_change != NULL) {
+        readiness->setup.on_change(readiness->setup.arg, item, &before);
     }
 }
 

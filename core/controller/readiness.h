@@ -48,7 +48,7 @@ struct readiness_word { /* what the owner says of a fact */
 
 typedef void readiness_fact_fn(void *arg, enum readiness_fact fact, struct readiness_word *word);
 /* An item was asked and has answered, never from within readiness_ask. `before`: as it was. */
-typedef void readiness_told_fn(
+typedef void readiness_change_fn(
     void *arg, const struct readiness_item *item, const struct readiness_item *before);
 
 struct readiness_setup {
@@ -58,7 +58,7 @@ struct readiness_setup {
     bool fencing_tokens;     /* the nodes keep fencing tokens: check that each one can */
     int self;                /* among peers: the one node that may be asked; else GROUP_NOBODY */
     readiness_fact_fn *fact; /* NULL: there are no facts */
-    readiness_told_fn *told; /* may be NULL */
+    readiness_change_fn *on_change; /* may be NULL */
     void *arg;
 };
 

@@ -91,7 +91,7 @@ static void tell_first(struct controller *c, int count)
 {
     struct readiness_sum sum = readiness_sum(c->ready.checks);
 
-    c->ready.told = true;
+    c->ready.reported = true;
     if (sum.first < 0) {
         controller_log(
             c, WORLD_INFO, GROUP_NOBODY, "readiness", "ready: all %d checks are so", count);
@@ -114,7 +114,7 @@ static int index_of(const struct readiness *checks, const struct readiness_item 
     return i;
 }
 
-static void on_told(
+static void on_check_changed(
     void *arg, const struct readiness_item *item, const struct readiness_item *before)
 {
     struct controller *c = arg;
@@ -133,7 +133,7 @@ static void on_told(
         ready_arm(c, ready->every_ms / 4 < READY_AGAIN_MS ? ready->every_ms / 4 : READY_AGAIN_MS);
     } else if (ready->believed[index] != item->outcome) {
         ready->believed[index] = item->outcome;
-        if (ready->told) {
+        if (ready->reported) {
             tell_item(c, item, count_believed(c, count), count);
         }
     }
@@ -170,7 +170,7 @@ static int64_t pause_ms(const struct controller *c)
 {
     int64_t pause = c->ready.every_ms / readiness_count(c->ready.checks);
 
-    if (!c->ready.told) {
+    if (!c->ready.reported) {
         return pause < READY_FIRST_MS ? pause : READY_FIRST_MS;
     }
     return pause > READY_LEAST_MS ? pause : READY_LEAST_MS;
@@ -242,7 +242,7 @@ void ready_start(struct controller *c)
         .self = c->keeper != NULL ? c->keeper->self : GROUP_NOBODY,
         .fencing_tokens = c->group->fencing_tokens,
         .fact = say_fact,
-        .told = on_told,
+        .on_change = on_check_changed,
         .arg = c,
     };
 
@@ -254,7 +254,7 @@ void ready_start(struct controller *c)
         memory_zeroed((size_t)readiness_count(c->ready.checks), sizeof c->ready.believed[0]);
     c->ready.next = 0;
     c->ready.doubt = -1;
-    c->ready.told = false;
+    c->ready.reported = false;
     ready_arm(c, READY_START_MS < c->ready.every_ms ? READY_START_MS : c->ready.every_ms);
     arm_facts(c);
 }

@@ -103,9 +103,10 @@ void controller_observed(
     controller_settle(c);
 }
 
-static bool is_told(const struct schedule_slot *slot)
+static bool is_external(const struct schedule_slot *slot)
 {
-    return slot->probe != CONTROLLER_LOOK && slot->controller->group->rules.probe[slot->probe].told;
+    return slot->probe != CONTROLLER_LOOK &&
+           slot->controller->group->rules.probe[slot->probe].external;
 }
 
 static bool rests(const struct schedule_slot *slot)
@@ -125,7 +126,7 @@ static void ask_the_others(const struct schedule_slot *slot)
         struct schedule_slot *other = &c->slot[i];
 
         if (other->node == slot->node && other != slot && other->probe != CONTROLLER_LOOK &&
-            !is_told(other) && !rests(other)) {
+            !is_external(other) && !rests(other)) {
             schedule_ask_urgently(other);
         }
     }
@@ -308,13 +309,13 @@ static void schedule_ask(struct schedule_slot *slot)
 }
 
 /* What was told has expired; or, at the start, the journal remembers an alarm. */
-static void told_before(struct schedule_slot *slot)
+static void recall_external(struct schedule_slot *slot)
 {
     struct controller *c = slot->controller;
     const struct group_health *health = &c->group->node[slot->node].health[slot->probe];
 
     if (health->last == GROUP_UNKNOWN && group_alert_of(c->group, slot->node) != NULL) {
-        schedule_told(c, slot->node, slot->probe);
+        schedule_external(c, slot->node, slot->probe);
         probe_over(slot, GROUP_FAIL, 0, 0, "down, as was said before the restart");
     } else if (health->last != GROUP_UNKNOWN) {
         probe_over(slot, GROUP_UNKNOWN, 0, 0, "nothing was said for too long");
@@ -328,8 +329,8 @@ static void notice_stall(struct schedule_slot *slot)
     struct controller *c = slot->controller;
     struct group_event event = controller_event(c, GROUP_EV_AWOKE);
 
-    event.u.awoke.still_ms = event.now_ms - slot->expected_ms;
-    if (event.u.awoke.still_ms >= CONTROLLER_STALL_MS && slot->expected_ms >= c->awoke_ms) {
+    event.u.awoke.stalled_ms = event.now_ms - slot->expected_ms;
+    if (event.u.awoke.stalled_ms >= CONTROLLER_STALL_MS && slot->expected_ms >= c->awoke_ms) {
         c->awoke_ms = event.now_ms;
         controller_feed(c, &event, NULL);
     }
@@ -352,8 +353,8 @@ static void schedule_beat(void *arg, uint64_t request, const struct world_result
     (void)request;
     (void)result;
     slot->timer = 0;
-    if (is_told(slot)) {
-        told_before(slot);
+    if (is_external(slot)) {
+        recall_external(slot);
         return;
     }
     notice_stall(slot);
@@ -428,7 +429,7 @@ void schedule_look_now(struct controller *c, int node)
     }
 }
 
-void schedule_told(struct controller *c, int node, int probe)
+void schedule_external(struct controller *c, int node, int probe)
 {
     int i;
 
@@ -465,7 +466,7 @@ void schedule_start(struct controller *c)
             slot->node = node;
             slot->probe = probe;
             slot->due_ms = now - (int64_t)(c->phase * (double)every_ms(slot));
-            if (is_told(slot) && c->group->node[node].health[probe].last != GROUP_UNKNOWN) {
+            if (is_external(slot) && c->group->node[node].health[probe].last != GROUP_UNKNOWN) {
                 schedule_arm(
                     slot, policy_table(c->policy)->probe[probe].expires_ms); /* after a reload */
             } else {

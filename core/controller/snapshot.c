@@ -58,9 +58,9 @@ static void take_baton(struct controller *c, const struct store_snapshot *snapsh
     /* The lease of an earlier run may end before it is taken up. The first renewal would then prove
      * a new one, to which no baton is bound. */
     bool mine = snapshot->mine && c->keeper->lease.ours;
-    bool same = w->told && w->revision == snapshot->revision && w->mine == mine;
+    bool same = w->received && w->revision == snapshot->revision && w->mine == mine;
 
-    w->told = true;
+    w->received = true;
     w->revision = snapshot->revision;
     w->holder = snapshot->holder;
     w->mine = mine;
@@ -149,7 +149,7 @@ static void tell_member(struct controller *c, int node, const struct group_membe
     struct keeper_snapshot *w = &c->keeper->snapshot;
     uint64_t digest = member != NULL ? digest_of(member) : 0;
 
-    if (w->told && w->alive[node] == (member != NULL) && w->member[node] == digest) {
+    if (w->received && w->alive[node] == (member != NULL) && w->member[node] == digest) {
         return;
     }
     if (member != NULL && !w->alive[node]) {
@@ -193,7 +193,7 @@ void snapshot_pause(struct controller *c)
     struct group_event event = controller_event(c, GROUP_EV_OPERATOR);
     bool own = order->open && order->command == GROUP_CMD_RESUME;
 
-    if (!w->told || w->paused == c->group->paused) {
+    if (!w->received || w->paused == c->group->paused) {
         return;
     }
     if (!w->paused && c->group->hold == GROUP_HOLD_EPOCH) {
@@ -213,7 +213,7 @@ void snapshot_pause(struct controller *c)
 static void snapshot_take(struct controller *c, const struct store_snapshot *snapshot)
 {
     struct keeper_snapshot *w = &c->keeper->snapshot;
-    bool first = !w->told;
+    bool first = !w->received;
 
     if (w->silent) {
         controller_log(c, WORLD_INFO, c->keeper->self, "store", "it is heard again");

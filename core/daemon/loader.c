@@ -118,19 +118,19 @@ enum baton_err loader_read_module(
 
 /* ---- The world in which nothing happens ------------------------------------------------ */
 
-static int64_t still_time(struct world *world)
+static int64_t idle_time(struct world *world)
 {
     (void)world;
     return 1;
 }
 
-static uint64_t still_random(struct world *world)
+static uint64_t idle_random(struct world *world)
 {
     (void)world;
     return 4;
 }
 
-static uint64_t still_start(
+static uint64_t idle_start(
     struct world *world, const struct world_request *request, world_done_fn *done, void *arg)
 {
     (void)world;
@@ -140,13 +140,13 @@ static uint64_t still_start(
     return 1; /* and never ends */
 }
 
-static void still_cancel(struct world *world, uint64_t request)
+static void idle_cancel(struct world *world, uint64_t request)
 {
     (void)world;
     (void)request;
 }
 
-static void still_record(
+static void idle_record(
     struct world *world, const char *group, const struct group *names,
     const struct group_record *records, int count, world_recorded_fn *done, void *arg)
 {
@@ -159,7 +159,7 @@ static void still_record(
     (void)arg;
 }
 
-static void still_observe(
+static void idle_observe(
     struct world *world, const char *group, const char *node, const char *probe,
     enum group_outcome outcome, int64_t latency_us, const char *detail)
 {
@@ -172,7 +172,7 @@ static void still_observe(
     (void)detail;
 }
 
-static void still_log(struct world *world, const struct world_log *line)
+static void idle_log(struct world *world, const struct world_log *line)
 {
     (void)world;
     (void)line;
@@ -181,14 +181,14 @@ static void still_log(struct world *world, const struct world_log *line)
 struct world *loader_world(void)
 {
     static const struct world_ops ops = {
-        .now_ms = still_time,
-        .wall_ms = still_time,
-        .random = still_random,
-        .start = still_start,
-        .cancel = still_cancel,
-        .record = still_record,
-        .observe = still_observe,
-        .log = still_log,
+        .now_ms = idle_time,
+        .wall_ms = idle_time,
+        .random = idle_random,
+        .start = idle_start,
+        .cancel = idle_cancel,
+        .record = idle_record,
+        .observe = idle_observe,
+        .log = idle_log,
     };
     static struct world world = {&ops};
 

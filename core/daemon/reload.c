@@ -93,7 +93,8 @@ static enum baton_err check_machines(
     for (i = 0; i < group->n_nodes && group->peers == NULL && !group->shadow; i++) {
         const struct group_node *node = &group->node[i];
 
-        if (node->out || node->stranger || is_same_machine(&was->node[i], &wanted->node[i])) {
+        if (node->confirmed_out || node->stranger ||
+            is_same_machine(&was->node[i], &wanted->node[i])) {
             continue; /* a stranger's address was wrong */
         }
         if (node->serving == GROUP_YES) {

@@ -58,7 +58,7 @@ static enum baton_err in_child(
     close(ends[1]);
     alive = (struct pollfd){.fd = ends[0], .events = POLLIN};
     while (pid > 0 && poll(&alive, 1, TICK_MS) <= 0) {
-        limit_told(limit, setup);
+        limit_interrupted(limit, setup);
     }
     close(ends[0]);
     return pid < 0 ? baton_fail(error, BATON_IO, "can't fork: %s", strerror(errno))
@@ -128,7 +128,7 @@ void child_forget(struct menu *menu)
 #define SCENARIO_TEXT_MAX (64 * 1024)
 #define REPORT_MORE_MS    300 /* beyond the time, to shorten it */
 
-struct told { /* by the child that writes the scenario */
+struct written { /* by the child that writes the scenario */
     const struct work *work;
     struct unit_result *found;
     struct explore_failure failure;
@@ -138,14 +138,14 @@ struct told { /* by the child that writes the scenario */
 
 static void report_in_child(void *arg)
 {
-    struct told *told = arg;
-    const struct work *work = told->work;
-    struct unit_result *found = told->found;
-    struct explore_failure *failure = &told->failure;
+    struct written *written = arg;
+    const struct work *work = written->work;
+    struct unit_result *found = written->found;
+    struct explore_failure *failure = &written->failure;
     struct player *player = calloc(1, sizeof *player);
     char *text;
 
-    if (player_init(player, work->setup, work->bound_ms, &told->error) != BATON_OK) {
+    if (player_init(player, work->setup, work->bound_ms, &written->error) != BATON_OK) {
         _exit(1);
     }
     player->limit = work->limit;
@@ -155,26 +155,26 @@ static void report_in_child(void *arg)
     failure->kind = found->verdict.kind;
     memcpy(failure->text, found->verdict.text, sizeof failure->text);
     failure->faults = found->story.n;
-    snprintf(told->text, sizeof told->text, "%s", text); /* one that is cut does not replay */
-    failure->replays = write_replays(player, text, &found->verdict, &told->error);
-    failure->untried = !failure->replays && told->error.code == BATON_TIMEOUT;
+    snprintf(written->text, sizeof written->text, "%s", text); /* one that is cut does not replay */
+    failure->replays = write_replays(player, text, &found->verdict, &written->error);
+    failure->untried = !failure->replays && written->error.code == BATON_TIMEOUT;
 }
 
 enum baton_err child_report(
     const struct work *work, struct unit_result *found, struct explore_failure *failure,
     struct baton_error *error)
 {
-    struct told *told = pages_new(sizeof *told, true);
+    struct written *written = pages_new(sizeof *written, true);
     enum baton_err err;
 
-    told->work = work;
-    told->found = found;
-    err = in_child(report_in_child, told, work->setup, work->limit, error);
+    written->work = work;
+    written->found = found;
+    err = in_child(report_in_child, written, work->setup, work->limit, error);
     if (err == BATON_OK) {
-        *failure = told->failure;
+        *failure = written->failure;
         failure->seed = found->seed;
-        failure->scenario = strdup(told->text);
+        failure->scenario = strdup(written->text);
     }
-    pages_free(told, sizeof *told);
+    pages_free(written, sizeof *written);
     return err;
 }

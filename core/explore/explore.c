@@ -132,11 +132,10 @@ static bool tick(void *arg, int64_t runs, int64_t units)
     if (setup->progress != NULL) {
         setup->progress(setup->progress_arg, done);
     }
-    return !limit_told(search->limit, setup);
+    return !limit_interrupted(search->limit, setup);
 }
 
-/* ---- A level -----------------------------------------------------------------------------------
- */
+/* ---- A level --------------------------------------------------------------------------------- */
 
 /* The results of a batch, in the order of the units. False where the search is over. Where the
  * time ended in one unit, a later one may have found something before. */
@@ -263,8 +262,7 @@ static enum baton_err run_seeds(
     return run_level(search, found, error);
 }
 
-/* ---- All of it
- * ------------------------------------------------------------------------------------ */
+/* ---- All of it ------------------------------------------------------------------------------- */
 
 static void explore_prepare(struct search *search, const struct explore_setup *setup)
 {
@@ -300,7 +298,7 @@ static void sum_up(const struct search *search)
     struct explore_result *result = search->result;
 
     result->took_ms = crew_now_ms() - search->began_ms;
-    result->interrupted = limit_told(search->limit, search->setup);
+    result->interrupted = limit_interrupted(search->limit, search->setup);
     result->complete = result->complete && !result->interrupted;
     snprintf(
         result->endless, sizeof result->endless, "%s",

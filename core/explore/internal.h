@@ -16,9 +16,9 @@ void pages_free(void *pages, size_t size); /* NULL is fine */
 
 /* ---- limit.c: when all of it ends ----------------------------------------------------------- */
 
-struct limit {        /* in memory that all processes of a search share */
-    int64_t at_ms;    /* monotonic; 0: never */
-    atomic_bool told; /* to end now */
+struct limit {               /* in memory that all processes of a search share */
+    int64_t at_ms;           /* monotonic; 0: never */
+    atomic_bool interrupted; /* to end now */
     atomic_int blame;
     char text[GROUP_TEXT_MAX];
 };
@@ -26,7 +26,7 @@ struct limit {        /* in memory that all processes of a search share */
 struct limit *limit_new(const struct explore_setup *setup); /* the time begins now */
 void limit_free(struct limit *limit);
 /* In the parent, a few times a second: was it told to end? The children are told by it, too. */
-bool limit_told(struct limit *limit, const struct explore_setup *setup);
+bool limit_interrupted(struct limit *limit, const struct explore_setup *setup);
 bool limit_is_over(const struct limit *limit); /* no other run begins. NULL: never */
 /* Is this the end of a run, too? One that began when limit_used_ms was `began_ms` may still take
  * a moment, of this process's own time: on a busy machine as well the first runs are made. */
@@ -211,8 +211,8 @@ struct player {
     char wrong[GROUP_TEXT_MAX];      /* a command that hit the wrong node; "": none did */
     int failed;                      /* node to which a move just failed; or GROUP_NOBODY */
     char failed_why[GROUP_TEXT_MAX]; /* the step at which that move failed, in its own words */
-    sim_told_fn *told;               /* of the run */
-    void *told_arg;
+    sim_trace_fn *on_trace;          /* of the run */
+    void *on_trace_arg;
     int n_places, n_before; /* n_before: of them, those before the repairs */
     int32_t place_ms[PLAY_PLACES_MAX];
     int n_keys;

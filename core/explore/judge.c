@@ -383,7 +383,7 @@ static bool in_doubt(const struct player *player, int instance, int node)
     for (i = 0; i < group->rules.n_probes; i++) {
         const struct group_health *health = &n->health[i];
 
-        if (health->resting || table->rules.probe[i].told ||
+        if (health->resting || table->rules.probe[i].external ||
             table->probe[i].every_ms > EXPLORE_PATIENCE_MS) {
             continue;
         }

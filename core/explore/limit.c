@@ -28,17 +28,17 @@ void limit_free(struct limit *limit)
     pages_free(limit, sizeof *limit);
 }
 
-bool limit_told(struct limit *limit, const struct explore_setup *setup)
+bool limit_interrupted(struct limit *limit, const struct explore_setup *setup)
 {
     if (setup->stop != NULL && *setup->stop) {
-        atomic_store(&limit->told, true);
+        atomic_store(&limit->interrupted, true);
     }
-    return atomic_load(&limit->told);
+    return atomic_load(&limit->interrupted);
 }
 
 bool limit_is_over(const struct limit *limit)
 {
-    return limit != NULL && (atomic_load_explicit(&limit->told, memory_order_relaxed) ||
+    return limit != NULL && (atomic_load_explicit(&limit->interrupted, memory_order_relaxed) ||
                              (limit->at_ms > 0 && crew_now_ms() >= limit->at_ms));
 }
 
@@ -52,8 +52,9 @@ int64_t limit_used_ms(void)
 
 bool limit_cuts(const struct limit *limit, int64_t began_ms)
 {
-    return limit_is_over(limit) && (atomic_load_explicit(&limit->told, memory_order_relaxed) ||
-                                    limit_used_ms() - began_ms >= RUN_MORE_MS);
+    return limit_is_over(limit) &&
+           (atomic_load_explicit(&limit->interrupted, memory_order_relaxed) ||
+            limit_used_ms() - began_ms >= RUN_MORE_MS);
 }
 
 void limit_extend(struct limit *limit, int64_t by_ms)

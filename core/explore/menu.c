@@ -382,8 +382,7 @@ enum baton_err menu_fill(struct menu *menu, struct player *player, struct baton_
     return BATON_OK;
 }
 
-/* ---- What goes with an action -------------------------------------------------------------------
- */
+/* ---- What goes with an action ---------------------------------------------------------------- */
 
 bool menu_lift(const struct scenario_action *action, struct scenario_action *lift)
 {
@@ -476,7 +475,7 @@ static bool is_recognisable(const struct run *run, int node)
     const struct controller *controller = run_controller_at(run, 0);
     const struct group *group = controller != NULL ? controller_group(controller) : NULL;
 
-    return group != NULL && group->node[node].told && group->recorded_seq == group->seq;
+    return group != NULL && group->node[node].has_token && group->recorded_seq == group->seq;
 }
 
 bool menu_sensible(

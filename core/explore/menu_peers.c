@@ -95,7 +95,7 @@ static bool works(const struct run *run, int node)
         controller != NULL ? controller_group(controller)->peers : NULL;
 
     return peers != NULL && !sim_hangs(sim, SIM_NODE + node) &&
-           world_now_ms(sim_door(sim, SIM_NODE + node)) < peers->stop_at_ms;
+           world_now_ms(sim_instance_world(sim, SIM_NODE + node)) < peers->stop_at_ms;
 }
 
 /* All that run have heard of the last grant: a copy of the store is older than a moment. */

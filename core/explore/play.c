@@ -37,19 +37,19 @@ void image_restore(struct player *player, const struct image *image)
 
 /* ---- Time 0 ------------------------------------------------------------------------------- */
 
-static void told(void *arg, const struct sim_told *what)
+static void trace(void *arg, const struct sim_trace *what)
 {
     struct player *player = arg;
 
-    if (what->kind == SIM_TOLD_REQUEST) {
+    if (what->kind == SIM_TRACE_REQUEST) {
         judge_request(player, what->place, what->asked);
     } else if (
-        what->kind == SIM_TOLD_LOG &&
+        what->kind == SIM_TRACE_LOG &&
         strcmp(what->log->event, group_notice_name(GROUP_NOTICE_FAILED)) == 0) {
         judge_failed(player, what->node, what->log->text);
     }
-    if (player->told != NULL) {
-        player->told(player->told_arg, what);
+    if (player->on_trace != NULL) {
+        player->on_trace(player->on_trace_arg, what);
     }
 }
 
@@ -76,10 +76,10 @@ static enum baton_err make_start(
         return err;
     }
     sim = run_sim(player->run);
-    player->told = sim->told;
-    player->told_arg = sim->told_arg;
-    sim->told = told;
-    sim->told_arg = player;
+    player->on_trace = sim->on_trace;
+    player->on_trace_arg = sim->on_trace_arg;
+    sim->on_trace = trace;
+    sim->on_trace_arg = player;
     player->start_run[start] = player->run;
     player->course = (struct course){
         .repaired_ms = -1,

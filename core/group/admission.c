@@ -237,7 +237,7 @@ enum baton_err group_may(
     if (err != BATON_OK) {
         return baton_fail(error, err, "%s: %s", n->name, refused.text);
     }
-    if (shadow_told(
+    if (shadow_reported(
             group, event == FSM_PROMOTE ? GROUP_PLAN_FAILOVER : GROUP_PLAN_FAILBACK, node, 0)) {
         return baton_fail(error, BATON_REFUSED, "in shadow nothing is moved, and this was told");
     }
@@ -274,7 +274,7 @@ enum baton_err group_may_remedy(
     if (node == group->holder && decide_repair(group)->order != DECISION_REPAIR) {
         return baton_fail(error, BATON_REFUSED, "%s", decide_repair(group)->why);
     }
-    if (shadow_told(group, GROUP_PLAN_REMEDY, node, remedy)) {
+    if (shadow_reported(group, GROUP_PLAN_REMEDY, node, remedy)) {
         return baton_fail(error, BATON_REFUSED, "in shadow nothing is tried, and this was told");
     }
     return BATON_OK;

@@ -253,8 +253,8 @@ static enum baton_err command_confirm_out(
     if (node_in_plan(g, node)) {
         return baton_fail(error, BATON_REFUSED, "a plan has %s in hand: wait for its end", n->name);
     }
-    n->out = true;
-    n->may_serve = n->told = n->stranger = false;
+    n->confirmed_out = true;
+    n->may_serve = n->has_token = n->stranger = false;
     n->start_until_ms = 0;
     node_new_role(g, node);
     effects_note(g, fx, node, GROUP_NOTE_OUT, why);

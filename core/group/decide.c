@@ -180,7 +180,7 @@ void decide_move(struct group *g, struct group_effects *fx, struct group_plan *p
 /* ---- Nothing is under way ---- */
 
 /* Who may run the service unseen, so that a person has to look; or GROUP_NOBODY. */
-static int who_is_told_of(
+static int who_to_report(
     const struct group *g, const struct decision_row *row, const struct situation_facts *facts)
 {
     if (row->order == DECISION_TELL) {
@@ -198,7 +198,7 @@ static void review_hold(
     struct group *g, struct group_effects *fx, const struct decision_row *row, bool tells)
 {
     int node = g->hold_node;
-    bool out = node != GROUP_NOBODY && g->node[node].out;
+    bool out = node != GROUP_NOBODY && g->node[node].confirmed_out;
     bool well = node != GROUP_NOBODY && node == g->holder && g->node[node].fit == GROUP_YES;
 
     if ((g->hold != GROUP_HOLD_UNCONFIRMED && g->hold != GROUP_HOLD_TWO_SERVE) || (tells && !out) ||
@@ -240,7 +240,7 @@ static void stop_other(
     struct group *g, struct group_effects *fx, const struct decision_row *row, int node)
 {
     struct group_node *n = &g->node[node];
-    bool first = !n->rogue_told && (g->peers == NULL || !g->peers->evict_owed);
+    bool first = !n->rogue_reported && (g->peers == NULL || !g->peers->evict_owed);
     bool known = g->holder != GROUP_NOBODY;
 
     if (first) {
@@ -251,7 +251,7 @@ static void stop_other(
             known ? " has it)" : "",
             row->order == DECISION_FENCE ? "it is fenced" : "it is stopped");
     }
-    n->rogue_told = true;
+    n->rogue_reported = true;
     /* One that was stopped and serves again does not wait for the pause between tries. */
     if (first || g->now_ms >= n->retry_after_ms) {
         if (g->peers != NULL) {
@@ -297,8 +297,8 @@ static bool is_left_alone(
 
 static void moved_by_hand(struct group *g, struct group_effects *fx, int node)
 {
-    if (node != GROUP_NOBODY && !g->node[node].rogue_told) {
-        g->node[node].rogue_told = true;
+    if (node != GROUP_NOBODY && !g->node[node].rogue_reported) {
+        g->node[node].rogue_reported = true;
         effects_notice(
             fx, GROUP_NOTICE_ROGUE, node,
             "%s serves without the baton; the group is paused, so it is left alone until another "
@@ -371,7 +371,7 @@ void decide(struct group *g, struct group_effects *fx)
            (g->phase == GROUP_RUNNING || g->peers != NULL || settle_is_over(g, fx))) {
         struct situation_facts facts;
         const struct decision_row *row = order_ask(g, &facts);
-        int blind = who_is_told_of(g, row, &facts);
+        int blind = who_to_report(g, row, &facts);
 
         if (has_recorded_holder(g, row, &facts)) {
             settle_go_on(g, fx, (facts.set & (DECISION_OTHER | DECISION_HIDDEN)) == 0);

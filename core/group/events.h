@@ -50,7 +50,7 @@ enum group_alert_end {
     GROUP_ALERT_NOTED = 0, /* the policy lets it move nothing */
     GROUP_ALERT_NOTHING,   /* there is nothing to move, or it is too old */
     GROUP_ALERT_REFUSED,   /* the group is paused, on hold, or has moved enough */
-    GROUP_ALERT_WANTED,    /* the policy sees that now: the policy's guards see it */
+    GROUP_ALERT_WANTED,    /* the policy's guards see it now */
 };
 
 struct group_alert_answer {
@@ -75,7 +75,7 @@ struct group_event {
     int64_t now_ms;
     union {
         struct {
-            int64_t still_ms; /* at least so long */
+            int64_t stalled_ms; /* at least so long */
         } awoke;
         struct {
             int node, probe;

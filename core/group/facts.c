@@ -98,7 +98,7 @@ static bool serves_unseen(const struct group *g, int node)
     const struct group_node *n = &g->node[node];
     enum group_answer own = facts_own(g, node);
 
-    return n->serving == GROUP_UNSURE && node == facts_holder(g) && !n->out &&
+    return n->serving == GROUP_UNSURE && node == facts_holder(g) && !n->confirmed_out &&
            n->start_fails == 0 && answers(g, node) &&
            (own == GROUP_YES || (own == GROUP_UNSURE && n->fit == GROUP_YES));
 }
@@ -144,7 +144,7 @@ static bool is_out(const struct group *g, int holder, int node)
     const struct group_node *n = &g->node[node];
     const struct group_recorded *recorded = &g->recorded;
 
-    if (n->serving == GROUP_YES || n->out) {
+    if (n->serving == GROUP_YES || n->confirmed_out) {
         return n->serving != GROUP_YES;
     }
     if (n->serving == GROUP_NO) {
@@ -175,7 +175,7 @@ static void describe_server(const struct group *g, int holder, int node, struct 
         g->plan[0].by_operator && g->plan[0].target == node && plan_is_handover(g->plan[0].kind);
 
     s->seen = facts_seen(g, node);
-    s->out = is_out(g, holder, node);
+    s->confirmed_out = is_out(g, holder, node);
     s->serves = has_all(g, node) || serves_unseen(g, node);
     s->wavers = wavers(g, node);
     s->badly =

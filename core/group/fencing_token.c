@@ -58,8 +58,9 @@ static void meet_stranger(struct group *g, struct group_effects *fx, int node)
 
     n->stranger = true;
     n->met = false;
-    n->out =
-        n->out && g->phase == GROUP_RUNNING; /* it was seen out before, or the record says so */
+    n->confirmed_out =
+        n->confirmed_out &&
+        g->phase == GROUP_RUNNING; /* it was seen out before, or the record says so */
     node_looked(g, node, GROUP_UNSURE, g->now_ms, fencing_token_stranger);
     effects_notice(
         fx, GROUP_NOTICE_UNREADY, node,
@@ -74,8 +75,8 @@ static void recognise(
 {
     struct group_node *n = &g->node[node];
 
-    if (answered && epoch > 0 && (!n->told || n->stranger)) {
-        effects_note(g, fx, node, GROUP_NOTE_TOLD, "it remembers the last epoch from now on")
+    if (answered && epoch > 0 && (!n->has_token || n->stranger)) {
+        effects_note(g, fx, node, GROUP_NOTE_HAS_TOKEN, "it remembers the last epoch from now on")
             ->value[0] = n->way;
         if (n->stranger) {
             n->stranger = false;
@@ -83,8 +84,8 @@ static void recognise(
                 fx, GROUP_NOTICE_READY, node, "%s: the old machine answers again", n->name);
             node_forget(g, fx, node, "the old machine answers again");
         }
-        n->told = true;
-    } else if (n->stranger ? !g->token_asked[node] : answered && epoch == 0 && n->told) {
+        n->has_token = true;
+    } else if (n->stranger ? !g->token_asked[node] : answered && epoch == 0 && n->has_token) {
         meet_stranger(g, fx, node);
     }
 }

@@ -109,9 +109,9 @@ static void recall(struct group *g, const struct group_setup *setup)
             memory->leaving[i] ? g->node[i].leaving : g->node[i].maintenance, GROUP_TEXT_MAX,
             memory->maintenance[i]);
         g->node[i].must_stop = memory->must_stop[i];
-        g->node[i].told = memory->told[i];
+        g->node[i].has_token = memory->has_token[i];
         g->node[i].stranger =
-            g->fencing_tokens && memory->told[i] && memory->told_way[i] != g->node[i].way;
+            g->fencing_tokens && memory->has_token[i] && memory->token_way[i] != g->node[i].way;
     }
     alert_recall(g, setup);
 }
@@ -208,14 +208,14 @@ static void take_verdict(struct group *g, const struct group_event *ev)
     node_judge(g, ev->u.verdict.node);
 }
 
-static void awoke(struct group *g, struct group_effects *fx, int64_t still_ms)
+static void awoke(struct group *g, struct group_effects *fx, int64_t stalled_ms)
 {
     char why[GROUP_TEXT_MAX];
     int i;
 
     FORMAT_TEXT(
         why, "this machine stood still for %lld s: what it knew is old, and all is asked anew",
-        (long long)((still_ms + 500) / 1000));
+        (long long)((stalled_ms + 500) / 1000));
     for (i = 0; i < g->n_nodes; i++) {
         if (peer_is_self(g, i)) {
             node_forget(g, fx, i, why);
@@ -241,7 +241,7 @@ static enum baton_err take_event(
     case GROUP_EV_TICK:
         break;
     case GROUP_EV_AWOKE:
-        awoke(g, fx, ev->u.awoke.still_ms);
+        awoke(g, fx, ev->u.awoke.stalled_ms);
         break;
     case GROUP_EV_OBSERVED:
         if (peer_is_self(g, ev->u.observed.node)) { /* of the others their own Batons tell */

@@ -242,7 +242,7 @@ enum baton_err commands_operator(
 /* shadow.c */
 void shadow_begin(struct group *g);
 void shadow_review(struct group *g);
-bool shadow_told(const struct group *g, enum group_plan_kind kind, int node, int action);
+bool shadow_reported(const struct group *g, enum group_plan_kind kind, int node, int action);
 void shadow_end(
     struct group *g, struct group_effects *fx, struct group_plan *plan, const char *format, ...)
     __attribute__((format(printf, 4, 5)));

@@ -48,11 +48,11 @@ static void note(struct group_memory *memory, const struct group_record *record,
         effects_copy(memory->maintenance[record->node], GROUP_TEXT_MAX, record->text);
     } else if (record->node != GROUP_NOBODY && strcmp(record->name, GROUP_NOTE_MAINTAINED) == 0) {
         memory->maintenance[record->node][0] = '\0';
-    } else if (record->node != GROUP_NOBODY && strcmp(record->name, GROUP_NOTE_TOLD) == 0) {
-        memory->told[record->node] = true;
-        memory->told_way[record->node] = (uint32_t)record->value[0];
+    } else if (record->node != GROUP_NOBODY && strcmp(record->name, GROUP_NOTE_HAS_TOKEN) == 0) {
+        memory->has_token[record->node] = true;
+        memory->token_way[record->node] = (uint32_t)record->value[0];
     } else if (record->node != GROUP_NOBODY && strcmp(record->name, GROUP_NOTE_OUT) == 0) {
-        memory->told[record->node] = false;
+        memory->has_token[record->node] = false;
     }
     if (all) {
         memset(memory->alert_wall_ms, 0, sizeof memory->alert_wall_ms);

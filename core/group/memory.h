@@ -15,7 +15,7 @@
 #define GROUP_NOTE_LEAVING     "maintenance-asked" /* it begins when another node serves */
 #define GROUP_NOTE_MAINTAINED  "maintenance-end"   /* the maintenance of that node has ended */
 #define GROUP_NOTE_HOLD_OVER   "hold-over"         /* nothing holds the group any more */
-#define GROUP_NOTE_TOLD        "told"              /* that node remembers an epoch from now on */
+#define GROUP_NOTE_HAS_TOKEN   "told"              /* that node remembers an epoch from now on */
 #define GROUP_NOTE_OUT         "confirm-out" /* an operator confirmed that it is switched off */
 
 /* Nothing is remembered. */

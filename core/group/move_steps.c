@@ -93,7 +93,8 @@ void move_steps_grant(struct group *g, struct group_plan *plan, bool start)
     int i;
 
     for (i = 0; i < g->n_nodes && g->peers == NULL; i++) {
-        g->node[i].out = g->node[i].out || (i != plan->target && g->node[i].serving != GROUP_YES);
+        g->node[i].confirmed_out =
+            g->node[i].confirmed_out || (i != plan->target && g->node[i].serving != GROUP_YES);
     }
     move_steps_add(g, plan, GROUP_STEP_GRANT, plan->target, 0);
     if (!peer_is_self(g, plan->target)) {

@@ -24,7 +24,7 @@ unsigned node_facts(const struct group *g, int node)
     unsigned facts = 0;
 
     facts |= g->holder == node ? FSM_HOLDS : 0;
-    facts |= n->out ? FSM_OUT : 0;
+    facts |= n->confirmed_out ? FSM_OUT : 0;
     facts |= n->serving == GROUP_YES ? FSM_VERIFIED : 0;
     if (g->holder != GROUP_NOBODY && g->holder != node) {
         facts |= n->priority < g->node[g->holder].priority ? FSM_PREFERRED : 0;
@@ -103,7 +103,7 @@ void node_granted(struct group *g, int node)
 
     g->holder = node;
     node_new_role(g, node);
-    n->out = false;
+    n->confirmed_out = false;
     n->serving = GROUP_UNSURE;
     n->serving_run = 0;
 }
@@ -170,7 +170,7 @@ void node_ask_anew(struct group *g, int node)
     int i;
 
     for (i = 0; i < g->rules.n_probes; i++) {
-        if (!g->rules.probe[i].told) {
+        if (!g->rules.probe[i].external) {
             begin_anew(g, node, i);
         }
     }
@@ -376,7 +376,7 @@ bool node_looked(
     if (serving == GROUP_YES) {
         n->must_stop = n->must_stop && facts_own(g, node) != GROUP_YES;
         n->restore_owed = n->incomplete;
-        n->out = false;
+        n->confirmed_out = false;
         n->may_serve = true;
         if (g->holder == node && g->now_ms - n->serving_since_ms >= GROUP_KEEP_MS &&
             node_is_well(g, node)) {
@@ -385,10 +385,10 @@ bool node_looked(
             n->start_fails = 0;
         }
     } else if (serving == GROUP_NO && facts_holder(g) != node && !node_in_plan(g, node)) {
-        n->out = true; /* a fresh look saw it stopped, and nobody starts it */
+        n->confirmed_out = true; /* a fresh look saw it stopped, and nobody starts it */
     }
     if (serving != GROUP_YES) {
-        n->rogue_told = false;
+        n->rogue_reported = false;
     }
     if (serving == GROUP_NO) {
         n->may_serve = false;

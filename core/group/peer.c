@@ -121,7 +121,7 @@ static void take_store(struct group *g, struct group_effects *fx, const struct g
         p->known_at = ev->u.store.granted_at;
         p->known_holder = ev->u.store.holder;
     }
-    if (ev->u.store.holder == GROUP_NOBODY && (!p->told || p->holder != GROUP_NOBODY)) {
+    if (ev->u.store.holder == GROUP_NOBODY && (!p->has_snapshot || p->holder != GROUP_NOBODY)) {
         p->free_since_ms = g->now_ms;
     }
     if (!p->refused || p->holder != ev->u.store.holder || p->mine != mine || p->epoch != epoch) {
@@ -134,19 +134,19 @@ static void take_store(struct group *g, struct group_effects *fx, const struct g
     p->passed = ev->u.store.passed;
     p->how = ev->u.store.how;
     SET_TEXT(p->why, ev->u.store.why != NULL ? ev->u.store.why : "");
-    p->was_held = p->was_held || p->holder != GROUP_NOBODY || (p->told && epoch > g->epoch);
+    p->was_held = p->was_held || p->holder != GROUP_NOBODY || (p->has_snapshot && epoch > g->epoch);
     if (epoch > g->epoch) {
-        peer_count_move(g, p->told ? p->how : GROUP_PLAN_NONE, false);
+        peer_count_move(g, p->has_snapshot ? p->how : GROUP_PLAN_NONE, false);
         peer_note_grant(g, fx, epoch, p->holder, p->why);
     }
     p->tried_epoch = epoch >= p->tried_epoch ? 0 : p->tried_epoch;
     if (p->holder != GROUP_NOBODY && p->holder != p->self) {
         p->consent_ms = 0;
     }
-    if (epoch == 0 && !p->told && !g->recorded.known) {
+    if (epoch == 0 && !p->has_snapshot && !g->recorded.known) {
         p->forgot_ms = 0; /* nobody ever held it: there was nobody to give consent to */
     }
-    p->told = true;
+    p->has_snapshot = true;
 }
 
 /* ---- The lease ---- */
@@ -175,7 +175,7 @@ static void take_proven(struct group *g, struct group_effects *fx, const struct 
     int64_t until_ms = ev->u.proven.stop_at_ms;
     bool before = p->by_consent, served = g->holder == p->self && peer_may_serve(g);
 
-    if (ev->u.proven.by_consent || (!p->proof_told && !p->told)) {
+    if (ev->u.proven.by_consent || (!p->proof_known && !p->has_snapshot)) {
         p->consent_ms = until_ms > p->consent_ms ? until_ms : p->consent_ms;
     }
     if (!ev->u.proven.by_consent && until_ms == 0) {
@@ -183,7 +183,7 @@ static void take_proven(struct group *g, struct group_effects *fx, const struct 
     } else if (!ev->u.proven.by_consent) {
         p->lease_ms = until_ms > p->lease_ms ? until_ms : p->lease_ms;
     }
-    p->proof_told = true;
+    p->proof_known = true;
     SET_TEXT(p->difference, ev->u.proven.difference != NULL ? ev->u.proven.difference : "");
     node_judge(g, p->self);
     SET_TEXT(p->refusal, ev->u.proven.refusal != NULL ? ev->u.proven.refusal : "");
@@ -268,7 +268,7 @@ static void take_member(struct group *g, const struct group_event *ev)
         n->serving_since_ms = g->now_ms;
     }
     n->serving_seen_ms = m != &silent ? g->now_ms : 0;
-    n->out = m->serving == GROUP_NO;
+    n->confirmed_out = m->serving == GROUP_NO;
     SET_TEXT(n->state_why, m->state_why);
     SET_TEXT(n->fit_why, m->fit_why);
     SET_TEXT(n->verdict_why, m->fit_why);
@@ -289,7 +289,7 @@ static enum baton_err give_consent(
     if (g->holder == p->self || p->mine) {
         return baton_fail(error, BATON_REFUSED, "%s holds the baton itself", n->name);
     }
-    if (n->serving == GROUP_YES || n->may_serve || !n->out) {
+    if (n->serving == GROUP_YES || n->may_serve || !n->confirmed_out) {
         return baton_fail(
             error, BATON_REFUSED, "%s %s", n->name,
             n->serving == GROUP_YES ? "serves" : "is not seen stopped");
@@ -303,7 +303,7 @@ static enum baton_err give_consent(
             error, BATON_REFUSED,
             "%s asked the store for the baton, and does not know what came of it", n->name);
     }
-    if (g->epoch > epoch || (p->told && p->holder != GROUP_NOBODY && p->epoch == epoch &&
+    if (g->epoch > epoch || (p->has_snapshot && p->holder != GROUP_NOBODY && p->epoch == epoch &&
                              p->holder != ev->u.consent.holder)) {
         return baton_fail(
             error, BATON_REFUSED, "the baton was granted to %s with epoch %lld",

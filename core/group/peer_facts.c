@@ -21,7 +21,7 @@ static bool runs_here(const struct group *g)
 {
     const struct group_node *n = self_of(g);
 
-    return n->serving == GROUP_YES || (g->peers->evict_owed && !n->out);
+    return n->serving == GROUP_YES || (g->peers->evict_owed && !n->confirmed_out);
 }
 
 /* It is being asked for, by one who serves already. That is for a moment only. */
@@ -39,7 +39,7 @@ static bool is_free(const struct group *g)
 {
     const struct group_peers *p = g->peers;
 
-    return p->told && p->holder == GROUP_NOBODY && g->now_ms < p->lease_ms &&
+    return p->has_snapshot && p->holder == GROUP_NOBODY && g->now_ms < p->lease_ms &&
            peer_free_ms(g) <= g->now_ms && p->difference[0] == '\0';
 }
 
@@ -68,8 +68,8 @@ static bool is_coming_in(const struct group *g)
     if (p->evict_owed || g->now_ms - g->born_ms >= g->rules.settle_ms) {
         return false;
     }
-    if (!p->told) {
-        return may_be_ours || !p->proof_told;
+    if (!p->has_snapshot) {
+        return may_be_ours || !p->proof_known;
     }
     if (p->holder == GROUP_NOBODY) {
         return may_be_ours && p->lease_ms == 0; /* and is taken up as soon as we have a lease */
@@ -159,13 +159,14 @@ static void describe_other(const struct group *g, int node, struct situation *no
     bool holds = now->holder == node, lacks = s->lacks;
     bool free = now->holder == GROUP_NOBODY && !now->elsewhere && !runs_here(g);
 
-    *s = (struct situation_server){.out = true, .lacks = true, .badly = n->fit != GROUP_YES};
+    *s = (struct situation_server){
+        .confirmed_out = true, .lacks = true, .badly = n->fit != GROUP_YES};
     if (holds) { /* paused and stopped: somebody has the service in hand */
-        s->out = false;
+        s->confirmed_out = false;
         s->seen = true;
         s->serves = !(p->alive[node] && n->serving == GROUP_NO && n->state == FSM_DEGRADED);
     } else if (free && p->alive[node] && n->serving == GROUP_YES) {
-        s->out = false;
+        s->confirmed_out = false;
         s->seen = true;
     } else if (now->holder == p->self) {
         bool ordered = g->plan[0].by_operator && g->plan[0].target == node;
@@ -184,9 +185,9 @@ void peer_gather(const struct group *g, struct situation *now)
     bool holds = g->holder == p->self || begins;
     int i;
 
-    now->holder = holds                                               ? p->self
-                  : p->told && p->holder >= 0 && p->holder != p->self ? p->holder
-                                                                      : GROUP_NOBODY;
+    now->holder = holds                                                       ? p->self
+                  : p->has_snapshot && p->holder >= 0 && p->holder != p->self ? p->holder
+                                                                              : GROUP_NOBODY;
     now->elsewhere =
         now->holder == GROUP_NOBODY && !(is_free(g) && (!runs_here(g) || peer_goes_on(g)));
     for (i = 0; i < g->n_nodes; i++) {
@@ -196,12 +197,12 @@ void peer_gather(const struct group *g, struct situation *now)
     }
     self->seen = true;
     if (begins) {
-        self->out = self->rests = self->lacks = self->maintenance = false;
+        self->confirmed_out = self->rests = self->lacks = self->maintenance = false;
         now->target = p->self;
         now->unsure = peer_waits_to_begin(g);
         now->paused = now->paused && !p->passed; /* that was begun before the pause */
     } else if (!holds) {
-        self->out = !runs_here(g);
+        self->confirmed_out = !runs_here(g);
         self->lacks = self->lacks || now->holder != GROUP_NOBODY || now->elsewhere ||
                       peer_can_move(g, p->self, NULL) != BATON_OK ||
                       (g->plan[0].kind == GROUP_PLAN_NONE && peer_turn_ms(g) > g->now_ms);

@@ -16,7 +16,7 @@ static bool gives_away(const struct group *g)
     const struct group_plan *plan = &g->plan[0];
     const struct group_step_state *step = &plan->steps[plan->step];
 
-    if (plan->kind == GROUP_PLAN_NONE || !self_of(g)->out) {
+    if (plan->kind == GROUP_PLAN_NONE || !self_of(g)->confirmed_out) {
         return false;
     }
     if (plan->step == plan->n_steps) {
@@ -62,7 +62,7 @@ bool group_lets_lease_lapse(const struct group *group)
 {
     const struct group_peers *p = group->peers;
 
-    return p->mine && p->epoch == p->lapse_epoch && self_of(group)->out;
+    return p->mine && p->epoch == p->lapse_epoch && self_of(group)->confirmed_out;
 }
 
 static const char *why_lost(const struct group *g)
@@ -72,14 +72,15 @@ static const char *why_lost(const struct group *g)
     if (p->mine && p->epoch == p->lapse_epoch) {
         return "it does not serve, and can't hand over";
     }
-    if (p->told && p->holder != p->self && p->holder != GROUP_NOBODY) {
+    if (p->has_snapshot && p->holder != p->self && p->holder != GROUP_NOBODY) {
         return "the store names another holder";
     }
     if (p->lease_ms == 0) {
         return "the lease in the store is gone";
     }
-    return p->told && p->holder == GROUP_NOBODY ? "the store has the baton free"
-                                                : "the lease in the store is not proven any more";
+    return p->has_snapshot && p->holder == GROUP_NOBODY
+               ? "the store has the baton free"
+               : "the lease in the store is not proven any more";
 }
 
 static void lose(struct group *g, struct group_effects *fx)
@@ -90,9 +91,9 @@ static void lose(struct group *g, struct group_effects *fx)
 
     effects_notice(
         fx, GROUP_NOTICE_LEASE, p->self, "%s does not hold the baton any more: %s%s", n->name, why,
-        n->out ? "" : "; it is stopped");
+        n->confirmed_out ? "" : "; it is stopped");
     node_release(g, fx, p->self, why);
-    p->evict_owed = !n->out;
+    p->evict_owed = !n->confirmed_out;
     plan_abandon(g, fx, &g->plan[0], why);
     if (n->state == FSM_ACTIVE || n->state == FSM_DEGRADED) {
         node_transit(g, fx, p->self, FSM_LOST, 0, why, NULL);
@@ -107,14 +108,14 @@ static void let_be(struct group *g, struct group_effects *fx)
     bool was = p->let_be;
 
     p->let_be = g->holder != p->self && p->had_epoch == 0 && peer_goes_on(g);
-    n->rogue_told = n->rogue_told && p->let_be == was;
-    if (p->let_be && p->refused && g->now_ms < p->retry_ms && !n->rogue_told) {
+    n->rogue_reported = n->rogue_reported && p->let_be == was;
+    if (p->let_be && p->refused && g->now_ms < p->retry_ms && !n->rogue_reported) {
         effects_notice(
             fx, GROUP_NOTICE_ROGUE, p->self,
             "%s serves without the baton, which it can't take up: %s. It is left alone until "
             "another node has the baton",
             n->name, p->refused_why);
-        n->rogue_told = true;
+        n->rogue_reported = true;
     }
 }
 
@@ -127,7 +128,7 @@ static void adopt(struct group *g, struct group_effects *fx, const char *why)
     g->holder = p->self;
     p->had_epoch = p->epoch;
     p->evict_owed = false;
-    self_of(g)->out = false;
+    self_of(g)->confirmed_out = false;
     node_adopted(g, fx, p->self, why);
 }
 
@@ -156,7 +157,8 @@ static void give_back(struct group *g, struct group_effects *fx)
     struct group_peers *p = g->peers;
 
     if (p->mine && p->epoch <= p->given_epoch && p->epoch == g->epoch && g->holder != p->self &&
-        plan_none(g) && self_of(g)->out && g->now_ms < p->lease_ms && g->now_ms >= p->retry_ms) {
+        plan_none(g) && self_of(g)->confirmed_out && g->now_ms < p->lease_ms &&
+        g->now_ms >= p->retry_ms) {
         peer_begin_release(g, fx, "it was to be given away, and the store still names this node");
     }
 }
@@ -171,19 +173,19 @@ static void tell_rogues(struct group *g, struct group_effects *fx)
 
     for (i = 0; i < g->n_nodes; i++) {
         struct group_node *n = &g->node[i];
-        bool rogue = p->told && p->holder != GROUP_NOBODY && i != p->self && i != p->holder &&
-                     n->serving == GROUP_YES && p->alive[i] &&
+        bool rogue = p->has_snapshot && p->holder != GROUP_NOBODY && i != p->self &&
+                     i != p->holder && n->serving == GROUP_YES && p->alive[i] &&
                      g->now_ms - n->serving_since_ms >= GROUP_RESTORE_MS &&
                      g->now_ms - p->snapshot_ms >= GROUP_RESTORE_MS;
 
-        if (rogue && !n->rogue_told) {
+        if (rogue && !n->rogue_reported) {
             effects_notice(
                 fx, GROUP_NOTICE_ROGUE, i,
                 "%s serves without the baton (%s has it): its own Baton should have stopped it",
                 n->name, group_node_name(g, p->holder));
         }
         if (i != p->self) {
-            n->rogue_told = rogue || (n->rogue_told && n->serving == GROUP_YES);
+            n->rogue_reported = rogue || (n->rogue_reported && n->serving == GROUP_YES);
         }
     }
 }
@@ -194,19 +196,20 @@ static void tell_rogues(struct group *g, struct group_effects *fx)
 static void follow_snapshot(struct group *g, struct group_effects *fx)
 {
     struct group_peers *p = g->peers;
-    int other = p->told && p->holder >= 0 && p->holder != p->self ? p->holder : GROUP_NOBODY;
+    int other =
+        p->has_snapshot && p->holder >= 0 && p->holder != p->self ? p->holder : GROUP_NOBODY;
 
     if (g->holder != p->self && g->holder != other) {
         g->holder = other;
     }
-    if (p->told && g->recorded.holder == p->self &&
+    if (p->has_snapshot && g->recorded.holder == p->self &&
         (g->holder == p->self || p->holder != p->self)) {
         if (g->holder != p->self && g->epoch == g->recorded.epoch) {
             effects_record(g, fx, GROUP_REC_RELEASE, "the store does not name it")->node = p->self;
         }
         g->recorded.holder = GROUP_NOBODY;
     }
-    if (g->phase == GROUP_SETTLING && p->told &&
+    if (g->phase == GROUP_SETTLING && p->has_snapshot &&
         (self_of(g)->serving_seen_ms > 0 || g->now_ms - g->born_ms >= g->rules.settle_ms)) {
         g->phase = GROUP_RUNNING;
         node_judge(g, p->self);
@@ -224,7 +227,7 @@ void peer_follow(struct group *g, struct group_effects *fx)
         lose(g, fx);
     }
     follow_snapshot(g, fx);
-    p->evict_owed = p->evict_owed && !self_of(g)->out;
+    p->evict_owed = p->evict_owed && !self_of(g)->confirmed_out;
     let_be(g, fx);
     if (g->hold == GROUP_HOLD_FROZEN) {
         return;
@@ -252,7 +255,7 @@ int64_t peer_wake_ms(const struct group *g)
         at = sooner_ms(g, at, p->stop_at_ms);
         at = sooner_ms(g, at, p->lease_ms);
     }
-    if (p->told && p->holder == GROUP_NOBODY) {
+    if (p->has_snapshot && p->holder == GROUP_NOBODY) {
         at = sooner_ms(g, at, peer_turn_ms(g));
     }
     return at;

@@ -6,7 +6,7 @@ enum baton_err peer_decides(const struct group *g, int node, struct baton_error 
 {
     const struct group_peers *p = g->peers;
 
-    if (!p->told) {
+    if (!p->has_snapshot) {
         return baton_fail(
             error, BATON_REFUSED, "the lease store has said nothing yet: who holds is not known");
     }

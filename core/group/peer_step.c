@@ -20,7 +20,7 @@ bool peer_asks(struct group *g, const struct group_plan *plan)
         }
         p->tried_epoch = plan->epoch + 1;
     } else {
-        if (!p->mine || !g->node[p->self].out) {
+        if (!p->mine || !g->node[p->self].confirmed_out) {
             return false;
         }
         p->given_epoch = plan->epoch;
@@ -47,10 +47,10 @@ static bool granted(struct group *g, struct group_effects *fx, struct group_plan
 {
     struct group_peers *p = g->peers;
     bool to_self = plan->target == p->self;
-    bool told = g->epoch > plan->epoch;
+    bool in_snapshot = g->epoch > plan->epoch;
 
     if (p->void_plan == plan->id || g->epoch > plan->epoch + 1 ||
-        (told && p->holder != plan->target)) {
+        (in_snapshot && p->holder != plan->target)) {
         return false;
     }
     p->holder = plan->target;
@@ -59,7 +59,7 @@ static bool granted(struct group *g, struct group_effects *fx, struct group_plan
     p->how = plan->kind;
     p->was_held = true;
     p->tried_epoch = 0;
-    if (!told) {
+    if (!in_snapshot) {
         p->mine = to_self;
         peer_count_move(g, plan->kind, plan->by_operator);
         peer_note_grant(g, fx, plan->epoch + 1, plan->target, plan->why)->plan_id = plan->id;
@@ -177,7 +177,7 @@ static void begin_granted(struct group *g, struct group_effects *fx, const struc
     g->holder = p->self;
     p->had_epoch = p->epoch;
     node_new_role(g, p->self);
-    n->out = false;
+    n->confirmed_out = false;
     move_steps_start(g, plan, p->self);
     move_steps_record(g, fx, plan);
     move_steps_announce(g, fx, plan);

@@ -42,7 +42,7 @@ int plan_not_out(const struct group *g, int target)
     int i;
 
     for (i = 0; i < g->n_nodes; i++) {
-        if (i != target && !g->node[i].out && peer_is_self(g, i)) {
+        if (i != target && !g->node[i].confirmed_out && peer_is_self(g, i)) {
             return i;
         }
     }
@@ -60,7 +60,7 @@ int plan_rival(const struct group *g, const struct group_plan *plan, int node)
         return plan_not_out(g, node);
     }
     for (i = 0; i < g->n_nodes; i++) {
-        if (i != node && g->node[i].may_serve && !g->node[i].out) {
+        if (i != node && g->node[i].may_serve && !g->node[i].confirmed_out) {
             return i;
         }
     }
@@ -105,7 +105,7 @@ enum baton_err plan_begin(
     enum baton_err err;
 
     assert(plan->kind == GROUP_PLAN_NONE);
-    if (shadow_told(g, kind, node, action)) {
+    if (shadow_reported(g, kind, node, action)) {
         return baton_fail(error, BATON_REFUSED, "in shadow nothing is done, and this was told");
     }
     if (plan_is_handover(kind)) {
@@ -140,7 +140,7 @@ void plan_resume(struct group *g, struct group_effects *fx)
 
     g->recorded.open.kind = GROUP_PLAN_NONE;
     g->holder = target;
-    g->node[target].out = false;
+    g->node[target].confirmed_out = false;
     node_transit(
         g, fx, target, FSM_RESUMED, kind == GROUP_PLAN_FAILBACK ? FSM_PLANNED_BACK : 0,
         "interrupted by a restart after the grant: it goes on", NULL);
@@ -259,7 +259,7 @@ void plan_cancelled(
     if (g->holder != GROUP_NOBODY && stopped_holder(g, plan, false)) {
         g->node[g->holder].restore_owed = true;
         g->node[g->holder].incomplete = stopped_holder(g, plan, true);
-        g->node[g->holder].out = g->node[g->holder].out && g->peers == NULL;
+        g->node[g->holder].confirmed_out = g->node[g->holder].confirmed_out && g->peers == NULL;
         effects_look(fx, g->holder);
     }
     if (g->holder != GROUP_NOBODY && g->peers == NULL && !plan_is_planned(kind)) {
@@ -286,7 +286,7 @@ void plan_failed(struct group *g, struct group_effects *fx, struct group_plan *p
     char why[GROUP_TEXT_MAX];
 
     SET_TEXT(why, plan->why); /* what failed; see plan_step_failed */
-    if (g->node[target].out) {
+    if (g->node[target].confirmed_out) {
         if (g->peers == NULL) {
             struct group_record *record = effects_record(g, fx, GROUP_REC_RELEASE, why);
 
@@ -433,7 +433,7 @@ static void evicted(struct group *g, struct group_effects *fx, struct group_plan
         plan_close(g, fx, plan, GROUP_OK, plan->why);
         return;
     }
-    if (g->node[node].out) {
+    if (g->node[node].confirmed_out) {
         completed(g, fx, plan);
         return;
     }
@@ -455,12 +455,12 @@ static void note_failure(struct group *g, const struct group_plan *plan)
     const struct group_step_state *last = &plan->steps[plan->n_steps - 1];
     struct group_node *n = &g->node[last->node];
 
-    if (last->kind != GROUP_STEP_LOOK || n->out || (plan->granted && !plan->undoing)) {
+    if (last->kind != GROUP_STEP_LOOK || n->confirmed_out || (plan->granted && !plan->undoing)) {
         return;
     }
     if (n->serving == GROUP_NO && n->role_ms >= last[-1].ended_ms &&
         g->now_ms >= n->start_until_ms) {
-        n->out = true; /* another look has seen it stopped since */
+        n->confirmed_out = true; /* another look has seen it stopped since */
         return;
     }
     if (last[-1].kind == GROUP_STEP_FENCE) {

@@ -41,7 +41,7 @@ struct group_probe_rules {
     int rise;            /* so many ok in a row make it ok */
     int fall;            /* so many fail (or unknown) in a row make it fail (or unknown) */
     int64_t patience_ms; /* one that was waited for so long counts at once; 0: none does */
-    bool told;           /* never made: monitoring systems say it, see controller_alert */
+    bool external;       /* never made: monitoring systems say it, see controller_alert */
     bool heartbeat;      /* asks the node itself, often: where it fails, nothing there answers */
     bool answers;        /* the node itself is asked: where this is ok, it is there */
     bool own;            /* asks the service itself: where it fails, the holder does not serve */
@@ -145,8 +145,8 @@ struct group_memory {
     char maintenance[GROUP_NODES_MAX][GROUP_TEXT_MAX]; /* see struct group_node */
     bool leaving[GROUP_NODES_MAX];                     /* that maintenance has not begun yet */
     bool must_stop[GROUP_NODES_MAX];                   /* see struct group_node */
-    bool told[GROUP_NODES_MAX];
-    uint32_t told_way[GROUP_NODES_MAX]; /* by which way it was told: see struct group_node_rules */
+    bool has_token[GROUP_NODES_MAX];
+    uint32_t token_way[GROUP_NODES_MAX]; /* by which way it was told: see struct group_node_rules */
     int64_t start_wall_ms[GROUP_NODES_MAX]; /* of a start or remedy whose end nobody saw */
     int64_t
         alert_wall_ms[GROUP_NODES_MAX + 1]; /* of the alarm that stands; the last: of the service */

@@ -44,7 +44,7 @@ bool settle_is_over(const struct group *g, struct group_effects *fx)
     for (i = 0; i < g->n_nodes; i++) {
         const struct group_node *n = &g->node[i];
 
-        if (n->serving == GROUP_UNSURE && !n->out && age_ms < time_to_answer(g)) {
+        if (n->serving == GROUP_UNSURE && !n->confirmed_out && age_ms < time_to_answer(g)) {
             return false;
         }
         serves = serves || n->serving == GROUP_YES;
@@ -62,7 +62,7 @@ static void confirm_others_out(struct group *g, int holder)
         struct group_node *n = &g->node[i];
 
         if (i != holder && n->serving != GROUP_YES) {
-            n->out = n->out || n->serving == GROUP_NO || !n->may_serve;
+            n->confirmed_out = n->confirmed_out || n->serving == GROUP_NO || !n->may_serve;
         }
     }
 }
@@ -86,7 +86,7 @@ void settle_adopt(struct group *g, struct group_effects *fx, int node, const cha
     }
     g->holder = node;
     g->phase = GROUP_RUNNING;
-    n->out = false;
+    n->confirmed_out = false;
     n->role_ms = 0;
     confirm_others_out(g, node);
     if (from != GROUP_NOBODY) {
@@ -162,7 +162,7 @@ void settle_again(struct group *g, struct group_effects *fx, const char *why)
         n->serving_run = 0;
         n->serving_seen_ms = 0;
         n->role_ms = g->now_ms;
-        n->out = n->met = false; /* but who was seen serving may still do so */
+        n->confirmed_out = n->met = false; /* but who was seen serving may still do so */
         n->retry_after_ms = 0;
         effects_look(fx, i);
     }

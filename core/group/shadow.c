@@ -67,7 +67,7 @@ void shadow_review(struct group *g)
 
 /* A handover that was told is not told again for the next node that could take: had it been
  * carried out, nobody would ask. */
-bool shadow_told(const struct group *g, enum group_plan_kind kind, int node, int action)
+bool shadow_reported(const struct group *g, enum group_plan_kind kind, int node, int action)
 {
     const struct group_node *n = &g->node[node];
     unsigned plans = 0;
@@ -190,9 +190,9 @@ static void take_as_holder(struct group *g, struct group_effects *fx, int node)
     if (g->holder != GROUP_NOBODY) {
         int old = g->holder;
 
-        g->node[old].out = g->node[old].serving == GROUP_NO;
+        g->node[old].confirmed_out = g->node[old].serving == GROUP_NO;
         g->holder = GROUP_NOBODY;
-        node_stepped_down(g, fx, old, g->node[old].out ? FSM_RELEASED : FSM_LOST, why);
+        node_stepped_down(g, fx, old, g->node[old].confirmed_out ? FSM_RELEASED : FSM_LOST, why);
     }
     node_new_role(g, node);
     settle_adopt(g, fx, node, why);

@@ -2,7 +2,7 @@
 
 static bool may_run(const struct situation *now, int i)
 {
-    return !now->server[i].out;
+    return !now->server[i].confirmed_out;
 }
 
 static bool is_place(const struct situation *now, int i)
@@ -216,6 +216,6 @@ void situation_facts(const struct situation *now, struct situation_facts *facts)
     }
     lenient = *now;
     lenient.server[now->holder].seen = lenient.server[now->holder].serves = true;
-    lenient.server[now->holder].out = false;
+    lenient.server[now->holder].confirmed_out = false;
     find_facts(&lenient, facts);
 }

@@ -44,16 +44,16 @@ struct group_node {
     int serving_run;
     int64_t serving_seen_ms, serving_since_ms; /* looked at last; said the same since then */
     char serving_why[GROUP_TEXT_MAX / 2];
-    bool out;        /* confirmed out, and nobody started anything there since */
-    bool may_serve;  /* it was seen serving, and not stopped since */
-    bool met;        /* it has answered a look since the start or a resume, or was granted */
-    bool told;       /* it has remembered an epoch, and nobody confirmed it out since */
+    bool confirmed_out; /* seen stopped or fenced, and nobody started anything there since */
+    bool may_serve;     /* it was seen serving, and not stopped since */
+    bool met;           /* it has answered a look since the start or a resume, or was granted */
+    bool has_token;     /* it has remembered an epoch, and nobody confirmed it out since */
     bool stranger;   /* it has another address now, or remembers none: it may be another machine */
     bool forgetful;  /* it answers, but could not keep its fencing token: it is the last choice */
     bool dropped;    /* as the holder it can't be seen, and the policy wants another one */
     int64_t role_ms; /* looks that began before this moment say nothing any more: its
                       * role changed then, or the last look began */
-    bool rogue_told; /* said once that it serves without the baton */
+    bool rogue_reported;              /* said once that it serves without the baton */
     bool restore_owed;                /* a cancelled handover may have stopped it: start it again */
     char maintenance[GROUP_TEXT_MAX]; /* an operator works on it: by whom, and why; "": nobody */
     char leaving[GROUP_TEXT_MAX];     /* likewise, as soon as another server serves in its place */
@@ -199,7 +199,7 @@ struct group_peers {
     int64_t candidate_ms;
     bool watchdog;       /* see struct group_setup */
     int64_t lapse_epoch; /* this baton could not be handed over: its lease is to run out */
-    bool told;           /* the store has said something since the start */
+    bool has_snapshot;   /* the store has said something since the start */
     int holder;          /* what it said last: a node, GROUP_NOBODY or GROUP_STRANGER */
     bool mine;           /* bound to our own lease */
     int64_t epoch;       /* of the last grant that it told of */
@@ -215,7 +215,7 @@ struct group_peers {
     bool by_consent;             /* proven by the other nodes, not by the store */
     int64_t lease_ms;            /* our lease in the store stands until then; 0: it is gone */
     int64_t consent_ms;          /* the others, or the guardian, let us serve until then */
-    bool proof_told;             /* something of this was said since the start */
+    bool proof_known;            /* something of this was said since the start */
     int64_t consent_given_ms;    /* the baton is not taken before, the holder has our consent */
     int64_t consent_given_epoch; /* the epoch with which that holder had it */
     int64_t forgot_ms;           /* nor before: consent may be forgotten */

@@ -62,10 +62,10 @@ static bool needless(const struct group *g, const struct group_plan *plan)
 
     if (step->kind == GROUP_STEP_FENCE || step->kind == GROUP_STEP_STATUS ||
         (step->kind == GROUP_STEP_LOOK && before != NULL && before->kind == GROUP_STEP_FENCE)) {
-        return g->node[step->node].out;
+        return g->node[step->node].confirmed_out;
     }
     if (step->kind == GROUP_STEP_RELEASE) {
-        return !g->node[step->node].out; /* then it keeps the baton */
+        return !g->node[step->node].confirmed_out; /* then it keeps the baton */
     }
     /* A node that could not even be asked is not asked again and again. */
     return (step->kind == GROUP_STEP_STOP || step->kind == GROUP_STEP_LOOK) && before != NULL &&
@@ -137,7 +137,7 @@ static void granted(struct group *g, struct group_effects *fx, struct group_plan
     node_granted(g, plan->target);
     g->node[plan->target].met = true;
     if (from != GROUP_NOBODY && from != plan->target) {
-        bool out = g->node[from].out;
+        bool out = g->node[from].confirmed_out;
 
         node_stepped_down(
             g, fx, from, out ? FSM_RELEASED : FSM_LOST,
@@ -154,7 +154,7 @@ static void run_step_action(struct group *g, struct group_effects *fx, struct gr
     step->began_ms = g->now_ms;
     step->due_ms = g->now_ms + deadline_of(g, step);
     if (step->kind == GROUP_STEP_START) {
-        g->node[step->node].out = false;
+        g->node[step->node].confirmed_out = false;
     }
     effects_run(fx, GROUP_DO_RUN, &ref, step);
 }
@@ -245,17 +245,17 @@ static bool take_outcome(
             return outcome == GROUP_OK;
         }
         if (!fresh) {
-            return n->out; /* another look began later and is in already */
+            return n->confirmed_out; /* another look began later and is in already */
         }
-        n->out = (n->serving == GROUP_NO && g->now_ms >= n->start_until_ms) ||
-                 (n->out && outcome == GROUP_UNKNOWN);
-        return n->out;
+        n->confirmed_out = (n->serving == GROUP_NO && g->now_ms >= n->start_until_ms) ||
+                           (n->confirmed_out && outcome == GROUP_UNKNOWN);
+        return n->confirmed_out;
     }
     case GROUP_STEP_STATUS:
     case GROUP_STEP_FENCE:
         if (outcome == GROUP_OK) {
             g->fence_fails = 0;
-            n->out = true;
+            n->confirmed_out = true;
             n->may_serve = false;
             n->start_until_ms = 0;
             n->serving = GROUP_NO;

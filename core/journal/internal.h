@@ -75,7 +75,7 @@ struct journal {
     int64_t ran_ms, boot_ms; /* of the last observation; see count_on */
     /* The worker's. */
     struct batch writing; /* swapped with `waiting`; kept while it can't be written */
-    int64_t retry_ms, pruned_ms, newest_ran_ms, told_ms;
+    int64_t retry_ms, pruned_ms, newest_ran_ms, reported_ms;
     bool pruning;
     bool unsettled;         /* there are records that only the -wal has */
     _Atomic int64_t errors; /* writes that failed, for the loop too */

@@ -86,8 +86,8 @@ static void write_batch(struct journal *j)
     if (err != BATON_OK) {
         j->retry_ms = worker_now_ms() + RETRY_MS;
         j->errors++;
-        if (j->told_ms == 0 || worker_now_ms() - j->told_ms >= TELL_MS) {
-            j->told_ms = worker_now_ms();
+        if (j->reported_ms == 0 || worker_now_ms() - j->reported_ms >= TELL_MS) {
+            j->reported_ms = worker_now_ms();
             journal_worker_say(j, error.text);
         }
         return;

@@ -438,8 +438,7 @@ void front_read(lua_State *L, int index);
 /* `tripwire` of the probe at `index`. [-0, +0] MAY_THROW */
 void wire_read(lua_State *L, int index, struct policy_probe *into);
 
-/* ---- fields.c, table.c, probes.c
- * ------------------------------------------------------------------ */
+/* ---- fields.c, table.c, probes.c ------------------------------------------------------------- */
 
 /* core.make into the table on the top. [-0, +0] MAY_THROW */
 void table_register(lua_State *L);

@@ -85,7 +85,7 @@ static void look_at_probe(struct lint *lint, int i)
             seconds_text(probe->every_ms, every), rules->fall,
             seconds_text(probe->timeout_ms * rules->fall, fall));
     }
-    if (rules->fall == 1 && !rules->told && (lint->read_fit >> i & 1) != 0) {
+    if (rules->fall == 1 && !rules->external && (lint->read_fit >> i & 1) != 0) {
         find_at(
             lint, place,
             "probe %s: with fall = 1 a single lost answer makes a node unfit; take 2 or more",

@@ -134,14 +134,14 @@ bool probes_is(lua_State *L, int index, const char *kind)
 }
 
 /* What is told counts at once: the monitoring system has had its own patience. */
-static void read_told(lua_State *L, int index, int probe)
+static void read_external(lua_State *L, int index, int probe)
 {
     struct policy *policy = host_policy(L);
     struct policy_probe *into = &policy->table.probe[probe];
     struct group_probe_rules *rules = &policy->table.rules.probe[probe];
 
-    rules->told = probes_is(L, index, "alert");
-    if (rules->told) {
+    rules->external = probes_is(L, index, "alert");
+    if (rules->external) {
         into->expires_ms = table_ms(L, index, "expires", 24 * 3600, 1);
         into->every_ms = 1; /* all that is told is taken */
         rules->fall = rules->rise = 1;
@@ -179,7 +179,7 @@ static void read_probe(lua_State *L, int index, const char *name, int probe)
         table_ms(L, index, "timeout", rules->heartbeat ? (double)into->every_ms / 2000 : 1, 0.005);
     into->floating = table_word(L, index, "via", via, 0) == 1;
     wire_read(L, index, into);
-    read_told(L, index, probe);
+    read_external(L, index, probe);
     if (into->floating && policy->site->floating == NULL) {
         table_fail(
             L, index, "probe %s: via = \"floating\", but the configuration has no floating address",
@@ -214,7 +214,7 @@ static void check_rate(lua_State *L, int index)
         const struct group_probe_rules *rules = &policy->table.rules.probe[i];
         int nodes = rules->on == GROUP_ON_HOLDER ? 1 : policy->site->n_nodes;
 
-        if (!rules->told && (probe->scripted || probe->request.kind == WORLD_EXEC)) {
+        if (!rules->external && (probe->scripted || probe->request.kind == WORLD_EXEC)) {
             rate += nodes * 1000.0 / (double)probe->every_ms;
         }
     }

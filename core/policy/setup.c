@@ -322,8 +322,7 @@ const struct policy_step *policy_steps(
     return policy->setup != NULL ? policy->setup->steps[setup].step : NULL;
 }
 
-/* ---- Tasks ------------------------------------------------------------------------------------
- */
+/* ---- Tasks ----------------------------------------------------------------------------------- */
 
 int setup_item(
     const struct policy *policy, enum policy_entry entry, int index, enum host_function *function)

@@ -4,8 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* ---- Actions -----------------------------------------------------------------------------------
- */
+/* ---- Actions --------------------------------------------------------------------------------- */
 
 static void read_name(
     lua_State *L, int index, const char *otherwise, int number, struct group_action_rules *rules)
@@ -140,8 +139,7 @@ static void read_list(lua_State *L, int index, enum group_list list, const char 
     lua_pop(L, 1);
 }
 
-/* ---- Remedies and transitions
- * -------------------------------------------------------------------- */
+/* ---- Remedies and transitions ---------------------------------------------------------------- */
 
 /* The function in field `key`, into the registry. */
 static int keep_function(lua_State *L, int index, const char *key, const char *what)
@@ -292,8 +290,7 @@ static int read_rows(
     return count;
 }
 
-/* ---- The whole
- * --------------------------------------------------------------------------------------- */
+/* ---- The whole ------------------------------------------------------------------------------- */
 
 static void read_scalars(lua_State *L, int index)
 {

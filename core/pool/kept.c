@@ -86,7 +86,7 @@ static json_t *servers_json(const struct group_memory *memory, const struct pool
             json_pack(
                 "{s:o, s:b, s:b, s:b, s:I}", "maintenance", text_json(memory->maintenance[i]),
                 "leaving", (int)memory->leaving[i], "must_stop", (int)memory->must_stop[i], "told",
-                (int)memory->told[i], "told_way", (json_int_t)memory->told_way[i]));
+                (int)memory->has_token[i], "told_way", (json_int_t)memory->token_way[i]));
     }
     return all;
 }
@@ -192,9 +192,9 @@ static void read_servers(
             kept_copy(memory->maintenance[node], GROUP_TEXT_MAX, value, "maintenance");
             memory->leaving[node] = json_is_true(json_object_get(value, "leaving"));
             memory->must_stop[node] = json_is_true(json_object_get(value, "must_stop"));
-            memory->told_way[node] =
+            memory->token_way[node] =
                 (uint32_t)json_integer_value(json_object_get(value, "told_way"));
-            memory->told[node] = json_is_true(json_object_get(value, "told"));
+            memory->has_token[node] = json_is_true(json_object_get(value, "told"));
         }
     }
 }

@@ -18,7 +18,7 @@ struct running {
     struct runner *runner;
     pid_t pid;
     int link;
-    struct event *told;
+    struct event *readable;
     bool reaped, sweep, bound;
     struct running *prev, *next;
 };
@@ -32,7 +32,7 @@ struct caller { /* a daemon */
 
 struct runner {
     struct event_base *base;
-    struct event *ended, *door;
+    struct event *ended, *listener;
     struct running *programs;
     struct caller *callers;
     bool listens;
@@ -43,7 +43,7 @@ struct runner {
 static void program_free(struct running *program)
 {
     DL_DELETE(program->runner->programs, program);
-    event_free(program->told);
+    event_free(program->readable);
     close(program->link);
     free(program);
 }
@@ -58,7 +58,7 @@ static void runner_stop(struct running *program)
     }
 }
 
-static void on_told(evutil_socket_t fd, short what, void *arg)
+static void on_link_readable(evutil_socket_t fd, short what, void *arg)
 {
     struct running *program = arg;
     char word;
@@ -69,7 +69,7 @@ static void on_told(evutil_socket_t fd, short what, void *arg)
         return;
     }
     if (got != 1) { /* nobody waits for it any more */
-        event_del(program->told);
+        event_del(program->readable);
         if (program->reaped || program->bound) {
             runner_stop(program);
         }
@@ -160,9 +160,9 @@ static void start_program(struct runner *runner, const struct runner_call *call,
         free(program);
     } else {
         DL_APPEND(runner->programs, program);
-        program->told =
-            event_new(runner->base, program->link, EV_READ | EV_PERSIST, on_told, program);
-        if (event_add(program->told, NULL) != 0) {
+        program->readable =
+            event_new(runner->base, program->link, EV_READ | EV_PERSIST, on_link_readable, program);
+        if (event_add(program->readable, NULL) != 0) {
             runner_stop(program);
         }
     }
@@ -238,7 +238,7 @@ static bool runner_answer(struct runner *runner, int fd)
     return true;
 }
 
-static void on_door(evutil_socket_t fd, short what, void *arg)
+static void on_connection(evutil_socket_t fd, short what, void *arg)
 {
     int caller = accept(fd, NULL, NULL);
 
@@ -259,8 +259,8 @@ static bool runner_begin(struct runner *runner, int fd)
     if (!runner->listens) {
         return runner_answer(runner, fd);
     }
-    runner->door = event_new(runner->base, fd, EV_READ | EV_PERSIST, on_door, runner);
-    return event_add(runner->door, NULL) == 0;
+    runner->listener = event_new(runner->base, fd, EV_READ | EV_PERSIST, on_connection, runner);
+    return event_add(runner->listener, NULL) == 0;
 }
 
 enum baton_err runner_serve(int fd, bool listens, struct baton_error *error)
@@ -290,8 +290,8 @@ enum baton_err runner_serve(int fd, bool listens, struct baton_error *error)
         hang_up(runner.callers);
     }
     event_free(runner.ended);
-    if (runner.door != NULL) {
-        event_free(runner.door);
+    if (runner.listener != NULL) {
+        event_free(runner.listener);
     }
     event_base_free(runner.base);
     return err;

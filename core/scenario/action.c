@@ -220,8 +220,7 @@ static int fault(lua_State *L)
     return 1;
 }
 
-/* ---- The daemon --------------------------------------------------------------------------------
- */
+/* ---- The daemon ------------------------------------------------------------------------------ */
 
 /* Whose: among peers the first argument says it. Returns where the options are. */
 static int whose(lua_State *L, const char *word, int options, int *at)
@@ -277,8 +276,7 @@ static int start_daemon(lua_State *L)
     return 1;
 }
 
-/* ---- Commands
- * ------------------------------------------------------------------------------------ */
+/* ---- Commands -------------------------------------------------------------------------------- */
 
 static int command(lua_State *L, enum group_command which, int node, int options)
 {
@@ -383,8 +381,7 @@ static int maintenance_over(lua_State *L)
     return about_node(L, "maintenance_over", GROUP_CMD_MAINTAINED);
 }
 
-/* ---- Monitoring systems outside
- * ------------------------------------------------------------------------------------ */
+/* ---- Monitoring systems outside -------------------------------------------------------------- */
 
 /* alert.down("server01", { … }), alert.down { … }: of the service */
 static int alert(lua_State *L, const char *word, bool down)

@@ -53,7 +53,7 @@ static bool is_notice(const char *event)
     return false;
 }
 
-static bool is_told(const struct world_request *asked)
+static bool is_reported(const struct world_request *asked)
 {
     return asked->kind == WORLD_EXEC || asked->kind == WORLD_ADDRESS ||
            (asked->kind == WORLD_HOOK && !is_notice(asked->u.hook.event)) ||
@@ -73,15 +73,15 @@ static char *copy_question_text(const char *text)
     return memcpy(memory_zeroed(size, 1), text, size);
 }
 
-void ask_begins(struct run *run, const struct sim_told *told)
+void ask_begins(struct run *run, const struct sim_trace *trace)
 {
-    const struct world_request *asked = told->asked;
+    const struct world_request *asked = trace->asked;
     char line[RUN_STRIP_MAX], text[RUN_STRIP_MAX + GROUP_NAME_MAX];
     struct run_asked *slot;
-    struct run_entry entry = {.node = told->node, .level = WORLD_INFO};
+    struct run_entry entry = {.node = trace->node, .level = WORLD_INFO};
     char *whole;
 
-    if (!is_told(asked)) {
+    if (!is_reported(asked)) {
         return;
     }
     if (run->asking->n_asked == RUN_ASKED_MAX) {
@@ -89,9 +89,9 @@ void ask_begins(struct run *run, const struct sim_told *told)
     }
     slot = &run->asking->asked[run->asking->n_asked++];
     memset(slot, 0, sizeof *slot);
-    slot->request = told->request;
-    slot->instance = instance_at(run, told->place);
-    slot->node = told->node;
+    slot->request = trace->request;
+    slot->instance = instance_at(run, trace->place);
+    slot->node = trace->node;
     slot->entry = -1;
     slot->kind = ask_changes(asked)          ? RUN_COMMAND
                  : asked->kind == WORLD_HOOK ? RUN_HOOK
@@ -99,13 +99,13 @@ void ask_begins(struct run *run, const struct sim_told *told)
     command_print(asked, line, sizeof line);
     snprintf(
         text, sizeof text, "%s: %s",
-        told->node != GROUP_NOBODY && asked->kind != WORLD_HOOK ? run_node_name(run, told->node)
-        : run->speaker != GROUP_NOBODY                          ? run_node_name(run, run->speaker)
-                                                                : "controller",
+        trace->node != GROUP_NOBODY && asked->kind != WORLD_HOOK ? run_node_name(run, trace->node)
+        : run->speaker != GROUP_NOBODY                           ? run_node_name(run, run->speaker)
+                                                                 : "controller",
         line);
     slot->text = copy_question_text(text);
     if (slot->kind == RUN_QUESTION) {
-        slot->question = command_hash(asked, told->node);
+        slot->question = command_hash(asked, trace->node);
         if (world_asks(asked) != NULL) {
             snprintf(slot->effect, sizeof slot->effect, "%s", world_asks(asked));
         }
@@ -117,7 +117,7 @@ void ask_begins(struct run *run, const struct sim_told *told)
     snprintf(slot->effect, sizeof slot->effect, "%s", entry.name);
     whole = slot->kind == RUN_COMMAND && run->timeline.keep ? command_whole(asked) : NULL;
     entry.command = whole;
-    slot->entry = told_line(run, &entry, "%s", text);
+    slot->entry = trace_line(run, &entry, "%s", text);
     memory_free(whole);
 }
 
@@ -143,26 +143,27 @@ static bool is_new(struct run *run, uint64_t question, const struct world_result
 }
 
 static void question_ends(
-    struct run *run, const struct run_asked *slot, const struct sim_told *told)
+    struct run *run, const struct run_asked *slot, const struct sim_trace *trace)
 {
     struct run_entry entry = {.kind = RUN_QUESTION, .node = slot->node, .level = WORLD_INFO};
 
-    if (is_new(run, slot->question, told->answer)) {
-        bool yes = told->answer->outcome == WORLD_OK && slot->effect[0] != '\0';
+    if (is_new(run, slot->question, trace->answer)) {
+        bool yes = trace->answer->outcome == WORLD_OK && slot->effect[0] != '\0';
 
-        entry.outcome = (enum group_outcome)told->answer->outcome;
+        entry.outcome = (enum group_outcome)trace->answer->outcome;
         entry.name = slot->effect;
-        told_line(
-            run, &entry, "%s: %s%s", slot->text, yes ? slot->effect : told->answer->detail,
+        trace_line(
+            run, &entry, "%s: %s%s", slot->text, yes ? slot->effect : trace->answer->detail,
             yes ? ": yes" : "");
     }
 }
 
-static void command_ends(struct run *run, const struct run_asked *slot, const struct sim_told *told)
+static void command_ends(
+    struct run *run, const struct run_asked *slot, const struct sim_trace *trace)
 {
-    bool ok = told->answer->outcome == WORLD_OK;
-    bool did = told->effect != NULL;
-    enum group_outcome outcome = (enum group_outcome)told->answer->outcome;
+    bool ok = trace->answer->outcome == WORLD_OK;
+    bool did = trace->effect != NULL;
+    enum group_outcome outcome = (enum group_outcome)trace->answer->outcome;
 
     if (ok && (did || !slot->claims)) {
         if (slot->entry >= 0) {
@@ -170,24 +171,24 @@ static void command_ends(struct run *run, const struct run_asked *slot, const st
         }
         return;
     }
-    told_more(
-        run, slot->entry, outcome, "%s: %s%s", slot->text, told->answer->detail,
+    trace_more(
+        run, slot->entry, outcome, "%s: %s%s", slot->text, trace->answer->detail,
         ok    ? ", but nothing was done"
         : did ? ", but it was done"
               : "");
 }
 
-void ask_ends(struct run *run, const struct sim_told *told)
+void ask_ends(struct run *run, const struct sim_trace *trace)
 {
     int i;
 
     for (i = 0; i < run->asking->n_asked; i++) {
-        if (run->asking->asked[i].request == told->request &&
-            run->asking->asked[i].instance == instance_at(run, told->place)) {
+        if (run->asking->asked[i].request == trace->request &&
+            run->asking->asked[i].instance == instance_at(run, trace->place)) {
             if (run->asking->asked[i].kind == RUN_QUESTION) {
-                question_ends(run, &run->asking->asked[i], told);
+                question_ends(run, &run->asking->asked[i], trace);
             } else {
-                command_ends(run, &run->asking->asked[i], told);
+                command_ends(run, &run->asking->asked[i], trace);
             }
             forget(run, i);
             return;

@@ -75,8 +75,8 @@ static enum baton_err make_world(struct run *run, struct baton_error *error)
         sim->ssh_port = node_port > 0 ? node_port : SIM_WINRM_PORT;
     }
     sim->unchecked = run->setup.unchecked;
-    sim->told = told_world;
-    sim->told_arg = run;
+    sim->on_trace = trace_world;
+    sim->on_trace_arg = run;
     if (run_among_peers(run)) {
         const struct run_peers *peers = run->setup.peers;
 

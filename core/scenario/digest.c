@@ -57,13 +57,13 @@ static uint64_t mix_node(uint64_t hash, const struct group *g, int node, int64_t
     hash = mix(hash, (uint64_t)n->serving << 8 | (n->serving_seen_ms > 0));
     hash = mix(hash, (uint64_t)least(n->serving_run, g->rules.look_fall));
     hash =
-        mix(hash, (uint64_t)n->out | (uint64_t)n->may_serve << 1 | (uint64_t)n->rogue_told << 2 |
-                      (uint64_t)n->restore_owed << 3 | (uint64_t)n->missed << 4 |
-                      (uint64_t)n->answered << 5 | (uint64_t)n->incomplete << 6 |
-                      (uint64_t)n->proven << 7 | (uint64_t)n->given_up << 8 |
-                      (uint64_t)n->must_stop << 9 | (uint64_t)n->whole << 10 |
-                      (uint64_t)n->stranger << 12 | (uint64_t)n->forgetful << 13 |
-                      (uint64_t)n->stop_fails << 14);
+        mix(hash, (uint64_t)n->confirmed_out | (uint64_t)n->may_serve << 1 |
+                      (uint64_t)n->rogue_reported << 2 | (uint64_t)n->restore_owed << 3 |
+                      (uint64_t)n->missed << 4 | (uint64_t)n->answered << 5 |
+                      (uint64_t)n->incomplete << 6 | (uint64_t)n->proven << 7 |
+                      (uint64_t)n->given_up << 8 | (uint64_t)n->must_stop << 9 |
+                      (uint64_t)n->whole << 10 | (uint64_t)n->stranger << 12 |
+                      (uint64_t)n->forgetful << 13 | (uint64_t)n->stop_fails << 14);
     if (n->part_ms > 0) {
         hash = mix_age(hash, now_ms, n->part_ms);
     }
@@ -140,7 +140,7 @@ static uint64_t mix_peers(uint64_t hash, const struct group *g, int64_t now_ms)
     const struct group_peers *p = g->peers;
     int i;
 
-    hash = mix(hash, (uint64_t)p->told << 8 | (uint64_t)(p->holder + 2) << 1 | p->mine);
+    hash = mix(hash, (uint64_t)p->has_snapshot << 8 | (uint64_t)(p->holder + 2) << 1 | p->mine);
     hash = mix(hash, (uint64_t)(p->epoch == p->lapse_epoch) << 1 | p->by_consent);
     hash = mix_left(hash, now_ms, p->stop_at_ms);
     hash = mix_left(hash, now_ms, p->consent_given_ms);
@@ -165,7 +165,7 @@ static uint64_t mix_memory(uint64_t hash, const struct group_memory *memory)
 static uint64_t mix_instance(uint64_t hash, const struct run *run, int index)
 {
     const struct run_instance *instance = &run->instance[index];
-    int64_t now_ms = world_now_ms(sim_door(run->sim, instance->place));
+    int64_t now_ms = world_now_ms(sim_instance_world(run->sim, instance->place));
 
     hash = mix(hash, (uint64_t)(instance->controller != NULL) << 1 | instance->home_down);
     hash = mix_memory(hash, &instance->memory);

@@ -168,16 +168,16 @@ static void do_kill(struct run *run, const struct scenario_action *action)
 
     instance_words(run, instance, who, sizeof who);
     if (run->instance[instance].controller == NULL) {
-        told_line(run, &entry, "%s is down already", who);
+        trace_line(run, &entry, "%s is down already", who);
         return;
     }
     if (action->restart_ms >= 0) {
-        told_line(
+        trace_line(
             run, &entry, "%s is killed, and starts again after %s", who,
             scenario_time(action->restart_ms, text));
         happen_later(run, run->sim->now_ms + action->restart_ms, -1 - instance);
     } else {
-        told_line(run, &entry, "%s is killed", who);
+        trace_line(run, &entry, "%s is killed", who);
     }
     instance_kill(run, instance, action->keep_records);
 }
@@ -192,11 +192,11 @@ static enum baton_err do_start(
 
     instance_words(run, instance, who, sizeof who);
     if (run->instance[instance].controller != NULL) {
-        told_line(run, &entry, "%s runs already", who);
+        trace_line(run, &entry, "%s runs already", who);
         return BATON_OK;
     }
     if (instance_is_off(run, instance)) {
-        told_line(
+        trace_line(
             run, &entry, "%s can't start: %s is off", who,
             run_node_name(
                 run, run_among_peers(run) ? run->instance[instance].node : run->sim->home));
@@ -232,7 +232,7 @@ static void do_command(struct run *run, const struct scenario_action *action)
     print_command(run, action, text, sizeof text);
     instance_words(run, instance, who, sizeof who);
     entry.baton = run->instance[instance].node;
-    line = told_line(run, &entry, "%s", text);
+    line = trace_line(run, &entry, "%s", text);
     if (run->instance[instance].controller == NULL) {
         baton_fail(&refused, BATON_IO, "%s is down", who);
     } else if (sim_hangs(run->sim, run->instance[instance].place)) {
@@ -243,7 +243,7 @@ static void do_command(struct run *run, const struct scenario_action *action)
             "operator", action->reason[0] != '\0' ? action->reason : NULL, &refused);
     }
     if (refused.code != BATON_OK) {
-        told_more(run, line, GROUP_FAIL, "%s: refused: %.600s", text, refused.text);
+        trace_more(run, line, GROUP_FAIL, "%s: refused: %.600s", text, refused.text);
     }
 }
 
@@ -269,21 +269,21 @@ static void do_alert(struct run *run, const struct scenario_action *action)
         GROUP_NAME_MAX, action->name);
     instance_words(run, instance, who, sizeof who);
     entry.baton = run->instance[instance].node;
-    line = told_line(run, &entry, "%s", text);
+    line = trace_line(run, &entry, "%s", text);
     if (run->instance[instance].controller == NULL ||
         sim_hangs(run->sim, run->instance[instance].place)) {
-        told_more(
+        trace_more(
             run, line, GROUP_FAIL, "%s: %s %s", text, who,
             run->instance[instance].controller == NULL ? "is down" : "does not answer");
         return;
     }
     if (action->since_ms >= 0) {
-        struct world *world = sim_door(run->sim, run->instance[instance].place);
+        struct world *world = sim_instance_world(run->sim, run->instance[instance].place);
 
         alert.since_ms = world->ops->wall_ms(world) - (run->sim->now_ms - action->since_ms);
     }
     controller_alert(run->instance[instance].controller, &alert, &answer);
-    told_more(
+    trace_more(
         run, line, answer.end == CONTROLLER_ALERT_REFUSED ? GROUP_FAIL : GROUP_OK, "%s: %s: %s",
         text, controller_alerted_name(answer.end), answer.text);
 }

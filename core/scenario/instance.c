@@ -6,9 +6,9 @@
 #include <stdio.h>
 #include <string.h>
 
-static struct world *door(const struct run *run, int instance)
+static struct world *instance_world(const struct run *run, int instance)
 {
-    return sim_door(run->sim, run->instance[instance].place);
+    return sim_instance_world(run->sim, run->instance[instance].place);
 }
 
 /* What it runs on; GROUP_NOBODY: a machine of its own. */
@@ -133,14 +133,14 @@ static void set_up(struct run *run, int index, struct controller_setup *setup)
 {
     const struct run_peers *peers = run->setup.peers;
     struct run_instance *instance = &run->instance[index];
-    struct world *world = door(run, index);
+    struct world *world = instance_world(run, index);
     int i;
 
     *setup = (struct controller_setup){
         .name = run->setup.group,
         .n_nodes = run->site.n_nodes,
         .world = world,
-        .news = news_told,
+        .news = news_trace,
         .news_arg = instance,
     };
     for (i = 0; i < setup->n_nodes; i++) {
@@ -184,7 +184,7 @@ enum baton_err instance_start(struct run *run, int index, struct baton_error *er
         return err;
     }
     instance->home_down = false;
-    told_line(run, &entry, "%s starts", instance_words(run, index, text, sizeof text));
+    trace_line(run, &entry, "%s starts", instance_words(run, index, text, sizeof text));
     run_look(run);
     return BATON_OK;
 }
@@ -217,7 +217,7 @@ enum baton_err instance_follow_machines(struct run *run, struct baton_error *err
         }
         if (!run->sim->node[node].on && instance->controller != NULL) {
             instance->home_down = true;
-            told_line(
+            trace_line(
                 run, &(struct run_entry){.kind = RUN_DAEMON, .node = node, .level = WORLD_WARNING},
                 "%s is down with %s, on which it runs", instance_words(run, i, text, sizeof text),
                 run_node_name(run, node));

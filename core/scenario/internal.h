@@ -5,14 +5,14 @@
  *   instance.c the Batons: started, killed, down with their machine
  *   build.c    the world of a run
  *   happen.c   actions done: faults, kills, commands; steps that are waited for
- *   told.c     what the world says: points, counts, lines of the timeline
+ *   trace.c    what the world says: points, counts, lines of the timeline
  *   news.c     … and the controller
  *   timeline.c entries, spans and the pool of their texts
  *   ask.c      requests in the timeline
  *   command.c  a request as it would be typed
  *   check.c    what a scenario expects, watched while the run goes on
  *   livelock.c does the policy come to rest?
- *   still.c    why nothing moves while nobody serves
+ *   stall.c    why nothing moves while nobody serves
  *   verdict.c  what was expected, said in words when it is over
  *   digest.c   a hash of all that decides how it goes on
  */
@@ -22,11 +22,11 @@
 #include "group/memory.h"
 #include "scenario/run.h"
 
-#define RUN_PENDING_MAX 64  /* actions that wait for their time: after a step, restarts */
-#define RUN_ASKED_MAX   64  /* requests under way that the timeline tells of */
-#define RUN_ANSWERS_MAX 128 /* questions whose last answer is remembered */
-#define STILL_TOLD_MAX  32  /* reasons why nothing moves, for one outage */
-#define RUN_STRIP_MAX   480 /* bytes of a command in the timeline */
+#define RUN_PENDING_MAX    64  /* actions that wait for their time: after a step, restarts */
+#define RUN_ASKED_MAX      64  /* requests under way that the timeline tells of */
+#define RUN_ANSWERS_MAX    128 /* questions whose last answer is remembered */
+#define STALL_REPORTED_MAX 32  /* reasons why nothing moves, for one outage */
+#define RUN_STRIP_MAX      480 /* bytes of a command in the timeline */
 
 /* ---- What is seen of the group and the world at one moment -------------------------------- */
 
@@ -82,8 +82,7 @@ void timeline_retell(struct timeline *timeline, int entry, const char *text);
 void timeline_span(
     struct timeline *timeline, int64_t now_ms, const struct moment *moment, bool last);
 
-/* ---- A run --------------------------------------------------------------------------------------
- */
+/* ---- A run ----------------------------------------------------------------------------------- */
 
 struct run_pending { /* an action whose time is known now */
     int64_t at_ms;
@@ -130,15 +129,15 @@ struct livelock {    /* what the policy does without a new fault */
     char text[GROUP_TEXT_MAX];
 };
 
-struct still { /* nobody serves, and nothing is done about it */
+struct stall { /* nobody serves, and nothing is done about it */
     int64_t since_ms;
-    int n_told;
-    uint64_t told[STILL_TOLD_MAX]; /* hashes of the reasons that stand in the timeline */
+    int n_reported;
+    uint64_t reported[STALL_REPORTED_MAX]; /* hashes of the reasons that stand in the timeline */
 };
 
 struct run_instance { /* of a Baton: the one controller, or among peers the one on a node */
     struct run *run;
-    int place;                     /* its door: SIM_CONTROLLER or SIM_NODE + i */
+    int place;                     /* its world: SIM_CONTROLLER or SIM_NODE + i */
     int node;                      /* among peers; else GROUP_NOBODY */
     struct policy_site site;       /* as it sees it */
     struct controller *controller; /* NULL: the daemon is down */
@@ -185,7 +184,7 @@ struct run {
     int64_t points;
     struct run_point *point;
     struct livelock livelock;
-    struct still still;
+    struct stall stall;
     struct run_figures figures;
     struct baton_error failed; /* what went wrong where nothing can be returned */
 };
@@ -227,29 +226,29 @@ int64_t happen_due_ms(const struct run *run); /* GROUP_NEVER_MS: nothing */
 enum baton_err happen_next(struct run *run, struct baton_error *error);
 void happen_step(struct run *run, const char *name, int node, bool begins);
 
-/* told.c */
-void told_world(void *arg, const struct sim_told *told);
+/* trace.c */
+void trace_world(void *arg, const struct sim_trace *trace);
 /* A line of the timeline; its time is now. Returns its index, -1 where none is kept. */
-int told_line(struct run *run, const struct run_entry *entry, const char *format, ...)
+int trace_line(struct run *run, const struct run_entry *entry, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 /* More is known of a line that is there. */
-void told_more(struct run *run, int line, enum group_outcome outcome, const char *format, ...)
+void trace_more(struct run *run, int line, enum group_outcome outcome, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
 /* What changed from run->moment to this one. */
-void told_moment(struct run *run, const struct moment *now);
+void trace_moment(struct run *run, const struct moment *now);
 
 /* A decision was made or begun; `text` is copied, NULL where it needs none. */
-void told_point(struct run *run, enum run_kind kind, int node, bool begins, const char *text);
+void trace_point(struct run *run, enum run_kind kind, int node, bool begins, const char *text);
 /* It happened, maybe for the first time. */
-void told_first(struct run *run, enum scenario_never what);
+void trace_first(struct run *run, enum scenario_never what);
 
 /* news.c; `arg` is the instance */
-void news_told(void *arg, const struct controller *controller, const struct controller_news *news);
+void news_trace(void *arg, const struct controller *controller, const struct controller_news *news);
 
 /* ask.c */
 bool ask_changes(const struct world_request *asked);
-void ask_begins(struct run *run, const struct sim_told *told);
-void ask_ends(struct run *run, const struct sim_told *told);
+void ask_begins(struct run *run, const struct sim_trace *trace);
+void ask_ends(struct run *run, const struct sim_trace *trace);
 bool ask_changing(const struct run *run, int node, const char *thing);
 void ask_forget(struct run *run, int instance);
 
@@ -270,8 +269,8 @@ void check_moved(struct run *run);
 void livelock_reset(struct run *run); /* the scenario did something */
 void livelock_remedy(struct run *run, const struct group *group, const struct group_plan *plan);
 
-/* still.c */
-void still_look(struct run *run);
+/* stall.c */
+void stall_look(struct run *run);
 
 /* verdict.c */
 enum baton_err verdict_make(struct run *run, struct baton_error *error);

@@ -13,10 +13,10 @@ static void news_status(
     if (run->speaker != GROUP_NOBODY && run->speaker != news->node) {
         return; /* its own Baton has said it */
     }
-    told_point(run, RUN_PROBE, news->node, false, news->text);
+    trace_point(run, RUN_PROBE, news->node, false, news->text);
     entry.outcome = g->node[news->node].health[news->probe].status;
     entry.name = g->rules.probe[news->probe].name;
-    told_line(run, &entry, "%s %s", run_node_name(run, news->node), news->text);
+    trace_line(run, &entry, "%s %s", run_node_name(run, news->node), news->text);
 }
 
 static void news_step_begins(
@@ -30,22 +30,22 @@ static void news_step_begins(
     char name[GROUP_TEXT_MAX];
 
     snprintf(name, sizeof name, "%.*s", (int)(len > tail ? len - tail : len), news->text);
-    told_point(run, RUN_STEP, news->node, true, name);
+    trace_point(run, RUN_STEP, news->node, true, name);
     happen_step(run, name, news->node, true);
     if (news->effect->u.run.kind == GROUP_STEP_REMEDY && attempt <= 1) {
         livelock_remedy(run, controller_group(controller), plan);
     }
     if (news->effect->u.run.kind == GROUP_STEP_FENCE) {
-        told_first(run, SCENARIO_NEVER_FENCE);
+        trace_first(run, SCENARIO_NEVER_FENCE);
     }
     entry.level = WORLD_INFO;
     entry.epoch = plan->epoch;
     entry.plan_slot = news->plan_slot;
     entry.name = name;
     if (attempt > 1) {
-        told_line(run, &entry, "%s begins, attempt %d", news->text, attempt);
+        trace_line(run, &entry, "%s begins, attempt %d", news->text, attempt);
     } else {
-        told_line(run, &entry, "%s begins", news->text);
+        trace_line(run, &entry, "%s begins", news->text);
     }
 }
 
@@ -54,13 +54,13 @@ static void news_step_ends(struct run *run, const struct controller_news *news)
     const struct group_record *record = &news->effect->u.record;
     struct run_entry entry = {.kind = RUN_STEP, .node = news->node, .level = run->level};
 
-    told_point(run, RUN_STEP, news->node, false, record->name);
+    trace_point(run, RUN_STEP, news->node, false, record->name);
     happen_step(run, record->name, news->node, false);
     entry.epoch = record->epoch;
     entry.plan_slot = news->plan_slot;
     entry.outcome = (enum group_outcome)record->outcome;
     entry.name = record->name;
-    told_line(run, &entry, "%s", news->text);
+    trace_line(run, &entry, "%s", news->text);
 }
 
 /* A node's state changes, and the notice that comes with it gives the same reason: once is
@@ -91,7 +91,7 @@ static void news_transition(struct run *run, const struct controller_news *news)
 
     entry.from = news->effect->u.notice.from;
     entry.to = news->effect->u.notice.to;
-    run->state_line = told_line(run, &entry, "%s", news->text);
+    run->state_line = trace_line(run, &entry, "%s", news->text);
     snprintf(run->state_why, sizeof run->state_why, "%s", news->effect->u.notice.text);
 }
 
@@ -104,16 +104,16 @@ static void news_notice(struct run *run, const struct controller_news *news)
         return;
     }
     if (news->notice == GROUP_NOTICE_FAILOVER) {
-        told_first(run, SCENARIO_NEVER_FAILOVER);
+        trace_first(run, SCENARIO_NEVER_FAILOVER);
     } else if (news->notice == GROUP_NOTICE_FAILBACK) {
-        told_first(run, SCENARIO_NEVER_FAILBACK);
+        trace_first(run, SCENARIO_NEVER_FAILBACK);
     } else if (news->notice == GROUP_NOTICE_FAILED) {
-        told_first(run, SCENARIO_NEVER_FAILED);
+        trace_first(run, SCENARIO_NEVER_FAILED);
     }
-    told_point(run, RUN_NOTICE, news->node, true, news->text);
+    trace_point(run, RUN_NOTICE, news->node, true, news->text);
     say_once(run, news);
     entry.name = group_notice_name(news->notice);
-    told_line(run, &entry, "%s", news->text);
+    trace_line(run, &entry, "%s", news->text);
 }
 
 /* What came of a command that another node's Baton carried out. */
@@ -126,11 +126,11 @@ static void news_answer(struct run *run, const struct controller_news *news)
         .level = news->refused ? WORLD_WARNING : WORLD_INFO,
         .outcome = news->refused ? GROUP_FAIL : GROUP_OK};
 
-    told_line(
+    trace_line(
         run, &entry, "answer to the operator: %s%s", news->refused ? "refused: " : "", news->text);
 }
 
-void news_told(void *arg, const struct controller *controller, const struct controller_news *news)
+void news_trace(void *arg, const struct controller *controller, const struct controller_news *news)
 {
     const struct run_instance *instance = arg;
     struct run *run = instance->run;

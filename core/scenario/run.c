@@ -106,7 +106,7 @@ void run_look(struct run *run)
         return;
     }
     check_span(run, run->moment_ms, run->sim->now_ms, false);
-    told_moment(run, &now);
+    trace_moment(run, &now);
     run->moment = now;
     run->moment_ms = run->sim->now_ms;
     timeline_span(&run->timeline, run->sim->now_ms, &now, false);
@@ -182,7 +182,7 @@ void run_free(struct run *run)
         return;
     }
     if (run->sim != NULL) {
-        run->sim->told = NULL;
+        run->sim->on_trace = NULL;
     }
     instance_fini(run);
     ask_forget(run, -1);
@@ -198,8 +198,7 @@ void run_free(struct run *run)
     memory_free(run);
 }
 
-/* ---- Time -------------------------------------------------------------------------------------
- */
+/* ---- Time ------------------------------------------------------------------------------------ */
 
 /* The clock stands still and events go on: which line of the policy is to blame? */
 static enum baton_err diverges(struct run *run, struct baton_error *error)
@@ -246,7 +245,7 @@ enum baton_err run_step(struct run *run, int64_t until_ms, bool *more, struct ba
             return diverges(run, error);
         }
         run_look(run);
-        still_look(run);
+        stall_look(run);
         /* A watchdog or a fence has no action of its own. */
         err = run_among_peers(run) ? instance_follow_machines(run, error) : BATON_OK;
     } else {
@@ -278,8 +277,7 @@ enum baton_err run_scenario(struct run *run, struct baton_error *error)
     return verdict_make(run, error);
 }
 
-/* ---- Questions ----------------------------------------------------------------------------------
- */
+/* ---- Questions ------------------------------------------------------------------------------- */
 
 int64_t run_points(const struct run *run)
 {

@@ -1,7 +1,7 @@
 /* One run of a group in the simulated world, and the timeline of what happened.
  *
  * The same controller, group and policy host as in the daemon; only the world behind the
- * door is another one. `run_scenario` does all there is to do for `baton simulate`; the
+ * world is another one. `run_scenario` does all there is to do for `baton simulate`; the
  * explorer drives a run itself, event by event.
  */
 #ifndef BATON_SCENARIO_RUN_H

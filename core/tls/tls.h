@@ -1,4 +1,4 @@
-/* TLS of a door that others come in by: 1.2 or later, nothing renegotiated, no session kept, so
+/* TLS of a listener that others connect to: 1.2 or later, nothing renegotiated, no session kept, so
  * that each who comes is looked at. */
 #ifndef BATON_TLS_TLS_H
 #define BATON_TLS_TLS_H

@@ -263,7 +263,7 @@ struct world_request {
             enum group_plan_kind how;                  /* ACQUIRE, PASS */
             const char *why;                           /* ACQUIRE, PASS, PAUSE */
             const struct group_member *member;         /* PUBLISH */
-            const struct forwarded_command *forwarded; /* WISH */
+            const struct forwarded_command *forwarded; /* FORWARD */
             const struct lease_answer *answer;         /* ANSWER */
         } lease;
         struct {
@@ -345,7 +345,7 @@ struct world_result {
     bool cut;      /* some of out or err was thrown away */
     bool shadowed; /* it was not made (WORLD_UNKNOWN): `detail` says what would have been */
     bool refused;  /* LEASE, WORLD_FAIL: the store takes nothing that is written, from nobody */
-    int64_t value; /* LEASE WISH, GUARD ASK, POOL TAKE and KEEP */
+    int64_t value; /* LEASE FORWARD, GUARD ASK, POOL TAKE and KEEP */
     const char *difference; /* LEASE PUBLISH: how our configuration differs from the agreed one;
                                NULL: it does not */
     const struct store_snapshot *snapshot;    /* LEASE WATCH */

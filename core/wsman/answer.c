@@ -70,8 +70,7 @@ static bool attribute(xmlNode *node, const char *name, char *out, size_t size)
     return fits;
 }
 
-/* ---- Faults -----------------------------------------------------------------------------------
- */
+/* ---- Faults ---------------------------------------------------------------------------------- */
 
 /* SOAP 1.2 part 1, 5.4; in its Detail the WSManFault of MS-WSMV. */
 static void read_fault(xmlNode *fault, struct wsman_answer *answer)
@@ -107,8 +106,7 @@ static void read_fault(xmlNode *fault, struct wsman_answer *answer)
     }
 }
 
-/* ---- Receive -----------------------------------------------------------------------------------
- */
+/* ---- Receive --------------------------------------------------------------------------------- */
 
 static enum baton_err add_stream(
     struct wsman_stream *stream, xmlNode *node, struct baton_error *error)
@@ -176,8 +174,7 @@ static enum baton_err read_received(
     return BATON_OK;
 }
 
-/* ---- All
- * ------------------------------------------------------------------------------------------ */
+/* ---- All ------------------------------------------------------------------------------------- */
 
 static enum baton_err read_created(
     xmlNode *body, struct wsman_answer *answer, struct baton_error *error)

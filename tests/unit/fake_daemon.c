@@ -581,7 +581,7 @@ void fake_share(struct fake *fake)
     struct group *group = make_group("mail", true);
 
     dress_mail(group);
-    group->peers->told = true;
+    group->peers->has_snapshot = true;
     group->peers->holder = 0;
     group->peers->alive[0] = true;
     group->peers->hold[0] = GROUP_HOLD_UNCONFIRMED;

@@ -519,7 +519,7 @@ static void keep(struct peer_story *s, int node)
     failsafe(s, node);
     if (n->group->holder == node) {
         arm(s, node);
-    } else if (n->group->node[node].out) {
+    } else if (n->group->node[node].confirmed_out) {
         n->guard_ms = 0;
     }
 }

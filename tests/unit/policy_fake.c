@@ -230,8 +230,7 @@ void fake_idle(void)
     ck_abort_msg("the world never comes to rest");
 }
 
-/* ---- Policy and group --------------------------------------------------------------------------
- */
+/* ---- Policy and group ------------------------------------------------------------------------ */
 
 static enum baton_err read_module(
     void *arg, const char *name, char **text, size_t *len, char *file, size_t file_size,

@@ -104,9 +104,7 @@ static enum baton_err tell_control(struct baton_error *error)
                            : err;
 }
 
-/* ---- A request by HTTPS, of a client that is a process of its own
- * ----------------------------------
- */
+/* ---- A request by HTTPS, of a client that is a process of its own ---------------------------- */
 
 #define PATIENCE_S 60
 

@@ -17,9 +17,7 @@
 
 static char folder[64], config_file[100];
 
-/* ---- A configuration is loaded
- * -------------------------------------------------------------------
- */
+/* ---- A configuration is loaded --------------------------------------------------------------- */
 
 static const char config_text[] =
     "<baton>\n"
@@ -104,9 +102,7 @@ static enum baton_err tell_config(struct baton_error *error)
     return err;
 }
 
-/* ---- A policy is loaded
- * ---------------------------------------------------------------------------
- */
+/* ---- A policy is loaded ---------------------------------------------------------------------- */
 
 static struct config *config;
 
@@ -135,9 +131,7 @@ static enum baton_err tell_policy(struct baton_error *error)
     return err;
 }
 
-/* ---- The primary dies, and comes back
- * -------------------------------------------------------------
- */
+/* ---- The primary dies, and comes back -------------------------------------------------------- */
 
 static struct stage *stage;
 static struct scenario *scenario;
@@ -188,9 +182,7 @@ static enum baton_err tell_moves(struct baton_error *error)
     return err;
 }
 
-/* ---- The journal is written, closed, opened, and remembers
- * ------------------------------------------
- */
+/* ---- The journal is written, closed, opened, and remembers ----------------------------------- */
 
 static struct bench bench;
 static int64_t granted; /* the last epoch that was acknowledged */
@@ -242,9 +234,7 @@ static enum baton_err tell_journal(struct baton_error *error)
     return err;
 }
 
-/* ---- A history is replayed
- * ------------------------------------------------------------------------
- */
+/* ---- A history is replayed ------------------------------------------------------------------- */
 
 #define REPLAY_S 60
 

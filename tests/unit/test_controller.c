@@ -106,8 +106,8 @@ static struct policy *load(const char *text, struct baton_error *error)
     struct policy *policy = NULL;
 
     policy_new(
-        &source, &site, NULL, shadow != NULL ? shadow : sim_door(sim, SIM_CONTROLLER), &policy,
-        error);
+        &source, &site, NULL, shadow != NULL ? shadow : sim_instance_world(sim, SIM_CONTROLLER),
+        &policy, error);
     return policy;
 }
 
@@ -156,17 +156,17 @@ static void listen_to_hook(const struct world_request *hook)
     }
 }
 
-static void listen(void *arg, const struct sim_told *told)
+static void listen(void *arg, const struct sim_trace *told)
 {
     (void)arg;
-    if (told->kind == SIM_TOLD_REQUEST && told->asked->kind == WORLD_HOOK) {
+    if (told->kind == SIM_TRACE_REQUEST && told->asked->kind == WORLD_HOOK) {
         listen_to_hook(told->asked);
     }
-    if (told->kind == SIM_TOLD_REQUEST && shadow_stops(told->asked)) {
+    if (told->kind == SIM_TRACE_REQUEST && shadow_stops(told->asked)) {
         heard.acting++;
-    } else if (told->kind == SIM_TOLD_OBSERVED && strcmp(told->probe, CONTROLLER_SERVING) == 0) {
+    } else if (told->kind == SIM_TRACE_OBSERVED && strcmp(told->probe, CONTROLLER_SERVING) == 0) {
         heard.looks++;
-    } else if (told->kind == SIM_TOLD_OBSERVED) {
+    } else if (told->kind == SIM_TRACE_OBSERVED) {
         heard.probes++;
     }
 }
@@ -186,7 +186,10 @@ static void on_news(void *arg, const struct controller *from, const struct contr
 static void start_with(struct group_memory memory)
 {
     struct controller_setup setup = {
-        .name = "mail", .n_nodes = 2, .world = sim_door(sim, SIM_CONTROLLER), .news = on_news};
+        .name = "mail",
+        .n_nodes = 2,
+        .world = sim_instance_world(sim, SIM_CONTROLLER),
+        .news = on_news};
     struct baton_error error = {BATON_OK, ""};
 
     snprintf(setup.node[0].name, sizeof setup.node[0].name, "server01");
@@ -308,7 +311,7 @@ static void with_tripwire(void)
     sim->trace_len = 0;
     sim->trace[0] = '\0';
     memset(&heard, 0, sizeof heard);
-    sim->told = listen;
+    sim->on_trace = listen;
 }
 
 static void ends(const char *thing, bool for_good)
@@ -412,7 +415,7 @@ END_TEST
 START_TEST(a_cut_off_primary_is_never_assumed_dead)
 {
     normal();
-    sim->told = listen;
+    sim->on_trace = listen;
     inject(SIM_CUT, SIM_CONTROLLER, SIM_NODE); /* it serves on, unseen */
     sim_run(sim, 120000);
     ck_has("server01 is not confirmed out");
@@ -562,7 +565,7 @@ START_TEST(hooks_are_told_of_which_plan_they_hear_the_end)
 
     normal();
     memset(&heard, 0, sizeof heard);
-    sim->told = listen;
+    sim->on_trace = listen;
     service_dies(0);
     sim_run(sim, 20000);
     ck_assert_str_eq(heard.hooks, "failover:failover completed:failover ");
@@ -711,7 +714,7 @@ START_TEST(an_alarm_from_before_the_restart_is_known_after_it)
     struct world *world;
 
     with_alerts("observe");
-    world = sim_door(sim, SIM_CONTROLLER);
+    world = sim_instance_world(sim, SIM_CONTROLLER);
     memory.alert_wall_ms[1] = world->ops->wall_ms(world) - 5000;
     start_with(memory);
     sim_run(sim, 10000);
@@ -748,7 +751,7 @@ END_TEST
 START_TEST(in_shadow_an_alarm_moves_nothing)
 {
     with_alerts("command");
-    shadow = shadow_new(sim_door(sim, SIM_CONTROLLER));
+    shadow = shadow_new(sim_instance_world(sim, SIM_CONTROLLER));
     start();
     sim_run(sim, 10000);
     say(true, 0);
@@ -766,8 +769,8 @@ START_TEST(in_shadow_all_is_said_and_nothing_done)
 {
     memset(&heard, 0, sizeof heard);
     set_up();
-    sim->told = listen;
-    shadow = shadow_new(sim_door(sim, SIM_CONTROLLER));
+    sim->on_trace = listen;
+    shadow = shadow_new(sim_instance_world(sim, SIM_CONTROLLER));
     serving(0);
     start();
     sim_run(sim, 10000);
@@ -794,7 +797,7 @@ START_TEST(what_looks_see_is_kept_when_it_changes_and_once_a_minute)
 {
     memset(&heard, 0, sizeof heard);
     set_up();
-    sim->told = listen;
+    sim->on_trace = listen;
     serving(0);
     start();
     sim_run(sim, 59000);
@@ -827,7 +830,7 @@ START_TEST(each_observation_is_news_with_the_health_it_made)
 {
     memset(&heard, 0, sizeof heard);
     set_up();
-    sim->told = listen;
+    sim->on_trace = listen;
     serving(0);
     start();
     sim_run(sim, 10000);

@@ -67,13 +67,13 @@ static void on_news(void *arg, const struct controller *from, const struct contr
 }
 
 /* The journal. */
-static void on_told(void *arg, const struct sim_told *told)
+static void on_told(void *arg, const struct sim_trace *told)
 {
-    struct world *world = sim_door(sim, SIM_CONTROLLER);
+    struct world *world = sim_instance_world(sim, SIM_CONTROLLER);
     int i;
 
     (void)arg;
-    for (i = 0; told->kind == SIM_TOLD_RECORD && i < told->n_records; i++) {
+    for (i = 0; told->kind == SIM_TRACE_RECORD && i < told->n_records; i++) {
         group_memory_take(&memory, &told->record[i], world->ops->wall_ms(world));
     }
 }
@@ -86,7 +86,7 @@ static void set_up(void)
     snprintf(sim->floating, sizeof sim->floating, "10.9.0.100");
     sim_moves_with_baton(sim, "address");
     sim_serves_at_start(sim, 0);
-    sim->told = on_told;
+    sim->on_trace = on_told;
     memset(&site, 0, sizeof site);
     site.group = "mail";
     site.floating = "10.9.0.100/24";
@@ -102,7 +102,7 @@ static void set_up(void)
 
 static int64_t wall_ms(void)
 {
-    struct world *world = sim_door(sim, SIM_CONTROLLER);
+    struct world *world = sim_instance_world(sim, SIM_CONTROLLER);
 
     return world->ops->wall_ms(world);
 }
@@ -112,7 +112,7 @@ static void start(void)
     struct controller_setup setup = {
         .name = "mail",
         .n_nodes = 2,
-        .world = shadow != NULL ? shadow : sim_door(sim, SIM_CONTROLLER),
+        .world = shadow != NULL ? shadow : sim_instance_world(sim, SIM_CONTROLLER),
         .shadow = shadow != NULL,
         .ready_every_ms = 10000,
         .news = on_news,
@@ -254,7 +254,7 @@ END_TEST
 
 START_TEST(a_shadow_makes_none)
 {
-    shadow = shadow_new(sim_door(sim, SIM_CONTROLLER));
+    shadow = shadow_new(sim_instance_world(sim, SIM_CONTROLLER));
     start();
     pass(30000);
     refused("shadow");
@@ -302,8 +302,7 @@ START_TEST(a_veto_ends_it_before_anything_moves)
 }
 END_TEST
 
-/* ---- Planned ----------------------------------------------------------------------------------
- */
+/* ---- Planned --------------------------------------------------------------------------------- */
 
 static void plan(int64_t in_ms)
 {

@@ -221,8 +221,7 @@ START_TEST(an_answer_that_cannot_be_read_says_nothing)
 }
 END_TEST
 
-/* ---- The lease of a node's own Baton ----------------------------------------------------------
- */
+/* ---- The lease of a node's own Baton --------------------------------------------------------- */
 
 static const struct etcd_site site = {
     .prefix = "/baton",

@@ -108,8 +108,7 @@ static void replay(void)
     replay_for(two_nodes());
 }
 
-/* ---- Bad policies -----------------------------------------------------------------------------
- */
+/* ---- Bad policies ---------------------------------------------------------------------------- */
 
 static const struct bad {
     const char *name;
@@ -257,8 +256,7 @@ START_TEST(nothing_is_found_in_a_shipped_policy)
 }
 END_TEST
 
-/* ---- Among peers -------------------------------------------------------------------------------
- */
+/* ---- Among peers ----------------------------------------------------------------------------- */
 
 static const struct {
     int n_nodes;
@@ -340,8 +338,7 @@ START_TEST(without_guardians_two_serve)
 }
 END_TEST
 
-/* ---- How it looks ------------------------------------------------------------------------------
- */
+/* ---- How it looks ---------------------------------------------------------------------------- */
 
 START_TEST(pruning_hides_nothing)
 {

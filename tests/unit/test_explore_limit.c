@@ -28,12 +28,12 @@ static struct story story;
 static struct baton_error error;
 static int told;
 
-static void on_told(void *arg, const struct sim_told *what)
+static void on_told(void *arg, const struct sim_trace *what)
 {
     (void)arg;
     (void)what;
     if (++told == ENOUGH) {
-        atomic_store(&limit->told, true);
+        atomic_store(&limit->interrupted, true);
     }
 }
 
@@ -49,7 +49,7 @@ static void set_up(void)
     limit = limit_new(&setup);
     ck_assert_ptr_nonnull(limit);
     player->limit = limit;
-    player->told = on_told;
+    player->on_trace = on_told;
     story = (struct story){.repaired_ms = -1};
 }
 

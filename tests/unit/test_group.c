@@ -312,8 +312,8 @@ START_TEST(who_was_seen_serving_is_not_out_by_the_record)
     s.node[0].up = true;
     story_pass(&s, 3000);
     ck_assert_int_eq(s.group->holder, 0);
-    ck_assert(!s.group->node[1].out);
-    ck_assert(s.group->node[2].out);
+    ck_assert(!s.group->node[1].confirmed_out);
+    ck_assert(s.group->node[2].confirmed_out);
     holder_fails("smtp failed 3/3: connection refused");
     ck_assert_int_eq(story_propose(&s, 2, FSM_PROMOTE, "unfit", &error), BATON_REFUSED);
     ck_assert_str_eq(error.text, "server02 is not confirmed out: ssh: no answer");
@@ -1251,7 +1251,7 @@ START_TEST(nothing_is_stopped_for_a_failback_while_a_third_server_may_serve_unse
     story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
     story_pass(&s, 3000);
     story_verdict(&s, 0, GROUP_YES, "well again");
-    s.group->node[2].out = false;
+    s.group->node[2].confirmed_out = false;
     s.node[2].up = false;
     story_pass(&s, 3000);
     ck_assert_int_eq(story_propose(&s, 0, FSM_RECLAIM, "server01 fit", &error), BATON_REFUSED);
@@ -2095,7 +2095,7 @@ START_TEST(what_was_seen_before_this_process_stood_still_does_not_count)
     const struct group_node *server01;
 
     story_normal(&s, 2);
-    s.group->rules.probe[1].told = true;
+    s.group->rules.probe[1].external = true;
     s.group->node[0].health[1].status = GROUP_OK;
     server01 = &s.group->node[0];
     observe(GROUP_OK);
@@ -2103,7 +2103,7 @@ START_TEST(what_was_seen_before_this_process_stood_still_does_not_count)
     observe(GROUP_FAIL);
     observe(GROUP_FAIL);
     s.now_ms += 12000;
-    awoke.u.awoke.still_ms = 12000;
+    awoke.u.awoke.stalled_ms = 12000;
     story_feed(&s, &awoke, NULL);
     ck_traced("[stale] this machine stood still for 12 s: what it knew is old, and all is asked "
               "anew");
@@ -2291,7 +2291,7 @@ START_TEST(a_start_that_was_lost_sight_of_is_waited_for_before_another_node_star
     story_pass(&s, 3000);
     story_verdict(&s, 0, GROUP_YES, "well again");
     ck_assert(!s.node[0].serving);
-    ck_assert(!s.group->node[1].out);
+    ck_assert(!s.group->node[1].confirmed_out);
     ck_one_takes_over(30000);
     story_end(&s);
 }
@@ -2327,7 +2327,7 @@ START_TEST(a_standby_on_which_a_start_may_go_on_is_not_confirmed_out_by_a_look)
     ck_assert_ptr_nonnull(strstr(s.group->node[1].serving_why, "a start whose end was not seen"));
     story_pass(&s, 30000);
     ck_assert_int_eq(s.group->node[1].serving, GROUP_NO);
-    ck_assert(s.group->node[1].out);
+    ck_assert(s.group->node[1].confirmed_out);
     story_end(&s);
 }
 END_TEST

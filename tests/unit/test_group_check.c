@@ -147,7 +147,7 @@ END_TEST
 START_TEST(a_grant_beside_a_node_that_is_not_out)
 {
     s.group->plan[0].kind = GROUP_PLAN_FAILOVER;
-    s.group->node[0].out = false;
+    s.group->node[0].confirmed_out = false;
     wants_record(GROUP_REC_GRANT, 1);
     breaks(1, "the baton is granted while another node is not out");
     s.group->plan[0].kind = GROUP_PLAN_NONE;
@@ -234,7 +234,7 @@ START_TEST(no_grant_while_a_third_node_is_not_out)
     story_verdict(&s, 0, GROUP_NO, "smtp failed 3/3");
     story_propose(&s, 1, FSM_PROMOTE, "unfit", NULL);
     s.look_every_ms = 3600000;
-    s.group->node[2].out = false;
+    s.group->node[2].confirmed_out = false;
     s.group->node[2].serving = GROUP_UNSURE;
     story_pass(&s, 5000);
     ck_assert(strstr(s.trace, "server03 is not confirmed out") != NULL);

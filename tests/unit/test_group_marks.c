@@ -41,8 +41,8 @@ START_TEST(a_server_under_a_new_address_is_a_stranger_until_it_shows_its_mark)
 {
     normal();
     group_set_way(s.group, 0, 4711); /* the next start has another one */
-    s.memory.told[0] = true;
-    s.memory.told_way[0] = s.group->node[0].way;
+    s.memory.has_token[0] = true;
+    s.memory.token_way[0] = s.group->node[0].way;
     story_boot(&s);
     marked(0, GROUP_UNKNOWN, 1, 0);
     ck_assert_ptr_nonnull(

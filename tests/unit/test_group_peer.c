@@ -790,7 +790,7 @@ START_TEST(a_store_that_is_set_back_right_after_its_own_grant_is_believed)
         peer_story_pass(&s, 50);
     }
     s.trace[0] = '\0';
-    set_back(1, GROUP_NOBODY, 0); /* before it has said a snapshot of that grant */
+    set_back(1, GROUP_NOBODY, 0); /* before it has heard of that grant */
     peer_story_pass(&s, 1000);
     peer_story_expect(
         &s, "2: [hold] the store is at epoch 1, and was at 2 before: it is an old copy, or another "
@@ -1169,7 +1169,7 @@ START_TEST(a_holder_whose_journal_hangs_gives_up_a_dead_service)
     ck_assert(group_lets_lease_lapse(group_of(0)));
     /* Only once it is seen stopped: a guardian whose stop reports success feeds the watchdog on. */
     group_of(0)->peers->watchdog = true;
-    group_of(0)->node[0].out = false;
+    group_of(0)->node[0].confirmed_out = false;
     ck_assert(!group_lets_lease_lapse(group_of(0)));
     peer_story_end(&s);
 }

@@ -55,7 +55,7 @@ static void give_up(const char *what)
         story_say(
             &s, "%s %s: serves %d, seen %s %d times, fit %s, out %d\n", n->name,
             fsm_state_name(n->state), s.node[i].serving, group_answer_name(n->serving),
-            n->serving_run, group_answer_name(n->fit), n->out);
+            n->serving_run, group_answer_name(n->fit), n->confirmed_out);
     }
     puts(s.trace); /* longer than a message may be */
     fflush(stdout);

@@ -359,10 +359,10 @@ START_TEST(the_table_has_every_notice_and_what_is_asked)
     }
     ck_assert_int_eq(notices, GROUP_NOTICES);
     ck_assert_uint_eq(hooks_n_events, GROUP_NOTICES + 3);
-    ck_assert_int_eq(hooks_word("hold"), HOOKS_TOLD);
-    ck_assert_int_eq(hooks_word("before-move"), HOOKS_ASKED);
-    ck_assert_int_eq(hooks_word("fence"), HOOKS_PROVE);
-    ck_assert_int_eq(hooks_word("of-a-policy"), HOOKS_PROVE);
+    ck_assert_int_eq(hooks_role("hold"), HOOKS_NOTIFY);
+    ck_assert_int_eq(hooks_role("before-move"), HOOKS_ASKED);
+    ck_assert_int_eq(hooks_role("fence"), HOOKS_PROVE);
+    ck_assert_int_eq(hooks_role("of-a-policy"), HOOKS_PROVE);
 }
 END_TEST
 

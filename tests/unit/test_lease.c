@@ -105,8 +105,7 @@ static void end_members(void)
     }
 }
 
-/* ---- Questions --------------------------------------------------------------------------------
- */
+/* ---- Questions ------------------------------------------------------------------------------- */
 
 static void keep(void *arg, uint64_t request, const struct world_result *result)
 {
@@ -200,8 +199,7 @@ static void renew(const char *node, enum world_outcome outcome)
     ck_outcome(outcome);
 }
 
-/* ---- Set-up ------------------------------------------------------------------------------------
- */
+/* ---- Set-up ---------------------------------------------------------------------------------- */
 
 static void begin(int n, bool blackhole)
 {
@@ -258,8 +256,7 @@ static void down(void)
     fixture_down(&f);
 }
 
-/* ---- One member
- * ----------------------------------------------------------------------------------- */
+/* ---- One member ------------------------------------------------------------------------------ */
 
 START_TEST(an_empty_store_has_no_holder_and_epoch_0)
 {
@@ -651,8 +648,7 @@ START_TEST(a_name_server_that_is_down_takes_no_store_away)
 }
 END_TEST
 
-/* ---- A slow one -------------------------------------------------------------------------------
- */
+/* ---- A slow one ------------------------------------------------------------------------------ */
 
 #define SLOW_US 400000 /* more than an endpoint has before the next one is asked */
 
@@ -732,8 +728,7 @@ START_TEST(the_only_endpoint_may_take_its_time)
 }
 END_TEST
 
-/* ---- Three members
- * ------------------------------------------------------------------------------- */
+/* ---- Three members --------------------------------------------------------------------------- */
 
 /* It answers with what a majority knows: it has caught up, and the next one may be lost. */
 static void wait_for_member(int i)
@@ -838,8 +833,7 @@ START_TEST(an_endpoint_where_nobody_is_costs_a_quarter_of_a_second)
 }
 END_TEST
 
-/* ---- Users
- * -------------------------------------------------------------------------------------------- */
+/* ---- Users ----------------------------------------------------------------------------------- */
 
 static void ctl(const char *words)
 {
@@ -954,8 +948,7 @@ START_TEST(a_full_store_refuses_a_grant_at_once_and_for_good)
 }
 END_TEST
 
-/* ---- Controllers that share groups ------------------------------------------------------------
- */
+/* ---- Controllers that share groups ----------------------------------------------------------- */
 
 /* Each has a world, as each is a process. */
 static struct world *other;

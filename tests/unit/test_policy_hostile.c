@@ -168,8 +168,7 @@ START_TEST(in_a_branch)
 }
 END_TEST
 
-/* ---- Other ways to be a nuisance ---------------------------------------------------------------
- */
+/* ---- Other ways to be a nuisance ------------------------------------------------------------- */
 
 START_TEST(an_endless_module)
 {

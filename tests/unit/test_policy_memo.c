@@ -170,7 +170,7 @@ START_TEST(a_change_of_any_field_is_noticed)
     node->fit = node->serving = GROUP_YES;
     snprintf(node->fit_why, sizeof node->fit_why, "fit");
     snprintf(node->serving_why, sizeof node->serving_why, "seen");
-    node->out = true;
+    node->confirmed_out = true;
     fake_group->holder = 1;
     fake_group->epoch = 3;
     fake_group->paused = true;

@@ -134,8 +134,7 @@ static void stop(void)
     fake_stop();
 }
 
-/* ---- One script -------------------------------------------------------------------------------
- */
+/* ---- One script ------------------------------------------------------------------------------ */
 
 /* After each of its turns. `error`: NULL where it has ended well. */
 static void check_end(const struct script *s, const char *where, const char *error)
@@ -271,8 +270,7 @@ START_TEST(ends_cleanly)
 }
 END_TEST
 
-/* ---- The scripts --------------------------------------------------------------------------------
- */
+/* ---- The scripts ----------------------------------------------------------------------------- */
 
 static void read_script(const char *path)
 {

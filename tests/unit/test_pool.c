@@ -685,8 +685,7 @@ START_TEST(who_slept_writes_nothing_any_more)
 }
 END_TEST
 
-/* ---- What one leaves to the next --------------------------------------------------------------
- */
+/* ---- What one leaves to the next ------------------------------------------------------------- */
 
 START_TEST(all_that_records_say_arrives)
 {
@@ -709,7 +708,7 @@ START_TEST(all_that_records_say_arrives)
     sent.start_wall_ms[1] = 4;
     sent.forced = true;
     sent.forced_node = 1;
-    sent.must_stop[0] = sent.told[1] = true;
+    sent.must_stop[0] = sent.has_token[1] = true;
     snprintf(sent.maintenance[1], sizeof sent.maintenance[1], "new disks");
     sent.alert_wall_ms[1] = 5;
     sent.alert_wall_ms[GROUP_NODES_MAX] = 6;
@@ -731,7 +730,7 @@ START_TEST(all_that_records_say_arrives)
     ck_assert_int_eq(got.start_wall_ms[1], 4);
     ck_assert(got.forced && got.forced_node == 1 && got.open.id == 11);
     ck_assert(got.must_stop[0] && !got.must_stop[1]);
-    ck_assert(!got.told[0] && got.told[1]);
+    ck_assert(!got.has_token[0] && got.has_token[1]);
     ck_assert_str_eq(got.maintenance[1], "new disks");
     free(text);
     free(again);

@@ -35,7 +35,11 @@ static void say(void *arg, enum readiness_fact fact, struct readiness_word *word
 static void make(const char *keys, int self, bool facts)
 {
     struct readiness_setup setup = {
-        .world = &fake.world, .n_nodes = 2, .self = self, .told = tell, .fact = facts ? say : NULL};
+        .world = &fake.world,
+        .n_nodes = 2,
+        .self = self,
+        .on_change = tell,
+        .fact = facts ? say : NULL};
 
     fake_load(fake_with(keys));
     setup.policy = fake_policy;

@@ -59,7 +59,7 @@ static struct policy *load(void)
     struct policy *policy = NULL;
     struct baton_error error = {0};
 
-    policy_new(&source, &site, NULL, sim_door(sim, SIM_CONTROLLER), &policy, &error);
+    policy_new(&source, &site, NULL, sim_instance_world(sim, SIM_CONTROLLER), &policy, &error);
     ck_assert_msg(policy != NULL, "%s", error.text);
     return policy;
 }
@@ -113,10 +113,11 @@ static void start(int64_t every_ms)
     struct controller_setup setup = {
         .name = "mail",
         .n_nodes = 2,
-        .world = sim_door(sim, SIM_CONTROLLER),
+        .world = sim_instance_world(sim, SIM_CONTROLLER),
         .memory = {.holder = GROUP_NOBODY},
         .ready_every_ms = every_ms,
-        .drilled_ms = sim_door(sim, SIM_CONTROLLER)->ops->wall_ms(sim_door(sim, SIM_CONTROLLER)),
+        .drilled_ms = sim_instance_world(sim, SIM_CONTROLLER)
+                          ->ops->wall_ms(sim_instance_world(sim, SIM_CONTROLLER)),
         .fact = on_fact,
         .news = on_news,
     };

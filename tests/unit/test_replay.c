@@ -328,8 +328,7 @@ START_TEST(a_handover_on_its_way_is_no_reason_to_start_anything)
 }
 END_TEST
 
-/* ---- What the history can't tell ---------------------------------------------------------------
- */
+/* ---- What the history can't tell ------------------------------------------------------------- */
 
 START_TEST(probes_without_a_recording_are_named)
 {
@@ -586,8 +585,7 @@ START_TEST(a_configuration_says_who_is_preferred)
 }
 END_TEST
 
-/* ---- What can't be replayed
- * ------------------------------------------------------------------------ */
+/* ---- What can't be replayed ------------------------------------------------------------------ */
 
 START_TEST(an_empty_history_is_an_error)
 {

@@ -410,8 +410,7 @@ START_TEST(an_address_is_changed_by_commands_that_there_are)
 }
 END_TEST
 
-/* ---- What does not hold ------------------------------------------------------------------------
- */
+/* ---- What does not hold ---------------------------------------------------------------------- */
 
 static const struct {
     const char *list, *message;
@@ -613,8 +612,7 @@ START_TEST(verdicts_stand_in_the_order_of_the_file)
 }
 END_TEST
 
-/* ---- For the explorer -------------------------------------------------------------------------
- */
+/* ---- For the explorer ------------------------------------------------------------------------ */
 
 START_TEST(a_run_is_driven_event_by_event)
 {

@@ -76,8 +76,7 @@ START_TEST(a_call_without_room_or_with_too_many_words_is_not_written)
 }
 END_TEST
 
-/* ---- One that listens, as the service manager starts it ---------------------------------------
- */
+/* ---- One that listens, as the service manager starts it -------------------------------------- */
 
 static struct sockaddr_un at;
 
@@ -100,17 +99,17 @@ static void remove_path(void)
 
 static pid_t start_runner(void)
 {
-    int door = socket(AF_UNIX, SOCK_SEQPACKET, 0);
+    int listener = socket(AF_UNIX, SOCK_SEQPACKET, 0);
     pid_t pid;
 
     unlink(at.sun_path);
-    ck_assert_int_eq(bind(door, (struct sockaddr *)&at, sizeof at), 0);
-    ck_assert_int_eq(listen(door, 4), 0);
+    ck_assert_int_eq(bind(listener, (struct sockaddr *)&at, sizeof at), 0);
+    ck_assert_int_eq(listen(listener, 4), 0);
     pid = fork();
     if (pid == 0) {
-        exit(runner_serve(door, true, NULL) == BATON_OK ? 0 : 1);
+        exit(runner_serve(listener, true, NULL) == BATON_OK ? 0 : 1);
     }
-    close(door);
+    close(listener);
     return pid;
 }
 
@@ -222,8 +221,7 @@ START_TEST(one_that_stands_still_holds_nobody_up)
 }
 END_TEST
 
-/* ---- One that batond starts before it leaves root ----------------------------------------------
- */
+/* ---- One that batond starts before it leaves root -------------------------------------------- */
 
 START_TEST(root_leaves_a_runner_behind_that_is_another_user)
 {

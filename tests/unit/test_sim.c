@@ -26,8 +26,7 @@ static struct {
     char failed[128];
 } end;
 
-/* ---- The stage --------------------------------------------------------------------------------
- */
+/* ---- The stage ------------------------------------------------------------------------------- */
 
 static void tell(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
@@ -41,43 +40,43 @@ static void tell(const char *format, ...)
     ck_assert_uint_lt(story_len, sizeof story);
 }
 
-static void told(void *arg, const struct sim_told *it)
+static void told(void *arg, const struct sim_trace *it)
 {
     char text[256];
 
     (void)arg;
     tell("%lld ", (long long)sim->now_ms);
     switch (it->kind) {
-    case SIM_TOLD_LOG:
+    case SIM_TRACE_LOG:
         tell("log %s\n", it->log->text);
         break;
-    case SIM_TOLD_REQUEST:
+    case SIM_TRACE_REQUEST:
         tell("request %d of kind %d\n", it->node, (int)it->asked->kind);
         break;
-    case SIM_TOLD_ANSWER:
+    case SIM_TRACE_ANSWER:
         tell(
             "answer %d: %s, %s\n", it->node, it->answer->detail,
             it->effect != NULL ? it->effect : "nothing");
         break;
-    case SIM_TOLD_OBSERVED:
+    case SIM_TRACE_OBSERVED:
         tell("observed %d %s %d %s\n", it->node, it->probe, (int)it->outcome, it->detail);
         break;
-    case SIM_TOLD_RECORD:
+    case SIM_TRACE_RECORD:
         tell("record %d, the first %lld\n", it->n_records, (long long)it->record->seq);
         break;
-    case SIM_TOLD_FAULT:
+    case SIM_TRACE_FAULT:
         sim_fault_print(sim, it->fault, text, sizeof text);
         tell("fault %s\n", text);
         break;
-    case SIM_TOLD_CHANGE:
+    case SIM_TRACE_CHANGE:
         tell("change %d %s %s\n", it->node, it->thing, it->up ? "up" : "down");
         break;
-    case SIM_TOLD_STORE:
-    case SIM_TOLD_GUARD:
-    case SIM_TOLD_RESET:
+    case SIM_TRACE_STORE:
+    case SIM_TRACE_GUARD:
+    case SIM_TRACE_RESET:
         ck_abort_msg("that is for peers");
         break;
-    case SIM_TOLD_SERVED:
+    case SIM_TRACE_SERVED:
         tell("served %d, client %d\n", sim->count.serving, sim->count.client);
         break;
     }
@@ -95,7 +94,7 @@ static void make(uint64_t seed)
     sim_moves_with_baton(sim, "service:postfix");
     sim_moves_with_baton(sim, "address");
     sim_serves_at_start(sim, 0);
-    sim->told = told;
+    sim->on_trace = told;
 }
 
 static void set_up(void)
@@ -133,7 +132,7 @@ static void on_recorded(void *arg, int64_t seq, const struct baton_error *failed
 
 static uint64_t start(const struct world_request *request)
 {
-    return world_start(sim_door(sim, SIM_CONTROLLER), request, on_done, NULL);
+    return world_start(sim_instance_world(sim, SIM_CONTROLLER), request, on_done, NULL);
 }
 
 /* Start it and let the world go on until it has ended. */
@@ -210,9 +209,10 @@ static void record(int64_t first, int count)
     for (i = 0; i < count; i++) {
         records[i].seq = first + i;
     }
-    sim_door(sim, SIM_CONTROLLER)
+    sim_instance_world(sim, SIM_CONTROLLER)
         ->ops->record(
-            sim_door(sim, SIM_CONTROLLER), "mail", NULL, records, count, on_recorded, NULL);
+            sim_instance_world(sim, SIM_CONTROLLER), "mail", NULL, records, count, on_recorded,
+            NULL);
     memset(records, 255, sizeof records); /* what is needed was copied */
 }
 
@@ -582,7 +582,8 @@ static uint64_t sleep_for(int64_t ms, int arg)
 {
     struct world_request wait = {.kind = WORLD_SLEEP, .timeout_ms = ms};
 
-    return world_start(sim_door(sim, SIM_CONTROLLER), &wait, on_order, (void *)(intptr_t)arg);
+    return world_start(
+        sim_instance_world(sim, SIM_CONTROLLER), &wait, on_order, (void *)(intptr_t)arg);
 }
 
 START_TEST(what_is_due_comes_by_time_and_then_by_number)
@@ -599,8 +600,9 @@ START_TEST(what_is_due_comes_by_time_and_then_by_number)
         ck_assert(number[i] != 0);
     }
     for (i = 999; i >= 0; i -= 3) {
-        world_cancel(sim_door(sim, SIM_CONTROLLER), number[i]);
-        world_cancel(sim_door(sim, SIM_CONTROLLER), number[i]); /* not running any more is fine */
+        world_cancel(sim_instance_world(sim, SIM_CONTROLLER), number[i]);
+        world_cancel(
+            sim_instance_world(sim, SIM_CONTROLLER), number[i]); /* not running any more is fine */
     }
     sim_run(sim, 1000);
     ck_assert_int_eq(n_order, 666);
@@ -626,7 +628,7 @@ START_TEST(a_cancel_keeps_the_rest_in_order)
     for (i = 0; i < COUNT(due); i++) {
         number[i] = sleep_for(due[i], due[i]);
     }
-    world_cancel(sim_door(sim, SIM_CONTROLLER), number[7]);
+    world_cancel(sim_instance_world(sim, SIM_CONTROLLER), number[7]);
     sim_run(sim, 1000);
     ck_assert_int_eq(n_order, COUNT(due) - 1);
     for (i = 1; i < n_order; i++) {
@@ -643,7 +645,7 @@ START_TEST(a_number_that_has_ended_means_nobody_else)
     sim_run(sim, 20);
     later = sleep_for(10, 2);
     ck_assert(later != old);
-    world_cancel(sim_door(sim, SIM_CONTROLLER), old);
+    world_cancel(sim_instance_world(sim, SIM_CONTROLLER), old);
     sim_run(sim, 40);
     ck_assert_int_eq(n_order, 2);
     ck_assert_int_eq(order[1], 2);
@@ -655,7 +657,7 @@ START_TEST(a_command_that_nobody_waits_for_is_done_all_the_same)
     struct world_request request = exec_request("server02", "address.add", NULL);
     int count = end.count;
 
-    world_cancel(sim_door(sim, SIM_CONTROLLER), start(&request));
+    world_cancel(sim_instance_world(sim, SIM_CONTROLLER), start(&request));
     sim_run(sim, 1000);
     ck_assert(is_up(1, "address"));
     request.u.exec.effect = "address.remove";
@@ -713,8 +715,7 @@ START_TEST(a_later_command_takes_the_place_of_one_under_way)
 }
 END_TEST
 
-/* ---- Each fault, and what lifts it ------------------------------------------------------------
- */
+/* ---- Each fault, and what lifts it ----------------------------------------------------------- */
 
 /* "tcp server01 25", "act server01 service.stop", "ask …", "hook fence server02", "record" */
 static const char *answer(const char *question)
@@ -744,7 +745,8 @@ static const char *answer(const char *question)
             ck_assert_int_eq(sscanf(end.out, "%lld.%3d", &wall_s, &wall_ms), 2);
             ahead_ms = wall_s * 1000 + wall_ms;
         } else {
-            ahead_ms = sim_door(sim, SIM_CONTROLLER)->ops->wall_ms(sim_door(sim, SIM_CONTROLLER));
+            ahead_ms = sim_instance_world(sim, SIM_CONTROLLER)
+                           ->ops->wall_ms(sim_instance_world(sim, SIM_CONTROLLER));
         }
         ahead_ms -= 1767225600000 + sim->now_ms;
         snprintf(text, sizeof text, "%+lld ms", ahead_ms);
@@ -1017,8 +1019,7 @@ START_TEST(an_answer_is_postponed_but_not_what_it_is_about)
 }
 END_TEST
 
-/* ---- Links ------------------------------------------------------------------------------------
- */
+/* ---- Links ----------------------------------------------------------------------------------- */
 
 START_TEST(what_is_cut_one_way_goes_the_other)
 {
@@ -1103,24 +1104,26 @@ END_TEST
 START_TEST(the_clocks_of_controller_and_nodes_are_their_own)
 {
     ck_assert(
-        sim_door(sim, SIM_CONTROLLER)->ops->wall_ms(sim_door(sim, SIM_CONTROLLER)) ==
-        1767225600000);
+        sim_instance_world(sim, SIM_CONTROLLER)
+            ->ops->wall_ms(sim_instance_world(sim, SIM_CONTROLLER)) == 1767225600000);
     inject((struct sim_fault){.kind = SIM_JUMP_CLOCK, .place = NODE(1), .ms = 1000});
     inject((struct sim_fault){.kind = SIM_JUMP_CLOCK, .place = NODE(1), .ms = 500});
     inject((struct sim_fault){.kind = SIM_DRIFT_CLOCK, .place = SIM_CONTROLLER, .value = -1000});
     sim_run(sim, 100000);
     ck_assert(
-        sim_door(sim, SIM_CONTROLLER)->ops->wall_ms(sim_door(sim, SIM_CONTROLLER)) ==
+        sim_instance_world(sim, SIM_CONTROLLER)
+            ->ops->wall_ms(sim_instance_world(sim, SIM_CONTROLLER)) ==
         1767225600000 + 100000 - 100);
     ask("server02", "clock");
     ck_assert_str_eq(end.out, "1767225701.550000000\n");
     inject((struct sim_fault){.kind = SIM_DRIFT_CLOCK, .place = SIM_CONTROLLER, .value = 0});
     sim_run(sim, 200000);
     ck_assert(
-        sim_door(sim, SIM_CONTROLLER)->ops->wall_ms(sim_door(sim, SIM_CONTROLLER)) ==
+        sim_instance_world(sim, SIM_CONTROLLER)
+            ->ops->wall_ms(sim_instance_world(sim, SIM_CONTROLLER)) ==
         1767225600000 + 200000 - 100);
     ck_assert_int_eq(
-        world_now_ms(sim_door(sim, SIM_CONTROLLER)),
+        world_now_ms(sim_instance_world(sim, SIM_CONTROLLER)),
         200000); /* what steps are timed by never jumps */
 }
 END_TEST
@@ -1374,8 +1377,7 @@ START_TEST(a_client_gives_up_on_a_link_that_is_too_slow_or_loses_too_much)
 }
 END_TEST
 
-/* ---- The daemon --------------------------------------------------------------------------------
- */
+/* ---- The daemon ------------------------------------------------------------------------------ */
 
 START_TEST(records_are_told_when_they_are_durable)
 {
@@ -1498,10 +1500,12 @@ static void play(uint64_t seed)
         start(&probe);
         sim_run(sim, sim->now_ms + 300);
     }
-    sim_door(sim, SIM_CONTROLLER)->ops->log(sim_door(sim, SIM_CONTROLLER), &line);
-    sim_door(sim, SIM_CONTROLLER)
+    sim_instance_world(sim, SIM_CONTROLLER)
+        ->ops->log(sim_instance_world(sim, SIM_CONTROLLER), &line);
+    sim_instance_world(sim, SIM_CONTROLLER)
         ->ops->observe(
-            sim_door(sim, SIM_CONTROLLER), "mail", "server02", "ssh", GROUP_OK, 3, "well");
+            sim_instance_world(sim, SIM_CONTROLLER), "mail", "server02", "ssh", GROUP_OK, 3,
+            "well");
     record(1, 1);
     sim_run(sim, 60000);
 }
@@ -1604,8 +1608,7 @@ START_TEST(worlds_that_differ_in_time_only_have_one_digest)
 }
 END_TEST
 
-/* ---- In writing -------------------------------------------------------------------------------
- */
+/* ---- In writing ------------------------------------------------------------------------------ */
 
 static const struct text_case {
     struct sim_fault fault;

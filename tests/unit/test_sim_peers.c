@@ -105,7 +105,7 @@ static struct end *start(int node, const struct world_request *request)
     struct end *end = &ends[n_ends++];
 
     ck_assert_int_le(n_ends, COUNT(ends));
-    world_start(sim_door(sim, NODE(node)), request, on_done, end);
+    world_start(sim_instance_world(sim, NODE(node)), request, on_done, end);
     ck_assert_int_eq(end->count, 0); /* never from within */
     return end;
 }
@@ -141,8 +141,7 @@ static void mend(int a, int b)
     inject((struct sim_fault){.kind = SIM_MEND, .place = a, .other = b});
 }
 
-/* ---- Requests ---------------------------------------------------------------------------------
- */
+/* ---- Requests -------------------------------------------------------------------------------- */
 
 static struct world_request lease(enum world_lease_op op)
 {
@@ -283,7 +282,7 @@ static struct end *mark(
     request.u.fencing_token.node = names[node];
     request.u.fencing_token.epoch = epoch;
     request.u.fencing_token.token = token;
-    world_start(sim_door(sim, place), &request, on_done, end);
+    world_start(sim_instance_world(sim, place), &request, on_done, end);
     return come_to(end);
 }
 
@@ -298,8 +297,7 @@ static void says(const struct end *end, enum world_outcome outcome, const char *
     ck_assert_int_eq(end->outcome, outcome);
 }
 
-/* ---- Doors ------------------------------------------------------------------------------------
- */
+/* ---- Doors ----------------------------------------------------------------------------------- */
 
 START_TEST(each_baton_acts_on_its_own_node_only)
 {
@@ -319,7 +317,7 @@ START_TEST(timers_go_by_the_clock_of_their_node)
     fast = start(0, &sleeps);
     right = start(1, &sleeps);
     ck_assert_int_eq(come_to(fast)->at_ms, 999501);
-    ck_assert_int_eq(world_now_ms(sim_door(sim, NODE(0))), 1000000);
+    ck_assert_int_eq(world_now_ms(sim_instance_world(sim, NODE(0))), 1000000);
     ck_assert_int_eq(come_to(right)->at_ms, 1000000);
 }
 END_TEST
@@ -332,14 +330,14 @@ START_TEST(a_timer_that_runs_follows_a_clock_that_begins_to_drift)
     sim_run(sim, 1000000);
     inject((struct sim_fault){.kind = SIM_DRIFT_CLOCK, .place = NODE(0), .value = -500});
     ck_assert_int_eq(come_to(end)->at_ms, 2000500);
-    ck_assert_int_eq(world_now_ms(sim_door(sim, NODE(0))), 2000000);
+    ck_assert_int_eq(world_now_ms(sim_instance_world(sim, NODE(0))), 2000000);
 }
 END_TEST
 
 START_TEST(what_is_timed_by_does_not_jump)
 {
     struct world_request sleeps = {.kind = WORLD_SLEEP, .timeout_ms = 5000};
-    struct world *world = sim_door(sim, NODE(0));
+    struct world *world = sim_instance_world(sim, NODE(0));
     struct end *end = start(0, &sleeps);
     int64_t wall_ms = world->ops->wall_ms(world);
 
@@ -407,7 +405,7 @@ START_TEST(each_baton_has_a_journal_of_its_own)
 
     strike(SIM_FILL_DISK, NODE(1));
     for (i = 0; i < 2; i++) {
-        struct world *world = sim_door(sim, NODE(i));
+        struct world *world = sim_instance_world(sim, NODE(i));
 
         world->ops->record(world, "mail", NULL, &record, 1, on_recorded, said[i]);
     }
@@ -420,8 +418,7 @@ START_TEST(each_baton_has_a_journal_of_its_own)
 }
 END_TEST
 
-/* ---- The lease store ---------------------------------------------------------------------------
- */
+/* ---- The lease store ------------------------------------------------------------------------- */
 
 START_TEST(the_baton_is_taken_passed_and_released)
 {
@@ -721,8 +718,7 @@ START_TEST(a_store_that_is_rolled_back_has_forgotten_the_last_grant)
 }
 END_TEST
 
-/* ---- Guardian and watchdog ----------------------------------------------------------------------
- */
+/* ---- Guardian and watchdog ------------------------------------------------------------------- */
 
 START_TEST(a_guardian_stops_what_moves_whatever_refuses)
 {
@@ -895,8 +891,7 @@ START_TEST(a_guardian_that_is_killed_does_not_feed_its_watchdog)
 }
 END_TEST
 
-/* ---- What the Batons ask each other
- * ---------------------------------------------------------------- */
+/* ---- What the Batons ask each other ---------------------------------------------------------- */
 
 START_TEST(a_question_comes_to_who_listens_and_its_answer_back)
 {
@@ -984,8 +979,7 @@ START_TEST(a_question_to_a_daemon_that_is_killed_is_not_for_the_next_one)
 }
 END_TEST
 
-/* ---- Marks -------------------------------------------------------------------------------------
- */
+/* ---- Marks ----------------------------------------------------------------------------------- */
 
 START_TEST(a_node_keeps_the_mark_of_the_newest_grant)
 {
@@ -1038,8 +1032,7 @@ START_TEST(one_controller_marks_over_the_link_to_the_node)
 }
 END_TEST
 
-/* ---- Who is to blame
- * ------------------------------------------------------------------------------ */
+/* ---- Who is to blame ------------------------------------------------------------------------- */
 
 /* server01 serves until its guardian is due at 5 s, hangs at 1 s; server02 takes over then. */
 static void take_over_while_it_hangs(int64_t at_ms)
@@ -1116,8 +1109,7 @@ START_TEST(a_hand_is_excused_for_as_long_as_the_baton_there_is_away)
 }
 END_TEST
 
-/* ---- All of it
- * ------------------------------------------------------------------------------------- */
+/* ---- All of it ------------------------------------------------------------------------------- */
 
 static const struct {
     struct sim_fault fault;
@@ -1194,18 +1186,18 @@ END_TEST
 static int trace_len;
 static char trace[8192];
 
-static void told(void *arg, const struct sim_told *it)
+static void told(void *arg, const struct sim_trace *it)
 {
     (void)arg;
-    if (it->kind == SIM_TOLD_STORE) {
+    if (it->kind == SIM_TRACE_STORE) {
         trace_len += snprintf(
             trace + trace_len, sizeof trace - (size_t)trace_len, "%lld the baton: %d\n",
             (long long)sim->now_ms, it->node);
-    } else if (it->kind == SIM_TOLD_GUARD) {
+    } else if (it->kind == SIM_TRACE_GUARD) {
         trace_len += snprintf(
             trace + trace_len, sizeof trace - (size_t)trace_len, "%lld the guardian of %d: %d\n",
             (long long)sim->now_ms, it->node, it->up);
-    } else if (it->kind == SIM_TOLD_REQUEST) {
+    } else if (it->kind == SIM_TRACE_REQUEST) {
         trace_len += snprintf(
             trace + trace_len, sizeof trace - (size_t)trace_len, "%lld %s asks\n",
             (long long)sim->now_ms, sim_place_name(sim, it->place));
@@ -1215,7 +1207,7 @@ static void told(void *arg, const struct sim_told *it)
 START_TEST(who_writes_it_down_is_told)
 {
     trace_len = 0;
-    sim->told = told;
+    sim->on_trace = told;
     renew(1);
     acquire(1, 1);
     guard(1, WORLD_GUARD_ARM, 100);
@@ -1238,7 +1230,7 @@ static uint64_t story_digest(int64_t shift_ms, bool other)
     ok(renew(1));
     ok(publish(1, other ? GROUP_YES : GROUP_NO));
     ok(acquire(0, 1));
-    ok(guard(0, WORLD_GUARD_ARM, world_now_ms(sim_door(sim, NODE(0))) + 5000));
+    ok(guard(0, WORLD_GUARD_ARM, world_now_ms(sim_instance_world(sim, NODE(0))) + 5000));
     ok(mark(NODE(0), 0, WORLD_FENCING_TOKEN_WRITE, 1, 99));
     watch(1, snapshot(1)->snapshot.revision, 5000);
     peer_ask(0, 1);

@@ -12,10 +12,10 @@ static const struct situation_server kinds[] = {
     {.seen = true, .serves = true, .badly = true},
     {.seen = true},
     {.seen = true, .wavers = true},
-    {.seen = true, .out = true, .wavers = true},
-    {.seen = true, .out = true},
-    {.seen = true, .out = true, .badly = true},
-    {.out = true},
+    {.seen = true, .confirmed_out = true, .wavers = true},
+    {.seen = true, .confirmed_out = true},
+    {.seen = true, .confirmed_out = true, .badly = true},
+    {.confirmed_out = true},
     {.silent = false},
     {.silent = true},
 };
@@ -43,7 +43,7 @@ static const char *words(const struct situation *now, const struct decision_row 
         used += (size_t)snprintf(
             text + used, sizeof text - used, "; server %d:%s%s%s%s%s%s%s", i,
             s->seen ? " seen" : "", s->serves ? " serves" : "", s->badly ? " badly" : "",
-            s->out ? " out" : "", s->silent ? " silent" : "", s->rests ? " rests" : "",
+            s->confirmed_out ? " out" : "", s->silent ? " silent" : "", s->rests ? " rests" : "",
             s->fails > 0 ? " failed" : "");
     }
     return text;
@@ -62,7 +62,7 @@ static bool all_others_out(const struct situation *now, int node)
     int i;
 
     for (i = 0; i < now->n_servers; i++) {
-        if (i != node && !now->server[i].out) {
+        if (i != node && !now->server[i].confirmed_out) {
             return false;
         }
     }
@@ -162,7 +162,9 @@ END_TEST
 static const struct situation three = {
     .n_servers = 3,
     .server =
-        {{.seen = true, .out = true}, {.seen = true, .out = true}, {.seen = true, .out = true}},
+        {{.seen = true, .confirmed_out = true},
+         {.seen = true, .confirmed_out = true},
+         {.seen = true, .confirmed_out = true}},
     .holder = GROUP_NOBODY,
     .ordered = GROUP_NOBODY,
     .target = GROUP_NOBODY,

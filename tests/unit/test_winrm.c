@@ -204,8 +204,7 @@ START_TEST(tiny_pieces_are_put_together)
 }
 END_TEST
 
-/* ---- Shells -------------------------------------------------------------------------------------
- */
+/* ---- Shells ---------------------------------------------------------------------------------- */
 
 START_TEST(a_shell_is_used_again)
 {
@@ -326,8 +325,7 @@ START_TEST(a_reload_closes_shells)
 }
 END_TEST
 
-/* ---- What goes wrong
- * ------------------------------------------------------------------------------ */
+/* ---- What goes wrong ------------------------------------------------------------------------- */
 
 static const struct {
     const char *fault, *says;
@@ -439,8 +437,7 @@ START_TEST(http_without_encryption_is_refused)
 }
 END_TEST
 
-/* ---- Whom to trust
- * ---------------------------------------------------------------------------------- */
+/* ---- Whom to trust --------------------------------------------------------------------------- */
 
 static void trust(char *ca_file, char *print, char *host)
 {

@@ -195,8 +195,7 @@ START_TEST(a_password_logs_in)
 }
 END_TEST
 
-/* ---- What goes wrong --------------------------------------------------------------------------
- */
+/* ---- What goes wrong ------------------------------------------------------------------------- */
 
 START_TEST(a_wrong_password_is_said)
 {

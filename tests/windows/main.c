@@ -92,8 +92,7 @@ static void load_lua(void)
     lua_setglobal(L, "lab");
 }
 
-/* ---- Listeners --------------------------------------------------------------------------------
- */
+/* ---- Listeners ------------------------------------------------------------------------------- */
 
 static struct bufferevent *tls_bev(struct event_base *base, void *arg)
 {
@@ -149,8 +148,7 @@ static struct evhttp *listen_on(const char *name, const char *place, SSL_CTX *tl
     return http;
 }
 
-/* ---- The control: a Lua chunk, run with `lab` in scope ----------------------------------------
- */
+/* ---- The control: a Lua chunk, run with `lab` in scope --------------------------------------- */
 
 static void on_control(struct evhttp_request *request, void *arg)
 {
@@ -168,8 +166,7 @@ static void on_control(struct evhttp_request *request, void *arg)
     evbuffer_free(out);
 }
 
-/* ---- Main ---------------------------------------------------------------------------------------
- */
+/* ---- Main ------------------------------------------------------------------------------------ */
 
 static void on_end(evutil_socket_t fd, short what, void *arg)
 {

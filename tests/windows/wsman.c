@@ -212,8 +212,7 @@ static void fault(struct asked *asked, const char *subcode, unsigned code, const
     asked_free(asked);
 }
 
-/* ---- Shells and commands ----------------------------------------------------------------------
- */
+/* ---- Shells and commands --------------------------------------------------------------------- */
 
 static struct shell *find_shell(const struct asked *asked)
 {
@@ -390,8 +389,7 @@ static void on_send(struct asked *asked, struct command *command)
     free(data);
 }
 
-/* ---- Receive
- * ------------------------------------------------------------------------------------- */
+/* ---- Receive --------------------------------------------------------------------------------- */
 
 static void add_stream(struct evbuffer *out, struct command *command, int stream, size_t max)
 {
@@ -501,8 +499,7 @@ static void on_receive(struct asked *asked, struct command *command)
     event_add(receive->timer, &wait);
 }
 
-/* ---- All
- * ----------------------------------------------------------------------------------------- */
+/* ---- All ------------------------------------------------------------------------------------- */
 
 static void on_signal(struct asked *asked, struct command *command)
 {

@@ -111,8 +111,8 @@ static json_t *role_of(const json_t *node, int index)
 }
 
 static json_t *server_json(
-    const struct cluster *cluster, const struct ground_group *group, const json_t *told, int index,
-    int *next)
+    const struct cluster *cluster, const struct ground_group *group, const json_t *status,
+    int index, int *next)
 {
     static const char *const outcomes[] = {
         [GROUP_UNKNOWN] = "unknown", [GROUP_OK] = "ok", [GROUP_FAIL] = "fail"};
@@ -133,7 +133,7 @@ static json_t *server_json(
     }
     server = json_pack(
         "{s:s,s:s,s:i,s:o,s:o}", "name", node->name, "address", node->address, "priority",
-        node->priority, "role", role_of(named(json_object_get(told, "nodes"), node->name), index),
+        node->priority, "role", role_of(named(json_object_get(status, "nodes"), node->name), index),
         "columns", columns);
     return server;
 }
@@ -145,16 +145,17 @@ static json_t *result_of(const struct cluster *cluster)
 
     for (i = 0; i < cluster->ground.n_groups; i++) {
         const struct ground_group *group = &cluster->ground.group[i];
-        const json_t *told = named(json_object_get(cluster->status, "groups"), group->config->name);
+        const json_t *status =
+            named(json_object_get(cluster->status, "groups"), group->config->name);
         json_t *servers = json_array();
 
         for (node = 0; node < group->config->n_nodes; node++) {
-            json_array_append_new(servers, server_json(cluster, group, told, node, &next));
+            json_array_append_new(servers, server_json(cluster, group, status, node, &next));
         }
         json_array_append_new(
             groups, json_pack(
                         "{s:s,s:s?,s:b,s:o}", "group", group->config->name, "floating",
-                        group->config->floating, "batond", told != NULL, "servers", servers));
+                        group->config->floating, "batond", status != NULL, "servers", servers));
     }
     return json_pack("{s:b,s:o}", "ok", 1, "groups", groups);
 }

@@ -159,7 +159,7 @@ static bool offer_running(const struct typed *typed, bool nodes, const char *cur
 {
     json_t *status = ask_status(typed);
     const json_t *group, *node;
-    bool told = bool_at(status, "ok");
+    bool answered = bool_at(status, "ok");
     size_t i, j;
 
     json_array_foreach(json_object_get(status, "groups"), i, group)
@@ -181,7 +181,7 @@ static bool offer_running(const struct typed *typed, bool nodes, const char *cur
         }
     }
     json_decref(status);
-    return told;
+    return answered;
 }
 
 static void offer_configured(const struct typed *typed, bool nodes, const char *current)

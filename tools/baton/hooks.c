@@ -12,7 +12,7 @@
 #include <string.h>
 
 static const char *const words[] = {
-    [HOOKS_TOLD] = "told", [HOOKS_ASKED] = "asked", [HOOKS_PROVE] = "proves"};
+    [HOOKS_NOTIFY] = "told", [HOOKS_ASKED] = "asked", [HOOKS_PROVE] = "proves"};
 static const char *const states[] = {
     [HOOKS_ON] = "on", [HOOKS_OFF] = "off", [HOOKS_NOT_RUN] = "off", [HOOKS_REFUSED] = "refused"};
 
@@ -37,7 +37,7 @@ static json_t *file_json(const char *folder, const struct hooks_file *file, bool
 }
 
 static json_t *event_json(
-    const char *directory, const char *event, const char *when, enum hooks_word word, bool *ok)
+    const char *directory, const char *event, const char *when, enum hooks_role word, bool *ok)
 {
     char path[4096];
     struct hooks_folder folder;

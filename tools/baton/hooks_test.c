@@ -60,7 +60,7 @@ static bool is_one_of(const char *event, const char *const *events)
 static enum baton_err make_sample(struct test *test, struct baton_error *error)
 {
     const struct ground_group *group = &test->ground.group[0];
-    const json_t *told = named(json_object_get(test->status, "groups"), group->config->name);
+    const json_t *status = named(json_object_get(test->status, "groups"), group->config->name);
     struct sample *sample = &test->sample;
     const char *wanted = test->args->n_words > 1 ? test->args->word[1] : NULL;
     int i;
@@ -68,8 +68,8 @@ static enum baton_err make_sample(struct test *test, struct baton_error *error)
     sample->event = test->args->word[0];
     sample->group = group->config->name;
     sample->site = &group->site;
-    sample->holder = text_at(told, "holder");
-    sample->hold = text_at(json_object_get(told, "hold"), "name");
+    sample->holder = text_at(status, "holder");
+    sample->hold = text_at(json_object_get(status, "hold"), "name");
     if (sample->holder[0] == '\0') {
         sample->holder = group->config->node[0].name;
     }
@@ -86,7 +86,7 @@ static enum baton_err make_sample(struct test *test, struct baton_error *error)
     }
     snprintf(
         sample->epoch, sizeof sample->epoch, "%lld",
-        (long long)(told != NULL ? int_at(told, "epoch") : 1));
+        (long long)(status != NULL ? int_at(status, "epoch") : 1));
     sample->state = strcmp(sample->node, sample->holder) == 0 ? "Active" : "Standby";
     sample->why = "a try by baton hooks test: nothing has happened";
     return BATON_OK;
@@ -106,7 +106,7 @@ static int make_facts(const struct test *test, struct world_pair *fact)
     fact[n++] = (struct world_pair){"NODE", sample->node};
     fact[n++] = (struct world_pair){"HOLDER", sample->holder};
     fact[n++] = (struct world_pair){"EPOCH", sample->epoch};
-    if (hooks_word(sample->event) == HOOKS_PROVE) {
+    if (hooks_role(sample->event) == HOOKS_PROVE) {
         fact[n++] = (struct world_pair){"ADDRESS", sample->address};
         fact[n++] = (struct world_pair){"STATE", sample->state};
         fact[n++] = (struct world_pair){"FLOATING", site->floating};
@@ -223,9 +223,9 @@ static void hooks_test_run(struct test *test)
     struct world_pair fact[HOOKS_FACTS_MAX];
     struct world_request request = {.kind = WORLD_HOOK, .timeout_ms = CONTROLLER_HOOK_MS};
 
-    if (hooks_word(test->sample.event) == HOOKS_ASKED) {
+    if (hooks_role(test->sample.event) == HOOKS_ASKED) {
         request.timeout_ms = table->rules.look_deadline_ms;
-    } else if (hooks_word(test->sample.event) == HOOKS_PROVE) {
+    } else if (hooks_role(test->sample.event) == HOOKS_PROVE) {
         request.timeout_ms = POLICY_HOOK_MS;
     }
     request.group = test->sample.group;
@@ -312,7 +312,7 @@ static int hooks_test_check(const struct args *args)
 
     for (i = 0; i < hooks_n_events && strcmp(event, hooks_events[i].name) != 0; i++) {
     }
-    if (hooks_word(event) != HOOKS_PROVE || (args->really && args->n_words > 1)) {
+    if (hooks_role(event) != HOOKS_PROVE || (args->really && args->n_words > 1)) {
         return BATON_DONE;
     }
     if (i == hooks_n_events && !args->really) {

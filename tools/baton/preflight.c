@@ -73,7 +73,7 @@ static bool shows(const struct preflight *preflight)
     return !preflight->args->json && print_fancy();
 }
 
-static void on_told(
+static void on_check_changed(
     void *arg, const struct readiness_item *item, const struct readiness_item *before)
 {
     struct run *run = arg;
@@ -110,7 +110,7 @@ static void preflight_begin(struct preflight *preflight)
             .fencing_tokens =
                 ground->group[i].self == GROUP_NOBODY && (marks == NULL || marks[0] != '\0'),
             .fact = say_fact,
-            .told = on_told,
+            .on_change = on_check_changed,
             .arg = run,
         };
 

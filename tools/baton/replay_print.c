@@ -77,8 +77,7 @@ static const struct replay_row *first_difference(const struct replay_row *rows, 
     return NULL;
 }
 
-/* ---- The table ---------------------------------------------------------------------------------
- */
+/* ---- The table ------------------------------------------------------------------------------- */
 
 enum {
     TIME,
@@ -141,8 +140,7 @@ static void print_table(const struct replaying *r, const struct replay_row *rows
     scols_unref_table(table);
 }
 
-/* ---- The first difference
- * ------------------------------------------------------------------------ */
+/* ---- The first difference -------------------------------------------------------------------- */
 
 static void explain(const struct replaying *r, const struct replay_row *row)
 {
@@ -174,8 +172,7 @@ static void explain(const struct replaying *r, const struct replay_row *row)
     }
 }
 
-/* ---- What to know of it
- * ---------------------------------------------------------------------------- */
+/* ---- What to know of it ---------------------------------------------------------------------- */
 
 /* Between two observations of a probe, on the node where most were made; 0: not recorded. */
 static int64_t recorded_every_ms(const struct replaying *r, const char *probe)
@@ -285,8 +282,7 @@ static void print_text(const struct replaying *r, const struct replay_row *rows,
     json_decref(list);
 }
 
-/* ---- JSON
- * ------------------------------------------------------------------------------------------- */
+/* ---- JSON ------------------------------------------------------------------------------------ */
 
 static json_t *time_json(int64_t wall_ms)
 {

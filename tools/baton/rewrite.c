@@ -334,8 +334,7 @@ static enum baton_err rewrite(struct job *job, struct baton_error *error)
     return err;
 }
 
-/* ---- Back --------------------------------------------------------------------------------------
- */
+/* ---- Back ------------------------------------------------------------------------------------ */
 
 static enum baton_err undo(struct job *job, struct baton_error *error)
 {
@@ -363,8 +362,7 @@ static enum baton_err undo(struct job *job, struct baton_error *error)
     return sync_folder(job, error);
 }
 
-/* ---- The command
- * --------------------------------------------------------------------------------- */
+/* ---- The command ----------------------------------------------------------------------------- */
 
 static void rewrite_say(const struct job *job)
 {

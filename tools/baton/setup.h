@@ -71,7 +71,7 @@ enum baton_err record_retire(struct record *record, const char *word, struct bat
 typedef void watch_fn(void *arg, const char *node, const struct progress *progress);
 
 /* `behind` is borrowed. */
-struct world *watch_new(struct world *behind, watch_fn *told, void *arg);
+struct world *watch_new(struct world *behind, watch_fn *on_progress, void *arg);
 void watch_free(struct world *world);
 
 /* ---- the run ------------------------------------------------------------------------------ */
@@ -118,7 +118,7 @@ struct setup {
     /* setup_tell.c */
     const struct progress *shown; /* of the copy that is under way; NULL: none is */
     const char *shown_node;
-    int told_percent;
+    int reported_percent;
     int64_t drawn_ms;
 };
 

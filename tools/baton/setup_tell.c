@@ -64,7 +64,7 @@ static void print_head(const struct setup *setup, const struct setup_unit *unit,
 
 void tell_begin(struct setup *setup, const struct setup_unit *unit)
 {
-    setup->told_percent = 0;
+    setup->reported_percent = 0;
     setup->drawn_ms = 0;
     if (setup->args->json || !print_fancy()) {
         return;
@@ -191,8 +191,8 @@ static void tell_percent(struct setup *setup, const char *node, const struct pro
 {
     char words[160];
 
-    if (progress->percent / TELL_PERCENT > setup->told_percent / TELL_PERCENT) {
-        setup->told_percent = progress->percent;
+    if (progress->percent / TELL_PERCENT > setup->reported_percent / TELL_PERCENT) {
+        setup->reported_percent = progress->percent;
         progress_words(progress, tell_now_ms(), words, sizeof words);
         printf("            %s%s%s\n", node, node[0] != '\0' ? ": " : "", words);
         fflush(stdout);

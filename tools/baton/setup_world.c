@@ -19,7 +19,7 @@ struct watched { /* one copy */
 
 struct watch {
     struct world_front front; /* first: a struct world * is a struct watch * */
-    watch_fn *told;
+    watch_fn *on_progress;
     void *arg;
     struct watched *list;
 };
@@ -42,14 +42,14 @@ static void on_heard(void *arg, const char *out, size_t len)
     struct watch *watch = watched->watch;
 
     progress_feed(&watched->progress, out, len, tell_now_ms());
-    watch->told(watch->arg, watched->node, &watched->progress);
+    watch->on_progress(watch->arg, watched->node, &watched->progress);
 }
 
 static void on_setup_world_done(void *arg, uint64_t request, const struct world_result *result)
 {
     struct watched *watched = arg, ended = *watched;
 
-    ended.watch->told(ended.watch->arg, watched->node, NULL);
+    ended.watch->on_progress(ended.watch->arg, watched->node, NULL);
     watched_free(watched);
     ended.done(ended.arg, request, result);
 }
@@ -75,7 +75,7 @@ static uint64_t setup_world_start(
     copy.u.exec.heard = on_heard;
     copy.u.exec.heard_arg = watched;
     watched->id = world_start(watch->front.behind, &copy, on_setup_world_done, watched);
-    watch->told(watch->arg, watched->node, &watched->progress);
+    watch->on_progress(watch->arg, watched->node, &watched->progress);
     return watched->id;
 }
 
@@ -87,21 +87,21 @@ static void setup_world_cancel(struct world *world, uint64_t request)
     world_cancel(watch->front.behind, request);
     DL_SEARCH_SCALAR(watch->list, watched, id, request);
     if (watched != NULL) {
-        watch->told(watch->arg, watched->node, NULL);
+        watch->on_progress(watch->arg, watched->node, NULL);
         watched_free(watched);
     }
 }
 
 /* ---- Birth and death --------------------------------------------------------------------- */
 
-struct world *watch_new(struct world *behind, watch_fn *told, void *arg)
+struct world *watch_new(struct world *behind, watch_fn *on_progress, void *arg)
 {
     struct watch *watch = calloc(1, sizeof *watch);
 
     world_front_init(&watch->front, behind);
     watch->front.ops.start = setup_world_start;
     watch->front.ops.cancel = setup_world_cancel;
-    watch->told = told;
+    watch->on_progress = on_progress;
     watch->arg = arg;
     return &watch->front.world;
 }

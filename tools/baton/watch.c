@@ -192,7 +192,7 @@ static void print_silence(FILE *out, const struct watch *watch, int64_t now_ms)
 }
 
 /* Steps are in the plan above, as long as it runs, and grants in what follows them. */
-static bool is_told(const json_t *row)
+static bool is_shown(const json_t *row)
 {
     const char *kind = text_at(row, "kind");
 
@@ -206,12 +206,12 @@ static void print_rows(FILE *out, const json_t *rows, int room, int columns)
     int n = 0;
 
     while (first > 0 && n < room) {
-        n += is_told(json_array_get(rows, --first));
+        n += is_shown(json_array_get(rows, --first));
     }
     for (; first < i; first++) {
         const json_t *row = json_array_get(rows, first);
 
-        if (is_told(row)) {
+        if (is_shown(row)) {
             fputs("  ", out);
             fold_cut(out, history_line(row, text, sizeof text), columns - 2);
             fputc('\n', out);

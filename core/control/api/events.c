@@ -22,7 +22,7 @@
 static const struct timeval soon = {0, 50000};
 static const struct timeval in_heaps = {1, 0};
 
-struct told {
+struct sse_event {
     const struct controller *controller;
     char *text; /* "id: 7\nevent: step\ndata: {…}\n\n" */
     size_t len;
@@ -49,11 +49,11 @@ struct api_streams {
     struct event *deliver;
     struct stream *streams;
     int count, observing, ticks;
-    bool hurries;           /* `deliver` comes soon */
-    int64_t last_id;        /* of the last event that is kept */
-    struct told kept[KEPT]; /* event N is at N % KEPT */
+    bool hurries;                /* `deliver` comes soon */
+    int64_t last_id;             /* of the last event that is kept */
+    struct sse_event kept[KEPT]; /* event N is at N % KEPT */
     int n_observed;
-    struct told observed[OBSERVED_MAX];
+    struct sse_event observed[OBSERVED_MAX];
     int n_standing;
     struct standing *standing; /* of each controller */
 };
@@ -62,7 +62,7 @@ struct api_streams {
 
 /* `id` 0: it has none, and nobody can ask for it again. */
 static void stream_put(
-    struct told *told, int64_t id, const struct controller *controller, const char *event,
+    struct sse_event *sse, int64_t id, const struct controller *controller, const char *event,
     const char *json)
 {
     char number[32] = "";
@@ -70,10 +70,10 @@ static void stream_put(
     if (id != 0) {
         snprintf(number, sizeof number, "id: %lld\n", (long long)id);
     }
-    free(told->text);
-    told->text = text_format("%sevent: %s\ndata: %s\n\n", number, event, json);
-    told->len = strlen(told->text);
-    told->controller = controller;
+    free(sse->text);
+    sse->text = text_format("%sevent: %s\ndata: %s\n\n", number, event, json);
+    sse->len = strlen(sse->text);
+    sse->controller = controller;
 }
 
 static void stream_keep(
@@ -165,10 +165,11 @@ static void stream_send(struct stream *stream, struct evbuffer *what)
     }
 }
 
-static void stream_add(const struct stream *stream, const struct told *told, struct evbuffer *to)
+static void stream_add(
+    const struct stream *stream, const struct sse_event *sse, struct evbuffer *to)
 {
-    if (told->text != NULL && (stream->only == NULL || stream->only == told->controller)) {
-        evbuffer_add(to, told->text, told->len);
+    if (sse->text != NULL && (stream->only == NULL || stream->only == sse->controller)) {
+        evbuffer_add(to, sse->text, sse->len);
     }
 }
 
@@ -376,12 +377,12 @@ static void greet(struct stream *stream, int64_t after)
     gather(stream, buffer);
     for (i = 0; i < setup->n_controllers; i++) {
         if (stream->only == NULL || stream->only == setup->controller[i]) {
-            struct told told = {0};
+            struct sse_event sse = {0};
             char *text = state_text(setup->controller[i]);
 
-            stream_put(&told, stream->seen, setup->controller[i], "state", text);
-            stream_add(stream, &told, buffer);
-            free(told.text);
+            stream_put(&sse, stream->seen, setup->controller[i], "state", text);
+            stream_add(stream, &sse, buffer);
+            free(sse.text);
             free(text);
         }
     }

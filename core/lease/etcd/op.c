@@ -239,8 +239,7 @@ static enum etcd_next watch_heard(struct etcd_op *op)
         op->view.skipped[0] != 0 ? "; " WORLD_LEFT_OUT : "", op->view.skipped);
 }
 
-/* ---- Grants -----------------------------------------------------------------------------------
- */
+/* ---- Grants ---------------------------------------------------------------------------------- */
 
 /* Baton, epoch and leases allow the grant, so it was the configuration that refused it. */
 static enum etcd_next judge_agreement(struct etcd_op *op, const char *what)
@@ -341,8 +340,7 @@ static enum etcd_next release_heard(struct etcd_op *op)
     return end_with_holder(op, WORLD_FAIL, "not released");
 }
 
-/* ---- Member, pause, forwarded command, answer
- * ------------------------------------------------------------- */
+/* ---- Member, pause, forwarded command, answer ------------------------------------------------ */
 
 static enum etcd_next publish_heard(struct etcd_op *op, enum etcd_meaning meaning, const char *body)
 {
@@ -419,8 +417,7 @@ static enum etcd_next answer_heard(struct etcd_op *op)
     return again(op, ETCD_STAGE_LATE);
 }
 
-/* ---- The dialogue -------------------------------------------------------------------------------
- */
+/* ---- The dialogue ---------------------------------------------------------------------------- */
 
 static bool needs_lease(enum world_lease_op op)
 {

@@ -71,8 +71,7 @@ static json_t *value_load(const char *text, size_t len, char *why, size_t size)
     return NULL;
 }
 
-/* ---- The baton --------------------------------------------------------------------------------
- */
+/* ---- The baton ------------------------------------------------------------------------------- */
 
 json_t *value_of_baton(const struct etcd_baton *baton)
 {
@@ -113,8 +112,7 @@ bool value_to_baton(const char *text, size_t len, struct etcd_baton *baton, char
     return good;
 }
 
-/* ---- A member ----------------------------------------------------------------------------------
- */
+/* ---- A member -------------------------------------------------------------------------------- */
 
 static json_t *value_of_probe(const struct group_member_probe *probe)
 {
@@ -256,9 +254,7 @@ bool value_to_member(
     return good;
 }
 
-/* ---- Pause, forwarded command, answer
- * ------------------------------------------------------------------------
- */
+/* ---- Pause, forwarded command, answer -------------------------------------------------------- */
 
 json_t *value_of_pause(bool paused, const char *why)
 {

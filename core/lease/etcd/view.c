@@ -159,8 +159,7 @@ static void on_pair(const struct etcd_site *site, struct etcd_view *view, const 
     }
 }
 
-/* ---- The answer -------------------------------------------------------------------------------
- */
+/* ---- The answer ------------------------------------------------------------------------------ */
 
 static void read_pair(
     const struct etcd_site *site, const json_t *kv, bool values, struct etcd_view *view)

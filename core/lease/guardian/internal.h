@@ -42,7 +42,7 @@ struct watchdog { /* the hardware watchdog */
     int64_t configured_ms; /* what the daemon reckons with */
     int64_t timeout_ms;    /* what the device does; not more */
     int64_t fed_ms;        /* last */
-    bool told;             /* that it can't be fed */
+    bool reported;         /* that it can't be fed */
 };
 
 struct guardian {

@@ -137,9 +137,9 @@ static bool set_signals(struct guardian *g)
     return g->signals >= 0;
 }
 
-/* Out of the daemon's session and process group; `told` gets a byte when the guardian is up, or
+/* Out of the daemon's session and process group; `ready_fd` gets a byte when the guardian is up, or
  * what failed is on stderr. Returns in the guardian only. */
-static int detach(int *told)
+static int detach(int *ready_fd)
 {
     unsigned char byte;
     int ends[2], status = END_FAILED;
@@ -165,7 +165,7 @@ static int detach(int *told)
         _exit(pid < 0 ? guardian_fail("can't", "fork") : END_GOOD);
     }
     close(ends[0]);
-    *told = ends[1];
+    *ready_fd = ends[1];
     return chdir("/") == 0 ? END_GOOD : guardian_fail("can't go to", "/");
 }
 
@@ -272,7 +272,7 @@ int main(int argc, char **argv)
         .listener = -1, .daemon = -1, .log = -1, .watchdog = {.fd = -1}};
     struct guardian *g = &guardian;
     struct options options;
-    int told = -1, rc = END_GOOD;
+    int ready_fd = -1, rc = END_GOOD;
 
     if (!read_options(argc, argv, &options) || options.socket == NULL) {
         dprintf(
@@ -283,18 +283,18 @@ int main(int argc, char **argv)
     g->socket_path = options.socket;
     g->log_path = options.log;
     if (options.detach) {
-        rc = detach(&told);
+        rc = detach(&ready_fd);
     }
     rc = rc == END_GOOD ? guardian_prepare(g, &options) : rc;
     if (rc == END_GOOD) {
         harden(g);
         warn_of_cgroup(g);
     }
-    if (told >= 0) {
+    if (ready_fd >= 0) {
         unsigned char byte = (unsigned char)rc;
 
-        rc = write(told, &byte, 1) == 1 ? rc : END_FAILED;
-        close(told);
+        rc = write(ready_fd, &byte, 1) == 1 ? rc : END_FAILED;
+        close(ready_fd);
     }
     if (rc != END_GOOD) {
         return rc;

@@ -68,9 +68,9 @@ void watchdog_tick(struct guardian *g, int64_t now_ms)
     }
     g->watchdog.fed_ms = now_ms;
     if (write(g->watchdog.fd, "\n", 1) == 1) {
-        g->watchdog.told = false;
-    } else if (!g->watchdog.told) {
-        g->watchdog.told = true;
+        g->watchdog.reported = false;
+    } else if (!g->watchdog.reported) {
+        g->watchdog.reported = true;
         say(g, LOG_ALERT, "the watchdog %s can't be fed: %s", g->watchdog.path,
             strerrordesc_np(errno));
     }

@@ -3,7 +3,7 @@ add_library(baton_hooks STATIC hooks_find.c hooks_events.c)
 target_link_libraries(baton_hooks PUBLIC baton_base PRIVATE baton_trust)
 
 add_library(baton_live STATIC live.c request.c process.c child.c streams.c runner_link.c exec.c ssh.c ssh_words.c mux.c dialog.c hooks.c log.c dial.c tcp.c smtp.c curl.c mail.c http.c
-                              ping.c address.c address_far.c announce.c resolve.c secret.c lease.c pool.c store.c store_call.c store_login.c store_stream.c peer.c peer_door.c peer_visitor.c peer_parse.c peer_tls.c guard.c guard_link.c token_file.c token_file_windows.c order.c order_windows.c
+                              ping.c address.c address_far.c announce.c resolve.c secret.c lease.c pool.c store.c store_call.c store_login.c store_stream.c peer.c peer_listener.c peer_visitor.c peer_parse.c peer_tls.c guard.c guard_link.c token_file.c token_file_windows.c order.c order_windows.c
                               winrm.c winrm_call.c winrm_shell.c winrm_run.c winrm_ticket.c)
 target_link_libraries(
   baton_live
@@ -46,7 +46,7 @@ baton_test(test_guard SOURCES ${PROJECT_SOURCE_DIR}/tests/unit/test_guard.c
 target_compile_definitions(test_guard PRIVATE GUARDIAN_PATH="$<TARGET_FILE:baton-guardian>")
 add_dependencies(test_guard baton-guardian)
 
-# Two worlds on loopback, and whoever else comes to the door.
+# Two worlds on loopback, and whoever else comes to the listener.
 baton_test(test_peer SOURCES ${PROJECT_SOURCE_DIR}/tests/unit/test_peer.c
            ${PROJECT_SOURCE_DIR}/tests/unit/live_fixture.c
            ${PROJECT_SOURCE_DIR}/tests/unit/live_server.c LIBS baton_live PkgConfig::TLS)

@@ -34,10 +34,10 @@ struct guard_link {
     enum link_phase phase;
     int fd;
     struct event *readable, *again;
-    uint64_t number, told_number; /* last that was sent; last of the configuration */
-    uint64_t instance;            /* of the guardian that was there last; 0: none */
-    int64_t told_fired_ms;        /* the last time it did its work that the log has */
-    bool owes_setup;              /* it could not take all just now */
+    uint64_t number, setup_number; /* last that was sent; last of the configuration */
+    uint64_t instance;             /* of the guardian that was there last; 0: none */
+    int64_t logged_fired_ms;       /* the last time it did its work that the log has */
+    bool owes_setup;               /* it could not take all just now */
     struct child *starter;
     int64_t started_ms;
     struct guard_call *calls;
@@ -176,7 +176,7 @@ static bool send_configuration(struct guard_link *link)
                 config->group[i].name);
         }
     }
-    link->told_number = link->number;
+    link->setup_number = link->number;
     return good;
 }
 
@@ -235,7 +235,7 @@ static void take_call(struct guard_link *link, const struct guardian_answer *ans
     }
 }
 
-static void take_told(struct guard_link *link, const struct guardian_answer *answer)
+static void take_setup_answer(struct guard_link *link, const struct guardian_answer *answer)
 {
     bool refused = answer->word == GUARDIAN_REFUSED;
 
@@ -251,7 +251,7 @@ static void take_told(struct guard_link *link, const struct guardian_answer *ans
             complain(link, "the guardian does not take the stops of a group: %s", answer->text);
         }
     }
-    if (answer->head.number == link->told_number && link->phase == LINK_TELLING) {
+    if (answer->head.number == link->setup_number && link->phase == LINK_TELLING) {
         bool new = link->instance != answer->instance;
 
         link->phase = LINK_UP;
@@ -270,8 +270,8 @@ static void tell_fired(struct guard_link *link, const struct guardian_answer *an
 {
     bool fired = answer->state == GUARDIAN_FIRED || answer->state == GUARDIAN_FAILED;
 
-    if (answer->word == GUARDIAN_DONE && fired && answer->fired_ms > link->told_fired_ms) {
-        link->told_fired_ms = answer->fired_ms;
+    if (answer->word == GUARDIAN_DONE && fired && answer->fired_ms > link->logged_fired_ms) {
+        link->logged_fired_ms = answer->fired_ms;
         tell_log(link, WORLD_ALERT, answer->text);
     }
 }
@@ -296,7 +296,7 @@ static void take_answer(struct guard_link *link, const void *message, size_t siz
     tell_fired(link, answer);
     if (answer->head.op == GUARDIAN_HELLO || answer->head.op == GUARDIAN_WATCHDOG ||
         answer->head.op == GUARDIAN_SETUP) {
-        take_told(link, answer);
+        take_setup_answer(link, answer);
     } else {
         take_call(link, answer);
     }

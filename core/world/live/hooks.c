@@ -62,9 +62,9 @@ static void hooks_say(struct hook *hook, const char *name, const char *what)
 }
 
 /* Who asked to be told of each program. */
-static void tell_end(struct hook *hook, const char *name, const struct world_hook_end *told)
+static void tell_end(struct hook *hook, const char *name, const struct world_hook_end *ended)
 {
-    struct world_hook_end end = *told;
+    struct world_hook_end end = *ended;
 
     end.name = name;
     end.took_us = hook->program_began_us > 0 ? live_now_us() - hook->program_began_us : 0;
@@ -211,7 +211,7 @@ static void all_over(struct hook *hook)
         result.outcome = WORLD_FAIL;
     } else if (hook->unsaid > 0) {
         result.outcome = WORLD_UNKNOWN;
-    } else if (hooks_word(hook->event) == HOOKS_PROVE && hook->ok == 0) {
+    } else if (hooks_role(hook->event) == HOOKS_PROVE && hook->ok == 0) {
         result.outcome = WORLD_UNKNOWN;
         hooks_say(
             hook, hook->directory,
@@ -343,7 +343,7 @@ static bool run_one(struct hook *hook, const char *name)
 /* One that was asked did not say yes: what comes after it would prepare a move that is not made. */
 static bool vetoed(const struct hook *hook)
 {
-    return hooks_word(hook->event) == HOOKS_ASKED && (hook->no > 0 || hook->unsaid > 0);
+    return hooks_role(hook->event) == HOOKS_ASKED && (hook->no > 0 || hook->unsaid > 0);
 }
 
 static void run_next(struct hook *hook)
@@ -378,7 +378,7 @@ static bool hook_start(
     }
     snprintf(hook->event, sizeof hook->event, "%s", event);
     /* The policy's own hooks have the policy's deadline. */
-    hook->limit_max_ms = hooks_word(event) == HOOKS_PROVE ? 0 : config->hooks_deadline_ms;
+    hook->limit_max_ms = hooks_role(event) == HOOKS_PROVE ? 0 : config->hooks_deadline_ms;
     hook->user = *live_hooks_user(request->live);
     hook->ended = wanted->u.hook.ended;
     hook->ended_arg = wanted->u.hook.ended_arg;

@@ -25,16 +25,16 @@
 
 /* ---- The events ---------------------------------------------------------------------- */
 
-enum hooks_word {   /* what the exit codes of an event's hooks mean */
-    HOOKS_TOLD = 0, /* nothing: what is not 0 is logged */
-    HOOKS_ASKED,    /* not 0 is a veto */
-    HOOKS_PROVE,    /* 0 says that it is done, and without a hook it is not */
+enum hooks_role {     /* what the exit codes of an event's hooks mean */
+    HOOKS_NOTIFY = 0, /* nothing: what is not 0 is logged */
+    HOOKS_ASKED,      /* not 0 is a veto */
+    HOOKS_PROVE,      /* 0 says that it is done, and without a hook it is not */
 };
 
 struct hooks_event {
     const char *name;
     const char *when; /* "a failover begins" */
-    enum hooks_word word;
+    enum hooks_role word;
 };
 
 /* All that Baton has, in the order of the manual. A policy may have others by hook "NAME". */
@@ -42,7 +42,7 @@ extern const struct hooks_event hooks_events[];
 extern const size_t hooks_n_events;
 
 /* What the hooks of an event say: HOOKS_PROVE for one that is a policy's own. */
-enum hooks_word hooks_word(const char *event);
+enum hooks_role hooks_role(const char *event);
 
 /* ---- Who runs them ------------------------------------------------------------------- */
 

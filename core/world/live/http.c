@@ -9,7 +9,7 @@
 
 #define HTTP_BODY_DEFAULT ((size_t)65536)
 #define HTTP_BODY_STEP    ((size_t)4096)
-#define HTTP_TOLD_MAX     3
+#define HTTP_SECRETS_MAX  3
 
 struct http {
     struct live_request head;
@@ -22,8 +22,8 @@ struct http {
     bool cut;
     char *sent; /* a body with a secret in it, sent_len bytes; NULL: none */
     size_t sent_len;
-    int n_told;
-    char *told[HTTP_TOLD_MAX]; /* secrets, as they were sent */
+    int n_secrets;
+    char *secrets[HTTP_SECRETS_MAX]; /* secrets, as they were sent */
 };
 
 static struct http *http_of(struct live_request *request)
@@ -63,8 +63,8 @@ static size_t on_body(char *data, size_t one, size_t len, void *arg)
 
 static void blot(struct http *http)
 {
-    for (int i = 0; i < http->n_told; i++) {
-        secret_blot(http->body, http->len, http->told[i]);
+    for (int i = 0; i < http->n_secrets; i++) {
+        secret_blot(http->body, http->len, http->secrets[i]);
     }
 }
 
@@ -213,7 +213,7 @@ static bool is_loopback(const char *host)
 
 static void http_remember(struct http *http, const char *secret)
 {
-    http->told[http->n_told++] = strdup(secret);
+    http->secrets[http->n_secrets++] = strdup(secret);
 }
 
 /* A bearer token opens the door to whoever reads it: never in clear over a network. */
@@ -417,9 +417,9 @@ static void http_stop(struct live_request *request)
         explicit_bzero(http->sent, http->sent_len);
         free(http->sent);
     }
-    for (int i = 0; i < http->n_told; i++) {
-        explicit_bzero(http->told[i], strlen(http->told[i]));
-        free(http->told[i]);
+    for (int i = 0; i < http->n_secrets; i++) {
+        explicit_bzero(http->secrets[i], strlen(http->secrets[i]));
+        free(http->secrets[i]);
     }
     curl_slist_free_all(http->headers);
     free(http->match);

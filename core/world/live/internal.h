@@ -13,7 +13,7 @@
 
 struct live_ack;
 struct guard_link;
-struct peer_door;
+struct peer_listener;
 struct pinger;
 struct store;
 struct winrm;
@@ -52,10 +52,10 @@ struct live {
     struct pinger *pinger; /* NULL: not needed yet */
     struct log *log;
     struct hooks_user hooks_user;
-    struct runner_link *runner; /* NULL: there is none */
-    struct guard_link *guard;   /* NULL: not needed yet */
-    struct peer_door *door;     /* likewise */
-    struct store *store;        /* likewise */
+    struct runner_link *runner;     /* NULL: there is none */
+    struct guard_link *guard;       /* NULL: not needed yet */
+    struct peer_listener *listener; /* likewise */
+    struct store *store;            /* likewise */
     struct live_ack *acks;
     struct event *ack_turn;
 };

@@ -79,8 +79,7 @@ static void live_lease_ask(struct lease *lease)
     }
 }
 
-/* ---- Waiting for news -------------------------------------------------------------------------
- */
+/* ---- Waiting for news ------------------------------------------------------------------------ */
 
 static void on_look(evutil_socket_t fd, short what, void *arg)
 {
@@ -128,8 +127,7 @@ static void live_lease_go_on(struct lease *lease, enum etcd_next next)
     }
 }
 
-/* ---- A request
- * ----------------------------------------------------------------------------------- */
+/* ---- A request ------------------------------------------------------------------------------- */
 
 static bool live_lease_start(
     struct live_request *request, const struct world_request *wanted, char *why, size_t why_size)

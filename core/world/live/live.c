@@ -353,7 +353,7 @@ void live_free(struct world *world)
     }
     event_free(live->ack_turn);
     guard_link_free(live->guard);
-    peer_door_free(live->door);
+    peer_listener_free(live->listener);
     store_free(live->store);
     winrm_free(live->winrm, LIVE_PATIENCE_MS);
     ssh_free(live->ssh);
@@ -383,8 +383,8 @@ void live_set_config(struct world *world, const struct config *config)
     if (live->guard != NULL && config->peers != NULL) {
         guard_link_tell(live->guard);
     }
-    if (live->door != NULL) {
-        peer_door_reload(live->door);
+    if (live->listener != NULL) {
+        peer_listener_reload(live->listener);
     }
     if (hooks_user_find(config->hooks_user, live->runner != NULL, &live->hooks_user, &error) ==
             BATON_OK &&

@@ -1,4 +1,4 @@
-/* Asking the Baton of another node, and being asked: see peer.h for the door. */
+/* Asking the Baton of another node, and being asked: see peer.h for the listener. */
 #include "world/live/peer.h"
 
 #include "base/text_json.h"
@@ -153,14 +153,15 @@ static void be_asked(struct peer *peer, const struct world_request *wanted)
     snprintf(peer->wait.group, sizeof peer->wait.group, "%s", wanted->group);
     peer->wait.asked = on_asked;
     peer->wait.arg = peer;
-    peer_door_wait(peer->head.live->door, &peer->wait);
+    peer_listener_wait(peer->head.live->listener, &peer->wait);
 }
 
 static void live_peer_answer(struct peer *peer, const struct world_request *wanted)
 {
     const char *why = wanted->u.peer.why != NULL ? wanted->u.peer.why : "";
 
-    if (peer_door_answer(peer->head.live->door, wanted->u.peer.ticket, wanted->u.peer.yes, why)) {
+    if (peer_listener_answer(
+            peer->head.live->listener, wanted->u.peer.ticket, wanted->u.peer.yes, why)) {
         live_request_say(&peer->head, WORLD_OK, -1, "answered");
     } else {
         live_request_say(&peer->head, WORLD_FAIL, -1, "who asked has gone");
@@ -184,8 +185,8 @@ static bool live_peer_start(
     if (peer->op == WORLD_PEER_ASK) {
         return live_peer_ask(peer, wanted, peers, why, why_size);
     }
-    if (live->door == NULL) {
-        live->door = peer_door_new(live);
+    if (live->listener == NULL) {
+        live->listener = peer_listener_new(live);
     }
     if (peer->op == WORLD_PEER_LISTEN) {
         be_asked(peer, wanted);
@@ -199,8 +200,8 @@ static void live_peer_at_deadline(struct live_request *request, struct world_res
 {
     struct peer *peer = peer_of(request);
 
-    if (peer->op == WORLD_PEER_LISTEN && peer_door_why(request->live->door)[0] != 0) {
-        result->detail = peer_door_why(request->live->door);
+    if (peer->op == WORLD_PEER_LISTEN && peer_listener_why(request->live->listener)[0] != 0) {
+        result->detail = peer_listener_why(request->live->listener);
     }
 }
 
@@ -212,7 +213,7 @@ static void live_peer_stop(struct live_request *request)
         curl_transfer_fini(&peer->transfer);
         curl_slist_free_all(peer->headers);
     }
-    peer_door_leave(&peer->wait);
+    peer_listener_leave(&peer->wait);
 }
 
 const struct live_kind live_kind_peer = {

@@ -1,4 +1,4 @@
-/* The door at which the Batons of other nodes ask (failsafe): HTTPS with certificates on both
+/* The listener at which the Batons of other nodes ask (failsafe): HTTPS with certificates on both
  * sides, one question a connection.
  *
  *     POST /v1/peer/GROUP    {"holder": "server01", "epoch": 5, "hold_ms": 10000}
@@ -10,7 +10,7 @@
  * the group, or answers, in time: 503.
  *
  * Bounded: connections, those of one address, bytes, and the time of each stage. TLS 1.2 or
- * later; no session is kept. The files are read when the door is opened and at each reload.
+ * later; no session is kept. The files are read when the listener is opened and at each reload.
  */
 #ifndef BATON_WORLD_LIVE_PEER_H
 #define BATON_WORLD_LIVE_PEER_H
@@ -31,13 +31,13 @@
 #define PEER_HOLD_MAX_MS   3600000
 
 struct live;
-struct peer_door;
+struct peer_listener;
 
-/* `question` is valid during the call. May be called from within peer_door_wait. */
+/* `question` is valid during the call. May be called from within peer_listener_wait. */
 typedef void peer_asked_fn(void *arg, const struct world_question *question);
 
-struct peer_wait {          /* one LISTEN, in the struct of its request */
-    struct peer_door *door; /* NULL: does not wait */
+struct peer_wait {                  /* one LISTEN, in the struct of its request */
+    struct peer_listener *listener; /* NULL: does not wait */
     char group[GROUP_NAME_MAX];
     peer_asked_fn *asked;
     void *arg;
@@ -45,22 +45,23 @@ struct peer_wait {          /* one LISTEN, in the struct of its request */
 };
 
 /* It is opened when somebody waits for a question first. */
-struct peer_door *peer_door_new(struct live *live);
+struct peer_listener *peer_listener_new(struct live *live);
 /* Closes it, forgets who waits. NULL is fine. */
-void peer_door_free(struct peer_door *door);
+void peer_listener_free(struct peer_listener *listener);
 /* The configuration is another one: whoever is in is sent away, and it is opened anew. */
-void peer_door_reload(struct peer_door *door);
+void peer_listener_reload(struct peer_listener *listener);
 
 /* Wait for a question to wait->group; the oldest one that nobody has had yet is given at
- * once. Where the door can't be opened, it is tried again at each call. */
-void peer_door_wait(struct peer_door *door, struct peer_wait *wait);
-void peer_door_leave(struct peer_wait *wait); /* one that does not wait is fine */
+ * once. Where the listener can't be opened, it is tried again at each call. */
+void peer_listener_wait(struct peer_listener *listener, struct peer_wait *wait);
+void peer_listener_leave(struct peer_wait *wait); /* one that does not wait is fine */
 
 /* False: who asked has gone. */
-bool peer_door_answer(struct peer_door *door, uint64_t ticket, bool yes, const char *why);
+bool peer_listener_answer(
+    struct peer_listener *listener, uint64_t ticket, bool yes, const char *why);
 
 /* Why it is closed, "" where it is open. */
-const char *peer_door_why(const struct peer_door *door);
+const char *peer_listener_why(const struct peer_listener *listener);
 
 /* peer_parse.c: the request, as it has come so far. */
 

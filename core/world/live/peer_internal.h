@@ -1,4 +1,4 @@
-/* What peer_door.c and peer_visitor.c share. */
+/* What peer_listener.c and peer_visitor.c share. */
 #ifndef BATON_WORLD_LIVE_PEER_INTERNAL_H
 #define BATON_WORLD_LIVE_PEER_INTERNAL_H
 
@@ -17,7 +17,7 @@ enum peer_stage {
 };
 
 struct peer_visitor {
-    struct peer_door *door;
+    struct peer_listener *listener;
     struct bufferevent *io;
     struct event *deadline;
     enum peer_stage stage;
@@ -28,10 +28,10 @@ struct peer_visitor {
     struct peer_visitor *prev, *next;
 };
 
-struct peer_door {
+struct peer_listener {
     struct live *live;
     SSL_CTX *tls; /* NULL: closed */
-    struct evconnlistener *listener;
+    struct evconnlistener *acceptor;
     struct event *rest;
     int n_visitors;
     struct peer_visitor *visitors; /* oldest first */
@@ -41,12 +41,14 @@ struct peer_door {
     char why[256]; /* it is closed */
 };
 
-void peer_door_tell_log(struct peer_door *door, enum world_level level, const char *text);
+void peer_listener_tell_log(
+    struct peer_listener *listener, enum world_level level, const char *text);
 
 /* peer_visitor.c: one connection, from the handshake to the answer. */
 
 /* Takes `fd` in any case. */
-void peer_visitor_new(struct peer_door *door, evutil_socket_t fd, const struct sockaddr *from);
+void peer_visitor_new(
+    struct peer_listener *listener, evutil_socket_t fd, const struct sockaddr *from);
 void peer_visitor_free(struct peer_visitor *visitor);
 /* Its question, to one who waits for it. */
 void peer_visitor_give(struct peer_visitor *visitor, struct peer_wait *wait);

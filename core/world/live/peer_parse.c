@@ -1,4 +1,4 @@
-/* The one request that the peers' door understands (RFC 9112, and no more of it than this). */
+/* The one request that the peers' listener understands (RFC 9112, and no more of it than this). */
 #include "world/live/peer.h"
 
 #include <jansson.h>

@@ -1,4 +1,4 @@
-/* The peers' door: what OpenSSL is asked for. */
+/* The peers' listener: what OpenSSL is asked for. */
 #ifndef BATON_WORLD_LIVE_PEER_TLS_H
 #define BATON_WORLD_LIVE_PEER_TLS_H
 

@@ -1,4 +1,4 @@
-/* One visitor at the peers' door: see peer.h. */
+/* One visitor at the peers' listener: see peer.h. */
 #include "base/text_json.h"
 #include "tls/tls.h"
 #include "world/live/peer_internal.h"
@@ -20,14 +20,14 @@
 /* Strangers must not be able to fill the log. */
 static void tell_sent_away(struct peer_visitor *visitor, const char *why)
 {
-    struct peer_door *door = visitor->door;
+    struct peer_listener *listener = visitor->listener;
     int64_t now_ms = live_now_us() / 1000;
     char text[384];
 
-    if (now_ms - door->complained_ms >= VISITOR_COMPLAIN_MS) {
-        door->complained_ms = now_ms;
+    if (now_ms - listener->complained_ms >= VISITOR_COMPLAIN_MS) {
+        listener->complained_ms = now_ms;
         snprintf(text, sizeof text, "sent %s away: %s", visitor->from_text, why);
-        peer_door_tell_log(door, WORLD_WARNING, text);
+        peer_listener_tell_log(listener, WORLD_WARNING, text);
     }
 }
 
@@ -55,10 +55,10 @@ static const char *status_text(int status)
 
 void peer_visitor_free(struct peer_visitor *visitor)
 {
-    struct peer_door *door = visitor->door;
+    struct peer_listener *listener = visitor->listener;
 
-    DL_DELETE(door->visitors, visitor);
-    door->n_visitors--;
+    DL_DELETE(listener->visitors, visitor);
+    listener->n_visitors--;
     event_free(visitor->deadline);
     bufferevent_free(visitor->io);
     free(visitor);
@@ -118,14 +118,14 @@ void peer_visitor_give(struct peer_visitor *visitor, struct peer_wait *wait)
     };
 
     visitor_stage(visitor, PEER_ASKED, PEER_UNANSWERED_MS);
-    peer_door_leave(wait);
+    peer_listener_leave(wait);
     wait->asked(wait->arg, &question);
 }
 
 /* 200: the group is ours, and the one who asks is the other node of it that it says. */
 static int peer_visitor_judge(struct peer_visitor *visitor, const char **why)
 {
-    const struct config *config = live_config(visitor->door->live);
+    const struct config *config = live_config(visitor->listener->live);
     const struct peer_request *request = &visitor->request;
     const struct config_group *group = NULL;
 
@@ -154,7 +154,7 @@ static int peer_visitor_judge(struct peer_visitor *visitor, const char **why)
 
 static void on_question(struct peer_visitor *visitor)
 {
-    struct peer_door *door = visitor->door;
+    struct peer_listener *listener = visitor->listener;
     struct peer_wait *wait;
     const char *why;
     int status = peer_visitor_judge(visitor, &why);
@@ -164,9 +164,9 @@ static void on_question(struct peer_visitor *visitor)
         return;
     }
     bufferevent_disable(visitor->io, EV_READ); /* it has said all that it may */
-    visitor->ticket = ++door->last_ticket;
+    visitor->ticket = ++listener->last_ticket;
     visitor_stage(visitor, PEER_WAITING, PEER_UNLISTENED_MS);
-    DL_FOREACH(door->waits, wait)
+    DL_FOREACH(listener->waits, wait)
     {
         if (strcmp(wait->group, visitor->request.group) == 0) {
             peer_visitor_give(visitor, wait);
@@ -233,46 +233,47 @@ static void address_of(const struct sockaddr *from, struct peer_visitor *visitor
     inet_ntop(AF_INET6, &visitor->from, visitor->from_text, sizeof visitor->from_text);
 }
 
-static bool is_crowded(const struct peer_door *door, const struct peer_visitor *visitor)
+static bool is_crowded(const struct peer_listener *listener, const struct peer_visitor *visitor)
 {
     const struct peer_visitor *each;
     int same = 0;
 
-    DL_FOREACH(door->visitors, each)
+    DL_FOREACH(listener->visitors, each)
     {
         same += memcmp(&each->from, &visitor->from, sizeof each->from) == 0;
     }
-    return door->n_visitors >= PEER_VISITORS_MAX || same >= PEER_SAME_MAX;
+    return listener->n_visitors >= PEER_VISITORS_MAX || same >= PEER_SAME_MAX;
 }
 
 static bool visitor_begin(struct peer_visitor *visitor, evutil_socket_t fd)
 {
-    struct peer_door *door = visitor->door;
+    struct peer_listener *listener = visitor->listener;
 
     visitor->io = bufferevent_openssl_socket_new(
-        live_base(door->live), fd, SSL_new(door->tls), BUFFEREVENT_SSL_ACCEPTING,
+        live_base(listener->live), fd, SSL_new(listener->tls), BUFFEREVENT_SSL_ACCEPTING,
         BEV_OPT_CLOSE_ON_FREE);
-    visitor->deadline = event_new(live_base(door->live), -1, 0, on_deadline, visitor);
+    visitor->deadline = event_new(live_base(listener->live), -1, 0, on_deadline, visitor);
     bufferevent_openssl_set_allow_dirty_shutdown(visitor->io, 1);
     bufferevent_setwatermark(visitor->io, EV_READ, 0, PEER_BYTES_MAX);
     bufferevent_setcb(visitor->io, on_read, on_written, on_event, visitor);
     return bufferevent_enable(visitor->io, EV_READ | EV_WRITE) == 0;
 }
 
-void peer_visitor_new(struct peer_door *door, evutil_socket_t fd, const struct sockaddr *from)
+void peer_visitor_new(
+    struct peer_listener *listener, evutil_socket_t fd, const struct sockaddr *from)
 {
     struct peer_visitor *visitor = calloc(1, sizeof *visitor);
 
-    visitor->door = door;
+    visitor->listener = listener;
     address_of(from, visitor);
-    if (is_crowded(door, visitor)) {
+    if (is_crowded(listener, visitor)) {
         tell_sent_away(visitor, "too many are connected already");
         close(fd);
         free(visitor);
         return;
     }
-    DL_APPEND(door->visitors, visitor);
-    door->n_visitors++;
+    DL_APPEND(listener->visitors, visitor);
+    listener->n_visitors++;
     if (visitor_begin(visitor, fd)) {
         visitor_stage(visitor, PEER_READING, PEER_READ_MS);
     } else {

@@ -1,6 +1,6 @@
 /* What a node remembers of the last epoch that anybody granted: a small file there, read and
  * written by a script over the node's transport, like any command: of the shell, and on Windows of
- * PowerShell (fencing_token_windows.c).
+ * PowerShell (token_file_windows.c).
  *
  * The script holds a lock, compares, writes a new file beside the old one, has it on the disk
  * and puts it in place. What is there and can't be understood is left as it is. */

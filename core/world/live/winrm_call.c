@@ -245,8 +245,7 @@ static void on_winrm_call_done(struct curl_transfer *transfer, CURLcode code)
     }
 }
 
-/* ---- Start and stop ----------------------------------------------------------------------------
- */
+/* ---- Start and stop -------------------------------------------------------------------------- */
 
 static void on_later(evutil_socket_t fd, short what, void *arg)
 {
@@ -348,8 +347,7 @@ void winrm_call_stop(struct winrm_call *call)
     host->calls--;
 }
 
-/* ---- The end
- * -------------------------------------------------------------------------------------- */
+/* ---- The end --------------------------------------------------------------------------------- */
 
 static size_t to_nowhere(char *data, size_t one, size_t len, void *arg)
 {

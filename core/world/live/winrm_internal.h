@@ -96,8 +96,7 @@ void winrm_shell_free(struct winrm_shell *shell);
 /* Those that are free go at once, the others when they are. */
 void winrm_shell_condemn(struct winrm_host *host);
 
-/* ---- winrm_run.c ------------------------------------------------------------------------------
- */
+/* ---- winrm_run.c ----------------------------------------------------------------------------- */
 
 struct winrm_run {
     struct winrm_host *host;
@@ -124,8 +123,7 @@ struct winrm_run {
 void winrm_run_begin(struct winrm_run *run, struct winrm_shell *shell);
 void winrm_run_fail(struct winrm_run *run, enum world_outcome outcome, const char *why);
 
-/* ---- winrm_ticket.c -----------------------------------------------------------------------------
- */
+/* ---- winrm_ticket.c -------------------------------------------------------------------------- */
 
 /* There is a ticket for the host (NULL), or why there is none. */
 typedef void winrm_ticket_fn(void *arg, const char *why);

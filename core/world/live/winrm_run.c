@@ -76,8 +76,7 @@ static void winrm_run_failed(
     winrm_run_fail(run, WORLD_UNKNOWN, text);
 }
 
-/* ---- Output ------------------------------------------------------------------------------------
- */
+/* ---- Output ---------------------------------------------------------------------------------- */
 
 static void winrm_run_keep(
     struct winrm_run *run, struct wsman_stream *to, const struct wsman_stream *from)
@@ -138,8 +137,7 @@ static void on_received(
     }
 }
 
-/* ---- The way there ------------------------------------------------------------------------------
- */
+/* ---- The way there --------------------------------------------------------------------------- */
 
 static void call(
     struct winrm_run *run, struct wsman_ask *ask, int64_t timeout_ms, winrm_answered_fn *done)
@@ -224,8 +222,7 @@ void winrm_run_begin(struct winrm_run *run, struct winrm_shell *shell)
     call(run, &ask, left_ms(run), on_command);
 }
 
-/* ---- Start and stop
- * ------------------------------------------------------------------------------- */
+/* ---- Start and stop -------------------------------------------------------------------------- */
 
 static void keep_setup(struct winrm_run *run, const struct winrm_setup *setup)
 {

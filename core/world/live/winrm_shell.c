@@ -165,8 +165,7 @@ void winrm_shell_want_no_more(struct winrm_run *run)
     }
 }
 
-/* ---- Tidied up --------------------------------------------------------------------------------
- */
+/* ---- Tidied up ------------------------------------------------------------------------------- */
 
 static void on_deleted(
     void *arg, const struct wsman_answer *answer, enum world_outcome outcome, const char *why)

@@ -132,8 +132,7 @@ static bool winrm_ticket_prepare(struct winrm_ticket *ticket, char *why, size_t 
     return true;
 }
 
-/* ---- In words ---------------------------------------------------------------------------------
- */
+/* ---- In words -------------------------------------------------------------------------------- */
 
 /* Messages of MIT's libkrb5 (krb5_err.et, kdc5_err.et), and what to do about them. */
 static const struct {
@@ -172,8 +171,7 @@ const char *winrm_ticket_words(bool by_host, const char *said)
     return NULL;
 }
 
-/* ---- Who waits --------------------------------------------------------------------------------
- */
+/* ---- Who waits ------------------------------------------------------------------------------- */
 
 static void get_next(struct winrm_ticket *ticket);
 
@@ -249,8 +247,7 @@ static void winrm_ticket_failed(struct winrm_ticket *ticket, const char *program
     no_account(ticket);
 }
 
-/* ---- The programs
- * -------------------------------------------------------------------------------- */
+/* ---- The programs ---------------------------------------------------------------------------- */
 
 /* The new cache has the account's ticket and the first host's; the others' come when they ask. */
 static bool put_in_place(struct winrm_ticket *ticket, const struct winrm_host *host)
@@ -382,8 +379,7 @@ static void on_later(evutil_socket_t fd, short what, void *arg)
     get_next(arg);
 }
 
-/* ---- For the calls
- * --------------------------------------------------------------------------------- */
+/* ---- For the calls --------------------------------------------------------------------------- */
 
 static struct winrm_ticket *ticket_new(struct winrm *winrm)
 {

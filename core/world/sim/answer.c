@@ -129,15 +129,15 @@ static const char *detail_of(
 static void tell_answer(
     struct sim *sim, const struct event *event, const struct world_result *result)
 {
-    struct sim_told told = {
-        .kind = SIM_TOLD_ANSWER, .place = door_of(sim, event)->place, .node = event->node};
+    struct sim_trace trace = {
+        .kind = SIM_TRACE_ANSWER, .place = sim_instance_of(sim, event)->place, .node = event->node};
 
-    told.request = event->number;
-    told.answer = result;
+    trace.request = event->number;
+    trace.answer = result;
     if (event->applied) {
-        told.effect = event->more != NULL ? event->more->words : "power.off";
+        trace.effect = event->more != NULL ? event->more->words : "power.off";
     }
-    sim->told(sim->told_arg, &told);
+    sim->on_trace(sim->on_trace_arg, &trace);
 }
 
 static void result_for_peers(
@@ -190,7 +190,7 @@ static void finish_request(struct sim *sim, struct event *ending)
             result.out = body_of(&event);
             result.out_len = strlen(result.out);
         }
-        if (sim->told != NULL && event.kind != EVENT_SLEEP && !ask_is_patient(&event)) {
+        if (sim->on_trace != NULL && event.kind != EVENT_SLEEP && !ask_is_patient(&event)) {
             tell_answer(sim, &event, &result);
         }
         event.u.done(event.arg, event.number, &result);
@@ -295,7 +295,7 @@ void answer_back(struct sim *sim, struct event *event)
         queue_free(sim, event);
     } else if (!model_passes(sim, event->to, event->from, &delay_ms)) {
         answer_at_deadline(sim, event, END_SILENT);
-    } else if (delay_ms == 0 && door_waits(door_of(sim, event))) {
+    } else if (delay_ms == 0 && sim_instance_waits(sim_instance_of(sim, event))) {
         event->phase = PHASE_ANSWERS;
         event->held = true;
     } else if (delay_ms == 0) {
@@ -384,9 +384,9 @@ static void work(struct sim *sim, struct event *event)
 
 void answer_due(struct sim *sim, struct event *event)
 {
-    const struct sim_instance *instance = door_of(sim, event);
+    const struct sim_instance *instance = sim_instance_of(sim, event);
     /* What runs on its machine hangs with that, but not with the Baton alone. */
-    bool held = event->phase == PHASE_ANSWERS ? door_waits(instance)
+    bool held = event->phase == PHASE_ANSWERS ? sim_instance_waits(instance)
                                               : instance->hung && event->from == event->to;
 
     queue_take(sim, event);
@@ -411,22 +411,22 @@ void answer_written(struct sim *sim, struct event *event)
 {
     struct event over = *event;
     struct baton_error error = {BATON_IO, ""};
-    struct sim_instance *instance = door_of(sim, event);
-    struct sim_told told = {
-        .kind = SIM_TOLD_RECORD, .place = instance->place, .node = GROUP_NOBODY};
+    struct sim_instance *instance = sim_instance_of(sim, event);
+    struct sim_trace trace = {
+        .kind = SIM_TRACE_RECORD, .place = instance->place, .node = GROUP_NOBODY};
 
     event->more = NULL;
     queue_free(sim, event);
     if (over.lost) {
         snprintf(error.text, sizeof error.text, "the journal: the daemon was killed");
-    } else if (!over.applied && door_disk_is_full(instance)) {
+    } else if (!over.applied && sim_instance_disk_is_full(instance)) {
         snprintf(error.text, sizeof error.text, "the journal: no space left on device");
     } else if (!over.applied) {
         instance->records += over.more->n_records;
-        told.record = over.more->record;
-        told.n_records = over.more->n_records;
-        if (sim->told != NULL) {
-            sim->told(sim->told_arg, &told);
+        trace.record = over.more->record;
+        trace.n_records = over.more->n_records;
+        if (sim->on_trace != NULL) {
+            sim->on_trace(sim->on_trace_arg, &trace);
         }
     }
     over.u.recorded(over.arg, over.more->seq, error.text[0] != '\0' ? &error : NULL);
@@ -445,7 +445,7 @@ static struct event *first_waiting(struct sim *sim, const struct sim_instance *i
     for (i = 0; i < sim->queue->n_events; i++) {
         struct event *event = &sim->queue->event[i];
         bool waits = event->phase != PHASE_FREE &&
-                     (instance != NULL ? event->held && door_of(sim, event) == instance
+                     (instance != NULL ? event->held && sim_instance_of(sim, event) == instance
                                        : event->parked && event->node == node);
 
         if (waits && (first == NULL || event->at_ms < first->at_ms ||

@@ -33,7 +33,7 @@ static int find_host(const struct sim *sim, const char *host, size_t len)
 }
 
 /* ssh and WinRM: by them a controller reaches the machine, whatever runs on it. */
-static bool is_door(const struct sim *sim, int port)
+static bool is_login_port(const struct sim *sim, int port)
 {
     return port == sim->ssh_port || port == SIM_SSH_PORT || port == SIM_WINRM_PORT ||
            port == SIM_WINRM_PLAIN_PORT;
@@ -43,7 +43,8 @@ static bool is_door(const struct sim *sim, int port)
  * connection, and gets that from a service that hangs too. */
 static enum event_end listens(const struct sim *sim, int place, int port, bool patient)
 {
-    return is_door(sim, port) ? END_ANSWERED : ports_answer(sim, place - SIM_NODE, port, patient);
+    return is_login_port(sim, port) ? END_ANSWERED
+                                    : ports_answer(sim, place - SIM_NODE, port, patient);
 }
 
 enum depth { /* of a probe */
@@ -61,7 +62,7 @@ static void start_probe(
     int place = find_host(sim, host, len);
 
     event->kind = EVENT_PROBE;
-    event->from = (int8_t)door_place(door_of(sim, event));
+    event->from = (int8_t)sim_instance_place(sim_instance_of(sim, event));
     event->to = (int8_t)(place == SIM_NOWHERE ? event->from : place);
     event->node = (int8_t)(place >= SIM_NODE ? place - SIM_NODE : GROUP_NOBODY);
     if (place == SIM_NOWHERE || model_is_silent(sim, place) ||
@@ -77,7 +78,7 @@ static void start_probe(
 
         delay_ms += delays.way_ms + delays.work_ms;
     }
-    if (event->end == END_ANSWERED && place >= SIM_NODE && !is_door(sim, port) && !patient) {
+    if (event->end == END_ANSWERED && place >= SIM_NODE && !is_login_port(sim, port) && !patient) {
         bool slow, broken = ports_are_ill(sim, place - SIM_NODE, port, &slow);
 
         event->end = (broken && depth == WANTS_WORK) || sim->node[place - SIM_NODE].disk_hangs
@@ -126,7 +127,7 @@ static void start_ping(struct sim *sim, struct event *event, const char *host)
     int place = find_host(sim, host, strlen(host)), i;
 
     event->kind = EVENT_PROBE;
-    event->from = (int8_t)door_place(door_of(sim, event));
+    event->from = (int8_t)sim_instance_place(sim_instance_of(sim, event));
     event->to = (int8_t)(place == SIM_NOWHERE ? event->from : place);
     event->node = (int8_t)(place >= SIM_NODE ? place - SIM_NODE : GROUP_NOBODY);
     for (i = 0; i < WORLD_ECHOES && place != SIM_NOWHERE && !model_is_silent(sim, place); i++) {
@@ -161,7 +162,7 @@ static enum event_end watched(struct sim *sim, const struct event *event)
 static void start_process(struct sim *sim, struct event *event, const struct world_request *request)
 {
     const char *asks = request->u.process.asks;
-    int place = door_place(door_of(sim, event));
+    int place = sim_instance_place(sim_instance_of(sim, event));
 
     event->kind = EVENT_PROBE;
     event->holds = true;
@@ -281,10 +282,10 @@ static void start_http(struct sim *sim, struct event *event, const struct world_
 static void start_on_node(struct sim *sim, struct event *event, const char *node)
 {
     int64_t way_ms = 0, work_ms = sim->exec_ms, most_ms = event->deadline_ms - event->began_ms;
-    const struct sim_instance *instance = door_of(sim, event);
+    const struct sim_instance *instance = sim_instance_of(sim, event);
     struct exec_delays delays = {0};
 
-    event->from = (int8_t)door_place(instance);
+    event->from = (int8_t)sim_instance_place(instance);
     event->node = (int8_t)model_find_node(sim, node);
     event->to = (int8_t)(event->node == GROUP_NOBODY ? event->from : SIM_NODE + event->node);
     if (instance->place != SIM_CONTROLLER && event->to != event->from) {
@@ -351,7 +352,7 @@ static void start_hook(struct sim *sim, struct event *event, const struct world_
     int i;
 
     event->kind = EVENT_HOOK;
-    event->from = event->to = (int8_t)door_place(door_of(sim, event));
+    event->from = event->to = (int8_t)sim_instance_place(sim_instance_of(sim, event));
     if (strcmp(request->u.hook.event, "before-move") == 0) {
         event->op = HOOK_VETO;
     } else if (strcmp(request->u.hook.event, "fence") == 0) {
@@ -399,12 +400,14 @@ bool ask_is_patient(const struct event *event)
 static void tell_request(
     struct sim *sim, const struct event *event, const struct world_request *request)
 {
-    struct sim_told told = {
-        .kind = SIM_TOLD_REQUEST, .place = door_of(sim, event)->place, .node = event->node};
+    struct sim_trace trace = {
+        .kind = SIM_TRACE_REQUEST,
+        .place = sim_instance_of(sim, event)->place,
+        .node = event->node};
 
-    told.request = event->number;
-    told.asked = request;
-    sim->told(sim->told_arg, &told);
+    trace.request = event->number;
+    trace.asked = request;
+    sim->on_trace(sim->on_trace_arg, &trace);
 }
 
 uint64_t ask_start(
@@ -419,7 +422,7 @@ uint64_t ask_start(
     event->arg = arg;
     event->instance = (int8_t)(instance - sim->instance);
     event->deadline_ms =
-        door_true_ms(instance, world_now_ms(&instance->world) + request->timeout_ms);
+        sim_instance_true_ms(instance, world_now_ms(&instance->world) + request->timeout_ms);
     event->code = -1;
     event->order = request->order;
     event->starts = request->starts;
@@ -475,7 +478,7 @@ uint64_t ask_start(
         answer_no(sim, event, END_UNASKED);
         break;
     }
-    if (sim->told != NULL && !ask_is_patient(queue_find(sim, number))) {
+    if (sim->on_trace != NULL && !ask_is_patient(queue_find(sim, number))) {
         tell_request(sim, queue_find(sim, number), request);
     }
     return number;

@@ -357,15 +357,15 @@ static bool is_hands_doing(const struct sim *sim, const struct sim_fault *fault)
 
 enum baton_err sim_inject(struct sim *sim, const struct sim_fault *fault, struct baton_error *error)
 {
-    struct sim_told told = {.kind = SIM_TOLD_FAULT, .node = GROUP_NOBODY, .fault = fault};
+    struct sim_trace trace = {.kind = SIM_TRACE_FAULT, .node = GROUP_NOBODY, .fault = fault};
     enum baton_err err = fault_check(sim, fault, error);
 
     if (err != BATON_OK) {
         return err;
     }
-    if (sim->told != NULL) {
-        told.node = is_node(sim, fault->place) ? fault->place - SIM_NODE : GROUP_NOBODY;
-        sim->told(sim->told_arg, &told);
+    if (sim->on_trace != NULL) {
+        trace.node = is_node(sim, fault->place) ? fault->place - SIM_NODE : GROUP_NOBODY;
+        sim->on_trace(sim->on_trace_arg, &trace);
     }
     strike_fault(sim, fault);
     serve_count(sim, is_hands_doing(sim, fault) ? SERVE_BY_HAND : SERVE_BY_FAULT);

@@ -31,15 +31,14 @@ static void set_timer(
     queue_put(sim, event, event->deadline_ms);
 }
 
-static void sim_guard_tell(struct sim *sim, enum sim_told_kind kind, int node, bool up)
+static void sim_guard_tell(struct sim *sim, enum sim_trace_kind kind, int node, bool up)
 {
-    if (sim->told != NULL) {
-        sim->told(sim->told_arg, &(struct sim_told){.kind = kind, .node = node, .up = up});
+    if (sim->on_trace != NULL) {
+        sim->on_trace(sim->on_trace_arg, &(struct sim_trace){.kind = kind, .node = node, .up = up});
     }
 }
 
-/* ---- The watchdog ------------------------------------------------------------------------------
- */
+/* ---- The watchdog ---------------------------------------------------------------------------- */
 
 /* It is fed no later than so that the machine is gone when the service must be. */
 static void let_watchdog_expire(struct sim *sim, int node)
@@ -52,7 +51,7 @@ static void let_watchdog_expire(struct sim *sim, int node)
         return;
     }
     if (guard->armed) {
-        last_ms = door_true_ms(&sim->instance[1 + node], guard->until_ms);
+        last_ms = sim_instance_true_ms(&sim->instance[1 + node], guard->until_ms);
         last_ms +=
             times->guardian_ms > times->watchdog_ms ? times->guardian_ms - times->watchdog_ms : 0;
         fed_ms = last_ms < fed_ms ? last_ms : fed_ms;
@@ -64,11 +63,10 @@ static void reset(struct sim *sim, int node)
 {
     model_power_off(sim, node);
     serve_count(sim, SERVE_BY_FAULT);
-    sim_guard_tell(sim, SIM_TOLD_RESET, node, false);
+    sim_guard_tell(sim, SIM_TRACE_RESET, node, false);
 }
 
-/* ---- The guardian ------------------------------------------------------------------------------
- */
+/* ---- The guardian ---------------------------------------------------------------------------- */
 
 static void disarm(struct sim *sim, int node)
 {
@@ -111,7 +109,7 @@ static void fire(struct sim *sim, struct event *event)
     }
     if (!guard->firing) {
         guard->firing = true;
-        sim_guard_tell(sim, SIM_TOLD_GUARD, node, true);
+        sim_guard_tell(sim, SIM_TRACE_GUARD, node, true);
         set_timer(sim, &guard->timer, EVENT_GUARDIAN, node, sim->now_ms + sim->guard_ms);
         return;
     }
@@ -120,7 +118,7 @@ static void fire(struct sim *sim, struct event *event)
     }
     disarm(sim, node);
     stop_service(sim, node);
-    sim_guard_tell(sim, SIM_TOLD_GUARD, node, false);
+    sim_guard_tell(sim, SIM_TRACE_GUARD, node, false);
 }
 
 void sim_guardian_due(struct sim *sim, struct event *event)
@@ -192,14 +190,13 @@ void sim_guardian_node_boots(struct sim *sim, int node)
     guard_of(sim, node)->killed = false;
 }
 
-/* ---- What its Baton says to it
- * ------------------------------------------------------------------- */
+/* ---- What its Baton says to it --------------------------------------------------------------- */
 
 void sim_guardian_start(struct sim *sim, struct event *event, const struct world_request *request)
 {
     event->kind = EVENT_GUARD;
     event->op = (uint8_t)request->u.guard.op;
-    event->from = event->to = (int8_t)door_place(door_of(sim, event));
+    event->from = event->to = (int8_t)sim_instance_place(sim_instance_of(sim, event));
     queue_more(event, "");
     if (event->instance == 0 || !sim->inside->setup.guardian) {
         answer_says(event, END_UNASKED, "there is no guardian");
@@ -217,7 +214,7 @@ static void sim_guard_arm(
     struct sim *sim, uint64_t number, int node, int64_t until_ms, int64_t epoch)
 {
     struct sim_guard *guard = guard_of(sim, node);
-    int64_t true_ms = door_true_ms(&sim->instance[1 + node], until_ms);
+    int64_t true_ms = sim_instance_true_ms(&sim->instance[1 + node], until_ms);
 
     guard->armed = true;
     guard->killed = false;
@@ -258,8 +255,7 @@ void sim_guardian_work(struct sim *sim, struct event *event)
     answer_back(sim, queue_find(sim, number));
 }
 
-/* ---- The fencing token of a grant
- * --------------------------------------------------------------------- */
+/* ---- The fencing token of a grant ------------------------------------------------------------ */
 
 void sim_fencing_token_work(struct sim *sim, struct event *event)
 {

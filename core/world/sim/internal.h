@@ -1,25 +1,25 @@
 /* What the files of core/world/sim know of one another; nobody else includes it.
  *
- *   sim.c          life and time
- *   door.c         the doors: a struct world's calls; each one's clock, hanging and being killed
- *   queue.c        what is due, by time and then by number
- *   model.c        places, links, nodes and their things
- *   serve.c        who serves, and for how long nobody or too many did
- *   ask.c          a request is made: where it goes, and what it finds there
- *   ports.c        … and which service of a node it finds at a port
- *   answer.c       what it meets on its way, and what its answer says
- *   exec.c         what a command, an address request or a hook does to a node
- *   order.c        what a node checks before it carries out an order
- *   fault.c        the one table of faults; is one possible here and now?
- *   strike.c       what each does
- *   keys.c         the lease store: its keys and leases, and what a request does to them
- *   ttl.c          … how its leases run out, and what becomes of it when it is lost
- *   hear.c         … what it says of them, and who waits for that
- *   peer_consent.c what the Batons of the nodes ask each other
- *   guardian.c     the guardian and the watchdog of each node, and the fencing token it keeps
- *   print.c        faults as a scenario writes them and in words
- *   digest.c       a hash of all that decides how it goes on
- *   summary.c      … and of what there is among peers only
+ *   sim.c      life and time
+ *   instance.c each daemon's struct world: its calls, its clock, hanging and being killed
+ *   queue.c    what is due, by time and then by number
+ *   model.c    places, links, nodes and their things
+ *   serve.c    who serves, and for how long nobody or too many did
+ *   ask.c      a request is made: where it goes, and what it finds there
+ *   ports.c    which service of a node a request finds at a port
+ *   answer.c   what it meets on its way, and what its answer says
+ *   exec.c     what a command, an address request or a hook does to a node
+ *   order.c    what a node checks before it carries out an order
+ *   fault.c    the one table of faults; is one possible here and now?
+ *   strike.c   what each does
+ *   keys.c     the lease store: its keys and leases, and what a request does to them
+ *   ttl.c      how leases run out, and what becomes of a store that is lost
+ *   hear.c     snapshots of the store, and who waits for them
+ *   consent.c  what the Batons of the nodes ask each other
+ *   guardian.c the guardian and the watchdog of each node, and its fencing token
+ *   print.c    faults as a scenario writes them and in words
+ *   digest.c   a hash of all that decides how it goes on
+ *   summary.c  a hash of what there is among peers only
  */
 #ifndef BATON_WORLD_SIM_INTERNAL_H
 #define BATON_WORLD_SIM_INTERNAL_H
@@ -272,34 +272,34 @@ int serve_replaced(const struct sim *sim);
 /* The node that the floating address leads to, or GROUP_NOBODY. */
 int serve_floating(const struct sim *sim);
 
-/* ---- door.c ------------------------------------------------------------------------------ */
+/* ---- instance.c ------------------------------------------------------------------------------ */
 
-void door_open(struct sim *sim);
-static inline struct sim_instance *door_of(struct sim *sim, const struct event *event)
+void sim_instances_open(struct sim *sim);
+static inline struct sim_instance *sim_instance_of(struct sim *sim, const struct event *event)
 {
     return &sim->instance[event->instance];
 }
 /* Whose Baton looks after this node. */
-static inline const struct sim_instance *door_at(const struct sim *sim, int node)
+static inline const struct sim_instance *sim_instance_at(const struct sim *sim, int node)
 {
     return &sim->instance[sim->peers ? 1 + node : 0];
 }
-static inline bool door_waits(const struct sim_instance *instance)
+static inline bool sim_instance_waits(const struct sim_instance *instance)
 {
     return instance->hung || instance->stopped;
 }
 /* Where its requests set out from. */
-int door_place(const struct sim_instance *instance);
-bool door_disk_is_full(
+int sim_instance_place(const struct sim_instance *instance);
+bool sim_instance_disk_is_full(
     const struct sim_instance *instance); /* that of its journal, or of its node */
 /* When its clock shows that. */
-int64_t door_true_ms(const struct sim_instance *instance, int64_t its_ms);
+int64_t sim_instance_true_ms(const struct sim_instance *instance, int64_t its_ms);
 /* Its machine, or it alone, hangs or goes on. */
-void door_hang(struct sim_instance *instance, bool hung, bool stopped);
+void sim_instance_hang(struct sim_instance *instance, bool hung, bool stopped);
 /* Of a node, whose clock went by `before` until now: what waits for a time of it is due anew. */
-void door_clock_changed(struct sim *sim, int node, const struct sim_node *before);
+void sim_instance_clock_changed(struct sim *sim, int node, const struct sim_node *before);
 /* Whoever waits for a record frees what it holds when it hears that nothing comes of it. */
-void door_end_records(struct sim *sim);
+void sim_instance_end_records(struct sim *sim);
 
 /* ---- ask.c ------------------------------------------------------------------------------ */
 
@@ -461,8 +461,7 @@ bool hear_tell(struct sim *sim, struct event *event);
 void hear_result(struct sim *sim, const struct event *event, struct world_result *result);
 void hear_release(struct shared_snapshot *snapshot);
 
-/* ---- peer_consent.c -----------------------------------------------------------------------------
- */
+/* ---- consent.c ------------------------------------------------------------------------------- */
 
 struct peer_talk {
     char holder[GROUP_NAME_MAX];

@@ -72,10 +72,10 @@ int64_t keys_changed(struct sim *sim)
 
 void keys_tell_baton(struct sim *sim)
 {
-    if (sim->told != NULL) {
-        sim->told(
-            sim->told_arg,
-            &(struct sim_told){.kind = SIM_TOLD_STORE, .node = sim->store->now.holder});
+    if (sim->on_trace != NULL) {
+        sim->on_trace(
+            sim->on_trace_arg,
+            &(struct sim_trace){.kind = SIM_TRACE_STORE, .node = sim->store->now.holder});
     }
 }
 
@@ -124,8 +124,7 @@ void keys_drop_member(struct sim_store *store, int node)
     store->member_lease[node] = 0;
 }
 
-/* ---- What is asked -----------------------------------------------------------------------------
- */
+/* ---- What is asked --------------------------------------------------------------------------- */
 
 static void refuse_with_holder(struct sim *sim, struct event *event, const char *what)
 {
@@ -344,7 +343,7 @@ void keys_start(struct sim *sim, struct event *event, const struct world_request
 
     event->kind = EVENT_LEASE;
     event->op = (uint8_t)request->u.lease.op;
-    event->from = (int8_t)door_place(door_of(sim, event));
+    event->from = (int8_t)sim_instance_place(sim_instance_of(sim, event));
     event->to = SIM_STORE;
     queue_more(event, "");
     if (store == NULL || event->instance == 0) {

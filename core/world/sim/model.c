@@ -238,12 +238,12 @@ void sim_serves_at_start(struct sim *sim, int node)
 
 static void tell_change(struct sim *sim, int node, const struct sim_thing *thing)
 {
-    struct sim_told told = {.kind = SIM_TOLD_CHANGE, .node = node};
+    struct sim_trace trace = {.kind = SIM_TRACE_CHANGE, .node = node};
 
-    if (sim->told != NULL) {
-        told.thing = thing->name;
-        told.up = thing->up;
-        sim->told(sim->told_arg, &told);
+    if (sim->on_trace != NULL) {
+        trace.thing = thing->name;
+        trace.up = thing->up;
+        sim->on_trace(sim->on_trace_arg, &trace);
     }
 }
 
@@ -301,7 +301,7 @@ void model_power_off(struct sim *sim, int node)
     for (i = 0; i <= sim->n_nodes; i++) {
         struct sim_instance *instance = &sim->instance[i];
 
-        if (door_place(instance) == SIM_NODE + node) { /* dead, which is another thing */
+        if (sim_instance_place(instance) == SIM_NODE + node) { /* dead, which is another thing */
             instance->hung = instance->stopped = false;
         }
     }

@@ -121,7 +121,7 @@ void sim_account(struct sim *sim)
 
     sim->count.since_ms = sim->now_ms;
     for (i = 0; i < sim->n_nodes; i++) {
-        if (sim->inside->sight[i] && !door_at(sim, i)->killed) {
+        if (sim->inside->sight[i] && !sim_instance_at(sim, i)->killed) {
             sim->inside->sight_ms[i] += passed_ms;
         }
     }
@@ -150,7 +150,7 @@ void sim_account_from(struct sim *sim)
 /* Among peers one that is down can't see what is done on its node, and nobody else does. */
 static bool is_away(const struct sim *sim, const struct sim_instance *instance)
 {
-    return door_waits(instance) || (sim->peers && instance->killed);
+    return sim_instance_waits(instance) || (sim->peers && instance->killed);
 }
 
 int64_t serve_outside_ms(const struct sim *sim, int node)
@@ -159,7 +159,8 @@ int64_t serve_outside_ms(const struct sim *sim, int node)
     int64_t ago_ms = -1;
 
     if (inside->cause[node] == SERVE_BY_HAND) {
-        ago_ms = (is_away(sim, door_at(sim, node)) ? door_at(sim, node)->away_ms : sim->now_ms) -
+        ago_ms = (is_away(sim, sim_instance_at(sim, node)) ? sim_instance_at(sim, node)->away_ms
+                                                           : sim->now_ms) -
                  inside->cause_ms[node];
         ago_ms = ago_ms > 0 ? ago_ms : 0;
     } else if (inside->cause[node] == SERVE_BY_START && inside->several) {
@@ -174,7 +175,7 @@ void serve_wakes(struct sim *sim, const struct sim_instance *instance)
     int i;
 
     for (i = 0; i < sim->n_nodes; i++) {
-        if (door_at(sim, i) != instance) {
+        if (sim_instance_at(sim, i) != instance) {
             continue;
         }
         if (inside->cause_ms[i] < instance->away_ms) {
@@ -274,10 +275,11 @@ static void keep_sight(struct sim *sim)
     int i;
 
     for (i = 0; i < sim->n_nodes; i++) {
-        const struct sim_instance *instance = door_at(sim, i);
+        const struct sim_instance *instance = sim_instance_at(sim, i);
 
-        sim->inside->sight[i] = !door_waits(instance) && !model_is_silent(sim, SIM_NODE + i) &&
-                                model_open(sim, door_place(instance), SIM_NODE + i);
+        sim->inside->sight[i] = !sim_instance_waits(instance) &&
+                                !model_is_silent(sim, SIM_NODE + i) &&
+                                model_open(sim, sim_instance_place(instance), SIM_NODE + i);
     }
 }
 
@@ -311,8 +313,9 @@ void serve_count(struct sim *sim, enum serve_cause cause)
     }
     sim->count.serving = serving;
     sim->count.client = client;
-    if (changed && sim->told != NULL) {
-        sim->told(sim->told_arg, &(struct sim_told){.kind = SIM_TOLD_SERVED, .node = GROUP_NOBODY});
+    if (changed && sim->on_trace != NULL) {
+        sim->on_trace(
+            sim->on_trace_arg, &(struct sim_trace){.kind = SIM_TRACE_SERVED, .node = GROUP_NOBODY});
     }
 }
 

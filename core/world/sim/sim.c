@@ -39,7 +39,7 @@ struct sim *sim_new(uint64_t seed)
 
     queue_start(sim);
     sim->inside = memory_zeroed(1, sizeof *sim->inside);
-    door_open(sim);
+    sim_instances_open(sim);
     sim->random_state = seed;
     sim->inside->loss_state = ~seed;
     sim->home = GROUP_NOBODY;
@@ -58,7 +58,7 @@ void sim_free(struct sim *sim)
     if (sim == NULL) {
         return;
     }
-    door_end_records(sim);
+    sim_instance_end_records(sim);
     keys_free(sim);
     queue_stop(sim);
     memory_free(sim->inside);
@@ -80,8 +80,7 @@ void sim_set_peers(struct sim *sim, const struct sim_peers *peers)
     keys_new(sim);
 }
 
-/* ---- Time --------------------------------------------------------------------------------------
- */
+/* ---- Time ------------------------------------------------------------------------------------ */
 
 int64_t sim_due_ms(const struct sim *sim)
 {

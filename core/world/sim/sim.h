@@ -24,12 +24,12 @@
  * and its services run (hung ones too: they may wake up). The *client* is served when it
  * gets an answer over its link before it gives up: that is what outage means.
  *
- * Among peers there is a Baton on every node: each has a door of its own (`sim_door`), whose
- * requests set out from its node, whose clock is that node's and drifts with it, and which hangs
- * or is killed by itself. The lease store is a place with a clock that is right; what is asked of
- * it goes over the link there, is done, and its answer sets out: so it may be done and nobody hears
- * of it. What the Batons ask each other goes over the links between their nodes. Each node has a
- * memory for the fencing token of a grant, which survives all but being forgotten.
+ * Among peers there is a Baton on every node: each has a world of its own (`sim_instance_world`),
+ * whose requests set out from its node, whose clock is that node's and drifts with it, and which
+ * hangs or is killed by itself. The lease store is a place with a clock that is right; what is
+ * asked of it goes over the link there, is done, and its answer sets out: so it may be done and
+ * nobody hears of it. What the Batons ask each other goes over the links between their nodes. Each
+ * node has a memory for the fencing token of a grant, which survives all but being forgotten.
  *
  * A guardian lives on each node beside its Baton and outlives it. At the moment until which it was
  * armed last it begins to bring down all that moves with the baton, whatever refuses to stop, takes
@@ -227,23 +227,24 @@ struct sim_node {
 
 /* What happened in the world, for whoever writes it down. Valid during the call. A sleep, a
  * WATCH and a LISTEN are no requests here. Whoever is told changes nothing in the world. */
-enum sim_told_kind {
-    SIM_TOLD_LOG = 0, /* a line of the daemon's log */
-    SIM_TOLD_REQUEST, /* a request was made */
-    SIM_TOLD_ANSWER,  /* a request has ended, with what came of it */
-    SIM_TOLD_OBSERVED,
-    SIM_TOLD_RECORD, /* records became durable */
-    SIM_TOLD_FAULT,
-    SIM_TOLD_CHANGE, /* a thing of a node came up or went down, by whatever cause */
-    SIM_TOLD_SERVED, /* who serves, or whether the client is served, is not as before */
-    SIM_TOLD_STORE,  /* the baton in the store is not as before: see sim_holder */
-    SIM_TOLD_GUARD,  /* the guardian of the node begins to stop it (`up`), or is through */
-    SIM_TOLD_RESET,  /* the watchdog has switched the node off: whoever drives the world kills its
+enum sim_trace_kind {
+    SIM_TRACE_LOG = 0, /* a line of the daemon's log */
+    SIM_TRACE_REQUEST, /* a request was made */
+    SIM_TRACE_ANSWER,  /* a request has ended, with what came of it */
+    SIM_TRACE_OBSERVED,
+    SIM_TRACE_RECORD, /* records became durable */
+    SIM_TRACE_FAULT,
+    SIM_TRACE_CHANGE, /* a thing of a node came up or went down, by whatever cause */
+    SIM_TRACE_SERVED, /* who serves, or whether the client is served, is not as before */
+    SIM_TRACE_STORE,  /* the baton in the store is not as before: see sim_holder */
+    SIM_TRACE_GUARD,  /* the guardian of the node begins to stop it (`up`), or is through */
+    SIM_TRACE_RESET,  /* the watchdog has switched the node off: whoever drives the world kills its
                         Baton before the next step */
 };
-struct sim_told {
-    enum sim_told_kind kind;
-    int place; /* LOG, REQUEST, ANSWER, OBSERVED, RECORD: of the Baton whose it is; as for sim_door
+struct sim_trace {
+    enum sim_trace_kind kind;
+    int place; /* LOG, REQUEST, ANSWER, OBSERVED, RECORD: of the Baton whose it is; as for
+                * sim_instance_world
                 */
     int node;  /* or GROUP_NOBODY */
     const struct world_log *log;       /* LOG */
@@ -261,7 +262,7 @@ struct sim_told {
     const char *thing;                 /* CHANGE */
     bool up;                           /* CHANGE */
 };
-typedef void sim_told_fn(void *arg, const struct sim_told *told);
+typedef void sim_trace_fn(void *arg, const struct sim_trace *trace);
 
 /* A Baton in this world: the one controller, or among peers the one on a node. */
 struct sim_instance {
@@ -277,7 +278,7 @@ struct sim_instance {
 };
 
 struct sim {
-    int64_t now_ms; /* true time; what an instance calls now is world_now_ms of its door */
+    int64_t now_ms; /* true time; what an instance calls now is world_now_ms of its world */
     struct sim_instance instance[1 + SIM_NODES_MAX]; /* the controller's, and one for each node */
     bool peers;                                      /* there is a daemon on every node */
     int64_t
@@ -299,8 +300,8 @@ struct sim {
     bool stolen;               /* the floating address */
     bool will_miss, missed;    /* its next move; the last one */
     enum sim_fault_kind fence; /* SIM_FENCE_WORKS, _FAILS or _LIES */
-    sim_told_fn *told;         /* may be NULL */
-    void *told_arg;
+    sim_trace_fn *on_trace;    /* may be NULL */
+    void *on_trace_arg;
     struct {         /* kept at every change of the model; `sim_account` brings it up to now */
         int serving; /* nodes that serve now */
         bool client; /* is the client served? */
@@ -359,9 +360,9 @@ struct sim_peers {
 };
 /* The times are taken as they are, checked or not. */
 void sim_set_peers(struct sim *sim, const struct sim_peers *peers);
-/* The door of a daemon: SIM_CONTROLLER, or among peers SIM_NODE + i. Its requests set out from
+/* The world of a daemon: SIM_CONTROLLER, or among peers SIM_NODE + i. Its requests set out from
  * there; among peers it acts on its own node only, and all its times are of that node's clock. */
-struct world *sim_door(struct sim *sim, int place);
+struct world *sim_instance_world(struct sim *sim, int place);
 /* Does the Baton there hang, alone or with its machine? Then it answers nobody. */
 bool sim_hangs(const struct sim *sim, int place);
 

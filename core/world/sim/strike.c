@@ -5,8 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* ---- Nodes --------------------------------------------------------------------------------------
- */
+/* ---- Nodes ----------------------------------------------------------------------------------- */
 
 /* Of the Batons that are there. */
 static void hang_instances(struct sim *sim, int place, bool hung)
@@ -16,8 +15,9 @@ static void hang_instances(struct sim *sim, int place, bool hung)
     for (i = 0; i <= sim->n_nodes; i++) {
         struct sim_instance *instance = &sim->instance[i];
 
-        if (door_place(instance) == place && (i > 0) == sim->peers && instance->hung != hung) {
-            door_hang(instance, hung, instance->stopped);
+        if (sim_instance_place(instance) == place && (i > 0) == sim->peers &&
+            instance->hung != hung) {
+            sim_instance_hang(instance, hung, instance->stopped);
         }
     }
 }
@@ -65,8 +65,7 @@ static void strike_node(struct sim *sim, const struct sim_fault *fault)
     }
 }
 
-/* ---- Things -------------------------------------------------------------------------------------
- */
+/* ---- Things ---------------------------------------------------------------------------------- */
 
 static void strike_thing(
     struct sim *sim, int node, struct sim_thing *thing, enum sim_fault_kind kind)
@@ -134,8 +133,7 @@ static void strike_things(struct sim *sim, const struct sim_fault *fault)
     }
 }
 
-/* ---- Links, share, clocks
- * ------------------------------------------------------------------------- */
+/* ---- Links, share, clocks -------------------------------------------------------------------- */
 
 static void strike_one_way(struct sim *sim, const struct sim_fault *fault, int from, int to)
 {
@@ -199,12 +197,11 @@ static void strike_clock(struct sim *sim, const struct sim_fault *fault)
         sim->node[node].clock_at_ms = sim->now_ms;
         sim->node[node].drift_ppm = ppm;
         sim->node[node].jumped_ms += fault->kind == SIM_JUMP_CLOCK ? fault->ms : 0;
-        door_clock_changed(sim, node, &before);
+        sim_instance_clock_changed(sim, node, &before);
     }
 }
 
-/* ---- Actions
- * ---------------------------------------------------------------------------------------- */
+/* ---- Actions --------------------------------------------------------------------------------- */
 
 static void lift_spells(struct sim *sim, const struct sim_fault *fault)
 {
@@ -240,8 +237,7 @@ static void strike_action(struct sim *sim, const struct sim_fault *fault)
     snprintf(spell->effect, sizeof spell->effect, "%s", fault->what);
 }
 
-/* ---- All
- * ---------------------------------------------------------------------------------------------- */
+/* ---- All ------------------------------------------------------------------------------------- */
 
 static void strike_journal(struct sim *sim, const struct sim_fault *fault)
 {
@@ -266,7 +262,7 @@ static void strike_baton(struct sim *sim, const struct sim_fault *fault)
     } else if (
         sim->node[node].on && !instance->killed &&
         instance->stopped != (fault->kind == SIM_HANG_BATON)) {
-        door_hang(instance, instance->hung, fault->kind == SIM_HANG_BATON);
+        sim_instance_hang(instance, instance->hung, fault->kind == SIM_HANG_BATON);
     }
 }
 

@@ -109,8 +109,7 @@ void ttl_expire(struct sim *sim, struct event *event)
     hear_spread(sim);
 }
 
-/* ---- Lost, restored, rolled back ---------------------------------------------------------------
- */
+/* ---- Lost, restored, rolled back ------------------------------------------------------------- */
 
 /* All leases that there were, each with its whole time, as where a copy is put back. */
 static void roll_back(struct sim *sim)

@@ -16,7 +16,7 @@ static void bring_together(struct sim *sim, const struct sim_instance *instance)
         if (event->phase != PHASE_WAITS || event->kind != EVENT_PEER || event->held) {
             continue;
         }
-        if (event->op == WORLD_PEER_LISTEN && door_of(sim, event) == instance) {
+        if (event->op == WORLD_PEER_LISTEN && sim_instance_of(sim, event) == instance) {
             listens = event;
         } else if (
             event->op == WORLD_PEER_ASK && event->to == instance->place &&
@@ -91,7 +91,7 @@ void sim_consent_start(struct sim *sim, struct event *event, const struct world_
 {
     event->kind = EVENT_PEER;
     event->op = (uint8_t)request->u.peer.op;
-    event->from = event->to = (int8_t)door_place(door_of(sim, event));
+    event->from = event->to = (int8_t)sim_instance_place(sim_instance_of(sim, event));
     queue_more(event, "");
     event->more->talk = memory_zeroed(1, sizeof *event->more->talk);
     if (event->instance == 0 || !sim->inside->setup.peer_consent) {
@@ -106,7 +106,7 @@ void sim_consent_start(struct sim *sim, struct event *event, const struct world_
     case WORLD_PEER_LISTEN:
         event->phase = PHASE_WAITS;
         queue_put(sim, event, event->deadline_ms);
-        bring_together(sim, door_of(sim, event));
+        bring_together(sim, sim_instance_of(sim, event));
         break;
     case WORLD_PEER_ANSWER:
         start_answer(sim, event, request);

@@ -1,4 +1,4 @@
-/* The doors: a struct world's calls; each one's clock, hanging and being killed. */
+/* The instances: a struct world's calls; each one's clock, hanging and being killed. */
 #include "base/memory.h"
 #include "internal.h"
 
@@ -16,14 +16,14 @@ static int node_of(const struct sim_instance *instance)
     return instance->place == SIM_CONTROLLER ? GROUP_NOBODY : instance->place - SIM_NODE;
 }
 
-int door_place(const struct sim_instance *instance)
+int sim_instance_place(const struct sim_instance *instance)
 {
     return model_real_place(instance->sim, instance->place);
 }
 
-bool door_disk_is_full(const struct sim_instance *instance)
+bool sim_instance_disk_is_full(const struct sim_instance *instance)
 {
-    int place = door_place(instance);
+    int place = sim_instance_place(instance);
 
     return instance->disk_full ||
            (place >= SIM_NODE && instance->sim->node[place - SIM_NODE].disk_full);
@@ -57,7 +57,7 @@ static int64_t node_true_ms(const struct sim *sim, int node, int64_t its_ms)
     return true_ms;
 }
 
-int64_t door_true_ms(const struct sim_instance *instance, int64_t its_ms)
+int64_t sim_instance_true_ms(const struct sim_instance *instance, int64_t its_ms)
 {
     return instance->place == SIM_CONTROLLER
                ? its_ms
@@ -70,7 +70,7 @@ static bool ends_at_deadline(const struct event *event)
            event->at_ms == event->deadline_ms;
 }
 
-void door_clock_changed(struct sim *sim, int node, const struct sim_node *before)
+void sim_instance_clock_changed(struct sim *sim, int node, const struct sim_node *before)
 {
     struct sim_node after = sim->node[node];
     int i;
@@ -113,7 +113,7 @@ static uint64_t sim_world_random_number(struct world *world)
 static void sim_world_begin(struct sim_instance *instance)
 {
     sim_account(instance->sim);
-    if (instance->place != SIM_CONTROLLER && !door_waits(instance)) {
+    if (instance->place != SIM_CONTROLLER && !sim_instance_waits(instance)) {
         serve_wakes(instance->sim, instance);
     }
     instance->killed = false;
@@ -173,7 +173,7 @@ static void sim_world_record(
     queue_more(event, "");
     event->more->n_records = count;
     event->more->seq = records[count - 1].seq;
-    if (sim->told != NULL && !event->lost) {
+    if (sim->on_trace != NULL && !event->lost) {
         event->more->record = memory_zeroed((size_t)count, sizeof records[0]);
         memcpy(event->more->record, records, (size_t)count * sizeof records[0]);
     }
@@ -185,38 +185,38 @@ static void sim_world_observe(
     enum group_outcome outcome, int64_t latency_us, const char *detail)
 {
     struct sim *sim = instance_of(world)->sim;
-    struct sim_told told = {.kind = SIM_TOLD_OBSERVED, .place = instance_of(world)->place};
+    struct sim_trace trace = {.kind = SIM_TRACE_OBSERVED, .place = instance_of(world)->place};
 
     (void)group;
     (void)latency_us;
-    if (sim->told == NULL) {
+    if (sim->on_trace == NULL) {
         return;
     }
-    told.node = model_find_node(sim, node);
-    told.probe = probe;
-    told.outcome = outcome;
-    told.detail = detail;
-    sim->told(sim->told_arg, &told);
+    trace.node = model_find_node(sim, node);
+    trace.probe = probe;
+    trace.outcome = outcome;
+    trace.detail = detail;
+    sim->on_trace(sim->on_trace_arg, &trace);
 }
 
 static void sim_world_log_line(struct world *world, const struct world_log *line)
 {
     const struct sim_instance *instance = instance_of(world);
     struct sim *sim = instance->sim;
-    struct sim_told told = {.kind = SIM_TOLD_LOG, .place = instance->place, .log = line};
+    struct sim_trace trace = {.kind = SIM_TRACE_LOG, .place = instance->place, .log = line};
 
     if (line->level >= sim->trace_level) {
         sim_say(
             sim, "%s%s%s: %s", sim->peers ? sim_place_name(sim, instance->place) : "",
             sim->peers ? " " : "", line->event, line->text);
     }
-    if (sim->told != NULL) {
-        told.node = model_find_node(sim, line->node);
-        sim->told(sim->told_arg, &told);
+    if (sim->on_trace != NULL) {
+        trace.node = model_find_node(sim, line->node);
+        sim->on_trace(sim->on_trace_arg, &trace);
     }
 }
 
-static const struct world_ops door_ops = {
+static const struct world_ops instance_ops = {
     .now_ms = sim_world_now_ms,
     .wall_ms = sim_world_wall_ms,
     .random = sim_world_random_number,
@@ -229,12 +229,12 @@ static const struct world_ops door_ops = {
 
 /* ---- Life ---------------------------------------------------------------------------------- */
 
-void door_open(struct sim *sim)
+void sim_instances_open(struct sim *sim)
 {
     int i;
 
     for (i = 0; i <= SIM_NODES_MAX; i++) {
-        sim->instance[i].world.ops = &door_ops;
+        sim->instance[i].world.ops = &instance_ops;
         sim->instance[i].sim = sim;
         sim->instance[i].place = i == 0 ? SIM_CONTROLLER : SIM_NODE + i - 1;
     }
@@ -249,7 +249,7 @@ static struct sim_instance *find_instance(const struct sim *sim, int place)
     return &((struct sim *)sim)->instance[at];
 }
 
-struct world *sim_door(struct sim *sim, int place)
+struct world *sim_instance_world(struct sim *sim, int place)
 {
     return &find_instance(sim, place)->world;
 }
@@ -258,13 +258,15 @@ bool sim_hangs(const struct sim *sim, int place)
 {
     const struct sim_instance *instance = find_instance(sim, place);
 
-    return door_waits(instance) ||
-           (door_place(instance) >= SIM_NODE && sim->node[door_place(instance) - SIM_NODE].hung);
+    return sim_instance_waits(instance) ||
+           (sim_instance_place(instance) >= SIM_NODE &&
+            sim->node[sim_instance_place(instance) - SIM_NODE].hung);
 }
 
-void door_hang(struct sim_instance *instance, bool hung, bool stopped)
+void sim_instance_hang(struct sim_instance *instance, bool hung, bool stopped)
 {
-    bool waited = door_waits(instance), away = waited || (instance->killed && instance->sim->peers);
+    bool waited = sim_instance_waits(instance),
+         away = waited || (instance->killed && instance->sim->peers);
 
     if (waited && !hung && !stopped) {
         if (!instance->sim->peers || !instance->killed) {
@@ -276,12 +278,12 @@ void door_hang(struct sim_instance *instance, bool hung, bool stopped)
     }
     instance->hung = hung;
     instance->stopped = stopped;
-    if (!away && door_waits(instance)) {
+    if (!away && sim_instance_waits(instance)) {
         instance->away_ms = instance->sim->now_ms;
     }
 }
 
-void door_end_records(struct sim *sim)
+void sim_instance_end_records(struct sim *sim)
 {
     int i;
 
@@ -299,21 +301,21 @@ void door_end_records(struct sim *sim)
 static void kill_record(struct sim_instance *instance, struct event *event, bool keep)
 {
     struct sim *sim = instance->sim;
-    struct sim_told told = {
-        .kind = SIM_TOLD_RECORD, .place = instance->place, .node = GROUP_NOBODY};
+    struct sim_trace trace = {
+        .kind = SIM_TRACE_RECORD, .place = instance->place, .node = GROUP_NOBODY};
 
     if (event->lost || event->applied) {
         return;
     }
-    event->lost = !keep || door_disk_is_full(instance);
+    event->lost = !keep || sim_instance_disk_is_full(instance);
     event->applied = !event->lost;
     event->held = false;
     if (event->applied) {
         instance->records += event->more->n_records;
-        told.record = event->more->record;
-        told.n_records = event->more->n_records;
-        if (sim->told != NULL) {
-            sim->told(sim->told_arg, &told);
+        trace.record = event->more->record;
+        trace.n_records = event->more->n_records;
+        if (sim->on_trace != NULL) {
+            sim->on_trace(sim->on_trace_arg, &trace);
         }
     }
     queue_take(sim, event);
@@ -330,7 +332,7 @@ static struct event *next_made(struct sim_instance *instance, uint64_t number)
     for (i = 0; i < sim->queue->n_events; i++) {
         struct event *event = &sim->queue->event[i];
 
-        if (event->phase != PHASE_FREE && door_of(sim, event) == instance &&
+        if (event->phase != PHASE_FREE && sim_instance_of(sim, event) == instance &&
             !queue_is_nobodys(event) && event->number > number &&
             (next == NULL || event->number < next->number)) {
             next = event;
@@ -346,7 +348,7 @@ void sim_kill(struct sim *sim, int place, bool keep_records)
     uint64_t number = 0;
 
     sim_account(sim);
-    if (sim->peers && !instance->killed && !door_waits(instance)) {
+    if (sim->peers && !instance->killed && !sim_instance_waits(instance)) {
         instance->away_ms = sim->now_ms;
     }
     instance->killed = true;

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define STILL_MS 10000 /* so long nothing is under way: before, a policy may make sure */
+#define STALL_MS 10000 /* so long nothing is under way: before, a policy may make sure */
 #define WHY_MAX  16
 
 /* The same for reasons that differ in their numbers only, as "down for 12 s" does. */
@@ -20,19 +20,19 @@ static uint64_t hash_of(const char *text)
     return hash;
 }
 
-static bool is_new(struct still *still, uint64_t reason)
+static bool is_new(struct stall *stall, uint64_t reason)
 {
     int i;
 
-    for (i = 0; i < still->n_told; i++) {
-        if (still->told[i] == reason) {
+    for (i = 0; i < stall->n_reported; i++) {
+        if (stall->reported[i] == reason) {
             return false;
         }
     }
-    if (still->n_told == STILL_TOLD_MAX) {
+    if (stall->n_reported == STALL_REPORTED_MAX) {
         return false;
     }
-    still->told[still->n_told++] = reason;
+    stall->reported[stall->n_reported++] = reason;
     return true;
 }
 
@@ -43,11 +43,11 @@ static void stall_tell(
         .kind = RUN_NOTICE, .node = why->node, .level = WORLD_WARNING, .name = "still"};
     bool illegal = why->legal[0] != '\0';
 
-    if (!is_new(&run->still, hash_of(illegal ? why->legal : why->why))) {
+    if (!is_new(&run->stall, hash_of(illegal ? why->legal : why->why))) {
         return;
     }
     run->speaker = instance->node;
-    told_line(
+    trace_line(
         run, &entry, "nothing moves: %s → %s: %s%s%s", run_node_name(run, why->node),
         fsm_state_name(why->to), why->why, illegal ? "; not allowed now: " : "", why->legal);
     run->speaker = GROUP_NOBODY;
@@ -81,7 +81,7 @@ static bool is_under_way(const struct run *run)
     return false;
 }
 
-void still_look(struct run *run)
+void stall_look(struct run *run)
 {
     int i;
 
@@ -89,13 +89,13 @@ void still_look(struct run *run)
         return;
     }
     if (run->moment.client) {
-        run->still.n_told = 0;
+        run->stall.n_reported = 0;
     }
     if (run->moment.client || is_under_way(run)) {
-        run->still.since_ms = run->sim->now_ms;
+        run->stall.since_ms = run->sim->now_ms;
         return;
     }
-    for (i = 0; i < run->n_instances && run->sim->now_ms - run->still.since_ms >= STILL_MS; i++) {
+    for (i = 0; i < run->n_instances && run->sim->now_ms - run->stall.since_ms >= STALL_MS; i++) {
         if (run->instance[i].controller != NULL && !sim_hangs(run->sim, run->instance[i].place)) {
             tell_reasons(run, &run->instance[i]);
         }

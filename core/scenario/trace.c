@@ -24,7 +24,7 @@ static int add_trace_line(struct run *run, const struct run_entry *entry, const 
     return timeline_add(&run->timeline, &made);
 }
 
-int told_line(struct run *run, const struct run_entry *entry, const char *format, ...)
+int trace_line(struct run *run, const struct run_entry *entry, const char *format, ...)
 {
     char text[BATON_ERROR_TEXT_MAX];
     va_list args;
@@ -38,7 +38,7 @@ int told_line(struct run *run, const struct run_entry *entry, const char *format
     return add_trace_line(run, entry, text);
 }
 
-void told_more(struct run *run, int line, enum group_outcome outcome, const char *format, ...)
+void trace_more(struct run *run, int line, enum group_outcome outcome, const char *format, ...)
 {
     char text[BATON_ERROR_TEXT_MAX];
     va_list args;
@@ -58,7 +58,7 @@ void told_more(struct run *run, int line, enum group_outcome outcome, const char
 
 /* ---- Points ------------------------------------------------------------------------------- */
 
-void told_point(struct run *run, enum run_kind kind, int node, bool begins, const char *text)
+void trace_point(struct run *run, enum run_kind kind, int node, bool begins, const char *text)
 {
     struct run_point *point = run->point;
 
@@ -108,7 +108,7 @@ const char *run_point(const struct run *run)
 
 /* ---- The group and the truth, before and after an event ------------------------------------- */
 
-void told_first(struct run *run, enum scenario_never what)
+void trace_first(struct run *run, enum scenario_never what)
 {
     if (run->first_ms[what] < 0) {
         run->first_ms[what] = run->sim->now_ms;
@@ -133,7 +133,7 @@ static void tell_two(struct run *run, const struct moment *now)
     int i;
 
     if (two(now->serves)) {
-        told_first(run, SCENARIO_NEVER_TWO_SERVE);
+        trace_first(run, SCENARIO_NEVER_TWO_SERVE);
     }
     if (!run->texts ||
         (two(now->serves) ? now->serves == run->moment.serves : !two(run->moment.serves))) {
@@ -147,11 +147,12 @@ static void tell_two(struct run *run, const struct moment *now)
         }
     }
     if (two(now->serves)) {
-        told_line(run, &entry, "%s serve at once", names);
+        trace_line(run, &entry, "%s serve at once", names);
     } else {
         entry.begins = false;
         entry.level = WORLD_WARNING;
-        told_line(run, &entry, "two serve no longer, %s does", names[0] != '\0' ? names : "nobody");
+        trace_line(
+            run, &entry, "two serve no longer, %s does", names[0] != '\0' ? names : "nobody");
     }
 }
 
@@ -163,16 +164,16 @@ static void tell_outage(struct run *run, const struct moment *now)
     if (now->client && !run->served_once) {
         if (run->sim->now_ms > 0) {
             sim_account_from(run->sim); /* nobody expected service before */
-            told_line(run, &entry, "the client is served");
+            trace_line(run, &entry, "the client is served");
         }
     } else if (now->client && !run->moment.client) {
-        told_line(
+        trace_line(
             run, &entry, "the client is served again, after %s",
             scenario_time(run->sim->now_ms - run->outage_from_ms, text));
     } else if (!now->client && run->moment.client) {
         entry.begins = true;
         run->outage_from_ms = run->sim->now_ms;
-        told_line(run, &entry, "the client is not served any more");
+        trace_line(run, &entry, "the client is not served any more");
     }
     run->served_once |= now->client;
 }
@@ -181,7 +182,7 @@ static void moved_to(struct run *run, int node)
 {
     if (run->last_holder != GROUP_NOBODY && run->last_holder != node) {
         run->figures.moves++;
-        told_first(run, SCENARIO_NEVER_MOVE);
+        trace_first(run, SCENARIO_NEVER_MOVE);
         check_moved(run);
     }
     run->last_holder = node;
@@ -196,7 +197,7 @@ static void tell_store(struct run *run, const struct moment *now)
     if (now->holder == run->moment.holder && now->epoch == run->moment.epoch) {
         return;
     }
-    told_point(run, RUN_GRANT, now->holder, false, NULL);
+    trace_point(run, RUN_GRANT, now->holder, false, NULL);
     if (now->epoch > run->moment.epoch) {
         run->figures.grants++;
     }
@@ -205,29 +206,29 @@ static void tell_store(struct run *run, const struct moment *now)
         run->fallen_ms = run->sim->now_ms;
     }
     if (now->holder == GROUP_NOBODY) {
-        told_line(run, &entry, "nobody holds the baton any more, by the store");
+        trace_line(run, &entry, "nobody holds the baton any more, by the store");
         return;
     }
     moved_to(run, now->holder);
-    told_line(
+    trace_line(
         run, &entry, "%s is granted the baton by the store, epoch %" PRId64,
         run_node_name(run, now->holder), now->epoch);
 }
 
-void told_moment(struct run *run, const struct moment *now)
+void trace_moment(struct run *run, const struct moment *now)
 {
     int i;
 
     for (i = 0; i < now->n_nodes; i++) {
         if (now->fit[i] != run->moment.fit[i]) {
-            told_point(run, RUN_STATE, i, false, NULL);
+            trace_point(run, RUN_STATE, i, false, NULL);
         }
     }
     if (now->hold != run->moment.hold && now->hold != GROUP_HOLD_NONE) {
-        told_first(run, SCENARIO_NEVER_HOLD);
+        trace_first(run, SCENARIO_NEVER_HOLD);
     }
     if (now->serves == 0 && run->served_once) {
-        told_first(run, SCENARIO_NEVER_NOBODY);
+        trace_first(run, SCENARIO_NEVER_NOBODY);
     }
     if (now->hold != GROUP_HOLD_NONE && now->hold != run->moment.hold) {
         const char *why = controller_group(run->instance[now->hold_instance].controller)->hold_why;
@@ -247,8 +248,7 @@ void told_moment(struct run *run, const struct moment *now)
     tell_outage(run, now);
 }
 
-/* ---- Records ------------------------------------------------------------------------------------
- */
+/* ---- Records --------------------------------------------------------------------------------- */
 
 static void granted(struct run *run, const struct group_record *record)
 {
@@ -257,7 +257,7 @@ static void granted(struct run *run, const struct group_record *record)
 
     run->figures.grants++;
     moved_to(run, record->node);
-    told_line(
+    trace_line(
         run, &entry, "%s is granted the baton, epoch %" PRId64, run_node_name(run, record->node),
         record->epoch);
     if (record->plan_id != 0) {
@@ -267,16 +267,16 @@ static void granted(struct run *run, const struct group_record *record)
 
 /* Among peers each Baton writes down what it learns of the others too; the store's word is told
  * instead. */
-static void recorded(struct run *run, const struct sim_told *told)
+static void recorded(struct run *run, const struct sim_trace *trace)
 {
-    struct run_instance *instance = &run->instance[instance_at(run, told->place)];
-    struct world *world = sim_door(run->sim, told->place);
+    struct run_instance *instance = &run->instance[instance_at(run, trace->place)];
+    struct world *world = sim_instance_world(run->sim, trace->place);
     int64_t wall_ms = world->ops->wall_ms(world);
     int i;
 
-    told_point(run, RUN_GRANT, GROUP_NOBODY, false, NULL);
-    for (i = 0; i < told->n_records; i++) {
-        const struct group_record *record = &told->record[i];
+    trace_point(run, RUN_GRANT, GROUP_NOBODY, false, NULL);
+    for (i = 0; i < trace->n_records; i++) {
+        const struct group_record *record = &trace->record[i];
 
         group_memory_take(&instance->memory, record, wall_ms);
         if (run_among_peers(run)) {
@@ -285,7 +285,7 @@ static void recorded(struct run *run, const struct sim_told *told)
         if (record->kind == GROUP_REC_GRANT) {
             granted(run, record);
         } else if (record->kind == GROUP_REC_RELEASE) {
-            told_line(
+            trace_line(
                 run,
                 &(struct run_entry){
                     .kind = RUN_GRANT,
@@ -297,8 +297,7 @@ static void recorded(struct run *run, const struct sim_told *told)
     }
 }
 
-/* ---- The log
- * ------------------------------------------------------------------------------------- */
+/* ---- The log --------------------------------------------------------------------------------- */
 
 /* What comes as news too, or as a record, is told there. */
 static bool comes_twice(const struct world_log *log)
@@ -318,131 +317,131 @@ static bool comes_twice(const struct world_log *log)
     return false;
 }
 
-static void logged(struct run *run, const struct sim_told *told)
+static void logged(struct run *run, const struct sim_trace *trace)
 {
-    const struct world_log *log = told->log;
-    struct run_entry entry = {.kind = RUN_LOG, .node = told->node, .level = log->level};
+    const struct world_log *log = trace->log;
+    struct run_entry entry = {.kind = RUN_LOG, .node = trace->node, .level = log->level};
 
     run->level = log->level; /* its news come next */
     /* The grant of an adoption is no step: nothing is under way then. */
     if (run->n_steps > 0 && strcmp(log->event, "grant") == 0 && !run_among_peers(run) &&
         run->instance[0].controller != NULL &&
         controller_group(run->instance[0].controller)->plan[0].kind != GROUP_PLAN_NONE) {
-        happen_step(run, group_step_name(GROUP_STEP_GRANT), told->node, true);
+        happen_step(run, group_step_name(GROUP_STEP_GRANT), trace->node, true);
     }
     if (run->texts && !comes_twice(log)) {
         entry.name = log->event;
-        told_line(
+        trace_line(
             run, &entry, "%s%s%s: %s", log->event, log->node != NULL ? " on " : "",
             log->node != NULL ? log->node : "", log->text);
     }
 }
 
-/* ---- The world
- * -------------------------------------------------------------------------------------- */
+/* ---- The world ------------------------------------------------------------------------------- */
 
-static void changed(struct run *run, const struct sim_told *told)
+static void changed(struct run *run, const struct sim_trace *trace)
 {
     struct run_entry entry = {
-        .kind = RUN_CHANGE, .node = told->node, .name = told->thing, .begins = told->up};
+        .kind = RUN_CHANGE, .node = trace->node, .name = trace->thing, .begins = trace->up};
 
     if (!run->texts) {
         return;
     }
     /* Where a command or a fault did it, that has a line already. */
-    entry.level = run->effect_ms == run->sim->now_ms || ask_changing(run, told->node, told->thing)
+    entry.level = run->effect_ms == run->sim->now_ms || ask_changing(run, trace->node, trace->thing)
                       ? WORLD_DEBUG
                       : WORLD_INFO;
-    told_line(
-        run, &entry, "%s on %s is %s", told->thing, run_node_name(run, told->node),
-        told->up ? "up" : "down");
+    trace_line(
+        run, &entry, "%s on %s is %s", trace->thing, run_node_name(run, trace->node),
+        trace->up ? "up" : "down");
 }
 
-static void happened(struct run *run, const struct sim_told *told)
+static void happened(struct run *run, const struct sim_trace *trace)
 {
-    struct run_entry entry = {.kind = RUN_FAULT, .node = told->node, .level = WORLD_WARNING};
+    struct run_entry entry = {.kind = RUN_FAULT, .node = trace->node, .level = WORLD_WARNING};
     char text[GROUP_TEXT_MAX];
 
     run->effect_ms = run->sim->now_ms;
     if (run->texts) {
-        entry.name = sim_fault_row(told->fault->kind)->name;
-        entry.begins = !sim_fault_row(told->fault->kind)->lifts;
-        sim_fault_say(run->sim, told->fault, text, sizeof text);
-        told_line(run, &entry, "%s", text);
+        entry.name = sim_fault_row(trace->fault->kind)->name;
+        entry.begins = !sim_fault_row(trace->fault->kind)->lifts;
+        sim_fault_say(run->sim, trace->fault, text, sizeof text);
+        trace_line(run, &entry, "%s", text);
     }
 }
 
 /* The guardian is no Baton, but what it does decides. */
-static void guarded(struct run *run, const struct sim_told *told)
+static void guarded(struct run *run, const struct sim_trace *trace)
 {
     struct run_entry entry = {
-        .kind = RUN_GUARDIAN, .node = told->node, .begins = told->up, .level = WORLD_WARNING};
+        .kind = RUN_GUARDIAN, .node = trace->node, .begins = trace->up, .level = WORLD_WARNING};
 
     run->effect_ms = run->sim->now_ms;
-    told_point(
-        run, RUN_GUARDIAN, told->node, told->up,
-        told->up ? "a guardian stops the service" : "a guardian is through");
-    told_line(
-        run, &entry, "the guardian of %s %s", run_node_name(run, told->node),
-        told->up ? "stops the service: the lease is not renewed" : "has stopped the service");
+    trace_point(
+        run, RUN_GUARDIAN, trace->node, trace->up,
+        trace->up ? "a guardian stops the service" : "a guardian is through");
+    trace_line(
+        run, &entry, "the guardian of %s %s", run_node_name(run, trace->node),
+        trace->up ? "stops the service: the lease is not renewed" : "has stopped the service");
 }
 
 /* Whose Baton does or hears this; what happens in the world is said by none. */
-static int speaker_of(const struct run *run, const struct sim_told *told)
+static int speaker_of(const struct run *run, const struct sim_trace *trace)
 {
-    return run_among_peers(run) && told->place >= SIM_NODE ? told->place - SIM_NODE : GROUP_NOBODY;
+    return run_among_peers(run) && trace->place >= SIM_NODE ? trace->place - SIM_NODE
+                                                            : GROUP_NOBODY;
 }
 
-void told_world(void *arg, const struct sim_told *told)
+void trace_world(void *arg, const struct sim_trace *trace)
 {
     struct run *run = arg;
 
-    run->speaker = speaker_of(run, told);
-    switch (told->kind) {
-    case SIM_TOLD_LOG:
-        logged(run, told);
+    run->speaker = speaker_of(run, trace);
+    switch (trace->kind) {
+    case SIM_TRACE_LOG:
+        logged(run, trace);
         break;
-    case SIM_TOLD_REQUEST:
+    case SIM_TRACE_REQUEST:
         run->figures.requests++;
-        if (ask_changes(told->asked)) {
-            told_first(run, SCENARIO_NEVER_COMMAND);
+        if (ask_changes(trace->asked)) {
+            trace_first(run, SCENARIO_NEVER_COMMAND);
         }
         if (run->texts) {
-            ask_begins(run, told);
+            ask_begins(run, trace);
         }
         break;
-    case SIM_TOLD_ANSWER:
-        run->effect_ms = told->effect != NULL ? run->sim->now_ms : run->effect_ms;
+    case SIM_TRACE_ANSWER:
+        run->effect_ms = trace->effect != NULL ? run->sim->now_ms : run->effect_ms;
         if (run->texts) {
-            ask_ends(run, told);
+            ask_ends(run, trace);
         }
         break;
-    case SIM_TOLD_OBSERVED:
+    case SIM_TRACE_OBSERVED:
         run->figures.probes++;
         break;
-    case SIM_TOLD_RECORD:
-        recorded(run, told);
+    case SIM_TRACE_RECORD:
+        recorded(run, trace);
         break;
-    case SIM_TOLD_FAULT:
-        happened(run, told);
+    case SIM_TRACE_FAULT:
+        happened(run, trace);
         break;
-    case SIM_TOLD_CHANGE:
-        changed(run, told);
+    case SIM_TRACE_CHANGE:
+        changed(run, trace);
         break;
-    case SIM_TOLD_SERVED:
+    case SIM_TRACE_SERVED:
         run->served_stale = true;
         break;
-    case SIM_TOLD_STORE: /* looked at after each event */
+    case SIM_TRACE_STORE: /* looked at after each event */
         break;
-    case SIM_TOLD_GUARD:
-        guarded(run, told);
+    case SIM_TRACE_GUARD:
+        guarded(run, trace);
         break;
-    case SIM_TOLD_RESET:
-        told_point(run, RUN_FAULT, told->node, true, "the watchdog resets a node");
-        told_line(
+    case SIM_TRACE_RESET:
+        trace_point(run, RUN_FAULT, trace->node, true, "the watchdog resets a node");
+        trace_line(
             run,
-            &(struct run_entry){.kind = RUN_GUARDIAN, .node = told->node, .level = WORLD_ALERT},
-            "the watchdog switches %s off", run_node_name(run, told->node));
+            &(struct run_entry){.kind = RUN_GUARDIAN, .node = trace->node, .level = WORLD_ALERT},
+            "the watchdog switches %s off", run_node_name(run, trace->node));
         break;
     }
     run->speaker = GROUP_NOBODY;
