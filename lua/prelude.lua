@@ -116,28 +116,6 @@ end
 
 -- Objects -----------------------------------------------------------------------------------
 
--- Mail programs and browsers wait for half a minute and longer: a slow answer is no dead service.
-local PATIENCE = 30
-local is_patient = { tcp = true, smtp = true, imap = true, pop3 = true, http = true }
-
-probe = {}
-for _, kind in ipairs {
-    "tcp", "ping", "smtp", "imap", "pop3", "http", "exec", "address", "share", "clock", "custom", "alert",
-} do
-    probe[kind] = function(fields)
-        if is_patient[kind] and type(fields) == "table" then
-            fields.patience = fields.patience or PATIENCE
-        end
-        return core.make("probe", kind, fields)
-    end
-end
-setmetatable(probe, {
-    __index = function(_, kind)
-        error(("there is no probe.%s; there are: address, alert, clock, custom, exec, http, imap, ping, pop3, "
-            .. "share, smtp, tcp"):format(tostring(kind)), 2)
-    end,
-})
-
 function action(fields)
     return core.make("action", nil, fields)
 end
@@ -188,15 +166,6 @@ local function host_of(p, node)
     return p.host or node.address
 end
 
-local function mail_request(proto)
-    return function(p, node)
-        return {
-            kind = "mail", proto = proto, host = host_of(p, node), port = p.port, tls = p.tls,
-            verify = p.verify, ca_file = p.ca_file, timeout = p.timeout or 1, patience = p.patience,
-        }
-    end
-end
-
 local function url_of(p, host)
     local scheme = p.scheme or "http"
     if host:find(":", 1, true) then
@@ -227,65 +196,65 @@ local function windows()
     return require "windows"
 end
 
-local requests = {
-    tcp = function(p, node)
-        return {
-            kind = "tcp", host = host_of(p, node), port = p.port, expect = p.expect,
-            timeout = p.timeout or 1, patience = p.patience,
-        }
-    end,
-    ping = function(p, node)
-        return { kind = "ping", host = host_of(p, node), timeout = p.timeout or (p.every or 0.1) / 2 }
-    end,
-    smtp = mail_request "smtp",
-    imap = mail_request "imap",
-    pop3 = mail_request "pop3",
-    http = function(p, node)
-        local host = host_of(p, node)
-        return {
-            kind = "http", method = p.method, url = p.url or url_of(p, host),
-            connect_to = p.url and host or nil, expect = p.expect, match = p.match,
-            verify = p.verify, ca_file = p.ca_file, headers = p.headers, secret = p.secret,
-            timeout = p.timeout or 1, patience = p.patience,
-        }
-    end,
-    exec = function(p, node)
-        if type(p.command) == "function" then
-            return nil
-        end
-        return {
-            kind = "exec", command = p.command, input = p.input, asks = p.asks,
-            node = p.where ~= "controller" and node.name or nil, timeout = p.timeout or 1,
-        }
-    end,
-    address = function(p, node)
-        if not (p.address or group.floating) or not (p.interface or group.interface) then
-            error("probe.address wants a floating address and its interface, or both in the configuration", 0)
-        end
-        return {
-            kind = "address", op = "present", node = node.name, address = p.address, interface = p.interface,
-            sudo = param.sudo and true, timeout = p.timeout or 1,
-        }
-    end,
-    share = function(p, node)
-        local path = p.path or core.site.share
-        if not path then
-            error("probe.share wants path = \"…\", or a share in the configuration", 0)
-        end
-        if node.transport == "winrm" then
-            local request = windows().share_request(path, p.timeout or 1)
-            request.kind, request.node = "exec", node.name
-            return request
-        end
-        local seconds = ("%.2f"):format((p.timeout or 1) * 0.8)
-        return {
-            kind = "exec", node = node.name, asks = "share.ok", timeout = p.timeout or 1,
-            command = {
-                "sh", "-c", share_script, "sh", path, p.mounted == false and "no" or "yes", seconds,
-            },
-        }
-    end,
-}
+local function tcp_request(p, node)
+    return {
+        kind = "tcp", host = host_of(p, node), port = p.port, expect = p.expect, greeting = p.expect,
+        timeout = p.timeout or 1, patience = p.patience,
+    }
+end
+
+local function ping_request(p, node)
+    return { kind = "ping", host = host_of(p, node), timeout = p.timeout or (p.every or 0.1) / 2 }
+end
+
+local function http_request(p, node)
+    local host = host_of(p, node)
+    return {
+        kind = "http", method = p.method, url = p.url or url_of(p, host),
+        connect_to = p.url and host or nil, expect = p.expect, match = p.match,
+        verify = p.verify, ca_file = p.ca_file, headers = p.headers, secret = p.secret,
+        timeout = p.timeout or 1, patience = p.patience,
+    }
+end
+
+local function exec_request(p, node)
+    if type(p.command) == "function" then
+        return nil
+    end
+    return {
+        kind = "exec", command = p.command, input = p.input, asks = p.asks,
+        node = p.where ~= "controller" and node.name or nil, timeout = p.timeout or 1,
+    }
+end
+
+local function address_request(p, node)
+    if not (p.address or group.floating) or not (p.interface or group.interface) then
+        error("probe.address wants a floating address and its interface, or both in the configuration", 0)
+    end
+    return {
+        kind = "address", op = "present", node = node.name, address = p.address, interface = p.interface,
+        sudo = param.sudo and true, timeout = p.timeout or 1,
+    }
+end
+
+local function share_request(p, node)
+    local path = p.path or core.site.share
+    if not path then
+        error("probe.share wants path = \"…\", or a share in the configuration", 0)
+    end
+    if node.transport == "winrm" then
+        local request = windows().share_request(path, p.timeout or 1)
+        request.kind, request.node = "exec", node.name
+        return request
+    end
+    local seconds = ("%.2f"):format((p.timeout or 1) * 0.8)
+    return {
+        kind = "exec", node = node.name, asks = "share.ok", timeout = p.timeout or 1,
+        command = {
+            "sh", "-c", share_script, "sh", path, p.mounted == false and "no" or "yes", seconds,
+        },
+    }
+end
 
 -- How far a node's clock is ahead of the controller's, and how sure that is.
 local function clock_offset(node, timeout)
@@ -335,21 +304,96 @@ local function clock_probe(p, node)
     return not off, words, mine
 end
 
-local function run_probe(p, node)
-    if p.kind == "clock" then
-        return clock_probe(p, node)
-    elseif p.kind == "custom" then
-        return answer(p.run(node))
-    end
+local function exec_probe(p, node)
     return answer(core.wait("exec", {
         command = p.command(node), input = p.input, asks = p.asks,
         node = p.where ~= "controller" and node or nil, timeout = p.timeout or 1,
     }))
 end
 
+local function custom_probe(p, node)
+    return answer(p.run(node))
+end
+
+local function takes(...)
+    return { "kind", "every", "timeout", "fall", "rise", "on", "via", "name", "attempts", "retry", "deadline", ... }
+end
+
+local function mail_kind(proto, greeting)
+    return {
+        keys = takes("patience", "port", "tls", "verify", "ca_file", "host", "tripwire"), patient = true,
+        request = function(p, node)
+            return {
+                kind = "mail", proto = proto, host = host_of(p, node), port = p.port, tls = p.tls,
+                verify = p.verify, ca_file = p.ca_file, timeout = p.timeout or 1, patience = p.patience,
+                greeting = p.tls ~= "tls" and greeting or nil,
+            }
+        end,
+    }
+end
+
+-- The kinds of probe: a new one is a row here. The host reads these fields by name (core/policy/probes.c).
+--
+--   keys       what its table may have
+--   request    (probe, node) → what is asked, made once and repeated without Lua; nil: `run` asks. Its `greeting`
+--              is what the service says unasked: a drill waits for that, else for the connection alone
+--   run        (probe, node) → true, false or nil, a detail, a value. May wait
+--   script     `run` runs the policy's own code, which may have a memory
+--   patient    a service that has taken the connection may answer late
+--   on_node    it asks the node itself, so it may say whether that serves
+--   look       the request alone says so
+--   command    it has no connection that a tripwire could hold
+--   heartbeat  it says whether the server is there at all
+--   needed     nothing is started where it fails
+--   external   Baton does not make it: a monitoring system says it
+local kinds = {
+    tcp     = { keys = takes("patience", "port", "expect", "host", "tripwire"), request = tcp_request, patient = true },
+    ping    = { keys = takes "host", request = ping_request, heartbeat = true },
+    smtp    = mail_kind("smtp", "220"),
+    imap    = mail_kind("imap", "* "),
+    pop3    = mail_kind("pop3", "+OK"),
+    http    = { keys = takes("patience", "path", "port", "scheme", "url", "expect", "match", "verify", "ca_file",
+                "headers", "secret", "method", "host"), request = http_request, patient = true },
+    exec    = { keys = takes("command", "where", "asks", "input", "tripwire"), request = exec_request,
+                run = exec_probe, on_node = true, command = true },
+    address = { keys = takes("address", "interface"), request = address_request, on_node = true, look = true },
+    share   = { keys = takes("path", "mounted"), request = share_request, needed = true },
+    clock   = { keys = takes "max_skew", run = clock_probe },
+    custom  = { keys = takes("run", "pure"), run = custom_probe, script = true, on_node = true },
+    alert   = { keys = { "kind", "expires", "on" }, external = true },
+}
+
+-- Mail programs and browsers wait for half a minute and longer: a slow answer is no dead service.
+local PATIENCE = 30
+
+probe = {}
+local kind_names = {}
+for name, kind in pairs(kinds) do
+    kind_names[#kind_names + 1] = name
+    probe[name] = function(fields)
+        if kind.patient and type(fields) == "table" then
+            fields.patience = fields.patience or PATIENCE
+        end
+        return core.make("probe", name, fields)
+    end
+end
+setmetatable(probe, {
+    __index = function(_, name)
+        error(("there is no probe.%s; there are: %s"):format(tostring(name), table.concat(kind_names, ", ")), 2)
+    end,
+})
+
+local function request_of(p, node)
+    local make = kinds[p.kind].request
+    return make and make(p, node)
+end
+
+local function run_probe(p, node)
+    return kinds[p.kind].run(p, node)
+end
+
 local function ask(p, node)
-    local make = requests[p.kind]
-    local wanted = make and make(p, node)
+    local wanted = request_of(p, node)
     if wanted then
         return answer(core.wait(wanted.kind, wanted))
     end
@@ -440,13 +484,13 @@ local function its_step(s, node)
     return its(s, node, "group")
 end
 
-local function told(value, detail, more)
+local function step_answer(value, detail, more)
     local result, words = answer(value, detail)
     return result, words, more ~= nil and tostring(more) or nil
 end
 
 local function run_check(c, node)
-    local result, words, advice = told(c.run(its(c, node, "each")))
+    local result, words, advice = step_answer(c.run(its(c, node, "each")))
     return result, words, advice or result ~= true and c.advice or nil
 end
 
@@ -464,7 +508,7 @@ local function run_step(s, node)
     if value == nil and detail == nil then
         value = true
     end
-    return told(value, detail, memo)
+    return step_answer(value, detail, memo)
 end
 
 local function undo_step(s, node)
@@ -472,7 +516,7 @@ local function undo_step(s, node)
     if value == nil and detail == nil then
         value = true
     end
-    return told(value, detail)
+    return step_answer(value, detail)
 end
 
 -- What else policies see without `require` --------------------------------------------------------
@@ -494,10 +538,10 @@ end
 -- What the host calls -------------------------------------------------------------------------------
 
 return {
-    request = function(p, node)
-        local make = requests[p.kind]
-        return make and make(p, node)
+    kind = function(p)
+        return kinds[p.kind]
     end,
+    request = request_of,
     probe = run_probe,
     serving = function(item, node)
         if type(item) == "function" then
@@ -526,7 +570,7 @@ return {
     end,
     check = run_check,
     step_look = function(s, node)
-        return told(s.look(its_step(s, node), core.memo(s, its_step(s, node))))
+        return step_answer(s.look(its_step(s, node), core.memo(s, its_step(s, node))))
     end,
     step_plan = plan_step,
     step_run = run_step,

@@ -43,17 +43,6 @@ static void take_url(struct policy_front *front, const char *url, const char *co
     }
 }
 
-static void take_mail(struct policy_front *front, const struct world_request *request)
-{
-    static const char *const greetings[] = {
-        [WORLD_SMTP] = "220", [WORLD_IMAP] = "* ", [WORLD_POP3] = "+OK"};
-
-    front_take(front, request->u.mail.host, strlen(request->u.mail.host), request->u.mail.port);
-    if (request->u.mail.tls != WORLD_TLS) {
-        snprintf(front->expect, sizeof front->expect, "%s", greetings[request->u.mail.proto]);
-    }
-}
-
 void front_read(lua_State *L, int index)
 {
     struct policy *policy = host_policy(L);
@@ -74,16 +63,16 @@ void front_read(lua_State *L, int index)
         if (lua_istable(L, -1)) { /* else it is scripted */
             lua_getfield(L, -1, "kind");
             request.kind = request_kind(L, luaL_checkstring(L, -1));
-            lua_pop(L, 1);
+            lua_getfield(L, -2, "greeting");
+            snprintf(front->expect, sizeof front->expect, "%s", luaL_optstring(L, -1, ""));
+            lua_pop(L, 2);
             request_read(L, request.kind, GROUP_NOBODY, &request);
             if (request.kind == WORLD_TCP) {
                 front_take(
                     front, request.u.tcp.host, strlen(request.u.tcp.host), request.u.tcp.port);
-                snprintf(
-                    front->expect, sizeof front->expect, "%s",
-                    request.u.tcp.expect != NULL ? request.u.tcp.expect : "");
             } else if (request.kind == WORLD_MAIL) {
-                take_mail(front, &request);
+                front_take(
+                    front, request.u.mail.host, strlen(request.u.mail.host), request.u.mail.port);
             } else if (request.kind == WORLD_HTTP) {
                 take_url(front, request.u.http.url, request.u.http.connect_to);
             }

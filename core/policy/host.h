@@ -175,6 +175,7 @@ enum host_verdict {
 
 enum host_function {  /* what prelude.lua gives the host, kept in the registry */
     HOST_REQUEST = 0, /* (probe, node) → request table, or nil: scripted */
+    HOST_KIND,        /* (probe) → its row in the table of kinds, or nil */
     HOST_PROBE,       /* (probe, node) → true|false|nil, detail, value */
     HOST_SERVING,     /* (function or probe, node) → the same */
     HOST_VERIFY,      /* (probe or action, node) → the same */
@@ -188,7 +189,7 @@ enum host_function {  /* what prelude.lua gives the host, kept in the registry *
     HOST_STEP_UNDO,   /* (step, node) → true|false|nil, detail */
     HOST_GENERIC,     /* (table of the policy) → the checks that every policy gets */
 };
-#define HOST_FUNCTIONS 13
+#define HOST_FUNCTIONS 14
 
 struct host_checks {
     int count;
@@ -453,8 +454,8 @@ void table_read(lua_State *L);
 void probes_read(lua_State *L, int index);
 /* Refuse keys that this kind of probe does not have. [-0, +0] MAY_THROW */
 void probes_check(lua_State *L, int index);
-/* [-0, +0] MAY_THROW */
-bool probes_is(lua_State *L, int index, const char *kind);
+/* Has its kind this field set, in `kinds` of prelude.lua? [-0, +0] MAY_THROW */
+bool probes_is(lua_State *L, int index, const char *trait);
 /* The requests of a plain probe, one for each node. False: it is scripted. [-0, +0] MAY_THROW */
 bool probes_requests(lua_State *L, int index, int64_t timeout_ms, struct world_request *into);
 /* Does the probe at `index` change nothing that outlives it? [-0, +0] MAY_THROW */

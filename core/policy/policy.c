@@ -139,19 +139,13 @@ static int no_such_global(lua_State *L)
 static void run_prelude(lua_State *L)
 {
     static const char *const names[HOST_FUNCTIONS] = {
-        [HOST_REQUEST] = "request",
-        [HOST_PROBE] = "probe",
-        [HOST_SERVING] = "serving",
-        [HOST_VERIFY] = "verify",
-        [HOST_ACT] = "act",
-        [HOST_STATUS] = "status",
-        [HOST_UNDO] = "undo",
-        [HOST_CHECK] = "check",
-        [HOST_STEP_LOOK] = "step_look",
-        [HOST_STEP_PLAN] = "step_plan",
-        [HOST_STEP_RUN] = "step_run",
-        [HOST_STEP_UNDO] = "step_undo",
-        [HOST_GENERIC] = "generic",
+        [HOST_REQUEST] = "request",     [HOST_KIND] = "kind",
+        [HOST_PROBE] = "probe",         [HOST_SERVING] = "serving",
+        [HOST_VERIFY] = "verify",       [HOST_ACT] = "act",
+        [HOST_STATUS] = "status",       [HOST_UNDO] = "undo",
+        [HOST_CHECK] = "check",         [HOST_STEP_LOOK] = "step_look",
+        [HOST_STEP_PLAN] = "step_plan", [HOST_STEP_RUN] = "step_run",
+        [HOST_STEP_UNDO] = "step_undo", [HOST_GENERIC] = "generic",
     };
     struct policy *policy = host_policy(L);
 

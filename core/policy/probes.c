@@ -8,58 +8,35 @@
 #include <string.h>
 
 #define PROBES_STARTS_MAX 200 /* scripts and programs a second */
-#define COMMON                                                                                     \
-    "kind", "every", "timeout", "fall", "rise", "on", "via", "name", "attempts", "retry", "deadline"
+#define PROBES_KEYS_MAX   40
 
-/* The keys of each kind of probe, as the constructors in prelude.lua name them. */
-static const struct kind {
-    const char *name;
-    const char *const keys[25];
-} kinds[] = {
-    {"tcp", {COMMON, "patience", "port", "expect", "host", "tripwire", NULL}},
-    {"ping", {COMMON, "host", NULL}},
-    {"smtp", {COMMON, "patience", "port", "tls", "verify", "ca_file", "host", "tripwire", NULL}},
-    {"imap", {COMMON, "patience", "port", "tls", "verify", "ca_file", "host", "tripwire", NULL}},
-    {"pop3", {COMMON, "patience", "port", "tls", "verify", "ca_file", "host", "tripwire", NULL}},
-    {"http",
-     {COMMON, "patience", "path", "port", "scheme", "url", "expect", "match", "verify", "ca_file",
-      "headers", "secret", "method", "host", NULL}},
-    {"exec", {COMMON, "command", "where", "asks", "input", "tripwire", NULL}},
-    {"address", {COMMON, "address", "interface", NULL}},
-    {"share", {COMMON, "path", "mounted", NULL}},
-    {"clock", {COMMON, "max_skew", NULL}},
-    {"custom", {COMMON, "run", "pure", NULL}},
-    {"alert", {"kind", "expires", "on", NULL}},
-};
-
-static const char *const *keys_of(lua_State *L, int index)
+/* Its row of `kinds` in prelude.lua. [-0, +1] MAY_THROW */
+static void push_kind(lua_State *L, int index)
 {
-    const char *name;
-    const char *const *keys = NULL;
-
-    lua_getfield(L, index, "kind");
-    name = lua_tostring(L, -1);
-    for (size_t i = 0; name != NULL && i < sizeof kinds / sizeof kinds[0]; i++) {
-        if (strcmp(kinds[i].name, name) == 0) {
-            keys = kinds[i].keys;
-        }
+    luaL_checkstack(L, 3, NULL);
+    lua_rawgeti(L, LUA_REGISTRYINDEX, host_policy(L)->function_ref[HOST_KIND]);
+    lua_pushvalue(L, index);
+    lua_call(L, 1, 1);
+    if (!lua_istable(L, -1)) {
+        table_fail(L, index, "no such kind of probe");
     }
-    lua_pop(L, 1);
-    return keys;
 }
 
 void probes_check(lua_State *L, int index)
 {
     char what[GROUP_NAME_MAX];
-    const char *const *keys = keys_of(L, index);
+    const char *keys[PROBES_KEYS_MAX + 1] = {NULL};
 
-    if (keys == NULL) {
-        table_fail(L, index, "no such kind of probe");
+    push_kind(L, index);
+    lua_getfield(L, -1, "keys");
+    for (int i = 0; lua_rawgeti(L, -1, i + 1) == LUA_TSTRING; i++) {
+        assert(i < PROBES_KEYS_MAX);
+        keys[i] = lua_tostring(L, -1); /* the row keeps it alive */
+        lua_pop(L, 1);
     }
-    assert(keys != NULL);
     lua_getfield(L, index, "kind");
     snprintf(what, sizeof what, "probe.%s", lua_tostring(L, -1));
-    lua_pop(L, 1);
+    lua_pop(L, 4);
     table_keys(L, index, what, keys);
 }
 
@@ -113,23 +90,20 @@ bool probes_requests(lua_State *L, int index, int64_t timeout_ms, struct world_r
 
 bool probes_pure(lua_State *L, int index)
 {
-    bool pure = table_bool(L, index, "pure", false), scripted;
-    const char *kind;
+    bool scripted = lua_getfield(L, index, "command") == LUA_TFUNCTION;
 
-    lua_getfield(L, index, "kind");
-    kind = lua_tostring(L, -1);
-    scripted = lua_getfield(L, index, "command") == LUA_TFUNCTION || strcmp(kind, "custom") == 0;
-    lua_pop(L, 2);
-    return pure || !scripted;
+    lua_pop(L, 1);
+    return table_bool(L, index, "pure", false) || !(scripted || probes_is(L, index, "script"));
 }
 
-bool probes_is(lua_State *L, int index, const char *kind)
+bool probes_is(lua_State *L, int index, const char *trait)
 {
     bool is;
 
-    lua_getfield(L, index, "kind");
-    is = strcmp(lua_tostring(L, -1), kind) == 0;
-    lua_pop(L, 1);
+    push_kind(L, index);
+    lua_getfield(L, -1, trait);
+    is = lua_toboolean(L, -1);
+    lua_pop(L, 2);
     return is;
 }
 
@@ -140,7 +114,7 @@ static void read_external(lua_State *L, int index, int probe)
     struct policy_probe *into = &policy->table.probe[probe];
     struct group_probe_rules *rules = &policy->table.rules.probe[probe];
 
-    rules->external = probes_is(L, index, "alert");
+    rules->external = probes_is(L, index, "external");
     if (rules->external) {
         into->expires_ms = table_ms(L, index, "expires", 24 * 3600, 1);
         into->every_ms = 1; /* all that is told is taken */
@@ -172,8 +146,8 @@ static void read_probe(lua_State *L, int index, const char *name, int probe)
     rules->fall = table_int(L, index, "fall", 3, 1, 1000);
     rules->rise = table_int(L, index, "rise", 2, 1, 1000);
     rules->on = (enum group_probe_on)table_word(L, index, "on", on, GROUP_ON_ALL);
-    rules->heartbeat = probes_is(L, index, "ping");
-    rules->needed = probes_is(L, index, "share");
+    rules->heartbeat = probes_is(L, index, "heartbeat");
+    rules->needed = probes_is(L, index, "needed");
     into->every_ms = table_ms(L, index, "every", rules->heartbeat ? 0.1 : 2, 0.01);
     into->timeout_ms =
         table_ms(L, index, "timeout", rules->heartbeat ? (double)into->every_ms / 2000 : 1, 0.005);

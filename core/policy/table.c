@@ -83,7 +83,7 @@ static void read_verify_probe(lua_State *L, int index, int number, struct group_
     int64_t waits_ms;
 
     probes_check(L, index);
-    if (probes_is(L, index, "alert")) {
+    if (probes_is(L, index, "external")) {
         table_fail(L, index, "probe.alert is told, not made: it stands in probes, not in verify");
     }
     lua_getfield(L, index, "kind");
@@ -383,16 +383,8 @@ static void read_look(lua_State *L, int index)
     struct policy *policy = host_policy(L);
 
     policy->plain_look =
-        probes_is(L, index, "address") &&
+        probes_is(L, index, "look") &&
         probes_requests(L, index, policy->table.rules.look_deadline_ms, policy->look);
-}
-
-/* Over the network a server that can't be reached looks like one that does not serve, and that
- * would confirm it out. */
-static bool asks_the_node_itself(lua_State *L, int index)
-{
-    return probes_is(L, index, "exec") || probes_is(L, index, "address") ||
-           probes_is(L, index, "custom");
 }
 
 /* How it is seen whether a node serves: a function, a probe, or the looks of the start
@@ -406,7 +398,9 @@ static void read_serving(lua_State *L, int index)
 
     table->look_every_ms = 2000;
     if (table_is(L, at, policy->probe_meta_ref)) {
-        if (!asks_the_node_itself(L, at)) {
+        /* Over the network a server that can't be reached looks like one that does not serve, and
+         * that would confirm it out. */
+        if (!probes_is(L, at, "on_node")) {
             table_fail(
                 L, index,
                 "serving wants to ask the node itself, by probe.exec, probe.address or a function: "

@@ -20,7 +20,7 @@ void wire_read(lua_State *L, int index, struct policy_probe *into)
         table_fail(
             L, index, "tripwire wants true or the path of a pid file, not a %s",
             lua_typename(L, type));
-    } else if (lua_toboolean(L, -1) && probes_is(L, index, "exec")) {
+    } else if (lua_toboolean(L, -1) && probes_is(L, index, "command")) {
         table_fail(L, index, "a command has no connection: tripwire wants the path of a pid file");
     }
     into->tripwire = lua_toboolean(L, -1);
