@@ -453,6 +453,7 @@ function from_base64(text) end
 ---@field out string      standard output, or the body
 ---@field err string      standard error
 ---@field cut boolean     some of the output was thrown away
+---@field refused boolean tcp: the host is there, and nothing listens on that port
 
 ---@class ExecRequest
 ---@field command string[]    words, never a line; each is quoted for a remote shell

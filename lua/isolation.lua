@@ -42,7 +42,7 @@ local function make_targets(timeout)
         jobs[#jobs + 1] = function()
             local result = tcp(connect)
             -- A refusal is an answer: somebody is there.
-            return result.ok or result.detail:find("refused", 1, true) ~= nil
+            return result.ok or result.refused
         end
     end
     return { gateway = gateway, names = names, jobs = jobs }

@@ -259,7 +259,7 @@ static const char *end_word(const struct group_record *record)
 {
     static const char *const looked[] = {"can't say", "it serves", "it does not serve"};
 
-    return strcmp(record->name, group_step_name(GROUP_STEP_LOOK)) == 0
+    return record->step_kind == GROUP_STEP_LOOK
                ? looked[record->outcome]
                : group_outcome_name((enum group_outcome)record->outcome);
 }
@@ -274,8 +274,7 @@ static void tell_end(struct controller *c, const struct group_effect *effect)
         .plan_slot = record->plan_kind == (int)GROUP_PLAN_EVICT ? 1 : 0,
         .step = record->step,
         .effect = effect};
-    bool fine = record->outcome == (int)GROUP_OK ||
-                strcmp(record->name, group_step_name(GROUP_STEP_LOOK)) == 0;
+    bool fine = record->outcome == (int)GROUP_OK || record->step_kind == GROUP_STEP_LOOK;
     char text[GROUP_TEXT_MAX * 2];
 
     snprintf(

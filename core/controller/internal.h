@@ -121,7 +121,7 @@ struct keeper_lease {
     int64_t reported_ms; /* when the log said so last */
     bool ours;           /* there is one in the store that we know of */
     int64_t answered_ms, renewals, failures; /* for controller_lease */
-    char detail[256];                        /* of the last one */
+    char detail[256], endpoint[256];         /* of the last one */
     bool failed;                             /* the last one has failed */
 };
 

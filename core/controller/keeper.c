@@ -197,6 +197,7 @@ static void count_renewal(struct controller *c, const struct world_result *resul
         lease->answered_ms = world_now_ms(c->world);
     }
     snprintf(lease->detail, sizeof lease->detail, "%s", result->detail);
+    snprintf(lease->endpoint, sizeof lease->endpoint, "%s", result->out);
 }
 
 static void renewed(void *arg, uint64_t request, const struct world_result *result)
@@ -315,15 +316,6 @@ void keeper_stop(struct controller *c)
 
 /* ---- Questions ---- */
 
-/* The detail of a renewal begins with the endpoint that answered, "https://…: …". */
-static void say_endpoint(const char *detail, char *out, size_t size)
-{
-    const char *end = strstr(detail, ": ");
-    size_t len = end != NULL ? (size_t)(end - detail) : strlen(detail);
-
-    snprintf(out, size, "%.*s", (int)(len < size ? len : size - 1), detail);
-}
-
 void controller_lease(const struct controller *controller, struct controller_lease *out)
 {
     const struct keeper *k = controller->keeper;
@@ -339,7 +331,7 @@ void controller_lease(const struct controller *controller, struct controller_lea
     if (k->lease.failed) {
         snprintf(out->store_error, sizeof out->store_error, "%s", k->lease.detail);
     } else {
-        say_endpoint(k->lease.detail, out->store, sizeof out->store);
+        snprintf(out->store, sizeof out->store, "%s", k->lease.endpoint);
     }
     snprintf(out->refusal, sizeof out->refusal, "%s", k->publication.refusal);
     out->asks_peers = k->consent.open > 0 || controller->group->peers->by_consent;

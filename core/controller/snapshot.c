@@ -241,11 +241,9 @@ static void rested(void *arg, uint64_t request, const struct world_result *resul
 }
 
 /* Another version's keys, or somebody's hand in them. */
-static void tell_left_out(struct controller *c, const char *detail)
+static void tell_left_out(struct controller *c, const char *text)
 {
     struct keeper_snapshot *w = &c->keeper->snapshot;
-    const char *part = strstr(detail, WORLD_LEFT_OUT);
-    const char *text = part != NULL ? part + strlen(WORLD_LEFT_OUT) : "";
 
     if (strcmp(text, w->left_out) != 0 && text[0] != '\0') {
         controller_log(c, WORLD_WARNING, c->keeper->self, "store", "can't be read: %s", text);
@@ -262,7 +260,7 @@ static void watched(void *arg, uint64_t request, const struct world_result *resu
     (void)request;
     w->request = 0;
     if (result->outcome == WORLD_OK && result->snapshot != NULL) {
-        tell_left_out(c, result->detail);
+        tell_left_out(c, result->snapshot->left_out);
         snapshot_take(c, result->snapshot);
         return;
     }

@@ -166,6 +166,16 @@ static bool by_hand(const struct story *story)
     return story->start == STORY_TWO;
 }
 
+static int moves_allowed(const struct story *story)
+{
+    int most = EXPLORE_MOVES_SPARE + (story->start != STORY_ONE ? 2 : 0);
+
+    for (int i = 0; i < story->n; i++) {
+        most += story->step[i].repair ? 0 : judge_moves(&story->step[i].action);
+    }
+    return most;
+}
+
 static void put_expectation(
     FILE *out, const struct player *player, const struct story *story,
     const struct verdict *verdict, const char *said)
@@ -177,10 +187,6 @@ static void put_expectation(
         }
         break;
     case EXPLORE_NOT_SERVED:
-        if (strncmp(verdict->text, "on hold", 7) == 0) {
-            fputs("  expect.hold(\"none\"),\n", out);
-            break;
-        }
         fputs("  expect.outage { at_most = ", out);
         put_time(out, player->bound_ms);
         fputs(", from = ", out);
@@ -190,16 +196,7 @@ static void put_expectation(
         fputs(" },\n", out);
         break;
     case EXPLORE_LIVELOCK:
-        if (strncmp(verdict->text, "on hold", 7) == 0) {
-            fputs("  expect.hold(\"none\"),\n", out);
-        } else {
-            int i, most = EXPLORE_MOVES_SPARE + (story->start != STORY_ONE ? 2 : 0);
-
-            for (i = 0; i < story->n; i++) {
-                most += story->step[i].repair ? 0 : judge_moves(&story->step[i].action);
-            }
-            fprintf(out, "  expect.moves { at_most = %d },\n", most);
-        }
+        fprintf(out, "  expect.moves { at_most = %d },\n", moves_allowed(story));
         break;
     case EXPLORE_LOST_DATA:
         if (said != NULL) {

@@ -94,7 +94,8 @@ struct store_snapshot {
     char paused_why[GROUP_TEXT_MAX];
     struct forwarded_command forwarded;
     struct lease_answer answer;
-    int n_members; /* whose leases are alive */
+    char left_out[GROUP_TEXT_MAX]; /* keys that could not be read, and why; "": none */
+    int n_members;                 /* whose leases are alive */
     struct group_member member[GROUP_NODES_MAX];
 };
 

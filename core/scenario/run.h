@@ -130,8 +130,8 @@ int run_entries(const struct run *run, const struct run_entry **entry);
 int run_spans(const struct run *run, const struct run_span **span);
 /* Each expectation with whether it held, after run_scenario. `why` is "" where it did. */
 struct run_verdict {
-    const struct scenario_expect *expect; /* NULL: what must hold in every run; a step that
-                                             was waited for */
+    const struct scenario_expect *expect; /* NULL: what must hold in every run, or `of_step` */
+    bool of_step;                         /* a step that was waited for never came */
     int line;                             /* of the scenario */
     bool held;
     char text[GROUP_TEXT_MAX]; /* the expectation in words */

@@ -345,6 +345,7 @@ static void make_all(struct run *run)
             continue;
         }
         verdict->line = event->line;
+        verdict->of_step = true;
         verdict_say(
             verdict->text, "step %s to %s", event->step,
             event->when == SCENARIO_STEP_BEGINS ? "begin" : "end");
@@ -382,9 +383,8 @@ enum baton_err verdict_make(struct run *run, struct baton_error *error)
     make_all(run);
     for (i = 0; i < run->n_verdicts; i++) {
         const struct run_verdict *verdict = &run->verdict[i];
-        bool step = verdict->expect == NULL && strncmp(verdict->why, "step ", 5) == 0;
 
-        if (!verdict->held && step) {
+        if (!verdict->held && verdict->of_step) {
             return baton_fail(
                 error, BATON_REFUSED, "%s:%d: %s", scenario->file, verdict->line, verdict->why);
         }

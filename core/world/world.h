@@ -77,9 +77,6 @@ enum world_lease_op {
     WORLD_LEASE_STRIKE_OUT, /* `to` is gone for good: no change of the configuration waits for it */
 };
 
-/* In the detail of a snapshot, before what of it could not be read and is left out. */
-#define WORLD_LEFT_OUT "left out: "
-
 /* A ping sends so many, evenly until its deadline, while none has come back: one lost packet says
  * nothing. */
 #define WORLD_ECHOES 3
@@ -338,14 +335,16 @@ struct world_result {
     int64_t latency_us;
     int code;           /* exit code, HTTP status or mail reply code; -1: none */
     const char *detail; /* one sentence, never NULL: "connection refused" */
-    const char *out;    /* standard output or body; never NULL */
+    const char *out;    /* standard output, body, or the store's endpoint; never NULL */
     size_t out_len;
     const char *err; /* standard error; never NULL */
     size_t err_len;
     bool cut;      /* some of out or err was thrown away */
     bool shadowed; /* it was not made (WORLD_UNKNOWN): `detail` says what would have been */
-    bool refused;  /* LEASE, WORLD_FAIL: the store takes nothing that is written, from nobody */
-    int64_t value; /* LEASE FORWARD, GUARD ASK, POOL TAKE and KEEP */
+    /* With WORLD_FAIL. TCP: the host is there, and nothing listens on that port. LEASE: the store
+     * takes nothing that is written, from nobody. */
+    bool refused;
+    int64_t value;          /* LEASE FORWARD, GUARD ASK, POOL TAKE and KEEP */
     const char *difference; /* LEASE PUBLISH: how our configuration differs from the agreed one;
                                NULL: it does not */
     const struct store_snapshot *snapshot;    /* LEASE WATCH */

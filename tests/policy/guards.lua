@@ -172,7 +172,7 @@ test("isolation: any answer counts, a refusal too; silence of all does not", fun
     local host = minihost.new {
         group = { gateway = "10.9.0.254", witnesses = { "192.0.2.7:53" } },
         answer = function(request)
-            return { code = 1, detail = silent[request.host] and "no answer" or "connection refused" }
+            return { code = 1, detail = "no", refused = not silent[request.host] }
         end,
     }
     local look = host.require "isolation".look

@@ -135,6 +135,7 @@ void answer_keep(void *arg, uint64_t request, const struct world_result *result)
     answer->request = request;
     answer->outcome = result->outcome;
     answer->code = result->code;
+    answer->refused = result->refused;
     answer->latency_us = result->latency_us;
     answer->cut = result->cut;
     snprintf(answer->detail, sizeof answer->detail, "%s", result->detail);

@@ -24,7 +24,7 @@ struct answer { /* what `done` brought, copied */
     enum world_outcome outcome;
     int code;
     int64_t latency_us;
-    bool cut;
+    bool cut, refused;
     char detail[2048];
     size_t out_len, err_len;
     char *out, *err; /* malloc'd; answer_fini */

@@ -136,6 +136,7 @@ START_TEST(a_closed_port_has_failed)
 {
     ask("127.0.0.1", port_closed(), NULL, 5000);
     says(WORLD_FAIL, "connection refused");
+    ck_assert(a.refused); /* a witness that refuses is there */
 }
 END_TEST
 

@@ -108,8 +108,7 @@ struct etcd_view {
     uint64_t forwarded_nonce;
     char holder[GROUP_NAME_MAX]; /* the name in the baton */
     int64_t member_lease[GROUP_NODES_MAX], member_revision[GROUP_NODES_MAX];
-    struct store_snapshot snapshot;   /* all but `mine` */
-    char skipped[GROUP_TEXT_MAX + 1]; /* what could not be read, and why; "" */
+    struct store_snapshot snapshot; /* all but `mine` */
 };
 
 /* Read the answer to a range or a transaction over the group's keys; without `values` only their

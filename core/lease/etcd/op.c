@@ -236,7 +236,7 @@ static enum etcd_next watch_heard(struct etcd_op *op)
                                          strcmp(op->view.holder, op->site->self) == 0;
     return etcd_end(
         &op->end, WORLD_OK, "revision %" PRId64 "%s%s", snapshot->revision,
-        op->view.skipped[0] != 0 ? "; " WORLD_LEFT_OUT : "", op->view.skipped);
+        op->view.snapshot.left_out[0] != 0 ? "; left out: " : "", op->view.snapshot.left_out);
 }
 
 /* ---- Grants ---------------------------------------------------------------------------------- */

@@ -18,11 +18,11 @@ struct pair {
 
 static void skip(struct etcd_view *view, const char *key, const char *why)
 {
-    size_t used = strlen(view->skipped);
+    size_t used = strlen(view->snapshot.left_out);
 
     snprintf(
-        view->skipped + used, sizeof view->skipped - used, "%s%.80s: %.160s", used > 0 ? "; " : "",
-        key, why);
+        view->snapshot.left_out + used, sizeof view->snapshot.left_out - used, "%s%.80s: %.160s",
+        used > 0 ? "; " : "", key, why);
 }
 
 static int node_of(const struct etcd_site *site, const char *name)

@@ -97,7 +97,7 @@ static void dial_next(struct dial *dial, int error)
         }
     }
     error = dial->said_no != 0 ? dial->said_no : error;
-    live_request_say(dial->request, tcp_outcome(error), -1, "%s", tcp_sentence(error));
+    tcp_end_by_error(dial->request, error);
 }
 
 static void on_resolved(void *arg, struct evutil_addrinfo *found, const char *why)
@@ -134,7 +134,7 @@ bool dial_start(
     }
     error = dial_one(dial, (const struct sockaddr *)&address, len);
     if (error != 0) {
-        live_request_say(request, tcp_outcome(error), -1, "%s", tcp_sentence(error));
+        tcp_end_by_error(request, error);
     }
     return true;
 }

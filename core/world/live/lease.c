@@ -42,6 +42,8 @@ static void live_lease_end(struct lease *lease)
         lease->text, sizeof lease->text, "%s%s%s", lease->endpoint,
         lease->endpoint[0] != 0 && op->end.detail[0] != 0 ? ": " : "", op->end.detail);
     result.detail = lease->text;
+    result.out = lease->endpoint;
+    result.out_len = strlen(lease->endpoint);
     if (op->op == WORLD_LEASE_WATCH && op->end.outcome == WORLD_OK) {
         result.snapshot = &op->view.snapshot;
         result.code = 0;

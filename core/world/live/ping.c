@@ -208,7 +208,7 @@ static bool ping_start(
     }
     error = send_echo(ping, end);
     if (error != 0) {
-        live_request_say(request, tcp_outcome(error), -1, "%s", tcp_sentence(error));
+        tcp_end_by_error(request, error);
     } else {
         ping_arm(ping);
     }

@@ -67,6 +67,18 @@ const char *tcp_sentence(int error)
     }
 }
 
+void tcp_end_by_error(struct live_request *request, int error)
+{
+    struct world_result result = {
+        .outcome = tcp_outcome(error),
+        .code = -1,
+        .detail = tcp_sentence(error),
+        .refused = error == ECONNREFUSED,
+    };
+
+    live_request_end(request, &result);
+}
+
 void tcp_printable(char *line)
 {
     line[strcspn(line, "\r\n")] = 0;
@@ -110,7 +122,7 @@ static void on_held(struct tcp *tcp)
     if (n == 0) {
         live_request_say(&tcp->head, WORLD_FAIL, -1, "the other end let go of the connection");
     } else if (n < 0 && errno != EAGAIN && errno != EINTR) {
-        live_request_say(&tcp->head, tcp_outcome(errno), -1, "%s", tcp_sentence(errno));
+        tcp_end_by_error(&tcp->head, errno);
     }
 }
 
@@ -123,7 +135,7 @@ static void on_line(struct tcp *tcp)
         return;
     }
     if (n < 0) {
-        live_request_say(&tcp->head, tcp_outcome(errno), -1, "%s", tcp_sentence(errno));
+        tcp_end_by_error(&tcp->head, errno);
     } else if (n == 0 && tcp->line_len == 0) {
         live_request_say(&tcp->head, WORLD_FAIL, -1, "closed without a banner");
     } else {

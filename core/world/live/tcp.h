@@ -8,6 +8,10 @@
  * ask: no route, descriptor or port of our own. */
 enum world_outcome tcp_outcome(int error);
 
+/* End the request with the outcome and the sentence of that errno. */
+struct live_request;
+void tcp_end_by_error(struct live_request *request, int error);
+
 /* "connection refused"; never NULL, valid until the next call. */
 const char *tcp_sentence(int error);
 

@@ -177,6 +177,7 @@ static void finish_request(struct sim *sim, struct event *ending)
     if (event.u.done != NULL) {
         result.outcome = outcome_of_event(&event);
         result.code = event.code;
+        result.refused = event.end == END_REFUSED;
         result.detail = detail_of(sim, &event, text, sizeof text);
         result.latency_us = (sim->now_ms - event.began_ms) * 1000;
         if (event.end == END_CLOCK) {
