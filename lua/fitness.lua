@@ -48,10 +48,12 @@ local function misled(holder, taken)
     if thief.failed or thief.last == "failed" then
         return thief.detail
     end
+    -- One look that saw the other machine is too few for the probe to have failed.
+    local gone_for = thief.run == 1 and thief.seen_for or thief.since_for
     for _, name in ipairs(taken.explains) do
         local seen = holder[name]
         if seen.failed and seen.last == "failed"
-            and seen.seen_for + math.min(seen.latency, CONNECTS_IN) <= thief.since_for then
+            and seen.seen_for + math.min(seen.latency, CONNECTS_IN) <= gone_for then
             return nil
         end
         old = old or seen.failed and name or nil
