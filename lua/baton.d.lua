@@ -171,6 +171,8 @@ function policy(spec) end
 ---@field attempts? integer in `verify` only (5)
 ---@field retry? number     in `verify` only: seconds between attempts (1)
 ---@field deadline? number  in `verify` only: seconds for one attempt (timeout and a little)
+---@field excused_by? Probe in `verify` only: made if this one fails, at most once in 5 s. If it fails too, the fault
+---   is not the node's (another machine has the floating address), and the move is not undone
 
 probe = {}
 

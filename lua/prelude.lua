@@ -316,7 +316,8 @@ local function custom_probe(p, node)
 end
 
 local function takes(...)
-    return { "kind", "every", "timeout", "fall", "rise", "on", "via", "name", "attempts", "retry", "deadline", ... }
+    return { "kind", "every", "timeout", "fall", "rise", "on", "via", "name", "attempts", "retry", "deadline",
+        "excused_by", ... }
 end
 
 local function mail_kind(proto, greeting)
@@ -398,6 +399,23 @@ local function ask(p, node)
         return answer(core.wait(wanted.kind, wanted))
     end
     return run_probe(p, node)
+end
+
+local EXCUSE_EVERY = 5 -- seconds; asking takes time, and a server that really fails is to be left soon
+local excuse_asked = {}
+
+-- A fault that the next server would have, too, is no reason to undo a move.
+local function verify_by_probe(p, node)
+    local ok, detail = ask(p, node)
+    if ok or not p.excused_by or excuse_asked.epoch == group.epoch and now() < excuse_asked.at + EXCUSE_EVERY then
+        return ok, detail
+    end
+    excuse_asked = { epoch = group.epoch, at = now() }
+    local well, why = ask(p.excused_by, node)
+    if well == false then
+        return true, ("%s, but no server would do better: %s"):format(detail, why)
+    end
+    return ok, detail
 end
 
 -- Actions ---------------------------------------------------------------------------------------
@@ -553,7 +571,7 @@ return {
     end,
     verify = function(item, node)
         if core.is("probe", item) then
-            return ask(item, node)
+            return verify_by_probe(item, node)
         end
         return act(item, node)
     end,

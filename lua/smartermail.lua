@@ -133,13 +133,14 @@ end
 --- The end of a move: the first mail port that is asked answers at the floating address. Asked again
 --- and again: a cluster converges, neighbours hear late, a mail server takes its time to come up.
 ---@param set SmarterMailPorts
+---@param thief? Probe  fails if another machine has the address
 ---@return Probe[]
-function smartermail.seen_by_clients(set)
+function smartermail.seen_by_clients(set, thief)
     for _, one in ipairs(PORTS) do
         local name, kind = one[1], one[2]
         if set[name .. "_port"] > 0 and kind ~= "http" then
             return { probe[kind] { name = name .. " on the floating address", port = set[name .. "_port"],
-                via = via(), timeout = set.timeout, attempts = 30, retry = 1 } }
+                via = via(), timeout = set.timeout, attempts = 30, retry = 1, excused_by = thief } }
         end
     end
     return {}

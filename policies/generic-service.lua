@@ -209,7 +209,7 @@ if group.floating then
     parts = { function(node) return floating_ip.look(node) end, workload.look }
     if set.port then
         verify[1] = probe.tcp { name = "service on the floating address", port = set.port, expect = set.expect,
-            via = "floating", timeout = set.timeout, attempts = 20, retry = 0.1 }
+            via = "floating", timeout = set.timeout, attempts = 20, retry = 0.1, excused_by = probes.announced }
     end
 end
 

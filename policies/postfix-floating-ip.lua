@@ -217,7 +217,7 @@ end
 -- Asked soon again: the first time the neighbours may not have heard of the move yet.
 local seen_by_clients = probe.smtp {
     name = "smtp on the floating address", port = set.smtp_port, via = "floating", timeout = set.timeout,
-    attempts = 20, retry = 0.1,
+    attempts = 20, retry = 0.1, excused_by = probes.announced,
 }
 
 return policy {

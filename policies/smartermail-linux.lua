@@ -232,7 +232,7 @@ return policy {
     stop        = { remove, mail.stop },
     start       = start,
     fence       = { hook "fence" },
-    verify      = smartermail.seen_by_clients(set),
+    verify      = smartermail.seen_by_clients(set, probes.announced),
 
     -- An alarm from outside takes the place of the patience above; the other guards keep their say.
     alerts        = set.alerts == "command" and { down = "failover", clear = "failback" } or nil,

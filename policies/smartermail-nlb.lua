@@ -305,7 +305,7 @@ return policy {
     stop        = stop,
     start       = start,
     fence       = levels,
-    verify      = smartermail.seen_by_clients(set),
+    verify      = smartermail.seen_by_clients(set, probes.neighbour),
 
     -- An alarm from outside takes the place of the patience above; the other guards keep their say.
     alerts        = set.alerts == "command" and { down = "failover", clear = "failback" } or nil,

@@ -89,6 +89,12 @@ static void read_verify_probe(lua_State *L, int index, int number, struct group_
     lua_getfield(L, index, "kind");
     read_name(L, index, lua_tostring(L, -1), number, rules);
     lua_pop(L, 1);
+    if (lua_getfield(L, index, "excused_by") != LUA_TNIL &&
+        (!table_is(L, -1, host_policy(L)->probe_meta_ref) ||
+         probes_is(L, lua_gettop(L), "external"))) {
+        table_fail(L, index, "excused_by wants a probe that Baton makes: probes.NAME");
+    }
+    lua_pop(L, 1);
     rules->attempts = table_int(L, index, "attempts", 5, 1, 1000);
     rules->retry_ms = table_ms(L, index, "retry", 1, 0);
     rules->patience_ms = table_ms(L, index, "patience", 0, 0);

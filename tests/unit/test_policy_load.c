@@ -205,6 +205,8 @@ static const struct refusal bad_keys[] = {
      "run = action { effect = 'address.add', run = function() end } } }",
      "test.lua:6:", "two would serve; say on = \"holder\""},
     {"fit = true", "test.lua:2:", "fit wants a function"},
+    {"verify = { probe.tcp { port = 1, excused_by = 'thief' } }",
+     "test.lua:4:", "excused_by wants a probe"},
     {"unconfirmed = 'assume'", "test.lua:2:", "there are: hold, fence"},
     {"own = 'smtp'", "test.lua:2:", "own wants a list of probes' names, not a string"},
     {"needed = { 'share' }", "test.lua:2:", "needed names \"share\", and there is no such probe"},
