@@ -231,7 +231,8 @@ return policy {
     -- An alarm from outside takes the place of the patience above; the other guards keep their say.
     alerts        = set.alerts == "command" and { down = "failover", clear = "failback" } or nil,
     controls      = { "unit", "init", "start_command", "stop_command", "status_command", "port" },
-    own           = own,
+    -- Among peers a holder whose disk is full can't record a move. It steps down only if it does not serve.
+    own           = group.peers and probes.disk and { "disk", table.unpack(own) } or own,
     unconfirmed   = set.unconfirmed,
     max_moves     = set.max_moves,
     window        = set.window,

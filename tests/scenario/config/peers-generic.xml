@@ -1,0 +1,27 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<!-- A Baton on each of two servers, the baton in etcd; a systemd unit, no floating address. -->
+<baton>
+  <state directory="state"/>
+  <control socket="control.sock"/>
+  <lua directory="../../../lua"/>
+  <peers>
+    <etcd allow-plain="yes">
+      <endpoint url="http://10.9.0.201:2379"/>
+      <endpoint url="http://10.9.0.202:2379"/>
+      <endpoint url="http://10.9.0.203:2379"/>
+    </etcd>
+    <lease ttl="10s" renew="2s" stop="3s" guardian="1500ms" margin="1s"/>
+  </peers>
+
+  <group name="mail">
+    <share path="/srv/mail"/>
+    <gateway address="10.9.0.254"/>
+    <witness address="10.9.0.253" port="53"/>
+    <policy file="../../../policies/generic-service.lua">
+      <set name="unit" value="licences.service"/>
+    </policy>
+    <guardian><stop command="systemctl stop licences.service"/></guardian>
+    <node name="server01" address="10.9.0.1" priority="1"/>
+    <node name="server02" address="10.9.0.2" priority="2"/>
+  </group>
+</baton>
