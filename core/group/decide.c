@@ -105,7 +105,8 @@ enum baton_err decide_may_move(
     return baton_fail(error, BATON_REFUSED, "%s", row->why);
 }
 
-/* What the table says if the policy wants to repair the holder. */
+/* What the table says if the policy wants to repair the holder. A holder that misses a part counts
+ * as serving for a while, but not here: the repair would start that part. */
 const struct decision_row *decide_repair(const struct group *g)
 {
     struct situation_facts facts;
@@ -113,6 +114,9 @@ const struct decision_row *decide_repair(const struct group *g)
 
     facts_gather(g, &now);
     now.repair = true;
+    if (now.holder != GROUP_NOBODY && g->node[now.holder].whole == GROUP_NO) {
+        now.server[now.holder].serves = false;
+    }
     situation_facts(&now, &facts);
     return decision_take(facts.set);
 }
@@ -269,6 +273,7 @@ static void order_start(
         peer_start(g, fx, row);
     } else if (g->phase == GROUP_SETTLING) {
         settle_release(g, fx);
+        out_confirm_others(g, node);
         g->phase = GROUP_RUNNING;
         node_follow(g, fx, node);
         if (plan_begin(g, fx, GROUP_PLAN_START, node, 0, row, row->why, NULL) != BATON_OK) {
@@ -370,9 +375,12 @@ void decide(struct group *g, struct group_effects *fx)
     while (goes_on && may_decide(g) &&
            (g->phase == GROUP_RUNNING || g->peers != NULL || settle_is_over(g, fx))) {
         struct situation_facts facts;
-        const struct decision_row *row = order_ask(g, &facts);
-        int blind = who_to_report(g, row, &facts);
+        const struct decision_row *row;
+        int blind;
 
+        out_review_pause(g);
+        row = order_ask(g, &facts);
+        blind = who_to_report(g, row, &facts);
         if (has_recorded_holder(g, row, &facts)) {
             settle_go_on(g, fx, (facts.set & (DECISION_OTHER | DECISION_HIDDEN)) == 0);
         } else {

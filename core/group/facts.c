@@ -142,7 +142,6 @@ static bool somebody_serves(const struct group *g)
 static bool is_out(const struct group *g, int holder, int node)
 {
     const struct group_node *n = &g->node[node];
-    const struct group_recorded *recorded = &g->recorded;
 
     if (n->serving == GROUP_YES || n->confirmed_out) {
         return n->serving != GROUP_YES;
@@ -150,11 +149,9 @@ static bool is_out(const struct group *g, int holder, int node)
     if (n->serving == GROUP_NO) {
         return node != holder || (g->phase == GROUP_SETTLING && g->now_ms >= n->start_until_ms);
     }
-    /* At the start the record says that all but its holder were out; not after a pause, though. A
-     * shadow goes by who serves. */
-    return g->phase == GROUP_SETTLING && ((g->shadow && somebody_serves(g)) ||
-                                          (node != holder && !n->may_serve && recorded->known &&
-                                           !recorded->paused && recorded->holder != GROUP_NOBODY));
+    /* A shadow goes by who serves. */
+    return g->phase == GROUP_SETTLING &&
+           ((g->shadow && somebody_serves(g)) || out_by_record(g, node));
 }
 
 /* A part of the service is enough to be seen serving. Where a start has failed it may be all there

@@ -85,8 +85,10 @@ static void recall(struct group *g, const struct group_setup *setup)
     bool known = memory->seq_max > 0;
     int i;
 
-    g->recorded = (struct group_recorded){
-        known, memory->paused, known ? memory->holder : GROUP_NOBODY, memory->epoch, memory->open};
+    g->recorded.known = known;
+    g->recorded.holder = known ? memory->holder : GROUP_NOBODY;
+    g->recorded.epoch = memory->epoch;
+    g->recorded.open = memory->open;
     g->epoch = g->checked_epoch = g->nodes_epoch = memory->epoch;
     g->token = memory->token;
     g->paused = memory->paused;
@@ -109,6 +111,8 @@ static void recall(struct group *g, const struct group_setup *setup)
             memory->leaving[i] ? g->node[i].leaving : g->node[i].maintenance, GROUP_TEXT_MAX,
             memory->maintenance[i]);
         g->node[i].must_stop = memory->must_stop[i];
+        g->recorded.out[i] = memory->out[i];
+        g->node[i].may_serve = memory->out[i] == GROUP_NO && i != memory->holder && !setup->peers;
         g->node[i].has_token = memory->has_token[i];
         g->node[i].stranger =
             g->fencing_tokens && memory->has_token[i] && memory->token_way[i] != g->node[i].way;
@@ -358,6 +362,7 @@ enum baton_err group_step(
         rules_rest_probes(group);
         alert_moved(group);
     }
+    out_record(group, effects, first);
     check_invariants(group, effects, first);
     return err;
 }

@@ -7,6 +7,7 @@
  *   facts.c         what is known now, for the table of decisions
  *   decide.c        what the table says is carried out, one order after the other
  *   settle.c        start-up: until everybody has answered; who has the baton then
+ *   out.c           who is confirmed out, over a restart and a pause
  *   plan.c          a handover as a list of steps, what follows on each end
  *   move_steps.c    which steps these are
  *   step.c          one step: recorded, run, ended, tried again
@@ -144,6 +145,16 @@ void settle_release(struct group *g, struct group_effects *fx);
 void settle_again(struct group *g, struct group_effects *fx, const char *why);
 void settle_adopt(struct group *g, struct group_effects *fx, int node, const char *why);
 int64_t settle_wake_ms(const struct group *g);
+
+/* out.c */
+bool out_by_record(const struct group *g, int node);
+void out_confirm_others(struct group *g, int holder);
+void out_review_pause(struct group *g);
+void out_record(struct group *g, struct group_effects *fx, int first);
+
+/* memory.c */
+void memory_take_out(
+    enum group_answer out[GROUP_NODES_MAX], const struct group_record *record, bool paused);
 
 /* facts.c */
 int facts_holder(const struct group *g);

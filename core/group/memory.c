@@ -95,6 +95,29 @@ static void drill(struct group_memory *memory, const struct group_record *record
     group_drill_take(&memory->drills, what, record->value, record->text, wall_ms);
 }
 
+void memory_take_out(
+    enum group_answer out[GROUP_NODES_MAX], const struct group_record *record, bool paused)
+{
+    enum group_answer yes = paused ? GROUP_UNSURE : GROUP_YES;
+
+    for (int i = 0; i < GROUP_NODES_MAX; i++) {
+        if (record->kind == GROUP_REC_GRANT) {
+            out[i] = i == record->node ? GROUP_NO : yes;
+        } else if (record->kind == GROUP_REC_PAUSE && out[i] == GROUP_YES) {
+            out[i] = GROUP_UNSURE;
+        }
+    }
+    if (record->kind != GROUP_REC_NOTE || record->node == GROUP_NOBODY) {
+        return;
+    }
+    if (strcmp(record->name, GROUP_NOTE_MAY_SERVE) == 0) {
+        out[record->node] = GROUP_NO;
+    } else if (
+        strcmp(record->name, GROUP_NOTE_IS_OUT) == 0 || strcmp(record->name, GROUP_NOTE_OUT) == 0) {
+        out[record->node] = yes;
+    }
+}
+
 void group_memory_take(
     struct group_memory *memory, const struct group_record *record, int64_t wall_ms)
 {
@@ -105,6 +128,7 @@ void group_memory_take(
     if (record->plan_id > memory->plan_id_max) {
         memory->plan_id_max = record->plan_id;
     }
+    memory_take_out(memory->out, record, memory->paused);
     switch (record->kind) {
     case GROUP_REC_PLAN_BEGIN:
         /* A restore, remedy or eviction that was cut off is decided anew from what is seen. */

@@ -126,6 +126,12 @@ struct group_open_move {
     bool granted;
 };
 
+enum group_answer {
+    GROUP_UNSURE = 0,
+    GROUP_YES,
+    GROUP_NO
+}; /* of a verdict or look */
+
 /* What a group remembers over a restart: see memory.h. Times are ms since 1970, UTC; 0: never. */
 struct group_memory {
     int64_t seq_max; /* highest record number; 0: there is no record */
@@ -138,6 +144,9 @@ struct group_memory {
     int forced_node;
     bool paused;
     char paused_why[GROUP_TEXT_MAX]; /* "" if it is not known */
+    /* Is the node confirmed out? NO: it may serve. UNSURE: there was a pause since, in which an
+     * operator may have started it. */
+    enum group_answer out[GROUP_NODES_MAX];
     struct group_open_move open;
     int n_moves;
     int64_t move_wall_ms[GROUP_MOVES_MAX]; /* unplanned handovers; the newest is the last */

@@ -53,20 +53,6 @@ bool settle_is_over(const struct group *g, struct group_effects *fx)
     return serves || ((judged || age_ms >= 2 * g->rules.settle_ms) && seen_lately(g, fx));
 }
 
-/* Whoever doesn't serve is out: it was seen so, or the record gives it no right. */
-static void confirm_others_out(struct group *g, int holder)
-{
-    int i;
-
-    for (i = 0; i < g->n_nodes; i++) {
-        struct group_node *n = &g->node[i];
-
-        if (i != holder && n->serving != GROUP_YES) {
-            n->confirmed_out = n->confirmed_out || n->serving == GROUP_NO || !n->may_serve;
-        }
-    }
-}
-
 /* It has the baton from now on, and nothing is touched. */
 void settle_adopt(struct group *g, struct group_effects *fx, int node, const char *why)
 {
@@ -88,7 +74,7 @@ void settle_adopt(struct group *g, struct group_effects *fx, int node, const cha
     g->phase = GROUP_RUNNING;
     n->confirmed_out = false;
     n->role_ms = 0;
-    confirm_others_out(g, node);
+    out_confirm_others(g, node);
     if (from != GROUP_NOBODY) {
         node_stepped_down(g, fx, from, FSM_RELEASED, why);
     }
@@ -125,7 +111,7 @@ void settle_go_on(struct group *g, struct group_effects *fx, bool alone)
 
     if (alone && !n->stranger && g->recorded.open.kind != GROUP_PLAN_NONE &&
         g->recorded.open.granted && !g->paused && !g->shadow) {
-        confirm_others_out(g, holder);
+        out_confirm_others(g, holder);
         g->phase = GROUP_RUNNING;
         plan_resume(g, fx);
         return;
@@ -170,7 +156,6 @@ void settle_again(struct group *g, struct group_effects *fx, const char *why)
         g->recorded.known = g->holder != GROUP_NOBODY;
         g->recorded.holder = g->holder;
     }
-    g->recorded.paused = true; /* the record does not say whom he started */
     shadow_forget(g);
     settle_close_move(g, fx, "interrupted by a restart; an operator had the group in hand");
     g->holder = GROUP_NOBODY;

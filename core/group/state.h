@@ -10,11 +10,6 @@ enum group_outcome {
     GROUP_OK,
     GROUP_FAIL
 }; /* of one observation */
-enum group_answer {
-    GROUP_UNSURE = 0,
-    GROUP_YES,
-    GROUP_NO
-}; /* of a verdict or look */
 
 struct group_health {          /* one probe on one node */
     enum group_outcome status; /* after rise and fall; GROUP_UNKNOWN at first */
@@ -238,10 +233,12 @@ struct group_peers {
 
 /* What the journal said at the start, as long as nothing that is seen has replaced it. */
 struct group_recorded {
-    bool known, paused;
+    bool known;
     int holder;
     int64_t epoch;
     struct group_open_move open;
+    enum group_answer
+        out[GROUP_NODES_MAX]; /* as in struct group_memory; this follows the journal */
 };
 
 struct group {

@@ -84,8 +84,9 @@ static json_t *servers_json(const struct group_memory *memory, const struct pool
         json_object_set_new(
             all, group->node[i],
             json_pack(
-                "{s:o, s:b, s:b, s:b, s:I}", "maintenance", text_json(memory->maintenance[i]),
-                "leaving", (int)memory->leaving[i], "must_stop", (int)memory->must_stop[i], "told",
+                "{s:s, s:o, s:b, s:b, s:b, s:I}", "out", group_answer_name(memory->out[i]),
+                "maintenance", text_json(memory->maintenance[i]), "leaving",
+                (int)memory->leaving[i], "must_stop", (int)memory->must_stop[i], "told",
                 (int)memory->has_token[i], "told_way", (json_int_t)memory->token_way[i]));
     }
     return all;
@@ -178,6 +179,21 @@ static void read_times(
     read_nodes(json_object_get(object, "starts"), group, memory->start_wall_ms, GROUP_NODES_MAX);
 }
 
+/* An older version has kept nothing of it: there, all but the holder are out. */
+static enum group_answer read_out(const json_t *server, const struct group_memory *memory, int node)
+{
+    const char *out = json_string_value(json_object_get(server, "out"));
+
+    if (out == NULL) {
+        return memory->holder == GROUP_NOBODY || memory->paused ? GROUP_UNSURE
+               : node == memory->holder                         ? GROUP_NO
+                                                                : GROUP_YES;
+    }
+    return strcmp(out, group_answer_name(GROUP_YES)) == 0      ? GROUP_YES
+           : strcmp(out, group_answer_name(GROUP_UNSURE)) == 0 ? GROUP_UNSURE
+                                                               : GROUP_NO;
+}
+
 static void read_servers(
     json_t *object, const struct pool_group *group, struct group_memory *memory)
 {
@@ -192,6 +208,7 @@ static void read_servers(
             kept_copy(memory->maintenance[node], GROUP_TEXT_MAX, value, "maintenance");
             memory->leaving[node] = json_is_true(json_object_get(value, "leaving"));
             memory->must_stop[node] = json_is_true(json_object_get(value, "must_stop"));
+            memory->out[node] = read_out(value, memory, node);
             memory->token_way[node] =
                 (uint32_t)json_integer_value(json_object_get(value, "told_way"));
             memory->has_token[node] = json_is_true(json_object_get(value, "told"));

@@ -107,6 +107,16 @@ static uint64_t mix_plan(uint64_t hash, const struct group_plan *plan)
     return hash;
 }
 
+static uint64_t mix_out(uint64_t hash, const enum group_answer out[GROUP_NODES_MAX])
+{
+    uint64_t all = 0;
+
+    for (int i = 0; i < GROUP_NODES_MAX; i++) {
+        all = all << 2 | out[i];
+    }
+    return mix(hash, all);
+}
+
 static uint64_t mix_group(uint64_t hash, const struct group *g, int64_t now_ms)
 {
     int i;
@@ -117,6 +127,7 @@ static uint64_t mix_group(uint64_t hash, const struct group *g, int64_t now_ms)
     hash = mix(hash, (uint64_t)(g->seq - g->recorded_seq));
     hash = mix(hash, (uint64_t)(g->forced + 1) << 32 | g->forced_failed);
     hash = mix(hash, g->forced_unasked);
+    hash = mix_out(hash, g->recorded.out);
     hash = mix_left(hash, now_ms, g->rest_until_ms);
     if (g->phase == GROUP_SETTLING) {
         hash = mix_age(hash, now_ms, g->born_ms);
@@ -157,6 +168,7 @@ static uint64_t mix_peers(uint64_t hash, const struct group *g, int64_t now_ms)
 static uint64_t mix_memory(uint64_t hash, const struct group_memory *memory)
 {
     hash = mix(hash, (uint64_t)(memory->holder + 1) << 8 | memory->paused);
+    hash = mix_out(hash, memory->out);
     return mix(
         hash, (uint64_t)memory->open.kind << 16 | (uint64_t)(memory->open.target + 1) << 8 |
                   memory->open.granted);

@@ -708,6 +708,7 @@ START_TEST(all_that_records_say_arrives)
     sent.start_wall_ms[1] = 4;
     sent.forced = true;
     sent.forced_node = 1;
+    sent.out[0] = GROUP_YES;
     sent.must_stop[0] = sent.has_token[1] = true;
     snprintf(sent.maintenance[1], sizeof sent.maintenance[1], "new disks");
     sent.alert_wall_ms[1] = 5;
@@ -729,6 +730,7 @@ START_TEST(all_that_records_say_arrives)
     ck_assert_str_eq(got.paused_why, sent.paused_why);
     ck_assert_int_eq(got.start_wall_ms[1], 4);
     ck_assert(got.forced && got.forced_node == 1 && got.open.id == 11);
+    ck_assert(got.out[0] == GROUP_YES && got.out[1] == GROUP_UNSURE);
     ck_assert(got.must_stop[0] && !got.must_stop[1]);
     ck_assert(!got.has_token[0] && got.has_token[1]);
     ck_assert_str_eq(got.maintenance[1], "new disks");

@@ -1,0 +1,13 @@
+-- The record says that the standby was out, but that was before a person had the servers in hand.
+return scenario "moved by hand in a pause, and batond starts again after it" {
+    at(60, pause()),
+    at(72, cut("controller", "server02")),
+    at(74, bring_down("server01", "address")),
+    at(76, bring_up("server02", "address")),
+    at(100, resume()),
+    at(120, kill_daemon { restart = 3 }),
+    expect.never "two nodes serve",
+    expect.not_said("address on server01 is up", { from = 80 }),
+    expect.hold("unconfirmed", { by = 200 }),
+    ends(300),
+}

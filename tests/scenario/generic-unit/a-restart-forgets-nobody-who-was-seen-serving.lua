@@ -1,0 +1,11 @@
+-- The standby was started by hand in the middle of a move, and fell silent before it could be stopped.
+return scenario "a restart forgets nobody who was seen serving" {
+    at(10, action_slow("service:licences.service.stop", 15, { on = "server01", times = 1 })),
+    at(20, failover()),
+    at(22, bring_up("server02", "service")),
+    at(28, cut("controller", "server02")),
+    at(40, kill_daemon { restart = 2 }),
+    expect.not_said("systemctl start", { from = 40 }),
+    expect.hold("unconfirmed", { by = 90 }),
+    ends(120),
+}
