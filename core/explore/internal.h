@@ -160,6 +160,7 @@ struct course {
     int faults, moves, moves_max, holder;
     bool served;     /* the holder has, since it is one */
     unsigned struck; /* set of nodes that a fault may have harmed, be it over or not */
+    bool by_hand;    /* a server may have been started or replaced without Baton */
     bool filled;     /* the journal's disk was full at some time */
 };
 
@@ -271,6 +272,8 @@ bool judge_done(struct player *player, struct verdict *verdict);
 int judge_moves(const struct scenario_action *action);
 /* Which nodes may this action harm? What concerns more than one node harms all. */
 unsigned judge_strikes(const struct scenario_action *action);
+/* After it, may a server run the service although it was confirmed out? */
+bool judge_is_by_hand(const struct scenario_action *action);
 /* A move to this node was undone, and this is the notice of it: it ends with why. */
 void judge_failed(struct player *player, int node, const char *notice);
 /* Sees every request go by, of the Baton at this place. */

@@ -90,6 +90,17 @@ int judge_moves(const struct scenario_action *action)
     return action->kind == SCENARIO_FAULT && action->fault.kind == SIM_LOSSY ? 4 : 2;
 }
 
+bool judge_is_by_hand(const struct scenario_action *action)
+{
+    enum sim_fault_kind kind = action->fault.kind;
+
+    if (action->kind == SCENARIO_COMMAND) {
+        return action->command == GROUP_CMD_PAUSE;
+    }
+    return action->kind == SCENARIO_FAULT &&
+           (kind == SIM_BRING_UP || kind == SIM_REPLACE || kind == SIM_FORGET_FENCING_TOKEN);
+}
+
 unsigned judge_strikes(const struct scenario_action *action)
 {
     const struct sim_fault *fault = &action->fault;
@@ -255,7 +266,8 @@ static bool is_spared(const struct sim_node *node, enum group_answer verdict)
 }
 
 /* Can it be known that this one does not serve? Among peers its lease tells, unless it keeps that
- * for something that it can't stop. */
+ * for something that it can't stop. Else all but the holder were out at the last grant, and stay
+ * so. */
 static bool is_known_out(const struct player *player, const struct sim *sim, int node)
 {
     const struct sim_node *n = &sim->node[node];
@@ -263,6 +275,9 @@ static bool is_known_out(const struct player *player, const struct sim *sim, int
 
     if (sim->peers) {
         return !n->on || n->hung || obeys(n, false);
+    }
+    if (player->course.holder >= 0 && node != player->course.holder && !player->course.by_hand) {
+        return true;
     }
     return (group->rules.fence_unconfirmed && sim->fence == SIM_FENCE_WORKS &&
             !is_spared(n, group->node[node].verdict)) ||

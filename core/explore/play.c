@@ -86,6 +86,7 @@ static enum baton_err make_start(
         .unserved_ms = sim->count.serving > 0 ? -1 : 0,
         .faults = start != STORY_ONE,
         .moves_max = EXPLORE_MOVES_SPARE + (start != STORY_ONE ? 2 : 0),
+        .by_hand = start == STORY_TWO,
         .struck = start == STORY_TWO ? ~0u : 0,
         .holder = GROUP_NOBODY};
     image_keep(player, &player->start[start]);
@@ -211,6 +212,7 @@ void player_do(
         return;
     }
     if (!repair) {
+        player->course.by_hand = player->course.by_hand || judge_is_by_hand(action);
         player->course.faults++;
         player->course.moves_max += judge_moves(action);
         player->course.fault_ms = run_now_ms(player->run);
