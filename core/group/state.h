@@ -237,8 +237,8 @@ struct group_recorded {
     int holder;
     int64_t epoch;
     struct group_open_move open;
-    enum group_answer
-        out[GROUP_NODES_MAX]; /* as in struct group_memory; this follows the journal */
+    /* As in struct group_memory. This one follows the journal after the start, too. */
+    enum group_answer out[GROUP_NODES_MAX];
 };
 
 struct group {
