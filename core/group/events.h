@@ -226,8 +226,8 @@ enum group_notice {
     GROUP_NOTICE_ADOPTED,        /* "adopted": start-up found the holder */
     GROUP_NOTICE_STALE,          /* "stale": a late completion was dropped */
     GROUP_NOTICE_LEASE,          /* "lease": not proven any more, failsafe, proven again */
-    GROUP_NOTICE_UNREADY,        /* "unready": something that a move would need is not so */
-    GROUP_NOTICE_READY,          /* "ready": all of it is so again */
+    GROUP_NOTICE_UNREADY,        /* "unready": a readiness check does not pass */
+    GROUP_NOTICE_READY,          /* "ready": all readiness checks pass again */
     GROUP_NOTICE_DRILLED,        /* "drilled": a drill went well; says what it cost the clients */
     GROUP_NOTICE_DRILL_FAILED,   /* "drill-failed": it was not made, or not to its end */
     GROUP_NOTICE_SHADOWED,       /* "shadowed": what it would have done. In shadow no hook runs */
