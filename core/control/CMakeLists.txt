@@ -1,8 +1,8 @@
-add_library(baton_control STATIC control.c socket.c control_command.c look.c act.c control_json.c control_wait.c control_peers.c
+add_library(baton_control STATIC control.c command.c look.c act.c control_json.c control_wait.c control_peers.c
                                  control_readiness.c control_drill.c control_token.c control_alert.c alert_read.c machine.c when.c tokens.c
                                  metrics.c metrics_page.c metrics_process.c metrics_text.c
                                  verdict.c verdict_text.c
-                                 api/api.c api/certificate.c api/visit.c api/login.c api/route.c api/call.c api/keys.c api/events.c
+                                 api/api.c api/socket.c api/certificate.c api/visit.c api/login.c api/route.c api/call.c api/keys.c api/events.c
                                  api/monitor.c api/description.c)
 target_compile_definitions(baton_control PRIVATE BATON_VERSION="${PROJECT_VERSION}"
                            BATON_OPENAPI="${CMAKE_CURRENT_SOURCE_DIR}/api/openapi.json")

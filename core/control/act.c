@@ -1,5 +1,4 @@
-/* What acts: orders for groups, a reload, who may use the API. What is refused, the group refuses.
- */
+/* What acts: orders for groups, and a reload. What is refused, the group refuses. */
 #include "control/command.h"
 #include <stdio.h>
 
@@ -225,25 +224,6 @@ void act_announce(struct control_client *client, const struct command *command)
             group_node_name(controller_group(controller), controller_group(controller)->holder)));
 }
 
-/* What a monitoring system says, in one of the forms that alert_read.h knows, or in our own keys.
- */
-void act_alert(struct control_client *client, const struct command *command)
-{
-    struct control_alert alert = {
-        .group = command->group,
-        .status = command->status,
-        .node = command->node,
-        .name = command->name,
-        .text = command->reason,
-        .source = command->source != NULL ? command->source : command->by,
-        .since_ms = command->since_ms,
-        .type = command->type,
-        .body = command->body,
-    };
-
-    control_alert(client, &alert);
-}
-
 /* So that the history of each group has who changed its policy. */
 static void record_reload(const struct control_question *question)
 {
@@ -276,7 +256,6 @@ static void on_reloaded(void *arg, const struct baton_error *failed, const char 
     } else {
         control_send_ok(client, NULL);
     }
-    control_next(client);
 }
 
 void act_reload(struct control_client *client, const struct command *command)
@@ -289,20 +268,4 @@ void act_reload(struct control_client *client, const struct command *command)
         question->reason, sizeof question->reason, "%s",
         command->reason != NULL ? command->reason : "");
     setup->reload(setup->reload_arg, on_reloaded, question);
-}
-
-void act_token_add(struct control_client *client, const struct command *command)
-{
-    control_token_add(client, command->name, command->role, command->expires_ms);
-}
-
-void act_token_remove(struct control_client *client, const struct command *command)
-{
-    control_token_remove(client, command->name);
-}
-
-void act_token_list(struct control_client *client, const struct command *command)
-{
-    (void)command;
-    control_token_list(client);
 }

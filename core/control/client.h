@@ -1,7 +1,6 @@
 /* The inside of control: one client, and what its requests become.
  *
- * socket.c is the UNIX socket, api/ the HTTPS API: two doors to the same requests. control.c has
- * the clients of both, control_command.c reads a request, look.c and act.c answer it,
+ * api/ takes a request and sends its answer. command.c reads its keys, look.c and act.c answer it,
  * control_wait.c follows a move for those who wait for its end, control_json.c says what groups,
  * plans and policies look like in JSON. control_peers.c has what all of this is where there is a
  * Baton on every node.
@@ -18,7 +17,7 @@
 
 struct event;
 struct control_client;
-struct control_socket;
+struct evhttp_request;
 
 /* What a client waits for: a move, or a record. */
 struct control_wait {
@@ -41,7 +40,7 @@ struct control_wait {
     bool tells; /* that is told at once */
 };
 
-/* A question to the journal, or a reload, under way. It outlives a client that hangs up: then
+/* A question to the journal, or a reload, under way. It can outlive control: then
  * its `client` is NULL and the answer is thrown away. */
 struct control_question {
     struct control_client *client;
@@ -50,24 +49,15 @@ struct control_question {
     char by[256], reason[GROUP_TEXT_MAX]; /* of a reload: who wants it, and why */
 };
 
-/* The way to whoever asks: a line of the socket, an answer of the API. */
-struct control_client_ops {
-    void (*send)(struct control_client *client, json_t *line); /* takes the reference */
-    /* What was asked has been answered, later than it was asked. The client may not be gone when
-     * this returns: it is called from within the news. */
-    void (*next)(struct control_client *client);
-};
-
-/* One who asks, by whichever door. Its door makes it, has its memory and ends it. */
+/* One request, until it is answered. */
 struct control_client {
     struct control *control;
-    const struct control_client_ops *ops;
+    struct evhttp_request *request; /* NULL: it is answered */
+    bool streams;                   /* lines have been sent before the answer */
+    struct event *answered;         /* frees the client, from the loop: it is in use until then */
     bool may_act;
     char who[64]; /* "root", "uid 1000", the name of a token */
     char via[96]; /* "socket", "API from 10.0.0.5" */
-    bool watching;
-    char watched[GROUP_NAME_MAX]; /* empty: all groups */
-    json_t *id;                   /* of the request at hand, or NULL */
     struct control_wait wait;
     struct control_question *question;
     struct control_client *prev, *next;
@@ -75,10 +65,9 @@ struct control_client {
 
 struct control {
     struct control_setup setup;
-    struct control_socket *socket;
-    struct api *api;                /* NULL: none */
-    struct tokens *tokens;          /* likewise */
-    struct control_client *clients; /* of all doors */
+    struct api *api;
+    struct tokens *tokens;
+    struct control_client *clients;
     struct metrics *metrics;
 };
 
@@ -94,52 +83,24 @@ struct controller *control_find(
 bool control_has_history(
     const struct control *control, const char *name, struct baton_error *error);
 
-/* `client` is all zero but for who it is. Every `init` has its `fini`, which ends what the client
- * waits for. */
-void control_client_init(
-    struct control_client *client, struct control *control, const struct control_client_ops *ops);
-void control_client_fini(struct control_client *client);
-
-/* Send one line; takes the reference. */
-void control_send(struct control_client *client, json_t *line);
-void control_send_ok(struct control_client *client, json_t *line); /* NULL: bare */
+/* The answer, in one of its forms. `line` is taken; NULL: there is nothing more to say. */
+void control_send_ok(struct control_client *client, json_t *line);
 void control_send_error(struct control_client *client, const char *code, const char *text);
 void control_send_failed(struct control_client *client, const struct baton_error *error);
 
-/* The request at hand has been answered; the next line may be read. */
-void control_next(struct control_client *client);
+/* The answer comes later. */
+struct control_question *control_question_begin(struct control_client *client);
+/* Frees the question. Returns who asked, or NULL if control has ended since. */
+struct control_client *control_question_end(struct control_question *question);
 
-/* A piece of what Prometheus reads: see metrics_text. */
-char *control_metrics(struct control *control, int64_t *at, size_t *len);
+/* ---- api/call.c ----------------------------------------------------------------------- */
 
-/* True while a request of this client waits for its answer. */
-bool control_busy(const struct control_client *client);
-
-/* ---- socket.c ------------------------------------------------------------------------- */
-
-enum baton_err control_socket_new(
-    struct control *control, const char *path, struct control_socket **out,
-    struct baton_error *error);
-void control_socket_free(struct control_socket *socket); /* NULL is fine */
-
-/* ---- control_command.c ---------------------------------------------------------------- */
-
-/* Carry out one request. Answers at once, or leaves the client busy. */
-void control_command(struct control_client *client, const char *line, size_t len);
-void control_request(struct control_client *client, json_t *request);
+/* A line before the answer, and the answer. Both take the reference. */
+void control_send(struct control_client *client, json_t *line);
+void control_answer(struct control_client *client, json_t *answer);
+const char *api_header(struct evhttp_request *request, const char *name); /* NULL: it has none */
 
 /* ---- control_alert.c ------------------------------------------------------------------ */
-
-/* As asked; NULL: not given. With a `body` that one says it all. */
-struct control_alert {
-    const char *group; /* given */
-    const char *status, *node, *name, *text, *source;
-    int64_t since_ms;
-    const char *type, *body;
-};
-
-/* Tell the group, and answer what came of it. */
-void control_alert(struct control_client *client, const struct control_alert *alert);
 
 /* What monitoring systems have said: {"down":"nothing|failover","clear":"nothing|failback",
  * "standing":[{"node":NODE|null,"name","by","for_ms"}],"wanted":null|"failover|failback",
@@ -172,7 +133,7 @@ void control_wait_pause(
 /* The journal has records of the group, or not: `why_not`, else NULL. */
 void control_wait_recorded(
     struct control_client *client, const struct controller *controller, const char *why_not);
-/* The last word. The client may ask the next thing. */
+/* The answer. */
 void control_wait_verdict(struct control_client *client, bool completed, const char *text);
 
 /* ---- control_peers.c ------------------------------------------------------------------ */
@@ -208,13 +169,6 @@ bool control_peers_alive(const struct group *group, int node);
  * decides for its own node. `stranger`: it is held by a node that is not configured. `told`: the
  * store has said something since the start. `refusal`: why nothing can be written to the store. */
 json_t *control_json_peers(const struct controller *controller, struct world *world);
-
-/* ---- control_token.c ---------------------------------------------------------------------- */
-
-void control_token_add(
-    struct control_client *client, const char *name, const char *role, int64_t expires_ms);
-void control_token_remove(struct control_client *client, const char *name);
-void control_token_list(struct control_client *client);
 
 /* ---- control_drill.c ------------------------------------------------------------------- */
 

@@ -1,43 +1,32 @@
-/* One request, read: what look.c and act.c carry out. Each answers at once, or leaves the client
- * busy. */
+/* One request, read, and who answers it. The table in api/route.c names these functions. Each
+ * answers at once, or leaves the client busy. */
 #ifndef BATON_CONTROL_COMMAND_H
 #define BATON_CONTROL_COMMAND_H
 
 #include "control/client.h"
 
-/* The request's keys, as far as they were given. */
+/* The request's keys, as far as they were given: in its path, its query or its body. */
 struct command {
     const char *group, *to, *node, *reason, *by, *name, *role;
-    const char *kind, *probe, *search, *at;
+    const char *kind, *probe, *search, *at, *format;
     bool force, wait, observations, cancel, end;
-    const char *status, *source, *type, *body; /* of alarms */
     int64_t since_ms, until_ms, after, limit, expires_ms;
+    int64_t epoch; /* what the caller saw when they decided; -1: not given */
 };
 
-/* A question whose answer comes later. */
-struct control_question *control_question_begin(struct control_client *client);
-/* Who asked, NULL where they have gone. */
-struct control_client *control_question_end(struct control_question *question);
+/* Read the object `given` into `command`, whose texts then belong to `given`. `in_query`: all its
+ * values are strings, whatever they stand for. `allowed`: the keys that the request takes, with
+ * blanks between them. `wall_ms`: now, for times like "2h". BATON_INVALID names the key. */
+enum baton_err command_read(
+    json_t *given, bool in_query, const char *allowed, int64_t wall_ms, struct command *command,
+    struct baton_error *error);
 
-void look_ping(struct control_client *client, const struct command *command);
-void look_status(struct control_client *client, const struct command *command);
-void look_watch(struct control_client *client, const struct command *command);
-void look_why(struct control_client *client, const struct command *command);
-void look_metrics(struct control_client *client, const struct command *command);
-void look_history(struct control_client *client, const struct command *command);
+typedef void command_fn(struct control_client *client, const struct command *command);
 
-void act_failover(struct control_client *client, const struct command *command);
-void act_failback(struct control_client *client, const struct command *command);
-void act_drill(struct control_client *client, const struct command *command);
-void act_pause(struct control_client *client, const struct command *command);
-void act_resume(struct control_client *client, const struct command *command);
-void act_confirm_out(struct control_client *client, const struct command *command);
-void act_maintenance(struct control_client *client, const struct command *command);
-void act_announce(struct control_client *client, const struct command *command);
-void act_alert(struct control_client *client, const struct command *command);
-void act_reload(struct control_client *client, const struct command *command);
-void act_token_add(struct control_client *client, const struct command *command);
-void act_token_remove(struct control_client *client, const struct command *command);
-void act_token_list(struct control_client *client, const struct command *command);
+command_fn look_health, look_whoami, look_machine, look_status, look_why, look_history;
+command_fn act_failover, act_failback, act_drill, act_pause, act_resume, act_confirm_out;
+command_fn act_maintenance, act_announce, act_reload;
+command_fn control_alert; /* reads the body itself, as alert_read.h does */
+command_fn control_token_add, control_token_remove, control_token_list;
 
 #endif

@@ -1,4 +1,4 @@
-/* The clients of all doors, and what happens told to them. */
+/* Answers, the groups, and what happens told to those who wait. */
 #include "control/api/api.h"
 #include "control/client.h"
 #include "control/tokens.h"
@@ -7,8 +7,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <utlist.h>
-
-#define METRICS_PIECE ((size_t)16 * 1024) /* takes some 0.1 ms */
 
 void control_say(struct control *control, enum world_level level, const char *text)
 {
@@ -19,37 +17,24 @@ void control_say(struct control *control, enum world_level level, const char *te
 
 /* ---- Clients -------------------------------------------------------------------------- */
 
-void control_client_init(
-    struct control_client *client, struct control *control, const struct control_client_ops *ops)
+struct control_question *control_question_begin(struct control_client *client)
 {
-    client->control = control;
-    client->ops = ops;
-    DL_APPEND(control->clients, client);
+    client->question = calloc(1, sizeof *client->question);
+    client->question->client = client;
+    client->question->n_controllers = client->control->setup.n_controllers;
+    client->question->controller = client->control->setup.controller;
+    return client->question;
 }
 
-void control_client_fini(struct control_client *client)
+struct control_client *control_question_end(struct control_question *question)
 {
-    control_wait_end(client);
-    if (client->question != NULL) {
-        client->question->client = NULL;
+    struct control_client *client = question->client;
+
+    free(question);
+    if (client != NULL) {
+        client->question = NULL;
     }
-    json_decref(client->id);
-    DL_DELETE(client->control->clients, client);
-}
-
-bool control_busy(const struct control_client *client)
-{
-    return client->wait.controller != NULL || client->question != NULL;
-}
-
-void control_send(struct control_client *client, json_t *line)
-{
-    client->ops->send(client, line);
-}
-
-void control_next(struct control_client *client)
-{
-    client->ops->next(client);
+    return client;
 }
 
 void control_send_ok(struct control_client *client, json_t *line)
@@ -60,12 +45,12 @@ void control_send_ok(struct control_client *client, json_t *line)
         json_object_update(answer, line);
         json_decref(line);
     }
-    control_send(client, answer);
+    control_answer(client, answer);
 }
 
 void control_send_error(struct control_client *client, const char *code, const char *text)
 {
-    control_send(
+    control_answer(
         client,
         json_pack("{s:b,s:{s:s,s:o}}", "ok", 0, "error", "code", code, "text", text_json(text)));
 }
@@ -142,9 +127,7 @@ void control_added(struct control *control)
     const struct controller *controller = control->setup.controller[control->setup.n_controllers++];
 
     metrics_add(control->metrics, controller);
-    if (control->api != NULL) {
-        api_added(control->api, controller);
-    }
+    api_added(control->api, controller);
 }
 
 void control_removed(struct control *control, const struct controller *controller)
@@ -153,9 +136,7 @@ void control_removed(struct control *control, const struct controller *controlle
 
     control->setup.n_controllers--;
     metrics_remove(control->metrics, controller);
-    if (control->api != NULL) {
-        api_removed(control->api, controller);
-    }
+    api_removed(control->api, controller);
     DL_FOREACH_SAFE(control->clients, client, next)
     {
         if (client->wait.controller == controller) {
@@ -167,37 +148,24 @@ void control_removed(struct control *control, const struct controller *controlle
 
 /* ---- The calls ------------------------------------------------------------------------ */
 
-static void open_api(struct control *control)
-{
-    const struct control_setup *setup = &control->setup;
-    struct baton_error bad = {0};
-    int i;
-
-    if (tokens_open(setup->state_directory, &control->tokens, &bad) != BATON_OK) {
-        control_say(control, WORLD_ALERT, bad.text);
-    }
-    control->api = api_new(control, setup->api, setup->state_directory);
-    for (i = 0; i < setup->n_controllers; i++) {
-        api_added(control->api, setup->controller[i]);
-    }
-}
-
 enum baton_err control_new(
     const struct control_setup *setup, struct control **out, struct baton_error *error)
 {
     struct control *control = calloc(1, sizeof *control);
-    enum baton_err err;
+    struct baton_error bad = {0};
 
     control->setup = *setup;
     control->setup.socket = NULL; /* a reload frees the configuration's own */
     control->metrics = metrics_new(setup->world, setup->controller, setup->n_controllers);
-    err = control_socket_new(control, setup->socket, &control->socket, error);
-    if (err != BATON_OK) {
-        control_free(control);
-        return err;
+    if (tokens_open(setup->state_directory, &control->tokens, &bad) != BATON_OK) {
+        control_say(control, WORLD_ALERT, bad.text);
     }
-    if (setup->api != NULL) {
-        open_api(control);
+    if (api_new(control, setup, error) != BATON_OK) {
+        control_free(control);
+        return error->code;
+    }
+    for (int i = 0; i < setup->n_controllers; i++) {
+        api_added(control->api, setup->controller[i]);
     }
     *out = control;
     return BATON_OK;
@@ -209,55 +177,25 @@ void control_free(struct control *control)
         return;
     }
     api_free(control->api);
-    control_socket_free(control->socket);
     tokens_free(control->tokens);
     metrics_free(control->metrics);
     free(control);
-}
-
-char *control_metrics(struct control *control, int64_t *at, size_t *len)
-{
-    struct metrics_facts facts = {
-        .version = BATON_VERSION,
-        .api_clients = control->api != NULL ? api_connections(control->api) : 0,
-        .journal_errors = journal_errors(control->setup.journal),
-        .shares = control->setup.pool != NULL};
-    const struct control_client *client;
-    struct pool_state state;
-
-    if (facts.shares) {
-        pool_look(control->setup.pool, &state);
-        facts.proven = state.proven_ms != 0;
-    }
-    DL_FOREACH(control->clients, client)
-    {
-        facts.socket_clients += strcmp(client->via, "socket") == 0;
-    }
-    return metrics_text(control->metrics, &facts, METRICS_PIECE, at, len);
 }
 
 void control_configure(struct control *control, const struct config_api *config)
 {
     struct baton_error bad = {0};
 
-    if (control->api != NULL) {
-        if (tokens_read(control->tokens, &bad) != BATON_OK) {
-            control_say(control, WORLD_ALERT, bad.text);
-        }
-        api_configure(control->api, config);
+    if (tokens_read(control->tokens, &bad) != BATON_OK) {
+        control_say(control, WORLD_ALERT, bad.text);
     }
-}
-
-static bool watches(const struct control_client *client, const char *group)
-{
-    return client->watching && (client->watched[0] == '\0' || strcmp(client->watched, group) == 0);
+    api_configure(control->api, config);
 }
 
 void control_news(
     struct control *control, const struct controller *controller,
     const struct controller_news *news)
 {
-    const char *group = controller_group(controller)->name;
     struct control_client *client;
     json_t *line = NULL;
 
@@ -269,27 +207,19 @@ void control_news(
         return;
     }
     metrics_news(control->metrics, controller, news);
-    if (control->api != NULL) {
-        api_news(control->api, controller, news);
-    }
+    api_news(control->api, controller, news);
     if (news->kind == CONTROLLER_OBSERVED) {
         return; /* what it changes comes as its STATUS */
     }
     DL_FOREACH(control->clients, client)
     {
-        bool follows = client->wait.controller == controller;
-
-        if (!follows && !watches(client, group)) {
+        if (client->wait.controller != controller) {
             continue;
         }
         if (line == NULL) {
             line = control_json_news(controller, control->setup.world, news);
         }
-        if (follows) {
-            control_wait_news(client, controller, news, line);
-        } else {
-            control_send(client, json_copy(line));
-        }
+        control_wait_news(client, controller, news, line);
     }
     json_decref(line);
 }

@@ -1,7 +1,10 @@
 /* Alarms of monitoring systems: read, told to the group, answered. */
 #include "control/alert_read.h"
-#include "control/client.h"
+#include "control/command.h"
 
+#include <event2/buffer.h>
+#include <event2/http.h>
+#include <stdlib.h>
 #include <string.h>
 
 static struct controller_alert_answer alert_tell(
@@ -72,58 +75,26 @@ static void tell_all(
     control_send_ok(client, json_pack("{s:o}", "alerts", alerts));
 }
 
-static const char *given(const char *text)
-{
-    return text != NULL ? text : "";
-}
-
-static enum baton_err read_keys(
-    const struct control_alert *asked, const struct policy_site *site, struct alert_read *alert,
-    struct baton_error *error)
-{
-    if (asked->status == NULL || !alert_read_status(asked->status, &alert->status) ||
-        alert->status == ALERT_NEITHER) {
-        return baton_fail(error, BATON_INVALID, "an alert needs a \"status\": down or clear");
-    }
-    alert->node = asked->node != NULL ? alert_read_node(asked->node, site) : GROUP_NOBODY;
-    if (asked->node != NULL && alert->node == GROUP_NOBODY) {
-        return baton_fail(
-            error, BATON_NOT_FOUND,
-            "group \"%s\" has no node \"%.64s\"; an alarm of the service itself names none",
-            site->group, asked->node);
-    }
-    snprintf(alert->name, sizeof alert->name, "%s", given(asked->name));
-    snprintf(alert->text, sizeof alert->text, "%s", given(asked->text));
-    snprintf(alert->by, sizeof alert->by, "%s", given(asked->source));
-    alert->since_ms = asked->since_ms;
-    return BATON_OK;
-}
-
-void control_alert(struct control_client *client, const struct control_alert *alert)
+void control_alert(struct control_client *client, const struct command *command)
 {
     struct baton_error error = {BATON_OK, ""};
-    struct controller *controller = control_find(client->control, alert->group, &error);
-    struct alert_read one = {0};
-    struct alert_list list = {.count = 1, .alert = &one};
-    const struct policy_site *site;
-    enum baton_err err;
+    struct controller *controller = control_find(client->control, command->group, &error);
+    struct evbuffer *input = evhttp_request_get_input_buffer(client->request);
+    size_t len = evbuffer_get_length(input);
+    char *body = calloc(1, len + 1);
+    struct alert_list list;
 
-    if (controller == NULL) {
+    evbuffer_copyout(input, body, len);
+    if (controller == NULL ||
+        alert_read_body(
+            api_header(client->request, "Content-Type"), body, strlen(body),
+            policy_of_site(controller_policy(controller)), &list, &error) != BATON_OK) {
         control_send_failed(client, &error);
-        return;
-    }
-    site = policy_of_site(controller_policy(controller));
-    err = alert->body != NULL
-              ? alert_read_body(alert->type, alert->body, strlen(alert->body), site, &list, &error)
-              : read_keys(alert, site, &one, &error);
-    if (err != BATON_OK) {
-        control_send_failed(client, &error);
-        return;
-    }
-    tell_all(client, controller, &list);
-    if (alert->body != NULL) {
+    } else {
+        tell_all(client, controller, &list);
         alert_list_free(&list);
     }
+    free(body);
 }
 
 /* ---- How it stands ---------------------------------------------------------------------- */

@@ -247,9 +247,6 @@ void control_peers_put(struct control_client *client, const struct controller_ne
             control_send_ok(client, answer);
         }
     }
-    if (client->wait.answer == NULL) {
-        control_next(client);
-    }
 }
 
 void control_peers_news(

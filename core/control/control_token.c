@@ -1,39 +1,24 @@
-/* Tokens of the API: made, listed and removed by the socket. No path of the API leads here: a
- * stolen operator's token must not make more of its kind. */
+/* Tokens of the API: made, listed and removed by the UNIX socket. */
 #include "control/api/api.h"
-#include "control/client.h"
+#include "control/command.h"
 #include "control/tokens.h"
 
 #include <string.h>
-
-/* False: there is no API, and that has been said. */
-static bool has_api(struct control_client *client)
-{
-    if (client->control->tokens == NULL) {
-        control_send_error(
-            client, baton_err_name(BATON_REFUSED), "there is no API: see <api> in batond's log");
-        return false;
-    }
-    return true;
-}
 
 static json_t *time_or_null(int64_t wall_ms)
 {
     return wall_ms == 0 ? json_null() : control_json_time(wall_ms);
 }
 
-void control_token_add(
-    struct control_client *client, const char *name, const char *role, int64_t expires_ms)
+void control_token_add(struct control_client *client, const struct command *command)
 {
+    const char *name = command->name, *role = command->role;
     struct control *control = client->control;
     struct world *world = control->setup.world;
     bool may_act = role != NULL && strcmp(role, "operator") == 0;
     char text[TOKEN_TEXT_SIZE];
     struct baton_error error;
 
-    if (!has_api(client)) {
-        return;
-    }
     if (name == NULL || (!may_act && (role == NULL || strcmp(role, "observer") != 0))) {
         control_send_error(
             client, baton_err_name(BATON_INVALID),
@@ -41,21 +26,19 @@ void control_token_add(
         return;
     }
     if (tokens_add(
-            control->tokens, name, may_act, world->ops->wall_ms(world), expires_ms, text, &error) !=
-        BATON_OK) {
+            control->tokens, name, may_act, world->ops->wall_ms(world), command->expires_ms, text,
+            &error) != BATON_OK) {
         control_send_failed(client, &error);
         return;
     }
     control_send_ok(client, json_pack("{s:s,s:s,s:s}", "name", name, "role", role, "token", text));
 }
 
-void control_token_remove(struct control_client *client, const char *name)
+void control_token_remove(struct control_client *client, const struct command *command)
 {
+    const char *name = command->name;
     struct baton_error error;
 
-    if (!has_api(client)) {
-        return;
-    }
     if (tokens_remove(client->control->tokens, name != NULL ? name : "", &error) != BATON_OK) {
         control_send_failed(client, &error);
         return;
@@ -63,13 +46,14 @@ void control_token_remove(struct control_client *client, const char *name)
     control_send_ok(client, NULL);
 }
 
-void control_token_list(struct control_client *client)
+void control_token_list(struct control_client *client, const struct command *command)
 {
     const struct tokens *tokens = client->control->tokens;
     json_t *list = json_array();
     int i;
 
-    for (i = 0; tokens != NULL && i < tokens_count(tokens); i++) {
+    (void)command;
+    for (i = 0; i < tokens_count(tokens); i++) {
         const struct token *token = tokens_at(tokens, i);
 
         json_array_append_new(
@@ -79,8 +63,5 @@ void control_token_list(struct control_client *client)
                       time_or_null(token->made_ms), "expires", time_or_null(token->expires_ms)));
     }
     control_send_ok(
-        client,
-        json_pack(
-            "{s:o,s:o}", "tokens", list, "api",
-            client->control->api != NULL ? api_describe(client->control->api) : json_null()));
+        client, json_pack("{s:o,s:o}", "tokens", list, "api", api_describe(client->control->api)));
 }

@@ -59,8 +59,7 @@ void control_wait_verdict(struct control_client *client, bool completed, const c
             json_pack("{s:s,s:o}", "code", baton_err_name(BATON_REFUSED), "text", text_json(text)));
     }
     control_wait_end(client);
-    control_send(client, line);
-    control_next(client);
+    control_answer(client, line);
 }
 
 static void on_gone(evutil_socket_t fd, short what, void *arg)
@@ -169,7 +168,6 @@ static void answer_if_due(struct control_client *client, const char *why_not)
     }
     control_wait_end(client);
     control_send_ok(client, answer);
-    control_next(client);
 }
 
 void control_wait_record(
@@ -274,9 +272,6 @@ void control_wait_news(
     struct control_wait *wait = &client->wait;
     const struct group *group;
 
-    if (wait->controller != controller) {
-        return;
-    }
     if (wait->answer != NULL) {
         answer_if_due(client, NULL);
         return;

@@ -1,17 +1,31 @@
 /* What only looks. */
 #include "control/command.h"
+#include "control/machine.h"
 #include "pool/pool.h"
 #include <stdio.h>
 
-void look_ping(struct control_client *client, const struct command *command)
+void look_health(struct control_client *client, const struct command *command)
+{
+    (void)command;
+    control_send_ok(client, NULL);
+}
+
+void look_whoami(struct control_client *client, const struct command *command)
 {
     struct world *world = client->control->setup.world;
 
     (void)command;
     control_send_ok(
         client, json_pack(
-                    "{s:s,s:o,s:b}", "version", BATON_VERSION, "time",
-                    control_json_time(world->ops->wall_ms(world)), "may_act", client->may_act));
+                    "{s:s,s:s,s:s,s:o}", "name", client->who, "role",
+                    client->may_act ? "operator" : "observer", "version", BATON_VERSION, "time",
+                    control_json_time(world->ops->wall_ms(world))));
+}
+
+void look_machine(struct control_client *client, const struct command *command)
+{
+    (void)command;
+    control_send_ok(client, json_pack("{s:o}", "machine", control_json_machine()));
 }
 
 /* Where others watch the rest. */
@@ -79,21 +93,6 @@ void look_status(struct control_client *client, const struct command *command)
     control_send_ok(client, answer);
 }
 
-void look_watch(struct control_client *client, const struct command *command)
-{
-    struct baton_error error;
-
-    if (command->group != NULL && control_find(client->control, command->group, &error) == NULL) {
-        control_send_failed(client, &error);
-        return;
-    }
-    client->watching = true;
-    snprintf(
-        client->watched, sizeof client->watched, "%s",
-        command->group == NULL ? "" : command->group);
-    control_send_ok(client, NULL);
-}
-
 void look_why(struct control_client *client, const struct command *command)
 {
     struct baton_error error;
@@ -106,18 +105,6 @@ void look_why(struct control_client *client, const struct command *command)
     control_send_ok(
         client,
         json_pack("{s:o}", "group", control_json_group(controller, client->control->setup.world)));
-}
-
-/* One piece; "after" is what the next one is asked with, 0 where there is none. */
-void look_metrics(struct control_client *client, const struct command *command)
-{
-    int64_t at = command->after;
-    size_t len;
-    char *text = control_metrics(client->control, &at, &len);
-
-    control_send_ok(
-        client, json_pack("{s:o,s:I}", "text", json_stringn(text, len), "after", (json_int_t)at));
-    free(text);
 }
 
 static void on_rows(void *arg, json_t *rows, const struct baton_error *failed)
@@ -134,7 +121,6 @@ static void on_rows(void *arg, json_t *rows, const struct baton_error *failed)
     } else {
         control_send_ok(client, json_pack("{s:o}", "rows", rows));
     }
-    control_next(client);
 }
 
 void look_history(struct control_client *client, const struct command *command)

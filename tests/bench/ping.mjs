@@ -7,7 +7,7 @@ import net from "node:net";
 const [path, seconds] = process.argv.slice(2), took = [];
 const socket = net.connect(path), end = performance.now() + 1000 * Number(seconds);
 let asked;
-const ask = () => { asked = performance.now(); socket.write('{"do":"ping"}\n'); };
+const ask = () => { asked = performance.now(); socket.write("GET /healthz HTTP/1.1\r\n\r\n"); };
 
 socket.on("connect", ask).on("data", () => {
     took.push(performance.now() - asked);

@@ -1,5 +1,7 @@
 #include "fake_daemon.h"
 
+#include "config/config.h"
+
 #include <check.h>
 #include <fcntl.h>
 #include <jansson.h>
@@ -476,7 +478,9 @@ static void dress_empty(struct group *group)
 
 struct fake *fake_new(struct event_base *base, const char *socket)
 {
-    return fake_new_with_api(base, socket, NULL, NULL);
+    static const struct config_api without_tls;
+
+    return fake_new_with_api(base, socket, &without_tls, "/nonexistent");
 }
 
 struct fake *fake_new_with_api(

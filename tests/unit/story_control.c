@@ -66,7 +66,7 @@ static enum baton_err ask(const char *request, struct baton_error *error)
     ck_assert_int_eq(connect(fd, (struct sockaddr *)&address, sizeof address), 0);
     ck_assert_int_eq(fcntl(fd, F_SETFL, O_NONBLOCK), 0);
     ck_assert_int_eq(write(fd, request, strlen(request)), (ssize_t)strlen(request));
-    for (int i = 0; n != 0 && (used == 0 || answer[used - 1] != '\n'); i++) {
+    for (int i = 0; n != 0 && (used < 2 || memcmp(answer + used - 2, "}\n", 2) != 0); i++) {
         if (i == 1000) {
             bad_calls_print();
             ck_abort_msg("no answer to %s", request);
@@ -87,7 +87,7 @@ static enum baton_err ask(const char *request, struct baton_error *error)
     }
     bad_calls_spare(false);
     answer[used] = '\0';
-    if (strncmp(answer, "{\"ok\": true", 11) == 0 || strncmp(answer, "{\"ok\":true", 10) == 0) {
+    if (strstr(answer, "\r\n\r\n{\"ok\":true") != NULL) {
         return BATON_OK;
     }
     return baton_fail(error, BATON_IO, "%s", used > 0 ? answer : "the connection was closed");
@@ -95,13 +95,15 @@ static enum baton_err ask(const char *request, struct baton_error *error)
 
 static enum baton_err tell_control(struct baton_error *error)
 {
-    enum baton_err err = ask("{\"do\":\"status\"}\n", error);
+    enum baton_err err = ask("GET /v1/groups HTTP/1.0\r\n\r\n", error);
 
     if (err == BATON_OK) {
-        err = ask("{\"do\":\"history\",\"group\":\"mail\"}\n", error);
+        err = ask("GET /v1/history?group=mail HTTP/1.0\r\n\r\n", error);
     }
-    return err == BATON_OK ? ask("{\"do\":\"pause\",\"group\":\"mail\",\"reason\":\"x\"}\n", error)
-                           : err;
+    return err != BATON_OK ? err
+                           : ask("POST /v1/groups/mail/pause HTTP/1.0\r\nContent-Length: 2\r\n"
+                                 "Content-Type: application/json\r\n\r\n{}",
+                                 error);
 }
 
 /* ---- A request by HTTPS, of a client that is a process of its own ---------------------------- */

@@ -1,4 +1,5 @@
 /* The control socket over scripted controllers: protocol, rights, bounds, its file. */
+#include "config/config.h"
 #include "control/client.h"
 #include "fake_daemon.h"
 #include "pool/pool.h"
@@ -55,12 +56,24 @@ static int dial(void)
     return fd;
 }
 
-static void put(int fd, const char *text)
+/* "GET PATH", or "POST PATH BODY". */
+static void put(int fd, const char *request)
 {
-    ck_assert_int_eq(write(fd, text, strlen(text)), (ssize_t)strlen(text));
+    const char *body = strchr(strchr(request, '/'), ' ');
+    int head = body != NULL ? (int)(body++ - request) : (int)strlen(request);
+
+    body = body != NULL ? body : "";
+    ck_assert_int_gt(
+        dprintf(
+            fd,
+            "%.*s HTTP/1.1\r\nAccept: application/x-ndjson\r\nContent-Type: application/json\r\n"
+            "Content-Length: %zu\r\n\r\n%s",
+            head, request, strlen(body), body),
+        0);
 }
 
-/* One line, running the loop until it has come; NULL when the peer has closed. */
+/* The next line that has JSON in it, running the loop until it has come; NULL when the peer has
+ * closed. */
 static json_t *get(int fd)
 {
     static char line[2 << 20];
@@ -68,9 +81,10 @@ static json_t *get(int fd)
 
     for (;;) {
         ssize_t n = read(fd, line + used, 1);
+        const char *begin = n == 1 && line[used] == '\n' ? memchr(line, '{', used) : NULL;
 
-        if (n == 1 && line[used] == '\n') {
-            json_t *json = json_loadb(line, used, 0, NULL);
+        if (begin != NULL) {
+            json_t *json = json_loadb(begin, used - (size_t)(begin - line), 0, NULL);
 
             ck_assert_msg(json != NULL, "no JSON: %.*s", (int)used, line);
             return json;
@@ -92,7 +106,6 @@ static json_t *ask(const char *request)
     json_t *answer;
 
     put(fd, request);
-    put(fd, "\n");
     answer = get(fd);
     close(fd);
     ck_assert_ptr_nonnull(answer);
@@ -121,13 +134,12 @@ static void assert_error(const char *request, const char *code, const char *part
 
 START_TEST(status_tells_the_group_with_stable_names)
 {
-    json_t *answer = ask("{\"do\":\"status\",\"group\":\"mail\",\"id\":5}");
+    json_t *answer = ask("GET /v1/groups?group=mail");
     json_t *group = json_array_get(json_object_get(answer, "groups"), 0);
     json_t *node = json_array_get(json_object_get(group, "nodes"), 0);
     json_t *probe = json_array_get(json_object_get(node, "probes"), 0);
 
     ck_assert(json_is_true(json_object_get(answer, "ok")));
-    ck_assert_int_eq(json_integer_value(json_object_get(answer, "id")), 5);
     ck_assert_int_eq((int)json_array_size(json_object_get(answer, "groups")), 1);
     ck_assert_str_eq(text_of(group, "name"), "mail");
     ck_assert_str_eq(text_of(group, "holder"), "server01");
@@ -144,7 +156,7 @@ END_TEST
 
 START_TEST(a_hold_is_told_with_name_reason_and_age)
 {
-    json_t *answer = ask("{\"do\":\"why\",\"group\":\"empty\"}");
+    json_t *answer = ask("GET /v1/groups/empty");
     json_t *hold = json_object_get(json_object_get(answer, "group"), "hold");
 
     ck_assert_str_eq(text_of(hold, "name"), group_hold_name(GROUP_HOLD_UNCONFIRMED));
@@ -155,26 +167,22 @@ END_TEST
 
 START_TEST(bad_requests_are_told_what_is_wrong)
 {
-    assert_error("{", "invalid", "no JSON");
-    assert_error("[1]", "invalid", "JSON object");
-    assert_error("{}", "invalid", "\"do\" is missing");
-    assert_error("{\"do\":\"dance\"}", "invalid", "ping, status");
-    assert_error("{\"do\":\"ping\",\"do\":\"ping\"}", "invalid", "duplicate");
+    assert_error("POST /v1/reload {", "invalid", "no JSON");
+    assert_error("POST /v1/reload [1]", "invalid", "must be an object");
+    assert_error("GET /v1/dance", "not-found", "see /v1/openapi.json");
+    assert_error("POST /v1/reload {\"by\":\"a\",\"by\":\"b\"}", "invalid", "duplicate");
+    assert_error("GET /v1/groups?gruop=mail", "invalid", "takes no \"gruop\"; it takes: group");
+    assert_error("POST /v1/reload {\"reason by\":\"a\"}", "invalid", "takes no \"reason by\"");
+    assert_error("POST /v1/groups/mail/failover {\"to\":3}", "invalid", "must be a string");
+    assert_error("GET /v1/groups?after=-3", "invalid", "a whole number from 0 on");
+    assert_error("POST /v1/groups/x/pause {}", "not-found", "there is: mail, empty");
     assert_error(
-        "{\"do\":\"status\",\"gruop\":\"mail\"}", "invalid", "takes no \"gruop\"; it takes: group");
-    assert_error("{\"do\":\"failover\",\"group\":3}", "invalid", "must be a string");
-    assert_error("{\"do\":\"status\",\"after\":-3}", "invalid", "a whole number from 0 on");
-    assert_error("{\"do\":\"failover\"}", "invalid", "needs a \"group\"");
-    assert_error("{\"do\":\"pause\",\"group\":\"x\"}", "not-found", "there is: mail, empty");
+        "POST /v1/groups/mail/failover {\"to\":\"x\"}", "not-found", "it has: server01, server02");
+    assert_error("POST /v1/groups/mail/failover {\"force\":true}", "invalid", "needs a reason");
+    assert_error("POST /v1/groups/mail/confirm-out {}", "invalid", "\"node\"");
+    assert_error("POST /v1/groups/mail/maintenance {}", "invalid", "\"node\"");
     assert_error(
-        "{\"do\":\"failover\",\"group\":\"mail\",\"to\":\"x\"}", "not-found",
-        "it has: server01, server02");
-    assert_error(
-        "{\"do\":\"failover\",\"group\":\"mail\",\"force\":true}", "invalid", "needs a reason");
-    assert_error("{\"do\":\"confirm-out\",\"group\":\"mail\"}", "invalid", "\"node\"");
-    assert_error("{\"do\":\"maintenance\",\"group\":\"mail\"}", "invalid", "\"node\"");
-    assert_error(
-        "{\"do\":\"drill\",\"group\":\"mail\",\"at\":\"2027-02-30\",\"reason\":\"r\"}", "invalid",
+        "POST /v1/groups/mail/drill {\"at\":\"2027-02-30\",\"reason\":\"r\"}", "invalid",
         "2027-02-30: there is no such date or time; say 03:00");
 }
 END_TEST
@@ -209,37 +217,37 @@ START_TEST(a_group_that_another_controller_has_is_not_one_that_there_is_not)
     fake_control(fake)->setup.pool = (struct pool *)fake;
     whose = "control02";
     assert_error(
-        "{\"do\":\"status\",\"group\":\"news\"}", "elsewhere",
+        "GET /v1/groups?group=news", "elsewhere",
         "news is watched by the controller control02: ask there");
-    assert_error("{\"do\":\"status\",\"group\":\"gone\"}", "not-found", "no group");
+    assert_error("GET /v1/groups?group=gone", "not-found", "no group");
     whose = "control01"; /* it is about to take it */
-    assert_error(
-        "{\"do\":\"pause\",\"group\":\"news\"}", "elsewhere", "control01 is about to take it");
+    assert_error("POST /v1/groups/news/pause {}", "elsewhere", "control01 is about to take it");
     whose = ""; /* the store is silent */
     assert_error(
-        "{\"do\":\"pause\",\"group\":\"news\"}", "elsewhere",
+        "POST /v1/groups/news/pause {}", "elsewhere",
         "news is not watched by control01, which watches none now: etcd: no answer");
 }
 END_TEST
 
 START_TEST(a_command_reaches_the_group_with_who_and_why)
 {
-    json_decref(ask("{\"do\":\"confirm-out\",\"group\":\"mail\",\"node\":\"server02\","
-                    "\"reason\":\"unplugged\",\"by\":\"alice\"}"));
+    json_decref(ask("POST /v1/groups/mail/confirm-out "
+                    "{\"node\":\"server02\",\"reason\":\"unplugged\",\"by\":\"alice\"}"));
     ck_assert_msg(
         strstr(fake_last(fake), "confirm-out mail server02 by alice (") == fake_last(fake), "%s",
         fake_last(fake));
     ck_assert_ptr_nonnull(strstr(fake_last(fake), "via socket: unplugged"));
     assert_error(
-        "{\"do\":\"failover\",\"group\":\"mail\",\"to\":\"server01\"}", "refused",
+        "POST /v1/groups/mail/failover {\"to\":\"server01\"}", "refused",
         "holds the baton already");
 }
 END_TEST
 
 START_TEST(an_alarm_reaches_the_group_and_what_came_of_it_is_answered)
 {
-    json_t *answer = ask("{\"do\":\"alert\",\"group\":\"mail\",\"status\":\"down\","
-                         "\"node\":\"server01\",\"reason\":\"silent\",\"source\":\"nagios\"}");
+    json_t *answer = ask(
+        "POST /v1/groups/mail/alerts "
+        "{\"status\":\"down\",\"node\":\"server01\",\"reason\":\"silent\",\"source\":\"nagios\"}");
     json_t *alert = json_array_get(json_object_get(answer, "alerts"), 0);
 
     ck_assert(json_is_true(json_object_get(answer, "ok")));
@@ -249,10 +257,9 @@ START_TEST(an_alarm_reaches_the_group_and_what_came_of_it_is_answered)
         strstr(fake_last(fake), "alert mail down server01 by nagios (") == fake_last(fake), "%s",
         fake_last(fake));
     json_decref(answer);
+    assert_error("POST /v1/groups/mail/alerts {}", "invalid", "must be down or clear");
     assert_error(
-        "{\"do\":\"alert\",\"group\":\"mail\"}", "invalid", "needs a \"status\": down or clear");
-    assert_error(
-        "{\"do\":\"alert\",\"group\":\"mail\",\"status\":\"down\",\"node\":\"nas01\"}", "not-found",
+        "POST /v1/groups/mail/alerts {\"status\":\"down\",\"node\":\"nas01\"}", "not-found",
         "has no node \"nas01\"");
 }
 END_TEST
@@ -260,11 +267,9 @@ END_TEST
 START_TEST(of_several_alarms_those_of_what_is_down_come_first)
 {
     json_t *answer =
-        ask("{\"do\":\"alert\",\"group\":\"mail\",\"type\":\"application/json\","
-            "\"body\":\"{\\\"alerts\\\":["
-            "{\\\"status\\\":\\\"resolved\\\",\\\"labels\\\":{\\\"alertname\\\":\\\"A\\\"}},"
-            "{\\\"status\\\":\\\"firing\\\",\\\"labels\\\":{\\\"alertname\\\":\\\"B\\\","
-            "\\\"instance\\\":\\\"10.9.0.2:25\\\"}}]}\"}");
+        ask("POST /v1/groups/mail/alerts "
+            "{\"alerts\":[{\"status\":\"resolved\",\"labels\":{\"alertname\":\"A\"}},{\"status\":"
+            "\"firing\",\"labels\":{\"alertname\":\"B\",\"instance\":\"10.9.0.2:25\"}}]}");
     json_t *alerts = json_object_get(answer, "alerts");
     const char *last = fake_last(fake);
 
@@ -276,8 +281,7 @@ START_TEST(of_several_alarms_those_of_what_is_down_come_first)
             strstr(last, ";alert mail clear nobody by Alertmanager (") != NULL,
         "%s", last);
     json_decref(answer);
-    assert_error(
-        "{\"do\":\"alert\",\"group\":\"mail\",\"body\":\"what?\"}", "invalid", "A right one:");
+    assert_error("POST /v1/groups/mail/alerts what?", "invalid", "A right one:");
 }
 END_TEST
 
@@ -303,8 +307,8 @@ START_TEST(a_move_that_is_waited_for_tells_its_steps_and_its_end)
     int fd = dial();
     json_t *end;
 
-    put(fd, "{\"do\":\"failover\",\"group\":\"mail\",\"to\":\"server02\",\"wait\":true}\n"
-            "{\"do\":\"ping\"}\n");
+    put(fd, "POST /v1/groups/mail/failover {\"to\":\"server02\",\"wait\":true}");
+    put(fd, "GET /v1/whoami");
     end = wait_for_end(fd, story, sizeof story);
     ck_assert_str_eq(
         story, "plan ;step stoprunning;step stopdone;step grantdone;step startrunning;step "
@@ -312,7 +316,7 @@ START_TEST(a_move_that_is_waited_for_tells_its_steps_and_its_end)
     ck_assert(json_is_true(json_object_get(end, "ok")));
     ck_assert_str_eq(text_of(end, "holder"), "server02");
     json_decref(end);
-    end = get(fd); /* the ping waited its turn */
+    end = get(fd); /* it waited for its turn */
     ck_assert_str_ne(text_of(end, "version"), "");
     json_decref(end);
     close(fd);
@@ -325,7 +329,7 @@ START_TEST(a_move_that_comes_to_nothing_says_why)
     int fd = dial();
     json_t *end;
 
-    put(fd, "{\"do\":\"failover\",\"group\":\"mail\",\"reason\":\"break\",\"wait\":true}\n");
+    put(fd, "POST /v1/groups/mail/failover {\"reason\":\"break\",\"wait\":true}");
     end = wait_for_end(fd, story, sizeof story);
     ck_assert(json_is_false(json_object_get(end, "ok")));
     ck_assert_ptr_nonnull(
@@ -349,7 +353,7 @@ START_TEST(a_pause_is_answered_when_the_journal_has_it)
     char byte;
 
     fake_hold_journal(fake);
-    put(fd, "{\"do\":\"pause\",\"group\":\"mail\"}\n");
+    put(fd, "POST /v1/groups/mail/pause {}");
     turn();
     ck_assert_ptr_nonnull(strstr(fake_last(fake), "pause mail"));
     ck_assert_int_lt(read(fd, &byte, 1), 0);
@@ -368,9 +372,9 @@ START_TEST(a_pause_in_a_move_is_answered_when_that_has_ended)
     int moves = dial(), pauses = dial();
     json_t *line;
 
-    put(moves, "{\"do\":\"failover\",\"group\":\"mail\",\"to\":\"server02\"}\n");
+    put(moves, "POST /v1/groups/mail/failover {\"to\":\"server02\"}");
     json_decref(get(moves));
-    put(pauses, "{\"do\":\"pause\",\"group\":\"mail\",\"wait\":true}\n");
+    put(pauses, "POST /v1/groups/mail/pause {\"wait\":true}");
     line = get(pauses);
     ck_assert_str_eq(
         text_of(line, "text"),
@@ -380,7 +384,7 @@ START_TEST(a_pause_in_a_move_is_answered_when_that_has_ended)
     line = get(pauses);
     ck_assert(json_is_true(json_object_get(line, "ok")));
     json_decref(line);
-    put(pauses, "{\"do\":\"status\",\"group\":\"mail\"}\n");
+    put(pauses, "GET /v1/groups?group=mail");
     line = get(pauses);
     ck_assert_uint_eq(
         json_array_size(
@@ -398,7 +402,7 @@ START_TEST(a_pause_that_the_journal_can_not_have_holds_and_says_so)
     json_t *answer;
 
     fake_hold_journal(fake);
-    put(fd, "{\"do\":\"pause\",\"group\":\"mail\"}\n");
+    put(fd, "POST /v1/groups/mail/pause {}");
     turn();
     fake_recorded(fake, "database or disk is full");
     answer = get(fd);
@@ -416,7 +420,7 @@ START_TEST(a_half_closed_client_still_gets_its_answer)
     json_t *answer;
 
     fake_hold_journal(fake);
-    put(fd, "{\"do\":\"history\"}\n");
+    put(fd, "GET /v1/history");
     shutdown(fd, SHUT_WR);
     event_base_loop(base, EVLOOP_ONCE);
     event_base_loop(base, EVLOOP_NONBLOCK);
@@ -435,7 +439,7 @@ START_TEST(an_answer_for_a_client_that_has_gone_is_thrown_away)
     int fd = dial();
 
     fake_hold_journal(fake);
-    put(fd, "{\"do\":\"history\"}\n");
+    put(fd, "GET /v1/history");
     event_base_loop(base, EVLOOP_ONCE);
     event_base_loop(base, EVLOOP_NONBLOCK);
     close(fd);
@@ -445,76 +449,17 @@ START_TEST(an_answer_for_a_client_that_has_gone_is_thrown_away)
 }
 END_TEST
 
-START_TEST(a_watcher_hears_of_its_group_only)
+START_TEST(an_older_baton_is_told_what_to_do)
 {
-    int mail = dial(), empty = dial();
-    json_t *line;
-
-    put(mail, "{\"do\":\"watch\",\"group\":\"mail\"}\n");
-    json_decref(get(mail));
-    put(empty, "{\"do\":\"watch\",\"group\":\"empty\"}\n");
-    json_decref(get(empty));
-    fake_tell(fake, "smtp ok → fail: refused");
-    line = get(mail);
-    ck_assert_str_eq(text_of(line, "event"), "status");
-    ck_assert_str_eq(text_of(line, "node"), "server01");
-    json_decref(line);
-    put(empty, "{\"do\":\"ping\"}\n");
-    line = get(empty);
-    ck_assert_ptr_null(json_object_get(line, "event"));
-    json_decref(line);
-    close(mail);
-    close(empty);
-}
-END_TEST
-
-START_TEST(a_watcher_that_does_not_read_is_dropped)
-{
-    static char big[4000];
-    int fd = dial(), i;
-
-    memset(big, 'x', sizeof big - 1);
-    put(fd, "{\"do\":\"watch\"}\n");
-    json_decref(get(fd));
-    for (i = 0; i < 1000; i++) {
-        fake_tell(fake, big);
-        event_base_loop(base, EVLOOP_NONBLOCK);
-    }
-    for (i = 0; i < 1000; i++) {
-        json_t *line;
-        char byte;
-        ssize_t n = recv(fd, &byte, 1, MSG_PEEK);
-
-        if (n == 0) {
-            break;
-        }
-        ck_assert_int_eq(n, 1);
-        line = NULL;
-        while (n == 1 && byte != '\n') {
-            n = read(fd, &byte, 1);
-        }
-        if (n != 1) {
-            break; /* cut in the middle of a line: dropped */
-        }
-        json_decref(line);
-    }
-    ck_assert_msg(i < 600, "%d lines of 4 kB were kept for a client that reads none", i);
-    close(fd);
-}
-END_TEST
-
-START_TEST(a_line_without_end_is_refused)
-{
-    static char much[CONTROL_LINE_MAX + 1];
     int fd = dial();
     json_t *answer;
 
-    memset(much, ' ', sizeof much - 1);
-    put(fd, much);
+    dprintf(fd, "%s\n", "{\"do\":\"status\",\"limit\":50}");
     answer = get(fd);
-    ck_assert_str_eq(text_of(json_object_get(answer, "error"), "code"), "limit");
+    ck_assert_str_eq(
+        text_of(json_object_get(answer, "error"), "text"),
+        "this baton is older than batond: use the baton that was installed with batond");
     json_decref(answer);
-    ck_assert_ptr_null(get(fd));
     close(fd);
 }
 END_TEST
@@ -527,7 +472,7 @@ START_TEST(one_client_too_many_is_turned_away)
     for (i = 0; i <= CONTROL_CLIENTS_MAX; i++) {
         fd[i] = dial();
         if (i < CONTROL_CLIENTS_MAX) {
-            put(fd[i], "{\"do\":\"ping\"}\n");
+            put(fd[i], "GET /v1/whoami");
             json_decref(get(fd[i]));
         }
     }
@@ -555,7 +500,7 @@ START_TEST(who_may_only_look_does_not_keep_out_who_acts)
         ck_assert_int_eq(seteuid(0), 0);
         event_base_loop(base, EVLOOP_NONBLOCK);
     }
-    json_decref(ask("{\"do\":\"pause\",\"group\":\"mail\"}"));
+    json_decref(ask("POST /v1/groups/mail/pause {}"));
     ck_assert_ptr_nonnull(strstr(fake_last(fake), "pause mail"));
     for (i = 0; i < CONTROL_CLIENTS_MAX; i++) {
         close(fd[i]);
@@ -565,23 +510,23 @@ END_TEST
 
 START_TEST(reload_says_what_is_wrong_with_the_policy)
 {
-    json_t *answer = ask("{\"do\":\"reload\"}");
+    json_t *answer = ask("POST /v1/reload {}");
 
     ck_assert(json_is_true(json_object_get(answer, "ok")));
     json_decref(answer);
     fake_refuse_reload(fake);
-    assert_error("{\"do\":\"reload\"}", "invalid", "mail.lua:3:");
+    assert_error("POST /v1/reload {}", "invalid", "mail.lua:3:");
     ck_assert_int_eq(fake_reloads(fake), 2);
 }
 END_TEST
 
 START_TEST(a_reload_that_is_taken_says_what_is_odd)
 {
-    json_t *answer = ask("{\"do\":\"reload\"}"), *warnings;
+    json_t *answer = ask("POST /v1/reload {}"), *warnings;
 
     ck_assert_ptr_null(json_object_get(answer, "warnings"));
     json_decref(answer);
-    answer = ask("{\"do\":\"reload\"}");
+    answer = ask("POST /v1/reload {}");
     warnings = json_object_get(answer, "warnings");
     ck_assert(json_is_true(json_object_get(answer, "ok")));
     ck_assert_int_eq((int)json_array_size(warnings), 2);
@@ -596,16 +541,12 @@ START_TEST(a_reload_is_answered_when_it_is_over_and_nobody_else_waits)
     json_t *answer;
 
     fake_hold_reload(fake);
-    put(fd, "{\"do\":\"reload\",\"id\":7}\n{\"do\":\"ping\",\"id\":8}\n");
-    json_decref(ask("{\"do\":\"ping\"}"));
+    put(fd, "POST /v1/reload {}");
+    json_decref(ask("GET /v1/whoami"));
     ck_assert_int_eq(fake_reloads(fake), 1);
     fake_end_reload(fake);
     answer = get(fd);
     ck_assert(json_is_true(json_object_get(answer, "ok")));
-    ck_assert_int_eq((int)json_integer_value(json_object_get(answer, "id")), 7);
-    json_decref(answer);
-    answer = get(fd); /* in their order */
-    ck_assert_int_eq((int)json_integer_value(json_object_get(answer, "id")), 8);
     json_decref(answer);
     close(fd);
 }
@@ -616,11 +557,11 @@ START_TEST(a_reload_outlives_the_client_that_asked_for_it)
     int fd = dial();
 
     fake_hold_reload(fake);
-    put(fd, "{\"do\":\"reload\"}\n");
-    json_decref(ask("{\"do\":\"ping\"}"));
+    put(fd, "POST /v1/reload {}");
+    json_decref(ask("GET /v1/whoami"));
     ck_assert_int_eq(fake_reloads(fake), 1);
     close(fd);
-    json_decref(ask("{\"do\":\"ping\"}"));
+    json_decref(ask("GET /v1/whoami"));
     fake_free(fake); /* the daemon ends, and says so to whoever waits */
     fake = NULL;
     ck_assert_int_ne(access(path, F_OK), 0);
@@ -638,7 +579,12 @@ END_TEST
 
 static enum baton_err listen_at(const char *where, struct baton_error *error)
 {
-    struct control_setup setup = {.socket = where, .base = base, .world = fake_world(fake)};
+    struct control_setup setup = {
+        .socket = where,
+        .base = base,
+        .world = fake_world(fake),
+        .api = &(struct config_api){0},
+        .state_directory = folder};
     struct control *control = NULL;
     enum baton_err err = control_new(&setup, &control, error);
 
@@ -652,7 +598,7 @@ START_TEST(a_live_socket_is_refused_and_left_alone)
 
     ck_assert_int_eq(listen_at(path, &error), BATON_REFUSED);
     ck_assert_ptr_nonnull(strstr(error.text, "another daemon answers"));
-    json_decref(ask("{\"do\":\"ping\"}"));
+    json_decref(ask("GET /v1/whoami"));
 }
 END_TEST
 
@@ -683,7 +629,7 @@ static void send_move(int fd, const char *more)
 {
     char request[200];
 
-    snprintf(request, sizeof request, "{\"do\":\"failover\",\"group\":\"mail\"%s}\n", more);
+    snprintf(request, sizeof request, "POST /v1/groups/mail/failover {%s}", more);
     put(fd, request);
 }
 
@@ -713,7 +659,7 @@ START_TEST(status_tells_how_the_lease_stands)
     json_t *answer, *group, *peers, *one;
 
     fake_share(fake);
-    answer = ask("{\"do\":\"status\",\"group\":\"mail\"}");
+    answer = ask("GET /v1/groups?group=mail");
     group = json_array_get(json_object_get(answer, "groups"), 0);
     peers = json_object_get(group, "peers");
     ck_assert_str_eq(text_of(peers, "self"), "server02");
@@ -737,7 +683,7 @@ START_TEST(status_tells_how_the_lease_stands)
     ck_assert_str_eq(text_of(one, "own_hold"), "unconfirmed");
     json_decref(answer);
 
-    answer = ask("{\"do\":\"status\",\"group\":\"empty\"}");
+    answer = ask("GET /v1/groups?group=empty");
     group = json_array_get(json_object_get(answer, "groups"), 0);
     ck_assert(json_is_null(json_object_get(group, "peers")));
     json_decref(answer);
@@ -747,8 +693,8 @@ END_TEST
 START_TEST(what_was_passed_on_is_said_with_whose_baton_decides)
 {
     static const char *const requests[] = {
-        "{\"do\":\"failover\",\"group\":\"mail\",\"to\":\"server02\"}",
-        "{\"do\":\"failback\",\"group\":\"mail\"}", "{\"do\":\"pause\",\"group\":\"mail\"}"};
+        "POST /v1/groups/mail/failover {\"to\":\"server02\"}", "POST /v1/groups/mail/failback {}",
+        "POST /v1/groups/mail/pause {}"};
     size_t i;
 
     fake_share(fake);
@@ -767,7 +713,7 @@ START_TEST(a_pause_that_does_not_get_into_the_store_is_refused)
     json_t *answer;
 
     fake_share(fake);
-    answer = ask("{\"do\":\"pause\",\"group\":\"mail\",\"reason\":\"refuse\"}");
+    answer = ask("POST /v1/groups/mail/pause {\"reason\":\"refuse\"}");
     ck_assert(json_is_false(json_object_get(answer, "ok")));
     ck_assert_str_eq(
         text_of(json_object_get(answer, "error"), "text"), "the store does not answer");
@@ -781,9 +727,9 @@ START_TEST(who_waits_for_a_move_hears_that_another_controller_has_the_group)
     json_t *answer;
 
     fake_share(fake);
-    send_move(fd, ",\"to\":\"server02\",\"wait\":true");
+    send_move(fd, "\"to\":\"server02\",\"wait\":true");
     assert_event(fd, "passed-on");
-    send_move(fd, ",\"to\":\"server02\",\"wait\":true"); /* its turn comes after the loss */
+    send_move(fd, "\"to\":\"server02\",\"wait\":true"); /* its turn comes after the loss */
     event_base_loop(base, EVLOOP_ONCE);
     fake_lose_mail(fake);
     assert_end(fd, false, "another controller watches this group now");
@@ -799,7 +745,7 @@ START_TEST(a_move_that_was_passed_on_ends_when_the_node_is_active)
     int fd = dial();
 
     fake_share(fake);
-    send_move(fd, ",\"to\":\"server02\",\"wait\":true");
+    send_move(fd, "\"to\":\"server02\",\"wait\":true");
     assert_event(fd, "passed-on");
     fake_answer_forwarded(fake, false, "begun");
     assert_event(fd, "answer");
@@ -810,7 +756,7 @@ START_TEST(a_move_that_was_passed_on_ends_when_the_node_is_active)
     assert_event(fd, "answer");
     fake_moved(fake, 1, 8, FSM_ACTIVE); /* nothing tells of it: it is looked for */
     assert_end(fd, true, "server02 holds it and is active");
-    put(fd, "{\"do\":\"ping\"}\n");
+    put(fd, "GET /v1/whoami");
     json_decref(get(fd));
     close(fd);
 }
@@ -823,7 +769,7 @@ START_TEST(a_move_that_the_targets_baton_ends_is_followed_to_its_end)
     json_t *line;
 
     fake_share_mine(fake);
-    send_move(fd, ",\"to\":\"server02\",\"wait\":true");
+    send_move(fd, "\"to\":\"server02\",\"wait\":true");
     do {
         line = get(fd);
         snprintf(
@@ -842,7 +788,7 @@ START_TEST(a_move_that_another_baton_refuses_says_why)
     int fd = dial();
 
     fake_share(fake);
-    send_move(fd, ",\"wait\":true");
+    send_move(fd, "\"wait\":true");
     assert_event(fd, "passed-on");
     fake_answer_forwarded(fake, true, "server02 is not fit: smtp fail");
     assert_end(fd, false, "server02 is not fit: smtp fail");
@@ -855,7 +801,7 @@ START_TEST(a_passed_on_move_that_ends_elsewhere_has_failed)
     int fd = dial();
 
     fake_share(fake);
-    send_move(fd, ",\"to\":\"server02\",\"wait\":true");
+    send_move(fd, "\"to\":\"server02\",\"wait\":true");
     assert_event(fd, "passed-on");
     fake_moved(fake, 0, 9, FSM_ACTIVE); /* server02 had 8, and could not start */
     assert_end(fd, false, "server01 holds it instead");
@@ -868,7 +814,7 @@ START_TEST(who_waits_for_a_baton_that_never_answers_is_told_so)
     int fd = dial();
 
     fake_share(fake);
-    send_move(fd, ",\"wait\":true");
+    send_move(fd, "\"wait\":true");
     assert_event(fd, "passed-on");
     fake_wait_ms(fake, 600000);
     assert_end(fd, false, "no Baton has answered");
@@ -882,8 +828,8 @@ START_TEST(a_watcher_hears_the_answer)
     json_t *line;
 
     fake_share(fake);
-    put(fd, "{\"do\":\"watch\"}\n");
-    json_decref(get(fd));
+    put(fd, "GET /v1/events?group=mail");
+    json_decref(get(fd)); /* how it stands */
     fake_answer_forwarded(fake, true, "no node is fit");
     line = get(fd);
     ck_assert_str_eq(text_of(line, "event"), "answer");
@@ -923,9 +869,7 @@ int main(void)
     tcase_add_test(tcase, a_watcher_hears_the_answer);
     tcase_add_test(tcase, a_half_closed_client_still_gets_its_answer);
     tcase_add_test(tcase, an_answer_for_a_client_that_has_gone_is_thrown_away);
-    tcase_add_test(tcase, a_watcher_hears_of_its_group_only);
-    tcase_add_test(tcase, a_watcher_that_does_not_read_is_dropped);
-    tcase_add_test(tcase, a_line_without_end_is_refused);
+    tcase_add_test(tcase, an_older_baton_is_told_what_to_do);
     tcase_add_test(tcase, one_client_too_many_is_turned_away);
     tcase_add_test(tcase, who_may_only_look_does_not_keep_out_who_acts);
     tcase_add_test(tcase, reload_says_what_is_wrong_with_the_policy);

@@ -719,7 +719,7 @@ START_TEST(a_check_never_outlives_its_daemon)
 }
 END_TEST
 
-/* One line to the control socket; what it answers is in `out`. */
+/* A request to the control socket; what it answers is in `out`. */
 static void ask(const char *request)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
@@ -730,7 +730,6 @@ static void ask(const char *request)
     snprintf(address.sun_path, sizeof address.sun_path, "%s/control.sock", folder);
     ck_assert_int_eq(connect(fd, (struct sockaddr *)&address, sizeof address), 0);
     ck_assert_int_eq(send(fd, request, strlen(request), 0), (ssize_t)strlen(request));
-    shutdown(fd, SHUT_WR);
     while ((n = read(fd, out + used, sizeof out - 1 - used)) > 0) {
         used += (size_t)n;
     }
@@ -769,7 +768,8 @@ START_TEST(without_memory_it_ends_and_the_next_one_goes_on)
     put_file("up-mail-server01", "");
     pid = start_daemon(&from);
     wait_for_state("READY=1");
-    ask("{\"do\":\"pause\",\"group\":\"mail\",\"reason\":\"new disks\"}\n");
+    ask("POST /v1/groups/mail/pause HTTP/1.0\r\nContent-Type: application/json\r\n"
+        "Content-Length: 22\r\n\r\n{\"reason\":\"new disks\"}");
     says("\"ok\":true");
     kill(pid, SIGHUP);
     check = catch_check(pid, true);
@@ -782,7 +782,7 @@ START_TEST(without_memory_it_ends_and_the_next_one_goes_on)
 
     pid = start_daemon(&from);
     wait_for_state("READY=1");
-    ask("{\"do\":\"status\"}\n");
+    ask("GET /v1/groups HTTP/1.0\r\n\r\n");
     says("\"paused\":true");
     says("new disks");
     kill(pid, SIGTERM);

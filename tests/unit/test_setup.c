@@ -612,7 +612,7 @@ static pid_t say(const char *answer)
         char request[512];
 
         if (read(client, request, sizeof request) > 0) {
-            dprintf(client, "%s\n", answer);
+            dprintf(client, "HTTP/1.0 404 Not Found\r\n\r\n%s\n", answer);
         }
         close(client);
     }

@@ -179,7 +179,7 @@ static const struct {
     {"status mail --watch",
      "{'ok':true}\n{'event':'probe','time':'noon','group':'mail','node':'server01','text':'smtp "
      "fail'}\n"
-     "{'notice':'hold','time':'noon','group':'mail','text':'no fence'}\n",
+     "{'event':'notice','notice':'hold','time':'noon','group':'mail','text':'no fence'}\n",
      0,
      {"noon mail probe server01: smtp fail", "noon mail hold: no fence", "batond has ended"}},
     {"failover mail --wait",
@@ -268,21 +268,26 @@ static void serve(int listener, const char *answer)
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     for (;;) {
         int fd = accept(listener, NULL, NULL);
+        ssize_t len = read(fd, request, sizeof request);
 
-        if (read(fd, request, sizeof request) > 0 && write(fd, answer, strlen(answer)) < 0) {
+        /* It ends when the history is followed. */
+        if (len > 0 && (memmem(request, (size_t)len, "after=", 6) != NULL ||
+                        write(fd, answer, strlen(answer)) < 0)) {
             _exit(1);
         }
         close(fd);
     }
 }
 
-static void answer_with(const char *text)
+#define HTTP_OK "HTTP/1.0 200 OK\r\n\r\n"
+
+static void answer_with(const char *head, const char *text)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     int listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
     char answer[8192], *quote;
 
-    snprintf(answer, sizeof answer, "%s", text);
+    snprintf(answer, sizeof answer, "%s%s", head, text);
     while ((quote = strchr(answer, '\'')) != NULL) {
         *quote = '"';
     }
@@ -356,7 +361,7 @@ START_TEST(each_state_is_told_with_what_to_do)
         "{'ok':true,'groups':[{'name':'mail','epoch':7,%s}],'group':{'name':'mail','epoch':7,%s}}"
         "\n",
         group, group);
-    answer_with(answer);
+    answer_with(HTTP_OK, answer);
     ask(0, "status mail");
     ask(400, "status mail");
     ask(0, "why mail");
@@ -368,7 +373,7 @@ END_TEST
 
 START_TEST(each_answer_is_told_in_words)
 {
-    answer_with(commands[_i].answer);
+    answer_with(HTTP_OK, commands[_i].answer);
     ask(commands[_i].columns, commands[_i].command);
     check_said(commands[_i].says);
 }
@@ -376,11 +381,25 @@ END_TEST
 
 START_TEST(only_a_group_has_a_why)
 {
-    answer_with("{'ok':false,'error':{'code':'refused','text':'not now'}}\n");
+    answer_with(HTTP_OK, "{'ok':false,'error':{'code':'refused','text':'not now'}}\n");
     ask(0, "token add ann --role observer");
     ck_assert_str_eq(out, "baton: refused: not now\n");
     ask(0, "pause mail");
     ck_assert_ptr_nonnull(strstr(out, "what to do: baton why mail\n"));
+}
+END_TEST
+
+/* What batond answered to HTTP while its socket took lines of JSON. */
+START_TEST(an_older_batond_is_named_with_what_to_do)
+{
+    answer_with(
+        "",
+        "{'ok':false,'error':{'code':'invalid','text':'this is no JSON: `[` or `{` expected'}}\n");
+    cli_run("failover mail --wait");
+    cli_says("batond is older than this baton: run systemctl restart batond");
+    cli_run("status");
+    cli_ends(3);
+    cli_says("batond is older than this baton: run systemctl restart batond");
 }
 END_TEST
 
@@ -395,6 +414,7 @@ static Suite *suite(void)
     tcase_add_loop_test(
         c, each_answer_is_told_in_words, 0, (int)(sizeof commands / sizeof commands[0]));
     tcase_add_test(c, only_a_group_has_a_why);
+    tcase_add_test(c, an_older_batond_is_named_with_what_to_do);
     suite_add_tcase(s, c);
     return s;
 }

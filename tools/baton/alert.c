@@ -5,14 +5,14 @@
 
 int command_alert(const struct args *args)
 {
-    json_t *request = json_pack(
-        "{s:s,s:o,s:o,s:s}", "do", "alert", "group", text_json(args->word[0]), "status",
-        text_json(args->word[1]), "source", "baton alert");
+    json_t *request = client_request("POST /v1/groups/{group}/alerts", args->word[0]);
     const json_t *alert;
     json_t *answer;
     bool refused;
     int code;
 
+    json_object_set_new(request, "status", text_json(args->word[1]));
+    json_object_set_new(request, "source", json_string("baton alert"));
     if (args->node != NULL) {
         json_object_set_new(request, "node", text_json(args->node));
     }
@@ -24,7 +24,8 @@ int command_alert(const struct args *args)
         return code;
     }
     alert = json_array_get(json_object_get(answer, "alerts"), 0);
-    refused = strcmp(text_at(alert, "result"), "refused") == 0;
+    refused = strcmp(text_at(alert, "result"), "refused") == 0 ||
+              strcmp(text_at(alert, "status"), "neither") == 0;
     if (args->json) {
         print_json(answer);
     } else {

@@ -13,6 +13,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <sys/types.h>
 
 enum {
     BATON_DONE = 0,
@@ -96,7 +97,7 @@ void peers_print_passed(const json_t *answer, const char *what, const char *grou
 
 /* move.c: a request that acts, with group, reason and by; and following a move that it begins, step
  * by step. Takes the request; returns the exit code. */
-json_t *move_request(const struct args *args, const char *verb);
+json_t *move_request(const struct args *args, const char *verb); /* the last word of its path */
 int move_follow(const struct args *args, json_t *request);
 
 /* ---- client.c: the daemon's socket ---------------------------------------------------- */
@@ -108,21 +109,26 @@ struct client;
 /* Connect. NULL where nobody answers: that has been said then, with what to do; errno says why. */
 struct client *client_open(const struct args *args);
 void client_close(struct client *client);
-int client_fd(const struct client *client);
-/* Is anybody there? Says nothing. */
+int client_fd(const struct client *client);    /* readable when more has come; -1: none */
+uid_t client_uid(const struct client *client); /* of batond */
+/* Is anybody there? Says nothing; errno says why not. */
 bool client_listens(const char *socket);
 
-/* Send a request (takes the reference). False where the daemon has gone; said. */
-bool client_send(struct client *client, json_t *request);
+/* A request, to which its other keys are added. `route` is a row of core/control/api/route.c, like
+ * "POST /v1/groups/{group}/pause". `group` may be NULL. */
+json_t *client_request(const char *route, const char *group);
+json_t *client_status(const char *group); /* of that group, or with NULL of all */
 
-/* The next line; waits `timeout_ms` at most. NULL: nothing came, and `*gone` says whether
- * the daemon has closed. */
+/* Send a request (takes the reference), after the answer to the one before. */
+void client_send(struct client *client, json_t *request);
+
+/* The next line of the answer; waits `timeout_ms` at most. NULL: nothing came, and `*gone` says
+ * whether nothing will. An answer in plain text comes as {"ok":true,"text":…}. */
 json_t *client_next(struct client *client, int timeout_ms, bool *gone);
 
-/* Send a request, and wait so long for its answer. That to "status" with a "limit" comes in pieces,
+/* Send a request, and wait so long for its answer. That to client_status comes in pieces,
  * which are put together: batond has other things to do in between. NULL: as client_next. */
 json_t *client_say(struct client *client, json_t *request, int timeout_ms, bool *gone);
-#define CLIENT_GROUPS 50 /* a good limit */
 
 /* One request, one answer: sends and waits 10 s. On an error the words are printed, or
  * the answer with --json; then NULL and `*code` is the exit code. */
@@ -163,6 +169,12 @@ void csv_row(FILE *out, const json_t *row);
 
 /* ✓ of "done", ▸ of "running" …; a word in its place where print_fancy() is false. */
 const char *print_step_sign(const char *status);
+
+/* The first word of the command, or NULL. */
+static inline const char *args_group(const struct args *args)
+{
+    return args->n_words > 0 ? args->word[0] : NULL;
+}
 
 const char *text_at(const json_t *object, const char *key); /* "" if missing */
 int64_t int_at(const json_t *object, const char *key);      /* 0 if missing */

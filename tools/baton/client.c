@@ -1,7 +1,8 @@
+/* Requests to batond: HTTP on its UNIX socket. */
 #include "baton.h"
 
+#include <curl/curl.h>
 #include <errno.h>
-#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -10,12 +11,19 @@
 #include <unistd.h>
 
 #define ANSWER_MS      10000
-#define LINE_MAX_BYTES (64 << 20) /* of an answer: 5000 rows of the history are some 3 MiB */
+#define GROUPS_AT_ONCE 50
+#define UNTAKEN_MAX    (64 << 20) /* bytes: 5000 rows of the history are some 3 MiB */
 
 struct client {
-    int fd;
-    char *line;
-    size_t used, size;
+    int fd;    /* libcurl's; -1: it has none */
+    uid_t uid; /* of batond */
+    CURLM *multi;
+    CURL *easy;
+    struct curl_slist *headers;
+    bool running;
+    CURLcode end; /* of the last request */
+    char *text;   /* what has come and was not taken yet */
+    size_t used;
 };
 
 static int unreachable(const struct args *args, int why)
@@ -37,56 +45,112 @@ static int unreachable(const struct args *args, int why)
         args->socket, why == ENOENT ? "there is no such socket" : what);
 }
 
-bool client_listens(const char *path)
+/* ---- The connection --------------------------------------------------------------------- */
+
+/* False with errno. libcurl would not say why there is no connection, nor who is at its end. */
+static bool knock(const char *path, struct ucred *peer)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
-    bool ok;
-    int fd;
+    socklen_t size = sizeof *peer;
+    int fd, why;
+    bool there;
 
     if (strlen(path) >= sizeof address.sun_path) {
+        errno = ENAMETOOLONG;
         return false;
     }
     memcpy(address.sun_path, path, strlen(path));
     fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    ok = fd >= 0 && connect(fd, (const struct sockaddr *)&address, sizeof address) == 0;
+    there = fd >= 0 && connect(fd, (const struct sockaddr *)&address, sizeof address) == 0 &&
+            getsockopt(fd, SOL_SOCKET, SO_PEERCRED, peer, &size) == 0;
+    why = errno;
     if (fd >= 0) {
         close(fd);
     }
-    return ok;
+    errno = why;
+    return there;
+}
+
+bool client_listens(const char *path)
+{
+    struct ucred peer;
+
+    return knock(path, &peer);
+}
+
+static size_t keep_bytes(char *data, size_t one, size_t len, void *arg)
+{
+    struct client *client = arg;
+
+    if (client->used + len > UNTAKEN_MAX) {
+        return CURL_WRITEFUNC_ERROR;
+    }
+    client->text = realloc(client->text, client->used + len + 1);
+    memcpy(client->text + client->used, data, len);
+    client->used += len;
+    return one * len;
+}
+
+static int on_socket_made(void *arg, curl_socket_t fd, curlsocktype purpose)
+{
+    (void)purpose;
+    ((struct client *)arg)->fd = fd;
+    return CURL_SOCKOPT_OK;
+}
+
+/* A daemon that turns this client away answers before it is asked. libcurl does not read then. */
+static int close_socket(void *arg, curl_socket_t fd)
+{
+    struct client *client = arg;
+    char unread[512];
+    ssize_t len = recv(fd, unread, sizeof unread, MSG_DONTWAIT);
+
+    if (len > 0 && client->used == 0) {
+        keep_bytes(unread, 1, (size_t)len, client);
+    }
+    client->fd = -1;
+    return close(fd);
 }
 
 struct client *client_open(const struct args *args)
 {
-    struct sockaddr_un address = {.sun_family = AF_UNIX};
     struct client *client;
-    int fd, why;
+    struct ucred peer;
 
-    if (strlen(args->socket) >= sizeof address.sun_path) {
-        unreachable(args, ENAMETOOLONG);
-        errno = ENAMETOOLONG;
-        return NULL;
-    }
-    memcpy(address.sun_path, args->socket, strlen(args->socket));
-    fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    if (fd < 0 || connect(fd, (const struct sockaddr *)&address, sizeof address) != 0) {
-        why = errno;
+    if (!knock(args->socket, &peer)) {
+        int why = errno;
+
         unreachable(args, why);
-        if (fd >= 0) {
-            close(fd);
-        }
         errno = why;
         return NULL;
     }
     client = calloc(1, sizeof *client);
-    client->fd = fd;
+    client->fd = -1;
+    client->uid = peer.uid;
+    client->multi = curl_multi_init();
+    client->easy = curl_easy_init();
+    client->headers = curl_slist_append(NULL, "Accept: application/x-ndjson, */*");
+    curl_slist_append(client->headers, "Content-Type: application/json");
+    curl_easy_setopt(client->easy, CURLOPT_HTTPHEADER, client->headers);
+    curl_easy_setopt(client->easy, CURLOPT_UNIX_SOCKET_PATH, args->socket);
+    curl_easy_setopt(client->easy, CURLOPT_PROXY, "");
+    curl_easy_setopt(client->easy, CURLOPT_PATH_AS_IS, 1L);
+    curl_easy_setopt(client->easy, CURLOPT_SOCKOPTFUNCTION, on_socket_made);
+    curl_easy_setopt(client->easy, CURLOPT_SOCKOPTDATA, client);
+    curl_easy_setopt(client->easy, CURLOPT_CLOSESOCKETFUNCTION, close_socket);
+    curl_easy_setopt(client->easy, CURLOPT_CLOSESOCKETDATA, client);
+    curl_easy_setopt(client->easy, CURLOPT_WRITEFUNCTION, keep_bytes);
+    curl_easy_setopt(client->easy, CURLOPT_WRITEDATA, client);
     return client;
 }
 
 void client_close(struct client *client)
 {
     if (client != NULL) {
-        close(client->fd);
-        free(client->line);
+        curl_easy_cleanup(client->easy);
+        curl_multi_cleanup(client->multi);
+        curl_slist_free_all(client->headers);
+        free(client->text);
         free(client);
     }
 }
@@ -96,65 +160,157 @@ int client_fd(const struct client *client)
     return client->fd;
 }
 
-bool client_send(struct client *client, json_t *request)
+uid_t client_uid(const struct client *client)
 {
-    char *text = json_dumps(request, JSON_COMPACT);
-    size_t len = strlen(text), sent = 0;
-
-    json_decref(request);
-    text[len++] = '\n'; /* in the place of its end */
-    while (sent < len) {
-        ssize_t n = send(client->fd, text + sent, len - sent, MSG_NOSIGNAL);
-
-        if (n < 0 && errno == EINTR) {
-            continue;
-        }
-        if (n <= 0) {
-            break;
-        }
-        sent += (size_t)n;
-    }
-    free(text);
-    return sent == len;
+    return client->uid;
 }
 
-/* Cut the first line out of what has been read. */
+/* ---- A request -------------------------------------------------------------------------- */
+
+json_t *client_request(const char *route, const char *group)
+{
+    return json_pack(
+        "{s:s,s:o*}", "route", route, "group", group != NULL ? text_json(group) : NULL);
+}
+
+json_t *client_status(const char *group)
+{
+    json_t *request = client_request("GET /v1/groups", group);
+
+    json_object_set_new(request, "limit", json_integer(GROUPS_AT_ONCE));
+    return request;
+}
+
+static void print_escaped(FILE *url, const json_t *value)
+{
+    char *text = json_is_string(value) ? strdup(json_string_value(value))
+                                       : json_dumps(value, JSON_ENCODE_ANY);
+    char *escaped = curl_easy_escape(NULL, text, 0);
+
+    fputs(escaped, url);
+    curl_free(escaped);
+    free(text);
+}
+
+/* Takes out of `keys` what has become part of the URL. */
+static char *make_url(json_t *keys, bool posts)
+{
+    const char *path = strchr(text_at(keys, "route"), '/'), *hole = strstr(path, "{group}"), *name;
+    char *text, mark = '?';
+    size_t len;
+    FILE *url = open_memstream(&text, &len);
+    json_t *value;
+
+    fprintf(url, "http://batond%.*s", hole != NULL ? (int)(hole - path) : (int)strlen(path), path);
+    if (hole != NULL) {
+        print_escaped(url, json_object_get(keys, "group"));
+        fputs(hole + strlen("{group}"), url);
+        json_object_del(keys, "group");
+    }
+    json_object_del(keys, "route");
+    json_object_foreach(posts ? NULL : keys, name, value)
+    {
+        fprintf(url, "%c%s=", mark, name);
+        print_escaped(url, value);
+        mark = '&';
+    }
+    fclose(url);
+    return text;
+}
+
+static void carry_on(struct client *client)
+{
+    int running, left;
+    const CURLMsg *message;
+
+    curl_multi_perform(client->multi, &running);
+    message = curl_multi_info_read(client->multi, &left);
+    if (message != NULL) {
+        client->end = message->data.result;
+        client->running = false;
+    }
+}
+
+void client_send(struct client *client, json_t *request)
+{
+    json_t *keys = json_copy(request);
+    bool posts = strncmp(text_at(keys, "route"), "POST", 4) == 0;
+    char *url = make_url(keys, posts), *body = json_dumps(keys, JSON_COMPACT);
+
+    curl_multi_remove_handle(client->multi, client->easy);
+    curl_easy_setopt(client->easy, CURLOPT_URL, url);
+    curl_easy_setopt(client->easy, CURLOPT_HTTPGET, 1L);
+    if (posts) {
+        curl_easy_setopt(client->easy, CURLOPT_COPYPOSTFIELDS, body);
+    }
+    curl_multi_add_handle(client->multi, client->easy);
+    client->running = true;
+    client->used = 0;
+    carry_on(client);
+    free(body);
+    free(url);
+    json_decref(keys);
+    json_decref(request);
+}
+
+/* ---- Its answer ------------------------------------------------------------------------- */
+
+static json_t *failure(const char *code, const char *text)
+{
+    return json_pack("{s:b,s:{s:s,s:s}}", "ok", 0, "error", "code", code, "text", text);
+}
+
+/* A line of JSON, or of server-sent events; their first one says that the request is accepted. */
+static json_t *read_line(const char *line, size_t len)
+{
+    size_t skip = len > 6 && strncmp(line, "data: ", 6) == 0 ? 6 : 0;
+
+    if (len > 7 && strncmp(line, "retry: ", 7) == 0) {
+        return json_pack("{s:b}", "ok", 1);
+    }
+    return line[skip] == '{' ? json_loadb(line + skip, len - skip, 0, NULL) : NULL;
+}
+
+/* The next of all that has come; NULL if there is none. Plain text is taken whole or not at all. */
 static json_t *take_line(struct client *client)
 {
-    char *end = client->used == 0 ? NULL : memchr(client->line, '\n', client->used);
-    json_t *json;
-    size_t len;
+    const char *type = NULL;
+    json_t *json = NULL;
+    char *end;
 
-    if (end == NULL && client->used < LINE_MAX_BYTES) {
-        return NULL;
+    curl_easy_getinfo(client->easy, CURLINFO_CONTENT_TYPE, &type);
+    if (type != NULL && strncmp(type, "text/plain", 10) == 0) {
+        if (!client->running && client->end == CURLE_OK && client->used > 0) {
+            json = json_pack("{s:b,s:s%}", "ok", 1, "text", client->text, client->used);
+            client->used = 0;
+        }
+        return json;
     }
-    if (end == NULL) {
-        client->used = 0;
-        return json_pack(
-            "{s:b,s:{s:s,s:s}}", "ok", 0, "error", "code", "limit", "text",
-            "an answer of more than 64 MiB: is it batond that listens there?");
+    while (json == NULL && client->used > 0 &&
+           (end = memchr(client->text, '\n', client->used)) != NULL) {
+        size_t len = (size_t)(end - client->text);
+
+        json = read_line(client->text, len);
+        client->used -= len + 1;
+        memmove(client->text, end + 1, client->used);
     }
-    len = (size_t)(end - client->line);
-    json = json_loadb(client->line, len, 0, NULL);
-    client->used -= len + 1;
-    memmove(client->line, end + 1, client->used);
-    return json == NULL ? json_object() : json;
+    return json;
 }
 
-static bool read_more(struct client *client)
+/* If the request has ended in a way that has words of its own: these, once. */
+static json_t *take_failure(struct client *client)
 {
-    ssize_t n;
+    CURLcode end = client->end;
 
-    if (client->size - client->used < 4096) {
-        client->size = client->size == 0 ? 16384 : client->size * 2;
-        client->line = realloc(client->line, client->size);
+    client->end = CURLE_GOT_NOTHING;
+    if (end == CURLE_UNSUPPORTED_PROTOCOL) { /* older versions answer in lines of JSON */
+        return failure(
+            "unreachable", "batond is older than this baton: run systemctl restart batond, which "
+                           "leaves the service where it is");
     }
-    n = read(client->fd, client->line + client->used, client->size - client->used);
-    if (n <= 0) {
-        return n < 0 && errno == EINTR;
-    }
-    client->used += (size_t)n;
-    return true;
+    return end == CURLE_WRITE_ERROR
+               ? failure("limit", "an answer of more than 64 MiB: is it batond that listens there?")
+               : NULL;
 }
 
 static int64_t steady_ms(void)
@@ -169,27 +325,21 @@ json_t *client_next(struct client *client, int timeout_ms, bool *gone)
 {
     int64_t end_ms = steady_ms() + timeout_ms;
     json_t *line;
+    bool waited = false;
 
     *gone = false;
-    while ((line = take_line(client)) == NULL) {
-        struct pollfd wait = {.fd = client->fd, .events = POLLIN};
-        int64_t left_ms = end_ms - steady_ms();
-        int n;
+    while ((line = take_line(client)) == NULL && client->running) {
+        int64_t left_ms = timeout_ms == CLIENT_FOR_EVER ? 1000 : end_ms - steady_ms();
 
-        if (timeout_ms == CLIENT_FOR_EVER) {
-            left_ms = -1;
-        } else if (left_ms < 0) {
-            left_ms = 0;
-        }
-        n = poll(&wait, 1, (int)left_ms);
-        if (n == 0 || (n < 0 && errno == EINTR)) {
+        if (left_ms <= 0 && waited) {
             return NULL;
         }
-        if (n < 0 || !read_more(client)) {
-            *gone = true;
-            return NULL;
-        }
+        curl_multi_poll(client->multi, NULL, 0, left_ms > 0 ? (int)left_ms : 0, NULL);
+        carry_on(client);
+        waited = true;
     }
+    line = line != NULL ? line : take_failure(client);
+    *gone = line == NULL;
     return line;
 }
 
@@ -205,7 +355,7 @@ int client_refused(const struct args *args, const json_t *answer)
             fprintf(stderr, "How it stands, and what to do: baton why %s\n", args->word[0]);
         }
     }
-    return BATON_NO;
+    return strcmp(text_at(error, "code"), "unreachable") == 0 ? BATON_UNREACHABLE : BATON_NO;
 }
 
 int client_silent(const struct args *args, bool gone)
@@ -261,7 +411,6 @@ json_t *client_ask_within(const struct args *args, json_t *request, int timeout_
         *code = BATON_UNREACHABLE;
         return NULL;
     }
-    /* A daemon that turns this client away answers before it is asked. */
     answer = client_say(client, request, timeout_ms, &gone);
     client_close(client);
     if (answer == NULL) {

@@ -149,8 +149,7 @@ static json_t *ask_status(const struct typed *typed)
     if (client == NULL) {
         return NULL;
     }
-    answer = client_say(
-        client, json_pack("{s:s,s:i}", "do", "status", "limit", CLIENT_GROUPS), ANSWER_MS, &gone);
+    answer = client_say(client, client_status(NULL), ANSWER_MS, &gone);
     client_close(client);
     return answer;
 }

@@ -9,7 +9,6 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -224,8 +223,6 @@ json_t *ground_status(const struct args *asked, const struct config *config, uid
 {
     struct args args = *asked;
     struct client *client;
-    struct ucred peer;
-    socklen_t size = sizeof peer;
     json_t *answer;
     bool gone;
 
@@ -236,11 +233,10 @@ json_t *ground_status(const struct args *asked, const struct config *config, uid
     if (client == NULL) {
         return NULL;
     }
-    if (uid != NULL && getsockopt(client_fd(client), SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0) {
-        *uid = peer.uid;
+    if (uid != NULL) {
+        *uid = client_uid(client);
     }
-    answer = client_say(
-        client, json_pack("{s:s,s:i}", "do", "status", "limit", CLIENT_GROUPS), STATUS_MS, &gone);
+    answer = client_say(client, client_status(NULL), STATUS_MS, &gone);
     client_close(client);
     return answer;
 }

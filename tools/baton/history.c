@@ -3,6 +3,7 @@
 
 #include "journal/journal.h"
 
+#include <poll.h>
 #include <string.h>
 #include <time.h>
 
@@ -204,7 +205,7 @@ struct span {
 static int read_journal(const struct args *args, const struct span *span)
 {
     struct journal_query query = {
-        .group = args->n_words > 0 ? args->word[0] : NULL,
+        .group = args_group(args),
         .node = args->node,
         .kind = args->kind,
         .probe = args->probe,
@@ -238,20 +239,20 @@ static void history_set_text(json_t *request, const char *key, const char *text)
 static json_t *history_request(const struct args *args, const struct span *span, int64_t after)
 {
     json_int_t limit = limit_of(args);
-    json_t *request = json_pack(
-        "{s:s,s:I,s:b}", "do", "history", "limit", after != 0 ? LIMIT_MOST : limit, "observations",
-        args->observations);
+    json_t *request = client_request("GET /v1/history", NULL);
 
-    history_set_text(request, "group", args->n_words > 0 ? args->word[0] : NULL);
+    json_object_set_new(request, "limit", json_integer(after != 0 ? LIMIT_MOST : limit));
+    json_object_set_new(request, "observations", json_boolean(args->observations));
+    history_set_text(request, "group", args_group(args));
     history_set_text(request, "node", args->node);
     history_set_text(request, "kind", args->kind);
     history_set_text(request, "search", args->search);
     history_set_text(request, "probe", args->probe);
     if (span->since_ms != 0) {
-        json_object_set_new(request, "since_ms", json_integer(span->since_ms));
+        json_object_set_new(request, "since", json_integer(span->since_ms));
     }
     if (span->until_ms != 0) {
-        json_object_set_new(request, "until_ms", json_integer(span->until_ms));
+        json_object_set_new(request, "until", json_integer(span->until_ms));
     }
     if (after != 0) {
         json_object_set_new(request, "after", json_integer(after));
@@ -268,18 +269,16 @@ static int history_follow(const struct args *args, int64_t last)
     if (client == NULL) {
         return BATON_UNREACHABLE;
     }
-    while (!gone && ferror(stdout) == 0) {
-        json_t *answer;
+    while (ferror(stdout) == 0) {
+        json_t *answer = client_say(
+            client, history_request(args, &(struct span){0}, last), CLIENT_FOR_EVER, &gone);
 
-        if (!client_send(client, history_request(args, &(struct span){0}, last))) {
+        if (answer == NULL) {
             break;
         }
-        answer = client_next(client, 10000, &gone);
-        if (answer != NULL) {
-            last = print_rows(args, json_object_get(answer, "rows"), last);
-            json_decref(answer);
-        }
-        json_decref(client_next(client, FOLLOW_MS, &gone)); /* nothing comes: a pause */
+        last = print_rows(args, json_object_get(answer, "rows"), last);
+        json_decref(answer);
+        poll(NULL, 0, FOLLOW_MS);
     }
     client_close(client);
     return print_error(

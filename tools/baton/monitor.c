@@ -40,7 +40,7 @@ static enum verdict_level judge_share(const json_t *pool, char *why, size_t size
 /* Ask for groups. NULL: `why` says in one line what to tell the monitoring system. */
 static json_t *ask_status(const struct args *args, char *why, size_t size)
 {
-    json_t *request = json_pack("{s:s,s:i}", "do", "status", "limit", CLIENT_GROUPS), *answer;
+    json_t *answer;
     struct args plain = *args;
     struct client *client;
     bool gone;
@@ -49,13 +49,9 @@ static json_t *ask_status(const struct args *args, char *why, size_t size)
     client = client_open(&plain);
     if (client == NULL) {
         say_unreachable(args, errno, why, size);
-        json_decref(request);
         return NULL;
     }
-    if (args->n_words > 0) {
-        json_object_set_new(request, "group", text_json(args->word[0]));
-    }
-    answer = client_say(client, request, ANSWER_MS, &gone);
+    answer = client_say(client, client_status(args_group(args)), ANSWER_MS, &gone);
     client_close(client);
     if (answer == NULL) {
         snprintf(why, size, "batond does not answer. To do: journalctl -u batond");
@@ -122,43 +118,16 @@ int command_check(const struct args *args)
     return format == VERDICT_PRTG ? BATON_DONE : (int)level;
 }
 
-/* Piece by piece, as batond has other things to do, too. False: that has been said. */
-static bool gather_metrics(const struct args *args, FILE *to, int *code)
-{
-    json_int_t after = 0;
-
-    do {
-        json_t *answer =
-            client_ask(args, json_pack("{s:s,s:I}", "do", "metrics", "after", after), code);
-
-        if (answer == NULL) {
-            return false;
-        }
-        after = json_integer_value(json_object_get(answer, "after"));
-        fputs(text_at(answer, "text"), to);
-        json_decref(answer);
-    } while (after != 0);
-    return true;
-}
-
-/* All or nothing: who reads a half may take it for the whole. */
 int command_metrics(const struct args *args)
 {
-    char *text;
-    size_t len;
-    FILE *to = open_memstream(&text, &len);
-    int code = BATON_NO;
-    bool whole = gather_metrics(args, to, &code);
+    int code;
+    json_t *answer = client_ask(args, client_request("GET /metrics", NULL), &code);
 
-    fclose(to);
-    if (whole && args->json) {
-        json_t *answer = json_pack("{s:b,s:s}", "ok", 1, "text", text);
-
+    if (answer != NULL && args->json) {
         print_json(answer);
-        json_decref(answer);
-    } else if (whole) {
-        fwrite(text, 1, len, stdout);
+    } else if (answer != NULL) {
+        fputs(text_at(answer, "text"), stdout);
     }
-    free(text);
+    json_decref(answer);
     return code;
 }

@@ -12,12 +12,13 @@
 
 json_t *move_request(const struct args *args, const char *verb)
 {
-    json_t *request = json_pack("{s:s}", "do", verb);
     const char *by = getenv("SUDO_USER");
+    char route[64];
+    json_t *request;
 
-    if (args->n_words > 0) {
-        json_object_set_new(request, "group", text_json(args->word[0]));
-    }
+    snprintf(
+        route, sizeof route, "POST /v1/%s%s", args->n_words > 0 ? "groups/{group}/" : "", verb);
+    request = client_request(route, args_group(args));
     if (args->reason != NULL) {
         json_object_set_new(request, "reason", text_json(args->reason));
     }

@@ -13,9 +13,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/un.h>
 #include <unistd.h>
 
 #define CONFIG_DEFAULT "/etc/baton/baton.xml"
@@ -26,19 +24,8 @@
 /* Does anybody listen there? EACCES and the like are not known to be nobody. */
 static bool nobody_listens(const char *socket_path)
 {
-    struct sockaddr_un address = {.sun_family = AF_UNIX};
-    int fd, why;
-
-    if (strlen(socket_path) >= sizeof address.sun_path) {
-        return false;
-    }
-    memcpy(address.sun_path, socket_path, strlen(socket_path));
-    fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    why = fd < 0 || connect(fd, (const struct sockaddr *)&address, sizeof address) != 0 ? errno : 0;
-    if (fd >= 0) {
-        close(fd);
-    }
-    return why == ENOENT || why == ECONNREFUSED || why == ENOTDIR;
+    return !client_listens(socket_path) &&
+           (errno == ENOENT || errno == ECONNREFUSED || errno == ENOTDIR);
 }
 
 static json_t *ask_status(const struct args *args, const char *group)
@@ -48,8 +35,7 @@ static json_t *ask_status(const struct args *args, const char *group)
     bool gone;
 
     if (client != NULL) {
-        client_send(client, json_pack("{s:s,s:s}", "do", "status", "group", group));
-        answer = client_next(client, STATUS_MS, &gone);
+        answer = client_say(client, client_status(group), STATUS_MS, &gone);
         client_close(client);
     }
     return answer;

@@ -5,16 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-static json_t *request_for(const char *verb, const struct args *args)
-{
-    json_t *request = json_pack("{s:s}", "do", verb);
-
-    if (args->n_words > 0) {
-        json_object_set_new(request, "group", text_json(args->word[0]));
-    }
-    return request;
-}
-
 /* ---- The table of nodes --------------------------------------------------------------- */
 
 enum {
@@ -502,15 +492,13 @@ void status_print(FILE *out, const json_t *status)
 
 int command_status(const struct args *args)
 {
-    json_t *request, *answer;
+    json_t *answer;
     int code;
 
     if (args->watch) {
         return status_watch(args);
     }
-    request = request_for("status", args);
-    json_object_set_new(request, "limit", json_integer(CLIENT_GROUPS));
-    answer = client_ask(args, request, &code);
+    answer = client_ask(args, client_status(args_group(args)), &code);
     if (answer == NULL) {
         return code;
     }
@@ -556,7 +544,7 @@ int command_why(const struct args *args)
     const json_t *group;
     int code;
 
-    answer = client_ask(args, request_for("why", args), &code);
+    answer = client_ask(args, client_request("GET /v1/groups/{group}", args->word[0]), &code);
     if (answer == NULL) {
         return code;
     }

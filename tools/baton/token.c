@@ -18,10 +18,17 @@ static enum baton_err read_expires(const char *text, int64_t *wall_ms, struct ba
                      "%s: must be a time to come, like 90d, 12h or 2027-12-31", text);
 }
 
+static json_t *token_request(const char *route, const struct args *args)
+{
+    json_t *request = client_request(route, NULL);
+
+    json_object_set_new(request, "name", text_json(args->word[0]));
+    return request;
+}
+
 int command_token_add(const struct args *args)
 {
-    json_t *request = json_pack("{s:s,s:o}", "do", "token-add", "name", text_json(args->word[0])),
-           *answer;
+    json_t *request = token_request("POST /v1/tokens", args), *answer;
     struct baton_error error;
     int64_t expires_ms;
     int code;
@@ -61,9 +68,7 @@ int command_token_add(const struct args *args)
 int command_token_remove(const struct args *args)
 {
     int code;
-    json_t *answer = client_ask(
-        args, json_pack("{s:s,s:o}", "do", "token-remove", "name", text_json(args->word[0])),
-        &code);
+    json_t *answer = client_ask(args, token_request("POST /v1/tokens/remove", args), &code);
 
     if (answer == NULL) {
         return code;
@@ -152,7 +157,7 @@ static void print_tokens(const json_t *tokens)
 int command_token_list(const struct args *args)
 {
     int code;
-    json_t *answer = client_ask(args, json_pack("{s:s}", "do", "token-list"), &code);
+    json_t *answer = client_ask(args, client_request("GET /v1/tokens", NULL), &code);
     const json_t *tokens;
 
     if (answer == NULL) {

@@ -13,7 +13,8 @@
 /* What the screen shows. batond may end and come back meanwhile. */
 struct watch {
     const struct args *args;
-    struct client *client; /* NULL: batond is gone */
+    struct client *events; /* NULL: batond is gone */
+    struct client *client; /* for questions; there as long as `events` is */
     json_t *status, *rows; /* its last answers */
     char refused[256];     /* what it said in the place of one */
     int64_t answered_ms, asked_ms;
@@ -31,14 +32,9 @@ static int64_t steady_ms(void)
     return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
 }
 
-static json_t *request_for(const struct args *args, const char *what)
+static void ask_for_events(const struct args *args, struct client *client)
 {
-    json_t *request = json_pack("{s:s}", "do", what);
-
-    if (args->n_words > 0) {
-        json_object_set_new(request, "group", text_json(args->word[0]));
-    }
-    return request;
+    client_send(client, client_request("GET /v1/events", args_group(args)));
 }
 
 static bool begin_watch(const struct args *args, struct client *client, int *code)
@@ -46,7 +42,7 @@ static bool begin_watch(const struct args *args, struct client *client, int *cod
     json_t *answer;
     bool gone, good;
 
-    client_send(client, request_for(args, "watch"));
+    ask_for_events(args, client);
     answer = client_next(client, 10000, &gone);
     good = bool_at(answer, "ok");
     if (answer == NULL) {
@@ -85,7 +81,7 @@ static int stream(const struct args *args, struct client *client)
             return print_error(
                 args, BATON_UNREACHABLE, "unreachable", "batond has ended; the service has not");
         }
-        if (line != NULL) {
+        if (json_object_get(line, "event") != NULL) { /* not how a group stands */
             print_event(args, line);
         }
         json_decref(line);
@@ -95,35 +91,51 @@ static int stream(const struct args *args, struct client *client)
 
 /* ---- On a terminal: what is asked ------------------------------------------------------------ */
 
-static void watch_take(struct watch *watch, json_t *line)
+static void ask_for_status(struct watch *watch)
 {
-    if (json_object_get(line, "event") != NULL) {
-        watch->news = true;
-        watch->old = true;
-        json_decref(line);
-    } else if (json_object_get(line, "groups") != NULL) {
-        json_decref(watch->status);
-        watch->status = line;
-        watch->answered_ms = steady_ms();
-        watch->waits = false;
-        watch->refused[0] = '\0';
-    } else if (json_object_get(line, "rows") != NULL) {
+    client_send(watch->client, client_request("GET /v1/groups", args_group(watch->args)));
+}
+
+/* The history, if it was asked for, comes before the status. */
+static void watch_take(struct watch *watch, json_t *answer)
+{
+    watch->waits = json_object_get(answer, "rows") != NULL;
+    snprintf(
+        watch->refused, sizeof watch->refused, "%s",
+        text_at(json_object_get(answer, "error"), "text"));
+    if (watch->waits) {
         json_decref(watch->rows);
-        watch->rows = line;
+        watch->rows = answer;
+        ask_for_status(watch);
+    } else if (bool_at(answer, "ok")) {
+        json_decref(watch->status);
+        watch->status = answer;
+        watch->answered_ms = steady_ms();
     } else {
-        snprintf(
-            watch->refused, sizeof watch->refused, "%s",
-            text_at(json_object_get(line, "error"), "text"));
-        watch->waits = watch->waits && watch->refused[0] == '\0';
-        json_decref(line);
+        json_decref(answer);
     }
 }
 
 static void lose(struct watch *watch)
 {
+    client_close(watch->events);
     client_close(watch->client);
-    watch->client = NULL;
+    watch->events = watch->client = NULL;
     watch->waits = false;
+}
+
+/* False if batond is not there. */
+static bool watch_connect(struct watch *watch)
+{
+    if (watch->client != NULL || !client_listens(watch->args->socket)) {
+        return watch->client != NULL;
+    }
+    if (watch->events == NULL && (watch->events = client_open(watch->args)) != NULL) {
+        ask_for_events(watch->args, watch->events);
+    }
+    watch->client = watch->events != NULL ? client_open(watch->args) : NULL;
+    watch->old = true;
+    return watch->client != NULL;
 }
 
 static void watch_ask(struct watch *watch, int64_t now_ms)
@@ -134,37 +146,36 @@ static void watch_ask(struct watch *watch, int64_t now_ms)
         return;
     }
     watch->asked_ms = now_ms;
-    if (watch->client == NULL) {
-        if (!client_listens(watch->args->socket)) {
-            return;
-        }
-        watch->client = client_open(watch->args);
-        if (watch->client == NULL ||
-            !client_send(watch->client, request_for(watch->args, "watch"))) {
-            lose(watch);
-            return;
-        }
-        watch->old = true;
+    if (!watch_connect(watch)) {
+        lose(watch);
+        return;
     }
     if (watch->old) {
-        json_t *request = request_for(watch->args, "history");
+        json_t *request = client_request("GET /v1/history", args_group(watch->args));
 
         json_object_set_new(request, "limit", json_integer(ROWS));
         client_send(watch->client, request);
+    } else {
+        ask_for_status(watch);
     }
-    watch->waits = client_send(watch->client, request_for(watch->args, "status"));
+    watch->waits = true;
     watch->news = watch->old = false;
 }
 
-/* All that has come. True where there was something. */
+/* All that has come. True if there was something. */
 static bool listen_to(struct watch *watch)
 {
     bool gone = false, heard = false;
     json_t *line;
 
-    while (watch->client != NULL && (line = client_next(watch->client, 0, &gone)) != NULL) {
+    while (watch->waits && (line = client_next(watch->client, 0, &gone)) != NULL) {
         watch_take(watch, line);
         heard = true;
+    }
+    while (!gone && watch->events != NULL &&
+           (line = client_next(watch->events, 0, &gone)) != NULL) {
+        heard = watch->news = watch->old = true;
+        json_decref(line);
     }
     if (gone) {
         lose(watch);
@@ -322,7 +333,8 @@ static void run_screen(struct watch *watch)
         }
         do {
             key = screen_wait(
-                watch->client != NULL ? client_fd(watch->client) : -1,
+                watch->client != NULL ? client_fd(watch->waits ? watch->client : watch->events)
+                                      : -1,
                 watch->news ? REDRAW_MS / 10 : REDRAW_MS);
         } while (key == SCREEN_NONE && listen_to(watch) && watch->waits);
     }
@@ -333,22 +345,22 @@ static void run_screen(struct watch *watch)
 
 int status_watch(const struct args *args)
 {
-    struct watch watch = {.args = args, .client = client_open(args), .old = true};
+    struct watch watch = {.args = args, .events = client_open(args), .old = true};
     int code = BATON_DONE;
 
-    if (watch.client == NULL) {
+    if (watch.events == NULL) {
         return BATON_UNREACHABLE;
     }
-    if (!begin_watch(args, watch.client, &code)) {
-        client_close(watch.client);
+    if (!begin_watch(args, watch.events, &code)) {
+        client_close(watch.events);
         return code;
     }
     if (print_terminal() && !args->json) {
         watch.answered_ms = steady_ms();
         run_screen(&watch);
     } else {
-        code = stream(args, watch.client);
+        code = stream(args, watch.events);
     }
-    client_close(watch.client);
+    lose(&watch);
     return code;
 }

@@ -1,4 +1,4 @@
-/* Listening, with TLS. */
+/* Listening with TLS, and the life of all of it. */
 #include "control/api/internal.h"
 
 #include "tls/tls.h"
@@ -64,6 +64,12 @@ static bool load_tls(struct api *api, char *why, size_t size)
     return true;
 }
 
+void api_listener_rests(struct evconnlistener *listener, void *unused)
+{
+    (void)unused;
+    evconnlistener_disable(listener);
+}
+
 static bool api_listen_on(struct api *api, char *why, size_t size)
 {
     const struct config_api *config = api->config;
@@ -81,6 +87,7 @@ static bool api_listen_on(struct api *api, char *why, size_t size)
         snprintf(why, size, "can't listen on %s: %s", to, strerror(errno));
         return false;
     }
+    evconnlistener_set_error_cb(evhttp_bound_socket_get_listener(api->bound), api_listener_rests);
     /* Those that are accepted have it from here: an answer is two writes, and the second one would
      * wait for the client's delayed acknowledgement of the first. */
     setsockopt(
@@ -118,6 +125,7 @@ static void on_tick(evutil_socket_t fd, short what, void *arg)
     if (api->bound == NULL && api->config->enabled) {
         try_to_listen(api);
     }
+    api_socket_tick(api->socket);
     api_visits_tick(api);
     api_streams_tick(api->streams);
     api_scrapes_tick(api);
@@ -125,27 +133,37 @@ static void on_tick(evutil_socket_t fd, short what, void *arg)
 
 /* ---- The calls -------------------------------------------------------------------------- */
 
-struct api *api_new(struct control *control, const struct config_api *config, const char *directory)
+struct evhttp *api_server_new(struct api *api)
 {
-    struct api *api = calloc(1, sizeof *api);
+    struct evhttp *http = evhttp_new(api->control->setup.base);
+
+    evhttp_set_gencb(http, api_route, api);
+    evhttp_set_max_headers_size(http, API_HEADERS_MAX);
+    evhttp_set_max_body_size(http, 2 * (ssize_t)API_BODY_MAX);
+    evhttp_set_timeout(http, API_IDLE_MS / 1000);
+    evhttp_set_allowed_methods(http, 0xffff); /* those that no path has are refused by route.c */
+    return http;
+}
+
+enum baton_err api_new(
+    struct control *control, const struct control_setup *setup, struct baton_error *error)
+{
+    struct api *api = control->api = calloc(1, sizeof *api);
 
     api->control = control;
-    api->directory = strdup(directory);
-    api->http = evhttp_new(control->setup.base);
-    api->tick = event_new(control->setup.base, -1, EV_PERSIST, on_tick, api);
+    api->directory = strdup(setup->state_directory);
+    api->http = api_server_new(api);
+    api->tick = event_new(setup->base, -1, EV_PERSIST, on_tick, api);
     api->rate_limits = api_rate_limits_new();
-    api->keys = api_keys_new(directory);
+    api->keys = api_keys_new(api->directory);
     api->streams = api_streams_new(api);
     evhttp_set_bevcb(api->http, on_connection, api);
-    evhttp_set_gencb(api->http, api_route, api);
-    evhttp_set_max_headers_size(api->http, API_HEADERS_MAX);
-    evhttp_set_max_body_size(api->http, 2 * (ssize_t)API_BODY_MAX);
-    evhttp_set_timeout(api->http, API_IDLE_MS / 1000);
-    evhttp_set_allowed_methods(
-        api->http, 0xffff); /* those that no path has are refused by route.c */
+    if (api_socket_open(api, setup->socket, error) != BATON_OK) {
+        return error->code;
+    }
     event_add(api->tick, &tick_every);
-    api_configure(api, config);
-    return api;
+    api_configure(api, setup->api);
+    return BATON_OK;
 }
 
 void api_configure(struct api *api, const struct config_api *config)
@@ -182,6 +200,7 @@ void api_free(struct api *api)
     api_calls_free(api);
     api_streams_free(api->streams);
     api_scrapes_free(api);
+    api_socket_free(api->socket);
     evhttp_free(api->http);
     api_visits_free(api);
     event_free(api->tick);
@@ -199,9 +218,4 @@ json_t *api_describe(const struct api *api)
         api->config->address, "port", api->config->port, "certificate", api->certificate, "error",
         api->why[0] != '\0' ? text_json(api->why) : json_null(), "clients", api->n_visits,
         "streams", api_streams_count(api->streams));
-}
-
-int api_connections(const struct api *api)
-{
-    return api->n_visits;
 }

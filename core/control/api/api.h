@@ -1,14 +1,13 @@
-/* The HTTPS API: the control socket's requests for those who come over the network, and the web
- * page.
+/* The way in: HTTP on the UNIX socket and by TLS, with the same requests; and the web page.
  *
- * A path, its query and a JSON body become the very request that the socket would have got
- * (control.h), and the answer is the same. So it decides nothing either. What it adds is who comes:
- * TLS always; a bearer token (tokens.h) or a client certificate, with the role observer or
- * operator; bounds for each connection, body and header, for how often somebody asks, and for how
- * long. An operator's action needs a reason, and the journal has it with who and from where.
+ * It decides nothing: a command that is refused is refused by the group, with the group's words. It
+ * finds out who asks. On the UNIX socket the kernel says so (SO_PEERCRED): root and the daemon's
+ * own user may act, others may look. By TLS a bearer token (tokens.h) or a client certificate does,
+ * with the role observer or operator; there it is bounded how often somebody asks, and an action
+ * needs a reason. The journal has each action with who and from where.
  *
  * The paths are described by openapi.json, which it serves. `GET /v1/events` is a stream of
- * server-sent events (WHATWG HTML, 9.2): what `watch` says on the socket, and the state of groups.
+ * server-sent events (WHATWG HTML, 9.2): what happens, and the state of groups.
  *
  * It is never what a service hangs on: where its port is taken or its certificate is bad, that is
  * logged, tried again, and all else goes on.
@@ -21,10 +20,9 @@
 
 struct api;
 
-/* `config` is borrowed until api_free or the next api_configure, `directory` (of the state) is
- * copied. */
-struct api *api_new(
-    struct control *control, const struct config_api *config, const char *directory);
+/* Listen as `setup` says; errors as of control_new. */
+enum baton_err api_new(
+    struct control *control, const struct control_setup *setup, struct baton_error *error);
 void api_free(struct api *api); /* NULL is fine */
 
 /* Another configuration, or new certificates in the same files. Connections go on where they may.
@@ -41,6 +39,5 @@ void api_news(
 
 /* {"address","port","certificate":FILE,"error":TEXT|null,"clients":N,"streams":N} */
 json_t *api_describe(const struct api *api);
-int api_connections(const struct api *api);
 
 #endif

@@ -1,8 +1,9 @@
-/* Answers, and the client of control that waits for one. */
+/* Answers, and the client that waits for one. */
 #include "control/api/internal.h"
 #include "control/page/page.h"
 
 #include <event2/buffer.h>
+#include <event2/bufferevent.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
@@ -31,9 +32,13 @@ static void call_end(
     struct evhttp_request *request, int status, const char *type, struct evbuffer *body)
 {
     bool wanted = evhttp_request_get_command(request) != EVHTTP_REQ_HEAD;
+    struct evhttp_connection *connection = evhttp_request_get_connection(request);
 
     call_begin(request, type);
     evhttp_send_reply(request, status, NULL, wanted ? body : NULL);
+    if (connection != NULL) { /* once more: evhttp does not notice if the kernel refuses */
+        bufferevent_enable(evhttp_connection_get_bufferevent(connection), EV_WRITE);
+    }
 }
 
 void api_answer_begin(struct evhttp_request *request, const char *type)
@@ -52,7 +57,7 @@ void api_answer_bytes(
     evbuffer_free(body);
 }
 
-/* The words of the socket's errors in the numbers of RFC 9110. */
+/* The words of our errors in the numbers of RFC 9110. */
 static int status_of(const json_t *answer)
 {
     static const struct {
@@ -79,9 +84,11 @@ static int status_of(const json_t *answer)
 void api_answer(struct evhttp_request *request, int status, json_t *answer)
 {
     char *text = json_dumps(answer, JSON_COMPACT);
+    size_t len = strlen(text);
 
+    text[len++] = '\n'; /* in the place of its end */
     api_answer_bytes(
-        request, status != 0 ? status : status_of(answer), "application/json", text, strlen(text));
+        request, status != 0 ? status : status_of(answer), "application/json", text, len);
     free(text);
     json_decref(answer);
 }
@@ -98,6 +105,11 @@ void api_refuse(
     api_answer(
         request, status,
         json_pack("{s:b,s:{s:s,s:o}}", "ok", 0, "error", "code", code, "text", text_json(text)));
+}
+
+const char *api_header(struct evhttp_request *request, const char *name)
+{
+    return evhttp_find_header(evhttp_request_get_input_headers(request), name);
 }
 
 const char *api_from(struct evhttp_request *request)
@@ -121,10 +133,9 @@ const char *api_from(struct evhttp_request *request)
 bool api_page(struct evhttp_request *request, const char *path)
 {
     const struct page_asset *asset = page_find(path);
-    struct evkeyvalq *in = evhttp_request_get_input_headers(request);
     struct evkeyvalq *out = evhttp_request_get_output_headers(request);
-    const char *known = evhttp_find_header(in, "If-None-Match");
-    const char *accepts = evhttp_find_header(in, "Accept-Encoding");
+    const char *known = api_header(request, "If-None-Match");
+    const char *accepts = api_header(request, "Accept-Encoding");
     enum evhttp_cmd_type method = evhttp_request_get_command(request);
 
     if (asset == NULL || (method != EVHTTP_REQ_GET && method != EVHTTP_REQ_HEAD)) {
@@ -148,40 +159,24 @@ bool api_page(struct evhttp_request *request, const char *path)
 
 /* ---- Calls ------------------------------------------------------------------------------ */
 
-struct api_call {
-    struct control_client client; /* first, so that one is the other */
-    struct api *api;
-    struct evhttp_request *request;
-    json_t *answer;     /* the last line that was said */
-    struct event *over; /* from the loop: the client is in use where it ends */
-    struct api_call *prev, *next;
-};
+#define JSON_LINES "application/x-ndjson"
 
-/* Steps on the way are for GET /v1/events; here only the end counts. */
-static void on_line(struct control_client *client, json_t *line)
+static void call_free(struct control_client *client)
 {
-    struct api_call *call = (struct api_call *)client;
-
-    if (json_object_get(line, "ok") == NULL) {
-        json_decref(line);
-        return;
+    control_wait_end(client);
+    if (client->question != NULL) {
+        client->question->client = NULL;
     }
-    json_decref(call->answer);
-    call->answer = line;
+    DL_DELETE(client->control->clients, client);
+    event_free(client->answered);
+    free(client);
 }
 
-static void on_next(struct control_client *client)
+static void on_answered(evutil_socket_t fd, short what, void *arg)
 {
-    event_active(((struct api_call *)client)->over, EV_TIMEOUT, 0);
-}
-
-static void call_free(struct api_call *call)
-{
-    DL_DELETE(call->api->calls, call);
-    control_client_fini(&call->client);
-    event_free(call->over);
-    json_decref(call->answer);
-    free(call);
+    (void)fd;
+    (void)what;
+    call_free(arg);
 }
 
 /* One that was waited for has begun. */
@@ -192,49 +187,83 @@ static bool was_refused(const json_t *answer)
     return status >= 400 && status < 500 && json_object_get(answer, "took_ms") == NULL;
 }
 
-static void on_over(evutil_socket_t fd, short what, void *arg)
+static void send_line(struct control_client *client, const json_t *line)
 {
-    struct api_call *call = arg;
+    struct evbuffer *chunk = evbuffer_new();
+    char *text = json_dumps(line, JSON_COMPACT);
 
-    (void)fd;
-    (void)what;
-    if (was_refused(call->answer)) {
-        api_key_forget(call->api, call->request);
+    if (!client->streams) {
+        api_answer_begin(client->request, JSON_LINES);
+        client->streams = true;
     }
-    api_answer(call->request, 0, json_incref(call->answer));
-    call_free(call);
+    evbuffer_add_printf(chunk, "%s\n", text);
+    evhttp_send_reply_chunk(client->request, chunk);
+    evbuffer_free(chunk);
+    free(text);
+}
+
+void control_send(struct control_client *client, json_t *line)
+{
+    const char *accepts = api_header(client->request, "Accept");
+
+    if (accepts != NULL && strstr(accepts, JSON_LINES) != NULL) {
+        send_line(client, line);
+    }
+    json_decref(line);
+}
+
+void control_answer(struct control_client *client, json_t *answer)
+{
+    if (was_refused(answer)) {
+        api_key_forget(client->control->api, client->request);
+    }
+    if (client->streams) {
+        send_line(client, answer);
+        evhttp_send_reply_end(client->request);
+        json_decref(answer);
+    } else {
+        api_answer(client->request, 0, answer);
+    }
+    client->request = NULL;
+    event_active(client->answered, EV_TIMEOUT, 0);
 }
 
 void api_call(
     struct api *api, struct evhttp_request *request, const struct api_person *person,
-    json_t *wanted)
+    command_fn *run, const struct command *command)
 {
-    static const struct control_client_ops ops = {on_line, on_next};
-    struct api_call *call = calloc(1, sizeof *call);
+    struct control_client *client = calloc(1, sizeof *client);
 
-    call->over = event_new(api->control->setup.base, -1, 0, on_over, call);
-    call->api = api;
-    call->request = request;
-    call->client.may_act = person->may_act;
-    snprintf(call->client.who, sizeof call->client.who, "%s", person->name);
-    snprintf(call->client.via, sizeof call->client.via, "API from %.64s", api_from(request));
-    control_client_init(&call->client, api->control, &ops);
-    DL_APPEND(api->calls, call);
-    control_request(&call->client, wanted);
-    json_decref(wanted);
-    if (!control_busy(&call->client)) {
-        on_next(&call->client);
+    client->control = api->control;
+    client->request = request;
+    client->answered = event_new(api->control->setup.base, -1, 0, on_answered, client);
+    client->may_act = person->may_act;
+    snprintf(client->who, sizeof client->who, "%s", person->name);
+    if (person->local) {
+        snprintf(client->via, sizeof client->via, "socket");
+    } else {
+        snprintf(client->via, sizeof client->via, "API from %.64s", api_from(request));
+    }
+    DL_APPEND(api->control->clients, client);
+    run(client, command);
+    if (client->wait.controller == NULL && client->question == NULL) {
+        call_free(client);
     }
 }
 
 void api_calls_free(struct api *api)
 {
-    struct api_call *call, *next;
+    struct control_client *client, *next;
 
-    DL_FOREACH_SAFE(api->calls, call, next)
+    DL_FOREACH_SAFE(api->control->clients, client, next)
     {
-        api_refuse(
-            call->request, 503, "refused", "batond ends; what has begun goes on when it is back");
-        call_free(call);
+        if (client->request != NULL && client->streams) {
+            evhttp_send_reply_end(client->request);
+        } else if (client->request != NULL) {
+            api_refuse(
+                client->request, 503, "refused",
+                "batond ends; what has begun goes on when it is back");
+        }
+        call_free(client);
     }
 }

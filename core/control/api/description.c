@@ -8,8 +8,10 @@ __asm__(".section .rodata\n"
         ".previous\n");
 extern const char api_text[], api_text_end[];
 
-const char *api_description(size_t *len)
+void api_description(struct control_client *client, const struct command *command)
 {
-    *len = (uintptr_t)api_text_end - (uintptr_t)api_text;
-    return api_text;
+    (void)command;
+    api_answer_bytes(
+        client->request, 200, "application/json", api_text,
+        (uintptr_t)api_text_end - (uintptr_t)api_text);
 }

@@ -390,18 +390,22 @@ static void greet(struct stream *stream, int64_t after)
     evbuffer_free(buffer);
 }
 
-void api_stream(
-    struct api *api, struct evhttp_request *request, const char *group, bool observations,
-    int64_t after)
+void api_stream(struct control_client *client, const struct command *command)
 {
-    struct api_streams *streams = api->streams;
+    struct evhttp_request *request = client->request;
+    struct api_streams *streams = client->control->api->streams;
+    const char *after = api_header(request, "Last-Event-ID");
     struct evkeyvalq *headers = evhttp_request_get_output_headers(request);
     const struct controller *only = NULL;
     struct baton_error error;
     struct stream *stream;
 
-    if (group != NULL) {
-        only = control_find(api->control, group, &error);
+    if (evhttp_request_get_command(request) == EVHTTP_REQ_HEAD) { /* it would never end */
+        api_answer_bytes(request, 200, "text/event-stream", "", 0);
+        return;
+    }
+    if (command->group != NULL) {
+        only = control_find(client->control, command->group, &error);
         if (only == NULL) {
             api_refuse(request, 404, baton_err_name(error.code), "%s", error.text);
             return;
@@ -417,15 +421,15 @@ void api_stream(
     stream->streams = streams;
     stream->request = request;
     stream->only = only;
-    stream->observations = observations;
+    stream->observations = command->observations;
     DL_APPEND(streams->streams, stream);
     streams->count++;
-    streams->observing += observations;
+    streams->observing += command->observations;
     evhttp_add_header(headers, "Content-Type", "text/event-stream");
     evhttp_add_header(headers, "Cache-Control", "no-store");
     evhttp_add_header(headers, "X-Content-Type-Options", "nosniff");
     evhttp_send_reply_start(request, 200, NULL);
-    greet(stream, after);
+    greet(stream, after != NULL ? strtoll(after, NULL, 10) : 0);
 }
 
 /* A line that means nothing finds out who has gone without a word; and groups change in ways that

@@ -1,9 +1,10 @@
 /* The inside of the API, in the order in which a request passes it:
  *
- *   api.c      listens, with TLS; certificate.c makes what is needed for that
- *   visit.c    connections: how many, how long, how often
+ *   socket.c   listens on the UNIX socket
+ *   api.c      listens with TLS; certificate.c makes what is needed for that
+ *   visit.c    connections by TLS: how many, how long, how often
  *   login.c    who is it, and in which role
- *   route.c    path, query and body → the request of the control socket
+ *   route.c    the table of all requests
  *   keys.c     which requests have come before
  *   call.c     carries it out, and answers
  *   events.c   streams of what happens
@@ -13,7 +14,7 @@
 #define BATON_CONTROL_API_INTERNAL_H
 
 #include "control/api/api.h"
-#include "control/client.h"
+#include "control/command.h"
 
 #include <event2/event.h>
 #include <event2/http.h>
@@ -33,7 +34,7 @@
 #define API_FAILED_BURST 20
 
 struct api_visit;
-struct api_call;
+struct api_socket;
 struct api_streams;
 struct api_scrape;
 struct api_rate_limits;
@@ -56,11 +57,27 @@ struct api {
     struct api_visit *visits;
     int n_visits;
     struct api_rate_limits *rate_limits;
-    struct api_call *calls;
+    struct api_socket *socket;
     struct api_keys *keys;
     struct api_streams *streams;
     struct api_scrape *scrapes;
 };
+
+/* ---- api.c ------------------------------------------------------------------------------ */
+
+/* An HTTP server that takes its requests to `api_route`, and listens nowhere yet. */
+struct evhttp *api_server_new(struct api *api);
+/* For evconnlistener_set_error_cb. If descriptors have run out the listening socket stays readable:
+ * it rests until the next tick, so that the loop does not spin on it. */
+void api_listener_rests(struct evconnlistener *listener, void *unused);
+
+/* ---- socket.c --------------------------------------------------------------------------- */
+
+/* Errors as of control_new. */
+enum baton_err api_socket_open(struct api *api, const char *path, struct baton_error *error);
+void api_socket_free(struct api_socket *socket); /* NULL is fine */
+void api_socket_tick(struct api_socket *socket);
+int api_socket_clients(const struct api_socket *socket);
 
 /* ---- certificate.c ---------------------------------------------------------------------- */
 
@@ -73,7 +90,7 @@ bool api_certificate(
 
 /* A connection has come, and lives as long as `ssl`. */
 void api_visit_begin(struct api *api, SSL *ssl, struct bufferevent *stream);
-/* What it asks, or has just asked; NULL where it has gone. */
+/* The connection of a request. NULL if it has gone, or is one of the UNIX socket. */
 struct api_visit *api_visit_of(struct evhttp_request *request);
 void api_visit_asked(struct api_visit *visit);    /* a request has come, whole */
 void api_visit_known(struct api_visit *visit);    /* and we know of whom */
@@ -96,6 +113,7 @@ bool api_rate_allows(struct api *api, const char *name, bool failed);
 struct api_person {
     char name[64];
     bool may_act;
+    bool local; /* came by the UNIX socket */
 };
 
 enum api_login {
@@ -109,6 +127,9 @@ enum api_login api_login(
     struct api *api, struct evhttp_request *request, struct api_person *person, char *why,
     size_t size);
 
+/* Who is at the other end of the UNIX socket `fd`? The kernel says, not the client. */
+bool api_login_local(int fd, struct api_person *person);
+
 /* Is it another site's page that makes a browser ask? */
 bool api_is_foreign(struct evhttp_request *request);
 
@@ -116,11 +137,8 @@ bool api_is_foreign(struct evhttp_request *request);
 
 void api_route(struct evhttp_request *request, void *api); /* for evhttp_set_gencb */
 
-/* Where a request comes from: an address, never NULL. */
-const char *api_from(struct evhttp_request *request);
-
-/* The description of the API, OpenAPI 3.1. */
-const char *api_description(size_t *len);
+/* Answers with the description of the API, OpenAPI 3.1. */
+command_fn api_description;
 
 /* ---- keys.c ----------------------------------------------------------------------------- */
 
@@ -133,6 +151,9 @@ bool api_key_is_new(struct api *api, struct evhttp_request *request);
 void api_key_forget(struct api *api, struct evhttp_request *request);
 
 /* ---- call.c ----------------------------------------------------------------------------- */
+
+/* Where a request comes from: an address, never NULL. */
+const char *api_from(struct evhttp_request *request);
 
 /* Answer at once. `answer` is taken. `status` 0: as the answer's "ok" and error say. */
 void api_answer(struct evhttp_request *request, int status, json_t *answer);
@@ -147,31 +168,26 @@ void api_answer_begin(struct evhttp_request *request, const char *type);
 /* A part of the web page, where `path` names one. */
 bool api_page(struct evhttp_request *request, const char *path);
 
-/* Carry out a request of the control socket (taken) for this person, and answer when it is over. */
+/* Have `run` answer the request of this person. The client lives until it is answered. */
 void api_call(
     struct api *api, struct evhttp_request *request, const struct api_person *person,
-    json_t *wanted);
+    command_fn *run, const struct command *command);
 void api_calls_free(struct api *api);
 
 /* ---- monitor.c -------------------------------------------------------------------------- */
 
-/* Answer with all metrics, and with the verdict on a group: "json", "nagios", "prtg"; NULL: json.
- */
-void api_metrics(struct api *api, struct evhttp_request *request);
+/* Answer with all metrics; with the verdict on a group. */
+command_fn api_metrics, api_check;
 /* Forget those who have gone. */
 void api_scrapes_tick(struct api *api);
 void api_scrapes_free(struct api *api);
-void api_check(
-    struct api *api, struct evhttp_request *request, const char *group, const char *format_name);
 
 /* ---- events.c --------------------------------------------------------------------------- */
 
 struct api_streams *api_streams_new(struct api *api);
 void api_streams_free(struct api_streams *streams);
-/* `group`: a name, or NULL: all. `after`: the last event that was seen, 0: none. */
-void api_stream(
-    struct api *api, struct evhttp_request *request, const char *group, bool observations,
-    int64_t after);
+/* Answers with events from now on, or from the one after Last-Event-ID. */
+command_fn api_stream;
 void api_streams_tick(struct api_streams *streams);
 int api_streams_count(const struct api_streams *streams);
 

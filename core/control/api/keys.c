@@ -62,7 +62,7 @@ static void keep_api_key(struct api_keys *keys, const struct key *key)
 
 static const char *key_of(struct evhttp_request *request)
 {
-    return evhttp_find_header(evhttp_request_get_input_headers(request), "Idempotency-Key");
+    return api_header(request, "Idempotency-Key");
 }
 
 static struct key *find_api_key(struct api_keys *keys, const char *text)

@@ -1,4 +1,4 @@
-/* Who asks: a token, or a certificate. */
+/* Who asks: a token, a certificate, or a user of this machine. */
 #include "control/api/internal.h"
 #include "control/tokens.h"
 
@@ -10,13 +10,10 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
 #define TOKEN_LONGEST 256
-
-static const char *header(struct evhttp_request *request, const char *name)
-{
-    return evhttp_find_header(evhttp_request_get_input_headers(request), name);
-}
 
 /* ---- Tokens ----------------------------------------------------------------------------- */
 
@@ -74,7 +71,7 @@ static void read_form(struct evhttp_request *request, char value[TOKEN_LONGEST])
     static const char key[] = "access_token=";
     struct evbuffer *input = evhttp_request_get_input_buffer(request);
     struct evbuffer_ptr at = evbuffer_search(input, key, strlen(key), NULL);
-    const char *type = header(request, "Content-Type");
+    const char *type = api_header(request, "Content-Type");
     char before = '&';
 
     value[0] = '\0';
@@ -145,16 +142,42 @@ static bool login_by_certificate(
     return false;
 }
 
-/* ---- Both ------------------------------------------------------------------------------- */
+/* ---- Users ------------------------------------------------------------------------------ */
+
+bool api_login_local(int fd, struct api_person *person)
+{
+    struct ucred peer;
+    socklen_t len = sizeof peer;
+
+    if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &len) != 0 || peer.uid == (uid_t)-1) {
+        return false;
+    }
+    *person = (struct api_person){
+        .name = "root", .may_act = peer.uid == 0 || peer.uid == geteuid(), .local = true};
+    if (peer.uid != 0) {
+        snprintf(person->name, sizeof person->name, "uid %u", (unsigned)peer.uid);
+    }
+    return true;
+}
+
+/* ---- All of them ------------------------------------------------------------------------ */
 
 enum api_login api_login(
     struct api *api, struct evhttp_request *request, struct api_person *person, char *why,
     size_t size)
 {
-    const char *authorization = header(request, "Authorization");
+    const char *authorization = api_header(request, "Authorization");
     char form[TOKEN_LONGEST];
+    struct evhttp_connection *connection = evhttp_request_get_connection(request);
     bool known;
 
+    if (evhttp_connection_get_server(connection) != api->http) {
+        snprintf(why, size, "the kernel does not say who you are");
+        return api_login_local(
+                   bufferevent_getfd(evhttp_connection_get_bufferevent(connection)), person)
+                   ? API_KNOWN
+                   : API_STRANGER;
+    }
     read_form(request, form);
     authorization = authorization == NULL && form[0] != '\0' ? form : authorization;
     known = authorization != NULL ? login_by_token(api, authorization, person, why, size)
@@ -169,8 +192,9 @@ enum api_login api_login(
  * says where the page is from (Fetch Metadata, and RFC 6454 section 7). */
 bool api_is_foreign(struct evhttp_request *request)
 {
-    const char *site = header(request, "Sec-Fetch-Site"), *origin = header(request, "Origin");
-    const char *host = header(request, "Host");
+    const char *site = api_header(request, "Sec-Fetch-Site"),
+               *origin = api_header(request, "Origin");
+    const char *host = api_header(request, "Host");
 
     if (site != NULL) {
         return strcmp(site, "same-origin") != 0 && strcmp(site, "none") != 0;

@@ -1,6 +1,7 @@
 /* What monitoring systems read: metrics, and a group's verdict. */
 #include "control/api/internal.h"
 #include "control/verdict.h"
+#include "pool/pool.h"
 
 #include <event2/buffer.h>
 #include <event2/bufferevent.h>
@@ -9,6 +10,8 @@
 #include <utlist.h>
 
 /* ---- Metrics ---------------------------------------------------------------------------- */
+
+#define METRICS_PIECE ((size_t)16 * 1024) /* takes some 0.1 ms */
 
 /* One who is being told the metrics: the next piece when they have the one before. */
 struct api_scrape {
@@ -33,6 +36,25 @@ static void free_text(const void *text, size_t len, void *arg)
     free((void *)(uintptr_t)text);
 }
 
+/* A piece of what Prometheus reads: see metrics_text. */
+static char *next_piece(struct api *api, int64_t *at, size_t *len)
+{
+    const struct control_setup *setup = &api->control->setup;
+    struct metrics_facts facts = {
+        .version = BATON_VERSION,
+        .socket_clients = api_socket_clients(api->socket),
+        .api_clients = api->n_visits,
+        .journal_errors = journal_errors(setup->journal),
+        .shares = setup->pool != NULL};
+    struct pool_state state;
+
+    if (facts.shares) {
+        pool_look(setup->pool, &state);
+        facts.proven = state.proven_ms != 0;
+    }
+    return metrics_text(api->control->metrics, &facts, METRICS_PIECE, at, len);
+}
+
 static void on_sent(struct evhttp_connection *connection, void *arg);
 
 static void monitor_go_on(struct api_scrape *scrape)
@@ -47,7 +69,7 @@ static void monitor_go_on(struct api_scrape *scrape)
     }
     scrape->begun = true;
     piece = evbuffer_new();
-    text = control_metrics(scrape->api->control, &scrape->at, &len);
+    text = next_piece(scrape->api, &scrape->at, &len);
     evbuffer_add_reference(piece, text, len, free_text, NULL);
     evhttp_send_reply_chunk_with_cb(scrape->request, piece, on_sent, scrape);
     evbuffer_free(piece);
@@ -64,11 +86,14 @@ static void on_sent(struct evhttp_connection *connection, void *arg)
     }
 }
 
-void api_metrics(struct api *api, struct evhttp_request *request)
+void api_metrics(struct control_client *client, const struct command *command)
 {
     static const char type[] = "text/plain; version=0.0.4";
+    struct evhttp_request *request = client->request;
+    struct api *api = client->control->api;
     struct api_scrape *scrape;
 
+    (void)command;
     if (evhttp_request_get_command(request) == EVHTTP_REQ_HEAD) {
         api_answer_bytes(request, 200, type, "", 0);
         return;
@@ -105,22 +130,22 @@ void api_scrapes_free(struct api *api)
 
 /* ---- Verdicts --------------------------------------------------------------------------- */
 
-void api_check(
-    struct api *api, struct evhttp_request *request, const char *group, const char *format_name)
+void api_check(struct control_client *client, const struct command *command)
 {
+    struct evhttp_request *request = client->request;
     struct baton_error error;
-    const struct controller *controller = control_find(api->control, group, &error);
+    const struct controller *controller = control_find(client->control, command->group, &error);
     enum verdict_format format = VERDICT_JSON;
     enum verdict_level level;
     json_t *groups = json_array();
     char *text;
 
     if (controller != NULL) {
-        json_array_append_new(groups, control_json_group(controller, api->control->setup.world));
+        json_array_append_new(groups, control_json_group(controller, client->control->setup.world));
     }
-    if (format_name != NULL && !verdict_format_of(format_name, &format)) {
+    if (command->format != NULL && !verdict_format_of(command->format, &format)) {
         api_refuse(
-            request, 400, "invalid", "format=%.64s: must be json, nagios or prtg", format_name);
+            request, 400, "invalid", "format=%.64s: must be json, nagios or prtg", command->format);
     } else if (controller == NULL) {
         api_refuse(request, 404, baton_err_name(error.code), "%s", error.text);
     } else {

@@ -120,13 +120,17 @@ struct api_visit *api_visit_of(struct evhttp_request *request)
 
 void api_visit_asked(struct api_visit *visit)
 {
-    visit->asked = true;
-    visit->until_ms = INT64_MAX;
+    if (visit != NULL) {
+        visit->asked = true;
+        visit->until_ms = INT64_MAX;
+    }
 }
 
 void api_visit_known(struct api_visit *visit)
 {
-    visit->known = true;
+    if (visit != NULL) {
+        visit->known = true;
+    }
 }
 
 void api_visit_answered(struct api_visit *visit)
@@ -141,6 +145,7 @@ void api_visits_tick(struct api *api)
     bool crowded = api->n_visits >= API_VISITS_MAX;
     struct api_visit *visit;
 
+    listen_while(api, !crowded);
     DL_FOREACH(api->visits, visit)
     {
         if (visit->until_ms <= now_ms || (crowded && visit->until_ms != INT64_MAX &&

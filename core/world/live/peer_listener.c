@@ -49,7 +49,7 @@ static void on_no_visitor(struct evconnlistener *acceptor, void *arg)
     event_add(listener->rest, &(struct timeval){0, LISTENER_REST_MS * 1000});
 }
 
-static void sim_instance_close(struct peer_listener *listener)
+static void listener_close(struct peer_listener *listener)
 {
     while (listener->visitors != NULL) {
         peer_visitor_free(listener->visitors);
@@ -106,7 +106,7 @@ static int peer_listener_listen_on(int port)
     return fd;
 }
 
-static bool sim_instances_open(struct peer_listener *listener, char *why, size_t size)
+static bool listener_open(struct peer_listener *listener, char *why, size_t size)
 {
     const struct config_peers *peers = live_config(listener->live)->peers;
     int fd;
@@ -131,15 +131,15 @@ static bool sim_instances_open(struct peer_listener *listener, char *why, size_t
     return true;
 }
 
-static void sim_instance_try(struct peer_listener *listener)
+static void listener_try(struct peer_listener *listener)
 {
     char why[sizeof listener->why] = "";
 
     if (listener->acceptor != NULL) {
         return;
     }
-    if (!sim_instances_open(listener, why, sizeof why)) {
-        sim_instance_close(listener);
+    if (!listener_open(listener, why, sizeof why)) {
+        listener_close(listener);
         if (strcmp(why, listener->why) != 0) {
             peer_listener_tell_log(listener, WORLD_ALERT, why);
         }
@@ -167,7 +167,7 @@ void peer_listener_free(struct peer_listener *listener)
     while (listener->waits != NULL) {
         peer_listener_leave(listener->waits);
     }
-    sim_instance_close(listener);
+    listener_close(listener);
     event_free(listener->rest);
     free(listener);
 }
@@ -176,9 +176,9 @@ void peer_listener_reload(struct peer_listener *listener)
 {
     const struct config_peers *peers = live_config(listener->live)->peers;
 
-    sim_instance_close(listener);
+    listener_close(listener);
     if (peers != NULL && peers->failsafe) {
-        sim_instance_try(listener);
+        listener_try(listener);
     }
 }
 
@@ -186,7 +186,7 @@ void peer_listener_wait(struct peer_listener *listener, struct peer_wait *wait)
 {
     struct peer_visitor *visitor;
 
-    sim_instance_try(listener);
+    listener_try(listener);
     wait->listener = listener;
     DL_APPEND(listener->waits, wait);
     DL_FOREACH(listener->visitors, visitor)

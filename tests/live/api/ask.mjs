@@ -197,8 +197,8 @@ await so("what belongs to another action, and what the path says, is no key of t
     const { epoch } = await group();
     says(await act("failover", { at: "+2h" }), 400, 'takes no \\"at\\"');
     says(await act("failover", { cancel: true }), 400, 'takes no \\"cancel\\"');
-    says(await act("pause", { do: "failover" }), 400, "the path says");
-    says(await act("pause", { group: "other" }), 400, "the path says");
+    says(await act("pause", { do: "failover" }), 400, "takes no");
+    says(await act("pause", { group: "other" }), 400, "takes no");
     same((await group()).epoch, epoch, "its epoch");
 });
 await so("a reason is one line of text, whatever is in it", async () => {
