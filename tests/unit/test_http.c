@@ -304,7 +304,8 @@ START_TEST(silence_and_a_broken_answer_have_failed)
 
     server_up(&server, f.base, &mute);
     snprintf(url, sizeof url, "http://127.0.0.1:%d/", server.port);
-    request.timeout_ms = 1000;
+    request.timeout_ms = 700;
+    request.patience_ms = 1000; /* for a server that has taken the connection */
     fixture_ask(&f, &request, &a);
     says(WORLD_FAIL, -1, "connected, but no whole answer within 1 s");
     server_down(&server);

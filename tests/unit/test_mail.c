@@ -28,7 +28,10 @@ static const struct server_script smtp = {
 static const struct server_script smtp_tls = {
     .banner = "220 mail.test ESMTP\r\n",
     .tls = true,
-    .line = {{"EHLO ", EHLO, SERVER_GO_ON}, {"QUIT", "221 bye\r\n", SERVER_CLOSE}},
+    .line =
+        {{"EHLO ", EHLO, SERVER_GO_ON},
+         {"MAIL ", "530 5.7.0 Log in first\r\n", SERVER_GO_ON},
+         {"QUIT", "221 bye\r\n", SERVER_CLOSE}},
 };
 static const struct server_script no_starttls = {
     .banner = "220 mail.test ESMTP\r\n", .line = {{"EHLO ", EHLO, SERVER_GO_ON}}};
@@ -189,9 +192,10 @@ static const struct envelope {
 
 START_TEST(a_server_that_has_no_room_for_mail_has_failed)
 {
-    const struct envelope *envelope = &envelopes[_i];
+    const struct envelope *envelope = &envelopes[_i / 2];
     struct server_script script = {
         .banner = "220 mail.test ESMTP\r\n",
+        .tls = _i % 2 == 1,
         .line = {
             {"EHLO ", EHLO, SERVER_GO_ON},
             {"MAIL ", envelope->mail, SERVER_GO_ON},
@@ -199,7 +203,7 @@ START_TEST(a_server_that_has_no_room_for_mail_has_failed)
             {"RSET", "452 4.3.0 That counts for nothing\r\n", SERVER_GO_ON},
             {"RCPT ", envelope->rcpt, SERVER_GO_ON}}};
 
-    ask(&script, WORLD_SMTP, WORLD_PLAIN, 10000);
+    ask(&script, WORLD_SMTP, script.tls ? WORLD_TLS : WORLD_PLAIN, 10000);
     says_some(envelope->outcome, envelope->detail);
 }
 END_TEST
@@ -208,15 +212,15 @@ START_TEST(smtp_goes_on_within_tls_after_starttls)
 {
     ask(&smtp, WORLD_SMTP, WORLD_STARTTLS, 10000);
     says(WORLD_OK, 250, "220 mail.test ESMTP");
-    heard("EHLO|STARTTLS|tls:EHLO|tls:QUIT|");
+    heard("EHLO|STARTTLS|tls:EHLO|tls:MAIL FROM:<>|tls:RCPT TO:<postmaster>|tls:RSET|tls:QUIT|");
 }
 END_TEST
 
 START_TEST(smtp_within_tls_from_the_start)
 {
     ask(&smtp_tls, WORLD_SMTP, WORLD_TLS, 10000);
-    says(WORLD_OK, 250, "220 mail.test ESMTP");
-    heard("tls:EHLO|tls:QUIT|");
+    says(WORLD_OK, 530, "220 mail.test ESMTP");
+    heard("tls:EHLO|tls:MAIL FROM:<>|tls:QUIT|");
 }
 END_TEST
 
@@ -240,7 +244,7 @@ START_TEST(a_certificate_is_checked_where_that_is_asked_for)
     says_some(WORLD_FAIL, "certificate refused: ");
     request.u.mail.ca_file = certificate;
     fixture_ask(&f, &request, &a);
-    says(WORLD_OK, 250, "220 mail.test ESMTP");
+    says(WORLD_OK, 530, "220 mail.test ESMTP");
     request.u.mail.host = "other.test";
     fixture_ask(&f, &request, &a);
     says_some(WORLD_FAIL, "certificate refused: ");
@@ -288,6 +292,19 @@ START_TEST(silence_has_failed_and_says_where)
     server_down(&server);
     ask(&deaf, WORLD_SMTP, WORLD_PLAIN, 1000);
     says(WORLD_FAIL, 220, "no more answer within 1 s; last heard \"220 mail.test ESMTP\"");
+}
+END_TEST
+
+START_TEST(a_server_that_has_taken_the_connection_gets_more_time)
+{
+    struct world_request request;
+
+    server_up(&server, f.base, &mute);
+    request = question(WORLD_SMTP, _i == 0 ? WORLD_PLAIN : WORLD_STARTTLS);
+    request.timeout_ms = 300;
+    request.patience_ms = 400;
+    fixture_ask(&f, &request, &a);
+    says(WORLD_FAIL, -1, "connected, but no banner within 0.4 s");
 }
 END_TEST
 
@@ -394,7 +411,7 @@ START_TEST(an_imap_server_is_greeted_without_a_login)
 {
     ask(&imap, WORLD_IMAP, WORLD_PLAIN, 10000);
     says(WORLD_OK, -1, "* OK [CAPABILITY IMAP4rev1 LOGINDISABLED] ready");
-    heard("A001 CAPABILITY|BATON LOGOUT|");
+    heard("BATON CAPABILITY|BATON LOGOUT|");
     server_down(&server);
     server.certificate = certificate;
     server.key = key;
@@ -496,7 +513,7 @@ int main(void)
     tcase_add_test(tests, an_smtp_server_is_greeted_and_left_politely);
     tcase_add_loop_test(
         tests, a_server_that_has_no_room_for_mail_has_failed, 0,
-        (int)(sizeof envelopes / sizeof envelopes[0]));
+        2 * (int)(sizeof envelopes / sizeof envelopes[0]));
     tcase_add_test(tests, smtp_goes_on_within_tls_after_starttls);
     tcase_add_test(tests, smtp_within_tls_from_the_start);
     tcase_add_test(tests, a_server_without_starttls_has_failed);
@@ -505,6 +522,7 @@ int main(void)
     tcase_add_test(tests, a_banner_that_refuses_has_failed_and_is_quoted);
     tcase_add_test(tests, a_server_of_another_protocol_has_failed);
     tcase_add_test(tests, silence_has_failed_and_says_where);
+    tcase_add_loop_test(tests, a_server_that_has_taken_the_connection_gets_more_time, 0, 2);
     tcase_add_test(tests, a_closed_port_has_failed);
     tcase_add_test(tests, no_route_of_our_own_is_unknown);
     tcase_add_test(tests, no_descriptor_left_is_unknown);

@@ -1,8 +1,8 @@
 #include "live_fixture.h"
 #include "live_server.h"
 
+#include "world/live/dial.h"
 #include "world/live/request.h"
-#include "world/live/tcp.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -163,8 +163,8 @@ START_TEST(each_error_of_the_network_is_told_from_ours)
     };
 
     for (size_t i = 0; i < sizeof errors / sizeof errors[0]; i++) {
-        ck_assert_int_eq(tcp_outcome(errors[i].error), errors[i].outcome);
-        ck_assert_str_eq(tcp_sentence(errors[i].error), errors[i].sentence);
+        ck_assert_int_eq(dial_outcome(errors[i].error), errors[i].outcome);
+        ck_assert_str_eq(dial_sentence(errors[i].error), errors[i].sentence);
     }
 }
 END_TEST

@@ -414,7 +414,6 @@ static void local_address_stop(struct live_request *request)
 }
 
 const struct live_kind live_kind_address = {
-    .name = "address",
     .size = sizeof(struct address),
     .start = local_address_start,
     .stop = local_address_stop,

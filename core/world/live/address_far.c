@@ -353,7 +353,6 @@ static void far_address_stop(struct live_request *request)
 }
 
 const struct live_kind live_kind_address_far = {
-    .name = "address",
     .size = sizeof(struct far),
     .start = far_address_start,
     .stop = far_address_stop,

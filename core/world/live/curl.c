@@ -3,7 +3,6 @@
 #include "world/live/dial.h"
 #include "world/live/request.h"
 #include "world/live/resolve.h"
-#include "world/live/tcp.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -122,6 +121,17 @@ static void remember_unwatched(struct lane *lane, CURL *easy, int error)
     }
 }
 
+/* libcurl names a transfer's socket only when that has ended. */
+static void note_socket(CURL *easy, curl_socket_t fd, bool watched)
+{
+    struct curl_transfer *transfer = NULL;
+
+    curl_easy_getinfo(easy, CURLINFO_PRIVATE, (char **)&transfer);
+    if (transfer != NULL && (watched || transfer->fd == fd)) {
+        transfer->fd = watched ? fd : CURL_SOCKET_BAD;
+    }
+}
+
 /* CURLMOPT_SOCKETFUNCTION. Whoever returns -1 here ends all transfers of the handle, for good. */
 static int want_socket(CURL *easy, curl_socket_t fd, int what, void *arg, void *socket_arg)
 {
@@ -141,6 +151,7 @@ static int want_socket(CURL *easy, curl_socket_t fd, int what, void *arg, void *
             remember_unwatched(lane, easy, errno);
         }
     }
+    note_socket(easy, fd, what != CURL_POLL_REMOVE);
     curl_multi_assign(lane->multi, fd, event);
     return 0;
 }
@@ -230,6 +241,7 @@ bool curl_transfer_init(
     }
     transfer->live = live;
     transfer->done = done;
+    transfer->fd = CURL_SOCKET_BAD;
     curl_easy_setopt(easy, CURLOPT_PRIVATE, transfer);
     curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, transfer->error);
     curl_easy_setopt(easy, CURLOPT_OPENSOCKETFUNCTION, open_socket);
@@ -437,9 +449,11 @@ bool curl_transfer_resolving(const struct curl_transfer *transfer)
 
 bool curl_transfer_is_connected(const struct curl_transfer *transfer)
 {
-    curl_socket_t fd = CURL_SOCKET_BAD;
+    curl_socket_t fd = transfer->fd;
 
-    curl_easy_getinfo(transfer->easy, CURLINFO_ACTIVESOCKET, &fd);
+    if (fd == CURL_SOCKET_BAD) {
+        curl_easy_getinfo(transfer->easy, CURLINFO_ACTIVESOCKET, &fd);
+    }
     return fd != CURL_SOCKET_BAD && dial_keeps(fd);
 }
 
@@ -465,8 +479,8 @@ static enum world_outcome transfer_judge(
             snprintf(text, size, "%.250s", words(transfer, code));
             return WORLD_UNKNOWN;
         }
-        snprintf(text, size, "%s", tcp_sentence((int)error));
-        return tcp_outcome((int)error);
+        snprintf(text, size, "%s", dial_sentence((int)error));
+        return dial_outcome((int)error);
     case CURLE_SEND_ERROR:
     case CURLE_RECV_ERROR:
     case CURLE_GOT_NOTHING:
@@ -514,6 +528,6 @@ enum world_outcome curl_transfer_judge(
 {
     enum world_outcome outcome = transfer_judge(transfer, code, text, size);
 
-    tcp_printable(text);
+    dial_printable(text);
     return outcome;
 }

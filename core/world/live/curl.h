@@ -36,6 +36,7 @@ struct curl_transfer {
     char **known;  /* NULL, or where its addresses are kept for later transfers, malloc'd */
     bool by_known; /* if `known` has addresses, they are used and the name is not resolved */
     int port, lane;
+    curl_socket_t fd; /* the one that libcurl waits on; CURL_SOCKET_BAD: none */
     bool added;
     int socket_error; /* errno where no socket could be made or watched; libcurl doesn't tell */
     bool unwatched;   /* and will be ended for that */

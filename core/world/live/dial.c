@@ -1,14 +1,88 @@
 #include "world/live/dial.h"
 
 #include "world/live/resolve.h"
-#include "world/live/tcp.h"
 
 #include <errno.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
+
+/* ---- What a failed connection says ------------------------------------------------------ */
+
+enum world_outcome dial_outcome(int error)
+{
+    switch (error) {
+    case ECONNREFUSED:
+    case ECONNRESET:
+    case ECONNABORTED:
+    case ETIMEDOUT:
+    case EHOSTUNREACH:
+    case EHOSTDOWN:
+    case EPIPE:
+        return WORLD_FAIL;
+    default:
+        return WORLD_UNKNOWN;
+    }
+}
+
+const char *dial_sentence(int error)
+{
+    static char text[160];
+
+    switch (error) {
+    case ECONNREFUSED:
+        return "connection refused";
+    case ECONNRESET:
+    case ECONNABORTED:
+    case EPIPE:
+        return "connection reset";
+    case ETIMEDOUT:
+        return "no answer, connection timed out";
+    case EHOSTUNREACH:
+    case EHOSTDOWN:
+        return "host unreachable";
+    case ENETUNREACH:
+        return "this host has no route there";
+    case EMFILE:
+    case ENFILE:
+        return "this host has no file descriptor left";
+    case EADDRNOTAVAIL:
+        return "this host has no local address or port left for it";
+    case EPERM:
+    case EACCES:
+        return "this host's own firewall forbids it";
+    default:
+        snprintf(text, sizeof text, "this host could not ask: %s", strerror(error));
+        return text;
+    }
+}
+
+void dial_end_by_error(struct live_request *request, int error)
+{
+    struct world_result result = {
+        .outcome = dial_outcome(error),
+        .code = -1,
+        .detail = dial_sentence(error),
+        .refused = error == ECONNREFUSED,
+    };
+
+    live_request_end(request, &result);
+}
+
+void dial_printable(char *line)
+{
+    line[strcspn(line, "\r\n")] = 0;
+    for (; *line != 0; line++) {
+        if (*line < 0x20 || *line > 0x7e) {
+            *line = '?';
+        }
+    }
+}
+
+/* ---- A connection ----------------------------------------------------------------------- */
 
 static void dial_let_go(struct dial *dial)
 {
@@ -84,7 +158,7 @@ static void dial_next(struct dial *dial, int error)
     for (;;) {
         struct evutil_addrinfo *at = dial->next;
 
-        if (tcp_outcome(error) == WORLD_FAIL) {
+        if (dial_outcome(error) == WORLD_FAIL) {
             dial->said_no = error;
         }
         if (at == NULL) {
@@ -97,7 +171,7 @@ static void dial_next(struct dial *dial, int error)
         }
     }
     error = dial->said_no != 0 ? dial->said_no : error;
-    tcp_end_by_error(dial->request, error);
+    dial_end_by_error(dial->request, error);
 }
 
 static void on_resolved(void *arg, struct evutil_addrinfo *found, const char *why)
@@ -113,30 +187,24 @@ static void on_resolved(void *arg, struct evutil_addrinfo *found, const char *wh
     dial_next(dial, EADDRNOTAVAIL);
 }
 
-bool dial_start(
-    struct dial *dial, struct live_request *request, const char *host, int port, bool hears,
-    dial_ready_fn *ready, char *why, size_t why_size)
+void dial_start(
+    struct dial *dial, struct live_request *request, const char *host, int port,
+    dial_ready_fn *ready)
 {
     struct sockaddr_storage address;
     socklen_t len = 0;
     int error;
 
-    if (host == NULL || port <= 0 || port > 65535) {
-        snprintf(why, why_size, "no host, or port %d is none", port);
-        return false;
-    }
     dial->request = request;
-    dial->hears = hears;
     dial->ready = ready;
     if (!resolve_literal(host, port, &address, &len)) {
         dial->resolve = resolve_start(request->live, host, port, on_resolved, dial);
-        return true;
+        return;
     }
     error = dial_one(dial, (const struct sockaddr *)&address, len);
     if (error != 0) {
-        tcp_end_by_error(request, error);
+        dial_end_by_error(request, error);
     }
-    return true;
 }
 
 void dial_end(struct dial *dial, bool reset)
@@ -180,20 +248,4 @@ bool dial_keeps(int fd)
 bool dial_is_connected(const struct dial *dial)
 {
     return dial->open && dial_keeps(dial->fd);
-}
-
-bool dial_was_connected(
-    const struct dial *dial, struct world_result *result, char *text, size_t size)
-{
-    double seconds = (double)dial->request->timeout_ms / 1000;
-    struct sockaddr_storage other;
-    socklen_t len = sizeof other;
-
-    if (!dial->open) {
-        result->outcome = WORLD_UNKNOWN;
-        snprintf(text, size, "name not resolved within %.6g s", seconds);
-        return false;
-    }
-    snprintf(text, size, "no answer within %.6g s", seconds);
-    return getpeername(dial->fd, (struct sockaddr *)&other, &len) == 0;
 }

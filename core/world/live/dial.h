@@ -23,23 +23,20 @@ struct dial { /* within the request's struct; zeroed: there is none */
     struct evutil_addrinfo *found, *next; /* of a name; the next one to try */
     struct event event;
     int fd; /* while `open` */
-    bool open, connected, hears;
+    bool open, connected;
+    bool hears;  /* set before: what the other end says is wanted, and not only the connection */
     bool lasts;  /* set before: it is held open for long, and nobody says anything */
     int said_no; /* errno of an address that refused; outweighs those that can't be asked */
 };
 
-/* `hears`: it is wanted for what the other end says, and not only to see that it can be had. False:
- * host or port is none, with the sentence. */
-bool dial_start(
-    struct dial *dial, struct live_request *request, const char *host, int port, bool hears,
-    dial_ready_fn *ready, char *why, size_t why_size);
+void dial_start(
+    struct dial *dial, struct live_request *request, const char *host, int port,
+    dial_ready_fn *ready);
 
 /* Close and free all; a zeroed one is fine. `reset`: without a farewell, so that it leaves no
  * TIME-WAIT behind. At some thousands a second that would use up our ports. */
 void dial_end(struct dial *dial, bool reset);
 
-/* At the deadline: was there a connection? False: with the sentence, and the outcome where it is
- * another one than silence. */
 /* The other end has taken the connection. From now on its machine is asked each second whether it
  * is still there. */
 bool dial_is_connected(const struct dial *dial);
@@ -47,7 +44,18 @@ bool dial_is_connected(const struct dial *dial);
 /* The same of any socket. */
 bool dial_keeps(int fd);
 
-bool dial_was_connected(
-    const struct dial *dial, struct world_result *result, char *text, size_t size);
+/* WORLD_FAIL where the other side or the way to it said no; WORLD_UNKNOWN where we could not
+ * ask: no route, descriptor or port of our own. */
+enum world_outcome dial_outcome(int error);
+
+/* End the request with the outcome and the sentence of that errno. */
+void dial_end_by_error(struct live_request *request, int error);
+
+/* "connection refused"; never NULL, valid until the next call. */
+const char *dial_sentence(int error);
+
+/* What a stranger said goes into logs, JSON and terminals: all that is not printable ASCII
+ * becomes '?', the line ends at its first line break. */
+void dial_printable(char *line);
 
 #endif

@@ -205,7 +205,6 @@ static void exec_stop(struct live_request *request)
 }
 
 const struct live_kind live_kind_exec = {
-    .name = "exec",
     .size = sizeof(struct exec),
     .start = exec_start,
     .stop = exec_stop,

@@ -114,7 +114,6 @@ static void live_guard_stop(struct live_request *request)
 }
 
 const struct live_kind live_kind_guard = {
-    .name = "guard",
     .size = sizeof(struct guard),
     .start = live_guard_start,
     .stop = live_guard_stop,

@@ -437,7 +437,6 @@ static void hook_stop(struct live_request *request)
 }
 
 const struct live_kind live_kind_hook = {
-    .name = "hook",
     .size = sizeof(struct hook),
     .start = hook_start,
     .stop = hook_stop,

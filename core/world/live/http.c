@@ -427,7 +427,6 @@ static void http_stop(struct live_request *request)
 }
 
 const struct live_kind live_kind_http = {
-    .name = "http",
     .size = sizeof(struct http),
     .start = http_start,
     .stop = http_stop,

@@ -194,7 +194,6 @@ static void live_lease_stop(struct live_request *request)
 }
 
 const struct live_kind live_kind_lease = {
-    .name = "lease",
     .size = sizeof(struct lease),
     .start = live_lease_start,
     .stop = live_lease_stop,

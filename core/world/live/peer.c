@@ -217,7 +217,6 @@ static void live_peer_stop(struct live_request *request)
 }
 
 const struct live_kind live_kind_peer = {
-    .name = "peer",
     .size = sizeof(struct peer),
     .start = live_peer_start,
     .stop = live_peer_stop,

@@ -6,9 +6,9 @@
  */
 #include "world/live/ping.h"
 
+#include "world/live/dial.h"
 #include "world/live/internal.h"
 #include "world/live/resolve.h"
-#include "world/live/tcp.h"
 
 #include <errno.h>
 #include <event2/event_struct.h>
@@ -208,7 +208,7 @@ static bool ping_start(
     }
     error = send_echo(ping, end);
     if (error != 0) {
-        tcp_end_by_error(request, error);
+        dial_end_by_error(request, error);
     } else {
         ping_arm(ping);
     }
@@ -229,7 +229,6 @@ static void ping_at_deadline(struct live_request *request, struct world_result *
 }
 
 const struct live_kind live_kind_ping = {
-    .name = "ping",
     .size = sizeof(struct ping),
     .start = ping_start,
     .stop = ping_stop,

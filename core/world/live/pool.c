@@ -93,7 +93,6 @@ static void live_pool_stop(struct live_request *request)
 }
 
 const struct live_kind live_kind_pool = {
-    .name = "pool",
     .size = sizeof(struct pool),
     .start = live_pool_start,
     .stop = live_pool_stop,

@@ -86,7 +86,6 @@ static void live_process_stop(struct live_request *request)
 }
 
 const struct live_kind live_kind_process = {
-    .name = "process",
     .size = sizeof(struct process),
     .start = live_process_start,
     .stop = live_process_stop,

@@ -20,8 +20,8 @@ static const struct live_kind *kind_of(struct live *live, const struct world_req
 {
     enum world_kind kind = wanted->kind;
     static const struct live_kind *const kinds[] = {
-        [WORLD_SLEEP] = &live_kind_sleep,     [WORLD_TCP] = &live_kind_tcp,
-        [WORLD_PING] = &live_kind_ping,       [WORLD_MAIL] = &live_kind_mail,
+        [WORLD_SLEEP] = &live_kind_sleep,     [WORLD_TCP] = &live_kind_probe,
+        [WORLD_PING] = &live_kind_ping,       [WORLD_MAIL] = &live_kind_probe,
         [WORLD_HTTP] = &live_kind_http,       [WORLD_EXEC] = &live_kind_exec,
         [WORLD_ADDRESS] = &live_kind_address, [WORLD_HOOK] = &live_kind_hook,
         [WORLD_LEASE] = &live_kind_lease,     [WORLD_PEER] = &live_kind_peer,
@@ -34,10 +34,6 @@ static const struct live_kind *kind_of(struct live *live, const struct world_req
         const struct config_node *node = live_node(live, wanted->u.address.node);
 
         return node != NULL && node->transport == CONFIG_SSH ? &live_kind_address_far : kinds[kind];
-    }
-    if (kind == WORLD_MAIL && wanted->u.mail.proto == WORLD_SMTP &&
-        wanted->u.mail.tls == WORLD_PLAIN) {
-        return &live_kind_smtp;
     }
     return kinds[kind];
 }
@@ -275,7 +271,6 @@ static void sleep_over(struct live_request *request, struct world_result *result
 }
 
 const struct live_kind live_kind_sleep = {
-    .name = "sleep",
     .size = sizeof(struct live_request),
     .start = sleep_start,
     .stop = sleep_stop,

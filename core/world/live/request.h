@@ -2,7 +2,7 @@
  *
  * live.c owns all requests: it allocates them, numbers them, keeps them in a table,
  * arms one deadline for each and sees to it that `done` is called once, never from
- * within start or cancel. A kind (tcp.c, curl.c, exec.c, address.c, hooks.c) only starts
+ * within start or cancel. A kind (probe.c, http.c, exec.c, address.c, hooks.c) only starts
  * its own work, ends it with live_request_end, and can stop it at any moment.
  */
 #ifndef BATON_WORLD_LIVE_REQUEST_H
@@ -20,7 +20,6 @@ struct live;
 struct live_request;
 
 struct live_kind {
-    const char *name;
     size_t size; /* of the kind's own struct, whose first member is struct live_request */
     /* Begin. The request is zeroed but for its head. Copies what it keeps of `wanted`.
      * Returns false with a sentence in `why` where it can't begin: it then ends with
@@ -71,7 +70,7 @@ const struct config *live_config(struct live *live);
 /* The node of that name in any group of the configuration, NULL if there is none. */
 const struct config_node *live_node(struct live *live, const char *name);
 struct live_curl *live_curl(struct live *live);    /* the shared multi handle (curl.c) */
-struct evdns_base *live_dns(struct live *live);    /* for names in tcp.c */
+struct evdns_base *live_dns(struct live *live);    /* for names in resolve.c */
 struct children *live_children(struct live *live); /* child.c */
 /* A server has said, in answer to `request`, for how long it has been up. 0: it has not. */
 void live_heard_uptime(const struct live_request *request, const char *node, int64_t uptime_ms);
@@ -92,14 +91,12 @@ struct runner_link *live_runner(
 struct world *live_world(struct live *live); /* to log */
 int64_t live_now_us(void);                   /* CLOCK_BOOTTIME */
 
-extern const struct live_kind live_kind_sleep;       /* live.c */
-extern const struct live_kind live_kind_tcp;         /* tcp.c, on dial.c */
-extern const struct live_kind live_kind_ping;        /* ping.c */
-extern const struct live_kind live_kind_smtp;        /* smtp.c, on dial.c: without TLS */
-extern const struct live_kind live_kind_mail;        /* mail.c, on curl.c */
-extern const struct live_kind live_kind_http;        /* http.c, on curl.c */
-extern const struct live_kind live_kind_exec;        /* exec.c, with ssh.c, on child.c */
-extern const struct live_kind live_kind_address;     /* address.c, with announce.c */
+extern const struct live_kind live_kind_sleep;   /* live.c */
+extern const struct live_kind live_kind_probe;   /* probe.c: TCP and mail, on dial.c and curl.c */
+extern const struct live_kind live_kind_ping;    /* ping.c */
+extern const struct live_kind live_kind_http;    /* http.c, on curl.c */
+extern const struct live_kind live_kind_exec;    /* exec.c, with ssh.c, on child.c */
+extern const struct live_kind live_kind_address; /* address.c, with announce.c */
 extern const struct live_kind live_kind_address_far; /* address_far.c: by ssh, on another host */
 extern const struct live_kind live_kind_hook;        /* hooks.c, on child.c */
 extern const struct live_kind live_kind_lease;       /* lease.c, on core/lease/etcd and curl.c */

@@ -232,7 +232,6 @@ static void token_file_stop(struct live_request *request)
 }
 
 const struct live_kind live_kind_fencing_token = {
-    .name = "mark",
     .size = sizeof(struct token_file),
     .start = token_file_start,
     .stop = token_file_stop,
