@@ -53,6 +53,15 @@ static bool may_follow(unsigned char lead, unsigned char second)
     return second >= least && second <= most;
 }
 
+void text_copy(char *to, size_t size, const char *text)
+{
+    size_t len = strnlen(text, size - 1);
+
+    memmove(to, text, len);
+    to[len] = '\0';
+    text_mend(to);
+}
+
 void text_mend(char *text)
 {
     unsigned char *c = (unsigned char *)text;

@@ -33,4 +33,7 @@ void text_mend(char *text);
 /* In place: blanks for control characters, but for those in `keep`, which are of ASCII. */
 void text_plain(char *text, const char *keep);
 
+/* Copy as much of `text` as fits, in whole characters. The two may overlap. */
+void text_copy(char *to, size_t size, const char *text);
+
 #endif

@@ -117,7 +117,7 @@ void control_wait_begin(struct control_client *client, const struct controller *
 /* `line`: the news as JSON, borrowed. */
 void control_wait_news(
     struct control_client *client, const struct controller *controller,
-    const struct controller_news *news, json_t *line);
+    const struct group_record *news, json_t *line);
 /* The client waits for a drill, which is two moves. */
 void control_wait_drill(struct control_client *client, const struct controller *controller);
 void control_wait_end(struct control_client *client);
@@ -152,9 +152,9 @@ bool control_peers_took_over(struct control_client *client);
 bool control_peers_simple(
     struct control_client *client, const struct controller *controller, enum group_command what);
 /* What came of it. */
-void control_peers_put(struct control_client *client, const struct controller_news *news);
+void control_peers_put(struct control_client *client, const struct group_record *news);
 void control_peers_news(
-    struct control_client *client, const struct controller_news *news, json_t *line);
+    struct control_client *client, const struct group_record *news, json_t *line);
 /* Does the node's own Baton say something? Without peers: true. */
 bool control_peers_alive(const struct group *group, int node);
 
@@ -221,7 +221,7 @@ json_t *control_json_why(const struct controller *controller);
 json_t *control_json_plan_event(
     const struct controller *controller, struct world *world, const struct group_plan *plan);
 json_t *control_json_news(
-    const struct controller *controller, struct world *world, const struct controller_news *news);
+    const struct controller *controller, struct world *world, const struct group_record *news);
 json_t *control_json_lines(const char *text); /* an array, a string for each line */
 /* RFC 3339 in UTC with milliseconds. */
 json_t *control_json_time(int64_t wall_ms);

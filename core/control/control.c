@@ -193,23 +193,26 @@ void control_configure(struct control *control, const struct config_api *config)
 }
 
 void control_news(
-    struct control *control, const struct controller *controller,
-    const struct controller_news *news)
+    struct control *control, const struct controller *controller, const struct group_record *news)
 {
     struct control_client *client;
     json_t *line = NULL;
 
-    if (news->kind == CONTROLLER_RECORDED) { /* for who has given an order */
+    if (news->kind == GROUP_REC_GRANT) {
+        return; /* the steps around it tell of it */
+    }
+    if (news->kind == GROUP_REC_WRITTEN) { /* for who has given an order */
         DL_FOREACH(control->clients, client)
         {
-            control_wait_recorded(client, controller, news->text);
+            control_wait_recorded(
+                client, controller, news->outcome == GROUP_OK ? NULL : news->text);
         }
         return;
     }
     metrics_news(control->metrics, controller, news);
     api_news(control->api, controller, news);
-    if (news->kind == CONTROLLER_OBSERVED) {
-        return; /* what it changes comes as its STATUS */
+    if (news->kind == GROUP_REC_OBSERVED) {
+        return; /* what it changes comes as GROUP_REC_PROBE */
     }
     DL_FOREACH(control->clients, client)
     {

@@ -87,7 +87,6 @@ void control_configure(struct control *control, const struct config_api *api);
 
 /* Something happened: tell those who watch. Passed on from the controllers' news. */
 void control_news(
-    struct control *control, const struct controller *controller,
-    const struct controller_news *news);
+    struct control *control, const struct controller *controller, const struct group_record *news);
 
 #endif

@@ -382,14 +382,10 @@ json_t *control_json_plan_event(
 
 static void step_news_fill(
     json_t *object, const struct moment *moment, const struct group *group,
-    const struct controller_news *news)
+    const struct group_record *news)
 {
-    const struct group_plan *plan;
+    const struct group_plan *plan = &group->plan[group_record_slot(news)];
 
-    if (news->plan_slot < 0 || news->plan_slot >= GROUP_PLANS) {
-        return;
-    }
-    plan = &group->plan[news->plan_slot];
     set_int(object, "plan", plan->id);
     if (plan->kind != GROUP_PLAN_NONE) { /* its last step's end is told after it is over */
         set_status_text(object, "kind", group_plan_name(plan->kind));
@@ -402,29 +398,28 @@ static void step_news_fill(
 }
 
 json_t *control_json_news(
-    const struct controller *controller, struct world *world, const struct controller_news *news)
+    const struct controller *controller, struct world *world, const struct group_record *news)
 {
-    static const char *const names[] = {
-        [CONTROLLER_NOTICE] = "notice",
-        [CONTROLLER_STEP] = "step",
-        [CONTROLLER_STATUS] = "status",
-        [CONTROLLER_ANSWER] = "answer",
-    };
+    const char *name = group_record_is_notice(news)    ? "notice"
+                       : group_record_is_step(news)    ? "step"
+                       : news->kind == GROUP_REC_PROBE ? "status"
+                                                       : "answer";
+    char text[CONTROLLER_WORDS_MAX];
     const struct group *group = controller_group(controller);
     struct moment moment = moment_now(world);
-    json_t *object = event_json(names[news->kind], controller, &moment);
+    json_t *object = event_json(name, controller, &moment);
 
-    if (news->kind == CONTROLLER_STEP) {
+    if (group_record_is_step(news)) {
         step_news_fill(object, &moment, group, news);
     } else {
         set_node(object, "node", group, news->node);
     }
-    if (news->kind == CONTROLLER_NOTICE) {
+    if (group_record_is_notice(news)) {
         set_status_text(object, "notice", group_notice_name(news->notice));
     }
-    if (news->kind == CONTROLLER_ANSWER) {
-        set_bool(object, "refused", news->refused);
+    if (news->kind == GROUP_REC_ANSWER) {
+        set_bool(object, "refused", news->outcome == GROUP_FAIL);
     }
-    set_status_text(object, "text", news->text == NULL ? "" : news->text);
+    set_status_text(object, "text", controller_words(group, news, text));
     return object;
 }

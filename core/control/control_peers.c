@@ -226,16 +226,16 @@ bool control_peers_simple(
     return true;
 }
 
-void control_peers_put(struct control_client *client, const struct controller_news *news)
+void control_peers_put(struct control_client *client, const struct group_record *news)
 {
     const struct controller *controller = client->wait.controller;
     bool pauses = client->wait.quiet, tells = client->wait.tells;
 
-    if (news->kind != CONTROLLER_ANSWER) {
+    if (news->kind != GROUP_REC_ANSWER) {
         return;
     }
     control_wait_end(client);
-    if (news->refused) {
+    if (news->outcome == GROUP_FAIL) {
         control_send_error(client, baton_err_name(BATON_REFUSED), news->text);
     } else {
         json_t *answer = passed_json(controller_group(controller));
@@ -250,16 +250,16 @@ void control_peers_put(struct control_client *client, const struct controller_ne
 }
 
 void control_peers_news(
-    struct control_client *client, const struct controller_news *news, json_t *line)
+    struct control_client *client, const struct group_record *news, json_t *line)
 {
     struct control_wait *wait = &client->wait;
 
-    if (news->kind == CONTROLLER_ANSWER && news->refused) {
-        control_wait_verdict(client, false, news->text == NULL ? "refused" : news->text);
+    if (news->kind == GROUP_REC_ANSWER && news->outcome == GROUP_FAIL) {
+        control_wait_verdict(client, false, news->text);
         return;
     }
-    wait->answered = wait->answered || news->kind == CONTROLLER_ANSWER;
-    if (news->kind != CONTROLLER_STATUS) {
+    wait->answered = wait->answered || news->kind == GROUP_REC_ANSWER;
+    if (news->kind != GROUP_REC_PROBE) {
         control_send(client, json_copy(line));
     }
     look(client);

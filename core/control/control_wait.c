@@ -1,6 +1,8 @@
 /* Following one handover to its end, for a client that waits for it. */
 #include "control/client.h"
 
+#include "base/text.h"
+
 #include <event2/event.h>
 #include <stdio.h>
 #include <string.h>
@@ -221,16 +223,16 @@ void control_wait_recorded(
 
 /* A grant, and a step that was not needed, end without news of their own. */
 static void tell_silent_steps(
-    struct control_client *client, const struct controller_news *news,
-    const struct group_plan *plan)
+    struct control_client *client, const struct group_record *news, const struct group_plan *plan)
 {
     struct control_wait *wait = &client->wait;
 
     for (; wait->next_step < news->step && wait->next_step < plan->n_steps; wait->next_step++) {
-        struct controller_news silent = *news;
+        struct group_record silent = *news;
 
         silent.step = wait->next_step;
-        silent.text = plan->steps[wait->next_step].detail;
+        silent.kind = GROUP_REC_STEP_BEGIN; /* whose sentence is its text alone */
+        text_copy(silent.text, sizeof silent.text, plan->steps[wait->next_step].detail);
         if (plan->steps[wait->next_step].status >= GROUP_STEP_DONE) {
             control_send(
                 client, control_json_news(wait->controller, client->control->setup.world, &silent));
@@ -240,12 +242,12 @@ static void tell_silent_steps(
 }
 
 /* The way back is another plan. */
-static void follow_plan(struct control_client *client, const struct controller_news *news)
+static void follow_plan(struct control_client *client, const struct group_record *news)
 {
     struct control_wait *wait = &client->wait;
     const struct group_plan *plan = &controller_group(wait->controller)->plan[0];
 
-    if (wait->drill && news->kind == CONTROLLER_STEP && news->plan_slot == 0 &&
+    if (wait->drill && group_record_is_step(news) && group_record_slot(news) == 0 &&
         plan->kind != GROUP_PLAN_NONE && plan->id != wait->plan_id) {
         wait->plan_id = plan->id;
         wait->next_step = 0;
@@ -254,20 +256,20 @@ static void follow_plan(struct control_client *client, const struct controller_n
     }
 }
 
-static bool is_last_word(const struct control_wait *wait, const struct controller_news *news)
+static bool is_last_word(const struct control_wait *wait, const struct group_record *news)
 {
     if (wait->drill) {
-        return news->kind == CONTROLLER_NOTICE &&
+        return group_record_is_notice(news) &&
                (news->notice == GROUP_NOTICE_DRILLED || news->notice == GROUP_NOTICE_DRILL_FAILED);
     }
-    return news->kind == CONTROLLER_NOTICE &&
+    return group_record_is_notice(news) &&
            (news->notice == GROUP_NOTICE_COMPLETED || news->notice == GROUP_NOTICE_CANCELLED ||
             news->notice == GROUP_NOTICE_FAILED);
 }
 
 void control_wait_news(
     struct control_client *client, const struct controller *controller,
-    const struct controller_news *news, json_t *line)
+    const struct group_record *news, json_t *line)
 {
     struct control_wait *wait = &client->wait;
     const struct group *group;
@@ -286,10 +288,10 @@ void control_wait_news(
     }
     follow_plan(client, news);
     group = controller_group(controller);
-    if (news->kind == CONTROLLER_STEP && group->plan[news->plan_slot].id == wait->plan_id) {
-        tell_silent_steps(client, news, &group->plan[news->plan_slot]);
+    if (group_record_is_step(news) && group->plan[group_record_slot(news)].id == wait->plan_id) {
+        tell_silent_steps(client, news, &group->plan[group_record_slot(news)]);
         control_send(client, json_copy(line));
-    } else if (news->kind == CONTROLLER_NOTICE) {
+    } else if (group_record_is_notice(news)) {
         control_send(client, json_copy(line));
     }
     if (is_last_word(wait, news)) {

@@ -126,7 +126,7 @@ static int slot_of(const int64_t *bound, int n, int64_t value)
 }
 
 static void observed(
-    struct metrics_group *m, const struct group *group, const struct controller_news *news)
+    struct metrics_group *m, const struct group *group, const struct group_record *news)
 {
     const struct group_health *health = &group->node[news->node].health[news->probe];
     struct metrics_probe *probe;
@@ -175,7 +175,7 @@ static void follow_plan(struct metrics_group *m, const struct group *group)
     }
 }
 
-static void noticed(struct metrics_group *m, const struct controller_news *news, int64_t now_ms)
+static void noticed(struct metrics_group *m, const struct group_record *news, int64_t now_ms)
 {
     assert(news->notice < METRICS_NOTICES);
     m->notices[news->notice]++;
@@ -222,8 +222,7 @@ void metrics_review(struct metrics *metrics, struct metrics_group *m)
 }
 
 void metrics_news(
-    struct metrics *metrics, const struct controller *controller,
-    const struct controller_news *news)
+    struct metrics *metrics, const struct controller *controller, const struct group_record *news)
 {
     const struct group *group = controller_group(controller);
     struct metrics_group *m;
@@ -233,13 +232,13 @@ void metrics_news(
     if (m == NULL) {
         return; /* it is being made */
     }
-    if (news->kind == CONTROLLER_OBSERVED) {
+    if (news->kind == GROUP_REC_OBSERVED) {
         observed(m, group, news);
         return;
     }
     now_ms = world_now_ms(metrics->world);
     count_outage(m, group, now_ms);
-    if (news->kind == CONTROLLER_NOTICE) {
+    if (group_record_is_notice(news)) {
         noticed(m, news, now_ms);
     }
     follow_plan(m, group);

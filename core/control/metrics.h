@@ -29,8 +29,7 @@ void metrics_remove(struct metrics *metrics, const struct controller *controller
 
 /* Something happened. Cheap: each observation of a probe comes through here. */
 void metrics_news(
-    struct metrics *metrics, const struct controller *controller,
-    const struct controller_news *news);
+    struct metrics *metrics, const struct controller *controller, const struct group_record *news);
 
 /* What it is told when it is asked. */
 struct metrics_facts {

@@ -37,28 +37,6 @@ static void request_over(void *arg, uint64_t request, const struct world_result 
     act_end(arg, (enum group_outcome)result->outcome, result->shadowed, result->detail);
 }
 
-/* Hooks that may say no to a planned move. */
-static void ask_hooks(struct act_step *step, int64_t timeout_ms)
-{
-    struct controller *c = step->controller;
-    const struct group_plan *plan = &c->group->plan[step->ref.plan_slot];
-    struct world_request request = {.kind = WORLD_HOOK, .timeout_ms = timeout_ms};
-    struct world_pair fact[HOOK_CALL_FACTS];
-    struct hook_call call = {.node = plan->target, .holder = c->group->holder};
-    char epoch[24];
-
-    call.epoch = c->group->epoch;
-    call.hold = c->group->hold;
-    snprintf(call.plan, sizeof call.plan, "%s", group_plan_name(plan->kind));
-    snprintf(call.text, sizeof call.text, "%s", plan->why);
-    request.group = c->group->name;
-    request.u.hook.event = "before-move";
-    request.u.hook.wall_ms = c->world->ops->wall_ms(c->world);
-    request.u.hook.fact = fact;
-    request.u.hook.n_facts = hook_call_facts(c, &call, "before-move", fact, epoch, sizeof epoch);
-    step->request = world_start(c->world, &request, request_over, step);
-}
-
 static enum policy_entry entry_of(enum group_step_kind kind)
 {
     switch (kind) {
@@ -90,22 +68,18 @@ static enum policy_entry entry_of(enum group_step_kind kind)
 static void tell_step(struct controller *c, const struct group_effect *effect)
 {
     const struct group_step_ref *ref = &effect->u.run.ref;
-    int node = effect->u.run.node;
-    char text[GROUP_TEXT_MAX * 2], words[GROUP_TEXT_MAX];
+    struct group_record runs = {
+        .kind = GROUP_REC_STEP_RUNS,
+        .epoch = ref->epoch,
+        .plan_id = ref->plan_id,
+        .plan_kind = (int)c->group->plan[ref->plan_slot].kind,
+        .node = effect->u.run.node,
+        .step = ref->step,
+        .attempt = ref->attempt,
+        .step_kind = effect->u.run.kind};
 
-    snprintf(
-        text, sizeof text, "%s on %s",
-        group_step_words(c->group, effect->u.run.kind, effect->u.run.action, words, sizeof words),
-        group_node_name(c->group, node));
-    controller_log(c, WORLD_INFO, node, "step", "%s", text);
-    controller_tell(
-        c, &(struct controller_news){
-               .kind = CONTROLLER_STEP,
-               .node = node,
-               .plan_slot = ref->plan_slot,
-               .step = ref->step,
-               .effect = effect,
-               .text = text});
+    group_step_words(c->group, runs.step_kind, effect->u.run.action, runs.text, sizeof runs.text);
+    controller_tell(c, &runs);
 }
 
 void act_fail_soon(
@@ -148,7 +122,9 @@ void act_run(struct controller *c, const struct group_effect *effect)
     struct baton_error error;
 
     if (step->kind == GROUP_STEP_ASK) {
-        ask_hooks(step, effect->u.run.deadline_ms - world_now_ms(c->world));
+        step->request = hook_ask(
+            c, &c->group->plan[ref->plan_slot], effect->u.run.deadline_ms - world_now_ms(c->world),
+            request_over, step);
         return;
     }
     if (step->kind == GROUP_STEP_GRANT || step->kind == GROUP_STEP_RELEASE) {
@@ -187,117 +163,27 @@ static void effect_cancel(struct controller *c, struct act_step *step)
     step->request = 0;
 }
 
-static enum world_level level_of(enum group_notice notice)
+/* A notice is of the plan that runs, or of the one that has just ended on its node: `ended`, or
+ * NULL. */
+static void tell_notice(
+    struct controller *c, const struct group_record *record, const struct group_record *ended)
 {
-    switch (notice) {
-    case GROUP_NOTICE_HOLD:
-    case GROUP_NOTICE_FAILED:
-    case GROUP_NOTICE_ROGUE:
-        return WORLD_ALERT;
-    case GROUP_NOTICE_FAILOVER:
-    case GROUP_NOTICE_CANCELLED:
-    case GROUP_NOTICE_STALE:
-    case GROUP_NOTICE_LEASE:
-    case GROUP_NOTICE_UNREADY:
-    case GROUP_NOTICE_DRILL_FAILED:
-    case GROUP_NOTICE_SHADOWED:
-        return WORLD_WARNING;
-    default:
-        return WORLD_INFO;
-    }
+    struct group_record notice = *record;
+
+    notice.plan_kind = ended != NULL && ended->node == record->node ? ended->plan_kind
+                                                                    : (int)c->group->plan[0].kind;
+    controller_tell(c, &notice);
 }
 
-/* Of which plan a notice tells. `ended`: the record of one that is over by now, or NULL. */
-static enum group_plan_kind plan_of(
-    const struct controller *c, const struct group_effect *effect, const struct group_record *ended)
+static void keep_record(
+    struct controller *c, const struct group_record *record, const struct group_record *ended)
 {
-    return ended != NULL && ended->node == effect->u.notice.node
-               ? (enum group_plan_kind)ended->plan_kind
-               : c->group->plan[0].kind;
-}
-
-static void notice(
-    struct controller *c, const struct group_effect *effect, const struct group_record *ended)
-{
-    enum group_plan_kind kind = plan_of(c, effect, ended);
-    struct hook_call call = {.notice = effect->u.notice.notice, .node = effect->u.notice.node};
-    char text[GROUP_TEXT_MAX * 2];
-
-    call.moved = call.notice == GROUP_NOTICE_TRANSITION;
-    call.from = effect->u.notice.from;
-    call.to = effect->u.notice.to;
-    call.holder = c->group->holder;
-    call.epoch = c->group->epoch;
-    call.hold = c->group->hold;
-    call.wall_ms = c->world->ops->wall_ms(c->world);
-    snprintf(
-        call.plan, sizeof call.plan, "%s", kind == GROUP_PLAN_NONE ? "" : group_plan_name(kind));
-    snprintf(call.text, sizeof call.text, "%s", effect->u.notice.text);
-    if (call.moved) {
-        snprintf(
-            text, sizeof text, "%s %s → %s: %s", group_node_name(c->group, call.node),
-            fsm_state_name(call.from), fsm_state_name(call.to), call.text);
-    } else {
-        snprintf(text, sizeof text, "%s", call.text);
-    }
-    controller_log(c, level_of(call.notice), call.node, group_notice_name(call.notice), "%s", text);
-    controller_tell(
-        c, &(struct controller_news){
-               .kind = CONTROLLER_NOTICE,
-               .notice = call.notice,
-               .node = call.node,
-               .effect = effect,
-               .text = text});
-    drill_heard(c, call.notice, call.text);
-    if (!c->group->shadow && call.notice < GROUP_NOTICES) {
-        hook_queue_add(c, &call);
-    }
-}
-
-/* A look answers a question; "fail" would be the wrong word for "it does not serve". */
-static const char *end_word(const struct group_record *record)
-{
-    static const char *const looked[] = {"can't say", "it serves", "it does not serve"};
-
-    return record->step_kind == GROUP_STEP_LOOK
-               ? looked[record->outcome]
-               : group_outcome_name((enum group_outcome)record->outcome);
-}
-
-/* A step's end is news too, and stands only in its record. */
-static void tell_end(struct controller *c, const struct group_effect *effect)
-{
-    const struct group_record *record = &effect->u.record;
-    struct controller_news news = {
-        .kind = CONTROLLER_STEP,
-        .node = record->node,
-        .plan_slot = record->plan_kind == (int)GROUP_PLAN_EVICT ? 1 : 0,
-        .step = record->step,
-        .effect = effect};
-    bool fine = record->outcome == (int)GROUP_OK || record->step_kind == GROUP_STEP_LOOK;
-    char text[GROUP_TEXT_MAX * 2];
-
-    snprintf(
-        text, sizeof text, "%s on %s: %s%s%s", record->name,
-        group_node_name(c->group, record->node), end_word(record),
-        record->text[0] != '\0' ? ": " : "", record->text);
-    news.text = text;
-    controller_log(c, fine ? WORLD_INFO : WORLD_WARNING, record->node, "step", "%s", text);
-    controller_tell(c, &news);
-}
-
-static void keep_record(struct controller *c, const struct group_effect *effect)
-{
-    const struct group_record *record = &effect->u.record;
-
     ledger_add(c, record);
     ready_recorded(c, record);
-    if (record->kind == GROUP_REC_STEP_END) {
-        tell_end(c, effect);
-    } else if (record->kind == GROUP_REC_GRANT) {
-        controller_log(
-            c, WORLD_INFO, record->node, "grant", "epoch %lld to %s", (long long)record->epoch,
-            group_node_name(c->group, record->node));
+    if (record->kind == GROUP_REC_TRANSITION) {
+        tell_notice(c, record, ended);
+    } else if (record->kind == GROUP_REC_STEP_END || record->kind == GROUP_REC_GRANT) {
+        controller_tell(c, record);
     }
 }
 
@@ -311,7 +197,7 @@ void act_effects(struct controller *c, const struct group_effects *effects)
 
         switch (effect->kind) {
         case GROUP_DO_RECORD:
-            keep_record(c, effect);
+            keep_record(c, &effect->u.record, ended);
             if (effect->u.record.kind == GROUP_REC_PLAN_END &&
                 effect->u.record.plan_kind != (int)GROUP_PLAN_EVICT) {
                 ended = &effect->u.record;
@@ -326,7 +212,7 @@ void act_effects(struct controller *c, const struct group_effects *effects)
             effect_cancel(c, &c->step[effect->u.run.ref.plan_slot]);
             break;
         case GROUP_DO_NOTICE:
-            notice(c, effect, ended);
+            tell_notice(c, &effect->u.record, ended);
             break;
         case GROUP_DO_LOOK:
             schedule_look_now(c, effect->u.look.node);

@@ -19,10 +19,32 @@ struct group_event controller_event(struct controller *c, enum group_event_kind 
     return event;
 }
 
-void controller_tell(struct controller *c, const struct controller_news *news)
+/* What the log calls it; NULL: it has no line there. */
+static const char *log_name(const struct group_record *news)
 {
+    return group_record_is_notice(news)    ? group_notice_name(news->notice)
+           : group_record_is_step(news)    ? "step"
+           : news->kind == GROUP_REC_GRANT ? "grant"
+           : news->kind == GROUP_REC_PROBE ? "probe"
+                                           : NULL;
+}
+
+void controller_tell(struct controller *c, const struct group_record *news)
+{
+    const char *name = log_name(news);
+    char text[CONTROLLER_WORDS_MAX];
+
+    if (name != NULL) {
+        controller_log(
+            c, controller_level(news), news->node, name, "%s",
+            controller_words(c->group, news, text));
+    }
     if (c->news != NULL) {
         c->news(c->news_arg, c, news);
+    }
+    if (group_record_is_notice(news)) {
+        drill_heard(c, news->notice, news->text);
+        hook_queue_add(c, news);
     }
 }
 

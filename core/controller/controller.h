@@ -26,32 +26,16 @@
 
 struct controller;
 
-/* Something happened that a watching person would want to see. */
-enum controller_news_kind {
-    CONTROLLER_NOTICE = 0, /* a notice of the group */
-    CONTROLLER_STEP,       /* a step began, ended or is tried again */
-    CONTROLLER_STATUS,     /* a probe's status or a verdict changed */
-    CONTROLLER_ANSWER,     /* peers: what came of a command that was passed on */
-    CONTROLLER_RECORDED,   /* all up to group->recorded_seq; `text`: nothing could be, and why */
-    CONTROLLER_OBSERVED,   /* a probe was made: group->node[node].health[probe] has what it saw.
-                              Thousands come each second: who has no use for it returns at once */
-};
-
-struct controller_news {
-    enum controller_news_kind kind;
-    enum group_notice notice;          /* NOTICE */
-    int node;                          /* or GROUP_NOBODY */
-    int plan_slot, step;               /* STEP */
-    const struct group_effect *effect; /* NOTICE, STEP: what the group wanted done: the notice,
-                                          the run that begins, the record of the end */
-    int probe;                         /* STATUS, OBSERVED */
-    enum group_outcome before;         /* STATUS: what it was */
-    bool refused;                      /* ANSWER */
-    const char *text;
-};
-
+/* Something has happened. `news` is valid during the call. Each record that is not kept comes, and
+ * of the others transitions, grants and the ends of steps. */
 typedef void controller_news_fn(
-    void *arg, const struct controller *controller, const struct controller_news *news);
+    void *arg, const struct controller *controller, const struct group_record *news);
+
+/* Its sentence, which is in `text` or in the record; and how bad it is. */
+#define CONTROLLER_WORDS_MAX (2 * GROUP_TEXT_MAX)
+const char *controller_words(
+    const struct group *group, const struct group_record *record, char text[CONTROLLER_WORDS_MAX]);
+enum world_level controller_level(const struct group_record *record);
 
 struct controller_setup {
     const char *name;

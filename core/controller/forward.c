@@ -2,6 +2,7 @@
  * holds the baton, and where that is another one, the command is put into the store and the answer
  * waited for. A forwarded command that nobody takes up is withdrawn, so that it is not done an hour
  * later. */
+#include "base/text.h"
 #include "internal.h"
 
 #include <stdio.h>
@@ -15,9 +16,10 @@
 static void forwarded_tell(struct controller *c, bool refused, const char *text)
 {
     struct keeper_forwarded *order = &c->keeper->order;
-    struct controller_news news = {
-        .kind = CONTROLLER_ANSWER, .node = GROUP_NOBODY, .refused = refused, .text = text};
+    struct group_record news = {
+        .kind = GROUP_REC_ANSWER, .node = GROUP_NOBODY, .outcome = refused ? GROUP_FAIL : GROUP_OK};
 
+    text_copy(news.text, sizeof news.text, text);
     keeper_drop(c, &order->timer);
     order->open = false;
     controller_log(

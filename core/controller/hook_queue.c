@@ -1,5 +1,5 @@
 /* Hooks of notices: one after another, in the order in which things happened. What they
- * say is logged and changes nothing; only `before-move` is asked (act.c). */
+ * say is logged and changes nothing; only `before-move` is asked. */
 #include "base/memory.h"
 #include "internal.h"
 
@@ -17,8 +17,8 @@ static void on_hooks_done(void *arg, uint64_t request, const struct world_result
     (void)request;
     if (result->outcome != WORLD_OK) {
         controller_log(
-            c, WORLD_WARNING, call->node, "hook", "%s hooks: %s", group_notice_name(call->notice),
-            result->detail);
+            c, WORLD_WARNING, call->record.node, "hook", "%s hooks: %s",
+            group_notice_name(call->record.notice), result->detail);
     }
     queue->count--;
     memmove(queue->call, queue->call + 1, (size_t)queue->count * sizeof queue->call[0]);
@@ -26,47 +26,71 @@ static void on_hooks_done(void *arg, uint64_t request, const struct world_result
     run_next_hooks(c);
 }
 
-int hook_call_facts(
-    struct controller *c, const struct hook_call *call, const char *event, struct world_pair *fact,
-    char *epoch, size_t epoch_size)
+static struct hook_call call_of(const struct controller *c, const struct group_record *record)
 {
-    int n = 0;
+    const struct group *g = c->group;
 
-    snprintf(epoch, epoch_size, "%lld", (long long)call->epoch);
-    fact[n++] = (struct world_pair){"EVENT", event};
-    fact[n++] = (struct world_pair){"GROUP", c->group->name};
-    fact[n++] = (struct world_pair){
-        "NODE", call->node == GROUP_NOBODY ? "" : group_node_name(c->group, call->node)};
-    fact[n++] = (struct world_pair){
-        "HOLDER", call->holder == GROUP_NOBODY ? "" : group_node_name(c->group, call->holder)};
-    fact[n++] = (struct world_pair){"EPOCH", epoch};
-    fact[n++] = (struct world_pair){
-        "HOLD", call->hold == GROUP_HOLD_NONE ? "" : group_hold_name(call->hold)};
-    fact[n++] = (struct world_pair){"FROM", call->moved ? fsm_state_name(call->from) : ""};
-    fact[n++] = (struct world_pair){"TO", call->moved ? fsm_state_name(call->to) : ""};
-    fact[n++] = (struct world_pair){"PLAN", call->plan};
-    fact[n++] = (struct world_pair){"WHY", call->text};
-    return n;
+    return (struct hook_call){
+        *record, g->holder, g->epoch, c->world->ops->wall_ms(c->world), g->hold};
+}
+
+static const char *name_or_empty(const struct group *g, int node)
+{
+    return node == GROUP_NOBODY ? "" : group_node_name(g, node);
+}
+
+static uint64_t start_hooks(
+    struct controller *c, const struct hook_call *call, const char *event, int64_t timeout_ms,
+    world_done_fn *done, void *arg)
+{
+    const struct group_record *record = &call->record;
+    enum group_plan_kind plan = (enum group_plan_kind)record->plan_kind;
+    bool moved = record->kind == GROUP_REC_TRANSITION;
+    char epoch[24];
+    const struct world_pair fact[] = {
+        {"EVENT", event},
+        {"GROUP", c->group->name},
+        {"NODE", name_or_empty(c->group, record->node)},
+        {"HOLDER", name_or_empty(c->group, call->holder)},
+        {"EPOCH", epoch},
+        {"HOLD", call->hold == GROUP_HOLD_NONE ? "" : group_hold_name(call->hold)},
+        {"FROM", moved ? fsm_state_name((enum fsm_state)record->from) : ""},
+        {"TO", moved ? fsm_state_name((enum fsm_state)record->to) : ""},
+        {"PLAN", plan == GROUP_PLAN_NONE ? "" : group_plan_name(plan)},
+        {"WHY", record->text},
+    };
+    struct world_request request = {
+        .kind = WORLD_HOOK, .timeout_ms = timeout_ms, .group = c->group->name};
+
+    snprintf(epoch, sizeof epoch, "%lld", (long long)call->epoch);
+    request.u.hook.event = event;
+    request.u.hook.wall_ms = call->wall_ms;
+    request.u.hook.fact = fact;
+    request.u.hook.n_facts = sizeof fact / sizeof fact[0];
+    return world_start(c->world, &request, done, arg);
+}
+
+uint64_t hook_ask(
+    struct controller *c, const struct group_plan *plan, int64_t timeout_ms, world_done_fn *done,
+    void *arg)
+{
+    struct hook_call call = call_of(
+        c, &(struct group_record){
+               .kind = GROUP_REC_PLAN_BEGIN, .node = plan->target, .plan_kind = (int)plan->kind});
+
+    snprintf(call.record.text, sizeof call.record.text, "%s", plan->why);
+    return start_hooks(c, &call, "before-move", timeout_ms, done, arg);
 }
 
 static void run_next_hooks(struct controller *c)
 {
     struct hook_queue *queue = &c->hook_queue;
-    struct world_request request = {.kind = WORLD_HOOK, .timeout_ms = CONTROLLER_HOOK_MS};
-    struct world_pair fact[HOOK_CALL_FACTS];
-    const struct hook_call *call = queue->call;
-    char epoch[24];
 
-    if (queue->count == 0 || queue->request != 0) {
-        return;
+    if (queue->count > 0 && queue->request == 0) {
+        queue->request = start_hooks(
+            c, queue->call, group_notice_name(queue->call->record.notice), CONTROLLER_HOOK_MS,
+            on_hooks_done, c);
     }
-    request.group = c->group->name;
-    request.u.hook.event = group_notice_name(call->notice);
-    request.u.hook.wall_ms = call->wall_ms;
-    request.u.hook.fact = fact;
-    request.u.hook.n_facts =
-        hook_call_facts(c, call, request.u.hook.event, fact, epoch, sizeof epoch);
-    queue->request = world_start(c->world, &request, on_hooks_done, c);
 }
 
 static bool hook_queue_make_room(struct hook_queue *queue)
@@ -84,19 +108,22 @@ static bool hook_queue_make_room(struct hook_queue *queue)
     return true;
 }
 
-void hook_queue_add(struct controller *c, const struct hook_call *call)
+void hook_queue_add(struct controller *c, const struct group_record *record)
 {
     struct hook_queue *queue = &c->hook_queue;
 
+    if (c->group->shadow || record->notice >= GROUP_NOTICES) {
+        return;
+    }
     if (!hook_queue_make_room(queue)) {
         queue->dropped++;
         controller_log(
-            c, WORLD_WARNING, call->node, "hook",
+            c, WORLD_WARNING, record->node, "hook",
             "%d notices wait for their hooks already; no hook for %s: %s", queue->count,
-            group_notice_name(call->notice), call->text);
+            group_notice_name(record->notice), record->text);
         return;
     }
-    queue->call[queue->count++] = *call;
+    queue->call[queue->count++] = call_of(c, record);
     run_next_hooks(c);
 }
 

@@ -87,15 +87,12 @@ struct ledger {
     bool failed;
 };
 
+/* A record for hooks, with how the group stood when it was told: they may run much later. */
 struct hook_call {
-    enum group_notice notice;
-    int node, holder;
+    struct group_record record;
+    int holder;
     int64_t epoch, wall_ms;
     enum group_hold hold;
-    enum fsm_state from, to;
-    bool moved; /* from and to mean something */
-    char plan[GROUP_NAME_MAX];
-    char text[GROUP_TEXT_MAX];
 };
 
 struct hook_queue {
@@ -329,7 +326,8 @@ void controller_settle(struct controller *c);
 enum baton_err controller_feed(
     struct controller *c, const struct group_event *event, struct baton_error *error);
 struct group_event controller_event(struct controller *c, enum group_event_kind kind);
-void controller_tell(struct controller *c, const struct controller_news *news);
+/* The one way of what has happened to the log, to hooks and to whoever listens. */
+void controller_tell(struct controller *c, const struct group_record *news);
 void controller_log(
     struct controller *c, enum world_level level, int node, const char *event, const char *format,
     ...) __attribute__((format(printf, 5, 6)));
@@ -411,13 +409,12 @@ void ledger_add(struct controller *c, const struct group_record *record);
 void ledger_write(struct controller *c);
 void ledger_stop(struct controller *c);
 
-/* hook_queue.c */
-void hook_queue_add(struct controller *c, const struct hook_call *call);
+void hook_queue_add(struct controller *c, const struct group_record *record);
+/* Start the hooks that may say no to a planned move. Returns the request. */
+uint64_t hook_ask(
+    struct controller *c, const struct group_plan *plan, int64_t timeout_ms, world_done_fn *done,
+    void *arg);
 void hook_queue_stop(struct controller *c);
-int hook_call_facts(
-    struct controller *c, const struct hook_call *call, const char *event, struct world_pair *fact,
-    char *epoch, size_t epoch_size);
-#define HOOK_CALL_FACTS 11
 
 /* keeper.c; `review` follows up what the group is now, after everything that happened */
 void keeper_start(struct controller *c, const struct controller_setup *setup);

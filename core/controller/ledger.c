@@ -1,5 +1,6 @@
 /* Records on their way to the journal: in order, all of them, again where it failed. */
 #include "base/memory.h"
+#include "base/text.h"
 #include "internal.h"
 
 #include <string.h>
@@ -109,9 +110,13 @@ void ledger_add(struct controller *c, const struct group_record *record)
 
 static void ledger_tell(struct controller *c, const char *why)
 {
-    controller_tell(
-        c,
-        &(struct controller_news){.kind = CONTROLLER_RECORDED, .node = GROUP_NOBODY, .text = why});
+    struct group_record news = {
+        .kind = GROUP_REC_WRITTEN,
+        .node = GROUP_NOBODY,
+        .outcome = why == NULL ? GROUP_OK : GROUP_FAIL};
+
+    text_copy(news.text, sizeof news.text, why != NULL ? why : "");
+    controller_tell(c, &news);
 }
 
 static void not_written(struct controller *c, const struct baton_error *failed)

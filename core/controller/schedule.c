@@ -1,6 +1,7 @@
 /* Probes and looks: each has a slot with its own beat. A beat that comes while the one
  * before still runs is left out, so nothing piles up. Among peers this node alone is looked at. */
 #include "base/memory.h"
+#include "base/text.h"
 #include "internal.h"
 
 #include <stdio.h>
@@ -45,15 +46,15 @@ static void tell_change(
     struct controller *c, int node, int probe, enum group_outcome before,
     const struct group_health *health)
 {
-    struct controller_news news = {
-        .kind = CONTROLLER_STATUS, .node = node, .probe = probe, .before = before};
-    char text[GROUP_TEXT_MAX * 2];
+    struct group_record news = {
+        .kind = GROUP_REC_PROBE,
+        .node = node,
+        .probe = probe,
+        .from = (int)before,
+        .to = (int)health->status};
 
-    snprintf(
-        text, sizeof text, "%s %s → %s: %s", c->group->rules.probe[probe].name,
-        group_outcome_name(before), group_outcome_name(health->status), health->detail);
-    news.text = text;
-    controller_log(c, WORLD_INFO, node, "probe", "%s", text);
+    text_copy(news.name, sizeof news.name, c->group->rules.probe[probe].name);
+    text_copy(news.text, sizeof news.text, health->detail);
     controller_tell(c, &news);
 }
 
@@ -93,9 +94,7 @@ void controller_observed(
     controller_take(c, &event, NULL);
     if (!tiresome) {
         controller_tell(
-            c,
-            &(struct controller_news){
-                .kind = CONTROLLER_OBSERVED, .node = node, .probe = probe, .text = health->detail});
+            c, &(struct group_record){.kind = GROUP_REC_OBSERVED, .node = node, .probe = probe});
     }
     if (health->status != before) {
         tell_change(c, node, probe, before, health);

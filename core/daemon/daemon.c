@@ -86,8 +86,7 @@ void daemon_log(
 
 /* ---- Events --------------------------------------------------------------------------- */
 
-static void on_news(
-    void *arg, const struct controller *controller, const struct controller_news *news)
+static void on_news(void *arg, const struct controller *controller, const struct group_record *news)
 {
     struct daemon *daemon = arg;
 

@@ -18,15 +18,6 @@ static struct group_effect *effects_append(struct group_effects *fx, enum group_
     return effect;
 }
 
-void effects_copy(char *to, size_t size, const char *text)
-{
-    size_t len = strnlen(text, size - 1);
-
-    memmove(to, text, len); /* a reason may be copied from itself */
-    to[len] = '\0';
-    text_mend(to);
-}
-
 void effects_text(char *to, size_t size, const char *format, ...)
 {
     va_list args;
@@ -65,29 +56,16 @@ struct group_record *effects_note(
 void effects_notice(
     struct group_effects *fx, enum group_notice notice, int node, const char *format, ...)
 {
-    struct group_effect *effect = effects_append(fx, GROUP_DO_NOTICE);
+    struct group_record *record = &effects_append(fx, GROUP_DO_NOTICE)->u.record;
     va_list args;
 
-    effect->u.notice.notice = notice;
-    effect->u.notice.node = node;
+    record->kind = GROUP_REC_NOTICE;
+    record->notice = notice;
+    record->node = node;
     va_start(args, format);
-    vsnprintf(effect->u.notice.text, sizeof effect->u.notice.text, format, args);
+    vsnprintf(record->text, sizeof record->text, format, args);
     va_end(args);
-    text_mend(effect->u.notice.text);
-}
-
-void effects_transition(
-    struct group_effects *fx, int node, const struct fsm_row *row, enum fsm_state from,
-    const char *text)
-{
-    struct group_effect *effect = effects_append(fx, GROUP_DO_NOTICE);
-
-    effect->u.notice.notice = GROUP_NOTICE_TRANSITION;
-    effect->u.notice.node = node;
-    effect->u.notice.row = row->id;
-    effect->u.notice.from = from;
-    effect->u.notice.to = row->to;
-    SET_TEXT(effect->u.notice.text, text);
+    text_mend(record->text);
 }
 
 void effects_run(

@@ -175,40 +175,6 @@ struct group_event {
 
 /* ---- Out: effects -------------------------------------------------------------------- */
 
-enum group_record_kind { /* what the journal keeps for ever */
-    GROUP_REC_TRANSITION = 0,
-    GROUP_REC_PLAN_BEGIN,
-    GROUP_REC_STEP_BEGIN,
-    GROUP_REC_STEP_END,
-    GROUP_REC_GRANT,   /* node holds the baton with this epoch */
-    GROUP_REC_RELEASE, /* nobody holds it */
-    GROUP_REC_PLAN_END,
-    GROUP_REC_PAUSE,
-    GROUP_REC_RESUME,
-    GROUP_REC_HOLD,
-    GROUP_REC_NOTE,  /* anything else worth knowing at 3 a.m. */
-    GROUP_REC_DRILL, /* its name is that of a group_drill */
-};
-
-struct group_record {
-    int64_t seq; /* rises by one in each group */
-    enum group_record_kind kind;
-    int64_t epoch;
-    int64_t plan_id;                /* 0: none */
-    int plan_kind;                  /* enum group_plan_kind */
-    int node;                       /* or GROUP_NOBODY */
-    int step, attempt;              /* -1: none */
-    enum group_step_kind step_kind; /* STEP_BEGIN, STEP_END */
-    int from, to;                   /* TRANSITION: states; PLAN_BEGIN: nodes */
-    int row;     /* TRANSITION: of the machine; STEP_BEGIN, GRANT: of the table of decisions */
-    int outcome; /* STEP_END, PLAN_END: enum group_outcome */
-    /* DRILL: of one that is planned its wall time; of one that is done how long clients had no
-     * answer, there and back, in ms; -1: not known. NOTE "told": the way to that node */
-    int64_t value[2];
-    char name[GROUP_NAME_MAX]; /* of the step's action, the hold or the note */
-    char text[GROUP_TEXT_MAX]; /* why */
-};
-
 /* Things an administrator would want to be told. Each is the name of a folder of hooks
  * (`hooks/EVENT.d`) too. */
 enum group_notice {
@@ -237,11 +203,77 @@ enum group_notice {
 };
 #define GROUP_NOTICES 18 /* that have hooks */
 
+enum group_record_kind {
+    /* The journal keeps these for ever. */
+    GROUP_REC_TRANSITION = 0,
+    GROUP_REC_PLAN_BEGIN,
+    GROUP_REC_STEP_BEGIN,
+    GROUP_REC_STEP_END,
+    GROUP_REC_GRANT,   /* node holds the baton with this epoch */
+    GROUP_REC_RELEASE, /* nobody holds it */
+    GROUP_REC_PLAN_END,
+    GROUP_REC_PAUSE,
+    GROUP_REC_RESUME,
+    GROUP_REC_HOLD,
+    GROUP_REC_NOTE,  /* anything else worth knowing at 3 a.m. */
+    GROUP_REC_DRILL, /* its name is that of a group_drill */
+    /* These are told and not kept. The group makes the first, the controller the others. */
+    GROUP_REC_NOTICE,
+    GROUP_REC_STEP_RUNS, /* its STEP_BEGIN is on the disk; `text` names the step */
+    GROUP_REC_OBSERVED,  /* a probe has ended; the node's `health` has what it saw. Thousands come
+                            each second */
+    GROUP_REC_PROBE,     /* the status of the probe `name` has changed */
+    GROUP_REC_ANSWER,    /* among peers: what came of a command that was forwarded */
+    GROUP_REC_WRITTEN,   /* the journal has all up to group->recorded_seq; FAIL: `text` says why not
+                          */
+};
+
+/* Something that happened in a group. The journal, the log, hooks, metrics, those who follow a
+ * move, the simulator's timeline and a replay all read this one shape. */
+struct group_record {
+    int64_t seq; /* rises by one in each group; 0: it is not kept */
+    enum group_record_kind kind;
+    enum group_notice notice; /* NOTICE, TRANSITION */
+    int64_t epoch;
+    int64_t plan_id;                /* 0: none */
+    int plan_kind;                  /* enum group_plan_kind */
+    int node;                       /* or GROUP_NOBODY */
+    int step, attempt;              /* -1: none */
+    enum group_step_kind step_kind; /* STEP_BEGIN, STEP_RUNS, STEP_END */
+    int from, to;                   /* TRANSITION: states; PLAN_BEGIN: nodes; PROBE: outcomes */
+    int probe;                      /* OBSERVED, PROBE */
+    int row;     /* TRANSITION: of the machine; STEP_BEGIN, GRANT: of the table of decisions */
+    int outcome; /* STEP_END, PLAN_END, ANSWER, WRITTEN: enum group_outcome */
+    /* DRILL: of one that is planned its wall time; of one that is done how long clients had no
+     * answer, there and back, in ms; -1: not known. NOTE "told": the way to that node */
+    int64_t value[2];
+    char name[GROUP_NAME_MAX]; /* of the step's action, the hold or the note */
+    char text[GROUP_TEXT_MAX]; /* why; for people only */
+};
+
+/* Has it the name of a notice, and so a folder of hooks? */
+static inline bool group_record_is_notice(const struct group_record *record)
+{
+    return record->kind == GROUP_REC_NOTICE || record->kind == GROUP_REC_TRANSITION;
+}
+
+static inline bool group_record_is_step(const struct group_record *record)
+{
+    return record->kind == GROUP_REC_STEP_BEGIN || record->kind == GROUP_REC_STEP_RUNS ||
+           record->kind == GROUP_REC_STEP_END;
+}
+
+/* Which of group->plan a step belongs to. */
+static inline int group_record_slot(const struct group_record *record)
+{
+    return record->plan_kind == (int)GROUP_PLAN_EVICT ? 1 : 0;
+}
+
 enum group_effect_kind {
     GROUP_DO_RECORD = 0, /* write it; answer RECORDED or UNRECORDED */
     GROUP_DO_RUN,        /* run this attempt of this step; answer STEP_ENDED */
     GROUP_DO_CANCEL,     /* its deadline passed: stop it; no answer wanted */
-    GROUP_DO_NOTICE,     /* log it and run its hooks */
+    GROUP_DO_NOTICE,     /* tell `record`, which is not kept */
     GROUP_DO_LOOK,       /* look now whether the node serves; answer LOOKED */
 };
 
@@ -255,13 +287,6 @@ struct group_effect {
             int node, action;
             int64_t deadline_ms; /* absolute */
         } run;                   /* also CANCEL */
-        struct {
-            enum group_notice notice;
-            int node; /* or GROUP_NOBODY */
-            int row;  /* TRANSITION: the row; else 0 */
-            enum fsm_state from, to;
-            char text[GROUP_TEXT_MAX];
-        } notice;
         struct {
             int node;
         } look;

@@ -107,7 +107,7 @@ static void recall(struct group *g, const struct group_setup *setup)
         }
     }
     for (i = 0; i < g->n_nodes; i++) {
-        effects_copy(
+        text_copy(
             memory->leaving[i] ? g->node[i].leaving : g->node[i].maintenance, GROUP_TEXT_MAX,
             memory->maintenance[i]);
         g->node[i].must_stop = memory->must_stop[i];

@@ -30,6 +30,7 @@
 #ifndef BATON_GROUP_INTERNAL_H
 #define BATON_GROUP_INTERNAL_H
 
+#include "base/text.h"
 #include "group/group.h"
 #include "group/situation.h"
 
@@ -65,7 +66,7 @@ static inline long long seconds_until(const struct group *g, int64_t at_ms)
 }
 
 /* Into an array of char; what is too long is cut. */
-#define SET_TEXT(array, text)   effects_copy(array, sizeof(array), text)
+#define SET_TEXT(array, text)   text_copy(array, sizeof(array), text)
 #define FORMAT_TEXT(array, ...) effects_text(array, sizeof(array), __VA_ARGS__)
 
 /* group.c */
@@ -80,14 +81,10 @@ struct group_record *effects_note(
 void effects_notice(
     struct group_effects *fx, enum group_notice notice, int node, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
-void effects_transition(
-    struct group_effects *fx, int node, const struct fsm_row *row, enum fsm_state from,
-    const char *text);
 void effects_run(
     struct group_effects *fx, enum group_effect_kind kind, const struct group_step_ref *ref,
     const struct group_step_state *step);
 void effects_look(struct group_effects *fx, int node);
-void effects_copy(char *to, size_t size, const char *text); /* cut where it is too long */
 void effects_text(char *to, size_t size, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 

@@ -45,7 +45,7 @@ static void note(struct group_memory *memory, const struct group_record *record,
         record->node != GROUP_NOBODY &&
         (leaving || strcmp(record->name, GROUP_NOTE_MAINTENANCE) == 0)) {
         memory->leaving[record->node] = leaving;
-        effects_copy(memory->maintenance[record->node], GROUP_TEXT_MAX, record->text);
+        text_copy(memory->maintenance[record->node], GROUP_TEXT_MAX, record->text);
     } else if (record->node != GROUP_NOBODY && strcmp(record->name, GROUP_NOTE_MAINTAINED) == 0) {
         memory->maintenance[record->node][0] = '\0';
     } else if (record->node != GROUP_NOBODY && strcmp(record->name, GROUP_NOTE_HAS_TOKEN) == 0) {
@@ -162,11 +162,10 @@ void group_memory_take(
     case GROUP_REC_STEP_END:
         remember_step(memory, record, wall_ms);
         break;
-    case GROUP_REC_TRANSITION:
-    case GROUP_REC_HOLD:
-        break;
     case GROUP_REC_NOTE:
         note(memory, record, wall_ms);
+        break;
+    default:
         break;
     }
 }

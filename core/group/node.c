@@ -58,7 +58,6 @@ enum baton_err node_transit(
     record->to = (int)row->to;
     record->row = row->id;
     SET_TEXT(record->name, fsm_event_name(event));
-    effects_transition(fx, node, row, from, why);
     return BATON_OK;
 }
 

@@ -29,13 +29,12 @@ static void take_decision(struct replay *r, const struct group *group)
     memcpy(d->other, r->then.paused[0] != '\0' ? r->then.paused : r->then.hold, sizeof d->other);
 }
 
-static void on_news(
-    void *arg, const struct controller *controller, const struct controller_news *news)
+static void on_news(void *arg, const struct controller *controller, const struct group_record *news)
 {
     struct replay *r = arg;
     const struct group *group = controller_group(controller);
 
-    if (news->kind != CONTROLLER_NOTICE) {
+    if (!group_record_is_notice(news)) {
         return;
     }
     if (news->notice == GROUP_NOTICE_SHADOWED) {
@@ -329,34 +328,22 @@ static void ask_new(const struct replay *r, struct replay_decision *d)
     }
 }
 
-static enum group_plan_kind kind_of(const char *name)
-{
-    int kind;
-
-    for (kind = GROUP_PLAN_FAILOVER; kind <= GROUP_PLAN_START; kind++) {
-        if (strcmp(group_plan_name((enum group_plan_kind)kind), name) == 0) {
-            return (enum group_plan_kind)kind;
-        }
-    }
-    return GROUP_PLAN_NONE;
-}
-
 static bool moves(enum group_plan_kind kind)
 {
     return kind == GROUP_PLAN_FAILOVER || kind == GROUP_PLAN_FAILBACK || kind == GROUP_PLAN_MOVE ||
            kind == GROUP_PLAN_START;
 }
 
-static void old_decided(struct replay *r, const struct replay_record *record)
+static void old_decided(struct replay *r, const struct group_record *record, int64_t wall_ms)
 {
-    enum group_plan_kind kind = kind_of(record->plan_kind);
+    enum group_plan_kind kind = (enum group_plan_kind)record->plan_kind;
     struct replay_decision *d;
 
     if (kind == GROUP_PLAN_NONE || kind == GROUP_PLAN_EVICT || record->node == GROUP_NOBODY) {
         return; /* a rogue is stopped whatever the policy says */
     }
     d = compare_add(r, &r->old);
-    d->wall_ms = record->wall_ms;
+    d->wall_ms = wall_ms;
     d->kind = kind;
     d->from = record->from;
     d->target = record->node;
@@ -368,19 +355,19 @@ static void old_decided(struct replay *r, const struct replay_record *record)
 }
 
 /* An operator's failover is known by its grant, which is that of a move. */
-static void old_granted(struct replay *r, const struct replay_record *record)
+static void old_granted(struct replay *r, const struct group_record *record)
 {
-    if (r->old.count > 0 && kind_of(record->plan_kind) == GROUP_PLAN_MOVE) {
+    if (r->old.count > 0 && record->plan_kind == GROUP_PLAN_MOVE) {
         r->old.decision[r->old.count - 1].by_operator = true;
     }
 }
 
 /* A note may be of an alarm from outside: the new policy may take for more what the old one only
  * wrote down. */
-static void follow_note(struct replay *r, const struct replay_record *record)
+static void follow_note(struct replay *r, const struct group_record *record)
 {
     bool all;
-    const char *name = record->name != NULL ? record->name : "";
+    const char *name = record->name;
     enum group_answer stands = group_alert_noted(name, &all);
     struct controller_alert alert = {
         .down = stands == GROUP_YES,
@@ -400,19 +387,15 @@ static void follow_note(struct replay *r, const struct replay_record *record)
 }
 
 /* What was the old one kept from? */
-static void follow_hold(struct replay *r, const struct replay_record *record)
+static void follow_hold(struct replay *r, const struct group_record *record)
 {
-    const char *kind = record->kind;
-
-    if (strcmp(kind, group_record_name(GROUP_REC_PAUSE)) == 0) {
+    if (record->kind == GROUP_REC_PAUSE) {
         snprintf(r->then.paused, sizeof r->then.paused, "the group was paused: %s", record->text);
-    } else if (strcmp(kind, group_record_name(GROUP_REC_RESUME)) == 0) {
+    } else if (record->kind == GROUP_REC_RESUME) {
         r->then.paused[0] = '\0';
-    } else if (strcmp(kind, group_record_name(GROUP_REC_HOLD)) == 0) {
+    } else if (record->kind == GROUP_REC_HOLD) {
         snprintf(r->then.hold, sizeof r->then.hold, "the group was on hold: %s", record->text);
-    } else if (
-        strcmp(kind, group_record_name(GROUP_REC_NOTE)) == 0 && record->name != NULL &&
-        strcmp(record->name, GROUP_NOTE_HOLD_OVER) == 0) {
+    } else if (record->kind == GROUP_REC_NOTE && strcmp(record->name, GROUP_NOTE_HOLD_OVER) == 0) {
         r->then.hold[0] = '\0';
     }
 }
@@ -443,50 +426,49 @@ static void follow_move(struct replay *r, int target)
 }
 
 /* What was commanded, what was under way? */
-static void follow_record(struct replay *r, const struct replay_record *record)
+static void follow_record(struct replay *r, const struct group_record *record, int64_t wall_ms)
 {
-    const char *kind = record->kind;
-    bool move = moves(kind_of(record->plan_kind));
+    bool move = moves((enum group_plan_kind)record->plan_kind);
     int i;
 
-    if (strcmp(kind, group_record_name(GROUP_REC_PAUSE)) == 0) {
+    if (record->kind == GROUP_REC_PAUSE) {
         command(r, GROUP_CMD_PAUSE, GROUP_NOBODY, record->text);
-    } else if (strcmp(kind, group_record_name(GROUP_REC_RESUME)) == 0) {
+    } else if (record->kind == GROUP_REC_RESUME) {
         command(r, GROUP_CMD_RESUME, GROUP_NOBODY, record->text);
         for (i = 0; i < r->setup.n_nodes; i++) {
             r->look[i].next_ms = r->clock.now_ms; /* it looks afresh */
         }
-    } else if (strcmp(kind, group_record_name(GROUP_REC_NOTE)) == 0) {
+    } else if (record->kind == GROUP_REC_NOTE) {
         follow_note(r, record);
-    } else if (strcmp(kind, group_record_name(GROUP_REC_PLAN_BEGIN)) == 0 && move) {
-        r->then.handover_from_ms = record->wall_ms;
+    } else if (record->kind == GROUP_REC_PLAN_BEGIN && move) {
+        r->then.handover_from_ms = wall_ms;
         r->then.handover_to_ms = GROUP_NEVER_MS;
-    } else if (strcmp(kind, group_record_name(GROUP_REC_PLAN_END)) == 0 && move) {
+    } else if (record->kind == GROUP_REC_PLAN_END && move) {
         /* Where it failed, the old holder still is the holder here until the next look. */
-        r->then.handover_to_ms = record->wall_ms + replay_table(r)->look_every_ms;
-        if (record->done && record->node != GROUP_NOBODY) {
+        r->then.handover_to_ms = wall_ms + replay_table(r)->look_every_ms;
+        if (record->outcome == GROUP_OK && record->node != GROUP_NOBODY) {
             follow_move(r, record->node);
         }
     }
 }
 
-void replay_recorded(struct replay *replay, const struct replay_record *record)
+void replay_recorded(struct replay *replay, const struct group_record *record, int64_t wall_ms)
 {
     if (replay->seen_ms == 0) { /* before anything was observed there is nothing to decide from */
         follow_hold(replay, record);
         return;
     }
     /* The decision of this moment, first: both may follow from the same observation. */
-    if (record->wall_ms - replay->seen_ms <= replay->slowest_ms) {
-        advance(replay, record->wall_ms);
+    if (wall_ms - replay->seen_ms <= replay->slowest_ms) {
+        advance(replay, wall_ms);
     }
-    if (strcmp(record->kind, group_record_name(GROUP_REC_PLAN_BEGIN)) == 0) {
-        old_decided(replay, record);
-    } else if (strcmp(record->kind, group_record_name(GROUP_REC_GRANT)) == 0) {
+    if (record->kind == GROUP_REC_PLAN_BEGIN) {
+        old_decided(replay, record, wall_ms);
+    } else if (record->kind == GROUP_REC_GRANT) {
         old_granted(replay, record);
     }
     follow_hold(replay, record);
-    follow_record(replay, record);
+    follow_record(replay, record, wall_ms);
 }
 
 enum baton_err replay_end(struct replay *replay, struct baton_error *error)

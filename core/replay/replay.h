@@ -63,15 +63,7 @@ struct replay_observation {
 enum baton_err replay_observed(
     struct replay *replay, const struct replay_observation *observation, struct baton_error *error);
 
-struct replay_record {
-    int64_t wall_ms;
-    const char *kind, *plan_kind; /* group_record_name, group_plan_name; never NULL */
-    int node, from;               /* or GROUP_NOBODY; PLAN_BEGIN: target, and from whom */
-    bool done;                    /* PLAN_END: well */
-    const char *text;
-    const char *name; /* of a note, which may be that of an alarm; NULL: none */
-};
-void replay_recorded(struct replay *replay, const struct replay_record *record);
+void replay_recorded(struct replay *replay, const struct group_record *record, int64_t wall_ms);
 
 #define REPLAY_DECISIONS_MAX 10000 /* of each policy, in one history */
 

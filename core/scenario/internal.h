@@ -177,7 +177,6 @@ struct run {
     int64_t effect_ms; /* something was changed then, and has its line */
     int state_line;    /* the last line of a node's state, -1: none, and the reason in it */
     char state_why[GROUP_TEXT_MAX];
-    enum world_level level;       /* of the last line of the log */
     int64_t frozen_ms, broken_ms; /* -1: never */
     int64_t fallen_ms;            /* the store's epoch fell; likewise */
     char frozen[GROUP_TEXT_MAX], broken[GROUP_TEXT_MAX];
@@ -243,7 +242,7 @@ void trace_point(struct run *run, enum run_kind kind, int node, bool begins, con
 void trace_first(struct run *run, enum scenario_never what);
 
 /* news.c; `arg` is the instance */
-void news_trace(void *arg, const struct controller *controller, const struct controller_news *news);
+void news_trace(void *arg, const struct controller *controller, const struct group_record *news);
 
 /* ask.c */
 bool ask_changes(const struct world_request *asked);

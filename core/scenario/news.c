@@ -4,68 +4,51 @@
 #include <stdio.h>
 #include <string.h>
 
-static void news_status(
-    struct run *run, const struct controller *controller, const struct controller_news *news)
+static void news_status(struct run *run, const struct group_record *news, const char *words)
 {
-    const struct group *g = controller_group(controller);
     struct run_entry entry = {.kind = RUN_PROBE, .node = news->node, .level = WORLD_INFO};
 
     if (run->speaker != GROUP_NOBODY && run->speaker != news->node) {
         return; /* its own Baton has said it */
     }
-    trace_point(run, RUN_PROBE, news->node, false, news->text);
-    entry.outcome = g->node[news->node].health[news->probe].status;
-    entry.name = g->rules.probe[news->probe].name;
-    trace_line(run, &entry, "%s %s", run_node_name(run, news->node), news->text);
+    trace_point(run, RUN_PROBE, news->node, false, words);
+    entry.outcome = (enum group_outcome)news->to;
+    entry.name = news->name;
+    trace_line(run, &entry, "%s %s", run_node_name(run, news->node), words);
 }
 
-static void news_step_begins(
-    struct run *run, const struct controller *controller, const struct controller_news *news)
+static void news_step(
+    struct run *run, const struct group *g, const struct group_record *news, const char *words)
 {
-    const struct group_plan *plan = &controller_group(controller)->plan[news->plan_slot];
-    struct run_entry entry = {.kind = RUN_STEP, .node = news->node, .begins = true};
-    int attempt = news->effect->u.run.ref.attempt;
-    size_t tail = strlen(" on ") + strlen(run_node_name(run, news->node));
-    size_t len = strlen(news->text);
-    char name[GROUP_TEXT_MAX];
+    bool begins = news->kind == GROUP_REC_STEP_RUNS;
+    struct run_entry entry = {
+        .kind = RUN_STEP,
+        .node = news->node,
+        .begins = begins,
+        .level = controller_level(news),
+        .epoch = news->epoch,
+        .plan_slot = group_record_slot(news),
+        .outcome = (enum group_outcome)news->outcome,
+        .name = begins ? news->text : news->name};
 
-    snprintf(name, sizeof name, "%.*s", (int)(len > tail ? len - tail : len), news->text);
-    trace_point(run, RUN_STEP, news->node, true, name);
-    happen_step(run, name, news->node, true);
-    if (news->effect->u.run.kind == GROUP_STEP_REMEDY && attempt <= 1) {
-        livelock_remedy(run, controller_group(controller), plan);
+    trace_point(run, RUN_STEP, news->node, begins, entry.name);
+    happen_step(run, entry.name, news->node, begins);
+    if (begins && news->step_kind == GROUP_STEP_REMEDY && news->attempt <= 1) {
+        livelock_remedy(run, g, &g->plan[entry.plan_slot]);
     }
-    if (news->effect->u.run.kind == GROUP_STEP_FENCE) {
+    if (begins && news->step_kind == GROUP_STEP_FENCE) {
         trace_first(run, SCENARIO_NEVER_FENCE);
     }
-    entry.level = WORLD_INFO;
-    entry.epoch = plan->epoch;
-    entry.plan_slot = news->plan_slot;
-    entry.name = name;
-    if (attempt > 1) {
-        trace_line(run, &entry, "%s begins, attempt %d", news->text, attempt);
+    if (begins && news->attempt > 1) {
+        trace_line(run, &entry, "%s begins, attempt %d", words, news->attempt);
     } else {
-        trace_line(run, &entry, "%s begins", news->text);
+        trace_line(run, &entry, "%s%s", words, begins ? " begins" : "");
     }
-}
-
-static void news_step_ends(struct run *run, const struct controller_news *news)
-{
-    const struct group_record *record = &news->effect->u.record;
-    struct run_entry entry = {.kind = RUN_STEP, .node = news->node, .level = run->level};
-
-    trace_point(run, RUN_STEP, news->node, false, record->name);
-    happen_step(run, record->name, news->node, false);
-    entry.epoch = record->epoch;
-    entry.plan_slot = news->plan_slot;
-    entry.outcome = (enum group_outcome)record->outcome;
-    entry.name = record->name;
-    trace_line(run, &entry, "%s", news->text);
 }
 
 /* A node's state changes, and the notice that comes with it gives the same reason: once is
  * enough. */
-static void say_once(struct run *run, const struct controller_news *news)
+static void say_once(struct run *run, const struct group_record *news)
 {
     struct run_entry *state;
 
@@ -85,24 +68,21 @@ static void say_once(struct run *run, const struct controller_news *news)
     run->state_line = -1;
 }
 
-static void news_transition(struct run *run, const struct controller_news *news)
+static void news_transition(struct run *run, const struct group_record *news, const char *words)
 {
-    struct run_entry entry = {.kind = RUN_STATE, .node = news->node, .level = run->level};
+    struct run_entry entry = {.kind = RUN_STATE, .node = news->node, .level = WORLD_INFO};
 
-    entry.from = news->effect->u.notice.from;
-    entry.to = news->effect->u.notice.to;
-    run->state_line = trace_line(run, &entry, "%s", news->text);
-    snprintf(run->state_why, sizeof run->state_why, "%s", news->effect->u.notice.text);
+    entry.from = (enum fsm_state)news->from;
+    entry.to = (enum fsm_state)news->to;
+    run->state_line = trace_line(run, &entry, "%s", words);
+    snprintf(run->state_why, sizeof run->state_why, "%s", news->text);
 }
 
-static void news_notice(struct run *run, const struct controller_news *news)
+static void news_notice(struct run *run, const struct group_record *news)
 {
-    struct run_entry entry = {.kind = RUN_NOTICE, .node = news->node, .level = run->level};
+    struct run_entry entry = {
+        .kind = RUN_NOTICE, .node = news->node, .level = controller_level(news)};
 
-    if (news->notice == GROUP_NOTICE_TRANSITION) {
-        news_transition(run, news);
-        return;
-    }
     if (news->notice == GROUP_NOTICE_FAILOVER) {
         trace_first(run, SCENARIO_NEVER_FAILOVER);
     } else if (news->notice == GROUP_NOTICE_FAILBACK) {
@@ -117,44 +97,52 @@ static void news_notice(struct run *run, const struct controller_news *news)
 }
 
 /* What came of a command that another node's Baton carried out. */
-static void news_answer(struct run *run, const struct controller_news *news)
+static void news_answer(struct run *run, const struct group_record *news)
 {
+    bool refused = news->outcome == GROUP_FAIL;
     struct run_entry entry = {
         .kind = RUN_OPERATOR,
         .node = news->node,
         .baton = run->speaker,
-        .level = news->refused ? WORLD_WARNING : WORLD_INFO,
-        .outcome = news->refused ? GROUP_FAIL : GROUP_OK};
+        .level = refused ? WORLD_WARNING : WORLD_INFO,
+        .outcome = (enum group_outcome)news->outcome};
 
-    trace_line(
-        run, &entry, "answer to the operator: %s%s", news->refused ? "refused: " : "", news->text);
+    trace_line(run, &entry, "answer to the operator: %s%s", refused ? "refused: " : "", news->text);
 }
 
-void news_trace(void *arg, const struct controller *controller, const struct controller_news *news)
+void news_trace(void *arg, const struct controller *controller, const struct group_record *news)
 {
     const struct run_instance *instance = arg;
+    const struct group *g = controller_group(controller);
     struct run *run = instance->run;
+    char text[CONTROLLER_WORDS_MAX];
+    const char *words =
+        run->texts || news->kind == GROUP_REC_PROBE ? controller_words(g, news, text) : "";
 
     run->speaker = instance->node;
     switch (news->kind) {
-    case CONTROLLER_STATUS:
-        news_status(run, controller, news);
+    case GROUP_REC_PROBE:
+        news_status(run, news, words);
         break;
-    case CONTROLLER_STEP:
-        if (news->effect->kind == GROUP_DO_RUN) {
-            news_step_begins(run, controller, news);
-        } else {
-            news_step_ends(run, news);
+    case GROUP_REC_STEP_RUNS:
+    case GROUP_REC_STEP_END:
+        news_step(run, g, news, words);
+        break;
+    case GROUP_REC_GRANT: /* The grant of an adoption is no step: nothing is under way then. */
+        if (!run_among_peers(run) && g->plan[0].kind != GROUP_PLAN_NONE) {
+            happen_step(run, group_step_name(GROUP_STEP_GRANT), news->node, true);
         }
         break;
-    case CONTROLLER_NOTICE:
+    case GROUP_REC_TRANSITION:
+        news_transition(run, news, words);
+        break;
+    case GROUP_REC_NOTICE:
         news_notice(run, news);
         break;
-    case CONTROLLER_ANSWER:
+    case GROUP_REC_ANSWER:
         news_answer(run, news);
         break;
-    case CONTROLLER_RECORDED:
-    case CONTROLLER_OBSERVED: /* what it changes comes as its STATUS */
+    default:
         break;
     }
     run->speaker = GROUP_NOBODY;

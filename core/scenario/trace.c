@@ -322,13 +322,6 @@ static void logged(struct run *run, const struct sim_trace *trace)
     const struct world_log *log = trace->log;
     struct run_entry entry = {.kind = RUN_LOG, .node = trace->node, .level = log->level};
 
-    run->level = log->level; /* its news come next */
-    /* The grant of an adoption is no step: nothing is under way then. */
-    if (run->n_steps > 0 && strcmp(log->event, "grant") == 0 && !run_among_peers(run) &&
-        run->instance[0].controller != NULL &&
-        controller_group(run->instance[0].controller)->plan[0].kind != GROUP_PLAN_NONE) {
-        happen_step(run, group_step_name(GROUP_STEP_GRANT), trace->node, true);
-    }
     if (run->texts && !comes_twice(log)) {
         entry.name = log->event;
         trace_line(

@@ -177,9 +177,10 @@ void controller_lease(const struct controller *controller, struct controller_lea
     }
 }
 
-static void tell(struct controller *c, const struct controller_news *news)
+static void tell(struct controller *c, struct group_record news, const char *text)
 {
-    control_news(c->fake->control, c, news);
+    snprintf(news.text, sizeof news.text, "%s", text != NULL ? text : "");
+    control_news(c->fake->control, c, &news);
 }
 
 static void tell_step(struct controller *c, enum group_step_status status, const char *text)
@@ -195,8 +196,9 @@ static void tell_step(struct controller *c, enum group_step_status status, const
         step->ended_ms = NOW_MS;
     }
     tell(
-        c, &(struct controller_news){
-               .kind = CONTROLLER_STEP, .node = step->node, .step = plan->step, .text = text});
+        c,
+        (struct group_record){.kind = GROUP_REC_STEP_BEGIN, .node = step->node, .step = plan->step},
+        text);
 }
 
 static void finish(struct controller *c)
@@ -218,9 +220,7 @@ static void finish(struct controller *c)
         c->group->holder = 1;
         c->group->epoch = 8;
     }
-    tell(
-        c, &(struct controller_news){
-               .kind = CONTROLLER_NOTICE, .notice = notice, .node = 1, .text = text});
+    tell(c, (struct group_record){.kind = GROUP_REC_NOTICE, .notice = notice, .node = 1}, text);
 }
 
 static void on_turn(evutil_socket_t fd, short what, void *arg)
@@ -560,9 +560,12 @@ void fake_take_mail(struct fake *fake)
 
 void fake_tell(struct fake *fake, const char *text)
 {
-    tell(&fake->mail, &(struct controller_news){.kind = CONTROLLER_OBSERVED, .text = text});
+    tell(&fake->mail, (struct group_record){.kind = GROUP_REC_OBSERVED}, text);
     tell(
-        &fake->mail, &(struct controller_news){.kind = CONTROLLER_STATUS, .node = 0, .text = text});
+        &fake->mail,
+        (struct group_record){
+            .kind = GROUP_REC_PROBE, .name = "smtp", .from = GROUP_OK, .to = GROUP_FAIL},
+        text);
 }
 
 const char *fake_last(const struct fake *fake)
@@ -605,8 +608,11 @@ void fake_answer_forwarded(struct fake *fake, bool refused, const char *text)
 {
     tell(
         &fake->mail,
-        &(struct controller_news){
-            .kind = CONTROLLER_ANSWER, .node = GROUP_NOBODY, .refused = refused, .text = text});
+        (struct group_record){
+            .kind = GROUP_REC_ANSWER,
+            .node = GROUP_NOBODY,
+            .outcome = refused ? GROUP_FAIL : GROUP_OK},
+        text);
 }
 
 void fake_moved(struct fake *fake, int holder, int64_t epoch, enum fsm_state state)
@@ -653,8 +659,12 @@ void fake_recorded(struct fake *fake, const char *why_not)
 
     group->recorded_seq = why_not != NULL ? group->recorded_seq : group->seq;
     tell(
-        &fake->mail, &(struct controller_news){
-                         .kind = CONTROLLER_RECORDED, .node = GROUP_NOBODY, .text = why_not});
+        &fake->mail,
+        (struct group_record){
+            .kind = GROUP_REC_WRITTEN,
+            .node = GROUP_NOBODY,
+            .outcome = why_not == NULL ? GROUP_OK : GROUP_FAIL},
+        why_not);
 }
 
 /* ---- A process of its own ---------------------------------------------------------------- */

@@ -134,12 +134,13 @@ static void trace_effect(struct story *s, const struct group_effect *e)
 {
     const struct group *g = s->group;
 
-    if (e->kind == GROUP_DO_NOTICE && e->u.notice.notice == GROUP_NOTICE_TRANSITION) {
+    if (e->kind == GROUP_DO_RECORD && e->u.record.kind == GROUP_REC_TRANSITION) {
         story_say(
-            s, "%s %s → %s: %s\n", group_node_name(g, e->u.notice.node),
-            fsm_state_name(e->u.notice.from), fsm_state_name(e->u.notice.to), e->u.notice.text);
+            s, "%s %s → %s: %s\n", group_node_name(g, e->u.record.node),
+            fsm_state_name((enum fsm_state)e->u.record.from),
+            fsm_state_name((enum fsm_state)e->u.record.to), e->u.record.text);
     } else if (e->kind == GROUP_DO_NOTICE) {
-        story_say(s, "[%s] %s\n", group_notice_name(e->u.notice.notice), e->u.notice.text);
+        story_say(s, "[%s] %s\n", group_notice_name(e->u.record.notice), e->u.record.text);
     } else if (e->kind == GROUP_DO_RUN && s->steps_in_trace) {
         const struct group_action_rules *a = group_step_action(g, e->u.run.kind, e->u.run.action);
 

@@ -589,13 +589,14 @@ static void trace_effect(struct peer_story *s, int node, const struct group_effe
 {
     const struct group *g = s->node[node].group;
 
-    if (e->kind == GROUP_DO_NOTICE && e->u.notice.notice == GROUP_NOTICE_TRANSITION) {
+    if (e->kind == GROUP_DO_RECORD && e->u.record.kind == GROUP_REC_TRANSITION) {
         peer_story_say(
-            s, "%d: %s %s → %s: %s\n", node + 1, group_node_name(g, e->u.notice.node),
-            fsm_state_name(e->u.notice.from), fsm_state_name(e->u.notice.to), e->u.notice.text);
+            s, "%d: %s %s → %s: %s\n", node + 1, group_node_name(g, e->u.record.node),
+            fsm_state_name((enum fsm_state)e->u.record.from),
+            fsm_state_name((enum fsm_state)e->u.record.to), e->u.record.text);
     } else if (e->kind == GROUP_DO_NOTICE) {
         peer_story_say(
-            s, "%d: [%s] %s\n", node + 1, group_notice_name(e->u.notice.notice), e->u.notice.text);
+            s, "%d: [%s] %s\n", node + 1, group_notice_name(e->u.record.notice), e->u.record.text);
     } else if (e->kind == GROUP_DO_RUN && s->steps_in_trace) {
         char words[GROUP_TEXT_MAX];
 

@@ -171,12 +171,12 @@ static void listen(void *arg, const struct sim_trace *told)
     }
 }
 
-static void on_news(void *arg, const struct controller *from, const struct controller_news *news)
+static void on_news(void *arg, const struct controller *from, const struct group_record *news)
 {
     const struct group *group = controller_group(from);
 
     (void)arg;
-    if (news->kind == CONTROLLER_OBSERVED) {
+    if (news->kind == GROUP_REC_OBSERVED) {
         heard.news++;
         heard.odd += heard.news != heard.probes; /* one for each that is kept, at once */
         heard.odd += group->node[news->node].health[news->probe].seen_ms != sim->now_ms;

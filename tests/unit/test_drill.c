@@ -52,13 +52,13 @@ static enum baton_err read_module(
     return BATON_OK;
 }
 
-static void on_news(void *arg, const struct controller *from, const struct controller_news *news)
+static void on_news(void *arg, const struct controller *from, const struct group_record *news)
 {
     size_t used = strlen(story);
 
     (void)arg;
     (void)from;
-    if (news->kind == CONTROLLER_NOTICE &&
+    if (group_record_is_notice(news) &&
         (news->notice == GROUP_NOTICE_DRILLED || news->notice == GROUP_NOTICE_DRILL_FAILED)) {
         snprintf(
             story + used, sizeof story - used, "[%s] %s\n", group_notice_name(news->notice),

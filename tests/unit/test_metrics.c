@@ -136,13 +136,12 @@ static void observe(int node, int probe, enum group_outcome outcome, int64_t lat
     health->latency_us = latency_us;
     metrics_news(
         metrics, &mail,
-        &(struct controller_news){.kind = CONTROLLER_OBSERVED, .node = node, .probe = probe});
+        &(struct group_record){.kind = GROUP_REC_OBSERVED, .node = node, .probe = probe});
 }
 
 static void notice(enum group_notice what)
 {
-    metrics_news(
-        metrics, &mail, &(struct controller_news){.kind = CONTROLLER_NOTICE, .notice = what});
+    metrics_news(metrics, &mail, &(struct group_record){.kind = GROUP_REC_NOTICE, .notice = what});
 }
 
 static void begin(enum group_plan_kind kind)

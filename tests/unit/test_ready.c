@@ -64,12 +64,12 @@ static struct policy *load(void)
     return policy;
 }
 
-static void on_news(void *arg, const struct controller *from, const struct controller_news *news)
+static void on_news(void *arg, const struct controller *from, const struct group_record *news)
 {
     size_t used = strlen(story);
 
     (void)arg;
-    if (news->kind == CONTROLLER_NOTICE &&
+    if (group_record_is_notice(news) &&
         (news->notice == GROUP_NOTICE_READY || news->notice == GROUP_NOTICE_UNREADY)) {
         snprintf(
             story + used, sizeof story - used, "[%s] %s: %s\n", group_notice_name(news->notice),

@@ -1,5 +1,6 @@
 /* baton replay: what would another policy have decided from what was observed? */
 #include "replay.h"
+#include "base/text.h"
 #include "site.h"
 
 #include "journal/journal.h"
@@ -269,21 +270,19 @@ static enum baton_err feed_observation(struct replaying *r, const struct journal
 
 static void feed_record(struct replaying *r, const struct journal_row *row)
 {
-    struct replay_record record = {
-        .wall_ms = row->wall_ms,
-        .kind = or_empty(row->kind),
-        .plan_kind = or_empty(row->plan_kind),
+    struct group_record record = {
+        .plan_kind = (int)group_plan_named(or_empty(row->plan_kind)),
         .node = replay_find_node(r, row->node),
-        .from = GROUP_NOBODY,
-        .done = strcmp(or_empty(row->outcome), group_outcome_name(GROUP_OK)) == 0,
-        .text = or_empty(row->text),
-        .name = or_empty(row->name),
-    };
+        .outcome = strcmp(or_empty(row->outcome), group_outcome_name(GROUP_OK)) == 0 ? GROUP_OK
+                                                                                     : GROUP_FAIL};
 
-    if (strcmp(record.kind, group_record_name(GROUP_REC_PLAN_BEGIN)) == 0) {
-        record.from = replay_find_node(r, row->from);
+    if (group_record_named(or_empty(row->kind), &record.kind)) {
+        record.from =
+            record.kind == GROUP_REC_PLAN_BEGIN ? replay_find_node(r, row->from) : GROUP_NOBODY;
+        text_copy(record.name, sizeof record.name, or_empty(row->name));
+        text_copy(record.text, sizeof record.text, or_empty(row->text));
+        replay_recorded(r->replay, &record, row->wall_ms);
     }
-    replay_recorded(r->replay, &record);
 }
 
 static void show_progress(struct replaying *r)

@@ -35,7 +35,7 @@ void api_removed(struct api *api, const struct controller *controller);
 
 /* Something happened: told to who listens for events. */
 void api_news(
-    struct api *api, const struct controller *controller, const struct controller_news *news);
+    struct api *api, const struct controller *controller, const struct group_record *news);
 
 /* {"address","port","certificate":FILE,"error":TEXT|null,"clients":N,"streams":N} */
 json_t *api_describe(const struct api *api);

@@ -309,7 +309,7 @@ void api_removed(struct api *api, const struct controller *controller)
 
 static void stream_observe(
     struct api_streams *streams, const struct controller *controller,
-    const struct controller_news *news)
+    const struct group_record *news)
 {
     struct world *world = streams->api->control->setup.world;
     const struct group *group = controller_group(controller);
@@ -338,15 +338,14 @@ static void stream_observe(
     json_decref(line);
 }
 
-void api_news(
-    struct api *api, const struct controller *controller, const struct controller_news *news)
+void api_news(struct api *api, const struct controller *controller, const struct group_record *news)
 {
     struct api_streams *streams = api->streams;
     struct standing *standing;
     json_t *line;
     char *text;
 
-    if (news->kind == CONTROLLER_OBSERVED) {
+    if (news->kind == GROUP_REC_OBSERVED) {
         if (streams->observing > 0) {
             stream_observe(streams, controller, news);
             deliver(streams, false);
@@ -360,7 +359,7 @@ void api_news(
     if (standing != NULL) {
         standing->changed = true;
     }
-    deliver(streams, news->kind != CONTROLLER_STATUS);
+    deliver(streams, news->kind != GROUP_REC_PROBE);
     free(text);
     json_decref(line);
 }
