@@ -1,12 +1,12 @@
-/* What the files of core/scenario know of one another; nobody else includes it. For those
- * that read a scenario's file see words.h.
+/* What the files of core/scenario know of one another; nobody else includes it.
  *
+ *   read.c     a scenario's file is read, with the words of language.lua
  *   run.c      life of a run: the world, the Batons, the scenario's clock
  *   instance.c the Batons: started, killed, down with their machine
  *   build.c    the world of a run
  *   happen.c   actions done: faults, kills, commands; steps that are waited for
  *   trace.c    what the world says: points, counts, lines of the timeline
- *   news.c     … and the controller
+ *   news.c     the same of what the controller says
  *   timeline.c entries, spans and the pool of their texts
  *   ask.c      requests in the timeline
  *   command.c  a request as it would be typed

@@ -1,23 +1,43 @@
-/* The closed Lua state in which a scenario's file is run: its limits, its errors, and what
- * the words are made with. */
+/* A scenario's file, read: it runs in a closed Lua state with the words of language.lua, and what
+ * comes of it is copied into C. All that takes a lua_State here may throw. */
 #include "base/bom.h"
 #include "base/memory.h"
-#include "words.h"
+#include "base/text.h"
+#include "scenario/scenario.h"
 
 #include <assert.h>
-#include <math.h>
-#include <stdarg.h>
-#include <stdio.h>
+#include <lauxlib.h>
+#include <lua.h>
+#include <lualib.h>
+#include <stddef.h>
 #include <string.h>
 
-#define HOOK_STEP 1000 /* instructions between two looks at the budget */
-#define TIMES_MAX 1000000
+#define MEMORY_MAX       ((size_t)32 << 20) /* bytes */
+#define INSTRUCTIONS_MAX 5000000
+#define HOOK_STEP        1000 /* instructions between two looks at the budget */
+#define STORY            "\1" /* the file's name within Lua, which would cut a long one */
 
-static const char item_key = 0; /* its address names the items' metatable */
+__asm__(".section .rodata\n"
+        ".local scenario_language, scenario_language_end\n"
+        "scenario_language:\n"
+        ".incbin \"" BATON_SCENARIO_LANGUAGE "\"\n"
+        "scenario_language_end:\n"
+        ".previous\n");
+extern const char scenario_language[], scenario_language_end[];
+
+struct reading {
+    const char *file, *text;
+    size_t len;
+    const struct policy_site *site;
+    lua_State *L;
+    struct scenario *scenario;
+    size_t memory;
+    int memory_line, instructions;
+};
 
 /* ---- Limits ---------------------------------------------------------------------------- */
 
-struct reading *words_reading(lua_State *L)
+static struct reading *reading_of(lua_State *L)
 {
     void *arg = NULL;
 
@@ -25,21 +45,21 @@ struct reading *words_reading(lua_State *L)
     return arg;
 }
 
-static int current_line(lua_State *L)
+/* The line of the story that runs now; 0: none. */
+static int story_line(lua_State *L)
 {
     lua_Debug ar;
-    int level;
 
-    for (level = 0; lua_getstack(L, level, &ar); level++) {
-        lua_getinfo(L, "l", &ar);
-        if (ar.currentline > 0) {
+    for (int level = 0; lua_getstack(L, level, &ar); level++) {
+        lua_getinfo(L, "Sl", &ar);
+        if (ar.currentline > 0 && strcmp(ar.source, "=" STORY) == 0) {
             return ar.currentline;
         }
     }
     return 0;
 }
 
-static void *allocate(void *arg, void *block, size_t old_size, size_t new_size)
+static void *allocate_for_story(void *arg, void *block, size_t old_size, size_t new_size)
 {
     struct reading *reading = arg;
     size_t old = block != NULL ? old_size : 0;
@@ -49,8 +69,8 @@ static void *allocate(void *arg, void *block, size_t old_size, size_t new_size)
         reading->memory -= old;
         return NULL;
     }
-    if (new_size > old && reading->memory - old + new_size > WORDS_MEMORY_MAX) {
-        reading->memory_line = reading->L != NULL ? current_line(reading->L) : 0;
+    if (new_size > old && reading->memory - old + new_size > MEMORY_MAX) {
+        reading->memory_line = reading->L != NULL ? story_line(reading->L) : 0;
         return NULL;
     }
     reading->memory = reading->memory - old + new_size;
@@ -59,335 +79,323 @@ static void *allocate(void *arg, void *block, size_t old_size, size_t new_size)
 
 static void count_story_instructions(lua_State *L, lua_Debug *ar)
 {
-    struct reading *reading = words_reading(L);
-
-    lua_getinfo(L, "l", ar);
-    reading->instructions += HOOK_STEP;
-    if (reading->instructions > WORDS_INSTRUCTIONS_MAX) {
-        words_blame(
-            L, ar->currentline, "this does not end: a scenario has %d instructions",
-            WORDS_INSTRUCTIONS_MAX);
+    (void)ar;
+    reading_of(L)->instructions += HOOK_STEP;
+    if (reading_of(L)->instructions > INSTRUCTIONS_MAX) {
+        lua_pushfstring(
+            L, STORY ":%d: this does not end: a scenario has %d instructions", story_line(L),
+            INSTRUCTIONS_MAX);
+        lua_error(L);
     }
 }
 
-/* ---- Errors ------------------------------------------------------------------------------ */
+/* ---- What the language is told ------------------------------------------------------------ */
 
-int words_blame(lua_State *L, int line, const char *format, ...)
+static int push_line(lua_State *L)
 {
-    char text[BATON_ERROR_TEXT_MAX];
-    va_list args;
-
-    va_start(args, format);
-    vsnprintf(text, sizeof text, format, args);
-    va_end(args);
-    lua_pushfstring(L, "%s:%d: %s", WORDS_SELF, line, text);
-    return lua_error(L);
+    lua_pushinteger(L, story_line(L));
+    return 1;
 }
 
-int words_unknown(lua_State *L, const char *what, const char *name, const char *there_are)
+static int call_word(lua_State *L)
 {
-    return luaL_error(L, "there is no %s '%s'; there are: %s", what, name, there_are);
+    lua_pushvalue(L, lua_upvalueindex(1));
+    lua_insert(L, 1);
+    lua_call(L, lua_gettop(L) - 1, 1);
+    return 1;
 }
 
-static int last_line(const char *text, size_t len)
+/* A function of Lua as one of C: after `return WORD(…)` the line of that would be forgotten. */
+static int make_word(lua_State *L)
+{
+    lua_pushcclosure(L, call_word, 1);
+    return 1;
+}
+
+/* Into the table on the top: a field, or with NULL the next of the list. */
+#define PUT(push, name, value) (push(L, value), put_top(L, name))
+
+static void put_top(lua_State *L, const char *name)
+{
+    if (name != NULL) {
+        lua_setfield(L, -2, name);
+    } else {
+        lua_rawseti(L, -2, (lua_Integer)lua_rawlen(L, -2) + 1);
+    }
+}
+
+/* A list of `count` values, each `value` of i. */
+#define PUT_LIST(push, name, count, value)                                                         \
+    do {                                                                                           \
+        lua_newtable(L);                                                                           \
+        for (int i = 0; i < (int)(count); i++) {                                                   \
+            PUT(push, NULL, value);                                                                \
+        }                                                                                          \
+        put_top(L, name);                                                                          \
+    } while (0)
+
+/* [-0, +1] */
+static void push_fault(lua_State *L, const struct sim_fault_row *row)
+{
+    lua_newtable(L);
+    PUT(lua_pushstring, "name", row->name);
+    PUT(lua_pushinteger, "shape", row->shape);
+    PUT(lua_pushboolean, "in_ms", row->in_ms);
+    PUT(lua_pushnumber, "least", row->least);
+    PUT(lua_pushnumber, "most", row->most);
+    PUT(lua_pushboolean, "wants_peers", sim_fault_wants_peers(row->kind));
+    PUT(lua_pushboolean, "of_controller", row->kind == SIM_HANG || row->kind == SIM_RECOVER);
+}
+
+/* [-0, +1] */
+static void push_host(lua_State *L, const struct policy_site *site)
+{
+    lua_newtable(L);
+    PUT(lua_pushstring, "file", STORY);
+    PUT(lua_pushcfunction, "line", push_line);
+    PUT(lua_pushcfunction, "word", make_word);
+    PUT(lua_pushboolean, "peers", site->self != NULL);
+    PUT(lua_pushinteger, "name_size", GROUP_NAME_MAX);
+    PUT(lua_pushinteger, "text_size", GROUP_TEXT_MAX);
+    PUT(lua_pushinteger, "what_size", SIM_NAME_MAX);
+    PUT(lua_pushinteger, "events_max", SCENARIO_EVENTS_MAX);
+    PUT(lua_pushinteger, "expects_max", SCENARIO_EXPECTS_MAX);
+    PUT(lua_pushinteger, "sets_max", SCENARIO_SETS_MAX);
+    PUT(lua_pushinteger, "end_max_ms", SCENARIO_END_MAX_MS);
+    PUT(lua_pushinteger, "near_max_ms", SCENARIO_NEAR_MAX_MS);
+    PUT(lua_pushinteger, "tail_ms", SCENARIO_TAIL_MS);
+    PUT_LIST(lua_pushstring, "nodes", site->n_nodes, site->node[i].name);
+    PUT_LIST(
+        lua_pushboolean, "is_local", site->n_nodes, strcmp(site->node[i].transport, "local") == 0);
+    PUT_LIST(lua_pushstring, "places", SIM_NODE, scenario_place_name[i]);
+    PUT_LIST(lua_pushstring, "nevers", SCENARIO_NEVERS, scenario_never[i]);
+    PUT_LIST(lua_pushstring, "holds", GROUP_HOLD_EPOCH + 1, group_hold_name((enum group_hold)i));
+    PUT_LIST(
+        lua_pushstring, "commands", GROUP_CMD_RELOAD, group_command_name((enum group_command)i));
+    PUT_LIST(push_fault, "faults", SIM_FAULTS, sim_fault_row((enum sim_fault_kind)i));
+    lua_newtable(L);
+    PUT(lua_pushinteger, "active", FSM_ACTIVE);
+    PUT(lua_pushinteger, "standby", FSM_STANDBY);
+    PUT(lua_pushinteger, "degraded", FSM_DEGRADED);
+    PUT(lua_pushinteger, "failing_over", FSM_FAILING_OVER);
+    PUT(lua_pushinteger, "failing_back", FSM_FAILING_BACK);
+    put_top(L, "states");
+}
+
+/* ---- What comes of it ------------------------------------------------------------------- */
+
+/* A field of the table on the top, which has the name of the member. Not there: 0, false or "". */
+#define TAKE(to, member, convert)                                                                  \
+    (lua_getfield(L, -1, #member), (to)->member = convert(L, -1), lua_pop(L, 1))
+#define TAKE_INT(to, member) TAKE(to, member, (__typeof__((to)->member))lua_tointeger)
+#define TAKE_TEXT(to, member)                                                                      \
+    (lua_getfield(L, -1, #member),                                                                 \
+     text_copy((to)->member, sizeof(to)->member, luaL_optstring(L, -1, "")), lua_pop(L, 1))
+
+/* [-0, +0] */
+static char *take_string(lua_State *L, const char *name)
+{
+    size_t len;
+    const char *text = (lua_getfield(L, -1, name), lua_tolstring(L, -1, &len));
+    char *copy = memcpy(memory_zeroed(len + 1, 1), text, len);
+
+    lua_pop(L, 1);
+    return copy;
+}
+
+static void take_fault(lua_State *L, struct sim_fault *fault)
+{
+    TAKE_INT(fault, kind);
+    TAKE_INT(fault, place);
+    TAKE_INT(fault, other);
+    TAKE(fault, one_way, lua_toboolean);
+    TAKE_TEXT(fault, what);
+    TAKE_INT(fault, times);
+    TAKE_INT(fault, ms);
+    TAKE(fault, value, lua_tonumber);
+}
+
+static void take_action(lua_State *L, struct scenario_action *action)
+{
+    TAKE_INT(action, kind);
+    TAKE_INT(action, restart_ms);
+    TAKE(action, keep_records, lua_toboolean);
+    TAKE_INT(action, command);
+    TAKE_INT(action, at);
+    TAKE_INT(action, node);
+    TAKE(action, force, lua_toboolean);
+    TAKE_TEXT(action, reason);
+    TAKE(action, down, lua_toboolean);
+    TAKE_TEXT(action, name);
+    TAKE_INT(action, since_ms);
+    lua_getfield(L, -1, "fault");
+    take_fault(L, &action->fault);
+    lua_pop(L, 1);
+}
+
+static void take_event(lua_State *L, struct scenario *scenario)
+{
+    struct scenario_event *event = &scenario->event[scenario->n_events++];
+
+    TAKE_INT(event, line);
+    TAKE_INT(event, when);
+    TAKE_INT(event, at_ms);
+    TAKE_TEXT(event, step);
+    TAKE_INT(event, step_node);
+    TAKE_INT(event, nth);
+    lua_getfield(L, -1, "action");
+    take_action(L, &event->action);
+    lua_pop(L, 1);
+}
+
+static void take_expectation(lua_State *L, struct scenario *scenario)
+{
+    struct scenario_expect *expect = &scenario->expect[scenario->n_expects++];
+
+    TAKE_INT(expect, line);
+    TAKE_INT(expect, kind);
+    TAKE_INT(expect, state);
+    TAKE_INT(expect, node);
+    TAKE_INT(expect, hold);
+    TAKE_INT(expect, never);
+    TAKE_INT(expect, from_ms);
+    TAKE_INT(expect, to_ms);
+    TAKE_INT(expect, by_ms);
+    TAKE_INT(expect, at_most_ms);
+    TAKE_INT(expect, least);
+    TAKE_INT(expect, most);
+    TAKE_TEXT(expect, text);
+}
+
+static void take_set(lua_State *L, struct scenario *scenario)
+{
+    int i = scenario->n_sets++;
+
+    scenario->set_name[i] = take_string(L, "name");
+    scenario->set_value[i] = take_string(L, "value");
+    lua_getfield(L, -1, "line");
+    scenario->set_line[i] = (int)lua_tointeger(L, -1);
+    lua_pop(L, 1);
+}
+
+static void take_server(lua_State *L, struct scenario *scenario)
+{
+    scenario->serves[lua_tointeger(L, -1)] = true;
+}
+
+/* [-0, +0] False if there is no such list. */
+static bool take_each(
+    lua_State *L, const char *name, void (*take)(lua_State *, struct scenario *),
+    struct scenario *scenario)
+{
+    bool there = lua_getfield(L, -1, name) == LUA_TTABLE;
+
+    for (lua_Integer i = 1; there && i <= (lua_Integer)lua_rawlen(L, -1); i++) {
+        lua_rawgeti(L, -1, i);
+        take(L, scenario);
+        lua_pop(L, 1);
+    }
+    lua_pop(L, 1);
+    return there;
+}
+
+static void take_scenario(lua_State *L, struct reading *reading)
+{
+    struct scenario *scenario = reading->scenario = memory_zeroed(1, sizeof *scenario);
+
+    PUT(lua_pushstring, "file", reading->file);
+    scenario->file = take_string(L, "file");
+    scenario->name = take_string(L, "name");
+    TAKE_INT(scenario, line);
+    TAKE_INT(scenario, end_ms);
+    take_each(L, "events", take_event, scenario);
+    take_each(L, "expects", take_expectation, scenario);
+    take_each(L, "sets", take_set, scenario);
+    scenario->serving_given = take_each(L, "serving", take_server, scenario);
+    scenario->serves[0] = scenario->serves[0] || !scenario->serving_given; /* the preferred node */
+}
+
+/* ---- Reading ---------------------------------------------------------------------------- */
+
+static int last_line(const struct reading *reading)
 {
     int line = 1;
-    size_t i;
 
-    for (i = 0; i + 1 < len; i++) {
-        line += text[i] == '\n';
+    for (size_t i = 0; i + 1 < reading->len; i++) {
+        line += reading->text[i] == '\n';
     }
     return line;
 }
 
-/* What Lua has to say, with the file's own name in front. */
-static enum baton_err reading_failed(
-    struct reading *reading, int status, int end_line, struct baton_error *error)
+static void load_chunk(lua_State *L, const char *text, size_t len, const char *name)
 {
-    const char *text = lua_tostring(reading->L, -1);
-
-    if (status == LUA_ERRMEM) {
-        return baton_fail(
-            error, BATON_LIMIT, "%s:%d: takes more than %zu MiB of memory", reading->file,
-            reading->memory_line, WORDS_MEMORY_MAX >> 20);
-    }
-    if (text == NULL) {
-        text = "is broken";
-    }
-    if (strncmp(text, WORDS_SELF ":", 2) == 0) {
-        return baton_fail(
-            error, reading->instructions > WORDS_INSTRUCTIONS_MAX ? BATON_LIMIT : BATON_INVALID,
-            "%s%s", reading->file, text + 1);
-    }
-    return baton_fail(error, BATON_INVALID, "%s:%d: %s", reading->file, end_line, text);
-}
-
-/* ---- Items -------------------------------------------------------------------------------- */
-
-void *words_make(lua_State *L, enum words_item_kind kind, size_t size, int user_values)
-{
-    struct words_item *item = lua_newuserdatauv(L, size, user_values);
-
-    memset(item, 0, size);
-    item->kind = kind;
-    item->line = current_line(L);
-    lua_rawgetp(L, LUA_REGISTRYINDEX, &item_key);
-    lua_setmetatable(L, -2);
-    return item;
-}
-
-struct words_item *words_item(lua_State *L, int index)
-{
-    struct words_item *item = lua_touserdata(L, index);
-    bool same;
-
-    if (item == NULL || !lua_getmetatable(L, index)) {
-        return NULL;
-    }
-    lua_rawgetp(L, LUA_REGISTRYINDEX, &item_key);
-    same = lua_rawequal(L, -1, -2);
-    lua_pop(L, 2);
-    return same ? item : NULL;
-}
-
-/* ---- Arguments ----------------------------------------------------------------------------- */
-
-void words_count(lua_State *L, const char *word, int least, int most)
-{
-    int n = lua_gettop(L);
-
-    if (n >= least && n <= most) {
-        lua_settop(L, most);
-    } else if (most == 0) {
-        luaL_error(L, "%s takes no argument: write %s()", word, word);
-    } else {
-        luaL_error(
-            L, "%s takes %s %d argument%s, not %d", word,
-            least == most ? "exactly"
-            : n > most    ? "at most"
-                          : "at least",
-            n > most ? most : least, (n > most ? most : least) == 1 ? "" : "s", n);
+    if (luaL_loadbufferx(L, text, len, name, "t") != LUA_OK) {
+        lua_error(L);
     }
 }
 
-const char *words_text(lua_State *L, int index, const char *word, const char *what, size_t max)
+static int read_story(lua_State *L)
 {
-    const char *text;
-    size_t len;
+    struct reading *reading = reading_of(L);
 
-    if (lua_type(L, index) != LUA_TSTRING) {
-        luaL_error(L, "%s: %s is a text, not a %s", word, what, luaL_typename(L, index));
-    }
-    text = lua_tolstring(L, index, &len);
-    if (len == 0 || len >= max || strlen(text) != len) {
-        luaL_error(L, "%s: %s has 1 to %d characters, not %d", word, what, (int)max - 1, (int)len);
-    }
-    return text;
-}
-
-double words_number(lua_State *L, int index, const char *word, double least, double most)
-{
-    double number;
-    char text[BATON_ERROR_TEXT_MAX];
-
-    if (lua_type(L, index) != LUA_TNUMBER) {
-        luaL_error(L, "%s takes a number here, not a %s", word, luaL_typename(L, index));
-    }
-    number = lua_tonumber(L, index);
-    if (!(number >= least && number <= most)) {
-        snprintf(
-            text, sizeof text, "%.64s: %.10g is not within %.10g and %.10g", word, number, least,
-            most);
-        luaL_error(L, "%s", text);
-    }
-    return number;
-}
-
-int words_times(lua_State *L, int index, const char *word, int least)
-{
-    double number = words_number(L, index, word, least, TIMES_MAX);
-
-    if (number != floor(number)) {
-        luaL_error(L, "%s: %f is no whole number", word, number);
-    }
-    return (int)number;
-}
-
-/* A time, in milliseconds; the past and what lies beyond the last end are refused. */
-int64_t words_seconds(lua_State *L, int index, const char *word)
-{
-    double number;
-    char text[SCENARIO_TIME_MAX];
-
-    if (lua_type(L, index) != LUA_TNUMBER) {
-        luaL_error(L, "%s takes a time in seconds, not a %s", word, luaL_typename(L, index));
-    }
-    number = lua_tonumber(L, index);
-    snprintf(text, sizeof text, "%.10g", number);
-    if (!(number >= 0)) {
-        luaL_error(L, "%s(%s) lies in the past: a scenario begins at 0 s", word, text);
-    }
-    if (!(number <= (double)SCENARIO_END_MAX_MS / 1000)) {
-        luaL_error(
-            L, "%s(%s) never comes: a scenario ends within %d days", word, text,
-            (int)(SCENARIO_END_MAX_MS / (24 * 3600 * INT64_C(1000))));
-    }
-    return (int64_t)floor(number * 1000 + 0.5);
-}
-
-int words_node(lua_State *L, int index, const char *word)
-{
-    const struct policy_site *site = words_reading(L)->site;
-    const char *name = words_text(L, index, word, "a node", GROUP_NAME_MAX);
-    luaL_Buffer there_are;
-    int i;
-
-    for (i = 0; i < site->n_nodes; i++) {
-        if (strcmp(site->node[i].name, name) == 0) {
-            return i;
-        }
-    }
-    luaL_buffinit(L, &there_are);
-    for (i = 0; i < site->n_nodes; i++) {
-        luaL_addstring(&there_are, i > 0 ? ", " : "");
-        luaL_addstring(&there_are, site->node[i].name);
-    }
-    luaL_pushresult(&there_are);
-    return words_unknown(L, "node", name, lua_tostring(L, -1));
-}
-
-static bool is_one_of(const char *name, const char *const *names)
-{
-    for (; *names != NULL; names++) {
-        if (strcmp(*names, name) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* [-0, +1] "a, b, c" */
-static const char *push_list(lua_State *L, const char *const *names)
-{
-    luaL_Buffer list;
-    int i;
-
-    luaL_buffinit(L, &list);
-    for (i = 0; names[i] != NULL; i++) {
-        luaL_addstring(&list, i > 0 ? ", " : "");
-        luaL_addstring(&list, names[i]);
-    }
-    luaL_pushresult(&list);
-    return lua_tostring(L, -1);
-}
-
-bool words_options(lua_State *L, int index, const char *word, const char *const *keys)
-{
-    const char *strange = NULL;
-
-    if (lua_isnoneornil(L, index)) {
-        return false;
-    }
-    if (!lua_istable(L, index)) {
-        luaL_error(L, "%s: { … } belongs here, not a %s", word, luaL_typename(L, index));
-    }
-    for (lua_pushnil(L); lua_next(L, index); lua_pop(L, 1)) {
-        const char *key;
-
-        if (lua_type(L, -2) != LUA_TSTRING) {
-            luaL_error(L, "%s: %s = … belongs here", word, keys[0]);
-        }
-        key = lua_tostring(L, -2);
-        /* The first by name, for tables have no order. */
-        if (!is_one_of(key, keys) && (strange == NULL || strcmp(key, strange) < 0)) {
-            strange = key;
-        }
-    }
-    if (strange != NULL) {
-        luaL_error(L, "%s has no '%s'; it has: %s", word, strange, push_list(L, keys));
-    }
-    return true;
-}
-
-bool words_option(lua_State *L, int index, const char *key)
-{
-    if (!lua_istable(L, index)) {
-        return false;
-    }
-    lua_pushstring(L, key);
-    if (lua_rawget(L, index) == LUA_TNIL) {
-        lua_pop(L, 1);
-        return false;
-    }
-    return true;
-}
-
-/* ---- Reading -------------------------------------------------------------------------------- */
-
-struct text {
-    const char *text;
-    size_t len;
-};
-
-/* Arguments: the text. Everything that may throw happens in here. */
-static int read_it(lua_State *L)
-{
-    const struct text *source = lua_touserdata(L, 1);
-    struct reading *reading = words_reading(L);
-    struct words_item *item;
-
+    luaL_requiref(L, LUA_GNAME, luaopen_base, 1);
+    luaL_requiref(L, LUA_MATHLIBNAME, luaopen_math, 1);
+    luaL_requiref(L, LUA_TABLIBNAME, luaopen_table, 1);
+    luaL_requiref(L, LUA_STRLIBNAME, luaopen_string, 1);
     lua_settop(L, 0);
-    if (luaL_loadbufferx(L, source->text, source->len, "=" WORDS_SELF, "t") != LUA_OK) {
-        return lua_error(L);
-    }
-    lua_newtable(L); /* the items' metatable */
-    lua_pushboolean(L, 0);
-    lua_setfield(L, -2, "__metatable");
-    lua_rawsetp(L, LUA_REGISTRYINDEX, &item_key);
-    environment_open(L);
+    load_chunk(
+        L, scenario_language, (uintptr_t)scenario_language_end - (uintptr_t)scenario_language,
+        "=language.lua");
+    push_host(L, reading->site);
+    lua_call(L, 1, 2); /* the environment, finish */
+    load_chunk(L, reading->text, reading->len, "=" STORY);
+    lua_pushvalue(L, 1);
     lua_setupvalue(L, -2, 1); /* _ENV */
     lua_sethook(L, count_story_instructions, LUA_MASKCOUNT, HOOK_STEP);
     lua_call(L, 0, 1);
     lua_sethook(L, NULL, 0, 0);
-    item = words_item(L, -1);
-    if (item == NULL || item->kind != ITEM_SCENARIO || !reading->filled) {
-        return words_blame(
-            L, last_line(source->text, source->len),
-            "a scenario's file ends with `return scenario \"NAME\" { … }`, this one returns %s%s",
-            reading->scenario != NULL && !reading->filled ? "a name without its list"
-            : lua_isnil(L, -1)                            ? "nothing"
-                                                          : "a ",
-            (reading->scenario != NULL && !reading->filled) || lua_isnil(L, -1)
-                ? ""
-                : luaL_typename(L, -1));
-    }
+    lua_pushinteger(L, last_line(reading));
+    lua_call(L, 2, 1);
+    take_scenario(L, reading);
     return 0;
+}
+
+/* What Lua has to say, with the file's own name in front. */
+static enum baton_err reading_failed(struct reading *reading, int status, struct baton_error *error)
+{
+    const char *said = lua_isstring(reading->L, -1) ? lua_tostring(reading->L, -1) : "is broken";
+
+    if (status == LUA_ERRMEM) {
+        return baton_fail(
+            error, BATON_LIMIT, "%s:%d: takes more than %zu MiB of memory", reading->file,
+            reading->memory_line, MEMORY_MAX >> 20);
+    }
+    if (said[0] == STORY[0]) {
+        return baton_fail(
+            error, reading->instructions > INSTRUCTIONS_MAX ? BATON_LIMIT : BATON_INVALID, "%s%s",
+            reading->file, said + 1);
+    }
+    return baton_fail(error, BATON_INVALID, "%s:%d: %s", reading->file, last_line(reading), said);
 }
 
 enum baton_err scenario_read(
     const char *file, const char *text, size_t len, const struct policy_site *site,
     struct scenario **out, struct baton_error *error)
 {
-    struct reading reading = {.file = file, .site = site};
-    const char *code = bom_skip(text, &len);
-    struct text source = {code, len};
+    struct reading reading = {.file = file, .site = site, .len = len};
     enum baton_err err = BATON_OK;
     int status;
 
-    *out = NULL;
-    reading.L = lua_newstate(allocate, &reading);
-    assert(reading.L != NULL); /* a new state takes far less than WORDS_MEMORY_MAX */
-    lua_pushcfunction(reading.L, read_it);
-    lua_pushlightuserdata(reading.L, &source);
-    status = lua_pcall(reading.L, 1, 0, 0);
+    reading.text = bom_skip(text, &reading.len);
+    reading.L = lua_newstate(allocate_for_story, &reading);
+    assert(reading.L != NULL); /* a new state takes far less than MEMORY_MAX */
+    lua_pushcfunction(reading.L, read_story);
+    status = lua_pcall(reading.L, 0, 0, 0);
     if (status != LUA_OK) {
-        err = reading_failed(&reading, status, last_line(code, len), error);
+        err = reading_failed(&reading, status, error);
+        scenario_free(reading.scenario);
     }
     lua_close(reading.L);
-    if (err != BATON_OK) {
-        scenario_free(reading.scenario);
-        return err;
-    }
-    *out = reading.scenario;
-    return BATON_OK;
+    *out = err == BATON_OK ? reading.scenario : NULL;
+    return err;
 }

@@ -11,32 +11,17 @@ const char *const scenario_place_name[SIM_NODE] = {
     [SIM_SHARE] = "share",           [SIM_STORE] = "store",
 };
 
-const char *const *scenario_words(void)
-{
-    static const char *const words[] = {
-        "alert",
-        "at",
-        "confirm_out",
-        "drill",
-        "ends",
-        "expect",
-        "failback",
-        "failover",
-        "kill_daemon",
-        "maintenance",
-        "maintenance_over",
-        "pause",
-        "resume",
-        "scenario",
-        "serving",
-        "set",
-        "start_daemon",
-        "step",
-        NULL,
-    };
-
-    return words;
-}
+const char *const scenario_never[SCENARIO_NEVERS] = {
+    [SCENARIO_NEVER_TWO_SERVE] = "two nodes serve",
+    [SCENARIO_NEVER_NOBODY] = "nobody serves",
+    [SCENARIO_NEVER_MOVE] = "a move",
+    [SCENARIO_NEVER_FAILOVER] = "a failover",
+    [SCENARIO_NEVER_FAILBACK] = "a failback",
+    [SCENARIO_NEVER_FAILED] = "a failed move",
+    [SCENARIO_NEVER_FENCE] = "a fence",
+    [SCENARIO_NEVER_HOLD] = "a hold",
+    [SCENARIO_NEVER_COMMAND] = "a command",
+};
 
 void scenario_free(struct scenario *scenario)
 {

@@ -1,9 +1,9 @@
 /* A scenario: what happens to a simulated world, and what must hold.
  *
- * It is a Lua file that reads like a story; it is run once, in a closed environment with an
- * instruction budget, and what it returns is read into C. After that no Lua of it runs.
- * Every mistake is an error with file and line: an unknown word, node or expectation, a
- * time before the one above it, an end that never comes.
+ * It is a Lua file that reads like a story, in the words of language.lua. It is run once, in a
+ * closed environment with an instruction budget, and what it returns is read into C. After that no
+ * Lua of it runs. Every mistake is an error with file and line: an unknown word, node or
+ * expectation, a time before the one above it, an end that never comes.
  *
  *     return scenario "the primary dies at lunch" {
  *       set { unconfirmed = "fence" },        -- over the configuration's <set>
@@ -146,10 +146,6 @@ enum baton_err scenario_read(
     const char *file, const char *text, size_t len, const struct policy_site *site,
     struct scenario **out, struct baton_error *error);
 void scenario_free(struct scenario *scenario);
-
-/* What a scenario file may say, for the manual and completion: names of faults come from
- * sim_fault_row; these are the others. NULL-terminated. */
-const char *const *scenario_words(void);
 
 /* A time in seconds, as short as it is exact: "60.25", and "60.25 s". Returns `text`, which
  * has room for SCENARIO_TIME_MAX bytes. */

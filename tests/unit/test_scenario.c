@@ -239,7 +239,7 @@ static const struct mistake {
      "a.lua:2: there is no node 'client'; there are: controller, server01, server02"},
     {STORY("expect.activ 'server01',\n"),
      "a.lua:2: there is no expectation 'activ'; there are: active, degraded, failing_back, "
-     "failing_over, standby, hold, holder, moves, never, not_said, outage, said, serves"},
+     "failing_over, hold, holder, moves, never, not_said, outage, said, serves, standby"},
     {STORY("expect.never 'two node serve',\n"),
      "a.lua:2: there is no expect.never 'two node serve'; there are: two nodes serve, nobody "
      "serves, a move, a failover, a failback, a failed move, a fence, a hold, a command"},
@@ -410,9 +410,30 @@ START_TEST(one_controller_takes_all_commands)
 }
 END_TEST
 
+static const char *const words[] = {
+    "alert",
+    "at",
+    "confirm_out",
+    "drill",
+    "ends",
+    "expect",
+    "failback",
+    "failover",
+    "kill_daemon",
+    "maintenance",
+    "maintenance_over",
+    "pause",
+    "resume",
+    "scenario",
+    "serving",
+    "set",
+    "start_daemon",
+    "step",
+    NULL,
+};
+
 START_TEST(an_unknown_word_lists_all_faults_and_words)
 {
-    const char *const *words = scenario_words();
     int i;
 
     ck_assert_ptr_null(read_text(STORY("at(60, crashh 'server01'),\n")));
@@ -437,7 +458,6 @@ START_TEST(nothing_in_it_reaches_outside)
         "pcall",  "print", "pairs", "next",    "setmetatable", "coroutine",   "collectgarbage",
         "rawset", "_G",    "utf8",  "package", "math.random",  "string.dump", "string.find",
     };
-    const char *const *words = scenario_words();
     char text[200];
     size_t i;
 
