@@ -160,8 +160,7 @@ bool config_is_ours(const struct config *config, const struct config_group *grou
     return group->enabled && (config->peers == NULL || group->self != GROUP_NOBODY);
 }
 
-void config_site(
-    const struct config *config, const struct config_group *group, struct policy_site *site)
+void config_site(const struct config *config, const struct config_group *group, struct site *site)
 {
     static const char *const transport[] = {
         [CONFIG_LOCAL] = "local",
@@ -190,6 +189,7 @@ void config_site(
         site->node[i].name = node->name;
         site->node[i].address = node->address;
         site->node[i].priority = node->priority;
+        site->node[i].way = config_node_way(node);
         site->node[i].transport = transport[node->transport];
         site->node[i].identity = node->transport == CONFIG_SSH ? node->ssh.identity : NULL;
     }

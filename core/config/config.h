@@ -67,7 +67,7 @@ struct config_group {
     char *marks; /* directory on the nodes for marks of epochs (world.h); NULL: CONFIG_MARKS, and
                     for a node whose transport is local "marks" in the state directory; "": none */
     int n_witnesses;
-    char *witness[POLICY_WITNESSES_MAX];
+    char *witness[SITE_WITNESSES_MAX];
     int64_t
         ready_every_ms; /* all checks of readiness are made within that, default 10 min; 0: none */
     char *policy_file;
@@ -209,8 +209,7 @@ static inline const struct config_etcd *config_etcd(const struct config *config)
 bool config_is_ours(const struct config *config, const struct config_group *group);
 
 /* What a policy may see of a group. Borrows from `config`. `secrets` gets the names. */
-void config_site(
-    const struct config *config, const struct config_group *group, struct policy_site *site);
+void config_site(const struct config *config, const struct config_group *group, struct site *site);
 
 /* The three settings of a SmarterMail failoverConfig.xml, found by local name at any
  * depth; a setting that is there twice is refused. Strings are owned by the caller, NULL

@@ -164,24 +164,12 @@ void peers_check(const struct config *config, struct report *report)
 
 /* ---- Which node is this one? ------------------------------------------------------------ */
 
-static int peers_config_find(const struct config_group *group, const char *name)
-{
-    int i;
-
-    for (i = 0; i < group->n_nodes; i++) {
-        if (group->node[i].name != NULL && strcmp(group->node[i].name, name) == 0) {
-            return i;
-        }
-    }
-    return GROUP_NOBODY;
-}
-
 static bool is_known(const struct config *config, const char *name)
 {
     int i;
 
     for (i = 0; i < config->n_groups; i++) {
-        if (peers_config_find(&config->group[i], name) != GROUP_NOBODY) {
+        if (names_find(NODES_OF(&config->group[i]), name) != GROUP_NOBODY) {
             return true;
         }
     }
@@ -267,7 +255,7 @@ void peers_settle(struct config *config, bool here, const char *self, struct rep
     for (i = 0; i < config->n_groups; i++) {
         struct config_group *group = &config->group[i];
 
-        group->self = peers_config_find(group, peers->self);
+        group->self = names_find(NODES_OF(group), peers->self);
         if (group->self != GROUP_NOBODY) {
             group->node[group->self].transport = CONFIG_LOCAL;
         }

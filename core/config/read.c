@@ -87,10 +87,10 @@ static void read_witness(const struct reader *r, const xmlNode *node, struct con
     char *address = take_by(r, node, "address", value_address);
     int port = (int)take_number(r, node, "port", 1, 65535, 0);
 
-    if (group->n_witnesses == POLICY_WITNESSES_MAX) {
+    if (group->n_witnesses == SITE_WITNESSES_MAX) {
         report_add(
             r->report, BATON_LIMIT, r->file, xml_line(node), "more than %d <witness>: remove some",
-            POLICY_WITNESSES_MAX);
+            SITE_WITNESSES_MAX);
     } else if (address != NULL && port != 0) {
         group->witness[group->n_witnesses++] =
             text_format(strchr(address, ':') != NULL ? "[%s]:%d" : "%s:%d", address, port);

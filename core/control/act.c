@@ -5,21 +5,15 @@
 static enum baton_err request_find_node(
     const struct group *group, const char *name, int *node, struct baton_error *error)
 {
-    char known[512] = "";
-    size_t used = 0;
-    int i;
+    char known[512];
 
     *node = group_find_node(group, name);
     if (*node != GROUP_NOBODY) {
         return BATON_OK;
     }
-    for (i = 0; i < group->n_nodes && used < sizeof known; i++) {
-        used += (size_t)snprintf(
-            known + used, sizeof known - used, "%s%s", i == 0 ? "" : ", ", group->node[i].name);
-    }
     return baton_fail(
         error, BATON_NOT_FOUND, "group \"%s\" has no node \"%.64s\"; it has: %s", group->name, name,
-        known);
+        names_list(NODES_OF(group), known, sizeof known));
 }
 
 static void say_who(

@@ -118,7 +118,7 @@ static bool is_host(const char *host, size_t len, const char *known)
            (len > known_len && host[known_len] == '.' && strpbrk(known, ".:") == NULL);
 }
 
-int alert_read_node(const char *text, const struct policy_site *site)
+int alert_read_node(const char *text, const struct site *site)
 {
     const char *host = strstr(text, "://");
     size_t len;
@@ -195,7 +195,7 @@ static const char *alert_read_find(value_fn *value, const void *from, enum field
 }
 
 /* A server may be named in several ways, and in some of them as another system knows it. */
-static int alert_read_find_node(value_fn *value, const void *from, const struct policy_site *site)
+static int alert_read_find_node(value_fn *value, const void *from, const struct site *site)
 {
     int i, node = GROUP_NOBODY;
 
@@ -209,24 +209,18 @@ static int alert_read_find_node(value_fn *value, const void *from, const struct 
 
 /* Who says "node" means one of ours. */
 static enum baton_err check_node(
-    value_fn *value, const void *from, const struct policy_site *site, struct baton_error *error)
+    value_fn *value, const void *from, const struct site *site, struct baton_error *error)
 {
     const char *text = value(from, "node");
-    char known[256] = "";
-    size_t used = 0;
-    int i;
+    char known[256];
 
     if (text == NULL || text[0] == '\0' || alert_read_node(text, site) != GROUP_NOBODY) {
         return BATON_OK;
     }
-    for (i = 0; i < site->n_nodes && used < sizeof known; i++) {
-        used += (size_t)snprintf(
-            known + used, sizeof known - used, "%s%s", i == 0 ? "" : ", ", site->node[i].name);
-    }
     return baton_fail(
         error, BATON_NOT_FOUND,
         "group \"%s\" has no node \"%.64s\"; it has: %s. An alarm of the service itself names none",
-        site->group, text, known);
+        site->group, text, names_list(NODES_OF(site), known, sizeof known));
 }
 
 static const char *json_value(const void *from, const char *name)
@@ -268,7 +262,7 @@ static enum baton_err check_names(const json_t *object, struct baton_error *erro
 
 /* One alarm that says all of itself: flat JSON, or a form. */
 static enum baton_err read_flat(
-    value_fn *value, const void *from, const struct policy_site *site, struct alert_list *out,
+    value_fn *value, const void *from, const struct site *site, struct alert_list *out,
     struct baton_error *error)
 {
     struct alert_read *alert = calloc(1, sizeof *alert);
@@ -351,7 +345,7 @@ static const char *form_value(const void *from, const char *name)
 }
 
 static enum baton_err read_form(
-    const char *body, size_t len, const struct policy_site *site, struct alert_list *out,
+    const char *body, size_t len, const struct site *site, struct alert_list *out,
     struct baton_error *error)
 {
     struct form form = {.text = strndup(body, len)};
@@ -389,8 +383,7 @@ static void name_it(struct alert_read *alert, json_t *from, const json_t *labels
 }
 
 static enum baton_err read_one(
-    json_t *from, const struct policy_site *site, struct alert_read *alert,
-    struct baton_error *error)
+    json_t *from, const struct site *site, struct alert_read *alert, struct baton_error *error)
 {
     const char *status = json_string_value(json_object_get(from, "status"));
     json_t *labels = json_object_get(from, "labels");
@@ -421,8 +414,7 @@ static enum baton_err read_one(
 }
 
 static enum baton_err read_alertmanager(
-    json_t *alerts, const struct policy_site *site, struct alert_list *out,
-    struct baton_error *error)
+    json_t *alerts, const struct site *site, struct alert_list *out, struct baton_error *error)
 {
     size_t i, count = json_array_size(alerts);
     enum baton_err err = BATON_OK;
@@ -466,7 +458,7 @@ static void write_numbers(json_t *object)
 }
 
 static enum baton_err read_json(
-    const char *body, size_t len, const struct policy_site *site, struct alert_list *out,
+    const char *body, size_t len, const struct site *site, struct alert_list *out,
     struct baton_error *error)
 {
     json_error_t where;
@@ -493,8 +485,8 @@ static enum baton_err read_json(
 }
 
 enum baton_err alert_read_body(
-    const char *type, const char *body, size_t len, const struct policy_site *site,
-    struct alert_list *out, struct baton_error *error)
+    const char *type, const char *body, size_t len, const struct site *site, struct alert_list *out,
+    struct baton_error *error)
 {
     size_t space = 0;
     enum baton_err err;

@@ -41,8 +41,8 @@ struct alert_list {
  * first letter. BATON_INVALID with what is wrong and how a right one looks, BATON_LIMIT where there
  * are too many. An Alertmanager that says nothing of any alarm is fine: none. */
 enum baton_err alert_read_body(
-    const char *type, const char *body, size_t len, const struct policy_site *site,
-    struct alert_list *out, struct baton_error *error);
+    const char *type, const char *body, size_t len, const struct site *site, struct alert_list *out,
+    struct baton_error *error);
 void alert_list_free(struct alert_list *list);
 
 /* A status in words. False: it is no word that we know. */
@@ -53,6 +53,6 @@ bool alert_is_placeholder(const char *text);
 
 /* The node that `text` names: by its name, also with a domain, by its address, or by either with a
  * port or in a URL. GROUP_NOBODY where it is none. */
-int alert_read_node(const char *text, const struct policy_site *site);
+int alert_read_node(const char *text, const struct site *site);
 
 #endif

@@ -93,7 +93,6 @@ struct controller *control_find(
 {
     const struct control_setup *setup = &control->setup;
     char known[512] = "";
-    size_t used = 0;
     int i;
 
     for (i = 0; i < setup->n_controllers; i++) {
@@ -102,10 +101,7 @@ struct controller *control_find(
         if (strcmp(group, name) == 0) {
             return setup->controller[i];
         }
-        if (used < sizeof known) {
-            used += (size_t)snprintf(
-                known + used, sizeof known - used, "%s%s", i == 0 ? "" : ", ", group);
-        }
+        names_append(known, sizeof known, group);
     }
     if (is_shared(control, name)) {
         say_where(setup->pool, name, error);

@@ -155,7 +155,7 @@ enum baton_err controller_new(
     const struct controller_setup *setup, struct controller **out, struct baton_error *error)
 {
     struct controller *c = memory_zeroed(1, sizeof *c);
-    struct group_setup group = {.name = setup->name, .n_nodes = setup->n_nodes};
+    struct group_setup group = {.site = policy_of_site(setup->policy)};
     enum baton_err err;
     int i;
 
@@ -170,7 +170,6 @@ enum baton_err controller_new(
     for (i = 0; i < GROUP_PLANS; i++) {
         c->step[i].controller = c;
     }
-    memcpy(group.node, setup->node, sizeof group.node);
     group.rules = &policy_table(setup->policy)->rules;
     group.memory = setup->memory;
     group.shadow = setup->shadow;

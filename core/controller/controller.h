@@ -38,11 +38,8 @@ const char *controller_words(
 enum world_level controller_level(const struct group_record *record);
 
 struct controller_setup {
-    const char *name;
-    int n_nodes;
-    struct group_node_rules node[GROUP_NODES_MAX];
     struct group_memory memory; /* from the journal */
-    struct policy *policy;      /* owned by the controller on success */
+    struct policy *policy;      /* owned by the controller on success; its site has the nodes */
     struct world *world;        /* borrowed */
     bool shadow;                /* the group's, see group.h; the world must be a shadow too */
     bool fed;                   /* makes no probe and no look: all is told it */

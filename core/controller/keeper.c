@@ -238,7 +238,7 @@ static void renew(struct controller *c)
 void keeper_read_policy(struct controller *c)
 {
     const struct policy_table *table = policy_table(c->policy);
-    const struct policy_site *site = policy_of_site(c->policy);
+    const struct site *site = policy_of_site(c->policy);
     char *text = c->keeper->service;
 
     text[0] = '\0';

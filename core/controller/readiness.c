@@ -147,7 +147,7 @@ static void on_fencing_token(void *arg, uint64_t request, const struct world_res
 static void try_fencing_token(struct entry *entry)
 {
     struct world *world = entry->readiness->setup.world;
-    const struct policy_site *site = policy_of_site(entry->readiness->setup.policy);
+    const struct site *site = policy_of_site(entry->readiness->setup.policy);
     struct world_request request = {
         .kind = WORLD_FENCING_TOKEN, .timeout_ms = TOKENS_TRY_MS, .group = site->group};
 

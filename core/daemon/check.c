@@ -67,7 +67,7 @@ static enum baton_err load_all(const struct config *config, struct baton_error *
 
     for (i = 0; i < config->n_groups; i++) {
         struct policy *policy = NULL;
-        struct policy_site site;
+        struct site site;
 
         if (loader_group(config, &config->group[i], loader_world(), &site, &policy, &one) !=
             BATON_OK) {
@@ -82,7 +82,7 @@ static enum baton_err check_group(struct check *check, struct baton_error *error
 {
     const struct config_group *group = check->group;
     struct policy_limits limits = {group->memory_max, group->instructions_max};
-    struct policy_site site = {0};
+    struct site site = {0};
     int64_t share_ms = CHECK_TIME_ALL_MS / check->n_enabled;
     struct rehearsal_setup setup = {
         .file = group->policy_file,

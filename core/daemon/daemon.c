@@ -192,15 +192,12 @@ enum baton_err daemon_recall(
     struct daemon *daemon, const struct config_group *group, struct group_memory *memory,
     struct baton_error *error)
 {
-    const char *names[GROUP_NODES_MAX];
+    struct site site = {0};
     enum baton_err err;
-    int i;
 
-    for (i = 0; i < group->n_nodes; i++) {
-        names[i] = group->node[i].name;
-    }
+    config_site(daemon->config->config, group, &site);
     memory->holder = GROUP_NOBODY;
-    err = journal_recall(daemon->journal, group->name, names, group->n_nodes, memory, error);
+    err = journal_recall(daemon->journal, &site, memory, error);
     if (err == BATON_INVALID) {
         memory->paused = true;
         snprintf(memory->paused_why, sizeof memory->paused_why, "%s", error->text);
@@ -229,8 +226,7 @@ enum baton_err daemon_add_group(
     struct baton_error *error)
 {
     struct controller_setup setup = {
-        .name = group->name,
-        .n_nodes = group->n_nodes,
+
         .world = daemon->world,
         .shadow = daemon->setup.shadow,
         .ready_every_ms = group->ready_every_ms,
@@ -240,7 +236,7 @@ enum baton_err daemon_add_group(
     };
     struct daemon_group *slot = calloc(1, sizeof *slot);
     enum baton_err err = BATON_OK;
-    int turn = daemon->n_groups, i;
+    int turn = daemon->n_groups;
 
     slot->site = calloc(1, sizeof *slot->site);
     batons_setup(daemon->config->config, group, &setup);
@@ -248,11 +244,6 @@ enum baton_err daemon_add_group(
     setup.delay_ms = daemon->shared == NULL ? (int64_t)turn * GROUP_TURN_MS : 0;
     setup.phase = turn * 0.6180339887 - floor(turn * 0.6180339887); /* evenly, however many */
     slot->daemon = daemon;
-    for (i = 0; i < group->n_nodes; i++) {
-        snprintf(setup.node[i].name, sizeof setup.node[i].name, "%s", group->node[i].name);
-        setup.node[i].priority = group->node[i].priority;
-        setup.node[i].way = config_node_way(&group->node[i]);
-    }
     if (memory != NULL) {
         setup.memory = *memory;
     } else {

@@ -161,9 +161,9 @@ static void say_explored(
 }
 
 /* `baton explore` is none of the nodes: among peers each is another one's to it. */
-static struct policy_site as_explored(const struct policy_site *site)
+static struct site as_explored(const struct site *site)
 {
-    struct policy_site seen = *site;
+    struct site seen = *site;
     int i;
 
     for (i = 0; site->self != NULL && i < seen.n_nodes; i++) {
@@ -174,9 +174,9 @@ static struct policy_site as_explored(const struct policy_site *site)
 
 void facts_explored(
     const char *state_directory, const char *config_file, const struct policy *policy,
-    const struct policy_site *site, int64_t read_ms, struct readiness_word *word)
+    const struct site *site, int64_t read_ms, struct readiness_word *word)
 {
-    struct policy_site seen = as_explored(site);
+    struct site seen = as_explored(site);
     struct baton_error error = {0};
     struct explored explored;
     enum baton_err err = explored_read(state_directory, site->group, &explored, &error);

@@ -23,6 +23,6 @@ bool facts_hook_is_simulated(
  * newer. */
 void facts_explored(
     const char *state_directory, const char *config_file, const struct policy *policy,
-    const struct policy_site *site, int64_t read_ms, struct readiness_word *word);
+    const struct site *site, int64_t read_ms, struct readiness_word *word);
 
 #endif

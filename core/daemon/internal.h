@@ -24,7 +24,7 @@ struct daemon_group {
     struct daemon *daemon;
     struct controller *controller;
     struct daemon_config *config; /* that its policy borrows from */
-    struct policy_site *site;     /* the same */
+    struct site *site;            /* the same */
 };
 
 enum {

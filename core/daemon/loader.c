@@ -202,8 +202,7 @@ static enum baton_err check_rules(
     const struct loader_want *want, const struct policy *policy, struct baton_error *error)
 {
     struct group_setup setup = {
-        .name = want->site->group,
-        .n_nodes = want->site->n_nodes,
+        .site = want->site,
         .rules = &policy_table(policy)->rules,
         .memory = {.holder = GROUP_NOBODY},
         .now_ms = 1,
@@ -211,12 +210,7 @@ static enum baton_err check_rules(
     struct baton_error inner = {0};
     struct group *group = NULL;
     enum baton_err err;
-    int i;
 
-    for (i = 0; i < setup.n_nodes; i++) {
-        snprintf(setup.node[i].name, sizeof setup.node[i].name, "%s", want->site->node[i].name);
-        setup.node[i].priority = want->site->node[i].priority;
-    }
     err = group_new(&setup, &group, &inner);
     group_free(group);
     if (err != BATON_OK) {
@@ -268,7 +262,7 @@ enum baton_err loader_policy(
 
 static enum baton_err load_group(
     const struct config *config, const struct config_group *group, bool checks, struct world *world,
-    struct policy_site *site, struct policy **out, struct baton_error *error)
+    struct site *site, struct policy **out, struct baton_error *error)
 {
     struct loader_want want = {
         .file = group->policy_file,
@@ -287,14 +281,14 @@ static enum baton_err load_group(
 
 enum baton_err loader_group(
     const struct config *config, const struct config_group *group, struct world *world,
-    struct policy_site *site, struct policy **out, struct baton_error *error)
+    struct site *site, struct policy **out, struct baton_error *error)
 {
     return load_group(config, group, true, world, site, out, error);
 }
 
 enum baton_err loader_watched_group(
     const struct config *config, const struct config_group *group, struct world *world,
-    struct policy_site *site, struct policy **out, struct baton_error *error)
+    struct site *site, struct policy **out, struct baton_error *error)
 {
     return load_group(config, group, group->ready_every_ms > 0, world, site, out, error);
 }

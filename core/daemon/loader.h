@@ -14,8 +14,8 @@
 
 struct loader_want {
     const char *file;
-    const char *lua_directory;      /* where `require` looks */
-    const struct policy_site *site; /* borrowed by the policy: must outlive it */
+    const char *lua_directory; /* where `require` looks */
+    const struct site *site;   /* borrowed by the policy: must outlive it */
     struct policy_limits limits;
     struct world *world;
     bool acts;   /* who reads them acts by them: trust_path of trust.h */
@@ -47,12 +47,12 @@ enum baton_err loader_read_module(
  * in, and must outlive the policy, as `config` must. */
 enum baton_err loader_group(
     const struct config *config, const struct config_group *group, struct world *world,
-    struct policy_site *site, struct policy **out, struct baton_error *error);
+    struct site *site, struct policy **out, struct baton_error *error);
 
 /* The same for batond, which makes no checks where the configuration wants none. */
 enum baton_err loader_watched_group(
     const struct config *config, const struct config_group *group, struct world *world,
-    struct policy_site *site, struct policy **out, struct baton_error *error);
+    struct site *site, struct policy **out, struct baton_error *error);
 
 /* A world in which nothing happens: to load a policy and only look at it. */
 struct world *loader_world(void);

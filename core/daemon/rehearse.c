@@ -167,7 +167,7 @@ static uint64_t add_text(uint64_t hash, const char *text)
     return (hash ^ (text == NULL ? 2u : 1u)) * 0x100000001b3u;
 }
 
-uint64_t rehearsal_digest(const struct policy *policy, const struct policy_site *site)
+uint64_t rehearsal_digest(const struct policy *policy, const struct site *site)
 {
     uint64_t hash = policy_digest(policy);
     int i;

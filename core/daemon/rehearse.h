@@ -15,7 +15,7 @@
 struct rehearsal_setup {
     const char *file, *lua_directory;
     const struct policy_limits *limits;
-    const struct policy_site *site;
+    const struct site *site;
     const char *hooks_directory;      /* NULL: there is no configuration */
     const struct config_peers *peers; /* NULL: one controller acts on all nodes */
     int faults;                       /* at once; 0: 1 */
@@ -52,6 +52,6 @@ enum baton_err rehearsal_verdict(const struct rehearsal *rehearsal, struct baton
 void rehearsal_say(const struct rehearsal *rehearsal, char *text, size_t size);
 
 /* A number for a policy and the site it was loaded for: equal where both were the same. */
-uint64_t rehearsal_digest(const struct policy *policy, const struct policy_site *site);
+uint64_t rehearsal_digest(const struct policy *policy, const struct site *site);
 
 #endif

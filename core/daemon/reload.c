@@ -10,7 +10,7 @@
 /* What a group gets; both NULL once it has got it. */
 struct fresh {
     struct policy *policy;
-    struct policy_site *site;
+    struct site *site;
 };
 
 static const struct config_group *reload_find_group(const struct config *config, const char *name)
@@ -63,7 +63,7 @@ static bool same(const char *a, const char *b)
 
 /* A new policy removes the new address only: the old one would stay up for ever. */
 static enum baton_err check_address(
-    const struct config *config, const struct config_group *wanted, const struct policy_site *now,
+    const struct config *config, const struct config_group *wanted, const struct site *now,
     struct baton_error *error)
 {
     if (now->floating == NULL ||
@@ -159,7 +159,7 @@ static enum baton_err check_controls(
 /* The group must have the same nodes in the same order, and nothing under way. */
 static enum baton_err check_group(
     const struct config *config, const struct config_group *was,
-    const struct controller *controller, const struct policy_site *now, struct baton_error *error)
+    const struct controller *controller, const struct site *now, struct baton_error *error)
 {
     const struct group *group = controller_group(controller);
     const struct config_group *wanted = reload_find_group(config, group->name);

@@ -10,7 +10,7 @@ struct shared {
     struct daemon *daemon;
     struct pool *pool;
     int n_groups;
-    struct pool_group *group;
+    struct site *group;
     const struct config_group **config; /* the same */
     bool ends;
 };
@@ -21,7 +21,8 @@ static int shared_find(const struct shared *shared, int group)
     int i;
 
     for (i = 0; i < daemon->n_groups; i++) {
-        if (strcmp(controller_group(daemon->controller[i])->name, shared->group[group].name) == 0) {
+        if (strcmp(controller_group(daemon->controller[i])->name, shared->group[group].group) ==
+            0) {
             return i;
         }
     }
@@ -34,15 +35,14 @@ static enum baton_err merge(
     struct shared *shared, int group, bool known, struct group_memory *memory,
     struct baton_error *error)
 {
-    const struct pool_group *what = &shared->group[group];
+    const struct site *what = &shared->group[group];
     struct group_memory own;
     enum baton_err err;
 
     if (!known) {
         return daemon_recall(shared->daemon, shared->config[group], memory, error);
     }
-    err =
-        journal_recall(shared->daemon->journal, what->name, what->node, what->n_nodes, &own, error);
+    err = journal_recall(shared->daemon->journal, what, &own, error);
     if (err != BATON_OK && err != BATON_INVALID) {
         return err;
     }
@@ -60,7 +60,7 @@ static void on_took(void *arg, int group, bool known, struct group_memory *memor
     if (merge(shared, group, known, memory, &error) != BATON_OK ||
         daemon_add_group(shared->daemon, shared->config[group], memory, &error) != BATON_OK) {
         daemon_log(
-            shared->daemon, WORLD_ALERT, shared->group[group].name,
+            shared->daemon, WORLD_ALERT, shared->group[group].group,
             "nobody watches it: %s; then start this controller again", error.text);
         return;
     }
@@ -94,19 +94,10 @@ static bool is_busy(void *arg, int group)
 
 static void shared_describe(struct shared *shared, const struct config *config)
 {
-    int i, j;
-
-    for (i = 0; i < config->n_groups; i++) {
-        struct pool_group *group = &shared->group[shared->n_groups];
-
-        if (!config->group[i].enabled) {
-            continue;
-        }
-        shared->config[shared->n_groups++] = &config->group[i];
-        group->name = config->group[i].name;
-        group->n_nodes = config->group[i].n_nodes;
-        for (j = 0; j < group->n_nodes; j++) {
-            group->node[j] = config->group[i].node[j].name;
+    for (int i = 0; i < config->n_groups; i++) {
+        if (config->group[i].enabled) {
+            config_site(config, &config->group[i], &shared->group[shared->n_groups]);
+            shared->config[shared->n_groups++] = &config->group[i];
         }
     }
 }

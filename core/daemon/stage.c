@@ -60,7 +60,7 @@ static enum baton_err read_module(
 
 /* See run.h. */
 static enum baton_err stage_load(
-    void *arg, struct world *world, const struct scenario *scenario, struct policy_site *site,
+    void *arg, struct world *world, const struct scenario *scenario, struct site *site,
     struct policy **out, struct baton_error *error)
 {
     struct stage *stage = arg;
@@ -114,12 +114,9 @@ static enum baton_err no_group(
     const struct config *config, const char *group, struct baton_error *error)
 {
     char names[BATON_ERROR_TEXT_MAX / 2] = "none";
-    size_t used = 0;
-    int i;
 
-    for (i = 0; i < config->n_groups && used < sizeof names; i++) {
-        used += (size_t)snprintf(
-            names + used, sizeof names - used, "%s%s", i > 0 ? ", " : "", config->group[i].name);
+    if (config->n_groups > 0) {
+        names_list(NAMES_OF(config->group, config->n_groups), names, sizeof names);
     }
     if (group == NULL) {
         return baton_fail(
@@ -185,7 +182,7 @@ enum baton_err stage_open(
 
 enum baton_err stage_open_policy(
     const char *policy_file, const char *lua_directory, const struct policy_limits *limits,
-    const struct policy_site *site, struct stage **out, struct baton_error *error)
+    const struct site *site, struct stage **out, struct baton_error *error)
 {
     struct stage *stage = calloc(1, sizeof *stage);
     enum baton_err err;

@@ -15,7 +15,7 @@ struct stage {
     const struct config_group *group; /* NULL likewise */
     const char *policy_file, *lua_directory;
     struct policy_limits limits;
-    struct policy_site site;
+    struct site site;
     struct run_peers peers; /* all zero where there are none */
     char *policy_text;      /* read once, so that a thousand runs read no file */
     size_t policy_len;
@@ -31,7 +31,7 @@ enum baton_err stage_open(
 /* One policy file for a site that the caller made, and keeps. */
 enum baton_err stage_open_policy(
     const char *policy_file, const char *lua_directory, const struct policy_limits *limits,
-    const struct policy_site *site, struct stage **out, struct baton_error *error);
+    const struct site *site, struct stage **out, struct baton_error *error);
 void stage_close(struct stage *stage);
 /* Run it with a Baton on every node, as `peers` says; NULL: with one controller for all. */
 void stage_among(struct stage *stage, const struct config_peers *peers);

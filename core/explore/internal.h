@@ -70,7 +70,7 @@ void menu_add_link(
 bool menu_peers_sensible(const struct run *run, const struct scenario_action *action);
 const struct menu_portion *menu_peer_portions(int *n);
 void menu_add_peer_links(
-    struct menu *menu, const struct sim *sim, const struct policy_site *site,
+    struct menu *menu, const struct sim *sim, const struct site *site,
     const struct menu_portion *portion);
 
 struct player;

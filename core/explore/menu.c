@@ -131,7 +131,7 @@ void menu_add_link(
 
 /* Links that the controller's requests go over, and the nodes' to the share. */
 static void add_links(
-    struct menu *menu, const struct sim *sim, const struct policy_site *site,
+    struct menu *menu, const struct sim *sim, const struct site *site,
     const struct menu_portion *portion)
 {
     bool ways = portion->kind == SIM_CUT;
@@ -173,7 +173,7 @@ static void add_portion(
     struct menu *menu, const struct player *player, const struct menu_portion *portion)
 {
     const struct sim *sim = run_sim(player->run);
-    const struct policy_site *site = player->setup->run.site;
+    const struct site *site = player->setup->run.site;
     struct scenario_action action;
     int i;
 

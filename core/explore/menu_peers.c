@@ -56,7 +56,7 @@ const struct menu_portion *menu_peer_portions(int *n)
 /* Between each node and the store, and between each two nodes, which ask one another where the
  * store is silent. */
 void menu_add_peer_links(
-    struct menu *menu, const struct sim *sim, const struct policy_site *site,
+    struct menu *menu, const struct sim *sim, const struct site *site,
     const struct menu_portion *portion)
 {
     bool ways = portion->kind == SIM_CUT;

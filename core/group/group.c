@@ -10,23 +10,23 @@ static enum baton_err check_setup(const struct group_setup *setup, struct baton_
 {
     int i, j;
 
-    if (setup->n_nodes < 1 || setup->n_nodes > GROUP_NODES_MAX) {
+    if (setup->site->n_nodes < 1 || setup->site->n_nodes > GROUP_NODES_MAX) {
         return baton_fail(
-            error, BATON_INVALID, "group %s: 1 to %d nodes, not %d", setup->name, GROUP_NODES_MAX,
-            setup->n_nodes);
+            error, BATON_INVALID, "group %s: 1 to %d nodes, not %d", setup->site->group,
+            GROUP_NODES_MAX, setup->site->n_nodes);
     }
-    for (i = 0; i < setup->n_nodes; i++) {
+    for (i = 0; i < setup->site->n_nodes; i++) {
         for (j = 0; j < i; j++) {
-            if (strcmp(setup->node[i].name, setup->node[j].name) == 0) {
+            if (strcmp(setup->site->node[i].name, setup->site->node[j].name) == 0) {
                 return baton_fail(
-                    error, BATON_INVALID, "group %s: two nodes are named %s", setup->name,
-                    setup->node[i].name);
+                    error, BATON_INVALID, "group %s: two nodes are named %s", setup->site->group,
+                    setup->site->node[i].name);
             }
         }
-        if (i > 0 && setup->node[i].priority < setup->node[i - 1].priority) {
+        if (i > 0 && setup->site->node[i].priority < setup->site->node[i - 1].priority) {
             return baton_fail(
                 error, BATON_INVALID, "group %s: nodes must come in order of priority",
-                setup->name);
+                setup->site->group);
         }
     }
     return group_check_rules(setup->rules, error);
@@ -36,14 +36,14 @@ static void make_nodes(struct group *g, const struct group_setup *setup)
 {
     int i;
 
-    g->node = memory_zeroed((size_t)setup->n_nodes, sizeof g->node[0]);
-    g->n_nodes = setup->n_nodes;
+    g->node = memory_zeroed((size_t)setup->site->n_nodes, sizeof g->node[0]);
+    g->n_nodes = setup->site->n_nodes;
     for (i = 0; i < g->n_nodes; i++) {
         struct group_node *n = &g->node[i];
 
-        SET_TEXT(n->name, setup->node[i].name);
-        n->priority = setup->node[i].priority;
-        n->way = setup->node[i].way;
+        SET_TEXT(n->name, setup->site->node[i].name);
+        n->priority = setup->site->node[i].priority;
+        n->way = setup->site->node[i].way;
         n->state_since_ms = n->fit_since_ms = setup->now_ms;
         FORMAT_TEXT(n->fit_why, "not judged yet");
         FORMAT_TEXT(n->verdict_why, "not judged yet");
@@ -130,7 +130,7 @@ enum baton_err group_new(
         return BATON_INVALID;
     }
     g = memory_zeroed(1, sizeof *g);
-    SET_TEXT(g->name, setup->name);
+    SET_TEXT(g->name, setup->site->group);
     g->rules = *setup->rules;
     g->now_ms = g->born_ms = setup->now_ms;
     g->holder = g->hold_node = g->forced = g->stuck = GROUP_NOBODY;
@@ -424,12 +424,5 @@ const struct group_action_rules *group_step_action(
 
 int group_find_node(const struct group *group, const char *name)
 {
-    int i;
-
-    for (i = 0; i < group->n_nodes; i++) {
-        if (strcmp(group->node[i].name, name) == 0) {
-            return i;
-        }
-    }
-    return GROUP_NOBODY;
+    return names_find(NODES_OF(group), name);
 }

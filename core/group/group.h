@@ -73,7 +73,7 @@ int64_t group_wake_ms(const struct group *group);
  * the service here is seen to be stopped. */
 bool group_lets_lease_lapse(const struct group *group);
 
-/* A reload has given a node another address: `way` as in struct group_node_rules. */
+/* A reload has given a node another address: `way` as in struct site_node. */
 void group_set_way(struct group *group, int node, uint32_t way);
 
 /* Other rules (a reloaded policy) for the same nodes. BATON_REFUSED while a plan runs,

@@ -17,13 +17,13 @@ enum baton_err peer_begin(
     bool held = recorded->holder == setup->self;
     struct group_peers *p;
 
-    if (setup->shadow || setup->self < 0 || setup->self >= setup->n_nodes ||
+    if (setup->shadow || setup->self < 0 || setup->self >= setup->site->n_nodes ||
         setup->candidate_ms < 0 || setup->forgot_ms < 0) {
         return baton_fail(
             error, BATON_INVALID,
             setup->shadow ? "group %s: a shadow takes no baton, so it has no lease store"
                           : "group %s: this node is none of the group's, or a time is negative",
-            setup->name);
+            setup->site->group);
     }
     p = g->peers = memory_zeroed(1, sizeof *p);
     p->self = setup->self;

@@ -3,13 +3,15 @@
 #ifndef BATON_GROUP_RULES_H
 #define BATON_GROUP_RULES_H
 
+#include "base/names.h"
+#include "base/site.h"
 #include "fsm/fsm.h"
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-#define GROUP_NODES_MAX   16
+#define GROUP_NODES_MAX   SITE_NODES_MAX
 #define GROUP_PROBES_MAX  32
 #define GROUP_ACTIONS_MAX 16 /* in one list of a policy */
 #define GROUP_NAME_MAX    64
@@ -93,12 +95,6 @@ struct group_rules {
     bool alert_failback;      /* an all-clear wants a failback; else it is only noted */
 };
 
-struct group_node_rules {
-    char name[GROUP_NAME_MAX];
-    int priority; /* 1 = preferred primary */
-    uint32_t way; /* hash of its address and transport */
-};
-
 /* What is kept of drills: planned moves there and back (core/controller/drill.c). */
 enum group_drill {
     GROUP_DRILL_PLANNED = 0,
@@ -162,9 +158,7 @@ struct group_memory {
 };
 
 struct group_setup {
-    const char *name;
-    int n_nodes;
-    struct group_node_rules node[GROUP_NODES_MAX];
+    const struct site *site;         /* its name and its nodes are copied */
     const struct group_rules *rules; /* copied */
     struct group_memory memory;
     int64_t now_ms, wall_ms; /* the same moment by the group's clock, and by that of `memory` */

@@ -155,12 +155,9 @@ const char *journal_kind(int i)
 static enum baton_err no_kind(const char *word, size_t len, struct baton_error *error)
 {
     char known[512] = "";
-    size_t used = 0;
-    int i;
 
-    for (i = 0; journal_kind(i) != NULL && used < sizeof known; i++) {
-        used += (size_t)snprintf(
-            known + used, sizeof known - used, "%s%s", i == 0 ? "" : ", ", journal_kind(i));
+    for (int i = 0; journal_kind(i) != NULL; i++) {
+        names_append(known, sizeof known, journal_kind(i));
     }
     return baton_fail(
         error, BATON_INVALID, "the history has no kind \"%.*s\"; there is: %s",

@@ -23,9 +23,7 @@ enum job_kind {
 };
 
 struct recall { /* on the stack of the one who waits */
-    const char *group;
-    const char *const *node_names;
-    int n_nodes;
+    const struct site *site;
     struct group_memory *memory;
     bool done;
 };

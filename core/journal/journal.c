@@ -372,10 +372,10 @@ void journal_history(
 }
 
 enum baton_err journal_recall(
-    struct journal *journal, const char *group, const char *const *node_names, int n_nodes,
-    struct group_memory *memory, struct baton_error *error)
+    struct journal *journal, const struct site *site, struct group_memory *memory,
+    struct baton_error *error)
 {
-    struct recall recall = {group, node_names, n_nodes, memory, false};
+    struct recall recall = {site, memory, false};
     struct job *job = calloc(1, sizeof *job);
     enum baton_err err;
 

@@ -48,8 +48,8 @@ void journal_close(struct journal *journal);
  * and the configuration no longer has: the holder becomes GROUP_NOBODY with an error
  * BATON_INVALID that says so (the caller decides). */
 enum baton_err journal_recall(
-    struct journal *journal, const char *group, const char *const *node_names, int n_nodes,
-    struct group_memory *memory, struct baton_error *error);
+    struct journal *journal, const struct site *site, struct group_memory *memory,
+    struct baton_error *error);
 
 /* Write records durably, all or none; `group` gives the names of nodes and steps.
  * `boot_ms` and `wall_ms` are the clocks now. Everything is copied. Completions come in the

@@ -16,16 +16,11 @@ static const char *text_at(sqlite3_stmt *stmt, int column)
     return text != NULL ? text : "";
 }
 
-static int node_index(const char *const *names, int n_nodes, const char *name)
+static int node_index(const struct site *site, const char *name)
 {
-    int i;
+    int node = names_find(NODES_OF(site), name);
 
-    for (i = 0; i < n_nodes; i++) {
-        if (strcmp(names[i], name) == 0) {
-            return i;
-        }
-    }
-    return name[0] == '\0' ? GROUP_NOBODY : STRANGER;
+    return node != GROUP_NOBODY || name[0] == '\0' ? node : STRANGER;
 }
 
 static int outcome_of_name(const char *name)
@@ -53,8 +48,7 @@ static enum group_step_kind step_kind_of(const struct group_record *record)
 }
 
 /* False where the row has numbers that were never given. */
-static bool read_record(
-    sqlite3_stmt *stmt, const char *const *names, int n_nodes, struct group_record *record)
+static bool read_record(sqlite3_stmt *stmt, const struct site *site, struct group_record *record)
 {
     memset(record, 0, sizeof *record);
     record->seq = sqlite3_column_int64(stmt, 0);
@@ -64,7 +58,7 @@ static bool read_record(
     record->epoch = sqlite3_column_int64(stmt, 2);
     record->plan_id = sqlite3_column_int64(stmt, 3);
     record->plan_kind = (int)group_plan_named(text_at(stmt, 4));
-    record->node = node_index(names, n_nodes, text_at(stmt, 5));
+    record->node = node_index(site, text_at(stmt, 5));
     record->outcome = outcome_of_name(text_at(stmt, 7));
     snprintf(record->name, sizeof record->name, "%s", text_at(stmt, 6));
     snprintf(record->text, sizeof record->text, "%s", text_at(stmt, 8));
@@ -96,14 +90,14 @@ static void recall_take(
 }
 
 static enum baton_err take_all(
-    struct store *store, sqlite3_stmt *stmt, const char *const *names, int n_nodes,
-    struct group_memory *memory, char stranger[GROUP_NAME_MAX], struct baton_error *error)
+    struct store *store, sqlite3_stmt *stmt, const struct site *site, struct group_memory *memory,
+    char stranger[GROUP_NAME_MAX], struct baton_error *error)
 {
     struct group_record record;
     int rc;
 
     while ((rc = sqlite3_step(stmt)) == SQLITE_ROW) {
-        if (!read_record(stmt, names, n_nodes, &record)) {
+        if (!read_record(stmt, site, &record)) {
             return store_damaged(
                 store->file, "its records have numbers that were never given", error);
         }
@@ -113,8 +107,8 @@ static enum baton_err take_all(
 }
 
 enum baton_err store_recall(
-    struct store *store, const char *group, const char *const *node_names, int n_nodes,
-    struct group_memory *memory, struct baton_error *error)
+    struct store *store, const struct site *site, struct group_memory *memory,
+    struct baton_error *error)
 {
     /* Without room on the disk a journal of an older Baton has no values yet. */
     const char *sql =
@@ -129,8 +123,8 @@ enum baton_err store_recall(
 
     group_memory_init(memory);
     if (err == BATON_OK) {
-        sqlite3_bind_text(stmt, 1, group, -1, SQLITE_STATIC);
-        err = take_all(store, stmt, node_names, n_nodes, memory, stranger, error);
+        sqlite3_bind_text(stmt, 1, site->group, -1, SQLITE_STATIC);
+        err = take_all(store, stmt, site, memory, stranger, error);
     }
     sqlite3_finalize(stmt);
     if (err == BATON_OK && stranger[0] != '\0') {
@@ -139,7 +133,7 @@ enum baton_err store_recall(
             "journal %s: group %s: by the record %s holds the baton with epoch %lld, but the "
             "configuration has no such node: put it back, or make sure that it doesn't serve and "
             "accept that the record is set aside",
-            store->file, group, stranger, (long long)memory->epoch);
+            store->file, site->group, stranger, (long long)memory->epoch);
     }
     return err;
 }

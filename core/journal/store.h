@@ -96,8 +96,8 @@ enum baton_err store_last_id(struct store *store, int64_t *id, struct baton_erro
 
 /* See journal_recall and journal_history. */
 enum baton_err store_recall(
-    struct store *store, const char *group, const char *const *node_names, int n_nodes,
-    struct group_memory *memory, struct baton_error *error);
+    struct store *store, const struct site *site, struct group_memory *memory,
+    struct baton_error *error);
 enum baton_err store_history(
     struct store *store, const struct journal_query *query, json_t **rows,
     struct baton_error *error);

@@ -153,8 +153,7 @@ static void run_job(struct journal *j, struct job *job)
         reader_give(j, job); /* it sees what is written by now */
         return;
     case JOB_RECALL:
-        job->err =
-            store_recall(j->store, r->group, r->node_names, r->n_nodes, r->memory, &job->error);
+        job->err = store_recall(j->store, r->site, r->memory, &job->error);
         break;
     }
     worker_hand_back(j, job);

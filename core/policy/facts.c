@@ -260,7 +260,7 @@ int facts_push_probe(lua_State *L, int node, int probe, int fact)
 static bool push_node_site(lua_State *L, int node, enum fact fact)
 {
     const struct policy *policy = host_policy(L);
-    const struct policy_node_site *site = &policy->site->node[node];
+    const struct site_node *site = &policy->site->node[node];
 
     switch (fact) {
     case F_NAME:
@@ -388,7 +388,7 @@ int facts_push_node(lua_State *L, int index, int fact)
 static bool push_group_site(lua_State *L, enum fact fact)
 {
     const struct policy *policy = host_policy(L);
-    const struct policy_site *site = policy->site;
+    const struct site *site = policy->site;
 
     switch (fact) {
     case F_NAME:
@@ -466,13 +466,6 @@ int facts_push_group(lua_State *L, int fact)
 
 /* ---- Names ------------------------------------------------------------------------------- */
 
-static void append_word(char *text, size_t size, const char *word)
-{
-    size_t len = strlen(text);
-
-    snprintf(text + len, size - len, "%s%s", len > 0 ? ", " : "", word);
-}
-
 int facts_refuse(lua_State *L, enum facts_of what, const char *name)
 {
     static const char *const whose[] = {
@@ -483,10 +476,10 @@ int facts_refuse(lua_State *L, enum facts_of what, const char *name)
 
     text[0] = '\0';
     for (int i = 0; what == FACTS_NODE && i < rules->n_probes; i++) {
-        append_word(text, sizeof text, rules->probe[i].name);
+        names_append(text, sizeof text, rules->probe[i].name);
     }
     for (known = names_of[what]; known->name != NULL; known++) {
-        append_word(text, sizeof text, known->name);
+        names_append(text, sizeof text, known->name);
     }
     return run_blame(L, "%s has no '%s'; there are: %s", whose[what], name, text);
 }

@@ -50,13 +50,9 @@ static bool contains(const char *const *words, const char *word)
 
 static void join(const char *const *words, char *buffer, size_t size)
 {
-    size_t len = 0;
-
     buffer[0] = '\0';
-    for (int i = 0; words[i] != NULL && len < size; i++) {
-        int n = snprintf(buffer + len, size - len, "%s%s", i > 0 ? ", " : "", words[i]);
-
-        len += n > 0 ? (size_t)n : 0;
+    for (int i = 0; words[i] != NULL; i++) {
+        names_append(buffer, size, words[i]);
     }
 }
 

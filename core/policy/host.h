@@ -213,7 +213,7 @@ struct policy {
     lua_State *L;
     struct world *world;
     const struct group *group;
-    const struct policy_site *site;
+    const struct site *site;
     char floating[GROUP_NAME_MAX]; /* without the prefix length */
     struct policy_front front;     /* port 0: none */
     struct host_limits limits;

@@ -329,11 +329,10 @@ static void ask_the_others(struct lint *lint)
 /* A group that has just settled with this holder, all that is probed ok. */
 static void set_stage(struct lint *lint, int holder)
 {
-    const struct policy_site *site = lint->policy->site;
+    const struct site *site = lint->policy->site;
     struct group_rules rules = lint->policy->table.rules;
     struct group_setup setup = {
-        .name = site->group,
-        .n_nodes = site->n_nodes,
+        .site = site,
         .rules = &rules,
         .memory = {.seq_max = holder != GROUP_NOBODY, .holder = holder, .epoch = 1},
         .now_ms = LINT_DAY_MS,
@@ -346,10 +345,6 @@ static void set_stage(struct lint *lint, int holder)
         rules.probe[i].rise = rules.probe[i].fall = 1;
     }
     rules.settle_ms = LINT_DAY_MS; /* nothing is started here */
-    for (i = 0; i < site->n_nodes; i++) {
-        snprintf(setup.node[i].name, sizeof setup.node[i].name, "%s", site->node[i].name);
-        setup.node[i].priority = site->node[i].priority;
-    }
     err = group_new(&setup, &lint->group, &error);
     assert(err == BATON_OK); /* policy_new has asked for these rules */
     policy_bind(lint->policy, lint->group);

@@ -70,7 +70,7 @@ static int write_log(lua_State *L)
 
 static int secret_exists(lua_State *L)
 {
-    const struct policy_site *site = host_policy(L)->site;
+    const struct site *site = host_policy(L)->site;
     const char *name = luaL_checkstring(L, 1);
     bool exists = false;
 
@@ -91,7 +91,7 @@ static void host_set_text(lua_State *L, const char *key, const char *value)
 static void push_site(lua_State *L)
 {
     const struct policy *policy = host_policy(L);
-    const struct policy_site *site = policy->site;
+    const struct site *site = policy->site;
 
     lua_newtable(L);
     host_set_text(L, "group", site->group);
@@ -294,9 +294,8 @@ static void trim_requests(struct policy *policy)
 }
 
 enum baton_err policy_new(
-    const struct policy_source *source, const struct policy_site *site,
-    const struct policy_limits *limits, struct world *world, struct policy **out,
-    struct baton_error *error)
+    const struct policy_source *source, const struct site *site, const struct policy_limits *limits,
+    struct world *world, struct policy **out, struct baton_error *error)
 {
     struct policy *policy = memory_zeroed(1, sizeof *policy);
     struct baton_error wrong;
@@ -376,7 +375,7 @@ const struct policy_table *policy_table(const struct policy *policy)
     return &policy->table;
 }
 
-const struct policy_site *policy_of_site(const struct policy *policy)
+const struct site *policy_of_site(const struct policy *policy)
 {
     return policy->site;
 }

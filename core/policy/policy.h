@@ -40,36 +40,8 @@ struct policy_task;
 #define POLICY_INSTRUCTIONS_DEFAULT 1000000           /* of Lua, for one entry */
 #define POLICY_TRANSITIONS_MAX      8
 #define POLICY_TASKS_MAX            256 /* tasks and branches of parallel at once */
-#define POLICY_WITNESSES_MAX        8
 #define POLICY_CHECKS_MAX           64
 #define POLICY_STEPS_MAX            48 /* of each list */
-
-/* What the configuration says that a policy may see. All strings are borrowed and must
- * outlive the policy. */
-struct policy_node_site {
-    const char *name, *address;
-    const char *transport; /* "local", "ssh", "winrm" (Windows), "peer": only that node's own Baton
-                              acts there */
-    int priority;
-    const char *identity; /* NULL, or the file of the key for ssh */
-};
-
-struct policy_site {
-    const char *group;
-    const char *self;      /* peers: the node whose Baton this is; NULL: one acts on all */
-    const char *floating;  /* "10.9.0.100/24", or NULL */
-    const char *interface; /* on the nodes, or NULL */
-    const char *share;     /* path on the nodes, or NULL */
-    const char *gateway;   /* address to ask "am I cut off?", or NULL */
-    int n_witnesses;
-    const char *witness[POLICY_WITNESSES_MAX]; /* "address:port" each */
-    int n_nodes;
-    struct policy_node_site node[GROUP_NODES_MAX]; /* in the order of the group's nodes */
-    int n_params;
-    const struct world_pair *param; /* <set name= value=/>: what `param` holds in Lua */
-    int n_secrets;
-    const char *const *secret; /* names of configured secrets */
-};
 
 struct policy_source {
     const char *file; /* as messages name it */
@@ -129,15 +101,14 @@ struct policy_table {
  * BATON_INVALID or BATON_LIMIT the error starts with "file:line:". `world` is kept for
  * the tasks and must outlive the policy. */
 enum baton_err policy_new(
-    const struct policy_source *source, const struct policy_site *site,
-    const struct policy_limits *limits, struct world *world, struct policy **out,
-    struct baton_error *error);
+    const struct policy_source *source, const struct site *site, const struct policy_limits *limits,
+    struct world *world, struct policy **out, struct baton_error *error);
 
 /* Stops all tasks (their `done` is not called) and frees everything. */
 void policy_free(struct policy *policy);
 
 const struct policy_table *policy_table(const struct policy *policy);
-const struct policy_site *policy_of_site(const struct policy *policy); /* as policy_new got it */
+const struct site *policy_of_site(const struct policy *policy); /* as policy_new got it */
 const char *policy_file(const struct policy *policy);
 int policy_line(const struct policy *policy); /* of its table in the file */
 

@@ -267,7 +267,7 @@ static void read_argv(lua_State *L, int index, struct world_request *request)
 /* The node that the request is for: by name, or its view. */
 static const char *node_name(lua_State *L, int index)
 {
-    const struct policy_site *site = host_policy(L)->site;
+    const struct site *site = host_policy(L)->site;
     int type = lua_getfield(L, index, "node"), node = GROUP_NOBODY;
 
     if (type == LUA_TSTRING) {
@@ -302,7 +302,7 @@ static void read_exec(lua_State *L, int index, struct world_request *request)
 static void read_address(lua_State *L, int index, struct world_request *request)
 {
     static const char *const ops[] = {"add", "delete", "present", "announce", NULL};
-    const struct policy_site *site = host_policy(L)->site;
+    const struct site *site = host_policy(L)->site;
 
     request->timeout_ms = seconds_ms(L, index, "timeout", 5);
     request->u.address.op = (enum world_address_op)word(L, index, "op", ops, WORLD_ADDRESS_PRESENT);

@@ -68,7 +68,7 @@ static inline struct world *pool_behind(const struct pool *pool)
     return pool->front.behind;
 }
 
-static inline const struct pool_group *pool_group_of(const struct pool_member *member)
+static inline const struct site *pool_group_of(const struct pool_member *member)
 {
     return &member->pool->setup.group[member - member->pool->member];
 }
@@ -100,8 +100,8 @@ void keep_record(
 /* ---- kept.c ------------------------------------------------------------------------------- */
 
 /* As JSON, nodes by their names; malloc'd. */
-char *kept_write(const struct group_memory *memory, const struct pool_group *group);
+char *kept_write(const struct group_memory *memory, const struct site *group);
 /* What can't be understood pauses the group, and says why. */
-void kept_read(const char *text, const struct pool_group *group, struct group_memory *memory);
+void kept_read(const char *text, const struct site *group, struct group_memory *memory);
 
 #endif

@@ -36,7 +36,7 @@ static void settle(struct pool_member *member)
             ended.refused = true;
             baton_fail(
                 &ended.error, BATON_REFUSED, "group %s is another controller's now",
-                pool_group_of(member)->name);
+                pool_group_of(member)->group);
         }
         DL_DELETE(member->jobs, job);
         memory_free(job);
@@ -147,7 +147,7 @@ static struct pool_member *find_pool_member(struct pool *pool, const char *group
     int i;
 
     for (i = 0; i < pool->setup.n_groups; i++) {
-        if (strcmp(pool->setup.group[i].name, group) == 0) {
+        if (strcmp(pool->setup.group[i].group, group) == 0) {
             return &pool->member[i];
         }
     }

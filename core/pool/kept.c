@@ -11,13 +11,13 @@
 
 /* ---- To the store -------------------------------------------------------------------------- */
 
-static json_t *node_name_json(const struct pool_group *group, int node)
+static json_t *node_name_json(const struct site *group, int node)
 {
-    return node >= 0 && node < group->n_nodes ? text_json(group->node[node]) : json_null();
+    return node >= 0 && node < group->n_nodes ? text_json(group->node[node].name) : json_null();
 }
 
 /* A list, as older versions kept several. */
-static json_t *open_json(const struct group_open_move *open, const struct pool_group *group)
+static json_t *open_json(const struct group_open_move *open, const struct site *group)
 {
     if (open->kind == GROUP_PLAN_NONE) {
         return json_array();
@@ -40,21 +40,21 @@ static json_t *times_json(const int64_t *time, int count)
 }
 
 /* By node. */
-static json_t *nodes_json(const int64_t *time, const struct pool_group *group)
+static json_t *nodes_json(const int64_t *time, const struct site *group)
 {
     json_t *all = json_object();
     int i;
 
     for (i = 0; i < group->n_nodes; i++) {
         if (time[i] > 0) {
-            json_object_set_new(all, group->node[i], json_integer((json_int_t)time[i]));
+            json_object_set_new(all, group->node[i].name, json_integer((json_int_t)time[i]));
         }
     }
     return all;
 }
 
 /* The service's own is the one without a name. */
-static json_t *alerts_json(const struct group_memory *memory, const struct pool_group *group)
+static json_t *alerts_json(const struct group_memory *memory, const struct site *group)
 {
     json_t *all = nodes_json(memory->alert_wall_ms, group);
 
@@ -75,14 +75,14 @@ static json_t *drills_json(const struct group_drills *drills)
 }
 
 /* What was said or begun of each server, and is not over. */
-static json_t *servers_json(const struct group_memory *memory, const struct pool_group *group)
+static json_t *servers_json(const struct group_memory *memory, const struct site *group)
 {
     json_t *all = json_object();
     int i;
 
     for (i = 0; i < group->n_nodes; i++) {
         json_object_set_new(
-            all, group->node[i],
+            all, group->node[i].name,
             json_pack(
                 "{s:s, s:o, s:b, s:b, s:b, s:I}", "out", group_answer_name(memory->out[i]),
                 "maintenance", text_json(memory->maintenance[i]), "leaving",
@@ -92,7 +92,7 @@ static json_t *servers_json(const struct group_memory *memory, const struct pool
     return all;
 }
 
-char *kept_write(const struct group_memory *memory, const struct pool_group *group)
+char *kept_write(const struct group_memory *memory, const struct site *group)
 {
     json_t *object = json_pack(
         "{s:i, s:I, s:I, s:I, s:o, s:o, s:b, s:o, s:o, s:o, s:I, s:o, s:o, s:o, s:o, s:o}",
@@ -125,36 +125,24 @@ static void kept_copy(char *to, size_t size, const json_t *object, const char *k
     snprintf(to, size, "%s", text != NULL ? text : "");
 }
 
-static int node_of(const struct pool_group *group, const char *name)
-{
-    int i;
-
-    for (i = 0; i < group->n_nodes && name != NULL; i++) {
-        if (strcmp(group->node[i], name) == 0) {
-            return i;
-        }
-    }
-    return GROUP_NOBODY;
-}
-
-static struct group_open_move read_open(const json_t *all, const struct pool_group *group)
+static struct group_open_move read_open(const json_t *all, const struct site *group)
 {
     const json_t *last = json_array_get(all, json_array_size(all) - 1);
 
     return (struct group_open_move){
         (int)group_plan_named(json_string_value(json_object_get(last, "kind"))), number(last, "id"),
-        node_of(group, json_string_value(json_object_get(last, "taker"))),
+        names_find(NODES_OF(group), json_string_value(json_object_get(last, "taker"))),
         json_is_true(json_object_get(last, "granted"))};
 }
 
-static void read_nodes(json_t *object, const struct pool_group *group, int64_t *time, int count)
+static void read_nodes(json_t *object, const struct site *group, int64_t *time, int count)
 {
     const char *name;
     json_t *value;
 
     json_object_foreach(object, name, value)
     {
-        int node = name[0] == '\0' ? GROUP_NODES_MAX : node_of(group, name);
+        int node = name[0] == '\0' ? GROUP_NODES_MAX : names_find(NODES_OF(group), name);
 
         if (node != GROUP_NOBODY && node < count) {
             time[node] = (int64_t)json_integer_value(value);
@@ -162,8 +150,7 @@ static void read_nodes(json_t *object, const struct pool_group *group, int64_t *
     }
 }
 
-static void read_times(
-    const json_t *object, const struct pool_group *group, struct group_memory *memory)
+static void read_times(const json_t *object, const struct site *group, struct group_memory *memory)
 {
     const json_t *moves = json_object_get(object, "moves"), *one;
     size_t i;
@@ -194,15 +181,14 @@ static enum group_answer read_out(const json_t *server, const struct group_memor
                                                                : GROUP_NO;
 }
 
-static void read_servers(
-    json_t *object, const struct pool_group *group, struct group_memory *memory)
+static void read_servers(json_t *object, const struct site *group, struct group_memory *memory)
 {
     const char *name;
     json_t *value;
 
     json_object_foreach(object, name, value)
     {
-        int node = node_of(group, name);
+        int node = names_find(NODES_OF(group), name);
 
         if (node != GROUP_NOBODY) {
             kept_copy(memory->maintenance[node], GROUP_TEXT_MAX, value, "maintenance");
@@ -235,7 +221,7 @@ static bool is_counted(int64_t value)
     return value >= 0 && value <= GROUP_NUMBER_MAX;
 }
 
-void kept_read(const char *text, const struct pool_group *group, struct group_memory *memory)
+void kept_read(const char *text, const struct site *group, struct group_memory *memory)
 {
     json_error_t error;
     json_t *object = json_loads(text, JSON_REJECT_DUPLICATES, &error);
@@ -258,11 +244,12 @@ void kept_read(const char *text, const struct pool_group *group, struct group_me
         return;
     }
     memory->token = token != NULL ? strtoull(token, NULL, 16) : 0;
-    memory->holder = node_of(group, holder);
+    memory->holder = names_find(NODES_OF(group), holder);
     memory->paused = json_is_true(json_object_get(object, "paused"));
     kept_copy(memory->paused_why, sizeof memory->paused_why, object, "paused_why");
     memory->granted_wall_ms = number(object, "granted");
-    memory->forced_node = node_of(group, json_string_value(json_object_get(object, "forced")));
+    memory->forced_node =
+        names_find(NODES_OF(group), json_string_value(json_object_get(object, "forced")));
     memory->forced = memory->forced_node != GROUP_NOBODY;
     memory->open = read_open(json_object_get(object, "open"), group);
     read_times(object, group, memory);

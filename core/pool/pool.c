@@ -22,7 +22,7 @@ uint64_t pool_ask(
 {
     struct world_request request = {.kind = WORLD_POOL, .timeout_ms = timeout_ms};
 
-    request.group = member != NULL ? pool_group_of(member)->name : NULL;
+    request.group = member != NULL ? pool_group_of(member)->group : NULL;
     request.u.pool.op = op;
     request.u.pool.self = pool->self;
     request.u.pool.ttl_ms = pool->setup.ttl_ms;
@@ -51,7 +51,7 @@ static void pool_say(
 {
     struct world_log line = {
         .level = level,
-        .group = member != NULL ? pool_group_of(member)->name : NULL,
+        .group = member != NULL ? pool_group_of(member)->group : NULL,
         .event = "controllers",
         .text = text};
 
@@ -99,11 +99,11 @@ static void sum_groups(struct pool *pool)
     int i, j;
 
     for (i = 0; i < pool->setup.n_groups; i++) {
-        const struct pool_group *group = &pool->setup.group[i];
+        const struct site *group = &pool->setup.group[i];
 
-        sum += weigh("", group->name);
+        sum += weigh("", group->group);
         for (j = 0; j < group->n_nodes; j++) {
-            sum += weigh(group->node[j], group->name);
+            sum += weigh(group->node[j].name, group->group);
         }
     }
     snprintf(pool->groups, sizeof pool->groups, "%08x", sum);
@@ -144,7 +144,7 @@ static void read_names(struct pool *pool, const char *names)
     }
     compare(pool, other);
     for (i = 0; i < pool->setup.n_groups; i++) {
-        const char *owner = whose(pool, pool->setup.group[i].name);
+        const char *owner = whose(pool, pool->setup.group[i].group);
 
         pool->member[i].wanted = owner != NULL && strcmp(owner, pool->self) == 0;
     }
@@ -231,7 +231,7 @@ static void pool_give(struct pool_member *member)
     struct pool *pool = member->pool;
     char why[GROUP_TEXT_MAX];
 
-    snprintf(why, sizeof why, "%s has it from now on", whose(pool, pool_group_of(member)->name));
+    snprintf(why, sizeof why, "%s has it from now on", whose(pool, pool_group_of(member)->group));
     pool_say(pool, WORLD_INFO, member, why);
     pool->gives++;
     pool_let_go(member, POOL_GIVING, why);
@@ -582,7 +582,7 @@ const char *pool_whose(const struct pool *pool, const char *group)
     int i;
 
     for (i = 0; i < pool->setup.n_groups; i++) {
-        if (strcmp(pool->setup.group[i].name, group) == 0) {
+        if (strcmp(pool->setup.group[i].group, group) == 0) {
             return pool->n_names > 0 ? whose(pool, group) : "";
         }
     }

@@ -29,12 +29,6 @@
 
 struct pool;
 
-struct pool_group {
-    const char *name;
-    int n_nodes;
-    const char *node[GROUP_NODES_MAX];
-};
-
 /* The group is this one's: watch it. `memory` is what the last one kept; where nobody did (`known`
  * false) it is to be filled with what is known here. Numbers of records and plans may be raised. */
 typedef void pool_took_fn(void *arg, int group, bool known, struct group_memory *memory);
@@ -49,7 +43,7 @@ struct pool_setup {
     int64_t ttl_ms, renew_ms; /* of the lease */
     int64_t stop_ms;          /* so long before its end all groups are lost */
     int n_groups;
-    const struct pool_group *group;
+    const struct site *group;
     pool_took_fn *took;
     pool_lost_fn *lost;
     pool_busy_fn *busy;

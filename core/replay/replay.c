@@ -76,8 +76,7 @@ static void take_rhythm(struct replay *r)
 static enum baton_err replay_begin(struct replay *r, struct baton_error *error)
 {
     struct controller_setup setup = {
-        .name = r->setup.group,
-        .n_nodes = r->setup.n_nodes,
+
         .memory = {.holder = GROUP_NOBODY},
         .world = &r->clock.world,
         .shadow = true,
@@ -87,7 +86,6 @@ static enum baton_err replay_begin(struct replay *r, struct baton_error *error)
     };
     enum baton_err err;
 
-    memcpy(setup.node, r->setup.node, sizeof setup.node);
     if (r->controller != NULL) {
         replay_remember(r, &setup.memory);
         controller_free(r->controller);
@@ -163,7 +161,7 @@ static int next_look(const struct replay *r, int64_t *at_ms)
     int i, next = GROUP_NOBODY;
 
     *at_ms = GROUP_NEVER_MS;
-    for (i = 0; i < r->setup.n_nodes; i++) {
+    for (i = 0; i < r->setup.site->n_nodes; i++) {
         if (r->look[i].known && r->look[i].next_ms < *at_ms) {
             *at_ms = r->look[i].next_ms;
             next = i;
@@ -417,7 +415,7 @@ static void follow_move(struct replay *r, int target)
     int i;
 
     follow_look(r, target, GROUP_YES);
-    for (i = 0; i < r->setup.n_nodes; i++) {
+    for (i = 0; i < r->setup.site->n_nodes; i++) {
         if (i != target && r->look[i].serving == GROUP_YES) {
             follow_look(r, i, GROUP_NO);
         }
@@ -435,7 +433,7 @@ static void follow_record(struct replay *r, const struct group_record *record, i
         command(r, GROUP_CMD_PAUSE, GROUP_NOBODY, record->text);
     } else if (record->kind == GROUP_REC_RESUME) {
         command(r, GROUP_CMD_RESUME, GROUP_NOBODY, record->text);
-        for (i = 0; i < r->setup.n_nodes; i++) {
+        for (i = 0; i < r->setup.site->n_nodes; i++) {
             r->look[i].next_ms = r->clock.now_ms; /* it looks afresh */
         }
     } else if (record->kind == GROUP_REC_NOTE) {

@@ -35,9 +35,7 @@ typedef enum baton_err replay_load_fn(
     void *arg, struct world *world, struct policy **out, struct baton_error *error);
 
 struct replay_setup {
-    const char *group; /* borrowed */
-    int n_nodes;
-    struct group_node_rules node[GROUP_NODES_MAX]; /* in order of priority */
+    const struct site *site; /* borrowed; that of the policy */
     int64_t from_ms; /* wall; what was before is followed, and neither compared nor counted */
     replay_load_fn *load;
     void *load_arg;

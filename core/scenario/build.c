@@ -47,7 +47,7 @@ static void set_params(struct run *run)
 
 static enum baton_err make_world(struct run *run, struct baton_error *error)
 {
-    const struct policy_site *site = &run->site;
+    const struct site *site = &run->site;
     bool windows = site->n_nodes > 0 && site->node[0].transport != NULL &&
                    strcmp(site->node[0].transport, "winrm") == 0;
     int node_port = port_of(run, windows ? "winrm_port" : "ssh_port");

@@ -66,7 +66,7 @@ bool instance_is_off(const struct run *run, int instance)
 /* Its own node is the one that it acts on, the others have a Baton each. */
 static void see(struct run *run, int instance)
 {
-    struct policy_site *site = &run->instance[instance].site;
+    struct site *site = &run->instance[instance].site;
     int i;
 
     *site = run->site;
@@ -134,20 +134,13 @@ static void set_up(struct run *run, int index, struct controller_setup *setup)
     const struct run_peers *peers = run->setup.peers;
     struct run_instance *instance = &run->instance[index];
     struct world *world = instance_world(run, index);
-    int i;
 
     *setup = (struct controller_setup){
-        .name = run->setup.group,
-        .n_nodes = run->site.n_nodes,
+
         .world = world,
         .news = news_trace,
         .news_arg = instance,
     };
-    for (i = 0; i < setup->n_nodes; i++) {
-        snprintf(setup->node[i].name, sizeof setup->node[i].name, "%s", run->site.node[i].name);
-        setup->node[i].priority = run->site.node[i].priority;
-        setup->node[i].way = run->sim->node[i].old.exists;
-    }
     setup->fencing_tokens = peers == NULL;
     if (peers != NULL) {
         setup->peers = true;
@@ -170,6 +163,9 @@ enum baton_err instance_start(struct run *run, int index, struct baton_error *er
     enum baton_err err;
 
     set_up(run, index, &setup);
+    for (int i = 0; i < instance->site.n_nodes; i++) {
+        instance->site.node[i].way = run->sim->node[i].old.exists;
+    }
     err = run->setup.load(
         run->setup.load_arg, setup.world, run->scenario, &instance->site, &setup.policy, &inner);
     if (err != BATON_OK) {

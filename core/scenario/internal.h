@@ -139,7 +139,7 @@ struct run_instance { /* of a Baton: the one controller, or among peers the one 
     struct run *run;
     int place;                     /* its world: SIM_CONTROLLER or SIM_NODE + i */
     int node;                      /* among peers; else GROUP_NOBODY */
-    struct policy_site site;       /* as it sees it */
+    struct site site;              /* as it sees it */
     struct controller *controller; /* NULL: the daemon is down */
     struct group_memory memory;    /* what its journal knows */
     bool home_down;                /* it is down because its machine is */
@@ -148,7 +148,7 @@ struct run_instance { /* of a Baton: the one controller, or among peers the one 
 struct run {
     struct run_setup setup;
     const struct scenario *scenario;
-    struct policy_site site;
+    struct site site;
     struct world_pair *param;
     struct sim *sim;
     int n_instances;

@@ -28,7 +28,7 @@ extern const char scenario_language[], scenario_language_end[];
 struct reading {
     const char *file, *text;
     size_t len;
-    const struct policy_site *site;
+    const struct site *site;
     lua_State *L;
     struct scenario *scenario;
     size_t memory;
@@ -148,7 +148,7 @@ static void push_fault(lua_State *L, const struct sim_fault_row *row)
 }
 
 /* [-0, +1] */
-static void push_host(lua_State *L, const struct policy_site *site)
+static void push_host(lua_State *L, const struct site *site)
 {
     lua_newtable(L);
     PUT(lua_pushstring, "file", STORY);
@@ -379,8 +379,8 @@ static enum baton_err reading_failed(struct reading *reading, int status, struct
 }
 
 enum baton_err scenario_read(
-    const char *file, const char *text, size_t len, const struct policy_site *site,
-    struct scenario **out, struct baton_error *error)
+    const char *file, const char *text, size_t len, const struct site *site, struct scenario **out,
+    struct baton_error *error)
 {
     struct reading reading = {.file = file, .site = site, .len = len};
     enum baton_err err = BATON_OK;

@@ -69,13 +69,13 @@ struct run_peers {
 
 struct run_setup {
     const char *group;
-    const struct policy_site *site; /* outlives the run; whose `self` it has is no matter */
-    const struct run_peers *peers;  /* NULL: one controller. Outlives the run */
+    const struct site *site;       /* outlives the run; whose `self` it has is no matter */
+    const struct run_peers *peers; /* NULL: one controller. Outlives the run */
     /* Load the policy for `world`. `site` is the one above with what the scenario sets over
      * it, and among peers as that Baton's node sees it; it outlives the policy. Called for
      * each Baton, and again when one starts again. */
     enum baton_err (*load)(
-        void *arg, struct world *world, const struct scenario *scenario, struct policy_site *site,
+        void *arg, struct world *world, const struct scenario *scenario, struct site *site,
         struct policy **out, struct baton_error *error);
     void *load_arg;
     const struct scenario *scenario;

@@ -143,8 +143,8 @@ struct scenario {
 /* Read a scenario's text for the nodes of `site`. `file` is for messages. BATON_INVALID or
  * BATON_LIMIT with "file:line: what; what there is". */
 enum baton_err scenario_read(
-    const char *file, const char *text, size_t len, const struct policy_site *site,
-    struct scenario **out, struct baton_error *error);
+    const char *file, const char *text, size_t len, const struct site *site, struct scenario **out,
+    struct baton_error *error);
 void scenario_free(struct scenario *scenario);
 
 /* A time in seconds, as short as it is exact: "60.25", and "60.25 s". Returns `text`, which

@@ -4,7 +4,7 @@
 
 #include <stdlib.h>
 
-static const struct policy_site site = {
+static const struct site site = {
     .group = "mail",
     .floating = "10.9.0.100/24",
     .n_nodes = 2,

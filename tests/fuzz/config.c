@@ -9,7 +9,7 @@ static bool read_it(const char *file, const char *self)
 {
     struct baton_error error = {0};
     struct config *config = NULL;
-    struct policy_site site;
+    struct site site;
     enum baton_err err = self != NULL ? config_load_as(file, self, &config, &error)
                                       : config_load(file, &config, &error);
     bool peers = config != NULL && config->peers != NULL;

@@ -41,14 +41,15 @@ static void begin_with(const struct group_memory *memory)
 
 static void recall(const char *from)
 {
-    static const char *const nodes[] = {"server01", "server02"};
+    static const struct site nodes = {
+        .group = "mail", .n_nodes = 2, .node = {{.name = "server01"}, {.name = "server02"}}};
     struct group_memory memory;
     struct store *store = NULL;
     struct baton_error error;
     int64_t id;
 
     if (store_open(from, &store, &error) == BATON_OK) {
-        if (store_recall(store, "mail", nodes, 2, &memory, &error) == BATON_OK) {
+        if (store_recall(store, &nodes, &memory, &error) == BATON_OK) {
             begin_with(&memory);
         }
         store_last_id(store, &id, &error);

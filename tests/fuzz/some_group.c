@@ -14,9 +14,11 @@ struct group *some_group(const struct group_memory *memory, bool peers)
         .look_deadline_ms = 1000,
         .look_fall = 2};
     struct group_setup setup = {
-        .name = "mail",
-        .n_nodes = 2,
-        .node = {{.name = "server01", .priority = 1}, {.name = "server02", .priority = 2}},
+        .site =
+            &(struct site){
+                .group = "mail",
+                .n_nodes = 2,
+                .node = {{.name = "server01", .priority = 1}, {.name = "server02", .priority = 2}}},
         .rules = &rules,
         .memory = *memory,
         .now_ms = NOW_MS,

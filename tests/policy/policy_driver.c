@@ -137,7 +137,7 @@ int main(int argc, char **argv)
     static const char *const secrets[] = {"api"};
     struct world world = {.ops = &ops};
     struct world_pair params[PARAMS_MAX];
-    struct policy_site site = {
+    struct site site = {
         .group = "mail",
         .floating = "10.9.0.100/24",
         .interface = "eth0",

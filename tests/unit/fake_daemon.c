@@ -84,9 +84,9 @@ struct policy_usage policy_usage(const struct policy *policy)
     return usage;
 }
 
-const struct policy_site *policy_of_site(const struct policy *policy)
+const struct site *policy_of_site(const struct policy *policy)
 {
-    static const struct policy_site site = {
+    static const struct site site = {
         .group = "mail",
         .n_nodes = 2,
         .node = {
@@ -419,9 +419,11 @@ static struct group *make_group(const char *name, bool shared)
         .look_fall = 2,
     };
     struct group_setup setup = {
-        .name = name,
-        .n_nodes = 2,
-        .node = {{.name = "server01", .priority = 1}, {.name = "server02", .priority = 2}},
+        .site =
+            &(struct site){
+                .group = name,
+                .n_nodes = 2,
+                .node = {{.name = "server01", .priority = 1}, {.name = "server02", .priority = 2}}},
         .rules = &rules,
         .memory = {.holder = GROUP_NOBODY},
         .now_ms = NOW_MS - 60000,

@@ -1,4 +1,5 @@
 #include "group_story.h"
+#include "story_site.h"
 
 #include <check.h>
 #include <stdarg.h>
@@ -71,8 +72,9 @@ void story_begin(struct story *s, int n_nodes)
 
 void story_boot(struct story *s)
 {
+    struct site site;
     struct group_setup setup = {
-        .name = "mail", .rules = &s->rules, .now_ms = s->now_ms, .wall_ms = s->now_ms};
+        .site = &site, .rules = &s->rules, .now_ms = s->now_ms, .wall_ms = s->now_ms};
     struct baton_error error;
     int i, n_nodes = s->n_nodes;
 
@@ -83,11 +85,7 @@ void story_boot(struct story *s)
     s->n_waiting = 0;
     s->dead = false;
     s->die_at_record = 0;
-    setup.n_nodes = n_nodes;
-    for (i = 0; i < n_nodes; i++) {
-        snprintf(setup.node[i].name, sizeof setup.node[i].name, "server%02d", i + 1);
-        setup.node[i].priority = i + 1;
-    }
+    site = story_site(n_nodes);
     setup.memory = s->memory;
     setup.shadow = s->shadow;
     setup.fencing_tokens = s->marks;

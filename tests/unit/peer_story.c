@@ -1,4 +1,5 @@
 #include "peer_story.h"
+#include "story_site.h"
 
 #include <check.h>
 #include <stdarg.h>
@@ -766,19 +767,15 @@ void peer_story_pass(struct peer_story *s, int64_t ms)
 void peer_story_boot(struct peer_story *s, int node)
 {
     struct peer_node *n = &s->node[node];
-    struct group_setup setup = {.name = "mail", .rules = &s->rules, .now_ms = s->now_ms};
+    struct site site;
+    struct group_setup setup = {.site = &site, .rules = &s->rules, .now_ms = s->now_ms};
     struct group_event ev = {.kind = GROUP_EV_PROVEN};
     struct baton_error error;
-    int i;
 
     peer_story_kill(s, node);
     n->down = false;
     n->life++;
-    setup.n_nodes = s->n_nodes;
-    for (i = 0; i < s->n_nodes; i++) {
-        snprintf(setup.node[i].name, sizeof setup.node[i].name, "server%02d", i + 1);
-        setup.node[i].priority = i + 1;
-    }
+    site = story_site(s->n_nodes);
     setup.peers = true;
     setup.self = node;
     setup.candidate_ms = 2000;

@@ -16,7 +16,7 @@ char fake_sentinel[64];
 static const char *const secrets[] = {"token"};
 static const struct world_pair params[] = {
     {"tries", "5"}, {"verbose", "true"}, {"unit", "postfix"}, {"sentinel", fake_sentinel}};
-static const struct policy_site site = {
+static const struct site site = {
     .group = "mail",
     .floating = "10.9.0.100/24",
     .interface = "eth0",
@@ -25,7 +25,9 @@ static const struct policy_site site = {
     .n_witnesses = 1,
     .witness = {"10.9.0.2:22"},
     .n_nodes = 2,
-    .node = {{"server01", "10.9.0.11", "ssh", 1, NULL}, {"server02", "fd00::12", "local", 2, NULL}},
+    .node =
+        {{"server01", "10.9.0.11", "ssh", 1, NULL, 0},
+         {"server02", "fd00::12", "local", 2, NULL, 0}},
     .n_params = 4,
     .param = params,
     .n_secrets = 1,
@@ -291,13 +293,9 @@ enum baton_err fake_try(const char *text, size_t len, size_t memory_max, int ins
 
 void fake_load(const char *text)
 {
-    struct group_setup setup = {.name = "mail", .n_nodes = 2, .now_ms = fake.now_ms};
+    struct group_setup setup = {.site = &site, .now_ms = fake.now_ms};
 
     ck_assert_msg(fake_try(text, strlen(text), 0, 0) == BATON_OK, "%s", fake_error.text);
-    snprintf(setup.node[0].name, sizeof setup.node[0].name, "server01");
-    snprintf(setup.node[1].name, sizeof setup.node[1].name, "server02");
-    setup.node[0].priority = 1;
-    setup.node[1].priority = 2;
     setup.rules = &policy_table(fake_policy)->rules;
     setup.memory.holder = GROUP_NOBODY;
     ck_assert_msg(group_new(&setup, &fake_group, &fake_error) == BATON_OK, "%s", fake_error.text);

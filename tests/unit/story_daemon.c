@@ -122,7 +122,7 @@ static void stop_policy(void)
 
 static enum baton_err tell_policy(struct baton_error *error)
 {
-    struct policy_site site;
+    struct site site;
     struct policy *policy = NULL;
     enum baton_err err =
         loader_group(config, &config->group[0], loader_world(), &site, &policy, error);
@@ -199,11 +199,12 @@ static void stop_journal(void)
 
 static enum baton_err recall(struct group_memory *memory, struct baton_error *error)
 {
-    static const char *const nodes[] = {"server01", "server02"};
+    static const struct site nodes = {
+        .group = "mail", .n_nodes = 2, .node = {{.name = "server01"}, {.name = "server02"}}};
     struct journal_setup setup = {bench.directory, bench.base, bench.keep_ms};
     enum baton_err err = journal_open(&setup, &bench.journal, error);
 
-    return err == BATON_OK ? journal_recall(bench.journal, "mail", nodes, 2, memory, error) : err;
+    return err == BATON_OK ? journal_recall(bench.journal, &nodes, memory, error) : err;
 }
 
 static enum baton_err tell_journal(struct baton_error *error)
@@ -269,13 +270,8 @@ static enum baton_err replay_second(struct replay *replay, int second, struct ba
 
 static enum baton_err tell_replay(struct baton_error *error)
 {
-    static struct policy_site site;
-    struct replay_setup setup = {
-        .group = "mail",
-        .n_nodes = 2,
-        .node = {{.name = "server01", .priority = 1}, {.name = "server02", .priority = 2}},
-        .load = load,
-        .load_arg = &site};
+    static struct site site;
+    struct replay_setup setup = {.site = &site, .load = load, .load_arg = &site};
     struct replay *replay = NULL;
     enum baton_err err = replay_new(&setup, &replay, error);
 

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-static const struct policy_site site = {
+static const struct site site = {
     .group = "mail",
     .floating = "10.9.0.100/24",
     .n_nodes = 3,

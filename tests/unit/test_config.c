@@ -109,7 +109,7 @@ END_TEST
 
 START_TEST(a_windows_node_is_reached_by_winrm)
 {
-    struct policy_site site;
+    struct site site;
     const struct config_node *node;
 
     put("token", "x", 1, 0400);
@@ -183,7 +183,7 @@ END_TEST
 
 START_TEST(a_policy_sees_its_site)
 {
-    struct policy_site site;
+    struct site site;
 
     put("token", "x", 1, 0400);
     loads("<baton><secret name='hook' file='token'/><group name='mail'>" POLICY NODES

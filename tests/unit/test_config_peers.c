@@ -144,7 +144,7 @@ END_TEST
 
 START_TEST(one_file_serves_on_every_node)
 {
-    struct policy_site site;
+    struct site site;
 
     loads_as(WITH(""), "server02");
     ck_assert_str_eq(config->peers->self, "server02");
@@ -208,7 +208,7 @@ END_TEST
 
 START_TEST(it_can_be_looked_at_anywhere)
 {
-    struct policy_site site;
+    struct site site;
 
     loads(WITH(""));
     ck_assert_ptr_null(config->peers->self);

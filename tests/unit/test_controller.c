@@ -74,7 +74,7 @@ static const char mail_lua[] =
 static struct sim *sim;
 static struct controller *controller;
 static struct world *shadow; /* before the simulated world, where there is one */
-static struct policy_site site;
+static struct site site;
 static struct world_pair params[2];
 
 static enum baton_err read_module(
@@ -125,8 +125,8 @@ static void set_up(void)
     site.floating = "10.9.0.100/24";
     site.interface = "eth0";
     site.n_nodes = 2;
-    site.node[0] = (struct policy_node_site){"server01", "10.9.0.1", "ssh", 1, NULL};
-    site.node[1] = (struct policy_node_site){"server02", "10.9.0.2", "ssh", 2, NULL};
+    site.node[0] = (struct site_node){"server01", "10.9.0.1", "ssh", 1, NULL, 0};
+    site.node[1] = (struct site_node){"server02", "10.9.0.2", "ssh", 2, NULL, 0};
     site.param = params;
     site.n_params = 0;
 }
@@ -186,16 +186,10 @@ static void on_news(void *arg, const struct controller *from, const struct group
 static void start_with(struct group_memory memory)
 {
     struct controller_setup setup = {
-        .name = "mail",
-        .n_nodes = 2,
-        .world = sim_instance_world(sim, SIM_CONTROLLER),
-        .news = on_news};
+
+        .world = sim_instance_world(sim, SIM_CONTROLLER), .news = on_news};
     struct baton_error error = {BATON_OK, ""};
 
-    snprintf(setup.node[0].name, sizeof setup.node[0].name, "server01");
-    snprintf(setup.node[1].name, sizeof setup.node[1].name, "server02");
-    setup.node[0].priority = 1;
-    setup.node[1].priority = 2;
     setup.memory = memory;
     if (shadow != NULL) {
         setup.world = shadow;

@@ -28,7 +28,7 @@ static const char unseen[] = ACTS "}\n";
 static struct sim *sim;
 static struct world *shadow;
 static struct controller *controller;
-static struct policy_site site;
+static struct site site;
 static struct group_memory memory;
 static const char *lua;
 static char story[4096];
@@ -91,8 +91,8 @@ static void set_up(void)
     site.group = "mail";
     site.floating = "10.9.0.100/24";
     site.n_nodes = 2;
-    site.node[0] = (struct policy_node_site){"server01", "10.9.0.1", "ssh", 1, NULL};
-    site.node[1] = (struct policy_node_site){"server02", "10.9.0.2", "ssh", 2, NULL};
+    site.node[0] = (struct site_node){"server01", "10.9.0.1", "ssh", 1, NULL, 0};
+    site.node[1] = (struct site_node){"server02", "10.9.0.2", "ssh", 2, NULL, 0};
     group_memory_init(&memory);
     story[0] = '\0';
     lua = seen;
@@ -110,8 +110,7 @@ static int64_t wall_ms(void)
 static void start(void)
 {
     struct controller_setup setup = {
-        .name = "mail",
-        .n_nodes = 2,
+
         .world = shadow != NULL ? shadow : sim_instance_world(sim, SIM_CONTROLLER),
         .shadow = shadow != NULL,
         .ready_every_ms = 10000,
@@ -120,10 +119,6 @@ static void start(void)
     struct policy_source source = {
         .file = "test.lua", .text = lua, .len = strlen(lua), .read = read_module};
 
-    snprintf(setup.node[0].name, sizeof setup.node[0].name, "server01");
-    snprintf(setup.node[1].name, sizeof setup.node[1].name, "server02");
-    setup.node[0].priority = 1;
-    setup.node[1].priority = 2;
     setup.memory = memory;
     policy_new(&source, &site, NULL, setup.world, &setup.policy, &error);
     ck_assert_msg(setup.policy != NULL, "%s", error.text);

@@ -12,9 +12,9 @@
 
 /* ---- The stage ---------------------------------------------------------------------------- */
 
-static struct policy_site two_nodes(void)
+static struct site two_nodes(void)
 {
-    return (struct policy_site){
+    return (struct site){
         .group = "mail",
         .floating = "10.9.0.100/24",
         .interface = "eth0",
@@ -22,21 +22,21 @@ static struct policy_site two_nodes(void)
         .gateway = "10.9.0.254",
         .n_nodes = 2,
         .node = {
-            {"server01", "10.9.0.1", "ssh", 1, NULL},
-            {"server02", "10.9.0.2", "ssh", 2, NULL},
+            {"server01", "10.9.0.1", "ssh", 1, NULL, 0},
+            {"server02", "10.9.0.2", "ssh", 2, NULL, 0},
         }};
 }
 
 /* A Baton on each, as the first one sees it. */
-static struct policy_site peer_nodes(int n_nodes)
+static struct site peer_nodes(int n_nodes)
 {
-    struct policy_site site = two_nodes();
+    struct site site = two_nodes();
 
     site.self = site.node[0].name;
     site.n_nodes = n_nodes;
     site.node[0].transport = "local";
     site.node[1].transport = "peer";
-    site.node[2] = (struct policy_node_site){"server03", "10.9.0.3", "peer", 3, NULL};
+    site.node[2] = (struct site_node){"server03", "10.9.0.3", "peer", 3, NULL, 0};
     return site;
 }
 
@@ -44,7 +44,7 @@ static struct stage *stage;
 static struct baton_error error;
 static struct explore_result result;
 
-static void open_stage(const char *file, const struct policy_site *site)
+static void open_stage(const char *file, const struct site *site)
 {
     static char path[512]; /* the stage keeps it */
 
@@ -67,7 +67,7 @@ static enum baton_err look_for(struct explore_setup setup)
 
 static void explore_bad(const char *name, struct explore_setup setup)
 {
-    struct policy_site site = two_nodes();
+    struct site site = two_nodes();
     char file[256];
 
     snprintf(file, sizeof file, "tests/policy/bad/%s.lua", name);
@@ -85,7 +85,7 @@ static void close_stage(void)
 }
 
 /* Read the scenario anew and play it, as `baton simulate` does; its error says what failed. */
-static void replay_for(struct policy_site site)
+static void replay_for(struct site site)
 {
     const char *text = result.failure.scenario;
     struct run_setup setup = {.seed = 1};
@@ -192,7 +192,7 @@ END_TEST
 /* A move without a handover is no edge of the machine: C does not load such a policy. */
 START_TEST(an_edge_that_the_machine_does_not_have_is_refused_by_c)
 {
-    struct policy_site site = two_nodes();
+    struct site site = two_nodes();
 
     open_stage("tests/policy/bad/no-such-edge.lua", &site);
     ck_assert_int_eq(look_for((struct explore_setup){.faults = 1}), BATON_INVALID);
@@ -224,7 +224,7 @@ static const struct shipped {
 
 static void explore_shipped(const struct shipped *shipped, struct explore_setup setup)
 {
-    struct policy_site site = two_nodes();
+    struct site site = two_nodes();
 
     site.param = shipped->set;
     site.n_params = shipped->n_sets;
@@ -273,7 +273,7 @@ static const struct {
     {2, false, {"policies/generic-service.lua", {{"unit", "a.service"}}, 1}},
 };
 
-static void open_peers(int i, struct policy_site *site, bool guardian)
+static void open_peers(int i, struct site *site, bool guardian)
 {
     *site = peer_nodes(peer_groups[i].n_nodes);
     site->param = peer_groups[i].shipped.set;
@@ -288,7 +288,7 @@ static void open_peers(int i, struct policy_site *site, bool guardian)
 START_TEST(nothing_is_found_in_a_shipped_policy_among_peers)
 {
     bool longer = getenv("BATON_TEST_LONG") != NULL;
-    struct policy_site site;
+    struct site site;
 
     open_peers(_i, &site, true);
     if (look_for((struct explore_setup){
@@ -306,7 +306,7 @@ END_TEST
 
 START_TEST(if_servers_check_no_order_two_serve)
 {
-    struct policy_site site = two_nodes();
+    struct site site = two_nodes();
     struct explore_setup setup = {.faults = 2, .depth = 1, .jobs = 2};
 
     open_stage("policies/postfix-floating-ip.lua", &site);
@@ -324,7 +324,7 @@ END_TEST
 /* A Baton that hangs stops nothing: that takes a guardian. */
 START_TEST(without_guardians_two_serve)
 {
-    struct policy_site site;
+    struct site site;
 
     open_peers(0, &site, false);
     ck_assert_int_eq(look_for((struct explore_setup){.faults = 1}), BATON_OK);

@@ -10,14 +10,14 @@
 
 #define ENOUGH 5000 /* things that are told: far from the end of a run that has none */
 
-static struct policy_site site = {
+static struct site site = {
     .group = "mail",
     .floating = "10.9.0.100/24",
     .interface = "eth0",
     .n_nodes = 2,
     .node = {
-        {"server01", "10.9.0.1", "ssh", 1, NULL},
-        {"server02", "10.9.0.2", "ssh", 2, NULL},
+        {"server01", "10.9.0.1", "ssh", 1, NULL, 0},
+        {"server02", "10.9.0.2", "ssh", 2, NULL, 0},
     }};
 static struct stage *stage;
 static struct explore_setup setup;

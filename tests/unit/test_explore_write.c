@@ -11,7 +11,7 @@
 
 #define POLICY "policies/postfix-floating-ip.lua"
 
-static struct policy_site site;
+static struct site site;
 static struct stage *stage;
 static struct explore_setup setup;
 static struct player player;
@@ -20,7 +20,7 @@ static struct baton_error error;
 
 static void set_up(bool peers)
 {
-    site = (struct policy_site){
+    site = (struct site){
         .group = "mail",
         .floating = "10.9.0.100/24",
         .interface = "eth0",
@@ -29,8 +29,8 @@ static void set_up(bool peers)
         .self = peers ? "server01" : NULL,
         .n_nodes = 2,
         .node = {
-            {"server01", "10.9.0.1", peers ? "local" : "ssh", 1, NULL},
-            {"server02", "10.9.0.2", peers ? "peer" : "ssh", 2, NULL},
+            {"server01", "10.9.0.1", peers ? "local" : "ssh", 1, NULL, 0},
+            {"server02", "10.9.0.2", peers ? "peer" : "ssh", 2, NULL, 0},
         }};
     ck_assert_msg(
         stage_open_policy(

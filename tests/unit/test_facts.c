@@ -14,7 +14,7 @@
 #define EXPLORED_MS ((int64_t)1767225600000)
 
 static char state[64];
-static struct policy_site site;
+static struct site site;
 static struct policy *policy;
 static struct readiness_word word;
 
@@ -28,9 +28,9 @@ static void up(void)
     };
     struct baton_error error = {0};
 
-    site = (struct policy_site){.group = "mail", .n_nodes = 2};
-    site.node[0] = (struct policy_node_site){"server01", "10.9.0.1", "ssh", 1, NULL};
-    site.node[1] = (struct policy_node_site){"server02", "10.9.0.2", "ssh", 2, NULL};
+    site = (struct site){.group = "mail", .n_nodes = 2};
+    site.node[0] = (struct site_node){"server01", "10.9.0.1", "ssh", 1, NULL, 0};
+    site.node[1] = (struct site_node){"server02", "10.9.0.2", "ssh", 2, NULL, 0};
     ck_assert_msg(loader_policy(&want, &policy, &error) == BATON_OK, "%s", error.text);
     snprintf(state, sizeof state, "%s/baton-facts-XXXXXX", temporary());
     ck_assert_ptr_nonnull(mkdtemp(state));

@@ -1,6 +1,7 @@
 /* Stories of a group: what happens, told in the words of the trace. */
 #include "base/text.h"
 #include "group_story.h"
+#include "story_site.h"
 
 #include <check.h>
 #include <stdio.h>
@@ -2780,7 +2781,8 @@ END_TEST
 
 START_TEST(a_setup_that_cannot_work_is_refused)
 {
-    struct group_setup setup = {.name = "mail", .n_nodes = 2};
+    struct site site = story_site(2);
+    struct group_setup setup = {.site = &site};
     struct group_rules rules;
     struct baton_error error;
     struct group *g;
@@ -2789,11 +2791,10 @@ START_TEST(a_setup_that_cannot_work_is_refused)
     rules = s.rules;
     setup.rules = &rules;
     setup.memory.holder = GROUP_NOBODY;
-    snprintf(setup.node[0].name, sizeof setup.node[0].name, "server01");
-    snprintf(setup.node[1].name, sizeof setup.node[1].name, "server01");
+    site.node[1].name = "server01";
     ck_assert_int_eq(group_new(&setup, &g, &error), BATON_INVALID);
     ck_assert_str_eq(error.text, "group mail: two nodes are named server01");
-    snprintf(setup.node[1].name, sizeof setup.node[1].name, "server02");
+    site.node[1].name = "server02";
     rules.list[GROUP_LIST_START].count = 0;
     ck_assert_int_eq(group_new(&setup, &g, &error), BATON_INVALID);
     ck_assert_str_eq(error.text, "the policy has no start action: how is the service started?");
@@ -2807,7 +2808,7 @@ START_TEST(a_setup_that_cannot_work_is_refused)
     ck_assert_str_eq(
         error.text, "look_deadline is above 0, settle 0 or more, look_fall at least 1");
     rules = s.rules;
-    setup.n_nodes = 0;
+    site.n_nodes = 0;
     ck_assert_int_eq(group_new(&setup, &g, &error), BATON_INVALID);
 }
 END_TEST

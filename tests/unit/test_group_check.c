@@ -3,6 +3,7 @@
 #include "group/internal.h"
 #include "group/memory.h"
 #include "group_story.h"
+#include "story_site.h"
 
 #include <check.h>
 #include <stdio.h>
@@ -433,15 +434,14 @@ END_TEST
 
 START_TEST(nodes_out_of_order)
 {
-    struct group_setup two = {.name = "mail", .n_nodes = 2, .rules = &s.rules};
+    struct site site = story_site(2);
+    struct group_setup two = {.site = &site, .rules = &s.rules};
     struct baton_error error;
     struct group *g;
 
     two.memory.holder = GROUP_NOBODY;
-    snprintf(two.node[0].name, sizeof two.node[0].name, "server01");
-    snprintf(two.node[1].name, sizeof two.node[1].name, "server02");
-    two.node[0].priority = 2;
-    two.node[1].priority = 1;
+    site.node[0].priority = 2;
+    site.node[1].priority = 1;
     ck_assert_int_eq(group_new(&two, &g, &error), BATON_INVALID);
     ck_assert_str_eq(error.text, "group mail: nodes must come in order of priority");
 }

@@ -2,6 +2,7 @@
  * of their traces. "1: …" is said by the Baton of server01. */
 #include "group/internal.h"
 #include "peer_story.h"
+#include "story_site.h"
 
 #include <check.h>
 #include <stdlib.h>
@@ -1029,14 +1030,14 @@ END_TEST
 
 START_TEST(a_group_that_no_store_can_serve_is_refused)
 {
-    struct group_setup setup = {.name = "mail", .n_nodes = 1, .peers = true, .shadow = true};
+    struct site site = story_site(1);
+    struct group_setup setup = {.site = &site, .peers = true, .shadow = true};
     struct baton_error error;
     struct group *g;
 
     peer_story_begin(&s, 2);
     setup.rules = &s.rules;
     setup.memory.holder = GROUP_NOBODY;
-    strcpy(setup.node[0].name, "server01");
     ck_assert_int_eq(group_new(&setup, &g, &error), BATON_INVALID);
     ck_assert_str_eq(error.text, "group mail: a shadow takes no baton, so it has no lease store");
     setup.shadow = false;

@@ -27,11 +27,12 @@ static void teardown(void)
     bench_end(&bench);
 }
 
-static const char *const nodes[] = {"server01", "server02"};
+static const struct site nodes = {
+    .group = "mail", .n_nodes = 2, .node = {{.name = "server01"}, {.name = "server02"}}};
 
 static enum baton_err recall(struct group_memory *memory, struct baton_error *error)
 {
-    return journal_recall(bench.journal, "mail", nodes, 2, memory, error);
+    return journal_recall(bench.journal, &nodes, memory, error);
 }
 
 /* ---- What it keeps ---- */
@@ -468,13 +469,14 @@ END_TEST
 
 START_TEST(a_holder_that_is_configured_no_more_is_named)
 {
-    static const char *const others[] = {"server02", "server03"};
+    static const struct site others = {
+        .group = "mail", .n_nodes = 2, .node = {{.name = "server02"}, {.name = "server03"}}};
     struct group_memory m = {0};
     struct baton_error error;
 
     bench_open(&bench);
     tell_plan(GROUP_REC_GRANT, 1, GROUP_PLAN_START, 5, 0);
-    ck_assert_int_eq(journal_recall(bench.journal, "mail", others, 2, &m, &error), BATON_INVALID);
+    ck_assert_int_eq(journal_recall(bench.journal, &others, &m, &error), BATON_INVALID);
     ck_assert_int_eq(m.holder, GROUP_NOBODY);
     ck_assert_int_eq(m.epoch, 5);
     ck_assert_ptr_nonnull(strstr(error.text, "server01"));

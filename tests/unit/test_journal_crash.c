@@ -29,7 +29,8 @@ static void teardown(void)
     bench_end(&bench);
 }
 
-static const char *const nodes[] = {"server01", "server02"};
+static const struct site nodes = {
+    .group = "mail", .n_nodes = 2, .node = {{.name = "server01"}, {.name = "server02"}}};
 
 /* ---- kill -9 ---- */
 
@@ -42,7 +43,7 @@ static void write_until_killed(int pipe_fd)
     int64_t plan;
 
     bench_open(&bench);
-    ck_assert_int_eq(journal_recall(bench.journal, "mail", nodes, 2, &m, NULL), BATON_OK);
+    ck_assert_int_eq(journal_recall(bench.journal, &nodes, &m, NULL), BATON_OK);
     bench.seq = m.seq_max;
     for (plan = m.plan_id_max + 1;; plan++) {
         static const enum group_record_kind story[] = {
@@ -135,7 +136,7 @@ static void check_memory(int64_t records)
     struct group_memory m = {0};
 
     bench_open(&bench);
-    ck_assert_int_eq(journal_recall(bench.journal, "mail", nodes, 2, &m, NULL), BATON_OK);
+    ck_assert_int_eq(journal_recall(bench.journal, &nodes, &m, NULL), BATON_OK);
     bench_close(&bench);
     ck_assert_msg(m.seq_max == records, "a gap in the numbers");
     if (last != NULL) {
@@ -254,7 +255,7 @@ START_TEST(on_a_full_disk_it_says_so_and_goes_on_when_there_is_room)
     ck_assert_msg(bench_write(&bench, &r, 1) == BATON_OK, "%s", bench.failed.text);
     ck_assert_int_eq(r.seq, acked + 1);
     bench_reopen(&bench);
-    ck_assert_int_eq(journal_recall(bench.journal, "mail", nodes, 2, &m, NULL), BATON_OK);
+    ck_assert_int_eq(journal_recall(bench.journal, &nodes, &m, NULL), BATON_OK);
     ck_assert_int_eq(m.seq_max, acked + 1);
     ck_assert_int_eq(m.epoch, 9);
     ck_assert_uint_eq(

@@ -28,7 +28,7 @@ static const char helper[] = "return { step = action { name = 'step', run = func
                              "end } }\n";
 
 static char folder[64], file[128];
-static struct policy_site site;
+static struct site site;
 static struct baton_error error;
 
 static void write_file(const char *name, const char *text, mode_t mode)
@@ -68,9 +68,9 @@ static void set_up(void)
     write_file("helper.lua", helper, 0644);
     link_library();
     memset(&error, 0, sizeof error);
-    site = (struct policy_site){.group = "mail", .n_nodes = 2};
-    site.node[0] = (struct policy_node_site){"server01", "192.0.2.1", "ssh", 1, NULL};
-    site.node[1] = (struct policy_node_site){"server02", "192.0.2.2", "ssh", 2, NULL};
+    site = (struct site){.group = "mail", .n_nodes = 2};
+    site.node[0] = (struct site_node){"server01", "192.0.2.1", "ssh", 1, NULL, 0};
+    site.node[1] = (struct site_node){"server02", "192.0.2.2", "ssh", 2, NULL, 0};
 }
 
 static void tear_down(void)

@@ -11,7 +11,7 @@
 
 static struct sim *sim;
 static struct controller *controller;
-static struct policy_site site;
+static struct site site;
 static struct world_pair params[8];
 
 static char *slurp(const char *file, size_t *len)
@@ -114,8 +114,8 @@ static void set_up(void)
     site.interface = "eth0";
     site.share = "/srv/mail";
     site.n_nodes = 2;
-    site.node[0] = (struct policy_node_site){"server01", "10.9.0.1", "ssh", 1, NULL};
-    site.node[1] = (struct policy_node_site){"server02", "10.9.0.2", "ssh", 2, NULL};
+    site.node[0] = (struct site_node){"server01", "10.9.0.1", "ssh", 1, NULL, 0};
+    site.node[1] = (struct site_node){"server02", "10.9.0.2", "ssh", 2, NULL, 0};
     site.param = params;
 }
 
@@ -138,14 +138,9 @@ static void set(const char *name, const char *value)
 /* Start with server01 serving, and let it come to rest. */
 static void start(const char *name)
 {
-    struct controller_setup setup = {
-        .name = "mail", .n_nodes = 2, .world = sim_instance_world(sim, SIM_CONTROLLER)};
+    struct controller_setup setup = {.world = sim_instance_world(sim, SIM_CONTROLLER)};
     struct baton_error error = {BATON_OK, ""};
 
-    snprintf(setup.node[0].name, sizeof setup.node[0].name, "server01");
-    snprintf(setup.node[1].name, sizeof setup.node[1].name, "server02");
-    setup.node[0].priority = 1;
-    setup.node[1].priority = 2;
     setup.memory = (struct group_memory){.holder = GROUP_NOBODY};
     setup.policy = load(name, &error);
     ck_assert_msg(setup.policy != NULL, "%s", error.text);

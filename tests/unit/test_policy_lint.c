@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 static char folder[64], file[96], said[8192];
-static struct policy_site site;
+static struct site site;
 static struct world_pair params[4];
 
 static void set_up(void)
@@ -28,8 +28,8 @@ static void set_up(void)
     site.share = "/srv/mail";
     site.gateway = "192.0.2.1";
     site.n_nodes = 2;
-    site.node[0] = (struct policy_node_site){"server01", "192.0.2.11", "ssh", 1, NULL};
-    site.node[1] = (struct policy_node_site){"server02", "192.0.2.12", "ssh", 2, NULL};
+    site.node[0] = (struct site_node){"server01", "192.0.2.11", "ssh", 1, NULL, 0};
+    site.node[1] = (struct site_node){"server02", "192.0.2.12", "ssh", 2, NULL, 0};
     site.param = params;
 }
 

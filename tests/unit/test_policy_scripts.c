@@ -244,7 +244,7 @@ START_TEST(ends_cleanly)
 {
     const struct script *s = &script[_i];
     static char text[TEXT_MAX];
-    struct group_setup setup = {.name = "mail", .n_nodes = 2, .now_ms = fake.now_ms};
+    struct group_setup setup = {.now_ms = fake.now_ms};
 
     fake_metered = is_metered(s);
     run_at_load(s);
@@ -256,8 +256,7 @@ START_TEST(ends_cleanly)
         "transitions = { { from = 'Standby', to = 'FailingOver', when = hostile } } }\n",
         s->body);
     ck_assert_msg(try_load(text) == BATON_OK, "%s: %s", s->name, fake_error.text);
-    snprintf(setup.node[0].name, sizeof setup.node[0].name, "server01");
-    snprintf(setup.node[1].name, sizeof setup.node[1].name, "server02");
+    setup.site = policy_of_site(fake_policy);
     setup.rules = &policy_table(fake_policy)->rules;
     setup.memory.holder = GROUP_NOBODY;
     ck_assert_msg(group_new(&setup, &fake_group, &fake_error) == BATON_OK, "%s", fake_error.text);

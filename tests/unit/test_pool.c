@@ -64,7 +64,7 @@ static struct instance {
     bool last_words; /* each controller has a record still when it ends */
 } instance[INSTANCES];
 
-static struct pool_group group[GROUPS];
+static struct site group[GROUPS];
 static char group_name[GROUPS][16];
 
 static struct instance *instance_of(struct world *world)
@@ -409,7 +409,10 @@ static void up(void)
     for (int g = 0; g < GROUPS; g++) {
         store.entry[g].has = -1;
         snprintf(group_name[g], sizeof group_name[g], "mail%02d", g + 1);
-        group[g] = (struct pool_group){group_name[g], 2, {"server01", "server02"}};
+        group[g] = (struct site){
+            .group = group_name[g],
+            .n_nodes = 2,
+            .node = {{.name = "server01"}, {.name = "server02"}}};
     }
 }
 

@@ -25,7 +25,7 @@ static const char policy_lua[] =
 
 static struct sim *sim;
 static struct controller *controller;
-static struct policy_site site;
+static struct site site;
 static char story[8192];
 static int facts; /* times that a fact was asked for */
 static bool unexplored;
@@ -101,8 +101,8 @@ static void set_up(void)
     memset(&site, 0, sizeof site);
     site.group = "mail";
     site.n_nodes = 2;
-    site.node[0] = (struct policy_node_site){"server01", "10.9.0.1", "ssh", 1, NULL};
-    site.node[1] = (struct policy_node_site){"server02", "10.9.0.2", "ssh", 2, NULL};
+    site.node[0] = (struct site_node){"server01", "10.9.0.1", "ssh", 1, NULL, 0};
+    site.node[1] = (struct site_node){"server02", "10.9.0.2", "ssh", 2, NULL, 0};
     story[0] = '\0';
     facts = 0;
     unexplored = false;
@@ -111,8 +111,7 @@ static void set_up(void)
 static void start(int64_t every_ms)
 {
     struct controller_setup setup = {
-        .name = "mail",
-        .n_nodes = 2,
+
         .world = sim_instance_world(sim, SIM_CONTROLLER),
         .memory = {.holder = GROUP_NOBODY},
         .ready_every_ms = every_ms,
@@ -123,10 +122,6 @@ static void start(int64_t every_ms)
     };
     struct baton_error error = {BATON_OK, ""};
 
-    snprintf(setup.node[0].name, sizeof setup.node[0].name, "server01");
-    snprintf(setup.node[1].name, sizeof setup.node[1].name, "server02");
-    setup.node[0].priority = 1;
-    setup.node[1].priority = 2;
     setup.policy = load();
     ck_assert_msg(controller_new(&setup, &controller, &error) == BATON_OK, "%s", error.text);
 }

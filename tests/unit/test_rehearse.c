@@ -14,16 +14,16 @@ START_TEST(where_every_node_has_a_baton_it_is_explored_so)
     static const struct world_pair params[] = {{"init", "redis-server"}, {"port", "6379"}};
     const struct config_peers peers = {.times = lease_times_default(), .guardian = true};
     const struct policy_limits limits = {0};
-    const struct policy_site site = {
+    const struct site site = {
         .group = "cache",
         .self = "server02",
         .floating = "10.9.0.100/24",
         .interface = "eth0",
         .n_nodes = 3,
         .node =
-            {{"server01", "10.9.0.1", "peer", 1, NULL},
-             {"server02", "10.9.0.2", "local", 2, NULL},
-             {"server03", "10.9.0.3", "peer", 3, NULL}},
+            {{"server01", "10.9.0.1", "peer", 1, NULL, 0},
+             {"server02", "10.9.0.2", "local", 2, NULL, 0},
+             {"server03", "10.9.0.3", "peer", 3, NULL, 0}},
         .n_params = 2,
         .param = params,
     };

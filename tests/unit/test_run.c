@@ -55,7 +55,7 @@ static const char mail_lua[] =
     "  settle = 5,\n"
     "}\n";
 
-static struct policy_site site;
+static struct site site;
 static struct world_pair params[2];
 static struct scenario *scenario;
 static struct run *run;
@@ -84,7 +84,7 @@ static enum baton_err read_module(
 }
 
 static enum baton_err load(
-    void *arg, struct world *world, const struct scenario *loaded_for, struct policy_site *of,
+    void *arg, struct world *world, const struct scenario *loaded_for, struct site *of,
     struct policy **out, struct baton_error *failed)
 {
     struct policy_source source = {
@@ -102,8 +102,8 @@ static void set_up(void)
     site.floating = "10.9.0.100/24";
     site.interface = "eth0";
     site.n_nodes = 2;
-    site.node[0] = (struct policy_node_site){"server01", "10.9.0.1", "ssh", 1, NULL};
-    site.node[1] = (struct policy_node_site){"server02", "10.9.0.2", "ssh", 2, NULL};
+    site.node[0] = (struct site_node){"server01", "10.9.0.1", "ssh", 1, NULL, 0};
+    site.node[1] = (struct site_node){"server02", "10.9.0.2", "ssh", 2, NULL, 0};
     params[0] = (struct world_pair){"unconfirmed", "hold"};
     site.param = params;
     site.n_params = 1;

@@ -7,22 +7,26 @@
 #include <stdlib.h>
 #include <string.h>
 
-static const struct policy_site site = {
+static const struct site site = {
     .group = "mail",
     .n_nodes = 2,
-    .node = {{"server01", "10.9.0.1", "ssh", 1, NULL}, {"server02", "10.9.0.2", "local", 2, NULL}},
+    .node =
+        {{"server01", "10.9.0.1", "ssh", 1, NULL, 0},
+         {"server02", "10.9.0.2", "local", 2, NULL, 0}},
 };
 
-static const struct policy_site peers = {
+static const struct site peers = {
     .group = "mail",
     .self = "server01",
     .n_nodes = 2,
-    .node = {{"server01", "10.9.0.1", "local", 1, NULL}, {"server02", "10.9.0.2", "peer", 2, NULL}},
+    .node =
+        {{"server01", "10.9.0.1", "local", 1, NULL, 0},
+         {"server02", "10.9.0.2", "peer", 2, NULL, 0}},
 };
 
 static struct baton_error error;
 
-static struct scenario *read_for(const char *text, const struct policy_site *of)
+static struct scenario *read_for(const char *text, const struct site *of)
 {
     struct scenario *scenario = NULL;
 

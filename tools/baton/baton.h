@@ -150,6 +150,8 @@ const char *print_colour(const char *word);
 const char *print_bold(void);
 const char *print_dim(void);
 const char *print_plain(void);
+/* "2026-11-24 22:59:03", in the local time zone. */
+const char *print_time(int64_t wall_ms, bool with_ms, char *text, size_t size);
 /* "850 ms", "12 s", "3 min 20 s", "5 h 12 min", "3 d 4 h". */
 const char *print_age(int64_t ms, char *text, size_t size);
 /* "grant", "start: add the floating address"; a kind that its action's name says, once. */

@@ -6,7 +6,7 @@
  */
 #include "commands.h"
 
-#include "base/near.h"
+#include "base/names.h"
 #include "config/config.h"
 #include "journal/journal.h"
 #include "world/live/hooks.h"

@@ -5,23 +5,12 @@
 #include "base/date.h"
 
 #include <string.h>
-#include <time.h>
 
 static const char *local_time(const char *utc, char *text, size_t size)
 {
     int64_t wall_ms;
-    time_t seconds;
-    struct tm local;
 
-    if (!when_sent(utc, &wall_ms)) {
-        return utc;
-    }
-    seconds = (time_t)(wall_ms / 1000);
-    if (localtime_r(&seconds, &local) == NULL ||
-        strftime(text, size, "%Y-%m-%d %H:%M:%S", &local) == 0) {
-        return utc;
-    }
-    return text;
+    return when_sent(utc, &wall_ms) ? print_time(wall_ms, false, text, size) : utc;
 }
 
 static void print_last(FILE *out, const json_t *last)

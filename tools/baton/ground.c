@@ -84,19 +84,13 @@ static enum baton_err make_state(
     struct ground *ground, struct ground_group *group, struct baton_error *error)
 {
     struct group_setup setup = {
-        .name = group->config->name,
-        .n_nodes = group->config->n_nodes,
+        .site = policy_of_site(group->policy),
         .rules = &policy_table(group->policy)->rules,
         .memory = {.holder = GROUP_NOBODY},
         .now_ms = world_now_ms(ground->world),
     };
     enum baton_err err;
-    int i;
 
-    for (i = 0; i < setup.n_nodes; i++) {
-        snprintf(setup.node[i].name, sizeof setup.node[i].name, "%s", group->config->node[i].name);
-        setup.node[i].priority = group->config->node[i].priority;
-    }
     err = group_new(&setup, &group->state, error);
     if (err == BATON_OK) {
         policy_bind(group->policy, group->state);

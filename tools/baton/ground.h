@@ -22,7 +22,7 @@ struct event_base;
 
 struct ground_group {
     const struct config_group *config;
-    struct policy_site site;
+    struct site site;
     struct policy *policy;
     struct group *state; /* the policy wants one to look at: nothing is known in it */
     int self;            /* among peers: the one node that can be entered; else GROUP_NOBODY */

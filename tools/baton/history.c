@@ -5,7 +5,6 @@
 
 #include <poll.h>
 #include <string.h>
-#include <time.h>
 
 #define LIMIT_DEFAULT 100
 #define LIMIT_MOST    5000 /* in one answer */
@@ -64,16 +63,8 @@ static void row_words(const json_t *row, char *text, size_t size)
 /* The journal's times are UTC; people read their own. */
 static const char *local_time(const json_t *row, char *text, size_t size)
 {
-    time_t seconds = (time_t)(int_at(row, "wall_ms") / 1000);
-    struct tm local;
-    size_t used;
-
-    if (int_at(row, "wall_ms") == 0 || localtime_r(&seconds, &local) == NULL) {
-        return text_at(row, "time");
-    }
-    used = strftime(text, size, "%Y-%m-%d %H:%M:%S", &local);
-    snprintf(text + used, size - used, ".%03d", (int)(int_at(row, "wall_ms") % 1000));
-    return text;
+    return int_at(row, "wall_ms") != 0 ? print_time(int_at(row, "wall_ms"), true, text, size)
+                                       : text_at(row, "time");
 }
 
 const char *history_line(const json_t *row, char *text, size_t size)

@@ -16,7 +16,7 @@
 
 struct sample { /* what the facts are made of */
     const char *event, *group, *node, *holder, *hold, *address, *state, *why;
-    const struct policy_site *site;
+    const struct site *site;
     char epoch[24];
 };
 
@@ -74,16 +74,13 @@ static enum baton_err make_sample(struct test *test, struct baton_error *error)
         sample->holder = group->config->node[0].name;
     }
     sample->node = wanted != NULL ? wanted : sample->holder;
-    for (i = 0; i < group->config->n_nodes; i++) {
-        if (strcmp(group->config->node[i].name, sample->node) == 0) {
-            sample->address = group->config->node[i].address;
-        }
-    }
-    if (sample->address == NULL) {
+    i = names_find(NODES_OF(group->config), sample->node);
+    if (i == GROUP_NOBODY) {
         return baton_fail(
             error, BATON_NOT_FOUND, "%s: group %s has no node %s", test->ground.config->file,
             sample->group, sample->node);
     }
+    sample->address = group->config->node[i].address;
     snprintf(
         sample->epoch, sizeof sample->epoch, "%lld",
         (long long)(status != NULL ? int_at(status, "epoch") : 1));
@@ -97,7 +94,7 @@ static int make_facts(const struct test *test, struct world_pair *fact)
 {
     static const char *const back[] = {"before-move", "failback", NULL};
     const struct sample *sample = &test->sample;
-    const struct policy_site *site = sample->site;
+    const struct site *site = sample->site;
     bool moved = strcmp(sample->event, "transition") == 0;
     int n = 0;
 

@@ -52,9 +52,9 @@ static bool takes_address(const struct policy *policy)
 
 /* The example has all that a policy may use. One that takes no floating address along is meant
  * for a group without one. */
-static void narrow_example(const struct args *args, const char *lua, struct policy_site *site)
+static void narrow_example(const struct args *args, const char *lua, struct site *site)
 {
-    struct policy_site narrow = *site;
+    struct site narrow = *site;
     struct loader_want want = {
         .file = args->word[0], .lua_directory = lua, .site = site, .world = loader_world()};
     struct policy *policy = NULL;
@@ -328,7 +328,7 @@ static int policy_command_tell(
 /* `config` is NULL where there is none. */
 static int policy_command_check(
     const struct args *args, const char *lua, const struct config *config,
-    const struct policy_limits *limits, const struct policy_site *site)
+    const struct policy_limits *limits, const struct site *site)
 {
     struct checking checking = {
         .args = args,
@@ -365,7 +365,7 @@ static int policy_command_check(
 int command_policy_check(const struct args *args)
 {
     struct policy_limits limits = {0};
-    struct policy_site site;
+    struct site site;
     const struct config_group *group;
     struct config *config = NULL;
     struct baton_error error = {0};

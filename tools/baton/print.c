@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 bool print_terminal(void)
@@ -64,6 +65,20 @@ static void two_units(
     } else {
         snprintf(text, size, "%lld %s %lld %s", large, unit, small, small_unit);
     }
+}
+
+const char *print_time(int64_t wall_ms, bool with_ms, char *text, size_t size)
+{
+    time_t seconds = (time_t)(wall_ms / 1000);
+    struct tm local;
+    size_t used = localtime_r(&seconds, &local) != NULL
+                      ? strftime(text, size, "%Y-%m-%d %H:%M:%S", &local)
+                      : 0;
+
+    if (used > 0 && with_ms) {
+        snprintf(text + used, size - used, ".%03d", (int)(wall_ms % 1000));
+    }
+    return used > 0 ? text : "?";
 }
 
 const char *print_age(int64_t ms, char *text, size_t size)

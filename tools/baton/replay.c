@@ -64,14 +64,11 @@ static const char *list_keys(json_t *object, char *text, size_t size)
 {
     const char *key;
     json_t *value;
-    size_t used = 0;
 
     text[0] = '\0';
     json_object_foreach(object, key, value)
     {
-        if (used < size) {
-            used += (size_t)snprintf(text + used, size - used, "%s%s", used > 0 ? ", " : "", key);
-        }
+        names_append(text, size, key);
     }
     return text;
 }
@@ -156,7 +153,7 @@ static enum baton_err site_from_history(struct replaying *r)
                 &r->error, BATON_LIMIT, "%s: more than %d nodes of group %s; name them by --config",
                 r->file, GROUP_NODES_MAX, r->group);
         }
-        r->site.node[n] = (struct policy_node_site){name, name, "ssh", n + 1, NULL};
+        r->site.node[n] = (struct site_node){name, name, "ssh", n + 1, NULL, 0};
         n++;
     }
     r->site.n_nodes = n;
@@ -180,9 +177,8 @@ static enum baton_err replay_load(
 static enum baton_err open_replay(struct replaying *r)
 {
     struct replay_setup setup = {
-        .group = r->group, .from_ms = r->since_ms, .load = replay_load, .load_arg = r};
+        .site = &r->site, .from_ms = r->since_ms, .load = replay_load, .load_arg = r};
     enum baton_err err = r->args->config != NULL ? site_from_config(r) : site_from_history(r);
-    int i;
 
     if (err != BATON_OK) {
         return err;
@@ -190,11 +186,6 @@ static enum baton_err open_replay(struct replaying *r)
     site_add_sets(r->args, &r->site, r->pair, ARGS_SETS_MAX * 2);
     r->want.file = r->args->policy;
     r->want.site = &r->site;
-    setup.n_nodes = r->site.n_nodes;
-    for (i = 0; i < setup.n_nodes; i++) {
-        snprintf(setup.node[i].name, sizeof setup.node[i].name, "%s", r->site.node[i].name);
-        setup.node[i].priority = r->site.node[i].priority;
-    }
     return replay_new(&setup, &r->replay, &r->error);
 }
 
@@ -202,17 +193,12 @@ static enum baton_err open_replay(struct replaying *r)
 
 static int replay_find_node(struct replaying *r, const char *name)
 {
-    int i;
+    int node = names_find(NODES_OF(&r->site), name);
 
-    for (i = 0; name != NULL && i < r->site.n_nodes; i++) {
-        if (strcmp(r->site.node[i].name, name) == 0) {
-            return i;
-        }
-    }
-    if (name != NULL) {
+    if (node == GROUP_NOBODY && name != NULL) {
         json_object_set_new(r->strangers, name, json_true());
     }
-    return GROUP_NOBODY;
+    return node;
 }
 
 static const char *or_empty(const char *text)

@@ -14,7 +14,7 @@ struct replaying {
     json_t *outline;       /* {GROUP: {NODE: {PROBE: {"count","first_ms","last_ms"}}}} */
     const char *group;     /* borrows from the outline */
     struct config *config; /* NULL: nodes are taken from the history */
-    struct policy_site site;
+    struct site site;
     struct world_pair pair[ARGS_SETS_MAX * 2];
     char lua[4096];
     struct loader_want want;

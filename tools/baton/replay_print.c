@@ -5,7 +5,6 @@
 
 #include <libsmartcols.h>
 #include <string.h>
-#include <time.h>
 
 /* ---- Words ---------------------------------------------------------------------------------- */
 
@@ -28,20 +27,6 @@ static const char *decision_words(
             text, size, "%s %s %s %s", kind, node_name(r, d->from), print_fancy() ? "→" : "->",
             target);
     }
-    return text;
-}
-
-static const char *local_time(int64_t wall_ms, char *text, size_t size)
-{
-    time_t seconds = (time_t)(wall_ms / 1000);
-    struct tm local;
-    size_t used;
-
-    if (localtime_r(&seconds, &local) == NULL) {
-        return "?";
-    }
-    used = strftime(text, size, "%Y-%m-%d %H:%M:%S", &local);
-    snprintf(text + used, size - used, ".%03d", (int)(wall_ms % 1000));
     return text;
 }
 
@@ -97,7 +82,7 @@ static void add_row(
     if (line == NULL) {
         return;
     }
-    scols_line_set_data(line, TIME, local_time(row_ms(row), text, sizeof text));
+    scols_line_set_data(line, TIME, print_time(row_ms(row), true, text, sizeof text));
     scols_line_set_data(
         line, OLD, row->old == NULL ? "-" : decision_words(r, row->old, text, sizeof text));
     if (row->new == NULL) {
@@ -148,10 +133,10 @@ static void explain(const struct replaying *r, const struct replay_row *row)
 
     printf(
         "\n%sFirst difference%s, %s\n", print_bold(), print_plain(),
-        local_time(row_ms(row), when, sizeof when));
+        print_time(row_ms(row), true, when, sizeof when));
     if (row->old != NULL) {
         printf(
-            "  old  %s  %s: %s\n", local_time(row->old->wall_ms, when, sizeof when),
+            "  old  %s  %s: %s\n", print_time(row->old->wall_ms, true, when, sizeof when),
             decision_words(r, row->old, words, sizeof words), row->old->why);
     } else {
         printf(
@@ -160,14 +145,14 @@ static void explain(const struct replaying *r, const struct replay_row *row)
     }
     if (row->old != NULL && row->old->other[0] != '\0') {
         printf(
-            "  new  %s  nothing yet: %s\n", local_time(row->old->wall_ms, when, sizeof when),
+            "  new  %s  nothing yet: %s\n", print_time(row->old->wall_ms, true, when, sizeof when),
             row->old->other);
     } else if (row->new == NULL) {
         printf("  new  nothing then\n");
     }
     if (row->new != NULL) {
         printf(
-            "  new  %s  %s: %s\n", local_time(row->new->wall_ms, when, sizeof when),
+            "  new  %s  %s: %s\n", print_time(row->new->wall_ms, true, when, sizeof when),
             decision_words(r, row->new, words, sizeof words), row->new->why);
     }
 }
@@ -207,7 +192,7 @@ static json_t *notes(const struct replaying *r)
         json_array_append_new(
             list, json_sprintf(
                       "the new policy broke a rule at %s and decided nothing from then on: %s",
-                      local_time(sum.broken_ms, one, sizeof one), sum.broken));
+                      print_time(sum.broken_ms, true, one, sizeof one), sum.broken));
     }
     for (i = 0; i < table->rules.n_probes; i++) {
         const char *name = table->rules.probe[i].name;
@@ -272,8 +257,8 @@ static void print_text(const struct replaying *r, const struct replay_row *rows,
     }
     printf(
         "%s%s, %s to %s: %lld observations; decisions: old %d, new %d, the same %d\n",
-        n > 0 ? "\n" : "", r->group, local_time(r->first_ms, from, sizeof from),
-        local_time(r->last_ms, to, sizeof to), (long long)sum.observations, sum.old, sum.new,
+        n > 0 ? "\n" : "", r->group, print_time(r->first_ms, true, from, sizeof from),
+        print_time(r->last_ms, true, to, sizeof to), (long long)sum.observations, sum.old, sum.new,
         sum.same);
     json_array_foreach(list, i, note)
     {

@@ -202,19 +202,13 @@ static enum baton_err make_world(struct setup *setup, struct baton_error *error)
 static enum baton_err make_group(struct setup *setup, struct baton_error *error)
 {
     struct group_setup group = {
-        .name = setup->group->name,
-        .n_nodes = setup->group->n_nodes,
+        .site = policy_of_site(setup->policy),
         .rules = &policy_table(setup->policy)->rules,
         .memory = {.holder = GROUP_NOBODY},
         .now_ms = world_now_ms(setup->world),
     };
     enum baton_err err;
-    int i;
 
-    for (i = 0; i < group.n_nodes; i++) {
-        snprintf(group.node[i].name, sizeof group.node[i].name, "%s", setup->group->node[i].name);
-        group.node[i].priority = setup->group->node[i].priority;
-    }
     err = group_new(&group, &setup->state, error);
     if (err == BATON_OK) {
         policy_bind(setup->policy, setup->state);

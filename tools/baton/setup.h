@@ -100,7 +100,7 @@ struct setup {
     const char *name; /* "init", "migrate", "migrate --clean" */
     struct config *config;
     const struct config_group *group;
-    struct policy_site site;
+    struct site site;
     struct policy *policy;
     struct group *state; /* the policy wants one to look at */
     struct event_base *base;

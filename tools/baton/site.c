@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-void site_example(struct policy_site *site)
+void site_example(struct site *site)
 {
     memset(site, 0, sizeof *site);
     site->group = "example";
@@ -17,8 +17,8 @@ void site_example(struct policy_site *site)
     site->share = "/srv/share";
     site->gateway = "192.0.2.1";
     site->n_nodes = 2;
-    site->node[0] = (struct policy_node_site){"server01", "192.0.2.11", "ssh", 1, NULL};
-    site->node[1] = (struct policy_node_site){"server02", "192.0.2.12", "ssh", 2, NULL};
+    site->node[0] = (struct site_node){"server01", "192.0.2.11", "ssh", 1, NULL, 0};
+    site->node[1] = (struct site_node){"server02", "192.0.2.12", "ssh", 2, NULL, 0};
 }
 
 /* A folder with Baton's modules, not anything else of that name (such as /usr/bin/lua). */
@@ -55,8 +55,7 @@ const char *site_find_lua(const struct args *args, char *path, size_t size)
     return BATON_LUA_DIRECTORY;
 }
 
-void site_add_sets(
-    const struct args *args, struct policy_site *site, struct world_pair *pair, size_t max)
+void site_add_sets(const struct args *args, struct site *site, struct world_pair *pair, size_t max)
 {
     size_t n = 0, i;
 

@@ -7,15 +7,14 @@
 #include "policy/policy.h"
 
 /* Two nodes that stand for any, where no configuration is named. */
-void site_example(struct policy_site *site);
+void site_example(struct site *site);
 
 /* --lua, else the folder beside the program's build tree, else the installed one. `path` is
  * room for it; what is returned may be something else. */
 const char *site_find_lua(const struct args *args, char *path, size_t size);
 
 /* --set over what the configuration sets, as it would. `pair` is kept by the site. */
-void site_add_sets(
-    const struct args *args, struct policy_site *site, struct world_pair *pair, size_t max);
+void site_add_sets(const struct args *args, struct site *site, struct world_pair *pair, size_t max);
 
 /* On standard error, before a group of a configuration is simulated: what is better there than with
  * batond. */

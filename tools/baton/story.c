@@ -242,7 +242,7 @@ void story_take(
     struct story *story, struct run *run, enum baton_err result, const struct baton_error *error)
 {
     const struct run_setup *setup = run_setup(run);
-    const struct policy_site *site = setup->site;
+    const struct site *site = setup->site;
     int i;
 
     memset(story, 0, sizeof *story);

@@ -19,13 +19,13 @@
 
 /* ---- Whom it names ---------------------------------------------------------------------- */
 
-struct names {
+struct alt_names {
     char text[4096]; /* "DNS:localhost,IP:127.0.0.1," */
     size_t len;
 };
 
 /* Once; one that finds no room is left out. */
-static void add_certificate_name(struct names *names, const char *kind, const char *name)
+static void add_certificate_name(struct alt_names *names, const char *kind, const char *name)
 {
     char item[300];
     size_t len = (size_t)snprintf(item, sizeof item, "%s:%s,", kind, name);
@@ -38,7 +38,7 @@ static void add_certificate_name(struct names *names, const char *kind, const ch
 }
 
 /* Its own name, and that with the domain, which /etc/hosts has: no name server is asked. */
-static void add_host(struct names *names)
+static void add_host(struct alt_names *names)
 {
     char host[256] = "localhost", space[2048];
     struct hostent entry, *found;
@@ -61,7 +61,7 @@ static void add_host(struct names *names)
     endhostent();
 }
 
-static void add_addresses(struct names *names)
+static void add_addresses(struct alt_names *names)
 {
     struct ifaddrs *all = NULL;
     const struct ifaddrs *one;
@@ -85,7 +85,7 @@ static void add_addresses(struct names *names)
 }
 
 /* All by which somebody may come, now or once <api> says another address. */
-static void name_all(struct names *names, const char *address)
+static void name_all(struct alt_names *names, const char *address)
 {
     add_certificate_name(names, "DNS", "localhost");
     add_certificate_name(names, "IP", "127.0.0.1");
@@ -117,7 +117,7 @@ static bool extend(X509 *certificate, int nid, const char *value)
 static X509 *make_certificate(EVP_PKEY *key, const char *address)
 {
     X509 *certificate = X509_new();
-    struct names names = {"", 0};
+    struct alt_names names = {"", 0};
     ASN1_INTEGER *serial;
     X509_NAME *name;
     uint64_t number;

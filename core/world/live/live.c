@@ -265,15 +265,11 @@ struct evdns_base *live_dns(struct live *live)
 
 const struct config_node *live_node(struct live *live, const char *name)
 {
-    int g, n;
+    for (int g = 0; live->config != NULL && g < live->config->n_groups; g++) {
+        int node = names_find(NODES_OF(&live->config->group[g]), name);
 
-    for (g = 0; live->config != NULL && g < live->config->n_groups; g++) {
-        const struct config_group *group = &live->config->group[g];
-
-        for (n = 0; n < group->n_nodes; n++) {
-            if (strcmp(group->node[n].name, name) == 0) {
-                return &group->node[n];
-            }
+        if (node != GROUP_NOBODY) {
+            return &live->config->group[g].node[node];
         }
     }
     return NULL;

@@ -127,14 +127,9 @@ static int peer_visitor_judge(struct peer_visitor *visitor, const char **why)
 {
     const struct config *config = live_config(visitor->listener->live);
     const struct peer_request *request = &visitor->request;
-    const struct config_group *group = NULL;
+    int group = names_find(NAMES_OF(config->group, config->n_groups), request->group);
 
-    for (int i = 0; i < config->n_groups; i++) {
-        if (strcmp(config->group[i].name, request->group) == 0) {
-            group = &config->group[i];
-        }
-    }
-    if (group == NULL) {
+    if (group < 0) {
         *why = "no such group here";
         return 404;
     }
@@ -143,13 +138,10 @@ static int peer_visitor_judge(struct peer_visitor *visitor, const char **why)
         return 403;
     }
     *why = "the holder is not another node of the group";
-    for (int i = 0; i < group->n_nodes; i++) {
-        if (strcmp(group->node[i].name, request->holder) == 0 &&
-            strcmp(request->holder, config->peers->self) != 0) {
-            return 200;
-        }
-    }
-    return 403;
+    return names_find(NODES_OF(&config->group[group]), request->holder) != GROUP_NOBODY &&
+                   strcmp(request->holder, config->peers->self) != 0
+               ? 200
+               : 403;
 }
 
 static void on_question(struct peer_visitor *visitor)

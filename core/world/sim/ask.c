@@ -286,7 +286,7 @@ static void start_on_node(struct sim *sim, struct event *event, const char *node
     struct exec_delays delays = {0};
 
     event->from = (int8_t)sim_instance_place(instance);
-    event->node = (int8_t)model_find_node(sim, node);
+    event->node = (int8_t)names_find(NODES_OF(sim), node);
     event->to = (int8_t)(event->node == GROUP_NOBODY ? event->from : SIM_NODE + event->node);
     if (instance->place != SIM_CONTROLLER && event->to != event->from) {
         event->effect = false;
@@ -363,7 +363,7 @@ static void start_hook(struct sim *sim, struct event *event, const struct world_
     }
     for (i = 0; i < request->u.hook.n_facts; i++) {
         if (strcmp(request->u.hook.fact[i].name, "NODE") == 0) {
-            event->node = (int8_t)model_find_node(sim, request->u.hook.fact[i].value);
+            event->node = (int8_t)names_find(NODES_OF(sim), request->u.hook.fact[i].value);
         }
     }
     answer_set_out(sim, event, sim->now_ms + sim->exec_ms);
@@ -382,7 +382,7 @@ static void start_fencing_token(
         event->more->fencing_token.epoch = request->u.fencing_token.epoch;
         event->more->fencing_token.token = request->u.fencing_token.token;
     }
-    if (model_find_node(sim, request->u.fencing_token.node) == GROUP_NOBODY) {
+    if (names_find(NODES_OF(sim), request->u.fencing_token.node) == GROUP_NOBODY) {
         event->effect = false;
         answer_says(event, END_UNASKED, "there is no node of that name");
         answer_no(sim, event, END_UNASKED);

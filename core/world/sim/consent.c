@@ -39,7 +39,7 @@ static void start_ask(struct sim *sim, struct event *event, const struct world_r
 {
     int64_t way_ms = sim->probe_ms;
 
-    event->node = (int8_t)model_find_node(sim, request->u.peer.node);
+    event->node = (int8_t)names_find(NODES_OF(sim), request->u.peer.node);
     snprintf(
         event->more->talk->holder, sizeof event->more->talk->holder, "%s", request->u.peer.holder);
     event->more->talk->epoch = request->u.peer.epoch;

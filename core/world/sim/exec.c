@@ -182,7 +182,7 @@ static bool power(struct sim *sim, struct event *event, const char *thing, const
 {
     char name[SIM_NAME_MAX];
     const char *what = exec_split(thing, name);
-    int node = what != NULL ? model_find_node(sim, name) : GROUP_NOBODY;
+    int node = what != NULL ? names_find(NODES_OF(sim), name) : GROUP_NOBODY;
 
     if (node == GROUP_NOBODY || strcmp(what, "power") != 0) {
         return false;
@@ -213,7 +213,7 @@ static int named_node(const struct sim *sim, const char *thing, const char **wha
     char name[SIM_NAME_MAX];
 
     *what = exec_split_first(thing, name);
-    return *what != NULL ? model_find_node(sim, name) : GROUP_NOBODY;
+    return *what != NULL ? names_find(NODES_OF(sim), name) : GROUP_NOBODY;
 }
 
 /* "server01.address.delete", said by another node: it takes effect where that one can be reached

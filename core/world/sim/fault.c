@@ -131,18 +131,6 @@ bool sim_fault_wants_peers(enum sim_fault_kind kind)
 
 /* ---- Is it possible? ------------------------------------------------------------------------- */
 
-static void list_nodes(const struct sim *sim, char *text, size_t size)
-{
-    size_t len = 0;
-    int i;
-
-    text[0] = '\0';
-    for (i = 0; i < sim->n_nodes && len < size; i++) {
-        len +=
-            (size_t)snprintf(text + len, size - len, "%s%s", i > 0 ? ", " : "", sim->node[i].name);
-    }
-}
-
 static bool is_node(const struct sim *sim, int place)
 {
     return place >= SIM_NODE && place < SIM_NODE + sim->n_nodes;
@@ -159,7 +147,7 @@ static enum baton_err check_node(
     if (is_node(sim, fault->place) || (controller && fault->place == SIM_CONTROLLER)) {
         return BATON_OK;
     }
-    list_nodes(sim, nodes, sizeof nodes);
+    names_list(NODES_OF(sim), nodes, sizeof nodes);
     return baton_fail(
         error, BATON_INVALID, "%s wants a node, not %s; there are: %s%s", name,
         sim_place_name(sim, fault->place), nodes, controller ? ", controller" : "");
@@ -174,7 +162,7 @@ static enum baton_err check_link(
 
     for (i = 0; i < 2; i++) {
         if ((place[i] < 0 || place[i] >= SIM_NODE) && !is_node(sim, place[i])) {
-            list_nodes(sim, nodes, sizeof nodes);
+            names_list(NODES_OF(sim), nodes, sizeof nodes);
             return baton_fail(
                 error, BATON_INVALID,
                 "%s wants two places; there are: controller, client, gateway, share, store, %s",

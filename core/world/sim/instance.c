@@ -192,7 +192,7 @@ static void sim_world_observe(
     if (sim->on_trace == NULL) {
         return;
     }
-    trace.node = model_find_node(sim, node);
+    trace.node = names_find(NODES_OF(sim), node);
     trace.probe = probe;
     trace.outcome = outcome;
     trace.detail = detail;
@@ -211,7 +211,7 @@ static void sim_world_log_line(struct world *world, const struct world_log *line
             sim->peers ? " " : "", line->event, line->text);
     }
     if (sim->on_trace != NULL) {
-        trace.node = model_find_node(sim, line->node);
+        trace.node = names_find(NODES_OF(sim), line->node);
         sim->on_trace(sim->on_trace_arg, &trace);
     }
 }

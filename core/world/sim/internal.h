@@ -241,7 +241,6 @@ void model_boot(struct sim *sim, int node);
 /* A machine that has just booted takes the node's name; the old one gets it back. */
 void model_replace(struct sim *sim, int node);
 void model_put_back(struct sim *sim, int node);
-int model_find_node(const struct sim *sim, const char *name);
 /* The controller's is that of its node, where it has one. */
 int model_real_place(const struct sim *sim, int place);
 /* A node's monotonic clock at a true time: it drifts, and does not jump. */

@@ -319,7 +319,7 @@ static struct store_ask *copy_ask(struct sim *sim, const struct world_request *r
     ask->ttl_ms = request->u.lease.ttl_ms;
     ask->seen = request->u.lease.seen;
     ask->epoch = request->u.lease.epoch;
-    ask->to = model_find_node(sim, request->u.lease.to);
+    ask->to = names_find(NODES_OF(sim), request->u.lease.to);
     ask->how = request->u.lease.how;
     ask->pauses = request->u.lease.why != NULL;
     snprintf(ask->why, sizeof ask->why, "%s", ask->pauses ? request->u.lease.why : "");

@@ -1,6 +1,6 @@
 /* What a fault may name: the things and effects that the policy declares, and what there is on a
  * node. A name that nobody knows would make a story that never happens. */
-#include "base/near.h"
+#include "base/names.h"
 #include "internal.h"
 
 #include <stdio.h>

@@ -11,21 +11,9 @@ static const char *const place_names[SIM_NODE] = {
     "controller", "client", "gateway", "share", "store",
 };
 
-int model_find_node(const struct sim *sim, const char *name)
-{
-    int i;
-
-    for (i = 0; name != NULL && i < sim->n_nodes; i++) {
-        if (strcmp(sim->node[i].name, name) == 0) {
-            return i;
-        }
-    }
-    return GROUP_NOBODY;
-}
-
 int sim_find_place(const struct sim *sim, const char *name)
 {
-    int node = model_find_node(sim, name), i;
+    int node = names_find(NODES_OF(sim), name), i;
 
     if (node >= 0) {
         return SIM_NODE + node;

@@ -1,0 +1,60 @@
+#include "base/names.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* NULL if it has none yet. */
+static const char *name_at(struct names names, int i)
+{
+    const void *member = (const char *)names.first + (size_t)i * names.size + names.offset;
+
+    return names.is_pointer ? *(const char *const *)member : member;
+}
+
+int names_find(struct names names, const char *name)
+{
+    for (int i = 0; name != NULL && i < names.count; i++) {
+        if (name_at(names, i) != NULL && strcmp(name_at(names, i), name) == 0) {
+            return i;
+        }
+    }
+    return -1;
+}
+
+void names_append(char *text, size_t size, const char *name)
+{
+    size_t len = strlen(text);
+
+    snprintf(text + len, size - len, "%s%s", len > 0 ? ", " : "", name);
+}
+
+const char *names_list(struct names names, char *text, size_t size)
+{
+    text[0] = '\0';
+    for (int i = 0; i < names.count; i++) {
+        names_append(text, size, name_at(names, i));
+    }
+    return text;
+}
+
+int near_distance(const char *one, const char *other)
+{
+    int row[NEAR_WORD_MAX + 1], len = (int)strnlen(other, NEAR_WORD_MAX), i, j;
+
+    for (j = 0; j <= len; j++) {
+        row[j] = j;
+    }
+    for (i = 1; one[i - 1] != '\0'; i++) {
+        int corner = row[0];
+
+        row[0] = i;
+        for (j = 1; j <= len; j++) {
+            int change = corner + (one[i - 1] != other[j - 1]);
+            int shift = (row[j] < row[j - 1] ? row[j] : row[j - 1]) + 1;
+
+            corner = row[j];
+            row[j] = change < shift ? change : shift;
+        }
+    }
+    return row[len];
+}

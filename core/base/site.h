@@ -1,0 +1,39 @@
+/* A group and its nodes, as the configuration describes them. Policy, group, controller, pool,
+ * simulator and replay all borrow this one description; its strings must outlive them. */
+#ifndef BATON_BASE_SITE_H
+#define BATON_BASE_SITE_H
+
+#include <stdint.h>
+
+#define SITE_NODES_MAX     16
+#define SITE_WITNESSES_MAX 8
+
+struct world_pair;
+
+struct site_node {
+    const char *name, *address;
+    const char *transport; /* "local", "ssh", "winrm" (Windows), "peer": only that node's own batond
+                              acts there */
+    int priority;          /* 1: the preferred primary */
+    const char *identity;  /* NULL, or the file of the key for ssh */
+    uint32_t way;          /* hash of its address and transport */
+};
+
+struct site {
+    const char *group;
+    const char *self;      /* peers: the node whose batond this is; NULL: one acts on all */
+    const char *floating;  /* "10.9.0.100/24", or NULL */
+    const char *interface; /* on the nodes, or NULL */
+    const char *share;     /* path on the nodes, or NULL */
+    const char *gateway;   /* address to ask "am I cut off?", or NULL */
+    int n_witnesses;
+    const char *witness[SITE_WITNESSES_MAX]; /* "address:port" each */
+    int n_nodes;
+    struct site_node node[SITE_NODES_MAX]; /* in the order of the group's nodes */
+    int n_params;
+    const struct world_pair *param; /* <set name= value=/>: what `param` holds in Lua */
+    int n_secrets;
+    const char *const *secret; /* names of configured secrets */
+};
+
+#endif
