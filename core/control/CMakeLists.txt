@@ -1,13 +1,13 @@
 add_library(baton_control STATIC control.c command.c look.c act.c control_json.c control_wait.c control_peers.c
-                                 control_readiness.c control_drill.c control_token.c control_alert.c alert_read.c machine.c when.c tokens.c
+                                 control_drill.c control_token.c control_alert.c alert_read.c machine.c when.c tokens.c
                                  metrics.c metrics_page.c metrics_process.c metrics_text.c
                                  verdict.c verdict_text.c
                                  api/api.c api/socket.c api/certificate.c api/visit.c api/login.c api/route.c api/call.c api/keys.c api/events.c
-                                 api/monitor.c api/description.c)
+                                 api/monitor.c)
 target_compile_definitions(baton_control PRIVATE BATON_VERSION="${PROJECT_VERSION}"
                            BATON_OPENAPI="${CMAKE_CURRENT_SOURCE_DIR}/api/openapi.json")
 # The API's description is in the program; it is installed too, for those who write clients.
-set_source_files_properties(api/description.c PROPERTIES OBJECT_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/api/openapi.json)
+set_source_files_properties(api/api.c PROPERTIES OBJECT_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/api/openapi.json)
 install(FILES api/openapi.json DESTINATION ${CMAKE_INSTALL_DATADIR}/baton)
 target_link_libraries(baton_control PUBLIC baton_group baton_controller baton_pool PkgConfig::EVENT baton_text_json baton_json_file
                       PRIVATE baton_page baton_tls PkgConfig::TLS)

@@ -182,7 +182,7 @@ void control_plan_drill(
  * "back_ms": how long clients had no answer; null where that is not known. */
 json_t *control_json_drill(const struct controller *controller, struct world *world);
 
-/* ---- control_readiness.c ---------------------------------------------------------------- */
+/* ---- control_json.c -------------------------------------------------------------------------- */
 
 /* The checks, and what they said: {"ok":bool,"at":TIME|null,"checks":[{"name","title",
  * "node":NODE|null,"outcome":"ok|fail|unknown","detail","advice":TEXT|null,"since":TIME|null,
@@ -191,8 +191,6 @@ json_t *control_json_drill(const struct controller *controller, struct world *wo
  * outcome is what it is; null: it was not asked yet. `baton preflight --json` has it too. */
 json_t *control_json_readiness(
     const struct readiness *readiness, const struct group *group, struct world *world);
-
-/* ---- control_json.c ------------------------------------------------------------------- */
 
 /* Each returns a new reference. Times are RFC 3339 in UTC; keys that end in _ms are durations in
  * milliseconds. Text that is no UTF-8 gets question marks. These names are stable.

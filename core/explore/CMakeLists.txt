@@ -1,4 +1,4 @@
-add_library(baton_explore STATIC explore.c menu.c menu_peers.c story.c seen.c pages.c limit.c play.c repair.c judge.c unit.c
+add_library(baton_explore STATIC explore.c menu.c menu_peers.c story.c seen.c limit.c play.c repair.c judge.c unit.c
                                  worker.c child.c shrink.c write.c)
 target_link_libraries(baton_explore PUBLIC baton_scenario)
 

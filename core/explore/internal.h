@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <sys/types.h>
 
-/* ---- pages.c -------------------------------------------------------------------------------- */
+/* ---- seen.c: pages --------------------------------------------------------------------------- */
 
 /* `shared` also with children. */
 void *pages_new(size_t size, bool shared);

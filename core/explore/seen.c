@@ -1,9 +1,11 @@
 /* The states from which a run went on before: a hash table with open addressing, in memory
  * that the workers share with the parent. */
+#include "base/memory.h"
 #include "internal.h"
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 
 #define SEEN_FIRST (1 << 12)
 #define SEEN_MOST  (1 << 25) /* then no more are taken in: less is pruned */
@@ -109,4 +111,28 @@ void seen_clear(struct seen *seen)
 int64_t seen_count(const struct seen *seen)
 {
     return seen->count;
+}
+
+/* ---- Pages ----------------------------------------------------------------------------------- */
+
+/* Memory by the page, all zero: what nobody touches costs nothing. */
+
+void *pages_new(size_t size, bool shared)
+{
+    int flags = (shared ? MAP_SHARED : MAP_PRIVATE) | MAP_ANONYMOUS | MAP_NORESERVE;
+    /* cppcheck-suppress invalidFunctionArg ; no file is behind it */
+    void *pages = mmap(NULL, size, PROT_READ | PROT_WRITE, flags, -1, 0);
+
+    if (pages == MAP_FAILED) { /* for anonymous memory there is no other reason */
+        memory_end(size);
+    }
+    /* cppcheck-suppress memleak ; it is the caller's */
+    return pages;
+}
+
+void pages_free(void *pages, size_t size)
+{
+    if (pages != NULL) {
+        munmap(pages, size);
+    }
 }

@@ -23,7 +23,6 @@
  *   peer_step.c     grants and releases in the store
  *   peer_may.c      whose Baton decides
  *   fencing_token.c what the nodes remember of the last epoch
- *   drill.c         what is kept of drills
  *   check.c         the invariants
  *   effects.c       filling the list of effects
  */
@@ -301,7 +300,7 @@ enum baton_err peer_decides(const struct group *g, int node, struct baton_error 
 enum baton_err peer_can_move(const struct group *g, int node, struct baton_error *error);
 enum baton_err peer_may(const struct group *g, int node, struct baton_error *error);
 
-/* maintenance.c */
+/* commands.c: maintenance */
 void maintenance_begin(struct group *g, struct group_effects *fx, int node, const char *why);
 void maintenance_ask(struct group *g, struct group_effects *fx, int node, const char *why);
 void maintenance_review(struct group *g, struct group_effects *fx, int node);
@@ -309,7 +308,7 @@ enum baton_err maintenance_end(
     struct group *g, struct group_effects *fx, int node, const char *why,
     struct baton_error *error);
 
-/* drill.c */
+/* memory.c: drills */
 void drill_note(struct group *g, struct group_effects *fx, const struct group_event *ev);
 
 /* fencing_token.c */

@@ -69,7 +69,7 @@ enum baton_err store_restore(struct store *store, bool *restored, struct baton_e
  * be brought stays where it is. */
 void store_settle(struct store *store);
 
-/* Keep room on the disk for records (reserve.c). False: there is none. */
+/* Keep room on the disk for records. False: there is none. */
 bool store_keep_reserve(struct store *store);
 /* Let it go, as the disk is full. False: there was none. */
 bool store_use_reserve(struct store *store);

@@ -6,7 +6,7 @@
  *   sandbox.c  the closed environment; strings.c its string library
  *   match.c    find, match, gmatch, gsub; pattern.h what they share with pattern.c, which
  *              compiles Lua's patterns, and search.c, which looks for matches
- *   rewriter.c core/rewrite for scripts; bytes.c base64 for them
+ *   rewriter.c core/rewrite for scripts
  *   run.c      the one function that enters Lua, and the words for what went wrong there
  *   slots.c    where tasks live
  *   task.c     coroutines that wait: tasks; wait.c what they call: requests, parallel, deadline
@@ -488,7 +488,7 @@ bool table_is(lua_State *L, int index, int meta_ref);
  * MAY_THROW */
 void rewriter_register(lua_State *L);
 
-/* ---- bytes.c ------------------------------------------------------------------------------ */
+/* ---- strings.c: base64 ----------------------------------------------------------------------- */
 
 /* to_base64 and from_base64 into the table on the top. [-0, +0] MAY_THROW */
 void bytes_register(lua_State *L);

@@ -1,8 +1,7 @@
 /* What the files of core/replay know of one another; nobody else includes it.
  *
  *   replay.c   feeding a controller in shadow with a history
- *   beat.c     which of its observations the policy would have made
- *   clock.c    its world: a virtual clock, and nothing that could be asked
+ *   clock.c    its world: a virtual clock, and the beat of each probe
  *   compare.c  decisions side by side
  */
 #ifndef BATON_REPLAY_INTERNAL_H
@@ -76,7 +75,7 @@ int64_t clock_due_ms(const struct clock *clock);
 void clock_take(struct clock *clock);  /* what is due next */
 void clock_clear(struct clock *clock); /* answers records, forgets the rest */
 
-/* beat.c */
+/* clock.c: the beat of a probe */
 bool beat_asks(struct replay *r, int node, int probe, int64_t began_ms); /* what is recorded next */
 void beat_answered(struct replay *r, int node, int probe, enum group_outcome before);
 

@@ -11,7 +11,6 @@
  *   ask.c      requests in the timeline
  *   command.c  a request as it would be typed
  *   check.c    what a scenario expects, watched while the run goes on
- *   livelock.c does the policy come to rest?
  *   stall.c    why nothing moves while nobody serves
  *   verdict.c  what was expected, said in words when it is over
  *   digest.c   a hash of all that decides how it goes on
@@ -264,7 +263,7 @@ void check_span(struct run *run, int64_t from_ms, int64_t to_ms, bool last);
 void check_said(struct run *run, const char *text);
 void check_moved(struct run *run);
 
-/* livelock.c */
+/* check.c: does the policy come to rest? */
 void livelock_reset(struct run *run); /* the scenario did something */
 void livelock_remedy(struct run *run, const struct group *group, const struct group_plan *plan);
 

@@ -79,7 +79,7 @@ int command_check(const struct args *args); /* its exit codes are those of Nagio
 int command_metrics(const struct args *args);
 int command_alert(const struct args *args);
 
-void alerts_print(FILE *out, const json_t *group); /* alert.c: the last one, if any */
+void alerts_print(FILE *out, const json_t *group); /* monitor.c: the last one, if any */
 
 int status_watch(const struct args *args);          /* watch.c */
 void status_print(FILE *out, const json_t *status); /* status.c: an answer to "status" */
@@ -164,7 +164,8 @@ int print_error(const struct args *args, int code, const char *word, const char 
 /* What the answer warns of, if anything; with --json it is in the answer. */
 void print_warning(const struct args *args, const json_t *answer);
 
-/* csv.c: a row of the history; text that a spreadsheet would run as a formula gets a ' before it.
+/* history.c: a row of the history; text that a spreadsheet would run as a formula gets a ' before
+ * it.
  */
 void csv_head(FILE *out);
 void csv_row(FILE *out, const json_t *row);

@@ -141,7 +141,7 @@ int setup_undo(struct setup *setup);
 /* Undo one step that was begun, and write that down. False: it could not be, which is said. */
 bool setup_take_back(struct setup *setup, struct setup_unit *unit);
 
-/* setup_ask.c: a line that a person types, without its end, in `line`. False: none, or stopped. */
+/* setup_tell.c: a line that a person types, without its end, in `line`. False: none, or stopped. */
 bool setup_ask(struct setup *setup, const char *question, char *line, size_t size);
 bool setup_can_ask(const struct setup *setup);
 

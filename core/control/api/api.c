@@ -219,3 +219,21 @@ json_t *api_describe(const struct api *api)
         api->why[0] != '\0' ? text_json(api->why) : json_null(), "clients", api->n_visits,
         "streams", api_streams_count(api->streams));
 }
+
+/* ---- Its description ------------------------------------------------------------------------- */
+
+__asm__(".section .rodata\n"
+        ".local api_text, api_text_end\n"
+        "api_text:\n"
+        ".incbin \"" BATON_OPENAPI "\"\n"
+        "api_text_end:\n"
+        ".previous\n");
+extern const char api_text[], api_text_end[];
+
+void api_description(struct control_client *client, const struct command *command)
+{
+    (void)command;
+    api_answer_bytes(
+        client->request, 200, "application/json", api_text,
+        (uintptr_t)api_text_end - (uintptr_t)api_text);
+}

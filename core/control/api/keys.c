@@ -13,7 +13,7 @@
 
 struct key {
     int64_t number; /* the larger, the newer */
-    char text[API_KEY_MAX + 1];
+    char id[API_KEY_MAX + 1];
 };
 
 struct api_keys {
@@ -34,7 +34,7 @@ struct api_keys *api_keys_new(const char *directory)
         memset(keys->key, 0, sizeof keys->key);
     }
     for (i = 0; i < KEYS; i++) {
-        keys->key[i].text[API_KEY_MAX] = '\0';
+        keys->key[i].id[API_KEY_MAX] = '\0';
         keys->last = keys->key[i].number > keys->last ? keys->key[i].number : keys->last;
     }
     return keys;
@@ -70,7 +70,7 @@ static struct key *find_api_key(struct api_keys *keys, const char *text)
     int i;
 
     for (i = 0; i < KEYS; i++) {
-        if (strcmp(keys->key[i].text, text) == 0) {
+        if (strcmp(keys->key[i].id, text) == 0) {
             return &keys->key[i];
         }
     }
@@ -110,7 +110,7 @@ bool api_key_is_new(struct api *api, struct evhttp_request *request)
     key = oldest(api->keys);
     memset(key, 0, sizeof *key);
     key->number = ++api->keys->last;
-    snprintf(key->text, sizeof key->text, "%s", text);
+    snprintf(key->id, sizeof key->id, "%s", text);
     keep_api_key(api->keys, key);
     return true;
 }

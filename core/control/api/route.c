@@ -271,7 +271,7 @@ static bool check_order(struct way *way, const struct command *command)
     return api_key_is_new(way->api, way->request);
 }
 
-static void carry_out(struct way *way)
+static void take_request(struct way *way)
 {
     const struct route *route = way->route;
     struct world *world = way->api->control->setup.world;
@@ -308,7 +308,7 @@ void api_route(struct evhttp_request *request, void *arg)
     if (pay(&way) && read_uri(&way, path, sizeof path) && !api_page(request, path)) {
         way.route = find_route(&way, path);
         if (way.route != NULL && let_in(&way)) {
-            carry_out(&way);
+            take_request(&way);
         }
     }
     evhttp_clear_headers(&way.query);

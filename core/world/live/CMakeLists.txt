@@ -1,9 +1,9 @@
 # Which hooks there are; also for who does not run them.
-add_library(baton_hooks STATIC hooks_find.c hooks_events.c)
+add_library(baton_hooks STATIC hooks_find.c)
 target_link_libraries(baton_hooks PUBLIC baton_base PRIVATE baton_trust)
 
 add_library(baton_live STATIC live.c request.c process.c child.c streams.c runner_link.c exec.c ssh.c ssh_words.c mux.c dialog.c hooks.c log.c dial.c probe.c curl.c http.c
-                              ping.c address.c address_far.c announce.c resolve.c secret.c lease.c pool.c store.c store_call.c store_login.c store_stream.c peer.c peer_listener.c peer_visitor.c peer_parse.c peer_tls.c guard.c guard_link.c token_file.c token_file_windows.c order.c order_windows.c
+                              ping.c address.c address_far.c announce.c resolve.c secret.c lease.c pool.c store.c store_call.c store_login.c store_stream.c peer.c peer_listener.c peer_visitor.c peer_parse.c guard.c guard_link.c token_file.c token_file_windows.c order.c order_windows.c
                               winrm.c winrm_call.c winrm_shell.c winrm_run.c winrm_ticket.c)
 target_link_libraries(
   baton_live

@@ -2,8 +2,7 @@
  * names. See live_kind_hook in request.h.
  *
  *   hooks.c         the running of them
- *   hooks_find.c    which there are, and who runs them
- *   hooks_events.c  the events
+ *   hooks_find.c    the events, which hooks there are, and who runs them
  */
 #ifndef BATON_WORLD_LIVE_HOOKS_H
 #define BATON_WORLD_LIVE_HOOKS_H

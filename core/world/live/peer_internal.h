@@ -4,10 +4,10 @@
 
 #include "world/live/internal.h"
 #include "world/live/peer.h"
-#include "world/live/peer_tls.h"
 
 #include <event2/bufferevent.h>
 #include <netinet/in.h>
+#include <openssl/ssl.h>
 
 enum peer_stage {
     PEER_READING = 0, /* the handshake and the question */
@@ -43,6 +43,14 @@ struct peer_listener {
 
 void peer_listener_tell_log(
     struct peer_listener *listener, enum world_level level, const char *text);
+
+/* TLS 1.2 or later, our certificate, and a must of one of the CA from the other side. NULL with
+ * the sentence, which names the file. */
+SSL_CTX *peer_tls_new(const struct config_peers *peers, char *why, size_t size);
+
+/* Is the (verified) certificate of the other side made out to `name`: DNS name, IP address, or
+ * the CN where it has no name else (RFC 6125, 6.4; no wildcards)? */
+bool peer_tls_is(SSL *ssl, const char *name);
 
 /* peer_visitor.c: one connection, from the handshake to the answer. */
 

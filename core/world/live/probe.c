@@ -271,7 +271,7 @@ static void judge_answer(struct probe *probe)
 }
 
 /* True if it was the last line of an answer: the probe has gone on then, and may be gone. */
-static bool take_line(struct probe *probe)
+static bool line_has_come(struct probe *probe)
 {
     const struct row *row = probe->row;
 
@@ -318,7 +318,7 @@ static void probe_read(struct probe *probe)
             probe->line[probe->line_len++] = heard[i];
         }
         probe->line[probe->line_len] = 0;
-        if (heard[i] == '\n' && take_line(probe)) {
+        if (heard[i] == '\n' && line_has_come(probe)) {
             return;
         }
     }

@@ -9,7 +9,6 @@
  *   ports.c    which service of a node a request finds at a port
  *   answer.c   what it meets on its way, and what its answer says
  *   exec.c     what a command, an address request or a hook does to a node
- *   order.c    what a node checks before it carries out an order
  *   fault.c    the one table of faults; is one possible here and now?
  *   strike.c   what each does
  *   keys.c     the lease store: its keys and leases, and what a request does to them
@@ -360,7 +359,7 @@ void exec_work(struct sim *sim, struct event *event);
 /* Commands under way on that thing of a node, made before `number`, come to nothing. */
 void exec_replace(struct sim *sim, int node, const char *thing, uint64_t number);
 
-/* ---- order.c ----------------------------------------------------------------------------- */
+/* ---- exec.c: orders -------------------------------------------------------------------------- */
 
 /* Give a command to a node its last moment. */
 void order_stamp(const struct sim *sim, struct event *event);
