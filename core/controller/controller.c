@@ -222,6 +222,7 @@ void controller_free(struct controller *controller)
     if (controller->wake != 0) {
         world_cancel(controller->world, controller->wake);
     }
+    lease_client_free(controller->lease_client);
     policy_free(controller->policy);
     group_free(controller->group);
     memory_free(controller->why);

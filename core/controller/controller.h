@@ -17,6 +17,7 @@
 #include "base/error.h"
 #include "controller/readiness.h"
 #include "group/group.h"
+#include "lease/protocol/client.h"
 #include "policy/policy.h"
 #include "world/world.h"
 
@@ -47,6 +48,7 @@ struct controller_setup {
     bool peers;               /* a Baton on every node */
     int self;                 /* peers: the node of this Baton, which looks at no other */
     struct lease_times times; /* peers */
+    uint32_t machine;         /* peers: as of lease_client_new */
     bool peer_consent;        /* peers: ask the others where the store is out of reach */
     bool guardian;            /* peers: there is one, and it is to be armed */
     int64_t delay_ms;         /* nothing is observed before this time has passed */
@@ -188,6 +190,8 @@ struct controller_lease {
     char guard_error[256]; /* why there is none that listens; "" where there is */
 };
 void controller_lease(const struct controller *controller, struct controller_lease *out);
+const struct lease_client *controller_lease_client(
+    const struct controller *controller); /* NULL without peers */
 
 /* What a move would need: the checks of the policy, made one after another all the time, but not
  * while a plan runs. NULL: none are made. */

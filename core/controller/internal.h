@@ -104,10 +104,11 @@ struct hook_queue {
 
 /* ---- Among peers ---- */
 
-#define KEEPER_WATCH_MS 60000 /* for one request that waits for news */
-#define KEEPER_TELL_MS  60000 /* between two log lines that say the same of a store that is away */
-#define KEEPER_SOON_MS  250   /* between two publications of what others act on */
-#define KEEPER_HOLD_MAX 3600000 /* no consent is given for longer: the longest ttl */
+#define KEEPER_SERVICE_MAX 1024  /* bytes that say what a policy controls */
+#define KEEPER_WATCH_MS    60000 /* for one request that waits for news */
+#define KEEPER_TELL_MS     60000 /* between two log lines that say the same of a store that is away */
+#define KEEPER_SOON_MS     250   /* between two publications of what others act on */
+#define KEEPER_HOLD_MAX    3600000 /* no consent is given for longer: the longest ttl */
 
 /* The lease: renewed each `renew_ms`. */
 struct keeper_lease {
@@ -192,7 +193,6 @@ struct keeper {
     int self;
     bool guardian, peer_consent;
     struct lease_times times;
-    char service[1024]; /* the settings that say what the policy controls */
     struct keeper_lease lease;
     struct keeper_snapshot snapshot;
     struct keeper_publication publication;
@@ -291,7 +291,8 @@ struct controller {
     struct fencing_tokens fencing_tokens;
     struct ready ready;
     struct group *group;
-    struct keeper *keeper; /* NULL: not among peers */
+    struct keeper *keeper;             /* NULL: not among peers */
+    struct lease_client *lease_client; /* among peers; `world` is its front then */
     struct policy *policy;
     struct world *world;
     bool fed;

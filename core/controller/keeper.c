@@ -19,10 +19,6 @@ struct world_request keeper_request(
     struct world_request request = {.kind = kind, .timeout_ms = timeout_ms};
 
     request.group = c->group->name;
-    if (kind == WORLD_LEASE) {
-        request.u.lease.node = group_node_name(c->group, c->keeper->self);
-        request.u.lease.service = c->keeper->service;
-    }
     return request;
 }
 
@@ -239,20 +235,20 @@ void keeper_read_policy(struct controller *c)
 {
     const struct policy_table *table = policy_table(c->policy);
     const struct site *site = policy_of_site(c->policy);
-    char *text = c->keeper->service;
+    char text[KEEPER_SERVICE_MAX] = "";
 
-    text[0] = '\0';
     for (int i = 0; i < table->n_controls; i++) {
         for (int j = 0; j < site->n_params; j++) {
             size_t len = strlen(text);
 
             if (strcmp(site->param[j].name, table->controls[i]) == 0) {
                 snprintf(
-                    text + len, sizeof c->keeper->service - len, "%s%s=%s", len > 0 ? " " : "",
+                    text + len, sizeof text - len, "%s%s=%s", len > 0 ? " " : "",
                     site->param[j].name, site->param[j].value);
             }
         }
     }
+    lease_client_describe(c->lease_client, site, &c->keeper->times, text);
 }
 
 void keeper_begin(struct controller *c)
@@ -268,6 +264,9 @@ void keeper_start(struct controller *c, const struct controller_setup *setup)
 {
     struct keeper *k = c->keeper = memory_zeroed(1, sizeof *k);
 
+    c->lease_client =
+        lease_client_new(c->world, group_node_name(c->group, setup->self), setup->machine);
+    c->world = lease_client_world(c->lease_client);
     k->self = setup->self;
     k->times = setup->times;
     k->guardian = setup->guardian && !setup->shadow;
@@ -315,6 +314,11 @@ void keeper_stop(struct controller *c)
 }
 
 /* ---- Questions ---- */
+
+const struct lease_client *controller_lease_client(const struct controller *controller)
+{
+    return controller->lease_client;
+}
 
 void controller_lease(const struct controller *controller, struct controller_lease *out)
 {

@@ -34,7 +34,6 @@ static size_t publish_describe(const struct controller *c, struct group_member *
     int i;
 
     memset(member, 0, size);
-    member->node = c->keeper->self;
     member->state = n->state;
     member->serving = n->serving;
     member->fit = n->fit;

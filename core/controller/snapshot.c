@@ -168,18 +168,9 @@ static void tell_member(struct controller *c, int node, const struct group_membe
 
 static void take_members(struct controller *c, const struct store_snapshot *snapshot)
 {
-    int node, i;
-
-    for (node = 0; node < c->group->n_nodes; node++) {
-        const struct group_member *member = NULL;
-
-        for (i = 0; i < snapshot->n_members; i++) {
-            if (snapshot->member[i].node == node) {
-                member = &snapshot->member[i];
-            }
-        }
+    for (int node = 0; node < c->group->n_nodes; node++) {
         if (node != c->keeper->self) {
-            tell_member(c, node, member);
+            tell_member(c, node, snapshot->member[node]);
         }
     }
 }

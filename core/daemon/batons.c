@@ -85,6 +85,7 @@ void batons_setup(
     setup->peers = config->peers != NULL;
     if (setup->peers) {
         setup->self = group->self;
+        setup->machine = live_machine();
         setup->times = config->peers->times;
         setup->peer_consent = config->peers->failsafe;
         setup->guardian = config->peers->guardian;

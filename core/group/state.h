@@ -319,7 +319,6 @@ struct group_member_probe {
 
 /* What the Baton of a node says of it, published by each for the others. */
 struct group_member {
-    int node; /* index in the group */
     enum fsm_state state;
     enum group_answer serving, fit;
     char state_why[GROUP_TEXT_MAX], fit_why[GROUP_TEXT_MAX], serving_why[GROUP_TEXT_MAX / 2];

@@ -95,8 +95,8 @@ struct store_snapshot {
     struct forwarded_command forwarded;
     struct lease_answer answer;
     char left_out[GROUP_TEXT_MAX]; /* keys that could not be read, and why; "": none */
-    int n_members;                 /* whose leases are alive */
-    struct group_member member[GROUP_NODES_MAX];
+    const struct group_member
+        *member[GROUP_NODES_MAX]; /* of each node; NULL: it has no live lease */
 };
 
 #endif

@@ -3,6 +3,7 @@
 #ifndef BATON_POOL_INTERNAL_H
 #define BATON_POOL_INTERNAL_H
 
+#include "lease/protocol/client.h"
 #include "pool/pool.h"
 #include "world/front.h"
 
@@ -44,7 +45,8 @@ struct pool_member { /* a group */
 };
 
 struct pool {
-    struct world_front front; /* first: what pool_world gives */
+    struct world_front front;    /* first: what pool_world gives */
+    struct lease_client *client; /* the world behind that */
     struct pool_setup setup;
     char self[GROUP_NAME_MAX];
     struct pool_member *member; /* [n_groups] */

@@ -24,7 +24,6 @@ uint64_t pool_ask(
 
     request.group = member != NULL ? pool_group_of(member)->group : NULL;
     request.u.pool.op = op;
-    request.u.pool.self = pool->self;
     request.u.pool.ttl_ms = pool->setup.ttl_ms;
     request.u.pool.seen = member != NULL ? member->revision : 0;
     request.u.pool.text = text;
@@ -455,7 +454,8 @@ struct pool *pool_new(const struct pool_setup *setup)
     int i;
 
     pool->member = memory_zeroed((size_t)setup->n_groups + 1, sizeof pool->member[0]);
-    world_front_init(&pool->front, setup->world);
+    pool->client = lease_client_new(setup->world, setup->self, 0);
+    world_front_init(&pool->front, lease_client_world(pool->client));
     pool->front.ops.record = keep_record;
     pool->setup = *setup;
     snprintf(pool->self, sizeof pool->self, "%s", setup->self);
@@ -492,6 +492,7 @@ void pool_free(struct pool *pool)
         pool->member[i].has = POOL_OTHERS;
         keep_end(&pool->member[i]); /* the journal has written all, and whoever waits is told */
     }
+    lease_client_free(pool->client);
     memory_free(pool->member);
     memory_free(pool);
 }

@@ -236,6 +236,7 @@ static void print(struct line *line, const struct world_request *request)
     case WORLD_TCP:
     case WORLD_PING:
     case WORLD_MAIL:
+    case WORLD_STORE:
     case WORLD_LEASE:
     case WORLD_PEER:
     case WORLD_GUARD:

@@ -185,7 +185,12 @@ static uint64_t mix_instance(uint64_t hash, const struct run *run, int index)
         const struct group *g = controller_group(instance->controller);
 
         hash = mix_group(hash, g, now_ms);
-        hash = g->peers != NULL ? mix_peers(hash, g, now_ms) : hash;
+        if (g->peers != NULL) {
+            struct lease_names names = {sim_name_lease, sim_name_revision, run->sim};
+
+            hash = mix_peers(hash, g, now_ms);
+            hash = lease_client_digest(controller_lease_client(instance->controller), &names, hash);
+        }
     }
     return hash;
 }

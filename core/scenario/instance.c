@@ -145,6 +145,7 @@ static void set_up(struct run *run, int index, struct controller_setup *setup)
     if (peers != NULL) {
         setup->peers = true;
         setup->self = instance->node;
+        setup->machine = sim_machine(run->sim, instance->place);
         setup->times = peers->times;
         setup->peer_consent = peers->peer_consent;
         setup->guardian = peers->guardian;

@@ -424,8 +424,6 @@ void trace_world(void *arg, const struct sim_trace *trace)
     case SIM_TRACE_SERVED:
         run->served_stale = true;
         break;
-    case SIM_TRACE_STORE: /* looked at after each event */
-        break;
     case SIM_TRACE_GUARD:
         guarded(run, trace);
         break;

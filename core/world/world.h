@@ -27,7 +27,7 @@
 
 #include "base/error.h"
 #include "group/group.h"
-#include "lease/lease.h"
+#include "lease/kv.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -44,12 +44,14 @@ enum world_kind {
     WORLD_EXEC,          /* a program, on the controller or on a node through its transport */
     WORLD_ADDRESS,       /* a floating address on a node, by netlink or by its `ip` */
     WORLD_HOOK,          /* all programs in hooks/EVENT.d, in order of their names */
-    WORLD_LEASE,         /* the lease store */
+    WORLD_STORE,         /* one call to the lease store */
     WORLD_PEER,          /* the Baton of another node, asked directly */
     WORLD_GUARD,         /* this node's guardian */
     WORLD_FENCING_TOKEN, /* what a node remembers of the last epoch that anybody granted */
     WORLD_PROCESS,       /* the end of a process, on the machine that asks */
-    WORLD_POOL,          /* the store, where several controllers share groups */
+    /* These two only the front of lease/protocol/client.h takes. It makes calls of them. */
+    WORLD_LEASE, /* the baton of a group with a batond on every node */
+    WORLD_POOL,  /* groups that several controllers share */
 };
 
 /* What is asked of the lease store. OK: it is so, or was done in one transaction. FAIL: the
@@ -249,14 +251,15 @@ struct world_request {
             void *ended_arg;
         } hook; /* WORLD_FAIL: one said no (exit not 0); UNKNOWN: none could say */
         struct {
+            struct kv_call *call; /* the world takes a reference of its own */
+            int64_t whole_ms;     /* of the request that it is a part of: for the sentence */
+        } store; /* OK: `answer`, and `out` is who gave it; a watch has news. FAIL: refused */
+        struct {
             enum world_lease_op op;
-            const char *node;    /* whose Baton asks */
-            int64_t ttl_ms;      /* RENEW */
-            int64_t seen;        /* WATCH */
-            int64_t epoch;       /* ACQUIRE, PASS, RELEASE, PAUSE */
-            const char *to;      /* PASS, STRIKE_OUT */
-            const char *service; /* what the policy controls, which all must have alike; NULL: as it
-                                    was said last */
+            int64_t ttl_ms;                            /* RENEW */
+            int64_t seen;                              /* WATCH */
+            int64_t epoch;                             /* ACQUIRE, PASS, RELEASE, PAUSE */
+            const char *to;                            /* PASS, STRIKE_OUT */
             enum group_plan_kind how;                  /* ACQUIRE, PASS */
             const char *why;                           /* ACQUIRE, PASS, PAUSE */
             const struct group_member *member;         /* PUBLISH */
@@ -290,7 +293,6 @@ struct world_request {
         } process;    /* FAIL as soon as it has ended, OK at the deadline. UNKNOWN: no such file */
         struct {
             enum world_pool_op op;
-            const char *self; /* name of the controller that asks */
             int64_t ttl_ms;   /* RENEW */
             int64_t seen;     /* KEEP, GIVE */
             const char *text; /* KEEP, RENEW */
@@ -347,6 +349,7 @@ struct world_result {
     int64_t value;          /* LEASE FORWARD, GUARD ASK, POOL TAKE and KEEP */
     const char *difference; /* LEASE PUBLISH: how our configuration differs from the agreed one;
                                NULL: it does not */
+    const struct kv_answer *answer;           /* STORE */
     const struct store_snapshot *snapshot;    /* LEASE WATCH */
     const struct world_question *question;    /* PEER LISTEN */
     struct world_fencing_token fencing_token; /* FENCING_TOKEN */

@@ -1,21 +1,14 @@
 /* What other Batons have put into the lease store. Each line is a key below the group's and its
  * value: "baton {…}"; the target makes the store's answer of them, and tells a group what it says.
  */
+#include "../unit/etcd_script.h"
 #include "base/base64.h"
 #include "fuzz.h"
-#include "lease/etcd/etcd.h"
 #include "some_group.h"
 
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
-
-static const struct etcd_site site = {
-    .prefix = "/baton",
-    .group = "mail",
-    .self = "server01",
-    .n_nodes = 2,
-    .node = {"server01", "server02"}};
 
 static json_t *encoded(const char *before, const char *text)
 {
@@ -59,9 +52,11 @@ static void tell(const struct store_snapshot *snapshot)
     struct group *group = some_group(&nothing, true);
     struct group_event event = {.kind = GROUP_EV_MEMBER};
 
-    for (int i = 0; i < snapshot->n_members; i++) {
-        event.u.member.node = snapshot->member[i].node;
-        event.u.member.member = &snapshot->member[i];
+    fuzz_must(snapshot->holder == GROUP_NOBODY || snapshot->holder < group->n_nodes);
+    fuzz_must(snapshot->epoch >= 0 && snapshot->epoch < INT64_MAX);
+    for (int i = 0; i < group->n_nodes; i++) {
+        event.u.member.node = i;
+        event.u.member.member = snapshot->member[i];
         some_group_step(group, &event);
     }
     event = (struct group_event){.kind = GROUP_EV_STORE};
@@ -78,14 +73,17 @@ static void tell(const struct store_snapshot *snapshot)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     json_t *answer = answer_of(data, size);
-    char *body = json_dumps(answer, JSON_COMPACT), why[GROUP_TEXT_MAX];
-    struct etcd_view view;
+    char *body = json_dumps(answer, JSON_COMPACT);
+    struct etcd_script script;
 
-    fuzz_must(body != NULL && etcd_view_read(&site, body, true, &view, why, sizeof why));
-    fuzz_must(view.snapshot.n_members <= GROUP_NODES_MAX);
-    fuzz_must(view.snapshot.holder == GROUP_NOBODY || view.snapshot.holder < site.n_nodes);
-    fuzz_must(view.snapshot.epoch >= 0 && view.snapshot.epoch < INT64_MAX);
-    tell(&view.snapshot);
+    etcd_script_open(&script, "server01", 77);
+    script.on_snapshot = tell;
+    etcd_script_ask(
+        &script, &(struct world_request){
+                     .kind = WORLD_LEASE, .timeout_ms = 1000, .u.lease.op = WORLD_LEASE_WATCH});
+    etcd_script_answer(&script, ETCD_GOOD, body);
+    fuzz_must(script.call == NULL && script.outcome == WORLD_OK);
+    etcd_script_close(&script);
     free(body);
     json_decref(answer);
     return 0;

@@ -1,7 +1,7 @@
-/* What controllers that share groups ask of etcd, and what they make of its answers; the other
- * half, a real etcd, is in test_lease.c. */
+/* The lease protocol before answers of etcd that are hard to come by; a real etcd is in
+ * test_lease.c. */
 #include "base/base64.h"
-#include "lease/etcd/etcd.h"
+#include "etcd_script.h"
 
 #include <check.h>
 #include <stdio.h>
@@ -10,35 +10,30 @@
 
 #define OURS 7 /* our lease */
 
-static struct etcd_pool_memory memory;
-static struct etcd_pool_op op;
-static enum etcd_next next;
+static struct etcd_script script;
 
 static void begin(enum world_pool_op what, const char *text)
 {
-    struct world_request request = {.kind = WORLD_POOL, .group = "mail"};
+    struct world_request request = {.kind = WORLD_POOL, .timeout_ms = 1000, .group = "mail"};
 
     request.u.pool.op = what;
-    request.u.pool.self = "control01";
     request.u.pool.ttl_ms = 10000;
     request.u.pool.seen = 3;
     request.u.pool.text = text;
-    etcd_pool_fini(&op);
-    next = etcd_pool_begin(&op, &memory, "/baton", &request, 2 * OURS);
+    etcd_script_ask(&script, &request);
+}
+
+static void hear_as(const char *path, enum etcd_meaning meaning, const char *answer)
+{
+    ck_assert_msg(script.call != NULL, "it has ended: %s", script.detail);
+    ck_assert_str_eq(script.path, path);
+    etcd_script_answer(&script, meaning, answer);
 }
 
 /* Its question goes to `path`; this is the answer. */
 static void hear(const char *path, const char *answer)
 {
-    const char *to;
-    char *body;
-
-    ck_assert_int_eq(next, ETCD_ASK);
-    body = etcd_pool_ask(&op, &to);
-    ck_assert_ptr_nonnull(body);
-    ck_assert_str_eq(to, path);
-    free(body);
-    next = etcd_pool_hear(&op, ETCD_GOOD, answer);
+    hear_as(path, ETCD_GOOD, answer);
 }
 
 /* A range, or with `done` -1 or 1 a transaction, with up to one key. */
@@ -78,39 +73,49 @@ static const char *alive(int term, int ttl)
 
 static void ends(enum world_outcome outcome, const char *says)
 {
-    ck_assert_int_eq(next, ETCD_END);
-    ck_assert_msg(op.end.outcome == outcome, "%s", op.end.detail);
-    ck_assert_msg(strstr(op.end.detail, says) != NULL, "%s", op.end.detail);
+    ck_assert_ptr_null(script.call);
+    ck_assert_msg(script.outcome == outcome, "%s", script.detail);
+    ck_assert_msg(strstr(script.detail, says) != NULL, "%s", script.detail);
 }
 
 static void up(void)
 {
-    memory.lease = OURS;
+    etcd_script_open(&script, "control01", 2 * OURS);
 }
 
 static void down(void)
 {
-    etcd_pool_fini(&op);
+    etcd_script_close(&script);
+}
+
+static void join(void)
+{
+    begin(WORLD_POOL_RENEW, NULL);
+    hear("/kv/range", keys(2, 0, "", "", 0));
+    hear("/lease/grant", "{}");
+    hear("/kv/txn", keys(2, 1, "", "", 0));
+    hear("/lease/keepalive", alive(2, 10));
+    hear("/kv/range", keys(2, 0, "/baton/pool/controller/control01", "", OURS));
+    ends(WORLD_OK, "renewed");
 }
 
 START_TEST(a_name_that_is_taken_is_no_lease)
 {
-    memory.lease = 0;
     begin(WORLD_POOL_RENEW, NULL);
     hear("/kv/range", keys(2, 0, "/baton/pool/controller/control01", "", 99));
     ends(WORLD_FAIL, "there is a controller control01 already");
     begin(WORLD_POOL_RENEW, NULL);
     hear("/kv/range", keys(2, 0, "/baton/pool/controller/control02", "", 99));
-    next = etcd_pool_hear(&op, ETCD_LEASE_THERE, ""); /* a copy of the call was first */
+    hear_as("/lease/grant", ETCD_LEASE_THERE, ""); /* a copy of the call was first */
     hear("/kv/txn", keys(2, -1, "/baton/pool/controller/control01", "", 99));
     ends(WORLD_FAIL, "there is a controller control01 already");
-    ck_assert_int_eq(memory.lease, 0);
+    begin(WORLD_POOL_TAKE, NULL);
+    ends(WORLD_FAIL, "control01 has no lease");
 }
 END_TEST
 
 START_TEST(a_lease_counts_where_the_leader_has_renewed_it)
 {
-    memory.lease = 0;
     begin(WORLD_POOL_RENEW, NULL);
     hear("/kv/range", keys(2, 0, "", "", 0));
     hear("/lease/grant", "{}");
@@ -120,10 +125,9 @@ START_TEST(a_lease_counts_where_the_leader_has_renewed_it)
     hear("/lease/keepalive", alive(3, 10));
     hear("/kv/range", keys(3, 0, "/baton/pool/controller/control01", "", OURS));
     ends(WORLD_OK, "renewed");
-    ck_assert_str_eq(op.out, "control01 \n");
-    ck_assert_int_eq(memory.lease, OURS);
+    ck_assert_str_eq(script.out, "control01 \n");
     begin(WORLD_POOL_RENEW, NULL);
-    for (int i = 0; next == ETCD_ASK; i++) {
+    for (int i = 0; script.call != NULL; i++) {
         hear("/lease/keepalive", alive(2 * i, 10));
         hear("/kv/range", keys(2 * i + 1, 0, "", "", 0));
     }
@@ -133,41 +137,42 @@ END_TEST
 
 START_TEST(a_lease_that_is_gone_is_forgotten)
 {
+    join();
     begin(WORLD_POOL_RENEW, NULL);
     hear("/lease/keepalive", alive(2, 0));
     ends(WORLD_FAIL, "is gone");
-    ck_assert_int_eq(memory.lease, 0);
     begin(WORLD_POOL_TAKE, NULL);
     ends(WORLD_FAIL, "control01 has no lease");
     begin(WORLD_POOL_END, NULL);
     ends(WORLD_OK, "control01 has no lease");
-    memory.lease = OURS;
+    join();
     begin(WORLD_POOL_RENEW, NULL);
     hear("/lease/keepalive", alive(2, 10));
     hear("/kv/range", keys(2, 0, "", "", 0)); /* somebody has removed our name */
     ends(WORLD_FAIL, "is gone");
-    memory.lease = OURS;
+    join();
     begin(WORLD_POOL_KEEP, "text");
-    next = etcd_pool_hear(&op, ETCD_NO_LEASE, "");
+    hear_as("/kv/txn", ETCD_NO_LEASE, "");
     ends(WORLD_FAIL, "is gone");
 }
 END_TEST
 
 START_TEST(a_group_is_taken_from_nobody)
 {
+    join();
     begin(WORLD_POOL_TAKE, NULL);
     hear("/kv/range", keys(2, 0, "/baton/pool/group/mail/kept", "what it knew", 0));
     hear("/kv/txn", keys(2, 1, "", "", 0));
     ends(WORLD_OK, "taken");
-    ck_assert_str_eq(op.out, "what it knew");
-    ck_assert_int_eq(op.end.value, 9);
+    ck_assert_str_eq(script.out, "what it knew");
+    ck_assert_int_eq(script.value, 9);
     begin(WORLD_POOL_TAKE, NULL);
     hear("/kv/range", keys(2, 0, "", "", 0));
     hear("/kv/txn", keys(2, -1, "/baton/pool/group/mail/has", "control02", 99));
     ends(WORLD_FAIL, "control02 has it");
     begin(WORLD_POOL_TAKE, NULL);
     hear("/kv/range", keys(2, 0, "", "", 0));
-    while (next == ETCD_ASK) { /* who took it has given it back each time */
+    while (script.call != NULL) { /* who took it has given it back each time */
         hear("/kv/txn", keys(2, -1, "", "", 0));
     }
     ends(WORLD_UNKNOWN, "overtaken by others");
@@ -176,6 +181,7 @@ END_TEST
 
 START_TEST(what_is_kept_is_changed_by_its_controller_only)
 {
+    join();
     begin(WORLD_POOL_KEEP, "new");
     hear("/kv/txn", keys(2, -1, "/baton/pool/group/mail/has", "control02", 99));
     ends(WORLD_FAIL, "control02 has the group now");
@@ -212,6 +218,7 @@ END_TEST
 
 START_TEST(an_answer_that_cannot_be_read_says_nothing)
 {
+    join();
     begin(WORLD_POOL_TAKE, NULL);
     hear("/kv/range", "{\"header\":");
     ends(WORLD_UNKNOWN, "can't be read");
@@ -223,140 +230,103 @@ END_TEST
 
 /* ---- The lease of a node's own Baton --------------------------------------------------------- */
 
-static const struct etcd_site site = {
-    .prefix = "/baton",
-    .group = "mail",
-    .self = "server01",
-    .n_nodes = 2,
-    .node = {"server01", "server02"}};
-static struct etcd_memory own;
-static struct etcd_op lease;
-
-static void ask_lease(enum world_lease_op what)
+static void ask_lease(enum world_lease_op what, int64_t seen)
 {
-    struct world_request request = {.kind = WORLD_LEASE, .group = "mail"};
+    static const struct group_member member;
+    struct world_request request = {.kind = WORLD_LEASE, .timeout_ms = 1000};
 
     request.u.lease.op = what;
-    request.u.lease.node = "server01";
     request.u.lease.ttl_ms = 10000;
     request.u.lease.epoch = 2;
+    request.u.lease.seen = seen;
     request.u.lease.to = "server02";
     request.u.lease.why = "a test";
-    own = (struct etcd_memory){.lease = OURS, .known = true};
-    next = etcd_op_begin(&lease, &site, &own, &request, 2 * OURS);
+    request.u.lease.member = &member;
+    etcd_script_ask(&script, &request);
 }
 
-static void hear_lease(const char *path, enum etcd_meaning meaning, const char *answer)
+static void up_with_lease(void)
 {
-    const char *to;
-    char *body;
-
-    ck_assert_int_eq(next, ETCD_ASK);
-    body = etcd_op_ask(&lease, &to);
-    ck_assert_ptr_nonnull(body);
-    ck_assert_str_eq(to, path);
-    free(body);
-    next = etcd_op_hear(&lease, meaning, answer);
+    etcd_script_open(&script, "server01", OURS);
+    ask_lease(WORLD_LEASE_RENEW, 0);
+    hear("/kv/range", keys(2, 0, "", "", 0));
+    hear("/lease/grant", "{}");
+    ends(WORLD_OK, "lease 7 made");
 }
 
 /* A leader that stood still renews a lease that nobody else knows of any more. */
 START_TEST(a_renewal_by_who_leads_no_more_proves_nothing)
 {
-    int i;
-
-    ask_lease(WORLD_LEASE_RENEW);
-    hear_lease("/lease/keepalive", ETCD_GOOD, alive(2, 10));
-    hear_lease("/kv/range", ETCD_GOOD, keys(3, 0, "", "", 0));
-    hear_lease("/lease/keepalive", ETCD_GOOD, alive(3, 10));
-    hear_lease("/kv/range", ETCD_GOOD, keys(3, 0, "", "", 0));
-    ck_assert_int_eq(next, ETCD_END);
-    ck_assert_int_eq(lease.end.outcome, WORLD_OK);
-    ask_lease(WORLD_LEASE_RENEW);
-    for (i = 0; next == ETCD_ASK; i++) {
-        hear_lease("/lease/keepalive", ETCD_GOOD, alive(2 * i, 10));
-        hear_lease("/kv/range", ETCD_GOOD, keys(2 * i + 1, 0, "", "", 0));
+    ask_lease(WORLD_LEASE_RENEW, 0);
+    hear("/lease/keepalive", alive(2, 10));
+    hear("/kv/range", keys(3, 0, "", "", 0));
+    hear("/lease/keepalive", alive(3, 10));
+    hear("/kv/range", keys(3, 0, "", "", 0));
+    ends(WORLD_OK, "renewed");
+    ask_lease(WORLD_LEASE_RENEW, 0);
+    for (int i = 0; script.call != NULL; i++) {
+        hear("/lease/keepalive", alive(2 * i, 10));
+        hear("/kv/range", keys(2 * i + 1, 0, "", "", 0));
     }
-    ck_assert_int_eq(lease.end.outcome, WORLD_UNKNOWN);
+    ends(WORLD_UNKNOWN, "overtaken");
 }
 END_TEST
 
 /* It was made by an earlier run, with a shorter ttl: baton and member get a longer one. */
 START_TEST(a_lease_that_is_too_short_is_changed_for_another)
 {
-    ask_lease(WORLD_LEASE_RENEW);
-    hear_lease("/lease/keepalive", ETCD_GOOD, alive(2, 5));
-    hear_lease("/lease/grant", ETCD_GOOD, "{}");
-    hear_lease("/kv/txn", ETCD_GOOD, keys(2, 1, "", "", 0));
-    hear_lease("/kv/txn", ETCD_GOOD, keys(2, 1, "", "", 0));
-    ck_assert_int_eq(next, ETCD_END);
-    ck_assert_int_eq(lease.end.outcome, WORLD_OK);
-    ck_assert_int_ne(own.lease, OURS);
-    ck_assert_int_ne(own.lease, 0);
+    script.random = 9;
+    ask_lease(WORLD_LEASE_RENEW, 0);
+    hear("/lease/keepalive", alive(2, 5));
+    hear("/lease/grant", "{}");
+    hear("/kv/txn", keys(2, 1, "", "", 0));
+    hear("/kv/txn", keys(2, 1, "", "", 0));
+    ends(WORLD_OK, "lease 9 made");
 }
 END_TEST
 
-/* Who watches has seen the lease of the other node, and what is new is read at once. */
+/* Who watches has seen the lease of the other node. */
 START_TEST(the_baton_goes_to_a_node_that_was_seen_in_one_call)
 {
-    struct world_request request = {.kind = WORLD_LEASE, .group = "mail"};
-
-    request.u.lease.op = WORLD_LEASE_WATCH;
-    request.u.lease.node = "server01";
-    request.u.lease.seen = 3;
-    request.u.lease.epoch = 2;
-    request.u.lease.to = "server02";
-    own = (struct etcd_memory){.lease = OURS, .known = true, .seen_revision = 3};
-    next = etcd_op_begin(&lease, &site, &own, &request, 1);
-    hear_lease("/kv/range", ETCD_GOOD, keys(2, 0, "/baton/mail/member/server02", "{}", 99));
-    ck_assert_int_eq(next, ETCD_END);
-    request.u.lease.op = WORLD_LEASE_PASS;
-    next = etcd_op_begin(&lease, &site, &own, &request, 1);
-    hear_lease("/kv/txn", ETCD_GOOD, keys(2, 1, "", "", 0));
-    ck_assert_int_eq(next, ETCD_END);
-    ck_assert_int_eq(lease.end.outcome, WORLD_OK);
+    ask_lease(WORLD_LEASE_WATCH, 0);
+    hear("/kv/range", keys(2, 0, "/baton/mail/member/server02", "{}", 99));
+    ends(WORLD_OK, "revision 12");
+    ask_lease(WORLD_LEASE_PASS, 0);
+    hear("/kv/txn", keys(2, 1, "", "", 0));
+    ends(WORLD_OK, "passed to server02");
 }
 END_TEST
 
-START_TEST(without_its_lease_a_node_takes_passes_and_publishes_nothing)
+START_TEST(without_its_lease_a_node_takes_and_publishes_nothing)
 {
-    static const struct group_member member;
-    struct world_request request = {.kind = WORLD_LEASE, .group = "mail"};
-
-    ask_lease(WORLD_LEASE_ACQUIRE);
-    hear_lease("/kv/txn", ETCD_NO_LEASE, "");
-    ck_assert_int_eq(next, ETCD_END);
-    ck_assert_int_eq(lease.end.outcome, WORLD_FAIL);
-    request.u.lease.op = WORLD_LEASE_PUBLISH;
-    request.u.lease.node = "server01";
-    request.u.lease.member = &member;
-    own = (struct etcd_memory){.lease = OURS, .known = true};
-    next = etcd_op_begin(&lease, &site, &own, &request, 1);
-    hear_lease("/kv/txn", ETCD_NO_LEASE, "");
-    ck_assert_int_eq(next, ETCD_END);
-    ck_assert_int_eq(lease.end.outcome, WORLD_FAIL);
+    ask_lease(WORLD_LEASE_ACQUIRE, 0);
+    hear_as("/kv/txn", ETCD_NO_LEASE, "");
+    ends(WORLD_FAIL, "is gone");
+    ask_lease(WORLD_LEASE_PUBLISH, 0);
+    hear_as("/kv/txn", ETCD_NO_LEASE, "");
+    ends(WORLD_FAIL, "is gone");
 }
 END_TEST
 
 START_TEST(a_store_that_takes_nothing_says_no_and_no_more_is_asked)
 {
-    ask_lease(WORLD_LEASE_ACQUIRE);
-    ck_assert(etcd_op_takes_no(&lease));
-    hear_lease("/kv/txn", ETCD_REFUSED, "database space exceeded");
-    ck_assert_int_eq(next, ETCD_END);
-    ck_assert_int_eq(lease.end.outcome, WORLD_FAIL);
-    ck_assert(lease.end.refused);
-    ck_assert_str_eq(lease.end.detail, "the store refuses it: database space exceeded");
-    ask_lease(WORLD_LEASE_RELEASE);
-    ck_assert(!etcd_op_takes_no(&lease));
-    ask_lease(WORLD_LEASE_RENEW);
-    ck_assert(!etcd_op_takes_no(&lease));
+    ask_lease(WORLD_LEASE_ACQUIRE, 0);
+    ck_assert(script.call->takes_no);
+    hear_as("/kv/txn", ETCD_REFUSED, "database space exceeded");
+    ends(WORLD_FAIL, "the store refuses it: database space exceeded");
+    ck_assert(script.refused);
+    ask_lease(WORLD_LEASE_RELEASE, 0);
+    ck_assert(!script.call->takes_no);
+    hear("/kv/txn", keys(2, 1, "", "", 0));
+    ask_lease(WORLD_LEASE_RENEW, 0);
+    ck_assert(!script.call->takes_no);
 }
 END_TEST
 
 int main(void)
 {
     Suite *suite = suite_create("etcd");
-    TCase *tcase = tcase_create("etcd");
+    TCase *tcase = tcase_create("pool"), *own = tcase_create("own");
     SRunner *runner;
     int failed;
 
@@ -368,12 +338,14 @@ int main(void)
     tcase_add_test(tcase, what_is_kept_is_changed_by_its_controller_only);
     tcase_add_test(tcase, a_certificate_that_the_gateway_does_not_take_is_named);
     tcase_add_test(tcase, an_answer_that_cannot_be_read_says_nothing);
-    tcase_add_test(tcase, a_renewal_by_who_leads_no_more_proves_nothing);
-    tcase_add_test(tcase, a_lease_that_is_too_short_is_changed_for_another);
-    tcase_add_test(tcase, the_baton_goes_to_a_node_that_was_seen_in_one_call);
-    tcase_add_test(tcase, without_its_lease_a_node_takes_passes_and_publishes_nothing);
-    tcase_add_test(tcase, a_store_that_takes_nothing_says_no_and_no_more_is_asked);
+    tcase_add_checked_fixture(own, up_with_lease, down);
+    tcase_add_test(own, a_renewal_by_who_leads_no_more_proves_nothing);
+    tcase_add_test(own, a_lease_that_is_too_short_is_changed_for_another);
+    tcase_add_test(own, the_baton_goes_to_a_node_that_was_seen_in_one_call);
+    tcase_add_test(own, without_its_lease_a_node_takes_and_publishes_nothing);
+    tcase_add_test(own, a_store_that_takes_nothing_says_no_and_no_more_is_asked);
     suite_add_tcase(suite, tcase);
+    suite_add_tcase(suite, own);
     runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
     failed = srunner_ntests_failed(runner);

@@ -1,6 +1,7 @@
 /* The lease store, live: a real etcd, one member or three, on loopback. */
 #include "live_fixture.h"
 
+#include "lease/protocol/client.h"
 #include "world/live/request.h"
 
 #include <arpa/inet.h>
@@ -42,6 +43,7 @@ static struct {
     char detail[1024], out[1024];
 } a;
 static struct store_snapshot snapshot;
+static struct group_member published[2]; /* in the snapshot */
 
 /* ---- etcd --------------------------------------------------------------------------------- */
 
@@ -119,6 +121,12 @@ static void keep(void *arg, uint64_t request, const struct world_result *result)
     a.has_snapshot = result->snapshot != NULL;
     if (result->snapshot != NULL) {
         snapshot = *result->snapshot;
+        for (int i = 0; i < 2; i++) {
+            if (snapshot.member[i] != NULL) {
+                published[i] = *snapshot.member[i];
+                snapshot.member[i] = &published[i];
+            }
+        }
     }
     snprintf(a.detail, sizeof a.detail, "%s", result->detail);
     snprintf(a.out, sizeof a.out, "%s", result->out);
@@ -133,40 +141,65 @@ static bool has_ended(void *arg)
 static int64_t ttl_ms = TTL_MS;
 static const char *group_name = "mail", *service = "unit=postfix";
 
-static struct world_request question(enum world_lease_op op, const char *node)
+static struct lease_client *clients[2][2]; /* of A and B, in a group "mail" and in another one */
+
+/* That of the batond of this node, with the configuration as it is now. */
+static struct world *world_of(const char *node)
 {
-    struct world_request request = {.kind = WORLD_LEASE, .timeout_ms = 10000, .group = group_name};
+    struct lease_client **client = &clients[strcmp(node, A) != 0][strcmp(group_name, "mail") != 0];
+    struct site site = {.group = group_name, .floating = group.floating, .n_nodes = group.n_nodes};
+
+    for (int i = 0; i < group.n_nodes; i++) {
+        site.node[i].name = group.node[i].name;
+        site.node[i].address = group.node[i].address;
+    }
+    if (*client == NULL) {
+        *client = lease_client_new(f.world, node, 1);
+    }
+    lease_client_describe(*client, &site, &peers.times, service);
+    return lease_client_world(*client);
+}
+
+static void end_clients(void)
+{
+    for (int i = 0; i < 4; i++) {
+        lease_client_free(clients[i / 2][i % 2]);
+        clients[i / 2][i % 2] = NULL;
+    }
+}
+
+static struct world_request question(enum world_lease_op op)
+{
+    struct world_request request = {.kind = WORLD_LEASE, .timeout_ms = 10000};
 
     request.u.lease.op = op;
-    request.u.lease.node = node;
     request.u.lease.ttl_ms = ttl_ms;
-    request.u.lease.service = service;
     request.u.lease.why = "a test";
     request.u.lease.how = GROUP_PLAN_FAILOVER;
     return request;
 }
 
-static void ask(const struct world_request *request)
+static void ask(const char *node, const struct world_request *request)
 {
     memset(&a, 0, sizeof a);
-    world_start(f.world, request, keep, NULL);
+    world_start(world_of(node), request, keep, NULL);
     fixture_until(&f, has_ended, NULL);
 }
 
 static void do_it(enum world_lease_op op, const char *node, int64_t epoch, const char *to)
 {
-    struct world_request request = question(op, node);
+    struct world_request request = question(op);
 
     request.u.lease.epoch = epoch;
     request.u.lease.to = to;
-    ask(&request);
+    ask(node, &request);
 }
 
 static enum fsm_state member_state = FSM_STANDBY;
 
 static void publish(const char *node, const char *why)
 {
-    struct world_request request = question(WORLD_LEASE_PUBLISH, node);
+    struct world_request request = question(WORLD_LEASE_PUBLISH);
     static struct group_member m;
 
     memset(&m, 0, sizeof m);
@@ -177,7 +210,7 @@ static void publish(const char *node, const char *why)
     snprintf(m.probe[0].name, sizeof m.probe[0].name, "smtp");
     snprintf(m.probe[0].detail, sizeof m.probe[0].detail, "220 caf\xe9 \"mail\"");
     request.u.lease.member = &m;
-    ask(&request);
+    ask(node, &request);
 }
 
 #define ck_outcome(wanted)                                                                         \
@@ -186,9 +219,9 @@ static void publish(const char *node, const char *why)
 /* What the store says now. */
 static void look(const char *node)
 {
-    struct world_request request = question(WORLD_LEASE_WATCH, node);
+    struct world_request request = question(WORLD_LEASE_WATCH);
 
-    ask(&request);
+    ask(node, &request);
     ck_outcome(WORLD_OK);
     ck_assert(a.has_snapshot);
 }
@@ -252,6 +285,7 @@ static void up_three(void)
 
 static void down(void)
 {
+    end_clients();
     end_members();
     fixture_down(&f);
 }
@@ -263,7 +297,7 @@ START_TEST(an_empty_store_has_no_holder_and_epoch_0)
     look(A);
     ck_assert_int_eq(snapshot.holder, GROUP_NOBODY);
     ck_assert_int_eq(snapshot.epoch, 0);
-    ck_assert_int_eq(snapshot.n_members, 0);
+    ck_assert(snapshot.member[0] == NULL && snapshot.member[1] == NULL);
     ck_assert(!snapshot.mine);
 }
 END_TEST
@@ -322,15 +356,9 @@ static void ck_refused(const char *why)
 /* Each would have a baton of its own for the same address; or, without one, for the same unit. */
 START_TEST(a_group_that_one_node_calls_otherwise_takes_no_baton_there)
 {
-    static struct config_group both[2];
-
     ttl_ms = 600000;
     group.n_nodes = 2;
     group.floating = _i == 0 ? (char *)"10.9.0.100/24" : NULL;
-    both[0] = both[1] = group;
-    both[1].name = (char *)"cache";
-    f.config.group = both;
-    f.config.n_groups = 2;
     renew(A, WORLD_OK);
     do_it(WORLD_LEASE_ACQUIRE, A, 1, NULL);
     ck_outcome(WORLD_OK);
@@ -410,30 +438,29 @@ START_TEST(what_is_published_is_read_by_the_others_as_it_was)
     member_state = FSM_UNKNOWN; /* as it is at first */
     publish(A, "all well");
     look(B);
-    ck_assert_int_eq(snapshot.n_members, 1);
-    ck_assert_int_eq(snapshot.member[0].state, FSM_UNKNOWN);
+    ck_assert(snapshot.member[0] != NULL && snapshot.member[1] == NULL);
+    ck_assert_int_eq(snapshot.member[0]->state, FSM_UNKNOWN);
     member_state = FSM_STANDBY;
     publish(A, "share failed 3/3");
     look(B);
-    ck_assert_int_eq(snapshot.n_members, 1);
-    ck_assert_int_eq(snapshot.member[0].node, 0);
-    ck_assert_int_eq(snapshot.member[0].state, FSM_STANDBY);
-    ck_assert_str_eq(snapshot.member[0].fit_why, "share failed 3/3");
-    ck_assert_str_eq(snapshot.member[0].probe[0].detail, "220 caf? \"mail\"");
+    ck_assert(snapshot.member[0] != NULL && snapshot.member[1] == NULL);
+    ck_assert_int_eq(snapshot.member[0]->state, FSM_STANDBY);
+    ck_assert_str_eq(snapshot.member[0]->fit_why, "share failed 3/3");
+    ck_assert_str_eq(snapshot.member[0]->probe[0].detail, "220 caf? \"mail\"");
 }
 END_TEST
 
 START_TEST(a_lease_that_is_not_renewed_runs_out_and_all_that_hung_on_it)
 {
-    struct world_request request = question(WORLD_LEASE_WATCH, B);
+    struct world_request request = question(WORLD_LEASE_WATCH);
 
     renew(A, WORLD_OK);
     publish(A, "all well");
     do_it(WORLD_LEASE_ACQUIRE, A, 1, NULL);
     look(B);
-    while (snapshot.holder != GROUP_NOBODY || snapshot.n_members > 0) {
+    while (snapshot.holder != GROUP_NOBODY || snapshot.member[0] != NULL) {
         request.u.lease.seen = snapshot.revision;
-        ask(&request);
+        ask(B, &request);
         ck_outcome(WORLD_OK);
     }
     ck_assert_int_eq(snapshot.epoch, 1);
@@ -450,19 +477,19 @@ END_TEST
 /* The lease that it was seen with is gone. */
 START_TEST(it_is_passed_to_a_node_that_has_another_lease_by_now)
 {
-    struct world_request request = question(WORLD_LEASE_WATCH, B);
+    struct world_request request = question(WORLD_LEASE_WATCH);
 
     renew(A, WORLD_OK);
     do_it(WORLD_LEASE_ACQUIRE, A, 1, NULL);
     renew(B, WORLD_OK);
     publish(B, "all well");
     look(A);
-    ck_assert_int_eq(snapshot.n_members, 1);
+    ck_assert_ptr_nonnull(snapshot.member[1]);
     request.timeout_ms = TTL_MS / 4;
-    while (snapshot.n_members > 0) {
+    while (snapshot.member[1] != NULL) {
         renew(A, WORLD_OK);
         request.u.lease.seen = snapshot.revision;
-        ask(&request);
+        ask(B, &request);
     }
     renew(B, WORLD_FAIL); /* gone; there is a new one */
     publish(B, "all well");
@@ -476,18 +503,13 @@ END_TEST
 /* A second daemon of the same node: what the first one had is in the store only. */
 START_TEST(a_daemon_that_starts_again_takes_up_the_lease_of_its_baton)
 {
-    struct world *first;
-    struct live_setup setup = {.base = f.base, .config = &f.config};
-
     renew(A, WORLD_OK);
     do_it(WORLD_LEASE_ACQUIRE, A, 1, NULL);
-    first = f.world;
-    ck_assert_int_eq(live_new(&setup, &f.world, NULL), BATON_OK);
+    end_clients();
     renew(A, WORLD_OK);
     look(A);
     ck_assert(snapshot.mine);
     ck_assert_int_eq(snapshot.epoch, 1);
-    live_free(first);
 }
 END_TEST
 
@@ -512,14 +534,14 @@ static bool was_heard(void *arg)
 
 START_TEST(who_watches_hears_of_a_change_when_it_is_made)
 {
-    struct world_request request = question(WORLD_LEASE_WATCH, B);
+    struct world_request request = question(WORLD_LEASE_WATCH);
 
     renew(A, WORLD_OK);
     look(B);
     request.timeout_ms = 30000;
     request.u.lease.seen = snapshot.revision;
     is_heard = false;
-    world_start(f.world, &request, hear, NULL);
+    world_start(world_of(B), &request, hear, NULL);
     do_it(WORLD_LEASE_ACQUIRE, A, 1, NULL);
     fixture_until(&f, was_heard, NULL);
     ck_assert_int_eq(heard.holder, 0);
@@ -529,13 +551,13 @@ END_TEST
 
 START_TEST(a_watch_without_news_ends_at_its_deadline_and_says_that_the_store_answers)
 {
-    struct world_request request = question(WORLD_LEASE_WATCH, B);
+    struct world_request request = question(WORLD_LEASE_WATCH);
 
     renew(A, WORLD_OK);
     look(B);
     request.timeout_ms = 300;
     request.u.lease.seen = snapshot.revision;
-    ask(&request);
+    ask(B, &request);
     ck_outcome(WORLD_UNKNOWN);
     ck_assert_int_eq(a.code, 0);
 }
@@ -546,21 +568,21 @@ START_TEST(a_pause_a_forwarded_command_and_its_answer_are_heard_by_all)
     struct forwarded_command forwarded = {
         .command = GROUP_CMD_FAILOVER, .node = 1, .force = true, .by = "root", .reason = "why not"};
     struct lease_answer answer = {.refused = true, .text = "not now"};
-    struct world_request request = question(WORLD_LEASE_PAUSE, A);
+    struct world_request request = question(WORLD_LEASE_PAUSE);
 
-    ask(&request);
+    ask(A, &request);
     ck_outcome(WORLD_OK);
     look(B);
     ck_assert(snapshot.paused);
     ck_assert_str_eq(snapshot.paused_why, "a test");
     request.u.lease.why = NULL;
-    ask(&request);
+    ask(A, &request);
     look(B);
     ck_assert(!snapshot.paused);
 
-    request = question(WORLD_LEASE_FORWARD, A);
+    request = question(WORLD_LEASE_FORWARD);
     request.u.lease.forwarded = &forwarded;
-    ask(&request);
+    ask(A, &request);
     ck_outcome(WORLD_OK);
     look(B);
     ck_assert_int_eq(snapshot.forwarded.id, a.has_snapshot ? snapshot.forwarded.id : 0);
@@ -569,9 +591,9 @@ START_TEST(a_pause_a_forwarded_command_and_its_answer_are_heard_by_all)
     ck_assert_str_eq(snapshot.forwarded.reason, "why not");
 
     answer.id = snapshot.forwarded.id;
-    request = question(WORLD_LEASE_ANSWER, B);
+    request = question(WORLD_LEASE_ANSWER);
     request.u.lease.answer = &answer;
-    ask(&request);
+    ask(B, &request);
     ck_outcome(WORLD_OK);
     look(A);
     ck_assert_int_eq(snapshot.forwarded.id, 0);
@@ -599,17 +621,16 @@ static bool both_over(void *arg)
 
 START_TEST(of_two_that_want_it_at_once_exactly_one_gets_it)
 {
-    struct world_request one = question(WORLD_LEASE_ACQUIRE, A);
-    struct world_request two = question(WORLD_LEASE_ACQUIRE, B);
+    struct world_request request = question(WORLD_LEASE_ACQUIRE);
     int64_t epoch;
 
     renew(A, WORLD_OK);
     renew(B, WORLD_OK);
     for (epoch = 1; epoch <= 40; epoch++) {
         n_over = n_won = 0;
-        one.u.lease.epoch = two.u.lease.epoch = epoch;
-        world_start(f.world, epoch % 2 ? &one : &two, race_over, NULL);
-        world_start(f.world, epoch % 2 ? &two : &one, race_over, NULL);
+        request.u.lease.epoch = epoch;
+        world_start(world_of(epoch % 2 ? A : B), &request, race_over, NULL);
+        world_start(world_of(epoch % 2 ? B : A), &request, race_over, NULL);
         fixture_until(&f, both_over, NULL);
         ck_assert_int_eq(n_won, 1);
         renew(A, WORLD_OK);
@@ -624,7 +645,7 @@ END_TEST
 /* The lease lasts for seconds, and a name server may be away for hours. */
 START_TEST(a_name_server_that_is_down_takes_no_store_away)
 {
-    struct world_request request = question(WORLD_LEASE_RENEW, A);
+    struct world_request request = question(WORLD_LEASE_RENEW);
     struct evdns_base *dns = live_dns((struct live *)f.world);
     char named[64], hosts[128];
 
@@ -635,7 +656,7 @@ START_TEST(a_name_server_that_is_down_takes_no_store_away)
     evdns_base_clear_nameservers_and_suspend(dns);
     ck_assert_int_eq(evdns_base_load_hosts(dns, hosts), 0);
     request.timeout_ms = 500;
-    ask(&request);
+    ask(A, &request);
     ck_outcome(WORLD_UNKNOWN);
     evdns_base_clear_host_addresses(dns); /* it has moved */
     fixture_file(&f, "hosts", 0600, "127.0.0.1 store.test\n");
@@ -750,7 +771,7 @@ START_TEST(the_loss_of_one_member_of_three_is_not_noticed)
     int dead, i;
 
     ttl_ms = 60000; /* it is not to end while a new leader is found on a busy machine */
-    request = question(WORLD_LEASE_RENEW, A);
+    request = question(WORLD_LEASE_RENEW);
     renew(A, WORLD_OK);
     do_it(WORLD_LEASE_ACQUIRE, A, 1, NULL);
     for (dead = 0; dead < 3; dead++) {
@@ -758,14 +779,14 @@ START_TEST(the_loss_of_one_member_of_three_is_not_noticed)
         waitpid(member[dead], NULL, 0);
         request.timeout_ms = 10000; /* a new leader may have to be found */
         for (i = 0; i < 5; i++) {
-            ask(&request);
+            ask(A, &request);
             ck_outcome(WORLD_OK);
         }
         look(A);
         ck_assert(snapshot.mine);
         start_member(dead);
         wait_for_member(dead);
-        ask(&request);
+        ask(A, &request);
     }
 }
 END_TEST
@@ -782,7 +803,7 @@ static void halt(int i)
 
 START_TEST(a_member_that_hangs_is_passed_over)
 {
-    struct world_request request = question(WORLD_LEASE_RENEW, A);
+    struct world_request request = question(WORLD_LEASE_RENEW);
     int hung;
 
     ttl_ms = request.u.lease.ttl_ms = 10000; /* a new leader may have to be found */
@@ -791,7 +812,7 @@ START_TEST(a_member_that_hangs_is_passed_over)
     for (hung = 0; hung < 3; hung++) {
         halt(hung);
         request.timeout_ms = ttl_ms;
-        ask(&request);
+        ask(A, &request);
         ck_outcome(WORLD_OK);
         kill(member[hung], SIGCONT);
         renew(A, WORLD_OK);
@@ -803,31 +824,31 @@ END_TEST
 
 START_TEST(a_minority_of_the_store_takes_no_renewal)
 {
-    struct world_request request = question(WORLD_LEASE_RENEW, A);
+    struct world_request request = question(WORLD_LEASE_RENEW);
 
     renew(A, WORLD_OK);
     halt(0);
     halt(1);
     request.timeout_ms = 1000;
-    ask(&request);
+    ask(A, &request);
     ck_outcome(WORLD_UNKNOWN);
     ck_assert_ptr_nonnull(strstr(a.detail, "no answer of the store within 1 s"));
     kill(member[0], SIGCONT);
     kill(member[1], SIGCONT);
     request.timeout_ms = 10000;
-    ask(&request); /* it may have run out meanwhile */
+    ask(A, &request); /* it may have run out meanwhile */
     ck_assert_int_ne(a.outcome, WORLD_UNKNOWN);
 }
 END_TEST
 
 START_TEST(an_endpoint_where_nobody_is_costs_a_quarter_of_a_second)
 {
-    struct world_request request = question(WORLD_LEASE_RENEW, A);
+    struct world_request request = question(WORLD_LEASE_RENEW);
 
     begin(2, true); /* the first endpoint leads nowhere; both members run */
     renew(A, WORLD_OK);
     request.timeout_ms = TTL_MS;
-    ask(&request);
+    ask(A, &request);
     ck_outcome(WORLD_OK);
     down();
 }
@@ -882,12 +903,12 @@ END_TEST
 
 START_TEST(a_wrong_password_is_named)
 {
-    struct world_request request = question(WORLD_LEASE_RENEW, A);
+    struct world_request request = question(WORLD_LEASE_RENEW);
 
     with_users("wrong\n");
     /* A store that is busy takes its time to look at a password. */
     for (request.timeout_ms = 2000; request.timeout_ms <= 16000; request.timeout_ms *= 2) {
-        ask(&request);
+        ask(A, &request);
         ck_outcome(WORLD_UNKNOWN);
         if (strstr(a.detail, "under way") == NULL) {
             break;
@@ -909,11 +930,11 @@ static void up_slow(void)
 
 START_TEST(a_login_is_not_begun_anew_because_it_takes_long)
 {
-    struct world_request request = question(WORLD_LEASE_WATCH, A);
+    struct world_request request = question(WORLD_LEASE_WATCH);
 
     with_users("sesame\n");
     request.timeout_ms = 40000;
-    ask(&request);
+    ask(A, &request);
     ck_outcome(WORLD_OK);
 }
 END_TEST
@@ -950,8 +971,7 @@ END_TEST
 
 /* ---- Controllers that share groups ----------------------------------------------------------- */
 
-/* Each has a world, as each is a process. */
-static struct world *other;
+static struct world *first, *other;
 
 static void share(
     struct world *world, enum world_pool_op op, const char *name, int64_t seen, const char *text)
@@ -959,7 +979,6 @@ static void share(
     struct world_request request = {.kind = WORLD_POOL, .timeout_ms = 10000, .group = name};
 
     request.u.pool.op = op;
-    request.u.pool.self = world == f.world ? "control01" : "control02";
     request.u.pool.ttl_ms = TTL_MS;
     request.u.pool.seen = seen;
     request.u.pool.text = text;
@@ -970,11 +989,9 @@ static void share(
 
 static void join_both(void)
 {
-    struct live_setup setup = {.config = &f.config, .base = f.base};
-    struct baton_error error;
-
-    ck_assert_int_eq(live_new(&setup, &other, &error), BATON_OK);
-    share(f.world, WORLD_POOL_RENEW, NULL, 0, NULL);
+    first = lease_client_world(clients[0][0] = lease_client_new(f.world, "control01", 0));
+    other = lease_client_world(clients[1][0] = lease_client_new(f.world, "control02", 0));
+    share(first, WORLD_POOL_RENEW, NULL, 0, NULL);
     ck_outcome(WORLD_OK);
     ck_assert_str_eq(a.out, "control01 \n");
     share(other, WORLD_POOL_RENEW, NULL, 0, NULL);
@@ -985,7 +1002,7 @@ static void join_both(void)
 START_TEST(controllers_share_groups)
 {
     join_both();
-    share(f.world, WORLD_POOL_TAKE, "mail", 0, NULL);
+    share(first, WORLD_POOL_TAKE, "mail", 0, NULL);
     ck_outcome(WORLD_OK);
     ck_assert_str_eq(a.out, "");
     share(other, WORLD_POOL_TAKE, "mail", 0, NULL);
@@ -993,38 +1010,36 @@ START_TEST(controllers_share_groups)
     ck_assert_str_eq(a.out, "control01");
     share(other, WORLD_POOL_TAKE, "web", 0, NULL);
     ck_outcome(WORLD_OK);
-    share(f.world, WORLD_POOL_TAKE, "mail", 0, NULL); /* it has it */
+    share(first, WORLD_POOL_TAKE, "mail", 0, NULL); /* it has it */
     ck_outcome(WORLD_OK);
     share(other, WORLD_POOL_END, NULL, 0, NULL);
     ck_outcome(WORLD_OK);
-    share(f.world, WORLD_POOL_TAKE, "web", 0, NULL);
+    share(first, WORLD_POOL_TAKE, "web", 0, NULL);
     ck_outcome(WORLD_OK);
-    share(f.world, WORLD_POOL_RENEW, NULL, 0, NULL);
+    share(first, WORLD_POOL_RENEW, NULL, 0, NULL);
     ck_assert_str_eq(a.out, "control01 \n");
-    live_free(other);
 }
 END_TEST
 
 START_TEST(what_a_controller_keeps_is_the_next_ones)
 {
-    int64_t first;
+    int64_t seen;
 
     join_both();
-    share(f.world, WORLD_POOL_TAKE, "mail", 0, NULL);
-    share(f.world, WORLD_POOL_KEEP, "mail", a.value, "{\"epoch\":7}");
+    share(first, WORLD_POOL_TAKE, "mail", 0, NULL);
+    share(first, WORLD_POOL_KEEP, "mail", a.value, "{\"epoch\":7}");
     ck_outcome(WORLD_OK);
-    first = a.value;
-    share(f.world, WORLD_POOL_KEEP, "mail", first, "{\"epoch\":8}");
+    seen = a.value;
+    share(first, WORLD_POOL_KEEP, "mail", seen, "{\"epoch\":8}");
     ck_outcome(WORLD_OK);
-    ck_assert_int_gt(a.value, first);
-    share(f.world, WORLD_POOL_KEEP, "mail", first, "{\"epoch\":8}"); /* as after a lost answer */
+    ck_assert_int_gt(a.value, seen);
+    share(first, WORLD_POOL_KEEP, "mail", seen, "{\"epoch\":8}"); /* as after a lost answer */
     ck_outcome(WORLD_OK);
-    share(f.world, WORLD_POOL_GIVE, "mail", a.value, NULL);
+    share(first, WORLD_POOL_GIVE, "mail", a.value, NULL);
     ck_outcome(WORLD_OK);
     share(other, WORLD_POOL_TAKE, "mail", 0, NULL);
     ck_outcome(WORLD_OK);
     ck_assert_str_eq(a.out, "{\"epoch\":8}");
-    live_free(other);
 }
 END_TEST
 
@@ -1033,21 +1048,20 @@ START_TEST(a_controller_that_is_late_changes_nothing)
     int64_t seen;
 
     join_both();
-    share(f.world, WORLD_POOL_TAKE, "mail", 0, NULL);
-    share(f.world, WORLD_POOL_KEEP, "mail", a.value, "{\"epoch\":7}");
+    share(first, WORLD_POOL_TAKE, "mail", 0, NULL);
+    share(first, WORLD_POOL_KEEP, "mail", a.value, "{\"epoch\":7}");
     seen = a.value;
     ctl("del /baton/pool/group/mail/has"); /* as when its lease runs out */
     share(other, WORLD_POOL_TAKE, "mail", 0, NULL);
     ck_outcome(WORLD_OK);
-    share(f.world, WORLD_POOL_KEEP, "mail", seen, "{\"epoch\":8}");
+    share(first, WORLD_POOL_KEEP, "mail", seen, "{\"epoch\":8}");
     ck_outcome(WORLD_FAIL);
     ck_assert_msg(strstr(a.detail, "control02 has the group now") != NULL, "%s", a.detail);
-    share(f.world, WORLD_POOL_GIVE, "mail", seen, NULL); /* it can't take it from the other one */
-    share(f.world, WORLD_POOL_TAKE, "mail", 0, NULL);
+    share(first, WORLD_POOL_GIVE, "mail", seen, NULL); /* it can't take it from the other one */
+    share(first, WORLD_POOL_TAKE, "mail", 0, NULL);
     ck_outcome(WORLD_FAIL);
     share(other, WORLD_POOL_TAKE, "mail", 0, NULL);
     ck_assert_str_eq(a.out, "{\"epoch\":7}");
-    live_free(other);
 }
 END_TEST
 

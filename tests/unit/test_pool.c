@@ -1,5 +1,6 @@
 /* Controllers that share groups, in virtual time, around one store. */
 #include "pool/internal.h"
+#include "world/sim/sim.h"
 
 #include <check.h>
 #include <stdio.h>
@@ -8,53 +9,20 @@
 
 #define INSTANCES  3
 #define GROUPS     30
-#define EVENTS     4096
 #define TTL_MS     10000
 #define RENEW_MS   2000
 #define STOP_MS    2000
 
 #define LAST_EPOCH 100 /* of last words */
 
-/* ---- The store, and a world for each controller -------------------------------------------- */
-
-struct entry {
-    int has; /* an instance; -1: nobody */
-    char kept[4096];
-    int64_t revision;
-};
-
 static const char *const controller_name[INSTANCES] = {"control01", "control02", "control03"};
+static struct sim *sim;
 
-static struct store {
-    int64_t until_ms[INSTANCES]; /* the lease; 0: none */
-    int64_t revision;
-    struct entry entry[GROUPS];
-    char says[INSTANCES][16];
-} store;
-
-struct event {
-    uint64_t id; /* 0: free */
-    int64_t at_ms;
-    int instance;
-    world_done_fn *done;
-    world_recorded_fn *recorded;
-    void *arg;
-    int64_t seq;
-    struct world_result result;
-    char out[4096];
-};
-
-static struct event event[EVENTS];
-static uint64_t last_id;
-static int64_t now_ms;
-
+/* Controller i runs on node i of the simulated world. */
 static struct instance {
-    struct world world; /* first */
-    bool cut_off;       /* from the store */
-    bool stopped;       /* SIGSTOP: nothing happens there */
-    bool woken;         /* it was stopped, runs again, and has not noticed yet */
-    int lost_gives;     /* so many of its next GIVEs do not get through */
-    bool joined;        /* it knows of a lease */
+    struct world_front front; /* first */
+    bool asleep;              /* it was stopped, and has not noticed yet that time has passed */
+    int lost_gives;           /* so many of the next groups that it gives don't get through */
     struct pool *pool;
     bool runs[GROUPS]; /* a controller of the group is there */
     struct group_memory memory[GROUPS];
@@ -67,199 +35,37 @@ static struct instance {
 static struct site group[GROUPS];
 static char group_name[GROUPS][16];
 
-static struct instance *instance_of(struct world *world)
-{
-    return (struct instance *)world;
-}
-
 static int number_of(const struct instance *one)
 {
     return (int)(one - instance);
 }
 
-static struct event *put(struct instance *one, int64_t in_ms)
+static void strike(enum sim_fault_kind kind, int i, int other)
 {
-    int i = 0;
+    struct sim_fault fault = {.kind = kind, .place = SIM_NODE + i, .other = other};
+    struct baton_error error;
 
-    while (event[i].id != 0) {
-        i++;
-        ck_assert_int_lt(i, EVENTS);
-    }
-    memset(&event[i], 0, sizeof event[i]);
-    event[i].id = ++last_id;
-    event[i].at_ms = now_ms + in_ms;
-    event[i].instance = number_of(one);
-    return &event[i];
+    ck_assert_msg(sim_inject(sim, &fault, &error) == BATON_OK, "%s", error.text);
 }
 
-static int find_group(const char *name)
-{
-    int i = 0;
-
-    while (strcmp(group_name[i], name) != 0) {
-        i++;
-        ck_assert_int_lt(i, GROUPS);
-    }
-    return i;
-}
-
-static void expire(void)
-{
-    for (int i = 0; i < INSTANCES; i++) {
-        if (store.until_ms[i] != 0 && store.until_ms[i] <= now_ms) {
-            store.until_ms[i] = 0;
-            for (int g = 0; g < GROUPS; g++) {
-                store.entry[g].has = store.entry[g].has == i ? -1 : store.entry[g].has;
-            }
-        }
-    }
-}
-
-static enum world_outcome renew(struct event *to, int self, int64_t ttl_ms, const char *says)
-{
-    if (!instance[self].joined && store.until_ms[self] != 0) { /* its name is taken still */
-        return WORLD_FAIL;
-    }
-    if (instance[self].joined && store.until_ms[self] == 0) {
-        instance[self].joined = false;
-        return WORLD_FAIL;
-    }
-    snprintf(store.says[self], sizeof store.says[self], "%s", says);
-    instance[self].joined = true;
-    store.until_ms[self] = now_ms + ttl_ms;
-    for (int i = 0; i < INSTANCES; i++) {
-        if (store.until_ms[i] != 0) {
-            strcat(to->out, controller_name[i]);
-            strcat(to->out, " ");
-            strcat(to->out, store.says[i]);
-            strcat(to->out, "\n");
-        }
-    }
-    return WORLD_OK;
-}
-
-static enum world_outcome take(struct event *to, int self, struct entry *entry)
-{
-    if (entry->has >= 0 && entry->has != self) {
-        snprintf(to->out, sizeof to->out, "%s", controller_name[entry->has]);
-        return WORLD_FAIL;
-    }
-    entry->has = self;
-    snprintf(to->out, sizeof to->out, "%s", entry->kept);
-    to->result.value = entry->revision;
-    return WORLD_OK;
-}
-
-static enum world_outcome keep(
-    struct event *to, int self, struct entry *entry, const struct world_request *request)
-{
-    if (entry->has != self || entry->revision != request->u.pool.seen) {
-        return WORLD_FAIL;
-    }
-    snprintf(entry->kept, sizeof entry->kept, "%s", request->u.pool.text);
-    to->result.value = entry->revision = ++store.revision;
-    return WORLD_OK;
-}
-
-static void ask(struct instance *one, struct event *to, const struct world_request *request)
-{
-    int self = number_of(one);
-    struct entry *entry = &store.entry[request->group != NULL ? find_group(request->group) : 0];
-    enum world_outcome outcome = WORLD_OK;
-
-    expire();
-    if (request->u.pool.op == WORLD_POOL_END) { /* it forgets the lease, whatever the store says */
-        one->joined = false;
-    }
-    to->result.detail = "as the store says";
-    if (one->cut_off || (request->u.pool.op == WORLD_POOL_GIVE && one->lost_gives-- > 0)) {
-        to->at_ms = now_ms + request->timeout_ms;
-        to->result.outcome = WORLD_UNKNOWN;
-        to->result.detail = "no answer of the store";
-        return;
-    }
-    switch (request->u.pool.op) {
-    case WORLD_POOL_RENEW:
-        outcome = renew(to, self, request->u.pool.ttl_ms, request->u.pool.text);
-        break;
-    case WORLD_POOL_TAKE:
-        outcome = store.until_ms[self] != 0 ? take(to, self, entry) : WORLD_FAIL;
-        break;
-    case WORLD_POOL_KEEP:
-        outcome = keep(to, self, entry, request);
-        break;
-    case WORLD_POOL_GIVE:
-        entry->has = entry->has == self ? -1 : entry->has;
-        break;
-    case WORLD_POOL_END:
-        store.until_ms[self] = now_ms;
-        expire();
-        break;
-    }
-    to->result.outcome = outcome;
-}
-
-static int64_t world_now(struct world *world)
-{
-    (void)world;
-    return now_ms;
-}
-
-static int64_t world_wall(struct world *world)
-{
-    (void)world;
-    return 1000000000 + now_ms;
-}
-
-static uint64_t start(
+static uint64_t start_or_lose(
     struct world *world, const struct world_request *request, world_done_fn *done, void *arg)
 {
-    struct event *to =
-        put(instance_of(world), request->kind == WORLD_SLEEP ? request->timeout_ms : 1);
+    struct instance *one = (struct instance *)world;
+    const struct kv_call *call = request->kind == WORLD_STORE ? request->u.store.call : NULL;
+    struct world_request instead = *request;
 
-    to->done = done;
-    to->arg = arg;
-    if (request->kind == WORLD_POOL) {
-        ask(instance_of(world), to, request);
+    if (call != NULL && call->n_steps > 2 && call->step[2].op == KV_DELETE &&
+        one->lost_gives-- > 0) {
+        instead.u.store.call = kv_call_new(KV_WATCH); /* of what never changes */
+        kv_add(instead.u.store.call, KV_GET_ALL, 0, NULL, "nothing/");
+        uint64_t number = world_start(one->front.behind, &instead, done, arg);
+
+        kv_call_drop(instead.u.store.call);
+        return number;
     }
-    return to->id;
+    return world_start(one->front.behind, request, done, arg);
 }
-
-static void cancel(struct world *world, uint64_t request)
-{
-    (void)world;
-    for (int i = 0; i < EVENTS; i++) {
-        event[i].id = event[i].id == request ? 0 : event[i].id;
-    }
-}
-
-static void record(
-    struct world *world, const char *name, const struct group *names,
-    const struct group_record *records, int count, world_recorded_fn *done, void *arg)
-{
-    struct event *to = put(instance_of(world), 2);
-
-    (void)name;
-    (void)names;
-    to->recorded = done;
-    to->arg = arg;
-    to->seq = records[count - 1].seq;
-}
-
-static void log_line(struct world *world, const struct world_log *line)
-{
-    (void)world;
-    (void)line;
-}
-
-static const struct world_ops ops = {
-    .now_ms = world_now,
-    .wall_ms = world_wall,
-    .start = start,
-    .cancel = cancel,
-    .record = record,
-    .log = log_line,
-};
 
 /* At no moment does a group run at two that are awake: one that is stopped does nothing. */
 static void check_one(void)
@@ -268,41 +74,21 @@ static void check_one(void)
         int runs = 0;
 
         for (int i = 0; i < INSTANCES; i++) {
-            runs += instance[i].runs[g] && !instance[i].stopped && !instance[i].woken;
+            runs += instance[i].runs[g] && !instance[i].asleep;
         }
-        ck_assert_msg(runs <= 1, "%s runs %d times at %d ms", group_name[g], runs, (int)now_ms);
+        ck_assert_msg(
+            runs <= 1, "%s runs %d times at %d ms", group_name[g], runs, (int)sim->now_ms);
     }
 }
 
 static void run_for(int64_t ms)
 {
-    int64_t end_ms = now_ms + ms;
+    int64_t end_ms = sim->now_ms + ms;
 
-    for (;;) {
-        struct event *next = NULL, due;
-
-        for (int i = 0; i < EVENTS; i++) {
-            if (event[i].id != 0 && !instance[event[i].instance].stopped &&
-                (next == NULL || event[i].at_ms < next->at_ms ||
-                 (event[i].at_ms == next->at_ms && event[i].id < next->id))) {
-                next = &event[i];
-            }
-        }
-        if (next == NULL || next->at_ms > end_ms) {
-            now_ms = end_ms;
-            return;
-        }
-        now_ms = next->at_ms > now_ms ? next->at_ms : now_ms;
-        due = *next;
-        next->id = 0;
-        due.result.out = due.out;
-        if (due.recorded != NULL) {
-            due.recorded(due.arg, due.seq, NULL);
-        } else {
-            due.done(due.arg, due.id, &due.result);
-        }
+    while (sim_step(sim, end_ms)) {
         check_one();
     }
+    sim_run(sim, end_ms);
 }
 
 /* ---- Controllers --------------------------------------------------------------------------- */
@@ -368,7 +154,7 @@ static int n_groups = GROUPS; /* in the configuration of the next one */
 static void begin(int i)
 {
     struct pool_setup setup = {
-        .world = &instance[i].world,
+        .world = &instance[i].front.world,
         .self = controller_name[i],
         .ttl_ms = TTL_MS,
         .renew_ms = RENEW_MS,
@@ -381,7 +167,8 @@ static void begin(int i)
         .arg = &instance[i],
     };
 
-    instance[i].world.ops = &ops;
+    world_front_init(&instance[i].front, sim_instance_world(sim, SIM_NODE + i));
+    instance[i].front.ops.start = start_or_lose;
     instance[i].pool = pool_new(&setup);
 }
 
@@ -402,12 +189,15 @@ static int all(void)
 
 static void up(void)
 {
-    memset(&store, 0, sizeof store);
-    memset(event, 0, sizeof event);
     memset(instance, 0, sizeof instance);
-    now_ms = 1000;
+    sim = sim_new(1);
+    sim->probe_ms = 1;
+    for (int i = 0; i < INSTANCES; i++) {
+        sim_add_node(sim, controller_name[i], "");
+    }
+    sim_set_peers(sim, &(struct sim_peers){0});
+    sim_run(sim, 1000);
     for (int g = 0; g < GROUPS; g++) {
-        store.entry[g].has = -1;
         snprintf(group_name[g], sizeof group_name[g], "mail%02d", g + 1);
         group[g] = (struct site){
             .group = group_name[g],
@@ -419,9 +209,9 @@ static void up(void)
 static void down(void)
 {
     for (int i = 0; i < INSTANCES; i++) {
-        instance[i].stopped = false;
         pool_free(instance[i].pool);
     }
+    sim_free(sim);
 }
 
 static void begin_all(void)
@@ -514,7 +304,7 @@ START_TEST(who_dies_leaves_its_groups_and_what_it_knew)
     grant(1, g, 8);
     run_for(10);
     ck_assert_int_eq(instance[1].written, 1);
-    instance[1].stopped = true; /* for good */
+    strike(SIM_HANG_BATON, 1, SIM_NOWHERE); /* for good */
     memset(instance[1].runs, 0, sizeof instance[1].runs);
     run_for(TTL_MS + RENEW_MS + 100);
     ck_assert_int_eq(all(), GROUPS);
@@ -623,7 +413,8 @@ START_TEST(who_ends_cut_off_from_the_store_ends_all_the_same)
 
     begin(0);
     run_for(100);
-    instance[0].last_words = instance[0].cut_off = true;
+    instance[0].last_words = true;
+    strike(SIM_CUT, 0, SIM_STORE);
     pool_end(instance[0].pool, on_ended, &ended);
     run_for(3100);
     ck_assert(ended);
@@ -633,36 +424,36 @@ END_TEST
 START_TEST(who_is_cut_off_lets_go_before_others_take)
 {
     begin_all();
-    instance[0].cut_off = true;
+    strike(SIM_CUT, 0, SIM_STORE);
     run_for(TTL_MS - STOP_MS + 10);
     ck_assert_int_eq(count(0), 0);
     run_for(STOP_MS + RENEW_MS + 100); /* check_one looks at each moment */
     ck_assert_int_eq(all(), GROUPS);
-    instance[0].cut_off = false;
+    strike(SIM_MEND, 0, SIM_STORE);
     run_for(10000);
     ck_assert_int_gt(count(0), 0);
     ck_assert_int_eq(all(), GROUPS);
 }
 END_TEST
 
-/* It wakes and thinks that it has the group still, for as long as it takes to find out. */
 /* For so long that it lets go, and not for so long that the store forgets it. */
 START_TEST(who_was_cut_off_for_a_moment_keeps_nothing_from_the_others)
 {
     begin(0);
     run_for(100);
-    instance[0].cut_off = true;
+    strike(SIM_CUT, 0, SIM_STORE);
     run_for(1000);
     begin(1);
     run_for(TTL_MS - STOP_MS - 1000);
     ck_assert_int_eq(count(0), 0);
-    instance[0].cut_off = false;
+    strike(SIM_MEND, 0, SIM_STORE);
     run_for(20000);
     ck_assert_int_eq(all(), GROUPS);
     ck_assert_int_gt(count(1), 0);
 }
 END_TEST
 
+/* It wakes and thinks that it has the group still, for as long as it takes to find out. */
 START_TEST(who_slept_writes_nothing_any_more)
 {
     int g = 0;
@@ -671,20 +462,19 @@ START_TEST(who_slept_writes_nothing_any_more)
     while (!instance[0].runs[g]) {
         g++;
     }
-    instance[0].stopped = true;
+    strike(SIM_HANG_BATON, 0, SIM_NOWHERE);
+    instance[0].asleep = true;
     run_for(3 * TTL_MS);
     ck_assert_int_eq(count(1) + count(2), GROUPS);
-    for (int i = 0; i < EVENTS; i++) { /* the loop has not seen yet what is due */
-        event[i].at_ms += event[i].id != 0 && event[i].instance == 0 ? 3 * TTL_MS : 0;
-    }
-    grant(0, g, 9);
-    instance[0].woken = true;
-    instance[0].stopped = false;
+    grant(0, g, 9); /* before it sees what is due */
+    strike(SIM_RECOVER_BATON, 0, SIM_NOWHERE);
     run_for(100);
     ck_assert_int_eq(instance[0].written, 0);
     ck_assert_int_eq(instance[0].refused, 1);
-    ck_assert(!instance[0].runs[g]);
-    ck_assert_ptr_null(strstr(store.entry[g].kept, "\"epoch\":9"));
+    instance[0].asleep = false;
+    run_for(10000);
+    ck_assert(instance[0].runs[g]); /* again, with what the store has */
+    ck_assert_int_eq(instance[0].memory[g].epoch, 1);
 }
 END_TEST
 

@@ -150,6 +150,13 @@ static const char *const command[] = {"ip", "address", "add", "10.0.0.9/24", NUL
     {                                                                                              \
         .kind = WORLD_HTTP, .timeout_ms = 1000, .u.http.url = "http://cloud/move", __VA_ARGS__     \
     }
+#define STORE(what)                                                                                \
+    {                                                                                              \
+        .kind = WORLD_STORE, .timeout_ms = 5, .u.store.call = &(struct kv_call)                    \
+        {                                                                                          \
+            .kind = (what)                                                                         \
+        }                                                                                          \
+    }
 #define ADDRESS(what)                                                                              \
     {                                                                                              \
         .kind = WORLD_ADDRESS, .timeout_ms = 1000, .u.address.op = (what),                         \
@@ -198,27 +205,12 @@ static const struct {
     {{.kind = WORLD_HOOK, .timeout_ms = 5, .u.hook.event = "fence"}, "would run the fence hooks"},
     {{.kind = WORLD_HOOK, .timeout_ms = 5, .acts = true, .u.hook.event = "failover"},
      "would run the failover hooks"},
-    {{.kind = WORLD_LEASE, .timeout_ms = 5, .u.lease = {.op = WORLD_LEASE_WATCH}}, NULL},
-    {{.kind = WORLD_LEASE,
-      .timeout_ms = 5,
-      .u.lease = {.op = WORLD_LEASE_RENEW, .node = "server01"}},
-     "would renew the lease of server01 in the store"},
-    {{.kind = WORLD_LEASE,
-      .timeout_ms = 5,
-      .u.lease = {.op = WORLD_LEASE_ACQUIRE, .node = "server01", .epoch = 8}},
-     "would take the baton for server01 in the store, epoch 8"},
-    {{.kind = WORLD_LEASE,
-      .timeout_ms = 5,
-      .u.lease = {.op = WORLD_LEASE_PASS, .node = "server01", .to = "server02", .epoch = 8}},
-     "would pass the baton from server01 to server02 in the store, epoch 8"},
-    {{.kind = WORLD_LEASE,
-      .timeout_ms = 5,
-      .u.lease = {.op = WORLD_LEASE_RELEASE, .node = "server01"}},
-     "would give the baton of server01 back to the store"},
-    {{.kind = WORLD_LEASE,
-      .timeout_ms = 5,
-      .u.lease = {.op = WORLD_LEASE_PAUSE, .node = "server01", .why = "a new switch"}},
-     "would pause the group in the store, for all nodes"},
+    {STORE(KV_READ), NULL},
+    {STORE(KV_WATCH), NULL},
+    {STORE(KV_TRANSACTION), "would write to the lease store"},
+    {STORE(KV_GRANT), "would write to the lease store"},
+    {STORE(KV_KEEP_ALIVE), "would write to the lease store"},
+    {STORE(KV_REVOKE), "would write to the lease store"},
     {{.kind = WORLD_PEER,
       .timeout_ms = 5,
       .u.peer = {.op = WORLD_PEER_ASK, .node = "server02", .holder = "server01", .hold_ms = 10000}},
@@ -230,8 +222,6 @@ static const struct {
       .timeout_ms = 5,
       .u.fencing_token = {.op = WORLD_FENCING_TOKEN_WRITE, .node = "server01", .epoch = 8}},
      "would give server01 the fencing token of epoch 8"},
-    {{.kind = WORLD_POOL, .timeout_ms = 5, .u.pool = {.op = WORLD_POOL_RENEW}},
-     "would share groups with other controllers"},
     {{.kind = (enum world_kind)(WORLD_POOL + 1), .timeout_ms = 5},
      "would do what a shadow does not know"},
 };

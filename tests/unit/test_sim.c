@@ -71,7 +71,6 @@ static void told(void *arg, const struct sim_trace *it)
     case SIM_TRACE_CHANGE:
         tell("change %d %s %s\n", it->node, it->thing, it->up ? "up" : "down");
         break;
-    case SIM_TRACE_STORE:
     case SIM_TRACE_GUARD:
     case SIM_TRACE_RESET:
         ck_abort_msg("that is for peers");

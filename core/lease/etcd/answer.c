@@ -1,4 +1,5 @@
 /* What an answer of the gateway means. */
+#include "base/base64.h"
 #include "internal.h"
 
 #include <inttypes.h>
@@ -48,7 +49,9 @@ static const struct known known[] = {
     {"corrupt cluster", ETCD_REFUSED, ": the store has raised an alarm; see etcdctl alarm list"},
 };
 
-int64_t answer_number(const json_t *object, const char *key)
+/* A number that may be a string, as 64-bit ones are; 0 if it is not there, as the gateway leaves
+ * out what is 0. */
+static int64_t answer_number(const json_t *object, const char *key)
 {
     const json_t *value = json_object_get(object, key);
 
@@ -203,19 +206,83 @@ enum etcd_stream etcd_stream(const char *line, size_t len, char *text, size_t si
     return says;
 }
 
-bool answer_kept(const char *body, int64_t *ttl_s, int64_t *term, char *why, size_t size)
+/* ---- The answer to a call ------------------------------------------------------------------ */
+
+static char *decoded(const json_t *kv, const char *field, size_t *len)
+{
+    const char *coded = json_string_value(json_object_get(kv, field));
+    char *text = base64_decode(coded != NULL ? coded : "", len);
+
+    *len = text != NULL ? *len : 0;
+    return text != NULL ? text : calloc(1, 1);
+}
+
+static void read_range(
+    const char *prefix, const struct kv_call *call, const json_t *range, struct kv_answer *answer)
+{
+    const json_t *kv;
+    size_t i, key_len, len;
+
+    json_array_foreach(json_object_get(range, "kvs"), i, kv)
+    {
+        char *whole = decoded(kv, "key", &key_len), *text = decoded(kv, "value", &len);
+        const char *key = key_len > strlen(prefix) ? whole + strlen(prefix) + 1 : "";
+        const char *of_group = call->group[0] != '\0' ? kv_below(key, call->group) : NULL;
+        struct kv_value *value = call->keys_only    ? NULL
+                                 : of_group != NULL ? value_read(of_group, text, len)
+                                                    : kv_text(text);
+
+        kv_answer_add(
+            answer,
+            kv_pair_new(key, value, answer_number(kv, "mod_revision"), answer_number(kv, "lease")));
+        free(whole);
+        free(text);
+    }
+}
+
+/* A renewal is answered as one line of a stream. */
+static bool read_answer_to(
+    const char *prefix, const struct kv_call *call, const json_t *json, struct kv_answer *answer)
+{
+    const json_t *said = call->kind == KV_KEEP_ALIVE ? json_object_get(json, "result") : json;
+    const json_t *header = json_object_get(said, "header"), *response;
+    size_t i;
+
+    answer->revision = answer_number(header, "revision");
+    answer->term = answer_number(header, "raft_term");
+    answer->ttl_s = answer_number(said, "TTL");
+    answer->done = json_is_true(json_object_get(said, "succeeded"));
+    read_range(prefix, call, said, answer);
+    json_array_foreach(json_object_get(said, "responses"), i, response)
+    {
+        read_range(prefix, call, json_object_get(response, "response_range"), answer);
+    }
+    return call->kind == KV_KEEP_ALIVE
+               ? json_is_object(header) && answer->ttl_s <= INT32_MAX
+               : answer->revision > 0 && answer->revision <= GROUP_NUMBER_MAX;
+}
+
+bool etcd_hear(
+    const char *prefix, const struct kv_call *call, enum etcd_meaning meaning, const char *body,
+    struct kv_answer *answer, char *why, size_t size)
 {
     json_error_t error;
-    json_t *answer = json_loads(body, JSON_DISABLE_EOF_CHECK, &error);
-    const json_t *result = json_object_get(answer, "result");
-    bool good = json_is_object(json_object_get(result, "header"));
+    json_t *json;
+    bool good;
 
-    if (good) {
-        *ttl_s = answer_number(result, "TTL");
-        *term = answer_number(json_object_get(result, "header"), "raft_term");
-    } else {
-        snprintf(why, size, "an answer to a renewal that can't be read");
+    answer->no_lease = meaning == ETCD_NO_LEASE;
+    if (call->kind == KV_GRANT || call->kind == KV_REVOKE) {
+        return true; /* a copy of the call may have been first */
     }
-    json_decref(answer);
+    if (meaning != ETCD_GOOD) {
+        snprintf(why, size, "etcd speaks of a lease that nobody asked for");
+        return answer->no_lease && call->kind != KV_READ;
+    }
+    json = json_loads(body, JSON_DISABLE_EOF_CHECK, &error);
+    good = read_answer_to(prefix, call, json, answer);
+    snprintf(
+        why, size, "an answer that can't be read: %.100s",
+        json == NULL ? error.text : "it has no header with a revision");
+    json_decref(json);
     return good;
 }

@@ -73,7 +73,7 @@ static json_t *value_load(const char *text, size_t len, char *why, size_t size)
 
 /* ---- The baton ------------------------------------------------------------------------------- */
 
-json_t *value_of_baton(const struct etcd_baton *baton)
+static json_t *value_of_baton(const struct kv_baton *baton)
 {
     return json_pack(
         "{s:i, s:o, s:I, s:s, s:b, s:o}", "version", ETCD_VERSION, "holder",
@@ -81,7 +81,8 @@ json_t *value_of_baton(const struct etcd_baton *baton)
         group_plan_name(baton->how), "passed", (int)baton->passed, "why", text_json(baton->why));
 }
 
-bool value_to_baton(const char *text, size_t len, struct etcd_baton *baton, char *why, size_t size)
+static bool value_to_baton(
+    const char *text, size_t len, struct kv_baton *baton, char *why, size_t size)
 {
     const char *holder, *how, *reason;
     json_t *value = value_load(text, len, why, size);
@@ -102,7 +103,7 @@ bool value_to_baton(const char *text, size_t len, struct etcd_baton *baton, char
     } else if (epoch < 0 || epoch > GROUP_NUMBER_MAX) {
         snprintf(why, size, "%lld is no epoch", (long long)epoch);
     } else {
-        *baton = (struct etcd_baton){
+        *baton = (struct kv_baton){
             .epoch = epoch, .how = (enum group_plan_kind)kind, .passed = passed != 0};
         COPY(baton->holder, holder);
         COPY(baton->why, reason);
@@ -123,7 +124,7 @@ static json_t *value_of_probe(const struct group_member_probe *probe)
         "value", isfinite(probe->value) ? probe->value : 0.0, "detail", text_json(probe->detail));
 }
 
-json_t *value_of_member(const struct group_member *member)
+static json_t *value_of_member(const struct group_member *member)
 {
     json_t *probes = json_array();
     char policy[24];
@@ -227,7 +228,7 @@ static bool to_member(
     return true;
 }
 
-bool value_to_member(
+static bool value_to_member(
     const char *text, size_t len, struct group_member *member, char *why, size_t size)
 {
     json_t *value = value_load(text, len, why, size), *probes;
@@ -256,15 +257,15 @@ bool value_to_member(
 
 /* ---- Pause, forwarded command, answer -------------------------------------------------------- */
 
-json_t *value_of_pause(bool paused, const char *why)
+static json_t *value_of_pause(const struct kv_pause *pause)
 {
     return json_pack(
-        "{s:i, s:b, s:o}", "version", ETCD_VERSION, "paused", (int)paused, "why", text_json(why));
+        "{s:i, s:b, s:o}", "version", ETCD_VERSION, "paused", (int)pause->paused, "why",
+        text_json(pause->why));
 }
 
-bool value_to_pause(
-    const char *text, size_t len, bool *paused, char text_out[GROUP_TEXT_MAX], char *why,
-    size_t size)
+static bool value_to_pause(
+    const char *text, size_t len, struct kv_pause *pause, char *why, size_t size)
 {
     json_t *value = value_load(text, len, why, size);
     json_error_t error;
@@ -278,45 +279,32 @@ bool value_to_pause(
     if (json_unpack_ex(value, &error, 0, "{s:b, s:s}", "paused", &is, "why", &reason) != 0) {
         snprintf(why, size, "%.100s", error.text);
     } else {
-        *paused = is != 0;
-        snprintf(text_out, GROUP_TEXT_MAX, "%s", reason);
+        pause->paused = is != 0;
+        COPY(pause->why, reason);
         good = true;
     }
     json_decref(value);
     return good;
 }
 
-json_t *value_of_forwarded(
-    const struct etcd_site *site, const struct forwarded_command *forwarded, uint64_t nonce)
+static json_t *value_of_forwarded(const struct kv_command *wanted)
 {
-    bool named = forwarded->node >= 0 && forwarded->node < site->n_nodes;
+    const struct forwarded_command *forwarded = &wanted->command;
     char text[24];
 
-    snprintf(text, sizeof text, "%016" PRIx64, nonce);
+    snprintf(text, sizeof text, "%016" PRIx64, wanted->nonce);
     return json_pack(
         "{s:i, s:s, s:o, s:b, s:o, s:o, s:s}", "version", ETCD_VERSION, "command",
         group_command_name(forwarded->command), "node",
-        named ? text_json(site->node[forwarded->node]) : json_null(), "force",
+        wanted->node[0] != '\0' ? text_json(wanted->node) : json_null(), "force",
         (int)forwarded->force, "by", text_json(forwarded->by), "reason",
         text_json(forwarded->reason), "nonce", text);
 }
 
-/* The node that a forwarded command names, GROUP_NOBODY for null, GROUP_STRANGER for one that isn't
- * ours. */
-static int forwarded_target(const struct etcd_site *site, const json_t *node)
+static bool value_to_forwarded(
+    const char *text, size_t len, struct kv_command *wanted, char *why, size_t size)
 {
-    for (int i = 0; json_is_string(node) && i < site->n_nodes; i++) {
-        if (strcmp(site->node[i], json_string_value(node)) == 0) {
-            return i;
-        }
-    }
-    return json_is_null(node) ? GROUP_NOBODY : GROUP_STRANGER;
-}
-
-bool value_to_forwarded(
-    const struct etcd_site *site, const char *text, size_t len, struct forwarded_command *forwarded,
-    uint64_t *nonce, char *why, size_t size)
-{
+    struct forwarded_command *forwarded = &wanted->command;
     json_t *value = value_load(text, len, why, size), *node;
     const char *command, *by, *reason, *once;
     json_error_t error;
@@ -334,28 +322,29 @@ bool value_to_forwarded(
         (command_is = value_of_name(name_of_command, command)) != GROUP_CMD_FAILOVER &&
         command_is != GROUP_CMD_FAILBACK) {
         snprintf(why, size, "\"%.32s\" is no command that can be forwarded", command);
-    } else if ((forwarded->node = forwarded_target(site, node)) == GROUP_STRANGER) {
+    } else if (!json_is_null(node) && json_string_length(node) == 0) {
         snprintf(why, size, "it names a node that is not in the configuration");
     } else {
         forwarded->command = (enum group_command)command_is;
         forwarded->force = force != 0;
         COPY(forwarded->by, by);
         COPY(forwarded->reason, reason);
-        *nonce = strtoull(once, NULL, 16);
+        COPY(wanted->node, json_is_null(node) ? "" : json_string_value(node));
+        wanted->nonce = strtoull(once, NULL, 16);
         good = true;
     }
     json_decref(value);
     return good;
 }
 
-json_t *value_of_answer(const struct lease_answer *answer)
+static json_t *value_of_answer(const struct lease_answer *answer)
 {
     return json_pack(
         "{s:i, s:I, s:b, s:o}", "version", ETCD_VERSION, "id", (json_int_t)answer->id, "refused",
         (int)answer->refused, "text", text_json(answer->text));
 }
 
-bool value_to_answer(
+static bool value_to_answer(
     const char *text, size_t len, struct lease_answer *answer, char *why, size_t size)
 {
     json_t *value = value_load(text, len, why, size);
@@ -379,4 +368,47 @@ bool value_to_answer(
     }
     json_decref(value);
     return good;
+}
+
+/* ---- Any of them ----------------------------------------------------------------------------- */
+
+char *value_write(const struct kv_value *value)
+{
+    const void *what = value->bytes;
+    json_t *json = value->kind == KV_BATON     ? value_of_baton(what)
+                   : value->kind == KV_MEMBER  ? value_of_member(what)
+                   : value->kind == KV_PAUSE   ? value_of_pause(what)
+                   : value->kind == KV_COMMAND ? value_of_forwarded(what)
+                   : value->kind == KV_ANSWER  ? value_of_answer(what)
+                                               : NULL;
+    char *text = json != NULL ? json_dumps(json, JSON_COMPACT) : strdup(what);
+
+    json_decref(json);
+    return text;
+}
+
+/* A value of that kind if `read` takes the text into `into`. */
+#define READ(kind, read, into)                                                                     \
+    (read(text, len, &(into), why, sizeof why)                                                     \
+         ? kv_value_new(kind, &(into), sizeof(into))                                               \
+         : kv_value_new(KV_UNREADABLE, why, strlen(why) + 1))
+
+struct kv_value *value_read(const char *key, const char *text, size_t len)
+{
+    union {
+        struct kv_baton baton;
+        struct group_member member;
+        struct kv_pause pause;
+        struct kv_command command;
+        struct lease_answer answer;
+    } as;
+    char why[GROUP_TEXT_MAX] = "";
+
+    memset(&as, 0, sizeof as);
+    return strcmp(key, "baton") == 0          ? READ(KV_BATON, value_to_baton, as.baton)
+           : kv_below(key, "member/") != NULL ? READ(KV_MEMBER, value_to_member, as.member)
+           : strcmp(key, "pause") == 0        ? READ(KV_PAUSE, value_to_pause, as.pause)
+           : strcmp(key, "wish") == 0         ? READ(KV_COMMAND, value_to_forwarded, as.command)
+           : strcmp(key, "answer") == 0       ? READ(KV_ANSWER, value_to_answer, as.answer)
+                                              : kv_text(text);
 }

@@ -3,7 +3,7 @@ add_library(baton_hooks STATIC hooks_find.c)
 target_link_libraries(baton_hooks PUBLIC baton_base PRIVATE baton_trust)
 
 add_library(baton_live STATIC live.c request.c process.c child.c streams.c runner_link.c exec.c ssh.c ssh_words.c mux.c dialog.c hooks.c log.c dial.c probe.c curl.c http.c
-                              ping.c address.c address_far.c announce.c resolve.c secret.c lease.c pool.c store.c store_call.c store_login.c store_stream.c peer.c peer_listener.c peer_visitor.c peer_parse.c guard.c guard_link.c token_file.c token_file_windows.c order.c order_windows.c
+                              ping.c address.c address_far.c announce.c resolve.c secret.c lease.c store.c store_call.c store_login.c store_stream.c peer.c peer_listener.c peer_visitor.c peer_parse.c guard.c guard_link.c token_file.c token_file_windows.c order.c order_windows.c
                               winrm.c winrm_call.c winrm_shell.c winrm_run.c winrm_ticket.c)
 target_link_libraries(
   baton_live
@@ -17,7 +17,7 @@ target_compile_definitions(
 foreach(test test_live test_child test_hooks test_log test_ssh test_mark test_lease)
   baton_test(${test} SOURCES ${PROJECT_SOURCE_DIR}/tests/unit/${test}.c
              ${PROJECT_SOURCE_DIR}/tests/unit/live_fixture.c
-             ${PROJECT_SOURCE_DIR}/tests/unit/sshd_fixture.c LIBS baton_live)
+             ${PROJECT_SOURCE_DIR}/tests/unit/sshd_fixture.c LIBS baton_live baton_protocol)
 endforeach()
 
 # The same with scripted servers on loopback, some of them with TLS.

@@ -1,202 +1,127 @@
-/* The lease store: etcd. An operation is a dialogue of core/lease/etcd, carried on here. */
+/* One call to the lease store: etcd. */
 #include "world/live/internal.h"
 #include "world/live/store.h"
 
-#include <event2/event_struct.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
+#include <sys/stat.h>
 
-#define LEASE_LOOK_MS                                                                              \
-    1000 /* a watch looks by itself so often: a stream may be dead and not say so */
-
-struct lease {
+struct store_request {
     struct live_request head;
-    struct store *store;
+    struct kv_call *wanted;
+    int64_t whole_ms;
     struct store_call *call;
-    struct store_stream *stream; /* WATCH, while nothing is new */
-    struct event look;           /* likewise */
-    int64_t asked_us;            /* the call under way began then */
-    struct etcd_op *op;
-    char endpoint[300], text[ETCD_DETAIL_MAX + 320];
+    struct store_stream *stream; /* of a watch */
+    char text[ETCD_DETAIL_MAX + 320];
 };
 
-static void live_lease_go_on(struct lease *lease, enum etcd_next next);
-
-static struct lease *lease_of(struct live_request *request)
+static struct store_request *store_request_of(struct live_request *request)
 {
-    return (struct lease *)request;
+    return (struct store_request *)request;
 }
 
-/* ---- The end -------------------------------------------------------------------------------- */
-
-static void live_lease_end(struct lease *lease)
+static const char *prefix_of(struct live *live)
 {
-    const struct etcd_op *op = lease->op;
-    struct world_result result = {.outcome = op->end.outcome, .code = -1, .value = op->end.value};
-
-    result.refused = op->end.refused;
-    result.difference = op->agreement.state == ETCD_DIFFERENT ? op->agreement.difference : NULL;
-    snprintf(
-        lease->text, sizeof lease->text, "%s%s%s", lease->endpoint,
-        lease->endpoint[0] != 0 && op->end.detail[0] != 0 ? ": " : "", op->end.detail);
-    result.detail = lease->text;
-    result.out = lease->endpoint;
-    result.out_len = strlen(lease->endpoint);
-    if (op->op == WORLD_LEASE_WATCH && op->end.outcome == WORLD_OK) {
-        result.snapshot = &op->view.snapshot;
-        result.code = 0;
-    }
-    live_request_end(&lease->head, &result);
+    return config_etcd(live_config(live))->prefix;
 }
 
-/* ---- The dialogue ---------------------------------------------------------------------------- */
-
-static void on_live_lease_answer(
+static void on_etcd_answer(
     void *arg, enum etcd_meaning meaning, const char *text, const char *endpoint)
 {
-    struct lease *lease = arg;
-    enum etcd_next next;
+    struct store_request *asked = arg;
+    struct kv_answer answer = {0};
+    char from[300], detail[ETCD_DETAIL_MAX];
+    struct world_result result = {.code = -1, .detail = detail, .out = from, .answer = &answer};
 
-    snprintf(lease->endpoint, sizeof lease->endpoint, "%s", endpoint);
-    next = etcd_op_hear(lease->op, meaning, text);
-    store_call_stop(lease->call);
-    lease->call = NULL;
-    live_lease_go_on(lease, next);
-}
-
-static void live_lease_ask(struct lease *lease)
-{
-    const char *path;
-    char *body = etcd_op_ask(lease->op, &path);
-
-    store_stream_stop(lease->stream);
-    lease->stream = NULL;
-    event_del(&lease->look);
-    lease->asked_us = live_now_us();
-    lease->call = store_call_start(lease->store, path, body, on_live_lease_answer, lease);
-    if (etcd_op_takes_no(lease->op)) {
-        store_call_take_no(lease->call);
+    result.out_len = (size_t)snprintf(from, sizeof from, "%s", endpoint);
+    if (meaning == ETCD_REFUSED) {
+        result.outcome = WORLD_FAIL;
+        snprintf(detail, sizeof detail, "%s", text);
+    } else if (etcd_hear(
+                   prefix_of(asked->head.live), asked->wanted, meaning, text, &answer, detail,
+                   sizeof detail)) {
+        result.outcome = WORLD_OK;
+        result.detail = "answered";
     }
+    live_request_end(&asked->head, &result);
+    kv_answer_fini(&answer);
 }
 
-/* ---- Waiting for news ------------------------------------------------------------------------ */
-
-static void on_look(evutil_socket_t fd, short what, void *arg)
+static void on_etcd_news(void *arg, bool over, const char *text)
 {
-    struct lease *lease = arg;
-
-    (void)fd;
-    (void)what;
-    live_lease_ask(lease);
-}
-
-static void on_news(void *arg, bool over, const char *text)
-{
-    struct lease *lease = arg;
+    struct store_request *asked = arg;
 
     (void)text;
-    if (over) { /* the next look finds another server, and opens another one */
-        store_stream_stop(lease->stream);
-        lease->stream = NULL;
-        return;
-    }
-    etcd_op_news(lease->op);
-    live_lease_ask(lease);
-}
-
-static void wait_for_news(struct lease *lease)
-{
-    struct timeval pause = {LEASE_LOOK_MS / 1000, LEASE_LOOK_MS % 1000 * 1000};
-
-    event_add(&lease->look, &pause);
-    lease->stream = store_stream_start(lease->store, etcd_op_watch(lease->op), on_news, lease);
-}
-
-static void live_lease_go_on(struct lease *lease, enum etcd_next next)
-{
-    switch (next) {
-    case ETCD_ASK:
-        live_lease_ask(lease);
-        break;
-    case ETCD_WAIT:
-        wait_for_news(lease);
-        break;
-    case ETCD_END:
-        live_lease_end(lease);
-        break;
+    store_stream_stop(asked->stream);
+    asked->stream = NULL;
+    if (!over) { /* else the read after the deadline finds another server */
+        live_request_say(&asked->head, WORLD_OK, -1, "news");
     }
 }
 
-/* ---- A request ------------------------------------------------------------------------------- */
-
-static bool live_lease_start(
+static bool store_request_start(
     struct live_request *request, const struct world_request *wanted, char *why, size_t why_size)
 {
-    struct lease *lease = lease_of(request);
+    struct store_request *asked = store_request_of(request);
     struct live *live = request->live;
-    struct store_group *group;
-    uint64_t random = 0;
+    const char *path;
+    char *body;
 
-    event_assign(&lease->look, live_base(live), -1, 0, on_look, lease);
-    if (live->store == NULL) {
-        live->store = store_new(live, why, why_size);
-    }
-    lease->store = live->store;
-    if (lease->store == NULL) {
+    if (live->store == NULL && (live->store = store_new(live, why, why_size)) == NULL) {
         return false;
     }
-    group = store_group(lease->store, wanted->group, wanted->u.lease.node, why, why_size);
-    if (group == NULL) {
-        return false;
+    asked->wanted = wanted->u.store.call;
+    asked->wanted->refs++;
+    asked->whole_ms = wanted->u.store.whole_ms;
+    body = etcd_ask(prefix_of(live), asked->wanted, &path);
+    if (asked->wanted->kind == KV_WATCH) {
+        asked->stream = store_stream_start(live->store, body, on_etcd_news, asked);
+        return true;
     }
-    if (wanted->u.lease.service != NULL) {
-        store_share(lease->store, &group->site, wanted->u.lease.service);
+    asked->call = store_call_start(live->store, path, body, on_etcd_answer, asked);
+    if (asked->wanted->takes_no) {
+        store_call_take_no(asked->call);
     }
-    if (getrandom(&random, sizeof random, 0) != (ssize_t)sizeof random) {
-        snprintf(why, why_size, "no random number for a call to the store");
-        return false;
-    }
-    lease->op = malloc(sizeof *lease->op);
-    live_lease_go_on(lease, etcd_op_begin(lease->op, &group->site, &group->memory, wanted, random));
     return true;
 }
 
-static void live_lease_at_deadline(struct live_request *request, struct world_result *result)
+static void store_request_at_deadline(struct live_request *request, struct world_result *result)
 {
-    struct lease *lease = lease_of(request);
+    struct store_request *asked = store_request_of(request);
 
-    etcd_op_late(lease->op);
-    result->outcome = lease->op->end.outcome;
-    if (lease->op->op == WORLD_LEASE_WATCH) {
-        bool silent =
-            lease->call != NULL && live_now_us() - lease->asked_us >= LEASE_LOOK_MS * INT64_C(1000);
-
-        result->code = silent ? -1 : 0;
-    }
-    if (lease->op->end.detail[0] != 0) {
-        snprintf(lease->text, sizeof lease->text, "%s", lease->op->end.detail);
-    } else {
-        store_say_silence(lease->call, request->timeout_ms, lease->text, sizeof lease->text);
-    }
-    result->detail = lease->text;
+    store_say_silence(asked->call, asked->whole_ms, asked->text, sizeof asked->text);
+    result->detail = asked->text;
 }
 
-static void live_lease_stop(struct live_request *request)
+static void store_request_stop(struct live_request *request)
 {
-    struct lease *lease = lease_of(request);
+    struct store_request *asked = store_request_of(request);
 
-    store_call_stop(lease->call);
-    store_stream_stop(lease->stream);
-    event_del(&lease->look);
-    free(lease->op);
+    store_call_stop(asked->call);
+    store_stream_stop(asked->stream);
+    kv_call_drop(asked->wanted);
 }
 
-const struct live_kind live_kind_lease = {
-    .size = sizeof(struct lease),
-    .start = live_lease_start,
-    .stop = live_lease_stop,
+const struct live_kind live_kind_store = {
+    .size = sizeof(struct store_request),
+    .start = store_request_start,
+    .stop = store_request_stop,
     .on_deadline = WORLD_UNKNOWN,
-    .at_deadline = live_lease_at_deadline,
+    .at_deadline = store_request_at_deadline,
 };
+
+/* Containers share the kernel's boot id, but each has a network of its own. */
+uint32_t live_machine(void)
+{
+    FILE *file = fopen("/proc/sys/kernel/random/boot_id", "re");
+    struct stat network;
+    char id[9] = "";
+    bool known = file != NULL && fgets(id, sizeof id, file) != NULL &&
+                 stat("/proc/self/ns/net", &network) == 0;
+
+    if (file != NULL) {
+        fclose(file);
+    }
+    return known ? (uint32_t)(strtoul(id, NULL, 16) + network.st_ino) : 0;
+}

@@ -30,4 +30,7 @@ void live_free(struct world *world);
 /* Another configuration from now on (reload); running requests end as they began. */
 void live_set_config(struct world *world, const struct config *config);
 
+/* A number that differs from one machine to another, and with each boot; 0: not known. */
+uint32_t live_machine(void);
+
 #endif

@@ -24,9 +24,9 @@ static const struct live_kind *kind_of(struct live *live, const struct world_req
         [WORLD_PING] = &live_kind_ping,       [WORLD_MAIL] = &live_kind_probe,
         [WORLD_HTTP] = &live_kind_http,       [WORLD_EXEC] = &live_kind_exec,
         [WORLD_ADDRESS] = &live_kind_address, [WORLD_HOOK] = &live_kind_hook,
-        [WORLD_LEASE] = &live_kind_lease,     [WORLD_PEER] = &live_kind_peer,
+        [WORLD_STORE] = &live_kind_store,     [WORLD_PEER] = &live_kind_peer,
         [WORLD_GUARD] = &live_kind_guard,     [WORLD_FENCING_TOKEN] = &live_kind_fencing_token,
-        [WORLD_PROCESS] = &live_kind_process, [WORLD_POOL] = &live_kind_pool,
+        [WORLD_PROCESS] = &live_kind_process,
     };
 
     assert((unsigned)kind < sizeof kinds / sizeof kinds[0]);

@@ -1,5 +1,4 @@
 /* The store's servers, and what every transfer to one of them has. */
-#include "base/text_json.h"
 #include "world/live/store_internal.h"
 
 #include "world/live/resolve.h"
@@ -7,7 +6,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
 /* ---- Life ---------------------------------------------------------------------------------- */
 
@@ -77,121 +75,12 @@ void store_free(struct store *store)
     if (store == NULL) {
         return;
     }
-    while (store->groups != NULL) {
-        struct store_group *group = store->groups;
-
-        store->groups = group->next;
-        free(group);
-    }
     for (int i = 0; i < store->n_endpoints; i++) {
         store_login_fini(&store->endpoint[i].login);
         free(store->endpoint[i].known);
     }
     explicit_bzero(store->token, sizeof store->token);
     free(store);
-}
-
-/* ---- Groups -------------------------------------------------------------------------------- */
-
-static const struct config_group *configured_group(const struct config *config, const char *name)
-{
-    for (int i = 0; i < config->n_groups; i++) {
-        if (strcmp(config->group[i].name, name) == 0) {
-            return &config->group[i];
-        }
-    }
-    return NULL;
-}
-
-void store_share(struct store *store, struct etcd_site *site, const char *service)
-{
-    const struct config *config = live_config(store->live);
-    const struct config_group *group = configured_group(config, site->group);
-    const struct lease_times *times;
-    json_t *servers, *shared;
-    char *text;
-
-    if (group == NULL || config->peers == NULL) {
-        return;
-    }
-    times = &config->peers->times;
-    servers = json_object();
-    for (int i = 0; i < group->n_nodes; i++) {
-        json_object_set_new(servers, group->node[i].name, text_json(group->node[i].address));
-    }
-    shared = json_pack(
-        "{s:s, s:s*, s:o, s:o, s:o}", "group", group->name, "address", group->floating, "service",
-        text_json(service), "servers", servers, "lease",
-        json_sprintf(
-            "ttl=%lldms stop=%lldms guardian=%lldms margin=%lldms", (long long)times->ttl_ms,
-            (long long)times->stop_ms, (long long)times->guardian_ms, (long long)times->margin_ms));
-    text = json_dumps(shared, JSON_COMPACT | JSON_SORT_KEYS);
-    snprintf(site->shared, sizeof site->shared, "%s", text);
-    free(text);
-    json_decref(shared);
-}
-
-/* Containers share the kernel's boot id, but each has a network of its own. */
-static uint32_t machine_number(void)
-{
-    FILE *file = fopen("/proc/sys/kernel/random/boot_id", "re");
-    struct stat network;
-    char id[9] = "";
-    bool known = file != NULL && fgets(id, sizeof id, file) != NULL &&
-                 stat("/proc/self/ns/net", &network) == 0;
-
-    if (file != NULL) {
-        fclose(file);
-    }
-    return known ? (uint32_t)(strtoul(id, NULL, 16) + network.st_ino) : 0;
-}
-
-static bool store_describe(
-    struct store *store, const char *name, const char *self, struct etcd_site *site)
-{
-    const struct config *config = live_config(store->live);
-    const struct config_group *group = configured_group(config, name);
-
-    if (group == NULL) {
-        return false;
-    }
-    snprintf(site->prefix, sizeof site->prefix, "%s", config_etcd(config)->prefix);
-    snprintf(site->group, sizeof site->group, "%s", name);
-    snprintf(site->self, sizeof site->self, "%s", self);
-    site->machine = machine_number();
-    site->n_nodes = group->n_nodes;
-    for (int i = 0; i < group->n_nodes; i++) {
-        snprintf(site->node[i], sizeof site->node[i], "%s", group->node[i].name);
-    }
-    return true;
-}
-
-struct store_group *store_group(
-    struct store *store, const char *group, const char *self, char *why, size_t why_size)
-{
-    struct store_group *found = store->groups;
-
-    while (found != NULL &&
-           (strcmp(found->site.group, group) != 0 || strcmp(found->site.self, self) != 0)) {
-        found = found->next;
-    }
-    if (found != NULL) {
-        return found;
-    }
-    found = calloc(1, sizeof *found);
-    if (!store_describe(store, group, self, &found->site)) {
-        snprintf(why, why_size, "no such group");
-        free(found);
-        return NULL;
-    }
-    found->next = store->groups;
-    store->groups = found;
-    return found;
-}
-
-struct etcd_pool_memory *store_pool(struct store *store)
-{
-    return &store->pool;
 }
 
 /* ---- Transfers ------------------------------------------------------------------------------ */

@@ -2,7 +2,7 @@
  *
  * A call goes to the server that answered last. One that says nothing for STORE_HEDGE_MS is
  * not waited for: the same call goes to the next server too, and the first good answer counts
- * (core/lease/etcd makes every call so that a second copy does no harm). One that refuses or
+ * (core/lease/protocol makes every call so that a second copy does no harm). One that refuses or
  * has no leader is followed by the next at once. Where all have failed, or all say nothing,
  * they are asked again, one after another; one that is slow has STORE_PATIENCE_MS before. So a call
  * never fails because one server of three does; it ends when there is an answer, or when whoever
@@ -28,26 +28,10 @@ struct store;
 struct store_call;
 struct store_stream;
 
-/* What is remembered of a group in the store, by the operations of one process. */
-struct store_group {
-    struct etcd_site site;
-    struct etcd_memory memory;
-    struct store_group *next;
-};
-
-/* What a controller that shares groups remembers; for as long as the store is there. */
-struct etcd_pool_memory *store_pool(struct store *store);
-
 /* NULL with the sentence: the configuration has no store, or an URL that is none. */
 struct store *store_new(struct live *live, char *why, size_t why_size);
 /* All calls and streams have been stopped before. NULL is fine. */
 void store_free(struct store *store);
-
-/* NULL with the sentence: no such group. Owned by the store. */
-struct store_group *store_group(
-    struct store *store, const char *group, const char *self, char *why, size_t why_size);
-/* Write into `site` what all Batons must have alike, as the configuration has it now. */
-void store_share(struct store *store, struct etcd_site *site, const char *service);
 
 /* `text`: the body where `meaning` is ETCD_GOOD, ETCD_NO_LEASE or ETCD_LEASE_THERE, else a
  * sentence that names the server. `endpoint`: who answered. May stop the call. */

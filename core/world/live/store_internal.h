@@ -45,8 +45,6 @@ struct store {
     int64_t unanswered_us;      /* when the first call began since the last answer; 0: none did */
     bool no_users;              /* the store wants none */
     struct store_call *calls;
-    struct store_group *groups;
-    struct etcd_pool_memory pool;
 };
 
 /* `post` NULL: GET. False: it can't be sent, with the sentence. */

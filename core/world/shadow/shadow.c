@@ -50,8 +50,9 @@ bool shadow_stops(const struct world_request *request)
         return request->u.exec.effect != NULL || (request->acts && request->u.exec.asks == NULL);
     case WORLD_ADDRESS:
         return request->u.address.op != WORLD_ADDRESS_PRESENT;
-    case WORLD_LEASE: /* it watches, and publishes nothing */
-        return request->u.lease.op != WORLD_LEASE_WATCH;
+    case WORLD_STORE:
+        return kv_writes(request->u.store.call);
+    case WORLD_LEASE:
     case WORLD_PEER:
     case WORLD_POOL:
         return true;
@@ -96,51 +97,6 @@ static void say_command(const struct world_request *request, char *text, size_t 
     }
     while ((c = strpbrk(text, "\n\t")) != NULL) {
         *c = ' ';
-    }
-}
-
-static void say_lease(const struct world_request *request, char *text, size_t size)
-{
-    const char *node = request->u.lease.node;
-    long long epoch = (long long)request->u.lease.epoch;
-
-    switch (request->u.lease.op) {
-    case WORLD_LEASE_RENEW:
-        snprintf(text, size, "would renew the lease of %s in the store", node);
-        break;
-    case WORLD_LEASE_WATCH:
-        snprintf(text, size, "would watch the store");
-        break;
-    case WORLD_LEASE_ACQUIRE:
-        snprintf(text, size, "would take the baton for %s in the store, epoch %lld", node, epoch);
-        break;
-    case WORLD_LEASE_PASS:
-        snprintf(
-            text, size, "would pass the baton from %s to %s in the store, epoch %lld", node,
-            request->u.lease.to, epoch);
-        break;
-    case WORLD_LEASE_RELEASE:
-        snprintf(text, size, "would give the baton of %s back to the store", node);
-        break;
-    case WORLD_LEASE_PUBLISH:
-        snprintf(text, size, "would publish the state of %s in the store", node);
-        break;
-    case WORLD_LEASE_PAUSE:
-        snprintf(
-            text, size, "would %s the group in the store, for all nodes",
-            request->u.lease.why != NULL ? "pause" : "resume");
-        break;
-    case WORLD_LEASE_FORWARD:
-        snprintf(
-            text, size, "would ask the other Batons for a %s",
-            group_command_name(request->u.lease.forwarded->command));
-        break;
-    case WORLD_LEASE_STRIKE_OUT:
-        snprintf(text, size, "would strike out %s", request->u.lease.to);
-        break;
-    case WORLD_LEASE_ANSWER:
-        snprintf(text, size, "would answer the command of another Baton");
-        break;
     }
 }
 
@@ -198,8 +154,8 @@ void shadow_say(const struct world_request *request, char *text, size_t size)
     case WORLD_HOOK:
         snprintf(text, size, "would run the %s hooks", request->u.hook.event);
         break;
-    case WORLD_LEASE:
-        say_lease(request, text, size);
+    case WORLD_STORE:
+        snprintf(text, size, "would write to the lease store");
         break;
     case WORLD_PEER:
         say_peer(request, text, size);
@@ -211,9 +167,6 @@ void shadow_say(const struct world_request *request, char *text, size_t size)
         snprintf(
             text, size, "would give %s the fencing token of epoch %lld",
             request->u.fencing_token.node, (long long)request->u.fencing_token.epoch);
-        break;
-    case WORLD_POOL:
-        snprintf(text, size, "would share groups with other controllers");
         break;
     default:
         snprintf(text, size, "would do what a shadow does not know");

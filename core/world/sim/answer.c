@@ -141,11 +141,10 @@ static void tell_answer(
 }
 
 static void result_for_peers(
-    struct sim *sim, const struct event *event, struct world_result *result,
-    struct world_question *question)
+    const struct event *event, struct world_result *result, struct world_question *question)
 {
-    if (event->kind == EVENT_LEASE) {
-        hear_result(sim, event, result);
+    if (event->kind == EVENT_STORE) {
+        result->answer = &event->more->answer;
     } else if (event->kind == EVENT_PEER) {
         sim_consent_result(event, result, question);
     } else if (event->kind == EVENT_FENCING_TOKEN) {
@@ -185,8 +184,8 @@ static void finish_request(struct sim *sim, struct event *ending)
             result.out_len = (size_t)snprintf(
                 out, sizeof out, "%lld.%03d000000\n", (long long)(event.value / 1000),
                 (int)(event.value % 1000));
-        } else if (event.kind >= EVENT_LEASE) {
-            result_for_peers(sim, &event, &result, &question);
+        } else if (event.kind >= EVENT_STORE) {
+            result_for_peers(&event, &result, &question);
         } else if (event.kind == EVENT_PROBE) {
             result.out = body_of(&event);
             result.out_len = strlen(result.out);
@@ -280,7 +279,7 @@ void answer_set_out(struct sim *sim, struct event *event, int64_t at_ms)
     event->phase = PHASE_WORKS; /* it is under way: from here on it can be found */
     /* On the controller's own machine it is killed at its deadline. */
     if (event->effect && event->from != event->to &&
-        (event->kind == EVENT_EXEC || event->kind == EVENT_ADDRESS || event->kind == EVENT_LEASE ||
+        (event->kind == EVENT_EXEC || event->kind == EVENT_ADDRESS || event->kind == EVENT_STORE ||
          event->kind == EVENT_PROBE)) {
         split_off(sim, &event, at_ms, false);
     }
@@ -311,8 +310,8 @@ void answer_back(struct sim *sim, struct event *event)
 
 static void work_for_peers(struct sim *sim, struct event *event)
 {
-    if (event->kind == EVENT_LEASE) {
-        keys_work(sim, event);
+    if (event->kind == EVENT_STORE) {
+        sim_store_work(sim, event);
     } else if (event->kind == EVENT_PEER) {
         sim_consent_work(sim, event);
     } else if (event->kind == EVENT_GUARD) {
@@ -327,8 +326,8 @@ static void time_is_up(struct sim *sim, struct event *event)
 {
     if (event->kind == EVENT_PROBE) {
         finish_request(sim, event);
-    } else if (event->kind == EVENT_LEASE) {
-        keys_late(sim, event);
+    } else if (event->kind == EVENT_STORE) {
+        answer_at_deadline(sim, event, END_SILENT);
     } else {
         sim_consent_late(sim, event);
     }
@@ -337,7 +336,7 @@ static void time_is_up(struct sim *sim, struct event *event)
 static void nobodys_due(struct sim *sim, struct event *event)
 {
     if (event->kind == EVENT_EXPIRE) {
-        ttl_expire(sim, event);
+        sim_store_expire(sim, event);
     } else {
         sim_guardian_due(sim, event);
     }
@@ -359,7 +358,7 @@ static void work(struct sim *sim, struct event *event)
         answer_at_deadline(sim, event, END_SILENT);
         return;
     }
-    if (event->kind >= EVENT_LEASE) {
+    if (event->kind >= EVENT_STORE) {
         work_for_peers(sim, event);
         return;
     }
@@ -470,6 +469,7 @@ static void resume_requests(struct sim *sim, const struct sim_instance *instance
 void answer_resume(struct sim *sim, const struct sim_instance *instance)
 {
     resume_requests(sim, instance, GROUP_NOBODY);
+    sim_store_wake(sim);
 }
 
 void answer_unpark(struct sim *sim, int node)

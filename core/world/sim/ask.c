@@ -393,7 +393,7 @@ static void start_fencing_token(
 
 bool ask_is_patient(const struct event *event)
 {
-    return (event->kind == EVENT_LEASE && event->op == WORLD_LEASE_WATCH) ||
+    return (event->kind == EVENT_STORE && event->op == KV_WATCH) ||
            (event->kind == EVENT_PEER && event->op == WORLD_PEER_LISTEN) || event->holds;
 }
 
@@ -456,8 +456,8 @@ uint64_t ask_start(
     case WORLD_HOOK:
         start_hook(sim, event, request);
         break;
-    case WORLD_LEASE:
-        keys_start(sim, event, request);
+    case WORLD_STORE:
+        sim_store_start(sim, event, request);
         break;
     case WORLD_PEER:
         sim_consent_start(sim, event, request);
@@ -471,10 +471,11 @@ uint64_t ask_start(
     case WORLD_PROCESS:
         start_process(sim, event, request);
         break;
+    case WORLD_LEASE:
     case WORLD_POOL:
         event->kind = EVENT_EXEC;
         queue_more(event, "");
-        answer_says(event, END_UNASKED, "no other controllers are simulated");
+        answer_says(event, END_UNASKED, "only a client of the lease store takes this");
         answer_no(sim, event, END_UNASKED);
         break;
     }

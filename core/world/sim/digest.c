@@ -139,7 +139,7 @@ static uint64_t hash_event(const struct sim *sim, const struct event *event)
     if (event->phase == PHASE_ANSWERS || event->kind == EVENT_PROBE) {
         hash = digest_mix(hash, (uint64_t)event->end << 16 | (uint16_t)event->code);
     }
-    if (event->kind >= EVENT_LEASE) {
+    if (event->kind >= EVENT_STORE) {
         hash = summary_mix_event(hash, sim, event);
     }
     return event->more != NULL ? digest_mix_text(hash, event->more->words) : hash;

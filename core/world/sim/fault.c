@@ -323,7 +323,7 @@ static enum baton_err fault_check(
         }
         return fault->place < SIM_NODE ? BATON_OK : check_node(sim, fault, error);
     case SIM_SHAPE_NONE:
-        if (fault->kind == SIM_ROLL_BACK_STORE && sim->store->lease_before == NULL) {
+        if (fault->kind == SIM_ROLL_BACK_STORE && sim->store->backup.revision == 0) {
             return baton_fail(
                 error, BATON_INVALID, "%s: there was no grant to go back behind", row->name);
         }

@@ -72,7 +72,7 @@ static void disarm(struct sim *sim, int node)
 {
     struct sim_guard *guard = guard_of(sim, node);
 
-    ttl_stop_timer(sim, &guard->timer);
+    queue_stop_timer(sim, &guard->timer);
     guard->armed = guard->firing = guard->woken = false;
 }
 
@@ -128,7 +128,7 @@ void sim_guardian_due(struct sim *sim, struct event *event)
     } else {
         int node = event->node; /* NOLINT(*-signed-char-misuse,cert-str34-c) */
 
-        ttl_stop_timer(sim, &guard_of(sim, node)->watchdog);
+        queue_stop_timer(sim, &guard_of(sim, node)->watchdog);
         reset(sim, node);
     }
 }
@@ -171,7 +171,7 @@ void sim_guardian_node_goes_on(struct sim *sim, int node)
 
     guard->woken = guard->woken || sim_guardian_overdue(sim, node);
     if (guard->there) {
-        ttl_stop_timer(sim, &guard->watchdog);
+        queue_stop_timer(sim, &guard->watchdog);
     }
 }
 
@@ -179,7 +179,7 @@ void sim_guardian_node_off(struct sim *sim, int node)
 {
     struct sim_guard *guard = guard_of(sim, node);
 
-    ttl_stop_timer(sim, &guard->watchdog);
+    queue_stop_timer(sim, &guard->watchdog);
     disarm(sim, node);
     guard->there = false;
 }
@@ -238,7 +238,7 @@ void sim_guardian_work(struct sim *sim, struct event *event)
     event->effect = false;
     if (!guard->there) { /* its Baton starts another one, that knows nothing */
         guard->there = true;
-        ttl_stop_timer(sim, &guard->watchdog);
+        queue_stop_timer(sim, &guard->watchdog);
     }
     if (op == WORLD_GUARD_ASK) {
         event->value = guard->until_ms;

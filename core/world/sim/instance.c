@@ -254,6 +254,12 @@ struct world *sim_instance_world(struct sim *sim, int place)
     return &find_instance(sim, place)->world;
 }
 
+uint32_t sim_machine(const struct sim *sim, int place)
+{
+    return (uint32_t)(place >= SIM_NODE ? sim->node[place - SIM_NODE].boots : 0) * SIM_PLACES +
+           (uint32_t)place + 1;
+}
+
 bool sim_hangs(const struct sim *sim, int place)
 {
     const struct sim_instance *instance = find_instance(sim, place);
@@ -353,7 +359,6 @@ void sim_kill(struct sim *sim, int place, bool keep_records)
     }
     instance->killed = true;
     instance->stopped = false; /* the next one is not */
-    keys_forget(sim, instance);
     sim_consent_forget(sim, instance);
     while ((event = next_made(instance, number)) != NULL) {
         number = event->number;

@@ -11,9 +11,7 @@
  *   exec.c     what a command, an address request or a hook does to a node
  *   fault.c    the one table of faults; is one possible here and now?
  *   strike.c   what each does
- *   keys.c     the lease store: its keys and leases, and what a request does to them
- *   ttl.c      how leases run out, and what becomes of a store that is lost
- *   hear.c     snapshots of the store, and who waits for them
+ *   store.c    the lease store: keys, values, leases and a watch
  *   consent.c  what the Batons of the nodes ask each other
  *   guardian.c the guardian and the watchdog of each node, and its fencing token
  *   print.c    faults as a scenario writes them and in words
@@ -40,7 +38,7 @@ enum event_kind {
     EVENT_ADDRESS,
     EVENT_HOOK,
     EVENT_RECORD,
-    EVENT_LEASE,
+    EVENT_STORE,
     EVENT_PEER,
     EVENT_FENCING_TOKEN,
     EVENT_GUARD,
@@ -91,8 +89,8 @@ struct event_more {
     struct group_record *record;
     int n_records;
     int64_t seq;
-    struct store_ask *ask;                    /* LEASE: what it asks for */
-    struct shared_snapshot *snapshot;         /* LEASE WATCH: what it has heard */
+    struct kv_call *call;                     /* STORE */
+    struct kv_answer answer;                  /* STORE */
     struct peer_talk *talk;                   /* PEER */
     struct world_fencing_token fencing_token; /* FENCING_TOKEN */
 };
@@ -121,7 +119,7 @@ struct event {
     int8_t node;     /* the node that it is about, or GROUP_NOBODY */
     uint8_t kind, phase, end;
     uint8_t spell; /* enum sim_fault_kind of it, or 0 for none: SIM_CRASH is no spell */
-    uint8_t op;    /* of the kind: enum world_address_op, event_hook, world_lease_op … */
+    uint8_t op;    /* of the kind: enum world_address_op, event_hook, kv_call_kind … */
     bool asks;     /* EXEC: `words` is a question */
     bool starts;   /* as in its request */
     bool effect;   /* something is still to be changed on the node */
@@ -162,6 +160,8 @@ struct event *queue_new(struct sim *sim);
 void queue_put(struct sim *sim, struct event *event, int64_t at_ms);
 void queue_take(struct sim *sim, struct event *event); /* out of the heap again */
 void queue_free(struct sim *sim, struct event *event); /* with all it has */
+/* An event by its number: it comes no more, and the number is 0. */
+void queue_stop_timer(struct sim *sim, uint64_t *timer);
 struct event *queue_find(struct sim *sim, uint64_t number);
 struct event *queue_first(const struct sim *sim); /* NULL: nothing is due */
 struct event_more *queue_more(struct event *event, const char *words);
@@ -368,96 +368,44 @@ bool order_is_void(const struct sim *sim, const struct event *event);
 /* The node hears of it. False if it is refused. */
 bool order_admit(struct sim *sim, const struct event *event);
 
-/* ---- keys.c ------------------------------------------------------------------------------- */
+/* ---- store.c ------------------------------------------------------------------------------- */
 
 struct store_lease {
-    int64_t id; /* 0: free */
-    int node;   /* whose Baton made it */
-    int64_t ttl_ms;
+    int64_t id, ttl_ms;
     int64_t until_ms; /* true time */
     uint64_t timer;
+    int instance;     /* who made it: for the digest */
+    uint32_t machine; /* on which it did: for the digest */
 };
 
-struct store_keys { /* all but the members, and what a roll-back brings back */
-    int64_t revision, epoch;
-    int holder; /* node or GROUP_NOBODY */
-    int64_t holder_lease, granted_at;
-    enum group_plan_kind how;
-    bool passed, paused;
-    char why[GROUP_TEXT_MAX], paused_why[GROUP_TEXT_MAX];
-    struct forwarded_command forwarded;
-    struct lease_answer answer;
-};
-
-struct shared_snapshot {
-    int refs;
-    struct store_snapshot snapshot; /* all but `mine` */
-    int64_t holder_lease;
+struct store_content {
+    int64_t revision; /* 0: there is no such content */
+    int n_pairs, n_leases;
+    struct kv_pair **pair; /* by their keys; one without a value was deleted at its revision */
+    struct store_lease *lease;
 };
 
 struct sim_store {
     bool lost;
-    struct store_keys now, before; /* `before`: as they were before the last grant */
-    int64_t member_lease[SIM_NODES_MAX];
-    struct group_member *member[SIM_NODES_MAX]; /* NULL: none published */
-    int n_leases, n_before;
-    struct store_lease *lease;
-    struct store_lease *lease_before; /* as they were before the last grant */
-    int64_t leases_made;
-    struct shared_snapshot *snapshot; /* of revision now.revision; NULL: not made yet */
-    struct {                          /* what each Baton knows of its own lease; of a run */
-        int64_t lease;
-        bool known, gone;
-    } instance[1 + SIM_NODES_MAX];
+    int64_t term;
+    struct store_content now;
+    struct store_content backup; /* as it was before the last grant */
+    int holder;                  /* for sim_holder */
+    int64_t epoch;
 };
 
-struct store_ask {
-    int64_t ttl_ms, seen, epoch, lease;
-    bool known;
-    int to;
-    enum group_plan_kind how;
-    bool pauses;
-    char why[GROUP_TEXT_MAX];
-    struct group_member *member;
-    struct forwarded_command forwarded;
-    struct lease_answer answer;
-};
-
-void keys_new(struct sim *sim);
-void keys_free(struct sim *sim);
-void keys_ask_free(struct store_ask *ask);
-/* A request of kind WORLD_LEASE sets out; it has come there; it waits for news and its time is
- * up. */
-void keys_start(struct sim *sim, struct event *event, const struct world_request *request);
-void keys_work(struct sim *sim, struct event *event);
-void keys_late(struct sim *sim, struct event *event);
-/* A Baton is gone, and with it what it knew of its lease. */
-void keys_forget(struct sim *sim, const struct sim_instance *instance);
-int64_t keys_changed(struct sim *sim); /* it is another revision now: which */
-void keys_tell_baton(struct sim *sim);
-void keys_free_baton(struct sim *sim);
-void keys_drop_member(struct sim_store *store, int node);
-
-/* ---- ttl.c ------------------------------------------------------------------------------- */
-
-struct store_lease *ttl_find(struct sim_store *store, int64_t id); /* NULL: it is gone */
-struct store_lease *ttl_new(struct sim *sim, int node, int64_t ttl_ms);
-void ttl_keep_alive(struct sim *sim, struct store_lease *lease);
-/* An event by its number: it comes no more, and the number is 0. */
-void ttl_stop_timer(struct sim *sim, uint64_t *timer);
-void ttl_expire(struct sim *sim, struct event *event);
+void sim_store_open(struct sim *sim);
+void sim_store_close(struct sim *sim);
+struct store_lease *sim_store_lease(
+    const struct store_content *content, int64_t id); /* NULL: gone */
+/* A call sets out; it has come there; a lease has run out. */
+void sim_store_start(struct sim *sim, struct event *event, const struct world_request *request);
+void sim_store_work(struct sim *sim, struct event *event);
+void sim_store_expire(struct sim *sim, struct event *event);
+/* A link or a Baton works again: calls that wait for that go on. */
+void sim_store_wake(struct sim *sim);
 /* The store is lost, restored or rolled back. */
-void ttl_strike(struct sim *sim, enum sim_fault_kind kind);
-
-/* ---- hear.c ------------------------------------------------------------------------------ */
-
-/* Whoever waits for news and can be reached gets what there is. */
-void hear_spread(struct sim *sim);
-/* Has the one who asks not heard that yet? Then its answer sets out. */
-bool hear_tell(struct sim *sim, struct event *event);
-/* What whoever asked the store hears. */
-void hear_result(struct sim *sim, const struct event *event, struct world_result *result);
-void hear_release(struct shared_snapshot *snapshot);
+void sim_store_strike(struct sim *sim, enum sim_fault_kind kind);
 
 /* ---- consent.c ------------------------------------------------------------------------------- */
 

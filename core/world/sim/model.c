@@ -302,6 +302,7 @@ void model_boot(struct sim *sim, int node)
 
     at->on = true;
     at->hung = false;
+    at->boots++;
     sim_guardian_node_boots(sim, node);
     for (i = 0; i < at->n_things; i++) {
         struct sim_thing *thing = &at->thing[i];

@@ -57,9 +57,9 @@ void queue_start(struct sim *sim)
 void queue_drop_more(struct event *event)
 {
     if (event->more != NULL) {
-        if (event->kind >= EVENT_LEASE) {
-            keys_ask_free(event->more->ask);
-            hear_release(event->more->snapshot);
+        if (event->kind >= EVENT_STORE) {
+            kv_call_drop(event->more->call);
+            kv_answer_fini(&event->more->answer);
             memory_free(event->more->talk);
         }
         memory_free(event->more->record);
@@ -163,6 +163,16 @@ struct event *queue_find(struct sim *sim, uint64_t number)
     }
     event = &sim->queue->event[at];
     return event->number == number && event->phase != PHASE_FREE ? event : NULL;
+}
+
+void queue_stop_timer(struct sim *sim, uint64_t *timer)
+{
+    struct event *event = queue_find(sim, *timer);
+
+    if (event != NULL) {
+        queue_free(sim, event);
+    }
+    *timer = 0;
 }
 
 struct event *queue_first(const struct sim *sim)

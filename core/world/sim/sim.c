@@ -40,6 +40,7 @@ struct sim *sim_new(uint64_t seed)
     queue_start(sim);
     sim->inside = memory_zeroed(1, sizeof *sim->inside);
     sim_instances_open(sim);
+    sim_store_open(sim);
     sim->random_state = seed;
     sim->inside->loss_state = ~seed;
     sim->home = GROUP_NOBODY;
@@ -59,7 +60,7 @@ void sim_free(struct sim *sim)
         return;
     }
     sim_instance_end_records(sim);
-    keys_free(sim);
+    sim_store_close(sim);
     queue_stop(sim);
     memory_free(sim->inside);
     memory_free(sim->spells);
@@ -77,7 +78,6 @@ void sim_set_peers(struct sim *sim, const struct sim_peers *peers)
     for (i = 0; i < SIM_NODES_MAX; i++) {
         sim->inside->guard[i].there = peers->guardian;
     }
-    keys_new(sim);
 }
 
 /* ---- Time ------------------------------------------------------------------------------------ */

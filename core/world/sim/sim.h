@@ -207,6 +207,7 @@ enum sim_share {
 struct sim_node {
     char name[GROUP_NAME_MAX], address[GROUP_NAME_MAX];
     bool on, hung;
+    int boots;
     bool disk_hangs, disk_full, locked; /* until it recovers; locked: it refuses the login */
     enum sim_share share;
     int64_t clock_ms; /* ahead of true time, as of clock_at_ms */
@@ -236,7 +237,6 @@ enum sim_trace_kind {
     SIM_TRACE_FAULT,
     SIM_TRACE_CHANGE, /* a thing of a node came up or went down, by whatever cause */
     SIM_TRACE_SERVED, /* who serves, or whether the client is served, is not as before */
-    SIM_TRACE_STORE,  /* the baton in the store is not as before: see sim_holder */
     SIM_TRACE_GUARD,  /* the guardian of the node begins to stop it (`up`), or is through */
     SIM_TRACE_RESET,  /* the watchdog has switched the node off: whoever drives the world kills its
                         Baton before the next step */
@@ -316,7 +316,7 @@ struct sim {
         int64_t unserved_ms;   /* since when the client is not served, if it isn't */
     } count;
     struct sim_queue *queue;   /* what is due */
-    struct sim_store *store;   /* NULL: not among peers */
+    struct sim_store *store;   /* the lease store */
     struct sim_inside *inside; /* what is nobody else's */
     struct sim_spell *spells;  /* ACTION faults that are in force */
     int n_spells;
@@ -363,6 +363,8 @@ void sim_set_peers(struct sim *sim, const struct sim_peers *peers);
 /* The world of a daemon: SIM_CONTROLLER, or among peers SIM_NODE + i. Its requests set out from
  * there; among peers it acts on its own node only, and all its times are of that node's clock. */
 struct world *sim_instance_world(struct sim *sim, int place);
+/* Another number for each place, and after each boot there. Never 0. */
+uint32_t sim_machine(const struct sim *sim, int place);
 /* Does the Baton there hang, alone or with its machine? Then it answers nobody. */
 bool sim_hangs(const struct sim *sim, int place);
 
@@ -417,6 +419,10 @@ void sim_kill(struct sim *sim, int place, bool keep_records);
 /* A hash of the model without the clock: what a node is and has, links, faults in force, and
  * what is under way, by how long it still takes. Equal for worlds that go on alike. */
 uint64_t sim_digest(const struct sim *sim);
+/* For a digest: what the number of a lease, or a revision, stands for in the store now. `arg` is
+ * the sim. */
+uint64_t sim_name_lease(const void *arg, int64_t lease);
+uint64_t sim_name_revision(const void *arg, int64_t revision);
 
 /* Add a line of the story to the trace. */
 void sim_say(struct sim *sim, const char *format, ...) __attribute__((format(printf, 2, 3)));

@@ -286,7 +286,7 @@ static void strike_flag(struct sim *sim, enum sim_fault_kind kind)
         sim->will_miss = true;
         break;
     default:
-        ttl_strike(sim, kind);
+        sim_store_strike(sim, kind);
     }
 }
 
@@ -308,7 +308,7 @@ void strike_fault(struct sim *sim, const struct sim_fault *fault)
     case SIM_SHAPE_LINK:
     case SIM_SHAPE_LINK_VALUE:
         strike_link(sim, fault);
-        hear_spread(sim);
+        sim_store_wake(sim);
         break;
     case SIM_SHAPE_SHARE:
         strike_share(sim, fault);

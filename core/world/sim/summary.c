@@ -22,61 +22,115 @@ static uint64_t mix_member(uint64_t hash, const struct group_member *member)
     return hash;
 }
 
-/* Whose it is, and what hangs on it. */
-static uint64_t mix_lease(uint64_t hash, const struct sim *sim, int64_t id)
+/* Without what is drawn, rises for ever, or is only said to people. */
+static uint64_t digest_of_value(struct kv_value *value)
 {
-    const struct sim_store *store = sim->store;
-    uint64_t bits = id != 0;
-    int i;
+    const struct kv_baton *baton = kv_as(value, KV_BATON);
+    const struct kv_command *wanted = kv_as(value, KV_COMMAND);
+    const struct lease_answer *answer = kv_as(value, KV_ANSWER);
+    const struct kv_pause *pause = kv_as(value, KV_PAUSE);
+    uint64_t hash;
 
-    for (i = 0; id != 0 && i < store->n_leases; i++) {
-        bits |= store->lease[i].id == id ? (uint64_t)(store->lease[i].node + 1) << 8 : 0;
+    if (value == NULL || value->digest != 0) {
+        return value != NULL ? value->digest : 0;
     }
-    bits |= (uint64_t)(store->now.holder_lease == id) << 1;
-    for (i = 0; id != 0 && i < sim->n_nodes; i++) {
-        bits |= (uint64_t)(store->member_lease[i] == id) << (16 + i);
-        bits |= (uint64_t)(store->instance[1 + i].lease == id) << (32 + i);
+    hash = digest_mix(6, value->kind);
+    if (baton != NULL) {
+        hash = digest_mix_text(hash, baton->holder);
+        hash = digest_mix(hash, (uint64_t)baton->epoch << 16 | baton->how << 1 | baton->passed);
+    } else if (wanted != NULL) {
+        hash = digest_mix_text(hash, wanted->node);
+        hash = digest_mix(hash, wanted->command.command << 1 | wanted->command.force);
+    } else if (answer != NULL || pause != NULL) {
+        hash = digest_mix(hash, answer != NULL ? answer->refused : pause->paused);
+    } else if (value->kind == KV_MEMBER) {
+        hash = mix_member(hash, kv_as(value, KV_MEMBER));
+    } else {
+        hash = digest_mix_text(hash, value->bytes);
     }
-    return digest_mix(hash, bits);
+    return value->digest = hash;
 }
 
-static uint64_t mix_keys(uint64_t hash, const struct store_keys *keys)
+/* Who made it, whether that one can take it up again, and how long it lasts. */
+uint64_t sim_name_lease(const void *arg, int64_t id)
 {
-    hash = digest_mix(
-        hash,
-        (uint64_t)(keys->holder + 1) | (uint64_t)keys->how << 8 | (uint64_t)keys->passed << 16 |
-            (uint64_t)keys->paused << 17 | (uint64_t)(keys->forwarded.id != 0) << 18 |
-            (uint64_t)(keys->answer.id > keys->forwarded.id) << 19 |
-            (uint64_t)keys->answer.refused << 20 | (uint64_t)keys->forwarded.command << 24 |
-            (uint64_t)(keys->forwarded.node + 1) << 32 | (uint64_t)keys->forwarded.force << 40);
-    return digest_mix(hash, (uint64_t)keys->epoch);
+    const struct sim *sim = arg;
+    const struct store_lease *lease = sim_store_lease(&sim->store->now, id);
+
+    if (lease == NULL) {
+        return id != 0;
+    }
+    return (uint64_t)(lease->until_ms > sim->now_ms ? lease->until_ms - sim->now_ms : 0) << 16 |
+           (uint64_t)lease->instance << 8 | 2 |
+           (lease->machine == sim_machine(sim, sim->instance[lease->instance].place));
 }
 
+/* Which keys have changed since. */
+uint64_t sim_name_revision(const void *arg, int64_t revision)
+{
+    const struct store_content *now = &((const struct sim *)arg)->store->now;
+    uint64_t name = 2;
+
+    if (revision == 0 || revision > now->revision) {
+        return revision != 0;
+    }
+    for (int i = 0; i < now->n_pairs; i++) {
+        name = name * 2 + (now->pair[i]->revision > revision);
+    }
+    return name;
+}
+
+static uint64_t mix_pair(uint64_t hash, const struct sim *sim, const struct kv_pair *pair)
+{
+    hash = digest_mix(digest_mix_text(hash, pair->key), digest_of_value(pair->value));
+    return digest_mix(hash, sim_name_lease(sim, pair->lease));
+}
+
+/* What members said in the backup is left out: each says it anew within seconds. */
 static uint64_t mix_store(uint64_t hash, const struct sim *sim)
 {
     const struct sim_store *store = sim->store;
-    uint64_t leases = 0;
-    int i;
+    uint64_t leases = store->lost;
 
-    hash = digest_mix(mix_keys(mix_keys(hash, &store->now), &store->before), store->lost);
-    hash =
-        mix_lease(mix_lease(hash, sim, store->now.holder_lease), sim, store->before.holder_lease);
-    for (i = 0; i < sim->n_nodes; i++) {
-        hash = mix_lease(hash, sim, store->instance[1 + i].lease);
-        hash = digest_mix(
-            hash, store->instance[1 + i].known | (uint64_t)store->instance[1 + i].gone << 1);
-        if (store->member[i] != NULL) {
-            hash = digest_mix(mix_member(hash, store->member[i]), (uint64_t)i);
+    for (int i = 0; i < store->now.n_pairs; i++) {
+        if (store->now.pair[i]->value != NULL) {
+            hash = mix_pair(hash, sim, store->now.pair[i]);
         }
     }
-    for (i = 0; store->lost && i < store->n_leases; i++) { /* else an event says when it ends */
-        if (store->lease[i].id != 0) {
-            leases += digest_mix(
-                mix_lease(5, sim, store->lease[i].id),
-                (uint64_t)(store->lease[i].until_ms - sim->now_ms));
+    for (int i = 0; i < store->backup.n_pairs; i++) {
+        const struct kv_pair *pair = store->backup.pair[i];
+
+        if (pair->value != NULL && pair->value->kind != KV_MEMBER) {
+            hash = mix_pair(hash, sim, pair);
         }
+    }
+    for (int i = 0; i < store->now.n_leases; i++) {
+        leases += digest_mix(5, sim_name_lease(sim, store->now.lease[i].id));
     }
     return digest_mix(hash, leases);
+}
+
+static uint64_t mix_call(uint64_t hash, const struct sim *sim, const struct event_more *more)
+{
+    const struct kv_answer *answer = &more->answer;
+
+    hash = digest_mix(hash, sim_name_lease(sim, more->call->lease) << 1 | more->call->keys_only);
+    for (int i = 0; i < more->call->n_steps; i++) {
+        const struct kv_step *step = &more->call->step[i];
+        bool of_lease = step->op == KV_IF_LEASE || step->op == KV_PUT || step->op == KV_REBIND;
+
+        hash =
+            digest_mix(digest_mix_text(hash, step->key), digest_of_value(step->value) + step->op);
+        hash = digest_mix(hash, (of_lease ? sim_name_lease : sim_name_revision)(sim, step->number));
+    }
+    hash = digest_mix(hash, sim_name_revision(sim, answer->revision));
+    hash = digest_mix(
+        hash, (uint64_t)answer->ttl_s << 3 | (answer->term == sim->store->term) << 2 |
+                  answer->done << 1 | answer->no_lease);
+    for (int i = 0; i < answer->n_pairs; i++) {
+        hash = mix_pair(hash, sim, answer->pair[i]);
+    }
+    return hash;
 }
 
 static uint64_t mix_fencing_token(
@@ -111,7 +165,7 @@ uint64_t summary_mix(uint64_t hash, const struct sim *sim)
                       (uint64_t)guard->firing << 6 | (uint64_t)guard->woken << 7 |
                       (uint64_t)guard->killed << 8);
     }
-    return sim->store != NULL ? mix_store(hash, sim) : hash;
+    return mix_store(hash, sim);
 }
 
 uint64_t summary_mix_event(uint64_t hash, const struct sim *sim, const struct event *event)
@@ -119,7 +173,7 @@ uint64_t summary_mix_event(uint64_t hash, const struct sim *sim, const struct ev
     const struct event_more *more = event->more;
 
     if (event->kind == EVENT_EXPIRE) {
-        return mix_lease(hash, sim, event->value);
+        return digest_mix(hash, sim_name_lease(sim, event->value));
     }
     if (event->kind == EVENT_GUARD) {
         hash = digest_mix(
@@ -129,21 +183,8 @@ uint64_t summary_mix_event(uint64_t hash, const struct sim *sim, const struct ev
         return hash;
     }
     hash = mix_fencing_token(hash, sim, &more->fencing_token);
-    if (more->ask != NULL) {
-        hash = mix_lease(hash, sim, more->ask->lease);
-        hash = digest_mix(
-            hash, (uint64_t)(more->ask->seen == sim->store->now.revision) | more->ask->pauses << 1 |
-                      (uint64_t)more->ask->known << 2 | (uint64_t)(more->ask->to + 1) << 8 |
-                      (uint64_t)more->ask->how << 16 | (uint64_t)more->ask->epoch << 24);
-        if (more->ask->member != NULL) {
-            hash = mix_member(hash, more->ask->member);
-        }
-    }
-    if (more->snapshot != NULL) {
-        hash = digest_mix(
-            hash, (uint64_t)(more->snapshot->snapshot.revision == sim->store->now.revision) |
-                      (uint64_t)(more->snapshot->snapshot.holder + 2) << 8 |
-                      (uint64_t)more->snapshot->snapshot.epoch << 16);
+    if (more->call != NULL) {
+        hash = mix_call(hash, sim, more);
     }
     if (more->talk != NULL) {
         hash = digest_mix_text(hash, more->talk->holder);

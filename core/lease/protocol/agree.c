@@ -1,0 +1,308 @@
+/* The configuration that all Batons of a group must share: its name, address, servers, the times of
+ * its lease, and what its policy controls.
+ *
+ * Batons that differ in these don't know of each other. A renamed group has a baton of its own, and
+ * failsafe does not ask a server that only one list has. So the store keeps the agreed
+ * configuration, and a grant compares it in the same transaction. It is kept under each *claim* of
+ * the group: its name, and its address or else its service on each server. A group that changes one
+ * of them still finds its old configuration under the other.
+ *
+ * A new configuration is agreed when every server of the old one has it, or was struck out by a
+ * person. A server that is merely silent may serve under failsafe. */
+#include "base/memory.h"
+#include "base/text.h"
+#include "base/text_json.h"
+#include "internal.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define AGREED     ".agreed/" /* no name of a group begins with a dot */
+#define OFFERED    ".offered/"
+#define STRUCK_OUT "struck out"
+
+static const char *text_in(const json_t *object, const char *field)
+{
+    const char *text = json_string_value(json_object_get(object, field));
+
+    return text != NULL ? text : "";
+}
+
+static bool has_claim(const struct lease_claims *claims, const char *name)
+{
+    return names_find(NAMES_OF(claims->claim, claims->count), name) >= 0;
+}
+
+/* `unless`: NULL, or claims that are not to be added. */
+static void add_claim(
+    struct lease_claims *claims, const struct lease_claims *unless, const char *name)
+{
+    if (!has_claim(claims, name) && (unless == NULL || !has_claim(unless, name))) {
+        claims->claim =
+            memory_resize(claims->claim, (size_t)(claims->count + 1) * sizeof claims->claim[0]);
+        text_copy(claims->claim[claims->count++].name, LEASE_CLAIM_MAX, name);
+    }
+}
+
+static void add_claims_of(
+    struct lease_claims *claims, const struct lease_claims *unless, json_t *configuration)
+{
+    const char *ip = text_in(configuration, "address"),
+               *service = text_in(configuration, "service");
+    const char *server;
+    char claim[LEASE_CLAIM_MAX];
+    json_t *address;
+
+    snprintf(claim, sizeof claim, "group/%s", text_in(configuration, "group"));
+    add_claim(claims, unless, claim);
+    if (ip[0] != '\0') {
+        snprintf(claim, sizeof claim, "address/%.*s", (int)strcspn(ip, "/"), ip);
+        add_claim(claims, unless, claim);
+    } else if (service[0] != '\0') {
+        json_object_foreach(json_object_get(configuration, "servers"), server, address)
+        {
+            snprintf(
+                claim, sizeof claim, "service/%016llx/%s",
+                (unsigned long long)text_hash(TEXT_HASH, service), server);
+            add_claim(claims, unless, claim);
+        }
+    }
+}
+
+void agree_forget(struct lease_site *ours)
+{
+    kv_value_drop(ours->shared);
+    memory_free(ours->claims.claim);
+    ours->claims = (struct lease_claims){0};
+}
+
+/* Older versions compare this text byte by byte. */
+void agree_describe(
+    struct lease_site *ours, const struct site *site, const struct lease_times *times,
+    const char *service)
+{
+    json_t *servers = json_object(), *shared;
+    char *text;
+
+    for (int i = 0; i < site->n_nodes; i++) {
+        json_object_set_new(servers, site->node[i].name, text_json(site->node[i].address));
+    }
+    shared = json_pack(
+        "{s:s, s:s*, s:o, s:o, s:o}", "group", site->group, "address", site->floating, "service",
+        text_json(service), "servers", servers, "lease",
+        json_sprintf(
+            "ttl=%lldms stop=%lldms guardian=%lldms margin=%lldms", (long long)times->ttl_ms,
+            (long long)times->stop_ms, (long long)times->guardian_ms, (long long)times->margin_ms));
+    text = json_dumps(shared, JSON_COMPACT | JSON_SORT_KEYS);
+    agree_forget(ours);
+    ours->shared = kv_text(text);
+    add_claims_of(&ours->claims, NULL, shared);
+    free(text);
+    json_decref(shared);
+}
+
+/* ---- Transactions ---- */
+
+static struct kv_value *retained(struct kv_value *value)
+{
+    value->refs++;
+    return value;
+}
+
+void agree_offer(const struct lease_op *op, struct kv_call *call)
+{
+    const struct lease_site *site = op->site;
+
+    kv_add(call, KV_PUT, op->lease, retained(site->shared), OFFERED, site->keys, site->self);
+    kv_add(call, KV_GET_ALL, 0, NULL, OFFERED, site->keys);
+    for (int i = 0; i < site->claims.count; i++) {
+        kv_add(call, KV_GET, 0, NULL, AGREED, site->claims.claim[i].name);
+    }
+}
+
+/* The baton of a group's old name must be gone, unless its service is taken up where it runs. */
+static void drop_old_claims(const struct lease_op *op, struct kv_call *call)
+{
+    const struct lease_agreement *found = &op->agreement;
+    bool takes_up = op->op == WORLD_LEASE_ACQUIRE && op->how == GROUP_PLAN_RESTORE;
+
+    for (int i = 0; i < found->old.count; i++) {
+        const char *claim = found->old.claim[i].name, *group = kv_below(claim, "group/");
+
+        kv_add(call, KV_IF_UNCHANGED, found->revision, NULL, AGREED, claim);
+        kv_add(call, KV_DELETE, 0, NULL, AGREED, claim);
+        if (!takes_up && group != NULL) {
+            kv_add(call, KV_IF_ABSENT, 0, NULL, group, "/baton");
+        }
+    }
+}
+
+void agree_require(const struct lease_op *op, struct kv_call *call)
+{
+    const struct lease_site *site = op->site;
+    bool changes = op->agreement.state == LEASE_AGREEABLE;
+
+    for (int i = 0; i < site->claims.count; i++) {
+        const char *claim = site->claims.claim[i].name;
+
+        if (changes) {
+            kv_add(call, KV_IF_UNCHANGED, op->agreement.revision, NULL, AGREED, claim);
+        }
+        kv_add(call, changes ? KV_PUT : KV_IF_TEXT, 0, retained(site->shared), AGREED, claim);
+    }
+    if (changes) {
+        drop_old_claims(op, call);
+    }
+}
+
+void agree_require_of_target(const struct lease_op *op, struct kv_call *call)
+{
+    const struct lease_site *site = op->site;
+    const struct lease_agreement *found = &op->agreement;
+
+    if (found->state != LEASE_UNREAD && found->target_offer == NULL) {
+        /* An older version offers nothing. */
+        kv_add(call, KV_IF_ABSENT, 0, NULL, OFFERED, site->keys, op->target);
+    } else if (found->state == LEASE_DIFFERENT) {
+        kv_add(call, KV_IF_TEXT, 0, retained(found->target_offer), OFFERED, site->keys, op->target);
+        kv_add(call, KV_IF_TEXT, 0, retained(found->target_offer), AGREED, "group/", site->group);
+    } else {
+        kv_add(call, KV_IF_TEXT, 0, retained(site->shared), OFFERED, site->keys, op->target);
+        agree_require(op, call);
+    }
+}
+
+void agree_strike_out(const struct lease_op *op, struct kv_call *call)
+{
+    kv_add(call, KV_IF_ABSENT, 0, NULL, op->site->keys, "member/", op->target);
+    kv_add(call, KV_PUT, 0, kv_text(STRUCK_OUT), OFFERED, op->site->keys, op->target);
+}
+
+/* ---- What the store has ---- */
+
+/* The text of the key that is these three parts; NULL if it was not read, or is empty. */
+static struct kv_value *read_text(
+    const struct kv_answer *answer, const char *first, const char *second, const char *third)
+{
+    for (int i = 0; i < answer->n_pairs; i++) {
+        const char *rest = kv_below(answer->pair[i]->key, first);
+        const char *text = kv_as(answer->pair[i]->value, KV_TEXT);
+
+        rest = rest != NULL ? kv_below(rest, second) : NULL;
+        if (rest != NULL && strcmp(rest, third) == 0 && text != NULL && text[0] != '\0') {
+            return answer->pair[i]->value;
+        }
+    }
+    return NULL;
+}
+
+static bool is_our_configuration(const struct lease_op *op, const struct kv_value *configuration)
+{
+    return configuration != NULL && strcmp(configuration->bytes, op->site->shared->bytes) == 0;
+}
+
+/* The first field in which two objects differ; NULL if they don't. */
+static const char *first_difference(json_t *ours, json_t *theirs)
+{
+    const char *field;
+    json_t *value;
+
+    for (int side = 0; side < 2; side++) {
+        json_t *one = side == 0 ? ours : theirs, *other = side == 0 ? theirs : ours;
+
+        json_object_foreach(one, field, value)
+        {
+            if (!json_equal(value, json_object_get(other, field))) {
+                return field;
+            }
+        }
+    }
+    return NULL;
+}
+
+static void say_difference(struct lease_op *op, json_t *agreed, const char *server, bool silent)
+{
+    json_t *ours = json_loads(op->site->shared->bytes, 0, NULL), *here = ours, *there = agreed;
+    const char *field = first_difference(here, there), *a, *b;
+    char *text = op->agreement.difference;
+    size_t size = sizeof op->agreement.difference, same = 0, len;
+
+    if (json_is_object(json_object_get(here, field))) {
+        here = json_object_get(here, field);
+        there = json_object_get(there, field);
+        field = first_difference(here, there);
+    }
+    a = text_in(here, field);
+    b = text_in(there, field);
+    for (size_t i = 0; a[i] != '\0' && a[i] == b[i]; i++) {
+        same = a[i] == ' ' ? i + 1 : same;
+    }
+    len = (size_t)snprintf(
+        text, size, "its configuration differs from %s's: %s is %.40s here, %.40s there", server,
+        field != NULL ? field : "something", a[same] != '\0' ? a + same : "not set",
+        b[same] != '\0' ? b + same : "not set");
+    if (silent && len < size) {
+        snprintf(
+            text + len, size - len,
+            ". If %s is gone for good: baton confirm-out %s %s --reason gone", server,
+            op->site->group, server);
+    }
+    json_decref(ours);
+}
+
+/* Does each server of another agreed configuration have ours by now? */
+static void judge_agreed(
+    struct lease_op *op, const struct kv_answer *answer, const struct kv_value *configuration)
+{
+    struct lease_agreement *found = &op->agreement;
+    json_t *agreed = json_loads(configuration->bytes, 0, NULL), *address;
+    const char *server;
+
+    json_object_foreach(json_object_get(agreed, "servers"), server, address)
+    {
+        const struct kv_value *offer = read_text(answer, OFFERED, op->site->keys, server);
+
+        found->target_listed = found->target_listed || strcmp(server, op->target) == 0;
+        if (found->state != LEASE_DIFFERENT && !is_our_configuration(op, offer) &&
+            (offer == NULL || strcmp(offer->bytes, STRUCK_OUT) != 0)) {
+            found->state = LEASE_DIFFERENT;
+            say_difference(
+                op, agreed, server,
+                offer == NULL && strcmp(text_in(agreed, "group"), op->site->group) == 0);
+        }
+    }
+    add_claims_of(&found->old, &op->site->claims, agreed);
+    json_decref(agreed);
+}
+
+void agree_fini(struct lease_agreement *agreement)
+{
+    kv_value_drop(agreement->target_offer);
+    memory_free(agreement->old.claim);
+}
+
+void agree_read(struct lease_op *op, const struct kv_answer *answer)
+{
+    const struct lease_site *site = op->site;
+    struct lease_agreement *found = &op->agreement;
+    struct kv_value *offer = read_text(answer, OFFERED, site->keys, op->target);
+
+    agree_fini(found);
+    *found = (struct lease_agreement){
+        .state = LEASE_AGREED,
+        .revision = answer->revision,
+        .target_offer = offer != NULL ? retained(offer) : NULL};
+    for (int i = 0; i < site->claims.count; i++) {
+        const struct kv_value *agreed = read_text(answer, AGREED, site->claims.claim[i].name, "");
+
+        if (is_our_configuration(op, agreed)) {
+            found->target_listed = found->target_listed || op->to != GROUP_NOBODY;
+            continue;
+        }
+        found->state = found->state == LEASE_AGREED ? LEASE_AGREEABLE : found->state;
+        if (agreed != NULL) {
+            judge_agreed(op, answer, agreed);
+        }
+    }
+}
