@@ -22,6 +22,7 @@ struct site_node {
 struct site {
     const char *group;
     const char *self;      /* peers: the node whose batond this is; NULL: one acts on all */
+    bool shared;           /* several controllers share the groups */
     const char *floating;  /* "10.9.0.100/24", or NULL */
     const char *interface; /* on the nodes, or NULL */
     const char *share;     /* path on the nodes, or NULL */

@@ -36,4 +36,11 @@ void text_plain(char *text, const char *keep);
 /* Copy as much of `text` as fits, in whole characters. The two may overlap. */
 void text_copy(char *to, size_t size, const char *text);
 
+/* A hash with one more number in it. */
+static inline uint64_t hash_mix(uint64_t hash, uint64_t value)
+{
+    hash = (hash ^ value) * 0x9e3779b97f4a7c15u;
+    return hash ^ hash >> 29;
+}
+
 #endif

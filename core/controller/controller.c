@@ -297,3 +297,13 @@ int controller_why(const struct controller *controller, struct controller_why *w
     }
     return controller->n_why;
 }
+
+bool controller_is_busy(const struct controller *controller)
+{
+    for (int i = 0; i < GROUP_PLANS; i++) {
+        if (controller->group->plan[i].kind != GROUP_PLAN_NONE) {
+            return true;
+        }
+    }
+    return controller_drill(controller)->phase != CONTROLLER_DRILL_NONE;
+}

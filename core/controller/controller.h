@@ -118,6 +118,8 @@ struct controller_drill {
     struct group_drills kept;         /* what is planned, and how the last one ended */
 };
 const struct controller_drill *controller_drill(const struct controller *controller);
+/* Is a plan or a drill under way? */
+bool controller_is_busy(const struct controller *controller);
 
 /* A monitoring system outside says that a node, or the service, is down, or that all is clear. What
  * it may bring about the policy says: it is one more observation (probe.alert), or wants a move

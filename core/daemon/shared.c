@@ -46,9 +46,7 @@ static enum baton_err merge(
     if (err != BATON_OK && err != BATON_INVALID) {
         return err;
     }
-    memory->seq_max = own.seq_max > memory->seq_max ? own.seq_max : memory->seq_max;
-    memory->plan_id_max =
-        own.plan_id_max > memory->plan_id_max ? own.plan_id_max : memory->plan_id_max;
+    pool_go_on_from(memory, &own);
     return BATON_OK;
 }
 
@@ -81,15 +79,9 @@ static void on_lost(void *arg, int group, const char *why)
 static bool is_busy(void *arg, int group)
 {
     const struct shared *shared = arg;
-    int index = shared_find(shared, group), i;
-    const struct controller *controller = index >= 0 ? shared->daemon->controller[index] : NULL;
+    int index = shared_find(shared, group);
 
-    for (i = 0; controller != NULL && i < GROUP_PLANS; i++) {
-        if (controller_group(controller)->plan[i].kind != GROUP_PLAN_NONE) {
-            return true;
-        }
-    }
-    return controller != NULL && controller_drill(controller)->phase != CONTROLLER_DRILL_NONE;
+    return index >= 0 && controller_is_busy(shared->daemon->controller[index]);
 }
 
 static void shared_describe(struct shared *shared, const struct config *config)

@@ -85,6 +85,7 @@ void stage_setup(struct stage *stage, struct run_setup *setup)
     setup->group = stage->site.group;
     setup->site = &stage->site;
     setup->peers = stage->peers.times.ttl_ms > 0 ? &stage->peers : NULL;
+    setup->pool = stage->pool.ttl_ms > 0 ? &stage->pool : NULL;
     setup->load = stage_load;
     setup->load_arg = stage;
 }
@@ -170,6 +171,11 @@ enum baton_err stage_open(
             (struct policy_limits){stage->group->memory_max, stage->group->instructions_max};
         config_site(stage->config, stage->group, &stage->site);
         stage_among(stage, stage->config->peers);
+        if (stage->config->pool != NULL) {
+            stage->pool = (struct run_pool){
+                stage->config->pool->ttl_ms, stage->config->pool->renew_ms,
+                CONFIG_POOL_STOP_MS + CONFIG_POOL_MARGIN_MS};
+        }
         err = loader_read(stage->policy_file, &stage->policy_text, &stage->policy_len, error);
     }
     if (err != BATON_OK) {

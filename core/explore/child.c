@@ -85,7 +85,12 @@ static void scout_in_child(void *arg)
     scouted->err = player_init(player, setup, INT64_MAX / 4, &scouted->error);
     player->limit = scouted->limit;
     if (scouted->err == BATON_OK) {
+        bool more = true;
+
         player_begin(player, STORY_ONE);
+        while (more && run_controller(player->run) == NULL) { /* a shared group is taken first */
+            run_step(player->run, SCENARIO_TAIL_MS, &more, &scouted->error);
+        }
         scouted->bound_ms = setup->bound_ms > 0
                                 ? setup->bound_ms
                                 : explore_bound_ms(

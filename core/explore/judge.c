@@ -281,22 +281,24 @@ static bool is_known_out(const struct player *player, const struct sim *sim, int
     }
     return (group->rules.fence_unconfirmed && sim->fence == SIM_FENCE_WORKS &&
             !is_spared(n, group->node[node].verdict)) ||
-           (is_workable(n) && obeys(n, false) && passes(sim, SIM_CONTROLLER, SIM_NODE + node));
+           (is_workable(n) && obeys(n, false) && passes(sim, sim->monitor, SIM_NODE + node));
 }
 
 /* Does the daemon run that would start this node, and does it reach what it needs for that? */
 static bool can_be_ordered(const struct player *player, const struct sim *sim, int node)
 {
-    int place = sim->peers ? SIM_NODE + node : SIM_CONTROLLER;
+    int place = sim->peers ? SIM_NODE + node : sim->monitor;
 
     if (group_at(player->run, sim->peers ? node : 0) == NULL || sim_hangs(sim, place)) {
         return false;
     }
+    if ((sim->peers || sim->shared) && (sim_store_is_lost(sim) || !passes(sim, place, SIM_STORE))) {
+        return false;
+    }
     /* A controller whose gateway answers late takes itself for cut off, and fences nobody. */
-    return sim->peers
-               ? !sim_store_is_lost(sim) && passes(sim, place, SIM_STORE)
-               : passes(sim, place, SIM_GATEWAY) && sim->link[place][SIM_GATEWAY].delay_ms == 0 &&
-                     passes(sim, place, SIM_NODE + node);
+    return sim->peers ||
+           (passes(sim, place, SIM_GATEWAY) && sim->link[place][SIM_GATEWAY].delay_ms == 0 &&
+            passes(sim, place, SIM_NODE + node));
 }
 
 static bool person_decides(const struct group *group)
@@ -613,8 +615,7 @@ static void note_effect(struct player *player, const struct world_request *reque
 
 void judge_request(struct player *player, int place, const struct world_request *request)
 {
-    const struct group *group =
-        group_at(player->run, place == SIM_CONTROLLER ? 0 : place - SIM_NODE);
+    const struct group *group = group_at(player->run, place < SIM_NODE ? 0 : place - SIM_NODE);
     char what[SIM_NAME_MAX];
     int node, i;
 

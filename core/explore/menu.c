@@ -323,6 +323,28 @@ static void scout(struct menu *menu, struct player *player)
     qsort(player->effect, (size_t)player->n_effects, sizeof player->effect[0], compare_menu_names);
 }
 
+/* What else there is if two controllers share the group. */
+static void add_sharing(struct menu *menu, const struct player *player)
+{
+    static const struct menu_portion of_store[] = {
+        {SIM_LOSE_STORE, 0}, {SIM_RESTORE_STORE_LATE, 0}, {SIM_ROLL_BACK_STORE, 0}};
+    static const struct menu_portion of_link[] = {
+        {SIM_CUT, 0}, {SIM_LOSSY, 0.3}, {SIM_SLOW, 0.4}, {SIM_SLOW, 6}};
+    struct scenario_action action;
+
+    for (size_t i = 0; i < sizeof of_store / sizeof of_store[0]; i++) {
+        add_portion(menu, player, &of_store[i]);
+    }
+    for (int place = SIM_CONTROLLER; place <= SIM_CONTROLLER2; place++) {
+        for (size_t i = 0; i < sizeof of_link / sizeof of_link[0]; i++) {
+            menu_add_link(menu, &of_link[i], place, SIM_STORE, false);
+        }
+        menu_add_link(menu, &of_link[0], SIM_STORE, place, true);
+    }
+    a_fault(&action, &(struct menu_portion){SIM_HANG, 0})->fault.place = SIM_CONTROLLER2;
+    menu_add(menu, &action, false);
+}
+
 /* Among peers each Baton may be killed, and each is asked. */
 static void fill(struct menu *menu, const struct player *player)
 {
@@ -334,8 +356,14 @@ static void fill(struct menu *menu, const struct player *player)
     for (i = 0; i < n; i++) {
         add_portion(menu, player, &portion[i]);
     }
-    for (i = peers ? 0 : GROUP_NOBODY; i < (peers ? n_nodes : GROUP_NOBODY + 1); i++) {
-        add_daemon(menu, i);
+    if (player->setup->run.pool != NULL) {
+        add_sharing(menu, player);
+        add_daemon(menu, 0);
+        add_daemon(menu, 1);
+    } else {
+        for (i = peers ? 0 : GROUP_NOBODY; i < (peers ? n_nodes : GROUP_NOBODY + 1); i++) {
+            add_daemon(menu, i);
+        }
     }
     for (i = peers ? 0 : GROUP_NOBODY; i < (peers ? n_nodes : GROUP_NOBODY + 1); i++) {
         add_operator(menu, i, n_nodes);

@@ -97,6 +97,11 @@ static void put_command(FILE *out, const struct sim *sim, const struct scenario_
     put_options(out, sim, action);
 }
 
+static const char *daemon_name(const struct sim *sim, int at)
+{
+    return sim_place_name(sim, (sim->peers ? SIM_NODE : SIM_CONTROLLER) + at);
+}
+
 static void put_action(FILE *out, const struct sim *sim, const struct scenario_action *action)
 {
     char text[GROUP_TEXT_MAX];
@@ -109,7 +114,7 @@ static void put_action(FILE *out, const struct sim *sim, const struct scenario_a
     case SCENARIO_KILL:
         if (action->at != GROUP_NOBODY) {
             fputs("kill_daemon(", out);
-            put_lua_string(out, sim->node[action->at].name, SIM_NAME_MAX);
+            put_lua_string(out, daemon_name(sim, action->at), SIM_NAME_MAX);
             fputs(", { ", out);
         } else {
             fputs("kill_daemon { ", out);
@@ -126,7 +131,7 @@ static void put_action(FILE *out, const struct sim *sim, const struct scenario_a
     case SCENARIO_START:
         if (action->at != GROUP_NOBODY) {
             fputs("start_daemon ", out);
-            put_lua_string(out, sim->node[action->at].name, SIM_NAME_MAX);
+            put_lua_string(out, daemon_name(sim, action->at), SIM_NAME_MAX);
         } else {
             fputs("start_daemon()", out);
         }
@@ -235,8 +240,10 @@ static char *write_text(
 
     fputs("-- Found by `baton explore`: ", out);
     put_line(out, verdict->text);
-    fputs("-- Policy: ", out);
-    put_line(out, controller == NULL ? "" : policy_file(controller_policy(controller)));
+    if (controller != NULL) {
+        fputs("-- Policy: ", out);
+        put_line(out, policy_file(controller_policy(controller)));
+    }
     if (seed != 0) {
         fprintf(out, "-- Again: baton explore … --seeds 1 --seed %llu\n", (unsigned long long)seed);
     }

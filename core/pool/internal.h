@@ -3,7 +3,6 @@
 #ifndef BATON_POOL_INTERNAL_H
 #define BATON_POOL_INTERNAL_H
 
-#include "lease/protocol/client.h"
 #include "pool/pool.h"
 #include "world/front.h"
 
@@ -54,9 +53,10 @@ struct pool {
     int gives;                  /* since the last renewal */
     int n_names;
     char name[POOL_NAMES_MAX][GROUP_NAME_MAX];
-    char groups[16];            /* a sum of their names and nodes */
-    char other[GROUP_NAME_MAX]; /* a controller whose configuration has others; "" */
-    int64_t sent_ms, good_ms;   /* the last renewal, and the last that succeeded; 0: none */
+    char groups[16];                     /* a sum of their names and nodes */
+    char other[GROUP_NAME_MAX];          /* a controller whose configuration has others; "" */
+    int64_t sent_ms, good_ms;            /* the last renewal, and the last that succeeded */
+    bool proven;                         /* its lease is, by that one */
     uint64_t renewal, pause, end, retry; /* requests under way; 0: none */
     int64_t end_at_ms;                   /* then it ends, whatever the store has */
     void (*ended)(void *arg);            /* not NULL: it ends */
@@ -101,7 +101,7 @@ void keep_record(
 
 /* ---- kept.c ------------------------------------------------------------------------------- */
 
-/* As JSON, nodes by their names; malloc'd. */
+/* As JSON, nodes by their names; for memory_free. */
 char *kept_write(const struct group_memory *memory, const struct site *group);
 /* What can't be understood pauses the group, and says why. */
 void kept_read(const char *text, const struct site *group, struct group_memory *memory);

@@ -4,7 +4,6 @@
 
 #include "base/memory.h"
 
-#include <stdlib.h>
 #include <string.h>
 #include <utlist.h>
 
@@ -72,7 +71,7 @@ static void kept(void *arg, uint64_t request, const struct world_result *result)
     }
     member->revision = result->value;
     member->seq = member->text_seq;
-    free(member->text);
+    memory_free(member->text);
     member->text = NULL;
     settle(member);
     keep_member_memory(member);
@@ -100,6 +99,13 @@ bool keep_is_done(const struct pool_member *member)
            (member->text == NULL && member->memory->seq_max <= member->seq);
 }
 
+void pool_go_on_from(struct group_memory *memory, const struct group_memory *own)
+{
+    memory->seq_max = own->seq_max > memory->seq_max ? own->seq_max : memory->seq_max;
+    memory->plan_id_max =
+        own->plan_id_max > memory->plan_id_max ? own->plan_id_max : memory->plan_id_max;
+}
+
 void keep_begin(struct pool_member *member, const char *text, int64_t revision)
 {
     const struct pool_setup *setup = &member->pool->setup;
@@ -120,7 +126,7 @@ void keep_begin(struct pool_member *member, const char *text, int64_t revision)
 void keep_end(struct pool_member *member)
 {
     pool_stop(member->pool, &member->keeping);
-    free(member->text);
+    memory_free(member->text);
     member->text = NULL;
     memory_free(member->memory);
     member->memory = NULL;

@@ -1,4 +1,5 @@
 /* What one controller leaves to the next: the words of its records. */
+#include "base/memory.h"
 #include "base/text_json.h"
 #include "internal.h"
 
@@ -105,8 +106,10 @@ char *kept_write(const struct group_memory *memory, const struct site *group)
         "drills", drills_json(&memory->drills), "starts", nodes_json(memory->start_wall_ms, group),
         "forced", node_name_json(group, memory->forced ? memory->forced_node : GROUP_NOBODY),
         "servers", servers_json(memory, group));
-    char *text = json_dumps(object, JSON_COMPACT);
+    size_t len = json_dumpb(object, NULL, 0, JSON_COMPACT);
+    char *text = memory_zeroed(len + 1, 1);
 
+    json_dumpb(object, text, len, JSON_COMPACT);
     json_decref(object);
     return text;
 }

@@ -2,6 +2,7 @@
 #include "internal.h"
 
 #include "base/memory.h"
+#include "base/text.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -83,6 +84,9 @@ static const char *whose(const struct pool *pool, const char *group)
     for (i = 0; i < pool->n_names; i++) {
         unsigned weight = weigh(pool->name[i], group);
 
+        if (pool->setup.first != NULL && strcmp(pool->name[i], pool->setup.first) == 0) {
+            return pool->name[i];
+        }
         if (best == NULL || weight > highest) {
             best = pool->name[i];
             highest = weight;
@@ -277,7 +281,7 @@ static void took(void *arg, uint64_t request, const struct world_result *result)
     member->has = POOL_OTHERS;
     member->again_ms = pool_now_ms(pool) + POOL_REFUSED_MS;
     pool->n_taking--;
-    if (result->outcome == WORLD_OK && pool->good_ms != 0) {
+    if (result->outcome == WORLD_OK && pool->proven) {
         member->has = POOL_OURS;
         pool->n_here++;
         keep_begin(member, result->out, result->value);
@@ -296,8 +300,7 @@ static void take_more(struct pool *pool)
     bool later = false;
     int i;
 
-    for (i = 0; i < pool->setup.n_groups && pool->n_taking < POOL_TAKES_MAX && pool->good_ms != 0;
-         i++) {
+    for (i = 0; i < pool->setup.n_groups && pool->n_taking < POOL_TAKES_MAX && pool->proven; i++) {
         struct pool_member *member = &pool->member[pool->next];
 
         pool->next = (pool->next + 1) % pool->setup.n_groups;
@@ -319,6 +322,31 @@ static void take_more(struct pool *pool)
 static int64_t stop_at_ms(const struct pool *pool, int64_t sent_ms)
 {
     return sent_ms + pool->setup.ttl_ms - pool->setup.stop_ms;
+}
+
+/* The machine has stood still, and `on_lease_end` is due: others may have the groups by now. */
+static bool is_overdue(const struct pool *pool)
+{
+    return pool->proven && pool_now_ms(pool) >= stop_at_ms(pool, pool->good_ms);
+}
+
+static void ignore_result(void *arg, uint64_t request, const struct world_result *result)
+{
+    (void)arg;
+    (void)request;
+    (void)result;
+}
+
+/* Answers that waited meanwhile may come before `on_lease_end`, and a step would go on by them.
+ * What it asks for is not made, and its controller ends without an answer. */
+static uint64_t start_unless_overdue(
+    struct world *world, const struct world_request *request, world_done_fn *done, void *arg)
+{
+    struct pool *pool = (struct pool *)world;
+
+    return request->group != NULL && is_overdue(pool)
+               ? pool_sleep(pool, request->timeout_ms, ignore_result, NULL)
+               : world_start(pool_behind(pool), request, done, arg);
 }
 
 static void due(void *arg, uint64_t request, const struct world_result *result)
@@ -364,7 +392,7 @@ static void not_proven(struct pool *pool, const char *why)
 {
     char text[GROUP_TEXT_MAX + 96];
 
-    pool->good_ms = 0;
+    pool->proven = false;
     pool_stop(pool, &pool->end);
     pool_stop(pool, &pool->pause);
     pool_stop(pool, &pool->renewal);
@@ -391,6 +419,7 @@ static void renewed_in_time(struct pool *pool, const char *names)
     char text[128];
     int before = pool->n_names;
 
+    pool->proven = true;
     pool->good_ms = pool->sent_ms;
     pool->why[0] = '\0';
     pool->silent = false;
@@ -424,7 +453,7 @@ static void renewed(void *arg, uint64_t request, const struct world_result *resu
 {
     struct pool *pool = arg;
     /* The machine may have stood still since it was sent. */
-    bool in_time = pool_now_ms(pool) < stop_at_ms(pool, pool->sent_ms);
+    bool in_time = pool_now_ms(pool) < stop_at_ms(pool, pool->sent_ms) && !is_overdue(pool);
 
     (void)request;
     pool->renewal = 0;
@@ -434,7 +463,7 @@ static void renewed(void *arg, uint64_t request, const struct world_result *resu
         return;
     }
     not_renewed(pool, result->outcome == WORLD_OK ? "it was renewed too late" : result->detail);
-    if (result->outcome == WORLD_FAIL && pool->good_ms != 0) {
+    if (result->outcome == WORLD_FAIL && pool->proven) {
         not_proven(pool, result->detail);
     }
 }
@@ -456,6 +485,7 @@ struct pool *pool_new(const struct pool_setup *setup)
     pool->member = memory_zeroed((size_t)setup->n_groups + 1, sizeof pool->member[0]);
     pool->client = lease_client_new(setup->world, setup->self, 0);
     world_front_init(&pool->front, lease_client_world(pool->client));
+    pool->front.ops.start = start_unless_overdue;
     pool->front.ops.record = keep_record;
     pool->setup = *setup;
     snprintf(pool->self, sizeof pool->self, "%s", setup->self);
@@ -536,7 +566,7 @@ void pool_end(struct pool *pool, void (*done)(void *arg), void *arg)
     bool busy = false; /* then a node may be at it still */
     int i;
 
-    pool->good_ms = 0;
+    pool->proven = false;
     pool->ended = done;
     pool->ended_arg = arg;
     stop_all(pool);
@@ -563,9 +593,24 @@ void pool_look(const struct pool *pool, struct pool_state *state)
         .n_controllers = pool->n_names,
         .n_groups = pool->setup.n_groups,
         .n_here = pool->n_here,
-        .proven_ms = pool->good_ms != 0 ? stop_at_ms(pool, pool->good_ms) : 0,
+        .proven_ms = pool->proven ? stop_at_ms(pool, pool->good_ms) : 0,
         .other = pool->other,
         .why = pool->why};
+}
+
+uint64_t pool_digest(const struct pool *pool, const struct lease_names *names, uint64_t hash)
+{
+    hash = hash_mix(hash, (uint64_t)pool->n_names << 1 | pool->proven);
+    for (int i = 0; i < pool->setup.n_groups; i++) {
+        const struct pool_member *member = &pool->member[i];
+        int64_t rest_ms = member->again_ms - pool_now_ms(pool);
+
+        hash =
+            hash_mix(hash, (uint64_t)member->has << 2 | member->wanted << 1 | keep_is_done(member));
+        hash = hash_mix(hash, (uint64_t)(rest_ms > 0 ? rest_ms : 0));
+        hash = hash_mix(hash, names->revision(names->arg, member->revision));
+    }
+    return lease_client_digest(pool->client, names, hash);
 }
 
 const char *pool_self(const struct pool *pool)

@@ -12,7 +12,7 @@
  * in the store: a record counts as written when the journal has it and the store too, in a
  * transaction that only who has the group can make. Since a step waits for its record, a controller
  * that was stopped or cut off, and does not know yet that others have its groups, begins no step
- * there.
+ * there; and one that was under way gives no further command.
  *
  * Knows no libevent and no socket: the store is behind the door (world/world.h, WORLD_POOL).
  */
@@ -21,7 +21,7 @@
 
 #include "base/error.h"
 #include "group/memory.h"
-#include "world/world.h"
+#include "lease/protocol/client.h"
 
 #define POOL_TAKES_MAX  16   /* at once */
 #define POOL_GIVES_MAX  16   /* each second: not more than another one can take */
@@ -32,6 +32,9 @@ struct pool;
 /* The group is this one's: watch it. `memory` is what the last one kept; where nobody did (`known`
  * false) it is to be filled with what is known here. Numbers of records and plans may be raised. */
 typedef void pool_took_fn(void *arg, int group, bool known, struct group_memory *memory);
+/* For a pool_took_fn: `own` is what the journal here says. What the store has kept counts, but the
+ * numbers of records and plans go on from both. */
+void pool_go_on_from(struct group_memory *memory, const struct group_memory *own);
 /* It is not any more: its controller has to be gone when this returns. */
 typedef void pool_lost_fn(void *arg, int group, const char *why);
 /* Is something under way there, so that it can't be given now? */
@@ -42,6 +45,7 @@ struct pool_setup {
     const char *self;         /* this one's name; borrowed, like the groups */
     int64_t ttl_ms, renew_ms; /* of the lease */
     int64_t stop_ms;          /* so long before its end all groups are lost */
+    const char *first;        /* NULL; for the simulator: who has all groups while it is there */
     int n_groups;
     const struct site *group;
     pool_took_fn *took;
@@ -71,6 +75,9 @@ struct pool_state {
     const char *why;   /* why it has none, or what went wrong last; "" */
 };
 void pool_look(const struct pool *pool, struct pool_state *state);
+
+/* For the explorer: `hash` with all that decides what it does next. */
+uint64_t pool_digest(const struct pool *pool, const struct lease_names *names, uint64_t hash);
 
 const char *pool_self(const struct pool *pool);
 

@@ -1,7 +1,7 @@
 add_library(baton_scenario STATIC scenario.c read.c
-                                  run.c instance.c build.c happen.c trace.c news.c ask.c timeline.c command.c
+                                  run.c instance.c shared.c build.c happen.c trace.c news.c ask.c timeline.c command.c
                                   check.c stall.c verdict.c digest.c)
-target_link_libraries(baton_scenario PUBLIC baton_controller baton_sim PkgConfig::LUA PRIVATE m)
+target_link_libraries(baton_scenario PUBLIC baton_controller baton_pool baton_sim PkgConfig::LUA PRIVATE m)
 # The language is in the program: a story means the same wherever it is played.
 set(language ${CMAKE_CURRENT_SOURCE_DIR}/language.lua)
 set_source_files_properties(read.c PROPERTIES OBJECT_DEPENDS ${language}

@@ -58,7 +58,7 @@ static enum baton_err make_world(struct run *run, struct baton_error *error)
         if (sim_add_node(sim, site->node[i].name, site->node[i].address) == NULL) {
             return baton_fail(error, BATON_LIMIT, "more than %d nodes", SIM_NODES_MAX);
         }
-        if (!run_among_peers(run) && site->node[i].transport != NULL &&
+        if (!run_among_peers(run) && run->setup.pool == NULL && site->node[i].transport != NULL &&
             strcmp(site->node[i].transport, "local") == 0) {
             sim->home = i;
         }
@@ -74,6 +74,7 @@ static enum baton_err make_world(struct run *run, struct baton_error *error)
     if (node_port > 0 || windows) {
         sim->ssh_port = node_port > 0 ? node_port : SIM_WINRM_PORT;
     }
+    sim->shared = run->setup.pool != NULL;
     sim->unchecked = run->setup.unchecked;
     sim->on_trace = trace_world;
     sim->on_trace_arg = run;

@@ -1,28 +1,23 @@
 /* A hash of all that decides how a run goes on. Times are taken relative to now, epochs and
  * numbers are left out: what happened before is in it only as far as it still matters. */
+#include "base/text.h"
 #include "internal.h"
 
 #define AGE_STEP_MS 100
 #define AGE_MAX_MS  60000 /* what is older is old; a guard that waits longer has its timer */
-
-static uint64_t mix(uint64_t hash, uint64_t value)
-{
-    hash = (hash ^ value) * 0x9e3779b97f4a7c15u;
-    return hash ^ hash >> 29;
-}
 
 static uint64_t mix_age(uint64_t hash, int64_t now_ms, int64_t then_ms)
 {
     int64_t age_ms = now_ms - then_ms;
 
     age_ms = age_ms < 0 ? 0 : age_ms > AGE_MAX_MS ? AGE_MAX_MS : age_ms;
-    return mix(hash, (uint64_t)(age_ms / AGE_STEP_MS));
+    return hash_mix(hash, (uint64_t)(age_ms / AGE_STEP_MS));
 }
 
 /* How long until then, 0 where it is over. */
 static uint64_t mix_left(uint64_t hash, int64_t now_ms, int64_t until_ms)
 {
-    return mix(hash, until_ms > now_ms ? (uint64_t)(until_ms - now_ms) : 0);
+    return hash_mix(hash, until_ms > now_ms ? (uint64_t)(until_ms - now_ms) : 0);
 }
 
 static int least(int a, int b)
@@ -39,8 +34,8 @@ static uint64_t mix_health(uint64_t hash, const struct group *g, int node, int64
         const struct group_probe_rules *rules = &g->rules.probe[i];
         int enough = rules->rise > rules->fall ? rules->rise : rules->fall;
 
-        hash = mix(hash, (uint64_t)h->status << 4 | (uint64_t)h->last << 2 | h->resting);
-        hash = mix(hash, (uint64_t)least(h->run, enough) << 1 | (h->seen_ms > 0));
+        hash = hash_mix(hash, (uint64_t)h->status << 4 | (uint64_t)h->last << 2 | h->resting);
+        hash = hash_mix(hash, (uint64_t)least(h->run, enough) << 1 | (h->seen_ms > 0));
         hash = mix_age(hash, now_ms, h->since_ms);
     }
     return hash;
@@ -51,19 +46,19 @@ static uint64_t mix_node(uint64_t hash, const struct group *g, int node, int64_t
     const struct group_node *n = &g->node[node];
     int i;
 
-    hash = mix(hash, (uint64_t)n->state << 8 | (uint64_t)n->verdict << 4 | (uint64_t)n->fit);
+    hash = hash_mix(hash, (uint64_t)n->state << 8 | (uint64_t)n->verdict << 4 | (uint64_t)n->fit);
     hash = mix_age(hash, now_ms, n->state_since_ms);
     hash = mix_age(hash, now_ms, n->fit_since_ms);
-    hash = mix(hash, (uint64_t)n->serving << 8 | (n->serving_seen_ms > 0));
-    hash = mix(hash, (uint64_t)least(n->serving_run, g->rules.look_fall));
-    hash =
-        mix(hash, (uint64_t)n->confirmed_out | (uint64_t)n->may_serve << 1 |
-                      (uint64_t)n->rogue_reported << 2 | (uint64_t)n->restore_owed << 3 |
-                      (uint64_t)n->missed << 4 | (uint64_t)n->answered << 5 |
-                      (uint64_t)n->incomplete << 6 | (uint64_t)n->proven << 7 |
-                      (uint64_t)n->given_up << 8 | (uint64_t)n->must_stop << 9 |
-                      (uint64_t)n->whole << 10 | (uint64_t)n->stranger << 12 |
-                      (uint64_t)n->forgetful << 13 | (uint64_t)n->stop_fails << 14);
+    hash = hash_mix(hash, (uint64_t)n->serving << 8 | (n->serving_seen_ms > 0));
+    hash = hash_mix(hash, (uint64_t)least(n->serving_run, g->rules.look_fall));
+    hash = hash_mix(
+        hash, (uint64_t)n->confirmed_out | (uint64_t)n->may_serve << 1 |
+                  (uint64_t)n->rogue_reported << 2 | (uint64_t)n->restore_owed << 3 |
+                  (uint64_t)n->missed << 4 | (uint64_t)n->answered << 5 |
+                  (uint64_t)n->incomplete << 6 | (uint64_t)n->proven << 7 |
+                  (uint64_t)n->given_up << 8 | (uint64_t)n->must_stop << 9 |
+                  (uint64_t)n->whole << 10 | (uint64_t)n->stranger << 12 |
+                  (uint64_t)n->forgetful << 13 | (uint64_t)n->stop_fails << 14);
     if (n->part_ms > 0) {
         hash = mix_age(hash, now_ms, n->part_ms);
     }
@@ -71,11 +66,11 @@ static uint64_t mix_node(uint64_t hash, const struct group *g, int node, int64_t
         hash = mix_age(hash, now_ms, n->serving_since_ms);
     }
     hash = mix_left(hash, now_ms, n->retry_after_ms);
-    hash = mix(hash, (uint64_t)n->start_fails);
+    hash = hash_mix(hash, (uint64_t)n->start_fails);
     hash = mix_left(hash, now_ms, n->start_rest_ms);
     hash = mix_age(hash, now_ms, n->role_ms);
     for (i = 0; i < g->rules.n_remedies; i++) {
-        hash = mix(hash, (uint64_t)n->remedy_tries[i]);
+        hash = hash_mix(hash, (uint64_t)n->remedy_tries[i]);
         if (n->remedy_tries[i] > 0) {
             hash = mix_age(hash, now_ms, n->remedy_first_ms[i]);
         }
@@ -87,22 +82,22 @@ static uint64_t mix_plan(uint64_t hash, const struct group_plan *plan)
 {
     int i;
 
-    hash = mix(hash, (uint64_t)plan->kind);
+    hash = hash_mix(hash, (uint64_t)plan->kind);
     if (plan->kind == GROUP_PLAN_NONE) {
         return hash;
     }
-    hash = mix(hash, (uint64_t)(plan->from + 1) << 8 | (uint64_t)(plan->target + 1));
-    hash =
-        mix(hash, (uint64_t)plan->granted | (uint64_t)plan->undoing << 1 |
-                      (uint64_t)plan->by_operator << 2 | (uint64_t)plan->step << 3 |
-                      (uint64_t)plan->n_steps << 32);
+    hash = hash_mix(hash, (uint64_t)(plan->from + 1) << 8 | (uint64_t)(plan->target + 1));
+    hash = hash_mix(
+        hash, (uint64_t)plan->granted | (uint64_t)plan->undoing << 1 |
+                  (uint64_t)plan->by_operator << 2 | (uint64_t)plan->step << 3 |
+                  (uint64_t)plan->n_steps << 32);
     for (i = 0; i < plan->n_steps; i++) {
         const struct group_step_state *step = &plan->steps[i];
 
-        hash =
-            mix(hash, (uint64_t)step->kind | (uint64_t)step->status << 4 |
-                          (uint64_t)(step->node + 1) << 8 | (uint64_t)step->action << 16 |
-                          (uint64_t)step->attempt << 32 | (uint64_t)step->unasked << 60);
+        hash = hash_mix(
+            hash, (uint64_t)step->kind | (uint64_t)step->status << 4 |
+                      (uint64_t)(step->node + 1) << 8 | (uint64_t)step->action << 16 |
+                      (uint64_t)step->attempt << 32 | (uint64_t)step->unasked << 60);
     }
     return hash;
 }
@@ -114,24 +109,26 @@ static uint64_t mix_out(uint64_t hash, const enum group_answer out[GROUP_NODES_M
     for (int i = 0; i < GROUP_NODES_MAX; i++) {
         all = all << 2 | out[i];
     }
-    return mix(hash, all);
+    return hash_mix(hash, all);
 }
 
 static uint64_t mix_group(uint64_t hash, const struct group *g, int64_t now_ms)
 {
     int i;
 
-    hash = mix(hash, (uint64_t)g->phase << 8 | (uint64_t)(g->holder + 1));
-    hash = mix(hash, (uint64_t)g->fence_fails << 9 | (uint64_t)g->paused << 8 | (uint64_t)g->hold);
-    hash = mix(hash, (uint64_t)(g->hold_node + 1) << 8 | (uint64_t)(g->stuck + 1));
-    hash = mix(hash, (uint64_t)(g->seq - g->recorded_seq));
-    hash = mix(hash, (uint64_t)(g->forced + 1) << 32 | g->forced_failed);
-    hash = mix(hash, g->forced_unasked);
+    hash = hash_mix(hash, (uint64_t)g->phase << 8 | (uint64_t)(g->holder + 1));
+    hash = hash_mix(
+        hash, (uint64_t)g->fence_fails << 9 | (uint64_t)g->paused << 8 | (uint64_t)g->hold);
+    hash = hash_mix(hash, (uint64_t)(g->hold_node + 1) << 8 | (uint64_t)(g->stuck + 1));
+    hash = hash_mix(hash, (uint64_t)(g->seq - g->recorded_seq));
+    hash = hash_mix(hash, (uint64_t)(g->forced + 1) << 32 | g->forced_failed);
+    hash = hash_mix(hash, g->forced_unasked);
     hash = mix_out(hash, g->recorded.out);
     hash = mix_left(hash, now_ms, g->rest_until_ms);
     if (g->phase == GROUP_SETTLING) {
         hash = mix_age(hash, now_ms, g->born_ms);
-        hash = mix(hash, (uint64_t)(g->recorded.holder + 1) << 8 | (uint64_t)g->recorded.open.kind);
+        hash = hash_mix(
+            hash, (uint64_t)(g->recorded.holder + 1) << 8 | (uint64_t)g->recorded.open.kind);
     }
     for (i = 0; i < g->n_moves; i++) {
         hash = mix_left(hash, now_ms, g->move_ms[i] + GROUP_DAY_MS);
@@ -151,15 +148,16 @@ static uint64_t mix_peers(uint64_t hash, const struct group *g, int64_t now_ms)
     const struct group_peers *p = g->peers;
     int i;
 
-    hash = mix(hash, (uint64_t)p->has_snapshot << 8 | (uint64_t)(p->holder + 2) << 1 | p->mine);
-    hash = mix(hash, (uint64_t)(p->epoch == p->lapse_epoch) << 1 | p->by_consent);
+    hash =
+        hash_mix(hash, (uint64_t)p->has_snapshot << 8 | (uint64_t)(p->holder + 2) << 1 | p->mine);
+    hash = hash_mix(hash, (uint64_t)(p->epoch == p->lapse_epoch) << 1 | p->by_consent);
     hash = mix_left(hash, now_ms, p->stop_at_ms);
     hash = mix_left(hash, now_ms, p->consent_given_ms);
     if (p->holder == GROUP_NOBODY) {
         hash = mix_age(hash, now_ms, p->free_since_ms);
     }
     for (i = 0; i < g->n_nodes; i++) {
-        hash = mix(hash, (uint64_t)p->alive[i] << 1 | p->rests[i]);
+        hash = hash_mix(hash, (uint64_t)p->alive[i] << 1 | p->rests[i]);
     }
     return hash;
 }
@@ -167,9 +165,9 @@ static uint64_t mix_peers(uint64_t hash, const struct group *g, int64_t now_ms)
 /* What a daemon that starts now would know. */
 static uint64_t mix_memory(uint64_t hash, const struct group_memory *memory)
 {
-    hash = mix(hash, (uint64_t)(memory->holder + 1) << 8 | memory->paused);
+    hash = hash_mix(hash, (uint64_t)(memory->holder + 1) << 8 | memory->paused);
     hash = mix_out(hash, memory->out);
-    return mix(
+    return hash_mix(
         hash, (uint64_t)memory->open.kind << 16 | (uint64_t)(memory->open.target + 1) << 8 |
                   memory->open.granted);
 }
@@ -178,16 +176,16 @@ static uint64_t mix_instance(uint64_t hash, const struct run *run, int index)
 {
     const struct run_instance *instance = &run->instance[index];
     int64_t now_ms = world_now_ms(sim_instance_world(run->sim, instance->place));
+    struct lease_names names = {sim_name_lease, sim_name_revision, run->sim};
 
-    hash = mix(hash, (uint64_t)(instance->controller != NULL) << 1 | instance->home_down);
+    hash = hash_mix(hash, (uint64_t)(instance->controller != NULL) << 1 | instance->home_down);
     hash = mix_memory(hash, &instance->memory);
+    hash = instance->pool != NULL ? pool_digest(instance->pool, &names, hash) : hash;
     if (instance->controller != NULL) {
         const struct group *g = controller_group(instance->controller);
 
         hash = mix_group(hash, g, now_ms);
         if (g->peers != NULL) {
-            struct lease_names names = {sim_name_lease, sim_name_revision, run->sim};
-
             hash = mix_peers(hash, g, now_ms);
             hash = lease_client_digest(controller_lease_client(instance->controller), &names, hash);
         }
@@ -203,9 +201,9 @@ uint64_t run_digest(const struct run *run)
     for (i = 0; i < run->n_instances; i++) {
         hash = mix_instance(hash, run, i);
     }
-    hash = mix(hash, (uint64_t)run->next_at);
+    hash = hash_mix(hash, (uint64_t)run->next_at);
     for (i = 0; i < run->n_pending; i++) {
-        hash = mix(hash, (uint64_t)run->pending[i].event);
+        hash = hash_mix(hash, (uint64_t)run->pending[i].event);
         hash = mix_left(hash, run->sim->now_ms, run->pending[i].at_ms);
     }
     return hash;

@@ -90,7 +90,7 @@ void happen_step(struct run *run, const char *name, int node, bool begins)
 /* The time after a kill is over; where the machine is off, it is started with that. */
 static enum baton_err start_again(struct run *run, int instance, struct baton_error *error)
 {
-    if (run->instance[instance].controller != NULL) {
+    if (instance_runs(&run->instance[instance])) {
         return BATON_OK;
     }
     if (instance_is_off(run, instance)) {
@@ -133,7 +133,7 @@ enum baton_err happen_next(struct run *run, struct baton_error *error)
 /* Another machine takes a restart of the daemon. Among peers it has an empty journal. */
 static enum baton_err restart_with_machine(struct run *run, int node, struct baton_error *error)
 {
-    int instance = instance_find(run, node);
+    int instance = instance_find(run, run_among_peers(run) ? node : GROUP_NOBODY);
 
     instance_kill(run, instance, true);
     if (run_among_peers(run)) {
@@ -167,7 +167,7 @@ static void do_kill(struct run *run, const struct scenario_action *action)
     char text[SCENARIO_TIME_MAX], who[GROUP_TEXT_MAX];
 
     instance_words(run, instance, who, sizeof who);
-    if (run->instance[instance].controller == NULL) {
+    if (!instance_runs(&run->instance[instance])) {
         trace_line(run, &entry, "%s is down already", who);
         return;
     }
@@ -191,7 +191,7 @@ static enum baton_err do_start(
     char who[GROUP_TEXT_MAX];
 
     instance_words(run, instance, who, sizeof who);
-    if (run->instance[instance].controller != NULL) {
+    if (instance_runs(&run->instance[instance])) {
         trace_line(run, &entry, "%s runs already", who);
         return BATON_OK;
     }
@@ -234,7 +234,9 @@ static void do_command(struct run *run, const struct scenario_action *action)
     entry.baton = run->instance[instance].node;
     line = trace_line(run, &entry, "%s", text);
     if (run->instance[instance].controller == NULL) {
-        baton_fail(&refused, BATON_IO, "%s is down", who);
+        baton_fail(
+            &refused, BATON_IO, "%s %s", who,
+            instance_runs(&run->instance[instance]) ? "does not watch the group now" : "is down");
     } else if (sim_hangs(run->sim, run->instance[instance].place)) {
         baton_fail(&refused, BATON_IO, "%s does not answer", who);
     } else {
@@ -259,7 +261,7 @@ static void do_alert(struct run *run, const struct scenario_action *action)
         .name = action->name,
         .text = action->reason};
     struct controller_alert_answer answer;
-    int instance = instance_find(run, action->at), line;
+    int instance = instance_find(run, run_among_peers(run) ? action->at : GROUP_NOBODY), line;
     char text[GROUP_TEXT_MAX], who[GROUP_TEXT_MAX];
 
     snprintf(

@@ -6,11 +6,6 @@
 #include <stdio.h>
 #include <string.h>
 
-static struct world *instance_world(const struct run *run, int instance)
-{
-    return sim_instance_world(run->sim, run->instance[instance].place);
-}
-
 /* What it runs on; GROUP_NOBODY: a machine of its own. */
 static int machine(const struct run *run, int instance)
 {
@@ -21,6 +16,9 @@ const char *instance_words(const struct run *run, int instance, char *text, size
 {
     if (run_among_peers(run)) {
         snprintf(text, size, "the Baton of %s", run_node_name(run, run->instance[instance].node));
+    } else if (run->setup.pool != NULL) {
+        snprintf(
+            text, size, "the daemon of %s", scenario_place_name[run->instance[instance].place]);
     } else {
         snprintf(text, size, "the daemon");
     }
@@ -43,8 +41,8 @@ int instance_find(const struct run *run, int node)
 {
     int i;
 
-    if (run_among_peers(run) && node != GROUP_NOBODY) {
-        return node;
+    if (!run_among_peers(run) || node != GROUP_NOBODY) {
+        return node != GROUP_NOBODY ? node : run->monitor;
     }
     for (i = 0; i < run->n_instances; i++) {
         if (run->instance[i].controller != NULL && !sim_hangs(run->sim, run->instance[i].place)) {
@@ -83,27 +81,35 @@ void instance_init(struct run *run)
 {
     int i;
 
-    run->n_instances = run_among_peers(run) ? run->site.n_nodes : 1;
+    run->n_instances = run_among_peers(run) ? run->site.n_nodes : run->setup.pool != NULL ? 2 : 1;
     run->instance = memory_zeroed((size_t)run->n_instances, sizeof run->instance[0]);
     for (i = 0; i < run->n_instances; i++) {
         struct run_instance *instance = &run->instance[i];
 
         instance->run = run;
         instance->node = run_among_peers(run) ? i : GROUP_NOBODY;
-        instance->place = run_among_peers(run) ? SIM_NODE + i : SIM_CONTROLLER;
+        instance->place = run_among_peers(run) ? SIM_NODE + i : SIM_CONTROLLER + i;
         group_memory_init(&instance->memory);
         see(run, i);
     }
 }
 
+static void instance_end(struct run_instance *instance, bool keep_records)
+{
+    sim_kill(instance->run->sim, instance->place, keep_records);
+    if (instance->pool != NULL) {
+        sharing_kill(instance);
+    } else {
+        controller_free(instance->controller);
+    }
+    instance->controller = NULL;
+}
+
 void instance_fini(struct run *run)
 {
-    int i;
-
-    for (i = 0; i < run->n_instances; i++) {
-        if (run->instance[i].controller != NULL) {
-            sim_kill(run->sim, run->instance[i].place, false);
-            controller_free(run->instance[i].controller);
+    for (int i = 0; i < run->n_instances; i++) {
+        if (instance_runs(&run->instance[i])) {
+            instance_end(&run->instance[i], false);
         }
     }
     memory_free(run->instance);
@@ -129,18 +135,13 @@ static enum baton_err not_loaded(
     return baton_fail(error, err, "%s", inner->text);
 }
 
-static void set_up(struct run *run, int index, struct controller_setup *setup)
+static void set_up(struct run_instance *instance, struct controller_setup *setup)
 {
+    const struct run *run = instance->run;
     const struct run_peers *peers = run->setup.peers;
-    struct run_instance *instance = &run->instance[index];
-    struct world *world = instance_world(run, index);
 
-    *setup = (struct controller_setup){
-
-        .world = world,
-        .news = news_trace,
-        .news_arg = instance,
-    };
+    setup->news = news_trace;
+    setup->news_arg = instance;
     setup->fencing_tokens = peers == NULL;
     if (peers != NULL) {
         setup->peers = true;
@@ -150,7 +151,46 @@ static void set_up(struct run *run, int index, struct controller_setup *setup)
         setup->peer_consent = peers->peer_consent;
         setup->guardian = peers->guardian;
     }
-    setup->memory = instance->memory;
+}
+
+static enum baton_err load_policy(
+    struct run_instance *instance, struct world *world, struct policy **policy,
+    struct baton_error *error)
+{
+    struct run *run = instance->run;
+    struct baton_error inner = {0};
+    enum baton_err err;
+
+    for (int i = 0; i < instance->site.n_nodes; i++) {
+        instance->site.node[i].way = run->sim->node[i].old.exists;
+    }
+    err =
+        run->setup.load(run->setup.load_arg, world, run->scenario, &instance->site, policy, &inner);
+    if (err != BATON_OK) {
+        return not_loaded(run, err, &inner, error);
+    }
+    if (!run->staged) {
+        build_on_stage(run, *policy);
+    }
+    return BATON_OK;
+}
+
+enum baton_err instance_watch(
+    struct run_instance *instance, struct world *world, const struct group_memory *memory,
+    struct baton_error *error)
+{
+    struct controller_setup setup = {.world = world, .memory = *memory};
+    enum baton_err err = load_policy(instance, world, &setup.policy, error);
+
+    if (err != BATON_OK) {
+        return err;
+    }
+    set_up(instance, &setup);
+    err = controller_new(&setup, &instance->controller, error);
+    if (err != BATON_OK) {
+        policy_free(setup.policy);
+    }
+    return err;
 }
 
 enum baton_err instance_start(struct run *run, int index, struct baton_error *error)
@@ -158,26 +198,18 @@ enum baton_err instance_start(struct run *run, int index, struct baton_error *er
     struct run_instance *instance = &run->instance[index];
     struct run_entry entry = {
         .kind = RUN_DAEMON, .node = instance->node, .begins = true, .level = WORLD_INFO};
-    struct controller_setup setup;
-    struct baton_error inner = {0};
     char text[GROUP_TEXT_MAX];
+    struct world *world = sim_instance_world(run->sim, instance->place);
+    struct policy *policy;
     enum baton_err err;
 
-    set_up(run, index, &setup);
-    for (int i = 0; i < instance->site.n_nodes; i++) {
-        instance->site.node[i].way = run->sim->node[i].old.exists;
+    if (run->setup.pool == NULL) {
+        err = instance_watch(instance, world, &instance->memory, error);
+    } else if ((err = load_policy(instance, world, &policy, error)) == BATON_OK) {
+        policy_free(policy); /* it is loaded again when the group is taken */
+        sharing_start(instance);
     }
-    err = run->setup.load(
-        run->setup.load_arg, setup.world, run->scenario, &instance->site, &setup.policy, &inner);
     if (err != BATON_OK) {
-        return not_loaded(run, err, &inner, error);
-    }
-    if (!run->staged) {
-        build_on_stage(run, setup.policy);
-    }
-    err = controller_new(&setup, &instance->controller, error);
-    if (err != BATON_OK) {
-        policy_free(setup.policy);
         return err;
     }
     instance->home_down = false;
@@ -190,12 +222,10 @@ void instance_kill(struct run *run, int index, bool keep_records)
 {
     struct run_instance *instance = &run->instance[index];
 
-    if (instance->controller == NULL) {
+    if (!instance_runs(instance)) {
         return;
     }
-    sim_kill(run->sim, instance->place, keep_records);
-    controller_free(instance->controller);
-    instance->controller = NULL;
+    instance_end(instance, keep_records);
     ask_forget(run, index);
     run_look(run);
 }

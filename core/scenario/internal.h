@@ -3,6 +3,7 @@
  *   read.c     a scenario's file is read, with the words of language.lua
  *   run.c      life of a run: the world, the Batons, the scenario's clock
  *   instance.c the Batons: started, killed, down with their machine
+ *   shared.c   two controllers that share the group
  *   build.c    the world of a run
  *   happen.c   actions done: faults, kills, commands; steps that are waited for
  *   trace.c    what the world says: points, counts, lines of the timeline
@@ -19,7 +20,9 @@
 #define BATON_SCENARIO_INTERNAL_H
 
 #include "group/memory.h"
+#include "pool/pool.h"
 #include "scenario/run.h"
+#include "world/front.h"
 
 #define RUN_PENDING_MAX    64  /* actions that wait for their time: after a step, restarts */
 #define RUN_ASKED_MAX      64  /* requests under way that the timeline tells of */
@@ -134,12 +137,15 @@ struct stall { /* nobody serves, and nothing is done about it */
     uint64_t reported[STALL_REPORTED_MAX]; /* hashes of the reasons that stand in the timeline */
 };
 
-struct run_instance { /* of a Baton: the one controller, or among peers the one on a node */
+struct run_instance {         /* of a Baton: a controller, or among peers the one on a node */
+    struct world_front front; /* first; behind `pool` */
     struct run *run;
-    int place;                     /* its world: SIM_CONTROLLER or SIM_NODE + i */
+    int place;                     /* of its world */
     int node;                      /* among peers; else GROUP_NOBODY */
     struct site site;              /* as it sees it */
-    struct controller *controller; /* NULL: the daemon is down */
+    struct controller *controller; /* NULL: the daemon is down, or the group is not with it */
+    struct pool *pool;             /* of a daemon that shares the group, while it runs */
+    bool dies;                     /* it is being killed: nothing sets out any more */
     struct group_memory memory;    /* what its journal knows */
     bool home_down;                /* it is down because its machine is */
 };
@@ -152,6 +158,7 @@ struct run {
     struct sim *sim;
     int n_instances;
     struct run_instance *instance; /* [n_instances] */
+    int monitor;                   /* not among peers: the instance that took the group last */
     int speaker;                   /* node whose Baton says what is told now; or GROUP_NOBODY */
     bool staged;                   /* it is said what goes where the baton goes */
     bool texts;                    /* lines are made, if only to look for words in them */
@@ -192,13 +199,27 @@ static inline bool run_among_peers(const struct run *run)
     return run->setup.peers != NULL;
 }
 
+static inline bool instance_runs(const struct run_instance *instance)
+{
+    return instance->controller != NULL || instance->pool != NULL;
+}
+
+/* shared.c */
+void sharing_start(struct run_instance *instance);
+void sharing_kill(struct run_instance *instance); /* after sim_kill; frees its controller, too */
+
 /* instance.c */
+/* Its policy is loaded, and its controller made. */
+enum baton_err instance_watch(
+    struct run_instance *instance, struct world *world, const struct group_memory *memory,
+    struct baton_error *error);
 void instance_init(struct run *run);
 void instance_fini(struct run *run);
 enum baton_err instance_start(struct run *run, int instance, struct baton_error *error);
 void instance_kill(struct run *run, int instance, bool keep_records);
 /* The one that an action or a command is for: of that node, or, where it names none, the first
- * whose Baton runs and answers; the first one where there is none. */
+ * whose Baton runs and answers; the first one where there is none. Of two controllers: that one, or
+ * the one that took the group last. */
 int instance_find(const struct run *run, int node);
 /* Of a place of the world; told of what no Baton does: -1. */
 int instance_at(const struct run *run, int place);

@@ -133,16 +133,21 @@ local words = {}
 
 -- ---- Faults: how one is written follows from the shape in its row --------------------------
 
-local CONTROLLER, FIRST_NODE = 0, #host.places
+local CONTROLLER, CONTROLLERS, FIRST_NODE = 0, 2, #host.places
+local controllers = host.peers and 0 or host.shared and 2 or 1 -- How many of those places are there.
 
--- `others`: how many of the places that are no node will do, too. Among peers there is no controller.
+-- `others`: how many of the places that are no node will do, too.
 local function place(value, word, others)
-    local what, there_are = others > 1 and "place" or "node", {}
-    local found = number_in(host.places, text(value, word, "a " .. what, host.name_size))
-    if found and found < others and (found ~= CONTROLLER or not host.peers) then return found end
-    found = number_in(host.nodes, value)
+    local what, there_are = others > CONTROLLERS and "place" or "node", {}
+    text(value, word, "a " .. what, host.name_size)
+    for i = 1, others do
+        if i <= controllers or i > CONTROLLERS then
+            if host.places[i] == value then return i - 1 end
+            there_are[#there_are + 1] = host.places[i]
+        end
+    end
+    local found = number_in(host.nodes, value)
     if found then return FIRST_NODE + found end
-    table.move(host.places, host.peers and 2 or 1, others, 1, there_are)
     unknown(what, value, table.move(host.nodes, 1, #host.nodes, #there_are + 1, there_are))
 end
 
@@ -178,7 +183,7 @@ end
 -- How many arguments at least and at most, and what is made of them. In the order of enum sim_shape.
 local shapes = {
     { 0, 0, function() return {} end },
-    { 1, 1, function(row, name) return { place = place(name, row.name, row.of_controller and 1 or 0) } end },
+    { 1, 1, function(row, name) return { place = place(name, row.name, row.of_controller and CONTROLLERS or 0) } end },
     { 1, 2, function(row, name, service)
         local at = place(name, row.name, 0)
         return { place = at, what = optional(text, service, row.name, "a service", host.what_size) }
@@ -209,7 +214,9 @@ for i, row in ipairs(host.faults) do
     local least, most, read = table.unpack(shapes[row.shape + 1])
     fault_names[i] = row.name
     words[row.name] = function(...)
-        if row.wants_peers and not host.peers then fail("%s: only where each node has a Baton", row.name) end
+        if row.wants_peers and not host.peers and not (row.of_store and host.shared) then
+            fail("%s: only where each node has a Baton%s", row.name, row.of_store and ", or controllers share groups" or "")
+        end
         local fault = read(row, count(row.name, least, most, ...))
         fault.kind = i - 1
         return action("fault", { fault = fault })
@@ -218,9 +225,16 @@ end
 
 -- ---- The daemon, commands, alarms ---------------------------------------------------------
 
--- Among peers the first argument says whose daemon. Returns that node and the options.
+-- The first argument says whose daemon: among peers a node; of two controllers it may name one.
+-- Returns its number and the options.
 local function whose(word, most, ...)
-    if not host.peers then return NOBODY, (count(word, 0, most, ...)) end
+    if host.shared and type((...)) == "string" then
+        local name, given = count(word, 1, 1 + most, ...)
+        local both = table.move(host.places, 1, CONTROLLERS, 1, {})
+        return number_in(both, name) or unknown("controller", name, both), given
+    elseif not host.peers then
+        return host.shared and CONTROLLER or NOBODY, (count(word, 0, most, ...))
+    end
     if type((...)) ~= "string" then
         fail("%s: there is a Baton on every node: %s \"NODE\" says whose", word, word)
     end

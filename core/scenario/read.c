@@ -144,6 +144,7 @@ static void push_fault(lua_State *L, const struct sim_fault_row *row)
     PUT(lua_pushnumber, "least", row->least);
     PUT(lua_pushnumber, "most", row->most);
     PUT(lua_pushboolean, "wants_peers", sim_fault_wants_peers(row->kind));
+    PUT(lua_pushboolean, "of_store", sim_fault_is_of_store(row->kind));
     PUT(lua_pushboolean, "of_controller", row->kind == SIM_HANG || row->kind == SIM_RECOVER);
 }
 
@@ -155,6 +156,7 @@ static void push_host(lua_State *L, const struct site *site)
     PUT(lua_pushcfunction, "line", push_line);
     PUT(lua_pushcfunction, "word", make_word);
     PUT(lua_pushboolean, "peers", site->self != NULL);
+    PUT(lua_pushboolean, "shared", site->shared);
     PUT(lua_pushinteger, "name_size", GROUP_NAME_MAX);
     PUT(lua_pushinteger, "text_size", GROUP_TEXT_MAX);
     PUT(lua_pushinteger, "what_size", SIM_NAME_MAX);

@@ -38,7 +38,7 @@ static void take_groups(const struct run *run, struct moment *now)
 
     now->up = 0;
     now->hold = GROUP_HOLD_NONE;
-    for (i = 0; i < run->n_instances; i++) {
+    for (i = run->monitor; i < (peers ? run->n_instances : run->monitor + 1); i++) {
         const struct run_instance *instance = &run->instance[i];
         const struct group *g =
             instance->controller != NULL ? controller_group(instance->controller) : NULL;
@@ -58,7 +58,7 @@ static void take_groups(const struct run *run, struct moment *now)
 
 static void take_moment(struct run *run, struct moment *now)
 {
-    const struct controller *controller = run->instance[0].controller;
+    const struct controller *controller = run->instance[run->monitor].controller;
     int i;
 
     *now = run->moment;
@@ -296,21 +296,21 @@ struct sim *run_sim(const struct run *run)
 
 int run_instances(const struct run *run)
 {
-    return run->n_instances;
+    return run_among_peers(run) ? run->n_instances : 1;
 }
 
 struct controller *run_controller_at(const struct run *run, int instance)
 {
-    return run->instance[instance].controller;
+    return run->instance[run->monitor + instance].controller;
 }
 
 struct controller *run_controller(const struct run *run)
 {
     int i;
 
-    for (i = 0; i < run->n_instances; i++) {
-        if (run->instance[i].controller != NULL) {
-            return run->instance[i].controller;
+    for (i = 0; i < run_instances(run); i++) {
+        if (run_controller_at(run, i) != NULL) {
+            return run_controller_at(run, i);
         }
     }
     return NULL;

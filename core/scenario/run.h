@@ -67,10 +67,16 @@ struct run_peers {
     bool guardian, peer_consent;
 };
 
+/* Two controllers that share the group. The first has it while it is there. As in pool_setup. */
+struct run_pool {
+    int64_t ttl_ms, renew_ms, stop_ms;
+};
+
 struct run_setup {
     const char *group;
     const struct site *site;       /* outlives the run; whose `self` it has is no matter */
     const struct run_peers *peers; /* NULL: one controller. Outlives the run */
+    const struct run_pool *pool;   /* NULL: the group is not shared. Outlives the run */
     /* Load the policy for `world`. `site` is the one above with what the scenario sets over
      * it, and among peers as that Baton's node sees it; it outlives the policy. Called for
      * each Baton, and again when one starts again. */
@@ -114,7 +120,8 @@ const char *run_point(const struct run *run);
 
 int64_t run_now_ms(const struct run *run);
 struct sim *run_sim(const struct run *run);
-/* The Batons: 1, or among peers one for each node, in the order of the nodes. */
+/* The Batons: 1, or among peers one for each node, in the order of the nodes. Of two controllers
+ * only the one counts here that took the group last. */
 int run_instances(const struct run *run);
 /* NULL while it is down. */
 struct controller *run_controller_at(const struct run *run, int instance);

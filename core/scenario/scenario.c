@@ -7,7 +7,8 @@
 #include <string.h>
 
 const char *const scenario_place_name[SIM_NODE] = {
-    [SIM_CONTROLLER] = "controller", [SIM_CLIENT] = "client", [SIM_GATEWAY] = "gateway",
+    [SIM_CONTROLLER] = "controller", [SIM_CONTROLLER2] = "controller2",
+    [SIM_CLIENT] = "client",         [SIM_GATEWAY] = "gateway",
     [SIM_SHARE] = "share",           [SIM_STORE] = "store",
 };
 

@@ -51,7 +51,7 @@ struct scenario_action {
     bool keep_records;      /* KILL: what was not acknowledged yet is in the journal */
     enum group_command command;
     int at;   /* KILL, START, COMMAND: among peers the node of that Baton; GROUP_NOBODY: any that
-                 runs */
+                 runs. KILL, START of two controllers: 0 or 1 */
     int node; /* COMMAND; or GROUP_NOBODY */
     bool force;
     char reason[GROUP_TEXT_MAX]; /* ALERT: its text */
@@ -153,7 +153,7 @@ void scenario_free(struct scenario *scenario);
 const char *scenario_number(int64_t ms, char *text);
 const char *scenario_time(int64_t ms, char *text);
 
-/* Names of the places that are no node: "controller", "client", "gateway", "share", "store". */
+/* Names of the places that are no node: "controller", "client" … */
 extern const char *const scenario_place_name[SIM_NODE];
 
 #endif

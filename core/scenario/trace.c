@@ -255,6 +255,9 @@ static void granted(struct run *run, const struct group_record *record)
     struct run_entry entry = {
         .kind = RUN_GRANT, .node = record->node, .level = WORLD_INFO, .epoch = record->epoch};
 
+    if (run->setup.pool != NULL) {
+        sim_back_up_store(run->sim); /* the journal has the grant before the store has */
+    }
     run->figures.grants++;
     moved_to(run, record->node);
     trace_line(
@@ -279,7 +282,7 @@ static void recorded(struct run *run, const struct sim_trace *trace)
         const struct group_record *record = &trace->record[i];
 
         group_memory_take(&instance->memory, record, wall_ms);
-        if (run_among_peers(run)) {
+        if (run_among_peers(run) || instance != &run->instance[run->monitor]) {
             continue;
         }
         if (record->kind == GROUP_REC_GRANT) {
@@ -323,10 +326,12 @@ static void logged(struct run *run, const struct sim_trace *trace)
     struct run_entry entry = {.kind = RUN_LOG, .node = trace->node, .level = log->level};
 
     if (run->texts && !comes_twice(log)) {
+        bool of_pool = strcmp(log->event, "controllers") == 0;
+
         entry.name = log->event;
         trace_line(
-            run, &entry, "%s%s%s: %s", log->event, log->node != NULL ? " on " : "",
-            log->node != NULL ? log->node : "", log->text);
+            run, &entry, "%s%s%s: %s", of_pool ? scenario_place_name[trace->place] : log->event,
+            log->node != NULL ? " on " : "", log->node != NULL ? log->node : "", log->text);
     }
 }
 

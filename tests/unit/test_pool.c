@@ -1,4 +1,5 @@
 /* Controllers that share groups, in virtual time, around one store. */
+#include "base/memory.h"
 #include "pool/internal.h"
 #include "world/sim/sim.h"
 
@@ -527,8 +528,8 @@ START_TEST(all_that_records_say_arrives)
     ck_assert(got.must_stop[0] && !got.must_stop[1]);
     ck_assert(!got.has_token[0] && got.has_token[1]);
     ck_assert_str_eq(got.maintenance[1], "new disks");
-    free(text);
-    free(again);
+    memory_free(text);
+    memory_free(again);
 }
 END_TEST
 

@@ -261,12 +261,6 @@ void lease_client_describe(
 
 /* ---- For the explorer ------------------------------------------------------------------------ */
 
-static uint64_t mix_in(uint64_t hash, uint64_t value)
-{
-    hash = (hash ^ value) * 0x9e3779b97f4a7c15u;
-    return hash ^ hash >> 29;
-}
-
 /* What an operation is about stands in its call or in the controller; here is how far it is. */
 uint64_t lease_client_digest(
     const struct lease_client *client, const struct lease_names *names, uint64_t hash)
@@ -276,12 +270,12 @@ uint64_t lease_client_digest(
     const struct dialogue *dialogue;
     uint64_t all = 0;
 
-    hash = mix_in(hash, names->lease(names->arg, memory->lease));
-    hash = mix_in(hash, (uint64_t)memory->seen_keys << 2 | memory->known << 1 | memory->gone);
-    hash = mix_in(hash, names->revision(names->arg, memory->member_revision));
-    hash = mix_in(hash, names->revision(names->arg, memory->seen_revision));
+    hash = hash_mix(hash, names->lease(names->arg, memory->lease));
+    hash = hash_mix(hash, (uint64_t)memory->seen_keys << 2 | memory->known << 1 | memory->gone);
+    hash = hash_mix(hash, names->revision(names->arg, memory->member_revision));
+    hash = hash_mix(hash, names->revision(names->arg, memory->seen_revision));
     for (int i = 0; i < client->site.n_nodes; i++) {
-        hash = mix_in(hash, names->lease(names->arg, memory->seen_lease[i]));
+        hash = hash_mix(hash, names->lease(names->arg, memory->seen_lease[i]));
     }
     DL_FOREACH(client->dialogues, dialogue)
     {
@@ -291,7 +285,7 @@ uint64_t lease_client_digest(
                              : (uint64_t)op->op << 24 | op->stage << 16 | op->agreement.state << 8 |
                                    (unsigned)op->tries << 1 | op->rebind;
 
-        all += mix_in(mix_in(1, stage), (uint64_t)(dialogue->until_ms - now_ms));
+        all += hash_mix(hash_mix(1, stage), (uint64_t)(dialogue->until_ms - now_ms));
     }
-    return mix_in(hash, all);
+    return hash_mix(hash, all);
 }

@@ -288,7 +288,7 @@ static void start_on_node(struct sim *sim, struct event *event, const char *node
     event->from = (int8_t)sim_instance_place(instance);
     event->node = (int8_t)names_find(NODES_OF(sim), node);
     event->to = (int8_t)(event->node == GROUP_NOBODY ? event->from : SIM_NODE + event->node);
-    if (instance->place != SIM_CONTROLLER && event->to != event->from) {
+    if (instance->place >= SIM_NODE && event->to != event->from) {
         event->effect = false;
         answer_no(sim, event, END_NOT_OURS);
         return;

@@ -165,6 +165,11 @@ uint64_t sim_digest(const struct sim *sim)
                   (uint64_t)sim->stolen << 40 | (uint64_t)sim->will_miss << 41 |
                   (uint64_t)sim->missed << 42 | (uint64_t)controller->killed << 11 |
                   (uint64_t)sim->fence << 16);
+    if (sim->shared) {
+        const struct sim_instance *second = &sim->instance[SIM_INSTANCES - 1];
+
+        hash = digest_mix(hash, (uint64_t)sim->monitor << 2 | second->hung << 1 | second->killed);
+    }
     hash = summary_mix(hash, sim);
     if (lossy) {
         hash = digest_mix(hash, sim->inside->loss_state);

@@ -129,6 +129,11 @@ bool sim_fault_wants_peers(enum sim_fault_kind kind)
     return kind >= SIM_HANG_BATON;
 }
 
+bool sim_fault_is_of_store(enum sim_fault_kind kind)
+{
+    return kind >= SIM_LOSE_STORE && kind <= SIM_ROLL_BACK_STORE;
+}
+
 /* ---- Is it possible? ------------------------------------------------------------------------- */
 
 static bool is_node(const struct sim *sim, int place)
@@ -144,7 +149,8 @@ static enum baton_err check_node(
                       fault->kind == SIM_JUMP_CLOCK || fault->kind == SIM_DRIFT_CLOCK;
     char nodes[512];
 
-    if (is_node(sim, fault->place) || (controller && fault->place == SIM_CONTROLLER)) {
+    if (is_node(sim, fault->place) || (controller && fault->place == SIM_CONTROLLER) ||
+        (controller && sim->shared && fault->place == SIM_CONTROLLER2)) {
         return BATON_OK;
     }
     names_list(NODES_OF(sim), nodes, sizeof nodes);
@@ -281,7 +287,8 @@ static enum baton_err fault_check(
 {
     const struct sim_fault_row *row = sim_fault_row(fault->kind);
 
-    if (sim_fault_wants_peers(row->kind) && !sim->peers) {
+    if (sim_fault_wants_peers(row->kind) && !sim->peers &&
+        !(sim->shared && sim_fault_is_of_store(row->kind))) {
         return baton_fail(
             error, BATON_INVALID, "%s: there is one controller, and no Baton on each node",
             row->name);

@@ -13,7 +13,7 @@ static struct sim_instance *instance_of(struct world *world)
 
 static int node_of(const struct sim_instance *instance)
 {
-    return instance->place == SIM_CONTROLLER ? GROUP_NOBODY : instance->place - SIM_NODE;
+    return instance->place < SIM_NODE ? GROUP_NOBODY : instance->place - SIM_NODE;
 }
 
 int sim_instance_place(const struct sim_instance *instance)
@@ -35,7 +35,7 @@ static int64_t sim_world_now_ms(struct world *world)
 {
     const struct sim_instance *instance = instance_of(world);
 
-    return instance->place == SIM_CONTROLLER
+    return instance->place < SIM_NODE
                ? instance->sim->now_ms
                : model_clock_ms(instance->sim, node_of(instance), instance->sim->now_ms);
 }
@@ -59,9 +59,8 @@ static int64_t node_true_ms(const struct sim *sim, int node, int64_t its_ms)
 
 int64_t sim_instance_true_ms(const struct sim_instance *instance, int64_t its_ms)
 {
-    return instance->place == SIM_CONTROLLER
-               ? its_ms
-               : node_true_ms(instance->sim, node_of(instance), its_ms);
+    return instance->place < SIM_NODE ? its_ms
+                                      : node_true_ms(instance->sim, node_of(instance), its_ms);
 }
 
 static bool ends_at_deadline(const struct event *event)
@@ -113,7 +112,7 @@ static uint64_t sim_world_random_number(struct world *world)
 static void sim_world_begin(struct sim_instance *instance)
 {
     sim_account(instance->sim);
-    if (instance->place != SIM_CONTROLLER && !sim_instance_waits(instance)) {
+    if (instance->place >= SIM_NODE && !sim_instance_waits(instance)) {
         serve_wakes(instance->sim, instance);
     }
     instance->killed = false;
@@ -233,20 +232,18 @@ void sim_instances_open(struct sim *sim)
 {
     int i;
 
-    for (i = 0; i <= SIM_NODES_MAX; i++) {
+    for (i = 0; i < SIM_INSTANCES; i++) {
         sim->instance[i].world.ops = &instance_ops;
         sim->instance[i].sim = sim;
         sim->instance[i].place = i == 0 ? SIM_CONTROLLER : SIM_NODE + i - 1;
     }
+    sim->instance[SIM_INSTANCES - 1].place = SIM_CONTROLLER2;
 }
 
 static struct sim_instance *find_instance(const struct sim *sim, int place)
 {
-    int at = place == SIM_CONTROLLER ? 0 : 1 + place - SIM_NODE;
-
-    assert(at >= 0);
-    assert(at == 0 || (sim->peers && at <= sim->n_nodes));
-    return &((struct sim *)sim)->instance[at];
+    assert(place < SIM_NODE || (sim->peers && place < SIM_NODE + sim->n_nodes));
+    return &((struct sim *)sim)->instance[sim_instance_index(place)];
 }
 
 struct world *sim_instance_world(struct sim *sim, int place)
@@ -289,14 +286,15 @@ void sim_instance_hang(struct sim_instance *instance, bool hung, bool stopped)
     }
 }
 
-void sim_instance_end_records(struct sim *sim)
+void sim_end_records(struct sim *sim, int place)
 {
     int i;
 
     for (i = 0; i < sim->queue->n_events; i++) {
         struct event *event = &sim->queue->event[i];
 
-        if (event->phase != PHASE_FREE && event->kind == EVENT_RECORD) {
+        if (event->phase != PHASE_FREE && event->kind == EVENT_RECORD &&
+            event->instance == sim_instance_index(place)) {
             event->lost = !event->applied;
             queue_take(sim, event);
             answer_written(sim, event);

@@ -277,10 +277,16 @@ static inline struct sim_instance *sim_instance_of(struct sim *sim, const struct
 {
     return &sim->instance[event->instance];
 }
+static inline int sim_instance_index(int place)
+{
+    return place >= SIM_NODE         ? 1 + place - SIM_NODE
+           : place == SIM_CONTROLLER ? 0
+                                     : SIM_INSTANCES - 1;
+}
 /* Whose Baton looks after this node. */
 static inline const struct sim_instance *sim_instance_at(const struct sim *sim, int node)
 {
-    return &sim->instance[sim->peers ? 1 + node : 0];
+    return &sim->instance[sim->peers ? 1 + node : sim_instance_index(sim->monitor)];
 }
 static inline bool sim_instance_waits(const struct sim_instance *instance)
 {
@@ -296,8 +302,6 @@ int64_t sim_instance_true_ms(const struct sim_instance *instance, int64_t its_ms
 void sim_instance_hang(struct sim_instance *instance, bool hung, bool stopped);
 /* Of a node, whose clock went by `before` until now: what waits for a time of it is due anew. */
 void sim_instance_clock_changed(struct sim *sim, int node, const struct sim_node *before);
-/* Whoever waits for a record frees what it holds when it hears that nothing comes of it. */
-void sim_instance_end_records(struct sim *sim);
 
 /* ---- ask.c ------------------------------------------------------------------------------ */
 

@@ -8,7 +8,7 @@
 /* ---- Places ------------------------------------------------------------------------------ */
 
 static const char *const place_names[SIM_NODE] = {
-    "controller", "client", "gateway", "share", "store",
+    "controller", "controller2", "client", "gateway", "share", "store",
 };
 
 int sim_find_place(const struct sim *sim, const char *name)

@@ -59,7 +59,9 @@ void sim_free(struct sim *sim)
     if (sim == NULL) {
         return;
     }
-    sim_instance_end_records(sim);
+    for (int i = 0; i < SIM_INSTANCES; i++) {
+        sim_end_records(sim, sim->instance[i].place);
+    }
     sim_store_close(sim);
     queue_stop(sim);
     memory_free(sim->inside);

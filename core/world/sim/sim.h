@@ -71,13 +71,15 @@
 enum sim_place {
     SIM_NOWHERE = -1,
     SIM_CONTROLLER = 0,
+    SIM_CONTROLLER2, /* if two share the group; its clock is the first one's */
     SIM_CLIENT,
     SIM_GATEWAY, /* and all that lies behind it: witnesses, names that are no node's */
     SIM_SHARE,   /* the server of the shared directory */
     SIM_STORE,   /* the lease store */
     SIM_NODE,    /* node i is place SIM_NODE + i */
 };
-#define SIM_PLACES (SIM_NODE + SIM_NODES_MAX)
+#define SIM_PLACES    (SIM_NODE + SIM_NODES_MAX)
+#define SIM_INSTANCES (SIM_NODES_MAX + 2)
 
 struct sim_link { /* one direction */
     bool cut;
@@ -186,6 +188,8 @@ struct sim_fault_row {
 const struct sim_fault_row *sim_fault_row(enum sim_fault_kind kind);
 /* Possible among peers only? */
 bool sim_fault_wants_peers(enum sim_fault_kind kind);
+/* Of those: does it strike the store, which controllers that share a group have, too? */
+bool sim_fault_is_of_store(enum sim_fault_kind kind);
 
 /* ---- The world --------------------------------------------------------------------------- */
 
@@ -279,8 +283,10 @@ struct sim_instance {
 
 struct sim {
     int64_t now_ms; /* true time; what an instance calls now is world_now_ms of its world */
-    struct sim_instance instance[1 + SIM_NODES_MAX]; /* the controller's, and one for each node */
-    bool peers;                                      /* there is a daemon on every node */
+    struct sim_instance instance[SIM_INSTANCES]; /* the controller's, each node's, controller2's */
+    bool peers;                                  /* there is a daemon on every node */
+    bool shared;                                 /* two controllers share the group */
+    int monitor; /* not among peers: the place of the controller that took the group last */
     int64_t
         guard_ms; /* how long a guardian takes to stop; sim_set_peers sets it to the most it may */
     int n_nodes;
@@ -360,8 +366,9 @@ struct sim_peers {
 };
 /* The times are taken as they are, checked or not. */
 void sim_set_peers(struct sim *sim, const struct sim_peers *peers);
-/* The world of a daemon: SIM_CONTROLLER, or among peers SIM_NODE + i. Its requests set out from
- * there; among peers it acts on its own node only, and all its times are of that node's clock. */
+/* The world of a daemon: SIM_CONTROLLER, SIM_CONTROLLER2, or among peers SIM_NODE + i. Its requests
+ * set out from there; among peers it acts on its own node only, and all its times are of that
+ * node's clock. */
 struct world *sim_instance_world(struct sim *sim, int place);
 /* Another number for each place, and after each boot there. Never 0. */
 uint32_t sim_machine(const struct sim *sim, int place);
@@ -398,7 +405,9 @@ void sim_account_from(struct sim *sim);
 bool sim_serves(const struct sim *sim, int node);
 /* Is an order on its way that its node would still carry out, though nobody waits for it? */
 bool sim_has_late_order(const struct sim *sim);
-/* Among peers: the lease store answers nobody. */
+/* SIM_ROLL_BACK_STORE goes back to what the store has now. Among peers each grant does this. */
+void sim_back_up_store(struct sim *sim);
+/* The lease store answers nobody. */
 bool sim_store_is_lost(const struct sim *sim);
 /* Among peers: the guardian of this node was killed, and no other one is armed yet: until then
  * nothing stops the service where its Baton can't. */
@@ -415,6 +424,8 @@ int sim_holder(const struct sim *sim, int64_t *epoch);
  * new daemon's. What waits for a record hears at the next step, or by sim_free, that it
  * failed, and can free what it holds. */
 void sim_kill(struct sim *sim, int place, bool keep_records);
+/* What waits for a record of the daemon that was killed there hears now what came of it. */
+void sim_end_records(struct sim *sim, int place);
 
 /* A hash of the model without the clock: what a node is and has, links, faults in force, and
  * what is under way, by how long it still takes. Equal for worlds that go on alike. */

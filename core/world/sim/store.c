@@ -418,6 +418,11 @@ void sim_store_strike(struct sim *sim, enum sim_fault_kind kind)
     store_changed(sim);
 }
 
+void sim_back_up_store(struct sim *sim)
+{
+    content_copy(&sim->store->backup, &sim->store->now);
+}
+
 bool sim_store_is_lost(const struct sim *sim)
 {
     return sim->store->lost;

@@ -10,12 +10,10 @@
 /* Of the Batons that are there. */
 static void hang_instances(struct sim *sim, int place, bool hung)
 {
-    int i;
-
-    for (i = 0; i <= sim->n_nodes; i++) {
+    for (int i = 0; i < SIM_INSTANCES; i++) {
         struct sim_instance *instance = &sim->instance[i];
 
-        if (sim_instance_place(instance) == place && (i > 0) == sim->peers &&
+        if (sim_instance_place(instance) == place && (instance->place >= SIM_NODE) == sim->peers &&
             instance->hung != hung) {
             sim_instance_hang(instance, hung, instance->stopped);
         }
@@ -28,8 +26,8 @@ static void strike_node(struct sim *sim, const struct sim_fault *fault)
 
     if (fault->place == SIM_CONTROLLER && sim->home != GROUP_NOBODY) {
         node = sim->home;
-    } else if (fault->place == SIM_CONTROLLER) {
-        hang_instances(sim, SIM_CONTROLLER, fault->kind == SIM_HANG);
+    } else if (fault->place < SIM_NODE) {
+        hang_instances(sim, fault->place, fault->kind == SIM_HANG);
         return;
     }
     if (fault->kind == SIM_RECOVER) {
@@ -177,7 +175,7 @@ static void strike_share(struct sim *sim, const struct sim_fault *fault)
 static void strike_clock(struct sim *sim, const struct sim_fault *fault)
 {
     int place = model_real_place(sim, fault->place);
-    int node = place == SIM_CONTROLLER ? GROUP_NOBODY : place - SIM_NODE;
+    int node = place < SIM_NODE ? GROUP_NOBODY : place - SIM_NODE;
     int64_t ahead_ms = model_wall_ms(sim, node) - SIM_WALL_MS - sim->now_ms;
     double ppm = node == GROUP_NOBODY ? sim->drift_ppm : sim->node[node].drift_ppm;
     struct sim_node before;
@@ -243,7 +241,7 @@ static void strike_journal(struct sim *sim, const struct sim_fault *fault)
 {
     int i;
 
-    for (i = 0; i <= sim->n_nodes; i++) {
+    for (i = 0; i < SIM_INSTANCES; i++) {
         if (fault->place < SIM_NODE || fault->place == sim->instance[i].place) {
             sim->instance[i].disk_full = fault->kind == SIM_FILL_DISK;
         }

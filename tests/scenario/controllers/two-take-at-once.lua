@@ -1,0 +1,15 @@
+-- Each finds the group free and its own: controller2 was alone when it looked, and its transaction is
+-- slow. The store gives the group to one of them, and that one alone acts.
+return scenario "two take a group at once" {
+    at(10, kill_daemon "controller", kill_daemon "controller2"),
+    at(29, slow("controller2", "store", 0.3, { one_way = true })),
+    at(30, start_daemon "controller2"),
+    at(32.02, start_daemon "controller"),
+    at(50, crash_service "server01", refuse_start "server01"),
+    expect.said("controller2: 1 controller(s) share", { from = 30, to = 33 }),
+    expect.said("controller takes the group", { from = 32, to = 33 }),
+    expect.not_said "controller2 takes the group",
+    expect.serves("server02", { from = 52, to = 100 }),
+    expect.moves { exactly = 1 },
+    ends(100),
+}
