@@ -305,10 +305,11 @@ static void moved_by_hand(struct group *g, struct group_effects *fx, int node)
     if (node != GROUP_NOBODY && !g->node[node].rogue_reported) {
         g->node[node].rogue_reported = true;
         effects_notice(
-            fx, GROUP_NOTICE_ROGUE, node,
-            "%s serves without the baton; the group is paused, so it is left alone until another "
-            "node serves too",
-            g->node[node].name);
+            fx, GROUP_NOTICE_ROGUE, node, "%s serves without the baton; the group is paused, so %s",
+            g->node[node].name,
+            g->peers != NULL && g->peers->holder != GROUP_NOBODY
+                ? "only its guardian stops it. To move it by hand, confirm the holder out first"
+                : "it is left alone until another node serves too");
     }
 }
 

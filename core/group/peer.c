@@ -121,6 +121,9 @@ static void take_store(struct group *g, struct group_effects *fx, const struct g
         p->known_at = ev->u.store.granted_at;
         p->known_holder = ev->u.store.holder;
     }
+    if (!p->has_snapshot || p->holder != ev->u.store.holder) {
+        p->holder_since_ms = g->now_ms;
+    }
     if (ev->u.store.holder == GROUP_NOBODY && (!p->has_snapshot || p->holder != GROUP_NOBODY)) {
         p->free_since_ms = g->now_ms;
     }
@@ -130,7 +133,6 @@ static void take_store(struct group *g, struct group_effects *fx, const struct g
     p->holder = ev->u.store.holder;
     p->mine = mine;
     p->epoch = epoch;
-    p->snapshot_ms = g->now_ms;
     p->passed = ev->u.store.passed;
     p->how = ev->u.store.how;
     SET_TEXT(p->why, ev->u.store.why != NULL ? ev->u.store.why : "");

@@ -176,7 +176,7 @@ static void tell_rogues(struct group *g, struct group_effects *fx)
         bool rogue = p->has_snapshot && p->holder != GROUP_NOBODY && i != p->self &&
                      i != p->holder && n->serving == GROUP_YES && p->alive[i] &&
                      g->now_ms - n->serving_since_ms >= GROUP_RESTORE_MS &&
-                     g->now_ms - p->snapshot_ms >= GROUP_RESTORE_MS;
+                     g->now_ms - p->holder_since_ms >= GROUP_RESTORE_MS;
 
         if (rogue && !n->rogue_reported) {
             effects_notice(

@@ -203,7 +203,7 @@ struct group_peers {
     bool passed;         /* the last grant was made by the holder before */
     enum group_plan_kind how;
     char why[GROUP_TEXT_MAX];
-    int64_t snapshot_ms; /* when it said so */
+    int64_t holder_since_ms; /* the store has named `holder` since then */
     int64_t free_since_ms;
     bool was_held;               /* somebody held it since our start */
     int64_t stop_at_ms;          /* from then on we must not serve; 0: not proven at all */
