@@ -1,6 +1,6 @@
 #!/bin/bash
 # An upgrade touches no service and forgets nothing: journals that earlier versions wrote (journals/) are taken up
-# as they are. Needs no root and no network.
+# as they are, and so are a configuration and a policy of such a version. Needs no root and no network.
 #
 #   upgrade.sh BUILD_DIRECTORY
 set -u
@@ -87,6 +87,20 @@ rm "$work/nodes/server01.ok"
 check "the move goes on where it was" wait_for 20 holder_is server02
 check "with the baton that was granted" has '.epoch == 2'
 stop_daemon
+
+# The example of that version, with a limit on moves; first with the policy of today, then with a copy of its own.
+old() { git -C "$here/../.." show "8bf4dda:$1"; }
+plays() { "$build/tools/baton/baton" simulate "$work/old.xml" "$here/../scenario/primary-dies-at-lunch.lua" --lua "$work/lua" &>"$work/old.log"; }
+if old core/config/example.xml >"$work/old.xml" 2>/dev/null; then
+    journal="an old configuration"
+    sed -i 's|<set name="every"|<set name="max_moves" value="2"/>&|; s|file="postfix-floating-ip.lua"|file="own.lua"|' "$work/old.xml"
+    install -m 644 "$here/../../policies/postfix-floating-ip.lua" "$work/own.lua"
+    check "it fails over" plays
+    "$build/tools/baton/baton" policy check "$work/own.lua" --config "$work/old.xml" --faults 0 --lua "$work/lua" &>"$work/old.log"
+    check "max_moves gets a warning" grep -q 'warning: max_moves' "$work/old.log"
+    old policies/postfix-floating-ip.lua >"$work/own.lua"
+    check "it fails over with an old policy" plays
+fi
 
 echo "$passed passed, $failed failed"
 [ $failed -eq 0 ]
