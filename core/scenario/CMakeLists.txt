@@ -7,4 +7,5 @@ set(language ${CMAKE_CURRENT_SOURCE_DIR}/language.lua)
 set_source_files_properties(read.c PROPERTIES OBJECT_DEPENDS ${language}
                             COMPILE_DEFINITIONS BATON_SCENARIO_LANGUAGE="${language}")
 baton_test(test_scenario LIBS baton_scenario)
-baton_test(test_run LIBS baton_scenario)
+baton_test(test_run SOURCES ${PROJECT_SOURCE_DIR}/tests/unit/test_run.c
+           ${PROJECT_SOURCE_DIR}/tests/unit/mail_policy.c LIBS baton_scenario)

@@ -1,0 +1,8 @@
+-- A start that is under way when the lease ends is broken off.
+return scenario "the lease ends during a start" {
+    at(30, action_slow("address.add", 8), crash "server01"),
+    at(step("start", { on = "server02" }), cut("server02", "store")),
+    expect.said { "server02 does not hold the baton any more", "stop: remove the floating address on server02" },
+    expect.serves("nobody", { from = 31, to = 80 }),
+    ends(80),
+}
