@@ -11,11 +11,14 @@ set_source_files_properties(api/api.c PROPERTIES OBJECT_DEPENDS ${CMAKE_CURRENT_
 install(FILES api/openapi.json DESTINATION ${CMAKE_INSTALL_DATADIR}/baton)
 target_link_libraries(baton_control PUBLIC baton_group baton_controller baton_pool PkgConfig::EVENT baton_text_json baton_json_file
                       PRIVATE baton_page baton_tls PkgConfig::TLS)
+# The socket and the API over simulated groups, for tests here and elsewhere.
+add_library(sim_daemon OBJECT EXCLUDE_FROM_ALL ${PROJECT_SOURCE_DIR}/tests/unit/sim_daemon.c
+            ${PROJECT_SOURCE_DIR}/tests/unit/mail_policy.c)
+target_compile_definitions(sim_daemon PRIVATE SOURCE_DIR="${PROJECT_SOURCE_DIR}")
+target_link_libraries(sim_daemon PUBLIC baton_control baton_scenario)
 baton_test(test_alert_read LIBS baton_control)
 baton_test(test_when LIBS baton_control)
-baton_test(test_control SOURCES ${PROJECT_SOURCE_DIR}/tests/unit/test_control.c
-           ${PROJECT_SOURCE_DIR}/tests/unit/fake_daemon.c LIBS baton_control WRAP pool_whose pool_self pool_look)
-baton_test(test_api SOURCES ${PROJECT_SOURCE_DIR}/tests/unit/test_api.c
-           ${PROJECT_SOURCE_DIR}/tests/unit/fake_daemon.c LIBS baton_control PkgConfig::TLS)
+baton_test(test_control SOURCES ${PROJECT_SOURCE_DIR}/tests/unit/test_control.c LIBS sim_daemon WRAP pool_whose pool_self pool_look)
+baton_test(test_api SOURCES ${PROJECT_SOURCE_DIR}/tests/unit/test_api.c LIBS sim_daemon PkgConfig::TLS)
 baton_test(test_metrics LIBS baton_control)
 add_subdirectory(page)

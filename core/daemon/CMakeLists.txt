@@ -36,8 +36,8 @@ baton_test(test_calls
            SOURCES ${unit}/story_daemon.c ${unit}/story.c ${unit}/bad_calls.c ${unit}/journal_bench.c
            LIBS baton_stage baton_journal baton_replay PkgConfig::EVENT PkgConfig::SECCOMP WRAP _mark_point)
 baton_test(test_calls_control
-           SOURCES ${unit}/story_control.c ${unit}/story.c ${unit}/bad_calls.c ${unit}/fake_daemon.c
-           LIBS baton_control PkgConfig::TLS PkgConfig::SECCOMP WRAP _mark_point)
+           SOURCES ${unit}/story_control.c ${unit}/story.c ${unit}/bad_calls.c
+           LIBS sim_daemon PkgConfig::TLS PkgConfig::SECCOMP WRAP _mark_point)
 baton_test(test_calls_world
            SOURCES ${unit}/story_world.c ${unit}/story.c ${unit}/bad_calls.c ${unit}/live_server.c
                    ${unit}/sshd_fixture.c

@@ -146,4 +146,7 @@ void news_trace(void *arg, const struct controller *controller, const struct gro
         break;
     }
     run->speaker = GROUP_NOBODY;
+    if (run->setup.news != NULL) {
+        run->setup.news(run->setup.news_arg, controller, news);
+    }
 }

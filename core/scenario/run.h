@@ -84,6 +84,8 @@ struct run_setup {
         void *arg, struct world *world, const struct scenario *scenario, struct site *site,
         struct policy **out, struct baton_error *error);
     void *load_arg;
+    controller_news_fn *news; /* NULL, or who hears the news of each Baton, too */
+    void *news_arg;
     const struct scenario *scenario;
     uint64_t seed;
     bool quiet;     /* keep no timeline: only states, holder and counts (the explorer) */

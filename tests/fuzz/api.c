@@ -2,8 +2,8 @@
  * line, so that what is behind the door is reached too. */
 #include "control/api/internal.h"
 #include "control/tokens.h"
-#include "fake_daemon.h"
 #include "fuzz.h"
+#include "sim_daemon.h"
 
 #include <event2/buffer.h>
 #include <event2/bufferevent_ssl.h>
@@ -19,12 +19,12 @@
 static char token[TOKEN_TEXT_SIZE];
 static struct config_api config = {.enabled = true}; /* on a port that the system chooses */
 static struct event_base *base;
-static struct fake *fake; /* one for all inputs: TLS takes its time to begin */
+static struct sim_daemon *batond; /* one for all inputs: TLS takes its time to begin */
 static SSL_CTX *tls;
 
 static void end(void)
 {
-    fake_free(fake);
+    sim_daemon_free(batond);
     event_base_loop(base, EVLOOP_NONBLOCK);
     event_base_free(base);
     SSL_CTX_free(tls);
@@ -40,15 +40,16 @@ static void begin(void)
     config.address = address;
     tls = SSL_CTX_new(TLS_client_method());
     base = event_base_new();
-    fake = fake_new_with_api(base, path, &config, fuzz_directory());
-    fuzz_must(
-        tokens_add(fake_control(fake)->tokens, "fuzz", true, 1, 0, token, &error) == BATON_OK);
+    batond = sim_daemon_new(
+        base,
+        &(struct sim_daemon_setup){.socket = path, .api = &config, .directory = fuzz_directory()});
+    fuzz_must(tokens_add(batond->control->tokens, "fuzz", true, 1, 0, token, &error) == BATON_OK);
     atexit(end);
 }
 
 static struct bufferevent *dial(void)
 {
-    const struct api *api = fake_control(fake)->api;
+    const struct api *api = batond->control->api;
     struct bufferevent *stream = bufferevent_openssl_socket_new(
         base, -1, SSL_new(tls), BUFFEREVENT_SSL_CONNECTING, BEV_OPT_CLOSE_ON_FREE);
     struct sockaddr_in address;
@@ -93,7 +94,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (base == NULL) {
         begin();
     }
-    fake_wait_ms(fake, 10000); /* nobody asks too often */
+    sim_daemon_pass(batond, 10000); /* nobody asks too often */
     stream = dial();
     say(stream, data, size);
     listen_to(stream);

@@ -18,7 +18,8 @@ static const char mail_lua[] =
     "    smtp = probe.smtp { port = 25, every = 1, timeout = 0.5, fall = 3, rise = 2, on = "
     "'holder' },\n"
     "    ssh = probe.tcp { port = 22, every = 1, timeout = 0.5, fall = 3, rise = 2 },\n"
-    "    own = probe.custom { every = 1, timeout = 0.5, fall = 3, rise = 2, run = function()\n"
+    "    announced = probe.custom { every = 1, timeout = 0.5, fall = 3, rise = 2, run = "
+    "function()\n"
     "      return true, 'fine'\n"
     "    end },\n"
     "  },\n"
@@ -80,4 +81,20 @@ enum baton_err mail_policy_load(
     (void)arg;
     (void)loaded_for;
     return policy_new(&source, of, NULL, world, out, failed);
+}
+
+struct site mail_site(const char *group, int n_nodes, bool among_peers)
+{
+    const char *transport = among_peers ? "peer" : "ssh";
+
+    return (struct site){
+        .group = group,
+        .self = among_peers ? "server01" : NULL,
+        .floating = "10.9.0.100/24",
+        .interface = "eth0",
+        .n_nodes = n_nodes,
+        .node = {
+            {"server01", "10.9.0.1", transport, 1, NULL, 0},
+            {"server02", "10.9.0.2", transport, 2, NULL, 0},
+            {"server03", "10.9.0.3", transport, 3, NULL, 0}}};
 }

@@ -2,7 +2,7 @@
 #include "bad_calls.h"
 #include "control/api/internal.h"
 #include "control/tokens.h"
-#include "fake_daemon.h"
+#include "sim_daemon.h"
 #include "story.h"
 #include "temporary.h"
 
@@ -23,7 +23,7 @@
 
 static char folder[64];
 static struct event_base *base;
-static struct fake *fake;
+static struct sim_daemon *batond;
 
 static void start_control(void)
 {
@@ -33,12 +33,12 @@ static void start_control(void)
     ck_assert_ptr_nonnull(mkdtemp(folder));
     snprintf(path, sizeof path, "%s/control.sock", folder);
     base = event_base_new();
-    fake = fake_new(base, path);
+    batond = sim_daemon_new(base, &(struct sim_daemon_setup){.socket = path});
 }
 
 static void stop_control(void)
 {
-    fake_free(fake);
+    sim_daemon_free(batond);
     event_base_free(base);
     rmdir(folder);
 }
@@ -101,7 +101,7 @@ static enum baton_err tell_control(struct baton_error *error)
         err = ask("GET /v1/history?group=mail HTTP/1.0\r\n\r\n", error);
     }
     return err != BATON_OK ? err
-                           : ask("POST /v1/groups/mail/pause HTTP/1.0\r\nContent-Length: 2\r\n"
+                           : ask("POST /v1/groups/mail/announce HTTP/1.0\r\nContent-Length: 2\r\n"
                                  "Content-Type: application/json\r\n\r\n{}",
                                  error);
 }
@@ -186,9 +186,10 @@ static void start_api(void)
         .address = (char *)(uintptr_t) "127.0.0.1",
         .port = 12000 + getpid() % 20000};
     base = event_base_new();
-    fake = fake_new_with_api(base, path, &config, folder);
+    batond = sim_daemon_new(
+        base, &(struct sim_daemon_setup){.socket = path, .api = &config, .directory = folder});
     ck_assert_int_eq(
-        tokens_add(fake_control(fake)->tokens, "otto", false, 1, 0, token, &error), BATON_OK);
+        tokens_add(batond->control->tokens, "otto", false, 1, 0, token, &error), BATON_OK);
     ck_assert_int_eq(pipe(there), 0);
     ck_assert_int_eq(pipe(back), 0);
     client = fork();
@@ -211,7 +212,7 @@ static void stop_api(void)
     close(order);
     close(result);
     waitpid(client, NULL, 0);
-    fake_free(fake);
+    sim_daemon_free(batond);
     event_base_loop(base, EVLOOP_NONBLOCK);
     event_base_free(base);
     for (int i = 0; i < 3; i++) {
@@ -227,7 +228,7 @@ static enum baton_err tell_api(struct baton_error *error)
     ssize_t n;
 
     bad_calls_spare(true);
-    fake_wait_ms(fake, 1000); /* one address may ask only so often */
+    sim_daemon_pass(batond, 1000); /* one address may ask only so often */
     ck_assert_int_eq(write(order, "x", 1), 1);
     while ((n = read(result, &status, sizeof status)) != (ssize_t)sizeof status) {
         ck_assert_msg(n != 0, "the client is gone");

@@ -1,8 +1,8 @@
-/* The API over scripted controllers and their clock: how much, how often, how long, and its files.
+/* The API over simulated groups and their clock: how much, how often, how long, and its files.
  * What it answers is asked by tests/live/api.sh. */
 #include "control/api/internal.h"
 #include "control/tokens.h"
-#include "fake_daemon.h"
+#include "sim_daemon.h"
 #include "temporary.h"
 #include "tls/tls.h"
 
@@ -23,7 +23,7 @@
 #include <unistd.h>
 
 static struct event_base *base;
-static struct fake *fake;
+static struct sim_daemon *batond;
 static struct config_api config;
 static SSL_CTX *tls;
 static char folder[64], path[100];
@@ -39,7 +39,8 @@ static void set_up(void)
         .address = (char *)(uintptr_t) "127.0.0.1",
         .port = 12000 + getpid() % 20000};
     base = event_base_new();
-    fake = fake_new_with_api(base, path, &config, folder);
+    batond = sim_daemon_new(
+        base, &(struct sim_daemon_setup){.socket = path, .api = &config, .directory = folder});
     tls = SSL_CTX_new(TLS_client_method());
 }
 
@@ -49,7 +50,7 @@ static void tear_down(void)
     char file[128];
     size_t i;
 
-    fake_free(fake);
+    sim_daemon_free(batond);
     SSL_CTX_free(tls);
     event_base_loop(base, EVLOOP_NONBLOCK);
     event_base_free(base);
@@ -131,7 +132,7 @@ static const char *make_token(const char *name)
     struct baton_error error;
 
     ck_assert_int_eq(
-        tokens_add(fake_control(fake)->tokens, name, false, 1, 0, token, &error), BATON_OK);
+        tokens_add(batond->control->tokens, name, false, 1, 0, token, &error), BATON_OK);
     return token;
 }
 
@@ -147,7 +148,7 @@ START_TEST(one_address_may_ask_only_so_often)
     }
     ck_assert_int_eq(ask(stream, "/healthz", ""), 429);
     ck_assert_ptr_nonnull(strstr(text, "Retry-After: 1"));
-    fake_wait_ms(fake, 1000);
+    sim_daemon_pass(batond, 1000);
     for (i = 0; i < API_RATE; i++) {
         ck_assert_int_eq(ask(stream, "/healthz", ""), 200);
     }
@@ -166,7 +167,7 @@ START_TEST(who_guesses_tokens_waits_longer_and_longer)
     }
     ck_assert_int_eq(ask(stream, "/v1/whoami", "baton_0"), 429);
     ck_assert_ptr_nonnull(strstr(text, "Retry-After: 1"));
-    fake_wait_ms(fake, 2000);
+    sim_daemon_pass(batond, 2000);
     ck_assert_int_eq(ask(stream, "/v1/whoami", "baton_0"), 401);
     bufferevent_free(stream);
 }
@@ -200,9 +201,9 @@ START_TEST(in_a_crowd_who_says_nothing_goes_first)
     for (i = 0; i < API_VISITS_MAX; i++) {
         idle[i] = dial();
         ck_assert_int_eq(ask(idle[i], "/v1/whoami", token), 200);
-        fake_wait_ms(fake, 10);
+        sim_daemon_pass(batond, 10);
     }
-    fake_wait_ms(fake, API_CROWDED_MS + 1);
+    sim_daemon_pass(batond, API_CROWDED_MS + 1);
     late = dial();
     ck_assert_int_eq(ask(late, "/v1/whoami", token), 200);
     bufferevent_free(late);
@@ -221,7 +222,7 @@ START_TEST(so_many_may_listen_and_no_more)
     for (i = 0; i < API_STREAMS_MAX; i++) {
         streams[i] = dial();
         ck_assert_int_eq(ask(streams[i], "/v1/events", token), 200);
-        fake_wait_ms(fake, 100);
+        sim_daemon_pass(batond, 100);
     }
     late = dial();
     ck_assert_int_eq(ask(late, "/v1/events", token), 429);
@@ -253,8 +254,10 @@ START_TEST(who_wants_hears_of_each_observation)
 
     ck_assert_int_eq(ask(all, "/v1/events?observations=true", token), 200);
     ck_assert_int_eq(ask(one, "/v1/events?observations=true&group=mail", token), 200);
-    fake_recorded(fake, NULL); /* is none */
-    fake_tell(fake, "smtp ok");
+    control_news(
+        batond->control, batond->controller,
+        &(struct group_record){.kind = GROUP_REC_WRITTEN}); /* is none */
+    sim_daemon_tell(batond, "smtp ok");
     hear(all, "event: observation");
     hear(one, "event: observation");
     ck_assert_ptr_nonnull(strstr(text, "\"latency_us\":"));
@@ -271,17 +274,17 @@ START_TEST(a_group_that_another_controller_watches_is_told_no_more)
 
     ck_assert_int_eq(ask(all, "/v1/events?observations=true", token), 200);
     ck_assert_int_eq(ask(one, "/v1/events?observations=true&group=mail", token), 200);
-    fake_tell(fake, "smtp ok");
+    sim_daemon_tell(batond, "smtp ok");
     hear(one, "event: observation");
-    fake_lose_mail(fake);
+    sim_daemon_lose_mail(batond);
     hear(one, "\r\n0\r\n\r\n"); /* the end */
     bufferevent_free(one);
     one = dial();
     ck_assert_int_eq(ask(one, "/v1/groups/mail", token), 404);
-    fake_take_mail(fake);
+    sim_daemon_take_mail(batond);
     hear(all, "{\"group\":\"mail\"");
     ck_assert_int_eq(ask(one, "/v1/groups/mail", token), 200);
-    fake_tell(fake, "smtp ok again");
+    sim_daemon_tell(batond, "smtp ok again");
     hear(all, "smtp ok again");
     bufferevent_free(all);
     bufferevent_free(one);
@@ -295,10 +298,10 @@ START_TEST(a_stream_ends_with_its_token)
     struct baton_error error;
 
     ck_assert_int_eq(ask(stream, "/v1/events?observations=true", token), 200);
-    fake_tell(fake, "said before");
+    sim_daemon_tell(batond, "said before");
     hear(stream, "said before");
-    ck_assert_int_eq(tokens_remove(fake_control(fake)->tokens, "otto", &error), BATON_OK);
-    fake_tell(fake, "said behind its back");
+    ck_assert_int_eq(tokens_remove(batond->control->tokens, "otto", &error), BATON_OK);
+    sim_daemon_tell(batond, "said behind its back");
     hear(stream, "\r\n0\r\n\r\n"); /* the end */
     ck_assert_ptr_null(strstr(text, "said behind its back"));
     bufferevent_free(stream);
@@ -374,7 +377,7 @@ START_TEST(who_says_nothing_is_sent_home)
     struct bufferevent *stream = dial();
 
     ck_assert_int_eq(ask(stream, "/healthz", ""), 200);
-    fake_wait_ms(fake, API_IDLE_MS + 1);
+    sim_daemon_pass(batond, API_IDLE_MS + 1);
     while (!ended) {
         event_base_loop(base, EVLOOP_ONCE);
     }
@@ -402,7 +405,7 @@ START_TEST(an_alarm_that_is_no_utf8_is_read_to_its_end)
     struct baton_error error;
 
     ck_assert_int_eq(
-        tokens_add(fake_control(fake)->tokens, "prtg", true, 1, 0, token, &error), BATON_OK);
+        tokens_add(batond->control->tokens, "prtg", true, 1, 0, token, &error), BATON_OK);
     memset(said, 0xe4, sizeof said - 1);
     said[sizeof said - 1] = '\0';
     snprintf(
@@ -418,7 +421,7 @@ END_TEST
 
 START_TEST(a_token_ends_when_it_was_said_to)
 {
-    struct tokens *tokens = fake_control(fake)->tokens;
+    struct tokens *tokens = batond->control->tokens;
     char token[TOKEN_TEXT_SIZE];
     struct baton_error error;
     bool expired;
@@ -481,7 +484,7 @@ END_TEST
 
 START_TEST(tokens_that_can_not_be_used_are_not_lost_and_count_again_after_a_reload)
 {
-    struct control *control = fake_control(fake);
+    struct control *control = batond->control;
     struct baton_error error;
     char file[128], token[TOKEN_TEXT_SIZE], other[TOKEN_TEXT_SIZE];
     bool expired;
@@ -532,7 +535,7 @@ END_TEST
 
 START_TEST(a_name_is_taken_once_and_no_name_is_refused)
 {
-    struct tokens *tokens = fake_control(fake)->tokens;
+    struct tokens *tokens = batond->control->tokens;
     char token[TOKEN_TEXT_SIZE];
     struct baton_error error;
 

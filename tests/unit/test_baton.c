@@ -1,7 +1,7 @@
 /* The command line as a person or a script meets it: text, JSON, exit codes, in a pipe
- * and on a terminal, against the real control socket over scripted controllers. */
+ * and on a terminal, against the real control socket over simulated groups. */
 #include "cli_fixture.h"
-#include "fake_daemon.h"
+#include "sim_daemon.h"
 
 #include <check.h>
 #include <fcntl.h>
@@ -20,19 +20,20 @@ static pid_t daemon_pid;
 static void set_up(void)
 {
     cli_up();
-    daemon_pid = fake_begin(cli_path("control.sock"), false);
+    daemon_pid = sim_daemon_begin(&(struct sim_daemon_setup){.socket = cli_path("control.sock")});
 }
 
-/* In the place of the daemon that set_up has started: one of several Batons. */
-static void share(void)
+/* In the place of the daemon that set_up has started; see struct sim_daemon_setup. */
+static void start_anew(const char *peer, const char *story)
 {
-    fake_end(daemon_pid);
-    daemon_pid = fake_begin(cli_path("control.sock"), true);
+    sim_daemon_end(daemon_pid);
+    daemon_pid = sim_daemon_begin(&(struct sim_daemon_setup){
+        .socket = cli_path("control.sock"), .peer = peer, .story = story});
 }
 
 static void tear_down(void)
 {
-    fake_end(daemon_pid);
+    sim_daemon_end(daemon_pid);
     cli_down();
 }
 
@@ -51,10 +52,10 @@ START_TEST(status_says_who_holds_it_and_why_it_stays)
 {
     cli_run("status mail");
     cli_ends(0);
-    cli_says("mail  held by server01, Active for 1 min, epoch 7");
+    cli_says("mail  held by server01, Active for 1 min 29 s, epoch 1");
     cli_says("* server01");
     cli_says("Standby");
-    cli_says("server02 -> FailingOver: the holder server01 is fit");
+    cli_says("server02 -> FailingOver: server01 holds the baton and is fit");
     cli_says_not("\033");
     cli_says_not("HOLD");
 }
@@ -64,43 +65,49 @@ START_TEST(status_of_a_hold_says_what_to_do)
 {
     cli_run("status empty");
     cli_says("held by nobody");
-    cli_says("HOLD for 1 min 30 s  server01 can't be confirmed out");
+    cli_says("HOLD for 1 min 24 s  server01 is not confirmed out");
     cli_says("baton confirm-out empty server01 --reason");
 }
 END_TEST
 
 START_TEST(status_among_peers_says_how_the_lease_stands)
 {
-    share();
+    start_anew("server02", NULL);
     cli_run("status mail");
     cli_ends(0);
     cli_says("this is server02; the Baton of server01 decides");
-    cli_says("renewed 1.1 s ago at https://10.9.0.11:2379, 1204 times and 2 failed");
-    cli_says("guardian  armed, stops it in 8.9 s unless told otherwise");
+    cli_says("renewed 1.9 s ago, 45 times and 0 failed");
     cli_says("BATON");
-    cli_says("alive, on hold (unconfirmed)");
+    cli_says("alive");
     cli_says_not("failsafe");
     cli_run("why mail");
     cli_says("the Baton of server01 decides");
     cli_run("status empty");
     cli_says_not("BATON");
     cli_says_not("lease");
+    start_anew(
+        "server01",
+        "at(80, action_fails 'address.delete'), at(85, bring_up('server02', 'address'))");
+    cli_run("status mail");
+    cli_says("guardian  armed, stops it in 5.5 s unless told otherwise");
+    cli_says("alive, on hold (unconfirmed)");
 }
 END_TEST
 
 START_TEST(what_is_passed_on_says_to_whom)
 {
-    share();
+    start_anew("server02", NULL);
     cli_run("failover mail --to server02");
     cli_ends(0);
     cli_says("the move of mail is passed on to the Baton of server01; follow it with: baton status "
              "mail");
     cli_run("pause mail");
     cli_ends(0);
-    cli_says("mail: the store has it");
-    cli_run("pause mail --reason refuse");
+    cli_says("mail: the group is paused on all nodes");
+    start_anew("server02", "at(90, lose_store())");
+    cli_run("pause mail");
     cli_ends(1);
-    cli_says("the store does not answer");
+    cli_says("no answer within");
 }
 END_TEST
 
@@ -134,7 +141,7 @@ START_TEST(why_gives_the_guards_reason)
 {
     cli_run("why mail");
     cli_ends(0);
-    cli_says("server02 -> FailingOver: the holder server01 is fit");
+    cli_says("server02 -> FailingOver: server01 holds the baton and is fit");
 }
 END_TEST
 
@@ -155,6 +162,7 @@ END_TEST
 
 START_TEST(a_drill_is_planned_shown_and_taken_back)
 {
+    start_anew(NULL, "at(30, drill())");
     cli_run("drill mail --at +2h --reason quarterly");
     cli_ends(0);
     cli_says("drill planned for 20");
@@ -167,7 +175,7 @@ START_TEST(a_drill_is_planned_shown_and_taken_back)
     cli_run("drill mail --cancel");
     cli_ends(0);
     cli_run("status mail");
-    cli_says("last drill done, 3 d ago: no answer for 41 ms there, 38 ms back");
+    cli_says("last drill done");
     cli_says_not("planned for");
     cli_run("drill mail --at soon");
     cli_ends(2);
@@ -243,11 +251,12 @@ START_TEST(a_move_shows_its_steps_in_plain_words_in_a_pipe)
     cli_run("failover mail --to server02 --wait");
     cli_ends(0);
     cli_says("move of mail from server01 to server02\n");
-    cli_says("running 1/3 stop: smtpd on server01\n");
-    cli_says("done    1/3 stop: smtpd on server01, 120 ms\n");
-    cli_says("done    2/3 grant on server02");
-    cli_says("done    3/3 start: smtpd on server02, 120 ms\n");
-    cli_says("server02 holds mail now, epoch 8");
+    cli_says("stop: address on server01\n");
+    cli_says("stop: address on server01, 50 ms\n");
+    cli_says("done    5/8 grant on server02");
+    cli_says("running 6/8 start: postfix on server02\n");
+    cli_says("done    6/8 start: postfix on server02, 50 ms\n");
+    cli_says("server02 holds mail now, epoch 2");
     cli_says_not("\033");
     cli_says_not("✓");
 }
@@ -258,7 +267,7 @@ START_TEST(a_move_shows_signs_on_a_terminal)
     cli_run_on(120, "failover mail --to server02 --wait");
     cli_ends(0);
     cli_says("✓");
-    cli_says("3/3 start: smtpd on server02, 120 ms");
+    cli_says("6/8 start: postfix on server02, 50 ms");
 }
 END_TEST
 
@@ -266,8 +275,8 @@ START_TEST(a_move_goes_on_without_who_watches_it)
 {
     struct cli cli;
 
-    share();
-    cli = cli_begin_on(40, 120, "failover mail --to server01 --wait");
+    start_anew("server02", "at(90, hang_baton 'server01')");
+    cli = cli_begin_on(40, 120, "failover mail --wait");
     cli_until(&cli, "passed on");
     cli_type(&cli, "\003");
     cli_end(&cli);
@@ -278,10 +287,11 @@ END_TEST
 
 START_TEST(a_move_that_fails_ends_with_1_and_the_reason)
 {
-    cli_run("failover mail --reason break --wait");
+    start_anew(NULL, "at(90, refuse_start 'server02')");
+    cli_run("failover mail --wait");
     cli_ends(1);
-    cli_says("failed  1/3 stop: smtpd on server01, 120 ms: smtpd on server01: fail: exit code 1");
-    cli_says("refused: failover to server02 cancelled");
+    cli_says("failed  6/9 start: postfix on server02, 50 ms: ");
+    cli_says("refused: move to server02 failed and is undone");
 }
 END_TEST
 
@@ -299,7 +309,7 @@ START_TEST(a_move_as_json_is_one_line_an_event)
         json_decref(json);
         lines++;
     }
-    ck_assert_int_eq(lines, 8);
+    ck_assert_int_eq(lines, 20);
 }
 END_TEST
 

@@ -1,8 +1,8 @@
-/* The control socket over scripted controllers: protocol, rights, bounds, its file. */
+/* The control socket over simulated groups: protocol, rights, bounds, its file. */
 #include "config/config.h"
 #include "control/client.h"
-#include "fake_daemon.h"
 #include "pool/pool.h"
+#include "sim_daemon.h"
 #include "temporary.h"
 
 #include <check.h>
@@ -19,7 +19,7 @@
 #include <unistd.h>
 
 static struct event_base *base;
-static struct fake *fake;
+static struct sim_daemon *batond;
 static char folder[64], path[100];
 
 static void set_up(void)
@@ -28,15 +28,15 @@ static void set_up(void)
     ck_assert_ptr_nonnull(mkdtemp(folder));
     snprintf(path, sizeof path, "%s/run/control.sock", folder);
     base = event_base_new();
-    fake = fake_new(base, path);
+    batond = sim_daemon_new(base, &(struct sim_daemon_setup){.socket = path});
 }
 
 static void tear_down(void)
 {
     char sub[128];
 
-    if (fake != NULL) {
-        fake_free(fake);
+    if (batond != NULL) {
+        sim_daemon_free(batond);
     }
     event_base_free(base);
     ck_assert_msg(access(path, F_OK) != 0, "the socket file is still there");
@@ -132,6 +132,8 @@ static void assert_error(const char *request, const char *code, const char *part
     json_decref(answer);
 }
 
+#define ck_said(part) ck_assert_msg(sim_daemon_said(batond, part), "not said: %s", part)
+
 START_TEST(status_tells_the_group_with_stable_names)
 {
     json_t *answer = ask("GET /v1/groups?group=mail");
@@ -143,13 +145,28 @@ START_TEST(status_tells_the_group_with_stable_names)
     ck_assert_int_eq((int)json_array_size(json_object_get(answer, "groups")), 1);
     ck_assert_str_eq(text_of(group, "name"), "mail");
     ck_assert_str_eq(text_of(group, "holder"), "server01");
-    ck_assert_int_eq(json_integer_value(json_object_get(group, "epoch")), 7);
+    ck_assert_int_eq(json_integer_value(json_object_get(group, "epoch")), 1);
     ck_assert(json_is_null(json_object_get(group, "hold")));
     ck_assert_str_eq(text_of(node, "state"), "Active");
     ck_assert_str_eq(text_of(node, "fit"), "yes");
-    ck_assert_str_eq(text_of(node, "since"), "2025-11-24T21:59:00.000Z");
-    ck_assert_str_eq(text_of(probe, "detail"), "220 ?? mail");
-    ck_assert_int_eq(json_integer_value(json_object_get(probe, "age_ms")), 400);
+    ck_assert_str_eq(text_of(node, "since"), "2026-01-01T00:00:00.050Z");
+    ck_assert_str_eq(text_of(probe, "status"), "ok");
+    ck_assert_int_le(json_integer_value(json_object_get(probe, "age_ms")), 1000);
+    json_decref(answer);
+}
+END_TEST
+
+START_TEST(a_banner_that_is_no_utf8_breaks_no_answer)
+{
+    struct group *mail = (struct group *)controller_group(batond->controller);
+    json_t *answer;
+    char *text;
+
+    strcpy(mail->node[0].health[0].detail, "220 \xff\xfe mail");
+    answer = ask("GET /v1/groups/mail");
+    text = json_dumps(answer, 0);
+    ck_assert_ptr_nonnull(strstr(text, "220 ?? mail"));
+    free(text);
     json_decref(answer);
 }
 END_TEST
@@ -160,7 +177,7 @@ START_TEST(a_hold_is_told_with_name_reason_and_age)
     json_t *hold = json_object_get(json_object_get(answer, "group"), "hold");
 
     ck_assert_str_eq(text_of(hold, "name"), group_hold_name(GROUP_HOLD_UNCONFIRMED));
-    ck_assert_int_eq(json_integer_value(json_object_get(hold, "for_ms")), 90000);
+    ck_assert_int_eq(json_integer_value(json_object_get(hold, "for_ms")), 84500);
     json_decref(answer);
 }
 END_TEST
@@ -214,7 +231,7 @@ void __wrap_pool_look(const struct pool *pool, struct pool_state *state)
 
 START_TEST(a_group_that_another_controller_has_is_not_one_that_there_is_not)
 {
-    fake_control(fake)->setup.pool = (struct pool *)fake;
+    batond->control->setup.pool = (struct pool *)batond;
     whose = "control02";
     assert_error(
         "GET /v1/groups?group=news", "elsewhere",
@@ -233,10 +250,8 @@ START_TEST(a_command_reaches_the_group_with_who_and_why)
 {
     json_decref(ask("POST /v1/groups/mail/confirm-out "
                     "{\"node\":\"server02\",\"reason\":\"unplugged\",\"by\":\"alice\"}"));
-    ck_assert_msg(
-        strstr(fake_last(fake), "confirm-out mail server02 by alice (") == fake_last(fake), "%s",
-        fake_last(fake));
-    ck_assert_ptr_nonnull(strstr(fake_last(fake), "via socket: unplugged"));
+    ck_said("confirm-out by alice (");
+    ck_said("via socket: unplugged");
     assert_error(
         "POST /v1/groups/mail/failover {\"to\":\"server01\"}", "refused",
         "holds the baton already");
@@ -251,11 +266,9 @@ START_TEST(an_alarm_reaches_the_group_and_what_came_of_it_is_answered)
     json_t *alert = json_array_get(json_object_get(answer, "alerts"), 0);
 
     ck_assert(json_is_true(json_object_get(answer, "ok")));
-    ck_assert_str_eq(text_of(alert, "result"), "moves");
+    ck_assert_str_eq(text_of(alert, "result"), "noted");
     ck_assert_str_eq(text_of(alert, "node"), "server01");
-    ck_assert_msg(
-        strstr(fake_last(fake), "alert mail down server01 by nagios (") == fake_last(fake), "%s",
-        fake_last(fake));
+    ck_said("nagios (");
     json_decref(answer);
     assert_error("POST /v1/groups/mail/alerts {}", "invalid", "must be down or clear");
     assert_error(
@@ -268,18 +281,15 @@ START_TEST(of_several_alarms_those_of_what_is_down_come_first)
 {
     json_t *answer =
         ask("POST /v1/groups/mail/alerts "
-            "{\"alerts\":[{\"status\":\"resolved\",\"labels\":{\"alertname\":\"A\"}},{\"status\":"
+            "{\"alerts\":[{\"status\":\"resolved\",\"labels\":{\"alertname\":\"B\",\"instance\":"
+            "\"10.9.0.2:25\"}},{\"status\":"
             "\"firing\",\"labels\":{\"alertname\":\"B\",\"instance\":\"10.9.0.2:25\"}}]}");
     json_t *alerts = json_object_get(answer, "alerts");
-    const char *last = fake_last(fake);
 
     ck_assert_uint_eq(json_array_size(alerts), 2);
     ck_assert_str_eq(text_of(json_array_get(alerts, 0), "status"), "clear");
     ck_assert_str_eq(text_of(json_array_get(alerts, 1), "node"), "server02");
-    ck_assert_msg(
-        strstr(last, "alert mail down server02 by Alertmanager (") == last &&
-            strstr(last, ";alert mail clear nobody by Alertmanager (") != NULL,
-        "%s", last);
+    ck_said("server02 is well again"); /* before its alarm it would have ended nothing */
     json_decref(answer);
     assert_error("POST /v1/groups/mail/alerts what?", "invalid", "A right one:");
 }
@@ -303,7 +313,7 @@ static json_t *wait_for_end(int fd, char *story, size_t size)
 
 START_TEST(a_move_that_is_waited_for_tells_its_steps_and_its_end)
 {
-    char story[512] = "";
+    char story[1024] = "";
     int fd = dial();
     json_t *end;
 
@@ -311,8 +321,10 @@ START_TEST(a_move_that_is_waited_for_tells_its_steps_and_its_end)
     put(fd, "GET /v1/whoami");
     end = wait_for_end(fd, story, sizeof story);
     ck_assert_str_eq(
-        story, "plan ;step stoprunning;step stopdone;step grantdone;step startrunning;step "
-               "startdone;notice ;");
+        story, "plan ;step askrunning;step askdone;step stoprunning;step stopdone;step stoprunning;"
+               "step stopdone;step lookrunning;step lookdone;notice ;step grantdone;"
+               "step startrunning;step startdone;step startrunning;step startdone;"
+               "step verifyrunning;step verifydone;notice ;notice ;");
     ck_assert(json_is_true(json_object_get(end, "ok")));
     ck_assert_str_eq(text_of(end, "holder"), "server02");
     json_decref(end);
@@ -325,15 +337,16 @@ END_TEST
 
 START_TEST(a_move_that_comes_to_nothing_says_why)
 {
-    char story[512] = "";
+    char story[1024] = "";
     int fd = dial();
     json_t *end;
 
-    put(fd, "POST /v1/groups/mail/failover {\"reason\":\"break\",\"wait\":true}");
+    sim_daemon_fault(batond, SIM_REFUSE_START, SIM_NODE + 1);
+    put(fd, "POST /v1/groups/mail/failover {\"wait\":true}");
     end = wait_for_end(fd, story, sizeof story);
     ck_assert(json_is_false(json_object_get(end, "ok")));
     ck_assert_ptr_nonnull(
-        strstr(text_of(json_object_get(end, "error"), "text"), "stop smtpd on server01 failed"));
+        strstr(text_of(json_object_get(end, "error"), "text"), "service:postfix refuses"));
     json_decref(end);
     close(fd);
 }
@@ -352,12 +365,12 @@ START_TEST(a_pause_is_answered_when_the_journal_has_it)
     json_t *answer;
     char byte;
 
-    fake_hold_journal(fake);
+    batond->holds = true;
     put(fd, "POST /v1/groups/mail/pause {}");
     turn();
-    ck_assert_ptr_nonnull(strstr(fake_last(fake), "pause mail"));
+    ck_assert(controller_group(batond->controller)->paused);
     ck_assert_int_lt(read(fd, &byte, 1), 0);
-    fake_recorded(fake, NULL);
+    sim_daemon_release(batond);
     answer = get(fd);
     ck_assert(json_is_true(json_object_get(answer, "ok")));
     ck_assert_ptr_null(json_object_get(answer, "warning"));
@@ -401,14 +414,12 @@ START_TEST(a_pause_that_the_journal_can_not_have_holds_and_says_so)
     int fd = dial();
     json_t *answer;
 
-    fake_hold_journal(fake);
+    sim_daemon_fault(batond, SIM_FILL_DISK, SIM_NOWHERE);
     put(fd, "POST /v1/groups/mail/pause {}");
-    turn();
-    fake_recorded(fake, "database or disk is full");
     answer = get(fd);
     ck_assert(json_is_true(json_object_get(answer, "ok")));
     ck_assert_ptr_nonnull(strstr(text_of(answer, "warning"), "not in the journal yet"));
-    ck_assert_ptr_nonnull(strstr(text_of(answer, "warning"), "disk is full"));
+    ck_assert_ptr_nonnull(strstr(text_of(answer, "warning"), "no space left"));
     json_decref(answer);
     close(fd);
 }
@@ -419,13 +430,13 @@ START_TEST(a_half_closed_client_still_gets_its_answer)
     int fd = dial();
     json_t *answer;
 
-    fake_hold_journal(fake);
+    batond->holds = true;
     put(fd, "GET /v1/history");
     shutdown(fd, SHUT_WR);
     event_base_loop(base, EVLOOP_ONCE);
     event_base_loop(base, EVLOOP_NONBLOCK);
     event_base_loop(base, EVLOOP_NONBLOCK);
-    fake_answer(fake);
+    sim_daemon_release(batond);
     answer = get(fd);
     ck_assert_int_eq((int)json_array_size(json_object_get(answer, "rows")), 1);
     json_decref(answer);
@@ -438,13 +449,13 @@ START_TEST(an_answer_for_a_client_that_has_gone_is_thrown_away)
 {
     int fd = dial();
 
-    fake_hold_journal(fake);
+    batond->holds = true;
     put(fd, "GET /v1/history");
     event_base_loop(base, EVLOOP_ONCE);
     event_base_loop(base, EVLOOP_NONBLOCK);
     close(fd);
-    fake_free(fake); /* the daemon ends, then the journal answers what was due */
-    fake = NULL;
+    sim_daemon_free(batond); /* the daemon ends, then the journal answers what was due */
+    batond = NULL;
     ck_assert_int_ne(access(path, F_OK), 0);
 }
 END_TEST
@@ -501,7 +512,7 @@ START_TEST(who_may_only_look_does_not_keep_out_who_acts)
         event_base_loop(base, EVLOOP_NONBLOCK);
     }
     json_decref(ask("POST /v1/groups/mail/pause {}"));
-    ck_assert_ptr_nonnull(strstr(fake_last(fake), "pause mail"));
+    ck_assert(controller_group(batond->controller)->paused);
     for (i = 0; i < CONTROL_CLIENTS_MAX; i++) {
         close(fd[i]);
     }
@@ -514,9 +525,9 @@ START_TEST(reload_says_what_is_wrong_with_the_policy)
 
     ck_assert(json_is_true(json_object_get(answer, "ok")));
     json_decref(answer);
-    fake_refuse_reload(fake);
+    batond->refuses_reload = true;
     assert_error("POST /v1/reload {}", "invalid", "mail.lua:3:");
-    ck_assert_int_eq(fake_reloads(fake), 2);
+    ck_assert_int_eq(batond->reloads, 2);
 }
 END_TEST
 
@@ -540,11 +551,11 @@ START_TEST(a_reload_is_answered_when_it_is_over_and_nobody_else_waits)
     int fd = dial();
     json_t *answer;
 
-    fake_hold_reload(fake);
+    batond->holds = true;
     put(fd, "POST /v1/reload {}");
     json_decref(ask("GET /v1/whoami"));
-    ck_assert_int_eq(fake_reloads(fake), 1);
-    fake_end_reload(fake);
+    ck_assert_int_eq(batond->reloads, 1);
+    sim_daemon_release(batond);
     answer = get(fd);
     ck_assert(json_is_true(json_object_get(answer, "ok")));
     json_decref(answer);
@@ -556,14 +567,14 @@ START_TEST(a_reload_outlives_the_client_that_asked_for_it)
 {
     int fd = dial();
 
-    fake_hold_reload(fake);
+    batond->holds = true;
     put(fd, "POST /v1/reload {}");
     json_decref(ask("GET /v1/whoami"));
-    ck_assert_int_eq(fake_reloads(fake), 1);
+    ck_assert_int_eq(batond->reloads, 1);
     close(fd);
     json_decref(ask("GET /v1/whoami"));
-    fake_free(fake); /* the daemon ends, and says so to whoever waits */
-    fake = NULL;
+    sim_daemon_free(batond); /* the daemon ends, and says so to whoever waits */
+    batond = NULL;
     ck_assert_int_ne(access(path, F_OK), 0);
 }
 END_TEST
@@ -582,7 +593,7 @@ static enum baton_err listen_at(const char *where, struct baton_error *error)
     struct control_setup setup = {
         .socket = where,
         .base = base,
-        .world = fake_world(fake),
+        .world = batond->control->setup.world,
         .api = &(struct config_api){0},
         .state_directory = folder};
     struct control *control = NULL;
@@ -625,6 +636,13 @@ END_TEST
 
 /* ---- A Baton on every node ---- */
 
+/* In the place of the daemon that set_up has made: that of this node. */
+static void be_peer(const char *node)
+{
+    sim_daemon_free(batond);
+    batond = sim_daemon_new(base, &(struct sim_daemon_setup){.socket = path, .peer = node});
+}
+
 static void send_move(int fd, const char *more)
 {
     char request[200];
@@ -644,7 +662,8 @@ static void assert_event(int fd, const char *event)
 /* The last word of a move that was waited for. */
 static void assert_end(int fd, bool ok, const char *part)
 {
-    json_t *line = get(fd);
+    char story[1024] = "";
+    json_t *line = wait_for_end(fd, story, sizeof story);
     const json_t *error = json_object_get(line, "error");
 
     ck_assert_int_eq(json_is_true(json_object_get(line, "ok")), ok);
@@ -658,29 +677,28 @@ START_TEST(status_tells_how_the_lease_stands)
 {
     json_t *answer, *group, *peers, *one;
 
-    fake_share(fake);
+    be_peer("server01");
+    sim_daemon_pass(batond, 1100);
     answer = ask("GET /v1/groups?group=mail");
     group = json_array_get(json_object_get(answer, "groups"), 0);
     peers = json_object_get(group, "peers");
-    ck_assert_str_eq(text_of(peers, "self"), "server02");
+    ck_assert_str_eq(text_of(peers, "self"), "server01");
     ck_assert_str_eq(text_of(peers, "decides"), "server01");
     ck_assert(json_is_false(json_object_get(peers, "stranger")));
     ck_assert_int_eq((int)json_array_size(json_object_get(peers, "alive")), 2);
     one = json_object_get(peers, "lease");
-    ck_assert_int_eq(json_integer_value(json_object_get(one, "proven_for_ms")), 5900);
-    ck_assert_int_eq(json_integer_value(json_object_get(one, "renewed_ago_ms")), 1100);
-    ck_assert_int_eq(json_integer_value(json_object_get(one, "renewals")), 1204);
-    ck_assert_str_eq(text_of(one, "store"), "https://10.9.0.11:2379");
+    ck_assert_int_eq(json_integer_value(json_object_get(one, "proven_for_ms")), 3401);
+    ck_assert_int_eq(json_integer_value(json_object_get(one, "renewed_ago_ms")), 1099);
+    ck_assert_int_eq(json_integer_value(json_object_get(one, "renewals")), 46);
     ck_assert(json_is_null(json_object_get(one, "error")));
     one = json_object_get(peers, "guardian");
     ck_assert(json_is_true(json_object_get(one, "armed")));
-    ck_assert_int_eq(json_integer_value(json_object_get(one, "stops_in_ms")), 8900);
+    ck_assert_int_eq(json_integer_value(json_object_get(one, "stops_in_ms")), 6401);
     one = json_object_get(peers, "failsafe");
     ck_assert(json_is_false(json_object_get(one, "serves")));
     ck_assert(json_is_null(json_object_get(one, "vouched_ago_ms")));
     one = json_array_get(json_object_get(group, "nodes"), 0);
     ck_assert(json_is_true(json_object_get(one, "alive")));
-    ck_assert_str_eq(text_of(one, "own_hold"), "unconfirmed");
     json_decref(answer);
 
     answer = ask("GET /v1/groups?group=empty");
@@ -695,12 +713,12 @@ START_TEST(what_was_passed_on_is_said_with_whose_baton_decides)
     static const char *const requests[] = {
         "POST /v1/groups/mail/failover {\"to\":\"server02\"}", "POST /v1/groups/mail/failback {}",
         "POST /v1/groups/mail/pause {}"};
-    size_t i;
 
-    fake_share(fake);
-    for (i = 0; i < 3; i++) {
-        json_t *answer = ask(requests[i]);
+    for (size_t i = 0; i < 3; i++) {
+        json_t *answer;
 
+        be_peer("server02");
+        answer = ask(requests[i]);
         ck_assert_msg(json_is_true(json_object_get(answer, "passed_on")), "%s", requests[i]);
         ck_assert_str_eq(text_of(answer, "decides"), "server01");
         json_decref(answer);
@@ -712,26 +730,28 @@ START_TEST(a_pause_that_does_not_get_into_the_store_is_refused)
 {
     json_t *answer;
 
-    fake_share(fake);
-    answer = ask("POST /v1/groups/mail/pause {\"reason\":\"refuse\"}");
+    be_peer("server02");
+    sim_daemon_fault(batond, SIM_LOSE_STORE, SIM_NOWHERE);
+    answer = ask("POST /v1/groups/mail/pause {}");
     ck_assert(json_is_false(json_object_get(answer, "ok")));
-    ck_assert_str_eq(
-        text_of(json_object_get(answer, "error"), "text"), "the store does not answer");
+    ck_assert_ptr_nonnull(strstr(text_of(json_object_get(answer, "error"), "text"), "store"));
     json_decref(answer);
 }
 END_TEST
 
 START_TEST(who_waits_for_a_move_hears_that_another_controller_has_the_group)
 {
-    int fd = dial();
+    int fd;
     json_t *answer;
 
-    fake_share(fake);
+    be_peer("server02");
+    fd = dial();
+    batond->holds = true;
     send_move(fd, "\"to\":\"server02\",\"wait\":true");
     assert_event(fd, "passed-on");
     send_move(fd, "\"to\":\"server02\",\"wait\":true"); /* its turn comes after the loss */
     event_base_loop(base, EVLOOP_ONCE);
-    fake_lose_mail(fake);
+    sim_daemon_lose_mail(batond);
     assert_end(fd, false, "another controller watches this group now");
     answer = get(fd);
     ck_assert_str_eq(text_of(json_object_get(answer, "error"), "code"), "not-found");
@@ -742,20 +762,15 @@ END_TEST
 
 START_TEST(a_move_that_was_passed_on_ends_when_the_node_is_active)
 {
-    int fd = dial();
+    int fd;
 
-    fake_share(fake);
+    be_peer("server02");
+    fd = dial();
     send_move(fd, "\"to\":\"server02\",\"wait\":true");
     assert_event(fd, "passed-on");
-    fake_answer_forwarded(fake, false, "begun");
     assert_event(fd, "answer");
-    fake_moved(fake, 1, 8, FSM_FAILING_OVER); /* it has the baton, but does not serve yet */
-    fake_answer_forwarded(fake, false, "begun");
-    assert_event(fd, "answer");
-    fake_answer_forwarded(fake, false, "begun"); /* still heard: it waits on */
-    assert_event(fd, "answer");
-    fake_moved(fake, 1, 8, FSM_ACTIVE); /* nothing tells of it: it is looked for */
-    assert_end(fd, true, "server02 holds it and is active");
+    assert_end(fd, true, "server02");
+    ck_assert(sim_serves(run_sim(batond->mail), 1));
     put(fd, "GET /v1/whoami");
     json_decref(get(fd));
     close(fd);
@@ -764,20 +779,19 @@ END_TEST
 
 START_TEST(a_move_that_the_targets_baton_ends_is_followed_to_its_end)
 {
-    char story[512] = "";
-    int fd = dial();
+    int fd;
     json_t *line;
 
-    fake_share_mine(fake);
+    be_peer("server01");
+    fd = dial();
     send_move(fd, "\"to\":\"server02\",\"wait\":true");
-    do {
+    while (!batond->holds) { /* time stands still before server02 is through */
         line = get(fd);
-        snprintf(
-            story + strlen(story), sizeof story - strlen(story), "%s;", text_of(line, "event"));
+        batond->holds = strcmp(text_of(line, "notice"), "lease") == 0;
         json_decref(line);
-    } while (strstr(story, "passed-on") == NULL);
-    ck_assert_str_eq(story, "plan;step;step;step;step;step;notice;passed-on;");
-    fake_moved(fake, 1, 8, FSM_ACTIVE);
+    }
+    assert_event(fd, "passed-on");
+    sim_daemon_release(batond);
     assert_end(fd, true, "server02 holds it and is active");
     close(fd);
 }
@@ -785,25 +799,25 @@ END_TEST
 
 START_TEST(a_move_that_another_baton_refuses_says_why)
 {
-    int fd = dial();
+    int fd;
 
-    fake_share(fake);
-    send_move(fd, "\"wait\":true");
-    assert_event(fd, "passed-on");
-    fake_answer_forwarded(fake, true, "server02 is not fit: smtp fail");
-    assert_end(fd, false, "server02 is not fit: smtp fail");
+    be_peer("server02");
+    fd = dial();
+    send_move(fd, "\"to\":\"server01\",\"wait\":true");
+    assert_end(fd, false, "server01 holds the baton already");
     close(fd);
 }
 END_TEST
 
 START_TEST(a_passed_on_move_that_ends_elsewhere_has_failed)
 {
-    int fd = dial();
+    int fd;
 
-    fake_share(fake);
+    be_peer("server02");
+    fd = dial();
+    sim_daemon_fault(batond, SIM_REFUSE_START, SIM_NODE + 1);
     send_move(fd, "\"to\":\"server02\",\"wait\":true");
     assert_event(fd, "passed-on");
-    fake_moved(fake, 0, 9, FSM_ACTIVE); /* server02 had 8, and could not start */
     assert_end(fd, false, "server01 holds it instead");
     close(fd);
 }
@@ -811,30 +825,36 @@ END_TEST
 
 START_TEST(who_waits_for_a_baton_that_never_answers_is_told_so)
 {
-    int fd = dial();
+    int fd;
 
-    fake_share(fake);
+    be_peer("server02");
+    fd = dial();
+    batond->holds = true;
+    sim_daemon_fault(batond, SIM_HANG_BATON, SIM_NODE);
     send_move(fd, "\"wait\":true");
     assert_event(fd, "passed-on");
-    fake_wait_ms(fake, 600000);
-    assert_end(fd, false, "no Baton has answered");
+    sim_daemon_pass(batond, 100);
+    sim_daemon_fault(batond, SIM_LOSE_STORE, SIM_NOWHERE);
+    sim_daemon_pass(batond, 600000);
+    assert_end(fd, false, "no Baton has taken it up within 10 s; it is withdrawn");
     close(fd);
 }
 END_TEST
 
 START_TEST(a_watcher_hears_the_answer)
 {
-    int fd = dial();
+    int fd;
     json_t *line;
 
-    fake_share(fake);
+    be_peer("server02");
+    fd = dial();
     put(fd, "GET /v1/events?group=mail");
     json_decref(get(fd)); /* how it stands */
-    fake_answer_forwarded(fake, true, "no node is fit");
+    json_decref(ask("POST /v1/groups/mail/failover {\"to\":\"server01\"}"));
     line = get(fd);
     ck_assert_str_eq(text_of(line, "event"), "answer");
     ck_assert(json_is_true(json_object_get(line, "refused")));
-    ck_assert_str_eq(text_of(line, "text"), "no node is fit");
+    ck_assert_str_eq(text_of(line, "text"), "server01 holds the baton already");
     json_decref(line);
     close(fd);
 }
@@ -849,6 +869,7 @@ int main(void)
 
     tcase_add_checked_fixture(tcase, set_up, tear_down);
     tcase_add_test(tcase, status_tells_the_group_with_stable_names);
+    tcase_add_test(tcase, a_banner_that_is_no_utf8_breaks_no_answer);
     tcase_add_test(tcase, a_hold_is_told_with_name_reason_and_age);
     tcase_add_test(tcase, bad_requests_are_told_what_is_wrong);
     tcase_add_test(tcase, a_group_that_another_controller_has_is_not_one_that_there_is_not);

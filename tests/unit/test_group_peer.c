@@ -36,16 +36,7 @@ static void begin(int n_nodes, const char *list)
     char text[1000];
 
     tear_down();
-    site = (struct site){
-        .group = "mail",
-        .self = "server01",
-        .floating = "10.9.0.100/24",
-        .interface = "eth0",
-        .n_nodes = n_nodes,
-        .node = {
-            {"server01", "10.9.0.1", "local", 1, NULL, 0},
-            {"server02", "10.9.0.2", "peer", 2, NULL, 0},
-            {"server03", "10.9.0.3", "peer", 3, NULL, 0}}};
+    site = mail_site("mail", n_nodes, true);
     peers = (struct run_peers){.times = lease_times_default(), .guardian = with_guardians};
     snprintf(text, sizeof text, "return scenario 'a story' { %s }", list);
     ck_assert_msg(

@@ -132,7 +132,7 @@ START_TEST(the_primary_dies_and_the_standby_takes_over)
         "64.661 step: verify: smtp-1 on server02: ok: answered\n"
         "64.661 state: server02 FailingOver → Active\n"
         "64.661 notice: failover to server02 done in 161 ms, epoch 2\n"
-        "66.000 probe: server01 own unknown → ok: fine\n"
+        "66.000 probe: server01 announced unknown → ok: fine\n"
         "66.005 probe: server02 smtp unknown → ok: answered\n"
         "67.500 probe: server01 ssh unknown → fail: no answer within 500 ms\n");
 }

@@ -1,6 +1,6 @@
 /* `baton init` as a person or a script meets it, on tests/unit/setup.lua. */
 #include "cli_fixture.h"
-#include "fake_daemon.h"
+#include "sim_daemon.h"
 
 #include <check.h>
 #include <errno.h>
@@ -528,7 +528,7 @@ START_TEST(a_daemon_that_controls_the_group_is_paused_first)
     pid_t daemon;
 
     configure(ONLY_MARKS);
-    daemon = fake_begin(cli_path("sock"), false);
+    daemon = sim_daemon_begin(&(struct sim_daemon_setup){.socket = cli_path("sock")});
     cli_run(cli_here("init mail --yes"));
     cli_ends(1);
     cli_says("batond controls mail, and would move it meanwhile. Pause it first: baton pause mail");
@@ -542,7 +542,7 @@ START_TEST(a_daemon_that_controls_the_group_is_paused_first)
     cli_run(cli_here("init mail --undo --yes"));
     cli_ends(1);
     cli_says("batond controls mail");
-    fake_end(daemon);
+    sim_daemon_end(daemon);
 }
 END_TEST
 
@@ -552,12 +552,12 @@ START_TEST(the_daemon_of_the_configuration_is_asked_whatever_socket_is_named)
     pid_t daemon;
 
     configure(ONLY_MARKS);
-    daemon = fake_begin(cli_path("sock"), false);
+    daemon = sim_daemon_begin(&(struct sim_daemon_setup){.socket = cli_path("sock")});
     cli_run(cli_here("init mail --yes --socket /nowhere"));
     cli_ends(1);
     cli_says("batond controls mail, and would move it meanwhile");
     story_is("");
-    fake_end(daemon);
+    sim_daemon_end(daemon);
 }
 END_TEST
 
@@ -567,7 +567,7 @@ START_TEST(a_daemon_that_is_resumed_meanwhile_ends_it)
     pid_t daemon;
 
     configure("<set name=\"without\" value=\"seen told\"/>");
-    daemon = fake_begin(cli_path("sock"), false);
+    daemon = sim_daemon_begin(&(struct sim_daemon_setup){.socket = cli_path("sock")});
     command("pause mail");
     cli = cli_begin(cli_here("init mail --yes"));
     cli_wait_for("share/pid");
@@ -578,7 +578,7 @@ START_TEST(a_daemon_that_is_resumed_meanwhile_ends_it)
     cli_says("done         3/5 a long copy");
     cli_says("failed       4/5 the mark bare: batond controls mail");
     story_is("do one\ndo two\ndo copy\n");
-    fake_end(daemon);
+    sim_daemon_end(daemon);
 }
 END_TEST
 
@@ -587,12 +587,12 @@ START_TEST(something_that_does_not_answer_is_not_nobody)
     pid_t daemon;
 
     configure(ONLY_MARKS);
-    daemon = fake_begin(cli_path("sock"), false);
+    daemon = sim_daemon_begin(&(struct sim_daemon_setup){.socket = cli_path("sock")});
     kill(daemon, SIGSTOP);
     cli_run(cli_here("init mail --yes"));
     cli_ends(1);
     cli_says("does not say whether it controls mail");
-    fake_end(daemon);
+    sim_daemon_end(daemon);
 }
 END_TEST
 

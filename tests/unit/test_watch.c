@@ -2,7 +2,7 @@
  * it, batond that ends and comes back meanwhile. And the folding of lines that it stands on. */
 #include "baton.h"
 #include "cli_fixture.h"
-#include "fake_daemon.h"
+#include "sim_daemon.h"
 
 #include <check.h>
 #include <locale.h>
@@ -20,20 +20,20 @@
 static pid_t daemon_pid;
 static struct cli cli;
 
-static void start_fake(void)
+static void start_daemon(void)
 {
-    daemon_pid = fake_begin(cli_path("control.sock"), false);
+    daemon_pid = sim_daemon_begin(&(struct sim_daemon_setup){.socket = cli_path("control.sock")});
 }
 
 static void set_up(void)
 {
     cli_up();
-    start_fake();
+    start_daemon();
 }
 
 static void tear_down(void)
 {
-    fake_end(daemon_pid);
+    sim_daemon_end(daemon_pid);
     cli_down();
 }
 
@@ -76,10 +76,10 @@ START_TEST(it_stays_while_batond_is_gone_and_goes_on_with_the_next)
 {
     watch(24);
     cli_until(&cli, "q leaves");
-    fake_end(daemon_pid);
+    sim_daemon_end(daemon_pid);
     cli_until(&cli, "has ended");
     cli_until(&cli, "The service stays where it is");
-    start_fake();
+    start_daemon();
     cli_until(&cli, "\033[H\033[1mmail"); /* the first line is the group's again */
     cli_type(&cli, "q");
     ends_well();
