@@ -76,6 +76,7 @@ script(tree/annotations SANITIZED BUILDS baton)
 script(tree/completion ALL SANITIZED BUILDS baton COST 20)
 script(tree/threads ALL NICE COST 60)
 script(scenario/run BUILDS baton COST 60)
+script(scenario/run-leased ALL SANITIZED BUILDS baton COST 40)
 script(model/run ALL NICE COST 60)
 script(fuzz/run LONG NICE)
 

@@ -215,7 +215,8 @@ for i, row in ipairs(host.faults) do
     fault_names[i] = row.name
     words[row.name] = function(...)
         if row.wants_peers and not host.peers and not (row.of_store and host.shared) then
-            fail("%s: only where each node has a Baton%s", row.name, row.of_store and ", or controllers share groups" or "")
+            fail("%s: only where each node has a Baton%s", row.name,
+                row.of_store and ", or controllers share groups" or "")
         end
         local fault = read(row, count(row.name, least, most, ...))
         fault.kind = i - 1

@@ -96,7 +96,7 @@ if old core/config/example.xml >"$work/old.xml" 2>/dev/null; then
     sed -i 's|<set name="every"|<set name="max_moves" value="2"/>&|; s|file="postfix-floating-ip.lua"|file="own.lua"|' "$work/old.xml"
     install -m 644 "$here/../../policies/postfix-floating-ip.lua" "$work/own.lua"
     check "it fails over" plays
-    "$build/tools/baton/baton" policy check "$work/own.lua" --config "$work/old.xml" --faults 0 --lua "$work/lua" &>"$work/old.log"
+    "$build/tools/baton/baton" policy check "$work/own.lua" --config "$work/old.xml" --lua "$work/lua" &>"$work/old.log"
     check "max_moves gets a warning" grep -q 'warning: max_moves' "$work/old.log"
     old policies/postfix-floating-ip.lua >"$work/own.lua"
     check "it fails over with an old policy" plays

@@ -319,6 +319,25 @@ START_TEST(what_is_another_batons_is_refused_with_its_name)
 }
 END_TEST
 
+START_TEST(what_an_operator_orders_from_an_unfit_holder_counts_as_no_failover)
+{
+    normal("");
+    feed(
+        0, (struct group_event){GROUP_EV_VERDICT, .u.verdict = {.fit = GROUP_NO, .why = "a test"}});
+    ck_assert_int_eq(order(0, GROUP_CMD_FAILOVER, 1), BATON_OK);
+    ck_assert_int_eq(group_of(0)->plan[0].kind, GROUP_PLAN_MOVE);
+}
+END_TEST
+
+START_TEST(without_the_store_nothing_is_passed_on)
+{
+    normal("");
+    group_of(0)->peers->consent_ms = now_ms() + 4000; /* it goes on by that */
+    group_of(0)->peers->lease_ms = now_ms();
+    ck_refused(order(0, GROUP_CMD_FAILOVER, 1), "the lease store is out of reach");
+}
+END_TEST
+
 START_TEST(an_alarm_told_to_the_wrong_baton_says_whom_to_tell)
 {
     struct controller_alert alert = {.down = true, .by = "prometheus", .name = "", .text = ""};
@@ -423,7 +442,27 @@ START_TEST(no_consent_while_a_grant_may_still_come_of_what_was_asked)
 }
 END_TEST
 
-START_TEST(a_baton_that_is_passed_waits_until_the_consent_is_over)
+START_TEST(no_consent_by_who_serves_or_whose_journal_lags_behind)
+{
+    normal("");
+    group_of(1)->seq++;
+    ck_refused(ask_consent(1, 0, 1), "the journal of server02 lags behind");
+    group_of(1)->seq--;
+    group_of(1)->node[1].confirmed_out = false;
+    ck_refused(ask_consent(1, 0, 1), "server02 is not seen stopped");
+}
+END_TEST
+
+START_TEST(who_had_the_consent_may_pass_the_baton_on_at_once)
+{
+    normal("at(21, failover { to = 'server02' })");
+    ck_assert_int_eq(ask_consent(1, 0, 1), BATON_OK);
+    pass_to(22000);
+    ck_assert(serves(1));
+}
+END_TEST
+
+START_TEST(a_baton_that_is_not_passed_waits_until_the_consent_is_over)
 {
     normal("");
     ck_assert_int_eq(ask_consent(1, 0, 1), BATON_OK);
@@ -517,6 +556,22 @@ START_TEST(what_was_taken_meanwhile_is_not_asked_for_nor_given_up)
 }
 END_TEST
 
+START_TEST(a_grant_is_not_asked_for_once_its_lease_or_the_baton_has_gone)
+{
+    struct group_plan *plan;
+
+    normal("at(21, crash 'server01')");
+    plan = &group_of(1)->plan[0];
+    until(plan->kind != GROUP_PLAN_NONE);
+    group_of(1)->peers->lease_ms = now_ms();
+    pass_to(now_ms() + 100);
+    ck_said(1, "not asked for: the baton or the lease is not what it was");
+    ask_to_pass();
+    group_of(0)->peers->mine = false;
+    ck_assert(!peer_asks(group_of(0), &group_of(0)->plan[0]));
+}
+END_TEST
+
 START_TEST(the_store_refuses_to_pass_it_on_and_it_stays)
 {
     ask_to_pass();
@@ -564,6 +619,7 @@ START_TEST(the_same_epoch_granted_to_another_node_is_not_the_one_that_was_known)
     snapshot(1, 1, GROUP_NOBODY, false);
     snapshot(1, 2, 0, false);
     ck_assert_int_eq(group_of(1)->hold, GROUP_HOLD_EPOCH);
+    ck_refused(order(1, GROUP_CMD_RESUME, GROUP_NOBODY), "the lease store has to raise its epoch");
 }
 END_TEST
 
@@ -654,7 +710,12 @@ int main(void)
     tcase_add_test(tc, who_lost_it_and_was_stopped_consents_to_the_next_one);
     tcase_add_test(tc, consent_keeps_a_free_baton_untaken);
     tcase_add_test(tc, no_consent_while_a_grant_may_still_come_of_what_was_asked);
-    tcase_add_test(tc, a_baton_that_is_passed_waits_until_the_consent_is_over);
+    tcase_add_test(tc, no_consent_by_who_serves_or_whose_journal_lags_behind);
+    tcase_add_test(tc, who_had_the_consent_may_pass_the_baton_on_at_once);
+    tcase_add_test(tc, a_baton_that_is_not_passed_waits_until_the_consent_is_over);
+    tcase_add_test(tc, what_an_operator_orders_from_an_unfit_holder_counts_as_no_failover);
+    tcase_add_test(tc, without_the_store_nothing_is_passed_on);
+    tcase_add_test(tc, a_grant_is_not_asked_for_once_its_lease_or_the_baton_has_gone);
     tcase_add_test(tc, a_daemon_that_comes_back_waits_until_it_has_looked);
     tcase_add_test(tc, the_guardian_stands_for_what_serves_until_its_lease_is_taken_up);
     tcase_add_test(tc, a_baton_whose_lease_is_gone_is_not_ours_again_by_a_late_snapshot);

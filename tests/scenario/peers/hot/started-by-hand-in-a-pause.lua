@@ -1,10 +1,12 @@
--- In a pause the holder dies, and somebody starts the other server by hand: it takes the free baton up.
+-- In a pause the holder dies, and somebody starts the server by hand that had it before: that one takes the
+-- free baton up.
 return scenario "started by hand in a pause" {
+    at(20, failover { to = "server02" }),
     at(30, pause { reason = "new disks" }),
-    at(35, crash "server01"),
-    at(60, bring_up("server02", "address")),
+    at(35, crash "server02"),
+    at(60, bring_up("server01", "address")),
     expect.serves("nobody", { from = 36, to = 59 }),
-    expect.holder("server02", { from = 80, to = 100 }),
-    expect.never "a command",
+    expect.serves("server01", { from = 61, to = 100 }),
+    expect.holder("server01", { from = 80, to = 100 }),
     ends(100),
 }
