@@ -413,8 +413,8 @@ void node_counted(struct group *g, int node, enum group_answer whole)
 }
 
 /* A probe of it has failed, and not often enough yet to count, or only now. What that means
- * is the policy's business in a moment: it restarts in place or moves, as it was told to. A
- * probe that is made once an hour says nothing in a moment, so it has so long and no longer. */
+ * is the policy's business in a moment: it restarts in place or moves, as it was told to. One
+ * that has to fail a hundred times says nothing in a moment, so it has so long and no longer. */
 bool node_about_to_fail(const struct group *g, int node)
 {
     int i;
@@ -425,7 +425,7 @@ bool node_about_to_fail(const struct group *g, int node)
     for (i = 0; i < g->rules.n_probes; i++) {
         const struct group_health *health = &g->node[node].health[i];
 
-        if (!health->resting && health->last == GROUP_FAIL &&
+        if (!health->resting && !g->rules.probe[i].seldom && health->last == GROUP_FAIL &&
             (health->status != GROUP_FAIL || health->since_ms == g->now_ms)) {
             return true;
         }

@@ -48,6 +48,7 @@ struct group_probe_rules {
     bool answers;        /* the node itself is asked: where this is ok, it is there */
     bool own;            /* asks the service itself: where it fails, the holder does not serve */
     bool needed;         /* where it fails, the service can't be started */
+    bool seldom;         /* made far less often than a look: nothing waits for it to fail */
     enum group_probe_on on;
 };
 

@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#define LOOK_EVERY_MS 2000 /* unless the policy says how often it is asked who serves */
+
 /* ---- Actions --------------------------------------------------------------------------------- */
 
 static void read_name(
@@ -395,6 +397,15 @@ static void read_look(lua_State *L, int index)
 
 /* How it is seen whether a node serves: a function, a probe, or the looks of the start
  * actions. */
+static void find_seldom_probes(struct policy_table *table)
+{
+    int64_t look_ms = table->look_every_ms > LOOK_EVERY_MS ? table->look_every_ms : LOOK_EVERY_MS;
+
+    for (int i = 0; i < table->rules.n_probes; i++) {
+        table->rules.probe[i].seldom = table->probe[i].every_ms > 2 * look_ms;
+    }
+}
+
 static void read_serving(lua_State *L, int index)
 {
     struct policy *policy = host_policy(L);
@@ -402,7 +413,7 @@ static void read_serving(lua_State *L, int index)
     int type = lua_getfield(L, index, "serving"), at = lua_gettop(L);
     double timeout = 5;
 
-    table->look_every_ms = 2000;
+    table->look_every_ms = LOOK_EVERY_MS;
     if (table_is(L, at, policy->probe_meta_ref)) {
         /* Over the network a server that can't be reached looks like one that does not serve, and
          * that would confirm it out. */
@@ -502,6 +513,7 @@ void table_read(lua_State *L)
         table_fail(L, index, "start and stop each want at least one action");
     }
     read_serving(L, index);
+    find_seldom_probes(&policy->table);
     if (lua_getfield(L, index, "fit") == LUA_TNIL) {
         lua_pop(L, 1);
     } else {

@@ -7,7 +7,7 @@ return scenario "batond starts again while nobody holds the baton" {
     at(80, recover "server01"),
     at(200, kill_daemon { restart = 10 }),
     at(205, action_works "address.add"),
-    expect.serves("server01", { from = 205, by = 340 }),
+    expect.outage { at_most = 0, from = 340, to = 350 }, -- of three servers either one that is on will do
     expect.never "two nodes serve",
     ends(350),
 }
