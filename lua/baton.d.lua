@@ -37,7 +37,8 @@
 ---@field name string
 ---@field address string
 ---@field priority integer   1 is the preferred primary
----@field transport "local"|"ssh"|"winrm"  winrm: a Windows server
+---@field transport "local"|"ssh"|"winrm"|"ssh-powershell"  the last two: a Windows server
+---@field login_port? integer  of ssh or WinRM, if the configuration says which
 ---@field identity? string   the key's file that <ssh> names
 ---@field index integer      in the group's order of preference, from 1
 ---@field state "unknown"|"Standby"|"Active"|"Degraded"|"FailingOver"|"FailingBack"
@@ -373,6 +374,7 @@ function check(spec) end
 ---@field undo? fun(node?: Node, memo?: string): boolean|Result|nil, string?
 ---@field human? string     a person does it: what, in words. `look` checks it when told that it
 ---   is done; `run` is not there then
+---@field question? boolean `human` asks for a yes, and `look` only says whether none is needed
 ---@field deadline? number  seconds for run or undo (60)
 ---@field after? string     name of an earlier step that changes what `look` sees: where that one would
 ---   run, a dry run does not ask `look` but `plan`. It is the same the other way round: as soon as this step
@@ -471,6 +473,8 @@ function from_base64(text) end
 ---   node.name .. ".service:postfix.running" where it runs elsewhere.
 ---   stopped, down and gone ask whether the thing is down, other verbs whether it is up
 ---@field fresh? boolean      log in anew, though a connection is open (false)
+---@field share? boolean      on Windows: log in at the group's share first (false); `powershell.run` sets it
+---@field confidential? boolean  input and output are a file's content, which `baton support` leaves out (false)
 ---@field progress? "rsync"|"robocopy"  how its output tells how far it is, for `baton migrate`
 
 --- Run a program. Waits until it has ended and its output is closed: what it leaves running on a node
@@ -534,7 +538,7 @@ function mail(request) end
 
 ---@class AddressRequest
 ---@field op "add"|"delete"|"present"|"announce"
----@field node Node          any that is not reached by WinRM
+---@field node Node          any but a Windows one
 ---@field interface? string  the group's if missing
 ---@field address? string    the group's floating address if missing
 ---@field sudo? boolean      who is entered there by ssh is not root, and may become it (false)

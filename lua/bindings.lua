@@ -14,7 +14,7 @@ local function listeners(node)
     local result = both.is_windows(node) and windows.listeners(node)
         or node:exec { command = remote.shell(LISTENERS), timeout = 25 }
     if not result.ok then
-        return nil, remote.complaint(result)
+        return remote.unanswered(result)
     end
     local list = {}
     for line in result.out:gmatch "[^\r\n]+" do

@@ -7,12 +7,7 @@ local both = {}
 
 local NO = { [3] = true }
 
---- Is it a Windows node?
----@param node Node
----@return boolean
-function both.is_windows(node)
-    return node.transport == "winrm"
-end
+both.is_windows = remote.is_windows
 
 --- Run the script that is for this node. Waits.
 ---@param node Node

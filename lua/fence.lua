@@ -221,7 +221,7 @@ function fence.share_check(spec)
             local result = file_server.run(spec, node, "check", {})
             if not result.ok then
                 return false, remote.complaint(result)
-            elseif node.transport == "winrm" then
+            elseif remote.is_windows(node) then
                 return file_server.covers(spec, node)
             end
             return true
@@ -240,7 +240,7 @@ function fence.give_share_back(spec, probe_name, service)
         attempts = 2,
         within = 60,
         when = function(node)
-            return node.transport == "winrm" and node.serving == false and node[probe_name].failed,
+            return remote.is_windows(node) and node.serving == false and node[probe_name].failed,
                 "it is stopped, and cut off the share"
         end,
         run = action {

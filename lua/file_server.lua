@@ -70,7 +70,18 @@ $its = { $addresses -contains ($_.ClientComputerName -replace '\[|\]|%%.*') }
 Get-SmbSession | Where-Object $its | Close-SmbSession -Force
 if (Get-SmbSession | Where-Object $its) { throw "$list still has an SMB session" }]]
 
-local ADDRESSES = "Get-NetIPAddress | ForEach-Object { $_.IPAddress }"
+-- As cmd.exe takes it.
+local READS_SCRIPT = { "powershell.exe", "-NoProfile", "-NonInteractive", "-Command",
+    '"& ([ScriptBlock]::Create([Console]::In.ReadToEnd()))"' }
+local WRAPPED = [[
+$ProgressPreference = 'SilentlyContinue'; $ErrorActionPreference = 'Stop'
+try {
+%s
+} catch { [Console]::Error.WriteLine($_.Exception.GetBaseException().Message); exit 1 }
+]]
+
+local ADDRESSES = "foreach ($one in Get-NetIPAddress) {\n" .. powershell.needs("$one", "an address", "IPAddress")
+    .. "$one.IPAddress }"
 
 local function addresses_of(spec, node)
     local list = {}
@@ -94,7 +105,8 @@ end
 ---@return Result
 function file_server.run(spec, node, verb, fields)
     local name, addresses = ("baton-%s.%s"):format(group.name, node.name), addresses_of(spec, node)
-    local request = spec.windows and powershell.request(WINDOWS, verb, name, addresses)
+    local request = spec.windows and { command = READS_SCRIPT,
+        input = WRAPPED:format(powershell.request(WINDOWS, verb, name, addresses).command[3]) }
         or { command = { "sh", "-s", verb, name, addresses }, input = "{\n" .. LINUX .. "\n}\n" }
     fields.command = { "ssh", "-o", "BatchMode=yes", "-o", "ConnectTimeout=5", "--", spec.server,
         table.concat(request.command, " ") }

@@ -13,9 +13,7 @@ local files = {}
 local WHOLE_MAX = 1 << 20 -- bytes of a file that is read whole
 local MISSING = { [3] = true }
 
-local function is_windows(node)
-    return node.transport == "winrm"
-end
+local is_windows = remote.is_windows
 
 local function of(node)
     return is_windows(node) and windows_files or linux_files

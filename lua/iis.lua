@@ -8,36 +8,37 @@ local remote     = require "remote"
 
 local iis = {}
 
-local STATE = [[
+-- Sets $name and $state. IIS names the states in English on every Windows.
+local POOL = [[
 Import-Module WebAdministration
-$state = "$((Get-WebAppPoolState -Name %s).Value)"
+$name = %s; $pool = Get-WebAppPoolState -Name $name
+]] .. powershell.needs("$pool", "an application pool's state", "Value") .. [[
+$state = "$($pool.Value)"
+]]
+
+local STATE = POOL .. [[
 Write-Output $state
 if ($state -eq 'Started') { exit 0 }
 if ($state -eq 'Stopped') { exit 3 }
 [Console]::Error.WriteLine("the pool is $state")
 exit 5]]
 
-local START = [[
-Import-Module WebAdministration
-$name = %s
-while ((Get-WebAppPoolState -Name $name).Value -eq 'Stopping') { Start-Sleep -Milliseconds 200 }
-if ((Get-WebAppPoolState -Name $name).Value -ne 'Started') { Start-WebAppPool -Name $name }]]
+local START = POOL .. [[
+while ($state -eq 'Stopping') { Start-Sleep -Milliseconds 200; $state = "$((Get-WebAppPoolState -Name $name).Value)" }
+if ($state -ne 'Started') { Start-WebAppPool -Name $name }]]
 
-local STOP = [[
-Import-Module WebAdministration
-$name = %s
-$state = "$((Get-WebAppPoolState -Name $name).Value)"
-if ($state -ne 'Stopped' -and $state -ne 'Stopping') { Stop-WebAppPool -Name $name }]]
+local STOP = POOL .. "if ($state -ne 'Stopped' -and $state -ne 'Stopping') { Stop-WebAppPool -Name $name }"
 
 -- Other sites of the server are none of ours: IIS comes with one on all addresses.
 local BINDINGS = [[
 Import-Module WebAdministration
 $pool = %s
 foreach ($site in Get-Website) {
-    if ($site.applicationPool -eq $pool) {
-        foreach ($one in Get-WebBinding -Name $site.name) {
-            if ($one.protocol -like 'http*') { Write-Output "binding $($one.bindingInformation)" }
-        }
+]] .. powershell.needs("$site", "a web site", "name", "applicationPool") .. [[
+    if ($site.applicationPool -ne $pool) { continue }
+    foreach ($one in Get-WebBinding -Name $site.name) {
+]] .. powershell.needs("$one", "a binding", "protocol", "bindingInformation") .. [[
+        if ($one.protocol -like 'http*') { Write-Output "binding $($one.bindingInformation)" }
     }
 }]]
 
@@ -99,7 +100,7 @@ end
 function iis.bindings(node, pool)
     local result = powershell.run(node, { timeout = 25 }, BINDINGS, pool)
     if not result.ok then
-        return nil, remote.complaint(result)
+        return remote.unanswered(result)
     end
     local list = {}
     for binding in result.out:gmatch "binding (%S*)" do

@@ -109,7 +109,7 @@ function isolation.gateway_probe(spec)
         every = spec.every, timeout = spec.timeout, fall = 2, rise = 1, pure = true,
         run = function(node)
             local fields = { timeout = spec.timeout, asks = "gateway.up" }
-            if node.transport == "winrm" then
+            if remote.is_windows(node) then
                 return remote.answer(powershell.run(node, fields, REACHED, group.gateway), SILENT, words)
             end
             fields.command = { "ping", "-c", "1", "-W", tostring(math.ceil(spec.timeout / 2)), group.gateway }

@@ -14,29 +14,53 @@ local nlb = {}
 local NODE = [[
 Import-Module NetworkLoadBalancingClusters
 $all = Get-NlbClusterNode -HostName %s -InterfaceName %s -ErrorAction SilentlyContinue -ErrorVariable trouble
-$node = $all | Where-Object { "$($_.Name)".Split('.')[0] -eq %s }
+$short = %s; $node = $null
+foreach ($one in $all) {
+]] .. powershell.needs("$one", "an NLB node", "Name") .. [[
+if ("$($one.Name)".Split('.')[0] -eq $short) { $node = $one }
+}
 if (-not $node -and $trouble) { throw "$($trouble[0])" }
 if (-not $node) { throw "the cluster has no such node, but $($all.Name)" }
 ]]
 
--- 0: started and converged. 3: stopped. 4: suspended. 5: converging, draining or misconfigured.
-local STATE = NODE .. [[
-$state = "$($node.State)"
-Write-Output $state
-if ($state -eq 'Stopped') { exit 3 }
-if ($state -eq 'Suspended') { exit 4 }
-if ($state -eq 'Started' -or $state -like 'Converged*') { exit 0 }
-[Console]::Error.WriteLine("its NLB node is $state")
-exit 5]]
+-- Sets $code, as the script ends. The text of State may be translated, its NodeStatusCode is not. That counts by its
+-- number, if it is one of MicrosoftNLB_Node's ("Standard Return Values" of the NLB provider), and else by its name.
+local CODE = NODE .. powershell.needs("$node", "an NLB node", "State") .. [[
+$state = $node.State.NodeStatusCode; $number = 0; $code = 8
+if ($null -eq $state) { $state = $node.State } else { $number = [int]$state }
+if (@(1007, 1008) -contains $number) { $code = 0 }
+elseif ($number -eq 1005) { $code = 3 }
+elseif ($number -eq 1013) { $code = 4 }
+elseif ($number -eq 1006) { $code = 5 }
+elseif ($number -eq 1009) { $code = 6 }
+elseif (@('Started', 'Default') -contains "$state" -or "$state" -like 'Converged*') { $code = 0 }
+elseif ("$state" -eq 'Stopped') { $code = 3 }
+elseif ("$state" -eq 'Suspended') { $code = 4 }
+elseif ("$state" -eq 'Converging') { $code = 5 }
+elseif ("$state" -eq 'Draining') { $code = 6 }
+elseif ("$state" -eq 'Misconfigured') { $code = 7 }
+]]
 
-local START = [[
-Import-Module NetworkLoadBalancingClusters
-Start-NlbClusterNode -HostName %s -InterfaceName %s | Out-Null]]
+local STOPPED, SUSPENDED, DRAINING = 3, 4, 6
+
+-- By that code, the states in which nobody can say whether it has the address: what that means, and the way out.
+local BETWEEN = {
+    [5] = { "its NLB node is converging",
+        "if that lasts, the nodes differ in their port rules or priorities: nlb.exe query says how" },
+    [DRAINING] = { "its NLB node is draining, and takes no new clients",
+        "Start-NlbClusterNode lets it serve again, Stop-NlbClusterNode ends the drain" },
+    [7] = { "its NLB node is misconfigured",
+        "correct it in Network Load Balancing Manager, Host Properties; then nlb.exe reload" },
+}
+
+local STATE = CODE .. [[
+Write-Output "$state"
+if ($code -eq 8) { throw "the host has no known NodeStatusCode of an NLB node, but $state" }
+exit $code]]
 
 -- A suspended node ignores a start. Resumed it is stopped.
-local RESUME = [[
-Import-Module NetworkLoadBalancingClusters
-Resume-NlbClusterNode -HostName %s -InterfaceName %s | Out-Null
+local START = CODE .. [[
+if ($code -eq 4) { Resume-NlbClusterNode -HostName %s -InterfaceName %s | Out-Null }
 Start-NlbClusterNode -HostName %s -InterfaceName %s | Out-Null]]
 
 local STOP = [[
@@ -45,7 +69,7 @@ Stop-NlbClusterNode -HostName %s -InterfaceName %s | Out-Null]]
 
 local DRAIN = [[
 Import-Module NetworkLoadBalancingClusters
-Stop-NlbClusterNode -HostName %s -InterfaceName %s -Drain -Timeout %s | Out-Null]]
+Stop-NlbClusterNode -HostName %s -InterfaceName %s -Drain | Out-Null]]
 
 local STOP_OTHER = NODE .. "$node | Stop-NlbClusterNode | Out-Null"
 
@@ -58,6 +82,7 @@ $cluster = Get-NlbCluster -HostName %s -InterfaceName %s
 Write-Output "mode $($cluster.OperationMode)"
 Write-Output "address $($cluster.IPAddress)"
 foreach ($rule in Get-NlbClusterPortRule -HostName %s -InterfaceName %s) {
+]] .. powershell.needs("$rule", "a port rule", "StartPort", "EndPort") .. [[
     Write-Output "rule $($rule.StartPort)-$($rule.EndPort) $($rule.FilteringMode)"
 }]]
 
@@ -65,10 +90,13 @@ local function short(name)
     return name:match "^[^.]*"
 end
 
-local SUSPENDED = 4
-local out = { [3] = true, [SUSPENDED] = true }
+local out = { [STOPPED] = true, [SUSPENDED] = true }
 
 local function answer(result)
+    local between = result.failed and BETWEEN[result.code]
+    if between then
+        return nil, ("can't say: %s: %s"):format(between[1], between[2])
+    end
     return remote.answer(result, out, { yes = "its NLB node is started",
         no = "its NLB node is " .. (result.code == SUSPENDED and "suspended" or "stopped") })
 end
@@ -92,31 +120,32 @@ function nlb.node(spec)
     spec = spec or {}
     local interface, deadline = spec.interface or "WAN", spec.deadline or 30
     local drain_s = math.ceil((spec.drain or 0) * 60)
-    local suspended = {} -- by node name, as it was last seen
+
+    local function ask(node)
+        local fields = { timeout = math.min(deadline / 2, 10), asks = "address.up" }
+        return powershell.run(node, fields, STATE, node.name, interface, short(node.name))
+    end
 
     local function look(node)
-        local fields = { timeout = math.min(deadline / 2, 10), asks = "address.up" }
-        local result = powershell.run(node, fields, STATE, node.name, interface, short(node.name))
-        suspended[node.name] = result.code == SUSPENDED
-        return answer(result)
+        return answer(ask(node))
     end
 
     local function start_on(node)
-        local fields = { timeout = deadline, effect = "address.add" }
-        local result
-        if suspended[node.name] then
-            result = powershell.run(node, fields, RESUME, node.name, interface, node.name, interface)
-        else
-            result = powershell.run(node, fields, START, node.name, interface)
-        end
+        local name = node.name
+        local result = powershell.run(node, { timeout = deadline, effect = "address.add" }, START, name, interface,
+            short(name), name, interface, name, interface)
         return remote.done(result, "start the NLB node")
     end
 
-    -- Microsoft's reference has -Timeout in minutes for some versions of Windows, and in seconds for others. Where
-    -- it is minutes the draining is given up here, and the stop after it ends what is still connected.
+    -- Microsoft's reference has -Timeout in minutes for some versions of Windows, and in seconds for others, so the
+    -- time is kept here. The cmdlet may wait or not. The stop after it ends what is still connected.
     local function drain_on(node)
-        local fields = { timeout = drain_s, effect = "address.delete" }
-        powershell.run(node, fields, DRAIN, node.name, interface, drain_s)
+        local ends = now() + drain_s
+        local result = powershell.run(node, { timeout = drain_s, effect = "address.delete" }, DRAIN, node.name,
+            interface)
+        while result.ok and now() < ends and ask(node).code == DRAINING do
+            sleep(math.max(math.min(1, ends - now()), 0.01))
+        end
     end
 
     local function stop_on(node)
@@ -143,6 +172,25 @@ function nlb.node(spec)
                 return not up, detail
             end },
     }
+end
+
+--- Could the node's part of the cluster be started or stopped now? For a check. Waits.
+---@param node Node
+---@param interface string
+---@return boolean? ready
+---@return string detail
+---@return string? advice
+function nlb.is_ready(node, interface)
+    local result = powershell.run(node, { timeout = 25, asks = "address.up" }, STATE, node.name, interface,
+        short(node.name))
+    local between = result.failed and BETWEEN[result.code]
+    local started, detail = answer(result)
+    if between then
+        return false, between[1], ("on %s: %s"):format(node.name, between[2])
+    elseif result.code == SUSPENDED then
+        return true, detail .. "; Baton resumes it at a start (Resume-NlbClusterNode)"
+    end
+    return started ~= nil or nil, detail
 end
 
 --- A probe of it: does the node have the address? Where it should, only on the holder.
@@ -233,7 +281,7 @@ function nlb.facts(node, interface)
     local result = powershell.run(node, { timeout = 25 }, FACTS, name, interface, short(name), name, interface,
         name, interface)
     if not result.ok then
-        return nil, remote.complaint(result)
+        return remote.unanswered(result)
     end
     local facts = { rules = {} }
     for line in result.out:gmatch "[^\r\n]+" do

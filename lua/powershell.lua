@@ -1,123 +1,72 @@
 --- Commands of Windows nodes: PowerShell, with no value ever pasted in unquoted.
 --
--- A script is a constant with `%s` where values go. Each value becomes a single-quoted
--- PowerShell string. The whole travels as -EncodedCommand or on standard input, so no shell on
--- its way has anything to take apart.
+-- A script is a constant with `%s` where values go. Each value becomes a single-quoted PowerShell string. The
+-- whole goes as text to a PowerShell that stays on the node, so no shell on its way has anything to take apart.
+-- Variables are the script's own; what it leaves open stays open.
 
 local powershell = {}
 
--- PowerShell takes four more characters than ' for a single quote; each one doubled is itself.
-local QUOTES = { "'", "\u{2018}", "\u{2019}", "\u{201A}", "\u{201B}" }
+-- PowerShell takes four more characters than ' for a single quote, U+2018 to U+201B; each one doubled is itself.
+local OTHER_QUOTES = "\xE2\x80[\x98-\x9B]"
 
 --- A PowerShell string that stands for exactly this text.
 ---@param text string|number
 ---@return string
 function powershell.quote(text)
     text = tostring(text)
-    if text:find("%z") then
+    if text:find("\0", 1, true) then
         error("a text for PowerShell holds no zero byte", 2)
     end
-    for _, quote in ipairs(QUOTES) do
-        text = text:gsub(quote, quote .. quote)
-    end
-    return "'" .. text .. "'"
+    return "'" .. text:gsub("'", "''"):gsub(OTHER_QUOTES, "%0%0") .. "'"
 end
 
-local function utf16le(text)
-    local out = {}
-    for _, code in utf8.codes(text) do
-        if code >= 0x10000 then
-            code = code - 0x10000
-            out[#out + 1] = ("<I2I2"):pack(0xD800 | code >> 10, 0xDC00 | code & 0x3FF)
-        else
-            out[#out + 1] = ("<I2"):pack(code)
-        end
+--- Lines for a script that end it with "the host has no …" if an object lacks one of these properties.
+--- PowerShell itself gives nothing for a missing one, without a word.
+---@param variable string  "$service"
+---@param what string      "a service"
+---@param ... string       "Status"
+---@return string
+function powershell.needs(variable, what, ...)
+    local lines = {}
+    for i, name in ipairs { ... } do
+        lines[i] = ("if ($null -eq %s.%s) { throw %s }\n"):format(variable, name,
+            powershell.quote(("the host has no %s of %s"):format(name, what)))
     end
-    return table.concat(out)
+    return table.concat(lines)
 end
 
--- A line through cmd.exe holds 8000 characters, and base64 of UTF-16 is 8/3 of a script. The rest is
--- for the server's check of an order (core/world/live/order_windows.c).
-local LINE_MAX = 4200
-
--- Reads the script from standard input, as base64 of UTF-8, so that no code page matters.
-local BOOTSTRAP = [[
-$text = [Console]::In.ReadToEnd()
-$script = [Text.Encoding]::UTF8.GetString([Convert]::FromBase64String($text))
-& ([ScriptBlock]::Create($script))]]
-
-local HEAD = "$ProgressPreference = 'SilentlyContinue'; $ErrorActionPreference = 'Stop'\n"
-    .. "[Console]::OutputEncoding = [Text.Encoding]::UTF8\n"
-
-local function encoded(script)
-    return { "powershell.exe", "-NoProfile", "-NonInteractive", "-EncodedCommand", to_base64(utf16le(script)) }
+local function folded(path)
+    return (path:lower():gsub("/", "\\"):gsub("\\*$", "\\"))
 end
 
-local function make_request(script, values)
-    for i = 1, values.n do
-        values[i] = powershell.quote(values[i])
-    end
-    local text = HEAD .. "try {\n" .. script:format(table.unpack(values, 1, values.n)) .. "\n"
-        .. "} catch { [Console]::Error.WriteLine($_.Exception.GetBaseException().Message); exit 1 }\n"
-    local command = encoded(text)
-    if #table.concat(command, " ") > LINE_MAX then
-        return { command = encoded(BOOTSTRAP), input = to_base64(text) }
-    end
-    return { command = command }
-end
+local share = group.share and folded(group.share)
 
--- The same few scripts are sent again and again with the same values, so each is encoded once: `kept` is a tree
--- by script and values. Only so many are kept, so that a value that is never the same twice fills no memory.
-local KEPT_MAX = 128
-local kept, n_kept = {}, 0
-
-local function find_request(script, ...)
-    local at = kept[script]
-    for i = 1, select("#", ...) do
-        at = at and at[tostring((select(i, ...)))]
-    end
-    return at and at[true]
-end
-
-local function keep_request(request, ...)
-    if n_kept == KEPT_MAX then
-        kept, n_kept = {}, 0
-    end
-    local at = kept
-    for i = 1, select("#", ...) do
-        local key = tostring((select(i, ...)))
-        at[key] = at[key] or {}
-        at = at[key]
-    end
-    at[true], n_kept = request, n_kept + 1
-end
-
---- What runs a script on a Windows node: `command` and, where it is too long for a command line,
---- `input`, to be merged into the request of `node:exec`. It ends with 1 and a line on standard
---- error where the script throws, and else with what the script says by `exit`.
+--- What runs a script on a Windows node, to be merged into the request of `node:exec`. It ends with 1 and a
+--- line on standard error if the script throws, and else with what the script says by `exit`. If a value is a
+--- path on the group's share, the node logs in there first, by the user and password of <share>.
 ---@param script string  with a %s for each value; nothing else in it is a `%`
 ---@param ... string|number  quoted here
----@return { command: string[], input: string? }
+---@return { command: string[], share: boolean? }
 function powershell.request(script, ...)
-    local request = find_request(script, ...)
-    if not request then
-        request = make_request(script, table.pack(...))
-        if not request.input then
-            keep_request(request, script, ...)
-        end
+    local values, on_share = table.pack(...), nil
+    for i = 1, values.n do
+        local value = tostring(values[i])
+        on_share = on_share or share and value:find "^[\\/][\\/]" and folded(value):sub(1, #share) == share or nil
+        values[i] = powershell.quote(value)
     end
-    return { command = request.command, input = request.input }
+    return { command = { "powershell.exe", "-Command", script:format(table.unpack(values, 1, values.n)) },
+        share = on_share }
 end
 
 --- Run a script on a node. Waits.
 ---@param node Node
----@param fields table  of the request: timeout, effect, asks
+---@param fields table  of the request: timeout, effect, asks, input
 ---@param script string
 ---@param ... string|number
 ---@return Result
 function powershell.run(node, fields, script, ...)
     local request = powershell.request(script, ...)
-    fields.command, fields.input = request.command, request.input
+    fields.command, fields.share = request.command, request.share
     return node:exec(fields)
 end
 

@@ -6,6 +6,7 @@
 local both   = require "both"
 local remote = require "remote"
 local service = require "service"
+local windows_login = require "windows_login"
 
 local preflight = {}
 
@@ -41,29 +42,8 @@ local servers = {
     end,
 }
 
--- What Baton says where no WinRM answers.
-local NO_LISTENER = { "connection refused", "connection broken", "connection reset", "no answer", "timed out",
-    "unreachable", "no route", "no TLS", "no /wsman" }
-
--- What else can be wrong, such as the account, is said with what to do.
-local function winrm_advice(node, why)
-    if why:find("certificate refused", 1, true) then
-        return ("correct ca=, fingerprint= or host= of its <winrm>; what the server shows, on the port of <winrm>: "
-            .. "openssl s_client -connect %s:5986 </dev/null | openssl x509 -noout -subject -fingerprint -sha256")
-            :format(node.address)
-    end
-    for _, words in ipairs(NO_LISTENER) do
-        if why:find(words, 1, true) then
-            return ("on %s, in an elevated PowerShell: winrm enumerate winrm/config/listener must show one on "
-                .. "the port of <winrm>; THE WAY IN in baton-smartermail(7) makes it"):format(node.name)
-        end
-    end
-end
-
-local function reach_advice(node, why)
-    if both.is_windows(node) then
-        return winrm_advice(node, why)
-    elseif node.transport == "ssh" then
+local function reach_advice(node)
+    if node.transport == "ssh" then
         return ("here, as the user that batond runs as: ssh %s true (with the user, port and key of <ssh>) must end "
             .. "with 0 and ask nothing"):format(node.address)
     end
@@ -91,26 +71,23 @@ local function certificate(node)
 end
 
 -- By a login of its own: an open connection outlives a key that was taken away, or has ended.
-local function enter(node)
-    if both.is_windows(node) then
-        return both.run(node, 20, "exit 0", "exit 0")
-    end
-    return node:exec { command = remote.shell "exit 0", timeout = 20, fresh = true }
-end
-
 local reached = {
-    name = "reached", title = "Baton can run commands on the server",
+    name = "reached", title = "Baton can run commands on the server", timeout = 60,
     run = function(node)
-        local result = enter(node)
+        if both.is_windows(node) then
+            return windows_login.enter(node)
+        end
+        local result = node:exec { command = remote.shell "exit 0", timeout = 20, fresh = true }
         if result.ok then
             local ends = certificate(node)
             return not ends, ends or ("in %d ms"):format(math.floor(result.latency * 1000 + 0.5)),
                 ends and "sign the key anew (ssh-keygen -s), before nobody can log in" or nil
         end
-        local why = remote.complaint(result)
-        return false, why, reach_advice(node, why)
+        return false, remote.complaint(result), reach_advice(node)
     end,
 }
+
+local ways = { name = "ways", title = "Baton can get in, and how", run = windows_login.ways }
 
 local function clock_advice(node)
     if both.is_windows(node) then
@@ -141,7 +118,7 @@ end
 
 local function share_advice(node)
     if both.is_windows(node) then
-        return ("on %s, as the account that Baton uses: Test-Path '%s'; give it Modify on share and folder")
+        return ("on %s: Test-Path '%s'; give the user= of <share> Modify on share and folder")
             :format(node.name, group.share)
     end
     return ("on %s: findmnt %s; if it is not there: mount %s")
@@ -347,12 +324,25 @@ local function are_entered_by_ssh()
     return false
 end
 
+local function are_all_windows()
+    for _, node in ipairs(group.nodes) do
+        if not both.is_windows(node) then
+            return false
+        end
+    end
+    return true
+end
+
 --- The list of them, for a policy.
 ---@param spec PolicySpec
 ---@param tools { clock: function, ask: function }  of the host
 ---@return Check[]
 function preflight.checks(spec, tools)
     local list = { check(servers), check(reached), check(clock(spec, tools)), check(addresses) }
+    if are_all_windows() then -- Without a way in, all else is unknown.
+        list[1], list[2] = list[2], list[1]
+        table.insert(list, 1, check(ways))
+    end
     if group.floating and group.interface and are_entered_by_ssh() then
         list[#list + 1] = check(announced)
     end

@@ -191,7 +191,9 @@ code=$?
 exit $code
 ]]
 
--- Loaded where a node is a Windows one, and only there.
+local is_windows = require("remote").is_windows
+
+-- Loaded if a node is a Windows one, and only then.
 local function windows()
     return require "windows"
 end
@@ -242,7 +244,7 @@ local function share_request(p, node)
     if not path then
         error("probe.share wants path = \"…\", or a share in the configuration", 0)
     end
-    if node.transport == "winrm" then
+    if is_windows(node) then
         local request = windows().share_request(path, p.timeout or 1)
         request.kind, request.node = "exec", node.name
         return request
@@ -260,7 +262,7 @@ end
 local function clock_offset(node, timeout)
     local before = wall()
     local there, why
-    if node.transport == "winrm" then
+    if is_windows(node) then
         there, why = windows().clock(node, timeout)
     else
         local result = core.wait("exec", { command = { "date", "+%s.%N" }, asks = "clock", timeout = timeout }, node)
@@ -548,7 +550,7 @@ end
 
 -- Modules are loaded now or never.
 for _, node in ipairs(group.nodes) do
-    if node.transport == "winrm" then
+    if is_windows(node) then
         require "windows"
     end
 end

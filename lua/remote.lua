@@ -6,6 +6,14 @@
 
 local remote = {}
 
+--- Is it a Windows node, whose commands PowerShell runs?
+---@param node Node
+---@return boolean
+function remote.is_windows(node)
+    local transport = node.transport
+    return transport == "winrm" or transport == "ssh-powershell"
+end
+
 --- The command with `sudo -n` before it where the configuration sets `sudo` to true, for
 --- nodes that are not entered as root.
 ---@param command string[]
@@ -97,6 +105,14 @@ function remote.complaint(result)
         return last
     end
     return result.detail
+end
+
+--- The end of a question that has no answer: nil, and "can't say: " with the reason.
+---@param result Result
+---@return nil
+---@return string why
+function remote.unanswered(result)
+    return nil, "can't say: " .. remote.complaint(result)
 end
 
 --- The end of an action: true, or false and why, as `run` of an action returns it. nil and

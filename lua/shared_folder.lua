@@ -28,10 +28,7 @@ $share = %s
 $sign = [IO.Path]::Combine($share, %s)
 $who = %s
 $file = [IO.Path]::Combine($share, '.baton-' + [Guid]::NewGuid().ToString())
-try { [IO.File]::WriteAllText($file, $who) } catch [UnauthorizedAccessException] {
-    $advice = ' (a Kerberos login is not passed on to a third machine: see BEFORE in baton-smartermail(7))'
-    throw $_.Exception.GetBaseException().Message + $advice
-}
+[IO.File]::WriteAllText($file, $who)
 try { if ($who -ne '') { [IO.File]::Move($file, $sign) } }
 catch [IO.IOException] { if (-not [IO.File]::Exists($sign)) { throw } }
 [IO.File]::Delete($file)]]
@@ -291,7 +288,7 @@ $share = %s
 $below = '\' + %s + '\?*'
 $others = [IO.Path]::Combine($share, '.baton-others')
 if (-not [IO.File]::Exists($others)) { exit 0 }
-foreach ($path in [IO.File]::ReadLines($others)) {
+foreach ($path in [IO.File]::ReadAllLines($others)) {
     if ($path -like $below -and ([IO.File]::Exists("$share$path") -or [IO.Directory]::Exists("$share$path"))) {
         Write-Output $path
         exit 3

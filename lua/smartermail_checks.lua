@@ -5,6 +5,7 @@ local bindings    = require "bindings"
 local both        = require "both"
 local files       = require "files"
 local nlb         = require "nlb"
+local powershell  = require "powershell"
 local remote      = require "remote"
 local smartermail = require "smartermail"
 local smartermail_files = require "smartermail_files"
@@ -120,8 +121,9 @@ local SIZE_MAX = 4 << 20 -- a look through more would keep a server busy
 local SUM = 'sha256sum -- "$1" && wc -c <"$1"'
 local WIN_SUM = [[
 $path = %s
-Write-Output (Get-FileHash -LiteralPath $path -Algorithm SHA256).Hash
-Write-Output (Get-Item -LiteralPath $path).Length]]
+$sum = Get-FileHash -LiteralPath $path -Algorithm SHA256; $file = Get-Item -LiteralPath $path
+]] .. powershell.needs("$sum", "a file's sum", "Hash") .. powershell.needs("$file", "a file", "Length") .. [[
+Write-Output $sum.Hash $file.Length]]
 
 -- Looked through once as long as it stays as it is.
 local function counter(rules)
@@ -130,7 +132,7 @@ local function counter(rules)
         local result = both.run(node, 60, SUM, WIN_SUM, path)
         local sum, size = result.out:match "^(%x+).-(%d+)%s*$"
         if not result.ok or not sum then
-            return nil, ("%s: %s"):format(path, remote.complaint(result))
+            return nil, ("can't say: %s (%s)"):format(remote.complaint(result), path)
         elseif tonumber(size) > SIZE_MAX then
             return nil, ("%s has %d MiB, too much to be looked through by the way"):format(path, tonumber(size) >> 20),
                 ("baton migrate %s --dry-run looks through it"):format(group.name)
@@ -263,19 +265,19 @@ end
 -- ---- Windows -----------------------------------------------------------------------------------
 
 -- What a cmdlet says nothing about is not known, and not wrong.
-local function unsaid(node, what)
-    return nil, ("%s says nothing of %s"):format(node.name, what)
+local function unsaid(what)
+    return nil, "can't say: the host has no " .. what
 end
 
 local function is_multicast(mode)
     return mode:lower() == "multicast" or mode:lower() == "igmpmulticast"
 end
 
-local function rules_are_single(node, facts)
+local function rules_are_single(facts)
     local wrong = {}
     for _, rule in ipairs(facts.rules) do
         if not rule.mode then
-            return unsaid(node, "the filtering mode of the ports " .. rule.ports)
+            return unsaid("FilteringMode of the port rule " .. rule.ports)
         elseif rule.mode:lower() ~= "single" then
             wrong[#wrong + 1] = ("%s: %s"):format(rule.ports, rule.mode)
         end
@@ -297,44 +299,45 @@ local function cluster(spec, add)
     local function fact(name, title, what, run)
         add { name = "nlb-" .. name, title = title, timeout = 60, run = seen(facts_of, function(node, facts)
             if not facts[name] then
-                return unsaid(node, what)
+                return unsaid(what)
             end
             return run(node, facts[name], ("on %s: Get-NlbClusterNode -NodeName %s | Set-NlbClusterNode "):format(
                 node.name, facts.name or node.name))
         end) }
     end
 
-    fact("mode", "the cluster's operation mode is Multicast", "its operation mode", function(node, mode)
+    add { name = "nlb-state", title = "the NLB node can be started and stopped", timeout = 60,
+        run = function(node) return nlb.is_ready(node, spec.interface) end }
+    fact("mode", "the cluster's operation mode is Multicast", "OperationMode of the cluster", function(node, mode)
         return is_multicast(mode), mode, manager(node, "Cluster Properties, Cluster Parameters; or: "
             .. "Get-NlbCluster | Set-NlbCluster -OperationMode Multicast")
     end)
-    fact("address", "the cluster's address is the clients' one", "its address", function(node, address)
+    fact("address", "the cluster's address is the clients' one", "IPAddress of the cluster", function(node, address)
         local wanted = floating_host()
         return address == wanted, address == wanted and address or ("%s, not %s"):format(address, tostring(wanted)),
             manager(node, "Cluster IP Addresses; or correct ip= of <address> in the configuration")
     end)
     add { name = "nlb-rules", title = "the port rules are Single Host", timeout = 60,
         run = seen(facts_of, function(node, facts)
-            local so, detail = rules_are_single(node, facts)
+            local so, detail = rules_are_single(facts)
             return so, detail, manager(node, "Port Rules, Edit, Filtering Mode: Single Host; "
                 .. "or: Get-NlbClusterPortRule | Set-NlbClusterPortRule -NewMode Single")
         end) }
-    fact("initial", "the initial host state is Stopped", "the initial host state", function(_, initial, set)
-        return initial:lower() == "stopped", initial, set .. "-InitialHostState Stopped"
-    end)
-    fact("priority", "its priority in the cluster is that of its place in the group", "its priority",
-        function(node, priority, set)
+    fact("initial", "the initial host state is Stopped", "InitialHostState of an NLB node",
+        function(_, initial, set)
+            return initial:lower() == "stopped", initial, set .. "-InitialHostState Stopped"
+        end)
+    fact("priority", "its priority in the cluster is that of its place in the group",
+        "HostPriority of an NLB node", function(node, priority, set)
             local so = tonumber(priority) == node.index
             return so, so and priority or ("%s, not %d"):format(priority, node.index),
                 set .. "-HostPriority " .. node.index
         end)
 end
 
--- Those who may not leave their machine, and those who do so as the machine.
-local NOBODY = { ["nt authority\\localservice"] = true, ["nt authority\\local service"] = true }
-local MACHINE = { ["localsystem"] = true, ["nt authority\\system"] = true, ["nt authority\\networkservice"] = true,
-    ["nt authority\\network service"] = true }
--- By their SIDs, because Windows translates their names.
+-- By their SIDs, because Windows translates their names. LocalService may not leave its machine; SYSTEM, which
+-- services call LocalSystem, and NetworkService do so as the machine.
+local LOCAL_SERVICE, MACHINE = "S-1-5-19", { ["S-1-5-18"] = true, ["S-1-5-20"] = true }
 local EVERYONE, AUTHENTICATED_USERS = "S-1-1-0", "S-1-5-11"
 local DOMAIN_COMPUTERS = "^S%-1%-5%-21%-.*%-515$" -- of any domain
 
@@ -346,9 +349,8 @@ end
 -- By whose right the account may write: its own, as `is_its` says, or that of all.
 local function may_write(access, is_its)
     for _, one in ipairs(access) do
-        local writes = one.rights:find "Modify" or one.rights:find "FullControl" or one.rights:find "Write"
         local counts = one.sid == EVERYONE or one.sid == AUTHENTICATED_USERS or is_its(one)
-        if one.kind == "Allow" and writes and counts then
+        if one.allows and one.writes and counts then
             return one.who
         end
     end
@@ -356,12 +358,12 @@ end
 
 local function account(node, facts)
     if not facts.account then
-        return unsaid(node, "the service's account")
+        return unsaid("StartName of a service")
     end
     local who = facts.account:lower()
     local advice = ("Services, SmarterMail, Log On: an account that may write %s; give it Modify on share and "
         .. "folder"):format(group.share)
-    if NOBODY[who] then
+    if facts.sid == LOCAL_SERVICE then
         return false, facts.account .. " reaches no share", advice
     end
     local access, why = windows.access(node, group.share)
@@ -369,11 +371,11 @@ local function account(node, facts)
         return nil, why
     end
     local by = may_write(access, function(one)
-        if MACHINE[who] then
+        if who == "localsystem" or MACHINE[facts.sid] then
             return is_machine(one, node)
         end
         local name = one.who:lower()
-        return name == who:gsub("^%.\\", node.name:lower() .. "\\") or name == who:match "^([^@]*)@"
+        return one.sid == facts.sid or name == who:gsub("^%.\\", node.name:lower() .. "\\")
     end)
     if by then
         return true, ("%s, by %s"):format(facts.account, by)
@@ -389,7 +391,7 @@ local function on_windows(spec, add)
     add { name = "autostart", title = "the service does not start by itself", timeout = 60,
         run = seen(facts_of, function(node, facts)
             if not facts.start then
-                return unsaid(node, "how the service starts")
+                return unsaid("StartMode of a service")
             end
             return facts.start:lower() ~= "auto", facts.start,
                 ("on %s: Set-Service -Name %s -StartupType Manual"):format(node.name, spec.service)
@@ -403,7 +405,7 @@ local function on_windows(spec, add)
             local result = windows.remoting(node)
             local said = trimmed(result.out)
             if result.ok and said == "" then
-                return unsaid(node, "its execution policy")
+                return unsaid("execution policy")
             elseif result.ok then
                 return said ~= "Restricted", "modules loaded, execution policy " .. said,
                     ("on %s, in an elevated PowerShell: Set-ExecutionPolicy RemoteSigned"):format(node.name)

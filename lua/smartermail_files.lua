@@ -128,7 +128,7 @@ done]]
 ---@return string[]? folders
 ---@return string? why
 function smartermail_files.own_folders(node, paths, service_folder)
-    if node.transport == "winrm" then
+    if remote.is_windows(node) then
         return paths
     end
     local maybe, own = {}, {}

@@ -12,6 +12,7 @@
 local bindings          = require "bindings"
 local copies            = require "copies"
 local files             = require "files"
+local remote            = require "remote"
 local setup             = require "setup"
 local shared_folder     = require "shared_folder"
 local smartermail_files = require "smartermail_files"
@@ -630,7 +631,7 @@ local function service_folder(place)
                 for _, account in ipairs(smartermail_files.list { spec.grant }) do
                     lines[#lines + 1] = ("%s: %s may write %s"):format(node.name, account, service)
                 end
-            elseif node.transport ~= "winrm" then
+            elseif not remote.is_windows(node) then
                 lines[2] = ("%s: %s gets the owner and mode of %s"):format(node.name, service, spec.service_folder)
             end
             return lines
@@ -859,6 +860,30 @@ end
 
 -- ---- People --------------------------------------------------------------------------------------
 
+-- SmarterTools describes the file for versions that keep their settings in XML. Nobody has told whether one that
+-- comes without it reads it.
+local function new_file_allowed(place)
+    local path = place.spec.failover_file
+    return step {
+        name = "new-failover-config", title = "failoverConfig.xml comes with SmarterMail", question = true,
+        deadline = 120,
+        human = ("Baton would write %s where there is none. A newer SmarterMail, with its settings in JSON, may not "
+            .. "read it.\nAsk SmarterTools whether your version does, or correct failover_file; go on only if it does.")
+            :format(path),
+        look = function()
+            for _, node in ipairs(group.nodes) do
+                local text, why = smartermail_files.failover_text(node, path)
+                if text == nil then
+                    return nil, why
+                elseif text == "" then
+                    return false, node.name .. " has none"
+                end
+            end
+            return true, "each server has one"
+        end,
+    }
+end
+
 local function downtime(place)
     return setup.by_hand {
         name = "downtime", title = "the downtime begins",
@@ -996,6 +1021,7 @@ function smartermail_setup.steps(spec)
     return {
         init = ending(settings, parts, {
             serves_here(settings),
+            new_file_allowed(settings),
             share_writable(settings),
             service_folder(settings),
             stopped(settings, "stop", "each"),
@@ -1006,6 +1032,7 @@ function smartermail_setup.steps(spec)
         }),
         migrate = ending(all, parts, {
             serves_here(all),
+            new_file_allowed(all),
             nothing_elsewhere(all, "other-disks", "all mail is in what is copied"),
             share_writable(all),
             service_folder(all),

@@ -1,40 +1,41 @@
 --- Windows nodes: services, and what the shipped probes ask of them instead of sh.
 --
 -- Nothing is installed there; each command is a PowerShell script (see powershell.lua), sent by
--- the node's transport, winrm.
+-- the node's transport, WinRM or ssh.
 
 local powershell = require "powershell"
 local remote     = require "remote"
 
 local windows = {}
 
---- Is the node a Windows one?
----@param node Node
----@return boolean
-function windows.is(node)
-    return node.transport == "winrm"
-end
+windows.is = remote.is_windows
 
 -- ---- Services ------------------------------------------------------------------------------
 
--- 0: it runs. 3: it is stopped. 5: it is on its way, and there is no answer yet.
-local STATUS = [[
-$service = Get-Service -Name %s
+-- 0: it runs. 3: it is stopped. 5: it is on its way, and there is no answer yet. ServiceControllerStatus has 4 for
+-- Running and 1 for Stopped.
+local STATUS = "$service = Get-Service -Name %s\n" .. powershell.needs("$service", "a service", "Status") .. [[
 Write-Output "$($service.Status)"
-if ($service.Status -eq 'Running') { exit 0 }
-if ($service.Status -eq 'Stopped') { exit 3 }
+if ([int]$service.Status -eq 4) { exit 0 }
+if ([int]$service.Status -eq 1) { exit 3 }
 [Console]::Error.WriteLine("the service is $($service.Status)")
 exit 5]]
 
 local START = "Start-Service -Name %s"
 local STOP = "Stop-Service -Name %s -Force"
 
+-- Sets $service, which is $null if there is none of that name.
+local FIND = [[
+$name = %s; $service = $null
+foreach ($one in Get-CimInstance -ClassName Win32_Service) {
+]] .. powershell.needs("$one", "a service", "Name") .. [[
+if ($one.Name -eq $name) { $service = $one }
+}
+]]
+
 -- A service that hangs in its stop has a process all the same.
-local KILL = [[
-$name = %s
-$process = (Get-CimInstance -ClassName Win32_Service | Where-Object { $_.Name -eq $name }).ProcessId
-if ($process -gt 0) { Stop-Process -Id $process -Force }
-exit 0]]
+local KILL = FIND .. "if (-not $service) { exit 0 }\n" .. powershell.needs("$service", "a service", "ProcessId") .. [[
+if ($service.ProcessId -gt 0) { Stop-Process -Id $service.ProcessId -Force }]]
 
 local stopped = { [3] = true }
 
@@ -94,20 +95,21 @@ function windows.service(name, options)
 end
 
 -- StartMode: Auto, Manual, Disabled. Get-Service has it only in newer versions.
-local FACTS = [[
-$name = %s
-foreach ($one in Get-CimInstance -ClassName Win32_Service) {
-    if ($one.Name -eq $name) {
-        Write-Output "name $($one.Name)"
-        Write-Output "start $($one.StartMode)"
-        Write-Output "account $($one.StartName)"
-    }
-}]]
+local FACTS = FIND .. [[
+if (-not $service) { exit 0 }
+Write-Output "name $($service.Name)"
+Write-Output "start $($service.StartMode)"
+Write-Output "account $($service.StartName)"
+try {
+    $account = New-Object Security.Principal.NTAccount $service.StartName
+    Write-Output "sid $($account.Translate([Security.Principal.SecurityIdentifier]).Value)"
+} catch { }]]
 
 ---@class ServiceFacts  what Windows does not say is nil
 ---@field name string
 ---@field start? string    "Auto", "Manual" …
 ---@field account? string  "LocalSystem"
+---@field sid? string      of that account: "S-1-5-19"
 
 --- How a service starts, and as whom; nil and why. Waits.
 ---@param node Node
@@ -117,7 +119,7 @@ foreach ($one in Get-CimInstance -ClassName Win32_Service) {
 function windows.service_facts(node, name)
     local result = powershell.run(node, { timeout = 25 }, FACTS, name)
     if not result.ok then
-        return nil, remote.complaint(result)
+        return remote.unanswered(result)
     end
     local facts = {}
     for line in result.out:gmatch "[^\r\n]+" do
@@ -133,18 +135,21 @@ function windows.service_facts(node, name)
 end
 
 -- Windows translates the names of its own accounts, but no SID.
-local ACCESS = [[
-foreach ($rule in (Get-Acl -LiteralPath %s).Access) {
+local ACCESS = "$acl = Get-Acl -LiteralPath %s\n" .. powershell.needs("$acl", "a folder's rights", "Access") .. [[
+foreach ($rule in $acl.Access) {
+]] .. powershell.needs("$rule", "an access rule", "IdentityReference", "AccessControlType", "FileSystemRights") .. [[
     $who = $rule.IdentityReference
     try { $sid = $who.Translate([Security.Principal.SecurityIdentifier]).Value } catch { $sid = '' }
-    Write-Output "$($rule.AccessControlType)|$sid|$who|$($rule.FileSystemRights)"
+    Write-Output "$([int]$rule.AccessControlType)|$sid|$who|$([int]$rule.FileSystemRights)"
 }]]
 
+local WRITES = 0x2 | 0x10000000 | 0x40000000 -- FILE_WRITE_DATA, GENERIC_ALL, GENERIC_WRITE
+
 ---@class AccessRule
----@field kind string    "Allow" or "Deny"
----@field sid string     "S-1-1-0"; "" where Windows does not know it
----@field who string     "EXAMPLE\mail"
----@field rights string  "Modify, Synchronize"
+---@field allows boolean  else it denies
+---@field sid string      "S-1-1-0"; "" if Windows does not know it
+---@field who string      "EXAMPLE\mail"
+---@field writes boolean  it is about writing, among other things
 
 --- Who may do what with a folder; nil and why. Waits.
 ---@param node Node
@@ -154,20 +159,21 @@ foreach ($rule in (Get-Acl -LiteralPath %s).Access) {
 function windows.access(node, path)
     local result = powershell.run(node, { timeout = 25 }, ACCESS, path)
     if not result.ok then
-        return nil, remote.complaint(result)
+        return remote.unanswered(result)
     end
     local list = {}
     for line in result.out:gmatch "[^\r\n]+" do
-        local kind, sid, who, rights = line:match "^([^|]*)|([^|]*)|([^|]*)|(.-)%s*$"
+        local kind, sid, who, rights = line:match "^(%d)|([^|]*)|([^|]*)|(%-?%d+)%s*$"
         if kind then
-            list[#list + 1] = { kind = kind, sid = sid, who = who, rights = rights }
+            list[#list + 1] = { allows = kind == "0", sid = sid, who = who, writes = tonumber(rights) & WRITES ~= 0 }
         end
     end
     return list
 end
 
-local LISTENERS = [[
-foreach ($one in Get-NetTCPConnection -State Listen) { Write-Output "$($one.LocalAddress) $($one.LocalPort)" }]]
+local LISTENERS = "foreach ($one in Get-NetTCPConnection -State Listen) {\n"
+    .. powershell.needs("$one", "a listener", "LocalAddress", "LocalPort")
+    .. 'Write-Output "$($one.LocalAddress) $($one.LocalPort)" }'
 
 --- Addresses and ports that are listened on, "10.9.0.100 25" a line. Waits.
 ---@param node Node
@@ -191,7 +197,7 @@ end
 
 -- ---- For the shipped probes ------------------------------------------------------------------
 
--- By the account that Baton uses. The service's own account may see it otherwise.
+-- By the share's own user, or else by Baton's account. The service's own account may see it otherwise.
 local SHARE = [[
 $file = [IO.Path]::Combine(%s, '.baton-' + [Guid]::NewGuid().ToString())
 [IO.File]::WriteAllText($file, 'x')
@@ -216,8 +222,46 @@ end
 ---@return Probe
 function windows.disk_probe(spec)
     local request = powershell.request(SHARE, spec.path)
-    return probe.exec { command = request.command, input = request.input, asks = "disk.ok",
+    return probe.exec { command = request.command, asks = "disk.ok",
         every = spec.every, timeout = spec.timeout, fall = 2, rise = 1 }
+end
+
+--- The ports at which Baton may enter the node, in the order in which it tries them.
+---@param node Node
+---@return integer[]
+function windows.login_ports(node)
+    local port = node.login_port or math.tointeger(param.winrm_port)
+    return port and { port } or node.transport == "winrm" and { 5985, 5986 } or { 22 }
+end
+
+--- A probe of each Windows server: does it take connections at the port by which it is entered?
+---@param spec ProbeOptions|{ port?: integer }  without a port, that of each node's <winrm> or <ssh>
+---@return Probe
+function windows.login_probe(spec)
+    local ports, distinct = {}, 0
+    for _, node in ipairs(group.nodes) do
+        for _, port in ipairs(windows.login_ports(node)) do
+            distinct, ports[port] = distinct + (ports[port] and 0 or 1), true
+        end
+    end
+    if spec.port or distinct == 1 then
+        spec.port = spec.port or next(ports)
+        return probe.tcp(spec)
+    end
+    local timeout = spec.timeout
+    spec.pure, spec.timeout = true, 2 * timeout + 0.1
+    function spec.run(node)
+        local first
+        for _, port in ipairs(windows.login_ports(node)) do
+            local result = tcp { host = node.address, port = port, timeout = timeout }
+            if result.ok then
+                return result
+            end
+            first = first or result
+        end
+        return first
+    end
+    return probe.custom(spec)
 end
 
 --- The node's clock in seconds since 1970, or nil and why not. Waits.

@@ -4,8 +4,8 @@
 
 local powershell = require "powershell"
 
--- Bytes that are read or written at once. Each command starts a PowerShell, so the fewer the better; but
--- the base64 of one must fit what a request gives (1 MiB), and all that is made of it a policy's memory.
+-- Bytes that are read or written at once. The base64 of one piece must fit
+-- what a request gives (1 MiB), and all that is made of it a policy's memory.
 local windows_files = { PIECE = 384 * 1024 }
 
 local OUT_MAX = 1 << 20
@@ -126,7 +126,8 @@ end
 
 --- The bytes from `at` on, and the size of the whole file.
 function windows_files.piece(node, path, at)
-    local result = ps(node, 120, PIECE, path, at, windows_files.PIECE)
+    local result = powershell.run(node, { timeout = 120, output_max = OUT_MAX, confidential = true }, PIECE, path, at,
+        windows_files.PIECE)
     local size, bytes = result.out:match "^%s*(%d+)%s*(%S*)"
     return result, size and from_base64(bytes), tonumber(size)
 end
@@ -146,9 +147,7 @@ function windows_files.begin(node, path)
 end
 
 function windows_files.append(node, new, bytes)
-    local request = powershell.request(APPEND, new)
-    assert(not request.input, "a path of thousands of characters")
-    return node:exec { command = request.command, input = to_base64(bytes), timeout = 120 }
+    return powershell.run(node, { input = to_base64(bytes), timeout = 120, confidential = true }, APPEND, new)
 end
 
 function windows_files.finish(node, path, new, sum, old, copied)

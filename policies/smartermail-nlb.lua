@@ -1,6 +1,6 @@
 --- For: SmarterMail on two (or more) Windows servers behind a Network Load Balancing cluster, its
 --- mail and system files on an SMB share, as "Configuring SmarterMail for Failover" sets it up.
---- Nodes are entered by <winrm>; nothing is installed on them.
+--- Nodes are entered by <winrm> or <ssh shell="powershell"/>; nothing is installed on them.
 ---
 --- SmarterMail runs where the baton is and nowhere else: one node of the cluster is started at a
 --- time, and with it the service and the application pool. The steps are those of the document's
@@ -44,8 +44,8 @@ local set = settings.read {
     timeout          = settings.number(3, 0.05),
     fall             = settings.number(3, 1),
     rise             = settings.number(2, 1),
-    parts_every      = settings.number(15, 0.05), -- NLB node, service, pool: each look starts a PowerShell
-    share_every      = settings.number(30, 0), -- 0: not asked, where sessions may not reach the share
+    parts_every      = settings.number(15, 0.05), -- NLB node, service, pool
+    share_every      = settings.number(30, 0), -- 0: not asked, if Baton has no login at the share
     disk             = "C:\\Windows\\Temp", -- a folder on each server's own disk, which is written to; "": none
     clock_every      = settings.number(60, 0.05),
     max_skew         = settings.number(2, 0), -- of the clocks
@@ -57,7 +57,7 @@ local set = settings.read {
     pop3_port        = settings.number(110, 0, 65535),
     web_port         = settings.number(80, 0, 65535),
     web_path         = "/",
-    winrm_port       = settings.number(5986, 1, 65535),
+    winrm_port       = settings.optional "number", -- that is probed; else that of each node's <winrm> or <ssh>
 
     -- SmarterMail's own API (version 17 and newer); only where url, user and secret are set.
     api_url          = settings.optional "string", -- https, because a password is sent
@@ -125,7 +125,7 @@ local function looked_at(look)
 end
 
 local probes = {
-    winrm   = probe.tcp(often { port = set.winrm_port }),
+    winrm   = windows.login_probe(often { port = set.winrm_port }),
     uplink  = isolation.probe { every = set.every, timeout = set.timeout },
     clock   = probe.clock { max_skew = set.max_skew, every = set.clock_every, timeout = set.look_deadline },
     nlb     = looked_at(cluster.look),

@@ -12,11 +12,12 @@ struct world_pair;
 
 struct site_node {
     const char *name, *address;
-    const char *transport; /* "local", "ssh", "winrm" (Windows), "peer": only that node's own batond
-                              acts there */
+    const char *transport; /* "local", "ssh"; "winrm" and "ssh-powershell" (Windows); "peer": only
+                              that node's own batond acts there */
     int priority;          /* 1: the preferred primary */
     const char *identity;  /* NULL, or the file of the key for ssh */
     uint32_t way;          /* hash of its address and transport */
+    int login_port;        /* of ssh or WinRM; 0: the configuration names none */
 };
 
 struct site {

@@ -119,6 +119,8 @@ static void group_fini(struct config_group *group)
     free(group->floating);
     free(group->interface);
     free(group->share);
+    free(group->share_user);
+    free(group->share_secret);
     free(group->marks);
     free(group->gateway);
     free(group->policy_file);
@@ -191,7 +193,10 @@ void config_site(const struct config *config, const struct config_group *group, 
         site->node[i].address = node->address;
         site->node[i].priority = node->priority;
         site->node[i].way = config_node_way(node);
-        site->node[i].transport = transport[node->transport];
+        site->node[i].transport =
+            node->ssh.powershell ? "ssh-powershell" : transport[node->transport];
+        site->node[i].login_port =
+            node->transport == CONFIG_WINRM ? winrm_port(node) : node->ssh.port;
         site->node[i].identity = node->transport == CONFIG_SSH ? node->ssh.identity : NULL;
     }
     site->n_params = group->n_params;

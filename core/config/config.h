@@ -26,6 +26,15 @@ enum config_transport {
     CONFIG_WINRM, /* WS-Management: a Windows node, on which nothing is installed */
 };
 
+#define CONFIG_WINRM_HTTP_PORT  5985
+#define CONFIG_WINRM_HTTPS_PORT 5986
+
+enum config_winrm_scheme {
+    CONFIG_EITHER = 0, /* the one at which WinRM answers; http is tried first */
+    CONFIG_HTTP,
+    CONFIG_HTTPS,
+};
+
 enum config_winrm_auth {
     CONFIG_NEGOTIATE = 0, /* Kerberos */
     CONFIG_BASIC
@@ -43,19 +52,20 @@ struct config_node {
         char *known_hosts; /* NULL or a file */
         char *config;      /* NULL or an ssh_config file (ssh -F) */
         char *host;        /* NULL: the node's address; else where ssh connects to */
+        bool powershell;   /* a Windows server */
     } ssh;
     struct {
-        char *user;   /* BASIC: a local account; NEGOTIATE: a principal, "baton@EXAMPLE.ORG" */
-        char *secret; /* BASIC: name of the password's <secret>; NEGOTIATE: likewise, or NULL */
-        char *keytab; /* NEGOTIATE: instead of a password; NULL: none */
+        char *user;   /* "baton", "EXAMPLE\\baton" or "baton@EXAMPLE.ORG" */
+        char *secret; /* name of the password's <secret>; NULL: there is a keytab */
+        char *keytab; /* for Kerberos, instead of a password; NULL: none */
         enum config_winrm_auth auth;
-        int port;          /* 0: 5986, or 5985 where it is plain */
+        enum config_winrm_scheme scheme;
+        int port;          /* 0: 5985 for http, 5986 for https */
         char *ca_file;     /* NULL: the system's */
         char *fingerprint; /* NULL, or SHA-256 of the node's certificate, 64 small hex digits:
                               then nothing else of the certificate is looked at */
-        bool plain;        /* http; NEGOTIATE only */
-        char *host;        /* NULL: the node's address; else its name in the certificate and in
-                              Kerberos. The connection goes to the node's address */
+        char *host;        /* NULL, or the node's name in its certificate and in Kerberos. The
+                              connection goes to the node's address */
     } winrm;
 };
 
@@ -64,6 +74,7 @@ struct config_group {
     int line;
     char *floating, *interface; /* "10.9.0.100/24"; NULL if none */
     char *share, *gateway;
+    char *share_user, *share_secret; /* by which Windows nodes log in at the share; NULL: none */
     char *marks; /* directory on the nodes for marks of epochs (world.h); NULL: CONFIG_MARKS, and
                     for a node whose transport is local "marks" in the state directory; "": none */
     int n_witnesses;
@@ -226,5 +237,10 @@ const char *config_schema(size_t *len);
 
 /* A hash of transport, address, host and port: if it changes, another machine may be meant. */
 uint32_t config_node_way(const struct config_node *node);
+/* Are its commands run by PowerShell, over WinRM or over ssh? */
+static inline bool config_node_is_windows(const struct config_node *node)
+{
+    return node->transport == CONFIG_WINRM || node->ssh.powershell;
+}
 
 #endif

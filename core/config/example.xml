@@ -45,8 +45,9 @@
            that isn't the node's address. What isn't said is left to OpenSSH. -->
       <ssh user="root" port="22"/>
       <!-- A Windows node instead, on which nothing is installed:
+           <winrm user="baton" password="webhook"/>
            <winrm user="baton@EXAMPLE.ORG" keytab="/etc/baton/baton.keytab" host="server02.example.org"/>
-           <winrm user="baton" password="webhook" auth="basic" fingerprint="AB:CD:…"/> -->
+           <ssh user="baton" shell="powershell"/> -->
     </node>
   </group>
 </baton>

@@ -33,6 +33,8 @@ static void read_ssh(const struct reader *r, const xmlNode *node, struct config_
     take_replace(&to->ssh.known_hosts, take_file(r, node, "known-hosts", FILES_TRUSTED));
     take_replace(&to->ssh.config, take_file(r, node, "config", FILES_TRUSTED));
     take_replace(&to->ssh.host, take_by(r, node, "host", value_host));
+    to->ssh.powershell =
+        take_word(node, "shell", (const char *const[]){"sh", "powershell"}, 2) == 1;
 }
 
 static void read_node(const struct reader *r, const xmlNode *node, struct config_group *group)
@@ -153,6 +155,8 @@ static void read_share(const struct reader *r, const xmlNode *node, struct confi
             "an absolute path on the nodes, like /srv/mail or \\\\NAS\\mail");
     }
     take_replace(&group->share, path);
+    take_replace(&group->share_user, take_text(r, node, "user"));
+    take_replace(&group->share_secret, take_by(r, node, "password", value_name));
 }
 
 /* What the group says itself comes first; where both say something else, nobody knows

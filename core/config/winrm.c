@@ -39,7 +39,7 @@ static void check_auth(const struct reader *r, const struct config_node *node, c
 {
     const char *wrong = NULL;
 
-    if (node->winrm.auth == CONFIG_BASIC && node->winrm.plain) {
+    if (node->winrm.auth == CONFIG_BASIC && node->winrm.scheme == CONFIG_HTTP) {
         wrong = "auth=\"basic\" would send the password over http for all to read: use https";
     } else if (node->winrm.auth == CONFIG_BASIC && node->winrm.secret == NULL) {
         wrong = "auth=\"basic\" needs password=\"…\", the name of a <secret>";
@@ -50,7 +50,8 @@ static void check_auth(const struct reader *r, const struct config_node *node, c
         (node->winrm.secret == NULL) == (node->winrm.keytab == NULL)) {
         wrong = "auth=\"negotiate\" needs one of password=\"…\" (a <secret>) and keytab=\"…\"";
     } else if (
-        node->winrm.plain && (node->winrm.ca_file != NULL || node->winrm.fingerprint != NULL)) {
+        node->winrm.scheme == CONFIG_HTTP &&
+        (node->winrm.ca_file != NULL || node->winrm.fingerprint != NULL)) {
         wrong = "with allow-plain=\"yes\" there is no certificate: remove ca and fingerprint";
     } else if (node->winrm.ca_file != NULL && node->winrm.fingerprint != NULL) {
         wrong = "ca and fingerprint both say whom to trust: keep one";
@@ -60,6 +61,28 @@ static void check_auth(const struct reader *r, const struct config_node *node, c
             r->report, BATON_INVALID, r->file, node->line, "<winrm> of node \"%s\": %s", name,
             wrong);
     }
+}
+
+/* allow-plain is of versions that could not encrypt over http; it only chooses the scheme now. */
+static enum config_winrm_scheme scheme_of(const xmlNode *element, const struct config_node *node)
+{
+    if (take_flag(element, "allow-plain", false)) {
+        return CONFIG_HTTP;
+    }
+    if (!take_flag(element, "allow-plain", true) || node->winrm.auth == CONFIG_BASIC ||
+        node->winrm.ca_file != NULL || node->winrm.fingerprint != NULL ||
+        node->winrm.port == CONFIG_WINRM_HTTPS_PORT) {
+        return CONFIG_HTTPS;
+    }
+    return CONFIG_EITHER;
+}
+
+int winrm_port(const struct config_node *node)
+{
+    if (node->winrm.port != 0 || node->winrm.scheme == CONFIG_EITHER) {
+        return node->winrm.port;
+    }
+    return node->winrm.scheme == CONFIG_HTTP ? CONFIG_WINRM_HTTP_PORT : CONFIG_WINRM_HTTPS_PORT;
 }
 
 void winrm_read(const struct reader *r, const xmlNode *node, struct config_node *to)
@@ -75,7 +98,7 @@ void winrm_read(const struct reader *r, const xmlNode *node, struct config_node 
     to->winrm.port = (int)take_number(r, node, "port", 1, 65535, 0);
     take_replace(&to->winrm.ca_file, take_file(r, node, "ca", FILES_TRUSTED));
     take_replace(&to->winrm.fingerprint, take_fingerprint(r, node));
-    to->winrm.plain = take_flag(node, "allow-plain", false);
+    to->winrm.scheme = scheme_of(node, to);
     take_replace(&to->winrm.host, take_by(r, node, "host", value_host));
     check_auth(r, to, to->name != NULL ? to->name : "?");
 }
@@ -90,45 +113,47 @@ static bool has_secret(const struct config *config, const char *name)
     return false;
 }
 
-static bool same(const char *a, const char *b)
+static void check_secret(
+    const struct config *config, struct report *report, int line, const char *element,
+    const char *of, const char *secret)
 {
-    return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
+    if (secret != NULL && !has_secret(config, secret)) {
+        report_add(
+            report, BATON_INVALID, config->file, line,
+            "%s \"%s\": there is no <secret name=\"%s\">: add it, it names the file with the "
+            "password",
+            element, of != NULL ? of : "?", secret);
+    }
+}
+
+static void check_share_login(
+    const struct config *config, struct report *report, const struct config_group *group)
+{
+    const char *wrong = NULL;
+
+    if ((group->share_user == NULL) != (group->share_secret == NULL)) {
+        wrong = "user and password (the name of a <secret>) go together: give both";
+    } else if (group->share_user != NULL && group->share != NULL && group->share[0] == '/') {
+        wrong =
+            "user and password are for a share of Windows nodes, like \\\\NAS\\mail: remove them";
+    }
+    if (wrong != NULL) {
+        report_add(
+            report, BATON_INVALID, config->file, group->line, "<share> of group \"%s\": %s",
+            group->name != NULL ? group->name : "?", wrong);
+    }
+    check_secret(config, report, group->line, "<share> of group", group->name, group->share_secret);
 }
 
 void winrm_check(const struct config *config, struct report *report)
 {
-    const struct config_node *first = NULL;
-
     for (int g = 0; g < config->n_groups; g++) {
+        check_share_login(config, report, &config->group[g]);
         for (int n = 0; n < config->group[g].n_nodes; n++) {
             const struct config_node *node = &config->group[g].node[n];
-            const char *name = node->name != NULL ? node->name : "?";
 
-            if (node->transport != CONFIG_WINRM) {
-                continue;
-            }
-            if (node->winrm.secret != NULL && !has_secret(config, node->winrm.secret)) {
-                report_add(
-                    report, BATON_INVALID, config->file, node->line,
-                    "<winrm> of node \"%s\": there is no <secret name=\"%s\">: add it, it names "
-                    "the "
-                    "file with the password",
-                    name, node->winrm.secret);
-            }
-            if (node->winrm.auth != CONFIG_NEGOTIATE) {
-                continue;
-            }
-            if (first == NULL) {
-                first = node;
-            } else if (
-                !same(first->winrm.user, node->winrm.user) ||
-                !same(first->winrm.keytab, node->winrm.keytab)) {
-                report_add(
-                    report, BATON_INVALID, config->file, node->line,
-                    "<winrm> of node \"%s\": another user or keytab than on line %d: Kerberos "
-                    "tickets are for one account of the whole configuration",
-                    name, first->line);
-            }
+            check_secret(
+                config, report, node->line, "<winrm> of node", node->name, node->winrm.secret);
         }
     }
 }

@@ -13,6 +13,7 @@ enum fact {
     F_PRIORITY,
     F_TRANSPORT,
     F_IDENTITY,
+    F_LOGIN_PORT,
     F_STATE,
     F_STATE_WHY,
     F_STATE_FOR,
@@ -96,6 +97,7 @@ static const struct name {
         {"priority", F_PRIORITY},
         {"transport", F_TRANSPORT},
         {"identity", F_IDENTITY},
+        {"login_port", F_LOGIN_PORT},
         {"state", F_STATE},
         {"state_why", F_STATE_WHY},
         {"state_for", F_STATE_FOR},
@@ -277,6 +279,13 @@ static bool push_node_site(lua_State *L, int node, enum fact fact)
         return true;
     case F_IDENTITY:
         lua_pushstring(L, site->identity);
+        return true;
+    case F_LOGIN_PORT:
+        if (site->login_port != 0) {
+            lua_pushinteger(L, site->login_port);
+        } else {
+            lua_pushnil(L);
+        }
         return true;
     case F_INDEX:
         lua_pushinteger(L, node + 1);

@@ -184,6 +184,7 @@ struct policy_step {
     int after; /* an earlier step that changes what this one's look sees; -1: none does */
     const char
         *holds_until; /* a later step: where the run ends before it, this one is undone; or NULL */
+    bool question;    /* `human` asks for a yes, unless the look finds that none is needed */
     bool has_look, has_plan, has_run, has_undo;
     bool unbroken; /* who is told to stop after it has begun, or after such a one before it, goes on
                       to the end of it */

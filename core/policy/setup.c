@@ -67,8 +67,8 @@ static void read_check(lua_State *L, int index, struct policy_check *check)
 static void read_step(lua_State *L, int index, struct policy_step *step)
 {
     static const char *const keys[] = {
-        "name",  "title",    "on",    "look",        "plan",     "run", "undo",
-        "human", "deadline", "after", "holds_until", "unbroken", NULL,
+        "name",  "title",    "on",    "look",        "plan",     "run",      "undo",
+        "human", "deadline", "after", "holds_until", "unbroken", "question", NULL,
     };
     static const char *const on[] = {"group", "each", "primary", "standbys", NULL};
     const char *title = text_field(L, index, "title");
@@ -81,6 +81,7 @@ static void read_step(lua_State *L, int index, struct policy_step *step)
     step->on = (enum policy_on)table_word(L, index, "on", on, POLICY_ON_GROUP);
     step->deadline_ms = table_ms(L, index, "deadline", 60, 0.01);
     step->unbroken = table_bool(L, index, "unbroken", false);
+    step->question = table_bool(L, index, "question", false);
     step->has_look = has(L, index, "look");
     step->has_plan = has(L, index, "plan");
     step->has_run = has(L, index, "run");

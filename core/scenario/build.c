@@ -45,12 +45,18 @@ static void set_params(struct run *run)
     run->site.n_params = n;
 }
 
+/* The usual ports of ssh and WinRM are always open in the simulated world; 0: there is no other. */
+static int login_port_of(const struct run *run)
+{
+    int ssh = port_of(run, "ssh_port"), winrm = port_of(run, "winrm_port");
+
+    return ssh > 0 ? ssh : winrm > 0 ? winrm : run->site.node[0].login_port;
+}
+
 static enum baton_err make_world(struct run *run, struct baton_error *error)
 {
     const struct site *site = &run->site;
-    bool windows = site->n_nodes > 0 && site->node[0].transport != NULL &&
-                   strcmp(site->node[0].transport, "winrm") == 0;
-    int node_port = port_of(run, windows ? "winrm_port" : "ssh_port");
+    int node_port = login_port_of(run);
     struct sim *sim = run->sim = sim_new(run->setup.seed);
     int i;
 
@@ -71,8 +77,8 @@ static enum baton_err make_world(struct run *run, struct baton_error *error)
     if (site->gateway != NULL) {
         snprintf(sim->gateway, sizeof sim->gateway, "%s", site->gateway);
     }
-    if (node_port > 0 || windows) {
-        sim->ssh_port = node_port > 0 ? node_port : SIM_WINRM_PORT;
+    if (node_port > 0) {
+        sim->ssh_port = node_port;
     }
     sim->shared = run->setup.pool != NULL;
     sim->unchecked = run->setup.unchecked;

@@ -1,5 +1,4 @@
 /* A request as it would be typed at a shell. */
-#include "base/base64.h"
 #include "base/memory.h"
 #include "internal.h"
 
@@ -117,49 +116,27 @@ static void put_word(struct line *line, const char *word)
     line->script = strcmp(word, "-c") == 0;
 }
 
-/* PowerShell's -EncodedCommand is base64 of UTF-16LE: shown as the script that it is, without what
- * lua/powershell.lua puts around every one. */
-static void put_encoded(struct line *line, const char *encoded)
+/* Of a long script that changes something the last line is shown: the others only prepare it. */
+static void put_powershell(struct line *line, const char *script)
 {
-    static const char head[] = "try {\n", tail[] = "\n} catch";
-    size_t len = 0, at = 0;
-    char *wide = base64_decode(encoded, &len), *from, *end;
-    char *script = memory_zeroed(len / 2 * 3 + 1, 1);
+    const char *last = strrchr(script, '\n');
 
-    for (size_t i = 0; wide != NULL && i + 1 < len; i += 2) {
-        unsigned unit = (unsigned char)wide[i] | (unsigned)(unsigned char)wide[i + 1] << 8;
-
-        if (unit < 0x80) {
-            script[at++] = (char)unit;
-        } else if (unit < 0x800) {
-            script[at++] = (char)(0xc0 | unit >> 6);
-            script[at++] = (char)(0x80 | (unit & 63));
-        } else {
-            script[at++] = (char)(0xe0 | unit >> 12);
-            script[at++] = (char)(0x80 | (unit >> 6 & 63));
-            script[at++] = (char)(0x80 | (unit & 63));
-        }
-    }
-    free(wide);
-    from = strstr(script, head);
-    from = from != NULL ? from + strlen(head) : script;
-    end = strstr(from, tail);
-    if (end != NULL) {
-        *end = '\0';
-    }
     line->script = line->raw = true;
     command_put(line, " ", 1);
-    command_put_quoted(line, from);
+    if (line->word_max == CHANGES_MAX && strlen(script) > CHANGES_MAX && last != NULL) {
+        command_put(line, "… ", strlen("… "));
+        script = last;
+    }
+    command_put_quoted(line, script);
     line->script = line->raw = false;
-    memory_free(script);
 }
 
 static void put_argv(struct line *line, const char *const *argv)
 {
     for (int i = 0; argv[i] != NULL; i++) {
-        if (strcmp(argv[i], "-EncodedCommand") == 0 && argv[i + 1] != NULL) {
-            put_encoded(line, argv[++i]);
-        } else if (strncmp(argv[0], "powershell", 10) != 0 || argv[i][0] != '-') {
+        if (i == 1 && strcmp(argv[i], "-Command") == 0 && argv[i + 1] != NULL) {
+            put_powershell(line, argv[++i]);
+        } else {
             put_word(line, argv[i]);
         }
     }

@@ -214,21 +214,24 @@ struct world_request {
         struct {
             const char *node;        /* NULL: on the controller itself */
             const char *const *argv; /* ends with NULL; never through a shell locally; for a
-                                        remote shell each snapshot is quoted */
+                                        remote shell each word is quoted */
             const char *input;
             size_t input_len;
-            const char *until;    /* NULL, or how the line begins that ends an answer to `input`, of
-                                     a program that reads line by line until its input ends. It is
-                                     left running where that saves something; then the result is
-                                     OK. Must last. For the live world's own programs */
-            size_t output_max;    /* of each stream; more is read and thrown away, marked */
-            const char *effect;   /* NULL, or what it changes ("service.stop"): the simulated
-                                     world applies it to its model; others ignore it */
-            const char *asks;     /* NULL, or what it asks ("address.up"): the simulated world
-                                     answers by exit code; others ignore it */
-            bool fresh;           /* log in anew: a connection that is open may outlive the login */
-            const char *progress; /* NULL, or how its output tells how far it is ("rsync",
-                                     "robocopy"): for whoever shows it; worlds ignore it */
+            const char *until;  /* NULL, or how the line begins that ends an answer to `input`, of
+                                   a program that reads line by line until its input ends. It is
+                                   left running where that saves something; then the result is
+                                   OK. Must last. For the live world's own programs */
+            size_t output_max;  /* of each stream; more is read and thrown away, marked */
+            const char *effect; /* NULL, or what it changes ("service.stop"): the simulated
+                                   world applies it to its model; others ignore it */
+            const char *asks;   /* NULL, or what it asks ("address.up"): the simulated world
+                                   answers by exit code; others ignore it */
+            bool fresh;         /* log in anew: a connection that is open may outlive the login */
+            bool share;         /* on Windows: it uses the group's share, and logs in there first */
+            bool confidential;  /* input and output are a file's content: no report may show them */
+            bool urgent;        /* a move waits for it, so it waits behind no question */
+            const char *progress;  /* NULL, or how its output tells how far it is ("rsync",
+                                      "robocopy"): for whoever shows it; worlds ignore it */
             world_heard_fn *heard; /* NULL, or told of standard output as it comes, all of it,
                                       until `done` or a cancel, but not from within `start`; may
                                       not cancel. The result has it all the same, up to

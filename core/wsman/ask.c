@@ -93,7 +93,7 @@ static void options(xmlTextWriter *w, const struct wsman_ask *ask)
         option(w, "WINRS_NOPROFILE", "TRUE");
         option(w, "WINRS_CODEPAGE", "65001"); /* UTF-8 */
     } else if (action == WSMAN_COMMAND) {
-        option(w, "WINRS_CONSOLEMODE_STDIN", ask->console ? "TRUE" : "FALSE");
+        option(w, "WINRS_CONSOLEMODE_STDIN", "FALSE");
         option(w, "WINRS_SKIP_CMD_SHELL", "FALSE");
     } else {
         option(w, "WSMAN_CMDSHELL_OPTION_KEEPALIVE", "TRUE");
@@ -140,9 +140,6 @@ static void body_of_send(xmlTextWriter *w, const struct wsman_ask *ask)
     open_element(w, "r:Stream");
     attribute(w, "Name", "stdin");
     attribute(w, "CommandId", ask->command);
-    if (ask->end) {
-        attribute(w, "End", "true");
-    }
     xmlTextWriterWriteString(w, BAD_CAST data);
     close_element(w);
     close_element(w);

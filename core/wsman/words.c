@@ -1,7 +1,5 @@
-/* The words of a command, for cmd.exe and for PowerShell. */
+/* The words of a command for cmd.exe, and the faults of a host in words. */
 #include "wsman/wsman.h"
-
-#include "base/base64.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -74,33 +72,21 @@ enum baton_err wsman_line(const char *const *argv, char **out, struct baton_erro
     return BATON_OK;
 }
 
-char *wsman_encoded(const char *script)
-{
-    size_t len = strlen(script);
-    char *wide = malloc(2 * len + 1), *text;
-
-    for (size_t i = 0; i < len; i++) {
-        wide[2 * i] = script[i];
-        wide[2 * i + 1] = '\0';
-    }
-    text = base64_encode(wide, 2 * len);
-    free(wide);
-    return text;
-}
-
 /* ---- Faults ---------------------------------------------------------------------------------- */
 
 /* Faults of a Windows host: codes of winerror.h and wsmerror.h. */
+
+#define NO_ADMINISTRATOR                                                                           \
+    "access denied: the account is not an administrator. There: Add-LocalGroupMember -SID "        \
+    "S-1-5-32-544 -Member ACCOUNT"
 
 static const struct {
     uint32_t code;
     enum wsman_fault kind;
     const char *words;
 } faults[] = {
-    {5, WSMAN_FAULT_OTHER,
-     "access denied: the account must be in Administrators or Remote Management Users there"},
-    {2147942405u, WSMAN_FAULT_OTHER,
-     "access denied: the account must be in Administrators or Remote Management Users there"},
+    {5, WSMAN_FAULT_OTHER, NO_ADMINISTRATOR},
+    {2147942405u, WSMAN_FAULT_OTHER, NO_ADMINISTRATOR},
     {995, WSMAN_FAULT_OTHER, "the command was ended before it was through"},
     {1115, WSMAN_FAULT_OTHER, "the host is shutting down"},
     {1726, WSMAN_FAULT_OTHER,
@@ -109,6 +95,8 @@ static const struct {
     {2147942606u, WSMAN_FAULT_OTHER,
      "the command line is too long: send the script on standard input"},
     {2150858793u, WSMAN_FAULT_AGAIN, "no output yet"},
+    {232, WSMAN_FAULT_GONE, "PowerShell has ended there"},
+    {2147942632u, WSMAN_FAULT_GONE, "PowerShell has ended there"},
     {2150858843u, WSMAN_FAULT_GONE, "the shell is not there (any more)"},
     {2150858816u, WSMAN_FAULT_GONE, "the resource is not there"},
     {2147943418u, WSMAN_FAULT_GONE, "the shell was deleted while the command ran"},

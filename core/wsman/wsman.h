@@ -21,6 +21,7 @@
 #define WSMAN_ANSWER_MAX   (1 << 20)  /* bytes of an answer that are read */
 #define WSMAN_LINE_MAX     8000       /* bytes of a command line; cmd.exe takes 8191 characters */
 #define WSMAN_INPUT_MAX    (64 << 10) /* bytes of standard input in one Send */
+#define WSMAN_BOUNDARY     "Encrypted Boundary"
 
 enum wsman_action {
     WSMAN_CREATE = 0, /* a shell; wst:Create of WS-Transfer */
@@ -39,11 +40,9 @@ struct wsman_ask {
     const char *shell;      /* all but CREATE */
     const char *command;    /* SEND, RECEIVE, SIGNAL: its id */
     int64_t idle_ms;        /* CREATE: a shell of which nothing is heard so long is deleted there */
-    const char *line;       /* COMMAND: the whole command line, wsman_line */
-    bool console;           /* COMMAND: standard input is a console, not a pipe that ends */
+    const char *line;       /* COMMAND: the whole command line */
     const char *input;      /* SEND */
     size_t input_len;
-    bool end; /* SEND: no more comes */
 };
 
 /* The envelope, malloc'd. */
@@ -54,7 +53,7 @@ const char *wsman_action_name(enum wsman_action action); /* "Create" */
 enum wsman_fault {
     WSMAN_FAULT_OTHER = 0,
     WSMAN_FAULT_AGAIN, /* no output yet: receive again */
-    WSMAN_FAULT_GONE,  /* the shell or command is not there (any more) */
+    WSMAN_FAULT_GONE,  /* the shell or command is not there (any more), or reads no more */
     WSMAN_FAULT_FULL,  /* too many shells, commands or operations */
 };
 
@@ -94,7 +93,22 @@ enum wsman_fault wsman_fault_kind(uint32_t code);
  */
 enum baton_err wsman_line(const char *const *argv, char **out, struct baton_error *error);
 
-/* PowerShell's -EncodedCommand: base64 of UTF-16LE, of a script in ASCII. malloc'd. */
-char *wsman_encoded(const char *script);
+/* The errors that a PowerShell has written as CLIXML (MS-PSRP 2.2.5), which it does if it was
+ * started with -EncodedCommand, as lines of text: their messages, without what tells where in the
+ * script they came up. Other text stays. malloc'd; NULL: there is no CLIXML in it. */
+char *wsman_clixml_text(const char *text, size_t len);
+
+/* An encrypted message (MS-WSMV 2.2.9.1), as GSSAPI makes and takes it. */
+struct wsman_sealed {
+    char *signature, *data;
+    size_t signature_len, data_len;
+};
+
+/* The protocol that goes with a login by the scheme "Kerberos", or else by "Negotiate". */
+const char *wsman_sealed_protocol(bool kerberos);
+/* The body of type multipart/encrypted, with the boundary WSMAN_BOUNDARY. malloc'd. */
+char *wsman_sealed_write(const struct wsman_sealed *sealed, bool kerberos, size_t *len);
+/* Find the parts of such a body; they point into it. False: it is none, or cut off. */
+bool wsman_sealed_read(char *body, size_t len, struct wsman_sealed *sealed);
 
 #endif

@@ -9,7 +9,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 ip link add nlb-monitor type veth peer name nlb-switch && ip link set nlb-monitor up || exit 2
 
 LUA_PATH="$here/../../lua/?.lua" exec lua5.4 - <<'END'
-package.loaded.remote, package.loaded.powershell = {}, {}
+package.loaded.remote, package.loaded.powershell = {}, { needs = function() return "" end }
 group, param = { floating = "10.9.0.100/24" }, {}
 action = function() end
 probe = { custom = function(spec) return spec.run end }

@@ -34,9 +34,9 @@ cat >"$work/baton.xml" <<END
 <baton>
   <state directory="$work/state"/><control socket="$work/control.sock"/>
   <lua directory="$work/lua"/><hooks directory="$work/hooks"/><log to="stderr"/>
-  <secret name="windows" file="$work/password"/>
+  $(hosts_secrets)
   <group name="mail">
-    <address ip="127.0.0.100/8"/><share path="\\\\NAS01\\SmarterMail"/>
+    <address ip="127.0.0.100/8"/><share path="\\\\NAS01\\SmarterMail" $hosts_share_login/>
     <policy file="$work/smartermail-nlb.lua"><set name="licence_until" value="2099-12-31"/></policy>
     $(hosts_nodes)
   </group>
@@ -61,21 +61,9 @@ red() { # NAME NODE DETAIL: so, with words and advice
 }
 
 # ---- As it should be -----------------------------------------------------------------------
-ok "the hosts are set up" lua 'for _, host in pairs(lab.hosts) do host.nlb.address = "127.0.0.100" end
-    for _, port in ipairs { 25, 110, 143, 587 } do table.insert(lab.server01.ports, { address = "127.0.0.100", port = port }) end
-    table.insert(lab.server01.ports, { address = "0.0.0.0", port = 3389 })'
-# Long brackets, so that backslashes are themselves.
-ok "their files are as the document wants them" lua 'local config = [[<?xml version="1.0"?><failover>
-<SharedSystemFilesPath>\\NAS01\SmarterMail\Service</SharedSystemFilesPath>
-<FailoverIPAddress>127.0.0.100</FailoverIPAddress><IsEnabled>True</IsEnabled></failover>]]
-    for _, host in pairs(lab.hosts) do
-        lab.fill(host, { [ [[C:\Program Files (x86)\SmarterTools\SmarterMail\Service\failoverConfig.xml]] ] = config })
-    end
-    lab.fill(lab.server01, {
-        [ [[\\NAS01\SmarterMail\Service\domainlist.xml]] ] = [[<d><domain path="\\NAS01\SmarterMail\Domains\d.test"/></d>]],
-        [ [[\\NAS01\SmarterMail\Service\Settings\domains.json]] ] = [[{"data_path": "\\\\NAS01\\SmarterMail\\Domains"}]] })'
+ok "the hosts are as the document wants them" hosts_as_documented
 look
-for name in reached clock share nlb-mode nlb-address nlb-rules nlb-initial nlb-priority autostart account \
+for name in ways reached clock share nlb-state nlb-mode nlb-address nlb-rules nlb-initial nlb-priority autostart account \
     remoting iis ports failover-config; do
     ok "$name on server01" is ok $name server01
     ok "$name on server02" is ok $name server02
@@ -83,16 +71,65 @@ done
 for name in servers addresses share-same fence licence failover-same paths; do
     ok "$name" is ok $name ""
 done
+ok "it begins with the way in" [ "$(jq -r '.groups[0].checks[0].name' "$work/result.json")" = ways ]
+ok "and says how" is ok reached server01 'by NTLM, encrypted, on port '"$port"'; as SERVER01\baton; PowerShell 5.1'
 ok "nothing of Baton's stays on the share" [ "$(lua 'local n = {} for name in pairs(lab.shares["\\\\NAS01\\SmarterMail"].files) do
     if name:find "baton" then n[#n + 1] = name end end return table.concat(n, " ")')" = "" ]
 ok "nothing of the hosts was changed" [ "$(lua 'local n = {} for _, l in ipairs(lab.log) do
     if not l:find "powershell" then n[#n + 1] = l end end return table.concat(n, "; ")')" = "" ]
+
+# ---- What a host does not say ----------------------------------------------------------------
+# Each property that a script reads is taken away in turn. Then some check can't say, and names it.
+# The state of an NLB node has a text to fall back on; `baton cluster` asks for the pool.
+lacks() { # CLASS: PROPERTY
+    local found
+    lua "lab.take_away [[$1]]" >/dev/null
+    look
+    "$build/tools/baton/baton" cluster --config "$work/baton.xml" --json >"$work/cluster.json" 2>>"$work/error"
+    lua 'lab.take_away(nil)' >/dev/null
+    found=$(jq -r '.groups[0].checks[] | select(.outcome != "ok" and .name != "explored" and .name != "drill") |
+        "\(.outcome): \(.detail)"' "$work/result.json"
+        jq -r '.groups[0].servers[].columns[] | select(.value | contains("can")) | "unknown: \(.value)"' "$work/cluster.json")
+    echo "$found"
+    [[ $1 == *nodestatuscode ]] && { [ -z "$found" ]; return; }
+    [ -n "$found" ] && ! grep -viF "unknown: can't say: the host has no ${1#*: } of " <<<"$found"
+}
+"$build/tools/baton/baton" cluster --config "$work/baton.xml" >/dev/null
+mapfile -t properties < <(lua 'return lab.properties()')
+ok "scripts have read ${#properties[@]} properties" [ ${#properties[@]} -ge 27 ]
+for property in "${properties[@]}"; do ok "without $property" lacks "$property"; done
+
+# ---- The states of an NLB node, in any language and by any numbers ---------------------------
+for host in 'language = "de"' 'nlb.own_numbers = true'; do
+    lua "lab.server02.$host" >/dev/null
+    for state in 'Stopped ok is stopped' 'Started ok is started' 'Suspended ok Resume-NlbClusterNode' \
+        'Converging fail nlb.exe query' 'Draining fail Stop-NlbClusterNode ends the drain' 'Misconfigured fail Host Properties'; do
+        read -r name outcome words <<<"$state"
+        lua "lab.server02.nlb.state = '$name'" >/dev/null
+        look
+        ok "$name with $host" is "$outcome" nlb-state server02 "$words"
+    done
+done
+lua 'lab.server02.language, lab.server02.nlb.own_numbers, lab.server02.nlb.state = nil, nil, "Stopped"
+    lab.server02.nlb.name = "SERVER02.Example.org"' >/dev/null
+
+# ---- A report for those who have no such server ------------------------------------------------
+ok "a report is written" "$build/tools/baton/baton" support "$work/report.txt" --config "$work/baton.xml"
+for words in 'baton 0.' 'PowerShell 5.1' "Get-NlbClusterNode -HostName 'node2'" 'name node2.zone1.example' 'rule 0-65535 Single'; do
+    ok "it has $words" grep -qF "$words" "$work/report.txt"
+done
+ok "and no name, address, secret or content of a file" \
+    bash -c '! grep -iE "server0|nas01|example[\\.][a-z]|127\.0|d\.test|ss.w|are \\$|PD94bWw|PGQ\+" "$0"' "$work/report.txt"
+lua 'lab.server02.nlb.name = "server02.example.org"' >/dev/null
 
 # The same group, by what SmarterMail says of itself.
 cp "$work/baton.xml" "$work/own.xml"
 lua 'return lab.file(lab.server01, [[C:\Program Files (x86)\SmarterTools\SmarterMail\Service\failoverConfig.xml]])' \
     >"$work/failoverConfig.xml"
 sed -i "s,<address .*,<smartermail failover-config='failoverConfig.xml'/>," "$work/baton.xml"
+look
+ok "the share is a second hop" red share server01 "Add the share's own user= and password= to <share>"
+lua 'lab.shares["\\\\NAS01\\SmarterMail"].delegated = true' >/dev/null
 look
 for name in failover-config share; do ok "$name, by failoverConfig.xml" is ok $name server01; done
 ok "paths, by failoverConfig.xml" is ok paths ""
@@ -121,15 +158,21 @@ enters_with() { # SED: server01's <winrm>, changed
     look
     advice=$(jq -r '.groups[0].checks[] | select(.name == "reached" and .node == "server01") | .advice // "none"' "$work/result.json")
 }
-enters_with 's/ca="[^"]*"/fingerprint="'"$(printf '%064d' 0)"'"/'
-ok "another fingerprint" is fail reached server01 "winrm: server01: certificate refused"
-ok "is compared" grep -q "^correct ca=, fingerprint= or host=.* openssl s_client -connect 127.0.0.2:" <<<"$advice"
+enters_with 's/port="[^"]*"/port="'$((port + 1))'" fingerprint="'"$(printf '%064d' 0)"'"/'
+ok "another fingerprint" is fail reached server01 "Correct host=, ca= or fingerprint= of its <winrm>"
 enters_with 's/user="baton"/user="other"/'
-ok "another account" is fail reached server01 "winrm: server01: the account other is refused: check user and password"
+ok "another account" is fail reached server01 "winrm: server01: the account other is refused: correct its password"
 ok "needs no more words" [ "$advice" = none ]
+look
+ok "and is tried once, however often it is asked" [ "$(lua 'return #lab.refusals')" = 1 ]
 enters_with 's/port="[^"]*"/port="1"/'
-ok "another port" is fail reached server01 "winrm: server01: connection refused"
-ok "needs a listener" grep -q "config/listener must show one on the port" <<<"$advice"
+ok "another port" is fail reached server01 "winrm: server01: port 1: connection refused"
+ok "needs a listener" red ways server01 "1 (its port=): closed, 5985 (WinRM): "
+ok "which one command makes" red ways server01 "on server01, in an elevated PowerShell: Enable-PSRemoting -Force"
+lua 'lab.server02.faults.not_admin = true' >/dev/null
+look
+ok "no administrator" red reached server02 "SERVER02\\baton is not an administrator on server02, in an elevated"
+lua 'lab.server02.faults = {}' >/dev/null
 mv "$work/own.xml" "$work/baton.xml"
 
 # ---- As it should not be, on server02 ------------------------------------------------------
@@ -181,8 +224,8 @@ ok "no share" red share server02 "network path"
 ok "not the same share" is unknown share-same "" server02
 ok "listens everywhere" red ports server01 "0.0.0.0:25"
 ok "an account whose rights nobody sees" is unknown account server01 "no right of its own"
-ok "nobody knows the mode" is unknown nlb-mode server02 "server02 says nothing of its operation mode"
-ok "nor that of the ports" is unknown nlb-rules server02 "server02 says nothing of the filtering mode of the ports 0-65535"
+ok "nobody knows the mode" is unknown nlb-mode server02 "can't say: the host has no OperationMode"
+ok "nor that of the ports" is unknown nlb-rules server02 "no FilteringMode of the port rule 0-65535"
 
 ok "the machine's own account" lua 'lab.server01.services.MailService.account = "LocalSystem"
     lab.shares["\\\\NAS01\\SmarterMail"].access = { { "EXAMPLE\\SERVER01$", "FullControl" }, { "EXAMPLE\\smartermail", "Read" } }
@@ -206,7 +249,7 @@ ok "server02 is spoilt further" lua 'lab.server02.faults = { down = true }
     lab.server01.ports[1].address = "127.0.0.100"
     lab.server01.bindings = {}'
 look
-ok "server02 is out of reach" red reached server02 ""
+ok "server02 is out of reach" is fail reached server02 "Is it on, with WinRM running"
 ok "and nothing else of it is known" is unknown nlb-initial server02
 ok "a port is missing" red ports server01 "not bound to 127.0.0.100: 110"
 ok "no site" red iis server01 "no site with the application pool SmarterMail is bound"

@@ -222,7 +222,7 @@ done
 fresh
 ok "to the licence of server02" eval 'ends 1 migrate --yes && ends 1 migrate --yes'
 begin migrate --yes
-ok "the service moves back to server01" wait_for 60 grep -q "^done  *22/" "$LAB_DIR/last.begun"
+ok "the service moves back to server01" wait_for 60 grep -q "^done  *23/" "$LAB_DIR/last.begun"
 kill -INT "$begun"
 ok "told to stop, it goes on until somebody serves" begun_ends 1
 ok "server01 serves" serves server01

@@ -105,7 +105,7 @@ fresh
 ok "to the downtime, before mail comes between the last copy and the switch" to_downtime
 change 'lab.server01.faults.robocopy = 0.5'
 begin migrate --yes
-ok "the last copy of the mail has been made" wait_for grep -q "^done  *12/" "$work/last.begun"
+ok "the last copy of the mail has been made" wait_for grep -q "^done  *13/" "$work/last.begun"
 change 'lab.fill(lab.server01, { [user "by-hand.eml"] = "new" })'
 ok "mail comes on the old disk after it" begun_ends 1
 ok "it is named" says "begin this again, and it is copied once more"

@@ -210,13 +210,42 @@ is_as_stopped() { # but for what runs
 fresh
 change 'lab.server02.faults.no_share = true'
 ok "a share that one server does not reach" ends 1 migrate --yes
-ok "said of that server, with the cause" says "server02: can't say: The network path was not found."
+ok "said of that server, with the cause" says "server02: can't say: The network path was not found"
 ok "nothing was done to the servers" is_as "$work/before.hosts" hosts
 
 fresh
 change 'share.writable = false'
 ok "a share that can't be written" ends 1 migrate --yes
-ok "said with the cause" says "is denied. (a Kerberos login is not passed on"
+ok "said with the cause" says "is denied."
+
+fresh
+cp "$work/baton.xml" "$work/with-login.xml"
+sed -i 's/ user="NAS01.mail" password="share"//' "$work/baton.xml"
+for command in migrate init; do
+    ok "$command without a login at the share" ends 1 $command --yes
+    ok "says that it is missing" says "Add the share's own user= and password= to <share>"
+done
+ok "nothing was done to the servers" is_as "$work/before.hosts" hosts
+mv "$work/with-login.xml" "$work/baton.xml"
+
+# A newer SmarterMail: settings in JSON only, and no failoverConfig.xml.
+for command in migrate init; do
+    fresh
+    change 'for _, host in pairs(lab.hosts) do
+        for _, name in ipairs { "domainlist", "mailconfig", "failoverConfig" } do remove(host, P .. "\\" .. name .. ".xml") end
+    end'
+    lua 'return all("hosts")' >"$work/newer.hosts"
+    ok "$command of a newer version stops" ends 1 $command --yes
+    ok "and asks" says "this is for you to decide; now: server01 has none"
+    ok "before it changes anything" is_as "$work/newer.hosts" hosts
+    ok "asked again, it goes on" ends 1 $command --yes
+    [ $command = init ] || ok "and past the downtime" ends 1 $command --yes
+    ok "to the licence" says "activate the Enterprise key"
+    ok "with the file on both" is 'return at(P .. "\\failoverConfig.xml"):find "True" ~= nil
+        and at(P .. "\\failoverConfig.xml") == at(P .. "\\failoverConfig.xml", lab.server02)' true
+    [ $command = init ] ||
+        ok "and the paths in JSON on the share" is 'return at(S .. "\\Service\\Settings\\domains.json") == json(S)' true
+done
 
 fresh
 change 'share.vanishes = 26'
@@ -229,7 +258,7 @@ ok "when it is back it goes on" to_downtime
 ok "and has all" is "$SAME_MAIL" 53
 change 'share.reachable = false'
 ok "a share that is gone when it should be taken back" ends 1 migrate --undo --yes
-ok "is no success" says "The network path was not found."
+ok "is no success" says "The network path was not found"
 change 'share.reachable = true'
 ok "when it is back, all is taken back" taken_back
 

@@ -5,18 +5,17 @@ set -u
 build=${1:-build}
 build=$(cd "$build" && pwd) || exit 1
 top=$(cd "$(dirname "$0")/../.." && pwd)
-lab=$build/tests/windows/windows_lab
-[ -x "$lab" ] || { echo "skipped: there is no $lab (tests/windows/fetch)"; exit 77; }
-for program in socat curl jq openssl; do
-    command -v $program >/dev/null || { echo "skipped: there is no $program"; exit 77; }
-done
+# shellcheck source=tests/live/windows-hosts
+. "$top/tests/live/windows-hosts"
+missing=$(hosts_missing socat)
+[ -z "$missing" ] || { echo "skipped: $missing"; exit 77; }
 work=$(mktemp -d "${TMPDIR:-/tmp}/nlb-XXXXXX") || exit 1
 chmod 755 "$work"
 passed=0 failed=0 batond='' greeter=''
 clean() {
     [ -z "$batond" ] || kill -9 "$batond" 2>/dev/null
     [ -z "$greeter" ] || kill -9 "$greeter" 2>/dev/null
-    exec 9>&- # the lab ends with its standard input
+    hosts_stop
     rm -rf "$work"
 }
 trap clean EXIT
@@ -31,7 +30,6 @@ ok() { # WHAT COMMAND...
         lua 'return table.concat(lab.log, "\n")'
     fi
 }
-lua() { curl -sS --max-time 5 "http://127.0.0.1:$control/" --data-binary "$1"; }
 is() { [ "$(lua "$1")" = "$2" ] || { echo "$1: $(lua "$1") instead of $2"; return 1; }; }
 wait_for() { # SECONDS COMMAND...
     local end=$((SECONDS + $1))
@@ -48,42 +46,9 @@ state_is() { # HOLDER STATES
 }
 
 # ---- The hosts, and who clients reach ------------------------------------------------------
-openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 2 -subj /CN=windows \
-    -addext subjectAltName=IP:127.0.0.2,IP:127.0.0.3 -keyout "$work/key.pem" -out "$work/cert.pem" 2>/dev/null
-(umask 077 && echo 'pa ss"w' >"$work/password")
-mkfifo "$work/stdin" "$work/stdout"
-for _ in 1 2 3 4 5; do
-    port=$((12000 + RANDOM % 20000))
-    "$lab" --cert "$work/cert.pem" --key "$work/key.pem" --user baton --password-file "$work/password" \
-        --host "server01=127.0.0.2:$port" --host "server02=127.0.0.3:$port" --control 127.0.0.1:0 \
-        <"$work/stdin" >"$work/stdout" 2>"$work/lab.log" &
-    exec 9>"$work/stdin"
-    control=''
-    while read -r name _ number; do
-        [ "$name" != control ] || control=$number
-        [ "$name" != ready ] || break
-    done <"$work/stdout"
-    [ -z "$control" ] || break
-done
-[ -n "${control:-}" ] || { echo "the lab does not start"; cat "$work/lab.log"; exit 1; }
-
-cat >"$work/greet" <<END
-#!/bin/bash
-name=\$(curl -sS --max-time 5 http://127.0.0.1:$control/ --data-binary 'return lab.serving()')
-[ -n "\$name" ] || exit 0
-printf '220 %s ESMTP\r\n' "\$name"
-while read -r word _; do
-    case \$word in
-    EHLO* | NOOP*) printf '250 %s\r\n' "\$name" ;;
-    QUIT*) printf '221 bye\r\n'; exit 0 ;;
-    *) printf '500 what?\r\n' ;;
-    esac
-done
-END
-chmod 755 "$work/greet"
-smtp=$((port + 1))
-socat "TCP-LISTEN:$smtp,bind=127.0.0.100,fork,reuseaddr" "EXEC:$work/greet" 2>"$work/socat.log" &
-greeter=$!
+hosts_start || { echo "the lab does not start"; exit 1; }
+smtp=$((port + 2))
+hosts_greet $smtp
 
 # ---- Baton ------------------------------------------------------------------------------------
 mkdir -p "$work/hooks" "$work/state"
@@ -92,21 +57,18 @@ cat >"$work/baton.xml" <<END
 <baton>
   <state directory="$work/state"/><control socket="$work/control.sock"/>
   <lua directory="$work/lua"/><hooks directory="$work/hooks"/><log to="stderr"/>
-  <secret name="windows" file="$work/password"/>
+  $(hosts_secrets)
   <group name="mail">
-    <address ip="127.0.0.100/8"/><share path="\\\\NAS01\\SmarterMail"/><marks keep="no"/>
+    <address ip="127.0.0.100/8"/><share path="\\\\NAS01\\SmarterMail" $hosts_share_login/><marks keep="no"/>
     <policy file="$work/smartermail-nlb.lua">
-      <set name="smtp_port" value="$smtp"/><set name="winrm_port" value="$port"/>
+      <set name="smtp_port" value="$smtp"/>
       <set name="submission_port" value="0"/><set name="imap_port" value="0"/>
       <set name="pop3_port" value="0"/><set name="web_port" value="0"/>
       <set name="every" value="0.3"/><set name="timeout" value="1"/><set name="fall" value="2"/><set name="rise" value="1"/>
       <set name="share_every" value="1"/><set name="settle" value="0.5"/><set name="restarts" value="0"/>
       <set name="failback" value="false"/><set name="look_deadline" value="3"/><set name="drain" value="0.03"/>
     </policy>
-    <node name="server01" address="127.0.0.2" priority="1">
-      <winrm user="baton" password="windows" auth="basic" port="$port" ca="$work/cert.pem"/></node>
-    <node name="server02" address="127.0.0.3" priority="2">
-      <winrm user="baton" password="windows" auth="basic" port="$port" ca="$work/cert.pem"/></node>
+    $(hosts_nodes)
   </group>
 </baton>
 END
@@ -130,7 +92,8 @@ ok "a move to a server whose NLB node is suspended" \
     timeout 60 "$build/tools/baton/baton" failover --socket "$work/control.sock" mail --to server01 --wait
 ok "it is resumed, and serves" wait_for 20 state_is server01 "Active Standby"
 ok "clients reach server01" is 'return lab.serving()' server01
-ok "and back" timeout 60 "$build/tools/baton/baton" failover --socket "$work/control.sock" mail --to server02 --wait
+lua 'lab.server01.nlb.drain_returns, lab.log = true, {}' >/dev/null
+ok "and back, from one whose cmdlet does not wait for the drain" timeout 60 "$build/tools/baton/baton" failover --socket "$work/control.sock" mail --to server02 --wait
 ok "it ends with server02 serving again" wait_for 20 state_is server02 "Standby Active"
 
 lua 'lab.log = {} lab.server02.services.MailService.status = "Stopped"; lab.server02.faults["start-service"] = "denied"' >/dev/null
@@ -139,7 +102,7 @@ lua 'lab.server02.faults = {}' >/dev/null
 
 lua 'lab.log = {} lab.server01.faults["stop-nlbclusternode"] = "hung"' >/dev/null
 baton failover mail --to server02 >/dev/null
-ok "a step that hangs is under way" wait_for 20 is 'return lab.counts "server01":match "%d+ commands"' "1 commands"
+ok "a step that hangs is under way" wait_for 20 is 'return lab.server01.in_trouble' stop-nlbclusternode
 lua 'lab.server01.faults = { down = true }' >/dev/null
 ok "the host goes down in the middle: held, nothing is started" wait_for 60 bash -c \
     "'$build/tools/baton/baton' status --socket '$work/control.sock' --json | jq -e '.groups[0].hold.kind // .groups[0].hold | tostring | test(\"unconfirmed\")'"

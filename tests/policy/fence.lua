@@ -148,13 +148,6 @@ test("all: each fence must work, and its look must see that", function()
     equal((all("both", { { run = yes, look = no }, { run = yes } }).run(node)), false)
 end)
 
-local function decoded(command)
-    local pipe = assert(io.popen("printf %s '" .. command[#command] .. "' | base64 -d | iconv -f UTF-16LE -t UTF-8"))
-    local text = pipe:read "a"
-    pipe:close()
-    return text
-end
-
 test("nlb: the other nodes do it, one after another", function()
     local host = minihost.new { answer = function(request)
         return request.node.name == "server02" and { code = 1, err = "Access is denied\n" } or {}
@@ -163,9 +156,9 @@ test("nlb: the other nodes do it, one after another", function()
     host.node "server02"
     host.node "server03"
     equal({ host.require "fence".nlb { interface = "WAN" }.run(node) }, { true, "exit 0" })
-    local script = decoded(host.requests[2].command)
+    local script = host.requests[2].command[3]
     says(script, "Get-NlbClusterNode -HostName 'server03' -InterfaceName 'WAN' ")
-    says(script, ".Split('.')[0] -eq 'server01' }")
+    says(script, "$short = 'server01';")
     says(script, "$node | Stop-NlbClusterNode")
     equal(host.requests[2].effect, "server01.address.delete")
 end)
@@ -210,8 +203,8 @@ test("powershell: no value gets out of its quotes", function()
     local powershell = minihost.new {}.require "powershell"
     local hostile = { "it's", "'; Remove-Item C:\\ #", "\u{2019}; exit", "$(whoami)", "`n", "a\nb", "\u{1F4E7}", "%s" }
     for _, value in ipairs(hostile) do
-        local text = decoded(powershell.request("Write-Output %s", value).command)
-        local inside = text:match "Write%-Output '(.*)'\n} catch"
+        local text = powershell.request("Write-Output %s", value).command[3]
+        local inside = text:match "^Write%-Output '(.*)'$"
         for _, quote in ipairs { "'", "\u{2018}", "\u{2019}", "\u{201A}", "\u{201B}" } do
             inside = inside:gsub(quote .. quote, "")
             equal(inside:find(quote, 1, true), nil, value)
@@ -221,21 +214,12 @@ test("powershell: no value gets out of its quotes", function()
     refuses(function() powershell.quote "a\0b" end, "no zero byte")
 end)
 
-test("powershell: -EncodedCommand is base64 of UTF-16LE, whatever the length", function()
-    local powershell = minihost.new {}.require "powershell"
-    for length = 0, 5 do
-        says(decoded(powershell.request("Write-Output %s", ("x"):rep(length)).command), "'" .. ("x"):rep(length) .. "'")
+test("powershell: a script logs in at the share if one of its values is a path there", function()
+    local powershell = minihost.new { group = { share = [[\\NAS01\Mail]] } }.require "powershell"
+    for path, wanted in pairs { [ [[\\NAS01\Mail]] ] = true, ["//nas01/mail/Service"] = true,
+        [ [[\\NAS01\Mail2]] ] = false, [ [[C:\Mail]] ] = false } do
+        equal(powershell.request("%s %s", 1, path).share or false, wanted, path)
     end
-end)
-
-test("powershell: what is too long for a command line comes on standard input", function()
-    local powershell = minihost.new {}.require "powershell"
-    local request = powershell.request("Write-Output %s", ("x"):rep(4000))
-    says(decoded(request.command), "[Console]::In.ReadToEnd()")
-    local pipe = assert(io.popen("printf %s '" .. request.input .. "' | base64 -d"))
-    says(pipe:read "a", ("x"):rep(4000))
-    pipe:close()
-    equal(powershell.request("exit 3").input, nil)
 end)
 
 minihost.finish()

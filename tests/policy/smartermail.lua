@@ -35,18 +35,11 @@ test("nlb: no pool where web mail is no IIS site", function()
     equal(names(policy.start), { "start the NLB node", "start MailService" })
 end)
 
-local function decoded(command)
-    local pipe = assert(io.popen("printf %s '" .. command[#command] .. "' | base64 -d | iconv -f UTF-16LE -t UTF-8"))
-    local text = pipe:read "a"
-    pipe:close()
-    return text
-end
-
 test("nlb: host and interface go where they belong, whatever they are called", function()
     local host = host_with {}
     local node = host.node("server01", {})
     host.require "nlb".node { interface = "WAN 'x'" }.start_on(node)
-    says(decoded(host.requests[1].command), "Start-NlbClusterNode -HostName 'server01' -InterfaceName 'WAN ''x''' ")
+    says(host.requests[1].command[3], "Start-NlbClusterNode -HostName 'server01' -InterfaceName 'WAN ''x''' ")
     equal(host.requests[1].effect, "address.add")
 end)
 
@@ -54,18 +47,20 @@ test("nlb: connections get their minutes, whichever unit the server takes -Timeo
     local host = host_with {}
     local node, part = host.node("server01", { state = "Active" }), host.require "nlb".node { drain = 5, deadline = 30 }
     part.stop.run(node)
-    says(decoded(host.requests[1].command), "-Drain -Timeout '300' ")
-    says(decoded(host.requests[2].command), "Stop-NlbClusterNode -HostName 'server01' -InterfaceName 'WAN' | Out-Null")
-    equal({ host.requests[1].timeout, host.requests[2].timeout, part.stop.deadline }, { 300, 30, 330 })
+    says(host.requests[1].command[3], "-Drain | ")
+    equal(host.requests[2].asks, "address.up") -- the cmdlet need not have waited
+    says(host.requests[3].command[3], "Stop-NlbClusterNode -HostName 'server01' -InterfaceName 'WAN' | Out-Null")
+    equal({ host.requests[1].timeout, host.requests[3].timeout, part.stop.deadline }, { 300, 30, 330 })
     node.state = "Degraded"
     part.stop.run(node)
-    equal(#host.requests, 3) -- a failover does not wait
+    equal(#host.requests, 4) -- a failover does not wait
 end)
 
 test("nlb: a state that is neither is called by its name", function()
-    local host = minihost.new { answer = function() return { code = 5, err = "its NLB node is Misconfigured\r\n" } end }
-    equal({ host.require "nlb".node().look(host.node("server01", {})) },
-        { nil, "can't say: its NLB node is Misconfigured", false })
+    local host = minihost.new { answer = function() return { code = 7 } end }
+    local started, why = host.require "nlb".node().look(host.node("server01", {}))
+    equal(started, nil)
+    says(why, "can't say: its NLB node is misconfigured: correct it in")
 end)
 
 test("iis: a site is bound to the clients' address, and to no other", function()

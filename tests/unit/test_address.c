@@ -233,7 +233,7 @@ START_TEST(what_can_not_be_asked_is_unknown)
     f.config.n_groups = 1;
     request.u.address.node = "server01";
     fixture_ask(&f, &request, &a);
-    says(WORLD_UNKNOWN, "node server01 is reached by WinRM: use a command there for its address");
+    says(WORLD_UNKNOWN, "node server01 is a Windows server: use a command there for its address");
     group.node[0].transport = CONFIG_LOCAL;
     fixture_ask(&f, &request, &a);
     says(WORLD_OK, "127.0.0.1 is on lo");

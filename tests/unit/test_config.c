@@ -137,6 +137,50 @@ START_TEST(a_windows_node_is_reached_by_winrm)
 }
 END_TEST
 
+#define SHARE(attributes)                                                                          \
+    "<baton><secret name='s' file='token'/><group name='mail'><share " attributes "/>" POLICY      \
+    "<node name='w' address='10.9.0.4' priority='1'><ssh "                                         \
+    "shell='powershell'/></node></group></baton>"
+
+static const struct {
+    const char *xml;
+    enum config_winrm_scheme scheme;
+    int port;
+} schemes[] = {
+    {WINDOWS("user='a' password='s'"), CONFIG_EITHER, 0},
+    {WINDOWS("user='a' password='s' port='15985'"), CONFIG_EITHER, 15985},
+    {WINDOWS("user='a' password='s' allow-plain='yes'"), CONFIG_HTTP, 5985},
+    {WINDOWS("user='a' password='s' allow-plain='no'"), CONFIG_HTTPS, 5986},
+    {WINDOWS("user='a' password='s' port='5986'"), CONFIG_HTTPS, 5986},
+    {WINDOWS("user='a' password='s' ca='token'"), CONFIG_HTTPS, 5986},
+    {WINDOWS("user='a' password='s' auth='basic'"), CONFIG_HTTPS, 5986},
+};
+
+START_TEST(https_is_a_must_if_anything_speaks_of_it)
+{
+    struct site site;
+
+    put("token", "x", 1, 0400);
+    loads(schemes[_i].xml);
+    config_site(config, &config->group[0], &site);
+    ck_assert_int_eq(config->group[0].node[0].winrm.scheme, schemes[_i].scheme);
+    ck_assert_int_eq(site.node[0].login_port, schemes[_i].port);
+}
+END_TEST
+
+START_TEST(a_windows_node_is_reached_by_ssh)
+{
+    struct site site;
+
+    put("token", "x", 1, 0400);
+    loads(SHARE("path='\\\\n\\s' user='n\\mail' password='s'"));
+    config_site(config, &config->group[0], &site);
+    ck_assert(config_node_is_windows(&config->group[0].node[0]));
+    ck_assert_str_eq(site.node[0].transport, "ssh-powershell");
+    ck_assert_str_eq(config->group[0].share_user, "n\\mail");
+}
+END_TEST
+
 static const struct {
     const char *xml;
     const char *says;
@@ -152,11 +196,9 @@ static const struct {
     {WINDOWS("user='a' password='s' fingerprint='abc'"), "SHA-256 of the certificate"},
     {WINDOWS("user='a' password='s' allow-plain='yes' ca='token'"), "there is no certificate"},
     {WINDOWS("user='a' password='s' port='0'"), "a number from 1 to 65535"},
-    {TOP_SECRET
-     "<node name='w' address='10.9.0.4' priority='1'><winrm user='a' password='s'/></node>\n"
-     "<node name='x' address='10.9.0.5' priority='2'><winrm user='b' password='s'/></node>\n"
-     "</group></baton>",
-     "Kerberos tickets are for one account"},
+    {SHARE("path='\\\\n\\s' user='a'"), "user and password (the name of a <secret>) go together"},
+    {SHARE("path='\\\\n\\s' user='a' password='t'"), "there is no <secret name=\"t\">"},
+    {SHARE("path='/srv' user='a' password='s'"), "are for a share of Windows nodes"},
 };
 
 START_TEST(a_bad_winrm_is_refused)
@@ -776,6 +818,9 @@ int main(void)
     tcase_add_test(tc, the_api_may_listen_everywhere);
     tcase_add_test(tc, relative_paths_are_made_absolute);
     tcase_add_test(tc, a_windows_node_is_reached_by_winrm);
+    tcase_add_test(tc, a_windows_node_is_reached_by_ssh);
+    tcase_add_loop_test(
+        tc, https_is_a_must_if_anything_speaks_of_it, 0, (int)(sizeof schemes / sizeof schemes[0]));
     tcase_add_loop_test(
         tc, a_bad_winrm_is_refused, 0, (int)(sizeof bad_winrm / sizeof bad_winrm[0]));
     tcase_add_test(tc, a_policy_sees_its_site);

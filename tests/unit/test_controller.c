@@ -125,8 +125,8 @@ static void set_up(void)
     site.floating = "10.9.0.100/24";
     site.interface = "eth0";
     site.n_nodes = 2;
-    site.node[0] = (struct site_node){"server01", "10.9.0.1", "ssh", 1, NULL, 0};
-    site.node[1] = (struct site_node){"server02", "10.9.0.2", "ssh", 2, NULL, 0};
+    site.node[0] = (struct site_node){"server01", "10.9.0.1", "ssh", 1, NULL, 0, 0};
+    site.node[1] = (struct site_node){"server02", "10.9.0.2", "ssh", 2, NULL, 0, 0};
     site.param = params;
     site.n_params = 0;
 }

@@ -36,7 +36,7 @@ static struct site peer_nodes(int n_nodes)
     site.n_nodes = n_nodes;
     site.node[0].transport = "local";
     site.node[1].transport = "peer";
-    site.node[2] = (struct site_node){"server03", "10.9.0.3", "peer", 3, NULL, 0};
+    site.node[2] = (struct site_node){"server03", "10.9.0.3", "peer", 3, NULL, 0, 0};
     return site;
 }
 

@@ -29,8 +29,8 @@ static void up(void)
     struct baton_error error = {0};
 
     site = (struct site){.group = "mail", .n_nodes = 2};
-    site.node[0] = (struct site_node){"server01", "10.9.0.1", "ssh", 1, NULL, 0};
-    site.node[1] = (struct site_node){"server02", "10.9.0.2", "ssh", 2, NULL, 0};
+    site.node[0] = (struct site_node){"server01", "10.9.0.1", "ssh", 1, NULL, 0, 0};
+    site.node[1] = (struct site_node){"server02", "10.9.0.2", "ssh", 2, NULL, 0, 0};
     ck_assert_msg(loader_policy(&want, &policy, &error) == BATON_OK, "%s", error.text);
     snprintf(state, sizeof state, "%s/baton-facts-XXXXXX", temporary());
     ck_assert_ptr_nonnull(mkdtemp(state));

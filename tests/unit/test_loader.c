@@ -69,8 +69,8 @@ static void set_up(void)
     link_library();
     memset(&error, 0, sizeof error);
     site = (struct site){.group = "mail", .n_nodes = 2};
-    site.node[0] = (struct site_node){"server01", "192.0.2.1", "ssh", 1, NULL, 0};
-    site.node[1] = (struct site_node){"server02", "192.0.2.2", "ssh", 2, NULL, 0};
+    site.node[0] = (struct site_node){"server01", "192.0.2.1", "ssh", 1, NULL, 0, 0};
+    site.node[1] = (struct site_node){"server02", "192.0.2.2", "ssh", 2, NULL, 0, 0};
 }
 
 static void tear_down(void)

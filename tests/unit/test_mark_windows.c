@@ -1,9 +1,6 @@
 /* Marks and orders on a modelled Windows node: test_mark.c's promises, kept by PowerShell. */
-#include "live_fixture.h"
-#include "live_server.h"
 #include "windows_fixture.h"
 #include "world/live/ssh_words.h"
-#include "wsman/wsman.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -14,11 +11,7 @@
 #define RACERS  8
 #define FILE_AT "lab.server01.files['c:\\\\programdata\\\\baton\\\\marks\\\\mail@server01"
 
-static struct fixture f;
-static struct windows lab;
-static struct config_group group;
-static char secret_name[] = "windows", secret_file[128], ca[128];
-static struct config_secret secret = {.name = secret_name, .file = secret_file};
+static struct windows w;
 
 static struct {
     bool ended;
@@ -29,39 +22,12 @@ static struct {
 
 static void up(void)
 {
-    struct config_node *node = &group.node[0];
-
-    lab.keep = dup(0); /* takes the number that the lab's pipe gets: descriptors are counted */
-    fixture_prepare(&f);
-    close(lab.keep);
-    server_certificate(f.dir, "server01.lan");
-    fixture_file(&f, "password", 0600, "secret\n");
-    snprintf(secret_file, sizeof secret_file, "%s/password", f.dir);
-    snprintf(ca, sizeof ca, "%s/cert.pem", f.dir);
-    windows_up(&lab, f.dir);
-    memset(&group, 0, sizeof group);
-    group.name = (char *)"mail";
-    group.n_nodes = 1;
-    node->name = (char *)"server01";
-    node->address = (char *)"127.0.0.1";
-    node->transport = CONFIG_WINRM;
-    node->winrm.auth = CONFIG_BASIC;
-    node->winrm.user = (char *)"baton";
-    node->winrm.secret = secret_name;
-    node->winrm.ca_file = ca;
-    node->winrm.port = lab.port[0];
-    f.config.n_secrets = 1;
-    f.config.secret = &secret;
-    f.config.n_groups = 1;
-    f.config.group = &group;
-    fixture_begin(&f);
+    windows_up(&w, WINDOWS_HTTP, false);
 }
 
 static void down(void)
 {
-    fixture_down(&f);
-    ck_assert_str_eq(windows_lua(&lab, "return lab.counts 'server01'"), "0 shells, 0 commands");
-    windows_down(&lab);
+    windows_down(&w, true);
 }
 
 static void keep(void *arg, uint64_t request, const struct world_result *result)
@@ -90,8 +56,8 @@ static void ask(enum world_fencing_token_op op, int64_t epoch, uint64_t token)
     request.u.fencing_token.node = "server01";
     request.u.fencing_token.epoch = epoch;
     request.u.fencing_token.token = token;
-    world_start(f.world, &request, keep, NULL);
-    fixture_until(&f, has_ended, NULL);
+    world_start(w.f.world, &request, keep, NULL);
+    fixture_until(&w.f, has_ended, NULL);
 }
 
 static void expect(enum world_outcome outcome, int64_t epoch, uint64_t token)
@@ -107,7 +73,7 @@ static void expect_file(const char *suffix, const char *text)
     char chunk[256];
 
     snprintf(chunk, sizeof chunk, "return tostring(" FILE_AT "%s'])", suffix);
-    ck_assert_str_eq(windows_lua(&lab, chunk), text);
+    ck_assert_str_eq(windows_lua(&w, chunk), text);
 }
 
 static void put_file(const char *suffix, const char *text)
@@ -115,7 +81,7 @@ static void put_file(const char *suffix, const char *text)
     char chunk[256];
 
     snprintf(chunk, sizeof chunk, FILE_AT "%s'] = %s", suffix, text);
-    windows_lua(&lab, chunk);
+    windows_lua(&w, chunk);
 }
 
 START_TEST(a_node_that_was_never_marked_has_epoch_0)
@@ -124,7 +90,7 @@ START_TEST(a_node_that_was_never_marked_has_epoch_0)
     expect(WORLD_OK, 0, 0);
     ck_assert_str_eq(
         windows_lua(
-            &lab, "return tostring(next(lab.server01.files) or next(lab.server01.directories))"),
+            &w, "return tostring(next(lab.server01.files) or next(lab.server01.directories))"),
         "nil");
 }
 END_TEST
@@ -138,7 +104,7 @@ START_TEST(a_mark_is_read_as_it_was_written)
     expect_file("", "7 fedcba9876543210");
     expect_file(".new", "nil");
     ck_assert_str_eq(
-        windows_lua(&lab, "return lab.server01.directories['c:\\\\programdata\\\\baton\\\\marks']"),
+        windows_lua(&w, "return lab.server01.directories['c:\\\\programdata\\\\baton\\\\marks']"),
         "D:P(A;OICI;FA;;;SY)(A;OICI;FA;;;BA)(A;OICI;FA;;;OW)");
 }
 END_TEST
@@ -199,15 +165,15 @@ START_TEST(names_are_not_pasted)
 {
     char hostile[] = "C:\\it's $(exit 5) \"%PATH%\" ü☃";
 
-    group.marks = hostile;
+    w.group.marks = hostile;
     ask(WORLD_FENCING_TOKEN_WRITE, 4, 0xa);
     expect(WORLD_OK, 4, 0xa);
     ck_assert_str_eq(
         windows_lua(
-            &lab, "return lab.server01.files[('C:\\\\it\\'s $(exit 5) \"%PATH%\" ü☃"
-                  "\\\\mail@server01'):lower()]"),
+            &w, "return lab.server01.files[('C:\\\\it\\'s $(exit 5) \"%PATH%\" ü☃"
+                "\\\\mail@server01'):lower()]"),
         "4 000000000000000a");
-    group.marks = NULL;
+    w.group.marks = NULL;
 }
 END_TEST
 
@@ -215,8 +181,8 @@ START_TEST(a_lock_that_stays_says_nothing)
 {
     ask(WORLD_FENCING_TOKEN_WRITE, 9, 0xb);
     windows_lua(
-        &lab, "held = { key = 'c:\\\\programdata\\\\baton\\\\marks\\\\mail@server01.lock',"
-              "access = 'write', share = 'none' }; lab.server01.open[held] = held");
+        &w, "held = { key = 'c:\\\\programdata\\\\baton\\\\marks\\\\mail@server01.lock',"
+            "access = 'write', share = 'none' }; lab.server01.open[held] = held");
     ask(WORLD_FENCING_TOKEN_WRITE, 10, 0xc);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_msg(strstr(a.detail, "being used by another process") != NULL, "%s", a.detail);
@@ -251,9 +217,9 @@ START_TEST(of_several_that_mark_one_epoch_exactly_one_wins)
     request.u.fencing_token.epoch = 3;
     for (int i = 0; i < RACERS; i++) {
         request.u.fencing_token.token = (uint64_t)i + 1;
-        world_start(f.world, &request, race_ends, NULL);
+        world_start(w.f.world, &request, race_ends, NULL);
     }
-    fixture_until(&f, all_ended, NULL);
+    fixture_until(&w.f, all_ended, NULL);
     ck_assert_int_eq(won, 1);
 }
 END_TEST
@@ -275,31 +241,25 @@ static void send_program(const char *const *argv, int64_t number, bool starts, w
     request.u.exec.node = "server01";
     request.u.exec.argv = argv;
     request.u.exec.output_max = 1024;
-    world_start(f.world, &request, done, NULL);
+    world_start(w.f.world, &request, done, NULL);
 }
 
 static void send_script(const char *script, int64_t number, bool starts, world_done_fn *done)
 {
-    char *encoded = wsman_encoded(script);
-    const char *argv[] = {"powershell.exe",  "-NoProfile", "-NonInteractive",
-                          "-EncodedCommand", encoded,      NULL};
-
-    send_program(argv, number, starts, done);
-    free(encoded);
+    send_program(WINDOWS_SCRIPT(script), number, starts, done);
 }
 
 static bool is_stopped(void *arg)
 {
     (void)arg;
-    return strcmp(
-               windows_lua(&lab, "return lab.server01.services.MailService.status"), "Stopped") ==
+    return strcmp(windows_lua(&w, "return lab.server01.services.MailService.status"), "Stopped") ==
            0;
 }
 
 static void order(const char *script, int64_t number, bool starts, enum world_outcome outcome)
 {
     send_script(script, number, starts, keep);
-    fixture_until(&f, has_ended, NULL);
+    fixture_until(&w.f, has_ended, NULL);
     ck_assert_msg(a.outcome == outcome, "outcome %d: %s", (int)a.outcome, a.detail);
 }
 
@@ -313,7 +273,7 @@ START_TEST(an_order_after_its_last_moment_does_nothing)
 {
     ask(_i == 0 ? WORLD_FENCING_TOKEN_READ : WORLD_FENCING_TOKEN_WRITE, 1, 0xa);
     order(STOP, 1, false, WORLD_OK);
-    windows_lua(&lab, "lab.server01.uptime_ahead_s = 40");
+    windows_lua(&w, "lab.server01.uptime_ahead_s = 40");
     order(START, 2, true, WORLD_UNKNOWN);
     ck_assert_str_eq(a.detail, SSH_LATE);
     ck_assert(is_stopped(NULL));
@@ -327,9 +287,9 @@ START_TEST(a_start_ends_at_its_last_moment)
     ask(WORLD_FENCING_TOKEN_READ, 0, 0);
     order(STOP, 1, false, WORLD_OK);
     ask(WORLD_FENCING_TOKEN_READ, 0, 0);
-    windows_lua(&lab, "lab.server01.uptime_ahead_s = 19");
+    windows_lua(&w, "lab.server01.uptime_ahead_s = 19");
     send_script(SLOW, 2, true, keep);
-    fixture_until(&f, has_ended, NULL);
+    fixture_until(&w.f, has_ended, NULL);
     ck_assert(is_stopped(NULL));
 }
 END_TEST
@@ -349,25 +309,31 @@ START_TEST(a_newer_order_ends_an_older_one_that_still_runs)
 {
     won = ended = 0;
     send_script(SLOW, 1, true, race_ends);
-    while (!is_stopped(NULL)) {
-        ask(WORLD_FENCING_TOKEN_READ, 0, 0);
-    }
+    fixture_until(&w.f, is_stopped, NULL);
     order(STOP, 2, false, WORLD_OK);
-    fixture_until(&f, one_ended, NULL);
+    fixture_until(&w.f, one_ended, NULL);
     ck_assert(is_stopped(NULL));
 }
 END_TEST
 
-START_TEST(a_process_with_the_id_of_an_older_order_is_left_alone)
+START_TEST(a_process_that_had_an_older_order_or_has_its_id_is_left_alone)
 {
     order(STOP, 1, false, WORLD_OK);
-    order("$s = 1; Start-Sleep -Milliseconds $s", 2, true, WORLD_OK);
+    windows_lua(&w, "lab.server01.registry[next(lab.server01.registry)]['1 8 5'] = ''");
+    send_script("Start-Sleep 600", 0, false, race_ends);
+    windows_until(&w, "return lab.server01.scripts", "2");
+    send_script("Start-Sleep 600", 0, false, race_ends);
+    windows_until(&w, "return lab.server01.scripts", "3");
+    order("exit 0", 2, true, WORLD_OK);
+    ck_assert_str_eq(
+        windows_lua(&w, "return lab.server01.processes[4] and lab.server01.processes[8] and 2"),
+        "2");
 }
 END_TEST
 
 START_TEST(a_stop_runs_if_the_node_cannot_remember)
 {
-    windows_lua(&lab, "lab.server01.faults.registry = 'denied'");
+    windows_lua(&w, "lab.server01.faults.registry = 'denied'");
     order(STOP, 1, false, WORLD_OK);
     ck_assert(is_stopped(NULL));
 }
@@ -378,24 +344,11 @@ START_TEST(a_program_is_checked_like_a_script)
     const char *argv[] = {"fail", "7", "it's ü", NULL};
 
     send_program(argv, 2, true, keep);
-    fixture_until(&f, has_ended, NULL);
+    fixture_until(&w.f, has_ended, NULL);
     ck_assert_str_eq(a.detail, "exit 7: it went wrong");
     send_program(argv, 1, true, keep);
-    fixture_until(&f, has_ended, NULL);
+    fixture_until(&w.f, has_ended, NULL);
     ck_assert_str_eq(a.detail, SSH_OLD);
-}
-END_TEST
-
-START_TEST(a_line_without_room_for_the_check_may_only_stop)
-{
-    char script[2900];
-
-    /* The longest script of lua/powershell.lua, and room for the longest names. */
-    snprintf(script, sizeof script, "%-*s", 1555 + SSH_ORDER_MAX, START);
-    order(script, 1, true, WORLD_OK);
-    snprintf(script, sizeof script, "%-2800s", STOP);
-    order(script, 2, true, WORLD_UNKNOWN);
-    order(script, 3, false, WORLD_OK);
 }
 END_TEST
 
@@ -420,10 +373,9 @@ int main(void)
     tcase_add_test(tcase, a_start_ends_at_its_last_moment);
     tcase_add_test(tcase, an_older_start_does_nothing_and_an_older_stop_runs);
     tcase_add_test(tcase, a_newer_order_ends_an_older_one_that_still_runs);
-    tcase_add_test(tcase, a_process_with_the_id_of_an_older_order_is_left_alone);
+    tcase_add_test(tcase, a_process_that_had_an_older_order_or_has_its_id_is_left_alone);
     tcase_add_test(tcase, a_stop_runs_if_the_node_cannot_remember);
     tcase_add_test(tcase, a_program_is_checked_like_a_script);
-    tcase_add_test(tcase, a_line_without_room_for_the_check_may_only_stop);
     suite_add_tcase(suite, tcase);
     runner = srunner_create(suite);
     srunner_run_all(runner, CK_ENV);

@@ -28,8 +28,8 @@ static void set_up(void)
     site.share = "/srv/mail";
     site.gateway = "192.0.2.1";
     site.n_nodes = 2;
-    site.node[0] = (struct site_node){"server01", "192.0.2.11", "ssh", 1, NULL, 0};
-    site.node[1] = (struct site_node){"server02", "192.0.2.12", "ssh", 2, NULL, 0};
+    site.node[0] = (struct site_node){"server01", "192.0.2.11", "ssh", 1, NULL, 0, 0};
+    site.node[1] = (struct site_node){"server02", "192.0.2.12", "ssh", 2, NULL, 0, 0};
     site.param = params;
 }
 

@@ -26,7 +26,6 @@ static struct wsman_ask ask_of(enum wsman_action action)
         .line = "cmd.exe /c echo <&>",
         .input = "a\0b",
         .input_len = 3,
-        .end = true,
     };
 }
 
@@ -81,7 +80,6 @@ static const struct {
     {WSMAN_COMMAND, "//w:Option[@Name='WINRS_SKIP_CMD_SHELL']", "FALSE"},
     {WSMAN_COMMAND, "//r:CommandLine/r:Command", "cmd.exe /c echo <&>"},
     {WSMAN_SEND, "//r:Send/r:Stream[@Name='stdin']", "YQBi"},
-    {WSMAN_SEND, "//r:Stream/@End", "true"},
     {WSMAN_SEND, "//r:Stream/@CommandId", "C-1"},
     {WSMAN_RECEIVE, "//r:Receive/r:DesiredStream[@CommandId='C-1']", "stdout stderr"},
     {WSMAN_SIGNAL, "//r:Signal[@CommandId='C-1']/r:Code", SHELL "/signal/terminate"},
@@ -177,7 +175,7 @@ static const struct {
     {FAULT("2150858793", "x"), WSMAN_FAULT_AGAIN, "no output yet"},
     {FAULT("2150858843", "x"), WSMAN_FAULT_GONE, "the shell is not there"},
     {FAULT("2150859173", "x"), WSMAN_FAULT_FULL, "raise MaxShellsPerUser"},
-    {FAULT("2147942405", "x"), WSMAN_FAULT_OTHER, "Remote Management Users"},
+    {FAULT("2147942405", "x"), WSMAN_FAULT_OTHER, "not an administrator"},
     {FAULT("17", "The disk\nis odd. "), WSMAN_FAULT_OTHER, "fault 17: The disk is odd."},
     {FAULT("", "just so"), WSMAN_FAULT_OTHER, "just so"},
     {REPLY("<e:Fault/>"), WSMAN_FAULT_OTHER, "gives no reason"},
@@ -313,11 +311,62 @@ START_TEST(a_line_has_its_length)
 }
 END_TEST
 
-START_TEST(a_script_is_encoded)
-{
-    char *text = wsman_encoded("exit 3");
+/* ---- Encrypted messages ---------------------------------------------------------------------- */
 
-    ck_assert_str_eq(text, "ZQB4AGkAdAAgADMA");
+START_TEST(a_sealed_message_is_read_only_if_it_is_whole)
+{
+    char signature[] = "sig", data[] = "\0--Encrypted Boundary--\r\n";
+    struct wsman_sealed read, sealed = {signature, data, 3, sizeof data};
+    size_t len;
+    char *body = wsman_sealed_write(&sealed, true, &len);
+
+    ck_assert_ptr_nonnull(
+        strstr(body, "\tContent-Type: application/HTTP-Kerberos-session-encrypted\r\n"));
+    ck_assert(wsman_sealed_read(body, len, &read));
+    ck_assert_uint_eq(read.signature_len, 3);
+    ck_assert_uint_eq(read.data_len, sizeof data);
+    ck_assert_mem_eq(read.data, data, sizeof data);
+    while (len-- > 0) {
+        ck_assert(!wsman_sealed_read(body, len, &read) || read.data_len < sizeof data);
+    }
+    free(body);
+}
+END_TEST
+
+/* ---- CLIXML ---------------------------------------------------------------------------------- */
+
+#define OBJS                                                                                       \
+    "#< CLIXML\r\n<Objs Version=\"1.1.0.1\" "                                                      \
+    "xmlns=\"http://schemas.microsoft.com/powershell/2004/04\">"
+#define ERROR(t) "<S S=\"Error\">" t "_x000D__x000A_</S>"
+#define PROGRESS                                                                                   \
+    "<Obj S=\"progress\" RefId=\"0\"><MS><PR N=\"Record\"><AV>Preparing "                          \
+    "modules</AV></PR></MS></Obj>"
+
+static const struct {
+    const char *said, *text;
+} clixml[] = {
+    {"plain\r\n", NULL},
+    {OBJS PROGRESS "</Objs>", ""},
+    {OBJS PROGRESS ERROR("Get-X : Die Benennung &quot;Get-X&quot; wurde nicht ") ERROR("erkannt.")
+         ERROR("In Zeile:1 Zeichen:1") ERROR("+ Get-X") ERROR("+ ~~~~~")
+             ERROR("    + CategoryInfo          : ObjectNotFound: (Get-X:String) [], Comman")
+                 ERROR("   dNotFoundException") ERROR(" ") ERROR("second")
+                     ERROR("    + CategoryInfo : x") "</Objs>",
+     "Get-X : Die Benennung \"Get-X\" wurde nicht erkannt.\nsecond\n"},
+    {OBJS ERROR("At line:1 char:5") ERROR("+ if (") ERROR("+     ~") ERROR("Missing condition.")
+         ERROR("    + CategoryInfo          : ParserError") "</Objs>",
+     "Missing condition.\n"},
+    {"#< CLIXML\r\nours\r\n<Objs>" ERROR("_x001B_[31;1mred_x001B_[0m \x81") "</Objs>",
+     "ours\r\nred ?\n"},
+    {OBJS ERROR("whole") "<S S=\"Err", "whole\n"},
+};
+
+START_TEST(clixml_becomes_its_messages)
+{
+    char *text = wsman_clixml_text(clixml[_i].said, strlen(clixml[_i].said));
+
+    ck_assert_pstr_eq(text, clixml[_i].text);
     free(text);
 }
 END_TEST
@@ -340,7 +389,8 @@ int main(void)
     tcase_add_loop_test(tcase, words_become_a_line, 0, COUNT(lines));
     tcase_add_test(tcase, what_cmd_would_change_is_refused);
     tcase_add_test(tcase, a_line_has_its_length);
-    tcase_add_test(tcase, a_script_is_encoded);
+    tcase_add_test(tcase, a_sealed_message_is_read_only_if_it_is_whole);
+    tcase_add_loop_test(tcase, clixml_becomes_its_messages, 0, COUNT(clixml));
     suite_add_tcase(suite, tcase);
     runner = srunner_create(suite);
     srunner_run_all(runner, CK_ENV);

@@ -18,6 +18,7 @@ local function trouble(host, name)
     elseif type(fault) == "number" then
         lab_sleep(fault)
     elseif fault == "hung" then
+        host.in_trouble = name
         lab_sleep()
     end
 end
@@ -55,10 +56,12 @@ local function service_of(host, args)
     throw("Cannot find any service with service name '%s'.", name)
 end
 
+local STATUS = { Stopped = 1, StartPending = 2, StopPending = 3, Running = 4, Paused = 7 }
+
 -- StartType is there from PowerShell 5 on only.
 local function object_of(service, name)
     return powershell.object("a service", { Name = name, DisplayName = service.display, ServiceName = name,
-        Status = service.status })
+        Status = powershell.enum(service.status, STATUS[service.status]) })
 end
 
 cmdlets["get-service"] = function(host, args)
@@ -102,7 +105,8 @@ cmdlets["get-ciminstance"] = function(host, args)
     for name, service in pairs(host.services) do
         id = id + 1
         service.pid = service.status ~= "Stopped" and id or 0
-        out[#out + 1] = { Name = name, State = service.status, ProcessId = service.pid }
+        out[#out + 1] = powershell.object("a service of CIM",
+            { Name = name, State = service.status, ProcessId = service.pid })
     end
     return powershell.array(out)
 end
@@ -125,7 +129,8 @@ end
 cmdlets["get-nettcpconnection"] = function(host)
     local out = {}
     for i, port in ipairs(host.ports) do
-        out[i] = { LocalAddress = port.address, LocalPort = port.port, State = "Listen" }
+        out[i] = powershell.object("a listener", { LocalAddress = port.address, LocalPort = port.port,
+            State = "Listen" })
     end
     return powershell.array(out)
 end
@@ -147,8 +152,8 @@ end
 local function item_of(host, path)
     local file, code = volume.read(host, path)
     if file then
-        return { Name = file.name:match "[^\\]*$", FullName = path, Length = #file.text, PSIsContainer = false,
-            IsReadOnly = file.read_only, text = path }
+        return powershell.object("a file", { Name = file.name:match "[^\\]*$", FullName = path, Length = #file.text,
+            PSIsContainer = false, IsReadOnly = file.read_only, text = path })
     elseif code == volume.DENIED then
         throw("Access to the path '%s' is denied.", path)
     elseif volume.is_folder(host, path) then
@@ -189,7 +194,7 @@ cmdlets["get-filehash"] = function(host, args)
             or "Cannot find path '%s' because it does not exist.", path)
     end
     assert((args.algorithm or "SHA256"):upper() == "SHA256", "SHA256 is all that is known here")
-    return { Hash = lab_sha256(file.text), Algorithm = "SHA256", Path = path }
+    return powershell.object("a file's sum", { Hash = lab_sha256(file.text), Algorithm = "SHA256", Path = path })
 end
 
 local tools = { throw = throw, trouble = trouble, note = note }

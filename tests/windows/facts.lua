@@ -2,25 +2,13 @@
 -- until a test changes it. lab.server01.nlb.initial, .bindings, .policy, .services.MailService.account,
 -- and lab.shares[…].access.
 
+local accounts = require "accounts"
 local powershell = require "powershell"
 
 local facts = {}
 
+local RIGHTS = { FullControl = 2032127, Modify = 197055, ["Modify, Synchronize"] = 1245631, Read = 131209 }
 local MODES = { Automatic = "Auto", Manual = "Manual", Disabled = "Disabled" }
-
--- What Windows calls them itself is translated (host.language = "de"); their SIDs are the same everywhere.
-local KNOWN = {
-    ["Everyone"] = { "S-1-1-0", de = "Jeder" },
-    ["NT AUTHORITY\\Authenticated Users"] = { "S-1-5-11", de = "NT-AUTORITÄT\\Authentifizierte Benutzer" },
-    ["EXAMPLE\\Domain Computers"] = { "S-1-5-21-1-2-3-515", de = "EXAMPLE\\Domänencomputer" },
-}
-
-local function identity(host, name)
-    local known = KNOWN[name] or { "S-1-5-21-1-2-3-" .. 1000 + #name }
-    return powershell.object("an account", { text = known[host.language] or name, Translate = function()
-        return powershell.object("a SID", { Value = known[1] })
-    end })
-end
 
 function facts.add_to(cmdlets)
     local instances = cmdlets["get-ciminstance"]
@@ -30,7 +18,7 @@ function facts.add_to(cmdlets)
         for _, item in ipairs(list) do
             local service = host.services[item.Name]
             item.StartMode = MODES[service.start]
-            item.StartName = service.account or "EXAMPLE\\smartermail"
+            item.StartName = accounts.shown(host, service.account or "EXAMPLE\\smartermail")
         end
         return list
     end
@@ -43,13 +31,22 @@ function facts.add_to(cmdlets)
         local root, share = host.lab.share_of(args.literalpath or args.path or args[1])
         if not root or not share.reachable then
             powershell.throw("Cannot find path because it does not exist.")
+        elseif not accounts.may_reach(share) then
+            powershell.throw("Attempted to perform an unauthorized operation.")
         end
         local rules = {}
         for i, one in ipairs(share.access or { { "EXAMPLE\\smartermail", "Modify, Synchronize" } }) do
-            rules[i] = powershell.object("an access rule", { IdentityReference = identity(host, one[1]),
-                FileSystemRights = one[2], AccessControlType = one[3] or "Allow", IsInherited = false })
+            local kind = one[3] or "Allow"
+            rules[i] = powershell.object("an access rule", {
+                IdentityReference = accounts.identity(host, one[1], powershell.throw), IsInherited = false,
+                FileSystemRights = powershell.enum(one[2], RIGHTS[one[2]]),
+                AccessControlType = powershell.enum(kind, kind == "Allow" and 0 or 1) })
         end
-        return { Access = powershell.array(rules) }
+        return powershell.object("a folder's rights", { Access = powershell.array(rules) })
+    end
+
+    cmdlets["new-psdrive"] = function(host, args)
+        return accounts.new_drive(host, args, powershell.throw)
     end
 
     return cmdlets

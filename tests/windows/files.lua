@@ -95,9 +95,6 @@ end
 
 local function must_be_free(host, path, access, share)
     if not volume.is_free(host, path, access, share) then
-        collectgarbage() -- a script that was ended keeps nothing open
-    end
-    if not volume.is_free(host, path, access, share) then
         fail(volume.IN_USE, path)
     end
 end
@@ -297,6 +294,7 @@ local function file_type(host, scope)
     return {
         exists = function(path) return volume.read(host, path) ~= nil end,
         readalltext = function(path) return read_text(host, path) end,
+        readalllines = function(path) return lines_of(read_text(host, path)) end,
         readlines = function(path) return lines_of(read_text(host, path)) end,
         getlastwritetimeutc = function(path)
             local file, code = volume.read(host, path)
@@ -443,11 +441,10 @@ local path_type = {
 
 -- ---- All ---------------------------------------------------------------------------------------
 
--- `scope` keeps what a script has open; what is open ends with it.
+-- `scope` keeps what a PowerShell has open; that ends with the process, not with a script.
 function files.types(host, scope, how_to_throw)
     throw = how_to_throw
     host.open = host.open or setmetatable({}, { __mode = "k" })
-    scope.streams = scope.streams or {}
     local mscorlib = { GetType = function(_, name)
         return name == "System.AppContextSwitches" and context_switches(scope) or nil
     end }
@@ -462,7 +459,7 @@ function files.types(host, scope, how_to_throw)
 end
 
 function files.close_all(scope)
-    for _, stream in ipairs(scope.streams or {}) do
+    for _, stream in ipairs(scope.streams) do
         stream.Dispose()
     end
 end

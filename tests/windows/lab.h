@@ -2,7 +2,8 @@
  *
  *   main.c     command line, listeners, the control
  *   wsman.c    the protocol, from the host's side: shells, commands, their streams
- *   negotiate.c  who logs in by Kerberos
+ *   negotiate.c  who logs in by Kerberos or NTLM, and the encryption by that
+ *   ssh.c      the shell that an sshd starts, as if it ran on a host
  *   process.c  one command that runs: a coroutine in Lua
  *   tree.c     PowerShell parsed by tree-sitter, as Lua tables
  *   bytes.c    base64 and sums
@@ -16,6 +17,7 @@
 
 #include <event2/event.h>
 #include <event2/http.h>
+#include <event2/listener.h>
 #include <lua.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -31,26 +33,47 @@ struct lab {
 struct host {
     struct lab *lab;
     char name[64];
-    struct evhttp *http;
     struct shell *shells;
     int n_shells;
 };
 
 /* ---- wsman.c ---- */
 void wsman_request(struct evhttp_request *request, void *host);
+/* Is there a fault of that name at this host? Leaves its value in `text`. */
+bool wsman_misbehaves(struct host *host, const char *name, char *text, size_t size);
+void wsman_lose_all(
+    struct host *host); /* it is off: what was open there is gone, and nobody is told */
 void wsman_push_counts(lua_State *L, const struct host *host); /* { shells, commands } */
 
 /* ---- negotiate.c ---- */
-bool negotiate_allows(struct evhttp_request *request);
+/* The account of NTLM: `user` of the host itself, or of the domain LAB. */
+void negotiate_init(const struct lab *lab);
+/* "Kerberos" or "NTLM" if the connection is logged in; else NULL, and the answer has its next
+ * token. */
+const char *negotiate_login(struct host *host, struct evhttp_request *request);
+/* Decrypt the request's body in place. False: it is not encrypted as it must be. */
+bool negotiate_unseal(struct evhttp_request *request);
+/* Encrypt `body` in place if the request was; returns its content type, NULL if it was not. */
+const char *negotiate_seal(struct evhttp_request *request, struct evbuffer *body);
 void negotiate_gone(const struct evhttp_connection *connection);
+
+/* ---- ssh.c ---- */
+void ssh_accept(
+    struct evconnlistener *listener, int fd, struct sockaddr *from, int len, void *host);
+void ssh_lose_all(struct host *host);
+int ssh_count(const struct host *host);
+/* As sshd's ForceCommand: hand SSH_ORIGINAL_COMMAND and the streams to the host at "ADDRESS:PORT".
+ */
+int ssh_shell(const char *place);
 
 /* ---- process.c ---- */
 
 typedef void process_news_fn(void *arg);
 
-/* `line` as the host's cmd.exe gets it. `news` is called when there is output or an end. */
+/* `line` as the host's cmd.exe gets it; `login`: "NTLM", "key" and so on. `news` is called when
+ * there is output or an end. */
 struct process *process_start(
-    struct host *host, const char *line, process_news_fn *news, void *arg);
+    struct host *host, const char *line, const char *login, process_news_fn *news, void *arg);
 void process_stop(struct process *process); /* NULL is fine */
 void process_input(struct process *process, const char *text, size_t len, bool end);
 /* Takes at most `max` bytes of stream 0 (output) or 1 (errors); NULL: there are none. free(). */
@@ -67,6 +90,8 @@ int bytes_to_base64(lua_State *L);
 int bytes_from_base64(lua_State *L);
 int bytes_sha256(lua_State *L);
 
+/* lab[name](host, text), which returns nothing. */
+void lab_tell(const struct host *host, const char *name, const char *text);
 /* Call lab[name](...): the arguments are the top `nargs`; false: an error, which is on the top. */
 bool lab_call(lua_State *L, const char *name, int nargs, int nresults);
 

@@ -1,10 +1,11 @@
 -- The hosts of the lab and what runs on them. `lab.run` is called in a coroutine for each
 -- command; tests change the hosts through the control.
 
-local lab = { hosts = {}, log = {}, shares = {} }
+local lab = { hosts = {}, log = {}, shares = {}, logins = {}, refusals = {} }
 
 local cmdlets = require "cmdlets"
 local powershell = require "powershell"
+local processes = require "processes"
 local robocopy = require "robocopy"
 local volume = require "volume"
 
@@ -16,7 +17,8 @@ function lab.slurp(path)
 end
 
 -- The share of the source document, seen by all hosts.
-lab.shares["\\\\NAS01\\SmarterMail"] = { files = {}, reachable = true, writable = true }
+lab.shares["\\\\NAS01\\SmarterMail"] = { files = {}, reachable = true, writable = true, user = "NAS01\\mail",
+    password = "sh'are $ü" }
 
 -- Those that icacls.exe can find, in small letters.
 lab.accounts = { ["example\\smartermail"] = true, ["nt authority\\network service"] = true }
@@ -32,19 +34,22 @@ function lab.add_host(name)
         pools = { SmarterMail = priority == 1 and "Started" or "Stopped" },
         services = { MailService = { status = priority == 1 and "Running" or "Stopped", start = "Manual",
             display = "SmarterMail" } },
-        ports = {},
+        ports = {}, started = 0, scripts = 0, -- PowerShells, and scripts in those
     }
     host.lab = lab
     lab.hosts[name] = host
     lab[name] = host
 end
 
--- Does the host do wrong in this way? A fault is a value, or { value, times = n }.
+-- Does the host do wrong in this way? A fault is a value, or { value, times = n, after = so many times }.
 function lab.misbehaves(name, fault)
     local faults = lab.hosts[name].faults
     local value = faults[fault]
     if type(value) == "table" then
-        if value.times <= 0 then
+        if (value.after or 0) > 0 then
+            value.after = value.after - 1
+            return nil
+        elseif value.times <= 0 then
             faults[fault] = nil
             return nil
         end
@@ -52,6 +57,54 @@ function lab.misbehaves(name, fault)
         return value[1]
     end
     return value
+end
+
+function lab.misbehave_in_time(host)
+    local slow = lab.misbehaves(host.name, "slow")
+    if slow then
+        lab_sleep(slow)
+    end
+    if lab.misbehaves(host.name, "hung") then
+        lab_sleep()
+    end
+end
+
+function lab.logged_in(name, how)
+    lab.logins[#lab.logins + 1] = name .. " " .. how
+end
+
+-- A password was wrong, or a message came in clear.
+function lab.refused(name, how)
+    lab.refusals[#lab.refusals + 1] = name .. " " .. how
+end
+
+lab.stopped = processes.stopped
+
+-- As Defender, or somebody at the console, may.
+function lab.kill_powershells(host)
+    for _, process in pairs(host.processes) do
+        process.Kill()
+    end
+end
+
+-- All that ran there is gone; services and the NLB node stay as they are.
+function lab.restart(host)
+    lab_lose(host.name)
+    host.registry = {}
+end
+
+-- The properties that scripts have read of cmdlets' objects, "class: property" a line.
+function lab.properties()
+    local list = {}
+    for name in pairs(powershell.read) do
+        list[#list + 1] = name
+    end
+    table.sort(list)
+    return table.concat(list, "\n")
+end
+
+function lab.take_away(property)
+    powershell.lacks = property
 end
 
 function lab.counts(name)
@@ -228,9 +281,9 @@ programs["hostname"] = function(host)
     return 0
 end
 
-programs["cmd"] = function(host, words)
+programs["cmd"] = function(host, words, how)
     assert(words[2]:lower() == "/c", "cmd.exe /c is all that is known here")
-    return programs[words[3]:lower()](host, { table.unpack(words, 3) })
+    return programs[words[3]:lower()](host, { table.unpack(words, 3) }, how)
 end
 
 programs["echo"] = function(_, words)
@@ -250,8 +303,8 @@ programs["fail"] = function(_, words)
     return tonumber(words[2]) or 1
 end
 
-programs["cat"] = function()
-    lab_write("out", lab_read())
+programs["cat"] = function(_, _, how)
+    lab_write("out", how.read())
     return 0
 end
 
@@ -275,15 +328,22 @@ programs["drip"] = function(_, words) -- a line each so many seconds
     return 0
 end
 
-programs["powershell"] = function(host, words)
+programs["powershell"] = function(host, words, how)
     local script
     for i = 2, #words do
         if words[i]:lower() == "-encodedcommand" then
-            script = from_utf16le(lab.unbase64(words[i + 1]))
+            script, how.encoded = from_utf16le(lab.unbase64(words[i + 1])), true
         end
     end
-    assert(script, "powershell.exe wants -EncodedCommand here")
-    return powershell.run(host, script, cmdlets)
+    assert(script or table.concat(words, " ", #words - 1) == "-Command -", "powershell.exe wants a command here")
+    host.started = host.started + 1
+    if lab.misbehaves(host.name, "defender") then
+        lab_write("err", "Access is denied.\r\n")
+        return 5
+    end
+    lab_sleep(lab.misbehaves(host.name, "starts_slowly") or 0)
+    how.cmdlets = cmdlets
+    return powershell.run(host, script, how)
 end
 
 -- A program that a script calls by its name with ".exe". `say` gets what it prints.
@@ -299,27 +359,24 @@ end
 
 function lab.run_file(file)
     lab.add_host "server01"
-    return powershell.run(lab.server01, lab.slurp(file), cmdlets)
+    return powershell.run(lab.server01, lab.slurp(file), { cmdlets = cmdlets })
 end
 
-function lab.run(name, line)
-    local host = lab.hosts[name]
+-- A line as cmd.exe gets it; `read` is its standard input.
+function lab.run_line(host, line, read, login)
     local words = words_of(line)
-    lab.log[#lab.log + 1] = name .. ": " .. (words[1]:lower():find("^powershell") and "powershell" or line)
-    local slow = lab.misbehaves(name, "slow")
-    if slow then
-        lab_sleep(slow)
-    end
-    if lab.misbehaves(name, "hung") then
-        lab_sleep()
-    end
+    lab.log[#lab.log + 1] = host.name .. ": " .. (words[1]:lower():find("^powershell") and "powershell" or line)
     local program = programs[words[1]:lower():gsub("%.exe$", "")]
     if not program then
         lab_write("err", ("'%s' is not recognized as an internal or external command,\r\n"):format(words[1])
             .. "operable program or batch file.\r\n")
         return 1
     end
-    return program(host, words)
+    return program(host, words, { read = read, login = login })
+end
+
+function lab.run(name, line, login)
+    return lab.run_line(lab.hosts[name], line, lab_read, login)
 end
 
 return lab

@@ -39,6 +39,31 @@ bool lab_call(lua_State *L, const char *name, int nargs, int nresults)
     return lua_pcall(L, nargs, nresults, 0) == LUA_OK;
 }
 
+void lab_tell(const struct host *host, const char *name, const char *text)
+{
+    lua_pushstring(lab.L, host->name);
+    lua_pushstring(lab.L, text);
+    if (!lab_call(lab.L, name, 2, 0)) {
+        die(lua_tostring(lab.L, -1));
+    }
+}
+
+static struct host *host_named(const char *name)
+{
+    for (int i = 0; i < n_hosts; i++) {
+        if (strcmp(hosts[i].name, name) == 0) {
+            return &hosts[i];
+        }
+    }
+    if (n_hosts == HOSTS_MAX) {
+        die("too many hosts");
+    }
+    snprintf(hosts[n_hosts].name, sizeof hosts[n_hosts].name, "%s", name);
+    hosts[n_hosts].lab = &lab;
+    lab_tell(&hosts[n_hosts], "add_host", "");
+    return &hosts[n_hosts++];
+}
+
 /* lab_ticks(): 100 ns since 1970 */
 static int lab_ticks(lua_State *L)
 {
@@ -52,15 +77,18 @@ static int lab_ticks(lua_State *L)
 /* lab_counts(host): what is open there */
 static int lab_counts(lua_State *L)
 {
-    const char *name = luaL_checkstring(L, 1);
+    wsman_push_counts(L, host_named(luaL_checkstring(L, 1)));
+    return 1;
+}
 
-    for (int i = 0; i < n_hosts; i++) {
-        if (strcmp(hosts[i].name, name) == 0) {
-            wsman_push_counts(L, &hosts[i]);
-            return 1;
-        }
-    }
-    return luaL_error(L, "there is no host %s", name);
+/* lab_lose(host): its shells and sessions are gone, as after a restart */
+static int lab_lose(lua_State *L)
+{
+    struct host *host = host_named(luaL_checkstring(L, 1));
+
+    wsman_lose_all(host);
+    ssh_lose_all(host);
+    return 0;
 }
 
 static void load_lua(void)
@@ -72,6 +100,7 @@ static void load_lua(void)
     luaL_openlibs(L);
     lua_register(L, "lab_parse", tree_parse);
     lua_register(L, "lab_counts", lab_counts);
+    lua_register(L, "lab_lose", lab_lose);
     lua_register(L, "lab_ticks", lab_ticks);
     lua_register(L, "lab_base64", bytes_to_base64);
     lua_register(L, "lab_unbase64", bytes_from_base64);
@@ -191,17 +220,30 @@ static char *read_password(const char *file)
     return password;
 }
 
-static void add_host(const char *text)
+/* --host or --http NAME=ADDRESS:PORT: WinRM over https or http. --ssh NAME: ssh.c's way. Says
+ * "NAME", "NAME/http" or "NAME/ssh", with address and port. */
+static void open_way(int option, char *text, SSL_CTX *tls)
 {
-    const char *equals = strchr(text, '=');
+    char *place = text, *name = strsep(&place, "="), said[80];
+    struct host *host = host_named(name);
+    struct sockaddr_in address = {.sin_family = AF_INET};
+    socklen_t len = sizeof address;
+    struct evconnlistener *listener;
 
-    if (equals == NULL || n_hosts == HOSTS_MAX) {
-        die("--host NAME=ADDRESS:PORT");
+    if ((place == NULL && option != 's') || (option == 'h' && tls == NULL)) {
+        die("a way is NAME=ADDRESS:PORT, and --host needs --cert and --key");
     }
-    snprintf(hosts[n_hosts].name, sizeof hosts[n_hosts].name, "%.*s", (int)(equals - text), text);
-    hosts[n_hosts].lab = &lab;
-    hosts[n_hosts].http = (void *)(equals + 1); /* its place, until it listens */
-    n_hosts++;
+    if (option != 's') {
+        snprintf(said, sizeof said, "%s%s", name, option == 'h' ? "" : "/http");
+        evhttp_set_gencb(listen_on(said, place, option == 'h' ? tls : NULL), wsman_request, host);
+        return;
+    }
+    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+    listener = evconnlistener_new_bind(
+        lab.base, ssh_accept, host, LEV_OPT_CLOSE_ON_EXEC, -1, (struct sockaddr *)&address,
+        sizeof address);
+    getsockname(evconnlistener_get_fd(listener), (struct sockaddr *)&address, &len);
+    printf("%s/ssh 127.0.0.1 %d\n", name, ntohs(address.sin_port));
 }
 
 /* --parse FILE…: does each file hold PowerShell? */
@@ -250,14 +292,17 @@ static int run_file(const char *file)
 int main(int argc, char **argv)
 {
     static const struct option options[] = {
-        {"cert", required_argument, NULL, 'c'}, {"key", required_argument, NULL, 'k'},
-        {"user", required_argument, NULL, 'u'}, {"password-file", required_argument, NULL, 'p'},
-        {"host", required_argument, NULL, 'h'}, {"control", required_argument, NULL, 'C'},
-        {"plain", no_argument, NULL, 'P'},      {"parse", no_argument, NULL, 'x'},
-        {"run", required_argument, NULL, 'r'},  {NULL, 0, NULL, 0},
+        {"cert", required_argument, NULL, 'c'},  {"key", required_argument, NULL, 'k'},
+        {"user", required_argument, NULL, 'u'},  {"password-file", required_argument, NULL, 'p'},
+        {"host", required_argument, NULL, 'h'},  {"control", required_argument, NULL, 'C'},
+        {"http", required_argument, NULL, 'P'},  {"ssh", required_argument, NULL, 's'},
+        {"shell", required_argument, NULL, 'S'}, {"parse", no_argument, NULL, 'x'},
+        {"run", required_argument, NULL, 'r'},   {NULL, 0, NULL, 0},
     };
     const char *cert = NULL, *key = NULL, *control = NULL, *run = NULL;
-    bool plain = false, parse = false;
+    char *way[3 * HOSTS_MAX];
+    int kind[3 * HOSTS_MAX], n_ways = 0;
+    bool parse = false;
     SSL_CTX *tls;
     int option;
 
@@ -276,13 +321,18 @@ int main(int argc, char **argv)
             lab.password = read_password(optarg);
             break;
         case 'h':
-            add_host(optarg);
+        case 'P':
+        case 's':
+            if (n_ways == 3 * HOSTS_MAX) {
+                die("too many ways");
+            }
+            kind[n_ways] = option;
+            way[n_ways++] = optarg;
             break;
+        case 'S':
+            return ssh_shell(optarg);
         case 'C':
             control = optarg;
-            break;
-        case 'P':
-            plain = true;
             break;
         case 'x':
             parse = true;
@@ -302,20 +352,14 @@ int main(int argc, char **argv)
     if (parse) {
         return parse_files(argv + optind, argc - optind);
     }
-    if (lab.user == NULL || lab.password == NULL || (!plain && (cert == NULL || key == NULL))) {
-        die("--user, --password-file and --cert, --key or --plain are needed");
+    if (lab.user == NULL || lab.password == NULL) {
+        die("--user and --password-file are needed");
     }
+    negotiate_init(&lab);
     lab.base = event_base_new();
-    tls = plain ? NULL : tls_context(cert, key);
-    for (int i = 0; i < n_hosts; i++) {
-        const char *place = (const char *)hosts[i].http;
-
-        hosts[i].http = listen_on(hosts[i].name, place, tls);
-        evhttp_set_gencb(hosts[i].http, wsman_request, &hosts[i]);
-        lua_pushstring(lab.L, hosts[i].name);
-        if (!lab_call(lab.L, "add_host", 1, 0)) {
-            die(lua_tostring(lab.L, -1));
-        }
+    tls = cert != NULL && key != NULL ? tls_context(cert, key) : NULL;
+    for (int i = 0; i < n_ways; i++) {
+        open_way(kind[i], way[i], tls);
     }
     if (control != NULL) {
         evhttp_set_gencb(listen_on("control", control, NULL), on_control, NULL);

@@ -6,18 +6,29 @@ local powershell = require "powershell"
 
 local nlb = {}
 
-local STATES = { Started = "Converged" }
+-- A State is an object. Its text may be translated (host.language); its NodeStatusCode is an enumeration. Whether that
+-- has the numbers of MicrosoftNLB_Node is not known, so host.nlb.own_numbers gives it others.
+local CODES = { Stopped = 1005, Converging = 1006, Converged = 1007, Default = 1008, Draining = 1009, Suspended = 1013,
+    Misconfigured = 1003 }
+local GERMAN = { Stopped = "Beendet", Converged = "Zusammengeführt", Default = "Zusammengeführt(Standard)" }
+
+local function state_of(host, asker)
+    local name = host.nlb.state ~= "Started" and host.nlb.state or host.nlb.priority == 1 and "Default" or "Converged"
+    return powershell.object("an NLB node's state", {
+        text = asker.language == "de" and (GERMAN[name] or "Anders") or name == "Default" and "Converged(default)" or name,
+        NodeStatusCode = powershell.enum(name, CODES[name] - (asker.nlb.own_numbers and 1000 or 0)),
+    })
+end
 
 -- Added by their full names or by short ones, as whoever set the cluster up typed them.
 local function listed(host)
     return host.nlb.name or host.name
 end
 
-local function node_object(host)
-    local state = STATES[host.nlb.state] or host.nlb.state
+local function node_object(host, asker)
     return powershell.object("an NLB node", {
         Cluster = "mail", Name = listed(host), InterfaceName = host.nlb.interface, Host = "",
-        State = state == "Converged" and host.nlb.priority == 1 and "Converged(default)" or state,
+        State = state_of(host, asker or host),
         HostPriority = host.nlb.priority, AdapterGuid = "{}", InitialHostState = host.nlb.initial,
         PersistSuspendOnReboot = false, MaskSourceMac = true, FilterIcmp = 0, GreDescriptorTimeout = 10,
     })
@@ -55,7 +66,7 @@ function nlb.add_to(cmdlets, tools)
         local from, out = asked_host(host, args), {}
         for _, other in pairs(host.lab.hosts) do
             if not other.faults.down and (not args.nodename or args.nodename:lower() == listed(other):lower()) then
-                out[#out + 1] = node_object(other)
+                out[#out + 1] = node_object(other, host)
             end
         end
         table.sort(out, function(a, b) return a.Name < b.Name end)
@@ -94,6 +105,9 @@ function nlb.add_to(cmdlets, tools)
         elseif args.drain then
             node.nlb.state = "Draining"
             note(node, "nlb Draining")
+            if node.nlb.drain_returns then -- at once, and it drains for ever
+                return node_object(node)
+            end
             lab_sleep(math.min(node.nlb.connections_s or 0,
                 args.timeout and tonumber(args.timeout) * (node.nlb.timeout_unit_s or 1) or math.huge))
         end

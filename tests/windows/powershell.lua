@@ -4,7 +4,9 @@
 -- Values: strings, numbers, booleans, NULL, arrays ({ array = true, … }) and objects: tables whose
 -- fields are properties, read without regard to case; functions among them are methods.
 
+local accounts = require "accounts"
 local collections = require "collections"
+local console = require "console"
 local files = require "files"
 local processes = require "processes"
 
@@ -35,6 +37,14 @@ function powershell.object(class, properties)
     properties.of_class = class
     return properties
 end
+
+-- A value of an enumeration: a name in a text, a number in a cast.
+function powershell.enum(name, value)
+    return { text = name, enumerated = assert(value, name) }
+end
+
+-- By "class: property", in small letters: those that scripts have read, and one that the hosts lack.
+powershell.read, powershell.lacks = {}, nil
 
 local function is_array(value)
     return type(value) == "table" and value.array == true
@@ -100,6 +110,8 @@ end
 local function number(value)
     if value == nil or value == NULL then
         return 0
+    elseif type(value) == "table" and value.enumerated then
+        return value.enumerated
     end
     return type(value) == "number" and value or tonumber(text(value))
 end
@@ -154,6 +166,12 @@ local function member(node, value, name)
         end
         return powershell.array(out)
     end
+    if value.of_class then
+        powershell.read[(value.of_class .. ": " .. name):lower()] = true
+        if powershell.lacks == (value.of_class .. ": " .. name):lower() then
+            return NULL
+        end
+    end
     if value.first and value.first(name) ~= nil then
         return value.first(name)
     elseif type(value.get) == "table" and value.get[key] then
@@ -193,23 +211,14 @@ end
 
 local function types(host, scope)
     local lab = host.lab
-    local function utf8_encoding()
-        return {
-            GetString = function(_, bytes) return files.bytes(bytes) end,
-            GetBytes = function(_, s) return files.array_of(s) end,
-        }
-    end
     local all = files.types(host, scope, powershell.throw)
     local others = {
-        console = {
-            ["in"] = { ReadToEnd = function() return lab_read() end },
-            error = { WriteLine = function(_, s) lab_write("err", text(s) .. "\r\n") end },
-            out = { Write = function(_, s) lab_write("out", text(s)) end },
-            write = function(s) lab_write("out", text(s)) end,
-            outputencoding = NULL,
-        },
-        ["text.encoding"] = { utf8 = utf8_encoding(), ascii = utf8_encoding() },
-        ["text.utf8encoding"] = { new = utf8_encoding },
+        console = scope.console,
+        ["text.encoding"] = { utf8 = console.utf8(), ascii = console.utf8() },
+        powershell = { create = function()
+            return console.runspace(function(script, values) powershell.run_apart(scope, script, values) end)
+        end },
+        ["management.automation.exitexception"] = { is_class = "management.automation.exitexception" },
         convert = {
             frombase64string = function(s)
                 local bytes = lab_unbase64(text(s))
@@ -235,15 +244,15 @@ local function types(host, scope)
             return (files.bytes(bytes):gsub(".", function(c) return ("-%02X"):format(c:byte()) end):sub(2))
         end },
         stringcomparer = { ordinalignorecase = { ignores_case = true }, ordinal = {} },
-        ["security.principal.securityidentifier"] = { text = "System.Security.Principal.SecurityIdentifier" },
         int = whole,
         int64 = castable(whole, { MaxValue = math.maxinteger }),
-        string = text,
+        string = castable(text, { is_class = "string" }),
     }
     for name, found in pairs(others) do
         all[name] = found
     end
     processes.add_types(all, host, powershell.throw)
+    accounts.add_types(all, host)
     return all
 end
 
@@ -255,9 +264,11 @@ local function like(value, pattern)
 end
 
 local function equal(a, b)
-    if type(a) == "number" or type(b) == "number" and a ~= NULL then
+    if a == NULL or b == NULL then
+        return a == b
+    elseif type(a) == "number" or type(b) == "number" then
         return number(a) == number(b)
-    elseif a == NULL or b == NULL or type(a) == "boolean" then
+    elseif type(a) == "boolean" then
         return a == b
     end
     return text(a):lower() == text(b):lower()
@@ -289,7 +300,7 @@ local function matches(value, pattern)
 end
 
 local function is_of(value, class)
-    return type(value) == "table" and value.class ~= nil and value.class == class.is_class
+    return type(value) == class.is_class or type(value) == "table" and value.class ~= nil and value.class == class.is_class
 end
 
 local comparisons = {
@@ -509,10 +520,10 @@ function handlers.script_block_expression(node, scope)
     while body and body.type ~= "statement_list" do
         body = body[1]
     end
-    return { block = function(item)
+    return { block = function(item, sink)
         local before = scope.variables._
         scope.variables._ = item
-        local list = body and statements(body, scope) or {}
+        local list = body and (sink and run_all or statements)(body, scope, sink) or {}
         scope.variables._ = before
         return list
     end }
@@ -520,7 +531,6 @@ end
 
 function handlers.type_literal(node, scope)
     local name = node.text:match("^%[(.*)%]$"):lower():gsub("^system%.", "")
-    scope.types = scope.types or types(scope.host, scope)
     local found = scope.types[name]
     if not found then
         fail(node, "there is no type [" .. name .. "] here")
@@ -550,7 +560,7 @@ local function call(name, method, ...)
     end
     local why = results[2]
     if type(why) == "table" and why.thrown and not why.base then
-        why = { base = why.thrown, kind = why.kind, code = why.code,
+        why = { base = why.thrown, kind = why.kind, code = why.code, argument = why.argument,
             thrown = ('Exception calling "%s" with "%d" argument(s): "%s"'):format(name, select("#", ...), why.thrown) }
     end
     error(why, 0)
@@ -668,9 +678,6 @@ function handlers.assignment_expression(node, scope)
         object.keep(eval(target[2], scope), value)
         return nil
     elseif target.type == "member_access" then
-        if target[1].type == "type_literal" then
-            return nil -- [Console]::OutputEncoding
-        end
         local object, name = eval(target[1], scope), target[2].text:lower()
         local set = type(object) == "table" and object.set and object.set[name]
         if not set or operator ~= "=" then
@@ -753,6 +760,14 @@ builtins["foreach-object"] = function(_, args, input)
 end
 builtins["%"] = builtins["foreach-object"]
 
+builtins["out-string"] = function(_, _, input)
+    local lines = {}
+    for i, item in ipairs(input) do
+        lines[i] = text(item) .. "\r\n"
+    end
+    return { table.concat(lines) }
+end
+
 builtins["out-null"] = function() return {} end
 
 builtins["write-output"] = function(_, args)
@@ -767,8 +782,9 @@ end
 
 builtins["new-object"] = function(host, args, _, scope)
     local name = args.typename or table.remove(args, 1)
-    local list = args.argumentlist and each(args.argumentlist) or args
+    local list = args.argumentlist and each(args.argumentlist) or is_array(args[1]) and args[1] or args
     return { collections.new(name, list, powershell.throw) or processes.new(name)
+        or console.new_object(name, list, text) or accounts.new_object(host, name, list, powershell.throw)
         or files.new_object(host, scope, name, list) }
 end
 
@@ -914,6 +930,11 @@ local function pipeline(node, scope, sink)
             and next_node[1].type == "foreach_command" then
             list = program(item[1].text, { table.unpack(item, 2) }, scope, next_node, i + 1 == #node and sink)
             i = i + 1
+        elseif item.type == "command" and item[1].type == "command_invokation_operator" and next_node
+            and next_node[1].type == "foreach_command" and i + 1 == #node and sink then
+            local block = eval(next_node[1][1], scope).block
+            command(item, scope, list, function(value) block(value, sink) end)
+            list, i = {}, i + 1
         elseif item.type == "command" then
             list = command(item, scope, list, is_last and sink)
         elseif item.type == "assignment_expression" then
@@ -1032,7 +1053,8 @@ local function try_and_catch(node, scope, sink)
         error(why, 0)
     end
     local before, before_caught = scope.variables._, scope.caught
-    local base = { Message = why.base or why.thrown, HResult = why.code and WIN32 | why.code or COR_E_EXCEPTION }
+    local base = { Message = why.base or why.thrown, HResult = why.code and WIN32 | why.code or COR_E_EXCEPTION,
+        class = why.kind, Argument = why.argument, NativeErrorCode = why.kind:find "win32" and why.code or nil }
     scope.variables._ = { text = why.thrown, Exception = { Message = why.thrown, InnerException = base,
         GetBaseException = function() return base end } }
     scope.caught = why
@@ -1075,6 +1097,14 @@ end
 
 function statement.empty_statement() end
 
+function statement.param_block(node, scope)
+    local at = 0
+    for name in node.text:gmatch "%$([%w_]+)" do
+        at = at + 1
+        scope.variables[name:lower()] = scope.arguments[at]
+    end
+end
+
 function run_all(list, scope, sink)
     for _, node in ipairs(list) do
         if node.type == "statement_list" then
@@ -1096,14 +1126,15 @@ end
 
 -- ---- A script ----------------------------------------------------------------------------------
 
-local parsed = {} -- by their text: the same scripts come again and again
+local parsed = setmetatable({}, { __mode = "v" }) -- by their text: the same scripts come again and again
 
 local function parse(script)
-    if not parsed[script] then
-        local tree, why = lab_parse(script)
-        parsed[script] = tree or powershell.throw("parse error: " .. why)
+    local tree, why = parsed[script], nil
+    if not tree then
+        tree, why = lab_parse(script)
     end
-    return parsed[script]
+    parsed[script] = tree or powershell.throw("parse error: " .. why)
+    return tree
 end
 
 function powershell.block(_, script, scope)
@@ -1117,17 +1148,46 @@ function powershell.block(_, script, scope)
     end }
 end
 
-function powershell.run(host, script, cmdlets)
-    local process = processes.begin(host)
-    local scope = { host = host, variables = { pid = process.Id }, cmdlets = cmdlets }
+local function variables_of(process, host)
+    return { pid = process.Id, psversiontable = { PSVersion = "5.1.20348.2849" },
+        executioncontext = { SessionState = {
+            LanguageMode = host.faults.constrained and "ConstrainedLanguage" or "FullLanguage" } } }
+end
+
+-- In the second runspace of a process. What it puts out goes nowhere.
+function powershell.run_apart(scope, script, values)
+    local host = scope.host
+    local apart = setmetatable({ variables = variables_of(processes.current(), host), arguments = values },
+        { __index = scope })
+    host.scripts, host.last_script = host.scripts + 1, script
+    host.lab.misbehave_in_time(host)
+    run_all(parse(script), apart, function() end)
+end
+
+-- `how`: cmdlets, login, read (its standard input), and encoded (errors come as CLIXML). Without a script it runs
+-- each line that it reads, as with `-Command -`.
+function powershell.run(host, script, how)
+    local process = processes.current() or processes.begin(host, how.login)
+    local is_child = process.close_files ~= nil
+    local scope = { host = host, variables = variables_of(process, host), cmdlets = how.cmdlets, streams = {},
+        read = how.read }
+    process.close_files = process.close_files or function() files.close_all(scope) end
+    scope.console = console.new(scope, text, how.login)
+    scope.types = types(host, scope)
+    function scope.sink(value)
+        scope.console.out:WriteLine(value)
+    end
     local ok, why = pcall(function()
-        scope.sink = function(value)
-            lab_write("out", text(value) .. "\r\n")
+        local line = script or how.read "l"
+        while line ~= "" do
+            run_all(parse(line), scope, scope.sink)
+            line = script and "" or how.read "l"
         end
-        run_all(parse(script), scope, scope.sink)
     end)
     files.close_all(scope)
-    host.processes[process.Id] = nil
+    if not is_child then
+        process.gone()
+    end
     if ok then
         return 0
     elseif type(why) ~= "table" then
@@ -1135,7 +1195,7 @@ function powershell.run(host, script, cmdlets)
     elseif why.exit then
         return why.exit
     end
-    lab_write("err", why.thrown .. "\r\n")
+    lab_write("err", how.encoded and console.clixml(why.thrown) or why.thrown .. "\r\n")
     return 1
 end
 

@@ -13,7 +13,7 @@ struct process {
     lua_State *co;
     int ref;
     struct evbuffer *out[2], *input;
-    bool begun, input_ended, waits_for_input, ended;
+    bool begun, input_ended, waits_for_input, killed, ended;
     long long code;
     struct event *timer;
     process_news_fn *news;
@@ -61,26 +61,48 @@ static int lab_sleep(lua_State *L)
     return lua_yield(L, 0);
 }
 
+/* lab_read(): all of standard input; lab_read(n): n bytes; lab_read("l"): a line. Less at its end.
+ * Waits. */
 static int read_on(lua_State *L, int status, lua_KContext context)
 {
     struct process *process = self(L);
-    size_t len = evbuffer_get_length(process->input);
+    size_t there = evbuffer_get_length(process->input), len = SIZE_MAX;
 
     (void)status;
     (void)context;
-    if (!process->input_ended) {
+    if (lua_isinteger(L, 1)) {
+        len = (size_t)lua_tointeger(L, 1);
+    } else if (lua_isstring(L, 1) && evbuffer_search(process->input, "\n", 1, NULL).pos >= 0) {
+        len = (size_t)evbuffer_search(process->input, "\n", 1, NULL).pos + 1;
+    }
+    if (there < len && !process->input_ended) {
         process->waits_for_input = true;
         return lua_yieldk(L, 0, 0, read_on);
     }
-    lua_pushlstring(L, len > 0 ? (const char *)evbuffer_pullup(process->input, -1) : "", len);
+    len = len < there ? len : there;
+    lua_pushlstring(
+        L, len > 0 ? (const char *)evbuffer_pullup(process->input, (ssize_t)len) : "", len);
     evbuffer_drain(process->input, len);
     return 1;
 }
 
-/* lab_read(): all of standard input; waits */
 static int lab_read(lua_State *L)
 {
     return read_on(L, LUA_OK, 0);
+}
+
+/* lab_kill(coroutine): that command ends, with -1, wherever it waits */
+static int lab_kill(lua_State *L)
+{
+    struct process *process;
+
+    lua_rawgetp(L, LUA_REGISTRYINDEX, lua_tothread(L, 1));
+    process = lua_touserdata(L, -1);
+    if (process != NULL) {
+        process->killed = true;
+        event_add(process->timer, &(struct timeval){0, 0});
+    }
+    return 0;
 }
 
 void process_open(lua_State *L)
@@ -88,6 +110,7 @@ void process_open(lua_State *L)
     lua_register(L, "lab_write", lab_write);
     lua_register(L, "lab_sleep", lab_sleep);
     lua_register(L, "lab_read", lab_read);
+    lua_register(L, "lab_kill", lab_kill);
 }
 
 static void on_timer(evutil_socket_t fd, short what, void *arg)
@@ -96,13 +119,22 @@ static void on_timer(evutil_socket_t fd, short what, void *arg)
 
     (void)fd;
     (void)what;
-    resume(process, process->begun ? 0 : 2);
+    resume(process, process->begun ? 0 : 3);
 }
 
 static void resume(struct process *process, int nargs)
 {
     int nresults = 0, status;
 
+    if (process->ended) {
+        return;
+    }
+    if (process->killed) {
+        process->ended = true;
+        process->code = -1;
+        process->news(process->arg);
+        return;
+    }
     process->begun = true;
     status = lua_resume(process->co, process->host->lab->L, nargs, &nresults);
 
@@ -123,7 +155,8 @@ static void resume(struct process *process, int nargs)
     process->news(process->arg);
 }
 
-struct process *process_start(struct host *host, const char *line, process_news_fn *news, void *arg)
+struct process *process_start(
+    struct host *host, const char *line, const char *login, process_news_fn *news, void *arg)
 {
     struct process *process = calloc(1, sizeof *process);
     lua_State *L = host->lab->L;
@@ -144,6 +177,7 @@ struct process *process_start(struct host *host, const char *line, process_news_
     lua_remove(process->co, -2);
     lua_pushstring(process->co, host->name);
     lua_pushstring(process->co, line);
+    lua_pushstring(process->co, login);
     event_add(process->timer, &(struct timeval){0, 0}); /* from the loop */
     return process;
 }
@@ -153,6 +187,8 @@ void process_stop(struct process *process)
     if (process == NULL) {
         return;
     }
+    lua_rawgeti(process->host->lab->L, LUA_REGISTRYINDEX, process->ref);
+    lab_call(process->host->lab->L, "stopped", 1, 0);
     lua_pushnil(process->host->lab->L);
     lua_rawsetp(process->host->lab->L, LUA_REGISTRYINDEX, process->co);
     luaL_unref(process->host->lab->L, LUA_REGISTRYINDEX, process->ref);
@@ -167,7 +203,7 @@ void process_input(struct process *process, const char *text, size_t len, bool e
 {
     evbuffer_add(process->input, text, len);
     process->input_ended = process->input_ended || end;
-    if (process->waits_for_input && process->input_ended) {
+    if (process->waits_for_input) {
         process->waits_for_input = false;
         resume(process, 0);
     }

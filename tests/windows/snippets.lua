@@ -59,6 +59,7 @@ local made = {
         local spec = { server = "nas01", windows = true, addresses = { server01 = "10.9.0.1 fe80::1" } }
         return function(node) return m.run(spec, node, "cut", {}), m.covers(spec, node) end
     end,
+    windows_login = function(_, m) return m.enter end,
     copies = all_of_copies,
     windows_copies = all_of_copies,
     windows_files = function(_, m) return all_of(m) end,
@@ -97,10 +98,7 @@ local made = {
     nlb = function(host, m)
         return { m.node { interface = HOSTILE }, m.node { interface = HOSTILE, drain = 5 },
             function(node)
-                local part = m.node { interface = HOSTILE }
-                part.start_on(node)
-                part.look(node) -- it is suspended
-                part.start_on(node)
+                m.is_ready(node, HOSTILE)
                 m.facts(node, HOSTILE)
                 m.look_from(host.node("server02", {}), node, HOSTILE, 5)
                 return m.stop_from(host.node("server02", {}), node, HOSTILE, 5)
@@ -129,7 +127,7 @@ local function not_come_by(name)
 end
 
 -- What nodes answer, where more is asked after a good answer only.
-local ANSWERS = { preflight = {}, nlb = { code = 4 }, shared_folder = {},
+local ANSWERS = { preflight = {}, shared_folder = {},
     smartermail_checks = { out = "domainlist.xml\r\n" } }
 
 local list = io.popen("grep -lE 'require \"(powershell|both)\"' " .. minihost.root .. "/lua/*.lua")

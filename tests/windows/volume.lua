@@ -7,6 +7,8 @@
 -- (a share: after so many writes), `no_new` (no file can be made whose path begins so), `ticks_kept` (a share
 -- that rounds times down to as many 100 ns).
 
+local accounts = require "accounts"
+
 local volume = {}
 
 volume.NOT_FOUND, volume.NO_PATH, volume.DENIED, volume.IN_USE = 2, 3, 5, 32
@@ -58,6 +60,8 @@ function volume.place(host, path)
         local _, share = volume.share_of(host.lab, name)
         if not share or not share.reachable or host.faults.no_share then
             return nil, volume.NO_NETWORK_PATH
+        elseif not accounts.may_reach(share) then
+            return nil, volume.DENIED
         end
         tree = share
     end

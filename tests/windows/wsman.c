@@ -3,6 +3,7 @@
 
 #include <event2/buffer.h>
 #include <event2/bufferevent.h>
+#include <event2/bufferevent_ssl.h>
 #include <lauxlib.h>
 #include <libxml/parser.h>
 #include <libxml/xpath.h>
@@ -13,6 +14,7 @@
 #include <string.h>
 #include <strings.h>
 #include <sys/random.h>
+#include <time.h>
 #include <utlist.h>
 
 #define S            "http://www.w3.org/2003/05/soap-envelope"
@@ -47,6 +49,7 @@ struct asked { /* of one message */
     struct evhttp_request *request;
     struct host *host;
     char action[160], message_id[128], resource[160], shell[64], command[64], to[256];
+    const char *login;
     double timeout_s;
     xmlDoc *doc;
     xmlXPathContext *xpath;
@@ -137,19 +140,34 @@ static void new_id(char out[40])
         r[2], r[3], r[4], r[5], r[6], r[7], r[8], r[9], r[10], r[11], r[12], r[13], r[14], r[15]);
 }
 
-static void send_text(struct evhttp_request *request, int status, struct evbuffer *body)
+/* The faults: `clear` answers unencrypted; `cut` sends so many bytes only; `flip` changes one. */
+static void send_text(const struct asked *asked, int status, struct evbuffer *body)
 {
+    struct evkeyvalq *headers = evhttp_request_get_output_headers(asked->request);
+    char text[32];
+    const char *type = wsman_misbehaves(asked->host, "clear", text, sizeof text)
+                           ? NULL
+                           : negotiate_seal(asked->request, body);
+    size_t len = evbuffer_get_length(body);
+
+    if (wsman_misbehaves(asked->host, "flip", text, sizeof text)) {
+        evbuffer_pullup(body, -1)[len / 2] ^= 1;
+    }
+    if (wsman_misbehaves(asked->host, "cut", text, sizeof text)) {
+        struct evbuffer *part = evbuffer_new();
+
+        evbuffer_remove_buffer(body, part, strtoul(text, NULL, 10) % len);
+        evbuffer_free(body);
+        body = part;
+    }
     evhttp_add_header(
-        evhttp_request_get_output_headers(request), "Content-Type",
-        "application/soap+xml;charset=UTF-8");
-    evhttp_add_header(
-        evhttp_request_get_output_headers(request), "Server", "Microsoft-HTTPAPI/2.0");
-    evhttp_send_reply(request, status, status == 200 ? "" : "Internal Server Error", body);
+        headers, "Content-Type", type != NULL ? type : "application/soap+xml;charset=UTF-8");
+    evhttp_add_header(headers, "Server", "Microsoft-HTTPAPI/2.0");
+    evhttp_send_reply(asked->request, status, status == 200 ? "" : "Internal Server Error", body);
     evbuffer_free(body);
 }
 
-/* Is there a fault of that name at this host? Leaves its value in `text`. */
-static bool misbehaves(struct host *host, const char *name, char *text, size_t size)
+bool wsman_misbehaves(struct host *host, const char *name, char *text, size_t size)
 {
     lua_State *L = host->lab->L;
     bool is;
@@ -170,7 +188,7 @@ static struct evbuffer *begin(const struct asked *asked, const char *action)
 {
     struct evbuffer *out = evbuffer_new();
     char id[40], text[8];
-    bool wrong = misbehaves(asked->host, "relates", text, sizeof text);
+    bool wrong = wsman_misbehaves(asked->host, "relates", text, sizeof text);
 
     new_id(id);
     evbuffer_add_printf(
@@ -188,10 +206,10 @@ static void finish(struct asked *asked, struct evbuffer *out)
     char text[64];
 
     evbuffer_add_printf(out, "</s:Body></s:Envelope>");
-    if (misbehaves(asked->host, "garbage", text, sizeof text)) {
+    if (wsman_misbehaves(asked->host, "garbage", text, sizeof text)) {
         evbuffer_drain(out, evbuffer_get_length(out) / 2);
     }
-    send_text(asked->request, 200, out);
+    send_text(asked, 200, out);
     asked_free(asked);
 }
 
@@ -208,7 +226,7 @@ static void fault(struct asked *asked, const char *subcode, unsigned code, const
         "Code=\"%u\" Machine=\"%s\"><f:Message>%s</f:Message></f:WSManFault></s:Detail></s:Fault>"
         "</s:Body></s:Envelope>",
         subcode, words, code, asked->host->name, words);
-    send_text(asked->request, 500, out);
+    send_text(asked, 500, out);
     asked_free(asked);
 }
 
@@ -357,7 +375,7 @@ static void on_command(struct asked *asked, struct shell *shell)
     command->shell = shell;
     new_id(command->id);
     DL_APPEND(shell->commands, command);
-    command->process = process_start(asked->host, line, on_news, command);
+    command->process = process_start(asked->host, line, asked->login, on_news, command);
     free(line);
     out = begin(asked, R "/CommandResponse");
     evbuffer_add_printf(
@@ -374,17 +392,23 @@ static void on_send(struct asked *asked, struct command *command)
     int used = 0, got = 0;
     EVP_ENCODE_CTX *decoder = EVP_ENCODE_CTX_new();
     struct evbuffer *out;
+    long long code;
 
     take(asked, "//r:Send/r:Stream/@End", end, sizeof end);
     EVP_DecodeInit(decoder);
     EVP_DecodeUpdate(decoder, bytes, &used, (unsigned char *)data, (int)len);
     EVP_DecodeFinal(decoder, bytes + used, &got);
     EVP_ENCODE_CTX_free(decoder);
-    out = begin(asked, R "/SendResponse");
-    evbuffer_add_printf(out, "<rsp:SendResponse/>");
-    finish(asked, out);
-    process_input(
-        command->process, (char *)bytes, (size_t)used + (size_t)got, strcasecmp(end, "true") == 0);
+    if (process_ended(command->process, &code)) {
+        fault(asked, "w:InternalError", 232, "The pipe is being closed.");
+    } else {
+        out = begin(asked, R "/SendResponse");
+        evbuffer_add_printf(out, "<rsp:SendResponse/>");
+        finish(asked, out);
+        process_input(
+            command->process, (char *)bytes, (size_t)used + (size_t)got,
+            strcasecmp(end, "true") == 0);
+    }
     free(bytes);
     free(data);
 }
@@ -406,8 +430,8 @@ static void add_stream(struct evbuffer *out, struct command *command, int stream
             command->id, (char *)coded);
         free(coded);
         free(text);
-        if (max < PIECE_MAX) {
-            return; /* the rest with the next Receive */
+        if (max < PIECE_MAX || evbuffer_get_length(out) > 2 * PIECE_MAX) {
+            return; /* the rest with the next Receive: MaxEnvelopeSize */
         }
     }
 }
@@ -418,7 +442,7 @@ static void answer_receive(struct receive *receive)
     struct asked *asked = receive->asked;
     struct evbuffer *out = begin(asked, R "/ReceiveResponse");
     char text[16];
-    size_t max = misbehaves(asked->host, "tiny", text, sizeof text) ? 3 : PIECE_MAX;
+    size_t max = wsman_misbehaves(asked->host, "tiny", text, sizeof text) ? 3 : PIECE_MAX;
     long long code;
     bool ended = process_ended(command->process, &code);
 
@@ -522,7 +546,7 @@ static void in_shell(struct asked *asked)
     struct command *command;
     char text[16];
 
-    if (shell != NULL && misbehaves(asked->host, "forgets_shells", text, sizeof text)) {
+    if (shell != NULL && wsman_misbehaves(asked->host, "forgets_shells", text, sizeof text)) {
         shell_free(shell);
         shell = NULL;
     }
@@ -554,8 +578,7 @@ static void in_shell(struct asked *asked)
     }
 }
 
-/* The host is off: what was open there is gone, and nobody is told. */
-static void lose_all(struct host *host)
+void wsman_lose_all(struct host *host)
 {
     struct command *command;
 
@@ -577,7 +600,8 @@ static void lose_all(struct host *host)
     }
 }
 
-static bool is_allowed(struct host *host, struct evhttp_request *request)
+/* Basic is on over https only; Enable-PSRemoting leaves it off. */
+static const char *login_of(struct host *host, struct evhttp_request *request, bool tls)
 {
     const char *header =
         evhttp_find_header(evhttp_request_get_input_headers(request), "Authorization");
@@ -585,48 +609,105 @@ static bool is_allowed(struct host *host, struct evhttp_request *request)
 
     snprintf(plain, sizeof plain, "%s:%s", host->lab->user, host->lab->password);
     EVP_EncodeBlock((unsigned char *)wanted + 6, (unsigned char *)plain, (int)strlen(plain));
-    if (header != NULL && strcmp(header, wanted) == 0) {
-        return true;
+    if (tls && header != NULL && strcmp(header, wanted) == 0) {
+        return "Basic";
+    }
+    if (header != NULL && strncmp(header, "Basic ", 6) == 0) {
+        lab_tell(host, "refused", "Basic");
     }
     evhttp_connection_set_closecb(evhttp_request_get_connection(request), on_gone, host);
-    return negotiate_allows(request);
+    return negotiate_login(host, request);
 }
 
-static void refuse(struct evhttp_request *request)
+/* Only a member of a domain offers Kerberos; here that is one with a keytab. */
+static void refuse(struct host *host, struct evhttp_request *request, bool tls)
 {
     struct evkeyvalq *headers = evhttp_request_get_output_headers(request);
+    char text[64];
 
-    evhttp_add_header(headers, "WWW-Authenticate", "Negotiate");
-    evhttp_add_header(headers, "WWW-Authenticate", "Basic realm=\"WSMAN\"");
+    if (evhttp_find_header(headers, "WWW-Authenticate") == NULL) {
+        evhttp_add_header(headers, "WWW-Authenticate", "Negotiate");
+        if (getenv("KRB5_KTNAME") != NULL &&
+            !wsman_misbehaves(host, "only_negotiate", text, sizeof text)) {
+            evhttp_add_header(headers, "WWW-Authenticate", "Kerberos");
+        }
+        if (tls) {
+            evhttp_add_header(headers, "WWW-Authenticate", "Basic realm=\"WSMAN\"");
+        }
+    }
+    if (wsman_misbehaves(host, "skewed", text, sizeof text)) {
+        time_t then = time(NULL) + atoi(text);
+
+        evutil_date_rfc1123(text, sizeof text, gmtime(&then));
+        evhttp_add_header(headers, "Date", text);
+    }
     evhttp_send_reply(request, 401, "Unauthorized", NULL);
+}
+
+/* True: something else than the host has answered, or nothing. */
+static bool is_in_trouble(struct host *host, struct evhttp_request *request)
+{
+    struct evbuffer *page;
+    char text[64];
+
+    if (wsman_misbehaves(host, "down", text, sizeof text)) {
+        struct evhttp_connection *connection = evhttp_request_get_connection(request);
+
+        wsman_lose_all(host);
+        evhttp_connection_free(connection);
+    } else if (wsman_misbehaves(host, "status", text, sizeof text)) {
+        evhttp_send_reply(request, atoi(text), "Trouble", NULL);
+    } else if (wsman_misbehaves(host, "page", text, sizeof text)) {
+        page = evbuffer_new();
+        evbuffer_add_printf(
+            page, "<!DOCTYPE html><HTML><body><h1>Access blocked</h1></body></HTML>");
+        evhttp_send_reply(request, atoi(text), "Proxy", page);
+        evbuffer_free(page);
+    } else {
+        return false;
+    }
+    return true;
 }
 
 void wsman_request(struct evhttp_request *request, void *arg)
 {
     struct host *host = arg;
+    bool tls = bufferevent_openssl_get_ssl(evhttp_connection_get_bufferevent(
+                   evhttp_request_get_connection(request))) != NULL;
+    const char *login;
     struct asked *asked;
     char text[64];
 
-    if (misbehaves(host, "down", text, sizeof text)) {
-        lose_all(host);
-        evhttp_connection_free(evhttp_request_get_connection(request));
+    if (is_in_trouble(host, request)) {
         return;
     }
-    if (misbehaves(host, "status", text, sizeof text)) {
-        evhttp_send_reply(request, atoi(text), "Trouble", NULL);
+    if (wsman_misbehaves(host, "forgets_logins", text, sizeof text)) {
+        negotiate_gone(evhttp_request_get_connection(request));
+    }
+    login =
+        wsman_misbehaves(host, "denied", text, sizeof text) ? NULL : login_of(host, request, tls);
+    if (login == NULL) {
+        refuse(host, request, tls);
         return;
     }
-    if (misbehaves(host, "denied", text, sizeof text) || !is_allowed(host, request)) {
-        refuse(request);
+    if (evbuffer_get_length(evhttp_request_get_input_buffer(request)) == 0) {
+        evhttp_send_reply(request, 200, "", NULL);
+        return;
+    }
+    if (!negotiate_unseal(request) && !tls) { /* AllowUnencrypted is false */
+        lab_tell(host, "refused", "in clear");
+        evhttp_send_reply(request, 500, "", NULL);
         return;
     }
     asked = asked_read(host, request);
     if (asked == NULL) {
         evhttp_send_reply(request, 400, "Bad Request", NULL);
-    } else if (
-        asked->message_id[0] == '\0' || strcmp(asked->resource, CMD) != 0 || asked->to[0] == '\0') {
+        return;
+    }
+    asked->login = login;
+    if (asked->message_id[0] == '\0' || strcmp(asked->resource, CMD) != 0 || asked->to[0] == '\0') {
         fault(asked, "w:InvalidResourceURI", 2150858778u, "The request is not as it must be.");
-    } else if (misbehaves(host, "fault", text, sizeof text)) {
+    } else if (wsman_misbehaves(host, "fault", text, sizeof text)) {
         fault(asked, "w:InternalError", (unsigned)strtoul(text, NULL, 10), "It is told to fail.");
     } else if (strcmp(asked->action, XFER "Create") == 0) {
         on_create(asked);
@@ -649,8 +730,8 @@ void wsman_push_counts(lua_State *L, const struct host *host)
         }
     }
     lua_createtable(L, 0, 2);
-    lua_pushinteger(L, host->n_shells);
+    lua_pushinteger(L, host->n_shells + ssh_count(host));
     lua_setfield(L, -2, "shells");
-    lua_pushinteger(L, commands);
+    lua_pushinteger(L, commands + ssh_count(host));
     lua_setfield(L, -2, "commands");
 }

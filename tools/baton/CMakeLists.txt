@@ -4,7 +4,7 @@ add_library(baton_commands STATIC commands.c client.c print.c status.c peers.c w
                      report_html.c draw.c flag.c lane.c axis.c tag.c save.c
                      setup.c setup_run.c setup_undo.c setup_record.c setup_world.c setup_tell.c progress.c rewrite.c
                      ground.c preflight.c preflight_text.c preflight_html.c
-                     cluster.c
+                     cluster.c support.c redact.c
                      hooks.c hooks_test.c
                      complete.c
                      token.c monitor.c
@@ -41,6 +41,8 @@ command_test(test_replay SOURCES ${unit}/test_replay.c ${unit}/cli_fixture.c ${u
 command_test(test_explore_command)
 command_test(test_setup SOURCES ${unit}/test_setup.c ${unit}/cli_fixture.c LIBS sim_daemon util PkgConfig::JANSSON)
 command_test(test_preflight SOURCES ${unit}/test_preflight.c ${unit}/cli_fixture.c LIBS baton_journal PkgConfig::JANSSON PkgConfig::EVENT util)
+baton_test(test_redact SOURCES ${unit}/test_redact.c redact.c LIBS baton_base)
+target_include_directories(test_redact PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
 baton_test(test_progress SOURCES ${unit}/test_progress.c progress.c)
 target_include_directories(test_progress PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
 

@@ -69,6 +69,7 @@ int command_init(const struct args *args);
 int command_migrate(const struct args *args);
 int command_rewrite(const struct args *args);
 int command_preflight(const struct args *args);
+int command_support(const struct args *args);
 int command_cluster(const struct args *args);
 int command_token_add(const struct args *args);
 int command_token_remove(const struct args *args);

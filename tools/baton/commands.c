@@ -224,6 +224,16 @@ const struct command commands[] = {
      "  baton preflight\n"
      "  baton preflight mail --html mail.html\n"
      "  baton preflight --json | jq '.groups[].checks[] | select(.outcome != \"ok\")'\n"},
+    {"support", "FILE [GROUP] [--config FILE]", "c", 1, 2, command_support,
+     "write what a report about real Windows servers needs, without names or secrets",
+     "Makes the checks of `baton preflight`, and writes the versions, each question to a\n"
+     "Windows server and its answer into FILE. Secrets and the contents of files are\n"
+     "left out, names and addresses are replaced. Nothing is sent anywhere.\n"
+     "\n"
+     "  --config FILE   of batond (/etc/baton/baton.xml)\n"
+     "\n"
+     "Example:\n"
+     "  baton support report.txt\n"},
     {"cluster", "[GROUP] [--config FILE]", "c", 0, 1, command_cluster,
      "show the servers: address, priority, role, and what runs on each",
      "The roles are those that batond says, where it runs; else those of the\n"

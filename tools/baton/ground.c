@@ -33,7 +33,7 @@ static void on_tick(evutil_socket_t fd, short what, void *arg)
     (void)arg;
 }
 
-/* What ssh and Kerberos keep is in a folder of this run. */
+/* What ssh keeps is in a folder of this run. */
 static enum baton_err own_folder(struct ground *ground, struct baton_error *error)
 {
     snprintf(ground->folder, sizeof ground->folder, "/tmp/baton-look-XXXXXX");
@@ -50,7 +50,8 @@ static enum baton_err own_folder(struct ground *ground, struct baton_error *erro
 
 static enum baton_err make_world(struct ground *ground, struct baton_error *error)
 {
-    struct live_setup live = {.config = ground->config, .patient = true};
+    struct live_setup live = {
+        .config = ground->config, .state_directory = ground->state, .patient = true};
     struct timeval tick = {0, TICK_US};
     enum baton_err err;
 
@@ -62,6 +63,8 @@ static enum baton_err make_world(struct ground *ground, struct baton_error *erro
     if (err != BATON_OK) {
         return err;
     }
+    world_front_init(&ground->front, ground->world);
+    ground->world = &ground->front.world;
     ground->signals[0] = evsignal_new(ground->base, SIGINT, on_signal, ground);
     ground->signals[1] = evsignal_new(ground->base, SIGTERM, on_signal, ground);
     ground->tick = event_new(ground->base, -1, EV_PERSIST, on_tick, ground);
@@ -191,7 +194,7 @@ void ground_close(struct ground *ground)
         policy_free(ground->group[i].policy);
         group_free(ground->group[i].state);
     }
-    live_free(ground->world);
+    live_free(ground->front.behind);
     for (i = 0; i < 2; i++) {
         if (ground->signals[i] != NULL) {
             event_free(ground->signals[i]);

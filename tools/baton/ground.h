@@ -1,5 +1,5 @@
 /* The groups of a configuration with their policies and a live world, for commands that look at
- * the nodes themselves, without a daemon: `baton preflight` and `baton cluster`.
+ * the nodes themselves, without a daemon: `baton preflight`, `cluster` and `support`.
  *
  * Nothing is written to the state directory: what a transport keeps for itself goes to a folder of
  * this run alone, which goes with it.
@@ -11,7 +11,7 @@
 
 #include "config/config.h"
 #include "policy/policy.h"
-#include "world/world.h"
+#include "world/front.h"
 
 #include <sys/types.h>
 
@@ -34,6 +34,7 @@ struct ground {
     char folder[64];
     struct event_base *base;
     struct event *signals[2], *tick;
+    struct world_front front; /* a command may put itself in front of the live world */
     struct world *world;
     bool stopped; /* by a signal */
     int n_groups;

@@ -259,7 +259,7 @@ static void take_user(struct test *test, uid_t daemon)
         hooks_user_find(NULL, false, &user, NULL);
         config->hooks_user =
             user.name[0] != '\0' ? strdup(user.name) : name_of(geteuid() == 0 ? daemon : geteuid());
-        live_set_config(test->ground.world, config);
+        live_set_config(test->ground.front.behind, config);
     }
 }
 

@@ -16,7 +16,7 @@
 
 struct preflight {
     const struct args *args;
-    struct ground ground;
+    struct ground *ground;
     struct run *run; /* of each group */
     int total, done;
     char last[GROUP_TEXT_MAX]; /* what answered last, in words */
@@ -32,7 +32,7 @@ struct run {
 
 static void say_drill(const struct run *run, struct readiness_word *word)
 {
-    const struct ground *ground = &run->preflight->ground;
+    const struct ground *ground = run->preflight->ground;
     struct baton_error error = {0};
     int64_t drilled_ms = 0;
     char *file = text_format("%s/" JOURNAL_FILE, ground->state);
@@ -50,7 +50,7 @@ static void say_drill(const struct run *run, struct readiness_word *word)
 static void say_fact(void *arg, enum readiness_fact fact, struct readiness_word *word)
 {
     const struct run *run = arg;
-    const struct ground *ground = &run->preflight->ground;
+    const struct ground *ground = run->preflight->ground;
 
     switch (fact) {
     case READINESS_FENCE:
@@ -95,7 +95,7 @@ static void on_check_changed(
 
 static void preflight_begin(struct preflight *preflight)
 {
-    struct ground *ground = &preflight->ground;
+    struct ground *ground = preflight->ground;
     int i;
 
     preflight->run = calloc((size_t)ground->n_groups, sizeof *preflight->run);
@@ -128,11 +128,10 @@ static void preflight_end(struct preflight *preflight)
 {
     int i;
 
-    for (i = 0; preflight->run != NULL && i < preflight->ground.n_groups; i++) {
+    for (i = 0; preflight->run != NULL && i < preflight->ground->n_groups; i++) {
         readiness_free(preflight->run[i].readiness);
     }
     free(preflight->run);
-    ground_close(&preflight->ground);
 }
 
 /* ---- What it came to --------------------------------------------------------------------- */
@@ -143,11 +142,11 @@ static json_t *result_of(const struct preflight *preflight)
     bool ok = true;
     int i;
 
-    for (i = 0; i < preflight->ground.n_groups; i++) {
+    for (i = 0; i < preflight->ground->n_groups; i++) {
         const struct run *run = &preflight->run[i];
         json_t *group = json_pack("{s:s}", "group", run->group->config->name);
         json_t *checks =
-            control_json_readiness(run->readiness, run->group->state, preflight->ground.world);
+            control_json_readiness(run->readiness, run->group->state, preflight->ground->world);
 
         ok = ok && bool_at(checks, "ok");
         json_object_update(group, checks);
@@ -170,22 +169,33 @@ static bool save_page(const struct args *args, const json_t *result)
     return ok;
 }
 
-static int preflight_finish(struct preflight *preflight)
+json_t *preflight_ask(const struct args *args, struct ground *ground)
 {
-    const struct args *args = preflight->args;
-    json_t *result;
-    int code;
+    struct preflight preflight = {.args = args, .ground = ground};
+    json_t *result = NULL;
 
-    if (shows(preflight)) {
+    preflight_begin(&preflight);
+    while (preflight.done < preflight.total && !ground->stopped) {
+        ground_turn(ground);
+    }
+    if (shows(&preflight)) {
         printf("\r\033[K");
     }
-    if (preflight->ground.stopped) {
-        return print_error(
-            args, BATON_NO, "stopped", "stopped after %d of %d", preflight->done, preflight->total);
+    if (ground->stopped) {
+        print_error(
+            args, BATON_NO, "stopped", "stopped after %d of %d", preflight.done, preflight.total);
+    } else {
+        result = result_of(&preflight);
     }
-    result = result_of(preflight);
-    code = bool_at(result, "ok") ? BATON_DONE : BATON_NO;
-    if (args->html != NULL && !save_page(args, result)) {
+    preflight_end(&preflight);
+    return result;
+}
+
+static int preflight_finish(const struct args *args, json_t *result)
+{
+    int code = bool_at(result, "ok") ? BATON_DONE : BATON_NO;
+
+    if (result == NULL || (args->html != NULL && !save_page(args, result))) {
         code = BATON_NO;
     } else if (args->json) {
         print_json(result);
@@ -198,21 +208,13 @@ static int preflight_finish(struct preflight *preflight)
 
 int command_preflight(const struct args *args)
 {
-    struct preflight preflight = {.args = args};
+    struct ground ground;
     struct baton_error error = {0};
     const char *name = args->n_words > 0 ? args->word[0] : NULL;
-    enum baton_err err = ground_open(&preflight.ground, args->config, name, &error);
-    int code;
+    int code = ground_open(&ground, args->config, name, &error) == BATON_OK
+                   ? preflight_finish(args, preflight_ask(args, &ground))
+                   : print_error(args, BATON_USAGE, baton_err_name(error.code), "%s", error.text);
 
-    if (err != BATON_OK) {
-        code = print_error(args, BATON_USAGE, baton_err_name(error.code), "%s", error.text);
-    } else {
-        preflight_begin(&preflight);
-        while (preflight.done < preflight.total && !preflight.ground.stopped) {
-            ground_turn(&preflight.ground);
-        }
-        code = preflight_finish(&preflight);
-    }
-    preflight_end(&preflight);
+    ground_close(&ground);
     return code;
 }

@@ -30,6 +30,10 @@ bool preflight_follows(const struct preflight_grid *grid, const json_t *check);
 /* "22 of 24 are so, 1 is not, 1 can't be found out". Returns `text`. */
 const char *preflight_sum(const struct preflight_grid *grid, char *text, size_t size);
 
+struct ground;
+
+/* Make all checks. NULL: it was stopped by a signal, which is printed. */
+json_t *preflight_ask(const struct args *args, struct ground *ground);
 void preflight_text(const json_t *result);
 /* The page, malloc'd. */
 char *preflight_html(const json_t *result, size_t *len);

@@ -181,6 +181,13 @@ static void print_row(const struct preflight_grid *grid, const json_t *check)
     putchar('\n');
 }
 
+/* How Baton gets into a Windows server is worth reading even if it works. */
+static bool tells_each(const struct preflight_grid *grid, const char *name)
+{
+    return (strcmp(name, "ways") == 0 || strcmp(name, "reached") == 0) &&
+           preflight_cell(grid, "ways", 0) != NULL && common_detail(grid, name)[0] == '\0';
+}
+
 /* What is not so, and what to do: a line that can be copied is not wrapped. */
 static void print_trouble(const struct preflight_grid *grid, const char *name, int indent)
 {
@@ -191,7 +198,8 @@ static void print_trouble(const struct preflight_grid *grid, const char *name, i
         const json_t *check = preflight_cell(grid, name, node);
         const char *advice = text_at(check, "advice");
 
-        if (is_ok(check) || preflight_follows(grid, check)) {
+        if (check == NULL || (is_ok(check) && !tells_each(grid, name)) ||
+            preflight_follows(grid, check)) {
             continue;
         }
         printf(

@@ -153,7 +153,7 @@ static enum baton_err site_from_history(struct replaying *r)
                 &r->error, BATON_LIMIT, "%s: more than %d nodes of group %s; name them by --config",
                 r->file, GROUP_NODES_MAX, r->group);
         }
-        r->site.node[n] = (struct site_node){name, name, "ssh", n + 1, NULL, 0};
+        r->site.node[n] = (struct site_node){name, name, "ssh", n + 1, NULL, 0, 0};
         n++;
     }
     r->site.n_nodes = n;

@@ -118,7 +118,7 @@ static enum baton_err own_state(struct setup *setup, struct baton_error *error)
         free(directory);
         return BATON_IO;
     }
-    free(config->state_directory);
+    setup->daemon_state = config->state_directory;
     config->state_directory = directory;
     config->log_to = CONFIG_LOG_STDERR;
     config->log_level = WORLD_WARNING;
@@ -176,7 +176,8 @@ static void on_tick(evutil_socket_t fd, short what, void *arg)
 
 static enum baton_err make_world(struct setup *setup, struct baton_error *error)
 {
-    struct live_setup live = {.config = setup->config, .patient = true};
+    struct live_setup live = {
+        .config = setup->config, .state_directory = setup->daemon_state, .patient = true};
     struct timeval second = {1, 0};
     enum baton_err err;
 
@@ -338,6 +339,7 @@ static void unload(struct setup *setup)
         shadow_free(setup->shadow);
     }
     live_free(setup->live);
+    free(setup->daemon_state);
     for (int i = 0; i < 3; i++) {
         if (setup->signals[i] != NULL) {
             event_free(setup->signals[i]);

@@ -107,7 +107,8 @@ struct setup {
     struct event *signals[3];
     struct world *live, *shadow, *world;
     struct record *record;
-    char folder[64]; /* of a dry run, for what ssh and Kerberos keep; "": none */
+    char folder[64];    /* of a dry run, for what ssh keeps; "": none */
+    char *daemon_state; /* the state directory as it is configured */
     int n_units;
     struct setup_unit *unit;
     struct event *tick;

@@ -124,10 +124,10 @@ static enum next done_before(
 /* ---- What a person does ------------------------------------------------------------------ */
 
 /* Told that it is done: is it so? Where nobody can look it is taken as told. */
-static bool seen(struct setup *setup, struct setup_unit *unit, struct setup_end *end)
+static bool seen(struct setup *setup, struct setup_unit *unit, bool answered, struct setup_end *end)
 {
     *end = (struct setup_end){0};
-    if (!unit->step->has_look) {
+    if (!unit->step->has_look || (answered && unit->step->question)) {
         end->detail = strdup("as you say");
         return true;
     }
@@ -156,21 +156,24 @@ static void tell_person(struct setup *setup, struct setup_unit *unit, const char
     char detail[512];
 
     snprintf(
-        detail, sizeof detail, "this is for you to do%s%s", now != NULL ? "; now: " : "",
-        now != NULL ? now : "");
+        detail, sizeof detail, "this is for you to %s%s%s", unit->step->question ? "decide" : "do",
+        now != NULL ? "; now: " : "", now != NULL ? now : "");
     tell_end(setup, unit, "waits", detail, unit->step->human);
 }
 
 static enum next ask_person(struct setup *setup, struct setup_unit *unit, const char *now)
 {
     struct setup_end end;
+    bool question = unit->step->question;
     char line[64];
 
     tell_person(setup, unit, now);
     for (;;) {
-        if (!setup_ask(setup, "        Done? [y/N/skip] ", line, sizeof line) ||
+        if (!setup_ask(
+                setup, question ? "        Go on? [y/N] " : "        Done? [y/N/skip] ", line,
+                sizeof line) ||
             (strcasecmp(line, "y") != 0 && strcasecmp(line, "yes") != 0 &&
-             strcasecmp(line, "skip") != 0)) {
+             (question || strcasecmp(line, "skip") != 0))) {
             return STOP_HERE;
         }
         unit->began_ms = tell_now_ms();
@@ -181,7 +184,7 @@ static enum next ask_person(struct setup *setup, struct setup_unit *unit, const 
             tell_end(setup, unit, "skipped", "", NULL);
             return GO_ON;
         }
-        if (seen(setup, unit, &end)) {
+        if (seen(setup, unit, true, &end)) {
             enum next next = done_by_person(setup, unit, RECORD_WAITS, &end);
 
             setup_end_fini(&end);
@@ -203,7 +206,7 @@ static enum next human(struct setup *setup, struct setup_unit *unit, enum record
     enum next next = STOP_HERE;
     bool waited = before == RECORD_WAITS && !setup_can_ask(setup);
 
-    if ((unit->step->has_look || waited) && seen(setup, unit, &end)) {
+    if ((unit->step->has_look || waited) && seen(setup, unit, waited, &end)) {
         next = done_by_person(setup, unit, before, &end);
     } else if (setup->stopped || !setup_run_put(setup, unit, RECORD_WAITS, NULL, "")) {
         next = STOP_HERE;
@@ -341,7 +344,8 @@ static bool is_settled(
     const struct setup *setup, const struct setup_unit *unit, enum record_state state)
 {
     return state == RECORD_SKIPPED ||
-           (is_over(state) && (!unit->step->has_look || is_overtaken(setup, unit)));
+           (is_over(state) &&
+            (!unit->step->has_look || unit->step->question || is_overtaken(setup, unit)));
 }
 
 static bool has_ended(const struct setup *setup, const char *step)

@@ -17,8 +17,8 @@ void site_example(struct site *site)
     site->share = "/srv/share";
     site->gateway = "192.0.2.1";
     site->n_nodes = 2;
-    site->node[0] = (struct site_node){"server01", "192.0.2.11", "ssh", 1, NULL, 0};
-    site->node[1] = (struct site_node){"server02", "192.0.2.12", "ssh", 2, NULL, 0};
+    site->node[0] = (struct site_node){"server01", "192.0.2.11", "ssh", 1, NULL, 0, 0};
+    site->node[1] = (struct site_node){"server02", "192.0.2.12", "ssh", 2, NULL, 0, 0};
 }
 
 /* A folder with Baton's modules, not anything else of that name (such as /usr/bin/lua). */

@@ -3,18 +3,19 @@ add_library(baton_hooks STATIC hooks_find.c)
 target_link_libraries(baton_hooks PUBLIC baton_base PRIVATE baton_trust)
 
 add_library(baton_live STATIC live.c request.c process.c child.c streams.c runner_link.c exec.c ssh.c ssh_words.c mux.c dialog.c hooks.c log.c dial.c probe.c curl.c http.c
-                              ping.c address.c address_far.c announce.c resolve.c secret.c lease.c store.c store_call.c store_login.c store_stream.c peer.c peer_listener.c peer_visitor.c peer_parse.c guard.c guard_link.c token_file.c token_file_windows.c order.c order_windows.c
-                              winrm.c winrm_call.c winrm_shell.c winrm_run.c winrm_ticket.c)
+                              ping.c address.c address_far.c announce.c resolve.c secret.c lease.c store.c store_call.c store_login.c store_stream.c peer.c peer_listener.c peer_visitor.c peer_parse.c guard.c guard_link.c token_file.c token_file_windows.c order.c
+                              powershell.c powershell_process.c powershell_text.c lockout.c
+                              winrm.c winrm_shell.c winrm_link.c winrm_http.c winrm_gss.c winrm_ticket.c)
 target_link_libraries(
   baton_live
   PUBLIC baton_spawn baton_runner baton_trust baton_hooks baton_group baton_etcd baton_wsman baton_guardian_protocol baton_journal PkgConfig::EVENT baton_text_json
-  PRIVATE baton_tls PkgConfig::CURL PkgConfig::TLS PkgConfig::NETLINK Threads::Threads)
+  PRIVATE baton_tls PkgConfig::CURL PkgConfig::TLS PkgConfig::NETLINK PkgConfig::GSSAPI Threads::Threads)
 target_compile_definitions(
   baton_live PRIVATE BATON_GUARDIAN_PATH="${CMAKE_INSTALL_FULL_SBINDIR}/baton-guardian"
                      BATON_RUNNER_PATH="${CMAKE_INSTALL_FULL_LIBEXECDIR}/baton/baton-runner")
 
 # Each on one fixture: the live world with a configuration made by hand.
-foreach(test test_live test_child test_hooks test_log test_ssh test_mark test_lease)
+foreach(test test_live test_child test_hooks test_log test_ssh test_mark test_lease test_lockout)
   baton_test(${test} SOURCES ${PROJECT_SOURCE_DIR}/tests/unit/${test}.c
              ${PROJECT_SOURCE_DIR}/tests/unit/live_fixture.c
              ${PROJECT_SOURCE_DIR}/tests/unit/sshd_fixture.c LIBS baton_live baton_protocol)

@@ -369,7 +369,7 @@ static bool local_address_start(
     }
     if (node != NULL && node->transport != CONFIG_LOCAL) {
         snprintf(
-            why, why_size, "node %.100s is reached by WinRM: use a command there for its address",
+            why, why_size, "node %.100s is a Windows server: use a command there for its address",
             name);
         return false;
     }

@@ -5,10 +5,9 @@
  * nothing: WORLD_UNKNOWN. Nor does what could not be run (126, 127), was killed by a
  * signal, or ssh's own failure (255). */
 #include "world/live/child.h"
-#include "world/live/order_windows.h"
+#include "world/live/powershell.h"
 #include "world/live/request.h"
 #include "world/live/ssh.h"
-#include "world/live/winrm.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -20,9 +19,9 @@
 
 struct exec {
     struct live_request head;
-    struct child *child;   /* a local command */
-    struct ssh_call *call; /* a command by ssh */
-    struct winrm_run *run; /* a command by WinRM */
+    struct child *child;        /* a local command */
+    struct ssh_call *call;      /* a command by ssh */
+    struct powershell_job *job; /* a command on Windows */
     int64_t term_ms;
 };
 
@@ -71,50 +70,11 @@ static void on_exec_ended(void *arg, const struct child_result *child)
     live_request_end(&exec->head, &result);
 }
 
-static void on_run_ended(void *arg, const struct winrm_ended *ended)
+static void on_job_ended(void *arg, const struct world_result *result)
 {
     struct exec *exec = arg;
-    struct world_result result = {
-        .outcome = ended->outcome,
-        .code = ended->code,
-        .detail = ended->detail,
-        .out = ended->out,
-        .out_len = ended->out_len,
-        .err = ended->err,
-        .err_len = ended->err_len,
-        .cut = ended->cut,
-    };
 
-    if (ended->code == ORDER_WINDOWS_LATE) {
-        result.outcome = WORLD_UNKNOWN;
-        result.detail = SSH_LATE;
-    } else if (ended->code == ORDER_WINDOWS_OLD) {
-        result.outcome = WORLD_UNKNOWN;
-        result.detail = SSH_OLD;
-        live_order_refused(exec->head.live);
-    }
-    live_request_end(&exec->head, &result);
-}
-
-static bool start_run(
-    struct exec *exec, const struct config_node *node, const struct world_request *wanted,
-    char *why, size_t why_size)
-{
-    struct winrm_setup setup = {
-        .argv = wanted->u.exec.argv,
-        .input = wanted->u.exec.input,
-        .input_len = wanted->u.exec.input_len,
-        .output_max = wanted->u.exec.output_max,
-        .timeout_ms = exec->head.timeout_ms,
-        .heard = wanted->u.exec.heard,
-        .heard_arg = wanted->u.exec.heard_arg,
-        .done = on_run_ended,
-        .arg = exec,
-    };
-
-    live_order(&exec->head, wanted, node->name, &setup.order);
-    exec->run = winrm_start(live_winrm(exec->head.live), node, &setup, why, why_size);
-    return exec->run != NULL;
+    live_request_end(&exec->head, result);
 }
 
 static bool exec_start(
@@ -148,8 +108,11 @@ static bool exec_start(
         snprintf(why, why_size, "no program named");
         return false;
     }
-    if (node != NULL && node->transport == CONFIG_WINRM) {
-        return start_run(exec, node, wanted, why, why_size);
+    if (node != NULL && config_node_is_windows(node)) {
+        live_order(request, wanted, name, &order);
+        exec->job = powershell_start(
+            live_powershells(request->live), wanted, &order, on_job_ended, exec, why, why_size);
+        return exec->job != NULL;
     }
     if (node != NULL && node->transport == CONFIG_SSH) {
         exec->call = ssh_call_new(
@@ -172,15 +135,9 @@ static void exec_at_deadline(struct live_request *request, struct world_result *
 {
     struct exec *exec = (struct exec *)request;
     struct child_result child;
-    struct winrm_ended run;
 
-    if (exec->run != NULL) {
-        winrm_peek(exec->run, &run);
-        result->out = run.out;
-        result->out_len = run.out_len;
-        result->err = run.err;
-        result->err_len = run.err_len;
-        result->cut = run.cut;
+    if (exec->job != NULL) {
+        powershell_peek(exec->job, result);
     } else if (exec->child != NULL || exec->call != NULL) {
         if (exec->call != NULL) {
             ssh_call_peek(exec->call, &child);
@@ -199,7 +156,7 @@ static void exec_stop(struct live_request *request)
 {
     struct exec *exec = (struct exec *)request;
 
-    winrm_stop(exec->run);
+    powershell_stop(exec->job);
     child_stop(exec->child);
     ssh_call_free(exec->call, false);
 }

@@ -16,6 +16,8 @@ struct guard_link;
 struct peer_listener;
 struct pinger;
 struct store;
+struct lockout;
+struct powershells;
 struct winrm;
 
 struct live_names { /* /etc/hosts and /etc/resolv.conf, as they were read; compared as bytes */
@@ -47,7 +49,9 @@ struct live {
     int64_t order_ahead_ms;      /* an order's number is so far ahead of our clock; 0: not set */
     struct children *children;
     struct ssh *ssh;
-    struct winrm *winrm; /* NULL: not needed yet */
+    struct winrm *winrm;             /* NULL: not needed yet */
+    struct powershells *powershells; /* NULL: not needed yet */
+    struct lockout *lockout;
     struct announcer *announcer;
     struct pinger *pinger; /* NULL: not needed yet */
     struct log *log;

@@ -3,8 +3,10 @@
 #include "world/live/announce.h"
 #include "world/live/guard.h"
 #include "world/live/internal.h"
+#include "world/live/lockout.h"
 #include "world/live/peer.h"
 #include "world/live/ping.h"
+#include "world/live/powershell.h"
 #include "world/live/runner_link.h"
 #include "world/live/store.h"
 #include "world/live/winrm.h"
@@ -190,6 +192,24 @@ struct winrm *live_winrm(struct live *live)
     return live->winrm;
 }
 
+struct powershells *live_powershells(struct live *live)
+{
+    if (live->powershells == NULL) {
+        live->powershells = powershells_new(live);
+    }
+    return live->powershells;
+}
+
+struct lockout *live_lockout(struct live *live)
+{
+    return live->lockout;
+}
+
+int64_t live_wall_ms(struct live *live)
+{
+    return live->world.ops->wall_ms(&live->world);
+}
+
 struct announcer *live_announcer(struct live *live)
 {
     return live->announcer;
@@ -304,6 +324,8 @@ enum baton_err live_new(
     live->ack_turn = event_new(live->base, -1, 0, on_ack, live);
     live->children = children_new(live->base);
     live->announcer = announcer_new(live->base);
+    live->lockout = lockout_new(
+        setup->state_directory != NULL ? setup->state_directory : config->state_directory);
     signal(SIGPIPE, SIG_IGN); /* a reader that has gone is an error of write, not our end */
     err = log_new(
         config->log_to, (enum world_level)config->log_level, STDERR_FILENO, &live->log, error);
@@ -351,7 +373,9 @@ void live_free(struct world *world)
     guard_link_free(live->guard);
     peer_listener_free(live->listener);
     store_free(live->store);
+    powershells_free(live->powershells);
     winrm_free(live->winrm, LIVE_PATIENCE_MS);
+    lockout_free(live->lockout);
     ssh_free(live->ssh);
     children_free(live->children, LIVE_PATIENCE_MS);
     announcer_free(live->announcer);
@@ -375,6 +399,7 @@ void live_set_config(struct world *world, const struct config *config)
     live->config = config;
     log_set_level(live->log, (enum world_level)config->log_level);
     ssh_forget(live->ssh);
+    powershells_forget(live->powershells);
     winrm_forget(live->winrm);
     if (live->guard != NULL && config->peers != NULL) {
         guard_link_tell(live->guard);

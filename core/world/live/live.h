@@ -17,6 +17,7 @@ struct live_setup {
     struct event_base *base;
     struct journal *journal;     /* may be NULL (tests): records are acknowledged unwritten */
     const struct config *config; /* transports of the nodes, hooks, secrets, log; borrowed */
+    const char *state_directory; /* NULL, or batond's own, if the configuration names another */
     int runner;   /* 0, or a connection to one, see runner_link.h; the world's own then */
     bool patient; /* no other group waits for a script: it may take its time */
 };

@@ -1,7 +1,7 @@
 /* What a server is told to change says how long that is good for, and what was ordered before it is
  * void. A packet may be lost, and sent again by the kernel for minutes; a virtual machine may be
  * suspended in the middle of a start. Whatever of that goes on when another server has been started
- * would make two. The check is the server's own: ssh_words.h, address_far.c, order_windows.c. */
+ * would make two. The check is the server's own: ssh_words.h, address_far.c, powershell_text.c. */
 #include "world/live/internal.h"
 
 #include <stdio.h>
@@ -68,7 +68,7 @@ void live_order(
         return;
     }
     if (live->order_ahead_ms == 0) {
-        live->order_ahead_ms = live->world.ops->wall_ms(&live->world) - world_now_ms(&live->world);
+        live->order_ahead_ms = live_wall_ms(live) - world_now_ms(&live->world);
     }
     order->number = wanted->order + live->order_ahead_ms;
     order->starts = wanted->starts;

@@ -33,7 +33,9 @@ static const struct live_kind *kind_of(struct live *live, const struct world_req
     if (kind == WORLD_ADDRESS && wanted->u.address.node != NULL) {
         const struct config_node *node = live_node(live, wanted->u.address.node);
 
-        return node != NULL && node->transport == CONFIG_SSH ? &live_kind_address_far : kinds[kind];
+        return node != NULL && node->transport == CONFIG_SSH && !node->ssh.powershell
+                   ? &live_kind_address_far
+                   : kinds[kind];
     }
     return kinds[kind];
 }

@@ -82,14 +82,17 @@ void live_order(
  * has a higher number. */
 void live_order_refused(struct live *live);
 void live_orders_free(struct live *live);
-struct ssh *live_ssh(struct live *live);     /* ssh.c */
-struct winrm *live_winrm(struct live *live); /* winrm.c; made when first needed */
+struct ssh *live_ssh(struct live *live);                 /* ssh.c */
+struct winrm *live_winrm(struct live *live);             /* winrm.c; made when first needed */
+struct powershells *live_powershells(struct live *live); /* made when first needed */
+struct lockout *live_lockout(struct live *live);
 struct announcer *live_announcer(struct live *live);
 const struct hooks_user *live_hooks_user(struct live *live); /* hooks.c */
 struct runner_link *live_runner(
     struct live *live);                      /* NULL: what we start is ours, or we are root */
 struct world *live_world(struct live *live); /* to log */
-int64_t live_now_us(void);                   /* CLOCK_BOOTTIME */
+int64_t live_wall_ms(struct live *live);
+int64_t live_now_us(void); /* CLOCK_BOOTTIME */
 
 extern const struct live_kind live_kind_sleep;   /* live.c */
 extern const struct live_kind live_kind_probe;   /* probe.c: TCP and mail, on dial.c and curl.c */

@@ -61,7 +61,8 @@ struct ssh_call {
     char *input; /* owned */
     int64_t began_us, term_ms, timeout_ms;
     struct ssh_order order;
-    char *command; /* its words, quoted */
+    bool windows;
+    char *command; /* its words, quoted; for Windows a line as it is */
     char *name, *host, *known_hosts, *identity;
     int port;
     int n_way; /* the first words: what leads to the node, without its name */
@@ -252,7 +253,8 @@ struct ssh_call *ssh_call_new(
     call->began_us = live_now_us();
     call->term_ms = term_ms;
     call->timeout_ms = timeout_ms;
-    call->command = ssh_quote(argv);
+    call->windows = node->ssh.powershell;
+    call->command = call->windows ? strdup(argv[0]) : ssh_quote(argv);
     call->port = node->ssh.port;
     call->name = strdup(node->name);
     call->host = strdup(host);
@@ -260,7 +262,9 @@ struct ssh_call *ssh_call_new(
     call->identity = copy_or_null(node->ssh.identity);
     add_program(call);
     ssh_words_way(&call->words, node);
-    add_master(call);
+    if (!call->windows) {
+        add_master(call);
+    }
     ssh_words_option(&call->words, "ControlPath=none");
     ssh_words_connect_timeout(&call->words, timeout_ms);
     ssh_words_add(&call->words, "--");
@@ -284,6 +288,9 @@ static char *line_of(const struct ssh_call *call)
 {
     int64_t gone_ms = (live_now_us() - call->began_us) / 1000, term_ms = call->term_ms - gone_ms;
 
+    if (call->windows) {
+        return strdup(call->command);
+    }
     if (call->term_ms == 0) {
         return ssh_line(call->command, 0, 0, &call->order);
     }
@@ -405,6 +412,11 @@ bool ssh_call_start(
     return call->mux != NULL || call->question != NULL || connect_itself(call, why, why_size);
 }
 
+bool ssh_call_feed(struct ssh_call *call, const char *text, size_t len)
+{
+    return call->child != NULL && child_feed(call->child, text, len);
+}
+
 void ssh_call_peek(const struct ssh_call *call, struct child_result *result)
 {
     if (call->mux != NULL) {
@@ -459,6 +471,13 @@ void ssh_call_explain(
         snprintf(
             text, size, "host key of %s is not known; check it and add it to known_hosts %s",
             call->name, known);
+    } else if (strstr(err, "Permission denied (") != NULL && call->windows) {
+        snprintf(
+            text, size,
+            "%s refused the login: check user and identity. An administrator's key belongs in "
+            "C:\\ProgramData\\ssh\\administrators_authorized_keys, which only Administrators and "
+            "SYSTEM may write",
+            call->name);
     } else if (strstr(err, "Permission denied (") != NULL) {
         snprintf(
             text, size,

@@ -38,20 +38,22 @@ void ssh_forget(struct ssh *ssh);
 /* A command on `node`: the words in `argv` quoted for its shell, which runs them by
  * `timeout`, where it has one: TERM at `term_ms`, KILL at `timeout_ms`, so that nothing is
  * left running there when the request has ended. With a `term_ms` of 0 it is run as it is: it ends
- * when its standard input does. */
-/* It logs in itself, though a connection may be open. To be said before the start. */
-void ssh_call_alone(struct ssh_call *call);
-/* It changes something. Likewise. */
-void ssh_call_order(struct ssh_call *call, const struct ssh_order *order);
-
+ * when its standard input does. On Windows `argv[0]` is the whole line, and the call has a
+ * connection of its own. */
 struct ssh_call *ssh_call_new(
     struct ssh *ssh, const struct config_node *node, const char *const *argv, int64_t term_ms,
     int64_t timeout_ms);
+/* It logs in itself, though a connection may be open. To be said before the start. */
+void ssh_call_alone(struct ssh_call *call);
+/* It changes something. To be said before the start. */
+void ssh_call_order(struct ssh_call *call, const struct ssh_order *order);
 /* Run it. Of the setup are used: input, `until` (dialog.h: then it may be running already, and is
  * left running), limits, `done`, `heard`; all is copied but `until`. False with a
  * sentence in `why`. `done` may free the call, and is never called from within. */
 bool ssh_call_start(
     struct ssh_call *call, const struct child_setup *setup, char *why, size_t why_size);
+/* More input for a call with a connection of its own, which talks. False: it takes no more. */
+bool ssh_call_feed(struct ssh_call *call, const char *text, size_t len);
 /* What it has said so far. */
 void ssh_call_peek(const struct ssh_call *call, struct child_result *result);
 /* `ended`: ssh came back with something else than SSH_FAILED; false: it failed, or is stopped

@@ -48,8 +48,8 @@ static bool stream_read(struct streams *streams, struct stream *stream)
 
     if (got > 0) {
         stream_keep(streams, stream, buffer, (size_t)got);
-        if (stream == &streams->out && streams->heard != NULL) {
-            streams->heard(streams->heard_arg, buffer, (size_t)got);
+        if (stream->heard != NULL) {
+            stream->heard(streams->heard_arg, buffer, (size_t)got);
         }
         return true;
     }
@@ -144,7 +144,7 @@ bool streams_say(struct streams *streams, const char *text, size_t len)
     size_t left = streams->input_len - streams->fed;
     char *all;
 
-    if (streams->feed == NULL || left + len > STREAMS_WAIT_MAX) {
+    if (streams->feed == NULL || (left > 0 && left + len > STREAMS_WAIT_MAX)) {
         return false;
     }
     all = malloc(left + len);
@@ -183,8 +183,9 @@ static bool watch_input(struct streams *streams, const struct child_setup *setup
 
 void streams_init(struct streams *streams, struct event_base *base, const struct child_setup *setup)
 {
-    *streams = (struct streams){
-        .base = base, .feed_fd = -1, .heard = setup->heard, .heard_arg = setup->heard_arg};
+    *streams = (struct streams){.base = base, .feed_fd = -1, .heard_arg = setup->heard_arg};
+    streams->out.heard = setup->heard;
+    streams->err.heard = setup->heard_errors;
     streams->out.fd = streams->err.fd = -1;
     streams->out.max = setup->output_max;
     streams->err.max =

@@ -13,6 +13,7 @@ struct stream {          /* what it says */
     int fd;
     char *text;
     size_t len, size, max;
+    child_heard_fn *heard;
 };
 
 struct streams {
@@ -25,7 +26,6 @@ struct streams {
     bool cut;
     bool talks; /* its input stays open: streams_say */
     bool rests; /* who floods us waits for us */
-    child_heard_fn *heard;
     void *heard_arg;
 };
 

@@ -4,6 +4,7 @@
  *
  * The script holds a lock, compares, writes a new file beside the old one, has it on the disk
  * and puts it in place. What is there and can't be understood is left as it is. */
+#include "base/text.h"
 #include "world/live/internal.h"
 #include "world/live/token_file_windows.h"
 
@@ -149,7 +150,7 @@ static bool directory_of(
     }
     if (directory == NULL && at != NULL && at->transport == CONFIG_LOCAL) {
         snprintf(out, size, "%s/marks", config->state_directory);
-    } else if (directory == NULL && at != NULL && at->transport == CONFIG_WINRM) {
+    } else if (directory == NULL && at != NULL && config_node_is_windows(at)) {
         snprintf(out, size, "%s", TOKEN_FILE_WINDOWS_DIRECTORY);
     } else {
         snprintf(out, size, "%s", directory != NULL ? directory : CONFIG_MARKS);
@@ -176,16 +177,14 @@ static void ask_powershell(
     struct token_file *file, struct world_request *exec, const char *directory, const char *name,
     int64_t epoch, const char *token)
 {
-    char *command = token_file_windows_command();
-    char *input = token_file_windows_input(directory, name, epoch, token);
-    const char *argv[] = {"powershell.exe",  "-NoProfile", "-NonInteractive",
-                          "-EncodedCommand", command,      NULL};
+    char *input = text_format("%s\n%s\n%" PRId64 "\n%s", directory, name, epoch, token);
+    const char *argv[] = {"powershell.exe", "-Command", token_file_windows_script, NULL};
 
     exec->u.exec.argv = argv;
     exec->u.exec.input = input;
     exec->u.exec.input_len = strlen(input);
+    exec->u.exec.urgent = epoch != 0;
     file->exec = world_start(live_world(file->head.live), exec, on_token_file_ended, file);
-    free(command);
     free(input);
 }
 
@@ -214,7 +213,7 @@ static bool token_file_start(
     exec.group = wanted->group;
     exec.u.exec.node = file->node;
     exec.u.exec.output_max = 1024;
-    if (node == NULL || node->transport != CONFIG_WINRM) {
+    if (node == NULL || !config_node_is_windows(node)) {
         ask_shell(file, &exec, directory, name, epoch, token);
     } else {
         ask_powershell(file, &exec, directory, name, epoch, token);

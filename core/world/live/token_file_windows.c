@@ -1,5 +1,4 @@
-/* A constant script: what it is about comes on standard input, as base64 of UTF-8, so that
- * no code page and no quoting is in the way.
+/* A constant script: what it is about comes on standard input, so that no quoting is in the way.
  *
  * What it promises is what token_file.c's script for a shell promises. A file that nobody else may
  * open is the lock. The new fencing token is on the disk (FlushFileBuffers) before it takes the old
@@ -12,22 +11,13 @@
  * C:\ProgramData. */
 #include "world/live/token_file_windows.h"
 
-#include "base/base64.h"
-#include "base/text.h"
-#include "world/live/order_windows.h"
-#include "wsman/wsman.h"
+#include "world/live/powershell_text.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
-static const char script[] =
-    "$ProgressPreference = 'SilentlyContinue'; $ErrorActionPreference = 'Stop'\n"
-    "$up = " ORDER_WINDOWS_UPTIME "\n"
+const char token_file_windows_script[] =
+    "$lock = $null; $file = $null\n"
+    "$up = " POWERSHELL_UPTIME "\n"
     "try {\n"
-    "$text = [Convert]::FromBase64String([Console]::In.ReadToEnd())\n"
-    "$asked = [Text.Encoding]::UTF8.GetString($text).Split(\"`n\")\n"
+    "$asked = [Console]::In.ReadToEnd().Split(\"`n\")\n"
     "$dir = $asked[0]; $path = $dir + '\\' + $asked[1]; $new = $path + '.new'\n"
     "$epoch = [int64]$asked[2]; $token = $asked[3]\n"
     "if (-not [IO.Directory]::Exists($dir)) {\n"
@@ -37,7 +27,7 @@ static const char script[] =
     "'D:P(A;OICI;FA;;;SY)(A;OICI;FA;;;BA)(A;OICI;FA;;;OW)')\n"
     "    [IO.Directory]::CreateDirectory($dir, $acl) | Out-Null\n"
     "}\n"
-    "$lock = $null; $tries = 0\n"
+    "$tries = 0\n"
     "while ($lock -eq $null) {\n"
     "    try { $lock = [IO.File]::Open($path + '.lock', 'OpenOrCreate', 'ReadWrite', 'None') }\n"
     "    catch {\n"
@@ -73,19 +63,6 @@ static const char script[] =
     "} catch {\n"
     "    [Console]::Error.WriteLine($_.Exception.Message)\n"
     "    [Console]::Out.Write(\"over 9 $up\"); exit 9\n"
-    "}\n";
-
-char *token_file_windows_command(void)
-{
-    return wsman_encoded(script);
-}
-
-char *token_file_windows_input(
-    const char *directory, const char *file, int64_t epoch, const char *token)
-{
-    char *text = text_format("%s\n%s\n%" PRId64 "\n%s", directory, file, epoch, token);
-    char *coded = base64_encode(text, strlen(text));
-
-    free(text);
-    return coded;
-}
+    "} finally {\n"
+    "    try { if ($file) { $file.Dispose() } } finally { if ($lock) { $lock.Dispose() } }\n"
+    "}";

@@ -1,13 +1,11 @@
 /* Windows hosts, and the life of the transport. */
 #include "world/live/winrm_internal.h"
 
-#include <stdio.h>
+#include "world/live/request.h"
+
 #include <stdlib.h>
 #include <string.h>
 #include <utlist.h>
-
-#define PORT_TLS   5986
-#define PORT_PLAIN 5985
 
 static char *winrm_copy(const char *text)
 {
@@ -18,42 +16,14 @@ static void host_free(struct winrm_host *host)
 {
     free(host->name);
     free(host->address);
-    free(host->url);
-    free(host->realm_name);
+    free(host->addresses);
+    free(host->alias);
     free(host->user);
     free(host->secret);
     free(host->keytab);
     free(host->ca_file);
     free(host->fingerprint);
     free(host);
-}
-
-static void set_url(struct winrm_host *host, const struct config_node *node)
-{
-    bool six = strchr(host->realm_name, ':') != NULL;
-    char text[512];
-
-    host->port = node->winrm.port != 0 ? node->winrm.port
-                 : node->winrm.plain   ? PORT_PLAIN
-                                       : PORT_TLS;
-    snprintf(
-        text, sizeof text, "%s://%s%.255s%s:%d/wsman", node->winrm.plain ? "http" : "https",
-        six ? "[" : "", host->realm_name, six ? "]" : "", host->port);
-    host->url = strdup(text);
-}
-
-/* Kerberos knows a host by its name alone: a new configuration does not make its ticket worse. */
-static void inherit_ticket(struct winrm_host *host)
-{
-    const struct winrm_host *other;
-
-    DL_FOREACH(host->winrm->hosts, other)
-    {
-        if (strcmp(other->realm_name, host->realm_name) == 0 &&
-            other->ticket_ms > host->ticket_ms) {
-            host->ticket_ms = other->ticket_ms;
-        }
-    }
 }
 
 static struct winrm_host *host_new(struct winrm *winrm, const struct config_node *node)
@@ -63,15 +33,15 @@ static struct winrm_host *host_new(struct winrm *winrm, const struct config_node
     host->winrm = winrm;
     host->name = strdup(node->name);
     host->address = strdup(node->address);
-    host->realm_name = strdup(node->winrm.host != NULL ? node->winrm.host : node->address);
+    host->alias = winrm_copy(node->winrm.host);
     host->user = strdup(node->winrm.user);
     host->secret = winrm_copy(node->winrm.secret);
     host->keytab = winrm_copy(node->winrm.keytab);
     host->ca_file = winrm_copy(node->winrm.ca_file);
     host->fingerprint = winrm_copy(node->winrm.fingerprint);
     host->auth = node->winrm.auth;
-    set_url(host, node);
-    inherit_ticket(host);
+    host->scheme = node->winrm.scheme;
+    host->port = node->winrm.port;
     DL_APPEND(winrm->hosts, host);
     return host;
 }
@@ -83,8 +53,7 @@ static void sweep(struct winrm *winrm)
 
     DL_FOREACH_SAFE(winrm->hosts, host, next)
     {
-        if (host->old && host->calls == 0 && host->runs == 0 && host->shells == NULL &&
-            !winrm_ticket_busy(host)) {
+        if (host->old && host->shells == NULL) {
             DL_DELETE(winrm->hosts, host);
             host_free(host);
         }
@@ -124,29 +93,31 @@ void winrm_forget(struct winrm *winrm)
     DL_FOREACH(winrm->hosts, host)
     {
         host->old = true;
-        winrm_shell_condemn(host);
     }
 }
 
 void winrm_free(struct winrm *winrm, int patience_ms)
 {
+    int64_t end_us = live_now_us() + (int64_t)patience_ms * 1000;
     struct winrm_host *host, *next;
-    struct winrm_shell *shell, *next_shell;
 
     if (winrm == NULL) {
         return;
     }
-    winrm_farewell(winrm, patience_ms);
+    winrm->ending = true;
+    DL_FOREACH(winrm->hosts, host)
+    {
+        winrm_shells_delete(host);
+    }
+    while (winrm->requests > 0 && live_now_us() < end_us) {
+        live_curl_turn(live_curl(winrm->live), 50);
+    }
     DL_FOREACH_SAFE(winrm->hosts, host, next)
     {
-        DL_FOREACH_SAFE(host->shells, shell, next_shell)
-        {
-            DL_DELETE(host->shells, shell);
-            winrm_shell_free(shell);
-        }
+        winrm_shells_free(host);
         DL_DELETE(winrm->hosts, host);
         host_free(host);
     }
-    winrm_ticket_free(winrm->ticket);
+    winrm_tickets_free(winrm);
     free(winrm);
 }

@@ -1,71 +1,54 @@
-/* Programs on Windows nodes by WS-Management, on the loop (core/wsman says what is asked).
+/* A program on a Windows node by WS-Management, on the loop (core/wsman says what is asked).
  *
- * A host has up to WINRM_SHELLS_MAX shells; a shell runs one command after the other. A shell that
- * is free is used again, so that the steps of a move cost no log-in and no new shell; after
- * WINRM_IDLE_MS unused it is deleted. A command that ended is signalled, one that was stopped too,
- * and then its shell is deleted: what runs on there ends with it. All of that goes on behind
- * the back of who asked, bounded in time; what gets lost (the host is down) ends by the
- * shell's own idle time there.
+ * Each program has a shell and a connection of its own. The connection logs in by Kerberos or NTLM,
+ * and over http all messages are encrypted by that login; over https Basic is possible, too. A
+ * shell that is closed is deleted behind the caller's back, and what runs in it ends with it. If
+ * the host can't be reached for that, it deletes the shell itself after WINRM_LOST_MS.
  *
- * What was given up never goes on beside what comes after it: its packets are not sent again, and
- * nothing else is asked of the host before its shell is deleted or forgotten.
+ * An order that was given up never goes on beside what comes after it: its packets are not sent
+ * again, and nothing else is asked of the host before its shell is deleted or forgotten.
  */
 #ifndef BATON_WORLD_LIVE_WINRM_H
 #define BATON_WORLD_LIVE_WINRM_H
 
 #include "config/config.h"
-#include "world/live/ssh_words.h"
-#include "world/world.h"
+#include "world/live/child.h"
 
 #include <stdbool.h>
 #include <stddef.h>
-#include <stdint.h>
 
 struct live;
 struct winrm;
-struct winrm_run;
+struct winrm_shell;
 
-#define WINRM_SHELLS_MAX 4
-#define WINRM_IDLE_MS    60000  /* until a shell that nobody uses is deleted */
-#define WINRM_LOST_MS    180000 /* until the host deletes an unused shell by itself */
-#define WINRM_TIDY_MS    10000  /* for one message that only tidies up */
-#define WINRM_RECEIVE_MS 20000  /* the host says at the latest then that there is no output yet */
+#define WINRM_LOST_MS 180000 /* until the host deletes an unused shell by itself */
 
 struct winrm *winrm_new(struct live *live);
-/* Deletes all shells, for `patience_ms` at most. NULL is fine. */
+/* All shells must be closed. Deletes them, for `patience_ms` at most. NULL is fine. */
 void winrm_free(struct winrm *winrm, int patience_ms);
-/* The configuration has changed: shells that are there get no new commands. NULL is fine. */
+/* The configuration has changed: new shells go by the new one. NULL is fine. */
 void winrm_forget(struct winrm *winrm);
 
-struct winrm_ended { /* valid during the call; texts are never NULL */
-    enum world_outcome outcome;
-    int code; /* exit code, or -1 */
-    const char *detail, *out, *err;
-    size_t out_len, err_len;
-    bool cut;
-};
-typedef void winrm_ended_fn(void *arg, const struct winrm_ended *ended);
-
-struct winrm_setup {
-    const char *const *argv;
-    struct ssh_order order;
-    const char *input;
-    size_t input_len;
-    size_t output_max;     /* of each stream */
-    int64_t timeout_ms;    /* when the caller stops it anyway */
-    world_heard_fn *heard; /* may be NULL */
-    void *heard_arg;
-    winrm_ended_fn *done; /* once, never from within winrm_start; not after winrm_stop */
+/* None of these is called from within a function of this header. */
+struct winrm_listener {
+    child_heard_fn *heard, *heard_errors; /* may not close the shell */
+    /* It is over, and the shell is to be closed. `why` NULL: the program has ended with `code`.
+     * `unread`: it did not get all of what it was told last. */
+    void (*ended)(void *arg, int code, const char *why, bool unread);
     void *arg;
 };
 
-/* Copies what it keeps. NULL, with the sentence, where it can't even be tried. */
-struct winrm_run *winrm_start(
-    struct winrm *winrm, const struct config_node *node, const struct winrm_setup *setup, char *why,
-    size_t why_size);
-/* NULL is fine. After `done` it is due, too. */
-void winrm_stop(struct winrm_run *run);
-/* What it has said so far. */
-void winrm_peek(const struct winrm_run *run, struct winrm_ended *ended);
+/* Start `line`, which cmd.exe gets. */
+struct winrm_shell *winrm_shell_open(
+    struct winrm *winrm, const struct config_node *node, const char *line,
+    const struct winrm_listener *listener);
+/* Send this to its standard input, and then fetch what it says, until winrm_shell_rest. */
+void winrm_shell_say(struct winrm_shell *shell, const char *text, size_t len);
+/* It has answered. To be called by `heard` or `heard_errors`. */
+void winrm_shell_rest(struct winrm_shell *shell);
+/* How it has logged in: "by NTLM, encrypted, on port 5985". Lasts as long as the shell. */
+const char *winrm_shell_login(const struct winrm_shell *shell);
+/* The listener hears no more. `given_up`: an order may still run in it. NULL is fine. */
+void winrm_shell_close(struct winrm_shell *shell, bool given_up);
 
 #endif

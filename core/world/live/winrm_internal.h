@@ -1,10 +1,11 @@
 /* What the files of the winrm transport share; nobody else includes it.
  *
  *   winrm.c         hosts, and the life of it all
- *   winrm_call.c    one message and its answer
- *   winrm_shell.c   the shells of a host: made, handed out, tidied up
- *   winrm_run.c     one command, from its line to its exit code
- *   winrm_ticket.c  Kerberos tickets, got beforehand by kinit and kvno
+ *   winrm_shell.c   a shell and its program, from Create to Delete
+ *   winrm_link.c    a connection: its login, and one message at a time
+ *   winrm_http.c    one request on that connection
+ *   winrm_gss.c     the tokens of a login, and encryption by it
+ *   winrm_ticket.c  Kerberos tickets, got on a thread
  */
 #ifndef BATON_WORLD_LIVE_WINRM_INTERNAL_H
 #define BATON_WORLD_LIVE_WINRM_INTERNAL_H
@@ -14,134 +15,155 @@
 #include "wsman/wsman.h"
 
 #include <event2/event.h>
+#include <gssapi/gssapi.h>
 
-struct winrm_ticket;
+#define WINRM_WHY_MAX 320
 
 struct winrm {
     struct live *live;
-    struct winrm_host *hosts;    /* those of an older configuration too, while they are used */
-    struct winrm_ticket *ticket; /* NULL: not needed so far */
+    struct winrm_host *hosts; /* those of an older configuration too, while they have shells */
+    struct winrm_ticket *tickets;
+    bool ending;  /* the loop runs no more: only libcurl goes on */
+    int requests; /* under way in libcurl */
 };
 
 struct winrm_host {
     struct winrm *winrm;
-    char *name, *address, *url; /* the URL has the node's name in its certificate */
-    char *realm_name;           /* the node's name in its certificate */
+    char *name, *address;
+    char *alias; /* NULL, or its name in the certificate and in Kerberos */
     char *user, *secret, *keytab, *ca_file, *fingerprint;
+    char *addresses; /* NULL, or what `address` was resolved to last */
     enum config_winrm_auth auth;
-    int port;
-    int64_t ticket_ms; /* when its Kerberos ticket was got; 0: never */
-    bool old;          /* of a configuration that is gone */
-    int calls, runs;   /* under way */
+    enum config_winrm_scheme scheme; /* CONFIG_EITHER until WinRM has answered at one */
+    int port;                        /* 0: the scheme's own */
+    bool old;                        /* of a configuration that is gone */
     struct winrm_shell *shells;
-    struct winrm_run *waiting; /* for a shell, in order */
     struct winrm_host *prev, *next;
 };
 
 /* The node's host, as it is configured now; made when needed. */
 struct winrm_host *winrm_host_of(struct winrm *winrm, const struct config_node *node);
 
-/* ---- winrm_call.c ------------------------------------------------------------------------- */
+/* ---- winrm_shell.c --------------------------------------------------------------------------- */
 
-struct winrm_call;
+/* Try once more to delete the host's closed shells. */
+void winrm_shells_delete(struct winrm_host *host);
+void winrm_shells_free(struct winrm_host *host);
 
-/* `answer` NULL: there is none, and `why` says why. */
-typedef void winrm_answered_fn(
-    void *arg, const struct wsman_answer *answer, enum world_outcome outcome, const char *why);
+/* ---- winrm_link.c ---------------------------------------------------------------------------- */
 
-/* `ask` needs no `to` and no `message_id`. `done` is never called from within. */
-struct winrm_call *winrm_call(
-    struct winrm_host *host, const struct wsman_ask *ask, int64_t timeout_ms,
-    winrm_answered_fn *done, void *arg);
-/* Let it go, without `done`. NULL is fine. */
-void winrm_call_stop(struct winrm_call *call);
+struct winrm_link;
 
-/* Delete these shells with no loop to run on: for the end. */
-void winrm_farewell(struct winrm *winrm, int patience_ms);
+/* `answer` NULL: there is none, and `why` says why. The link may be freed from within. */
+typedef void winrm_answered_fn(void *arg, const struct wsman_answer *answer, const char *why);
 
-/* ---- winrm_shell.c -------------------------------------------------------------------------- */
+struct winrm_link *winrm_link_new(struct winrm_host *host, winrm_answered_fn *done, void *arg);
+void winrm_link_free(struct winrm_link *link);
+/* Log in if need be, and send it, once. `ask` needs no `to` and no `message_id`; its texts must
+ * last until the answer. `done` is never called from within. */
+void winrm_link_ask(struct winrm_link *link, const struct wsman_ask *ask);
+/* Is it between two steps that only the loop can bring on? */
+bool winrm_link_sleeps(const struct winrm_link *link);
+/* Give the message up, without `done`. */
+void winrm_link_cancel(struct winrm_link *link);
+const char *winrm_link_login(const struct winrm_link *link);
 
-enum winrm_shell_state {
-    WINRM_SHELL_CREATING = 0,
-    WINRM_SHELL_FREE,
-    WINRM_SHELL_BUSY,     /* a run has it */
-    WINRM_SHELL_CLEARING, /* its last command is signalled: it is free in a moment */
-    WINRM_SHELL_ENDING    /* the same, and then it is deleted */
-};
+/* ---- winrm_http.c ---------------------------------------------------------------------------- */
 
-struct winrm_shell {
+#define WINRM_BINDING_MAX 96
+
+struct winrm_http;
+
+typedef void winrm_http_fn(struct winrm_http *http, CURLcode code);
+
+/* Zeroed, with the first three set. */
+struct winrm_http {
     struct winrm_host *host;
-    enum winrm_shell_state state;
-    bool condemned; /* deleted after the signal */
-    bool given_up;  /* something may run on in it, or come there late: nothing else is asked of the
-                       host before it is deleted, or forgotten there */
-    bool owed;      /* it is given up, and the last try to delete it had no answer */
-    int64_t until_us; /* when the host forgets a shell that was given up */
-    char id[WSMAN_ID_MAX];
-    struct winrm_call *call;
-    struct event *idle;
-    struct winrm_shell *prev, *next;
-};
-
-/* The run gets a shell by winrm_run_begin, or hears by winrm_run_fail why not. Never from within.
- */
-void winrm_shell_want(struct winrm_run *run);
-void winrm_shell_want_no_more(struct winrm_run *run);
-/* The run is through with it. `command`: its id, to be signalled; "": there is none. `good`: the
- * shell can be used again. */
-void winrm_shell_done(struct winrm_shell *shell, const char *command, bool good);
-/* It is not there any more. */
-void winrm_shell_lost(struct winrm_shell *shell);
-void winrm_shell_free(struct winrm_shell *shell);
-/* Those that are free go at once, the others when they are. */
-void winrm_shell_condemn(struct winrm_host *host);
-
-/* ---- winrm_run.c ----------------------------------------------------------------------------- */
-
-struct winrm_run {
-    struct winrm_host *host;
-    struct winrm_shell *shell; /* NULL: waits for one, or is through */
-    struct winrm_call *call;
-    struct event *later; /* what ended within the start is told from the loop */
-    char command[WSMAN_ID_MAX];
-    char *line, *input;
-    size_t input_len, sent, output_max;
-    int64_t began_us, timeout_ms;
-    bool waits, again; /* again: a shell was gone once */
-    bool ended, cut;
-    enum world_outcome outcome;
-    int code;
-    char detail[512];
-    struct wsman_stream out, err;
-    world_heard_fn *heard;
-    void *heard_arg;
-    winrm_ended_fn *done;
+    winrm_http_fn *done;
     void *arg;
-    struct winrm_run *prev, *next; /* among the waiting */
+    bool tls;
+    CURLSH *connection; /* libcurl keeps it there between two requests, for nobody else */
+    int local_port;     /* of the connection */
+    bool same;          /* the request may only go over the connection of the last one */
+    bool sent;          /* it may have reached the host */
+    bool busy;
+    struct curl_transfer transfer;
+    struct curl_slist *headers;
+    char binding[WINRM_BINDING_MAX]; /* of the connection's certificate: RFC 5929, 4 */
+    size_t binding_len;
+    long status;
+    char *answer;
+    size_t len;
 };
 
-void winrm_run_begin(struct winrm_run *run, struct winrm_shell *shell);
-void winrm_run_fail(struct winrm_run *run, enum world_outcome outcome, const char *why);
+struct winrm_post {
+    const char *authorization; /* NULL, or the whole header */
+    const char *password;      /* NULL, or for Basic */
+    const char *content_type, *body;
+    size_t len;
+    int64_t timeout_ms, connect_ms;
+    bool same;
+};
+
+int winrm_http_port(const struct winrm_http *http);
+void winrm_http_url(const struct winrm_http *http, char *url, size_t size);
+/* False: it can't begin, with the sentence. What the last request has left is gone. */
+bool winrm_http_post(
+    struct winrm_http *http, const struct winrm_post *post, char *why, size_t size);
+/* What follows the scheme in the answer's WWW-Authenticate, "" if nothing; NULL: it is not offered.
+ */
+const char *winrm_http_offer(const struct winrm_http *http, const char *scheme);
+/* By how many seconds the host's clock is ahead, as its answer says; 0: it does not say. */
+long winrm_http_skew_s(const struct winrm_http *http);
+/* End the request. */
+void winrm_http_stop(struct winrm_http *http);
+/* End the request, and close the connection. */
+void winrm_http_close(struct winrm_http *http);
+
+/* ---- winrm_gss.c ----------------------------------------------------------------------------- */
+
+struct winrm_gss { /* zeroed: no login */
+    gss_cred_id_t account;
+    gss_name_t service;
+    gss_ctx_id_t context;
+    bool kerberos, complete;
+};
+
+/* Each of these returns false with a sentence in `why`, of WINRM_WHY_MAX bytes. */
+bool winrm_gss_by_ticket(struct winrm_gss *gss, const char *cache, const char *service, char *why);
+bool winrm_gss_by_password(
+    struct winrm_gss *gss, const char *user, const char *password, const char *host, char *why);
+/* Take the host's token (base64; "" for the first step), and make the next one: malloc'd, NULL if
+ * there is none. */
+bool winrm_gss_step(
+    struct winrm_gss *gss, struct winrm_http *http, const char *theirs, char **ours, char *why);
+/* Encrypt `text`, which is spoilt by that. The body is malloc'd; NULL: it can't. */
+char *winrm_gss_seal(
+    struct winrm_gss *gss, bool kerberos_scheme, char *text, size_t *len, char *why);
+/* Decrypt in place: the text is the first `len` bytes of `body` afterwards. */
+bool winrm_gss_unseal(struct winrm_gss *gss, char *body, size_t *len, char *why);
+void winrm_gss_fini(struct winrm_gss *gss);
 
 /* ---- winrm_ticket.c -------------------------------------------------------------------------- */
 
-/* There is a ticket for the host (NULL), or why there is none. */
-typedef void winrm_ticket_fn(void *arg, const char *why);
+enum winrm_ticket_state {
+    WINRM_TICKET_READY = 0,
+    WINRM_TICKET_COMING,  /* ask again in a moment */
+    WINRM_TICKET_NONE,    /* Kerberos can't be had now; NTLM may */
+    WINRM_TICKET_REFUSED, /* the password is wrong, or the account is locked */
+};
 
-struct winrm_ticket_wait;
+struct winrm_ticket_said { /* its texts last until the next call */
+    enum winrm_ticket_state state;
+    const char *cache, *service; /* READY */
+    const char *why;             /* NONE, REFUSED */
+    bool password_is_right;      /* the KDC has taken it */
+};
 
-/* There is one, and it is fresh. */
-bool winrm_ticket_ready(const struct winrm_host *host);
-/* Get one; `done` is called from the loop. */
-struct winrm_ticket_wait *winrm_ticket_want(
-    struct winrm_host *host, winrm_ticket_fn *done, void *arg);
-void winrm_ticket_want_no_more(struct winrm_host *host, struct winrm_ticket_wait *wait);
-/* The host did not take it: the next call gets a new one. */
-void winrm_ticket_refused(struct winrm_host *host);
-/* It is the host's that is being got: the host must stay. */
-bool winrm_ticket_busy(const struct winrm_host *host);
-/* What to do about what kinit (kvno: `by_host`) says. NULL: it is not known here. */
-const char *winrm_ticket_words(bool by_host, const char *said);
-void winrm_ticket_free(struct winrm_ticket *ticket);
+/* A ticket for the host. If there is none, or it grows old, one is got meanwhile. */
+struct winrm_ticket_said winrm_ticket_for(struct winrm_host *host);
+/* The host did not take it. False: it is a new one, so another would fare no better. */
+bool winrm_ticket_drop(struct winrm_host *host);
+void winrm_tickets_free(struct winrm *winrm);
 
 #endif

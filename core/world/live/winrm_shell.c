@@ -1,4 +1,5 @@
-/* The shells of a host: made when a run wants one, handed out, tidied up. */
+/* A shell and its one program: Create, Command, then Send and Receive in turns, Signal and Delete.
+ */
 #include "world/live/request.h"
 #include "world/live/winrm_internal.h"
 
@@ -7,261 +8,310 @@
 #include <string.h>
 #include <utlist.h>
 
-static void remove_shell(struct winrm_shell *shell);
+#define OPERATION_MS 20000 /* the host answers by then, if only that there is no output yet */
+#define TIDY_MS      5000  /* the same for Signal and Delete */
 
-/* Those that will be free in a moment. */
-static int count_coming(const struct winrm_host *host)
+struct winrm_shell {
+    struct winrm_host *host;
+    struct winrm_link *link;
+    struct winrm_listener listener;
+    char *line;
+    char id[WSMAN_ID_MAX], command[WSMAN_ID_MAX]; /* "": there is none */
+    char *input;
+    size_t input_len, sent;
+    enum wsman_action action; /* of the last message */
+    bool busy;                /* that has no answer yet */
+    bool listens, has_spoken, ended;
+    bool doomed; /* see fail_waiting */
+    bool closed, given_up;
+    struct event *lost; /* of a closed one: when the host has forgotten it */
+    struct winrm_shell *prev, *next;
+};
+
+static void shell_advance(struct winrm_shell *shell);
+
+static void drop_input(struct winrm_shell *shell)
 {
-    const struct winrm_shell *shell;
-    int count = 0;
-
-    DL_FOREACH(host->shells, shell)
-    {
-        count += shell->state == WINRM_SHELL_CREATING || shell->state == WINRM_SHELL_CLEARING;
+    if (shell->input != NULL) {
+        explicit_bzero(shell->input, shell->input_len);
     }
-    return count;
+    free(shell->input);
+    shell->input = NULL;
+    shell->input_len = shell->sent = 0;
 }
 
-/* ---- Made ---------------------------------------------------------------------------------- */
-
-static void serve_waiting(struct winrm_host *host);
-static void delete_shell(struct winrm_shell *shell);
-
-static void hand_out(struct winrm_shell *shell)
+static void shell_free(struct winrm_shell *shell)
 {
-    struct winrm_run *run = shell->host->waiting;
-
-    event_del(shell->idle);
-    DL_DELETE(shell->host->waiting, run);
-    run->waits = false;
-    shell->state = WINRM_SHELL_BUSY;
-    winrm_run_begin(run, shell);
+    DL_DELETE(shell->host->shells, shell);
+    winrm_link_free(shell->link);
+    event_free(shell->lost);
+    drop_input(shell);
+    free(shell->line);
+    free(shell);
 }
 
-/* One of an older configuration still serves those who wait for it. */
-static void set_free(struct winrm_shell *shell)
+static void shell_ask(struct winrm_shell *shell, enum wsman_action action)
 {
-    struct timeval idle = {WINRM_IDLE_MS / 1000, 0};
+    size_t left = shell->input_len - shell->sent;
+    struct wsman_ask ask = {
+        .action = action,
+        .timeout_ms = shell->closed ? TIDY_MS : OPERATION_MS,
+        .shell = action != WSMAN_CREATE ? shell->id : NULL,
+        .command = shell->command,
+        .idle_ms = WINRM_LOST_MS,
+        .line = shell->line,
+    };
 
-    shell->state = WINRM_SHELL_FREE;
-    event_add(shell->idle, &idle);
-    serve_waiting(shell->host);
-    if (shell->state == WINRM_SHELL_FREE && shell->host->old) {
-        delete_shell(shell);
+    if (action == WSMAN_SEND) {
+        ask.input = shell->input + shell->sent;
+        ask.input_len = left < WSMAN_INPUT_MAX ? left : WSMAN_INPUT_MAX;
+        shell->sent += ask.input_len;
     }
+    shell->action = action;
+    shell->busy = true;
+    winrm_link_ask(shell->link, &ask);
 }
 
-/* What keeps a shell from being made keeps all who wait; but where only too many are open, they
- * wait for ours. */
-static void tell_waiting(struct winrm_host *host, enum world_outcome outcome, const char *why)
-{
-    struct winrm_run *run;
+/* ---- The end --------------------------------------------------------------------------------- */
 
-    while ((run = host->waiting) != NULL) {
-        DL_DELETE(host->waiting, run);
-        run->waits = false;
-        winrm_run_fail(run, outcome, why);
-    }
+static void shell_end(struct winrm_shell *shell, int code, const char *why, bool unread)
+{
+    char text[2 * WINRM_WHY_MAX];
+
+    snprintf(text, sizeof text, "winrm: %s: %s", shell->host->name, why != NULL ? why : "");
+    shell->ended = true;
+    shell->listener.ended(shell->listener.arg, code, why != NULL ? text : NULL, unread);
 }
 
-static void on_created(
-    void *arg, const struct wsman_answer *answer, enum world_outcome outcome, const char *why)
+static bool wants_to_ask(const struct winrm_shell *shell)
 {
-    struct winrm_shell *shell = arg;
+    return !shell->closed && !shell->ended && !shell->busy && shell->listens;
+}
+
+static void shell_forget(struct winrm_shell *shell)
+{
     struct winrm_host *host = shell->host;
 
-    shell->call = NULL;
-    if (answer != NULL && !answer->faulty) {
-        snprintf(shell->id, sizeof shell->id, "%s", answer->shell);
-        set_free(shell);
-        return;
+    shell_free(shell);
+    DL_FOREACH(host->shells, shell)
+    {
+        if (wants_to_ask(shell)) {
+            shell_advance(shell);
+        }
     }
-    remove_shell(shell);
-    if (answer != NULL && answer->fault == WSMAN_FAULT_FULL && host->shells != NULL) {
-        return;
-    }
-    tell_waiting(
-        host, answer != NULL ? WORLD_UNKNOWN : outcome, answer != NULL ? answer->why : why);
 }
 
-static void on_idle(evutil_socket_t fd, short what, void *arg)
+static void on_shell_lost(evutil_socket_t fd, short what, void *arg)
 {
     (void)fd;
     (void)what;
-    delete_shell(arg);
+    shell_forget(arg);
 }
 
-static void create(struct winrm_host *host)
+/* Those that waited for a shell to be deleted fail for the same reason. Each may close others. */
+static void fail_waiting(struct winrm_host *host, const char *reason)
 {
-    struct winrm_shell *shell = calloc(1, sizeof *shell);
-    struct wsman_ask ask = {
-        .action = WSMAN_CREATE, .timeout_ms = WINRM_RECEIVE_MS, .idle_ms = WINRM_LOST_MS};
+    struct winrm_shell *shell;
+    char why[2 * WINRM_WHY_MAX];
 
-    shell->host = host;
-    shell->idle = event_new(live_base(host->winrm->live), -1, 0, on_idle, shell);
-    DL_APPEND(host->shells, shell);
-    shell->call = winrm_call(host, &ask, WINRM_RECEIVE_MS, on_created, shell);
-}
-
-/* Is there something that was given up, and may still go on? A virtual machine that was suspended
- * in the middle of a start goes on with it when nobody reckons with that any more. */
-static bool may_go_on(struct winrm_host *host)
-{
-    struct winrm_shell *shell, *next;
-    bool any = false;
-
-    DL_FOREACH_SAFE(host->shells, shell, next)
-    {
-        any = any || shell->given_up;
-        if (shell->owed) {
-            delete_shell(shell);
-        }
-    }
-    return any;
-}
-
-static void serve_waiting(struct winrm_host *host)
-{
-    struct winrm_shell *shell, *next;
-    const struct winrm_run *run;
-    int waiting = 0, all = 0;
-
-    if (host->waiting != NULL && may_go_on(host)) {
-        return;
-    }
-    DL_FOREACH_SAFE(host->shells, shell, next)
-    {
-        if (shell->state == WINRM_SHELL_FREE && host->waiting != NULL) {
-            hand_out(shell);
-        }
-    }
-    DL_FOREACH(host->waiting, run)
-    {
-        waiting++;
-    }
+    snprintf(why, sizeof why, "%s", reason);
     DL_FOREACH(host->shells, shell)
     {
-        all++;
+        shell->doomed = wants_to_ask(shell);
     }
-    for (waiting -= count_coming(host); waiting > 0 && all < WINRM_SHELLS_MAX; waiting--, all++) {
-        create(host);
+    do {
+        DL_SEARCH_SCALAR(host->shells, shell, doomed, true);
+        if (shell != NULL) {
+            shell->doomed = false;
+            if (wants_to_ask(shell)) {
+                shell_end(shell, -1, why, false);
+            }
+        }
+    } while (shell != NULL);
+}
+
+/* A shell that can't be deleted now is tried again when the host is asked the next time. */
+static void on_tidied(struct winrm_shell *shell, const struct wsman_answer *answer, const char *why)
+{
+    if (answer == NULL && shell->id[0] != '\0') {
+        if (shell->given_up) {
+            fail_waiting(shell->host, why);
+        }
+    } else if (shell->action == WSMAN_DELETE || shell->id[0] == '\0') {
+        shell_forget(shell);
+    } else {
+        shell_ask(shell, WSMAN_DELETE);
     }
 }
 
-void winrm_shell_want(struct winrm_run *run)
+static void shell_tidy(struct winrm_shell *shell)
 {
-    struct winrm_host *host = run->host;
+    bool signals = shell->command[0] != '\0' && shell->action < WSMAN_SIGNAL;
 
-    run->waits = true;
-    DL_APPEND(host->waiting, run);
-    serve_waiting(host);
+    shell_ask(shell, signals ? WSMAN_SIGNAL : WSMAN_DELETE);
 }
 
-void winrm_shell_want_no_more(struct winrm_run *run)
+/* A shell that is being made is waited for: nobody knows its id before. */
+void winrm_shell_close(struct winrm_shell *shell, bool given_up)
 {
-    if (run->waits) {
-        run->waits = false;
-        DL_DELETE(run->host->waiting, run);
-    }
-}
-
-/* ---- Tidied up ------------------------------------------------------------------------------- */
-
-static void on_deleted(
-    void *arg, const struct wsman_answer *answer, enum world_outcome outcome, const char *why)
-{
-    struct winrm_shell *shell = arg;
-    struct winrm_host *host = shell->host;
-
-    shell->call = NULL;
-    if (answer == NULL && shell->given_up && !host->old && live_now_us() < shell->until_us) {
-        shell->owed = true;
-        event_add(shell->idle, &(struct timeval){WINRM_LOST_MS / 1000, 0});
-        tell_waiting(host, outcome, why);
+    if (shell == NULL) {
         return;
     }
-    remove_shell(shell); /* a host that is down forgets it by itself, after WINRM_LOST_MS */
-    serve_waiting(host);
-}
-
-static void delete_shell(struct winrm_shell *shell)
-{
-    struct wsman_ask ask = {
-        .action = WSMAN_DELETE, .timeout_ms = WINRM_TIDY_MS, .shell = shell->id};
-
-    shell->state = WINRM_SHELL_ENDING;
-    shell->owed = false;
-    event_del(shell->idle);
-    shell->call = winrm_call(shell->host, &ask, WINRM_TIDY_MS, on_deleted, shell);
-}
-
-static void on_signalled(
-    void *arg, const struct wsman_answer *answer, enum world_outcome outcome, const char *why)
-{
-    struct winrm_shell *shell = arg;
-
-    (void)outcome;
-    (void)why;
-    shell->call = NULL;
-    if (answer == NULL || answer->faulty || shell->condemned) {
-        delete_shell(shell);
-    } else {
-        set_free(shell);
+    shell->closed = true;
+    shell->given_up = given_up;
+    event_add(shell->lost, &(struct timeval){WINRM_LOST_MS / 1000, 0});
+    if (shell->id[0] != '\0') {
+        winrm_link_cancel(shell->link);
+        shell_tidy(shell);
+    } else if (!shell->busy) {
+        shell_free(shell);
     }
 }
 
-void winrm_shell_done(struct winrm_shell *shell, const char *command, bool good)
+void winrm_shells_delete(struct winrm_host *host)
 {
-    struct wsman_ask ask = {
-        .action = WSMAN_SIGNAL,
-        .timeout_ms = WINRM_TIDY_MS,
-        .shell = shell->id,
-        .command = command,
-    };
+    struct winrm_shell *shell;
 
-    shell->condemned = shell->condemned || !good;
-    if (!good) {
-        shell->given_up = true;
-        shell->until_us = live_now_us() + WINRM_LOST_MS * INT64_C(1000);
-    }
-    shell->state = shell->condemned ? WINRM_SHELL_ENDING : WINRM_SHELL_CLEARING;
-    if (command[0] != '\0') {
-        shell->call = winrm_call(shell->host, &ask, WINRM_TIDY_MS, on_signalled, shell);
-    } else {
-        delete_shell(shell); /* what runs in it ends with it */
-    }
-}
-
-void winrm_shell_lost(struct winrm_shell *shell)
-{
-    struct winrm_host *host = shell->host;
-
-    remove_shell(shell);
-    serve_waiting(host);
-}
-
-void winrm_shell_condemn(struct winrm_host *host)
-{
-    struct winrm_shell *shell, *next;
-
-    DL_FOREACH_SAFE(host->shells, shell, next)
+    DL_FOREACH(host->shells, shell)
     {
-        shell->condemned = true;
-        if (shell->state == WINRM_SHELL_FREE) {
-            delete_shell(shell);
+        bool stuck = host->winrm->ending && winrm_link_sleeps(shell->link);
+
+        if (shell->closed && shell->id[0] != '\0' && (!shell->busy || stuck)) {
+            winrm_link_cancel(shell->link);
+            shell_tidy(shell);
         }
     }
 }
 
-static void remove_shell(struct winrm_shell *shell)
+void winrm_shells_free(struct winrm_host *host)
 {
-    DL_DELETE(shell->host->shells, shell);
-    winrm_shell_free(shell);
+    while (host->shells != NULL) {
+        shell_free(host->shells);
+    }
 }
 
-void winrm_shell_free(struct winrm_shell *shell)
+/* ---- At work --------------------------------------------------------------------------------- */
+
+/* A virtual machine that was suspended in the middle of a start goes on with it when nobody reckons
+ * with that any more. */
+static bool order_may_go_on(const struct winrm_host *host)
 {
-    winrm_call_stop(shell->call);
-    event_free(shell->idle);
-    free(shell);
+    const struct winrm_shell *shell;
+
+    DL_SEARCH_SCALAR(host->shells, shell, given_up, true);
+    return shell != NULL;
+}
+
+static void shell_advance(struct winrm_shell *shell)
+{
+    bool has_input = shell->sent < shell->input_len;
+
+    if (shell->busy || !shell->listens) {
+        return;
+    }
+    if (has_input && order_may_go_on(shell->host)) {
+        winrm_shells_delete(shell->host);
+    } else if (shell->id[0] == '\0') {
+        shell_ask(shell, WSMAN_CREATE);
+    } else if (shell->command[0] == '\0') {
+        shell_ask(shell, WSMAN_COMMAND);
+    } else if (has_input) {
+        shell_ask(shell, WSMAN_SEND);
+    } else {
+        drop_input(shell);
+        shell_ask(shell, WSMAN_RECEIVE);
+    }
+}
+
+static void on_fault(struct winrm_shell *shell, const struct wsman_answer *answer)
+{
+    bool gone = answer->fault == WSMAN_FAULT_GONE;
+    char why[WINRM_WHY_MAX];
+
+    if (gone && shell->action == WSMAN_SEND && !shell->has_spoken) {
+        drop_input(shell); /* It could not start, and its errors say why. */
+        shell_advance(shell);
+        return;
+    }
+    snprintf(
+        why, sizeof why, "%.240s%s", answer->why,
+        gone ? ". Was the server, or WinRM, restarted? Its event log tells" : "");
+    shell_end(shell, -1, why, gone && shell->action == WSMAN_SEND);
+}
+
+static void on_received(struct winrm_shell *shell, const struct wsman_answer *answer)
+{
+    const struct winrm_listener *listener = &shell->listener;
+
+    shell->has_spoken = true;
+    if (answer->out.len > 0) {
+        listener->heard(listener->arg, answer->out.text, answer->out.len);
+    }
+    if (answer->err.len > 0) {
+        listener->heard_errors(listener->arg, answer->err.text, answer->err.len);
+    }
+    if (answer->done) {
+        shell_end(shell, answer->has_exit ? (int)answer->exit_code : -1, NULL, false);
+    } else {
+        shell_advance(shell);
+    }
+}
+
+static void on_shell_answered(void *arg, const struct wsman_answer *answer, const char *why)
+{
+    struct winrm_shell *shell = arg;
+    bool good = answer != NULL && !answer->faulty;
+
+    shell->busy = false;
+    if (good && shell->action == WSMAN_CREATE) {
+        snprintf(shell->id, sizeof shell->id, "%s", answer->shell);
+    } else if (good && shell->action == WSMAN_COMMAND) {
+        snprintf(shell->command, sizeof shell->command, "%s", answer->command);
+    }
+    if (shell->closed) {
+        on_tidied(shell, answer, why);
+    } else if (answer == NULL) {
+        shell_end(shell, -1, why, false);
+    } else if (shell->action == WSMAN_RECEIVE && (good || answer->fault == WSMAN_FAULT_AGAIN)) {
+        on_received(shell, answer);
+    } else if (!good) {
+        on_fault(shell, answer);
+    } else {
+        shell_advance(shell);
+    }
+}
+
+struct winrm_shell *winrm_shell_open(
+    struct winrm *winrm, const struct config_node *node, const char *line,
+    const struct winrm_listener *listener)
+{
+    struct winrm_shell *shell = calloc(1, sizeof *shell);
+
+    shell->host = winrm_host_of(winrm, node);
+    shell->link = winrm_link_new(shell->host, on_shell_answered, shell);
+    shell->lost = event_new(live_base(winrm->live), -1, 0, on_shell_lost, shell);
+    shell->listener = *listener;
+    shell->line = strdup(line);
+    DL_APPEND(shell->host->shells, shell);
+    return shell;
+}
+
+void winrm_shell_say(struct winrm_shell *shell, const char *text, size_t len)
+{
+    shell->input = malloc(len);
+    memcpy(shell->input, text, len);
+    shell->input_len = len;
+    shell->listens = true;
+    winrm_shells_delete(shell->host);
+    shell_advance(shell);
+}
+
+void winrm_shell_rest(struct winrm_shell *shell)
+{
+    shell->listens = false;
+}
+
+const char *winrm_shell_login(const struct winrm_shell *shell)
+{
+    return winrm_link_login(shell->link);
 }

@@ -1,439 +1,416 @@
-/* Kerberos tickets, got beforehand.
- *
- * GSSAPI, inside libcurl, would ask the KDC for a ticket while all else waits. So kinit(1) and
- * kvno(1) ask, as children: the first one gets the account's ticket, the second one that for a
- * host, both into a cache of our own in the state directory. One that gets old is renewed beside
- * it, and stays where that fails: a KDC that is down takes nothing away. Then GSSAPI finds all that
- * it needs in that file. Names are taken as the configuration has them, without a look into the
- * DNS. */
-#include "world/live/child.h"
+/* Kerberos tickets. libkrb5 waits for the KDC, so a thread gets each one, and puts it alone into a
+ * cache in memory: with no ticket-granting ticket beside it, GSSAPI can't ask the KDC from the
+ * loop. One that grows old is renewed beside it, and stays if that fails: a KDC that is down takes
+ * nothing away. Names are taken as the configuration has them, without a look into the DNS. */
+#include "world/live/lockout.h"
 #include "world/live/request.h"
+#include "world/live/resolve.h"
 #include "world/live/secret.h"
 #include "world/live/winrm_internal.h"
 
-#include <errno.h>
-#include <fcntl.h>
+#include "base/text.h"
+
+#include <ctype.h>
+#include <krb5.h>
+#include <pthread.h>
+#include <signal.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
+#include <time.h>
 #include <utlist.h>
 
 #ifndef TICKET_FRESH_MS         /* a test has tickets grow old at once */
-#define TICKET_FRESH_MS 1800000 /* until it is got anew */
+#define TICKET_FRESH_MS 1800000 /* until it is renewed */
 #endif
-#define TICKET_AGAIN_MS 5000 /* after a failure */
-#define TICKET_TERM_MS  8000 /* for one program */
-#define TICKET_PATH_MAX 512
+#define TICKET_AGAIN_MS    5000 /* from a failure to the next try */
+#define TICKET_PATIENCE_MS 2000 /* for the KDC, if NTLM could take its place */
+#define TICKET_NAMES       3
 
-struct winrm_ticket_wait {
-    struct winrm_host *host;
-    winrm_ticket_fn *done;
-    void *arg;
-    struct winrm_ticket_wait *prev, *next;
+/* One try. The thread and the loop each have a share of it, and the last one frees it. */
+struct fetch {
+    atomic_int shares;
+    char *user, *keytab, *name[TICKET_NAMES];
+    char password[SECRET_MAX + 1];
+    struct lockout_try try;
+    int64_t began_us;
+    /* The loop reads these once the thread has let go. */
+    krb5_context context;
+    krb5_ccache cache;
+    char *cache_name, *service;
+    time_t ends;
+    bool logged_in;
+    krb5_error_code error;
+    char why[WINRM_WHY_MAX];
 };
 
 struct winrm_ticket {
-    struct winrm *winrm;
-    char cache[TICKET_PATH_MAX], next[TICKET_PATH_MAX], config[TICKET_PATH_MAX];
-    char env_cache[TICKET_PATH_MAX + 32], env_config[2 * TICKET_PATH_MAX];
-    const char *env[6];
-    struct winrm_ticket_wait *waiting;
-    struct event *later;
-    struct winrm_host *host; /* whose ticket is being got */
-    struct child *child;
-    char *user;        /* whose ticket there is; NULL: none yet */
-    int64_t got_ms;    /* when: the cache was written anew then, and has hosts' tickets since */
-    int64_t failed_ms; /* 0: it did not */
-    bool stale;        /* a host did not take it */
-    bool renews;       /* `next` is being filled: it takes the cache's place when it is whole */
-    bool hopeless;     /* its files can't be written: said to everybody who asks */
-    char why[384];
+    char *key; /* account and host */
+    struct fetch *good, *coming, *failed;
+    struct winrm_ticket *next;
 };
 
-static int64_t winrm_ticket_now_ms(void)
+static void fetch_release(struct fetch *fetch)
 {
-    return live_now_us() / 1000;
-}
-
-static bool is_fresh(const struct winrm_ticket *ticket, const struct winrm_host *host)
-{
-    return ticket != NULL && ticket->user != NULL && !ticket->stale &&
-           strcmp(ticket->user, host->user) == 0 &&
-           winrm_ticket_now_ms() - ticket->got_ms < TICKET_FRESH_MS;
-}
-
-/* The cache has one for the host, of the account that is asked for. */
-static bool has_ticket(const struct winrm_ticket *ticket, const struct winrm_host *host)
-{
-    return ticket->user != NULL && strcmp(ticket->user, host->user) == 0 && host->ticket_ms != 0 &&
-           host->ticket_ms >= ticket->got_ms;
-}
-
-bool winrm_ticket_ready(const struct winrm_host *host)
-{
-    const struct winrm_ticket *ticket = host->winrm->ticket;
-
-    return is_fresh(ticket, host) && has_ticket(ticket, host);
-}
-
-bool winrm_ticket_busy(const struct winrm_host *host)
-{
-    return host->winrm->ticket != NULL && host->winrm->ticket->host == host;
-}
-
-/* ---- The cache and what libkrb5 reads -------------------------------------------------------- */
-
-static const char overlay[] = "# Written by batond; read before the machine's own krb5.conf.\n"
-                              "[libdefaults]\n"
-                              "    dns_canonicalize_hostname = false\n"
-                              "    rdns = false\n";
-
-static bool write_overlay(const char *path, char *why, size_t why_size)
-{
-    int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0644);
-    bool good = fd >= 0 && write(fd, overlay, sizeof overlay - 1) == (ssize_t)sizeof overlay - 1;
-
-    if (!good) {
-        snprintf(why, why_size, "%.300s: %s", path, strerror(errno));
+    if (fetch == NULL || atomic_fetch_sub(&fetch->shares, 1) > 1) {
+        return;
     }
-    if (fd >= 0) {
-        close(fd);
+    if (fetch->cache != NULL) {
+        krb5_cc_destroy(fetch->context, fetch->cache);
     }
-    return good;
-}
-
-static bool winrm_ticket_prepare(struct winrm_ticket *ticket, char *why, size_t why_size)
-{
-    const char *state = live_config(ticket->winrm->live)->state_directory;
-    const char *before = getenv("KRB5_CONFIG");
-    const char *const *env = spawn_environment();
-    size_t n = 0;
-
-    snprintf(ticket->cache, sizeof ticket->cache, "%.400s/krb5cc", state);
-    snprintf(ticket->next, sizeof ticket->next, "%.400s/krb5cc.new", state);
-    snprintf(ticket->config, sizeof ticket->config, "%.400s/krb5.conf", state);
-    if (!write_overlay(ticket->config, why, why_size)) {
-        return false;
+    krb5_free_context(fetch->context);
+    for (int i = 0; i < TICKET_NAMES; i++) {
+        free(fetch->name[i]);
     }
-    snprintf(ticket->env_cache, sizeof ticket->env_cache, "KRB5CCNAME=FILE:%s", ticket->cache);
-    snprintf(
-        ticket->env_config, sizeof ticket->env_config, "KRB5_CONFIG=%s:%.400s", ticket->config,
-        before != NULL ? before : "/etc/krb5.conf");
-    for (; n < 3 && env[n] != NULL; n++) {
-        ticket->env[n] = env[n];
-    }
-    ticket->env[n++] = ticket->env_cache;
-    ticket->env[n++] = ticket->env_config;
-    /* For GSSAPI in this process. */
-    setenv("KRB5CCNAME", ticket->env_cache + strlen("KRB5CCNAME="), 1);
-    setenv("KRB5_CONFIG", ticket->env_config + strlen("KRB5_CONFIG="), 1);
-    return true;
+    free(fetch->user);
+    free(fetch->keytab);
+    free(fetch->cache_name);
+    free(fetch->service);
+    explicit_bzero(fetch, sizeof *fetch);
+    free(fetch);
 }
 
 /* ---- In words -------------------------------------------------------------------------------- */
 
-/* Messages of MIT's libkrb5 (krb5_err.et, kdc5_err.et), and what to do about them. */
-static const struct {
-    bool by_host; /* of kvno, about a host */
-    const char *said, *words;
+static const struct advice {
+    krb5_error_code error;
+    bool refuses; /* the account itself: NTLM would be refused, too */
+    const char *words;
 } advice[] = {
-    {false, "Clock skew too great",
-     "the clocks here and on the KDC differ too much: synchronize both"},
-    {true, "Clock skew too great",
-     "the clocks here and on the KDC differ too much: synchronize both"},
-    {false, "Password incorrect", "wrong password: correct the file of its <secret>"},
-    {false, "Preauthentication failed",
-     "wrong password or an old keytab: correct the <secret>, or make the keytab anew"},
-    {false, "not found in Kerberos database",
-     "the domain has no such account: check user= of its <winrm>"},
-    {true, "not found in Kerberos database",
-     "the domain has no such host: check host= of its <winrm>, and setspn -L there"},
-    {false, "no suitable keys", "the keytab has no key of this account: make it anew"},
-    {false, "credentials have been revoked", "the account is disabled, locked or expired"},
-    {false, "Password has expired", "its password has expired: set a new one"},
-    {false, "Cannot contact any KDC", "no KDC answers: check krb5.conf, and port 88 there"},
-    {true, "Cannot contact any KDC", "no KDC answers: check krb5.conf, and port 88 there"},
-    {false, "Cannot find KDC", "no KDC is known: name one for the realm in krb5.conf"},
-    {true, "Cannot find KDC", "no KDC is known: name one for the realm in krb5.conf"},
-    {true, "Ticket expired", "the account's ticket has expired"},
+    {KRB5KDC_ERR_PREAUTH_FAILED, true, "wrong password, or an old keytab: correct it"},
+    {KRB5KRB_AP_ERR_BAD_INTEGRITY, true, "wrong password, or an old keytab: correct it"},
+    {KRB5KDC_ERR_CLIENT_REVOKED, true, "the account is disabled or locked: Unlock-ADAccount"},
+    {KRB5KDC_ERR_KEY_EXP, true, "its password has expired: set a new one"},
+    {KRB5KRB_AP_ERR_SKEW, false, "the clocks here and on the KDC differ: synchronize both"},
+    {KRB5KDC_ERR_C_PRINCIPAL_UNKNOWN, false, "the domain has no such account: check user="},
+    {KRB5KDC_ERR_S_PRINCIPAL_UNKNOWN, false,
+     "the domain has no such host: put its full name into host="},
+    {KRB5_KT_NOTFOUND, false, "the keytab has no key of this account: make it anew"},
+    {KRB5_KDC_UNREACH, false, "no KDC answers: check krb5.conf, and port 88 there"},
+    {KRB5_REALM_UNKNOWN, false, "no KDC is known: name one in krb5.conf"},
+    {KRB5_REALM_CANT_RESOLVE, false, "no KDC is known: name one in krb5.conf"},
+    {KRB5_CONFIG_NODEFREALM, false, "no realm is known: write user=\"name@REALM\""},
 };
-#define N_ADVICE (sizeof advice / sizeof advice[0])
 
-const char *winrm_ticket_words(bool by_host, const char *said)
+static const struct advice *advice_on(krb5_error_code error)
 {
-    for (size_t i = 0; i < N_ADVICE; i++) {
-        if (advice[i].by_host == by_host && strstr(said, advice[i].said) != NULL) {
-            return advice[i].words;
+    for (size_t i = 0; i < sizeof advice / sizeof advice[0]; i++) {
+        if (advice[i].error == error) {
+            return &advice[i];
         }
     }
     return NULL;
 }
 
-/* ---- Who waits ------------------------------------------------------------------------------- */
-
-static void get_next(struct winrm_ticket *ticket);
-
-/* With the ticket that is there. */
-static void winrm_ticket_go_on(struct winrm_ticket_wait *wait)
+static bool is_refused(const struct fetch *fetch)
 {
-    winrm_ticket_fn *done = wait->done;
-    void *arg = wait->arg;
-
-    free(wait);
-    done(arg, NULL);
+    return advice_on(fetch->error) != NULL && advice_on(fetch->error)->refuses;
 }
 
-/* All who wait for that host (NULL: for any). */
-static void winrm_ticket_tell(
-    struct winrm_ticket *ticket, const struct winrm_host *host, const char *why)
+static void say_why_none(struct fetch *fetch, const char *words)
 {
-    struct winrm_ticket_wait *wait, *next, *due = NULL;
-
-    DL_FOREACH_SAFE(ticket->waiting, wait, next)
-    {
-        if (host == NULL || wait->host == host) {
-            DL_DELETE(ticket->waiting, wait);
-            DL_APPEND(due, wait);
-        }
-    }
-    DL_FOREACH_SAFE(due, wait, next)
-    {
-        winrm_ticket_fn *done = wait->done;
-        void *arg = wait->arg;
-
-        DL_DELETE(due, wait);
-        free(wait);
-        done(arg, why);
-    }
-}
-
-/* "… (kinit: exit 1: kinit: Password incorrect while getting initial credentials)" */
-static void winrm_ticket_say(
-    const struct winrm_host *host, bool by_host, const char *program, const char *said, char *why,
-    size_t size)
-{
-    const char *words = winrm_ticket_words(by_host, said);
-
     snprintf(
-        why, size, "no Kerberos ticket %s%.100s: %s%s%s: %.170s%s", by_host ? "for HTTP/" : "of ",
-        by_host ? host->realm_name : host->user, words != NULL ? words : "",
-        words != NULL ? " (" : "", program, said, words != NULL ? ")" : "");
+        fetch->why, sizeof fetch->why, "no Kerberos ticket of %.64s: %.200s", fetch->user, words);
 }
 
-/* Nobody gets one. But those that are there are good for hours, and if they are not,
- * GSSAPI says so by itself, without a KDC. */
-static void no_account(struct winrm_ticket *ticket)
-{
-    struct winrm_ticket_wait *wait, *next;
+/* ---- The thread ------------------------------------------------------------------------------ */
 
-    ticket->host = NULL;
-    ticket->renews = false;
-    DL_FOREACH_SAFE(ticket->waiting, wait, next)
-    {
-        if (has_ticket(ticket, wait->host)) {
-            DL_DELETE(ticket->waiting, wait);
-            winrm_ticket_go_on(wait);
+/* Not by krb5_get_init_creds_password, which tries a wrong password a second time. */
+static krb5_error_code log_in(struct fetch *fetch, krb5_principal client, krb5_ccache cache)
+{
+    krb5_context context = fetch->context;
+    krb5_init_creds_context login = NULL;
+    krb5_keytab keytab = NULL;
+    krb5_creds got = {0};
+    krb5_error_code error = krb5_init_creds_init(context, client, NULL, NULL, 0, NULL, &login);
+
+    if (error == 0 && fetch->keytab != NULL) {
+        error = krb5_kt_resolve(context, fetch->keytab, &keytab);
+        error = error != 0 ? error : krb5_init_creds_set_keytab(context, login, keytab);
+    } else if (error == 0) {
+        error = krb5_init_creds_set_password(context, login, fetch->password);
+    }
+    error = error != 0 ? error : krb5_init_creds_get(context, login);
+    error = error != 0 ? error : krb5_init_creds_get_creds(context, login, &got);
+    error = error != 0 ? error : krb5_cc_initialize(context, cache, client);
+    error = error != 0 ? error : krb5_cc_store_cred(context, cache, &got);
+    krb5_free_cred_contents(context, &got);
+    krb5_init_creds_free(context, login);
+    if (keytab != NULL) {
+        krb5_kt_close(context, keytab);
+    }
+    return error;
+}
+
+static krb5_error_code get_service(
+    struct fetch *fetch, krb5_principal client, krb5_ccache from, const char *name)
+{
+    krb5_context context = fetch->context;
+    krb5_creds wanted = {.client = client}, *got = NULL;
+    krb5_error_code error;
+
+    free(fetch->service);
+    fetch->service =
+        text_format("HTTP/%s@%.*s", name, (int)client->realm.length, client->realm.data);
+    error = krb5_parse_name(context, fetch->service, &wanted.server);
+    error = error != 0 ? error : krb5_get_credentials(context, 0, from, &wanted, &got);
+    error = error != 0 ? error : krb5_cc_new_unique(context, "MEMORY", NULL, &fetch->cache);
+    error = error != 0 ? error : krb5_cc_initialize(context, fetch->cache, client);
+    error = error != 0 ? error : krb5_cc_store_cred(context, fetch->cache, got);
+    if (error == 0) {
+        fetch->cache_name = text_format("MEMORY:%s", krb5_cc_get_name(context, fetch->cache));
+        fetch->ends = (time_t)(uint32_t)got->times.endtime;
+    }
+    krb5_free_creds(context, got);
+    krb5_free_principal(context, wanted.server);
+    return error;
+}
+
+static void *fetch_run(void *arg)
+{
+    struct fetch *fetch = arg;
+    krb5_principal client = NULL;
+    krb5_ccache account = NULL;
+    krb5_error_code error = krb5_init_context(&fetch->context);
+    krb5_context context = fetch->context;
+
+    error = error != 0 ? error : krb5_parse_name(context, fetch->user, &client);
+    error = error != 0 ? error : krb5_cc_new_unique(context, "MEMORY", NULL, &account);
+    error = error != 0 ? error : log_in(fetch, client, account);
+    explicit_bzero(fetch->password, sizeof fetch->password);
+    fetch->logged_in = error == 0;
+    for (int i = 0; fetch->logged_in && i < TICKET_NAMES && fetch->name[i] != NULL; i++) {
+        error = get_service(fetch, client, account, fetch->name[i]);
+        if (error != KRB5KDC_ERR_S_PRINCIPAL_UNKNOWN) {
+            break;
         }
     }
-    winrm_ticket_tell(ticket, NULL, ticket->why);
-}
+    fetch->error = error;
+    if (error != 0) {
+        const char *said = krb5_get_error_message(context, error);
 
-static void winrm_ticket_failed(struct winrm_ticket *ticket, const char *program, const char *said)
-{
-    winrm_ticket_say(ticket->host, false, program, said, ticket->why, sizeof ticket->why);
-    ticket->failed_ms = winrm_ticket_now_ms();
-    no_account(ticket);
-}
-
-/* ---- The programs ---------------------------------------------------------------------------- */
-
-/* The new cache has the account's ticket and the first host's; the others' come when they ask. */
-static bool put_in_place(struct winrm_ticket *ticket, const struct winrm_host *host)
-{
-    ticket->renews = false;
-    if (rename(ticket->next, ticket->cache) != 0) {
-        return false;
+        say_why_none(fetch, advice_on(error) != NULL ? advice_on(error)->words : said);
+        krb5_free_error_message(context, said);
     }
-    free(ticket->user);
-    ticket->user = strdup(host->user);
-    ticket->got_ms = winrm_ticket_now_ms();
-    ticket->failed_ms = 0;
-    ticket->stale = false;
+    if (account != NULL) {
+        krb5_cc_destroy(context, account);
+    }
+    krb5_free_principal(context, client);
+    fetch_release(fetch);
+    return NULL;
+}
+
+/* ---- A try ----------------------------------------------------------------------------------- */
+
+/* A domain knows its members by their short and their full names, and seldom by an address. */
+static void name_account_and_host(struct fetch *fetch, const struct winrm_host *host)
+{
+    struct sockaddr_storage address;
+    socklen_t len;
+    char *realm;
+    int n = 0;
+
+    fetch->user = strdup(host->user);
+    realm = strrchr(fetch->user, '@');
+    for (char *at = realm; at != NULL && *at != '\0'; at++) {
+        *at = (char)toupper((unsigned char)*at);
+    }
+    if (host->alias == NULL && resolve_literal(host->address, 0, &address, &len)) {
+        if (realm != NULL && strchr(host->name, '.') == NULL) {
+            fetch->name[n++] = text_format("%s.%s", host->name, realm + 1);
+        }
+        fetch->name[n++] = strdup(host->name);
+    }
+    fetch->name[n++] = strdup(host->alias != NULL ? host->alias : host->address);
+    while (n-- > 0) {
+        for (char *at = fetch->name[n]; *at != '\0'; at++) {
+            *at = (char)tolower((unsigned char)*at);
+        }
+    }
+}
+
+/* The time of a keytab stands for its password, so that a new one is tried at once. */
+static bool read_password(struct fetch *fetch, const struct winrm_host *host)
+{
+    struct stat info = {0};
+
+    if (host->keytab == NULL) {
+        return secret_read(
+            live_config(host->winrm->live), host->secret, fetch->password, fetch->why,
+            sizeof fetch->why);
+    }
+    fetch->keytab = text_format("FILE:%s", host->keytab);
+    stat(host->keytab, &info);
+    snprintf(fetch->password, sizeof fetch->password, "%lld", (long long)info.st_mtime);
     return true;
 }
 
-/* That host's: others have theirs. */
-static void on_kvno(void *arg, const struct child_result *child)
+static bool start_thread(struct fetch *fetch)
 {
-    struct winrm_ticket *ticket = arg;
-    struct winrm_host *host = ticket->host;
-    char said[256], why[384];
+    sigset_t all, before;
+    pthread_t thread;
+    int failed;
 
-    ticket->child = NULL;
-    ticket->host = NULL;
-    child_say(child, said, sizeof said);
-    if (child->code == 0 && ticket->renews && !put_in_place(ticket, host)) {
-        snprintf(why, sizeof why, "%.300s: %s", ticket->cache, strerror(errno));
-        winrm_ticket_tell(ticket, host, why);
-    } else if (child->code == 0) {
-        host->ticket_ms = winrm_ticket_now_ms();
-        winrm_ticket_tell(ticket, host, NULL);
-    } else if (has_ticket(ticket, host)) {
-        winrm_ticket_tell(ticket, host, NULL);
-    } else {
-        winrm_ticket_say(host, true, "kvno", said, why, sizeof why);
-        winrm_ticket_tell(ticket, host, why);
+    sigfillset(&all);
+    pthread_sigmask(SIG_SETMASK, &all, &before);
+    atomic_store(&fetch->shares, 2);
+    failed = pthread_create(&thread, NULL, fetch_run, fetch);
+    pthread_sigmask(SIG_SETMASK, &before, NULL);
+    if (failed != 0) {
+        atomic_store(&fetch->shares, 1);
+        say_why_none(fetch, strerror(failed));
+        return false;
     }
-    ticket->renews = false;
-    get_next(ticket);
+    pthread_detach(thread);
+    return true;
 }
 
-static bool winrm_ticket_run(
-    struct winrm_ticket *ticket, const char *const *argv, const char *input, child_done_fn *done)
+static void keep_fetch(struct fetch **place, struct fetch *fetch)
 {
-    struct child_setup setup = {
-        .program = {.argv = argv, .env = ticket->env},
-        .input = input,
-        .input_len = input != NULL ? strlen(input) : 0,
-        .output_max = 2048,
-        .errors_min = 2048,
-        .term_ms = TICKET_TERM_MS,
-        .done = done,
-        .arg = ticket,
-    };
-    char why[256];
-
-    ticket->child = child_start(live_children(ticket->winrm->live), &setup, why, sizeof why);
-    if (ticket->child == NULL) {
-        winrm_ticket_failed(ticket, argv[0], why);
-    }
-    return ticket->child != NULL;
+    fetch_release(*place);
+    *place = fetch;
 }
 
-static void get_service(struct winrm_ticket *ticket)
+/* A refusal holds until another try may be made; a new password may be tried at once. */
+static void fetch_begin(struct winrm_ticket *ticket, const struct winrm_host *host)
 {
-    char service[300];
-    const char *argv[] = {
-        "kvno", "-c", ticket->renews ? ticket->next : ticket->cache, service, NULL};
+    struct live *live = host->winrm->live;
+    struct fetch *fetch = calloc(1, sizeof *fetch), *failed = ticket->failed;
+    enum lockout_verdict verdict;
 
-    snprintf(service, sizeof service, "HTTP/%.255s", ticket->host->realm_name);
-    winrm_ticket_run(ticket, argv, NULL, on_kvno);
-}
-
-static void on_kinit(void *arg, const struct child_result *child)
-{
-    struct winrm_ticket *ticket = arg;
-    char said[256];
-
-    ticket->child = NULL;
-    if (child->code != 0) {
-        child_say(child, said, sizeof said);
-        winrm_ticket_failed(ticket, "kinit", said);
+    atomic_init(&fetch->shares, 1);
+    fetch->began_us = live_now_us();
+    name_account_and_host(fetch, host);
+    if (!read_password(fetch, host)) {
+        keep_fetch(&ticket->failed, fetch);
         return;
     }
-    ticket->renews = true;
-    get_service(ticket);
-}
-
-static void get_account(struct winrm_ticket *ticket)
-{
-    const struct winrm_host *host = ticket->host;
-    const char *by_keytab[] = {"kinit", "-c",         ticket->next, "-k",
-                               "-t",    host->keytab, host->user,   NULL};
-    const char *by_password[] = {"kinit", "-c", ticket->next, host->user, NULL};
-    char secret[SECRET_MAX + 1], why[256];
-
-    if (host->keytab != NULL) {
-        winrm_ticket_run(ticket, by_keytab, NULL, on_kinit);
-    } else if (!secret_read(
-                   live_config(ticket->winrm->live), host->secret, secret, why, sizeof why)) {
-        winrm_ticket_failed(ticket, "password", why);
-    } else {
-        winrm_ticket_run(ticket, by_password, secret, on_kinit);
-    }
-    explicit_bzero(secret, sizeof secret);
-}
-
-static void get_next(struct winrm_ticket *ticket)
-{
-    if (ticket->host != NULL || ticket->waiting == NULL) {
+    fetch->try = lockout_try(host->user, fetch->password, host->name, live_wall_ms(live));
+    if (failed != NULL && failed->try.account == fetch->try.account &&
+        fetch->began_us - failed->began_us < TICKET_AGAIN_MS * INT64_C(1000)) {
+        fetch_release(fetch);
         return;
     }
-    ticket->host = ticket->waiting->host;
-    if (ticket->hopeless ||
-        (ticket->failed_ms != 0 && winrm_ticket_now_ms() - ticket->failed_ms < TICKET_AGAIN_MS)) {
-        no_account(ticket);
-    } else if (is_fresh(ticket, ticket->host)) {
-        get_service(ticket);
+    verdict = lockout_begin(live_lockout(live), &fetch->try);
+    if (verdict == LOCKOUT_GO && start_thread(fetch)) {
+        ticket->coming = fetch;
+    } else if (verdict == LOCKOUT_GO) {
+        keep_fetch(&ticket->failed, fetch);
+    } else if (verdict == LOCKOUT_WAIT) {
+        keep_fetch(&ticket->failed, NULL);
+        fetch_release(fetch);
+    } else if (failed != NULL && is_refused(failed)) {
+        fetch_release(fetch);
     } else {
-        get_account(ticket);
+        fetch->error = advice[0].error;
+        say_why_none(fetch, advice[0].words);
+        keep_fetch(&ticket->failed, fetch);
     }
 }
 
-static void on_later(evutil_socket_t fd, short what, void *arg)
+static void fetch_collect(struct winrm_ticket *ticket, struct live *live)
 {
-    (void)fd;
-    (void)what;
-    get_next(arg);
+    struct fetch *fetch = ticket->coming;
+
+    if (fetch == NULL || atomic_load(&fetch->shares) > 1) {
+        return;
+    }
+    ticket->coming = NULL;
+    lockout_end(
+        live_lockout(live), &fetch->try,
+        fetch->logged_in    ? LOCKOUT_ACCEPTED
+        : is_refused(fetch) ? LOCKOUT_REFUSED
+                            : LOCKOUT_UNANSWERED);
+    keep_fetch(&ticket->failed, NULL);
+    keep_fetch(fetch->error == 0 ? &ticket->good : &ticket->failed, fetch);
 }
 
-/* ---- For the calls --------------------------------------------------------------------------- */
+/* ---- For a login ----------------------------------------------------------------------------- */
 
-static struct winrm_ticket *ticket_new(struct winrm *winrm)
+/* A new configuration does not make a ticket worse, so they are not kept with the hosts. */
+static struct winrm_ticket *ticket_of(const struct winrm_host *host)
 {
-    struct winrm_ticket *ticket = calloc(1, sizeof *ticket);
+    char *key = text_format(
+        "%s %s %s %s", host->user, host->name, host->address,
+        host->alias != NULL ? host->alias : "");
+    struct winrm_ticket *ticket;
 
-    ticket->winrm = winrm;
-    ticket->later = event_new(live_base(winrm->live), -1, 0, on_later, ticket);
-    if (!winrm_ticket_prepare(ticket, ticket->why, sizeof ticket->why)) {
-        ticket->hopeless = true;
+    LL_FOREACH(host->winrm->tickets, ticket)
+    {
+        if (strcmp(ticket->key, key) == 0) {
+            free(key);
+            return ticket;
+        }
     }
+    ticket = calloc(1, sizeof *ticket);
+    ticket->key = key;
+    LL_PREPEND(host->winrm->tickets, ticket);
     return ticket;
 }
 
-struct winrm_ticket_wait *winrm_ticket_want(
-    struct winrm_host *host, winrm_ticket_fn *done, void *arg)
+static int64_t age_ms(const struct fetch *fetch)
 {
-    struct winrm *winrm = host->winrm;
-    struct winrm_ticket_wait *wait = calloc(1, sizeof *wait);
-
-    if (winrm->ticket == NULL) {
-        winrm->ticket = ticket_new(winrm);
-    }
-    wait->host = host;
-    wait->done = done;
-    wait->arg = arg;
-    DL_APPEND(winrm->ticket->waiting, wait);
-    event_add(winrm->ticket->later, &(struct timeval){0, 0});
-    return wait;
+    return (live_now_us() - fetch->began_us) / 1000;
 }
 
-void winrm_ticket_want_no_more(struct winrm_host *host, struct winrm_ticket_wait *wait)
+struct winrm_ticket_said winrm_ticket_for(struct winrm_host *host)
 {
-    DL_DELETE(host->winrm->ticket->waiting, wait);
-    free(wait);
+    struct winrm_ticket *ticket = ticket_of(host);
+    struct winrm_ticket_said said = {.state = WINRM_TICKET_COMING};
+    bool fetched = ticket->coming != NULL;
+
+    fetch_collect(ticket, host->winrm->live);
+    if (ticket->good != NULL && !fetched && ticket->good->ends <= time(NULL)) {
+        keep_fetch(&ticket->good, NULL);
+    }
+    if (!fetched && !host->winrm->ending &&
+        (ticket->good == NULL || age_ms(ticket->good) >= TICKET_FRESH_MS)) {
+        fetch_begin(ticket, host);
+    }
+    if (ticket->good != NULL) {
+        said = (struct winrm_ticket_said){
+            WINRM_TICKET_READY, ticket->good->cache_name, ticket->good->service, NULL, true};
+    } else if (ticket->coming == NULL && ticket->failed != NULL) {
+        said.state = is_refused(ticket->failed) ? WINRM_TICKET_REFUSED : WINRM_TICKET_NONE;
+        said.why = ticket->failed->why;
+        said.password_is_right = ticket->failed->logged_in;
+    } else if (
+        ticket->coming != NULL && host->keytab == NULL &&
+        age_ms(ticket->coming) >= TICKET_PATIENCE_MS) {
+        said.state = WINRM_TICKET_NONE;
+        said.why = "no Kerberos ticket: the KDC does not answer";
+    }
+    return said;
 }
 
-void winrm_ticket_refused(struct winrm_host *host)
+bool winrm_ticket_drop(struct winrm_host *host)
 {
-    host->ticket_ms = 0;
-    if (host->winrm->ticket != NULL) {
-        host->winrm->ticket->stale = true;
+    struct winrm_ticket *ticket = ticket_of(host);
+
+    if (ticket->good != NULL && age_ms(ticket->good) < TICKET_AGAIN_MS &&
+        ticket->good->ends > time(NULL)) {
+        return false;
     }
+    keep_fetch(&ticket->good, NULL);
+    return true;
 }
 
-void winrm_ticket_free(struct winrm_ticket *ticket)
+void winrm_tickets_free(struct winrm *winrm)
 {
-    if (ticket == NULL) {
-        return;
+    struct winrm_ticket *ticket, *next;
+
+    LL_FOREACH_SAFE(winrm->tickets, ticket, next)
+    {
+        fetch_collect(ticket, winrm->live);
+        if (ticket->coming != NULL) {
+            lockout_end(live_lockout(winrm->live), &ticket->coming->try, LOCKOUT_UNANSWERED);
+        }
+        fetch_release(ticket->good);
+        fetch_release(ticket->coming);
+        fetch_release(ticket->failed);
+        free(ticket->key);
+        free(ticket);
     }
-    child_stop(ticket->child);
-    event_free(ticket->later);
-    unlink(ticket->cache);
-    unlink(ticket->next);
-    unlink(ticket->config);
-    free(ticket->user);
-    free(ticket);
 }

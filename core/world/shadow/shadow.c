@@ -66,9 +66,9 @@ bool shadow_stops(const struct world_request *request)
     return true;
 }
 
-static size_t shadow_world_append(char *text, size_t size, size_t used, const char *snapshot)
+static size_t shadow_world_append(char *text, size_t size, size_t used, const char *word)
 {
-    int n = used < size ? snprintf(text + used, size - used, "%s", snapshot) : 0;
+    int n = used < size ? snprintf(text + used, size - used, "%s", word) : 0;
 
     return used + (n > 0 ? (size_t)n : 0);
 }

@@ -15,7 +15,7 @@ return scenario "the service dies, and moves in the document's order" {
         "stop MailService on server01: ok",
         "Start-NlbClusterNode -HostName 'server02' -InterfaceName 'WAN'",
         "server02: powershell.exe { Start-Service -Name 'MailService'",
-        "server02: powershell.exe { Import-Module WebAdministration; $name = 'SmarterMail'; while",
+        "server02: powershell.exe … { if ($state -ne 'Started') { Start-WebAppPool",
     },
     expect.active("server02", { by = 120 }),
     expect.serves "server02",

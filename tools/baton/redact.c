@@ -1,0 +1,216 @@
+#include "redact.h"
+
+#include "base/text.h"
+
+#include <arpa/inet.h>
+#include <ctype.h>
+#include <stdlib.h>
+#include <string.h>
+#include <utlist.h>
+
+#define DOMAIN_SID "S-1-5-21-"
+
+struct name {
+    char *word, *stand_in;
+    const char *kind;
+    struct name *next;
+};
+
+struct redact {
+    struct name *names;
+};
+
+/* Words of Windows itself, and endings of files. */
+static const char *const common[] = {
+    "NT",    "AUTHORITY", "BUILTIN", "SOFTWARE", "SYSTEM",  "SmarterMail", "Service", "MailService",
+    "Users", "baton",     "mail",    "xml",      "json",    "dat",         "exe",     "dll",
+    "lua",   "txt",       "new",     "lock",     "0.0.0.0", "::",
+};
+
+struct redact *redact_new(void)
+{
+    return calloc(1, sizeof(struct redact));
+}
+
+void redact_free(struct redact *redact)
+{
+    struct name *name, *next;
+
+    LL_FOREACH_SAFE(redact->names, name, next)
+    {
+        free(name->word);
+        free(name->stand_in);
+        free(name);
+    }
+    free(redact);
+}
+
+/* ---- Words ----------------------------------------------------------------------------------- */
+
+static bool is_of_word(char c)
+{
+    return isalnum((unsigned char)c) != 0 || (c & 0x80) != 0 || c == '-' || c == '_';
+}
+
+/* With dots inside. */
+static size_t word_len(const char *text)
+{
+    size_t len = 0;
+
+    while (is_of_word(text[len]) || (len > 0 && text[len] == '.' && is_of_word(text[len + 1]))) {
+        len++;
+    }
+    return len;
+}
+
+static bool is_word(const char *word, size_t len, const char *other)
+{
+    return strlen(other) == len && strncasecmp(word, other, len) == 0;
+}
+
+static bool is_common(const char *word, size_t len)
+{
+    for (size_t i = 0; i < sizeof common / sizeof common[0]; i++) {
+        if (is_word(word, len, common[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Its stand-in. With a `kind` it gets one if it has none; else NULL. */
+static const char *stand_in(struct redact *redact, const char *word, size_t len, const char *kind)
+{
+    struct name *name;
+    int number = 1;
+
+    LL_FOREACH(redact->names, name)
+    {
+        if (is_word(word, len, name->word)) {
+            return name->stand_in;
+        }
+        number += kind != NULL && strcmp(name->kind, kind) == 0;
+    }
+    if (kind == NULL || is_common(word, len)) {
+        return NULL;
+    }
+    name = calloc(1, sizeof *name);
+    *name = (struct name){strndup(word, len), text_format("%s%d", kind, number), kind, NULL};
+    LL_APPEND(redact->names, name);
+    return name->stand_in;
+}
+
+/* The length of the IP or MAC address that `text` begins with; 0: none. */
+static size_t address_len(const char *text)
+{
+    size_t len = strspn(text, "0123456789abcdefABCDEF:."), four = strspn(text, "0123456789.");
+    char copy[64], bytes[sizeof(struct in6_addr)];
+
+    len -= len > 0 && text[len - 1] == '.';
+    four -= four > 0 && text[four - 1] == '.';
+    snprintf(copy, sizeof copy, "%.*s", (int)len, text);
+    if (!is_of_word(text[len]) && len > 2 &&
+        (inet_pton(AF_INET6, copy, bytes) == 1 ||
+         (len == 17 && text[2] == ':' && text[14] == ':'))) {
+        return len;
+    }
+    copy[four < sizeof copy ? four : 0] = '\0';
+    return inet_pton(AF_INET, copy, bytes) == 1 ? four : 0;
+}
+
+/* ---- Names ----------------------------------------------------------------------------------- */
+
+/* Of a name with dots the first part counts, too: Windows has both forms. */
+static void name_words(struct redact *redact, const char *kind, const char *text, size_t len)
+{
+    for (size_t at = 0; at < len;) {
+        size_t word = word_len(text + at), first = strcspn(text + at, ".");
+
+        if (address_len(text + at) > 0) {
+            word = address_len(text + at);
+        } else if (word > 0) {
+            stand_in(redact, text + at, first < word ? first : word, kind);
+        }
+        at += word > 0 ? word : 1;
+    }
+}
+
+void redact_name(struct redact *redact, const char *kind, const char *text)
+{
+    name_words(redact, kind, text, text != NULL ? strlen(text) : 0);
+}
+
+static bool is_upper(const char *word, size_t len)
+{
+    while (len > 0 && islower((unsigned char)word[len - 1]) == 0) {
+        len--;
+    }
+    return len == 0;
+}
+
+void redact_learn(struct redact *redact, const char *text)
+{
+    for (const char *at = text; *at != '\0';) {
+        size_t len = word_len(at);
+        const char *rest = at + len;
+        bool in_path = at > text && at[-1] == '\\';
+
+        if (len > 0 && in_path && at - text >= 2 && at[-2] == '\\') {
+            name_words(redact, "host", at, len);
+        } else if (len > 0 && *rest == '@') {
+            name_words(redact, "account", at, len);
+        } else if (
+            len > 1 && *rest == '\\' && !in_path && is_upper(at, len) && !is_common(at, len)) {
+            name_words(redact, "domain", at, len);
+            name_words(redact, "account", rest + 1, strcspn(rest + 1, "|\\,;:'\"\r\n"));
+        }
+        at += len > 0 ? len : 1;
+    }
+}
+
+/* ---- The text -------------------------------------------------------------------------------- */
+
+static void write_word(struct redact *redact, FILE *out, const char *word, size_t len)
+{
+    const char *dot = memchr(word, '.', len),
+               *ending = dot != NULL ? (char *)memrchr(word, '.', len) + 1 : NULL;
+    size_t first = dot != NULL ? (size_t)(dot - word) : len;
+    const char *known = stand_in(redact, word, first, NULL), *dash = memrchr(word, '-', len);
+    bool is_domain = dot != NULL && isalpha((unsigned char)*ending) != 0 &&
+                     !is_common(ending, (size_t)(word + len - ending));
+
+    if (strncmp(word, DOMAIN_SID, strlen(DOMAIN_SID)) == 0) {
+        fprintf(out, DOMAIN_SID "0-0-0%.*s", (int)(word + len - dash), dash);
+    } else if (is_domain && known != NULL) {
+        fprintf(out, "%s.%s.example", known, stand_in(redact, dot, len - first, "zone"));
+    } else if (is_domain) {
+        fprintf(out, "%s.example", stand_in(redact, word, len, "name"));
+    } else if (known != NULL) {
+        fprintf(out, "%s%.*s", known, (int)(len - first), word + first);
+    } else {
+        fwrite(word, 1, len, out);
+    }
+}
+
+void redact_write(struct redact *redact, FILE *out, const char *text, bool script)
+{
+    bool quoted = false;
+
+    while (*text != '\0') {
+        size_t len = address_len(text);
+        const char *address = len > 0 ? stand_in(redact, text, len, "address") : NULL;
+
+        if (address != NULL) {
+            fputs(address, out);
+        } else if ((len = word_len(text)) > 0 && (quoted || !script)) {
+            write_word(redact, out, text, len);
+        } else if (len > 0) {
+            fwrite(text, 1, len, out);
+        } else {
+            quoted = *text != '\n' && quoted != (*text == '\'');
+            fputc(*text, out);
+            len = 1;
+        }
+        text += len;
+    }
+}
