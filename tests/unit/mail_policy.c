@@ -94,7 +94,7 @@ struct site mail_site(const char *group, int n_nodes, bool among_peers)
         .interface = "eth0",
         .n_nodes = n_nodes,
         .node = {
-            {"server01", "10.9.0.1", transport, 1, NULL, 0},
-            {"server02", "10.9.0.2", transport, 2, NULL, 0},
-            {"server03", "10.9.0.3", transport, 3, NULL, 0}}};
+            {"server01", "10.9.0.1", transport, 1, NULL, 0, 0},
+            {"server02", "10.9.0.2", transport, 2, NULL, 0, 0},
+            {"server03", "10.9.0.3", transport, 3, NULL, 0, 0}}};
 }

@@ -26,8 +26,8 @@ static const struct site site = {
     .witness = {"10.9.0.2:22"},
     .n_nodes = 2,
     .node =
-        {{"server01", "10.9.0.11", "ssh", 1, NULL, 0},
-         {"server02", "fd00::12", "local", 2, NULL, 0}},
+        {{"server01", "10.9.0.11", "ssh", 1, NULL, 0, 0},
+         {"server02", "fd00::12", "local", 2, NULL, 0, 0}},
     .n_params = 4,
     .param = params,
     .n_secrets = 1,

@@ -22,8 +22,8 @@ static struct site two_nodes(void)
         .gateway = "10.9.0.254",
         .n_nodes = 2,
         .node = {
-            {"server01", "10.9.0.1", "ssh", 1, NULL, 0},
-            {"server02", "10.9.0.2", "ssh", 2, NULL, 0},
+            {"server01", "10.9.0.1", "ssh", 1, NULL, 0, 0},
+            {"server02", "10.9.0.2", "ssh", 2, NULL, 0, 0},
         }};
 }
 

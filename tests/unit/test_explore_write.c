@@ -29,8 +29,8 @@ static void set_up(bool peers)
         .self = peers ? "server01" : NULL,
         .n_nodes = 2,
         .node = {
-            {"server01", "10.9.0.1", peers ? "local" : "ssh", 1, NULL, 0},
-            {"server02", "10.9.0.2", peers ? "peer" : "ssh", 2, NULL, 0},
+            {"server01", "10.9.0.1", peers ? "local" : "ssh", 1, NULL, 0, 0},
+            {"server02", "10.9.0.2", peers ? "peer" : "ssh", 2, NULL, 0, 0},
         }};
     ck_assert_msg(
         stage_open_policy(

@@ -21,9 +21,9 @@ START_TEST(where_every_node_has_a_baton_it_is_explored_so)
         .interface = "eth0",
         .n_nodes = 3,
         .node =
-            {{"server01", "10.9.0.1", "peer", 1, NULL, 0},
-             {"server02", "10.9.0.2", "local", 2, NULL, 0},
-             {"server03", "10.9.0.3", "peer", 3, NULL, 0}},
+            {{"server01", "10.9.0.1", "peer", 1, NULL, 0, 0},
+             {"server02", "10.9.0.2", "local", 2, NULL, 0, 0},
+             {"server03", "10.9.0.3", "peer", 3, NULL, 0, 0}},
         .n_params = 2,
         .param = params,
     };

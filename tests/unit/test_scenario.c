@@ -11,8 +11,8 @@ static const struct site site = {
     .group = "mail",
     .n_nodes = 2,
     .node =
-        {{"server01", "10.9.0.1", "ssh", 1, NULL, 0},
-         {"server02", "10.9.0.2", "local", 2, NULL, 0}},
+        {{"server01", "10.9.0.1", "ssh", 1, NULL, 0, 0},
+         {"server02", "10.9.0.2", "local", 2, NULL, 0, 0}},
 };
 
 static const struct site peers = {
@@ -20,8 +20,8 @@ static const struct site peers = {
     .self = "server01",
     .n_nodes = 2,
     .node =
-        {{"server01", "10.9.0.1", "local", 1, NULL, 0},
-         {"server02", "10.9.0.2", "peer", 2, NULL, 0}},
+        {{"server01", "10.9.0.1", "local", 1, NULL, 0, 0},
+         {"server02", "10.9.0.2", "peer", 2, NULL, 0, 0}},
 };
 
 static struct baton_error error;

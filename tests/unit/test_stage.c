@@ -182,7 +182,8 @@ START_TEST(one_policy_file_for_a_site_of_ones_own)
     const struct site site = {
         .group = "own",
         .n_nodes = 2,
-        .node = {{"a", "192.0.2.1", "ssh", 1, NULL, 0}, {"b", "192.0.2.2", "ssh", 2, NULL, 0}},
+        .node =
+            {{"a", "192.0.2.1", "ssh", 1, NULL, 0, 0}, {"b", "192.0.2.2", "ssh", 2, NULL, 0, 0}},
     };
     char path[160], said[100];
 
