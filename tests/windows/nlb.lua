@@ -15,7 +15,8 @@ local GERMAN = { Stopped = "Beendet", Converged = "Zusammengeführt", Default = 
 local function state_of(host, asker)
     local name = host.nlb.state ~= "Started" and host.nlb.state or host.nlb.priority == 1 and "Default" or "Converged"
     return powershell.object("an NLB node's state", {
-        text = asker.language == "de" and (GERMAN[name] or "Anders") or name == "Default" and "Converged(default)" or name,
+        text = asker.language == "de" and (GERMAN[name] or "Anders")
+            or name == "Default" and "Converged(default)" or name,
         NodeStatusCode = powershell.enum(name, CODES[name] - (asker.nlb.own_numbers and 1000 or 0)),
     })
 end

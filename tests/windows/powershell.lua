@@ -300,7 +300,8 @@ local function matches(value, pattern)
 end
 
 local function is_of(value, class)
-    return type(value) == class.is_class or type(value) == "table" and value.class ~= nil and value.class == class.is_class
+    return type(value) == class.is_class
+        or type(value) == "table" and value.class ~= nil and value.class == class.is_class
 end
 
 local comparisons = {

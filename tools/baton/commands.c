@@ -226,9 +226,9 @@ const struct command commands[] = {
      "  baton preflight --json | jq '.groups[].checks[] | select(.outcome != \"ok\")'\n"},
     {"support", "FILE [GROUP] [--config FILE]", "c", 1, 2, command_support,
      "write what a report about real Windows servers needs, without names or secrets",
-     "Makes the checks of `baton preflight`, and writes the versions, each question to a\n"
-     "Windows server and its answer into FILE. Secrets and the contents of files are\n"
-     "left out, names and addresses are replaced. Nothing is sent anywhere.\n"
+     "Makes the checks of `baton preflight`, and writes the versions, each question\n"
+     "to a Windows server and its answer into FILE. Secrets and the contents of files\n"
+     "are left out, names and addresses are replaced. Nothing is sent anywhere.\n"
      "\n"
      "  --config FILE   of batond (/etc/baton/baton.xml)\n"
      "\n"

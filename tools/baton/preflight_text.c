@@ -33,13 +33,14 @@ void preflight_grid(struct preflight_grid *grid, const json_t *group)
 
 const json_t *preflight_cell(const struct preflight_grid *grid, const char *name, int node)
 {
+    const char *wanted = node >= 0 ? grid->node[node] : NULL;
     const json_t *check;
     size_t i;
 
     json_array_foreach(json_object_get(grid->group, "checks"), i, check)
     {
         if (strcmp(text_at(check, "name"), name) == 0 &&
-            strcmp(text_at(check, "node"), node >= 0 ? grid->node[node] : "") == 0) {
+            strcmp(text_at(check, "node"), wanted != NULL ? wanted : "") == 0) {
             return check;
         }
     }

@@ -79,10 +79,29 @@ static bool has_ntlm(void)
     return found != 0;
 }
 
+/* gss-ntlmssp 1.2 loses 6 KB whenever it hashes a password, and a daemon logs in for years. So it
+ * gets the NT hash, which is Kerberos' RC4 key (RFC 4757, 2). False if libkrb5 has no RC4. */
+static bool nt_hash(const char *password, char hex[33])
+{
+    krb5_data text = {0, (unsigned)strlen(password), (char *)(uintptr_t)password}, salt = {0};
+    krb5_keyblock key;
+
+    if (krb5_c_string_to_key(NULL, ENCTYPE_ARCFOUR_HMAC, &text, &salt, &key) != 0) {
+        return false;
+    }
+    for (size_t i = 0; i < 16; i++) {
+        snprintf(hex + 2 * i, 3, "%02x", key.contents[i]);
+    }
+    krb5_free_keyblock_contents(NULL, &key);
+    return true;
+}
+
 bool winrm_gss_by_password(
     struct winrm_gss *gss, const char *user, const char *password, const char *host, char *why)
 {
-    gss_buffer_desc secret = {strlen(password), (void *)(uintptr_t)password};
+    char hash[33];
+    gss_key_value_element_desc secret = {"ntlmssp_password", password};
+    gss_key_value_set_desc store = {1, &secret};
     gss_OID_set_desc only = {1, &ntlm};
     OM_uint32 major, minor, ignored;
     gss_name_t name;
@@ -98,8 +117,12 @@ bool winrm_gss_by_password(
     free(service);
     /* To Windows ".\baton" is the machine's own account; NTLM says that by naming no domain. */
     name = imported_name(strncmp(user, ".\\", 2) == 0 ? user + 2 : user, GSS_C_NT_USER_NAME);
-    major = gss_acquire_cred_with_password(
-        &minor, name, &secret, GSS_C_INDEFINITE, &only, GSS_C_INITIATE, &gss->account, NULL, NULL);
+    if (nt_hash(password, hash)) {
+        secret = (gss_key_value_element_desc){"ntlmssp_nthash", hash};
+    }
+    major = gss_acquire_cred_from(
+        &minor, name, GSS_C_INDEFINITE, &only, GSS_C_INITIATE, &store, &gss->account, NULL, NULL);
+    explicit_bzero(hash, sizeof hash);
     gss_release_name(&ignored, &name);
     return !GSS_ERROR(major) || gss_failed("NTLM can't begin", major, minor, why);
 }

@@ -520,7 +520,9 @@ static void send_message(struct winrm_link *link)
         link_fail(link, "%s", why);
     }
     explicit_bzero(password, sizeof password);
-    explicit_bzero(text, len);
+    if (text != NULL) {
+        explicit_bzero(text, len);
+    }
     free(text);
     free(body);
 }
