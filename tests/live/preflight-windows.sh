@@ -161,7 +161,7 @@ enters_with() { # SED: server01's <winrm>, changed
 enters_with 's/port="[^"]*"/port="'$((port + 1))'" fingerprint="'"$(printf '%064d' 0)"'"/'
 ok "another fingerprint" is fail reached server01 "Correct host=, ca= or fingerprint= of its <winrm>"
 enters_with 's/user="baton"/user="other"/'
-ok "another account" is fail reached server01 "winrm: server01: the account other is refused: correct its password"
+ok "another account" is fail reached server01 "winrm: server01: the account other is refused: correct its <secret>"
 ok "needs no more words" [ "$advice" = none ]
 look
 ok "and is tried once, however often it is asked" [ "$(lua 'return #lab.refusals')" = 1 ]

@@ -24,7 +24,7 @@ static enum lockout_verdict try_at(
     const char *server, const char *password, enum lockout_answer answer)
 {
     struct lockout *lockout = lockout_new(f.dir);
-    struct lockout_try try = lockout_try("baton", password, server, now_ms);
+    struct lockout_try try = lockout_try(LOCKOUT_LOGIN, "baton", password, server, now_ms);
     enum lockout_verdict verdict = lockout_begin(lockout, &try);
 
     if (verdict == LOCKOUT_GO) {
@@ -74,6 +74,37 @@ START_TEST(one_server_does_not_keep_baton_out_of_another)
 }
 END_TEST
 
+START_TEST(a_server_that_took_the_password_is_tried_whatever_others_say)
+{
+    struct lockout *daemon = lockout_new(f.dir);
+    struct lockout_try try = lockout_try(LOCKOUT_LOGIN, "baton", "wrong", "c", now_ms);
+    int64_t at_ms[8];
+
+    lockout_end(daemon, &try, LOCKOUT_ACCEPTED);
+    ck_assert_int_eq(refuse_for(20, groups[1], at_ms), 3);
+    try.at_ms = now_ms;
+    ck_assert_int_eq(lockout_begin(daemon, &try), LOCKOUT_GO);
+    lockout_end(daemon, &try, LOCKOUT_REFUSED);
+    try.at_ms += 3 * MINUTE;
+    ck_assert_int_eq(lockout_begin(daemon, &try), LOCKOUT_NO);
+    lockout_free(daemon);
+}
+END_TEST
+
+START_TEST(refusals_of_the_share_keep_baton_out_of_no_server)
+{
+    struct lockout *lockout = lockout_new(f.dir);
+
+    for (int i = 0; i < 3; i++) {
+        struct lockout_try try = lockout_try(LOCKOUT_SHARE, "baton", "x", groups[2][i], now_ms);
+
+        lockout_end(lockout, &try, LOCKOUT_REFUSED);
+    }
+    lockout_free(lockout);
+    ck_assert_int_eq(try_at("a", "x", LOCKOUT_ACCEPTED), LOCKOUT_GO);
+}
+END_TEST
+
 START_TEST(what_is_not_refused_does_not_count)
 {
     for (int i = 0; i < 10; i++) {
@@ -87,7 +118,7 @@ END_TEST
 START_TEST(a_try_under_way_holds_the_next_up_but_not_for_ever)
 {
     struct lockout *killed = lockout_new(f.dir);
-    struct lockout_try try = lockout_try("BATON", "x", "a", now_ms);
+    struct lockout_try try = lockout_try(LOCKOUT_LOGIN, "BATON", "x", "a", now_ms);
 
     ck_assert_int_eq(lockout_begin(killed, &try), LOCKOUT_GO);
     lockout_free(killed);
@@ -108,7 +139,7 @@ END_TEST
 START_TEST(without_a_directory_a_process_counts_for_itself)
 {
     struct lockout *alone = lockout_new("/proc/none");
-    struct lockout_try try = lockout_try("baton", "x", "a", now_ms);
+    struct lockout_try try = lockout_try(LOCKOUT_LOGIN, "baton", "x", "a", now_ms);
 
     ck_assert_int_eq(lockout_begin(alone, &try), LOCKOUT_GO);
     lockout_end(alone, &try, LOCKOUT_REFUSED);
@@ -127,6 +158,8 @@ int main(void)
     tcase_add_checked_fixture(tcase, up, down);
     tcase_add_loop_test(tcase, no_half_hour_has_more_than_three_tries_and_they_never_end, 0, 3);
     tcase_add_test(tcase, one_server_does_not_keep_baton_out_of_another);
+    tcase_add_test(tcase, a_server_that_took_the_password_is_tried_whatever_others_say);
+    tcase_add_test(tcase, refusals_of_the_share_keep_baton_out_of_no_server);
     tcase_add_test(tcase, what_is_not_refused_does_not_count);
     tcase_add_test(tcase, a_try_under_way_holds_the_next_up_but_not_for_ever);
     tcase_add_test(tcase, a_clock_that_is_set_back_keeps_nobody_out);

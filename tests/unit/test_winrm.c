@@ -90,7 +90,7 @@ START_TEST(a_wrong_password_is_tried_once_on_each_server)
         for (int i = 0; i < 12; i++) {
             fixture_wait(&w.f, &answers[i]);
             WINDOWS_EXPECT(
-                answers[i], WORLD_UNKNOWN, "the account baton is refused: correct its password");
+                answers[i], WORLD_UNKNOWN, "the account baton is refused: correct its <secret>");
             ck_assert_ptr_null(strstr(answers[i].detail, "other"));
             answer_fini(&answers[i]);
         }

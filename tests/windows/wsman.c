@@ -626,6 +626,7 @@ static void refuse(struct host *host, struct evhttp_request *request, bool tls)
     char text[64];
 
     if (evhttp_find_header(headers, "WWW-Authenticate") == NULL) {
+        evhttp_add_header(headers, "Connection", "close"); /* as http.sys does without a token */
         evhttp_add_header(headers, "WWW-Authenticate", "Negotiate");
         if (getenv("KRB5_KTNAME") != NULL &&
             !wsman_misbehaves(host, "only_negotiate", text, sizeof text)) {

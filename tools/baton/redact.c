@@ -9,6 +9,7 @@
 #include <utlist.h>
 
 #define DOMAIN_SID "S-1-5-21-"
+#define NAME_ENDS  "|\\,;:'\"\r\n"
 
 struct name {
     char *word, *stand_in;
@@ -21,11 +22,12 @@ struct redact {
 };
 
 /* Words of Windows itself, and endings of files. */
-static const char *const common[] = {
-    "NT",    "AUTHORITY", "BUILTIN", "SOFTWARE", "SYSTEM",  "SmarterMail", "Service", "MailService",
-    "Users", "baton",     "mail",    "xml",      "json",    "dat",         "exe",     "dll",
-    "lua",   "txt",       "new",     "lock",     "0.0.0.0", "::",
-};
+static const char common[] =
+    " NT AUTHORITY BUILTIN SOFTWARE SYSTEM Windows Temp Program Files x86 Users HKLM WSMan "
+    "localhost "
+    " SmarterTools SmarterMail Service MailService Domains Settings Spool Logs MRS domainlist "
+    " failoverConfig mailConfig baton mail xml json dat exe dll lua txt new lock 0.0.0.0 :: "
+    " HTTP HTTPS SMTP IMAP POP3 NTLM JSON ";
 
 struct redact *redact_new(void)
 {
@@ -70,12 +72,11 @@ static bool is_word(const char *word, size_t len, const char *other)
 
 static bool is_common(const char *word, size_t len)
 {
-    for (size_t i = 0; i < sizeof common / sizeof common[0]; i++) {
-        if (is_word(word, len, common[i])) {
-            return true;
-        }
-    }
-    return false;
+    char *spaced = text_format(" %.*s ", (int)len, word);
+    bool found = strcasestr(common, spaced) != NULL;
+
+    free(spaced);
+    return found;
 }
 
 /* Its stand-in. With a `kind` it gets one if it has none; else NULL. */
@@ -106,6 +107,9 @@ static size_t address_len(const char *text)
     size_t len = strspn(text, "0123456789abcdefABCDEF:."), four = strspn(text, "0123456789.");
     char copy[64], bytes[sizeof(struct in6_addr)];
 
+    if (strspn(text, "0123456789abcdefABCDEF-") == 17 && text[2] == '-' && text[14] == '-') {
+        return 17; /* a MAC as Windows writes it; that of NLB holds the cluster's address */
+    }
     len -= len > 0 && text[len - 1] == '.';
     four -= four > 0 && text[four - 1] == '.';
     snprintf(copy, sizeof copy, "%.*s", (int)len, text);
@@ -159,16 +163,38 @@ void redact_learn(struct redact *redact, const char *text)
             name_words(redact, "host", at, len);
         } else if (len > 0 && *rest == '@') {
             name_words(redact, "account", at, len);
-        } else if (
-            len > 1 && *rest == '\\' && !in_path && is_upper(at, len) && !is_common(at, len)) {
+        } else if (len > 1 && *rest == '\\' && !in_path && !is_common(at, len)) {
             name_words(redact, "domain", at, len);
-            name_words(redact, "account", rest + 1, strcspn(rest + 1, "|\\,;:'\"\r\n"));
+            name_words(redact, "account", rest + 1, strcspn(rest + 1, NAME_ENDS));
+        } else if (len > 0 && in_path) {
+            size_t part = strcspn(at, NAME_ENDS);
+
+            name_words(redact, "folder", at, at[part] == '\\' ? part : len);
+        } else if (
+            len > 3 && isupper((unsigned char)*at) != 0 && is_upper(at, len) &&
+            strncmp(at, "S-1-", 4) != 0) {
+            name_words(redact, "host", at, len); /* as NetBIOS has it */
         }
         at += len > 0 ? len : 1;
     }
 }
 
 /* ---- The text -------------------------------------------------------------------------------- */
+
+/* A name or an address may be a part of a word: mx1-old, host-10.9.0.8. */
+static void write_parts(struct redact *redact, FILE *out, const char *word, size_t len)
+{
+    for (const char *end = word + len; word < end;) {
+        size_t address = address_len(word), part = address > 0 ? address : strcspn(word, "-_");
+        const char *known;
+
+        part = part == 0 ? 1 : part < (size_t)(end - word) ? part : (size_t)(end - word);
+        known = stand_in(redact, word, part, address > 0 ? "address" : NULL);
+        fprintf(
+            out, "%.*s", (int)(known != NULL ? strlen(known) : part), known != NULL ? known : word);
+        word += part;
+    }
+}
 
 static void write_word(struct redact *redact, FILE *out, const char *word, size_t len)
 {
@@ -188,7 +214,7 @@ static void write_word(struct redact *redact, FILE *out, const char *word, size_
     } else if (known != NULL) {
         fprintf(out, "%s%.*s", known, (int)(len - first), word + first);
     } else {
-        fwrite(word, 1, len, out);
+        write_parts(redact, out, word, len);
     }
 }
 

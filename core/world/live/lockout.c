@@ -21,10 +21,11 @@ struct entry {
 };
 
 struct lockout {
-    char *directory;
+    char *directory, *advice;
     bool unsaved; /* the entries here are newer than the file */
     int count;
     struct entry entry[ENTRIES_MAX];
+    uint64_t accepted[ENTRIES_MAX]; /* account and server of this process's good logins; 0: free */
 };
 
 struct lockout *lockout_new(const char *directory)
@@ -32,6 +33,8 @@ struct lockout *lockout_new(const char *directory)
     struct lockout *lockout = calloc(1, sizeof *lockout);
 
     lockout->directory = strdup(directory != NULL ? directory : "");
+    lockout->advice = text_format(
+        "It was not tried again; to try it now: rm %s/" LOCKOUT_FILE, lockout->directory);
     return lockout;
 }
 
@@ -39,16 +42,23 @@ void lockout_free(struct lockout *lockout)
 {
     if (lockout != NULL) {
         free(lockout->directory);
+        free(lockout->advice);
         free(lockout);
     }
+}
+
+const char *lockout_advice(const struct lockout *lockout, bool remembered)
+{
+    return remembered ? lockout->advice : "Baton tries a refused password twice in 30 min";
 }
 
 /* Only 16 bits of the password's hash are kept: enough to see that it is a new one, too few to find
  * it. */
 struct lockout_try lockout_try(
-    const char *user, const char *password, const char *server, int64_t wall_ms)
+    enum lockout_door door, const char *user, const char *password, const char *server,
+    int64_t wall_ms)
 {
-    uint64_t account = TEXT_HASH;
+    uint64_t account = hash_mix(TEXT_HASH, door);
 
     for (; *user != '\0'; user++) {
         account = hash_mix(account, (uint64_t)tolower((unsigned char)*user));
@@ -123,6 +133,27 @@ static bool still_counts(const struct entry *entry, int64_t now_ms)
            entry->try.at_ms > now_ms - (entry->refused ? LOCKOUT_WINDOW_MS : LOCKOUT_ANSWER_MS);
 }
 
+static uint64_t key_of(const struct lockout_try *try)
+{
+    return (uint64_t)try->account << 32 | try->server;
+}
+
+/* The place of `key` among the good logins, or the last place. */
+static int place_of(const struct lockout *lockout, uint64_t key)
+{
+    int i = 0;
+
+    while (i < ENTRIES_MAX - 1 && lockout->accepted[i] != key) {
+        i++;
+    }
+    return i;
+}
+
+static bool was_accepted(const struct lockout *lockout, const struct lockout_try *try)
+{
+    return lockout->accepted[place_of(lockout, key_of(try))] == key_of(try);
+}
+
 static enum lockout_verdict verdict_on(const struct lockout *lockout, const struct lockout_try *try)
 {
     int tries = 0, refusals = 0, refusals_here = 0;
@@ -142,6 +173,10 @@ static enum lockout_verdict verdict_on(const struct lockout *lockout, const stru
         } else if (entry->try.server == try->server) {
             busy_here = true;
         }
+    }
+    if (refusals_here == 0 && was_accepted(lockout, try)) {
+        tries -= refusals;
+        refusals = 0;
     }
     if (just_refused || refusals_here >= TRIES_OF_SERVER || refusals >= LOCKOUT_TRIES) {
         return LOCKOUT_NO;
@@ -174,7 +209,10 @@ void lockout_end(struct lockout *lockout, const struct lockout_try *try, enum lo
 {
     int directory, kept = 0;
 
-    if (answer == LOCKOUT_REFUSED) {
+    if (answer == LOCKOUT_ACCEPTED && !was_accepted(lockout, try)) {
+        lockout->accepted[place_of(lockout, 0)] = key_of(try);
+    } else if (answer == LOCKOUT_REFUSED) {
+        lockout->accepted[place_of(lockout, key_of(try))] = 0;
         mkdir(lockout->directory, 0700); /* before batond's first start there is none */
     }
     directory = lockout_load(lockout);

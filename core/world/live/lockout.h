@@ -2,11 +2,12 @@
  * tried at most LOCKOUT_TRIES times in LOCKOUT_WINDOW_MS, by batond and baton together: they share
  * a file in the state directory, which is there only while a try is under way or was refused.
  *
- * One server gets at most two of the tries, so that it can't keep Baton out of the others. A login
- * that succeeds does not count. */
+ * No server can keep Baton out of another: each gets at most two of the tries, and one that took
+ * the password last time is tried in any case. A login that succeeds does not count. */
 #ifndef BATON_WORLD_LIVE_LOCKOUT_H
 #define BATON_WORLD_LIVE_LOCKOUT_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #define LOCKOUT_FILE      "refused-logins"
@@ -20,6 +21,13 @@ struct lockout;
 struct lockout_try {
     uint32_t account, server; /* hashes; the first one of user and password */
     int64_t at_ms;            /* wall time */
+};
+
+/* Each is counted apart. The later ones are only reached with a password that was right before. */
+enum lockout_door {
+    LOCKOUT_LOGIN = 0,
+    LOCKOUT_AFTER_KDC, /* NTLM at a server, which may have an account of its own by that name */
+    LOCKOUT_SHARE,
 };
 
 enum lockout_verdict {
@@ -39,10 +47,13 @@ struct lockout *lockout_new(const char *directory);
 void lockout_free(struct lockout *lockout);
 
 struct lockout_try lockout_try(
-    const char *user, const char *password, const char *server, int64_t wall_ms);
+    enum lockout_door door, const char *user, const char *password, const char *server,
+    int64_t wall_ms);
 /* After LOCKOUT_GO, lockout_end is due. */
 enum lockout_verdict lockout_begin(struct lockout *lockout, const struct lockout_try *try);
 void lockout_end(
     struct lockout *lockout, const struct lockout_try *try, enum lockout_answer answer);
+/* What a person is told after a refusal; `remembered`: it was LOCKOUT_NO, and nothing was tried. */
+const char *lockout_advice(const struct lockout *lockout, bool remembered);
 
 #endif

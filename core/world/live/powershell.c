@@ -147,8 +147,9 @@ static void fail_at_share(struct powershell_job *job, int code)
         snprintf(
             text, sizeof text,
             "%.100s refuses the account %.64s from %s: correct user= of <share>, or its <secret>. "
-            "Baton tries a refused password twice in 30 min",
-            job->share, job->share_user, job->server->name);
+            "%s",
+            job->share, job->share_user, job->server->name,
+            lockout_advice(live_lockout(job->server->all->live), job->waits));
     }
     powershell_said_fini(&job->said);
     job_end(job, WORLD_FAIL, 1, text);
@@ -335,9 +336,8 @@ static bool may_log_in_at_share(struct powershell_job *job, char password[SECRET
         job_end(job, WORLD_FAIL, 1, why);
         return false;
     }
-    job->try = lockout_try(job->share_user, password, job->server->name, live_wall_ms(live));
-    job->try
-        .server++; /* Its own login there is another matter, though it may be the same account. */
+    job->try = lockout_try(
+        LOCKOUT_SHARE, job->share_user, password, job->server->name, live_wall_ms(live));
     verdict = lockout_begin(live_lockout(live), &job->try);
     job->trying = verdict == LOCKOUT_GO;
     if (verdict == LOCKOUT_NO) {

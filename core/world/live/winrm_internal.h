@@ -158,6 +158,7 @@ struct winrm_ticket_said { /* its texts last until the next call */
     const char *cache, *service; /* READY */
     const char *why;             /* NONE, REFUSED */
     bool password_is_right;      /* the KDC has taken it */
+    bool remembered;             /* the KDC was not asked this time */
 };
 
 /* A ticket for the host. If there is none, or it grows old, one is got meanwhile. */

@@ -38,7 +38,8 @@ struct winrm_link {
     bool kerberos_scheme, negotiate_scheme; /* offered */
     long skew_s;
     char *token; /* the next one to be sent */
-    bool counts; /* a refusal may be for the password */
+    bool opens;  /* it is the first of its login, and may go over a new connection */
+    enum lockout_door door;
     bool trying; /* lockout_end is due */
     struct lockout_try try;
     char other_way[WINRM_WHY_MAX]; /* why Kerberos, or http, did not do; "": it was not tried */
@@ -177,19 +178,21 @@ static void fail_for_status(struct winrm_link *link)
     }
 }
 
-static void fail_for_password(struct winrm_link *link)
+static void fail_for_password(struct winrm_link *link, bool remembered)
 {
+    const char *advice = lockout_advice(live_lockout(link->host->winrm->live), remembered);
+
     if (link->other_way[0] != '\0') {
         link_fail(
-            link, "%s. NTLM is refused, too: if the password is wrong, correct the <secret>",
-            link->other_way);
+            link, "%s. NTLM is refused, too: if the password is wrong, correct the <secret>. %s",
+            link->other_way, advice);
         return;
     }
     link_fail(
         link,
-        "the account %.64s is refused: correct its password in the <secret>, or make it an "
-        "administrator there%s. Baton tries a refused password twice in 30 min",
-        link->host->user, link->host->auth == CONFIG_BASIC ? ", and allow Basic" : "");
+        "the account %.64s is refused: correct its <secret>, or make it an administrator there%s. "
+        "%s",
+        link->host->user, link->host->auth == CONFIG_BASIC ? ", and allow Basic" : "", advice);
 }
 
 /* True: the password may be tried now. Else `again` is called later, or the link has failed. */
@@ -202,7 +205,7 @@ static bool may_try(struct winrm_link *link, link_step_fn *again)
     verdict = lockout_begin(live_lockout(winrm->live), &link->try);
     link->trying = verdict == LOCKOUT_GO;
     if (verdict == LOCKOUT_NO) {
-        fail_for_password(link);
+        fail_for_password(link, true);
         return false;
     }
     if (verdict == LOCKOUT_WAIT && !winrm->ending) {
@@ -221,7 +224,8 @@ static bool read_secret(struct winrm_link *link, char password[SECRET_MAX + 1])
         link_fail(link, "%s", why);
         return false;
     }
-    link->try = lockout_try(host->user, password, host->name, live_wall_ms(host->winrm->live));
+    link->try =
+        lockout_try(link->door, host->user, password, host->name, live_wall_ms(host->winrm->live));
     return true;
 }
 
@@ -244,13 +248,14 @@ static void logged_in_by(struct winrm_link *link, const char *how)
 
 static void on_token_answered(struct winrm_link *link);
 
-/* Of NTLM's two tokens the second one proves the password. */
+/* Of NTLM's two tokens the second one proves the password. Windows closes the connection after a
+ * 401 that has no token. */
 static void send_token(struct winrm_link *link)
 {
-    struct winrm_post post = {.same = true};
+    struct winrm_post post = {.same = !link->opens};
     char *header;
 
-    if (!link->gss.kerberos && link->gss.complete && link->counts && !may_try(link, send_token)) {
+    if (!link->gss.kerberos && link->gss.complete && !may_try(link, send_token)) {
         return;
     }
     post.authorization = header =
@@ -262,6 +267,7 @@ static void send_token(struct winrm_link *link)
 static bool next_token(struct winrm_link *link, const char *theirs, char *why)
 {
     free(link->token);
+    link->opens = theirs[0] == '\0';
     return winrm_gss_step(&link->gss, &link->http, theirs, &link->token, why);
 }
 
@@ -320,13 +326,15 @@ static void begin_kerberos(struct winrm_link *link)
     struct winrm_ticket_said ticket = winrm_ticket_for(link->host);
     char why[WINRM_WHY_MAX];
 
-    link->counts = !ticket.password_is_right;
+    link->door = ticket.password_is_right ? LOCKOUT_AFTER_KDC : LOCKOUT_LOGIN;
     switch (ticket.state) {
     case WINRM_TICKET_COMING:
         go_on_later(link, begin_kerberos, AGAIN_US);
         break;
     case WINRM_TICKET_REFUSED:
-        link_fail(link, "%s. Baton tries a refused password twice in 30 min", ticket.why);
+        link_fail(
+            link, "%s. %s", ticket.why,
+            lockout_advice(live_lockout(link->host->winrm->live), ticket.remembered));
         break;
     case WINRM_TICKET_NONE:
         snprintf(link->other_way, sizeof link->other_way, "%s", ticket.why);
@@ -360,7 +368,7 @@ static void on_token_answered(struct winrm_link *link)
         link_fail(link, "%s", why);
     } else if (refused && was_last) {
         try_ended(link, LOCKOUT_REFUSED);
-        fail_for_password(link);
+        fail_for_password(link, false);
     } else if (refused && !has_token) {
         link_fail(
             link, "it takes no NTLM: %s",
@@ -393,7 +401,7 @@ static void on_greeted(struct winrm_link *link)
     link->negotiate_scheme = winrm_http_offer(&link->http, "Negotiate") != NULL;
     link->skew_s = winrm_http_skew_s(&link->http);
     link->other_way[0] = '\0';
-    link->counts = true;
+    link->door = LOCKOUT_LOGIN;
     if (!link->kerberos_scheme && !link->negotiate_scheme && link->http.len > 0) {
         fail_for_status(link);
     } else if (
@@ -462,7 +470,7 @@ static void on_message_answered(struct winrm_link *link)
     if (http->status == 401 && basic) {
         link->trying = true;
         try_ended(link, LOCKOUT_REFUSED);
-        fail_for_password(link);
+        fail_for_password(link, false);
     } else if (http->status == 401) {
         log_in_again(link);
     } else if (

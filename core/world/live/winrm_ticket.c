@@ -287,7 +287,8 @@ static void fetch_begin(struct winrm_ticket *ticket, const struct winrm_host *ho
         keep_fetch(&ticket->failed, fetch);
         return;
     }
-    fetch->try = lockout_try(host->user, fetch->password, host->name, live_wall_ms(live));
+    fetch->try =
+        lockout_try(LOCKOUT_LOGIN, host->user, fetch->password, host->name, live_wall_ms(live));
     if (failed != NULL && failed->try.account == fetch->try.account &&
         fetch->began_us - failed->began_us < TICKET_AGAIN_MS * INT64_C(1000)) {
         fetch_release(fetch);
@@ -371,10 +372,11 @@ struct winrm_ticket_said winrm_ticket_for(struct winrm_host *host)
     }
     if (ticket->good != NULL) {
         said = (struct winrm_ticket_said){
-            WINRM_TICKET_READY, ticket->good->cache_name, ticket->good->service, NULL, true};
+            WINRM_TICKET_READY, ticket->good->cache_name, ticket->good->service, NULL, true, false};
     } else if (ticket->coming == NULL && ticket->failed != NULL) {
         said.state = is_refused(ticket->failed) ? WINRM_TICKET_REFUSED : WINRM_TICKET_NONE;
         said.why = ticket->failed->why;
+        said.remembered = !fetched;
         said.password_is_right = ticket->failed->logged_in;
     } else if (
         ticket->coming != NULL && host->keytab == NULL &&
