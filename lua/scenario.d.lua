@@ -445,7 +445,7 @@ function expect.holder(node, when) end
 ---@return Part
 function expect.serves(node, when) end
 
----@param kind "two-serve"|"unconfirmed"|"moves"|"policy"|"journal"|"frozen"|"epoch"|"none"|"any"
+---@param kind "two-serve"|"unconfirmed"|"moves"|"policy"|"journal"|"frozen"|"epoch"|"ask"|"none"|"any"
 ---@param when? When
 ---@return Part
 function expect.hold(kind, when) end

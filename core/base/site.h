@@ -24,6 +24,7 @@ struct site {
     const char *group;
     const char *self;      /* peers: the node whose batond this is; NULL: one acts on all */
     bool shared;           /* several controllers share the groups */
+    bool ask;              /* failover="ask": a failover waits for a person */
     const char *floating;  /* "10.9.0.100/24", or NULL */
     const char *interface; /* on the nodes, or NULL */
     const char *share;     /* path on the nodes, or NULL */

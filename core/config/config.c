@@ -176,6 +176,7 @@ void config_site(const struct config *config, const struct config_group *group, 
     if (config->peers != NULL && group->n_nodes > 0) {
         site->self = group->node[group->self != GROUP_NOBODY ? group->self : 0].name;
     }
+    site->ask = group->ask;
     site->shared = config->pool != NULL;
     site->floating = group->floating;
     site->interface = group->interface;

@@ -88,6 +88,7 @@ struct config_group {
     struct world_pair *param;
     int n_nodes; /* in order of priority, then of the file */
     struct config_node node[GROUP_NODES_MAX];
+    bool ask;       /* failover="ask" */
     bool enabled;   /* IsEnabled of a failoverConfig.xml, where one is named */
     int self;       /* among peers: which of the nodes this is, or GROUP_NOBODY: the group is none
                        of this node's business */

@@ -252,6 +252,7 @@ static void read_group(const struct reader *r, const xmlNode *node)
     group->enabled = true;
     group->ready_every_ms = CONFIG_READY_MS;
     group->name = take_by(r, node, "name", value_name);
+    group->ask = take_word(node, "failover", (const char *const[]){"auto", "ask"}, 2) == 1;
     for (child = take_next(node->children); child != NULL; child = take_next(child->next)) {
         read_group_child(r, child, group);
     }

@@ -209,7 +209,7 @@ static json_t *hold_json(const struct moment *moment, const struct group *group)
     hold = json_object();
     set_status_text(hold, "name", group_hold_name(group->hold));
     set_status_text(hold, "why", group->hold_why);
-    if (group->hold == GROUP_HOLD_UNCONFIRMED) {
+    if (group->hold == GROUP_HOLD_UNCONFIRMED || group->hold == GROUP_HOLD_ASK) {
         set_node(hold, "node", group, group->hold_node);
     }
     set(hold, "since", control_json_time(moment->wall_ms - ago_ms(moment, group->hold_since_ms)));

@@ -105,7 +105,7 @@ static void hold(struct place *place)
 {
     int i;
 
-    for (i = GROUP_HOLD_NONE + 1; i <= GROUP_HOLD_EPOCH; i++) {
+    for (i = GROUP_HOLD_NONE + 1; i < GROUP_HOLDS; i++) {
         with(place, "hold", group_hold_name((enum group_hold)i), (int)place->group->hold == i);
     }
 }

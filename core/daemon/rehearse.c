@@ -176,7 +176,7 @@ uint64_t rehearsal_digest(const struct policy *policy, const struct site *site)
     hash = add_text(hash, site->floating);
     hash = add_text(hash, site->interface);
     hash = add_text(hash, site->share);
-    hash = add_text(hash, site->gateway);
+    hash = add_text(hash, site->gateway) + site->ask;
     for (i = 0; i < site->n_witnesses; i++) {
         hash = add_text(hash, site->witness[i]);
     }

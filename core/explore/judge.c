@@ -194,6 +194,7 @@ static bool good_hold(const struct player *player, const struct group *group)
     case GROUP_HOLD_UNCONFIRMED:
         return group->paused || player->course.unserved_ms < 0;
     case GROUP_HOLD_TWO_SERVE:
+    case GROUP_HOLD_ASK:
         return true;
     case GROUP_HOLD_EPOCH: /* whether the store is the right one is not ours to say */
         return true;
@@ -305,7 +306,8 @@ static bool person_decides(const struct group *group)
 {
     return group != NULL &&
            (group->paused || (group->phase == GROUP_SETTLING && group->hold != GROUP_HOLD_NONE) ||
-            group->hold == GROUP_HOLD_EPOCH || group->hold == GROUP_HOLD_JOURNAL);
+            group->hold == GROUP_HOLD_EPOCH || group->hold == GROUP_HOLD_JOURNAL ||
+            group->hold == GROUP_HOLD_ASK);
 }
 
 int judge_place(const struct player *player)

@@ -14,6 +14,10 @@ enum baton_err commands_propose(
     struct baton_error refused;
     enum baton_err err = group_may(g, node, ev->u.propose.on, &refused);
 
+    if (err == BATON_OK && promote && facts_asks(g) && node != g->home) {
+        hold_until_yes(g, fx, node);
+        err = baton_fail(&refused, BATON_REFUSED, "%s", g->hold_why);
+    }
     if (err != BATON_OK) {
         if (promote && !g->paused && g->peers == NULL && g->holder != GROUP_NOBODY &&
             g->node[node].fit == GROUP_YES) {
@@ -97,6 +101,9 @@ static enum baton_err move_to(
     g->stuck = GROUP_NOBODY; /* who did not stop a while ago is asked again */
     if (plan_begin(g, fx, kind, node, 0, NULL, why, error) != BATON_OK) {
         return error != NULL ? error->code : BATON_REFUSED;
+    }
+    if (g->hold == GROUP_HOLD_ASK) {
+        hold_end(g, fx, why);
     }
     g->plan[0].by_operator = true;
     override_take(g, fx, node);

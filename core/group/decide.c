@@ -78,6 +78,7 @@ enum baton_err decide_may_move(
 
     facts_gather(g, &now);
     now.leaves = true;
+    now.asks = false;
     now.target = node;
     now.stuck = by_operator ? GROUP_NOBODY : now.stuck;
     now.server[node].lacks = now.server[node].lacks && !by_operator;
@@ -187,7 +188,7 @@ void decide_move(struct group *g, struct group_effects *fx, struct group_plan *p
 static int who_to_report(
     const struct group *g, const struct decision_row *row, const struct situation_facts *facts)
 {
-    if (row->order == DECISION_TELL) {
+    if (row->order == DECISION_TELL && (row->needs & DECISION_ASK) == 0) {
         return facts->server[row->server];
     }
     /* At the start none can be reached, and there is no holder of whom to tell. */
@@ -217,6 +218,19 @@ static void review_hold(
         : node == g->stuck     ? "it answers, and may be asked to stop again"
         : node != GROUP_NOBODY ? "it can be seen again"
                                : row->why);
+}
+
+static void review_ask(
+    struct group *g, struct group_effects *fx, const struct decision_row *row, int next)
+{
+    if ((row->needs & DECISION_ASK) != 0) {
+        if (g->phase == GROUP_SETTLING && g->peers == NULL) {
+            settle_release(g, fx, next);
+        }
+        hold_until_yes(g, fx, next);
+    } else if (g->hold == GROUP_HOLD_ASK) {
+        hold_end(g, fx, row->why);
+    }
 }
 
 /* A person is told, but not of what may be over in a moment. */
@@ -272,10 +286,7 @@ static void order_start(
     if (g->peers != NULL && node == g->peers->self && node != g->holder) {
         peer_start(g, fx, row);
     } else if (g->phase == GROUP_SETTLING) {
-        settle_release(g, fx);
-        out_confirm_others(g, node);
-        g->phase = GROUP_RUNNING;
-        node_follow(g, fx, node);
+        settle_release(g, fx, node);
         if (plan_begin(g, fx, GROUP_PLAN_START, node, 0, row, row->why, NULL) != BATON_OK) {
             g->phase = GROUP_SETTLING;
         }
@@ -388,6 +399,7 @@ void decide(struct group *g, struct group_effects *fx)
             if (row->order != DECISION_FENCE || facts.server[row->server] != g->hold_node) {
                 review_hold(g, fx, row, blind != GROUP_NOBODY);
             }
+            review_ask(g, fx, row, facts.server[DECISION_NEXT]);
             if (blind != GROUP_NOBODY) {
                 order_tell(g, fx, row, blind);
             }

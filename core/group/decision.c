@@ -16,6 +16,7 @@
 #define AWAY       DECISION_AWAY
 #define REPAIRABLE DECISION_REPAIRABLE
 #define FENCEABLE  DECISION_FENCEABLE
+#define ASK        DECISION_ASK
 
 /* From row 20 on an order is given only where none is under way and everybody was asked; from row
  * 40 on only where nobody has the group in hand and nothing runs beside the holder. */
@@ -42,16 +43,19 @@ static const struct decision_row rows[] = {
     { 40, SERVES,                   ALONE | REPAIRABLE | AWAY,                      DECISION_WAIT,   DECISION_NOBODY,     "it serves, and no place is better" },
     { 42, SERVES | REPAIRABLE,      ALONE,                                          DECISION_REPAIR, DECISION_HOLDER,     "it serves badly: what the policy knows is tried in place first" },
     { 44, SERVES | AWAY | HIDDEN,   ALONE | REPAIRABLE,                             DECISION_TELL,   DECISION_HIDDEN_ONE, "it stays: another server may serve unseen, so none could take over" },
-    { 46, SERVES | AWAY,            ALONE | REPAIRABLE | HIDDEN | FENCEABLE,        DECISION_STOP,   DECISION_HOLDER,     "it is to serve elsewhere, and the way there is free" },
-    { 48, SERVES | AWAY | FENCEABLE, ALONE | REPAIRABLE | HIDDEN,                   DECISION_FENCE,  DECISION_IN_THE_WAY, "it serves badly and can't be stopped, and another server could serve" },
+    { 45, SERVES | ASK,             ALONE | REPAIRABLE | HIDDEN,                    DECISION_TELL,   DECISION_NEXT,       "it serves badly: a person says whether the next server takes over" },
+    { 46, SERVES | AWAY,            ALONE | REPAIRABLE | HIDDEN | FENCEABLE | ASK,  DECISION_STOP,   DECISION_HOLDER,     "it is to serve elsewhere, and the way there is free" },
+    { 48, SERVES | AWAY | FENCEABLE, ALONE | REPAIRABLE | HIDDEN | ASK,             DECISION_FENCE,  DECISION_IN_THE_WAY, "it serves badly and can't be stopped, and another server could serve" },
     { 50, 0,                        ALONE | SERVES | READY,                         DECISION_WAIT,   DECISION_NOBODY,     "nobody is seen to serve, and each server rests, can't be reached or is in maintenance" },
-    { 52, READY | FENCEABLE,        ALONE | SERVES,                                 DECISION_FENCE,  DECISION_IN_THE_WAY, "it may serve unseen, or can't be stopped, and another server could serve" },
+    { 52, READY | FENCEABLE,        ALONE | SERVES | ASK,                           DECISION_FENCE,  DECISION_IN_THE_WAY, "it may serve unseen, or can't be stopped, and another server could serve" },
+    { 53, FENCEABLE | ASK,          ALONE | SERVES,                                 DECISION_TELL,   DECISION_NEXT,       "a person says whether a server is fenced, so that the next one takes over" },
     { 54, READY | HIDDEN,           ALONE | SERVES | FENCEABLE,                     DECISION_TELL,   DECISION_HIDDEN_ONE, "this one may serve unseen: it is seen again, or a person confirms it out" },
     { 62, UNSEEN | READY,           ALONE | HIDDEN | FENCEABLE,                     DECISION_TELL,   DECISION_HOLDER,     "it may serve unseen: it is seen again, or a person confirms it out" },
     { 68, PART | READY | REPAIRABLE, ALONE | HIDDEN | FENCEABLE,                    DECISION_REPAIR, DECISION_HOLDER,     "it does not serve: what the policy knows is tried in place first" },
     { 70, PART | READY,             ALONE | HIDDEN | AWAY | FENCEABLE | REPAIRABLE, DECISION_START,  DECISION_HOLDER,     "it holds the baton but does not serve: what is missing is started there" },
-    { 72, PART | READY | AWAY,      ALONE | HIDDEN | FENCEABLE | REPAIRABLE,        DECISION_STOP,   DECISION_HOLDER,     "another server is next: what is left here is stopped first" },
-    { 80, OUT | READY,              ALONE | HIDDEN,                                 DECISION_START,  DECISION_NEXT,       "nobody serves and nobody else can: the next server is started" },
+    { 72, PART | READY | AWAY,      ALONE | HIDDEN | FENCEABLE | REPAIRABLE | ASK,  DECISION_STOP,   DECISION_HOLDER,     "another server is next: what is left here is stopped first" },
+    { 74, ASK,                      ALONE | SERVES | UNSEEN | HIDDEN | FENCEABLE | REPAIRABLE, DECISION_TELL, DECISION_NEXT, "nobody serves: a person says whether the next server takes over" },
+    { 80, OUT | READY,              ALONE | HIDDEN | ASK,                           DECISION_START,  DECISION_NEXT,       "nobody serves and nobody else can: the next server is started" },
     /* clang-format on */
 };
 
@@ -76,6 +80,8 @@ static const struct {
     {"repair", "the holder serves badly or not at all, and the policy has a repair left for it"},
     {"fence", "the server in the way, unseen or not to be stopped, may be fenced now, and another "
               "one could serve then"},
+    {"ask", "the group has failover=\"ask\", the next server is not the one that served last, and "
+            "no person has said yes"},
 };
 
 static const char *const order_names[DECISION_ORDERS] = {
@@ -105,7 +111,7 @@ bool decision_possible(unsigned set)
 {
     return is_one_bit(set & (SERVES | PART | OUT | UNSEEN)) &&
            ((set & OTHERS) == 0 || (set & OTHER) != 0) &&
-           ((set & AWAY) == 0 || (set & READY) != 0) &&
+           ((set & AWAY) == 0 || (set & READY) != 0) && ((set & ASK) == 0 || (set & AWAY) != 0) &&
            ((set & REPAIRABLE) == 0 || (set & (SERVES | PART)) != 0) &&
            ((set & FENCEABLE) == 0 || (set & PAUSED) == 0) &&
            /* Where the holder is out and nobody else may run, nobody is in the way. */

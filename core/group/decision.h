@@ -5,7 +5,8 @@
  *
  *   never two    nothing is started while another server may still run the service
  *   never none   while nobody serves, nobody else can be serving and some server could serve,
- *                the group keeps trying; only leaving a server that serves is limited
+ *                the group keeps trying; only leaving a server that serves is limited, and
+ *                with failover="ask" a person decides whether another server is tried
  *
  * It holds no plan of many steps that could be left half done. One order is given, its end is
  * awaited, and the table is asked again with what is known then: a move is what comes of asking it
@@ -36,8 +37,9 @@ enum decision_fact {
     DECISION_AWAY = 1 << 11,
     DECISION_REPAIRABLE = 1 << 12,
     DECISION_FENCEABLE = 1 << 13,
+    DECISION_ASK = 1 << 14,
 };
-#define DECISION_FACTS 14
+#define DECISION_FACTS 15
 
 enum decision_order {
     DECISION_WAIT = 0,

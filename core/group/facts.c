@@ -190,6 +190,22 @@ int facts_stuck(const struct group *g)
     return g->now_ms < g->stuck_until_ms ? g->stuck : GROUP_NOBODY;
 }
 
+/* With failover="ask" only a move that was admitted goes on by itself, also after a restart. The
+ * first start of all is no failover. */
+bool facts_asks(const struct group *g)
+{
+    return g->rules.ask && !g->shadow && g->epoch > 0 && !plan_is_handover(g->plan[0].kind) &&
+           g->recorded.open.kind == GROUP_PLAN_NONE;
+}
+
+/* The policy wanted a failover, which waits for a person; and its reason still stands. */
+static bool waits_for_yes(const struct group *g)
+{
+    return g->hold == GROUP_HOLD_ASK && facts_asks(g) && g->hold_node != g->home &&
+           g->holder != GROUP_NOBODY && g->node[g->hold_node].fit == GROUP_YES &&
+           (g->node[g->holder].fit == GROUP_NO || g->alerts.wants == GROUP_PLAN_FAILOVER);
+}
+
 void facts_gather(const struct group *g, struct situation *now)
 {
     const struct group_plan *plan = &g->plan[0];
@@ -204,12 +220,15 @@ void facts_gather(const struct group *g, struct situation *now)
     }
     now->recorded = now->holder != GROUP_NOBODY && g->peers == NULL && !g->node[now->holder].met;
     now->ordered = GROUP_NOBODY;
-    now->target = moves       ? plan->target
-                  : g->paused ? now->holder
+    now->target = moves              ? plan->target
+                  : waits_for_yes(g) ? g->hold_node
+                  : g->paused        ? now->holder
                   : g->phase == GROUP_SETTLING && g->recorded.open.kind != GROUP_PLAN_NONE
                       ? g->recorded.open.target
                       : GROUP_NOBODY;
-    now->leaves = moves;
+    now->leaves = moves || waits_for_yes(g);
+    now->asks = facts_asks(g);
+    now->home = g->home;
     now->stuck = facts_stuck(g);
     now->worked = g->moved_to;
     now->may_fence = g->peers == NULL && g->rules.fence_unconfirmed && g->now_ms >= g->fence_ms;

@@ -92,7 +92,7 @@ static void recall(struct group *g, const struct group_setup *setup)
     g->epoch = g->checked_epoch = g->nodes_epoch = memory->epoch;
     g->token = memory->token;
     g->paused = memory->paused;
-    g->moved_to = g->recorded.holder;
+    g->moved_to = g->home = g->recorded.holder;
     g->moved_ms =
         memory->granted_wall_ms > 0 ? group_recalled_ms(setup, memory->granted_wall_ms) : INT64_MIN;
     SET_TEXT(
@@ -361,6 +361,10 @@ enum baton_err group_step(
     if (group->holder != holder) {
         rules_rest_probes(group);
         alert_moved(group);
+    }
+    if (group->holder != GROUP_NOBODY &&
+        (group->home == GROUP_NOBODY || group->node[group->holder].state == FSM_ACTIVE)) {
+        group->home = group->holder;
     }
     out_record(group, effects, first);
     check_invariants(group, effects, first);

@@ -80,6 +80,16 @@ void hold_until_out(
     hold_begin(g, fx, hold, node, "%s%s", why, way);
 }
 
+/* failover="ask": `node` could take over. */
+void hold_until_yes(struct group *g, struct group_effects *fx, int node)
+{
+    hold_begin(
+        g, fx, GROUP_HOLD_ASK, node,
+        "%s could take over, and a person decides that (failover=\"ask\"): baton failover %s --to "
+        "%s",
+        g->node[node].name, g->name, g->node[node].name);
+}
+
 void hold_end(struct group *g, struct group_effects *fx, const char *why)
 {
     char text[GROUP_TEXT_MAX];

@@ -137,7 +137,7 @@ void override_review(struct group *g, struct group_effects *fx);
 bool settle_is_over(const struct group *g, struct group_effects *fx);
 void settle_go_on(struct group *g, struct group_effects *fx, bool alone);
 void settle_close_move(struct group *g, struct group_effects *fx, const char *why);
-void settle_release(struct group *g, struct group_effects *fx);
+void settle_release(struct group *g, struct group_effects *fx, int next);
 void settle_again(struct group *g, struct group_effects *fx, const char *why);
 void settle_adopt(struct group *g, struct group_effects *fx, int node, const char *why);
 int64_t settle_wake_ms(const struct group *g);
@@ -157,6 +157,7 @@ int facts_holder(const struct group *g);
 bool facts_silent(const struct group *g, int node);
 bool facts_seen(const struct group *g, int node);
 enum group_answer facts_own(const struct group *g, int node);
+bool facts_asks(const struct group *g);
 int facts_stuck(const struct group *g);
 void facts_gather(const struct group *g, struct situation *now);
 
@@ -226,6 +227,7 @@ void hold_until_out(
     struct group *g, struct group_effects *fx, enum group_hold hold, int node, const char *format,
     ...) __attribute__((format(printf, 5, 6)));
 bool hold_is_fault(enum group_hold hold);
+void hold_until_yes(struct group *g, struct group_effects *fx, int node);
 void hold_end(struct group *g, struct group_effects *fx, const char *why);
 int64_t hold_backoff_ms(int64_t first_ms, int factor, int tries, int64_t most_ms);
 void hold_count_move(struct group *g); /* an unplanned one, now */

@@ -97,6 +97,7 @@ const char *group_hold_name(enum group_hold hold)
         [GROUP_HOLD_JOURNAL] = "journal",
         [GROUP_HOLD_FROZEN] = "frozen",
         [GROUP_HOLD_EPOCH] = "epoch",
+        [GROUP_HOLD_ASK] = "ask",
     };
 
     return NAME(names, hold);

@@ -89,6 +89,7 @@ struct group_rules {
     int n_remedies;
     struct group_remedy_rules remedy[GROUP_ACTIONS_MAX];
     bool fence_unconfirmed;   /* unconfirmed = "fence"; else hold and wait for an operator */
+    bool ask;                 /* failover="ask" in the configuration */
     int64_t settle_ms;        /* after start-up, before anything is started */
     int64_t look_deadline_ms; /* for one fresh look at whether a node serves */
     int look_fall;            /* so many looks in a row before a holder "does not serve" */

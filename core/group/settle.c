@@ -122,8 +122,8 @@ void settle_go_on(struct group *g, struct group_effects *fx, bool alone)
     n->restore_owed = n->incomplete = owed;
 }
 
-/* Nobody has the baton any more, whatever the record says. */
-void settle_release(struct group *g, struct group_effects *fx)
+/* Nobody has the baton any more, whatever the record says, and `next` could be started. */
+void settle_release(struct group *g, struct group_effects *fx, int next)
 {
     settle_close_move(g, fx, "interrupted by a restart: what is seen now decides");
     if (g->recorded.holder != GROUP_NOBODY) {
@@ -131,6 +131,9 @@ void settle_release(struct group *g, struct group_effects *fx)
             g->recorded.holder;
         g->recorded.holder = GROUP_NOBODY;
     }
+    out_confirm_others(g, next);
+    g->phase = GROUP_RUNNING;
+    node_follow(g, fx, next);
 }
 
 /* The operator had the group in hand: look at it as at start-up. */

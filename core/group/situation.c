@@ -196,6 +196,9 @@ static void find_facts(const struct situation *now, struct situation_facts *fact
         facts, DECISION_AWAY,
         server[DECISION_NEXT] != GROUP_NOBODY && server[DECISION_NEXT] != server[DECISION_HOLDER]);
     add_fact(
+        facts, DECISION_ASK,
+        now->asks && (facts->set & DECISION_AWAY) != 0 && server[DECISION_NEXT] != now->home);
+    add_fact(
         facts, DECISION_REPAIRABLE,
         now->repair && (facts->set & (DECISION_SERVES | DECISION_PART)) != 0);
     add_fact(facts, DECISION_FENCEABLE, may_fence(now, facts));

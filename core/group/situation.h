@@ -40,6 +40,8 @@ struct situation {
     int stuck;      /* was asked to stop a moment ago, and did not */
     bool may_fence; /* the policy has a fence that did not fail a moment ago */
     bool repair;    /* the policy wants to repair the holder, and has an attempt left */
+    bool asks;      /* only a person takes the service away from `home` */
+    int home;       /* served last */
 };
 
 /* The facts now, and the one server that each name of the table means, or GROUP_NOBODY. */

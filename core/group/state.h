@@ -145,7 +145,9 @@ enum group_hold { /* why the group makes no move; an operator's resume clears an
     GROUP_HOLD_FROZEN,      /* a broken invariant: a bug */
     GROUP_HOLD_EPOCH,       /* a higher epoch than ours was seen, or the store's went back: another
                                controller grants, or this one's state is an old copy */
+    GROUP_HOLD_ASK,         /* failover="ask": a failover waits for a person's yes */
 };
+#define GROUP_HOLDS (GROUP_HOLD_ASK + 1)
 
 enum group_phase {
     GROUP_SETTLING = 0,
@@ -256,7 +258,7 @@ struct group {
     char hold_why[GROUP_TEXT_MAX];
     int64_t hold_since_ms;
     bool rules_new;          /* POLICY: another one was loaded, the next event ends it */
-    int hold_node;           /* UNCONFIRMED: the one that can't be confirmed out */
+    int hold_node;           /* UNCONFIRMED: can't be confirmed out. ASK: could take over */
     int stuck;               /* the server that was to stop, and did not */
     bool stuck_asked;        /* that server could be asked to stop */
     int64_t stuck_until_ms;  /* that server is not asked again before */
@@ -273,6 +275,7 @@ struct group {
     int64_t move_ms[GROUP_MOVES_MAX]; /* times of recent unplanned handovers */
     struct group_recorded recorded;
     struct group_alerts alerts;
+    int home;              /* who was Active last; a start that fails does not count */
     int moved_to;          /* who had the baton last */
     int64_t moved_ms;      /* since when he has it; INT64_MIN: longer than anybody remembers */
     int64_t checked_epoch; /* what the check of the invariants saw last */

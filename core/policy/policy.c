@@ -319,6 +319,7 @@ enum baton_err policy_new(
     set_floating(policy);
     set_limits(policy, limits);
     err = host_start(policy, error);
+    policy->table.rules.ask = site->ask;
     if (err == BATON_OK && group_check_rules(&policy->table.rules, &wrong) != BATON_OK) {
         err = baton_fail(error, wrong.code, "%s: %s", source->file, wrong.text);
     }

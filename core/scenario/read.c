@@ -171,7 +171,7 @@ static void push_host(lua_State *L, const struct site *site)
         lua_pushboolean, "is_local", site->n_nodes, strcmp(site->node[i].transport, "local") == 0);
     PUT_LIST(lua_pushstring, "places", SIM_NODE, scenario_place_name[i]);
     PUT_LIST(lua_pushstring, "nevers", SCENARIO_NEVERS, scenario_never[i]);
-    PUT_LIST(lua_pushstring, "holds", GROUP_HOLD_EPOCH + 1, group_hold_name((enum group_hold)i));
+    PUT_LIST(lua_pushstring, "holds", GROUP_HOLDS, group_hold_name((enum group_hold)i));
     PUT_LIST(
         lua_pushstring, "commands", GROUP_CMD_RELOAD, group_command_name((enum group_command)i));
     PUT_LIST(push_fault, "faults", SIM_FAULTS, sim_fault_row((enum sim_fault_kind)i));

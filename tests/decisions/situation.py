@@ -18,7 +18,8 @@ class Server(ctypes.Structure):
 class Situation(ctypes.Structure):
     _fields_ = (fields("n_servers", ctypes.c_int) + [("server", Server * SERVERS_MAX)] + fields("holder", ctypes.c_int) +
                 fields("elsewhere recorded busy", ctypes.c_bool) + fields("ordered", ctypes.c_int) + fields("unsure paused leaves", ctypes.c_bool) +
-                fields("target worked stuck", ctypes.c_int) + fields("may_fence repair", ctypes.c_bool))
+                fields("target worked stuck", ctypes.c_int) + fields("may_fence repair asks", ctypes.c_bool) +
+                fields("home", ctypes.c_int))
 
 
 class Facts(ctypes.Structure):

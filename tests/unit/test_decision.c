@@ -51,7 +51,7 @@ START_TEST(one_row_for_each_set_of_facts)
         ck_assert_msg(matches == 1, "%d rows for:%s", matches, words(facts));
         ck_assert_ptr_eq(decision_take(facts), match);
     }
-    ck_assert_uint_eq(possible, 1284);
+    ck_assert_uint_eq(possible, 1712);
 }
 END_TEST
 
@@ -91,8 +91,8 @@ END_TEST
 
 START_TEST(never_none)
 {
-    const unsigned stands =
-        DECISION_SERVES | DECISION_PAUSED | DECISION_OTHER | DECISION_BUSY | DECISION_UNSURE;
+    const unsigned stands = DECISION_ASK | DECISION_SERVES | DECISION_PAUSED | DECISION_OTHER |
+                            DECISION_BUSY | DECISION_UNSURE;
     unsigned facts;
 
     for (facts = 0; facts < ALL; facts++) {
@@ -107,6 +107,21 @@ START_TEST(never_none)
         ck_assert_msg(
             row->order != DECISION_WAIT && row->order != DECISION_TELL,
             "row %d waits while a server could serve:%s", row->id, words(facts));
+    }
+}
+END_TEST
+
+START_TEST(no_failover_is_begun_without_a_yes)
+{
+    for (unsigned facts = 0; facts < ALL; facts++) {
+        if (decision_possible(facts) && (facts & (DECISION_ASK | DECISION_OTHER)) == DECISION_ASK) {
+            const struct decision_row *row = decision_take(facts);
+
+            ck_assert_msg(
+                row->order == DECISION_WAIT || row->order == DECISION_TELL ||
+                    row->order == DECISION_REPAIR,
+                "row %d acts unasked:%s", row->id, words(facts));
+        }
     }
 }
 END_TEST
@@ -187,6 +202,7 @@ int main(void)
     tcase_add_test(tests, one_row_for_each_set_of_facts);
     tcase_add_test(tests, never_two);
     tcase_add_test(tests, never_none);
+    tcase_add_test(tests, no_failover_is_begun_without_a_yes);
     tcase_add_test(tests, a_server_that_serves_is_left_only_for_a_reason);
     tcase_add_test(tests, each_row_comes_up_and_is_printed);
     tcase_add_test(tests, what_the_headings_say_is_true);

@@ -1,0 +1,10 @@
+return scenario "the question ends when the server recovers" {
+    serving { "server01" },
+    at(60, break_service "server01"),
+    at(300, recover_service "server01"),
+    expect.hold("ask", { from = 200, to = 299 }),
+    expect.hold("none", { from = 360, to = 500 }),
+    expect.serves("server01", { from = 360, to = 500 }),
+    expect.never "a move",
+    ends(500),
+}

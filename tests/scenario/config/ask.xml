@@ -1,0 +1,19 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<!-- Postfix and Dovecot are moved, and a failover waits for a person. -->
+<baton>
+  <state directory="state"/>
+  <control socket="control.sock"/>
+  <lua directory="../../../lua"/>
+
+  <group name="mail" failover="ask">
+    <address ip="10.9.0.100/24" interface="eth0"/>
+    <share path="/srv/mail"/>
+    <gateway address="10.9.0.254"/>
+    <witness address="10.9.0.253" port="53"/>
+    <policy file="../../../policies/postfix-floating-ip.lua">
+      <set name="standby" value="cold"/>
+    </policy>
+    <node name="server01" address="10.9.0.1" priority="1"><ssh user="root"/></node>
+    <node name="server02" address="10.9.0.2" priority="2"><ssh user="root"/></node>
+  </group>
+</baton>
