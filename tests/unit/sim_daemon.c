@@ -198,7 +198,7 @@ struct sim_daemon *sim_daemon_new(struct event_base *base, const struct sim_daem
         .socket = setup->socket,
         .base = base,
         .journal = (struct journal *)daemon,
-        .n_controllers = 2,
+        .n_controllers = setup->alone ? 1 : 2,
         .controller = daemon->list,
         .reload = on_reload,
         .reload_arg = daemon,

@@ -20,6 +20,7 @@ struct sim_daemon_setup {
     const char *directory;        /* of its files */
     const char *peer;             /* "mail" has a Baton on every node, and this is that node's */
     const char *story;            /* of "mail", as in a scenario; NULL: nothing happens */
+    bool alone;                   /* there is no group but "mail" */
 };
 
 struct sim_daemon {

@@ -433,6 +433,50 @@ START_TEST(check_by_a_user_who_may_not_ask_says_so)
 }
 END_TEST
 
+START_TEST(the_only_group_need_not_be_named)
+{
+    cli_run("pause");
+    cli_ends(2);
+    cli_says("name the group: mail, empty");
+    sim_daemon_end(daemon_pid);
+    daemon_pid = sim_daemon_begin(
+        &(struct sim_daemon_setup){.socket = cli_path("control.sock"), .alone = true});
+    cli_run("maintenance mail --reason disks");
+    cli_ends(2);
+    cli_says("an argument is missing behind the group");
+    cli_run("failover --wait");
+    cli_ends(0);
+    cli_run("maintenance server01 --reason disks");
+    cli_ends(0);
+    cli_says("baton maintenance mail server01 --end");
+}
+END_TEST
+
+START_TEST(options_stand_anywhere)
+{
+    cli_run("--reason pause --json pause mail");
+    cli_ends(0);
+    json_decref(as_json());
+    cli_run("--limit 1 history --since 1h mail");
+    cli_ends(0);
+    cli_run("policy --help check");
+    cli_says("usage: baton policy check");
+    cli_run("--force status");
+    cli_ends(2);
+    cli_says("--force is no option of baton status");
+}
+END_TEST
+
+START_TEST(version_is_that_of_both_programs)
+{
+    cli_run("version");
+    cli_says("\nbatond ");
+    cli_run("version --socket /nonexistent");
+    cli_ends(0);
+    cli_says_not("batond");
+}
+END_TEST
+
 START_TEST(misuse_ends_with_2_and_shows_the_usage)
 {
     cli_run("");
@@ -440,9 +484,9 @@ START_TEST(misuse_ends_with_2_and_shows_the_usage)
     cli_run("dance");
     cli_ends(2);
     cli_says("no command \"dance\"");
-    cli_run("failover");
+    cli_run("confirm-out");
     cli_ends(2);
-    cli_says("usage: baton failover GROUP");
+    cli_says("usage: baton confirm-out [GROUP] NODE");
     cli_run("status --force");
     cli_ends(2);
     cli_says("--force is no option of baton status");
@@ -522,7 +566,7 @@ START_TEST(the_decisions_are_printed_without_a_daemon)
     cli_says("a table and no graph");
     cli_run("fsm --decisions --json");
     json = as_json();
-    ck_assert_uint_eq(json_array_size(json_object_get(json, "facts")), 14);
+    ck_assert_uint_eq(json_array_size(json_object_get(json, "facts")), 15);
     ck_assert_uint_gt(json_array_size(json_object_get(json, "rows")), 20);
     json_decref(json);
 }
@@ -762,6 +806,9 @@ int main(void)
     tcase_add_test(tcase, check_says_in_one_line_what_is_wrong_and_what_to_do);
     tcase_add_test(tcase, check_that_can_not_say_is_unknown_never_critical);
     tcase_add_test(tcase, check_by_a_user_who_may_not_ask_says_so);
+    tcase_add_test(tcase, the_only_group_need_not_be_named);
+    tcase_add_test(tcase, options_stand_anywhere);
+    tcase_add_test(tcase, version_is_that_of_both_programs);
     tcase_add_test(tcase, misuse_ends_with_2_and_shows_the_usage);
     tcase_add_test(tcase, every_command_has_help_with_an_example);
     tcase_add_test(tcase, no_daemon_ends_with_3_and_says_what_to_do);

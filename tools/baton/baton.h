@@ -58,6 +58,7 @@ int command_resume(const struct args *args);
 int command_confirm_out(const struct args *args);
 int command_announce(const struct args *args);
 int command_maintenance(const struct args *args);
+int command_version(const struct args *args);
 int command_reload(const struct args *args);
 int command_history(const struct args *args);
 int command_fsm(const struct args *args);

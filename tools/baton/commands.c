@@ -22,10 +22,10 @@ const struct command commands[] = {
      "  baton status\n"
      "  baton status mail --watch\n"
      "  baton status --json | jq -r '.groups[] | [.name, .holder] | @tsv'\n"},
-    {"why", "GROUP", "", 1, 1, command_why, "what blocks a failover or failback now",
+    {"why", "[GROUP]", "", 1, 1, command_why, "what blocks a failover or failback now",
      "Example:\n"
      "  baton why mail\n"},
-    {"failover", "GROUP [--to NODE] [--wait] [--force --reason TEXT]", "tWfr", 1, 1,
+    {"failover", "[GROUP] [--to NODE] [--wait] [--force --reason TEXT]", "tWfr", 1, 1,
      command_failover, "move the service to another node",
      "  --to NODE       where to; without it the best fit node\n"
      "  --wait          stay until it is done, and show each step\n"
@@ -35,15 +35,15 @@ const struct command commands[] = {
      "Examples:\n"
      "  baton failover mail --wait\n"
      "  baton failover mail --to server02 --reason \"kernel update on server01\"\n"},
-    {"failback", "GROUP [--wait]", "Wr", 1, 1, command_failback,
+    {"failback", "[GROUP] [--wait]", "Wr", 1, 1, command_failback,
      "move it back to the preferred node that is fit",
      "  --wait          stay until it is done, and show each step\n"
      "  --reason TEXT   why\n"
      "\n"
      "Example:\n"
      "  baton failback mail --wait\n"},
-    {"drill", "GROUP [--at TIME | --cancel | --wait] [--reason TEXT]", "zCWr", 1, 1, command_drill,
-     "move it to the standby and back, and say what that costs the clients",
+    {"drill", "[GROUP] [--at TIME | --cancel | --wait] [--reason TEXT]", "zCWr", 1, 1,
+     command_drill, "move it to the standby and back, and say what that costs the clients",
      "A planned move there and back, so that the standby is known to work. Meanwhile\n"
      "batond connects to the floating address as a client would, 40 times a second,\n"
      "and says how long it had no answer. Refused where a move would be, and where a\n"
@@ -58,26 +58,27 @@ const struct command commands[] = {
      "  baton drill mail --wait\n"
      "  baton drill mail --at 03:00 --reason \"quarterly\"\n"
      "  baton drill mail --cancel\n"},
-    {"pause", "GROUP [--reason TEXT]", "r", 1, 1, command_pause,
+    {"pause", "[GROUP] [--reason TEXT]", "r", 1, 1, command_pause,
      "make no move until resumed; go on observing",
      "  --reason TEXT   shown in the status until somebody resumes\n"
      "\n"
      "Example:\n"
      "  baton pause mail --reason \"storage maintenance until 6:00\"\n"},
-    {"resume", "GROUP [--reason TEXT]", "r", 1, 1, command_resume, "end a pause, and clear a hold",
+    {"resume", "[GROUP] [--reason TEXT]", "r", 1, 1, command_resume,
+     "end a pause, and clear a hold",
      "  --reason TEXT   why\n"
      "\n"
      "Example:\n"
      "  baton resume mail\n"},
-    {"confirm-out", "GROUP NODE --reason TEXT", "r", 2, 2, command_confirm_out,
+    {"confirm-out", "[GROUP] NODE --reason TEXT", "r", 2, 2, command_confirm_out,
      "confirm that a node is off and does not serve",
      "Be sure of it: if the node does serve, two will. The reason is recorded.\n"
      "With a Baton on every node it strikes out a server that is gone for good.\n"
      "\n"
      "Example:\n"
      "  baton confirm-out mail server01 --reason \"switched off at the PDU, 3:12\"\n"},
-    {"maintenance", "GROUP NODE --reason TEXT | GROUP NODE --end", "rQ", 2, 2, command_maintenance,
-     "take one server out while you work on it",
+    {"maintenance", "[GROUP] NODE --reason TEXT | [GROUP] NODE --end", "rQ", 2, 2,
+     command_maintenance, "take one server out while you work on it",
      "It is no target then, and nothing is started or repaired there; all else goes\n"
      "on. Where it serves, the service moves away first: maintenance begins when\n"
      "another server serves, and not at all where none does.\n"
@@ -88,14 +89,14 @@ const struct command commands[] = {
      "Examples:\n"
      "  baton maintenance mail server01 --reason \"new disks\"\n"
      "  baton maintenance mail server01 --end\n"},
-    {"announce", "GROUP", "", 1, 1, command_announce,
+    {"announce", "[GROUP]", "", 1, 1, command_announce,
      "tell the neighbours again where the floating address is",
      "For a router that still sends clients to the server before. The shipped policies\n"
      "also do it by themselves, every few seconds.\n"
      "\n"
      "Example:\n"
      "  baton announce mail\n"},
-    {"alert", "GROUP down|clear [--node NODE] [--reason TEXT]", "ir", 2, 2, command_alert,
+    {"alert", "[GROUP] down|clear [--node NODE] [--reason TEXT]", "ir", 2, 2, command_alert,
      "pass on an alarm of your monitoring system, or its all-clear",
      "For a monitoring system that runs programs. What an alarm may bring about the\n"
      "policy says: out of the box nothing; see \"alerts\" in baton-policy(7). It is no\n"
@@ -283,12 +284,12 @@ const struct command commands[] = {
      "Examples:\n"
      "  baton metrics | promtool check metrics\n"
      "  baton metrics | sponge /var/lib/prometheus/node-exporter/baton.prom\n"},
-    {"init", "GROUP [--config FILE] [--dry-run] [--yes] [--undo]", "cqYu", 1, 1, command_init,
+    {"init", "[GROUP] [--config FILE] [--dry-run] [--yes] [--undo]", "cqYu", 1, 1, command_init,
      "prepare the servers of a fresh installation, step by step",
      SETUP_HELP "Examples:\n"
                 "  baton init mail --dry-run\n"
                 "  baton init mail\n"},
-    {"migrate", "GROUP [--config FILE] [--dry-run] [--yes] [--undo] [--clean]", "cqYuA", 1, 1,
+    {"migrate", "[GROUP] [--config FILE] [--dry-run] [--yes] [--undo] [--clean]", "cqYuA", 1, 1,
      command_migrate, "bring an existing installation onto the share, step by step",
      SETUP_HELP "No copy deletes anything: what it replaced, or took from the share because the\n"
                 "source had it no more, is in .baton-replaced there.\n"
@@ -330,6 +331,10 @@ const struct command commands[] = {
     {"token remove", "NAME", "", 1, 1, command_token_remove, "take a token back, at once",
      "Example:\n"
      "  baton token remove alice\n"},
+    {"version", "", "", 0, 0, command_version,
+     "print the version of baton, and of batond if it runs",
+     "Example:\n"
+     "  baton version\n"},
     {"reload", "", "", 0, 0, command_reload,
      "load configuration and policies anew; on any error all stays as it was",
      "Example:\n"

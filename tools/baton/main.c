@@ -1,6 +1,7 @@
 /* Arguments, help, and the choice of a command. */
 #include "commands.h"
 #include "control/verdict.h"
+#include "group/rules.h"
 
 #include <errno.h>
 #include <getopt.h>
@@ -315,7 +316,7 @@ static bool read_args(
     args->n_words = argc - optind;
     args->word = argv + optind;
     args->of_group = command_of_group(command);
-    if (args->n_words < command->words_min || args->n_words > command->words_max) {
+    if (args->n_words + args->of_group < command->words_min || args->n_words > command->words_max) {
         snprintf(
             what, sizeof what, "baton %s: too %s arguments", command->name,
             args->n_words < command->words_min ? "few" : "many");
@@ -338,30 +339,87 @@ static void command_prepare(struct args *args)
     }
 }
 
-/* Options of every command may stand before it, too: they are taken behind it. Returns how
- * many words there were. */
-static int move_behind(int argc, char **argv)
+/* Is the word behind this option its value? As getopt_long does, a beginning of its name will do.
+ */
+static bool takes_next_word(const char *word)
 {
-    int words = 0, i;
+    const struct option *option, *found = NULL;
 
-    while (words + 1 < argc) {
-        const char *word = argv[words + 1];
-
-        if (strcmp(word, "--json") == 0 || strncmp(word, "--socket=", 9) == 0) {
-            words++;
-        } else if (strcmp(word, "--socket") == 0 && words + 2 < argc) {
-            words += 2;
-        } else {
-            break;
+    for (option = command_options; word[1] == '-' && option->name != NULL; option++) {
+        if (strcmp(option->name, word + 2) == 0 ||
+            (found == NULL && strncmp(option->name, word + 2, strlen(word + 2)) == 0)) {
+            found = option;
         }
     }
-    for (i = 0; i < words; i++) {
-        char *first = argv[1];
+    return found != NULL && found->has_arg == required_argument;
+}
 
-        memmove(argv + 1, argv + 2, (size_t)(argc - 2) * sizeof argv[0]);
-        argv[argc - 1] = first;
+/* Options may stand anywhere: the first word from argv[to] on that is no option is put there. */
+static void bring_forward(int argc, char **argv, int to)
+{
+    int at = to;
+
+    while (at < argc && argv[at][0] == '-' && strcmp(argv[at], "--") != 0) {
+        at += takes_next_word(argv[at]) ? 2 : 1;
     }
-    return words;
+    if (at < argc && argv[at][0] != '-') {
+        char *word = argv[at];
+
+        memmove(argv + to + 1, argv + to, (size_t)(at - to) * sizeof argv[0]);
+        argv[to] = word;
+    }
+}
+
+/* Asks batond for its group, if it has only one. `name` has room for GROUP_NAME_MAX bytes. */
+static int find_only_group(const struct command *command, const struct args *args, char *name)
+{
+    json_t *answer;
+    const json_t *groups, *group;
+    char what[512] = "";
+    int code, count;
+    size_t i;
+
+    answer = client_ask(args, client_status(NULL), &code);
+    if (answer == NULL) {
+        return code;
+    }
+    groups = json_object_get(answer, "groups");
+    count = (int)int_at(json_object_get(answer, "controllers"), "groups");
+    count = count > 0 ? count : (int)json_array_size(groups);
+    snprintf(name, GROUP_NAME_MAX, "%s", text_at(json_array_get(groups, 0), "name"));
+    json_array_foreach(groups, i, group)
+    {
+        if (i < 6) {
+            snprintf(
+                what + strlen(what), sizeof what - strlen(what), "%s%.63s",
+                i == 0 ? "name the group: " : ", ", i < 5 ? text_at(group, "name") : "…");
+        }
+    }
+    json_decref(answer);
+    if (count != 1 || name[0] == '\0') {
+        return misused(
+            args, command, what[0] != '\0' ? what : "name the group: this batond has none");
+    }
+    if (args->n_words > 0 && strcmp(args->word[0], name) == 0) {
+        return misused(args, command, "an argument is missing behind the group");
+    }
+    return BATON_DONE;
+}
+
+/* With one group its name may be left out. Commands that read the configuration look there. */
+static int run_command(const struct command *command, struct args *args)
+{
+    char name[GROUP_NAME_MAX], *words[2] = {name, args->n_words > 0 ? args->word[0] : NULL};
+    struct args named = *args;
+    int code;
+
+    if (args->n_words >= command->words_min || command_takes(command, 'c')) {
+        return command->run(args);
+    }
+    code = find_only_group(command, args, name);
+    named.word = words;
+    named.n_words++;
+    return code == BATON_DONE ? command->run(&named) : code;
 }
 
 /* Errors are JSON then, too, from the first on. */
@@ -440,22 +498,24 @@ int main(int argc, char **argv)
     int used = 0, code = BATON_USAGE;
 
     command_prepare(&args);
-    if (argc - move_behind(argc, argv) < 2) {
-        print_usage(stderr, NULL);
-        return BATON_USAGE;
-    }
-    if (strcmp(argv[1], "complete") == 0) { /* for the shells; not among the commands */
+    if (argc > 1 && strcmp(argv[1], "complete") == 0) { /* for the shells; not among the commands */
         return command_complete(&args, argc - 2, argv + 2);
     }
+    bring_forward(argc, argv, 1);
+    bring_forward(argc, argv, 2);
     turn_help(argc, argv);
-    if (asks_help(argv[1])) {
+    args.json = wants_json(argc, argv);
+    if (argc > 1 && asks_help(argv[1])) {
         return help(NULL);
     }
-    if (strcmp(argv[1], "--version") == 0) {
+    if (argc > 1 && strcmp(argv[1], "--version") == 0) {
         printf("baton %s\n", BATON_VERSION);
         return BATON_DONE;
     }
-    args.json = wants_json(argc, argv);
+    if (argc < 2 || argv[1][0] == '-') {
+        print_usage(stderr, NULL);
+        return BATON_USAGE;
+    }
     command = find_command(argc, argv, &used);
     if (command == NULL) {
         return no_command(&args, argc, argv);
@@ -467,6 +527,6 @@ int main(int argc, char **argv)
         /* 2 would be "critical" to who calls it. */
         return command->run == command_check && code == BATON_USAGE ? VERDICT_UNKNOWN : code;
     }
-    code = command->run(&args);
+    code = run_command(command, &args);
     return all_is_said(&args) || code != BATON_DONE ? code : BATON_NO;
 }

@@ -119,6 +119,36 @@ int command_check(const struct args *args)
     return format == VERDICT_PRTG ? BATON_DONE : (int)level;
 }
 
+int command_version(const struct args *args)
+{
+    struct client *client = client_listens(args->socket) ? client_open(args) : NULL;
+    json_t *answer = NULL, *said;
+    const char *running;
+    bool gone;
+
+    if (client != NULL) {
+        json_t *request = client_request("GET /v1/groups", NULL);
+
+        json_object_set_new(request, "limit", json_integer(1));
+        client_send(client, request);
+        answer = client_next(client, 1000, &gone);
+        client_close(client);
+    }
+    running = json_string_value(json_object_get(answer, "version"));
+    said = json_pack("{s:b,s:s,s:s?}", "ok", 1, "baton", BATON_VERSION, "batond", running);
+    if (args->json) {
+        print_json(said);
+    } else {
+        printf("baton %s\n", BATON_VERSION);
+        if (running != NULL) {
+            printf("batond %s\n", running);
+        }
+    }
+    json_decref(said);
+    json_decref(answer);
+    return BATON_DONE;
+}
+
 int command_metrics(const struct args *args)
 {
     int code;

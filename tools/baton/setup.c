@@ -93,11 +93,16 @@ enum baton_err setup_may_act(const struct setup *setup, struct baton_error *erro
 
 static enum baton_err setup_find_group(struct setup *setup, struct baton_error *error)
 {
-    const char *name = setup->args->word[0];
+    const char *name = args_group(setup->args);
     int i;
 
+    if (name == NULL && setup->config->n_groups != 1) {
+        return baton_fail(
+            error, BATON_INVALID, "%s has %d groups: name one, such as %s", setup->config->file,
+            setup->config->n_groups, setup->config->group[0].name);
+    }
     for (i = 0; i < setup->config->n_groups; i++) {
-        if (strcmp(setup->config->group[i].name, name) == 0) {
+        if (name == NULL || strcmp(setup->config->group[i].name, name) == 0) {
             setup->group = &setup->config->group[i];
             return BATON_OK;
         }
