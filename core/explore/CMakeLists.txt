@@ -1,5 +1,5 @@
 add_library(baton_explore STATIC explore.c menu.c menu_peers.c story.c seen.c limit.c play.c repair.c judge.c unit.c
-                                 worker.c child.c shrink.c write.c)
+                                 worker.c child.c shrink.c write.c summary.c)
 target_link_libraries(baton_explore PUBLIC baton_scenario)
 
 baton_test(test_explore LIBS baton_explore baton_stage)

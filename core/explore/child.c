@@ -157,6 +157,9 @@ static void report_in_child(void *arg)
     limit_extend(work->limit, REPORT_MORE_MS);
     failure->cut = !shrink(player, &found->story, &found->verdict);
     text = write_scenario(player, &found->story, &found->verdict, found->seed);
+    summary_write(
+        run_sim(player->run), &found->story, &found->verdict, failure->summary,
+        sizeof failure->summary);
     failure->kind = found->verdict.kind;
     memcpy(failure->text, found->verdict.text, sizeof failure->text);
     failure->faults = found->story.n;

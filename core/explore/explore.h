@@ -85,9 +85,10 @@ enum explore_failure_kind {
 
 struct explore_failure {
     enum explore_failure_kind kind;
-    char text[GROUP_TEXT_MAX * 2]; /* what went wrong, when, on which node */
-    int faults;                    /* so many actions it takes */
-    uint64_t seed;                 /* of the random run that found it; 0: none did */
+    char text[GROUP_TEXT_MAX * 2];    /* what went wrong, when, on which node */
+    char summary[GROUP_TEXT_MAX * 6]; /* the faults and their result, a sentence and a line each */
+    int faults;                       /* so many actions it takes */
+    uint64_t seed;                    /* of the random run that found it; 0: none did */
     bool replays;   /* it was seen to fail again; false is a bug, unless it is `untried` */
     bool untried;   /* the time ended before it was played again */
     bool cut;       /* the time ended before it was as short as could be found */

@@ -294,6 +294,16 @@ bool write_replays(
     struct player *player, const char *text, const struct verdict *verdict,
     struct baton_error *error);
 
+/* The place of the daemon that an action names by `at`. */
+const char *write_daemon_name(const struct sim *sim, int at);
+
+/* ---- summary.c ---------------------------------------------------------------------------- */
+
+/* Two sentences on two lines: what happens in the story, and what comes of it. */
+void summary_write(
+    const struct sim *sim, const struct story *story, const struct verdict *verdict, char *text,
+    size_t size);
+
 /* ---- unit.c: a piece of work that is done in one go ------------------------------------- */
 
 #define UNIT_SEEDS 8 /* random runs in one unit */

@@ -97,7 +97,7 @@ static void put_command(FILE *out, const struct sim *sim, const struct scenario_
     put_options(out, sim, action);
 }
 
-static const char *daemon_name(const struct sim *sim, int at)
+const char *write_daemon_name(const struct sim *sim, int at)
 {
     return sim_place_name(sim, (sim->peers ? SIM_NODE : SIM_CONTROLLER) + at);
 }
@@ -114,7 +114,7 @@ static void put_action(FILE *out, const struct sim *sim, const struct scenario_a
     case SCENARIO_KILL:
         if (action->at != GROUP_NOBODY) {
             fputs("kill_daemon(", out);
-            put_lua_string(out, daemon_name(sim, action->at), SIM_NAME_MAX);
+            put_lua_string(out, write_daemon_name(sim, action->at), SIM_NAME_MAX);
             fputs(", { ", out);
         } else {
             fputs("kill_daemon { ", out);
@@ -131,7 +131,7 @@ static void put_action(FILE *out, const struct sim *sim, const struct scenario_a
     case SCENARIO_START:
         if (action->at != GROUP_NOBODY) {
             fputs("start_daemon ", out);
-            put_lua_string(out, daemon_name(sim, action->at), SIM_NAME_MAX);
+            put_lua_string(out, write_daemon_name(sim, action->at), SIM_NAME_MAX);
         } else {
             fputs("start_daemon()", out);
         }

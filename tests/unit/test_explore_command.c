@@ -111,13 +111,32 @@ START_TEST(what_it_finds_is_a_file_that_simulate_replays)
     static char text[65536];
 
     ck_assert_int_eq(baton("explore baton.xml --faults 1 --depth 2"), 1);
-    ck_assert_ptr_nonnull(strstr(out, "two-serve: two nodes serve: server01 and server02"));
-    ck_assert_ptr_nonnull(strstr(out, "failure.lua shows it: baton simulate CONFIG failure.lua"));
+    ck_assert_ptr_nonnull(strstr(out, ".\nAs a result, two nodes serve: server01 and server02"));
+    ck_assert_ptr_nonnull(
+        strstr(out, "failure.lua shows it (two-serve): baton simulate baton.xml "));
     read_file("failure.lua", text, sizeof text);
     ck_assert_ptr_nonnull(strstr(text, "-- Found by `baton explore`: two nodes serve"));
     ck_assert_int_eq(baton("simulate baton.xml failure.lua"), 1);
     ck_assert_msg(strstr(said, "failure.lua:") != NULL, "%s", said);
     ck_assert_msg(strstr(said, "two nodes serve") != NULL, "%s", said);
+}
+END_TEST
+
+START_TEST(the_story_comes_first_and_statistics_with_verbose)
+{
+    static char plain[65536];
+
+    ck_assert_int_eq(baton("explore baton.xml --faults 1 --depth 2"), 1);
+    ck_assert_msg(
+        strstr(out, "At ") == out && strstr(out, "server01") < strchr(out, '\n'), "%s", out);
+    ck_assert_ptr_eq(strstr(out, "\nAs a result, "), strchr(out, '\n'));
+    ck_assert_ptr_null(strstr(out, "pruned"));
+    ck_assert_str_eq(said, "");
+    memcpy(plain, out, sizeof plain);
+    ck_assert_int_eq(baton("explore baton.xml --faults 1 --depth 2 --verbose"), 1);
+    ck_assert_ptr_eq(strstr(out, plain), out);
+    ck_assert_ptr_nonnull(strstr(out, "pruned"));
+    ck_assert_ptr_nonnull(strstr(said, "runs a second"));
 }
 END_TEST
 
@@ -142,7 +161,7 @@ START_TEST(nothing_found_is_exit_0_and_no_file)
 {
     write_config("policies/postfix-floating-ip.lua");
     ck_assert_int_eq(baton("explore baton.xml --faults 1 --depth 2 --seeds 4"), 0);
-    ck_assert_ptr_nonnull(strstr(out, "\nnothing found\n"));
+    ck_assert_ptr_nonnull(strstr(out, ".\nNothing was found: "));
     ck_assert_int_ne(access("failure.lua", F_OK), 0);
 }
 END_TEST
@@ -215,7 +234,7 @@ START_TEST(a_file_that_cannot_be_written_is_said_and_nothing_is_left_of_it)
     ck_assert_int_eq(baton("explore baton.xml --faults 1 --depth 2 --out no/such/folder.lua"), 1);
     ck_assert_msg(strstr(said, "no/such/folder.lua: ") != NULL, "%s", said);
     /* What was found is not lost with it. */
-    ck_assert_ptr_nonnull(strstr(out, "two-serve: two nodes serve: server01 and server02"));
+    ck_assert_ptr_nonnull(strstr(out, ".\nAs a result, two nodes serve: server01 and server02"));
     ck_assert_ptr_nonnull(strstr(out, "expect.never \"two nodes serve\""));
     ck_assert_ptr_null(strstr(out, "shows it"));
 }
@@ -287,7 +306,7 @@ START_TEST(an_interrupt_ends_it_and_its_workers)
     }
     ck_assert_int_eq(kill(pid, SIGINT), 0);
     ck_assert_int_eq(end(pid), 130);
-    ck_assert_msg(strstr(out, "interrupted; nothing found so far") != NULL, "%s%s", out, said);
+    ck_assert_msg(strstr(out, "The search was interrupted before") != NULL, "%s%s", out, said);
     ck_assert_int_eq(read(alive[0], &byte, 1), 0);
     close(alive[0]);
 }
@@ -303,6 +322,7 @@ int main(void)
     tcase_set_timeout(tc, 300);
     tcase_add_checked_fixture(tc, set_up, tear_down);
     tcase_add_test(tc, what_it_finds_is_a_file_that_simulate_replays);
+    tcase_add_test(tc, the_story_comes_first_and_statistics_with_verbose);
     tcase_add_test(tc, what_it_finds_is_in_every_report);
     tcase_add_test(tc, nothing_found_is_exit_0_and_no_file);
     tcase_add_test(tc, a_file_that_cannot_be_written_is_said_and_nothing_is_left_of_it);

@@ -32,6 +32,7 @@ struct args {
     const char *socket; /* never NULL: given, of the environment, or SOCKET_DEFAULT */
     bool json, watch, wait, force, observations, follow, all, strict, dry_run, yes, undo, clean;
     bool cancel, really, decisions, end;
+    bool verbose;
     const char *to, *reason, *since, *until, *journal, *format, *config, *lua, *group, *policy;
     const char *junit, *html, *out, *role, *expires;
     const char *node, *kind, *search, *probe, *at;

@@ -177,8 +177,8 @@ const struct command commands[] = {
      "  baton simulate /etc/baton/baton.xml lunch.lua --html lunch.html\n"},
     {"explore",
      "CONFIG [--group GROUP] [--faults N] [--depth N] [--seeds N] [--jobs N] [--time SECONDS] "
-     "[--out FILE]",
-     "gkDNPTOdl", 1, 1, command_explore,
+     "[--out FILE] [--verbose]",
+     "gkDNPTOdlv", 1, 1, command_explore,
      "look for faults that a policy does not survive, and write down the shortest",
      "Needs no batond. Ends with 1 where it finds one.\n"
      "\n"
@@ -190,6 +190,7 @@ const struct command commands[] = {
      "  --jobs N          processes; else one for each core\n"
      "  --time SECONDS    stop after so long, and say so\n"
      "  --out FILE        where the scenario goes (failure.lua)\n"
+     "  --verbose         print statistics after the result\n"
      "  --lua DIRECTORY   where `require` looks\n"
      "\n"
      "Examples:\n"

@@ -53,45 +53,71 @@ static void show_progress(void *arg, const struct explore_progress *progress)
 
 /* Where the file could not be written, `out` is NULL and the scenario stands here: it may have
  * taken days to find. */
-static void print_failure(const struct explore_failure *failure, const char *out)
+static void print_failure(
+    const struct args *args, const struct explore_result *result, const char *out)
 {
-    printf("%s: %s\n", explore_failure_name(failure->kind), failure->text);
+    const struct explore_failure *failure = &result->failure;
+
+    printf("%s\n", failure->summary);
+    if (failure->cut) {
+        printf(
+            "%s: a shorter scenario may show it as well\n",
+            result->interrupted ? "interrupted" : "out of time");
+    }
     if (out == NULL) {
         printf("\n%s", failure->scenario);
         return;
     }
     printf(
-        "%s %s: baton simulate CONFIG %s\n", out,
+        "%s %s (%s): baton simulate %s %s%s%s\n", out,
         failure->replays   ? "shows it"
         : failure->untried ? "should show it, which there was no time to try"
                            : "should show it, but did not",
-        out);
+        explore_failure_name(failure->kind), args->word[0], out,
+        args->group != NULL ? " --group " : "", args->group != NULL ? args->group : "");
 }
 
-static void print_end(const struct explore_result *result)
+static void print_nothing_found(const struct args *args, const struct explore_result *result)
 {
-    if (result->failed) {
-        if (result->failure.cut) {
-            printf(
-                "%s: a shorter scenario may show it as well\n",
-                result->interrupted ? "interrupted" : "out of time");
-        }
+    if (result->endless[0] != '\0') {
+        printf("The policy never comes to rest: %s.\n", result->endless);
+    }
+    if (result->interrupted || !result->complete) {
+        printf(
+            "%s before all faults were played.\nNothing was found so far.\n",
+            result->interrupted ? "The search was interrupted" : "The time ran out");
         return;
     }
-    printf(
-        "%s\n", result->interrupted ? "interrupted; nothing found so far"
-                : result->complete  ? "nothing found"
-                                    : "out of time; nothing found so far");
-    if (result->endless[0] != '\0') {
-        printf("the policy never comes to rest: %s\n", result->endless);
+    printf("Baton played every single fault");
+    if (args->faults > 1) {
+        printf(", and up to %lld at once", (long long)args->faults);
     }
+    printf(
+        "%s.\nNothing was found: the policy never let two nodes serve, and the service always came "
+        "back%s.\n",
+        args->seeds > 0 ? ", then random ones" : "",
+        result->waits > 0 ? " or waited for an operator" : "");
+}
+
+static void print_statistics(const struct explore_result *result)
+{
+    const struct explore_progress *done = &result->done;
+    char age[64];
+
+    printf(
+        "\n%lld runs, %lld of them pruned; %lld states, %lld decisions; %lld wait for an "
+        "operator\n",
+        (long long)done->runs, (long long)done->pruned, (long long)done->states,
+        (long long)result->points, (long long)result->waits);
+    printf(
+        "to serve again within %s of the last repair\n",
+        print_age(result->bound_ms, age, sizeof age));
 }
 
 static void print_result(
     const struct args *args, const struct explore_result *result, const char *out)
 {
     const struct explore_progress *done = &result->done;
-    char age[64];
     json_t *object;
 
     if (args->json) {
@@ -108,28 +134,25 @@ static void print_result(
             json_object_set_new(
                 object, "failure",
                 json_pack(
-                    "{s:s,s:s,s:i,s:I,s:s?,s:o,s:s}", "kind",
+                    "{s:s,s:s,s:i,s:I,s:s?,s:o,s:s,s:s}", "kind",
                     explore_failure_name(result->failure.kind), "text", result->failure.text,
                     "faults", result->failure.faults, "seed", (json_int_t)result->failure.seed,
                     "scenario", out, "replays",
                     result->failure.untried ? json_null() : json_boolean(result->failure.replays),
-                    "story", result->failure.scenario));
+                    "story", result->failure.scenario, "summary", result->failure.summary));
         }
         print_json(object);
         json_decref(object);
         return;
     }
-    printf(
-        "%lld runs, %lld of them pruned; %lld states, %lld decisions; %lld wait for an operator\n",
-        (long long)done->runs, (long long)done->pruned, (long long)done->states,
-        (long long)result->points, (long long)result->waits);
-    printf(
-        "to serve again within %s of the last repair\n",
-        print_age(result->bound_ms, age, sizeof age));
     if (result->failed) {
-        print_failure(&result->failure, out);
+        print_failure(args, result, out);
+    } else {
+        print_nothing_found(args, result);
     }
-    print_end(result);
+    if (args->verbose) {
+        print_statistics(result);
+    }
 }
 
 /* Not on standard output, which is the same for the same seed. */
@@ -138,8 +161,7 @@ static void print_speed(const struct explore_result *result)
     char age[64];
 
     fprintf(
-        stderr, "%stook %s, %.0f runs a second\n", isatty(STDERR_FILENO) ? "\r\033[K" : "",
-        print_age(result->took_ms, age, sizeof age),
+        stderr, "took %s, %.0f runs a second\n", print_age(result->took_ms, age, sizeof age),
         (double)result->done.runs * 1000 / (double)(result->took_ms > 0 ? result->took_ms : 1));
 }
 
@@ -184,13 +206,19 @@ static int explore_finish(const struct args *args, const struct explore_result *
 {
     const char *out = args->out != NULL ? args->out : "failure.lua";
 
-    print_speed(result);
+    if (isatty(STDERR_FILENO)) {
+        fputs("\r\033[K", stderr);
+    }
     if (result->failed &&
         !save_file(out, result->failure.scenario, strlen(result->failure.scenario))) {
         fprintf(stderr, "baton: %s: can't be written: %s\n", out, strerror(errno));
         out = NULL;
     }
     print_result(args, result, out);
+    if (args->verbose) {
+        fflush(stdout);
+        print_speed(result);
+    }
     if (result->interrupted) {
         return BATON_INTERRUPTED;
     }

@@ -44,6 +44,7 @@ const struct option command_options[] = {
     {"out", required_argument, NULL, 'O'},
     {"policy", required_argument, NULL, 'p'},
     {"until", required_argument, NULL, 'U'},
+    {"verbose", no_argument, NULL, 'v'},
     {"strict", no_argument, NULL, 'R'},
     {"dry-run", no_argument, NULL, 'q'},
     {"yes", no_argument, NULL, 'Y'},
@@ -232,6 +233,7 @@ static const struct plain_option {
         {'u', offsetof(struct args, undo)},    {'A', offsetof(struct args, clean)},
         {'Q', offsetof(struct args, end)},     {'C', offsetof(struct args, cancel)},
         {'Z', offsetof(struct args, really)},  {'M', offsetof(struct args, decisions)},
+        {'v', offsetof(struct args, verbose)},
 },
   texts[] = {
       {'S', offsetof(struct args, socket)}, {'t', offsetof(struct args, to)},
