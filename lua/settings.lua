@@ -27,7 +27,7 @@ function settings.optional(kind)
 end
 
 --- A number within bounds.
----@param default number
+---@param default? number  nil: it may be missing
 ---@param least number
 ---@param most? number
 function settings.number(default, least, most)
@@ -54,8 +54,17 @@ local function contains(list, value)
     return false
 end
 
-local function wrong(name, value, wanted)
-    error(("set name=%q: %s is wanted, not %q"):format(name, wanted, tostring(value)), 0)
+-- The host reads a refusal by position (core/policy/setting.c). It puts the line of the <set> before the
+-- text. After the text it puts the choice that is nearest to `typed`, or `otherwise` if none is near.
+local Refusal = { __tostring = function(refusal) return refusal[2] .. refusal[5] end }
+
+local function refuse(name, why, typed, choices, otherwise)
+    local text = ("set name=%q: %s"):format(name, why)
+    error(setmetatable({ name, text, typed:lower(), choices or {}, otherwise or "" }, Refusal))
+end
+
+local function wrong(name, value, wanted, choices)
+    refuse(name, ("%s is wanted, not %q"):format(wanted, tostring(value)), tostring(value), choices)
 end
 
 -- A relative path would be looked for in another folder by each program, and as the beginning of an old
@@ -84,7 +93,7 @@ local function checked(name, rule, value)
     end
     if rule.words then
         if not contains(rule.words, value) then
-            wrong(name, value, "one of " .. table.concat(rule.words, ", "))
+            wrong(name, value, "one of " .. table.concat(rule.words, ", "), rule.words)
         end
         return value
     end
@@ -92,8 +101,10 @@ local function checked(name, rule, value)
     if rule.kind == "string" and type(value) == "number" then
         value = tostring(value)
     end
-    if type(value) ~= rule.kind then
-        wrong(name, value, "a " .. rule.kind .. (rule.kind == "boolean" and " (true or false)" or ""))
+    if rule.kind == "boolean" and type(value) ~= "boolean" then
+        wrong(name, value, "a boolean (true or false)", { "true", "false" })
+    elseif type(value) ~= rule.kind then
+        wrong(name, value, "a " .. rule.kind)
     end
     if rule.least and value < rule.least then
         wrong(name, value, "at least " .. rule.least)
@@ -125,8 +136,7 @@ function settings.read(rules)
     table.sort(names)
     for name in pairs(param) do
         if rules[name] == nil then
-            error(("set name=%q: this policy has no such setting; there are: %s"):format(name,
-                table.concat(names, ", ")), 0)
+            refuse(name, "this policy has no such setting", name, names, "; there are: " .. table.concat(names, ", "))
         end
     end
     local values = {}

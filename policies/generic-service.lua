@@ -34,7 +34,7 @@ local set = settings.read {
     sudo            = false, -- nodes are entered by a user that needs it
 
     -- How it is asked whether it is well. Without a port: whether it runs.
-    port            = settings.optional "number",
+    port            = settings.number(nil, 1, 65535),
     expect          = settings.optional "string", -- what the first line must start with
     check_command   = settings.optional "string", -- a line for /bin/sh, run on the holder: 0 if it does its work
     check_timeout   = settings.number(10, 0.1),

@@ -20,6 +20,13 @@ struct site_node {
     int login_port;        /* of ssh or WinRM; 0: the configuration names none */
 };
 
+/* Where the configuration has a <set>. */
+struct site_origin {
+    const char *value; /* the same pointer as in `param`, unless --set or a scenario replaced it */
+    char *file;
+    int line;
+};
+
 struct site {
     const char *group;
     const char *self;      /* peers: the node whose batond this is; NULL: one acts on all */
@@ -35,6 +42,8 @@ struct site {
     struct site_node node[SITE_NODES_MAX]; /* in the order of the group's nodes */
     int n_params;
     const struct world_pair *param; /* <set name= value=/>: what `param` holds in Lua */
+    int n_origins;
+    const struct site_origin *origin; /* of the first ones of `param` */
     int n_secrets;
     const char *const *secret; /* names of configured secrets */
 };

@@ -113,7 +113,9 @@ static void group_fini(struct config_group *group)
     for (i = 0; i < group->n_params; i++) {
         free((char *)(uintptr_t)group->param[i].name);
         free((char *)(uintptr_t)group->param[i].value);
+        free(group->origin[i].file);
     }
+    free(group->origin);
     free(group->param);
     free(group->name);
     free(group->floating);
@@ -202,6 +204,8 @@ void config_site(const struct config *config, const struct config_group *group, 
     }
     site->n_params = group->n_params;
     site->param = group->param;
+    site->n_origins = group->n_params;
+    site->origin = group->origin;
     site->n_secrets = config->n_secrets;
     site->secret = config->secret_name;
 }

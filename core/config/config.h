@@ -86,7 +86,8 @@ struct config_group {
     int instructions_max;
     int n_params;
     struct world_pair *param;
-    int n_nodes; /* in order of priority, then of the file */
+    struct site_origin *origin; /* one for each of `param` */
+    int n_nodes;                /* in order of priority, then of the file */
     struct config_node node[GROUP_NODES_MAX];
     bool ask;       /* failover="ask" */
     bool enabled;   /* IsEnabled of a failoverConfig.xml, where one is named */

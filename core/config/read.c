@@ -112,10 +112,14 @@ static void read_set(const struct reader *r, const xmlNode *node, struct config_
         return;
     }
     group->param = more;
+    group->origin =
+        take_room(r, node, group->origin, group->n_params, PARAMS_MAX, sizeof group->origin[0]);
     pair = &group->param[group->n_params++];
     pair->name = take_by(r, node, "name", value_word);
     value = xml_attribute(node, "value"); /* an empty one means something to a policy */
     pair->value = value;
+    group->origin[group->n_params - 1] =
+        (struct site_origin){value, text_format("%s", r->file), xml_line(node)};
     for (i = 0; i < group->n_params - 1; i++) {
         if (pair->name != NULL && group->param[i].name != NULL &&
             strcmp(group->param[i].name, pair->name) == 0) {

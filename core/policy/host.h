@@ -14,6 +14,7 @@
  *   fields.c   fields of a table, with errors that name its line
  *   table.c    the policy's table read into C; probes.c its probes
  *   setup.c    its checks, columns and steps
+ *   setting.c  a wrong <set>, reported at its line of the configuration
  *   lint.c     what is odd about it
  *   facts.c    what there is to know of group, nodes and probes; view.c the objects that show it
  *   verdict.c  fit, guards, remedies' when
@@ -26,6 +27,7 @@
 #ifndef BATON_POLICY_HOST_H
 #define BATON_POLICY_HOST_H
 
+#include "base/text.h"
 #include "policy/policy.h"
 
 #include <lua.h>
@@ -341,6 +343,9 @@ enum baton_err run_protected(
 /* "file:line" of the innermost Lua function on L; outside of prelude.lua if `outside`. */
 void run_where(lua_State *L, bool outside, char *buffer, size_t size);
 
+/* The innermost line of the policy's own file that runs on L; 0 if there is none. */
+int run_own_line(lua_State *L);
+
 /* luaL_error with the place of the innermost script outside of prelude.lua. MAY_THROW */
 int run_blame(lua_State *L, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
@@ -428,6 +433,14 @@ void request_read(lua_State *L, enum world_kind kind, int node, struct world_req
 enum world_kind request_kind(lua_State *L, const char *name); /* MAY_THROW */
 /* [-0, +1] MAY_THROW */
 void request_push_result(lua_State *L, const struct world_result *result);
+
+/* ---- setting.c -------------------------------------------------------------------------- */
+
+/* Where the configuration sets the site's parameter `index`; NULL if it comes from elsewhere. */
+const struct site_origin *setting_origin(const struct site *site, int index);
+/* If `co` died because lua/settings.lua refused a setting, say so and return true. Allocates
+ * nothing in Lua. [-0, +0] */
+bool setting_explain(lua_State *co, struct text_buffer *sentence);
 
 /* ---- front.c ---------------------------------------------------------------------------- */
 

@@ -35,6 +35,19 @@ void run_where(lua_State *L, bool outside, char *buffer, size_t size)
                                  : 1);
 }
 
+int run_own_line(lua_State *L)
+{
+    lua_Debug ar;
+
+    for (int level = 0; level < TRACEBACK_COUNT && lua_getstack(L, level, &ar); level++) {
+        lua_getinfo(L, "Sl", &ar);
+        if (ar.currentline > 0 && strcmp(source_name(&ar), host_policy(L)->file[1]) == 0) {
+            return ar.currentline;
+        }
+    }
+    return 0;
+}
+
 int run_blame(lua_State *L, const char *format, ...)
 {
     char where[HOST_FILE_MAX + 16], text[BATON_ERROR_TEXT_MAX];
@@ -153,6 +166,8 @@ static void explain(struct policy *policy, lua_State *co, int status, struct run
         text_append(&sentence, "%s: %s", where, cap);
         limits->broken = true;
         snprintf(limits->why, sizeof limits->why, "%s", failure->text);
+    } else if (policy->loading && setting_explain(co, &sentence)) {
+        return; /* The policy is not at fault, so a traceback would mislead. */
     } else {
         failure->deliberate = sandbox_deliberate(co, 0);
         if (failure->deliberate && policy->current != NULL && lua_type(co, -1) == LUA_TSTRING) {
