@@ -4,7 +4,8 @@
 -- reload or a restart does not make a flapping service look steady. C keeps a server that serves the
 -- longer the more often the service was moved, whatever a policy says.
 
-local seconds = require "duration".words
+local duration = require "duration"
+local seconds  = duration.words
 
 local damping = {}
 
@@ -27,6 +28,7 @@ function damping.not_flapping(spec)
     assert(type(moves) == "number" and moves >= 1 and math.tointeger(moves),
         "not_flapping: moves is a whole number of at least 1")
     assert(type(within) == "number" and within > 0, "not_flapping: within is a number of seconds")
+    duration.note("within", within)
     return function(_, group)
         local count, oldest = count_within(group.moves, within)
         if count < moves then
@@ -43,6 +45,7 @@ end
 ---@return Guard
 function damping.grace(s)
     assert(type(s) == "number" and s >= 0, "grace: a number of seconds")
+    duration.note("grace", s)
     return function(_, group)
         local last
         for _, age in ipairs(group.moves) do

@@ -12,4 +12,9 @@ function duration.words(s)
     return ("%.1f s"):format(s)
 end
 
+--- A guard was given this time. The host puts its own function here, so that `baton policy check`
+--- can warn of milliseconds.
+---@type fun(key: string, s: number)
+duration.note = function() end
+
 return duration

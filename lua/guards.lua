@@ -9,9 +9,10 @@
 -- state_for, moves), so that a reload of the policy forgets nothing.
 
 local damping   = require "damping"
+local duration  = require "duration"
 local fitness   = require "fitness"
 local isolation = require "isolation"
-local seconds   = require "duration".words
+local seconds   = duration.words
 
 local guards = {
     not_flapping = damping.not_flapping,
@@ -25,6 +26,7 @@ local function number(value, name, least)
         error(("%s: a number of seconds of at least %s is wanted, not %s"):format(name, least,
             type(value) == "string" and ("the text %q"):format(value) or tostring(value)), 3)
     end
+    duration.note(name, value)
     return value
 end
 

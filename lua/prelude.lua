@@ -542,6 +542,7 @@ end
 -- What else policies see without `require` --------------------------------------------------------
 
 math.random = core.random
+require("duration").note = core.note_seconds
 for _, module in ipairs { "guards", "damping" } do
     for name, value in pairs(require(module)) do
         _G[name] = value

@@ -77,7 +77,7 @@ enum baton_err rehearse(
     if (err != BATON_OK) {
         return err;
     }
-    out->warnings = lint_policy(out->policy, setup->found, setup->arg);
+    out->warnings = lint_policy(out->policy, out->stage->policy_text, setup->found, setup->arg);
     look_at_hooks(setup, out);
     if (count_mute(out->policy, &mute) ==
         policy_table(out->policy)->rules.list[GROUP_LIST_START].count) {

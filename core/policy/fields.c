@@ -106,6 +106,7 @@ void table_keys(lua_State *L, int index, const char *what, const char *const *ke
 int64_t table_ms(lua_State *L, int index, const char *key, double otherwise, double min)
 {
     double seconds = otherwise;
+    int64_t ms;
     int type = lua_getfield(L, index, key);
 
     if (type == LUA_TNUMBER) {
@@ -117,7 +118,13 @@ int64_t table_ms(lua_State *L, int index, const char *key, double otherwise, dou
         table_fail(L, index, "%s = %.10g: wants seconds of at least %.10g", key, seconds, min);
     }
     lua_pop(L, 1);
-    return (int64_t)(seconds * 1000 + 0.5);
+    ms = (int64_t)(seconds * 1000 + 0.5);
+    if (type == LUA_TNUMBER && seconds_look_like_ms(key, ms)) {
+        struct host_place place = table_place(L, index);
+
+        seconds_note(host_policy(L), key, ms, place.file == 1 ? place.line : 0);
+    }
+    return ms;
 }
 
 bool table_bool(lua_State *L, int index, const char *key, bool otherwise)

@@ -15,10 +15,11 @@
  *   table.c    the policy's table read into C; probes.c its probes
  *   setup.c    its checks, columns and steps
  *   setting.c  a wrong <set>, reported at its line of the configuration
- *   lint.c     what is odd about it
- *   facts.c    what there is to know of group, nodes and probes; view.c the objects that show it
- *   verdict.c  fit, guards, remedies' when
- *   memo.c     what a verdict read, so that it is not asked again while nothing of it changed
+ *   lint.c     what is odd about it; for that seconds.c notes milliseconds, condition.c finds
+ * probes that are taken for conditions, and dry.c runs tasks without a world facts.c    what there
+ * is to know of group, nodes and probes; view.c the objects that show it verdict.c  fit, guards,
+ * remedies' when memo.c     what a verdict read, so that it is not asked again while nothing of it
+ * changed
  *
  * Functions marked MAY_THROW may leave by longjmp. They are called from inside run_enter
  * or run_protected only, and hold no C resource when they call Lua. Stack effects are
@@ -28,6 +29,7 @@
 #define BATON_POLICY_HOST_H
 
 #include "base/text.h"
+#include "policy/lint.h"
 #include "policy/policy.h"
 
 #include <lua.h>
@@ -58,6 +60,27 @@ struct host_action { /* what the group's rules do not say of an action */
     struct host_place place;
     const char *effect; /* that it declares, or NULL; the action's table keeps it alive */
     bool has_run, has_look;
+};
+
+#define HOST_ODD_TIMES_MAX 16
+struct host_time { /* a time that looks like milliseconds */
+    char key[24];
+    const char *file; /* set by seconds_locate: the policy or the configuration */
+    int line;
+    bool of_request; /* A script gave it while it ran. */
+    int64_t ms;      /* what Baton takes it for */
+};
+
+#define HOST_FETCHES_MAX 64
+struct host_fetches { /* each `node.NAME` of one verdict that gave a probe */
+    int count;
+    struct {
+        int probe;
+        bool read; /* A field of it was read before the next one was fetched. */
+    } fetch[HOST_FETCHES_MAX];
+    int replaced; /* the fetch that gives `stand_in` instead; -1: none */
+    enum group_answer stand_in;
+    int line; /* of the replaced one, in the policy's own file; 0: not there */
 };
 
 struct host_text { /* a long string that lives */
@@ -273,6 +296,12 @@ struct policy {
     bool plain_look; /* `look` is made as it stands; else `serving` is scripted */
     bool only_ports; /* `serving` has said no for nothing else than a port that does not answer */
 
+    /* for lint.c */
+    bool no_result;               /* The last verdict returned nothing, not even nil. */
+    struct host_fetches *fetches; /* NULL: they are not noted */
+    int n_odd_times;
+    struct host_time odd_time[HOST_ODD_TIMES_MAX];
+
     lua_State *verdict_co; /* used again and again */
     int verdict_ref;
     lua_State *running;          /* the coroutine that runs now */
@@ -441,6 +470,51 @@ const struct site_origin *setting_origin(const struct site *site, int index);
 /* If `co` died because lua/settings.lua refused a setting, say so and return true. Allocates
  * nothing in Lua. [-0, +0] */
 bool setting_explain(lua_State *co, struct text_buffer *sentence);
+/* A policy that reads `param` itself refuses no setting: warn of those that are nearly one that its
+ * text `source` reads. Returns how many. */
+int setting_warn(const struct policy *policy, const char *source, lint_found_fn *found, void *arg);
+
+/* ---- seconds.c, condition.c, dry.c: for lint.c ------------------------------------------ */
+
+/* Does this time, given in seconds for `key`, look like a number of milliseconds? */
+bool seconds_look_like_ms(const char *key, int64_t ms);
+/* If so, add it to policy->odd_time. `own_line` is the line of the policy's own file that gave it,
+ * or 0. */
+void seconds_note(struct policy *policy, const char *key, int64_t ms, int own_line);
+/* Warn of each, at the line of `source`, the policy's text, or of the configuration that has the
+ * number. Returns how many. */
+int seconds_warn(struct policy *policy, const char *source, lint_found_fn *found, void *arg);
+/* core.note_seconds into the table on the top. [-0, +0] MAY_THROW */
+void seconds_register(lua_State *L);
+
+struct host_condition {
+    int probe, line; /* line 0: not in the policy's own file */
+    bool breaks;     /* The verdict returns the probe itself, which is an error. */
+};
+/* Does this verdict take a probe for true or false? Probes with a bit in `known` are passed over.
+ */
+bool condition_find(
+    struct policy *policy, enum host_verdict kind, int index, int node, uint32_t known,
+    struct host_condition *found);
+/* While policy->fetches is set: a script fetches a probe of a node. True if a stand-in was pushed
+ * for it. [-0, +(0|1)] */
+bool condition_fetched(lua_State *L, int probe);
+/* While policy->fetches is set: a script reads a field of a probe. */
+void condition_read(struct host_fetches *fetches, int probe);
+
+#define HOST_DRY_TURNS_MAX 64 /* answers to one task */
+struct host_dry {
+    /* Set by the caller. Requests that get an answer get a no. */
+    bool silent;            /* No request gets an answer. */
+    int unanswered_command; /* This one, counted from 1, gets none, nor what follows it; 0: none. */
+    /* What came of it. */
+    bool ended;
+    enum group_outcome outcome; /* if it has ended */
+    int commands;               /* requests that are no connection and no sleep */
+    int line; /* of the policy's own file that made a request without an answer; 0: none */
+};
+/* Run a task for the first node. Nothing reaches the policy's world. */
+void dry_run(struct policy *policy, enum policy_entry entry, int index, struct host_dry *dry);
 
 /* ---- front.c ---------------------------------------------------------------------------- */
 
@@ -522,6 +596,10 @@ int setup_item(
 /* Let go of the verdicts' coroutine and all that its stack holds; the next verdict makes
  * another. Its slot is in the array part of its table, so nothing is allocated. [-0, +0] */
 void verdict_drop(struct policy *policy);
+/* What was said last, or the policy asked anew. */
+enum baton_err verdict_ask(
+    struct policy *policy, enum host_verdict kind, int index, int node,
+    struct policy_verdict *verdict, struct baton_error *error);
 
 /* ---- memo.c ----------------------------------------------------------------------------
  *

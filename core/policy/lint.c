@@ -10,18 +10,21 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LINT_DAY_MS    (24 * 3600 * INT64_C(1000))
-#define LINT_ASKED_MAX 64  /* requests at once */
-#define LINT_TURNS_MAX 256 /* answers to one look */
+#define LINT_DAY_MS       (24 * 3600 * INT64_C(1000))
+#define LINT_COMMANDS_MAX 8 /* of one look, which are left without an answer in turn */
 
 struct lint {
     struct policy *policy;
     lint_found_fn *found;
     void *arg;
     int count;
-    uint32_t read;     /* probes that some verdict read */
-    uint32_t read_fit; /* probes that `fit` read */
-    bool broke;        /* a verdict broke a rule, and that has been said */
+    uint32_t read;         /* probes that some verdict read */
+    uint32_t read_fit;     /* probes that `fit` read */
+    uint32_t bare;         /* probes that are taken for a condition, and that has been said */
+    bool fit_says_yes;     /* in some situation */
+    bool fit_says_nil;     /* without a reason, though no probe was unknown */
+    bool fit_says_nothing; /* not even nil, though no probe was unknown */
+    bool broke;            /* a verdict broke a rule, and that has been said */
     struct group *group;
     struct group_effects *fx;
 };
@@ -52,6 +55,22 @@ static struct host_place place_or_table(const struct lint *lint, struct host_pla
     return place.line > 0 ? place : table_of(lint);
 }
 
+/* The line on which the policy's own file defines this function, or that of the table. */
+static struct host_place place_of_function(const struct lint *lint, int ref)
+{
+    lua_State *L = lint->policy->L;
+    lua_Debug ar;
+
+    if (lua_rawgeti(L, LUA_REGISTRYINDEX, ref) != LUA_TFUNCTION) {
+        lua_pop(L, 1);
+        return table_of(lint);
+    }
+    lua_getinfo(L, ">S", &ar);
+    return ar.source[0] == '@' && strcmp(ar.source + 1, lint->policy->file[1]) == 0
+               ? (struct host_place){1, ar.linedefined}
+               : table_of(lint);
+}
+
 /* "0.2", "3600"; the same in every locale. */
 static const char *seconds_text(int64_t ms, char text[32])
 {
@@ -76,7 +95,8 @@ static void look_at_probe(struct lint *lint, int i)
     char timeout[32], every[32], fall[32];
 
     /* A script's time is its own business: it may ask several things, one after the other. */
-    if (!probe->scripted && probe->timeout_ms >= probe->every_ms) {
+    if (!probe->scripted && probe->timeout_ms >= probe->every_ms &&
+        !seconds_look_like_ms("timeout", probe->timeout_ms)) {
         find_at(
             lint, place,
             "probe %s: timeout = %s is not below every = %s: while no answer comes it is asked "
@@ -91,7 +111,11 @@ static void look_at_probe(struct lint *lint, int i)
             "probe %s: with fall = 1 a single lost answer makes a node unfit; take 2 or more",
             rules->name);
     }
-    if ((lint->read >> i & 1) == 0) {
+    /* Among peers the library's guards have no need of some of its probes, such as the uplink. */
+    if (place.file != 1 && lint->policy->site->self != NULL) {
+        return;
+    }
+    if (((lint->read | lint->bare) >> i & 1) == 0) {
         find_at(
             lint, place,
             "probe %s: neither fit nor a guard or remedy ever reads it; name it there, or leave "
@@ -159,7 +183,8 @@ static void look_at_remedy(struct lint *lint, int i)
     struct host_place place = place_or_table(lint, lint->policy->remedy_action[i].place);
     char each[32], within[32];
 
-    if (rules->within_ms < rules->action.deadline_ms * rules->attempts_max) {
+    if (rules->within_ms < rules->action.deadline_ms * rules->attempts_max &&
+        !seconds_look_like_ms("deadline", rules->action.deadline_ms)) {
         find_at(
             lint, place,
             "remedy %s: %d attempts of up to %s s do not fit into within = %s, so it may be tried "
@@ -279,6 +304,57 @@ static void verdict_broke(struct lint *lint, const struct baton_error *error)
         text);
 }
 
+static void look_for_condition(struct lint *lint, enum host_verdict kind, int index, int node)
+{
+    struct host_condition found;
+
+    while (condition_find(lint->policy, kind, index, node, lint->bare, &found)) {
+        const char *name = lint->policy->table.rules.probe[found.probe].name;
+
+        lint->bare |= (uint32_t)1 << found.probe;
+        lint->broke = lint->broke || found.breaks;
+        find_at(
+            lint, place_or_table(lint, (struct host_place){1, found.line}),
+            "node.%s is the probe, not its result: as a condition it is always true, even if %s "
+            "has failed; write node.%s.ok or node.%s.failed",
+            name, name, name, name);
+    }
+}
+
+/* While a probe is unknown, "can't say" is a good answer, however it is given. */
+static void note_fit(struct lint *lint, int node, const struct policy_verdict *verdict)
+{
+    const struct policy *policy = lint->policy;
+
+    lint->fit_says_yes = lint->fit_says_yes || verdict->answer == GROUP_YES;
+    for (int i = 0; i < policy->table.rules.n_probes; i++) {
+        const struct group_health *health = &lint->group->node[node].health[i];
+
+        if (!health->resting && health->status == GROUP_UNKNOWN) {
+            return;
+        }
+    }
+    if (policy->fit_ref != LUA_NOREF && verdict->answer == GROUP_UNSURE) {
+        lint->fit_says_nothing = lint->fit_says_nothing || policy->no_result;
+        lint->fit_says_nil = lint->fit_says_nil || lua_isnoneornil(policy->verdict_co, 2);
+    }
+}
+
+static void look_at_fit(struct lint *lint)
+{
+    if (lint->fit_says_nothing) {
+        find_at(
+            lint, place_of_function(lint, lint->policy->fit_ref),
+            "fit ends without a return, which counts as \"can't say\": such a node neither takes "
+            "over nor is given up; end every path with return true or return false");
+    } else if (lint->fit_says_nil && !lint->fit_says_yes) {
+        find_at(
+            lint, place_of_function(lint, lint->policy->fit_ref),
+            "fit returns nil and never true, so no node takes over; if a function that it calls "
+            "ends without a return, add one");
+    }
+}
+
 /* What fit says of each node, and whether it reads what nobody has read yet. */
 static void lint_judge(struct lint *lint)
 {
@@ -290,10 +366,12 @@ static void lint_judge(struct lint *lint)
     for (node = 0; node < lint->group->n_nodes; node++) {
         struct group_event event = {.kind = GROUP_EV_VERDICT, .now_ms = lint->group->now_ms};
 
+        look_for_condition(lint, HOST_FIT_VERDICT, 0, node);
         if (policy_fit(lint->policy, node, &verdict, &error) != BATON_OK) {
             verdict_broke(lint, &error);
             continue;
         }
+        note_fit(lint, node, &verdict);
         event.u.verdict.node = node;
         event.u.verdict.fit = verdict.answer;
         event.u.verdict.why = verdict.why;
@@ -313,11 +391,13 @@ static void ask_the_others(struct lint *lint)
     lint->policy->touched = 0;
     for (node = 0; node < lint->group->n_nodes; node++) {
         for (i = 0; i < table->n_transitions; i++) {
+            look_for_condition(lint, HOST_GUARD_VERDICT, i, node);
             if (policy_guard(lint->policy, i, node, &verdict, &error) != BATON_OK) {
                 verdict_broke(lint, &error);
             }
         }
         for (i = 0; i < table->rules.n_remedies; i++) {
+            look_for_condition(lint, HOST_WHEN_VERDICT, i, node);
             if (policy_remedy_when(lint->policy, i, node, &verdict, &error) != BATON_OK) {
                 verdict_broke(lint, &error);
             }
@@ -459,99 +539,59 @@ static void look_at_guards(struct lint *lint)
     clear_stage(lint);
 }
 
-/* ---- The look, in a world that refuses everything --------------------------------------- */
+/* ---- Tasks, in a world that says no or nothing ------------------------------------------ */
 
-struct asked {
-    uint64_t id;       /* 0: free */
-    int64_t sleeps_ms; /* -1: it is no sleep */
-    world_done_fn *done;
-    void *arg;
-};
-
-struct refusing {
-    struct world world;
-    struct asked asked[LINT_ASKED_MAX];
-    uint64_t last;
-};
-
-static uint64_t refuse_later(
-    struct world *world, const struct world_request *request, world_done_fn *done, void *arg)
+/* The probes of servers that are cut off: a connection fails, and a command can't be run. */
+static void cut_off(struct lint *lint)
 {
-    struct refusing *refusing = (struct refusing *)world;
-    struct asked *free = refusing->asked;
+    for (int i = 0; i < lint->policy->table.rules.n_probes; i++) {
+        const struct policy_probe *probe = &lint->policy->table.probe[i];
+        bool command = probe->scripted || probe->request.kind == WORLD_EXEC ||
+                       probe->request.kind == WORLD_ADDRESS;
 
-    while (free < refusing->asked + LINT_ASKED_MAX - 1 && free->id != 0) {
-        free++;
-    }
-    *free = (struct asked){
-        ++refusing->last, request->kind == WORLD_SLEEP ? request->timeout_ms : -1, done, arg};
-    return free->id;
-}
-
-static void forget_asked(struct world *world, uint64_t id)
-{
-    struct refusing *refusing = (struct refusing *)world;
-
-    for (int i = 0; i < LINT_ASKED_MAX; i++) {
-        refusing->asked[i].id = refusing->asked[i].id == id ? 0 : refusing->asked[i].id;
+        lint_observe(lint, i, command ? GROUP_UNKNOWN : GROUP_FAIL);
     }
 }
 
-/* Sleeps end when nothing else is to be answered, the shortest first. */
-static bool refuse_next(struct refusing *refusing)
+/* Does `serving` say no if one of its commands gets no answer, or if nothing at all does? */
+static bool takes_silence_for_no(struct lint *lint, int *line)
 {
-    const struct world_result no = {
-        .outcome = WORLD_FAIL, .code = -1, .detail = "connection refused", .out = "", .err = ""};
-    struct asked *next = NULL, asked;
+    struct host_dry dry = {0};
+    int commands;
 
-    for (int i = 0; i < LINT_ASKED_MAX; i++) {
-        struct asked *one = &refusing->asked[i];
-
-        if (one->id != 0 && (next == NULL || one->sleeps_ms < next->sleeps_ms)) {
-            next = one;
+    dry_run(lint->policy, POLICY_SERVING, 0, &dry);
+    commands = dry.commands < LINT_COMMANDS_MAX ? dry.commands : LINT_COMMANDS_MAX;
+    for (int i = 1; i <= commands + 1; i++) {
+        dry = (struct host_dry){.unanswered_command = i, .silent = i > commands};
+        if (dry.silent) {
+            cut_off(lint);
+        }
+        dry_run(lint->policy, POLICY_SERVING, 0, &dry);
+        if (dry.ended && dry.outcome == GROUP_FAIL) {
+            *line = dry.line;
+            return true;
         }
     }
-    if (next == NULL) {
-        return false;
-    }
-    asked = *next;
-    next->id = 0;
-    asked.done(asked.arg, asked.id, &no);
-    return true;
-}
-
-static void on_looked(void *arg, const struct policy_result *result)
-{
-    (void)result;
-    *(struct policy_task **)arg = NULL;
+    return false;
 }
 
 static void look_at_serving(struct lint *lint)
 {
     struct policy *policy = lint->policy;
-    struct world *world = policy->world;
-    struct world_ops ops = *world->ops;
-    struct refusing refusing = {.world.ops = &ops};
-    struct policy_task *task;
-    int turns = 0;
+    int line = 0;
 
     if (policy->plain_look) {
         return;
     }
-    ops.start = refuse_later;
-    ops.cancel = forget_asked;
     set_stage(lint, 0);
-    policy->world = &refusing.world;
-    task = policy_run(
-        policy, POLICY_SERVING, 0, 0, world_now_ms(world) + policy->table.rules.look_deadline_ms,
-        on_looked, &task, NULL);
-    while (task != NULL && turns < LINT_TURNS_MAX && refuse_next(&refusing)) {
-        turns++;
+    if (takes_silence_for_no(lint, &line)) {
+        find_at(
+            lint,
+            line > 0 ? (struct host_place){1, line} : place_of_function(lint, policy->serving_ref),
+            "serving takes \"no answer\" for \"stopped\": a server that is only unreachable is "
+            "confirmed out, and two may serve; return nil if there is no answer, for example by "
+            "returning the result of node:exec itself, not its .ok");
     }
-    if (task != NULL) {
-        policy_cancel(task);
-    }
-    policy->world = world;
     clear_stage(lint);
     if (policy->only_ports) {
         find_at(
@@ -560,6 +600,35 @@ static void look_at_serving(struct lint *lint)
             "that "
             "is starting or hangs does the same; ask for its unit or process, by node:exec");
     }
+}
+
+/* Scripts give their timeouts and sleeps only when they run. */
+static void run_scripts(struct lint *lint)
+{
+    static const enum policy_entry entries[GROUP_LISTS] = {
+        [GROUP_LIST_STOP] = POLICY_STOP,
+        [GROUP_LIST_START] = POLICY_START,
+        [GROUP_LIST_FENCE] = POLICY_FENCE,
+        [GROUP_LIST_VERIFY] = POLICY_VERIFY,
+    };
+    struct policy *policy = lint->policy;
+    const struct group_rules *rules = &policy->table.rules;
+
+    set_stage(lint, 0);
+    for (int i = 0; i < rules->n_probes; i++) {
+        if (policy->table.probe[i].scripted && !rules->probe[i].external) {
+            dry_run(policy, POLICY_PROBE, i, &(struct host_dry){0});
+        }
+    }
+    for (int list = 0; list < GROUP_LISTS; list++) {
+        for (int i = 0; i < rules->list[list].count; i++) {
+            dry_run(policy, entries[list], i, &(struct host_dry){0});
+        }
+    }
+    for (int i = 0; i < rules->n_remedies; i++) {
+        dry_run(policy, POLICY_REMEDY, i, &(struct host_dry){0});
+    }
+    clear_stage(lint);
 }
 
 /* ---- The call ------------------------------------------------------------------------ */
@@ -575,7 +644,7 @@ static void ask_verdicts(struct lint *lint)
     }
 }
 
-int lint_policy(struct policy *policy, lint_found_fn *found, void *arg)
+int lint_policy(struct policy *policy, const char *source, lint_found_fn *found, void *arg)
 {
     struct lint lint = {.policy = policy, .found = found, .arg = arg};
     const struct group_rules *rules = &policy->table.rules;
@@ -584,6 +653,7 @@ int lint_policy(struct policy *policy, lint_found_fn *found, void *arg)
     assert(policy->group == NULL);
     lint.fx = memory_zeroed(1, sizeof *lint.fx);
     ask_verdicts(&lint);
+    look_at_fit(&lint);
     look_at_rules(&lint);
     look_at_address(&lint);
     for (i = 0; i < rules->n_probes; i++) {
@@ -591,6 +661,9 @@ int lint_policy(struct policy *policy, lint_found_fn *found, void *arg)
     }
     look_at_guards(&lint);
     look_at_serving(&lint);
+    run_scripts(&lint);
+    lint.count += seconds_warn(policy, source, found, arg);
+    lint.count += setting_warn(policy, source, found, arg);
     for (i = 0; i < rules->n_remedies; i++) {
         look_at_remedy(&lint, i);
     }

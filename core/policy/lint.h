@@ -15,7 +15,7 @@ typedef void lint_found_fn(void *arg, const char *file, int line, const char *te
 
 /* Look at a policy that was just loaded and is bound to no group; it should not be run
  * afterwards, as its verdicts were asked. Findings come in the order of the table, the same
- * in every run. Returns how many. */
-int lint_policy(struct policy *policy, lint_found_fn *found, void *arg);
+ * in every run. `source` is the text of its file. Returns how many. */
+int lint_policy(struct policy *policy, const char *source, lint_found_fn *found, void *arg);
 
 #endif

@@ -157,6 +157,7 @@ static void run_prelude(lua_State *L)
     setup_register(L);
     rewriter_register(L);
     bytes_register(L);
+    seconds_register(L);
     sandbox_register(L);
     policy_register(L);
     lua_call(L, 1, 1);
@@ -168,6 +169,27 @@ static void run_prelude(lua_State *L)
         policy->function_ref[i] = luaL_ref(L, LUA_REGISTRYINDEX);
     }
     lua_pop(L, 1);
+}
+
+/* Lua's message on the top says only "syntax error" if an expression stands as a statement, as in
+ * `function(node) node.smtp.ok end`. [-1, +1] MAY_THROW */
+static void hint_at_return(lua_State *L)
+{
+    static const char *const signs[] = {
+        "syntax error near", "symbol near 'not'",  "symbol near 'and'",
+        "symbol near 'or'",  "symbol near 'true'", "symbol near 'false'",
+    };
+    const char *message = lua_tostring(L, -1);
+
+    for (size_t i = 0; message != NULL && i < sizeof signs / sizeof signs[0]; i++) {
+        if (strstr(message, signs[i]) != NULL) {
+            lua_pushliteral(
+                L, "; is a return missing? If a value stands alone on this line or the "
+                   "one before, write return in front of it");
+            lua_concat(L, 2);
+            return;
+        }
+    }
 }
 
 /* The whole load, as the one function of a coroutine. MAY_THROW */
@@ -195,6 +217,7 @@ static int host_load(lua_State *L)
     status = module_compile(L, 1, policy->source->text, policy->source->len);
     if (status != LUA_OK) {
         limits_rethrow(L, status);
+        hint_at_return(L);
         return lua_error(L);
     }
     lua_call(L, 0, 1);

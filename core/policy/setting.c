@@ -3,6 +3,7 @@
 
 #include "base/names.h"
 
+#include <stdio.h>
 #include <string.h>
 
 /* The items of the table that `refuse` of lua/settings.lua throws. */
@@ -14,8 +15,9 @@ enum {
     REFUSAL_OTHERWISE,
 };
 
-#define SETTING_CHOICES_MAX 1000 /* No budget counts this work, and any script may throw a table.  \
-                                  */
+#define SETTING_CHOICES_MAX                                                                        \
+    1000 /* No budget counts this work, and any script may throw a table.                          \
+          */
 
 const struct site_origin *setting_origin(const struct site *site, int index)
 {
@@ -87,4 +89,52 @@ bool setting_explain(lua_State *co, struct text_buffer *sentence)
         text_append(sentence, "%s", otherwise);
     }
     return true;
+}
+
+/* Does `source` read no `param.NAME` for parameter `index`, but one of nearly that name, which is
+ * not set? */
+static bool setting_nearly_read(
+    const struct site *site, int index, const char *source, char meant[NEAR_WORD_MAX])
+{
+    static const char prefix[] = "param.";
+    static const char letters[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_";
+    const char *name = site->param[index].name, *at = source;
+    int least = NEAR_TYPO + 1;
+
+    while (least > 0 && (at = strstr(at, prefix)) != NULL) {
+        char read[NEAR_WORD_MAX];
+        int off;
+
+        at += strlen(prefix);
+        snprintf(read, sizeof read, "%.*s", (int)strspn(at, letters), at);
+        off = near_distance(name, read);
+        if (off == 0 ||
+            (off < least && names_find(NAMES_OF(site->param, site->n_params), read) < 0)) {
+            least = off;
+            memcpy(meant, read, strlen(read) + 1);
+        }
+    }
+    return least > 0 && least <= NEAR_TYPO;
+}
+
+int setting_warn(const struct policy *policy, const char *source, lint_found_fn *found, void *arg)
+{
+    char text[BATON_ERROR_TEXT_MAX], meant[NEAR_WORD_MAX];
+    int count = 0;
+
+    for (int i = 0; i < policy->site->n_params; i++) {
+        const struct site_origin *origin = setting_origin(policy->site, i);
+
+        if (setting_nearly_read(policy->site, i, source, meant)) {
+            snprintf(
+                text, sizeof text,
+                "set name=\"%s\": the policy never reads it; did you mean \"%s\"?",
+                policy->site->param[i].name, meant);
+            found(
+                arg, origin != NULL ? origin->file : policy->file[1],
+                origin != NULL ? origin->line : policy->table_line, text);
+            count++;
+        }
+    }
+    return count;
 }

@@ -487,7 +487,7 @@ void table_read(lua_State *L)
         "alerts",    "own",     "needed", "controls",      NULL,
     };
     struct policy *policy = host_policy(L);
-    int index = lua_gettop(L);
+    int index = lua_gettop(L), n_odd_times;
     const char *file = policy->file[1];
 
     luaL_checkstack(L, 32, NULL);
@@ -524,5 +524,7 @@ void table_read(lua_State *L)
         read_rows(L, index, "remedies", GROUP_ACTIONS_MAX, read_remedy);
     policy->table.n_transitions =
         read_rows(L, index, "transitions", POLICY_TRANSITIONS_MAX, read_transition);
+    n_odd_times = policy->n_odd_times;
     setup_read(L, index);
+    policy->n_odd_times = n_odd_times; /* A step that copies data may take any time. */
 }

@@ -166,6 +166,7 @@ static enum baton_err call(
     memset(policy->asked, 0, sizeof policy->asked);
     switch (run_enter(policy, co, 2, &nresults, &failure)) {
     case RUN_DONE:
+        policy->no_result = nresults == 0;
         if (lua_checkstack(co, 3)) {
             lua_settop(co, 3);
         }
@@ -320,8 +321,7 @@ static enum baton_err ask_when(
     return BATON_OK;
 }
 
-/* What was said last, or the policy asked anew. */
-static enum baton_err verdict_ask(
+enum baton_err verdict_ask(
     struct policy *policy, enum host_verdict kind, int index, int node,
     struct policy_verdict *verdict, struct baton_error *error)
 {

@@ -23,6 +23,9 @@ static int probe_index(lua_State *L)
     if (lua_rawget(L, lua_upvalueindex(1)) != LUA_TNUMBER) {
         return facts_refuse(L, FACTS_PROBE, sandbox_tostring(L, 2));
     }
+    if (host_policy(L)->fetches != NULL) {
+        condition_read(host_policy(L)->fetches, view->probe);
+    }
     return facts_push_probe(L, view->node, view->probe, (int)lua_tointeger(L, -1));
 }
 
@@ -44,6 +47,9 @@ static int node_index(lua_State *L)
     code = lua_tointeger(L, -1);
     if (code < PROBE_BASE) {
         return facts_push_node(L, view->node, (int)code);
+    }
+    if (host_policy(L)->fetches != NULL && condition_fetched(L, (int)code - PROBE_BASE)) {
+        return 1;
     }
     lua_getiuservalue(L, 1, 1);
     lua_rawgeti(L, -1, code - PROBE_BASE + 1);

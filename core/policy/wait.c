@@ -41,11 +41,15 @@ static int wait_for(lua_State *L)
     enum world_kind kind = request_kind(L, luaL_checkstring(L, 1));
     struct policy_task *task = waiting_task(L, lua_tostring(L, 1));
     int node = lua_gettop(L) >= 3 ? view_node(L, 3) : GROUP_NOBODY;
+    const char *key = kind == WORLD_SLEEP ? "sleep" : "timeout";
     struct world_request request;
 
     lua_settop(L, 2);
     limits_charge(L, HOST_TASK_COST);
     request_read(L, kind, node, &request);
+    if (seconds_look_like_ms(key, request.timeout_ms)) {
+        seconds_note(task->policy, key, request.timeout_ms, run_own_line(L));
+    }
     task_ask(task, &request);
     return lua_yieldk(L, 0, 0, wait_end);
 }

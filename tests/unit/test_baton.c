@@ -681,7 +681,7 @@ static void put_odd_policy(char *file, size_t size)
     fputs(
         "local function run(node) return node:exec { command = { 'true' } } end\n"
         "return policy {\n"
-        "  serving = function(node) return node:exec { command = { 'true' } }.ok end,\n"
+        "  serving = function(node) return node:exec { command = { 'true' } } end,\n"
         "  transitions = { { from = 'Standby', to = 'FailingOver', when = holder_unfit_for(6) } "
         "},\n"
         "  stop = { action { name = 'halt', run = run, effect = 'service.stop' } },\n"

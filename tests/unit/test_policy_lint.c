@@ -61,11 +61,15 @@ static int lint_file(const char *path)
     };
     struct baton_error error = {0};
     struct policy *policy = NULL;
+    char *source;
+    size_t len;
     int count = -1;
 
     said[0] = '\0';
     ck_assert_msg(loader_policy(&want, &policy, &error) == BATON_OK, "%s", error.text);
-    count = lint_policy(policy, on_found, NULL);
+    ck_assert_int_eq(loader_read(path, &source, &len, &error), BATON_OK);
+    count = lint_policy(policy, source, on_found, NULL);
+    free(source);
     policy_free(policy);
     return count;
 }
@@ -104,7 +108,7 @@ static const char *policy_with(const char *keys)
     used = (size_t)snprintf(
         text, sizeof text,
         "local function run(node) return node:exec { command = { 'true' } } end\n"
-        "local function look(node) return node:exec { command = { 'true' } }.ok end\n"
+        "local function look(node) return node:exec { command = { 'true' } } end\n"
         "local up = action { name = 'up', run = run, look = look, effect = 'address.add' }\n"
         "local down = action { name = 'down', run = run, effect = 'address.delete' }\n"
         "return policy {\n"
@@ -169,6 +173,115 @@ static const struct {
      "test.lua:10: ", "a verdict breaks, and the group would hold: "},
 };
 
+/* Each of these gets one warning, which names the mistake, and none for what follows from it. */
+static const struct {
+    const char *keys, *start;
+} mistakes[] = {
+    {"\nfit = function(node) local ok = node.smtp.ok end,", "10: fit ends without a return"},
+    {"fit = function(node) if node.smtp.failed then return false end end,",
+     "9: fit ends without a return"},
+    {"fit = function(node) if node.smtp.ok then return true end end,",
+     "9: fit ends without a return"},
+    {"fit = function(node) return (function() local _ = node.smtp.ok end)() and true end,",
+     "9: fit returns nil and never true"},
+    {"fit = function(node)\nreturn node.smtp and true end,", "10: node.smtp is the probe, not its"},
+    {"fit = function(node)\nreturn node.smtp end,", "10: node.smtp is the probe"},
+    {"fit = function(node)\nreturn node.smtp == true end,", "10: node.smtp is the probe"},
+    {"fit = function(node)\nif not node.smtp then return false end return not node.smtp.unknown "
+     "end,",
+     "10: node.smtp is the probe"},
+    {"remedies = { { run = up, when = function(node)\nreturn not node.smtp end } },",
+     "10: node.smtp is the probe"},
+    {"transitions = { { from = 'Standby', to = 'FailingOver', when = function(node, group)\n"
+     "return node.smtp and group.holder ~= nil and group.holder.fit==false end } },",
+     "10: node.smtp is the probe"},
+    {"probes = { smtp = probe.smtp { port = 500,\ntimeout = 500 } },",
+     "10: timeout: 500 looks like milliseconds, but times are in seconds, so this is about 8 "
+     "minutes; write 0.5"},
+    {"probes = { smtp = probe.smtp { every = 3 * 1000 } },", "9: every: 3000 looks like milli"},
+    {"\nsettle = 10000,", "10: settle: 10000 looks like milliseconds"},
+    {"start = {\nrequire('floating_ip').add { deadline = 30000 } },", "10: deadline: 30000 looks"},
+    {"transitions = { { from = 'Standby', to = 'FailingOver',\nwhen = holder_unfit_for(5000) } },",
+     "10: holder_unfit_for: 5000 looks like milliseconds"},
+    {"stop = { action { effect = 'address.delete', run = function(node)\nsleep(250) end } },",
+     "10: sleep: 250 looks like milliseconds"},
+    {"serving = function(node)\nreturn node:exec { command = { 'x' }, timeout = 2000 } end,",
+     "10: timeout: 2000 looks like milliseconds"},
+    {"serving = function(node)\nreturn node:exec { command = { 'x' } }.ok end,",
+     "10: serving takes \"no answer\" for \"stopped\""},
+    {"serving = function(node)\nreturn node:exec { command = { 'x' } }.code == 0 end,",
+     "10: serving takes \"no answer\""},
+    {"serving = function(node) return http { url = 'http://' .. node.address } end,",
+     "9: serving takes \"no answer\""},
+    {"serving = function(node) return not node.smtp.failed end,", "9: serving takes \"no answer\""},
+    /* It shows only if the other part gets its answer. */
+    {"serving = require('service').any_of { look,\n"
+     "function(node) return node:exec { command = { 'x' } }.ok end },",
+     "10: serving takes \"no answer\""},
+};
+
+START_TEST(a_common_mistake_is_named_once)
+{
+    int count = lint_text(policy_with(mistakes[_i].keys));
+    const char *start = mistakes[_i].start;
+
+    ck_assert_msg(count == 1, "%s\n%s", mistakes[_i].keys, said);
+    ck_assert_msg(strncmp(said + strlen("test.lua:"), start, strlen(start)) == 0, "%s", said);
+}
+END_TEST
+
+START_TEST(an_expression_without_return_does_not_load_and_says_why)
+{
+    static const char text[] = "return policy {\nfit = function(node) node.smtp.ok end }";
+    struct loader_want want = {.lua_directory = SOURCE_DIR "/lua"};
+    struct policy_source source = {
+        .file = "a.lua",
+        .text = text,
+        .len = strlen(text),
+        .read = loader_read_module,
+        .read_arg = &want,
+    };
+    struct baton_error error = {0};
+    struct policy *policy;
+
+    ck_assert_int_ne(policy_new(&source, &site, NULL, loader_world(), &policy, &error), BATON_OK);
+    ck_assert_msg(strstr(error.text, "a.lua:2: ") == error.text, "%s", error.text);
+    ck_assert_msg(strstr(error.text, "is a return missing?") != NULL, "%s", error.text);
+}
+END_TEST
+
+START_TEST(a_setting_that_is_nearly_a_parameter_is_found)
+{
+    static char config[] = "baton.xml";
+    struct site_origin origin = {"9", config, 7};
+    const char *text = policy_with("settle = param.delay or 5,");
+
+    params[0] = (struct world_pair){"dealy", origin.value};
+    params[1] = (struct world_pair){"sudo", "true"}; /* The library reads it. */
+    site.origin = &origin;
+    site.n_origins = 1;
+    site.n_params = 2;
+    ck_assert_int_eq(lint_text(text), 1);
+    ck_assert_msg(strstr(said, "baton.xml:7: set name=\"dealy\"") == said, "%s", said);
+    ck_assert_msg(strstr(said, "did you mean \"delay\"?") != NULL, "%s", said);
+    params[0].name = "delay";
+    ck_assert_msg(lint_text(text) == 0, "%s", said);
+}
+END_TEST
+
+START_TEST(milliseconds_in_a_setting_are_found_in_the_configuration)
+{
+    static char config[] = "baton.xml";
+    struct site_origin origin = {"2000", config, 7};
+
+    params[0] = (struct world_pair){"every", origin.value};
+    site.origin = &origin;
+    site.n_params = site.n_origins = 1;
+    ck_assert_msg(lint_file(SOURCE_DIR "/policies/postfix-floating-ip.lua") == 1, "%s", said);
+    ck_assert_msg(strstr(said, "baton.xml:7: every: 2000 looks like milli") == said, "%s", said);
+}
+END_TEST
+
 START_TEST(what_is_odd_is_found_on_its_line)
 {
     int count = lint_text(policy_with(odd[_i].keys));
@@ -206,6 +319,15 @@ static const char *const fine[] = {
     "start = { up, action { name = 'wait', look = look } },",
     /* what can be said of an action can't be said of a hook */
     "start = { up, hook 'address' }, stop = { down, hook 'address' },",
+    /* "can't say" for an unknown probe needs no return */
+    "fit = function(node) if not node.smtp.unknown then return node.smtp.ok end end,",
+    /* a probe that is kept in a variable, and not always read */
+    "fit = function(node) local smtp = node.smtp return not node.holds or smtp.ok end,",
+    /* long times in whole minutes or hours */
+    "probes = { smtp = probe.smtp { every = 21600, timeout = 300 } }, settle = 1800,",
+    "transitions = { { from = 'Standby', to = 'FailingBack', when = preferred_fit_for(18000) } },",
+    /* a second way to ask, if the first gets no answer */
+    "serving = function(node) local r = look(node) return r.unknown and look(node) or r end,",
 };
 
 START_TEST(what_is_in_order_is_left_alone)
@@ -227,6 +349,9 @@ static const struct {
     {"postfix-floating-ip.lua", {{"restarts", "0"}, {"failback", "false"}}, 2, false},
     {"postfix-floating-ip.lua", {{"unconfirmed", "fence"}, {"sudo", "true"}}, 2, false},
     {"generic-service.lua", {{"unit", "db.service"}, {"port", "5432"}}, 2, false},
+    {"generic-service.lua", {{"unit", "db.service"}, {"deadline", "500"}}, 2, true},
+    {"smartermail-linux.lua", {{NULL, NULL}}, 0, false},
+    {"smartermail-linux.lua", {{"copy_deadline", "100000"}}, 1, false},
     {"generic-service.lua", {{"unit", "db.service"}}, 1, false},
     {"generic-service.lua", {{"init", "db"}, {"port", "5432"}}, 2, true},
     {"generic-service.lua",
@@ -249,6 +374,8 @@ START_TEST(shipped_policies_get_no_warning)
         site.floating = site.interface = site.share = site.gateway = NULL;
     }
     ck_assert_msg(lint_file(path) == 0, "%s:\n%s", shipped[_i].policy, said);
+    site.self = "server01";
+    ck_assert_msg(lint_file(path) == 0, "%s among peers:\n%s", shipped[_i].policy, said);
 }
 END_TEST
 
@@ -287,6 +414,11 @@ int main(void)
         tcase, what_is_in_order_is_left_alone, 0, (int)(sizeof fine / sizeof fine[0]));
     tcase_add_loop_test(
         tcase, shipped_policies_get_no_warning, 0, (int)(sizeof shipped / sizeof shipped[0]));
+    tcase_add_loop_test(
+        tcase, a_common_mistake_is_named_once, 0, (int)(sizeof mistakes / sizeof mistakes[0]));
+    tcase_add_test(tcase, milliseconds_in_a_setting_are_found_in_the_configuration);
+    tcase_add_test(tcase, an_expression_without_return_does_not_load_and_says_why);
+    tcase_add_test(tcase, a_setting_that_is_nearly_a_parameter_is_found);
     tcase_add_test(tcase, the_same_policy_gets_the_same_words);
     tcase_add_test(tcase, one_node_is_no_reason_to_stumble);
     suite_add_tcase(suite, tcase);
