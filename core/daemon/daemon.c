@@ -122,8 +122,8 @@ static void on_end(evutil_socket_t signal, short what, void *arg)
 
     (void)what;
     daemon_log(
-        daemon, WORLD_INFO, NULL, "%s: ending; every service stays where it is",
-        signal == SIGTERM ? "SIGTERM" : "SIGINT");
+        daemon, WORLD_INFO, NULL, "%s: ending%s", signal == SIGTERM ? "SIGTERM" : "SIGINT",
+        daemon->config->config->peers == NULL ? "; every service stays where it is" : "");
     batons_tell_end(daemon);
     notify_send("STOPPING=1");
     if (daemon->shared != NULL) {

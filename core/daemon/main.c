@@ -37,6 +37,7 @@ static const char usage[] =
     "  -h, --help          print this and end\n"
     "\n"
     "It stays in the foreground and ends on SIGTERM; the service stays where it is.\n"
+    "With <peers>, the guardian stops it unless batond is back within the lease.\n"
     "SIGHUP loads the configuration and its policies anew. See batond(8), baton(1).\n";
 
 static void prepare_process(void)

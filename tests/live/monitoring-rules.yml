@@ -101,7 +101,8 @@ tests:
             exp_annotations:
               summary: "batond on monitor:7443 does not answer"
               description: >-
-                The service is not affected, but nothing moves it when its server fails.
+                With a Baton on every node, this server stops serving and another one takes over.
+                With one controller, the service runs on, but nothing moves it if its server fails.
                 Look: systemctl status batond; journalctl -u batond.
 
   # No metric of a group is left to tell that nobody watches it.

@@ -86,6 +86,21 @@ START_TEST(it_stays_while_batond_is_gone_and_goes_on_with_the_next)
 }
 END_TEST
 
+START_TEST(among_peers_it_says_that_the_guardian_stops_the_service)
+{
+    sim_daemon_end(daemon_pid);
+    daemon_pid = sim_daemon_begin(
+        &(struct sim_daemon_setup){.socket = cli_path("control.sock"), .peer = "server01"});
+    watch(24);
+    cli_until(&cli, "q leaves");
+    sim_daemon_end(daemon_pid);
+    cli_until(&cli, "stops the service");
+    start_daemon();
+    cli_type(&cli, "q");
+    ends_well();
+}
+END_TEST
+
 START_TEST(what_does_not_fit_can_be_scrolled_to)
 {
     struct winsize large = {.ws_row = 40, .ws_col = 80};
@@ -151,6 +166,7 @@ int main(void)
     tcase_add_test(tcase, it_shows_the_group_and_leaves_as_it_came);
     tcase_add_loop_test(tcase, a_signal_leaves_the_terminal_as_it_was, 0, 3);
     tcase_add_test(tcase, it_stays_while_batond_is_gone_and_goes_on_with_the_next);
+    tcase_add_test(tcase, among_peers_it_says_that_the_guardian_stops_the_service);
     tcase_add_test(tcase, what_does_not_fit_can_be_scrolled_to);
     suite_add_tcase(suite, tcase);
     tcase_add_test(fold, lines_are_folded_at_blanks);

@@ -41,7 +41,8 @@ static int unreachable(const struct args *args, int why)
         "can't reach batond at %s: %s.\n"
         "Is it running?        systemctl status batond\n"
         "Another socket?       baton --socket PATH …, or set BATON_SOCKET\n"
-        "The service itself is not affected: without batond it stays where it is.",
+        "With <peers>, the guardian stops the service on this server within seconds, and another "
+        "server takes over. Without <peers>, the service is not touched.",
         args->socket, why == ENOENT ? "there is no such socket" : what);
 }
 

@@ -18,7 +18,7 @@ static void say_unreachable(const struct args *args, int reason, char *why, size
     } else {
         snprintf(
             why, size,
-            "can't reach batond at %s; the service is not affected. To do: systemctl status batond",
+            "can't reach batond at %s; who serves is not known. To do: systemctl status batond",
             args->socket);
     }
 }

@@ -185,6 +185,16 @@ static bool listen_to(struct watch *watch)
 
 /* ---- On a terminal: what is shown ------------------------------------------------------------ */
 
+static const char *without_batond(const json_t *status)
+{
+    const json_t *group = json_array_get(json_object_get(status, "groups"), 0);
+
+    return json_is_object(json_object_get(group, "peers"))
+               ? "If this server serves, its guardian stops the service within seconds, and "
+                 "another server takes over."
+               : "The service stays where it is, and nobody moves it.";
+}
+
 static void print_silence(FILE *out, const struct watch *watch, int64_t now_ms)
 {
     int64_t silent_ms = now_ms - watch->answered_ms;
@@ -194,11 +204,10 @@ static void print_silence(FILE *out, const struct watch *watch, int64_t now_ms)
         fprintf(out, "%s%s%s\n\n", print_colour("fail"), watch->refused, print_plain());
     } else if (watch->client == NULL || silent_ms > PATIENCE_MS) {
         fprintf(
-            out,
-            "%sbatond %s%s. This is how it was %s ago. The service stays where it is, and nobody "
-            "moves it. See: systemctl status batond\n\n",
+            out, "%sbatond %s%s. This is how it was %s ago. %s See: systemctl status batond\n\n",
             print_colour("fail"), watch->client == NULL ? "has ended" : "does not answer",
-            print_plain(), print_age(silent_ms / 1000 * 1000, age, sizeof age));
+            print_plain(), print_age(silent_ms / 1000 * 1000, age, sizeof age),
+            without_batond(watch->status));
     }
 }
 

@@ -38,7 +38,8 @@ groups:
         annotations:
           summary: "batond on {{ $labels.instance }} does not answer"
           description: >-
-            The service is not affected, but nothing moves it when its server fails.
+            With a Baton on every node, this server stops serving and another one takes over.
+            With one controller, the service runs on, but nothing moves it if its server fails.
             Look: systemctl status batond; journalctl -u batond.
 
       - alert: BatonHandoverFailed
