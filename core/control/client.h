@@ -11,6 +11,7 @@
 #include "base/text_json.h"
 #include "control/control.h"
 #include "control/metrics.h"
+#include "control/shown.h"
 #include "controller/readiness.h"
 
 #include <stdbool.h>
@@ -155,16 +156,16 @@ bool control_peers_simple(
 void control_peers_put(struct control_client *client, const struct group_record *news);
 void control_peers_news(
     struct control_client *client, const struct group_record *news, json_t *line);
-/* Does the node's own Baton say something? Without peers: true. */
-bool control_peers_alive(const struct group *group, int node);
 
 /* null without peers, else
  * {"self","decides":NODE|null,"told":bool,"mine":bool,"stranger":bool,"alive":[NODE,…],
- * "promised_for_ms":N|null,
+ * "promised_for_ms":N|null,"stale_ms":N|null,"blind":bool,
  * "lease":{"proven_for_ms":N|null,"renewals","failures","renewed_ago_ms":N|null,
  *          "store":TEXT|null,"error":TEXT|null,"refusal":TEXT|null},
  * "guardian":{"armed":bool,"stops_in_ms":N|null,"error":TEXT|null},
- * "failsafe":{"serves":bool,"asks":bool,"vouched_ago_ms":N|null,"error":TEXT|null}}.
+ * "failsafe":{"serves":bool,"asks":bool,"vouched_ago_ms":N|null,"error":TEXT|null,
+ *             "holder":NODE|null,"asked_ago_ms":N|null}}.
+ * `stale_ms`, `blind`, and `holder` and `asked_ago_ms` of failsafe: see struct controller_sight.
  * `self`: whose Baton answers. `decides`: whose Baton moves it; null: it is free, each Baton
  * decides for its own node. `stranger`: it is held by a node that is not configured. `told`: the
  * store has said something since the start. `refusal`: why nothing can be written to the store. */

@@ -95,9 +95,12 @@ static json_t *probe_json(
     return probe;
 }
 
-static json_t *node_status_json(const struct moment *moment, const struct group *group, int index)
+static json_t *node_status_json(
+    const struct moment *moment, const struct controller *controller, int index)
 {
-    const struct group_node *node = &group->node[index];
+    const struct group *group = controller_group(controller);
+    struct group_node copy;
+    const struct group_node *node = shown_node(controller, index, &copy);
     json_t *object = json_object(), *probes = json_array();
     int i;
 
@@ -121,7 +124,7 @@ static json_t *node_status_json(const struct moment *moment, const struct group 
     }
     set_bool(object, "out", node->confirmed_out);
     if (group->peers != NULL) {
-        set_bool(object, "alive", control_peers_alive(group, index));
+        set_bool(object, "alive", shown_alive(controller, index));
         if (group->peers->hold[index] != GROUP_HOLD_NONE) {
             set_status_text(
                 object, "own_hold", group_hold_name((enum group_hold)group->peers->hold[index]));
@@ -334,7 +337,7 @@ json_t *control_json_group(const struct controller *controller, struct world *wo
     set(object, "alerts", control_json_alerts(group));
     set(object, "peers", control_json_peers(controller, world));
     for (i = 0; i < group->n_nodes; i++) {
-        json_array_append_new(nodes, node_status_json(&moment, group, i));
+        json_array_append_new(nodes, node_status_json(&moment, controller, i));
     }
     set(object, "nodes", nodes);
     for (i = 0; i < GROUP_PLANS; i++) {

@@ -33,22 +33,18 @@ static json_t *text_or_null(const char *text)
     return text[0] != '\0' ? text_json(text) : json_null();
 }
 
-static json_t *alive_json(const struct group *group)
+static json_t *alive_json(const struct controller *controller)
 {
+    const struct group *group = controller_group(controller);
     json_t *alive = json_array();
     int i;
 
     for (i = 0; i < group->n_nodes; i++) {
-        if (control_peers_alive(group, i)) {
+        if (shown_alive(controller, i)) {
             json_array_append_new(alive, text_json(group->node[i].name));
         }
     }
     return alive;
-}
-
-bool control_peers_alive(const struct group *group, int node)
-{
-    return group->peers == NULL || group->peers->self == node || group->peers->alive[node];
 }
 
 static json_t *lease_json(
@@ -69,11 +65,15 @@ static json_t *guardian_json(const struct controller_lease *lease, int64_t now_m
 }
 
 static json_t *failsafe_json(
-    const struct group_peers *p, const struct controller_lease *lease, int64_t now_ms)
+    const struct group *group, const struct controller_lease *lease,
+    const struct controller_sight *sight, int64_t now_ms)
 {
     return json_pack(
-        "{s:b,s:b,s:o,s:o}", "serves", p->by_consent, "asks", lease->asks_peers, "vouched_ago_ms",
-        ago(now_ms, lease->consent_ms), "error", text_or_null(lease->peers_error));
+        "{s:b,s:b,s:o,s:o,s:o,s:o}", "serves", group_serves_by_consent(group), "asks",
+        lease->asks_peers, "vouched_ago_ms", ago(now_ms, lease->consent_ms), "error",
+        text_or_null(lease->peers_error), "holder", node_or_null(group, sight->failsafe_holder),
+        "asked_ago_ms",
+        sight->failsafe_holder != GROUP_NOBODY ? json_integer(sight->asked_ago_ms) : json_null());
 }
 
 json_t *control_json_peers(const struct controller *controller, struct world *world)
@@ -82,17 +82,21 @@ json_t *control_json_peers(const struct controller *controller, struct world *wo
     const struct group_peers *p = group->peers;
     int64_t now_ms = world_now_ms(world);
     struct controller_lease lease;
+    struct controller_sight sight;
 
     if (p == NULL) {
         return json_null();
     }
     controller_lease(controller, &lease);
+    controller_sight(controller, &sight);
     return json_pack(
-        "{s:o,s:o,s:b,s:b,s:b,s:o,s:o,s:o,s:o,s:o}", "self", node_or_null(group, p->self),
+        "{s:o,s:o,s:b,s:b,s:b,s:o,s:o,s:o,s:o,s:o,s:o,s:b}", "self", node_or_null(group, p->self),
         "decides", node_or_null(group, p->holder), "told", p->has_snapshot, "mine", p->mine,
-        "stranger", p->holder == GROUP_STRANGER, "alive", alive_json(group), "promised_for_ms",
+        "stranger", p->holder == GROUP_STRANGER, "alive", alive_json(controller), "promised_for_ms",
         left(now_ms, p->consent_given_ms), "lease", lease_json(p, &lease, now_ms), "guardian",
-        guardian_json(&lease, now_ms), "failsafe", failsafe_json(p, &lease, now_ms));
+        guardian_json(&lease, now_ms), "failsafe", failsafe_json(group, &lease, &sight, now_ms),
+        "stale_ms", sight.stale_ms > 0 ? json_integer(sight.stale_ms) : json_null(), "blind",
+        sight.blind);
 }
 
 /* ---- Whose Baton does it ------------------------------------------------------------------ */

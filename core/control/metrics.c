@@ -1,5 +1,6 @@
 /* What is counted: from the controllers' news, and as time passes. */
 #include "control/metrics_internal.h"
+#include "control/shown.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -187,26 +188,30 @@ static void noticed(struct metrics_group *m, const struct group_record *news, in
 
 /* ---- The outage ----------------------------------------------------------------------------- */
 
-static bool is_out(const struct group *group)
+static bool is_out(const struct controller *controller)
 {
+    const struct group *group = controller_group(controller);
+    struct controller_sight sight;
+    struct group_node copy;
     int i;
 
     for (i = 0; i < group->n_nodes; i++) {
-        if (group->node[i].state == FSM_ACTIVE) {
+        if (shown_node(controller, i, &copy)->state == FSM_ACTIVE) {
             return false;
         }
     }
-    return group->phase == GROUP_RUNNING;
+    controller_sight(controller, &sight);
+    return group->phase == GROUP_RUNNING && !sight.blind;
 }
 
 /* What was so until now counts; what is so now counts from now on. */
-static void count_outage(struct metrics_group *m, const struct group *group, int64_t now_ms)
+static void count_outage(struct metrics_group *m, int64_t now_ms)
 {
     if (m->out) {
         m->out_ms += now_ms - m->counted_ms;
     }
     m->counted_ms = now_ms;
-    m->out = is_out(group);
+    m->out = is_out(m->controller);
 }
 
 /* ---- The calls ------------------------------------------------------------------------------ */
@@ -215,7 +220,7 @@ void metrics_review(struct metrics *metrics, struct metrics_group *m)
 {
     const struct group *group = controller_group(m->controller);
 
-    count_outage(m, group, world_now_ms(metrics->world));
+    count_outage(m, world_now_ms(metrics->world));
     if (!fits(m, group)) {
         metrics_follow(m, group);
     }
@@ -237,7 +242,7 @@ void metrics_news(
         return;
     }
     now_ms = world_now_ms(metrics->world);
-    count_outage(m, group, now_ms);
+    count_outage(m, now_ms);
     if (group_record_is_notice(news)) {
         noticed(m, news, now_ms);
     }

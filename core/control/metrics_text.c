@@ -1,5 +1,6 @@
 /* Each metric: its name, its type, what it says, and where its value stands. */
 #include "control/metrics_internal.h"
+#include "control/shown.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -19,6 +20,7 @@ struct place { /* where the writing is */
     const struct controller *controller;
     const struct group *group;
     int node, probe;
+    const struct group_node *shown; /* That node, as shown_node has it. */
     int64_t now_ms;
     struct metrics_labels labels;
 };
@@ -67,11 +69,18 @@ static void lease(struct place *place)
 
 static void active(struct place *place)
 {
+    struct controller_sight sight;
     int64_t count = 0;
     int i;
 
+    controller_sight(place->controller, &sight);
+    if (sight.blind) {
+        return;
+    }
     for (i = 0; i < place->group->n_nodes; i++) {
-        count += place->group->node[i].state == FSM_ACTIVE;
+        struct group_node copy;
+
+        count += shown_node(place->controller, i, &copy)->state == FSM_ACTIVE;
     }
     one(place, count > 0);
 }
@@ -238,16 +247,24 @@ static void guardian(struct place *place)
 static void failsafe(struct place *place)
 {
     if (place->group->peers != NULL) {
-        one(place, place->group->peers->by_consent);
+        one(place, group_serves_by_consent(place->group));
     }
 }
 
 static void alive(struct place *place)
 {
-    const struct group_peers *peers = place->group->peers;
+    if (place->group->peers != NULL) {
+        one(place, shown_alive(place->controller, place->node));
+    }
+}
 
-    if (peers != NULL) {
-        one(place, peers->self == place->node || peers->alive[place->node]);
+static void stale(struct place *place)
+{
+    struct controller_sight sight;
+
+    if (place->group->peers != NULL) {
+        controller_sight(place->controller, &sight);
+        format_seconds(place, sight.stale_ms);
     }
 }
 
@@ -258,9 +275,7 @@ static void state(struct place *place)
     int i;
 
     for (i = 0; i < FSM_STATES; i++) {
-        with(
-            place, "state", fsm_state_name((enum fsm_state)i),
-            (int)place->group->node[place->node].state == i);
+        with(place, "state", fsm_state_name((enum fsm_state)i), (int)place->shown->state == i);
     }
 }
 
@@ -281,19 +296,19 @@ static void answers(struct place *place, const char *label, enum group_answer is
 
 static void fit(struct place *place)
 {
-    answers(place, "fit", place->group->node[place->node].fit);
+    answers(place, "fit", place->shown->fit);
 }
 
 static void serving(struct place *place)
 {
-    answers(place, "serving", place->group->node[place->node].serving);
+    answers(place, "serving", place->shown->serving);
 }
 
 static const enum group_outcome outcomes[] = {GROUP_OK, GROUP_FAIL, GROUP_UNKNOWN};
 
 static void status(struct place *place)
 {
-    const struct group_health *health = &place->group->node[place->node].health[place->probe];
+    const struct group_health *health = &place->shown->health[place->probe];
     size_t i;
 
     for (i = 0; i < sizeof outcomes / sizeof outcomes[0]; i++) {
@@ -347,7 +362,8 @@ static const struct metric {
      "the store, and watches none."},
 
     {"baton_group_active", GROUP, "gauge", active,
-     "1 while a node of the group is Active: it holds the baton, serves and is verified."},
+     "1 while a node of the group is Active: it holds the baton, serves and is verified. "
+     "Absent while this peer can't see whether the holder serves."},
     {"baton_outage_seconds_total", GROUP, "counter", outage,
      "Time in which no node of the group was Active: the service was down, impaired or being "
      "moved. "
@@ -393,6 +409,8 @@ static const struct metric {
      "1 while the guardian would stop the service here if batond did not go on."},
     {"baton_failsafe", GROUP, "gauge", failsafe,
      "1 while this node serves without the store, because all others consent."},
+    {"baton_peers_stale_seconds", GROUP, "gauge", stale,
+     "If etcd is unreachable: the age of the last news of the other nodes. Otherwise 0."},
     {"baton_peer_alive", NODE, "gauge", alive, "1 where the node's own Baton says something."},
 
     {"baton_lua_seconds_total", GROUP, "counter", lua_time,
@@ -410,7 +428,7 @@ static void write_node(const struct metric *metric, struct place *place)
 {
     size_t len = place->labels.len, node_len;
 
-    page_label(&place->labels, "node", place->group->node[place->node].name);
+    page_label(&place->labels, "node", place->shown->name);
     node_len = place->labels.len;
     if (metric->level == NODE) {
         metric->write(place);
@@ -440,7 +458,11 @@ static void write_group(
         return;
     }
     for (place->node = 0; place->node < place->group->n_nodes; place->node++) {
+        struct group_node copy;
+
+        place->shown = shown_node(m->controller, place->node, &copy);
         write_node(metric, place);
+        place->shown = NULL;
     }
 }
 

@@ -240,11 +240,46 @@ static bool judge_store(const json_t *group, struct verdict *verdict)
     return true;
 }
 
+/* A Baton on every node, and this one or the holder can't reach etcd. */
+static bool judge_sight(const json_t *group, struct verdict *verdict)
+{
+    static const char advice[] = "etcdctl endpoint health --cluster";
+    const json_t *peers = json_object_get(group, "peers");
+    const json_t *failsafe = json_object_get(peers, "failsafe");
+    const char *self = text_of(peers, "self"), *last = text_of(peers, "decides");
+    long long stale_s = number_of(peers, "stale_ms") / 1000;
+
+    if (text_of(failsafe, "holder")[0] != '\0') {
+        set_verdict(
+            verdict, VERDICT_WARNING, advice,
+            "%s can't reach etcd and keeps the baton by failsafe (last heard %lld s ago)",
+            text_of(failsafe, "holder"), (long long)number_of(failsafe, "asked_ago_ms") / 1000);
+    } else if (number_of(peers, "stale_ms") == 0) {
+        return false;
+    } else if (json_is_true(json_object_get(peers, "blind"))) {
+        set_verdict(
+            verdict, VERDICT_UNKNOWN, advice,
+            "who serves is not known: %s has not reached etcd for %lld s%s%s", self, stale_s,
+            last[0] != '\0' ? ". The last known holder is " : "", last);
+    } else if (!is(group, "holder", self)) {
+        set_verdict(
+            verdict, VERDICT_CRITICAL, advice,
+            "no node is known to serve: %s has not reached etcd for %lld s, and %s", self, stale_s,
+            last[0] != '\0' ? "has lost the baton" : "nobody held the baton then");
+    } else if (!judge_service(group, verdict)) {
+        set_verdict(
+            verdict, VERDICT_WARNING, advice,
+            "%s is Active%s, but can't fail over: it has not reached etcd for %lld s", self,
+            json_is_true(json_object_get(failsafe, "serves")) ? " by failsafe" : "", stale_s);
+    }
+    return true;
+}
+
 void verdict_judge(const json_t *group, struct verdict *verdict)
 {
     bool shadow = json_is_true(json_object_get(group, "shadow"));
 
-    if (judge_hold(group, verdict)) {
+    if (judge_hold(group, verdict) || judge_sight(group, verdict)) {
         return;
     }
     if (is(group, "phase", "settling")) {

@@ -5,7 +5,8 @@
  *   critical  no node is Active; or the group holds: it will not move when it has to
  *   warning   it serves, but a move would not go well, or is not made: paused, a standby that is
  *             not fit, something not ready; or it is being moved by plan
- *   unknown   batond has just started and does not know yet, or can't be asked
+ *   unknown   batond has just started and does not know yet, or can't be asked; or it is a peer
+ *             that can't reach etcd, and another node held the baton last
  */
 #ifndef BATON_CONTROL_VERDICT_H
 #define BATON_CONTROL_VERDICT_H

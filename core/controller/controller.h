@@ -192,6 +192,17 @@ struct controller_lease {
     char guard_error[256]; /* why there is none that listens; "" where there is */
 };
 void controller_lease(const struct controller *controller, struct controller_lease *out);
+
+/* Among peers: how well this node knows the others, for what is shown. No decision rests on it. */
+struct controller_sight {
+    int64_t current_ms;   /* When the store's news was last known to be current. */
+    int64_t stale_ms;     /* Age of the store's last news if it is too old to trust, else 0. */
+    int failsafe_holder;  /* Another node that keeps the baton by our consent, or GROUP_NOBODY. */
+    int64_t asked_ago_ms; /* How long ago that node asked for it. */
+    bool blind; /* Another node held the baton last, or may have, and we can't see if it serves. */
+};
+void controller_sight(const struct controller *controller, struct controller_sight *out);
+
 const struct lease_client *controller_lease_client(
     const struct controller *controller); /* NULL without peers */
 

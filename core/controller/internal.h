@@ -131,6 +131,8 @@ struct keeper_snapshot {
     bool received, mine, paused,
         waits; /* waits: the group is told when the guardian has answered */
     bool silent;
+    int64_t
+        current_ms; /* When the last snapshot was last known to be current; at first, the start. */
     bool alive[GROUP_NODES_MAX];
     uint64_t member[GROUP_NODES_MAX]; /* digest of what was told of each node last */
     int64_t epoch, granted_at;
@@ -166,7 +168,9 @@ struct keeper_consent {
     int open, no; /* of the asks of this round */
     bool granted; /* the last round succeeded */
     char why[GROUP_TEXT_MAX];
-    uint64_t listen; /* or the answer */
+    uint64_t listen;  /* or the answer */
+    int given_to;     /* The holder that got our consent last. */
+    int64_t given_ms; /* When it got that; 0: never. */
 };
 
 /* The step that the store takes now. */

@@ -87,6 +87,9 @@ static void renewed_in_time(struct controller *c)
     keeper_answered(c);
     k->lease.ours = true;
     k->lease.good_ms = k->lease.sent_ms;
+    if (k->snapshot.received && !k->snapshot.silent) { /* The watch would have brought any news. */
+        k->snapshot.current_ms = world_now_ms(c->world);
+    }
     if (first && k->snapshot.received && !k->snapshot.mine && k->snapshot.holder == k->self) {
         k->snapshot.revision = 0; /* the baton may be bound to the lease that was taken up */
         snapshot_again(c);
@@ -272,6 +275,7 @@ void keeper_start(struct controller *c, const struct controller_setup *setup)
     k->guardian = setup->guardian && !setup->shadow;
     k->peer_consent = setup->peer_consent && !setup->shadow;
     k->snapshot.holder = GROUP_NOBODY;
+    k->snapshot.current_ms = world_now_ms(c->world);
     keeper_read_policy(c);
     if (setup->shadow) {
         snapshot_watch(c);
@@ -320,6 +324,32 @@ const struct lease_client *controller_lease_client(const struct controller *cont
     return controller->lease_client;
 }
 
+/* News of another node counts for as long as a renewal lets a holder serve. After that, the holder
+ * may have stopped without a word. */
+void controller_sight(const struct controller *controller, struct controller_sight *out)
+{
+    const struct keeper *k = controller->keeper;
+    const struct group_peers *p = controller->group->peers;
+    int64_t now_ms = world_now_ms(controller->world);
+
+    *out = (struct controller_sight){.failsafe_holder = GROUP_NOBODY};
+    if (p == NULL) {
+        return;
+    }
+    out->current_ms = k->snapshot.current_ms;
+    if (now_ms >= lease_stop_at_ms(&k->times, out->current_ms)) {
+        out->stale_ms = now_ms - out->current_ms;
+    }
+    if (k->consent.given_ms != 0 && now_ms < lease_stop_at_ms(&k->times, k->consent.given_ms) &&
+        (out->stale_ms > 0 || p->holder == GROUP_NOBODY)) {
+        out->failsafe_holder = k->consent.given_to;
+        out->asked_ago_ms = now_ms - k->consent.given_ms;
+    }
+    out->blind = out->failsafe_holder != GROUP_NOBODY ||
+                 (out->stale_ms > 0 && controller->group->holder != p->self &&
+                  (!p->has_snapshot || (p->holder != p->self && p->holder != GROUP_NOBODY)));
+}
+
 void controller_lease(const struct controller *controller, struct controller_lease *out)
 {
     const struct keeper *k = controller->keeper;
@@ -338,7 +368,7 @@ void controller_lease(const struct controller *controller, struct controller_lea
         snprintf(out->store, sizeof out->store, "%s", k->lease.endpoint);
     }
     snprintf(out->refusal, sizeof out->refusal, "%s", k->publication.refusal);
-    out->asks_peers = k->consent.open > 0 || controller->group->peers->by_consent;
+    out->asks_peers = k->consent.open > 0 || group_serves_by_consent(controller->group);
     out->consent_ms = k->consent.granted ? k->consent.asked_ms : 0;
     snprintf(
         out->peers_error, sizeof out->peers_error, "%s", k->consent.no > 0 ? k->consent.why : "");

@@ -156,6 +156,7 @@ static enum baton_err give_consent(
     struct controller *c, const struct world_question *question, struct baton_error *error)
 {
     struct group_event event = controller_event(c, GROUP_EV_CONSENT);
+    enum baton_err err;
 
     event.u.consent.holder = group_find_node(c->group, question->holder);
     event.u.consent.epoch = question->epoch;
@@ -170,7 +171,12 @@ static enum baton_err give_consent(
             error, BATON_REFUSED, "consent is not given for as long as %lld ms",
             (long long)question->hold_ms);
     }
-    return controller_feed(c, &event, error);
+    err = controller_feed(c, &event, error);
+    if (err == BATON_OK) {
+        c->keeper->consent.given_to = event.u.consent.holder;
+        c->keeper->consent.given_ms = event.now_ms;
+    }
+    return err;
 }
 
 static void heard(void *arg, uint64_t request, const struct world_result *result)

@@ -210,6 +210,7 @@ static void snapshot_take(struct controller *c, const struct store_snapshot *sna
         controller_log(c, WORLD_INFO, c->keeper->self, "store", "it is heard again");
     }
     w->silent = false;
+    w->current_ms = world_now_ms(c->world);
     take_members(c, snapshot);
     w->paused = snapshot->paused;
     snprintf(w->paused_why, sizeof w->paused_why, "%s", snapshot->paused_why);

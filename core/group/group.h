@@ -73,6 +73,9 @@ int64_t group_wake_ms(const struct group *group);
  * the service here is seen to be stopped. */
 bool group_lets_lease_lapse(const struct group *group);
 
+/* Among peers: may this node serve now only because all others consent (failsafe)? */
+bool group_serves_by_consent(const struct group *group);
+
 /* A reload has given a node another address: `way` as in struct site_node. */
 void group_set_way(struct group *group, int node, uint32_t way);
 

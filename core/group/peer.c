@@ -52,6 +52,11 @@ bool peer_may_serve(const struct group *g)
     return g->now_ms < g->peers->stop_at_ms;
 }
 
+bool group_serves_by_consent(const struct group *group)
+{
+    return group->peers->by_consent && peer_may_serve(group);
+}
+
 void peer_weigh(struct group_peers *p)
 {
     int64_t by_lease_ms = p->mine && p->epoch > p->given_epoch ? p->lease_ms : 0;

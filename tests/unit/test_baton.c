@@ -94,6 +94,31 @@ START_TEST(status_among_peers_says_how_the_lease_stands)
 }
 END_TEST
 
+START_TEST(without_etcd_old_news_is_told_with_its_age)
+{
+    start_anew("server02", "at(60, lose_store())");
+    cli_run("check mail");
+    cli_ends(3);
+    cli_says("who serves is not known: server02 has not reached etcd for 3");
+    cli_says("'active'=0");
+    cli_run("status mail");
+    cli_says("who serves is NOT KNOWN");
+    cli_says("etcd is unreachable; it was Active 3");
+    cli_says_not("held by");
+    start_anew("server01", "at(60, lose_store())");
+    cli_run("check mail");
+    cli_ends(2);
+    cli_says("has lost the baton");
+    start_anew("server02", "at(0, lose_store())");
+    cli_run("check mail");
+    cli_ends(3);
+    cli_says("has not reached etcd");
+    start_anew("server02", "at(40, cut('server02', 'store')), at(80, mend('server02', 'store'))");
+    cli_run("check mail");
+    cli_ends(0);
+}
+END_TEST
+
 START_TEST(what_is_passed_on_says_to_whom)
 {
     start_anew("server02", NULL);
@@ -785,6 +810,7 @@ int main(void)
     tcase_add_test(tcase, status_says_who_holds_it_and_why_it_stays);
     tcase_add_test(tcase, status_of_a_hold_says_what_to_do);
     tcase_add_test(tcase, status_among_peers_says_how_the_lease_stands);
+    tcase_add_test(tcase, without_etcd_old_news_is_told_with_its_age);
     tcase_add_test(tcase, what_is_passed_on_says_to_whom);
     tcase_add_test(tcase, status_is_coloured_on_a_terminal_only);
     tcase_add_test(tcase, status_as_json_keeps_its_names);

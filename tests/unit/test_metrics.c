@@ -51,6 +51,14 @@ void controller_lease(const struct controller *controller, struct controller_lea
     out->guard_ms = now_ms + 1;
 }
 
+static struct controller_sight sight;
+
+void controller_sight(const struct controller *controller, struct controller_sight *out)
+{
+    (void)controller;
+    *out = sight;
+}
+
 const struct readiness *controller_readiness(const struct controller *controller)
 {
     (void)controller;
@@ -275,6 +283,22 @@ START_TEST(a_lease_has_its_margin)
 }
 END_TEST
 
+START_TEST(stale_news_of_another_node_is_not_shown_as_current)
+{
+    struct group_peers peers = {.self = 1, .alive = {true}};
+
+    mail.group.peers = &peers;
+    mail.node[0].state = FSM_ACTIVE;
+    sight = (struct controller_sight){.stale_ms = 30000, .blind = true};
+    write_text();
+    ck_line("baton_peers_stale_seconds{group=\"mail\"} 30");
+    ck_line("baton_node_state{group=\"mail\",node=\"server01\",state=\"Unknown\"} 1");
+    ck_line("baton_peer_alive{group=\"mail\",node=\"server01\"} 0");
+    ck_assert_ptr_null(strstr(text, "\nbaton_group_active{"));
+    sight = (struct controller_sight){0};
+}
+END_TEST
+
 /* No configuration can have them; but if one could, a line would stay a line. */
 START_TEST(hostile_names_are_escaped)
 {
@@ -387,6 +411,7 @@ int main(void)
     tcase_add_test(tcase, handovers_are_counted_by_kind_and_end_and_completed_ones_timed);
     tcase_add_test(tcase, states_holds_and_facts_are_as_they_are_now);
     tcase_add_test(tcase, a_lease_has_its_margin);
+    tcase_add_test(tcase, stale_news_of_another_node_is_not_shown_as_current);
     tcase_add_test(tcase, hostile_names_are_escaped);
     tcase_add_test(tcase, many_pieces_make_the_same_text_as_one);
     tcase_add_test(tcase, a_group_that_goes_between_two_pieces_takes_no_other_with_it);

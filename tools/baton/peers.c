@@ -8,12 +8,45 @@ static const json_t *part(const json_t *group, const char *name)
     return json_object_get(json_object_get(group, "peers"), name);
 }
 
+bool peers_print_blind(FILE *out, const json_t *group)
+{
+    const json_t *peers = json_object_get(group, "peers"), *failsafe = part(group, "failsafe");
+    char age[64];
+
+    if (text_at(failsafe, "holder")[0] != '\0') {
+        fprintf(
+            out, "held by %s, %swhich can't reach etcd%s (failsafe, last heard %s ago)",
+            text_at(failsafe, "holder"), print_colour("unknown"), print_plain(),
+            print_age(int_at(failsafe, "asked_ago_ms"), age, sizeof age));
+        return true;
+    }
+    if (!bool_at(peers, "blind")) {
+        return false;
+    }
+    fprintf(
+        out, "%swho serves is NOT KNOWN%s: etcd is unreachable for %s", print_colour("unknown"),
+        print_plain(), print_age(int_at(peers, "stale_ms"), age, sizeof age));
+    if (text_at(peers, "decides")[0] != '\0') {
+        fprintf(out, "; last known holder %s", text_at(peers, "decides"));
+    }
+    return true;
+}
+
 static void print_who(FILE *out, const json_t *group)
 {
     const json_t *peers = json_object_get(group, "peers");
+    char age[64];
 
     fprintf(out, "  this is %s; ", text_at(peers, "self"));
-    if (bool_at(peers, "stranger")) {
+    if (int_at(peers, "stale_ms") > 0) {
+        fprintf(
+            out,
+            "%sno news of the other nodes for %s%s. To do: etcdctl endpoint health --cluster\n",
+            print_colour("fail"), print_age(int_at(peers, "stale_ms"), age, sizeof age),
+            print_plain());
+    } else if (text_at(part(group, "failsafe"), "holder")[0] != '\0') {
+        fputs("it does not take the baton while the holder asks for consent\n", out);
+    } else if (bool_at(peers, "stranger")) {
         fprintf(
             out, "%sthe store names a holder that is not configured here%s: nobody takes it\n",
             print_colour("fail"), print_plain());

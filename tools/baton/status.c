@@ -169,19 +169,28 @@ static const json_t *holder_node(const json_t *group)
     return NULL;
 }
 
-static void print_head(FILE *out, const json_t *group)
+static void print_holder(FILE *out, const json_t *group)
 {
     const json_t *holder = holder_node(group);
     char age[64];
 
-    fprintf(out, "%s%s%s  ", print_bold(), text_at(group, "name"), print_plain());
-    if (holder == NULL) {
+    if (holder == NULL && int_at(json_object_get(group, "peers"), "stale_ms") > 0) {
+        fprintf(out, "%sno node is known to serve%s", print_colour("fail"), print_plain());
+    } else if (holder == NULL) {
         fprintf(out, "%sheld by nobody%s", print_colour("fail"), print_plain());
     } else {
         fprintf(
             out, "held by %s%s%s, %s%s%s for %s", print_bold(), text_at(holder, "name"),
             print_plain(), print_colour(text_at(holder, "state")), text_at(holder, "state"),
             print_plain(), print_age(int_at(holder, "for_ms"), age, sizeof age));
+    }
+}
+
+static void print_head(FILE *out, const json_t *group)
+{
+    fprintf(out, "%s%s%s  ", print_bold(), text_at(group, "name"), print_plain());
+    if (!peers_print_blind(out, group)) {
+        print_holder(out, group);
     }
     fprintf(out, ", epoch %lld", (long long)int_at(group, "epoch"));
     if (strcmp(text_at(group, "phase"), "settling") == 0) {

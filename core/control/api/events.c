@@ -103,16 +103,28 @@ static json_t *moving_json(const struct group *group)
         plan->step, "steps", plan->n_steps);
 }
 
+/* It has no ages, which would make it a new state each second. */
+static json_t *sight_json(const struct controller *controller)
+{
+    struct controller_sight sight;
+
+    controller_sight(controller, &sight);
+    return json_pack(
+        "{s:b,s:b,s:o}", "stale", sight.stale_ms > 0, "blind", sight.blind, "failsafe_holder",
+        node_or_null(controller_group(controller), sight.failsafe_holder));
+}
+
 /* How the group stands, in short. */
 static json_t *state_json(const struct controller *controller)
 {
     const struct group *group = controller_group(controller);
     const struct readiness *checks = controller_readiness(controller);
-    json_t *nodes = json_array();
+    json_t *nodes = json_array(), *state;
     int i;
 
     for (i = 0; i < group->n_nodes; i++) {
-        const struct group_node *node = &group->node[i];
+        struct group_node copy;
+        const struct group_node *node = shown_node(controller, i, &copy);
 
         json_array_append_new(
             nodes,
@@ -120,7 +132,7 @@ static json_t *state_json(const struct controller *controller)
                 "{s:s,s:s,s:s,s:s}", "name", node->name, "state", fsm_state_name(node->state),
                 "fit", group_answer_name(node->fit), "serving", group_answer_name(node->serving)));
     }
-    return json_pack(
+    state = json_pack(
         "{s:s,s:s,s:o,s:I,s:b,s:o,s:b,s:o,s:i,s:o}", "group", group->name, "phase",
         group->phase == GROUP_SETTLING ? "settling" : "running", "holder",
         node_or_null(group, group->holder), "epoch", (json_int_t)group->epoch, "paused",
@@ -128,6 +140,10 @@ static json_t *state_json(const struct controller *controller)
         group->hold == GROUP_HOLD_NONE ? json_null() : json_string(group_hold_name(group->hold)),
         "shadow", group->shadow, "moving", moving_json(group), "unready",
         checks != NULL ? readiness_sum(checks).fail : 0, "nodes", nodes);
+    if (group->peers != NULL) {
+        json_object_set_new(state, "sight", sight_json(controller));
+    }
+    return state;
 }
 
 /* ---- Delivery --------------------------------------------------------------------------- */

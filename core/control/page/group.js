@@ -112,7 +112,7 @@ function node_card(group, node) {
         el("p.soft", null, `for ${span(Date.now() - node.began)}: ${node.state_why || "not seen yet"}`),
         node.fit !== "yes" && node.fit_why !== node.state_why && el("p.bad", null, `${fit}: ${node.fit_why}`),
         node.holder && node.serving !== "yes" && !group.plans.length && el("p.bad", null,
-            `${node.serving === "no" ? "Does not serve" : "Not known to serve"}: ${node.serving_why}`),
+            `${node.serving === "no" ? "Does not serve" : "Not known to serve"}: ${node.serving_why || node.state_why}`),
         !node.holder && node.serving === "yes" && !group.plans.length && el("p.bad", null, "Serves without having the baton"),
         node.alive === false && el("p.bad", null, "Its own Baton says nothing"),
         el("ul.probes", null, node.probes.map(one => probe(group, node, one))));

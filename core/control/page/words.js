@@ -7,6 +7,7 @@ export function brief(group) {
     const plan = group.plans[0];
     return {
         ...group,
+        sight: group.peers && { stale: group.peers.stale_ms != null, blind: group.peers.blind, failsafe_holder: group.peers.failsafe.holder },
         unready: group.readiness?.checks.filter(check => check.outcome === "fail").length,
         moving: plan && { kind: plan.kind, from: plan.from, taker: plan.taker, step: plan.step, steps: plan.steps.length },
     };
@@ -30,6 +31,11 @@ export function verdict(group) {
     }
     if (group.hold) return say("act", runs,
         `${holder?.serving === "unsure" ? "It can't be seen whether it serves. " : ""}Baton waits for your decision.`);
+    const { stale, blind, failsafe_holder } = group.sight ?? {};
+    if (failsafe_holder) return say("warn", `Held by ${failsafe_holder}`, "It can't reach etcd, and keeps the baton by failsafe. Check etcd.");
+    if (stale && !serves && (blind || !holder))
+        return say("act", blind ? "Not known who serves" : "No server is known to serve", "This server can't reach etcd. Check etcd.");
+    if (stale && serves) return say("warn", runs, "It can't fail over: etcd is unreachable. Check etcd.");
     if (group.phase === "settling") return say("move", "Looking who serves", "Baton has just started. Wait.");
     if (!holder) return say("act", "Down", group.paused ? "Paused: Baton won't start it." : "No server holds it.");
     if (holder.serving === "no") return say("act", "Down", group.paused ? "Paused: Baton won't start it."

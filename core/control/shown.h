@@ -1,0 +1,18 @@
+/* A node as it is shown in status, events and metrics.
+ *
+ * Among peers a group keeps what the store said last of the other nodes, however old that is. If it
+ * is stale, such a node is shown as Unknown, with its last state and the age of that as the reason.
+ */
+#ifndef BATON_CONTROL_SHOWN_H
+#define BATON_CONTROL_SHOWN_H
+
+#include "controller/controller.h"
+
+/* Returns the group's own node, or `copy`, which is filled in then. */
+const struct group_node *shown_node(
+    const struct controller *controller, int node, struct group_node *copy);
+
+/* Is the node's own Baton known to run? Without peers: true. */
+bool shown_alive(const struct controller *controller, int node);
+
+#endif
