@@ -265,12 +265,28 @@ static json_t *policy_json(const struct policy *policy)
     return object;
 }
 
+/* The group's own reasons rest on what the store said last. If that misleads, this reason is shown
+ * in their place. Otherwise it is NULL. */
+static const char *reason_without_etcd(const struct controller *controller)
+{
+    struct controller_sight sight;
+
+    controller_sight(controller, &sight);
+    if (sight.failsafe_holder != GROUP_NOBODY) {
+        return "the holder can't reach etcd, and keeps the baton by failsafe";
+    }
+    return sight.stale_ms > 0
+               ? "etcd is unreachable, so this node can neither take the baton nor pass it on"
+               : NULL;
+}
+
 #define WHY_MAX (GROUP_NODES_MAX * POLICY_TRANSITIONS_MAX)
 
 json_t *control_json_why(const struct controller *controller)
 {
     static struct controller_why list[WHY_MAX]; /* one thread; too large for a stack */
     const struct group *group = controller_group(controller);
+    const char *instead = reason_without_etcd(controller);
     json_t *array = json_array();
     int i, n = controller_why(controller, list, WHY_MAX);
 
@@ -282,13 +298,13 @@ json_t *control_json_why(const struct controller *controller)
         set_status_text(object, "from", fsm_state_name(why->from));
         set_status_text(object, "to", fsm_state_name(why->to));
         set_status_text(object, "wants", group_answer_name(why->answer));
-        set_status_text(object, "reason", why->why);
+        set_status_text(object, "reason", instead != NULL ? instead : why->why);
         if (why->again_ms != GROUP_NEVER_MS) {
             set_int(
                 object, "again_in_ms",
                 why->again_ms > group->now_ms ? why->again_ms - group->now_ms : 0);
         }
-        if (why->legal[0] != '\0') {
+        if (why->legal[0] != '\0' && instead == NULL) {
             set_status_text(object, "illegal", why->legal);
         }
         json_array_append_new(array, object);
@@ -296,9 +312,11 @@ json_t *control_json_why(const struct controller *controller)
     return array;
 }
 
-static json_t *decision_json(const struct group *group)
+static json_t *decision_json(const struct controller *controller)
 {
+    const struct group *group = controller_group(controller);
     const struct decision_row *row = group_decision(group);
+    const char *instead = reason_without_etcd(controller);
     bool badly = row->order == DECISION_WAIT && (row->needs & DECISION_SERVES) != 0 &&
                  group->holder != GROUP_NOBODY && group->node[group->holder].state == FSM_DEGRADED;
     json_t *object = json_object();
@@ -307,9 +325,10 @@ static json_t *decision_json(const struct group *group)
     set_status_text(object, "order", decision_order_name(row->order));
     set_status_text(
         object, "why",
-        badly ? "it serves badly or in part, and no place is better: what has failed there is "
-                "started again"
-              : row->why);
+        instead != NULL ? instead
+        : badly ? "it serves badly or in part, and no place is better: what has failed there is "
+                  "started again"
+                : row->why);
     return object;
 }
 
@@ -352,7 +371,7 @@ json_t *control_json_group(const struct controller *controller, struct world *wo
             ? control_json_readiness(controller_readiness(controller), group, world)
             : json_null());
     set(object, "drill", control_json_drill(controller, world));
-    set(object, "decision", decision_json(group));
+    set(object, "decision", decision_json(controller));
     set(object, "why", control_json_why(controller));
     return object;
 }

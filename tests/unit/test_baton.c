@@ -105,6 +105,7 @@ START_TEST(without_etcd_old_news_is_told_with_its_age)
     cli_says("who serves is NOT KNOWN");
     cli_says("etcd is unreachable; it was Active 3");
     cli_says_not("held by");
+    cli_says_not("holds the baton");
     start_anew("server01", "at(60, lose_store())");
     cli_run("check mail");
     cli_ends(2);
