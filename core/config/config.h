@@ -144,6 +144,8 @@ struct config_peers {
     bool failsafe;         /* <failsafe>: the rest is for it */
     int failsafe_port;     /* 7400 */
     char *failsafe_ca, *failsafe_certificate, *failsafe_key;
+    char *health_address; /* NULL: there is no <health>. */
+    int health_port;
 };
 
 /* Who comes with a certificate of <api client-ca=>: its common name. */

@@ -25,6 +25,8 @@
               watchdog="/dev/watchdog" watchdog-timeout="5s"/>
     <!-- The store is gone, but all nodes say that they don't serve: the service goes on. -->
     <failsafe port="7400" ca="ca.pem" certificate="node.pem" key="node.key"/>
+    <!-- For load balancers: http://NODE:7401/mail is 200 on the node that serves, else 503. -->
+    <health address="0.0.0.0" port="7401"/>
   </peers>
 
   <group name="mail">

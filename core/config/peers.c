@@ -69,6 +69,15 @@ static void read_failsafe(const struct reader *r, const xmlNode *node)
     take_replace(&peers->failsafe_key, take_file(r, node, "key", FILES_SECRET));
 }
 
+static void read_health(const struct reader *r, const xmlNode *node)
+{
+    struct config_peers *peers = r->config->peers;
+
+    take_replace(&peers->health_address, strdup("0.0.0.0"));
+    take_replace(&peers->health_address, take_by(r, node, "address", value_listen));
+    peers->health_port = (int)take_number(r, node, "port", 1, 65535, 7401);
+}
+
 void peers_read(const struct reader *r, const xmlNode *node)
 {
     struct config_peers *peers;
@@ -94,6 +103,8 @@ void peers_read(const struct reader *r, const xmlNode *node)
             read_own_guardian(r, child);
         } else if (take_is(child, "failsafe")) {
             read_failsafe(r, child);
+        } else if (take_is(child, "health")) {
+            read_health(r, child);
         }
     }
     if (lease_check_times(&peers->times, &error) != BATON_OK) {
@@ -155,6 +166,14 @@ void peers_check(const struct config *config, struct report *report)
             "<guardian>: socket %s is longer than %zu characters, which is all that a UNIX socket "
             "can have: name a shorter path with socket=",
             peers->guardian_socket, socket_max);
+    }
+    if (peers->health_address != NULL &&
+        ((peers->failsafe && peers->health_port == peers->failsafe_port) ||
+         (config->api.enabled && peers->health_port == config->api.port))) {
+        report_add(
+            report, BATON_INVALID, config->file, peers->line,
+            "<health>: %s uses port %d already: choose another port",
+            peers->health_port == config->api.port ? "<api>" : "<failsafe>", peers->health_port);
     }
     etcd_check(config, &peers->etcd, report);
     if (peers->guardian) {
@@ -274,5 +293,6 @@ void peers_free(struct config_peers *peers)
     free(peers->failsafe_ca);
     free(peers->failsafe_certificate);
     free(peers->failsafe_key);
+    free(peers->health_address);
     free(peers);
 }

@@ -67,6 +67,7 @@ struct control_client {
 struct control {
     struct control_setup setup;
     struct api *api;
+    struct health *health; /* NULL: there is no health address. */
     struct tokens *tokens;
     struct control_client *clients;
     struct metrics *metrics;

@@ -1,6 +1,7 @@
 /* Answers, the groups, and what happens told to those who wait. */
 #include "control/api/api.h"
 #include "control/client.h"
+#include "control/health.h"
 #include "control/tokens.h"
 #include "pool/pool.h"
 
@@ -163,6 +164,9 @@ enum baton_err control_new(
     for (int i = 0; i < setup->n_controllers; i++) {
         api_added(control->api, setup->controller[i]);
     }
+    if (setup->health_address != NULL) {
+        control->health = health_new(control, setup->health_address, setup->health_port);
+    }
     *out = control;
     return BATON_OK;
 }
@@ -172,6 +176,7 @@ void control_free(struct control *control)
     if (control == NULL) {
         return;
     }
+    health_free(control->health);
     api_free(control->api);
     tokens_free(control->tokens);
     metrics_free(control->metrics);

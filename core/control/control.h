@@ -65,6 +65,8 @@ struct control_setup {
     void *reload_arg;
     const struct config_api *api; /* borrowed until control_configure */
     const char *state_directory;  /* for the API's certificate and tokens */
+    const char *health_address;   /* For load balancers, among peers only; copied. NULL: none. */
+    int health_port;
 };
 
 /* Listen. A socket file that nobody answers on is replaced; BATON_REFUSED where another

@@ -41,7 +41,8 @@ bool batons_same(const struct config_peers *a, const struct config_peers *b)
            a->failsafe == b->failsafe && a->failsafe_port == b->failsafe_port &&
            same(a->failsafe_ca, b->failsafe_ca) &&
            same(a->failsafe_certificate, b->failsafe_certificate) &&
-           same(a->failsafe_key, b->failsafe_key);
+           same(a->failsafe_key, b->failsafe_key) && same(a->health_address, b->health_address) &&
+           a->health_port == b->health_port;
 }
 
 enum baton_err batons_check(const struct daemon *daemon, struct baton_error *error)

@@ -406,6 +406,10 @@ enum baton_err daemon_new(
         control.pool = daemon->shared != NULL ? shared_pool(daemon->shared) : NULL;
         control.api = &daemon->config->config->api;
         control.state_directory = daemon->config->config->state_directory;
+        if (daemon->config->config->peers != NULL) {
+            control.health_address = daemon->config->config->peers->health_address;
+            control.health_port = daemon->config->config->peers->health_port;
+        }
         err = control_new(&control, &daemon->control, error);
     }
     if (err != BATON_OK) {

@@ -210,8 +210,8 @@ static enum baton_err check_all(
     if (!batons_same(old->peers, config->peers)) {
         return baton_fail(
             error, BATON_REFUSED,
-            "%s:%d: <peers> is another one (store, lease, guardian, failsafe or which node this "
-            "is); "
+            "%s:%d: <peers> is another one (store, lease, guardian, failsafe, health or which "
+            "node this is); "
             "that takes a restart: of one node after the other, each within its lease",
             config->file, config->peers != NULL ? config->peers->line : 1);
     }

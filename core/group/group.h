@@ -76,6 +76,11 @@ bool group_lets_lease_lapse(const struct group *group);
 /* Among peers: may this node serve now only because all others consent (failsafe)? */
 bool group_serves_by_consent(const struct group *group);
 
+/* Among peers: should clients come to this node? It holds the baton, its lease or the others'
+ * consent lasts beyond `now_ms`, and the service runs and answers. The caller gives the time,
+ * because the group's own is old after the daemon has stood still. */
+bool group_serves_here(const struct group *group, int64_t now_ms);
+
 /* A reload has given a node another address: `way` as in struct site_node. */
 void group_set_way(struct group *group, int node, uint32_t way);
 

@@ -84,6 +84,43 @@ bool peer_has_no_right(const struct group *g)
            !peer_goes_on(g) && !is_coming_in(g);
 }
 
+static bool is_being_stopped(const struct group *g)
+{
+    const struct group_plan *plan = &g->plan[0];
+
+    return plan->kind != GROUP_PLAN_NONE && plan->step < plan->n_steps &&
+           plan->steps[plan->step].kind == GROUP_STEP_STOP;
+}
+
+/* One failing probe is not enough, unless it is made for the holder alone: if IMAP or the disk's
+ * probe fails on every server, SMTP must still get its clients. */
+static bool answers_nobody(const struct group *g)
+{
+    int asked = 0, failed = 0;
+
+    for (int i = 0; i < g->rules.n_probes; i++) {
+        const struct group_probe_rules *probe = &g->rules.probe[i];
+        bool fails = probe->own && self_of(g)->health[i].status == GROUP_FAIL;
+
+        if (fails && probe->on == GROUP_ON_HOLDER) {
+            return true;
+        }
+        asked += probe->own;
+        failed += fails;
+    }
+    return failed > 0 && failed == asked;
+}
+
+/* A look that times out does not take the clients from a holder that was seen to serve. */
+bool group_serves_here(const struct group *group, int64_t now_ms)
+{
+    const struct group_node *n = self_of(group);
+
+    return group->holder == group->peers->self && now_ms < group->peers->stop_at_ms &&
+           n->may_serve && n->serving != GROUP_NO && !answers_nobody(group) &&
+           !is_being_stopped(group);
+}
+
 /* ---- Whose turn it is ---- */
 
 static bool is_candidate(const struct group *g, int node)

@@ -44,6 +44,7 @@ START_TEST(a_store_is_all_that_must_be_said)
     ck_assert(p->guardian);
     ck_assert_str_eq(p->guardian_socket, "/var/lib/baton/guardian.sock");
     ck_assert(!p->failsafe);
+    ck_assert_ptr_null(p->health_address);
     ck_assert_ptr_null(p->watchdog);
     ck_assert_ptr_null(p->etcd.user);
     ck_assert_int_eq(p->line, 2);
@@ -87,6 +88,8 @@ START_TEST(the_shipped_example_with_everything_loads)
     ck_assert_str_eq(p->guardian_socket, "/run/baton/guardian.sock");
     ck_assert(p->failsafe);
     ck_assert_int_eq(p->failsafe_port, 7400);
+    ck_assert_str_eq(p->health_address, "0.0.0.0");
+    ck_assert_int_eq(p->health_port, 7401);
     ck_assert_str_eq(p->failsafe_ca, in("ca.pem"));
     ck_assert_str_eq(p->failsafe_certificate, in("node.pem"));
     ck_assert_str_eq(p->failsafe_key, in("node.key"));
@@ -241,6 +244,8 @@ static const struct {
     const char *says;
 } bad[] = {
     {PEERS(""), 2, "<peers> needs a <etcd>: add it"},
+    {WITH("<health port='7443'/>\n"), 2, "<health>: <api> uses port 7443 already"},
+    {WITH("<health address='server01'/>\n"), 3, "an IPv4 or IPv6 address of this host"},
     {PEERS("<etcd/>\n"), 2, "<etcd> needs a <endpoint>: add it"},
     {WITH("<etcd>" ENDPOINT "</etcd>"), 3, "<etcd> is there twice"},
     {"<baton>\n<peers>" ETCD "</peers>\n<peers>" ETCD "</peers>\n" MAIL "</baton>\n", 4,
