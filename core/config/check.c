@@ -24,40 +24,40 @@ static bool same_address(const char *a, const char *b)
 }
 
 static void check_pair(
-    const struct config *config, const struct config_group *group, const struct config_node *a,
-    const struct config_node *b, struct report *report)
+    const struct config_group *group, const struct config_node *a, const struct config_node *b,
+    struct report *report)
 {
     int line = a->line > b->line ? a->line : b->line;
 
     if (equal(a->name, b->name)) {
         report_add(
-            report, BATON_INVALID, config->file, line,
+            report, BATON_INVALID, group->file, line,
             "group \"%s\": two nodes are named \"%s\": rename one", group->name, a->name);
     }
     if (a->priority != 0 && a->priority == b->priority) {
         report_add(
-            report, BATON_INVALID, config->file, line,
+            report, BATON_INVALID, group->file, line,
             "group \"%s\": two nodes have priority %d: which one is preferred? Give each its own",
             group->name, a->priority);
     }
     if (same_address(a->address, b->address)) {
         report_add(
-            report, BATON_INVALID, config->file, line,
+            report, BATON_INVALID, group->file, line,
             "group \"%s\": two nodes have the address %s: correct one", group->name, a->address);
     }
 }
 
 /* Who is asked "is it me who is cut off?" must answer also when a node does not. */
 static void check_asked(
-    const struct config *config, const struct config_group *group, const char *element,
-    const char *address, struct report *report)
+    const struct config_group *group, const char *element, const char *address,
+    struct report *report)
 {
     int i;
 
     for (i = 0; i < group->n_nodes; i++) {
         if (same_address(group->node[i].address, address)) {
             report_add(
-                report, BATON_INVALID, config->file, group->node[i].line,
+                report, BATON_INVALID, group->file, group->node[i].line,
                 "<%s> has the address %s of node \"%s\", which is silent when that node fails: "
                 "name a router, or a machine that is no node",
                 element, address, group->node[i].name != NULL ? group->node[i].name : "?");
@@ -65,19 +65,18 @@ static void check_asked(
     }
     if (same_address(group->floating, address)) {
         report_add(
-            report, BATON_INVALID, config->file, group->line,
+            report, BATON_INVALID, group->file, group->line,
             "group \"%s\": <%s> has the floating address %s, which is silent when a node fails: "
             "name a router, or a machine that is no node",
             group->name != NULL ? group->name : "?", element, address);
     }
 }
 
-static void check_all_asked(
-    const struct config *config, const struct config_group *group, struct report *report)
+static void check_all_asked(const struct config_group *group, struct report *report)
 {
     int i;
 
-    check_asked(config, group, "gateway", group->gateway, report);
+    check_asked(group, "gateway", group->gateway, report);
     for (i = 0; i < group->n_witnesses; i++) {
         const char *witness = group->witness[i]; /* ADDRESS:PORT or [ADDRESS]:PORT */
         bool six = witness[0] == '[';
@@ -86,13 +85,12 @@ static void check_all_asked(
         snprintf(
             address, sizeof address, "%.*s", (int)strcspn(witness + six, six ? "]" : ":"),
             witness + six);
-        check_asked(config, group, "witness", address, report);
+        check_asked(group, "witness", address, report);
     }
 }
 
 /* Where all nodes are on one machine, as in a test, clients may be there too. */
-static void check_loopback(
-    const struct config *config, const struct config_group *group, struct report *report)
+static void check_loopback(const struct config_group *group, struct report *report)
 {
     int i;
 
@@ -100,7 +98,7 @@ static void check_loopback(
         if (group->floating != NULL && group->node[i].address != NULL &&
             value_on_loopback(group->floating) && !value_on_loopback(group->node[i].address)) {
             report_add(
-                report, BATON_INVALID, config->file, group->line,
+                report, BATON_INVALID, group->file, group->line,
                 "group \"%s\": no client reaches the floating address %s: choose one of the nodes' "
                 "network",
                 group->name != NULL ? group->name : "?", group->floating);
@@ -109,29 +107,28 @@ static void check_loopback(
     }
 }
 
-static void check_group(
-    const struct config *config, const struct config_group *group, struct report *report)
+static void check_group(const struct config_group *group, struct report *report)
 {
     int i, j, locals = 0;
 
     /* An ip that was refused is missing here too: that has been said. */
     if (group->interface != NULL && group->floating == NULL && report->count == 0) {
         report_add(
-            report, BATON_INVALID, config->file, group->line,
+            report, BATON_INVALID, group->file, group->line,
             "group \"%s\": <address> has an interface but no ip: add it",
             group->name != NULL ? group->name : "?");
     }
-    check_all_asked(config, group, report);
-    check_loopback(config, group, report);
+    check_all_asked(group, report);
+    check_loopback(group, report);
     for (i = 0; i < group->n_nodes; i++) {
         const struct config_node *node = &group->node[i];
 
         for (j = 0; j < i; j++) {
-            check_pair(config, group, &group->node[j], node, report);
+            check_pair(group, &group->node[j], node, report);
         }
         if (same_address(node->address, group->floating)) {
             report_add(
-                report, BATON_INVALID, config->file, node->line,
+                report, BATON_INVALID, group->file, node->line,
                 "node \"%s\" has the floating address %s as its own: a node needs an address that "
                 "stays with it",
                 node->name != NULL ? node->name : "?", node->address);
@@ -139,7 +136,7 @@ static void check_group(
         locals += node->transport == CONFIG_LOCAL;
         if (node->transport == CONFIG_LOCAL && locals == 2) {
             report_add(
-                report, BATON_INVALID, config->file, node->line,
+                report, BATON_INVALID, group->file, node->line,
                 "group \"%s\": two nodes are <local/>: this machine can be only one of them",
                 group->name != NULL ? group->name : "?");
         }
@@ -148,8 +145,7 @@ static void check_group(
 
 /* A server that is in two groups is one server: its name leads to one address, one way. */
 static void check_same_node(
-    const struct config *config, const struct config_group *a, const struct config_group *b,
-    struct report *report)
+    const struct config_group *a, const struct config_group *b, struct report *report)
 {
     int i, j;
 
@@ -160,10 +156,10 @@ static void check_same_node(
             if (equal(one->name, two->name) && one->address != NULL && two->address != NULL &&
                 (!same_address(one->address, two->address) || one->transport != two->transport)) {
                 report_add(
-                    report, BATON_INVALID, config->file, two->line,
-                    "node \"%s\" is another server in group \"%s\" (line %d): one name, one "
+                    report, BATON_INVALID, b->file, two->line,
+                    "node \"%s\" is another server in group \"%s\" (%s:%d): one name, one "
                     "address and one way to reach it",
-                    two->name, a->name != NULL ? a->name : "?", one->line);
+                    two->name, a->name != NULL ? a->name : "?", a->file, one->line);
             }
         }
     }
@@ -183,8 +179,7 @@ static const char *param_of(const struct config_group *group, const char *name)
 
 /* What one group has started the other one would stop. */
 static void check_same_service(
-    const struct config *config, const struct config_group *a, const struct config_group *b,
-    struct report *report)
+    const struct config_group *a, const struct config_group *b, struct report *report)
 {
     static const char *const names[] = {"unit", "init"};
     size_t n;
@@ -198,7 +193,7 @@ static void check_same_service(
             for (j = 0; j < b->n_nodes; j++) {
                 if (equal(a->node[i].name, b->node[j].name)) {
                     report_add(
-                        report, BATON_INVALID, config->file, b->line,
+                        report, BATON_INVALID, b->file, b->line,
                         "groups \"%s\" and \"%s\" both control %s on %s, and one would stop what "
                         "the other has started: keep one of them",
                         a->name != NULL ? a->name : "?", b->name != NULL ? b->name : "?", service,
@@ -217,20 +212,23 @@ static void check_groups(const struct config *config, struct report *report)
     for (i = 0; i < config->n_groups; i++) {
         const struct config_group *group = &config->group[i];
 
-        check_group(config, group, report);
+        check_group(group, report);
         for (j = 0; j < i; j++) {
             if (equal(config->group[j].name, group->name)) {
                 report_add(
-                    report, BATON_INVALID, config->file, group->line,
-                    "two groups are named \"%s\": rename one", group->name);
+                    report, BATON_INVALID, group->file, group->line,
+                    "two groups are named \"%s\": rename one; the other is at %s:%d", group->name,
+                    config->group[j].file, config->group[j].line);
             }
             if (same_address(config->group[j].floating, group->floating)) {
                 report_add(
-                    report, BATON_INVALID, config->file, group->line,
-                    "two groups have the floating address %s: each needs its own", group->floating);
+                    report, BATON_INVALID, group->file, group->line,
+                    "two groups have the floating address %s: each needs its own; the other is at "
+                    "%s:%d",
+                    group->floating, config->group[j].file, config->group[j].line);
             }
-            check_same_node(config, &config->group[j], group, report);
-            check_same_service(config, &config->group[j], group, report);
+            check_same_node(&config->group[j], group, report);
+            check_same_service(&config->group[j], group, report);
         }
     }
 }

@@ -118,6 +118,7 @@ static void group_fini(struct config_group *group)
     free(group->origin);
     free(group->param);
     free(group->name);
+    free(group->file);
     free(group->floating);
     free(group->interface);
     free(group->share);

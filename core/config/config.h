@@ -1,4 +1,5 @@
-/* The configuration: one XML file, validated against the shipped RELAX NG schema.
+/* The configuration: one XML file and those in conf.d beside it, validated against the shipped
+ * RELAX NG schema.
  *
  * Read with libxml2 without network, without external entities, with bounded expansion
  * and size. Every error names file and line. What the schema can't say (addresses that
@@ -71,6 +72,8 @@ struct config_node {
 
 struct config_group {
     char *name;
+    char *file;         /* that has it: the configuration's own, or one in conf.d */
+    uint64_t text_hash; /* of the file's name and the whole element: has somebody changed it? */
     int line;
     char *floating, *interface; /* "10.9.0.100/24"; NULL if none */
     char *share, *gateway;

@@ -132,7 +132,7 @@ static void check_stops(const struct config *config, struct report *report)
 
         if (group->n_guardian == 0 && (group->floating == NULL || group->interface == NULL)) {
             report_add(
-                report, BATON_INVALID, config->file, group->line,
+                report, BATON_INVALID, group->file, group->line,
                 "group \"%s\": how does the guardian stop it? Add <guardian><stop "
                 "command=\"systemctl stop …\"/></guardian>, or an <address> with its interface, "
                 "which it takes away",
@@ -143,7 +143,7 @@ static void check_stops(const struct config *config, struct report *report)
         }
         if (sum_ms > config->peers->times.guardian_ms) {
             report_add(
-                report, BATON_INVALID, config->file, group->line,
+                report, BATON_INVALID, group->file, group->line,
                 "group \"%s\": the deadlines of its <stop>s make %g s, more than the %g s that the "
                 "<lease> leaves the guardian: make them shorter, or that longer",
                 group->name != NULL ? group->name : "?", (double)sum_ms / 1000,

@@ -252,6 +252,8 @@ static void read_group(const struct reader *r, const xmlNode *node)
     }
     config->group = more;
     group = &config->group[config->n_groups++];
+    group->file = strdup(r->file);
+    group->text_hash = xml_hash(text_hash(TEXT_HASH, r->file), node);
     group->line = xml_line(node);
     group->enabled = true;
     group->ready_every_ms = CONFIG_READY_MS;
@@ -362,14 +364,48 @@ static bool has_peers(const xmlNode *root)
     return node != NULL;
 }
 
+void read_part(const xmlDoc *doc, const char *file, struct config *config, struct report *report)
+{
+    const xmlNode *root = xmlDocGetRootElement((xmlDoc *)(uintptr_t)doc), *node;
+    const struct reader r = {file, config, report, config->peers != NULL};
+
+    if (take_is(root, "group")) {
+        read_group(&r, root);
+        return;
+    }
+    for (node = take_next(root->children); node != NULL; node = take_next(node->next)) {
+        if (take_is(node, "group") || take_is(node, "secret")) {
+            read_child(&r, node);
+        } else {
+            report_add(
+                report, BATON_INVALID, file, xml_line(node),
+                "a file in conf.d holds only <group> and <secret>: move <%s> to %s", node->name,
+                config->file);
+        }
+    }
+}
+
 void read_config(const xmlDoc *doc, const char *file, struct config *config, struct report *report)
 {
     const xmlNode *root = xmlDocGetRootElement((xmlDoc *)(uintptr_t)doc), *node;
     const struct reader r = {file, config, report, has_peers(root)};
     int i;
 
+    if (take_is(root, "group")) {
+        report_add(
+            report, BATON_INVALID, file, xml_line(root),
+            "the outermost element is <group>, not <baton>: put this file into conf.d, and name "
+            "the configuration beside that folder");
+        return;
+    }
     for (node = take_next(root->children); node != NULL; node = take_next(node->next)) {
         read_child(&r, node);
+    }
+    parts_read(config, report);
+    if (config->n_groups == 0 && report->count == 0) {
+        report_add(
+            report, BATON_INVALID, file, xml_line(root),
+            "<baton> needs a <group>: add it here, or as a file in conf.d");
     }
     config->secret_name = calloc((size_t)config->n_secrets + 1, sizeof config->secret_name[0]);
     for (i = 0; i < config->n_secrets; i++) {

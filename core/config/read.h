@@ -11,8 +11,12 @@
 /* The user of <daemon>: his files may be trusted. */
 void read_user(const xmlDoc *doc);
 
-/* Fill `config` from the document, as far as it can be read; what can't is reported. */
+/* Fill `config` from the document and conf.d, as far as it can be read; what can't is reported. */
 void read_config(const xmlDoc *doc, const char *file, struct config *config, struct report *report);
+
+/* Add the groups and secrets of one file of conf.d; parts_read does that for each file. */
+void read_part(const xmlDoc *doc, const char *file, struct config *config, struct report *report);
+void parts_read(struct config *config, struct report *report);
 
 /* What one element can't say: what is there twice, what contradicts, what is missing. */
 void check_config(const struct config *config, struct report *report);

@@ -304,7 +304,7 @@ void schema_explain(const xmlDoc *doc, const char *file, struct report *report)
             "the outermost element is <%s>%s, not <baton>: is this Baton's configuration?",
             root->name, root->ns != NULL ? " of a namespace" : "");
     } else {
-        walk_element(&walk, root, content.item[0].is, 0);
+        walk_element(&walk, root, schema_find(&content, true, root->name)->is, 0);
     }
     xmlFreeDoc(schema);
 }

@@ -114,12 +114,12 @@ static bool has_secret(const struct config *config, const char *name)
 }
 
 static void check_secret(
-    const struct config *config, struct report *report, int line, const char *element,
-    const char *of, const char *secret)
+    const struct config *config, struct report *report, const char *file, int line,
+    const char *element, const char *of, const char *secret)
 {
     if (secret != NULL && !has_secret(config, secret)) {
         report_add(
-            report, BATON_INVALID, config->file, line,
+            report, BATON_INVALID, file, line,
             "%s \"%s\": there is no <secret name=\"%s\">: add it, it names the file with the "
             "password",
             element, of != NULL ? of : "?", secret);
@@ -139,10 +139,12 @@ static void check_share_login(
     }
     if (wrong != NULL) {
         report_add(
-            report, BATON_INVALID, config->file, group->line, "<share> of group \"%s\": %s",
+            report, BATON_INVALID, group->file, group->line, "<share> of group \"%s\": %s",
             group->name != NULL ? group->name : "?", wrong);
     }
-    check_secret(config, report, group->line, "<share> of group", group->name, group->share_secret);
+    check_secret(
+        config, report, group->file, group->line, "<share> of group", group->name,
+        group->share_secret);
 }
 
 void winrm_check(const struct config *config, struct report *report)
@@ -153,7 +155,8 @@ void winrm_check(const struct config *config, struct report *report)
             const struct config_node *node = &config->group[g].node[n];
 
             check_secret(
-                config, report, node->line, "<winrm> of node", node->name, node->winrm.secret);
+                config, report, config->group[g].file, node->line, "<winrm> of node", node->name,
+                node->winrm.secret);
         }
     }
 }

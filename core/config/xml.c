@@ -1,5 +1,7 @@
 #include "config/xml.h"
 
+#include "base/text.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <libxml/parser.h>
@@ -160,4 +162,14 @@ char *xml_attribute(const xmlNode *node, const char *name)
 int xml_line(const xmlNode *node)
 {
     return (int)xmlGetLineNo((xmlNode *)(uintptr_t)node);
+}
+
+uint64_t xml_hash(uint64_t hash, const xmlNode *node)
+{
+    xmlBuffer *text = xmlBufferCreate();
+
+    xmlNodeDump(text, node->doc, (xmlNode *)(uintptr_t)node, 0, 0);
+    hash = text_hash(hash, (const char *)xmlBufferContent(text));
+    xmlBufferFree(text);
+    return hash;
 }

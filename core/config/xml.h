@@ -6,6 +6,7 @@
 #include "config/report.h"
 
 #include <libxml/tree.h>
+#include <stdint.h>
 
 #define XML_SIZE_MAX ((size_t)16 << 20) /* some 40,000 groups */
 
@@ -16,5 +17,8 @@ xmlDoc *xml_read(const char *file, struct report *report);
 char *xml_attribute(const xmlNode *node, const char *name);
 
 int xml_line(const xmlNode *node);
+
+/* Goes on from `hash` with the text of an element and all that is in it. */
+uint64_t xml_hash(uint64_t hash, const xmlNode *node);
 
 #endif

@@ -40,9 +40,7 @@ static bool is_there(const char *program)
     return false;
 }
 
-static void check_stops(
-    const struct config *config, const struct config_group *group, guarded_found_fn *found,
-    void *arg)
+static void check_stops(const struct config_group *group, guarded_found_fn *found, void *arg)
 {
     char text[1024];
     int i;
@@ -56,7 +54,7 @@ static void check_stops(
                 "<stop>: there is no program %s here: the guardian could not stop the service. "
                 "Correct the name, or write its whole path",
                 program);
-            found(arg, config->file, group->guardian[i].line, text);
+            found(arg, group->file, group->guardian[i].line, text);
         }
     }
 }
@@ -71,7 +69,7 @@ void guarded_check(const struct config *config, guarded_found_fn *found, void *a
     check_watchdog(config, found, arg);
     for (i = 0; i < config->n_groups; i++) {
         if (config_is_ours(config, &config->group[i])) {
-            check_stops(config, &config->group[i], found, arg);
+            check_stops(&config->group[i], found, arg);
         }
     }
 }

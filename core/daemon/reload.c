@@ -63,8 +63,7 @@ static bool same(const char *a, const char *b)
 
 /* A new policy removes the new address only: the old one would stay up for ever. */
 static enum baton_err check_address(
-    const struct config *config, const struct config_group *wanted, const struct site *now,
-    struct baton_error *error)
+    const struct config_group *wanted, const struct site *now, struct baton_error *error)
 {
     if (now->floating == NULL ||
         (same(now->floating, wanted->floating) && same(now->interface, wanted->interface))) {
@@ -74,7 +73,7 @@ static enum baton_err check_address(
         error, BATON_REFUSED,
         "%s:%d: group %s has another floating address or interface, and %s would stay up where it "
         "is: stop batond, remove that address from its node, start batond",
-        config->file, wanted->line, wanted->name, now->floating);
+        wanted->file, wanted->line, wanted->name, now->floating);
 }
 
 static bool is_same_machine(const struct config_node *a, const struct config_node *b)
@@ -85,8 +84,8 @@ static bool is_same_machine(const struct config_node *a, const struct config_nod
 /* Nobody would look at the old machine any more, and a server that serves there would go on. Among
  * peers each Baton looks after its own. */
 static enum baton_err check_machines(
-    const struct config *config, const struct config_group *wanted, const struct config_group *was,
-    const struct group *group, struct baton_error *error)
+    const struct config_group *wanted, const struct config_group *was, const struct group *group,
+    struct baton_error *error)
 {
     int i;
 
@@ -102,14 +101,14 @@ static enum baton_err check_machines(
                 error, BATON_REFUSED,
                 "%s:%d: %s is to be another machine, or reached in another way, and serves: the "
                 "old one would go on. Move the service away first (baton failover %s), then reload",
-                config->file, wanted->node[i].line, node->name, group->name);
+                wanted->file, wanted->node[i].line, node->name, group->name);
         }
         return baton_fail(
             error, BATON_REFUSED,
             "%s:%d: %s is to be another machine, or reached in another way, and the old one may "
             "still serve. When it is switched off: baton confirm-out %s %s --reason \"how I "
             "know\"; then reload",
-            config->file, wanted->node[i].line, node->name, group->name, node->name);
+            wanted->file, wanted->node[i].line, node->name, group->name, node->name);
     }
     return BATON_OK;
 }
@@ -128,7 +127,7 @@ static const char *param_of(const struct config_group *group, const char *name)
 
 /* By other settings nobody would stop what runs now, nor see it. */
 static enum baton_err check_controls(
-    const struct config *config, const struct config_group *wanted, const struct config_group *was,
+    const struct config_group *wanted, const struct config_group *was,
     const struct controller *controller, struct baton_error *error)
 {
     const struct policy_table *table = policy_table(controller_policy(controller));
@@ -148,7 +147,7 @@ static enum baton_err check_controls(
                 "%s:%d: group %s: \"%s\" is %s now and was %s, while %s serves: nobody would stop "
                 "that, nor see it. First baton pause %s, and stop the service there; then reload, "
                 "and baton resume %s",
-                config->file, wanted->line, wanted->name, name, now != NULL ? now : "not set",
+                wanted->file, wanted->line, wanted->name, name, now != NULL ? now : "not set",
                 before != NULL ? before : "not set", group->node[serves].name, wanted->name,
                 wanted->name);
         }
@@ -181,14 +180,14 @@ static enum baton_err check_group(
         return baton_fail(
             error, BATON_REFUSED,
             "%s:%d: the nodes of group %s, or their order, are others; that takes a restart",
-            config->file, wanted->line, group->name);
+            wanted->file, wanted->line, group->name);
     }
-    err = check_address(config, wanted, now, error);
+    err = check_address(wanted, now, error);
     if (err == BATON_OK) {
-        err = check_machines(config, wanted, was, group, error);
+        err = check_machines(wanted, was, group, error);
     }
     if (err == BATON_OK) {
-        err = check_controls(config, wanted, was, controller, error);
+        err = check_controls(wanted, was, controller, error);
     }
     return err != BATON_OK ? err : check_plans(group, error);
 }
@@ -225,8 +224,8 @@ static enum baton_err check_all(
         }
         if (j == daemon->n_groups && config_is_ours(config, &config->group[i])) {
             return baton_fail(
-                error, BATON_REFUSED, "%s:%d: group %s is new; that takes a restart", config->file,
-                config->group[i].line, config->group[i].name);
+                error, BATON_REFUSED, "%s:%d: group %s is new; that takes a restart",
+                config->group[i].file, config->group[i].line, config->group[i].name);
         }
     }
     for (i = 0; i < daemon->n_groups && err == BATON_OK; i++) {
