@@ -29,6 +29,7 @@ struct pool_job {
 
 struct pool_member { /* a group */
     struct pool *pool;
+    int index; /* in the pool's groups */
     enum pool_has has;
     bool wanted;      /* it is this one's by the names */
     uint64_t request; /* TAKE or GIVE */
@@ -48,9 +49,9 @@ struct pool {
     struct lease_client *client; /* the world behind that */
     struct pool_setup setup;
     char self[GROUP_NAME_MAX];
-    struct pool_member *member; /* [n_groups] */
-    int n_here, n_taking, next; /* next: who is looked at first when one is taken */
-    int gives;                  /* since the last renewal */
+    struct pool_member **member; /* [n_groups]; requests point at them, so they never move */
+    int n_here, n_taking, next;  /* next: who is looked at first when one is taken */
+    int gives;                   /* since the last renewal */
     int n_names;
     char name[POOL_NAMES_MAX][GROUP_NAME_MAX];
     char groups[16];                     /* a sum of their names and nodes */
@@ -72,7 +73,7 @@ static inline struct world *pool_behind(const struct pool *pool)
 
 static inline const struct site *pool_group_of(const struct pool_member *member)
 {
-    return &member->pool->setup.group[member - member->pool->member];
+    return &member->pool->setup.group[member->index];
 }
 
 /* Ask the store about a group; `member` NULL: about the controllers. */

@@ -109,7 +109,6 @@ void pool_go_on_from(struct group_memory *memory, const struct group_memory *own
 void keep_begin(struct pool_member *member, const char *text, int64_t revision)
 {
     const struct pool_setup *setup = &member->pool->setup;
-    int group = (int)(member - member->pool->member);
     bool known = text[0] != '\0';
 
     member->memory = memory_zeroed(1, sizeof *member->memory);
@@ -119,7 +118,7 @@ void keep_begin(struct pool_member *member, const char *text, int64_t revision)
     }
     member->revision = revision;
     member->seq = -1;
-    setup->took(setup->arg, group, known, member->memory);
+    setup->took(setup->arg, member->index, known, member->memory);
     keep_member_memory(member);
 }
 
@@ -154,7 +153,7 @@ static struct pool_member *find_pool_member(struct pool *pool, const char *group
 
     for (i = 0; i < pool->setup.n_groups; i++) {
         if (strcmp(pool->setup.group[i].group, group) == 0) {
-            return &pool->member[i];
+            return pool->member[i];
         }
     }
     return NULL;

@@ -140,7 +140,9 @@ static void read_names(struct pool *pool, const char *names)
         char *name = pool->name[pool->n_names++];
 
         snprintf(name, GROUP_NAME_MAX, "%.*s", len, names);
-        if (all > len + 1 && strncmp(names + len + 1, pool->groups, (size_t)(all - len - 1)) != 0) {
+        /* Our own sum may be an old one, if a reload came during this renewal. */
+        if (strcmp(name, pool->self) != 0 && all > len + 1 &&
+            strncmp(names + len + 1, pool->groups, (size_t)(all - len - 1)) != 0) {
             snprintf(other, sizeof other, "%s", name);
         }
         names += all + (names[all] == '\n');
@@ -149,7 +151,7 @@ static void read_names(struct pool *pool, const char *names)
     for (i = 0; i < pool->setup.n_groups; i++) {
         const char *owner = whose(pool, pool->setup.group[i].group);
 
-        pool->member[i].wanted = owner != NULL && strcmp(owner, pool->self) == 0;
+        pool->member[i]->wanted = owner != NULL && strcmp(owner, pool->self) == 0;
     }
 }
 
@@ -163,7 +165,7 @@ static void pool_let_go(struct pool_member *member, enum pool_has has, const cha
     member->has = has;
     member->again_ms = pool_now_ms(pool) + POOL_REFUSED_MS;
     pool->n_here--;
-    pool->setup.lost(pool->setup.arg, (int)(member - pool->member), why);
+    pool->setup.lost(pool->setup.arg, member->index, why);
 }
 
 void pool_lose(struct pool_member *member, const char *why)
@@ -181,10 +183,10 @@ static void lose_all(struct pool *pool, const char *why)
     int i;
 
     for (i = 0; i < pool->setup.n_groups; i++) {
-        if (pool->member[i].has == POOL_OURS) {
-            pool_let_go(&pool->member[i], POOL_OTHERS, why);
+        if (pool->member[i]->has == POOL_OURS) {
+            pool_let_go(pool->member[i], POOL_OTHERS, why);
         }
-        keep_end(&pool->member[i]);
+        keep_end(pool->member[i]);
     }
 }
 
@@ -247,7 +249,7 @@ static void give_what_is_others(struct pool *pool)
 
     pool->gives = 0;
     for (i = 0; i < pool->setup.n_groups && pool->gives < most; i++) {
-        struct pool_member *member = &pool->member[i];
+        struct pool_member *member = pool->member[i];
 
         if (member->has == POOL_GIVING) {
             ask_to_give(member);
@@ -301,7 +303,7 @@ static void take_more(struct pool *pool)
     int i;
 
     for (i = 0; i < pool->setup.n_groups && pool->n_taking < POOL_TAKES_MAX && pool->proven; i++) {
-        struct pool_member *member = &pool->member[pool->next];
+        struct pool_member *member = pool->member[pool->next];
 
         pool->next = (pool->next + 1) % pool->setup.n_groups;
         if (is_to_be_taken(member, now)) {
@@ -477,22 +479,32 @@ static void renew(struct pool *pool)
 
 /* ---- Life ---------------------------------------------------------------------------------- */
 
+void pool_grow(struct pool *pool, const struct site *group, int n_groups)
+{
+    pool->member =
+        memory_resize((void *)pool->member, ((size_t)n_groups + 1) * sizeof(struct pool_member *));
+    for (int i = pool->setup.n_groups; i < n_groups; i++) {
+        pool->member[i] = memory_zeroed(1, sizeof(struct pool_member));
+        pool->member[i]->pool = pool;
+        pool->member[i]->index = i;
+    }
+    pool->setup.group = group;
+    pool->setup.n_groups = n_groups;
+    sum_groups(pool);
+}
+
 struct pool *pool_new(const struct pool_setup *setup)
 {
     struct pool *pool = memory_zeroed(1, sizeof *pool);
-    int i;
 
-    pool->member = memory_zeroed((size_t)setup->n_groups + 1, sizeof pool->member[0]);
     pool->client = lease_client_new(setup->world, setup->self, 0);
     world_front_init(&pool->front, lease_client_world(pool->client));
     pool->front.ops.start = start_unless_overdue;
     pool->front.ops.record = keep_record;
     pool->setup = *setup;
     snprintf(pool->self, sizeof pool->self, "%s", setup->self);
-    for (i = 0; i < setup->n_groups; i++) {
-        pool->member[i].pool = pool;
-    }
-    sum_groups(pool);
+    pool->setup.n_groups = 0;
+    pool_grow(pool, setup->group, setup->n_groups);
     renew(pool);
     return pool;
 }
@@ -506,7 +518,7 @@ static void stop_all(struct pool *pool)
     pool_stop(pool, &pool->end);
     pool_stop(pool, &pool->retry);
     for (i = 0; i < pool->setup.n_groups; i++) {
-        pool_stop(pool, &pool->member[i].request);
+        pool_stop(pool, &pool->member[i]->request);
     }
 }
 
@@ -519,11 +531,14 @@ void pool_free(struct pool *pool)
     }
     stop_all(pool);
     for (i = 0; i < pool->setup.n_groups; i++) {
-        pool->member[i].has = POOL_OTHERS;
-        keep_end(&pool->member[i]); /* the journal has written all, and whoever waits is told */
+        pool->member[i]->has = POOL_OTHERS;
+        keep_end(pool->member[i]); /* the journal has written all, and whoever waits is told */
     }
     lease_client_free(pool->client);
-    memory_free(pool->member);
+    for (i = 0; i < pool->setup.n_groups; i++) {
+        memory_free(pool->member[i]);
+    }
+    memory_free((void *)pool->member);
     memory_free(pool);
 }
 
@@ -541,7 +556,7 @@ static bool all_is_kept(const struct pool *pool)
 {
     int i = 0;
 
-    while (i < pool->setup.n_groups && keep_is_done(&pool->member[i])) {
+    while (i < pool->setup.n_groups && keep_is_done(pool->member[i])) {
         i++;
     }
     return i == pool->setup.n_groups;
@@ -571,9 +586,9 @@ void pool_end(struct pool *pool, void (*done)(void *arg), void *arg)
     pool->ended_arg = arg;
     stop_all(pool);
     for (i = 0; i < pool->setup.n_groups; i++) {
-        if (pool->member[i].has == POOL_OURS) {
+        if (pool->member[i]->has == POOL_OURS) {
             busy = busy || pool->setup.busy(pool->setup.arg, i);
-            pool_let_go(&pool->member[i], POOL_GIVING, "this controller ends");
+            pool_let_go(pool->member[i], POOL_GIVING, "this controller ends");
         }
     }
     pool->end_at_ms = pool_now_ms(pool) + END_KEPT_MS;
@@ -602,7 +617,7 @@ uint64_t pool_digest(const struct pool *pool, const struct lease_names *names, u
 {
     hash = hash_mix(hash, (uint64_t)pool->n_names << 1 | pool->proven);
     for (int i = 0; i < pool->setup.n_groups; i++) {
-        const struct pool_member *member = &pool->member[i];
+        const struct pool_member *member = pool->member[i];
         int64_t rest_ms = member->again_ms - pool_now_ms(pool);
 
         hash =

@@ -56,6 +56,10 @@ struct pool_setup {
 
 struct pool *pool_new(const struct pool_setup *setup);
 
+/* Replace the borrowed groups after a reload: first the old ones in their old order, then any new
+ * ones. Those are shared out from the next renewal on; no old one changes hands. */
+void pool_grow(struct pool *pool, const struct site *group, int n_groups);
+
 /* After the controllers and the journal. Nobody is told that groups are lost. NULL is fine. */
 void pool_free(struct pool *pool);
 

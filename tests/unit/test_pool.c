@@ -191,6 +191,7 @@ static int all(void)
 static void up(void)
 {
     memset(instance, 0, sizeof instance);
+    n_groups = GROUPS;
     sim = sim_new(1);
     sim->probe_ms = 1;
     for (int i = 0; i < INSTANCES; i++) {
@@ -221,7 +222,7 @@ static void begin_all(void)
         begin(i);
     }
     run_for(10000);
-    ck_assert_int_eq(all(), GROUPS);
+    ck_assert_int_eq(all(), n_groups);
 }
 
 /* ---- What must hold ------------------------------------------------------------------------ */
@@ -256,6 +257,32 @@ START_TEST(who_has_other_groups_in_its_configuration_is_named)
     run_for(10000);
     pool_look(instance[0].pool, &state);
     ck_assert_str_eq(state.other, "control03");
+}
+END_TEST
+
+START_TEST(new_groups_are_shared_out_and_no_old_one_moves)
+{
+    struct pool_state state;
+    bool before[GROUPS];
+
+    n_groups = GROUPS / 2;
+    begin_all();
+    memcpy(before, instance[0].runs, sizeof before);
+    grant(0, (int)((bool *)memchr(before, true, GROUPS) - before), 2); /* under way meanwhile */
+    pool_grow(instance[0].pool, group, GROUPS);
+    run_for(10000);
+    pool_look(instance[1].pool, &state);
+    ck_assert_str_eq(state.other, "control01");
+    ck_assert_int_eq(instance[0].written, 1);
+    pool_grow(instance[1].pool, group, GROUPS);
+    pool_grow(instance[2].pool, group, GROUPS);
+    run_for(10000);
+    ck_assert_int_eq(all(), GROUPS);
+    ck_assert_mem_eq(before, instance[0].runs, GROUPS / 2);
+    for (int i = 0; i < INSTANCES; i++) {
+        pool_look(instance[i].pool, &state);
+        ck_assert_str_eq(state.other, "");
+    }
 }
 END_TEST
 
@@ -563,6 +590,7 @@ int main(void)
     tcase_add_checked_fixture(tcase, up, down);
     tcase_add_test(tcase, one_alone_has_all);
     tcase_add_test(tcase, who_has_other_groups_in_its_configuration_is_named);
+    tcase_add_test(tcase, new_groups_are_shared_out_and_no_old_one_moves);
     tcase_add_test(tcase, who_comes_gets_a_share_and_nothing_else_moves);
     tcase_add_test(tcase, a_move_under_way_is_ended_where_it_began);
     tcase_add_test(tcase, who_dies_leaves_its_groups_and_what_it_knew);

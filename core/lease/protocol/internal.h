@@ -184,6 +184,7 @@ enum pool_stage {
     POOL_STAGE_JOIN,     /* RENEW: bind our name to the lease */
     POOL_STAGE_ALIVE,    /* RENEW: keep it alive */
     POOL_STAGE_PROOF,  /* RENEW: have the leading server confirm the lease, and list the members */
+    POOL_STAGE_UPDATE, /* RENEW: our groups have changed, so write their sum anew */
     POOL_STAGE_CHANGE, /* the transaction */
     POOL_STAGE_REVOKE,
 };

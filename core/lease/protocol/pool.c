@@ -34,8 +34,10 @@ static struct kv_call *pool_transaction(const struct pool_op *op)
 {
     struct kv_call *call = kv_call_new(KV_TRANSACTION);
 
-    if (op->stage == POOL_STAGE_JOIN) {
-        kv_add(call, KV_IF_ABSENT, 0, NULL, CONTROLLERS, op->self);
+    if (op->op == WORLD_POOL_RENEW) {
+        kv_add(
+            call, op->stage == POOL_STAGE_JOIN ? KV_IF_ABSENT : KV_IF_LEASE,
+            op->stage == POOL_STAGE_JOIN ? 0 : op->lease, NULL, CONTROLLERS, op->self);
         kv_add(call, KV_PUT, op->lease, kv_text(op->text), CONTROLLERS, op->self);
         return with_read(op, call, KV_ELSE_GET_ALL);
     }
@@ -76,6 +78,7 @@ struct there { /* its texts are in the answer */
     const struct kv_answer *answer;
     const char *has;  /* the name of who has the group; NULL: nobody */
     const char *kept; /* NULL: nothing */
+    const char *sum;  /* of our groups, as the other controllers see it; NULL: we are not there */
     int64_t lease;    /* of who has it, or of our own name among the controllers; 0: none */
     int64_t kept_revision;
 };
@@ -95,7 +98,10 @@ static struct there there_of(const struct pool_op *op, const struct kv_answer *a
         const struct kv_pair *pair = answer->pair[i];
 
         if (op->op == WORLD_POOL_RENEW) {
-            there.lease = strcmp(last_part(pair), op->self) == 0 ? pair->lease : there.lease;
+            if (strcmp(last_part(pair), op->self) == 0) {
+                there.lease = pair->lease;
+                there.sum = pair->value->bytes;
+            }
         } else if (strcmp(last_part(pair), "has") == 0) {
             there.lease = pair->lease;
             there.has = pair->value->bytes;
@@ -153,6 +159,9 @@ static enum lease_next proven(struct pool_op *op, const struct there *there)
     if (there->lease != op->lease) {
         return lease_is_gone(op);
     }
+    if (there->sum != NULL && strcmp(there->sum, op->text) != 0 && op->tries++ == 0) {
+        return go(op, POOL_STAGE_UPDATE);
+    }
     for (int i = 0; i < there->answer->n_pairs; i++) {
         append_text(&op->out, last_part(there->answer->pair[i]));
         append_text(&op->out, " ");
@@ -175,6 +184,8 @@ static enum lease_next renew_heard(struct pool_op *op, const struct there *there
         }
         op->memory->lease = op->lease;
         return go(op, POOL_STAGE_ALIVE);
+    case POOL_STAGE_UPDATE:
+        return go(op, POOL_STAGE_PROOF);
     case POOL_STAGE_PROOF:
         return proven(op, there);
     default:
