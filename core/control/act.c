@@ -221,12 +221,16 @@ void act_announce(struct control_client *client, const struct command *command)
 /* So that the history of each group has who changed its policy. */
 static void record_reload(const struct control_question *question)
 {
+    const struct control_setup *setup = question->setup;
     struct baton_error ignored;
     int i;
 
-    for (i = 0; i < question->n_controllers; i++) {
+    for (i = 0; i < setup->n_controllers; i++) {
+        if (setup->reload_skipped != NULL && setup->reload_skipped(setup->reload_arg, i)) {
+            continue;
+        }
         controller_command(
-            question->controller[i], GROUP_CMD_RELOAD, GROUP_NOBODY, false, question->by,
+            setup->controller[i], GROUP_CMD_RELOAD, GROUP_NOBODY, false, question->by,
             question->reason[0] != '\0' ? question->reason : NULL, &ignored);
     }
 }

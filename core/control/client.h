@@ -45,8 +45,7 @@ struct control_wait {
  * its `client` is NULL and the answer is thrown away. */
 struct control_question {
     struct control_client *client;
-    int n_controllers; /* as in the set-up: control itself may have ended before */
-    struct controller *const *controller;
+    const struct control_setup *setup;    /* valid only if a reload succeeded: then control lives */
     char by[256], reason[GROUP_TEXT_MAX]; /* of a reload: who wants it, and why */
 };
 

@@ -22,8 +22,7 @@ struct control_question *control_question_begin(struct control_client *client)
 {
     client->question = calloc(1, sizeof *client->question);
     client->question->client = client;
-    client->question->n_controllers = client->control->setup.n_controllers;
-    client->question->controller = client->control->setup.controller;
+    client->question->setup = &client->control->setup;
     return client->question;
 }
 
@@ -119,10 +118,11 @@ bool control_has_history(const struct control *control, const char *name, struct
     return is_shared(control, name) || control_find(control, name, error) != NULL;
 }
 
-void control_added(struct control *control)
+void control_added(struct control *control, struct controller *const *all)
 {
-    const struct controller *controller = control->setup.controller[control->setup.n_controllers++];
+    const struct controller *controller = all[control->setup.n_controllers++];
 
+    control->setup.controller = all;
     metrics_add(control->metrics, controller);
     api_added(control->api, controller);
 }

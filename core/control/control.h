@@ -60,8 +60,10 @@ struct control_setup {
     struct controller *const *controller; /* borrowed, the array too; see control_added */
     const struct pool *pool; /* of controllers that share the groups; NULL: this one has all */
     /* Load the configuration's policies anew; what SIGHUP does too. `done` is called once,
-     * later or from within, also where the daemon ends before. */
+     * later or from within; with a failure if the daemon ends before. */
     void (*reload)(void *arg, control_reloaded_fn *done, void *done_arg);
+    /* Did the last reload leave the group at this index alone? NULL: it never does. */
+    bool (*reload_skipped)(void *arg, int index);
     void *reload_arg;
     const struct config_api *api; /* borrowed until control_configure */
     const char *state_directory;  /* for the API's certificate and tokens */
@@ -79,8 +81,8 @@ enum baton_err control_new(
  * made. Answers of the journal that are still due are thrown away when they come. */
 void control_free(struct control *control);
 
-/* One more controller is in the array, behind the others. */
-void control_added(struct control *control);
+/* One more controller is in the array, behind the others. The array may have moved. */
+void control_added(struct control *control, struct controller *const *all);
 /* One is out of it, and the others have closed up; it is still alive. Who follows it is told so. */
 void control_removed(struct control *control, const struct controller *controller);
 

@@ -13,7 +13,7 @@ target_link_libraries(baton_rehearse PUBLIC baton_json_file baton_stage baton_ex
 # What the process owes to systemd and to the machine's memory.
 add_library(baton_process STATIC notify.c trim.c)
 
-add_library(baton_daemon STATIC daemon.c become.c batons.c shared.c trial.c reload.c check.c guarded.c)
+add_library(baton_daemon STATIC daemon.c groups.c become.c batons.c shared.c trial.c reload.c reload_check.c check.c guarded.c)
 target_link_libraries(baton_daemon PUBLIC baton_loader baton_rehearse baton_process baton_rights baton_filter baton_control baton_controller baton_pool
                                           baton_live baton_shadow baton_journal PkgConfig::EVENT)
 

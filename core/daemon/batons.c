@@ -45,6 +45,15 @@ bool batons_same(const struct config_peers *a, const struct config_peers *b)
            a->health_port == b->health_port;
 }
 
+bool batons_same_pool(const struct config_pool *a, const struct config_pool *b)
+{
+    if (a == NULL || b == NULL) {
+        return a == b;
+    }
+    return same(a->self, b->self) && same_store(&a->etcd, &b->etcd) && a->ttl_ms == b->ttl_ms &&
+           a->renew_ms == b->renew_ms;
+}
+
 enum baton_err batons_check(const struct daemon *daemon, struct baton_error *error)
 {
     const struct config *config = daemon->config->config;

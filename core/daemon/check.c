@@ -24,7 +24,6 @@ struct check {
     const struct config_group *group;
     bool for_reload, terminal;
     int n_enabled;
-    uint64_t digest; /* of all that are enabled, in whatever order */
 };
 
 /* One more line. */
@@ -108,12 +107,13 @@ static enum baton_err check_group(struct check *check, struct baton_error *error
     err = rehearse(&setup, &rehearsal, error);
     clear_progress(check);
     if (err == BATON_OK) {
-        check->digest += rehearsal_digest(rehearsal.policy, &site);
         rehearsal_say(&rehearsal, text, sizeof text);
-        if (!check->for_reload) {
+        if (check->for_reload) {
+            printf(CHECK_DIGEST, (unsigned long long)rehearsal_digest(rehearsal.policy, &site));
+        } else {
             printf("%s: %s\n", group->name, text);
-            fflush(stdout); /* the next one forks */
         }
+        fflush(stdout); /* the next one forks */
         err = rehearsal_verdict(&rehearsal, error);
     }
     if (err != BATON_OK && rehearsal.explored) {
@@ -204,9 +204,6 @@ enum baton_err check_run(
         if (is_wanted(&check, check.group) && check_group(&check, &one) != BATON_OK) {
             add_check_line(error, &one);
         }
-    }
-    if (for_reload) {
-        printf(CHECK_DIGEST "%016llx\n", (unsigned long long)check.digest);
     }
     config_free(config);
     return error->code;

@@ -13,14 +13,14 @@
 #define CHECK_TIME_MS     3000  /* to explore one group in */
 #define CHECK_TIME_ALL_MS 30000 /* to explore all groups in, however many there are */
 
-/* What to begin the line with that says what was checked; a number of 16 digits follows. */
-#define CHECK_DIGEST "digest "
+/* The line that says that a group was checked, with its rehearsal_digest. */
+#define CHECK_DIGEST "digest %016llx\n"
 
 /* Warnings go to standard error, what was tried to standard output. Starts nothing. The error
  * has one line for each thing that is wrong, each with file and, where there is one, line.
  *
  * `for_reload`: a daemon waits for this and goes on with its work meanwhile: on one core only
- * and with the least priority, and instead of what was tried a line with CHECK_DIGEST.
+ * and with the least priority, and instead of what was tried a CHECK_DIGEST for each group.
  * `node`: as in config_load_as. */
 enum baton_err check_run(
     const char *file, const char *node, bool for_reload, struct baton_error *error);

@@ -1,14 +1,10 @@
 /* Start, run and end. */
 #include "base/text.h"
-#include "daemon/facts.h"
 #include "daemon/internal.h"
-#include "daemon/loader.h"
 #include "daemon/notify.h"
 #include "daemon/trim.h"
 #include "world/shadow/shadow.h"
 
-#include <limits.h>
-#include <math.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -18,8 +14,6 @@
 #include <time.h>
 
 static const struct timeval trim_after = {1, 0};
-
-#define GROUP_TURN_MS 4 /* between the first probes of one group and of the next, at the start */
 
 /* ---- Configurations ------------------------------------------------------------------- */
 
@@ -85,36 +79,6 @@ void daemon_log(
 }
 
 /* ---- Events --------------------------------------------------------------------------- */
-
-static void on_news(void *arg, const struct controller *controller, const struct group_record *news)
-{
-    struct daemon *daemon = arg;
-
-    if (daemon->control != NULL) {
-        control_news(daemon->control, controller, news);
-    }
-}
-
-/* `baton explore` knows nothing of a shadow. */
-static void on_fact(void *arg, enum readiness_fact fact, struct readiness_word *word)
-{
-    const struct daemon_group *group = arg;
-    const struct config *config = group->config->config;
-    const struct policy *policy = controller_policy(group->controller);
-    char state[PATH_MAX];
-    size_t len;
-
-    if (fact == READINESS_FENCE) {
-        facts_fence(config, policy, word);
-        return;
-    }
-    snprintf(state, sizeof state, "%s", config->state_directory);
-    len = strlen(state);
-    if (group->daemon->setup.shadow && len > strlen("/shadow")) {
-        state[len - strlen("/shadow")] = '\0';
-    }
-    facts_explored(state, config->file, policy, group->site, group->config->read_ms, word);
-}
 
 static void on_end(evutil_socket_t signal, short what, void *arg)
 {
@@ -184,144 +148,6 @@ static enum baton_err add_events(struct daemon *daemon, struct baton_error *erro
     return BATON_OK;
 }
 
-/* ---- Groups --------------------------------------------------------------------------- */
-
-/* A holder that is configured no more may serve on unseen: the
- * group starts paused, until somebody has looked. */
-enum baton_err daemon_recall(
-    struct daemon *daemon, const struct config_group *group, struct group_memory *memory,
-    struct baton_error *error)
-{
-    struct site site = {0};
-    enum baton_err err;
-
-    config_site(daemon->config->config, group, &site);
-    memory->holder = GROUP_NOBODY;
-    err = journal_recall(daemon->journal, &site, memory, error);
-    if (err == BATON_INVALID) {
-        memory->paused = true;
-        snprintf(memory->paused_why, sizeof memory->paused_why, "%s", error->text);
-        daemon_log(
-            daemon, WORLD_ALERT, group->name,
-            "paused: %s. Make sure that it does not serve, then `baton resume %s`", error->text,
-            group->name);
-        return BATON_OK;
-    }
-    return err;
-}
-
-/* What can't be read is not known: the check says so. */
-static void recall_drill(
-    struct daemon *daemon, const struct config_group *group, int64_t *drilled_ms)
-{
-    struct baton_error error;
-    char *file = text_format("%s/" JOURNAL_FILE, daemon->config->config->state_directory);
-
-    journal_last_drill(file, group->name, drilled_ms, &error);
-    free(file);
-}
-
-enum baton_err daemon_add_group(
-    struct daemon *daemon, const struct config_group *group, const struct group_memory *memory,
-    struct baton_error *error)
-{
-    struct controller_setup setup = {
-
-        .world = daemon->world,
-        .shadow = daemon->setup.shadow,
-        .ready_every_ms = group->ready_every_ms,
-        .fact = on_fact,
-        .news = on_news,
-        .news_arg = daemon,
-    };
-    struct daemon_group *slot = calloc(1, sizeof *slot);
-    enum baton_err err = BATON_OK;
-    int turn = daemon->n_groups;
-
-    slot->site = calloc(1, sizeof *slot->site);
-    batons_setup(daemon->config->config, group, &setup);
-    setup.fact_arg = slot;
-    setup.delay_ms = daemon->shared == NULL ? (int64_t)turn * GROUP_TURN_MS : 0;
-    setup.phase = turn * 0.6180339887 - floor(turn * 0.6180339887); /* evenly, however many */
-    slot->daemon = daemon;
-    if (memory != NULL) {
-        setup.memory = *memory;
-    } else {
-        err = daemon_recall(daemon, group, &setup.memory, error);
-    }
-    recall_drill(daemon, group, &setup.drilled_ms);
-    if (err == BATON_OK) {
-        err = loader_watched_group(
-            daemon->config->config, group, daemon->world, slot->site, &setup.policy, error);
-    }
-    if (err == BATON_OK) {
-        err = controller_new(&setup, &slot->controller, error);
-    }
-    if (err != BATON_OK) {
-        policy_free(setup.policy);
-        free(slot->site);
-        free(slot);
-        return err;
-    }
-    slot->config = daemon_config_use(daemon->config);
-    daemon->group[daemon->n_groups] = slot;
-    daemon->controller[daemon->n_groups] = slot->controller;
-    daemon->n_groups++;
-    if (daemon->control != NULL) {
-        control_added(daemon->control);
-    }
-    return BATON_OK;
-}
-
-void daemon_drop_group(struct daemon *daemon, int index)
-{
-    struct daemon_group *slot = daemon->group[index];
-    size_t behind = (size_t)(--daemon->n_groups - index);
-
-    memmove(
-        daemon->group + index, daemon->group + index + 1, behind * sizeof(struct daemon_group *));
-    memmove(
-        daemon->controller + index, daemon->controller + index + 1,
-        behind * sizeof(struct controller *));
-    if (daemon->control != NULL) {
-        control_removed(daemon->control, slot->controller);
-    }
-    controller_free(slot->controller);
-    daemon_config_drop(slot->config);
-    free(slot->site);
-    free(slot);
-}
-
-static enum baton_err start_groups(struct daemon *daemon, struct baton_error *error)
-{
-    const struct config *config = daemon->config->config;
-    enum baton_err err = BATON_OK;
-    int i;
-
-    daemon->group = calloc((size_t)config->n_groups + 1, sizeof(struct daemon_group *));
-    daemon->controller = calloc((size_t)config->n_groups + 1, sizeof(struct controller *));
-    if (config->pool != NULL && !daemon->setup.shadow) {
-        shared_new(daemon);
-        return BATON_OK;
-    }
-    for (i = 0; i < config->n_groups && err == BATON_OK; i++) {
-        if (!config->group[i].enabled) {
-            daemon_log(
-                daemon, WORLD_WARNING, config->group[i].name,
-                "not watched: its failoverConfig.xml says IsEnabled = False");
-            continue;
-        }
-        if (!config_is_ours(config, &config->group[i])) {
-            daemon_log(
-                daemon, WORLD_INFO, config->group[i].name, "not watched: %s is none of its nodes",
-                config->peers->self);
-            continue;
-        }
-        err = daemon_add_group(daemon, &config->group[i], NULL, error);
-    }
-    return err;
-}
-
 /* ---- Life ----------------------------------------------------------------------------- */
 
 /* The shadow's own folder is in the configured one, which may not be there yet. */
@@ -374,7 +200,7 @@ enum baton_err daemon_new(
     const struct daemon_setup *setup, struct daemon **out, struct baton_error *error)
 {
     struct daemon *daemon = calloc(1, sizeof *daemon);
-    struct control_setup control = {.reload = daemon_reload};
+    struct control_setup control = {.reload = daemon_reload, .reload_skipped = reload_skipped};
     enum baton_err err;
 
     daemon->setup = *setup;
@@ -389,7 +215,7 @@ enum baton_err daemon_new(
         err = open_world(daemon, error);
     }
     if (err == BATON_OK) {
-        err = start_groups(daemon, error);
+        err = daemon_start_groups(daemon, error);
     }
     if (err == BATON_OK) {
         daemon->trial = trial_new(daemon);

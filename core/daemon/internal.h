@@ -1,6 +1,7 @@
-/* The inside of the daemon: daemon.c starts and ends it, batons.c has what it is among peers,
- * shared.c which groups it has where there are <controllers>, trial.c has new policies checked
- * before reload.c takes them. */
+/* The inside of the daemon: daemon.c starts and ends it, groups.c adds and drops groups, batons.c
+ * has what it is among peers, shared.c which groups it has where there are <controllers>, trial.c
+ * has new policies checked before reload.c takes them, and reload_check.c says what a reload must
+ * refuse. */
 #ifndef BATON_DAEMON_INTERNAL_H
 #define BATON_DAEMON_INTERNAL_H
 
@@ -25,6 +26,7 @@ struct daemon_group {
     struct controller *controller;
     struct daemon_config *config; /* that its policy borrows from */
     struct site *site;            /* the same */
+    bool skipped;                 /* the last reload left it alone */
 };
 
 enum {
@@ -66,10 +68,33 @@ void daemon_log(
 /* Give start-up memory back, some seconds from now. */
 void daemon_trim_soon(struct daemon *daemon);
 
-/* Watch a group from now on: with this memory, or as the journal says. */
+/* ---- groups.c --------------------------------------------------------------------------- */
+
+/* At the start: watch all groups of the configuration, or begin to share them. */
+enum baton_err daemon_start_groups(struct daemon *daemon, struct baton_error *error);
+
+/* A group's policy, and the site that it borrows. */
+struct daemon_policy {
+    struct policy *policy;
+    struct site *site;
+};
+
+/* Both are the caller's also on error, until a controller has taken them and left NULL. */
+enum baton_err daemon_policy_load(
+    struct daemon *daemon, const struct config *config, const struct config_group *group,
+    struct daemon_policy *loaded, struct baton_error *error);
+void daemon_policy_fini(struct daemon_policy *loaded);
+
+/* Watch a group from now on: with this memory. */
 enum baton_err daemon_add_group(
     struct daemon *daemon, const struct config_group *group, const struct group_memory *memory,
     struct baton_error *error);
+/* The same with a policy that is loaded already. */
+enum baton_err daemon_add_loaded(
+    struct daemon *daemon, const struct config_group *group, const struct group_memory *memory,
+    struct daemon_policy *loaded, struct baton_error *error);
+/* The index of a group that is watched here, or -1. */
+int daemon_find_group(const struct daemon *daemon, const char *name);
 /* Stop watching a group. Its service is not touched. */
 void daemon_drop_group(struct daemon *daemon, int index);
 /* What the journal knows of a group. */
@@ -82,6 +107,8 @@ enum baton_err daemon_recall(
 void shared_new(struct daemon *daemon);
 /* After the journal. NULL is fine. */
 void shared_free(struct shared *shared);
+/* Go by this configuration, which has all groups of the old one, and maybe more. */
+void shared_reload(struct shared *shared, const struct config *config);
 const struct pool *shared_pool(const struct shared *shared);
 /* Leave all groups to the others, and then end the loop. */
 void shared_end(struct shared *shared);
@@ -106,6 +133,8 @@ void batons_tell(struct daemon *daemon);
 void batons_tell_end(struct daemon *daemon);
 /* Do two configurations share the baton in the same way? NULL: not at all. */
 bool batons_same(const struct config_peers *a, const struct config_peers *b);
+/* The same for <controllers>. */
+bool batons_same_pool(const struct config_pool *a, const struct config_pool *b);
 
 /* ---- trial.c ---------------------------------------------------------------------------- */
 
@@ -121,10 +150,24 @@ void daemon_reload(void *arg, control_reloaded_fn *done, void *done_arg);
 
 /* ---- reload.c --------------------------------------------------------------------------- */
 
+/* Load all anew and take it: all or nothing. `checked` has a CHECK_DIGEST for each group that was
+ * checked; if the files have changed since, nothing is taken. */
+enum baton_err reload_take(struct daemon *daemon, const char *checked, struct baton_error *error);
+/* For control_setup. */
+bool reload_skipped(void *daemon, int index);
+
+/* ---- reload_check.c --------------------------------------------------------------------- */
+
 /* BATON_REFUSED while a handover or the like is under way. */
 enum baton_err reload_may(const struct daemon *daemon, struct baton_error *error);
-/* Load all anew and take it: all or nothing. `digest`: of what was checked; where the files are
- * others now nothing is taken. */
-enum baton_err reload_take(struct daemon *daemon, uint64_t digest, struct baton_error *error);
+/* NULL if the configuration has no such group for this batond. */
+const struct config_group *reload_find_group(const struct config *config, const char *name);
+/* May this configuration replace the one in use? */
+enum baton_err reload_check(
+    const struct daemon *daemon, const struct config *config, struct baton_error *error);
+/* The same for a changed group that another controller watches; `policy` is its new one. */
+enum baton_err reload_check_elsewhere(
+    const struct config_group *wanted, const struct config_group *was, const struct policy *policy,
+    struct baton_error *error);
 
 #endif

@@ -17,16 +17,7 @@ struct shared {
 
 static int shared_find(const struct shared *shared, int group)
 {
-    const struct daemon *daemon = shared->daemon;
-    int i;
-
-    for (i = 0; i < daemon->n_groups; i++) {
-        if (strcmp(controller_group(daemon->controller[i])->name, shared->group[group].group) ==
-            0) {
-            return i;
-        }
-    }
-    return -1;
+    return daemon_find_group(shared->daemon, shared->group[group].group);
 }
 
 /* What the store has kept counts. Only the numbers of records go on from the journal here, too: its
@@ -84,20 +75,41 @@ static bool is_busy(void *arg, int group)
     return index >= 0 && controller_is_busy(shared->daemon->controller[index]);
 }
 
+/* The pool knows a group by its index, so each keeps its place, and new ones come last. */
 static void shared_describe(struct shared *shared, const struct config *config)
 {
+    struct site *before = shared->group;
+    int n_before = shared->n_groups;
+
+    free((void *)shared->config);
+    shared->group = calloc((size_t)config->n_groups + 1, sizeof shared->group[0]);
+    shared->config = calloc((size_t)config->n_groups + 1, sizeof(struct config_group *));
     for (int i = 0; i < config->n_groups; i++) {
-        if (config->group[i].enabled) {
-            config_site(config, &config->group[i], &shared->group[shared->n_groups]);
-            shared->config[shared->n_groups++] = &config->group[i];
+        const struct config_group *group = &config->group[i];
+        int place = 0;
+
+        if (!group->enabled) {
+            continue;
         }
+        while (place < n_before && strcmp(before[place].group, group->name) != 0) {
+            place++;
+        }
+        place = place < n_before ? place : shared->n_groups++;
+        config_site(config, group, &shared->group[place]);
+        shared->config[place] = group;
     }
+    free(before);
+}
+
+void shared_reload(struct shared *shared, const struct config *config)
+{
+    shared_describe(shared, config);
+    pool_grow(shared->pool, shared->group, shared->n_groups);
 }
 
 void shared_new(struct daemon *daemon)
 {
     const struct config *config = daemon->config->config;
-    size_t room = (size_t)config->n_groups + 1;
     struct shared *shared = daemon->shared = calloc(1, sizeof *shared);
     struct pool_setup setup = {
         .world = daemon->world,
@@ -112,8 +124,6 @@ void shared_new(struct daemon *daemon)
     };
 
     shared->daemon = daemon;
-    shared->group = calloc(room, sizeof shared->group[0]);
-    shared->config = calloc(room, sizeof(struct config_group *));
     shared_describe(shared, config);
     setup.n_groups = shared->n_groups;
     setup.group = shared->group;

@@ -3,22 +3,20 @@
  *
  * Reloads that are asked for while one is tried are tried together when it is over: the files
  * may have changed since it read them. */
-#include "daemon/check.h"
 #include "daemon/internal.h"
 #include "daemon/notify.h"
 #include "world/live/child.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 #include <utlist.h>
 
-#define TRIAL_OUTPUT_MAX (64 * 1024)
-#define TRIAL_PATIENCE_S 60  /* the deadline for loading */
-#define TRIAL_GROUP_S    5   /* added to the deadline for each group */
-#define TRIAL_END_MS     500 /* to wait for the child when the daemon ends */
+#define TRIAL_OUTPUT_MAX (1024 * 1024) /* holds a digest for each of 40,000 groups */
+#define TRIAL_PATIENCE_S 60            /* the deadline for loading */
+#define TRIAL_GROUP_S    5             /* added to the deadline for each group */
+#define TRIAL_END_MS     500           /* to wait for the child when the daemon ends */
 #define TRIAL_PATH_MAX   4096
 #define TRIAL_WARNING    ": warning: "
 #define TRIAL_PROGRAM    "batond: " /* before its own words on standard error */
@@ -121,13 +119,12 @@ static void on_checked(void *arg, const struct child_result *result)
 {
     struct trial *trial = arg;
     struct baton_error error = {BATON_INVALID, ""};
-    const char *digest = strstr(result->out, CHECK_DIGEST);
     char warnings[BATON_ERROR_TEXT_MAX * 4];
 
     trial->child = NULL;
     evtimer_del(trial->deadline);
     read_words(trial, result->err, warnings, sizeof warnings, &error);
-    if (result->code != 0 || digest == NULL) {
+    if (result->code != 0) {
         if (error.text[0] == '\0' || result->code < 0) {
             char how[200];
 
@@ -137,8 +134,7 @@ static void on_checked(void *arg, const struct child_result *result)
         trial_end(trial, &error, "");
         return;
     }
-    if (reload_take(trial->daemon, strtoull(digest + strlen(CHECK_DIGEST), NULL, 16), &error) !=
-        BATON_OK) {
+    if (reload_take(trial->daemon, result->out, &error) != BATON_OK) {
         trial_end(trial, &error, "");
         return;
     }
@@ -156,7 +152,7 @@ static void on_deadline(evutil_socket_t fd, short what, void *arg)
     trial->child = NULL;
     baton_fail(
         &error, BATON_TIMEOUT, "the check of the new policies did not end within %d s",
-        TRIAL_PATIENCE_S + TRIAL_GROUP_S * trial->daemon->n_groups);
+        TRIAL_PATIENCE_S + TRIAL_GROUP_S * trial->daemon->config->config->n_groups);
     trial_end(trial, &error, "");
 }
 
@@ -176,7 +172,8 @@ static bool full_path(const char *file, char *path, size_t size)
 
 static enum baton_err start_child(struct trial *trial, struct baton_error *error)
 {
-    struct timeval patience = {TRIAL_PATIENCE_S + TRIAL_GROUP_S * trial->daemon->n_groups, 0};
+    struct timeval patience = {
+        TRIAL_PATIENCE_S + TRIAL_GROUP_S * trial->daemon->config->config->n_groups, 0};
     const char *file = trial->daemon->config->config->file;
     char config[TRIAL_PATH_MAX * 2], daemon[32], why[200];
     char node[GROUP_NAME_MAX + 8];

@@ -233,6 +233,7 @@ void sim_daemon_free(struct sim_daemon *daemon)
 {
     control_free(daemon->control);
     daemon->control = NULL;
+    daemon->refuses_reload = true;
     sim_daemon_release(daemon);
     run_free(daemon->mail);
     run_free(daemon->empty);
@@ -311,5 +312,5 @@ void sim_daemon_lose_mail(struct sim_daemon *daemon)
 void sim_daemon_take_mail(struct sim_daemon *daemon)
 {
     daemon->list[1] = daemon->controller;
-    control_added(daemon->control);
+    control_added(daemon->control, daemon->list);
 }

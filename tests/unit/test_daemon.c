@@ -493,7 +493,7 @@ START_TEST(a_reload_with_an_error_changes_nothing_and_says_so)
     says("not reloaded, all goes on as it was");
     says("policy.lua:2:");
     says("event=daemon text=\"reloaded ");
-    says("group web is new; that takes a restart");
+    says("group=web event=daemon text=\"new group, from ");
 }
 END_TEST
 

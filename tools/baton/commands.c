@@ -337,7 +337,7 @@ const struct command commands[] = {
      "Example:\n"
      "  baton version\n"},
     {"reload", "", "", 0, 0, command_reload,
-     "load configuration and policies anew; on any error all stays as it was",
+     "load configuration, new groups and policies; on any error all stays as it was",
      "Example:\n"
      "  baton reload\n"},
 };
