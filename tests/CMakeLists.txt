@@ -104,7 +104,7 @@ endforeach()
 foreach(name setup-kept setup-later setup-unlucky setup-windows setup-windows-kept)
   script(live/${name}.sh ALL NICE BUILDS lab COST 150)
 endforeach()
-foreach(name another-machine conf-d controllers fence-share late-order page preflight-linux preflight-windows
+foreach(name another-machine conf-d controllers fence-share journald late-order page preflight-linux preflight-windows
         privilege setup-linux setup-names simulate-page windows-ways)
   script(live/${name}.sh ALL BUILDS lab COST 20)
 endforeach()

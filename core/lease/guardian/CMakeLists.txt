@@ -5,14 +5,14 @@ add_library(baton_guardian_protocol STATIC protocol.c)
 add_library(baton_guardian OBJECT main.c loop.c guarded.c run.c address.c watchdog.c say.c
             ${PROJECT_SOURCE_DIR}/core/base/date.c)
 add_executable(baton-guardian $<TARGET_OBJECTS:baton_guardian>)
-target_link_libraries(baton-guardian PRIVATE baton_guardian_protocol baton_filter baton_given)
+target_link_libraries(baton-guardian PRIVATE baton_guardian_protocol baton_filter baton_given baton_journald)
 install(TARGETS baton-guardian RUNTIME DESTINATION ${CMAKE_INSTALL_SBINDIR})
 
 baton_test(test_guardian LIBS baton_guardian_protocol)
 # The same guardian, ended by its first allocation after the start. A sanitizer allocates itself.
 add_executable(guardian_strict EXCLUDE_FROM_ALL $<TARGET_OBJECTS:baton_guardian>
                ${PROJECT_SOURCE_DIR}/tests/unit/guardian_strict.c)
-target_link_libraries(guardian_strict PRIVATE baton_guardian_protocol baton_filter baton_given)
+target_link_libraries(guardian_strict PRIVATE baton_guardian_protocol baton_filter baton_given baton_journald)
 target_compile_definitions(test_guardian PRIVATE GUARDIAN_PATH="$<TARGET_FILE:baton-guardian>")
 add_dependencies(test_guardian baton-guardian)
 if(NOT BATON_SANITIZE)

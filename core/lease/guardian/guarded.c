@@ -143,10 +143,12 @@ static void take_address(struct guardian *g, struct guarded_group *guarded)
     failed = address_remove(address, guarded->setup.interface, &removed);
     if (failed != 0) {
         guarded->n_failed++;
-        say(g, LOG_ALERT, "group %s: %s can't be removed from %s: %s", name, address,
-            guarded->setup.interface, strerrordesc_np(failed));
+        say_of(
+            g, guarded->setup.group, LOG_ALERT, "group %s: %s can't be removed from %s: %s", name,
+            address, guarded->setup.interface, strerrordesc_np(failed));
     } else {
-        say(g, LOG_ALERT, "group %s: %s %s %s", name, address,
+        say_of(
+            g, guarded->setup.group, LOG_ALERT, "group %s: %s %s %s", name, address,
             removed ? "removed from" : "was not on", guarded->setup.interface);
     }
 }
@@ -157,20 +159,24 @@ static void guarded_finish(struct guardian *g, struct guarded_group *guarded, in
 
     if (left > 0) {
         guarded->n_failed += left;
-        say(g, LOG_ALERT, "group %s: no time is left for %d of %d commands", guarded->setup.group,
-            left, guarded->setup.n_commands);
+        say_of(
+            g, guarded->setup.group, LOG_ALERT, "group %s: no time is left for %d of %d commands",
+            guarded->setup.group, left, guarded->setup.n_commands);
     }
     take_address(g, guarded);
     guarded->over_ms = now_ms;
     if (guarded->n_failed == 0) {
         guarded->state = GUARDIAN_FIRED;
-        say(g, LOG_ALERT, "group %s: the service is stopped, after %" PRId64 " ms",
-            guarded->setup.group, now_ms - guarded->fired_ms);
+        say_of(
+            g, guarded->setup.group, LOG_ALERT,
+            "group %s: the service is stopped, after %" PRId64 " ms", guarded->setup.group,
+            now_ms - guarded->fired_ms);
         return;
     }
     guarded->state = GUARDIAN_FAILED;
     guarded->again_ms = now_ms + GUARDIAN_AGAIN_MS;
-    say(g, LOG_ALERT,
+    say_of(
+        g, guarded->setup.group, LOG_ALERT,
         "group %s: %d of its stops failed, the service may still run; tried again in %d s%s",
         guarded->setup.group, guarded->n_failed, GUARDIAN_AGAIN_MS / 1000,
         g->watchdog.fd >= 0 ? ", and the hardware watchdog is not fed until it succeeds" : "");
@@ -195,8 +201,9 @@ static void guarded_go_on(struct guardian *g, struct guarded_group *guarded, int
         }
         guarded->pid = 0;
         guarded->n_failed++;
-        say(g, LOG_ALERT, "group %s: %.200s can't be started: %s", guarded->setup.group,
-            command->text, strerrordesc_np(errno));
+        say_of(
+            g, guarded->setup.group, LOG_ALERT, "group %s: %.200s can't be started: %s",
+            guarded->setup.group, command->text, strerrordesc_np(errno));
         guarded->command++;
     }
     guarded_finish(g, guarded, now_ms);
@@ -209,7 +216,8 @@ static void fire(struct guardian *g, struct guarded_group *guarded, int64_t now_
 
     if (guarded->state == GUARDIAN_ARMED) {
         guarded->fired_ms = now_ms;
-        say(g, LOG_ALERT,
+        say_of(
+            g, guarded->setup.group, LOG_ALERT,
             "group %s: no word of the daemon for longer than its lease allows (epoch %" PRId64
             ", %" PRId64 " ms past), so the guardian stops the service",
             guarded->setup.group, guarded->epoch, now_ms - guarded->until_ms);
@@ -248,8 +256,10 @@ void guarded_tick(struct guardian *g, struct guarded_group *guarded, int64_t now
     kill(-guarded->pid, SIGKILL);
     guarded->pid = 0;
     guarded->n_failed++;
-    say(g, LOG_ALERT, "group %s: %.200s was killed after %" PRId64 " ms", guarded->setup.group,
-        guarded->setup.command[guarded->command].text, now_ms - guarded->began_ms);
+    say_of(
+        g, guarded->setup.group, LOG_ALERT, "group %s: %.200s was killed after %" PRId64 " ms",
+        guarded->setup.group, guarded->setup.command[guarded->command].text,
+        now_ms - guarded->began_ms);
     guarded->command++;
     guarded_go_on(g, guarded, now_ms);
 }
@@ -263,11 +273,15 @@ static void guarded_ended(
     guarded->pid = 0;
     guarded->n_failed += status != 0;
     if (WIFSIGNALED(status)) {
-        say(g, LOG_ALERT, "group %s: %.200s died of signal %d after %" PRId64 " ms",
-            guarded->setup.group, text, WTERMSIG(status), took_ms);
+        say_of(
+            g, guarded->setup.group, LOG_ALERT,
+            "group %s: %.200s died of signal %d after %" PRId64 " ms", guarded->setup.group, text,
+            WTERMSIG(status), took_ms);
     } else {
-        say(g, LOG_ALERT, "group %s: %.200s ended with %d after %" PRId64 " ms",
-            guarded->setup.group, text, WEXITSTATUS(status), took_ms);
+        say_of(
+            g, guarded->setup.group, LOG_ALERT,
+            "group %s: %.200s ended with %d after %" PRId64 " ms", guarded->setup.group, text,
+            WEXITSTATUS(status), took_ms);
     }
     guarded->command++;
     guarded_go_on(g, guarded, now_ms);

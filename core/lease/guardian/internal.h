@@ -109,8 +109,10 @@ bool say_start(struct guardian *g);
 /* It has died, and is started again by the next line. */
 void say_died(struct guardian *g);
 /* One line; `priority` as syslog's. Never blocks: where the log can't keep up, it is lost. */
-void say(struct guardian *g, int priority, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
+void say_of(struct guardian *g, const char *group, int priority, const char *format, ...)
+    __attribute__((format(printf, 4, 5)));
+/* The same for a line that is about no group. */
+#define say(g, ...) say_of(g, "", __VA_ARGS__)
 
 /* ---- loop.c ---- */
 

@@ -1,12 +1,14 @@
 /* The guardian's log: a process that may wait for a disk, so that the guardian need not. */
 #include "base/date.h"
 #include "lease/guardian/internal.h"
+#include "process/journald.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <signal.h>
 #include <stdarg.h>
+#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,6 +20,13 @@
 
 #define SAY_LINE_MAX 512
 #define SAY_AGAIN_MS 1000 /* between two starts of the process that writes */
+
+/* It is sent up to the end of its text. */
+struct say_packet {
+    int priority;
+    char group[GUARDIAN_NAME_MAX];
+    char text[SAY_LINE_MAX];
+};
 
 /* ---- The process that writes ------------------------------------------------------------ */
 
@@ -59,22 +68,27 @@ static void write_syslog(pid_t pid, int priority, const char *text)
 
 static void write_lines(int from, const char *path, pid_t pid)
 {
-    char packet[SAY_LINE_MAX + 2];
+    struct say_packet packet;
+    struct journald_line line = {
+        .message = packet.text, .group = packet.group, .event = "guardian"};
+    bool in_journal = journald_is_behind(STDERR_FILENO);
     ssize_t n;
 
     for (;;) {
-        n = recv(from, packet, sizeof packet - 1, 0);
+        n = recv(from, &packet, sizeof packet, 0);
         if (n < 0 && errno == EINTR) {
             continue;
         }
-        if (n <= 1) { /* the guardian has ended */
+        if (n <= 0) { /* the guardian has ended */
             _exit(0);
         }
-        packet[n] = 0;
         if (path != NULL || getenv("JOURNAL_STREAM") == NULL) { /* else it would be there twice */
-            write_file(path, pid, packet + 1);
+            write_file(path, pid, packet.text);
         }
-        write_syslog(pid, packet[0] - '0', packet + 1);
+        line.priority = packet.priority;
+        if (!in_journal || !journald_send(&line)) {
+            write_syslog(pid, packet.priority, packet.text);
+        }
     }
 }
 
@@ -117,24 +131,24 @@ void say_died(struct guardian *g)
 
 /* ---- The guardian's side ---------------------------------------------------------------- */
 
-void say(struct guardian *g, int priority, const char *format, ...)
+void say_of(struct guardian *g, const char *group, int priority, const char *format, ...)
 {
-    char packet[SAY_LINE_MAX + 1];
+    struct say_packet packet = {.priority = priority};
     va_list args;
     size_t len;
 
-    packet[0] = (char)('0' + priority);
+    snprintf(packet.group, sizeof packet.group, "%s", group);
     va_start(args, format);
-    vsnprintf(packet + 1, sizeof packet - 1, format, args);
+    vsnprintf(packet.text, sizeof packet.text, format, args);
     va_end(args);
-    len = strlen(packet);
-    for (size_t i = 1; i < len; i++) { /* the name of a group can't forge a line */
-        if ((unsigned char)packet[i] < ' ' || packet[i] == 127) {
-            packet[i] = '?';
+    len = strlen(packet.text);
+    for (size_t i = 0; i < len; i++) { /* the name of a group can't forge a line */
+        if ((unsigned char)packet.text[i] < ' ' || packet.text[i] == 127) {
+            packet.text[i] = '?';
         }
     }
     if (g->logger == 0 && guardian_now_ms() - g->logger_ms >= SAY_AGAIN_MS) {
         say_start(g);
     }
-    send(g->log, packet, len, MSG_DONTWAIT | MSG_NOSIGNAL);
+    send(g->log, &packet, offsetof(struct say_packet, text) + len + 1, MSG_DONTWAIT | MSG_NOSIGNAL);
 }

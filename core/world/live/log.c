@@ -2,6 +2,7 @@
 
 #include "base/date.h"
 #include "base/text.h"
+#include "process/journald.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -17,7 +18,8 @@
 
 struct entry {
     int priority;
-    char *text;
+    char group[GROUP_NAME_MAX], node[GROUP_NAME_MAX], event[GROUP_NAME_MAX]; /* for journald */
+    char text[];
 };
 
 struct log {
@@ -26,8 +28,8 @@ struct log {
     int fd;
     pthread_t writer;
     pthread_mutex_t lock;
-    pthread_cond_t some, end;            /* there are lines to write; the writer has ended */
-    struct entry queue[LOG_QUEUE_LINES]; /* a ring */
+    pthread_cond_t some, end;             /* there are lines to write; the writer has ended */
+    struct entry *queue[LOG_QUEUE_LINES]; /* a ring */
     int first, count;
     long dropped, dropped_unsaid;
     bool closing, ended;
@@ -176,16 +178,31 @@ static void write_whole_line(int fd, const char *text, size_t len)
     }
 }
 
-static void write_entry(const struct log *log, int priority, char *text)
+static bool send_entry(const struct entry *entry)
+{
+    struct journald_line line = {
+        .priority = entry->priority,
+        .message = entry->text + strlen("<6>"), /* That prefix is for standard error. */
+        .group = entry->group,
+        .node = entry->node,
+        .event = entry->event,
+    };
+
+    return journald_send(&line);
+}
+
+/* Frees the entry. */
+static void write_entry(const struct log *log, struct entry *entry)
 {
     if (log->to == CONFIG_LOG_SYSLOG) {
-        syslog(priority, "%s", text);
-    } else {
-        size_t len = strlen(text);
+        syslog(entry->priority, "%s", entry->text);
+    } else if (log->to != CONFIG_LOG_JOURNALD || !send_entry(entry)) {
+        size_t len = strlen(entry->text);
 
-        text[len] = '\n'; /* in place of its 0: one write, so that lines never mix */
-        write_whole_line(log->fd, text, len + 1);
+        entry->text[len] = '\n'; /* in place of its 0: one write, so that lines never mix */
+        write_whole_line(log->fd, entry->text, len + 1);
     }
+    free(entry);
 }
 
 static int64_t wall_now_ms(void)
@@ -196,9 +213,23 @@ static int64_t wall_now_ms(void)
     return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
 }
 
+static struct entry *entry_new(const struct log *log, const struct world_log *line)
+{
+    char text[LOG_LINE_MAX];
+    size_t len = log_format(log->to, wall_now_ms(), line, text, sizeof text);
+    struct entry *entry = malloc(sizeof *entry + len + 1);
+
+    entry->priority = level_priority(line->level);
+    text_copy(entry->group, sizeof entry->group, line->group != NULL ? line->group : "");
+    text_copy(entry->node, sizeof entry->node, line->node != NULL ? line->node : "");
+    text_copy(entry->event, sizeof entry->event, line->event != NULL ? line->event : "");
+    memcpy(entry->text, text, len + 1);
+    return entry;
+}
+
 static void write_dropped(const struct log *log, long dropped)
 {
-    char sentence[100], text[300];
+    char sentence[100];
     struct world_log line = {.level = WORLD_WARNING, .event = "log", .text = sentence};
 
     snprintf(
@@ -206,8 +237,7 @@ static void write_dropped(const struct log *log, long dropped)
         "%ld lines dropped: the log could not be written fast "
         "enough",
         dropped);
-    log_format(log->to, wall_now_ms(), &line, text, sizeof text - 1);
-    write_entry(log, level_priority(line.level), text);
+    write_entry(log, entry_new(log, &line));
 }
 
 static void log_destroy(struct log *log)
@@ -215,7 +245,7 @@ static void log_destroy(struct log *log)
     int i;
 
     for (i = 0; i < log->count; i++) {
-        free(log->queue[(log->first + i) % LOG_QUEUE_LINES].text);
+        free(log->queue[(log->first + i) % LOG_QUEUE_LINES]);
     }
     pthread_cond_destroy(&log->some);
     pthread_cond_destroy(&log->end);
@@ -226,7 +256,7 @@ static void log_destroy(struct log *log)
 static void *writer(void *arg)
 {
     struct log *log = arg;
-    struct entry entry;
+    struct entry *entry;
     bool given_up;
     long dropped;
 
@@ -238,7 +268,7 @@ static void *writer(void *arg)
         if (log->given_up || (log->count == 0 && log->dropped_unsaid == 0)) {
             break;
         }
-        entry = (struct entry){0, NULL};
+        entry = NULL;
         if (log->count > 0) {
             entry = log->queue[log->first];
             log->first = (log->first + 1) % LOG_QUEUE_LINES;
@@ -248,9 +278,8 @@ static void *writer(void *arg)
         dropped = log->count == 0 ? log->dropped_unsaid : 0;
         log->dropped_unsaid -= dropped;
         pthread_mutex_unlock(&log->lock);
-        if (entry.text != NULL) {
-            write_entry(log, entry.priority, entry.text);
-            free(entry.text);
+        if (entry != NULL) {
+            write_entry(log, entry);
         }
         if (dropped > 0) {
             write_dropped(log, dropped);
@@ -279,7 +308,7 @@ enum baton_err log_new(
     sigset_t all, before;
     int failed;
 
-    log->to = to;
+    log->to = to == CONFIG_LOG_STDERR && journald_is_behind(fd) ? CONFIG_LOG_JOURNALD : to;
     log->level = level;
     log->fd = fd;
     pthread_mutex_init(&log->lock, NULL);
@@ -308,24 +337,20 @@ enum baton_err log_new(
 
 void log_write(struct log *log, const struct world_log *line)
 {
-    char text[LOG_LINE_MAX], *copy;
-    size_t len;
+    struct entry *entry;
 
     if (line->level < log->level) {
         return;
     }
-    len = log_format(log->to, wall_now_ms(), line, text, sizeof text);
-    copy = malloc(len + 1);
-    memcpy(copy, text, len + 1);
+    entry = entry_new(log, line);
     pthread_mutex_lock(&log->lock);
     /* While a gap has not been told, what follows belongs to it. */
     if (log->count == LOG_QUEUE_LINES || log->dropped_unsaid > 0) {
         log->dropped++;
         log->dropped_unsaid++;
-        free(copy);
+        free(entry);
     } else {
-        log->queue[(log->first + log->count) % LOG_QUEUE_LINES] =
-            (struct entry){level_priority(line->level), copy};
+        log->queue[(log->first + log->count) % LOG_QUEUE_LINES] = entry;
         log->count++;
     }
     pthread_cond_signal(&log->some);

@@ -8,6 +8,8 @@
  *
  * syslog and journald bring their own time, so it is left out there. Control characters
  * are escaped: what a server says can't forge a line.
+ *
+ * journald gets group, node and event as fields, too; also if stderr is chosen and leads there.
  */
 #ifndef BATON_WORLD_LIVE_LOG_H
 #define BATON_WORLD_LIVE_LOG_H
@@ -21,8 +23,8 @@ struct log;
 #define LOG_QUEUE_LINES 1024
 #define LOG_LINE_MAX    4096 /* bytes; a longer line is cut and marked with … */
 
-/* Lines below `level` are not written. `fd` is written to unless `to` is syslog; it is
- * borrowed. */
+/* Lines below `level` are not written. `fd` is written to if `to` is stderr, or if journald can't
+ * be reached; it is borrowed. */
 enum baton_err log_new(
     enum config_log_to to, enum world_level level, int fd, struct log **out,
     struct baton_error *error);
