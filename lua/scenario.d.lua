@@ -377,9 +377,9 @@ function resume(options) end
 ---@return ScenarioAction
 function confirm_out(node, options) end
 
---- As `baton maintenance`: somebody works on that server.
+--- As `baton maintenance`: somebody works on that server. `ends`: as `--until`, a time of the scenario.
 ---@param node string
----@param options? { reason?: string, at?: string }
+---@param options? { reason?: string, ends?: number, at?: string }
 ---@return ScenarioAction
 function maintenance(node, options) end
 

@@ -16,6 +16,7 @@ struct group_event controller_event(struct controller *c, enum group_event_kind 
     memset(&event, 0, sizeof event);
     event.kind = kind;
     event.now_ms = world_now_ms(c->world);
+    event.wall_ms = c->world->ops->wall_ms(c->world);
     return event;
 }
 
@@ -231,6 +232,18 @@ void controller_free(struct controller *controller)
 
 /* ---- Commands ---- */
 
+static enum baton_err give_command(
+    struct controller *c, struct group_event *event, int node, const char *by, const char *reason,
+    struct baton_error *error)
+{
+    event->u.operator.node = node;
+    event->u.operator.by = by;
+    event->u.operator.reason = reason;
+    return c->keeper != NULL && event->u.operator.command != GROUP_CMD_RELOAD
+               ? forward_command(c, event, error)
+               : controller_feed(c, event, error);
+}
+
 enum baton_err controller_command(
     struct controller *controller, enum group_command command, int node, bool force, const char *by,
     const char *reason, struct baton_error *error)
@@ -241,13 +254,19 @@ enum baton_err controller_command(
         return drill_begin(controller, by, reason, error);
     }
     event.u.operator.command = command;
-    event.u.operator.node = node;
     event.u.operator.force = force;
-    event.u.operator.by = by;
-    event.u.operator.reason = reason;
-    return controller->keeper != NULL && command != GROUP_CMD_RELOAD
-               ? forward_command(controller, &event, error)
-               : controller_feed(controller, &event, error);
+    return give_command(controller, &event, node, by, reason, error);
+}
+
+enum baton_err controller_maintenance(
+    struct controller *controller, int node, int64_t until_wall_ms, const char *by,
+    const char *reason, struct baton_error *error)
+{
+    struct group_event event = controller_event(controller, GROUP_EV_OPERATOR);
+
+    event.u.operator.command = GROUP_CMD_MAINTENANCE;
+    event.u.operator.until_wall_ms = until_wall_ms;
+    return give_command(controller, &event, node, by, reason, error);
 }
 
 enum baton_err controller_reload(

@@ -85,6 +85,11 @@ void controller_set_way(struct controller *controller, int node, uint32_t way);
 enum baton_err controller_command(
     struct controller *controller, enum group_command command, int node, bool force, const char *by,
     const char *reason, struct baton_error *error);
+/* GROUP_CMD_MAINTENANCE that ends by itself at `until_wall_ms`; 0: only by a command. For a node
+ * that is in maintenance already this sets another end. */
+enum baton_err controller_maintenance(
+    struct controller *controller, int node, int64_t until_wall_ms, const char *by,
+    const char *reason, struct baton_error *error);
 /* Among peers only: `server` is gone for good, so that a new configuration is agreed without it. It
  * need not be in this node's configuration any more. Passed on as a pause is; BATON_REFUSED if
  * another command is on its way. */

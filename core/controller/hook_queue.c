@@ -1,5 +1,6 @@
 /* Hooks of notices: one after another, in the order in which things happened. What they
  * say is logged and changes nothing; only `before-move` is asked. */
+#include "base/date.h"
 #include "base/memory.h"
 #include "internal.h"
 
@@ -46,7 +47,8 @@ static uint64_t start_hooks(
     const struct group_record *record = &call->record;
     enum group_plan_kind plan = (enum group_plan_kind)record->plan_kind;
     bool moved = record->kind == GROUP_REC_TRANSITION;
-    char epoch[24];
+    bool ends = record->notice == GROUP_NOTICE_MAINTENANCE && record->value[0] != 0;
+    char epoch[24], until[DATE_SIZE];
     const struct world_pair fact[] = {
         {"EVENT", event},
         {"GROUP", c->group->name},
@@ -57,6 +59,7 @@ static uint64_t start_hooks(
         {"FROM", moved ? fsm_state_name((enum fsm_state)record->from) : ""},
         {"TO", moved ? fsm_state_name((enum fsm_state)record->to) : ""},
         {"PLAN", plan == GROUP_PLAN_NONE ? "" : group_plan_name(plan)},
+        {"UNTIL", ends ? date_text(record->value[0], false, until) : ""},
         {"WHY", record->text},
     };
     struct world_request request = {

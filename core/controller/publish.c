@@ -44,6 +44,11 @@ static size_t publish_describe(const struct controller *c, struct group_member *
                     g->peers->difference[0] != '\0' || n->maintenance[0] != '\0';
     member->hold = (int)g->hold;
     member->policy = policy_digest(c->policy);
+    if (n->maintenance[0] != '\0') {
+        copy_text(member->maintenance, n->maintenance);
+        member->maintenance_since_ms = n->maintenance_wall.since_ms;
+        member->maintenance_until_ms = n->maintenance_wall.until_ms;
+    }
     member->n_probes = g->rules.n_probes;
     for (i = 0; i < g->rules.n_probes; i++) {
         describe_probe(&member->probe[i], g->rules.probe[i].name, &n->health[i]);
@@ -58,6 +63,7 @@ static bool matters(const struct group_member *now, const struct group_member *t
 
     if (now->state != then->state || now->serving != then->serving || now->fit != then->fit ||
         now->rests != then->rests || now->hold != then->hold || now->policy != then->policy ||
+        now->maintenance_until_ms != then->maintenance_until_ms ||
         now->n_probes != then->n_probes) {
         return true;
     }

@@ -103,6 +103,8 @@ static uint64_t digest_of(const struct group_member *m)
     hash = add_number(hash, (uint64_t)m->fit);
     hash = add_number(hash, (uint64_t)m->hold + (m->rests ? 1000 : 0));
     hash = add_number(hash, m->policy);
+    hash = add_number(hash, (uint64_t)m->maintenance_since_ms);
+    hash = add_number(hash, (uint64_t)m->maintenance_until_ms);
     hash = add_text(hash, m->state_why);
     hash = add_text(hash, m->fit_why);
     hash = add_text(hash, m->serving_why);

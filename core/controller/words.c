@@ -65,6 +65,7 @@ enum world_level controller_level(const struct group_record *record)
     case GROUP_NOTICE_LEASE:
     case GROUP_NOTICE_UNREADY:
     case GROUP_NOTICE_DRILL_FAILED:
+    case GROUP_NOTICE_MAINTENANCE_REMINDER:
     case GROUP_NOTICE_SHADOWED:
         return WORLD_WARNING;
     default:

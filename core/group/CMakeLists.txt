@@ -1,5 +1,5 @@
 add_library(baton_group STATIC group.c rules.c names.c effects.c node.c settle.c out.c plan.c move_steps.c step.c hold.c
-                               admission.c commands.c override.c shadow.c fencing_token.c peer.c peer_facts.c peer_follow.c peer_step.c peer_may.c check.c
+                               admission.c commands.c maintenance.c override.c shadow.c fencing_token.c peer.c peer_facts.c peer_follow.c peer_step.c peer_may.c check.c
                                memory.c alert.c decision.c decision_print.c situation.c facts.c decide.c)
 target_link_libraries(baton_group PUBLIC baton_fsm)
 baton_test(test_decision LIBS baton_group)

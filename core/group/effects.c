@@ -53,7 +53,7 @@ struct group_record *effects_note(
     return record;
 }
 
-void effects_notice(
+struct group_record *effects_notice(
     struct group_effects *fx, enum group_notice notice, int node, const char *format, ...)
 {
     struct group_record *record = &effects_append(fx, GROUP_DO_NOTICE)->u.record;
@@ -66,6 +66,7 @@ void effects_notice(
     vsnprintf(record->text, sizeof record->text, format, args);
     va_end(args);
     text_mend(record->text);
+    return record;
 }
 
 void effects_run(

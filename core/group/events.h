@@ -73,6 +73,7 @@ struct group_step_ref {
 struct group_event {
     enum group_event_kind kind;
     int64_t now_ms;
+    int64_t wall_ms; /* the same moment in ms since 1970, UTC; 0: not known */
     union {
         struct {
             int64_t stalled_ms; /* at least so long */
@@ -123,6 +124,7 @@ struct group_event {
             int node;   /* or GROUP_NOBODY */
             bool force; /* move to a node that is not fit */
             const char *by, *reason;
+            int64_t until_wall_ms; /* MAINTENANCE: it ends by itself then; 0: it does not */
         } operator;
         struct {
             bool down;                         /* false: all clear */
@@ -196,12 +198,17 @@ enum group_notice {
     GROUP_NOTICE_READY,          /* "ready": all readiness checks pass again */
     GROUP_NOTICE_DRILLED,        /* "drilled": a drill went well; says what it cost the clients */
     GROUP_NOTICE_DRILL_FAILED,   /* "drill-failed": it was not made, or not to its end */
-    GROUP_NOTICE_SHADOWED,       /* "shadowed": what it would have done. In shadow no hook runs */
-    GROUP_NOTICE_ALERT,          /* "alert": a monitoring system said something. No hook runs */
-    GROUP_NOTICE_NOTED, /* "noted": what else is in the history: a reload, a server that was
-                           confirmed out, a drill planned or taken back. No hook runs */
+
+    GROUP_NOTICE_MAINTENANCE,          /* "maintenance": begins, or got another end: `value[0]` */
+    GROUP_NOTICE_MAINTENANCE_END,      /* "maintenance-end" */
+    GROUP_NOTICE_MAINTENANCE_REMINDER, /* "maintenance-reminder": it may have been forgotten */
+
+    GROUP_NOTICE_SHADOWED, /* "shadowed": what it would have done. In shadow no hook runs */
+    GROUP_NOTICE_ALERT,    /* "alert": a monitoring system said something. No hook runs */
+    GROUP_NOTICE_NOTED,    /* "noted": what else is in the history: a reload, a server that was
+                              confirmed out, a drill planned or taken back. No hook runs */
 };
-#define GROUP_NOTICES 18 /* that have hooks */
+#define GROUP_NOTICES 21 /* that have hooks */
 
 enum group_record_kind {
     /* The journal keeps these for ever. */
@@ -245,7 +252,8 @@ struct group_record {
     int row;     /* TRANSITION: of the machine; STEP_BEGIN, GRANT: of the table of decisions */
     int outcome; /* STEP_END, PLAN_END, ANSWER, WRITTEN: enum group_outcome */
     /* DRILL: of one that is planned its wall time; of one that is done how long clients had no
-     * answer, there and back, in ms; -1: not known. NOTE "told": the way to that node */
+     * answer, there and back, in ms; -1: not known. NOTE "told": the way to that node. NOTE
+     * "maintenance", "maintenance-until": the wall time of its begin, of its end */
     int64_t value[2];
     char name[GROUP_NAME_MAX]; /* of the step's action, the hold or the note */
     char text[GROUP_TEXT_MAX]; /* why; for people only */

@@ -107,9 +107,7 @@ static void recall(struct group *g, const struct group_setup *setup)
         }
     }
     for (i = 0; i < g->n_nodes; i++) {
-        text_copy(
-            memory->leaving[i] ? g->node[i].leaving : g->node[i].maintenance, GROUP_TEXT_MAX,
-            memory->maintenance[i]);
+        maintenance_recall(g, memory, i);
         g->node[i].must_stop = memory->must_stop[i];
         g->recorded.out[i] = memory->out[i];
         g->node[i].may_serve = memory->out[i] == GROUP_NO && i != memory->holder && !setup->peers;
@@ -133,6 +131,7 @@ enum baton_err group_new(
     SET_TEXT(g->name, setup->site->group);
     g->rules = *setup->rules;
     g->now_ms = g->born_ms = setup->now_ms;
+    g->wall_ms = setup->wall_ms;
     g->holder = g->hold_node = g->forced = g->stuck = GROUP_NOBODY;
     g->shadow = setup->shadow;
     g->fencing_tokens = setup->fencing_tokens && !setup->shadow && !setup->peers;
@@ -322,6 +321,7 @@ static void follow_plans(struct group *g, struct group_effects *fx)
     shadow_review(g);
     override_review(g, fx);
     alert_review(g, fx);
+    maintenance_follow_clock(g, fx);
     if (g->peers != NULL) {
         peer_follow(g, fx);
     }
@@ -351,6 +351,9 @@ enum baton_err group_step(
 
     if (event->now_ms > group->now_ms) {
         group->now_ms = event->now_ms;
+    }
+    if (event->wall_ms != 0) {
+        group->wall_ms = event->wall_ms;
     }
     if (group->rules_new) {
         group->rules_new = false;
@@ -398,6 +401,7 @@ int64_t group_wake_ms(const struct group *group)
         at = sooner_ms(group, at, n->start_fails > 0 ? n->start_rest_ms : 0);
     }
     at = sooner_ms(group, at, group_kept_ms(group));
+    at = earlier(at, maintenance_wake_ms(group));
     return earlier(at, earlier(decide_wake_ms(group), alert_wake_ms(group)));
 }
 

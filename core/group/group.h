@@ -132,6 +132,9 @@ int64_t group_kept_ms(const struct group *group);
 /* Does a probe rest on a node now (see enum group_probe_on)? */
 bool group_probe_rests(const struct group *group, int node, int probe);
 
+/* Is the node in maintenance for hours at `wall_ms`, and nobody has given that an end? */
+bool group_maintenance_forgotten(const struct group_node *node, int64_t wall_ms);
+
 /* The action behind a step, NULL for steps without one (ask, look, grant). */
 const struct group_action_rules *group_step_action(
     const struct group *group, enum group_step_kind kind, int action);

@@ -77,7 +77,7 @@ struct group_record *effects_record(
 /* One that is found again by its name. */
 struct group_record *effects_note(
     struct group *g, struct group_effects *fx, int node, const char *name, const char *text);
-void effects_notice(
+struct group_record *effects_notice(
     struct group_effects *fx, enum group_notice notice, int node, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
 void effects_run(
@@ -302,10 +302,21 @@ enum baton_err peer_decides(const struct group *g, int node, struct baton_error 
 enum baton_err peer_can_move(const struct group *g, int node, struct baton_error *error);
 enum baton_err peer_may(const struct group *g, int node, struct baton_error *error);
 
-/* commands.c: maintenance */
-void maintenance_begin(struct group *g, struct group_effects *fx, int node, const char *why);
-void maintenance_ask(struct group *g, struct group_effects *fx, int node, const char *why);
+/* maintenance.c. `until_ms` is wall time; 0: no end was given. For a node that is in maintenance
+ * already, maintenance_ask only sets another end. */
+enum baton_err maintenance_admit(
+    const struct group *g, int node, int64_t until_ms, struct baton_error *error);
+void maintenance_ask(
+    struct group *g, struct group_effects *fx, int node, int64_t until_ms, const char *why);
 void maintenance_review(struct group *g, struct group_effects *fx, int node);
+/* Makes the ends and the reminders that are due. */
+void maintenance_follow_clock(struct group *g, struct group_effects *fx);
+int64_t maintenance_wake_ms(const struct group *g);
+void maintenance_recall(struct group *g, const struct group_memory *memory, int node);
+/* Takes what a peer says of its maintenance. It goes into our journal too, because a server in
+ * maintenance is often switched off and can't say it again. */
+void maintenance_mirror(
+    struct group *g, struct group_effects *fx, int node, const struct group_member *member);
 enum baton_err maintenance_end(
     struct group *g, struct group_effects *fx, int node, const char *why,
     struct baton_error *error);

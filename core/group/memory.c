@@ -29,9 +29,29 @@ static void grant(struct group_memory *memory, const struct group_record *record
                                                     memory->open.id == record->plan_id);
 }
 
+static void note_maintenance(
+    struct group_memory *memory, const struct group_record *record, int64_t wall_ms)
+{
+    struct group_maintenance_wall *wall = &memory->maintenance_wall[record->node];
+    bool leaving = strcmp(record->name, GROUP_NOTE_LEAVING) == 0;
+
+    if (leaving || strcmp(record->name, GROUP_NOTE_MAINTENANCE) == 0) {
+        memory->leaving[record->node] = leaving;
+        text_copy(memory->maintenance[record->node], GROUP_TEXT_MAX, record->text);
+        wall->since_ms = record->value[0] > 0 ? record->value[0] : wall_ms;
+    } else if (strcmp(record->name, GROUP_NOTE_UNTIL) == 0) {
+        wall->until_ms = record->value[0];
+    } else if (strcmp(record->name, GROUP_NOTE_REMINDED) == 0) {
+        wall->reminded_ms = wall_ms;
+    } else if (strcmp(record->name, GROUP_NOTE_MAINTAINED) == 0) {
+        memory->maintenance[record->node][0] = '\0';
+        *wall = (struct group_maintenance_wall){0};
+    }
+}
+
 static void note(struct group_memory *memory, const struct group_record *record, int64_t wall_ms)
 {
-    bool all, leaving = strcmp(record->name, GROUP_NOTE_LEAVING) == 0;
+    bool all;
     enum group_answer stands = group_alert_noted(record->name, &all);
 
     if (strcmp(record->name, GROUP_NOTE_MOVES) == 0) {
@@ -41,18 +61,13 @@ static void note(struct group_memory *memory, const struct group_record *record,
         memory->forced_node = record->node;
     } else if (strcmp(record->name, GROUP_NOTE_FREE) == 0) {
         memory->forced = false;
-    } else if (
-        record->node != GROUP_NOBODY &&
-        (leaving || strcmp(record->name, GROUP_NOTE_MAINTENANCE) == 0)) {
-        memory->leaving[record->node] = leaving;
-        text_copy(memory->maintenance[record->node], GROUP_TEXT_MAX, record->text);
-    } else if (record->node != GROUP_NOBODY && strcmp(record->name, GROUP_NOTE_MAINTAINED) == 0) {
-        memory->maintenance[record->node][0] = '\0';
     } else if (record->node != GROUP_NOBODY && strcmp(record->name, GROUP_NOTE_HAS_TOKEN) == 0) {
         memory->has_token[record->node] = true;
         memory->token_way[record->node] = (uint32_t)record->value[0];
     } else if (record->node != GROUP_NOBODY && strcmp(record->name, GROUP_NOTE_OUT) == 0) {
         memory->has_token[record->node] = false;
+    } else if (record->node != GROUP_NOBODY) {
+        note_maintenance(memory, record, wall_ms);
     }
     if (all) {
         memset(memory->alert_wall_ms, 0, sizeof memory->alert_wall_ms);

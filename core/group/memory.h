@@ -20,6 +20,9 @@
 #define GROUP_NOTE_IS_OUT      "out"         /* that node is confirmed out again */
 #define GROUP_NOTE_MAY_SERVE   "may-serve"   /* that node is not confirmed out any more */
 
+#define GROUP_NOTE_UNTIL       "maintenance-until"    /* it ends by itself at a given time */
+#define GROUP_NOTE_REMINDED    "maintenance-reminder" /* people were told that it still lasts */
+
 /* Nothing is remembered. */
 void group_memory_init(struct group_memory *memory);
 

@@ -239,7 +239,7 @@ static void mirror_probes(struct group *g, struct group_node *n, const struct gr
     }
 }
 
-static void take_member(struct group *g, const struct group_event *ev)
+static void take_member(struct group *g, struct group_effects *fx, const struct group_event *ev)
 {
     static const struct group_member silent = {
         .state_why = "its Baton is not heard of",
@@ -254,6 +254,9 @@ static void take_member(struct group *g, const struct group_event *ev)
         return;
     }
     mirror_probes(g, n, m);
+    if (m != NULL) {
+        maintenance_mirror(g, fx, node, m);
+    }
     p->alive[node] = m != NULL;
     p->rests[node] = m != NULL && m->rests;
     p->hold[node] = m != NULL ? m->hold : GROUP_HOLD_NONE;
@@ -359,7 +362,7 @@ enum baton_err peer_take(
         take_proven(g, fx, ev);
         break;
     case GROUP_EV_MEMBER:
-        take_member(g, ev);
+        take_member(g, fx, ev);
         break;
     default:
         assert(ev->kind == GROUP_EV_CONSENT);

@@ -116,6 +116,13 @@ struct group_drills {
     char last[GROUP_TEXT_MAX];
 };
 
+/* The times of a node's maintenance, in ms since 1970, UTC. */
+struct group_maintenance_wall {
+    int64_t since_ms;
+    int64_t until_ms;    /* it ends by itself then; 0: only by a command */
+    int64_t reminded_ms; /* of the last reminder; 0: there was none */
+};
+
 /* A handover that was begun and has no end in the records. */
 struct group_open_move {
     int kind; /* enum group_plan_kind; 0: there is none */
@@ -152,6 +159,7 @@ struct group_memory {
     char maintenance[GROUP_NODES_MAX][GROUP_TEXT_MAX]; /* see struct group_node */
     bool leaving[GROUP_NODES_MAX];                     /* that maintenance has not begun yet */
     bool must_stop[GROUP_NODES_MAX];                   /* see struct group_node */
+    struct group_maintenance_wall maintenance_wall[GROUP_NODES_MAX];
     bool has_token[GROUP_NODES_MAX];
     uint32_t token_way[GROUP_NODES_MAX]; /* by which way it was told: see struct group_node_rules */
     int64_t start_wall_ms[GROUP_NODES_MAX]; /* of a start or remedy whose end nobody saw */

@@ -52,6 +52,7 @@ struct group_node {
     bool restore_owed;                /* a cancelled handover may have stopped it: start it again */
     char maintenance[GROUP_TEXT_MAX]; /* an operator works on it: by whom, and why; "": nobody */
     char leaving[GROUP_TEXT_MAX];     /* likewise, as soon as another server serves in its place */
+    struct group_maintenance_wall maintenance_wall;
     bool incomplete;         /* a part is missing there: that another one runs says nothing */
     enum group_answer whole; /* are all parts up? As the last look said, if it can tell */
     int64_t part_ms;         /* looks miss a part since then; 0: they do not */
@@ -250,8 +251,9 @@ struct group {
     struct group_node *node; /* [n_nodes], in order of priority, then of configuration */
     enum group_phase phase;
     int64_t now_ms, born_ms;
-    int holder;    /* node index, or GROUP_NOBODY */
-    int64_t epoch; /* of the last grant; 0 before the first */
+    int64_t wall_ms; /* the wall clock at `now_ms`; only maintenance goes by it */
+    int holder;      /* node index, or GROUP_NOBODY */
+    int64_t epoch;   /* of the last grant; 0 before the first */
     bool paused;
     char paused_why[GROUP_TEXT_MAX];
     enum group_hold hold;
@@ -328,7 +330,9 @@ struct group_member {
     bool rests; /* it takes no baton now: starts there failed a moment ago, it is in maintenance, or
                    has another configuration */
     int hold;   /* enum group_hold of its Baton */
-    uint64_t policy; /* digest: all Batons should run the same */
+    uint64_t policy;                                    /* digest: all Batons should run the same */
+    char maintenance[GROUP_TEXT_MAX];                   /* see struct group_node */
+    int64_t maintenance_since_ms, maintenance_until_ms; /* wall times */
     int n_probes;
     struct group_member_probe probe[GROUP_PROBES_MAX];
 };

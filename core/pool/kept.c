@@ -75,6 +75,13 @@ static json_t *drills_json(const struct group_drills *drills)
         (json_int_t)drills->outage_ms[1], "text", text_json(drills->last));
 }
 
+static json_t *maintenance_json(const struct group_maintenance_wall *wall)
+{
+    return json_pack(
+        "{s:I, s:I, s:I}", "since", (json_int_t)wall->since_ms, "until", (json_int_t)wall->until_ms,
+        "reminded", (json_int_t)wall->reminded_ms);
+}
+
 /* What was said or begun of each server, and is not over. */
 static json_t *servers_json(const struct group_memory *memory, const struct site *group)
 {
@@ -85,10 +92,11 @@ static json_t *servers_json(const struct group_memory *memory, const struct site
         json_object_set_new(
             all, group->node[i].name,
             json_pack(
-                "{s:s, s:o, s:b, s:b, s:b, s:I}", "out", group_answer_name(memory->out[i]),
+                "{s:s, s:o, s:b, s:b, s:b, s:I, s:o}", "out", group_answer_name(memory->out[i]),
                 "maintenance", text_json(memory->maintenance[i]), "leaving",
                 (int)memory->leaving[i], "must_stop", (int)memory->must_stop[i], "told",
-                (int)memory->has_token[i], "told_way", (json_int_t)memory->token_way[i]));
+                (int)memory->has_token[i], "told_way", (json_int_t)memory->token_way[i],
+                "maintenance_times", maintenance_json(&memory->maintenance_wall[i])));
     }
     return all;
 }
@@ -192,9 +200,12 @@ static void read_servers(json_t *object, const struct site *group, struct group_
     json_object_foreach(object, name, value)
     {
         int node = names_find(NODES_OF(group), name);
+        const json_t *times = json_object_get(value, "maintenance_times");
 
         if (node != GROUP_NOBODY) {
             kept_copy(memory->maintenance[node], GROUP_TEXT_MAX, value, "maintenance");
+            memory->maintenance_wall[node] = (struct group_maintenance_wall){
+                number(times, "since"), number(times, "until"), number(times, "reminded")};
             memory->leaving[node] = json_is_true(json_object_get(value, "leaving"));
             memory->must_stop[node] = json_is_true(json_object_get(value, "must_stop"));
             memory->out[node] = read_out(value, memory, node);

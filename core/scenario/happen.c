@@ -220,6 +220,25 @@ static void print_command(
         action->reason[0] != '\0' ? ")" : "");
 }
 
+static void give_order(
+    struct run *run, struct run_instance *instance, const struct scenario_action *action,
+    struct baton_error *refused)
+{
+    const char *reason = action->reason[0] != '\0' ? action->reason : NULL;
+    struct world *world = sim_instance_world(run->sim, instance->place);
+
+    if (action->command == GROUP_CMD_MAINTENANCE && action->ends_ms >= 0) {
+        controller_maintenance(
+            instance->controller, action->node,
+            world->ops->wall_ms(world) + action->ends_ms - run->sim->now_ms, "operator", reason,
+            refused);
+    } else {
+        controller_command(
+            instance->controller, action->command, action->node, action->force, "operator", reason,
+            refused);
+    }
+}
+
 /* Its line comes before what follows from it; whether it was refused is known after. */
 static void do_command(struct run *run, const struct scenario_action *action)
 {
@@ -240,9 +259,7 @@ static void do_command(struct run *run, const struct scenario_action *action)
     } else if (sim_hangs(run->sim, run->instance[instance].place)) {
         baton_fail(&refused, BATON_IO, "%s does not answer", who);
     } else {
-        controller_command(
-            run->instance[instance].controller, action->command, action->node, action->force,
-            "operator", action->reason[0] != '\0' ? action->reason : NULL, &refused);
+        give_order(run, &run->instance[instance], action, &refused);
     }
     if (refused.code != BATON_OK) {
         trace_more(run, line, GROUP_FAIL, "%s: refused: %.600s", text, refused.text);

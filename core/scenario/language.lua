@@ -263,7 +263,8 @@ local function command(word, name, of_node, keys)
         if of_node then about = node(about, word) else about, given = nil, about end
         given = options(given, word, keys or { "at", "reason" })
         local made = { command = number_in(host.commands, name), node = optional(node, given.to, "to") or about,
-            force = given.force, at = optional(node, given.at, "at") }
+            force = given.force, at = optional(node, given.at, "at"),
+            ends_ms = optional(time, given.ends, "ends") or -1 }
         if made.at and not host.peers then fail("at: one controller takes all commands, not one on each node") end
         made.reason = optional(text, given.reason, "reason", "it", host.text_size)
         return action("command", made)
@@ -276,7 +277,7 @@ command("drill", "drill")
 command("pause", "pause")
 command("resume", "resume")
 command("confirm_out", "confirm-out", true)
-command("maintenance", "maintenance", true)
+command("maintenance", "maintenance", true, { "at", "ends", "reason" })
 command("maintenance_over", "end of maintenance", true)
 
 -- alert.down("server01", { … }); without a node it speaks of the service.

@@ -226,6 +226,7 @@ static void take_action(lua_State *L, struct scenario_action *action)
     TAKE_INT(action, at);
     TAKE_INT(action, node);
     TAKE(action, force, lua_toboolean);
+    TAKE_INT(action, ends_ms);
     TAKE_TEXT(action, reason);
     TAKE(action, down, lua_toboolean);
     TAKE_TEXT(action, name);

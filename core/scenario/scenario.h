@@ -54,6 +54,7 @@ struct scenario_action {
                  runs. KILL, START of two controllers: 0 or 1 */
     int node; /* COMMAND; or GROUP_NOBODY */
     bool force;
+    int64_t ends_ms;             /* COMMAND: the maintenance ends by itself then; -1: it does not */
     char reason[GROUP_TEXT_MAX]; /* ALERT: its text */
     bool down;                   /* ALERT: an alarm; else an all-clear */
     char name[GROUP_NAME_MAX];   /* ALERT: its name, or "" */

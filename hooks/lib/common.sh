@@ -217,6 +217,9 @@ sentence() {
     ready) what="ready for a move again" ;;
     drilled) what="drill done: ${BATON_WHY:-there and back}" ;;
     drill-failed) what="drill FAILED: ${BATON_WHY:-see the history}" ;;
+    maintenance) what="in maintenance${BATON_UNTIL:+ until $BATON_UNTIL}" ;;
+    maintenance-end) what="maintenance has ended" ;;
+    maintenance-reminder) what="STILL in maintenance" ;;
     transition) what="${BATON_FROM:-?} to ${BATON_TO:-?}" ;;
     *) what=${BATON_EVENT:-no event} ;;
     esac

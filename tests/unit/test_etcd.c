@@ -2,6 +2,7 @@
  * test_lease.c. */
 #include "base/base64.h"
 #include "etcd_script.h"
+#include "lease/etcd/internal.h"
 
 #include <check.h>
 #include <stdio.h>
@@ -323,6 +324,33 @@ START_TEST(a_store_that_takes_nothing_says_no_and_no_more_is_asked)
 }
 END_TEST
 
+/* What another Baton reads of a value that was put. */
+static struct kv_value *read_back(const char *key, enum kv_kind kind, const void *what, size_t size)
+{
+    struct kv_value *value = kv_value_new(kind, what, size);
+    char *text = value_write(value);
+
+    kv_value_drop(value);
+    value = value_read(key, text, strlen(text));
+    free(text);
+    ck_assert_int_eq(value->kind, kind);
+    return value;
+}
+
+START_TEST(a_member_tells_of_its_maintenance)
+{
+    static const struct group_member sent = {
+        .maintenance = "disks", .maintenance_since_ms = 1, .maintenance_until_ms = 1797761863000};
+    struct kv_value *value = read_back("member/server02", KV_MEMBER, &sent, sizeof sent);
+    const struct group_member *got = kv_as(value, KV_MEMBER);
+
+    ck_assert_str_eq(got->maintenance, "disks");
+    ck_assert_int_eq(got->maintenance_since_ms, 1);
+    ck_assert_int_eq(got->maintenance_until_ms, sent.maintenance_until_ms);
+    kv_value_drop(value);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("etcd");
@@ -344,6 +372,7 @@ int main(void)
     tcase_add_test(own, the_baton_goes_to_a_node_that_was_seen_in_one_call);
     tcase_add_test(own, without_its_lease_a_node_takes_and_publishes_nothing);
     tcase_add_test(own, a_store_that_takes_nothing_says_no_and_no_more_is_asked);
+    tcase_add_test(own, a_member_tells_of_its_maintenance);
     suite_add_tcase(suite, tcase);
     suite_add_tcase(suite, own);
     runner = srunner_create(suite);

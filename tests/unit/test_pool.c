@@ -532,6 +532,7 @@ START_TEST(all_that_records_say_arrives)
     sent.out[0] = GROUP_YES;
     sent.must_stop[0] = sent.has_token[1] = true;
     snprintf(sent.maintenance[1], sizeof sent.maintenance[1], "new disks");
+    sent.maintenance_wall[1] = (struct group_maintenance_wall){1, 2, 3};
     sent.alert_wall_ms[1] = 5;
     sent.alert_wall_ms[GROUP_NODES_MAX] = 6;
     sent.drills.at_ms = 7;
@@ -555,6 +556,7 @@ START_TEST(all_that_records_say_arrives)
     ck_assert(got.must_stop[0] && !got.must_stop[1]);
     ck_assert(!got.has_token[0] && got.has_token[1]);
     ck_assert_str_eq(got.maintenance[1], "new disks");
+    ck_assert_mem_eq(got.maintenance_wall, sent.maintenance_wall, sizeof sent.maintenance_wall);
     memory_free(text);
     memory_free(again);
 }

@@ -115,6 +115,7 @@ static int make_facts(const struct test *test, struct world_pair *fact)
         fact[n++] = (struct world_pair){"TO", moved ? "FailingOver" : ""};
         fact[n++] =
             (struct world_pair){"PLAN", is_one_of(sample->event, back) ? "failback" : "failover"};
+        fact[n++] = (struct world_pair){"UNTIL", ""};
         fact[n++] = (struct world_pair){"WHY", sample->why};
     }
     if (!test->args->really) {

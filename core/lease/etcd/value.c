@@ -126,20 +126,29 @@ static json_t *value_of_probe(const struct group_member_probe *probe)
 
 static json_t *value_of_member(const struct group_member *member)
 {
-    json_t *probes = json_array();
+    json_t *probes = json_array(), *value;
     char policy[24];
 
     for (int i = 0; i < member->n_probes; i++) {
         json_array_append_new(probes, value_of_probe(&member->probe[i]));
     }
     snprintf(policy, sizeof policy, "%016" PRIx64, member->policy);
-    return json_pack(
+    value = json_pack(
         "{s:i, s:s, s:o, s:s, s:o, s:s, s:o, s:b, s:s, s:s, s:o}", "version", ETCD_VERSION, "state",
         fsm_state_name(member->state), "state_why", text_json(member->state_why), "serving",
         group_answer_name(member->serving), "serving_why", text_json(member->serving_why), "fit",
         group_answer_name(member->fit), "fit_why", text_json(member->fit_why), "rests",
         (int)member->rests, "hold", group_hold_name((enum group_hold)member->hold), "policy",
         policy, "probes", probes);
+    if (member->maintenance[0] != '\0') {
+        json_object_set_new(
+            value, "maintenance",
+            json_pack(
+                "{s:o, s:I, s:I}", "why", text_json(member->maintenance), "since",
+                (json_int_t)member->maintenance_since_ms, "until",
+                (json_int_t)member->maintenance_until_ms));
+    }
+    return value;
 }
 
 static bool to_probe(json_t *value, struct group_member_probe *probe, char *why, size_t size)
@@ -228,6 +237,21 @@ static bool to_member(
     return true;
 }
 
+/* A member that is not in maintenance has no such key, and neither has an older version. */
+static void to_maintenance(json_t *value, struct group_member *member)
+{
+    json_int_t since_ms, until_ms;
+    const char *why;
+
+    if (json_unpack(
+            value, "{s:{s:s, s:I, s:I}}", "maintenance", "why", &why, "since", &since_ms, "until",
+            &until_ms) == 0) {
+        COPY(member->maintenance, why);
+        member->maintenance_since_ms = since_ms;
+        member->maintenance_until_ms = until_ms;
+    }
+}
+
 static bool value_to_member(
     const char *text, size_t len, struct group_member *member, char *why, size_t size)
 {
@@ -249,6 +273,7 @@ static bool value_to_member(
         snprintf(why, size, "%.100s", error.text);
     } else {
         member->rests = rests != 0;
+        to_maintenance(value, member);
         good = to_member(&words, member, why, size) && to_probes(probes, member, why, size);
     }
     json_decref(value);

@@ -1,0 +1,15 @@
+-- The clock is set ahead so that the story need not last for days. A reminder comes after 4 h and then once a day,
+-- a restart does not repeat it, and a maintenance that has an end gets none.
+return scenario "a maintenance is forgotten" {
+    at(30,  maintenance("server02", { reason = "new disks" })),
+    at(30,  maintenance("server03", { reason = "new board", ends = 3 * 86400 })),
+    at(60,  jump_clock("controller", 4 * 3600 - 100)),
+    at(200, kill_daemon { restart = 5 }),
+    at(300, jump_clock("controller", 86400)),
+    expect.not_said("still in maintenance", { from = 0, to = 125 }),
+    expect.said("server02 is still in maintenance after 4 h", { from = 126, to = 135 }),
+    expect.not_said("still in maintenance", { from = 136, to = 299 }),
+    expect.said("server02 is still in maintenance after 28 h", { from = 300, to = 365 }),
+    expect.not_said "server03 is still in maintenance",
+    ends(400),
+}
