@@ -39,6 +39,7 @@ static struct controller *request_give(
     struct baton_error error = {0};
     struct controller *controller = control_find(client->control, command->group, &error);
     int node = GROUP_NOBODY;
+    enum baton_err err;
     char by[256];
 
     if (controller == NULL) {
@@ -55,8 +56,12 @@ static struct controller *request_give(
         request_find_node(controller_group(controller), node_name, &node, &error) != BATON_OK) {
         goto refused;
     }
-    if (controller_command(controller, what, node, command->force, by, command->reason, &error) !=
-        BATON_OK) {
+    err = what == GROUP_CMD_MAINTENANCE
+              ? controller_maintenance(
+                    controller, node, command->until_ms, by, command->reason, &error)
+              : controller_command(
+                    controller, what, node, command->force, by, command->reason, &error);
+    if (err != BATON_OK) {
         goto refused;
     }
     return controller;
@@ -188,14 +193,22 @@ void act_maintenance(struct control_client *client, const struct command *comman
     struct baton_error ignored;
     const struct controller *controller = control_find(client->control, command->group, &ignored);
     const struct group *group = controller != NULL ? controller_group(controller) : NULL;
+    int node = group != NULL && command->node != NULL ? group_find_node(group, command->node)
+                                                      : GROUP_NOBODY;
+    bool only_until =
+        node != GROUP_NOBODY && group->node[node].maintenance[0] != '\0' && command->until_ms != 0;
 
-    if (command->node == NULL || (!command->end && command->reason == NULL)) {
+    if (command->end && command->until_ms != 0) {
+        control_send_error(
+            client, baton_err_name(BATON_INVALID),
+            "a maintenance ends now (\"end\") or at a time (\"until\"): give one of them");
+    } else if (command->node == NULL || (!command->end && !only_until && command->reason == NULL)) {
         control_send_error(
             client, baton_err_name(BATON_INVALID),
             "maintenance needs \"node\", and \"reason\" or \"end\": others will ask why it is out");
     } else if (command->end) {
         run_simple(client, command, GROUP_CMD_MAINTAINED, command->node);
-    } else if (group != NULL && group->holder == group_find_node(group, command->node)) {
+    } else if (node != GROUP_NOBODY && group->holder == node && !only_until) {
         run_move(client, command, GROUP_CMD_MAINTENANCE, command->node);
     } else {
         run_simple(client, command, GROUP_CMD_MAINTENANCE, command->node);

@@ -209,6 +209,8 @@ json_t *control_json_readiness(
  * it is then what it said last. A probe:
  * {"name","status":"ok|fail|unknown","last","run","resting":bool,["for_ms"],
  * ["age_ms"],"latency_us","value","detail"}.
+ * A node in maintenance also has "maintenance_since","maintenance_for_ms",
+ * "maintenance_until":TIME|null,["maintenance_left_ms"],"maintenance_forgotten":bool.
  * A plan that runs: {"id","kind","from":NODE|null,"taker":NODE|null,"epoch",
  * "granted":bool,"undoing":bool,"by_operator":bool,"for_ms","why","step","steps":[…]}.
  * A step: {"what","status","node","action","attempt","attempts",["took_ms"],["due_in_ms"],

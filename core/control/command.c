@@ -69,6 +69,15 @@ static const char *make_plain(json_t *value)
     return json_string_value(value);
 }
 
+/* A query asks about the past, and there "2h" is two hours ago. A body orders what is to come. */
+static bool read_time_ahead(const json_t *value, int64_t wall_ms, int64_t *at_ms)
+{
+    const char *text = json_string_value(value);
+
+    *at_ms = json_integer_value(value);
+    return (text == NULL || when_ahead(text, wall_ms, at_ms, NULL) == BATON_OK) && *at_ms > 0;
+}
+
 static bool read_value(enum kind kind, json_t *value, bool in_query, int64_t wall_ms, void *field)
 {
     const char *text = json_string_value(value);
@@ -79,6 +88,8 @@ static bool read_value(enum kind kind, json_t *value, bool in_query, int64_t wal
         *(const char **)field = make_plain(value);
     } else if (kind == FLAG && json_is_boolean(typed)) {
         *(bool *)field = json_is_true(typed);
+    } else if (kind == TIME && !in_query) {
+        good = read_time_ahead(value, wall_ms, field);
     } else if (
         json_is_integer(typed) &&
         (kind == TIME || (kind == COUNT && json_integer_value(typed) >= 0))) {

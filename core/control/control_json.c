@@ -95,6 +95,24 @@ static json_t *probe_json(
     return probe;
 }
 
+static void maintenance_fill(json_t *object, const struct group_node *node, int64_t wall_ms)
+{
+    int64_t since_ms = node->maintenance_wall.since_ms, until_ms = node->maintenance_wall.until_ms;
+
+    if (node->maintenance[0] == '\0') {
+        set(object, "maintenance", json_null());
+        return;
+    }
+    set_status_text(object, "maintenance", node->maintenance);
+    set(object, "maintenance_since", control_json_time(since_ms));
+    set_int(object, "maintenance_for_ms", wall_ms > since_ms ? wall_ms - since_ms : 0);
+    set(object, "maintenance_until", until_ms != 0 ? control_json_time(until_ms) : json_null());
+    set_bool(object, "maintenance_forgotten", group_maintenance_forgotten(node, wall_ms));
+    if (until_ms != 0) {
+        set_int(object, "maintenance_left_ms", until_ms > wall_ms ? until_ms - wall_ms : 0);
+    }
+}
+
 static json_t *node_status_json(
     const struct moment *moment, const struct controller *controller, int index)
 {
@@ -114,8 +132,7 @@ static json_t *node_status_json(
     set_status_text(object, "fit", group_answer_name(node->fit));
     set_int(object, "fit_for_ms", ago_ms(moment, node->fit_since_ms));
     set_status_text(object, "fit_why", node->fit_why);
-    set(object, "maintenance",
-        node->maintenance[0] != '\0' ? text_json(node->maintenance) : json_null());
+    maintenance_fill(object, node, moment->wall_ms);
     set_status_text(object, "serving", group_answer_name(node->serving));
     set_status_text(object, "serving_why", node->serving_why);
     if (node->serving_seen_ms != 0) {

@@ -304,6 +304,26 @@ static void serving(struct place *place)
     answers(place, "serving", place->shown->serving);
 }
 
+static void maintenance(struct place *place)
+{
+    one(place, place->group->node[place->node].maintenance[0] != '\0');
+}
+
+static void maintenance_until(struct place *place)
+{
+    const struct group_node *node = &place->group->node[place->node];
+
+    if (node->maintenance[0] != '\0' && node->maintenance_wall.until_ms != 0) {
+        format_seconds(place, node->maintenance_wall.until_ms);
+    }
+}
+
+static void maintenance_forgotten(struct place *place)
+{
+    one(place,
+        group_maintenance_forgotten(&place->group->node[place->node], place->group->wall_ms));
+}
+
 static const enum group_outcome outcomes[] = {GROUP_OK, GROUP_FAIL, GROUP_UNKNOWN};
 
 static void status(struct place *place)
@@ -393,6 +413,12 @@ static const struct metric {
     {"baton_node_holder", NODE, "gauge", holder, "1 where the node holds the baton."},
     {"baton_node_fit", NODE, "gauge", fit, "1 for what the policy says: may this node serve?"},
     {"baton_node_serving", NODE, "gauge", serving, "1 for what was seen last: does it serve?"},
+    {"baton_node_maintenance", NODE, "gauge", maintenance,
+     "1 while an operator has taken the node out for maintenance."},
+    {"baton_node_maintenance_end_timestamp_seconds", NODE, "gauge", maintenance_until,
+     "When the maintenance of the node ends by itself; absent if no end was given."},
+    {"baton_node_maintenance_forgotten", NODE, "gauge", maintenance_forgotten,
+     "1 if the maintenance of the node has lasted 4 h or more, and has no end."},
 
     {"baton_probe_status", PROBE, "gauge", status,
      "1 for the probe's status after rise and fall; all 0: it is not made on this node now."},

@@ -173,7 +173,8 @@ static bool judge_standbys(const json_t *group, struct verdict *verdict)
 
     json_array_foreach(json_object_get(group, "nodes"), i, node)
     {
-        if (!json_is_true(json_object_get(node, "holder")) && !is(node, "state", "Standby")) {
+        if (!json_is_true(json_object_get(node, "holder")) && !is(node, "state", "Standby") &&
+            text_of(node, "maintenance")[0] == '\0') {
             set_verdict(
                 verdict, VERDICT_WARNING, "", "%s is no standby but %s: %s", text_of(node, "name"),
                 text_of(node, "state"),
@@ -182,6 +183,41 @@ static bool judge_standbys(const json_t *group, struct verdict *verdict)
         }
     }
     return false;
+}
+
+/* One that may have been forgotten is named first. */
+static bool judge_maintenance(const json_t *group, struct verdict *verdict)
+{
+    const json_t *node, *out = NULL;
+    const char *until;
+    char advice[VERDICT_ADVICE_MAX], when[64] = "";
+    size_t i;
+
+    json_array_foreach(json_object_get(group, "nodes"), i, node)
+    {
+        if (json_is_true(json_object_get(node, "maintenance_forgotten"))) {
+            snprintf(
+                when, sizeof when, " for %lld h and may be forgotten",
+                (long long)(number_of(node, "maintenance_for_ms") / 3600000));
+            out = node;
+            break;
+        }
+        out = out == NULL && text_of(node, "maintenance")[0] != '\0' ? node : out;
+    }
+    if (out == NULL) {
+        return false;
+    }
+    until = text_of(out, "maintenance_until");
+    if (until[0] != '\0') {
+        snprintf(when, sizeof when, " until %.19sZ", until);
+    }
+    snprintf(
+        advice, sizeof advice, "baton maintenance %.64s %.64s --end, when the work is done",
+        text_of(group, "name"), text_of(out, "name"));
+    set_verdict(
+        verdict, VERDICT_WARNING, advice, "%s is in maintenance%s (%s)", text_of(out, "name"), when,
+        text_of(out, "maintenance"));
+    return true;
 }
 
 /* A node that answers its probes, and all the same can't be confirmed out when something moves. */
@@ -290,8 +326,8 @@ void verdict_judge(const json_t *group, struct verdict *verdict)
     }
     if (judge_move(group, verdict) || judge_service(group, verdict) ||
         judge_store(group, verdict) || judge_pause(group, verdict) ||
-        judge_standbys(group, verdict) || judge_looks(group, verdict) ||
-        judge_readiness(group, verdict)) {
+        judge_standbys(group, verdict) || judge_maintenance(group, verdict) ||
+        judge_looks(group, verdict) || judge_readiness(group, verdict)) {
         return;
     }
     set_verdict(

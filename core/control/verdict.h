@@ -4,7 +4,7 @@
  *
  *   critical  no node is Active; or the group holds: it will not move when it has to
  *   warning   it serves, but a move would not go well, or is not made: paused, a standby that is
- *             not fit, something not ready; or it is being moved by plan
+ *             not fit or in maintenance, something not ready; or it is being moved by plan
  *   unknown   batond has just started and does not know yet, or can't be asked; or it is a peer
  *             that can't reach etcd, and another node held the baton last
  */
@@ -32,7 +32,8 @@ struct verdict {
 enum verdict_format {
     VERDICT_NAGIOS = 0, /* one line with performance data */
     VERDICT_PRTG,       /* JSON of PRTG's advanced sensors */
-    VERDICT_JSON,       /* {"level","text","groups":[{"name","level","text","advice"}]} */
+    VERDICT_JSON,       /* {"level","text","groups":[{"name","level","text","advice",
+                           "maintenance":[NODE]}]} */
 };
 
 /* `group`: an object as client.h describes it. */

@@ -37,6 +37,31 @@ static const json_t *holder_of(const json_t *group)
     return NULL;
 }
 
+/* The names of the servers that are in maintenance; a new reference. */
+static json_t *in_maintenance(const json_t *group)
+{
+    json_t *names = json_array();
+    const json_t *node;
+    size_t i;
+
+    json_array_foreach(json_object_get(group, "nodes"), i, node)
+    {
+        if (text_of(node, "maintenance")[0] != '\0') {
+            json_array_append(names, json_object_get(node, "name"));
+        }
+    }
+    return names;
+}
+
+static int count_in_maintenance(const json_t *group)
+{
+    json_t *names = in_maintenance(group);
+    int count = (int)json_array_size(names);
+
+    json_decref(names);
+    return count;
+}
+
 /* A probe that is made on this node now, and was. */
 static bool has_latency(const json_t *probe)
 {
@@ -90,6 +115,7 @@ static void put_figures(FILE *out, const json_t *group, bool alone)
                 (long long)(us % 1000000));
         }
     }
+    fprintf(out, " 'maintenance'=%d;;;0", count_in_maintenance(group));
 }
 
 static void put_one(FILE *out, const json_t *group, const struct verdict *verdict)
@@ -204,6 +230,8 @@ static void add_group(json_t *result, const json_t *group, const struct verdict 
                 json_real((double)number_of(item, "latency_us") / 1000));
         }
     }
+    add_channel(
+        result, "Servers in maintenance", "Count", NULL, json_integer(count_in_maintenance(group)));
 }
 
 static void put_json(FILE *out, json_t *object)
@@ -261,9 +289,9 @@ static void put_plain_json(
     for (i = 0; i < count; i++) {
         json_array_append_new(
             list, json_pack(
-                      "{s:s,s:s,s:s,s:s}", "name", text_of(json_array_get(groups, i), "name"),
+                      "{s:s,s:s,s:s,s:s,s:o}", "name", text_of(json_array_get(groups, i), "name"),
                       "level", level_names[verdict[i].level], "text", verdict[i].text, "advice",
-                      verdict[i].advice));
+                      verdict[i].advice, "maintenance", in_maintenance(json_array_get(groups, i))));
     }
     put_json(
         out, json_pack(

@@ -101,6 +101,11 @@ static const struct {
     {WELL ",'readiness':{'checks':[" CHECK("unknown", "") "," CHECK("fail", "not mounted") "]}",
      {"NOT READY", "0 of 2 checks are so", "See baton preflight mail", "not ready for a move"}},
 
+    {"'holder':'server01','nodes':[" SERVER01 ",{'name':'server02','state':'Degraded','fit':'no',"
+     "'maintenance':'disks','maintenance_for_ms':18000000,'maintenance_forgotten':true}]",
+     {"MAINTENANCE  server02 for 5 h", "Was it forgotten?", "baton maintenance mail server02 --end",
+      "WARNING - mail: server02 is in maintenance for 5 h and may be forgotten (disks)"}},
+
     {WELL ",'shadow':true", {"SHADOW  takes no action; nothing yet", "seen by a shadow"}},
     {WELL ",'shadow':true,'would':{'for_ms':2000,'text':'would fail over','ended':'the fence'}",
      {"2 s ago it would fail over", "ended at: the fence"}},

@@ -88,7 +88,8 @@ int status_watch(const struct args *args);          /* watch.c */
 void status_print(FILE *out, const json_t *status); /* status.c: an answer to "status" */
 void status_print_reasons(FILE *out, const json_t *group, const char *indent);
 
-void status_print_drill(FILE *out, const json_t *group); /* drill.c */
+void status_print_drill(FILE *out, const json_t *group);       /* drill.c */
+void status_print_maintenance(FILE *out, const json_t *group); /* maintenance.c */
 /* history.c: a row of the history as "21:59:03  server01  Active -> Degraded …". */
 const char *history_line(const json_t *row, char *text, size_t size);
 
@@ -105,6 +106,8 @@ void peers_print_passed(const json_t *answer, const char *what, const char *grou
  * by step. Takes the request; returns the exit code. */
 json_t *move_request(const struct args *args, const char *verb); /* the last word of its path */
 int move_follow(const struct args *args, json_t *request);
+/* Sends the request, which it takes, and prints `done` if all went well. Returns the exit code. */
+int move_simple(const struct args *args, json_t *request, const char *done);
 
 /* ---- client.c: the daemon's socket ---------------------------------------------------- */
 

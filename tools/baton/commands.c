@@ -77,17 +77,21 @@ const struct command commands[] = {
      "\n"
      "Example:\n"
      "  baton confirm-out mail server01 --reason \"switched off at the PDU, 3:12\"\n"},
-    {"maintenance", "[GROUP] NODE --reason TEXT | [GROUP] NODE --end", "rQ", 2, 2,
+    {"maintenance", "[GROUP] NODE --reason TEXT [--until TIME] | [GROUP] NODE --end", "rUQ", 2, 2,
      command_maintenance, "take one server out while you work on it",
      "It is no target then, and nothing is started or repaired there; all else goes\n"
      "on. Where it serves, the service moves away first: maintenance begins when\n"
      "another server serves, and not at all where none does.\n"
      "\n"
      "  --reason TEXT   shown in the status until it ends\n"
+     "  --until TIME    it ends by itself then: 2h, 03:00 or 2026-11-24T03:00:00Z.\n"
+     "                  Give it again to change the end. Without an end, Baton\n"
+     "                  reminds you after 4 h and then once a day\n"
      "  --end           it is over\n"
      "\n"
      "Examples:\n"
      "  baton maintenance mail server01 --reason \"new disks\"\n"
+     "  baton maintenance mail server01 --reason \"kernel update\" --until 2h\n"
      "  baton maintenance mail server01 --end\n"},
     {"announce", "[GROUP]", "", 1, 1, command_announce,
      "tell the neighbours again where the floating address is",

@@ -1,5 +1,4 @@
-/* The commands that act: failover, failback, pause, resume, confirm-out, maintenance, reload.
- */
+/* The commands that act: failover, failback, pause, resume, confirm-out, reload. */
 #include "baton.h"
 
 #include <signal.h>
@@ -219,7 +218,7 @@ int command_failback(const struct args *args)
 
 /* ---- The short ones -------------------------------------------------------------------- */
 
-static int simple(const struct args *args, json_t *request, const char *done)
+int move_simple(const struct args *args, json_t *request, const char *done)
 {
     int code;
     json_t *answer = client_ask(args, request, &code);
@@ -251,7 +250,7 @@ int command_pause(const struct args *args)
 
 int command_resume(const struct args *args)
 {
-    return simple(
+    return move_simple(
         args, move_request(args, "resume"), "resumed: it moves again when its policy says so");
 }
 
@@ -268,40 +267,14 @@ int command_confirm_out(const struct args *args)
     }
     request = move_request(args, "confirm-out");
     json_object_set_new(request, "node", text_json(args->word[1]));
-    return simple(args, request, "noted: the node counts as confirmed out");
+    return move_simple(args, request, "noted: the node counts as confirmed out");
 }
 
 int command_announce(const struct args *args)
 {
-    return simple(
+    return move_simple(
         args, move_request(args, "announce"),
         "the neighbours are told again where the floating address is");
-}
-
-int command_maintenance(const struct args *args)
-{
-    json_t *request;
-    int code;
-
-    if (args->end == (args->reason != NULL)) {
-        return print_error(
-            args, BATON_USAGE, "usage",
-            "maintenance needs --reason TEXT, which others read in the status; or --end");
-    }
-    request = move_request(args, "maintenance");
-    json_object_set_new(request, "node", text_json(args->word[1]));
-    if (args->end) {
-        json_object_set_new(request, "end", json_true());
-        return simple(args, request, "maintenance is over: the node is looked at again");
-    }
-    json_object_set_new(request, "wait", json_true());
-    code = move_follow(args, request);
-    if (code == BATON_DONE && !args->json) {
-        printf(
-            "%s is in maintenance; when it is over: baton maintenance %s %s --end\n", args->word[1],
-            args->word[0], args->word[1]);
-    }
-    return code;
 }
 
 int command_reload(const struct args *args)

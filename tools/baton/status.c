@@ -425,6 +425,7 @@ static void print_group(FILE *out, const json_t *group)
     print_head(out, group);
     print_shadow(out, group);
     print_stops(out, group);
+    status_print_maintenance(out, group);
     peers_print(out, group);
     print_nodes(out, group);
     json_array_foreach(plans, i, plan)
@@ -531,6 +532,7 @@ static void print_why(FILE *out, const json_t *group)
     print_head(out, group);
     print_shadow(out, group);
     print_stops(out, group);
+    status_print_maintenance(out, group);
     peers_print(out, group);
     json_array_foreach(json_object_get(group, "plans"), i, plan)
     {

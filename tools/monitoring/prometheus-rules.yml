@@ -89,6 +89,15 @@ groups:
             Nothing moves it when its server fails. Who paused it and why: baton status {{ $labels.group }}.
             When the work is done: baton resume {{ $labels.group }}.
 
+      - alert: BatonMaintenanceForgotten
+        expr: baton_node_maintenance_forgotten == 1
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.group }}: {{ $labels.node }} is in maintenance for more than 4 h"
+          description: >-
+            It can't take over. If the work is done: baton maintenance {{ $labels.group }} {{ $labels.node }} --end.
+            If it takes longer, give it an end with --until.
+
       - alert: BatonNotReady
         expr: baton_group_checks{outcome="fail"} > 0
         for: 1h

@@ -127,10 +127,11 @@ static json_t *state_json(const struct controller *controller)
         const struct group_node *node = shown_node(controller, i, &copy);
 
         json_array_append_new(
-            nodes,
-            json_pack(
-                "{s:s,s:s,s:s,s:s}", "name", node->name, "state", fsm_state_name(node->state),
-                "fit", group_answer_name(node->fit), "serving", group_answer_name(node->serving)));
+            nodes, json_pack(
+                       "{s:s,s:s,s:s,s:s,s:o}", "name", node->name, "state",
+                       fsm_state_name(node->state), "fit", group_answer_name(node->fit), "serving",
+                       group_answer_name(node->serving), "maintenance",
+                       node->maintenance[0] != '\0' ? text_json(node->maintenance) : json_null()));
     }
     state = json_pack(
         "{s:s,s:s,s:o,s:I,s:b,s:o,s:b,s:o,s:i,s:o}", "group", group->name, "phase",

@@ -44,7 +44,7 @@ static const struct route {
     {POST, GROUP "/pause", OPERATOR, act_pause, "wait " ORDER},
     {POST, GROUP "/resume", OPERATOR, act_resume, ORDER},
     {POST, GROUP "/confirm-out", OPERATOR, act_confirm_out, "node " ORDER},
-    {POST, GROUP "/maintenance", OPERATOR, act_maintenance, "node end wait " ORDER},
+    {POST, GROUP "/maintenance", OPERATOR, act_maintenance, "node until end wait " ORDER},
     {POST, GROUP "/announce", OPERATOR, act_announce, ORDER},
     {POST, GROUP "/alerts", OPERATOR, control_alert, NULL},
     {POST, "/v1/reload", OPERATOR, act_reload, "reason by"},

@@ -114,7 +114,7 @@ const calls = {
     reload: ["/v1/reload", { body: { reason: "another policy" } }],
     announce: ["/v1/groups/files/announce", { body: { reason: "the router was replaced" } }, 409], // this policy has no such probe
     confirmOut: ["/v1/groups/files/confirm-out", { body: { reason: "I pulled the plug", node: "server02" } }],
-    maintenance: ["/v1/groups/files/maintenance", { body: { reason: "new disks", node: "server02" } }],
+    maintenance: ["/v1/groups/files/maintenance", { body: { reason: "new disks", node: "server02", until: "2h" } }],
 };
 const ajv = new Ajv({ strict: false, validateFormats: false });
 ajv.addSchema({ $id: "api", components: description.components });
