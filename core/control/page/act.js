@@ -11,13 +11,14 @@ let ask = null; // { what, group, node, to, epoch, before, sent, busy, error, la
 
 const titles = {
     failover: "Fail over", failback: "Fail back", drill: "Drill", cancel: "Cancel the drill", pause: "Pause", resume: "Resume",
+    maintenance: "Begin maintenance", "maintenance-end": "End maintenance", "maintenance-until": "Set the end",
 };
 
 const holder_of = group => group.nodes.find(node => node.holder);
 
 function targets({ what, group }) {
     const holder = holder_of(group);
-    const others = group.nodes.filter(node => node !== holder && (what !== "failback" || node.priority < holder.priority));
+    const others = group.nodes.filter(node => node !== holder && !node.maintenance && (what !== "failback" || node.priority < holder.priority));
     return others.sort((a, b) => (b.fit === "yes") - (a.fit === "yes") || a.priority - b.priority);
 }
 
@@ -29,6 +30,9 @@ function cut_off(group, rows) {
     const begin = end && rows.find(row => row.kind === "plan-begin" && row.plan === end.plan);
     return begin ? ` meanwhile. The last move took ${took(end.wall_ms - begin.wall_ms)}.` : " meanwhile.";
 }
+
+const until_field = required => el("label", null, el("span", null, required ? "Ends by itself at" : "Ends by itself at (empty: when you end it)"),
+    el("input", { type: "datetime-local", name: "until", required }));
 
 function consequence({ what, group, node, to }, rows) {
     const holder = holder_of(group), name = group.name;
@@ -42,6 +46,11 @@ function consequence({ what, group, node, to }, rows) {
     case "drill": return [
         el("p", null, `${name} moves from ${holder.name} to ${to}, and back again. Both times clients are cut off${cut_off(group, rows)}`),
         el("label", null, el("span", null, "When (empty: now)"), el("input", { type: "datetime-local", name: "at" }))];
+    case "maintenance": return [
+        holder?.name === node && el("p", null, `${name} moves away from ${node} first. Clients are cut off${cut_off(group, rows)}`),
+        el("p", null, `During the maintenance ${node} does not take over, and Baton starts and repairs nothing there.`), until_field(false)];
+    case "maintenance-until": return [el("p", null, `From that time on ${node} may get ${name} again.`), until_field(true)];
+    case "maintenance-end": return el("p", null, `${node} may get ${name} again as soon as it is fit, also by a failback.`);
     case "cancel": return el("p", null, "The drill that is planned is not made.");
     case "pause": return el("p", null, `Baton goes on watching ${name}, but moves it no more. If ${holder?.name ?? "its server"} fails meanwhile, ${
         name} is down until you resume.`);
@@ -70,17 +79,21 @@ export function choose_target(to) {
 export async function send_order(form) {
     const asked = ask; // it may be closed before there is an answer
     const at = form.get("at"), reason = form.get("reason"), { what, group, node, to, epoch } = asked, target = group.nodes.find(one => one.name === to);
+    const until = form.get("until"), maintains = what.startsWith("maintenance");
+    const moves = what === "maintenance" && holder_of(group)?.name === node;
     Object.assign(asked, { busy: true, error: null });
     try {
-        await order(group.name, what === "cancel" ? "drill" : what, {
+        await order(group.name, what === "cancel" ? "drill" : maintains ? "maintenance" : what, {
             reason, epoch,
             ...(what === "failover" && { to, ...(target.fit !== "yes" && { force: true }) }),
             ...(what === "confirm-out" && { node }),
+            ...(maintains && { node, end: what === "maintenance-end" }),
+            ...(until && { until: new Date(until).toISOString() }),
             ...(what === "cancel" && { cancel: true }),
             ...(at && { at: new Date(at).toISOString() }),
         });
         Object.assign(asked, { busy: false, sent: Date.now() });
-        if (asked === ask && (at || ["pause", "resume", "cancel"].includes(what))) box.close();
+        if (asked === ask && (at || (maintains && !moves) || ["pause", "resume", "cancel"].includes(what))) box.close();
     } catch (error) {
         Object.assign(asked, { busy: false, error: error.message });
     }
@@ -107,7 +120,7 @@ export function draw_order({ group: now, move, rows }) {
     const { what, group, sent, busy, error, to } = ask, choices = what === "failover" ? targets(ask) : [];
     const close = el("button", { type: "button", "data-do": "close", "data-key": "close" }, sent ? "Close" : "Cancel");
     fill(box, [el("form.stack", { "data-on": "order" },
-        el("h2", { id: "ask-title" }, what === "confirm-out" ? `${ask.node} is off` : `${titles[what]}: ${group.name}`),
+        el("h2", { id: "ask-title" }, what === "confirm-out" ? `${ask.node} is off` : `${titles[what]}: ${ask.node ?? group.name}`),
         sent ? el("div.stack", { "data-key": "sent" }, followed(move)) : el("div.stack", { "data-key": "ask" },
             choices.length > 1 && el("fieldset", null, el("legend", null, "To"), choices.map(node => el("label.check", null,
                 el("input", { type: "radio", name: "to", value: node.name, checked: node.name === to, "data-on": "target" }),

@@ -4,7 +4,7 @@ import { chart_box } from "./chart.js";
 import { baton, capital, el, icon, moment, span, took } from "./dom.js";
 import { drawing } from "./machine.js";
 import { rows_list } from "./history.js";
-import { advice, brief, no_verb, sign, state_words, step_line, verdict } from "./words.js";
+import { advice, brief, no_verb, node_word, sign, step_line, verdict } from "./words.js";
 
 const button = (what, label, more) => el("button", { type: "button", "data-do": what, ...more }, label);
 const section = (title, key, ...children) =>
@@ -19,7 +19,8 @@ export function orders(group) {
         : group.hold && group.hold.name !== "unconfirmed" ? "a decision is due first" : null;
     const better = holder ? others.filter(node => node.priority < holder.priority).sort((a, b) => a.priority - b.priority) : [];
     return {
-        failover: { noun: "failover", label: holder ? "Fail over…" : "Start…", no: busy ?? (others.length ? null : "there is no other server") },
+        failover: { noun: "failover", label: holder ? "Fail over…" : "Start…", no: busy ?? (!others.length ? "there is no other server"
+            : others.every(node => node.maintenance) ? "every other server is in maintenance" : null) },
         failback: {
             noun: "failback", label: "Fail back…",
             no: busy ?? (!holder ? "nobody holds it" : !better.length ? `${holder.name} is the preferred server`
@@ -54,6 +55,23 @@ function planned(group, me) {
         el("p", null, el("b", null, `A drill is planned for ${moment(Date.parse(drill.at))}. `), drill.why),
         me.role === "operator" && el("div.orders", null, button("cancel", "Cancel the drill…")));
 }
+
+function in_maintenance(group, node, me, lost) {
+    const until = node.maintenance_until, more = { "data-node": node.name, disabled: Boolean(lost) };
+    return el("div.note.warn", { "data-key": "maintenance " + node.name },
+        el("p", null, el("b", null, `${node.name} is in maintenance since ${moment(Date.parse(node.maintenance_since))}`,
+            until ? `, until ${moment(Date.parse(until))}. ` : ". "), capital(node.maintenance)),
+        node.maintenance_forgotten && el("p", null, `Was it forgotten? It has lasted ${span(node.maintenance_for_ms)} and has no end.`),
+        may_maintain(group, node, me) && el("div.orders", null,
+            button("maintenance-end", "End maintenance…", more), button("maintenance-until", until ? "Change its end…" : "Give it an end…", more)));
+}
+
+// Among peers a server's own Baton keeps its maintenance.
+const may_maintain = (group, node, me) => me.role === "operator" && !group.shadow && (!group.peers || node.name === group.peers.self);
+
+// The holder can only be taken out if the service can move away.
+const may_take_out = (group, node, me) => may_maintain(group, node, me) && !node.maintenance && !group.plans.length
+    && (!node.holder || (!orders(group).failover.no && group.nodes.some(other => other !== node && other.fit === "yes")));
 
 function decision(group, me) {
     if (!group.hold && !group.paused) return null;
@@ -104,18 +122,20 @@ function probe(group, node, one) {
         state !== "ok" && el("span.detail", null, one.resting ? "not asked here" : one.detail));
 }
 
-function node_card(group, node) {
+function node_card(group, node, me, lost) {
     const fit = { no: "Not fit", unsure: "Not known to be fit" }[node.fit];
     return el("article.node", { "data-key": node.name },
         el("header", null, node.holder && baton(), el("h3", null, node.name),
-            el("span.state." + (sign[node.state] ?? "unknown"), null, icon(sign[node.state] ?? "unknown"), state_words[node.state] ?? node.state)),
+            el("span.state." + (sign[node.state] ?? "unknown"), null, icon(sign[node.state] ?? "unknown"), node_word(node))),
         el("p.soft", null, `for ${span(Date.now() - node.began)}: ${node.state_why || "not seen yet"}`),
         node.fit !== "yes" && node.fit_why !== node.state_why && el("p.bad", null, `${fit}: ${node.fit_why}`),
         node.holder && node.serving !== "yes" && !group.plans.length && el("p.bad", null,
             `${node.serving === "no" ? "Does not serve" : "Not known to serve"}: ${node.serving_why || node.state_why}`),
         !node.holder && node.serving === "yes" && !group.plans.length && el("p.bad", null, "Serves without having the baton"),
         node.alive === false && el("p.bad", null, "Its own Baton says nothing"),
-        el("ul.probes", null, node.probes.map(one => probe(group, node, one))));
+        el("ul.probes", null, node.probes.map(one => probe(group, node, one))),
+        may_take_out(group, node, me) && el("div.orders", null, button("maintenance", "Maintenance…",
+            { "data-node": node.name, "aria-label": `Maintenance of ${node.name}…`, disabled: Boolean(lost) })));
 }
 
 function why_not(group) {
@@ -154,11 +174,12 @@ export function group_page({ group, me, lost, move, machine, rows, alone }) {
             el("h1", null, group.name), el("p.line", { "aria-live": "polite" }, told.line),
             el("p.soft", null, holder?.state === "Active" && told.serves && told.level !== "move" ? `since ${moment(holder.began)}, for ${span(Date.now() - holder.began)}. ` : "", el("b", null, told.need)))),
         decision(group, me), planned(group, me),
+        ...group.nodes.filter(node => node.maintenance).map(node => in_maintenance(group, node, me, lost)),
         order_bar(group, me, lost),
         el("div.columns", { "data-key": "columns" },
             el("div", { "data-key": "left" },
                 !move?.ended && move_part(move),
-                section("Servers", "servers", el("div.nodes", null, group.nodes.map(node => node_card(group, node))),
+                section("Servers", "servers", el("div.nodes", null, group.nodes.map(node => node_card(group, node, me, lost))),
                     el("p.detail", null, "Lines: how long each probe took in the last 10 minutes. Bars: it failed.")),
                 why_not(group), lately(group, rows)),
             el("div", { "data-key": "right" },

@@ -1,7 +1,7 @@
 // All groups at a glance, the worst first.
 
 import { baton, el, icon, moment } from "./dom.js";
-import { rank, sign, state_words, verdict } from "./words.js";
+import { node_word, rank, sign, verdict } from "./words.js";
 
 const by_name = new Intl.Collator(undefined, { numeric: true }).compare; // mail-2 before mail-10
 
@@ -16,7 +16,7 @@ const headline = (counts, total, seen) =>
 
 function node_chip(node, holder) {
     return el("li", null, node.name === holder ? baton() : null, el("span", null, node.name),
-        icon(sign[node.state] ?? "unknown"), el("span.soft", null, state_words[node.state] ?? node.state));
+        icon(sign[node.state] ?? "unknown"), el("span.soft", null, node_word(node)));
 }
 
 function row({ group, told }) {

@@ -59,6 +59,8 @@ export const sign = { Active: "ok", Standby: "idle", Degraded: "warn", FailingOv
 
 export const state_words = { FailingOver: "Failing over", FailingBack: "Failing back" };
 
+export const node_word = node => (node.maintenance && node.state === "Degraded" ? "In maintenance" : state_words[node.state] ?? node.state);
+
 const step_words = {
     ask: "Ask the hooks", look: "See that it has stopped", grant: "Give the baton to", fence: "Fence", verify: "Verify",
     release: "Give the baton back",

@@ -213,6 +213,34 @@ await so("a resume is ordered with a click", async () => {
     await shows(page, ".verdict", "Nothing to do");
     return status().paused === false;
 });
+const end_of_server02 = () => status().nodes[1].maintenance_until;
+await so("a maintenance is begun on the page, and has a note of its own", async () => {
+    await page.click("[data-do=maintenance][data-node=server02]");
+    await page.fill("[name=reason]", "new disks");
+    await page.click("dialog button.main");
+    await shows(page, ".note", /server02 is in maintenance since .*anna.*new disks/);
+    await shows(page, ".node .state", "In maintenance");
+    return end_of_server02() === null;
+});
+await so("no move to it is offered, nor a maintenance of the last server", async () =>
+    (await page.locator("[data-do=maintenance], [data-do=failover]").count()) === 0);
+await so("it is given an end", async () => {
+    const day = new Date(Date.now() + 2 * 86400e3).toISOString().slice(0, 10);
+    await page.click("[data-do=maintenance-until]");
+    await page.fill("[name=until]", day + "T03:00");
+    await page.fill("[name=reason]", "the disks come late");
+    await page.click("dialog button.main");
+    await shows(page, ".note", /until .*03:00/);
+    return Date.parse(end_of_server02()) === Date.parse(day + "T03:00");
+});
+await so("nothing keeps people out of a page with a maintenance", () => barriers(page));
+await so("and it is ended", async () => {
+    await page.click("[data-do=maintenance-end]");
+    await page.fill("[name=reason]", "disks are in");
+    await page.click("dialog button.main");
+    await shows(page, ".verdict", "Nothing to do");
+    return status().nodes[1].maintenance === null;
+});
 await so("who is overtaken is told so, and what the order would do now", async () => {
     await page.click("[data-do=failover]");
     await shows(page, "dialog", "files stops on server01 and starts on server02");
