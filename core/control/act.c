@@ -84,7 +84,8 @@ static void run_move(
     if (controller == NULL) {
         return;
     }
-    if (control_peers_move(client, controller, before, to, command->wait)) {
+    if (control_peers_move(
+            client, controller, before, what == GROUP_CMD_MAINTENANCE ? NULL : to, command->wait)) {
         return;
     }
     plan = &controller_group(controller)->plan[0];

@@ -80,8 +80,9 @@ void controller_set_way(struct controller *controller, int node, uint32_t way);
 /* An operator's command. `node` may be GROUP_NOBODY. `by` says who ("root via socket"),
  * `reason` may be NULL where the command needs none. BATON_REFUSED says why not.
  *
- * Among peers a move that another node's Baton has to make, a pause and a resume are passed on by
- * the store. BATON_OK says then that it is on its way; what came of it is news (ANSWER). */
+ * Among peers a move or a maintenance that another node's Baton has to make, a pause and a resume
+ * are passed on by the store. BATON_OK says then that it is on its way; what came of it is news
+ * (ANSWER). */
 enum baton_err controller_command(
     struct controller *controller, enum group_command command, int node, bool force, const char *by,
     const char *reason, struct baton_error *error);

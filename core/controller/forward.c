@@ -1,7 +1,7 @@
 /* Commands among peers: a pause is put into the store, for all; a move is made by the Baton that
- * holds the baton, and where that is another one, the command is put into the store and the answer
- * waited for. A forwarded command that nobody takes up is withdrawn, so that it is not done an hour
- * later. */
+ * holds the baton, and a maintenance by the Baton of its server. If that is another one, the
+ * command is put into the store and the answer waited for. A forwarded command that nobody takes up
+ * is withdrawn, so that it is not done an hour later. */
 #include "base/text.h"
 #include "internal.h"
 
@@ -162,6 +162,7 @@ static void put_forwarded(struct controller *c, const struct group_event *event)
 
     forwarded.node = event->u.operator.node;
     forwarded.force = event->u.operator.force;
+    forwarded.until_wall_ms = event->u.operator.until_wall_ms;
     snprintf(forwarded.by, sizeof forwarded.by, "%.*s", GROUP_NAME_MAX - 1, order->by);
     snprintf(forwarded.reason, sizeof forwarded.reason, "%s", order->reason);
     request.acts = true;
@@ -187,6 +188,16 @@ static int mover(const struct controller *c, int target)
         }
     }
     return k->self;
+}
+
+/* Whose Baton carries a command out. GROUP_NOBODY: it is not forwarded. */
+static int addressee(const struct controller *c, enum group_command command, int node)
+{
+    if (command == GROUP_CMD_FAILOVER || command == GROUP_CMD_FAILBACK) {
+        return mover(c, node);
+    }
+    return command == GROUP_CMD_MAINTENANCE || command == GROUP_CMD_MAINTAINED ? node
+                                                                               : GROUP_NOBODY;
 }
 
 static enum baton_err refuse_second_order(const struct keeper *k, struct baton_error *error)
@@ -235,8 +246,7 @@ enum baton_err forward_command(
     enum group_command command = event->u.operator.command;
     bool pauses = command == GROUP_CMD_PAUSE || (command == GROUP_CMD_RESUME &&
                                                  (k->snapshot.paused || store_went_back(c->group)));
-    bool moves = command == GROUP_CMD_FAILOVER || command == GROUP_CMD_FAILBACK;
-    int node = moves ? mover(c, event->u.operator.node) : k->self;
+    int node = addressee(c, command, event->u.operator.node);
 
     if (keeper_shadow(c) || !k->snapshot.received || (!pauses && (node == k->self || node < 0)) ||
         (command == GROUP_CMD_PAUSE && c->group->paused)) {
@@ -245,14 +255,14 @@ enum baton_err forward_command(
     if (k->order.open) {
         return refuse_second_order(k, error);
     }
-    if (moves && !k->snapshot.alive[node]) {
+    if (!pauses && !k->snapshot.alive[node]) {
         return baton_fail(
             error, BATON_REFUSED,
             "the Baton of %s would have to do it, and is not heard of: see whether batond runs "
             "there",
             group_node_name(c->group, node));
     }
-    if (moves && event->u.operator.force && event->u.operator.reason == NULL) {
+    if (!pauses && event->u.operator.force && event->u.operator.reason == NULL) {
         return controller_feed(c, event, error); /* refused, with what is missing */
     }
     open_order(c, event);
@@ -276,6 +286,7 @@ static void carry_out(struct controller *c, const struct forwarded_command *forw
     event.u.operator.command = forwarded->command;
     event.u.operator.node = forwarded->node;
     event.u.operator.force = forwarded->force;
+    event.u.operator.until_wall_ms = forwarded->until_wall_ms;
     event.u.operator.by = forwarded->by;
     event.u.operator.reason = forwarded->reason[0] != '\0' ? forwarded->reason : NULL;
     err = late ? baton_fail(
@@ -295,16 +306,15 @@ void forward_heard(struct controller *c, const struct store_snapshot *snapshot, 
 {
     struct keeper *k = c->keeper;
     const struct forwarded_command *forwarded = &snapshot->forwarded;
-    bool moves =
-        forwarded->command == GROUP_CMD_FAILOVER || forwarded->command == GROUP_CMD_FAILBACK;
 
     k->heard = snapshot->answer;
     is_answered(c);
     if (forwarded->id != k->answer.open.id) {
         k->answer.open.id = 0; /* it is gone */
     }
-    if (forwarded->id == 0 || forwarded->id == k->answer.handled || !moves ||
-        forwarded->node >= c->group->n_nodes || mover(c, forwarded->node) != k->self) {
+    if (forwarded->id == 0 || forwarded->id == k->answer.handled ||
+        forwarded->node >= c->group->n_nodes ||
+        addressee(c, forwarded->command, forwarded->node) != k->self) {
         return;
     }
     controller_log(

@@ -66,9 +66,10 @@ int64_t lease_hold_ms(int64_t hold_ms);
 /* A command of an operator, made on any node, carried out by the one that can. */
 struct forwarded_command {
     int64_t id; /* 0: there is none. Rises; the store's revision at which it was put */
-    enum group_command command; /* FAILOVER or FAILBACK */
+    enum group_command command; /* FAILOVER, FAILBACK, MAINTENANCE or MAINTAINED */
     int node;                   /* or GROUP_NOBODY */
     bool force;
+    int64_t until_wall_ms; /* as in struct group_event */
     char by[GROUP_NAME_MAX], reason[GROUP_TEXT_MAX];
 };
 

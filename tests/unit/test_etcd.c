@@ -351,6 +351,19 @@ START_TEST(a_member_tells_of_its_maintenance)
 }
 END_TEST
 
+START_TEST(a_maintenance_is_forwarded_with_its_end)
+{
+    static const struct kv_command sent = {
+        .command = {.command = GROUP_CMD_MAINTENANCE, .until_wall_ms = 1797761863000},
+        .node = "server02"};
+    struct kv_value *value = read_back("wish", KV_COMMAND, &sent, sizeof sent);
+    const struct kv_command *got = kv_as(value, KV_COMMAND);
+
+    ck_assert_int_eq(got->command.until_wall_ms, sent.command.until_wall_ms);
+    kv_value_drop(value);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("etcd");
@@ -373,6 +386,7 @@ int main(void)
     tcase_add_test(own, without_its_lease_a_node_takes_and_publishes_nothing);
     tcase_add_test(own, a_store_that_takes_nothing_says_no_and_no_more_is_asked);
     tcase_add_test(own, a_member_tells_of_its_maintenance);
+    tcase_add_test(own, a_maintenance_is_forwarded_with_its_end);
     suite_add_tcase(suite, tcase);
     suite_add_tcase(suite, own);
     runner = srunner_create(suite);

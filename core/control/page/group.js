@@ -66,8 +66,8 @@ function in_maintenance(group, node, me, lost) {
             button("maintenance-end", "End maintenance…", more), button("maintenance-until", until ? "Change its end…" : "Give it an end…", more)));
 }
 
-// Among peers a server's own Baton keeps its maintenance.
-const may_maintain = (group, node, me) => me.role === "operator" && !group.shadow && (!group.peers || node.name === group.peers.self);
+// Among peers a server's own Baton keeps its maintenance, so that one must run.
+const may_maintain = (group, node, me) => me.role === "operator" && !group.shadow && node.alive !== false;
 
 // The holder can only be taken out if the service can move away.
 const may_take_out = (group, node, me) => may_maintain(group, node, me) && !node.maintenance && !group.plans.length

@@ -319,11 +319,11 @@ static json_t *value_of_forwarded(const struct kv_command *wanted)
 
     snprintf(text, sizeof text, "%016" PRIx64, wanted->nonce);
     return json_pack(
-        "{s:i, s:s, s:o, s:b, s:o, s:o, s:s}", "version", ETCD_VERSION, "command",
+        "{s:i, s:s, s:o, s:b, s:o, s:o, s:s, s:I}", "version", ETCD_VERSION, "command",
         group_command_name(forwarded->command), "node",
         wanted->node[0] != '\0' ? text_json(wanted->node) : json_null(), "force",
         (int)forwarded->force, "by", text_json(forwarded->by), "reason",
-        text_json(forwarded->reason), "nonce", text);
+        text_json(forwarded->reason), "nonce", text, "until", (json_int_t)forwarded->until_wall_ms);
 }
 
 static bool value_to_forwarded(
@@ -345,13 +345,15 @@ static bool value_to_forwarded(
         snprintf(why, size, "%.100s", error.text);
     } else if (
         (command_is = value_of_name(name_of_command, command)) != GROUP_CMD_FAILOVER &&
-        command_is != GROUP_CMD_FAILBACK) {
+        command_is != GROUP_CMD_FAILBACK && command_is != GROUP_CMD_MAINTENANCE &&
+        command_is != GROUP_CMD_MAINTAINED) {
         snprintf(why, size, "\"%.32s\" is no command that can be forwarded", command);
     } else if (!json_is_null(node) && json_string_length(node) == 0) {
         snprintf(why, size, "it names a node that is not in the configuration");
     } else {
         forwarded->command = (enum group_command)command_is;
         forwarded->force = force != 0;
+        forwarded->until_wall_ms = json_integer_value(json_object_get(value, "until"));
         COPY(forwarded->by, by);
         COPY(forwarded->reason, reason);
         COPY(wanted->node, json_is_null(node) ? "" : json_string_value(node));
