@@ -2,17 +2,15 @@
  * itself, so clients are given it, or its fingerprint, by another way (baton token list). */
 #include "control/api/internal.h"
 
+#include "tls/certificate.h"
+
 #include <errno.h>
-#include <fcntl.h>
 #include <ifaddrs.h>
 #include <netdb.h>
 #include <netinet/in.h>
-#include <openssl/pem.h>
-#include <openssl/rand.h>
 #include <openssl/x509v3.h>
 #include <string.h>
 #include <strings.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #define YEARS 10
@@ -100,77 +98,26 @@ static void name_all(struct alt_names *names, const char *address)
 
 /* ---- The certificate -------------------------------------------------------------------- */
 
-static bool extend(X509 *certificate, int nid, const char *value)
-{
-    X509V3_CTX context;
-    X509_EXTENSION *extension;
-    bool good;
-
-    X509V3_set_ctx_nodb(&context);
-    X509V3_set_ctx(&context, certificate, certificate, NULL, NULL, 0);
-    extension = X509V3_EXT_conf_nid(NULL, &context, nid, value);
-    good = extension != NULL && X509_add_ext(certificate, extension, -1) == 1;
-    X509_EXTENSION_free(extension);
-    return good;
-}
-
 static X509 *make_certificate(EVP_PKEY *key, const char *address)
 {
     X509 *certificate = X509_new();
     struct alt_names names = {"", 0};
-    ASN1_INTEGER *serial;
     X509_NAME *name;
-    uint64_t number;
 
-    if (RAND_bytes((unsigned char *)&number, sizeof number) != 1) {
-        X509_free(certificate);
-        return NULL;
-    }
     name_all(&names, address);
-    serial = X509_get_serialNumber(certificate);
     name = X509_get_subject_name(certificate);
     if (X509_set_version(certificate, X509_VERSION_3) != 1 ||
-        ASN1_INTEGER_set_uint64(serial, number >> 1) != 1 ||
-        X509_gmtime_adj(X509_getm_notBefore(certificate), -86400) == NULL ||
-        X509_time_adj_ex(X509_getm_notAfter(certificate), 365 * YEARS, 0, NULL) == NULL ||
+        !certificate_set_term(certificate, 365 * YEARS) ||
         X509_NAME_add_entry_by_txt(
             name, "CN", MBSTRING_UTF8, (const unsigned char *)"Baton", -1, -1, 0) != 1 ||
         X509_set_issuer_name(certificate, name) != 1 || X509_set_pubkey(certificate, key) != 1 ||
-        !extend(certificate, NID_basic_constraints, "critical,CA:TRUE") ||
-        !extend(certificate, NID_subject_alt_name, names.text) ||
+        !certificate_extend(certificate, certificate, NID_basic_constraints, "critical,CA:TRUE") ||
+        !certificate_extend(certificate, certificate, NID_subject_alt_name, names.text) ||
         X509_sign(certificate, key, EVP_sha256()) == 0) {
         X509_free(certificate);
         return NULL;
     }
     return certificate;
-}
-
-/* Complete or not at all; the key for its owner only. */
-static bool save(const char *file, mode_t mode, EVP_PKEY *key, X509 *certificate)
-{
-    char beside[PATH_MAX];
-    int fd;
-    FILE *to;
-    bool good;
-
-    snprintf(beside, sizeof beside, "%s.new", file);
-    unlink(beside);
-    fd = open(beside, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
-    to = fd >= 0 ? fdopen(fd, "w") : NULL;
-    if (to == NULL) {
-        if (fd >= 0) {
-            close(fd);
-        }
-        return false;
-    }
-    good = key != NULL ? PEM_write_PrivateKey(to, key, NULL, NULL, 0, NULL, NULL) == 1
-                       : PEM_write_X509(to, certificate) == 1;
-    good = fflush(to) == 0 && fsync(fd) == 0 && good;
-    good = fclose(to) == 0 && good && rename(beside, file) == 0;
-    if (!good) {
-        unlink(beside);
-    }
-    return good;
 }
 
 bool api_certificate(
@@ -186,8 +133,8 @@ bool api_certificate(
     key = EVP_EC_gen("P-256");
     certificate = key != NULL ? make_certificate(key, address) : NULL;
     errno = 0;
-    good = certificate != NULL && save(key_file, 0600, key, NULL) &&
-           save(certificate_file, 0644, NULL, certificate);
+    good = certificate != NULL && certificate_save_key(key_file, key) &&
+           certificate_save(certificate_file, certificate);
     if (!good) {
         snprintf(
             why, size, "can't make a certificate in %s: %s", certificate_file,
