@@ -50,26 +50,6 @@ local function reach_advice(node)
     return "see what batond says in its log"
 end
 
--- Where the key has a certificate: when does that end? Said a week before.
-local ENDS = [[
-[ -n "$1" ] && set -- "$1-cert.pub" || set -- ~/.ssh/id_*-cert.pub
-for file do
-    [ -e "$file" ] || continue
-    end=$(ssh-keygen -L -f "$file" | sed -n 's/^ *Valid: .* to //p')
-    soon=$(date -d '+7 days' +%FT%T)
-    [ -n "$end" ] && [ "$(printf '%s\n%s\n' "$end" "$soon" | sort | head -n 1)" = "$end" ] &&
-        echo "the certificate $file ends at $end" && exit 3
-done
-exit 0]]
-
-local function certificate(node)
-    if node.transport ~= "ssh" then
-        return nil
-    end
-    local result = exec { command = { "sh", "-c", ENDS, "sh", node.identity or "" }, timeout = 20 }
-    return both.is_no(result) and result.out:match "[^\n]+" or nil
-end
-
 -- By a login of its own: an open connection outlives a key that was taken away, or has ended.
 local reached = {
     name = "reached", title = "Baton can run commands on the server", timeout = 60,
@@ -79,9 +59,7 @@ local reached = {
         end
         local result = node:exec { command = remote.shell "exit 0", timeout = 20, fresh = true }
         if result.ok then
-            local ends = certificate(node)
-            return not ends, ends or ("in %d ms"):format(math.floor(result.latency * 1000 + 0.5)),
-                ends and "sign the key anew (ssh-keygen -s), before nobody can log in" or nil
+            return true, ("in %d ms"):format(math.floor(result.latency * 1000 + 0.5))
         end
         return false, remote.complaint(result), reach_advice(node)
     end,

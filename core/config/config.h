@@ -157,7 +157,8 @@ struct config_api_client {
     bool may_act; /* operator; else observer */
 };
 
-#define CONFIG_API_PORT 7443
+#define CONFIG_API_PORT        7443
+#define CONFIG_API_CERTIFICATE "api.crt" /* in the state directory, if <api> names none */
 
 struct config_api {
     int line; /* 0: the file says nothing of it */

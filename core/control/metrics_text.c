@@ -182,6 +182,16 @@ static void checks(struct place *place)
     }
 }
 
+static void certificate_expiry(struct place *place)
+{
+    const struct readiness *readiness = controller_readiness(place->controller);
+    int64_t ends_ms = readiness != NULL ? readiness_sum(readiness).ends_ms : 0;
+
+    if (ends_ms != 0) {
+        one(place, ends_ms / 1000);
+    }
+}
+
 /* ---- Policies ------------------------------------------------------------------------------- */
 
 static void lua_time(struct place *place)
@@ -401,6 +411,8 @@ static const struct metric {
      "Unplanned moves within the last day that no operator wanted."},
     {"baton_group_checks", GROUP, "gauge", checks,
      "Checks of readiness by what they said last: what a move would need."},
+    {"baton_certificate_expiry_timestamp_seconds", GROUP, "gauge", certificate_expiry,
+     "When the first certificate ends that the group depends on, in seconds since 1970."},
     {"baton_handover_running", GROUP, "gauge", moving, "1 while the baton is being moved."},
     {"baton_handovers_total", GROUP, "counter", handovers,
      "Handovers that ended, by how they ended."},

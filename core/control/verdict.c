@@ -250,7 +250,7 @@ static bool judge_readiness(const json_t *group, struct verdict *verdict)
 
     json_array_foreach(json_object_get(json_object_get(group, "readiness"), "checks"), i, check)
     {
-        if (is(check, "outcome", "fail")) {
+        if (is(check, "outcome", "fail") && !is(check, "name", "certificates")) {
             snprintf(advice, sizeof advice, "baton preflight %.64s", text_of(group, "name"));
             set_verdict(
                 verdict, VERDICT_WARNING, advice, "not ready for a move: %s%s%s: %s",
@@ -311,7 +311,7 @@ static bool judge_sight(const json_t *group, struct verdict *verdict)
     return true;
 }
 
-void verdict_judge(const json_t *group, struct verdict *verdict)
+static void judge_state(const json_t *group, struct verdict *verdict)
 {
     bool shadow = json_is_true(json_object_get(group, "shadow"));
 
@@ -333,4 +333,32 @@ void verdict_judge(const json_t *group, struct verdict *verdict)
     set_verdict(
         verdict, VERDICT_OK, "", "%s is Active%s", text_of(group, "holder"),
         shadow ? ", seen by a shadow that moves nothing" : "");
+}
+
+/* It is added to any other finding: a pause may last for weeks and must not hide it, and a
+ * certificate that has ended may be the cause of an outage. */
+static void add_certificates(const json_t *check, struct verdict *verdict)
+{
+    struct verdict was = *verdict;
+    const char *advice = was.advice[0] != '\0' ? was.advice : text_of(check, "advice");
+
+    if (was.level == VERDICT_OK) {
+        set_verdict(verdict, VERDICT_WARNING, advice, "%s", text_of(check, "detail"));
+    } else {
+        set_verdict(verdict, was.level, advice, "%s; also, %s", was.text, text_of(check, "detail"));
+    }
+}
+
+void verdict_judge(const json_t *group, struct verdict *verdict)
+{
+    const json_t *check;
+    size_t i;
+
+    judge_state(group, verdict);
+    json_array_foreach(json_object_get(json_object_get(group, "readiness"), "checks"), i, check)
+    {
+        if (is(check, "name", "certificates") && is(check, "outcome", "fail")) {
+            add_certificates(check, verdict);
+        }
+    }
 }

@@ -58,6 +58,7 @@ struct controller_setup {
     int64_t drilled_ms;      /* wall time of the last planned move that ended well; 0: none */
     readiness_fact_fn *fact; /* what no node can say, but the drill; may be NULL */
     void *fact_arg;
+    bool certificates;        /* `fact` also answers READINESS_CERTIFICATES */
     controller_news_fn *news; /* may be NULL */
     void *news_arg;
 };

@@ -249,6 +249,7 @@ struct ready {
     int64_t every_ms, drilled_ms;
     readiness_fact_fn *fact;
     void *fact_arg;
+    bool certificates;
     uint64_t timer, fact_timer;
     int next;      /* that is asked next */
     int doubt;     /* that said otherwise than before, once; -1: none */

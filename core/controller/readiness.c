@@ -33,6 +33,7 @@ static const struct {
     [READINESS_FENCE] = {"fence", "it is decided what happens to a server that is out of reach"},
     [READINESS_EXPLORED] = {"explored", "the policy was explored as it is now"},
     [READINESS_DRILL] = {"drill", "a planned move was tried not long ago"},
+    [READINESS_CERTIFICATES] = {"certificates", "no certificate ends within 30 days"},
 };
 
 static void ask_more(struct readiness *readiness);
@@ -108,6 +109,7 @@ static void on_fact(void *arg, uint64_t request, const struct world_result *resu
     entry->timer = 0;
     entry->readiness->setup.fact(
         entry->readiness->setup.arg, (enum readiness_fact)(-1 - entry->check), &word);
+    entry->item.ends_ms = word.ends_ms;
     readiness_answer(entry, word.outcome, word.detail, word.advice);
 }
 
@@ -294,7 +296,7 @@ static void add_check(struct readiness *readiness, const struct policy_check *ch
 struct readiness *readiness_new(const struct readiness_setup *setup)
 {
     struct readiness *readiness = memory_zeroed(1, sizeof *readiness);
-    int n_checks, i;
+    int n_checks, i, n_facts = setup->certificates ? READINESS_FACTS : READINESS_CERTIFICATES;
     const struct policy_check *checks = policy_checks(setup->policy, &n_checks);
     size_t room = (size_t)(n_checks + 1) * (size_t)setup->n_nodes + READINESS_FACTS;
 
@@ -308,7 +310,7 @@ struct readiness *readiness_new(const struct readiness_setup *setup)
         readiness_add(
             readiness, "marks", "the server can remember the last grant", CHECK_FENCING_TOKENS, i);
     }
-    for (i = 0; setup->fact != NULL && i < READINESS_FACTS; i++) {
+    for (i = 0; setup->fact != NULL && i < n_facts; i++) {
         readiness_add(readiness, facts[i].name, facts[i].title, -1 - i, GROUP_NOBODY);
     }
     return readiness;
@@ -360,6 +362,7 @@ struct readiness_sum readiness_sum(const struct readiness *readiness)
             continue;
         }
         sum.asked++;
+        sum.ends_ms = item->ends_ms != 0 ? item->ends_ms : sum.ends_ms;
         sum.ok += item->outcome == GROUP_OK;
         sum.unknown += item->outcome == GROUP_UNKNOWN;
         if (item->outcome == GROUP_FAIL) {

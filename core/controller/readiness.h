@@ -27,14 +27,16 @@ struct readiness_item {       /* one check on one node, or for the group */
     enum group_outcome outcome;
     int64_t since_ms; /* of the world's clock: its outcome has been this since */
     int64_t at_ms;    /* when it was asked last */
+    int64_t ends_ms;  /* as in struct readiness_word */
     char detail[GROUP_TEXT_MAX];
     char advice[READINESS_ADVICE_MAX]; /* "" where it is ok, or nobody knows one */
 };
 
 enum readiness_fact {
-    READINESS_FENCE = 0, /* "fence" */
-    READINESS_EXPLORED,  /* "explored" */
-    READINESS_DRILL,     /* "drill" */
+    READINESS_FENCE = 0,    /* "fence" */
+    READINESS_EXPLORED,     /* "explored" */
+    READINESS_DRILL,        /* "drill" */
+    READINESS_CERTIFICATES, /* "certificates"; the last one, because it may be left out */
     READINESS_FACTS,
 };
 
@@ -43,6 +45,7 @@ bool readiness_is_fact(const struct readiness_item *item);
 
 struct readiness_word { /* what the owner says of a fact */
     enum group_outcome outcome;
+    int64_t ends_ms; /* wall time at which the first certificate ends; 0: none, or another fact */
     char detail[GROUP_TEXT_MAX], advice[READINESS_ADVICE_MAX];
 };
 
@@ -56,6 +59,7 @@ struct readiness_setup {
     struct world *world;
     int n_nodes;
     bool fencing_tokens;     /* the nodes keep fencing tokens: check that each one can */
+    bool certificates;       /* `fact` also answers READINESS_CERTIFICATES */
     int self;                /* among peers: the one node that may be asked; else GROUP_NOBODY */
     readiness_fact_fn *fact; /* NULL: there are no facts */
     readiness_change_fn *on_change; /* may be NULL */
@@ -84,6 +88,7 @@ void readiness_drill(
 struct readiness_sum {
     int count, asked, ok, fail, unknown; /* ok, fail and unknown are of those that were asked */
     int first; /* index of the first that is not ok, failed ones before unknown ones; -1: none */
+    int64_t ends_ms; /* as in struct readiness_word */
 };
 struct readiness_sum readiness_sum(const struct readiness *readiness);
 

@@ -21,6 +21,7 @@ void ready_setup(struct controller *c, const struct controller_setup *setup)
     c->ready.drilled_ms = setup->drilled_ms;
     c->ready.fact = setup->fact;
     c->ready.fact_arg = setup->fact_arg;
+    c->ready.certificates = setup->certificates;
 }
 
 const struct readiness *controller_readiness(const struct controller *controller)
@@ -241,6 +242,7 @@ void ready_start(struct controller *c)
         .n_nodes = c->group->n_nodes,
         .self = c->keeper != NULL ? c->keeper->self : GROUP_NOBODY,
         .fencing_tokens = c->group->fencing_tokens,
+        .certificates = c->ready.certificates,
         .fact = say_fact,
         .on_change = on_check_changed,
         .arg = c,
@@ -257,6 +259,10 @@ void ready_start(struct controller *c)
     c->ready.reported = false;
     ready_arm(c, READY_START_MS < c->ready.every_ms ? READY_START_MS : c->ready.every_ms);
     arm_facts(c);
+    /* At once: a certificate that has ended may be why the group never gets past settling. */
+    if (c->ready.certificates) {
+        readiness_ask(c->ready.checks, readiness_count(c->ready.checks) - 1);
+    }
 }
 
 void ready_stop(struct controller *c)

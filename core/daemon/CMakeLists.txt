@@ -10,12 +10,16 @@ target_link_libraries(baton_stage PUBLIC baton_loader baton_scenario)
 add_library(baton_rehearse STATIC rehearse.c explored.c facts.c)
 target_link_libraries(baton_rehearse PUBLIC baton_json_file baton_stage baton_explore baton_controller baton_hooks baton_text_json)
 
+# When certificates end; also for `baton preflight`.
+add_library(baton_expiry STATIC expiry.c)
+target_link_libraries(baton_expiry PUBLIC baton_live baton_control PRIVATE baton_tls)
+
 # What the process owes to systemd and to the machine's memory.
 add_library(baton_process STATIC notify.c trim.c)
 
 add_library(baton_daemon STATIC daemon.c groups.c become.c batons.c shared.c trial.c reload.c reload_check.c check.c guarded.c)
 target_link_libraries(baton_daemon PUBLIC baton_loader baton_rehearse baton_process baton_rights baton_filter baton_control baton_controller baton_pool
-                                          baton_live baton_shadow baton_journal PkgConfig::EVENT)
+                                          baton_expiry baton_live baton_shadow baton_journal PkgConfig::EVENT)
 
 add_executable(batond main.c)
 target_compile_definitions(batond PRIVATE BATON_VERSION="${PROJECT_VERSION}")

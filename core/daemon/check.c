@@ -1,6 +1,7 @@
 #include "daemon/check.h"
 
 #include "config/config.h"
+#include "daemon/expiry.h"
 #include "daemon/guarded.h"
 #include "daemon/loader.h"
 #include "daemon/rehearse.h"
@@ -162,6 +163,26 @@ static bool is_wanted(const struct check *check, const struct config_group *grou
     return check->for_reload ? config_is_ours(check->config, group) : group->enabled;
 }
 
+/* Groups share most certificates, so only the one that ends first is named. */
+static void warn_of_expiry(const struct check *check)
+{
+    const struct config *config = check->config;
+    struct expiry *expiry = expiry_new(config, config->state_directory, NULL);
+    struct readiness_word first = {.ends_ms = INT64_MAX}, word;
+    int i;
+
+    for (i = 0; i < config->n_groups; i++) {
+        if (is_wanted(check, &config->group[i])) {
+            expiry_ask(expiry, &config->group[i], &word);
+            first = word.outcome == GROUP_FAIL && word.ends_ms < first.ends_ms ? word : first;
+        }
+    }
+    if (first.ends_ms != INT64_MAX) {
+        fprintf(stderr, "%s: warning: %s. To do: %s\n", config->file, first.detail, first.advice);
+    }
+    expiry_free(expiry);
+}
+
 enum baton_err check_run(
     const char *file, const char *node, bool for_reload, struct baton_error *error)
 {
@@ -197,6 +218,7 @@ enum baton_err check_run(
     if (!for_reload && config->user == NULL) {
         look_as_service(file, node);
     }
+    warn_of_expiry(&check);
     *error = (struct baton_error){0};
     err = load_all(config, error);
     for (i = 0; err == BATON_OK && i < config->n_groups; i++) {

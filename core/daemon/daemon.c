@@ -190,6 +190,7 @@ static enum baton_err open_world(struct daemon *daemon, struct baton_error *erro
     live.journal = daemon->journal;
     err = live_new(&live, &daemon->live, error);
     daemon->world = daemon->live;
+    daemon->expiry = expiry_new(config, config->state_directory, daemon->live);
     if (err == BATON_OK && daemon->setup.shadow) {
         daemon->world = shadow_new(daemon->live);
     }
@@ -298,6 +299,7 @@ void daemon_free(struct daemon *daemon)
         journal_close(daemon->journal);
     }
     shared_free(daemon->shared);
+    expiry_free(daemon->expiry);
     if (daemon->setup.shadow && daemon->world != daemon->live) {
         shadow_free(daemon->world);
     }

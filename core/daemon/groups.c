@@ -34,6 +34,13 @@ static void on_fact(void *arg, enum readiness_fact fact, struct readiness_word *
         facts_fence(config, policy, word);
         return;
     }
+    if (fact == READINESS_CERTIFICATES) { /* of the newest configuration, as `expiry` is */
+        const struct config *now = group->daemon->config->config;
+        int index = names_find(NAMES_OF(now->group, now->n_groups), group->site->group);
+
+        expiry_ask(group->daemon->expiry, &now->group[index], word);
+        return;
+    }
     snprintf(state, sizeof state, "%s", config->state_directory);
     len = strlen(state);
     if (group->daemon->setup.shadow && len > strlen("/shadow")) {
@@ -115,6 +122,7 @@ enum baton_err daemon_add_loaded(
         .shadow = daemon->setup.shadow,
         .ready_every_ms = group->ready_every_ms,
         .fact = on_fact,
+        .certificates = true,
         .news = on_news,
         .news_arg = daemon,
     };

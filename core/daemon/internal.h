@@ -9,6 +9,7 @@
 #include "control/control.h"
 #include "controller/controller.h"
 #include "daemon/daemon.h"
+#include "daemon/expiry.h"
 #include "journal/journal.h"
 #include "world/live/live.h"
 
@@ -48,6 +49,7 @@ struct daemon {
     struct controller **controller; /* the same, as control wants them */
     struct shared *shared;          /* NULL: all groups are this one's */
     struct control *control;
+    struct expiry *expiry; /* of `config` */
     struct event *signal[DAEMON_SIGNALS];
     struct event *trim, *watchdog;
     struct trial *trial;

@@ -161,6 +161,8 @@ static void take_config(struct daemon *daemon, struct daemon_config *config)
 {
     live_set_config(daemon->live, config->config);
     control_configure(daemon->control, &config->config->api);
+    expiry_free(daemon->expiry);
+    daemon->expiry = expiry_new(config->config, config->config->state_directory, daemon->live);
     if (daemon->shared != NULL) {
         shared_reload(daemon->shared, config->config);
     }

@@ -24,7 +24,7 @@ certificate() {
             -out "$work/$1.pem"
 }
 {
-    openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=staff -days 2 \
+    openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=staff -days 365 \
         -keyout "$work/ca.key" -out "$work/ca.pem" && certificate alice 2 && certificate late -1 &&
         certificate stranger 2
 } >"$work/openssl" 2>&1 || fail "no certificates: $(cat "$work/openssl")"

@@ -122,3 +122,20 @@ tests:
               description: >-
                 The others watch its groups, unless they are cut off, too: then nothing is moved.
                 Look at etcd: etcdctl endpoint health --cluster; then baton status there.
+
+  # The test's clock begins at 0: this one ends 30 days and a minute later.
+  - interval: 15s
+    input_series:
+      - series: 'baton_certificate_expiry_timestamp_seconds{instance="monitor",group="mail"}'
+        values: "2592060+0x10"
+    alert_rule_test:
+      - eval_time: 30s
+        alertname: BatonCertificateEnds
+      - eval_time: 2m
+        alertname: BatonCertificateEnds
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: monitor, group: mail }
+            exp_annotations:
+              summary: "mail: a certificate on monitor ends within 30 days"
+              description: >-
+                Connections that need it will fail then. baton check mail says which one, and how to renew it.

@@ -32,7 +32,7 @@ plant() { # NAME: a file with a secret of its own
 for name in bearer body windows etcd webhook mail ipmi; do plant $name; done
 printf 'baton:%s' "$(cat "$work/secrets/windows")" | base64 -w 0 >>"$work/words"
 echo >>"$work/words"
-openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=127.0.0.1 -days 2 \
+openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=127.0.0.1 -days 365 \
     -addext "subjectAltName=IP:127.0.0.1,IP:127.0.0.2" -keyout "$work/secrets/key.pem" -out "$work/cert.pem" \
     2>/dev/null || fail "no certificate"
 sed -n 2p "$work/secrets/key.pem" >>"$work/words"

@@ -9,7 +9,7 @@ lab=$build/tests/windows/windows_lab
 [ -x /usr/sbin/krb5kdc ] || { echo "skipped: there is no krb5kdc"; exit 77; }
 work=$(mktemp -d "${TMPDIR:-/tmp}/windows-XXXXXX") || exit 1
 trap 'rm -rf "$work"' EXIT
-openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 2 -subj /CN=server01 \
+openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 365 -subj /CN=server01 \
     -addext subjectAltName=DNS:localhost,IP:127.0.0.1 -keyout "$work/key.pem" -out "$work/cert.pem" 2>/dev/null
 echo 'pa ss"w' >"$work/password"
 

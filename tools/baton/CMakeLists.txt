@@ -17,7 +17,7 @@ target_compile_definitions(baton_commands PUBLIC BATON_VERSION="${PROJECT_VERSIO
 set_source_files_properties(report_html.c PROPERTIES OBJECT_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/report.css)
 set_source_files_properties(preflight_html.c PROPERTIES OBJECT_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/preflight.css)
 target_link_libraries(baton_commands PUBLIC baton_replay baton_rehearse baton_explore baton_stage baton_loader baton_control baton_live baton_shadow baton_journal baton_fsm baton_rewrite PkgConfig::CRYPTO PkgConfig::JANSSON
-                                    PkgConfig::CURL PkgConfig::SMARTCOLS PkgConfig::XML)
+                                    baton_expiry PkgConfig::CURL PkgConfig::SMARTCOLS PkgConfig::XML)
 add_executable(baton main.c)
 target_link_libraries(baton PRIVATE baton_commands)
 install(TARGETS baton RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})

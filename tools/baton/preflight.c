@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "control/client.h"
 #include "controller/readiness.h"
+#include "daemon/expiry.h"
 #include "daemon/facts.h"
 #include "ground.h"
 #include "journal/journal.h"
@@ -17,6 +18,7 @@
 struct preflight {
     const struct args *args;
     struct ground *ground;
+    struct expiry *expiry;
     struct run *run; /* of each group */
     int total, done;
     char last[GROUP_TEXT_MAX]; /* what answered last, in words */
@@ -59,6 +61,9 @@ static void say_fact(void *arg, enum readiness_fact fact, struct readiness_word 
     case READINESS_DRILL:
         say_drill(run, word);
         return;
+    case READINESS_CERTIFICATES:
+        expiry_ask(run->preflight->expiry, run->group->config, word);
+        return;
     default:
         facts_explored(
             ground->state, ground->config->file, run->group->policy, &run->group->site, INT64_MAX,
@@ -98,10 +103,12 @@ static void preflight_begin(struct preflight *preflight)
     struct ground *ground = preflight->ground;
     int i;
 
+    preflight->expiry = expiry_new(ground->config, ground->state, ground->front.behind);
     preflight->run = calloc((size_t)ground->n_groups, sizeof *preflight->run);
     for (i = 0; i < ground->n_groups; i++) {
         struct run *run = &preflight->run[i];
         const char *marks = ground->group[i].config->marks;
+        struct readiness_word early;
         struct readiness_setup setup = {
             .policy = ground->group[i].policy,
             .world = ground->world,
@@ -109,6 +116,7 @@ static void preflight_begin(struct preflight *preflight)
             .self = ground->group[i].self,
             .fencing_tokens =
                 ground->group[i].self == GROUP_NOBODY && (marks == NULL || marks[0] != '\0'),
+            .certificates = expiry_ask(preflight->expiry, ground->group[i].config, &early) > 0,
             .fact = say_fact,
             .on_change = on_check_changed,
             .arg = run,
@@ -118,6 +126,9 @@ static void preflight_begin(struct preflight *preflight)
         run->group = &ground->group[i];
         run->readiness = readiness_new(&setup);
         preflight->total += readiness_count(run->readiness);
+    }
+    while (expiry_is_busy(preflight->expiry) && !ground->stopped) { /* servers show theirs */
+        ground_turn(ground);
     }
     for (i = 0; i < ground->n_groups; i++) {
         readiness_ask_all(preflight->run[i].readiness, AT_ONCE);
@@ -132,6 +143,7 @@ static void preflight_end(struct preflight *preflight)
         readiness_free(preflight->run[i].readiness);
     }
     free(preflight->run);
+    expiry_free(preflight->expiry);
 }
 
 /* ---- What it came to --------------------------------------------------------------------- */

@@ -107,6 +107,14 @@ groups:
           description: >-
             A move would find something missing. baton preflight {{ $labels.group }} says what, and what to type.
 
+      - alert: BatonCertificateEnds
+        expr: baton_certificate_expiry_timestamp_seconds - time() < 30 * 86400
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.group }}: a certificate on {{ $labels.instance }} ends within 30 days"
+          description: >-
+            Connections that need it will fail then. baton check {{ $labels.group }} says which one, and how to renew it.
+
       - alert: BatonLeaseStoreSilent
         expr: increase(baton_lease_renewals_total{outcome="fail"}[5m]) > 3 or baton_failsafe == 1
         labels: { severity: critical }

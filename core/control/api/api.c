@@ -38,7 +38,9 @@ static void name_files(struct api *api)
         snprintf(api->certificate, sizeof api->certificate, "%s", config->certificate);
         snprintf(api->key, sizeof api->key, "%s", config->key);
     } else {
-        snprintf(api->certificate, sizeof api->certificate, "%s/api.crt", api->directory);
+        snprintf(
+            api->certificate, sizeof api->certificate, "%s/" CONFIG_API_CERTIFICATE,
+            api->directory);
         snprintf(api->key, sizeof api->key, "%s/api.key", api->directory);
     }
 }
