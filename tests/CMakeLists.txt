@@ -109,6 +109,7 @@ foreach(name another-machine conf-d controllers fence-share journald late-order 
   script(live/${name}.sh ALL BUILDS lab COST 20)
 endforeach()
 script(live/maintenance.sh ALL SANITIZED BUILDS programs COST 20)
+script(live/certificates.sh ALL SANITIZED BUILDS programs COST 60)
 script(live/anywhere.sh ALL COST 40)
 script(live/postfix-status.sh ALL)
 script(live/nlb-neighbour.sh ALL)

@@ -4,7 +4,7 @@ add_library(baton_commands STATIC commands.c client.c print.c status.c peers.c w
                      report_html.c draw.c flag.c lane.c axis.c tag.c save.c
                      setup.c setup_run.c setup_undo.c setup_record.c setup_world.c setup_tell.c progress.c rewrite.c
                      ground.c preflight.c preflight_text.c preflight_html.c
-                     cluster.c support.c redact.c
+                     cluster.c certificates.c support.c redact.c
                      hooks.c hooks_test.c
                      complete.c
                      token.c monitor.c
@@ -17,7 +17,7 @@ target_compile_definitions(baton_commands PUBLIC BATON_VERSION="${PROJECT_VERSIO
 set_source_files_properties(report_html.c PROPERTIES OBJECT_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/report.css)
 set_source_files_properties(preflight_html.c PROPERTIES OBJECT_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/preflight.css)
 target_link_libraries(baton_commands PUBLIC baton_replay baton_rehearse baton_explore baton_stage baton_loader baton_control baton_live baton_shadow baton_journal baton_fsm baton_rewrite PkgConfig::CRYPTO PkgConfig::JANSSON
-                                    baton_expiry PkgConfig::CURL PkgConfig::SMARTCOLS PkgConfig::XML)
+                                    baton_expiry baton_tls PkgConfig::CURL PkgConfig::SMARTCOLS PkgConfig::XML)
 add_executable(baton main.c)
 target_link_libraries(baton PRIVATE baton_commands)
 install(TARGETS baton RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})

@@ -73,6 +73,7 @@ int command_rewrite(const struct args *args);
 int command_preflight(const struct args *args);
 int command_support(const struct args *args);
 int command_cluster(const struct args *args);
+int command_certificates(const struct args *args);
 int command_token_add(const struct args *args);
 int command_token_remove(const struct args *args);
 int command_token_list(const struct args *args);

@@ -319,6 +319,17 @@ const struct command commands[] = {
      "Examples:\n"
      "  baton rewrite domainlist.xml 'C:\\SmarterMail' --to '\\\\NAS01\\SmarterMail'\n"
      "  baton rewrite domainlist.xml --undo\n"},
+    {"certificates", "[NAME=ADDRESS]… [--out DIRECTORY]", "O", 0, ARGS_WORDS_MAX,
+     command_certificates, "make or renew the certificates of the peers and their etcd",
+     "With names it makes NAME.pem and NAME.key for each server, and a CA if there is\n"
+     "none. Without names it renews all certificates of that CA in the directory, and\n"
+     "keeps their keys. You copy the files to the servers. Needs no batond.\n"
+     "\n"
+     "  --out DIRECTORY   of ca.pem, ca.key and the certificates (/etc/baton)\n"
+     "\n"
+     "Examples:\n"
+     "  baton certificates server01=10.0.0.1 server02=10.0.0.2 server03=10.0.0.3\n"
+     "  baton certificates\n"},
     {"token add", "NAME --role observer|operator [--expires 90d]", "LE", 1, 1, command_token_add,
      "let a person or program use the web page and the API",
      "Prints the token. It is said this once, and only its hash is kept.\n"
