@@ -55,10 +55,10 @@ const char *lockout_advice(const struct lockout *lockout, bool remembered)
 /* Only 16 bits of the password's hash are kept: enough to see that it is a new one, too few to find
  * it. */
 struct lockout_try lockout_try(
-    enum lockout_door door, const char *user, const char *password, const char *server,
+    enum lockout_stage stage, const char *user, const char *password, const char *server,
     int64_t wall_ms)
 {
-    uint64_t account = hash_mix(TEXT_HASH, door);
+    uint64_t account = hash_mix(TEXT_HASH, stage);
 
     for (; *user != '\0'; user++) {
         account = hash_mix(account, (uint64_t)tolower((unsigned char)*user));

@@ -24,7 +24,7 @@ struct lockout_try {
 };
 
 /* Each is counted apart. The later ones are only reached with a password that was right before. */
-enum lockout_door {
+enum lockout_stage {
     LOCKOUT_LOGIN = 0,
     LOCKOUT_AFTER_KDC, /* NTLM at a server, which may have an account of its own by that name */
     LOCKOUT_SHARE,
@@ -47,7 +47,7 @@ struct lockout *lockout_new(const char *directory);
 void lockout_free(struct lockout *lockout);
 
 struct lockout_try lockout_try(
-    enum lockout_door door, const char *user, const char *password, const char *server,
+    enum lockout_stage stage, const char *user, const char *password, const char *server,
     int64_t wall_ms);
 /* After LOCKOUT_GO, lockout_end is due. */
 enum lockout_verdict lockout_begin(struct lockout *lockout, const struct lockout_try *try);

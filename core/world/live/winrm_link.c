@@ -39,7 +39,7 @@ struct winrm_link {
     long skew_s;
     char *token; /* the next one to be sent */
     bool opens;  /* it is the first of its login, and may go over a new connection */
-    enum lockout_door door;
+    enum lockout_stage stage;
     bool trying; /* lockout_end is due */
     struct lockout_try try;
     char other_way[WINRM_WHY_MAX]; /* why Kerberos, or http, did not do; "": it was not tried */
@@ -225,7 +225,7 @@ static bool read_secret(struct winrm_link *link, char password[SECRET_MAX + 1])
         return false;
     }
     link->try =
-        lockout_try(link->door, host->user, password, host->name, live_wall_ms(host->winrm->live));
+        lockout_try(link->stage, host->user, password, host->name, live_wall_ms(host->winrm->live));
     return true;
 }
 
@@ -326,7 +326,7 @@ static void begin_kerberos(struct winrm_link *link)
     struct winrm_ticket_said ticket = winrm_ticket_for(link->host);
     char why[WINRM_WHY_MAX];
 
-    link->door = ticket.password_is_right ? LOCKOUT_AFTER_KDC : LOCKOUT_LOGIN;
+    link->stage = ticket.password_is_right ? LOCKOUT_AFTER_KDC : LOCKOUT_LOGIN;
     switch (ticket.state) {
     case WINRM_TICKET_COMING:
         go_on_later(link, begin_kerberos, AGAIN_US);
@@ -401,7 +401,7 @@ static void on_greeted(struct winrm_link *link)
     link->negotiate_scheme = winrm_http_offer(&link->http, "Negotiate") != NULL;
     link->skew_s = winrm_http_skew_s(&link->http);
     link->other_way[0] = '\0';
-    link->door = LOCKOUT_LOGIN;
+    link->stage = LOCKOUT_LOGIN;
     if (!link->kerberos_scheme && !link->negotiate_scheme && link->http.len > 0) {
         fail_for_status(link);
     } else if (
