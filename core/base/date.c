@@ -26,3 +26,34 @@ const char *date_text(int64_t wall_ms, bool with_ms, char text[DATE_SIZE])
     snprintf(text + length, DATE_SIZE - (size_t)length, "Z");
     return text;
 }
+
+static void two_units(
+    char *text, size_t size, long long large, const char *unit, long long small,
+    const char *small_unit)
+{
+    if (small == 0) {
+        snprintf(text, size, "%lld %s", large, unit);
+    } else {
+        snprintf(text, size, "%lld %s %lld %s", large, unit, small, small_unit);
+    }
+}
+
+const char *date_span(int64_t ms, char *text, size_t size)
+{
+    long long s = ms / 1000;
+
+    if (ms < 1000) {
+        snprintf(text, size, "%lld ms", (long long)ms);
+    } else if (s < 10 && ms % 1000 >= 100) {
+        snprintf(text, size, "%lld.%lld s", s, (long long)(ms % 1000 / 100));
+    } else if (s < 60) {
+        snprintf(text, size, "%lld s", s);
+    } else if (s < 3600) {
+        two_units(text, size, s / 60, "min", s % 60, "s");
+    } else if (s < 86400) {
+        two_units(text, size, s / 3600, "h", s % 3600 / 60, "min");
+    } else {
+        two_units(text, size, s / 86400, "d", s % 86400 / 3600, "h");
+    }
+    return text;
+}

@@ -93,4 +93,7 @@ void control_configure(struct control *control, const struct config_api *api);
 void control_news(
     struct control *control, const struct controller *controller, const struct group_record *news);
 
+/* The group's headline in one line, as in verdict.h; free() it. */
+char *control_headline(const struct controller *controller, struct world *world);
+
 #endif

@@ -1,6 +1,7 @@
 /* Groups, plans, policies and news as JSON. The names are described in client.h. */
 #include "base/date.h"
 #include "control/client.h"
+#include "control/verdict.h"
 
 #include <string.h>
 
@@ -139,6 +140,7 @@ static json_t *node_status_json(
         set_int(object, "serving_age_ms", ago_ms(moment, node->serving_seen_ms));
         set_int(object, "serving_for_ms", ago_ms(moment, node->serving_since_ms));
     }
+    set_bool(object, "answers", group_node_answers(group, index));
     set_bool(object, "out", node->confirmed_out);
     if (group->peers != NULL) {
         set_bool(object, "alive", shown_alive(controller, index));
@@ -354,12 +356,17 @@ json_t *control_json_group(const struct controller *controller, struct world *wo
     const struct group *group = controller_group(controller);
     struct moment moment = moment_now(world);
     json_t *object = json_object(), *nodes = json_array(), *plans = json_array();
+    enum group_answer serves = shown_serves(controller);
     int i;
 
     set_status_text(object, "name", group->name);
     set_status_text(object, "phase", group->phase == GROUP_SETTLING ? "settling" : "running");
     set_node(object, "holder", group, group->holder);
     set_int(object, "epoch", group->epoch);
+    set_status_text(object, "serves", group_answer_name(serves));
+    if (serves == GROUP_NO) {
+        set_int(object, "down_for_ms", ago_ms(&moment, group->served_ms));
+    }
     set_bool(object, "shadow", group->shadow);
     if (group->shadow) {
         set(object, "would", would_json(&moment, group));
@@ -390,7 +397,20 @@ json_t *control_json_group(const struct controller *controller, struct world *wo
     set(object, "drill", control_json_drill(controller, world));
     set(object, "decision", decision_json(controller));
     set(object, "why", control_json_why(controller));
+    set(object, "headline", verdict_json(object));
     return object;
+}
+
+char *control_headline(const struct controller *controller, struct world *world)
+{
+    json_t *group = control_json_group(controller, world);
+    struct verdict verdict;
+    char *headline;
+
+    verdict_judge(group, &verdict);
+    headline = verdict_headline(group, &verdict, true);
+    json_decref(group);
+    return headline;
 }
 
 static json_t *event_json(

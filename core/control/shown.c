@@ -39,3 +39,15 @@ bool shown_alive(const struct controller *controller, int node)
     return peers == NULL || peers->self == node ||
            (peers->alive[node] && !is_stale(controller, node, &sight));
 }
+
+enum group_answer shown_serves(const struct controller *controller)
+{
+    const struct group *group = controller_group(controller);
+    struct controller_sight sight;
+
+    controller_sight(controller, &sight);
+    return sight.failsafe_holder != GROUP_NOBODY ||
+                   (sight.stale_ms > 0 && group->holder != group->peers->self)
+               ? GROUP_UNSURE
+               : group_serves(group);
+}

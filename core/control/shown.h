@@ -15,4 +15,7 @@ const struct group_node *shown_node(
 /* Is the node's own Baton known to run? Without peers: true. */
 bool shown_alive(const struct controller *controller, int node);
 
+/* As group_serves, but old news of the other nodes says nothing. */
+enum group_answer shown_serves(const struct controller *controller);
+
 #endif

@@ -1,6 +1,7 @@
-/* Groups judged, for monitoring systems. */
+/* The headline of a group: one consequence, one cause, one action. */
 #include "control/verdict.h"
 
+#include "base/date.h"
 #include "base/text.h"
 
 #include <stdarg.h>
@@ -9,6 +10,27 @@
 #include <string.h>
 
 #define UNSEEN_MS 60000 /* so long a look may fail before somebody is told */
+#define ETCD      "To see why: etcdctl endpoint health --cluster"
+
+/* Adds a sentence to one of the verdict's texts. */
+#define SAY(field, ...)           say(field, sizeof(field), __VA_ARGS__)
+
+#define EACH_NODE(group, i, node) json_array_foreach(json_object_get(group, "nodes"), i, node)
+
+__attribute__((format(printf, 3, 4))) static void say(
+    char *text, size_t size, const char *format, ...)
+{
+    size_t used = strlen(text);
+    va_list args;
+
+    if (used > 0 && used + 1 < size) {
+        text[used++] = ' ';
+    }
+    va_start(args, format);
+    vsnprintf(text + used, size - used, format, args);
+    va_end(args);
+    text_mend(text);
+}
 
 static const char *text_of(const json_t *object, const char *key)
 {
@@ -27,30 +49,22 @@ static bool is(const json_t *object, const char *key, const char *word)
     return strcmp(text_of(object, key), word) == 0;
 }
 
-__attribute__((format(printf, 4, 5))) static void set_verdict(
-    struct verdict *verdict, enum verdict_level level, const char *advice, const char *format, ...)
+static bool is_set(const json_t *object, const char *key)
 {
-    va_list args;
-
-    verdict->level = level;
-    snprintf(verdict->advice, sizeof verdict->advice, "%s", advice);
-    va_start(args, format);
-    vsnprintf(verdict->text, sizeof verdict->text, format, args);
-    va_end(args);
-    text_mend(verdict->text);
+    return json_is_true(json_object_get(object, key));
 }
 
-/* ---- What is wrong, the worst first ---------------------------------------------------------- */
-
-static const json_t *verdict_find_node(const json_t *group, const char *key, const char *word)
+/* The first element of the array `list` whose `key` is `word`, or NULL. */
+static const json_t *first_with(
+    const json_t *object, const char *list, const char *key, const char *word)
 {
-    const json_t *node;
+    const json_t *item;
     size_t i;
 
-    json_array_foreach(json_object_get(group, "nodes"), i, node)
+    json_array_foreach(json_object_get(object, list), i, item)
     {
-        if (is(node, key, word)) {
-            return node;
+        if (is(item, key, word)) {
+            return item;
         }
     }
     return NULL;
@@ -58,208 +72,264 @@ static const json_t *verdict_find_node(const json_t *group, const char *key, con
 
 static const json_t *holder_of(const json_t *group)
 {
-    return verdict_find_node(group, "name", text_of(group, "holder"));
+    return first_with(group, "nodes", "name", text_of(group, "holder"));
 }
 
-/* The handover that runs, or NULL. */
-static const json_t *handover_of(const json_t *group)
+/* Names of the elements whose `key` is `word`, as "a, b and c". Returns how many there are. */
+static int names_with(const json_t *list, const char *key, const char *word, char names[256])
 {
-    const json_t *plan;
+    const json_t *item;
+    int count = 0, written = 0;
     size_t i;
 
-    json_array_foreach(json_object_get(group, "plans"), i, plan)
+    json_array_foreach(list, i, item)
     {
-        if (is(plan, "kind", "failover") || is(plan, "kind", "failback") ||
-            is(plan, "kind", "move") || is(plan, "kind", "start")) {
-            return plan;
+        count += is(item, key, word) && !is_set(item, "resting");
+    }
+    names[0] = '\0';
+    json_array_foreach(list, i, item)
+    {
+        if (is(item, key, word) && !is_set(item, "resting")) {
+            written++;
+            snprintf(
+                names + strlen(names), 256 - strlen(names), "%s%s", text_of(item, "name"),
+                written == count       ? ""
+                : written == count - 1 ? " and "
+                                       : ", ");
         }
     }
-    return NULL;
+    return count;
 }
 
-/* What to do about a hold; what ends with "then " or "or " is followed by a resume. */
-static const struct hold {
-    const char *name, *advice;
-} holds[] = {
-    {"two-serve", "stop the service where it should not run, then "},
-    {"unconfirmed", "make sure that the node is off and say so with baton confirm-out, or "},
-    {"moves", "find out why it moved so often, then "},
-    {"policy", "correct the policy, then baton reload"},
-    {"journal", "make room on the disk of the state directory"},
-    {"frozen", "this is a bug: keep the log and the journal and report it, then "},
-    {"epoch", "find out who else grants the baton, then "},
-};
+/* ---- The consequence ------------------------------------------------------------------------- */
+
+static void say_state(const json_t *group, struct verdict *verdict)
+{
+    const json_t *nodes = json_object_get(group, "nodes");
+    int64_t down_ms = number_of(group, "down_for_ms");
+    char names[256], span[64];
+    int running = names_with(nodes, "serving", "yes", names);
+
+    /* What peers say of each other comes late, so a move among them may look like two. */
+    if (running > 1 && !json_is_object(json_object_get(group, "peers"))) {
+        SAY(verdict->state, "runs TWICE, on %s", names);
+    } else if (is(group, "serves", "yes")) {
+        SAY(verdict->state, "runs on %s",
+            holder_of(group) != NULL ? text_of(group, "holder") : names);
+    } else if (is(group, "serves", "no")) {
+        SAY(verdict->state, "is DOWN for %s",
+            date_span(down_ms < 1000 ? down_ms : down_ms / 1000 * 1000, span, sizeof span));
+    } else {
+        SAY(verdict->state, "may be DOWN");
+    }
+}
+
+static void replace_state(struct verdict *verdict, const char *state)
+{
+    snprintf(verdict->state, sizeof verdict->state, "%s", state);
+}
+
+/* ---- Causes ---------------------------------------------------------------------------------- */
+
+static void say_trouble(const json_t *node, struct verdict *verdict)
+{
+    const char *name = text_of(node, "name");
+    char failed[256];
+    int count = names_with(json_object_get(node, "probes"), "status", "fail", failed);
+
+    if (is(node, "serving", "unsure") && count > 0 && !is_set(node, "answers")) {
+        SAY(verdict->text, "%s does not answer.", name);
+    } else if (count > 0) {
+        SAY(verdict->text, "On %s, %s %s.", name, failed, count == 1 ? "fails" : "fail");
+    } else {
+        SAY(verdict->text, "%s: %s.", name,
+            text_of(node, is(node, "fit", "yes") ? "state_why" : "fit_why"));
+    }
+}
+
+static void say_standbys(const json_t *group, struct verdict *verdict)
+{
+    char ready[256];
+    int count = names_with(json_object_get(group, "nodes"), "state", "Standby", ready);
+
+    if (count > 0) {
+        SAY(verdict->text, "%s %s ready.", ready, count == 1 ? "is" : "are");
+    } else {
+        SAY(verdict->text, "No %sserver is ready.", holder_of(group) != NULL ? "other " : "");
+    }
+}
+
+static void hold_unconfirmed(const json_t *group, const char *name, struct verdict *verdict)
+{
+    const json_t *node = first_with(group, "nodes", "name", name);
+
+    if (is(node, "serving", "yes")) {
+        SAY(verdict->text, "Baton can't stop it on %s.", name);
+    } else if (is_set(node, "answers")) {
+        SAY(verdict->text, "Baton can't see whether it runs on %s.", name);
+    } else {
+        SAY(verdict->text, "%s does not answer.", name);
+    }
+    if (!is(group, "serves", "yes")) {
+        say_standbys(group, verdict);
+    }
+    if (json_is_object(json_object_get(group, "peers"))) {
+        SAY(verdict->advice, "Repair %s, or switch it off: another server takes over then.", name);
+    } else {
+        SAY(verdict->advice, "%s %s off%s Then: baton confirm-out %s %s --reason \"how I know\"",
+            is(node, "serving", "yes") ? "Switch" : "Is", name,
+            is(node, "serving", "yes") ? "." : "?", text_of(group, "name"), name);
+    }
+}
 
 static bool judge_hold(const json_t *group, struct verdict *verdict)
 {
-    const json_t *hold = json_object_get(group, "hold");
-    char advice[VERDICT_ADVICE_MAX] = "";
-    size_t i;
+    const json_t *hold = json_object_get(group, "hold"), *holder = holder_of(group);
+    const char *name = text_of(group, "name"), *node = text_of(hold, "node");
 
     if (!json_is_object(hold)) {
         return false;
     }
-    for (i = 0; i < sizeof holds / sizeof holds[0]; i++) {
-        bool resume = holds[i].advice[strlen(holds[i].advice) - 1] == ' ';
-
-        if (is(hold, "name", holds[i].name)) {
-            snprintf(
-                advice, sizeof advice, "%s%s%.64s", holds[i].advice, resume ? "baton resume " : "",
-                resume ? text_of(group, "name") : "");
+    verdict->level = VERDICT_CRITICAL;
+    if (is(hold, "name", "unconfirmed") && node[0] != '\0') {
+        hold_unconfirmed(group, node, verdict);
+    } else if (is(hold, "name", "ask")) {
+        if (holder != NULL) {
+            say_trouble(holder, verdict);
+        }
+        say_standbys(group, verdict);
+        SAY(verdict->advice, "Shall %s take over? Then: baton failover %s --to %s", node, name,
+            node);
+    } else if (is(hold, "name", "two-serve")) {
+        SAY(verdict->text, "Baton has no record of which one may.");
+        SAY(verdict->advice, "Stop it by hand on all but one; Baton adopts that one.");
+    } else if (is(hold, "name", "policy")) {
+        SAY(verdict->text, "It can't fail over, the policy is broken: %s.", text_of(hold, "why"));
+        SAY(verdict->advice, "Correct %s. Then: baton reload",
+            text_of(json_object_get(group, "policy"), "file"));
+    } else {
+        SAY(verdict->text, "It can't fail over: %s.", text_of(hold, "why"));
+        if (is(hold, "name", "journal")) {
+            SAY(verdict->advice,
+                "Make room on the disk of the state directory; Baton then goes on.");
+        } else {
+            SAY(verdict->advice, "%s Then: baton resume %s",
+                is(hold, "name", "epoch")
+                    ? "Find out who else grants the baton (another batond, a restored etcd)."
+                    : "This is a bug: keep the log and the journal, and report it.",
+                name);
         }
     }
-    set_verdict(
-        verdict, VERDICT_CRITICAL, advice, "holds (%s), it will not move: %s",
-        text_of(hold, "name"), text_of(hold, "why"));
+    return true;
+}
+
+/* A Baton on every node, and this one or the holder can't reach etcd. */
+static bool judge_sight(const json_t *group, struct verdict *verdict)
+{
+    const json_t *peers = json_object_get(group, "peers");
+    const json_t *failsafe = json_object_get(peers, "failsafe");
+    const char *self = text_of(peers, "self"), *last = text_of(peers, "decides");
+    char stale[64];
+
+    date_span(number_of(peers, "stale_ms") / 1000 * 1000, stale, sizeof stale);
+    if (text_of(failsafe, "holder")[0] != '\0') {
+        verdict->level = VERDICT_WARNING;
+        snprintf(
+            verdict->state, sizeof verdict->state, "is held by %s", text_of(failsafe, "holder"));
+        SAY(verdict->text,
+            "It can't reach etcd, and keeps the baton by failsafe (last heard %lld s ago).",
+            (long long)number_of(failsafe, "asked_ago_ms") / 1000);
+    } else if (number_of(peers, "stale_ms") == 0) {
+        return false;
+    } else if (is_set(peers, "blind") || !is(group, "holder", self)) {
+        verdict->level = is_set(peers, "blind") ? VERDICT_UNKNOWN : VERDICT_CRITICAL;
+        replace_state(verdict, is_set(peers, "blind") ? "is in an UNKNOWN state" : "may be DOWN");
+        SAY(verdict->text, "%s has not reached etcd for %s.", self, stale);
+        if (!is_set(peers, "blind")) {
+            SAY(verdict->text, "%s",
+                last[0] != '\0' ? "It has lost the baton." : "Nobody held the baton then.");
+        } else if (last[0] != '\0') {
+            SAY(verdict->text, "The last known holder is %s.", last);
+        }
+    } else {
+        verdict->level =
+            is(holder_of(group), "state", "Active") ? VERDICT_WARNING : VERDICT_CRITICAL;
+        SAY(verdict->text, "It can't fail over: %s has not reached etcd for %s%s.", self, stale,
+            is_set(failsafe, "serves") ? ", and serves by failsafe" : "");
+    }
+    SAY(verdict->advice, ETCD);
+    return true;
+}
+
+static bool judge_start(const json_t *group, struct verdict *verdict)
+{
+    if (!is(group, "phase", "settling")) {
+        return false;
+    }
+    verdict->level = VERDICT_UNKNOWN;
+    replace_state(verdict, "is being checked");
+    SAY(verdict->text, "batond does not know yet who serves.");
     return true;
 }
 
 static bool judge_move(const json_t *group, struct verdict *verdict)
 {
-    const json_t *plan = handover_of(group);
-    bool planned;
+    const json_t *plan = json_array_get(json_object_get(group, "plans"), 0);
+    bool planned = is(plan, "kind", "failback") || is(plan, "kind", "move");
+    const char *target = text_of(plan, "taker");
 
     if (plan == NULL) {
         return false;
     }
-    planned = is(plan, "kind", "failback") || is(plan, "kind", "move");
-    set_verdict(
-        verdict, planned ? VERDICT_WARNING : VERDICT_CRITICAL, "", "%s to %s runs, step %d of %d",
-        text_of(plan, "kind"), text_of(plan, "taker"), (int)number_of(plan, "step") + 1,
-        (int)json_array_size(json_object_get(plan, "steps")));
-    return true;
-}
-
-static bool judge_service(const json_t *group, struct verdict *verdict)
-{
-    const json_t *holder = holder_of(group);
-    const char *name = text_of(group, "name");
-    char advice[VERDICT_ADVICE_MAX];
-
-    if (verdict_find_node(group, "state", "Active") != NULL) {
+    if (planned) {
+        verdict->level = VERDICT_WARNING;
+        snprintf(verdict->state, sizeof verdict->state, "is moving to %s", target);
+        SAY(verdict->text, "This is a planned move.");
+    } else if (is(plan, "kind", "failover") || is(plan, "kind", "start")) {
+        verdict->level = VERDICT_CRITICAL;
+        SAY(verdict->text, "Baton is %s %s.",
+            is(plan, "kind", "start") ? "starting it on" : "moving it to", target);
+    } else if (is(plan, "kind", "evict")) {
+        verdict->level = VERDICT_CRITICAL;
+        SAY(verdict->text, "Baton is stopping it on %s, which does not hold the baton.", target);
+    } else if (is(group, "holder", target) && !is(holder_of(group), "state", "Active")) {
+        verdict->level = VERDICT_CRITICAL;
+        say_trouble(holder_of(group), verdict);
+        SAY(verdict->text, "Baton is repairing it there.");
+    } else {
         return false;
     }
-    snprintf(advice, sizeof advice, "baton why %.64s says what it waits for", name);
-    if (holder == NULL) {
-        set_verdict(verdict, VERDICT_CRITICAL, advice, "no node serves, and none holds the baton");
-    } else {
-        set_verdict(
-            verdict, VERDICT_CRITICAL, advice, "%s holds the baton and is %s: %s",
-            text_of(holder, "name"), text_of(holder, "state"),
-            text_of(holder, is(holder, "fit", "yes") ? "state_why" : "fit_why"));
-    }
+    verdict->busy = true;
     return true;
 }
 
 static bool judge_pause(const json_t *group, struct verdict *verdict)
 {
-    char advice[VERDICT_ADVICE_MAX];
-
-    if (!json_is_true(json_object_get(group, "paused"))) {
+    if (!is_set(group, "paused")) {
         return false;
     }
-    snprintf(
-        advice, sizeof advice, "baton resume %.64s, when the work is done", text_of(group, "name"));
-    set_verdict(
-        verdict, VERDICT_WARNING, advice, "paused, it would not move: %s",
-        text_of(group, "paused_why"));
+    verdict->level = verdict->level == VERDICT_OK ? VERDICT_WARNING : verdict->level;
+    verdict->topic = VERDICT_PAUSE;
+    SAY(verdict->text, "Baton is paused and moves nothing (%s).", text_of(group, "paused_why"));
+    SAY(verdict->advice, "Is the work done? Then: baton resume %s", text_of(group, "name"));
     return true;
 }
 
-static bool judge_standbys(const json_t *group, struct verdict *verdict)
+static bool judge_service(const json_t *group, struct verdict *verdict)
 {
-    const json_t *node;
-    size_t i;
-
-    json_array_foreach(json_object_get(group, "nodes"), i, node)
-    {
-        if (!json_is_true(json_object_get(node, "holder")) && !is(node, "state", "Standby") &&
-            text_of(node, "maintenance")[0] == '\0') {
-            set_verdict(
-                verdict, VERDICT_WARNING, "", "%s is no standby but %s: %s", text_of(node, "name"),
-                text_of(node, "state"),
-                text_of(node, is(node, "fit", "yes") ? "state_why" : "fit_why"));
-            return true;
-        }
-    }
-    return false;
-}
-
-/* One that may have been forgotten is named first. */
-static bool judge_maintenance(const json_t *group, struct verdict *verdict)
-{
-    const json_t *node, *out = NULL;
-    const char *until;
-    char advice[VERDICT_ADVICE_MAX], when[64] = "";
-    size_t i;
-
-    json_array_foreach(json_object_get(group, "nodes"), i, node)
-    {
-        if (json_is_true(json_object_get(node, "maintenance_forgotten"))) {
-            snprintf(
-                when, sizeof when, " for %lld h and may be forgotten",
-                (long long)(number_of(node, "maintenance_for_ms") / 3600000));
-            out = node;
-            break;
-        }
-        out = out == NULL && text_of(node, "maintenance")[0] != '\0' ? node : out;
-    }
-    if (out == NULL) {
+    if (first_with(group, "nodes", "state", "Active") != NULL) {
         return false;
     }
-    until = text_of(out, "maintenance_until");
-    if (until[0] != '\0') {
-        snprintf(when, sizeof when, " until %.19sZ", until);
+    verdict->level = VERDICT_CRITICAL;
+    if (judge_pause(group, verdict)) {
+        return true;
     }
-    snprintf(
-        advice, sizeof advice, "baton maintenance %.64s %.64s --end, when the work is done",
-        text_of(group, "name"), text_of(out, "name"));
-    set_verdict(
-        verdict, VERDICT_WARNING, advice, "%s is in maintenance%s (%s)", text_of(out, "name"), when,
-        text_of(out, "maintenance"));
+    if (holder_of(group) != NULL) {
+        say_trouble(holder_of(group), verdict);
+    }
+    say_standbys(group, verdict);
+    SAY(verdict->advice, "To see what Baton waits for: baton why %s", text_of(group, "name"));
     return true;
-}
-
-/* A node that answers its probes, and all the same can't be confirmed out when something moves. */
-static bool judge_looks(const json_t *group, struct verdict *verdict)
-{
-    const json_t *node;
-    char advice[VERDICT_ADVICE_MAX];
-    size_t i;
-
-    json_array_foreach(json_object_get(group, "nodes"), i, node)
-    {
-        if (is(node, "serving", "unsure") && number_of(node, "serving_for_ms") > UNSEEN_MS) {
-            snprintf(
-                advice, sizeof advice, "see why with baton status %.64s", text_of(group, "name"));
-            set_verdict(
-                verdict, VERDICT_WARNING, advice,
-                "whether %s serves can't be seen, a failover would end on hold: %s",
-                text_of(node, "name"), text_of(node, "serving_why"));
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool judge_readiness(const json_t *group, struct verdict *verdict)
-{
-    const json_t *check;
-    char advice[VERDICT_ADVICE_MAX];
-    size_t i;
-
-    json_array_foreach(json_object_get(json_object_get(group, "readiness"), "checks"), i, check)
-    {
-        if (is(check, "outcome", "fail") && !is(check, "name", "certificates")) {
-            snprintf(advice, sizeof advice, "baton preflight %.64s", text_of(group, "name"));
-            set_verdict(
-                verdict, VERDICT_WARNING, advice, "not ready for a move: %s%s%s: %s",
-                text_of(check, "node"), text_of(check, "node")[0] != '\0' ? ": " : "",
-                text_of(check, "title"), text_of(check, "detail"));
-            return true;
-        }
-    }
-    return false;
 }
 
 /* A Baton on every node, and the store that can be read only. */
@@ -270,95 +340,149 @@ static bool judge_store(const json_t *group, struct verdict *verdict)
     if (text_of(lease, "refusal")[0] == '\0') {
         return false;
     }
-    set_verdict(
-        verdict, VERDICT_CRITICAL, "", "it can't move, nothing can be written to the store: %s",
-        text_of(lease, "refusal"));
+    verdict->level = VERDICT_CRITICAL;
+    SAY(verdict->text, "It can't fail over, etcd takes no writes: %s.", text_of(lease, "refusal"));
+    SAY(verdict->advice, "To see why: etcdctl alarm list");
     return true;
 }
 
-/* A Baton on every node, and this one or the holder can't reach etcd. */
-static bool judge_sight(const json_t *group, struct verdict *verdict)
+static bool judge_standbys(const json_t *group, struct verdict *verdict)
 {
-    static const char advice[] = "etcdctl endpoint health --cluster";
-    const json_t *peers = json_object_get(group, "peers");
-    const json_t *failsafe = json_object_get(peers, "failsafe");
-    const char *self = text_of(peers, "self"), *last = text_of(peers, "decides");
-    long long stale_s = number_of(peers, "stale_ms") / 1000;
+    const json_t *node;
+    size_t i;
 
-    if (text_of(failsafe, "holder")[0] != '\0') {
-        set_verdict(
-            verdict, VERDICT_WARNING, advice,
-            "%s can't reach etcd and keeps the baton by failsafe (last heard %lld s ago)",
-            text_of(failsafe, "holder"), (long long)number_of(failsafe, "asked_ago_ms") / 1000);
-    } else if (number_of(peers, "stale_ms") == 0) {
+    EACH_NODE(group, i, node)
+    {
+        if (!is_set(node, "holder") && !is(node, "state", "Standby") &&
+            text_of(node, "maintenance")[0] == '\0') {
+            verdict->level = VERDICT_WARNING;
+            say_trouble(node, verdict);
+            SAY(verdict->advice, "Repair %s: until then it can't take over.",
+                text_of(node, "name"));
+            return true;
+        }
+    }
+    return false;
+}
+
+/* One that may have been forgotten is named first. */
+static bool judge_maintenance(const json_t *group, struct verdict *verdict)
+{
+    const json_t *node, *out = NULL;
+    char when[64] = "";
+    size_t i;
+
+    EACH_NODE(group, i, node)
+    {
+        if (text_of(node, "maintenance")[0] != '\0' &&
+            (out == NULL || is_set(node, "maintenance_forgotten"))) {
+            out = node;
+        }
+    }
+    if (out == NULL) {
         return false;
-    } else if (json_is_true(json_object_get(peers, "blind"))) {
-        set_verdict(
-            verdict, VERDICT_UNKNOWN, advice,
-            "who serves is not known: %s has not reached etcd for %lld s%s%s", self, stale_s,
-            last[0] != '\0' ? ". The last known holder is " : "", last);
-    } else if (!is(group, "holder", self)) {
-        set_verdict(
-            verdict, VERDICT_CRITICAL, advice,
-            "no node is known to serve: %s has not reached etcd for %lld s, and %s", self, stale_s,
-            last[0] != '\0' ? "has lost the baton" : "nobody held the baton then");
-    } else if (!judge_service(group, verdict)) {
-        set_verdict(
-            verdict, VERDICT_WARNING, advice,
-            "%s is Active%s, but can't fail over: it has not reached etcd for %lld s", self,
-            json_is_true(json_object_get(failsafe, "serves")) ? " by failsafe" : "", stale_s);
     }
+    if (text_of(out, "maintenance_until")[0] != '\0') {
+        snprintf(when, sizeof when, " until %.19sZ", text_of(out, "maintenance_until"));
+    } else if (is_set(out, "maintenance_forgotten")) {
+        snprintf(
+            when, sizeof when, " for %lld h and may be forgotten",
+            (long long)(number_of(out, "maintenance_for_ms") / 3600000));
+    }
+    verdict->level = VERDICT_WARNING;
+    verdict->topic = VERDICT_MAINTENANCE;
+    SAY(verdict->text, "%s is in maintenance%s.", text_of(out, "name"), when);
+    SAY(verdict->advice, "Is the work done? Then: baton maintenance %s %s --end",
+        text_of(group, "name"), text_of(out, "name"));
     return true;
 }
 
-static void judge_state(const json_t *group, struct verdict *verdict)
+/* A node that answers its probes, and all the same can't be confirmed out when something moves. */
+static bool judge_looks(const json_t *group, struct verdict *verdict)
 {
-    bool shadow = json_is_true(json_object_get(group, "shadow"));
+    const json_t *node;
+    size_t i;
 
-    if (judge_hold(group, verdict) || judge_sight(group, verdict)) {
-        return;
+    EACH_NODE(group, i, node)
+    {
+        if (is(node, "serving", "unsure") && number_of(node, "serving_for_ms") > UNSEEN_MS) {
+            verdict->level = VERDICT_WARNING;
+            SAY(verdict->text, "A failover would wait for you: Baton can't see what runs on %s.",
+                text_of(node, "name"));
+            SAY(verdict->advice, "To see why: baton preflight %s", text_of(group, "name"));
+            return true;
+        }
     }
-    if (is(group, "phase", "settling")) {
-        set_verdict(
-            verdict, VERDICT_UNKNOWN, "",
-            "batond has just started and does not know yet who serves");
-        return;
+    return false;
+}
+
+static bool judge_readiness(const json_t *group, struct verdict *verdict)
+{
+    const json_t *check;
+    size_t i;
+
+    json_array_foreach(json_object_get(json_object_get(group, "readiness"), "checks"), i, check)
+    {
+        if (is(check, "outcome", "fail") && !is(check, "name", "certificates")) {
+            verdict->level = VERDICT_WARNING;
+            verdict->topic = VERDICT_READINESS;
+            SAY(verdict->text, "A failover may fail. The check \"%s\" fails%s%s: %s.",
+                text_of(check, "title"), text_of(check, "node")[0] != '\0' ? " on " : "",
+                text_of(check, "node"), text_of(check, "detail"));
+            SAY(verdict->advice, "To see what to do: baton preflight %s", text_of(group, "name"));
+            return true;
+        }
     }
-    if (judge_move(group, verdict) || judge_service(group, verdict) ||
-        judge_store(group, verdict) || judge_pause(group, verdict) ||
-        judge_standbys(group, verdict) || judge_maintenance(group, verdict) ||
-        judge_looks(group, verdict) || judge_readiness(group, verdict)) {
-        return;
-    }
-    set_verdict(
-        verdict, VERDICT_OK, "", "%s is Active%s", text_of(group, "holder"),
-        shadow ? ", seen by a shadow that moves nothing" : "");
+    return false;
 }
 
 /* It is added to any other finding: a pause may last for weeks and must not hide it, and a
  * certificate that has ended may be the cause of an outage. */
-static void add_certificates(const json_t *check, struct verdict *verdict)
+static void add_certificates(const json_t *group, struct verdict *verdict)
 {
-    struct verdict was = *verdict;
-    const char *advice = was.advice[0] != '\0' ? was.advice : text_of(check, "advice");
+    const json_t *check =
+        first_with(json_object_get(group, "readiness"), "checks", "name", "certificates");
 
-    if (was.level == VERDICT_OK) {
-        set_verdict(verdict, VERDICT_WARNING, advice, "%s", text_of(check, "detail"));
-    } else {
-        set_verdict(verdict, was.level, advice, "%s; also, %s", was.text, text_of(check, "detail"));
+    if (!is(check, "outcome", "fail")) {
+        return;
+    }
+    if (verdict->level == VERDICT_OK) {
+        verdict->level = VERDICT_WARNING;
+        verdict->topic = VERDICT_READINESS;
+    }
+    SAY(verdict->text, "Also, %s.", text_of(check, "detail"));
+    if (verdict->advice[0] == '\0' && text_of(check, "advice")[0] != '\0') {
+        SAY(verdict->advice, "To do: %s", text_of(check, "advice"));
     }
 }
 
 void verdict_judge(const json_t *group, struct verdict *verdict)
 {
-    const json_t *check;
-    size_t i;
+    /* The worst first. */
+    static bool (*const judges[])(const json_t *, struct verdict *) = {
+        judge_hold,  judge_sight,    judge_start,       judge_move,  judge_service,   judge_store,
+        judge_pause, judge_standbys, judge_maintenance, judge_looks, judge_readiness,
+    };
+    size_t i = 0;
 
-    judge_state(group, verdict);
-    json_array_foreach(json_object_get(json_object_get(group, "readiness"), "checks"), i, check)
-    {
-        if (is(check, "name", "certificates") && is(check, "outcome", "fail")) {
-            add_certificates(check, verdict);
-        }
+    memset(verdict, 0, sizeof *verdict);
+    say_state(group, verdict);
+    while (i < sizeof judges / sizeof judges[0] && !judges[i](group, verdict)) {
+        i++;
     }
+    if (verdict->level == VERDICT_OK && is_set(group, "shadow")) {
+        SAY(verdict->text, "This batond is a shadow, and moves nothing.");
+    } else if (verdict->level == VERDICT_OK) {
+        say_standbys(group, verdict);
+    }
+    add_certificates(group, verdict);
+}
+
+char *verdict_headline(const json_t *group, const struct verdict *verdict, bool with_advice)
+{
+    bool advises = with_advice && verdict->advice[0] != '\0';
+
+    return text_format(
+        "%s %s. %s%s%s", text_of(group, "name"), verdict->state, verdict->text, advises ? " " : "",
+        advises ? verdict->advice : "");
 }

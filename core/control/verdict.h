@@ -1,6 +1,6 @@
-/* What a monitoring system is told of groups in one word: ok, warning, critical or unknown, with
- * the reason and what to do, from the JSON that client.h describes. `baton check` and the API say
- * it.
+/* The headline of a group, from the JSON that client.h describes: one consequence, one cause, one
+ * action. Status, why, check, the page and hooks all begin with it. Its level is for monitoring
+ * systems:
  *
  *   critical  no node is Active; or the group holds: it will not move when it has to
  *   warning   it serves, but a move would not go well, or is not made: paused, a standby that is
@@ -14,8 +14,6 @@
 #include <jansson.h>
 #include <stdbool.h>
 
-#define VERDICT_ADVICE_MAX 192
-
 enum verdict_level { /* the exit codes of Nagios' plugins */
     VERDICT_OK = 0,
     VERDICT_WARNING,
@@ -23,10 +21,21 @@ enum verdict_level { /* the exit codes of Nagios' plugins */
     VERDICT_UNKNOWN,
 };
 
+/* What the headline has said already, so that the details below it need not. */
+enum verdict_topic {
+    VERDICT_OTHER = 0,
+    VERDICT_PAUSE,
+    VERDICT_MAINTENANCE,
+    VERDICT_READINESS,
+};
+
 struct verdict {
     enum verdict_level level;
-    char text[512];                  /* why */
-    char advice[VERDICT_ADVICE_MAX]; /* what to do; "" where nothing is */
+    enum verdict_topic topic;
+    bool busy;        /* Baton is moving or repairing the service */
+    char state[160];  /* the consequence, behind the group's name: "is DOWN for 10 s" */
+    char text[640];   /* the cause, in whole sentences */
+    char advice[384]; /* the action, with its command last; "": nothing to do */
 };
 
 enum verdict_format {
@@ -38,6 +47,11 @@ enum verdict_format {
 
 /* `group`: an object as client.h describes it. */
 void verdict_judge(const json_t *group, struct verdict *verdict);
+
+/* "mail is DOWN for 10 s. server01 does not answer. …" in one line; free() it. */
+char *verdict_headline(const json_t *group, const struct verdict *verdict, bool with_advice);
+/* The verdict on `group` as {"level","busy","state","text","advice"}. */
+json_t *verdict_json(const json_t *group);
 
 /* False where there is no such format: "nagios", "prtg", "json". */
 bool verdict_format_of(const char *name, enum verdict_format *format);

@@ -11,6 +11,16 @@
 static const char *const level_names[] = {"ok", "warning", "critical", "unknown"};
 static const char *const level_words[] = {"OK", "WARNING", "CRITICAL", "UNKNOWN"};
 
+json_t *verdict_json(const json_t *group)
+{
+    struct verdict verdict;
+
+    verdict_judge(group, &verdict);
+    return json_pack(
+        "{s:s,s:b,s:s,s:s,s:s}", "level", level_names[verdict.level], "busy", verdict.busy, "state",
+        verdict.state, "text", verdict.text, "advice", verdict.advice);
+}
+
 static const char *text_of(const json_t *object, const char *key)
 {
     const char *text = json_string_value(json_object_get(object, key));
@@ -120,12 +130,10 @@ static void put_figures(FILE *out, const json_t *group, bool alone)
 
 static void put_one(FILE *out, const json_t *group, const struct verdict *verdict)
 {
-    fprintf(out, "%s: ", text_of(group, "name"));
-    put_plain(out, verdict->text);
-    if (verdict->advice[0] != '\0') {
-        fputs(". To do: ", out);
-        put_plain(out, verdict->advice);
-    }
+    char *headline = verdict_headline(group, verdict, true);
+
+    put_plain(out, headline);
+    free(headline);
 }
 
 /* Those that are not well, the worst first; or that all are. */
@@ -141,7 +149,7 @@ static void put_summary(
             if (weight(verdict[i].level) == bad) {
                 fputs(gap, out);
                 put_one(out, json_array_get(groups, i), &verdict[i]);
-                gap = "; ";
+                gap = " // ";
             }
         }
     }
@@ -287,11 +295,15 @@ static void put_plain_json(
     size_t i;
 
     for (i = 0; i < count; i++) {
+        const json_t *group = json_array_get(groups, i);
+        char *text = verdict_headline(group, &verdict[i], false);
+
         json_array_append_new(
             list, json_pack(
-                      "{s:s,s:s,s:s,s:s,s:o}", "name", text_of(json_array_get(groups, i), "name"),
-                      "level", level_names[verdict[i].level], "text", verdict[i].text, "advice",
-                      verdict[i].advice, "maintenance", in_maintenance(json_array_get(groups, i))));
+                      "{s:s,s:s,s:s,s:s,s:o}", "name", text_of(group, "name"), "level",
+                      level_names[verdict[i].level], "text", text, "advice", verdict[i].advice,
+                      "maintenance", in_maintenance(group)));
+        free(text);
     }
     put_json(
         out, json_pack(

@@ -167,6 +167,7 @@ enum baton_err controller_new(
     c->phase = setup->phase;
     c->news = setup->news;
     c->news_arg = setup->news_arg;
+    c->headline = setup->headline;
     c->wake_ms = c->again_ms = GROUP_NEVER_MS;
     for (i = 0; i < GROUP_PLANS; i++) {
         c->step[i].controller = c;

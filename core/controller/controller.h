@@ -61,6 +61,8 @@ struct controller_setup {
     bool certificates;        /* `fact` also answers READINESS_CERTIFICATES */
     controller_news_fn *news; /* may be NULL */
     void *news_arg;
+    /* For hooks: how the group stands, in one line that is then freed. May be NULL. */
+    char *(*headline)(const struct controller *controller, struct world *world);
 };
 
 /* Make the group and start observing. */

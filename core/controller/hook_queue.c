@@ -49,6 +49,8 @@ static uint64_t start_hooks(
     bool moved = record->kind == GROUP_REC_TRANSITION;
     bool ends = record->notice == GROUP_NOTICE_MAINTENANCE && record->value[0] != 0;
     char epoch[24], until[DATE_SIZE];
+    char *headline = c->headline != NULL ? c->headline(c, c->world) : NULL;
+    uint64_t started;
     const struct world_pair fact[] = {
         {"EVENT", event},
         {"GROUP", c->group->name},
@@ -61,6 +63,7 @@ static uint64_t start_hooks(
         {"PLAN", plan == GROUP_PLAN_NONE ? "" : group_plan_name(plan)},
         {"UNTIL", ends ? date_text(record->value[0], false, until) : ""},
         {"WHY", record->text},
+        {"HEADLINE", headline != NULL ? headline : ""},
     };
     struct world_request request = {
         .kind = WORLD_HOOK, .timeout_ms = timeout_ms, .group = c->group->name};
@@ -70,7 +73,9 @@ static uint64_t start_hooks(
     request.u.hook.wall_ms = call->wall_ms;
     request.u.hook.fact = fact;
     request.u.hook.n_facts = sizeof fact / sizeof fact[0];
-    return world_start(c->world, &request, done, arg);
+    started = world_start(c->world, &request, done, arg);
+    memory_free(headline);
+    return started;
 }
 
 uint64_t hook_ask(

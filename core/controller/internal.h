@@ -305,6 +305,7 @@ struct controller {
     double phase;
     controller_news_fn *news;
     void *news_arg;
+    char *(*headline)(const struct controller *controller, struct world *world);
     int n_slots;
     struct schedule_slot *slot;
     struct act_step step[GROUP_PLANS];

@@ -125,6 +125,7 @@ enum baton_err daemon_add_loaded(
         .certificates = true,
         .news = on_news,
         .news_arg = daemon,
+        .headline = control_headline,
     };
     struct daemon_group *slot = calloc(1, sizeof *slot);
     enum baton_err err;

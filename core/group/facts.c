@@ -110,6 +110,29 @@ bool facts_seen(const struct group *g, int node)
             serves_unseen(g, node));
 }
 
+bool group_node_answers(const struct group *group, int node)
+{
+    return facts_seen(group, node) || answers(group, node);
+}
+
+enum group_answer group_serves(const struct group *group)
+{
+    enum group_answer all = GROUP_NO;
+
+    for (int i = 0; i < group->n_nodes; i++) {
+        const struct group_node *n = &group->node[i];
+        bool unseen = n->serving == GROUP_UNSURE && !n->confirmed_out &&
+                      (i == group->holder || group->holder == GROUP_NOBODY);
+        enum group_answer own = n->serving == GROUP_YES || unseen ? facts_own(group, i) : GROUP_NO;
+
+        if (own == GROUP_YES || (own == GROUP_UNSURE && !unseen)) {
+            return GROUP_YES;
+        }
+        all = own == GROUP_UNSURE ? GROUP_UNSURE : all;
+    }
+    return all;
+}
+
 /* A holder that stops answering is left to its policy for a while: it restarts in place or moves,
  * as it was told to. What was stopped by a move that came to nothing is started again at once. */
 static bool wavers(const struct group *g, int node)

@@ -359,6 +359,9 @@ enum baton_err group_step(
         group->rules_new = false;
         hold_end(group, effects, "another policy was loaded");
     }
+    if (group->served_ms == 0 || group_serves(group) == GROUP_YES) {
+        group->served_ms = group->now_ms;
+    }
     err = take_event(group, event, effects, error);
     follow_plans(group, effects);
     if (group->holder != holder) {

@@ -66,12 +66,10 @@ void hold_until_out(
 
     if (g->peers == NULL) {
         FORMAT_TEXT(
-            way,
-            "; when it is switched off for certain, say so: "
-            "baton confirm-out %s %s --reason \"how I know\"",
-            g->name, g->node[node].name);
+            way, ". Is %s off? Then: baton confirm-out %s %s --reason \"how I know\"",
+            g->node[node].name, g->name, g->node[node].name);
     } else if (node == g->holder) {
-        SET_TEXT(way, "; if it can't be mended, switch it off: another server takes over then");
+        SET_TEXT(way, ". Repair it, or switch it off: another server takes over then");
     }
     va_start(args, format);
     vsnprintf(why, sizeof why - strlen(way), format, args);
@@ -85,8 +83,7 @@ void hold_until_yes(struct group *g, struct group_effects *fx, int node)
 {
     hold_begin(
         g, fx, GROUP_HOLD_ASK, node,
-        "%s could take over, and a person decides that (failover=\"ask\"): baton failover %s --to "
-        "%s",
+        "a failover waits for your yes. Shall %s take over? Then: baton failover %s --to %s",
         g->node[node].name, g->name, g->node[node].name);
 }
 

@@ -277,6 +277,7 @@ struct group {
     int64_t move_ms[GROUP_MOVES_MAX]; /* times of recent unplanned handovers */
     struct group_recorded recorded;
     struct group_alerts alerts;
+    int64_t served_ms;     /* clients were served until then, or the group began */
     int home;              /* who was Active last; a start that fails does not count */
     int moved_to;          /* who had the baton last */
     int64_t moved_ms;      /* since when he has it; INT64_MIN: longer than anybody remembers */

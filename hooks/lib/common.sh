@@ -191,8 +191,12 @@ is_over() {
     esac
 }
 
-# What happened, in one sentence.
+# What happened, in one sentence. A hold needs a person, who gets the headline with its command.
 sentence() {
+    if [ "${BATON_EVENT:-}" = hold ] && [ -n "${BATON_HEADLINE:-}" ]; then
+        one_line "$BATON_HEADLINE" 400
+        return
+    fi
     case ${BATON_EVENT:-} in
     failover) what="failover begins" ;;
     failback) what="planned move begins" ;;

@@ -52,7 +52,7 @@ START_TEST(status_says_who_holds_it_and_why_it_stays)
 {
     cli_run("status mail");
     cli_ends(0);
-    cli_says("mail  held by server01, Active for 1 min 29 s, epoch 1");
+    cli_says("mail runs on server01. server02 is ready. Nothing to do.");
     cli_says("* server01");
     cli_says("Standby");
     cli_says("server02 -> FailingOver: server01 holds the baton and is fit");
@@ -64,8 +64,8 @@ END_TEST
 START_TEST(status_of_a_hold_says_what_to_do)
 {
     cli_run("status empty");
-    cli_says("held by nobody");
-    cli_says("HOLD for 1 min 24 s  server01 is not confirmed out");
+    cli_says("empty may be DOWN. server01 does not answer. ");
+    cli_says("HOLD (unconfirmed) for 1 min 24 s");
     cli_says("baton confirm-out empty server01 --reason");
 }
 END_TEST
@@ -99,12 +99,12 @@ START_TEST(without_etcd_old_news_is_told_with_its_age)
     start_anew("server02", "at(60, lose_store())");
     cli_run("check mail");
     cli_ends(3);
-    cli_says("who serves is not known: server02 has not reached etcd for 3");
+    cli_says("mail is in an UNKNOWN state. server02 has not reached etcd for 3");
     cli_says("'active'=0");
     cli_run("status mail");
-    cli_says("who serves is NOT KNOWN");
+    cli_says("mail is in an UNKNOWN state");
     cli_says("etcd is unreachable; it was Active 3");
-    cli_says_not("held by");
+    cli_says_not("runs on");
     cli_says_not("holds the baton");
     start_anew("server01", "at(60, lose_store())");
     cli_run("check mail");
@@ -261,7 +261,7 @@ START_TEST(watch_on_a_terminal_leaves_on_q)
 {
     struct cli cli = cli_begin_on(40, 120, "status mail --watch");
 
-    cli_until(&cli, "held by");
+    cli_until(&cli, "runs on");
     cli_type(&cli, "q");
     cli_end(&cli);
     cli_ends(0);
@@ -409,16 +409,17 @@ START_TEST(check_says_in_one_line_what_is_wrong_and_what_to_do)
 {
     cli_run("check mail");
     cli_ends(0);
-    ck_assert_ptr_eq(strstr(cli_out, "BATON OK - mail: server01 is Active |"), cli_out);
+    ck_assert_ptr_eq(
+        strstr(cli_out, "BATON OK - mail runs on server01. server02 is ready. |"), cli_out);
     cli_says("'active'=1;;1:;0;1");
     ck_assert_ptr_eq(strchr(cli_out, '\n') + 1, cli_out + strlen(cli_out));
     cli_run("check empty");
     cli_ends(2);
-    cli_says("BATON CRITICAL - empty: holds (unconfirmed)");
-    cli_says("To do: make sure that the node is off");
+    cli_says("BATON CRITICAL - empty may be DOWN.");
+    cli_says("Is server01 off? Then: baton confirm-out empty server01");
     cli_run("check"); /* both: the worst counts, and what is well is not named */
     cli_ends(2);
-    cli_says("BATON CRITICAL - empty: holds");
+    cli_says("BATON CRITICAL - empty may be DOWN");
     cli_says("'mail active'=1");
     ck_assert_ptr_null(strstr(cli_out, "mail: server01"));
     cli_run("check empty --format prtg"); /* PRTG reads the state from the JSON */

@@ -205,7 +205,7 @@ static void wait_until_status_says(const char *socket, const char *part)
 
 START_TEST(it_says_what_it_would_do_and_touches_nothing)
 {
-    wait_until_status_says(SHADOW_SOCKET, "held by server01, Active");
+    wait_until_status_says(SHADOW_SOCKET, "* server01  Active");
     wait_until_status_says(SHADOW_SOCKET, "Standby");
     says("SHADOW  takes no action; nothing yet that it would have done");
     take_file("ok-server01");
@@ -251,11 +251,11 @@ END_TEST
 
 START_TEST(it_follows_what_moves_the_service)
 {
-    wait_until_status_says(SHADOW_SOCKET, "held by server01, Active");
+    wait_until_status_says(SHADOW_SOCKET, "* server01  Active");
     wait_until_status_says(SHADOW_SOCKET, "Standby");
     take_file("up-server01");
     put_file("up-server02", "");
-    wait_until_status_says(SHADOW_SOCKET, "held by server02, Active");
+    wait_until_status_says(SHADOW_SOCKET, "* server02  Active");
     ck_assert(!is_there("up-server01") && is_there("up-server02"));
     baton(SHADOW_SOCKET, "history mail");
     says("something else moved it");
@@ -291,12 +291,12 @@ START_TEST(one_that_acts_may_run_on_the_same_configuration)
 
     wait_until_status_says(SHADOW_SOCKET, "Standby");
     real = start(false);
-    wait_until_status_says("control.sock", "held by server01, Active");
+    wait_until_status_says("control.sock", "* server01  Active");
     wait_until_status_says("control.sock", "Standby");
     ck_assert_ptr_eq(strstr(out, "SHADOW"), NULL);
     take_file("ok-server01");
-    wait_until_status_says("control.sock", "held by server02, Active");
-    wait_until_status_says(SHADOW_SOCKET, "held by server02, Active");
+    wait_until_status_says("control.sock", "* server02  Active");
+    wait_until_status_says(SHADOW_SOCKET, "* server02  Active");
     ck_assert(!is_there("up-server01") && is_there("up-server02"));
     ck_assert(is_there("state/journal.db") && is_there("state/shadow/journal.db"));
     stop(real);

@@ -463,7 +463,7 @@ START_TEST(a_dead_holder_is_never_assumed_dead)
     story_pass(&s, 5000);
     ck_traced("[cancelled] failover to server02 cancelled: server01 is not confirmed out: ssh: no "
               "answer");
-    ck_traced("when it is switched off for certain, say so: baton confirm-out mail server01");
+    ck_traced("Is server01 off? Then: baton confirm-out mail server01");
     ck_assert(!s.node[1].serving);
     ck_assert_int_eq(s.group->holder, 0);
     ck_assert_int_eq(s.group->n_moves, 0); /* it came to nothing */
@@ -1812,7 +1812,7 @@ START_TEST(a_rogue_that_cannot_be_stopped_is_an_alert_and_a_hold)
     story_pass(&s, 6000);
     ck_traced(
         "[hold] server02 serves without the baton and can't be stopped: switch it off; when it "
-        "is switched off for certain, say so: baton confirm-out mail server02");
+        "Is server02 off? Then: baton confirm-out mail server02");
     s.two_served = 0;
     story_end(&s);
 }

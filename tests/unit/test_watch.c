@@ -52,7 +52,7 @@ START_TEST(it_shows_the_group_and_leaves_as_it_came)
 {
     watch(24);
     cli_until(&cli, ENTERS);
-    cli_until(&cli, "held by");
+    cli_until(&cli, "runs on");
     cli_until(&cli, "q leaves");
     cli_type(&cli, "q");
     ends_well();
@@ -111,7 +111,7 @@ START_TEST(what_does_not_fit_can_be_scrolled_to)
     cli_until(&cli, "↑ more");
     ck_assert_int_eq(ioctl(cli.fd, TIOCSWINSZ, &large), 0);
     cli_until(&cli, "q leaves");
-    cli_until(&cli, "held by");
+    cli_until(&cli, "runs on");
     cli_type(&cli, "?");
     cli_until(&cli, "baton why mail");
     cli_type(&cli, "q");

@@ -38,45 +38,61 @@ static size_t used;
 #define STEP(status, more)                                                                         \
     "{'what':'start','action':'start postfix','node':'server02','status':'" status                 \
     "','attempts':3" more "}"
+#define DOWN "'serves':'no','down_for_ms':10400,"
+#define DEAD(more)                                                                                 \
+    "{'name':'server01','state':'Degraded','holder':true,'fit':'no','serving':'unsure'," more      \
+    ",'probes':[{'name':'smtp','status':'fail'},{'name':'imap','status':'unknown'}]}"
+#define WAITS(hold, node, more)                                                                    \
+    DOWN "'holder':'server01','hold':{'name':'" hold "','node':'" node                             \
+         "','for_ms':5000},'nodes':[" DEAD(more) "," SERVER02 "]"
 #define PEERS(more) WELL ",'peers':{'self':'server01'," more "}"
 
 static const struct {
     const char *group, *says[6];
 } cases[] = {
     {WELL,
-     {"mail  held by server01, Active for 1 min, epoch 7", "* server01", "1 ok", "resting", "OK - ",
-      "server01 is Active"}},
+     {"mail runs on server01. server02 is ready. Nothing to do.\n", "* server01", "1 ok", "resting",
+      "OK - mail runs on server01. server02 is ready. |", "epoch 7"}},
     {"'holder':'','phase':'settling','nodes':[]",
-     {"held by nobody, epoch 7, settling after the start", "UNKNOWN",
-      "does not know yet who serves", "the policy has not been asked yet"}},
-    {"'holder':'','nodes':[" SERVER02 "]",
-     {"CRITICAL", "no node serves, and none holds the baton"}},
-    {"'holder':'server01','nodes':[{'name':'server01','state':'Degraded','holder':true,'fit':'no',"
-     "'fit_why':'smtp failed "
-     "3/3','probes':[{'name':'smtp','status':'fail'},{'name':'imap','status':"
-     "'unknown'}]}]",
-     {"smtp fail, imap unknown", "server01 holds the baton and is Degraded: smtp failed 3/3",
-      "baton why mail says what it waits for"}},
+     {"UNKNOWN - mail is being checked. batond does not know yet who serves",
+      "the policy has not been asked yet"}},
+    {DOWN "'holder':'','nodes':[" SERVER02 "]",
+     {"CRITICAL - mail is DOWN for 10 s. server02 is ready. To see what Baton waits for"}},
+    {DOWN "'holder':'server01','nodes':[" DEAD("'answers':true") "]",
+     {"smtp fail, imap unknown",
+      "mail is DOWN for 10 s. On server01, smtp fails. No other server is ready.\n",
+      "baton why mail"}},
     {UNSEEN("60001"),
-     {"\n  whether server02 serves can't be seen: sudo: no tty\n", "WARNING",
-      "whether server02 serves can't be seen, a failover would end on hold: sudo: no tty",
-      "see why with baton status mail"}},
-    {UNSEEN("2000"), {"\n  whether server02 serves can't be seen: sudo: no tty\n", "OK - "}},
+     {"\n  can't see whether server02 serves: sudo: no tty\n", "WARNING",
+      "A failover would wait for you: Baton can't see what runs on server02."}},
+    {UNSEEN("2000"), {"\n  can't see whether server02 serves: sudo: no tty\n", "OK - "}},
 
-    {HOLD("two-serve"),
-     {"HOLD for 5 s  the reason", "stop the service on the node that should not serve",
-      "holds (two-serve), it will not move: the reason"}},
-    {HOLD("unconfirmed"), {"make sure that the node is off", "baton confirm-out mail NODE"}},
-    {WELL ",'hold':{'name':'unconfirmed','node':'server02','why':'silent'}",
-     {"make sure that server02 is off", "baton confirm-out mail server02 --reason"}},
-    {HOLD("moves"), {"find out why it moved so often (baton history mail --since 2h)"}},
-    {HOLD("policy") ",'policy':{'file':'mail.lua'}", {"correct mail.lua, then baton reload"}},
-    {HOLD("epoch"), {"find out who else grants", "baton resume mail"}},
-    {HOLD("journal"), {"make room on the disk of the state directory; it clears by itself"}},
-    {HOLD("frozen"), {"this is a bug; keep the log and the journal and report it"}},
+    {"'holder':'','hold':{'name':'two-serve'},'nodes':[{'name':'a','serving':'yes'},{'name':'b','"
+     "serving':'yes'}]",
+     {"CRITICAL - mail runs TWICE, on a and b.", "\nStop it by hand on all but one"}},
+    {WAITS("unconfirmed", "server01", "'answers':false"),
+     {"mail is DOWN for 10 s. server01 does not answer. server02 is ready.\n"
+      "Is server01 off? Then: baton confirm-out mail server01 --reason \"how I know\"\n",
+      "CRITICAL - mail is DOWN for 10 s. server01 does not answer. server02 is ready. Is server01 "
+      "off?",
+      "\"text\":\"mail is DOWN for 10 s. server01 does not answer.", "HOLD (unconfirmed) for 5 s"}},
+    {WAITS("unconfirmed", "server01", "'answers':true"),
+     {"Baton can't see whether it runs on server01."}},
+    {WAITS("unconfirmed", "server01", "'serving':'yes'"),
+     {"Baton can't stop it on server01.", "\nSwitch server01 off. Then: baton confirm-out"}},
+    {WAITS("ask", "server02", "'answers':true"),
+     {"On server01, smtp fails. server02 is ready.\n"
+      "Shall server02 take over? Then: baton failover mail --to server02\n"}},
+    {HOLD("policy") ",'policy':{'file':'mail.lua'}",
+     {"the policy is broken: the reason.", "Correct mail.lua. Then: baton reload"}},
+    {HOLD("epoch"), {"Find out who else grants", "baton resume mail"}},
+    {HOLD("journal"),
+     {"It can't fail over: the reason.\nMake room on the disk of the state directory"}},
+    {HOLD("frozen"), {"This is a bug: keep the log and the journal"}},
     {WELL ",'paused':true,'paused_why':'new disks'",
-     {"PAUSED  new disks", "baton resume mail, when the work is done", "WARNING",
-      "paused, it would not move: new disks"}},
+     {"mail runs on server01. Baton is paused and moves nothing (new disks).\n",
+      "Is the work done? Then: baton resume mail", "WARNING"}},
+    {HOLD("epoch") ",'paused':true,'paused_why':'new disks'", {"PAUSED  new disks"}},
 
     {WELL
      ",'plans':[{'kind':'failover','from':'server01','taker':'server02','for_ms':1500,'why':"
@@ -85,7 +101,7 @@ static const struct {
          ",'attempt':2") "," STEP("pending", "") "," STEP("failed", ",'detail':'exit 1'") "]}]",
      {"failover from server01 to server02 for 1.5 s", "step 2 of 4: start postfix on server02",
       "attempt 2 of 3", "why: smtp failed", "on server02: exit 1",
-      "failover to server02 runs, step 2 of 4"}},
+      "Baton is moving it to server02. Nothing to do."}},
     {WELL ",'why':[{'node':'server02','to':'FailingOver','reason':'server01 is fit','again_in_ms':"
           "4000,'illegal':'the holder is not out'}]",
      {"why it stays", "server02 -> FailingOver: server01 is fit", "looked at again in 4 s",
@@ -99,14 +115,15 @@ static const struct {
     {WELL ",'readiness':{'checks':[" CHECK("unknown", "no answer") "]}",
      {"not known to be ready", "server02: the share is there: no answer, for 2 s"}},
     {WELL ",'readiness':{'checks':[" CHECK("unknown", "") "," CHECK("fail", "not mounted") "]}",
-     {"NOT READY", "0 of 2 checks are so", "See baton preflight mail", "not ready for a move"}},
+     {"NOT READY", "0 of 2 checks are so", "To see what to do: baton preflight mail",
+      "A failover may fail"}},
 
     {"'holder':'server01','nodes':[" SERVER01 ",{'name':'server02','state':'Degraded','fit':'no',"
      "'maintenance':'disks','maintenance_for_ms':18000000,'maintenance_forgotten':true}]",
-     {"MAINTENANCE  server02 for 5 h", "Was it forgotten?", "baton maintenance mail server02 --end",
-      "WARNING - mail: server02 is in maintenance for 5 h and may be forgotten (disks)"}},
+     {"MAINTENANCE  server02 for 5 h", "baton maintenance mail server02 --end",
+      "WARNING - mail runs on server01. server02 is in maintenance for 5 h and may be forgotten."}},
 
-    {WELL ",'shadow':true", {"SHADOW  takes no action; nothing yet", "seen by a shadow"}},
+    {WELL ",'shadow':true", {"SHADOW  takes no action; nothing yet", "This batond is a shadow"}},
     {WELL ",'shadow':true,'would':{'for_ms':2000,'text':'would fail over','ended':'the fence'}",
      {"2 s ago it would fail over", "ended at: the fence"}},
     {WELL ",'alerts':{'last':{'for_ms':2000,'text':'PRTG: down','result':'noted'},'standing':[1],"
@@ -139,7 +156,7 @@ static const struct {
       "all other nodes consented 100 ms ago"}},
     {PEERS("'told':true,'decides':'server01','mine':true,'lease':{'refusal':'it is full'}"),
      {"nothing can be written: it is full", "CRITICAL",
-      "it can't move, nothing can be written to the store: it is full"}},
+      "It can't fail over, etcd takes no writes: it is full"}},
     {PEERS("'told':true,'failsafe':{'asks':true,'error':'server02 is silent'}"),
      {"the store is out of reach; asks the other nodes", "server02 is silent"}},
 };
@@ -363,7 +380,8 @@ START_TEST(each_state_is_told_with_what_to_do)
 
     snprintf(
         answer, sizeof answer,
-        "{'ok':true,'groups':[{'name':'mail','epoch':7,%s}],'group':{'name':'mail','epoch':7,%s}}"
+        "{'ok':true,'groups':[{'name':'mail','epoch':7,'serves':'yes',%s}],"
+        "'group':{'name':'mail','epoch':7,'serves':'yes',%s}}"
         "\n",
         group, group);
     answer_with(HTTP_OK, answer);

@@ -7,6 +7,7 @@
 #ifndef BATON_TOOLS_BATON_H
 #define BATON_TOOLS_BATON_H
 
+#include "base/date.h"
 #include "base/text_json.h"
 #include "control/when.h"
 
@@ -89,16 +90,13 @@ int status_watch(const struct args *args);          /* watch.c */
 void status_print(FILE *out, const json_t *status); /* status.c: an answer to "status" */
 void status_print_reasons(FILE *out, const json_t *group, const char *indent);
 
-void status_print_drill(FILE *out, const json_t *group);       /* drill.c */
-void status_print_maintenance(FILE *out, const json_t *group); /* maintenance.c */
+void status_print_drill(FILE *out, const json_t *group);                     /* drill.c */
+void status_print_maintenance(FILE *out, const json_t *group, bool advises); /* maintenance.c */
 /* history.c: a row of the history as "21:59:03  server01  Active -> Degraded …". */
 const char *history_line(const json_t *row, char *text, size_t size);
 
 /* peers.c: nothing where the group has none. */
 void peers_print(FILE *out, const json_t *group);
-/* The headline if this peer can't see whether the holder serves. False if it can: nothing is
- * printed. */
-bool peers_print_blind(FILE *out, const json_t *group);
 const char *peers_node(const json_t *node, char *text, size_t size); /* "silent, on hold (moves)" */
 /* An answer with "passed_on", without a line's end: "the pause of mail is passed on to …". */
 void peers_print_passed(const json_t *answer, const char *what, const char *group);
@@ -162,8 +160,6 @@ const char *print_dim(void);
 const char *print_plain(void);
 /* "2026-11-24 22:59:03", in the local time zone. */
 const char *print_time(int64_t wall_ms, bool with_ms, char *text, size_t size);
-/* "850 ms", "12 s", "3 min 20 s", "5 h 12 min", "3 d 4 h". */
-const char *print_age(int64_t ms, char *text, size_t size);
 /* "grant", "start: add the floating address"; a kind that its action's name says, once. */
 const char *print_step_words(const json_t *step, char *text, size_t size);
 void print_json(const json_t *json);

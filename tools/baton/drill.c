@@ -20,7 +20,7 @@ static void print_last(FILE *out, const json_t *last)
     fprintf(
         out, "  last drill %s%s%s, %s ago: ", print_colour(bool_at(last, "ok") ? "ok" : "fail"),
         bool_at(last, "ok") ? "done" : "FAILED", print_plain(),
-        print_age(int_at(last, "for_ms"), age, sizeof age));
+        date_span(int_at(last, "for_ms"), age, sizeof age));
     if (json_is_integer(json_object_get(last, "there_ms"))) {
         fprintf(
             out, "no answer for %lld ms there, %lld ms back\n", (long long)int_at(last, "there_ms"),
@@ -57,7 +57,7 @@ void status_print_drill(FILE *out, const json_t *group)
         fprintf(
             out, "  drill planned for %s, in %s, %s\n",
             local_time(text_at(planned, "at"), at, sizeof at),
-            print_age(int_at(planned, "in_ms"), age, sizeof age), text_at(planned, "why"));
+            date_span(int_at(planned, "in_ms"), age, sizeof age), text_at(planned, "why"));
     }
     if (json_is_object(json_object_get(drill, "last"))) {
         print_last(out, json_object_get(drill, "last"));

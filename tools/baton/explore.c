@@ -40,7 +40,7 @@ static void show_progress(void *arg, const struct explore_progress *progress)
 
         snprintf(
             left, sizeof left, ", %s left",
-            print_age((int64_t)(progress->left_s * 1000), age, sizeof age));
+            date_span((int64_t)(progress->left_s * 1000), age, sizeof age));
     }
     fprintf(
         stderr, "\r\033[K%s: %lld of %lld, %lld runs (%.0f a second), %lld states%s", level,
@@ -111,7 +111,7 @@ static void print_statistics(const struct explore_result *result)
         (long long)result->points, (long long)result->waits);
     printf(
         "to serve again within %s of the last repair\n",
-        print_age(result->bound_ms, age, sizeof age));
+        date_span(result->bound_ms, age, sizeof age));
 }
 
 static void print_result(
@@ -161,7 +161,7 @@ static void print_speed(const struct explore_result *result)
     char age[64];
 
     fprintf(
-        stderr, "took %s, %.0f runs a second\n", print_age(result->took_ms, age, sizeof age),
+        stderr, "took %s, %.0f runs a second\n", date_span(result->took_ms, age, sizeof age),
         (double)result->done.runs * 1000 / (double)(result->took_ms > 0 ? result->took_ms : 1));
 }
 

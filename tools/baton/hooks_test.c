@@ -117,6 +117,7 @@ static int make_facts(const struct test *test, struct world_pair *fact)
             (struct world_pair){"PLAN", is_one_of(sample->event, back) ? "failback" : "failover"};
         fact[n++] = (struct world_pair){"UNTIL", ""};
         fact[n++] = (struct world_pair){"WHY", sample->why};
+        fact[n++] = (struct world_pair){"HEADLINE", ""};
     }
     if (!test->args->really) {
         fact[n++] = (struct world_pair){"TEST", "yes"};
@@ -178,7 +179,7 @@ static void print_hook(const json_t *hook)
     }
     fprintf(
         out, "  %s%-9s%s  %-24s %8s%s%s\n", print_colour(ok ? "ok" : "fail"), said, print_plain(),
-        text_at(hook, "name"), print_age(int_at(hook, "ms"), age, sizeof age),
+        text_at(hook, "name"), date_span(int_at(hook, "ms"), age, sizeof age),
         json_is_integer(code) ? "" : "  ", json_is_integer(code) ? "" : detail);
     print_lines(out, text_at(hook, "out"));
     print_lines(out, text_at(hook, "err"));

@@ -1,7 +1,7 @@
 /* baton maintenance: one server out while somebody works on it; and its lines in the status. */
 #include "baton.h"
 
-void status_print_maintenance(FILE *out, const json_t *group)
+void status_print_maintenance(FILE *out, const json_t *group, bool advises)
 {
     const json_t *node;
     char age[64], at[64];
@@ -15,15 +15,15 @@ void status_print_maintenance(FILE *out, const json_t *group)
         }
         fprintf(
             out, "  %sMAINTENANCE%s  %s for %s", print_colour("paused"), print_plain(),
-            text_at(node, "name"), print_age(int_at(node, "maintenance_for_ms"), age, sizeof age));
+            text_at(node, "name"), date_span(int_at(node, "maintenance_for_ms"), age, sizeof age));
         if (when_sent(text_at(node, "maintenance_until"), &until_ms)) {
             fprintf(
                 out, ", ends in %s at %s",
-                print_age(int_at(node, "maintenance_left_ms"), age, sizeof age),
+                date_span(int_at(node, "maintenance_left_ms"), age, sizeof age),
                 print_time(until_ms, false, at, sizeof at));
         }
         fprintf(out, " (%s)\n", text_at(node, "maintenance"));
-        if (!json_is_string(json_object_get(node, "maintenance_until"))) {
+        if (advises && !json_is_string(json_object_get(node, "maintenance_until"))) {
             fprintf(
                 out, "    %sto do: baton maintenance %s %s --end, when the work is done\n",
                 bool_at(node, "maintenance_forgotten") ? "Was it forgotten?\n    " : "",

@@ -211,7 +211,7 @@ void alerts_print(FILE *out, const json_t *group)
     }
     fprintf(
         out, "  %salarm%s  %s ago: %s; %s", print_colour(standing > 0 ? "fail" : "ok"),
-        print_plain(), print_age(int_at(last, "for_ms"), age, sizeof age), text_at(last, "text"),
+        print_plain(), date_span(int_at(last, "for_ms"), age, sizeof age), text_at(last, "text"),
         text_at(last, "result"));
     if (text_at(alerts, "wanted")[0] != '\0') {
         fprintf(out, "; it waits for the policy, see below");

@@ -47,7 +47,7 @@ static void print_step(const json_t *step)
             (long long)int_at(step, "attempts"));
     }
     if (!running && json_object_get(step, "took_ms") != NULL) {
-        printf(", %s", print_age(int_at(step, "took_ms"), age, sizeof age));
+        printf(", %s", date_span(int_at(step, "took_ms"), age, sizeof age));
     }
     if (strcmp(status, "failed") == 0 || strcmp(status, "resting") == 0) {
         printf(": %s", text_at(step, "text"));
@@ -106,7 +106,7 @@ static int print_verdict(const struct args *args, const json_t *line)
             "%s holds %s%s%s now, epoch %lld, after %s\n",
             text_at(line, "holder")[0] != '\0' ? text_at(line, "holder") : "nobody", print_bold(),
             args->word[0], print_plain(), (long long)int_at(line, "epoch"),
-            print_age(int_at(line, "took_ms"), age, sizeof age));
+            date_span(int_at(line, "took_ms"), age, sizeof age));
     } else if (json_object_get(line, "text") != NULL) {
         printf("%s: %s\n", args->word[0], text_at(line, "text"));
     }

@@ -8,30 +8,6 @@ static const json_t *part(const json_t *group, const char *name)
     return json_object_get(json_object_get(group, "peers"), name);
 }
 
-bool peers_print_blind(FILE *out, const json_t *group)
-{
-    const json_t *peers = json_object_get(group, "peers"), *failsafe = part(group, "failsafe");
-    char age[64];
-
-    if (text_at(failsafe, "holder")[0] != '\0') {
-        fprintf(
-            out, "held by %s, %swhich can't reach etcd%s (failsafe, last heard %s ago)",
-            text_at(failsafe, "holder"), print_colour("unknown"), print_plain(),
-            print_age(int_at(failsafe, "asked_ago_ms"), age, sizeof age));
-        return true;
-    }
-    if (!bool_at(peers, "blind")) {
-        return false;
-    }
-    fprintf(
-        out, "%swho serves is NOT KNOWN%s: etcd is unreachable for %s", print_colour("unknown"),
-        print_plain(), print_age(int_at(peers, "stale_ms"), age, sizeof age));
-    if (text_at(peers, "decides")[0] != '\0') {
-        fprintf(out, "; last known holder %s", text_at(peers, "decides"));
-    }
-    return true;
-}
-
 static void print_who(FILE *out, const json_t *group)
 {
     const json_t *peers = json_object_get(group, "peers");
@@ -40,10 +16,8 @@ static void print_who(FILE *out, const json_t *group)
     fprintf(out, "  this is %s; ", text_at(peers, "self"));
     if (int_at(peers, "stale_ms") > 0) {
         fprintf(
-            out,
-            "%sno news of the other nodes for %s%s. To do: etcdctl endpoint health --cluster\n",
-            print_colour("fail"), print_age(int_at(peers, "stale_ms"), age, sizeof age),
-            print_plain());
+            out, "%sno news of the other nodes for %s%s\n", print_colour("fail"),
+            date_span(int_at(peers, "stale_ms"), age, sizeof age), print_plain());
     } else if (text_at(part(group, "failsafe"), "holder")[0] != '\0') {
         fputs("it does not take the baton while the holder asks for consent\n", out);
     } else if (bool_at(peers, "stranger")) {
@@ -72,13 +46,13 @@ static void print_lease(FILE *out, const json_t *group)
     if (mine && json_is_integer(json_object_get(lease, "proven_for_ms"))) {
         fprintf(
             out, "proven for %s more; ",
-            print_age(int_at(lease, "proven_for_ms"), text, sizeof text));
+            date_span(int_at(lease, "proven_for_ms"), text, sizeof text));
     } else if (mine) {
         fprintf(out, "%snot proven any more%s; ", print_colour("fail"), print_plain());
     }
     if (json_is_integer(json_object_get(lease, "renewed_ago_ms"))) {
         fprintf(
-            out, "renewed %s ago", print_age(int_at(lease, "renewed_ago_ms"), text, sizeof text));
+            out, "renewed %s ago", date_span(int_at(lease, "renewed_ago_ms"), text, sizeof text));
     } else {
         fputs("not renewed yet", out);
     }
@@ -111,7 +85,7 @@ static void print_guardian(FILE *out, const json_t *group)
     } else if (bool_at(guardian, "armed")) {
         fprintf(
             out, "    guardian  armed, stops it in %s unless told otherwise\n",
-            print_age(int_at(guardian, "stops_in_ms"), text, sizeof text));
+            date_span(int_at(guardian, "stops_in_ms"), text, sizeof text));
     }
 }
 
@@ -124,7 +98,7 @@ static void print_failsafe(FILE *out, const json_t *group)
         fprintf(
             out, "    failsafe  %sthe store is out of reach%s; all other nodes consented %s ago\n",
             print_colour("unknown"), print_plain(),
-            print_age(int_at(failsafe, "vouched_ago_ms"), text, sizeof text));
+            date_span(int_at(failsafe, "vouched_ago_ms"), text, sizeof text));
     } else if (bool_at(failsafe, "asks")) {
         fprintf(
             out, "    failsafe  %sthe store is out of reach%s; asks the other nodes\n",
@@ -150,7 +124,7 @@ void peers_print(FILE *out, const json_t *group)
     if (json_is_integer(json_object_get(peers, "promised_for_ms"))) {
         fprintf(
             out, "    consent   takes no baton for %s\n",
-            print_age(int_at(peers, "promised_for_ms"), text, sizeof text));
+            date_span(int_at(peers, "promised_for_ms"), text, sizeof text));
     }
 }
 

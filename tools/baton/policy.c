@@ -140,11 +140,11 @@ static void print_actions(const json_t *object, const char *key)
     {
         printf(
             "    %zu. %s, within %s", i + 1, text_at(action, "name"),
-            print_age(int_at(action, "deadline_ms"), age, sizeof age));
+            date_span(int_at(action, "deadline_ms"), age, sizeof age));
         if (int_at(action, "attempts") > 1) {
             printf(
                 ", up to %lld times, %s apart", (long long)int_at(action, "attempts"),
-                print_age(int_at(action, "retry_ms"), age, sizeof age));
+                date_span(int_at(action, "retry_ms"), age, sizeof age));
         }
         printf("%s\n", bool_at(action, "undo") ? ", can be undone" : "");
     }
@@ -161,8 +161,8 @@ static void print_policy(const json_t *object, const char *how)
     {
         printf(
             "    %s every %s, waits %s; fails after %lld in a row, well after %lld\n",
-            text_at(item, "name"), print_age(int_at(item, "every_ms"), every, sizeof every),
-            print_age(int_at(item, "timeout_ms"), timeout, sizeof timeout),
+            text_at(item, "name"), date_span(int_at(item, "every_ms"), every, sizeof every),
+            date_span(int_at(item, "timeout_ms"), timeout, sizeof timeout),
             (long long)int_at(item, "fall"), (long long)int_at(item, "rise"));
     }
     if (json_array_size(json_object_get(object, "transitions")) > 0) {

@@ -37,7 +37,7 @@ static const char *shift_words(const struct replay_row *row, char *text, size_t 
     char age[64];
 
     snprintf(
-        text, size, "%s %s", print_age(later < 0 ? -later : later, age, sizeof age),
+        text, size, "%s %s", date_span(later < 0 ? -later : later, age, sizeof age),
         later < 0 ? "earlier" : "later");
     return text;
 }
@@ -207,8 +207,8 @@ static json_t *notes(const struct replaying *r)
                 json_sprintf(
                     "%s is recorded every %s, and asked every %s by the new policy: it would have "
                     "seen more",
-                    name, print_age(every_ms, one, sizeof one),
-                    print_age(table->probe[i].every_ms, two, sizeof two)));
+                    name, date_span(every_ms, one, sizeof one),
+                    date_span(table->probe[i].every_ms, two, sizeof two)));
         }
     }
     json_object_foreach(r->unasked, key, value)

@@ -164,7 +164,7 @@ void tell_end(
         printf(", %s", unit->copied);
     }
     if (took_ms >= 1000 && strcmp(outcome, "waits") != 0) {
-        printf(" (%s)", print_age(took_ms, age, sizeof age));
+        printf(" (%s)", date_span(took_ms, age, sizeof age));
     }
     putchar('\n');
     print_lines(more);

@@ -1,5 +1,6 @@
 /* baton status, baton why: how a group is, in words for the middle of the night. */
 #include "baton.h"
+#include "control/verdict.h"
 
 #include <libsmartcols.h>
 #include <stdlib.h>
@@ -70,7 +71,7 @@ static void add_node(struct libscols_table *table, const json_t *node)
         name, sizeof name, "%s %s", bool_at(node, "holder") ? "*" : " ", text_at(node, "name"));
     set_cell(line, NODE, name, bool_at(node, "holder") ? print_bold() : "");
     set_cell(line, STATE, state, print_colour(state));
-    set_cell(line, SINCE, print_age(int_at(node, "for_ms"), age, sizeof age), "");
+    set_cell(line, SINCE, date_span(int_at(node, "for_ms"), age, sizeof age), "");
     set_cell(line, FIT, text_at(node, "fit"), print_colour(text_at(node, "fit")));
     set_cell(line, SERVING, text_at(node, "serving"), "");
     set_cell(
@@ -112,7 +113,7 @@ static void print_unseen(FILE *out, const json_t *nodes)
         if (strcmp(text_at(node, "serving"), "unsure") == 0 &&
             text_at(node, "serving_why")[0] != '\0') {
             fprintf(
-                out, "  whether %s serves can't be seen: %s\n", text_at(node, "name"),
+                out, "  can't see whether %s serves: %s\n", text_at(node, "name"),
                 text_at(node, "serving_why"));
         }
     }
@@ -155,48 +156,19 @@ static void print_nodes(FILE *out, const json_t *group)
 
 /* ---- The head of a group --------------------------------------------------------------- */
 
-static const json_t *holder_node(const json_t *group)
+/* The consequence, the cause, and on a line of its own the action. */
+static void print_headline(FILE *out, const json_t *group, struct verdict *verdict)
 {
-    const json_t *node;
-    size_t i;
+    static const char *const colours[] = {"ok", "paused", "fail", "unknown"};
 
-    json_array_foreach(json_object_get(group, "nodes"), i, node)
-    {
-        if (bool_at(node, "holder")) {
-            return node;
-        }
+    verdict_judge(group, verdict);
+    fprintf(
+        out, "%s%s%s %s.%s %s%s\n", print_bold(), print_colour(colours[verdict->level]),
+        text_at(group, "name"), verdict->state, print_plain(), verdict->text,
+        verdict->level == VERDICT_OK || verdict->busy ? " Nothing to do." : "");
+    if (verdict->advice[0] != '\0') {
+        fprintf(out, "%s\n", verdict->advice);
     }
-    return NULL;
-}
-
-static void print_holder(FILE *out, const json_t *group)
-{
-    const json_t *holder = holder_node(group);
-    char age[64];
-
-    if (holder == NULL && int_at(json_object_get(group, "peers"), "stale_ms") > 0) {
-        fprintf(out, "%sno node is known to serve%s", print_colour("fail"), print_plain());
-    } else if (holder == NULL) {
-        fprintf(out, "%sheld by nobody%s", print_colour("fail"), print_plain());
-    } else {
-        fprintf(
-            out, "held by %s%s%s, %s%s%s for %s", print_bold(), text_at(holder, "name"),
-            print_plain(), print_colour(text_at(holder, "state")), text_at(holder, "state"),
-            print_plain(), print_age(int_at(holder, "for_ms"), age, sizeof age));
-    }
-}
-
-static void print_head(FILE *out, const json_t *group)
-{
-    fprintf(out, "%s%s%s  ", print_bold(), text_at(group, "name"), print_plain());
-    if (!peers_print_blind(out, group)) {
-        print_holder(out, group);
-    }
-    fprintf(out, ", epoch %lld", (long long)int_at(group, "epoch"));
-    if (strcmp(text_at(group, "phase"), "settling") == 0) {
-        fprintf(out, ", settling after the start: looks before it acts");
-    }
-    fputc('\n', out);
 }
 
 static void print_shadow(FILE *out, const json_t *group)
@@ -213,65 +185,21 @@ static void print_shadow(FILE *out, const json_t *group)
         return;
     }
     fprintf(
-        out, "; %s ago it %s\n", print_age(int_at(would, "for_ms"), age, sizeof age),
+        out, "; %s ago it %s\n", date_span(int_at(would, "for_ms"), age, sizeof age),
         text_at(would, "text"));
     if (text_at(would, "ended")[0] != '\0') {
         fprintf(out, "    ended at: %s\n", text_at(would, "ended"));
     }
 }
 
-static void print_hold_advice(FILE *out, const json_t *group)
-{
-    const char *name = text_at(group, "name");
-    const char *hold = text_at(json_object_get(group, "hold"), "name");
-    const char *node = text_at(json_object_get(group, "hold"), "node");
-
-    if (strcmp(hold, "unconfirmed") == 0) {
-        fprintf(
-            out,
-            "    to do: make sure that %s is off or does not serve, then\n"
-            "           baton confirm-out %s %s --reason \"how I know\"\n"
-            "           or, when it answers again: baton resume %s\n",
-            node[0] != '\0' ? node : "the node", name, node[0] != '\0' ? node : "NODE", name);
-    } else if (strcmp(hold, "two-serve") == 0) {
-        fprintf(
-            out,
-            "    to do: stop the service on the node that should not serve, then baton resume %s\n",
-            name);
-    } else if (strcmp(hold, "moves") == 0) {
-        fprintf(
-            out,
-            "    to do: find out why it moved so often (baton history %s --since 2h), then\n"
-            "           baton resume %s\n",
-            name, name);
-    } else if (strcmp(hold, "policy") == 0) {
-        fprintf(
-            out, "    to do: correct %s, then baton reload\n",
-            text_at(json_object_get(group, "policy"), "file"));
-    } else if (strcmp(hold, "epoch") == 0) {
-        fprintf(
-            out,
-            "    to do: find out who else grants (another controller, a store put back from a\n"
-            "           backup), end that, then baton resume %s\n",
-            name);
-    } else if (strcmp(hold, "journal") == 0) {
-        fprintf(
-            out, "    to do: make room on the disk of the state directory; it clears by itself\n");
-    } else {
-        fprintf(
-            out,
-            "    to do: this is a bug; keep the log and the journal and report it, then\n"
-            "           baton resume %s\n",
-            name);
-    }
-}
-
-static void print_stops(FILE *out, const json_t *group)
+/* What the headline had no room for. */
+static void print_stops(FILE *out, const json_t *group, const struct verdict *verdict)
 {
     const json_t *hold = json_object_get(group, "hold");
     char age[64];
 
-    if (bool_at(group, "paused")) {
+    print_shadow(out, group);
+    if (bool_at(group, "paused") && verdict->topic != VERDICT_PAUSE) {
         fprintf(
             out, "  %sPAUSED%s  %s\n    to do: baton resume %s, when the work is done\n",
             print_colour("paused"), print_plain(), text_at(group, "paused_why"),
@@ -279,10 +207,11 @@ static void print_stops(FILE *out, const json_t *group)
     }
     if (json_is_object(hold)) {
         fprintf(
-            out, "  %sHOLD%s for %s  %s\n", print_colour("hold"), print_plain(),
-            print_age(int_at(hold, "for_ms"), age, sizeof age), text_at(hold, "why"));
-        print_hold_advice(out, group);
+            out, "  %sHOLD%s (%s) for %s\n", print_colour("hold"), print_plain(),
+            text_at(hold, "name"), date_span(int_at(hold, "for_ms"), age, sizeof age));
     }
+    status_print_maintenance(out, group, verdict->topic != VERDICT_MAINTENANCE);
+    peers_print(out, group);
 }
 
 /* ---- What runs, and why nothing moves -------------------------------------------------- */
@@ -309,7 +238,7 @@ static void print_steps(FILE *out, const json_t *steps)
                 (long long)int_at(step, "attempts"));
         }
         if (json_object_get(step, "took_ms") != NULL) {
-            fprintf(out, ", %s", print_age(int_at(step, "took_ms"), age, sizeof age));
+            fprintf(out, ", %s", date_span(int_at(step, "took_ms"), age, sizeof age));
         }
         if (strcmp(status, "failed") == 0 || strcmp(status, "resting") == 0) {
             fprintf(out, ": %s", text_at(step, "detail"));
@@ -331,7 +260,7 @@ static void print_plan(FILE *out, const json_t *plan)
     if (text_at(plan, "taker")[0] != '\0') {
         fprintf(out, " to %s", text_at(plan, "taker"));
     }
-    fprintf(out, " for %s", print_age(int_at(plan, "for_ms"), age, sizeof age));
+    fprintf(out, " for %s", date_span(int_at(plan, "for_ms"), age, sizeof age));
     if (step != NULL && !print_terminal()) {
         fprintf(
             out, ", step %lld of %zu: %s on %s, %s (attempt %lld of %lld)",
@@ -361,7 +290,7 @@ void status_print_reasons(FILE *out, const json_t *group, const char *indent)
         if (json_object_get(why, "again_in_ms") != NULL) {
             fprintf(
                 out, " (looked at again in %s)",
-                print_age(int_at(why, "again_in_ms"), age, sizeof age));
+                date_span(int_at(why, "again_in_ms"), age, sizeof age));
         }
         if (text_at(why, "illegal")[0] != '\0') {
             fprintf(out, "; not allowed now: %s", text_at(why, "illegal"));
@@ -371,7 +300,7 @@ void status_print_reasons(FILE *out, const json_t *group, const char *indent)
 }
 
 /* One line: how many checks are so, and the first that is not. */
-static void print_readiness(FILE *out, const json_t *group)
+static void print_readiness(FILE *out, const json_t *group, bool names_first)
 {
     const json_t *readiness = json_object_get(group, "readiness"), *check, *first = NULL;
     int count = 0, asked = 0, ok = 0;
@@ -405,11 +334,11 @@ static void print_readiness(FILE *out, const json_t *group)
     if (asked < count) {
         fprintf(out, ", %d not made yet", count - asked);
     }
-    if (first != NULL) {
+    if (first != NULL && names_first) {
         fprintf(
             out, "; %s%s%s: %s, for %s. See baton preflight %s", text_at(first, "node"),
             text_at(first, "node")[0] != '\0' ? ": " : "", text_at(first, "title"),
-            text_at(first, "detail"), print_age(int_at(first, "for_ms"), age, sizeof age),
+            text_at(first, "detail"), date_span(int_at(first, "for_ms"), age, sizeof age),
             text_at(group, "name"));
     }
     fputc('\n', out);
@@ -419,34 +348,36 @@ static void print_group(FILE *out, const json_t *group)
 {
     const json_t *plans = json_object_get(group, "plans"), *plan;
     const json_t *moves = json_object_get(group, "moves");
+    struct verdict verdict;
     char age[64];
     size_t i;
 
-    print_head(out, group);
-    print_shadow(out, group);
-    print_stops(out, group);
-    status_print_maintenance(out, group);
-    peers_print(out, group);
+    print_headline(out, group, &verdict);
+    print_stops(out, group, &verdict);
     print_nodes(out, group);
     json_array_foreach(plans, i, plan)
     {
         print_plan(out, plan);
     }
     alerts_print(out, group);
-    if (json_array_size(plans) == 0 && json_array_size(json_object_get(group, "why")) > 0) {
+    /* In a hold the headline has the one reason. */
+    if (json_array_size(plans) == 0 && json_array_size(json_object_get(group, "why")) > 0 &&
+        !json_is_object(json_object_get(group, "hold"))) {
         fprintf(out, "  why it stays\n");
         status_print_reasons(out, group, "    ");
     }
-    print_readiness(out, group);
+    print_readiness(out, group, verdict.topic != VERDICT_READINESS);
     status_print_drill(out, group);
+    fprintf(out, "  epoch %lld", (long long)int_at(group, "epoch"));
     if (int_at(moves, "count") > 0) {
         fprintf(
-            out, "  %lld unplanned move%s within a day%s%s\n", (long long)int_at(moves, "count"),
+            out, "; %lld unplanned move%s within a day%s%s", (long long)int_at(moves, "count"),
             int_at(moves, "count") == 1 ? "" : "s",
             int_at(moves, "kept_ms") > 0 ? ": who serves is kept for " : "",
-            int_at(moves, "kept_ms") > 0 ? print_age(int_at(moves, "kept_ms"), age, sizeof age)
+            int_at(moves, "kept_ms") > 0 ? date_span(int_at(moves, "kept_ms"), age, sizeof age)
                                          : "");
     }
+    fputc('\n', out);
 }
 
 /* Where several controllers share the groups: who else to ask. */
@@ -527,13 +458,11 @@ int command_status(const struct args *args)
 static void print_why(FILE *out, const json_t *group)
 {
     const json_t *plan;
+    struct verdict verdict;
     size_t i;
 
-    print_head(out, group);
-    print_shadow(out, group);
-    print_stops(out, group);
-    status_print_maintenance(out, group);
-    peers_print(out, group);
+    print_headline(out, group, &verdict);
+    print_stops(out, group, &verdict);
     json_array_foreach(json_object_get(group, "plans"), i, plan)
     {
         print_plan(out, plan);

@@ -109,7 +109,7 @@ const char *story_span(int64_t ms, char *text, size_t size)
         }
         return text;
     }
-    return print_age(ms, text, size);
+    return date_span(ms, text, size);
 }
 
 const char *story_bare(const char *why)

@@ -206,7 +206,7 @@ static void print_silence(FILE *out, const struct watch *watch, int64_t now_ms)
         fprintf(
             out, "%sbatond %s%s. This is how it was %s ago. %s See: systemctl status batond\n\n",
             print_colour("fail"), watch->client == NULL ? "has ended" : "does not answer",
-            print_plain(), print_age(silent_ms / 1000 * 1000, age, sizeof age),
+            print_plain(), date_span(silent_ms / 1000 * 1000, age, sizeof age),
             without_batond(watch->status));
     }
 }

@@ -3,7 +3,7 @@
 
 import { order } from "./api.js";
 import { el, fill, icon, took } from "./dom.js";
-import { move_title, steps_list } from "./group.js";
+import { can_take, move_title, steps_list } from "./group.js";
 import { advice } from "./words.js";
 
 const box = document.getElementById("ask");
@@ -18,7 +18,7 @@ const holder_of = group => group.nodes.find(node => node.holder);
 
 function targets({ what, group }) {
     const holder = holder_of(group);
-    const others = group.nodes.filter(node => node !== holder && !node.maintenance && (what !== "failback" || node.priority < holder.priority));
+    const others = group.nodes.filter(node => node !== holder && can_take(node) && (what !== "failback" || node.priority < holder.priority));
     return others.sort((a, b) => (b.fit === "yes") - (a.fit === "yes") || a.priority - b.priority);
 }
 

@@ -181,7 +181,9 @@ function login_page() {
             el("input", { type: "password", name: "token", required: true, autocomplete: "current-password", autofocus: true })),
         has_token() && el("p.bad", { role: "alert" }, known.problem.message),
         el("button.main", null, "Sign in"),
-        el("p.soft", null, "On the controller, this makes one: ", el("code", null, "baton token add NAME --role observer")))];
+        el("p.soft", null, "To make a token, run this as root on the machine with batond: ",
+            el("code", null, "baton token add NAME --role operator")),
+        el("p.soft", null, "With ", el("code", null, "--role observer"), " it can only look."))];
 }
 
 function page() {

@@ -4,23 +4,29 @@ import { chart_box } from "./chart.js";
 import { baton, capital, el, icon, moment, span, took } from "./dom.js";
 import { drawing } from "./machine.js";
 import { rows_list } from "./history.js";
-import { advice, brief, no_verb, node_word, sign, step_line, verdict } from "./words.js";
+import { advice, headline, no_verb, node_word, sign, step_line } from "./words.js";
 
 const button = (what, label, more) => el("button", { type: "button", "data-do": what, ...more }, label);
 const section = (title, key, ...children) =>
     el("section", { "data-key": key, "aria-labelledby": key + "-title" }, el("h2", { id: key + "-title" }, title), children);
 
+// A move there would not be refused, at least with force.
+export const can_take = node => !node.maintenance && node.answers && node.alive !== false;
+
 // Which orders make sense now; for the others, why not. The server has the last word.
 export function orders(group) {
     const holder = group.nodes.find(node => node.name === group.holder);
     const others = group.nodes.filter(node => node !== holder);
+    const unseen = group.hold?.name === "unconfirmed" && group.nodes.find(node => node.name === group.hold.node && node.serving === "unsure");
     const busy = group.plans.length ? "a move is under way" : group.shadow ? "this Baton only watches"
         : group.paused ? "it is paused" : group.phase === "settling" ? "Baton has just started"
-        : group.hold && group.hold.name !== "unconfirmed" ? "a decision is due first" : null;
+        : unseen ? `${unseen.name} may still serve` : group.peers?.stale_ms ? "etcd is unreachable"
+        : group.hold && !["unconfirmed", "ask"].includes(group.hold.name) ? "a decision is due first" : null;
     const better = holder ? others.filter(node => node.priority < holder.priority).sort((a, b) => a.priority - b.priority) : [];
     return {
         failover: { noun: "failover", label: holder ? "Fail over…" : "Start…", no: busy ?? (!others.length ? "there is no other server"
-            : others.every(node => node.maintenance) ? "every other server is in maintenance" : null) },
+            : others.every(node => node.maintenance) ? "every other server is in maintenance"
+            : others.some(can_take) ? null : "no other server can be reached") },
         failback: {
             noun: "failback", label: "Fail back…",
             no: busy ?? (!holder ? "nobody holds it" : !better.length ? `${holder.name} is the preferred server`
@@ -28,7 +34,8 @@ export function orders(group) {
         },
         drill: { noun: "drill", label: "Drill…", no: busy ?? (holder?.state !== "Active" ? "it does not run well"
             : others.some(node => node.fit === "yes") ? null : "no other server is fit") },
-        pause: group.paused ? null : { noun: "pause", label: "Pause…", no: group.shadow ? "this Baton only watches" : null },
+        pause: group.paused ? null : { noun: "pause", label: "Pause…", no: group.shadow ? "this Baton only watches"
+            : group.hold?.name === "frozen" ? "a decision is due first" : null },
         resume: group.paused ? { label: "Resume…", no: null } : null,
     };
 }
@@ -47,7 +54,7 @@ function order_bar(group, me, lost) {
 }
 
 // Without what to type: here are buttons.
-const no_command = text => text.replace(/;[^;]*\bbaton [a-z].*$/, "");
+const no_command = text => text.replace(/[;.][^;.]*\bbaton [a-z].*$/, "");
 
 function planned(group, me) {
     const drill = group.drill?.planned;
@@ -79,13 +86,12 @@ function decision(group, me) {
         const why = no_verb(group.paused_why);
         return el("div.note.warn", { "data-key": "decision" }, el("p", null, el("b", null, "Paused"), why.startsWith("by ") ? " " : ": ", why));
     }
-    const { todo } = advice(group), may = me.role === "operator";
+    const { todo, risk } = advice(group), node = group.nodes.find(one => one.name === group.hold.node);
     return el("div.note.act", { "data-key": "decision" },
-        el("p", null, el("b", null, `Waiting since ${moment(Date.parse(group.hold.since))}. `), no_command(group.hold.why), "."),
-        el("p", null, todo),
-        may && group.hold.name !== "journal" && el("div.orders", null,
-            group.hold.name === "unconfirmed" && group.hold.node
-                && button("confirm-out", `${group.hold.node} is off…`, { "data-node": group.hold.node, class: "main" }),
+        el("p", null, el("b", null, `Waiting since ${moment(Date.parse(group.hold.since))}. `), todo),
+        me.role === "operator" && risk && el("div.orders", null,
+            node && node.serving !== "yes" && !group.peers
+                && button("confirm-out", `${node.name} is off…`, { "data-node": node.name, class: "main" }),
             button("resume", group.hold.name === "unconfirmed" ? "Look again…" : "Resume…")));
 }
 
@@ -125,7 +131,7 @@ function probe(group, node, one) {
 function node_card(group, node, me, lost) {
     const fit = { no: "Not fit", unsure: "Not known to be fit" }[node.fit];
     return el("article.node", { "data-key": node.name },
-        el("header", null, node.holder && baton(), el("h3", null, node.name),
+        el("header", null, node.holder && baton(), el("h3", null, node.name, el("span.address", null, " ", node.address)),
             el("span.state." + (sign[node.state] ?? "unknown"), null, icon(sign[node.state] ?? "unknown"), node_word(node))),
         el("p.soft", null, `for ${span(Date.now() - node.began)}: ${node.state_why || "not seen yet"}`),
         node.fit !== "yes" && node.fit_why !== node.state_why && el("p.bad", null, `${fit}: ${node.fit_why}`),
@@ -166,13 +172,14 @@ const lately = (group, rows) => rows && section("Lately", "lately", rows_list(ro
     el("p", null, el("a", { href: `#/history?group=${encodeURIComponent(group.name)}` }, "Search and export the history")));
 
 export function group_page({ group, me, lost, move, machine, rows, alone }) {
-    const told = verdict(brief(group)), holder = group.nodes.find(node => node.holder);
+    const told = headline(group), holder = group.nodes.find(node => node.holder);
     const taken = rows?.find(row => row.kind === "transition" && Date.now() - row.wall_ms < 20000);
     return [
         !alone && el("p.back", { "data-key": "back" }, el("a", { href: "#/" }, "All services")),
         el("section.verdict." + told.level, { "data-key": "verdict" }, icon(told.level), el("div", null,
-            el("h1", null, group.name), el("p.line", { "aria-live": "polite" }, told.line),
-            el("p.soft", null, holder?.state === "Active" && told.serves && told.level !== "move" ? `since ${moment(holder.began)}, for ${span(Date.now() - holder.began)}. ` : "", el("b", null, told.need)))),
+            el("h1", null, group.name, group.addresses?.length > 0 && el("span.address", null, " ", group.addresses.map(one => one.split("/")[0]).join(", "))),
+            el("p.line", { "aria-live": "polite" }, told.line),
+            el("p.soft", null, holder?.state === "Active" && group.serves === "yes" && told.level !== "move" ? `since ${moment(holder.began)}, for ${span(Date.now() - holder.began)}. ` : "", el("b", null, told.need)))),
         decision(group, me), planned(group, me),
         ...group.nodes.filter(node => node.maintenance).map(node => in_maintenance(group, node, me, lost)),
         order_bar(group, me, lost),
@@ -183,8 +190,8 @@ export function group_page({ group, me, lost, move, machine, rows, alone }) {
                     el("p.detail", null, "Lines: how long each probe took in the last 10 minutes. Bars: it failed.")),
                 why_not(group), lately(group, rows)),
             el("div", { "data-key": "right" },
-                machine && section("The machine", "machine", drawing(machine, group, taken)),
+                readiness(group),
                 move?.ended && move_part(move),
-                readiness(group))),
+                machine && section("The machine", "machine", drawing(machine, group, taken)))),
     ];
 }

@@ -18,30 +18,39 @@ const under_way = {
     restore: "Being put back on", remedy: "Being repaired on", evict: "Running twice: being stopped on",
 };
 
-// { level: act|move|warn|ok, line, need }: act is for a person, now.
+// The headline that `baton status` prints, without its command: here are buttons.
+export function headline({ headline: { level, busy, state, text } }) {
+    return {
+        level: busy ? "move" : { ok: "ok", warning: "warn", critical: "act", unknown: "warn" }[level],
+        line: capital(state.replace(/^is /, "")),
+        need: text + (level === "ok" || busy ? " Nothing to do." : ""),
+    };
+}
+
+// The same in short, from what `state` events have. { level: act|move|warn|ok, line, need }: act is for a person, now.
 export function verdict(group) {
     const holder = group.nodes.find(node => node.name === group.holder);
     const serves = holder?.serving === "yes";
-    const runs = serves ? `Runs on ${holder.name}` : holder?.serving === "unsure" ? `Held by ${holder.name}` : "Down";
+    const runs = group.nodes.filter(node => node.serving === "yes").length > 1 && !group.sight ? "Runs TWICE"
+        : group.serves === "no" ? "DOWN" : group.serves === "yes" && holder ? `Runs on ${holder.name}` : "May be DOWN";
     const say = (level, line, need) => ({ level, line, need, serves });
 
     if (group.moving) {
         const { kind, taker } = group.moving;
         return say("move", `${under_way[kind] ?? kind} ${taker}`, "Baton is at it. Wait.");
     }
-    if (group.hold) return say("act", runs,
-        `${holder?.serving === "unsure" ? "It can't be seen whether it serves. " : ""}Baton waits for your decision.`);
+    if (group.hold) return say("act", runs, "Baton waits for your decision.");
     const { stale, blind, failsafe_holder } = group.sight ?? {};
     if (failsafe_holder) return say("warn", `Held by ${failsafe_holder}`, "It can't reach etcd, and keeps the baton by failsafe. Check etcd.");
     if (stale && !serves && (blind || !holder))
         return say("act", blind ? "Not known who serves" : "No server is known to serve", "This server can't reach etcd. Check etcd.");
     if (stale && serves) return say("warn", runs, "It can't fail over: etcd is unreachable. Check etcd.");
     if (group.phase === "settling") return say("move", "Looking who serves", "Baton has just started. Wait.");
-    if (!holder) return say("act", "Down", group.paused ? "Paused: Baton won't start it." : "No server holds it.");
-    if (holder.serving === "no") return say("act", "Down", group.paused ? "Paused: Baton won't start it."
+    if (!holder) return say("act", "DOWN", group.paused ? "Paused: Baton won't start it." : "No server holds it.");
+    if (holder.serving === "no") return say("act", "DOWN", group.paused ? "Paused: Baton won't start it."
         : group.nodes.some(node => node.fit === "yes") ? `${holder.name} holds it, but does not serve.`
-        : "No server is fit. Mend one of them.");
-    if (!serves) return say("warn", runs, "It can't be seen whether it serves.");
+        : "No server is fit. Repair one of them.");
+    if (!serves) return say("warn", runs, "Baton can't see whether it serves.");
     if (group.paused) return say("warn", runs, "Paused: it would not fail over.");
     if (holder.state !== "Active") return say("warn", runs, "Not well there. Look at what fails.");
     if (!group.nodes.some(node => node !== holder && node.fit === "yes"))
@@ -74,18 +83,16 @@ export function step_line({ what, action, name, node }) {
         : what && plain ? " " + plain : ""} on ${node}`;
 }
 
-// What to do about a hold. `risk`: what resuming accepts.
+// What to do about a hold. `risk`: what resuming accepts; without it, resuming does not help.
 export function advice(group) {
     const node = group.hold.node ?? "the server";
     return {
         unconfirmed: {
-            todo: `Make sure that ${node} is off or does not serve: at its power switch or hypervisor, not by a ping. Then confirm it.`,
+            todo: `Is ${node} off? Check at its power switch or hypervisor, not by a ping. Then confirm it.`,
             risk: `Baton looks at ${node} once more. If it can't be seen stopped, it waits again.`,
         },
-        "two-serve": {
-            todo: "Stop the service by hand on the server that should not have it, then resume.",
-            risk: "Baton looks who serves. As long as two do, it waits again.",
-        },
+        ask: { todo: `A failover waits for your yes. Shall ${node} take over?` },
+        "two-serve": { todo: "Stop the service by hand on all servers but one. Baton then adopts that one." },
         policy: {
             todo: "Correct the policy, reload it, then resume.",
             risk: "Without the correction it fails again, and Baton waits again.",

@@ -256,7 +256,7 @@ await so("who is overtaken is told so, and what the order would do now", async (
 await so("a holder that can't be seen may serve: it is not called down", async () => {
     writeFileSync(nodes + "/server01.dark", "");
     rmSync(nodes + "/server01.ok");
-    await shows(page, ".verdict.act", "Held by server01");
+    await shows(page, ".verdict.act", "DOWN");
     await shows(page, ".node", "Not known to serve: no answer");
     await shows(page, ".note.act", "Make sure that server01 is off");
 });
