@@ -4,6 +4,7 @@ add_library(baton_commands STATIC commands.c client.c print.c status.c peers.c w
                      report_html.c draw.c flag.c lane.c axis.c tag.c save.c
                      setup.c setup_run.c setup_undo.c setup_record.c setup_world.c setup_tell.c progress.c rewrite.c
                      ground.c preflight.c preflight_text.c preflight_html.c
+                     new.c new_ask.c new_address.c new_server.c new_ssh.c new_config.c
                      cluster.c certificates.c support.c redact.c
                      hooks.c hooks_test.c
                      complete.c

@@ -39,6 +39,9 @@ struct args {
     const char *node, *kind, *search, *probe, *at;
     int64_t limit; /* 0: not given, as the others here */
     int64_t seed, faults, depth, seeds, jobs, time_s;
+    const char *servers, *user, *host_keys, *password_file, *unit, *port, *address, *share;
+    int64_t ssh_port;
+    bool take_over;
     int n_sets;
     struct {
         const char *name, *value;
@@ -68,6 +71,7 @@ int command_policy_check(const struct args *args);
 int command_simulate(const struct args *args);
 int command_explore(const struct args *args);
 int command_replay(const struct args *args);
+int command_new(const struct args *args);
 int command_init(const struct args *args);
 int command_migrate(const struct args *args);
 int command_rewrite(const struct args *args);

@@ -289,6 +289,30 @@ const struct command commands[] = {
      "Examples:\n"
      "  baton metrics | promtool check metrics\n"
      "  baton metrics | sponge /var/lib/prometheus/node-exporter/baton.prom\n"},
+    {"new", "[GROUP] [--servers HOST,HOST] [--unit UNIT] [--address IP] …", "0123456789cqY", 0, 1,
+     command_new, "guard a service of Linux servers: asks, sets up, checks and starts",
+     "Run it as root on the machine for batond. It asks what no option answers, and\n"
+     "changes nothing until you accept its plan. The guide: man baton-any-service\n"
+     "\n"
+     "  --servers HOST,HOST   the servers, the preferred one first\n"
+     "  --user USER           who logs in now: root, or a user with sudo\n"
+     "  --ssh-port N          of the servers' sshd (22)\n"
+     "  --host-keys LIST      their fingerprints: SHA256:…,SHA256:…\n"
+     "  --password-file FILE  its first line is the user's password for ssh and sudo\n"
+     "  --unit UNIT           the service's systemd unit\n"
+     "  --port N              the TCP port to probe, or none\n"
+     "  --address IP          the floating address for clients, or none\n"
+     "  --share DIRECTORY     the shared directory with the data, or none\n"
+     "  --take-over           Baton may take over a service that runs\n"
+     "  --yes                 accept the plan; it does not answer for --take-over\n"
+     "  --dry-run             print the plan, and change nothing\n"
+     "  --config FILE         to write, or to add to (/etc/baton/baton.xml)\n"
+     "\n"
+     "Examples:\n"
+     "  baton new\n"
+     "  baton new redis --servers 10.9.0.1,10.9.0.2 --host-keys \"$one,$two\" \\\n"
+     "      --user alice --password-file secret --unit redis-server \\\n"
+     "      --address 10.9.0.100 --share /srv/shared --yes\n"},
     {"init", "[GROUP] [--config FILE] [--dry-run] [--yes] [--undo]", "cqYu", 1, 1, command_init,
      "prepare the servers of a fresh installation, step by step",
      SETUP_HELP "Examples:\n"

@@ -1,0 +1,439 @@
+/* The questions of `baton new`. A flag's value and a typed answer go through the same function. */
+#include "new.h"
+
+#include "base/names.h"
+#include "base/text.h"
+
+#include <netdb.h>
+#include <stdlib.h>
+#include <string.h>
+#include <termios.h>
+#include <unistd.h>
+
+#define ALNUM "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
+
+/* ---- The terminal ------------------------------------------------------------------------ */
+
+bool new_can_ask(const struct wizard *wizard)
+{
+    return !wizard->args->json && isatty(STDIN_FILENO) == 1;
+}
+
+static bool read_answer(struct wizard *wizard, char *line, size_t size)
+{
+    ssize_t got;
+
+    fflush(wizard->out);
+    got = new_stopped ? -1 : read(STDIN_FILENO, line, size - 1); /* A terminal gives one line. */
+    if (got <= 0) {
+        fputc('\n', wizard->out);
+        return new_fail(wizard, BATON_REFUSED, "the input ended before the answer");
+    }
+    line[got] = '\0';
+    line[strcspn(line, "\r\n")] = '\0';
+    return true;
+}
+
+static bool needs_flag(struct wizard *wizard, const char *question, const char *flag)
+{
+    return new_fail(
+        wizard, BATON_INVALID, "%s Answer with %s, or run baton new on a terminal", question, flag);
+}
+
+bool new_ask_yes(struct wizard *wizard, const char *question, const char *flag)
+{
+    char line[NEW_WORD_SIZE];
+
+    if (!new_can_ask(wizard)) {
+        return needs_flag(wizard, question, flag);
+    }
+    fprintf(wizard->out, "%s [y/N] ", question);
+    return read_answer(wizard, line, sizeof line) &&
+           (strcasecmp(line, "y") == 0 || strcasecmp(line, "yes") == 0 ||
+            new_fail(wizard, BATON_REFUSED, "the answer was no"));
+}
+
+char *new_ask_password(struct wizard *wizard, const char *question)
+{
+    struct termios before, hidden;
+    char line[1024];
+    bool ok;
+
+    tcgetattr(STDIN_FILENO, &before);
+    hidden = before;
+    hidden.c_lflag = (hidden.c_lflag & ~(tcflag_t)ECHO) | ECHONL;
+    tcsetattr(STDIN_FILENO, TCSANOW, &hidden);
+    fprintf(wizard->out, "%s: ", question);
+    ok = read_answer(wizard, line, sizeof line);
+    tcsetattr(STDIN_FILENO, TCSANOW, &before);
+    return ok ? strdup(line) : NULL;
+}
+
+struct question {
+    const char *text, *flag;
+    const char *given;      /* By the flag, or NULL. */
+    const char *suggestion; /* What Enter answers, or NULL. */
+    const char *fallback;   /* With --yes, or without a terminal. NULL: nothing is guessed. */
+    bool (*take)(struct wizard *wizard, const char *answer);
+};
+
+/* A person whose answer is wrong hears why, and is asked again. */
+static bool ask_question(struct wizard *wizard, const struct question *question)
+{
+    char line[4096];
+
+    if (question->given != NULL) {
+        return question->take(wizard, question->given);
+    }
+    if (question->fallback != NULL && (wizard->args->yes || !new_can_ask(wizard))) {
+        return question->take(wizard, question->fallback);
+    }
+    if (!new_can_ask(wizard)) {
+        return needs_flag(wizard, question->text, question->flag);
+    }
+    for (;;) {
+        char *answer;
+        size_t len;
+
+        fprintf(wizard->out, "%s ", question->text);
+        if (question->suggestion != NULL) {
+            fprintf(wizard->out, "[%s] ", question->suggestion);
+        }
+        if (!read_answer(wizard, line, sizeof line)) {
+            return false;
+        }
+        answer = line + strspn(line, " ");
+        for (len = strlen(answer); len > 0 && answer[len - 1] == ' '; len--) {
+            answer[len - 1] = '\0';
+        }
+        if (len == 0 && question->suggestion == NULL) {
+            continue;
+        }
+        if (question->take(wizard, len > 0 ? answer : question->suggestion)) {
+            return true;
+        }
+        fprintf(wizard->out, "%s\n", wizard->error.text);
+    }
+}
+
+/* It begins with a letter or a digit, so no program takes it for an option. */
+static bool is_word(const char *text, const char *allowed, size_t size)
+{
+    return text[0] != '\0' && strchr(ALNUM, text[0]) != NULL && strlen(text) < size &&
+           text[strspn(text, allowed)] == '\0';
+}
+
+/* ---- Servers ----------------------------------------------------------------------------- */
+
+static bool add_server(struct wizard *wizard, const char *host)
+{
+    struct new_server *server = &wizard->server[wizard->n_servers];
+    struct addrinfo hints = {.ai_socktype = SOCK_STREAM}, *found;
+    int err;
+
+    if (wizard->n_servers == SITE_NODES_MAX) {
+        return new_fail(wizard, BATON_INVALID, "a group has %d servers at most", SITE_NODES_MAX);
+    }
+    if (!is_word(host, ALNUM ".-_:", sizeof server->host)) {
+        return new_fail(
+            wizard, BATON_INVALID,
+            "%s is no host name or address; the user has a question of its own", host);
+    }
+    err = getaddrinfo(host, NULL, &hints, &found);
+    if (err != 0) {
+        return new_fail(
+            wizard, BATON_INVALID, "%s: %s. Give the server's IP address", host, gai_strerror(err));
+    }
+    getnameinfo(
+        found->ai_addr, found->ai_addrlen, server->address, sizeof server->address, NULL, 0,
+        NI_NUMERICHOST);
+    freeaddrinfo(found);
+    text_copy(server->host, sizeof server->host, host);
+    wizard->n_servers++;
+    return true;
+}
+
+static bool take_servers(struct wizard *wizard, const char *answer)
+{
+    char *list = strdup(answer), *rest, *host = strtok_r(list, ", ", &rest);
+
+    wizard->n_servers = 0;
+    while (host != NULL && add_server(wizard, host)) {
+        host = strtok_r(NULL, ", ", &rest);
+    }
+    free(list);
+    return host == NULL &&
+           (wizard->n_servers >= 2 ||
+            new_fail(wizard, BATON_INVALID, "name two servers or more, like 10.9.0.1,10.9.0.2"));
+}
+
+static bool take_user(struct wizard *wizard, const char *answer)
+{
+    text_copy(wizard->user, sizeof wizard->user, answer);
+    return is_word(answer, ALNUM ".-_@\\", sizeof wizard->user) ||
+           new_fail(wizard, BATON_INVALID, "%s is no user name", answer);
+}
+
+/* A node is named as the server calls itself. Clones often share a name; then it is numbered. */
+static bool meet_server(struct wizard *wizard, struct new_server *server)
+{
+    const struct new_server *other;
+    const char *name;
+
+    if (!new_trust_host(wizard, server) || !new_log_in(wizard, server) ||
+        !new_look_at_server(wizard, server)) {
+        return false;
+    }
+    name = new_fact(server, "name", 0);
+    name = name != NULL && is_word(name, ALNUM "-_", sizeof server->name - 4) ? name : "server";
+    text_copy(server->name, sizeof server->name, name);
+    for (other = wizard->server; other < server; other++) {
+        if (new_has_ip(server, other->address) || strcmp(server->address, other->address) == 0) {
+            return new_fail(
+                wizard, BATON_INVALID, "%s and %s are the same machine. Name each server once",
+                other->host, server->host);
+        }
+        if (strcmp(other->name, name) == 0) {
+            snprintf(
+                server->name, sizeof server->name, "%s.%d", name,
+                (int)(server - wizard->server) + 1);
+        }
+    }
+    return true;
+}
+
+static bool ask_servers(struct wizard *wizard)
+{
+    const char *user = getenv("SUDO_USER") != NULL ? getenv("SUDO_USER") : "root";
+    struct question servers = {
+        "Which servers, the preferred one first?",
+        "--servers",
+        wizard->args->servers,
+        NULL,
+        NULL,
+        take_servers};
+    struct question login = {"Log in as whom (root, or a user with sudo)?",
+                             "--user",
+                             wizard->args->user,
+                             user,
+                             user,
+                             take_user};
+    bool ok = ask_question(wizard, &servers) && ask_question(wizard, &login);
+    int i;
+
+    for (i = 0; ok && i < wizard->n_servers; i++) {
+        ok = meet_server(wizard, &wizard->server[i]);
+    }
+    return ok;
+}
+
+/* ---- The service ------------------------------------------------------------------------- */
+
+/* Two groups would start one unit on two servers. */
+static bool is_unguarded(struct wizard *wizard, const struct new_server *server)
+{
+    int i, j, k;
+
+    for (i = 0; wizard->existing != NULL && i < wizard->existing->n_groups; i++) {
+        const struct config_group *group = &wizard->existing->group[i];
+
+        for (j = 0; j < group->n_params; j++) {
+            for (k = 0; k < group->n_nodes; k++) {
+                if (strcmp(group->param[j].value, wizard->unit) == 0 &&
+                    new_has_ip(server, group->node[k].address)) {
+                    return new_fail(
+                        wizard, BATON_REFUSED, "the group %s guards %s on %s already; see %s",
+                        group->name, wizard->unit, server->name, wizard->file);
+                }
+            }
+        }
+    }
+    return true;
+}
+
+static bool take_unit(struct wizard *wizard, const char *answer)
+{
+    int i;
+
+    if (!is_word(answer, ALNUM ".-_@:\\", sizeof wizard->unit)) {
+        return new_fail(wizard, BATON_INVALID, "%s is no name of a systemd unit", answer);
+    }
+    for (i = 0; i < wizard->n_servers; i++) {
+        struct new_server *server = &wizard->server[i];
+        const char *parts;
+
+        if (!new_look_at_unit(wizard, server, i == 0 ? answer : wizard->unit)) {
+            return false;
+        }
+        if (!new_has_fact(server, "LoadState", "loaded") || new_fact(server, "Id", 0) == NULL) {
+            return new_fail(
+                wizard, BATON_REFUSED,
+                "%s has no unit %s, or it is masked. Install it on all servers", server->name,
+                answer);
+        }
+        parts = new_fact(server, "ConsistsOf", 0);
+        if (parts != NULL && parts[0] != '\0' && new_has_fact(server, "Type", "oneshot")) {
+            return new_fail(
+                wizard, BATON_REFUSED, "%s stays active when the service dies. Name its part: %s",
+                answer, parts);
+        }
+        if (i == 0) { /* An alias, like redis.service, vanishes when the unit is disabled. */
+            text_copy(wizard->unit, sizeof wizard->unit, new_fact(server, "Id", 0));
+        }
+        server->runs = !new_has_fact(server, "ActiveState", "inactive") &&
+                       !new_has_fact(server, "ActiveState", "failed");
+        server->enabled = new_has_fact(server, "UnitFileState", "enabled");
+        if (!is_unguarded(wizard, server)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Prints the facts of a kind that at least `least` servers have. Returns the first, or NULL. */
+static const char *show_found(struct wizard *wizard, const char *kind, int least, const char *title)
+{
+    json_t *counts = json_object();
+    const char *fact, *first = NULL;
+    char list[1024] = "";
+    size_t j;
+    int i, k;
+
+    for (i = 0; i < wizard->n_servers; i++) {
+        for (j = 0; (fact = new_fact(&wizard->server[i], kind, j)) != NULL; j++) {
+            int count = 0;
+
+            for (k = 0; k < wizard->n_servers; k++) {
+                count += new_has_fact(&wizard->server[k], kind, fact);
+            }
+            if (count >= least && json_object_get(counts, fact) == NULL) {
+                json_object_set_new(counts, fact, json_true());
+                names_append(list, sizeof list, fact);
+                first = first != NULL ? first : fact;
+            }
+        }
+    }
+    if (first != NULL) {
+        fprintf(wizard->out, "%s: %s\n", title, list);
+    }
+    json_decref(counts);
+    return first;
+}
+
+static bool take_port(struct wizard *wizard, const char *answer)
+{
+    char *end;
+    long port = strtol(answer, &end, 10);
+
+    wizard->port = (int)port;
+    return strcmp(answer, NEW_NONE) == 0 || (*end == '\0' && port >= 1 && port <= 65535) ||
+           new_fail(wizard, BATON_INVALID, "%s is no port: give 1 to 65535, or " NEW_NONE, answer);
+}
+
+/* NULL if no server has a fact of that kind about the unit. */
+static const char *port_of_unit(const struct wizard *wizard, const char *kind)
+{
+    size_t j, len = strlen(wizard->unit);
+    const char *fact;
+    int i;
+
+    for (i = 0; i < wizard->n_servers; i++) {
+        for (j = 0; (fact = new_fact(&wizard->server[i], kind, j)) != NULL; j++) {
+            if (strncmp(fact, wizard->unit, len) == 0 && fact[len] == ' ') {
+                return fact + len + 1;
+            }
+        }
+    }
+    return NULL;
+}
+
+static bool ask_service(struct wizard *wizard)
+{
+    struct question unit = {"Which service?", "--unit", wizard->args->unit, .take = take_unit};
+    struct question port = {
+        "Which TCP port shall Baton probe?", "--port", wizard->args->port, .take = take_port};
+
+    if (unit.given == NULL) {
+        unit.suggestion = show_found(wizard, "unit", 1, "Services found");
+    }
+    if (!ask_question(wizard, &unit)) {
+        return false;
+    }
+    port.suggestion = port_of_unit(wizard, "listens");
+    port.suggestion = port.suggestion != NULL ? port.suggestion : port_of_unit(wizard, "usual");
+    port.suggestion = port.fallback = port.suggestion != NULL ? port.suggestion : NEW_NONE;
+    return ask_question(wizard, &port);
+}
+
+/* ---- The rest ---------------------------------------------------------------------------- */
+
+static bool take_share(struct wizard *wizard, const char *answer)
+{
+    int i;
+
+    wizard->share[0] = '\0';
+    wizard->share_mounted = true;
+    if (strcmp(answer, NEW_NONE) == 0) {
+        return true;
+    }
+    if (answer[0] != '/' || strlen(answer) >= sizeof wizard->share) {
+        return new_fail(wizard, BATON_INVALID, "%s is no path from /, like /srv/shared", answer);
+    }
+    for (i = 0; i < wizard->n_servers; i++) {
+        if (!new_look_at_share(wizard, &wizard->server[i], answer)) {
+            return false;
+        }
+        wizard->share_mounted =
+            wizard->share_mounted && new_has_fact(&wizard->server[i], "mounted", "yes");
+    }
+    text_copy(wizard->share, sizeof wizard->share, answer);
+    return true;
+}
+
+static bool take_group(struct wizard *wizard, const char *answer)
+{
+    text_copy(wizard->group, sizeof wizard->group, answer);
+    if (!is_word(answer, ALNUM ".-_", sizeof wizard->group)) {
+        return new_fail(
+            wizard, BATON_INVALID, "%s is no name of a group: take letters, digits, . - and _",
+            answer);
+    }
+    return wizard->existing == NULL ||
+           names_find(NAMES_OF(wizard->existing->group, wizard->existing->n_groups), answer) < 0 ||
+           new_fail(
+               wizard, BATON_REFUSED, "%s has a group %s. Take another name", wizard->file, answer);
+}
+
+bool new_ask_all(struct wizard *wizard)
+{
+    const struct args *args = wizard->args;
+    char name[sizeof wizard->group];
+    struct question address = {
+        "Which floating address shall clients use (a free one, or none)?", "--address",
+        args->address, .take = new_take_address};
+    struct question share = {"Which shared directory holds its data?",
+                             "--share",
+                             args->share,
+                             NULL,
+                             NEW_NONE,
+                             take_share};
+    struct question group = {
+        "Name of the group?", "GROUP", args_group(args), name, name, take_group};
+
+    if (!ask_servers(wizard) || !ask_service(wizard)) {
+        return false;
+    }
+    if (address.given == NULL) {
+        show_found(wizard, "address", 1, "Addresses of the servers");
+        address.suggestion = show_found(wizard, "secondary", 1, "May be floating already");
+    }
+    if (!ask_question(wizard, &address)) {
+        return false;
+    }
+    if (share.given == NULL) {
+        share.suggestion = show_found(wizard, "mount", wizard->n_servers, "Mounted on all servers");
+        share.suggestion = share.suggestion != NULL ? share.suggestion : NEW_NONE;
+    }
+    snprintf(name, sizeof name, "%.*s", (int)strcspn(wizard->unit, ".@:\\"), wizard->unit);
+    return ask_question(wizard, &share) && ask_question(wizard, &group);
+}
