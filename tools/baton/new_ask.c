@@ -260,7 +260,6 @@ static bool take_unit(struct wizard *wizard, const char *answer)
     }
     for (i = 0; i < wizard->n_servers; i++) {
         struct new_server *server = &wizard->server[i];
-        const char *parts;
 
         if (!new_look_at_unit(wizard, server, i == 0 ? answer : wizard->unit)) {
             return false;
@@ -271,11 +270,12 @@ static bool take_unit(struct wizard *wizard, const char *answer)
                 "%s has no unit %s, or it is masked. Install it on all servers", server->name,
                 answer);
         }
-        parts = new_fact(server, "ConsistsOf", 0);
-        if (parts != NULL && parts[0] != '\0' && new_has_fact(server, "Type", "oneshot")) {
+        if (new_has_fact(server, "hollow", "yes")) {
             return new_fail(
-                wizard, BATON_REFUSED, "%s stays active when the service dies. Name its part: %s",
-                answer, parts);
+                wizard, BATON_REFUSED,
+                "%s only starts other units, and stays active when they die. Name one of those; "
+                "on %s: systemctl list-units --all '%.*s@*'",
+                answer, server->name, (int)strcspn(answer, "."), answer);
         }
         if (i == 0) { /* An alias, like redis.service, vanishes when the unit is disabled. */
             text_copy(wizard->unit, sizeof wizard->unit, new_fact(server, "Id", 0));

@@ -37,9 +37,11 @@ static const char server_script[] =
     "    case $rest in *secondary*) echo \"secondary $address\" ;; esac\n"
     "done\n";
 
+/* Debian's postgresql.service runs /bin/true, and only pulls the real units in. */
 static const char unit_script[] =
-    "systemctl show -p Id,LoadState,ActiveState,UnitFileState,Type,ConsistsOf -- \"$1\" | sed "
-    "'s/=/ /'";
+    "systemctl show -p Id,LoadState,ActiveState,UnitFileState -- \"$1\" | sed 's/=/ /'\n"
+    "systemctl show -p ExecStart -- \"$1\" | grep -q 'path=[/usr]*/bin/true ' &&\n"
+    "    echo 'hollow yes' || echo 'hollow no'";
 
 /* Both programs tell by their exit code whether somebody answered. */
 static const char address_script[] =
@@ -101,7 +103,6 @@ bool new_look_at_server(struct wizard *wizard, struct new_server *server)
 
 bool new_look_at_unit(struct wizard *wizard, struct new_server *server, const char *unit)
 {
-    json_object_del(server->facts, "ConsistsOf"); /* systemctl leaves out an empty list. */
     return gather(wizard, server, "look at the unit", unit_script, unit, "");
 }
 
