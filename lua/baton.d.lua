@@ -64,6 +64,12 @@ local Node = {}
 ---@return Result
 function Node:exec(request) end
 
+--- A floating address.
+---@class Address
+---@field cidr string        "10.9.0.100/24"
+---@field ip string          "10.9.0.100"
+---@field interface string?  on the nodes
+
 --- The group. Name, floating … witnesses are known while the policy is loaded; the rest only
 --- in verdicts, probes and actions.
 ---@class Group
@@ -73,8 +79,9 @@ function Node:exec(request) end
 ---@field epoch integer       of the last grant
 ---@field paused boolean
 ---@field moves number[]      age in seconds of each recent unplanned move
----@field floating string?    "10.9.0.100/24"
----@field interface string?   for the floating address, on the nodes
+---@field floating string?    the first floating address: "10.9.0.100/24"
+---@field interface string?   for the first floating address, on the nodes
+---@field addresses Address[]  all floating addresses
 ---@field share string?       path on the nodes
 ---@field gateway string?     address to ask "am I cut off?"
 ---@field peers boolean       there is a Baton on every node, and each looks after its own
@@ -167,7 +174,7 @@ function policy(spec) end
 ---@field fall? integer    so many failures (or unknowns) in a row count (3)
 ---@field rise? integer    so many ok in a row count (2)
 ---@field on? "all"|"holder"|"others"  on which nodes; elsewhere it rests ("all")
----@field via? "node"|"floating"  ask the floating address, not the node's own ("node")
+---@field via? "node"|"floating"  ask the first floating address, not the node's own ("node")
 ---@field name? string      in `verify` only: as the journal names it
 ---@field attempts? integer in `verify` only (5)
 ---@field retry? number     in `verify` only: seconds between attempts (1)
@@ -259,10 +266,10 @@ function probe.http(spec) end
 function probe.exec(spec) end
 
 ---@class AddressProbe : ProbeOptions
----@field address? string    "10.9.0.100/24"; the group's floating address if missing
+---@field address? string    "10.9.0.100/24"; all of the group's if missing
 ---@field interface? string  on the node; the group's if missing
 
---- Is the floating address on the node? A node that can't say is unknown, never failed.
+--- Are the floating addresses on the node? As `serving`: is any of them? A node that can't say is unknown, never failed.
 ---@param spec? AddressProbe
 ---@return Probe
 function probe.address(spec) end
@@ -540,7 +547,7 @@ function mail(request) end
 ---@field op "add"|"delete"|"present"|"announce"
 ---@field node Node          any but a Windows one
 ---@field interface? string  the group's if missing
----@field address? string    the group's floating address if missing
+---@field address? string    the group's first floating address if missing
 ---@field sudo? boolean      who is entered there by ssh is not root, and may become it (false)
 ---@field timeout? number    seconds (10)
 

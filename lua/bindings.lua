@@ -1,4 +1,4 @@
---- What a node listens on: are ports and web sites bound to the clients' address, and to no other?
+--- What a node listens on: are ports and web sites bound to the clients' addresses, and to no other?
 
 local both    = require "both"
 local iis     = require "iis"
@@ -8,6 +8,21 @@ local windows = require "windows"
 local bindings = {}
 
 local LISTENERS = "ss -Hltn"
+
+-- The floating addresses: as a list, and by themselves as keys.
+local function wanted()
+    local ips = {}
+    for i, one in ipairs(group.addresses) do
+        ips[i], ips[one.ip] = one.ip, true
+    end
+    return ips
+end
+
+--- The floating addresses for a sentence: "10.9.0.100, fd00::100". nil if the group has none.
+---@return string?
+function bindings.addresses()
+    return group.floating and table.concat(wanted(), ", ")
+end
 
 -- Lines of ss ("LISTEN 0 100 10.9.0.100:25 …"), or "10.9.0.100 25".
 local function listeners(node)
@@ -31,62 +46,63 @@ end
 
 ---@class Bound
 ---@field wrong string[]    "0.0.0.0:25": bound to another address
----@field missing string[]  "143": not bound to this one
+---@field missing? string   "not bound to 10.9.0.100: 143, 587"
 
 --- How the ports are bound. nil and why where it can't be found out. Waits.
 ---@param node Node
 ---@param ports integer[]
----@param address string
 ---@return Bound?
 ---@return string? why
-function bindings.ports(node, ports, address)
+function bindings.ports(node, ports)
     local list, why = listeners(node)
     if not list then
         return nil, why
     end
-    local is, bound = {}, { wrong = {}, missing = {} }
+    local ips, is, bound = wanted(), {}, { wrong = {} }
     for _, one in ipairs(list) do
-        is[one.port] = is[one.port] or one.address == address
+        is[one.address .. " " .. one.port] = true
         for _, port in ipairs(ports) do
-            if one.port == port and one.address ~= address then
+            if one.port == port and not ips[one.address] then
                 bound.wrong[#bound.wrong + 1] = ("%s:%d"):format(one.address, port)
             end
         end
     end
-    for _, port in ipairs(ports) do
-        if not is[port] then
-            bound.missing[#bound.missing + 1] = tostring(port)
+    for _, ip in ipairs(ips) do
+        local missing = {}
+        for _, port in ipairs(ports) do
+            missing[#missing + 1] = not is[ip .. " " .. port] and port or nil
+        end
+        if missing[1] and not bound.missing then
+            bound.missing = ("not bound to %s: %s"):format(ip, table.concat(missing, ", "))
         end
     end
     table.sort(bound.wrong)
     return bound
 end
 
---- Are all ports bound to the address, and to no other? nil where it can't be found out. Waits.
+--- Are all ports bound to each address, and to no other? nil where it can't be found out. Waits.
 ---@param node Node
 ---@param ports integer[]
----@param address string
 ---@return boolean?
 ---@return string detail
-function bindings.ports_are_bound(node, ports, address)
-    local bound, why = bindings.ports(node, ports, address)
+function bindings.ports_are_bound(node, ports)
+    local bound, why = bindings.ports(node, ports)
     if not bound then
         return nil, why or "can't say"
     elseif #bound.wrong > 0 then
         return false, "bound to another address: " .. table.concat(bound.wrong, ", ")
-    elseif #bound.missing > 0 then
-        return false, ("not bound to %s: %s"):format(address, table.concat(bound.missing, ", "))
+    elseif bound.missing then
+        return false, bound.missing
     end
-    return true, "all are bound to " .. address
+    return true, "all are bound to " .. bindings.addresses()
 end
 
---- Is the web site of SmarterMail's application pool bound to the address, and to no other? nil where it can't
+--- Is the web site of SmarterMail's application pool bound to floating addresses, and to no other? nil where it can't
 --- be found out. Waits.
 ---@param node Node
----@param address string
 ---@return boolean?
 ---@return string detail
-function bindings.sites_are_bound(node, address)
+function bindings.sites_are_bound(node)
     local pool = type(param.pool) == "string" and param.pool or "SmarterMail" -- as the policy calls it
     local list, why = iis.bindings(node, pool)
     if not list then
@@ -94,7 +110,7 @@ function bindings.sites_are_bound(node, address)
     end
     for _, one in ipairs(list) do
         local at = one:match "^(.*):%d+:[^:]*$" or ""
-        if at:gsub("^%[(.*)%]$", "%1") ~= address then
+        if not wanted()[at:gsub("^%[(.*)%]$", "%1")] then
             return false, "bound to " .. one
         end
     end

@@ -258,21 +258,27 @@ function fence.give_share_back(spec, probe_name, service)
     }
 end
 
---- A condition for `fence.all`, and no fence: nothing answers at the floating address, by ping or on these ports.
+--- A condition for `fence.all`, and no fence: nothing answers at any floating address, by ping or on these ports.
 ---@param ports integer[]
 ---@return { run: function, deadline: number }
 function fence.if_silent(ports)
     return { deadline = 4, run = function()
-        local host, results = group.floating:match "^[^/]*", {}
-        local jobs = { function() results[1] = ping { host = host, timeout = 3 } end }
-        for i, port in ipairs(ports) do
-            jobs[i + 1] = function() results[i + 1] = tcp { host = host, port = port, timeout = 3 } end
+        local hosts, results, jobs = {}, {}, {}
+        local function add(request, fields)
+            local i = #jobs + 1
+            hosts[i], jobs[i] = fields.host, function() results[i] = request(fields) end
+        end
+        for _, one in ipairs(group.addresses) do
+            add(ping, { host = one.ip, timeout = 3 })
+            for _, port in ipairs(ports) do
+                add(tcp, { host = one.ip, port = port, timeout = 3 })
+            end
         end
         parallel(table.unpack(jobs))
         local asked = false
-        for _, result in ipairs(results) do
+        for i, result in ipairs(results) do
             if result.ok then
-                return false, host .. " still answers"
+                return false, hosts[i] .. " still answers"
             end
             asked = asked or not result.unknown
         end

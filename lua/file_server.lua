@@ -127,7 +127,10 @@ function file_server.covers(spec, node)
     if not result.ok then
         return nil, remote.complaint(result)
     end
-    local known = (" %s %s 127.0.0.1 ::1 "):format(addresses_of(spec, node), (group.floating or ""):match "^[^/]*")
+    local known = (" %s 127.0.0.1 ::1 "):format(addresses_of(spec, node))
+    for _, one in ipairs(group.addresses) do
+        known = known .. one.ip .. " "
+    end
     local missing = {}
     for address in result.out:gmatch "([%x:.]+)%S*" do
         missing[#missing + 1] = not known:find(" " .. address .. " ", 1, true) and address or nil

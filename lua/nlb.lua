@@ -86,6 +86,13 @@ foreach ($rule in Get-NlbClusterPortRule -HostName %s -InterfaceName %s) {
     Write-Output "rule $($rule.StartPort)-$($rule.EndPort) $($rule.FilteringMode)"
 }]]
 
+local ADDRESSES = [[
+Import-Module NetworkLoadBalancingClusters
+foreach ($vip in Get-NlbClusterVip -HostName %s -InterfaceName %s) {
+]] .. powershell.needs("$vip", "an address of the cluster", "IPAddress") .. [[
+    Write-Output "$($vip.IPAddress)"
+}]]
+
 local function short(name)
     return name:match "^[^.]*"
 end
@@ -213,26 +220,38 @@ esac
 echo "$mac"
 exit 1]]
 
+local met = {} -- by address: the cluster itself has answered here; else a router may do so for it, by proxy ARP
+
+--- The MAC address of another machine that answers for an address of the cluster, as the monitor knows it. For
+--- floating_ip.add_further. Waits.
+---@param _ Node  the monitor asks, not the node
+---@param place Address
+---@return string? mac
+---@return boolean ours  the cluster answers for it
+function nlb.another_has(_, place)
+    local result = exec { command = { "sh", "-c", NEIGHBOUR, "sh", place.ip }, timeout = 3,
+        asks = #group.addresses > 1 and ("address:%s.free"):format(place.ip) or "address.free" }
+    met[place.ip] = met[place.ip] or result.ok
+    local other = met[place.ip] and result.failed and result.code == 1
+    return other and (result.out:match "[%x:]+" or "another machine") or nil, result.ok
+end
+
 --- A probe of the holder, for `tolerated` of fitness.needs and `taken` of guards.better_place: it fails where
---- another machine answers for the cluster's address, with that one's MAC address. The monitor asks its own
+--- another machine answers for the cluster's first address, with that one's MAC address. The monitor asks its own
 --- table of neighbours, so it sees that only in the cluster's network. Nothing is announced: a cluster has the same
 --- MAC address whichever node is started.
 ---@param spec { every: number }  seconds
 ---@return Probe
 function nlb.address_probe(spec)
-    local address = group.floating:match "^[^/]+"
-    local command = { "sh", "-c", NEIGHBOUR, "sh", address }
-    local met -- the cluster itself has answered here; else a router may do so for it, by proxy ARP
+    local place = group.addresses[1]
     return probe.custom {
         every = spec.every, timeout = 4, fall = 2, rise = 1, on = "holder", pure = true,
-        run = function()
-            local result = exec { command = command, asks = "address.free", timeout = 3 }
-            met = met or result.ok
-            if met and result.failed and result.code == 1 then
-                local mac = result.out:match "[%x:]+" or "another machine"
-                return false, ("%s has %s, too: take it away there"):format(mac, address)
+        run = function(node)
+            local mac, ours = nlb.another_has(node, place)
+            if mac then
+                return false, ("%s has %s, too: take it away there"):format(mac, place.ip)
             end
-            return true, (result.ok and "the cluster answers for " or "no other machine is seen with ") .. address
+            return true, (ours and "the cluster answers for " or "no other machine is seen with ") .. place.ip
         end,
     }
 end
@@ -294,6 +313,27 @@ function nlb.facts(node, interface)
         end
     end
     return facts
+end
+
+--- Does the cluster have all addresses of the group? For a check. Waits.
+---@param node Node
+---@param interface string
+---@return boolean?
+---@return string detail
+function nlb.has_addresses(node, interface)
+    local result = powershell.run(node, { timeout = 25 }, ADDRESSES, node.name, interface)
+    if not result.ok then
+        return remote.unanswered(result)
+    end
+    local has, missing = {}, {}
+    for ip in result.out:lower():gmatch "([%x:.]+)%S*" do
+        has[ip] = true
+    end
+    for _, one in ipairs(group.addresses) do
+        missing[#missing + 1] = not has[one.ip] and one.ip or nil
+    end
+    return #missing == 0,
+        missing[1] and "the cluster lacks " .. table.concat(missing, ", ") or ("all %d"):format(#group.addresses)
 end
 
 -- For policies that name them.

@@ -212,8 +212,10 @@ local addresses = {
     name = "addresses", title = "the clients have an address that no server has for its own", on = "group",
     run = function()
         -- A group may have none: then its policy takes the clients along by other means, such as DNS.
-        local floating = group.floating and group.floating:match "^[^/]*"
-        local owner = floating and { [floating] = "the floating address" } or {}
+        local owner, floating = {}, nil
+        for _, one in ipairs(group.addresses) do
+            owner[one.ip], floating = "the floating address", floating and floating .. ", " .. one.ip or one.ip
+        end
         for _, node in ipairs(group.nodes) do
             if owner[node.address] then
                 return false, ("%s is the address of %s and of %s")
@@ -235,11 +237,46 @@ local announced = {
         if node.transport ~= "ssh" then
             return true, "by batond"
         end
-        local six = group.floating:find(":", 1, true)
-        local tool, package = six and "ndptool" or "arping", six and "libndp-tools" or "iputils-arping"
-        local result = node:exec { command = { "sh", "-c", 'command -v "$1" || exit 3', "sh", tool }, timeout = 20 }
-        local so, detail = remote.answer(result, NO, { yes = "by " .. tool, no = tool .. " is not installed" })
-        return so, detail, so == false and ("on %s: apt install %s"):format(node.name, package) or nil
+        local found = {}
+        for _, one in ipairs(group.addresses) do
+            local six = one.ip:find(":", 1, true)
+            local tool, package = six and "ndptool" or "arping", six and "libndp-tools" or "iputils-arping"
+            if not found[tool] then
+                local command = { "sh", "-c", 'command -v "$1" || exit 3', "sh", tool }
+                local so, detail = remote.answer(node:exec { command = command, timeout = 20 }, NO,
+                    { yes = tool, no = tool .. " is not installed" })
+                if not so then
+                    return so, detail, so == false and ("on %s: apt install %s"):format(node.name, package) or nil
+                end
+                found[tool], found[#found + 1] = true, tool
+            end
+        end
+        return true, "by " .. table.concat(found, " and ")
+    end,
+}
+
+-- $1: an interface, $2: an address for it.
+local CAN_TAKE = [[
+ip link show dev "$1" >/dev/null 2>&1 || exit 3
+case $2 in *:*) [ "$(cat "/proc/sys/net/ipv6/conf/$1/disable_ipv6" 2>/dev/null)" = 0 ] || exit 4 ;; esac]]
+
+-- One address that a server can't take fails its start, with all the others.
+local can_take = {
+    name = "all-addresses", title = "the server can take each of the clients' addresses",
+    run = function(node)
+        for _, one in ipairs(group.addresses) do
+            local result = node:exec { command = { "sh", "-c", CAN_TAKE, "sh", one.interface, one.ip }, timeout = 20 }
+            if result.failed and result.code == 3 then
+                return false, ("there is no interface %s for %s"):format(one.interface, one.ip),
+                    ("on %s: ip link; correct interface= of <address>"):format(node.name)
+            elseif result.failed and result.code == 4 then
+                return false, ("IPv6 is off on %s, which is to take %s"):format(one.interface, one.ip),
+                    ("on %s: sysctl net/ipv6/conf/%s/disable_ipv6=0"):format(node.name, one.interface)
+            elseif not result.ok then
+                return remote.unanswered(result)
+            end
+        end
+        return true, ("all %d"):format(#group.addresses)
     end,
 }
 
@@ -323,6 +360,9 @@ function preflight.checks(spec, tools)
     end
     if group.floating and group.interface and are_entered_by_ssh() then
         list[#list + 1] = check(announced)
+    end
+    if #group.addresses > 1 and group.interface and not are_all_windows() then
+        list[#list + 1] = check(can_take)
     end
     local units = units_of(spec)
     if #units > 0 then

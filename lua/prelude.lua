@@ -135,6 +135,14 @@ function policy(fields)
     return core.make("policy", nil, fields)
 end
 
+local function all_addresses()
+    local list = {}
+    for i, one in ipairs(group.addresses) do
+        list[i] = one.cidr
+    end
+    return table.concat(list, " ")
+end
+
 --- The administrator's own programs in hooks/EVENT.d, as an action. It fails when one of
 --- them says no, or none could say.
 function hook(event)
@@ -144,7 +152,7 @@ function hook(event)
             STATE = node.state, EPOCH = tostring(group.epoch),
             HOLDER = group.holder and group.holder.name or "",
             FLOATING = group.floating or "", INTERFACE = group.interface or "",
-            SHARE = group.share or "",
+            FLOATING_ALL = all_addresses(), SHARE = group.share or "",
         }
         return core.wait("hook", { event = name, facts = facts, timeout = timeout })
     end
@@ -229,9 +237,23 @@ local function exec_request(p, node)
     }
 end
 
+local several = #group.addresses > 1
+
+-- Several addresses take a request each, which the module floating_ip makes.
+local function asks_several(p)
+    return several and p.kind == "address" and not p.address
+end
+
+local function address_probe(p, node)
+    return require("floating_ip").has_all(node, { interface = p.interface })
+end
+
 local function address_request(p, node)
     if not (p.address or group.floating) or not (p.interface or group.interface) then
         error("probe.address wants a floating address and its interface, or both in the configuration", 0)
+    end
+    if asks_several(p) then
+        return nil
     end
     return {
         kind = "address", op = "present", node = node.name, address = p.address, interface = p.interface,
@@ -359,7 +381,8 @@ local kinds = {
                 "headers", "secret", "method", "host"), request = http_request, patient = true },
     exec    = { keys = takes("command", "where", "asks", "input", "tripwire"), request = exec_request,
                 run = exec_probe, on_node = true, command = true },
-    address = { keys = takes("address", "interface"), request = address_request, on_node = true, look = true },
+    address = { keys = takes("address", "interface"), request = address_request, run = address_probe,
+                on_node = true, look = true },
     share   = { keys = takes("path", "mounted"), request = share_request, needed = true },
     clock   = { keys = takes "max_skew", run = clock_probe },
     custom  = { keys = takes("run", "pure"), run = custom_probe, script = true, on_node = true },
@@ -550,6 +573,9 @@ for _, module in ipairs { "guards", "damping" } do
 end
 
 -- Modules are loaded now or never.
+if several then
+    require "floating_ip"
+end
 for _, node in ipairs(group.nodes) do
     if is_windows(node) then
         require "windows"
@@ -567,6 +593,8 @@ return {
     serving = function(item, node)
         if type(item) == "function" then
             return answer(item(node))
+        elseif core.is("probe", item) and asks_several(item) then -- One of them is enough to serve.
+            return require("floating_ip").look(node, { interface = item.interface })
         elseif core.is("probe", item) then
             return ask(item, node)
         end

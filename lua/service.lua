@@ -163,10 +163,11 @@ function service.any_of(parts)
         return parts[1]
     end
     return function(node)
-        local answers, details, jobs = {}, {}, {}
+        local answers, details, shares, jobs = {}, {}, {}, {}
         for i, look in ipairs(parts) do
             jobs[i] = function()
-                local answer, detail = look(node)
+                local answer, detail, more = look(node)
+                shares[i] = answer == true and type(more) == "number" and more or 1
                 -- nil can't be kept in a list: unknown has its own word.
                 answers[i] = answer == nil and "unknown" or answer
                 details[i] = detail or ""
@@ -179,19 +180,23 @@ function service.any_of(parts)
             end
         end
         parallel(table.unpack(jobs))
-        local up, down = 0, 0
+        local up, down, some = 0, 0, false
         for i = 1, #parts do
-            up = up + (answers[i] == true and 1 or 0)
-            down = down + (answers[i] == false and 1 or 0)
+            some = some or answers[i] == true
+            if answers[i] == false then
+                down = down + 1
+            elseif answers[i] == true and shares[i] > 0 then -- A part may have parts itself.
+                up, down = up + shares[i], down + 1 - shares[i]
+            end
         end
         local share -- not known where a part can't be seen
         if up > 0 and (down > 0 or up == #parts) then
             share = up / #parts
         end
-        if up == 0 and down < #parts then
+        if not some and down < #parts then
             return nil, table.concat(details, "; ")
         end
-        return up > 0, table.concat(details, "; "), share
+        return some, table.concat(details, "; "), share
     end
 end
 

@@ -215,7 +215,7 @@ end
 -- ---- Ports -------------------------------------------------------------------------------------
 
 local function ports(spec, add)
-    local address = floating_host()
+    local address = bindings.addresses()
     if not address or #spec.ports == 0 then
         return
     end
@@ -223,7 +223,7 @@ local function ports(spec, add)
         .. "any other address"):format(address)
     add { name = "ports", title = "the ports are bound to the clients' address, and to no other",
         run = function(node)
-            local bound, why = bindings.ports(node, spec.ports, address)
+            local bound, why = bindings.ports(node, spec.ports)
             local runs, said = spec.mail.look(node)
             if not bound or runs == nil then
                 return nil, why or said
@@ -231,8 +231,8 @@ local function ports(spec, add)
                 return false, "bound to another address: " .. table.concat(bound.wrong, ", "), advice
             elseif not runs then
                 return true, "it is stopped here, and nothing listens"
-            elseif #bound.missing > 0 then
-                return false, ("not bound to %s: %s"):format(address, table.concat(bound.missing, ", ")), advice
+            elseif bound.missing then
+                return false, bound.missing, advice
             end
             return true, "all are bound to " .. address
         end }
@@ -312,11 +312,20 @@ local function cluster(spec, add)
         return is_multicast(mode), mode, manager(node, "Cluster Properties, Cluster Parameters; or: "
             .. "Get-NlbCluster | Set-NlbCluster -OperationMode Multicast")
     end)
-    fact("address", "the cluster's address is the clients' one", "IPAddress of the cluster", function(node, address)
-        local wanted = floating_host()
-        return address == wanted, address == wanted and address or ("%s, not %s"):format(address, tostring(wanted)),
-            manager(node, "Cluster IP Addresses; or correct ip= of <address> in the configuration")
-    end)
+    local correct = "Cluster IP Addresses; or correct ip= of <address> in the configuration"
+    if #group.addresses > 1 then
+        add { name = "nlb-address", title = "the cluster has all of the clients' addresses", timeout = 60,
+            run = function(node)
+                local so, detail = nlb.has_addresses(node, spec.interface)
+                return so, detail, manager(node, correct)
+            end }
+    else
+        fact("address", "the cluster's address is the clients' one", "IPAddress of the cluster", function(node, address)
+            local wanted = floating_host()
+            return address == wanted, address == wanted and address or ("%s, not %s"):format(address, tostring(wanted)),
+                manager(node, correct)
+        end)
+    end
     add { name = "nlb-rules", title = "the port rules are Single Host", timeout = 60,
         run = seen(facts_of, function(node, facts)
             local so, detail = rules_are_single(facts)
@@ -418,9 +427,9 @@ local function on_windows(spec, add)
     if spec.web and floating_host() then
         add { name = "iis", title = "the web site is bound to the clients' address", timeout = 60,
             run = function(node)
-                local so, detail = bindings.sites_are_bound(node, floating_host())
+                local so, detail = bindings.sites_are_bound(node)
                 return so, detail, ("on %s, in IIS Manager: Sites, SmarterMail, Bindings: %s"):format(node.name,
-                    floating_host())
+                    bindings.addresses())
             end }
     end
 end
@@ -436,14 +445,19 @@ local function question(node, script, yes, no, value)
 end
 
 local function on_linux(spec, add)
-    local address = floating_host()
-    if address and spec.early then
-        local family = address:find(":", 1, true) and "ipv6" or "ipv4"
+    if group.floating and spec.early then
         add { name = "nonlocal-bind", title = "it can bind to the clients' address before that is there",
             run = function(node)
-                local so, detail = question(node, NONLOCAL, "ip_nonlocal_bind = 1", "ip_nonlocal_bind = 0", family)
-                return so, detail, so == false and ("on %s: echo net.%s.ip_nonlocal_bind=1 "
-                    .. ">/etc/sysctl.d/60-baton.conf; sysctl --system"):format(node.name, family) or nil
+                local so, detail
+                for _, one in ipairs(group.addresses) do
+                    local family = one.ip:find(":", 1, true) and "ipv6" or "ipv4"
+                    so, detail = question(node, NONLOCAL, "ip_nonlocal_bind = 1", "ip_nonlocal_bind = 0", family)
+                    if not so then
+                        return so, detail, so == false and ("on %s: echo net.%s.ip_nonlocal_bind=1 "
+                            .. ">>/etc/sysctl.d/60-baton.conf; sysctl --system"):format(node.name, family) or nil
+                    end
+                end
+                return so, detail
             end }
     end
     if group.interface then

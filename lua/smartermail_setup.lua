@@ -45,7 +45,7 @@ local SHORT = 60 -- seconds of a copy, after which another one before the downti
 ---@field service string   the Service folder on it
 ---@field primary Node
 ---@field standby Node     the first of them
----@field address? string  that clients use
+---@field address? string  those that clients use, for a sentence
 ---@field mail boolean     the mail data move, too
 
 local function has_settings(place, node)
@@ -942,7 +942,7 @@ local function ports_bound(place)
         human = ("In SmarterMail's web interface: Settings, Bindings, IP Address. Bind all ports to %s, and none to "
             .. "any other address."):format(address or "the floating address"),
         look = address and function()
-            return bindings.ports_are_bound(primary, place.spec.ports, address)
+            return bindings.ports_are_bound(primary, place.spec.ports)
         end or nil,
     }
 end
@@ -955,7 +955,7 @@ local function sites_bound(place)
             :format(address or "the floating address"),
         look = address and function()
             for _, node in ipairs(group.nodes) do
-                local so, detail = bindings.sites_are_bound(node, address)
+                local so, detail = bindings.sites_are_bound(node)
                 if not so then
                     return so, ("%s: %s"):format(node.name, detail)
                 end
@@ -1004,7 +1004,7 @@ function smartermail_setup.steps(spec)
         return {
             spec = spec, share = group.share, service = smartermail_files.shared_folder(primary), mail = mail,
             rules = smartermail_files.rules(spec), primary = primary, standby = standby,
-            address = group.floating and group.floating:match "^[^/]*" or nil,
+            address = bindings.addresses(),
         }
     end
     local function parts(fields)

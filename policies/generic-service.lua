@@ -1,6 +1,6 @@
 --- For: any service on Linux servers that must run on exactly one of them: a database, a
---- licence server, a daemon of your own. It is started and stopped with each move, and a
---- floating address (optional: floating= and interface= of the group) goes with it.
+--- licence server, a daemon of your own. It is started and stopped with each move, and its
+--- floating addresses (optional: <address> of the group) go with it.
 ---
 --- To change: put <set name="…" value="…"/> into the group. Say what the service is by
 --- one of
@@ -131,6 +131,8 @@ if group.floating then
             every = set.share_every, timeout = set.timeout }
         way[2] = "clients"
     end
+    local further = floating_ip.add_further(probes, { every = set.share_every, timeout = set.timeout, port = set.port })
+    table.move(further, 1, #further, #way + 1, way)
 end
 if group.share then
     probes.share = probe.share { every = set.share_every, timeout = 5, mounted = set.share_mounted }

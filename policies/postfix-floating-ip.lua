@@ -110,14 +110,15 @@ if group.share then
     probes.share = probe.share { every = set.share_every, timeout = 5, mounted = set.share_mounted }
     needs[#needs + 1] = "share"
 end
-local way = { "clients", "announced" }
+local way = { "clients", "announced", table.unpack(floating_ip.add_further(probes,
+    { every = set.share_every, timeout = set.timeout, port = set.smtp_port })) }
 local tolerated = { "clock" }
 if beats then
     probes.alive = probe.ping { every = set.heartbeat, fall = set.fall, on = "holder" }
     tolerated[#tolerated + 1] = "alive" -- where it can't be asked it is nothing against a server
 end
-if cold then
-    -- In hot standby a lost address is seen by `serving` below, which here says yes while any part
+if cold or #group.addresses > 1 then
+    -- In hot standby the loss of an only address is seen by `serving` below, which here says yes while any part
     -- is there. Unknown, where ssh is down, it is nothing against a server.
     probes.floating = floating_ip.probe {
         every = set.every, timeout = set.timeout, fall = set.fall, rise = set.rise,
@@ -193,7 +194,8 @@ if not cold then
     repairs[#repairs + 1] = remedies.start {
         services = { smtp = smtp_service, imap = imap_service }, deadline = set.restart_deadline,
     }
-else
+end
+if probes.floating then
     repairs[#repairs + 1] = remedies.put_address_back { probe = "floating", within = set.restarts_within,
         deadline = set.deadline }
 end
@@ -201,7 +203,7 @@ end
 local remove = floating_ip.remove { deadline = set.deadline }
 local add = floating_ip.add { deadline = set.deadline, attempts = set.start_attempts }
 local stop, start = { remove }, { add }
--- A node serves where the address is; in cold standby also while any part of it still runs.
+-- A node serves where an address is; in cold standby also while any part of it still runs.
 local serving = probe.address { every = set.every, timeout = set.look_deadline }
 if cold then
     stop = { remove, smtp_service.stop, imap_service.stop }

@@ -106,12 +106,15 @@ local probes = {
 }
 local needs, own, tolerated = {}, {}, { "clock", "floating", "announced" }
 
--- The service listens on the floating address and on no other.
+-- The service listens on the floating addresses and on no other.
 local clients, names = smartermail.client_probes(set)
 for _, name in ipairs(names) do
     probes[name] = clients[name]
     needs[#needs + 1], own[#own + 1] = name, name
 end
+local way = floating_ip.add_further(probes,
+    { every = set.share_every, timeout = set.timeout, port = smartermail.mail_ports(set)[1] })
+table.move(way, 1, #way, #tolerated + 1, tolerated)
 if group.share then
     probes.share = probe.share { every = set.share_every, timeout = 5, mounted = set.share_mounted }
     needs[#needs + 1] = "share"
@@ -154,8 +157,8 @@ local of_all = { "clock" } -- what these say may be so on every server
 for _, name in ipairs { "share", "gateway", "disk" } do
     of_all[#of_all + 1] = probes[name] and name
 end
-local taken = { probe = "announced", explains = names } -- all of these ask at the floating address
-local better_place = guards.better_place { shared = of_all, own = own, taken = taken }
+local taken = { probe = "announced", explains = names } -- all of these ask at the first floating address
+local better_place = guards.better_place { shared = of_all, own = own, way = way, taken = taken }
 
 local transitions = {
     { from = "Standby", to = "FailingOver",

@@ -15,6 +15,7 @@
 
 local fence       = require "fence"
 local fitness     = require "fitness"
+local floating_ip = require "floating_ip"
 local guards      = require "guards"
 local isolation   = require "isolation"
 local nlb         = require "nlb"
@@ -138,7 +139,7 @@ if parts.web then
     own[2], tolerated[4] = "pool", "pool"
 end
 
--- The service listens on the cluster's address and on no other.
+-- The service listens on the cluster's addresses and on no other.
 local clients, names = smartermail.client_probes(set)
 for _, name in ipairs(names) do
     probes[name] = clients[name]
@@ -150,6 +151,9 @@ if group.floating then
     tolerated[#tolerated + 1] = "neighbour"
     taken = { probe = "neighbour", explains = names }
 end
+local way = floating_ip.add_further(probes, { every = set.every, timeout = set.timeout,
+    port = smartermail.mail_ports(set)[1], another_has = nlb.another_has })
+table.move(way, 1, #way, #tolerated + 1, tolerated)
 if group.share and set.share_every > 0 then
     probes.share = probe.share { every = set.share_every, timeout = set.look_deadline }
     needs[#needs + 1] = "share"
@@ -195,7 +199,7 @@ local of_all = { "clock" } -- what these say may be so on every server
 for _, name in ipairs { "share", "gateway", "disk" } do
     of_all[#of_all + 1] = probes[name] and name
 end
-local better_place = guards.better_place { shared = of_all, own = own, taken = taken }
+local better_place = guards.better_place { shared = of_all, own = own, way = way, taken = taken }
 
 local transitions = {
     { from = "Standby", to = "FailingOver",

@@ -1,5 +1,5 @@
 add_library(baton_malloc STATIC malloc.c)
-add_library(baton_base STATIC error.c memory.c base64.c names.c text.c date.c)
+add_library(baton_base STATIC error.c memory.c base64.c names.c site.c text.c date.c)
 target_link_libraries(baton_base PUBLIC baton_malloc)
 add_library(baton_text_json STATIC text_json.c)
 target_link_libraries(baton_text_json PUBLIC baton_base PkgConfig::JANSSON)

@@ -3,10 +3,12 @@
 #ifndef BATON_BASE_SITE_H
 #define BATON_BASE_SITE_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #define SITE_NODES_MAX     16
 #define SITE_WITNESSES_MAX 8
+#define SITE_ADDRESSES_MAX 8 /* floating addresses of one group */
 
 struct world_pair;
 
@@ -27,15 +29,22 @@ struct site_origin {
     int line;
 };
 
+struct site_address {
+    const char *ip;        /* with its prefix length */
+    const char *interface; /* on the nodes, or NULL */
+};
+
 struct site {
     const char *group;
     const char *self;      /* peers: the node whose batond this is; NULL: one acts on all */
     bool shared;           /* several controllers share the groups */
     bool ask;              /* failover="ask": a failover waits for a person */
-    const char *floating;  /* "10.9.0.100/24", or NULL */
-    const char *interface; /* on the nodes, or NULL */
+    const char *floating;  /* the first floating address, "10.9.0.100/24", or NULL */
+    const char *interface; /* of the first floating address, or NULL */
     const char *share;     /* path on the nodes, or NULL */
     const char *gateway;   /* address to ask "am I cut off?", or NULL */
+    int n_further;         /* floating addresses after the first; site_address() gives all */
+    struct site_address further[SITE_ADDRESSES_MAX - 1];
     int n_witnesses;
     const char *witness[SITE_WITNESSES_MAX]; /* "address:port" each */
     int n_nodes;
@@ -47,5 +56,14 @@ struct site {
     int n_secrets;
     const char *const *secret; /* names of configured secrets */
 };
+
+int site_n_addresses(const struct site *site);
+
+/* `i` is less than site_n_addresses. */
+struct site_address site_address(const struct site *site, int i);
+
+#define SITE_ADDRESSES_TEXT_MAX 512
+/* All floating addresses with blanks between, "10.9.0.100/24 fd00::100/64". Returns `text`. */
+const char *site_addresses_text(const struct site *site, char text[SITE_ADDRESSES_TEXT_MAX]);
 
 #endif

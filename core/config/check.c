@@ -23,6 +23,17 @@ static bool same_address(const char *a, const char *b)
     return a != NULL && b != NULL && value_same_address(a, b);
 }
 
+/* The group's floating address that is `ip`, with any prefix length; NULL if it has none such. */
+static const struct config_address *find_address(const struct config_group *group, const char *ip)
+{
+    for (int i = 0; i < group->n_addresses; i++) {
+        if (same_address(group->address[i].ip, ip)) {
+            return &group->address[i];
+        }
+    }
+    return NULL;
+}
+
 static void check_pair(
     const struct config_group *group, const struct config_node *a, const struct config_node *b,
     struct report *report)
@@ -63,7 +74,7 @@ static void check_asked(
                 element, address, group->node[i].name != NULL ? group->node[i].name : "?");
         }
     }
-    if (same_address(group->floating, address)) {
+    if (find_address(group, address) != NULL) {
         report_add(
             report, BATON_INVALID, group->file, group->line,
             "group \"%s\": <%s> has the floating address %s, which is silent when a node fails: "
@@ -90,20 +101,51 @@ static void check_all_asked(const struct config_group *group, struct report *rep
 }
 
 /* Where all nodes are on one machine, as in a test, clients may be there too. */
-static void check_loopback(const struct config_group *group, struct report *report)
+static void check_loopback(
+    const struct config_group *group, const struct config_address *address, struct report *report)
 {
     int i;
 
     for (i = 0; i < group->n_nodes; i++) {
-        if (group->floating != NULL && group->node[i].address != NULL &&
-            value_on_loopback(group->floating) && !value_on_loopback(group->node[i].address)) {
+        if (address->ip != NULL && group->node[i].address != NULL &&
+            value_on_loopback(address->ip) && !value_on_loopback(group->node[i].address)) {
             report_add(
-                report, BATON_INVALID, group->file, group->line,
+                report, BATON_INVALID, group->file, address->line,
                 "group \"%s\": no client reaches the floating address %s: choose one of the nodes' "
                 "network",
-                group->name != NULL ? group->name : "?", group->floating);
+                group->name != NULL ? group->name : "?", address->ip);
             return;
         }
+    }
+}
+
+static void check_addresses(const struct config_group *group, struct report *report)
+{
+    const char *name = group->name != NULL ? group->name : "?";
+
+    for (int i = 0; i < group->n_addresses; i++) {
+        const struct config_address *address = &group->address[i];
+        const struct config_address *first = find_address(group, address->ip);
+
+        /* A value that was refused is missing here too: that has been said. */
+        if (address->ip == NULL && report->count == 0) {
+            report_add(
+                report, BATON_INVALID, group->file, address->line,
+                "group \"%s\": <address> has %sno ip: add it", name,
+                address->interface != NULL ? "an interface but " : "");
+        }
+        if ((address->interface == NULL) != (group->interface == NULL) && report->count == 0) {
+            report_add(
+                report, BATON_INVALID, group->file,
+                address->interface == NULL ? address->line : group->address[0].line,
+                "group \"%s\": this <address> has no interface, but another one has: add it", name);
+        }
+        if (first != NULL && first != address) {
+            report_add(
+                report, BATON_INVALID, group->file, address->line,
+                "group \"%s\" has the floating address %s twice: remove one", name, address->ip);
+        }
+        check_loopback(group, address, report);
     }
 }
 
@@ -111,22 +153,15 @@ static void check_group(const struct config_group *group, struct report *report)
 {
     int i, j, locals = 0;
 
-    /* An ip that was refused is missing here too: that has been said. */
-    if (group->interface != NULL && group->floating == NULL && report->count == 0) {
-        report_add(
-            report, BATON_INVALID, group->file, group->line,
-            "group \"%s\": <address> has an interface but no ip: add it",
-            group->name != NULL ? group->name : "?");
-    }
+    check_addresses(group, report);
     check_all_asked(group, report);
-    check_loopback(group, report);
     for (i = 0; i < group->n_nodes; i++) {
         const struct config_node *node = &group->node[i];
 
         for (j = 0; j < i; j++) {
             check_pair(group, &group->node[j], node, report);
         }
-        if (same_address(node->address, group->floating)) {
+        if (find_address(group, node->address) != NULL) {
             report_add(
                 report, BATON_INVALID, group->file, node->line,
                 "node \"%s\" has the floating address %s as its own: a node needs an address that "
@@ -205,6 +240,20 @@ static void check_same_service(
     }
 }
 
+static void check_same_address(
+    const struct config_group *a, const struct config_group *b, struct report *report)
+{
+    for (int i = 0; i < b->n_addresses; i++) {
+        if (find_address(a, b->address[i].ip) != NULL) {
+            report_add(
+                report, BATON_INVALID, b->file, b->address[i].line,
+                "two groups have the floating address %s: each needs its own; the other is at "
+                "%s:%d",
+                b->address[i].ip, a->file, a->line);
+        }
+    }
+}
+
 static void check_groups(const struct config *config, struct report *report)
 {
     int i, j;
@@ -220,13 +269,7 @@ static void check_groups(const struct config *config, struct report *report)
                     "two groups are named \"%s\": rename one; the other is at %s:%d", group->name,
                     config->group[j].file, config->group[j].line);
             }
-            if (same_address(config->group[j].floating, group->floating)) {
-                report_add(
-                    report, BATON_INVALID, group->file, group->line,
-                    "two groups have the floating address %s: each needs its own; the other is at "
-                    "%s:%d",
-                    group->floating, config->group[j].file, config->group[j].line);
-            }
+            check_same_address(&config->group[j], group, report);
             check_same_node(&config->group[j], group, report);
             check_same_service(&config->group[j], group, report);
         }

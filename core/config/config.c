@@ -107,6 +107,10 @@ static void group_fini(struct config_group *group)
     for (i = 0; i < group->n_nodes; i++) {
         node_fini(&group->node[i]);
     }
+    for (i = 0; i < group->n_addresses; i++) {
+        free(group->address[i].ip);
+        free(group->address[i].interface);
+    }
     for (i = 0; i < group->n_witnesses; i++) {
         free(group->witness[i]);
     }
@@ -119,8 +123,6 @@ static void group_fini(struct config_group *group)
     free(group->param);
     free(group->name);
     free(group->file);
-    free(group->floating);
-    free(group->interface);
     free(group->share);
     free(group->share_user);
     free(group->share_secret);
@@ -183,6 +185,10 @@ void config_site(const struct config *config, const struct config_group *group, 
     site->shared = config->pool != NULL;
     site->floating = group->floating;
     site->interface = group->interface;
+    for (i = 1; i < group->n_addresses; i++) {
+        site->further[site->n_further++] =
+            (struct site_address){group->address[i].ip, group->address[i].interface};
+    }
     site->share = group->share;
     site->gateway = group->gateway;
     site->n_witnesses = group->n_witnesses;

@@ -163,12 +163,69 @@ static void read_share(const struct reader *r, const xmlNode *node, struct confi
     take_replace(&group->share_secret, take_by(r, node, "password", value_name));
 }
 
+/* `ip` and `interface` may be NULL; both are copied. False: there are too many. */
+static bool add_address(
+    const struct reader *r, const xmlNode *node, struct config_group *group, const char *ip,
+    const char *interface)
+{
+    if (group->n_addresses == SITE_ADDRESSES_MAX) {
+        report_add(
+            r->report, BATON_LIMIT, r->file, xml_line(node),
+            "a group has at most %d floating addresses: remove some", SITE_ADDRESSES_MAX);
+        return false;
+    }
+    group->address[group->n_addresses++] = (struct config_address){
+        .ip = ip != NULL ? strdup(ip) : NULL,
+        .interface = interface != NULL ? strdup(interface) : NULL,
+        .line = xml_line(node)};
+    return true;
+}
+
+/* ip= is a list, with blanks or commas between. */
+static void read_address(const struct reader *r, const xmlNode *node, struct config_group *group)
+{
+    char *list = take_text(r, node, "ip"), *rest = NULL;
+    char *interface = take_by(r, node, "interface", value_interface);
+    const char *ip = list != NULL ? strtok_r(list, ", ", &rest) : NULL, *wants;
+
+    if (ip == NULL) {
+        add_address(r, node, group, NULL, interface);
+    }
+    for (; ip != NULL; ip = strtok_r(NULL, ", ", &rest)) {
+        if (!value_prefixed(ip, &wants)) {
+            take_wrong(r, node, "ip", ip, wants);
+        } else if (!add_address(r, node, group, ip, interface)) {
+            break;
+        }
+    }
+    free(list);
+    free(interface);
+}
+
+/* Policies compare addresses with what the servers print, which is the short spelling. A single
+ * address stays as it is written: peers of an older version compare that text. */
+static void finish_addresses(struct config_group *group)
+{
+    for (int i = 0; group->n_addresses > 1 && i < group->n_addresses; i++) {
+        if (group->address[i].ip != NULL) {
+            take_replace(&group->address[i].ip, value_canonical(group->address[i].ip));
+        }
+    }
+    if (group->n_addresses == 1 && group->address[0].ip == NULL &&
+        group->address[0].interface == NULL) {
+        group->n_addresses = 0; /* an empty <address/> says nothing */
+    }
+    group->floating = group->address[0].ip;
+    group->interface = group->address[0].interface;
+}
+
 /* What the group says itself comes first; where both say something else, nobody knows
  * which is meant. */
 static void read_smartermail(
     const struct reader *r, const xmlNode *node, struct config_group *group)
 {
     char *file = take_path(r, node, "failover-config");
+    struct config_address *first = &group->address[0];
     struct config_failover failover;
     const char *ip;
 
@@ -178,13 +235,17 @@ static void read_smartermail(
     }
     ip = failover.failover_ip_address;
     group->enabled = failover.is_enabled;
-    if (ip != NULL && group->floating == NULL) {
-        group->floating = text_format("%s/%d", ip, strchr(ip, ':') != NULL ? 128 : 32);
-    } else if (ip != NULL && !value_same_address(ip, group->floating)) {
+    if (ip != NULL && group->n_addresses == 0) {
+        add_address(r, node, group, NULL, NULL);
+    }
+    if (ip != NULL && first->ip == NULL) {
+        first->ip = text_format("%s/%d", ip, strchr(ip, ':') != NULL ? 128 : 32);
+    } else if (ip != NULL && !value_same_address(ip, first->ip)) {
         report_add(
             r->report, BATON_INVALID, r->file, xml_line(node),
-            "group \"%s\": <address> says %s, but FailoverIPAddress in %s says %s: make them equal",
-            group->name != NULL ? group->name : "?", group->floating, file, ip);
+            "group \"%s\": <address> says %s, but FailoverIPAddress in %s says %s: %s",
+            group->name != NULL ? group->name : "?", first->ip, file, ip,
+            group->n_addresses > 1 ? "name that address first" : "make them equal");
     }
     if (group->share == NULL && failover.shared_system_files_path != NULL) {
         group->share = failover_share(failover.shared_system_files_path);
@@ -210,8 +271,7 @@ static void read_group_child(
     const struct reader *r, const xmlNode *node, struct config_group *group)
 {
     if (take_is(node, "address")) {
-        take_replace(&group->floating, take_by(r, node, "ip", value_prefixed));
-        take_replace(&group->interface, take_by(r, node, "interface", value_interface));
+        read_address(r, node, group);
     } else if (take_is(node, "share")) {
         read_share(r, node, group);
     } else if (take_is(node, "marks")) {
@@ -267,6 +327,7 @@ static void read_group(const struct reader *r, const xmlNode *node)
             read_smartermail(r, child, group);
         }
     }
+    finish_addresses(group);
     qsort(group->node, (size_t)group->n_nodes, sizeof group->node[0], by_priority);
 }
 

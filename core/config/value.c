@@ -1,5 +1,7 @@
 #include "config/value.h"
 
+#include "base/text.h"
+
 #include <arpa/inet.h>
 #include <errno.h>
 #include <libxml/uri.h>
@@ -182,6 +184,18 @@ bool value_prefixed(const char *text, const char **wants)
     }
     *wants = "the address of a host: this one is the network's own, or for broadcast";
     return !is_network(family, bytes, prefix);
+}
+
+char *value_canonical(const char *text)
+{
+    unsigned char bytes[16];
+    char host[INET6_ADDRSTRLEN];
+    int family, prefix;
+
+    if (!parse_address(text, &family, bytes, &prefix)) {
+        return strdup(text);
+    }
+    return text_format("%s/%d", inet_ntop(family, bytes, host, sizeof host), prefix);
 }
 
 /* An IPv4 address may be written as IPv6 (RFC 4291, 2.5.5.2): ::ffff:10.9.0.1. */

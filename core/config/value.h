@@ -25,6 +25,9 @@ bool value_command(const char *text, const char **wants);  /* words, with no she
 /* Does an endpoint lead to this machine itself? */
 bool value_is_loopback(const char *endpoint);
 
+/* The short spelling of an address that value_prefixed accepts (RFC 5952). The caller frees it. */
+char *value_canonical(const char *text);
+
 /* Are two texts, with or without prefix length, the same address? */
 bool value_same_address(const char *a, const char *b);
 

@@ -196,13 +196,14 @@ json_t *control_json_readiness(
 /* Each returns a new reference. Times are RFC 3339 in UTC; keys that end in _ms are durations in
  * milliseconds. Text that is no UTF-8 gets question marks. These names are stable.
  *
- * A group: {"name","phase":"settling|running","holder":NODE|null,"epoch","shadow":bool,
+ * A group: {"name","addresses":["10.9.0.100/24",…],"phase":"settling|running",
+ * "holder":NODE|null,"epoch","shadow":bool,
  * ["would":null|{"kind","from","taker","time","for_ms","why","text","ended"}],"paused":bool,
  * ["paused_why"],"hold":null|{"name","why",["node"],"since","for_ms"},
  * "moves":{"count","kept_ms"},"alerts":{…},"peers":null|{…},"nodes":[…],"plans":[…],"policy":{…},
  * "readiness":null|{…},"drill":{…},"why":[…]}. "peers": see control_json_peers; "readiness":
  * control_json_readiness, null where no checks are made; "drill": control_json_drill.
- * A node: {"name","priority","state","since","for_ms","state_why","holder":bool,
+ * A node: {"name","address","priority","state","since","for_ms","state_why","holder":bool,
  * "fit":"yes|no|unsure","fit_for_ms","fit_why","maintenance":WHY|null,"serving":"yes|no|unsure","serving_why",
  * ["serving_age_ms"],["serving_for_ms"],"out":bool,["alive":bool],["own_hold"],"probes":[…]}. Among
  * peers: does its own Baton say something, and the hold that this one is in, if any. What stands of

@@ -124,6 +124,8 @@ static json_t *node_status_json(
     int i;
 
     set_status_text(object, "name", node->name);
+    set_status_text(
+        object, "address", policy_of_site(controller_policy(controller))->node[index].address);
     set_int(object, "priority", node->priority);
     set_status_text(object, "state", fsm_state_name(node->state));
     set(object, "since", control_json_time(moment->wall_ms - ago_ms(moment, node->state_since_ms)));
@@ -351,8 +353,19 @@ static json_t *decision_json(const struct controller *controller)
     return object;
 }
 
+static json_t *addresses_json(const struct site *site)
+{
+    json_t *array = json_array();
+
+    for (int i = 0; i < site_n_addresses(site); i++) {
+        json_array_append_new(array, text_json(site_address(site, i).ip));
+    }
+    return array;
+}
+
 json_t *control_json_group(const struct controller *controller, struct world *world)
 {
+    const struct site *site = policy_of_site(controller_policy(controller));
     const struct group *group = controller_group(controller);
     struct moment moment = moment_now(world);
     json_t *object = json_object(), *nodes = json_array(), *plans = json_array();
@@ -360,6 +373,7 @@ json_t *control_json_group(const struct controller *controller, struct world *wo
     int i;
 
     set_status_text(object, "name", group->name);
+    set(object, "addresses", addresses_json(site));
     set_status_text(object, "phase", group->phase == GROUP_SETTLING ? "settling" : "running");
     set_node(object, "holder", group, group->holder);
     set_int(object, "epoch", group->epoch);

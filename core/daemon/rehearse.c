@@ -175,6 +175,9 @@ uint64_t rehearsal_digest(const struct policy *policy, const struct site *site)
     hash = add_text(hash, site->group);
     hash = add_text(hash, site->floating);
     hash = add_text(hash, site->interface);
+    for (i = 0; i < site->n_further; i++) {
+        hash = add_text(add_text(hash, site->further[i].ip), site->further[i].interface);
+    }
     hash = add_text(hash, site->share);
     hash = add_text(hash, site->gateway) + site->ask;
     for (i = 0; i < site->n_witnesses; i++) {

@@ -1,7 +1,9 @@
 /* What a reload refuses: changes after which a service might run on unseen, or that take a restart.
  */
+#include "config/value.h"
 #include "daemon/internal.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 const struct config_group *reload_find_group(const struct config *config, const char *name)
@@ -46,19 +48,36 @@ static bool same(const char *a, const char *b)
     return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
 }
 
-/* A new policy removes the new address only: the old one would stay up for ever. */
+static bool keeps_address(const struct config_group *wanted, struct site_address old)
+{
+    char *ip = value_canonical(old.ip);
+    bool kept = false;
+
+    for (int i = 0; i < wanted->n_addresses; i++) {
+        const struct config_address *address = &wanted->address[i];
+
+        kept = kept || ((same(address->ip, old.ip) || same(address->ip, ip)) &&
+                        same(address->interface, old.interface));
+    }
+    free(ip);
+    return kept;
+}
+
+/* A new policy removes its own addresses only: one that is left out would stay up for ever. One
+ * that is added is missing on the holder, and is put there like a lost one. */
 static enum baton_err check_address(
     const struct config_group *wanted, const struct site *now, struct baton_error *error)
 {
-    if (now->floating == NULL ||
-        (same(now->floating, wanted->floating) && same(now->interface, wanted->interface))) {
-        return BATON_OK;
+    for (int i = 0; i < site_n_addresses(now); i++) {
+        if (!keeps_address(wanted, site_address(now, i))) {
+            return baton_fail(
+                error, BATON_REFUSED,
+                "%s:%d: group %s has another floating address or interface, and %s would stay up "
+                "where it is: stop batond, remove that address from its node, start batond",
+                wanted->file, wanted->line, wanted->name, site_address(now, i).ip);
+        }
     }
-    return baton_fail(
-        error, BATON_REFUSED,
-        "%s:%d: group %s has another floating address or interface, and %s would stay up where it "
-        "is: stop batond, remove that address from its node, start batond",
-        wanted->file, wanted->line, wanted->name, now->floating);
+    return BATON_OK;
 }
 
 static bool is_same_machine(const struct config_node *a, const struct config_node *b)

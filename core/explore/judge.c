@@ -261,7 +261,7 @@ static bool is_spared(const struct sim_node *node, enum group_answer verdict)
     bool runs = node->locked && !node->hung;
 
     for (int i = 0; i < node->n_things; i++) {
-        runs = runs && (node->thing[i].up || strcmp(node->thing[i].name, "address") == 0);
+        runs = runs && (node->thing[i].up || sim_is_address(node->thing[i].name));
     }
     return runs || node->old.exists || (node->on && !node->hung && verdict == GROUP_UNSURE);
 }

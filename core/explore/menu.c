@@ -187,6 +187,7 @@ static void add_portion(
             menu_add(menu, a_fault(&action, portion), false);
         }
         break;
+    case SIM_SHAPE_ADDRESS:
     case SIM_SHAPE_NONE:
     case SIM_SHAPE_TIME:
         menu_add(menu, a_fault(&action, portion), false);

@@ -32,6 +32,7 @@ enum fact {
     F_GROUP_HOLDER,
     F_NODES,
     F_FLOATING,
+    F_ADDRESSES,
     F_INTERFACE,
     F_SHARE,
     F_GATEWAY,
@@ -117,19 +118,13 @@ static const struct name {
 },
   group_names[] =
       {
-          {"name", F_NAME},
-          {"holder", F_GROUP_HOLDER},
-          {"nodes", F_NODES},
-          {"floating", F_FLOATING},
-          {"interface", F_INTERFACE},
-          {"share", F_SHARE},
-          {"gateway", F_GATEWAY},
-          {"witnesses", F_WITNESSES},
-          {"epoch", F_EPOCH},
-          {"paused", F_PAUSED},
-          {"moves", F_MOVES},
-          {"peers", F_PEERS},
-          {NULL, 0},
+          {"name", F_NAME},           {"holder", F_GROUP_HOLDER},
+          {"nodes", F_NODES},         {"floating", F_FLOATING},
+          {"addresses", F_ADDRESSES}, {"interface", F_INTERFACE},
+          {"share", F_SHARE},         {"gateway", F_GATEWAY},
+          {"witnesses", F_WITNESSES}, {"epoch", F_EPOCH},
+          {"paused", F_PAUSED},       {"moves", F_MOVES},
+          {"peers", F_PEERS},         {NULL, 0},
 },
   probe_names[] = {
       {"ok", F_OK},
@@ -393,6 +388,24 @@ int facts_push_node(lua_State *L, int index, int fact)
 
 /* ---- The group ---------------------------------------------------------------------------- */
 
+/* [-0, +1] MAY_THROW */
+static void push_addresses(lua_State *L, const struct site *site)
+{
+    lua_createtable(L, site_n_addresses(site), 0);
+    for (int i = 0; i < site_n_addresses(site); i++) {
+        struct site_address address = site_address(site, i);
+
+        lua_createtable(L, 0, 3);
+        lua_pushstring(L, address.ip);
+        lua_setfield(L, -2, "cidr");
+        lua_pushstring(L, address.interface);
+        lua_setfield(L, -2, "interface");
+        lua_pushlstring(L, address.ip, strcspn(address.ip, "/"));
+        lua_setfield(L, -2, "ip");
+        lua_rawseti(L, -2, i + 1);
+    }
+}
+
 /* Fields that the configuration says; false if it is none of them. */
 static bool push_group_site(lua_State *L, enum fact fact)
 {
@@ -405,6 +418,9 @@ static bool push_group_site(lua_State *L, enum fact fact)
         return true;
     case F_FLOATING:
         lua_pushstring(L, site->floating);
+        return true;
+    case F_ADDRESSES:
+        push_addresses(L, site);
         return true;
     case F_INTERFACE:
         lua_pushstring(L, site->interface);

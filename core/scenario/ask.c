@@ -199,7 +199,7 @@ void ask_ends(struct run *run, const struct sim_trace *trace)
 /* Is a command under way that says it changes this thing? */
 bool ask_changing(const struct run *run, int node, const char *thing)
 {
-    size_t len = strlen(thing);
+    size_t len = sim_is_address(thing) ? strlen("address") : strlen(thing);
     int i;
 
     for (i = 0; i < run->asking->n_asked; i++) {

@@ -53,6 +53,15 @@ static int login_port_of(const struct run *run)
     return ssh > 0 ? ssh : winrm > 0 ? winrm : run->site.node[0].login_port;
 }
 
+/* A node of an NLB cluster has all addresses of the cluster, or none. */
+static bool is_windows(const struct site *site)
+{
+    const char *transport = site->node[0].transport;
+
+    return transport != NULL &&
+           (strcmp(transport, "winrm") == 0 || strcmp(transport, "ssh-powershell") == 0);
+}
+
 static enum baton_err make_world(struct run *run, struct baton_error *error)
 {
     const struct site *site = &run->site;
@@ -69,10 +78,8 @@ static enum baton_err make_world(struct run *run, struct baton_error *error)
             sim->home = i;
         }
     }
-    if (site->floating != NULL) {
-        snprintf(
-            sim->floating, sizeof sim->floating, "%.*s", (int)strcspn(site->floating, "/"),
-            site->floating);
+    for (i = 0; i < site_n_addresses(site); i++) {
+        sim_add_address(sim, site_address(site, i).ip, site->n_further > 0 && !is_windows(site));
     }
     if (site->gateway != NULL) {
         snprintf(sim->gateway, sizeof sim->gateway, "%s", site->gateway);
@@ -124,6 +131,18 @@ enum baton_err build_world(struct run *run, struct baton_error *error)
     return make_world(run, error);
 }
 
+/* "address" is each floating address. */
+static void move_thing(struct sim *sim, const char *thing)
+{
+    if (strcmp(thing, "address") != 0 || sim->n_addresses == 0) {
+        sim_moves_with_baton(sim, thing);
+        return;
+    }
+    for (int i = 0; i < sim->n_addresses; i++) {
+        sim_moves_with_baton(sim, sim->address[i].thing);
+    }
+}
+
 /* Things that the policy's start brings up. False: it declares none. */
 static bool move_declared(struct run *run, const struct policy *policy, bool *address)
 {
@@ -138,7 +157,7 @@ static bool move_declared(struct run *run, const struct policy *policy, bool *ad
 
         if (dot != NULL && dot > effect) {
             snprintf(thing, sizeof thing, "%.*s", (int)(dot - effect), effect);
-            sim_moves_with_baton(run->sim, thing);
+            move_thing(run->sim, thing);
             *address |= strcmp(thing, "address") == 0;
             declared = true;
         }
@@ -162,11 +181,13 @@ void build_on_stage(struct run *run, const struct policy *policy)
     if (!move_declared(run, policy, &address)) {
         sim_moves_with_baton(run->sim, "service");
         if (floats) {
-            sim_moves_with_baton(run->sim, "address");
+            move_thing(run->sim, "address");
         }
     } else if (floats && !address) {
         for (i = 0; i < run->site.n_nodes; i++) {
-            sim_thing(&run->sim->node[i], "address")->up = true;
+            for (int j = 0; j < run->sim->n_addresses; j++) {
+                sim_thing(&run->sim->node[i], run->sim->address[j].thing)->up = true;
+            }
         }
         sim_changed(run->sim);
     }

@@ -199,6 +199,7 @@ local shapes = {
     { 2, 3, function(row, effect, value, given) return with_number(spell(row, effect, given), row, value) end },
     { 1, 1, function(row, value) return with_number({}, row, value) end },
     { 0, 1, on_node_or_all },
+    { 0, 1, function(row, ip) return { what = optional(text, ip, row.name, "an address", host.what_size) } end },
 }
 
 local function action(kind, fields)

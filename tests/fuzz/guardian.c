@@ -15,6 +15,9 @@ static void read_setup(const struct guardian_request *request)
             fuzz_must(at <= sizeof command->text);
         }
     }
+    for (int i = 0; i < GUARDIAN_FURTHER_MAX; i++) {
+        fuzz_must(strlen(request->further[i].ip) < sizeof request->further[i].ip);
+    }
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

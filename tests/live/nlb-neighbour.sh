@@ -10,7 +10,7 @@ ip link add nlb-monitor type veth peer name nlb-switch && ip link set nlb-monito
 
 LUA_PATH="$here/../../lua/?.lua" exec lua5.4 - <<'END'
 package.loaded.remote, package.loaded.powershell = {}, { needs = function() return "" end }
-group, param = { floating = "10.9.0.100/24" }, {}
+group, param = { addresses = { { ip = "10.9.0.100" } } }, {}
 action = function() end
 probe = { custom = function(spec) return spec.run end }
 function exec(request)

@@ -137,6 +137,11 @@ function minihost.new(options)
     for key, value in pairs(options.group or {}) do
         env.group[key] = value
     end
+    env.group.addresses = {} -- `floating` may be a list here, with blanks between
+    for cidr in (env.group.floating or ""):gmatch "%S+" do
+        table.insert(env.group.addresses, { cidr = cidr, ip = cidr:match "^[^/]+", interface = env.group.interface })
+    end
+    env.group.floating = env.group.floating and env.group.addresses[1].cidr
     for _, kind in ipairs {
         "tcp", "ping", "smtp", "imap", "pop3", "http", "exec", "address", "share", "clock", "custom",
     } do

@@ -65,11 +65,33 @@ end)
 
 test("iis: a site is bound to the clients' address, and to no other", function()
     local out = "binding [2001:db8::100]:80:\r\nbinding [2001:db8::100]:443:mail.example.org\r\n"
-    local host = minihost.new { answer = function() return { out = out } end }
+    local host = minihost.new { group = { floating = "10.9.0.100/24 2001:db8::100/64" },
+        answer = function() return { out = out } end }
     local bindings, node = host.require "bindings", host.node("server01", {})
-    equal({ (bindings.sites_are_bound(node, "2001:db8::100")) }, { true })
+    equal({ (bindings.sites_are_bound(node)) }, { true })
     out = "binding 10.9.0.100:80:\r\nbinding *:443:\r\n"
-    equal({ bindings.sites_are_bound(node, "10.9.0.100") }, { false, "bound to *:443:" })
+    equal({ bindings.sites_are_bound(node) }, { false, "bound to *:443:" })
+end)
+
+test("several addresses: the ports are bound to each, and the cluster has each", function()
+    local out
+    local host = minihost.new { group = { floating = "10.9.0.100/24 fd00::100/64" },
+        answer = function() return { out = out } end }
+    local bindings, nlb = host.require "bindings", host.require "nlb"
+    local node = host.node("server01", { transport = "winrm" })
+    out = "10.9.0.100 25\r\nfd00::100 25\r\n10.9.0.100 143\r\n"
+    equal({ bindings.ports_are_bound(node, { 25 }) }, { true, "all are bound to 10.9.0.100, fd00::100" })
+    equal({ bindings.ports_are_bound(node, { 25, 143 }) }, { false, "not bound to fd00::100: 143" })
+    out = "10.9.0.100\r\nFD00::100\r\n"
+    equal({ nlb.has_addresses(node, "WAN") }, { true, "all 2" })
+    out = "10.9.0.100\r\n"
+    equal({ nlb.has_addresses(node, "WAN") }, { false, "the cluster lacks fd00::100" })
+end)
+
+test("several addresses: a server that answers at the last one is not silent", function()
+    local host = minihost.new { group = { floating = "10.9.0.100/24 fd00::100/64" },
+        answer = function(request) return { code = request.host == "fd00::100" and 0 or 1 } end }
+    equal({ host.require "fence".if_silent({ 25 }).run() }, { false, "fd00::100 still answers" })
 end)
 
 test("service: 3 is stopped, 5 is on its way, 1 is no answer", function()

@@ -323,10 +323,10 @@ static const struct {
     {GROUP(POLICY NODES "<address ip='10.9.0.0/24'/>\n"), 6, "the network's own, or for broadcast"},
     {GROUP(POLICY NODES "<address ip='10.9.0.255/24'/>\n"), 6, "the network's own"},
     {GROUP(POLICY NODES "<address ip='fd00::/64'/>\n"), 6, "the network's own"},
-    {GROUP(POLICY NODES "<address ip='127.0.0.1/8'/>\n"), 2,
+    {GROUP(POLICY NODES "<address ip='127.0.0.1/8'/>\n"), 6,
      "no client reaches the floating address 127.0.0.1/8"},
-    {GROUP(POLICY NODES "<address ip='::1/128'/>\n"), 2, "no client reaches"},
-    {GROUP(POLICY NODES "<address interface='eth0'/>\n"), 2, "has an interface but no ip"},
+    {GROUP(POLICY NODES "<address ip='::1/128'/>\n"), 6, "no client reaches"},
+    {GROUP(POLICY NODES "<address interface='eth0'/>\n"), 6, "has an interface but no ip"},
     {GROUP(POLICY NODES "<address ip='10.9.0.1/24'/>\n"), 4, "as its own"},
     {GROUP(POLICY NODES "<address ip='10.9.0.9/24' interface='way-too-long-name'/>\n"), 6,
      "name of a network interface"},
@@ -644,6 +644,48 @@ START_TEST(a_floating_address_may_be_on_a_tiny_network_or_all_on_one_machine)
 }
 END_TEST
 
+START_TEST(a_group_has_several_addresses)
+{
+    struct site site;
+    char text[SITE_ADDRESSES_TEXT_MAX];
+
+    loads(GROUP("<address ip='10.9.0.100/24, FD00:0::100/64\n 10.9.0.101/24' interface='eth0'/>\n"
+                "<address ip='10.8.0.100/16' interface='eth1'/>\n" POLICY NODES));
+    config_site(config, &config->group[0], &site);
+    ck_assert_str_eq(
+        site_addresses_text(&site, text), "10.9.0.100/24 fd00::100/64 10.9.0.101/24 10.8.0.100/16");
+    ck_assert_str_eq(site_address(&site, 2).interface, "eth0");
+    ck_assert_str_eq(site_address(&site, 3).interface, "eth1");
+}
+END_TEST
+
+#define SECOND(ip) "<address ip='10.9.0.100/24 fd00::100/64'/>\n<address ip='" ip "'/>\n"
+
+START_TEST(each_address_is_checked_at_its_line)
+{
+    refused(GROUP(SECOND("fd00:0::100/128") POLICY NODES), 4, "address fd00::100/128 twice");
+    refused(GROUP(SECOND("10.9.0.101/24 10.9.0.1o2/24") POLICY NODES), 4, "\"10.9.0.1o2/24\"");
+    refused(GROUP(SECOND("10.9.0.101/24 fd00::101") POLICY NODES), 4, "with its prefix length");
+    refused(GROUP(SECOND(",") POLICY NODES), 4, "has no ip");
+    refused(GROUP(SECOND("127.0.0.9/8") POLICY NODES), 4, "no client reaches");
+    refused(GROUP(SECOND("10.9.0.2/24") POLICY NODES), 7, "has the floating address 10.9.0.2");
+    refused(
+        GROUP(SECOND("10.9.0.101/24") "<gateway address='10.9.0.101'/>" POLICY NODES), 2,
+        "<gateway> has the floating address");
+    refused(
+        GROUP(SECOND("::a/8 ::b/8 ::c/8 ::d/8 ::e/8 ::f/8 ::10/8") POLICY NODES), 4, "at most 8");
+    refused(
+        GROUP(SECOND("10.9.0.101/24' interface='eth0") POLICY NODES), 3,
+        "has no interface, but another one has");
+    refused(
+        TOP("<group name='web'>" SECOND("10.9.0.101/24") POLICY NODES
+            "</group>\n"
+            "<group name='ftp'><address ip='10.9.0.7/24 10.9.0.101/24'/>" POLICY NODES
+            "</group>\n"),
+        8, "two groups have the floating address 10.9.0.101/24");
+}
+END_TEST
+
 START_TEST(smartermail_gives_address_share_and_switch)
 {
     put_failover(
@@ -823,6 +865,8 @@ int main(void)
     tcase_add_loop_test(
         tc, a_bad_winrm_is_refused, 0, (int)(sizeof bad_winrm / sizeof bad_winrm[0]));
     tcase_add_test(tc, a_policy_sees_its_site);
+    tcase_add_test(tc, a_group_has_several_addresses);
+    tcase_add_test(tc, each_address_is_checked_at_its_line);
     tcase_add_test(tc, the_shipped_example_loads);
     tcase_add_test(tc, any_order_and_utf16_are_fine);
     tcase_add_loop_test(

@@ -83,7 +83,7 @@ static void set_up(void)
     sim = sim_new(1);
     sim_add_node(sim, "server01", "10.9.0.1");
     sim_add_node(sim, "server02", "10.9.0.2");
-    snprintf(sim->floating, sizeof sim->floating, "10.9.0.100");
+    sim_add_address(sim, "10.9.0.100", false);
     sim_moves_with_baton(sim, "address");
     sim_serves_at_start(sim, 0);
     sim->on_trace = on_told;

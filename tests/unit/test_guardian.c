@@ -175,7 +175,7 @@ static void teardown(void)
 
 static struct guardian_answer ask_with(int fd, const struct guardian_request *request)
 {
-    size_t size = guardian_request_size(request->head.op);
+    size_t size = guardian_request_size(request);
     struct guardian_answer answer;
     ssize_t n;
 
@@ -708,7 +708,7 @@ static size_t make_noise(struct guardian_request *request)
         request, (enum guardian_op)(1 + dice() % 6), dice(), dice() % 2 != 0 ? "noise" : ""));
     request->budget_ms = 1000;
     ck_assert(guardian_request_command(request, argv, 0));
-    size = guardian_request_size(request->head.op);
+    size = guardian_request_size(request);
     if (dice() % 2 != 0) {
         for (uint32_t i = 0; i < 1 + dice() % 8; i++) {
             bytes[dice() % size] = (unsigned char)dice();
@@ -799,6 +799,9 @@ START_TEST(what_does_not_fit_into_a_message_is_refused)
     request.budget_ms = 1;
     ck_assert(guardian_request_command(&request, argv, 0)); /* fills it exactly */
     ck_assert_ptr_null(guardian_request_check(&request, sizeof request));
+    ck_assert_uint_eq(guardian_request_size(&request), 4392); /* what older guardians take */
+    request.further[0] = (struct guardian_address){"fd00::100", "eth0"};
+    ck_assert_ptr_nonnull(guardian_request_check(&request, guardian_request_size(&request)));
     big[sizeof big - 2] = 'x';
     ck_assert(!guardian_request_command(&request, argv, 0));
     for (int i = 0; i <= GUARDIAN_WORDS_MAX; i++) {
@@ -809,9 +812,9 @@ START_TEST(what_does_not_fit_into_a_message_is_refused)
     ck_assert(!guardian_request_begin(&request, GUARDIAN_SETUP, 1, big));
     ck_assert(guardian_request_begin(&request, GUARDIAN_ARM, 1, "mail"));
     request.until_ms = INT64_MAX;
-    ck_assert_ptr_nonnull(guardian_request_check(&request, guardian_request_size(GUARDIAN_ARM)));
+    ck_assert_ptr_nonnull(guardian_request_check(&request, guardian_request_size(&request)));
     request.until_ms = 1;
-    ck_assert_ptr_null(guardian_request_check(&request, guardian_request_size(GUARDIAN_ARM)));
+    ck_assert_ptr_null(guardian_request_check(&request, guardian_request_size(&request)));
     ck_assert(guardian_address_parse("10.9.0.100/24", &family, bytes, &prefix));
     ck_assert_int_eq(prefix, 24);
     ck_assert(guardian_address_parse("fd00::9/64", &family, bytes, &prefix));
@@ -947,7 +950,8 @@ START_TEST(the_address_goes_last_whatever_the_commands_said)
     sh("ip link add gd0 type veth peer name gd1 && ip link set gd0 up && ip addr add 10.9.8.1/24 "
        "dev gd0 && "
        "ip addr add 10.9.8.100/24 dev gd0 && ip addr add 10.9.8.100/32 dev gd0 && "
-       "ip addr add fd09::100/64 dev gd0 nodad");
+       "ip addr add fd09::100/64 dev gd0 nodad && ip addr add 10.9.7.100/24 dev gd1 && "
+       "ip addr add fd07::100/64 dev gd1 nodad");
     fd = dial_up();
     ck_assert(guardian_request_begin(&request, GUARDIAN_SETUP, ++number, "mail"));
     request.budget_ms = 20000;
@@ -959,6 +963,8 @@ START_TEST(the_address_goes_last_whatever_the_commands_said)
     snprintf(request.path, sizeof request.path, "fd09::100/128");
     ck_assert_int_eq(ask_with(fd, &request).word, GUARDIAN_DONE);
     snprintf(request.group, sizeof request.group, "nothing");
+    request.further[0] = (struct guardian_address){"10.9.7.100/24", "gd1"};
+    request.further[1] = (struct guardian_address){"fd07::100/64", "gd1"};
     snprintf(request.path, sizeof request.path, "10.9.8.77/24");
     request.n_commands = 0;
     ck_assert_int_eq(ask_with(fd, &request).word, GUARDIAN_DONE);
@@ -968,6 +974,7 @@ START_TEST(the_address_goes_last_whatever_the_commands_said)
     UNTIL(state_of(fd, "mail") == GUARDIAN_FAILED && state_of(fd, "six") == GUARDIAN_FAILED);
     UNTIL(state_of(fd, "nothing") == GUARDIAN_FIRED);
     sh("! ip -o addr show dev gd0 | grep -q '10.9.8.100\\|fd09::100'");
+    sh("! ip -o addr show dev gd1 | grep -q '10.9.7.100\\|fd07::100'");
     sh("ip -o addr show dev gd0 | grep -q 10.9.8.1/24");
     close(fd);
 }

@@ -139,7 +139,7 @@ static bool has_ended(void *arg)
 }
 
 static int64_t ttl_ms = TTL_MS;
-static const char *group_name = "mail", *service = "unit=postfix";
+static const char *group_name = "mail", *service = "unit=postfix", *second_address;
 
 static struct lease_client *clients[2][2]; /* of A and B, in a group "mail" and in another one */
 
@@ -153,6 +153,8 @@ static struct world *world_of(const char *node)
         site.node[i].name = group.node[i].name;
         site.node[i].address = group.node[i].address;
     }
+    site.further[0].ip = second_address;
+    site.n_further = second_address != NULL;
     if (*client == NULL) {
         *client = lease_client_new(f.world, node, 1);
     }
@@ -378,6 +380,23 @@ START_TEST(a_group_that_one_node_calls_otherwise_takes_no_baton_there)
     group_name = "mail";
     do_it(WORLD_LEASE_ACQUIRE, A, 2, NULL);
     ck_refused("differs from server02's: group is mail here, cache there");
+}
+END_TEST
+
+START_TEST(two_groups_that_share_a_second_address_do_not_both_get_a_baton)
+{
+    ttl_ms = 600000;
+    group.n_nodes = 2;
+    group.floating = "10.9.0.100/24";
+    second_address = "fd00::100/64";
+    renew(A, WORLD_OK);
+    do_it(WORLD_LEASE_ACQUIRE, A, 1, NULL);
+    ck_outcome(WORLD_OK);
+    group_name = "cache";
+    group.floating = "10.9.0.101/24";
+    renew(B, WORLD_OK);
+    do_it(WORLD_LEASE_ACQUIRE, B, 1, NULL);
+    ck_refused("its configuration differs from server01's");
 }
 END_TEST
 
@@ -1094,6 +1113,7 @@ int main(void)
     tcase_add_test(one, an_epoch_is_granted_once_and_they_rise_by_one);
     tcase_add_loop_test(one, a_group_that_one_node_calls_otherwise_takes_no_baton_there, 0, 2);
     tcase_add_test(one, another_service_is_agreed_when_all_have_it_or_are_struck_out);
+    tcase_add_test(one, two_groups_that_share_a_second_address_do_not_both_get_a_baton);
     tcase_add_test(one, it_is_passed_to_a_node_that_lives_in_one_transaction);
     tcase_add_test(one, it_is_passed_to_a_node_that_has_another_lease_by_now);
     tcase_add_test(one, what_is_published_is_read_by_the_others_as_it_was);

@@ -105,7 +105,7 @@ static void set_up(void)
 {
     sim = sim_new(1);
     sim->trace_on = true;
-    snprintf(sim->floating, sizeof sim->floating, "10.9.0.100");
+    sim_add_address(sim, "10.9.0.100", false);
     sim_add_node(sim, "server01", "10.9.0.1");
     sim_add_node(sim, "server02", "10.9.0.2");
     memset(&site, 0, sizeof site);

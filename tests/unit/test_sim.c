@@ -86,7 +86,7 @@ static void make(uint64_t seed)
     story_len = 0;
     story[0] = '\0';
     sim = sim_new(seed);
-    snprintf(sim->floating, sizeof sim->floating, "10.9.0.100");
+    sim_add_address(sim, "10.9.0.100", false);
     snprintf(sim->gateway, sizeof sim->gateway, "10.9.0.254");
     ck_assert_ptr_nonnull(sim_add_node(sim, "server01", "10.9.0.1"));
     ck_assert_ptr_nonnull(sim_add_node(sim, "server02", "10.9.0.2"));
@@ -1242,7 +1242,7 @@ END_TEST
 /* It was seen stopped, so it was out. An address that nobody took away is another matter. */
 START_TEST(an_overlap_with_a_crashed_service_that_comes_up_again_is_not_blamed)
 {
-    sim->floating[0] = '\0';
+    sim->n_addresses = 0;
     inject((struct sim_fault){.kind = SIM_CRASH_SERVICE, .place = NODE(0), .what = "service"});
     act("server02", "service:postfix.start");
     act("server02", "address.add");

@@ -62,7 +62,7 @@ static void make(const struct sim_peers *setup)
     n_ends = 0;
     memset(ends, 0, sizeof ends);
     sim = sim_new(1);
-    snprintf(sim->floating, sizeof sim->floating, "10.9.0.100");
+    sim_add_address(sim, "10.9.0.100", false);
     for (i = 0; i < COUNT(names); i++) {
         ck_assert_ptr_nonnull(sim_add_node(sim, names[i], ""));
     }

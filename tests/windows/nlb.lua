@@ -130,6 +130,14 @@ function nlb.add_to(cmdlets, tools)
             SubnetMask = "255.255.255.0", OperationMode = from.nlb.mode })
     end
 
+    cmdlets["get-nlbclustervip"] = function(host, args)
+        local from, out = asked_host(host, args), {}
+        for i, address in ipairs { from.nlb.address, from.nlb.second_address } do
+            out[i] = powershell.object("an NLB address", { Cluster = "mail", IPAddress = address, SubnetMask = "" })
+        end
+        return powershell.array(out)
+    end
+
     cmdlets["get-nlbclusterportrule"] = function(host, args)
         local from = asked_host(host, args)
         return powershell.array { powershell.object("an NLB port rule", {

@@ -147,15 +147,19 @@ static json_t *result_of(const struct cluster *cluster)
         const struct ground_group *group = &cluster->ground.group[i];
         const json_t *status =
             named(json_object_get(cluster->status, "groups"), group->config->name);
-        json_t *servers = json_array();
+        json_t *servers = json_array(), *addresses = json_array();
 
+        for (int n = 0; n < group->config->n_addresses; n++) {
+            json_array_append_new(addresses, json_string(group->config->address[n].ip));
+        }
         for (node = 0; node < group->config->n_nodes; node++) {
             json_array_append_new(servers, server_json(cluster, group, status, node, &next));
         }
         json_array_append_new(
             groups, json_pack(
-                        "{s:s,s:s?,s:b,s:o}", "group", group->config->name, "floating",
-                        group->config->floating, "batond", status != NULL, "servers", servers));
+                        "{s:s,s:s?,s:o,s:b,s:o}", "group", group->config->name, "floating",
+                        group->config->floating, "addresses", addresses, "batond", status != NULL,
+                        "servers", servers));
     }
     return json_pack("{s:b,s:o}", "ok", 1, "groups", groups);
 }
@@ -196,6 +200,7 @@ static void cluster_add_line(struct libscols_table *table, const json_t *server)
 
 static void print_group(const json_t *group)
 {
+    const json_t *addresses = json_object_get(group, "addresses");
     static const char *const heads[] = {"SERVER", "ADDRESS", "PRIORITY", "ROLE"};
     const json_t *servers = json_object_get(group, "servers"), *server, *column;
     struct libscols_table *table = scols_new_table();
@@ -218,8 +223,8 @@ static void print_group(const json_t *group)
         cluster_add_line(table, server);
     }
     printf("%s%s%s", print_bold(), text_at(group, "group"), print_plain());
-    if (text_at(group, "floating")[0] != '\0') {
-        printf("  %s", text_at(group, "floating"));
+    for (i = 0; i < json_array_size(addresses); i++) {
+        printf("  %s", json_string_value(json_array_get(addresses, i)));
     }
     if (!bool_at(group, "batond")) {
         printf("  (batond was not asked: the roles are those of the configuration)");

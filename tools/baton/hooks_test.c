@@ -17,6 +17,7 @@
 struct sample { /* what the facts are made of */
     const char *event, *group, *node, *holder, *hold, *address, *state, *why;
     const struct site *site;
+    char floating_all[SITE_ADDRESSES_TEXT_MAX];
     char epoch[24];
 };
 
@@ -68,6 +69,7 @@ static enum baton_err make_sample(struct test *test, struct baton_error *error)
     sample->event = test->args->word[0];
     sample->group = group->config->name;
     sample->site = &group->site;
+    site_addresses_text(sample->site, sample->floating_all);
     sample->holder = text_at(status, "holder");
     sample->hold = text_at(json_object_get(status, "hold"), "name");
     if (sample->holder[0] == '\0') {
@@ -107,6 +109,7 @@ static int make_facts(const struct test *test, struct world_pair *fact)
         fact[n++] = (struct world_pair){"ADDRESS", sample->address};
         fact[n++] = (struct world_pair){"STATE", sample->state};
         fact[n++] = (struct world_pair){"FLOATING", site->floating};
+        fact[n++] = (struct world_pair){"FLOATING_ALL", sample->floating_all};
         fact[n++] = (struct world_pair){"INTERFACE", site->interface};
         fact[n++] = (struct world_pair){"SHARE", site->share};
     } else {

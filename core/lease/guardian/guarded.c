@@ -69,11 +69,12 @@ const char *guarded_setup(struct guardian *g, const struct guardian_request *req
     return NULL;
 }
 
-/* The same address; without one, the same commands. */
+/* The same addresses; without one, the same commands. */
 static bool guards_the_same(const struct guardian_request *a, const struct guardian_request *b)
 {
     if (a->path[0] != 0 || b->path[0] != 0) {
-        return strcmp(a->path, b->path) == 0;
+        return strcmp(a->path, b->path) == 0 &&
+               memcmp(a->further, b->further, sizeof a->further) == 0;
     }
     return a->n_commands == b->n_commands &&
            memcmp(a->command, b->command, (size_t)a->n_commands * sizeof a->command[0]) == 0;
@@ -131,25 +132,26 @@ const char *guarded_disarm(struct guardian *g, const struct guardian_request *re
 
 /* ---- Stopping it ---------------------------------------------------------------------- */
 
-static void take_address(struct guardian *g, struct guarded_group *guarded)
+static void take_address(
+    struct guardian *g, struct guarded_group *guarded, const char *address, const char *interface)
 {
-    const char *name = guarded->setup.group, *address = guarded->setup.path;
+    const char *name = guarded->setup.group;
     bool removed = false;
     int failed;
 
     if (address[0] == 0) {
         return;
     }
-    failed = address_remove(address, guarded->setup.interface, &removed);
+    failed = address_remove(address, interface, &removed);
     if (failed != 0) {
         guarded->n_failed++;
         say_of(
             g, guarded->setup.group, LOG_ALERT, "group %s: %s can't be removed from %s: %s", name,
-            address, guarded->setup.interface, strerrordesc_np(failed));
+            address, interface, strerrordesc_np(failed));
     } else {
         say_of(
             g, guarded->setup.group, LOG_ALERT, "group %s: %s %s %s", name, address,
-            removed ? "removed from" : "was not on", guarded->setup.interface);
+            removed ? "removed from" : "was not on", interface);
     }
 }
 
@@ -163,7 +165,10 @@ static void guarded_finish(struct guardian *g, struct guarded_group *guarded, in
             g, guarded->setup.group, LOG_ALERT, "group %s: no time is left for %d of %d commands",
             guarded->setup.group, left, guarded->setup.n_commands);
     }
-    take_address(g, guarded);
+    take_address(g, guarded, guarded->setup.path, guarded->setup.interface);
+    for (int i = 0; i < GUARDIAN_FURTHER_MAX; i++) {
+        take_address(g, guarded, guarded->setup.further[i].ip, guarded->setup.further[i].interface);
+    }
     guarded->over_ms = now_ms;
     if (guarded->n_failed == 0) {
         guarded->state = GUARDIAN_FIRED;

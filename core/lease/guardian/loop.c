@@ -115,7 +115,7 @@ static void carry_out(struct guardian *g, const struct guardian_request *request
 /* False: nothing more to read now. */
 static bool hear_one(struct guardian *g)
 {
-    struct guardian_request request;
+    struct guardian_request request = {0}; /* what is not sent is empty */
     const char *wrong;
     ssize_t n = recv(g->daemon, &request, sizeof request, MSG_DONTWAIT | MSG_TRUNC);
 

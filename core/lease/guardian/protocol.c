@@ -9,7 +9,8 @@ const char *const guardian_folders[] = {
 
 #define GUARDIAN_TIME_MAX_MS 3600000 /* no budget or deadline is longer */
 
-size_t guardian_request_size(int op)
+/* Without further addresses. */
+static size_t short_size(int op)
 {
     switch (op) {
     case GUARDIAN_HELLO:
@@ -19,10 +20,17 @@ size_t guardian_request_size(int op)
     case GUARDIAN_ASK:
         return offsetof(struct guardian_request, command);
     case GUARDIAN_SETUP:
-        return sizeof(struct guardian_request);
+        return offsetof(struct guardian_request, further);
     default:
         return 0;
     }
+}
+
+size_t guardian_request_size(const struct guardian_request *request)
+{
+    return request->head.op == GUARDIAN_SETUP && request->further[0].ip[0] != 0
+               ? sizeof *request
+               : short_size(request->head.op);
 }
 
 static bool ends(const char *text, size_t size)
@@ -52,10 +60,23 @@ static bool command_is_sound(const struct guardian_command *command)
     return true;
 }
 
-static const char *setup_check(const struct guardian_request *request)
+static const char *address_check(const char *ip, const char *interface)
 {
     unsigned char bytes[16];
     int family, prefix_len;
+
+    if ((ip[0] == 0) != (interface[0] == 0)) {
+        return "an address needs an interface";
+    }
+    if (ip[0] != 0 && !guardian_address_parse(ip, &family, bytes, &prefix_len)) {
+        return "the floating address is not an address with a prefix length";
+    }
+    return NULL;
+}
+
+static const char *setup_check(const struct guardian_request *request, size_t size)
+{
+    const char *wrong = address_check(request->path, request->interface);
 
     if (request->budget_ms < 1 || request->budget_ms > GUARDIAN_TIME_MAX_MS) {
         return "a budget is 1 ms to an hour";
@@ -68,14 +89,15 @@ static const char *setup_check(const struct guardian_request *request)
             return "a command without words, or with an end that is missing";
         }
     }
-    if ((request->path[0] == 0) != (request->interface[0] == 0)) {
-        return "an address needs an interface";
+    for (int i = 0; size == sizeof *request && i < GUARDIAN_FURTHER_MAX && wrong == NULL; i++) {
+        const struct guardian_address *address = &request->further[i];
+
+        wrong = ends(address->ip, sizeof address->ip) &&
+                        ends(address->interface, sizeof address->interface)
+                    ? address_check(address->ip, address->interface)
+                    : "a text without an end";
     }
-    if (request->path[0] != 0 &&
-        !guardian_address_parse(request->path, &family, bytes, &prefix_len)) {
-        return "the floating address is not an address with a prefix length";
-    }
-    return NULL;
+    return wrong;
 }
 
 const char *guardian_request_check(const void *message, size_t size)
@@ -88,7 +110,8 @@ const char *guardian_request_check(const void *message, size_t size)
     if (request->head.version != GUARDIAN_VERSION) {
         return "a message of another version of Baton";
     }
-    if (size == 0 || size != guardian_request_size(request->head.op)) {
+    if (size != short_size(request->head.op) &&
+        (request->head.op != GUARDIAN_SETUP || size != sizeof *request)) {
         return "an operation that is not known, or of another size";
     }
     if (!ends(request->group, sizeof request->group) ||
@@ -113,7 +136,7 @@ const char *guardian_request_check(const void *message, size_t size)
     if (request->until_ms < 0 || request->until_ms > INT64_MAX / 4) {
         return "a time that no clock shows";
     }
-    return request->head.op == GUARDIAN_SETUP ? setup_check(request) : NULL;
+    return request->head.op == GUARDIAN_SETUP ? setup_check(request, size) : NULL;
 }
 
 const char *guardian_answer_check(const void *message, size_t size)

@@ -4,12 +4,13 @@
  * is dead, stopped, or hangs. All that it believes is the last message it
  * got. Each group is armed until a moment, and unless a newer message moves that moment or
  * disarms the group, the guardian then stops the service by the commands that it was told
- * before, and at last takes the floating address away itself.
+ * before, and at last takes the floating addresses away itself.
  *
  * Over a UNIX socket of SOCK_SEQPACKET: one message a packet, one answer to each request, in
  * order. A request is a struct guardian_request, cut behind its head where the operation needs
- * no more (guardian_request_size), so that each operation has one size. An answer is a struct
- * guardian_answer. The head of both is the same in all versions: a daemon and a guardian of
+ * no more (guardian_request_size), and behind its commands if the group has no second address,
+ * which is the size that older guardians know. An answer is a struct guardian_answer.
+ * The head of both is the same in all versions: a daemon and a guardian of
  * different versions can tell each other so. Both are of one machine: native byte order.
  *
  * One daemon at a time. A second one is answered GUARDIAN_BUSY and its connection is closed. A
@@ -40,6 +41,7 @@
 #define GUARDIAN_COMMANDS_MAX 8   /* of one group */
 #define GUARDIAN_WORDS_MAX    32  /* of one command */
 #define GUARDIAN_TEXT_MAX     512 /* all words of a command, each with its 0 */
+#define GUARDIAN_FURTHER_MAX  7   /* addresses of one group after its first */
 #define GUARDIAN_NAME_MAX     64
 #define GUARDIAN_PATH_MAX     108
 
@@ -68,6 +70,10 @@ struct guardian_command {
                                      a name that is looked for where the system's programs are */
 };
 
+struct guardian_address {
+    char ip[64], interface[16]; /* "" for both: none */
+};
+
 struct guardian_request {
     struct guardian_head head;
     char group[GUARDIAN_NAME_MAX]; /* ends with 0; "" for HELLO and WATCHDOG */
@@ -76,10 +82,12 @@ struct guardian_request {
     int32_t budget_ms;             /* SETUP: all commands and the address, lease_times.guardian_ms;
                                       WATCHDOG: so long after it was fed last it resets the machine */
     int32_t n_commands;            /* SETUP */
-    char path[GUARDIAN_PATH_MAX];  /* WATCHDOG: the device; SETUP: the address, "10.9.0.100/24" */
+    char path[GUARDIAN_PATH_MAX];  /* WATCHDOG: the device; SETUP: the first address */
     char interface[16];            /* SETUP: … and where it is; "" for both: none */
     /* The other operations end here. */
     struct guardian_command command[GUARDIAN_COMMANDS_MAX]; /* SETUP */
+    /* SETUP; those in use come first. It begins where a request of older versions ends. */
+    _Alignas(int64_t) struct guardian_address further[GUARDIAN_FURTHER_MAX];
 };
 
 enum guardian_word {
@@ -110,8 +118,8 @@ struct guardian_answer {
     char text[256]; /* why not, or of FIRED and FAILED what happened, or ""; ends with 0 */
 };
 
-/* Of a request of that operation; 0: there is no such operation. */
-size_t guardian_request_size(int op);
+/* How much of it is sent; 0: there is no such operation. */
+size_t guardian_request_size(const struct guardian_request *request);
 
 /* Is this a whole request of this version that can be carried out as it stands: lengths, ends of
  * texts, counts, an address that parses? NULL, or what is wrong with it in a sentence that lasts

@@ -4,8 +4,8 @@
  * Batons that differ in these don't know of each other. A renamed group has a baton of its own, and
  * failsafe does not ask a server that only one list has. So the store keeps the agreed
  * configuration, and a grant compares it in the same transaction. It is kept under each *claim* of
- * the group: its name, and its address or else its service on each server. A group that changes one
- * of them still finds its old configuration under the other.
+ * the group: its name, and each of its addresses or else its service on each server. A group that
+ * changes one of them still finds its old configuration under the other.
  *
  * A new configuration is agreed when every server of the old one has it, or was struck out by a
  * person. A server that is merely silent may serve under failsafe. */
@@ -57,8 +57,10 @@ static void add_claims_of(
     snprintf(claim, sizeof claim, "group/%s", text_in(configuration, "group"));
     add_claim(claims, unless, claim);
     if (ip[0] != '\0') {
-        snprintf(claim, sizeof claim, "address/%.*s", (int)strcspn(ip, "/"), ip);
-        add_claim(claims, unless, claim);
+        for (; ip[0] != '\0'; ip += strcspn(ip, " "), ip += strspn(ip, " ")) {
+            snprintf(claim, sizeof claim, "address/%.*s", (int)strcspn(ip, "/ "), ip);
+            add_claim(claims, unless, claim);
+        }
     } else if (service[0] != '\0') {
         json_object_foreach(json_object_get(configuration, "servers"), server, address)
         {
@@ -83,13 +85,14 @@ void agree_describe(
     const char *service)
 {
     json_t *servers = json_object(), *shared;
-    char *text;
+    char *text, addresses[SITE_ADDRESSES_TEXT_MAX];
 
     for (int i = 0; i < site->n_nodes; i++) {
         json_object_set_new(servers, site->node[i].name, text_json(site->node[i].address));
     }
     shared = json_pack(
-        "{s:s, s:s*, s:o, s:o, s:o}", "group", site->group, "address", site->floating, "service",
+        "{s:s, s:s*, s:o, s:o, s:o}", "group", site->group, "address",
+        site->floating != NULL ? site_addresses_text(site, addresses) : NULL, "service",
         text_json(service), "servers", servers, "lease",
         json_sprintf(
             "ttl=%lldms stop=%lldms guardian=%lldms margin=%lldms", (long long)times->ttl_ms,

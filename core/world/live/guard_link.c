@@ -97,7 +97,7 @@ static void hang_up(struct guard_link *link)
 
 static bool send_request(struct guard_link *link, struct guardian_request *request)
 {
-    size_t size = guardian_request_size(request->head.op);
+    size_t size = guardian_request_size(request);
 
     request->head.number = ++link->number;
     if (send(link->fd, request, size, MSG_DONTWAIT | MSG_NOSIGNAL) == (ssize_t)size) {
@@ -128,6 +128,8 @@ static void send_calls(struct guard_link *link)
     }
 }
 
+_Static_assert(GUARDIAN_FURTHER_MAX == SITE_ADDRESSES_MAX - 1, "the guardian takes all addresses");
+
 static bool fill_setup(
     const struct config *config, const struct config_group *group, struct guardian_request *request)
 {
@@ -138,6 +140,12 @@ static bool fill_setup(
     if (group->floating != NULL && group->interface != NULL) {
         snprintf(request->path, sizeof request->path, "%s", group->floating);
         snprintf(request->interface, sizeof request->interface, "%s", group->interface);
+        for (int i = 1; i < group->n_addresses; i++) {
+            struct guardian_address *to = &request->further[i - 1];
+
+            snprintf(to->ip, sizeof to->ip, "%s", group->address[i].ip);
+            snprintf(to->interface, sizeof to->interface, "%s", group->address[i].interface);
+        }
     }
     for (int i = 0; i < group->n_guardian; i++) {
         if (!guardian_request_command(

@@ -21,9 +21,9 @@ static int find_host(const struct sim *sim, const char *host, size_t len)
             return SIM_NODE + i;
         }
     }
-    if (sim->floating[0] != '\0' && strncmp(sim->floating, host, len) == 0 &&
-        sim->floating[len] == '\0') {
-        i = sim->stolen || sim->missed ? GROUP_NOBODY : serve_floating(sim);
+    i = model_address(sim, host, len);
+    if (i >= 0) {
+        i = serve_reached(sim, &sim->address[i]);
         if (i != GROUP_NOBODY) {
             return SIM_NODE + i;
         }
@@ -334,14 +334,19 @@ static void start_exec(struct sim *sim, struct event *event, const struct world_
 
 static void start_address(struct sim *sim, struct event *event, const struct world_request *request)
 {
-    static const char *const effect[] = {"address.add", "address.delete", "", ""};
+    static const char *const verb[] = {"add", "delete", "up", "announce"};
     const char *address = request->u.address.address, *interface = request->u.address.interface;
     size_t len = strlen(address) + strlen(interface) + 2;
+    int which = model_address(sim, address, strcspn(address, "/"));
+    char words[SIM_NAME_MAX + 16];
 
     event->kind = EVENT_ADDRESS;
     event->op = (uint8_t)request->u.address.op;
-    event->effect = effect[event->op][0] != '\0';
-    queue_more(event, effect[event->op]);
+    event->effect = event->op == WORLD_ADDRESS_ADD || event->op == WORLD_ADDRESS_DELETE;
+    snprintf(
+        words, sizeof words, "%s.%s", which >= 0 ? sim->address[which].thing : "address",
+        verb[event->op]);
+    queue_more(event, words);
     event->more->text = memory_zeroed(1, len);
     snprintf(event->more->text, len, "%.*s %s", (int)strcspn(address, "/"), address, interface);
     start_on_node(sim, event, request->u.address.node);

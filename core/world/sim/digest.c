@@ -159,11 +159,16 @@ uint64_t sim_digest(const struct sim *sim)
     hash = mix_links(hash, sim, &lossy);
     hash = mix_spells(hash, sim);
     hash = mix_clock(hash, sim, GROUP_NOBODY, sim->drift_ppm);
+    for (i = 0; i < sim->n_addresses; i++) {
+        const struct sim_address *address = &sim->address[i];
+
+        hash = digest_mix(
+            hash, (uint64_t)(serve_floating(sim, address) + 1) | (uint64_t)address->stolen << 8 |
+                      (uint64_t)address->will_miss << 9 | (uint64_t)address->missed << 10);
+    }
     hash = digest_mix(
-        hash, (uint64_t)(serve_floating(sim) + 1) | (uint64_t)controller->hung << 8 |
-                  (uint64_t)controller->disk_full << 9 | (uint64_t)sim->veto << 10 |
-                  (uint64_t)sim->stolen << 40 | (uint64_t)sim->will_miss << 41 |
-                  (uint64_t)sim->missed << 42 | (uint64_t)controller->killed << 11 |
+        hash, (uint64_t)controller->hung << 8 | (uint64_t)controller->disk_full << 9 |
+                  (uint64_t)sim->veto << 10 | (uint64_t)controller->killed << 11 |
                   (uint64_t)sim->fence << 16);
     if (sim->shared) {
         const struct sim_instance *second = &sim->instance[SIM_INSTANCES - 1];

@@ -133,7 +133,7 @@ static bool change(struct sim *sim, int node, struct sim_thing *thing, const cha
         model_set(sim, node, thing, false);
         return false;
     }
-    if (!thing->up || restart || strcmp(thing->name, "address") == 0) {
+    if (!thing->up || restart || sim_is_address(thing->name)) {
         model_set(sim, node, thing, true);
     }
     return true;
@@ -339,6 +339,15 @@ static bool ask_of_other(
     return true;
 }
 
+/* Does another machine have "address:IP"? "address" is the first one here. */
+static bool is_stolen(const struct sim *sim, const char *thing)
+{
+    const char *ip = strchr(thing, ':');
+    int i = ip != NULL ? model_address(sim, ip + 1, strlen(ip + 1)) : 0;
+
+    return i >= 0 && sim->address[i].stolen;
+}
+
 static void answer_question(struct sim *sim, struct event *event)
 {
     static const char *const reversed[] = {"stopped", "down", "gone", "free", NULL};
@@ -358,8 +367,8 @@ static void answer_question(struct sim *sim, struct event *event)
         if (event->end == END_FAILS) {
             return;
         }
-    } else if (strcmp(event->more->words, "address.free") == 0) {
-        yes = sim->stolen; /* does another machine have it? */
+    } else if (sim_is_address(thing) && strcmp(verb, "free") == 0) {
+        yes = is_stolen(sim, thing);
         event->code = 1;
     } else if (strcmp(thing, "gateway") == 0) {
         yes = pings(sim, event);
@@ -389,8 +398,11 @@ static void answer_question(struct sim *sim, struct event *event)
 
 static void work_address(struct sim *sim, struct event *event)
 {
-    struct sim_thing *thing = model_thing(sim, event->node, "address");
+    char name[SIM_NAME_MAX] = "address";
+    struct sim_thing *thing;
 
+    exec_split(event->more->words, name);
+    thing = model_thing(sim, event->node, name);
     event->code = -1; /* as in the live world */
     if (event->effect) {
         affect(sim, event);
@@ -400,7 +412,9 @@ static void work_address(struct sim *sim, struct event *event)
     } else {
         event->end = END_THERE;
         if (event->op == WORLD_ADDRESS_ANNOUNCE) {
-            sim->missed = false;
+            for (int i = 0; i < sim->n_addresses; i++) {
+                sim->address[i].missed &= strcmp(sim->address[i].thing, name) != 0;
+            }
             thing->taken_ms = sim->now_ms;
             serve_count(sim, SERVE_BY_COMMAND);
         }

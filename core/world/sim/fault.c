@@ -85,11 +85,11 @@ static const struct sim_fault_row rows[SIM_FAULTS] = {
       "a before-move hook says no to planned moves" },
     { SIM_NO_VETO, "no_veto", SIM_SHAPE_NONE, true, SIM_NO_VETO, false, 0, 0,
       "no hook says no any more" },
-    { SIM_STEAL_ADDRESS, "steal_address", SIM_SHAPE_NONE, false, SIM_GIVE_ADDRESS_BACK, false, 0, 0,
+    { SIM_STEAL_ADDRESS, "steal_address", SIM_SHAPE_ADDRESS, false, SIM_GIVE_ADDRESS_BACK, false, 0, 0,
       "another machine on the network answers for the floating address" },
-    { SIM_GIVE_ADDRESS_BACK, "give_address_back", SIM_SHAPE_NONE, true, SIM_GIVE_ADDRESS_BACK, false, 0, 0,
+    { SIM_GIVE_ADDRESS_BACK, "give_address_back", SIM_SHAPE_ADDRESS, true, SIM_GIVE_ADDRESS_BACK, false, 0, 0,
       "it does not any more" },
-    { SIM_MISS_ADDRESS, "miss_address", SIM_SHAPE_NONE, false, SIM_MISS_ADDRESS, false, 0, 0,
+    { SIM_MISS_ADDRESS, "miss_address", SIM_SHAPE_ADDRESS, false, SIM_MISS_ADDRESS, false, 0, 0,
       "when the floating address moves next, the network learns it only when it is announced again" },
     { SIM_FILL_DISK, "fill_disk", SIM_SHAPE_JOURNAL, false, SIM_FREE_DISK, false, 0, 0,
       "the journal's disk is full: no record can be written" },
@@ -329,6 +329,8 @@ static enum baton_err fault_check(
                 row->name);
         }
         return fault->place < SIM_NODE ? BATON_OK : check_node(sim, fault, error);
+    case SIM_SHAPE_ADDRESS:
+        return fault->what[0] != '\0' ? known_check_address(sim, fault->what, error) : BATON_OK;
     case SIM_SHAPE_NONE:
         if (fault->kind == SIM_ROLL_BACK_STORE && sim->store->backup.revision == 0) {
             return baton_fail(
@@ -347,7 +349,7 @@ static enum baton_err fault_check(
 static bool is_hands_doing(const struct sim *sim, const struct sim_fault *fault)
 {
     return fault->kind == SIM_BRING_UP ||
-           (fault->kind == SIM_RECOVER_SERVICE && sim->floating[0] == '\0');
+           (fault->kind == SIM_RECOVER_SERVICE && sim->n_addresses == 0);
 }
 
 enum baton_err sim_inject(struct sim *sim, const struct sim_fault *fault, struct baton_error *error)

@@ -86,8 +86,7 @@ static void stop_service(struct sim *sim, int node)
         struct sim_thing *thing = &at->thing[i];
 
         /* Without a disk no stop command starts; the address it takes away itself. */
-        if (model_moves(sim, thing->name) &&
-            (!at->disk_hangs || strcmp(thing->name, "address") == 0)) {
+        if (model_moves(sim, thing->name) && (!at->disk_hangs || sim_is_address(thing->name))) {
             exec_replace(sim, node, thing->name, UINT64_MAX);
             if (thing->up) {
                 model_set(sim, node, thing, false);

@@ -227,6 +227,8 @@ struct sim_inside {
     uint64_t loss_state; /* random, for lost packets only */
 };
 
+/* Which floating address the first `len` bytes are; -1: none. */
+int model_address(const struct sim *sim, const char *ip, size_t len);
 bool model_is_service(const char *thing);
 /* Does the thing go where the baton goes? */
 bool model_moves(const struct sim *sim, const char *thing);
@@ -267,8 +269,10 @@ int64_t serve_outside_ms(const struct sim *sim, int node);
 void serve_wakes(struct sim *sim, const struct sim_instance *instance); /* its Baton goes on */
 /* How many machines serve that have lost their names. */
 int serve_replaced(const struct sim *sim);
-/* The node that the floating address leads to, or GROUP_NOBODY. */
-int serve_floating(const struct sim *sim);
+/* The node that took this floating address last, or GROUP_NOBODY. */
+int serve_floating(const struct sim *sim, const struct sim_address *address);
+/* The node that clients reach at this floating address, or GROUP_NOBODY. */
+int serve_reached(const struct sim *sim, const struct sim_address *address);
 
 /* ---- instance.c ------------------------------------------------------------------------------ */
 
@@ -460,6 +464,8 @@ void known_make_services(struct sim *sim, int node);
 enum baton_err known_check_thing(
     const struct sim *sim, const struct sim_node *node, const char *thing,
     struct baton_error *error);
+enum baton_err known_check_address(
+    const struct sim *sim, const char *ip, struct baton_error *error);
 enum baton_err known_check_effect(
     const struct sim *sim, const char *effect, struct baton_error *error);
 void strike_fault(struct sim *sim, const struct sim_fault *fault);

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #define SERVICE "service:"
+#define ADDRESS "address:"
 
 void sim_declares(struct sim *sim, const char *effect)
 {
@@ -130,6 +131,21 @@ static const char *nearest_thing(const struct sim *sim, const char *thing, char 
 
 /* ---- Checks ---------------------------------------------------------------------------------- */
 
+enum baton_err known_check_address(const struct sim *sim, const char *ip, struct baton_error *error)
+{
+    char list[SITE_ADDRESSES_TEXT_MAX] = "";
+
+    if (model_address(sim, ip, strlen(ip)) >= 0) {
+        return BATON_OK;
+    }
+    for (int i = 0; i < sim->n_addresses; i++) {
+        names_append(list, sizeof list, sim->address[i].ip);
+    }
+    return baton_fail(
+        error, BATON_INVALID, "the group has no floating address %s; there are: %s", ip,
+        sim->n_addresses > 0 ? list : "none");
+}
+
 /* Where services have names, there are no others. What else a policy asks about is known only when
  * it does: there, what looks like a slip of the pen is one. */
 static enum baton_err check_name(
@@ -140,6 +156,12 @@ static enum baton_err check_name(
 
     if (is_known(sim, thing)) {
         return BATON_OK;
+    }
+    if (sim->n_addresses > 0 && strncmp(thing, ADDRESS, strlen(ADDRESS)) == 0) {
+        return known_check_address(sim, thing + strlen(ADDRESS), error) != BATON_OK
+                   ? BATON_INVALID
+                   : baton_fail(
+                         error, BATON_INVALID, "%s no \"%s\"; write \"address\"", where, thing);
     }
     list_services(sim, text, sizeof text);
     if (strncmp(thing, SERVICE, strlen(SERVICE)) == 0 && text[0] != '\0') {

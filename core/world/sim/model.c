@@ -111,6 +111,33 @@ struct sim_node *sim_add_node(struct sim *sim, const char *name, const char *add
     return node;
 }
 
+void sim_add_address(struct sim *sim, const char *ip, bool apart)
+{
+    struct sim_address *address = &sim->address[sim->n_addresses++];
+    int len = (int)strcspn(ip, "/");
+
+    assert(sim->n_addresses <= SITE_ADDRESSES_MAX);
+    snprintf(address->ip, sizeof address->ip, "%.*s", len, ip);
+    snprintf(
+        address->thing, sizeof address->thing, "address%s%.*s", apart ? ":" : "", apart ? len : 0,
+        ip);
+}
+
+int model_address(const struct sim *sim, const char *ip, size_t len)
+{
+    for (int i = 0; i < sim->n_addresses; i++) {
+        if (strncmp(sim->address[i].ip, ip, len) == 0 && sim->address[i].ip[len] == '\0') {
+            return i;
+        }
+    }
+    return -1;
+}
+
+bool sim_is_address(const char *thing)
+{
+    return strncmp(thing, "address", 7) == 0 && (thing[7] == '\0' || thing[7] == ':');
+}
+
 bool model_is_service(const char *thing)
 {
     return strncmp(thing, "service", 7) == 0 && (thing[7] == '\0' || thing[7] == ':');
@@ -118,7 +145,8 @@ bool model_is_service(const char *thing)
 
 bool model_means(const char *name, const char *thing)
 {
-    return strcmp(name, thing) == 0 || (strcmp(name, "service") == 0 && model_is_service(thing));
+    return strcmp(name, thing) == 0 || (strcmp(name, "service") == 0 && model_is_service(thing)) ||
+           (strcmp(name, "address") == 0 && sim_is_address(thing));
 }
 
 bool model_is_silent(const struct sim *sim, int place)
@@ -155,7 +183,7 @@ bool model_moves(const struct sim *sim, const char *thing)
 {
     int i;
 
-    if (sim->floating[0] != '\0' && strcmp(thing, "address") == 0) {
+    if (sim->n_addresses > 0 && sim_is_address(thing)) {
         return true;
     }
     for (i = 0; i < sim->inside->n_moves; i++) {
@@ -242,9 +270,13 @@ void model_set(struct sim *sim, int node, struct sim_thing *thing, bool up)
     thing->up = up;
     thing->hung = up && thing->jammed;
     thing->crashed = false;
-    if (up && changed && strcmp(thing->name, "address") == 0) {
-        sim->missed = sim->will_miss;
-        sim->will_miss = false;
+    for (int i = 0; up && changed && i < sim->n_addresses; i++) {
+        struct sim_address *address = &sim->address[i];
+
+        if (strcmp(address->thing, thing->name) == 0) {
+            address->missed = address->will_miss;
+            address->will_miss = false;
+        }
     }
     if (up) {
         thing->taken_ms = sim->now_ms;

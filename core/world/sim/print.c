@@ -111,6 +111,11 @@ static void put_arguments(struct writer *w, const struct sim *sim, const struct 
     case SIM_SHAPE_SHARE:
     case SIM_SHAPE_JOURNAL:
         break;
+    case SIM_SHAPE_ADDRESS:
+        if (fault->what[0] != '\0') {
+            put_quoted_text(w, fault->what);
+        }
+        break;
     case SIM_SHAPE_SERVICE:
     case SIM_SHAPE_THING:
         put_quoted_text(w, place);
@@ -266,6 +271,19 @@ static void say_action(struct writer *w, const struct sim *sim, const struct sim
     }
 }
 
+static void say_address(struct writer *w, const struct sim_fault *fault)
+{
+    const char *which = fault->what[0] != '\0' ? fault->what : "the floating address";
+
+    if (fault->kind == SIM_STEAL_ADDRESS) {
+        put_formatted(w, "another machine answers for %s", which);
+    } else if (fault->kind == SIM_GIVE_ADDRESS_BACK) {
+        put_formatted(w, "no other machine answers for %s any more", which);
+    } else {
+        put_formatted(w, "the next move of %s is missed until it is announced again", which);
+    }
+}
+
 static const char *plain(enum sim_fault_kind kind)
 {
     switch (kind) {
@@ -279,12 +297,6 @@ static const char *plain(enum sim_fault_kind kind)
         return "a hook says no to planned moves";
     case SIM_NO_VETO:
         return "no hook says no any more";
-    case SIM_STEAL_ADDRESS:
-        return "another machine answers for the floating address";
-    case SIM_GIVE_ADDRESS_BACK:
-        return "no other machine answers for the floating address any more";
-    case SIM_MISS_ADDRESS:
-        return "the next move of the floating address is missed until it is announced again";
     case SIM_LOSE_STORE:
         return "the lease store answers nobody";
     case SIM_RESTORE_STORE:
@@ -358,6 +370,9 @@ void sim_fault_say(const struct sim *sim, const struct sim_fault *fault, char *t
         return;
     }
     switch (sim_fault_row(fault->kind)->shape) {
+    case SIM_SHAPE_ADDRESS:
+        say_address(&w, fault);
+        break;
     case SIM_SHAPE_NONE:
         put_formatted(&w, "%s", plain(fault->kind));
         break;

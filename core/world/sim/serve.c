@@ -21,15 +21,15 @@ static bool has_all(const struct sim *sim, int node)
                 return false;
             }
             services = true;
-        } else if (strcmp(thing->name, "address") == 0) {
-            address = thing->up;
+        } else if (sim_is_address(thing->name)) {
+            address = address || thing->up;
         }
         if (!model_is_service(thing->name) && model_moves(sim, thing->name)) {
             others = true;
             other_up = other_up || thing->up;
         }
     }
-    if (sim->floating[0] != '\0') {
+    if (sim->n_addresses > 0) {
         return address;
     }
     return others ? other_up : services || address;
@@ -50,7 +50,7 @@ int serve_replaced(const struct sim *sim)
     return count;
 }
 
-int serve_floating(const struct sim *sim)
+int serve_floating(const struct sim *sim, const struct sim_address *address)
 {
     int64_t last_ms = -1;
     int found = GROUP_NOBODY, i, j;
@@ -61,13 +61,19 @@ int serve_floating(const struct sim *sim)
         for (j = 0; node->on && j < node->n_things; j++) {
             const struct sim_thing *thing = &node->thing[j];
 
-            if (thing->up && thing->taken_ms > last_ms && strcmp(thing->name, "address") == 0) {
+            if (thing->up && thing->taken_ms > last_ms &&
+                strcmp(thing->name, address->thing) == 0) {
                 last_ms = thing->taken_ms;
                 found = i;
             }
         }
     }
     return found;
+}
+
+int serve_reached(const struct sim *sim, const struct sim_address *address)
+{
+    return address->stolen || address->missed ? GROUP_NOBODY : serve_floating(sim, address);
 }
 
 /* Decided by what a link is like, not by the luck of single packets. */
@@ -101,9 +107,15 @@ static bool client_served(const struct sim *sim)
     if (serve_replaced(sim) > 0) {
         return true;
     }
-    if (sim->floating[0] != '\0') {
-        i = serve_floating(sim);
-        return i != GROUP_NOBODY && !sim->stolen && !sim->missed && answers_client(sim, i);
+    for (i = 0; i < sim->n_addresses; i++) {
+        int node = serve_reached(sim, &sim->address[i]);
+
+        if (node == GROUP_NOBODY || !answers_client(sim, node)) {
+            return false;
+        }
+    }
+    if (sim->n_addresses > 0) {
+        return true;
     }
     for (i = 0; i < sim->n_nodes; i++) {
         if (answers_client(sim, i)) {

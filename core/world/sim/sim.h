@@ -6,7 +6,8 @@
  * The model. A *place* is the controller, the client, the gateway, the share's server, the
  * lease store or a node; between each two of them is a link, one for each direction. A node
  * is on, hung or off, has a clock, and has *things*: "address", "service" (or, where there
- * are several, "service:postfix"), "share", or whatever a policy names. An exec or address
+ * are several, "address:fd00::100" and "service:postfix"; the short name then means all of them),
+ * "share", or whatever a policy names. An exec or address
  * request says in `effect` ("service:postfix.start", "address.delete") what it changes, and
  * in `asks` ("service.running", "address.up") what it wants to know; the part before the
  * last dot is the thing. Probes are answered by what the model says: a node that is off or
@@ -20,9 +21,9 @@
  * starts nothing if a newer order was heard there. A node that hangs is a suspended virtual
  * machine: its uptime stands still, and the command ends when it goes on.
  *
- * A node *serves* when it is on and not hung, its address is up (where the group has one)
- * and its services run (hung ones too: they may wake up). The *client* is served when it
- * gets an answer over its link before it gives up: that is what outage means.
+ * A node *serves* when it is on and not hung, any of its addresses is up (if the group has some)
+ * and its services run (hung ones too: they may wake up). The *client* is served when it gets an
+ * answer at every address over its link before it gives up: that is what outage means.
  *
  * Among peers there is a Baton on every node: each has a world of its own (`sim_instance_world`),
  * whose requests set out from its node, whose clock is that node's and drifts with it, and which
@@ -54,7 +55,7 @@
 #include "world/world.h"
 
 #define SIM_NODES_MAX        GROUP_NODES_MAX
-#define SIM_THINGS_MAX       8
+#define SIM_THINGS_MAX       (7 + SITE_ADDRESSES_MAX)
 #define SIM_NAME_MAX         64
 #define SIM_SSH_PORT         22
 #define SIM_WINRM_PORT       5986
@@ -172,6 +173,7 @@ enum sim_shape {           /* how the fault is written: what it takes */
     SIM_SHAPE_ACTION_TIME, /* action_slow("service.start", 20[, { on = …, times = … }]) */
     SIM_SHAPE_TIME,        /* postpone(1.5) */
     SIM_SHAPE_JOURNAL,     /* fill_disk() or, among peers, fill_disk "server01" */
+    SIM_SHAPE_ADDRESS,     /* steal_address() for all, or steal_address "fd00::100" */
 };
 
 struct sim_fault_row {
@@ -200,6 +202,13 @@ struct sim_thing {
     bool crashed;              /* down by a fault: it comes up again when that is lifted */
     bool keeps_up, keeps_down; /* refuses to stop, to start */
     int64_t taken_ms;          /* when it came up last */
+};
+
+struct sim_address {
+    char ip[GROUP_NAME_MAX];  /* without prefix length */
+    char thing[SIM_NAME_MAX]; /* a node has the address while this thing is up there */
+    bool stolen;              /* another machine answers for it */
+    bool will_miss, missed;   /* the network misses its next move; it has missed the last one */
 };
 
 enum sim_share {
@@ -292,9 +301,10 @@ struct sim {
     int n_nodes;
     struct sim_node node[SIM_NODES_MAX];
     struct sim_link link[SIM_PLACES][SIM_PLACES]; /* [from][to] */
-    int home;                      /* node on which the controller runs; GROUP_NOBODY: its own.
-                                      Who drives the world kills the daemon when it is off. */
-    char floating[GROUP_NAME_MAX]; /* without prefix length; "": the group has none */
+    int home;        /* node on which the controller runs; GROUP_NOBODY: its own.
+                        Who drives the world kills the daemon when it is off. */
+    int n_addresses; /* floating ones */
+    struct sim_address address[SITE_ADDRESSES_MAX];
     char gateway[GROUP_NAME_MAX];
     int ssh_port;                         /* what answers there is the node, not a service, as at
                                              the usual ports of ssh and WinRM */
@@ -303,8 +313,6 @@ struct sim {
     double drift_ppm;
     bool unchecked; /* nodes carry out every order, however late: for tests of the explorer */
     bool veto;
-    bool stolen;               /* the floating address */
-    bool will_miss, missed;    /* its next move; the last one */
     enum sim_fault_kind fence; /* SIM_FENCE_WORKS, _FAILS or _LIES */
     sim_trace_fn *on_trace;    /* may be NULL */
     void *on_trace_arg;
@@ -341,6 +349,11 @@ void sim_free(struct sim *sim);
 
 /* NULL where there are too many. Names are copied. */
 struct sim_node *sim_add_node(struct sim *sim, const char *name, const char *address);
+
+/* A floating address, with or without its prefix length. `apart`: it comes and goes by itself, as
+ * the thing "address:IP"; else it does so with all others, as "address". */
+void sim_add_address(struct sim *sim, const char *ip, bool apart);
+bool sim_is_address(const char *thing);
 
 /* The thing of that name; made (down) if the node doesn't have it yet. NULL: too many.
  * Who changes it calls sim_changed after. */

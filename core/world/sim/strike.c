@@ -264,6 +264,22 @@ static void strike_baton(struct sim *sim, const struct sim_fault *fault)
     }
 }
 
+static void strike_addresses(struct sim *sim, const struct sim_fault *fault)
+{
+    for (int i = 0; i < sim->n_addresses; i++) {
+        struct sim_address *address = &sim->address[i];
+
+        if (fault->what[0] != '\0' && strcmp(fault->what, address->ip) != 0) {
+            continue;
+        }
+        if (fault->kind == SIM_MISS_ADDRESS) {
+            address->will_miss = true;
+        } else {
+            address->stolen = fault->kind == SIM_STEAL_ADDRESS;
+        }
+    }
+}
+
 static void strike_flag(struct sim *sim, enum sim_fault_kind kind)
 {
     switch (kind) {
@@ -275,13 +291,6 @@ static void strike_flag(struct sim *sim, enum sim_fault_kind kind)
     case SIM_VETO:
     case SIM_NO_VETO:
         sim->veto = kind == SIM_VETO;
-        break;
-    case SIM_STEAL_ADDRESS:
-    case SIM_GIVE_ADDRESS_BACK:
-        sim->stolen = kind == SIM_STEAL_ADDRESS;
-        break;
-    case SIM_MISS_ADDRESS:
-        sim->will_miss = true;
         break;
     default:
         sim_store_strike(sim, kind);
@@ -317,6 +326,9 @@ void strike_fault(struct sim *sim, const struct sim_fault *fault)
     case SIM_SHAPE_ACTION:
     case SIM_SHAPE_ACTION_TIME:
         strike_action(sim, fault);
+        break;
+    case SIM_SHAPE_ADDRESS:
+        strike_addresses(sim, fault);
         break;
     case SIM_SHAPE_NONE:
         strike_flag(sim, fault->kind);
