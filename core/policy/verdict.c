@@ -275,7 +275,7 @@ static enum baton_err ask_fit(
     if (verdict->answer == GROUP_NO && tally.failed == 0 && tally.unknown > 0) {
         verdict->answer = GROUP_UNSURE;
     }
-    say_reason(policy, node, "all that was asked is ok", "the policy says no", verdict);
+    say_reason(policy, node, "all probes ok", "the policy says no", verdict);
     return BATON_OK;
 }
 

@@ -288,7 +288,7 @@ START_TEST(the_service_dies_and_the_standby_takes_over)
              "  15.27 step: verify: smtp-1 on server02: ok: answered\n"
              "  15.27 transition: server02 FailingOver → Active: failover done in 265 ms\n"
              "  15.27 completed: failover to server02 done in 265 ms, epoch 2\n"
-             "  15.27 transition: server01 Degraded → Standby: all that was asked is ok\n"
+             "  15.27 transition: server01 Degraded → Standby: all probes ok\n"
              "  17.00 probe: smtp unknown → ok: answered\n");
     tear_down();
 }

@@ -236,8 +236,8 @@ START_TEST(two_serve_and_no_record_then_one_that_is_lost_from_sight_still_counts
     ck_traced("[hold] several servers run the service and no record says which may");
     s.node[1].up = false;
     story_pass(&s, 30000);
-    ck_traced("[hold] server02 is not confirmed out: ssh: no answer; when it is switched off for "
-              "certain, say so: baton confirm-out mail server02");
+    ck_traced("[hold] server02 is not confirmed out: ssh: no answer. Is server02 off? Then: baton "
+              "confirm-out mail server02");
     ck_assert_int_eq(s.group->hold, GROUP_HOLD_UNCONFIRMED);
     ck_assert_int_eq(s.group->holder, GROUP_NOBODY);
     ck_assert_int_eq(
@@ -260,8 +260,8 @@ START_TEST(one_serves_and_no_record_then_one_that_was_never_seen_may_serve_too)
     s.node[1].serving = true;
     story_boot(&s);
     story_pass(&s, 15000);
-    ck_traced("[hold] server01 is not confirmed out: ssh: no answer; when it is switched off for "
-              "certain, say so: baton confirm-out mail server01");
+    ck_traced("[hold] server01 is not confirmed out: ssh: no answer. Is server01 off? Then: baton "
+              "confirm-out mail server01");
     ck_assert_int_eq(s.group->holder, GROUP_NOBODY);
     ck_assert_int_eq(
         story_order(&s, GROUP_CMD_CONFIRM_OUT, 0, false, "pulled the plug", &error), BATON_OK);
@@ -379,8 +379,8 @@ START_TEST(who_has_not_answered_in_the_settling_time_is_named)
     s.look_ms = 30000;
     story_boot(&s);
     story_pass(&s, 15000);
-    ck_traced("[hold] server01 is not confirmed out: no answer yet; when it is switched off for "
-              "certain, say so: baton confirm-out mail server01");
+    ck_traced("[hold] server01 is not confirmed out: no answer yet. Is server01 off? Then: baton "
+              "confirm-out mail server01");
     story_end(&s);
 }
 END_TEST
@@ -1810,9 +1810,8 @@ START_TEST(a_rogue_that_cannot_be_stopped_is_an_alert_and_a_hold)
     story_normal(&s, 2);
     s.node[1].serving = s.node[1].stop_lies = true;
     story_pass(&s, 6000);
-    ck_traced(
-        "[hold] server02 serves without the baton and can't be stopped: switch it off; when it "
-        "Is server02 off? Then: baton confirm-out mail server02");
+    ck_traced("[hold] server02 serves without the baton and can't be stopped: switch it off. "
+              "Is server02 off? Then: baton confirm-out mail server02");
     s.two_served = 0;
     story_end(&s);
 }
@@ -2736,7 +2735,7 @@ END_TEST
 
 START_TEST(what_an_operator_can_do_about_a_hold_is_never_cut_off)
 {
-    static const char way[] = "say so: baton confirm-out mail server02 --reason \"how I know\"";
+    static const char way[] = "Then: baton confirm-out mail server02 --reason \"how I know\"";
     struct group_event ev = {.kind = GROUP_EV_LOOKED};
     const char *end;
 
@@ -2751,7 +2750,7 @@ START_TEST(what_an_operator_can_do_about_a_hold_is_never_cut_off)
         "host key has changed, and is not in known_hosts";
     story_feed(&s, &ev, NULL);
     ck_assert_int_eq(s.group->hold, GROUP_HOLD_UNCONFIRMED);
-    end = strstr(s.group->hold_why, "say so");
+    end = strstr(s.group->hold_why, "Then:");
     ck_assert_msg(end != NULL && strcmp(end, way) == 0, "%s", s.group->hold_why);
     story_end(&s);
 }

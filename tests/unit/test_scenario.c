@@ -250,7 +250,7 @@ static const struct mistake {
      "serves, a move, a failover, a failback, a failed move, a fence, a hold, a command"},
     {STORY("expect.hold 'nope'\n"),
      "a.lua:2: there is no hold 'nope'; there are: none, two-serve, unconfirmed, policy, "
-     "journal, frozen, epoch, any"},
+     "journal, frozen, epoch, ask, any"},
     {STORY("at(60, crash 'server01'),\nat(30, recover 'server01'),\n"),
      "a.lua:3: at(30) lies in the past: the line above is at 60 s"},
     {STORY("at(-5, crash 'server01')\n"),

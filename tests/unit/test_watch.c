@@ -80,7 +80,7 @@ START_TEST(it_stays_while_batond_is_gone_and_goes_on_with_the_next)
     cli_until(&cli, "has ended");
     cli_until(&cli, "The service stays where it is");
     start_daemon();
-    cli_until(&cli, "\033[H\033[1mmail"); /* the first line is the group's again */
+    cli_until(&cli, "\033[H\033[1m\033[32mmail"); /* the first line is the group's again */
     cli_type(&cli, "q");
     ends_well();
 }

@@ -92,6 +92,7 @@ void alerts_print(FILE *out, const json_t *group); /* monitor.c: the last one, i
 
 int status_watch(const struct args *args);          /* watch.c */
 void status_print(FILE *out, const json_t *status); /* status.c: an answer to "status" */
+int status_headline(const struct args *args);       /* asks for it, and prints it; the exit code */
 void status_print_reasons(FILE *out, const json_t *group, const char *indent);
 
 void status_print_drill(FILE *out, const json_t *group);                     /* drill.c */

@@ -256,6 +256,8 @@ int command_resume(const struct args *args)
 
 int command_confirm_out(const struct args *args)
 {
+    char done[96];
+    int code;
     json_t *request;
 
     if (args->reason == NULL) {
@@ -267,7 +269,9 @@ int command_confirm_out(const struct args *args)
     }
     request = move_request(args, "confirm-out");
     json_object_set_new(request, "node", text_json(args->word[1]));
-    return move_simple(args, request, "noted: the node counts as confirmed out");
+    snprintf(done, sizeof done, "%.63s is recorded as off", args->word[1]);
+    code = move_simple(args, request, done);
+    return code == BATON_DONE && !args->json ? status_headline(args) : code;
 }
 
 int command_announce(const struct args *args)

@@ -455,6 +455,20 @@ int command_status(const struct args *args)
     return BATON_DONE;
 }
 
+int status_headline(const struct args *args)
+{
+    struct verdict verdict;
+    int code;
+    json_t *answer =
+        client_ask(args, client_request("GET /v1/groups/{group}", args->word[0]), &code);
+
+    if (answer != NULL) {
+        print_headline(stdout, json_object_get(answer, "group"), &verdict);
+    }
+    json_decref(answer);
+    return code;
+}
+
 static void print_why(FILE *out, const json_t *group)
 {
     const json_t *plan;

@@ -5,7 +5,7 @@ BEGIN TRANSACTION;
 CREATE TABLE record( id INTEGER PRIMARY KEY, wall_ms INTEGER NOT NULL, boot_ms INTEGER NOT NULL, grp TEXT NOT NULL, seq INTEGER NOT NULL, kind TEXT NOT NULL, epoch INTEGER NOT NULL, plan INTEGER, plan_kind TEXT, node TEXT, step INTEGER, attempt INTEGER, name TEXT, from_ TEXT, to_ TEXT, row INTEGER, outcome TEXT, text TEXT, UNIQUE(grp, seq));
 INSERT INTO record VALUES(7,1797987115244,13752574,'files',1,'grant',1,NULL,NULL,'server01',NULL,NULL,'f45e185985640fc6',NULL,NULL,NULL,NULL,'it alone serves');
 INSERT INTO record VALUES(8,1797987115244,13752574,'files',2,'transition',1,NULL,NULL,'server01',NULL,NULL,'adopted','Unknown','Active',14,NULL,'it alone serves');
-INSERT INTO record VALUES(9,1797987115244,13752574,'files',3,'transition',1,NULL,NULL,'server02',NULL,NULL,'fit','Unknown','Standby',10,NULL,'all that was asked is ok');
+INSERT INTO record VALUES(9,1797987115244,13752574,'files',3,'transition',1,NULL,NULL,'server02',NULL,NULL,'fit','Unknown','Standby',10,NULL,'all probes ok');
 INSERT INTO record VALUES(133,1797987118304,13755634,'files',4,'transition',1,NULL,NULL,'server01',NULL,NULL,'unfit','Active','Degraded',40,NULL,'health failed 2/2: it is not there');
 INSERT INTO record VALUES(134,1797987118304,13755634,'files',5,'transition',1,NULL,NULL,'server02',NULL,NULL,'promote','Standby','FailingOver',32,NULL,'server01 unfit for 0 s: health failed 2/2: it is not there');
 INSERT INTO record VALUES(135,1797987118304,13755634,'files',6,'plan-begin',1,1,'failover','server02',NULL,NULL,'failover','server01','server02',NULL,NULL,'server01 unfit for 0 s: health failed 2/2: it is not there');

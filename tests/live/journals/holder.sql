@@ -5,7 +5,7 @@ BEGIN TRANSACTION;
 CREATE TABLE record( id INTEGER PRIMARY KEY, wall_ms INTEGER NOT NULL, boot_ms INTEGER NOT NULL, grp TEXT NOT NULL, seq INTEGER NOT NULL, kind TEXT NOT NULL, epoch INTEGER NOT NULL, plan INTEGER, plan_kind TEXT, node TEXT, step INTEGER, attempt INTEGER, name TEXT, from_ TEXT, to_ TEXT, row INTEGER, outcome TEXT, text TEXT, UNIQUE(grp, seq));
 INSERT INTO record VALUES(7,1797987103095,13740426,'files',1,'grant',1,NULL,NULL,'server01',NULL,NULL,'ea4a73587a816711',NULL,NULL,NULL,NULL,'it alone serves');
 INSERT INTO record VALUES(8,1797987103095,13740426,'files',2,'transition',1,NULL,NULL,'server01',NULL,NULL,'adopted','Unknown','Active',14,NULL,'it alone serves');
-INSERT INTO record VALUES(9,1797987103095,13740426,'files',3,'transition',1,NULL,NULL,'server02',NULL,NULL,'fit','Unknown','Standby',10,NULL,'all that was asked is ok');
+INSERT INTO record VALUES(9,1797987103095,13740426,'files',3,'transition',1,NULL,NULL,'server02',NULL,NULL,'fit','Unknown','Standby',10,NULL,'all probes ok');
 INSERT INTO record VALUES(130,1797987106098,13743428,'files',4,'transition',1,NULL,NULL,'server02',NULL,NULL,'promote','Standby','FailingOver',32,NULL,'failover by root via socket: x');
 INSERT INTO record VALUES(131,1797987106098,13743428,'files',5,'plan-begin',1,1,'move','server02',NULL,NULL,'move','server01','server02',NULL,NULL,'failover by root via socket: x');
 INSERT INTO record VALUES(132,1797987106098,13743428,'files',6,'step-begin',1,1,'move','server02',0,1,'ask',NULL,NULL,NULL,NULL,NULL);
