@@ -202,7 +202,7 @@ await so("the history fits, too", async () => {
 await page.goto(address + "#/");
 command("pause", "files", "--reason", "disk swap");
 await so("a pause is seen, with its reason", async () => {
-    await shows(page, ".verdict", "Paused: it would not fail over");
+    await shows(page, ".verdict", "Baton is paused and moves nothing");
     await shows(page, ".note", "disk swap");
 });
 await so("nothing keeps people out of the light page", () => barriers(page));
@@ -256,9 +256,9 @@ await so("who is overtaken is told so, and what the order would do now", async (
 await so("a holder that can't be seen may serve: it is not called down", async () => {
     writeFileSync(nodes + "/server01.dark", "");
     rmSync(nodes + "/server01.ok");
-    await shows(page, ".verdict.act", "DOWN");
+    await shows(page, ".verdict.act", "May be DOWN");
     await shows(page, ".node", "Not known to serve: no answer");
-    await shows(page, ".note.act", "Make sure that server01 is off");
+    await shows(page, ".note.act", "Is server01 off?");
 });
 await so("and when it is there again, so is all that was", async () => {
     writeFileSync(nodes + "/server01.ok", "");
@@ -269,7 +269,7 @@ await so("a move that would fail is said before it is needed", async () => {
     const file = nodes + "/../baton.xml";
     writeFileSync(file, readFileSync(file, "utf8").replace('<readiness enabled="no"/>', ""));
     command("reload");
-    await shows(page, ".verdict.warn", "Not ready for a move");
+    await shows(page, ".verdict.warn", "A failover may fail");
 });
 process.kill(Number(process.env.BATOND));
 await so("a lost connection is said, with the age of what is seen", () => shows(page, "#link", /No connection for .* old/));
