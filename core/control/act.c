@@ -135,7 +135,7 @@ void act_drill(struct control_client *client, const struct command *command)
     } else if (command->wait || (command->at != NULL && command->cancel)) {
         control_send_error(
             client, baton_err_name(BATON_INVALID),
-            "a drill is waited for, planned \"at\" a time or taken back (\"cancel\"): one of them");
+            "a drill takes only one of \"wait\", \"at\" and \"cancel\"");
     } else {
         say_who(client, command, by, sizeof by);
         control_plan_drill(client, controller, command->at, by, command->reason);

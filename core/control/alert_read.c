@@ -219,7 +219,8 @@ static enum baton_err check_node(
     }
     return baton_fail(
         error, BATON_NOT_FOUND,
-        "group \"%s\" has no node \"%.64s\"; it has: %s. An alarm of the service itself names none",
+        "group \"%s\" has no node \"%.64s\"; it has: %s. For an alarm about the service, name no "
+        "node",
         site->group, text, names_list(NODES_OF(site), known, sizeof known));
 }
 
@@ -251,8 +252,8 @@ static enum baton_err check_names(const json_t *object, struct baton_error *erro
                 !json_is_null(value)) {
                 return baton_fail(
                     error, BATON_INVALID,
-                    "\"%.32s\" must be a text, the name or the address of a server. A right "
-                    "one: " RIGHT_ONE,
+                    "\"%.32s\" must be a text, the name or the address of a server. "
+                    "Example: " RIGHT_ONE,
                     key);
             }
         }
@@ -275,7 +276,7 @@ static enum baton_err read_flat(
             error, BATON_INVALID,
             "%s%.40s%s: \"status\" must be down or clear, or what your monitoring system calls "
             "them. "
-            "A right one: " RIGHT_ONE,
+            "Example: " RIGHT_ONE,
             status[0] != '\0' ? "status \"" : "no status", status, status[0] != '\0' ? "\"" : "");
     }
     if (check_node(value, from, site, error) != BATON_OK) {
@@ -427,8 +428,7 @@ static enum baton_err read_alertmanager(
         return baton_fail(
             error, BATON_LIMIT,
             "%zu alarms at once are more than %d: set max_alerts of the webhook, and send here "
-            "only "
-            "those that speak of this service",
+            "only those about this service",
             count, ALERT_READ_MAX);
     }
     out->alert = calloc(count + 1, sizeof out->alert[0]);
@@ -468,8 +468,8 @@ static enum baton_err read_json(
 
     if (root == NULL) {
         return baton_fail(
-            error, BATON_INVALID, "this is no JSON: line %d: %s. A right one: " RIGHT_ONE,
-            where.line, where.text);
+            error, BATON_INVALID, "this is not JSON: line %d: %s. Example: " RIGHT_ONE, where.line,
+            where.text);
     }
     if (!json_is_object(root)) {
         err = baton_fail(error, BATON_INVALID, "an alarm is an object: " RIGHT_ONE);
@@ -499,7 +499,7 @@ enum baton_err alert_read_body(
         space++;
     }
     if (space == len) {
-        return baton_fail(error, BATON_INVALID, "the message is empty. A right one: " RIGHT_ONE);
+        return baton_fail(error, BATON_INVALID, "the message is empty. Example: " RIGHT_ONE);
     }
     /* Some senders call everything a form, or nothing at all. */
     json = body[space] == '{' || body[space] == '[' ||

@@ -138,7 +138,8 @@ void control_removed(struct control *control, const struct controller *controlle
     {
         if (client->wait.controller == controller) {
             control_wait_verdict(
-                client, false, "another controller watches this group now: ask there how it ends");
+                client, false,
+                "another controller watches this group now: ask there for the result");
         }
     }
 }

@@ -17,7 +17,7 @@ static struct controller_alert_answer alert_tell(
     if (alert->status == ALERT_NEITHER) {
         snprintf(
             answer.text, sizeof answer.text, "\"%s\" %s: nothing is done", alert->said,
-            alert_is_placeholder(alert->said) ? "was not filled in by who sent it"
+            alert_is_placeholder(alert->said) ? "was not filled in by the sender"
                                               : "is neither down nor clear");
         return answer;
     }

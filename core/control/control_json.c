@@ -347,9 +347,9 @@ static json_t *decision_json(const struct controller *controller)
     set_status_text(
         object, "why",
         instead != NULL ? instead
-        : badly ? "it serves badly or in part, and no place is better: what has failed there is "
-                  "started again"
-                : row->why);
+        : badly
+            ? "the service is impaired, and no other node is better: Baton restarts what has failed"
+            : row->why);
     return object;
 }
 

@@ -154,8 +154,8 @@ static void look(struct control_client *client)
     } else if (world_now_ms(client->control->setup.world) >= wait->until_ms) {
         control_wait_verdict(
             client, false,
-            wait->answered ? "it was begun, but no node has become active with it in the time that "
-                             "its steps may take; see `baton status`"
+            wait->answered ? "the move began, but no node became active before its steps timed "
+                             "out; see `baton status`"
                            : "no Baton has answered; see `baton status`");
     }
 }

@@ -22,7 +22,7 @@ void control_token_add(struct control_client *client, const struct command *comm
     if (name == NULL || (!may_act && (role == NULL || strcmp(role, "observer") != 0))) {
         control_send_error(
             client, baton_err_name(BATON_INVALID),
-            "a token needs a \"name\" and a \"role\": observer looks, operator acts too");
+            "a token needs a \"name\" and a \"role\": observer can read, operator can also act");
         return;
     }
     if (tokens_add(

@@ -164,8 +164,8 @@ static void answer_if_due(struct control_client *client, const char *why_not)
         json_object_set_new(
             answer, "warning",
             json_sprintf(
-                "it holds, but is not in the journal yet, and batond would forget it if it ended "
-                "now: %s",
+                "the order is in effect, but not in the journal yet, so a restart of batond would "
+                "lose it: %s",
                 why_not));
     }
     control_wait_end(client);
@@ -201,8 +201,8 @@ void control_wait_pause(
             client, json_pack(
                         "{s:s,s:s,s:o}", "event", "waiting", "group", group->name, "text",
                         json_sprintf(
-                            "%s is under way: the pause begins when that has ended. Start and stop "
-                            "nothing by hand before",
+                            "%s is under way: the pause begins when that has ended. Until then, "
+                            "start and stop nothing by hand",
                             words)));
     }
     client->wait.controller = controller;

@@ -106,7 +106,7 @@ static enum baton_err read_file(struct tokens *tokens, struct baton_error *error
         close(fd);
         return baton_fail(
             error, BATON_INVALID,
-            "%s: others than batond's user may write it, so nobody's token counts: chown and chmod "
+            "%s: users other than batond's may write it, so no token is accepted: chown and chmod "
             "600 it, and reload",
             tokens->file);
     }
@@ -124,9 +124,9 @@ static enum baton_err read_file(struct tokens *tokens, struct baton_error *error
         tokens->count = 0;
         err = baton_fail(
             error, BATON_INVALID,
-            "%s: %s, so nobody's token counts: remove it, reload, and make new ones by baton token "
+            "%s: %s, so no token is accepted: remove it, reload, and make new ones by baton token "
             "add",
-            tokens->file, list == NULL ? where.text : "this is no list of tokens");
+            tokens->file, list == NULL ? where.text : "this is not a list of tokens");
     }
     json_decref(list);
     return err;
@@ -256,7 +256,7 @@ enum baton_err tokens_add(
     if (!is_name(name)) {
         return baton_fail(
             error, BATON_INVALID,
-            "\"%.64s\" is no name for a token: letters, digits and . _ - @, %d at most", name,
+            "\"%.64s\" is not a valid token name: letters, digits and . _ - @, %d at most", name,
             TOKEN_NAME_MAX - 1);
     }
     if (find_name(tokens, name) >= 0) {
@@ -279,7 +279,7 @@ enum baton_err tokens_add(
     token->made_ms = wall_ms;
     token->expires_ms = expires_ms;
     if (!hash(text, token->hash)) {
-        return baton_fail(error, BATON_IO, "OpenSSL makes no SHA-256 of the token");
+        return baton_fail(error, BATON_IO, "OpenSSL can't hash the token with SHA-256");
     }
     tokens->count++;
     if (write_file(tokens, error) != BATON_OK) {

@@ -125,13 +125,13 @@ check "its all-clear moves nothing back" wait_for 20 holder_is server01
 # ---- Who may not, and what is no alarm
 
 answer=$(post '{"status":"down"}' -H 'Authorization: Bearer nobody')
-check "a wrong token is not refused" gets 401 'nobody has this token'
+check "a wrong token is not refused" gets 401 'this token is unknown'
 answer=$(post 'access_token=nobody&status=down')
-check "a wrong token in a form is not refused" gets 401 'nobody has this token'
+check "a wrong token in a form is not refused" gets 401 'this token is unknown'
 answer=$(post '{"status":"down"}' -H "Authorization: Bearer $(ask token add eye --role observer)")
 check "an observer may send alarms" gets 403 'observer'
 answer=$(post '{"status":"sideways"}' -H "Authorization: Bearer $token")
-check "what is no alarm is not answered with a right one" gets 400 'A right one: {'
+check "what is no alarm is not answered with a right one" gets 400 'Example: {'
 check "something of it moved the service" holder_is server01
 
 # ---- Out of the box it is only written down

@@ -50,7 +50,7 @@ sed -n 's/.*event=journal text="\(.*\)"/\1/p' "$work/first.log" | head -n 1
 grep -q 'event=journal .*\(full\|No space\|no space\)' "$work/first.log" || fail "the log does not say why"
 [ -e "$work/nodes/server01.up" ] || fail "the service was touched"
 [ "$(serving)" = 1 ] || fail "not one node serves"
-ask pause files --reason "somebody looks" --json | grep -q "it holds, but is not in the journal yet" ||
+ask pause files --reason "somebody looks" --json | grep -q "in effect, but not in the journal yet" ||
     fail "not warned that a pause is not recorded"
 
 rm "$work/state/ballast"

@@ -33,7 +33,7 @@ tests:
               summary: "mail has failed over"
               description: >-
                 The service runs on another server. Why: baton history mail --since 30m.
-                Look after the server that failed: until it is well, there is one less to go to.
+                Look after the server that failed: until it is fit, there is one standby fewer.
 
   # A batond that has just started does not know who serves: no alert.
   - interval: 15s

@@ -198,14 +198,14 @@ ready() { lab_baton status $LAB_GROUP --json | jq -e ".groups[0].readiness | ($1
 ok "server01 is adopted" lab_wait_holder server01 30
 ok "each check is made" wait_for 60 ready '[.checks[].since] | all'
 ok "only the drill is missing" ready '[.checks[] | select(.outcome != "ok") | .name] == ["drill"] and (.ok | not)'
-ok "status has a line of it" grep -q "not known to be ready  .. of .. checks are so; a planned move was tried not long ago: no planned" \
+ok "status has a line of it" grep -q "not known to be ready  .. of .. checks passed; a planned move was tried not long ago: no planned" \
     <(lab_baton status)
 ok "a move there" timeout 60 ip netns exec "$(lab_ns monitor)" "$build/tools/baton/baton" failover \
     --socket "$LAB_DIR/monitor/control.sock" $LAB_GROUP --wait
 ok "and back" timeout 60 ip netns exec "$(lab_ns monitor)" "$build/tools/baton/baton" failback \
     --socket "$LAB_DIR/monitor/control.sock" $LAB_GROUP --wait
 ok "was a drill: all is so" wait_for 60 ready '.ok'
-ok "status says so" grep -qE "  ready  ([0-9]+) of \\1 checks are so$" <(lab_baton status)
+ok "status says so" grep -qE "  ready  ([0-9]+) of \\1 checks passed$" <(lab_baton status)
 ok "and preflight" baton_on_monitor preflight
 ok "its hook ran" wait_for 20 grep -q "^ready" "$LAB_DIR/monitor/told"
 

@@ -75,7 +75,7 @@ ok "and stays a link" test -L link.xml
 ok "the file that it names is rewritten" cmp link.xml <(text "$new" | sed 's,SmarterMail/b,SmarterMail\\b,')
 
 refuses "what is not there" "No such file" nothing.xml
-refuses "a folder" "it is no file" there
+refuses "a folder" "not a regular file" there
 cp first hard.xml && ln hard.xml other.xml
 refuses "a file with two names" "hard links" hard.xml
 printf '<!DOCTYPE a [<!ENTITY a "x">]><a>&a;</a>' >file.xml

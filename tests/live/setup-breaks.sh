@@ -152,7 +152,7 @@ ok "mail data that should be on the share and are not: refused" ends 1 migrate -
 ok "and named" says "$MAIL/Domains"
 lab_on server01 cp -a "$MAIL/." $LAB_SHARE/
 ok "mail data that are on the share: not copied" ends 1 migrate --yes --config "$LAB_DIR/monitor/same.xml"
-ok "and says so" says "already so   8/26 mail data to the share, while mail goes on, server01: the mail data are on the share"
+ok "and says so" says "already ok   8/26 mail data to the share, while mail goes on, server01: the mail data are on the share"
 
 # ---- A share that was not empty ----------------------------------------------------------------------
 

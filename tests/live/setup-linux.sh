@@ -94,7 +94,7 @@ ok "nothing was changed" is_as "$LAB_DIR/before"
 # Begin; both licences; the ports are not bound yet, then they are, said to be skipped.
 ok "init with a person" with_person 0 'y\ny\ny\ny\nskip\n' init
 ok "who was asked" says "Done? [y/N/skip]"
-ok "and told that it is not so" says "It is not so yet: bound to another address"
+ok "and told that it is not so" says "Not done yet: bound to another address"
 ok "server01 serves" serves server01
 ok "server02 is stopped" stopped server02
 ok "the system files are on the share" cmp "$LAB_DIR/server01/own/etc/smartermail/domainlist.xml" \

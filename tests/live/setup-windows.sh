@@ -130,7 +130,7 @@ ok "init, asked at a terminal, is not begun" with_person 1 'n\n' init
 ok "and nothing was changed" is_as "$work/before"
 change 'lab.server01.ports = { { address = "0.0.0.0", port = 25 } }'
 ok "init with a person" with_person 0 'y\ny\ny\ny\nskip\n' init
-ok "who was told that it is not so" says "It is not so yet: bound to another address: 0.0.0.0:25"
+ok "who was told that it is not so" says "Not done yet: bound to another address: 0.0.0.0:25"
 ok "server01 serves" serves server01
 ok "server02 is stopped" stopped server02
 ok "the system files are on the share, as they were" is \

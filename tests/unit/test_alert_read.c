@@ -197,14 +197,14 @@ START_TEST(what_is_wrong_is_refused_with_a_right_one)
     } bad[] = {
         {NULL, "", right},
         {NULL, " \n", right},
-        {"application/json", "{", "this is no JSON"},
+        {"application/json", "{", "this is not JSON"},
         {"application/json", "{", right},
-        {"application/json", "status=down", "this is no JSON"},
+        {"application/json", "status=down", "this is not JSON"},
         {NULL, "[]", right},
         {NULL, "{}", "no status"},
         {NULL, "{\"status\":5}", right},
         {NULL, "{\"status\":\"sideways\"}", "status \"sideways\""},
-        {NULL, "{\"status\":\"down\",\"status\":\"clear\"}", "this is no JSON"},
+        {NULL, "{\"status\":\"down\",\"status\":\"clear\"}", "this is not JSON"},
         {NULL, "hello", "no status"},
         {NULL, "&&&===", "no status"},
         {NULL, "status", "no status"},
@@ -239,7 +239,7 @@ START_TEST(there_is_an_end_of_it)
     snprintf(body + used, sizeof body - used, "]}");
     ck_refused(NULL, body, "more than 256");
     memset(body, '[', sizeof body - 1);
-    ck_refused(NULL, body, "this is no JSON");
+    ck_refused(NULL, body, "this is not JSON");
     memset(body, '&', sizeof body - 1);
     /* NOLINTNEXTLINE(bugprone-not-null-terminated-result) */
     memcpy(body, "status=down", strlen("status=down"));

@@ -89,7 +89,7 @@ START_TEST(status_among_peers_says_how_the_lease_stands)
         "server01",
         "at(80, action_fails 'address.delete'), at(85, bring_up('server02', 'address'))");
     cli_run("status mail");
-    cli_says("guardian  armed, stops it in 5.5 s unless told otherwise");
+    cli_says("guardian  armed, stops it in 5.5 s unless batond renews it");
     cli_says("alive, on hold (unconfirmed)");
 }
 END_TEST
@@ -253,7 +253,7 @@ START_TEST(history_for_a_spreadsheet_holds_no_formula)
     cli_says(",\"1,2\"\r\n");
     cli_run("history --format xls");
     cli_ends(2);
-    cli_says("text and csv");
+    cli_says("text or csv");
 }
 END_TEST
 
@@ -279,9 +279,9 @@ START_TEST(a_move_shows_its_steps_in_plain_words_in_a_pipe)
     cli_says("move of mail from server01 to server02\n");
     cli_says("stop: address on server01\n");
     cli_says("stop: address on server01, 50 ms\n");
-    cli_says("done    5/8 grant on server02");
-    cli_says("running 6/8 start: postfix on server02\n");
-    cli_says("done    6/8 start: postfix on server02, 50 ms\n");
+    cli_says("done    5. grant on server02");
+    cli_says("running 6. start: postfix on server02\n");
+    cli_says("done    6. start: postfix on server02, 50 ms\n");
     cli_says("server02 holds mail now, epoch 2");
     cli_says_not("\033");
     cli_says_not("✓");
@@ -293,7 +293,7 @@ START_TEST(a_move_shows_signs_on_a_terminal)
     cli_run_on(120, "failover mail --to server02 --wait");
     cli_ends(0);
     cli_says("✓");
-    cli_says("6/8 start: postfix on server02, 50 ms");
+    cli_says("6. start: postfix on server02, 50 ms");
 }
 END_TEST
 
@@ -316,7 +316,9 @@ START_TEST(a_move_that_fails_ends_with_1_and_the_reason)
     start_anew(NULL, "at(90, refuse_start 'server02')");
     cli_run("failover mail --wait");
     cli_ends(1);
-    cli_says("failed  6/9 start: postfix on server02, 50 ms: ");
+    cli_says("failed  6. start: postfix on server02, 50 ms: ");
+    cli_says_not("50 ms: start: postfix");
+    cli_says_not("50 ms: fail");
     cli_says("refused: move to server02 failed and is undone");
 }
 END_TEST
@@ -387,7 +389,7 @@ START_TEST(the_short_commands_say_what_they_did)
     cli_ends(0);
     cli_run("announce mail");
     cli_ends(0);
-    cli_says("mail: the neighbours are told again where the floating address is");
+    cli_says("mail: the floating address is announced again");
     cli_run("maintenance mail server02 --reason disks");
     cli_ends(0);
     cli_says("server02 is in maintenance; when it is over: baton maintenance mail server02 --end");
@@ -470,7 +472,7 @@ START_TEST(the_only_group_need_not_be_named)
         &(struct sim_daemon_setup){.socket = cli_path("control.sock"), .alone = true});
     cli_run("maintenance mail --reason disks");
     cli_ends(2);
-    cli_says("an argument is missing behind the group");
+    cli_says("an argument is missing after the group");
     cli_run("failover --wait");
     cli_ends(0);
     cli_run("maintenance server01 --reason disks");
@@ -490,7 +492,7 @@ START_TEST(options_stand_anywhere)
     cli_says("usage: baton policy check");
     cli_run("--force status");
     cli_ends(2);
-    cli_says("--force is no option of baton status");
+    cli_says("--force is not an option of baton status");
 }
 END_TEST
 
@@ -516,7 +518,7 @@ START_TEST(misuse_ends_with_2_and_shows_the_usage)
     cli_says("usage: baton confirm-out [GROUP] NODE");
     cli_run("status --force");
     cli_ends(2);
-    cli_says("--force is no option of baton status");
+    cli_says("--force is not an option of baton status");
     cli_run("failover mail --force");
     cli_ends(2);
     cli_says("name the risk with --reason");
@@ -529,7 +531,7 @@ START_TEST(misuse_ends_with_2_and_shows_the_usage)
     cli_ends(2);
     cli_run("fsm --format png");
     cli_ends(2);
-    cli_says("text, dot and svg");
+    cli_says("text, dot or svg");
 }
 END_TEST
 
@@ -590,7 +592,7 @@ START_TEST(the_decisions_are_printed_without_a_daemon)
     cli_says("nobody serves and nobody else can: the next server is started");
     cli_run("fsm --decisions --format dot");
     cli_ends(2);
-    cli_says("a table and no graph");
+    cli_says("a table, not a graph");
     cli_run("fsm --decisions --json");
     json = as_json();
     ck_assert_uint_eq(json_array_size(json_object_get(json, "facts")), 15);

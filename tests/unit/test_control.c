@@ -184,7 +184,7 @@ END_TEST
 
 START_TEST(bad_requests_are_told_what_is_wrong)
 {
-    assert_error("POST /v1/reload {", "invalid", "no JSON");
+    assert_error("POST /v1/reload {", "invalid", "not JSON");
     assert_error("POST /v1/reload [1]", "invalid", "must be an object");
     assert_error("GET /v1/dance", "not-found", "see /v1/openapi.json");
     assert_error("POST /v1/reload {\"by\":\"a\",\"by\":\"b\"}", "invalid", "duplicate");
@@ -291,7 +291,7 @@ START_TEST(of_several_alarms_those_of_what_is_down_come_first)
     ck_assert_str_eq(text_of(json_array_get(alerts, 1), "node"), "server02");
     ck_said("server02 is well again"); /* before its alarm it would have ended nothing */
     json_decref(answer);
-    assert_error("POST /v1/groups/mail/alerts what?", "invalid", "A right one:");
+    assert_error("POST /v1/groups/mail/alerts what?", "invalid", "Example:");
 }
 END_TEST
 
@@ -390,9 +390,8 @@ START_TEST(a_pause_in_a_move_is_answered_when_that_has_ended)
     put(pauses, "POST /v1/groups/mail/pause {\"wait\":true}");
     line = get(pauses);
     ck_assert_str_eq(
-        text_of(line, "text"),
-        "a move to server02 is under way: the pause begins when that has ended. Start and stop "
-        "nothing by hand before");
+        text_of(line, "text"), "a move to server02 is under way: the pause begins when that has "
+                               "ended. Until then, start and stop nothing by hand");
     json_decref(line);
     line = get(pauses);
     ck_assert(json_is_true(json_object_get(line, "ok")));
@@ -629,7 +628,7 @@ START_TEST(a_stale_socket_is_replaced_and_a_file_is_not)
     fd = open(file, O_CREAT | O_WRONLY, 0600);
     close(fd);
     ck_assert_int_eq(listen_at(file, &error), BATON_REFUSED);
-    ck_assert_ptr_nonnull(strstr(error.text, "no socket"));
+    ck_assert_ptr_nonnull(strstr(error.text, "not a socket"));
     ck_assert_int_eq(unlink(file), 0);
 }
 END_TEST

@@ -50,7 +50,7 @@ START_TEST(each_program_is_shown_with_its_answer_and_its_words)
     cli_says("hold of mail, node server01, as user ");
     cli_says(", with BATON_TEST=yes");
     cli_says("exit 0     10-good");
-    cli_says("hold of server01: a try by baton hooks test: nothing has happened");
+    cli_says("hold of server01: a test by baton hooks test: nothing has happened");
     cli_says("exit 75    20-bad");
     cli_says("      no route\n");
     cli_says_not("30-off");

@@ -115,7 +115,7 @@ START_TEST(all_is_so)
     cli_run(cli_here("preflight mail"));
     cli_ends(0);
     cli_says(
-        "mail  15 of 15 are so\n\ngroup  server01  server02  \n"
+        "mail  15 of 15 passed\n\ngroup  server01  server02  \n"
         " ok                        there are two servers or more: 2 servers: server01, server02\n"
         " ok                        the clients have an address that no server has for its own: "
         "10.9.0.100, and 2 of the servers\n"
@@ -141,7 +141,7 @@ START_TEST(what_is_not_so_has_its_advice)
     cli_put("share/blind-whole", "");
     cli_run(cli_here("preflight mail"));
     cli_ends(1);
-    cli_says("mail  13 of 15 are so, 1 is not, 1 can't be found out\n");
+    cli_says("mail  13 of 15 passed, 1 failed, 1 unknown\n");
     cli_says("         ok        NO      the thing is there\n"
              "                           server02: it says \"no\" & <no>\n"
              "                           do this: put it there\n"
@@ -324,7 +324,7 @@ START_TEST(among_peers_only_this_node)
     make_facts();
     cli_run(cli_here("preflight mail"));
     cli_ends(0);
-    cli_says("mail  11 of 11 are so\n\ngroup  server02  \n");
+    cli_says("mail  11 of 11 passed\n\ngroup  server02  \n");
     cli_says(" ok              the policy was explored as it is now: on 20");
     cli_says("it stops before its lease is over, and the next one takes the baton");
     cli_says_not("confirm-out");

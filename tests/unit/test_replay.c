@@ -449,7 +449,7 @@ START_TEST(after_a_gap_it_is_looked_at_afresh)
     seconds(1000, 1100, 0, 2000, 2000);
     replay("");
     cli_ends(0);
-    cli_says("nothing was recorded for minutes, 1 time: looked at afresh after it");
+    cli_says("nothing was recorded for minutes, 1 time: the replay starts afresh after each gap");
 }
 END_TEST
 
@@ -638,7 +638,7 @@ START_TEST(an_unknown_group_and_a_choice_of_several_are_errors)
     seconds(0, 10, 0, 100, 100);
     replay("--group wab");
     cli_ends(2);
-    cli_says("nothing is recorded of group wab; there is: mail, web");
+    cli_says("nothing is recorded of group wab; recorded groups: mail, web");
     replay("");
     cli_ends(2);
     cli_says("has several groups; say which with --group: mail, web");

@@ -146,7 +146,7 @@ START_TEST(goes_on_where_it_stopped_and_then_has_nothing_to_do)
     cli_says("waits        5/7 told to be done: this is for you to do\n        Think of it.\n");
     cli_run(cli_here("init mail --yes"));
     cli_ends(0);
-    cli_says("done         5/7 told to be done: as you say\n");
+    cli_says("done         5/7 told to be done: confirmed by you\n");
     cli_says("All is done. Next: baton preflight mail");
     story_is("do one\ndo two\ndo copy\ndo bare\ndo last\n");
     cli_run(cli_here("init mail")); /* nothing to begin: it needs no yes */
@@ -167,10 +167,10 @@ START_TEST(what_is_so_already_is_left_and_not_undone)
     cli_put("share/two", "");
     cli_run(cli_here("init mail --yes"));
     cli_ends(0);
-    cli_says("already so   2/4 the mark two, server01: two\n");
+    cli_says("already ok   2/4 the mark two, server01: two\n");
     cli_run(cli_here("init mail --undo --yes"));
     cli_ends(0);
-    cli_says("stays        2/4 the mark two, server01: it was so before\n");
+    cli_says("stays        2/4 the mark two, server01: Baton did not change it\n");
     ck_assert(cli_has("share/two"));
     ck_assert(!cli_has("share/one"));
     story_is(
@@ -290,7 +290,7 @@ START_TEST(a_signal_ends_the_step_and_its_program)
     ck_assert(has_ended(copy));
     cli_run(cli_here("init mail --undo --yes"));
     cli_ends(0);
-    cli_says("stays        3/7 a long copy, server01: nothing of it is taken back\n");
+    cli_says("stays        3/7 a long copy, server01: this step has no undo\n");
     story_is("do one\ndo two\ndo copy\nundo two with memo\nundo one with memo\n");
 }
 END_TEST
@@ -355,7 +355,7 @@ START_TEST(what_can_not_be_written_down_is_not_done)
     ck_assert_int_eq(mkdir(cli_path("state/setup/mail-init.json.new"), 0700), 0);
     cli_run(cli_here("init mail --yes"));
     cli_ends(1);
-    cli_says("mail-init.json: what has been done can't be written down: Is a directory");
+    cli_says("mail-init.json: can't record what has been done: Is a directory");
     story_is("");
 }
 END_TEST
@@ -403,7 +403,7 @@ START_TEST(a_memo_that_is_no_text_is_said)
     configure("<set name=\"bytes\" value=\"yes\"/>");
     cli_run(cli_here("init mail --yes"));
     cli_ends(1);
-    cli_says("step bytes: what its undo needs is no UTF-8");
+    cli_says("step bytes: the data for its undo is not UTF-8");
     cli_run(cli_here("init mail --undo --yes")); /* it has no memo then */
     cli_ends(0);
     story_is("do bytes\nundo bytes without\n");
@@ -473,7 +473,7 @@ START_TEST(a_person_is_asked_and_not_believed)
     cli_until(&cli, " %, ");
     cli_put("share/go", "");
     answer(&cli, "Done? [y/N/skip] ", "y\n");
-    cli_until(&cli, "It is not so yet: seen");
+    cli_until(&cli, "Not done yet: seen");
     cli_put("share/seen", "");
     answer(&cli, "Done? [y/N/skip] ", "y\n");
     answer(&cli, "Done? [y/N/skip] ", "skip\n");

@@ -606,7 +606,7 @@ START_TEST(a_report_does_not_replace_what_is_read)
     ck_assert_int_eq(stat("good.lua", &was), 0);
     run("baton.xml broken.lua good.lua --junit ./good.lua");
     expect_code(BATON_NO);
-    expect_in(said, "./good.lua is read: name another file for the report");
+    expect_in(said, "./good.lua is an input file: name another file for the report");
     ck_assert_int_eq(stat("good.lua", &is), 0);
     ck_assert(was.st_ino == is.st_ino && was.st_size == is.st_size);
 }

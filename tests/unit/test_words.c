@@ -99,23 +99,23 @@ static const struct {
      "'smtp failed','step':1,'steps':[" STEP("ok", ",'took_ms':20") "," STEP(
          "running",
          ",'attempt':2") "," STEP("pending", "") "," STEP("failed", ",'detail':'exit 1'") "]}]",
-     {"failover from server01 to server02 for 1.5 s", "step 2 of 4: start postfix on server02",
+     {"failover from server01 to server02 for 1.5 s", "step 2: start postfix on server02",
       "attempt 2 of 3", "why: smtp failed", "on server02: exit 1",
       "Baton is moving it to server02. Nothing to do."}},
     {WELL ",'why':[{'node':'server02','to':'FailingOver','reason':'server01 is fit','again_in_ms':"
           "4000,'illegal':'the holder is not out'}]",
-     {"why it stays", "server02 -> FailingOver: server01 is fit", "looked at again in 4 s",
+     {"why it stays", "server02 -> FailingOver: server01 is fit", "checked again in 4 s",
       "not allowed now: the holder is not out"}},
     {WELL ",'moves':{'count':2,'kept_ms':240000}",
-     {"2 unplanned moves within a day: who serves is kept for 4 min"}},
+     {"2 unplanned moves within a day: a node that serves is kept for 4 min"}},
 
-    {WELL ",'readiness':{'checks':[" CHECK("ok", "") "]}", {"ready  1 of 1 checks are so"}},
+    {WELL ",'readiness':{'checks':[" CHECK("ok", "") "]}", {"ready  1 of 1 checks passed"}},
     {WELL ",'readiness':{'checks':[" CHECK("ok", "") ",{'outcome':'unknown'}]}",
      {"ready so far", "1 not made yet"}},
     {WELL ",'readiness':{'checks':[" CHECK("unknown", "no answer") "]}",
      {"not known to be ready", "server02: the share is there: no answer, for 2 s"}},
     {WELL ",'readiness':{'checks':[" CHECK("unknown", "") "," CHECK("fail", "not mounted") "]}",
-     {"NOT READY", "0 of 2 checks are so", "To see what to do: baton preflight mail",
+     {"NOT READY", "0 of 2 checks passed", "To see what to do: baton preflight mail",
       "A failover may fail"}},
 
     {"'holder':'server01','nodes':[" SERVER01 ",{'name':'server02','state':'Degraded','fit':'no',"
@@ -138,7 +138,7 @@ static const struct {
     {WELL ",'drill':{'last':{'ok':false,'text':'server02 was not fit'}}",
      {"last drill FAILED", "server02 was not fit"}},
 
-    {PEERS("'told':false"), {"this is server01; the store has said nothing yet"}},
+    {PEERS("'told':false"), {"this is server01; the store has not answered yet"}},
     {PEERS("'stranger':true"), {"the store names a holder that is not configured here"}},
     {PEERS("'told':true,'decides':''"), {"the baton is free: each Baton decides for its own node"}},
     {PEERS("'told':true,'decides':'server02','promised_for_ms':4000"),
@@ -149,7 +149,7 @@ static const struct {
          "'stops_in_ms':3000}"),
      {"its own Baton decides",
       "proven for 4 s more; renewed 500 ms ago at etcd1, 9 times and 1 failed",
-      "armed, stops it in 3 s unless told otherwise"}},
+      "armed, stops it in 3 s unless batond renews it"}},
     {PEERS("'told':true,'decides':'server01','mine':true,'lease':{'error':'refused'},'guardian':{"
            "'error':'it has ended'},'failsafe':{'serves':true,'vouched_ago_ms':100}"),
      {"not proven any more; not renewed yet", "refused", "none: it has ended",
@@ -177,7 +177,7 @@ static const struct {
     "{'event':'step','step':0,'steps':2,'status':'running','what':'stop','node':'server01'}\n"     \
     "{'event':'step','step':0,'steps':2,'status':'failed','what':'stop','node':'server01','"       \
     "attempt':2,"                                                                                  \
-    "'attempts':3,'took_ms':5,'text':'exit 1'}\n"                                                  \
+    "'attempts':3,'took_ms':5,'text':'stop on server01: fail: exit 1'}\n"                          \
     "{'notice':'completed','text':'all of it'}\n"
 
 #define NO_TIME(option) option ": there is no such date or time; say "
@@ -208,7 +208,7 @@ static const struct {
      MOVE "{'ok':true,'holder':'server02','epoch':8,'took_ms':2000}\n",
      0,
      {"failover of mail from server01 to server02", "is passed on to the Baton of server02",
-      "answer: server02 would", "1/2 stop on server01, attempt 2 of 3, 5 ms: exit 1",
+      "answer: server02 would", "1. stop on server01, attempt 2 of 3, 5 ms: exit 1",
       "completed: all of it", "server02 holds mail now, epoch 8, after 2 s"}},
     {"failover mail --wait",
      MOVE,
@@ -243,7 +243,7 @@ static const struct {
     {"token add ann --role operator --expires 90d",
      "{'ok':true,'token':'t0k'}\n",
      200,
-     {"t0k", "it is not said again. ann may act with it"}},
+     {"t0k", "it is not shown again. ann may act with it"}},
     {"hooks --config " EXAMPLE,
      "",
      80,
@@ -270,8 +270,8 @@ static const struct {
     {"status --watch=no", "", 0, {"--watch=no: it takes no value"}},
     {"history --since", "", 0, {"--since: its value is missing"}},
     {"history --since 1h --until 2h", "", 0, {"--since 1h is later than --until 2h"}},
-    {"token add ann", "", 0, {"which role? --role observer looks, --role operator acts"}},
-    {"token add ann --role observer --expires 2020-01-01", "", 0, {"must be a time to come"}},
+    {"token add ann", "", 0, {"which role? --role observer can read"}},
+    {"token add ann --role observer --expires 2020-01-01", "", 0, {"must be in the future"}},
     {"token add ann --role observer --expires 2027-02-30",
      "",
      0,

@@ -33,7 +33,8 @@ static int unreachable(const struct args *args, int why)
     if (why == EACCES) {
         return print_error(
             args, BATON_UNREACHABLE, "unreachable",
-            "may not use %s: run it as root (sudo baton …), or join the socket's group to look",
+            "may not use %s: run it as root (sudo baton …), or join the socket's group for read "
+            "access",
             args->socket);
     }
     return print_error(
@@ -310,7 +311,7 @@ static json_t *take_failure(struct client *client)
                            "leaves the service where it is");
     }
     return end == CURLE_WRITE_ERROR
-               ? failure("limit", "an answer of more than 64 MiB: is it batond that listens there?")
+               ? failure("limit", "the answer is larger than 64 MiB: is this batond's socket?")
                : NULL;
 }
 
@@ -353,7 +354,7 @@ int client_refused(const struct args *args, const json_t *answer)
     } else {
         fprintf(stderr, "baton: %s: %s\n", text_at(error, "code"), text_at(error, "text"));
         if (strcmp(text_at(error, "code"), "refused") == 0 && args->of_group && args->n_words > 0) {
-            fprintf(stderr, "How it stands, and what to do: baton why %s\n", args->word[0]);
+            fprintf(stderr, "For the state, and what to do: baton why %s\n", args->word[0]);
         }
     }
     return strcmp(text_at(error, "code"), "unreachable") == 0 ? BATON_UNREACHABLE : BATON_NO;

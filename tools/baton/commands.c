@@ -2,20 +2,20 @@
 
 #define SETUP_HELP                                                                                 \
     "Needs no batond, and refuses while one controls the group and is not paused.\n"               \
-    "The steps are the policy's. What has been done is written down: a run that was\n"             \
-    "stopped goes on where it was. Ends with 1 where a step fails, or waits for a\n"               \
+    "The policy defines the steps. Each finished step is recorded, so a run that was\n"            \
+    "stopped can be continued. Exits with 1 if a step fails, or if it waits for a\n"               \
     "person and there is no terminal.\n"                                                           \
     "\n"                                                                                           \
-    "  --config FILE   of batond (/etc/baton/baton.xml)\n"                                         \
+    "  --config FILE   batond's configuration (/etc/baton/baton.xml)\n"                            \
     "  --dry-run       print exactly what would change, and change nothing\n"                      \
-    "  --yes           begin without asking; what a person does is still asked for\n"              \
-    "  --undo          take back what was done, and bring back what came since\n"                  \
+    "  --yes           begin without asking; manual steps still wait for you\n"                    \
+    "  --undo          undo the steps, and copy back the data written since\n"                     \
     "\n"
 
 const struct command commands[] = {
     {"status", "[GROUP] [--watch]", "w", 0, 1, command_status,
-     "who holds what, how the nodes are, what runs and why nothing moves",
-     "  --watch   stay, and show what changes: drawn anew on a terminal ('q' leaves),\n"
+     "show each group's holder, nodes and moves, and why it stays",
+     "  --watch   keep showing changes: redrawn on a terminal ('q' leaves),\n"
      "            one line for each event in a pipe\n"
      "\n"
      "Examples:\n"
@@ -27,8 +27,8 @@ const struct command commands[] = {
      "  baton why mail\n"},
     {"failover", "[GROUP] [--to NODE] [--wait] [--force --reason TEXT]", "tWfr", 1, 1,
      command_failover, "move the service to another node",
-     "  --to NODE       where to; without it the best fit node\n"
-     "  --wait          stay until it is done, and show each step\n"
+     "  --to NODE       the target (default: the best fit node)\n"
+     "  --wait          wait until it is done, and show each step\n"
      "  --force         also to a node that is not fit; needs --reason\n"
      "  --reason TEXT   why\n"
      "\n"
@@ -36,22 +36,22 @@ const struct command commands[] = {
      "  baton failover mail --wait\n"
      "  baton failover mail --to server02 --reason \"kernel update on server01\"\n"},
     {"failback", "[GROUP] [--wait]", "Wr", 1, 1, command_failback,
-     "move it back to the preferred node that is fit",
-     "  --wait          stay until it is done, and show each step\n"
+     "move the service back to the preferred node that is fit",
+     "  --wait          wait until it is done, and show each step\n"
      "  --reason TEXT   why\n"
      "\n"
      "Example:\n"
      "  baton failback mail --wait\n"},
     {"drill", "[GROUP] [--at TIME | --cancel | --wait] [--reason TEXT]", "zCWr", 1, 1,
-     command_drill, "move it to the standby and back, and say what that costs the clients",
+     command_drill, "move the service to the standby and back, and measure the outage",
      "A planned move there and back, so that the standby is known to work. Meanwhile\n"
      "batond connects to the floating address as a client would, 40 times a second,\n"
-     "and says how long it had no answer. Refused where a move would be, and where a\n"
-     "check of `baton preflight` says no.\n"
+     "and reports how long it had no answer. Refused if a move would be refused, or\n"
+     "if a check of `baton preflight` fails.\n"
      "\n"
      "  --at TIME       03:00, +2h or 2026-11-24T03:00:00Z; kept over a restart\n"
-     "  --cancel        take back the one that is planned\n"
-     "  --wait          stay until it is done, and show each step\n"
+     "  --cancel        cancel the planned drill\n"
+     "  --wait          wait until it is done, and show each step\n"
      "  --reason TEXT   why\n"
      "\n"
      "Examples:\n"
@@ -73,42 +73,42 @@ const struct command commands[] = {
     {"confirm-out", "[GROUP] NODE --reason TEXT", "r", 2, 2, command_confirm_out,
      "confirm that a node is off and does not serve",
      "Be sure of it: if the node does serve, two will. The reason is recorded.\n"
-     "With a Baton on every node it strikes out a server that is gone for good.\n"
+     "With a Baton on every node it writes off a server that is gone for good.\n"
      "\n"
      "Example:\n"
      "  baton confirm-out mail server01 --reason \"switched off at the PDU, 3:12\"\n"},
     {"maintenance", "[GROUP] NODE --reason TEXT [--until TIME] | [GROUP] NODE --end", "rUQ", 2, 2,
      command_maintenance, "take one server out while you work on it",
-     "It is no target then, and nothing is started or repaired there; all else goes\n"
-     "on. Where it serves, the service moves away first: maintenance begins when\n"
-     "another server serves, and not at all where none does.\n"
+     "The server is then no target, and Baton starts and repairs nothing there.\n"
+     "If it serves, the service moves away first: maintenance begins when another\n"
+     "server serves. If none takes over, maintenance does not begin.\n"
      "\n"
      "  --reason TEXT   shown in the status until it ends\n"
      "  --until TIME    it ends by itself then: 2h, 03:00 or 2026-11-24T03:00:00Z.\n"
      "                  Give it again to change the end. Without an end, Baton\n"
      "                  reminds you after 4 h and then once a day\n"
-     "  --end           it is over\n"
+     "  --end           end the maintenance\n"
      "\n"
      "Examples:\n"
      "  baton maintenance mail server01 --reason \"new disks\"\n"
      "  baton maintenance mail server01 --reason \"kernel update\" --until 2h\n"
      "  baton maintenance mail server01 --end\n"},
     {"announce", "[GROUP]", "", 1, 1, command_announce,
-     "tell the neighbours again where the floating address is",
-     "For a router that still sends clients to the server before. The shipped policies\n"
+     "announce the floating address on its network again",
+     "For a router that still sends clients to the old server. The shipped policies\n"
      "also do it by themselves, every few seconds.\n"
      "\n"
      "Example:\n"
      "  baton announce mail\n"},
     {"alert", "[GROUP] down|clear [--node NODE] [--reason TEXT]", "ir", 2, 2, command_alert,
      "pass on an alarm of your monitoring system, or its all-clear",
-     "For a monitoring system that runs programs. What an alarm may bring about the\n"
-     "policy says: out of the box nothing; see \"alerts\" in baton-policy(7). It is no\n"
-     "order of an operator, and ends with 1 where the group is paused, on hold or has\n"
-     "moved enough.\n"
+     "For a monitoring system that runs programs. The policy decides what an alarm\n"
+     "may cause: by default nothing; see \"alerts\" in baton-policy(7). An alarm is not\n"
+     "an operator's order. Exits with 1 if the group is paused, is on hold or has\n"
+     "moved too often.\n"
      "\n"
      "  --node NODE     which server; without it: the service\n"
-     "  --reason TEXT   what it says\n"
+     "  --reason TEXT   the alarm's text\n"
      "\n"
      "Examples:\n"
      "  baton alert mail down --node server01 --reason \"port 25 does not answer\"\n"
@@ -119,16 +119,16 @@ const struct command commands[] = {
      "snoFjUiKybm", 0, 1, command_history, "what happened, from the journal",
      "  --since TIME, --until TIME\n"
      "                    30m, 2h, 3d ago, or 2026-11-24T21:59:00Z\n"
-     "  --node NODE       what has to do with this server\n"
+     "  --node NODE       only rows about this server\n"
      "  --kind KIND       of rows, like grant or hold, or of moves, like failover;\n"
      "                    several with commas between\n"
-     "  --search TEXT     rows that have it somewhere, in any case\n"
+     "  --search TEXT     only rows that contain TEXT, ignoring case\n"
      "  --observations    what the probes saw, too\n"
      "  --probe PROBE     what this probe saw, and nothing else\n"
      "  --limit N         at most the N newest rows; 100 without it,\n"
      "                    5000 with --since or --until\n"
      "  --format csv      for a spreadsheet\n"
-     "  --follow          stay, and show new rows as they come\n"
+     "  --follow          keep showing new rows as they come\n"
      "  --journal FILE    read this journal.db itself, without batond\n"
      "\n"
      "Examples:\n"
@@ -137,8 +137,8 @@ const struct command commands[] = {
      "  baton history --kind failover,hold --since 30d --format csv > moves.csv\n"
      "  baton history --journal /var/lib/baton/journal.db --limit 20\n"},
     {"fsm", "[--decisions | --format text|dot|svg]", "Mm", 0, 0, command_fsm,
-     "the machine that every node goes through; needs no batond",
-     "  --decisions     what the group does next instead: one row for what is true now\n"
+     "print the state machine of a node; needs no batond",
+     "  --decisions     print the decision table instead: what a group does next\n"
      "  --format dot    a graph for Graphviz; svg is drawn by it\n"
      "\n"
      "Examples:\n"
@@ -149,15 +149,17 @@ const struct command commands[] = {
      "FILE [--set NAME=VALUE]… [--config FILE] [--group GROUP] [--lua DIRECTORY] [--faults N] "
      "[--time SECONDS] [--out FILE] [--strict]",
      "cglekTOR", 1, 1, command_policy_check,
-     "load a policy as batond does, warn of what is odd, play faults; needs no batond",
-     "  --set NAME=VALUE  as <set> in the configuration would; may come again\n"
+     "load a policy, warn of likely mistakes, and simulate faults",
+     "Needs no batond.\n"
+     "\n"
+     "  --set NAME=VALUE  as <set> in the configuration would; can be repeated\n"
      "  --config FILE     for the nodes, addresses and settings of this configuration\n"
-     "  --group GROUP     … of this group in it; else the one that names the policy\n"
+     "  --group GROUP     the group (default: the one that names the policy)\n"
      "  --lua DIRECTORY   where `require` looks\n"
-     "  --faults N        so many at once, 1 to 4, in a simulated world (1)\n"
-     "  --time SECONDS    stop that after so long, and say so (3)\n"
+     "  --faults N        simulate up to N faults at once, 1 to 4 (1)\n"
+     "  --time SECONDS    time limit of the simulation (3)\n"
      "  --out FILE        write the scenario of what it found\n"
-     "  --strict          end with 1 where there are warnings\n"
+     "  --strict          exit with 1 if there are warnings\n"
      "\n"
      "Examples:\n"
      "  baton policy check mail.lua\n"
@@ -166,9 +168,9 @@ const struct command commands[] = {
     {"simulate", "CONFIG SCENARIO… [--group GROUP] [--seed N] [--all] [--junit FILE] [--html FILE]",
      "gdaxHl", 2, ARGS_WORDS_MAX, command_simulate,
      "play scenarios in virtual time, and check what they expect",
-     "Needs no batond. Ends with 1 at the first expectation that does not hold.\n"
+     "Needs no batond. Exits with 1 at the first expectation that fails.\n"
      "\n"
-     "  --group GROUP     of the configuration; else its first\n"
+     "  --group GROUP     the group (default: the first in the configuration)\n"
      "  --seed N          for what is random in the simulated world (1)\n"
      "  --all             also the questions and probes whose answers stay the same\n"
      "  --junit FILE      the verdicts as JUnit XML\n"
@@ -183,16 +185,16 @@ const struct command commands[] = {
      "CONFIG [--group GROUP] [--faults N] [--depth N] [--seeds N] [--jobs N] [--time SECONDS] "
      "[--out FILE] [--verbose]",
      "gkDNPTOdlv", 1, 1, command_explore,
-     "look for faults that a policy does not survive, and write down the shortest",
-     "Needs no batond. Ends with 1 where it finds one.\n"
+     "find the shortest run of faults that a policy does not survive",
+     "Needs no batond. Exits with 1 if it finds such faults.\n"
      "\n"
-     "  --group GROUP     of the configuration; else its first\n"
-     "  --faults N        so many at once, 1 to 4 (2)\n"
-     "  --depth N         decisions of one run that faults are tried at (64)\n"
-     "  --seeds N         then so many random runs (1000)\n"
-     "  --seed N          the first of them (1)\n"
-     "  --jobs N          processes; else one for each core\n"
-     "  --time SECONDS    stop after so long, and say so\n"
+     "  --group GROUP     the group (default: the first in the configuration)\n"
+     "  --faults N        up to N faults at once, 1 to 4 (2)\n"
+     "  --depth N         try faults at N decisions of each run (64)\n"
+     "  --seeds N         then N random runs (1000)\n"
+     "  --seed N          seed of the first random run (1)\n"
+     "  --jobs N          processes (default: one for each core)\n"
+     "  --time SECONDS    time limit\n"
      "  --out FILE        where the scenario goes (failure.lua)\n"
      "  --verbose         print statistics after the result\n"
      "  --lua DIRECTORY   where `require` looks\n"
@@ -203,82 +205,82 @@ const struct command commands[] = {
     {"replay",
      "HISTORY --policy FILE [--config FILE] [--group GROUP] [--since TIME] [--until TIME]",
      "pcgsUle", 1, 1, command_replay,
-     "say what another policy would have decided from what was observed",
-     "Needs no batond. HISTORY is a journal.db, or a folder that has one. Ends with 0\n"
-     "where both decide the same, 1 where they differ, 2 where it can't be replayed.\n"
+     "show what another policy would have decided, from the history",
+     "Needs no batond. HISTORY is a journal.db, or a folder that has one. Exits with 0\n"
+     "if both policies decide the same, 1 if they differ, 2 if it can't be replayed.\n"
      "\n"
      "  --policy FILE     the other policy\n"
      "  --config FILE     for nodes, addresses and parameters\n"
-     "  --group GROUP     of the history; else its only one\n"
+     "  --group GROUP     the group, if the history has several\n"
      "  --since TIME, --until TIME\n"
      "                    30m, 2h, 3d ago, or 2026-11-24T21:59:00Z\n"
-     "  --set NAME=VALUE  as <set> in the configuration would; may come again\n"
+     "  --set NAME=VALUE  as <set> in the configuration would; can be repeated\n"
      "  --lua DIRECTORY   where `require` looks\n"
      "\n"
      "Example:\n"
      "  baton replay /var/lib/baton --policy new.lua --config /etc/baton/baton.xml\n"},
     {"preflight", "[GROUP] [--config FILE] [--html FILE]", "cH", 0, 1, command_preflight,
-     "check that all is as it must be, on every server, before it is needed",
-     "Needs no batond. It looks only: nothing is changed, but that a file is written\n"
-     "to the share and removed again. Ends with 0 where all is so, 1 where something\n"
-     "is not or can't be found out, 2 where the configuration can't be used.\n"
+     "check on every server that a failover would work",
+     "Needs no batond. Changes nothing, except that it writes a file to the share\n"
+     "and removes it again. Exits with 0 if all checks pass, 1 if one fails or can't\n"
+     "be made, 2 if the configuration can't be used.\n"
      "\n"
-     "  --config FILE   of batond (/etc/baton/baton.xml)\n"
-     "  --html FILE     one page of it, too\n"
+     "  --config FILE   batond's configuration (/etc/baton/baton.xml)\n"
+     "  --html FILE     also write the result as an HTML page\n"
      "\n"
      "Examples:\n"
      "  baton preflight\n"
      "  baton preflight mail --html mail.html\n"
      "  baton preflight --json | jq '.groups[].checks[] | select(.outcome != \"ok\")'\n"},
     {"support", "FILE [GROUP] [--config FILE]", "c", 1, 2, command_support,
-     "write what a report about real Windows servers needs, without names or secrets",
+     "write a report about Windows servers, without names or secrets",
      "Makes the checks of `baton preflight`, and writes the versions, each question\n"
      "to a Windows server and its answer into FILE. Secrets and the contents of files\n"
      "are left out, names and addresses are replaced. Nothing is sent anywhere.\n"
      "\n"
-     "  --config FILE   of batond (/etc/baton/baton.xml)\n"
+     "  --config FILE   batond's configuration (/etc/baton/baton.xml)\n"
      "\n"
      "Example:\n"
      "  baton support report.txt\n"},
     {"cluster", "[GROUP] [--config FILE]", "c", 0, 1, command_cluster,
      "show the servers: address, priority, role, and what runs on each",
-     "The roles are those that batond says, where it runs; else those of the\n"
-     "configuration. Ends with 2 where that can't be used.\n"
+     "The roles come from batond if it runs, otherwise from the configuration.\n"
+     "Exits with 2 if the configuration can't be used.\n"
      "\n"
-     "  --config FILE   of batond (/etc/baton/baton.xml)\n"
+     "  --config FILE   batond's configuration (/etc/baton/baton.xml)\n"
      "\n"
      "Examples:\n"
      "  baton cluster mail\n"
      "  baton cluster --json | jq -r '.groups[].servers[] | [.name, .role] | @tsv'\n"},
     {"hooks test", "EVENT [NODE] [--group GROUP] [--config FILE] [--really]", "gcZ", 1, 2,
      command_hooks_test, "run the hooks of an event with a sample, as batond would",
-     "Each program's exit code, time and words; ends with 1 where one failed, or none\n"
-     "is there. The facts say that it is a test (BATON_TEST=yes), and the ready hooks\n"
-     "that change something then only look. Programs of your own are run as they are.\n"
+     "Prints each hook's exit code, time and output. Exits with 1 if one fails or\n"
+     "there is none. Hooks get BATON_TEST=yes, and the shipped hooks then change\n"
+     "nothing. Your own programs are run as they are.\n"
      "Hooks that prove something, such as a fence, are run only with --really.\n"
      "\n"
-     "  --group GROUP   of the configuration; else its first\n"
-     "  --config FILE   of batond (/etc/baton/baton.xml)\n"
+     "  --group GROUP   the group (default: the first in the configuration)\n"
+     "  --config FILE   batond's configuration (/etc/baton/baton.xml)\n"
      "  --really        as if it had happened: a fence switches NODE off\n"
      "\n"
      "Examples:\n"
      "  baton hooks test hold\n"
      "  baton hooks test fence server02 --really\n"},
     {"hooks", "[--config FILE]", "c", 0, 0, command_hooks,
-     "the events that programs can be run at, and which are",
-     "Needs no batond. Ends with 1 where one of them would not be run.\n"
+     "list the events, and the hooks that run at each",
+     "Needs no batond. Exits with 1 if a hook would not be run.\n"
      "\n"
-     "  --config FILE   of batond (/etc/baton/baton.xml)\n"
+     "  --config FILE   batond's configuration (/etc/baton/baton.xml)\n"
      "\n"
      "Examples:\n"
      "  baton hooks\n"
      "  baton hooks --json | jq -r '.events[] | select(.hooks != []) | .event'\n"},
     {"check", "[GROUP] [--format nagios|prtg|json]", "m", 0, 1, command_check,
-     "one line for a monitoring system: is it served, and would a move go well?",
-     "Ends as Nagios' plugins do: 0 ok, 1 warning, 2 critical, 3 unknown. With\n"
+     "one line for monitoring: is it served, and would a move work?",
+     "Exits like a Nagios plugin: 0 ok, 1 warning, 2 critical, 3 unknown. With\n"
      "--format prtg always with 0, as the state is in the JSON.\n"
      "\n"
-     "  --format nagios   one line with performance data; also without it\n"
+     "  --format nagios   one line with performance data (default)\n"
      "  --format prtg     JSON for PRTG's SSH Script Advanced and HTTP Data Advanced\n"
      "  --format json     level, text and advice of each group\n"
      "\n"
@@ -290,7 +292,7 @@ const struct command commands[] = {
      "  baton metrics | promtool check metrics\n"
      "  baton metrics | sponge /var/lib/prometheus/node-exporter/baton.prom\n"},
     {"new", "[GROUP] [--servers HOST,HOST] [--unit UNIT] [--address IP] …", "0123456789cqY", 0, 1,
-     command_new, "guard a service of Linux servers: asks, sets up, checks and starts",
+     command_new, "guard a service of Linux servers: ask, set up, check and start",
      "Run it as root on the machine for batond. It asks what no option answers, and\n"
      "changes nothing until you accept its plan. The guide: man baton-any-service\n"
      "\n"
@@ -320,24 +322,24 @@ const struct command commands[] = {
                 "  baton init mail\n"},
     {"migrate", "[GROUP] [--config FILE] [--dry-run] [--yes] [--undo] [--clean]", "cqYuA", 1, 1,
      command_migrate, "bring an existing installation onto the share, step by step",
-     SETUP_HELP "No copy deletes anything: what it replaced, or took from the share because the\n"
-                "source had it no more, is in .baton-replaced there.\n"
+     SETUP_HELP "No copy deletes anything: files that it replaced, or took off the share because\n"
+                "the source no longer had them, are kept in .baton-replaced on the share.\n"
                 "\n"
-                "  --clean         remove that, when nobody misses anything\n"
+                "  --clean         remove .baton-replaced, once you are sure nothing is missing\n"
                 "\n"
                 "Examples:\n"
                 "  baton migrate mail --dry-run\n"
                 "  baton migrate mail --config /etc/baton/baton.xml\n"
                 "  baton migrate mail --undo\n"},
     {"rewrite", "FILE OLD... --to NEW [--dry-run] | FILE --undo", "tqu", 1, 17, command_rewrite,
-     "put a new path in the place of old ones, in one XML or JSON file",
-     "Whole components of paths, in text and attributes, or strings: with either\n"
-     "slash, in any case. All else in the file stays byte for byte. What is written is\n"
-     "read back before it takes the file's place; the original stays as\n"
+     "replace old paths with a new one, in one XML or JSON file",
+     "Matches whole path components in XML text, attributes and JSON strings, with\n"
+     "either slash, ignoring case. The rest of the file is unchanged. The new file is\n"
+     "verified before it replaces the original, which is kept as\n"
      "FILE.before-baton. Needs no batond.\n"
      "\n"
-     "  --to NEW    what stands in the place of each OLD then\n"
-     "  --dry-run   say how many would be, and change nothing\n"
+     "  --to NEW    the path that replaces each OLD\n"
+     "  --dry-run   count the paths that would change, and change nothing\n"
      "  --undo      put the original back\n"
      "\n"
      "Examples:\n"
@@ -356,10 +358,10 @@ const struct command commands[] = {
      "  baton certificates\n"},
     {"token add", "NAME --role observer|operator [--expires 90d]", "LE", 1, 1, command_token_add,
      "let a person or program use the web page and the API",
-     "Prints the token. It is said this once, and only its hash is kept.\n"
+     "Prints the token, this once only: batond keeps only its hash.\n"
      "\n"
-     "  --role ROLE     an observer looks, an operator acts too\n"
-     "  --expires TIME  when it ends: 90d, 12h, or a date; without it never\n"
+     "  --role ROLE     an observer can read, an operator can also act\n"
+     "  --expires TIME  when it expires: 90d, 12h, or a date (default: never)\n"
      "\n"
      "Examples:\n"
      "  baton token add alice --role operator --expires 365d\n"
@@ -368,7 +370,7 @@ const struct command commands[] = {
      "who has a token, and where the API and the web page are",
      "Example:\n"
      "  baton token list\n"},
-    {"token remove", "NAME", "", 1, 1, command_token_remove, "take a token back, at once",
+    {"token remove", "NAME", "", 1, 1, command_token_remove, "revoke a token at once",
      "Example:\n"
      "  baton token remove alice\n"},
     {"version", "", "", 0, 0, command_version,
@@ -376,7 +378,7 @@ const struct command commands[] = {
      "Example:\n"
      "  baton version\n"},
     {"reload", "", "", 0, 0, command_reload,
-     "load configuration, new groups and policies; on any error all stays as it was",
+     "load configuration and policies again; an error changes nothing",
      "Example:\n"
      "  baton reload\n"},
 };

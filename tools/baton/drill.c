@@ -75,7 +75,7 @@ static int planned(const struct args *args, json_t *request)
     if (args->json) {
         print_json(answer);
     } else if (args->cancel) {
-        printf("%s: the drill that was planned is not made\n", args->word[0]);
+        printf("%s: the planned drill is cancelled\n", args->word[0]);
     } else {
         printf("%s:\n", args->word[0]);
         status_print_drill(stdout, answer);
@@ -95,7 +95,8 @@ int command_drill(const struct args *args)
 
     if ((args->at != NULL) + args->cancel + args->wait > 1) {
         return print_error(
-            args, BATON_USAGE, "usage", "--at, --cancel and --wait exclude each other: say one");
+            args, BATON_USAGE, "usage",
+            "--at, --cancel and --wait exclude each other: give only one");
     }
     if (args->at != NULL && when_ahead(args->at, when_now(), &at_ms, &error) != BATON_OK) {
         return print_error(args, BATON_USAGE, "usage", "--at %s", error.text);

@@ -71,7 +71,7 @@ static void print_failure(
     printf(
         "%s %s (%s): baton simulate %s %s%s%s\n", out,
         failure->replays   ? "shows it"
-        : failure->untried ? "should show it, which there was no time to try"
+        : failure->untried ? "should show it, but there was no time to try"
                            : "should show it, but did not",
         explore_failure_name(failure->kind), args->word[0], out,
         args->group != NULL ? " --group " : "", args->group != NULL ? args->group : "");
@@ -80,7 +80,7 @@ static void print_failure(
 static void print_nothing_found(const struct args *args, const struct explore_result *result)
 {
     if (result->endless[0] != '\0') {
-        printf("The policy never comes to rest: %s.\n", result->endless);
+        printf("The policy never settles: %s.\n", result->endless);
     }
     if (result->interrupted || !result->complete) {
         printf(
@@ -198,7 +198,7 @@ static void explore_remember(
     }
     policy_free(policy);
     if (error.text[0] != '\0') {
-        fprintf(stderr, "baton: not remembered for baton preflight: %s\n", error.text);
+        fprintf(stderr, "baton: the result is not saved for baton preflight: %s\n", error.text);
     }
 }
 

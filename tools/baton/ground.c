@@ -39,7 +39,7 @@ static enum baton_err own_folder(struct ground *ground, struct baton_error *erro
     snprintf(ground->folder, sizeof ground->folder, "/tmp/baton-look-XXXXXX");
     if (mkdtemp(ground->folder) == NULL) {
         ground->folder[0] = '\0';
-        return baton_fail(error, BATON_IO, "/tmp: no folder can be made: %s", strerror(errno));
+        return baton_fail(error, BATON_IO, "can't make a folder in /tmp: %s", strerror(errno));
     }
     ground->state = ground->config->state_directory;
     ground->config->state_directory = strdup(ground->folder);
@@ -132,7 +132,7 @@ static enum baton_err add_groups(struct ground *ground, const char *name, struct
                    ? baton_fail(
                          error, BATON_NOT_FOUND, "%s: there is no group %s", config->file, name)
                    : baton_fail(
-                         error, BATON_NOT_FOUND, "%s: no group of it is enabled here",
+                         error, BATON_NOT_FOUND, "%s: none of its groups is enabled here",
                          config->file);
     }
     return err;

@@ -167,7 +167,7 @@ static void say_nothing(const struct args *args)
         fputs("nothing recorded\n", stderr);
     } else {
         fprintf(
-            stderr, "nothing recorded of %s \"%s\"; baton status has the names of today\n",
+            stderr, "nothing recorded of %s \"%s\"; baton status shows the current names\n",
             args->node != NULL ? "server" : "probe", what);
     }
 }
@@ -306,13 +306,12 @@ int command_history(const struct args *args)
     }
     if (args->format != NULL && !is_csv(args) && strcmp(args->format, "text") != 0) {
         return print_error(
-            args, BATON_USAGE, "usage", "--format %s: there is text and csv; for JSON say --json",
+            args, BATON_USAGE, "usage", "--format %s: must be text or csv; for JSON use --json",
             args->format);
     }
     if (args->follow && args->until != NULL) {
         return print_error(
-            args, BATON_USAGE, "usage",
-            "--follow shows what comes, --until ends before: leave one out");
+            args, BATON_USAGE, "usage", "--follow and --until exclude each other: leave one out");
     }
     if (args->journal != NULL) {
         return read_journal(args, &span);

@@ -87,7 +87,7 @@ static enum baton_err make_sample(struct test *test, struct baton_error *error)
         sample->epoch, sizeof sample->epoch, "%lld",
         (long long)(status != NULL ? int_at(status, "epoch") : 1));
     sample->state = strcmp(sample->node, sample->holder) == 0 ? "Active" : "Standby";
-    sample->why = "a try by baton hooks test: nothing has happened";
+    sample->why = "a test by baton hooks test: nothing has happened";
     return BATON_OK;
 }
 
@@ -326,7 +326,7 @@ static int hooks_test_check(const struct args *args)
     }
     return print_error(
         args, BATON_NO, "refused",
-        "the hooks of %s are not run by a test, as they would do it. Name the node and say so: "
+        "the hooks of %s are not run by a test, because they would really act. To run them anyway: "
         "baton hooks test %s NODE --really",
         event, event);
 }

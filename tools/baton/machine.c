@@ -87,12 +87,12 @@ int command_fsm(const struct args *args)
     }
     if (strcmp(format, "text") != 0 && strcmp(format, "dot") != 0 && strcmp(format, "svg") != 0) {
         return print_error(
-            args, BATON_USAGE, "usage", "--format %s: there is text, dot and svg", format);
+            args, BATON_USAGE, "usage", "--format %s: must be text, dot or svg", format);
     }
     if (args->decisions && strcmp(format, "text") != 0) {
         return print_error(
             args, BATON_USAGE, "usage",
-            "--decisions is a table and no graph: there is text, and --json");
+            "--decisions prints a table, not a graph: use text or --json");
     }
     text = print_whole(
         args->decisions               ? decision_print_text

@@ -75,10 +75,9 @@ const struct option command_options[] = {
     /* clang-format on */
 };
 
-const char common_help[] =
-    "  --json          print JSON, whose names are stable\n"
-    "  --socket PATH   of batond; else $BATON_SOCKET, else " SOCKET_DEFAULT "\n"
-    "  --help          what it does, with examples\n";
+const char common_help[] = "  --json          print JSON, whose names are stable\n"
+                           "  --socket PATH   default: $BATON_SOCKET, else " SOCKET_DEFAULT "\n"
+                           "  --help          what it does, with examples\n";
 
 bool command_takes(const struct command *command, int option)
 {
@@ -114,7 +113,7 @@ static void print_usage(FILE *out, const char *word)
     }
     fprintf(
         out,
-        "\nOf every command:\n%s\n"
+        "\nOptions of every command:\n%s\n"
         "Exit codes: 0 done, 1 refused or not true, 2 usage, 3 can't reach batond.\n",
         common_help);
 }
@@ -330,7 +329,7 @@ static bool read_args(
         }
         if (!command_takes(command, option)) {
             snprintf(
-                what, sizeof what, "--%s is no option of baton %s", command_options[index].name,
+                what, sizeof what, "--%s is not an option of baton %s", command_options[index].name,
                 command->name);
             *code = misused(args, command, what);
             return false;
@@ -432,7 +431,7 @@ static int find_only_group(const struct command *command, const struct args *arg
             args, command, what[0] != '\0' ? what : "name the group: this batond has none");
     }
     if (args->n_words > 0 && strcmp(args->word[0], name) == 0) {
-        return misused(args, command, "an argument is missing behind the group");
+        return misused(args, command, "an argument is missing after the group");
     }
     return BATON_DONE;
 }

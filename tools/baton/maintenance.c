@@ -65,7 +65,7 @@ int command_maintenance(const struct args *args)
     json_object_set_new(request, "node", text_json(args->word[1]));
     if (args->end) {
         json_object_set_new(request, "end", json_true());
-        return move_simple(args, request, "maintenance is over: the node is looked at again");
+        return move_simple(args, request, "maintenance is over: Baton checks the node again");
     }
     if (args->until != NULL) {
         /* As a number, so that it means the same to batond, whatever its time zone. */

@@ -87,7 +87,7 @@ static char *judge_all(
     snprintf(
         why, size,
         "%s has other groups or nodes in its configuration: some groups may be watched by nobody. "
-        "To do: give all controllers the same one, and restart them",
+        "To do: give all controllers the same configuration, and restart them",
         other);
     return verdict_none(*level, why, format);
 }

@@ -29,6 +29,21 @@ json_t *move_request(const struct args *args, const char *verb)
 
 /* ---- A move, step by step -------------------------------------------------------------- */
 
+/* The text of a step's event is "STEP on NODE: fail: REASON"; the line has all but the reason. */
+static const char *step_reason(const json_t *step)
+{
+    const char *text = text_at(step, "text"), *found;
+    char node[128];
+
+    snprintf(node, sizeof node, " on %s: ", text_at(step, "node"));
+    found = strstr(text, node);
+    if (found != NULL) {
+        text = found + strlen(node);
+    }
+    return strncmp(text, "fail: ", strlen("fail: ")) == 0 ? text + strlen("fail: ") : text;
+}
+
+/* No total is printed: steps are added to a move while it runs. */
 static void print_step(const json_t *step)
 {
     const char *status = text_at(step, "status");
@@ -38,9 +53,9 @@ static void print_step(const json_t *step)
     /* On a terminal the line of a running step is replaced by that of its end. */
     printf("%s", print_fancy() ? "\r\033[K" : "");
     printf(
-        "  %s%s%s %lld/%lld %s on %s", print_colour(status), print_step_sign(status), print_plain(),
-        (long long)int_at(step, "step") + 1, (long long)int_at(step, "steps"),
-        print_step_words(step, words, sizeof words), text_at(step, "node"));
+        "  %s%s%s %lld. %s on %s", print_colour(status), print_step_sign(status), print_plain(),
+        (long long)int_at(step, "step") + 1, print_step_words(step, words, sizeof words),
+        text_at(step, "node"));
     if (int_at(step, "attempt") > 1) {
         printf(
             ", attempt %lld of %lld", (long long)int_at(step, "attempt"),
@@ -50,7 +65,7 @@ static void print_step(const json_t *step)
         printf(", %s", date_span(int_at(step, "took_ms"), age, sizeof age));
     }
     if (strcmp(status, "failed") == 0 || strcmp(status, "resting") == 0) {
-        printf(": %s", text_at(step, "text"));
+        printf(": %s", step_reason(step));
     }
     if (!running || !print_fancy()) {
         putchar('\n');
@@ -144,7 +159,7 @@ int move_follow(const struct args *args, json_t *request)
             fputs(print_fancy() ? "\n" : "", stdout); /* behind the step that runs */
             code = print_error(
                 args, BATON_INTERRUPTED, "interrupted",
-                "this only ends the watching: what has begun goes on. See: baton status %s --watch",
+                "stopped watching; what has begun goes on. See: baton status %s --watch",
                 args->word[0]);
         } else if (line == NULL && gone) {
             code = print_error(
@@ -277,8 +292,7 @@ int command_confirm_out(const struct args *args)
 int command_announce(const struct args *args)
 {
     return move_simple(
-        args, move_request(args, "announce"),
-        "the neighbours are told again where the floating address is");
+        args, move_request(args, "announce"), "the floating address is announced again");
 }
 
 int command_reload(const struct args *args)

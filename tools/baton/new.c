@@ -199,7 +199,7 @@ static bool passes_preflight(struct wizard *wizard)
         report_checks(
             wizard,
             json_object_get(json_array_get(json_object_get(result, "groups"), 0), "checks")) > 0) {
-        ok = new_fail(wizard, BATON_REFUSED, "a check failed. Mend it, and run baton new again");
+        ok = new_fail(wizard, BATON_REFUSED, "a check failed. Fix it, and run baton new again");
     }
     json_decref(result);
     return ok;
@@ -212,7 +212,7 @@ static bool prepare_server(struct wizard *wizard, struct new_server *server)
     if (!new_add_key(wizard, server) || !new_try_key(wizard, server)) {
         return false;
     }
-    fprintf(wizard->out, "Baton's key opens %s.\n", server->name);
+    fprintf(wizard->out, "Baton's key logs in on %s.\n", server->name);
     server->disabled = server->enabled;
     return !server->enabled || new_systemctl(wizard, server, "disable");
 }
@@ -458,7 +458,7 @@ int command_new(const struct args *args)
 
     if (mkdtemp(wizard.folder) == NULL) {
         return print_error(
-            args, BATON_NO, "io", "/tmp: no folder can be made: %s", strerror(errno));
+            args, BATON_NO, "io", "can't make a folder in /tmp: %s", strerror(errno));
     }
     setvbuf(stdout, NULL, _IOLBF, 0);
     catch_signals();

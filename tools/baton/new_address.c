@@ -119,7 +119,7 @@ bool new_take_address(struct wizard *wizard, const char *answer)
         return true;
     }
     if (!read_network(answer, &floating) || floating.interface[0] != '\0') {
-        return new_fail(wizard, BATON_INVALID, "%s is no IP address, like 10.9.0.100", answer);
+        return new_fail(wizard, BATON_INVALID, "%s is not an IP address, like 10.9.0.100", answer);
     }
     inet_ntop(floating.family, floating.bytes, wizard->floating, sizeof wizard->floating);
     for (i = 0; i < wizard->n_servers; i++) {

@@ -137,7 +137,7 @@ static bool add_server(struct wizard *wizard, const char *host)
     if (!is_word(host, ALNUM ".-_:", sizeof server->host)) {
         return new_fail(
             wizard, BATON_INVALID,
-            "%s is no host name or address; the user has a question of its own", host);
+            "%s is not a host name or address; give the user name separately", host);
     }
     err = getaddrinfo(host, NULL, &hints, &found);
     if (err != 0) {
@@ -171,7 +171,7 @@ static bool take_user(struct wizard *wizard, const char *answer)
 {
     text_copy(wizard->user, sizeof wizard->user, answer);
     return is_word(answer, ALNUM ".-_@\\", sizeof wizard->user) ||
-           new_fail(wizard, BATON_INVALID, "%s is no user name", answer);
+           new_fail(wizard, BATON_INVALID, "%s is not a user name", answer);
 }
 
 /* A node is named as the server calls itself. Clones often share a name; then it is numbered. */
@@ -256,7 +256,7 @@ static bool take_unit(struct wizard *wizard, const char *answer)
     int i;
 
     if (!is_word(answer, ALNUM ".-_@:\\", sizeof wizard->unit)) {
-        return new_fail(wizard, BATON_INVALID, "%s is no name of a systemd unit", answer);
+        return new_fail(wizard, BATON_INVALID, "%s is not the name of a systemd unit", answer);
     }
     for (i = 0; i < wizard->n_servers; i++) {
         struct new_server *server = &wizard->server[i];
@@ -327,7 +327,8 @@ static bool take_port(struct wizard *wizard, const char *answer)
 
     wizard->port = (int)port;
     return strcmp(answer, NEW_NONE) == 0 || (*end == '\0' && port >= 1 && port <= 65535) ||
-           new_fail(wizard, BATON_INVALID, "%s is no port: give 1 to 65535, or " NEW_NONE, answer);
+           new_fail(
+               wizard, BATON_INVALID, "%s is not a port: give 1 to 65535, or " NEW_NONE, answer);
 }
 
 /* NULL if no server has a fact of that kind about the unit. */
@@ -377,7 +378,8 @@ static bool take_share(struct wizard *wizard, const char *answer)
         return true;
     }
     if (answer[0] != '/' || strlen(answer) >= sizeof wizard->share) {
-        return new_fail(wizard, BATON_INVALID, "%s is no path from /, like /srv/shared", answer);
+        return new_fail(
+            wizard, BATON_INVALID, "%s is not an absolute path, like /srv/shared", answer);
     }
     for (i = 0; i < wizard->n_servers; i++) {
         if (!new_look_at_share(wizard, &wizard->server[i], answer)) {
@@ -395,7 +397,7 @@ static bool take_group(struct wizard *wizard, const char *answer)
     text_copy(wizard->group, sizeof wizard->group, answer);
     if (!is_word(answer, ALNUM ".-_", sizeof wizard->group)) {
         return new_fail(
-            wizard, BATON_INVALID, "%s is no name of a group: take letters, digits, . - and _",
+            wizard, BATON_INVALID, "%s is not a valid group name: use letters, digits, . - and _",
             answer);
     }
     return wizard->existing == NULL ||

@@ -26,7 +26,7 @@ static void print_who(FILE *out, const json_t *group)
             print_colour("fail"), print_plain());
     } else if (!bool_at(peers, "told")) {
         fprintf(
-            out, "%sthe store has said nothing yet%s\n", print_colour("unknown"), print_plain());
+            out, "%sthe store has not answered yet%s\n", print_colour("unknown"), print_plain());
     } else if (text_at(peers, "decides")[0] == '\0') {
         fputs("the baton is free: each Baton decides for its own node\n", out);
     } else if (strcmp(text_at(peers, "decides"), text_at(peers, "self")) == 0) {
@@ -84,7 +84,7 @@ static void print_guardian(FILE *out, const json_t *group)
             text_at(guardian, "error"));
     } else if (bool_at(guardian, "armed")) {
         fprintf(
-            out, "    guardian  armed, stops it in %s unless told otherwise\n",
+            out, "    guardian  armed, stops it in %s unless batond renews it\n",
             date_span(int_at(guardian, "stops_in_ms"), text, sizeof text));
     }
 }

@@ -160,7 +160,7 @@ static void print_policy(const json_t *object, const char *how)
     json_array_foreach(json_object_get(object, "probes"), i, item)
     {
         printf(
-            "    %s every %s, waits %s; fails after %lld in a row, well after %lld\n",
+            "    %s every %s, waits %s; fails after %lld in a row, ok after %lld\n",
             text_at(item, "name"), date_span(int_at(item, "every_ms"), every, sizeof every),
             date_span(int_at(item, "timeout_ms"), timeout, sizeof timeout),
             (long long)int_at(item, "fall"), (long long)int_at(item, "rise"));
@@ -275,7 +275,7 @@ static const char *verdict_words(const struct rehearsal *rehearsal, char *text, 
         return "loads, but fails when it is explored";
     }
     if (rehearsal->explored && rehearsal->result.endless[0] != '\0') {
-        return "loads, but never comes to rest";
+        return "loads, but never settles";
     }
     if (rehearsal->warnings == 0) {
         return "good";

@@ -21,8 +21,8 @@ static const char *sign(const char *outcome)
 
 static const char *word(const char *outcome)
 {
-    return strcmp(outcome, "ok") == 0     ? "✓ so"
-           : strcmp(outcome, "fail") == 0 ? "✕ not so"
+    return strcmp(outcome, "ok") == 0     ? "✓ passed"
+           : strcmp(outcome, "fail") == 0 ? "✕ failed"
                                           : "? not known";
 }
 
@@ -160,7 +160,7 @@ static void write_list(xmlTextWriter *out, const struct preflight_grid *grid)
     for (node = 0; node < grid->n_nodes; node++) {
         tag_leaf(out, "th", "node", "%s", grid->node[node]);
     }
-    tag_leaf(out, "th", NULL, "what must be so");
+    tag_leaf(out, "th", NULL, "what is checked");
     tag_close(out);
     tag_close(out);
     tag_open(out, "tbody");

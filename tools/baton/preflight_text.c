@@ -81,15 +81,13 @@ bool preflight_follows(const struct preflight_grid *grid, const json_t *check)
 
 const char *preflight_sum(const struct preflight_grid *grid, char *text, size_t size)
 {
-    size_t used = (size_t)snprintf(
-        text, size, "%d of %d %s so", grid->ok, grid->count, grid->ok == 1 ? "is" : "are");
+    size_t used = (size_t)snprintf(text, size, "%d of %d passed", grid->ok, grid->count);
 
     if (grid->fail > 0 && used < size) {
-        used += (size_t)snprintf(
-            text + used, size - used, ", %d %s not", grid->fail, grid->fail == 1 ? "is" : "are");
+        used += (size_t)snprintf(text + used, size - used, ", %d failed", grid->fail);
     }
     if (grid->unknown > 0 && used < size) {
-        snprintf(text + used, size - used, ", %d can't be found out", grid->unknown);
+        snprintf(text + used, size - used, ", %d unknown", grid->unknown);
     }
     return text;
 }

@@ -90,7 +90,7 @@ static enum baton_err choose_group(struct replaying *r)
     key = r->args->group != NULL ? r->args->group : json_object_iter_key(first);
     if (json_object_get(r->outline, key) == NULL) {
         return baton_fail(
-            &r->error, BATON_NOT_FOUND, "%s: nothing is recorded of group %s; there is: %s",
+            &r->error, BATON_NOT_FOUND, "%s: nothing is recorded of group %s; recorded groups: %s",
             r->file, key, list_keys(r->outline, known, sizeof known));
     }
     r->group = key;
@@ -120,8 +120,8 @@ static enum baton_err site_from_config(struct replaying *r)
     if (r->config->peers != NULL) {
         return baton_fail(
             &r->error, BATON_INVALID,
-            "%s has <peers>: each node's journal has its own half of a story, which can't be "
-            "replayed; tell it as a scenario and play that with baton simulate",
+            "%s has <peers>: each node's journal has only part of what happened, so it can't be "
+            "replayed; write a scenario and play that with baton simulate",
             r->args->config);
     }
     for (i = 0; i < r->config->n_groups; i++) {

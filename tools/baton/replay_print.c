@@ -141,7 +141,7 @@ static void explain(const struct replaying *r, const struct replay_row *row)
     } else {
         printf(
             "  old  nothing then%s%s\n", row->new->other[0] != '\0' ? ": " : "",
-            row->new->other[0] != '\0' ? row->new->other : "; why not is not in the history");
+            row->new->other[0] != '\0' ? row->new->other : "; the history does not say why");
     }
     if (row->old != NULL && row->old->other[0] != '\0') {
         printf(
@@ -219,7 +219,7 @@ static json_t *notes(const struct replaying *r)
     json_object_foreach(r->strangers, key, value)
     {
         json_array_append_new(
-            list, json_sprintf("%s is recorded, and no node of this group: left out", key));
+            list, json_sprintf("%s is recorded, but is not a node of this group: left out", key));
     }
     if (r->config == NULL) {
         json_array_append_new(
@@ -231,7 +231,8 @@ static json_t *notes(const struct replaying *r)
     if (sum.gaps > 0) {
         json_array_append_new(
             list, json_sprintf(
-                      "nothing was recorded for minutes, %d time%s: looked at afresh after it",
+                      "nothing was recorded for minutes, %d time%s: the replay starts afresh after "
+                      "each gap",
                       sum.gaps, sum.gaps == 1 ? "" : "s"));
     }
     if (sum.left_out > 0) {

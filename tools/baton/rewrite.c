@@ -109,7 +109,7 @@ static enum baton_err open_old(struct job *job, struct baton_error *error)
         return baton_fail(error, BATON_IO, "%s: %s", job->path, strerror(errno));
     }
     if (!S_ISREG(job->was.st_mode)) {
-        return baton_fail(error, BATON_INVALID, "%s: it is no file", job->path);
+        return baton_fail(error, BATON_INVALID, "%s: not a regular file", job->path);
     }
     if (job->was.st_nlink > 1 + names_of_ours(job)) {
         return baton_fail(
@@ -259,7 +259,8 @@ static enum baton_err is_unchanged(const struct job *job, struct baton_error *er
         now.st_mtim.tv_sec != job->was.st_mtim.tv_sec ||
         now.st_mtim.tv_nsec != job->was.st_mtim.tv_nsec) {
         return baton_fail(
-            error, BATON_REFUSED, "%s: it was changed meanwhile: stop who writes it, and try again",
+            error, BATON_REFUSED,
+            "%s: it was changed meanwhile: stop the program that writes it, and try again",
             job->path);
     }
     return BATON_OK;
@@ -392,7 +393,7 @@ static void rewrite_say(const struct job *job)
         if (!args->dry_run) {
             printf("The original is %s; to put it back: baton rewrite --undo FILE\n", job->backup);
             if (job->between != NULL) {
-                printf("What was there just now is %s\n", job->between);
+                printf("The previous content is in %s\n", job->between);
             }
         }
     }

@@ -136,7 +136,7 @@ static enum baton_err own_folder(struct setup *setup, struct baton_error *error)
     snprintf(setup->folder, sizeof setup->folder, "/tmp/baton-plan-XXXXXX");
     if (mkdtemp(setup->folder) == NULL) {
         setup->folder[0] = '\0';
-        return baton_fail(error, BATON_IO, "/tmp: no folder can be made: %s", strerror(errno));
+        return baton_fail(error, BATON_IO, "can't make a folder in /tmp: %s", strerror(errno));
     }
     free(setup->config->state_directory);
     setup->config->state_directory = strdup(setup->folder);
@@ -398,7 +398,7 @@ static void tell_first(const struct setup *setup)
     tell(
         setup, "%sbaton %s%s %s%s: %s%d steps on %s.%s", print_bold(), setup->name,
         args->undo ? " --undo" : "", setup->group->name, print_plain(),
-        args->undo ? "the way back, of at most " : "", setup->n_units, nodes,
+        args->undo ? "undoing at most " : "", setup->n_units, nodes,
         args->dry_run ? " This is a dry run: nothing is changed." : "");
     if (!args->dry_run) {
         tell(setup, "What has been done is written to %s.", record_file(setup->record));
@@ -434,7 +434,7 @@ static int run_setup_command(struct setup *setup)
 
     if (args->undo && record_is_empty(setup->record)) {
         return tell_last(
-            setup, BATON_DONE, "", "There is nothing to take back: %s says of no step.",
+            setup, BATON_DONE, "", "There is nothing to take back: %s records no step.",
             record_file(setup->record));
     }
     tell_first(setup);

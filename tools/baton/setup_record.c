@@ -137,7 +137,7 @@ static enum baton_err save(struct record *record, struct baton_error *error)
         why = errno;
         unlink(beside);
         return baton_fail(
-            error, BATON_IO, "%s: what has been done can't be written down: %s", record->file,
+            error, BATON_IO, "%s: can't record what has been done: %s", record->file,
             strerror(why));
     }
     return BATON_OK;
@@ -173,7 +173,8 @@ enum baton_err record_put(
     enum baton_err err;
 
     if (memo != NULL && memo_text == NULL) {
-        return baton_fail(error, BATON_INVALID, "step %s: what its undo needs is no UTF-8", step);
+        return baton_fail(
+            error, BATON_INVALID, "step %s: the data for its undo is not UTF-8", step);
     }
     old = json_deep_copy(record->steps);
     if (one == NULL) {
@@ -250,14 +251,15 @@ static enum baton_err read_file(
         if (record->all == NULL) {
             return baton_fail(
                 error, BATON_INVALID,
-                "%s:%d: %s. It says what has been done: mend it, or put it aside to begin anew",
+                "%s:%d: %s. This file records what has been done: repair it, or put it aside to "
+                "begin anew",
                 record->file, why.line, why.text);
         }
     }
     record->steps = json_object_get(record->all, "steps");
     if (!json_is_array(record->steps) || strcmp(text_at(record->all, "setup"), setup) != 0) {
         return baton_fail(
-            error, BATON_INVALID, "%s: is no record of baton %s; put it aside to begin anew",
+            error, BATON_INVALID, "%s: is not a record of baton %s; put it aside to begin anew",
             record->file, setup);
     }
     return BATON_OK;

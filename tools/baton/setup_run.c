@@ -128,7 +128,7 @@ static bool seen(struct setup *setup, struct setup_unit *unit, bool answered, st
 {
     *end = (struct setup_end){0};
     if (!unit->step->has_look || (answered && unit->step->question)) {
-        end->detail = strdup("as you say");
+        end->detail = strdup("confirmed by you");
         return true;
     }
     setup_task(setup, unit, POLICY_STEP_LOOK, end);
@@ -190,7 +190,7 @@ static enum next ask_person(struct setup *setup, struct setup_unit *unit, const 
             setup_end_fini(&end);
             return next;
         }
-        tell(setup, "        It is not so yet: %s", end.detail);
+        tell(setup, "        Not done yet: %s", end.detail);
         setup_end_fini(&end);
         if (setup->stopped) {
             return STOP_HERE;
@@ -390,7 +390,7 @@ static enum next run_unit(struct setup *setup, struct setup_unit *unit)
         return done_before(setup, unit, before);
     }
     if (!is_over(before) && has_no_beginning(setup, unit)) {
-        struct setup_end end = {.detail = strdup("nothing was begun that it would end")};
+        struct setup_end end = {.detail = strdup("nothing was begun, so there is nothing to end")};
         enum next next = found_done(setup, unit, before, &end);
 
         setup_end_fini(&end);

@@ -33,10 +33,10 @@ static const struct sign {
     const char *outcome, *fancy, *plain, *colour, *words;
 } signs[] = {
     {"done", "✓", "done", "done", ""},
-    {"already", "✓", "already so", "done", "already so"},
+    {"already", "✓", "already ok", "done", "already ok"},
     {"before", "✓", "done before", "done", "done before"},
     {"failed", "✗", "failed", "failed", ""},
-    {"unknown", "✗", "unknown", "unknown", "it can't be found out"},
+    {"unknown", "✗", "unknown", "unknown", "can't be checked"},
     {"stopped", "✗", "stopped", "failed", ""},
     {"waits", "▸", "waits", "running", ""},
     {"skipped", "–", "skipped", "", "skipped"},

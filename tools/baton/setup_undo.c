@@ -39,15 +39,15 @@ static const char *why_it_stays(
     const struct setup *setup, const struct setup_unit *unit, enum record_state state)
 {
     if (state == RECORD_ALREADY) {
-        return "it was so before";
+        return "Baton did not change it";
     } else if (state == RECORD_SKIPPED || state == RECORD_WAITS) {
         return "it was not done";
     } else if (unit->step->human != NULL) {
         return "done by hand: undo it by hand, if you want that";
     } else if (!unit->step->has_undo) {
-        return "nothing of it is taken back";
+        return "this step has no undo";
     } else if (has_passed(setup, unit)) {
-        return "it was so for a while only";
+        return "its effect was temporary";
     }
     return NULL;
 }
@@ -222,7 +222,8 @@ int setup_undo(struct setup *setup)
         free(names);
         return tell_last(
             setup, BATON_NO, "refused",
-            "nothing is taken back: all was so already when this monitor began, so it has no "
+            "nothing is taken back: every step was already done when this monitor began, so it has "
+            "no "
             "record of what was "
             "done. The data stay where they are");
     }
@@ -244,6 +245,6 @@ int setup_undo(struct setup *setup)
     }
     return tell_last(
         setup, BATON_DONE, "",
-        "All that can be is taken back; data that was copied stays where "
+        "Everything that can be undone is undone; data that was copied stays where "
         "it is.");
 }

@@ -243,7 +243,7 @@ static enum baton_err check_reports(const struct args *args, struct baton_error 
         for (k = 0; report[i] != NULL && k < args->n_words; k++) {
             if (save_same(report[i], args->word[k])) {
                 return baton_fail(
-                    error, BATON_INVALID, "%s is read: name another file for the report",
+                    error, BATON_INVALID, "%s is an input file: name another file for the report",
                     report[i]);
             }
         }

@@ -263,10 +263,9 @@ static void print_plan(FILE *out, const json_t *plan)
     fprintf(out, " for %s", date_span(int_at(plan, "for_ms"), age, sizeof age));
     if (step != NULL && !print_terminal()) {
         fprintf(
-            out, ", step %lld of %zu: %s on %s, %s (attempt %lld of %lld)",
-            (long long)int_at(plan, "step") + 1, json_array_size(steps),
-            print_step_words(step, words, sizeof words), text_at(step, "node"),
-            text_at(step, "status"), (long long)int_at(step, "attempt"),
+            out, ", step %lld: %s on %s, %s (attempt %lld of %lld)",
+            (long long)int_at(plan, "step") + 1, print_step_words(step, words, sizeof words),
+            text_at(step, "node"), text_at(step, "status"), (long long)int_at(step, "attempt"),
             (long long)int_at(step, "attempts"));
     }
     fprintf(out, "\n    why: %s\n", text_at(plan, "why"));
@@ -289,7 +288,7 @@ void status_print_reasons(FILE *out, const json_t *group, const char *indent)
             text_at(why, "to"), text_at(why, "reason"));
         if (json_object_get(why, "again_in_ms") != NULL) {
             fprintf(
-                out, " (looked at again in %s)",
+                out, " (checked again in %s)",
                 date_span(int_at(why, "again_in_ms"), age, sizeof age));
         }
         if (text_at(why, "illegal")[0] != '\0') {
@@ -299,7 +298,7 @@ void status_print_reasons(FILE *out, const json_t *group, const char *indent)
     }
 }
 
-/* One line: how many checks are so, and the first that is not. */
+/* One line: how many checks passed, and the first that did not. */
 static void print_readiness(FILE *out, const json_t *group, bool names_first)
 {
     const json_t *readiness = json_object_get(group, "readiness"), *check, *first = NULL;
@@ -325,7 +324,7 @@ static void print_readiness(FILE *out, const json_t *group, bool names_first)
         return;
     }
     fprintf(
-        out, "  %s%s%s  %d of %d checks are so",
+        out, "  %s%s%s  %d of %d checks passed",
         print_colour(first == NULL ? "ok" : text_at(first, "outcome")),
         first == NULL                                    ? asked == count ? "ready" : "ready so far"
         : strcmp(text_at(first, "outcome"), "fail") == 0 ? "NOT READY"
@@ -373,7 +372,7 @@ static void print_group(FILE *out, const json_t *group)
         fprintf(
             out, "; %lld unplanned move%s within a day%s%s", (long long)int_at(moves, "count"),
             int_at(moves, "count") == 1 ? "" : "s",
-            int_at(moves, "kept_ms") > 0 ? ": who serves is kept for " : "",
+            int_at(moves, "kept_ms") > 0 ? ": a node that serves is kept for " : "",
             int_at(moves, "kept_ms") > 0 ? date_span(int_at(moves, "kept_ms"), age, sizeof age)
                                          : "");
     }

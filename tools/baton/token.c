@@ -14,8 +14,8 @@ static enum baton_err read_expires(const char *text, int64_t *wall_ms, struct ba
     return err != BATON_OK || *wall_ms > now_ms
                ? err
                : baton_fail(
-                     error, BATON_INVALID,
-                     "%s: must be a time to come, like 90d, 12h or 2027-12-31", text);
+                     error, BATON_INVALID, "%s: must be in the future, like 90d, 12h or 2027-12-31",
+                     text);
 }
 
 static json_t *token_request(const char *route, const struct args *args)
@@ -37,7 +37,7 @@ int command_token_add(const struct args *args)
         json_decref(request);
         return print_error(
             args, BATON_USAGE, "usage",
-            "which role? --role observer looks, --role operator acts too");
+            "which role? --role observer can read, --role operator can also act");
     }
     json_object_set_new(request, "role", text_json(args->role));
     if (args->expires != NULL) {
@@ -57,7 +57,7 @@ int command_token_add(const struct args *args)
         printf("%s\n", text_at(answer, "token"));
         if (isatty(STDERR_FILENO)) {
             fprintf(
-                stderr, "Keep it: it is not said again. %s may %s with it.\n", args->word[0],
+                stderr, "Keep it: it is not shown again. %s may %s with it.\n", args->word[0],
                 strcmp(args->role, "operator") == 0 ? "act" : "look");
         }
     }
@@ -76,7 +76,7 @@ int command_token_remove(const struct args *args)
     if (args->json) {
         print_json(answer);
     } else {
-        printf("%s: its token counts no more\n", args->word[0]);
+        printf("%s: the token is revoked\n", args->word[0]);
     }
     json_decref(answer);
     return BATON_DONE;

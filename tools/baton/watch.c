@@ -204,7 +204,7 @@ static void print_silence(FILE *out, const struct watch *watch, int64_t now_ms)
         fprintf(out, "%s%s%s\n\n", print_colour("fail"), watch->refused, print_plain());
     } else if (watch->client == NULL || silent_ms > PATIENCE_MS) {
         fprintf(
-            out, "%sbatond %s%s. This is how it was %s ago. %s See: systemctl status batond\n\n",
+            out, "%sbatond %s%s. This status is from %s ago. %s See: systemctl status batond\n\n",
             print_colour("fail"), watch->client == NULL ? "has ended" : "does not answer",
             print_plain(), date_span(silent_ms / 1000 * 1000, age, sizeof age),
             without_batond(watch->status));
@@ -246,9 +246,9 @@ static void print_keys(FILE *out, const struct args *args)
     fprintf(
         out,
         "%sKeys%s\n"
-        "  q, Esc, Ctrl-C        leave; nothing changes by that\n"
-        "  up, down, space, b    where there is more than fits\n"
-        "  ?                     this, and back\n\n",
+        "  q, Esc, Ctrl-C        leave; this changes nothing\n"
+        "  up, down, space, b    scroll\n"
+        "  ?                     show or hide this help\n\n",
         print_bold(), print_plain());
     fprintf(
         out,

@@ -1,4 +1,4 @@
-# Alerts for Baton. "critical" is worth waking somebody; "warning" is for the day; "info" is only told.
+# Alerts for Baton. "critical" is worth waking somebody; "warning" is for the day; "info" needs no action.
 # Each says what to look at first. The groups of Baton are in the label "group".
 groups:
   - name: baton
@@ -58,7 +58,7 @@ groups:
           summary: "{{ $labels.group }} has failed over"
           description: >-
             The service runs on another server. Why: baton history {{ $labels.group }} --since 30m.
-            Look after the server that failed: until it is well, there is one less to go to.
+            Look after the server that failed: until it is fit, there is one standby fewer.
 
       - alert: BatonMovesOften
         expr: baton_group_moves >= 3
@@ -66,7 +66,7 @@ groups:
         annotations:
           summary: "{{ $labels.group }} has moved {{ $value }} times within a day"
           description: >-
-            A server that serves is kept the longer the more often the service was moved.
+            After each move, Baton waits longer before it leaves a server that serves.
             Find out what fails on each server alike: baton history {{ $labels.group }} --since 1d.
 
       - alert: BatonNoStandby
@@ -103,7 +103,7 @@ groups:
         for: 1h
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.group }}: {{ $value }} checks of readiness fail"
+          summary: "{{ $labels.group }}: {{ $value }} readiness checks fail"
           description: >-
             A move would find something missing. baton preflight {{ $labels.group }} says what, and what to type.
 
@@ -139,7 +139,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.group }}: nothing is heard of the Baton of {{ $labels.node }}"
+          summary: "{{ $labels.group }}: the Baton of {{ $labels.node }} does not report"
           description: >-
             That server can't take the service over. Look there: systemctl status batond.
 
@@ -159,8 +159,8 @@ groups:
         annotations:
           summary: "{{ $labels.group }}: {{ $labels.probe }} on {{ $labels.node }} takes {{ $value | humanizeDuration }}"
           description: >-
-            One of ten probes takes longer than 3 s. Soon they will be too late and count as failed: look at the
-            load of {{ $labels.node }} and at what lies between.
+            One of ten probes takes longer than 3 s. Soon they will time out and count as failed: look at the
+            load of {{ $labels.node }} and at the network.
 
       - alert: BatonPolicyMemory
         expr: baton_lua_memory_bytes > 0.9 * baton_lua_memory_max_bytes

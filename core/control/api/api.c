@@ -109,7 +109,7 @@ static void try_to_listen(struct api *api)
     if (why[0] != '\0' && strcmp(why, api->why) != 0) {
         snprintf(
             text, sizeof text,
-            "no API and no web page: %s; trying again. <api> in the configuration says where", why);
+            "no API and no web page: %s; trying again. Check <api> in the configuration", why);
         control_say(api->control, WORLD_WARNING, text);
     } else if (why[0] == '\0' && api->why[0] != '\0') {
         snprintf(text, sizeof text, "the API listens on %s", api->bound_to);

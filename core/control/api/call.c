@@ -262,7 +262,7 @@ void api_calls_free(struct api *api)
         } else if (client->request != NULL) {
             api_refuse(
                 client->request, 503, "refused",
-                "batond ends; what has begun goes on when it is back");
+                "batond is stopping; what has begun goes on when it is back");
         }
         call_free(client);
     }

@@ -138,7 +138,7 @@ bool api_certificate(
     if (!good) {
         snprintf(
             why, size, "can't make a certificate in %s: %s", certificate_file,
-            errno != 0 ? strerror(errno) : "OpenSSL makes none");
+            errno != 0 ? strerror(errno) : "OpenSSL failed");
     }
     X509_free(certificate);
     EVP_PKEY_free(key);

@@ -430,7 +430,7 @@ void api_stream(struct control_client *client, const struct command *command)
     }
     if (streams->count >= API_STREAMS_MAX) {
         api_refuse(
-            request, 429, "limit", "%d listen already: close one, or ask now and then",
+            request, 429, "limit", "%d event streams are open already: close one, or poll instead",
             API_STREAMS_MAX);
         return;
     }

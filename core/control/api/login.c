@@ -57,7 +57,7 @@ static bool login_by_token(
     if (token == NULL) {
         snprintf(
             why, size, "%s; baton token add makes a new one",
-            expired ? "this token has expired" : "nobody has this token");
+            expired ? "this token has expired" : "this token is unknown");
         return false;
     }
     snprintf(person->name, sizeof person->name, "%s", token->name);
@@ -122,7 +122,8 @@ static bool login_by_certificate(
     }
     if (wrong != X509_V_OK) {
         snprintf(
-            why, size, "your certificate does not count: %s", X509_verify_cert_error_string(wrong));
+            why, size, "your certificate is not accepted: %s",
+            X509_verify_cert_error_string(wrong));
         return false;
     }
     /* One with a zero in it would look like another: it is nobody's. */

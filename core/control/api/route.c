@@ -76,7 +76,7 @@ static bool read_uri(struct way *way, char *path, size_t size)
     snprintf(path, size, "%s", given != NULL && given[0] != '\0' ? given : "/");
     if (uri == NULL || (given != NULL && strlen(given) >= size) ||
         (query != NULL && evhttp_parse_query_str(query, &way->query) != 0)) {
-        api_refuse(way->request, 400, "invalid", "this is no address that can be read");
+        api_refuse(way->request, 400, "invalid", "the URL is malformed");
         return false;
     }
     return true;
@@ -153,7 +153,7 @@ static bool let_in(struct way *way)
         evhttp_add_header(headers, "Retry-After", "1");
         api_refuse(
             way->request, 429, "limit",
-            "too many wrong tokens from %s: wait some seconds, then show a right one", from);
+            "too many wrong tokens from %s: wait some seconds, then send a valid one", from);
         return false;
     }
     if (way->login != API_KNOWN) {
@@ -164,7 +164,8 @@ static bool let_in(struct way *way)
     api_visit_known(api_visit_of(way->request));
     if (way->route->role >= OPERATOR && !way->person.may_act) {
         api_refuse(
-            way->request, 403, "forbidden", "%s is an observer and may look; %s", way->person.name,
+            way->request, 403, "forbidden", "%s is an observer and may only read; %s",
+            way->person.name,
             way->person.local ? "only root and the daemon's own user may act: use sudo"
                               : "an operator may act");
         return false;
@@ -236,7 +237,7 @@ static json_t *read_body(struct way *way)
         json_loadb((const char *)evbuffer_pullup(input, -1), len, JSON_REJECT_DUPLICATES, &where);
     if (body == NULL) {
         api_refuse(
-            way->request, 400, "invalid", "this is no JSON: line %d: %s", where.line, where.text);
+            way->request, 400, "invalid", "this is not JSON: line %d: %s", where.line, where.text);
     } else if (!json_is_object(body)) {
         api_refuse(
             way->request, 400, "invalid", "the body must be an object, like {\"reason\":\"…\"}");

@@ -174,8 +174,8 @@ static enum baton_err clear_path(const struct sockaddr_un *address, struct baton
     }
     if (!S_ISSOCK(status.st_mode)) {
         return baton_fail(
-            error, BATON_REFUSED, "%s: exists and is no socket; move it away or name another path",
-            address->sun_path);
+            error, BATON_REFUSED,
+            "%s: exists and is not a socket; move it away or name another path", address->sun_path);
     }
     fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd < 0) {

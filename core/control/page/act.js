@@ -51,8 +51,8 @@ function consequence({ what, group, node, to }, rows) {
         el("p", null, `During the maintenance ${node} does not take over, and Baton starts and repairs nothing there.`), until_field(false)];
     case "maintenance-until": return [el("p", null, `From that time on ${node} may get ${name} again.`), until_field(true)];
     case "maintenance-end": return el("p", null, `${node} may get ${name} again as soon as it is fit, also by a failback.`);
-    case "cancel": return el("p", null, "The drill that is planned is not made.");
-    case "pause": return el("p", null, `Baton goes on watching ${name}, but moves it no more. If ${holder?.name ?? "its server"} fails meanwhile, ${
+    case "cancel": return el("p", null, "The planned drill will not run.");
+    case "pause": return el("p", null, `Baton goes on watching ${name}, but does not move it. If ${holder?.name ?? "its server"} fails meanwhile, ${
         name} is down until you resume.`);
     case "confirm-out": return [
         el("p", null, `You confirm that ${node} is off, or does not serve ${name}. Baton starts ${name} on another server at once.`),

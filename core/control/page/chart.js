@@ -25,7 +25,7 @@ export function chart_box(...names) {
     const list = series.get(key_of(...names)) ?? [], bad = list.filter(one => one.outcome !== "ok").length;
     return el("div.chart", {
         "data-keep": true, "data-chart": key_of(...names), role: "img",
-        "aria-label": `last 10 minutes: ${list.length} looks, ${bad || "none"} not ok`,
+        "aria-label": `last 10 minutes: ${list.length} probes, ${bad || "none"} not ok`,
     });
 }
 

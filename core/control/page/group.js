@@ -21,7 +21,7 @@ export function orders(group) {
     const busy = group.plans.length ? "a move is under way" : group.shadow ? "this Baton only watches"
         : group.paused ? "it is paused" : group.phase === "settling" ? "Baton has just started"
         : unseen ? `${unseen.name} may still serve` : group.peers?.stale_ms ? "etcd is unreachable"
-        : group.hold && !["unconfirmed", "ask"].includes(group.hold.name) ? "a decision is due first" : null;
+        : group.hold && !["unconfirmed", "ask"].includes(group.hold.name) ? "Baton waits for your decision" : null;
     const better = holder ? others.filter(node => node.priority < holder.priority).sort((a, b) => a.priority - b.priority) : [];
     return {
         failover: { noun: "failover", label: holder ? "Fail over…" : "Start…", no: busy ?? (!others.length ? "there is no other server"
@@ -35,7 +35,7 @@ export function orders(group) {
         drill: { noun: "drill", label: "Drill…", no: busy ?? (holder?.state !== "Active" ? "it does not run well"
             : others.some(node => node.fit === "yes") ? null : "no other server is fit") },
         pause: group.paused ? null : { noun: "pause", label: "Pause…", no: group.shadow ? "this Baton only watches"
-            : group.hold?.name === "frozen" ? "a decision is due first" : null },
+            : group.hold?.name === "frozen" ? "Baton waits for your decision" : null },
         resume: group.paused ? { label: "Resume…", no: null } : null,
     };
 }
@@ -138,7 +138,7 @@ function node_card(group, node, me, lost) {
         node.holder && node.serving !== "yes" && !group.plans.length && el("p.bad", null,
             `${node.serving === "no" ? "Does not serve" : "Not known to serve"}: ${node.serving_why || node.state_why}`),
         !node.holder && node.serving === "yes" && !group.plans.length && el("p.bad", null, "Serves without having the baton"),
-        node.alive === false && el("p.bad", null, "Its own Baton says nothing"),
+        node.alive === false && el("p.bad", null, "Its own Baton does not report"),
         el("ul.probes", null, node.probes.map(one => probe(group, node, one))),
         may_take_out(group, node, me) && el("div.orders", null, button("maintenance", "Maintenance…",
             { "data-node": node.name, "aria-label": `Maintenance of ${node.name}…`, disabled: Boolean(lost) })));
@@ -150,7 +150,7 @@ function why_not(group) {
         return el("li", null, icon(wants ? "move" : "idle"), el("span", null,
             el("b", null, `${why.node} ${why.to === "FailingBack" ? "takes it back" : "takes over"}: ${wants ? "yes" : "no"}. `),
             why.reason, ".", why.illegal && ` Not allowed now: ${no_command(why.illegal)}.`,
-            why.again_in_ms != null && el("span.soft", null, ` Looked at again in ${span(why.again_in_ms)}.`)));
+            why.again_in_ms != null && el("span.soft", null, ` Checked again in ${span(why.again_in_ms)}.`)));
     })));
 }
 
@@ -162,9 +162,9 @@ function readiness(group) {
         el("summary", null, capital(check.title), check.node && ` (${check.node})`),
         el("p.detail", null, check.detail), check.outcome !== "ok" && check.advice && el("p.detail", null, check.advice)));
     return section("Ready for a failover?", "ready",
-        el("p", null, bad.length ? `${bad.length} of ${checks.length} checks fail, or can't be made.` : `Yes: all ${checks.length} checks are so.`),
+        el("p", null, bad.length ? `${bad.length} of ${checks.length} checks fail, or can't be made.` : `Yes: all ${checks.length} checks passed.`),
         bad.length > 0 && el("ul.why", null, bad.map(line)),
-        bad.length < checks.length && el("details", null, el("summary.soft", null, `${checks.length - bad.length} that are so`),
+        bad.length < checks.length && el("details", null, el("summary.soft", null, `${checks.length - bad.length} passed`),
             el("ul.why", null, checks.filter(check => check.outcome === "ok").map(line))));
 }
 
@@ -192,6 +192,6 @@ export function group_page({ group, me, lost, move, machine, rows, alone }) {
             el("div", { "data-key": "right" },
                 readiness(group),
                 move?.ended && move_part(move),
-                machine && section("The machine", "machine", drawing(machine, group, taken)))),
+                machine && section("State machine", "machine", drawing(machine, group, taken)))),
     ];
 }

@@ -59,7 +59,7 @@ export function drawing(rows, { nodes }, taken) {
                 "marker-end": `url(#tip-${of(edge)})`,
             })),
             Object.keys(places).filter(state => state !== "Unknown" || lit.has(state)).map(state => state_box(state, nodes))),
-        el("details", null, el("summary.soft", null, "Every way, in words"), el("ul.edges", null,
+        el("details", null, el("summary.soft", null, "All transitions, as text"), el("ul.edges", null,
             edges.map(edge => el("li", null, el("b", null, `${edge.from} → ${edge.to}`), ` ${edge.event}: ${edge.why}`)))),
     ];
 }

@@ -11,7 +11,7 @@ export const set_filter = text => (filter = text.toLowerCase());
 const headline = (counts, total, seen) =>
     counts.act ? [`${counts.act === 1 ? "One service needs" : `${counts.act} services need`} you`, "act"]
     : counts.move ? [`Baton is busy with ${counts.move === 1 ? "a service" : `${counts.move} services`}`, "move"]
-    : counts.warn ? [seen ? "All services run" : "It can't be seen whether all services run", "warn"]
+    : counts.warn ? [seen ? "All services run" : "Baton can't see whether all services run", "warn"]
     : [total === 1 ? "The service runs" : `All ${total} services run`, "ok"];
 
 function node_chip(node, holder) {
@@ -39,8 +39,8 @@ export function overview(groups) {
     const shown = all.filter(({ group, told }) =>
         [group.name, told.line, told.need, ...group.nodes.map(node => node.name)].join(" ").toLowerCase().includes(filter));
     const [title, level] = headline(counts, all.length, all.every(({ told }) => told.serves));
-    const parts = [[level === "act" && counts.move, "is in Baton's hands", "are in Baton's hands"],
-        [counts.warn, "could be better", "could be better"], [counts.ok, "is well", "are well"]]
+    const parts = [[level === "act" && counts.move, "is being moved or repaired", "are being moved or repaired"],
+        [counts.warn, "has a warning", "have warnings"], [counts.ok, "is well", "are well"]]
         .filter(([count]) => count).map(([count, one, many]) => `${count} ${count === 1 ? one : many}`);
     return [
         el("section.verdict." + level, { "data-key": "verdict" }, icon(level), el("div", null,

@@ -37,7 +37,7 @@ export function verdict(group) {
 
     if (group.moving) {
         const { kind, taker } = group.moving;
-        return say("move", `${under_way[kind] ?? kind} ${taker}`, "Baton is at it. Wait.");
+        return say("move", `${under_way[kind] ?? kind} ${taker}`, "Baton is working on it. Wait.");
     }
     if (group.hold) return say("act", runs, "Baton waits for your decision.");
     const { stale, blind, failsafe_holder } = group.sight ?? {};
@@ -45,14 +45,14 @@ export function verdict(group) {
     if (stale && !serves && (blind || !holder))
         return say("act", blind ? "Not known who serves" : "No server is known to serve", "This server can't reach etcd. Check etcd.");
     if (stale && serves) return say("warn", runs, "It can't fail over: etcd is unreachable. Check etcd.");
-    if (group.phase === "settling") return say("move", "Looking who serves", "Baton has just started. Wait.");
+    if (group.phase === "settling") return say("move", "Finding out who serves", "Baton has just started. Wait.");
     if (!holder) return say("act", "DOWN", group.paused ? "Paused: Baton won't start it." : "No server holds it.");
     if (holder.serving === "no") return say("act", "DOWN", group.paused ? "Paused: Baton won't start it."
         : group.nodes.some(node => node.fit === "yes") ? `${holder.name} holds it, but does not serve.`
         : "No server is fit. Repair one of them.");
     if (!serves) return say("warn", runs, "Baton can't see whether it serves.");
     if (group.paused) return say("warn", runs, "Paused: it would not fail over.");
-    if (holder.state !== "Active") return say("warn", runs, "Not well there. Look at what fails.");
+    if (holder.state !== "Active") return say("warn", runs, "The service is impaired. Look at what fails.");
     if (!group.nodes.some(node => node !== holder && node.fit === "yes"))
         return say("warn", runs, "No other server could take over.");
     if (group.unready) return say("warn", runs, "Not ready for a move. Look at the checks that fail.");
@@ -99,12 +99,12 @@ export function advice(group) {
         },
         epoch: {
             todo: "Another Baton has moved this service. Stop the wrong one, then resume on the right one.",
-            risk: "This Baton takes itself for the right one. If another one still runs, they move the service against each other.",
+            risk: "This Baton assumes that it is the right one. If another one still runs, they move the service against each other.",
         },
         journal: { todo: "Make room on the disk of the state directory. It goes on by itself." },
         frozen: {
-            todo: "This is a bug in Baton. Keep the history (Export, below) and report it, then look who serves, and resume.",
-            risk: "Baton trusts what it sees now. Look first that one server serves, and only one.",
+            todo: "This is a bug in Baton. Keep the history (Export, below) and report it, then check who serves, and resume.",
+            risk: "Baton trusts what it sees now. First check that exactly one server serves.",
         },
     }[group.hold.name] ?? { todo: "Read why, then resume." };
 }

@@ -154,12 +154,12 @@ await so("the history has who asked, from where and why", async () => {
 const certificate = name => ({ token: null, cert: readFileSync(`${folder}/${name}.pem`), key: readFileSync(`${folder}/${name}.key`) });
 await so("without a token nobody is let in, and told how to get one", async () =>
     says(await ask("/v1/groups", { token: null }), 401, "baton token add"));
-await so("a wrong token is nobody's", async () => says(await ask("/v1/groups", { token: "baton_0" }), 401, "nobody has this token"));
+await so("a wrong token is nobody's", async () => says(await ask("/v1/groups", { token: "baton_0" }), 401, "this token is unknown"));
 await so("a token that is removed counts no more", async () => {
     const token = command("token", "add", "gone", "--role", "observer");
     same((await ask("/v1/groups", { token })).status, 200);
     command("token", "remove", "gone");
-    says(await ask("/v1/groups", { token }), 401, "nobody has this token");
+    says(await ask("/v1/groups", { token }), 401, "this token is unknown");
 });
 await so("a token is not in the state directory, only its hash", () => {
     const kept = readFileSync(folder + "/state/api-tokens.json", "utf8");
