@@ -15,20 +15,20 @@
 
 --- One probe on one node, as the group sees it after `rise` and `fall`.
 ---@class Observed
----@field ok boolean       true too while it rests
----@field failed boolean   asked, and the answer was no
----@field unknown boolean  it could not be asked, or not often enough yet. Unknown is not failed:
----   a false `fit` that rests on unknown probes only is taken as "can't say". Reading this
----   field is asking by name and does not count for that.
----@field resting boolean  not made on this node now (see `on`); nothing against the node
+---@field ok boolean       also true while the probe is resting
+---@field failed boolean   the probe ran and failed
+---@field unknown boolean  the probe could not run, or not often enough yet. Unknown is not failed:
+---   a false `fit` that depends on unknown probes only is taken as "can't say". Reading this
+---   field does not count as such a dependency.
+---@field resting boolean  not run on this node now (see `on`); does not count against the node
 ---@field status "ok"|"failed"|"unknown"|"resting"
 ---@field last "ok"|"failed"|"unknown"  the last observation, before rise and fall
----@field run integer      so many observations in a row ended like the last one
+---@field run integer      how many observations in a row ended like the last one
 ---@field latency number   seconds, of the last observation
 ---@field value number     what it measured, if it measures (clock: the offset in seconds; smtp and http:
 ---   the code with which the server refused, else 0; imap and pop3: 421 if it greets with a refusal)
 ---@field detail string    the last observation in words
----@field since_for number seconds since `status` is what it is
+---@field since_for number seconds since `status` last changed
 ---@field seen_for number  seconds since the last observation
 
 --- A node of the group. Read-only. Two views of one node are equal; tostring gives the name.
@@ -39,23 +39,23 @@
 ---@field priority integer   1 is the preferred primary
 ---@field transport "local"|"ssh"|"winrm"|"ssh-powershell"  the last two: a Windows server
 ---@field login_port? integer  of ssh or WinRM, if the configuration says which
----@field identity? string   the key's file that <ssh> names
+---@field identity? string   the key file that <ssh> names
 ---@field index integer      in the group's order of preference, from 1
 ---@field state "unknown"|"Standby"|"Active"|"Degraded"|"FailingOver"|"FailingBack"
 ---@field state_why string
 ---@field state_for number   seconds in this state
 ---@field fit boolean?       the policy's verdict; nil: can't say
 ---@field fit_why string
----@field fit_for number     seconds since the verdict is what it is
+---@field fit_for number     seconds since the verdict last changed
 ---@field holds boolean      it holds the baton
----@field serving boolean?   the last look; nil: can't say
+---@field serving boolean?   result of the last `serving` check; nil: can't say
 ---@field serving_why string
 ---@field out boolean        confirmed out: it does not serve, and nobody started anything there
 ---@field wanted "failover"|"failback"|nil  an alarm from outside, or its all-clear, wants this node to
 ---   take over; see `alerts` of the policy
----@field wanted_why string  who says so, and what
+---@field wanted_why string  the source and text of that alarm
 ---@field probes string[]    names of the policy's probes
----@field failed_probes string[]  names of those that have failed on this node; a list to read
+---@field failed_probes string[]  names of those that have failed on this node; read-only
 ---@field [string] Observed
 local Node = {}
 
@@ -83,24 +83,24 @@ function Node:exec(request) end
 ---@field interface string?   for the first floating address, on the nodes
 ---@field addresses Address[]  all floating addresses
 ---@field share string?       path on the nodes
----@field gateway string?     address to ask "am I cut off?"
+---@field gateway string?     pinged to find out if the controller is cut off
 ---@field peers boolean       there is a Baton on every node, and each looks after its own
 ---@field witnesses string[]  "address:port" each
 group = {}
 
---- The <set name= value=/> of the configuration. What looks like a number or true/false is
---- one; a name that is not set is nil.
+--- The <set name= value=/> of the configuration. Values that look like a number or true/false are
+--- converted; a name that is not set is nil.
 ---@type table<string, string|number|boolean>
 param = {}
 
 -- ---- The policy ------------------------------------------------------------------------
 
 ---@alias Fit fun(node: Node): boolean?, string?
---- Third: true where the node could not even be asked (ssh failed); an action then ends at once.
+--- Third result: true if the node is unreachable (ssh failed); an action then ends at once.
 ---@alias Look fun(node: Node): boolean|Result|nil, string?, boolean?
 ---@alias Guard fun(node: Node, group: Group): boolean, string?, number?
 
---- One edge that the policy may propose. `when` returns whether, why, and the seconds after
+--- One edge that the policy may propose. `when` returns true or false, the reason, and the seconds after
 --- which it should be asked again although nothing was observed. An edge that the machine
 --- does not have is refused when the policy is loaded.
 ---@class Transition
@@ -110,52 +110,52 @@ param = {}
 
 --- What is tried on a node before anything moves.
 ---@class Remedy
----@field name? string           as the journal names it; that of `run` if missing
+---@field name? string           name in the journal; the name of `run` if missing
 ---@field when fun(node: Node): boolean, string?
 ---@field run Action|fun(node: Node): boolean?, string?
 ---@field attempts? integer      within `within`; then the holder may be given up (2)
 ---@field within? number         seconds (60)
 ---@field on? "holder"|"any"     "any": on the other nodes too ("holder")
 
---- What a monitoring system outside may bring about by saying "down" or "all clear". It takes the
---- place of the patience of `holder_unfit_for` and `preferred_fit_for`; all other guards keep their say,
+--- What an external monitoring system may trigger by reporting "down" or "all clear". An alarm skips the
+--- waiting time of `holder_unfit_for` and `preferred_fit_for`; all other guards still apply,
 --- and so do a pause and a hold.
 ---@class Alerts
----@field down? "nothing"|"failover"   away from the node that is said to be down, if it is the holder;
----   an alarm that names no node speaks of the holder ("nothing")
+---@field down? "nothing"|"failover"   away from the node that is reported down, if it is the holder;
+---   an alarm that names no node refers to the holder ("nothing")
 ---@field clear? "nothing"|"failback"  to the preferred node, once it is fit ("nothing")
 
 ---@class PolicySpec
 ---@field probes? table<string, Probe>  a name may not be that of a field of Node
 ---@field serving? Look|Probe           does the node serve? true: it does; false: certainly
----   not (this is what confirms a node out); nil: can't say. A probe is one
----   that asks the node itself (exec, address, custom), and says by its `every` and `timeout` how
----   often and how long to look. If missing, the looks of the start actions say it.
+---   not (this is what confirms a node out); nil: can't say. A probe must be one
+---   that asks the node itself (exec, address, custom), and its `every` and `timeout` set how
+---   often and how long to look. If missing, the `look` functions of the start actions decide.
 ---@field fit? Fit                      may this node serve? With a reason, if it has one. If
 ---   missing, all probes must be ok
 ---@field transitions? Transition[]    if missing, it never moves by itself
 ---@field remedies? Remedy[]
 ---@field stop? Action[]                on the old holder, in order; also on a rogue
 ---@field start? Action[]               on the target, in order, with the baton
----@field fence? Action[]               when the old holder can't be seen out
----@field verify? (Probe|Action)[]      the end of a handover
+---@field fence? Action[]               run if the old holder can't be confirmed out
+---@field verify? (Probe|Action)[]      checked at the end of a handover
 ---@field unconfirmed? "hold"|"fence"   a holder that can't be confirmed out: wait for an
 ---   operator, or fence ("hold")
 ---@field controls? string[]            settings that say what is started, stopped and looked at, such as "unit": a
 ---   reload does not change them while the service runs
----@field own? string[]                 probes that ask the service itself: where one fails on the holder, it
----   does not serve, and may be left at once
----@field needed? string[]              probes without which no start makes sense; if missing, those of the share
+---@field own? string[]                 probes that ask the service itself: if one fails on the holder, the holder
+---   does not serve, and the service may move at once
+---@field needed? string[]              probes that must pass before a start; if missing, those of the share
 ---@field settle? number                seconds after start-up before anything is started (10)
 ---@field look_deadline? number         seconds for one look (5)
----@field look_fall? integer            so many looks in a row before a holder does not serve (3)
----@field alerts? Alerts                what an alarm from outside may want; if missing it is noted, and
+---@field look_fall? integer            failed looks in a row until a holder counts as not serving (3)
+---@field alerts? Alerts                what an external alarm may trigger; if missing it is logged, and
 ---   moves nothing
----@field checks? Check[]               what must be so for the group to be ready
+---@field checks? Check[]               what must pass for the group to be ready
 ---@field cluster? Check[]              columns of `baton cluster`
 ---@field init? Step[]                  `baton init`: a fresh installation
 ---@field migrate? Step[]               `baton migrate`: an existing one
----@field clean? Step[]                 `baton migrate --clean`: what that has moved aside
+---@field clean? Step[]                 `baton migrate --clean`: remove what a migration has moved aside
 
 --- Check the table. An unknown key or a wrong type is an error with file and line.
 ---@param spec PolicySpec
@@ -167,19 +167,19 @@ function policy(spec) end
 ---@class Probe
 
 ---@class ProbeOptions
----@field every? number    seconds between two (2)
+---@field every? number    seconds between two probes (2)
 ---@field timeout? number  seconds (1)
----@field patience? number seconds that who has taken the connection may take to answer: tcp with `expect`, smtp, imap,
----   pop3, http. One that does not is a failure at once, whatever `fall` is (30)
----@field fall? integer    so many failures (or unknowns) in a row count (3)
----@field rise? integer    so many ok in a row count (2)
----@field on? "all"|"holder"|"others"  on which nodes; elsewhere it rests ("all")
+---@field patience? number seconds to wait for an answer once connected: tcp with `expect`, smtp, imap,
+---   pop3, http. After that the probe fails at once, whatever `fall` is (30)
+---@field fall? integer    failures (or unknowns) in a row that change the status (3)
+---@field rise? integer    successes in a row that change the status (2)
+---@field on? "all"|"holder"|"others"  on which nodes; elsewhere it is "resting" ("all")
 ---@field via? "node"|"floating"  ask the first floating address, not the node's own ("node")
----@field name? string      in `verify` only: as the journal names it
+---@field name? string      in `verify` only: name in the journal
 ---@field attempts? integer in `verify` only (5)
 ---@field retry? number     in `verify` only: seconds between attempts (1)
 ---@field deadline? number  in `verify` only: seconds for one attempt (timeout and a little)
----@field excused_by? Probe in `verify` only: made if this one fails, at most once in 5 s. If it fails too, the fault
+---@field excused_by? Probe in `verify` only: run if this one fails, at most once in 5 s. If it fails too, the fault
 ---   is not the node's (another machine has the floating address), and the move is not undone
 
 probe = {}
@@ -188,36 +188,36 @@ probe = {}
 ---@field port integer
 ---@field expect? string  what the server's first line must start with
 ---@field host? string    instead of the node's address
----@field tripwire? boolean|string  as of a MailProbe
+---@field tripwire? boolean|string  as in MailProbe
 
---- Connect, and read the first line where `expect` is given.
+--- Connect, and read the first line if `expect` is given.
 ---@param spec TcpProbe
 ---@return Probe
 function probe.tcp(spec) end
 
 ---@class PingProbe : ProbeOptions
----@field every? number    seconds between two (0.1)
----@field timeout? number  seconds, longer than the way there and back (half of every)
+---@field every? number    seconds between two pings (0.1)
+---@field timeout? number  seconds, longer than the round trip (half of every)
 ---@field host? string     an address, instead of the node's
 
---- A heartbeat: an ICMP echo. Where one is missed all other probes of the node are made at once. A
---- holder that fails it answers nothing at all, so where there are fences it is fenced first, and
---- only asked to stop where they fail. One that has never answered is unknown, not failed: a firewall
---- may drop them. So is one that fails while the node answers another probe by TCP. A virtual server
---- may stand still for longer than 0.3 s while it is moved or snapshotted: take 0.5 or more there.
+--- A heartbeat: an ICMP echo. If one is missed all other probes of the node run at once. A
+--- holder that fails it answers nothing at all, so if there are fences it is fenced first, and
+--- only asked to stop if they fail. A node that has never answered is unknown, not failed: a firewall
+--- may drop pings. So is one that fails while the node answers another probe by TCP. A virtual server
+--- may freeze for longer than 0.3 s while it is moved or snapshotted: take 0.5 or more there.
 ---@param spec PingProbe
 ---@return Probe
 function probe.ping(spec) end
 
 ---@class MailProbe : ProbeOptions
----@field port? integer     the protocol's own if missing
+---@field port? integer     the protocol's standard port if missing
 ---@field tls? "none"|"starttls"|"tls"  ("none")
 ---@field verify? boolean   check the certificate (false)
 ---@field ca_file? string   instead of the system's
 ---@field host? string      instead of the node's address
 ---@field tripwire? boolean|string  true: hold a connection to the holder open; when it ends, ask at
 ---   once, and every 2 ms, until `fall` failures in a row or one ok have settled it. A pid file
----   ("/run/x.pid"): where the node is this machine, as with a Baton on every node, do so when that
+---   ("/run/x.pid"): if the node is this machine, as with a Baton on every node, do so when that
 ---   process ends (false)
 
 --- Banner and EHLO; without TLS also whether the server has room for a mail: none is sent.
@@ -237,7 +237,7 @@ function probe.pop3(spec) end
 
 ---@class HttpProbe : ProbeOptions
 ---@field path? string     "/" if missing
----@field port? integer    the scheme's own if missing
+---@field port? integer    the scheme's standard port if missing
 ---@field scheme? "http"|"https"  ("http")
 ---@field url? string      instead of path, port and scheme; the connection goes to the node
 ---@field host? string     instead of the node's address
@@ -258,9 +258,9 @@ function probe.http(spec) end
 ---@field where? "node"|"controller"  ("node")
 ---@field input? string    on standard input
 ---@field asks? string     what it asks, for the simulated world: "service:postfix.running"
----@field tripwire? string a pid file, as of a MailProbe; on other machines it does nothing
+---@field tripwire? string a pid file, as in MailProbe; on other machines it does nothing
 
---- Exit 0 is ok, any other is failed; ssh that fails or no end in time is unknown.
+--- Exit 0 is ok, any other is failed; an ssh error or a timeout is unknown.
 ---@param spec ExecProbe
 ---@return Probe
 function probe.exec(spec) end
@@ -294,20 +294,20 @@ function probe.clock(spec) end
 ---@class CustomProbe : ProbeOptions
 ---@field run fun(node: Node): boolean|Result|nil, string?, number?  true, false or nil (can't say),
 ---   a detail, a value. May wait.
----@field pure? boolean  true: it changes no variable that outlives it. Then what fit and the
----   guards said stays as it is when it has run; else they are asked again (false)
+---@field pure? boolean  true: `run` changes no variable outside itself, so `fit` and the guards
+---   need not be evaluated again after each run (false)
 
 ---@param spec CustomProbe
 ---@return Probe
 function probe.custom(spec) end
 
 ---@class AlertProbe
----@field expires? number  seconds after which what was said is unknown again (86400)
+---@field expires? number  seconds after which the status becomes unknown again (86400)
 ---@field on? "all"|"holder"|"others"  ("all")
 
---- What a monitoring system outside says of a node: failed after "down", ok after the all-clear. It is
---- never made, but told (`baton alert`, POST /v1/groups/GROUP/alerts), and counts at once; unknown until
---- then. An alarm that names no node speaks of who holds the baton when it begins.
+--- What an external monitoring system reports about a node: failed after "down", ok after the all-clear. The probe
+--- never runs; a report (`baton alert`, POST /v1/groups/GROUP/alerts) sets it at once. It is unknown until the
+--- first report. An alarm that names no node refers to the holder at the time the alarm begins.
 ---@param spec AlertProbe
 ---@return Probe
 function probe.alert(spec) end
@@ -316,19 +316,19 @@ function probe.alert(spec) end
 
 ---@class Action
 
---- An action ends well when `run` returns nothing or true, and `look`, if there is one, then
+--- An action succeeds when `run` returns nothing or true, and `look`, if there is one, then
 --- says true (it is asked again until the deadline). It fails when `run` raises or returns
---- false, "why". nil, "why" says that the node could not even be asked: a node that can't be
---- asked to stop is not asked again, but fenced or waited for. Where `look` says true at
---- first, it is already so and `run` is not called.
+--- false, "why". nil, "why" means that the node is unreachable: a node that can't be
+--- asked to stop is not asked again, but fenced or waited for. If `look` says true at
+--- first, the work is already done and `run` is not called.
 ---@class ActionSpec
 ---@field name string
 ---@field run? fun(node: Node): boolean|Result|nil, string?
----@field look? Look          is what this action wants true?
----@field look_before? boolean  false: `run` does no harm where it is so already, and is called in any
----   case; saves the time of a question before a start (true)
----@field look_after? boolean   false: where `run` says true it is so, at once; saves the time of a
----   question after a stop (true)
+---@field look? Look          has the action reached its goal?
+---@field look_before? boolean  false: `run` does no harm if the work is already done, and is called in any
+---   case; saves one `look` before a start (true)
+---@field look_after? boolean   false: if `run` returns true, the action is done; saves one
+---   `look` after a stop (true)
 ---@field effect? string      what it changes, THING.VERB: "service:postfix.stop", "address.add".
 ---   In the simulated world things that `start` names move with the baton; all others are up
 ---   on every node
@@ -350,14 +350,14 @@ function hook(event) end
 
 ---@class Check
 
---- One thing that must be so, in `checks`; or one column of `baton cluster`, in `cluster`, whose
---- detail stands in the cell. Changes nothing, decides nothing. May wait.
+--- One condition that must hold, in `checks`; or one column of `baton cluster`, in `cluster`, whose
+--- detail is shown in the cell. Changes nothing, decides nothing. May wait.
 ---@class CheckSpec
 ---@field name string
----@field title? string    what must be so: "the clocks are in step" (the name)
----@field run fun(node?: Node): boolean|Result|nil, string?, string?  so? a detail; what to do.
+---@field title? string    the condition: "the clocks are in step" (the name)
+---@field run fun(node?: Node): boolean|Result|nil, string?, string?  passed? a detail; what to do.
 ---   nil: it could not be found out
----@field advice? string   what to do where it is not so and `run` does not say
+---@field advice? string   what to do if the check fails and `run` gives no advice
 ---@field on? "each"|"group"  on each node, or once without one ("each")
 ---@field timeout? number  seconds (30)
 
@@ -367,29 +367,29 @@ function check(spec) end
 
 ---@class Step
 
---- One step of `baton init`, `baton migrate` or `baton migrate --clean`. It is safe to run twice: where `look` says true
+--- One step of `baton init`, `baton migrate` or `baton migrate --clean`. It is safe to run twice: if `look` says true
 --- it is done and nothing runs. `plan` says what would change, exactly, and changes nothing.
 ---@class StepSpec
 ---@field name string
 ---@field title? string     (the name)
 ---@field on? "group"|"each"|"primary"|"standbys"  "group": once, without a node ("group")
----@field look? fun(node?: Node, memo?: string): boolean|Result|nil, string?, string?  is it so? Asked in every
----   run, also where it was done before. Third: what `undo` must know, written down before `run` begins
+---@field look? fun(node?: Node, memo?: string): boolean|Result|nil, string?, string?  is it done? Asked in every
+---   run, even if it was done before. Third: what `undo` must know, written down before `run` begins
 ---@field plan? fun(node?: Node): string[]  one line for each thing that would change
 ---@field run? fun(node?: Node, memo?: string): boolean|Result|nil, string?, string?  third: what `undo`
----   needs; `memo` is what an earlier run said that did not come to its end, or was not undone
+---   needs; `memo` comes from an earlier run that did not finish, or was not undone
 ---@field undo? fun(node?: Node, memo?: string): boolean|Result|nil, string?
----@field human? string     a person does it: what, in words. `look` checks it when told that it
----   is done; `run` is not there then
+---@field human? string     instructions for a manual step. `look` checks it when the person says it
+---   is done; such a step has no `run`
 ---@field question? boolean `human` asks for a yes, and `look` only says whether none is needed
 ---@field deadline? number  seconds for run or undo (60)
----@field after? string     name of an earlier step that changes what `look` sees: where that one would
----   run, a dry run does not ask `look` but `plan`. It is the same the other way round: as soon as this step
----   has begun, that one is not looked at again
----@field holds_until? string     name of a later step: where the run ends before that is done, this one is undone at
----   once, as a service is stopped no longer than it must be
----@field unbroken? boolean       told to stop after it, or the step before it that is unbroken too, has begun, the run
----   goes on to the end of them: between a stop and a start nobody would serve
+---@field after? string     name of an earlier step that changes what `look` sees: if that one would
+---   run, a dry run does not ask `look` but `plan`. Also, as soon as this step
+---   has begun, that one is not checked again
+---@field holds_until? string     name of a later step: if the run ends before that is done, this one is undone at
+---   once, so that a service stays stopped no longer than needed
+---@field unbroken? boolean       adjacent steps with this flag are not interrupted: once the first has begun, the run
+---   finishes them all even if asked to stop. Between a stop and a start nobody would serve
 
 ---@param spec StepSpec
 ---@return Step
@@ -404,7 +404,7 @@ function step(spec) end
 ---@field bytes_out integer
 ---@field sha256_in string   hex
 ---@field sha256_out string
----@field drives string[]    where that was asked: the first 100 whole paths ("D:\\Mail", "/srv/mail") that stay
+---@field drives string[]    if requested: the first 100 absolute paths ("D:\\Mail", "/srv/mail") that stay
 
 ---@class Rewriter
 ---@field feed fun(self: Rewriter, bytes: string): string?, string?  what comes out; nil and why
@@ -417,7 +417,7 @@ function step(spec) end
 
 --- Rewrite path prefixes in an XML or JSON file that comes in pieces: whole path components, either
 --- slash, any case, in text and attribute values, or strings. With `drives` it also names the
---- whole paths, of Windows or Linux, that no rule begins with; a rule from a path to itself says that it may stay.
+--- absolute paths, of Windows or Linux, that match no rule; a rule from a path to itself allows that path.
 ---@param spec RewriterSpec
 ---@return Rewriter
 function rewriter(spec) end
@@ -427,14 +427,14 @@ function rewriter(spec) end
 ---@field FailoverIPAddress? string
 ---@field IsEnabled? boolean
 
---- The three settings of a failoverConfig.xml, found by local name at any depth. nil and why where
+--- The three settings of a failoverConfig.xml, found by local name at any depth. nil and why if
 --- it can't be read or has one of them twice.
 ---@param text string
 ---@return FailoverSettings?, string?
 function failover_settings(text) end
 
 --- The text with these settings, all else byte for byte. A setting that is missing is added at the
---- end of its root; "" becomes a whole new file. nil and why where it can't be.
+--- end of its root; "" becomes a whole new file. nil and why on failure.
 ---@param text string
 ---@param settings FailoverSettings
 ---@return string?, string?
@@ -445,7 +445,7 @@ function failover_config(text, settings) end
 ---@return string
 function to_base64(bytes) end
 
---- Its bytes; nil and why where it is no base64.
+--- The decoded bytes; nil and why if the text is not base64.
 ---@param text string
 ---@return string?, string?
 function from_base64(text) end
@@ -453,7 +453,7 @@ function from_base64(text) end
 -- ---- Calls that wait ---------------------------------------------------------------------
 
 --- How a request ended. ok: yes. failed: it was asked and the answer is no. unknown: it could
---- not be asked (no route, ssh itself failed, a script that did not end in time).
+--- not be asked (no route, ssh itself failed, a script that timed out).
 ---@class Result
 ---@field ok boolean
 ---@field failed boolean
@@ -463,7 +463,7 @@ function from_base64(text) end
 ---@field detail string   one sentence
 ---@field out string      standard output, or the body
 ---@field err string      standard error
----@field cut boolean     some of the output was thrown away
+---@field cut boolean     some of the output was discarded
 ---@field refused boolean tcp: the host is there, and nothing listens on that port
 
 ---@class ExecRequest
@@ -477,15 +477,15 @@ function from_base64(text) end
 ---   "service:postfix.stop" is one service of the node, "service.stop" all. Of a command that runs
 ---   elsewhere, the node comes first: node.name .. ".service:postfix.stop"
 ---@field asks? string        what it asks, for the simulated world: "service:postfix.running", or
----   node.name .. ".service:postfix.running" where it runs elsewhere.
+---   node.name .. ".service:postfix.running" if it runs elsewhere.
 ---   stopped, down and gone ask whether the thing is down, other verbs whether it is up
 ---@field fresh? boolean      log in anew, though a connection is open (false)
 ---@field share? boolean      on Windows: log in at the group's share first (false); `powershell.run` sets it
 ---@field confidential? boolean  input and output are a file's content, which `baton support` leaves out (false)
----@field progress? "rsync"|"robocopy"  how its output tells how far it is, for `baton migrate`
+---@field progress? "rsync"|"robocopy"  the format of its progress output, for `baton migrate`
 
 --- Run a program. Waits until it has ended and its output is closed: what it leaves running on a node
---- needs streams of its own, or there is no end (remote.detached gives it some).
+--- needs streams of its own, or the request times out (see remote.detached).
 ---@param request ExecRequest
 ---@return Result
 function exec(request) end
@@ -505,7 +505,7 @@ function exec(request) end
 ---   escaped as JSON text is
 ---@field body_max? integer   bytes kept of the answer
 ---@field timeout? number     seconds (10)
----@field effect? string      what it changes, for the simulated world, as of ExecRequest
+---@field effect? string      what it changes, for the simulated world, as in ExecRequest
 ---@field asks? string        what it asks, likewise
 
 --- Make an HTTP request. Waits.
@@ -548,11 +548,11 @@ function mail(request) end
 ---@field node Node          any but a Windows one
 ---@field interface? string  the group's if missing
 ---@field address? string    the group's first floating address if missing
----@field sudo? boolean      who is entered there by ssh is not root, and may become it (false)
+---@field sudo? boolean      the ssh user is not root, and uses sudo (false)
 ---@field timeout? number    seconds (10)
 
---- A floating address on a node: by the daemon itself where the transport is local, else by the
---- node's `ip`, of which one is left running, so that it takes a round trip. Waits.
+--- A floating address on a node: by the daemon itself if the transport is local, else by the
+--- node's `ip`, which is kept running, so that a request takes one round trip. Waits.
 ---@param request AddressRequest
 ---@return Result
 function address(request) end
@@ -567,7 +567,7 @@ function parallel(...) end
 
 ---@class RetrySpec
 ---@field attempts? integer  (3)
----@field pause? number      seconds between two (1)
+---@field pause? number      seconds between attempts (1)
 ---@field run fun(): any, string?
 
 --- Call `run` until it does not raise and does not return false, nil with a reason, or a
@@ -592,7 +592,7 @@ function now() end
 ---@return number
 function wall() end
 
---- As math.random, from the world.
+--- As math.random, but repeatable in simulations.
 ---@param m? integer
 ---@param n? integer
 ---@return number
@@ -625,17 +625,17 @@ function preferred_fit_for(s) end
 ---@return Guard
 function all_clear() end
 
---- Every one holds.
+--- All of the guards are true.
 ---@param ... Guard
 ---@return Guard
 function all(...) end
 
---- At least one holds.
+--- At least one of the guards is true.
 ---@param ... Guard
 ---@return Guard
 function any(...) end
 
---- It does not hold.
+--- The guard is false.
 ---@param guard Guard
 ---@return Guard
 function negate(guard) end
@@ -656,17 +656,17 @@ function damped(spec) end
 ---@return fun(node: Node): boolean, string
 function hysteresis(spec) end
 
---- The last unplanned move is at least `s` seconds ago.
+--- The last unplanned move was at least `s` seconds ago.
 ---@param s number
 ---@return Guard
 function grace(s) end
 
---- It is one of these hours: from = "22:00", to = "04:00", days = { "sat" }, utc_offset = 1.
+--- The time is within these hours: from = "22:00", to = "04:00", days = { "sat" }, utc_offset = 1.
 ---@param spec { from: string, to: string, days?: string[], utc_offset?: number }
 ---@return Guard
 function within_hours(spec) end
 
---- The holder's only fault is not one that this node shares.
+--- A move would help: false if the holder's only fault also affects this node.
 ---@param spec { shared: string[], own: string[], way?: string[], taken?: { probe: string, explains: string[] } }
 ---@return Guard
 function better_place(spec) end

@@ -48,7 +48,7 @@ end
 ---@field wrong string[]    "0.0.0.0:25": bound to another address
 ---@field missing? string   "not bound to 10.9.0.100: 143, 587"
 
---- How the ports are bound. nil and why where it can't be found out. Waits.
+--- How the ports are bound. nil and why if it can't be found out. Waits.
 ---@param node Node
 ---@param ports integer[]
 ---@return Bound?
@@ -80,7 +80,7 @@ function bindings.ports(node, ports)
     return bound
 end
 
---- Are all ports bound to each address, and to no other? nil where it can't be found out. Waits.
+--- Are all ports bound to each address, and to no other? nil if it can't be found out. Waits.
 ---@param node Node
 ---@param ports integer[]
 ---@return boolean?
@@ -97,7 +97,7 @@ function bindings.ports_are_bound(node, ports)
     return true, "all are bound to " .. bindings.addresses()
 end
 
---- Is the web site of SmarterMail's application pool bound to floating addresses, and to no other? nil where it can't
+--- Is the web site of SmarterMail's application pool bound to floating addresses, and to no other? nil if it can't
 --- be found out. Waits.
 ---@param node Node
 ---@return boolean?

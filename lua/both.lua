@@ -1,4 +1,4 @@
---- One thing on Linux and on Windows nodes: a script for sh and one for PowerShell, the same values.
+--- The same operation on Linux and on Windows nodes: a script for sh and one for PowerShell, the same values.
 
 local powershell = require "powershell"
 local remote     = require "remote"
@@ -35,7 +35,7 @@ function both.ask(node, linux, windows, words, ...)
     return remote.answer(both.run(node, 60, linux, windows, ...), NO, words)
 end
 
---- Did it say no?
+--- Was the answer no?
 ---@param result Result
 ---@return boolean
 function both.is_no(result)

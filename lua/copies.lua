@@ -27,12 +27,12 @@ local copies = {}
 
 ---@class Copied
 ---@field changed boolean   something changed, or was in use, while it was copied
----@field aside? string     how many files were moved aside,
----@field folder? string    … and where to
----@field files? string     after the last copy: how many there are,
----@field bytes? string     … with how much in them,
----@field compared? string  … how many were compared by content,
----@field others? string    … and how many are in `to` that did not come from here
+---@field aside? string     how many files were moved aside
+---@field folder? string    the folder they were moved to
+---@field files? string     after the last copy: how many files there are
+---@field bytes? string     their total size
+---@field compared? string  how many were compared by content
+---@field others? string    how many files in `to` did not come from the source
 
 local WEEK = 7 * 86400 - 60
 
@@ -62,10 +62,10 @@ function copies.run(node, copy)
     local words = { copied.files and ("%s files with %s bytes, the same on both sides"):format(copied.files,
         copied.bytes) or copied.changed and "copied; some files changed meanwhile" or "copied" }
     if copied.aside then
-        words[#words + 1] = ("%s that were replaced, or had gone, are in %s"):format(copied.aside, copied.folder)
+        words[#words + 1] = ("%s replaced or deleted files are kept in %s"):format(copied.aside, copied.folder)
     end
     if (tonumber(copied.others) or 0) > 0 then
-        words[#words + 1] = ("%s more were there, and stay: look through the Spool folder, or mail is sent twice")
+        words[#words + 1] = ("%s other files were already there: check the Spool folder, or mail is sent twice")
             :format(copied.others)
     end
     return true, table.concat(words, "; ")
@@ -75,15 +75,15 @@ end
 ---@param node Node
 ---@param copy Copy
 ---@return boolean? so
----@return string detail  what has
+---@return string detail  what has changed
 function copies.is_unchanged(node, copy)
     return of(node).is_unchanged(node, copy)
 end
 
---- The next copy is a first one again; what both had last is known. Waits.
+--- Make the next copy a first copy again; the list of the last copy is kept. Waits.
 ---@param node Node
 ---@param copy Copy
----@param share string  signed; else it is not the share but what lies below its mount, and nothing is done
+---@param share string  must be signed; otherwise it is only the bare mount point, and nothing is done
 ---@return boolean? done
 ---@return string? why
 function copies.forget(node, copy, share)

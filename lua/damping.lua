@@ -40,7 +40,7 @@ function damping.not_flapping(spec)
 end
 
 --- True when the last unplanned move is at least `s` seconds ago: the new holder is given
---- that long to find its feet.
+--- that long to settle.
 ---@param s number  seconds
 ---@return Guard
 function damping.grace(s)
@@ -54,7 +54,7 @@ function damping.grace(s)
         if not last or last >= s then
             return true, "no move within the grace time"
         end
-        return false, ("the last move is %s of %s ago"):format(seconds(last), seconds(s)), s - last
+        return false, ("the last move was %s ago, and the grace time is %s"):format(seconds(last), seconds(s)), s - last
     end
 end
 

@@ -9,7 +9,7 @@ local disk = {}
 local WRITE = [[
 timeout -s KILL "$2" sh -c '
 case $(stat -f -c "%b %a" -- "$1" </dev/null 2>/dev/null) in
-[1-9]*" 0") echo "$1: no space is left but for root" >&2; exit 1 ;;
+[1-9]*" 0") echo "$1: no space is left, except for root" >&2; exit 1 ;;
 esac
 f=$(mktemp -- "$1/.baton-XXXXXX" </dev/null 2>&1) || { echo "$f" >&2; exit 1; }
 said=$(dd if=/dev/zero of="$f" bs=4096 count=1 conv=fsync status=none </dev/null 2>&1)
@@ -25,7 +25,7 @@ exit $code
 -- Seconds. The script gives up 3 s earlier, before it is ended from outside: that would tell nothing.
 local TIMEOUT = 12
 
---- A probe of each Linux server: a small file is written, synced and removed. Of use in `tolerated` of
+--- A probe of each Linux server: a small file is written, synced and removed. For `tolerated` of
 --- fitness.needs, and in `shared` of guards.better_place: a disk that is full on all servers moves nothing.
 ---@param spec { path: string, every: number }  a folder that the login may write; seconds between two probes
 ---@return Probe

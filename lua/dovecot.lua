@@ -57,7 +57,7 @@ exec dovecot -c "$1"]]
 --- The instance that is configured in one file.
 ---@param options? { config?: string, unit?: string, deadline?: number, attempts?: integer }
 ---  config: its configuration file ("/etc/dovecot/dovecot.conf"). unit: the systemd unit that
----  starts and stops it, where systemd is to know of it; else `dovecot` and `doveadm stop` do.
+---  starts and stops it, if systemd is to know of it; else `dovecot` and `doveadm stop` do.
 ---  deadline: seconds for one start or stop (30). attempts: of a start (1).
 ---@return Service
 function dovecot.instance(options)

@@ -1,4 +1,4 @@
---- Fences: what is done to a node that may still serve and can't be seen out.
+--- Fences: what is done to a node that may still serve and can't be confirmed out.
 --
 -- A policy lists levels, mildest first; each is one action with its own deadline, tried only
 -- while the node is not confirmed out. A level counts if it reports success, and all here
@@ -45,8 +45,8 @@ end
 ---@field address? boolean     the floating address is removed first
 ---@field deadline? number     seconds (10)
 
---- Enter the node once more and stop hard what serves there: take the address away, kill the
---- services' processes. Success is what the services' own looks say after it.
+--- Log in to the node once more and stop the service by force: remove the address, kill the
+--- services' processes. It succeeds if the services are then seen stopped.
 ---@param spec KillFence
 ---@return Action
 function fence.kill(spec)
@@ -84,7 +84,7 @@ end
 ---@field deadline? number   seconds (20)
 
 --- Switch the node's power off by its management controller (IPMI; Debian: ipmitool), and wait
---- until that says that it is off.
+--- until the controller reports that the power is off.
 ---@param spec IpmiFence
 ---@return Action
 function fence.ipmi(spec)
@@ -140,7 +140,7 @@ end
 ---@field deadline? number     seconds (30)
 
 --- Have a cloud or a switch with an HTTP interface stop the node. With `off` it counts only when
---- that says so; without, an answer as expected is taken as success.
+--- that request confirms it; without, an answer as expected is taken as success.
 ---@param spec HttpFence
 ---@return Action
 function fence.http(spec)
@@ -182,8 +182,8 @@ end
 ---@field addresses? table<string, string>  all of each node, with blanks between (the node's address)
 ---@field deadline? number    seconds (10)
 
---- Cut the node off the shared folder: what runs on there writes nothing any more. That is enough only if
---- its clients are away, too; see `fence.all`. The simulated world takes it for a power cut.
+--- Cut the node off the shared folder: a service that still runs there can no longer write. That is enough only if
+--- it is cut off from its clients, too; see `fence.all`. The simulated world takes it for a power cut.
 ---@param spec ShareFence
 ---@return Action
 function fence.share(spec)
@@ -286,8 +286,8 @@ function fence.if_silent(ports)
     end }
 end
 
---- One level of several fences that are enough only together: they are tried in turn, until one fails.
---- It counts if all have worked, and their looks see that.
+--- One level of several fences that are all needed: they run in turn, until one fails.
+--- It succeeds if all of them worked and their `look` confirms it.
 ---@param name string
 ---@param levels Action[]
 ---@return Action
@@ -317,11 +317,11 @@ end
 
 ---@class NlbFence
 ---@field interface string   of the cluster on the nodes, such as "WAN"
----@field services? Service[]  that must be seen stopped before: without clients they would go on
+---@field services? Service[]  that must be seen stopped first: they would keep running without clients
 ---@field deadline? number   seconds (20)
 
 --- From each other node in turn, stop the node's part of the Windows NLB cluster. It takes the clients
---- away, and the service there goes on: alone it is no fence for one that writes to a share.
+--- away, and the service there keeps running: alone it is not enough for a service that writes to a share.
 ---@param spec NlbFence
 ---@return Action
 function fence.nlb(spec)
@@ -346,7 +346,7 @@ function fence.nlb(spec)
         for _, part in ipairs(spec.services or {}) do
             local runs, detail = part.look(node)
             if runs ~= false then
-                return false, ("%s: without its clients it would go on there"):format(detail)
+                return false, ("%s: it would keep running there without clients"):format(detail)
             end
         end
         return true

@@ -87,7 +87,7 @@ local function addresses_of(spec, node)
     local list = {}
     for address in ((spec.addresses or {})[node.name] or node.address):gmatch "%S+" do
         if not (address:find "^%d+%.%d+%.%d+%.%d+$" or address:find "^%x*:[%x:.]+$") then
-            error(("fence: %s is no IP address, which the file server could keep out"):format(address), 0)
+            error(("fence: %s is not an IP address, so the file server can't block it"):format(address), 0)
         end
         list[#list + 1] = address:lower()
     end
@@ -117,7 +117,7 @@ function file_server.run(spec, node, verb, fields)
     return exec(fields)
 end
 
---- Would a cut cover every address of this Windows node? SMB goes on by any that is left. Waits.
+--- Would a cut cover every address of this Windows node? SMB keeps working over any other. Waits.
 ---@param spec ShareFence
 ---@param node Node
 ---@return boolean? covered  nil: the node can't say

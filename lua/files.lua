@@ -57,7 +57,7 @@ local function piece_of(node, path, at)
     elseif not result.ok or not size then
         return nil, why(node, path, result)
     elseif piece == "" and at < size then
-        return nil, ("%s: %s: it became shorter meanwhile"):format(node.name, path)
+        return nil, ("%s: %s: the file shrank while it was read"):format(node.name, path)
     end
     return piece, size
 end
@@ -84,7 +84,7 @@ function files.read(node, path)
     end
 end
 
---- The names of the files in a folder, sorted; none where it is not there. Waits.
+--- The names of the files in a folder, sorted; none if it is not there. Waits.
 ---@param node Node
 ---@param folder string
 ---@return string[]? names
@@ -139,7 +139,7 @@ end
 ---@param node Node
 ---@param path string
 ---@param text string
----@param copied? boolean  what is there is a copy of something else, and need not be kept
+---@param copied? boolean  the existing file is only a copy, and need not be kept
 ---@return boolean done
 ---@return string? why   the file is as it was
 function files.write(node, path, text, copied)
@@ -150,7 +150,7 @@ function files.write(node, path, text, copied)
         rest, counts = made:finish()
     end
     if not rest then
-        return false, ("%s: %s: what is to be written is no XML: %s"):format(node.name, path, failed or counts)
+        return false, ("%s: %s: the new content is not valid XML: %s"):format(node.name, path, failed or counts)
     end
     local at, piece = 1, of(node).PIECE
     return write(node, path, function()
@@ -210,7 +210,7 @@ local function pieces(node, path, rules)
     return each, function() return counts end
 end
 
---- How many path prefixes `transform` would rewrite; nil and why where it could not. Waits.
+--- How many path prefixes `transform` would rewrite; nil and why if it could not. Waits.
 ---@param node Node
 ---@param path string
 ---@param rules { from: string, to: string }[]
@@ -229,11 +229,11 @@ function files.would_transform(node, path, rules)
 end
 
 --- Rewrite path prefixes in an XML or JSON file; all else stays byte for byte. The original is kept.
---- nil and why: the file is as it was. Where nothing is to be rewritten the file is not touched. Waits.
+--- nil and why: the file is as it was. If nothing is to be rewritten the file is not touched. Waits.
 ---@param node Node
 ---@param path string
 ---@param rules { from: string, to: string }[]
----@param copied? boolean  as of `write`
+---@param copied? boolean  as in `write`
 ---@return Rewritten? counts
 ---@return string? why
 function files.transform(node, path, rules, copied)
@@ -252,8 +252,8 @@ function files.transform(node, path, rules, copied)
     return nil, failed
 end
 
---- What is there now is the original from here on, which `restore` would put back after the next change; the one
---- before stays as FILE.before-baton-N. Waits.
+--- Make the current file the original, which `restore` would put back after the next change; the previous
+--- original stays as FILE.before-baton-N. Waits.
 ---@param node Node
 ---@param path string
 ---@return boolean done
@@ -273,7 +273,7 @@ function files.forget(node, path)
     return result.ok, not result.ok and why(node, path, result) or nil
 end
 
---- Put the original back, or take away what was not there before; fine where neither is known. Waits.
+--- Put the original back, or take away what was not there before; fine if neither is known. Waits.
 ---@param node Node
 ---@param path string
 ---@return boolean done

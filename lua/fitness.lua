@@ -15,7 +15,7 @@ local function describe(name, observed)
     return ("%s %s %d times%s"):format(name, status, observed.run, detail ~= "" and ": " .. detail or "")
 end
 
---- True where the probe has failed on every node on which it is made, and there is more
+--- True if the probe has failed on every node on which it runs, and there is more
 --- than one.
 ---@param name string
 ---@return boolean
@@ -58,10 +58,10 @@ local function misled(holder, taken)
         end
         old = old or seen.failed and name or nil
     end
-    return thief.ok and old and ("%s failed while %s did: waiting for a fresh look"):format(old, taken.probe) or nil
+    return thief.ok and old and ("%s failed while %s did: waiting for a new probe"):format(old, taken.probe) or nil
 end
 
---- Those of the holder's failed probes that another machine with the floating address does not explain.
+--- The holder's failed probes, except those explained by another machine having the floating address.
 ---@param holder Node
 ---@param failed string[]
 ---@param taken? Taken
@@ -87,12 +87,12 @@ end
 --- A function for `fit`: true when all probes in the list are ok, false when one has failed,
 --- nil (can't say) when one is unknown and none has failed.
 ---
---- shared: probes in the list that look at something all nodes share. Where one has failed
+--- shared: probes in the list that look at something all nodes share. If one has failed
 --- on every node, the reason says that there is no better place.
 ---
 --- tolerated: probes that count only when they have failed on some nodes and not on others:
---- unknown, or failed on every node alike (the controller's own clock is wrong), they are
---- nothing against a node.
+--- unknown, or failed on every node alike (the controller's own clock is wrong), they do not
+--- count against a node.
 ---@param spec { [integer]: string, shared?: string[], tolerated?: string[] }
 ---@return fun(node: Node): boolean?, string?
 function fitness.needs(spec)

@@ -82,7 +82,7 @@ end
 ---@param options? FloatingIpOptions
 ---@return boolean? there  nil: can't say
 ---@return string detail
----@return boolean|number|nil more  with nil, true: the node could not even be asked; with true, the share of the
+---@return boolean|number|nil more  with nil, true: the node is unreachable; with true, the share of the
 ---   addresses that is there if that is not all, and 0 if it is not known
 function floating_ip.look(node, options)
     options = options or {}
@@ -119,7 +119,7 @@ function floating_ip.has_all(node, options)
     return there and not share, detail
 end
 
---- Tell the neighbours again where the addresses are. Waits for the requests, not for the
+--- Announce the addresses to the neighbours again. Waits for the requests, not for the
 --- neighbours.
 ---@param node Node
 ---@param options? FloatingIpOptions
@@ -163,7 +163,7 @@ local function another_has(node, place)
 end
 
 local function taken_by(mac, place)
-    return false, ("%s has %s, too: take it away there"):format(mac, place.ip)
+    return false, ("%s has %s, too: remove the address there"):format(mac, place.ip)
 end
 
 --- A probe of the holder, for `tolerated` of fitness.needs and `way` of guards.better_place: it tells the
@@ -241,14 +241,14 @@ end
 --- Give the addresses up, now. For fences.
 ---@param node Node
 ---@param options? FloatingIpOptions
----@return boolean? done  nil: the node could not even be asked
+---@return boolean? done  nil: the node is unreachable
 ---@return string? why
 function floating_ip.remove_on(node, options)
     return run_all(node, "delete", "remove the address", options or {})
 end
 
 --- An action: give the addresses up. It fails if one stays. When a node that should not have had them gives
---- them up, the holder tells the neighbours again where they are, or they would go on asking the wrong one.
+--- them up, the holder announces them again, or the neighbours would keep sending to the wrong node.
 ---@param options? FloatingIpOptions
 ---@return Action
 function floating_ip.remove(options)
@@ -276,7 +276,7 @@ end
 --- Take the addresses that are missing, and announce all. For remedies.
 ---@param node Node
 ---@param options? FloatingIpOptions
----@return boolean? done  nil: the node could not even be asked
+---@return boolean? done  nil: the node is unreachable
 ---@return string? why
 function floating_ip.add_on(node, options)
     return run_all(node, "add", "add the address", options or {})

@@ -1,4 +1,4 @@
---- Guards: when a transition is wise.
+--- Guards: when a transition should happen.
 --
 -- A guard is a function(node, group) that returns true or false, the reason in words, and
 -- the seconds after which the answer may change although nothing is observed (nil: only an
@@ -23,7 +23,7 @@ local guards = {
 
 local function number(value, name, least)
     if type(value) ~= "number" or value < least then
-        error(("%s: a number of seconds of at least %s is wanted, not %s"):format(name, least,
+        error(("%s: expected at least %s seconds, not %s"):format(name, least,
             type(value) == "string" and ("the text %q"):format(value) or tostring(value)), 3)
     end
     duration.note(name, value)
@@ -39,9 +39,9 @@ local function because(node)
 end
 
 --- True when nobody holds the baton, or when its holder has been unfit for `s` seconds.
---- 0: as soon as the verdict is there. A holder whose verdict rests on something unknown is
---- not given up. An alarm from outside that wants a failover (`alerts` of the policy) takes the
---- place of this patience: then it is true at once.
+--- 0: as soon as the verdict is there. A holder whose verdict depends on something unknown is
+--- not given up. An alarm from outside that wants a failover (`alerts` of the policy) skips the
+--- waiting time: then the guard is true at once.
 ---@param s number  seconds
 ---@return Guard
 function guards.holder_unfit_for(s)
@@ -75,7 +75,7 @@ end
 
 --- True when `node` is preferred over the holder (a lower priority number) and has been fit
 --- and standing by for `s` seconds. An all-clear from outside that wants a failback (`alerts` of
---- the policy) takes the place of the waiting, but not of the fitness.
+--- the policy) skips the waiting time, but the node must still be fit.
 ---@param s number  seconds
 ---@return Guard
 function guards.preferred_fit_for(s)
@@ -83,7 +83,7 @@ function guards.preferred_fit_for(s)
     return function(node, group)
         local holder = group.holder
         if holder == nil then
-            return false, "nobody holds the baton: that is a failover's business"
+            return false, "nobody holds the baton: that needs a failover, not a failback"
         end
         if node.priority >= holder.priority then
             return false, node.name .. " is not preferred over " .. holder.name
@@ -267,7 +267,7 @@ local function seen_well_since(node, holder, name)
         return false, ("%s failed on %s and is unknown on %s"):format(name, holder.name, node.name)
     end
     if here.seen_for > there.since_for or here.last ~= "ok" then
-        return false, ("%s failed on %s: waiting for a fresh look from %s"):format(name, holder.name, node.name)
+        return false, ("%s failed on %s: waiting for a new probe from %s"):format(name, holder.name, node.name)
     end
     return true
 end
@@ -298,12 +298,12 @@ local function all_among(names, set)
 end
 
 --- True unless the holder's only fault is one of the `shared` probes, which look at something
---- that all nodes share (the share, the time), and `node` has not been seen well by it since.
+--- that all nodes share (the share, the time), and `node` has not passed that probe since.
 --- It keeps a fault of the shared thing, which one node notices a moment before the other,
 --- from moving the service. A failed probe among `own` is reason enough, whatever the
 --- shared ones say, unless it has just failed on `node`, too.
 ---
---- What only the probes in `way` say, which ask for the holder as clients do, is no reason either: another
+--- Failures only of the probes in `way`, which reach the holder as clients do, are no reason either: another
 --- machine may have taken the address. If others ask at that address, too, `taken` names them: they are no
 --- reason while another machine has it.
 ---@param spec { shared: string[], own: string[], way?: string[], taken?: Taken }  names of probes

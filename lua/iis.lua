@@ -44,7 +44,7 @@ foreach ($site in Get-Website) {
 
 local stopped = { [3] = true }
 
---- An application pool, as a service is one.
+--- An application pool, as a Service.
 ---@param name string  "SmarterMail"
 ---@param options? { deadline?: number, attempts?: integer }
 ---@return Service

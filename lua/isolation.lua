@@ -51,7 +51,7 @@ end
 local function look(asked)
     local gateway = asked.gateway
     if gateway and ping(gateway.echo).ok then
-        return true, "heard from " .. gateway.name
+        return true, "answer from " .. gateway.name
     elseif not gateway and #asked.names == 0 then
         return true, "no gateway or witness is configured to ask"
     end
@@ -63,7 +63,7 @@ local function look(asked)
     end
     if #heard > 0 then
         table.sort(heard)
-        return true, "heard from " .. table.concat(heard, ", ")
+        return true, "answer from " .. table.concat(heard, ", ")
     end
     local silent = table.move(asked.names, 1, #asked.names, gateway and 2 or 1, { gateway and gateway.name })
     return false, "no answer from " .. table.concat(silent, ", ")
@@ -77,7 +77,7 @@ function isolation.look(timeout)
     return look(make_targets(timeout))
 end
 
---- The probe. It is made once, beside the holder's probes, not for each node. `fall` is 1
+--- The probe. It runs once, beside the holder's probes, not for each node. `fall` is 1
 --- by default: it must notice a cut before the probes of the nodes do.
 ---@param spec? { every?: number, timeout?: number, fall?: integer, rise?: integer, on?: string }
 function isolation.probe(spec)
@@ -99,8 +99,8 @@ function isolation.probe(spec)
 end
 
 --- The other way round: does each server reach the gateway itself? Its clients may come by another network
---- than the controller, and only the server sees that theirs is dead. Of use in `tolerated` of
---- fitness.needs: a gateway that answers no server is nothing against one of them.
+--- than the controller, and only the server sees that their network is down. For `tolerated` of
+--- fitness.needs: a gateway that answers no server counts against none of them.
 ---@param spec { every: number, timeout: number }  seconds
 ---@return Probe
 function isolation.gateway_probe(spec)
@@ -133,17 +133,17 @@ local function seen_since(holder, failed, uplink)
         end
     end
     if stale then
-        return false, ("the controller may have been cut off until %d s ago: waiting for a fresh look by %s")
+        return false, ("the controller may have been cut off until %d s ago: waiting for a new %s probe")
             :format(math.floor(uplink.since_for), stale)
     elseif better then
-        return false, ("%s may be well again: the last look by %s did not fail"):format(holder.name, better)
+        return false, ("%s may be well again: the last %s probe did not fail"):format(holder.name, better)
     end
     return true
 end
 
 --- False while the probe of that name says that neither gateway nor witness answers, and then
---- until the holder has been looked at afresh. A heartbeat (probe.ping) fails sooner than a cut may
---- be noticed: where one is named, gateway or witness must have answered since it began to fail.
+--- until the holder has been probed again. A heartbeat (probe.ping) fails sooner than a cut may
+--- be noticed: if one is named, gateway or witness must have answered since it began to fail.
 ---@param name? string  of the probe in `probes`; "uplink" if missing
 ---@param heartbeat? { probe: string, fails_in: number }  seconds from its first failure to the last
 ---@return Guard
@@ -171,7 +171,7 @@ function isolation.not_isolated(name, heartbeat)
                 end
                 local beat = heartbeat and node[heartbeat.probe]
                 if beat and beat.failed and uplink.seen_for > beat.since_for + heartbeat.fails_in then
-                    return false, node.name .. " is silent, and so may be all others: waiting for " .. name
+                    return false, node.name .. " is silent, but the controller may be cut off: waiting for " .. name
                 end
             end
         end

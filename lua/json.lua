@@ -1,4 +1,4 @@
---- JSON (RFC 8259): what an API answers, read; a text, written.
+--- JSON (RFC 8259): decode an API's answer; encode a string.
 
 local json = {}
 
@@ -34,7 +34,7 @@ local function read_escape(text, at)
     if low and low >= 0xDC00 and low < 0xE000 then
         return utf8.char(0x10000 + (unit - 0xD800) * 0x400 + low - 0xDC00), at + 12
     elseif not unit or unit >= 0xD800 and unit < 0xE000 then
-        blame(at, "an escape that JSON does not have")
+        blame(at, "an unknown escape")
     end
     return utf8.char(unit), at + 6
 end
@@ -54,7 +54,7 @@ local function read_text(text, at)
         elseif byte == "\127" then -- a control character to Lua, none to JSON
             parts[#parts + 1], at = byte, at + 1
         else
-            blame(from, "a text that does not end")
+            blame(from, "an unterminated string")
         end
     end
 end
@@ -141,8 +141,8 @@ end
 --- What stands for null in a list; a member of an object that is null is not there.
 json.null = setmetatable({}, { __tostring = function() return "null" end })
 
---- The value that a JSON text says: a table, text, number or boolean. nil and why for null, and for
---- what is no JSON or more than one value.
+--- The value of a JSON text: a table, text, number or boolean. nil and why for null, and for
+--- invalid JSON or more than one value.
 ---@param text string
 ---@return any value
 ---@return string? why
@@ -156,7 +156,7 @@ function json.read(text)
     end
     at = blanks(text, at)
     if at <= #text then
-        return nil, ("no JSON: there is more at byte %d"):format(at)
+        return nil, ("no JSON: extra text at byte %d"):format(at)
     elseif value == nil then
         return nil, "it is null"
     end

@@ -107,7 +107,7 @@ disks() {
 disks >"$temp/disks" || exit 1
 [ ! -s "$kept/.baton-disks" ] || lost=$(comm -13 "$temp/disks" "$kept/.baton-disks" | paste -sd, -)
 [ -z "$lost" ] || die "$lost had a disk of its own at the last copy, and has none now. Is it mounted?" \
-    "If it is no more, go on after: rm '$marks/.baton-disks'"
+    "If that is intended, run this and try again: rm '$marks/.baton-disks'"
 [ "$kept" != . ] || put .baton-disks <"$temp/disks" || exit 1
 names() { cut -z -d' ' -f8- | sort -z; }
 names <"$temp/there" >"$temp/now"
@@ -136,7 +136,7 @@ away=$(links inside-whole)
 count=$(tr -dc '\0' <"$temp/now" | wc -c) was=0
 [ ! -s "$kept/.baton-count" ] || read -r was <"$kept/.baton-count"
 [ $((count * 10)) -ge $((was * 9)) ] || die "$from holds $count files and folders, and held $was at the last copy." \
-    "Is all of it there? If so, go on after: rm '$marks/.baton-count'"
+    "Is all of it there? If so, run this and try again: rm '$marks/.baton-count'"
 
 # ---- What does the target keep of a file? ----
 # Found out in a folder of our own: elsewhere somebody could put a link in the file's place.
@@ -388,7 +388,7 @@ cd -- "$1" 2>/dev/null; gone=$?
 [ -e "$2" ] || { echo "$2 is gone. Is the share mounted?" >&2; exit 1; }
 [ $gone != 0 ] || exec rm -f .baton-pair .baton-count .baton-proof .baton-copied .baton-disks]]
 
---- Take the marks away: the next copy is a first one, that knows what both had last.
+--- Remove the marks: the next copy is a first copy, but the list of the last copy is kept.
 ---@param node Node
 ---@param copy Copy
 ---@param share string

@@ -20,7 +20,7 @@ foreach ($one in $all) {
 if ("$($one.Name)".Split('.')[0] -eq $short) { $node = $one }
 }
 if (-not $node -and $trouble) { throw "$($trouble[0])" }
-if (-not $node) { throw "the cluster has no such node, but $($all.Name)" }
+if (-not $node) { throw "the cluster has no such node; it has: $($all.Name)" }
 ]]
 
 -- Sets $code, as the script ends. The text of State may be translated, its NodeStatusCode is not. That counts by its
@@ -200,7 +200,7 @@ function nlb.is_ready(node, interface)
     return started ~= nil or nil, detail
 end
 
---- A probe of it: does the node have the address? Where it should, only on the holder.
+--- A probe of the NLB node: does it have the address? Runs only on the holder.
 ---@param spec NlbSpec|ProbeOptions
 ---@return Probe
 function nlb.probe(spec)
@@ -236,7 +236,7 @@ function nlb.another_has(_, place)
     return other and (result.out:match "[%x:]+" or "another machine") or nil, result.ok
 end
 
---- A probe of the holder, for `tolerated` of fitness.needs and `taken` of guards.better_place: it fails where
+--- A probe of the holder, for `tolerated` of fitness.needs and `taken` of guards.better_place: it fails if
 --- another machine answers for the cluster's first address, with that one's MAC address. The monitor asks its own
 --- table of neighbours, so it sees that only in the cluster's network. Nothing is announced: a cluster has the same
 --- MAC address whichever node is started.
@@ -249,14 +249,14 @@ function nlb.address_probe(spec)
         run = function(node)
             local mac, ours = nlb.another_has(node, place)
             if mac then
-                return false, ("%s has %s, too: take it away there"):format(mac, place.ip)
+                return false, ("%s has %s, too: remove the address there"):format(mac, place.ip)
             end
             return true, (ours and "the cluster answers for " or "no other machine is seen with ") .. place.ip
         end,
     }
 end
 
---- Has `node` its part of the cluster started, as another node says? Waits.
+--- Is the NLB node of `node` started, according to another node? Waits.
 ---@param other Node
 ---@param node Node
 ---@param interface string
@@ -268,7 +268,7 @@ function nlb.look_from(other, node, interface, timeout)
     return answer(powershell.run(other, fields, STATE, other.name, interface, short(node.name)))
 end
 
---- Stop `node`'s part of the cluster from another node. Waits. Whether it is stopped then says
+--- Stop `node`'s part of the cluster from another node. Waits. To see whether it stopped, use
 --- look_from.
 ---@param other Node
 ---@param node Node
@@ -282,7 +282,7 @@ function nlb.stop_from(other, node, interface, timeout)
     return result.ok, remote.complaint(result)
 end
 
----@class NlbFacts  what the cluster does not say is nil
+---@class NlbFacts  fields that the cluster does not report are nil
 ---@field name? string      as the cluster calls the node
 ---@field mode? string      of the cluster: "MULTICAST"
 ---@field address? string   of the cluster

@@ -39,7 +39,7 @@ exit 0]]
 --- The instance that is configured in one directory.
 ---@param options? { config?: string, unit?: string, deadline?: number, attempts?: integer }
 ---  config: its configuration directory ("/etc/postfix"). unit: the systemd unit that starts
----  and stops it, where systemd is to know of it; else `postfix start` and `postfix stop` do.
+---  and stops it, if systemd is to know of it; else `postfix start` and `postfix stop` do.
 ---  deadline: seconds for one start or stop (30). attempts: of a start (1).
 ---@return Service
 function postfix.instance(options)

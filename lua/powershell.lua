@@ -15,13 +15,13 @@ local OTHER_QUOTES = "\xE2\x80[\x98-\x9B]"
 function powershell.quote(text)
     text = tostring(text)
     if text:find("\0", 1, true) then
-        error("a text for PowerShell holds no zero byte", 2)
+        error("a text for PowerShell must not contain a zero byte", 2)
     end
     return "'" .. text:gsub("'", "''"):gsub(OTHER_QUOTES, "%0%0") .. "'"
 end
 
 --- Lines for a script that end it with "the host has no …" if an object lacks one of these properties.
---- PowerShell itself gives nothing for a missing one, without a word.
+--- PowerShell itself silently gives $null for a missing one.
 ---@param variable string  "$service"
 ---@param what string      "a service"
 ---@param ... string       "Status"

@@ -69,7 +69,7 @@ local ways = { name = "ways", title = "Baton can get in, and how", run = windows
 
 local function clock_advice(node)
     if both.is_windows(node) then
-        return ("on %s: w32tm /resync /force; w32tm /query /status says whom it follows"):format(node.name)
+        return ("on %s: w32tm /resync /force; w32tm /query /status shows its time source"):format(node.name)
     end
     return ("on %s: timedatectl set-ntp true; chronyc makestep, or systemctl restart systemd-timesyncd")
         :format(node.name)
@@ -209,7 +209,7 @@ local same_share = {
 -- ---- The addresses -----------------------------------------------------------------------------
 
 local addresses = {
-    name = "addresses", title = "the clients have an address that no server has for its own", on = "group",
+    name = "addresses", title = "the clients' address is not a server's own address", on = "group",
     run = function()
         -- A group may have none: then its policy takes the clients along by other means, such as DNS.
         local owner, floating = {}, nil
@@ -224,7 +224,7 @@ local addresses = {
             end
             owner[node.address] = node.name
         end
-        return true, floating and ("%s, and %d of the servers"):format(floating, #group.nodes)
+        return true, floating and ("%s, and %d server addresses"):format(floating, #group.nodes)
             or "no floating address is configured"
     end,
 }

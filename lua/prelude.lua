@@ -457,7 +457,7 @@ local function act(a, node, surely)
         end
         there, why = answer(there, why)
         if there == true then
-            return true, "already so"
+            return true, "already done"
         elseif there == nil and unasked then
             return nil, why -- who can't be asked what is can't be told what to do
         end
@@ -473,7 +473,7 @@ local function act(a, node, surely)
         end
         local done, said = answer(value, why)
         if not done and (surely or a.look_before == false) and look and answer(look(node)) == true then
-            return true, "already so"
+            return true, "already done"
         elseif not done then
             return false, said or "it failed without saying why"
         end
@@ -484,7 +484,7 @@ local function act(a, node, surely)
         if there == true then
             return true, why or detail
         end
-        core.note("waits: " .. (why or (there == nil and "can't say" or "not yet so")))
+        core.note("waits: " .. (why or (there == nil and "can't say" or "not done yet")))
         sleep(0.2)
     end
     return true, detail
@@ -507,11 +507,11 @@ local function serving_by_looks(actions, node)
         end
     end
     if no == 0 and unsure == 0 then
-        return true, "all that start does is there"
+        return true, "everything is started"
     elseif yes == 0 and unsure == 0 then
-        return false, "nothing that start does is there"
+        return false, "nothing is started"
     end
-    return nil, ("of what start does, %d is there, %d is not, %d can't be seen"):format(yes, no, unsure)
+    return nil, ("start actions: %d in effect, %d not, %d unknown"):format(yes, no, unsure)
 end
 
 -- Set-up ----------------------------------------------------------------------------------------

@@ -79,10 +79,10 @@ end
 ---@field within? number     seconds (600)
 ---@field deadline? number   seconds for the restart, its probes ok again (30)
 
---- Restart in place, where the node can be reached, the services whose probes have failed.
+--- Restart in place, if the node can be reached, the services whose probes have failed.
 --- It is done when these probes are ok again, so that a restart that helps never ends in a
---- move all the same. For holder and standby, put two in the list: their attempts count
---- apart, and a holder may have none at all.
+--- move anyway. For holder and standby, put two in the list: their attempts count
+--- separately, and a holder may have none at all.
 ---@param spec RestartSpec
 ---@return Remedy
 function remedies.restart(spec)
@@ -94,7 +94,7 @@ function remedies.restart(spec)
         within = spec.within or 600,
         when = function(node)
             if node.holds ~= (on == "holder") then
-                return false, "the other remedy's business"
+                return false, "another remedy handles this node"
             end
             -- What has just booted or got well answers before that counts, and needs no help.
             local names, misled = fitness.unexplained(node, failed(node, services, true), spec.taken)
@@ -147,9 +147,9 @@ end
 
 local FAILED_FOR = 30 -- seconds; who could take over has done so by then
 
---- Start on the holder what is stopped there, again and again: where its restarts are used up and no other
+--- Start on the holder what is stopped there, again and again: if its restarts are used up and no other
 --- server has taken over, it is the only one left. What runs is left alone, for a probe may be wrong.
----@param spec { services: table<string, Service>, deadline?: number }  as of `restart`
+---@param spec { services: table<string, Service>, deadline?: number }  as in `restart`
 ---@return Remedy
 function remedies.start(spec)
     local services = spec.services
@@ -186,7 +186,7 @@ function remedies.start(spec)
 end
 
 ---@class PutAddressBackSpec
----@field probe string       the one that watches the address, made by floating_ip.probe
+---@field probe string       the probe that watches the address, made by floating_ip.probe
 ---@field attempts? integer  within `within`; then the holder may be given up (2)
 ---@field within? number     seconds (600)
 ---@field deadline? number   seconds for one attempt, the probe ok again (10)

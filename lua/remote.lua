@@ -1,4 +1,4 @@
---- Commands on nodes: how they are put, and how their answers are read.
+--- Commands on nodes: how they are built, and how their answers are read.
 --
 -- A command is a list of words. The world quotes each word for the remote shell, so no
 -- address, path or name can become a second command. Where a shell is needed, its script
@@ -14,8 +14,8 @@ function remote.is_windows(node)
     return transport == "winrm" or transport == "ssh-powershell"
 end
 
---- The command with `sudo -n` before it where the configuration sets `sudo` to true, for
---- nodes that are not entered as root.
+--- The command with `sudo -n` before it if the configuration sets `sudo` to true, for
+--- nodes on which Baton does not log in as root.
 ---@param command string[]
 ---@return string[]
 function remote.as_root(command)
@@ -63,10 +63,10 @@ if [ "$(id -u)" = 0 ]; then
 fi
 exec sh -c "$script" sh "$@"]]
 
---- As `shell`, for a script that works on a file or folder of somebody else's: it runs as the first user but
---- root who owns something on the way there, a link too. So nobody can lead root elsewhere.
+--- As `shell`, for a script that works on a file or folder of somebody else's: it runs as the first user other than
+--- root who owns something on the way there, a link too. So nobody can redirect root with a link.
 ---@param script string  for /bin/sh; sees the arguments as $1, $2 …
----@param path string    whole
+---@param path string    absolute
 ---@param ... string|number
 ---@return string[]
 function remote.shell_at(script, path, ...)
@@ -91,7 +91,7 @@ function remote.detached(command)
 end
 
 --- What a command said when it failed, in one line: the last line of its standard error,
---- or the sentence of the world.
+--- or the result's `detail`.
 ---@param result Result
 ---@return string
 function remote.complaint(result)
@@ -107,7 +107,7 @@ function remote.complaint(result)
     return result.detail
 end
 
---- The end of a question that has no answer: nil, and "can't say: " with the reason.
+--- The result of a question that got no answer: nil, and "can't say: " with the reason.
 ---@param result Result
 ---@return nil
 ---@return string why
@@ -116,7 +116,7 @@ function remote.unanswered(result)
 end
 
 --- The end of an action: true, or false and why, as `run` of an action returns it. nil and
---- why where the node could not even be asked: then the group asks it nothing more.
+--- why if the node is unreachable: then the group asks it nothing more.
 ---@param result Result
 ---@param what string  what was tried: "start postfix.service"
 ---@return boolean? done
@@ -133,13 +133,13 @@ function remote.done(result, what)
 end
 
 --- The answer of a command that asks a question by its exit code: 0 is yes, the codes in
---- `no` are no. Anything else (ssh failed, no end in time, no such program) is no answer.
+--- `no` are no. Anything else (ssh failed, timed out, no such program) is no answer.
 ---@param result Result
 ---@param no table<integer, boolean>  exit codes that mean no
 ---@param words { yes: string, no: string }  the answer in words
 ---@return boolean? answer  nil: could not be found out
 ---@return string detail
----@return boolean? unasked  true: the node could not even be asked
+---@return boolean? unasked  true: the node is unreachable
 function remote.answer(result, no, words)
     if result.ok then
         return true, words.yes

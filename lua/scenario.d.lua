@@ -14,17 +14,17 @@ function scenario(name) end
 
 --- When it must hold; without any of these, at the end.
 ---@class When
----@field from? number  all the time from then …
----@field to? number    … to then
+---@field from? number  all the time from then on
+---@field to? number    with `from`: until then
 ---@field by? number    at some moment until then; with `from`, not before that
 ---@field at? number    just then
 
---- Settings, over those of the configuration.
+--- Settings, which override those of the configuration.
 ---@param settings table<string, string|number|boolean>
 ---@return Part
 function set(settings) end
 
---- Who serves at the start; the preferred node if missing, {}: nobody.
+--- The nodes that serve at the start; the preferred node if missing, {}: nobody.
 ---@param nodes string[]
 ---@return Part
 function serving(nodes) end
@@ -53,7 +53,7 @@ function ends(time) end
 ---@return ScenarioAction
 function crash(node) end
 
---- Says nothing, does nothing, keeps all it has; or "controller", a machine that is suspended.
+--- The node freezes: it answers nothing, but keeps its state. "controller" suspends that machine.
 ---@param node string
 ---@return ScenarioAction
 function hang(node) end
@@ -68,12 +68,12 @@ function hang_disk(node) end
 ---@return ScenarioAction
 function fill_node_disk(node) end
 
---- It refuses the controller's login; all else there goes on.
+--- It refuses the controller's login; all else there keeps working.
 ---@param node string
 ---@return ScenarioAction
 function refuse_login(node) end
 
---- The daemon is restarted with another machine under this name, and the old one goes on unseen until
+--- The daemon is restarted with another machine under this name, and the old one keeps running unseen until
 --- `recover`. Among peers the old one is off, and the new one has an empty journal.
 ---@param node string
 ---@return ScenarioAction
@@ -108,13 +108,13 @@ function jam_service(node, service) end
 function slow_service(node, service) end
 
 --- It answers and does no work, also after a restart: it refuses recipients, is read-only, or has stale data.
---- A probe that only waits for its greeting sees nothing of it.
+--- A probe that only waits for its greeting does not notice.
 ---@param node string
 ---@param service? string
 ---@return ScenarioAction
 function break_service(node, service) end
 
---- Runs again, or goes on.
+--- The service runs again, or resumes if it hung.
 ---@param node string
 ---@param service? string
 ---@return ScenarioAction
@@ -138,13 +138,13 @@ function refuse_start(node, service) end
 ---@return ScenarioAction
 function obey(node, service) end
 
---- Somebody's hand starts it: "address", "service:postfix".
+--- Somebody starts it by hand: "address", "service:postfix".
 ---@param node string
 ---@param thing string
 ---@return ScenarioAction
 function bring_up(node, thing) end
 
---- Somebody's hand stops it.
+--- Somebody stops it by hand.
 ---@param node string
 ---@param thing string
 ---@return ScenarioAction
@@ -173,7 +173,7 @@ function lossy(one, other, part, options) end
 ---@return ScenarioAction
 function slow(one, other, seconds, options) end
 
---- The link is as it should be.
+--- The link works normally again.
 ---@param one string
 ---@param other string
 ---@param options? { one_way?: boolean }  from the first to the second only
@@ -232,9 +232,9 @@ function postpone(seconds) end
 
 ---@class EffectOptions
 ---@field on? string      one node's; else every node's
----@field times? integer  the next so many; else all from now on
+---@field times? integer  how many times; else always from now on
 
---- It does nothing, and fails. Effects are those of the policy: "address.add".
+--- The effect does nothing, and fails. Effects are those of the policy: "address.add".
 ---@param effect string
 ---@param options? EffectOptions
 ---@return ScenarioAction
@@ -246,7 +246,7 @@ function action_fails(effect, options) end
 ---@return ScenarioAction
 function action_slow(effect, seconds, options) end
 
---- The order arrives late, also if it was cancelled meanwhile.
+--- The order arrives late, even if it was cancelled meanwhile.
 ---@param effect string
 ---@param seconds number
 ---@param options? EffectOptions
@@ -260,29 +260,29 @@ function action_late(effect, seconds, options) end
 ---@return ScenarioAction
 function action_twice(effect, seconds, options) end
 
---- It does nothing, and reports success.
+--- The effect does nothing, and reports success.
 ---@param effect string
 ---@param options? EffectOptions
 ---@return ScenarioAction
 function action_lies(effect, options) end
 
---- It does it, and reports failure.
+--- The effect happens, but reports failure.
 ---@param effect string
 ---@param options? EffectOptions
 ---@return ScenarioAction
 function action_denies(effect, options) end
 
---- As it should, again.
+--- The effect works normally again.
 ---@param effect string
 ---@param options? EffectOptions
 ---@return ScenarioAction
 function action_works(effect, options) end
 
---- The node goes on.
+--- The fence fails, and the node keeps running.
 ---@return ScenarioAction
 function fence_fails() end
 
---- Success is reported, and the node goes on.
+--- The fence reports success, but the node keeps running.
 ---@return ScenarioAction
 function fence_lies() end
 
@@ -315,15 +315,15 @@ function kill_guardian(node) end
 ---@return ScenarioAction
 function lose_store() end
 
---- It answers again, and leases have their whole time anew.
+--- The store answers again, and leases get their full time again.
 ---@return ScenarioAction
 function restore_store() end
 
---- It answers again, and what ran out meanwhile is gone.
+--- The store answers again, and leases that expired meanwhile are gone.
 ---@return ScenarioAction
 function restore_store_late() end
 
---- To what it was before a grant.
+--- The store is reset to its state before a grant.
 ---@return ScenarioAction
 function roll_back_store() end
 
@@ -336,7 +336,7 @@ function forget_mark(node) end
 
 ---@class KillOptions
 ---@field restart? number        it starts again after so many seconds
----@field records? "kept"|"lost" what it had written and not yet heard to be durable ("lost")
+---@field records? "kept"|"lost" records written but not yet confirmed as durable ("lost")
 
 --- Killed at once. Among peers the node comes first: kill_daemon("server01", { restart = 2 }).
 ---@param node? string|KillOptions
@@ -433,13 +433,13 @@ function expect.failing_over(node, when) end
 ---@return Part
 function expect.failing_back(node, when) end
 
---- It has the baton; "nobody".
+--- The node holds the baton; or "nobody".
 ---@param node string
 ---@param when? When
 ---@return Part
 function expect.holder(node, when) end
 
---- It serves, and no other, in truth; "nobody".
+--- The node really serves, and no other does; or "nobody".
 ---@param node string
 ---@param when? When
 ---@return Part
@@ -450,12 +450,12 @@ function expect.serves(node, when) end
 ---@return Part
 function expect.hold(kind, when) end
 
---- The client was never longer without service.
+--- No outage of the client was longer than this.
 ---@param bound { at_most: number, from?: number, to?: number }
 ---@return Part
 function expect.outage(bound) end
 
---- So many moves to another node.
+--- The number of moves to another node.
 ---@param count { exactly?: integer, at_most?: integer, at_least?: integer }
 ---@return Part
 function expect.moves(count) end
@@ -465,7 +465,7 @@ function expect.moves(count) end
 ---@return Part
 function expect.never(what, when) end
 
---- It stands in a line of the timeline; or texts, in this order.
+--- The text appears in a line of the timeline; several texts must appear in this order.
 ---@param text string|string[]
 ---@param when? When
 ---@return Part

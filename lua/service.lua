@@ -155,7 +155,7 @@ end
 --- A function for `serving`: true while any part of it is there (a floating address that is
 --- up, a service that runs), false only when all of it is certainly gone. A node that is
 --- half stopped still counts as serving, so it is never taken for confirmed out. The third value says
---- how much of it is there, 1 for all: where a part is missing for half a minute it is started again.
+--- how much of it is there, 1 for all: if a part is missing for half a minute it is started again.
 ---@param parts Look[]
 ---@return fun(node: Node): boolean?, string, number?
 function service.any_of(parts)

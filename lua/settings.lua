@@ -34,13 +34,13 @@ function settings.number(default, least, most)
     return setmetatable({ kind = "number", default = default, least = least, most = most }, Kind)
 end
 
---- A whole path, as Linux or as Windows writes it.
+--- An absolute path, as Linux or as Windows writes it.
 ---@param default? string  nil: it may be missing
 function settings.path(default)
     return setmetatable({ kind = "string", path = true, default = default }, Kind)
 end
 
---- Whole paths with commas between, as a list, which may be empty; no path has a comma itself.
+--- Absolute paths separated by commas, as a list, which may be empty; no path has a comma itself.
 function settings.paths()
     return setmetatable({ kind = "string", paths = true }, Kind)
 end
@@ -64,7 +64,7 @@ local function refuse(name, why, typed, choices, otherwise)
 end
 
 local function wrong(name, value, wanted, choices)
-    refuse(name, ("%s is wanted, not %q"):format(wanted, tostring(value)), tostring(value), choices)
+    refuse(name, ("expected %s, not %q"):format(wanted, tostring(value)), tostring(value), choices)
 end
 
 -- A relative path would be looked for in another folder by each program, and as the beginning of an old
@@ -72,7 +72,7 @@ end
 local function check_path(name, value)
     local whole = value:find "^/" or value:find "^%a:[\\/]" or value:find "^%a:$" or value:find "^\\\\[^\\]"
     if not whole or value:find "[\0-\31]" then
-        wrong(name, value, "a whole path, such as /srv/mail or D:\\Mail,")
+        wrong(name, value, "an absolute path, such as /srv/mail or D:\\Mail")
     end
     return value
 end

@@ -42,7 +42,7 @@ function setup.act(action, node)
         if there == true then
             return true, why
         elseif now() > until_time then
-            return false, ("%s: not seen in time: %s"):format(action.name, why or "can't say")
+            return false, ("%s: timed out: %s"):format(action.name, why or "can't say")
         end
         sleep(0.5)
     end
@@ -67,7 +67,7 @@ local function are_so(parts, which, node, words)
     if not left then
         return nil, why
     end
-    return #left == 0, #left == 0 and words or ("%d of %d not yet"):format(#left, #parts)
+    return #left == 0, #left == 0 and words or ("%d of %d left"):format(#left, #parts)
 end
 
 -- What would be done. All of it where nothing seems to be left: then an earlier step changes that.
@@ -113,13 +113,13 @@ end
 ---@field on? string        stopped: where
 ---@field node? Node        started: where
 ---@field start Part[]      in the order in which they are started
----@field stop Part[]       … and stopped
+---@field stop Part[]       in the order in which they are stopped
 ---@field deadline number   seconds, for all of them
----@field unless? fun(node: Node): boolean, string  where this is true nothing is done
+---@field unless? fun(node: Node): boolean, string  if this is true nothing is done
 ---@field after? string      an earlier step that changes what is looked at
----@field holds_until? string stopped: where the run ends before that later step is done, it is started again
----@field unbroken? boolean  as of a step
----@field back? Node        started: who serves again where it can't be started after all
+---@field holds_until? string stopped: if the run ends before that later step is done, it is started again
+---@field unbroken? boolean  as in Step
+---@field back? Node        started: the node that serves again if the start fails
 
 --- Stop all parts on a node. `--undo` starts again what ran.
 ---@param spec PartsSpec
@@ -142,7 +142,7 @@ function setup.stopped(spec)
                 return nil, why
             end
             local memo = table.concat(ran, ",") .. (before and "," .. before or "") .. " begun"
-            return #ran == 0, #ran == 0 and "all of it is stopped" or ("%d of %d not yet"):format(#ran, #parts), memo
+            return #ran == 0, #ran == 0 and "all of it is stopped" or ("%d of %d left"):format(#ran, #parts), memo
         end,
         plan = function(node)
             return lines_of(parts, "stop", node)
@@ -192,7 +192,7 @@ function setup.stopped(spec)
     }
 end
 
---- Does nothing of it run on any node, but on one? Never do two serve, whatever the steps are. Waits.
+--- Is the service stopped on all nodes except `node`? Two must never serve, whatever the steps are. Waits.
 ---@param parts Part[]
 ---@param node? Node  that may serve
 ---@return boolean? out
@@ -211,7 +211,7 @@ function setup.all_out(parts, node)
     return true
 end
 
---- Stop all parts on all nodes, whoever started them; on none, where one of them can't be seen. Waits.
+--- Stop all parts on all nodes, whoever started them; stop none if a node can't be checked. Waits.
 ---@param parts Part[]
 ---@return boolean? done
 ---@return string? why
@@ -251,7 +251,7 @@ end
 -- A second try: by now the service is back where it was, and has to leave that for a while.
 local TRIED = "tried"
 
---- Start all parts on one node, where nothing of it runs on any other.
+--- Start all parts on one node, if no part runs on any other.
 ---@param spec PartsSpec
 ---@return Step
 function setup.started(spec)

@@ -144,7 +144,7 @@ local function who()
     return me
 end
 
---- Is it the share that this machine has signed, and not what lies below a mount that is gone? Waits.
+--- Is it the share that this machine has signed, and not the bare mount point? Waits.
 ---@param node Node
 ---@param share string
 ---@return boolean? so  nil: it can't be found out, or somebody else has signed it
@@ -164,7 +164,7 @@ function shared_folder.is_signed(node, share)
     end
     local whose = result.out:match "^%S*"
     if whose ~= mine:match "^%S*" and whose ~= mine:match "^[^:]*" then -- an older version wrote the machine only
-        return nil, ("%s brings data to %s, since %s. If that is over, remove %s there to take over"):format(
+        return nil, ("%s is migrating data to %s, since %s. If that has ended, remove %s there to take over"):format(
             result.out:match "^%S* ([^,\r\n]*)" or "somebody else", share,
             result.out:match ", ([^,\r\n]*)" or "some time", SIGN), true
     end
@@ -172,7 +172,7 @@ function shared_folder.is_signed(node, share)
 end
 
 --- Does no other server see another signature than this one? An earlier run may have left one on the share,
---- or in the folder below its mount: then each looks signed. A server that can't say counts for nothing. Waits.
+--- or in the folder below its mount: then each looks signed. A server that can't say is ignored. Waits.
 ---@param node Node
 ---@param share string
 ---@return boolean so
@@ -214,7 +214,7 @@ function shared_folder.sign(node, share, first)
     return shared_folder.is_signed(node, share) -- two may have begun at once
 end
 
---- Have copies left their list there? Nothing has one that lies below a mount that is gone. Waits.
+--- Have copies left their list there? A bare mount point has none. Waits.
 ---@param node Node
 ---@param folder string
 ---@return boolean? so
@@ -232,21 +232,21 @@ end
 function shared_folder.unsign(node, share)
     local so, why, others = shared_folder.is_signed(node, share)
     if so == false or others then
-        return true, others and "that of somebody else stays" or "it is gone"
+        return true, others and "another machine's signature is kept" or "it is gone"
     elseif not so then
         return so, why
     end
     return remote.done(run(node, 60, UNSIGN, WIN_UNSIGN, share, SIGN), "write to " .. share)
 end
 
---- Is it there, and on Linux its owner that of `like`? Waits.
+--- Does the folder exist, on Linux with the same owner as `like`? Waits.
 ---@param node Node
 ---@param folder string
 ---@param like string
 ---@return boolean?
 ---@return string detail
 function shared_folder.is_there(node, folder, like)
-    local words = { yes = folder .. " is there", no = "it is not there, or somebody else's" }
+    local words = { yes = folder .. " is there", no = "it is missing, or has another owner" }
     return both.ask(node, IS_FOLDER, WIN_IS_FOLDER, words, folder, like)
 end
 
@@ -263,7 +263,7 @@ function shared_folder.make(node, folder, rights)
     return remote.done(result, "make " .. folder)
 end
 
---- Remove it where nothing is in it; else it stays. Waits.
+--- Remove the folder if it is empty; else it stays. Waits.
 ---@param node Node
 ---@param folder string
 ---@return boolean? done
@@ -295,7 +295,7 @@ foreach ($path in [IO.File]::ReadAllLines($others)) {
     }
 }]]
 
---- Is nothing left that waited there to be sent before data were brought? Waits.
+--- Is the queue free of mail from before the migration? Waits.
 ---@param node Node
 ---@param share string
 ---@param queue string  the folder's name at the top of the share
@@ -340,7 +340,7 @@ function shared_folder.was_used(node, folder)
     return true, result.out:match "[^\r\n]+" or "some time"
 end
 
---- The first thing in another folder, or in a folder in it, that the share has not; "": none. Waits.
+--- The first thing in another folder, or in a folder in it, that the share lacks; "": none. Waits.
 ---@param node Node
 ---@param share string
 ---@param other string
@@ -351,7 +351,7 @@ function shared_folder.lacks(node, share, other)
     return result.ok and (result.out:match "[^\r\n]+" or "") or nil, remote.complaint(result)
 end
 
---- Is there something in it but marks of ours? Waits.
+--- Does the folder hold anything except Baton's marks? Waits.
 ---@param node Node
 ---@param folder string
 ---@param words { yes: string, no: string }

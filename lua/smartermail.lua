@@ -13,7 +13,7 @@ local smartermail = {}
 
 ---@class SmarterMailSpec
 ---@field service? string    Windows service ("MailService")
----@field pool? string       IIS application pool ("SmarterMail"); "" where web mail is no IIS site
+---@field pool? string       IIS application pool ("SmarterMail"); "" if web mail is no IIS site
 ---@field unit? string       Linux: the systemd unit ("smartermail.service")
 ---@field deadline? number   seconds for one start or stop (60)
 ---@field attempts? integer  of a start, in a move (1)
@@ -131,7 +131,7 @@ function smartermail.mail_ports(set)
 end
 
 --- The end of a move: the first mail port that is asked answers at the floating address. Asked again
---- and again: a cluster converges, neighbours hear late, a mail server takes its time to come up.
+--- and again: a cluster converges, neighbours learn of the move late, a mail server takes its time to come up.
 ---@param set SmarterMailPorts
 ---@param thief? Probe  fails if another machine has the address
 ---@return Probe[]
@@ -191,7 +191,7 @@ local function api_client(api)
         if not token or now() > until_time then
             local known, why = log_in(node)
             if not known then
-                return nil, "the API lets nobody in: " .. why
+                return nil, "API login failed: " .. why
             end
         end
         local result = call(node, path, { headers = { Authorization = "Bearer " .. token }, asks = asks })
@@ -199,13 +199,13 @@ local function api_client(api)
             return result.out == "yes", result.detail
         elseif result.code == 401 then
             token = nil
-            return nil, "the API's token has run out"
+            return nil, "the API's token has expired"
         elseif not result.ok then
             return nil, "the API: " .. result.detail
         end
         local answer, why = json.read(result.out)
         if type(answer) ~= "table" then
-            return nil, "the API: " .. (why or "an answer of another kind")
+            return nil, "the API: " .. (why or "unexpected answer")
         end
         return read(answer, node)
     end
@@ -226,7 +226,7 @@ local function services_run(wanted)
     return function(answer)
         local listed = answer.services
         if type(listed) ~= "table" then
-            return nil, "the API: it lists no services"
+            return nil, "the API lists no services"
         end
         local down, off = {}, {}
         for name, runs in pairs(listed) do
@@ -235,7 +235,7 @@ local function services_run(wanted)
         end
         for _, name in ipairs(wanted) do
             if listed[name] == nil then
-                return nil, ("the API: it knows no service %q"):format(name)
+                return nil, ("the API knows no service %q"):format(name)
             end
         end
         if #down > 0 then
@@ -256,7 +256,7 @@ local function spool_grows(growth, over)
 
     return function(answer, node)
         if type(answer.counts) ~= "table" then
-            return nil, "the API: it counts no messages"
+            return nil, "the API gives no message count"
         end
         local count, at = 0, now()
         for name, n in pairs(answer.counts) do
@@ -333,7 +333,7 @@ local function licence_lasts(days)
         if left then
             return left >= days, ("the licence ends in %d days"):format(left), left
         end
-        return true, "no word of an end of the licence"
+        return true, "the API reports no end of the licence"
             .. (upgrades and ("; its upgrades end in %d days"):format(upgrades) or "")
     end
 end
@@ -402,7 +402,7 @@ local function api_client_of(set)
     end
 end
 
---- Does the licence last for so many days, as the API says? nil where address, user or secret is
+--- Does the licence last for so many days, as the API says? nil if address, user or secret is
 --- missing.
 ---@param set SmarterMailApiSettings
 ---@param days number
@@ -414,7 +414,7 @@ function smartermail.licence_look(set, days)
     end
 end
 
---- Days from now to a date; an error of licence_until where it is none.
+--- Days from now to a date; an invalid date is an error in licence_until.
 ---@param date string  "2027-06-30"
 ---@return integer
 function smartermail.days_until(date)
@@ -423,8 +423,8 @@ function smartermail.days_until(date)
 end
 
 --- Probes of the API on the holder: `api`, its services run; `spool` does not grow; `licence` lasts.
---- The last two say so in the log too. Unknown where nobody answers: the ports say more than that.
---- None where address, user or secret is missing.
+--- The last two say so in the log too. Unknown if nobody answers: the ports say more than that.
+--- None if address, user or secret is missing.
 ---@param set SmarterMailApiSettings
 ---@return table<string, Probe>
 function smartermail.api_probes(set)

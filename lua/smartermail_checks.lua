@@ -17,18 +17,18 @@ local smartermail_checks = {}
 ---@field mail Service          what runs on a node
 ---@field web? Service          the application pool
 ---@field cluster? NlbNode      Windows
----@field interface? string     … of the cluster
----@field service? string       … the service's short name
+---@field interface? string     Windows: of the cluster
+---@field service? string       Windows: the service's short name
 ---@field unit? string          Linux
----@field early? boolean        … it is started before the address is there
----@field address? fun(node: Node): boolean?, string  … has the node the floating address?
+---@field early? boolean        Linux: the service is started before the address is there
+---@field address? fun(node: Node): boolean?, string  Linux: does the node have the floating address?
 ---@field failover_file string  failoverConfig.xml on the servers
 ---@field old_paths string[]    prefixes that became the share
----@field local_paths? string[] … that each server has on its own disk
+---@field local_paths? string[] prefixes that each server has on its own disk
 ---@field ports integer[]       that clients use, and that must be bound to the floating address
 ---@field apart? boolean        sessions on the servers can't reach the share: nothing is asked of it
 ---@field licence_days number
----@field licence_until? string "2027-06-30", where no API says it
+---@field licence_until? string "2027-06-30", if no API says it
 ---@field api? SmarterMailApiSettings
 
 -- ---- Small things ------------------------------------------------------------------------------
@@ -134,8 +134,8 @@ local function counter(rules)
         if not result.ok or not sum then
             return nil, ("can't say: %s (%s)"):format(remote.complaint(result), path)
         elseif tonumber(size) > SIZE_MAX then
-            return nil, ("%s has %d MiB, too much to be looked through by the way"):format(path, tonumber(size) >> 20),
-                ("baton migrate %s --dry-run looks through it"):format(group.name)
+            return nil, ("%s has %d MiB, too large for this check"):format(path, tonumber(size) >> 20),
+                ("baton migrate %s --dry-run checks it"):format(group.name)
         end
         local mine = known[path]
         if not mine or mine.sum ~= sum then
@@ -256,8 +256,8 @@ local function licence(spec, add)
                 local left = smartermail.days_until(spec.licence_until)
                 return left >= days, ("until %s, %d days"):format(spec.licence_until, left)
             end
-            return nil, "nobody says how long",
-                'let the API say it: <set name="api_url" …>, api_user and api_secret; or write down its end: '
+            return nil, "its end date is unknown",
+                'use the API: <set name="api_url" …>, api_user and api_secret; or set the end date: '
                 .. '<set name="licence_until" value="2027-06-30"/>'
         end }
 end
@@ -373,7 +373,7 @@ local function account(node, facts)
     local advice = ("Services, SmarterMail, Log On: an account that may write %s; give it Modify on share and "
         .. "folder"):format(group.share)
     if facts.sid == LOCAL_SERVICE then
-        return false, facts.account .. " reaches no share", advice
+        return false, facts.account .. " can't access a network share", advice
     end
     local access, why = windows.access(node, group.share)
     if not access then
@@ -446,7 +446,7 @@ end
 
 local function on_linux(spec, add)
     if group.floating and spec.early then
-        add { name = "nonlocal-bind", title = "it can bind to the clients' address before that is there",
+        add { name = "nonlocal-bind", title = "the service can bind to the clients' address before it is added",
             run = function(node)
                 local so, detail
                 for _, one in ipairs(group.addresses) do

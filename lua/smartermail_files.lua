@@ -39,7 +39,7 @@ local function is_same(node, name, one, other)
 end
 
 --- What differs from what is wanted, as "IsEnabled False → True", and those settings as they must be. nil
---- and why where the text can't be read.
+--- and why if the text can't be read.
 ---@param node Node
 ---@param text string  "": the file is not there
 ---@return string[]? lines
@@ -62,7 +62,7 @@ function smartermail_files.differences(node, text)
     return lines, changes
 end
 
---- The text of the file; "" where there is none. nil and why where it can't be read. Waits.
+--- The text of the file; "" if there is none. nil and why where it can't be read. Waits.
 ---@param node Node
 ---@param path string
 ---@return string?
@@ -120,8 +120,8 @@ for path; do
     printf '%s\n' "$path"
 done]]
 
---- Of whole paths in system files, which rules neither rewrite nor let stay: those to folders on the server's
---- own disks. nil and why where they can't be looked at. Waits.
+--- Among the absolute paths in system files that match no rule: those to folders on the server's
+--- own disks. nil and why if they can't be looked at. Waits.
 ---@param node Node
 ---@param paths string[]
 ---@param service_folder string  where its settings are, on that server

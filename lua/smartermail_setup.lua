@@ -24,10 +24,10 @@ local smartermail_setup = {}
 ---@field stop Part[]           what a stop stops
 ---@field mail Part             the service among them
 ---@field service_folder string on the servers: DAT and XML files, settings
----@field mail_folder string    … mail data
----@field failover_file string  … failoverConfig.xml
+---@field mail_folder string    on the servers: mail data
+---@field failover_file string  on the servers: failoverConfig.xml
 ---@field old_paths string[]    prefixes that become the share
----@field local_paths? string[] … that stay on each server's own disk
+---@field local_paths? string[] prefixes that stay on each server's own disk
 ---@field grant? string         Windows: accounts that may write the shared Service folder, with commas between
 ---@field ports integer[]       that must be bound to the floating address
 ---@field iis? boolean          web mail is an IIS site
@@ -407,7 +407,7 @@ local function nothing_came(node, made)
     for _, copy in ipairs(made) do
         local same, new = copies.is_unchanged(node, copy)
         if not same then
-            return same, ("%s has changed since it was copied (%s): begin this again, and it is copied once more")
+            return same, ("%s has changed since it was copied (%s): run the command again to copy it once more")
                 :format(copy.from, new)
         end
     end
@@ -433,7 +433,7 @@ local function brought_back(place, node, sum)
     if brought == nil then
         return nil, unseen
     elseif not place.mail and brought then
-        return false, "the mail is on the share, too: take that back first, by baton migrate --undo"
+        return false, "the mail is on the share, too: undo that first with baton migrate --undo"
     elseif place.mail and brought and together(node, place.spec.mail_folder, place.share) then
         return false, ("mail_folder is %s, to which the mail was brought: set it to where it was before, and begin "
             .. "again"):format(place.share)
@@ -476,8 +476,8 @@ local function brought_back(place, node, sum)
     if so then
         so, failed = setup.start_all(place.spec.start, node)
     end
-    return done, ("%s; %s"):format(why, so and "the service goes on from the share" or
-        "and it does not go on from the share: " .. tostring(failed))
+    return done, ("%s; %s"):format(why, so and "the service runs from the share again" or
+        "and the service did not start from the share: " .. tostring(failed))
 end
 
 -- Who has started the service by hand since the last copy has new mail on the server's own disk, and it must not
@@ -597,14 +597,14 @@ local function share_writable(place)
                     return false, who
                 end
                 local used, why = uses_share(place)
-                return used, used == false and "nobody has looked yet" or why
+                return used, used == false and "not checked yet" or why
             end
             return shared_folder.is_signed(node, place.share)
         end,
         run = function(node, signed)
             if signed then -- it is gone since
                 local so, why = is_the_share(place, node)
-                return so, so == false and why .. " If it is: take all back by --undo, and begin anew" or why
+                return so, so == false and why .. " If it is, run with --undo and start again" or why
             end
             local done, why = shared_folder.sign(node, place.share, place.primary)
             return done, done and "the test file was written" or why, done and "signed" or nil
@@ -678,7 +678,7 @@ local function mail_pass(place, name, title)
     local function how_they_lie(node)
         local how = together(node, spec.mail_folder, share)
         if how == "nested" then
-            return how, ("mail_folder, %s, and the share, %s, are one in the other: correct one of them")
+            return how, ("mail_folder, %s, and the share, %s, overlap: correct one of them")
                 :format(spec.mail_folder, share)
         end
         return how, "the mail data are on the share"
@@ -703,7 +703,7 @@ local function mail_pass(place, name, title)
             end
             local lines = { copies.line(node, copy) }
             if last then
-                lines[2] = ("%s: what %s has no more is moved to .baton-replaced on %s"):format(node.name,
+                lines[2] = ("%s: files deleted from %s are moved to .baton-replaced on %s"):format(node.name,
                     spec.mail_folder, share)
             end
             return lines
@@ -888,7 +888,7 @@ local function downtime(place)
     return setup.by_hand {
         name = "downtime", title = "the downtime begins",
         human = ("From the next step on nobody can send or read mail, until %s serves: for as long as one more "
-            .. "copy of what is new takes.\nTell who has to know; then say that it may begin.")
+            .. "copy of what is new takes.\nInform your users, then confirm this step.")
             :format(place.primary.name),
     }
 end
@@ -992,7 +992,7 @@ local function ending(place, parts, list)
     return list
 end
 
---- The steps of `init`, `migrate` and `migrate --clean`. None where the group has no share or fewer than two nodes.
+--- The steps of `init`, `migrate` and `migrate --clean`. None if the group has no share or fewer than two nodes.
 ---@param spec SmarterMailSetup
 ---@return { init: Step[]?, migrate: Step[]?, clean: Step[]? }
 function smartermail_setup.steps(spec)
@@ -1033,16 +1033,16 @@ function smartermail_setup.steps(spec)
         migrate = ending(all, parts, {
             serves_here(all),
             new_file_allowed(all),
-            nothing_elsewhere(all, "other-disks", "all mail is in what is copied"),
+            nothing_elsewhere(all, "other-disks", "all mail is in the copied folders"),
             share_writable(all),
             service_folder(all),
             stopped(all, "stop-standbys", "standbys"),
             mail_pass(all, "mail-first", "mail data to the share, while mail goes on"),
             queue_seen(all),
-            mail_pass(all, "mail-second", "what was new meanwhile"),
+            mail_pass(all, "mail-second", "mail that arrived meanwhile"),
             downtime(all),
             stopped(all, "stop-primary", "primary"),
-            mail_pass(all, "mail-final", "the rest of the mail data, and a look at all of it"),
+            mail_pass(all, "mail-final", "the rest of the mail data, and a check of all files"),
             system_copied(all),
             paths_rewritten(all),
             nothing_elsewhere(all, "own-disks", "all paths are on the share"),

@@ -105,7 +105,7 @@ try {
     Write-Output "sid $($account.Translate([Security.Principal.SecurityIdentifier]).Value)"
 } catch { }]]
 
----@class ServiceFacts  what Windows does not say is nil
+---@class ServiceFacts  fields that Windows does not report are nil
 ---@field name string
 ---@field start? string    "Auto", "Manual" …
 ---@field account? string  "LocalSystem"
@@ -226,7 +226,7 @@ function windows.disk_probe(spec)
         every = spec.every, timeout = spec.timeout, fall = 2, rise = 1 }
 end
 
---- The ports at which Baton may enter the node, in the order in which it tries them.
+--- The ports at which Baton may log in to the node, in the order in which it tries them.
 ---@param node Node
 ---@return integer[]
 function windows.login_ports(node)
@@ -234,7 +234,7 @@ function windows.login_ports(node)
     return port and { port } or node.transport == "winrm" and { 5985, 5986 } or { 22 }
 end
 
---- A probe of each Windows server: does it take connections at the port by which it is entered?
+--- A probe of each Windows server: does it take connections at the port at which Baton logs in?
 ---@param spec ProbeOptions|{ port?: integer }  without a port, that of each node's <winrm> or <ssh>
 ---@return Probe
 function windows.login_probe(spec)

@@ -225,7 +225,7 @@ while ($true) {
         try { $was = [int64][IO.File]::ReadAllText("$kept\.baton-count") } catch [IO.FileNotFoundException] { }
         if ($count * 10 -lt $was * 9) {
             throw "$from holds $count files and folders, and held $was at the last copy. Is all of it there? " +
-                "If so, go on after: del `"$share\.baton-count`""
+                "If so, run this and try again: del `"$share\.baton-count`""
         }
     }
     if ($extra.Count -gt 0) {
@@ -425,7 +425,7 @@ foreach ($name in @('.baton-pair', '.baton-count', '.baton-proof', '.baton-copie
     try { [IO.File]::Delete([IO.Path]::Combine(%s, $name)) } catch [IO.DirectoryNotFoundException] { }
 }]]
 
---- Take the marks away: the next copy is a first one, that knows what both had last.
+--- Remove the marks: the next copy is a first copy, but the list of the last copy is kept.
 ---@param node Node
 ---@param copy Copy
 ---@param share string

@@ -2,14 +2,14 @@
 --- licence server, a daemon of your own. It is started and stopped with each move, and its
 --- floating addresses (optional: <address> of the group) go with it.
 ---
---- To change: put <set name="…" value="…"/> into the group. Say what the service is by
+--- To change: put <set name="…" value="…"/> into the group. Name the service with
 --- one of
 ---   unit="postgresql.service"                    a systemd unit
 ---   init="mydaemon"                              a script of /etc/init.d
 ---   start_command= stop_command= status_command= your own, lines for /bin/sh; the status
----                                                ends with 0 if it runs, 3 if it does not. Ask
----                                                for the process: a slow start answers on no port
---- and where it listens by port=. A database that answers and takes no writes does not serve: give it a
+---                                                exits 0 if it runs, 3 if it does not. Check
+---                                                the process: a starting service has no port yet
+--- and its port with port=. A database that answers but refuses writes does not serve: give it a
 --- check_command= that writes. All else has a default, in the table below.
 ---
 --- To try: tell a story of faults, and play it with `baton simulate`; see baton-policy(7).
@@ -31,38 +31,38 @@ local set = settings.read {
     start_command   = settings.optional "string",
     stop_command    = settings.optional "string",
     status_command  = settings.optional "string",
-    sudo            = false, -- nodes are entered by a user that needs it
+    sudo            = false, -- true if the ssh user is not root and needs sudo
 
-    -- How it is asked whether it is well. Without a port: whether it runs.
+    -- How its health is probed. Without a port Baton only checks that it runs.
     port            = settings.number(nil, 1, 65535),
     expect          = settings.optional "string", -- what the first line must start with
     check_command   = settings.optional "string", -- a line for /bin/sh, run on the holder: 0 if it does its work
     check_timeout   = settings.number(10, 0.1),
     ssh_port        = settings.number(22, 1, 65535),
 
-    -- How often and how patiently to look (seconds; fall and rise: times in a row).
+    -- Probe intervals and timeouts (seconds; fall and rise: results in a row).
     every           = settings.number(2, 0.05),
     timeout         = settings.number(1, 0.05),
     fall            = settings.number(3, 1),
     rise            = settings.number(2, 1),
     share_every     = settings.number(10, 0.05),
     share_mounted   = true, -- false: the share is a directory in a mounted file system
-    disk            = "/var/tmp", -- a folder on each server's own disk, which is written to; "": none
+    disk            = "/var/tmp", -- folder for a write test of each server's own disk; "": no test
 
     -- When to act (seconds).
-    restarts        = settings.number(1, 0), -- in place, before the holder is given up
+    restarts        = settings.number(1, 0), -- restarts on the holder before a failover
     restarts_within = settings.number(600, 1),
-    fail_after      = settings.number(0, 0), -- the holder unfit for so long
+    fail_after      = settings.number(0, 0), -- fail over when the holder is unfit this long
     failback        = true,
-    failback_after  = settings.number(600, 0), -- the preferred server fit for so long
-    max_moves       = settings.optional "number", -- of older versions: no effect
-    window          = settings.optional "number", -- the same
+    failback_after  = settings.number(600, 0), -- fail back when the preferred server is fit this long
+    max_moves       = settings.optional "number", -- obsolete: no effect
+    window          = settings.optional "number", -- obsolete: no effect
     settle          = settings.number(10, 0),
     deadline        = settings.number(30, 0.1), -- for one step of a move
     look_deadline   = settings.number(5, 0.1),
-    start_attempts  = settings.number(3, 1), -- a start that fails, before it is undone
-    unconfirmed     = settings.choice { "hold", "fence" }, -- a holder that can't be seen out
-    alerts          = settings.choice { "ignore", "observe", "command" }, -- of your monitoring system
+    start_attempts  = settings.number(3, 1), -- tries before a start is undone
+    unconfirmed     = settings.choice { "hold", "fence" }, -- if the holder can't be confirmed out
+    alerts          = settings.choice { "ignore", "observe", "command" }, -- use of your monitoring's alarms
 }
 
 local function own_commands()
@@ -116,17 +116,17 @@ if set.check_command then
     probes.check = probe.exec { command = remote.as_root { "sh", "-c", set.check_command },
         asks = "service:" .. workload.name .. ".works", on = "holder",
         every = set.every, timeout = set.check_timeout, fall = set.fall, rise = set.rise }
-    own[2], tolerated[1] = "check", "check" -- unknown, if ssh is down, it is nothing against a server
+    own[2], tolerated[1] = "check", "check" -- if ssh is down it is unknown, which is no fault
 end
 if group.floating then
-    -- `serving` says yes while either of address and service is there; this tells of a lost address.
+    -- `serving` is true while the address or the service is there; this probe detects a lost address.
     probes.floating = floating_ip.probe {
         every = set.every, timeout = set.timeout, fall = set.fall, rise = set.rise,
     }
-    -- Unknown, where ssh is down, it is nothing against a server.
+    -- If ssh is down the result is unknown, which does not count against a server.
     way[1], tolerated[#tolerated + 1] = "announced", "floating"
     probes.announced = floating_ip.announced { every = set.share_every }
-    if set.port then -- the service may be well, and another machine have its address
+    if set.port then -- the service may be healthy while another machine has its address
         probes.clients = probe.tcp { port = set.port, expect = set.expect, on = "holder", via = "floating",
             every = set.share_every, timeout = set.timeout }
         way[2] = "clients"
@@ -146,7 +146,7 @@ if group.gateway then
     probes.gateway = isolation.gateway_probe { every = set.share_every, timeout = 3 }
     tolerated[#tolerated + 1] = "gateway"
 end
--- With alerts="observe" what your monitoring system says of a server is one more probe of it.
+-- With alerts="observe" your monitoring system's alarm for a server counts as one more probe.
 if set.alerts == "observe" then
     probes.monitoring = probe.alert {}
     tolerated[#tolerated + 1] = "monitoring"
@@ -154,14 +154,14 @@ end
 
 -- Guard: is a node fit, is it time to move? ---------------------------------------------
 
--- With a port the service itself says whether it is well, whatever ssh says. Without one ssh is
--- the only eye: a holder that it can't reach any more is given up, never taken for well.
+-- With a port the probe of the service decides, whatever ssh says. Without one ssh is the
+-- only check: a holder that ssh can't reach any more is given up, never assumed healthy.
 local to_start = probes.ssh and { "ssh", table.unpack(needs) } or needs
 local could_serve = fitness.needs { shared = { "share" }, tolerated = tolerated, table.unpack(to_start) }
 local serves_well = set.port and fitness.needs { shared = { "share" }, tolerated = tolerated, table.unpack(needs) }
     or could_serve
 
--- Where the address is, clients must reach it, too.
+-- Clients must be able to reach the server that has the address.
 table.move(way, 1, #way, #tolerated + 1, tolerated)
 local is_reached = fitness.needs { shared = { "share" }, tolerated = tolerated,
     table.unpack(set.port and needs or to_start) }
@@ -172,7 +172,7 @@ local function fit(node)
 end
 
 local failover = { guards.holder_unfit_for(set.fail_after), isolation.not_isolated "uplink" }
-local of_all = {} -- what these say may be so on every server
+local of_all = {} -- these probes may fail on all servers at once
 for _, name in ipairs { "share", "gateway", "disk" } do
     of_all[#of_all + 1] = probes[name] and name
 end
@@ -230,7 +230,7 @@ return policy {
     fence       = { hook "fence" },
     verify      = verify,
 
-    -- An alarm from outside takes the place of the patience above; the other guards keep their say.
+    -- An external alarm skips the waiting times above; the other guards still apply.
     alerts        = set.alerts == "command" and { down = "failover", clear = "failback" } or nil,
     controls      = { "unit", "init", "start_command", "stop_command", "status_command", "port" },
     -- Among peers a holder whose disk is full can't record a move. It steps down only if it does not serve.

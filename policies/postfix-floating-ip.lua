@@ -1,15 +1,15 @@
 --- For: two (or more) Linux servers with Postfix and Dovecot, the mail in one shared Maildir
---- tree (NFS, SMB …), clients on a floating address. Nodes are entered by ssh as root, or as
+--- tree (NFS, SMB …), clients on a floating address. Baton logs in by ssh as root, or as
 --- a user that may use sudo (set sudo="true").
 ---
 --- Hot standby, the default: Postfix and Dovecot run on every server all the time, and only
 --- the floating address moves. Cold standby: they run where the address is and nowhere else.
 ---
---- To change: put <set name="…" value="…"/> into the group. What there is, with its default,
---- is the table below. The floating address, interface, share, gateway and witnesses are
+--- To change: put <set name="…" value="…"/> into the group. The settings and their defaults
+--- are in the table below. The floating address, interface, share, gateway and witnesses are
 --- attributes of the group. The defaults suit production: a mail service that dies is noticed
---- at once and restarted in place, and one that takes connections and says nothing after half a
---- minute; what that does not cure moves; it moves back after ten quiet minutes. restarts=0 moves
+--- at once and restarted in place; a hung one, which only accepts connections, after half a
+--- minute. If that fails the service moves, and moves back after ten quiet minutes. restarts=0 moves
 --- a dead service in well under a second.
 ---
 --- To try: tell a story of faults, and play it with `baton simulate`; see baton-policy(7).
@@ -27,42 +27,42 @@ local settings    = require "settings"
 
 local set = settings.read {
     standby          = settings.choice { "hot", "cold" },
-    sudo             = false, -- nodes are entered by a user that needs it
+    sudo             = false, -- true if the ssh user is not root and needs sudo
 
-    -- How often and how patiently to look (seconds; fall and rise: times in a row).
+    -- Probe intervals and timeouts (seconds; fall and rise: results in a row).
     every            = settings.number(2, 0.05),
     timeout          = settings.number(1, 0.05),
     fall             = settings.number(3, 1),
     rise             = settings.number(2, 1),
-    heartbeat        = settings.number(0.1, 0), -- with a fence: is the holder there? 0: not asked; 1: where
+    heartbeat        = settings.number(0.1, 0), -- with a fence: seconds between pings; 0: off. Use 1 if
                                                 -- servers are virtual, and moved or snapshotted
-    tripwire         = true, -- hot standby: ask at once where the holder's mail service hangs up
+    tripwire         = true, -- hot standby: probe at once if the holder's mail service hangs up
     share_every      = settings.number(10, 0.05),
     clock_every      = settings.number(60, 0.05),
-    max_skew         = settings.number(2, 0), -- of the clocks
+    max_skew         = settings.number(2, 0), -- largest allowed clock offset
 
     -- When to act (seconds).
-    restarts         = settings.number(1, 0), -- in place, before the holder is given up
+    restarts         = settings.number(1, 0), -- restarts on the holder before a failover
     restarts_within  = settings.number(600, 1),
     restart_deadline = settings.number(15, 0.1),
-    fail_after       = settings.number(0, 0), -- the holder unfit for so long
+    fail_after       = settings.number(0, 0), -- fail over when the holder is unfit this long
     failback         = true,
-    failback_after   = settings.number(600, 0), -- the preferred server fit for so long
-    max_moves        = settings.optional "number", -- of older versions: no effect
-    window           = settings.optional "number", -- the same
+    failback_after   = settings.number(600, 0), -- fail back when the preferred server is fit this long
+    max_moves        = settings.optional "number", -- obsolete: no effect
+    window           = settings.optional "number", -- obsolete: no effect
     settle           = settings.number(10, 0),
     deadline         = settings.number(10, 0.1), -- for one step of a move
     look_deadline    = settings.number(5, 0.1),
-    start_attempts   = settings.number(3, 1), -- a start that fails, before it is undone
-    unconfirmed      = settings.choice { "hold", "fence" }, -- a holder that can't be seen out
-    alerts           = settings.choice { "ignore", "observe", "command" }, -- of your monitoring system
+    start_attempts   = settings.number(3, 1), -- tries before a start is undone
+    unconfirmed      = settings.choice { "hold", "fence" }, -- if the holder can't be confirmed out
+    alerts           = settings.choice { "ignore", "observe", "command" }, -- use of your monitoring's alarms
 
     -- Where things are on the servers.
     smtp_port        = settings.number(25, 1, 65535),
     imap_port        = settings.number(143, 1, 65535),
     ssh_port         = settings.number(22, 1, 65535),
     share_mounted    = true, -- false: the share is a directory in a mounted file system
-    disk             = "/var/tmp", -- a folder on each server's own disk, which is written to; "": none
+    disk             = "/var/tmp", -- folder for a write test of each server's own disk; "": no test
     postfix_config   = settings.optional "string", -- a directory: `postfix -c` instead of systemd
     dovecot_config   = settings.optional "string", -- a file: `dovecot -c` instead of systemd
 }
@@ -91,7 +91,7 @@ local function often(spec)
 end
 
 local wire = set.tripwire and not cold
--- Without a fence a person is asked anyway; without somebody else to ask a cut line looks the same.
+-- Without a fence a person decides anyway; without a gateway or witness a cut line looks like a dead server.
 local beats = set.unconfirmed == "fence" and set.heartbeat > 0 and (group.gateway or #group.witnesses > 0)
 local probes = {
     smtp   = probe.smtp(often { port = set.smtp_port, on = mail_on, tripwire = wire }),
@@ -100,7 +100,7 @@ local probes = {
     ssh    = not group.peers and probe.tcp(often { port = set.ssh_port, expect = "SSH-" }) or nil,
     uplink = isolation.probe { every = set.every, timeout = set.timeout },
     clock  = probe.clock { max_skew = set.max_skew, every = set.clock_every, timeout = 5 },
-    -- As clients see it: the service may be well, and another machine have its address.
+    -- As clients see it: the service may be healthy while another machine has its address.
     clients   = probe.smtp { port = set.smtp_port, on = "holder", via = "floating", every = set.share_every,
         timeout = set.timeout },
     announced = floating_ip.announced { every = set.share_every },
@@ -115,11 +115,11 @@ local way = { "clients", "announced", table.unpack(floating_ip.add_further(probe
 local tolerated = { "clock" }
 if beats then
     probes.alive = probe.ping { every = set.heartbeat, fall = set.fall, on = "holder" }
-    tolerated[#tolerated + 1] = "alive" -- where it can't be asked it is nothing against a server
+    tolerated[#tolerated + 1] = "alive" -- an unknown result does not count against a server
 end
 if cold or #group.addresses > 1 then
-    -- In hot standby the loss of an only address is seen by `serving` below, which here says yes while any part
-    -- is there. Unknown, where ssh is down, it is nothing against a server.
+    -- In hot standby `serving` below detects the loss of a single address; otherwise it is true while any part
+    -- is there. If ssh is down the result is unknown, which does not count against a server.
     probes.floating = floating_ip.probe {
         every = set.every, timeout = set.timeout, fall = set.fall, rise = set.rise,
     }
@@ -133,7 +133,7 @@ if group.gateway then
     probes.gateway = isolation.gateway_probe { every = set.share_every, timeout = 3 }
     tolerated[#tolerated + 1] = "gateway"
 end
--- With alerts="observe" what your monitoring system says of a server is one more probe of it.
+-- With alerts="observe" your monitoring system's alarm for a server counts as one more probe.
 if set.alerts == "observe" then
     probes.monitoring = probe.alert {}
     tolerated[#tolerated + 1] = "monitoring"
@@ -142,13 +142,13 @@ end
 -- Guard: is a node fit, is it time to move? ---------------------------------------------
 
 -- A server that serves well is not unfit because ssh is down; but nothing can be started on
--- one that can't be reached. What fails on all servers alike is nothing against one of them.
+-- one that can't be reached. A probe that fails on all servers counts against none of them.
 local shared = { "share" }
 local serves_well = fitness.needs { shared = shared, tolerated = tolerated, table.unpack(needs) }
 local could_serve = fitness.needs { shared = shared, tolerated = tolerated,
     table.unpack(probes.ssh and { "ssh", table.unpack(needs) } or needs) }
 
--- Where the address is, clients must reach it, too.
+-- Clients must be able to reach the server that has the address.
 table.move(way, 1, #way, #tolerated + 1, tolerated)
 local is_reached = fitness.needs { shared = shared, tolerated = tolerated, table.unpack(needs) }
 
@@ -156,7 +156,7 @@ local function fit(node)
     return (not node.holds and could_serve or node.serving and is_reached or serves_well)(node)
 end
 
-local of_all = { "clock" } -- what these say may be so on every server
+local of_all = { "clock" } -- these probes may fail on all servers at once
 for _, name in ipairs { "share", "gateway", "disk" } do
     of_all[#of_all + 1] = probes[name] and name
 end
@@ -190,7 +190,7 @@ if set.restarts > 0 then
     repairs[#repairs + 1] = restart("holder", set.restarts, set.restarts_within)
 end
 if not cold then
-    repairs[#repairs + 1] = restart("any", 1, 60) -- a standby that is down is no standby: once a minute
+    repairs[#repairs + 1] = restart("any", 1, 60) -- keeps the standby usable; at most once a minute
     repairs[#repairs + 1] = remedies.start {
         services = { smtp = smtp_service, imap = imap_service }, deadline = set.restart_deadline,
     }
@@ -216,7 +216,7 @@ end
 
 -- Verdict: does it serve, as the clients see it? --------------------------------------------
 
--- Asked soon again: the first time the neighbours may not have heard of the move yet.
+-- Retried quickly: at first the neighbours may not have learned of the move yet.
 local seen_by_clients = probe.smtp {
     name = "smtp on the floating address", port = set.smtp_port, via = "floating", timeout = set.timeout,
     attempts = 20, retry = 0.1, excused_by = probes.announced,
@@ -234,7 +234,7 @@ return policy {
     fence       = { hook "fence" },
     verify      = { seen_by_clients },
 
-    -- An alarm from outside takes the place of the patience above; the other guards keep their say.
+    -- An external alarm skips the waiting times above; the other guards still apply.
     alerts        = set.alerts == "command" and { down = "failover", clear = "failback" } or nil,
     controls      = { "standby", "postfix_config", "dovecot_config", "smtp_port", "imap_port" },
     own           = { "smtp", "imap" },

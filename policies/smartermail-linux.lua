@@ -1,11 +1,11 @@
 --- For: SmarterMail on two (or more) Linux servers, its mail and settings on one share that is mounted
---- on each (NFS, SMB …), clients on a floating address. Nodes are entered by ssh as root, or as a user
+--- on each (NFS, SMB …), clients on a floating address. Baton logs in by ssh as root, or as a user
 --- that may use sudo (set sudo="true").
 ---
 --- SmarterMail runs where the address is and nowhere else: its unit must not start by itself
 --- (systemctl disable smartermail).
 ---
---- To change: put <set name="…" value="…"/> into the group. What there is, with its default, is the
+--- To change: put <set name="…" value="…"/> into the group. The settings and their defaults are in the
 --- table below. The floating address, interface, share, gateway and witnesses are attributes of the
 --- group.
 ---
@@ -24,25 +24,25 @@ local smartermail_checks = require "smartermail_checks"
 local smartermail_setup = require "smartermail_setup"
 
 local set = settings.read {
-    sudo             = false, -- nodes are entered by a user that needs it
+    sudo             = false, -- true if the ssh user is not root and needs sudo
     unit             = "smartermail.service",
     service_folder   = settings.path "/etc/smartermail", -- system files, before they came onto the share
     mail_folder      = settings.path "/var/lib/smartermail", -- before it came onto the share
-    old_paths        = settings.paths(), -- further prefixes that became the share, with commas between
+    old_paths        = settings.paths(), -- further prefixes that became the share, comma-separated
     local_paths      = settings.paths(), -- prefixes that each server has on its own disk
     failover_file    = settings.path(), -- failoverConfig.xml in the service folder
     order            = settings.choice { "address-first", "service-first" }, -- of a start
 
-    -- How often and how patiently to look (seconds; fall and rise: times in a row).
+    -- Probe intervals and timeouts (seconds; fall and rise: results in a row).
     every            = settings.number(2, 0.05),
     timeout          = settings.number(1, 0.05),
     fall             = settings.number(3, 1),
     rise             = settings.number(2, 1),
     share_every      = settings.number(10, 0.05),
     clock_every      = settings.number(60, 0.05),
-    max_skew         = settings.number(2, 0), -- of the clocks
+    max_skew         = settings.number(2, 0), -- largest allowed clock offset
 
-    -- Where the service listens; 0: not asked.
+    -- Where the service listens; 0: not probed.
     smtp_port        = settings.number(25, 0, 65535),
     submission_port  = settings.number(587, 0, 65535),
     imap_port        = settings.number(143, 0, 65535),
@@ -51,36 +51,36 @@ local set = settings.read {
     web_path         = "/",
     ssh_port         = settings.number(22, 1, 65535),
     share_mounted    = true, -- false: the share is a directory in a mounted file system
-    disk             = "/var/tmp", -- a folder on each server's own disk, which is written to; "": none
+    disk             = "/var/tmp", -- folder for a write test of each server's own disk; "": no test
 
-    -- SmarterMail's own API (version 17 and newer); only where url, user and secret are set.
+    -- SmarterMail's own API (version 17 and newer); used only if url, user and secret are set.
     api_url          = settings.optional "string", -- https, because a password is sent
     api_user         = settings.optional "string", -- a system administrator
     api_secret       = settings.optional "string", -- name of the <secret> with the password
     api_ca_file      = settings.optional "string", -- instead of the system's
     api_services     = settings.optional "string", -- that must run, by the API's names: "smtp, imap"
     api_every        = settings.number(30, 1),
-    spool_growth     = settings.number(500, 0), -- messages more within spool_over: an alert. 0: none
+    spool_growth     = settings.number(500, 0), -- alert at this many more messages within spool_over; 0: off
     spool_over       = settings.number(900, 1),
-    licence_days     = settings.number(14, 0), -- fewer are left: an alert. 0: none
+    licence_days     = settings.number(14, 0), -- alert if fewer days are left; 0: off
     licence_every    = settings.number(21600, 1),
-    licence_until    = settings.optional "string", -- "2027-06-30", where no API says it
+    licence_until    = settings.optional "string", -- "2027-06-30", if the API does not report it
 
     -- When to act (seconds).
-    restarts         = settings.number(1, 0), -- in place, before the holder is given up
+    restarts         = settings.number(1, 0), -- restarts on the holder before a failover
     restarts_within  = settings.number(600, 1),
     restart_deadline = settings.number(60, 0.1),
-    fail_after       = settings.number(0, 0), -- the holder unfit for so long
+    fail_after       = settings.number(0, 0), -- fail over when the holder is unfit this long
     failback         = true,
-    failback_after   = settings.number(600, 0), -- the preferred server fit for so long
-    max_moves        = settings.optional "number", -- of older versions: no effect
-    window           = settings.optional "number", -- the same
+    failback_after   = settings.number(600, 0), -- fail back when the preferred server is fit this long
+    max_moves        = settings.optional "number", -- obsolete: no effect
+    window           = settings.optional "number", -- obsolete: no effect
     settle           = settings.number(10, 0),
     deadline         = settings.number(10, 0.1), -- for the address, in a move
     look_deadline    = settings.number(5, 0.1),
-    start_attempts   = settings.number(3, 1), -- a start that fails, before it is undone
-    unconfirmed      = settings.choice { "hold", "fence" }, -- a holder that can't be seen out
-    alerts           = settings.choice { "ignore", "observe", "command" }, -- of your monitoring system
+    start_attempts   = settings.number(3, 1), -- tries before a start is undone
+    unconfirmed      = settings.choice { "hold", "fence" }, -- if the holder can't be confirmed out
+    alerts           = settings.choice { "ignore", "observe", "command" }, -- use of your monitoring's alarms
 
     -- For baton init and baton migrate.
     copy_deadline    = settings.number(172800, 1), -- for one pass of a copy
@@ -102,7 +102,7 @@ local probes = {
     uplink   = isolation.probe { every = set.every, timeout = set.timeout },
     clock    = probe.clock { max_skew = set.max_skew, every = set.clock_every, timeout = 5 },
     floating = floating_ip.probe { every = set.every, timeout = set.timeout, fall = set.fall, rise = set.rise },
-    announced = floating_ip.announced { every = 5 }, -- sooner than a restart has failed
+    announced = floating_ip.announced { every = 5 }, -- must notice before a restart fails
 }
 local needs, own, tolerated = {}, {}, { "clock", "floating", "announced" }
 
@@ -119,7 +119,7 @@ if group.share then
     probes.share = probe.share { every = set.share_every, timeout = 5, mounted = set.share_mounted }
     needs[#needs + 1] = "share"
 end
--- A spool that grows and a licence that ends move nothing: the next server has the same.
+-- A growing spool or an expiring licence causes no move: the next server would have the same problem.
 for name, made in pairs(smartermail.api_probes(set)) do
     probes[name], names[#names + 1] = made, name
 end
@@ -134,7 +134,7 @@ if group.gateway then
     probes.gateway = isolation.gateway_probe { every = set.share_every, timeout = 3 }
     tolerated[#tolerated + 1] = "gateway"
 end
--- With alerts="observe" what your monitoring system says of a server is one more probe of it.
+-- With alerts="observe" your monitoring system's alarm for a server counts as one more probe.
 if set.alerts == "observe" then
     probes.monitoring = probe.alert {}
     tolerated[#tolerated + 1] = "monitoring"
@@ -143,7 +143,7 @@ end
 -- Guard: is a node fit, is it time to move? ---------------------------------------------
 
 -- A server that serves well is not unfit because ssh is down; but nothing can be started on
--- one that can't be reached. What fails on all servers alike is nothing against one of them.
+-- one that can't be reached. A probe that fails on all servers counts against none of them.
 local shared = { "share" }
 local serves_well = fitness.needs { shared = shared, tolerated = tolerated, table.unpack(needs) }
 local could_serve = fitness.needs { shared = shared, tolerated = tolerated,
@@ -153,7 +153,7 @@ local function fit(node)
     return (node.holds and serves_well or could_serve)(node)
 end
 
-local of_all = { "clock" } -- what these say may be so on every server
+local of_all = { "clock" } -- these probes may fail on all servers at once
 for _, name in ipairs { "share", "gateway", "disk" } do
     of_all[#of_all + 1] = probes[name] and name
 end
@@ -178,12 +178,12 @@ if set.restarts > 0 then
     for _, name in ipairs(own) do
         services[name] = mail
     end
-    -- It is done when the slowest probe that had failed is ok again.
+    -- A restart is done when the slowest probe that had failed is ok again.
     local patience = math.max(set.restart_deadline, probes.api and set.api_every + 5 or 0)
     repairs[1] = remedies.restart { services = services, on = "holder", attempts = set.restarts,
         taken = taken, within = set.restarts_within, deadline = patience }
 end
--- First: without the address, as after a move that was called off, no restart brings an answer.
+-- First: without the address, as after a cancelled move, a restart would not help.
 table.insert(repairs, 1, remedies.put_address_back { probe = "floating", within = set.restarts_within,
     deadline = set.deadline })
 
@@ -196,7 +196,7 @@ local start = set.order == "address-first" and { add, mail.start } or { mail.sta
 
 local parts = { function(node) return floating_ip.look(node) end, mail.look }
 
--- Check: what must be so before it is needed, and what `baton cluster` shows. ----------------------
+-- Check: what must be ready before a failover, and what `baton cluster` shows. ----------------------
 
 local failover_file = set.failover_file or set.service_folder .. "/failoverConfig.xml"
 local old_paths = { set.mail_folder, table.unpack(set.old_paths) }
@@ -208,7 +208,7 @@ local to_check = {
     licence_days = set.licence_days, licence_until = set.licence_until, api = set,
 }
 
--- Set-up: a fresh installation, or one that is there, onto the share. ------------------------
+-- Set-up: a fresh installation, or an existing one, onto the share. ------------------------
 
 local address = { start = add, stop = remove, look = floating_ip.look }
 local steps = smartermail_setup.steps {
@@ -237,7 +237,7 @@ return policy {
     fence       = { hook "fence" },
     verify      = smartermail.seen_by_clients(set, probes.announced),
 
-    -- An alarm from outside takes the place of the patience above; the other guards keep their say.
+    -- An external alarm skips the waiting times above; the other guards still apply.
     alerts        = set.alerts == "command" and { down = "failover", clear = "failback" } or nil,
     controls      = { "unit", "smtp_port", "imap_port" },
     own           = own,

@@ -1,12 +1,12 @@
 --- For: SmarterMail on two (or more) Windows servers behind a Network Load Balancing cluster, its
 --- mail and system files on an SMB share, as "Configuring SmarterMail for Failover" sets it up.
---- Nodes are entered by <winrm> or <ssh shell="powershell"/>; nothing is installed on them.
+--- Baton logs in by <winrm> or <ssh shell="powershell"/>; nothing is installed on the servers.
 ---
 --- SmarterMail runs where the baton is and nowhere else: one node of the cluster is started at a
 --- time, and with it the service and the application pool. The steps are those of the document's
---- four scripts, in their order; each waits until it sees what it wants.
+--- four scripts, in their order; each waits until its result is confirmed.
 ---
---- To change: put <set name="…" value="…"/> into the group. What there is, with its default, is the
+--- To change: put <set name="…" value="…"/> into the group. The settings and their defaults are in the
 --- table below. The cluster's address, the share, gateway and witnesses are attributes of the group.
 --- On every server the initial host state of the NLB node must be Stopped, the port rules Single
 --- Host, and the service MailService must not start by itself.
@@ -35,60 +35,60 @@ local set = settings.read {
     service_folder   = -- of system files, before they came onto the share
         settings.path "C:\\Program Files (x86)\\SmarterTools\\SmarterMail\\Service",
     mail_folder      = settings.path "C:\\SmarterMail", -- before it came onto the share
-    old_paths        = settings.paths(), -- further prefixes that became the share, with commas between
+    old_paths        = settings.paths(), -- further prefixes that became the share, comma-separated
     local_paths      = settings.paths(), -- prefixes that each server has on its own disk
     failover_file    = settings.path(), -- failoverConfig.xml in the service folder
-    order            = settings.choice { "nlb-first", "service-first" }, -- of a start and a stop
+    order            = settings.choice { "nlb-first", "service-first" }, -- order of a start and a stop
 
-    -- How often and how patiently to look (seconds; fall and rise: times in a row).
+    -- Probe intervals and timeouts (seconds; fall and rise: results in a row).
     every            = settings.number(5, 0.05),
     timeout          = settings.number(3, 0.05),
     fall             = settings.number(3, 1),
     rise             = settings.number(2, 1),
     parts_every      = settings.number(15, 0.05), -- NLB node, service, pool
-    share_every      = settings.number(30, 0), -- 0: not asked, if Baton has no login at the share
-    disk             = "C:\\Windows\\Temp", -- a folder on each server's own disk, which is written to; "": none
+    share_every      = settings.number(30, 0), -- 0: not probed, if Baton has no login at the share
+    disk             = "C:\\Windows\\Temp", -- folder for a write test of each server's own disk; "": no test
     clock_every      = settings.number(60, 0.05),
-    max_skew         = settings.number(2, 0), -- of the clocks
+    max_skew         = settings.number(2, 0), -- largest allowed clock offset
 
-    -- Where the service listens; 0: not asked.
+    -- Where the service listens; 0: not probed.
     smtp_port        = settings.number(25, 0, 65535),
     submission_port  = settings.number(587, 0, 65535),
     imap_port        = settings.number(143, 0, 65535),
     pop3_port        = settings.number(110, 0, 65535),
     web_port         = settings.number(80, 0, 65535),
     web_path         = "/",
-    winrm_port       = settings.optional "number", -- that is probed; else that of each node's <winrm> or <ssh>
+    winrm_port       = settings.optional "number", -- port to probe; default: that of <winrm> or <ssh>
 
-    -- SmarterMail's own API (version 17 and newer); only where url, user and secret are set.
+    -- SmarterMail's own API (version 17 and newer); used only if url, user and secret are set.
     api_url          = settings.optional "string", -- https, because a password is sent
     api_user         = settings.optional "string", -- a system administrator
     api_secret       = settings.optional "string", -- name of the <secret> with the password
     api_ca_file      = settings.optional "string", -- instead of the system's
     api_services     = settings.optional "string", -- that must run, by the API's names: "smtp, imap"
     api_every        = settings.number(30, 1),
-    spool_growth     = settings.number(500, 0), -- messages more within spool_over: an alert. 0: none
+    spool_growth     = settings.number(500, 0), -- alert at this many more messages within spool_over; 0: off
     spool_over       = settings.number(900, 1),
-    licence_days     = settings.number(14, 0), -- fewer are left: an alert. 0: none
+    licence_days     = settings.number(14, 0), -- alert if fewer days are left; 0: off
     licence_every    = settings.number(21600, 1),
-    licence_until    = settings.optional "string", -- "2027-06-30", where no API says it
+    licence_until    = settings.optional "string", -- "2027-06-30", if the API does not report it
 
     -- When to act (seconds).
-    restarts         = settings.number(1, 0), -- in place, before the holder is given up
+    restarts         = settings.number(1, 0), -- restarts on the holder before a failover
     restarts_within  = settings.number(600, 1),
-    fail_after       = settings.number(0, 0), -- the holder unfit for so long
+    fail_after       = settings.number(0, 0), -- fail over when the holder is unfit this long
     failback         = true,
-    failback_after   = settings.number(600, 0), -- the preferred server fit for so long
-    max_moves        = settings.optional "number", -- of older versions: no effect
-    window           = settings.optional "number", -- the same
+    failback_after   = settings.number(600, 0), -- fail back when the preferred server is fit this long
+    max_moves        = settings.optional "number", -- obsolete: no effect
+    window           = settings.optional "number", -- obsolete: no effect
     settle           = settings.number(15, 0),
     deadline         = settings.number(60, 0.1), -- for a start or stop of the service
     nlb_deadline     = settings.number(30, 0.1), -- for a start or stop of the NLB node
     look_deadline    = settings.number(10, 0.1),
     drain            = settings.number(0, 0), -- minutes for connections to end, in a planned move
-    start_attempts   = settings.number(3, 1), -- a start that fails, before it is undone
-    unconfirmed      = settings.choice { "hold", "fence" }, -- a holder that can't be seen out
-    alerts           = settings.choice { "ignore", "observe", "command" }, -- of your monitoring system
+    start_attempts   = settings.number(3, 1), -- tries before a start is undone
+    unconfirmed      = settings.choice { "hold", "fence" }, -- if the holder can't be confirmed out
+    alerts           = settings.choice { "ignore", "observe", "command" }, -- use of your monitoring's alarms
 
     -- With unconfirmed="fence": the file server cuts a silent server off; see baton-smartermail(7).
     fence_share      = settings.optional "string", -- the file server, as ssh calls it: "root@nas01"
@@ -119,7 +119,7 @@ local function often(spec)
     return spec
 end
 
--- What a look at the server itself says of one of its parts.
+-- Probes one part of the service on the server itself.
 local function looked_at(look)
     return probe.custom { every = set.parts_every, timeout = set.look_deadline, fall = set.fall, rise = 1,
         on = "holder", pure = true, run = look }
@@ -133,7 +133,7 @@ local probes = {
     service = looked_at(parts.mail.look),
     pool    = parts.web and looked_at(parts.web.look) or nil,
 }
--- Unknown, where the server can't be asked, they are nothing against it.
+-- If the server is unreachable these are unknown, which does not count against it.
 local needs, own, tolerated = {}, { "service" }, { "clock", "nlb", "service" }
 if parts.web then
     own[2], tolerated[4] = "pool", "pool"
@@ -145,7 +145,7 @@ for _, name in ipairs(names) do
     probes[name] = clients[name]
     needs[#needs + 1], own[#own + 1] = name, name
 end
-local taken -- another machine with the cluster's address explains what is asked there, and nothing else
+local taken -- an address conflict explains only the probes at the cluster's address
 if group.floating then
     probes.neighbour = nlb.address_probe { every = set.every }
     tolerated[#tolerated + 1] = "neighbour"
@@ -162,7 +162,7 @@ if share then
     probes.share_access = fence.share_probe(share, 2 * set.parts_every)
     tolerated[#tolerated + 1] = "share_access"
 end
--- A spool that grows and a licence that ends move nothing: the next server has the same.
+-- A growing spool or an expiring licence causes no move: the next server would have the same problem.
 for name, made in pairs(smartermail.api_probes(set)) do
     probes[name], names[#names + 1] = made, name
 end
@@ -177,7 +177,7 @@ if group.gateway then
     probes.gateway = isolation.gateway_probe { every = 10, timeout = 5 }
     tolerated[#tolerated + 1] = "gateway"
 end
--- With alerts="observe" what your monitoring system says of a server is one more probe of it.
+-- With alerts="observe" your monitoring system's alarm for a server counts as one more probe.
 if set.alerts == "observe" then
     probes.monitoring = probe.alert {}
     tolerated[#tolerated + 1] = "monitoring"
@@ -185,7 +185,7 @@ end
 
 -- Guard: is a node fit, is it time to move? ---------------------------------------------------
 
--- What fails on all servers alike is nothing against one of them; one that can't be reached can't
+-- A probe that fails on all servers counts against none of them. An unreachable server can't
 -- be told to start anything.
 local shared = { "share" }
 local serves_well = fitness.needs { shared = shared, tolerated = tolerated, table.unpack(needs) }
@@ -195,7 +195,7 @@ local function fit(node)
     return (node.holds and serves_well or could_serve)(node)
 end
 
-local of_all = { "clock" } -- what these say may be so on every server
+local of_all = { "clock" } -- these probes may fail on all servers at once
 for _, name in ipairs { "share", "gateway", "disk" } do
     of_all[#of_all + 1] = probes[name] and name
 end
@@ -220,14 +220,14 @@ if set.restarts > 0 then
         local of_pool = (name == "web" or name == "pool") and parts.web
         services[name] = of_pool or parts.mail
     end
-    -- It is done when the slowest probe that had failed is ok again.
+    -- A restart is done when the slowest probe that had failed is ok again.
     local patience = math.max(set.deadline, set.parts_every + 5, probes.api and set.api_every + 5 or 0)
     repairs[1] = remedies.restart { services = services, on = "holder", reach = "winrm", attempts = set.restarts,
         taken = taken, within = set.restarts_within, deadline = patience }
 end
 
--- A node of the cluster that was stopped by hand, or by a move that was called off. Such a move may have
--- stopped the pool, too, and no look would miss that.
+-- A node of the cluster that was stopped by hand, or by a move that was cancelled. Such a move may have
+-- stopped the pool, too, and no check would notice that.
 local function put_back(node)
     local done, why = cluster.start_on(node)
     if done and parts.web and parts.web.look(node) == false then
@@ -247,7 +247,7 @@ else
     stop[2], start[2] = parts.mail.stop, parts.mail.start
 end
 if set.order == "service-first" then
-    -- The address comes when all behind it runs.
+    -- The address comes last, when everything behind it runs.
     table.remove(start, 1)
     start[#start + 1] = cluster.start
 end
@@ -255,9 +255,9 @@ end
 -- A pool without the service serves nobody, and IIS starts it with the server.
 local looks = { cluster.look, parts.mail.look }
 
--- With unconfirmed="fence". Where only the NLB node did not stop, another server stops it. A service that can't
--- be seen goes on without its clients, and writes to the share: it is out only when it is cut off that, too.
--- Else the power is switched off, by the hook.
+-- With unconfirmed="fence". If only the NLB node did not stop, another server stops it. An unreachable service
+-- keeps running without clients and writes to the share: it is out only when it is cut off from the share, too.
+-- Otherwise the fence hook switches the power off.
 local levels = { fence.nlb { interface = set.interface, deadline = set.nlb_deadline, services = { parts.mail } } }
 if share then
     levels[2] = fence.all("fence: no clients and no share",
@@ -269,7 +269,7 @@ if share then
 end
 levels[#levels + 1] = hook "fence"
 
--- Check: what the document wants to be so, and what its page of servers shows. ----------------------
+-- Check: what the document requires, and what its page of servers shows. ----------------------
 
 local failover_file = set.failover_file or set.service_folder .. "\\failoverConfig.xml"
 local old_paths = { set.mail_folder, table.unpack(set.old_paths) }
@@ -282,7 +282,7 @@ local to_check = {
 local checks = smartermail_checks.checks(to_check)
 checks[#checks + 1] = share and fence.share_check(share)
 
--- Set-up: a fresh installation, or one that is there, onto the share. ------------------------------
+-- Set-up: a fresh installation, or an existing one, onto the share. ------------------------------
 
 local steps = smartermail_setup.steps {
     start = parts.web and { cluster, parts.mail, parts.web } or { cluster, parts.mail },
@@ -311,7 +311,7 @@ return policy {
     fence       = levels,
     verify      = smartermail.seen_by_clients(set, probes.neighbour),
 
-    -- An alarm from outside takes the place of the patience above; the other guards keep their say.
+    -- An external alarm skips the waiting times above; the other guards still apply.
     alerts        = set.alerts == "command" and { down = "failover", clear = "failback" } or nil,
     controls      = { "interface", "service", "pool" },
     own           = own,

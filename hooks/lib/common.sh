@@ -14,10 +14,10 @@ began=$(date +%s) deadline=8
 # Exit codes as in sysexits(3).
 EX_TEMPFAIL=75
 EX_CONFIG=78
-# Of batond: this program is not for that group, so it says neither yes nor no.
+# Exit code for batond: this hook is not for that group, so it says neither yes nor no.
 EX_NOT_MINE=199
 
-# `baton hooks test` says so: then what would change something only looks.
+# True under `baton hooks test`: hooks then only check, and change nothing.
 is_test() { [ "${BATON_TEST:-}" = yes ]; }
 
 give_up() { # CODE WORD...
@@ -28,7 +28,7 @@ give_up() { # CODE WORD...
 }
 
 # The settings are in /etc/baton/NAME.conf, where NAME is what the program is called by, without a number. So
-# 50-update-dns-db, a link to update-dns, reads update-dns-db.conf. Those that only tell share notify.conf.
+# 50-update-dns-db, a link to update-dns, reads update-dns-db.conf. The notify hooks share notify.conf.
 own_settings() {
     name=${program#[0-9][0-9]-}
     case $name in
@@ -100,7 +100,7 @@ need() { # PROGRAM...
 
 # $work: a folder that goes when we do.
 make_work() {
-    work=$(mktemp -d "${TMPDIR:-/tmp}/baton-hook.XXXXXX") || give_up $EX_TEMPFAIL "no room for a message"
+    work=$(mktemp -d "${TMPDIR:-/tmp}/baton-hook.XXXXXX") || give_up $EX_TEMPFAIL "can't create a temporary folder"
     trap 'rm -rf "$work"' EXIT
     trap 'exit 143' TERM INT HUP
 }
@@ -201,11 +201,11 @@ sentence() {
     failover) what="failover begins" ;;
     failback) what="planned move begins" ;;
     completed) what="move completed and verified" ;;
-    cancelled) what="move cancelled, nothing changed hands" ;;
+    cancelled) what="move cancelled, the holder is unchanged" ;;
     failed) what="move FAILED and was undone" ;;
     rogue)
         what="a node serves WITHOUT THE BATON and is stopped"
-        ! is_over || what="what served without the baton is stopped"
+        ! is_over || what="the node that served without the baton is stopped"
         ;;
     remedy)
         what="a remedy is tried"
@@ -217,7 +217,7 @@ sentence() {
     resumed) what="resumed" ;;
     adopted) what="the serving node was found and left as it is" ;;
     lease) what="the lease: ${BATON_WHY:-it changed}" ;;
-    unready) what="not ready for a move: ${BATON_WHY:-something is not as it must be}" ;;
+    unready) what="not ready for a move: ${BATON_WHY:-a readiness check failed}" ;;
     ready) what="ready for a move again" ;;
     drilled) what="drill done: ${BATON_WHY:-there and back}" ;;
     drill-failed) what="drill FAILED: ${BATON_WHY:-see the history}" ;;

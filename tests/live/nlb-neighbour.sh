@@ -31,7 +31,7 @@ for _, case in ipairs {
     { "02:bf:0a:09:00:64", true, "the cluster answers for 10.9.0.100" },
     { "03:bf:0a:09:00:64", true, "the cluster answers for 10.9.0.100" },
     { "01:00:5e:7f:00:64", true, "the cluster answers for 10.9.0.100" },
-    { "52:54:00:00:00:02", false, "52:54:00:00:00:02 has 10.9.0.100, too: take it away there" },
+    { "52:54:00:00:00:02", false, "52:54:00:00:00:02 has 10.9.0.100, too: remove the address there" },
     { "02:bf:0a:09:00:64", true, "the cluster answers for 10.9.0.100" },
 } do
     local mac, wanted, words = table.unpack(case)

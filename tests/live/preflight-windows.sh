@@ -199,7 +199,7 @@ ok "two of one priority" red nlb-priority server02 "1, not 2"
 ok "what to type changes no other node" is fail nlb-priority server02 \
     "1, not 2 on server02: Get-NlbClusterNode -NodeName server02.example.org | Set-NlbClusterNode -HostPriority 2"
 ok "starts by itself" red autostart server02 Auto
-ok "an account that reaches nothing" red account server02 "LocalService reaches no share"
+ok "an account that reaches nothing" red account server02 "LocalService can't access a network share"
 ok "scripts are forbidden" red remoting server02 "Restricted"
 ok "bound to all addresses" red iis server02 "bound to *:443:mail.example.org"
 ok "a port on the server's own address" red ports server02 "bound to another address: 127.0.0.3:25"

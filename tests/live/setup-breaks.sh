@@ -134,7 +134,7 @@ ends 1 migrate --yes >/dev/null
 echo "other since 1999" >"$LAB_DIR/share/.baton-share"
 rm -rf "$LAB_DIR/monitor/state"
 ok "somebody else brings data to the share: refused" ends 1 migrate --yes
-ok "and says so" says "If that is over, remove .baton-share there"
+ok "and says so" says "If that has ended, remove .baton-share there"
 ok "taken back" ends 0 migrate --undo --yes
 ok "their mark stays" grep -q other "$LAB_DIR/share/.baton-share"
 
@@ -144,7 +144,7 @@ fresh
 sed "s,name=\"mail_folder\" value=\"[^\"]*\",name=\"mail_folder\" value=\"/srv\"," "$LAB_DIR/monitor/baton.xml" >"$LAB_DIR/monitor/nested.xml"
 ok "mail data around the share: not planned" ends 1 migrate --dry-run --config "$LAB_DIR/monitor/nested.xml"
 ok "mail data around the share: refused" ends 1 migrate --yes --config "$LAB_DIR/monitor/nested.xml"
-ok "and says so" says "are one in the other"
+ok "and says so" says "overlap: correct one"
 fresh
 sed "s,name=\"mail_folder\" value=\"[^\"]*\",name=\"mail_folder\" value=\"$LAB_SHARE/\",; s,name=\"old_paths\" value=\",&$MAIL\, ," \
     "$LAB_DIR/monitor/baton.xml" >"$LAB_DIR/monitor/same.xml"
@@ -162,7 +162,7 @@ ends 1 migrate --yes >/dev/null
 lab_on server01 rm "$MAIL/Spool/1.eml"
 ok "a share that was not empty: migrated too" ends 1 migrate --yes
 ok "what others have there stays" test -e "$LAB_DIR/share/theirs"
-ok "and what it may mean is said" says "look through the Spool folder"
+ok "and what it may mean is said" says "check the Spool folder"
 
 # ---- Files that are not what they should be -------------------------------------------------------
 

@@ -295,11 +295,11 @@ do_as_told() {
     local said
     said=$(tail -n 5 "$LAB_DIR/said")
     case $said in
-    *"Is all of it there? If so, go on after: rm "*)
+    *"Is all of it there? If so, run this and try again: rm "*)
         story+=" (told to remove .baton-count)"
         rm -f "$LAB_DIR"/{share,server01/disk}/.baton-count
         ;;
-    *"If it is: take all back by --undo, and begin anew"*)
+    *"If it is, run with --undo and start again"*)
         story+=" (told to begin anew)"
         run_once --undo
         ;;

@@ -97,7 +97,7 @@ ok "to the downtime" ends 1 migrate --yes
 rm "$own/smartermail/Spool/1.eml" # sent
 ok "on to the licence" ends 1 migrate --yes
 ok "what is sent is not there to be sent twice" test ! -e "$share/Spool/1.eml"
-ok "it says that there is more" says "1 more were there, and stay"
+ok "it says that there is more" says "1 other files were already there"
 ok "and so it does" grep -q theirs "$share/archive/1"
 ok "what was put aside is removed by a person only" ends 0 migrate --clean --yes
 ok "then it is gone" test ! -e "$share/.baton-replaced"
@@ -148,7 +148,7 @@ begin migrate --yes
 ok "the last copy has been made" wait_for 60 grep -q "^done  *1[2-5]/" "$LAB_DIR/last.begun"
 echo "came by hand" >"$own/smartermail/$users/by-hand"
 ok "mail comes on the old disk after it" begun_ends 1
-ok "it is named" says "/Users): begin this again"
+ok "it is named" says "/Users): run the command again"
 ok "server01 serves from there" serves server01
 ok "begun again" to_the_end migrate
 ok "it has that mail, too" same_mail

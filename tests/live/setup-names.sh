@@ -103,13 +103,13 @@ fresh
 all >"$LAB_DIR/before"
 lab_baton_configure mail_folder=smartermail || die "no configuration could be written"
 ok "a path that is not whole: refused" ends 1 migrate --yes
-ok "and says which" says 'set name="mail_folder": a whole path'
+ok "and says which" says 'set name="mail_folder": expected an absolute path'
 ok "and what" says 'not "smartermail"'
 lab_baton_configure "mail_folder=/srv/own/mail&#10;box" || die "no configuration could be written"
 ok "one with a line end in it: refused before anything is done" ends 1 migrate --yes
 lab_baton_configure "old_paths=/oldstore, Inc" || die "no configuration could be written"
 ok "an old path that is a word: refused" ends 1 migrate --yes
-ok "and says so" says 'set name="old_paths": a whole path'
+ok "and says so" says 'set name="old_paths": expected an absolute path'
 ok "nothing was changed" is_as "$LAB_DIR/before"
 
 echo "$passed passed, $failed failed"

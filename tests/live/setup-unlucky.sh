@@ -61,7 +61,7 @@ lab_ssh server01 systemctl start smartermail.service
 echo accepted >"$share/$users/later.eml" && by_mail "$share/$users/later.eml"
 let_copies_go server01
 ok "a mail comes meanwhile on the share" begun_ends 1
-ok "it is not left behind there" says "the service goes on from the share"
+ok "it is not left behind there" says "the service runs from the share again"
 ok "server01 serves" serves server01
 ok "taken back" ends 0 migrate --undo --yes
 ok "with that mail" test -e "$own/$users/later.eml"

@@ -67,7 +67,7 @@ change 'lab.fill(lab.server01, { [S .. "\\Domains\\a.test\\theirs.grp"] = "their
 ok "on to the licence, with a file there that is in use until the stop" ends 1 migrate --yes
 ok "which is replaced then" is 'return at(S .. "\\Domains\\a.test\\Users\\9.eml")' "mail 9, read"
 ok "it says that there is more, and what that may mean" says \
-    "2 more were there, and stay: look through the Spool folder, or mail is sent twice"
+    "2 other files were already there: check the Spool folder, or mail is sent twice"
 ok "theirs stay" is 'return at(S .. "\\archive\\2019.eml") == "theirs"
     and at(S .. "\\Domains\\a.test\\theirs.grp") == "theirs"' true
 fresh
@@ -85,7 +85,7 @@ ok "and is not put aside; what looks the same, and is not, is replaced" is "$ASI
 fresh
 change 'lab.fill(lab.server01, { [S .. "\\.baton-share"] = "f00d root on monitor2, 2026-12-22 15:00" })'
 ok "somebody else migrates to that share" ends 1 migrate --yes
-ok "and is named" says 'root on monitor2 brings data to \\NAS01\SmarterMail, since 2026-12-22 15:00'
+ok "and is named" says 'root on monitor2 is migrating data to \\NAS01\SmarterMail, since 2026-12-22 15:00'
 ok "nothing was done to the servers" is_as "$work/before.hosts" hosts
 
 # ---- Changed in the moment in which it was copied -------------------------------------------------------
@@ -108,7 +108,7 @@ begin migrate --yes
 ok "the last copy of the mail has been made" wait_for grep -q "^done  *13/" "$work/last.begun"
 change 'lab.fill(lab.server01, { [user "by-hand.eml"] = "new" })'
 ok "mail comes on the old disk after it" begun_ends 1
-ok "it is named" says "begin this again, and it is copied once more"
+ok "it is named" says "run the command again to copy it once more"
 ok "server01 serves from there" serves server01
 change 'lab.server01.faults = {}'
 ok "begun again" ends 1 migrate --yes

@@ -55,7 +55,7 @@ ok "what came, went and changed meanwhile did so on the share" is "$SAME_MAIL" 5
 ok "the last copy was after the stop" is "$COPY_AFTER_STOP" true
 ok "it says that both sides are the same" says "53 files with 5370 bytes, the same on both sides"
 ok "and that what was replaced, or had gone, is put aside" grep -qE \
-    '1 that were replaced, or had gone, are in .*SmarterMail.\.baton-replaced.20[0-9]{2}-[0-9]{2}-[0-9]{2}-[0-9]{6},' "$work/last"
+    '1 replaced or deleted files are kept in .*SmarterMail.\.baton-replaced.20[0-9]{2}-[0-9]{2}-[0-9]{2}-[0-9]{6},' "$work/last"
 ok "where it is: not sent, read and deleted" is "$ASIDE" "1.eml waits, 7.eml mail 7, 8.eml mail 8"
 ok "server02 serves" serves server02
 ok "server01 does not" stopped server01

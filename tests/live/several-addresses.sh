@@ -101,7 +101,7 @@ ok "all have come" has server02 "$all"
 ok "each is announced: the client knows it without asking" within 5 client_knows server02
 ok "the service answers at each" greet server02
 ok "each is probed" within 20 json_says '[.nodes[1].probes[] | select(.name | test("^address[23]$")).status] == ["ok", "ok"]'
-ok "the holder does not take itself for another machine" is_not_told "too: take it away"
+ok "the holder does not take itself for another machine" is_not_told "too: remove the address"
 
 address server02 del "$six/64"
 ok "a lost one is put back" within 20 has server02 "$all"

@@ -119,7 +119,7 @@ end)
 test("share: without an address there is nobody to keep out", function()
     local host = minihost.new {}
     local level = host.require "fence".share { server = "nas01", addresses = { server01 = "10.9.0.1; reboot" } }
-    refuses(function() level.run(host.node "server01") end, "is no IP address, which the file server could keep out")
+    refuses(function() level.run(host.node "server01") end, "is not an IP address, so the file server can't block it")
 end)
 
 test("share: preflight finds an address that the fence would miss", function()
@@ -170,9 +170,9 @@ test("nlb: a service that can't be seen stopped would go on without its clients"
     local runs = true
     local mail = { look = function() return runs, runs == nil and "no answer" or "MailService runs" end }
     local level = host.require "fence".nlb { interface = "WAN", services = { mail } }
-    equal({ level.run(node) }, { false, "MailService runs: without its clients it would go on there" })
+    equal({ level.run(node) }, { false, "MailService runs: it would keep running there without clients" })
     runs = nil
-    equal({ level.run(node) }, { false, "no answer: without its clients it would go on there" })
+    equal({ level.run(node) }, { false, "no answer: it would keep running there without clients" })
     equal(#host.requests, 0)
     runs = false
     equal((level.run(node)), true)
@@ -211,7 +211,7 @@ test("powershell: no value gets out of its quotes", function()
         end
     end
     equal(powershell.quote "WAN", "'WAN'")
-    refuses(function() powershell.quote "a\0b" end, "no zero byte")
+    refuses(function() powershell.quote "a\0b" end, "must not contain a zero byte")
 end)
 
 test("powershell: a script logs in at the share if one of its values is a path there", function()

@@ -50,7 +50,7 @@ end)
 
 test("holder_unfit_for: a time that is none is refused when the policy is loaded", function()
     local guards = minihost.new {}.require "guards"
-    refuses(function() guards.holder_unfit_for("5") end, 'of at least 0 is wanted, not the text "5"')
+    refuses(function() guards.holder_unfit_for("5") end, 'expected at least 0 seconds, not the text "5"')
     refuses(function() guards.preferred_fit_for(-1) end, "preferred_fit_for")
 end)
 
@@ -128,7 +128,8 @@ end)
 test("grace: no second move too soon", function()
     local host = minihost.new { group = { moves = { 400, 20 } } }
     local guards = host.require "guards"
-    equal({ guards.grace(60)(nil, host.group) }, { false, "the last move is 20 s of 60 s ago", 40 })
+    equal({ guards.grace(60)(nil, host.group) },
+        { false, "the last move was 20 s ago, and the grace time is 60 s", 40 })
     equal((guards.grace(20)(nil, host.group)), true)
     host.group.moves = {}
     equal((guards.grace(60)(nil, host.group)), true)
@@ -137,8 +138,10 @@ end)
 test("not_flapping and grace: ages and times have fractions", function()
     local host = minihost.new { group = { moves = { 20.417, 0.25 } } }
     local guards = host.require "guards"
-    equal({ guards.grace(60)(nil, host.group) }, { false, "the last move is 0.2 s of 60 s ago", 59.75 })
-    equal({ guards.grace(0.5)(nil, host.group) }, { false, "the last move is 0.2 s of 0.5 s ago", 0.25 })
+    equal({ guards.grace(60)(nil, host.group) },
+        { false, "the last move was 0.2 s ago, and the grace time is 60 s", 59.75 })
+    equal({ guards.grace(0.5)(nil, host.group) },
+        { false, "the last move was 0.2 s ago, and the grace time is 0.5 s", 0.25 })
     equal({ guards.not_flapping { moves = 3, within = 7.5 }(nil, host.group) }, { true, "1 of 3 moves within 7.5 s" })
     equal({ guards.not_flapping { moves = 1, within = 7.5 }(nil, host.group) },
         { false, "flapping: 1 moves within 7.5 s, 1 are allowed", 7.25 })
@@ -180,7 +183,7 @@ test("isolation: any answer counts, a refusal too; silence of all does not", fun
     equal({ host.requests[1].kind, host.requests[1].timeout }, { "ping", 0.4 })
     equal({ host.requests[2].host, host.requests[2].port }, { "192.0.2.7", 53 })
     silent["192.0.2.7"] = nil
-    equal({ look(0.8) }, { true, "heard from witness 192.0.2.7:53" })
+    equal({ look(0.8) }, { true, "answer from witness 192.0.2.7:53" })
     host.group.witnesses = { "[2001:db8::7]:53" }
     look(0.8)
     equal(host.requests[#host.requests].host, "2001:db8::7")
@@ -190,7 +193,7 @@ end)
 
 test("isolation: while the gateway answers no witness is asked", function()
     local host = minihost.new { group = { gateway = "10.9.0.254", witnesses = { "192.0.2.7:53" } } }
-    equal({ host.require "isolation".look(0.8) }, { true, "heard from gateway 10.9.0.254" })
+    equal({ host.require "isolation".look(0.8) }, { true, "answer from gateway 10.9.0.254" })
     equal(#host.requests, 1)
 end)
 
@@ -200,7 +203,7 @@ test("not_isolated: a heartbeat that fails counts once the gateway has answered 
         { uplink = observed "resting" })
     local guard = host.require "guards".not_isolated("uplink", { probe = "alive", fails_in = 0.2 })
     equal({ guard(target, host.group) },
-        { false, "server01 is silent, and so may be all others: waiting for uplink" })
+        { false, "server01 is silent, but the controller may be cut off: waiting for uplink" })
     holder.uplink = observed("ok", { since_for = 600, seen_for = 0.25 })
     equal((guard(target, host.group)), true)
 end)
@@ -220,10 +223,10 @@ test("not_isolated: what was seen while it was cut off does not count", function
         smtp = observed("failed", { seen_for = 1.5, latency = 1 }) }, { uplink = observed "resting" })
     local guard = host.require "guards".not_isolated "uplink"
     equal({ guard(target, host.group) },
-        { false, "the controller may have been cut off until 2 s ago: waiting for a fresh look by smtp" })
+        { false, "the controller may have been cut off until 2 s ago: waiting for a new smtp probe" })
     holder.smtp = observed("failed", { seen_for = 0.5, latency = 1, last = "ok" })
     equal({ guard(target, host.group) },
-        { false, "server01 may be well again: the last look by smtp did not fail" })
+        { false, "server01 may be well again: the last smtp probe did not fail" })
     holder.smtp = observed("failed", { seen_for = 0.5, latency = 1 })
     equal((guard(target, host.group)), true)
     holder.smtp = observed "ok" -- unfit for another reason
@@ -234,7 +237,7 @@ test("better_place: a fault of the shared thing waits for a fresh look from the 
     local host, holder, target = pair({ smtp = observed "ok", share = observed("failed", { since_for = 2 }) },
         { smtp = observed "ok", share = observed("ok", { seen_for = 8 }) })
     local guard = host.require "guards".better_place { shared = { "share" }, own = { "smtp" } }
-    equal({ guard(target, host.group) }, { false, "share failed on server01: waiting for a fresh look from server02" })
+    equal({ guard(target, host.group) }, { false, "share failed on server01: waiting for a new probe from server02" })
     target.share = observed("ok", { seen_for = 1, last = "failed" })
     equal((guard(target, host.group)), false)
     target.share = observed("ok", { seen_for = 1 })

@@ -75,10 +75,10 @@ end)
 
 test("postfix: a setting that it doesn't know, or of the wrong kind, is refused", function()
     refuses(function() postfix { evrey = 1 } end, 'set name="evrey": this policy has no such setting; there are: ')
-    refuses(function() postfix { every = "often" } end, 'set name="every": a number is wanted, not "often"')
-    refuses(function() postfix { fall = 0 } end, 'set name="fall": at least 1 is wanted, not "0"')
-    refuses(function() postfix { standby = "warm" } end, 'one of hot, cold is wanted, not "warm"')
-    refuses(function() postfix { failback = 1 } end, 'set name="failback": a boolean (true or false) is wanted')
+    refuses(function() postfix { every = "often" } end, 'set name="every": expected a number, not "often"')
+    refuses(function() postfix { fall = 0 } end, 'set name="fall": expected at least 1, not "0"')
+    refuses(function() postfix { standby = "warm" } end, 'expected one of hot, cold, not "warm"')
+    refuses(function() postfix { failback = 1 } end, 'set name="failback": expected a boolean (true or false)')
 end)
 
 local function verdicts(param, first, second)
@@ -112,7 +112,7 @@ test("postfix: a share that failed everywhere moves nothing, whichever node noti
     local failed = observed("failed", { since_for = 3, detail = "stale file handle" })
     local _, _, moves, why = verdicts({}, { share = failed }, { share = observed("ok", { seen_for = 9 }) })
     equal(moves, false)
-    says(why, "share failed on server01: waiting for a fresh look from server02")
+    says(why, "share failed on server01: waiting for a new probe from server02")
     local one, two
     one, two, moves, why = verdicts({}, { share = failed }, { share = failed })
     equal({ one.fit, two.fit, moves }, { false, false, false })
@@ -352,7 +352,7 @@ end
 test("a group needs no floating address to be ready", function()
     equal({ addresses_of({}, "10.9.0.1", "10.9.0.2") }, { true, "no floating address is configured" })
     equal({ addresses_of({ floating = "10.9.0.100/24" }, "10.9.0.1", "10.9.0.2") },
-        { true, "10.9.0.100, and 2 of the servers" })
+        { true, "10.9.0.100, and 2 server addresses" })
 end)
 
 test("no two servers have the same address", function()

@@ -161,7 +161,7 @@ test("api: only services that must run are missed", function()
     local _, probes, node = api_with(answers, { api_services = "smtp, xmpp" })
     equal({ probes.api.run(node) }, { false, "not running: xmpp" })
     answers.services = '{"services":{"smtp":true}}'
-    equal({ probes.api.run(node) }, { nil, 'the API: it knows no service "xmpp"' })
+    equal({ probes.api.run(node) }, { nil, 'the API knows no service "xmpp"' })
     answers.services = '{"services":{"smtp":true,"xmpp":true}}'
     equal({ probes.api.run(node) }, { true, "all its services run" })
 end)
@@ -178,15 +178,15 @@ test("api: what it does not say is unknown, not failed", function()
     end
     equal(said[1], "the API: no JSON: no value at byte 1")
     equal(said[3], "the API: it is null")
-    equal(said[7], "the API's token has run out")
+    equal(said[7], "the API's token has expired")
     equal(said[8], "the API: no route")
     equal(#host.requests, 10) -- after 401 it logged in again
     answers["authenticate-user"] = { code = 403, detail = "HTTP status 403" }
     answers.services = { code = 401 }
     probes.api.run(node)
-    equal({ probes.api.run(node) }, { nil, "the API lets nobody in: HTTP status 403" })
+    equal({ probes.api.run(node) }, { nil, "API login failed: HTTP status 403" })
     answers["authenticate-user"] = '{"success":false}'
-    equal({ probes.api.run(node) }, { nil, "the API lets nobody in: it gives no token" })
+    equal({ probes.api.run(node) }, { nil, "API login failed: it gives no token" })
 end)
 
 test("api: a spool grows when it was shorter all the time before", function()
@@ -324,9 +324,9 @@ test("json: what is there is read, and nothing else", function()
     for text, why in pairs {
         [""] = "no value at byte 1", ["{"] = "a name in quotes is missing at byte 2", ["[1,]"] = "no value at byte 4",
         ["{\"a\" 1}"] = "a colon is missing at byte 6", ["01"] = "no value", ["1."] = "no value", ["+1"] = "no value",
-        ["[1 2]"] = "a comma or ] is missing at byte 4", ["nul"] = "no value", ["1 2"] = "there is more at byte 3",
-        ['"a'] = "a text that does not end at byte 1", ['"a\nb"'] = "a text that does not end",
-        ['"\\ud800"'] = "an escape that JSON does not have", ['"\\x"'] = "an escape that JSON does not have",
+        ["[1 2]"] = "a comma or ] is missing at byte 4", ["nul"] = "no value", ["1 2"] = "extra text at byte 3",
+        ['"a'] = "an unterminated string at byte 1", ['"a\nb"'] = "an unterminated string",
+        ['"\\ud800"'] = "an unknown escape", ['"\\x"'] = "an unknown escape",
         [("["):rep(100)] = "deeper than 64 levels", ["NaN"] = "no value", ["'a'"] = "no value",
     } do
         local read, said = json.read(text)

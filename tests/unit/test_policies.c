@@ -503,7 +503,7 @@ START_TEST(smartermail_wants_whole_paths)
     } else {
         ck_assert_msg(policy == NULL, "%s is taken", paths[_i].value);
         ck_assert_msg(strstr(error.text, paths[_i].name) != NULL, "%s", error.text);
-        ck_assert_msg(strstr(error.text, "a whole path") != NULL, "%s", error.text);
+        ck_assert_msg(strstr(error.text, "an absolute path") != NULL, "%s", error.text);
     }
     sim_free(sim);
 }

@@ -342,7 +342,7 @@ START_TEST(an_action_that_is_already_so_is_not_run)
                         "look = function(node) return node:exec { command = { 'ok' } } end } }"));
     end = fake_task(POLICY_START, 0, 0, 10000);
     ck_assert_int_eq(end.result.outcome, GROUP_OK);
-    ck_assert_str_eq(end.detail, "already so");
+    ck_assert_str_eq(end.detail, "already done");
 }
 END_TEST
 
@@ -357,14 +357,14 @@ START_TEST(after_a_start_without_a_good_end_a_stop_runs_whatever_a_look_says)
         "start = { action { run = function() end } },\n"
         "stop = { action { run = function() stops = stops + 1 return stops < 2, 'no pid' end,\n"
         "look = function() return true, 'stopped ' .. stops end } } }");
-    ck_assert_str_eq(fake_task(POLICY_STOP, 0, 0, 10000).detail, "already so");
+    ck_assert_str_eq(fake_task(POLICY_STOP, 0, 0, 10000).detail, "already done");
     fake_group->node[0].must_stop = true;
     end = fake_task(POLICY_STOP, 0, 0, 10000);
     ck_assert_int_eq(end.result.outcome, GROUP_OK);
     ck_assert_str_eq(end.detail, "stopped 1");
     end = fake_task(POLICY_STOP, 0, 0, 10000); /* it complains, and there is nothing to stop */
     ck_assert_int_eq(end.result.outcome, GROUP_OK);
-    ck_assert_str_eq(end.detail, "already so");
+    ck_assert_str_eq(end.detail, "already done");
 }
 END_TEST
 

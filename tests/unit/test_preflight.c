@@ -117,8 +117,8 @@ START_TEST(all_is_so)
     cli_says(
         "mail  15 of 15 passed\n\ngroup  server01  server02  \n"
         " ok                        there are two servers or more: 2 servers: server01, server02\n"
-        " ok                        the clients have an address that no server has for its own: "
-        "10.9.0.100, and 2 of the servers\n"
+        " ok                        the clients' address is not a server's own address: "
+        "10.9.0.100, and 2 server addresses\n"
         "         ok        ok      the thing is there: it is\n"
         " ok                        all is well: it is\n"
         "         ok        ok      it is reached, by this policy's own word: it is\n"

@@ -263,7 +263,7 @@ START_TEST(they_answer)
     readiness_ask_all(readiness, 8);
     fake_idle();
     ck_assert_str_eq(find("servers", GROUP_NOBODY)->detail, "2 servers: server01, server02");
-    ck_assert_str_eq(find("addresses", GROUP_NOBODY)->detail, "10.9.0.100, and 2 of the servers");
+    ck_assert_str_eq(find("addresses", GROUP_NOBODY)->detail, "10.9.0.100, and 2 server addresses");
     ck_assert_int_eq(find("reached", 1)->outcome, GROUP_OK);
     ck_assert_int_eq(find("share-same", GROUP_NOBODY)->outcome, GROUP_OK);
 }
