@@ -10,8 +10,7 @@ _Noreturn void memory_end(size_t wanted)
 {
     /* Standard error has no buffer, so this needs no memory. */
     fprintf(
-        stderr,
-        "%s: no memory is left, %zu bytes were wanted: it ends here. Nothing recorded is lost.\n",
+        stderr, "%s: out of memory (%zu bytes were needed), exiting. Nothing recorded is lost.\n",
         program_invocation_short_name, wanted);
     _Exit(MEMORY_EXIT);
 }

@@ -70,7 +70,7 @@ static void check_asked(
             report_add(
                 report, BATON_INVALID, group->file, group->node[i].line,
                 "<%s> has the address %s of node \"%s\", which is silent when that node fails: "
-                "name a router, or a machine that is no node",
+                "name a router, or a machine that is not a node",
                 element, address, group->node[i].name != NULL ? group->node[i].name : "?");
         }
     }
@@ -78,7 +78,7 @@ static void check_asked(
         report_add(
             report, BATON_INVALID, group->file, group->line,
             "group \"%s\": <%s> has the floating address %s, which is silent when a node fails: "
-            "name a router, or a machine that is no node",
+            "name a router, or a machine that is not a node",
             group->name != NULL ? group->name : "?", element, address);
     }
 }
@@ -111,8 +111,8 @@ static void check_loopback(
             value_on_loopback(address->ip) && !value_on_loopback(group->node[i].address)) {
             report_add(
                 report, BATON_INVALID, group->file, address->line,
-                "group \"%s\": no client reaches the floating address %s: choose one of the nodes' "
-                "network",
+                "group \"%s\": no client can reach the floating address %s: choose an address in "
+                "the nodes' network",
                 group->name != NULL ? group->name : "?", address->ip);
             return;
         }
@@ -192,8 +192,8 @@ static void check_same_node(
                 (!same_address(one->address, two->address) || one->transport != two->transport)) {
                 report_add(
                     report, BATON_INVALID, b->file, two->line,
-                    "node \"%s\" is another server in group \"%s\" (%s:%d): one name, one "
-                    "address and one way to reach it",
+                    "node \"%s\" is a different server in group \"%s\" (%s:%d): give it the same "
+                    "address and the same way to reach it in both",
                     two->name, a->name != NULL ? a->name : "?", a->file, one->line);
             }
         }
@@ -304,8 +304,8 @@ void check_config(const struct config *config, struct report *report)
     if (strlen(config->control_socket) > socket_max) {
         report_add(
             report, BATON_INVALID, config->file, 0,
-            "<control>: socket %s is longer than %zu characters, which is all that a UNIX socket "
-            "can have: choose a shorter path",
+            "<control>: socket %s is longer than %zu characters, the limit for a UNIX socket: "
+            "choose a shorter path",
             config->control_socket, socket_max);
     }
     if (config->user != NULL && !user_exists(config->user)) {

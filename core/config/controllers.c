@@ -44,15 +44,15 @@ void controllers_check(const struct config *config, struct report *report)
     if (config->peers != NULL) {
         report_add(
             report, BATON_INVALID, config->file, pool->line,
-            "<controllers> share groups whose nodes have no Baton of their own, <peers> say that "
-            "each has one: remove one of the two");
+            "<controllers> is for nodes without a Baton of their own, <peers> for a Baton on each "
+            "node: remove one of the two");
     }
     if (pool->ttl_ms % 1000 != 0 || pool->ttl_ms > 3600000 || pool->renew_ms < 10 ||
         needs_ms > pool->ttl_ms) {
         report_add(
             report, BATON_INVALID, config->file, pool->line,
-            "<controllers>: a ttl is a whole number of seconds, up to an hour, and holds two "
-            "renewals and %g s: with renew=\"%gs\" it is at least %gs, not %gs",
+            "<controllers>: the ttl must be a whole number of seconds, up to an hour, and cover "
+            "two renewals and %g s: with renew=\"%gs\" it must be at least %gs, not %gs",
             (double)(CONFIG_POOL_STOP_MS + CONFIG_POOL_MARGIN_MS) / 1000,
             (double)pool->renew_ms / 1000, ceil((double)needs_ms / 1000),
             (double)pool->ttl_ms / 1000);
@@ -80,9 +80,8 @@ void controllers_settle(struct config *config, bool here, const char *self, stru
     if (pool->self != NULL && !value_name(pool->self, &wants)) {
         report_add(
             report, BATON_INVALID, config->file, pool->line,
-            "<controllers>: \"%.64s\" can't be this one's name, which is %s: say self=\"NAME\" "
-            "here, "
-            "or batond --node NAME",
+            "<controllers>: \"%.64s\" can't be this controller's name, which must be %s: set "
+            "self=\"NAME\" here, or batond --node NAME",
             pool->self, wants);
     }
 }

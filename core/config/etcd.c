@@ -55,7 +55,7 @@ static void check_plain(const struct reader *r, const xmlNode *node, const struc
             report_add(
                 r->report, BATON_INVALID, r->file, xml_line(node),
                 "<etcd>: on the way to %s anybody can read and change who holds the baton: use "
-                "https, or say allow-plain=\"yes\" where nobody else is on that network",
+                "https, or set allow-plain=\"yes\" if nobody else is on that network",
                 url);
         }
     }

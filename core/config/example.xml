@@ -1,15 +1,16 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- A configuration of batond with everything that there is. Check yours with
+<!-- A configuration of batond that shows all settings. Check yours with
      batond and its option "check". Relative paths are relative to
-     this file. Only <group> with its <policy> and <node>s must be there. -->
+     this file. Only <group> with its <policy> and <node>s is required. -->
 <baton>
-  <!-- <daemon user="baton"/>: who batond becomes where root starts it. systemd starts it as that. -->
+  <!-- <daemon user="baton"/>: the user that batond changes to if root starts it. systemd starts
+       it as that user. -->
   <!-- The journal: who holds the baton. On a local disk, never on the share. Observations
        are removed after `keep`; moves stay for ever. -->
   <state directory="/var/lib/baton" keep="7d"/>
   <control socket="/run/baton/control.sock"/>
   <!-- The web page and the API, by https; "baton token add" lets people and programs in.
-       On this machine only, if nobody says more:
+       By default it listens on this machine only. To open it to the network:
        <api address="0.0.0.0" certificate="monitor.pem" key="monitor.key" client-ca="staff.pem">
          <client name="alice" role="operator"/>
        </api> -->
@@ -24,10 +25,10 @@
     <!-- The floating address that clients use, and the interface that it is put on. -->
     <address ip="10.9.0.100/24" interface="eth0"/>
     <share path="/srv/mail"/>
-    <!-- Is the controller itself cut off? One that answers is enough. -->
+    <!-- Baton asks these to see whether it is cut off itself. One answer is enough. -->
     <gateway address="10.9.0.254"/>
     <witness address="10.9.0.253" port="53"/>
-    <!-- <readiness every="10m"/>: how often the checks of `baton preflight` are made by batond -->
+    <!-- <readiness every="10m"/>: how often batond runs the checks of `baton preflight` -->
     <!-- <smartermail failover-config="failoverConfig.xml"/>: address, share and IsEnabled
          of an existing SmarterMail failover -->
 
@@ -42,7 +43,7 @@
     </node>
     <node name="server02" address="10.9.0.2" priority="2">
       <!-- identity, known-hosts and config name files; host is where ssh connects to, if
-           that isn't the node's address. What isn't said is left to OpenSSH. -->
+           that isn't the node's address. OpenSSH's defaults apply to the rest. -->
       <ssh user="root" port="22"/>
       <!-- A Windows node instead, on which nothing is installed:
            <winrm user="baton" password="webhook"/>

@@ -53,8 +53,7 @@ static void failover_take(
         if (found->line[i] != 0) {
             report_add(
                 report, BATON_INVALID, file, xml_line(node),
-                "<%s> is there twice (first in line %d): which one counts is not known, keep one",
-                names[i], found->line[i]);
+                "<%s> is there twice (first in line %d): keep one", names[i], found->line[i]);
             return;
         }
         found->line[i] = xml_line(node);

@@ -77,8 +77,8 @@ void guardian_read(const struct reader *r, const xmlNode *node, struct config_gr
     if (!r->peers) {
         report_add(
             r->report, BATON_INVALID, r->file, xml_line(node),
-            "<guardian>: it guards a lease, and there is none without <peers>: add that, or remove "
-            "this");
+            "<guardian>: it guards a lease, and there is none without <peers>: add <peers>, or "
+            "remove <guardian>");
     }
     for (child = take_next(node->children); child != NULL; child = take_next(child->next)) {
         if (take_is(child, "stop")) {

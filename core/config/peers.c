@@ -38,7 +38,7 @@ static void read_own_guardian(const struct reader *r, const xmlNode *node)
         report_add(
             r->report, BATON_INVALID, r->file, xml_line(node),
             "<guardian>: after how long does %s reset the machine? Add watchdog-timeout, like "
-            "\"5s\"; the ttl of the lease has to hold it",
+            "\"5s\"; the ttl of the lease must cover it",
             peers->watchdog);
     } else if (peers->watchdog == NULL && peers->times.watchdog_ms > 0) {
         report_add(
@@ -54,7 +54,8 @@ static void read_own_guardian(const struct reader *r, const xmlNode *node)
     if (!peers->guardian && peers->watchdog != NULL) {
         report_add(
             r->report, BATON_INVALID, r->file, xml_line(node),
-            "<guardian>: it is what feeds the watchdog: enable it, or remove the watchdog");
+            "<guardian>: only the guardian feeds the watchdog: enable the guardian, or remove the "
+            "watchdog");
     }
 }
 
@@ -144,8 +145,9 @@ static void check_stops(const struct config *config, struct report *report)
         if (sum_ms > config->peers->times.guardian_ms) {
             report_add(
                 report, BATON_INVALID, group->file, group->line,
-                "group \"%s\": the deadlines of its <stop>s make %g s, more than the %g s that the "
-                "<lease> leaves the guardian: make them shorter, or that longer",
+                "group \"%s\": the deadlines of its <stop>s add up to %g s, more than the %g s "
+                "that the <lease> leaves the guardian: shorten them, or give the guardian more "
+                "time",
                 group->name != NULL ? group->name : "?", (double)sum_ms / 1000,
                 (double)config->peers->times.guardian_ms / 1000);
         }
@@ -163,8 +165,8 @@ void peers_check(const struct config *config, struct report *report)
     if (peers->guardian_socket != NULL && strlen(peers->guardian_socket) > socket_max) {
         report_add(
             report, BATON_INVALID, config->file, peers->line,
-            "<guardian>: socket %s is longer than %zu characters, which is all that a UNIX socket "
-            "can have: name a shorter path with socket=",
+            "<guardian>: socket %s is longer than %zu characters, the limit for a UNIX socket: "
+            "name a shorter path with socket=",
             peers->guardian_socket, socket_max);
     }
     if (peers->health_address != NULL &&
@@ -244,8 +246,8 @@ void peers_settle(struct config *config, bool here, const char *self, struct rep
     if (peers == NULL && config->pool == NULL && self != NULL) {
         report_add(
             report, BATON_INVALID, config->file, 0,
-            "there is no <peers> and no <controllers>, so none of them is this one: leave out "
-            "--node %s",
+            "there is no <peers> and no <controllers>, so --node has no meaning: leave out --node "
+            "%s",
             self);
     }
     if (peers == NULL) {
@@ -265,9 +267,8 @@ void peers_settle(struct config *config, bool here, const char *self, struct rep
     if (peers->self == NULL || !is_known(config, peers->self)) {
         report_add(
             report, BATON_INVALID, config->file, peers->line,
-            "<peers>: which node is this one? %s %s is none of them (%s): say self=\"NODE\" here, "
-            "or "
-            "batond --node NODE",
+            "<peers>: which node is this one? %s %s is none of them (%s): set self=\"NODE\" here, "
+            "or batond --node NODE",
             from, peers->self != NULL ? peers->self : "?", list_nodes(config, text, sizeof text));
         return;
     }

@@ -71,8 +71,8 @@ static void read_node(const struct reader *r, const xmlNode *node, struct config
     if (r->peers && transports > 0) {
         report_add(
             r->report, BATON_INVALID, r->file, to->line,
-            "<node> \"%s\": with <peers> its own Baton acts there, and no other: remove <ssh/>, "
-            "<winrm/> and <local/>",
+            "<node> \"%s\": with <peers> only its own Baton acts there: remove <ssh/>, <winrm/> "
+            "and <local/>",
             to->name != NULL ? to->name : "?");
     } else if (!r->peers && transports != 1) {
         report_add(

@@ -317,7 +317,7 @@ static void on_invalid(void *arg, xmlErrorPtr found)
     size_t len = found->message != NULL ? strcspn(found->message, "\n") : 0;
 
     report_add(
-        w->report, BATON_INVALID, w->file, found->line, "against the schema: %.*s", (int)len,
+        w->report, BATON_INVALID, w->file, found->line, "not valid by the schema: %.*s", (int)len,
         found->message);
 }
 

@@ -33,7 +33,7 @@ char *take_text(const struct reader *r, const xmlNode *node, const char *name)
     if (i == 0 || value[i] != '\0' || i > VALUE_MAX) {
         report_add(
             r->report, BATON_INVALID, r->file, xml_line(node), "<%s>: %s %s", node->name, name,
-            i == 0             ? "is empty: say what, or leave it out"
+            i == 0             ? "is empty: give a value, or leave it out"
             : value[i] != '\0' ? "has a line break or a control character: remove it"
                                : "is longer than 4096 characters: shorten it");
         free(value);

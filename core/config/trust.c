@@ -86,7 +86,7 @@ static bool is_good(
 {
     if (rule == TRUST_FOLDER ? !S_ISDIR(st->st_mode) : !S_ISREG(st->st_mode)) {
         snprintf(
-            why, size, "%s is no %s: name another", path,
+            why, size, "%s is not a %s: name another", path,
             rule == TRUST_FOLDER ? "folder" : "regular file");
         return false;
     }

@@ -182,7 +182,7 @@ bool value_prefixed(const char *text, const char **wants)
     if (!parse_address(text, &family, bytes, &prefix) || prefix < 0 || !is_host(family, bytes)) {
         return false;
     }
-    *wants = "the address of a host: this one is the network's own, or for broadcast";
+    *wants = "the address of a host: this one is the network or broadcast address";
     return !is_network(family, bytes, prefix);
 }
 
@@ -273,7 +273,7 @@ bool value_prefix(const char *text, const char **wants)
 bool value_command(const char *text, const char **wants)
 {
     *wants =
-        "a program and its words with blanks between them. There is no shell: quotes and "
-        "signs like | ; & < > $ mean nothing; a word with a blank in it is an <arg value=\"…\"/>";
+        "a program and its arguments, separated by blanks. There is no shell: quotes and signs "
+        "like | ; & < > $ mean nothing; an argument with a blank in it is an <arg value=\"…\"/>";
     return text[0] != ' ' && strpbrk(text, "\"'`\\|;&<>$()\t") == NULL;
 }

@@ -49,7 +49,7 @@ static const char *advice(int code)
     case XML_ERR_DOCUMENT_EMPTY:
     case XML_ERR_DOCUMENT_END:
     case XML_ERR_TAG_NOT_FINISHED:
-        return "is it written to the end?";
+        return "is the file complete?";
     case XML_ERR_UNDECLARED_ENTITY:
     case XML_ERR_NAME_REQUIRED:
     case XML_ERR_ENTITYREF_SEMICOL_MISSING:
@@ -91,7 +91,7 @@ static xmlDoc *parse(const char *text, size_t len, const char *file, struct repo
         parser, text, (int)len, NULL, NULL, XML_PARSE_NONET | XML_PARSE_BIG_LINES);
     xmlSetStructuredErrorFunc(NULL, NULL);
     if (doc == NULL && !reading.reported) {
-        report_add(report, BATON_INVALID, file, 0, "is no XML that can be read");
+        report_add(report, BATON_INVALID, file, 0, "can't be read as XML");
     }
     if (reading.reported) {
         xmlFreeDoc(doc);
@@ -114,9 +114,9 @@ static char *slurp(int fd, const char *file, size_t *len, struct report *report)
         report_add(report, BATON_IO, file, 0, "can't be read: %s", strerror(errno));
     } else if (*len > XML_SIZE_MAX) {
         report_add(
-            report, BATON_LIMIT, file, 0, "larger than 16 MiB: this is no configuration of Baton");
+            report, BATON_LIMIT, file, 0, "larger than 16 MiB: this is not a Baton configuration");
     } else if (*len == 0) {
-        report_add(report, BATON_INVALID, file, 0, "is empty; is it written to the end?");
+        report_add(report, BATON_INVALID, file, 0, "is empty; is it still being written?");
     } else {
         return text;
     }
@@ -141,7 +141,7 @@ xmlDoc *xml_read(const char *file, struct report *report)
     if (fstat(fd, &st) != 0 || !S_ISREG(st.st_mode)) {
         report_add(
             report, BATON_INVALID, file, 0, "is %s; name the XML file",
-            S_ISDIR(st.st_mode) ? "a directory" : "no regular file");
+            S_ISDIR(st.st_mode) ? "a directory" : "not a regular file");
     } else if ((text = slurp(fd, file, &len, report)) != NULL) {
         doc = parse(text, len, file, report);
         free(text);

@@ -82,9 +82,8 @@ void batons_tell(struct daemon *daemon)
     if (!peers->guardian) {
         daemon_log(
             daemon, WORLD_WARNING, NULL,
-            "there is no guardian: if batond ends or hangs, what it serves runs on without a "
-            "baton, "
-            "and a second node will serve it too");
+            "there is no guardian: if batond ends or hangs, the service keeps running without a "
+            "baton, and a second node will serve it too");
     }
 }
 
@@ -114,8 +113,8 @@ void batons_tell_end(struct daemon *daemon)
         if (group->peers != NULL && group->holder == group->peers->self && left_ms > 0) {
             daemon_log(
                 daemon, WORLD_WARNING, group->name,
-                "nobody renews its lease from now on: it is stopped here by the guardian unless "
-                "batond is back within %.1f s. Next time: `baton failover %s --wait` first",
+                "the lease is no longer renewed: the guardian stops the service here unless batond "
+                "is back within %.1f s. Next time: `baton failover %s --wait` first",
                 (double)left_ms / 1000, group->name);
         }
     }

@@ -114,7 +114,7 @@ void become_tell(struct daemon *daemon)
     rights_say(text, sizeof text);
     daemon_log(
         daemon, WORLD_INFO, NULL, "%s%s", text,
-        geteuid() == 0 ? "; <daemon user=\"…\"/> in the configuration gives them up" : "");
+        geteuid() == 0 ? "; <daemon user=\"…\"/> in the configuration drops root's rights" : "");
     if (daemon->unfiltered[0] != '\0') {
         daemon_log(daemon, WORLD_WARNING, NULL, "%s", daemon->unfiltered);
     }

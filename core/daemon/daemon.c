@@ -252,7 +252,7 @@ enum baton_err daemon_run(struct daemon *daemon, struct baton_error *error)
     if (daemon->setup.shadow) {
         daemon_log(
             daemon, WORLD_WARNING, NULL,
-            "in shadow: it takes no action, and says what it would do; its state is in %s",
+            "in shadow: batond takes no action, and logs what it would do; its state is in %s",
             daemon->config->config->state_directory);
     }
     become_tell(daemon);

@@ -54,7 +54,7 @@ static const struct use
     winrm_ca = {FILE_READ_EACH_TIME, "the CA certificate for WinRM", "replace the file"},
     winrm_server = {
         SERVER_OF_WINRM, "the certificate of WinRM",
-        "give the HTTPS listener on that server a new one; see CERTIFICATES in batond(8)"};
+        "give the HTTPS listener on that server a new certificate; see CERTIFICATES in batond(8)"};
 
 struct seen { /* a file or a server */
     struct expiry *expiry;
@@ -257,12 +257,13 @@ static void say_later(const struct survey *survey, struct readiness_word *word)
 
     word->outcome = GROUP_OK;
     if (survey->first != NULL) {
-        text_append(&text, "the first ends on %.10s", date_text(survey->ends_ms, false, date));
+        text_append(
+            &text, "the first certificate ends on %.10s", date_text(survey->ends_ms, false, date));
     } else {
-        text_append(&text, "none with an end was found");
+        text_append(&text, "no certificate with an end date was found");
     }
     if (survey->unread != NULL) {
-        text_append(&text, "; %s has not shown its own", survey->unread->name);
+        text_append(&text, "; %s has not shown its certificate", survey->unread->name);
     }
 }
 

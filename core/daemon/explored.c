@@ -84,7 +84,7 @@ enum baton_err explored_read(
             object, "{s:s,s:I,s:b,s:b,s:i,s:I,s:s}", "digest", &digest, "wall_ms", &wall_ms,
             "complete", &complete, "failed", &failed, "faults", &explored->faults, "runs", &runs,
             "text", &text) != 0) {
-        err = baton_fail(error, BATON_INVALID, "%s: it can't be understood", path);
+        err = baton_fail(error, BATON_INVALID, "%s: has an unknown format", path);
     } else {
         explored->digest = strtoull(digest, NULL, 16);
         explored->wall_ms = wall_ms;

@@ -72,8 +72,8 @@ bool facts_hook_is_simulated(
     if (event != NULL) {
         snprintf(
             text, size,
-            "no program can be run in %.150s/%s.d: the simulated hook works, batond's would fail, "
-            "and each move with it; put one there; see baton-hooks(7)",
+            "no program can be run in %.150s/%s.d: the hook works in the simulation, but in batond "
+            "it would fail, and so would each move; put a program there; see baton-hooks(7)",
             hooks_directory, event);
         return true;
     }
@@ -82,9 +82,9 @@ bool facts_hook_is_simulated(
     }
     snprintf(
         text, size,
-        "no program can be run in %.150s/fence.d: the simulated fence works, batond's would fail; "
-        "put one there that switches the server off, or set unconfirmed to \"hold\"; see "
-        "baton-hooks(7)",
+        "no program can be run in %.150s/fence.d: the fence works in the simulation, but in batond "
+        "it would fail; put a program there that switches the server off, or set unconfirmed to "
+        "\"hold\"; see baton-hooks(7)",
         hooks_directory);
     return true;
 }
@@ -100,13 +100,13 @@ void facts_fence(
     if (config->peers != NULL) {
         snprintf(
             word->detail, sizeof word->detail,
-            "it stops before its lease is over, and the next one takes the baton");
+            "it stops the service before its lease ends, and the next server takes the baton");
         return;
     }
     if (!rules->fence_unconfirmed) {
         snprintf(
             word->detail, sizeof word->detail,
-            "hold: nothing moves by itself until you have seen to it (baton confirm-out)");
+            "hold: nothing moves until you confirm that it is off (baton confirm-out)");
         return;
     }
     if (lacks_fence(hooks_directory, rules)) {
@@ -123,7 +123,7 @@ void facts_fence(
         return;
     }
     snprintf(
-        word->detail, sizeof word->detail, "fence, then it moves: %s%s",
+        word->detail, sizeof word->detail, "fence, then the service moves: %s%s",
         fence->count > 0 ? fence->action[0].name : "", fence->count > 1 ? ", …" : "");
 }
 
@@ -156,7 +156,7 @@ static void say_explored(
         snprintf(
             word->detail, sizeof word->detail, "on %s, %lld runs, up to %d fault%s at once%s", date,
             (long long)explored->runs, explored->faults, explored->faults == 1 ? "" : "s",
-            explored->complete ? "" : ", not to the end");
+            explored->complete ? "" : ", incomplete");
     }
 }
 
@@ -183,7 +183,7 @@ void facts_explored(
 
     word->outcome = GROUP_UNKNOWN;
     if (err == BATON_NOT_FOUND) {
-        snprintf(word->detail, sizeof word->detail, "it never was, as far as is known here");
+        snprintf(word->detail, sizeof word->detail, "never explored");
     } else if (err != BATON_OK) {
         snprintf(word->detail, sizeof word->detail, "%.*s", GROUP_TEXT_MAX - 1, error.text);
     } else {

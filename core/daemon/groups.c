@@ -212,8 +212,8 @@ enum baton_err daemon_start_groups(struct daemon *daemon, struct baton_error *er
         }
         if (!config_is_ours(config, &config->group[i])) {
             daemon_log(
-                daemon, WORLD_INFO, config->group[i].name, "not watched: %s is none of its nodes",
-                config->peers->self);
+                daemon, WORLD_INFO, config->group[i].name,
+                "not watched: %s is not one of its nodes", config->peers->self);
             continue;
         }
         err = daemon_recall(daemon, &config->group[i], &memory, error);

@@ -17,13 +17,12 @@ static enum baton_err check_file(
     const char *file, const struct stat *status, struct baton_error *error)
 {
     if (!S_ISREG(status->st_mode)) {
-        return baton_fail(error, BATON_INVALID, "%s: is no regular file", file);
+        return baton_fail(error, BATON_INVALID, "%s: is not a regular file", file);
     }
     if ((status->st_mode & S_IWOTH) != 0) {
         return baton_fail(
             error, BATON_INVALID,
-            "%s: everybody may write it (mode %04o), and whoever does commands the nodes: chmod "
-            "o-w "
+            "%s: everybody may write it (mode %04o), and so run commands on the nodes: chmod o-w "
             "%s",
             file, (unsigned)status->st_mode & 07777, file);
     }
@@ -49,7 +48,7 @@ static enum baton_err read_all(
     if (n < 0 || used > size) {
         free(buffer);
         return baton_fail(
-            error, BATON_IO, "%s: %s", file, n < 0 ? strerror(errno) : "changes while it is read");
+            error, BATON_IO, "%s: %s", file, n < 0 ? strerror(errno) : "changed while it was read");
     }
     buffer[used] = '\0';
     *text = buffer;
@@ -106,7 +105,7 @@ enum baton_err loader_read_module(
     int n;
 
     if (!is_module_name(name)) {
-        return baton_fail(error, BATON_INVALID, "\"%.64s\" is no name of a module", name);
+        return baton_fail(error, BATON_INVALID, "\"%.64s\" is not a valid module name", name);
     }
     n = snprintf(file, file_size, "%s/%s.lua", want->lua_directory, name);
     if (n < 0 || (size_t)n >= file_size) {

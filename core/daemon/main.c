@@ -156,7 +156,7 @@ int main(int argc, char **argv)
     if (setup.config_file == NULL || optind != argc) {
         fputs(
             setup.config_file == NULL ? "batond: which configuration? Name it with --config FILE\n"
-                                      : "batond: there are no arguments but options\n",
+                                      : "batond: only options are allowed, no other arguments\n",
             stderr);
         fputs("Try `batond --help`.\n", stderr);
         return USAGE;

@@ -83,8 +83,8 @@ enum baton_err rehearse(
         policy_table(out->policy)->rules.list[GROUP_LIST_START].count) {
         setup->found(
             setup->arg, policy_file(out->policy), policy_line(out->policy),
-            "it is not explored, as no start action declares an effect: nobody has seen what it "
-            "does when things go wrong");
+            "it is not explored, as no start action declares an effect: the policy is untested "
+            "against faults");
         out->warnings++;
         return BATON_OK;
     }
@@ -153,7 +153,7 @@ void rehearsal_say(const struct rehearsal *rehearsal, char *text, size_t size)
     say_runs(rehearsal, text, size);
     used = strlen(text);
     if (endless[0] != '\0') {
-        snprintf(text + used, size - used, "; it never comes to rest: %s", endless);
+        snprintf(text + used, size - used, "; the group never settles: %s", endless);
     }
 }
 

@@ -187,8 +187,7 @@ static void take_new_groups(struct daemon *daemon, struct fresh *fresh)
             daemon_log(daemon, WORLD_INFO, group->name, "new group, from %s", group->file);
         } else {
             daemon_log(
-                daemon, WORLD_ALERT, group->name, "nobody watches it: %s; then reload again",
-                error.text);
+                daemon, WORLD_ALERT, group->name, "not watched: %s; then reload again", error.text);
         }
     }
 }

@@ -103,13 +103,14 @@ static enum baton_err check_machines(
         if (node->serving == GROUP_YES) {
             return baton_fail(
                 error, BATON_REFUSED,
-                "%s:%d: %s is to be another machine, or reached in another way, and serves: the "
-                "old one would go on. Move the service away first (baton failover %s), then reload",
+                "%s:%d: %s now names another machine or another way to reach it, but the old one "
+                "serves and would keep running. Move the service away first (baton failover %s), "
+                "then reload",
                 wanted->file, wanted->node[i].line, node->name, group->name);
         }
         return baton_fail(
             error, BATON_REFUSED,
-            "%s:%d: %s is to be another machine, or reached in another way, and the old one may "
+            "%s:%d: %s now names another machine or another way to reach it, and the old one may "
             "still serve. When it is switched off: baton confirm-out %s %s --reason \"how I "
             "know\"; then reload",
             wanted->file, wanted->node[i].line, node->name, group->name, node->name);
@@ -148,9 +149,9 @@ static enum baton_err check_controls(
         if (!same(now, before)) {
             return baton_fail(
                 error, BATON_REFUSED,
-                "%s:%d: group %s: \"%s\" is %s now and was %s, while %s serves: nobody would stop "
-                "that, nor see it. First baton pause %s, and stop the service there; then reload, "
-                "and baton resume %s",
+                "%s:%d: group %s: \"%s\" is %s now and was %s, while %s serves: Baton would "
+                "neither see nor stop the old service. First baton pause %s, and stop the service "
+                "there; then reload, and baton resume %s",
                 wanted->file, wanted->line, wanted->name, name, now != NULL ? now : "not set",
                 before != NULL ? before : "not set", group->node[serves].name, wanted->name,
                 wanted->name);
@@ -211,7 +212,7 @@ static enum baton_err check_group(
     if (i != was->n_nodes || i != wanted->n_nodes) {
         return baton_fail(
             error, BATON_REFUSED,
-            "%s:%d: the nodes of group %s, or their order, are others; that takes a restart",
+            "%s:%d: the nodes of group %s, or their order, have changed; that takes a restart",
             wanted->file, wanted->line, was->name);
     }
     config_site(daemon->config->config, was, &now);
@@ -244,10 +245,8 @@ enum baton_err reload_check(
     if (!batons_same(old->peers, config->peers)) {
         return baton_fail(
             error, BATON_REFUSED,
-            "%s:%d: <peers> is another one (store, lease, guardian, failsafe, health or which node "
-            "this "
-            "is); "
-            "that takes a restart: of one node after the other, each within its lease",
+            "%s:%d: <peers> has changed (store, lease, guardian, failsafe, health or which node "
+            "this is); that takes a restart of one node after the other, each within its lease",
             config->file, config->peers != NULL ? config->peers->line : 1);
     }
     if (!batons_same_pool(old->pool, config->pool)) {

@@ -50,7 +50,7 @@ static void on_took(void *arg, int group, bool known, struct group_memory *memor
         daemon_add_group(shared->daemon, shared->config[group], memory, &error) != BATON_OK) {
         daemon_log(
             shared->daemon, WORLD_ALERT, shared->group[group].group,
-            "nobody watches it: %s; then start this controller again", error.text);
+            "not watched: %s; then start this controller again", error.text);
         return;
     }
     daemon_trim_soon(shared->daemon);

@@ -62,7 +62,7 @@ static void trial_end(struct trial *trial, const struct baton_error *failed, con
         daemon_log(daemon, WORLD_INFO, NULL, "reloaded %s", daemon->config->config->file);
     } else {
         daemon_log(
-            daemon, WORLD_ALERT, NULL, "not reloaded, all goes on as it was: %s", failed->text);
+            daemon, WORLD_ALERT, NULL, "not reloaded, nothing has changed: %s", failed->text);
     }
     notify_send("READY=1");
     daemon_trim_soon(daemon);
@@ -151,7 +151,7 @@ static void on_deadline(evutil_socket_t fd, short what, void *arg)
     child_stop(trial->child);
     trial->child = NULL;
     baton_fail(
-        &error, BATON_TIMEOUT, "the check of the new policies did not end within %d s",
+        &error, BATON_TIMEOUT, "the check of the new policies timed out after %d s",
         TRIAL_PATIENCE_S + TRIAL_GROUP_S * trial->daemon->config->config->n_groups);
     trial_end(trial, &error, "");
 }
@@ -195,7 +195,7 @@ static enum baton_err start_child(struct trial *trial, struct baton_error *error
         trial->daemon->setup.node != NULL ? trial->daemon->setup.node : "");
     argv[6] = trial->daemon->setup.node != NULL ? node : NULL;
     if (!full_path(file, config, sizeof config)) {
-        return baton_fail(error, BATON_IO, "%s: can't say in which folder this is", file);
+        return baton_fail(error, BATON_IO, "%s: can't determine its folder", file);
     }
     trial->child = child_start(trial->children, &setup, why, sizeof why);
     if (trial->child == NULL) {
@@ -253,7 +253,7 @@ void trial_free(struct trial *trial)
     if (trial == NULL) {
         return;
     }
-    baton_fail(&error, BATON_REFUSED, "batond ends");
+    baton_fail(&error, BATON_REFUSED, "batond is exiting");
     trial_answer(&trial->now, &error, "");
     trial_answer(&trial->then, &error, "");
     event_free(trial->deadline);

@@ -91,7 +91,8 @@ enum baton_err directory_lock(const char *path, int *fd, struct baton_error *err
         return err;
     }
     if (snprintf(file, sizeof file, "%s/lock", path) >= PATH_MAX - 32) {
-        return baton_fail(error, BATON_INVALID, "state directory %.200s…: too long a name", path);
+        return baton_fail(
+            error, BATON_INVALID, "state directory %.200s…: the name is too long", path);
     }
     lock = open(file, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (lock < 0) {

@@ -265,7 +265,7 @@ static void journal_give(struct journal *j, struct job *job)
     if (full) {
         job->err = baton_fail(
             &job->error, BATON_LIMIT,
-            "journal: %d jobs wait already: the disk is too slow or hangs; look at its load",
+            "journal: %d jobs are already waiting: the disk is too slow or hangs; look at its load",
             JOBS_MAX);
         worker_hand_back(j, job);
     }

@@ -48,7 +48,7 @@ static void *reader(void *arg)
             DL_DELETE(j->reads, job);
             j->n_reads--;
             job->err =
-                full ? baton_fail(&job->error, BATON_REFUSED, "journal: it closes") : BATON_OK;
+                full ? baton_fail(&job->error, BATON_REFUSED, "journal: it is closing") : BATON_OK;
             pthread_mutex_unlock(&j->mutex);
             journal_reader_answer(j, &store, job);
             pthread_mutex_lock(&j->mutex);
@@ -104,7 +104,7 @@ void reader_give(struct journal *j, struct job *job)
     if (full) {
         job->err = baton_fail(
             &job->error, BATON_LIMIT,
-            "journal: %d questions to the history wait already; ask again in a moment", READS_MAX);
+            "journal: %d history queries are already waiting; try again in a moment", READS_MAX);
         worker_hand_back(j, job);
     }
 }

@@ -99,7 +99,7 @@ static enum baton_err take_all(
     while ((rc = sqlite3_step(stmt)) == SQLITE_ROW) {
         if (!read_record(stmt, site, &record)) {
             return store_damaged(
-                store->file, "its records have numbers that were never given", error);
+                store->file, "its records have numbers that were never assigned", error);
         }
         recall_take(memory, &record, text_at(stmt, 5), sqlite3_column_int64(stmt, 9), stranger);
     }

@@ -82,8 +82,8 @@ enum baton_err store_fail(const struct store *store, const char *what, struct ba
     if (rc == SQLITE_INTERRUPT) {
         return baton_fail(
             error, BATON_TIMEOUT,
-            "the history is too long to look through all of it: after %d s that was given up; name "
-            "a time, a group, or a node and its probe",
+            "the history is too long to search: timed out after %d s; name a time, a group, or a "
+            "node and its probe",
             JOURNAL_READ_MS / 1000);
     }
     if (rc == SQLITE_BUSY || rc == SQLITE_LOCKED) {
@@ -205,7 +205,7 @@ static enum baton_err check_file(struct store *store, bool thorough, struct bato
     if (application != STORE_APPLICATION) {
         return baton_fail(
             error, BATON_INVALID,
-            "%s is a database, but no journal of Baton: name another state directory", store->file);
+            "%s is a database, but not a Baton journal: name another state directory", store->file);
     }
     if (version > STORE_VERSION) {
         return baton_fail(
@@ -349,7 +349,7 @@ static enum baton_err look_at_file(const char *file, bool *exists, struct baton_
     }
     if (*exists && !S_ISREG(st.st_mode)) {
         return baton_fail(
-            error, BATON_INVALID, "journal %s is no regular file: move it away", file);
+            error, BATON_INVALID, "journal %s is not a regular file: move it away", file);
     }
     if (*exists && st.st_size == 0) {
         return store_damaged(file, "it is empty", error);

@@ -67,8 +67,8 @@ enum baton_err worker_restore(struct journal *j, struct baton_error *error)
     if (restored) {
         baton_fail(
             &said, BATON_IO,
-            "journal %s was deleted or replaced while batond runs: a new one has everything that "
-            "was in it; what was put in its place is kept beside it (.found)",
+            "journal %s was deleted or replaced while batond runs: batond wrote a new one with all "
+            "its records; any file that replaced it is kept beside it (.found)",
             j->store->file);
         journal_worker_say(j, said.text);
     }

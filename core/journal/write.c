@@ -98,7 +98,7 @@ static enum baton_err write_record(
                 : baton_fail(
                       error, BATON_BUG,
                       "journal %s: group %s has another record number %lld already: two writers, "
-                      "or a journal of an older time was put back; restart batond",
+                      "or an older journal was restored; restart batond",
                       store->file, r->group, (long long)r->seq);
 }
 
@@ -179,8 +179,8 @@ enum baton_err store_write_observations(
     if (!store_keep_reserve(store)) {
         return baton_fail(
             error, BATON_IO,
-            "journal %s: no space is left on its file system but for records of moves; free some "
-            "(df -h %s)",
+            "journal %s: its file system is nearly full, only moves are still recorded; free some "
+            "space (df -h %s)",
             store->file, store->file);
     }
     err = store_run(store, "PRAGMA synchronous = NORMAL; BEGIN IMMEDIATE", "write", error);

@@ -26,18 +26,20 @@ enum baton_err lease_check_times(const struct lease_times *times, struct baton_e
 
     if (times->ttl_ms < 2000 || times->ttl_ms > 3600000 || times->ttl_ms % 1000 != 0) {
         return baton_fail(
-            error, BATON_INVALID, "the ttl of a lease is a whole number of seconds, 2 to 3600");
+            error, BATON_INVALID,
+            "the ttl of a lease must be a whole number of seconds, 2 to 3600");
     }
     if (times->renew_ms < 10 || times->stop_ms < 1 || times->guardian_ms < 1 ||
         times->watchdog_ms < 0) {
         return baton_fail(
-            error, BATON_INVALID, "renew is at least 10 ms; stop and guardian are above 0");
+            error, BATON_INVALID,
+            "renew must be at least 10 ms; stop and guardian must be above 0");
     }
     if (times->margin_ms < margin_least_ms(times)) {
         return baton_fail(
             error, BATON_INVALID,
             "a margin of %" PRId64 " ms is too small: with a ttl of %" PRId64
-            " ms and clocks that differ by %d millionths it is at least %" PRId64 " ms",
+            " ms and clocks that differ by %d millionths it must be at least %" PRId64 " ms",
             times->margin_ms, times->ttl_ms, LEASE_DRIFT_PPM, margin_least_ms(times));
     }
     if (sum_ms > times->ttl_ms) {

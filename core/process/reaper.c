@@ -26,7 +26,7 @@ static bool renounce(const struct program *program)
 /* As spawn.c's caller would say it; no more than a fork of ours may do. */
 static void complain(const char *name, int error)
 {
-    const char *why = error == ENOENT ? ": there is no such program\n" : ": that is not allowed\n";
+    const char *why = error == ENOENT ? ": there is no such program\n" : ": permission denied\n";
 
     if (write(2, "can't run ", 10) < 0 || write(2, name, strlen(name)) < 0 ||
         write(2, why, strlen(why)) < 0) {

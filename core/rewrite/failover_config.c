@@ -434,7 +434,8 @@ static enum baton_err check_wanted(const char *const wanted[SETTINGS], struct ba
             len = charset_decode(&utf8, (const uint8_t *)at, left, &c);
             if (len <= 0 || c < 0x20) {
                 return baton_fail(
-                    error, BATON_INVALID, "<%s> can't be set: that is no text of UTF-8", names[i]);
+                    error, BATON_INVALID, "<%s> can't be set: the value is not valid UTF-8",
+                    names[i]);
             }
         }
     }
@@ -474,7 +475,7 @@ enum baton_err failover_config_edit(
     }
     if (err == BATON_OK && !edit(scan, &all, wanted)) {
         err = baton_fail(
-            error, BATON_INVALID, "what is to be set can't be written in the file's encoding, %s",
+            error, BATON_INVALID, "the new value can't be written in the file's encoding, %s",
             scan->rewrite->charset.name);
     }
     rewrite_free(scan->rewrite);

@@ -38,7 +38,7 @@ static bool unexpected(struct rewrite *rewrite, uint32_t c, const char *wanted)
 {
     char name[16];
 
-    return rewrite_fail(rewrite, "%s where %s is wanted", rewrite_name(c, name), wanted);
+    return rewrite_fail(rewrite, "%s where %s is expected", rewrite_name(c, name), wanted);
 }
 
 /* ---- Values ------------------------------------------------------------------------------ */

@@ -48,7 +48,7 @@ static bool flush(struct rewrite *rewrite)
     rewrite->count.bytes_out += (int64_t)len;
     if (!rewrite->sink(rewrite->arg, (const char *)rewrite->out, len)) {
         rewrite->failed =
-            baton_fail(rewrite->error, BATON_IO, "what is rewritten can't be put away");
+            baton_fail(rewrite->error, BATON_IO, "the rewritten text can't be written");
         return false;
     }
     return true;
@@ -88,8 +88,8 @@ static bool put_char(struct rewrite *rewrite, uint32_t c)
 
     if (len == 0) {
         return rewrite_fail(
-            rewrite, "%s of what is to be put in is not in the file's encoding, %s",
-            rewrite_name(c, name), rewrite->charset.name);
+            rewrite, "%s of the new path is not in the file's encoding, %s", rewrite_name(c, name),
+            rewrite->charset.name);
     }
     return rewrite_out(rewrite, bytes, (size_t)len);
 }
@@ -109,7 +109,7 @@ bool rewrite_put(struct rewrite *rewrite, const char *text, enum value_kind kind
     bool ok = true;
 
     if (kind == VALUE_CDATA && strstr(text, "]]>") != NULL) {
-        return rewrite_fail(rewrite, "what is to be put in has \"]]>\", and CDATA ends there");
+        return rewrite_fail(rewrite, "the new path has \"]]>\", and CDATA ends there");
     }
     while (ok && *text != '\0') {
         uint32_t c = rewrite_utf8(&text);
@@ -259,7 +259,7 @@ enum baton_err rewrite_feed(
 
     rewrite->error = error;
     if (rewrite->failed != BATON_OK) {
-        return baton_fail(error, rewrite->failed, "it was given up before");
+        return baton_fail(error, rewrite->failed, "the rewrite has already failed");
     }
     sha256_add(rewrite->sha_in, bytes, len);
     if (!rewrite->decided) {
@@ -280,7 +280,7 @@ enum baton_err rewrite_end(
 
     rewrite->error = error;
     if (rewrite->failed != BATON_OK) {
-        return baton_fail(error, rewrite->failed, "it was given up before");
+        return baton_fail(error, rewrite->failed, "the rewrite has already failed");
     }
     if (!rewrite->decided) {
         ok = rewrite_begin(rewrite, &nothing, &len, true);
@@ -369,7 +369,7 @@ static enum baton_err take_rule(
     bool forward, back;
 
     if (from->from == NULL || from->to == NULL || !is_utf8(from->from) || !is_utf8(from->to)) {
-        return baton_fail(error, BATON_INVALID, "a path to rewrite is no text of UTF-8");
+        return baton_fail(error, BATON_INVALID, "a path to rewrite is not valid UTF-8");
     }
     if (stem(from->from) == 0 || stem(from->to) == 0) {
         return baton_fail(

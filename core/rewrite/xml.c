@@ -72,7 +72,7 @@ static bool element_named(struct rewrite *rewrite)
     struct xml *xml = &rewrite->xml;
 
     if (xml->depth == DEPTH_MAX) {
-        return rewrite_fail(rewrite, "more than %d elements, one in another", DEPTH_MAX);
+        return rewrite_fail(rewrite, "more than %d nested elements", DEPTH_MAX);
     }
     if (xml->watch != NULL && xml->n_tag + 4 >= (int)sizeof xml->tag) { /* it may have been cut */
         return rewrite_fail(rewrite, "an element with a name of more than 250 bytes");
@@ -88,7 +88,7 @@ static bool element_close(struct rewrite *rewrite)
     struct xml *xml = &rewrite->xml;
 
     if (xml->depth == 0 || xml->open[xml->depth - 1] != xml->name) {
-        return rewrite_fail(rewrite, "not well-formed: an end tag that is not that of the element");
+        return rewrite_fail(rewrite, "not well-formed: an end tag that does not match its element");
     }
     xml->depth--;
     if (xml->watch != NULL) {

@@ -151,7 +151,7 @@ bool xml_reference(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size
     xml->reference[xml->n_reference] = '\0';
     meant = referred(xml->reference);
     if (meant == 0) {
-        return rewrite_fail(rewrite, "&%s; stands for nothing here", xml->reference);
+        return rewrite_fail(rewrite, "&%s; is not a known entity", xml->reference);
     }
     xml->state = xml->back;
     return prefix_char(rewrite, meant, xml->held.raw, xml->held.len);

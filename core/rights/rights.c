@@ -139,8 +139,8 @@ enum baton_err rights_become(const char *user, bool guarded, struct baton_error 
     }
     if (geteuid() != 0) {
         return baton_fail(
-            error, BATON_REFUSED, "only root can become the user %s: start it as one of the two",
-            user);
+            error, BATON_REFUSED,
+            "only root can become the user %s: start batond as root or as that user", user);
     }
     if (guarded) {
         allow_guardian();

@@ -26,8 +26,7 @@ int main(void)
     char why[160];
 
     if (geteuid() == 0) {
-        return runner_fail(
-            "it runs programs that are to have no rights, so start it as another user than root");
+        return runner_fail("it runs programs without privileges, so don't start it as root");
     }
     rights_settle();
     if (!filter_load(why, sizeof why)) {

@@ -270,11 +270,11 @@ enum baton_err runner_serve(int fd, bool listens, struct baton_error *error)
     enum baton_err err = BATON_OK;
 
     if (runner.base == NULL) {
-        return baton_fail(error, BATON_IO, "its loop can't begin: %s", strerror(errno));
+        return baton_fail(error, BATON_IO, "can't start the event loop: %s", strerror(errno));
     }
     signal(SIGPIPE, SIG_IGN);
     if (!runner_begin(&runner, fd)) {
-        err = baton_fail(error, BATON_IO, "its loop can't watch for calls: %s", strerror(errno));
+        err = baton_fail(error, BATON_IO, "can't watch for calls: %s", strerror(errno));
     } else {
         event_base_dispatch(runner.base);
     }

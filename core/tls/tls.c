@@ -44,8 +44,8 @@ static bool load_key(SSL_CTX *tls, const char *file, char *why, size_t size)
         ERR_clear_error();
         snprintf(
             why, size,
-            "key %s has a passphrase, which nobody is there to type: openssl pkey -in %s -out "
-            "FILE writes it without",
+            "key %s has a passphrase, which Baton can't enter: openssl pkey -in %s -out FILE "
+            "writes a copy without one",
             file, file);
         return false;
     }

@@ -102,7 +102,7 @@ static void read_fault(xmlNode *fault, struct wsman_answer *answer)
     } else {
         snprintf(
             answer->why, sizeof answer->why, "%s",
-            text[0] != '\0' ? text : "a fault of which the host gives no reason");
+            text[0] != '\0' ? text : "a fault for which the host gives no reason");
     }
 }
 
@@ -124,7 +124,7 @@ static enum baton_err add_stream(
     data = base64_decode((const char *)text, &len);
     xmlFree(text);
     if (data == NULL) {
-        return baton_fail(error, BATON_INVALID, "a stream of the answer is no base64");
+        return baton_fail(error, BATON_INVALID, "a stream of the answer is not base64");
     }
     stream->text = realloc(stream->text, stream->len + len + 1);
     memcpy(stream->text + stream->len, data, len + 1);
@@ -164,7 +164,8 @@ static enum baton_err read_received(
             errno = 0;
             answer->exit_code = answer->has_exit ? strtoll(text, &end, 10) : 0;
             if (answer->has_exit && (errno != 0 || *end != '\0')) {
-                return baton_fail(error, BATON_INVALID, "the exit code \"%s\" is no number", text);
+                return baton_fail(
+                    error, BATON_INVALID, "the exit code \"%s\" is not a number", text);
             }
         }
         if (err != BATON_OK) {
@@ -231,7 +232,7 @@ static enum baton_err read_envelope(
         return baton_fail(error, BATON_INVALID, "the answer has a document type: refused");
     }
     if (root == NULL || !is(root, NS_SOAP, "Envelope")) {
-        return baton_fail(error, BATON_INVALID, "the answer is no SOAP envelope");
+        return baton_fail(error, BATON_INVALID, "the answer is not a SOAP envelope");
     }
     header = child(root, NS_SOAP, "Header");
     body = child(root, NS_SOAP, "Body");
@@ -266,7 +267,7 @@ enum baton_err wsman_read(
     }
     doc = xmlReadMemory(text, (int)len, NULL, NULL, flags);
     if (doc == NULL) {
-        return baton_fail(error, BATON_INVALID, "the answer is no XML, or cut off");
+        return baton_fail(error, BATON_INVALID, "the answer is not XML, or is cut off");
     }
     err = read_envelope(ask, doc, answer, error);
     xmlFreeDoc(doc);

@@ -87,7 +87,7 @@ static const struct {
 } faults[] = {
     {5, WSMAN_FAULT_OTHER, NO_ADMINISTRATOR},
     {2147942405u, WSMAN_FAULT_OTHER, NO_ADMINISTRATOR},
-    {995, WSMAN_FAULT_OTHER, "the command was ended before it was through"},
+    {995, WSMAN_FAULT_OTHER, "the command was ended before it finished"},
     {1115, WSMAN_FAULT_OTHER, "the host is shutting down"},
     {1726, WSMAN_FAULT_OTHER,
      "the remote procedure call failed: the WinRM service there has ended"},
@@ -108,7 +108,7 @@ static const struct {
      "winrm/config/service)"},
     {2150859071u, WSMAN_FAULT_FULL, "too many users have a shell there"},
     {2150858770u, WSMAN_FAULT_OTHER, "the host can't be reached, or WinRM is not set up there"},
-    {2150858778u, WSMAN_FAULT_OTHER, "what was asked is not as the host wants it"},
+    {2150858778u, WSMAN_FAULT_OTHER, "the host rejects the request as invalid"},
 };
 #define N_FAULTS (sizeof faults / sizeof faults[0])
 

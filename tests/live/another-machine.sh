@@ -74,7 +74,7 @@ ok "server01 remembers its epoch" within 60 told server01
 server01_is_at spare
 reloads() { lab_baton reload >"$LAB_DIR/said" 2>&1; }
 ! reloads
-ok "a reload is refused while server01 serves" grep -q "is to be another machine" "$LAB_DIR/said"
+ok "a reload is refused while server01 serves" grep -q "now names another machine" "$LAB_DIR/said"
 
 lab_baton_stop
 lab_baton_start

@@ -100,11 +100,11 @@ for type in ed25519 ecdsa rsa; do
     ok "ssh with $type" preflight fail "ssh certificate ends in 2[89] days.*$type-cert.pub"
 done
 ssh-keygen -q -s signer -I baton -V +31d rsa.pub
-ok "31 days are enough" preflight ok "the first ends on"
+ok "31 days are enough" preflight ok "the first certificate ends on"
 ssh-keygen -q -s signer -I baton -V 20200101:20200102 rsa.pub
 ok "one that has ended" preflight fail "has ended at 2020-01-0"
 ssh-keygen -q -s signer -I baton rsa.pub
-ok "one without an end" preflight ok "none with an end"
+ok "one without an end" preflight ok "no certificate with an end"
 
 shorten short.pem 10
 openssl s_server -quiet -www -accept "127.0.0.1:$((port + 4))" -cert short.pem -key "$ca/server01.key" >winrm.log 2>&1 &
@@ -178,7 +178,7 @@ ok "the listener has the old one until a reload" wait_for 40 says 1 "node.pem is
 ok "reload" says 0 "" reload
 ok "check sees that of etcd" wait_for 30 says 1 "of etcd ends in (19|20) days.*https://127.0.0.1:$port" check
 cp "$ca/server01.pem" etcd.pem
-ok "etcd needs no restart" preflight ok "the first ends on [0-9-]+$"
+ok "etcd needs no restart" preflight ok "the first certificate ends on [0-9-]+$"
 ok "the warning goes" wait_for 50 quiet
 ok "the service was not moved" says 0 '"epoch": 1,' status --json
 

@@ -124,7 +124,7 @@ controllers() {
     ok "an old group was left alone" left_alone c2 "$theirs"
     ok "... and fails over" fails_over "$theirs"
     sed -i s/127.0.0.1/127.0.0.9/ "$work/c1/conf.d/"*.xml
-    ok "another machine is refused" refuses c1 "is to be another machine"
+    ok "another machine is refused" refuses c1 "now names another machine"
     sed -i s/127.0.0.9/127.0.0.1/ "$work/c1/conf.d/"*.xml
     sed -i 's,"0.5"/>,&<set name="unit" value="other"/>,' "$work/c1/conf.d/$theirs.xml"
     sed 's/^return policy {/& controls = { "unit" },/' "$here/files.lua" >"$work/unit.lua"

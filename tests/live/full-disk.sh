@@ -26,7 +26,7 @@ wait_for 20 test -s "$work/state/journal.db-reserve" || fail "no room is kept"
 dd if=/dev/zero of="$work/state/ballast" bs=4k 2>/dev/null
 rm -f "$work/nodes/server01.ok"
 wait_for 20 holder_is server02 || fail "a full disk of the monitor stops a failover"
-wait_for 20 grep -q 'event=journal .*no space is left on its file system but for records of moves' "$work/reserve.log" || fail "nobody is told"
+wait_for 20 grep -q 'event=journal .*its file system is nearly full, only moves are still recorded' "$work/reserve.log" || fail "nobody is told"
 rm "$work/state/ballast"
 wait_for 20 test -s "$work/state/journal.db-reserve" || fail "the room is not kept again"
 kill "$daemon"

@@ -168,7 +168,7 @@ configure "  <peers self=\"server01\"><etcd ca=\"$work/cert.pem\" user=\"baton\"
 '
 start_daemon peers.log
 wait_for 60 was_used etcd || fail "the store's password was not used"
-wait_for 60 grep -q 'not let in: you said' "$work/peers.log" || fail "what the store said is not in the log"
+wait_for 60 grep -q 'login refused: you said' "$work/peers.log" || fail "what the store said is not in the log"
 BATON_SOCKET=$work/control.sock "$build/tools/baton/baton" history --json --limit 5000 >>"$work/answers"
 BATON_SOCKET=$work/control.sock "$build/tools/baton/baton" status --json >>"$work/answers"
 nothing_leaked "among peers"

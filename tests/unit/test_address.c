@@ -245,7 +245,7 @@ START_TEST(what_can_not_be_asked_is_unknown)
     says(WORLD_UNKNOWN, "this host has no interface nowhere0");
     request = question(WORLD_ADDRESS_ADD, "lo", "10.9.0.300/24");
     fixture_ask(&f, &request, &a);
-    says(WORLD_UNKNOWN, "\"10.9.0.300/24\" is no address");
+    says(WORLD_UNKNOWN, "\"10.9.0.300/24\" is not an address");
     fixture_turn(&f);
     f.config.n_groups = 0;
 }

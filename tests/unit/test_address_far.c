@@ -209,9 +209,9 @@ START_TEST(no_word_of_the_policy_becomes_a_command)
     }
     ask_of(WORLD_ADDRESS_ADD, hostile[_i], FOUR);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
-    ck_assert_ptr_nonnull(strstr(a.detail, "is no name of an interface"));
+    ck_assert_ptr_nonnull(strstr(a.detail, "is not a valid interface name"));
     ask_of(WORLD_ADDRESS_ADD, "va", "10.9.0.100/24 dev vb");
-    says(WORLD_UNKNOWN, "\"10.9.0.100/24 dev vb\" is no address");
+    says(WORLD_UNKNOWN, "\"10.9.0.100/24 dev vb\" is not an address");
 }
 END_TEST
 

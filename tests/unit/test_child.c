@@ -366,7 +366,7 @@ START_TEST(an_end_that_somebody_else_saw_is_unknown)
     fixture_sh(&f, "exit 1", 10000, &a);
     sigaction(SIGCHLD, &before, NULL);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
-    ck_assert_str_eq(a.detail, "its end was not seen");
+    ck_assert_str_eq(a.detail, "its exit status is unknown");
 }
 END_TEST
 
@@ -376,7 +376,7 @@ START_TEST(a_program_is_asked_to_end_before_its_deadline)
         &f, "trap 'echo tidied; exit 0' TERM; echo began; while :; do sleep 0.05; done", 6000, &a);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_str_eq(a.out, "began\ntidied\n");
-    ck_assert_str_eq(a.detail, "timed out after 6 s: asked to end, it did");
+    ck_assert_str_eq(a.detail, "timed out after 6 s: the command was terminated");
 }
 END_TEST
 
@@ -647,7 +647,7 @@ START_TEST(a_command_that_is_too_long_for_the_runner_is_unknown)
     ask_argv(argv, 1000, 10000);
     free(text);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
-    ck_assert_str_eq(a.detail, "can't run echo: too long a command");
+    ck_assert_str_eq(a.detail, "can't run echo: the command is too long");
 }
 END_TEST
 
@@ -655,11 +655,11 @@ START_TEST(without_its_runner_nothing_is_run_and_it_is_said_what_to_do)
 {
     fixture_sh(&f, "kill -KILL $PPID", 10000, &a);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
-    ck_assert_str_eq(a.detail, "its end was not seen");
+    ck_assert_str_eq(a.detail, "its exit status is unknown");
     do { /* the kernel may close the way to the runner a little later than the way to the program */
         fixture_sh(&f, "true", 10000, &a);
         ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
-    } while (strcmp(a.detail, "its end was not seen") == 0);
+    } while (strcmp(a.detail, "its exit status is unknown") == 0);
     ck_assert_ptr_nonnull(strstr(a.detail, "has died: restart batond"));
 }
 END_TEST

@@ -313,19 +313,19 @@ static const struct {
     {TOP("<hooks user='no one'/>\n"), 2, "must be a user name"},
     {TOP("<hooks user='nosuchuser-7'/>\n"), 0, "no user \"nosuchuser-7\""},
     {TOP("<hooks directory='gone'/>\n"), 2, "gone: No such file"},
-    {TOP("<lua directory='p.lua'/>\n"), 2, "is no folder"},
+    {TOP("<lua directory='p.lua'/>\n"), 2, "is not a folder"},
     {"<baton><group name='-x'>\n" POLICY NODES "</group></baton>", 1,
      "name=\"-x\" must be letters"},
     {GROUP(POLICY NODES "<address ip='10.9.0.300/24'/>\n"), 6,
      "ip=\"10.9.0.300/24\" must be an address with its prefix length"},
     {GROUP(POLICY NODES "<address ip='10.9.0.100'/>\n"), 6, "with its prefix length"},
     {GROUP(POLICY NODES "<address ip='10.9.0.100/33'/>\n"), 6, "with its prefix length"},
-    {GROUP(POLICY NODES "<address ip='10.9.0.0/24'/>\n"), 6, "the network's own, or for broadcast"},
-    {GROUP(POLICY NODES "<address ip='10.9.0.255/24'/>\n"), 6, "the network's own"},
-    {GROUP(POLICY NODES "<address ip='fd00::/64'/>\n"), 6, "the network's own"},
+    {GROUP(POLICY NODES "<address ip='10.9.0.0/24'/>\n"), 6, "the network or broadcast address"},
+    {GROUP(POLICY NODES "<address ip='10.9.0.255/24'/>\n"), 6, "the network or broadcast"},
+    {GROUP(POLICY NODES "<address ip='fd00::/64'/>\n"), 6, "the network or broadcast"},
     {GROUP(POLICY NODES "<address ip='127.0.0.1/8'/>\n"), 6,
-     "no client reaches the floating address 127.0.0.1/8"},
-    {GROUP(POLICY NODES "<address ip='::1/128'/>\n"), 6, "no client reaches"},
+     "no client can reach the floating address 127.0.0.1/8"},
+    {GROUP(POLICY NODES "<address ip='::1/128'/>\n"), 6, "no client can reach"},
     {GROUP(POLICY NODES "<address interface='eth0'/>\n"), 6, "has an interface but no ip"},
     {GROUP(POLICY NODES "<address ip='10.9.0.1/24'/>\n"), 4, "as its own"},
     {GROUP(POLICY NODES "<address ip='10.9.0.9/24' interface='way-too-long-name'/>\n"), 6,
@@ -347,7 +347,7 @@ static const struct {
     {GROUP("<policy file='p.lua' memory='4MB'/>\n" NODES), 3, "memory=\"4MB\" must be a number"},
     {GROUP("<policy file='p.lua' instructions='7'/>\n" NODES), 3, "a number from 1000"},
     {GROUP("<policy file='q.lua'/>\n" NODES), 3, "q.lua, and none is shipped as"},
-    {GROUP("<policy file='.'/>\n" NODES), 3, "is no regular file"},
+    {GROUP("<policy file='.'/>\n" NODES), 3, "is not a regular file"},
     {GROUP("<policy file='p.lua'><set name='a b' value=''/></policy>\n" NODES), 3,
      "must be letters"},
     {GROUP(
@@ -380,7 +380,7 @@ static const struct {
     {TOP("<group name='mail'>" POLICY NODES "</group>\n"), 6, "two groups are named \"mail\""},
     {TOP("<group name='web'>\n" POLICY
          "<node name='server01' address='10.9.0.7' priority='1'><ssh/></node>\n</group>\n"),
-     8, "node \"server01\" is another server in group \"web\" ("},
+     8, "node \"server01\" is a different server in group \"web\" ("},
     {TOP("<group name='a'>" UNIT NODES "</group>\n<group name='b'>" UNIT NODES "</group>\n"), 6,
      "groups \"a\" and \"b\" both control db.service on server01, and one would stop what the "
      "other "
@@ -463,7 +463,7 @@ START_TEST(files_that_are_no_configuration_are_named)
     says("is empty");
     ck_assert_int_eq(mkfifo(in("pipe"), 0600), 0);
     ck_assert_int_eq(config_load(in("pipe"), &config, &error), BATON_INVALID);
-    says("no regular file");
+    says("not a regular file");
     memset(big, ' ', (16 << 20) + 10);
     ck_assert_int_eq(load_bytes(big, (16 << 20) + 10), BATON_LIMIT);
     says("larger than 16 MiB");
@@ -667,7 +667,7 @@ START_TEST(each_address_is_checked_at_its_line)
     refused(GROUP(SECOND("10.9.0.101/24 10.9.0.1o2/24") POLICY NODES), 4, "\"10.9.0.1o2/24\"");
     refused(GROUP(SECOND("10.9.0.101/24 fd00::101") POLICY NODES), 4, "with its prefix length");
     refused(GROUP(SECOND(",") POLICY NODES), 4, "has no ip");
-    refused(GROUP(SECOND("127.0.0.9/8") POLICY NODES), 4, "no client reaches");
+    refused(GROUP(SECOND("127.0.0.9/8") POLICY NODES), 4, "no client can reach");
     refused(GROUP(SECOND("10.9.0.2/24") POLICY NODES), 7, "has the floating address 10.9.0.2");
     refused(
         GROUP(SECOND("10.9.0.101/24") "<gateway address='10.9.0.101'/>" POLICY NODES), 2,

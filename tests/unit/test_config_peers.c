@@ -199,7 +199,7 @@ START_TEST(who_is_none_of_the_nodes_is_told_how_to_say_which)
 {
     ck_assert_int_eq(load_as(WITH(""), "server09"), BATON_INVALID);
     says("baton.xml:2: <peers>: which node is this one? --node server09 is none of them (server01, "
-         "server02): say self=\"NODE\" here, or batond --node NODE");
+         "server02): set self=\"NODE\" here, or batond --node NODE");
     ck_assert_int_eq(
         load_as("<baton>\n<peers self='x'>" ETCD "</peers>\n" MAIL "</baton>\n", NULL),
         BATON_INVALID);
@@ -262,7 +262,7 @@ static const struct {
     {PEERS("<etcd prefix='/baton/'>" ENDPOINT "</etcd>\n"), 2, "must be a path like /baton"},
     /* Who could listen, or pretend. */
     {PEERS("<etcd><endpoint url='http://10.9.0.11:2379'/></etcd>\n"), 2,
-     "anybody can read and change who holds the baton: use https, or say allow-plain=\"yes\""},
+     "anybody can read and change who holds the baton: use https, or set allow-plain=\"yes\""},
     {PEERS("<etcd><endpoint url='http://127.0.0.1.evil.org:2379'/></etcd>\n"), 2, "use https"},
     {"<baton>\n<secret name='pw' file='p.lua'/>\n<peers>\n"
      "<etcd user='baton' password='pw' allow-plain='yes'>"
@@ -296,7 +296,7 @@ static const struct {
     {WITH("<guardian watchdog='/dev/watchdog' watchdog-timeout='1500ms'/>"), 3,
      "a watchdog counts whole seconds"},
     {WITH("<guardian enabled='no' watchdog='/dev/watchdog' watchdog-timeout='2s'/>"), 3,
-     "it is what feeds the watchdog"},
+     "only the guardian feeds the watchdog"},
     {IN_GROUP(""), 4,
      "group \"mail\": how does the guardian stop it? Add <guardian><stop command="},
     {IN_GROUP("<address ip='10.9.0.100/24'/>\n"), 4, "how does the guardian stop it?"},
@@ -305,13 +305,13 @@ static const struct {
     {GUARDED("<stop command='systemctl stop postfix; rm x'/>"), 5, "There is no shell"},
     {GUARDED("<stop command='sh -c \"x\"'/>"), 5, "There is no shell"},
     {GUARDED("<stop command='x' deadline='1s'/><stop command='x' deadline='1s'/>"), 4,
-     "the deadlines of its <stop>s make 2 s, more than the 1.5 s"},
+     "the deadlines of its <stop>s add up to 2 s, more than the 1.5 s"},
     {"<baton>\n<group name='mail'>\n" POLICY STOPS NODES "</group></baton>", 4,
      "it guards a lease, and there is none without <peers>"},
     /* The nodes. */
     {"<baton>\n<peers>" ETCD "</peers>\n<group name='mail'>\n" POLICY STOPS NODES
      "</group></baton>\n",
-     7, "node> \"server01\": with <peers> its own Baton acts there, and no other: remove <ssh/>"},
+     7, "node> \"server01\": with <peers> only its own Baton acts there: remove <ssh/>"},
 };
 
 START_TEST(what_is_wrong_is_said_with_its_line)
@@ -380,10 +380,10 @@ END_TEST
 static const struct {
     const char *text, *says;
 } bad_pool[] = {
-    {CONTROLLERS("ttl='4s'", ETCD), "with renew=\"2s\" it is at least 6s, not 4s"},
-    {CONTROLLERS("ttl='10500ms'", ETCD), "a ttl is a whole number of seconds"},
+    {CONTROLLERS("ttl='4s'", ETCD), "with renew=\"2s\" it must be at least 6s, not 4s"},
+    {CONTROLLERS("ttl='10500ms'", ETCD), "the ttl must be a whole number of seconds"},
     {CONTROLLERS("ttl='2h'", ETCD), "up to an hour"},
-    {CONTROLLERS("renew='5ms'", ETCD), "a ttl is a whole number of seconds"},
+    {CONTROLLERS("renew='5ms'", ETCD), "the ttl must be a whole number of seconds"},
     {CONTROLLERS("", ETCD "</controllers><controllers>" ETCD), "controllers"},
     {CONTROLLERS("self='a b'", ETCD), "a b"},
     {CONTROLLERS("", ""), "etcd"},
@@ -396,7 +396,8 @@ static const struct {
 START_TEST(a_controller_has_a_name_that_can_be_one)
 {
     ck_assert_int_ne(load_as(CONTROLLERS("", ETCD), "a b"), BATON_OK);
-    ck_assert_msg(strstr(error.text, "\"a b\" can't be this one's name") != NULL, "%s", error.text);
+    ck_assert_msg(
+        strstr(error.text, "\"a b\" can't be this controller's name") != NULL, "%s", error.text);
 }
 END_TEST
 

@@ -490,7 +490,7 @@ START_TEST(a_reload_with_an_error_changes_nothing_and_says_so)
     kill(pid, SIGINT);
     finish(pid, from);
     ck_assert_msg(code == 0, "%s", out);
-    says("not reloaded, all goes on as it was");
+    says("not reloaded, nothing has changed");
     says("policy.lua:2:");
     says("event=daemon text=\"reloaded ");
     says("group=web event=daemon text=\"new group, from ");
@@ -544,8 +544,8 @@ START_TEST(a_server_that_serves_does_not_become_another_machine_by_a_reload)
     finish(pid, from);
     ck_assert_msg(code == 0, "%s", out);
     ck_assert_ptr_null(strstr(out, "event=daemon text=\"reloaded "));
-    says("server02 is to be another machine, or reached in another way, and serves: the old one "
-         "would go on. Move the service away first (baton failover mail), then reload");
+    says("server02 now names another machine or another way to reach it, but the old one serves "
+         "and would keep running. Move the service away first (baton failover mail), then reload");
 }
 END_TEST
 
@@ -562,7 +562,8 @@ START_TEST(a_reload_does_not_change_what_is_controlled_while_it_runs)
     kill(pid, SIGTERM);
     finish(pid, from);
     ck_assert_ptr_null(strstr(out, "event=daemon text=\"reloaded "));
-    says("while server01 serves: nobody would stop that, nor see it. First baton pause mail, and");
+    says("while server01 serves: Baton would neither see nor stop the old service. First baton "
+         "pause mail, and");
 }
 END_TEST
 
@@ -618,7 +619,7 @@ START_TEST(a_reload_whose_policy_fails_when_explored_keeps_the_old_one)
     kill(pid, SIGTERM);
     finish(pid, from);
     ck_assert_msg(code == 0, "%s", out);
-    says("not reloaded, all goes on as it was");
+    says("not reloaded, nothing has changed");
     says("policy.lua:11: exploration: ");
     says("event=daemon text=\"reloaded ");
 }
@@ -777,7 +778,7 @@ START_TEST(without_memory_it_ends_and_the_next_one_goes_on)
     kill(-check, SIGCONT);
     finish(pid, from);
     ck_assert_msg(code == MEMORY_EXIT, "%d: %s", code, out);
-    says("batond: no memory is left, ");
+    says("batond: out of memory (");
     ck_assert(is_there("up-mail-server01"));
 
     pid = start_daemon(&from);
@@ -924,9 +925,9 @@ START_TEST(a_reload_takes_no_other_lease)
     ck_assert_msg(code == 0, "%s", out);
     says("this is server01, one of several Batons");
     says("there is no guardian");
-    says("not watched: server01 is none of its nodes");
-    says("not reloaded, all goes on as it was");
-    says("baton.xml:2: <peers> is another one");
+    says("not watched: server01 is not one of its nodes");
+    says("not reloaded, nothing has changed");
+    says("baton.xml:2: <peers> has changed");
     says("event=daemon text=\"reloaded ");
 }
 END_TEST

@@ -132,7 +132,7 @@ START_TEST(a_lease_counts_where_the_leader_has_renewed_it)
         hear("/lease/keepalive", alive(2 * i, 10));
         hear("/kv/range", keys(2 * i + 1, 0, "", "", 0));
     }
-    ends(WORLD_UNKNOWN, "changes its leader all the time");
+    ends(WORLD_UNKNOWN, "keeps changing its leader");
 }
 END_TEST
 
@@ -176,7 +176,7 @@ START_TEST(a_group_is_taken_from_nobody)
     while (script.call != NULL) { /* who took it has given it back each time */
         hear("/kv/txn", keys(2, -1, "", "", 0));
     }
-    ends(WORLD_UNKNOWN, "overtaken by others");
+    ends(WORLD_UNKNOWN, "lost against other transactions");
 }
 END_TEST
 
@@ -194,7 +194,7 @@ START_TEST(what_is_kept_is_changed_by_its_controller_only)
     ends(WORLD_FAIL, "nobody has the group now");
     begin(WORLD_POOL_GIVE, NULL);
     hear("/kv/txn", keys(2, -1, "", "", 0));
-    ends(WORLD_OK, "given already");
+    ends(WORLD_OK, "already handed over");
 }
 END_TEST
 
@@ -269,7 +269,7 @@ START_TEST(a_renewal_by_who_leads_no_more_proves_nothing)
         hear("/lease/keepalive", alive(2 * i, 10));
         hear("/kv/range", keys(2 * i + 1, 0, "", "", 0));
     }
-    ends(WORLD_UNKNOWN, "overtaken");
+    ends(WORLD_UNKNOWN, "lost against");
 }
 END_TEST
 

@@ -171,7 +171,8 @@ START_TEST(a_fence_that_only_the_simulated_world_has_is_said)
 {
     static const char policy[] = SOURCE_DIR "/policies/postfix-floating-ip.lua";
     static const char scenario[] = SOURCE_DIR "/tests/scenario/planned-move.lua";
-    static const char warning[] = "/fence.d: the simulated fence works, batond's would fail";
+    static const char warning[] =
+        "/fence.d: the fence works in the simulation, but in batond it would fail";
     char check[512], simulate[512];
 
     snprintf(check, sizeof check, "policy check %s --config baton.xml --strict", policy);
@@ -193,7 +194,8 @@ END_TEST
 
 START_TEST(a_start_whose_hook_only_the_simulated_world_has_is_said)
 {
-    static const char warning[] = "/address.d: the simulated hook works, batond's would fail";
+    static const char warning[] =
+        "/address.d: the hook works in the simulation, but in batond it would fail";
     FILE *file = fopen("hooked.lua", "w");
 
     ck_assert_ptr_nonnull(file);

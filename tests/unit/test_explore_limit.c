@@ -74,7 +74,7 @@ START_TEST(a_run_is_cut_and_the_policy_that_never_rests_is_named)
         limit_blamed(limit));
     snprintf(rehearsal.result.endless, sizeof rehearsal.result.endless, "%s", limit_blamed(limit));
     rehearsal_say(&rehearsal, text, sizeof text);
-    ck_assert_msg(strstr(text, "; it never comes to rest: ") != NULL, "%s", text);
+    ck_assert_msg(strstr(text, "; the group never settles: ") != NULL, "%s", text);
 }
 END_TEST
 

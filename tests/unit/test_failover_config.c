@@ -153,7 +153,7 @@ static const struct {
     {"<c><IsEnabled>True<!-- x --></IsEnabled></c>", "<IsEnabled> holds more than text"},
     {"<c><IsEnabled><![CDATA[True]]></IsEnabled></c>", "<IsEnabled> holds more than text"},
     {"<c><IsEnabled>perhaps</IsEnabled></c>", "is \"perhaps\", and neither True nor False"},
-    {"<c><IsEnabled>True</c>", "an end tag that is not that of the element"},
+    {"<c><IsEnabled>True</c>", "an end tag that does not match its element"},
     {"<c><IsEnabled>Tr", "it ends in the middle"},
     {"<!DOCTYPE c><c/>", "it has a DOCTYPE"},
     {"{}", "'{' outside of the root element"},
@@ -178,7 +178,7 @@ START_TEST(what_can_not_be_written_is_refused)
     ck_assert_ptr_null(edited(in, sizeof in - 1, "\\\\NÄS", NULL, -1));
     ck_assert_ptr_nonnull(strstr(error.text, "can't be written in the file's encoding, us-ascii"));
     ck_assert_ptr_null(edited(in, sizeof in - 1, "a\xFF", NULL, -1));
-    ck_assert_ptr_nonnull(strstr(error.text, "no text of UTF-8"));
+    ck_assert_ptr_nonnull(strstr(error.text, "not valid UTF-8"));
 }
 END_TEST
 

@@ -404,7 +404,7 @@ START_TEST(a_hook_whose_interpreter_is_missing_is_no_yes)
     fixture_file(&f, "hooks/before-move.d/10-x", 0755, "#!/bin/sh\r\nexit 0\r\n");
     ring("before-move");
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
-    ck_assert_ptr_nonnull(strstr(a.detail, "its lines end as Windows has them"));
+    ck_assert_ptr_nonnull(strstr(a.detail, "it has Windows line endings"));
 }
 END_TEST
 

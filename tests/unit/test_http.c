@@ -307,7 +307,7 @@ START_TEST(silence_and_a_broken_answer_have_failed)
     request.timeout_ms = 700;
     request.patience_ms = 1000; /* for a server that has taken the connection */
     fixture_ask(&f, &request, &a);
-    says(WORLD_FAIL, -1, "connected, but no whole answer within 1 s");
+    says(WORLD_FAIL, -1, "connected, but no complete answer within 1 s");
     server_down(&server);
     server_up(&server, f.base, &hung_up);
     request.timeout_ms = 10000;
@@ -331,7 +331,7 @@ START_TEST(an_answer_that_is_no_http_has_failed)
         server_up(&server, f.base, &other);
         snprintf(url, sizeof url, "http://127.0.0.1:%d/", server.port);
         fixture_ask(&f, &request, &a);
-        says_some(WORLD_FAIL, "the answer is no HTTP: ");
+        says_some(WORLD_FAIL, "the answer is not HTTP: ");
         server_down(&server);
     }
 }

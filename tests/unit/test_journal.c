@@ -876,7 +876,7 @@ END_TEST
 START_TEST(another_database_is_refused_and_left_alone)
 {
     run_sql("CREATE TABLE a(b); INSERT INTO a VALUES(1)");
-    refused(BATON_INVALID, "no journal of Baton");
+    refused(BATON_INVALID, "not a Baton journal");
 }
 END_TEST
 
@@ -1044,7 +1044,7 @@ START_TEST(a_directory_that_cannot_be_used_is_named)
         mode_t mode;
     } bad[] = {
         {"/proc/nothing/here", "/proc/nothing/here", 0},
-        {"/dev/null", "is no folder", 0},
+        {"/dev/null", "is not a folder", 0},
         {NULL, "by everybody", 0777}};
     struct baton_error error;
     size_t i;

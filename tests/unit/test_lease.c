@@ -851,7 +851,7 @@ START_TEST(a_minority_of_the_store_takes_no_renewal)
     request.timeout_ms = 1000;
     ask(A, &request);
     ck_outcome(WORLD_UNKNOWN);
-    ck_assert_ptr_nonnull(strstr(a.detail, "no answer of the store within 1 s"));
+    ck_assert_ptr_nonnull(strstr(a.detail, "no answer from the store within 1 s"));
     kill(member[0], SIGCONT);
     kill(member[1], SIGCONT);
     request.timeout_ms = 10000;

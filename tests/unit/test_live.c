@@ -150,7 +150,7 @@ START_TEST(what_was_seen_before_the_process_stood_still_is_unknown_what_was_done
 {
     stand_still(false);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
-    ck_assert_ptr_nonnull(strstr(a.detail, "this process stood still since then"));
+    ck_assert_ptr_nonnull(strstr(a.detail, "this process was stalled since then"));
     stand_still(true);
     ck_assert_int_eq(a.outcome, WORLD_OK);
 }

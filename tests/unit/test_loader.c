@@ -150,7 +150,7 @@ START_TEST(a_file_that_is_missing_special_or_too_large_is_refused)
     unlink(file);
     refuses(BATON_NOT_FOUND, "policy.lua: No such file");
     ck_assert_int_eq(mkfifo(file, 0600), 0);
-    refuses(BATON_INVALID, "no regular file");
+    refuses(BATON_INVALID, "not a regular file");
     unlink(file);
     write_file("policy.lua", "", 0644);
     ck_assert_int_eq(truncate(file, LOADER_FILE_MAX + 1), 0);

@@ -291,7 +291,7 @@ START_TEST(silence_has_failed_and_says_where)
     says(WORLD_FAIL, -1, "connected, but no banner within 1 s");
     server_down(&server);
     ask(&deaf, WORLD_SMTP, WORLD_PLAIN, 1000);
-    says(WORLD_FAIL, 220, "no more answer within 1 s; last heard \"220 mail.test ESMTP\"");
+    says(WORLD_FAIL, 220, "no more answer within 1 s; last answer \"220 mail.test ESMTP\"");
 }
 END_TEST
 
@@ -379,7 +379,7 @@ START_TEST(an_answer_without_an_end_has_failed)
         strcat(chatter, "250-and more\r\n");
     }
     ask(&endless, WORLD_SMTP, WORLD_PLAIN, 10000);
-    says(WORLD_FAIL, 220, "too much said after \"250-and more\"");
+    says(WORLD_FAIL, 220, "the answer is too long after \"250-and more\"");
 }
 END_TEST
 

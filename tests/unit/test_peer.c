@@ -366,8 +366,8 @@ END_TEST
 
 START_TEST(the_holder_must_be_who_the_certificate_says)
 {
-    ask_in_vain("server02", "mail", 403, "not that of the holder");
-    ask_in_vain("server03", "mail", 403, "not that of the holder");
+    ask_in_vain("server02", "mail", 403, "does not belong to the holder");
+    ask_in_vain("server03", "mail", 403, "does not belong to the holder");
 }
 END_TEST
 

@@ -73,7 +73,7 @@ START_TEST(what_is_wrong_comes_with_its_line)
         "local r = rewriter { rules = {}, format = 'json' }\n"
         "local out, why = r:feed '[\\n}    '\n"
         "return out == nil, why",
-        "line 2: '}' where a value is wanted");
+        "line 2: '}' where a value is expected");
     says(
         "local r = rewriter { rules = {} }\n"
         "r:feed '<d>' local out, why = r:finish()\n"

@@ -126,7 +126,7 @@ START_TEST(all_is_so)
         "         ok        ok      share: it is\n"
         " ok                        share-same: it is\n"
         " ok                        it is decided what happens to a server that is out of reach: "
-        "hold: nothing moves by itself until you have seen to it (baton confirm-out)\n"
+        "hold: nothing moves until you confirm that it is off (baton confirm-out)\n"
         " ok                        the policy was explored as it is now: on 20");
     cli_says(" ok                        a planned move was tried not long ago: 5 h ago\n");
     cli_says_not("do this");
@@ -200,7 +200,7 @@ START_TEST(without_facts_it_is_unknown)
     cli_run(cli_here("preflight mail"));
     cli_ends(1);
     cli_says("  ?                        the policy was explored as it is now\n"
-             "                           it never was, as far as is known here\n"
+             "                           never explored\n"
              "                           do this: baton explore ");
     cli_says("  ?                        a planned move was tried not long ago\n"
              "                           no planned move is in the journal\n"
@@ -250,7 +250,7 @@ START_TEST(a_fence_without_a_program)
     cli_run(cli_here("preflight mail"));
     cli_says(
         " ok                        it is decided what happens to a server that is out of reach: "
-        "fence, then it moves: hook fence\n");
+        "fence, then the service moves: hook fence\n");
 }
 END_TEST
 
@@ -326,7 +326,7 @@ START_TEST(among_peers_only_this_node)
     cli_ends(0);
     cli_says("mail  11 of 11 passed\n\ngroup  server02  \n");
     cli_says(" ok              the policy was explored as it is now: on 20");
-    cli_says("it stops before its lease is over, and the next one takes the baton");
+    cli_says("it stops the service before its lease ends, and the next server takes the baton");
     cli_says_not("confirm-out");
     cli_run(cli_here("cluster mail"));
     cli_ends(0);

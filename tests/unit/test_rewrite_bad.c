@@ -18,11 +18,11 @@ static const struct bad {
     {"<?xml version='1.0'?>\n<!DOCTYPE d [<!ENTITY a 'aaaa'><!ENTITY b '&a;&a;'>]>\n<d>&b;</d>",
      "line 2: it has a DOCTYPE"},
     {"<!DOCTYPE d SYSTEM 'file:///etc/passwd'><d/>", "line 1: it has a DOCTYPE"},
-    {"<d>\n&nbsp;</d>", "line 2: &nbsp; stands for nothing here"},
-    {"<d>&#0;</d>", "&#0; stands for nothing"},
-    {"<d>&#xD800;</d>", "&#xD800; stands for nothing"},
-    {"<d>&#x110000;</d>", "&#x110000; stands for nothing"},
-    {"<d>&#;</d>", "&#; stands for nothing"},
+    {"<d>\n&nbsp;</d>", "line 2: &nbsp; is not a known entity"},
+    {"<d>&#0;</d>", "&#0; is not a known entity"},
+    {"<d>&#xD800;</d>", "&#xD800; is not a known entity"},
+    {"<d>&#x110000;</d>", "&#x110000; is not a known entity"},
+    {"<d>&#;</d>", "&#; is not a known entity"},
     {"<d>a & b</d>", "line 1: not well-formed: a \"&\" that begins no reference"},
     {"<d>&aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa;</d>", "a \"&\" that begins no reference"},
     /* half-written */
@@ -31,7 +31,7 @@ static const struct bad {
     {" \n ", "it is empty"},
     {"<", "line 1: it has no root element"},
     {"<d>\n<a>C:\\SmarterMail", "line 2: it ends in the middle"},
-    {"<d>\n<a></d>", "line 2: not well-formed: an end tag that is not that of the element"},
+    {"<d>\n<a></d>", "line 2: not well-formed: an end tag that does not match its element"},
     {"<d a='C:\\Smarter", "it ends in the middle"},
     {"<d><!-- ", "it ends in the middle"},
     {"<d><![CDATA[ ]]", "it ends in the middle"},
@@ -71,19 +71,19 @@ static const struct bad {
      "is not in the file's encoding, US-ASCII"},
     {"<?xml version='1.0' encoding='windows-1252'?><d>\x81</d>", "the byte 81 is not in"},
     /* JSON */
-    {"{\"a\":1,}", "'}' where a name in quotes is wanted"},
-    {"{\"a\" 1}", "'1' where a colon is wanted"},
-    {"[1 2]", "'2' where a comma or an end is wanted"},
-    {"[1}", "'}' where something else is wanted"},
-    {"[01]", "'1' where a comma or an end is wanted"},
-    {"[1.]", "']' where a digit is wanted"},
+    {"{\"a\":1,}", "'}' where a name in quotes is expected"},
+    {"{\"a\" 1}", "'1' where a colon is expected"},
+    {"[1 2]", "'2' where a comma or an end is expected"},
+    {"[1}", "'}' where something else is expected"},
+    {"[01]", "'1' where a comma or an end is expected"},
+    {"[1.]", "']' where a digit is expected"},
     {"[\"\\x\"]", "'x' where an escape"},
     {"[\"\\u12g4\"]", "'g' where four hexadecimal digits"},
     {"[\"a\nb\"]", "a string that does not end on its line"},
-    {"{} x", "'x' where the end is wanted"},
+    {"{} x", "'x' where the end is expected"},
     {"[tru]", "']' where true, false or null"},
-    {"// no\n{}", "'/' where a value is wanted"},
-    {"'x'", "''' where a value is wanted"},
+    {"// no\n{}", "'/' where a value is expected"},
+    {"'x'", "''' where a value is expected"},
 };
 
 START_TEST(is_refused_with_its_line)
@@ -141,7 +141,7 @@ START_TEST(what_can_not_be_written_is_refused)
         const char *in, *why;
     } rows[] = {
         {snowman, "<?xml version='1.0' encoding='windows-1252'?>\n<d>\nC:\\SmarterMail</d>",
-         "line 3: U+2603 of what is to be put in is not in the file's encoding, windows-1252"},
+         "line 3: U+2603 of the new path is not in the file's encoding, windows-1252"},
         {snowman, "<?xml version='1.0' encoding='windows-1252'?><d>C:\\Smarter</d>", NULL},
         {snowman, "<d>C:\\SmarterMail</d>", NULL},
         {brackets, "<d><![CDATA[C:\\SmarterMail]]></d>", "has \"]]>\", and CDATA ends there"},
@@ -182,7 +182,7 @@ START_TEST(depth_is_bounded)
     }
     tried = rewrite_try(text, 3 * len, rules, REWRITE_AUTO, 0);
     ck_assert_int_eq(tried.err, BATON_INVALID);
-    ck_assert_ptr_nonnull(strstr(tried.error.text, "more than 1024 elements"));
+    ck_assert_ptr_nonnull(strstr(tried.error.text, "more than 1024 nested elements"));
     free(tried.out);
     free(text);
 }

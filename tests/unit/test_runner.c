@@ -214,7 +214,7 @@ START_TEST(one_that_stands_still_holds_nobody_up)
         close(program);
     }
     ck_assert_int_lt(n, 1000);
-    ck_assert_str_eq(why, "can't run echo as another user: the runner does not get on");
+    ck_assert_str_eq(why, "can't run echo as another user: the runner is overloaded");
     spawn_pipes_close(&pipes);
     runner_link_free(link);
     close(pair[1]);

@@ -223,7 +223,7 @@ static const struct {
       .u.fencing_token = {.op = WORLD_FENCING_TOKEN_WRITE, .node = "server01", .epoch = 8}},
      "would give server01 the fencing token of epoch 8"},
     {{.kind = (enum world_kind)(WORLD_POOL + 1), .timeout_ms = 5},
-     "would do what a shadow does not know"},
+     "would do something that a shadow can't describe"},
 };
 
 START_TEST(what_acts_is_answered_and_not_made)

@@ -275,7 +275,7 @@ START_TEST(a_connection_is_held_until_its_service_ends)
     ck_assert_int_eq(end.count, 1);
     inject((struct sim_fault){.kind = SIM_CRASH_SERVICE, .place = NODE(0)});
     sim_run(sim, 5001);
-    ck_assert_str_eq(end.detail, "the other end let go of the connection");
+    ck_assert_str_eq(end.detail, "the other end closed the connection");
     ck_assert_int_eq(end.outcome, WORLD_FAIL);
     ck_assert_str_eq(come_to(&wire), "connection refused");
 }
@@ -286,7 +286,7 @@ START_TEST(a_process_is_watched_on_the_machine_that_asks)
     struct world_request wire = {.kind = WORLD_PROCESS, .timeout_ms = 60000};
 
     wire.u.process.asks = "service:postfix.running";
-    ck_assert_str_eq(come_to(&wire), "nobody knows what process that is");
+    ck_assert_str_eq(come_to(&wire), "unknown process");
     ck_assert_int_eq(end.outcome, WORLD_UNKNOWN);
     sim->home = 0;
     start(&wire);
@@ -319,7 +319,7 @@ START_TEST(a_service_closes_no_port_that_another_one_is_known_for)
     ck_assert_str_eq(tcp("server01", 25), "answered");
     inject((struct sim_fault){.kind = SIM_CRASH_SERVICE, .place = NODE(0)}); /* all of them */
     sim_run(sim, sim->now_ms + 1);
-    ck_assert_str_eq(end.detail, "the other end let go of the connection");
+    ck_assert_str_eq(end.detail, "the other end closed the connection");
     ck_assert_str_eq(tcp("server01", 143), "connection refused");
     ck_assert_str_eq(tcp("server01", 25), "connection refused");
 }
@@ -1672,7 +1672,7 @@ static const struct text_case {
      "the link from server01 to share is slower by 1.5 s"},
     {{.kind = SIM_MEND, .place = SIM_STORE, .other = NODE(1)},
      "mend(\"store\", \"server02\")",
-     "the link between store and server02 is mended"},
+     "the link between store and server02 is repaired"},
     {{.kind = SIM_LOSE_SHARE, .place = SIM_NOWHERE},
      "lose_share()",
      "the share is gone everywhere"},
@@ -1752,19 +1752,19 @@ static const struct {
     const char *why;
 } impossible[] = {
     {{.kind = SIM_CRASH, .place = SIM_CLIENT},
-     "crash wants a node, not client; there are: server01, server02"},
+     "crash needs a node, not client; there are: server01, server02"},
     {{.kind = SIM_HANG, .place = NODE(5)},
-     "hang wants a node, not nowhere; there are: server01, server02, controller"},
+     "hang needs a node, not nowhere; there are: server01, server02, controller"},
     {{.kind = SIM_CUT, .place = NODE(0), .other = NODE(0)},
      "cut: there is no link from server01 to itself"},
     {{.kind = SIM_CUT, .place = NODE(0), .other = SIM_NOWHERE},
-     "cut wants two places; there are: controller, client, gateway, share, store, server01, "
+     "cut needs two places; there are: controller, client, gateway, share, store, server01, "
      "server02"},
     {{.kind = SIM_LOSSY, .place = NODE(0), .other = NODE(1), .value = 1.5},
-     "lossy wants a number from 0 to 1"},
-    {{.kind = SIM_POSTPONE, .ms = -1}, "postpone wants a number from 0 to 3600"},
+     "lossy needs a number from 0 to 1"},
+    {{.kind = SIM_POSTPONE, .ms = -1}, "postpone needs a number from 0 to 3600"},
     {{.kind = SIM_ACTION_FAILS, .place = SIM_NOWHERE, .what = "start"},
-     "action_fails wants an effect like \"service.start\", not \"start\""},
+     "action_fails needs an effect like \"service.start\", not \"start\""},
     {{.kind = SIM_CRASH_SERVICE, .place = NODE(0), .what = "postfx"},
      "server01 has no service postfx; there are: postfix"},
 };

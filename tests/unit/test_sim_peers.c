@@ -724,7 +724,7 @@ START_TEST(a_store_that_is_rolled_back_has_forgotten_the_last_grant)
 
     ck_assert_int_eq(
         sim_inject(sim, &(struct sim_fault){.kind = SIM_ROLL_BACK_STORE}, &error), BATON_INVALID);
-    ck_assert_str_eq(error.text, "roll_back_store: there was no grant to go back behind");
+    ck_assert_str_eq(error.text, "roll_back_store: there was no grant to undo");
     ok(renew(0));
     ok(renew(1));
     ok(publish(1, GROUP_NO));
@@ -1158,7 +1158,7 @@ static const struct {
      "the lease store answers nobody"},
     {{.kind = SIM_RESTORE_STORE, .place = SIM_NOWHERE},
      "restore_store()",
-     "the lease store is there again, and leases have their whole time anew"},
+     "the lease store is there again, and leases start their ttl again"},
     {{.kind = SIM_RESTORE_STORE_LATE, .place = SIM_NOWHERE},
      "restore_store_late()",
      "the lease store is there again, and what ran out meanwhile is gone"},
@@ -1208,7 +1208,7 @@ START_TEST(clocks_of_peers_drift_no_more_than_leases_allow)
     struct sim_fault fault = {.kind = SIM_DRIFT_CLOCK, .place = NODE(0), .value = 501};
 
     ck_assert_int_eq(sim_inject(sim, &fault, &error), BATON_INVALID);
-    ck_assert_str_eq(error.text, "drift_clock wants a number from -500 to 500 among peers");
+    ck_assert_str_eq(error.text, "drift_clock needs a number from -500 to 500 among peers");
 }
 END_TEST
 

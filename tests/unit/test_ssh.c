@@ -216,7 +216,8 @@ START_TEST(a_changed_host_key_is_said_and_says_what_to_do)
     ck_assert_int_eq(a.code, 255);
     snprintf(
         wanted, sizeof wanted,
-        "host key of server01 has changed: it was reinstalled, or somebody is in between; when "
+        "host key of server01 has changed: it was reinstalled, or somebody intercepts the "
+        "connection; when "
         "you know which, fix known_hosts %s (ssh-keygen -R [127.0.0.1]:%d -f %s)",
         group.node[0].ssh.known_hosts, sshd.port, group.node[0].ssh.known_hosts);
     ck_assert_str_eq(a.detail, wanted);

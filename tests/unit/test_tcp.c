@@ -128,7 +128,7 @@ START_TEST(a_host_that_is_there_answers_a_ping)
     ping("10.9.8.7", 50);
     says(WORLD_UNKNOWN, "this host has no route there");
     ping("server01", 50);
-    says(WORLD_UNKNOWN, "a ping wants an address, not \"server01\"");
+    says(WORLD_UNKNOWN, "a ping needs an address, not \"server01\"");
 }
 END_TEST
 
@@ -279,7 +279,7 @@ END_TEST
 START_TEST(a_port_that_is_none_is_unknown)
 {
     ask("127.0.0.1", 65536, NULL, 5000);
-    says(WORLD_UNKNOWN, "no host, or port 65536 is none");
+    says(WORLD_UNKNOWN, "no host, or port 65536 is invalid");
 }
 END_TEST
 
@@ -425,7 +425,7 @@ START_TEST(a_connection_that_is_held_ends_when_the_other_end_lets_go)
     server_down(&server);
     fixture_wait(&f, &a);
     ck_assert_int_eq(a.outcome, WORLD_FAIL);
-    ck_assert_str_eq(a.detail, "the other end let go of the connection");
+    ck_assert_str_eq(a.detail, "the other end closed the connection");
 }
 END_TEST
 

@@ -125,7 +125,7 @@ static const struct {
     {"fault = 2150859173", "raise MaxShellsPerUser"},
     {"clear = { true, after = 1, times = 1 }", "it answers unencrypted"},
     {"flip = { true, after = 1, times = 1 }", "the answer was changed on its way"},
-    {"garbage = { true, after = 1, times = 1 }", "no XML, or cut off"},
+    {"garbage = { true, after = 1, times = 1 }", "not XML, or is cut off"},
     {"relates = { true, after = 1, times = 1 }", "relates to another message"},
 };
 

@@ -197,11 +197,11 @@ static const struct {
     enum wsman_action action;
     const char *text, *says;
 } bad[] = {
-    {WSMAN_CREATE, "", "no XML"},
-    {WSMAN_CREATE, "HTTP Error 503", "no XML"},
+    {WSMAN_CREATE, "", "not XML"},
+    {WSMAN_CREATE, "HTTP Error 503", "not XML"},
     {WSMAN_CREATE, HEAD TO_US "<e:Body><s:Shell><s:ShellId>4", "cut off"},
-    {WSMAN_CREATE, "<html><body/></html>", "no SOAP envelope"},
-    {WSMAN_CREATE, "<Envelope xmlns='urn:x'><Body/></Envelope>", "no SOAP envelope"},
+    {WSMAN_CREATE, "<html><body/></html>", "not a SOAP envelope"},
+    {WSMAN_CREATE, "<Envelope xmlns='urn:x'><Body/></Envelope>", "not a SOAP envelope"},
     {WSMAN_CREATE,
      "<!DOCTYPE e [<!ENTITY a 'aaaaaaaaaa'><!ENTITY b '&a;&a;&a;&a;&a;&a;&a;&a;'>]>" REPLY("&b;"),
      "document type"},
@@ -227,13 +227,13 @@ static const struct {
     {WSMAN_COMMAND, REPLY("<s:CommandResponse/>"), "names no command"},
     {WSMAN_RECEIVE, REPLY(""), "no ReceiveResponse"},
     {WSMAN_RECEIVE, RECEIVED("<s:Stream Name='stdout' CommandId='C-1'>###</s:Stream>"),
-     "no base64"},
+     "not base64"},
     {WSMAN_RECEIVE, RECEIVED("<s:Stream Name='stdout' CommandId='C-2'>aGk=</s:Stream>"),
      "another command"},
     {WSMAN_RECEIVE,
      RECEIVED("<s:CommandState CommandId='C-1' State='" SHELL "/CommandState/Done'>"
               "<s:ExitCode>one</s:ExitCode></s:CommandState>"),
-     "is no number"},
+     "is not a number"},
 };
 
 START_TEST(what_is_no_answer_is_refused)

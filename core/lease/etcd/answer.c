@@ -37,9 +37,8 @@ static const struct known known[] = {
     {"revision of auth store is old", ETCD_TOKEN, ""},
     {"revision in header is old", ETCD_TOKEN, ""},
     {"user name is empty", ETCD_TOKEN,
-     ": the store asks who we are; name a user and a password in <etcd>"},
-    {"invalid user ID or password", ETCD_REFUSED,
-     ": the user or the password in <etcd> is not the store's"},
+     ": the store requires a login; name a user and a password in <etcd>"},
+    {"invalid user ID or password", ETCD_REFUSED, ": correct the user or the password in <etcd>"},
     {"CommonName of client", ETCD_REFUSED,
      ": with users, the certificate in <etcd> must be one without a common name (CN)"},
     {"permission denied", ETCD_REFUSED,
@@ -125,8 +124,8 @@ static enum etcd_meaning meaning_of(
     }
     if (error == NULL) {
         snprintf(
-            text, size, "HTTP status %d, and not in etcd's words: is this the client URL of etcd?",
-            status);
+            text, size,
+            "HTTP status %d, and not an answer of etcd: is this the client URL of etcd?", status);
         return status >= 500 ? ETCD_LATER : ETCD_ODD;
     }
     snprintf(text, size, "%.*s", length(error), error);
@@ -157,9 +156,9 @@ const char *etcd_gateway(const char *body, char *text, size_t size)
     long minor = rest != NULL && *rest == '.' ? strtol(rest + 1, NULL, 10) : 0;
 
     if (rest == NULL || rest == version || *rest != '.') {
-        snprintf(text, size, "it does not say which etcd it is: is this the client URL of etcd?");
+        snprintf(text, size, "the answer has no etcd version: is this the client URL of etcd?");
     } else if (major < 3 || (major == 3 && minor < 3)) {
-        snprintf(text, size, "etcd %.32s is too old: 3.4 or newer is wanted", version);
+        snprintf(text, size, "etcd %.32s is too old: 3.4 or newer is needed", version);
     } else {
         path = major == 3 && minor == 3 ? "/v3beta" : "/v3";
     }
@@ -275,7 +274,7 @@ bool etcd_hear(
         return true; /* a copy of the call may have been first */
     }
     if (meaning != ETCD_GOOD) {
-        snprintf(why, size, "etcd speaks of a lease that nobody asked for");
+        snprintf(why, size, "etcd answered about a different lease");
         return answer->no_lease && call->kind != KV_READ;
     }
     json = json_loads(body, JSON_DISABLE_EOF_CHECK, &error);

@@ -57,13 +57,14 @@ static json_t *value_load(const char *text, size_t len, char *why, size_t size)
     int version = 0;
 
     if (value == NULL) {
-        snprintf(why, size, "no JSON: %.100s", error.text);
+        snprintf(why, size, "not JSON: %.100s", error.text);
     } else if (json_unpack(value, "{s:i}", "version", &version) != 0) {
         snprintf(why, size, "no version");
     } else if (version != ETCD_VERSION) {
         snprintf(
-            why, size, "version %d, and this Baton knows version %d: run the same on all nodes",
-            version, ETCD_VERSION);
+            why, size,
+            "version %d, and this Baton knows version %d: run the same Baton on all nodes", version,
+            ETCD_VERSION);
     } else {
         return value;
     }
@@ -99,9 +100,9 @@ static bool value_to_baton(
             "how", &how, "passed", &passed, "why", &reason) != 0) {
         snprintf(why, size, "%.100s", error.text);
     } else if ((kind = value_of_name(name_of_plan, how)) < 0) {
-        snprintf(why, size, "\"%.32s\" is no kind of a move", how);
+        snprintf(why, size, "\"%.32s\" is not a kind of move", how);
     } else if (epoch < 0 || epoch > GROUP_NUMBER_MAX) {
-        snprintf(why, size, "%lld is no epoch", (long long)epoch);
+        snprintf(why, size, "%lld is not an epoch", (long long)epoch);
     } else {
         *baton = (struct kv_baton){
             .epoch = epoch, .how = (enum group_plan_kind)kind, .passed = passed != 0};
@@ -168,7 +169,7 @@ static bool to_probe(json_t *value, struct group_member_probe *probe, char *why,
     status_is = value_of_name(name_of_outcome, status);
     last_is = value_of_name(name_of_outcome, last);
     if (status_is < 0 || last_is < 0) {
-        snprintf(why, size, "\"%.32s\" is no outcome", status_is < 0 ? status : last);
+        snprintf(why, size, "\"%.32s\" is not an outcome", status_is < 0 ? status : last);
         return false;
     }
     COPY(probe->name, name);
@@ -212,7 +213,8 @@ static bool to_member(
     int fit = value_of_name(name_of_answer, words->fit);
 
     if (serving < 0 || fit < 0) {
-        snprintf(why, size, "\"%.32s\" is no answer", serving < 0 ? words->serving : words->fit);
+        snprintf(
+            why, size, "\"%.32s\" is not an answer", serving < 0 ? words->serving : words->fit);
         return false;
     }
     if (strcmp(words->state, fsm_state_name(FSM_UNKNOWN)) == 0) {
@@ -225,7 +227,7 @@ static bool to_member(
     member->hold = strcmp(words->hold, "moves") == 0 ? GROUP_HOLD_NONE
                                                      : value_of_name(name_of_hold, words->hold);
     if (member->hold < 0) {
-        snprintf(why, size, "\"%.32s\" is no hold", words->hold);
+        snprintf(why, size, "\"%.32s\" is not a hold", words->hold);
         return false;
     }
     member->serving = (enum group_answer)serving;
@@ -347,7 +349,7 @@ static bool value_to_forwarded(
         (command_is = value_of_name(name_of_command, command)) != GROUP_CMD_FAILOVER &&
         command_is != GROUP_CMD_FAILBACK && command_is != GROUP_CMD_MAINTENANCE &&
         command_is != GROUP_CMD_MAINTAINED) {
-        snprintf(why, size, "\"%.32s\" is no command that can be forwarded", command);
+        snprintf(why, size, "\"%.32s\" is not a command that can be forwarded", command);
     } else if (!json_is_null(node) && json_string_length(node) == 0) {
         snprintf(why, size, "it names a node that is not in the configuration");
     } else {

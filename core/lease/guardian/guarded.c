@@ -62,7 +62,7 @@ const char *guarded_setup(struct guardian *g, const struct guardian_request *req
         }
         *guarded = (struct guarded_group){.state = GUARDIAN_DISARMED};
     } else if (guarded->state == GUARDIAN_FIRING) {
-        return "it is stopping the service by what it was told before; say it again later";
+        return "it is stopping the service with the earlier settings; try again later";
     }
     guarded->setup = *request;
     guarded->connection = g->connection;
@@ -99,7 +99,7 @@ const char *guarded_arm(struct guardian *g, const struct guardian_request *reque
     struct guarded_group *guarded = guarded_find(g, request->group);
 
     if (guarded == NULL) {
-        return "it was not told how to stop this group";
+        return "it has no stop commands for this group";
     }
     if (guarded->state == GUARDIAN_FIRING) {
         return "too late: it is stopping the service";
@@ -119,7 +119,7 @@ const char *guarded_disarm(struct guardian *g, const struct guardian_request *re
     struct guarded_group *guarded = guarded_find(g, request->group);
 
     if (guarded == NULL) {
-        return "it was not told of this group";
+        return "it does not know this group";
     }
     if (guarded->state == GUARDIAN_FIRING) {
         return "too late: it is stopping the service";
@@ -182,7 +182,7 @@ static void guarded_finish(struct guardian *g, struct guarded_group *guarded, in
     guarded->again_ms = now_ms + GUARDIAN_AGAIN_MS;
     say_of(
         g, guarded->setup.group, LOG_ALERT,
-        "group %s: %d of its stops failed, the service may still run; tried again in %d s%s",
+        "group %s: %d of its stops failed, the service may still run; next try in %d s%s",
         guarded->setup.group, guarded->n_failed, GUARDIAN_AGAIN_MS / 1000,
         g->watchdog.fd >= 0 ? ", and the hardware watchdog is not fed until it succeeds" : "");
 }
@@ -223,7 +223,7 @@ static void fire(struct guardian *g, struct guarded_group *guarded, int64_t now_
         guarded->fired_ms = now_ms;
         say_of(
             g, guarded->setup.group, LOG_ALERT,
-            "group %s: no word of the daemon for longer than its lease allows (epoch %" PRId64
+            "group %s: batond has been silent for longer than its lease allows (epoch %" PRId64
             ", %" PRId64 " ms past), so the guardian stops the service",
             guarded->setup.group, guarded->epoch, now_ms - guarded->until_ms);
     }

@@ -162,7 +162,7 @@ static void let_in(struct guardian *g)
     }
     if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &who, &len) != 0 ||
         (who.uid != 0 && who.uid != geteuid())) {
-        say(g, LOG_WARNING, "a stranger (uid %u) was sent away", (unsigned)who.uid);
+        say(g, LOG_WARNING, "refused a connection from another user (uid %u)", (unsigned)who.uid);
         close(fd);
     } else if (g->daemon >= 0) {
         answer_daemon(
@@ -199,7 +199,7 @@ static void hear_signals(struct guardian *g)
         if (info.ssi_signo == SIGTERM && !g->leaving) {
             g->leaving = true;
             if (guarded_any_armed(g)) {
-                say(g, LOG_NOTICE, "asked to end, and will when nothing is armed any more");
+                say(g, LOG_NOTICE, "asked to end, and will exit once no group is armed");
             }
         }
     }

@@ -88,7 +88,7 @@ static int take_lock(struct guardian *g)
         if (errno != EAGAIN && errno != EACCES) {
             return guardian_fail("can't lock", path);
         }
-        dprintf(2, "baton-guardian: another one serves %s already\n", g->socket_path);
+        dprintf(2, "baton-guardian: another guardian serves %s already\n", g->socket_path);
         return END_OTHER;
     }
     return END_GOOD;
@@ -188,7 +188,7 @@ static void harden(struct guardian *g)
     int fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
 
     if (fd < 0 || write(fd, "-1000", 5) != 5) {
-        say(g, LOG_WARNING, "may be killed for want of memory: oom_score_adj: %s",
+        say(g, LOG_WARNING, "may be killed when memory runs out: oom_score_adj: %s",
             strerrordesc_np(errno));
     }
     if (fd >= 0) {
@@ -221,8 +221,8 @@ static void warn_of_cgroup(struct guardian *g)
     text[n > 0 ? n : 0] = 0;
     if (strstr(text, "batond") != NULL) {
         say(g, LOG_WARNING,
-            "lives in the daemon's cgroup, and what kills all of that kills it too; give it a unit "
-            "of its own, baton-guardian(8) has one");
+            "runs in the daemon's cgroup, and would be killed with it; give it a unit of its own, "
+            "baton-guardian(8) has one");
     }
 }
 

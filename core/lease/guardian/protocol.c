@@ -79,7 +79,7 @@ static const char *setup_check(const struct guardian_request *request, size_t si
     const char *wrong = address_check(request->path, request->interface);
 
     if (request->budget_ms < 1 || request->budget_ms > GUARDIAN_TIME_MAX_MS) {
-        return "a budget is 1 ms to an hour";
+        return "a budget must be 1 ms to an hour";
     }
     if (request->n_commands < 0 || request->n_commands > GUARDIAN_COMMANDS_MAX) {
         return "too many commands";
@@ -112,7 +112,7 @@ const char *guardian_request_check(const void *message, size_t size)
     }
     if (size != short_size(request->head.op) &&
         (request->head.op != GUARDIAN_SETUP || size != sizeof *request)) {
-        return "an operation that is not known, or of another size";
+        return "an unknown operation, or one of the wrong size";
     }
     if (!ends(request->group, sizeof request->group) ||
         !ends(request->path, sizeof request->path) ||
@@ -125,7 +125,7 @@ const char *guardian_request_check(const void *message, size_t size)
     case GUARDIAN_WATCHDOG:
         return request->path[0] != 0 &&
                        (request->budget_ms < 1 || request->budget_ms > GUARDIAN_TIME_MAX_MS)
-                   ? "a watchdog's time is 1 ms to an hour"
+                   ? "the watchdog timeout must be 1 ms to an hour"
                    : NULL;
     default:
         break;
@@ -134,7 +134,7 @@ const char *guardian_request_check(const void *message, size_t size)
         return "no group is named";
     }
     if (request->until_ms < 0 || request->until_ms > INT64_MAX / 4) {
-        return "a time that no clock shows";
+        return "an invalid time";
     }
     return request->head.op == GUARDIAN_SETUP ? setup_check(request, size) : NULL;
 }
@@ -150,7 +150,7 @@ const char *guardian_answer_check(const void *message, size_t size)
         return "a guardian of another version of Baton; end it, and the daemon starts its own";
     }
     if (size != sizeof *answer) {
-        return "an answer of another size";
+        return "an answer of the wrong size";
     }
     if (!ends(answer->text, sizeof answer->text)) {
         return "an answer without an end";

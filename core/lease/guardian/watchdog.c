@@ -82,7 +82,7 @@ void watchdog_close(struct guardian *g)
         return;
     }
     if (!guarded_any_armed(g) && write(g->watchdog.fd, "V", 1) != 1) {
-        say(g, LOG_ALERT, "the watchdog %s can't be told to rest: %s", g->watchdog.path,
+        say(g, LOG_ALERT, "the watchdog %s can't be disarmed: %s", g->watchdog.path,
             strerrordesc_np(errno));
     }
     close(g->watchdog.fd);
@@ -149,7 +149,7 @@ const char *watchdog_set(struct guardian *g, const char *path, int64_t timeout_m
         return timeout_ms != g->watchdog.configured_ms ? watchdog_change(g, timeout_ms) : NULL;
     }
     if (g->watchdog.fd >= 0 && guarded_any_armed(g)) {
-        return "a group is armed: the watchdog is another one only when none is";
+        return "a group is armed: the watchdog can only be changed while no group is armed";
     }
     watchdog_close(g);
     if (path[0] != 0) {

@@ -38,7 +38,7 @@ static enum lease_next again(struct lease_op *op, enum lease_stage stage)
 {
     if (++op->tries >= LEASE_TRIES_MAX) {
         return lease_end(
-            &op->end, WORLD_UNKNOWN, "overtaken by other transactions %d times", LEASE_TRIES_MAX);
+            &op->end, WORLD_UNKNOWN, "lost against other transactions %d times", LEASE_TRIES_MAX);
     }
     return go(op, stage);
 }
@@ -350,8 +350,8 @@ static enum lease_next forwarded_heard(struct lease_op *op)
     } else if (view->answer_revision != op->answer_revision) {
         return lease_end(
             &op->end, WORLD_UNKNOWN,
-            "a command was answered meanwhile, which may have been this one: \"%.200s\"; see what "
-            "came of it before you give it again",
+            "a command was answered meanwhile, which may have been this one: \"%.200s\"; check its "
+            "result before you give it again",
             view->snapshot.answer.text);
     }
     return again(op, LEASE_STAGE_CHANGE);

@@ -135,8 +135,8 @@ static enum lease_next name_is_taken(struct pool_op *op)
     op->memory->lease = 0;
     return lease_end(
         &op->end, WORLD_FAIL,
-        "there is a controller %s already: this one's last run, for a moment; or another one, then "
-        "say self=\"NAME\" in <controllers>",
+        "there is a controller %s already: if that is this one's last run, wait a moment; "
+        "otherwise set self=\"NAME\" in <controllers>",
         op->self);
 }
 
@@ -153,8 +153,7 @@ static enum lease_next proven(struct pool_op *op, const struct there *there)
     if (there->answer->term != op->term) {
         return ++op->tries < LEASE_TRIES_MAX
                    ? go(op, POOL_STAGE_ALIVE)
-                   : lease_end(
-                         &op->end, WORLD_UNKNOWN, "the store changes its leader all the time");
+                   : lease_end(&op->end, WORLD_UNKNOWN, "the store keeps changing its leader");
     }
     if (there->lease != op->lease) {
         return lease_is_gone(op);
@@ -217,7 +216,8 @@ static enum lease_next take_heard(struct pool_op *op, const struct there *there)
         return lease_end(&op->end, WORLD_FAIL, "%s has it", op->out);
     }
     if (++op->tries > LEASE_TRIES_MAX) {
-        return lease_end(&op->end, WORLD_UNKNOWN, "overtaken by others %d times", LEASE_TRIES_MAX);
+        return lease_end(
+            &op->end, WORLD_UNKNOWN, "lost against other transactions %d times", LEASE_TRIES_MAX);
     }
     set_out(op, there->kept);
     op->end.value = op->seen = there->kept_revision;
@@ -233,7 +233,7 @@ static enum lease_next change_heard(struct pool_op *op, const struct there *ther
         return lease_end(&op->end, WORLD_OK, "done");
     }
     if (op->op == WORLD_POOL_GIVE && !ours) {
-        return lease_end(&op->end, WORLD_OK, "it was given already");
+        return lease_end(&op->end, WORLD_OK, "it was already handed over");
     }
     if (ours && op->op == WORLD_POOL_KEEP && there->kept != NULL &&
         strcmp(there->kept, op->text) == 0) { /* a copy of this very call */

@@ -65,7 +65,7 @@ static void read_epoch(struct lease_view *view, const struct kv_pair *pair)
 
     view->snapshot.granted_at = pair->revision;
     if (epoch < 1 || *end != 0 || epoch > GROUP_NUMBER_MAX) {
-        leave_out(view, "epoch", "it is no epoch");
+        leave_out(view, "epoch", "it is not an epoch");
         view->snapshot.holder = GROUP_STRANGER;
     } else if (epoch > view->snapshot.epoch) {
         view->snapshot.epoch = epoch;

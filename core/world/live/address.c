@@ -374,7 +374,7 @@ static bool local_address_start(
         return false;
     }
     if (text == NULL || !parse(address, text)) {
-        snprintf(why, why_size, "\"%.100s\" is no address", text != NULL ? text : "");
+        snprintf(why, why_size, "\"%.100s\" is not an address", text != NULL ? text : "");
         return false;
     }
     address->index = interface != NULL ? (int)if_nametoindex(interface) : 0;
@@ -384,7 +384,7 @@ static bool local_address_start(
         snprintf(
             why, why_size, "this host has no interface %.100s%s%s",
             interface != NULL ? interface : "",
-            none ? "" : ", or can't say: ", none ? "" : strerror(errno));
+            none ? "" : ", or the lookup failed: ", none ? "" : strerror(errno));
         return false;
     }
     snprintf(address->interface, sizeof address->interface, "%s", interface);

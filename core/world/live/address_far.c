@@ -326,12 +326,12 @@ static bool far_address_start(
     const char *address = wanted->u.address.address, *interface = wanted->u.address.interface;
 
     if (address == NULL || !read_address(far, address)) {
-        snprintf(why, why_size, "\"%.100s\" is no address", address != NULL ? address : "");
+        snprintf(why, why_size, "\"%.100s\" is not an address", address != NULL ? address : "");
         return false;
     }
     if (interface == NULL || !read_interface(far, interface)) {
         snprintf(
-            why, why_size, "\"%.100s\" is no name of an interface",
+            why, why_size, "\"%.100s\" is not a valid interface name",
             interface != NULL ? interface : "");
         return false;
     }

@@ -291,7 +291,7 @@ void child_say(const struct child_result *result, char *text, size_t size)
     if (result->signal != 0) {
         snprintf(text, size, "killed by signal %d (%s)", result->signal, strsignal(result->signal));
     } else if (result->code < 0) {
-        snprintf(text, size, "its end was not seen");
+        snprintf(text, size, "its exit status is unknown");
     } else if (line[0] != 0) {
         snprintf(text, size, "exit %d: %s", result->code, line);
     } else {

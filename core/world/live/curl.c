@@ -178,7 +178,7 @@ enum baton_err live_curl_new(
 
     if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK || !lane_init(&curl->lane[0], base)) {
         live_curl_free(curl);
-        return baton_fail(error, BATON_IO, "libcurl can't begin its work");
+        return baton_fail(error, BATON_IO, "libcurl can't be initialized");
     }
     *out = curl;
     return BATON_OK;
@@ -512,7 +512,7 @@ static enum world_outcome transfer_judge(
     case CURLE_TOO_LARGE: /* a header; older ones call that a lack of memory */
 #endif
         if (has_answered(transfer)) {
-            snprintf(text, size, "the answer is no HTTP: %.200s", words(transfer, code));
+            snprintf(text, size, "the answer is not HTTP: %.200s", words(transfer, code));
             return WORLD_FAIL;
         }
         snprintf(text, size, "%.250s", words(transfer, code)); /* a libcurl without TLS */

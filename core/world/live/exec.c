@@ -55,7 +55,7 @@ static void on_exec_ended(void *arg, const struct child_result *child)
         ssh_call_explain(exec->call, child->err, child->err_len, text, sizeof text);
     } else if (ended_late(exec, child)) {
         snprintf(
-            text, sizeof text, "timed out after %.6g s: asked to end, it did",
+            text, sizeof text, "timed out after %.6g s: the command was terminated",
             (double)exec->head.timeout_ms / 1000);
     } else {
         child_say(child, text, sizeof text);

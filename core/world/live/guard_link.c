@@ -266,7 +266,7 @@ static void take_setup_answer(struct guard_link *link, const struct guardian_ans
         link->why[0] = 0;
         link->instance = answer->instance;
         if (new) {
-            tell_log(link, WORLD_INFO, "connected to a guardian that was not there before");
+            tell_log(link, WORLD_INFO, "connected to a new guardian");
             arm_again(link);
         }
         send_calls(link);

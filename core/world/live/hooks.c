@@ -373,7 +373,7 @@ static bool hook_start(
 
     if (event == NULL || event[0] == 0 || event[0] == '.' || strchr(event, '/') != NULL ||
         strlen(event) >= sizeof hook->event) {
-        snprintf(why, why_size, "no name of an event: %.80s", event != NULL ? event : "");
+        snprintf(why, why_size, "not an event name: %.80s", event != NULL ? event : "");
         return false;
     }
     snprintf(hook->event, sizeof hook->event, "%s", event);
@@ -404,7 +404,7 @@ static void hook_at_deadline(struct live_request *request, struct world_result *
     struct hook *hook = (struct hook *)request;
 
     if (hook->next > 0) {
-        hooks_say(hook, hook->name[hook->next - 1], "no end in time, killed");
+        hooks_say(hook, hook->name[hook->next - 1], "timed out, killed");
     }
     /* One said no: that stands, whatever the others would have said. */
     result->outcome = hook->no > 0 ? WORLD_FAIL : result->outcome;

@@ -50,7 +50,7 @@ enum baton_err hooks_user_find(
     if (user->other && !may) {
         snprintf(
             user->problem, sizeof user->problem,
-            "hooks run as another user (%s) only where root starts batond", name);
+            "hooks run as another user (%s) only if root starts batond", name);
         return baton_fail(error, BATON_INVALID, "%s", user->problem);
     }
     return BATON_OK;
@@ -138,7 +138,8 @@ void hooks_folder_read(const char *path, struct hooks_folder *folder)
         if (folder->n > HOOKS_FILES_MAX) {
             snprintf(
                 folder->refused, sizeof folder->refused,
-                "refused: it holds more than %d files; move away what is no hook", HOOKS_FILES_MAX);
+                "refused: it holds more than %d files; move away the files that are not hooks",
+                HOOKS_FILES_MAX);
         }
         closedir(directory);
     }
@@ -174,7 +175,7 @@ const char *hooks_complaint(const char *path, char *text, size_t size)
         return text;
     }
     if (*end == '\n' && end[-1] == '\r') {
-        snprintf(text, size, "its lines end as Windows has them: sed -i 's/\\r$//' FILE");
+        snprintf(text, size, "it has Windows line endings: sed -i 's/\\r$//' FILE");
         return text;
     }
     interpreter = first + 2 + strspn(first + 2, " \t");
@@ -192,32 +193,32 @@ const char *hooks_complaint(const char *path, char *text, size_t size)
 
 const struct hooks_event hooks_events[] = {
     {"before-move", "before a planned move stops anything; may veto it", HOOKS_ASKED},
-    {"failover", "a failover begins, or a start of what runs nowhere", HOOKS_NOTIFY},
+    {"failover", "a failover begins, or the start of a stopped service", HOOKS_NOTIFY},
     {"failback", "a failback or an operator's move begins", HOOKS_NOTIFY},
     {"completed", "a move is done and verified", HOOKS_NOTIFY},
     {"cancelled", "a move ended before the baton changed hands", HOOKS_NOTIFY},
-    {"failed", "a move ended after that; it is undone", HOOKS_NOTIFY},
+    {"failed", "a move failed after the baton changed hands; it is undone", HOOKS_NOTIFY},
     {"remedy", "a remedy or a start in place begins, is done or failed", HOOKS_NOTIFY},
     {"rogue", "a node serves without the baton; or that is over", HOOKS_NOTIFY},
     {"hold", "no move until somebody decides, or no fence worked", HOOKS_NOTIFY},
     {"paused", "an operator paused the group", HOOKS_NOTIFY},
     {"resumed", "an operator resumed it, or a hold ended by itself", HOOKS_NOTIFY},
     {"adopted", "the holder was found: it served already, or the record names it", HOOKS_NOTIFY},
-    {"lease", "peers: the lease is not proven any more, or again; failsafe", HOOKS_NOTIFY},
+    {"lease", "peers: the lease is unproven, or proven again; failsafe", HOOKS_NOTIFY},
     {"unready", "a readiness check does not pass", HOOKS_NOTIFY},
     {"ready", "all readiness checks pass again", HOOKS_NOTIFY},
     {"drilled", "a drill went well; BATON_WHY says how long clients had no answer", HOOKS_NOTIFY},
-    {"drill-failed", "a drill was not made, or not to its end", HOOKS_NOTIFY},
+    {"drill-failed", "a drill was skipped or did not finish", HOOKS_NOTIFY},
     {"maintenance", "a server's maintenance begins, or gets another end", HOOKS_NOTIFY},
     {"maintenance-end", "a server's maintenance has ended, by command or at its time",
      HOOKS_NOTIFY},
     {"maintenance-reminder", "a maintenance without an end has lasted 4 h; then once a day",
      HOOKS_NOTIFY},
-    {"transition", "each step of each node through the machine; many", HOOKS_NOTIFY},
+    {"transition", "each state change of each node; frequent", HOOKS_NOTIFY},
     {"stale", "an answer came too late and was dropped, or batond itself stood still",
      HOOKS_NOTIFY},
-    {"fence", "a policy wants a node proven off; 0 says that it is", HOOKS_PROVE},
-    {"fence-status", "is that node off already? Only asks; 0 says that it is", HOOKS_PROVE},
+    {"fence", "switch a node off; exit 0 means that it is off", HOOKS_PROVE},
+    {"fence-status", "only asks if a node is off; exit 0 means that it is", HOOKS_PROVE},
 };
 const size_t hooks_n_events = sizeof hooks_events / sizeof hooks_events[0];
 

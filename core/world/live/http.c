@@ -353,7 +353,7 @@ static bool http_start(
     const char *to;
 
     if (wanted->u.http.url == NULL || !place_of(wanted->u.http.url, &place)) {
-        snprintf(why, why_size, "no http or https URL, or one with a user in it");
+        snprintf(why, why_size, "not an http or https URL, or one with a user in it");
         return false;
     }
     to = instead != NULL ? instead : place.host;
@@ -395,7 +395,7 @@ static void http_at_deadline(struct live_request *request, struct world_result *
     } else if (connected_us == 0) {
         snprintf(text, sizeof text, "no answer within %.6g s", seconds);
     } else {
-        snprintf(text, sizeof text, "connected, but no whole answer within %.6g s", seconds);
+        snprintf(text, sizeof text, "connected, but no complete answer within %.6g s", seconds);
     }
     blot(http);
     result->detail = text;

@@ -164,7 +164,7 @@ static void live_peer_answer(struct peer *peer, const struct world_request *want
             peer->head.live->listener, wanted->u.peer.ticket, wanted->u.peer.yes, why)) {
         live_request_say(&peer->head, WORLD_OK, -1, "answered");
     } else {
-        live_request_say(&peer->head, WORLD_FAIL, -1, "who asked has gone");
+        live_request_say(&peer->head, WORLD_FAIL, -1, "the peer that asked has disconnected");
     }
 }
 

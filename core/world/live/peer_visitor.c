@@ -26,7 +26,7 @@ static void tell_sent_away(struct peer_visitor *visitor, const char *why)
 
     if (now_ms - listener->complained_ms >= VISITOR_COMPLAIN_MS) {
         listener->complained_ms = now_ms;
-        snprintf(text, sizeof text, "sent %s away: %s", visitor->from_text, why);
+        snprintf(text, sizeof text, "refused %s: %s", visitor->from_text, why);
         peer_listener_tell_log(listener, WORLD_WARNING, text);
     }
 }
@@ -133,7 +133,7 @@ static int peer_visitor_judge(struct peer_visitor *visitor, const char **why)
         *why = "no such group here";
         return 404;
     }
-    *why = "the certificate is not that of the holder it speaks for";
+    *why = "the certificate does not belong to the holder named in the request";
     if (!peer_tls_is(bufferevent_openssl_get_ssl(visitor->io), request->holder)) {
         return 403;
     }
@@ -178,7 +178,7 @@ static void on_read(struct bufferevent *io, void *arg)
     if (status == 200) {
         on_question(visitor);
     } else if (status != 0) {
-        peer_visitor_refuse(visitor, status, "not a question that is understood here");
+        peer_visitor_refuse(visitor, status, "unknown request");
     }
 }
 
@@ -259,7 +259,7 @@ void peer_visitor_new(
     visitor->listener = listener;
     address_of(from, visitor);
     if (is_crowded(listener, visitor)) {
-        tell_sent_away(visitor, "too many are connected already");
+        tell_sent_away(visitor, "too many connections");
         close(fd);
         free(visitor);
         return;

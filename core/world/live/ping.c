@@ -198,7 +198,7 @@ static bool ping_start(
     event_assign(&ping->again, live_base(request->live), -1, 0, on_again, ping);
     if (host == NULL || !resolve_literal(host, 0, &ping->address, &ping->len)) {
         snprintf(
-            why, why_size, "a ping wants an address, not \"%.100s\"", host != NULL ? host : "");
+            why, why_size, "a ping needs an address, not \"%.100s\"", host != NULL ? host : "");
         return false;
     }
     end = end_for(request->live, ping->address.ss_family);

@@ -187,7 +187,7 @@ static void say_exit(struct powershell_process *process, int code)
     if (process->ready) {
         snprintf(
             process->why, sizeof process->why,
-            "PowerShell on %s ended in the middle of a script, with %d; its event log may tell why",
+            "PowerShell on %s ended in the middle of a script, with %d; see its event log",
             process->node, code);
     } else if (code == CONSTRAINED && line[0] == '\0') {
         snprintf(
@@ -230,7 +230,7 @@ static void on_ssh_ended(void *arg, const struct child_result *result)
     } else if (process->ready) {
         snprintf(
             why, sizeof why,
-            "ssh: %s: connection broken. Was the server restarted? Its event log tells",
+            "ssh: %s: connection broken. Was the server restarted? See its event log",
             process->node);
         process_over(process, -1, why, false);
     } else {

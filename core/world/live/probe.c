@@ -325,7 +325,10 @@ static void probe_read(struct probe *probe)
     if (has_tcp_banner(probe, n == 0)) {
         judge_tcp_banner(probe);
     } else if (n <= 0 || probe->heard > HEARD_MAX_BYTES) {
-        on_closed(probe, n < 0 ? dial_sentence(errno) : n == 0 ? "closed" : "too much said");
+        on_closed(
+            probe, n < 0    ? dial_sentence(errno)
+                   : n == 0 ? "closed"
+                            : "the answer is too long");
     }
 }
 
@@ -337,7 +340,7 @@ static void read_while_held(struct probe *probe)
     ssize_t n = recv(probe->dial.fd, probe->line, sizeof probe->line, 0);
 
     if (n == 0) {
-        live_request_say(&probe->head, WORLD_FAIL, -1, "the other end let go of the connection");
+        live_request_say(&probe->head, WORLD_FAIL, -1, "the other end closed the connection");
     } else if (n < 0 && errno != EAGAIN && errno != EINTR) {
         dial_end_by_error(&probe->head, errno);
     }
@@ -386,7 +389,7 @@ static void greeting_fails(struct probe *probe, CURLcode code)
         live_request_say(&probe->head, outcome, probe->code, "banner \"%.200s\"", probe->last);
     } else {
         live_request_say(
-            &probe->head, outcome, probe->code, "%.200s; last heard \"%.200s\"", why, probe->last);
+            &probe->head, outcome, probe->code, "%.200s; last answer \"%.200s\"", why, probe->last);
     }
 }
 
@@ -454,7 +457,7 @@ static bool probe_start(
     probe->row = probe->rows = mail ? probe->protocol->rows : tcp_rows;
     if (host == NULL || strlen(host) > 255 || strpbrk(host, "/@?# \r\n") != NULL || port <= 0 ||
         port > 65535) {
-        snprintf(why, why_size, "no host, or port %d is none", port);
+        snprintf(why, why_size, "no host, or port %d is invalid", port);
         return false;
     }
     if (mail && wanted->u.mail.tls != WORLD_PLAIN) {
@@ -491,7 +494,7 @@ static void probe_at_deadline(struct live_request *request, struct world_result 
         snprintf(text, sizeof text, "%s (did not answer to the end)", probe->banner);
     } else if (probe->banner[0] != 0) {
         snprintf(
-            text, sizeof text, "no more answer within %.6g s; last heard \"%.200s\"", seconds,
+            text, sizeof text, "no more answer within %.6g s; last answer \"%.200s\"", seconds,
             probe->last);
     } else if (has_tls(probe) ? curl_transfer_resolving(&probe->transfer) : !probe->dial.open) {
         result->outcome = WORLD_UNKNOWN;

@@ -71,7 +71,7 @@ static bool is_old(const struct live_request *request, char *why, size_t size)
         return false;
     }
     snprintf(
-        why, size, "asked %.1f s ago; this process stood still since then", (double)age_ms / 1000);
+        why, size, "asked %.1f s ago; this process was stalled since then", (double)age_ms / 1000);
     return true;
 }
 
@@ -226,7 +226,8 @@ uint64_t request_start(
     event_add(request->deadline, &timeout);
     request->starting = true;
     if (full) {
-        live_request_say(request, WORLD_UNKNOWN, -1, "%d requests run already", LIVE_REQUESTS_MAX);
+        live_request_say(
+            request, WORLD_UNKNOWN, -1, "%d requests are already running", LIVE_REQUESTS_MAX);
     } else if (!request->kind->start(request, wanted, why, sizeof why) && !request->ended) {
         live_request_say(request, WORLD_UNKNOWN, -1, "%s", why);
     }

@@ -107,7 +107,7 @@ static bool connect_to(struct runner_link *link, char *why, size_t why_size)
     if (link->socket == NULL) {
         snprintf(
             why, why_size,
-            "what runs hooks as another user has died: restart batond, the service "
+            "the process that runs hooks as another user has died: restart batond, the service "
             "stays where it is");
         return false;
     }
@@ -116,7 +116,7 @@ static bool connect_to(struct runner_link *link, char *why, size_t why_size)
     if (link->fd < 0 || connect(link->fd, (struct sockaddr *)&to, sizeof to) != 0) {
         snprintf(
             why, why_size,
-            "can't reach what runs hooks by %s: %s; systemctl restart baton-runner.socket",
+            "can't reach the hook runner at %s: %s; systemctl restart baton-runner.socket",
             link->socket, strerror(errno));
         if (link->fd >= 0) {
             close(link->fd);
@@ -156,7 +156,7 @@ int runner_start(
     bool sent = false;
 
     if (len == 0) {
-        snprintf(why, why_size, "can't run %s: too long a command", program->argv[0]);
+        snprintf(why, why_size, "can't run %s: the command is too long", program->argv[0]);
         return -1;
     }
     if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair) != 0) {
@@ -173,7 +173,7 @@ int runner_start(
 
             snprintf(
                 why, why_size, "can't run %s as another user: %s", program->argv[0],
-                busy ? "the runner does not get on" : strerror(errno));
+                busy ? "the runner is overloaded" : strerror(errno));
             if (busy) {
                 break;
             }

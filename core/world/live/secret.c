@@ -26,7 +26,7 @@ static bool is_safe(int fd, const char *name, const char *file, char *why, size_
     struct stat info;
 
     if (fstat(fd, &info) != 0 || !S_ISREG(info.st_mode)) {
-        snprintf(why, why_size, "secret %.64s: %.200s is no regular file", name, file);
+        snprintf(why, why_size, "secret %.64s: %.200s is not a regular file", name, file);
         return false;
     }
     if (!trust_owner(info.st_uid)) {

@@ -456,8 +456,8 @@ void ssh_call_explain(
     if (strstr(err, "REMOTE HOST IDENTIFICATION HAS CHANGED") != NULL) {
         snprintf(
             text, size,
-            "host key of %s has changed: it was reinstalled, or somebody is in between; when you "
-            "know which, fix known_hosts %s (ssh-keygen -R %s -f %s)",
+            "host key of %s has changed: it was reinstalled, or somebody intercepts the "
+            "connection; when you know which, fix known_hosts %s (ssh-keygen -R %s -f %s)",
             call->name, known, host, known);
     } else if (
         strstr(err, "Host key verification failed") != NULL && call->known_hosts != NULL &&

@@ -59,7 +59,7 @@ struct store *store_new(struct live *live, char *why, size_t why_size)
     store->live = live;
     for (int i = 0; i < etcd->n_endpoints && store->n_endpoints < STORE_ENDPOINTS_MAX; i++) {
         if (!read_endpoint(&store->endpoint[store->n_endpoints], etcd->endpoint[i])) {
-            snprintf(why, why_size, "\"%.200s\" is no URL of a store", etcd->endpoint[i]);
+            snprintf(why, why_size, "\"%.200s\" is not a valid store URL", etcd->endpoint[i]);
             store_free(store);
             return NULL;
         }

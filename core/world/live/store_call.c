@@ -410,6 +410,6 @@ void store_say_silence(const struct store_call *call, int64_t timeout_ms, char *
     }
 
     snprintf(
-        text, size, "no answer of the store within %.6g s%s%s", (double)timeout_ms / 1000,
+        text, size, "no answer from the store within %.6g s%s%s", (double)timeout_ms / 1000,
         why[0] != 0 ? "; " : "", why);
 }

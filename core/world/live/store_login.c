@@ -76,7 +76,7 @@ static void hear(struct store_login *login, int status, const char *body)
         let_in(login);
         return;
     }
-    snprintf(login->refused, sizeof login->refused, "not let in: %.400s", why);
+    snprintf(login->refused, sizeof login->refused, "login refused: %.400s", why);
     wait(login, REFUSED_MS);
     store_calls_not_let_in(store, login->endpoint, login->refused);
 }

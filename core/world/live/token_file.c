@@ -118,7 +118,7 @@ static void on_token_file_ended(void *arg, uint64_t request, const struct world_
         !read_fencing_token(out, &result.fencing_token)) {
         snprintf(
             text, sizeof text, "%s: the fencing token can't be kept: %s", file->node,
-            said->cut || result.code == 0 ? "what is there is no fencing token"
+            said->cut || result.code == 0 ? "the file holds no valid fencing token"
             : line[0] != '\0'             ? line
                                           : said->detail);
     } else if (result.code == 0) {

@@ -162,14 +162,14 @@ static void fail_for_status(struct winrm_link *link)
     if (http->len > 0 && strcasestr(http->answer, "<html") != NULL) {
         link_fail(
             link,
-            "a web page (HTTP %ld) answers on port %d, not WinRM: check port=, and let no proxy "
-            "stand in between",
+            "a web page (HTTP %ld) answers on port %d, not WinRM: check port=, and remove any "
+            "proxy in between",
             http->status, port);
     } else if (http->status == 500 && http->len == 0) {
         link_fail(
-            link, "HTTP 500 with no text: it wants the messages encrypted, and did not take the "
-                  "login for "
-                  "that. Let no proxy stand in between; else, there: Restart-Service WinRM");
+            link,
+            "HTTP 500 with no text: it wants the messages encrypted, and did not take the login "
+            "for that. Remove any proxy in between; otherwise run there: Restart-Service WinRM");
     } else {
         link_fail(
             link,
@@ -450,8 +450,7 @@ static void tell_answer(struct winrm_link *link)
     struct baton_error error;
 
     if (wsman_read(&link->ask, link->http.answer, link->http.len, &answer, &error) != BATON_OK) {
-        link_fail(
-            link, "%s; check the network to it, and let no proxy stand in between", error.text);
+        link_fail(link, "%s; check the network to it, and remove any proxy in between", error.text);
     } else {
         winrm_http_stop(&link->http);
         link->next = NULL;
@@ -479,9 +478,8 @@ static void on_message_answered(struct winrm_link *link)
         fail_for_status(link);
     } else if (!sealed && !http->tls) {
         link_fail(
-            link,
-            "it answers unencrypted, which anybody could forge: the answer is refused. Let no "
-            "proxy stand in between, or use https");
+            link, "it answers unencrypted, which anybody could forge: the answer is refused. "
+                  "Remove any proxy in between, or use https");
     } else if (sealed && !winrm_gss_unseal(&link->gss, http->answer, &http->len, why)) {
         link_fail(link, "%s", why);
     } else {

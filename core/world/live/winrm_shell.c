@@ -235,7 +235,7 @@ static void on_fault(struct winrm_shell *shell, const struct wsman_answer *answe
     }
     snprintf(
         why, sizeof why, "%.240s%s", answer->why,
-        gone ? ". Was the server, or WinRM, restarted? Its event log tells" : "");
+        gone ? ". Was the server, or WinRM, restarted? See its event log" : "");
     shell_end(shell, -1, why, gone && shell->action == WSMAN_SEND);
 }
 

@@ -169,7 +169,7 @@ void shadow_say(const struct world_request *request, char *text, size_t size)
             request->u.fencing_token.node, (long long)request->u.fencing_token.epoch);
         break;
     default:
-        snprintf(text, size, "would do what a shadow does not know");
+        snprintf(text, size, "would do something that a shadow can't describe");
     }
 }
 

@@ -76,7 +76,7 @@ static const char *detail_of(
     case END_BROKEN:
         return "takes no mail: \"452 4.3.1 Insufficient system storage\"";
     case END_LET_GO:
-        return "the other end let go of the connection";
+        return "the other end closed the connection";
     case END_VETO:
         return "10-backup: a backup is running";
     case END_SAID:

@@ -171,7 +171,7 @@ static void start_process(struct sim *sim, struct event *event, const struct wor
     event->value = request->u.process.port;
     queue_more(event, asks != NULL ? asks : "");
     if (event->node == GROUP_NOBODY || (asks == NULL && event->value == 0)) {
-        answer_says(event, END_UNASKED, "nobody knows what process that is");
+        answer_says(event, END_UNASKED, "unknown process");
         answer_no(sim, event, END_UNASKED);
         return;
     }

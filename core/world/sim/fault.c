@@ -10,7 +10,7 @@ static const struct sim_fault_row rows[SIM_FAULTS] = {
     { SIM_CRASH, "crash", SIM_SHAPE_NODE, false, SIM_RECOVER, false, 0, 0,
       "a node is off at once, and all that it ran is gone" },
     { SIM_HANG, "hang", SIM_SHAPE_NODE, false, SIM_RECOVER, false, 0, 0,
-      "a node or the controller says nothing and does nothing, and keeps all that it has" },
+      "a node or the controller freezes, and keeps its services and addresses" },
     { SIM_HANG_DISK, "hang_disk", SIM_SHAPE_NODE, false, SIM_RECOVER, false, 0, 0,
       "a node's own disk hangs: it answers pings, but nobody can log in, and no service does its work" },
     { SIM_FILL_NODE_DISK, "fill_node_disk", SIM_SHAPE_NODE, false, SIM_RECOVER, false, 0, 0,
@@ -20,7 +20,7 @@ static const struct sim_fault_row rows[SIM_FAULTS] = {
     { SIM_REPLACE, "replace", SIM_SHAPE_NODE, false, SIM_RECOVER, false, 0, 0,
       "the daemon is restarted with another machine under a node's name, and the old one goes on unseen" },
     { SIM_RECOVER, "recover", SIM_SHAPE_NODE, true, SIM_RECOVER, false, 0, 0,
-      "a node boots, or goes on where it hung, as does the controller; its disk and its login work" },
+      "a node boots, or resumes after a hang, as does the controller; its disk and its login work" },
     { SIM_CRASH_SERVICE, "crash_service", SIM_SHAPE_SERVICE, false, SIM_RECOVER_SERVICE, false, 0, 0,
       "a service of a node dies, or all of them" },
     { SIM_HANG_SERVICE, "hang_service", SIM_SHAPE_SERVICE, false, SIM_RECOVER_SERVICE, false, 0, 0,
@@ -40,9 +40,9 @@ static const struct sim_fault_row rows[SIM_FAULTS] = {
     { SIM_OBEY, "obey", SIM_SHAPE_SERVICE, true, SIM_OBEY, false, 0, 0,
       "a service can be stopped and started again" },
     { SIM_BRING_UP, "bring_up", SIM_SHAPE_THING, false, SIM_BRING_UP, false, 0, 0,
-      "somebody's hand, or another program, brings a thing up on a node" },
+      "a person or another program brings a thing up on a node" },
     { SIM_BRING_DOWN, "bring_down", SIM_SHAPE_THING, false, SIM_BRING_DOWN, false, 0, 0,
-      "somebody's hand, or another program, takes a thing down on a node" },
+      "a person or another program takes a thing down on a node" },
     { SIM_CUT, "cut", SIM_SHAPE_LINK, false, SIM_MEND, false, 0, 0,
       "nothing comes through between two places" },
     { SIM_LOSSY, "lossy", SIM_SHAPE_LINK_VALUE, false, SIM_MEND, false, 0, 1,
@@ -50,7 +50,7 @@ static const struct sim_fault_row rows[SIM_FAULTS] = {
     { SIM_SLOW, "slow", SIM_SHAPE_LINK_VALUE, false, SIM_MEND, true, 0, 3600,
       "all that goes from one place to the other takes so many seconds longer" },
     { SIM_MEND, "mend", SIM_SHAPE_LINK, true, SIM_MEND, false, 0, 0,
-      "a link is as it should be" },
+      "a link works normally again" },
     { SIM_LOSE_SHARE, "lose_share", SIM_SHAPE_SHARE, false, SIM_RESTORE_SHARE, false, 0, 0,
       "the share is gone, on one node or for all" },
     { SIM_READ_ONLY_SHARE, "read_only_share", SIM_SHAPE_SHARE, false, SIM_RESTORE_SHARE, false, 0, 0,
@@ -88,7 +88,7 @@ static const struct sim_fault_row rows[SIM_FAULTS] = {
     { SIM_STEAL_ADDRESS, "steal_address", SIM_SHAPE_ADDRESS, false, SIM_GIVE_ADDRESS_BACK, false, 0, 0,
       "another machine on the network answers for the floating address" },
     { SIM_GIVE_ADDRESS_BACK, "give_address_back", SIM_SHAPE_ADDRESS, true, SIM_GIVE_ADDRESS_BACK, false, 0, 0,
-      "it does not any more" },
+      "the other machine no longer answers for it" },
     { SIM_MISS_ADDRESS, "miss_address", SIM_SHAPE_ADDRESS, false, SIM_MISS_ADDRESS, false, 0, 0,
       "when the floating address moves next, the network learns it only when it is announced again" },
     { SIM_FILL_DISK, "fill_disk", SIM_SHAPE_JOURNAL, false, SIM_FREE_DISK, false, 0, 0,
@@ -102,15 +102,15 @@ static const struct sim_fault_row rows[SIM_FAULTS] = {
     { SIM_RECOVER_BATON, "recover_baton", SIM_SHAPE_NODE, true, SIM_RECOVER_BATON, false, 0, 0,
       "the Baton of a node goes on where it was stopped" },
     { SIM_KILL_GUARDIAN, "kill_guardian", SIM_SHAPE_NODE, false, SIM_KILL_GUARDIAN, false, 0, 0,
-      "the guardian of a node is gone, until its Baton wants something of one" },
+      "the guardian of a node is gone, until its Baton needs one again" },
     { SIM_LOSE_STORE, "lose_store", SIM_SHAPE_NONE, false, SIM_RESTORE_STORE, false, 0, 0,
-      "the lease store answers nobody, as without a leader; what it has it keeps" },
+      "the lease store answers nobody, as without a leader; it keeps its data" },
     { SIM_RESTORE_STORE, "restore_store", SIM_SHAPE_NONE, true, SIM_RESTORE_STORE, false, 0, 0,
-      "the lease store is there again, and each lease has its whole time anew" },
+      "the lease store is there again, and each lease starts its ttl again" },
     { SIM_RESTORE_STORE_LATE, "restore_store_late", SIM_SHAPE_NONE, true, SIM_RESTORE_STORE_LATE, false, 0, 0,
       "the lease store is there again, and leases whose time is over are gone at once" },
     { SIM_ROLL_BACK_STORE, "roll_back_store", SIM_SHAPE_NONE, false, SIM_ROLL_BACK_STORE, false, 0, 0,
-      "the lease store is again what it was before the last grant, as by an old copy of it" },
+      "the lease store is reset to before the last grant, as if restored from a backup" },
     { SIM_FORGET_FENCING_TOKEN, "forget_mark", SIM_SHAPE_NODE, false, SIM_FORGET_FENCING_TOKEN, false, 0, 0,
       "a node has lost its fencing token" },
 };
@@ -155,7 +155,7 @@ static enum baton_err check_node(
     }
     names_list(NODES_OF(sim), nodes, sizeof nodes);
     return baton_fail(
-        error, BATON_INVALID, "%s wants a node, not %s; there are: %s%s", name,
+        error, BATON_INVALID, "%s needs a node, not %s; there are: %s%s", name,
         sim_place_name(sim, fault->place), nodes, controller ? ", controller" : "");
 }
 
@@ -171,7 +171,7 @@ static enum baton_err check_link(
             names_list(NODES_OF(sim), nodes, sizeof nodes);
             return baton_fail(
                 error, BATON_INVALID,
-                "%s wants two places; there are: controller, client, gateway, share, store, %s",
+                "%s needs two places; there are: controller, client, gateway, share, store, %s",
                 name, nodes);
         }
     }
@@ -197,7 +197,7 @@ static enum baton_err check_number(
         return BATON_OK;
     }
     return baton_fail(
-        error, BATON_INVALID, "%s wants a number from %.10g to %.10g", row->name, row->least,
+        error, BATON_INVALID, "%s needs a number from %.10g to %.10g", row->name, row->least,
         row->most);
 }
 
@@ -208,7 +208,7 @@ static enum baton_err check_drift(
     if (fault->kind == SIM_DRIFT_CLOCK && sim->peers &&
         (fault->value < -LEASE_DRIFT_PPM || fault->value > LEASE_DRIFT_PPM)) {
         return baton_fail(
-            error, BATON_INVALID, "drift_clock wants a number from %d to %d among peers",
+            error, BATON_INVALID, "drift_clock needs a number from %d to %d among peers",
             -LEASE_DRIFT_PPM, LEASE_DRIFT_PPM);
     }
     return BATON_OK;
@@ -223,7 +223,7 @@ static enum baton_err check_action(
 
     if (verb == NULL || thing[0] == '\0' || verb[0] == '\0') {
         return baton_fail(
-            error, BATON_INVALID, "%s wants an effect like \"service.start\", not \"%s\"", name,
+            error, BATON_INVALID, "%s needs an effect like \"service.start\", not \"%s\"", name,
             fault->what);
     }
     if (fault->place != SIM_NOWHERE && !is_node(sim, fault->place)) {
@@ -295,7 +295,7 @@ static enum baton_err fault_check(
     }
     if (row->kind == SIM_REPLACE && fault->place == model_real_place(sim, SIM_CONTROLLER)) {
         return baton_fail(
-            error, BATON_INVALID, "replace wants a node on which the controller does not run");
+            error, BATON_INVALID, "replace needs a node on which the controller does not run");
     }
     if (check_number(row, fault, error) != BATON_OK || check_drift(sim, fault, error) != BATON_OK) {
         return BATON_INVALID;
@@ -333,8 +333,7 @@ static enum baton_err fault_check(
         return fault->what[0] != '\0' ? known_check_address(sim, fault->what, error) : BATON_OK;
     case SIM_SHAPE_NONE:
         if (fault->kind == SIM_ROLL_BACK_STORE && sim->store->backup.revision == 0) {
-            return baton_fail(
-                error, BATON_INVALID, "%s: there was no grant to go back behind", row->name);
+            return baton_fail(error, BATON_INVALID, "%s: there was no grant to undo", row->name);
         }
         break;
     }

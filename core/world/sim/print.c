@@ -211,7 +211,7 @@ static void say_link(struct writer *w, const struct sim *sim, const struct sim_f
     if (fault->kind == SIM_CUT) {
         put_formatted(w, "is cut");
     } else if (fault->kind == SIM_MEND) {
-        put_formatted(w, "is mended");
+        put_formatted(w, "is repaired");
     } else if (fault->kind == SIM_LOSSY) {
         put_formatted(w, "loses ");
         put_micro(w, micro_of(fault) * 100);
@@ -300,7 +300,7 @@ static const char *plain(enum sim_fault_kind kind)
     case SIM_LOSE_STORE:
         return "the lease store answers nobody";
     case SIM_RESTORE_STORE:
-        return "the lease store is there again, and leases have their whole time anew";
+        return "the lease store is there again, and leases start their ttl again";
     case SIM_RESTORE_STORE_LATE:
         return "the lease store is there again, and what ran out meanwhile is gone";
     case SIM_ROLL_BACK_STORE:
