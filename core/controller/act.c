@@ -61,7 +61,7 @@ static enum policy_entry entry_of(enum group_step_kind kind)
     case GROUP_STEP_RELEASE:
         break;
     }
-    assert(!"a step of this kind is not the policy's");
+    assert(!"the policy has no step of this kind");
     return POLICY_SERVING;
 }
 
@@ -136,7 +136,7 @@ void act_run(struct controller *c, const struct group_effect *effect)
         act_fail_soon(
             c, ref, GROUP_FAIL,
             "the guardian is not armed, and nothing is started without it: is baton-guardian "
-            "there?");
+            "running?");
         return;
     }
     step->task = policy_run(

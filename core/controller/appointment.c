@@ -66,13 +66,13 @@ enum baton_err controller_plan_drill(
     }
     if (ahead_ms <= 0 || ahead_ms > APPOINTMENT_AHEAD_MS) {
         return baton_fail(
-            error, BATON_INVALID, "a drill is planned for a time from now on, within a year");
+            error, BATON_INVALID, "give a time for the drill in the future, within a year");
     }
     if (kept->at_ms != 0) {
         date_text(kept->at_ms, false, at);
         return baton_fail(
             error, BATON_REFUSED,
-            "a drill of %s is planned already, for %s; `baton drill %s --cancel` takes it back",
+            "a drill of %s is planned already, for %s; `baton drill %s --cancel` cancels it",
             c->group->name, at, c->group->name);
     }
     if (c->drill.says.phase != CONTROLLER_DRILL_NONE) {

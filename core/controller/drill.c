@@ -92,7 +92,7 @@ static void stays_there(struct controller *c, const char *why)
     char text[GROUP_TEXT_MAX];
 
     snprintf(
-        text, sizeof text, "%.40s has it, and %.40s does not have it back: %.150s",
+        text, sizeof text, "the service is on %.40s, and was not moved back to %.40s: %.150s",
         group_node_name(g, g->holder), group_node_name(g, says->home), why);
     drill_end(c, GROUP_DRILL_FAILED, text);
 }
@@ -103,7 +103,7 @@ static void not_there(struct controller *c)
     char text[GROUP_TEXT_MAX];
 
     snprintf(
-        text, sizeof text, "the move to %.40s came to nothing",
+        text, sizeof text, "the move to %.40s did not succeed",
         group_node_name(g, c->drill.says.away));
     drill_end(c, GROUP_DRILL_FAILED, c->drill.heard[0] != '\0' ? c->drill.heard : text);
 }
@@ -258,7 +258,7 @@ static void stay(struct controller *c)
         return;
     }
     if (stayed_ms >= DRILL_BACK_MS) {
-        stays_there(c, why[0] != '\0' ? why : "there is more to do where it is");
+        stays_there(c, why[0] != '\0' ? why : "Baton is still busy on that server");
         return;
     }
     if (d->timer == 0) {
@@ -418,7 +418,7 @@ static enum baton_err may_now(const struct controller *c, int *standby, struct b
     if (g->holder == GROUP_NOBODY || !serves(g, g->holder) ||
         g->node[g->holder].serving != GROUP_YES) {
         return baton_fail(
-            error, BATON_REFUSED, "a drill wants a holder that serves and is fit, and %s %s",
+            error, BATON_REFUSED, "a drill needs a holder that serves and is fit, and %s %s",
             group_node_name(g, g->holder),
             g->holder == GROUP_NOBODY ? "holds the baton" : "is not");
     }

@@ -40,14 +40,15 @@ static void command_stored(void *arg, uint64_t request, const struct world_resul
         forwarded_tell(
             c, false,
             order->command == GROUP_CMD_CONFIRM_OUT
-                ? "the server is struck out: no change of the configuration waits for it"
+                ? "the server is recorded as gone: no change of the configuration waits for it"
             : order->command == GROUP_CMD_PAUSE ? "the group is paused on all nodes"
                                                 : "the group is resumed on all nodes");
         return;
     }
     snprintf(
         text, sizeof text, "the store %s: %.160s",
-        result->outcome == WORLD_FAIL ? "says no" : "does not answer, so see what came of it",
+        result->outcome == WORLD_FAIL ? "says no"
+                                      : "does not answer, so check whether the command took effect",
         result->detail);
     forwarded_tell(c, true, text);
 }
@@ -97,7 +98,9 @@ static void on_forwarded(void *arg, uint64_t request, const struct world_result 
     if (result->outcome != WORLD_OK) {
         snprintf(
             text, sizeof text, "the store %s: %.160s",
-            result->outcome == WORLD_FAIL ? "says no" : "does not answer, so see what came of it",
+            result->outcome == WORLD_FAIL
+                ? "says no"
+                : "does not answer, so check whether the command took effect",
             result->detail);
         forwarded_tell(c, true, text);
         return;
@@ -203,7 +206,7 @@ static int addressee(const struct controller *c, enum group_command command, int
 static enum baton_err refuse_second_order(const struct keeper *k, struct baton_error *error)
 {
     return baton_fail(
-        error, BATON_REFUSED, "a %s by %s is on its way: wait for what comes of it",
+        error, BATON_REFUSED, "a %s by %s is on its way: wait for its result",
         group_command_name(k->order.command), k->order.by);
 }
 
@@ -258,8 +261,7 @@ enum baton_err forward_command(
     if (!pauses && !k->snapshot.alive[node]) {
         return baton_fail(
             error, BATON_REFUSED,
-            "the Baton of %s would have to do it, and is not heard of: see whether batond runs "
-            "there",
+            "the Baton of %s would have to do it, but is silent: check whether batond runs there",
             group_node_name(c->group, node));
     }
     if (!pauses && event->u.operator.force && event->u.operator.reason == NULL) {
@@ -291,7 +293,8 @@ static void carry_out(struct controller *c, const struct forwarded_command *forw
     event.u.operator.reason = forwarded->reason[0] != '\0' ? forwarded->reason : NULL;
     err = late ? baton_fail(
                      &error, BATON_REFUSED,
-                     "it was made before the Baton of %s started: ask again if it still holds",
+                     "the request is from before the Baton of %s started: repeat it if you still "
+                     "want it",
                      group_node_name(c->group, c->keeper->self))
                : controller_take(c, &event, &error);
     answer->handled = answer->open.id = forwarded->id;

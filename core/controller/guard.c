@@ -186,7 +186,10 @@ static void guard_answered(void *arg, uint64_t request, const struct world_resul
     if (k->guard.wanted_ms == 0 && (k->grant.arming || k->snapshot.waits) && guard_arm(c)) {
         return; /* it was only just disarmed */
     }
-    grant_armed(c, ok && guard_stands(c) ? NULL : ok ? "the proof has run out" : result->detail);
+    grant_armed(
+        c, ok && guard_stands(c) ? NULL
+           : ok                  ? "the proof of the lease has expired"
+                                 : result->detail);
     if (k->snapshot.waits) {
         snapshot_deliver(c);
     }

@@ -35,7 +35,8 @@ static void round_over(struct controller *c)
     if (!s->granted) {
         controller_log(
             c, WORLD_WARNING, k->self, "failsafe",
-            "all other nodes consent that this one serves: serving until %s, and on while they do",
+            "all other nodes consent that this one serves: serving until %s, and longer while they "
+            "consent",
             keeper_clock(c, stop_at_ms, at));
     }
     s->granted = true;
@@ -163,12 +164,12 @@ static enum baton_err give_consent(
     event.u.consent.until_ms = event.now_ms + lease_hold_ms(question->hold_ms);
     if (event.u.consent.holder == GROUP_NOBODY || event.u.consent.holder == c->keeper->self) {
         return baton_fail(
-            error, BATON_REFUSED, "%s is none of the other nodes in the configuration here",
+            error, BATON_REFUSED, "%s is not one of the other nodes in this configuration",
             question->holder);
     }
     if (question->hold_ms <= 0 || question->hold_ms > KEEPER_HOLD_MAX) {
         return baton_fail(
-            error, BATON_REFUSED, "consent is not given for as long as %lld ms",
+            error, BATON_REFUSED, "consent can't be given for %lld ms",
             (long long)question->hold_ms);
     }
     err = controller_feed(c, &event, error);

@@ -120,7 +120,8 @@ static void on_no_room(void *arg, uint64_t request, const struct world_result *r
     (void)request;
     (void)result;
     entry->timer = 0;
-    readiness_answer(entry, GROUP_UNKNOWN, "it could not be asked: too much is asked at once", "");
+    readiness_answer(
+        entry, GROUP_UNKNOWN, "it could not be checked: too many requests at once", "");
 }
 
 static void on_fencing_token(void *arg, uint64_t request, const struct world_result *result)

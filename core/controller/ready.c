@@ -73,15 +73,15 @@ static void tell_item(struct controller *c, const struct readiness_item *item, i
     char why[GROUP_TEXT_MAX * 2];
 
     if (item->outcome == GROUP_OK && ok == count) {
-        snprintf(why, sizeof why, "ready: all %d checks are so", count);
+        snprintf(why, sizeof why, "ready: all %d checks passed", count);
         ready_tell(c, true, item->node, why);
     } else if (item->outcome == GROUP_OK) {
         controller_log(
-            c, WORLD_INFO, item->node, "readiness", "%s again: %s; %d of %d are so", item->title,
+            c, WORLD_INFO, item->node, "readiness", "%s again: %s; %d of %d passed", item->title,
             item->detail, ok, count);
     } else {
         snprintf(
-            why, sizeof why, "%s: %s: %.120s; %d of %d are so", item->title,
+            why, sizeof why, "%s: %s: %.120s; %d of %d passed", item->title,
             item->outcome == GROUP_FAIL ? "no" : "not known", item->detail, ok, count);
         ready_tell(c, false, item->node, why);
     }
@@ -95,7 +95,7 @@ static void tell_first(struct controller *c, int count)
     c->ready.reported = true;
     if (sum.first < 0) {
         controller_log(
-            c, WORLD_INFO, GROUP_NOBODY, "readiness", "ready: all %d checks are so", count);
+            c, WORLD_INFO, GROUP_NOBODY, "readiness", "ready: all %d checks passed", count);
         return;
     }
     tell_item(c, readiness_item(c->ready.checks, sum.first), sum.ok, count);

@@ -315,9 +315,9 @@ static void recall_external(struct schedule_slot *slot)
 
     if (health->last == GROUP_UNKNOWN && group_alert_of(c->group, slot->node) != NULL) {
         schedule_external(c, slot->node, slot->probe);
-        probe_over(slot, GROUP_FAIL, 0, 0, "down, as was said before the restart");
+        probe_over(slot, GROUP_FAIL, 0, 0, "down, as reported before the restart");
     } else if (health->last != GROUP_UNKNOWN) {
-        probe_over(slot, GROUP_UNKNOWN, 0, 0, "nothing was said for too long");
+        probe_over(slot, GROUP_UNKNOWN, 0, 0, "no report for too long");
     }
 }
 
@@ -389,7 +389,8 @@ enum baton_err controller_announce(struct controller *controller, struct baton_e
     int holder = c->group->holder, i;
 
     if (holder < 0) {
-        return baton_fail(error, BATON_REFUSED, "nobody holds the baton, and so the address");
+        return baton_fail(
+            error, BATON_REFUSED, "nobody holds the baton, so nobody has the address");
     }
     for (i = 0; i < c->n_slots; i++) {
         struct schedule_slot *slot = &c->slot[i];

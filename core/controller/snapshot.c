@@ -125,12 +125,12 @@ static void tell_shadow(struct controller *c, int node, const struct group_membe
     event.u.looked.node = node;
     event.u.looked.serving = member != NULL ? member->serving : GROUP_UNSURE;
     event.u.looked.began_ms = event.now_ms;
-    event.u.looked.detail = member != NULL ? member->serving_why : "its Baton is not heard of";
+    event.u.looked.detail = member != NULL ? member->serving_why : "its Baton is silent";
     controller_take(c, &event, NULL);
     event = controller_event(c, GROUP_EV_VERDICT);
     event.u.verdict.node = node;
     event.u.verdict.fit = member != NULL ? member->fit : GROUP_UNSURE;
-    event.u.verdict.why = member != NULL ? member->fit_why : "its Baton is not heard of";
+    event.u.verdict.why = member != NULL ? member->fit_why : "its Baton is silent";
     controller_take(c, &event, NULL);
 }
 
@@ -209,7 +209,7 @@ static void snapshot_take(struct controller *c, const struct store_snapshot *sna
     bool first = !w->received;
 
     if (w->silent) {
-        controller_log(c, WORLD_INFO, c->keeper->self, "store", "it is heard again");
+        controller_log(c, WORLD_INFO, c->keeper->self, "store", "it answers again");
     }
     w->silent = false;
     w->current_ms = world_now_ms(c->world);
@@ -261,7 +261,7 @@ static void watched(void *arg, uint64_t request, const struct world_result *resu
     if (silent && !w->silent) {
         w->silent = true;
         controller_log(
-            c, WORLD_WARNING, c->keeper->self, "store", "not heard any more: %s", result->detail);
+            c, WORLD_WARNING, c->keeper->self, "store", "no longer answers: %s", result->detail);
     }
     if (silent || world_now_ms(c->world) == w->began_ms) {
         w->timer = keeper_sleep(c, world_now_ms(c->world) + c->keeper->times.renew_ms, rested);

@@ -342,7 +342,7 @@ void judge_idle(struct player *player, struct verdict *verdict, int place)
 
     judge_fail(
         player, verdict, EXPLORE_NOT_SERVED,
-        "nobody serves for %.3f s, from %.3f s on, though %s could all the time",
+        "nobody serves for %.3f s, from %.3f s on, though %s could have served all the time",
         as_seconds(run_now_ms(player->run) - since), as_seconds(since),
         run_sim(player->run)->node[place].name);
 }
@@ -515,8 +515,8 @@ static void held_from_the_start(
     const char *why = group->hold_why;
 
     if (group->hold == GROUP_HOLD_TWO_SERVE) {
-        why = "several seem to; where serving asks on the controller, say of which node: "
-              "asks = node.name .. \".service:NAME.running\", see baton-policy(7)";
+        why = "several seem to; if serving asks on the controller, name the node: asks = node.name "
+              ".. \".service:NAME.running\", see baton-policy(7)";
     }
     judge_fail(
         player, verdict, EXPLORE_ON_HOLD, "on hold without any fault, though one node serves: %s",

@@ -222,7 +222,7 @@ static void put_expectation(
         break;
     case EXPLORE_FROZEN:
     case EXPLORE_BROKEN:
-        fputs("  -- Every run fails by this, whatever it expects.\n", out);
+        fputs("  -- This fails every run, whatever the scenario expects.\n", out);
         break;
     }
 }
@@ -276,7 +276,8 @@ static enum baton_err go_to_end(
 
     while (err == BATON_OK && more) {
         if (limit_cuts(player->limit, player->began_ms)) {
-            return baton_fail(error, BATON_TIMEOUT, "the time ended while it was played again");
+            return baton_fail(
+                error, BATON_TIMEOUT, "the time limit was reached while the scenario was replayed");
         }
         err = run_step(run, end_ms, &more, error);
     }

@@ -24,7 +24,7 @@ static const struct fsm_row rows[] = {
     { 22, UNKNOWN,                 FSM_PROMOTE,   FSM_IDLE | FSM_HOLDER_GONE | FSM_FORCED, 0,           FSM_FAILING_OVER,  "an operator insists on a node that was not seen yet" },
     { 30, STANDBY,                 FSM_UNFIT,     0,                                     0,             FSM_DEGRADED,      "a node that can't serve is no candidate" },
     { 32, STANDBY,                 FSM_PROMOTE,   FSM_IDLE | FSM_HOLDER_GONE,            0,             FSM_FAILING_OVER,  "the holder is given up, this one takes over" },
-    { 34, STANDBY,                 FSM_RECLAIM,   FSM_IDLE | FSM_PREFERRED | FSM_REACHABLE, 0,          FSM_FAILING_BACK,  "the preferred node is well again and takes back" },
+    { 34, STANDBY,                 FSM_RECLAIM,   FSM_IDLE | FSM_PREFERRED | FSM_REACHABLE, 0,          FSM_FAILING_BACK,  "the preferred node is fit again and takes the service back" },
     { 40, ACTIVE,                  FSM_UNFIT,     FSM_HOLDS,                             0,             FSM_DEGRADED,      "impaired, but still the one allowed to serve" },
     { 42, ACTIVE,                  FSM_RELEASED,  FSM_OUT,                               FSM_HOLDS,     FSM_STANDBY,       "it stopped in order and gave the baton up" },
     { 44, ACTIVE,                  FSM_LOST,      0,                                     FSM_HOLDS,     FSM_DEGRADED,      "the baton was taken from it" },
@@ -38,7 +38,7 @@ static const struct fsm_row rows[] = {
     { 64, FAILING_OVER | FAILING_BACK, FSM_FAILED, FSM_OUT,                              FSM_HOLDS,     FSM_DEGRADED,      "its start is undone and confirmed, the baton is free" },
     { 66, FAILING_OVER | FAILING_BACK, FSM_FAILED, FSM_HOLDS,                            FSM_OUT,       FSM_DEGRADED,      "its start can't be confirmed undone: it keeps the baton, so nobody else starts" },
     { 68, FAILING_OVER | FAILING_BACK, FSM_LOST,   0,                                    FSM_HOLDS,     FSM_DEGRADED,      "the baton was taken from it" },
-    { 70, STANDBY | ACTIVE | DEGRADED, FSM_FORGOTTEN, FSM_IDLE,                          0,             FSM_UNKNOWN,       "an operator had the group in hand: it is looked at afresh" },
+    { 70, STANDBY | ACTIVE | DEGRADED, FSM_FORGOTTEN, FSM_IDLE,                          0,             FSM_UNKNOWN,       "an operator had taken control: the node is probed again" },
     /* clang-format on */
 };
 
@@ -220,5 +220,6 @@ enum baton_err fsm_policy_event(
         error, BATON_REFUSED,
         "%s → %s is %s; a policy can ask for Standby → FailingOver and Standby → FailingBack",
         fsm_state_name(from), fsm_state_name(to),
-        fsm_edge_exists(from, to) ? "an edge that C takes by itself" : "no edge of the machine");
+        fsm_edge_exists(from, to) ? "an edge that Baton takes by itself"
+                                  : "no edge of the machine");
 }

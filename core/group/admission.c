@@ -30,7 +30,8 @@ enum baton_err group_admit_move(const struct group *g, bool by_operator, struct 
     }
     if (g->phase == GROUP_SETTLING) {
         return baton_fail(
-            error, BATON_REFUSED, "start-up is not over: who serves is not known yet");
+            error, BATON_REFUSED,
+            "Baton is still starting and does not know yet which server serves");
     }
     if (plan->kind != GROUP_PLAN_NONE) {
         return baton_fail(
@@ -57,7 +58,7 @@ static enum baton_err may_start(const struct group *g, int node, struct baton_er
     if (n->start_fails > 0 && g->now_ms < n->start_rest_ms) {
         return baton_fail(
             error, BATON_REFUSED,
-            "%s rests for %lld s more: %d %s to it in a row failed when it should start", n->name,
+            "%s is not tried for %lld s more: %d %s to it in a row failed while starting", n->name,
             seconds_until(g, n->start_rest_ms), n->start_fails,
             n->start_fails == 1 ? "move" : "moves");
     }
@@ -112,8 +113,8 @@ enum baton_err admit_leaving(const struct group *g, int to, struct baton_error *
     }
     return baton_fail(
         error, BATON_REFUSED,
-        "after %d unplanned moves within a day %s is not left for %lld s more; `baton failover %s` "
-        "moves it at once",
+        "after %d unplanned moves within a day the service stays on %s for %lld s more; `baton "
+        "failover %s` moves it at once",
         group_moves(g), g->node[g->holder].name, seconds_until(g, until_ms), g->name);
 }
 
@@ -128,8 +129,8 @@ enum baton_err admit_stop(const struct group *g, struct baton_error *error)
     }
     return baton_fail(
         error, BATON_REFUSED,
-        "an interrupted start may still go on on %s, and could not be stopped for certain; try "
-        "again in %lld s",
+        "an interrupted start may still be running on %s, and could not be stopped for certain; "
+        "try again in %lld s",
         holder->name, seconds_until(g, holder->start_until_ms));
 }
 
@@ -163,7 +164,7 @@ static enum baton_err may_reclaim(const struct group *g, int node, struct baton_
     if (g->now_ms < g->rest_until_ms) {
         return baton_fail(
             error, BATON_REFUSED,
-            "the last planned move came to nothing: the next not before %lld s",
+            "the last planned move failed: the next try is in %lld s at the earliest",
             seconds_until(g, g->rest_until_ms));
     }
     if (alert_may_reclaim(g, node, error) != BATON_OK ||
@@ -239,7 +240,8 @@ enum baton_err group_may(
     }
     if (shadow_reported(
             group, event == FSM_PROMOTE ? GROUP_PLAN_FAILOVER : GROUP_PLAN_FAILBACK, node, 0)) {
-        return baton_fail(error, BATON_REFUSED, "in shadow nothing is moved, and this was told");
+        return baton_fail(
+            error, BATON_REFUSED, "in shadow nothing is moved; this was already reported");
     }
     return BATON_OK;
 }
@@ -255,7 +257,7 @@ enum baton_err group_may_remedy(
         return err;
     }
     if (!peer_is_self(group, node)) {
-        return baton_fail(error, BATON_REFUSED, "%s is looked after by its own Baton", n->name);
+        return baton_fail(error, BATON_REFUSED, "%s is managed by its own Baton", n->name);
     }
     if (node != group->holder && !rules->on_any) {
         return baton_fail(error, BATON_REFUSED, "%s does not hold the baton", n->name);
@@ -275,7 +277,8 @@ enum baton_err group_may_remedy(
         return baton_fail(error, BATON_REFUSED, "%s", decide_repair(group)->why);
     }
     if (shadow_reported(group, GROUP_PLAN_REMEDY, node, remedy)) {
-        return baton_fail(error, BATON_REFUSED, "in shadow nothing is tried, and this was told");
+        return baton_fail(
+            error, BATON_REFUSED, "in shadow nothing is tried; this was already reported");
     }
     return BATON_OK;
 }

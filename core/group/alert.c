@@ -128,7 +128,7 @@ static struct group_alert stand(struct group *g, const struct group_event *ev, b
         a->alert[a->count++] = alert;
     } else {
         a->more = alert;
-        SET_TEXT(a->more.name, "more alarms than are told apart");
+        SET_TEXT(a->more.name, "further alarms (too many to list)");
     }
     return alert;
 }
@@ -266,8 +266,7 @@ static bool is_barred(const struct group *g, struct group_alert_answer *to)
             to, GROUP_ALERT_REFUSED, "the group is on hold (%s): %.180s", group_hold_name(g->hold),
             g->hold_why);
     } else if (g->peers != NULL && peer_decides(g, GROUP_NOBODY, &error) != BATON_OK) {
-        alert_answer(
-            to, GROUP_ALERT_NOTHING, "%.150s: alarms are to be sent to all Batons", error.text);
+        alert_answer(to, GROUP_ALERT_NOTHING, "%.150s: send alarms to all Batons", error.text);
     } else {
         return false;
     }
@@ -293,7 +292,7 @@ static void down(
     const char *holder = group_node_name(g, g->holder);
 
     if (!g->rules.alert_failover) {
-        alert_answer(to, GROUP_ALERT_NOTED, "the policy lets alarms move nothing");
+        alert_answer(to, GROUP_ALERT_NOTED, "the policy does not let alarms move the service");
     } else if (g->holder == GROUP_NOBODY) {
         alert_answer(
             to, GROUP_ALERT_NOTHING, "nobody holds the baton: there is nothing to move away");
@@ -305,11 +304,11 @@ static void down(
         alert_answer(to, GROUP_ALERT_NOTHING, "a failover away from %s is under way", holder);
     } else if (is_stale(g, alert->began_ms, alert->node != GROUP_NOBODY)) {
         alert_answer(
-            to, GROUP_ALERT_NOTHING, "it speaks of what was before the last move, to %s", holder);
+            to, GROUP_ALERT_NOTHING, "it is about the time before the last move, to %s", holder);
     } else if (alert->node == GROUP_NOBODY && repeated) {
         alert_answer(
             to, GROUP_ALERT_NOTHING,
-            "it was told before: one that names no server counts once, until the all-clear");
+            "it is a repeat: an alarm that names no server counts once, until the all-clear");
     } else {
         want(g, to, GROUP_PLAN_FAILOVER, g->holder);
     }
@@ -325,7 +324,8 @@ static void all_clear(struct group *g, const struct group_event *ev, struct grou
         alert_drop(g);
     }
     if (!g->rules.alert_failback) {
-        alert_answer(to, GROUP_ALERT_NOTED, "the policy lets an all-clear move nothing");
+        alert_answer(
+            to, GROUP_ALERT_NOTED, "the policy does not let an all-clear move the service");
     } else if (g->holder == GROUP_NOBODY) {
         alert_answer(
             to, GROUP_ALERT_NOTHING, "nobody holds the baton: there is nothing to move back");
@@ -336,11 +336,11 @@ static void all_clear(struct group *g, const struct group_event *ev, struct grou
             about == g->holder ? "" : "not ");
     } else if (stands != NULL) {
         alert_answer(
-            to, GROUP_ALERT_NOTHING, "another alarm of %s stands: %.*s", g->node[about].name,
+            to, GROUP_ALERT_NOTHING, "another alarm of %s is still open: %.*s", g->node[about].name,
             TITLE(stands->name[0] != '\0' ? stands->name : stands->by));
     } else if (old) {
         alert_answer(
-            to, GROUP_ALERT_NOTHING, "it speaks of what was before the last move, to %s",
+            to, GROUP_ALERT_NOTHING, "it is about the time before the last move, to %s",
             group_node_name(g, g->holder));
     } else {
         want(g, to, GROUP_PLAN_FAILBACK, node);
@@ -425,7 +425,7 @@ void alert_review(struct group *g, struct group_effects *fx)
         return;
     }
     FORMAT_TEXT(
-        text, "no %s came of it within %d min: %.200s", group_plan_name(g->alerts.wants),
+        text, "the alarm led to no %s within %d min: %.200s", group_plan_name(g->alerts.wants),
         (int)(GROUP_WANTED_MS / 60000), g->alerts.why);
     alert_drop(g);
     effects_note(g, fx, GROUP_NOBODY, "alert-over", text);

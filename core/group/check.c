@@ -76,7 +76,7 @@ static struct verdict check_record(const struct group *g, const struct group_rec
             return (struct verdict){2, "a group in shadow grants the baton"};
         }
         if (record->epoch <= g->checked_epoch) {
-            return (struct verdict){3, "an epoch is granted that does not rise"};
+            return (struct verdict){3, "a grant does not raise the epoch"};
         }
         if (plan_is_handover(g->plan[0].kind) &&
             (g->peers == NULL || record->plan_id == g->plan[0].id) &&

@@ -119,7 +119,7 @@ static enum baton_err nobody_fit(const struct group *g, struct baton_error *erro
         if (i != g->holder && g->node[i].fit == GROUP_UNSURE) {
             return baton_fail(
                 error, BATON_REFUSED,
-                "no node is fit to take over; whether %s is one is not known yet: %s",
+                "no node is fit to take over; whether %s is fit is not known yet: %s",
                 g->node[i].name, g->node[i].fit_why);
         }
     }
@@ -207,7 +207,8 @@ static enum baton_err command_resume(
     }
     if (was_paused && g->peers == NULL && !plan_none(g)) {
         return baton_fail(
-            error, BATON_REFUSED, "what was under way when the group was paused is not over yet");
+            error, BATON_REFUSED,
+            "the work that was under way when the group was paused has not ended yet");
     }
     if (was_paused) {
         g->paused = false;
@@ -215,7 +216,7 @@ static enum baton_err command_resume(
         effects_record(g, fx, GROUP_REC_RESUME, why);
         effects_notice(fx, GROUP_NOTICE_RESUMED, GROUP_NOBODY, "%s", why);
         if (g->peers == NULL) {
-            settle_again(g, fx, "resumed after a pause: looked at afresh");
+            settle_again(g, fx, "resumed after a pause: probed again");
         } else {
             effects_look(fx, g->peers->self);
         }
@@ -231,7 +232,7 @@ static enum baton_err command_resume(
     }
     if (g->n_moves > 0) {
         g->n_moves = 0;
-        effects_note(g, fx, GROUP_NOBODY, GROUP_NOTE_MOVES, "the moves until now count no more");
+        effects_note(g, fx, GROUP_NOBODY, GROUP_NOTE_MOVES, "earlier moves no longer count");
     }
     hold_end(g, fx, why);
     return BATON_OK;
@@ -249,8 +250,8 @@ static enum baton_err command_confirm_out(
     if (!peer_is_self(g, node)) {
         return baton_fail(
             error, BATON_REFUSED,
-            "with a lease store nobody has to be confirmed out: who does not hold the baton has "
-            "stopped before he could lose it");
+            "with a lease store nobody has to be confirmed out: a server stops the service before "
+            "it can lose the baton");
     }
     if (n->serving == GROUP_YES) {
         return baton_fail(
@@ -258,7 +259,8 @@ static enum baton_err command_confirm_out(
             n->serving_why);
     }
     if (node_in_plan(g, node)) {
-        return baton_fail(error, BATON_REFUSED, "a plan has %s in hand: wait for its end", n->name);
+        return baton_fail(
+            error, BATON_REFUSED, "Baton is working on %s: wait until that has ended", n->name);
     }
     n->confirmed_out = true;
     n->may_serve = n->has_token = n->stranger = false;
@@ -296,7 +298,7 @@ static enum baton_err command_maintenance(
     }
     if (!peer_is_self(g, node)) {
         return baton_fail(
-            error, BATON_REFUSED, "%s is looked after by its own Baton: say it there",
+            error, BATON_REFUSED, "%s is managed by its own Baton: run the command there",
             g->node[node].name);
     }
     if (ev->u.operator.command == GROUP_CMD_MAINTAINED) {
@@ -328,12 +330,13 @@ enum baton_err commands_operator(
         (ev->u.operator.force || ev->u.operator.command == GROUP_CMD_CONFIRM_OUT)) {
         return baton_fail(
             error, BATON_INVALID,
-            "this takes a risk: say with --reason why you accept it (it goes into the history)");
+            "this is risky: say with --reason why you accept it (it goes into the history)");
     }
     if (g->hold == GROUP_HOLD_FROZEN && ev->u.operator.command != GROUP_CMD_RESUME) {
         return baton_fail(
-            error, BATON_REFUSED, "the group is frozen (%s): look first, then `baton resume %s`",
-            g->hold_why, g->name);
+            error, BATON_REFUSED,
+            "the group is frozen (%s): check the servers, then run `baton resume %s`", g->hold_why,
+            g->name);
     }
     switch (ev->u.operator.command) {
     case GROUP_CMD_FAILOVER:

@@ -245,8 +245,8 @@ static void order_tell(
     if (row->server == DECISION_OTHER_ONE) {
         hold_begin(
             g, fx, GROUP_HOLD_TWO_SERVE, GROUP_NOBODY,
-            "several servers run the service and no record says which may: stop it on all but one "
-            "by hand, that one is then adopted");
+            "several servers run the service and no record says which may: stop it by hand on all "
+            "but one, which then becomes the holder");
     } else if (g->now_ms >= node_unseen_ms(g, node) + GROUP_SILENT_MS) {
         hold_until_out(
             g, fx, GROUP_HOLD_UNCONFIRMED, node, "%s is not confirmed out: %s", n->name,

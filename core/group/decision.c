@@ -28,30 +28,30 @@
 static const struct decision_row rows[] = {
     /* clang-format off */
     /* id  needs                    bars                                            order             server               why */
-    { 10, BUSY,                     0,                                              DECISION_WAIT,   DECISION_NOBODY,     "one order at a time: the one under way ends first, or its last moment passes" },
-    { 12, UNSURE,                   BUSY,                                           DECISION_WAIT,   DECISION_NOBODY,     "everybody is asked before anything is done" },
+    { 10, BUSY,                     0,                                              DECISION_WAIT,   DECISION_NOBODY,     "one order at a time: the one under way must end or time out first" },
+    { 12, UNSURE,                   BUSY,                                           DECISION_WAIT,   DECISION_NOBODY,     "all servers are asked before anything is done" },
     { 20, SERVES | OTHER,           KNOWN | FENCEABLE,                              DECISION_STOP,   DECISION_OTHER_ONE,  "the holder serves: what runs beside it is stopped, in a pause too" },
     { 21, OTHER | FENCEABLE,        KNOWN | OUT,                                    DECISION_FENCE,  DECISION_IN_THE_WAY, "two may run, and one of them can't be seen or stopped" },
     { 22, UNSEEN | OTHER,           KNOWN | PAUSED | FENCEABLE,                     DECISION_STOP,   DECISION_OTHER_ONE,  "the holder may serve unseen: what runs beside it is stopped" },
     { 24, PART | OTHER,             KNOWN | PAUSED | AWAY | FENCEABLE,              DECISION_STOP,   DECISION_OTHER_ONE,  "the holder is about to serve: what runs beside it is stopped" },
-    { 25, PART | OTHER | AWAY,      KNOWN | PAUSED | FENCEABLE,                     DECISION_STOP,   DECISION_HOLDER,     "another server is better off: what is left here is stopped" },
+    { 25, PART | OTHER | AWAY,      KNOWN | PAUSED | FENCEABLE,                     DECISION_STOP,   DECISION_HOLDER,     "another server is a better place: what is left here is stopped" },
     { 26, OUT | OTHER,              KNOWN | OTHERS | HIDDEN,                        DECISION_ADOPT,  DECISION_OTHER_ONE,  "it alone runs: it is the holder from now on, nothing is touched" },
     { 27, OUT | OTHER | OTHERS,     KNOWN,                                          DECISION_TELL,   DECISION_OTHER_ONE,  "several run and none has the right: a person says which one stays" },
     { 28, OUT | OTHER | HIDDEN,     KNOWN | OTHERS,                                 DECISION_TELL,   DECISION_HIDDEN_ONE, "one runs and another may, unseen: a person confirms that one out" },
     { 30, PAUSED,                   KNOWN | OTHER,                                  DECISION_WAIT,   DECISION_NOBODY,     "paused: it observes" },
     { 32, PAUSED | OTHER,           KNOWN | SERVES | OUT,                           DECISION_WAIT,   DECISION_NOBODY,     "paused: it is being moved by hand" },
     { 40, SERVES,                   ALONE | REPAIRABLE | AWAY,                      DECISION_WAIT,   DECISION_NOBODY,     "it serves, and no place is better" },
-    { 42, SERVES | REPAIRABLE,      ALONE,                                          DECISION_REPAIR, DECISION_HOLDER,     "it serves badly: what the policy knows is tried in place first" },
+    { 42, SERVES | REPAIRABLE,      ALONE,                                          DECISION_REPAIR, DECISION_HOLDER,     "it serves badly: the policy's remedies are tried in place first" },
     { 44, SERVES | AWAY | HIDDEN,   ALONE | REPAIRABLE,                             DECISION_TELL,   DECISION_HIDDEN_ONE, "it stays: another server may serve unseen, so none could take over" },
     { 45, SERVES | ASK,             ALONE | REPAIRABLE | HIDDEN,                    DECISION_TELL,   DECISION_NEXT,       "it serves badly: a person says whether the next server takes over" },
     { 46, SERVES | AWAY,            ALONE | REPAIRABLE | HIDDEN | FENCEABLE | ASK,  DECISION_STOP,   DECISION_HOLDER,     "it is to serve elsewhere, and the way there is free" },
     { 48, SERVES | AWAY | FENCEABLE, ALONE | REPAIRABLE | HIDDEN | ASK,             DECISION_FENCE,  DECISION_IN_THE_WAY, "it serves badly and can't be stopped, and another server could serve" },
-    { 50, 0,                        ALONE | SERVES | READY,                         DECISION_WAIT,   DECISION_NOBODY,     "nobody is seen to serve, and each server rests, can't be reached or is in maintenance" },
+    { 50, 0,                        ALONE | SERVES | READY,                         DECISION_WAIT,   DECISION_NOBODY,     "nobody is seen to serve, and each server failed to start recently, can't be reached or is in maintenance" },
     { 52, READY | FENCEABLE,        ALONE | SERVES | ASK,                           DECISION_FENCE,  DECISION_IN_THE_WAY, "it may serve unseen, or can't be stopped, and another server could serve" },
     { 53, FENCEABLE | ASK,          ALONE | SERVES,                                 DECISION_TELL,   DECISION_NEXT,       "a person says whether a server is fenced, so that the next one takes over" },
     { 54, READY | HIDDEN,           ALONE | SERVES | FENCEABLE,                     DECISION_TELL,   DECISION_HIDDEN_ONE, "this one may serve unseen: it is seen again, or a person confirms it out" },
     { 62, UNSEEN | READY,           ALONE | HIDDEN | FENCEABLE,                     DECISION_TELL,   DECISION_HOLDER,     "it may serve unseen: it is seen again, or a person confirms it out" },
-    { 68, PART | READY | REPAIRABLE, ALONE | HIDDEN | FENCEABLE,                    DECISION_REPAIR, DECISION_HOLDER,     "it does not serve: what the policy knows is tried in place first" },
+    { 68, PART | READY | REPAIRABLE, ALONE | HIDDEN | FENCEABLE,                    DECISION_REPAIR, DECISION_HOLDER,     "it does not serve: the policy's remedies are tried in place first" },
     { 70, PART | READY,             ALONE | HIDDEN | AWAY | FENCEABLE | REPAIRABLE, DECISION_START,  DECISION_HOLDER,     "it holds the baton but does not serve: what is missing is started there" },
     { 72, PART | READY | AWAY,      ALONE | HIDDEN | FENCEABLE | REPAIRABLE | ASK,  DECISION_STOP,   DECISION_HOLDER,     "another server is next: what is left here is stopped first" },
     { 74, ASK,                      ALONE | SERVES | UNSEEN | HIDDEN | FENCEABLE | REPAIRABLE, DECISION_TELL, DECISION_NEXT, "nobody serves: a person says whether the next server takes over" },
@@ -64,8 +64,8 @@ static const struct decision_row rows[] = {
 static const struct {
     const char *name, *meaning;
 } facts[DECISION_FACTS] = {
-    {"busy", "an order is under way: its end was not heard, and its last moment has not passed"},
-    {"unsure", "not every server has answered yet, or had its time, since the start, a resume or a "
+    {"busy", "an order is under way: it has neither reported its end nor timed out"},
+    {"unsure", "not every server has answered or timed out yet since the start, a resume or a "
                "sleep of this machine; or another controller grants"},
     {"paused", "an operator has paused the group, or the journal can't be written"},
     {"serves", "the holder serves: all parts are up, and clients are answered"},
@@ -73,7 +73,7 @@ static const struct {
     {"out", "the holder is confirmed out, or there is none"},
     {"unseen", "the holder can't be seen, and is not confirmed out"},
     {"other", "another server than the holder is seen, and is not confirmed out"},
-    {"others", "so are two or more"},
+    {"others", "two or more other servers are seen, and are not confirmed out"},
     {"hidden", "another server than the holder can't be seen, and is not confirmed out"},
     {"ready", "some server is the best place for the service now: the next one"},
     {"away", "the next one is not the holder"},

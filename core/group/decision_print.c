@@ -34,9 +34,9 @@ static const struct {
     const char *text;
 } parts[] = {
     {10, 0, "Before anything else:"},
-    {20, DECISION_BUSY | DECISION_UNSURE, "Where no order is under way, and everybody was asked:"},
+    {20, DECISION_BUSY | DECISION_UNSURE, "If no order is under way, and all servers were asked:"},
     {40, DECISION_BUSY | DECISION_UNSURE | DECISION_PAUSED | DECISION_OTHER,
-     "Where nothing runs beside the holder either, and the group is not paused:"},
+     "If nothing runs beside the holder either, and the group is not paused:"},
 };
 #define PARTS (sizeof parts / sizeof parts[0])
 
@@ -75,7 +75,7 @@ size_t decision_print_text(char *buffer, size_t size)
     put_folded(
         &out, 0,
         "What a group does next. One row matches what is true now; its order is given, its end "
-        "awaited, and the table is asked again. \"tell\" is to wait, and to tell a person.");
+        "awaited, and the table is asked again. \"tell\" means: wait, and notify a person.");
     text_append(&out, "\nrow  order              if\n");
     for (i = 0; i < count; i++) {
         if (part < PARTS && rows[i].id >= parts[part].first) {
@@ -84,7 +84,8 @@ size_t decision_print_text(char *buffer, size_t size)
         put_row(&out, &rows[i], parts[part - 1].bars);
     }
     text_append(
-        &out, "\nWhat is true when. The holder is the server that was granted the baton last.\n\n");
+        &out,
+        "\nWhat the facts mean. The holder is the server that was granted the baton last.\n\n");
     for (fact = 1; fact < 1u << DECISION_FACTS; fact <<= 1) {
         text_append(&out, "%-8s", decision_fact_name((enum decision_fact)fact));
         put_folded(&out, 8, decision_fact_meaning((enum decision_fact)fact));

@@ -114,8 +114,7 @@ void fencing_token_take(struct group *g, struct group_effects *fx, const struct 
     hold_begin(
         g, fx, GROUP_HOLD_EPOCH, node,
         "%s was given epoch %lld by another controller, and this one is at %lld: there is a second "
-        "one, or this one's state is an old copy. Stop the wrong one; if that is the other, say "
-        "so: "
+        "one, or this one's state is an old copy. Stop the wrong one. If this one is right, run: "
         "baton resume %s",
         g->node[node].name, (long long)epoch, (long long)g->epoch, g->name);
 }

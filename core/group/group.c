@@ -217,7 +217,9 @@ static void awoke(struct group *g, struct group_effects *fx, int64_t stalled_ms)
     int i;
 
     FORMAT_TEXT(
-        why, "this machine stood still for %lld s: what it knew is old, and all is asked anew",
+        why,
+        "this machine stood still for %lld s: what it knew is out of date, so all servers are "
+        "probed again",
         (long long)((stalled_ms + 500) / 1000));
     for (i = 0; i < g->n_nodes; i++) {
         if (peer_is_self(g, i)) {

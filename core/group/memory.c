@@ -218,7 +218,7 @@ void drill_note(struct group *g, struct group_effects *fx, const struct group_ev
             fx, GROUP_NOTICE_NOTED, GROUP_NOBODY, "a drill is planned for %s", ev->u.drill.text);
     } else if (what == GROUP_DRILL_CANCELLED) {
         effects_notice(
-            fx, GROUP_NOTICE_NOTED, GROUP_NOBODY, "the planned drill is taken back %s",
+            fx, GROUP_NOTICE_NOTED, GROUP_NOBODY, "the planned drill is cancelled %s",
             ev->u.drill.text);
     }
 }

@@ -346,7 +346,7 @@ bool node_looked(
         char words[GROUP_TEXT_MAX];
 
         FORMAT_TEXT(
-            words, "a start whose end was not seen may go on there for %lld s: %s",
+            words, "a start that was not seen to end may still run there for %lld s: %s",
             seconds_until(g, n->start_until_ms), detail);
         return node_looked(g, node, GROUP_UNSURE, began_ms, words);
     }

@@ -29,7 +29,8 @@ void override_take(struct group *g, struct group_effects *fx, int node)
     g->forced = node;
     g->forced_failed = failed_probes(g, node);
     g->forced_unasked = 0;
-    effects_note(g, fx, node, GROUP_NOTE_FORCED, "it stays there, though it is not fit");
+    effects_note(
+        g, fx, node, GROUP_NOTE_FORCED, "the service stays there, though the server is not fit");
 }
 
 /* As it was before a restart. What fails from its first answer on had failed there already. */
@@ -92,7 +93,8 @@ void override_review(struct group *g, struct group_effects *fx)
         g->forced = GROUP_NOBODY;
         effects_note(
             g, fx, node, GROUP_NOTE_FREE,
-            g->holder == node ? "it is fit, and stays there by force no more"
-                              : "it does not hold the baton, and stays there by force no more");
+            g->holder == node
+                ? "it is fit, so the service is no longer forced to stay there"
+                : "it does not hold the baton, so the service is no longer forced to stay there");
     }
 }

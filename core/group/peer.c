@@ -22,7 +22,7 @@ enum baton_err peer_begin(
         return baton_fail(
             error, BATON_INVALID,
             setup->shadow ? "group %s: a shadow takes no baton, so it has no lease store"
-                          : "group %s: this node is none of the group's, or a time is negative",
+                          : "group %s: this node is not in the group, or a time is negative",
             setup->site->group);
     }
     p = g->peers = memory_zeroed(1, sizeof *p);
@@ -91,8 +91,8 @@ static void went_back(struct group *g, struct group_effects *fx, int64_t epoch)
 {
     hold_begin(
         g, fx, GROUP_HOLD_EPOCH, GROUP_NOBODY,
-        "the store is at epoch %lld, and was at %lld before: it is an old copy, or another one. "
-        "When it is the right one, say so: baton resume %s",
+        "the store is at epoch %lld, and was at %lld before: it is an old copy, or another one. If "
+        "it is the right one, run: baton resume %s",
         (long long)epoch, (long long)g->epoch, g->name);
 }
 
@@ -116,9 +116,9 @@ static void take_store(struct group *g, struct group_effects *fx, const struct g
     } else if (mine && epoch <= p->gone_epoch) {
         return; /* from before we gave it up, or our lease went */
     } else if (g->hold == GROUP_HOLD_EPOCH && is_known_grant(g, ev)) {
-        hold_end(g, fx, "the store has the grant again that was known");
+        hold_end(g, fx, "the store has the last known grant again");
     } else if (g->hold == GROUP_HOLD_EPOCH && epoch > g->epoch) {
-        hold_end(g, fx, "the store's epoch is above all that were known");
+        hold_end(g, fx, "the store's epoch is higher than any known before");
         p->free_since_ms = g->now_ms; /* the others' holds end, too: better nodes go first */
         memset(p->hold, 0, sizeof p->hold);
     }
@@ -242,9 +242,9 @@ static void mirror_probes(struct group *g, struct group_node *n, const struct gr
 static void take_member(struct group *g, struct group_effects *fx, const struct group_event *ev)
 {
     static const struct group_member silent = {
-        .state_why = "its Baton is not heard of",
-        .fit_why = "its Baton is not heard of",
-        .serving_why = "its Baton is not heard of"};
+        .state_why = "its Baton is silent",
+        .fit_why = "its Baton is silent",
+        .serving_why = "its Baton is silent"};
     const struct group_member *m = ev->u.member.member;
     int node = ev->u.member.node;
     struct group_node *n = &g->node[node];
@@ -310,8 +310,8 @@ static enum baton_err give_consent(
     }
     if (p->tried_epoch > epoch) {
         return baton_fail(
-            error, BATON_REFUSED,
-            "%s asked the store for the baton, and does not know what came of it", n->name);
+            error, BATON_REFUSED, "%s asked the store for the baton, and does not know the result",
+            n->name);
     }
     if (g->epoch > epoch || (p->has_snapshot && p->holder != GROUP_NOBODY && p->epoch == epoch &&
                              p->holder != ev->u.consent.holder)) {

@@ -79,7 +79,7 @@ static const char *why_lost(const struct group *g)
         return "the lease in the store is gone";
     }
     return p->has_snapshot && p->holder == GROUP_NOBODY
-               ? "the store has the baton free"
+               ? "the store says that the baton is free"
                : "the lease in the store is not proven any more";
 }
 

@@ -8,7 +8,7 @@ enum baton_err peer_decides(const struct group *g, int node, struct baton_error 
 
     if (!p->has_snapshot) {
         return baton_fail(
-            error, BATON_REFUSED, "the lease store has said nothing yet: who holds is not known");
+            error, BATON_REFUSED, "the lease store has not answered yet: the holder is not known");
     }
     if (p->holder == GROUP_STRANGER) {
         return baton_fail(
@@ -22,7 +22,8 @@ enum baton_err peer_decides(const struct group *g, int node, struct baton_error 
     }
     if (p->holder == p->self && g->holder != p->self) {
         return baton_fail(
-            error, BATON_REFUSED, "the store names %s as holder, and it is not taken up yet",
+            error, BATON_REFUSED,
+            "the store names %s as holder, but that node has not taken up the baton yet",
             g->node[p->self].name);
     }
     if (p->holder == GROUP_NOBODY && g->holder == GROUP_NOBODY && node != p->self && node >= 0) {
@@ -51,8 +52,7 @@ static enum baton_err may_pass(const struct group *g, int node, struct baton_err
     }
     if (!p->alive[node]) {
         return baton_fail(
-            error, BATON_REFUSED, "the Baton of %s is not heard of: nobody would start it there",
-            name);
+            error, BATON_REFUSED, "the Baton of %s is silent: nobody would start it there", name);
     }
     if (hold_is_fault(hold)) {
         return baton_fail(
@@ -79,7 +79,8 @@ static enum baton_err may_take(const struct group *g, struct baton_error *error)
     if (!p->was_held && g->now_ms < peer_cold_ms(g)) {
         return baton_fail(
             error, BATON_REFUSED,
-            "start-up is not over: another node may serve already, and says so within %lld s",
+            "Baton is still starting: another node may serve already, and would report that within "
+            "%lld s",
             seconds_until(g, peer_cold_ms(g)));
     }
     return BATON_OK;
@@ -104,12 +105,12 @@ enum baton_err peer_can_move(const struct group *g, int node, struct baton_error
     if (peer_free_ms(g) > g->now_ms) {
         return baton_fail(
             error, BATON_REFUSED,
-            "%s leaves the baton to whoever holds it, or may hold it, for %lld s more",
+            "%s waits %lld s more, because another node may still hold the baton",
             g->node[node].name, seconds_until(g, peer_free_ms(g)));
     }
     if (g->now_ms < p->retry_ms) {
         return baton_fail(
-            error, BATON_REFUSED, "it came to nothing, and is tried again in %lld s: %s",
+            error, BATON_REFUSED, "it failed, and is tried again in %lld s: %s",
             seconds_until(g, p->retry_ms), p->refused_why);
     }
     return BATON_OK;
@@ -124,7 +125,7 @@ enum baton_err peer_may(const struct group *g, int node, struct baton_error *err
     if (err == BATON_OK && node != p->self && p->rests[node]) {
         err = baton_fail(
             error, BATON_REFUSED,
-            "%s rests: a start there failed a moment ago, or it is in maintenance",
+            "%s is not tried now: a start there failed a moment ago, or it is in maintenance",
             g->node[node].name);
     } else if (err == BATON_OK && node == p->self && peer_turn_ms(g) > g->now_ms) {
         err = baton_fail(

@@ -106,7 +106,8 @@ enum baton_err plan_begin(
 
     assert(plan->kind == GROUP_PLAN_NONE);
     if (shadow_reported(g, kind, node, action)) {
-        return baton_fail(error, BATON_REFUSED, "in shadow nothing is done, and this was told");
+        return baton_fail(
+            error, BATON_REFUSED, "in shadow nothing is done; this was already reported");
     }
     if (plan_is_handover(kind)) {
         err = enter(g, fx, kind, node, why, error);

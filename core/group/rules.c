@@ -26,7 +26,7 @@ enum baton_err group_check_rules(const struct group_rules *rules, struct baton_e
     for (i = 0; i < rules->n_probes; i++) {
         if (rules->probe[i].rise < 1 || rules->probe[i].fall < 1) {
             return baton_fail(
-                error, BATON_INVALID, "probe \"%s\": rise and fall are at least 1",
+                error, BATON_INVALID, "probe \"%s\": rise and fall must be at least 1",
                 rules->probe[i].name);
         }
     }
@@ -50,7 +50,7 @@ enum baton_err group_check_rules(const struct group_rules *rules, struct baton_e
     if (rules->settle_ms < 0 || rules->look_deadline_ms <= 0 || rules->look_fall < 1) {
         return baton_fail(
             error, BATON_INVALID,
-            "look_deadline is above 0, settle 0 or more, look_fall at least 1");
+            "look_deadline must be above 0, settle 0 or more, look_fall at least 1");
     }
     return BATON_OK;
 }

@@ -160,7 +160,7 @@ void settle_again(struct group *g, struct group_effects *fx, const char *why)
         g->recorded.holder = g->holder;
     }
     shadow_forget(g);
-    settle_close_move(g, fx, "interrupted by a restart; an operator had the group in hand");
+    settle_close_move(g, fx, "interrupted by a restart; an operator had taken control");
     g->holder = GROUP_NOBODY;
     g->phase = GROUP_SETTLING;
     g->born_ms = g->now_ms;

@@ -368,7 +368,7 @@ static bool is_outdated(struct group *g, struct group_plan *plan)
     int rival = plan_rival(g, plan, step->node);
 
     if (g->peers != NULL && asks && !peer_asks(g, plan)) {
-        SET_TEXT(step->detail, "not asked for: the baton or the lease is not what it was");
+        SET_TEXT(step->detail, "not requested: the baton or the lease has changed");
     } else if (g->peers != NULL && starts && (g->holder != step->node || !peer_may_serve(g))) {
         SET_TEXT(step->detail, "not begun: the lease is not proven");
     } else if (starts && rival != GROUP_NOBODY) {

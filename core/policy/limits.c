@@ -244,7 +244,7 @@ static void look_at_clock(lua_State *L)
         run_where(L, false, where, sizeof where);
         snprintf(
             limits->why, sizeof limits->why,
-            "%s: used up its budget of time: few instructions, but long ones", where);
+            "%s: used up its budget of time with few but slow instructions", where);
     }
 }
 

@@ -143,7 +143,7 @@ static void say_kept(
         "start action %s: no stop action has an effect on \"%.*s\"%s: the node that the service "
         "leaves keeps what it started; %s",
         rules->name, len, effect,
-        rules->has_undo ? ", and its undo runs only where a start fails" : "", add);
+        rules->has_undo ? ", and its undo runs only if a start fails" : "", add);
 }
 
 static void look_at_action(struct lint *lint, enum group_list list, int i)
@@ -161,7 +161,7 @@ static void look_at_action(struct lint *lint, enum group_list list, int i)
         find_at(
             lint, place,
             "start action %s: without a look nobody sees whether it worked, and it is run again "
-            "where it was done already; give it look = function(node) … end",
+            "even if it was done already; give it look = function(node) … end",
             rules->name);
     }
     if (action->has_run && effect == NULL) {
@@ -238,8 +238,8 @@ static void look_at_rules(struct lint *lint)
         find_at(
             lint, table_of(lint),
             "max_moves and window are not needed any more, and have no effect: a service that is "
-            "down is always started again, and a server that serves is kept the longer the more "
-            "often it was moved");
+            "down is always started again, and the more often it was moved, the longer it stays on "
+            "a server that serves");
     }
     if (rules->look_fall == 1) {
         find_at(
@@ -300,8 +300,8 @@ static void verdict_broke(struct lint *lint, const struct baton_error *error)
         text = end + strspn(end, ": ");
     }
     find_at(
-        lint, place, "a verdict breaks, and the group would hold: %.*s", (int)strcspn(text, "\n"),
-        text);
+        lint, place, "a verdict raises an error, and the group would hold: %.*s",
+        (int)strcspn(text, "\n"), text);
 }
 
 static void look_for_condition(struct lint *lint, enum host_verdict kind, int index, int node)
@@ -596,8 +596,7 @@ static void look_at_serving(struct lint *lint)
     if (policy->only_ports) {
         find_at(
             lint, table_of(lint),
-            "serving says no where only a port does not answer, which does not count: a service "
-            "that "
+            "serving says no if only a port does not answer, which does not count: a service that "
             "is starting or hangs does the same; ask for its unit or process, by node:exec");
     }
 }

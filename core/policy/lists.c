@@ -33,7 +33,7 @@ static lua_Integer cost(lua_State *L, int index)
 static lua_Integer length(lua_State *L)
 {
     if (luaL_getmetafield(L, 1, "__len") != LUA_TNIL) {
-        run_blame(L, "lists with a __len of their own are not taken here");
+        run_blame(L, "lists with a __len of their own are not allowed here");
     }
     return (lua_Integer)lua_rawlen(L, 1);
 }

@@ -106,7 +106,7 @@ int module_require(lua_State *L)
 
     if (len == 0 || len >= GROUP_NAME_MAX || name[0] < 'a' || name[0] > 'z' ||
         strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789_") != len) {
-        return run_blame(L, "require: \"%.100s\" is no name of a module", name);
+        return run_blame(L, "require: \"%.100s\" is not a module name", name);
     }
     lua_settop(L, 1);
     lua_rawgeti(L, LUA_REGISTRYINDEX, policy->modules_ref);

@@ -136,11 +136,11 @@ static void say_thrown(
         text_append(sentence, "%s: %.14g", where, (double)lua_tonumber(co, -1));
         break;
     case LUA_TNONE:
-        text_append(sentence, "%s: failed without a word", where);
+        text_append(sentence, "%s: failed without a message", where);
         break;
     default:
         text_append(
-            sentence, "%s: an error was raised that is no text but a %s", where,
+            sentence, "%s: an error was raised with a %s instead of a text", where,
             lua_typename(co, lua_type(co, -1)));
     }
 }
@@ -225,7 +225,7 @@ enum baton_err run_protected(
     } else if (status != LUA_OK) {
         err = baton_fail(
             error, BATON_INVALID, "%s:1: %s", policy->file[1],
-            lua_type(L, -1) == LUA_TSTRING ? lua_tostring(L, -1) : "failed without a word");
+            lua_type(L, -1) == LUA_TSTRING ? lua_tostring(L, -1) : "failed without a message");
     }
     lua_settop(L, top);
     return err;

@@ -374,7 +374,7 @@ static int set_metatable(lua_State *L)
     for (int i = 0; refused[i] != NULL && lua_istable(L, 2); i++) {
         lua_pushstring(L, refused[i]);
         if (lua_rawget(L, 2) != LUA_TNIL) {
-            return run_blame(L, "%s is not there in policies", refused[i]);
+            return run_blame(L, "%s is not available in policies", refused[i]);
         }
         lua_pop(L, 1);
     }

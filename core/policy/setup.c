@@ -87,7 +87,7 @@ static void read_step(lua_State *L, int index, struct policy_step *step)
     step->has_run = has(L, index, "run");
     step->has_undo = has(L, index, "undo");
     if (step->human != NULL && (step->has_run || step->has_undo)) {
-        table_fail(L, index, "step %s: what a person does has no run or undo", step->name);
+        table_fail(L, index, "step %s: a step with human can't have run or undo", step->name);
     } else if (step->human == NULL && !step->has_run) {
         table_fail(L, index, "step %s has neither run nor human", step->name);
     } else if (step->has_run && !step->has_plan) {
@@ -158,7 +158,7 @@ static void take_checks(
         read_check(L, lua_gettop(L), &check);
         if (has_check(checks, check.name)) {
             if (!generic) {
-                table_fail(L, at + 1, "%s: there are two of the name %s", key, check.name);
+                table_fail(L, at + 1, "%s: two have the name %s", key, check.name);
             }
             lua_pop(L, 1);
             continue; /* the policy has its own */
@@ -260,7 +260,7 @@ static void read_steps(lua_State *L, int index, const char *key, struct host_ste
         read_after(L, lua_gettop(L), steps, &steps->step[i]);
         for (int other = 0; other < i; other++) {
             if (strcmp(steps->step[other].name, steps->step[i].name) == 0) {
-                table_fail(L, at + 1, "%s: there are two of the name %s", key, steps->step[i].name);
+                table_fail(L, at + 1, "%s: two have the name %s", key, steps->step[i].name);
             }
         }
         steps->ref[i] = luaL_ref(L, LUA_REGISTRYINDEX);

@@ -35,7 +35,7 @@ struct policy_task *task_find(lua_State *L, struct policy *policy, int room)
     }
     lua_pop(L, 1);
     if (!lua_checkstack(task->co, room)) {
-        luaL_error(L, "no room for a task");
+        luaL_error(L, "not enough memory for a task");
     }
     return task;
 }

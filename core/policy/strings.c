@@ -61,7 +61,7 @@ static int format(lua_State *L)
     while ((p = memchr(p, '%', (size_t)(end - p))) != NULL) {
         p += 1 + strspn(p + 1, "-+ #0123456789.");
         if (*p == 'p') {
-            return run_blame(L, "string.format: %%p is not there in policies");
+            return run_blame(L, "string.format: %%p is not available in policies");
         }
         if (*p != '\0') {
             p++;
@@ -146,7 +146,7 @@ static int from_base64(lua_State *L)
     n = base64_decode_into(luaL_buffinitsize(L, &buffer, len / 4 * 3), text, len);
     if (n == SIZE_MAX) {
         lua_pushnil(L);
-        lua_pushliteral(L, "it is no base64");
+        lua_pushliteral(L, "it is not base64");
         return 2;
     }
     luaL_pushresultsize(&buffer, n);

@@ -62,7 +62,7 @@ static void read_action(
     before = table_bool(L, index, "look_before", true);
     after = table_bool(L, index, "look_after", true);
     if (!(before && after) && !action->has_run) {
-        table_fail(L, index, "action %s has no run: it has to look", rules->name);
+        table_fail(L, index, "action %s has no run, so it needs a look", rules->name);
     }
     type = lua_getfield(L, index, "effect");
     if (type != LUA_TNIL && type != LUA_TSTRING) {
@@ -86,7 +86,7 @@ static void read_verify_probe(lua_State *L, int index, int number, struct group_
 
     probes_check(L, index);
     if (probes_is(L, index, "external")) {
-        table_fail(L, index, "probe.alert is told, not made: it stands in probes, not in verify");
+        table_fail(L, index, "probe.alert only receives alarms: put it in probes, not in verify");
     }
     lua_getfield(L, index, "kind");
     read_name(L, index, lua_tostring(L, -1), number, rules);
@@ -94,7 +94,7 @@ static void read_verify_probe(lua_State *L, int index, int number, struct group_
     if (lua_getfield(L, index, "excused_by") != LUA_TNIL &&
         (!table_is(L, -1, host_policy(L)->probe_meta_ref) ||
          probes_is(L, lua_gettop(L), "external"))) {
-        table_fail(L, index, "excused_by wants a probe that Baton makes: probes.NAME");
+        table_fail(L, index, "excused_by wants a probe that Baton runs itself: probes.NAME");
     }
     lua_pop(L, 1);
     rules->attempts = table_int(L, index, "attempts", 5, 1, 1000);
@@ -138,8 +138,8 @@ static void read_list(lua_State *L, int index, enum group_list list, const char 
             read_verify_probe(L, item, i + 1, &rules->action[i]);
         } else {
             table_fail(
-                L, at, "%s: item %d is a %s, no action%s", name, i + 1, lua_typename(L, item_type),
-                list == GROUP_LIST_VERIFY ? " or probe" : "");
+                L, at, "%s: item %d is a %s, not an action%s", name, i + 1,
+                lua_typename(L, item_type), list == GROUP_LIST_VERIFY ? " or probe" : "");
         }
         policy->list_ref[list][i] = luaL_ref(L, LUA_REGISTRYINDEX);
     }
@@ -468,7 +468,7 @@ static void read_controls(lua_State *L, int index)
     for (i = 0; i < count; i++) {
         if (lua_rawgeti(L, at, i + 1) != LUA_TSTRING ||
             strlen(lua_tostring(L, -1)) >= GROUP_NAME_MAX) {
-            table_fail(L, index, "controls: item %d is no name of a setting", i + 1);
+            table_fail(L, index, "controls: item %d is not the name of a setting", i + 1);
         }
         snprintf(table->controls[i], GROUP_NAME_MAX, "%s", lua_tostring(L, -1));
         lua_pop(L, 1);

@@ -190,7 +190,7 @@ static void doubt_ports(struct policy_task *root, struct policy_result *result)
         !root->asked_more) {
         root->policy->only_ports = true;
         result->outcome = GROUP_UNKNOWN;
-        snprintf(root->text, sizeof root->text, "that a port does not answer proves nothing");
+        snprintf(root->text, sizeof root->text, "a silent port proves nothing");
     }
 }
 

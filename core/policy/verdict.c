@@ -317,7 +317,7 @@ static enum baton_err ask_when(
         take_tally(policy, node, &tally);
         snprintf(verdict->why, sizeof verdict->why, "%s", tally.words);
     }
-    say_reason(policy, node, "the remedy is called for", "no need of it", verdict);
+    say_reason(policy, node, "the remedy is called for", "the remedy is not needed", verdict);
     return BATON_OK;
 }
 

@@ -588,7 +588,7 @@ void pool_end(struct pool *pool, void (*done)(void *arg), void *arg)
     for (i = 0; i < pool->setup.n_groups; i++) {
         if (pool->member[i]->has == POOL_OURS) {
             busy = busy || pool->setup.busy(pool->setup.arg, i);
-            pool_let_go(pool->member[i], POOL_GIVING, "this controller ends");
+            pool_let_go(pool->member[i], POOL_GIVING, "this controller is shutting down");
         }
     }
     pool->end_at_ms = pool_now_ms(pool) + END_KEPT_MS;

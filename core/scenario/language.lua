@@ -72,9 +72,9 @@ end
 
 local function text(value, word, what, size)
     if type(value) ~= "string" then
-        fail("%s: %s is a text, not a %s", word, what, type_of(value))
+        fail("%s: %s must be a text, not a %s", word, what, type_of(value))
     elseif #value == 0 or #value >= size or match(value, "\0") then
-        fail("%s: %s has 1 to %d characters, not %d", word, what, size - 1, #value)
+        fail("%s: %s must have 1 to %d characters, not %d", word, what, size - 1, #value)
     end
     return value
 end
@@ -83,13 +83,13 @@ local function number(value, word, least, most)
     if type(value) ~= "number" then
         fail("%s takes a number here, not a %s", word, type_of(value))
     elseif value ~= value or value < least or value > most then
-        fail("%s: %.10g is not within %.10g and %.10g", word, value, least, most)
+        fail("%s: %.10g is not between %.10g and %.10g", word, value, least, most)
     end
     return value
 end
 
 local function whole(value, word, least)
-    return math.tointeger(number(value, word, least, TIMES_MAX)) or fail("%s: %s is no whole number", word, value)
+    return math.tointeger(number(value, word, least, TIMES_MAX)) or fail("%s: %s is not a whole number", word, value)
 end
 
 local function milliseconds(value)
@@ -169,7 +169,7 @@ end
 
 local function spell(row, effect, given)
     if not match(text(effect, row.name, "an effect", host.what_size), ".%.[^.]+$") then
-        fail("%s: '%s' is no effect; one is THING.VERB: \"address.add\"", row.name, effect)
+        fail("%s: '%s' is not an effect; write THING.VERB: \"address.add\"", row.name, effect)
     end
     given = options(given, row.name, { "on", "times" })
     return { what = effect, place = optional(place, given.on, row.name, 0),
@@ -216,7 +216,7 @@ for i, row in ipairs(host.faults) do
     fault_names[i] = row.name
     words[row.name] = function(...)
         if row.wants_peers and not host.peers and not (row.of_store and host.shared) then
-            fail("%s: only where each node has a Baton%s", row.name,
+            fail("%s: only if each node has a Baton%s", row.name,
                 row.of_store and ", or controllers share groups" or "")
         end
         local fault = read(row, count(row.name, least, most, ...))
@@ -359,12 +359,12 @@ expect.said = with_span("expect.said", "said", function(fields, what, word)
     if type_of(what) ~= "table" then return one_text(fields, what, word) end
     for i = 1, #what do
         if type(what[i]) ~= "string" or not match(what[i], "^[^\n\0]+$") then
-            fail("expect.said: text %d of the list is no line of text", i)
+            fail("expect.said: text %d of the list is not a line of text", i)
         end
     end
     fields.text = concat(what, "\n")
     if #what == 0 then
-        fail("expect.said { \"one\", \"two\" } says what in which order")
+        fail("expect.said needs texts, in their order: expect.said { \"one\", \"two\" }")
     elseif #fields.text >= host.text_size then
         fail("expect.said: these texts are longer than %d bytes", host.text_size)
     end
@@ -373,7 +373,7 @@ end)
 function expect.outage(...)
     local given = options(count("expect.outage", 1, 1, ...), "expect.outage", { "at_most", "from", "to" })
     local at_most_ms = optional(time, given.at_most, "at_most")
-        or fail("expect.outage { at_most = SECONDS } says how long at most")
+        or fail("expect.outage needs a limit: expect.outage { at_most = SECONDS }")
     local fields = read_span(given)
     fields.at_most_ms = at_most_ms
     return expectation("outage", fields)
@@ -384,9 +384,9 @@ function expect.moves(...)
     local exactly = optional(whole, given.exactly, "exactly", 0)
     local least, most = optional(whole, given.at_least, "at_least", 0), optional(whole, given.at_most, "at_most", 0)
     if exactly and (least or most) then
-        fail("expect.moves: exactly stands alone")
+        fail("expect.moves: exactly can't be combined with at_least or at_most")
     elseif not (exactly or least or most) then
-        fail("expect.moves { exactly = N } says how many")
+        fail("expect.moves needs a number: expect.moves { exactly = N }")
     end
     return expectation("moves", { least = exactly or least, most = exactly or most })
 end
@@ -416,7 +416,7 @@ function words.at(when, ...)
     step = step and step.is == "step" and step or { when = AT, at_ms = time(when, "at") }
     for i = 1, actions.n do
         if (items[actions[i]] or {}).is ~= "action" then
-            fail("at(…): its argument %d is no fault and no command but a %s", i + 1, type_of(actions[i]))
+            fail("at(…): its argument %d must be a fault or a command, not a %s", i + 1, type_of(actions[i]))
         end
     end
     return item("at", { step = step, actions = actions })
@@ -447,9 +447,9 @@ local last_at, ends = { ms = 0, line = 0 }, nil
 local named_ms, expected = 0, { ms = 0 } -- The last times that an action and an expectation name.
 
 local take = {
-    action = function(each) blame(each.line, "this happens at no time: put it into at(TIME, …)") end,
+    action = function(each) blame(each.line, "this has no time: put it into at(TIME, …)") end,
     step = function(each) blame(each.line, "nothing happens at this step: put it into at(step(…), …)") end,
-    scenario = function(each) blame(each.line, "a scenario is no part of another") end,
+    scenario = function(each) blame(each.line, "a scenario can't be part of another") end,
 }
 
 function take.at(each)
@@ -486,25 +486,25 @@ function take.set(each)
         if #made.sets == host.sets_max then
             blame(each.line, "a scenario sets at most %d values", host.sets_max)
         elseif not number_in({ "string", "number", "boolean" }, type(value)) then
-            blame(each.line, "set: %s is a text, a number or a truth, not a %s", name, type_of(value))
+            blame(each.line, "set: %s must be a text, a number or a boolean, not a %s", name, type_of(value))
         end
         table.insert(made.sets, { name = name, value = tostring(value), line = each.line })
     end
 end
 
 function take.serving(each)
-    if made.serving then blame(each.line, "serving { … } stands here a second time") end
+    if made.serving then blame(each.line, "serving { … } is given twice") end
     made.serving = each.nodes
 end
 
 function take.ends(each)
-    if ends then blame(each.line, "ends(…) stands here a second time") end
+    if ends then blame(each.line, "ends(…) is given twice") end
     ends = each
 end
 
 local function take_all(parts, depth)
     local line = made.line
-    if depth > NESTED_MAX then blame(line, "lists stand in lists more than %d deep", NESTED_MAX) end
+    if depth > NESTED_MAX then blame(line, "lists are nested more than %d deep", NESTED_MAX) end
     for i = 1, #parts do
         local each = items[parts[i]]
         if each then
@@ -513,7 +513,7 @@ local function take_all(parts, depth)
         elseif type(parts[i]) == "table" then
             take_all(parts[i], depth + 1)
         else
-            blame(line, "what comes after this line is no part of a scenario but a %s", type(parts[i]))
+            blame(line, "what comes after this line is a %s, not a part of a scenario", type(parts[i]))
         end
     end
 end
@@ -587,7 +587,7 @@ getmetatable("").__index = seen.string
 
 function seen.string.format(form, ...)
     for i = 1, select("#", ...) do
-        if not is_plain((select(i, ...))) then fail("format takes texts, numbers and truths") end
+        if not is_plain((select(i, ...))) then fail("format takes texts, numbers and booleans") end
     end
     if match(string.gsub(shown(form), "%%%%", ""), "%%[-+ #%d.]*p") then fail("format has no %%p here") end
     local good, result = pcall(format, form, ...)

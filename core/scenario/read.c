@@ -83,7 +83,7 @@ static void count_story_instructions(lua_State *L, lua_Debug *ar)
     reading_of(L)->instructions += HOOK_STEP;
     if (reading_of(L)->instructions > INSTRUCTIONS_MAX) {
         lua_pushfstring(
-            L, STORY ":%d: this does not end: a scenario has %d instructions", story_line(L),
+            L, STORY ":%d: this does not end: a scenario may run %d instructions", story_line(L),
             INSTRUCTIONS_MAX);
         lua_error(L);
     }

@@ -363,7 +363,7 @@ static void make_all(struct run *run)
     say_two(run, &verdict[0]);
     say_broken(&verdict[1], "no invariant to be broken", run->frozen_ms, run->frozen);
     say_broken(&verdict[2], "the policy to keep its rules", run->broken_ms, run->broken);
-    say_broken(&verdict[3], "the policy to come to rest", run->livelock.at_ms, run->livelock.text);
+    say_broken(&verdict[3], "the policy to settle", run->livelock.at_ms, run->livelock.text);
     if (run_among_peers(run)) {
         say_broken(
             &verdict[4], "the store's epoch to rise", run->fallen_ms,

@@ -10,7 +10,7 @@ return scenario "an alarm moves the service, the all-clear moves it back" {
     at(210, alert.clear("server01", { name = "MailDown" })),
     at(230, alert.clear("server01", { name = "MailDown" })),
     expect.said { "MailDown: moves: a failover from server01 to server02 begins",
-        "MailDown: nothing:", "DiskFull: nothing: another alarm of server01 stands: MailDown",
+        "MailDown: nothing:", "DiskFull: nothing: another alarm of server01 is still open: MailDown",
         "MailDown: moves: a failback from server02 to server01 begins" },
     expect.active("server02", { from = 110, to = 209 }),
     expect.active("server01", { by = 260 }),

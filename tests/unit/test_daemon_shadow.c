@@ -216,7 +216,7 @@ START_TEST(it_says_what_it_would_do_and_touches_nothing)
     ck_assert(is_there("up-server01") && !is_there("up-server02"));
     baton(SHADOW_SOCKET, "why mail");
     says("SHADOW  takes no action");
-    says("not allowed now: in shadow nothing is moved, and this was told");
+    says("not allowed now: in shadow nothing is moved; this was already reported");
     baton(SHADOW_SOCKET, "history mail");
     says("would have failed over from server01 to server02, epoch 2");
     says("would run on the controller: rm -f ");

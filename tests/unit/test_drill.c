@@ -222,7 +222,7 @@ START_TEST(it_is_refused_where_a_move_would_be)
 {
     start();
     pass(10);
-    refused("start-up is not over");
+    refused("Baton is still starting");
     pass(30000);
     controller_command(controller, GROUP_CMD_PAUSE, GROUP_NOBODY, false, "test", "disks", &error);
     refused("disks");
@@ -266,7 +266,8 @@ START_TEST(what_can_not_go_back_stays_where_it_serves)
     pass(1500);
     sim_thing(&sim->node[0], "disk")->up = false;
     pass(300000);
-    tells("[drill-failed] server02 has it, and server01 does not have it back: it is not fit");
+    tells("[drill-failed] the service is on server02, and was not moved back to server01: it is "
+          "not fit");
     ck_assert_int_eq(holder(), 1);
     ck_assert(!kept()->done);
 }
@@ -280,7 +281,8 @@ START_TEST(a_pause_between_the_moves_keeps_it_there)
     pass(1500);
     controller_command(controller, GROUP_CMD_PAUSE, GROUP_NOBODY, false, "test", NULL, &error);
     pass(1000);
-    tells("[drill-failed] server02 has it, and server01 does not have it back: the group was");
+    tells("[drill-failed] the service is on server02, and was not moved back to server01: the "
+          "group was");
     ck_assert_int_eq(holder(), 1);
 }
 END_TEST

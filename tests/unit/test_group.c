@@ -214,8 +214,8 @@ START_TEST(two_serve_and_no_record_then_hold_until_one_is_stopped_by_hand)
     story_boot(&s);
     story_pass(&s, 30000);
     story_expect(
-        &s, "[hold] several servers run the service and no record says which may: stop it on all "
-            "but one by hand, that one is then adopted\n");
+        &s, "[hold] several servers run the service and no record says which may: stop it by hand "
+            "on all but one, which then becomes the holder\n");
     s.node[0].serving = false;
     story_pass(&s, 4000);
     ck_traced("server02 Unknown → Active: it alone runs");
@@ -1063,7 +1063,8 @@ START_TEST(who_serves_is_kept_the_longer_the_more_often_it_was_moved)
     for (i = 0; i < 3; i++) {
         story_pass(&s, minutes * 60000 - 15000);
         ck_assert_int_eq(leave_holder(&error), BATON_REFUSED);
-        ck_assert(strstr(error.text, "unplanned moves within a day server") != NULL);
+        ck_assert(
+            strstr(error.text, "unplanned moves within a day the service stays on server") != NULL);
         ck_assert_int_eq(s.group->hold, GROUP_HOLD_NONE);
         ck_assert_int_le(group_wake_ms(s.group), s.now_ms + 15000);
         story_pass(&s, 15000);
@@ -1200,7 +1201,7 @@ START_TEST(a_hook_vetoes_a_failback_before_anything_is_touched)
     ck_assert(s.node[1].serving);
     ck_assert_int_eq(s.group->node[1].state, FSM_ACTIVE);
     ck_assert_int_eq(story_propose(&s, 0, FSM_RECLAIM, "again", &error), BATON_REFUSED);
-    ck_assert(strstr(error.text, "the last planned move came to nothing") != NULL);
+    ck_assert(strstr(error.text, "the last planned move failed") != NULL);
     s.veto = false;
     story_pass(&s, 60000);
     ck_assert_int_eq(story_propose(&s, 0, FSM_RECLAIM, "again", &error), BATON_OK);
@@ -2105,8 +2106,8 @@ START_TEST(what_was_seen_before_this_process_stood_still_does_not_count)
     s.now_ms += 12000;
     awoke.u.awoke.stalled_ms = 12000;
     story_feed(&s, &awoke, NULL);
-    ck_traced("[stale] this machine stood still for 12 s: what it knew is old, and all is asked "
-              "anew");
+    ck_traced("[stale] this machine stood still for 12 s: what it knew is out of date, so all "
+              "servers are probed again");
     ck_assert_int_eq(server01->fit, GROUP_UNSURE);
     ck_assert_int_eq(s.group->node[1].fit, GROUP_UNSURE);
     observe(GROUP_FAIL);
@@ -2324,7 +2325,7 @@ START_TEST(a_standby_on_which_a_start_may_go_on_is_not_confirmed_out_by_a_look)
     story_boot(&s);
     story_pass(&s, 3000);
     ck_assert_int_eq(s.group->node[1].serving, GROUP_UNSURE);
-    ck_assert_ptr_nonnull(strstr(s.group->node[1].serving_why, "a start whose end was not seen"));
+    ck_assert_ptr_nonnull(strstr(s.group->node[1].serving_why, "a start that was not seen to end"));
     story_pass(&s, 30000);
     ck_assert_int_eq(s.group->node[1].serving, GROUP_NO);
     ck_assert(s.group->node[1].confirmed_out);
@@ -2805,7 +2806,7 @@ START_TEST(a_setup_that_cannot_work_is_refused)
     rules.look_fall = 0;
     ck_assert_int_eq(group_new(&setup, &g, &error), BATON_INVALID);
     ck_assert_str_eq(
-        error.text, "look_deadline is above 0, settle 0 or more, look_fall at least 1");
+        error.text, "look_deadline must be above 0, settle 0 or more, look_fall at least 1");
     rules = s.rules;
     site.n_nodes = 0;
     ck_assert_int_eq(group_new(&setup, &g, &error), BATON_INVALID);

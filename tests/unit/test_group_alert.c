@@ -60,12 +60,13 @@ START_TEST(an_alarm_moves_nothing_by_itself)
 
     story_normal(&s, 2);
     is_down(0);
-    ck_answer(GROUP_ALERT_NOTED, "the policy lets alarms move nothing");
+    ck_answer(GROUP_ALERT_NOTED, "the policy does not let alarms move the service");
     ck_assert(!group_wanted(s.group, 1, FSM_PROMOTE));
     ck_assert_int_eq(group_may(s.group, 1, FSM_PROMOTE, &error), BATON_REFUSED);
     story_pass(&s, 60000);
     story_expect(
-        &s, "[alert] server01 is down, says prometheus; the policy lets alarms move nothing\n");
+        &s, "[alert] server01 is down, says prometheus; the policy does not let alarms move the "
+            "service\n");
     story_end(&s);
 }
 END_TEST
@@ -113,7 +114,7 @@ START_TEST(without_a_name_it_speaks_of_the_holder_and_counts_once)
     ck_answer(GROUP_ALERT_WANTED, "");
     ck_assert_int_eq(answer.about, 0);
     is_down(GROUP_NOBODY);
-    ck_answer(GROUP_ALERT_NOTHING, "told before");
+    ck_answer(GROUP_ALERT_NOTHING, "it is a repeat");
     move_to(1);
     all_clear(GROUP_NOBODY);
     is_down(GROUP_NOBODY); /* monitoring systems are late: it speaks of the old fault */
@@ -161,7 +162,7 @@ START_TEST(a_server_is_well_when_all_its_alarms_are_over)
     move_to(1);
     say(true, 0, "MailDown#2", INT64_MIN);
     say(false, 0, "MailDown#1", INT64_MIN);
-    ck_answer(GROUP_ALERT_NOTHING, "another alarm of server01 stands: MailDown");
+    ck_answer(GROUP_ALERT_NOTHING, "another alarm of server01 is still open: MailDown");
     ck_assert_int_eq(group_may(s.group, 0, FSM_RECLAIM, &error), BATON_REFUSED);
     ck_assert_msg(
         strcmp(
@@ -190,7 +191,8 @@ START_TEST(an_all_clear_ends_what_the_alarm_wanted)
     story_pass(&s, GROUP_WANTED_MS + 5000);
     ck_assert(!group_wanted(s.group, 1, FSM_PROMOTE));
     story_expect(
-        &s, "[alert] no failover came of it within 15 min: server01 is down, says prometheus\n");
+        &s,
+        "[alert] the alarm led to no failover within 15 min: server01 is down, says prometheus\n");
     story_end(&s);
 }
 END_TEST
@@ -220,7 +222,7 @@ START_TEST(what_stood_before_a_restart_stands_after_it)
     s.group->rules.alert_failover = true;
     ck_assert_ptr_nonnull(group_alert_of(s.group, 0));
     say(true, GROUP_NOBODY, "MailDown", INT64_MIN);
-    ck_answer(GROUP_ALERT_NOTHING, "told before");
+    ck_answer(GROUP_ALERT_NOTHING, "it is a repeat");
     say(false, 0, "WebDown", INT64_MIN); /* nobody knows which it was */
     ck_assert_ptr_null(group_alert_of(s.group, 0));
     story_end(&s);
@@ -254,7 +256,7 @@ START_TEST(an_all_clear_from_before_the_last_move_wants_nothing)
     is_down(0);
     move_to(1);
     say(false, 0, "", s.now_ms - 60000);
-    ck_answer(GROUP_ALERT_NOTHING, "it speaks of what was before the last move, to server02");
+    ck_answer(GROUP_ALERT_NOTHING, "it is about the time before the last move, to server02");
     story_end(&s);
 }
 END_TEST
@@ -279,7 +281,7 @@ START_TEST(of_many_alarms_none_is_forgotten)
         snprintf(name, sizeof name, "alarm %d", i);
         say(false, 0, name, INT64_MIN);
     }
-    ck_answer(GROUP_ALERT_NOTHING, "another alarm of server01 stands: alarm 0");
+    ck_answer(GROUP_ALERT_NOTHING, "another alarm of server01 is still open: alarm 0");
     say(false, 0, "alarm 0", INT64_MIN);
     ck_answer(GROUP_ALERT_WANTED, "a failback is wanted");
     story_end(&s);

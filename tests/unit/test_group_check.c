@@ -141,7 +141,7 @@ END_TEST
 START_TEST(a_grant_of_the_same_epoch)
 {
     wants_record(GROUP_REC_GRANT, 0)->epoch = s.group->epoch;
-    breaks(3, "an epoch is granted that does not rise");
+    breaks(3, "a grant does not raise the epoch");
 }
 END_TEST
 
@@ -421,7 +421,7 @@ START_TEST(rules_that_no_group_can_work_by)
     snprintf(rules.probe[0].name, sizeof rules.probe[0].name, "smtp");
     rules.probe[0].rise = 1;
     rules.probe[0].fall = 0;
-    refused(&rules, "probe \"smtp\": rise and fall are at least 1");
+    refused(&rules, "probe \"smtp\": rise and fall must be at least 1");
     ck_assert_int_eq(group_set_rules(s.group, &rules, &error), BATON_INVALID);
     rules = s.rules;
     rules.list[GROUP_LIST_START].action[0].deadline_ms = 0;

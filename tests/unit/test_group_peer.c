@@ -265,7 +265,7 @@ START_TEST(nobody_starts_it_before_whoever_serves_had_time_to_say_so)
     pass_to(1500);
     ck_refused(
         order(1, GROUP_CMD_FAILOVER, 1),
-        "start-up is not over: another node may serve already, and says so within");
+        "Baton is still starting: another node may serve already, and would report that within");
     until(serves(1));
     ck_assert_int_eq(run_figures(run).two_ms + serves(0), 0);
 }
@@ -313,8 +313,9 @@ START_TEST(what_is_another_batons_is_refused_with_its_name)
     to_server02();
     ck_refused(group_may(group_of(0), 0, FSM_RECLAIM, &error), "server02 holds the baton: its own");
     ck_refused(order(0, GROUP_CMD_FAILBACK, GROUP_NOBODY), "server02 holds the baton: its own");
-    ck_refused(group_may_remedy(group_of(0), 1, 0, &error), "server02 is looked after by its own");
-    ck_refused(order(0, GROUP_CMD_MAINTENANCE, 1), "looked after by its own Baton: say it there");
+    ck_refused(group_may_remedy(group_of(0), 1, 0, &error), "server02 is managed by its own");
+    ck_refused(
+        order(0, GROUP_CMD_MAINTENANCE, 1), "managed by its own Baton: run the command there");
     ck_refused(order(0, GROUP_CMD_CONFIRM_OUT, 1), "with a lease store nobody has to be confirmed");
 }
 END_TEST
@@ -346,7 +347,7 @@ START_TEST(an_alarm_told_to_the_wrong_baton_says_whom_to_tell)
     normal("");
     group_of(1)->rules.alert_failover = true;
     controller_alert(at(1), &alert, &answer);
-    ck_assert_msg(strstr(answer.text, "alarms are to be sent to all Batons"), "%s", answer.text);
+    ck_assert_msg(strstr(answer.text, "send alarms to all Batons"), "%s", answer.text);
 }
 END_TEST
 
@@ -364,7 +365,7 @@ START_TEST(a_group_that_no_store_can_serve_is_refused)
     setup.shadow = false;
     setup.self = 1;
     ck_assert_int_eq(group_new(&setup, &g, &error), BATON_INVALID);
-    ck_assert(strstr(error.text, "this node is none of the group's") != NULL);
+    ck_assert(strstr(error.text, "this node is not in the group") != NULL);
 }
 END_TEST
 
@@ -399,7 +400,7 @@ START_TEST(what_another_baton_says_of_its_probes_is_shown)
     ck_assert_str_eq(health->detail, "no answer within 2 s");
     feed(
         0, (struct group_event){GROUP_EV_VERDICT, .u.verdict = {.fit = GROUP_NO, .why = "a test"}});
-    ck_refused(group_may(group_of(0), 1, FSM_PROMOTE, &error), "server02 rests");
+    ck_refused(group_may(group_of(0), 1, FSM_PROMOTE, &error), "server02 is not tried now");
 }
 END_TEST
 
@@ -423,7 +424,7 @@ START_TEST(consent_keeps_a_free_baton_untaken)
     pass_to(35500);
     ck_refused(
         group_may(group_of(1), 1, FSM_PROMOTE, &error),
-        "server02 leaves the baton to whoever holds it, or may hold it, for 1 s more");
+        "server02 waits 1 s more, because another node may still hold the baton");
     pass_to(38500);
     ck_assert(serves(1));
     ck_refused(ask_consent(1, 0, 1), "server02 holds the baton itself");
@@ -435,7 +436,7 @@ START_TEST(no_consent_while_a_grant_may_still_come_of_what_was_asked)
     ask_for_grant();
     ck_refused(ask_consent(1, 0, 1), "server02 is about to take the baton");
     answer_grant(1, GROUP_UNKNOWN);
-    ck_refused(ask_consent(1, 0, 1), "asked the store for the baton, and does not know what came");
+    ck_refused(ask_consent(1, 0, 1), "asked the store for the baton, and does not know the result");
     until(group_of(1)->recorded_seq == group_of(1)->seq);
     ck_assert_msg(
         ask_consent(1, 0, 2) == BATON_OK, "%s", error.text); /* somebody else has that one */
@@ -565,7 +566,7 @@ START_TEST(a_grant_is_not_asked_for_once_its_lease_or_the_baton_has_gone)
     until(plan->kind != GROUP_PLAN_NONE);
     group_of(1)->peers->lease_ms = now_ms();
     pass_to(now_ms() + 100);
-    ck_said(1, "not asked for: the baton or the lease is not what it was");
+    ck_said(1, "not requested: the baton or the lease has changed");
     ask_to_pass();
     group_of(0)->peers->mine = false;
     ck_assert(!peer_asks(group_of(0), &group_of(0)->plan[0]));

@@ -168,9 +168,9 @@ static const struct {
      "attempts = 3, within = 20 } },",
      "test.lua:3: ", "remedy up: 3 attempts of up to 10 s do not fit into within = 20"},
     {"serving = function(node) return tcp { host = node.address, port = 25 } end,",
-     "test.lua:6: ", "serving says no where only a port does not answer, which does not count"},
+     "test.lua:6: ", "serving says no if only a port does not answer, which does not count"},
     {"fit = function(node)\nreturn node.smtp.ok and node.nonsense end,",
-     "test.lua:10: ", "a verdict breaks, and the group would hold: "},
+     "test.lua:10: ", "a verdict raises an error, and the group would hold: "},
 };
 
 /* Each of these gets one warning, which names the mistake, and none for what follows from it. */

@@ -124,11 +124,11 @@ START_TEST(bytes_go_as_base64)
         "    if from_base64(to_base64(some)) ~= some then return false, cut end\n"
         "end return true, #from_base64(to_base64(all))",
         "256000");
-    says("local b, why = from_base64 'YQ=' return b == nil, why", "it is no base64");
-    says("local b, why = from_base64 'Y Q=' return b == nil, why", "it is no base64");
-    says("local b, why = from_base64 'a\\0==' return b == nil, why", "it is no base64");
+    says("local b, why = from_base64 'YQ=' return b == nil, why", "it is not base64");
+    says("local b, why = from_base64 'Y Q=' return b == nil, why", "it is not base64");
+    says("local b, why = from_base64 'a\\0==' return b == nil, why", "it is not base64");
     says("return true, #from_base64 ''", "0");
-    says("local b, why = from_base64 '====' return b == nil, why", "it is no base64");
+    says("local b, why = from_base64 '====' return b == nil, why", "it is not base64");
     breaks("return from_base64 {}", "string expected");
     breaks("local s = ('x'):rep(300000) for i = 1, 1000 do to_base64(s) end", "used up its budget");
 }

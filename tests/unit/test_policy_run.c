@@ -482,7 +482,7 @@ START_TEST(that_a_port_does_not_answer_is_no_proof_that_the_service_is_down)
         "serving = probe.custom { run = function() return tcp { host = 'x', port = 1 } end } }");
     end = fake_task(POLICY_SERVING, 0, 0, 1000);
     ck_assert_int_eq(end.result.outcome, GROUP_UNKNOWN);
-    ck_assert_str_eq(end.detail, "that a port does not answer proves nothing");
+    ck_assert_str_eq(end.detail, "a silent port proves nothing");
 }
 END_TEST
 

@@ -442,7 +442,7 @@ END_TEST
 /* No policy that is known gets that far: the shortest sleep is a millisecond. */
 START_TEST(a_policy_that_never_comes_to_rest_fails_every_run)
 {
-    const char rest[] = "a.lua:1: expected the policy to come to rest: at ";
+    const char rest[] = "a.lua:1: expected the policy to settle: at ";
 
     ck_assert_int_eq(play("set { prays = 'yes' }, ends(60)"), BATON_REFUSED);
     ck_assert_msg(strncmp(error.text, rest, strlen(rest)) == 0, "%s", error.text);

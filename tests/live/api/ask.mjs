@@ -231,7 +231,7 @@ await so("what only goes into the history is an event, too", async () => {
     const id = /^id: (\d+)$/m.exec(first.text)[1];
     same((await act("drill", { cancel: true })).status, 200);
     const next = await ask("/v1/events", { headers: { "Last-Event-ID": id } });
-    if (!next.text.includes("the planned drill is taken back")) throw new Error(next.text.slice(0, 500));
+    if (!next.text.includes("the planned drill is cancelled")) throw new Error(next.text.slice(0, 500));
 });
 await so("one that was refused may come again", async () => {
     const headers = { "Idempotency-Key": "7c9e667a" };

@@ -1,3 +1,3 @@
 -- Tries to have bytecode loaded as a module.
--- Ends: is no name of a module
+-- Ends: is not a module name
 require "\27Lua"

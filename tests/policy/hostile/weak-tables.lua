@@ -1,3 +1,3 @@
 -- Wants to see when memory is collected.
--- Ends: __mode is not there in policies
+-- Ends: __mode is not available in policies
 setmetatable({}, { __mode = "k" })
