@@ -147,7 +147,7 @@ function remote.answer(result, no, words)
     if result.failed and no[result.code] then
         return false, words.no
     end
-    return nil, "can't say: " .. remote.complaint(result), result.unknown
+    return nil, (result.unknown and "" or "can't say: ") .. remote.complaint(result), result.unknown
 end
 
 return remote

@@ -468,6 +468,9 @@ static void step_news_fill(
     if (news->step >= 0 && news->step < plan->n_steps) {
         step_fill(object, moment, group, &plan->steps[news->step]);
     }
+    if (news->kind == GROUP_REC_STEP_END) {
+        set_status_text(object, "detail", news->text);
+    }
 }
 
 json_t *control_json_news(

@@ -285,6 +285,10 @@ static bool judge_move(const json_t *group, struct verdict *verdict)
         verdict->level = VERDICT_WARNING;
         snprintf(verdict->state, sizeof verdict->state, "is moving to %s", target);
         SAY(verdict->text, "This is a planned move.");
+    } else if (is_set(plan, "granted") && is(group, "serves", "yes") && !is_set(plan, "undoing")) {
+        verdict->level = VERDICT_CRITICAL;
+        snprintf(verdict->state, sizeof verdict->state, "is starting on %s", target);
+        SAY(verdict->text, "Baton is checking that it works there.");
     } else if (is(plan, "kind", "failover") || is(plan, "kind", "start")) {
         verdict->level = VERDICT_CRITICAL;
         SAY(verdict->text, "Baton is %s %s.",

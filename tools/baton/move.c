@@ -29,20 +29,6 @@ json_t *move_request(const struct args *args, const char *verb)
 
 /* ---- A move, step by step -------------------------------------------------------------- */
 
-/* The text of a step's event is "STEP on NODE: fail: REASON"; the line has all but the reason. */
-static const char *step_reason(const json_t *step)
-{
-    const char *text = text_at(step, "text"), *found;
-    char node[128];
-
-    snprintf(node, sizeof node, " on %s: ", text_at(step, "node"));
-    found = strstr(text, node);
-    if (found != NULL) {
-        text = found + strlen(node);
-    }
-    return strncmp(text, "fail: ", strlen("fail: ")) == 0 ? text + strlen("fail: ") : text;
-}
-
 /* No total is printed: steps are added to a move while it runs. */
 static void print_step(const json_t *step)
 {
@@ -65,7 +51,7 @@ static void print_step(const json_t *step)
         printf(", %s", date_span(int_at(step, "took_ms"), age, sizeof age));
     }
     if (strcmp(status, "failed") == 0 || strcmp(status, "resting") == 0) {
-        printf(": %s", step_reason(step));
+        printf(": %s", text_at(step, "detail"));
     }
     if (!running || !print_fancy()) {
         putchar('\n');

@@ -291,7 +291,7 @@ void status_print_reasons(FILE *out, const json_t *group, const char *indent)
                 out, " (checked again in %s)",
                 date_span(int_at(why, "again_in_ms"), age, sizeof age));
         }
-        if (text_at(why, "illegal")[0] != '\0') {
+        if (text_at(why, "illegal")[0] != '\0' && !json_is_object(json_object_get(group, "hold"))) {
             fprintf(out, "; not allowed now: %s", text_at(why, "illegal"));
         }
         fputc('\n', out);
@@ -365,7 +365,8 @@ static void print_group(FILE *out, const json_t *group)
         fprintf(out, "  why it stays\n");
         status_print_reasons(out, group, "    ");
     }
-    print_readiness(out, group, verdict.topic != VERDICT_READINESS);
+    print_readiness(
+        out, group, verdict.topic != VERDICT_READINESS && verdict.level != VERDICT_CRITICAL);
     status_print_drill(out, group);
     fprintf(out, "  epoch %lld", (long long)int_at(group, "epoch"));
     if (int_at(moves, "count") > 0) {

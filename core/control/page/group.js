@@ -19,7 +19,7 @@ export function orders(group) {
     const others = group.nodes.filter(node => node !== holder);
     const unseen = group.hold?.name === "unconfirmed" && group.nodes.find(node => node.name === group.hold.node && node.serving === "unsure");
     const busy = group.plans.length ? "a move is under way" : group.shadow ? "this Baton only watches"
-        : group.paused ? "it is paused" : group.phase === "settling" ? "Baton has just started"
+        : group.paused ? "it is paused" : group.phase === "settling" && !group.hold ? "Baton has just started"
         : unseen ? `${unseen.name} may still serve` : group.peers?.stale_ms ? "etcd is unreachable"
         : group.hold && !["unconfirmed", "ask"].includes(group.hold.name) ? "Baton waits for your decision" : null;
     const better = holder ? others.filter(node => node.priority < holder.priority).sort((a, b) => a.priority - b.priority) : [];
@@ -133,8 +133,8 @@ function node_card(group, node, me, lost) {
     return el("article.node", { "data-key": node.name },
         el("header", null, node.holder && baton(), el("h3", null, node.name, el("span.address", null, " ", node.address)),
             el("span.state." + (sign[node.state] ?? "unknown"), null, icon(sign[node.state] ?? "unknown"), node_word(node))),
-        el("p.soft", null, `for ${span(Date.now() - node.began)}: ${node.state_why || "not seen yet"}`),
-        node.fit !== "yes" && node.fit_why !== node.state_why && el("p.bad", null, `${fit}: ${node.fit_why}`),
+        el("p.soft", null, `for ${span(Date.now() - node.began)}`, (node.fit === "yes" || node.maintenance) && node.state_why && `: ${node.state_why}`),
+        node.fit !== "yes" && !node.maintenance && el("p.bad", null, `${fit}: ${node.fit_why}`),
         node.holder && node.serving !== "yes" && !group.plans.length && el("p.bad", null,
             `${node.serving === "no" ? "Does not serve" : "Not known to serve"}: ${node.serving_why || node.state_why}`),
         !node.holder && node.serving === "yes" && !group.plans.length && el("p.bad", null, "Serves without having the baton"),
@@ -149,7 +149,7 @@ function why_not(group) {
         const wants = why.wants === "yes" && !why.illegal;
         return el("li", null, icon(wants ? "move" : "idle"), el("span", null,
             el("b", null, `${why.node} ${why.to === "FailingBack" ? "takes it back" : "takes over"}: ${wants ? "yes" : "no"}. `),
-            why.reason, ".", why.illegal && ` Not allowed now: ${no_command(why.illegal)}.`,
+            why.reason, ".", why.illegal && !group.hold && ` Not allowed now: ${no_command(why.illegal)}.`,
             why.again_in_ms != null && el("span.soft", null, ` Checked again in ${span(why.again_in_ms)}.`)));
     })));
 }
@@ -162,7 +162,9 @@ function readiness(group) {
         el("summary", null, capital(check.title), check.node && ` (${check.node})`),
         el("p.detail", null, check.detail), check.outcome !== "ok" && check.advice && el("p.detail", null, check.advice)));
     return section("Ready for a failover?", "ready",
-        el("p", null, bad.length ? `${bad.length} of ${checks.length} checks fail, or can't be made.` : `Yes: all ${checks.length} checks passed.`),
+        el("p", null, bad.length ? `${bad.length} of ${checks.length} checks fail, or can't be made.`
+            : checks.length < group.readiness.checks.length ? `Not known yet: ${checks.length} of ${group.readiness.checks.length} checks passed so far.`
+            : `Yes: all ${checks.length} checks passed.`),
         bad.length > 0 && el("ul.why", null, bad.map(line)),
         bad.length < checks.length && el("details", null, el("summary.soft", null, `${checks.length - bad.length} passed`),
             el("ul.why", null, checks.filter(check => check.outcome === "ok").map(line))));
