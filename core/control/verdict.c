@@ -114,8 +114,7 @@ static void say_state(const json_t *group, struct verdict *verdict)
     if (running > 1 && !json_is_object(json_object_get(group, "peers"))) {
         SAY(verdict->state, "runs TWICE, on %s", names);
     } else if (is(group, "serves", "yes")) {
-        SAY(verdict->state, "runs on %s",
-            holder_of(group) != NULL ? text_of(group, "holder") : names);
+        SAY(verdict->state, "runs on %s", running == 1 ? names : text_of(group, "holder"));
     } else if (is(group, "serves", "no")) {
         SAY(verdict->state, "is DOWN for %s",
             date_span(down_ms < 1000 ? down_ms : down_ms / 1000 * 1000, span, sizeof span));
@@ -198,8 +197,10 @@ static bool judge_hold(const json_t *group, struct verdict *verdict)
             say_trouble(holder, verdict);
         }
         say_standbys(group, verdict);
-        SAY(verdict->advice, "Shall %s take over? Then: baton failover %s --to %s", node, name,
-            node);
+        SAY(verdict->advice, "Shall %s take over? Then: baton failover %s --to %s%s", node, name,
+            node,
+            is(first_with(group, "nodes", "name", node), "fit", "yes") ? ""
+                                                                       : " --force --reason TEXT");
     } else if (is(hold, "name", "two-serve")) {
         SAY(verdict->text, "Baton has no record of which one may.");
         SAY(verdict->advice, "Stop it by hand on all but one; Baton adopts that one.");
@@ -336,13 +337,26 @@ static bool judge_service(const json_t *group, struct verdict *verdict)
     return true;
 }
 
-/* A Baton on every node, and the store that can be read only. */
+static bool judge_guardian(const json_t *peers, struct verdict *verdict)
+{
+    const char *error = text_of(json_object_get(peers, "guardian"), "error");
+
+    if (error[0] != '\0') {
+        verdict->level = VERDICT_WARNING;
+        SAY(verdict->text, "%s can't serve without its guardian: %s.", text_of(peers, "self"),
+            error);
+        SAY(verdict->advice, "To see why: systemctl status baton-guardian");
+    }
+    return error[0] != '\0';
+}
+
+/* A Baton on every node, and a store that can only be read, or a guardian that is gone. */
 static bool judge_store(const json_t *group, struct verdict *verdict)
 {
     const json_t *lease = json_object_get(json_object_get(group, "peers"), "lease");
 
     if (text_of(lease, "refusal")[0] == '\0') {
-        return false;
+        return judge_guardian(json_object_get(group, "peers"), verdict);
     }
     verdict->level = VERDICT_CRITICAL;
     SAY(verdict->text, "It can't fail over, etcd takes no writes: %s.", text_of(lease, "refusal"));

@@ -220,6 +220,7 @@ static void review_hold(
                                : row->why);
 }
 
+/* The question stays open while the service is only tried again where it was. */
 static void review_ask(
     struct group *g, struct group_effects *fx, const struct decision_row *row, int next)
 {
@@ -228,7 +229,7 @@ static void review_ask(
             settle_release(g, fx, next);
         }
         hold_until_yes(g, fx, next);
-    } else if (g->hold == GROUP_HOLD_ASK) {
+    } else if (g->hold == GROUP_HOLD_ASK && (row->order != DECISION_START || !facts_asks(g))) {
         hold_end(g, fx, row->why);
     }
 }

@@ -123,7 +123,9 @@ enum group_answer group_serves(const struct group *group)
         const struct group_node *n = &group->node[i];
         bool unseen = n->serving == GROUP_UNSURE && !n->confirmed_out &&
                       (i == group->holder || group->holder == GROUP_NOBODY);
-        enum group_answer own = n->serving == GROUP_YES || unseen ? facts_own(group, i) : GROUP_NO;
+        enum group_answer own = n->serving == GROUP_YES && n->state == FSM_ACTIVE ? GROUP_YES
+                                : n->serving == GROUP_YES || unseen ? facts_own(group, i)
+                                                                    : GROUP_NO;
 
         if (own == GROUP_YES || (own == GROUP_UNSURE && !unseen)) {
             return GROUP_YES;

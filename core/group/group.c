@@ -92,7 +92,8 @@ static void recall(struct group *g, const struct group_setup *setup)
     g->epoch = g->checked_epoch = g->nodes_epoch = memory->epoch;
     g->token = memory->token;
     g->paused = memory->paused;
-    g->moved_to = g->home = g->recorded.holder;
+    g->moved_to = g->recorded.holder;
+    g->home = memory->released ? memory->released_node : g->recorded.holder;
     g->moved_ms =
         memory->granted_wall_ms > 0 ? group_recalled_ms(setup, memory->granted_wall_ms) : INT64_MIN;
     SET_TEXT(

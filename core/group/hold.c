@@ -81,10 +81,12 @@ void hold_until_out(
 /* failover="ask": `node` could take over. */
 void hold_until_yes(struct group *g, struct group_effects *fx, int node)
 {
+    const struct group_node *n = &g->node[node];
+
     hold_begin(
         g, fx, GROUP_HOLD_ASK, node,
-        "a failover waits for your yes. Shall %s take over? Then: baton failover %s --to %s",
-        g->node[node].name, g->name, g->node[node].name);
+        "a failover waits for your yes. Shall %s take over? Then: baton failover %s --to %s%s",
+        n->name, g->name, n->name, n->fit == GROUP_YES ? "" : " --force --reason TEXT");
 }
 
 void hold_end(struct group *g, struct group_effects *fx, const char *why)

@@ -22,6 +22,7 @@ static void grant(struct group_memory *memory, const struct group_record *record
         memory->move_wall_ms[memory->n_moves++] = wall_ms;
     }
     memory->holder = record->node;
+    memory->released = false;
     memory->token = record->epoch >= memory->epoch ? group_token(record->name) : memory->token;
     memory->epoch = record->epoch > memory->epoch ? record->epoch : memory->epoch;
     memory->granted_wall_ms = wall_ms;
@@ -163,6 +164,8 @@ void group_memory_take(
         grant(memory, record, wall_ms);
         break;
     case GROUP_REC_RELEASE:
+        memory->released = true;
+        memory->released_node = record->node;
         memory->holder = GROUP_NOBODY;
         break;
     case GROUP_REC_PAUSE:

@@ -126,6 +126,9 @@ static void take_store(struct group *g, struct group_effects *fx, const struct g
         p->known_at = ev->u.store.granted_at;
         p->known_holder = ev->u.store.holder;
     }
+    if (epoch > g->epoch && (!p->has_snapshot || ev->u.store.holder == GROUP_NOBODY)) {
+        g->home = GROUP_NOBODY; /* another node has had the baton, unseen */
+    }
     if (!p->has_snapshot || p->holder != ev->u.store.holder) {
         p->holder_since_ms = g->now_ms;
     }

@@ -236,6 +236,7 @@ void peer_gather(const struct group *g, struct situation *now)
     if (begins) {
         self->confirmed_out = self->rests = self->lacks = self->maintenance = false;
         now->target = p->self;
+        now->asks = false; /* the baton is granted already */
         now->unsure = peer_waits_to_begin(g);
         now->paused = now->paused && !p->passed; /* that was begun before the pause */
     } else if (!holds) {

@@ -144,6 +144,8 @@ struct group_memory {
     int64_t epoch;  /* the highest ever granted */
     uint64_t token; /* drawn at random for that grant; 0: not known */
     int holder;     /* node index, or GROUP_NOBODY */
+    bool released;  /* nobody was granted the baton since `released_node` gave it up */
+    int released_node;
     int64_t granted_wall_ms;
     bool forced; /* an operator chose `forced_node` although it was not fit: override.c */
     int forced_node;

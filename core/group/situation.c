@@ -65,6 +65,7 @@ static bool is_wanted_elsewhere(const struct situation *now)
 static int next_place(const struct situation *now)
 {
     bool badly = now->holder != GROUP_NOBODY && now->server[now->holder].badly;
+    int best;
 
     if (holder_serves(now)) {
         bool stays = is_stuck(now) && now->stuck == now->holder && !(now->may_fence && badly);
@@ -74,7 +75,12 @@ static int next_place(const struct situation *now)
     if (is_stuck(now) && !(now->stuck == now->holder && now->may_fence)) {
         return is_place(now, now->stuck) ? now->stuck : GROUP_NOBODY; /* completed where it is */
     }
-    return best_place(now);
+    best = best_place(now);
+    /* While a failover waits for a person, the server that had the service is tried again. */
+    return now->asks && now->home != GROUP_NOBODY && is_place(now, now->home) &&
+                   !now->server[best].serves
+               ? now->home
+               : best;
 }
 
 /* Could a server serve once `in_the_way` is fenced, or does it already? */

@@ -92,6 +92,9 @@ static const struct {
     {WELL ",'paused':true,'paused_why':'new disks'",
      {"mail runs on server01. Baton is paused and moves nothing (new disks).\n",
       "Is the work done? Then: baton resume mail", "WARNING"}},
+    {"'paused':true,'holder':'a','nodes':[{'name':'a','serving':'no'},{'name':'b','serving':'yes'}"
+     "]",
+     {"mail runs on b. Baton is paused"}},
     {HOLD("epoch") ",'paused':true,'paused_why':'new disks'", {"PAUSED  new disks"}},
 
     {WELL
@@ -153,7 +156,7 @@ static const struct {
     {PEERS("'told':true,'decides':'server01','mine':true,'lease':{'error':'refused'},'guardian':{"
            "'error':'it has ended'},'failsafe':{'serves':true,'vouched_ago_ms':100}"),
      {"not proven any more; not renewed yet", "refused", "none: it has ended",
-      "all other nodes consented 100 ms ago"}},
+      "server01 can't serve without its guardian", "all other nodes consented 100 ms ago"}},
     {PEERS("'told':true,'decides':'server01','mine':true,'lease':{'refusal':'it is full'}"),
      {"nothing can be written: it is full", "CRITICAL",
       "It can't fail over, etcd takes no writes: it is full"}},
@@ -177,7 +180,7 @@ static const struct {
     "{'event':'step','step':0,'steps':2,'status':'running','what':'stop','node':'server01'}\n"     \
     "{'event':'step','step':0,'steps':2,'status':'failed','what':'stop','node':'server01','"       \
     "attempt':2,"                                                                                  \
-    "'attempts':3,'took_ms':5,'detail':'stop on server01: fail: exit 1'}\n"                        \
+    "'attempts':3,'took_ms':5,'detail':'exit 1'}\n"                        \
     "{'notice':'completed','text':'all of it'}\n"
 
 #define NO_TIME(option) option ": there is no such date or time; say "

@@ -260,26 +260,31 @@ static bool new_undo(struct wizard *wizard)
 
 /* ---- The start --------------------------------------------------------------------------- */
 
-static bool reload_batond(const struct args *args)
+/* A refusal protects the other groups, so no restart overrides it. */
+static bool reload_batond(struct wizard *wizard, const struct args *args)
 {
-    struct client *client = client_listens(args->socket) ? client_open(args) : NULL;
+    struct client *client = client_open(args);
     bool gone, ok;
     json_t *answer =
         client != NULL ? client_say(client, move_request(args, "reload"), RELOAD_MS, &gone) : NULL;
 
-    ok = bool_at(answer, "ok");
+    ok = bool_at(answer, "ok") ||
+         new_fail(
+             wizard, BATON_REFUSED,
+             "batond did not take the new group: %s\nWhen that is corrected: baton reload",
+             answer != NULL ? text_at(json_object_get(answer, "error"), "text")
+                            : "it does not answer");
     json_decref(answer);
     client_close(client);
     return ok;
 }
 
-/* A restart starts a batond that does not run, and leaves the services of one that does alone. */
 static bool start_batond(struct wizard *wizard, const struct args *args)
 {
     struct new_output output;
 
-    if (reload_batond(args)) {
-        return true;
+    if (client_listens(args->socket)) {
+        return reload_batond(wizard, args);
     }
     if (!save_same(wizard->file, GROUND_CONFIG)) {
         return new_fail(
