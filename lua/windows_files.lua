@@ -6,7 +6,8 @@ local powershell = require "powershell"
 
 -- Bytes that are read or written at once. The base64 of one piece must fit
 -- what a request gives (1 MiB), and all that is made of it a policy's memory.
-local windows_files = { PIECE = 384 * 1024 }
+-- A piece is in memory some five times at once, in Base64 too, and the policy has 4 MiB in all.
+local windows_files = { PIECE = 192 * 1024 }
 
 local OUT_MAX = 1 << 20
 local BACKUP, NONE = ".before-baton", ".not-before-baton"

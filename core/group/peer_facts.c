@@ -88,8 +88,12 @@ static bool is_being_stopped(const struct group *g)
 {
     const struct group_plan *plan = &g->plan[0];
 
-    return plan->kind != GROUP_PLAN_NONE && plan->step < plan->n_steps &&
-           plan->steps[plan->step].kind == GROUP_STEP_STOP;
+    for (int i = 0; plan->kind != GROUP_PLAN_NONE && i <= plan->step && i < plan->n_steps; i++) {
+        if (plan->steps[i].kind == GROUP_STEP_STOP) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* One failing probe is not enough, unless it is made for the holder alone: if IMAP or the disk's

@@ -167,7 +167,7 @@ ok "preflight warns" preflight fail node.pem
 ok "batond --check warns" grep "warning: the certificate of this peer ends" \
     <("$build/core/daemon/batond" --check --config baton.xml 2>&1)
 ask pause files >/dev/null
-ok "a pause does not hide it" says 1 "paused.*also, the certificate of this peer" check
+ok "a pause does not hide it" says 1 "paused.*Also, the certificate of this peer" check
 ask resume files >/dev/null
 
 cp node.pem "$ca/server01.pem"

@@ -213,7 +213,7 @@ echo "<!-- -->" >>"$LAB_DIR/server02/own/etc/smartermail/failoverConfig.xml"
 ok "a file that differs is seen" wait_for 60 grep -q "^unready.*failoverConfig.xml is the same on all servers" "$LAB_DIR/monitor/told"
 ok "it is in the history" grep -q "failoverConfig.xml is the same on all servers: no: not as on server01: server02" \
     <(lab_baton history $LAB_GROUP)
-ok "status names it" grep -q "NOT READY .*not as on server01: server02, for .* See baton preflight mail" <(lab_baton status)
+ok "status names it" grep -q "A failover may fail.*not as on server01: server02" <(lab_baton status)
 ok "nothing was moved by it" lab_wait_holder server01 5
 service_files server02
 ok "and that it is so again" wait_for 60 ready '.ok'

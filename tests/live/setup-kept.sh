@@ -145,7 +145,7 @@ ok "on the share, too" test "$(stat -c '%h %a' "$share/$users/sent" "$share/Spoo
 fresh
 ok "to the downtime" ends 1 migrate --yes
 begin migrate --yes
-ok "the last copy has been made" wait_for 60 grep -q "^done  *1[2-5]/" "$LAB_DIR/last.begun"
+ok "the last copy has been made" wait_for 60 grep -q "^done  *1[3-6]/" "$LAB_DIR/last.begun"
 echo "came by hand" >"$own/smartermail/$users/by-hand"
 ok "mail comes on the old disk after it" begun_ends 1
 ok "it is named" says "/Users): run the command again"

@@ -216,6 +216,41 @@ static void guardians_work(bool work)
     run_sim(run)->inside->setup.guardian = work;
 }
 
+static bool gets_clients(int node)
+{
+    return group_serves_here(group_of(node), group_of(node)->now_ms);
+}
+
+START_TEST(a_load_balancer_is_sent_to_one_server_at_most_and_not_to_one_that_stops)
+{
+    begin(2, "serving { 'server01' }, at(60, failover()), ends(100)");
+    pass_to(50000);
+    ck_assert(gets_clients(0) && !gets_clients(1));
+    ck_assert(!group_serves_here(group_of(0), group_of(0)->peers->stop_at_ms));
+    while (step_until(90000)) {
+        ck_assert(!gets_clients(0) || (serves(0) && !gets_clients(1)));
+    }
+    ck_assert(gets_clients(1));
+}
+END_TEST
+
+START_TEST(one_failing_probe_takes_the_clients_away_only_if_it_is_the_holders_own)
+{
+    struct group *g;
+
+    begin(2, "serving { 'server01' }, ends(100)");
+    pass_to(50000);
+    g = group_of(0);
+    ck_assert_int_ge(g->rules.n_probes, 2);
+    g->rules.probe[0].own = g->rules.probe[1].own = true;
+    g->rules.probe[0].on = g->rules.probe[1].on = GROUP_ON_ALL;
+    g->node[0].health[0].status = GROUP_FAIL;
+    ck_assert(gets_clients(0));
+    g->rules.probe[0].on = GROUP_ON_HOLDER;
+    ck_assert(!gets_clients(0));
+}
+END_TEST
+
 START_TEST(what_serves_goes_on_while_the_free_baton_cannot_be_taken_up)
 {
     begin(2, "");
@@ -696,6 +731,8 @@ int main(void)
 
     suite_add_tcase(suite, tc);
     tcase_add_checked_fixture(tc, NULL, tear_down);
+    tcase_add_test(tc, a_load_balancer_is_sent_to_one_server_at_most_and_not_to_one_that_stops);
+    tcase_add_test(tc, one_failing_probe_takes_the_clients_away_only_if_it_is_the_holders_own);
     tcase_add_test(tc, what_serves_goes_on_while_the_free_baton_cannot_be_taken_up);
     tcase_add_test(tc, the_best_node_goes_first_when_what_served_without_the_baton_stops);
     tcase_add_test(tc, what_serves_without_the_baton_stops_before_the_others_hear_no_more_of_it);

@@ -147,6 +147,12 @@ function nlb.add_to(cmdlets, tools)
         }) }
     end
 
+    cmdlets["get-nlbclustervip"] = function(host, args)
+        return powershell.array { powershell.object("an address of the cluster", {
+            IPAddress = asked_host(host, args).nlb.address, SubnetMask = "255.255.255.0",
+        }) }
+    end
+
     cmdlets["get-nlbclusternodenetworkinterface"] = function(host, args)
         return { InterfaceName = asked_host(host, args).nlb.interface }
     end

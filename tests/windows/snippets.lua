@@ -100,6 +100,7 @@ local made = {
             function(node)
                 m.is_ready(node, HOSTILE)
                 m.facts(node, HOSTILE)
+                m.has_addresses(node, HOSTILE)
                 m.look_from(host.node("server02", {}), node, HOSTILE, 5)
                 return m.stop_from(host.node("server02", {}), node, HOSTILE, 5)
             end }
