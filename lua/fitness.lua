@@ -8,8 +8,12 @@ local fitness = {}
 
 local function describe(name, observed)
     local status = observed.failed and "failed" or "is unknown"
-    if observed.last ~= observed.status then
-        return ("%s %s, then was %s %d times"):format(name, status, observed.last, observed.run)
+    if observed.run == 0 then
+        return name .. " was not probed yet"
+    elseif observed.last ~= observed.status then
+        local lately = { ok = "passed", failed = "failed", unknown = "had no result" }
+        return ("%s is not certain yet: it %s %s"):format(name, lately[observed.last] or observed.last,
+            observed.run == 1 and "once" or observed.run .. " times")
     end
     local detail = observed.detail
     return ("%s %s %d times%s"):format(name, status, observed.run, detail ~= "" and ": " .. detail or "")

@@ -169,7 +169,7 @@ void act_pause(struct control_client *client, const struct command *command)
         client, controller,
         json_pack(
             "{s:s}", "text",
-            "paused: it observes, but makes no move; the service stays where it is"),
+            "paused: Baton only watches, but makes no move; the service stays where it is"),
         command->wait);
 }
 

@@ -116,8 +116,8 @@ static void say_state(const json_t *group, struct verdict *verdict)
     } else if (is(group, "serves", "yes")) {
         SAY(verdict->state, "runs on %s", running == 1 ? names : text_of(group, "holder"));
     } else if (is(group, "serves", "no")) {
-        SAY(verdict->state, "is DOWN for %s",
-            date_span(down_ms < 1000 ? down_ms : down_ms / 1000 * 1000, span, sizeof span));
+        SAY(verdict->state, "is DOWN%s%s", down_ms < 1000 ? "" : " for ",
+            down_ms < 1000 ? "" : date_span(down_ms / 1000 * 1000, span, sizeof span));
     } else {
         SAY(verdict->state, "may be DOWN");
     }
@@ -140,9 +140,12 @@ static void say_trouble(const json_t *node, struct verdict *verdict)
         SAY(verdict->text, "%s does not answer.", name);
     } else if (count > 0) {
         SAY(verdict->text, "On %s, %s %s.", name, failed, count == 1 ? "fails" : "fail");
+    } else if (is(node, "fit", "no")) {
+        SAY(verdict->text, "%s is not fit: %s.", name, text_of(node, "fit_why"));
+    } else if (is(node, "state", "Active")) { /* so the reason to leave it came from outside */
+        SAY(verdict->text, "Your monitoring system has raised an alarm about %s.", name);
     } else {
-        SAY(verdict->text, "%s: %s.", name,
-            text_of(node, is(node, "fit", "yes") ? "state_why" : "fit_why"));
+        SAY(verdict->text, "Baton is still checking %s.", name);
     }
 }
 
@@ -375,8 +378,10 @@ static bool judge_standbys(const json_t *group, struct verdict *verdict)
             text_of(node, "maintenance")[0] == '\0') {
             verdict->level = VERDICT_WARNING;
             say_trouble(node, verdict);
-            SAY(verdict->advice, "Repair %s: until then it can't take over.",
-                text_of(node, "name"));
+            if (is(node, "fit", "no")) {
+                SAY(verdict->advice, "Repair %s: until then it can't take over.",
+                    text_of(node, "name"));
+            }
             return true;
         }
     }
@@ -387,7 +392,7 @@ static bool judge_standbys(const json_t *group, struct verdict *verdict)
 static bool judge_maintenance(const json_t *group, struct verdict *verdict)
 {
     const json_t *node, *out = NULL;
-    char when[64] = "";
+    char when[96] = "", span[64];
     size_t i;
 
     EACH_NODE(group, i, node)
@@ -401,7 +406,9 @@ static bool judge_maintenance(const json_t *group, struct verdict *verdict)
         return false;
     }
     if (text_of(out, "maintenance_until")[0] != '\0') {
-        snprintf(when, sizeof when, " until %.19sZ", text_of(out, "maintenance_until"));
+        snprintf(
+            when, sizeof when, " for another %s",
+            date_span(number_of(out, "maintenance_left_ms") / 1000 * 1000, span, sizeof span));
     } else if (is_set(out, "maintenance_forgotten")) {
         snprintf(
             when, sizeof when, " for %lld h and may be forgotten",

@@ -13,7 +13,7 @@ int64_t when_now(void)
     return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
 }
 
-/* "2h", "30m", "45s", "3d". */
+/* "2h", "30m", "45s", "3d", "1h30m". */
 static bool parse_span(const char *text, int64_t *span_ms)
 {
     static const struct {
@@ -28,8 +28,13 @@ static bool parse_span(const char *text, int64_t *span_ms)
         return false;
     }
     for (i = 0; i < sizeof units / sizeof units[0]; i++) {
-        if (strcmp(unit, units[i].unit) == 0) {
-            *span_ms = count * units[i].ms;
+        size_t len = strlen(units[i].unit);
+        int64_t rest_ms = 0;
+
+        if (strncmp(unit, units[i].unit, len) == 0 &&
+            (unit[len] == '\0' ||
+             (units[i].ms > 1000 && strlen(text) < 24 && parse_span(unit + len, &rest_ms)))) {
+            *span_ms = count * units[i].ms + rest_ms;
             return true;
         }
     }

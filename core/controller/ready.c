@@ -81,8 +81,8 @@ static void tell_item(struct controller *c, const struct readiness_item *item, i
             item->detail, ok, count);
     } else {
         snprintf(
-            why, sizeof why, "%s: %s: %.120s; %d of %d passed", item->title,
-            item->outcome == GROUP_FAIL ? "no" : "not known", item->detail, ok, count);
+            why, sizeof why, "check \"%s\" %s: %.120s; %d of %d passed", item->title,
+            item->outcome == GROUP_FAIL ? "failed" : "has no result", item->detail, ok, count);
         ready_tell(c, false, item->node, why);
     }
 }

@@ -183,7 +183,7 @@ void facts_explored(
 
     word->outcome = GROUP_UNKNOWN;
     if (err == BATON_NOT_FOUND) {
-        snprintf(word->detail, sizeof word->detail, "never explored");
+        snprintf(word->detail, sizeof word->detail, "never explored; run baton explore");
     } else if (err != BATON_OK) {
         snprintf(word->detail, sizeof word->detail, "%.*s", GROUP_TEXT_MAX - 1, error.text);
     } else {

@@ -199,6 +199,9 @@ static enum baton_err command_resume(
     if (!was_paused && g->hold == GROUP_HOLD_NONE && group_moves(g) == 0) {
         return baton_fail(error, BATON_REFUSED, "the group is neither paused nor on hold");
     }
+    if (!was_paused && g->hold == GROUP_HOLD_ASK) {
+        return baton_fail(error, BATON_REFUSED, "%s", g->hold_why);
+    }
     if (g->hold == GROUP_HOLD_JOURNAL) {
         return baton_fail(error, BATON_REFUSED, "the journal can't be written: %s", g->hold_why);
     }

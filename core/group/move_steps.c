@@ -170,7 +170,8 @@ void move_steps_announce(
         notice = GROUP_NOTICE_FAILBACK;
     }
     effects_notice(
-        fx, notice, plan->target, "%s begins: %s → %s: %s", group_plan_name(plan->kind),
-        plan_is_handover(plan->kind) ? group_node_name(g, plan->from) : "here",
-        group_node_name(g, plan->target), plan->why);
+        fx, notice, plan->target, "%s begins%s%s %s %s: %s", group_plan_name(plan->kind),
+        plan_is_handover(plan->kind) ? ": " : "",
+        plan_is_handover(plan->kind) ? group_node_name(g, plan->from) : "",
+        plan_is_handover(plan->kind) ? "→" : "on", group_node_name(g, plan->target), plan->why);
 }

@@ -214,7 +214,10 @@ sentence() {
         ;;
     hold) what="ON HOLD: no move until somebody decides" ;;
     paused) what="paused" ;;
-    resumed) what="resumed" ;;
+    resumed)
+        what="resumed"
+        [ -z "${BATON_HEADLINE:-}" ] || what="no longer waiting; ${BATON_HEADLINE%%. *}"
+        ;;
     adopted) what="the serving node was found and left as it is" ;;
     lease) what="the lease: ${BATON_WHY:-it changed}" ;;
     unready) what="not ready for a move: ${BATON_WHY:-a readiness check failed}" ;;

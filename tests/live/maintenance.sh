@@ -48,7 +48,7 @@ start_daemon again.log
 wait_for 60 holder_is server01 || fail "server01 is not adopted again"
 [ "$(server02 .maintenance_since)" = "$since" ] || fail "the restart has changed when it began"
 says "MAINTENANCE  server02 for .*, ends in 1 h .*disks" status
-says "WARNING - files runs on server01. server02 is in maintenance until $until.*'maintenance'=1" check
+says "WARNING - files runs on server01. server02 is in maintenance for another .*'maintenance'=1" check
 says '"maintenance":\["server02"\]' check --format json
 says '"Servers in maintenance","value":1' check files --format prtg
 says '^baton_node_maintenance\{.*server02"\} 1' metrics

@@ -211,7 +211,7 @@ ok "its hook ran" wait_for 20 grep -q "^ready" "$LAB_DIR/monitor/told"
 
 echo "<!-- -->" >>"$LAB_DIR/server02/own/etc/smartermail/failoverConfig.xml"
 ok "a file that differs is seen" wait_for 60 grep -q "^unready.*failoverConfig.xml is the same on all servers" "$LAB_DIR/monitor/told"
-ok "it is in the history" grep -q "failoverConfig.xml is the same on all servers: no: not as on server01: server02" \
+ok "it is in the history" grep -q "failoverConfig.xml is the same on all servers. failed: not as on server01: server02" \
     <(lab_baton history $LAB_GROUP)
 ok "status names it" grep -q "A failover may fail.*not as on server01: server02" <(lab_baton status)
 ok "nothing was moved by it" lab_wait_holder server01 5

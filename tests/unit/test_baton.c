@@ -589,7 +589,7 @@ START_TEST(the_decisions_are_printed_without_a_daemon)
 
     cli_run("fsm --decisions --socket /nonexistent");
     cli_ends(0);
-    cli_says("nobody serves and nobody else can: the next server is started");
+    cli_says("nobody serves or can be serving, so Baton starts the next server");
     cli_run("fsm --decisions --format dot");
     cli_ends(2);
     cli_says("a table, not a graph");

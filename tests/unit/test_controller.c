@@ -435,7 +435,7 @@ START_TEST(a_remedy_is_tried_before_the_holder_is_given_up)
     sim_run(sim, 10000);
     service_dies(0);
     sim_run(sim, 20000);
-    ck_has("remedy begins: here → server01: smtp failed, ssh works");
+    ck_has("remedy begins on server01: smtp failed, ssh works");
     ck_assert_int_eq(controller_group(controller)->holder, 0);
     ck_assert_int_eq(controller_group(controller)->node[0].state, FSM_ACTIVE);
     ck_assert(sim_thing(&sim->node[0], "service")->up);

@@ -44,10 +44,9 @@ START_TEST(the_one_that_serves_is_adopted_and_nothing_is_touched)
     story_pass(&s, 3000);
     story_expect(
         &s, "  grant epoch 1 to server02\n"
-            "server02 Unknown → Active: it alone runs: it is the holder from now on, nothing is "
-            "touched\n"
-            "[adopted] server02 is the holder with epoch 1: it alone runs: it is the holder from "
-            "now on, nothing is touched\n"
+            "server02 Unknown → Active: only this server runs the service, so Baton adopts it\n"
+            "[adopted] server02 is the holder with epoch 1: only this server runs the service, so "
+            "Baton adopts it\n"
             "server01 Unknown → Standby: all well\n");
     story_end(&s);
 }
@@ -80,10 +79,10 @@ START_TEST(none_serves_then_the_preferred_fit_node_is_started_when_all_have_answ
     story_pass(&s, 3000);
     story_expect(
         &s, "server01 Unknown → Standby: all well\n"
-            "server01 Standby → FailingOver: nobody serves and nobody else can: the next server is "
-            "started\n"
-            "[failover] start begins: nobody → server01: nobody serves and nobody else can: the "
-            "next server is started\n"
+            "server01 Standby → FailingOver: nobody serves or can be serving, so Baton starts the "
+            "next server\n"
+            "[failover] start begins: nobody → server01: nobody serves or can be serving, so Baton "
+            "starts the next server\n"
             "  grant epoch 1 to server01\n"
             "server02 Unknown → Standby: all well\n"
             "  start mail on server01\n"
@@ -164,7 +163,7 @@ START_TEST(what_was_seen_before_a_sleep_starts_nobody)
     story_pass(&s, 3000);
     ck_assert_int_eq(s.two_served, 0);
     ck_assert_int_eq(s.group->holder, 1);
-    ck_traced("[adopted] server02 is the holder with epoch 1: it alone runs");
+    ck_traced("[adopted] server02 is the holder with epoch 1: only this server runs the service");
     story_end(&s);
 }
 END_TEST
@@ -218,7 +217,7 @@ START_TEST(two_serve_and_no_record_then_hold_until_one_is_stopped_by_hand)
             "on all but one, which then becomes the holder\n");
     s.node[0].serving = false;
     story_pass(&s, 4000);
-    ck_traced("server02 Unknown → Active: it alone runs");
+    ck_traced("server02 Unknown → Active: only this server runs the service");
     ck_assert_int_eq(s.group->hold, GROUP_HOLD_NONE);
     s.two_served = 0;
     story_end(&s);
@@ -867,7 +866,7 @@ START_TEST(a_start_that_fails_where_no_other_server_can_serve_is_not_undone)
     ck_traced("[failed] failover to server02 failed: start: mail on server02: it would not start");
     s.node[1].start_fails = false;
     story_pass(&s, 6000);
-    ck_traced("[remedy] restore begins: here → server02");
+    ck_traced("[remedy] restore begins on server02");
     ck_assert_msg(s.node[1].serving, "%s", s.trace);
     story_end(&s);
 }
@@ -1621,7 +1620,7 @@ START_TEST(after_a_pause_the_group_is_looked_at_afresh)
     s.trace[0] = '\0';
     story_order(&s, GROUP_CMD_RESUME, GROUP_NOBODY, false, NULL, &error);
     story_pass(&s, 5000);
-    ck_traced("server02 Unknown → Active: it alone runs");
+    ck_traced("server02 Unknown → Active: only this server runs the service");
     ck_assert_int_eq(s.group->holder, 1);
     ck_assert_int_eq(s.group->epoch, 2);
     story_end(&s);
@@ -1668,7 +1667,7 @@ START_TEST(after_a_pause_nobody_is_started_beside_one_that_cannot_be_seen)
     ck_assert(!s.node[0].serving);
     s.node[1].up = true;
     story_pass(&s, 5000);
-    ck_traced("server02 Unknown → Active: it alone runs");
+    ck_traced("server02 Unknown → Active: only this server runs the service");
     ck_assert_int_eq(s.group->hold, GROUP_HOLD_NONE);
     story_end(&s);
 }
@@ -1826,8 +1825,8 @@ START_TEST(a_holder_that_does_not_serve_is_started_again_where_it_is)
     story_pass(&s, 7000);
     story_expect(
         &s, "server01 Active → Degraded: it holds the baton but does not serve: it is stopped\n"
-            "[remedy] restore begins: here → server01: it holds the baton but does not serve: "
-            "what is missing is started there\n"
+            "[remedy] restore begins on server01: the holder does not serve, so Baton starts what "
+            "is missing there\n"
             "  start mail on server01\n"
             "  start address on server01\n"
             "  verify smtp on server01\n"
@@ -1925,7 +1924,8 @@ START_TEST(nothing_is_restarted_in_place_while_another_server_may_serve_unseen)
     holder_fails("smtp failed 3/3");
     ck_assert_int_eq(story_feed(&s, &remedy, &error), BATON_REFUSED);
     ck_assert_str_eq(
-        error.text, "this one may serve unseen: it is seen again, or a person confirms it out");
+        error.text,
+        "an unreachable server may run the service; it must answer again, or you confirm it out");
     s.two_served = 0; /* that was done by hand */
     story_end(&s);
 }
@@ -2143,7 +2143,7 @@ START_TEST(a_holder_whose_probe_is_about_to_fail_is_left_to_the_policy)
     story_pass(&s, 9000);
     observe(GROUP_OK); /* it was nothing */
     story_pass(&s, 3000);
-    ck_traced("[remedy] restore begins: here → server01: it holds the baton but does not serve");
+    ck_traced("[remedy] restore begins on server01: the holder does not serve");
     story_end(&s);
 }
 END_TEST
@@ -2158,7 +2158,7 @@ START_TEST(a_holder_is_not_left_to_the_policy_for_ever)
     story_pass(&s, 28000);
     story_expect(&s, "");
     story_pass(&s, 10000);
-    ck_traced("[remedy] restore begins: here → server01: it holds the baton but does not serve");
+    ck_traced("[remedy] restore begins on server01: the holder does not serve");
     ck_assert(s.node[0].serving);
     story_end(&s);
 }

@@ -265,8 +265,8 @@ START_TEST(a_holder_that_does_not_serve_is_told_of_once_until_it_served_again)
     begin(2);
     s.node[0].serving = false;
     story_pass(&s, 700000);
-    ck_traced("[shadowed] would have started it again on server01: it holds the baton but does "
-              "not serve: what is missing is started there");
+    ck_traced("[shadowed] would have started it again on server01: the holder does not serve, so "
+              "Baton starts what is missing there");
     s.trace[0] = '\0';
     story_pass(&s, 700000);
     story_expect(&s, "");
@@ -307,8 +307,8 @@ START_TEST(nobody_serves_at_the_start_then_the_start_is_told_and_who_serves_is_f
     s.shadow = s.steps_in_trace = true;
     story_boot(&s);
     story_pass(&s, 30000);
-    ck_traced("[shadowed] would have started it on server01, epoch 1: nobody serves and nobody "
-              "else can: the next server is started");
+    ck_traced("[shadowed] would have started it on server01, epoch 1: nobody serves or can be "
+              "serving, so Baton starts the next server");
     ck_assert(!s.node[0].serving && !s.node[1].serving);
     ck_assert_int_eq(
         story_propose(&s, 0, FSM_PROMOTE, "nobody holds the baton", NULL), BATON_REFUSED);

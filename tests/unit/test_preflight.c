@@ -200,7 +200,7 @@ START_TEST(without_facts_it_is_unknown)
     cli_run(cli_here("preflight mail"));
     cli_ends(1);
     cli_says("  ?                        the policy was explored as it is now\n"
-             "                           never explored\n"
+             "                           never explored; run baton explore\n"
              "                           do this: baton explore ");
     cli_says("  ?                        a planned move was tried not long ago\n"
              "                           no planned move is in the journal\n"

@@ -193,7 +193,7 @@ START_TEST(what_is_not_so_at_the_start_is_told_once)
     thing(1, "fan")->up = false;
     start(EVERY_MS);
     pass(15000);
-    tells("[unready] server02: the disk is there: no: disk.up: no; 5 of 7 passed\n");
+    tells("[unready] server02: check \"the disk is there\" failed: disk.up: no; 5 of 7 passed\n");
     pass(EVERY_MS * 3);
     tells("");
 }
@@ -205,10 +205,10 @@ START_TEST(what_changes_is_told_when_it_was_seen_twice)
     pass(15000);
     thing(1, "disk")->up = false;
     pass(EVERY_MS + 20000);
-    tells("[unready] server02: the disk is there: no: disk.up: no; 6 of 7 passed\n");
+    tells("[unready] server02: check \"the disk is there\" failed: disk.up: no; 6 of 7 passed\n");
     thing(0, "fan")->up = false;
     pass(EVERY_MS + 20000);
-    tells("[unready] server01: the fan turns: no: fan.up: no; 5 of 7 passed\n");
+    tells("[unready] server01: check \"the fan turns\" failed: fan.up: no; 5 of 7 passed\n");
     thing(1, "disk")->up = true;
     pass(EVERY_MS + 20000);
     tells(""); /* one is left */
@@ -241,7 +241,8 @@ START_TEST(what_is_explored_now_is_seen_long_before_its_turn)
     unexplored = true;
     start(EVERY_MS * 10);
     pass(15000);
-    tells("[unready] -: the policy was explored as it is now: no: fine; 6 of 7 passed\n");
+    tells("[unready] -: check \"the policy was explored as it is now\" failed: fine; 6 of 7 "
+          "passed\n");
     unexplored = false;
     pass(16000);
     tells("[ready] -: ready: all 7 checks passed\n");

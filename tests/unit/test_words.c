@@ -180,7 +180,7 @@ static const struct {
     "{'event':'step','step':0,'steps':2,'status':'running','what':'stop','node':'server01'}\n"     \
     "{'event':'step','step':0,'steps':2,'status':'failed','what':'stop','node':'server01','"       \
     "attempt':2,"                                                                                  \
-    "'attempts':3,'took_ms':5,'detail':'exit 1'}\n"                        \
+    "'attempts':3,'took_ms':5,'detail':'exit 1'}\n"                                                \
     "{'notice':'completed','text':'all of it'}\n"
 
 #define NO_TIME(option) option ": there is no such date or time; say "

@@ -1,6 +1,8 @@
 return scenario "the question ends when the server recovers" {
     serving { "server01" },
     at(60, break_service "server01"),
+    at(250, resume()), -- is no answer
+    expect.said("refused: a failover waits for your yes", { from = 250, by = 251 }),
     at(300, recover_service "server01"),
     expect.hold("ask", { from = 200, to = 299 }),
     expect.hold("none", { from = 360, to = 500 }),
