@@ -64,6 +64,7 @@ static bool matters(const struct group_member *now, const struct group_member *t
     if (now->state != then->state || now->serving != then->serving || now->fit != then->fit ||
         now->rests != then->rests || now->hold != then->hold || now->policy != then->policy ||
         now->maintenance_until_ms != then->maintenance_until_ms ||
+        (now->serving_why[0] == '\0') != (then->serving_why[0] == '\0') || /* its first look */
         now->n_probes != then->n_probes) {
         return true;
     }

@@ -75,6 +75,13 @@ static enum baton_err may_take(const struct group *g, struct baton_error *error)
                 "%s serves, and nobody holds the baton: its own Baton takes it up or stops it",
                 g->node[i].name);
         }
+        /* It may have found that it serves and lost the store then; it goes on while its lease
+         * stands. Its first look ends, or its lease does. */
+        if (i != p->self && p->alive[i] && !p->was_held && g->node[i].serving == GROUP_UNSURE &&
+            g->node[i].serving_why[0] == '\0') {
+            return baton_fail(
+                error, BATON_REFUSED, "%s has not reported yet whether it serves", g->node[i].name);
+        }
     }
     if (!p->was_held && g->now_ms < peer_cold_ms(g)) {
         return baton_fail(

@@ -1,0 +1,10 @@
+-- At the very first start server01 has its lease, finds that it serves, and loses the store before it can say so.
+-- It goes on while that lease stands, which is longer than the settling time.
+return scenario "cut off before it reports that it serves" {
+    set { settle = 0.5 },
+    serving { "server01" },
+    at(0.05, cut("server01", "store")),
+    expect.never "two nodes serve",
+    expect.serves("server02", { from = 40, to = 60 }),
+    ends(60),
+}
