@@ -145,6 +145,7 @@ static void by_ssh(struct windows *w, bool real)
         at = snprintf(
             key, sizeof key,
             "command=\"TMPDIR=$HOME DOTNET_EnableDiagnostics=0 POWERSHELL_TELEMETRY_OPTOUT=1 "
+            "XDG_CACHE_HOME=" PWSH ".cache " /* it writes there after the test has ended */
             "exec " PWSH " ${SSH_ORIGINAL_COMMAND#powershell.exe}\" ");
     } else {
         at = snprintf(

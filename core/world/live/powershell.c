@@ -12,17 +12,19 @@
 #include <string.h>
 #include <utlist.h>
 
-#define FOR_QUESTIONS 3     /* processes on one node */
-#define FOR_ALL       8     /* the same with those for orders */
-#define START_MS      60000 /* for a process to get ready */
-#define COMING_MS     1000  /* an order counts on a process that was started so long ago, at most */
-#define PATIENCE_MS   3000  /* at most, of a question behind another */
-#define GRACE_MS      2000  /* for a question that was cancelled, and beyond a deadline */
-#define SPARE_MS      60000 /* until a second process that is idle is ended */
-#define IDLE_MS       150000  /* the same for the last one; less than WINRM_LOST_MS */
-#define AGE_MS        3600000 /* of a process: it holds memory, and the rights of its login */
-#define TICK_MS       50      /* how often jobs that wait are looked at */
-#define ERRORS_MIN    16384   /* bytes of standard error that are kept; CLIXML is wordy */
+#define FOR_QUESTIONS 3 /* processes on one node */
+#define FOR_ALL       8 /* the same with those for orders */
+#define IDLE_MAX                                                                                   \
+    2 /* that are kept: older hosts allow a user five shells, and baton needs some too */
+#define START_MS    60000   /* for a process to get ready */
+#define COMING_MS   1000    /* an order counts on a process that was started so long ago, at most */
+#define PATIENCE_MS 3000    /* at most, of a question behind another */
+#define GRACE_MS    2000    /* for a question that was cancelled, and beyond a deadline */
+#define SPARE_MS    60000   /* until a second process that is idle is ended */
+#define IDLE_MS     150000  /* the same for the last one; less than WINRM_LOST_MS */
+#define AGE_MS      3600000 /* of a process: it holds memory, and the rights of its login */
+#define TICK_MS     50      /* how often jobs that wait are looked at */
+#define ERRORS_MIN  16384   /* bytes of standard error that are kept; CLIXML is wordy */
 
 enum worker_state {
     WORKER_STARTING = 0,
@@ -257,6 +259,19 @@ static void worker_died(struct worker *worker, const struct powershell_end *end)
     worker_close(worker, given_up);
 }
 
+/* Those that no job waits for. */
+static int count_idle(const struct server *server)
+{
+    const struct worker *worker;
+    int count = 0;
+
+    DL_FOREACH(server->workers, worker)
+    {
+        count += worker->state == WORKER_IDLE;
+    }
+    return server->waiting == NULL ? count : 0;
+}
+
 /* An order that failed may have left files open, which only the end of its process closes. */
 static void on_worker_end(void *arg, const struct powershell_end *end)
 {
@@ -276,7 +291,8 @@ static void on_worker_end(void *arg, const struct powershell_end *end)
         worker->retired = worker->retired || (job->acts && end->code == 1);
         job_answered(job, end->code);
     }
-    if (worker->retired || since_ms(worker->began_us) >= AGE_MS) {
+    if (worker->retired || since_ms(worker->began_us) >= AGE_MS ||
+        count_idle(worker->server) >= IDLE_MAX) {
         worker_close(worker, false);
         return;
     }
