@@ -60,6 +60,12 @@ pkg_check_modules(EVENT REQUIRED IMPORTED_TARGET libevent_core libevent_extra li
 pkg_check_modules(CRYPTO REQUIRED IMPORTED_TARGET libcrypto)
 pkg_check_modules(TLS REQUIRED IMPORTED_TARGET libevent_openssl libssl libcrypto)
 pkg_check_modules(GSSAPI REQUIRED IMPORTED_TARGET krb5-gssapi krb5)
+# CMake 3.25 reads their "-isystem" in one way at first and in another ever after, and would build all again.
+list(REMOVE_ITEM GSSAPI_CFLAGS -isystem)
+list(TRANSFORM GSSAPI_CFLAGS REPLACE "^-I" "")
+list(FILTER GSSAPI_CFLAGS INCLUDE REGEX "^/")
+set_target_properties(PkgConfig::GSSAPI PROPERTIES INTERFACE_COMPILE_OPTIONS ""
+                      INTERFACE_INCLUDE_DIRECTORIES "${GSSAPI_CFLAGS}")
 pkg_check_modules(SQLITE REQUIRED IMPORTED_TARGET sqlite3)
 pkg_check_modules(JANSSON REQUIRED IMPORTED_TARGET jansson)
 pkg_check_modules(NETLINK REQUIRED IMPORTED_TARGET libnl-3.0 libnl-route-3.0)

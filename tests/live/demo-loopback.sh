@@ -1,7 +1,7 @@
 #!/bin/bash
 # The demo once more with no other rights than Docker gives to root: it then runs on loopback.
 #
-#   demo-loopback.sh BUILD_DIRECTORY    (not used: the demo builds in build/)
+#   demo-loopback.sh BUILD_DIRECTORY
 set -u
 
 if ! unshare --net true 2>/dev/null; then
