@@ -445,6 +445,14 @@ function failover_config(text, settings) end
 ---@return string
 function to_base64(bytes) end
 
+--- Says that the policy will run this command on its nodes again and again, or in a move. A shell that knows all
+--- such commands then waits on each node that is reached by ssh, and each run spares a session. Only while the policy
+--- is loaded, for 32 commands of 8 KiB together, and without `input`; all others run as they always do. The
+--- services of the module `service` do it themselves. Raises if it is no list of words.
+---@param command string[]
+---@return string[] command  the same
+function prepared(command) end
+
 --- The decoded bytes; nil and why if the text is not base64.
 ---@param text string
 ---@return string?, string?

@@ -53,6 +53,11 @@ core.method("exec", function(node, fields)
     return core.wait("exec", fields, node)
 end)
 
+function prepared(command)
+    core.prepare { command = command }
+    return command
+end
+
 parallel, deadline = core.parallel, core.deadline
 now, wall, random = core.now, core.wall, core.random
 
@@ -446,8 +451,8 @@ end
 -- Actions ---------------------------------------------------------------------------------------
 
 -- Safe to run twice: what is already so is not done again, and what was done is waited for
--- until a look sees it. The task's deadline ends the waiting. With `surely` it is done in any case: a
--- slow start looks like a service that is stopped.
+-- until a look sees it. The task's deadline ends the waiting. With `surely` it is done in any case
+-- (stops_surely in core/policy/task.c).
 local function act(a, node, surely)
     local look = a.look
     if look and a.look_before ~= false and not surely then

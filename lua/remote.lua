@@ -77,10 +77,11 @@ end
 -- and ssh does not end before they are closed: they get a file instead.
 local DETACHED = [[
 said=$(mktemp) || exit 1
-"$@" >"$said" 2>&1 </dev/null
+exec 3>"$said" 4<"$said"
+rm -f "$said" >/dev/null 2>&1 &
+"$@" >&3 2>&1 </dev/null 3>&- 4<&-
 code=$?
-[ "$code" = 0 ] || cat "$said" >&2
-rm -f "$said"
+[ "$code" = 0 ] || cat <&4 >&2
 exit "$code"]]
 
 --- The command, as root, in a way that what it leaves running does not hold the connection.

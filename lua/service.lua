@@ -37,37 +37,63 @@ local lsb_stopped = param.sudo and { [3] = true } or { [1] = true, [2] = true, [
 ---@type table<Action, string>
 service.units = {}
 
---- A service from its own commands.
----@param spec ServiceSpec
+-- During a move each look is time in which nobody serves. Two are spared if their answer is known (seconds):
+local JUST_NOW = 0.01 -- its stop has seen it stopped, and the group confirms the server out
+local LATELY   = 1    -- it was seen stopped, so its start has something to do
+
+-- For each node, since the last command to any service there: when which was seen stopped, and by its stop.
+local since_command = {}
+
+local function forget(node, started)
+    since_command[node.name] = { stopped = {}, by_stop = {}, started = started }
+    return since_command[node.name]
+end
+
+local function known_of(node)
+    return since_command[node.name] or forget(node)
+end
+
+local function within(time, seconds)
+    return time ~= nil and now() - time < seconds
+end
+
+---@class ServiceWays
+---@field name string
+---@field look Look           does it run?
+---@field run fun(node: Node, verb: "start"|"stop"|"restart"|"kill"): boolean?, string?
+---@field restarts? boolean   `run` knows "restart"; else that is a stop and a start
+---@field deadline number     seconds for one start or stop
+---@field attempts? integer   of a start, in a move (1)
+
+--- A service from a function that looks at it and one that commands it.
+---@param ways ServiceWays
 ---@return Service
-function service.commands(spec)
-    local name, deadline = spec.name, spec.deadline or 30
-    local stopped = spec.stopped or lsb_stopped
+function service.new(ways)
+    local name, deadline = ways.name, ways.deadline
     local thing = "service:" .. name -- as the simulated world calls it
-    for _, key in ipairs { "start", "stop", "status" } do
-        if type(spec[key]) ~= "table" or #spec[key] == 0 then
-            error(("service %s: %s is a command, a list of words"):format(name, key), 2)
-        end
+    local is_stopped = name .. " is stopped"
+
+    -- An answer that a command has overtaken is kept in a table that is forgotten already.
+    local function ask(node, by_stop)
+        local known = known_of(node)
+        local runs, detail, unasked = ways.look(node)
+        known.stopped[ways] = runs == false and now() or nil
+        known.by_stop[ways] = by_stop and known.stopped[ways] or nil
+        return runs, detail, unasked
     end
 
-    local words = { yes = name .. " runs", no = name .. " is stopped" }
-    local function look(node)
-        local result = node:exec {
-            command = spec.status, timeout = math.min(deadline, 5), asks = thing .. ".running",
-        }
-        return remote.answer(result, stopped, words)
-    end
-
-    local function command(verb, effect)
+    local function command(verb)
+        local starts = verb == "start" or verb == "restart"
         return function(node)
-            local result = node:exec { command = spec[verb], timeout = deadline, effect = effect }
-            return remote.done(result, verb .. " " .. name)
+            forget(node, true)
+            local done, why = ways.run(node, verb)
+            forget(node, starts)
+            return done, why
         end
     end
-    local start_on = command("start", thing .. ".start")
-    local stop_on = command("stop", thing .. ".stop")
+    local start_on, stop_on = command "start", command "stop"
 
-    local restart_on = spec.restart and command("restart", thing .. ".restart") or function(node)
+    local restart_on = ways.restarts and command "restart" or function(node)
         -- A stop that complains is no reason not to start: what counts is what runs then.
         local _, stop_why = stop_on(node)
         local done, why = start_on(node)
@@ -77,32 +103,79 @@ function service.commands(spec)
         return done, why
     end
 
-    local function kill_on(node)
-        local result = node:exec { command = spec.kill or spec.stop, timeout = deadline, effect = thing .. ".stop" }
-        return remote.done(result, "kill " .. name)
+    local function look(node)
+        if within(known_of(node).by_stop[ways], JUST_NOW) then
+            return false, is_stopped
+        end
+        return ask(node)
     end
 
-    local start = action { name = "start " .. name, run = start_on, look = look, attempts = spec.attempts,
-        effect = thing .. ".start", deadline = deadline }
-    service.units[start] = spec.unit
+    local function has_started(node)
+        local known = known_of(node)
+        if not known.started and within(known.stopped[ways], LATELY) then
+            return false, is_stopped
+        end
+        return ask(node)
+    end
+
+    local function has_stopped(node)
+        local runs, detail, unasked = ask(node, true)
+        if runs == nil then
+            return nil, detail, unasked
+        end
+        return not runs, detail
+    end
 
     return {
         name = name,
         look = look,
         restart_on = restart_on,
-        kill_on = kill_on,
-        start = start,
-        stop = action { name = "stop " .. name, run = stop_on, effect = thing .. ".stop",
-            deadline = deadline, look = function(node)
-                local runs, detail, unasked = look(node)
-                if runs == nil then
-                    return nil, detail, unasked
-                end
-                return not runs, detail
-            end },
-        restart = action { name = "restart " .. name, effect = thing .. ".restart",
-            deadline = deadline, run = restart_on },
+        kill_on = command "kill",
+        start = action { name = "start " .. name, run = start_on, look = has_started, attempts = ways.attempts,
+            effect = thing .. ".start", deadline = deadline },
+        stop = action { name = "stop " .. name, run = stop_on, look = has_stopped, effect = thing .. ".stop",
+            deadline = deadline },
+        restart = action { name = "restart " .. name, run = restart_on, effect = thing .. ".restart",
+            deadline = deadline },
     }
+end
+
+--- A service from its own commands.
+---@param spec ServiceSpec
+---@return Service
+function service.commands(spec)
+    local name, deadline = spec.name, spec.deadline or 30
+    local stopped = spec.stopped or lsb_stopped
+    local thing = "service:" .. name
+    for _, key in ipairs { "status", "start", "stop" } do
+        if type(spec[key]) ~= "table" or #spec[key] == 0 then
+            error(("service %s: %s is a command, a list of words"):format(name, key), 2)
+        end
+        prepared(spec[key])
+    end
+    for _, key in ipairs { "restart", "kill" } do
+        if spec[key] then
+            prepared(spec[key])
+        end
+    end
+
+    local words = { yes = name .. " runs", no = name .. " is stopped" }
+    local made = service.new {
+        name = name, deadline = deadline, attempts = spec.attempts, restarts = spec.restart ~= nil,
+        look = function(node)
+            local result = node:exec {
+                command = spec.status, timeout = math.min(deadline, 5), asks = thing .. ".running",
+            }
+            return remote.answer(result, stopped, words)
+        end,
+        run = function(node, verb)
+            local result = node:exec { command = spec[verb] or spec.stop, timeout = deadline,
+                effect = thing .. "." .. (verb == "kill" and "stop" or verb) }
+            return remote.done(result, verb .. " " .. name)
+        end,
+    }
+    service.units[made.start] = spec.unit
+    return made
 end
 
 -- A unit whose stop hangs is killed first: then its stop has nothing to wait for.

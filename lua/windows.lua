@@ -5,6 +5,7 @@
 
 local powershell = require "powershell"
 local remote     = require "remote"
+local service    = require "service"
 
 local windows = {}
 
@@ -37,6 +38,8 @@ if ($one.Name -eq $name) { $service = $one }
 local KILL = FIND .. "if (-not $service) { exit 0 }\n" .. powershell.needs("$service", "a service", "ProcessId") .. [[
 if ($service.ProcessId -gt 0) { Stop-Process -Id $service.ProcessId -Force }]]
 
+local SCRIPTS = { start = START, stop = STOP, kill = KILL }
+
 local stopped = { [3] = true }
 
 --- A Windows service, by its short name ("MailService").
@@ -48,49 +51,16 @@ function windows.service(name, options)
     local thing = "service:" .. name
     local words = { yes = name .. " runs", no = name .. " is stopped" }
 
-    local function look(node)
-        local fields = { timeout = math.min(deadline / 2, 10), asks = thing .. ".running" }
-        local result = powershell.run(node, fields, STATUS, name)
-        return remote.answer(result, stopped, words)
-    end
-
-    local function command(verb, script)
-        return function(node)
-            local result = powershell.run(node, { timeout = deadline, effect = thing .. "." .. verb }, script, name)
-            return remote.done(result, verb .. " " .. name)
-        end
-    end
-    local start_on, stop_on = command("start", START), command("stop", STOP)
-
-    local function restart_on(node)
-        local _, stop_why = stop_on(node)
-        local done, why = start_on(node)
-        if not done and stop_why then
-            why = why .. " (before it: " .. stop_why .. ")"
-        end
-        return done, why
-    end
-
-    return {
-        name = name,
-        look = look,
-        restart_on = restart_on,
-        kill_on = function(node)
-            local result = powershell.run(node, { timeout = deadline, effect = thing .. ".stop" }, KILL, name)
-            return remote.done(result, "kill " .. name)
+    return service.new {
+        name = name, deadline = deadline, attempts = options and options.attempts,
+        look = function(node)
+            local fields = { timeout = math.min(deadline / 2, 10), asks = thing .. ".running" }
+            return remote.answer(powershell.run(node, fields, STATUS, name), stopped, words)
         end,
-        start = action { name = "start " .. name, run = start_on, look = look, deadline = deadline,
-            attempts = options and options.attempts, effect = thing .. ".start" },
-        stop = action { name = "stop " .. name, run = stop_on, deadline = deadline, effect = thing .. ".stop",
-            look = function(node)
-                local runs, detail, unasked = look(node)
-                if runs == nil then
-                    return nil, detail, unasked
-                end
-                return not runs, detail
-            end },
-        restart = action { name = "restart " .. name, effect = thing .. ".restart", deadline = deadline,
-            run = restart_on },
+        run = function(node, verb)
+            local fields = { timeout = deadline, effect = thing .. "." .. (verb == "kill" and "stop" or verb) }
+            return remote.done(powershell.run(node, fields, SCRIPTS[verb], name), verb .. " " .. name)
+        end,
     }
 end
 

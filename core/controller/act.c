@@ -97,6 +97,19 @@ void act_fail_soon(
     c->n_pending++;
 }
 
+/* While the last of a service stops, its next server is looked at: a start that follows soon need
+ * not look again (lua/service.lua). */
+static void look_ahead(struct controller *c, const struct group_effect *effect)
+{
+    const struct group_plan *plan = &c->group->plan[effect->u.run.ref.plan_slot];
+    const struct group_rules *rules = &c->group->rules;
+
+    if (c->group->peers == NULL && plan->from == effect->u.run.node && plan->target != plan->from &&
+        effect->u.run.action == rules->list[GROUP_LIST_STOP].count - 1) {
+        schedule_look_now(c, plan->target);
+    }
+}
+
 static void effect_run(struct controller *c, const struct group_effect *effect)
 {
     struct act_step *step = &c->step[effect->u.run.ref.plan_slot];
@@ -108,6 +121,7 @@ static void effect_run(struct controller *c, const struct group_effect *effect)
     tell_step(c, effect);
     if (step->kind == GROUP_STEP_STOP) {
         schedule_let_go(c, effect->u.run.node);
+        look_ahead(c, effect);
     }
     if (!fencing_token_hold(c, effect)) {
         act_run(c, effect);

@@ -152,6 +152,7 @@ static void run_prelude(lua_State *L)
     module_load(L, "prelude", 0);
     lua_newtable(L);
     wait_register(L);
+    request_register(L);
     view_register(L);
     table_register(L);
     setup_register(L);
@@ -391,6 +392,7 @@ void policy_free(struct policy *policy)
     memory_free(policy->request);
     memory_free(policy->look);
     memory_free(policy->setup);
+    memory_free((void *)policy->prepared);
     memory_free(policy);
 }
 

@@ -1,5 +1,7 @@
 #include "policy/host.h"
 
+#include "base/memory.h"
+
 #include <lauxlib.h>
 #include <stdio.h>
 #include <string.h>
@@ -291,6 +293,7 @@ static void read_exec(lua_State *L, int index, struct world_request *request)
     request->timeout_ms = seconds_ms(L, index, "timeout", 10);
     request->u.exec.node = node_name(L, index);
     read_argv(L, index, request);
+    request->u.exec.prepared = host_policy(L)->prepared;
     request->u.exec.input = bytes(L, index, "input", &request->u.exec.input_len);
     request->u.exec.output_max = (size_t)whole(L, index, "output_max", 65536, 0, 1 << 20);
     request->u.exec.effect = text(L, index, "effect", NULL);
@@ -299,6 +302,41 @@ static void read_exec(lua_State *L, int index, struct world_request *request)
     request->u.exec.share = truth(L, index, "share", false);
     request->u.exec.confidential = truth(L, index, "confidential", false);
     request->u.exec.progress = tool >= 0 ? tools[tool] : NULL;
+}
+
+/* core.prepare { command = … }. More than there is room for are run as any other. MAY_THROW */
+static int prepare(lua_State *L)
+{
+    struct policy *policy = host_policy(L);
+    struct world_request request;
+    size_t size = 0;
+    int count = 0;
+
+    lua_settop(L, 2); /* see request_keep */
+    read_argv(L, 1, &request);
+    while (policy->prepared != NULL && policy->prepared[count] != NULL) {
+        count++;
+    }
+    for (int i = 0; request.u.exec.argv[i] != NULL; i++) {
+        size += strlen(request.u.exec.argv[i]) + 1;
+    }
+    if (!policy->loading || count == HOST_PREPARED_MAX ||
+        size > HOST_PREPARED_BYTES - policy->prepared_bytes) {
+        return 0;
+    }
+    luaL_ref(L, LUA_REGISTRYINDEX);
+    if (policy->prepared == NULL) {
+        policy->prepared = memory_zeroed(HOST_PREPARED_MAX + 1, sizeof *policy->prepared);
+    }
+    policy->prepared[count] = request.u.exec.argv;
+    policy->prepared_bytes += size;
+    return 0;
+}
+
+void request_register(lua_State *L)
+{
+    lua_pushcfunction(L, prepare);
+    lua_setfield(L, -2, "prepare");
 }
 
 static void read_address(lua_State *L, int index, struct world_request *request)

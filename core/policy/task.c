@@ -408,7 +408,7 @@ struct start { /* what a new root calls */
     struct policy *policy;
     enum host_function function;
     int item_ref, node;
-    bool stops;
+    bool surely; /* an action is run without a look before it */
     struct policy_task *task;
 };
 
@@ -422,7 +422,7 @@ static int make_root(lua_State *L)
     lua_rawgeti(task->co, LUA_REGISTRYINDEX, policy->function_ref[start->function]);
     lua_rawgeti(task->co, LUA_REGISTRYINDEX, start->item_ref);
     lua_rawgeti(task->co, LUA_REGISTRYINDEX, policy->node_ref[start->node]);
-    lua_pushboolean(task->co, start->stops && policy->group->node[start->node].must_stop);
+    lua_pushboolean(task->co, start->surely);
     task_take(policy, task);
     start->task = task;
     start->task->nargs = 3;
@@ -503,16 +503,29 @@ static bool is_ordered(const struct policy *policy, enum policy_entry entry, int
            group->hold != GROUP_HOLD_EPOCH;
 }
 
+/* A slow start looks like a service that is stopped. And a planned move has just been answered by a
+ * server that served: after its first stop action each look is time in which nobody does. */
+static bool stops_surely(const struct group *group, int index, int node)
+{
+    const struct group_plan *plan = &group->plan[0];
+    bool planned = plan->kind == GROUP_PLAN_MOVE || plan->kind == GROUP_PLAN_FAILBACK;
+
+    return group->node[node].must_stop ||
+           (planned && plan->from == node && index > 0 && group->node[node].serving == GROUP_YES &&
+            plan->steps[plan->step].attempt == 1);
+}
+
 struct policy_task *policy_run(
     struct policy *policy, enum policy_entry entry, int index, int node, int64_t deadline_ms,
     policy_done_fn *done, void *arg, struct baton_error *error)
 {
-    struct start start = {.policy = policy, .node = node, .stops = entry == POLICY_STOP};
+    struct start start = {.policy = policy, .node = node};
     struct policy_task *task;
     int64_t now_ms = world_now_ms(policy->world);
 
     assert(policy->group != NULL);
     assert(node >= 0 && node < policy->site->n_nodes);
+    start.surely = entry == POLICY_STOP && stops_surely(policy->group, index, node);
     start.item_ref = entry_item(policy, entry, index, &start.function);
     if (policy->n_tasks == POLICY_TASKS_MAX) {
         baton_fail(

@@ -215,6 +215,9 @@ struct world_request {
             const char *node;        /* NULL: on the controller itself */
             const char *const *argv; /* ends with NULL; never through a shell locally; for a
                                         remote shell each word is quoted */
+            const char *const *const
+                *prepared; /* NULL, or commands that the group runs again and
+                              again, up to a NULL: a world may keep them ready */
             const char *input;
             size_t input_len;
             const char *until;  /* NULL, or how the line begins that ends an answer to `input`, of

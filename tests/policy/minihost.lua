@@ -129,6 +129,7 @@ function minihost.new(options)
         end,
         secret = function(name) return name end,
         random = math.random,
+        prepared = function(command) return command end,
         to_base64 = minihost.to_base64,
         now = function() return host.time end,
         wall = function() return host.wall end,

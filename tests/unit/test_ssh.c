@@ -5,6 +5,7 @@
 #include "world/live/ssh_words.h"
 
 #include <event2/listener.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -639,6 +640,175 @@ START_TEST(a_newer_order_is_the_end_of_older_ones)
 }
 END_TEST
 
+/* ---- Prepared commands ---- */
+
+static char slow[256];
+static const char *const *const prepared[] = {
+    (const char *[]){"sh", "-c", "ps -o ppid= -p $PPID", NULL}, /* of timeout(1): the shell */
+    (const char *[]){"sh", "-c", "printf 'out\n\nend'; echo 'it'\\''s 3' >&2; exit 3", NULL},
+    (const char *[]){"sh", "-c", slow, NULL},
+    (const char *[]){"sh", "-c", "yes | head -c 300000; yes | head -c 300000 >&2; exit 4", NULL},
+    (const char *[]){"sh", "-c", "kill -9 $$", NULL},
+    (const char *[]){"no-such-program", "daemon-of-the-test", NULL},
+    (const char *[]){
+        "sh", "-c", "cat; pgrep -f '[d]aemon-of-the-test' || env | grep BATON_SH", NULL},
+    NULL,
+};
+enum {
+    WHO,
+    SAYS,
+    SLOW,
+    FLOODS,
+    DIES,
+    MISSING,
+    SEARCHES
+};
+
+static void begin_prepared(int which, int64_t timeout_ms, int64_t order, struct answer *answer)
+{
+    struct world_request request = remote(prepared[which], timeout_ms);
+    static char name[32];
+
+    snprintf(name, sizeof name, "test%d", (int)getpid());
+    snprintf(
+        slow, sizeof slow, "echo half; echo $$ >%s/new; mv %s/new %s/running; sleep 600", f.dir,
+        f.dir, f.dir);
+    request.u.exec.prepared = prepared;
+    request.group = name;
+    request.order = order;
+    answer->count = 0;
+    world_start(f.world, &request, answer_keep, answer);
+}
+
+static void ask_prepared(int which)
+{
+    begin_prepared(which, 20000, 0, &a);
+    fixture_wait(&f, &a);
+}
+
+static long shell_that_waits(void)
+{
+    ask_prepared(WHO);
+    ck_assert_msg(a.outcome == WORLD_OK, "%s / %s", a.detail, a.err);
+    return strtol(a.out, NULL, 10);
+}
+
+static void prepared_commands_answer_as_others_do(void)
+{
+    ask_prepared(SAYS);
+    ck_assert_int_eq(a.outcome, WORLD_FAIL);
+    ck_assert_str_eq(a.out, "out\n\nend");
+    ck_assert_str_eq(a.detail, "exit 3: it's 3");
+    ck_assert(!a.cut);
+    ask_prepared(FLOODS);
+    ck_assert_int_eq(a.code, 4);
+    ck_assert(a.cut && a.out_len == 4096 && a.err_len == 4096);
+    ask_prepared(MISSING);
+    ck_assert(a.outcome == WORLD_UNKNOWN && a.code == 127);
+    ask_prepared(SEARCHES); /* it reads no orders, and finds no word of another command */
+    ck_assert_msg(a.code == 1 && a.out_len == 0, "%s", a.out);
+    ask_prepared(DIES);
+    ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
+}
+
+START_TEST(prepared_commands_are_run_by_one_shell_that_stays)
+{
+    long shell;
+
+    ask_until_master((char *)"ssh-1");
+    shell = shell_that_waits();
+    prepared_commands_answer_as_others_do();
+    ck_assert_int_eq(shell_that_waits(), shell);
+}
+END_TEST
+
+START_TEST(a_prepared_command_needs_no_master)
+{
+    ask_prepared(SAYS);
+    ck_assert_str_eq(a.out, "out\n\nend");
+    ck_assert_str_eq(a.detail, "exit 3: it's 3");
+}
+END_TEST
+
+/* More of them than there may be shells. */
+START_TEST(no_prepared_command_waits_behind_another)
+{
+    struct answer slow_ones[4] = {0};
+
+    ask_until_master((char *)"ssh-1");
+    for (int i = 0; i < 4; i++) {
+        begin_prepared(SLOW, 5000, 0, &slow_ones[i]);
+    }
+    prepared_commands_answer_as_others_do();
+    for (int i = 0; i < 4; i++) {
+        fixture_wait(&f, &slow_ones[i]);
+        ck_assert_int_eq(slow_ones[i].outcome, WORLD_UNKNOWN);
+        ck_assert_ptr_nonnull(strstr(slow_ones[i].detail, "timed out after 5 s"));
+        ck_assert_str_eq(slow_ones[i].out, "half\n");
+        answer_fini(&slow_ones[i]);
+    }
+}
+END_TEST
+
+START_TEST(a_newer_order_ends_a_prepared_command_and_not_its_shell)
+{
+    struct answer older = {0};
+    char memo[64];
+    long shell;
+
+    ask_until_master((char *)"ssh-1");
+    shell = shell_that_waits();
+    begin_prepared(SLOW, 600000, 1000, &older);
+    fixture_until(&f, is_running, NULL);
+    begin_prepared(SAYS, 20000, 1001, &a);
+    fixture_wait(&f, &older);
+    fixture_wait(&f, &a);
+    ck_assert_int_eq(older.outcome, WORLD_UNKNOWN);
+    ck_assert_int_eq(shell_that_waits(), shell);
+    answer_fini(&older);
+    snprintf(memo, sizeof memo, "/run/baton-test%d@server01", (int)getpid());
+    ck_assert_int_eq(unlink(memo), 0);
+}
+END_TEST
+
+START_TEST(a_shell_that_is_killed_says_nothing_of_its_command)
+{
+    long shell;
+
+    ask_until_master((char *)"ssh-1");
+    shell = shell_that_waits();
+    begin_prepared(SLOW, 3000, 0, &a);
+    fixture_until(&f, is_running, NULL);
+    kill((pid_t)shell, SIGKILL);
+    fixture_wait(&f, &a);
+    ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
+    ck_assert_int_ne(shell_that_waits(), shell);
+}
+END_TEST
+
+/* Who has a restricted key can choose the input of a line that it has learned. */
+static const char *const unwanted[] = {
+    "1 7 0 1000 100 0 0",    "1 1 0 1000 100 0",      "1 1 0 1000 100 0 0 0",
+    "1 * 0 1000 100 0 0",    "1 1 0 x=1 100 0 0",     "1 1 a[$(echo)] 1000 100 0 0",
+    "1 1;id 0 1000 100 0 0", "1 1 0 1000 100 0 0;id", "1 1 1 1000 100 0 0", /* too late */
+};
+
+START_TEST(a_shell_runs_nothing_but_what_its_line_names)
+{
+    char *line = ssh_shell_line(prepared, "test");
+    const char *argv[] = {"sh", "-c", line, NULL};
+    struct world_request request = remote(argv, 20000);
+    char input[64];
+
+    request.u.exec.node = NULL;
+    request.u.exec.input = input;
+    request.u.exec.input_len = (size_t)snprintf(input, sizeof input, "%s\n", unwanted[_i]);
+    fixture_ask(&f, &request, &a);
+    ck_assert_msg(a.code == 126 ? a.out_len == 0 : strcmp(a.out, "\n1 126\n") == 0, "%s", a.out);
+    free(line);
+}
+END_TEST
+
 static Suite *suite(void)
 {
     Suite *s = suite_create("ssh");
@@ -680,6 +850,13 @@ static Suite *suite(void)
     tcase_add_test(c, a_program_that_hangs_is_asked_nothing_more);
     tcase_add_test(c, a_slow_command_does_not_end_others_on_its_connection);
     tcase_add_test(c, a_reload_takes_another_connection);
+    tcase_add_test(c, prepared_commands_are_run_by_one_shell_that_stays);
+    tcase_add_test(c, a_prepared_command_needs_no_master);
+    tcase_add_test(c, no_prepared_command_waits_behind_another);
+    tcase_add_test(c, a_newer_order_ends_a_prepared_command_and_not_its_shell);
+    tcase_add_test(c, a_shell_that_is_killed_says_nothing_of_its_command);
+    tcase_add_loop_test(
+        c, a_shell_runs_nothing_but_what_its_line_names, 0, sizeof unwanted / sizeof unwanted[0]);
     suite_add_tcase(s, c);
     return s;
 }

@@ -9,6 +9,7 @@
 #include "world/live/request.h"
 #include "world/live/ssh.h"
 
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -30,7 +31,8 @@ static bool ended_late(const struct exec *exec, const struct child_result *resul
     if (exec->call == NULL) {
         return result->termed;
     }
-    return (result->code == EXEC_LATE || result->code == EXEC_KILLED) &&
+    return (result->code == EXEC_LATE || result->code == EXEC_KILLED ||
+            result->signal == SIGKILL) &&
            (live_now_us() - exec->head.began_us) / 1000 >= exec->term_ms;
 }
 
@@ -123,6 +125,9 @@ static bool exec_start(
         }
         live_order(request, wanted, name, &order);
         ssh_call_order(exec->call, &order);
+        if (wanted->u.exec.prepared != NULL && setup.input_len == 0 && setup.heard == NULL) {
+            ssh_call_prepared(exec->call, wanted->u.exec.prepared);
+        }
         return ssh_call_start(exec->call, &setup, why, why_size);
     }
     setup.term_ms = exec->term_ms;

@@ -4,6 +4,7 @@
 #include "world/live/dialog.h"
 #include "world/live/mux.h"
 #include "world/live/request.h"
+#include "world/live/shell.h"
 #include "world/live/ssh_words.h"
 
 #include <assert.h>
@@ -19,7 +20,7 @@
 /* sun_path holds 107 bytes; ssh makes the socket under this name with ".", 16 random
  * characters behind it, and renames it. */
 #define SSH_SOCKET_PATH_MAX 88
-/* At once by one master, with its dialogs: what sshd allows by default (MaxSessions). */
+/* At once by one master, with its dialogs and shells: what sshd allows by default (MaxSessions). */
 #define SSH_SESSIONS_MAX 10
 #define SSH_AGAIN_US     (SSH_AGAIN_MS * INT64_C(1000))
 #define SSH_PATIENCE_US  (SSH_PATIENCE_MS * INT64_C(1000))
@@ -32,7 +33,9 @@ struct master {
     char path[SSH_SOCKET_PATH_MAX + 1];
     struct child *child; /* NULL: has ended */
     struct dialogs dialogs;
+    struct shells shells;
     int users;
+    int sessions;     /* of calls that have one to themselves */
     bool retired;     /* no new users */
     int64_t ok_us;    /* a call by it succeeded last */
     int64_t ended_us; /* it ended, or was started in vain */
@@ -56,13 +59,16 @@ struct ssh_call {
     bool by_master;            /* else it connects by itself */
     struct mux *mux;           /* the command runs by the master connection */
     struct question *question; /* the command is a question to a program that runs there */
+    struct shell *shell;       /* a shell that waits there runs the command */
     struct child *child;       /* the command has an ssh of its own */
     struct child_setup setup;
     char *input; /* owned */
     int64_t began_us, term_ms, timeout_ms;
     struct ssh_order order;
     bool windows;
-    char *command; /* its words, quoted; for Windows a line as it is */
+    char *command;    /* its words, quoted; for Windows a line as it is */
+    char *shell_line; /* NULL, or the command is number `which` of the shell that this starts */
+    int which;
     char *name, *host, *known_hosts, *identity;
     int port;
     int n_way; /* the first words: what leads to the node, without its name */
@@ -94,6 +100,7 @@ static const char *const *environment(void)
 static void master_free(struct master *master)
 {
     dialogs_end(&master->dialogs);
+    shells_end(&master->shells);
     child_stop(master->child);
     unlink(master->path);
     DL_DELETE(master->ssh->masters, master);
@@ -204,6 +211,7 @@ static void call_free(struct ssh_call *call)
     child_stop(call->child);
     free(call->input);
     free(call->command);
+    free(call->shell_line);
     ssh_words_free(&call->words);
     free(call->name);
     free(call->host);
@@ -235,9 +243,7 @@ static void add_master(struct ssh_call *call)
     call->n_way = call->words.count;
     call->master = master_get(call->ssh, call);
     if (call->master != NULL) {
-        call->by_master =
-            call->master->child != NULL &&
-            call->master->users + dialogs_count(&call->master->dialogs) < SSH_SESSIONS_MAX;
+        call->by_master = call->master->child != NULL;
         call->master->users++;
     }
 }
@@ -282,19 +288,64 @@ void ssh_call_order(struct ssh_call *call, const struct ssh_order *order)
     call->order = *order;
 }
 
-/* For the node's shell. Where a master has kept us waiting in vain the command has so much less
- * time: it would run on after we have given it up. */
-static char *line_of(const struct ssh_call *call)
+static bool is_same_command(const struct ssh_call *call, const char *const *argv)
 {
-    int64_t gone_ms = (live_now_us() - call->began_us) / 1000, term_ms = call->term_ms - gone_ms;
+    char *command = ssh_quote(argv);
+    bool same = strcmp(command, call->command) == 0;
+
+    free(command);
+    return same;
+}
+
+void ssh_call_prepared(struct ssh_call *call, const char *const *const *commands)
+{
+    while (commands[call->which] != NULL && !is_same_command(call, commands[call->which])) {
+        call->which++;
+    }
+    if (commands[call->which] != NULL) {
+        call->shell_line = ssh_shell_line(commands, call->order.of);
+    }
+}
+
+/* Where a master has kept us waiting in vain the command has so much less time: it would run on
+ * after we have given it up. */
+static int64_t term_left_ms(const struct ssh_call *call)
+{
+    int64_t term_ms = call->term_ms - (live_now_us() - call->began_us) / 1000;
+
+    return term_ms > 1 ? term_ms : 1;
+}
+
+static char *choice_of(const struct ssh_call *call)
+{
+    int64_t term_ms = term_left_ms(call);
+
+    return ssh_shell_choice(
+        call->which, term_ms, term_ms + call->timeout_ms - call->term_ms, &call->order);
+}
+
+/* For the node's shell, in a session of the call's own. A prepared command has the same line as in
+ * a shell that waits, or a restricted key might not have learned it; its choice becomes the input.
+ */
+static char *line_of(struct ssh_call *call, struct child_setup *setup)
+{
+    int64_t term_ms = term_left_ms(call);
 
     if (call->windows) {
         return strdup(call->command);
     }
+    if (call->shell_line != NULL) {
+        char *choice = choice_of(call);
+
+        free(call->input);
+        setup->input = call->input = text_format("0 %s", choice);
+        setup->input_len = strlen(call->input);
+        free(choice);
+        return strdup(call->shell_line);
+    }
     if (call->term_ms == 0) {
         return ssh_line(call->command, 0, 0, &call->order);
     }
-    term_ms = term_ms > 1 ? term_ms : 1;
     return ssh_line(
         call->command, term_ms, term_ms + call->timeout_ms - call->term_ms, &call->order);
 }
@@ -330,7 +381,9 @@ void ssh_call_free(struct ssh_call *call, bool ended)
     if (call != NULL) {
         dialog_forget(call->question); /* while there is one: it ends with the master */
         call->question = NULL;
+        shell_stop(call->shell);
         if (call->master != NULL) {
+            call->master->sessions -= call->mux != NULL;
             master_leave(call->master, call, ended);
         }
         call_free(call);
@@ -348,7 +401,7 @@ static void child_ended(void *arg, const struct child_result *result)
 static bool connect_itself(struct ssh_call *call, char *why, size_t why_size)
 {
     struct child_setup setup = call->setup;
-    char *line = line_of(call);
+    char *line = line_of(call, &setup);
 
     ssh_words_add(&call->words, line);
     free(line);
@@ -367,8 +420,10 @@ static void session_ended(void *arg, const struct child_result *result)
     struct child_result failed = {.code = SSH_FAILED, .out = ""};
     char why[256];
 
+    call->master->sessions -= call->mux != NULL;
     call->mux = NULL;
     call->question = NULL;
+    call->shell = NULL;
     if (result->code != MUX_NOT_OPENED) {
         call->setup.done(call->setup.arg, result);
     } else if (!connect_itself(call, why, sizeof why)) {
@@ -378,19 +433,41 @@ static void session_ended(void *arg, const struct child_result *result)
     }
 }
 
-static void start_session(struct ssh_call *call, const struct child_setup *setup)
+static bool has_room(const struct master *master)
+{
+    return master->sessions + dialogs_count(&master->dialogs) + shells_count(&master->shells) <
+           SSH_SESSIONS_MAX;
+}
+
+/* By a program that waits on the node, else in a session of its own. False: neither is to be had.
+ */
+static bool start_by_master(struct ssh_call *call, struct child_setup *setup)
 {
     struct event_base *base = children_base(call->ssh->children);
-    const char *socket = call->master->path;
-    char *line = line_of(call);
+    struct master *master = call->master;
+    char *line;
 
+    if (call->shell_line != NULL &&
+        (has_room(master) || shells_have_idle(&master->shells, call->shell_line))) {
+        char *choice = choice_of(call);
+
+        call->shell =
+            shell_run(&master->shells, base, master->path, call->shell_line, choice, setup);
+        free(choice);
+    }
+    if (call->shell != NULL || !has_room(master)) {
+        return call->shell != NULL;
+    }
+    line = line_of(call, setup);
     if (setup->until != NULL) {
-        call->question = dialog_ask(&call->master->dialogs, base, socket, line, setup);
+        call->question = dialog_ask(&master->dialogs, base, master->path, line, setup);
     }
     if (call->question == NULL) {
-        call->mux = mux_start(base, socket, line, setup);
+        call->mux = mux_start(base, master->path, line, setup);
+        master->sessions += call->mux != NULL;
     }
     free(line);
+    return call->question != NULL || call->mux != NULL;
 }
 
 bool ssh_call_start(
@@ -403,13 +480,11 @@ bool ssh_call_start(
         call->setup.input = call->input = malloc(setup->input_len);
         memcpy(call->input, setup->input, setup->input_len);
     }
-    if (call->by_master) {
-        by_master = call->setup;
-        by_master.done = session_ended;
-        by_master.arg = call;
-        start_session(call, &by_master);
-    }
-    return call->mux != NULL || call->question != NULL || connect_itself(call, why, why_size);
+    by_master = call->setup;
+    by_master.done = session_ended;
+    by_master.arg = call;
+    return (call->by_master && start_by_master(call, &by_master)) ||
+           connect_itself(call, why, why_size);
 }
 
 bool ssh_call_feed(struct ssh_call *call, const char *text, size_t len)
@@ -421,6 +496,8 @@ void ssh_call_peek(const struct ssh_call *call, struct child_result *result)
 {
     if (call->mux != NULL) {
         mux_peek(call->mux, result);
+    } else if (call->shell != NULL) {
+        shell_peek(call->shell, result);
     } else if (call->child != NULL) {
         child_peek(call->child, result);
     } else {

@@ -47,6 +47,9 @@ struct ssh_call *ssh_call_new(
 void ssh_call_alone(struct ssh_call *call);
 /* It changes something. To be said before the start. */
 void ssh_call_order(struct ssh_call *call, const struct ssh_order *order);
+/* `commands`, each an argv, end with NULL. If the call's is one of them, a shell that knows them
+ * all runs it, and stays for the next (shell.h). To be said after the order; it has no input. */
+void ssh_call_prepared(struct ssh_call *call, const char *const *const *commands);
 /* Run it. Of the setup are used: input, `until` (dialog.h: then it may be running already, and is
  * left running), limits, `done`, `heard`; all is copied but `until`. False with a
  * sentence in `why`. `done` may free the call, and is never called from within. */

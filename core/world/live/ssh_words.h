@@ -37,6 +37,15 @@ struct ssh_order {   /* zeroed: a look */
 char *ssh_line(
     const char *command, int64_t term_ms, int64_t timeout_ms, const struct ssh_order *order);
 
+/* The line that starts a shell which knows these commands, each an argv, and ends with its input.
+ * It reads lines of a number, a blank and a choice. After each command it writes "\nNUMBER CODE\n"
+ * to both streams; after the number 0 it ends as the command does. `of`: as in ssh_order. malloc'd.
+ */
+char *ssh_shell_line(const char *const *const *commands, const char *of);
+/* Such a choice: the command of that index, with the times of ssh_call_new. Likewise. */
+char *ssh_shell_choice(
+    int which, int64_t term_ms, int64_t timeout_ms, const struct ssh_order *order);
+
 /* For a shell that has read `up` from /proc/uptime ("84.07"): in milliseconds. */
 #define SSH_UPTIME_MS "(${up%.*} * 1000 + 1${up#*.}0 - 1000)"
 #define SSH_LATE      "the order came too late, and was not carried out"
