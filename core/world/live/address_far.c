@@ -1,7 +1,8 @@
 /* A floating address on a node that is reached by ssh: iproute2's `ip` does it there.
  *
  * One `ip` is left running on the node and reads its commands line by line: a look or a change
- * costs a round trip, and no process. Neighbours are told by arping or, for IPv6, ndptool.
+ * costs a round trip, and no process. Neighbours are told by perl if it is there, by arping
+ * and, for IPv6, by ndptool.
  */
 #include "world/live/child.h"
 #include "world/live/request.h"
@@ -19,18 +20,33 @@
 #define FAR_LATE     " is not installed: neighbours notice it late"
 #define FAR_SAYS_MAX 65536
 
+/* For each line that it reads: an ARP announcement (RFC 5227, 2.3), as soon as the address can be
+ * bound to. arping can't wait for that, and takes 2 ms to start. It ends at once where it can't do
+ * it. Numbers: AF_PACKET, SOCK_RAW, SIOCGIFHWADDR, SIOCGIFINDEX; see packet(7), netdevice(7). */
+#define ANNOUNCER                                                                                  \
+    "$0 = q(baton-announce); $ip = pack q(C4), split /[.]/, $ARGV[1];"                             \
+    "socket ARP, 17, 3, 0 or exit;"                                                                \
+    "sub ask { $is = pack q(Z40), $ARGV[0]; ioctl ARP, $_[0], $is or exit; substr $is, 16 }"       \
+    "sub here { socket IP, 2, 2, 0; bind IP, pack q(S x2 a4 x8), 2, $ip }"                         \
+    "while (unpack(q(S), ask 0x8927) == 1 && <STDIN>) {"                                           \
+    "  for (1 .. 500) { last if here; select undef, undef, undef, 0.0001 }"                        \
+    "  ($all, $own) = (chr(255) x 6, substr ask(0x8927), 2, 6);"                                   \
+    "  $frame = $all . $own . pack(q(n3 C2 n), 0x806, 1, 0x800, 6, 4, 1) . qq($own$ip$all$ip);"    \
+    "  send ARP, $frame, 0, pack q(S n a4 x12), 17, 0x806, ask 0x8933 if here;"                    \
+    "  close IP }"
+
 /* $1 is the address with its length, $2 the interface, $3 who orders are for. They are part of the
  * command, and a restricted key may run just that command (baton-security(7)): so what is read can
  * only choose one of five verbs, and has the numbers of its ssh_order. With words of its own for
  * `ip` it could change any network setting, and run any program. An answer ends with what `ip` says
  * of lo.
  *
- * What neighbours are told goes on by itself, cut off from our streams, as long as the address is
- * there. The first time is at once, while `ip` adds the address: arping takes longer to start, and
- * would fail. It leaves our streams by `exec`: dash keeps them open for a function's own
- * >/dev/null, and an ssh of this call's own waits until they are closed. That a tool is missing is
- * said by `ip`, too, which complains of an interface of that name: a second writer would get
- * between its words. An `ip` that knows no -batch is run for each line. */
+ * Neighbours are told the first time by an announcer that waits (fd 4), and again by processes that
+ * go on by themselves, cut off from our streams, as long as the address is there. They leave our
+ * streams by `exec`: dash keeps them open for a function's own >/dev/null, and an ssh of this
+ * call's own waits until they are closed. That a tool is missing is said by `ip`, too, which
+ * complains of an interface of that name: a second writer would get between its words. An `ip` that
+ * knows no -batch is run for each line. */
 static const char program[] =
     "command -v ip >/dev/null || { echo 'ip (iproute2) is not installed' >&2; exit 127; }\n"
     "exec 2>&1\n"
@@ -63,17 +79,25 @@ static const char program[] =
     "        is_there || break\n"
     "    done\n"
     "}\n"
+    "announcer() {\n"
+    "    exec >/dev/null 2>&1 5>&-\n"
+    "    [ $tool != arping ] || perl -e '" ANNOUNCER "' \"$interface\" \"$address\"\n"
+    "    while read -r line; do\n" /* the first may come before the address */
+    "        { first_arp || first_arp; } </dev/null &\n"
+    "    done\n"
+    "}\n"
+    "first_arp() { arping -q -U -c 1 -w 1 -I \"$interface\" \"$address\"; }\n"
     "announce() {\n"
     "    if ! command -v $tool >/dev/null; then\n"
     "        echo \"link show dev " FAR_NO "$tool\"\n"
     "        show\n"
     "    elif [ $tool = arping ]; then\n"
-    "        hush\n"
-    "        arping -q -U -c 1 -w 1 -I \"$interface\" \"$address\" </dev/null >/dev/null 2>&1 &\n"
+    "        echo >&4\n"
     "        show\n"
-    "        { exec </dev/null >/dev/null 2>&1; repeat_arp; } & teller=$!\n"
+    "        hush\n"
+    "        { exec </dev/null >/dev/null 2>&1 4>&-; repeat_arp; } & teller=$!\n"
     "    else\n"
-    "        { exec </dev/null >/dev/null 2>&1; advertise; } &\n"
+    "        { exec </dev/null >/dev/null 2>&1 4>&-; advertise; } &\n"
     "        show\n"
     "    fi\n"
     "}\n"
@@ -82,6 +106,8 @@ static const char program[] =
     "        echo \"address del $found dev ${name%%@*}\"\n"
     "    done\n"
     "}\n"
+    "exec 5>&1\n"
+    "{ exec 4>&1 >&5 5>&-\n"
     "while read -r verb last number starts; do\n"
     "    case $last:$number:$starts in\n"
     "    *[!0-9:]* | :* | *: | *::* | 0[0-9]* | *:0[0-9]*) verb= last=0 number=0 ;;\n"
@@ -102,7 +128,8 @@ static const char program[] =
     "    show) show ;;\n"
     "    esac\n"
     "done | if ip -force -batch /dev/null >/dev/null 2>&1; then ip -force -o -batch -\n"
-    "else while read -r words; do ip -o $words; done; fi\n";
+    "else while read -r words; do ip -o $words; done; fi\n"
+    "} | announcer\n";
 
 struct far {
     struct live_request head;

@@ -30,6 +30,7 @@ struct announcement {
 
 struct announcer {
     struct event_base *base;
+    int packets; /* a socket that is kept: to close one takes the kernel 10 ms. -1: none yet */
     struct announcement *running;
 };
 
@@ -87,7 +88,7 @@ static bool hardware_of(int fd, int index, struct hardware *out)
 }
 
 /* RFC 5227, 2.3: a request in which the sender's and the target's address are the same. */
-static bool send_arp(int index, const struct sockaddr_in *address)
+static bool send_arp(struct announcer *announcer, int index, const struct sockaddr_in *address)
 {
     struct sockaddr_ll to = {
         .sll_family = AF_PACKET,
@@ -108,22 +109,18 @@ static bool send_arp(int index, const struct sockaddr_in *address)
             },
     };
     struct hardware own;
-    /* Protocol 0: nothing is to be received. */
-    int fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    bool sent = false;
 
-    if (fd < 0) {
+    if (announcer->packets < 0) { /* Protocol 0: nothing is to be received. */
+        announcer->packets = socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    }
+    if (announcer->packets < 0 || !hardware_of(announcer->packets, index, &own)) {
         return false;
     }
-    if (hardware_of(fd, index, &own)) {
-        memcpy(arp.arp_sha, own.address, sizeof arp.arp_sha);
-        memcpy(arp.arp_spa, &address->sin_addr, sizeof arp.arp_spa);
-        memcpy(arp.arp_tpa, &address->sin_addr, sizeof arp.arp_tpa);
-        sent = sendto(fd, &arp, sizeof arp, 0, (struct sockaddr *)&to, sizeof to) ==
-               (ssize_t)sizeof arp;
-    }
-    close(fd);
-    return sent;
+    memcpy(arp.arp_sha, own.address, sizeof arp.arp_sha);
+    memcpy(arp.arp_spa, &address->sin_addr, sizeof arp.arp_spa);
+    memcpy(arp.arp_tpa, &address->sin_addr, sizeof arp.arp_tpa);
+    return sendto(announcer->packets, &arp, sizeof arp, 0, (struct sockaddr *)&to, sizeof to) ==
+           (ssize_t)sizeof arp;
 }
 
 /* A router that advertises itself without the router flag is dropped from its neighbours'
@@ -192,10 +189,10 @@ static bool send_advertisement(int index, const struct sockaddr_in6 *address)
     return sent;
 }
 
-static bool send_one(int index, const struct sockaddr_storage *address)
+static bool send_one(struct announcer *announcer, int index, const struct sockaddr_storage *address)
 {
     return address->ss_family == AF_INET
-               ? send_arp(index, (const struct sockaddr_in *)address)
+               ? send_arp(announcer, index, (const struct sockaddr_in *)address)
                : send_advertisement(index, (const struct sockaddr_in6 *)address);
 }
 
@@ -224,7 +221,7 @@ static void on_announce_timer(evutil_socket_t fd, short what, void *arg)
         announcement_free(announcement);
         return;
     }
-    send_one(announcement->index, &announcement->address);
+    send_one(announcement->announcer, announcement->index, &announcement->address);
     if (++announcement->sent == ANNOUNCE_REPEATS) {
         announcement_free(announcement);
     } else {
@@ -257,7 +254,7 @@ bool announce(
         snprintf(why, why_size, "the address is not on this host");
         return false;
     }
-    sent = send_one(index, address);
+    sent = send_one(announcer, index, address);
     if (!sent) {
         snprintf(
             why, why_size, "not announced: %s",
@@ -290,6 +287,7 @@ struct announcer *announcer_new(struct event_base *base)
     struct announcer *announcer = calloc(1, sizeof *announcer);
 
     announcer->base = base;
+    announcer->packets = -1;
     return announcer;
 }
 
@@ -303,6 +301,9 @@ void announcer_free(struct announcer *announcer)
     DL_FOREACH_SAFE(announcer->running, each, next)
     {
         announcement_free(each);
+    }
+    if (announcer->packets >= 0) {
+        close(announcer->packets);
     }
     free(announcer);
 }
