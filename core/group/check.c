@@ -60,6 +60,8 @@ static struct verdict check_run(const struct group *g, const struct group_effect
     if (plan->kind != GROUP_PLAN_NONE && plan->id == effect->u.run.ref.plan_id &&
         effect->u.run.kind != GROUP_STEP_LOOK && /* these change nothing */
         effect->u.run.kind != GROUP_STEP_STATUS &&
+        (effect->u.run.kind != GROUP_STEP_GRANT || /* the store records a baton that is passed on */
+         peer_is_self(g, effect->u.run.node)) &&
         !(g->peers != NULL && plan->kind == GROUP_PLAN_EVICT &&
           effect->u.run.kind != GROUP_STEP_RELEASE) &&
         plan->steps[effect->u.run.ref.step].record_seq > g->recorded_seq) {

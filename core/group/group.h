@@ -10,7 +10,7 @@
  * fresh look, or a fence that reports success), grant the baton with the next epoch,
  * start on the target, verify through the floating address. Each step is in the journal
  * before it runs and after it ended: a step waits in GROUP_STEP_RECORDING until
- * GROUP_EV_RECORDED has acknowledged its record.
+ * GROUP_EV_RECORDED has acknowledged its record (for those that need not, see is_urgent).
  *
  * After each step all invariants of the design are checked (group_check.c). A broken
  * one freezes the group: what runs goes on running, nothing moves any more.

@@ -381,13 +381,15 @@ static bool is_outdated(struct group *g, struct group_plan *plan)
     return true;
 }
 
-/* Who has to stop does not wait for the disk, nor does a look, which changes nothing. */
+/* Who has to stop does not wait for the disk, nor does a look, which changes nothing. Nor does who
+ * passes the baton on: the store is the record of that, and both disks work at once. */
 static bool is_urgent(const struct group *g, const struct group_plan *plan)
 {
-    enum group_step_kind kind = plan->steps[plan->step].kind;
+    const struct group_step_state *step = &plan->steps[plan->step];
 
-    return kind == GROUP_STEP_LOOK || kind == GROUP_STEP_STATUS ||
-           (g->peers != NULL && plan->kind == GROUP_PLAN_EVICT && kind != GROUP_STEP_RELEASE);
+    return step->kind == GROUP_STEP_LOOK || step->kind == GROUP_STEP_STATUS ||
+           (step->kind == GROUP_STEP_GRANT && !peer_is_self(g, step->node)) ||
+           (g->peers != NULL && plan->kind == GROUP_PLAN_EVICT && step->kind != GROUP_STEP_RELEASE);
 }
 
 /* The power of a server that is only silent is not cut before then: a switch that learns anew, a

@@ -92,6 +92,8 @@ struct store_stream *store_stream_start(
             stream, stream->why, sizeof stream->why)) {
         stream->over = true;
         tell_soon(stream);
+    } else { /* The open connection is left to the read that follows its news. */
+        curl_easy_setopt(stream->transfer.transfer.easy, CURLOPT_FRESH_CONNECT, 1L);
     }
     free(body);
     return stream;
