@@ -148,7 +148,9 @@ static enum baton_err connect_to(
     enum baton_err err;
 
     store->file = strdup(file);
-    if (sqlite3_open_v2(file, &store->db, flags | SQLITE_OPEN_URI, NULL) != SQLITE_OK) {
+    /* Each connection is one thread's at a time. */
+    if (sqlite3_open_v2(file, &store->db, flags | SQLITE_OPEN_URI | SQLITE_OPEN_NOMUTEX, NULL) !=
+        SQLITE_OK) {
         err = store_fail(store, "open", error);
         assert(err != BATON_OK);
         store_close(store);

@@ -92,6 +92,7 @@ static void on_read(struct bufferevent *io, void *arg)
     char *line = evbuffer_readln(bufferevent_get_input(io), NULL, EVBUFFER_EOL_CRLF);
     size_t used = strlen(server->heard);
     const struct server_line *each;
+    enum server_then then = SERVER_GO_ON;
 
     if (line == NULL) {
         return;
@@ -113,11 +114,15 @@ static void on_read(struct bufferevent *io, void *arg)
                     text, sizeof text, "%.*s%s%s", (int)(mark - each->say), each->say, line,
                     mark + 3);
             }
-            say(connection, mark != NULL ? text : each->say, each->then);
+            then = each->then;
+            say(connection, mark != NULL ? text : each->say, then);
             break;
         }
     }
     free(line);
+    if (then == SERVER_GO_ON) {
+        on_read(io, connection); /* several lines may have come at once */
+    }
 }
 
 static void on_accept(

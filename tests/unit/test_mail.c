@@ -192,19 +192,35 @@ static const struct envelope {
 
 START_TEST(a_server_that_has_no_room_for_mail_has_failed)
 {
-    const struct envelope *envelope = &envelopes[_i / 2];
+    const struct envelope *envelope = &envelopes[_i / 3];
     struct server_script script = {
         .banner = "220 mail.test ESMTP\r\n",
-        .tls = _i % 2 == 1,
+        .tls = _i % 3 == 1,
         .line = {
-            {"EHLO ", EHLO, SERVER_GO_ON},
+            {"EHLO ", _i % 3 == 2 ? "250 mail.test\r\n" : EHLO, SERVER_GO_ON},
             {"MAIL ", envelope->mail, SERVER_GO_ON},
             {"QUIT", "221 bye\r\n", SERVER_CLOSE},
             {"RSET", "452 4.3.0 That counts for nothing\r\n", SERVER_GO_ON},
-            {"RCPT ", envelope->rcpt, SERVER_GO_ON}}};
+            {"RCPT ", envelope->rcpt != NULL ? envelope->rcpt : "503 5.5.1 MAIL first\r\n",
+             SERVER_GO_ON}}};
 
     ask(&script, WORLD_SMTP, script.tls ? WORLD_TLS : WORLD_PLAIN, 10000);
     says_some(envelope->outcome, envelope->detail);
+}
+END_TEST
+
+/* This one answers only when it has heard all. */
+START_TEST(a_server_that_offers_pipelining_is_asked_in_one_piece)
+{
+    static const struct server_script script = {
+        .banner = "220 mail.test ESMTP\r\n",
+        .line = {
+            {"EHLO ", EHLO, SERVER_GO_ON},
+            {"QUIT", "250 Ok\r\n250-Ok\r\n250 Ok\r\n250 Ok\r\n221 bye\r\n", SERVER_CLOSE}}};
+
+    ask(&script, WORLD_SMTP, WORLD_PLAIN, 10000);
+    says(WORLD_OK, 250, "220 mail.test ESMTP");
+    heard("EHLO|MAIL FROM:<>|RCPT TO:<postmaster>|RSET|QUIT|");
 }
 END_TEST
 
@@ -513,7 +529,8 @@ int main(void)
     tcase_add_test(tests, an_smtp_server_is_greeted_and_left_politely);
     tcase_add_loop_test(
         tests, a_server_that_has_no_room_for_mail_has_failed, 0,
-        2 * (int)(sizeof envelopes / sizeof envelopes[0]));
+        3 * (int)(sizeof envelopes / sizeof envelopes[0]));
+    tcase_add_test(tests, a_server_that_offers_pipelining_is_asked_in_one_piece);
     tcase_add_test(tests, smtp_goes_on_within_tls_after_starttls);
     tcase_add_test(tests, smtp_within_tls_from_the_start);
     tcase_add_test(tests, a_server_without_starttls_has_failed);

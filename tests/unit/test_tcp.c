@@ -70,6 +70,35 @@ START_TEST(a_listening_port_is_ok)
 }
 END_TEST
 
+static bool has_so_many_descriptors(void *arg)
+{
+    return descriptors_open() == *(int *)arg;
+}
+
+/* Each takes the socket of the one before. */
+START_TEST(nothing_of_a_probe_stays_for_the_next)
+{
+    struct server other = {0};
+    int open_before;
+
+    server_up(&server, f.base, &smtp);
+    server_up(&other, f.base, &busy);
+    open_before = descriptors_open();
+    for (int i = 0; i < 3; i++) {
+        ask("127.0.0.1", server.port, NULL, 5000);
+        says(WORLD_OK, "connected");
+        ask("127.0.0.1", 1, NULL, 5000);
+        says(WORLD_FAIL, "connection refused");
+        ask("127.0.0.1", server.port, "220", 5000);
+        ck_assert_int_eq(a.outcome, WORLD_OK);
+        ask("127.0.0.1", other.port, "220", 5000);
+        says(WORLD_FAIL, "banner \"554 no service here\" instead of \"220\"");
+    }
+    fixture_until(&f, has_so_many_descriptors, &open_before); /* and none is kept for long */
+    server_down(&other);
+}
+END_TEST
+
 START_TEST(the_service_does_not_hear_of_who_only_connects)
 {
     server_up(&server, f.base, &smtp);
@@ -483,6 +512,7 @@ int main(void)
     tcase_set_timeout(tests, 300);
     tcase_add_checked_fixture(tests, up, down);
     tcase_add_test(tests, a_listening_port_is_ok);
+    tcase_add_test(tests, nothing_of_a_probe_stays_for_the_next);
     tcase_add_test(tests, the_service_does_not_hear_of_who_only_connects);
     tcase_add_test(tests, an_ipv6_address_is_asked_likewise);
     tcase_add_loop_test(tests, a_host_that_is_there_answers_a_ping, 0, 2);

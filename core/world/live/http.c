@@ -367,6 +367,9 @@ static bool http_start(
     }
     curl_easy_setopt(http->transfer.easy, CURLOPT_URL, wanted->u.http.url);
     curl_easy_setopt(http->transfer.easy, CURLOPT_USERAGENT, "baton");
+    /* Of no use where all is said in one piece. */
+    curl_easy_setopt(
+        http->transfer.easy, CURLOPT_TCP_NODELAY, (long)(place.tls || wanted->u.http.body != NULL));
     curl_easy_setopt(http->transfer.easy, CURLOPT_WRITEFUNCTION, on_body);
     curl_easy_setopt(http->transfer.easy, CURLOPT_WRITEDATA, http);
     curl_transfer_trust(&http->transfer, wanted->u.http.verify, wanted->u.http.ca_file);

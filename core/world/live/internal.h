@@ -53,6 +53,7 @@ struct live {
     struct powershells *powershells; /* NULL: not needed yet */
     struct lockout *lockout;
     struct announcer *announcer;
+    struct spares *spares; /* dial.c */
     struct pinger *pinger; /* NULL: not needed yet */
     struct log *log;
     struct hooks_user hooks_user;

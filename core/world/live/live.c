@@ -1,6 +1,7 @@
 #include "world/live/live.h"
 
 #include "world/live/announce.h"
+#include "world/live/dial.h"
 #include "world/live/guard.h"
 #include "world/live/internal.h"
 #include "world/live/lockout.h"
@@ -324,6 +325,7 @@ enum baton_err live_new(
     live->ack_turn = event_new(live->base, -1, 0, on_ack, live);
     live->children = children_new(live->base);
     live->announcer = announcer_new(live->base);
+    live->spares = spares_new(live->base);
     live->lockout = lockout_new(
         setup->state_directory != NULL ? setup->state_directory : config->state_directory);
     signal(SIGPIPE, SIG_IGN); /* a reader that has gone is an error of write, not our end */
@@ -379,6 +381,7 @@ void live_free(struct world *world)
     ssh_free(live->ssh);
     children_free(live->children, LIVE_PATIENCE_MS);
     announcer_free(live->announcer);
+    spares_free(live->spares);
     pinger_free(live->pinger);
     live_curl_free(live->curl);
     if (live->dns != NULL) {

@@ -12,6 +12,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -34,7 +35,7 @@ enum weight {
 struct row {
     enum weight weight;
     const char *what;   /* "banner", "EHLO answered": for the sentence if it fails */
-    const char *send;   /* NULL: the server speaks first. A blank at its end: our name follows. */
+    const char *send;   /* NULL: nothing. A blank at its end: our name follows. */
     const char *expect; /* NULL: what the request says */
     int next;           /* the row that follows that; 0: none */
     const char *other;  /* NULL, or another answer, which row `instead` follows */
@@ -52,7 +53,17 @@ static const struct row smtp_rows[] = {
     [4] = {ROOM_ONLY, NULL, "RCPT TO:<postmaster>", "", 5, NULL, 0, NULL},
     [5] = {FAREWELL, NULL, "RSET", "", 6, NULL, 0, NULL},
     [6] = {FAREWELL, NULL, "QUIT", "", 0, NULL, 0, NULL},
+    /* From 3 on, in one round trip instead of four, if the server offers it (RFC 2920). */
+    [7] =
+        {ROOM_ONLY, NULL, "MAIL FROM:<>\r\nRCPT TO:<postmaster>\r\nRSET\r\nQUIT", "", 8, NULL, 0,
+         NULL},
+    [8] = {ROOM_ONLY, NULL, NULL, "", 9, NULL, 0, NULL},
+    [9] = {FAREWELL, NULL, NULL, "", 10, NULL, 0, NULL},
+    [10] = {FAREWELL, NULL, NULL, "", 0, NULL, 0, NULL},
 };
+
+#define SMTP_EHLO      (&smtp_rows[1])
+#define SMTP_PIPELINED 7
 
 static const struct row imap_rows[] = {
     [0] = {REQUIRED, "banner", NULL, "* OK|* PREAUTH", 1, NULL, 0, NULL},
@@ -86,6 +97,8 @@ struct probe {
     struct curl_transfer transfer; /* with it */
     struct event readable;         /* on libcurl's socket, once that is ours */
     size_t heard;                  /* bytes */
+    bool pipelines;                /* the server has offered that */
+    bool parted;                   /* it has answered the last command: a reset harms nothing */
     int code;
     int64_t latency_us;          /* up to the last answer that is required */
     char banner[LINE_MAX_BYTES]; /* the first line */
@@ -210,10 +223,8 @@ static const char *host_name(void)
 static void begin_row(struct probe *probe, int number)
 {
     const struct row *row = &probe->rows[number];
-    char text[96], *at = text;
-    size_t left = (size_t)snprintf(
-        text, sizeof text, "%s%s\r\n", row->send,
-        row->send[strlen(row->send) - 1] == ' ' ? host_name() : "");
+    char text[96], *at = text, *end = stpcpy(text, row->send);
+    size_t left = (size_t)(stpcpy(stpcpy(end, end[-1] == ' ' ? host_name() : ""), "\r\n") - text);
 
     if (probe->row->weight == REQUIRED) {
         probe->latency_us = live_now_us() - probe->head.began_us;
@@ -248,11 +259,15 @@ static void judge_tcp_banner(struct probe *probe)
     }
 }
 
-/* `line` is the last one of an answer. */
-static void judge_answer(struct probe *probe)
+/* `line` is the last one of an answer. True if the next one is on its way already; else the probe
+ * may be gone. */
+static bool judge_answer(struct probe *probe)
 {
     const struct row *row = probe->row;
     bool expected = begins_with_any(probe->line, row->expect);
+    int next = !expected                              ? row->instead
+               : row == SMTP_EHLO && probe->pipelines ? SMTP_PIPELINED
+                                                      : row->next;
 
     if (row->weight != FAREWELL) {
         keep_code(probe);
@@ -260,17 +275,22 @@ static void judge_answer(struct probe *probe)
     if (row->weight == ROOM_ONLY && has_no_room(probe)) {
         live_request_say(
             &probe->head, WORLD_FAIL, probe->code, "takes no mail: \"%.200s\"", probe->last);
-    } else if (expected && row->next == 0) {
+    } else if (expected && next == 0) {
+        probe->parted = true;
         probe_passes(probe);
+    } else if (expected && probe->rows[next].send == NULL) {
+        probe->row = &probe->rows[next];
+        return true;
     } else if (expected || begins_with_any(probe->line, row->other)) {
-        begin_row(probe, expected ? row->next : row->instead);
+        begin_row(probe, next);
     } else {
         live_request_say(
             &probe->head, WORLD_FAIL, probe->code, "%s \"%.200s\"", row->what, probe->last);
     }
+    return false;
 }
 
-/* True if it was the last line of an answer: the probe has gone on then, and may be gone. */
+/* True if nothing more is to be heard for now: the probe has gone on then, and may be gone. */
 static bool line_has_come(struct probe *probe)
 {
     const struct row *row = probe->row;
@@ -282,13 +302,15 @@ static bool line_has_come(struct probe *probe)
     if (row->weight != FAREWELL) {
         keep_line(probe, probe->line, probe->line_len);
     }
+    if (row == SMTP_EHLO && probe->line_len > 4 && strcasecmp(probe->last + 4, "PIPELINING") == 0) {
+        probe->pipelines = true;
+    }
     probe->line_len = 0;
     if (row->ends != NULL ? !begins_with_any(probe->line, row->ends)
                           : reply_code(probe->line) >= 0 && probe->line[3] == '-') {
         return false;
     }
-    judge_answer(probe);
-    return true;
+    return !judge_answer(probe);
 }
 
 /* A TCP probe knows nothing of the protocol, whose banner may have no line break. */
@@ -300,7 +322,7 @@ static bool has_tcp_banner(const struct probe *probe, bool closed)
             strncmp(probe->line, probe->expect, strlen(probe->expect)) == 0);
 }
 
-/* Nothing is sent before an answer has ended, so nothing that counts is behind one. */
+/* Nothing is sent before all answers have ended, so nothing that counts is behind the last. */
 static void probe_read(struct probe *probe)
 {
     char heard[1024];
@@ -474,7 +496,7 @@ static bool probe_start(
 
 static bool probe_is_connected(struct live_request *request)
 {
-    const struct probe *probe = probe_of(request);
+    struct probe *probe = probe_of(request);
 
     return has_tls(probe) ? curl_transfer_is_connected(&probe->transfer)
                           : dial_is_connected(&probe->dial);
@@ -521,7 +543,7 @@ static void probe_stop(struct live_request *request)
         event_del(&probe->readable);
     }
     curl_transfer_fini(&probe->transfer);
-    dial_end(&probe->dial, probe->protocol == NULL);
+    dial_end(&probe->dial, probe->protocol == NULL || probe->parted);
     free(probe->expect);
 }
 

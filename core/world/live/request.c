@@ -150,7 +150,7 @@ void live_request_say(
 static void on_deadline(evutil_socket_t fd, short what, void *arg)
 {
     struct live_request *request = arg;
-    char text[128];
+    char text[128] = "";
     struct world_result result = {
         .outcome = request->kind->on_deadline, .code = -1, .detail = text};
     int64_t left_us;
@@ -171,9 +171,11 @@ static void on_deadline(evutil_socket_t fd, short what, void *arg)
         event_add(request->deadline, &(struct timeval){left_us / 1000000, left_us % 1000000});
         return;
     }
-    snprintf(text, sizeof text, "timed out after %.6g s", (double)request->timeout_ms / 1000);
     if (request->kind->at_deadline != NULL) {
         request->kind->at_deadline(request, &result);
+    }
+    if (result.detail == text) {
+        snprintf(text, sizeof text, "timed out after %.6g s", (double)request->timeout_ms / 1000);
     }
     request->ended = true;
     request_finish(request, &result);

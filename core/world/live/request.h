@@ -35,7 +35,7 @@ struct live_kind {
     enum world_outcome on_deadline; /* silence of a service is FAIL, of a script UNKNOWN */
     bool observes; /* what it says was so when it was asked, unless the request `acts` */
     /* May be NULL. At the deadline, before `stop`: what there is so far (text, output). The
-     * outcome is set already; the sentence is "timed out after …" and may be replaced. */
+     * outcome is set already; the sentence will be "timed out after …" unless it is replaced. */
     void (*at_deadline)(struct live_request *request, struct world_result *result);
     /* May be NULL. Has the other end taken the connection? Then it has `patience_ms`. */
     bool (*is_connected)(struct live_request *request);
