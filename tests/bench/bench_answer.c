@@ -101,11 +101,14 @@ static void say(int fd, const char *text)
     (void)!write(fd, text, strlen(text));
 }
 
-/* True where the connection goes on. */
+/* True where the connection goes on. Commands may come several at once (RFC 2920), as Postfix, Exim
+ * and Exchange allow. */
 static bool answer(int fd)
 {
-    char line[1024];
+    char line[1024], said[1024] = "";
     ssize_t len = read(fd, line, sizeof line - 1);
+    bool quits = false;
+    int used = 0;
 
     if (len <= 0) {
         return len < 0 && errno == EAGAIN;
@@ -115,12 +118,16 @@ static bool answer(int fd)
         say(fd, "HTTP/1.1 200 OK\r\nContent-Length: 2\r\nConnection: close\r\n\r\nok");
         return false;
     }
-    if (strncasecmp(line, "QUIT", 4) == 0) {
-        say(fd, "221 bye\r\n");
-        return false;
+    for (char *at = strtok(line, "\r\n"); at != NULL && used < 900; at = strtok(NULL, "\r\n")) {
+        quits = strncasecmp(at, "QUIT", 4) == 0;
+        used += snprintf(
+            said + used, sizeof said - (size_t)used, "%s\r\n",
+            quits                             ? "221 bye"
+            : strncasecmp(at, "EHLO", 4) == 0 ? "250-server\r\n250 PIPELINING"
+                                              : "250 ok");
     }
-    say(fd, "250 server\r\n");
-    return true;
+    say(fd, said);
+    return !quits;
 }
 
 static void accept_all(int poll_fd, int listener, bool greets, double every_ms)

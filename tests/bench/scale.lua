@@ -1,18 +1,23 @@
--- The policy of `tools/bench scale`: three probes of each server, and a service that never moves.
+-- The policy of `tools/bench scale` and `probes`: probes of each server, and a service that never moves.
 local function done()
     return true, "done"
 end
 local nothing = action { name = "nothing", run = done, look = done }
-local every = tonumber(param.every)
+
+local probes, names = {}, {}
+for kind in param.kinds:gmatch "%S+" do
+    names[#names + 1] = kind
+    probes[kind] = probe[kind] { port = kind == "http" and 2526 or 2525, every = param.every, timeout = 1 }
+end
 
 return policy {
-    probes = {
-        port = probe.tcp { port = 2525, every = every, timeout = 1 },
-        smtp = probe.smtp { port = 2525, every = every, timeout = 1 },
-        web  = probe.http { port = 2526, every = every, timeout = 1 },
-    },
+    probes = probes,
     fit = function(node)
-        return node.port.ok and node.smtp.ok and node.web.ok, "three probes"
+        local ok = true
+        for _, name in ipairs(names) do
+            ok = ok and node[name].ok
+        end
+        return ok, "its probes"
     end,
     serving = probe.custom {
         every = 60, pure = true,
