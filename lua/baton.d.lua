@@ -325,8 +325,9 @@ function probe.alert(spec) end
 ---@field name string
 ---@field run? fun(node: Node): boolean|Result|nil, string?
 ---@field look? Look          has the action reached its goal?
----@field look_before? boolean  false: `run` does no harm if the work is already done, and is called in any
----   case; saves one `look` before a start (true)
+---@field look_before? boolean|fun(node: Node, acted_at: number): boolean  false: `run` does no harm if the work is
+---   already done, and is called in any case; saves one `look` before a start (true). A function says it each
+---   time; `acted_at` is when the last action on that node ended, by `now()`
 ---@field look_after? boolean   false: if `run` returns true, the action is done; saves one
 ---   `look` after a stop (true)
 ---@field effect? string      what it changes, THING.VERB: "service:postfix.stop", "address.add".

@@ -450,12 +450,18 @@ end
 
 -- Actions ---------------------------------------------------------------------------------------
 
+local acted_at = {} -- by node: when the last action there ended
+
 -- Safe to run twice: what is already so is not done again, and what was done is waited for
 -- until a look sees it. The task's deadline ends the waiting. With `surely` it is done in any case
 -- (stops_surely in core/policy/task.c).
 local function act(a, node, surely)
-    local look = a.look
-    if look and a.look_before ~= false and not surely then
+    local look, before = a.look, a.look_before
+    if type(before) == "function" then
+        before = before(node, acted_at[node.name] or -math.huge)
+    end
+    surely = surely or before == false
+    if look and not surely then
         local there, why, unasked = look(node)
         if type(there) == "table" then
             unasked = there.unknown
@@ -469,7 +475,9 @@ local function act(a, node, surely)
     end
     local detail
     if a.run then
+        acted_at[node.name] = math.huge
         local value, why = a.run(node)
+        acted_at[node.name] = now()
         if value == nil and why ~= nil then
             return nil, why -- the node could not even be asked
         end
@@ -477,7 +485,7 @@ local function act(a, node, surely)
             value = true
         end
         local done, said = answer(value, why)
-        if not done and (surely or a.look_before == false) and look and answer(look(node)) == true then
+        if not done and surely and look and answer(look(node)) == true then
             return true, "already done"
         elseif not done then
             return false, said or "it failed without saying why"

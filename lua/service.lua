@@ -41,22 +41,6 @@ service.units = {}
 local JUST_NOW = 0.01 -- its stop has seen it stopped, and the group confirms the server out
 local LATELY   = 1    -- it was seen stopped, so its start has something to do
 
--- For each node, since the last command to any service there: when which was seen stopped, and by its stop.
-local since_command = {}
-
-local function forget(node, started)
-    since_command[node.name] = { stopped = {}, by_stop = {}, started = started }
-    return since_command[node.name]
-end
-
-local function known_of(node)
-    return since_command[node.name] or forget(node)
-end
-
-local function within(time, seconds)
-    return time ~= nil and now() - time < seconds
-end
-
 ---@class ServiceWays
 ---@field name string
 ---@field look Look           does it run?
@@ -71,23 +55,25 @@ end
 function service.new(ways)
     local name, deadline = ways.name, ways.deadline
     local thing = "service:" .. name -- as the simulated world calls it
-    local is_stopped = name .. " is stopped"
+
+    -- For each node, since the last command there: when it was asked and seen stopped, and when its stop saw that.
+    local known = {}
 
     -- An answer that a command has overtaken is kept in a table that is forgotten already.
     local function ask(node, by_stop)
-        local known = known_of(node)
+        local seen, asked = known[node.name] or {}, now()
+        known[node.name] = seen
         local runs, detail, unasked = ways.look(node)
-        known.stopped[ways] = runs == false and now() or nil
-        known.by_stop[ways] = by_stop and known.stopped[ways] or nil
+        seen.stopped = runs == false and asked or nil
+        seen.by_stop = runs == false and by_stop and now() or nil
         return runs, detail, unasked
     end
 
     local function command(verb)
-        local starts = verb == "start" or verb == "restart"
         return function(node)
-            forget(node, true)
+            known[node.name] = nil
             local done, why = ways.run(node, verb)
-            forget(node, starts)
+            known[node.name] = nil
             return done, why
         end
     end
@@ -104,18 +90,16 @@ function service.new(ways)
     end
 
     local function look(node)
-        if within(known_of(node).by_stop[ways], JUST_NOW) then
-            return false, is_stopped
+        local at = known[node.name] and known[node.name].by_stop
+        if at and now() - at < JUST_NOW then
+            return false, name .. " is stopped"
         end
         return ask(node)
     end
 
-    local function has_started(node)
-        local known = known_of(node)
-        if not known.started and within(known.stopped[ways], LATELY) then
-            return false, is_stopped
-        end
-        return ask(node)
+    local function may_run_already(node, acted_at)
+        local at = known[node.name] and known[node.name].stopped
+        return not (at and at > acted_at and now() - at < LATELY)
     end
 
     local function has_stopped(node)
@@ -131,8 +115,8 @@ function service.new(ways)
         look = look,
         restart_on = restart_on,
         kill_on = command "kill",
-        start = action { name = "start " .. name, run = start_on, look = has_started, attempts = ways.attempts,
-            effect = thing .. ".start", deadline = deadline },
+        start = action { name = "start " .. name, run = start_on, look = look, look_before = may_run_already,
+            attempts = ways.attempts, effect = thing .. ".start", deadline = deadline },
         stop = action { name = "stop " .. name, run = stop_on, look = has_stopped, effect = thing .. ".stop",
             deadline = deadline },
         restart = action { name = "restart " .. name, run = restart_on, effect = thing .. ".restart",

@@ -59,7 +59,9 @@ static void read_action(
     if (!action->has_run && !action->has_look) {
         table_fail(L, index, "action %s has neither run nor look", rules->name);
     }
-    before = table_bool(L, index, "look_before", true);
+    before = lua_getfield(L, index, "look_before") != LUA_TFUNCTION &&
+             table_bool(L, index, "look_before", true);
+    lua_pop(L, 1);
     after = table_bool(L, index, "look_after", true);
     if (!(before && after) && !action->has_run) {
         table_fail(L, index, "action %s has no run, so it needs a look", rules->name);

@@ -355,6 +355,55 @@ START_TEST(generic_moves_a_unit_with_its_address)
 }
 END_TEST
 
+/* A policy without `serving`, whose service "s" has other actions beside it. */
+static void start_own(const char *stop, const char *start_list)
+{
+    struct controller_setup setup = {.memory.holder = GROUP_NOBODY};
+    struct baton_error error = {BATON_OK, ""};
+    char text[1024];
+
+    set_up();
+    sim_moves_with_baton(sim, "service:s");
+    sim_serves_at_start(sim, 0);
+    snprintf(
+        text, sizeof text,
+        "local s = require('service').commands { name = 's', start = {'go'}, stop = {'halt'}, "
+        "status = {'runs'} }\n"
+        "local revive = action { name = 'revive', run = function(node)\n"
+        "    return node:exec { command = {'revive'}, effect = 'service:s.start' } end }\n"
+        "return policy { probes = { ssh = probe.tcp { port = 22 } }, fit = function() return true "
+        "end,\n"
+        "    stop = { %s }, start = { %s } }",
+        stop, start_list);
+    setup.world = sim_instance_world(sim, SIM_CONTROLLER);
+    setup.policy = load_text("own.lua", text, &error);
+    ck_assert_msg(setup.policy != NULL, "%s", error.text);
+    ck_assert_msg(controller_new(&setup, &controller, &error) == BATON_OK, "%s", error.text);
+    sim_run(sim, 60000);
+    ck_assert_msg(
+        controller_command(controller, GROUP_CMD_FAILOVER, 1, false, "root", "", &error) ==
+            BATON_OK,
+        "%s", error.text);
+    sim_run(sim, 63000);
+}
+
+START_TEST(a_service_that_comes_back_after_its_stop_is_seen)
+{
+    start_own("s.stop, revive", "s.start");
+    ck_holder(0);
+    tear_down();
+}
+END_TEST
+
+START_TEST(a_service_that_another_action_has_started_is_not_started_again)
+{
+    start_own("s.stop", "revive, s.start");
+    ck_holder(1);
+    ck_has("start s on server02: ok: already done");
+    tear_down();
+}
+END_TEST
+
 /* Each of these stands in the trace, and in this order. */
 static void ck_order(const char *const *parts)
 {
@@ -687,6 +736,8 @@ static Suite *suite(void)
     tcase_add_test(t, postfix_fences_a_dead_primary_where_it_is_told_to);
     tcase_add_test(t, postfix_cold_stops_and_starts_the_service_with_the_move);
     tcase_add_test(t, generic_moves_a_unit_with_its_address);
+    tcase_add_test(t, a_service_that_comes_back_after_its_stop_is_seen);
+    tcase_add_test(t, a_service_that_another_action_has_started_is_not_started_again);
     tcase_add_test(t, generic_without_a_service_is_refused_with_file_and_line);
     tcase_add_test(t, smartermail_moves_in_the_order_of_the_documents_scripts);
     tcase_add_test(t, smartermail_starts_only_the_pool_where_only_that_was_stopped);

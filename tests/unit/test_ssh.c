@@ -652,8 +652,13 @@ static const char *const *const prepared[] = {
     (const char *[]){"no-such-program", "daemon-of-the-test", NULL},
     (const char *[]){
         "sh", "-c", "cat; pgrep -f '[d]aemon-of-the-test' || env | grep BATON_SH", NULL},
+    (const char *[]){"sh", "-c", "exit 150", NULL},
+    (const char *[]){"sh", "-c", "sleep 3 >/dev/null 2>&1 &", NULL},
+    (const char *[]){"sh", "-c", "sleep 3 >/dev/null &", NULL},
+    (const char *[]){"sh", "-c", "sleep 3 2>/dev/null &", NULL},
     NULL,
 };
+static bool starts; /* what is asked */
 enum {
     WHO,
     SAYS,
@@ -661,7 +666,11 @@ enum {
     FLOODS,
     DIES,
     MISSING,
-    SEARCHES
+    SEARCHES,
+    SAYS_150,
+    DETACHES,
+    KEEPS_ERRORS,
+    KEEPS_OUTPUT
 };
 
 static void begin_prepared(int which, int64_t timeout_ms, int64_t order, struct answer *answer)
@@ -676,13 +685,14 @@ static void begin_prepared(int which, int64_t timeout_ms, int64_t order, struct 
     request.u.exec.prepared = prepared;
     request.group = name;
     request.order = order;
+    request.starts = starts;
     answer->count = 0;
     world_start(f.world, &request, answer_keep, answer);
 }
 
 static void ask_prepared(int which)
 {
-    begin_prepared(which, 20000, 0, &a);
+    begin_prepared(which, 20000, starts, &a);
     fixture_wait(&f, &a);
 }
 
@@ -707,6 +717,8 @@ static void prepared_commands_answer_as_others_do(void)
     ck_assert(a.outcome == WORLD_UNKNOWN && a.code == 127);
     ask_prepared(SEARCHES); /* it reads no orders, and finds no word of another command */
     ck_assert_msg(a.code == 1 && a.out_len == 0, "%s", a.out);
+    ask_prepared(SAYS_150);
+    ck_assert(a.outcome == WORLD_FAIL && a.code == 150);
     ask_prepared(DIES);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
 }
@@ -719,6 +731,30 @@ START_TEST(prepared_commands_are_run_by_one_shell_that_stays)
     shell = shell_that_waits();
     prepared_commands_answer_as_others_do();
     ck_assert_int_eq(shell_that_waits(), shell);
+}
+END_TEST
+
+static void forget_orders(void)
+{
+    char memo[64];
+
+    snprintf(memo, sizeof memo, "/run/baton-test%d@server01", (int)getpid());
+    ck_assert_int_eq(unlink(memo), 0);
+}
+
+/* It would die with the connection. */
+START_TEST(a_start_does_not_end_while_its_daemon_keeps_the_streams)
+{
+    ask_until_master((char *)"ssh-1");
+    starts = true;
+    prepared_commands_answer_as_others_do();
+    for (int which = DETACHES; which <= KEEPS_OUTPUT; which++) {
+        begin_prepared(which, 2000, 1, &a);
+        fixture_wait(&f, &a);
+        ck_assert_int_eq(a.outcome, which == DETACHES ? WORLD_OK : WORLD_UNKNOWN);
+        ask_until_master((char *)(which == KEEPS_ERRORS ? "ssh-2" : which == DETACHES ? "ssh-1" : "ssh-3"));
+    }
+    forget_orders();
 }
 END_TEST
 
@@ -753,12 +789,13 @@ END_TEST
 START_TEST(a_newer_order_ends_a_prepared_command_and_not_its_shell)
 {
     struct answer older = {0};
-    char memo[64];
     long shell;
 
     ask_until_master((char *)"ssh-1");
     shell = shell_that_waits();
+    starts = _i == 1;
     begin_prepared(SLOW, 600000, 1000, &older);
+    starts = false;
     fixture_until(&f, is_running, NULL);
     begin_prepared(SAYS, 20000, 1001, &a);
     fixture_wait(&f, &older);
@@ -766,8 +803,7 @@ START_TEST(a_newer_order_ends_a_prepared_command_and_not_its_shell)
     ck_assert_int_eq(older.outcome, WORLD_UNKNOWN);
     ck_assert_int_eq(shell_that_waits(), shell);
     answer_fini(&older);
-    snprintf(memo, sizeof memo, "/run/baton-test%d@server01", (int)getpid());
-    ck_assert_int_eq(unlink(memo), 0);
+    forget_orders();
 }
 END_TEST
 
@@ -788,9 +824,10 @@ END_TEST
 
 /* Who has a restricted key can choose the input of a line that it has learned. */
 static const char *const unwanted[] = {
-    "1 7 0 1000 100 0 0",    "1 1 0 1000 100 0",      "1 1 0 1000 100 0 0 0",
-    "1 * 0 1000 100 0 0",    "1 1 0 x=1 100 0 0",     "1 1 a[$(echo)] 1000 100 0 0",
-    "1 1;id 0 1000 100 0 0", "1 1 0 1000 100 0 0;id", "1 1 1 1000 100 0 0", /* too late */
+    "1 99 0 1000 100 0 0 0",   "1 1 0 1000 100 0 0",      "1 1 0 1000 100 0 0 0 0",
+    "1 * 0 1000 100 0 0 0",    "1 1 0 x=1 100 0 0 0",     "1 1 a[$(echo)] 1000 100 0 0 0",
+    "1 1;id 0 1000 100 0 0 0", "1 1 0 1000 100 0 0 0;id", "1 1 0:1 1000 100 0 0 0",
+    "1 1 1 1000 100 0 0 0", /* too late */
 };
 
 START_TEST(a_shell_runs_nothing_but_what_its_line_names)
@@ -853,7 +890,8 @@ static Suite *suite(void)
     tcase_add_test(c, prepared_commands_are_run_by_one_shell_that_stays);
     tcase_add_test(c, a_prepared_command_needs_no_master);
     tcase_add_test(c, no_prepared_command_waits_behind_another);
-    tcase_add_test(c, a_newer_order_ends_a_prepared_command_and_not_its_shell);
+    tcase_add_loop_test(c, a_newer_order_ends_a_prepared_command_and_not_its_shell, 0, 2);
+    tcase_add_test(c, a_start_does_not_end_while_its_daemon_keeps_the_streams);
     tcase_add_test(c, a_shell_that_is_killed_says_nothing_of_its_command);
     tcase_add_loop_test(
         c, a_shell_runs_nothing_but_what_its_line_names, 0, sizeof unwanted / sizeof unwanted[0]);

@@ -72,6 +72,7 @@ void live_order(
     }
     order->number = wanted->order + live->order_ahead_ms;
     order->starts = wanted->starts;
+    order->asks = world_asks(wanted) != NULL;
 }
 
 void live_order_refused(struct live *live)

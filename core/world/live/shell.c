@@ -121,7 +121,10 @@ static void shell_tell(struct shell *shell, int code)
     shell->out.kept = evbuffer_new();
     shell->err.kept = evbuffer_new();
     shell->done = NULL;
-    result.signal = code > SHELL_SIGNALS && code < SHELL_SIGNALS + NSIG ? code - SHELL_SIGNALS : 0;
+    /* By these two an order is ended. Any other number may be the command's own word. */
+    if (code == SHELL_SIGNALS + SIGTERM || code == SHELL_SIGNALS + SIGKILL) {
+        result.signal = code - SHELL_SIGNALS;
+    }
     result.code = result.signal != 0 ? -1 : code;
     done(shell->arg, &result);
     evbuffer_free(out);

@@ -168,14 +168,20 @@ char *ssh_line(
 
 /* The commands are a part of the line, which a restricted key learns. What the shell reads can only
  * choose one of them, and is all numbers: a word would be evaluated in the sums. This goes on where
- * ssh_shell_line has listed them. */
+ * ssh_shell_line has listed them.
+ *
+ * What starts something has pipes of its own, whose end is waited for, as in a session. A daemon
+ * that kept the shell's would seem well started, and die when the connection ends. */
 static const char shell_loop[] =
     "*) exit 126 ;; esac; read -r self rest </proc/self/stat || self=0; " IN_TIME "; }; "
-    "unset BATON_SHELL; " SSH_NEWEST "while read -r tag which last run more number starts; do "
-    "case :$tag:$which:$last:$run:$more:$number:$starts: in "
-    "*[!0-9:]* | *::* | *:*:*:*:*:*:*:*:*:* | *:0[0-9]*) exit 126 ;; esac; "
+    "unset BATON_SHELL; " SSH_NEWEST
+    "while read -r tag which last run more number starts piped; do "
+    "case :$tag:$which:$last:$run:$more:$number:$starts:$piped: in "
+    "*[!0-9:]* | *::* | *:*:*:*:*:*:*:*:*:*:* | *:0[0-9]*) exit 126 ;; esac; "
     "[ $tag != 0 ] || carry_out </dev/null; "
-    "(carry_out) </dev/null; code=$?; "
+    "if [ $piped = 0 ]; then (carry_out); code=$?; else { code=$( { { "
+    "{ (carry_out) 3>&- 4>&- 5>&-; echo $? >&5; } 2>&1 >&3 | cat >&2; "
+    "} 3>&1 | cat >&4; } 5>&1 ); } 4>&1; fi </dev/null; "
     "printf '\\n%s %s\\n' $tag $code; printf '\\n%s %s\\n' $tag $code >&2; "
     "done";
 
@@ -207,8 +213,9 @@ char *ssh_shell_choice(
     int which, int64_t term_ms, int64_t timeout_ms, const struct ssh_order *order)
 {
     return text_format(
-        "%d %lld %lld %lld %lld %d\n", which, (long long)order->last_ms, (long long)term_ms,
-        (long long)(timeout_ms - term_ms), (long long)order->number, order->starts);
+        "%d %lld %lld %lld %lld %d %d\n", which, (long long)order->last_ms, (long long)term_ms,
+        (long long)(timeout_ms - term_ms), (long long)order->number, order->starts,
+        order->starts && !order->asks);
 }
 
 void ssh_words_free(struct ssh_words *words)

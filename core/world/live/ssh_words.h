@@ -30,6 +30,7 @@ struct ssh_order {   /* zeroed: a look */
     int64_t last_ms; /* nothing of it is done after that uptime of the server; 0: not known */
     int64_t number;  /* it rises; 0: none */
     bool starts;     /* it is not carried out where a newer one was heard */
+    bool asks;       /* it is a look that belongs to the order */
     char of[SSH_ORDER_MAX]; /* "mail@server01": newer and older ones are of the same */
 };
 
