@@ -105,7 +105,7 @@ static void say(int fd, const char *text)
  * and Exchange allow. */
 static bool answer(int fd)
 {
-    char line[1024], said[1024] = "";
+    char line[1024], said[1024] = "", *rest;
     ssize_t len = read(fd, line, sizeof line - 1);
     bool quits = false;
     int used = 0;
@@ -118,7 +118,8 @@ static bool answer(int fd)
         say(fd, "HTTP/1.1 200 OK\r\nContent-Length: 2\r\nConnection: close\r\n\r\nok");
         return false;
     }
-    for (char *at = strtok(line, "\r\n"); at != NULL && used < 900; at = strtok(NULL, "\r\n")) {
+    for (char *at = strtok_r(line, "\r\n", &rest); at != NULL && used < 900;
+         at = strtok_r(NULL, "\r\n", &rest)) {
         quits = strncasecmp(at, "QUIT", 4) == 0;
         used += snprintf(
             said + used, sizeof said - (size_t)used, "%s\r\n",

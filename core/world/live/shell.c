@@ -70,7 +70,7 @@ static void answer_hear(struct shell *shell, struct answer *answer, const char *
     evbuffer_copyout(answer->unsure, last, sizeof last - 1);
     if (end.pos >= 0 && strchr(last + 1, '\n') != NULL) {
         answer->whole = true;
-        shell->code = atoi(last + strlen(shell->end));
+        shell->code = (int)strtol(last + strlen(shell->end), NULL, 10);
         evbuffer_drain(answer->unsure, SIZE_MAX);
     }
     if (shell->out.whole && shell->err.whole) {
