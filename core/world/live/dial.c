@@ -86,7 +86,7 @@ void dial_printable(char *line)
 
 /* ---- Sockets that are used again -------------------------------------------------------- */
 
-/* To make a socket and to close it is a quarter of what a probe costs. So one that has been reset
+/* To make a socket and to close it is a tenth of what a probe costs. So one that has been reset
  * is kept for the next probe, if that comes soon. */
 #define SPARES_MAX 64
 #define SPARES_US  100000
