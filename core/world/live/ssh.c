@@ -35,10 +35,10 @@ struct master {
     struct dialogs dialogs;
     struct shells shells;
     int users;
-    int sessions;     /* of calls that have one to themselves */
-    bool retired;     /* no new users */
-    int64_t ok_us;    /* a call by it succeeded last */
-    int64_t ended_us; /* it ended, or was started in vain */
+    int sessions;       /* of calls that have one to themselves */
+    bool retired;       /* no new users */
+    int64_t ok_us;      /* a call by it succeeded last */
+    int64_t started_us; /* it was started last, perhaps in vain */
     struct master *prev, *next;
 };
 
@@ -124,7 +124,6 @@ static void master_ended(void *arg, const struct child_result *result)
 
     (void)result; /* the commands that connect by themselves say what is wrong */
     master->child = NULL;
-    master->ended_us = live_now_us();
     unlink(master->path);
     if (master->retired && master->users == 0) {
         master_free(master);
@@ -159,7 +158,7 @@ static void master_start(struct master *master, const struct ssh_call *way)
     words[n++] = way->host;
     words[n] = NULL;
     unlink(master->path); /* of a daemon that was killed */
-    master->ended_us = live_now_us();
+    master->started_us = live_now_us();
     master->child = child_start(master->ssh->children, &setup, why, sizeof why);
 }
 
@@ -366,7 +365,7 @@ static void master_leave(struct master *master, const struct ssh_call *call, boo
     } else if (ended) {
         master->ok_us = now_us;
         if (master->child == NULL &&
-            (master->ended_us == 0 || now_us - master->ended_us >= SSH_AGAIN_US)) {
+            (master->started_us == 0 || now_us - master->started_us >= SSH_AGAIN_US)) {
             master_start(master, call);
         }
     } else if (

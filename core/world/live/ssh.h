@@ -23,7 +23,7 @@ struct ssh_call;
 
 #define SSH_MASTERS_MAX 64
 #define SSH_FAILED      255  /* exit code by which ssh says that it failed itself */
-#define SSH_AGAIN_MS    5000 /* a master that ended is started again after that */
+#define SSH_AGAIN_MS    5000 /* at least, between two starts of a master */
 #define SSH_PATIENCE_MS 1000 /* a call that is stopped earlier says nothing of its master */
 
 /* Sockets of masters are in `directory`, or in one of our own under /tmp where its path
