@@ -396,6 +396,7 @@ START_TEST(neighbours_are_told_by_perl_alone_and_by_arping_alone)
     ck_assert_int_eq(bind(ear, (struct sockaddr *)&vb, sizeof vb), 0);
     look_until_master();
     ask_of(WORLD_ADDRESS_ADD, "va", FOUR);
+    says(WORLD_OK, "10.9.0.100 is announced on va on server01");
     fixture_until(&f, has_heard, &ear);
     close(ear);
 }

@@ -640,6 +640,25 @@ START_TEST(a_newer_order_is_the_end_of_older_ones)
 }
 END_TEST
 
+static bool has_no_socket(void *arg)
+{
+    return !fixture_has(&f, arg);
+}
+
+START_TEST(a_node_that_is_back_gets_a_master_with_its_first_answer)
+{
+    char older[32];
+
+    ask_until_master((char *)"ssh-1");
+    snprintf(older, sizeof older, "sleep %d", SSH_AGAIN_MS / 1000); /* a young one has to wait */
+    ask(older, 20000);
+    sshd_kill(&sshd);
+    fixture_until(&f, has_no_socket, (char *)"ssh-1");
+    sshd_begin(&sshd, "host");
+    ask_until_master((char *)"ssh-1");
+}
+END_TEST
+
 /* ---- Prepared commands ---- */
 
 static char slow[256];
@@ -889,6 +908,7 @@ static Suite *suite(void)
     tcase_add_test(c, a_reload_takes_another_connection);
     tcase_add_test(c, prepared_commands_are_run_by_one_shell_that_stays);
     tcase_add_test(c, a_prepared_command_needs_no_master);
+    tcase_add_test(c, a_node_that_is_back_gets_a_master_with_its_first_answer);
     tcase_add_test(c, no_prepared_command_waits_behind_another);
     tcase_add_loop_test(c, a_newer_order_ends_a_prepared_command_and_not_its_shell, 0, 2);
     tcase_add_test(c, a_start_does_not_end_while_its_daemon_keeps_the_streams);

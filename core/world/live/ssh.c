@@ -1,11 +1,8 @@
-#include "world/live/ssh.h"
+#include "world/live/ssh_internal.h"
 
 #include "base/text.h"
-#include "world/live/dialog.h"
 #include "world/live/mux.h"
 #include "world/live/request.h"
-#include "world/live/shell.h"
-#include "world/live/ssh_words.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -17,63 +14,11 @@
 #include <unistd.h>
 #include <utlist.h>
 
-/* sun_path holds 107 bytes; ssh makes the socket under this name with ".", 16 random
- * characters behind it, and renames it. */
-#define SSH_SOCKET_PATH_MAX 88
 /* At once by one master, with its dialogs and shells: what sshd allows by default (MaxSessions). */
 #define SSH_SESSIONS_MAX 10
 #define SSH_AGAIN_US     (SSH_AGAIN_MS * INT64_C(1000))
 #define SSH_PATIENCE_US  (SSH_PATIENCE_MS * INT64_C(1000))
-#define SSH_PORT         22
 #define SSH_SETPRIV      "/usr/bin/setpriv"
-
-struct master {
-    struct ssh *ssh;
-    char *key; /* the words that lead to the node: the same words, the same connection */
-    char path[SSH_SOCKET_PATH_MAX + 1];
-    struct child *child; /* NULL: has ended */
-    struct dialogs dialogs;
-    struct shells shells;
-    int users;
-    int sessions;       /* of calls that have one to themselves */
-    bool retired;       /* no new users */
-    int64_t ok_us;      /* a call by it succeeded last */
-    int64_t started_us; /* it was started last, perhaps in vain */
-    struct master *prev, *next;
-};
-
-struct ssh {
-    struct children *children;
-    char directory[SSH_SOCKET_PATH_MAX + 1]; /* "": no place for sockets */
-    bool own_directory;
-    char user[64], group[16]; /* who runs ssh; "": we */
-    uid_t uid;
-    char known_hosts[300]; /* where no configuration names any */
-    int n_masters, last_socket;
-    struct master *masters;
-};
-
-struct ssh_call {
-    struct ssh *ssh;
-    struct master *master;     /* NULL: there is no room for another */
-    bool by_master;            /* else it connects by itself */
-    struct mux *mux;           /* the command runs by the master connection */
-    struct question *question; /* the command is a question to a program that runs there */
-    struct shell *shell;       /* a shell that waits there runs the command */
-    struct child *child;       /* the command has an ssh of its own */
-    struct child_setup setup;
-    char *input; /* owned */
-    int64_t began_us, term_ms, timeout_ms;
-    struct ssh_order order;
-    bool windows;
-    char *command;    /* its words, quoted; for Windows a line as it is */
-    char *shell_line; /* NULL, or the command is number `which` of the shell that this starts */
-    int which;
-    char *name, *host, *known_hosts, *identity;
-    int port;
-    int n_way; /* the first words: what leads to the node, without its name */
-    struct ssh_words words;
-};
 
 /* ssh's environment: the default one and, where there is one, the agent. */
 static const char *const *environment(void)
@@ -501,69 +446,6 @@ void ssh_call_peek(const struct ssh_call *call, struct child_result *result)
         child_peek(call->child, result);
     } else {
         *result = (struct child_result){.code = -1, .out = "", .err = ""};
-    }
-}
-
-/* ssh-keygen -R makes the file its caller's, closed to others. */
-static bool is_closed(const struct ssh *ssh, const char *file)
-{
-    struct stat info;
-
-    if (ssh->user[0] == 0) {
-        return access(file, R_OK) != 0 && errno == EACCES;
-    }
-    return stat(file, &info) == 0 &&
-           (info.st_mode & (info.st_uid == ssh->uid ? S_IRUSR : S_IRGRP | S_IROTH)) == 0;
-}
-
-void ssh_call_explain(
-    const struct ssh_call *call, const char *err, size_t err_len, char *text, size_t size)
-{
-    const char *known = call->known_hosts != NULL ? call->known_hosts : call->ssh->known_hosts;
-    char line[200], host[300];
-
-    child_last_line(err, err_len, line, sizeof line);
-    /* As known_hosts names it. */
-    if (call->port > 0 && call->port != SSH_PORT) {
-        snprintf(host, sizeof host, "[%s]:%d", call->host, call->port);
-    } else {
-        snprintf(host, sizeof host, "%s", call->host);
-    }
-    if (strstr(err, "REMOTE HOST IDENTIFICATION HAS CHANGED") != NULL) {
-        snprintf(
-            text, size,
-            "host key of %s has changed: it was reinstalled, or somebody intercepts the "
-            "connection; when you know which, fix known_hosts %s (ssh-keygen -R %s -f %s)",
-            call->name, known, host, known);
-    } else if (
-        strstr(err, "Host key verification failed") != NULL && call->known_hosts != NULL &&
-        is_closed(call->ssh, known)) {
-        snprintf(
-            text, size,
-            "host key of %s can't be compared: the daemon's user can't read known_hosts: "
-            "chown %u %s",
-            call->name, (unsigned)call->ssh->uid, known);
-    } else if (strstr(err, "Host key verification failed") != NULL) {
-        snprintf(
-            text, size, "host key of %s is not known; check it and add it to known_hosts %s",
-            call->name, known);
-    } else if (strstr(err, "Permission denied (") != NULL && call->windows) {
-        snprintf(
-            text, size,
-            "%s refused the login: check user and identity. An administrator's key belongs in "
-            "C:\\ProgramData\\ssh\\administrators_authorized_keys, which only Administrators and "
-            "SYSTEM may write",
-            call->name);
-    } else if (strstr(err, "Permission denied (") != NULL) {
-        snprintf(
-            text, size,
-            "%s refused the login: %s; check user, authorized_keys, and identity %s, "
-            "which must have no passphrase",
-            call->name, line, call->identity != NULL ? call->identity : "(ssh's default)");
-    } else if (line[0] != 0) {
-        snprintf(text, size, "ssh to %s failed: %s", call->name, line);
-    } else {
-        snprintf(text, size, "ssh to %s failed, or the command ended with 255", call->name);
     }
 }
 
