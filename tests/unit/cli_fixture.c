@@ -1,5 +1,6 @@
 #include "cli_fixture.h"
 #include "temporary.h"
+#include "terminal.h"
 
 #include <check.h>
 #include <fcntl.h>
@@ -155,9 +156,9 @@ static bool hear(struct cli *cli)
     ssize_t n = 0;
 
     if (cli->used + 1 < sizeof cli_out) {
-        n = read(cli->fd, cli_out + cli->used, sizeof cli_out - 1 - cli->used);
+        n = terminal_read(cli->fd, cli_out + cli->used, sizeof cli_out - 1 - cli->used);
     }
-    cli->used += n > 0 ? (size_t)n : 0; /* a terminal whose other side has closed says EIO */
+    cli->used += n > 0 ? (size_t)n : 0;
     cli_out[cli->used] = '\0';
     return n > 0;
 }

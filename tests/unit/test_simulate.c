@@ -3,6 +3,7 @@
  * written complete or not at all. And the axis of the drawing, over random stories. */
 #include "report.h"
 #include "temporary.h"
+#include "terminal.h"
 
 #include <check.h>
 #include <dirent.h>
@@ -48,7 +49,7 @@ static char *read_all(int fd)
     ssize_t n;
 
     ck_assert_ptr_nonnull(text);
-    while ((n = read(fd, text + used, size - used - 1)) > 0) {
+    while ((n = terminal_read(fd, text + used, size - used - 1)) > 0) {
         used += (size_t)n;
         if (size - used < 2) {
             char *more = realloc(text, size *= 2);
