@@ -5,6 +5,7 @@
 #include "base/text.h"
 
 #include <netdb.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include <termios.h>
@@ -19,12 +20,26 @@ bool new_can_ask(const struct wizard *wizard)
     return !wizard->args->json && isatty(STDIN_FILENO) == 1;
 }
 
+/* Signals are let in only while it waits: one that came just before a read would be slept over. */
+static bool wait_for_line(void)
+{
+    struct pollfd input = {.fd = STDIN_FILENO, .events = POLLIN};
+    sigset_t all, before;
+    bool typed;
+
+    sigfillset(&all);
+    sigprocmask(SIG_BLOCK, &all, &before);
+    typed = !new_stopped && ppoll(&input, 1, NULL, &before) > 0;
+    sigprocmask(SIG_SETMASK, &before, NULL);
+    return typed;
+}
+
 static bool read_answer(struct wizard *wizard, char *line, size_t size)
 {
     ssize_t got;
 
     fflush(wizard->out);
-    got = new_stopped ? -1 : read(STDIN_FILENO, line, size - 1); /* A terminal gives one line. */
+    got = wait_for_line() ? read(STDIN_FILENO, line, size - 1) : -1; /* One line at a time. */
     if (got <= 0) {
         fputc('\n', wizard->out);
         return new_fail(wizard, BATON_REFUSED, "the input ended before the answer");
