@@ -45,9 +45,16 @@ void sim_daemon_pass(struct sim_daemon *daemon, int64_t ms)
     daemon->turns = false;
 }
 
+static bool is_busy(const struct sim_daemon *daemon)
+{
+    return !daemon->holds && (run_now_ms(daemon->mail) < daemon->busy_until_ms ||
+                              controller_is_busy(daemon->controller));
+}
+
+/* In the very next turn: how far virtual time has come must not depend on the real clock. */
 static void turn_soon(struct sim_daemon *daemon)
 {
-    evtimer_add(daemon->turn, &(struct timeval){.tv_usec = 500});
+    evtimer_add(daemon->turn, &(struct timeval){0});
 }
 
 static void on_turn(evutil_socket_t fd, short what, void *arg)
@@ -56,8 +63,7 @@ static void on_turn(evutil_socket_t fd, short what, void *arg)
 
     (void)fd;
     (void)what;
-    if (!daemon->holds && (run_now_ms(daemon->mail) < daemon->busy_until_ms ||
-                           controller_is_busy(daemon->controller))) {
+    if (is_busy(daemon)) {
         sim_daemon_pass(daemon, TURN_MS);
         turn_soon(daemon);
     }
@@ -243,6 +249,17 @@ void sim_daemon_free(struct sim_daemon *daemon)
     free(daemon);
 }
 
+/* Another process can't count our turns, so each of its requests finds the last one done. */
+static int serve_at_rest(struct event_base *base, struct sim_daemon *daemon)
+{
+    while (event_base_loop(base, EVLOOP_ONCE) == 0) {
+        while (is_busy(daemon)) {
+            sim_daemon_pass(daemon, TURN_MS);
+        }
+    }
+    return 1;
+}
+
 pid_t sim_daemon_begin(const struct sim_daemon_setup *setup)
 {
     int ready[2];
@@ -251,10 +268,11 @@ pid_t sim_daemon_begin(const struct sim_daemon_setup *setup)
 
     if (pid == 0) {
         struct event_base *base = event_base_new();
+        struct sim_daemon *daemon;
 
         prctl(PR_SET_PDEATHSIG, SIGKILL);
-        sim_daemon_new(base, setup);
-        _exit(write(ready[1], "r", 1) == 1 ? event_base_dispatch(base) : 1);
+        daemon = sim_daemon_new(base, setup);
+        _exit(write(ready[1], "r", 1) == 1 ? serve_at_rest(base, daemon) : 1);
     }
     if (pid < 0 || close(ready[1]) != 0 || read(ready[0], &byte, 1) != 1) {
         abort();

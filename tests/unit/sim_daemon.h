@@ -47,7 +47,8 @@ struct sim_daemon {
 /* Ends the process if that can't be. */
 struct sim_daemon *sim_daemon_new(struct event_base *base, const struct sim_daemon_setup *setup);
 void sim_daemon_free(struct sim_daemon *daemon);
-/* The same as a process of its own, until sim_daemon_end. */
+/* The same as a process of its own, until sim_daemon_end. There those seconds pass at once, before
+ * the next request is read. */
 pid_t sim_daemon_begin(const struct sim_daemon_setup *setup);
 void sim_daemon_end(pid_t daemon);
 
