@@ -202,11 +202,14 @@ END_TEST
 START_TEST(a_flood_of_output_is_cut)
 {
     folder("hold");
-    hook("hold", "10-flood", "head -c 5000000 /dev/zero | tr '\\0' x; yes >&2 | head -c 1");
-    ring_within("hold", 2000);
+    hook("hold", "10-flood", "head -c 5000000 /dev/zero | tr '\\0' x");
+    ring("hold");
     ck_assert_uint_le(a.out_len, HOOKS_OUTPUT_MAX);
     ck_assert_uint_ge(a.out_len, HOOKS_OUTPUT_MAX - 1);
     ck_assert(a.cut);
+    hook("hold", "10-flood", "yes >&2");
+    ring_within("hold", 500);
+    ck_assert_uint_le(a.err_len, HOOKS_OUTPUT_MAX);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
 }
 END_TEST
