@@ -2,6 +2,8 @@
 #ifndef LIVE_SERVER_H
 #define LIVE_SERVER_H
 
+#include "port.h"
+
 #include <event2/event.h>
 #include <stdbool.h>
 
@@ -44,9 +46,6 @@ void server_down(struct server *server);
 
 /* A key and a self-signed certificate for `name` and 127.0.0.1 in DIR/key.pem, DIR/cert.pem. */
 void server_certificate(const char *dir, const char *name);
-
-/* A free port of 127.0.0.1 that nobody listens on. */
-int port_closed(void);
 
 /* A DNS server: NAME.test is 127.0.0.1, "many.test" 127.0.0.9 (closed) and 127.0.0.1,
  * "refused.test" also 2001:db8::1, "silent.test" gets no answer, all else does not exist. The world

@@ -1,16 +1,14 @@
 #include "sshd_fixture.h"
+#include "port.h"
 
-#include <arpa/inet.h>
 #include <check.h>
 #include <dirent.h>
 #include <fcntl.h>
-#include <netinet/in.h>
 #include <signal.h>
 #include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -72,19 +70,6 @@ void sshd_group(const struct sshd *sshd, struct config_group *group)
     node->ssh.known_hosts = known_hosts;
     node->ssh.config = (char *)"/dev/null";
     node->ssh.user = (char *)"root";
-}
-
-static int free_port(void)
-{
-    struct sockaddr_in address = {.sin_family = AF_INET};
-    socklen_t len = sizeof address;
-    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-
-    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    ck_assert_int_eq(bind(fd, (struct sockaddr *)&address, sizeof address), 0);
-    ck_assert_int_eq(getsockname(fd, (struct sockaddr *)&address, &len), 0);
-    close(fd);
-    return ntohs(address.sin_port);
 }
 
 static void write_files(const struct sshd *sshd, const char *host_key)
@@ -154,7 +139,7 @@ void sshd_begin(struct sshd *sshd, const char *host_key)
 
     mkdir(SSHD_FOLDER, 0755);
     for (i = 0; i < SSHD_TRIES; i++) {
-        sshd->port = again ? sshd->port : free_port();
+        sshd->port = again ? sshd->port : port_closed();
         write_files(sshd, host_key);
         if (start(sshd)) {
             return;

@@ -1,5 +1,6 @@
 /* The lease store, live: a real etcd, one member or three, on loopback. */
 #include "live_fixture.h"
+#include "port.h"
 
 #include "lease/protocol/client.h"
 #include "world/live/request.h"
@@ -46,18 +47,6 @@ static struct store_snapshot snapshot;
 static struct group_member published[2]; /* in the snapshot */
 
 /* ---- etcd --------------------------------------------------------------------------------- */
-
-static int free_port(void)
-{
-    struct sockaddr_in at = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-    socklen_t len = sizeof at;
-    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-
-    ck_assert_int_eq(bind(fd, (struct sockaddr *)&at, sizeof at), 0);
-    getsockname(fd, (struct sockaddr *)&at, &len);
-    close(fd);
-    return ntohs(at.sin_port);
-}
 
 static void start_member(int i)
 {
@@ -245,8 +234,8 @@ static void begin(int n, bool blackhole)
     memset(&peers, 0, sizeof peers);
     memset(&group, 0, sizeof group);
     for (int i = 0; i < n; i++) {
-        client_port[i] = free_port();
-        peer_port[i] = free_port();
+        client_port[i] = port_closed();
+        peer_port[i] = port_closed();
         snprintf(url[i], sizeof url[i], "http://127.0.0.1:%d", client_port[i]);
         used += (size_t)snprintf(
             cluster + used, sizeof cluster - used, "%sm%d=http://127.0.0.1:%d", i > 0 ? "," : "", i,

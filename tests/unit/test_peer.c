@@ -345,6 +345,7 @@ START_TEST(a_port_that_is_taken_is_named_and_tried_again)
     int fd = socket(AF_INET6, SOCK_STREAM, 0);
     struct asked asked;
 
+    evutil_make_listen_socket_reuseable(fd);
     ck_assert_int_eq(bind(fd, (struct sockaddr *)&to, sizeof to), 0);
     ck_assert_int_eq(listen(fd, 1), 0);
     listen_to(&asked, 50);
