@@ -108,6 +108,9 @@ batond=$!
 started() { lua 'return lab.server01.started + lab.server02.started'; }
 
 ok "what runs is adopted" wait_for 40 state_is server01 "Active Standby"
+# Until the first round of questions is through, the servers are not idle.
+all_answered() { [ "$(grep -cE 'text="(disk|share|clock) unknown → ok' "$work/batond.log")" -ge 6 ]; }
+ok "each server has answered for its disk, share and clock" wait_for 40 all_answered
 [ $failed -eq 0 ] || exit 1
 before=$(started) asked=$(lua 'return lab.server01.scripts + lab.server02.scripts')
 sleep "$idle_s"
