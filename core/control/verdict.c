@@ -149,13 +149,35 @@ static void say_trouble(const json_t *node, struct verdict *verdict)
     }
 }
 
+/* Names of the standbys whose fitness is `fit`. A node stays Standby while that is not known. */
+static int standbys_with(const json_t *group, const char *fit, char names[256])
+{
+    json_t *standbys = json_array(), *node;
+    int count;
+    size_t i;
+
+    EACH_NODE(group, i, node)
+    {
+        if (is(node, "state", "Standby")) {
+            json_array_append(standbys, node);
+        }
+    }
+    count = names_with(standbys, "fit", fit, names);
+    json_decref(standbys);
+    return count;
+}
+
 static void say_standbys(const json_t *group, struct verdict *verdict)
 {
-    char ready[256];
-    int count = names_with(json_object_get(group, "nodes"), "state", "Standby", ready);
+    char ready[256], unsure[256];
+    int n_ready = standbys_with(group, "yes", ready);
+    int n_unsure = standbys_with(group, "unsure", unsure);
 
-    if (count > 0) {
-        SAY(verdict->text, "%s %s ready.", ready, count == 1 ? "is" : "are");
+    if (n_ready > 0) {
+        SAY(verdict->text, "%s %s ready.", ready, n_ready == 1 ? "is" : "are");
+    } else if (n_unsure > 0) {
+        SAY(verdict->text, "Baton can't tell whether %s %s ready.", unsure,
+            n_unsure == 1 ? "is" : "are");
     } else {
         SAY(verdict->text, "No %sserver is ready.", holder_of(group) != NULL ? "other " : "");
     }
@@ -461,6 +483,25 @@ static bool judge_readiness(const json_t *group, struct verdict *verdict)
     return false;
 }
 
+/* A failover leaves out a standby that is not known to be fit. */
+static bool judge_fitness(const json_t *group, struct verdict *verdict)
+{
+    const json_t *node;
+    size_t i;
+
+    EACH_NODE(group, i, node)
+    {
+        if (is(node, "state", "Standby") && is(node, "fit", "unsure")) {
+            verdict->level = VERDICT_WARNING;
+            SAY(verdict->text, "Baton can't tell whether %s could take over: %s.",
+                text_of(node, "name"), text_of(node, "fit_why"));
+            SAY(verdict->advice, "To see why: baton preflight %s", text_of(group, "name"));
+            return true;
+        }
+    }
+    return false;
+}
+
 /* It is added to any other finding: a pause may last for weeks and must not hide it, and a
  * certificate that has ended may be the cause of an outage. */
 static void add_certificates(const json_t *group, struct verdict *verdict)
@@ -486,7 +527,7 @@ void verdict_judge(const json_t *group, struct verdict *verdict)
     /* The worst first. */
     static bool (*const judges[])(const json_t *, struct verdict *) = {
         judge_hold,  judge_sight,    judge_start,       judge_move,  judge_service,   judge_store,
-        judge_pause, judge_standbys, judge_maintenance, judge_looks, judge_readiness,
+        judge_pause, judge_standbys, judge_maintenance, judge_looks, judge_readiness, judge_fitness,
     };
     size_t i = 0;
 

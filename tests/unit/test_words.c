@@ -30,6 +30,7 @@ static size_t used;
 #define UNSEEN(for_ms)                                                                             \
     "'holder':'server01','nodes':[" SERVER01 ",{'name':'server02','state':'Standby','fit':'yes',"  \
     "'serving':'unsure','serving_why':'sudo: no tty','serving_for_ms':" for_ms "}]"
+#define UNSURE     "{'name':'server03','state':'Standby','fit':'unsure','fit_why':'login refused'}"
 #define WELL       "'holder':'server01','nodes':[" SERVER01 "," SERVER02 "]"
 #define HOLD(name) WELL ",'hold':{'name':'" name "','why':'the reason','for_ms':5000}"
 #define CHECK(outcome, detail)                                                                     \
@@ -66,6 +67,13 @@ static const struct {
      {"\n  can't see whether server02 serves: sudo: no tty\n", "WARNING",
       "A failover would wait for you: Baton can't see what runs on server02."}},
     {UNSEEN("2000"), {"\n  can't see whether server02 serves: sudo: no tty\n", "OK - "}},
+    {"'holder':'server01','nodes':[" SERVER01 "," UNSURE "]",
+     {"WARNING - mail runs on server01. Baton can't tell whether server03 could take over: login "
+      "refused. To see why: baton preflight mail"}},
+    {DOWN "'holder':'','nodes':[" UNSURE "]",
+     {"mail is DOWN for 10 s. Baton can't tell whether server03 is ready.\n"}},
+    {DOWN "'holder':'','nodes':[" UNSURE "," SERVER02 "]",
+     {"mail is DOWN for 10 s. server02 is ready.\n"}},
 
     {"'holder':'','hold':{'name':'two-serve'},'nodes':[{'name':'a','serving':'yes'},{'name':'b','"
      "serving':'yes'}]",
