@@ -870,7 +870,9 @@ static void ctl(const char *words)
 
     snprintf(
         command, sizeof command,
-        "ETCDCTL_API=3 timeout 10 etcdctl --endpoints=%s %s >/dev/null 2>&1", url[0], words);
+        "ETCDCTL_API=3 etcdctl --dial-timeout=60s --command-timeout=60s --endpoints=%s %s "
+        ">/dev/null",
+        url[0], words);
     ck_assert_msg(
         system(command) == 0, "%s", command); /* NOLINT(bugprone-command-processor,cert-env33-c) */
 }
