@@ -483,7 +483,7 @@ static bool judge_readiness(const json_t *group, struct verdict *verdict)
     return false;
 }
 
-/* A failover leaves out a standby that is not known to be fit. */
+/* A failover skips a standby whose fitness is unknown. */
 static bool judge_fitness(const json_t *group, struct verdict *verdict)
 {
     const json_t *node;

@@ -22,7 +22,8 @@ static inline int port_closed(void)
     ck_assert_int_eq(getsockname(listener, (struct sockaddr *)&address, &len), 0);
     ck_assert_int_eq(listen(listener, 1), 0);
     ck_assert_int_eq(connect(client, (struct sockaddr *)&address, sizeof address), 0);
-    ck_assert_int_eq(close(accept(listener, NULL, NULL)), 0); /* who closes first, waits */
+    ck_assert_int_eq(
+        close(accept(listener, NULL, NULL)), 0); /* The first to close gets TIME-WAIT. */
     close(client);
     close(listener);
     return ntohs(address.sin_port);
