@@ -130,7 +130,7 @@ static void replace_state(struct verdict *verdict, const char *state)
 
 /* ---- Causes ---------------------------------------------------------------------------------- */
 
-static void say_trouble(const json_t *node, struct verdict *verdict)
+static void say_trouble(const json_t *group, const json_t *node, struct verdict *verdict)
 {
     const char *name = text_of(node, "name");
     char failed[256];
@@ -138,6 +138,10 @@ static void say_trouble(const json_t *node, struct verdict *verdict)
 
     if (is(node, "serving", "unsure") && count > 0 && !is_set(node, "answers")) {
         SAY(verdict->text, "%s does not answer.", name);
+    } else if (count == 1 && is_set(node, "holder") && is(group, "serves", "yes")) {
+        /* After "runs on", the name of a probe does not tell what is wrong. */
+        SAY(verdict->text, "On %s, the probe %s fails: %s.", name, failed,
+            text_of(first_with(node, "probes", "name", failed), "detail"));
     } else if (count > 0) {
         SAY(verdict->text, "On %s, %s %s.", name, failed, count == 1 ? "fails" : "fail");
     } else if (is(node, "fit", "no")) {
@@ -219,7 +223,7 @@ static bool judge_hold(const json_t *group, struct verdict *verdict)
         hold_unconfirmed(group, node, verdict);
     } else if (is(hold, "name", "ask")) {
         if (holder != NULL) {
-            say_trouble(holder, verdict);
+            say_trouble(group, holder, verdict);
         }
         say_standbys(group, verdict);
         SAY(verdict->advice, "Shall %s take over? Then: baton failover %s --to %s%s", node, name,
@@ -324,7 +328,7 @@ static bool judge_move(const json_t *group, struct verdict *verdict)
         SAY(verdict->text, "Baton is stopping it on %s, which does not hold the baton.", target);
     } else if (is(group, "holder", target) && !is(holder_of(group), "state", "Active")) {
         verdict->level = VERDICT_CRITICAL;
-        say_trouble(holder_of(group), verdict);
+        say_trouble(group, holder_of(group), verdict);
         SAY(verdict->text, "Baton is repairing it there.");
     } else {
         return false;
@@ -355,7 +359,7 @@ static bool judge_service(const json_t *group, struct verdict *verdict)
         return true;
     }
     if (holder_of(group) != NULL) {
-        say_trouble(holder_of(group), verdict);
+        say_trouble(group, holder_of(group), verdict);
     }
     say_standbys(group, verdict);
     SAY(verdict->advice, "To see what Baton waits for: baton why %s", text_of(group, "name"));
@@ -399,7 +403,7 @@ static bool judge_standbys(const json_t *group, struct verdict *verdict)
         if (!is_set(node, "holder") && !is(node, "state", "Standby") &&
             text_of(node, "maintenance")[0] == '\0') {
             verdict->level = VERDICT_WARNING;
-            say_trouble(node, verdict);
+            say_trouble(group, node, verdict);
             if (is(node, "fit", "no")) {
                 SAY(verdict->advice, "Repair %s: until then it can't take over.",
                     text_of(node, "name"));

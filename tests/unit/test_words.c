@@ -63,6 +63,9 @@ static const struct {
      {"smtp fail, imap unknown",
       "mail is DOWN for 10 s. On server01, smtp fails. No other server is ready.\n",
       "baton why mail"}},
+    {"'serves':'yes','holder':'a','nodes':[{'name':'a','state':'Degraded','holder':true,'serving':"
+     "'yes','probes':[{'name':'announced','status':'fail','detail':'3A:28 has 10.0.0.9, too'}]}]",
+     {"CRITICAL - mail runs on a. On a, the probe announced fails: 3A:28 has 10.0.0.9, too. No "}},
     {UNSEEN("60001"),
      {"\n  can't see whether server02 serves: sudo: no tty\n", "WARNING",
       "A failover would wait for you: Baton can't see what runs on server02."}},
