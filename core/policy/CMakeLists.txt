@@ -1,7 +1,7 @@
 # policy
 add_library(baton_policy STATIC policy.c module.c limits.c run.c slots.c task.c wait.c request.c sandbox.c strings.c lists.c
             match.c pattern.c search.c fields.c table.c probes.c facts.c view.c verdict.c memo.c
-            setup.c rewriter.c lint.c front.c wire.c setting.c seconds.c condition.c dry.c)
+            setup.c rewriter.c lint.c lint_table.c front.c wire.c setting.c seconds.c condition.c dry.c)
 target_link_libraries(baton_policy PUBLIC baton_group PkgConfig::LUA PRIVATE baton_rewrite)
 
 add_executable(policy_driver EXCLUDE_FROM_ALL ${PROJECT_SOURCE_DIR}/tests/policy/policy_driver.c)

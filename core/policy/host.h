@@ -15,11 +15,11 @@
  *   table.c    the policy's table read into C; probes.c its probes
  *   setup.c    its checks, columns and steps
  *   setting.c  a wrong <set>, reported at its line of the configuration
- *   lint.c     what is odd about it; for that seconds.c notes milliseconds, condition.c finds
- * probes that are taken for conditions, and dry.c runs tasks without a world facts.c    what there
- * is to know of group, nodes and probes; view.c the objects that show it verdict.c  fit, guards,
- * remedies' when memo.c     what a verdict read, so that it is not asked again while nothing of it
- * changed
+ *   lint*.c    what is odd about it. For that seconds.c notes milliseconds, condition.c finds
+ *              probes that are taken for conditions, and dry.c runs tasks without a world
+ *   facts.c    what there is to know of group, nodes and probes; view.c the objects that show it
+ *   verdict.c  fit, guards, remedies' when
+ *   memo.c     what a verdict read, so that it is not asked again while nothing of it changed
  *
  * Functions marked MAY_THROW may leave by longjmp. They are called from inside run_enter
  * or run_protected only, and hold no C resource when they call Lua. Stack effects are

@@ -1,7 +1,7 @@
 #include "policy/lint.h"
 
 #include "base/memory.h"
-#include "policy/host.h"
+#include "policy/lint_internal.h"
 
 #include <assert.h>
 #include <lauxlib.h>
@@ -13,26 +13,7 @@
 #define LINT_DAY_MS       (24 * 3600 * INT64_C(1000))
 #define LINT_COMMANDS_MAX 8 /* of one look, which are left without an answer in turn */
 
-struct lint {
-    struct policy *policy;
-    lint_found_fn *found;
-    void *arg;
-    int count;
-    uint32_t read;         /* probes that some verdict read */
-    uint32_t read_fit;     /* probes that `fit` read */
-    uint32_t bare;         /* probes that are taken for a condition, and that has been said */
-    bool fit_says_yes;     /* in some situation */
-    bool fit_says_nil;     /* without a reason, though no probe was unknown */
-    bool fit_says_nothing; /* not even nil, though no probe was unknown */
-    bool broke;            /* a verdict broke a rule, and that has been said */
-    struct group *group;
-    struct group_effects *fx;
-};
-
-static void find_at(struct lint *lint, struct host_place place, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
-
-static void find_at(struct lint *lint, struct host_place place, const char *format, ...)
+void lint_report(struct lint *lint, struct host_place place, const char *format, ...)
 {
     char text[BATON_ERROR_TEXT_MAX];
     va_list args;
@@ -44,15 +25,14 @@ static void find_at(struct lint *lint, struct host_place place, const char *form
     lint->found(lint->arg, lint->policy->file[place.file], place.line, text);
 }
 
-static struct host_place table_of(const struct lint *lint)
+struct host_place lint_table_place(const struct lint *lint)
 {
     return (struct host_place){1, lint->policy->table_line};
 }
 
-/* The thing's own line, or that of the policy's table. */
-static struct host_place place_or_table(const struct lint *lint, struct host_place place)
+struct host_place lint_place(const struct lint *lint, struct host_place place)
 {
-    return place.line > 0 ? place : table_of(lint);
+    return place.line > 0 ? place : lint_table_place(lint);
 }
 
 /* The line on which the policy's own file defines this function, or that of the table. */
@@ -63,189 +43,12 @@ static struct host_place place_of_function(const struct lint *lint, int ref)
 
     if (lua_rawgeti(L, LUA_REGISTRYINDEX, ref) != LUA_TFUNCTION) {
         lua_pop(L, 1);
-        return table_of(lint);
+        return lint_table_place(lint);
     }
     lua_getinfo(L, ">S", &ar);
     return ar.source[0] == '@' && strcmp(ar.source + 1, lint->policy->file[1]) == 0
                ? (struct host_place){1, ar.linedefined}
-               : table_of(lint);
-}
-
-/* "0.2", "3600"; the same in every locale. */
-static const char *seconds_text(int64_t ms, char text[32])
-{
-    int len = snprintf(text, 32, "%lld.%03d", (long long)(ms / 1000), (int)(ms % 1000));
-
-    while (text[len - 1] == '0') {
-        text[--len] = '\0';
-    }
-    if (text[len - 1] == '.') {
-        text[len - 1] = '\0';
-    }
-    return text;
-}
-
-/* ---- Figures ------------------------------------------------------------------------- */
-
-static void look_at_probe(struct lint *lint, int i)
-{
-    const struct policy_probe *probe = &lint->policy->table.probe[i];
-    const struct group_probe_rules *rules = &lint->policy->table.rules.probe[i];
-    struct host_place place = place_or_table(lint, lint->policy->probe_place[i]);
-    char timeout[32], every[32], fall[32];
-
-    /* A script's time is its own business: it may ask several things, one after the other. */
-    if (!probe->scripted && probe->timeout_ms >= probe->every_ms &&
-        !seconds_look_like_ms("timeout", probe->timeout_ms)) {
-        find_at(
-            lint, place,
-            "probe %s: timeout = %s is not below every = %s: while no answer comes it is asked "
-            "less often than it says, and fall = %d takes %s s; give it a shorter timeout",
-            rules->name, seconds_text(probe->timeout_ms, timeout),
-            seconds_text(probe->every_ms, every), rules->fall,
-            seconds_text(probe->timeout_ms * rules->fall, fall));
-    }
-    if (rules->fall == 1 && !rules->external && (lint->read_fit >> i & 1) != 0) {
-        find_at(
-            lint, place,
-            "probe %s: with fall = 1 a single lost answer makes a node unfit; take 2 or more",
-            rules->name);
-    }
-    /* Among peers the library's guards have no need of some of its probes, such as the uplink. */
-    if (place.file != 1 && lint->policy->site->self != NULL) {
-        return;
-    }
-    if (((lint->read | lint->bare) >> i & 1) == 0) {
-        find_at(
-            lint, place,
-            "probe %s: neither fit nor a guard or remedy ever reads it; name it there, or leave "
-            "it out",
-            rules->name);
-    }
-}
-
-/* An undo takes back a start that failed; it never runs on the node that the service leaves. */
-static void say_kept(
-    struct lint *lint, struct host_place place, const struct group_action_rules *rules,
-    const char *effect)
-{
-    int len = (int)table_thing_len(effect);
-    bool own = place.file == 1; /* what a module made has no line in the policy but the table's */
-    char add[GROUP_NAME_MAX + 64];
-
-    if (strncmp(effect, "address.", strlen("address.")) == 0) {
-        snprintf(add, sizeof add, "add remove() of the module floating_ip to stop");
-    } else {
-        snprintf(add, sizeof add, "add one with effect = \"%.*s.stop\" to stop", len, effect);
-    }
-    find_at(
-        lint, own ? place : table_of(lint),
-        "start action %s: no stop action has an effect on \"%.*s\"%s: the node that the service "
-        "leaves keeps what it started; %s",
-        rules->name, len, effect,
-        rules->has_undo ? ", and its undo runs only if a start fails" : "", add);
-}
-
-static void look_at_action(struct lint *lint, enum group_list list, int i)
-{
-    const struct group_action_rules *rules = &lint->policy->table.rules.list[list].action[i];
-    const struct host_action *action = &lint->policy->list_action[list][i];
-    struct host_place place = place_or_table(lint, action->place);
-    bool start = list == GROUP_LIST_START;
-    const char *effect = action->effect;
-
-    if (action->place.line > 0 && action->place.file == 0) {
-        return; /* made by hook() of prelude.lua, which takes neither a look nor an effect */
-    }
-    if (start && !action->has_look) {
-        find_at(
-            lint, place,
-            "start action %s: without a look nobody sees whether it worked, and it is run again "
-            "even if it was done already; give it look = function(node) … end",
-            rules->name);
-    }
-    if (action->has_run && effect == NULL) {
-        find_at(
-            lint, place,
-            "%s action %s: it declares no effect, so the simulator does not know what it moves; "
-            "give it one, such as effect = \"service.%s\"",
-            start ? "start" : "stop", rules->name, start ? "start" : "stop");
-    }
-    if (start && effect != NULL &&
-        table_same_thing(lint->policy, GROUP_LIST_STOP, effect) == NULL) {
-        say_kept(lint, place, rules, effect);
-    }
-}
-
-static void look_at_remedy(struct lint *lint, int i)
-{
-    const struct group_remedy_rules *rules = &lint->policy->table.rules.remedy[i];
-    struct host_place place = place_or_table(lint, lint->policy->remedy_action[i].place);
-    char each[32], within[32];
-
-    if (rules->within_ms < rules->action.deadline_ms * rules->attempts_max &&
-        !seconds_look_like_ms("deadline", rules->action.deadline_ms)) {
-        find_at(
-            lint, place,
-            "remedy %s: %d attempts of up to %s s do not fit into within = %s, so it may be tried "
-            "for ever and the holder is never given up; take a longer within",
-            rules->action.name, rules->attempts_max, seconds_text(rules->action.deadline_ms, each),
-            seconds_text(rules->within_ms, within));
-    }
-}
-
-/* A floating address that no move takes along: the clients never follow. Where an action
- * does not say what it moves, it may be this. */
-static void look_at_address(struct lint *lint)
-{
-    static const char address[] = "address";
-    int i, count = lint->policy->table.rules.list[GROUP_LIST_START].count;
-
-    for (i = 0; i < count; i++) {
-        const char *effect = policy_effect(lint->policy, POLICY_START, i);
-
-        if (effect == NULL || (table_thing_len(effect) == strlen(address) &&
-                               strncmp(effect, address, strlen(address)) == 0)) {
-            return;
-        }
-    }
-    if (lint->policy->site->floating != NULL) {
-        find_at(
-            lint, table_of(lint),
-            "the group has a floating address, and no start action has an effect on \"address\": "
-            "let one take it, as floating_ip.add() does, or configure none");
-    }
-}
-
-static void look_at_rules(struct lint *lint)
-{
-    const struct group_rules *rules = &lint->policy->table.rules;
-    const struct group_list_rules *start = &rules->list[GROUP_LIST_START];
-    bool all_look = true;
-    int i;
-
-    for (i = 0; i < start->count; i++) {
-        all_look = all_look && lint->policy->list_action[GROUP_LIST_START][i].has_look;
-    }
-    /* Where each start action ends with a look, that is a verdict too. */
-    if (rules->list[GROUP_LIST_VERIFY].count == 0 && !all_look) {
-        find_at(
-            lint, table_of(lint),
-            "there is no verify: a move counts as done though nobody looked whether clients are "
-            "served; give it verify = { probe.… { via = \"floating\" } }");
-    }
-    if (lint->policy->limits_moves) {
-        find_at(
-            lint, table_of(lint),
-            "max_moves and window are not needed any more, and have no effect: a service that is "
-            "down is always started again, and the more often it was moved, the longer it stays on "
-            "a server that serves");
-    }
-    if (rules->look_fall == 1) {
-        find_at(
-            lint, table_of(lint),
-            "look_fall = 1: a single look that goes wrong makes the holder unfit; take 2 or more");
-    }
+               : lint_table_place(lint);
 }
 
 /* ---- Verdicts, on a stage of their own ------------------------------------------------- */
@@ -286,7 +89,7 @@ static void lint_observe(struct lint *lint, int probe, enum group_outcome outcom
 /* A verdict broke a rule; the host's words begin with "file:line: ". */
 static void verdict_broke(struct lint *lint, const struct baton_error *error)
 {
-    struct host_place place = table_of(lint);
+    struct host_place place = lint_table_place(lint);
     const char *file = lint->policy->file[1], *text = error->text;
     size_t len = strlen(file);
     char *end;
@@ -299,7 +102,7 @@ static void verdict_broke(struct lint *lint, const struct baton_error *error)
         place.line = (int)strtol(text + len + 1, &end, 10);
         text = end + strspn(end, ": ");
     }
-    find_at(
+    lint_report(
         lint, place, "a verdict raises an error, and the group would hold: %.*s",
         (int)strcspn(text, "\n"), text);
 }
@@ -313,8 +116,8 @@ static void look_for_condition(struct lint *lint, enum host_verdict kind, int in
 
         lint->bare |= (uint32_t)1 << found.probe;
         lint->broke = lint->broke || found.breaks;
-        find_at(
-            lint, place_or_table(lint, (struct host_place){1, found.line}),
+        lint_report(
+            lint, lint_place(lint, (struct host_place){1, found.line}),
             "node.%s is the probe, not its result: as a condition it is always true, even if %s "
             "has failed; write node.%s.ok or node.%s.failed",
             name, name, name, name);
@@ -343,12 +146,12 @@ static void note_fit(struct lint *lint, int node, const struct policy_verdict *v
 static void look_at_fit(struct lint *lint)
 {
     if (lint->fit_says_nothing) {
-        find_at(
+        lint_report(
             lint, place_of_function(lint, lint->policy->fit_ref),
             "fit ends without a return, which counts as \"can't say\": such a node neither takes "
             "over nor is given up; end every path with return true or return false");
     } else if (lint->fit_says_nil && !lint->fit_says_yes) {
-        find_at(
+        lint_report(
             lint, place_of_function(lint, lint->policy->fit_ref),
             "fit returns nil and never true, so no node takes over; if a function that it calls "
             "ends without a return, add one");
@@ -522,14 +325,14 @@ static void look_at_guards(struct lint *lint)
             continue;
         }
         if (!back) {
-            find_at(
-                lint, place_or_table(lint, place),
+            lint_report(
+                lint, lint_place(lint, place),
                 "this failover is wanted (\"%.100s\") although the holder serves and is fit; wait "
                 "for it to be unfit, such as when = holder_unfit_for(6)",
                 verdict.why);
         } else if (lint->group->node[0].priority < lint->group->node[last].priority) {
-            find_at(
-                lint, place_or_table(lint, place),
+            lint_report(
+                lint, lint_place(lint, place),
                 "this failback is wanted (\"%.100s\") as soon as the node is fit again: one that "
                 "comes and goes takes the service with it; let it wait, such as when = "
                 "preferred_fit_for(600)",
@@ -585,7 +388,7 @@ static void look_at_serving(struct lint *lint)
     }
     set_stage(lint, 0);
     if (takes_silence_for_no(lint, &line)) {
-        find_at(
+        lint_report(
             lint,
             line > 0 ? (struct host_place){1, line} : place_of_function(lint, policy->serving_ref),
             "serving takes \"no answer\" for \"stopped\": a server that is only unreachable is "
@@ -594,8 +397,8 @@ static void look_at_serving(struct lint *lint)
     }
     clear_stage(lint);
     if (policy->only_ports) {
-        find_at(
-            lint, table_of(lint),
+        lint_report(
+            lint, lint_table_place(lint),
             "serving says no if only a port does not answer, which does not count: a service that "
             "is starting or hangs does the same; ask for its unit or process, by node:exec");
     }
@@ -646,32 +449,18 @@ static void ask_verdicts(struct lint *lint)
 int lint_policy(struct policy *policy, const char *source, lint_found_fn *found, void *arg)
 {
     struct lint lint = {.policy = policy, .found = found, .arg = arg};
-    const struct group_rules *rules = &policy->table.rules;
-    int i;
 
     assert(policy->group == NULL);
     lint.fx = memory_zeroed(1, sizeof *lint.fx);
     ask_verdicts(&lint);
     look_at_fit(&lint);
-    look_at_rules(&lint);
-    look_at_address(&lint);
-    for (i = 0; i < rules->n_probes; i++) {
-        look_at_probe(&lint, i);
-    }
+    lint_rules_and_probes(&lint);
     look_at_guards(&lint);
     look_at_serving(&lint);
     run_scripts(&lint);
     lint.count += seconds_warn(policy, source, found, arg);
     lint.count += setting_warn(policy, source, found, arg);
-    for (i = 0; i < rules->n_remedies; i++) {
-        look_at_remedy(&lint, i);
-    }
-    for (i = 0; i < rules->list[GROUP_LIST_STOP].count; i++) {
-        look_at_action(&lint, GROUP_LIST_STOP, i);
-    }
-    for (i = 0; i < rules->list[GROUP_LIST_START].count; i++) {
-        look_at_action(&lint, GROUP_LIST_START, i);
-    }
+    lint_actions(&lint);
     memory_free(lint.fx);
     return lint.count;
 }
