@@ -7,6 +7,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <linux/magic.h>
+#include <signal.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,6 +19,7 @@
 
 #define CIFS_MAGIC 0xff534d42u
 #define SMB2_MAGIC 0xfe534d42u
+#define LOCK_TRIES 500 /* 10 ms apart */
 
 /* WAL needs memory shared by all who have the file open, which no network file system
  * gives. And a share is just what may be gone when a handover must be recorded. */
@@ -66,6 +68,28 @@ static long holder_of(int fd)
     return got > 0 ? strtol(text, NULL, 10) : 0;
 }
 
+static bool holder_lives(int fd)
+{
+    long pid = holder_of(fd);
+
+    return pid > 0 && (kill((pid_t)pid, 0) == 0 || errno == EPERM);
+}
+
+/* 0, or an errno. A child shares its parent's lock from fork to exec, so the lock can outlive a
+ * controller for a moment; that is waited for. */
+static int lock_file(int fd)
+{
+    for (int tries = 1; flock(fd, LOCK_EX | LOCK_NB) != 0; tries++) {
+        int failed = errno;
+
+        if (failed != EWOULDBLOCK || holder_lives(fd) || tries == LOCK_TRIES) {
+            return failed;
+        }
+        usleep(10000);
+    }
+    return 0;
+}
+
 static enum baton_err refuse_directory(const char *path, int fd, struct baton_error *error)
 {
     char who[48] = "another process";
@@ -85,7 +109,7 @@ enum baton_err directory_lock(const char *path, int *fd, struct baton_error *err
 {
     char file[PATH_MAX], pid[32];
     enum baton_err err = check_directory(path, error);
-    int lock, len;
+    int lock, len, failed;
 
     if (err != BATON_OK) {
         return err;
@@ -100,10 +124,11 @@ enum baton_err directory_lock(const char *path, int *fd, struct baton_error *err
             error, BATON_IO, "lock %s can't be opened: %s; it must be a file that batond may write",
             file, strerror(errno));
     }
-    if (flock(lock, LOCK_EX | LOCK_NB) != 0) {
-        err = errno == EWOULDBLOCK
+    failed = lock_file(lock);
+    if (failed != 0) {
+        err = failed == EWOULDBLOCK
                   ? refuse_directory(path, lock, error)
-                  : baton_fail(error, BATON_IO, "lock %s: %s", file, strerror(errno));
+                  : baton_fail(error, BATON_IO, "lock %s: %s", file, strerror(failed));
         close(lock);
         return err;
     }

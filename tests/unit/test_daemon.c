@@ -191,11 +191,15 @@ static pid_t start(int *from, char *const argv[])
     return pid;
 }
 
+static int newest_says = -1; /* the output of the daemon that was started last */
+
 static pid_t start_daemon(int *from)
 {
     char *const argv[] = {(char *)"batond", (char *)"--config", config, NULL};
+    pid_t pid = start(from, argv);
 
-    return start(from, argv);
+    newest_says = *from;
+    return pid;
 }
 
 static size_t heard; /* so much of what the daemon says is in `out` already */
@@ -256,7 +260,11 @@ static void wait_for_state(const char *state)
 
     do {
         n = recv(notify_fd, text, sizeof text - 1, 0);
-        ck_assert_msg(n > 0, "batond does not say %s", state);
+        if (n <= 0) {
+            fcntl(newest_says, F_SETFL, O_NONBLOCK);
+            n = read(newest_says, out, 2000);
+            ck_abort_msg("batond does not say %s, but:\n%.*s", state, n > 0 ? (int)n : 0, out);
+        }
         text[n] = '\0';
     } while (strncmp(text, state, strlen(state)) != 0);
 }

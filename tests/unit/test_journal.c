@@ -1,5 +1,6 @@
 /* The journal: what it keeps, what it remembers, and what it survives. */
 #include "group/memory.h"
+#include "journal/directory.h"
 #include "journal/journal.h"
 #include "journal_bench.h"
 
@@ -11,6 +12,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/inotify.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -1013,6 +1015,39 @@ START_TEST(a_second_controller_in_a_directory_made_anew_stops_the_first)
 }
 END_TEST
 
+/* A child has its parent's descriptors from fork to exec. This one keeps them until somebody has
+ * found the directory locked, and reads who has it. */
+static void die_and_leave_a_child(void)
+{
+    struct baton_error error;
+    char file[700], event[4096];
+    int lock, watch = inotify_init1(0);
+
+    snprintf(file, sizeof file, "%s/lock", bench.directory);
+    if (directory_lock(bench.directory, &lock, &error) != BATON_OK ||
+        inotify_add_watch(watch, file, IN_ACCESS) < 0) {
+        _exit(1);
+    }
+    if (fork() == 0) {
+        _exit(read(watch, event, sizeof event) < 0);
+    }
+    _exit(0);
+}
+
+START_TEST(a_child_of_a_killed_controller_does_not_keep_the_next_one_out)
+{
+    pid_t killed = fork();
+    int status;
+
+    if (killed == 0) {
+        die_and_leave_a_child();
+    }
+    ck_assert_int_eq(waitpid(killed, &status, 0), killed);
+    ck_assert_int_eq(status, 0);
+    bench_open(&bench);
+}
+END_TEST
+
 /* A copy of the file alone, or a -wal that somebody removed after a crash. */
 START_TEST(a_record_is_in_the_file_itself_a_moment_later)
 {
@@ -1106,6 +1141,7 @@ int main(void)
         tc, a_file_that_is_deleted_or_replaced_under_it_is_made_anew, 0,
         (int)(sizeof meddling / sizeof meddling[0]));
     tcase_add_test(tc, a_second_controller_in_a_directory_made_anew_stops_the_first);
+    tcase_add_test(tc, a_child_of_a_killed_controller_does_not_keep_the_next_one_out);
     tcase_add_test(tc, a_record_is_in_the_file_itself_a_moment_later);
     tcase_add_test(tc, a_directory_that_cannot_be_used_is_named);
     suite_add_tcase(suite, tc);
