@@ -9,7 +9,6 @@
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
@@ -225,7 +224,8 @@ static enum baton_err lock(struct record *record, struct baton_error *error)
     if (record->lock < 0) {
         return baton_fail(error, BATON_IO, "%s: %s", path, strerror(errno));
     }
-    if (flock(record->lock, LOCK_EX | LOCK_NB) != 0) {
+    /* Unlike one of flock(), this lock ends with the process, whatever children it leaves. */
+    if (lockf(record->lock, F_TLOCK, 0) != 0) {
         return baton_fail(
             error, BATON_REFUSED,
             "another baton init or migrate runs on this machine (it holds %s); wait for its end",
