@@ -261,6 +261,13 @@ static enum baton_err command_confirm_out(
             error, BATON_REFUSED, "%s is seen serving: it is not out (%s)", n->name,
             n->serving_why);
     }
+    if (n->serving == GROUP_UNSURE && facts_seen(g, node)) {
+        return baton_fail(
+            error, BATON_REFUSED,
+            "the service still answers on %s: stop it there or switch the server off, and try "
+            "again",
+            n->name);
+    }
     if (node_in_plan(g, node)) {
         return baton_fail(
             error, BATON_REFUSED, "Baton is working on %s: wait until that has ended", n->name);
