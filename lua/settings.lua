@@ -34,6 +34,16 @@ function settings.number(default, least, most)
     return setmetatable({ kind = "number", default = default, least = least, most = most }, Kind)
 end
 
+--- A whole number within bounds: a count or a port.
+---@param default? integer  nil: it may be missing
+---@param least integer
+---@param most? integer
+function settings.integer(default, least, most)
+    local rule = settings.number(default, least, most)
+    rule.whole = true
+    return rule
+end
+
 --- An absolute path, as Linux or as Windows writes it.
 ---@param default? string  nil: it may be missing
 function settings.path(default)
@@ -105,6 +115,9 @@ local function checked(name, rule, value)
         wrong(name, value, "a boolean (true or false)", { "true", "false" })
     elseif type(value) ~= rule.kind then
         wrong(name, value, "a " .. rule.kind)
+    end
+    if rule.whole then
+        value = math.tointeger(value) or wrong(name, value, "a whole number")
     end
     if rule.least and value < rule.least then
         wrong(name, value, "at least " .. rule.least)

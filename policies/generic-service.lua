@@ -34,23 +34,23 @@ local set = settings.read {
     sudo            = false, -- true if the ssh user is not root and needs sudo
 
     -- How its health is probed. Without a port Baton only checks that it runs.
-    port            = settings.number(nil, 1, 65535),
+    port            = settings.integer(nil, 1, 65535),
     expect          = settings.optional "string", -- what the first line must start with
     check_command   = settings.optional "string", -- a line for /bin/sh, run on the holder: 0 if it does its work
     check_timeout   = settings.number(10, 0.1),
-    ssh_port        = settings.number(22, 1, 65535),
+    ssh_port        = settings.integer(22, 1, 65535),
 
     -- Probe intervals and timeouts (seconds; fall and rise: results in a row).
     every           = settings.number(2, 0.05),
     timeout         = settings.number(1, 0.05),
-    fall            = settings.number(3, 1),
-    rise            = settings.number(2, 1),
+    fall            = settings.integer(3, 1),
+    rise            = settings.integer(2, 1),
     share_every     = settings.number(10, 0.05),
     share_mounted   = true, -- false: the share is a directory in a mounted file system
     disk            = "/var/tmp", -- folder for a write test of each server's own disk; "": no test
 
     -- When to act (seconds).
-    restarts        = settings.number(1, 0), -- restarts on the holder before a failover
+    restarts        = settings.integer(1, 0), -- restarts on the holder before a failover
     restarts_within = settings.number(600, 1),
     fail_after      = settings.number(0, 0), -- fail over when the holder is unfit this long
     failback        = true,
@@ -60,7 +60,7 @@ local set = settings.read {
     settle          = settings.number(10, 0),
     deadline        = settings.number(30, 0.1), -- for one step of a move
     look_deadline   = settings.number(5, 0.1),
-    start_attempts  = settings.number(3, 1), -- tries before a start is undone
+    start_attempts  = settings.integer(3, 1), -- tries before a start is undone
     unconfirmed     = settings.choice { "hold", "fence" }, -- if the holder can't be confirmed out
     alerts          = settings.choice { "ignore", "observe", "command" }, -- use of your monitoring's alarms
 }

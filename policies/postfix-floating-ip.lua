@@ -32,8 +32,8 @@ local set = settings.read {
     -- Probe intervals and timeouts (seconds; fall and rise: results in a row).
     every            = settings.number(2, 0.05),
     timeout          = settings.number(1, 0.05),
-    fall             = settings.number(3, 1),
-    rise             = settings.number(2, 1),
+    fall             = settings.integer(3, 1),
+    rise             = settings.integer(2, 1),
     heartbeat        = settings.number(0.1, 0), -- with a fence: seconds between pings; 0: off. Use 1 if
                                                 -- servers are virtual, and moved or snapshotted
     tripwire         = true, -- hot standby: probe at once if the holder's mail service hangs up
@@ -42,7 +42,7 @@ local set = settings.read {
     max_skew         = settings.number(2, 0), -- largest allowed clock offset
 
     -- When to act (seconds).
-    restarts         = settings.number(1, 0), -- restarts on the holder before a failover
+    restarts         = settings.integer(1, 0), -- restarts on the holder before a failover
     restarts_within  = settings.number(600, 1),
     restart_deadline = settings.number(15, 0.1),
     fail_after       = settings.number(0, 0), -- fail over when the holder is unfit this long
@@ -53,14 +53,14 @@ local set = settings.read {
     settle           = settings.number(10, 0),
     deadline         = settings.number(10, 0.1), -- for one step of a move
     look_deadline    = settings.number(5, 0.1),
-    start_attempts   = settings.number(3, 1), -- tries before a start is undone
+    start_attempts   = settings.integer(3, 1), -- tries before a start is undone
     unconfirmed      = settings.choice { "hold", "fence" }, -- if the holder can't be confirmed out
     alerts           = settings.choice { "ignore", "observe", "command" }, -- use of your monitoring's alarms
 
     -- Where things are on the servers.
-    smtp_port        = settings.number(25, 1, 65535),
-    imap_port        = settings.number(143, 1, 65535),
-    ssh_port         = settings.number(22, 1, 65535),
+    smtp_port        = settings.integer(25, 1, 65535),
+    imap_port        = settings.integer(143, 1, 65535),
+    ssh_port         = settings.integer(22, 1, 65535),
     share_mounted    = true, -- false: the share is a directory in a mounted file system
     disk             = "/var/tmp", -- folder for a write test of each server's own disk; "": no test
     postfix_config   = settings.optional "string", -- a directory: `postfix -c` instead of systemd

@@ -36,20 +36,20 @@ local set = settings.read {
     -- Probe intervals and timeouts (seconds; fall and rise: results in a row).
     every            = settings.number(2, 0.05),
     timeout          = settings.number(1, 0.05),
-    fall             = settings.number(3, 1),
-    rise             = settings.number(2, 1),
+    fall             = settings.integer(3, 1),
+    rise             = settings.integer(2, 1),
     share_every      = settings.number(10, 0.05),
     clock_every      = settings.number(60, 0.05),
     max_skew         = settings.number(2, 0), -- largest allowed clock offset
 
     -- Where the service listens; 0: not probed.
-    smtp_port        = settings.number(25, 0, 65535),
-    submission_port  = settings.number(587, 0, 65535),
-    imap_port        = settings.number(143, 0, 65535),
-    pop3_port        = settings.number(110, 0, 65535),
-    web_port         = settings.number(80, 0, 65535),
+    smtp_port        = settings.integer(25, 0, 65535),
+    submission_port  = settings.integer(587, 0, 65535),
+    imap_port        = settings.integer(143, 0, 65535),
+    pop3_port        = settings.integer(110, 0, 65535),
+    web_port         = settings.integer(80, 0, 65535),
     web_path         = "/",
-    ssh_port         = settings.number(22, 1, 65535),
+    ssh_port         = settings.integer(22, 1, 65535),
     share_mounted    = true, -- false: the share is a directory in a mounted file system
     disk             = "/var/tmp", -- folder for a write test of each server's own disk; "": no test
 
@@ -67,7 +67,7 @@ local set = settings.read {
     licence_until    = settings.optional "string", -- "2027-06-30", if the API does not report it
 
     -- When to act (seconds).
-    restarts         = settings.number(1, 0), -- restarts on the holder before a failover
+    restarts         = settings.integer(1, 0), -- restarts on the holder before a failover
     restarts_within  = settings.number(600, 1),
     restart_deadline = settings.number(60, 0.1),
     fail_after       = settings.number(0, 0), -- fail over when the holder is unfit this long
@@ -78,7 +78,7 @@ local set = settings.read {
     settle           = settings.number(10, 0),
     deadline         = settings.number(10, 0.1), -- for the address, in a move
     look_deadline    = settings.number(5, 0.1),
-    start_attempts   = settings.number(3, 1), -- tries before a start is undone
+    start_attempts   = settings.integer(3, 1), -- tries before a start is undone
     unconfirmed      = settings.choice { "hold", "fence" }, -- if the holder can't be confirmed out
     alerts           = settings.choice { "ignore", "observe", "command" }, -- use of your monitoring's alarms
 

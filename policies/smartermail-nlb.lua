@@ -43,8 +43,8 @@ local set = settings.read {
     -- Probe intervals and timeouts (seconds; fall and rise: results in a row).
     every            = settings.number(5, 0.05),
     timeout          = settings.number(3, 0.05),
-    fall             = settings.number(3, 1),
-    rise             = settings.number(2, 1),
+    fall             = settings.integer(3, 1),
+    rise             = settings.integer(2, 1),
     parts_every      = settings.number(15, 0.05), -- NLB node, service, pool
     share_every      = settings.number(30, 0), -- 0: not probed, if Baton has no login at the share
     disk             = "C:\\Windows\\Temp", -- folder for a write test of each server's own disk; "": no test
@@ -52,11 +52,11 @@ local set = settings.read {
     max_skew         = settings.number(2, 0), -- largest allowed clock offset
 
     -- Where the service listens; 0: not probed.
-    smtp_port        = settings.number(25, 0, 65535),
-    submission_port  = settings.number(587, 0, 65535),
-    imap_port        = settings.number(143, 0, 65535),
-    pop3_port        = settings.number(110, 0, 65535),
-    web_port         = settings.number(80, 0, 65535),
+    smtp_port        = settings.integer(25, 0, 65535),
+    submission_port  = settings.integer(587, 0, 65535),
+    imap_port        = settings.integer(143, 0, 65535),
+    pop3_port        = settings.integer(110, 0, 65535),
+    web_port         = settings.integer(80, 0, 65535),
     web_path         = "/",
     winrm_port       = settings.optional "number", -- port to probe; default: that of <winrm> or <ssh>
 
@@ -74,7 +74,7 @@ local set = settings.read {
     licence_until    = settings.optional "string", -- "2027-06-30", if the API does not report it
 
     -- When to act (seconds).
-    restarts         = settings.number(1, 0), -- restarts on the holder before a failover
+    restarts         = settings.integer(1, 0), -- restarts on the holder before a failover
     restarts_within  = settings.number(600, 1),
     fail_after       = settings.number(0, 0), -- fail over when the holder is unfit this long
     failback         = true,
@@ -86,7 +86,7 @@ local set = settings.read {
     nlb_deadline     = settings.number(30, 0.1), -- for a start or stop of the NLB node
     look_deadline    = settings.number(10, 0.1),
     drain            = settings.number(0, 0), -- minutes for connections to end, in a planned move
-    start_attempts   = settings.number(3, 1), -- tries before a start is undone
+    start_attempts   = settings.integer(3, 1), -- tries before a start is undone
     unconfirmed      = settings.choice { "hold", "fence" }, -- if the holder can't be confirmed out
     alerts           = settings.choice { "ignore", "observe", "command" }, -- use of your monitoring's alarms
 

@@ -69,6 +69,7 @@ static const struct {
     {"standby", "cols", "not \"cols\"; did you mean \"cold\"?"},
     {"failback", "flase", "not \"flase\"; did you mean \"false\"?"},
     {"every", "2s", "not \"2s\""},
+    {"restarts", "0.5", "expected a whole number, not \"0.5\""},
     {"smtp_port", "70000", "at most 65535"},
 };
 
