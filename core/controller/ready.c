@@ -5,7 +5,8 @@
  * blinks. While a plan runs nothing is asked, so that the nodes have it for themselves.
  *
  * What no node is asked for is believed at once, and while it is not so it is looked up again soon:
- * whoever has just run `baton explore` waits to see it. */
+ * whoever has just run `baton explore` waits to see it. So is a check that did not pass, once
+ * its node has recovered. */
 #include "base/memory.h"
 #include "internal.h"
 
@@ -13,7 +14,7 @@
 #include <string.h>
 
 static void ready_beat(void *arg, uint64_t request, const struct world_result *result);
-static void look_up_facts(void *arg, uint64_t request, const struct world_result *result);
+static void check_again(void *arg, uint64_t request, const struct world_result *result);
 
 void ready_setup(struct controller *c, const struct controller_setup *setup)
 {
@@ -43,7 +44,7 @@ static void arm_facts(struct controller *c)
 {
     struct world_request wait = {.kind = WORLD_SLEEP, .timeout_ms = READY_FACT_MS};
 
-    c->ready.fact_timer = world_start(c->world, &wait, look_up_facts, c);
+    c->ready.fact_timer = world_start(c->world, &wait, check_again, c);
 }
 
 /* ---- What is told ------------------------------------------------------------------------ */
@@ -198,7 +199,16 @@ static void ready_beat(void *arg, uint64_t request, const struct world_result *r
     ready->next = (ready->next + 1) % readiness_count(ready->checks);
 }
 
-static void look_up_facts(void *arg, uint64_t request, const struct world_result *result)
+/* Is its node well, and has recovered or come back into sight since the check was made? */
+static bool is_outdated(const struct controller *c, const struct readiness_item *item)
+{
+    const struct group_node *node = item->node != GROUP_NOBODY ? &c->group->node[item->node] : NULL;
+
+    return node != NULL && (node->state == FSM_STANDBY || node->state == FSM_ACTIVE) &&
+           (node->state_since_ms > item->at_ms || node->serving_since_ms > item->at_ms);
+}
+
+static void check_again(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
     int i;
@@ -209,7 +219,8 @@ static void look_up_facts(void *arg, uint64_t request, const struct world_result
     for (i = 0; i < readiness_count(c->ready.checks) && !is_busy(c); i++) {
         const struct readiness_item *item = readiness_item(c->ready.checks, i);
 
-        if (readiness_is_fact(item) && item->asked && item->outcome != GROUP_OK) {
+        if (item->asked && item->outcome != GROUP_OK &&
+            (readiness_is_fact(item) || is_outdated(c, item))) {
             readiness_ask(c->ready.checks, i);
         }
     }

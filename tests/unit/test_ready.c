@@ -218,6 +218,30 @@ START_TEST(what_changes_is_told_when_it_was_seen_twice)
 }
 END_TEST
 
+static void strike(enum sim_fault_kind kind)
+{
+    struct sim_fault fault = {.kind = kind, .place = SIM_NODE + 1, .other = SIM_NOWHERE};
+    struct baton_error error;
+
+    ck_assert_msg(sim_inject(sim, &fault, &error) == BATON_OK, "%s", error.text);
+}
+
+START_TEST(what_failed_while_a_server_was_away_is_checked_when_it_is_back)
+{
+    start(EVERY_MS * 10);
+    pass(15000);
+    strike(SIM_CRASH);
+    for (int i = 0; i < 1000 && sum().ok > 5; i++) {
+        pass(1000);
+    }
+    pass(30000);
+    ck_assert_int_eq(sum().ok, 5);
+    strike(SIM_RECOVER);
+    pass(40000);
+    ck_assert_int_eq(sum().ok, 7);
+}
+END_TEST
+
 START_TEST(a_blink_is_not_believed)
 {
     int i;
@@ -315,6 +339,7 @@ int main(void)
     tcase_add_test(tcase, and_then_within_the_time_that_is_set);
     tcase_add_test(tcase, what_is_not_so_at_the_start_is_told_once);
     tcase_add_test(tcase, what_changes_is_told_when_it_was_seen_twice);
+    tcase_add_test(tcase, what_failed_while_a_server_was_away_is_checked_when_it_is_back);
     tcase_add_test(tcase, a_blink_is_not_believed);
     tcase_add_test(tcase, what_is_explored_now_is_seen_long_before_its_turn);
     tcase_add_test(tcase, a_move_has_the_nodes_for_itself_and_is_a_drill);
