@@ -187,7 +187,7 @@ json_t *control_json_drill(const struct controller *controller, struct world *wo
 
 /* The checks, and what they said: {"ok":bool,"at":TIME|null,"checks":[{"name","title",
  * "node":NODE|null,"outcome":"ok|fail|unknown","detail","advice":TEXT|null,"since":TIME|null,
- * ["for_ms"]}]}.
+ * ["for_ms"],["age_ms"]}]}.
  * "ok": each of them was asked, and is ok. "at": when one was asked last. "since": since when its
  * outcome is what it is; null: it was not asked yet. `baton preflight --json` has it too. */
 json_t *control_json_readiness(

@@ -347,9 +347,9 @@ static json_t *decision_json(const struct controller *controller)
     set_status_text(
         object, "why",
         instead != NULL ? instead
-        : badly
-            ? "the service is impaired, and no other node is better: Baton restarts what has failed"
-            : row->why);
+        : badly ? "the service is impaired, and no other node is better: Baton repairs what it can "
+                  "reach"
+                : row->why);
     return object;
 }
 
@@ -528,6 +528,7 @@ static json_t *item_json(
     if (item->asked) {
         json_object_set_new(
             object, "for_ms", json_integer((json_int_t)(world_now_ms(world) - item->since_ms)));
+        set_int(object, "age_ms", world_now_ms(world) - item->at_ms);
     }
     return object;
 }

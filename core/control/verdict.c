@@ -136,7 +136,9 @@ static void say_trouble(const json_t *group, const json_t *node, struct verdict 
     char failed[256];
     int count = names_with(json_object_get(node, "probes"), "status", "fail", failed);
 
-    if (is(node, "serving", "unsure") && count > 0 && !is_set(node, "answers")) {
+    if (json_is_false(json_object_get(node, "alive"))) {
+        SAY(verdict->text, "The Baton of %s is silent.", name);
+    } else if (is(node, "serving", "unsure") && count > 0 && !is_set(node, "answers")) {
         SAY(verdict->text, "%s does not answer.", name);
     } else if (count == 1 && is_set(node, "holder") && is(group, "serves", "yes")) {
         /* After "runs on", the name of a probe does not tell what is wrong. */
@@ -187,11 +189,29 @@ static void say_standbys(const json_t *group, struct verdict *verdict)
     }
 }
 
+/* The first node that is neither the holder nor a standby nor in maintenance, or NULL. */
+static const json_t *first_unwell(const json_t *group)
+{
+    const json_t *node;
+    size_t i;
+
+    EACH_NODE(group, i, node)
+    {
+        if (!is_set(node, "holder") && !is(node, "state", "Standby") &&
+            text_of(node, "maintenance")[0] == '\0') {
+            return node;
+        }
+    }
+    return NULL;
+}
+
 static void hold_unconfirmed(const json_t *group, const char *name, struct verdict *verdict)
 {
     const json_t *node = first_with(group, "nodes", "name", name);
+    bool runs_unseen = is(node, "serving", "unsure") && is_set(node, "answers") &&
+                       is_set(node, "holder") && is(group, "serves", "yes");
 
-    if (is(node, "serving", "yes")) {
+    if (is(node, "serving", "yes") || runs_unseen) {
         SAY(verdict->text, "Baton can't stop it on %s.", name);
     } else if (is_set(node, "answers")) {
         SAY(verdict->text, "Baton can't see whether it runs on %s.", name);
@@ -203,16 +223,47 @@ static void hold_unconfirmed(const json_t *group, const char *name, struct verdi
     }
     if (json_is_object(json_object_get(group, "peers"))) {
         SAY(verdict->advice, "Repair %s, or switch it off: another server takes over then.", name);
+    } else if (runs_unseen) {
+        SAY(verdict->advice, "Repair Baton's login there. To see how: baton preflight %s",
+            text_of(group, "name"));
     } else {
-        SAY(verdict->advice, "%s %s off%s Then: baton confirm-out %s %s --reason \"how I know\"",
-            is(node, "serving", "yes") ? "Switch" : "Is", name,
-            is(node, "serving", "yes") ? "." : "?", text_of(group, "name"), name);
+        SAY(verdict->advice,
+            is(node, "serving", "yes") ? "Switch %s off."
+            : is_set(node, "answers")  ? "Is it stopped on %s?"
+                                       : "Is %s off?",
+            name);
+        SAY(verdict->advice, "Then: baton confirm-out %s %s --reason \"how I know\"",
+            text_of(group, "name"), name);
     }
+}
+
+/* If all servers are silent to one monitor, the monitor may be the one that is cut off. */
+static bool judge_silence(const json_t *group, struct verdict *verdict)
+{
+    const json_t *node;
+    size_t i;
+
+    EACH_NODE(group, i, node)
+    {
+        if (!is(node, "serving", "unsure") || is_set(node, "answers")) {
+            return false;
+        }
+    }
+    if (i < 2 || is(group, "serves", "yes") || is(group, "phase", "settling") ||
+        json_is_object(json_object_get(group, "peers"))) {
+        return false;
+    }
+    verdict->level = VERDICT_CRITICAL;
+    replace_state(verdict, "may be DOWN");
+    SAY(verdict->text, "No server answers.");
+    SAY(verdict->advice, "Is Baton's own machine cut off? Check its network, then the servers.");
+    return true;
 }
 
 static bool judge_hold(const json_t *group, struct verdict *verdict)
 {
-    const json_t *hold = json_object_get(group, "hold"), *holder = holder_of(group);
+    const json_t *hold = json_object_get(group, "hold");
+    const json_t *cause = holder_of(group) != NULL ? holder_of(group) : first_unwell(group);
     const char *name = text_of(group, "name"), *node = text_of(hold, "node");
 
     if (!json_is_object(hold)) {
@@ -222,8 +273,8 @@ static bool judge_hold(const json_t *group, struct verdict *verdict)
     if (is(hold, "name", "unconfirmed") && node[0] != '\0') {
         hold_unconfirmed(group, node, verdict);
     } else if (is(hold, "name", "ask")) {
-        if (holder != NULL) {
-            say_trouble(group, holder, verdict);
+        if (cause != NULL) {
+            say_trouble(group, cause, verdict);
         }
         say_standbys(group, verdict);
         SAY(verdict->advice, "Shall %s take over? Then: baton failover %s --to %s%s", node, name,
@@ -237,18 +288,19 @@ static bool judge_hold(const json_t *group, struct verdict *verdict)
         SAY(verdict->text, "It can't fail over, the policy is broken: %s.", text_of(hold, "why"));
         SAY(verdict->advice, "Correct %s. Then: baton reload",
             text_of(json_object_get(group, "policy"), "file"));
+    } else if (is(hold, "name", "epoch")) {
+        SAY(verdict->text,
+            "It can't fail over: a second batond may be at work, or the state is an old copy.");
+        SAY(verdict->advice, "Is this the only batond, with the right state? Then: baton resume %s",
+            name);
+    } else if (is(hold, "name", "journal")) {
+        SAY(verdict->text, "It can't fail over: %s.", text_of(hold, "why"));
+        SAY(verdict->advice, "Make room on the disk of the state directory; Baton then goes on.");
     } else {
         SAY(verdict->text, "It can't fail over: %s.", text_of(hold, "why"));
-        if (is(hold, "name", "journal")) {
-            SAY(verdict->advice,
-                "Make room on the disk of the state directory; Baton then goes on.");
-        } else {
-            SAY(verdict->advice, "%s Then: baton resume %s",
-                is(hold, "name", "epoch")
-                    ? "Find out who else grants the baton (another batond, a restored etcd)."
-                    : "This is a bug: keep the log and the journal, and report it.",
-                name);
-        }
+        SAY(verdict->advice,
+            "This is a bug: keep the log and the journal, and report it. Then: baton resume %s",
+            name);
     }
     return true;
 }
@@ -349,20 +401,62 @@ static bool judge_pause(const json_t *group, struct verdict *verdict)
     return true;
 }
 
+/* One that may have been forgotten is named first. */
+static bool judge_maintenance(const json_t *group, struct verdict *verdict)
+{
+    const json_t *node, *out = NULL;
+    char when[96] = "", span[64];
+    size_t i;
+
+    EACH_NODE(group, i, node)
+    {
+        if (text_of(node, "maintenance")[0] != '\0' &&
+            (out == NULL || is_set(node, "maintenance_forgotten"))) {
+            out = node;
+        }
+    }
+    if (out == NULL) {
+        return false;
+    }
+    if (text_of(out, "maintenance_until")[0] != '\0') {
+        snprintf(
+            when, sizeof when, " for another %s",
+            date_span(number_of(out, "maintenance_left_ms") / 1000 * 1000, span, sizeof span));
+    } else if (is_set(out, "maintenance_forgotten")) {
+        snprintf(
+            when, sizeof when, " for %lld h and may be forgotten",
+            (long long)(number_of(out, "maintenance_for_ms") / 3600000));
+    }
+    verdict->level = verdict->level == VERDICT_OK ? VERDICT_WARNING : verdict->level;
+    verdict->topic = VERDICT_MAINTENANCE;
+    SAY(verdict->text, "%s is in maintenance%s.", text_of(out, "name"), when);
+    SAY(verdict->advice, "Is the work done? Then: baton maintenance %s %s --end",
+        text_of(group, "name"), text_of(out, "name"));
+    return true;
+}
+
 static bool judge_service(const json_t *group, struct verdict *verdict)
 {
+    const json_t *holder = holder_of(group);
+
     if (first_with(group, "nodes", "state", "Active") != NULL) {
         return false;
     }
     verdict->level = VERDICT_CRITICAL;
-    if (judge_pause(group, verdict)) {
+    if (holder != NULL && (!is_set(group, "paused") || is(holder, "fit", "no"))) {
+        say_trouble(group, holder, verdict);
+    }
+    if (judge_pause(group, verdict) || (first_with(group, "nodes", "state", "Standby") == NULL &&
+                                        judge_maintenance(group, verdict))) {
         return true;
     }
-    if (holder_of(group) != NULL) {
-        say_trouble(group, holder_of(group), verdict);
-    }
     say_standbys(group, verdict);
-    SAY(verdict->advice, "To see what Baton waits for: baton why %s", text_of(group, "name"));
+    if (first_with(group, "nodes", "own_hold", "ask") != NULL) {
+        SAY(verdict->advice, "Shall another server take over? Then: baton failover %s",
+            text_of(group, "name"));
+    } else {
+        SAY(verdict->advice, "To see what Baton waits for: baton why %s", text_of(group, "name"));
+    }
     return true;
 }
 
@@ -395,56 +489,18 @@ static bool judge_store(const json_t *group, struct verdict *verdict)
 
 static bool judge_standbys(const json_t *group, struct verdict *verdict)
 {
-    const json_t *node;
-    size_t i;
+    const json_t *node = first_unwell(group);
 
-    EACH_NODE(group, i, node)
-    {
-        if (!is_set(node, "holder") && !is(node, "state", "Standby") &&
-            text_of(node, "maintenance")[0] == '\0') {
-            verdict->level = VERDICT_WARNING;
-            say_trouble(group, node, verdict);
-            if (is(node, "fit", "no")) {
-                SAY(verdict->advice, "Repair %s: until then it can't take over.",
-                    text_of(node, "name"));
-            }
-            return true;
-        }
-    }
-    return false;
-}
-
-/* One that may have been forgotten is named first. */
-static bool judge_maintenance(const json_t *group, struct verdict *verdict)
-{
-    const json_t *node, *out = NULL;
-    char when[96] = "", span[64];
-    size_t i;
-
-    EACH_NODE(group, i, node)
-    {
-        if (text_of(node, "maintenance")[0] != '\0' &&
-            (out == NULL || is_set(node, "maintenance_forgotten"))) {
-            out = node;
-        }
-    }
-    if (out == NULL) {
+    if (node == NULL) {
         return false;
     }
-    if (text_of(out, "maintenance_until")[0] != '\0') {
-        snprintf(
-            when, sizeof when, " for another %s",
-            date_span(number_of(out, "maintenance_left_ms") / 1000 * 1000, span, sizeof span));
-    } else if (is_set(out, "maintenance_forgotten")) {
-        snprintf(
-            when, sizeof when, " for %lld h and may be forgotten",
-            (long long)(number_of(out, "maintenance_for_ms") / 3600000));
-    }
     verdict->level = VERDICT_WARNING;
-    verdict->topic = VERDICT_MAINTENANCE;
-    SAY(verdict->text, "%s is in maintenance%s.", text_of(out, "name"), when);
-    SAY(verdict->advice, "Is the work done? Then: baton maintenance %s %s --end",
-        text_of(group, "name"), text_of(out, "name"));
+    say_trouble(group, node, verdict);
+    if (json_is_false(json_object_get(node, "alive"))) {
+        SAY(verdict->advice, "Is %s on? There: systemctl status batond", text_of(node, "name"));
+    } else if (is(node, "fit", "no")) {
+        SAY(verdict->advice, "Repair %s: until then it can't take over.", text_of(node, "name"));
+    }
     return true;
 }
 
@@ -470,6 +526,7 @@ static bool judge_looks(const json_t *group, struct verdict *verdict)
 static bool judge_readiness(const json_t *group, struct verdict *verdict)
 {
     const json_t *check;
+    char age[64];
     size_t i;
 
     json_array_foreach(json_object_get(json_object_get(group, "readiness"), "checks"), i, check)
@@ -477,9 +534,11 @@ static bool judge_readiness(const json_t *group, struct verdict *verdict)
         if (is(check, "outcome", "fail") && !is(check, "name", "certificates")) {
             verdict->level = VERDICT_WARNING;
             verdict->topic = VERDICT_READINESS;
-            SAY(verdict->text, "A failover may fail. The check \"%s\" fails%s%s: %s.",
+            SAY(verdict->text, "A failover may fail. The check \"%s\" failed%s%s %s ago: %s.",
                 text_of(check, "title"), text_of(check, "node")[0] != '\0' ? " on " : "",
-                text_of(check, "node"), text_of(check, "detail"));
+                text_of(check, "node"),
+                date_span(number_of(check, "age_ms") / 1000 * 1000, age, sizeof age),
+                text_of(check, "detail"));
             SAY(verdict->advice, "To see what to do: baton preflight %s", text_of(group, "name"));
             return true;
         }
@@ -530,8 +589,9 @@ void verdict_judge(const json_t *group, struct verdict *verdict)
 {
     /* The worst first. */
     static bool (*const judges[])(const json_t *, struct verdict *) = {
-        judge_hold,  judge_sight,    judge_start,       judge_move,  judge_service,   judge_store,
-        judge_pause, judge_standbys, judge_maintenance, judge_looks, judge_readiness, judge_fitness,
+        judge_silence, judge_hold,      judge_sight,   judge_start,    judge_move,
+        judge_service, judge_store,     judge_pause,   judge_standbys, judge_maintenance,
+        judge_looks,   judge_readiness, judge_fitness,
     };
     size_t i = 0;
 

@@ -31,10 +31,12 @@ static size_t used;
     "'holder':'server01','nodes':[" SERVER01 ",{'name':'server02','state':'Standby','fit':'yes',"  \
     "'serving':'unsure','serving_why':'sudo: no tty','serving_for_ms':" for_ms "}]"
 #define UNSURE     "{'name':'server03','state':'Standby','fit':'unsure','fit_why':'login refused'}"
+#define SILENT     "{'name':'server03','state':'Unknown','serving':'unsure','alive':false}"
 #define WELL       "'holder':'server01','nodes':[" SERVER01 "," SERVER02 "]"
 #define HOLD(name) WELL ",'hold':{'name':'" name "','why':'the reason','for_ms':5000}"
 #define CHECK(outcome, detail)                                                                     \
     "{'title':'the share is there','outcome':'" outcome "','since':'x','for_ms':2000,"             \
+    "'age_ms':1500,"                                                                               \
     "'node':'server02','detail':'" detail "'}"
 #define STEP(status, more)                                                                         \
     "{'what':'start','action':'start postfix','node':'server02','status':'" status                 \
@@ -88,7 +90,31 @@ static const struct {
       "off?",
       "\"text\":\"mail is DOWN for 10 s. server01 does not answer.", "HOLD (unconfirmed) for 5 s"}},
     {WAITS("unconfirmed", "server01", "'answers':true"),
-     {"Baton can't see whether it runs on server01."}},
+     {"Baton can't see whether it runs on server01.",
+      "\nIs it stopped on server01? Then: baton confirm-out"}},
+    {"'serves':'yes','holder':'a','hold':{'name':'unconfirmed','node':'a'},'nodes':[{'name':'a',"
+     "'state':'Active','holder':true,'serving':'unsure','answers':true}]",
+     {"mail runs on a. Baton can't stop it on a.\nRepair Baton's login there. To see how: baton "
+      "preflight mail\n"}},
+    {DOWN "'holder':'server01','nodes':[" DEAD("'answers':false") ",{'name':'server02','serving':"
+                                                                  "'unsure','answers':false}]",
+     {"CRITICAL - mail may be DOWN. No server answers. Is Baton's own machine cut off?"}},
+    {DOWN
+     "'holder':'server01','nodes':[" DEAD("'answers':false") ",{'name':'server02','state':"
+                                                             "'Degraded','maintenance':'disks'}]",
+     {"mail is DOWN for 10 s. server01 does not answer. server02 is in maintenance.\nIs the work "
+      "done? Then: baton maintenance mail server02 --end\n",
+      "CRITICAL"}},
+    {DOWN
+     "'paused':true,'paused_why':'disks','holder':'server01','nodes':[" DEAD("'answers':true") "]",
+     {"mail is DOWN for 10 s. On server01, smtp fails. Baton is paused"}},
+    {"'holder':'server01','nodes':[" SERVER01 "," SILENT "],'peers':{'self':'server01'}",
+     {"WARNING - mail runs on server01. The Baton of server03 is silent. Is server03 on? There: "
+      "systemctl status batond"}},
+    {"'hold':{'name':'ask','node':'server02'},'nodes':[" SERVER02 "," SILENT "]",
+     {"The Baton of server03 is silent. server02 is ready.\nShall server02 take over?"}},
+    {DOWN "'holder':'server01','nodes':[" DEAD("'answers':true,'own_hold':'ask'") "," SERVER02 "]",
+     {"server02 is ready.\nShall another server take over? Then: baton failover mail\n"}},
     {WAITS("unconfirmed", "server01", "'serving':'yes'"),
      {"Baton can't stop it on server01.", "\nSwitch server01 off. Then: baton confirm-out"}},
     {WAITS("ask", "server02", "'answers':true"),
@@ -96,7 +122,9 @@ static const struct {
       "Shall server02 take over? Then: baton failover mail --to server02\n"}},
     {HOLD("policy") ",'policy':{'file':'mail.lua'}",
      {"the policy is broken: the reason.", "Correct mail.lua. Then: baton reload"}},
-    {HOLD("epoch"), {"Find out who else grants", "baton resume mail"}},
+    {HOLD("epoch"),
+     {"It can't fail over: a second batond may be at work, or the state is an old copy.\nIs this "
+      "the only batond, with the right state? Then: baton resume mail\n"}},
     {HOLD("journal"),
      {"It can't fail over: the reason.\nMake room on the disk of the state directory"}},
     {HOLD("frozen"), {"This is a bug: keep the log and the journal"}},
@@ -130,7 +158,8 @@ static const struct {
      {"not known to be ready", "server02: the share is there: no answer, for 2 s"}},
     {WELL ",'readiness':{'checks':[" CHECK("unknown", "") "," CHECK("fail", "not mounted") "]}",
      {"NOT READY", "0 of 2 checks passed", "To see what to do: baton preflight mail",
-      "A failover may fail"}},
+      "A failover may fail. The check \"the share is there\" failed on server02 1 s ago: not "
+      "mounted."}},
 
     {"'holder':'server01','nodes':[" SERVER01 ",{'name':'server02','state':'Degraded','fit':'no',"
      "'maintenance':'disks','maintenance_for_ms':18000000,'maintenance_forgotten':true}]",
