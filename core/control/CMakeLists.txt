@@ -1,7 +1,7 @@
 add_library(baton_control STATIC control.c command.c look.c act.c control_json.c control_wait.c control_peers.c
                                  control_drill.c control_token.c control_alert.c alert_read.c machine.c when.c tokens.c
                                  metrics.c metrics_page.c metrics_process.c metrics_text.c
-                                 health.c shown.c verdict.c verdict_text.c
+                                 health.c shown.c verdict.c verdict_risk.c verdict_text.c
                                  api/api.c api/socket.c api/certificate.c api/visit.c api/login.c api/route.c api/call.c api/keys.c api/events.c
                                  api/monitor.c)
 target_compile_definitions(baton_control PRIVATE BATON_VERSION="${PROJECT_VERSION}"

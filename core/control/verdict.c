@@ -1,5 +1,5 @@
 /* The headline of a group: one consequence, one cause, one action. */
-#include "control/verdict.h"
+#include "control/verdict_internal.h"
 
 #include "base/date.h"
 #include "base/text.h"
@@ -9,16 +9,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define UNSEEN_MS 60000 /* so long a look may fail before somebody is told */
-#define ETCD      "To see why: etcdctl endpoint health --cluster"
+#define ETCD "To see why: etcdctl endpoint health --cluster"
 
-/* Adds a sentence to one of the verdict's texts. */
-#define SAY(field, ...)           say(field, sizeof(field), __VA_ARGS__)
-
-#define EACH_NODE(group, i, node) json_array_foreach(json_object_get(group, "nodes"), i, node)
-
-__attribute__((format(printf, 3, 4))) static void say(
-    char *text, size_t size, const char *format, ...)
+void verdict_say(char *text, size_t size, const char *format, ...)
 {
     size_t used = strlen(text);
     va_list args;
@@ -30,49 +23,6 @@ __attribute__((format(printf, 3, 4))) static void say(
     vsnprintf(text + used, size - used, format, args);
     va_end(args);
     text_mend(text);
-}
-
-static const char *text_of(const json_t *object, const char *key)
-{
-    const char *text = json_string_value(json_object_get(object, key));
-
-    return text == NULL ? "" : text;
-}
-
-static int64_t number_of(const json_t *object, const char *key)
-{
-    return json_integer_value(json_object_get(object, key));
-}
-
-static bool is(const json_t *object, const char *key, const char *word)
-{
-    return strcmp(text_of(object, key), word) == 0;
-}
-
-static bool is_set(const json_t *object, const char *key)
-{
-    return json_is_true(json_object_get(object, key));
-}
-
-/* The first element of the array `list` whose `key` is `word`, or NULL. */
-static const json_t *first_with(
-    const json_t *object, const char *list, const char *key, const char *word)
-{
-    const json_t *item;
-    size_t i;
-
-    json_array_foreach(json_object_get(object, list), i, item)
-    {
-        if (is(item, key, word)) {
-            return item;
-        }
-    }
-    return NULL;
-}
-
-static const json_t *holder_of(const json_t *group)
-{
-    return first_with(group, "nodes", "name", text_of(group, "holder"));
 }
 
 /* Names of the elements whose `key` is `word`, as "a, b and c". Returns how many there are. */
@@ -504,94 +454,13 @@ static bool judge_standbys(const json_t *group, struct verdict *verdict)
     return true;
 }
 
-/* A node that answers its probes, and all the same can't be confirmed out when something moves. */
-static bool judge_looks(const json_t *group, struct verdict *verdict)
-{
-    const json_t *node;
-    size_t i;
-
-    EACH_NODE(group, i, node)
-    {
-        if (is(node, "serving", "unsure") && number_of(node, "serving_for_ms") > UNSEEN_MS) {
-            verdict->level = VERDICT_WARNING;
-            SAY(verdict->text, "A failover would wait for you: Baton can't see what runs on %s.",
-                text_of(node, "name"));
-            SAY(verdict->advice, "To see why: baton preflight %s", text_of(group, "name"));
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool judge_readiness(const json_t *group, struct verdict *verdict)
-{
-    const json_t *check;
-    char age[64];
-    size_t i;
-
-    json_array_foreach(json_object_get(json_object_get(group, "readiness"), "checks"), i, check)
-    {
-        if (is(check, "outcome", "fail") && !is(check, "name", "certificates")) {
-            verdict->level = VERDICT_WARNING;
-            verdict->topic = VERDICT_READINESS;
-            SAY(verdict->text, "A failover may fail. The check \"%s\" failed%s%s %s ago: %s.",
-                text_of(check, "title"), text_of(check, "node")[0] != '\0' ? " on " : "",
-                text_of(check, "node"),
-                date_span(number_of(check, "age_ms") / 1000 * 1000, age, sizeof age),
-                text_of(check, "detail"));
-            SAY(verdict->advice, "To see what to do: baton preflight %s", text_of(group, "name"));
-            return true;
-        }
-    }
-    return false;
-}
-
-/* A failover skips a standby whose fitness is unknown. */
-static bool judge_fitness(const json_t *group, struct verdict *verdict)
-{
-    const json_t *node;
-    size_t i;
-
-    EACH_NODE(group, i, node)
-    {
-        if (is(node, "state", "Standby") && is(node, "fit", "unsure")) {
-            verdict->level = VERDICT_WARNING;
-            SAY(verdict->text, "Baton can't tell whether %s could take over: %s.",
-                text_of(node, "name"), text_of(node, "fit_why"));
-            SAY(verdict->advice, "To see why: baton preflight %s", text_of(group, "name"));
-            return true;
-        }
-    }
-    return false;
-}
-
-/* It is added to any other finding: a pause may last for weeks and must not hide it, and a
- * certificate that has ended may be the cause of an outage. */
-static void add_certificates(const json_t *group, struct verdict *verdict)
-{
-    const json_t *check =
-        first_with(json_object_get(group, "readiness"), "checks", "name", "certificates");
-
-    if (!is(check, "outcome", "fail")) {
-        return;
-    }
-    if (verdict->level == VERDICT_OK) {
-        verdict->level = VERDICT_WARNING;
-        verdict->topic = VERDICT_READINESS;
-    }
-    SAY(verdict->text, "Also, %s.", text_of(check, "detail"));
-    if (verdict->advice[0] == '\0' && text_of(check, "advice")[0] != '\0') {
-        SAY(verdict->advice, "To do: %s", text_of(check, "advice"));
-    }
-}
-
 void verdict_judge(const json_t *group, struct verdict *verdict)
 {
     /* The worst first. */
     static bool (*const judges[])(const json_t *, struct verdict *) = {
-        judge_silence, judge_hold,      judge_sight,   judge_start,    judge_move,
-        judge_service, judge_store,     judge_pause,   judge_standbys, judge_maintenance,
-        judge_looks,   judge_readiness, judge_fitness,
+        judge_silence,  judge_hold,        judge_sight,         judge_start,
+        judge_move,     judge_service,     judge_store,         judge_pause,
+        judge_standbys, judge_maintenance, verdict_judge_risks,
     };
     size_t i = 0;
 
@@ -605,7 +474,7 @@ void verdict_judge(const json_t *group, struct verdict *verdict)
     } else if (verdict->level == VERDICT_OK) {
         say_standbys(group, verdict);
     }
-    add_certificates(group, verdict);
+    verdict_add_certificates(group, verdict);
 }
 
 char *verdict_headline(const json_t *group, const struct verdict *verdict, bool with_advice)

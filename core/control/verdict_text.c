@@ -1,5 +1,5 @@
 /* Verdicts as monitoring systems want them. */
-#include "control/verdict.h"
+#include "control/verdict_internal.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -19,32 +19,6 @@ json_t *verdict_json(const json_t *group)
     return json_pack(
         "{s:s,s:b,s:s,s:s,s:s}", "level", level_names[verdict.level], "busy", verdict.busy, "state",
         verdict.state, "text", verdict.text, "advice", verdict.advice);
-}
-
-static const char *text_of(const json_t *object, const char *key)
-{
-    const char *text = json_string_value(json_object_get(object, key));
-
-    return text == NULL ? "" : text;
-}
-
-static int64_t number_of(const json_t *object, const char *key)
-{
-    return json_integer_value(json_object_get(object, key));
-}
-
-static const json_t *holder_of(const json_t *group)
-{
-    const json_t *node;
-    size_t i;
-
-    json_array_foreach(json_object_get(group, "nodes"), i, node)
-    {
-        if (json_is_true(json_object_get(node, "holder"))) {
-            return node;
-        }
-    }
-    return NULL;
 }
 
 /* The names of the servers that are in maintenance; a new reference. */
