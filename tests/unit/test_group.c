@@ -764,6 +764,27 @@ START_TEST(a_node_that_is_seen_serving_cannot_be_vouched_out)
 }
 END_TEST
 
+START_TEST(nor_one_that_answers_its_clients_while_nobody_can_log_in)
+{
+    struct group_event ev = {.kind = GROUP_EV_OBSERVED};
+    struct baton_error error;
+
+    story_normal(&s, 2);
+    s.group->rules.probe[0].answers = s.group->rules.probe[0].own = true;
+    s.node[0].up = false;
+    ev.u.observed.outcome = GROUP_OK;
+    ev.u.observed.detail = "220";
+    for (int i = 0; i < 150; i++) {
+        story_pass(&s, 100);
+        story_feed(&s, &ev, NULL);
+    }
+    ck_assert_int_eq(
+        story_order(&s, GROUP_CMD_CONFIRM_OUT, 0, false, "I can't log in", &error), BATON_REFUSED);
+    ck_assert_ptr_nonnull(strstr(error.text, "the service still answers on server01"));
+    story_end(&s);
+}
+END_TEST
+
 START_TEST(the_hold_ends_when_the_holder_can_be_seen_again)
 {
     struct baton_error error;
@@ -2866,6 +2887,7 @@ int main(void)
     tcase_add_test(tc, a_holder_that_will_not_stop_is_fenced_not_trusted);
     tcase_add_test(tc, the_operator_vouches_for_a_node_that_is_switched_off);
     tcase_add_test(tc, a_node_that_is_seen_serving_cannot_be_vouched_out);
+    tcase_add_test(tc, nor_one_that_answers_its_clients_while_nobody_can_log_in);
     tcase_add_test(tc, the_hold_ends_when_the_holder_can_be_seen_again);
     tcase_add_test(tc, a_holder_that_answers_and_did_not_stop_is_asked_again_after_a_minute);
     tcase_add_test(tc, a_holder_that_comes_back_serving_is_asked_afresh);

@@ -1029,7 +1029,7 @@ static void die_and_leave_a_child(void)
         _exit(1);
     }
     if (fork() == 0) {
-        _exit(read(watch, event, sizeof event) < 0);
+        _exit(read(watch, event, sizeof event) < 0 ? 1 : 0);
     }
     _exit(0);
 }
