@@ -2,11 +2,11 @@
 
 #include "process/spawn.h"
 #include "runner/serve.h"
+#include "temporary.h"
 
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <ftw.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -89,14 +89,6 @@ void fixture_up_with_runner(struct fixture *f)
     fixture_begin(f);
 }
 
-static int remove_one(const char *path, const struct stat *info, int kind, struct FTW *at)
-{
-    (void)info;
-    (void)kind;
-    (void)at;
-    return remove(path);
-}
-
 void fixture_down(struct fixture *f)
 {
     siginfo_t info;
@@ -109,7 +101,7 @@ void fixture_down(struct fixture *f)
     ck_assert_msg(
         waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT) != 0 && errno == ECHILD,
         "a child was left behind: %d", (int)info.si_pid);
-    ck_assert_int_eq(nftw(f->dir, remove_one, 16, FTW_DEPTH | FTW_PHYS), 0);
+    ck_assert_msg(temporary_remove(f->dir), "%s can't be removed", f->dir);
     ck_assert_int_eq(descriptors_open(), f->n_descriptors);
 }
 

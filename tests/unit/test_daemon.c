@@ -6,7 +6,6 @@
 #include <check.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <ftw.h>
 #include <signal.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -155,18 +154,10 @@ static void set_up(void)
     setenv("LC_ALL", "C", 1);
 }
 
-static int remove_one(const char *path, const struct stat *status, int kind, struct FTW *where)
-{
-    (void)status;
-    (void)kind;
-    (void)where;
-    return remove(path);
-}
-
 static void tear_down(void)
 {
     close(notify_fd);
-    ck_assert_int_eq(nftw(folder, remove_one, 8, FTW_DEPTH | FTW_PHYS), 0);
+    ck_assert_msg(temporary_remove(folder), "%s can't be removed", folder);
 }
 
 /* ---- Running -------------------------------------------------------------------------- */

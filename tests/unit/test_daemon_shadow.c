@@ -4,7 +4,6 @@
 
 #include <check.h>
 #include <errno.h>
-#include <ftw.h>
 #include <jansson.h>
 #include <signal.h>
 #include <stdbool.h>
@@ -137,18 +136,10 @@ static void set_up(void)
     shadow = start(true);
 }
 
-static int remove_one(const char *path, const struct stat *status, int kind, struct FTW *where)
-{
-    (void)status;
-    (void)kind;
-    (void)where;
-    return remove(path);
-}
-
 static void tear_down(void)
 {
     stop(shadow);
-    ck_assert_int_eq(nftw(folder, remove_one, 8, FTW_DEPTH | FTW_PHYS), 0);
+    ck_assert_msg(temporary_remove(folder), "%s can't be removed", folder);
 }
 
 /* `baton WORDS --socket SOCKET`; what it says goes to `out`. */

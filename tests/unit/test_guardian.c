@@ -2,10 +2,11 @@
  * sanitizer it is the one that ends at its first allocation. */
 #include "lease/guardian/protocol.h"
 
+#include "temporary.h"
+
 #include <check.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <ftw.h>
 #include <sched.h>
 #include <signal.h>
 #include <stdio.h>
@@ -142,14 +143,6 @@ static int end_of(pid_t pid)
     return status;
 }
 
-static int remove_one(const char *path, const struct stat *info, int kind, struct FTW *at)
-{
-    (void)info;
-    (void)kind;
-    (void)at;
-    return remove(path);
-}
-
 static void setup(void)
 {
     const char *tmp = getenv("TMPDIR");
@@ -168,7 +161,7 @@ static void teardown(void)
         waitpid(guardian, NULL, 0);
     }
     /* The process that writes its log may still be at it. */
-    UNTIL(nftw(dir, remove_one, 16, FTW_DEPTH | FTW_PHYS) == 0);
+    ck_assert_msg(temporary_remove(dir), "%s can't be removed", dir);
 }
 
 /* ---- Talking to it ------------------------------------------------------------------- */
