@@ -238,6 +238,9 @@ static bool judge_hold(const json_t *group, struct verdict *verdict)
         SAY(verdict->text, "It can't fail over, the policy is broken: %s.", text_of(hold, "why"));
         SAY(verdict->advice, "Correct %s. Then: baton reload",
             text_of(json_object_get(group, "policy"), "file"));
+    } else if (is(hold, "name", "epoch") && json_is_object(json_object_get(group, "peers"))) {
+        SAY(verdict->text, "It can't fail over: etcd may be an old copy, or another cluster.");
+        SAY(verdict->advice, "Is it the right etcd? Then: baton resume %s", name);
     } else if (is(hold, "name", "epoch")) {
         SAY(verdict->text,
             "It can't fail over: a second batond may be at work, or the state is an old copy.");

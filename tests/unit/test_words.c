@@ -125,6 +125,9 @@ static const struct {
     {HOLD("epoch"),
      {"It can't fail over: a second batond may be at work, or the state is an old copy.\nIs this "
       "the only batond, with the right state? Then: baton resume mail\n"}},
+    {HOLD("epoch") ",'peers':{'self':'server01'}",
+     {"etcd may be an old copy, or another cluster.\nIs it the right etcd? Then: baton resume "
+      "mail"}},
     {HOLD("journal"),
      {"It can't fail over: the reason.\nMake room on the disk of the state directory"}},
     {HOLD("frozen"), {"This is a bug: keep the log and the journal"}},
