@@ -37,10 +37,7 @@ void cli_up(void)
 
 void cli_down(void)
 {
-    char line[128];
-
-    snprintf(line, sizeof line, "rm -rf -- '%s'", folder);
-    ck_assert_int_eq(system(line), 0); /* NOLINT(bugprone-command-processor,cert-env33-c) */
+    ck_assert_msg(temporary_remove(folder), "%s can't be removed", folder);
 }
 
 const char *cli_path(const char *name)

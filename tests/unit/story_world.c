@@ -150,15 +150,12 @@ static void start_world(void)
 
 static void stop_world(void)
 {
-    char command[100];
-
     sshd_kill(&sshd);
     kill(http_server, SIGKILL);
     kill(smtp_server, SIGKILL);
     waitpid(http_server, NULL, 0);
     waitpid(smtp_server, NULL, 0);
-    snprintf(command, sizeof command, "rm -r %s", folder);
-    ck_assert_int_eq(run(command), 0);
+    ck_assert_msg(temporary_remove(folder), "%s can't be removed", folder);
 }
 
 struct answer {
