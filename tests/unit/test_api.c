@@ -5,6 +5,7 @@
 #include "sim_daemon.h"
 #include "temporary.h"
 #include "tls/tls.h"
+#include "world/front.h"
 
 #include <check.h>
 #include <event2/buffer.h>
@@ -20,6 +21,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
+#include <sys/un.h>
+#include <time.h>
 #include <unistd.h>
 
 static struct event_base *base;
@@ -385,6 +389,94 @@ START_TEST(who_says_nothing_is_sent_home)
 }
 END_TEST
 
+/* The clocks of libevent and of the API skip this time, while the groups stand still. */
+static time_t skipped_s;
+
+/* NOLINTNEXTLINE(readability-inconsistent-declaration-parameter-name): libc's are reserved */
+int clock_gettime(clockid_t clock, struct timespec *now)
+{
+    int failed = (int)syscall(SYS_clock_gettime, clock, now);
+
+    now->tv_sec += clock == CLOCK_MONOTONIC || clock == CLOCK_MONOTONIC_COARSE ? skipped_s : 0;
+    return failed;
+}
+
+static struct world_front api_world;
+
+static int64_t api_now_ms(struct world *world)
+{
+    (void)world;
+    return world_now_ms(api_world.behind) + skipped_s * 1000;
+}
+
+static void skip_idle_time(void)
+{
+    skipped_s += API_IDLE_MS / 1000 + 1;
+    event_base_loop(base, EVLOOP_NONBLOCK);
+}
+
+static struct bufferevent *dial_socket(void)
+{
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+
+    snprintf(address.sun_path, sizeof address.sun_path, "%s", path);
+    asked = bufferevent_socket_new(base, -1, BEV_OPT_CLOSE_ON_FREE);
+    ended = false;
+    bufferevent_setcb(asked, NULL, NULL, on_event, NULL);
+    bufferevent_enable(asked, EV_READ | EV_WRITE);
+    ck_assert_int_eq(
+        bufferevent_socket_connect(asked, (struct sockaddr *)&address, sizeof address), 0);
+    return asked;
+}
+
+static const struct {
+    struct bufferevent *(*dial)(void);
+    const char *accept;
+} waiters[] = {
+    {dial, "application/json"},
+    {dial, "application/x-ndjson"},
+    {dial_socket, "application/json"},
+    {dial_socket, "application/x-ndjson"},
+};
+
+START_TEST(a_client_that_waits_for_a_slow_move_is_not_idle)
+{
+    static const char body[] = "{\"wait\":true,\"reason\":\"test\"}";
+    struct bufferevent *stream = waiters[_i].dial();
+    struct evbuffer *input = bufferevent_get_input(stream);
+    char token[TOKEN_TEXT_SIZE];
+    struct baton_error error;
+
+    ck_assert_int_eq(
+        tokens_add(batond->control->tokens, "otto", true, 1, 0, token, &error), BATON_OK);
+    world_front_init(&api_world, batond->control->setup.world);
+    api_world.ops.now_ms = api_now_ms;
+    batond->control->setup.world = &api_world.world;
+    batond->holds = true;
+    evbuffer_add_printf(
+        bufferevent_get_output(stream),
+        "POST /v1/groups/mail/failover HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer %s\r\n"
+        "Accept: %s\r\nContent-Type: application/json\r\nContent-Length: %zu\r\n\r\n%s",
+        token, waiters[_i].accept, strlen(body), body);
+    while (batond->control->clients == NULL && evbuffer_get_length(input) == 0) {
+        event_base_loop(base, EVLOOP_ONCE);
+    }
+    event_base_loop(base, EVLOOP_NONBLOCK);
+    skip_idle_time();
+    sim_daemon_release(batond);
+    while (!ended && evbuffer_search(input, "\"holder\":\"server02\"", 19, NULL).pos < 0) {
+        event_base_loop(base, EVLOOP_ONCE);
+    }
+    ck_assert_msg(!ended, "the connection was closed before the move had ended");
+
+    skip_idle_time(); /* now it is idle */
+    while (!ended) {
+        event_base_loop(base, EVLOOP_ONCE);
+    }
+    bufferevent_free(stream);
+}
+END_TEST
+
 START_TEST(an_answer_to_head_has_no_body_that_the_next_one_begins_with)
 {
     struct bufferevent *stream = dial();
@@ -609,6 +701,9 @@ int main(void)
     tcase_add_test(tests, the_head_of_a_stream_is_no_stream);
     tcase_add_test(tests, metrics_come_piece_by_piece);
     tcase_add_test(tests, who_says_nothing_is_sent_home);
+    tcase_add_loop_test(
+        tests, a_client_that_waits_for_a_slow_move_is_not_idle, 0,
+        sizeof waiters / sizeof waiters[0]);
     tcase_add_test(tests, an_answer_to_head_has_no_body_that_the_next_one_begins_with);
     tcase_add_test(tests, an_alarm_that_is_no_utf8_is_read_to_its_end);
     tcase_add_test(tests, a_token_ends_when_it_was_said_to);

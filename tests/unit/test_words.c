@@ -216,6 +216,7 @@ static const struct {
     "{'ok':true,'rows':[" ROW("step", "'step':'stop','name':'look','attempt':2,'outcome':'fail','text':'asked'") "," ROW("plan-begin", "'plan_kind':'failover','text':'smtp failed'") "," ROW( \
         "plan-end",                                                                                                                                                                            \
         "'plan_kind':'failover','outcome':'done','text':'in 2 s'") "," ROW("transition", "'from':'Active','to':'Degraded'") "," ROW("grant", "'epoch':8,'name':'5f0e'") "]}\n"
+#define ENDS "ends\n" /* in an answer: batond exits after it, and does not just hang up */
 #define MOVE                                                                                       \
     "{'event':'plan','kind':'failover','group':'mail','from':'server01','taker':'server02'}\n"     \
     "{'event':'passed-on','group':'mail','decides':'server02'}\n"                                  \
@@ -249,7 +250,10 @@ static const struct {
      "fail'}\n"
      "{'event':'notice','notice':'hold','time':'noon','group':'mail','text':'no fence'}\n",
      0,
-     {"noon mail probe server01: smtp fail", "noon mail hold: no fence", "batond has ended"}},
+     {"noon mail probe server01: smtp fail", "noon mail hold: no fence", "batond still runs"}},
+    {"status mail --watch", "{'ok':true}\n" ENDS, 0, {"batond has ended; the service has not"}},
+    {"status mail", "", 0, {"batond still runs"}},
+    {"status mail", ENDS, 0, {"batond has ended before it answered"}},
     {"failover mail --wait",
      MOVE "{'ok':true,'holder':'server02','epoch':8,'took_ms':2000}\n",
      0,
@@ -257,9 +261,13 @@ static const struct {
       "answer: server02 would", "1. stop on server01, attempt 2 of 3, 5 ms: exit 1",
       "completed: all of it", "server02 holds mail now, epoch 8, after 2 s"}},
     {"failover mail --wait",
+     MOVE ENDS,
+     200,
+     {"batond has ended before the command was complete. A move that was under way is resumed"}},
+    {"failover mail --wait",
      MOVE,
      200,
-     {"batond ended while the move was under way. Nothing is lost"}},
+     {"batond still runs, and what has begun goes on. See: baton status mail"}},
     {"failover mail",
      "{'ok':true,'passed_on':true,'decides':'server02'}\n",
      0,
@@ -329,6 +337,8 @@ static const struct {
 
 /* ---- A batond that has one answer ---------------------------------------------------------- */
 
+#define HTTP_OK "HTTP/1.0 200 OK\r\n\r\n"
+
 static void serve(int listener, const char *answer)
 {
     char request[4096];
@@ -337,17 +347,18 @@ static void serve(int listener, const char *answer)
     for (;;) {
         int fd = accept(listener, NULL, NULL);
         ssize_t len = read(fd, request, sizeof request);
+        bool health = len > 0 && memmem(request, (size_t)len, "/healthz", 8) != NULL;
+        const char *text = health ? HTTP_OK "{\"ok\":true}\n" : answer;
 
-        /* It ends when the history is followed. */
-        if (len > 0 && (memmem(request, (size_t)len, "after=", 6) != NULL ||
-                        write(fd, answer, strlen(answer)) < 0)) {
+        /* It also ends when the history is followed. */
+        if ((health && strstr(answer, ENDS) != NULL) ||
+            (len > 0 && (memmem(request, (size_t)len, "after=", 6) != NULL ||
+                         write(fd, text, strlen(text)) < 0))) {
             _exit(1);
         }
         close(fd);
     }
 }
-
-#define HTTP_OK "HTTP/1.0 200 OK\r\n\r\n"
 
 static void answer_with(const char *head, const char *text)
 {

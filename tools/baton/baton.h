@@ -150,8 +150,11 @@ json_t *client_ask_within(const struct args *args, json_t *request, int timeout_
 
 /* Print an answer's error, or with --json the answer. Returns the exit code. */
 int client_refused(const struct args *args, const json_t *answer);
-/* A daemon that says nothing, or stopped in the middle. Returns the exit code. */
-int client_silent(const struct args *args, bool gone);
+/* Report that the connection was closed, after checking whether batond has ended. `if_ended`
+ * completes the sentence "batond has ended". Returns the exit code. */
+int client_disconnected(const struct args *args, const struct client *client, const char *if_ended);
+/* Report that no answer came; `gone` is that of client_next. Returns the exit code. */
+int client_silent(const struct args *args, const struct client *client, bool gone);
 
 /* ---- print.c -------------------------------------------------------------------------- */
 

@@ -15,8 +15,9 @@
 #define UNTAKEN_MAX    (64 << 20) /* bytes: 5000 rows of the history are some 3 MiB */
 
 struct client {
-    int fd;    /* libcurl's; -1: it has none */
-    uid_t uid; /* of batond */
+    int fd;             /* libcurl's; -1: it has none */
+    const char *socket; /* borrowed from the arguments */
+    struct ucred batond;
     CURLM *multi;
     CURL *easy;
     struct curl_slist *headers;
@@ -114,27 +115,25 @@ static int close_socket(void *arg, curl_socket_t fd)
     return close(fd);
 }
 
-struct client *client_open(const struct args *args)
+/* NULL with errno. */
+static struct client *client_new(const char *socket)
 {
     struct client *client;
     struct ucred peer;
 
-    if (!knock(args->socket, &peer)) {
-        int why = errno;
-
-        unreachable(args, why);
-        errno = why;
+    if (!knock(socket, &peer)) {
         return NULL;
     }
     client = calloc(1, sizeof *client);
     client->fd = -1;
-    client->uid = peer.uid;
+    client->socket = socket;
+    client->batond = peer;
     client->multi = curl_multi_init();
     client->easy = curl_easy_init();
     client->headers = curl_slist_append(NULL, "Accept: application/x-ndjson, */*");
     curl_slist_append(client->headers, "Content-Type: application/json");
     curl_easy_setopt(client->easy, CURLOPT_HTTPHEADER, client->headers);
-    curl_easy_setopt(client->easy, CURLOPT_UNIX_SOCKET_PATH, args->socket);
+    curl_easy_setopt(client->easy, CURLOPT_UNIX_SOCKET_PATH, socket);
     curl_easy_setopt(client->easy, CURLOPT_PROXY, "");
     curl_easy_setopt(client->easy, CURLOPT_PATH_AS_IS, 1L);
     curl_easy_setopt(client->easy, CURLOPT_SOCKOPTFUNCTION, on_socket_made);
@@ -143,6 +142,18 @@ struct client *client_open(const struct args *args)
     curl_easy_setopt(client->easy, CURLOPT_CLOSESOCKETDATA, client);
     curl_easy_setopt(client->easy, CURLOPT_WRITEFUNCTION, keep_bytes);
     curl_easy_setopt(client->easy, CURLOPT_WRITEDATA, client);
+    return client;
+}
+
+struct client *client_open(const struct args *args)
+{
+    struct client *client = client_new(args->socket);
+    int why = errno;
+
+    if (client == NULL) {
+        unreachable(args, why);
+    }
+    errno = why;
     return client;
 }
 
@@ -164,7 +175,7 @@ int client_fd(const struct client *client)
 
 uid_t client_uid(const struct client *client)
 {
-    return client->uid;
+    return client->batond.uid;
 }
 
 /* ---- A request -------------------------------------------------------------------------- */
@@ -360,13 +371,44 @@ int client_refused(const struct args *args, const json_t *answer)
     return strcmp(text_at(error, "code"), "unreachable") == 0 ? BATON_UNREACHABLE : BATON_NO;
 }
 
-int client_silent(const struct args *args, bool gone)
+/* A process that is exiting may still accept a connection, so the test is a whole request. */
+static bool has_batond_ended(const struct client *client)
 {
+    struct client *second = client_new(client->socket);
+    bool ended = true;
+
+    if (second == NULL) {
+        return errno == ENOENT || errno == ECONNREFUSED;
+    }
+    if (second->batond.pid == client->batond.pid) {
+        json_decref(client_say(second, client_request("GET /healthz", NULL), ANSWER_MS, &ended));
+    }
+    client_close(second);
+    return ended;
+}
+
+int client_disconnected(const struct args *args, const struct client *client, const char *if_ended)
+{
+    const char *group = args->of_group ? args_group(args) : NULL;
+
+    if (has_batond_ended(client)) {
+        return print_error(args, BATON_UNREACHABLE, "unreachable", "batond has ended%s", if_ended);
+    }
     return print_error(
         args, BATON_UNREACHABLE, "unreachable",
-        gone ? "batond closed the connection before it answered; did it end? See: "
-               "journalctl -u batond"
-             : "batond at the socket does not answer in time; see: journalctl -u batond");
+        "the connection to batond was closed, but batond still runs, and what has begun goes on. "
+        "See: baton status%s%s",
+        group != NULL ? " " : "", group != NULL ? group : "");
+}
+
+int client_silent(const struct args *args, const struct client *client, bool gone)
+{
+    if (gone) {
+        return client_disconnected(args, client, " before it answered; see: journalctl -u batond");
+    }
+    return print_error(
+        args, BATON_UNREACHABLE, "unreachable",
+        "batond at the socket does not answer in time; see: journalctl -u batond");
 }
 
 json_t *client_say(struct client *client, json_t *request, int timeout_ms, bool *gone)
@@ -414,11 +456,12 @@ json_t *client_ask_within(const struct args *args, json_t *request, int timeout_
         return NULL;
     }
     answer = client_say(client, request, timeout_ms, &gone);
-    client_close(client);
     if (answer == NULL) {
-        *code = client_silent(args, gone);
+        *code = client_silent(args, client, gone);
+        client_close(client);
         return NULL;
     }
+    client_close(client);
     if (!bool_at(answer, "ok")) {
         *code = client_refused(args, answer);
         json_decref(answer);

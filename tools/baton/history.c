@@ -256,6 +256,7 @@ static int history_follow(const struct args *args, int64_t last)
 {
     struct client *client = client_open(args);
     bool gone = false;
+    int code = BATON_DONE;
 
     if (client == NULL) {
         return BATON_UNREACHABLE;
@@ -265,6 +266,7 @@ static int history_follow(const struct args *args, int64_t last)
             client, history_request(args, &(struct span){0}, last), CLIENT_FOR_EVER, &gone);
 
         if (answer == NULL) {
+            code = client_disconnected(args, client, "; the service has not");
             break;
         }
         last = print_rows(args, json_object_get(answer, "rows"), last);
@@ -272,8 +274,7 @@ static int history_follow(const struct args *args, int64_t last)
         poll(NULL, 0, FOLLOW_MS);
     }
     client_close(client);
-    return print_error(
-        args, BATON_UNREACHABLE, "unreachable", "batond has ended; the service has not");
+    return code;
 }
 
 /* False where it is no time; said. */

@@ -148,11 +148,10 @@ int move_follow(const struct args *args, json_t *request)
                 "stopped watching; what has begun goes on. See: baton status %s --watch",
                 args->word[0]);
         } else if (line == NULL && gone) {
-            code = print_error(
-                args, BATON_UNREACHABLE, "unreachable",
-                "batond ended while the move was under way. Nothing is lost: it is resumed or "
-                "undone when batond starts again; see baton status %s",
-                args->word[0]);
+            code = client_disconnected(
+                args, client,
+                " before the command was complete. A move that was under way is resumed or undone "
+                "when batond starts again; see: baton status");
         } else if (json_object_get(line, "ok") != NULL) {
             code = print_verdict(args, line);
         } else if (line != NULL && args->json) {

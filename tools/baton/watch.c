@@ -13,13 +13,14 @@
 /* What the screen shows. batond may end and come back meanwhile. */
 struct watch {
     const struct args *args;
-    struct client *events; /* NULL: batond is gone */
+    struct client *events; /* NULL: not connected */
     struct client *client; /* for questions; there as long as `events` is */
     json_t *status, *rows; /* its last answers */
     char refused[256];     /* what it said in the place of one */
     int64_t answered_ms, asked_ms;
     bool waits;     /* for an answer */
     bool news, old; /* something happened; the rows are of before */
+    bool ended;     /* nobody listened on the socket at the last attempt to connect */
     bool help;
     int top; /* the first line that is shown */
 };
@@ -46,7 +47,7 @@ static bool begin_watch(const struct args *args, struct client *client, int *cod
     answer = client_next(client, 10000, &gone);
     good = bool_at(answer, "ok");
     if (answer == NULL) {
-        *code = client_silent(args, gone);
+        *code = client_silent(args, client, gone);
     } else if (!good) {
         *code = client_refused(args, answer);
     }
@@ -78,8 +79,7 @@ static int stream(const struct args *args, struct client *client)
         json_t *line = client_next(client, CLIENT_FOR_EVER, &gone);
 
         if (line == NULL && gone) {
-            return print_error(
-                args, BATON_UNREACHABLE, "unreachable", "batond has ended; the service has not");
+            return client_disconnected(args, client, "; the service has not");
         }
         if (json_object_get(line, "event") != NULL) { /* not how a group stands */
             print_event(args, line);
@@ -122,6 +122,7 @@ static void lose(struct watch *watch)
     client_close(watch->client);
     watch->events = watch->client = NULL;
     watch->waits = false;
+    watch->news = true; /* connect again at once: batond may only have closed the connection */
 }
 
 /* False if batond is not there. */
@@ -146,8 +147,10 @@ static void watch_ask(struct watch *watch, int64_t now_ms)
         return;
     }
     watch->asked_ms = now_ms;
-    if (!watch_connect(watch)) {
+    watch->ended = !watch_connect(watch);
+    if (watch->ended) {
         lose(watch);
+        watch->news = false;
         return;
     }
     if (watch->old) {
@@ -202,12 +205,11 @@ static void print_silence(FILE *out, const struct watch *watch, int64_t now_ms)
 
     if (watch->refused[0] != '\0') {
         fprintf(out, "%s%s%s\n\n", print_colour("fail"), watch->refused, print_plain());
-    } else if (watch->client == NULL || silent_ms > PATIENCE_MS) {
+    } else if (watch->ended || silent_ms > PATIENCE_MS) {
         fprintf(
             out, "%sbatond %s%s. This status is from %s ago. %s See: systemctl status batond\n\n",
-            print_colour("fail"), watch->client == NULL ? "has ended" : "does not answer",
-            print_plain(), date_span(silent_ms / 1000 * 1000, age, sizeof age),
-            without_batond(watch->status));
+            print_colour("fail"), watch->ended ? "has ended" : "does not answer", print_plain(),
+            date_span(silent_ms / 1000 * 1000, age, sizeof age), without_batond(watch->status));
     }
 }
 

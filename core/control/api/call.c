@@ -11,19 +11,42 @@
 
 /* ---- Answers ---------------------------------------------------------------------------- */
 
-/* What all answers have at their top; the next request may take its time. */
+static const struct timeval idle = {API_IDLE_MS / 1000, 0};
+
+static void start_idle_time(struct evhttp_request *request)
+{
+    struct api_visit *visit = api_visit_of(request);
+
+    if (visit != NULL) {
+        api_visit_answered(visit);
+    }
+}
+
+static void on_answer_sent(struct evhttp_request *request, void *unused)
+{
+    (void)unused;
+    bufferevent_set_timeouts(
+        evhttp_connection_get_bufferevent(evhttp_request_get_connection(request)), &idle, &idle);
+    start_idle_time(request);
+}
+
+void api_suspend_idle_timeout(struct evhttp_request *request)
+{
+    bufferevent_set_timeouts(
+        evhttp_connection_get_bufferevent(evhttp_request_get_connection(request)), NULL, &idle);
+    evhttp_request_set_on_complete_cb(request, on_answer_sent, NULL);
+    api_visit_asked(api_visit_of(request));
+}
+
+/* Adds the headers that all answers have. */
 static void call_begin(struct evhttp_request *request, const char *type)
 {
     struct evkeyvalq *headers = evhttp_request_get_output_headers(request);
-    struct api_visit *visit = api_visit_of(request);
 
     evhttp_add_header(headers, "Content-Type", type);
     evhttp_add_header(headers, "X-Content-Type-Options", "nosniff");
     if (evhttp_find_header(headers, "Cache-Control") == NULL) {
         evhttp_add_header(headers, "Cache-Control", "no-store");
-    }
-    if (visit != NULL) {
-        api_visit_answered(visit);
     }
 }
 
@@ -35,6 +58,7 @@ static void call_end(
     struct evhttp_connection *connection = evhttp_request_get_connection(request);
 
     call_begin(request, type);
+    start_idle_time(request); /* also for a client that reads the answer byte by byte */
     evhttp_send_reply(request, status, NULL, wanted ? body : NULL);
     if (connection != NULL) { /* once more: evhttp does not notice if the kernel refuses */
         bufferevent_enable(evhttp_connection_get_bufferevent(connection), EV_WRITE);

@@ -155,6 +155,11 @@ void api_key_forget(struct api *api, struct evhttp_request *request);
 /* Where a request comes from: an address, never NULL. */
 const char *api_from(struct evhttp_request *request);
 
+/* A client that waits for its answer is not idle: the connection stays open until the whole answer
+ * has been sent, unless the client stops reading for API_IDLE_MS. Call it first for each request.
+ */
+void api_suspend_idle_timeout(struct evhttp_request *request);
+
 /* Answer at once. `answer` is taken. `status` 0: as the answer's "ok" and error say. */
 void api_answer(struct evhttp_request *request, int status, json_t *answer);
 void api_refuse(
@@ -162,7 +167,7 @@ void api_refuse(
     __attribute__((format(printf, 4, 5)));
 void api_answer_bytes(
     struct evhttp_request *request, int status, const char *type, const void *bytes, size_t len);
-/* 200, and what follows is said in chunks: all of them within API_IDLE_MS. */
+/* 200, and the body follows in chunks, with pauses of any length between them. */
 void api_answer_begin(struct evhttp_request *request, const char *type);
 
 /* A part of the web page, where `path` names one. */

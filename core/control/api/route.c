@@ -305,7 +305,7 @@ void api_route(struct evhttp_request *request, void *arg)
     char path[512];
 
     TAILQ_INIT(&way.query);
-    api_visit_asked(api_visit_of(request));
+    api_suspend_idle_timeout(request);
     if (pay(&way) && read_uri(&way, path, sizeof path) && !api_page(request, path)) {
         way.route = find_route(&way, path);
         if (way.route != NULL && let_in(&way)) {
