@@ -553,7 +553,8 @@ function ping(request) end
 function mail(request) end
 
 ---@class AddressRequest
----@field op "add"|"delete"|"present"|"announce"
+---@field op "add"|"delete"|"present"|"announce"|"unique"  unique fails if another machine answers for the address;
+---   `out` is then its MAC address
 ---@field node Node          any but a Windows one
 ---@field interface? string  the group's if missing
 ---@field address? string    the group's first floating address if missing

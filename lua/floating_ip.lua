@@ -1,8 +1,8 @@
 --- The floating addresses: take them, give them up, see where they are.
 --
 -- On nodes that are reached by ssh this is done with iproute2's `ip`, of which one is left running
--- there, and announced with `arping` (Debian: iputils-arping) or, for IPv6, `ndptool`
--- (libndp-tools). A missing one does not stop the move: neighbours then notice it a little later.
+-- there, and announced by a small perl program. Without perl, `arping` or `ndptool` is used. If they
+-- are missing too, the move goes on, and the neighbours notice it later.
 -- On a local node the daemon does it itself through netlink.
 --
 -- Each function is for all addresses of the configuration, unless its options name one. It takes them
@@ -145,21 +145,10 @@ function floating_ip.probe(spec, options)
     return probe.custom(fields)
 end
 
--- $1: an IPv6 address, $2: its interface. Ends as `arping -D` does. The node hears its own answer, too.
-local NEIGHBOURS = [[
-for mac in $(ndisc6 -q -m -n -r 1 -w 1000 "$1" "$2" 2>/dev/null); do
-    ip -o link show dev "$2" | grep -qi "$mac" || { echo "[$mac]"; exit 1; }
-done]]
-
--- Who else answers for it? arping asks as a machine does that wants to take it, and hears no own answer.
+-- The MAC address of another machine that answers for the address. nil also if the node could not ask.
 local function another_has(node, place)
-    local six = place.ip:find(":", 1, true)
-    local result = node:exec {
-        command = six and remote.shell(NEIGHBOURS, place.ip, place.interface)
-            or remote.as_root { "arping", "-D", "-c", "1", "-w", "1", "-I", place.interface, place.ip },
-        asks = #own > 1 and ("address:%s.free"):format(place.ip) or "address.free", timeout = 4,
-    }
-    return result.failed and result.code == 1 and (result.out:match "%[([%x:]+)%]" or "another machine") or nil
+    local result = run(node, "unique", place, { deadline = 4 })
+    return result.failed and (result.out:match "[%x:]+" or "another machine") or nil
 end
 
 local function taken_by(mac, place)

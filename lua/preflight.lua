@@ -229,29 +229,77 @@ local addresses = {
     end,
 }
 
--- Without it the neighbours ask the old server for up to a minute, and the move may fail for that. A
--- node that is no ssh's has a Baton, which tells them itself.
+-- $1: the tool that is used without perl.
+local ANNOUNCER = 'command -v perl || command -v "$1" || exit 3'
+
+-- Without an announcement the neighbours send to the old server for up to a minute, and the move may fail.
+-- A node that is not reached by ssh has a batond, which announces by itself.
 local announced = {
     name = "announced", title = "a move of the clients' address can be announced",
     run = function(node)
         if node.transport ~= "ssh" then
             return true, "by batond"
         end
-        local found = {}
+        local checked = {}
         for _, one in ipairs(group.addresses) do
-            local six = one.ip:find(":", 1, true)
-            local tool, package = six and "ndptool" or "arping", six and "libndp-tools" or "iputils-arping"
-            if not found[tool] then
-                local command = { "sh", "-c", 'command -v "$1" || exit 3', "sh", tool }
-                local so, detail = remote.answer(node:exec { command = command, timeout = 20 }, NO,
-                    { yes = tool, no = tool .. " is not installed" })
+            local tool = one.ip:find(":", 1, true) and "ndptool" or "arping"
+            if not checked[tool] then
+                local so, detail = remote.answer(node:exec { command = remote.shell(ANNOUNCER, tool), timeout = 20 },
+                    NO, { yes = "", no = ("neither perl nor %s is installed"):format(tool) })
                 if not so then
-                    return so, detail, so == false and ("on %s: apt install %s"):format(node.name, package) or nil
+                    return so, detail, so == false and ("on %s: install perl"):format(node.name) or nil
                 end
-                found[tool], found[#found + 1] = true, tool
+                checked[tool] = true
             end
         end
-        return true, "by " .. table.concat(found, " and ")
+        return true, "a program for it is installed"
+    end,
+}
+
+local function ipv4_number(ip)
+    local a, b, c, d = ip:match "^(%d+)%.(%d+)%.(%d+)%.(%d+)$"
+    return a and tonumber(a) << 24 | tonumber(b) << 16 | tonumber(c) << 8 | tonumber(d)
+end
+
+-- Returns the problem and the advice if the address `floating` would be the source in the network of another
+-- address on its interface. Linux takes the source from the narrowest network, and there from the first address.
+local function find_source_problem(node, floating, listing)
+    local length = tonumber(floating.cidr:match "/(%d+)" or 32)
+    local is_first = false
+    for name, ip, digits, rest in listing:gmatch "%d+: (%S+)%s+inet ([%d.]+)/(%d+)([^\n]*)" do
+        local own_length, differing_bits = tonumber(digits), ipv4_number(ip) ~ ipv4_number(floating.ip)
+        local overlaps = name == floating.interface and math.max(length, own_length) < 32
+            and differing_bits >> 32 - math.min(length, own_length) == 0
+        if ip == floating.ip then
+            is_first = overlaps and not rest:find(" secondary ", 1, true)
+        elseif overlaps and length ~= own_length then
+            return ("%s overlaps the network of %s/%d"):format(floating.cidr, ip, own_length),
+                ('write ip="%s/%d" in <address>')
+                    :format(floating.ip, differing_bits >> 32 - own_length == 0 and own_length or 32)
+        elseif overlaps and is_first and ip == node.address then
+            return ("%s was added before %s"):format(floating.ip, ip), "move the group away and back: baton failover"
+        end
+    end
+end
+
+-- Connections from a floating address break when it moves, and peers that check the source refuse them. Baton
+-- deprecates an IPv6 address. IPv4 has no such flag: there the prefix length and the order decide.
+local source = {
+    name = "source-address", title = "outgoing connections use the server's own address",
+    run = function(node)
+        local result = node:exec { command = remote.shell "ip -o -4 address show", timeout = 20 }
+        if not result.ok then
+            return remote.unanswered(result)
+        end
+        for _, one in ipairs(group.addresses) do
+            if ipv4_number(one.ip) then
+                local problem, advice = find_source_problem(node, one, result.out)
+                if problem then
+                    return false, problem .. ", so it becomes the source of outgoing connections", advice
+                end
+            end
+        end
+        return true, "no floating address takes its place"
     end,
 }
 
@@ -360,6 +408,9 @@ function preflight.checks(spec, tools)
     end
     if group.floating and group.interface and are_entered_by_ssh() then
         list[#list + 1] = check(announced)
+    end
+    if group.floating and group.interface and not are_all_windows() then
+        list[#list + 1] = check(source)
     end
     if #group.addresses > 1 and group.interface and not are_all_windows() then
         list[#list + 1] = check(can_take)

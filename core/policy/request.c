@@ -341,7 +341,7 @@ void request_register(lua_State *L)
 
 static void read_address(lua_State *L, int index, struct world_request *request)
 {
-    static const char *const ops[] = {"add", "delete", "present", "announce", NULL};
+    static const char *const ops[] = {"add", "delete", "present", "announce", "unique", NULL};
     const struct site *site = host_policy(L)->site;
 
     request->timeout_ms = seconds_ms(L, index, "timeout", 5);

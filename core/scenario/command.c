@@ -142,18 +142,6 @@ static void put_argv(struct line *line, const char *const *argv)
     }
 }
 
-/* Neighbours are told by a program of its own; see core/world/live/address_far.c. */
-static void print_announce(struct line *line, const char *address, const char *interface)
-{
-    bool six = strchr(address, ':') != NULL;
-    const char *const arping[] = {"arping", "-q", "-U",      "-c",    "1", "-w",
-                                  "1",      "-I", interface, address, NULL};
-    const char *const ndptool[] = {"ndptool", "-t", "na",    "-U",   "-i",
-                                   interface, "-T", address, "send", NULL};
-
-    put_argv(line, six ? ndptool : arping);
-}
-
 static void print_address(struct line *line, const struct world_request *request)
 {
     const char *full = request->u.address.address, *interface = request->u.address.interface;
@@ -167,7 +155,7 @@ static void print_address(struct line *line, const struct world_request *request
     case WORLD_ADDRESS_ADD:
         put_argv(line, (const char *const[]){"ip", "address", "add", full, "dev", interface, NULL});
         if (strchr(address, ':') != NULL) {
-            put_word(line, "nodad");
+            put_argv(line, (const char *const[]){"nodad", "preferred_lft", "0", NULL});
         }
         break;
     case WORLD_ADDRESS_DELETE:
@@ -177,7 +165,10 @@ static void print_address(struct line *line, const struct world_request *request
         put_argv(line, (const char *const[]){"ip", "address", "show", "to", address, NULL});
         break;
     case WORLD_ADDRESS_ANNOUNCE:
-        print_announce(line, address, interface);
+        put_argv(line, (const char *const[]){"baton-announce", interface, address, NULL});
+        break;
+    case WORLD_ADDRESS_UNIQUE:
+        put_argv(line, (const char *const[]){"baton-probe", interface, address, NULL});
         break;
     }
 }
@@ -261,6 +252,7 @@ uint64_t command_hash(const struct world_request *request, int node)
         }
     } else if (request->kind == WORLD_ADDRESS) {
         hash = mix_text(hash, request->u.address.address);
+        hash = mix_text(hash, request->u.address.op == WORLD_ADDRESS_UNIQUE ? "unique" : "");
     } else if (request->kind == WORLD_HTTP) {
         hash = mix_text(mix_text(hash, request->u.http.method), request->u.http.url);
     }

@@ -138,10 +138,11 @@ enum world_tls {
     WORLD_TLS
 };
 enum world_address_op {
-    WORLD_ADDRESS_ADD = 0, /* add (an address that is there already is fine) and announce */
-    WORLD_ADDRESS_DELETE,  /* gone already is fine */
-    WORLD_ADDRESS_PRESENT, /* WORLD_OK: there; WORLD_FAIL: not there */
-    WORLD_ADDRESS_ANNOUNCE,
+    WORLD_ADDRESS_ADD = 0,  /* add (an address that is there already is fine) and announce */
+    WORLD_ADDRESS_DELETE,   /* gone already is fine */
+    WORLD_ADDRESS_PRESENT,  /* WORLD_OK: there; WORLD_FAIL: not there */
+    WORLD_ADDRESS_ANNOUNCE, /* only if the node has it */
+    WORLD_ADDRESS_UNIQUE, /* WORLD_FAIL: another machine answers for it; `out` is its MAC address */
 };
 
 struct world_pair {

@@ -66,7 +66,7 @@ make_image() {
     layer image "$debian" && mkdir "$image/packages" && cp "$packages"/baton*.deb "$image/packages" &&
         cp /etc/resolv.conf "$image/etc/" &&
         chroot "$image" sh -ec 'apt-get update
-            apt-get install -y --download-only /packages/*.deb redis-server iputils-arping
+            apt-get install -y --download-only /packages/*.deb redis-server
             useradd -m -s /bin/bash -G sudo alice; echo "alice:$1" | chpasswd
             rm /etc/resolv.conf /etc/ssh/ssh_host_*; : >/etc/machine-id' sh $password && umount "$image"
 }

@@ -8,7 +8,7 @@ set -u
 build=$(cd "${1:-build}" && pwd) || exit 2
 root=$(cd "$(dirname "$0")/../.." && pwd)
 # shellcheck source=tests/able
-. "$root/tests/able" namespaces sshd ssh-keyscan sudo expect socat arping jq
+. "$root/tests/able" namespaces sshd ssh-keyscan sudo expect socat jq
 if [ -z "${BATON_NEW_WORK:-}" ]; then
     work=$(mktemp -d "${TMPDIR:-/tmp}/baton-asks.XXXXXX") || exit 2
     trap 'rmdir "$work"' EXIT

@@ -7,7 +7,7 @@ set -u
 
 LAB_BUILD=$(cd "$1" && pwd) || exit 2
 # shellcheck source=tests/able
-. "$(dirname "$0")/../able" namespaces jq postfix dovecot sshd arping ndptool ndisc6
+. "$(dirname "$0")/../able" namespaces jq postfix dovecot sshd
 # shellcheck source=tests/live/lab
 . "$(dirname "$0")/lab"
 # shellcheck source=tests/live/lab-baton

@@ -355,6 +355,32 @@ test("a group needs no floating address to be ready", function()
         { true, "10.9.0.100, and 2 server addresses" })
 end)
 
+test("an IPv4 floating address must not become the source of outgoing connections", function()
+    local function check(floating, ...)
+        local host = minihost.new { group = { floating = floating, interface = "eth0" } }
+        local lines = {}
+        for i, address in ipairs { ... } do
+            lines[i] = ("2: eth0    inet %s scope global %s eth0\n"):format(address:match "(%S+) ?(.*)")
+        end
+        host.node("server01", { address = "10.9.0.1" })
+        for _, one in ipairs(host.require "preflight".checks({}, {})) do
+            if one.name == "source-address" then
+                local so, _, advice = one.run { address = "10.9.0.1",
+                    exec = function() return { ok = true, out = table.concat(lines) } end }
+                return so or advice
+            end
+        end
+    end
+    equal(check("10.9.0.100/24", "10.9.0.1/24", "10.9.0.100/24 secondary"), true)
+    equal(check("10.9.0.100/32", "10.9.0.100/32", "10.9.0.1/24"), true)
+    equal(check("10.9.1.100/24", "10.9.1.100/24", "10.9.0.1/24"), true)
+    equal(check("fd00::100/64", "10.9.0.1/24"), true)
+    equal(check("10.9.0.100/25", "10.9.0.1/24"), 'write ip="10.9.0.100/24" in <address>')
+    equal(check("10.9.1.100/16", "10.9.0.1/24"), 'write ip="10.9.1.100/32" in <address>')
+    equal(check("10.9.0.100/24", "10.9.0.100/24", "10.9.0.1/24 secondary"),
+        "move the group away and back: baton failover")
+end)
+
 test("no two servers have the same address", function()
     local so, why = addresses_of({}, "10.9.0.1", "10.9.0.1")
     equal({ so, why }, { false, "10.9.0.1 is the address of server02 and of server01" })

@@ -90,6 +90,7 @@ static void up(void)
     skipped = !netns_enter(true);
     if (!skipped) {
         far_up();
+        ck_assert_int_eq(run("echo 1 >/proc/sys/net/ipv4/ip_nonlocal_bind"), 0);
         ck_assert_int_eq(run("ip link add va type veth peer name vb netns %d", (int)far), 0);
         ck_assert_int_eq(run("ip link set va up"), 0);
         ck_assert_int_eq(
@@ -410,8 +411,6 @@ START_TEST(a_removed_address_is_not_announced_any_more)
     if (skipped) {
         return;
     }
-    /* Where any address can be bound to, only the removal itself tells. */
-    ck_assert_int_eq(run("echo 1 >/proc/sys/net/ipv4/ip_nonlocal_bind"), 0);
     ear_up(&ear);
     ask(WORLD_ADDRESS_ADD, FOUR);
     ask(WORLD_ADDRESS_DELETE, FOUR);

@@ -1,4 +1,4 @@
-/* A node that is reached by ssh, and its addresses: sshd, ip and arping are real, in a network
+/* A node that is reached by ssh, and its addresses: sshd, ip and perl are real, in a network
  * namespace of the test's own. */
 #include "live_fixture.h"
 #include "live_server.h"
@@ -8,7 +8,6 @@
 #include <linux/if_packet.h>
 #include <net/ethernet.h>
 #include <net/if.h>
-#include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -90,21 +89,13 @@ static void look_until_master(void)
     fixture_until(&f, has_master, NULL);
 }
 
-/* Who has no ndptool is told so. */
-static const char *note(const char *full)
-{
-    return strchr(full, ':') == NULL || output("command -v ndptool")[0] != '\0'
-               ? ""
-               : ": ndptool (libndp-tools) is not installed: neighbours notice it late";
-}
-
 static void comes_and_goes(const char *full, const char *there)
 {
     char plain[64], wanted[160];
 
     snprintf(plain, sizeof plain, "%.*s", (int)strcspn(full, "/"), full);
     ask_of(WORLD_ADDRESS_ADD, "va", full);
-    snprintf(wanted, sizeof wanted, "%s is announced on va on server01%s", plain, note(full));
+    snprintf(wanted, sizeof wanted, "%s is announced on va on server01", plain);
     says(WORLD_OK, wanted);
     ck_assert_ptr_nonnull(strstr(output("ip -o address show dev va"), there));
     ck_assert_ptr_null(strstr(output("ip -o address show dev va to fd00:9::100"), "tentative"));
@@ -368,40 +359,6 @@ START_TEST(neighbours_are_told)
 }
 END_TEST
 
-/* The server has nothing but a program of this name that fails. */
-static void take_away(const char *program)
-{
-    char command[128];
-
-    ck_assert_int_eq(unshare(CLONE_NEWNS), 0);
-    snprintf(
-        command, sizeof command,
-        "mount --make-rprivate / && mount --bind /bin/false $(command -v %s)", program);
-    output(command);
-    sshd_kill(&sshd);
-    sshd_begin(&sshd, "host");
-}
-
-START_TEST(neighbours_are_told_by_perl_alone_and_by_arping_alone)
-{
-    struct sockaddr_ll vb = {.sll_family = AF_PACKET, .sll_protocol = htons(ETH_P_ARP)};
-    int ear;
-
-    if (skipped) {
-        return;
-    }
-    take_away(_i == 0 ? "arping" : "perl");
-    ear = socket(AF_PACKET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    vb.sll_ifindex = (int)if_nametoindex("vb");
-    ck_assert_int_eq(bind(ear, (struct sockaddr *)&vb, sizeof vb), 0);
-    look_until_master();
-    ask_of(WORLD_ADDRESS_ADD, "va", FOUR);
-    says(WORLD_OK, "10.9.0.100 is announced on va on server01");
-    fixture_until(&f, has_heard, &ear);
-    close(ear);
-}
-END_TEST
-
 /* A move would stand still for as long as neighbours are told. */
 START_TEST(nobody_waits_until_neighbours_have_been_told)
 {
@@ -410,7 +367,7 @@ START_TEST(nobody_waits_until_neighbours_have_been_told)
     }
     ask_of(WORLD_ADDRESS_ADD, "va", FOUR); /* by an ssh of its own */
     says(WORLD_OK, "10.9.0.100 is announced on va on server01");
-    ck_assert_str_ne(output("pgrep --ns $$ --nslist net -f 'tool=[a]rping'"), "");
+    ck_assert_str_ne(output("pgrep --ns $$ --nslist net -f '^baton-announce'"), "");
 }
 END_TEST
 
@@ -438,7 +395,6 @@ static Suite *suite(void)
     tcase_add_test(c, a_node_that_hangs_in_mid_answer_is_given_up);
     tcase_add_test(c, an_address_that_is_there_is_seen_each_time);
     tcase_add_test(c, neighbours_are_told);
-    tcase_add_loop_test(c, neighbours_are_told_by_perl_alone_and_by_arping_alone, 0, 2);
     tcase_add_test(c, nobody_waits_until_neighbours_have_been_told);
     suite_add_tcase(s, c);
     return s;

@@ -944,7 +944,8 @@ START_TEST(the_address_goes_last_whatever_the_commands_said)
        "dev gd0 && "
        "ip addr add 10.9.8.100/24 dev gd0 && ip addr add 10.9.8.100/32 dev gd0 && "
        "ip addr add fd09::100/64 dev gd0 nodad && ip addr add 10.9.7.100/24 dev gd1 && "
-       "ip addr add fd07::100/64 dev gd1 nodad");
+       "ip addr add fd07::100/112 dev gd1 nodad && ip addr add 10.9.7.101/24 dev gd1 && "
+       "echo 0 | tee /proc/sys/net/ipv4/conf/*/promote_secondaries >/dev/null");
     fd = dial_up();
     ck_assert(guardian_request_begin(&request, GUARDIAN_SETUP, ++number, "mail"));
     request.budget_ms = 20000;
@@ -969,6 +970,7 @@ START_TEST(the_address_goes_last_whatever_the_commands_said)
     sh("! ip -o addr show dev gd0 | grep -q '10.9.8.100\\|fd09::100'");
     sh("! ip -o addr show dev gd1 | grep -q '10.9.7.100\\|fd07::100'");
     sh("ip -o addr show dev gd0 | grep -q 10.9.8.1/24");
+    sh("ip -o addr show dev gd1 | grep -q 10.9.7.101/24"); /* a secondary of one that has gone */
     close(fd);
 }
 END_TEST

@@ -311,14 +311,14 @@ static const struct {
         }                                                                                          \
     }
     {ADDRESS(WORLD_ADDRESS_ADD, "10.9.0.100/24", false), "ip address add 10.9.0.100/24 dev eth0"},
-    {ADDRESS(WORLD_ADDRESS_ADD, "fd00::9/64", false), "ip address add fd00::9/64 dev eth0 nodad"},
+    {ADDRESS(WORLD_ADDRESS_ADD, "fd00::9/64", false),
+     "ip address add fd00::9/64 dev eth0 nodad preferred_lft 0"},
     {ADDRESS(WORLD_ADDRESS_DELETE, "10.9.0.100/24", true),
      "sudo -n ip address del 10.9.0.100/24 dev eth0"},
     {ADDRESS(WORLD_ADDRESS_PRESENT, "10.9.0.100/24", false), "ip address show to 10.9.0.100"},
     {ADDRESS(WORLD_ADDRESS_ANNOUNCE, "10.9.0.100/24", true),
-     "sudo -n arping -q -U -c 1 -w 1 -I eth0 10.9.0.100"},
-    {ADDRESS(WORLD_ADDRESS_ANNOUNCE, "fd00::9/64", false),
-     "ndptool -t na -U -i eth0 -T fd00::9 send"},
+     "sudo -n baton-announce eth0 10.9.0.100"},
+    {ADDRESS(WORLD_ADDRESS_UNIQUE, "fd00::9/64", false), "baton-probe eth0 fd00::9"},
 #undef ADDRESS
 };
 #define ADDRESSES (int)(sizeof addresses / sizeof addresses[0])

@@ -158,7 +158,7 @@ static bool is_among(const char *name, const char *const *names)
 static int report_checks(const struct wizard *wizard, const json_t *checks)
 {
     static const char *const later[] = {"drill", "explored", "fence", NULL};
-    static const char *const warnings[] = {"announced", "clock", NULL};
+    static const char *const warnings[] = {"announced", "source-address", "clock", NULL};
     const json_t *check;
     int failed = 0;
     size_t i;

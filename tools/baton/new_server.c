@@ -2,6 +2,7 @@
 #include "new.h"
 
 #include "base/text.h"
+#include "world/live/neighbours.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -43,12 +44,13 @@ static const char unit_script[] =
     "systemctl show -p ExecStart -- \"$1\" | grep -q 'path=[/usr]*/bin/true ' &&\n"
     "    echo 'hollow yes' || echo 'hollow no'";
 
-/* Both programs tell by their exit code whether somebody answered. */
+/* Follows the script of neighbours.h. ping serves where that script could not ask. */
 static const char address_script[] =
-    "case $1 in *:*) ;; *) if command -v arping >/dev/null; then\n"
-    "    arping -q -D -c 2 -w 2 -I \"$2\" \"$1\"; [ $? = 1 ] && echo 'answers yes'; exit 0\n"
-    "fi ;; esac\n"
-    "! ping -c 1 -W 2 \"$1\" >/dev/null 2>&1 || echo 'answers yes'";
+    "case $? in\n"
+    "0) ;;\n"
+    "3) echo 'answers yes' ;;\n"
+    "*) ! ping -c 1 -W 2 \"$1\" >/dev/null 2>&1 || echo 'answers yes' ;;\n"
+    "esac";
 
 static const char share_script[] = "[ -d \"$1\" ] || { echo \"$1 is no directory\" >&2; exit 1; }\n"
                                    "! mountpoint -q \"$1\" || echo 'mounted yes'";
@@ -108,9 +110,15 @@ bool new_look_at_unit(struct wizard *wizard, struct new_server *server, const ch
 
 bool new_look_at_address(struct wizard *wizard, struct new_server *server)
 {
+    char *conflict = neighbours_conflict_script();
+    char *script = text_format("(%s) >/dev/null\n%s", conflict, address_script);
+    bool ok;
+
     json_object_del(server->facts, "answers");
-    return gather(
-        wizard, server, "probe the address", address_script, wizard->floating, wizard->interface);
+    ok = gather(wizard, server, "probe the address", script, wizard->floating, wizard->interface);
+    free(script);
+    free(conflict);
+    return ok;
 }
 
 bool new_look_at_share(struct wizard *wizard, struct new_server *server, const char *path)

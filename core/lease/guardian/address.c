@@ -1,8 +1,11 @@
-/* Taking the floating address away, by rtnetlink itself (rtnetlink(7), RTM_DELADDR). */
-#include "lease/guardian/internal.h"
+/* See rtnetlink(7): RTM_DELADDR and RTM_SETLINK. */
+#include "lease/guardian/address.h"
+
+#include "lease/guardian/protocol.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
+#include <linux/ip.h>
 #include <linux/netlink.h>
 #include <linux/rtnetlink.h>
 #include <net/if.h>
@@ -20,6 +23,13 @@ struct delete_address {
     struct ifaddrmsg address;
     struct rtattr attribute;
     unsigned char bytes[16];
+};
+
+struct set_promote {
+    struct nlmsghdr head;
+    struct ifinfomsg link;
+    struct rtattr families, family, settings, setting; /* each contains the next */
+    uint32_t value;
 };
 
 static int answer_of(int fd)
@@ -43,6 +53,26 @@ static int answer_of(int fd)
         return EBADMSG;
     }
     return -answer.error.error;
+}
+
+void address_promote_secondaries(unsigned index)
+{
+    struct set_promote message = {
+        .head =
+            {.nlmsg_len = sizeof message, .nlmsg_type = RTM_SETLINK, .nlmsg_flags = NLM_F_REQUEST},
+        .link.ifi_index = (int)index,
+        .families = {RTA_LENGTH(16), IFLA_AF_SPEC},
+        .family = {RTA_LENGTH(12), AF_INET},
+        .settings = {RTA_LENGTH(8), IFLA_INET_CONF},
+        .setting = {RTA_LENGTH(4), IPV4_DEVCONF_PROMOTE_SECONDARIES},
+        .value = 1,
+    };
+    int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_ROUTE);
+
+    if (fd >= 0) {
+        send(fd, &message, sizeof message, 0); /* The kernel handles it within the call. */
+        close(fd);
+    }
 }
 
 /* Without a prefix length IPv4 addresses are found by themselves; IPv6 ones need theirs. */
@@ -69,24 +99,23 @@ static int delete_one(int fd, unsigned index, int family, const unsigned char *b
 static int delete_all(int fd, unsigned index, const char *address, bool *removed)
 {
     unsigned char bytes[16];
-    int family, prefix, failed = EADDRNOTAVAIL;
+    int family, prefix, failed = 0;
 
     if (!guardian_address_parse(address, &family, bytes, &prefix)) {
         return EINVAL;
     }
-    for (int i = 0; i < ADDRESS_SAME_MAX; i++) {
-        const int tried[] = {prefix, 128, 64};
-
-        for (int t = 0; t < (family == AF_INET6 ? 3 : 1); t++) {
-            failed = delete_one(fd, index, family, bytes, tried[t]);
-            if (failed != EADDRNOTAVAIL) {
-                break;
-            }
+    if (family == AF_INET6) { /* An interface has an IPv6 address at most once. */
+        failed = delete_one(fd, index, family, bytes, prefix);
+        for (prefix = 128; prefix >= 0 && failed == EADDRNOTAVAIL; prefix--) {
+            failed = delete_one(fd, index, family, bytes, prefix);
         }
-        if (failed != 0) {
-            break;
+        *removed = failed == 0;
+    } else {
+        address_promote_secondaries(index);
+        for (int i = 0; i < ADDRESS_SAME_MAX && failed == 0; i++) {
+            failed = delete_one(fd, index, family, bytes, prefix);
+            *removed = *removed || failed == 0;
         }
-        *removed = true;
     }
     return failed == EADDRNOTAVAIL || failed == ENODEV ? 0 : failed;
 }

@@ -1,4 +1,5 @@
 /* What is armed, and stopping it when its time has come. */
+#include "lease/guardian/address.h"
 #include "lease/guardian/internal.h"
 
 #include <errno.h>

@@ -85,12 +85,6 @@ pid_t run_command(
     struct guardian *g, const struct guarded_group *guarded,
     const struct guardian_command *command);
 
-/* ---- address.c ---- */
-
-/* Take the address off its interface, whatever its prefix there. 0 (also where it was not
- * there, or the interface is not), or an errno. `removed` says whether it was there. */
-int address_remove(const char *address, const char *interface, bool *removed);
-
 /* ---- watchdog.c: the hardware watchdog ---- */
 
 /* `path` "": none any more. NULL, or why not: then it is as before, or there is none. */

@@ -6,6 +6,16 @@ add_library(baton_live STATIC live.c request.c process.c child.c streams.c runne
                               ping.c address.c address_far.c announce.c resolve.c secret.c lease.c store.c store_call.c store_login.c store_stream.c peer.c peer_listener.c peer_visitor.c peer_parse.c guard.c guard_link.c token_file.c token_file_windows.c order.c
                               powershell.c powershell_process.c powershell_text.c lockout.c handshake.c
                               winrm.c winrm_shell.c winrm_link.c winrm_http.c winrm_gss.c winrm_ticket.c)
+# neighbours.c includes neighbours.pl as a list of bytes, without comments and indentation.
+file(READ neighbours.pl perl)
+string(REGEX REPLACE "(^|\n) *#[^\n]*" "" perl "${perl}")
+string(REGEX REPLACE "\n[\n ]+" "\n" perl "${perl}")
+string(HEX "${perl}" perl)
+string(REGEX REPLACE "(..)" "0x\\1," perl "${perl}")
+file(CONFIGURE OUTPUT neighbours.pl.inc CONTENT "${perl}\n")
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS neighbours.pl)
+target_sources(baton_live PRIVATE address_conflict.c neighbours.c)
+set_source_files_properties(neighbours.c PROPERTIES INCLUDE_DIRECTORIES ${CMAKE_CURRENT_BINARY_DIR})
 target_link_libraries(
   baton_live
   PUBLIC baton_spawn baton_runner baton_trust baton_hooks baton_group baton_etcd baton_wsman baton_guardian_protocol baton_journal PkgConfig::EVENT baton_text_json
@@ -30,11 +40,13 @@ foreach(test test_tcp test_mail test_http test_address)
 endforeach()
 
 # Addresses of a node that is reached by ssh: a network of its own, and an sshd in it.
-baton_test(test_address_far SOURCES ${PROJECT_SOURCE_DIR}/tests/unit/test_address_far.c
-           ${PROJECT_SOURCE_DIR}/tests/unit/live_fixture.c
-           ${PROJECT_SOURCE_DIR}/tests/unit/live_server.c
-           ${PROJECT_SOURCE_DIR}/tests/unit/sshd_fixture.c
-           LIBS baton_live event_openssl ssl crypto)
+foreach(test test_address_far test_address_network)
+  baton_test(${test} SOURCES ${PROJECT_SOURCE_DIR}/tests/unit/${test}.c
+             ${PROJECT_SOURCE_DIR}/tests/unit/live_fixture.c
+             ${PROJECT_SOURCE_DIR}/tests/unit/live_server.c
+             ${PROJECT_SOURCE_DIR}/tests/unit/sshd_fixture.c
+             LIBS baton_live event_openssl ssl crypto)
+endforeach()
 
 # Both ends of the way to the runner.
 baton_test(test_runner LIBS baton_live)

@@ -1,3 +1,4 @@
+#include "lease/guardian/address.h"
 #include "world/live/announce.h"
 #include "world/live/request.h"
 
@@ -20,6 +21,7 @@
  * someone added as /32 is an address that serves, and deleting it as /24 would not find it. */
 enum stage {
     STAGE_LOOK,
+    STAGE_DEPRECATE,
     STAGE_ACT
 };
 
@@ -40,6 +42,7 @@ struct address {
     int n_found;
     int found_len[ADDRESS_FOUND_MAX];
     unsigned found_flags[ADDRESS_FOUND_MAX];
+    uint32_t found_valid_s; /* the valid lifetime of an IPv6 address */
     int n_deleted;
 };
 
@@ -84,6 +87,7 @@ static void on_object(struct nl_object *object, void *arg)
     }
     address->found_len[address->n_found] = rtnl_addr_get_prefixlen(each);
     address->found_flags[address->n_found] = rtnl_addr_get_flags(each);
+    address->found_valid_s = rtnl_addr_get_valid_lifetime(each);
     address->n_found++;
 }
 
@@ -137,6 +141,10 @@ static struct rtnl_addr *address_object(const struct address *address, int prefi
         /* The old holder is proven out before this one starts, and duplicate address
          * detection would keep the address unusable for a second or more. */
         rtnl_addr_set_flags(object, IFA_F_NODAD);
+        /* Linux prefers the newest address as the source of outgoing connections, unless it is
+         * deprecated (RFC 6724, 5, rule 3). A deprecated address still accepts connections. */
+        rtnl_addr_set_preferred_lifetime(object, 0);
+        rtnl_addr_set_valid_lifetime(object, UINT32_MAX);
     }
     return object;
 }
@@ -147,12 +155,34 @@ static void ask_act(struct address *address, int prefix_len)
     struct nl_msg *message = NULL;
 
     address->stage = STAGE_ACT;
+    if (address->op == WORLD_ADDRESS_DELETE && address->family == AF_INET) {
+        address_promote_secondaries((unsigned)address->index);
+    }
     if ((address->op == WORLD_ADDRESS_ADD
              ? rtnl_addr_build_add_request(object, NLM_F_CREATE | NLM_F_EXCL, &message)
              : rtnl_addr_build_delete_request(object, 0, &message)) != 0) {
         address->over = true;
         address->error = EINVAL;
     } else {
+        nlmsg_hdr(message)->nlmsg_flags |= NLM_F_ACK;
+        send_message(address, message);
+    }
+    rtnl_addr_put(object);
+}
+
+/* Deprecates an IPv6 address that somebody else has added. NLM_F_REPLACE would add the address
+ * again if it was removed a moment ago, and then two nodes might have it. An invalid prefix length
+ * prevents that: the kernel checks the length when it adds, and ignores it when it changes. */
+static void request_deprecation(struct address *address)
+{
+    struct rtnl_addr *object = address_object(address, address->found_len[0]);
+    struct nl_msg *message = NULL;
+
+    address->stage = STAGE_DEPRECATE;
+    rtnl_addr_set_flags(object, address->found_flags[0]);
+    rtnl_addr_set_valid_lifetime(object, address->found_valid_s);
+    if (rtnl_addr_build_add_request(object, NLM_F_REPLACE, &message) == 0) {
+        ((struct ifaddrmsg *)nlmsg_data(nlmsg_hdr(message)))->ifa_prefixlen = UINT8_MAX;
         nlmsg_hdr(message)->nlmsg_flags |= NLM_F_ACK;
         send_message(address, message);
     }
@@ -173,18 +203,6 @@ static void end_error(struct address *address)
         strerror(address->error), address->error == EPERM ? " (needs CAP_NET_ADMIN)" : "");
 }
 
-static void end_announced(struct address *address, const char *what)
-{
-    char why[160];
-    bool sent = announce(
-        live_announcer(address->head.live), address->index, &address->where, why, sizeof why);
-    bool only = address->op == WORLD_ADDRESS_ANNOUNCE;
-
-    live_request_say(
-        &address->head, sent || !only ? WORLD_OK : WORLD_FAIL, -1, "%s %s on %s%s%s", address->text,
-        what, address->interface, sent ? "" : ", but ", sent ? "" : why);
-}
-
 static bool usable(const struct address *address)
 {
     for (int i = 0; i < address->n_found; i++) {
@@ -193,6 +211,23 @@ static bool usable(const struct address *address)
         }
     }
     return false;
+}
+
+static void end_announced(struct address *address)
+{
+    const char *what = address->op == WORLD_ADDRESS_ANNOUNCE                ? "announced"
+                       : address->stage == STAGE_ACT && address->error == 0 ? "added"
+                                                                            : "was there already";
+    char why[160] = "not announced: another host has it (dadfailed)";
+    bool sent =
+        (address->n_found == 0 || usable(address)) &&
+        announce(
+            live_announcer(address->head.live), address->index, &address->where, why, sizeof why);
+    bool only = address->op == WORLD_ADDRESS_ANNOUNCE;
+
+    live_request_say(
+        &address->head, sent || !only ? WORLD_OK : WORLD_FAIL, -1, "%s %s on %s%s%s", address->text,
+        what, address->interface, sent ? "" : ", but ", sent ? "" : why);
 }
 
 static void end_present(struct address *address)
@@ -219,7 +254,18 @@ static void end_absent(struct address *address)
     }
 }
 
-/* Both return true where another exchange has begun; false: the request has ended. */
+/* These three return true where another exchange has begun; false: the request has ended. */
+static bool keep_and_announce(struct address *address)
+{
+    if (address->family == AF_INET6 && usable(address) &&
+        (address->found_flags[0] & IFA_F_DEPRECATED) == 0) {
+        request_deprecation(address);
+        return true;
+    }
+    end_announced(address);
+    return false;
+}
+
 static bool after_look(struct address *address)
 {
     if (address->error != 0) {
@@ -232,8 +278,7 @@ static bool after_look(struct address *address)
             ask_act(address, address->prefix_len);
             return true;
         }
-        end_announced(address, "was there already");
-        break;
+        return keep_and_announce(address);
     case WORLD_ADDRESS_DELETE:
         if (address->n_found > 0 && address->n_deleted < ADDRESS_FOUND_MAX) {
             ask_act(address, address->found_len[0]);
@@ -245,26 +290,27 @@ static bool after_look(struct address *address)
         end_present(address);
         break;
     case WORLD_ADDRESS_ANNOUNCE:
-        if (address->n_found == 0) {
-            end_present(address);
-        } else {
-            end_announced(address, "announced");
+        if (address->n_found > 0) {
+            return keep_and_announce(address);
         }
+        end_present(address);
         break;
+    case WORLD_ADDRESS_UNIQUE: /* address_conflict.c */
+        abort();
     }
     return false;
 }
 
 static bool after_act(struct address *address)
 {
-    bool fine = address->error == 0 ||
+    bool fine = address->error == 0 || address->stage == STAGE_DEPRECATE ||
                 (address->op == WORLD_ADDRESS_ADD && address->error == EEXIST) ||
                 (address->op == WORLD_ADDRESS_DELETE && address->error == EADDRNOTAVAIL);
 
     if (!fine) {
         end_error(address);
-    } else if (address->op == WORLD_ADDRESS_ADD) {
-        end_announced(address, address->error == EEXIST ? "was there already" : "added");
+    } else if (address->op != WORLD_ADDRESS_DELETE) {
+        end_announced(address);
     } else {
         address->n_deleted++;
         ask_look(address);

@@ -1,109 +1,73 @@
 /* A floating address on a node that is reached by ssh: iproute2's `ip` does it there.
  *
  * One `ip` is left running on the node and reads its commands line by line: a look or a change
- * costs a round trip, and no process. Neighbours are told by perl if it is there, by arping
- * and, for IPv6, by ndptool.
+ * costs a round trip, and no process. neighbours.pl waits beside it and announces the address.
  */
 #include "world/live/child.h"
+#include "world/live/neighbours.h"
 #include "world/live/request.h"
 #include "world/live/ssh_words.h"
 
 #include <arpa/inet.h>
 #include <net/if.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define FAR_UNTIL    "1: lo: " /* what `ip` says of the last thing that it is asked each time */
 #define FAR_NO       "no-" /* with the name of a missing tool: an interface that does not exist */
 #define FAR_TIME     FAR_NO "time"
 #define FAR_OLD      FAR_NO "more"
-#define FAR_LATE     " is not installed: neighbours notice it late"
+#define FAR_TOOL     FAR_NO "announcer"
 #define FAR_SAYS_MAX 65536
 
-/* For each line that it reads: an ARP announcement (RFC 5227, 2.3), as soon as the address can be
- * bound to. arping can't wait for that, and takes 2 ms to start. It ends at once where it can't do
- * it. Numbers: AF_PACKET, SOCK_RAW, SIOCGIFHWADDR, SIOCGIFINDEX; see packet(7), netdevice(7). */
-#define ANNOUNCER                                                                                  \
-    "$0 = q(baton-announce); $ip = pack q(C4), split /[.]/, $ARGV[1];"                             \
-    "socket ARP, 17, 3, 0 or exit;"                                                                \
-    "sub ask { $is = pack q(Z40), $ARGV[0]; ioctl ARP, $_[0], $is or exit; substr $is, 16 }"       \
-    "sub here { socket IP, 2, 2, 0; bind IP, pack q(S x2 a4 x8), 2, $ip }"                         \
-    "while (unpack(q(S), ask 0x8927) == 1 && <STDIN>) {"                                           \
-    "  for (1 .. 500) { last if here; select undef, undef, undef, 0.0001 }"                        \
-    "  ($all, $own) = (chr(255) x 6, substr ask(0x8927), 2, 6);"                                   \
-    "  $frame = $all . $own . pack(q(n3 C2 n), 0x806, 1, 0x800, 6, 4, 1) . qq($own$ip$all$ip);"    \
-    "  send ARP, $frame, 0, pack q(S n a4 x12), 17, 0x806, ask 0x8933 if here;"                    \
-    "  close IP }"
-
-/* $1 is the address with its length, $2 the interface, $3 who orders are for. They are part of the
- * command, and a restricted key may run just that command (baton-security(7)): so what is read can
- * only choose one of five verbs, and has the numbers of its ssh_order. With words of its own for
- * `ip` it could change any network setting, and run any program. An answer ends with what `ip` says
- * of lo.
+/* $1 is the address with its length, $2 the interface, $3 who orders are for, $4 neighbours.pl.
+ * They are part of the command, and a restricted key may run just that command (baton-security(7)):
+ * so what is read can only choose one of five verbs, and has the numbers of its ssh_order. With
+ * words of its own for `ip` it could change any network setting, and run any program. An answer
+ * ends with what `ip` says of lo.
  *
- * Neighbours are told the first time by an announcer that waits (fd 4), and again by processes that
- * go on by themselves, cut off from our streams, as long as the address is there. They leave our
- * streams by `exec`: dash keeps them open for a function's own >/dev/null, and an ssh of this
- * call's own waits until they are closed. That a tool is missing is said by `ip`, too, which
- * complains of an interface of that name: a second writer would get between its words. An `ip` that
- * knows no -batch is run for each line. */
+ * The announcer waits for lines on fd 4, and checks before each packet that the address is there.
+ * It leaves our streams by `exec`: dash keeps them open for a function's own >/dev/null, and an ssh
+ * of this call's own waits until they are closed. Habets's arping needs -S, which the others
+ * refuse. That a tool is missing is said by `ip`, too, which complains of an interface of that
+ * name: a second writer would get between its words. An `ip` that knows no -batch is run for each
+ * line.
+ *
+ * address.c gives the reasons for nodad and preferred_lft, guardian/address.h for `promote`. */
 static const char program[] =
     "command -v ip >/dev/null || { echo 'ip (iproute2) is not installed' >&2; exit 127; }\n"
     "exec 2>&1\n"
     "set -f\n" SSH_NEWEST "\n"
-    "full=$1 address=${1%/*} interface=$2 memo=$3 tool=arping nodad= teller=\n"
-    "case $address in *:*) tool=ndptool nodad=' nodad' ;; esac\n"
+    "full=$1 address=${1%/*} interface=$2 memo=$3 neighbours=$4 tool=arping flags=\n"
+    "case $address in *:*) tool=ndptool flags=' nodad preferred_lft 0' ;; esac\n"
     "show() { printf 'address show to %s\\nlink show dev lo\\n' \"$address\"; }\n"
-    "is_there() { [ -n \"$(ip -o address show to \"$address\")\" ]; }\n"
-    "hush() {\n" /* who tells of an address that goes is stopped before */
-    "    [ -z \"$teller\" ] || { kill $teller; wait $teller; } 2>/dev/null\n"
-    "    teller=\n"
+    "is_there() { [ -n \"$(ip -o address show dev \"$interface\" to \"$address\")\" ]; }\n"
+    "by_arping() {\n"
+    "    arping -q -U -S \"$address\" -c 1 -w 1 -I \"$interface\" \"$address\" &\n"
+    "    arping -q -U -c 1 -w 1 -I \"$interface\" \"$address\" &\n"
     "}\n"
-    "rest() { sleep $1 & child=$!; wait $child; }\n"
-    "repeat_arp() {\n" /* after the first time; each takes a second */
-    "    trap 'kill $child; exit' TERM\n"
-    "    rest 0.1\n"
-    "    is_there || rest 1\n"
-    "    for how in -A -U -A -U -A; do\n"
-    "        is_there || break\n"
-    "        arping -q $how -c 1 -w 1 -I \"$interface\" \"$address\" & child=$!\n"
-    "        wait $child\n"
-    "    done\n"
-    "}\n"
-    "advertise() {\n" /* ndptool would tell of what is not there, too */
-    "    is_there || sleep 0.2\n"
-    "    is_there || return\n"
-    "    for n in 1 2 3; do\n"
-    "        ndptool -t na -U -i \"$interface\" -T \"$address\" send\n"
-    "        sleep 1\n"
-    "        is_there || break\n"
-    "    done\n"
-    "}\n"
+    "by_ndptool() { ndptool -t na -U -i \"$interface\" -T \"$address\" send; }\n"
     "announcer() {\n"
     "    exec >/dev/null 2>&1 5>&-\n"
-    "    [ $tool != arping ] || perl -e '" ANNOUNCER "' \"$interface\" \"$address\"\n"
-    "    while read -r line; do\n" /* the first may come before the address */
-    "        { first_arp || first_arp; } </dev/null &\n"
+    "    perl -e \"$neighbours\" announce \"$interface\" \"$address\"\n"
+    "    while read -r line; do\n" /* without perl; a line may come before the address */
+    "        for gap in 0.05 0.2 1 3 0; do ! is_there || by_$tool; sleep $gap; done </dev/null &\n"
     "    done\n"
     "}\n"
-    "first_arp() { arping -q -U -c 1 -w 1 -I \"$interface\" \"$address\"; }\n"
     "announce() {\n"
-    "    if ! command -v $tool >/dev/null; then\n"
-    "        echo \"link show dev " FAR_NO "$tool\"\n"
-    "        show\n"
-    "    elif [ $tool = arping ]; then\n"
-    "        echo >&4\n"
-    "        show\n"
-    "        hush\n"
-    "        { exec </dev/null >/dev/null 2>&1 4>&-; repeat_arp; } & teller=$!\n"
-    "    else\n"
-    "        { exec </dev/null >/dev/null 2>&1 4>&-; advertise; } &\n"
-    "        show\n"
-    "    fi\n"
+    "    { command -v perl || command -v $tool; } >/dev/null || echo 'link show dev " FAR_TOOL "'\n"
+    "    echo >&4\n"
+    "    show\n"
     "}\n"
+    "promote() {\n"
+    "    echo 1 >\"/proc/sys/net/ipv4/conf/${1%%:*}/promote_secondaries\" ||\n"
+    "        perl -e \"$neighbours\" promote \"$1\" </dev/null\n"
+    "} 2>/dev/null\n"
+    "delete() { [ $tool != arping ] || promote \"$2\"; echo \"address del $1 dev $2\"; }\n"
     "delete_found() {\n" /* on whichever interface, with whichever length */
     "    ip -o address show to \"$address\" | while read -r number name family found more; do\n"
-    "        echo \"address del $found dev ${name%%@*}\"\n"
+    "        delete \"$found\" \"${name%%@*}\"\n"
     "    done\n"
     "}\n"
     "exec 5>&1\n"
@@ -121,10 +85,10 @@ static const char program[] =
     "        verb=show\n"
     "    fi\n"
     "    case $verb in\n"
-    "    add) echo \"address add $full dev $interface$nodad\"; announce ;;\n"
+    "    add) echo \"address add $full dev $interface$flags\"; announce ;;\n"
     "    announce) announce ;;\n"
-    "    delete) hush; echo \"address del $full dev $interface\"; show ;;\n"
-    "    delete-found) hush; delete_found; show ;;\n"
+    "    delete) delete \"$full\" \"$interface\"; show ;;\n"
+    "    delete-found) delete_found; show ;;\n"
     "    show) show ;;\n"
     "    esac\n"
     "done | if ip -force -batch /dev/null >/dev/null 2>&1; then ip -force -o -batch -\n"
@@ -184,10 +148,8 @@ static void read_line(struct found *found, const char *line, size_t len)
             snprintf(found->interface, sizeof found->interface, "%.*s", IF_NAMESIZE - 1, name);
             found->there = true;
         }
-    } else if (strstr(copy, FAR_NO "arping") != NULL) {
-        found->note = "arping (iputils-arping)" FAR_LATE;
-    } else if (strstr(copy, FAR_NO "ndptool") != NULL) {
-        found->note = "ndptool (libndp-tools)" FAR_LATE;
+    } else if (strstr(copy, FAR_TOOL) != NULL) {
+        found->note = "perl is not installed: neighbours notice the move late";
     } else if (strstr(copy, FAR_TIME) != NULL) {
         snprintf(found->complaint, sizeof found->complaint, "%s", SSH_LATE);
     } else if (strstr(copy, FAR_OLD) != NULL) {
@@ -215,7 +177,8 @@ static void on_said(void *arg, uint64_t request, const struct world_result *resu
 static void far_address_ask(struct far *far, const char *verb)
 {
     const char *argv[] = {"sudo", "-n",      "sh",           "-c",          program,
-                          "sh",   far->full, far->interface, far->order.of, NULL};
+                          "sh",   far->full, far->interface, far->order.of, neighbours_perl,
+                          NULL};
     struct world_request exec = {.kind = WORLD_EXEC, .timeout_ms = far->head.timeout_ms};
     char line[96];
 
@@ -244,6 +207,7 @@ static const char *verb_of(enum world_address_op op)
     case WORLD_ADDRESS_ANNOUNCE:
         return "announce";
     case WORLD_ADDRESS_PRESENT:
+    case WORLD_ADDRESS_UNIQUE:
         break;
     }
     return "show";
@@ -287,6 +251,9 @@ static void far_address_end(struct far *far, const struct found *found)
                         : WORLD_FAIL,
             -1, "%s is %s%s on %s%s%s", far->address, there ? "on " : "not", on, far->node,
             complains ? ": " : "", found->complaint);
+        return;
+    case WORLD_ADDRESS_UNIQUE: /* address_conflict.c */
+        abort();
     }
 }
 

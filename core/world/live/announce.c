@@ -3,6 +3,7 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <event2/event_struct.h>
+#include <ifaddrs.h>
 #include <net/if.h>
 #include <netinet/icmp6.h>
 #include <netinet/if_ether.h>
@@ -38,17 +39,12 @@ struct hardware {
     unsigned char address[ETH_ALEN];
 };
 
-static socklen_t address_len(const struct sockaddr_storage *address)
+static bool address_same(const struct sockaddr *a, const struct sockaddr_storage *b)
 {
-    return address->ss_family == AF_INET ? sizeof(struct sockaddr_in) : sizeof(struct sockaddr_in6);
-}
-
-static bool address_same(const struct sockaddr_storage *a, const struct sockaddr_storage *b)
-{
-    if (a->ss_family != b->ss_family) {
+    if (a->sa_family != b->ss_family) {
         return false;
     }
-    if (a->ss_family == AF_INET) {
+    if (a->sa_family == AF_INET) {
         return ((const struct sockaddr_in *)a)->sin_addr.s_addr ==
                ((const struct sockaddr_in *)b)->sin_addr.s_addr;
     }
@@ -56,19 +52,21 @@ static bool address_same(const struct sockaddr_storage *a, const struct sockaddr
         &((const struct sockaddr_in6 *)a)->sin6_addr, &((const struct sockaddr_in6 *)b)->sin6_addr);
 }
 
-/* Only an address of our own can be bound to. */
-static bool address_ours(const struct sockaddr_storage *address)
+/* bind() is no test for this: with ip_nonlocal_bind it succeeds for any address. */
+static bool interface_has(int index, const struct sockaddr_storage *address)
 {
-    int fd = socket(address->ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-    bool ours;
+    struct ifaddrs *all;
+    bool found = false;
 
-    if (fd < 0) {
-        return true;
+    if (getifaddrs(&all) != 0) {
+        return false;
     }
-    ours = bind(fd, (const struct sockaddr *)address, address_len(address)) == 0 ||
-           errno != EADDRNOTAVAIL;
-    close(fd);
-    return ours;
+    for (const struct ifaddrs *each = all; each != NULL && !found; each = each->ifa_next) {
+        found = each->ifa_addr != NULL && address_same(each->ifa_addr, address) &&
+                if_nametoindex(each->ifa_name) == (unsigned)index;
+    }
+    freeifaddrs(all);
+    return found;
 }
 
 static bool hardware_of(int fd, int index, struct hardware *out)
@@ -217,7 +215,7 @@ static void on_announce_timer(evutil_socket_t fd, short what, void *arg)
 
     (void)fd;
     (void)what;
-    if (!address_ours(&announcement->address)) {
+    if (!interface_has(announcement->index, &announcement->address)) {
         announcement_free(announcement);
         return;
     }
@@ -236,7 +234,8 @@ static struct announcement *announce_find(
 
     DL_FOREACH(announcer->running, each)
     {
-        if (each->index == index && address_same(&each->address, address)) {
+        if (each->index == index &&
+            address_same((const struct sockaddr *)&each->address, address)) {
             return each;
         }
     }
@@ -250,7 +249,7 @@ bool announce(
     struct announcement *announcement = announce_find(announcer, index, address);
     bool sent;
 
-    if (!address_ours(address)) {
+    if (!interface_has(index, address)) {
         snprintf(why, why_size, "the address is not on this host");
         return false;
     }

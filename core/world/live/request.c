@@ -30,6 +30,9 @@ static const struct live_kind *kind_of(struct live *live, const struct world_req
     };
 
     assert((unsigned)kind < sizeof kinds / sizeof kinds[0]);
+    if (kind == WORLD_ADDRESS && wanted->u.address.op == WORLD_ADDRESS_UNIQUE) {
+        return &live_kind_address_conflict;
+    }
     if (kind == WORLD_ADDRESS && wanted->u.address.node != NULL) {
         const struct config_node *node = live_node(live, wanted->u.address.node);
 

@@ -101,10 +101,11 @@ extern const struct live_kind live_kind_http;    /* http.c, on curl.c */
 extern const struct live_kind live_kind_exec;    /* exec.c, with ssh.c, on child.c */
 extern const struct live_kind live_kind_address; /* address.c, with announce.c */
 extern const struct live_kind live_kind_address_far; /* address_far.c: by ssh, on another host */
-extern const struct live_kind live_kind_hook;        /* hooks.c, on child.c */
-extern const struct live_kind live_kind_store;       /* lease.c, on core/lease/etcd and curl.c */
-extern const struct live_kind live_kind_peer;        /* peer.c, on curl.c and a listener */
-extern const struct live_kind live_kind_guard;       /* guard.c, on core/lease/guardian's socket */
+extern const struct live_kind live_kind_address_conflict; /* address_conflict.c */
+extern const struct live_kind live_kind_hook;             /* hooks.c, on child.c */
+extern const struct live_kind live_kind_store; /* lease.c, on core/lease/etcd and curl.c */
+extern const struct live_kind live_kind_peer;  /* peer.c, on curl.c and a listener */
+extern const struct live_kind live_kind_guard; /* guard.c, on core/lease/guardian's socket */
 extern const struct live_kind live_kind_fencing_token; /* token_file.c, with ssh.c, on child.c */
 extern const struct live_kind live_kind_process;       /* process.c */
 

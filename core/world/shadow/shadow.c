@@ -49,7 +49,8 @@ bool shadow_stops(const struct world_request *request)
     case WORLD_EXEC:
         return request->u.exec.effect != NULL || (request->acts && request->u.exec.asks == NULL);
     case WORLD_ADDRESS:
-        return request->u.address.op != WORLD_ADDRESS_PRESENT;
+        return request->u.address.op != WORLD_ADDRESS_PRESENT &&
+               request->u.address.op != WORLD_ADDRESS_UNIQUE;
     case WORLD_STORE:
         return kv_writes(request->u.store.call);
     case WORLD_LEASE:
@@ -135,6 +136,7 @@ void shadow_say(const struct world_request *request, char *text, size_t size)
         [WORLD_ADDRESS_DELETE] = "remove",
         [WORLD_ADDRESS_PRESENT] = "look for",
         [WORLD_ADDRESS_ANNOUNCE] = "announce",
+        [WORLD_ADDRESS_UNIQUE] = "look for another machine with",
     };
 
     switch (request->kind) {

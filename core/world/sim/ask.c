@@ -334,13 +334,14 @@ static void start_exec(struct sim *sim, struct event *event, const struct world_
 
 static void start_address(struct sim *sim, struct event *event, const struct world_request *request)
 {
-    static const char *const verb[] = {"add", "delete", "up", "announce"};
+    static const char *const verb[] = {"add", "delete", "up", "announce", "free"};
     const char *address = request->u.address.address, *interface = request->u.address.interface;
     size_t len = strlen(address) + strlen(interface) + 2;
     int which = model_address(sim, address, strcspn(address, "/"));
     char words[SIM_NAME_MAX + 16];
 
-    event->kind = EVENT_ADDRESS;
+    event->asks = request->u.address.op == WORLD_ADDRESS_UNIQUE; /* the question "address.free" */
+    event->kind = event->asks ? EVENT_EXEC : EVENT_ADDRESS;
     event->op = (uint8_t)request->u.address.op;
     event->effect = event->op == WORLD_ADDRESS_ADD || event->op == WORLD_ADDRESS_DELETE;
     snprintf(
