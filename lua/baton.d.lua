@@ -278,7 +278,7 @@ function probe.address(spec) end
 ---@field path? string      the group's share if missing
 ---@field mounted? boolean  false: a directory that need not be a mount point itself (true)
 
---- Is the share mounted on the node and can it be written?
+--- Is the share mounted on the node and can it be written? With the setting `sudo`, root writes.
 ---@param spec? ShareProbe
 ---@return Probe
 function probe.share(spec) end

@@ -204,7 +204,8 @@ code=$?
 exit $code
 ]]
 
-local is_windows = require("remote").is_windows
+local remote = require "remote"
+local is_windows = remote.is_windows
 
 -- Loaded if a node is a Windows one, and only then.
 local function windows()
@@ -279,9 +280,7 @@ local function share_request(p, node)
     local seconds = ("%.2f"):format((p.timeout or 1) * 0.8)
     return {
         kind = "exec", node = node.name, asks = "share.ok", timeout = p.timeout or 1,
-        command = {
-            "sh", "-c", share_script, "sh", path, p.mounted == false and "no" or "yes", seconds,
-        },
+        command = remote.shell(share_script, path, p.mounted == false and "no" or "yes", seconds),
     }
 end
 
