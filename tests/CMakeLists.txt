@@ -10,6 +10,8 @@
 #               with little beside it
 #   NICE        it computes for long, and gets what the others leave of the processors
 #   COST N      how many seconds it takes: those that take longest begin first
+# A test that is listed in the file known-failures is expected to fail.
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS known-failures)
 add_custom_target(programs DEPENDS batond baton baton-guardian baton-runner)
 function(script file)
   cmake_parse_arguments(T "ALL;LONG;SANITIZED;ALONE;NICE" "COST" "BUILDS" ${ARGN})
@@ -22,6 +24,10 @@ function(script file)
   endif()
   if(T_NICE)
     set(command nice -n 19 ${command})
+  endif()
+  file(STRINGS known-failures known REGEX "^${file} ")
+  if(known MATCHES "^[^ ]+ +([0-9]+) ")
+    set(command ${CMAKE_CURRENT_SOURCE_DIR}/lab/known-failure ${CMAKE_MATCH_1} ${command})
   endif()
   declare_test(${file} ${command} ${PROJECT_BINARY_DIR})
   string(REPLACE "/" "-" target ${file})
@@ -69,7 +75,7 @@ script(lint/cppcheck ALL NICE COST 200)
 script(lint/tidy ALL NICE COST 300)
 script(tree/configure)
 script(tree/layout)
-script(tree/outage)
+script(lab/test-judge)
 script(tree/report ALL)
 script(tree/purity BUILDS programs)
 script(tree/machine BUILDS mutant_test_fsm mutant_test_group mutant_test_group_peer COST 20)
@@ -90,7 +96,7 @@ script(decisions/run BUILDS baton baton_situation COST 30)
 
 # ---- Real programs, and networks of their own ----
 
-add_custom_target(demo DEPENDS batond baton mailer loopback_init)
+add_custom_target(demo DEPENDS batond baton loopback_init)
 add_custom_target(lab DEPENDS programs mailer mail_service witness step_clock kill_at_write)
 if(TARGET windows_lab)
   add_dependencies(lab windows_lab)
@@ -110,6 +116,7 @@ foreach(name another-machine conf-d controllers fence-share journald late-order 
         privilege setup-linux setup-names several-addresses simulate-page windows-ways)
   script(live/${name}.sh ALL BUILDS lab COST 20)
 endforeach()
+script(live/failover.sh ALL BUILDS programs COST 30)
 script(live/maintenance.sh ALL SANITIZED BUILDS programs COST 20)
 script(live/certificates.sh ALL SANITIZED BUILDS programs COST 60)
 script(live/anywhere.sh ALL COST 40)

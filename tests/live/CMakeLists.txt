@@ -14,6 +14,3 @@ add_library(kill_at_write MODULE kill_at_write.c)
 if(BATON_SANITIZE)
   target_compile_options(kill_at_write PRIVATE -fno-sanitize=all)
 endif()
-
-# The first process of a server in the lab on loopback.
-add_executable(loopback_init loopback_init.c)
