@@ -262,6 +262,13 @@ static void stop_other(
     bool first = !n->rogue_reported && (g->peers == NULL || !g->peers->evict_owed);
     bool known = g->holder != GROUP_NOBODY;
 
+    /* In a pause the service may have been moved by hand. A status of the holder from before the
+     * other instance appeared is no evidence that two nodes serve. */
+    if (g->paused && g->peers == NULL && known &&
+        g->node[g->holder].serving_seen_ms < n->serving_since_ms) {
+        effects_look(fx, g->holder);
+        return;
+    }
     if (first) {
         effects_notice(
             fx, GROUP_NOTICE_ROGUE, node, "%s %s the baton%s%s%s: %s", n->name,
