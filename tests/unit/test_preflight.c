@@ -324,7 +324,7 @@ START_TEST(among_peers_only_this_node)
     make_facts();
     cli_run(cli_here("preflight mail"));
     cli_ends(0);
-    cli_says("mail  11 of 11 passed\n\ngroup  server02  \n");
+    cli_says("mail  12 of 12 passed\n\ngroup  server02  \n");
     cli_says(" ok              the policy was explored as it is now: on 20");
     cli_says("it stops the service before its lease ends, and the next server takes the baton");
     cli_says_not("confirm-out");
