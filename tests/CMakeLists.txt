@@ -113,10 +113,11 @@ foreach(name setup-kept setup-later setup-unlucky setup-windows setup-windows-ke
   script(live/${name}.sh ALL NICE BUILDS lab COST 150)
 endforeach()
 foreach(name another-machine conf-d controllers fence-share journald late-order page preflight-linux preflight-windows
-        privilege setup-linux setup-names several-addresses simulate-page windows-ways)
+        privilege setup-linux setup-names simulate-page windows-ways)
   script(live/${name}.sh ALL BUILDS lab COST 20)
 endforeach()
 script(live/failover.sh ALL BUILDS programs COST 30)
+script(live/several-addresses.sh ALL BUILDS programs COST 40)
 script(live/maintenance.sh ALL SANITIZED BUILDS programs COST 20)
 script(live/certificates.sh ALL SANITIZED BUILDS programs COST 60)
 script(live/anywhere.sh ALL COST 40)
