@@ -37,7 +37,7 @@
 ---@field name string
 ---@field address string
 ---@field priority integer   1 is the preferred primary
----@field transport "local"|"ssh"|"winrm"|"ssh-powershell"  the last two: a Windows server
+---@field transport "local"|"peer"|"ssh"|"winrm"|"ssh-powershell"  the last two: a Windows server
 ---@field login_port? integer  of ssh or WinRM, if the configuration says which
 ---@field identity? string   the key file that <ssh> names
 ---@field index integer      in the group's order of preference, from 1
@@ -59,7 +59,8 @@
 ---@field [string] Observed
 local Node = {}
 
---- Run a command on this node, through its transport. Waits.
+--- Run a command on this node, through its transport. Waits. If the transport is "peer", the
+--- node has its own Baton: nothing is run, and the result is unknown.
 ---@param request ExecRequest
 ---@return Result
 function Node:exec(request) end

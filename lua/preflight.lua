@@ -20,16 +20,6 @@ local function list_of(nodes)
     return table.concat(names, ", ")
 end
 
--- Among peers the Baton of one node enters no other.
-local function are_peers()
-    for _, node in ipairs(group.nodes) do
-        if node.transport == "peer" then
-            return true
-        end
-    end
-    return false
-end
-
 -- ---- The servers ------------------------------------------------------------------------------
 
 local servers = {
@@ -421,7 +411,7 @@ function preflight.checks(spec, tools)
     end
     if group.share and can_be_reached(spec) then
         list[#list + 1] = check(share(spec, tools))
-        if #group.nodes > 1 and not are_peers() then
+        if #group.nodes > 1 and not remote.among_peers() then
             list[#list + 1] = check(same_share)
         end
     end

@@ -307,7 +307,7 @@ local function clock_probe(p, node)
     local max, timeout = p.max_skew or 2, (p.timeout or 1) * 0.9
     local other
     for _, candidate in ipairs(group.nodes) do
-        if candidate ~= node and not other then
+        if candidate ~= node and candidate.transport ~= "peer" and not other then
             other = candidate
         end
     end

@@ -14,6 +14,18 @@ function remote.is_windows(node)
     return transport == "winrm" or transport == "ssh-powershell"
 end
 
+--- Does every node have its own Baton? Then commands run only on this node: one for another
+--- node is refused, and its result is unknown.
+---@return boolean
+function remote.among_peers()
+    for _, node in ipairs(group.nodes) do
+        if node.transport == "peer" then
+            return true
+        end
+    end
+    return false
+end
+
 --- The command with `sudo -n` before it if the configuration sets `sudo` to true, for
 --- nodes on which Baton does not log in as root.
 ---@param command string[]

@@ -95,6 +95,9 @@ local function failover(spec, add)
             return true, smartermail_files.shared_folder(node)
         end) }
 
+    if remote.among_peers() then
+        return -- no node can read another's file
+    end
     add { name = "failover-same", title = "failoverConfig.xml is the same on all servers", on = "group", timeout = 90,
         run = function()
             local first, others = group.nodes[1], {}

@@ -322,6 +322,17 @@ static inline const char *world_asks(const struct world_request *request)
                                          : NULL;
 }
 
+/* The name of the node on which the request is carried out; NULL: it names none. Among peers a
+ * world carries out no request for another node: the result is WORLD_UNKNOWN, with this detail. */
+#define WORLD_OTHER_PEER "not run: with <peers>, Baton acts only on its own node"
+static inline const char *world_node(const struct world_request *request)
+{
+    return request->kind == WORLD_EXEC            ? request->u.exec.node
+           : request->kind == WORLD_ADDRESS       ? request->u.address.node
+           : request->kind == WORLD_FENCING_TOKEN ? request->u.fencing_token.node
+                                                  : NULL;
+}
+
 enum world_outcome {
     WORLD_UNKNOWN = 0,
     WORLD_OK,

@@ -81,6 +81,33 @@ static void watch_process(const char *name, int64_t timeout_ms)
     fixture_ask(&f, &request, &a);
 }
 
+START_TEST(no_request_for_another_peer_is_carried_out)
+{
+    static struct config_group group = {
+        .name = (char *)"db",
+        .n_nodes = 1,
+        .node = {{.name = (char *)"server02", .transport = CONFIG_PEER}}};
+    char path[128];
+    const char *argv[] = {"touch", path, NULL};
+    struct world_request requests[] = {
+        {.kind = WORLD_EXEC, .u.exec = {.node = "server02", .argv = argv}},
+        {.kind = WORLD_ADDRESS,
+         .u.address = {WORLD_ADDRESS_PRESENT, "server02", "lo", "127.0.0.1/8", false}},
+        {.kind = WORLD_FENCING_TOKEN, .u.fencing_token = {.node = "server02"}},
+    };
+
+    snprintf(path, sizeof path, "%s/ran-here", f.dir);
+    f.config.group = &group;
+    f.config.n_groups = 1;
+    requests[_i].group = "db";
+    requests[_i].timeout_ms = 10000;
+    fixture_ask(&f, &requests[_i], &a);
+    ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
+    ck_assert_str_eq(a.detail, WORLD_OTHER_PEER ", and server02 is another node");
+    ck_assert(!fixture_has(&f, "ran-here"));
+}
+END_TEST
+
 START_TEST(the_end_of_a_process_is_told)
 {
     char text[32];
@@ -372,6 +399,7 @@ static Suite *suite(void)
     tcase_add_test(c, clocks_go_forward_and_random_numbers_differ);
     tcase_add_test(c, no_time_of_scripts_is_counted_where_no_other_group_waits);
     tcase_add_test(c, a_program_for_an_unknown_node_is_unknown_and_answered_later);
+    tcase_add_loop_test(c, no_request_for_another_peer_is_carried_out, 0, 3);
     tcase_add_test(c, the_end_of_a_process_is_told);
     tcase_add_test(c, a_process_without_its_file_is_unknown);
     tcase_add_test(

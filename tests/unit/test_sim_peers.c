@@ -329,7 +329,7 @@ START_TEST(each_baton_acts_on_its_own_node_only)
 {
     come_to(act(0, 0, "service.start"));
     ck_assert(sim_thing(&sim->node[0], "service")->up);
-    says(come_to(act(0, 1, "service.start")), WORLD_FAIL, "only that node's own Baton acts there");
+    says(come_to(act(0, 1, "service.start")), WORLD_UNKNOWN, WORLD_OTHER_PEER);
     ck_assert(!sim_thing(&sim->node[1], "service")->up);
 }
 END_TEST
@@ -1031,9 +1031,7 @@ START_TEST(a_node_keeps_the_mark_of_the_newest_grant)
     ck_assert_uint_eq(end->fencing_token.token, 44);
     strike(SIM_FORGET_FENCING_TOKEN, NODE(0));
     ck_assert_int_eq(mark(NODE(0), 0, WORLD_FENCING_TOKEN_READ, 0, 0)->fencing_token.epoch, 0);
-    says(
-        mark(NODE(0), 1, WORLD_FENCING_TOKEN_READ, 0, 0), WORLD_FAIL,
-        "only that node's own Baton acts there");
+    says(mark(NODE(0), 1, WORLD_FENCING_TOKEN_READ, 0, 0), WORLD_UNKNOWN, WORLD_OTHER_PEER);
 }
 END_TEST
 

@@ -212,13 +212,22 @@ static struct timeval rounded_up(struct live *live, int64_t timeout_ms)
     return timeout;
 }
 
+static bool is_for_other_peer(struct live *live, const struct world_request *wanted)
+{
+    const char *name = world_node(wanted);
+    const struct config_node *node = name != NULL ? live_node(live, name) : NULL;
+
+    return node != NULL && node->transport == CONFIG_PEER;
+}
+
 uint64_t request_start(
     struct world *world, const struct world_request *wanted, world_done_fn *done, void *arg)
 {
     struct live *live = live_of(world);
     bool full = HASH_COUNT(live->requests) >= LIVE_REQUESTS_MAX;
+    bool other_peer = is_for_other_peer(live, wanted);
     struct live_request *request =
-        request_new(live, full ? &live_kind_sleep : kind_of(live, wanted));
+        request_new(live, full || other_peer ? &live_kind_sleep : kind_of(live, wanted));
     int64_t timeout_ms = wanted->timeout_ms > 0 ? wanted->timeout_ms : 0;
     struct timeval timeout = rounded_up(live, timeout_ms);
     char why[384] = "";
@@ -233,6 +242,10 @@ uint64_t request_start(
     if (full) {
         live_request_say(
             request, WORLD_UNKNOWN, -1, "%d requests are already running", LIVE_REQUESTS_MAX);
+    } else if (other_peer) {
+        live_request_say(
+            request, WORLD_UNKNOWN, -1, WORLD_OTHER_PEER ", and %s is another node",
+            world_node(wanted));
     } else if (!request->kind->start(request, wanted, why, sizeof why) && !request->ended) {
         live_request_say(request, WORLD_UNKNOWN, -1, "%s", why);
     }

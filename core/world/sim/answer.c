@@ -24,6 +24,7 @@ static enum world_outcome outcome_of_event(const struct event *event)
     case END_UNASKED:
     case END_LOCKED:
     case END_VOID:
+    case END_NOT_OURS:
         return WORLD_UNKNOWN;
     case END_SILENT:
     case END_LATE:
@@ -89,7 +90,7 @@ static const char *detail_of(
     case END_VOID:
         return "the order came too late, and was not carried out";
     case END_NOT_OURS:
-        return "only that node's own Baton acts there";
+        return WORLD_OTHER_PEER;
     case END_UNFENCED:
         return "10-power: no answer";
     case END_POWERED:
