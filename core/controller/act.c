@@ -59,6 +59,7 @@ static enum policy_entry entry_of(enum group_step_kind kind)
     case GROUP_STEP_ASK:
     case GROUP_STEP_GRANT:
     case GROUP_STEP_RELEASE:
+    case GROUP_STEP_PREPARE:
         break;
     }
     assert(!"the policy has no step of this kind");
@@ -141,6 +142,10 @@ void act_run(struct controller *c, const struct group_effect *effect)
             request_over, step);
         return;
     }
+    if (step->kind == GROUP_STEP_PREPARE) {
+        prepare_run(c, step, effect->u.run.node);
+        return;
+    }
     if (step->kind == GROUP_STEP_GRANT || step->kind == GROUP_STEP_RELEASE) {
         grant_run(c, step, effect);
         return;
@@ -170,6 +175,7 @@ static void effect_cancel(struct controller *c, struct act_step *step)
     if (step->busy && step->request != 0) {
         world_cancel(c->world, step->request);
     }
+    prepare_cancel(c, step);
     grant_cancelled(c, step);
     fencing_token_forget(c, (int)(step - c->step));
     step->busy = false;
@@ -187,6 +193,9 @@ static void tell_notice(
     notice.plan_kind = ended != NULL && ended->node == record->node ? ended->plan_kind
                                                                     : (int)c->group->plan[0].kind;
     controller_tell(c, &notice);
+    if (c->keeper != NULL && notice.notice == GROUP_NOTICE_CANCELLED) {
+        forward_cancelled(c, notice.text);
+    }
 }
 
 static void keep_record(

@@ -58,9 +58,11 @@ static bool is_answered(struct controller *c)
     const struct lease_answer *heard = &c->keeper->heard;
     struct keeper_forwarded *order = &c->keeper->order;
 
-    if (!order->open || order->id == 0 || heard->id != order->id) {
+    if (order->id == 0 || heard->id != order->id ||
+        !(order->open || (order->accepted && heard->refused))) {
         return false;
     }
+    order->accepted = !heard->refused;
     forwarded_tell(c, heard->refused, heard->text);
     return true;
 }
@@ -116,6 +118,7 @@ static void open_order(struct controller *c, const struct group_event *event)
     struct keeper_forwarded *order = &c->keeper->order;
 
     order->open = true;
+    order->accepted = false;
     order->id = 0;
     order->command = event->u.operator.command;
     snprintf(
@@ -283,6 +286,7 @@ static void carry_out(struct controller *c, const struct forwarded_command *forw
     struct keeper_answer *answer = &c->keeper->answer;
     struct group_event event = controller_event(c, GROUP_EV_OPERATOR);
     struct baton_error error = {BATON_OK, ""};
+    int64_t plan_before = c->group->plan[0].id;
     enum baton_err err;
 
     event.u.operator.command = forwarded->command;
@@ -299,10 +303,22 @@ static void carry_out(struct controller *c, const struct forwarded_command *forw
                : controller_take(c, &event, &error);
     answer->handled = answer->open.id = forwarded->id;
     answer->open.refused = err != BATON_OK;
+    answer->plan_id = c->group->plan[0].id != plan_before ? c->group->plan[0].id : 0;
+    answer->cancelled.id = 0;
     answer->next_ms = 0;
     snprintf(
         answer->open.text, sizeof answer->open.text, "%.*s", GROUP_TEXT_MAX - 1,
         err != BATON_OK ? error.text : "it is being carried out");
+}
+
+void forward_cancelled(struct controller *c, const char *why)
+{
+    struct keeper_answer *answer = &c->keeper->answer;
+
+    if (answer->plan_id == c->group->plan[0].id) {
+        answer->cancelled = (struct lease_answer){.id = answer->handled, .refused = true};
+        text_copy(answer->cancelled.text, sizeof answer->cancelled.text, why);
+    }
 }
 
 void forward_heard(struct controller *c, const struct store_snapshot *snapshot, bool first)
@@ -346,6 +362,10 @@ void forward_review(struct controller *c)
     struct keeper_answer *answer = &c->keeper->answer;
     struct world_request request = keeper_request(c, WORLD_LEASE, c->keeper->times.renew_ms);
 
+    if (answer->open.id == 0 && answer->request == 0 && answer->cancelled.id != 0) {
+        answer->open = answer->cancelled;
+        answer->cancelled.id = 0;
+    }
     if (answer->open.id == 0 || answer->request != 0 || world_now_ms(c->world) < answer->next_ms) {
         return;
     }

@@ -21,6 +21,7 @@
  *   publish.c       what this node's Baton says of it, for the others
  *   guard.c         the guardian: armed while this node may serve
  *   peer_consent.c  the other nodes are asked for their consent, and the other way round
+ *   prepare.c       the target of a move agrees before anything is stopped
  *   grant.c         steps that the store has to take
  *   forward.c       commands that are carried out elsewhere, and those from elsewhere
  */
@@ -173,6 +174,18 @@ struct keeper_consent {
     int64_t given_ms; /* When it got that; 0: never. */
 };
 
+struct keeper_prepare {
+    /* As the active node: */
+    struct act_step *step; /* that waits for the reply; NULL: none */
+    int target;
+    struct group_prepare_request request;
+    /* As the target: */
+    int64_t received_id; /* of the request that the store has for this node; 0: none */
+    uint64_t guardian_check;
+    char guardian_error[GROUP_TEXT_MAX]; /* "": none */
+    struct group_prepare_reply reply;
+};
+
 /* The step that the store takes now. */
 struct keeper_grant {
     struct act_step *step; /* NULL: none */
@@ -182,6 +195,7 @@ struct keeper_grant {
 struct keeper_forwarded { /* ours, carried out by another Baton */
     uint64_t request, timer;
     bool open;
+    bool accepted; /* the other Baton began it, and may still report that it was cancelled */
     enum group_command command;
     int64_t id; /* of the forwarded command; 0: not known yet */
     char by[GROUP_NAME_MAX + GROUP_NAME_MAX], reason[GROUP_TEXT_MAX];
@@ -189,8 +203,10 @@ struct keeper_forwarded { /* ours, carried out by another Baton */
 
 struct keeper_answer { /* ours, to the forwarded command of another Baton */
     uint64_t request;
-    int64_t next_ms, handled; /* handled: the last forwarded command that was dealt with */
-    struct lease_answer open; /* id 0: none */
+    int64_t next_ms, handled;      /* handled: the last forwarded command that was dealt with */
+    struct lease_answer open;      /* id 0: none */
+    int64_t plan_id;               /* of the move that `handled` began; 0: none */
+    struct lease_answer cancelled; /* follows `open` if that move is cancelled; id 0: none */
 };
 
 struct keeper {
@@ -202,6 +218,7 @@ struct keeper {
     struct keeper_publication publication;
     struct keeper_guard guard;
     struct keeper_consent consent;
+    struct keeper_prepare prepare;
     struct keeper_grant grant;
     struct keeper_forwarded order;
     struct keeper_answer answer;
@@ -472,10 +489,20 @@ void grant_armed(struct controller *c, const char *failed);
 bool grant_under_way(const struct controller *c);
 void grant_cancelled(struct controller *c, const struct act_step *step);
 
+/* prepare.c: `run` and `cancel` begin and end the request of a step. `read` looks for a request or
+ * a reply in a snapshot; `review` sets the reply as soon as it is known. publish.c sends both. */
+void prepare_run(struct controller *c, struct act_step *step, int target);
+void prepare_cancel(struct controller *c, const struct act_step *step);
+void prepare_read(struct controller *c, const struct store_snapshot *snapshot);
+void prepare_review(struct controller *c);
+void prepare_stop(struct controller *c);
+
 /* forward.c */
 enum baton_err forward_command(
     struct controller *c, const struct group_event *event, struct baton_error *error);
 void forward_heard(struct controller *c, const struct store_snapshot *snapshot, bool first);
+/* A move was cancelled. If another node forwarded its command, that node is told. */
+void forward_cancelled(struct controller *c, const char *why);
 void forward_review(struct controller *c);
 void forward_stop(struct controller *c);
 

@@ -295,6 +295,7 @@ void keeper_review(struct controller *c)
     }
     guard_review(c);
     peer_consent_review(c);
+    prepare_review(c);
     publish_review(c);
     forward_review(c);
 }
@@ -309,6 +310,7 @@ void keeper_stop(struct controller *c)
     keeper_drop(c, &k->lease.request);
     keeper_drop(c, &k->lease.timer);
     snapshot_stop(c);
+    prepare_stop(c);
     publish_stop(c);
     guard_stop(c);
     peer_consent_stop(c);

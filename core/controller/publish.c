@@ -49,6 +49,8 @@ static size_t publish_describe(const struct controller *c, struct group_member *
         member->maintenance_since_ms = n->maintenance_wall.since_ms;
         member->maintenance_until_ms = n->maintenance_wall.until_ms;
     }
+    member->request = c->keeper->prepare.request;
+    member->reply = c->keeper->prepare.reply;
     member->n_probes = g->rules.n_probes;
     for (i = 0; i < g->rules.n_probes; i++) {
         describe_probe(&member->probe[i], g->rules.probe[i].name, &n->health[i]);
@@ -65,7 +67,7 @@ static bool matters(const struct group_member *now, const struct group_member *t
         now->rests != then->rests || now->hold != then->hold || now->policy != then->policy ||
         now->maintenance_until_ms != then->maintenance_until_ms ||
         (now->serving_why[0] == '\0') != (then->serving_why[0] == '\0') || /* its first look */
-        now->n_probes != then->n_probes) {
+        now->request.id != then->request.id || now->n_probes != then->n_probes) {
         return true;
     }
     for (i = 0; i < now->n_probes; i++) {
@@ -76,6 +78,13 @@ static bool matters(const struct group_member *now, const struct group_member *t
         }
     }
     return false;
+}
+
+/* A move waits for a new request or reply, so that is published without delay. */
+static bool is_awaited(const struct group_member *now, const struct group_member *then)
+{
+    return (now->request.id != 0 && now->request.id != then->request.id) ||
+           now->reply.id != then->reply.id;
 }
 
 /* It is written to all the time: so this is known before a move needs it. */
@@ -177,6 +186,9 @@ void publish_review(struct controller *c)
             return;
         }
         at_ms = p->made_ms + (matters(&now, &p->last) ? KEEPER_SOON_MS : k->times.renew_ms);
+        if (is_awaited(&now, &p->last)) {
+            at_ms = 0;
+        }
     }
     if (at_ms <= world_now_ms(c->world)) {
         publish(c, &now, size);

@@ -219,6 +219,7 @@ static void snapshot_take(struct controller *c, const struct store_snapshot *sna
     take_baton(c, snapshot);
     if (!keeper_shadow(c)) {
         forward_heard(c, snapshot, first);
+        prepare_read(c, snapshot);
     }
     controller_settle(c);
     snapshot_watch(c);

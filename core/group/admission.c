@@ -1,18 +1,22 @@
 /* May it be moved, or a remedy be tried? What stands against it, in words. Changes nothing. */
 #include "internal.h"
 
-/* The best node to move to: fit, not holding, in order of preference. */
+/* The best node to move to: fit, not holding, in order of preference. A peer that did not agree to
+ * the last move comes last. */
 int admission_best_target(const struct group *g, int except)
 {
-    int i;
+    int i, declined = GROUP_NOBODY;
 
     for (i = 0; i < g->n_nodes; i++) {
         if (i != except && g->node[i].fit == GROUP_YES &&
             (g->peers == NULL || i == g->peers->self || g->peers->alive[i])) {
-            return i;
+            if (!peer_has_declined(g, i)) {
+                return i;
+            }
+            declined = declined == GROUP_NOBODY ? i : declined;
         }
     }
-    return GROUP_NOBODY;
+    return declined;
 }
 
 enum baton_err group_admit_move(const struct group *g, bool by_operator, struct baton_error *error)

@@ -54,7 +54,8 @@ static struct verdict check_run(const struct group *g, const struct group_effect
         return (struct verdict){8, "a start step runs without a proven lease"};
     }
     if (g->peers != NULL && effect->u.run.kind != GROUP_STEP_GRANT &&
-        effect->u.run.kind != GROUP_STEP_ASK && effect->u.run.node != g->peers->self) {
+        effect->u.run.kind != GROUP_STEP_ASK && effect->u.run.kind != GROUP_STEP_PREPARE &&
+        effect->u.run.node != g->peers->self) {
         return (struct verdict){8, "a step runs on a node that has a Baton of its own"};
     }
     if (plan->kind != GROUP_PLAN_NONE && plan->id == effect->u.run.ref.plan_id &&

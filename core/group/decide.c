@@ -157,14 +157,18 @@ void decide_move(struct group *g, struct group_effects *fx, struct group_plan *p
     struct situation_facts facts;
     const struct decision_row *row = order_ask(g, &facts);
     int node = facts.server[row->server];
-    bool room = move_steps_have_room(g, plan);
+    bool room = move_steps_have_room(g, plan), first = plan->n_steps == 0;
 
     plan->row = row;
     if (room && row->order == DECISION_STOP && plan->granted && node == plan->target) {
         move_steps_undo(g, plan);
     } else if (room && row->order == DECISION_STOP) {
-        if (plan->n_steps == 0 && plan_is_planned(plan->kind)) {
+        if (first && plan_is_planned(plan->kind)) {
             move_steps_add(g, plan, GROUP_STEP_ASK, plan->target, 0);
+        }
+        if (first && !peer_is_self(g, plan->target) &&
+            (plan_is_planned(plan->kind) || (facts.set & DECISION_SERVES) != 0)) {
+            move_steps_add(g, plan, GROUP_STEP_PREPARE, plan->target, 0);
         }
         move_steps_stop(g, plan, node);
     } else if (room && row->order == DECISION_FENCE) {

@@ -30,6 +30,7 @@ enum group_event_kind {
     GROUP_EV_MEMBER,  /* what a node's own Baton says of it, or that it says nothing any more */
     GROUP_EV_CONSENT, /* the holder asks us not to take the baton for a while. BATON_OK is the
  consent; BATON_REFUSED where we serve, hold it or are about to take it */
+    GROUP_EV_PREPARE, /* the active node asks whether this node will take over: noted */
 };
 
 enum group_command {

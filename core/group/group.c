@@ -300,6 +300,7 @@ static enum baton_err take_event(
     case GROUP_EV_PROVEN:
     case GROUP_EV_MEMBER:
     case GROUP_EV_CONSENT:
+    case GROUP_EV_PREPARE:
         if (g->peers == NULL) {
             return baton_fail(error, BATON_REFUSED, "there is no lease store");
         }
@@ -431,6 +432,7 @@ const struct group_action_rules *group_step_action(
     case GROUP_STEP_LOOK:
     case GROUP_STEP_GRANT:
     case GROUP_STEP_RELEASE:
+    case GROUP_STEP_PREPARE:
         break;
     }
     return NULL;

@@ -73,6 +73,11 @@ int64_t group_wake_ms(const struct group *group);
  * the service here is seen to be stopped. */
 bool group_lets_lease_lapse(const struct group *group);
 
+/* Among peers: could this node start the service at once if the active node handed it over?
+ * GROUP_NO: `error` says why not. GROUP_UNSURE: not yet, because its batond is starting or busy,
+ * its lease is not proven or its journal lags. */
+enum group_answer group_can_take_over(const struct group *group, struct baton_error *error);
+
 /* Among peers: may this node serve now only because all others consent (failsafe)? */
 bool group_serves_by_consent(const struct group *group);
 

@@ -48,6 +48,7 @@
 #define GROUP_NO_BETTER_MS      600000 /* before one that fails is left for one that failed, too */
 #define GROUP_REFUSED_MS        10000  /* after the lease store has refused a request */
 #define GROUP_UNANSWERED_MS     2000   /* after the lease store has not answered a request */
+#define GROUP_PREPARE_MS        5000   /* for the target of a move to agree */
 #define GROUP_TAKE_UP_MS        60000  /* after it has refused the baton to a server that serves */
 
 #define GROUP_LOOK_TRIES        3 /* looks after a stop, while the service still runs */
@@ -298,6 +299,8 @@ void peer_follow(struct group *g, struct group_effects *fx);
 int64_t peer_wake_ms(const struct group *g);
 
 /* peer_may.c */
+void peer_declined(struct group *g, int node);
+bool peer_has_declined(const struct group *g, int node);
 enum baton_err peer_decides(const struct group *g, int node, struct baton_error *error);
 enum baton_err peer_can_move(const struct group *g, int node, struct baton_error *error);
 enum baton_err peer_may(const struct group *g, int node, struct baton_error *error);

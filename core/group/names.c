@@ -38,7 +38,7 @@ const char *group_step_name(enum group_step_kind kind)
         [GROUP_STEP_GRANT] = "grant",      [GROUP_STEP_START] = "start",
         [GROUP_STEP_VERIFY] = "verify",    [GROUP_STEP_UNDO] = "undo",
         [GROUP_STEP_REMEDY] = "remedy",    [GROUP_STEP_RELEASE] = "release",
-        [GROUP_STEP_STATUS] = "is it off",
+        [GROUP_STEP_STATUS] = "is it off", [GROUP_STEP_PREPARE] = "prepare",
     };
 
     return NAME(names, kind);

@@ -367,6 +367,9 @@ enum baton_err peer_take(
     case GROUP_EV_MEMBER:
         take_member(g, fx, ev);
         break;
+    case GROUP_EV_PREPARE: /* Writing the note shows whether the journal works. */
+        effects_note(g, fx, g->peers->self, "prepare", "was asked to take over");
+        break;
     default:
         assert(ev->kind == GROUP_EV_CONSENT);
         err = give_consent(g, ev, error);

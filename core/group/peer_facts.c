@@ -213,7 +213,7 @@ static void describe_other(const struct group *g, int node, struct situation *no
         bool ordered = g->plan[0].by_operator && g->plan[0].target == node;
 
         s->seen = p->alive[node];
-        s->rests = p->rests[node] && !ordered;
+        s->rests = (p->rests[node] || peer_has_declined(g, node)) && !ordered;
         s->lacks = lacks || peer_can_move(g, node, NULL) != BATON_OK;
     }
 }

@@ -251,6 +251,9 @@ int64_t peer_wake_ms(const struct group *g)
     at = sooner_ms(g, at, p->consent_given_ms);
     at = sooner_ms(g, at, p->forgot_ms);
     at = sooner_ms(g, at, n->retry_after_ms);
+    for (int i = 0; i < g->n_nodes; i++) {
+        at = sooner_ms(g, at, p->declined_until_ms[i]);
+    }
     if (g->holder == p->self || n->serving == GROUP_YES || n->may_serve) {
         at = sooner_ms(g, at, p->stop_at_ms);
         at = sooner_ms(g, at, p->lease_ms);

@@ -34,6 +34,40 @@ enum baton_err peer_decides(const struct group *g, int node, struct baton_error 
     return BATON_OK;
 }
 
+/* `node` did not agree to a move. Other nodes are preferred for a while, longer each time. */
+void peer_declined(struct group *g, int node)
+{
+    struct group_peers *p = g->peers;
+
+    p->declined_until_ms[node] =
+        g->now_ms + hold_backoff_ms(GROUP_REFUSED_MS, 2, ++p->declines[node], GROUP_AGAIN_MAX_MS);
+}
+
+bool peer_has_declined(const struct group *g, int node)
+{
+    return g->peers != NULL && g->now_ms < g->peers->declined_until_ms[node];
+}
+
+enum group_answer group_can_take_over(const struct group *group, struct baton_error *error)
+{
+    const struct group_peers *p = group->peers;
+    const struct group_node *n = &group->node[p->self];
+
+    if (hold_is_fault(group->hold)) {
+        baton_fail(error, BATON_REFUSED, "it is on hold: %s", group->hold_why);
+    } else if (p->difference[0] != '\0') {
+        baton_fail(error, BATON_REFUSED, "%s", p->difference);
+    } else if (n->maintenance[0] != '\0') {
+        baton_fail(error, BATON_REFUSED, "%s", n->maintenance);
+    } else {
+        return group->phase == GROUP_RUNNING && plan_none(group) && group->now_ms < p->lease_ms &&
+                       group->recorded_seq >= group->seq
+                   ? GROUP_YES
+                   : GROUP_UNSURE;
+    }
+    return GROUP_NO;
+}
+
 static enum baton_err may_pass(const struct group *g, int node, struct baton_error *error)
 {
     const struct group_peers *p = g->peers;
@@ -134,6 +168,10 @@ enum baton_err peer_may(const struct group *g, int node, struct baton_error *err
             error, BATON_REFUSED,
             "%s is not tried now: a start there failed a moment ago, or it is in maintenance",
             g->node[node].name);
+    } else if (err == BATON_OK && peer_has_declined(g, node)) {
+        err = baton_fail(
+            error, BATON_REFUSED, "%s did not agree to the last move; next try in %lld s",
+            g->node[node].name, seconds_until(g, p->declined_until_ms[node]));
     } else if (err == BATON_OK && node == p->self && peer_turn_ms(g) > g->now_ms) {
         err = baton_fail(
             error, BATON_REFUSED, "better nodes go first: it is the turn of %s in %lld ms",

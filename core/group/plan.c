@@ -8,7 +8,7 @@
  *
  * The orders of a handover:
  *
- *   stop       [ask] stop… look
+ *   stop       [ask] [prepare] stop… look
  *   fence      is it off already… (fence look)…
  *   start      grant start… verify…|look
  *   undo       undo… stop… look, on the target, where the start has failed and another one is
@@ -382,6 +382,14 @@ void plan_step_failed(struct group *g, struct group_effects *fx, struct group_pl
     switch (step->kind) {
     case GROUP_STEP_ASK:
         FORMAT_TEXT(why, "vetoed by a before-move hook: %s", step->detail);
+        plan_cancelled(g, fx, plan, why);
+        return;
+    case GROUP_STEP_PREPARE:
+        peer_declined(g, step->node);
+        FORMAT_TEXT(
+            why, "nothing was stopped, because %s %s to take over: %s%s",
+            group_node_name(g, step->node), step->unasked ? "did not agree" : "refused",
+            step->detail, step->unasked ? ". Check that batond runs there and reaches etcd" : "");
         plan_cancelled(g, fx, plan, why);
         return;
     case GROUP_STEP_GRANT:

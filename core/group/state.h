@@ -98,6 +98,7 @@ enum group_step_kind {  /* journals keep these numbers: a new one comes last */
     GROUP_STEP_UNDO,
     GROUP_STEP_REMEDY,
     GROUP_STEP_RELEASE, /* peers: give the baton back to the store */
+    GROUP_STEP_PREPARE, /* peers: the target agrees to take over, before anything is stopped */
 };
 
 enum group_step_status {
@@ -227,11 +228,13 @@ struct group_peers {
     char refused_why[GROUP_TEXT_MAX];
     char refusal[GROUP_TEXT_MAX];    /* why the store takes nothing that is written; "": it does */
     char difference[GROUP_TEXT_MAX]; /* from the agreed configuration; "": none */
-    bool let_be;                 /* it serves, nobody has the baton and this node never had it */
-    bool evict_owed;             /* lost while it served or was being started */
-    bool alive[GROUP_NODES_MAX]; /* it publishes */
-    bool rests[GROUP_NODES_MAX]; /* starts there failed a moment ago */
-    int hold[GROUP_NODES_MAX];   /* enum group_hold of its Baton */
+    bool let_be;                   /* it serves, nobody has the baton and this node never had it */
+    bool evict_owed;               /* lost while it served or was being started */
+    bool alive[GROUP_NODES_MAX];   /* it publishes */
+    bool rests[GROUP_NODES_MAX];   /* starts there failed a moment ago */
+    int hold[GROUP_NODES_MAX];     /* enum group_hold of its Baton */
+    int declines[GROUP_NODES_MAX]; /* moves in a row to which that node did not agree */
+    int64_t declined_until_ms[GROUP_NODES_MAX]; /* only an operator asks it again before then */
 };
 
 /* What the journal said at the start, as long as nothing that is seen has replaced it. */
@@ -323,6 +326,17 @@ struct group_member_probe {
     char detail[GROUP_TEXT_MAX / 2];
 };
 
+/* The active node asks the target of a move whether it will take over (GROUP_STEP_PREPARE). */
+struct group_prepare_request {
+    int64_t id; /* 0: there is no request */
+    char target[GROUP_NAME_MAX];
+};
+
+struct group_prepare_reply {
+    int64_t id;                   /* of the request; 0: there is no reply */
+    char refusal[GROUP_TEXT_MAX]; /* the reason; "": the target agrees */
+};
+
 /* What the Baton of a node says of it, published by each for the others. */
 struct group_member {
     enum fsm_state state;
@@ -334,6 +348,8 @@ struct group_member {
     uint64_t policy;                                    /* digest: all Batons should run the same */
     char maintenance[GROUP_TEXT_MAX];                   /* see struct group_node */
     int64_t maintenance_since_ms, maintenance_until_ms; /* wall times */
+    struct group_prepare_request request;
+    struct group_prepare_reply reply;
     int n_probes;
     struct group_member_probe probe[GROUP_PROBES_MAX];
 };

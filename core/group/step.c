@@ -51,6 +51,9 @@ static int64_t deadline_of(const struct group *g, const struct group_step_state 
     if (step->kind == GROUP_STEP_STATUS && action->deadline_ms > GROUP_SILENT_MS) {
         return GROUP_SILENT_MS; /* then the power is cut whatever it would have said */
     }
+    if (step->kind == GROUP_STEP_PREPARE) {
+        return GROUP_PREPARE_MS;
+    }
     return action != NULL ? action->deadline_ms : g->rules.look_deadline_ms;
 }
 
@@ -271,6 +274,12 @@ static bool take_outcome(
     case GROUP_STEP_GRANT:
     case GROUP_STEP_RELEASE: /* among peers only */
         return peer_asked(g, fx, plan, outcome, detail);
+    case GROUP_STEP_PREPARE:
+        if (outcome == GROUP_OK) {
+            g->peers->declines[step->node] = 0;
+            g->peers->declined_until_ms[step->node] = 0;
+        }
+        return outcome == GROUP_OK;
     default:
         return outcome == GROUP_OK;
     }

@@ -158,6 +158,7 @@ static uint64_t mix_peers(uint64_t hash, const struct group *g, int64_t now_ms)
     }
     for (i = 0; i < g->n_nodes; i++) {
         hash = hash_mix(hash, (uint64_t)p->alive[i] << 1 | p->rests[i]);
+        hash = mix_left(hash, now_ms, p->declined_until_ms[i]);
     }
     return hash;
 }

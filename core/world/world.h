@@ -362,7 +362,7 @@ struct world_result {
     bool cut;      /* some of out or err was thrown away */
     bool shadowed; /* it was not made (WORLD_UNKNOWN): `detail` says what would have been */
     /* With WORLD_FAIL. TCP: the host is there, and nothing listens on that port. LEASE: the store
-     * takes nothing that is written, from nobody. */
+     * takes nothing that is written, from nobody. GUARD ASK: it lacks its hardware watchdog. */
     bool refused;
     int64_t value;          /* LEASE FORWARD, GUARD ASK, POOL TAKE and KEEP */
     const char *difference; /* LEASE PUBLISH: how our configuration differs from the agreed one;

@@ -351,6 +351,19 @@ START_TEST(a_member_tells_of_its_maintenance)
 }
 END_TEST
 
+START_TEST(a_member_carries_the_request_and_the_reply_of_a_move)
+{
+    static const struct group_member sent = {
+        .request = {INT64_C(1) << 52 | 1, "server03"}, .reply = {7, "it is on hold"}};
+    struct kv_value *value = read_back("member/server02", KV_MEMBER, &sent, sizeof sent);
+    const struct group_member *got = kv_as(value, KV_MEMBER);
+
+    ck_assert_mem_eq(&got->request, &sent.request, sizeof sent.request);
+    ck_assert_mem_eq(&got->reply, &sent.reply, sizeof sent.reply);
+    kv_value_drop(value);
+}
+END_TEST
+
 START_TEST(a_maintenance_is_forwarded_with_its_end)
 {
     static const struct kv_command sent = {
@@ -386,6 +399,7 @@ int main(void)
     tcase_add_test(own, without_its_lease_a_node_takes_and_publishes_nothing);
     tcase_add_test(own, a_store_that_takes_nothing_says_no_and_no_more_is_asked);
     tcase_add_test(own, a_member_tells_of_its_maintenance);
+    tcase_add_test(own, a_member_carries_the_request_and_the_reply_of_a_move);
     tcase_add_test(own, a_maintenance_is_forwarded_with_its_end);
     suite_add_tcase(suite, tcase);
     suite_add_tcase(suite, own);

@@ -72,7 +72,7 @@ export const node_word = node => (node.maintenance && node.state === "Degraded" 
 
 const step_words = {
     ask: "Ask the hooks", look: "See that it has stopped", grant: "Give the baton to", fence: "Fence", verify: "Verify",
-    release: "Give the baton back",
+    release: "Give the baton back", prepare: "Prepare",
 };
 
 export function step_line({ what, action, name, node }) {

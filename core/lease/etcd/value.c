@@ -149,6 +149,20 @@ static json_t *value_of_member(const struct group_member *member)
                 (json_int_t)member->maintenance_since_ms, "until",
                 (json_int_t)member->maintenance_until_ms));
     }
+    if (member->request.id != 0) {
+        json_object_set_new(
+            value, "request",
+            json_pack(
+                "{s:I, s:o}", "id", (json_int_t)member->request.id, "target",
+                text_json(member->request.target)));
+    }
+    if (member->reply.id != 0) {
+        json_object_set_new(
+            value, "reply",
+            json_pack(
+                "{s:I, s:o}", "id", (json_int_t)member->reply.id, "refusal",
+                text_json(member->reply.refusal)));
+    }
     return value;
 }
 
@@ -254,6 +268,21 @@ static void to_maintenance(json_t *value, struct group_member *member)
     }
 }
 
+static void to_prepare(json_t *value, struct group_member *member)
+{
+    json_int_t id;
+    const char *text;
+
+    if (json_unpack(value, "{s:{s:I, s:s}}", "request", "id", &id, "target", &text) == 0) {
+        member->request.id = id;
+        COPY(member->request.target, text);
+    }
+    if (json_unpack(value, "{s:{s:I, s:s}}", "reply", "id", &id, "refusal", &text) == 0) {
+        member->reply.id = id;
+        COPY(member->reply.refusal, text);
+    }
+}
+
 static bool value_to_member(
     const char *text, size_t len, struct group_member *member, char *why, size_t size)
 {
@@ -276,6 +305,7 @@ static bool value_to_member(
     } else {
         member->rests = rests != 0;
         to_maintenance(value, member);
+        to_prepare(value, member);
         good = to_member(&words, member, why, size) && to_probes(probes, member, why, size);
     }
     json_decref(value);

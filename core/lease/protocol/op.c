@@ -363,7 +363,8 @@ static enum lease_next answer_heard(struct lease_op *op)
                               *ours = kv_as(op->value, KV_ANSWER);
     int64_t id = ours->id;
 
-    if (op->view.done || there->id == id) {
+    /* A command that was accepted is refused afterwards if its move is cancelled. */
+    if (op->view.done || (there->id == id && (there->refused || !ours->refused))) {
         return lease_end(&op->end, WORLD_OK, "answered command %" PRId64, id);
     }
     if (there->id > id) {

@@ -59,6 +59,11 @@ static void on_live_guard_answer(
     } else if (guard->op == WORLD_GUARD_ASK) {
         result.outcome = answer->state == GUARDIAN_ARMED ? WORLD_OK : WORLD_FAIL;
         result.value = answer->state == GUARDIAN_ARMED ? answer->until_ms : 0;
+        result.refused = result.outcome == WORLD_FAIL && unwatched[0] != 0;
+        if (result.refused) {
+            snprintf(
+                text, sizeof text, "not armed, and without the hardware watchdog: %s", unwatched);
+        }
     } else if (guard->op == WORLD_GUARD_ARM && unwatched[0] != 0) {
         snprintf(text, sizeof text, "armed, but without the hardware watchdog: %s", unwatched);
     } else {

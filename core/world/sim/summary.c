@@ -9,7 +9,8 @@ static uint64_t mix_member(uint64_t hash, const struct group_member *member)
     hash = digest_mix(
         hash, (uint64_t)member->state | (uint64_t)member->serving << 8 |
                   (uint64_t)member->fit << 16 | (uint64_t)member->rests << 24 |
-                  (uint64_t)member->hold << 32);
+                  (uint64_t)(member->request.id != 0) << 25 |
+                  (uint64_t)(member->reply.id != 0) << 26 | (uint64_t)member->hold << 32);
     hash = digest_mix(digest_mix_text(hash, member->fit_why), member->policy);
     for (i = 0; i < member->n_probes; i++) {
         const struct group_member_probe *probe = &member->probe[i];

@@ -1,0 +1,10 @@
+-- The policy leaves a node that is unhealthy but still serves. The batond of its first choice has just been stopped,
+-- so the service goes to the second choice, without waiting for any lease.
+return scenario "a failover to a node whose batond was just stopped" {
+    at(60, cut("gateway", "server01")),
+    at(step("prepare", { on = "server02" }), hang_baton "server02"),
+    expect.said "failover to server02 cancelled: nothing was stopped",
+    expect.active("server03", { by = 80 }),
+    expect.outage { at_most = 1 },
+    ends(120),
+}
