@@ -12,6 +12,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -621,6 +622,88 @@ START_TEST(the_watchdog_is_not_taken_away_while_armed)
 }
 END_TEST
 
+/* ---- A restart --------------------------------------------------------------------------- */
+
+/* The old process exits. Returns the interim guardian, which becomes our child. */
+static pid_t begin_restart(void)
+{
+    const char *line;
+
+    ck_assert_int_eq(prctl(PR_SET_CHILD_SUBREAPER, 1), 0);
+    unlink(path_of("log"));
+    kill(guardian, SIGUSR2);
+    ck_assert_int_eq(end_of(guardian), 0);
+    guardian = 0;
+    UNTIL((line = strstr(text_of("log"), "]: restarting")) != NULL);
+    while (line[-1] != '[') {
+        line--;
+    }
+    return (pid_t)strtol(line, NULL, 10);
+}
+
+START_TEST(a_restart_keeps_the_deadline_the_watchdog_and_the_daemon)
+{
+    int fd = tell_one(dial_up(), "touch stopped");
+    int64_t until_ms = now_ms() + FAR_MS;
+
+    put("dog");
+    set_watchdog(fd, path_of("dog"), 600);
+    for (int i = 0; i < 2; i++) {
+        pid_t interim;
+        off_t fed;
+
+        say_to(fd, GUARDIAN_ARM, "mail", until_ms);
+        interim = begin_restart();
+        say_to(fd, GUARDIAN_ARM, "mail", ++until_ms);
+        guardian = start_guardian();
+        ck_assert_int_eq(end_of(interim), 0);
+        ck_assert_int_eq(say_to(fd, GUARDIAN_ASK, "mail", 0).until_ms, until_ms);
+        fed = size_of("dog");
+        UNTIL(size_of("dog") > fed);
+    }
+    ck_assert_ptr_null(strchr(text_of("dog"), 'V'));
+    ck_assert(!has("stopped"));
+    say_to(fd, GUARDIAN_ARM, "mail", now_ms());
+    UNTIL(has("stopped"));
+    close(fd);
+}
+END_TEST
+
+/* batond does not come back, and the new guardian does (_i) or does not. */
+START_TEST(the_service_is_stopped_in_time_whatever_becomes_of_a_restart)
+{
+    int fd = tell_one(dial_up(), "touch stopped");
+    pid_t interim;
+
+    say_to(fd, GUARDIAN_ARM, "mail", now_ms() + FAR_MS);
+    interim = begin_restart();
+    say_to(fd, GUARDIAN_ARM, "mail", now_ms() + 500);
+    close(fd);
+    guardian = _i ? start_guardian() : 0;
+    UNTIL(has("stopped"));
+    ck_assert_int_eq(end_of(interim), 0);
+}
+END_TEST
+
+START_TEST(a_successor_that_dies_before_it_took_over_changes_nothing)
+{
+    int fd = tell_one(dial_up(), "true"), successor;
+    pid_t interim;
+    char byte;
+
+    say_to(fd, GUARDIAN_ARM, "mail", now_ms() + FAR_MS);
+    interim = begin_restart();
+    snprintf(socket_path, sizeof socket_path, "%s/socket.restart", dir);
+    successor = dial_up();
+    ck_assert_int_eq(recv(successor, &byte, 1, 0), 1);
+    close(successor);
+    ck_assert_int_eq(state_of(fd, "mail"), GUARDIAN_ARMED);
+    say_to(fd, GUARDIAN_DISARM, "mail", 0);
+    ck_assert_int_eq(end_of(interim), 0);
+    close(fd);
+}
+END_TEST
+
 /* ---- Who may speak, and what ------------------------------------------------------------- */
 
 START_TEST(a_second_daemon_is_sent_away)
@@ -1049,6 +1132,9 @@ int main(void)
     tcase_add_test(live, the_watchdog_rests_after_an_end_in_good_order);
     tcase_add_test(live, asked_to_end_while_armed_it_guards_on);
     tcase_add_test(live, the_watchdog_is_not_taken_away_while_armed);
+    tcase_add_test(live, a_restart_keeps_the_deadline_the_watchdog_and_the_daemon);
+    tcase_add_loop_test(live, the_service_is_stopped_in_time_whatever_becomes_of_a_restart, 0, 2);
+    tcase_add_test(live, a_successor_that_dies_before_it_took_over_changes_nothing);
     tcase_add_test(live, a_second_daemon_is_sent_away);
     tcase_add_test(live, a_stranger_is_sent_away);
     tcase_add_test(live, groups_have_a_named_maximum_and_old_ones_make_room);

@@ -2,7 +2,7 @@
 add_library(baton_guardian_protocol STATIC protocol.c address.c)
 
 # The guardian links nothing but libc, and libseccomp for its start.
-add_library(baton_guardian OBJECT main.c loop.c guarded.c run.c watchdog.c say.c
+add_library(baton_guardian OBJECT main.c loop.c restart.c guarded.c run.c watchdog.c say.c
             ${PROJECT_SOURCE_DIR}/core/base/date.c)
 add_executable(baton-guardian $<TARGET_OBJECTS:baton_guardian>)
 target_link_libraries(baton-guardian PRIVATE baton_guardian_protocol baton_filter baton_given baton_journald)

@@ -36,6 +36,16 @@ bool guarded_any_armed(const struct guardian *g)
     return false;
 }
 
+bool guarded_any_firing(const struct guardian *g)
+{
+    for (int i = 0; i < g->n_guarded; i++) {
+        if (g->guarded[i].state == GUARDIAN_FIRING) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* ---- Requests ------------------------------------------------------------------------- */
 
 /* A free place, or that of a group which the present daemon does not have any more. */

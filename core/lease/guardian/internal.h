@@ -53,8 +53,11 @@ struct guardian {
     unsigned connection;                                   /* counts them */
     pid_t logger;                                          /* 0: it has died */
     const char *log_path;
-    int64_t logger_ms; /* when it was started last */
-    bool leaving;      /* asked to end: as soon as nothing is armed */
+    int64_t logger_ms;    /* when it was started last */
+    bool leaving;         /* asked to end: as soon as nothing is armed */
+    bool restarting;      /* asked to restart, and has not forked yet */
+    int restart_listener; /* of an interim guardian (restart.c); else -1 */
+    int successor;        /* has got the state, and not acknowledged it yet; -1: none */
     struct watchdog watchdog;
     int n_guarded;
     struct guarded_group guarded[GUARDIAN_GROUPS_MAX];
@@ -76,6 +79,21 @@ void guarded_tick(struct guardian *g, struct guarded_group *guarded, int64_t now
 void guarded_reaped(struct guardian *g, pid_t pid, int status, int64_t now_ms);
 /* Is there anything that the guardian must stay for? */
 bool guarded_any_armed(const struct guardian *g);
+/* Does a stop command run? Only this process can wait for it. */
+bool guarded_any_firing(const struct guardian *g);
+
+/* ---- restart.c: no armed group is unguarded during a restart ---- */
+
+/* Fork, and exit. Returns in the child, the interim guardian; or in the caller if that failed. */
+void restart_fork(struct guardian *g);
+/* `restart_listener` is readable: send the state to the successor. */
+void restart_accept(struct guardian *g);
+/* `successor` is readable. Does not return if the successor has taken over. */
+void restart_read_acknowledgement(struct guardian *g);
+void restart_close(struct guardian *g);
+/* At the start: load the state of the interim guardian, if there is one. Blocks while that one runs
+ * a stop command. False: it goes on guarding, and this process must exit. */
+bool restart_take_over(struct guardian *g);
 
 /* ---- run.c ---- */
 
@@ -112,6 +130,11 @@ void say_of(struct guardian *g, const char *group, int priority, const char *for
 
 /* Until it may end. */
 void guardian_loop(struct guardian *g);
+/* Is the other end of this connection root or our own user? Logs it if not. */
+bool guardian_trusts(struct guardian *g, int fd);
+
+/* main.c: lock the memory and take real-time priority. A fork inherits neither. */
+void guardian_become_realtime(struct guardian *g);
 
 /* main.c: nothing is allocated from here on. Tests replace it, to see that this is true. */
 void guardian_started(void);

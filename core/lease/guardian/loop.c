@@ -23,6 +23,8 @@ enum {
     WAIT_SIGNALS,
     WAIT_DAEMON,
     WAIT_LISTENER,
+    WAIT_RESTART,
+    WAIT_SUCCESSOR,
     WAITS
 };
 
@@ -149,20 +151,30 @@ static void hear_daemon(struct guardian *g)
     }
 }
 
-static void let_in(struct guardian *g)
+bool guardian_trusts(struct guardian *g, int fd)
 {
     struct ucred who = {.uid = (uid_t)-1};
+    socklen_t len = sizeof who;
+
+    if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &who, &len) == 0 &&
+        (who.uid == 0 || who.uid == geteuid())) {
+        return true;
+    }
+    say(g, LOG_WARNING, "refused a connection from another user (uid %u)", (unsigned)who.uid);
+    return false;
+}
+
+static void let_in(struct guardian *g)
+{
     struct sockaddr_un from;
-    socklen_t len = sizeof who, from_len = sizeof from;
+    socklen_t from_len = sizeof from;
     int fd =
         accept4(g->listener, (struct sockaddr *)&from, &from_len, SOCK_NONBLOCK | SOCK_CLOEXEC);
 
     if (fd < 0) {
         return;
     }
-    if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &who, &len) != 0 ||
-        (who.uid != 0 && who.uid != geteuid())) {
-        say(g, LOG_WARNING, "refused a connection from another user (uid %u)", (unsigned)who.uid);
+    if (!guardian_trusts(g, fd)) {
         close(fd);
     } else if (g->daemon >= 0) {
         answer_daemon(
@@ -201,6 +213,8 @@ static void hear_signals(struct guardian *g)
             if (guarded_any_armed(g)) {
                 say(g, LOG_NOTICE, "asked to end, and will exit once no group is armed");
             }
+        } else if (info.ssi_signo == SIGUSR2 && g->restart_listener < 0) {
+            g->leaving = g->restarting = true;
         }
     }
     reap(g);
@@ -241,17 +255,25 @@ static void tick(struct guardian *g)
 
 void guardian_loop(struct guardian *g)
 {
-    while (!g->leaving || guarded_any_armed(g)) {
+    while (!g->leaving || guarded_any_armed(g) || g->successor >= 0) {
+        bool serving = g->successor < 0; /* The state that a successor has got must not change. */
         struct pollfd wait[WAITS] = {
             [WAIT_TIMER] = {.fd = g->timer, .events = POLLIN},
             [WAIT_SIGNALS] = {.fd = g->signals, .events = POLLIN},
-            [WAIT_DAEMON] = {.fd = g->daemon, .events = POLLIN},
-            [WAIT_LISTENER] = {.fd = g->listener, .events = POLLIN},
+            [WAIT_DAEMON] = {.fd = serving ? g->daemon : -1, .events = POLLIN},
+            [WAIT_LISTENER] = {.fd = serving ? g->listener : -1, .events = POLLIN},
+            [WAIT_RESTART] =
+                {.fd = serving && !guarded_any_firing(g) ? g->restart_listener : -1,
+                 .events = POLLIN},
+            [WAIT_SUCCESSOR] = {.fd = g->successor, .events = POLLIN},
         };
 
         set_timer(g);
         if (poll(wait, WAITS, -1) < 0 && errno != EINTR) {
             say(g, LOG_ALERT, "poll: %s", strerrordesc_np(errno));
+        }
+        if (wait[WAIT_SUCCESSOR].revents != 0) {
+            restart_read_acknowledgement(g);
         }
         if (wait[WAIT_SIGNALS].revents != 0) {
             hear_signals(g);
@@ -262,7 +284,14 @@ void guardian_loop(struct guardian *g)
         if (wait[WAIT_LISTENER].revents != 0) { /* it may be the one that just went */
             let_in(g);
         }
+        if (wait[WAIT_RESTART].revents != 0) {
+            restart_accept(g);
+        }
         tick(g);
+        if (g->restarting && guarded_any_armed(g) && !guarded_any_firing(g)) {
+            g->restarting = false;
+            restart_fork(g);
+        }
     }
     drop_daemon(g);
 }

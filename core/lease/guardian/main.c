@@ -118,11 +118,11 @@ static int guardian_listen_on(struct guardian *g)
     return END_GOOD;
 }
 
-/* The two that it hears come by a descriptor; the others are no reason to leave. */
+/* The three that it hears come by a descriptor; the others are no reason to leave. */
 static bool set_signals(struct guardian *g)
 {
     static const int ignored[] = {SIGHUP,  SIGINT,  SIGQUIT, SIGPIPE, SIGUSR1,
-                                  SIGUSR2, SIGTSTP, SIGTTIN, SIGTTOU, SIGALRM};
+                                  SIGTSTP, SIGTTIN, SIGTTOU, SIGALRM};
     sigset_t heard;
 
     for (size_t i = 0; i < sizeof ignored / sizeof ignored[0]; i++) {
@@ -131,6 +131,7 @@ static bool set_signals(struct guardian *g)
     signal(SIGCHLD, SIG_DFL);
     sigemptyset(&heard);
     sigaddset(&heard, SIGTERM);
+    sigaddset(&heard, SIGUSR2);
     sigaddset(&heard, SIGCHLD);
     sigprocmask(SIG_SETMASK, &heard, NULL);
     g->signals = signalfd(-1, &heard, SFD_NONBLOCK | SFD_CLOEXEC);
@@ -180,10 +181,25 @@ static void touch_stack(void)
     }
 }
 
-static void harden(struct guardian *g)
+void guardian_become_realtime(struct guardian *g)
 {
     struct rlimit all = {RLIM_INFINITY, RLIM_INFINITY};
     struct sched_param priority = {.sched_priority = MAIN_PRIORITY};
+
+    setrlimit(RLIMIT_MEMLOCK, &all);
+    touch_stack();
+    if (mlockall(MCL_CURRENT | MCL_FUTURE) != 0) {
+        say(g, LOG_WARNING, "its memory is not locked, and may be swapped out: %s",
+            strerrordesc_np(errno));
+    }
+    if (sched_setscheduler(0, SCHED_RR | SCHED_RESET_ON_FORK, &priority) != 0) {
+        say(g, LOG_WARNING, "runs at normal priority, and may be late on a busy machine: %s",
+            strerrordesc_np(errno));
+    }
+}
+
+static void harden(struct guardian *g)
+{
     char why[160];
     int fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
 
@@ -197,16 +213,7 @@ static void harden(struct guardian *g)
     if (!filter_load(why, sizeof why)) { /* before the lock: its library works on the heap */
         say(g, LOG_WARNING, "%s", why);
     }
-    setrlimit(RLIMIT_MEMLOCK, &all);
-    touch_stack();
-    if (mlockall(MCL_CURRENT | MCL_FUTURE) != 0) {
-        say(g, LOG_WARNING, "its memory is not locked, and may be swapped out: %s",
-            strerrordesc_np(errno));
-    }
-    if (sched_setscheduler(0, SCHED_RR | SCHED_RESET_ON_FORK, &priority) != 0) {
-        say(g, LOG_WARNING, "runs at normal priority, and may be late on a busy machine: %s",
-            strerrordesc_np(errno));
-    }
+    guardian_become_realtime(g);
 }
 
 static void warn_of_cgroup(struct guardian *g)
@@ -269,7 +276,12 @@ static int guardian_prepare(struct guardian *g, const struct options *options)
 int main(int argc, char **argv)
 {
     static struct guardian guardian = {
-        .listener = -1, .daemon = -1, .log = -1, .watchdog = {.fd = -1}};
+        .listener = -1,
+        .daemon = -1,
+        .log = -1,
+        .restart_listener = -1,
+        .successor = -1,
+        .watchdog = {.fd = -1}};
     struct guardian *g = &guardian;
     struct options options;
     int ready_fd = -1, rc = END_GOOD;
@@ -289,6 +301,7 @@ int main(int argc, char **argv)
     if (rc == END_GOOD) {
         harden(g);
         warn_of_cgroup(g);
+        rc = restart_take_over(g) ? END_GOOD : END_OTHER;
     }
     if (ready_fd >= 0) {
         unsigned char byte = (unsigned char)rc;
@@ -302,8 +315,9 @@ int main(int argc, char **argv)
     guardian_started();
     guardian_loop(g);
     watchdog_close(g);
-    if (!g->activated) {
+    if (!g->activated && g->restart_listener < 0) { /* else it may be a successor's by now */
         unlink(options.socket);
     }
+    restart_close(g);
     return END_GOOD;
 }
