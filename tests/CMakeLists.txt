@@ -117,6 +117,7 @@ foreach(name another-machine conf-d controllers fence-share journald late-order 
   script(live/${name}.sh ALL BUILDS lab COST 20)
 endforeach()
 script(live/failover.sh ALL BUILDS programs COST 30)
+script(live/unit-restarts.sh LONG BUILDS programs COST 50)
 script(live/several-addresses.sh ALL BUILDS programs COST 40)
 script(live/maintenance.sh ALL SANITIZED BUILDS programs COST 20)
 script(live/certificates.sh ALL SANITIZED BUILDS programs COST 60)
