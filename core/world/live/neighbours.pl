@@ -12,8 +12,9 @@ $0 = "baton-$mode";
 my $six = $text =~ /:/;
 my $ip = parse_address($text);
 my $broadcast = chr(255) x 6;
-# AF_INET6 with IPPROTO_ICMPV6, or AF_PACKET; SOCK_RAW
-socket my $raw, $six ? 10 : 17, 3, $six ? 58 : 0 or exit 1;
+# AF_NETLINK, AF_INET6 with IPPROTO_ICMPV6, or AF_PACKET; SOCK_RAW. A move waits for "promote", and
+# closing a packet socket takes 10 ms.
+socket my $raw, $mode eq "promote" ? 16 : $six ? 10 : 17, 3, $six ? 58 : 0 or exit 1;
 
 sub parse_address {
     return pack "C4", split /[.]/, $_[0] if $_[0] !~ /:/;
