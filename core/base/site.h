@@ -49,6 +49,8 @@ struct site {
     const char *witness[SITE_WITNESSES_MAX]; /* "address:port" each */
     int n_nodes;
     struct site_node node[SITE_NODES_MAX]; /* in the order of the group's nodes */
+    uint32_t
+        token_directory[SITE_NODES_MAX]; /* hash of the directory of each node's fencing token */
     int n_params;
     const struct world_pair *param; /* <set name= value=/>: what `param` holds in Lua */
     int n_origins;

@@ -167,6 +167,36 @@ bool config_is_ours(const struct config *config, const struct config_group *grou
     return group->enabled && (config->peers == NULL || group->self != GROUP_NOBODY);
 }
 
+bool config_keeps_tokens(const struct config *config, const struct config_group *group)
+{
+    return config->peers == NULL && (group->marks == NULL || group->marks[0] != '\0');
+}
+
+char *config_token_directory(
+    const struct config *config, const struct config_group *group, const struct config_node *node)
+{
+    if (group->marks != NULL) {
+        return strdup(group->marks);
+    }
+    if (node->transport == CONFIG_LOCAL) {
+        return text_format("%s/marks", config->state_directory);
+    }
+    /* Root writes it, so it is not below /var/lib/baton, which belongs to the daemon's user on a
+     * node that has Baton installed. */
+    return strdup(
+        config_node_is_windows(node) ? "C:\\ProgramData\\Baton\\marks" : "/var/lib/baton-marks");
+}
+
+static uint32_t hash_token_directory(
+    const struct config *config, const struct config_group *group, const struct config_node *node)
+{
+    char *directory = config_token_directory(config, group, node);
+    uint64_t hash = text_hash(TEXT_HASH, directory);
+
+    free(directory);
+    return (uint32_t)(hash ^ hash >> 32);
+}
+
 void config_site(const struct config *config, const struct config_group *group, struct site *site)
 {
     static const char *const transport[] = {
@@ -203,6 +233,7 @@ void config_site(const struct config *config, const struct config_group *group, 
         site->node[i].address = node->address;
         site->node[i].priority = node->priority;
         site->node[i].way = config_node_way(node);
+        site->token_directory[i] = hash_token_directory(config, group, node);
         site->node[i].transport =
             node->ssh.powershell ? "ssh-powershell" : transport[node->transport];
         site->node[i].login_port =

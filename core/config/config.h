@@ -18,7 +18,6 @@
 #include "policy/policy.h"
 
 #define CONFIG_READY_MS ((int64_t)600000)
-#define CONFIG_MARKS    "/var/lib/baton/marks"
 
 enum config_transport {
     CONFIG_LOCAL = 0,
@@ -86,8 +85,7 @@ struct config_group {
     const char *floating, *interface; /* borrowed from the first address; NULL if there is none */
     char *share, *gateway;
     char *share_user, *share_secret; /* by which Windows nodes log in at the share; NULL: none */
-    char *marks; /* directory on the nodes for marks of epochs (world.h); NULL: CONFIG_MARKS, and
-                    for a node whose transport is local "marks" in the state directory; "": none */
+    char *marks; /* see config_token_directory; NULL: the default; "": no tokens are kept */
     int n_witnesses;
     char *witness[SITE_WITNESSES_MAX];
     int64_t
@@ -253,6 +251,11 @@ const char *config_schema(size_t *len);
 
 /* A hash of transport, address, host and port: if it changes, another machine may be meant. */
 uint32_t config_node_way(const struct config_node *node);
+/* Do the nodes of the group keep fencing tokens? */
+bool config_keeps_tokens(const struct config *config, const struct config_group *group);
+/* The directory in which the node keeps the group's fencing token, malloc'd; "": there is none. */
+char *config_token_directory(
+    const struct config *config, const struct config_group *group, const struct config_node *node);
 /* Are its commands run by PowerShell, over WinRM or over ssh? */
 static inline bool config_node_is_windows(const struct config_node *node)
 {

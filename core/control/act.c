@@ -1,6 +1,10 @@
 /* What acts: orders for groups, and a reload. What is refused, the group refuses. */
+#include "base/text.h"
+#include "control/api/api.h"
 #include "control/command.h"
+
 #include <stdio.h>
+#include <stdlib.h>
 
 static enum baton_err request_find_node(
     const struct group *group, const char *name, int *node, struct baton_error *error)
@@ -249,6 +253,22 @@ static void record_reload(const struct control_question *question)
     }
 }
 
+static void send_reloaded(struct control_client *client, const char *warnings)
+{
+    const char *api = api_error(client->control->api);
+    json_t *lines = control_json_lines(warnings);
+
+    if (api[0] != '\0') {
+        char *line = text_format("warning: <api> is not in effect: %s", api);
+
+        json_array_append_new(lines, text_json(line));
+        free(line);
+    }
+    control_send_ok(
+        client, json_array_size(lines) > 0 ? json_pack("{s:O}", "warnings", lines) : NULL);
+    json_decref(lines);
+}
+
 static void on_reloaded(void *arg, const struct baton_error *failed, const char *warnings)
 {
     struct control_client *client;
@@ -263,10 +283,8 @@ static void on_reloaded(void *arg, const struct baton_error *failed, const char 
     }
     if (failed != NULL) {
         control_send_failed(client, failed);
-    } else if (warnings[0] != '\0') {
-        control_send_ok(client, json_pack("{s:o}", "warnings", control_json_lines(warnings)));
     } else {
-        control_send_ok(client, NULL);
+        send_reloaded(client, warnings);
     }
 }
 

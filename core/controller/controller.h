@@ -78,7 +78,7 @@ void controller_free(struct controller *controller);
 enum baton_err controller_announce(struct controller *controller, struct baton_error *error);
 
 /* As group_set_way. */
-void controller_set_way(struct controller *controller, int node, uint32_t way);
+void controller_set_way(struct controller *controller, int node, const struct site *site);
 
 /* An operator's command. `node` may be GROUP_NOBODY. `by` says who ("root via socket"),
  * `reason` may be NULL where the command needs none. BATON_REFUSED says why not.

@@ -120,9 +120,9 @@ static void ask_all(void *arg, uint64_t request, const struct world_result *resu
     m->every_ms = m->every_ms * 2 < TOKENS_EVERY_MS ? m->every_ms * 2 : TOKENS_EVERY_MS;
 }
 
-void controller_set_way(struct controller *controller, int node, uint32_t way)
+void controller_set_way(struct controller *controller, int node, const struct site *site)
 {
-    group_set_way(controller->group, node, way);
+    group_set_way(controller->group, node, site);
 }
 
 void fencing_token_begin(struct controller *c)

@@ -89,12 +89,12 @@ static enum baton_err prepare(
 /* What was known of the old machine does not hold for the new one: it was seen out. */
 static void take_machines(
     struct controller *controller, const struct config_group *was,
-    const struct config_group *wanted)
+    const struct config_group *wanted, const struct site *site)
 {
     int i;
 
     for (i = 0; i < controller_group(controller)->n_nodes; i++) {
-        controller_set_way(controller, i, config_node_way(&wanted->node[i]));
+        controller_set_way(controller, i, site);
         if (controller_group(controller)->peers == NULL &&
             !controller_group(controller)->node[i].stranger &&
             config_node_way(&was->node[i]) != config_node_way(&wanted->node[i])) {
@@ -116,7 +116,8 @@ static enum baton_err take_policy(
         return err;
     }
     take_machines(
-        group->controller, reload_find_group(group->config->config, wanted->name), wanted);
+        group->controller, reload_find_group(group->config->config, wanted->name), wanted,
+        fresh->loaded.site);
     free(group->site);
     group->site = fresh->loaded.site;
     fresh->loaded = (struct daemon_policy){NULL, NULL};

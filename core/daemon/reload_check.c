@@ -118,6 +118,39 @@ static enum baton_err check_machines(
     return BATON_OK;
 }
 
+static bool moves_token(
+    const struct config *config, const struct config_group *wanted, const struct config_group *was,
+    int node)
+{
+    char *now = config_token_directory(config, wanted, &wanted->node[node]);
+    char *before = config_token_directory(config, was, &was->node[node]);
+    bool moves = config->peers == NULL && strcmp(now, before) != 0;
+
+    free(now);
+    free(before);
+    return moves;
+}
+
+/* A node without its fencing token counts as another machine. If another machine is meant, with
+ * another default directory, check_machines decides. */
+static enum baton_err check_tokens(
+    const struct config *config, const struct config_group *wanted, const struct config_group *was,
+    struct baton_error *error)
+{
+    for (int i = 0; i < wanted->n_nodes; i++) {
+        if (moves_token(config, wanted, was, i) &&
+            (is_same_machine(&was->node[i], &wanted->node[i]) ||
+             !same(wanted->marks, was->marks))) {
+            return baton_fail(
+                error, BATON_REFUSED,
+                "%s:%d: group %s: the place of the fencing token on %s has changed (<marks>); that "
+                "takes a restart, which leaves the service where it is",
+                wanted->file, wanted->line, wanted->name, wanted->node[i].name);
+        }
+    }
+    return BATON_OK;
+}
+
 static const char *param_of(const struct config_group *group, const char *name)
 {
     int i;
@@ -217,6 +250,9 @@ static enum baton_err check_group(
     }
     config_site(daemon->config->config, was, &now);
     err = check_address(wanted, &now, error);
+    if (err == BATON_OK) {
+        err = check_tokens(config, wanted, was, error);
+    }
     if (err != BATON_OK || index < 0) {
         return err;
     }
@@ -228,19 +264,42 @@ static enum baton_err check_group(
     return err != BATON_OK ? err : check_plans(controller_group(controller), error);
 }
 
+/* The first changed setting that batond applies only when it starts, or NULL. */
+static const char *find_startup_setting(const struct daemon *daemon, const struct config *config)
+{
+    const struct config *old = daemon->config->config;
+    const struct {
+        const char *name;
+        bool same;
+    } settings[] = {
+        {"<daemon user>", same(old->user, config->user)},
+        {"<state directory>", same(old->state_directory, config->state_directory)},
+        {"<state keep>", old->keep_ms == config->keep_ms},
+        {"<control socket>", same(old->control_socket, config->control_socket)},
+        {"<log to>", old->log_to == config->log_to},
+        {"<hooks user>", live_can_run_hooks_as(daemon->live, config->hooks_user)},
+    };
+
+    for (size_t i = 0; i < sizeof settings / sizeof settings[0]; i++) {
+        if (!settings[i].same) {
+            return settings[i].name;
+        }
+    }
+    return NULL;
+}
+
 enum baton_err reload_check(
     const struct daemon *daemon, const struct config *config, struct baton_error *error)
 {
     const struct config *old = daemon->config->config;
+    const char *setting = find_startup_setting(daemon, config);
     enum baton_err err = BATON_OK;
     int i;
 
-    if (strcmp(old->state_directory, config->state_directory) != 0 ||
-        strcmp(old->control_socket, config->control_socket) != 0 ||
-        !same(old->user, config->user)) {
+    if (setting != NULL) {
         return baton_fail(
-            error, BATON_REFUSED,
-            "%s: another state directory, control socket or user takes a restart", config->file);
+            error, BATON_REFUSED, "%s: %s has changed; that takes a restart", config->file,
+            setting);
     }
     if (!batons_same(old->peers, config->peers)) {
         return baton_fail(

@@ -34,9 +34,21 @@ uint64_t group_token(const char *name)
                                                                         : 0;
 }
 
-void group_set_way(struct group *group, int node, uint32_t way)
+void group_set_way(struct group *group, int node, const struct site *site)
 {
-    group->node[node].way = way;
+    group->node[node].way = site->node[node].way;
+    group->node[node].token_directory = site->token_directory[node];
+}
+
+/* A node under another endpoint must show its token. Under the same endpoint no token is expected
+ * in another directory: it is written there anew. */
+void fencing_token_recall(struct group *g, const struct group_memory *memory, int node)
+{
+    struct group_node *n = &g->node[node];
+
+    n->stranger = g->fencing_tokens && memory->has_token[node] && memory->token_way[node] != n->way;
+    n->has_token = memory->has_token[node] &&
+                   (n->stranger || memory->token_directory[node] == n->token_directory);
 }
 
 /* At start-up nothing is decided before each node was asked, or could not be. */
@@ -76,8 +88,11 @@ static void recognise(
     struct group_node *n = &g->node[node];
 
     if (answered && epoch > 0 && (!n->has_token || n->stranger)) {
-        effects_note(g, fx, node, GROUP_NOTE_HAS_TOKEN, "it remembers the last epoch from now on")
-            ->value[0] = n->way;
+        struct group_record *note = effects_note(
+            g, fx, node, GROUP_NOTE_HAS_TOKEN, "it remembers the last epoch from now on");
+
+        note->value[0] = n->way;
+        note->value[1] = n->token_directory;
         if (n->stranger) {
             n->stranger = false;
             effects_notice(

@@ -43,7 +43,7 @@ static void make_nodes(struct group *g, const struct group_setup *setup)
 
         SET_TEXT(n->name, setup->site->node[i].name);
         n->priority = setup->site->node[i].priority;
-        n->way = setup->site->node[i].way;
+        group_set_way(g, i, setup->site);
         n->state_since_ms = n->fit_since_ms = setup->now_ms;
         FORMAT_TEXT(n->fit_why, "not judged yet");
         FORMAT_TEXT(n->verdict_why, "not judged yet");
@@ -112,9 +112,7 @@ static void recall(struct group *g, const struct group_setup *setup)
         g->node[i].must_stop = memory->must_stop[i];
         g->recorded.out[i] = memory->out[i];
         g->node[i].may_serve = memory->out[i] == GROUP_NO && i != memory->holder && !setup->peers;
-        g->node[i].has_token = memory->has_token[i];
-        g->node[i].stranger =
-            g->fencing_tokens && memory->has_token[i] && memory->token_way[i] != g->node[i].way;
+        fencing_token_recall(g, memory, i);
     }
     alert_recall(g, setup);
 }

@@ -86,8 +86,8 @@ bool group_serves_by_consent(const struct group *group);
  * because the group's own is old after the daemon has stood still. */
 bool group_serves_here(const struct group *group, int64_t now_ms);
 
-/* A reload has given a node another address: `way` as in struct site_node. */
-void group_set_way(struct group *group, int node, uint32_t way);
+/* Take the endpoint and the token directory of a node from the site of a reload. */
+void group_set_way(struct group *group, int node, const struct site *site);
 
 /* Other rules (a reloaded policy) for the same nodes. BATON_REFUSED while a plan runs,
  * health of probes that keep their name is kept. */

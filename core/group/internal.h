@@ -328,6 +328,7 @@ enum baton_err maintenance_end(
 void drill_note(struct group *g, struct group_effects *fx, const struct group_event *ev);
 
 /* fencing_token.c */
+void fencing_token_recall(struct group *g, const struct group_memory *memory, int node);
 extern const char fencing_token_stranger[]; /* what is said of one */
 void fencing_token_take(struct group *g, struct group_effects *fx, const struct group_event *ev);
 void fencing_token_sign(const struct group *g, struct group_record *record);

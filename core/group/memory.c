@@ -65,6 +65,7 @@ static void note(struct group_memory *memory, const struct group_record *record,
     } else if (record->node != GROUP_NOBODY && strcmp(record->name, GROUP_NOTE_HAS_TOKEN) == 0) {
         memory->has_token[record->node] = true;
         memory->token_way[record->node] = (uint32_t)record->value[0];
+        memory->token_directory[record->node] = (uint32_t)record->value[1];
     } else if (record->node != GROUP_NOBODY && strcmp(record->name, GROUP_NOTE_OUT) == 0) {
         memory->has_token[record->node] = false;
     } else if (record->node != GROUP_NOBODY) {

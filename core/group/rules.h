@@ -164,7 +164,8 @@ struct group_memory {
     struct group_maintenance_wall maintenance_wall[GROUP_NODES_MAX];
     bool has_token[GROUP_NODES_MAX];
     uint32_t token_way[GROUP_NODES_MAX]; /* by which way it was told: see struct group_node_rules */
-    int64_t start_wall_ms[GROUP_NODES_MAX]; /* of a start or remedy whose end nobody saw */
+    uint32_t token_directory[GROUP_NODES_MAX]; /* where it keeps the token: see struct site */
+    int64_t start_wall_ms[GROUP_NODES_MAX];    /* of a start or remedy whose end nobody saw */
     int64_t
         alert_wall_ms[GROUP_NODES_MAX + 1]; /* of the alarm that stands; the last: of the service */
 };

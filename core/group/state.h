@@ -26,7 +26,7 @@ struct group_health {          /* one probe on one node */
 struct group_node {
     char name[GROUP_NAME_MAX];
     int priority;
-    uint32_t way; /* as in struct site_node */
+    uint32_t way, token_directory; /* as in struct site */
     enum fsm_state state;
     int64_t state_since_ms;
     char state_why[GROUP_TEXT_MAX];

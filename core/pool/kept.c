@@ -92,11 +92,12 @@ static json_t *servers_json(const struct group_memory *memory, const struct site
         json_object_set_new(
             all, group->node[i].name,
             json_pack(
-                "{s:s, s:o, s:b, s:b, s:b, s:I, s:o}", "out", group_answer_name(memory->out[i]),
-                "maintenance", text_json(memory->maintenance[i]), "leaving",
-                (int)memory->leaving[i], "must_stop", (int)memory->must_stop[i], "told",
+                "{s:s, s:o, s:b, s:b, s:b, s:I, s:I, s:o}", "out",
+                group_answer_name(memory->out[i]), "maintenance", text_json(memory->maintenance[i]),
+                "leaving", (int)memory->leaving[i], "must_stop", (int)memory->must_stop[i], "told",
                 (int)memory->has_token[i], "told_way", (json_int_t)memory->token_way[i],
-                "maintenance_times", maintenance_json(&memory->maintenance_wall[i])));
+                "token_directory", (json_int_t)memory->token_directory[i], "maintenance_times",
+                maintenance_json(&memory->maintenance_wall[i])));
     }
     return all;
 }
@@ -211,6 +212,7 @@ static void read_servers(json_t *object, const struct site *group, struct group_
             memory->out[node] = read_out(value, memory, node);
             memory->token_way[node] =
                 (uint32_t)json_integer_value(json_object_get(value, "told_way"));
+            memory->token_directory[node] = (uint32_t)number(value, "token_directory");
             memory->has_token[node] = json_is_true(json_object_get(value, "told"));
         }
     }

@@ -141,7 +141,7 @@ pass
 runner=$(pgrep -o -u www-data -x baton-runner) || fail "there is no runner"
 ask reload || fail "no reload with a runner: $(ask reload 2>&1)"
 sed -i 's,user="www-data",user="games",' "$work/baton.xml"
-ask reload && grep -qF "hooks run as games after a restart only" "$work/daemon.log" ||
+! ask reload && grep -qF "<hooks user> has changed; that takes a restart" "$work/daemon.log" ||
     fail "another user for hooks is not said to want a restart"
 kill -9 "$runner"
 wait_for 20 gone_out "restart batond" || fail "it is not said what to do without the runner: $(ask status)"

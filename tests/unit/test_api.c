@@ -477,6 +477,29 @@ START_TEST(a_client_that_waits_for_a_slow_move_is_not_idle)
 }
 END_TEST
 
+START_TEST(a_reload_warns_if_the_api_cannot_use_its_settings)
+{
+    struct bufferevent *stream = dial_socket();
+
+    if (_i == 0) {
+        config.certificate = config.key = path; /* a socket */
+    } else {
+        config.address = (char *)(uintptr_t) "192.0.2.1"; /* not of this machine */
+    }
+    control_configure(batond->control, &config);
+    evbuffer_add_printf(
+        bufferevent_get_output(stream),
+        "POST /v1/reload HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\n"
+        "Connection: close\r\nContent-Length: 2\r\n\r\n{}");
+    while (!ended) {
+        event_base_loop(base, EVLOOP_ONCE);
+    }
+    text[bufferevent_read(stream, text, sizeof text - 1)] = '\0';
+    ck_assert_msg(strstr(text, "warning: <api> is not in effect: ") != NULL, "%s", text);
+    bufferevent_free(stream);
+}
+END_TEST
+
 START_TEST(an_answer_to_head_has_no_body_that_the_next_one_begins_with)
 {
     struct bufferevent *stream = dial();
@@ -704,6 +727,7 @@ int main(void)
     tcase_add_loop_test(
         tests, a_client_that_waits_for_a_slow_move_is_not_idle, 0,
         sizeof waiters / sizeof waiters[0]);
+    tcase_add_loop_test(tests, a_reload_warns_if_the_api_cannot_use_its_settings, 0, 2);
     tcase_add_test(tests, an_answer_to_head_has_no_body_that_the_next_one_begins_with);
     tcase_add_test(tests, an_alarm_that_is_no_utf8_is_read_to_its_end);
     tcase_add_test(tests, a_token_ends_when_it_was_said_to);

@@ -104,7 +104,8 @@ static bool is_there(const char *name)
     return access(path, F_OK) == 0;
 }
 
-static const char *floating = ""; /* the element <address> of every group */
+static const char *floating = ""; /* the first elements of every group, such as <address> */
+static const char *settings = "<state directory=\"state\"/><log to=\"stderr\" level=\"info\"/>";
 static const char *server02 = "127.0.0.2", *beat = "beat";
 
 static void put_config(const char *second_policy)
@@ -121,8 +122,7 @@ static void put_config(const char *second_policy)
 
     used = (size_t)snprintf(
         text, sizeof text,
-        "<baton><state directory=\"state\"/><control socket=\"%s/control.sock\"/>"
-        "<log to=\"stderr\" level=\"info\"/><lua directory=\"%s/lua\"/>\n",
+        "<baton>%s<control socket=\"%s/control.sock\"/><lua directory=\"%s/lua\"/>\n", settings,
         folder, SOURCE_DIR);
     used += (size_t)snprintf(
         text + used, sizeof text - used, group, "mail", floating, "policy.lua", folder, "mail",
@@ -579,6 +579,35 @@ START_TEST(a_server_that_is_stopped_becomes_another_machine_by_a_reload)
     kill(pid, SIGTERM);
     finish(pid, from);
     says("event=daemon text=\"reloaded ");
+}
+END_TEST
+
+#define STATE "<state directory=\"state\"/>"
+
+static const struct {
+    const char *settings, *of_group, *says;
+} startup_settings[] = {
+    {STATE, "<marks directory=\"/nowhere\"/>", "the fencing token on server01 has changed"},
+    {STATE, "<marks keep=\"no\"/>", "the fencing token on server01 has changed"},
+    {"<state directory=\"other\"/>", "", "<state directory> has changed; that takes a restart"},
+    {"<state directory=\"state\" keep=\"1d\"/>", "", "<state keep> has changed"},
+    {STATE "<log to=\"syslog\"/>", "", "<log to> has changed"},
+};
+
+START_TEST(a_reload_refuses_what_only_a_start_applies)
+{
+    int from;
+    pid_t pid;
+
+    put_file("up-mail-server01", "");
+    pid = start_daemon(&from);
+    wait_until_it_says(from, "event=adopted");
+    settings = startup_settings[_i].settings;
+    reload_with(pid, startup_settings[_i].of_group);
+    kill(pid, SIGTERM);
+    finish(pid, from);
+    ck_assert_ptr_null(strstr(out, "event=daemon text=\"reloaded "));
+    says(startup_settings[_i].says);
 }
 END_TEST
 
@@ -1046,6 +1075,9 @@ int main(void)
     tcase_add_test(tcase, a_server_that_serves_does_not_become_another_machine_by_a_reload);
     tcase_add_test(tcase, a_server_that_is_stopped_becomes_another_machine_by_a_reload);
     tcase_add_test(tcase, a_reload_does_not_change_what_is_controlled_while_it_runs);
+    tcase_add_loop_test(
+        tcase, a_reload_refuses_what_only_a_start_applies, 0,
+        sizeof startup_settings / sizeof startup_settings[0]);
     tcase_add_test(tcase, the_check_explores);
     tcase_add_test(tcase, a_reload_whose_policy_fails_when_explored_keeps_the_old_one);
     tcase_add_test(tcase, the_loop_goes_on_while_a_reload_is_checked_and_one_more_waits);

@@ -39,7 +39,8 @@ static const char hold[] = "[hold] server02 was given epoch 9 by another control
 START_TEST(a_server_under_a_new_address_is_a_stranger_until_it_shows_its_mark)
 {
     normal();
-    group_set_way(s.group, 0, 4711); /* the next start has another one */
+    group_set_way(
+        s.group, 0, &(struct site){.node[0].way = 4711}); /* the next start has another one */
     s.memory.has_token[0] = true;
     s.memory.token_way[0] = s.group->node[0].way;
     story_boot(&s);
@@ -48,6 +49,42 @@ START_TEST(a_server_under_a_new_address_is_a_stranger_until_it_shows_its_mark)
         strstr(s.trace, "server01: another machine answers under this name, or none"));
     marked(0, GROUP_OK, 1, 1);
     ck_assert_ptr_nonnull(strstr(s.trace, "server01: the old machine answers again"));
+    story_end(&s);
+}
+END_TEST
+
+/* The last start kept server01's token in another directory. */
+static void restart_with_another_directory(uint32_t old_way)
+{
+    normal();
+    group_set_way(s.group, 0, &(struct site){.node[0].way = old_way, .token_directory[0] = 4711});
+    marked(0, GROUP_OK, 1, 1);
+    story_pass(&s, 1000);
+    ck_assert_uint_eq(s.memory.token_directory[0], 4711);
+    story_boot(&s);
+    marked(0, GROUP_OK, 1, 0);
+    marked(1, GROUP_OK, 1, 0);
+    story_pass(&s, 10000);
+}
+
+START_TEST(no_token_is_expected_in_a_new_directory_until_one_was_written)
+{
+    restart_with_another_directory(0);
+    ck_assert_ptr_null(strstr(s.trace, "another machine"));
+    ck_assert_int_eq(s.group->node[0].state, FSM_ACTIVE);
+    marked(0, GROUP_OK, 1, 1);
+    story_pass(&s, 1000);
+    story_boot(&s);
+    marked(0, GROUP_OK, 1, 0);
+    ck_assert_ptr_nonnull(strstr(s.trace, "server01: another machine answers"));
+    story_end(&s);
+}
+END_TEST
+
+START_TEST(a_new_directory_does_not_excuse_a_new_address)
+{
+    restart_with_another_directory(4711);
+    ck_assert_ptr_nonnull(strstr(s.trace, "server01: another machine answers"));
     story_end(&s);
 }
 END_TEST
@@ -285,6 +322,8 @@ int main(void)
 
     suite_add_tcase(suite, tc);
     tcase_add_test(tc, nothing_is_decided_before_each_node_was_asked_or_the_time_to_settle_is_over);
+    tcase_add_test(tc, no_token_is_expected_in_a_new_directory_until_one_was_written);
+    tcase_add_test(tc, a_new_directory_does_not_excuse_a_new_address);
     tcase_add_test(tc, a_server_that_cannot_remember_is_the_last_choice);
     tcase_add_test(tc, a_server_under_a_new_address_is_a_stranger_until_it_shows_its_mark);
     tcase_add_test(tc, a_node_that_knows_of_a_newer_epoch_holds_the_group_and_nothing_is_touched);

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 static struct fixture f;
 static struct config_group group;
@@ -158,6 +159,27 @@ START_TEST(a_directory_that_can_t_be_made_says_nothing)
     ask(WORLD_FENCING_TOKEN_WRITE, "other", 1, 0xa);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_str_eq(a.detail, "group other keeps no fencing tokens");
+}
+END_TEST
+
+/* As after a change of the ssh user. Root may enter any directory, so it asks as somebody else. */
+START_TEST(a_token_that_the_user_may_not_see_is_not_missing)
+{
+    bool root = geteuid() == 0;
+
+    if (!root && system("sudo -n true 2>/dev/null") ==
+                     0) { /* NOLINT(bugprone-command-processor,cert-env33-c) */
+        puts("skipped: with sudo this user sees every token");
+        return;
+    }
+    ask(WORLD_FENCING_TOKEN_WRITE, "mail", 7, 0xa);
+    ck_assert_int_eq(chmod(directory, 0), 0);
+    ck_assert(!root || setresuid(65534, 65534, 0) == 0);
+    ask(WORLD_FENCING_TOKEN_READ, "mail", 0, 0);
+    ck_assert(!root || setresuid(0, 0, 0) == 0);
+    ck_assert_int_eq(chmod(directory, 0700), 0);
+    ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
+    ck_assert_ptr_nonnull(strstr(a.detail, ": Permission denied"));
 }
 END_TEST
 
@@ -338,6 +360,7 @@ int main(void)
     tcase_add_test(t, the_same_epoch_with_another_token_is_refused);
     tcase_add_test(t, what_is_no_mark_is_left_as_it_is_and_says_nothing);
     tcase_add_test(t, a_directory_that_can_t_be_made_says_nothing);
+    tcase_add_test(t, a_token_that_the_user_may_not_see_is_not_missing);
     tcase_add_test(t, of_several_that_mark_one_epoch_exactly_one_wins);
     tcase_add_test(t, a_world_ends_while_a_mark_is_asked_for);
     tcase_add_test(t, what_is_told_to_the_command_names_no_file_and_is_written_nowhere);

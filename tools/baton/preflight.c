@@ -107,15 +107,13 @@ static void preflight_begin(struct preflight *preflight)
     preflight->run = calloc((size_t)ground->n_groups, sizeof *preflight->run);
     for (i = 0; i < ground->n_groups; i++) {
         struct run *run = &preflight->run[i];
-        const char *marks = ground->group[i].config->marks;
         struct readiness_word early;
         struct readiness_setup setup = {
             .policy = ground->group[i].policy,
             .world = ground->world,
             .n_nodes = ground->group[i].config->n_nodes,
             .self = ground->group[i].self,
-            .fencing_tokens =
-                ground->group[i].self == GROUP_NOBODY && (marks == NULL || marks[0] != '\0'),
+            .fencing_tokens = config_keeps_tokens(ground->config, ground->group[i].config),
             .certificates = expiry_ask(preflight->expiry, ground->group[i].config, &early) > 0,
             .fact = say_fact,
             .on_change = on_check_changed,

@@ -173,6 +173,7 @@ void api_configure(struct api *api, const struct config_api *config)
     char why[sizeof api->why] = "";
 
     api->config = config;
+    api->tls_error[0] = '\0';
     name_files(api);
     if (!config->enabled) {
         if (api->bound != NULL) {
@@ -186,12 +187,17 @@ void api_configure(struct api *api, const struct config_api *config)
         return;
     }
     /* A bad new certificate leaves the old one in use. */
-    if (!load_tls(api, why, sizeof why)) {
-        control_say(api->control, WORLD_WARNING, why);
+    if (!load_tls(api, api->tls_error, sizeof api->tls_error)) {
+        control_say(api->control, WORLD_WARNING, api->tls_error);
     }
     if (!api_listen_on(api, why, sizeof why)) {
         try_to_listen(api);
     }
+}
+
+const char *api_error(const struct api *api)
+{
+    return api->config->enabled && api->bound == NULL ? api->why : api->tls_error;
 }
 
 void api_free(struct api *api)

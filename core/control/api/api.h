@@ -28,6 +28,8 @@ void api_free(struct api *api); /* NULL is fine */
 /* Another configuration, or new certificates in the same files. Connections go on where they may.
  */
 void api_configure(struct api *api, const struct config_api *config);
+/* Why the configured address or certificate is not in use; "": both are. */
+const char *api_error(const struct api *api);
 
 /* There is one more controller; and one less, whose listeners are let go. */
 void api_added(struct api *api, const struct controller *controller);

@@ -49,6 +49,7 @@ struct api {
     char *directory;
     char certificate[PATH_MAX], key[PATH_MAX]; /* what is used */
     char why[512];                             /* why nobody listens; "": somebody does */
+    char tls_error[512]; /* why the last reload kept the old certificate; "": it did not */
     SSL_CTX *tls;
     struct evhttp *http;
     struct evhttp_bound_socket *bound;

@@ -19,7 +19,7 @@ set_source_files_properties(neighbours.c PROPERTIES INCLUDE_DIRECTORIES ${CMAKE_
 target_link_libraries(
   baton_live
   PUBLIC baton_spawn baton_runner baton_trust baton_hooks baton_group baton_etcd baton_wsman baton_guardian_protocol baton_journal PkgConfig::EVENT baton_text_json
-  PRIVATE baton_journald baton_tls PkgConfig::CURL PkgConfig::TLS PkgConfig::NETLINK PkgConfig::GSSAPI Threads::Threads)
+  PRIVATE baton_config baton_journald baton_tls PkgConfig::CURL PkgConfig::TLS PkgConfig::NETLINK PkgConfig::GSSAPI Threads::Threads)
 target_compile_definitions(
   baton_live PRIVATE BATON_GUARDIAN_PATH="${CMAKE_INSTALL_FULL_SBINDIR}/baton-guardian"
                      BATON_RUNNER_PATH="${CMAKE_INSTALL_FULL_LIBEXECDIR}/baton/baton-runner")

@@ -393,10 +393,19 @@ void live_free(struct world *world)
     free(live);
 }
 
+bool live_can_run_hooks_as(struct world *world, const char *user)
+{
+    const struct live *live = live_of(world);
+    struct hooks_user wanted;
+    struct baton_error error;
+
+    return hooks_user_find(user, live->runner != NULL, &wanted, &error) == BATON_OK &&
+           (live->runner == NULL || wanted.uid == live->hooks_user.uid);
+}
+
 void live_set_config(struct world *world, const struct config *config)
 {
     struct live *live = live_of(world);
-    struct hooks_user before = live->hooks_user;
     struct baton_error error = {0};
 
     live->config = config;
@@ -410,14 +419,8 @@ void live_set_config(struct world *world, const struct config *config)
     if (live->listener != NULL) {
         peer_listener_reload(live->listener);
     }
-    if (hooks_user_find(config->hooks_user, live->runner != NULL, &live->hooks_user, &error) ==
-            BATON_OK &&
-        live->runner != NULL && live->hooks_user.uid != before.uid) {
-        baton_fail(
-            &error, BATON_REFUSED, "hooks run as %s after a restart only", live->hooks_user.name);
-        live->hooks_user = before;
-    }
-    if (error.code != BATON_OK) {
+    if (hooks_user_find(config->hooks_user, live->runner != NULL, &live->hooks_user, &error) !=
+        BATON_OK) {
         live_world_log_line(
             world,
             &(struct world_log){.level = WORLD_ALERT, .event = "config", .text = error.text});

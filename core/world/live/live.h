@@ -28,7 +28,11 @@ enum baton_err live_new(
 /* Cancels all requests, kills and reaps all children, flushes the log. */
 void live_free(struct world *world);
 
-/* Another configuration from now on (reload); running requests end as they began. */
+/* Can hooks run as `user` (NULL: the default) from now on? Only root can change their user. */
+bool live_can_run_hooks_as(struct world *world, const char *user);
+
+/* Another configuration from now on (reload); running requests end as they began. The caller has
+ * asked live_can_run_hooks_as. */
 void live_set_config(struct world *world, const struct config *config);
 
 /* A number that differs from one machine to another, and with each boot; 0: not known. */

@@ -38,7 +38,14 @@ static const char script[] =
     "}\n"
     "keep() {\n"
     "    is_mark \"$1\" \"$2\" || { echo 'that is not an epoch and a token'; exit 9; }\n"
-    "    if [ \"$1\" = 0 ] && [ ! -e \"$mark\" ]; then echo 0 0; exit 0; fi\n"
+    "    if [ \"$1\" = 0 ] && [ ! -e \"$mark\" ]; then\n"
+    /* A token that this user may not see is not a missing token, which would mean another machine.
+     */
+    "        at=$mark\n"
+    "        until [ -e \"$at\" ] || [ \"$at\" = \"${at%/*}\" ]; do at=${at%/*}; done\n"
+    "        [ ! -d \"$at\" ] || [ -x \"$at\" ] || { echo \"$at: Permission denied\"; exit 9; }\n"
+    "        echo 0 0; exit 0\n"
+    "    fi\n"
     "    if [ \"$1\" != 0 ]; then\n"
     "        mkdir -p -- \"${mark%/*}\" && exec 8>\"$mark.lock\" && flock -w 2 8 || exit 9\n"
     "    fi\n"
@@ -139,23 +146,16 @@ static bool directory_of(
 {
     const struct config *config = live_config(live);
     const struct config_node *at = live_node(live, node);
-    const char *directory = NULL;
-    bool found = false;
+    int index = names_find(NAMES_OF(config->group, config->n_groups), group);
+    char *directory;
 
-    for (int i = 0; i < config->n_groups; i++) {
-        if (strcmp(config->group[i].name, group) == 0) {
-            found = true;
-            directory = config->group[i].marks;
-        }
+    if (index < 0 || at == NULL) {
+        return false;
     }
-    if (directory == NULL && at != NULL && at->transport == CONFIG_LOCAL) {
-        snprintf(out, size, "%s/marks", config->state_directory);
-    } else if (directory == NULL && at != NULL && config_node_is_windows(at)) {
-        snprintf(out, size, "%s", TOKEN_FILE_WINDOWS_DIRECTORY);
-    } else {
-        snprintf(out, size, "%s", directory != NULL ? directory : CONFIG_MARKS);
-    }
-    return found && out[0] != 0;
+    directory = config_token_directory(config, &config->group[index], at);
+    snprintf(out, size, "%s", directory);
+    free(directory);
+    return out[0] != 0;
 }
 
 static void ask_shell(
@@ -213,7 +213,7 @@ static bool token_file_start(
     exec.group = wanted->group;
     exec.u.exec.node = file->node;
     exec.u.exec.output_max = 1024;
-    if (node == NULL || !config_node_is_windows(node)) {
+    if (!config_node_is_windows(node)) {
         ask_shell(file, &exec, directory, name, epoch, token);
     } else {
         ask_powershell(file, &exec, directory, name, epoch, token);

@@ -2,9 +2,6 @@
 #ifndef BATON_WORLD_LIVE_TOKEN_FILE_WINDOWS_H
 #define BATON_WORLD_LIVE_TOKEN_FILE_WINDOWS_H
 
-#define TOKEN_FILE_WINDOWS_DIRECTORY                                                               \
-    "C:\\ProgramData\\Baton\\marks" /* where the group names none */
-
 /* It reads four lines: the directory, the file, the epoch (0: only read) and the token. */
 extern const char token_file_windows_script[];
 
