@@ -1,5 +1,5 @@
 # Also for those who read the files later, and not the configuration.
-add_library(baton_trust STATIC trust.c)
+add_library(baton_trust STATIC trust.c owner.c)
 target_link_libraries(baton_trust PRIVATE baton_base)
 target_compile_definitions(baton_trust PRIVATE BATON_USER="baton")
 add_library(baton_json_file STATIC json_file.c)

@@ -213,6 +213,47 @@ bool trust_path(const char *path, enum trust_rule rule, char *why, size_t size)
     return false;
 }
 
+/* ---- Who can redirect it ------------------------------------------------------------- */
+
+#define FIRST_PERSON 1000 /* UID_MIN and UID_MAX of login.defs(5) */
+#define LAST_PERSON  60000
+
+static bool is_distrusted(uid_t uid, enum trust_whom whom)
+{
+    const char *sudo = getenv("SUDO_UID");
+
+    if (uid == 0 || (sudo != NULL && strtoul(sudo, NULL, 10) == uid)) {
+        return false;
+    }
+    return whom == TRUST_NO_USER || uid < FIRST_PERSON || uid > LAST_PERSON || trust_owner(uid);
+}
+
+uid_t trust_path_owner(const char *path, enum trust_whom whom)
+{
+    struct way way;
+    struct stat st;
+
+    /* In a user namespace, "/" belongs to an unmapped user, and root has no special rights. */
+    if (geteuid() != 0 || !trust_begin(path, &way) || lstat("/", &st) != 0 || st.st_uid != 0) {
+        return 0;
+    }
+    while (trust_step(&way)) {
+        bool last = way.left[strspn(way.left, "/")] == '\0';
+        bool in_public_folder = S_ISDIR(st.st_mode) && (st.st_mode & S_IWOTH) != 0;
+
+        if (lstat(way.done[0] != '\0' ? way.done : "/", &st) != 0) {
+            break;
+        }
+        if ((!last || in_public_folder || S_ISLNK(st.st_mode)) && is_distrusted(st.st_uid, whom)) {
+            return st.st_uid;
+        }
+        if (S_ISLNK(st.st_mode) && !trust_follow(&way)) {
+            break;
+        }
+    }
+    return 0;
+}
+
 /* ---- Credentials --------------------------------------------------------------------- */
 
 char *trust_credential(const char *name)

@@ -26,6 +26,18 @@ bool trust_file(const char *path, enum trust_rule rule, char *why, size_t size);
  * root or us, and nobody else may write them; a folder with the sticky bit, like /tmp, is fine. */
 bool trust_path(const char *path, enum trust_rule rule, char *why, size_t size);
 
+/* Whose folders root must not use with its own rights. */
+enum trust_whom {
+    TRUST_NO_USER =
+        0,        /* anybody's: for files of Baton, whose folder's owner is the daemon's user */
+    TRUST_PEOPLE, /* only those of the daemon's user and of system users: for a file that the
+                     administrator names, which may be below somebody's home */
+};
+
+/* The first user who could redirect `path`: the owner of a folder or link on the way. The file need
+ * not exist. 0: there is none, or the caller is not root. The user who ran sudo counts as root. */
+uid_t trust_path_owner(const char *path, enum trust_whom whom);
+
 /* Root, or who we are. To root also the user that the service runs as: `batond --check` and
  * `baton` read the same files. */
 bool trust_owner(uid_t uid);

@@ -1,5 +1,6 @@
 /* From whoever started it to who it is to be: before the first thread, file of its own or child. */
 #include "base/text.h"
+#include "config/owner.h"
 #include "daemon/internal.h"
 #include "rights/filter.h"
 #include "rights/rights.h"
@@ -18,14 +19,16 @@
 static void make_folder(const char *path, mode_t mode, const struct passwd *owner)
 {
     char *copy = strdup(path);
+    struct owner_saved saved;
 
     if (access(path, F_OK) != 0) {
         make_folder(dirname(copy), 0755, owner);
         /* Where that fails, who needs the folder says so. */
-        if (mkdir(path, mode) == 0 && chmod(path, mode) == 0 &&
-            chown(path, owner->pw_uid, owner->pw_gid) != 0) {
+        if (owner_enter(path, TRUST_PEOPLE, &saved) && mkdir(path, mode) == 0 &&
+            chmod(path, mode) == 0 && chown(path, owner->pw_uid, owner->pw_gid) != 0) {
             errno = 0;
         }
+        owner_leave(&saved);
     }
     free(copy);
 }
@@ -92,6 +95,54 @@ static enum baton_err leave_root(struct daemon *daemon, struct baton_error *erro
     return err;
 }
 
+static enum baton_err check_owner(
+    const struct config *config, const char *path, const char *folder, struct baton_error *error)
+{
+    uid_t uid = trust_path_owner(path, TRUST_NO_USER);
+    struct passwd entry, *found = NULL;
+    char buffer[4096], name[64];
+
+    if (uid == 0) {
+        return BATON_OK;
+    }
+    snprintf(name, sizeof name, "%u", (unsigned)uid);
+    if (getpwuid_r(uid, &entry, buffer, sizeof buffer, &found) == 0 && found != NULL) {
+        snprintf(name, sizeof name, "%s", entry.pw_name);
+    }
+    return baton_fail(
+        error, BATON_REFUSED,
+        "%s: batond would write as root in %s, which the user %s controls. Add <daemon "
+        "user=\"%s\"/>, or name a folder that belongs to root",
+        config->file, folder, name, name);
+}
+
+/* Making a socket follows no link, so only the way to its folder must be root's. */
+static enum baton_err check_socket_owner(
+    const struct config *config, const char *socket, struct baton_error *error)
+{
+    char *copy = strdup(socket), *folder = dirname(copy);
+    enum baton_err err = check_owner(config, folder, folder, error);
+
+    free(copy);
+    return err;
+}
+
+/* A daemon that stays root, its guardian and its steps must not work in another user's folders. */
+static enum baton_err check_root_folders(const struct config *config, struct baton_error *error)
+{
+    char *journal = text_format("%s/" JOURNAL_FILE, config->state_directory);
+    enum baton_err err = check_owner(config, journal, config->state_directory, error);
+
+    free(journal);
+    if (err == BATON_OK) {
+        err = check_socket_owner(config, config->control_socket, error);
+    }
+    if (err == BATON_OK && config->peers != NULL) {
+        err = check_socket_owner(config, config->peers->guardian_socket, error);
+    }
+    return err;
+}
+
 enum baton_err become_user(struct daemon *daemon, struct baton_error *error)
 {
     const char *user = daemon->config->config->user;
@@ -99,6 +150,9 @@ enum baton_err become_user(struct daemon *daemon, struct baton_error *error)
 
     if (user != NULL) {
         err = geteuid() == 0 ? leave_root(daemon, error) : rights_become(user, false, error);
+    }
+    if (err == BATON_OK) {
+        err = check_root_folders(daemon->config->config, error);
     }
     if (err == BATON_OK) {
         rights_settle();

@@ -1,6 +1,7 @@
 #include "daemon/explored.h"
 
 #include "config/json_file.h"
+#include "config/owner.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -21,13 +22,14 @@ static bool path_of(
     return snprintf(path, size, "%s/explored/%s%s", state_directory, group, end) < (int)size;
 }
 
-enum baton_err explored_write(
+static enum baton_err write_result(
     const char *state_directory, const char *group, const struct explored *explored,
     struct baton_error *error)
 {
     char path[EXPLORED_PATH_MAX], beside[EXPLORED_PATH_MAX], digest[32];
     json_t *object;
     bool ok;
+    int fd;
 
     snprintf(path, sizeof path, "%s/explored", state_directory);
     if (mkdir(path, 0755) != 0 && errno != EEXIST) {
@@ -42,8 +44,10 @@ enum baton_err explored_write(
         "{s:s,s:I,s:b,s:b,s:i,s:I,s:s}", "digest", digest, "wall_ms", (json_int_t)explored->wall_ms,
         "complete", explored->complete, "failed", explored->failed, "faults", explored->faults,
         "runs", (json_int_t)explored->runs, "text", explored->text);
-    ok = object != NULL && json_dump_file(object, beside, JSON_INDENT(2)) == 0 &&
-         rename(beside, path) == 0;
+    unlink(beside);
+    fd = open(beside, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
+    ok = fd >= 0 && object != NULL && json_dumpfd(object, fd, JSON_INDENT(2)) == 0;
+    ok = fd >= 0 && close(fd) == 0 && ok && rename(beside, path) == 0;
     json_decref(object);
     if (!ok) {
         baton_fail(error, BATON_IO, "%s: can't be written: %s", path, strerror(errno));
@@ -51,6 +55,22 @@ enum baton_err explored_write(
         return BATON_IO;
     }
     return BATON_OK;
+}
+
+enum baton_err explored_write(
+    const char *state_directory, const char *group, const struct explored *explored,
+    struct baton_error *error)
+{
+    char path[EXPLORED_PATH_MAX];
+    struct owner_saved saved;
+    enum baton_err err;
+
+    path_of(state_directory, group, ".json", path, sizeof path);
+    err = owner_enter(path, TRUST_NO_USER, &saved)
+              ? write_result(state_directory, group, explored, error)
+              : baton_fail(error, BATON_IO, "%s: can't be written: %s", path, strerror(errno));
+    owner_leave(&saved);
+    return err;
 }
 
 enum baton_err explored_read(
@@ -70,7 +90,7 @@ enum baton_err explored_read(
     if (!path_of(state_directory, group, ".json", path, sizeof path)) {
         return baton_fail(error, BATON_LIMIT, "%s: this folder's name is too long", path);
     }
-    fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    fd = owner_open(path);
     if (fd < 0) {
         return baton_fail(
             error, errno == ENOENT ? BATON_NOT_FOUND : BATON_IO, "%s: %s", path, strerror(errno));

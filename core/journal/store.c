@@ -172,6 +172,7 @@ void store_close(struct store *store)
     sqlite3_finalize(store->same_record);
     sqlite3_finalize(store->insert_observation);
     sqlite3_close(store->db);
+    owner_leave(&store->owner);
     free(store->file);
     free(store);
 }
@@ -458,9 +459,11 @@ void store_settle(struct store *store)
     sqlite3_wal_checkpoint_v2(store->db, NULL, SQLITE_CHECKPOINT_PASSIVE, NULL, NULL);
 }
 
-enum baton_err store_open_read(const char *file, struct store **out, struct baton_error *error)
+/* SQLite would block on a FIFO in the place of its rollback journal. */
+static enum baton_err check_readable(const char *file, struct baton_error *error)
 {
-    struct store *store = NULL;
+    char rollback[PATH_MAX];
+    struct stat st;
     bool exists;
     enum baton_err err = look_at_file(file, &exists, error);
 
@@ -468,12 +471,37 @@ enum baton_err store_open_read(const char *file, struct store **out, struct bato
         return baton_fail(
             error, BATON_NOT_FOUND, "journal %s: there is none; name the state directory", file);
     }
+    if (err == BATON_OK && faccessat(AT_FDCWD, file, R_OK, AT_EACCESS) != 0) {
+        return baton_fail(
+            error, BATON_IO, "journal %s: %s%s", file, strerror(errno),
+            getuid() != geteuid() ? ". Root reads it as the user who owns its folder" : "");
+    }
+    snprintf(rollback, sizeof rollback, "%s-journal", file);
+    if (err == BATON_OK && stat(rollback, &st) == 0 && !S_ISREG(st.st_mode)) {
+        return baton_fail(error, BATON_INVALID, "%s is not a regular file: move it away", rollback);
+    }
+    return err;
+}
+
+/* SQLite opens and makes files beside the journal at any time, so root stays the folder's owner
+ * until store_close. */
+enum baton_err store_open_read(const char *file, struct store **out, struct baton_error *error)
+{
+    struct store *store = NULL;
+    struct owner_saved owner;
+    enum baton_err err = owner_enter(file, TRUST_NO_USER, &owner)
+                             ? check_readable(file, error)
+                             : baton_fail(error, BATON_IO, "journal %s: %s", file, strerror(errno));
+
     if (err == BATON_OK) {
         err = connect_to(file, SQLITE_OPEN_READONLY, &store, error);
     }
-    if (err == BATON_OK) {
-        err = check_file(store, false, error);
+    if (err != BATON_OK) {
+        owner_leave(&owner);
+        return err;
     }
+    store->owner = owner;
+    err = check_file(store, false, error);
     if (err != BATON_OK) {
         store_close(store);
         return err;

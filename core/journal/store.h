@@ -7,6 +7,7 @@
 #define BATON_JOURNAL_STORE_H
 
 #include "base/error.h"
+#include "config/owner.h"
 #include "group/group.h"
 #include "journal/journal.h"
 
@@ -50,7 +51,8 @@ struct store {
     sqlite3 *db;
     char *file;
     sqlite3_stmt *insert_record, *same_record, *insert_observation;
-    bool has_reserve; /* see store_keep_reserve */
+    struct owner_saved owner; /* see store_open_read */
+    bool has_reserve;         /* see store_keep_reserve */
 };
 
 /* Open the database, make it where it isn't there. What is newer, damaged or no journal

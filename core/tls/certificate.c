@@ -1,6 +1,7 @@
 #include "tls/certificate.h"
 
 #include "base/base64.h"
+#include "config/owner.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -31,9 +32,23 @@ int64_t certificate_ends_ms(const X509 *certificate)
                : 0;
 }
 
+/* NULL unless it is a regular file. */
+static FILE *open_regular(const char *file)
+{
+    int fd = owner_open(file);
+    struct stat st;
+    FILE *from = fd >= 0 && fstat(fd, &st) == 0 && S_ISREG(st.st_mode) ? fdopen(fd, "r") : NULL;
+
+    if (from == NULL && fd >= 0) {
+        close(fd);
+    }
+    return from;
+}
+
 int64_t certificate_file_ends_ms(const char *file)
 {
-    BIO *from = BIO_new_file(file, "re");
+    FILE *stream = open_regular(file);
+    BIO *from = stream != NULL ? BIO_new_fp(stream, BIO_CLOSE) : NULL;
     int64_t first_ms = 0;
     int count = 0;
     X509 *one;
@@ -96,7 +111,7 @@ static int ssh_key_strings(const char *type)
 
 int64_t certificate_ssh_ends_ms(const char *file)
 {
-    FILE *from = fopen(file, "re");
+    FILE *from = open_regular(file);
     char type[64], text[16384], *data = NULL;
     struct ssh_blob blob = {0};
     uint64_t before;

@@ -216,7 +216,8 @@ void print_size(int *rows, int *columns); /* of the terminal; 24 and 80 where th
 /* ---- files ---------------------------------------------------------------------------- */
 
 /* save.c: complete or not at all, written beside it, then renamed; an existing file keeps its
- * mode. What is no plain file, such as /dev/stdout, is written to. False: errno says why. */
+ * mode. What is no plain file, such as /dev/stdout, is written to. In a system user's
+ * folder root writes as that user. False: errno says why. */
 bool save_file(const char *file, const char *text, size_t len);
 bool save_same(const char *file, const char *other); /* plain files: are they one? */
 

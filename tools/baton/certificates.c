@@ -6,6 +6,7 @@
 
 #include "base/date.h"
 #include "base/text.h"
+#include "config/owner.h"
 #include "tls/certificate.h"
 
 #include <arpa/inet.h>
@@ -332,19 +333,32 @@ static void print_written(const struct issue *issue, const json_t *written)
     }
 }
 
+static enum baton_err issue_all(struct issue *issue, const struct args *args, json_t *written)
+{
+    struct owner_saved saved;
+    enum baton_err err;
+
+    snprintf(issue->path, sizeof issue->path, "%s/ca.pem", issue->directory);
+    err = owner_enter(issue->path, TRUST_PEOPLE, &saved)
+              ? take_ca(issue, args->n_words > 0)
+              : baton_fail(&issue->error, BATON_IO, "%s: %s", issue->directory, strerror(errno));
+    for (int i = 0; err == BATON_OK && i < args->n_words; i++) {
+        err = make_server(issue, args->word[i]);
+    }
+    err = err == BATON_OK && args->n_words == 0 ? renew_all(issue) : err;
+    err = err == BATON_OK ? save_all(issue, written) : err;
+    owner_leave(&saved);
+    return err;
+}
+
 int command_certificates(const struct args *args)
 {
     struct issue issue = {.directory = args->out != NULL ? args->out : DIRECTORY_DEFAULT};
     json_t *written = json_array(),
            *result = json_pack("{s:b,s:o}", "ok", 1, "certificates", written);
-    enum baton_err err = take_ca(&issue, args->n_words > 0);
+    enum baton_err err = issue_all(&issue, args, written);
     int code = BATON_DONE;
 
-    for (int i = 0; err == BATON_OK && i < args->n_words; i++) {
-        err = make_server(&issue, args->word[i]);
-    }
-    err = err == BATON_OK && args->n_words == 0 ? renew_all(&issue) : err;
-    err = err == BATON_OK ? save_all(&issue, written) : err;
     if (err == BATON_REFUSED) { /* Only a wrong argument is refused. */
         code = print_error(args, BATON_USAGE, "usage", "%s", issue.error.text);
     } else if (err != BATON_OK) {

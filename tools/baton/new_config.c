@@ -2,6 +2,7 @@
 #include "new.h"
 
 #include "base/text.h"
+#include "config/trust.h"
 #include "ground.h"
 
 #include <errno.h>
@@ -24,6 +25,19 @@ static char *folder_of(const char *file)
     return folder;
 }
 
+/* ssh-keygen writes beside the configuration, and the key is given away with chown. */
+static bool check_folder_owner(struct wizard *wizard)
+{
+    uid_t uid = trust_path_owner(wizard->file, TRUST_PEOPLE);
+
+    return uid == 0 ||
+           new_fail(
+               wizard, BATON_REFUSED,
+               "%s is in a folder that user %u controls, and baton new would write there as root. "
+               "Keep the configuration in a folder of root, such as /etc/baton",
+               wizard->file, (unsigned)uid);
+}
+
 bool new_read_existing(struct wizard *wizard)
 {
     char *folder = folder_of(wizard->file);
@@ -36,10 +50,13 @@ bool new_read_existing(struct wizard *wizard)
                             : "Run: sudo baton new");
     }
     free(folder);
+    ok = ok && check_folder_owner(wizard);
     if (!ok || access(wizard->file, F_OK) != 0) {
         return ok;
     }
-    if (config_load(wizard->file, &wizard->existing, &wizard->error) != BATON_OK) {
+    /* Once more, because the configuration may name the daemon's user. */
+    if (config_load(wizard->file, &wizard->existing, &wizard->error) != BATON_OK ||
+        !check_folder_owner(wizard)) {
         return false;
     }
     return config_etcd(wizard->existing) == NULL ||

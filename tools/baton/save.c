@@ -1,6 +1,8 @@
 /* Files that commands write. */
 #include "baton.h"
 
+#include "config/owner.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -40,7 +42,7 @@ static mode_t mode_for(const char *path)
     return 0666 & ~mask;
 }
 
-bool save_file(const char *file, const char *text, size_t len)
+static bool replace_file(const char *file, const char *text, size_t len)
 {
     char path[PATH_MAX], beside[PATH_MAX + 16];
     struct stat status;
@@ -65,6 +67,15 @@ bool save_file(const char *file, const char *text, size_t len)
         errno = why;
         return false;
     }
+    return ok;
+}
+
+bool save_file(const char *file, const char *text, size_t len)
+{
+    struct owner_saved saved;
+    bool ok = owner_enter(file, TRUST_PEOPLE, &saved) && replace_file(file, text, len);
+
+    owner_leave(&saved);
     return ok;
 }
 

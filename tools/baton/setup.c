@@ -112,22 +112,14 @@ static enum baton_err setup_find_group(struct setup *setup, struct baton_error *
 }
 
 /* The folder of the records; ssh's sockets are in it too, apart from a daemon's. */
-static enum baton_err own_state(struct setup *setup, struct baton_error *error)
+static void own_state(struct setup *setup)
 {
     struct config *config = setup->config;
-    char *directory = text_format("%s/setup", config->state_directory);
 
-    if (!setup->args->dry_run && ((mkdir(config->state_directory, 0700) != 0 && errno != EEXIST) ||
-                                  (mkdir(directory, 0700) != 0 && errno != EEXIST))) {
-        baton_fail(error, BATON_IO, "%s: can't be made: %s", directory, strerror(errno));
-        free(directory);
-        return BATON_IO;
-    }
     setup->daemon_state = config->state_directory;
-    config->state_directory = directory;
+    config->state_directory = text_format("%s/" RECORD_FOLDER, setup->daemon_state);
     config->log_to = CONFIG_LOG_STDERR;
     config->log_level = WORLD_WARNING;
-    return BATON_OK;
 }
 
 /* A dry run makes nothing where the records are. */
@@ -306,12 +298,10 @@ static enum baton_err setup_load(struct setup *setup, struct baton_error *error)
     }
     if (err == BATON_OK) {
         ground_name_user(setup->config);
-        err = own_state(setup, error);
-    }
-    if (err == BATON_OK) {
+        own_state(setup);
         err = record_open(
-            setup->config->state_directory, setup->group->name, list_of(setup),
-            setup->args->dry_run, &setup->record, error);
+            setup->daemon_state, setup->group->name, list_of(setup), setup->args->dry_run,
+            &setup->record, error);
     }
     if (err == BATON_OK) { /* who writes another record is somebody else */
         setenv("BATON_RECORD", setup->config->state_directory, 1);

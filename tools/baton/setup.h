@@ -35,14 +35,18 @@ enum record_state {
 };
 
 /* One file, STATE/setup/GROUP-init.json, that is written anew and synced before and after each
- * step. Nobody but its owner may read it. */
+ * step. Nobody but its owner may read it. An undo runs what the record says, so its folder must
+ * belong to the user who runs the command, not to the daemon's user. */
 struct record;
+
+#define RECORD_FOLDER "setup"
 
 /* Reads what is there, and keeps others out while it is open (also those of other groups: they
  * might share nodes), but where it is `only_look`ed at: then nothing is made, and nothing may be
- * put. BATON_REFUSED: another one runs. BATON_INVALID: it can't be understood. */
+ * put. BATON_REFUSED: another one runs, or the folder is another user's. BATON_INVALID: it can't be
+ * understood. */
 enum baton_err record_open(
-    const char *directory, const char *group, const char *setup, bool only_look,
+    const char *state_directory, const char *group, const char *setup, bool only_look,
     struct record **out, struct baton_error *error);
 void record_close(struct record *record);
 const char *record_file(const struct record *record);

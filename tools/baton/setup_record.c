@@ -3,6 +3,7 @@
 
 #include "base/date.h"
 #include "config/json_file.h"
+#include "config/owner.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -17,6 +18,8 @@
 
 struct record {
     char directory[PATH_MAX], file[PATH_MAX];
+    const char *name; /* the last part of `file` */
+    int folder;       /* `directory`, through which all files are opened; -1: there is none yet */
     int lock;
     json_t *all, *steps; /* `steps` is in `all` */
 };
@@ -103,17 +106,6 @@ static bool write_whole_record(int fd, const char *text, size_t len)
     return true;
 }
 
-static bool sync_directory(const char *directory)
-{
-    int fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    bool ok = fd >= 0 && fsync(fd) == 0;
-
-    if (fd >= 0) {
-        close(fd);
-    }
-    return ok;
-}
-
 static enum baton_err save(struct record *record, struct baton_error *error)
 {
     char *text = json_dumps(record->all, JSON_INDENT(1) | JSON_PRESERVE_ORDER);
@@ -121,8 +113,9 @@ static enum baton_err save(struct record *record, struct baton_error *error)
     bool ok = false;
     int fd, why;
 
-    snprintf(beside, sizeof beside, "%s.new", record->file);
-    fd = open(beside, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
+    snprintf(beside, sizeof beside, "%s.new", record->name);
+    fd =
+        openat(record->folder, beside, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (fd >= 0) {
         ok = write_whole_record(fd, text, strlen(text)) && write_whole_record(fd, "\n", 1) &&
              fsync(fd) == 0;
@@ -130,11 +123,12 @@ static enum baton_err save(struct record *record, struct baton_error *error)
         ok = close(fd) == 0 && ok;
         errno = why;
     }
-    ok = ok && rename(beside, record->file) == 0 && sync_directory(record->directory);
+    ok = ok && renameat(record->folder, beside, record->folder, record->name) == 0 &&
+         fsync(record->folder) == 0;
     free(text);
     if (!ok) {
         why = errno;
-        unlink(beside);
+        unlinkat(record->folder, beside, 0);
         return baton_fail(
             error, BATON_IO, "%s: can't record what has been done: %s", record->file,
             strerror(why));
@@ -202,10 +196,10 @@ enum baton_err record_retire(struct record *record, const char *word, struct bat
     char aside[PATH_MAX + 32];
 
     snprintf(
-        aside, sizeof aside, "%.*s.%s.json", (int)(strlen(record->file) - strlen(".json")),
-        record->file, word);
-    if ((rename(record->file, aside) != 0 && errno != ENOENT) ||
-        !sync_directory(record->directory)) {
+        aside, sizeof aside, "%.*s.%s.json", (int)(strlen(record->name) - strlen(".json")),
+        record->name, word);
+    if ((renameat(record->folder, record->name, record->folder, aside) != 0 && errno != ENOENT) ||
+        fsync(record->folder) != 0) {
         return baton_fail(
             error, BATON_IO, "%s: can't be put aside: %s", record->file, strerror(errno));
     }
@@ -215,12 +209,64 @@ enum baton_err record_retire(struct record *record, const char *word, struct bat
 
 /* ---- Open and close ---------------------------------------------------------------------- */
 
+/* -1 with errno. A link of the daemon's user must not lead root to a folder of somebody else. */
+static int open_state(const struct record *record, const char *state_directory, bool make)
+{
+    uid_t owner = trust_path_owner(record->directory, TRUST_NO_USER);
+    struct owner_saved saved;
+    struct stat st;
+    int fd = -1;
+
+    if (owner_enter(record->directory, TRUST_NO_USER, &saved) &&
+        (!make || mkdir(state_directory, 0700) == 0 || errno == EEXIST)) {
+        fd = open(state_directory, O_PATH | O_DIRECTORY | O_CLOEXEC);
+    }
+    owner_leave(&saved);
+    if (fd >= 0 && owner != 0 && (fstat(fd, &st) != 0 || st.st_uid != owner)) {
+        close(fd);
+        errno = EACCES;
+        return -1;
+    }
+    return fd;
+}
+
+static enum baton_err open_folder(
+    struct record *record, const char *state_directory, bool make, struct baton_error *error)
+{
+    int state = open_state(record, state_directory, make), why;
+    struct stat st;
+
+    if (state >= 0 && (!make || mkdirat(state, RECORD_FOLDER, 0700) == 0 || errno == EEXIST)) {
+        record->folder =
+            openat(state, RECORD_FOLDER, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    }
+    why = errno;
+    if (state >= 0) {
+        close(state);
+    }
+    if (record->folder < 0) {
+        return !make && (why == ENOENT || why == ENOTDIR)
+                   ? BATON_OK
+                   : baton_fail(
+                         error, BATON_IO, "%s: can't be %s: %s", record->directory,
+                         make ? "made" : "read", strerror(why));
+    }
+    if (fstat(record->folder, &st) != 0 || st.st_uid != geteuid() || (st.st_mode & 022) != 0) {
+        return baton_fail(
+            error, BATON_REFUSED,
+            "%s: another user can change these records, and an undo runs what they say. If they "
+            "are right: chown -R %u %s; chmod 700 %s",
+            record->directory, (unsigned)geteuid(), record->directory, record->directory);
+    }
+    return BATON_OK;
+}
+
 static enum baton_err lock(struct record *record, struct baton_error *error)
 {
     char path[PATH_MAX + 8];
 
     snprintf(path, sizeof path, "%s/lock", record->directory);
-    record->lock = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    record->lock = openat(record->folder, "lock", O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (record->lock < 0) {
         return baton_fail(error, BATON_IO, "%s: %s", path, strerror(errno));
     }
@@ -238,9 +284,9 @@ static enum baton_err read_file(
     struct record *record, const char *group, const char *setup, struct baton_error *error)
 {
     json_error_t why;
-    int fd = open(record->file, O_RDONLY | O_CLOEXEC);
+    int fd = record->folder >= 0 ? openat(record->folder, record->name, O_RDONLY | O_CLOEXEC) : -1;
 
-    if (fd < 0 && errno != ENOENT && errno != ENOTDIR) {
+    if (record->folder >= 0 && fd < 0 && errno != ENOENT) {
         return baton_fail(error, BATON_IO, "%s: %s", record->file, strerror(errno));
     }
     if (fd < 0) {
@@ -266,21 +312,25 @@ static enum baton_err read_file(
 }
 
 enum baton_err record_open(
-    const char *directory, const char *group, const char *setup, bool only_look,
+    const char *state_directory, const char *group, const char *setup, bool only_look,
     struct record **out, struct baton_error *error)
 {
     struct record *record = calloc(1, sizeof *record);
     enum baton_err err;
     size_t n;
 
-    record->lock = -1;
-    snprintf(record->directory, sizeof record->directory, "%s", directory);
+    record->folder = record->lock = -1;
+    snprintf(record->directory, sizeof record->directory, "%s/" RECORD_FOLDER, state_directory);
     n = (size_t)snprintf(
-        record->file, sizeof record->file, "%s/%s-%s.json", directory, group, setup);
+        record->file, sizeof record->file, "%s/%s-%s.json", record->directory, group, setup);
     if (n >= sizeof record->file) {
-        err = baton_fail(error, BATON_LIMIT, "%s: this folder's name is too long", directory);
+        err = baton_fail(error, BATON_LIMIT, "%s: this folder's name is too long", state_directory);
     } else {
-        err = only_look ? BATON_OK : lock(record, error);
+        record->name = strrchr(record->file, '/') + 1;
+        err = open_folder(record, state_directory, !only_look, error);
+    }
+    if (err == BATON_OK && !only_look) {
+        err = lock(record, error);
     }
     if (err == BATON_OK) {
         err = read_file(record, group, setup, error);
@@ -300,6 +350,9 @@ void record_close(struct record *record)
     }
     if (record->lock >= 0) {
         close(record->lock);
+    }
+    if (record->folder >= 0) {
+        close(record->folder);
     }
     json_decref(record->all);
     free(record);

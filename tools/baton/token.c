@@ -2,7 +2,6 @@
 #include "baton.h"
 
 #include <libsmartcols.h>
-#include <openssl/pem.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -82,31 +81,11 @@ int command_token_remove(const struct args *args)
     return BATON_DONE;
 }
 
-/* "AB:CD:…", as browsers show it; "" where the file can't be read. */
-static void fingerprint(const char *file, char *text, size_t size)
-{
-    unsigned char sum[EVP_MAX_MD_SIZE];
-    FILE *from = fopen(file, "r");
-    X509 *certificate = from != NULL ? PEM_read_X509(from, NULL, NULL, NULL) : NULL;
-    unsigned len = 0, i;
-    size_t used = 0;
-
-    text[0] = '\0';
-    if (certificate != NULL && X509_digest(certificate, EVP_sha256(), sum, &len) == 1) {
-        for (i = 0; i < len && used < size; i++) {
-            used += (size_t)snprintf(text + used, size - used, "%s%02X", i > 0 ? ":" : "", sum[i]);
-        }
-    }
-    X509_free(certificate);
-    if (from != NULL) {
-        fclose(from);
-    }
-}
-
 static void print_api(const json_t *api)
 {
     const char *address = text_at(api, "address"), *file = text_at(api, "certificate");
-    char sum[128], host[256] = "localhost";
+    const char *sum = text_at(api, "fingerprint");
+    char host[256] = "localhost";
 
     if (!bool_at(api, "listens")) {
         printf(
@@ -119,7 +98,6 @@ static void print_api(const json_t *api)
         gethostname(host, sizeof host - 1);
         address = host;
     }
-    fingerprint(file, sum, sizeof sum);
     printf(
         "Web page and API: https://%s%s%s:%lld\n", strchr(address, ':') != NULL ? "[" : "", address,
         strchr(address, ':') != NULL ? "]" : "", (long long)int_at(api, "port"));

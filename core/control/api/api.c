@@ -219,11 +219,26 @@ void api_free(struct api *api)
     free(api);
 }
 
+/* SHA-256 of the certificate in use, "AB:CD:…" as browsers show it; null if there is none. */
+static json_t *format_fingerprint(const struct api *api)
+{
+    const X509 *certificate = api->tls != NULL ? SSL_CTX_get0_certificate(api->tls) : NULL;
+    unsigned char sum[EVP_MAX_MD_SIZE];
+    char text[3 * EVP_MAX_MD_SIZE];
+    unsigned len = 0;
+
+    return certificate != NULL && X509_digest(certificate, EVP_sha256(), sum, &len) == 1 &&
+                   OPENSSL_buf2hexstr_ex(text, sizeof text, NULL, sum, len, ':') == 1
+               ? json_string(text)
+               : json_null();
+}
+
 json_t *api_describe(const struct api *api)
 {
     return json_pack(
-        "{s:b,s:s,s:i,s:s,s:o,s:i,s:i}", "listens", api->bound != NULL, "address",
-        api->config->address, "port", api->config->port, "certificate", api->certificate, "error",
+        "{s:b,s:s,s:i,s:s,s:o,s:o,s:i,s:i}", "listens", api->bound != NULL, "address",
+        api->config->address, "port", api->config->port, "certificate", api->certificate,
+        "fingerprint", format_fingerprint(api), "error",
         api->why[0] != '\0' ? text_json(api->why) : json_null(), "clients", api->n_visits,
         "streams", api_streams_count(api->streams));
 }

@@ -1,10 +1,13 @@
 #include "world/live/lockout.h"
 
 #include "base/text.h"
+#include "config/owner.h"
 
 #include <ctype.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdbool.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
@@ -184,9 +187,19 @@ static enum lockout_verdict verdict_on(const struct lockout *lockout, const stru
     return busy_here || tries >= LOCKOUT_TRIES ? LOCKOUT_WAIT : LOCKOUT_GO;
 }
 
+/* If root can't become the owner of the directory, it keeps the entries in memory. */
+static bool enter_directory(const struct lockout *lockout, struct owner_saved *saved)
+{
+    char file[PATH_MAX];
+
+    snprintf(file, sizeof file, "%s/" LOCKOUT_FILE, lockout->directory);
+    return owner_enter(file, TRUST_NO_USER, saved);
+}
+
 enum lockout_verdict lockout_begin(struct lockout *lockout, const struct lockout_try *try)
 {
-    int directory = lockout_load(lockout), kept = 0;
+    struct owner_saved saved;
+    int directory = enter_directory(lockout, &saved) ? lockout_load(lockout) : -1, kept = 0;
     enum lockout_verdict verdict;
 
     for (int i = 0; i < lockout->count; i++) {
@@ -202,20 +215,25 @@ enum lockout_verdict lockout_begin(struct lockout *lockout, const struct lockout
     } else if (directory >= 0) {
         close(directory);
     }
+    owner_leave(&saved);
     return verdict;
 }
 
 void lockout_end(struct lockout *lockout, const struct lockout_try *try, enum lockout_answer answer)
 {
+    struct owner_saved saved;
+    bool usable = enter_directory(lockout, &saved);
     int directory, kept = 0;
 
     if (answer == LOCKOUT_ACCEPTED && !was_accepted(lockout, try)) {
         lockout->accepted[place_of(lockout, 0)] = key_of(try);
     } else if (answer == LOCKOUT_REFUSED) {
         lockout->accepted[place_of(lockout, key_of(try))] = 0;
+    }
+    if (usable && answer == LOCKOUT_REFUSED) {
         mkdir(lockout->directory, 0700); /* before batond's first start there is none */
     }
-    directory = lockout_load(lockout);
+    directory = usable ? lockout_load(lockout) : -1;
     for (int i = 0; i < lockout->count; i++) {
         const struct entry *entry = &lockout->entry[i];
         bool here = entry->try.account == try->account && entry->try.server == try->server;
@@ -230,4 +248,5 @@ void lockout_end(struct lockout *lockout, const struct lockout_try *try, enum lo
         add_entry(lockout, try, true);
     }
     lockout_save(lockout, directory);
+    owner_leave(&saved);
 }

@@ -1,5 +1,6 @@
 #include "world/live/secret.h"
 
+#include "config/owner.h"
 #include "config/trust.h"
 
 #include <errno.h>
@@ -49,8 +50,7 @@ bool secret_read(
     size_t why_size)
 {
     const char *file = file_of(config, name);
-    /* Not to hang on a pipe that took the file's place. */
-    int fd = file != NULL ? open(file, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY) : -1;
+    int fd = file != NULL ? owner_open(file) : -1;
     bool good = false;
     ssize_t len;
 
