@@ -21,7 +21,7 @@
     <lease ttl="15s" renew="2s" stop="4s" guardian="2s" margin="1s"/>
     <!-- Stops the service if batond can't. The watchdog resets the machine if the guardian
          can't. enabled="no": there is no guardian, and the service runs on if batond hangs. -->
-    <guardian enabled="yes" socket="/run/baton/guardian.sock"
+    <guardian enabled="yes" socket="/run/baton-guardian.sock"
               watchdog="/dev/watchdog" watchdog-timeout="5s"/>
     <!-- If etcd is unreachable, the service keeps running while all other nodes consent. -->
     <failsafe port="7400" ca="ca.pem" certificate="node.pem" key="node.key"/>

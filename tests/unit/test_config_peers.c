@@ -85,7 +85,7 @@ START_TEST(the_shipped_example_with_everything_loads)
     ck_assert_int_eq(p->times.margin_ms, 1000);
     ck_assert_int_eq(p->times.watchdog_ms, 5000);
     ck_assert_str_eq(p->watchdog, "/dev/watchdog");
-    ck_assert_str_eq(p->guardian_socket, "/run/baton/guardian.sock");
+    ck_assert_str_eq(p->guardian_socket, "/run/baton-guardian.sock");
     ck_assert(p->failsafe);
     ck_assert_int_eq(p->failsafe_port, 7400);
     ck_assert_str_eq(p->health_address, "0.0.0.0");
