@@ -101,7 +101,7 @@ is_harmless() { # ATTACK COMMAND…
     prepare && "$1" && find home -type l -exec chown -h nobody {} + || return 1
     before=$(snapshot)
     run "${@:2}"
-    [ $? -lt 100 ] && ! grep -q rootsecret said && diff <(echo "$before") <(snapshot)
+    [ $? -lt 100 ] && ! grep -q "^usage:" said && ! grep -q rootsecret said && diff <(echo "$before") <(snapshot)
 }
 
 for attack in symbolic_links hard_links fifos linked_folders linked_state; do
@@ -110,7 +110,7 @@ for attack in symbolic_links hard_links fifos linked_folders linked_state; do
     done <<END
 explore baton.xml --faults 1 --time 1 --out failure.lua
 history --journal $state/journal.db
-replay $state --config baton.xml
+replay $state --policy policies/generic-service.lua --config baton.xml
 preflight --config baton.xml --html $state/out
 support $state/out --config baton.xml
 certificates a=192.0.2.1 --out $state/tls
