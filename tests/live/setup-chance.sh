@@ -1,5 +1,5 @@
 #!/bin/bash
-# `baton migrate` on two real servers while mail comes all the time, interrupted at any step in any way,
+# `baton migrate` while mail comes all the time, interrupted at any step in any way,
 # and then brought to its end, or taken back. Whatever happens, every accepted mail is there afterwards, once,
 # with its last content, and its owner can read it.
 #
@@ -7,119 +7,49 @@
 #
 # Chance decides by a seed that is printed. BATON_SEED=N begins with that one, BATON_ROUNDS=N is how many there
 # are; else as many as fit in a minute, and 1000 with BATON_TEST_LONG.
-set -u
-export LC_ALL=C.UTF-8
-
-build=$(cd "$1" && pwd) || exit 2
-# shellcheck source=tests/able
-. "$(dirname "$0")/../able" namespaces postfix dovecot sshd ip rsync setpriv script
-
-# shellcheck source=tests/live/lab
-. "$(dirname "$0")/lab"
-LAB_BUILD=$build
-# shellcheck source=tests/live/lab-baton
-. "$(dirname "$0")/lab-baton"
-# shellcheck source=tests/live/lab-smartermail
-. "$(dirname "$0")/lab-smartermail"
-# shellcheck source=tests/live/lab-setup
-. "$(dirname "$0")/lab-setup"
-LAB_PARAMS+=(smtp_port=0 imap_port=0 restarts=0)
+# shellcheck source=tests/lab/lab
+. "$(dirname "$0")/../lab/lab"
+lab_enter systemd "$@"
+# shellcheck source=tests/lab/setup
+. "$LAB_HERE/setup"
+SERVICE_SETTINGS+=(smtp_port=0 imap_port=0 restarts=0)
 patience=90 # seconds for one run of baton
 tries=15    # runs until all is done; a person is asked for something in five of them
 
-end() {
-    [ -z "$LAB_DIR" ] || umount -l "$LAB_DIR/share" 2>/dev/null
-    lab_down
-}
-trap end EXIT
-trap 'exit 130' INT TERM HUP
-
 # ---- Servers ----------------------------------------------------------------------------------------
 
-# A service that counts its mail, in the place of Postfix and Dovecot.
-install_service() { # HOST
-    local bin=$LAB_DIR/$1/etc/ssh/bin
-    install_systemctl "$1"
-    cp "$build/tests/live/mail_service" "$bin/"
-    cat >"$bin/systemctl" <<END_OF_SYSTEMCTL
-#!/bin/sh
-runs() { pgrep -x mail_service >/dev/null; }
-case \$1 in
-is-enabled) echo disabled && exit 1 ;;
-is-active) if runs; then echo active && exit 0; else echo inactive && exit 3; fi ;;
-esac
-exec 9>/run/smartermail.lock
-flock 9 # one order after the other, as systemd does
-case \$1 in
-start)
-    runs || exec setpriv --reuid $LAB_VMAIL --regid $LAB_VMAIL --clear-groups \
-        /etc/ssh/bin/mail_service $SERVICE $1 3>>$LAB_DIR/diary 9>&-
-    ;;
-stop)
-    pkill -TERM -x mail_service
-    while runs; do sleep 0.05; done
-    ;;
-*) exit 1 ;;
-esac
-END_OF_SYSTEMCTL
-}
-
 # The mail has a disk of its own: below its mount is an empty folder of root's.
-mount_disk() { lab_on "$1" mount --bind "$LAB_DIR/$1/disk" $MAIL; }
-mount_share() { lab_on "$1" mount --bind "$LAB_DIR/share" $LAB_SHARE; }
+mount_disk() { lab_on "$1" mount --bind /srv/own/disk "$MAIL"; }
 
-fill_disk() { # HOST MAILS
-    local disk=$LAB_DIR/$1/disk user i
-    rm -rf "$disk"
-    mv "$LAB_DIR/$1/own/smartermail" "$disk" && mkdir "$LAB_DIR/$1/own/smartermail"
-    rm "$disk/Spool/1.eml"
-    mkdir -p "$disk"/Domains/d1.test/Users/u{0..5}
+fill_disk() { # SERVER MAILS
+    local root disk i
+    root=$(lab_disk "$1") disk=$root/srv/own/disk
+    mv "$root$MAIL" "$disk" && mkdir -p "$root$MAIL" "$disk"/Domains/d1.test/Users/u{0..5} && rm "$disk/Spool/1.eml"
     for ((i = 0; i < $2; i++)); do
-        user=u$((i % 6))
-        printf 'old-%d 0 %*s\n' $i $((RANDOM % 4000)) x >"$disk/Domains/d1.test/Users/$user/old-$i.eml"
-        echo "accepted old-$i 0" >&5
-    done 5>>"$LAB_DIR/diary"
-    chown -R $LAB_VMAIL:$LAB_VMAIL "$disk"
+        printf 'old-%d 0 %*s\n' $i $((RANDOM % 4000)) x >"$disk/Domains/d1.test/Users/u$((i % 6))/old-$i.eml"
+        echo "0 accepted old-$i 0"
+    done >"$root/opt/diary"
+    give_to_mail "$disk" && mount_disk "$1"
 }
+prepare_round() { fill_disk server01 300 && fill_disk server02 0 && write_configurations; }
 
-# server01 serves, from its own disk.
-new_servers() {
-    local host
-    for host in "${LAB_SERVERS[@]}"; do
-        [ -z "$(lab_pids "$host")" ] || lab_power_off "$host" >/dev/null
-    done
-    rm -rf "$LAB_DIR"/monitor/state*
-    find "$LAB_DIR/share" -mindepth 1 -delete
-    : >"$LAB_DIR/diary"
-    for host in "${LAB_SERVERS[@]}"; do
-        fill "$host"
-    done
-    fill_disk server01 300
-    fill_disk server02 0
-    for host in "${LAB_SERVERS[@]}"; do
-        lab_boot "$host" && mount_disk "$host" || die "$host does not start"
-    done
-    lab_on server01 ip address add "$LAB_FLOATING/$LAB_PREFIX_LEN" dev $LAB_INTERFACE
-    lab_on server01 /etc/ssh/bin/systemctl start smartermail.service
-}
-
-runs() { lab_on "$1" pgrep -x mail_service >/dev/null; }
-has_address() { lab_on "$1" ip -o address show dev $LAB_INTERFACE | grep -q "$LAB_FLOATING/"; }
+# What the users of both servers did; smartermail-server describes the lines.
+diary() { sort -sn "$LAB_DIR"/disks/*/root/opt/diary | cut -d ' ' -f 2-; }
 
 # ---- Two people with Baton ----------------------------------------------------------------------------
 
-# Baton on monitor 1 or 2: another machine, with a state of its own. Its number is in the file pidN, and how it
+# Baton on controller 1 or 2: another machine, with a state of its own. Its number is in the file pidN, and how it
 # ends is the last line.
-run_baton() { # MONITOR ARG…
-    local dir=$LAB_DIR/monitor
+run_baton() { # CONTROLLER ARG…
+    local dir=$LAB_DIR/controller
     # shellcheck disable=SC2016  # the inner shell's
-    exec env --default-signal=INT,HUP ip netns exec "$(lab_ns monitor)" unshare --mount --uts sh -c '
-        hostname "monitor$1" && { [ ! -e /etc/machine-id ] || mount --bind "$2/machine-id$1" /etc/machine-id; }
+    exec env --default-signal=INT,HUP ip netns exec controller unshare --mount --uts sh -c '
+        hostname "controller$1" && { [ ! -e /etc/machine-id ] || mount --bind "$2/machine-id$1" /etc/machine-id; }
         pid=$2/pid$1
         shift 2
         sh -c '\''echo $$ >"$1" && shift && exec "$@"'\'' sh "$pid" "$@"
         echo "ended with $?"' \
-        sh "$1" "$dir" "$build/tools/baton/baton" migrate $LAB_GROUP --yes --config "$dir/baton$1.xml" "${@:2}" 2>&1
+        sh "$1" "$dir" "$LAB_BUILD/tools/baton/baton" migrate $LAB_GROUP --yes --config "$dir/baton$1.xml" "${@:2}" 2>&1
 }
 
 # The same at a terminal, where somebody says y to everything.
@@ -127,17 +57,16 @@ run_baton_at_terminal() {
     rm -f "$LAB_DIR/answers" && mkfifo "$LAB_DIR/answers"
     exec 6<>"$LAB_DIR/answers"
     printf 'y\n%.0s' {1..9} >&6
-    export NO_COLOR=1 build LAB_DIR LAB_NAME LAB_GROUP
-    export -f run_baton lab_ns
+    export NO_COLOR=1 SHELL=$BASH LAB_GROUP
+    export -f run_baton
     exec script -qfc "stty -echo; run_baton $*" /dev/null <&6
 }
 
-write_monitors() {
-    local dir=$LAB_DIR/monitor n
-    lab_baton_configure || return 1
+write_configurations() {
+    local dir=$LAB_DIR/controller n
     for n in 1 2; do
         sed "s,\"$dir/state\",\"$dir/state$n\",; s,/control.sock,/control$n.sock," "$dir/baton.xml" >"$dir/baton$n.xml"
-        echo "monitor$n" >"$dir/machine-id$n"
+        echo "controller$n" >"$dir/machine-id$n"
     done
 }
 
@@ -148,16 +77,16 @@ WAYS=(kill int hup disk full share link by-hand second)
 strike() { # WAY
     story+=" $1"
     case $1 in
-    kill) kill -KILL "$(cat "$LAB_DIR/monitor/pid1")" ;;
-    int) kill -INT "$(cat "$LAB_DIR/monitor/pid1")" ;;
+    kill) kill -KILL "$(cat "$LAB_DIR/controller/pid1")" ;;
+    int) kill -INT "$(cat "$LAB_DIR/controller/pid1")" ;;
     hup) # the terminal is closed
-        if [ $at_terminal -eq 1 ]; then kill -KILL "$begun"; else kill -HUP "$(cat "$LAB_DIR/monitor/pid1")"; fi
+        if [ $at_terminal -eq 1 ]; then kill -KILL "$begun"; else kill -HUP "$(cat "$LAB_DIR/controller/pid1")"; fi
         ;;
     disk) lab_on server01 umount -l $MAIL ;;
-    full) head -c 1G /dev/zero >"$LAB_DIR/share/.baton-filler" ;;
+    full) head -c 1G /dev/zero >"$share/.baton-filler" ;;
     share) lab_on server01 umount -l $LAB_SHARE ;;
-    link) ip -n "$(lab_ns switch)" link set monitor down ;;
-    by-hand) runs server02 || lab_on server01 /etc/ssh/bin/systemctl start smartermail.service ;;
+    link) ip link set controller down ;;
+    by-hand) runs server02 || lab_by_hand server01 systemctl start smartermail ;;
     second)
         [ -z "$second" ] || return 0 # one person at a time on that machine
         (run_baton 2) </dev/null >>"$LAB_DIR/said2" &
@@ -173,9 +102,9 @@ heal() {
     for way in ${open[@]+"${open[@]}"}; do
         case $way in
         disk) mount_disk server01 ;;
-        full) rm -f "$LAB_DIR/share/.baton-filler" ;;
+        full) rm -f "$share/.baton-filler" ;;
         share) mount_share server01 ;;
-        link) ip -n "$(lab_ns switch)" link set monitor up ;;
+        link) ip link set controller up ;;
         esac
     done
     open=()
@@ -233,7 +162,7 @@ run_once() { # ARG…: its end is in `code`
     local line part='' step=0 until=$((SECONDS + patience))
     echo "-- $verb" >>"$LAB_DIR/said"
     [ "$verb" = migrate ] || step=99
-    rm -f "$LAB_DIR/monitor/pid1"
+    rm -f "$LAB_DIR/controller/pid1"
     : >"$LAB_DIR/out"
     if [ $at_terminal -eq 1 ]; then
         (run_baton_at_terminal 1 "$@") >>"$LAB_DIR/out" &
@@ -243,7 +172,7 @@ run_once() { # ARG…: its end is in `code`
     begun=$! code='' struck=''
     disown "$begun" # or the shell would report it as killed
     exec 4<"$LAB_DIR/out" # a file: bash may crash where a signal ends it while it waits for a line
-    wait_for 20 test -s "$LAB_DIR/monitor/pid1"
+    wait_for 20 test -s "$LAB_DIR/controller/pid1"
     while [ -z "$code" ]; do
         strike_if_due $step
         if read -r line <&4; then
@@ -263,7 +192,7 @@ run_once() { # ARG…: its end is in `code`
     done
     exec 4<&-
     kill -KILL "$begun" 2>/dev/null # script(1) waits for more answers
-    wait_for $patience not kill -0 "$(cat "$LAB_DIR/monitor/pid1")" || fail "baton does not end"
+    wait_for $patience not kill -0 "$(cat "$LAB_DIR/controller/pid1")" || fail "baton does not end"
     if [ "$verb" = migrate ] && [[ $struck =~ ^(\ int|\ hup)+$ ]]; then
         runs server01 || runs server02 || fail "told to stop, it leaves nobody who serves"
     fi
@@ -297,7 +226,7 @@ do_as_told() {
     case $said in
     *"Is all of it there? If so, run this and try again: rm "*)
         story+=" (told to remove .baton-count)"
-        rm -f "$LAB_DIR"/{share,server01/disk}/.baton-count
+        rm -f {"$share","$own/disk"}/.baton-count
         ;;
     *"If it is, run with --undo and start again"*)
         story+=" (told to begin anew)"
@@ -309,54 +238,58 @@ do_as_told() {
 # ---- What came of it -----------------------------------------------------------------------------------------
 
 fail() {
-    printf 'FAILED: %s\n%s\nagain: BATON_SEED=%d BATON_ROUNDS=1 %s %s\n' "$*" "$story" "$seed" "$0" "$build"
+    check "$*" false
+    printf '%s\nagain: BATON_SEED=%d BATON_ROUNDS=1 %s %s\n' "$story" "$seed" "$0" "$LAB_BUILD"
     printf -- '---- What Baton said\n'
     tail -n 150 "$LAB_DIR/said"
     [ ! -s "$LAB_DIR/said2" ] || { printf -- '---- … and to the second person\n' && tail -n 50 "$LAB_DIR/said2"; }
     printf -- '---- What is not the service'\''s own on the share\n'
-    find "$LAB_DIR/share" \( ! -user $LAB_VMAIL -o ! -perm -u+rw \) -ls | head -n 10
+    find "$share" \( ! -user $MAIL_OWNER -o ! -perm -u+rw \) -ls | head -n 10
     [ -z "${BATON_KEEP-}" ] || { echo "$LAB_DIR is kept until Enter" && read -r; }
     exit 1
 }
 
 # ID and state of all mail that was accepted and not deleted.
 accepted() {
-    awk '
-        $1 == "two" { print "two services in", $3; next }
+    diary | awk -v share="$LAB_SHARE" '
+        $1 == "began" && $3 == share && sharing++ { print "two services in", $3 }
+        $1 == "ended" && $3 == share { sharing-- }
         $1 == "accepted" && seen[$2]++ { print $2, "was delivered twice" }
         $1 == "accepted" || $1 == "changed" { state[$2] = $3 }
         $1 == "deleted" { delete state[$2] }
-        END { for (id in state) print id, state[id] }' "$LAB_DIR/diary" | sort
+        END { for (id in state) print id, state[id] }' | sort
 }
 
 # The same of all mail in the folder that the service uses, as its owner sees it. What has not been accepted may
 # be left in Spool.
 there() { # HOST FOLDER
     # shellcheck disable=SC2016  # the inner shell's
-    lab_on "$1" setpriv --reuid $LAB_VMAIL --regid $LAB_VMAIL --clear-groups sh -c '
+    lab_on "$1" setpriv --reuid $MAIL_OWNER --regid $MAIL_OWNER --clear-groups sh -c '
         cd "$1" && find . -path ./Service -prune -o -name ".baton-*" -prune -o -name "*.eml" -exec cat {} +' sh "$2" |
         cut -d ' ' -f 1,2 | sort
 }
 
+# Sets `host` to the server that serves.
 all_is_well() {
-    local host=server01 root id
+    local root id
+    host=server01
     { runs server01 && ! runs server02; } || host=server02
-    runs $host && has_address $host || fail "after $verb nobody serves"
+    serves $host || fail "after $verb nobody serves"
     ! { runs server01 && runs server02; } || fail "after $verb both serve"
-    root=$(awk '$1 == "began" { root = $3 } END { print root }' "$LAB_DIR/diary")
-    lab_on $host /etc/ssh/bin/systemctl stop smartermail.service
+    lab_on $host systemctl stop smartermail
+    root=$(diary | awk '$1 == "began" { root = $3 } END { print root }')
     accepted >"$LAB_DIR/accepted"
     there $host "$root" >"$LAB_DIR/there" 2>&1
     if ! diff "$LAB_DIR/accepted" "$LAB_DIR/there" >"$LAB_DIR/wrong"; then
         echo "---- < accepted, > there in $root"
         head -n 20 "$LAB_DIR/wrong"
         for id in $(awk '/^[<>]/ && !seen[$2]++ { print $2 }' "$LAB_DIR/wrong" | head -n 5); do
-            grep "$id " "$LAB_DIR/diary"
-            find "$LAB_DIR" -name "$id.eml" -printf '%p %TT %CT %U %m ' -exec cut -c 1-50 {} \;
+            diary | grep "$id "
+            find "$share" "$own" "$own2" -name "$id.eml" -printf '%p %TT %CT %U %m ' -exec cut -c 1-50 {} \;
         done
         fail "after $verb the mail is not what was accepted"
     fi
-    lab_on $host /etc/ssh/bin/systemctl start smartermail.service
+    service_start $host
 }
 
 # ---- Rounds --------------------------------------------------------------------------------------------------
@@ -370,7 +303,7 @@ play_round() {
     [ $at_terminal -eq 1 ] || story+=", no terminal"
     rm -f "$LAB_DIR"/said*
     read -ra ends <<<"${ENDS[RANDOM % ${#ENDS[@]}]}"
-    new_servers
+    reset_servers prepare_round
     draw_strikes
     play migrate broken
     for next in "${ends[@]}"; do
@@ -381,16 +314,14 @@ play_round() {
     echo "$story | $(wc -l <"$LAB_DIR/accepted") mails, $((SECONDS - began)) s"
 }
 
-lab_up || die "the lab could not be made"
-mount -t tmpfs -o size=64m,mode=2770,uid=$LAB_VMAIL,gid=$LAB_VMAIL share "$LAB_DIR/share" || die "no share can be made"
-for host in "${LAB_SERVERS[@]}"; do
-    install_service "$host"
-done
-write_monitors || die "no configuration could be written"
+mount -t tmpfs -o size=64m share "$share" || lab_broken "no memory for the share"
+setup_machines
+lab_each smartermail_drop_in Environment=DIARY=/opt/diary
+lab_start_client
 seed=${BATON_SEED:-$((RANDOM * 32768 + RANDOM))}
 rounds=${BATON_ROUNDS:-${BATON_TEST_LONG:+1000}}
 for ((round = 0; round < ${rounds:-1000}; round++, seed++)); do
     [ -n "$rounds" ] || [ $SECONDS -lt 60 ] || break
     play_round
 done
-echo "$round passed, 0 failed"
+guard_result $host
