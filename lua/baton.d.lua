@@ -13,7 +13,8 @@
 
 -- ---- What is observed ------------------------------------------------------------------
 
---- One probe on one node, as the group sees it after `rise` and `fall`.
+--- One probe on one node, as the group sees it after `rise` and `fall`. Another peer reports only
+--- changes: its `run`, `latency`, `value`, `detail` and `seen_for` are those of its last report.
 ---@class Observed
 ---@field ok boolean       also true while the probe is resting
 ---@field failed boolean   the probe ran and failed

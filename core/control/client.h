@@ -208,8 +208,8 @@ json_t *control_json_readiness(
  * ["serving_age_ms"],["serving_for_ms"],"out":bool,["alive":bool],["own_hold"],"probes":[…]}. Among
  * peers: does its own Baton say something, and the hold that this one is in, if any. What stands of
  * it is then what it said last. A probe:
- * {"name","status":"ok|fail|unknown","last","run","resting":bool,["for_ms"],
- * ["age_ms"],"latency_us","value","detail"}.
+ * {"name","status":"ok|fail|unknown","last","resting":bool,["for_ms"],"detail"}, and unless it is
+ * another peer's: "run",["age_ms"],"latency_us","value".
  * A node in maintenance also has "maintenance_since","maintenance_for_ms",
  * "maintenance_until":TIME|null,["maintenance_left_ms"],"maintenance_forgotten":bool.
  * A plan that runs: {"id","kind","from":NODE|null,"taker":NODE|null,"epoch",

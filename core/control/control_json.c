@@ -73,26 +73,30 @@ static int64_t ago_ms(const struct moment *moment, int64_t then_ms)
     return then_ms < moment->now_ms ? moment->now_ms - then_ms : 0;
 }
 
+/* `own`: this batond runs the probe. Another peer does not report each observation. */
 static json_t *probe_json(
     const struct moment *moment, const struct group_probe_rules *rules,
-    const struct group_health *health)
+    const struct group_health *health, bool own)
 {
     json_t *probe = json_object();
 
     set_status_text(probe, "name", rules->name);
     set_status_text(probe, "status", group_outcome_name(health->status));
     set_status_text(probe, "last", group_outcome_name(health->last));
-    set_int(probe, "run", health->run);
     set_bool(probe, "resting", health->resting);
     if (health->since_ms != 0) {
         set_int(probe, "for_ms", ago_ms(moment, health->since_ms));
     }
+    set_status_text(probe, "detail", own || health->last != GROUP_OK ? health->detail : "");
+    if (!own) {
+        return probe;
+    }
+    set_int(probe, "run", health->run);
     if (health->seen_ms != 0) {
         set_int(probe, "age_ms", ago_ms(moment, health->seen_ms));
     }
     set_int(probe, "latency_us", health->latency_us);
     set(probe, "value", json_real(health->value));
-    set_status_text(probe, "detail", health->detail);
     return probe;
 }
 
@@ -152,7 +156,10 @@ static json_t *node_status_json(
         }
     }
     for (i = 0; i < group->rules.n_probes; i++) {
-        json_array_append_new(probes, probe_json(moment, &group->rules.probe[i], &node->health[i]));
+        json_array_append_new(
+            probes, probe_json(
+                        moment, &group->rules.probe[i], &node->health[i],
+                        group->peers == NULL || group->peers->self == index));
     }
     set(object, "probes", probes);
     return object;

@@ -1,11 +1,33 @@
 #include "control/shown.h"
 
+#include "base/date.h"
+
 #include <stdio.h>
+
+#define REPORT_OLD_MS 10000
 
 static bool is_stale(const struct controller *controller, int node, struct controller_sight *sight)
 {
     controller_sight(controller, sight);
     return sight->stale_ms > 0 && controller_group(controller)->peers->self != node;
+}
+
+/* Another peer does not report that a count or a measurement in its reason has changed. */
+static const struct group_node *with_report_time(
+    const struct group *group, int node, struct group_node *copy)
+{
+    int64_t reported_ms = group->peers != NULL ? group->peers->reported_wall_ms[node] : 0;
+    char date[DATE_SIZE];
+
+    if (reported_ms <= 0 || group->node[node].fit == GROUP_YES ||
+        reported_ms > group->wall_ms - REPORT_OLD_MS) {
+        return &group->node[node];
+    }
+    *copy = group->node[node];
+    snprintf(
+        copy->fit_why, sizeof copy->fit_why, "%.200s (as of %s)", group->node[node].fit_why,
+        date_text(reported_ms, false, date));
+    return copy;
 }
 
 const struct group_node *shown_node(
@@ -16,7 +38,7 @@ const struct group_node *shown_node(
     struct controller_sight sight;
 
     if (!is_stale(controller, node, &sight)) {
-        return last;
+        return with_report_time(controller_group(controller), node, copy);
     }
     *copy = (struct group_node){.priority = last->priority, .health = unknown};
     copy->state = FSM_UNKNOWN;

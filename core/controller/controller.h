@@ -59,6 +59,7 @@ struct controller_setup {
     readiness_fact_fn *fact; /* what no node can say, but the drill; may be NULL */
     void *fact_arg;
     bool certificates;        /* `fact` also answers READINESS_CERTIFICATES */
+    bool etcd;                /* `fact` also answers the facts of etcd */
     controller_news_fn *news; /* may be NULL */
     void *news_arg;
     /* For hooks: how the group stands, in one line that is then freed. May be NULL. */

@@ -189,7 +189,7 @@ static int mover(const struct controller *c, int target)
         return k->snapshot.holder != GROUP_NOBODY ? k->snapshot.holder : target;
     }
     for (i = 0; i < g->n_nodes; i++) {
-        if (g->node[i].fit == GROUP_YES && (i == k->self || k->snapshot.alive[i])) {
+        if (g->node[i].fit == GROUP_YES && (i == k->self || k->snapshot.member[i] != NULL)) {
             return i;
         }
     }
@@ -261,7 +261,7 @@ enum baton_err forward_command(
     if (k->order.open) {
         return refuse_second_order(k, error);
     }
-    if (!pauses && !k->snapshot.alive[node]) {
+    if (!pauses && k->snapshot.member[node] == NULL) {
         return baton_fail(
             error, BATON_REFUSED,
             "the Baton of %s would have to do it, but is silent: check whether batond runs there",

@@ -105,11 +105,12 @@ struct hook_queue {
 
 /* ---- Among peers ---- */
 
-#define KEEPER_SERVICE_MAX 1024  /* bytes that say what a policy controls */
-#define KEEPER_WATCH_MS    60000 /* for one request that waits for news */
-#define KEEPER_TELL_MS     60000 /* between two log lines that say the same of a store that is away */
-#define KEEPER_SOON_MS     250   /* between two publications of what others act on */
-#define KEEPER_HOLD_MAX    3600000 /* no consent is given for longer: the longest ttl */
+#define KEEPER_SERVICE_MAX    1024  /* bytes that say what a policy controls */
+#define KEEPER_WATCH_MS       60000 /* for one request that waits for news */
+#define KEEPER_TELL_MS        60000 /* between two log lines that say the same of a store that is away */
+#define KEEPER_SOON_MS        250 /* between two publications of what others act on */
+#define KEEPER_REWORDINGS_MAX 4   /* so a reason that never stops changing can't fill the store */
+#define KEEPER_HOLD_MAX       3600000 /* no consent is given for longer: the longest ttl */
 
 /* The lease: renewed each `renew_ms`. */
 struct keeper_lease {
@@ -134,8 +135,7 @@ struct keeper_snapshot {
     bool silent;
     int64_t
         current_ms; /* When the last snapshot was last known to be current; at first, the start. */
-    bool alive[GROUP_NODES_MAX];
-    uint64_t member[GROUP_NODES_MAX]; /* digest of what was told of each node last */
+    struct group_member *member[GROUP_NODES_MAX]; /* of each other node, owned; NULL: no lease */
     int64_t epoch, granted_at;
     enum group_plan_kind how;
     bool passed;
@@ -144,10 +144,13 @@ struct keeper_snapshot {
 };
 
 struct keeper_publication {
-    uint64_t request, timer;
+    uint64_t request, timer, verification;
     bool made;
     int64_t made_ms, next_ms, timer_ms;
-    struct group_member last;        /* as it was published */
+    int64_t tried_ms; /* when it was last tried whether the store accepts writes */
+    int rewordings;   /* publications of a new reason alone, since the last change */
+    int64_t observed_ms[GROUP_PROBES_MAX]; /* when the observations in `last` were made */
+    struct group_member last;              /* as it was published */
     char refusal[256];               /* why the store takes nothing that is written; "": it does */
     char difference[GROUP_TEXT_MAX]; /* between our configuration and the agreed one; "": none */
 };
@@ -267,6 +270,7 @@ struct ready {
     readiness_fact_fn *fact;
     void *fact_arg;
     bool certificates;
+    bool etcd; /* `fact` also answers the facts of etcd */
     uint64_t timer, fact_timer;
     int next;      /* that is asked next */
     int doubt;     /* that said otherwise than before, once; -1: none */
@@ -457,6 +461,7 @@ const char *keeper_clock(const struct controller *c, int64_t at_ms, char text[16
 
 /* snapshot.c */
 void snapshot_watch(struct controller *c);
+void snapshot_confirm_members(struct controller *c); /* after each renewal of the lease */
 void snapshot_again(
     struct controller *c); /* whatever is under way may be older than what we know */
 void snapshot_deliver(struct controller *c);
@@ -465,6 +470,7 @@ void snapshot_stop(struct controller *c);
 
 /* publish.c */
 void publish_review(struct controller *c);
+void publish_verify(struct controller *c); /* after each renewal of the lease */
 void publish_afresh(struct controller *c);
 void publish_stop(struct controller *c);
 

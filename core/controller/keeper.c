@@ -89,7 +89,9 @@ static void renewed_in_time(struct controller *c)
     k->lease.good_ms = k->lease.sent_ms;
     if (k->snapshot.received && !k->snapshot.silent) { /* The watch would have brought any news. */
         k->snapshot.current_ms = world_now_ms(c->world);
+        snapshot_confirm_members(c);
     }
+    publish_verify(c);
     if (first && k->snapshot.received && !k->snapshot.mine && k->snapshot.holder == k->self) {
         k->snapshot.revision = 0; /* the baton may be bound to the lease that was taken up */
         snapshot_again(c);

@@ -1,7 +1,12 @@
-/* What this node's Baton says of it, published for the others: at once where they act on it, and
- * that it was looked at afresh with each renewal. */
+/* Publishes this node's state for the other peers.
+ *
+ * Every write to the store is a new revision, which etcd keeps until it is compacted. So the state
+ * is written only when it changes. Counters, latencies and measured values go along with a change
+ * and never cause one. The lease, which makes no revision, tells the others that the state is
+ * current. Between changes the publication is only verified. */
 #include "internal.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -87,7 +92,77 @@ static bool is_awaited(const struct group_member *now, const struct group_member
            now->reply.id != then->reply.id;
 }
 
-/* It is written to all the time: so this is known before a move needs it. */
+/* Is a probe on its way to another status, or back? Guards read that of other nodes, too. */
+static bool has_new_outcome(const struct group_member *now, const struct group_member *then)
+{
+    for (int i = 0; i < now->n_probes; i++) {
+        if (now->probe[i].last != then->probe[i].last ||
+            (now->probe[i].run == 0) != (then->probe[i].run == 0)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A node on which a probe has failed moves the service only to one that has passed the probe since:
+ * the fault may be in what they share. So the first observation after such a failure is news. */
+static bool has_awaited_observation(const struct controller *c)
+{
+    const struct group *g = c->group;
+    const struct keeper *k = c->keeper;
+
+    for (int node = 0; node < g->n_nodes; node++) {
+        for (int i = 0; node != k->self && i < g->rules.n_probes; i++) {
+            const struct group_health *other = &g->node[node].health[i];
+
+            if (other->status == GROUP_FAIL && k->publication.observed_ms[i] <= other->since_ms &&
+                g->node[k->self].health[i].seen_ms > other->since_ms) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+static const char *skip_number(const char *text)
+{
+    while (isdigit((unsigned char)*text) || *text == '.' || *text == '-') {
+        text++;
+    }
+    return text;
+}
+
+/* Do two texts differ in more than their numbers? */
+static bool is_reworded(const char *a, const char *b)
+{
+    while (*(a = skip_number(a)) == *(b = skip_number(b)) && *a != '\0') {
+        a++;
+        b++;
+    }
+    return *a != *b;
+}
+
+/* Is something wrong for another reason than before? */
+static bool has_new_reason(const struct group_member *now, const struct group_member *then)
+{
+    for (int i = 0; i < now->n_probes; i++) {
+        if (now->probe[i].last != GROUP_OK &&
+            is_reworded(now->probe[i].detail, then->probe[i].detail)) {
+            return true;
+        }
+    }
+    return (now->fit != GROUP_YES && is_reworded(now->fit_why, then->fit_why)) ||
+           (now->serving != GROUP_YES && is_reworded(now->serving_why, then->serving_why));
+}
+
+static bool has_changed(const struct group_member *now, const struct group_member *then)
+{
+    return matters(now, then) || has_new_outcome(now, then) ||
+           strcmp(now->maintenance, then->maintenance) != 0 ||
+           now->maintenance_since_ms != then->maintenance_since_ms;
+}
+
+/* A store that refuses writes must be known before a move needs it. */
 static void hear_refusal(struct controller *c, const struct world_result *result)
 {
     struct keeper_publication *p = &c->keeper->publication;
@@ -142,6 +217,41 @@ static void publish_answered(void *arg, uint64_t request, const struct world_res
     publish_review(c);
 }
 
+static void on_verified(void *arg, uint64_t request, const struct world_result *result)
+{
+    struct controller *c = arg;
+    struct keeper_publication *p = &c->keeper->publication;
+
+    (void)request;
+    p->verification = 0;
+    if (result->outcome == WORLD_FAIL) {
+        publish_afresh(c);
+    } else if (result->outcome == WORLD_UNKNOWN) {
+        p->tried_ms = 0;
+    }
+    hear_refusal(c, result);
+    hear_difference(c, result);
+    publish_review(c);
+}
+
+void publish_verify(struct controller *c)
+{
+    struct keeper *k = c->keeper;
+    struct keeper_publication *p = &k->publication;
+    struct world_request request = keeper_request(c, WORLD_LEASE, k->times.renew_ms);
+    int64_t now_ms = world_now_ms(c->world);
+
+    if (!p->made || p->request != 0 || p->verification != 0) {
+        return;
+    }
+    request.u.lease.op = WORLD_LEASE_VERIFY;
+    request.u.lease.try_write = now_ms - p->tried_ms >= k->times.ttl_ms;
+    if (request.u.lease.try_write) {
+        p->tried_ms = now_ms;
+    }
+    p->verification = world_start(c->world, &request, on_verified, c);
+}
+
 static void waited(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
@@ -158,10 +268,20 @@ static void publish(struct controller *c, const struct group_member *member, siz
     struct world_request request = keeper_request(c, WORLD_LEASE, c->keeper->times.renew_ms);
 
     keeper_drop(c, &p->timer);
+    keeper_drop(c, &p->verification);
+    if (has_changed(member, &p->last)) {
+        p->rewordings = 0;
+    } else if (has_new_reason(member, &p->last)) {
+        p->rewordings++;
+    }
     memset(&p->last, 0, sizeof p->last);
     memcpy(&p->last, member, size);
+    p->last.reported_wall_ms = c->world->ops->wall_ms(c->world);
+    for (int i = 0; i < member->n_probes; i++) {
+        p->observed_ms[i] = c->group->node[c->keeper->self].health[i].seen_ms;
+    }
     p->made = true;
-    p->made_ms = world_now_ms(c->world);
+    p->made_ms = p->tried_ms = world_now_ms(c->world);
     p->next_ms = 0;
     request.u.lease.op = WORLD_LEASE_PUBLISH;
     request.u.lease.member = &p->last;
@@ -180,15 +300,16 @@ void publish_review(struct controller *c)
         return;
     }
     size = publish_describe(c, &now);
-    if (p->made) {
-        /* Both were all zero before they were filled in, what is between their fields too. */
-        if (memcmp(&now, &p->last, size) == 0) { /* NOLINT(*-comparison,cert-*) */
+    if (p->made && is_awaited(&now, &p->last)) {
+        at_ms = 0;
+    } else if (p->made && (matters(&now, &p->last) || has_awaited_observation(c))) {
+        at_ms = p->made_ms + KEEPER_SOON_MS;
+    } else if (p->made) {
+        if (!has_changed(&now, &p->last) &&
+            (p->rewordings >= KEEPER_REWORDINGS_MAX || !has_new_reason(&now, &p->last))) {
             return;
         }
-        at_ms = p->made_ms + (matters(&now, &p->last) ? KEEPER_SOON_MS : k->times.renew_ms);
-        if (is_awaited(&now, &p->last)) {
-            at_ms = 0;
-        }
+        at_ms = p->made_ms + k->times.renew_ms;
     }
     if (at_ms <= world_now_ms(c->world)) {
         publish(c, &now, size);
@@ -201,9 +322,10 @@ void publish_review(struct controller *c)
     }
 }
 
-/* What was published was bound to a lease that is gone. */
+/* The store no longer has what was published. */
 void publish_afresh(struct controller *c)
 {
+    keeper_drop(c, &c->keeper->publication.verification);
     c->keeper->publication.made = false;
     c->keeper->publication.next_ms = 0;
 }
@@ -211,5 +333,6 @@ void publish_afresh(struct controller *c)
 void publish_stop(struct controller *c)
 {
     keeper_drop(c, &c->keeper->publication.request);
+    keeper_drop(c, &c->keeper->publication.verification);
     keeper_drop(c, &c->keeper->publication.timer);
 }

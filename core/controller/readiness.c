@@ -30,6 +30,9 @@ struct readiness {
 static const struct {
     const char *name, *title;
 } facts[READINESS_FACTS] = {
+    [READINESS_ETCD_QUORUM] = {"etcd-quorum", "etcd survives the loss of any one node"},
+    [READINESS_ETCD_SPACE] = {"etcd-space", "etcd has free space"},
+    [READINESS_ETCD_COMPACTION] = {"etcd-compaction", "etcd compacts its history"},
     [READINESS_FENCE] = {"fence", "it is decided what happens to a server that is out of reach"},
     [READINESS_EXPLORED] = {"explored", "the policy was explored as it is now"},
     [READINESS_DRILL] = {"drill", "a planned move was tried not long ago"},
@@ -304,6 +307,9 @@ struct readiness *readiness_new(const struct readiness_setup *setup)
     readiness->entry = memory_zeroed(room, sizeof readiness->entry[0]);
     readiness->setup = *setup;
     readiness->at_once = 1;
+    for (i = 0; setup->etcd && i < READINESS_ETCD_FACTS; i++) {
+        readiness_add(readiness, facts[i].name, facts[i].title, -1 - i, GROUP_NOBODY);
+    }
     for (i = 0; i < n_checks; i++) {
         add_check(readiness, &checks[i], i);
     }
@@ -311,7 +317,7 @@ struct readiness *readiness_new(const struct readiness_setup *setup)
         readiness_add(
             readiness, "marks", "the server can remember the last grant", CHECK_FENCING_TOKENS, i);
     }
-    for (i = 0; setup->fact != NULL && i < n_facts; i++) {
+    for (i = READINESS_ETCD_FACTS; setup->fact != NULL && i < n_facts; i++) {
         readiness_add(readiness, facts[i].name, facts[i].title, -1 - i, GROUP_NOBODY);
     }
     return readiness;

@@ -33,12 +33,17 @@ struct readiness_item {       /* one check on one node, or for the group */
 };
 
 enum readiness_fact {
-    READINESS_FENCE = 0,    /* "fence" */
-    READINESS_EXPLORED,     /* "explored" */
-    READINESS_DRILL,        /* "drill" */
-    READINESS_CERTIFICATES, /* "certificates"; the last one, because it may be left out */
+    READINESS_ETCD_QUORUM = 0, /* "etcd-quorum"; these three only where there is an etcd */
+    READINESS_ETCD_SPACE,      /* "etcd-space" */
+    READINESS_ETCD_COMPACTION, /* "etcd-compaction" */
+    READINESS_FENCE,           /* "fence" */
+    READINESS_EXPLORED,        /* "explored" */
+    READINESS_DRILL,           /* "drill" */
+    READINESS_CERTIFICATES,    /* "certificates"; the last one, because it may be left out */
     READINESS_FACTS,
 };
+
+#define READINESS_ETCD_FACTS READINESS_FENCE /* how many; they are the first items */
 
 /* Is it one, and no check of the policy? */
 bool readiness_is_fact(const struct readiness_item *item);
@@ -60,6 +65,7 @@ struct readiness_setup {
     int n_nodes;
     bool fencing_tokens;     /* the nodes keep fencing tokens: check that each one can */
     bool certificates;       /* `fact` also answers READINESS_CERTIFICATES */
+    bool etcd;               /* `fact` also answers those of etcd */
     int self;                /* among peers: the one node that may be asked; else GROUP_NOBODY */
     readiness_fact_fn *fact; /* NULL: there are no facts */
     readiness_change_fn *on_change; /* may be NULL */

@@ -6,7 +6,8 @@
  *
  * What no node is asked for is believed at once, and while it is not so it is looked up again soon:
  * whoever has just run `baton explore` waits to see it. So is a check that did not pass, once
- * its node has recovered. */
+ * its node has recovered. The facts of etcd are always looked up that often: all groups share one
+ * survey. */
 #include "base/memory.h"
 #include "internal.h"
 
@@ -23,6 +24,7 @@ void ready_setup(struct controller *c, const struct controller_setup *setup)
     c->ready.fact = setup->fact;
     c->ready.fact_arg = setup->fact_arg;
     c->ready.certificates = setup->certificates;
+    c->ready.etcd = setup->etcd;
 }
 
 const struct readiness *controller_readiness(const struct controller *controller)
@@ -218,9 +220,10 @@ static void check_again(void *arg, uint64_t request, const struct world_result *
     arm_facts(c);
     for (i = 0; i < readiness_count(c->ready.checks) && !is_busy(c); i++) {
         const struct readiness_item *item = readiness_item(c->ready.checks, i);
+        bool of_etcd = c->ready.etcd && i < READINESS_ETCD_FACTS;
 
-        if (item->asked && item->outcome != GROUP_OK &&
-            (readiness_is_fact(item) || is_outdated(c, item))) {
+        if (item->asked && (of_etcd || (item->outcome != GROUP_OK &&
+                                        (readiness_is_fact(item) || is_outdated(c, item))))) {
             readiness_ask(c->ready.checks, i);
         }
     }
@@ -254,6 +257,7 @@ void ready_start(struct controller *c)
         .self = c->keeper != NULL ? c->keeper->self : GROUP_NOBODY,
         .fencing_tokens = c->group->fencing_tokens,
         .certificates = c->ready.certificates,
+        .etcd = c->ready.etcd,
         .fact = say_fact,
         .on_change = on_check_changed,
         .arg = c,

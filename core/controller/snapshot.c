@@ -1,6 +1,6 @@
 /* What the store says: watched without a pause, and told to the group, of each node what its
  * own Baton says of it first, then who has the baton. Each snapshot is told once. */
-#include "base/text.h"
+#include "base/memory.h"
 #include "internal.h"
 
 #include <stdio.h>
@@ -82,41 +82,6 @@ static void take_baton(struct controller *c, const struct store_snapshot *snapsh
 
 /* ---- The others ---- */
 
-static uint64_t add_number(uint64_t hash, uint64_t value)
-{
-    return (hash ^ value) * 0x100000001b3u;
-}
-
-static uint64_t add_text(uint64_t hash, const char *text)
-{
-    return add_number(text_hash(hash, text), 0);
-}
-
-/* So that what has not changed is not taken for seen again. */
-static uint64_t digest_of(const struct group_member *m)
-{
-    uint64_t hash = TEXT_HASH;
-    int i;
-
-    hash = add_number(hash, (uint64_t)m->state);
-    hash = add_number(hash, (uint64_t)m->serving);
-    hash = add_number(hash, (uint64_t)m->fit);
-    hash = add_number(hash, (uint64_t)m->hold + (m->rests ? 1000 : 0));
-    hash = add_number(hash, m->policy);
-    hash = add_number(hash, (uint64_t)m->maintenance_since_ms);
-    hash = add_number(hash, (uint64_t)m->maintenance_until_ms);
-    hash = add_text(hash, m->state_why);
-    hash = add_text(hash, m->fit_why);
-    hash = add_text(hash, m->serving_why);
-    for (i = 0; i < m->n_probes; i++) {
-        hash = add_text(hash, m->probe[i].name);
-        hash = add_number(hash, (uint64_t)m->probe[i].status);
-        hash = add_number(hash, (uint64_t)m->probe[i].last + (m->probe[i].resting ? 1000 : 0));
-        hash = add_number(hash, (uint64_t)m->probe[i].run);
-    }
-    return hash;
-}
-
 /* A group in shadow follows who is seen serving: their own Batons see it. */
 static void tell_shadow(struct controller *c, int node, const struct group_member *member)
 {
@@ -145,34 +110,76 @@ static void warn_of_policy(struct controller *c, int node, const struct group_me
     }
 }
 
-static void tell_member(struct controller *c, int node, const struct group_member *member)
+static void deliver_member(struct controller *c, int node)
 {
     struct group_event event = controller_event(c, GROUP_EV_MEMBER);
-    struct keeper_snapshot *w = &c->keeper->snapshot;
-    uint64_t digest = member != NULL ? digest_of(member) : 0;
 
-    if (w->received && w->alive[node] == (member != NULL) && w->member[node] == digest) {
+    event.u.member.node = node;
+    event.u.member.member = c->keeper->snapshot.member[node];
+    if (keeper_shadow(c)) {
+        tell_shadow(c, node, event.u.member.member);
+    } else {
+        controller_take(c, &event, NULL);
+    }
+}
+
+/* A probe has just failed on `node`, which may now wait to hear whether it passes here. */
+static void repeat_failed_probes(struct controller *c, int node)
+{
+    const struct group *g = c->group;
+
+    for (int i = 0; i < c->n_slots; i++) {
+        struct schedule_slot *slot = &c->slot[i];
+        int probe = slot->probe;
+
+        if (slot->node == c->keeper->self && probe != CONTROLLER_LOOK &&
+            !g->rules.probe[probe].external && !group_probe_rests(g, slot->node, probe) &&
+            g->node[slot->node].health[probe].status == GROUP_OK &&
+            g->node[node].health[probe].status == GROUP_FAIL &&
+            g->node[node].health[probe].since_ms == g->now_ms) {
+            schedule_ask_urgently(slot);
+        }
+    }
+}
+
+static void take_member(struct controller *c, int node, const struct group_member *member)
+{
+    struct keeper_snapshot *w = &c->keeper->snapshot;
+    struct group_member **known = &w->member[node];
+
+    /* Both were all zero before they were filled in, their padding too. */
+    if (w->received &&
+        (member == NULL || *known == NULL
+             ? member == *known
+             : memcmp(member, *known, sizeof *member) == 0)) { /* NOLINT(*-comparison,cert-*) */
         return;
     }
-    if (member != NULL && !w->alive[node]) {
+    if (member != NULL && *known == NULL) {
         warn_of_policy(c, node, member);
     }
-    w->alive[node] = member != NULL;
-    w->member[node] = digest;
-    if (keeper_shadow(c)) {
-        tell_shadow(c, node, member);
-        return;
+    memory_free(*known);
+    *known =
+        member != NULL ? memcpy(memory_resize(NULL, sizeof *member), member, sizeof *member) : NULL;
+    deliver_member(c, node);
+    repeat_failed_probes(c, node);
+}
+
+/* A peer publishes only changes. While it has its lease, what it published last is still so; and
+ * the group may have forgotten that, by a reload or a suspend. */
+void snapshot_confirm_members(struct controller *c)
+{
+    for (int node = 0; node < c->group->n_nodes; node++) {
+        if (c->keeper->snapshot.member[node] != NULL) {
+            deliver_member(c, node);
+        }
     }
-    event.u.member.node = node;
-    event.u.member.member = member;
-    controller_take(c, &event, NULL);
 }
 
 static void take_members(struct controller *c, const struct store_snapshot *snapshot)
 {
     for (int node = 0; node < c->group->n_nodes; node++) {
         if (node != c->keeper->self) {
-            tell_member(c, node, snapshot->member[node]);
+            take_member(c, node, snapshot->member[node]);
         }
     }
 }
@@ -273,6 +280,9 @@ static void watched(void *arg, uint64_t request, const struct world_result *resu
 
 void snapshot_stop(struct controller *c)
 {
+    for (int node = 0; node < GROUP_NODES_MAX; node++) {
+        memory_free(c->keeper->snapshot.member[node]);
+    }
     keeper_drop(c, &c->keeper->snapshot.request);
     keeper_drop(c, &c->keeper->snapshot.timer);
 }

@@ -3,16 +3,16 @@ add_library(baton_loader STATIC loader.c)
 target_link_libraries(baton_loader PUBLIC baton_policy baton_config baton_trust baton_group)
 
 # A group of the configuration, ready to run in the simulated world.
-add_library(baton_stage STATIC stage.c)
+add_library(baton_stage STATIC stage.c placement.c)
 target_link_libraries(baton_stage PUBLIC baton_loader baton_scenario)
 
 # The check of a policy: lint and a short exploration; also for `baton policy check`.
 add_library(baton_rehearse STATIC rehearse.c explored.c facts.c)
 target_link_libraries(baton_rehearse PUBLIC baton_json_file baton_stage baton_explore baton_controller baton_hooks baton_text_json)
 
-# When certificates end; also for `baton preflight`.
-add_library(baton_expiry STATIC expiry.c)
-target_link_libraries(baton_expiry PUBLIC baton_live baton_control PRIVATE baton_tls)
+# When certificates end, and how etcd is; also for `baton preflight`.
+add_library(baton_expiry STATIC expiry.c etcd_health.c)
+target_link_libraries(baton_expiry PUBLIC baton_live baton_stage baton_control PRIVATE baton_tls)
 
 # What the process owes to systemd and to the machine's memory.
 add_library(baton_process STATIC notify.c trim.c)
@@ -28,6 +28,8 @@ install(TARGETS batond RUNTIME DESTINATION ${CMAKE_INSTALL_SBINDIR})
 
 baton_test(test_loader LIBS baton_loader baton_process)
 baton_test(test_stage LIBS baton_stage)
+baton_test(test_idle LIBS baton_stage)
+baton_test(test_etcd_health LIBS baton_expiry)
 baton_test(test_facts LIBS baton_rehearse)
 baton_test(test_rehearse LIBS baton_rehearse)
 baton_test(test_daemon)

@@ -4,6 +4,7 @@
 #include "daemon/expiry.h"
 #include "daemon/guarded.h"
 #include "daemon/loader.h"
+#include "daemon/placement.h"
 #include "daemon/rehearse.h"
 #include "rights/rights.h"
 
@@ -103,6 +104,10 @@ static enum baton_err check_group(struct check *check, struct baton_error *error
 
     if (setup.time_ms < CHECK_TIME_MIN_MS) {
         setup.time_ms = CHECK_TIME_MIN_MS;
+    }
+    if (!check->for_reload) { /* a reload must not wait for a name server */
+        setup.store = placement_of_config(check->config, group);
+        placement_warn(check->config, group, &setup.store);
     }
     config_site(check->config, group, &site);
     err = rehearse(&setup, &rehearsal, error);

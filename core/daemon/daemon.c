@@ -191,6 +191,7 @@ static enum baton_err open_world(struct daemon *daemon, struct baton_error *erro
     err = live_new(&live, &daemon->live, error);
     daemon->world = daemon->live;
     daemon->expiry = expiry_new(config, config->state_directory, daemon->live);
+    daemon->etcd_health = err == BATON_OK ? etcd_health_new(config, daemon->live) : NULL;
     if (err == BATON_OK && daemon->setup.shadow) {
         daemon->world = shadow_new(daemon->live);
     }
@@ -300,6 +301,7 @@ void daemon_free(struct daemon *daemon)
     }
     shared_free(daemon->shared);
     expiry_free(daemon->expiry);
+    etcd_health_free(daemon->etcd_health);
     if (daemon->setup.shadow && daemon->world != daemon->live) {
         shadow_free(daemon->world);
     }

@@ -30,6 +30,10 @@ static void on_fact(void *arg, enum readiness_fact fact, struct readiness_word *
     char state[PATH_MAX];
     size_t len;
 
+    if (fact < READINESS_ETCD_FACTS) {
+        etcd_health_check(group->daemon->etcd_health, fact, group->site, word);
+        return;
+    }
     if (fact == READINESS_FENCE) {
         facts_fence(config, policy, word);
         return;
@@ -123,6 +127,7 @@ enum baton_err daemon_add_loaded(
         .ready_every_ms = group->ready_every_ms,
         .fact = on_fact,
         .certificates = true,
+        .etcd = daemon->etcd_health != NULL,
         .news = on_news,
         .news_arg = daemon,
         .headline = control_headline,

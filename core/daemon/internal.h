@@ -9,6 +9,7 @@
 #include "control/control.h"
 #include "controller/controller.h"
 #include "daemon/daemon.h"
+#include "daemon/etcd_health.h"
 #include "daemon/expiry.h"
 #include "journal/journal.h"
 #include "world/live/live.h"
@@ -49,7 +50,8 @@ struct daemon {
     struct controller **controller; /* the same, as control wants them */
     struct shared *shared;          /* NULL: all groups are this one's */
     struct control *control;
-    struct expiry *expiry; /* of `config` */
+    struct expiry *expiry;           /* of `config` */
+    struct etcd_health *etcd_health; /* NULL: there is no etcd */
     struct event *signal[DAEMON_SIGNALS];
     struct event *trim, *watchdog;
     struct trial *trial;

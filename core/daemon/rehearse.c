@@ -71,6 +71,7 @@ enum baton_err rehearse(
         return err;
     }
     stage_among(out->stage, setup->peers);
+    out->stage->store = setup->store;
     stage_setup(out->stage, &how.run);
     err = how.run.load(
         how.run.load_arg, loader_world(), NULL, &out->stage->site, &out->policy, error);

@@ -18,6 +18,7 @@ struct rehearsal_setup {
     const struct site *site;
     const char *hooks_directory;      /* NULL: there is no configuration */
     const struct config_peers *peers; /* NULL: one controller acts on all nodes */
+    struct run_store store;           /* with `peers`: where the members of etcd run */
     int faults;                       /* at once; 0: 1 */
     int64_t time_ms;                  /* 0: REHEARSE_TIME_MS */
     int jobs;                         /* 0: as many as there are cores */

@@ -2,6 +2,7 @@
  * be taken back to an earlier moment, what was read must not go with it. */
 #include "daemon/stage.h"
 #include "daemon/loader.h"
+#include "daemon/placement.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -86,6 +87,7 @@ void stage_setup(struct stage *stage, struct run_setup *setup)
     setup->site = &stage->site;
     setup->peers = stage->peers.times.ttl_ms > 0 ? &stage->peers : NULL;
     setup->pool = stage->pool.ttl_ms > 0 ? &stage->pool : NULL;
+    setup->store = stage->store;
     setup->load = stage_load;
     setup->load_arg = stage;
 }
@@ -171,6 +173,7 @@ enum baton_err stage_open(
             (struct policy_limits){stage->group->memory_max, stage->group->instructions_max};
         config_site(stage->config, stage->group, &stage->site);
         stage_among(stage, stage->config->peers);
+        stage->store = placement_of_config(stage->config, stage->group);
         if (stage->config->pool != NULL) {
             stage->pool = (struct run_pool){
                 stage->config->pool->ttl_ms, stage->config->pool->renew_ms,

@@ -18,6 +18,7 @@ struct stage {
     struct site site;
     struct run_peers peers; /* all zero where there are none */
     struct run_pool pool;   /* all zero unless controllers share the groups */
+    struct run_store store; /* where the configuration puts the members of etcd */
     char *policy_text;      /* read once, so that a thousand runs read no file */
     size_t policy_len;
     struct stage_module *modules; /* likewise, when they are asked for first */
@@ -37,7 +38,7 @@ void stage_close(struct stage *stage);
 /* Run it with a Baton on every node, as `peers` says; NULL: with one controller for all. */
 void stage_among(struct stage *stage, const struct config_peers *peers);
 
-/* Fill in group, site, peers, pool, load and load_arg of a run's set-up. */
+/* Fill in group, site, peers, pool, store, load and load_arg of a run's set-up. */
 void stage_setup(struct stage *stage, struct run_setup *setup);
 
 #endif

@@ -293,7 +293,9 @@ static bool can_be_ordered(const struct player *player, const struct sim *sim, i
     if (group_at(player->run, sim->peers ? node : 0) == NULL || sim_hangs(sim, place)) {
         return false;
     }
-    if ((sim->peers || sim->shared) && (sim_store_is_lost(sim) || !passes(sim, place, SIM_STORE))) {
+    if ((sim->peers || sim->shared) &&
+        (sim_store_is_lost(sim) || sim_store_is_cut_off(sim, place) ||
+         !passes(sim, place, SIM_STORE))) {
         return false;
     }
     /* A controller whose gateway answers late takes itself for cut off, and fences nobody. */

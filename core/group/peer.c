@@ -231,11 +231,13 @@ static void mirror_probes(struct group *g, struct group_node *n, const struct gr
         if (h->status != from->status) {
             h->since_ms = g->now_ms;
         }
+        if (h->run != from->run || h->last != from->last) { /* else it is the same observation */
+            h->seen_ms = from->run > 0 ? g->now_ms : 0;
+        }
         h->status = from->status;
         h->last = from->last;
         h->resting = from->resting;
         h->run = from->run;
-        h->seen_ms = from->run > 0 ? g->now_ms : 0;
         h->latency_us = from->latency_us;
         h->value = from->value;
         SET_TEXT(h->detail, from->detail);
@@ -264,6 +266,7 @@ static void take_member(struct group *g, struct group_effects *fx, const struct 
     p->rests[node] = m != NULL && m->rests;
     p->hold[node] = m != NULL ? m->hold : GROUP_HOLD_NONE;
     m = m != NULL ? m : &silent;
+    p->reported_wall_ms[node] = m->reported_wall_ms;
     if (n->state != m->state) {
         n->state = m->state;
         n->state_since_ms = g->now_ms;

@@ -226,6 +226,7 @@ struct group_peers {
     int64_t retry_ms;    /* the store is not asked for anything before */
     bool refused;        /* the store or the guardian said no; else it said nothing */
     char refused_why[GROUP_TEXT_MAX];
+    int64_t reported_wall_ms[GROUP_NODES_MAX]; /* as in struct group_member */
     char refusal[GROUP_TEXT_MAX];    /* why the store takes nothing that is written; "": it does */
     char difference[GROUP_TEXT_MAX]; /* from the agreed configuration; "": none */
     bool let_be;                   /* it serves, nobody has the baton and this node never had it */
@@ -337,8 +338,9 @@ struct group_prepare_reply {
     char refusal[GROUP_TEXT_MAX]; /* the reason; "": the target agrees */
 };
 
-/* What the Baton of a node says of it, published by each for the others. */
+/* What the Baton of a node says of it, published by each for the others when it changes. */
 struct group_member {
+    int64_t reported_wall_ms; /* by its own clock; counters and measurements are of that moment */
     enum fsm_state state;
     enum group_answer serving, fit;
     char state_why[GROUP_TEXT_MAX], fit_why[GROUP_TEXT_MAX], serving_why[GROUP_TEXT_MAX / 2];

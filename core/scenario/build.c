@@ -88,6 +88,7 @@ static enum baton_err make_world(struct run *run, struct baton_error *error)
         sim->ssh_port = node_port;
     }
     sim->shared = run->setup.pool != NULL;
+    sim_place_store(sim, run->setup.store.n_members, run->setup.store.on_node);
     sim->unchecked = run->setup.unchecked;
     sim->on_trace = trace_world;
     sim->on_trace_arg = run;

@@ -72,11 +72,18 @@ struct run_pool {
     int64_t ttl_ms, renew_ms, stop_ms;
 };
 
+/* Where the members of the lease store run. */
+struct run_store {
+    int n_members;
+    int on_node[GROUP_NODES_MAX]; /* how many of them */
+};
+
 struct run_setup {
     const char *group;
     const struct site *site;       /* outlives the run; whose `self` it has is no matter */
     const struct run_peers *peers; /* NULL: one controller. Outlives the run */
     const struct run_pool *pool;   /* NULL: the group is not shared. Outlives the run */
+    struct run_store store;        /* all zero: no member runs on a node */
     /* Load the policy for `world`. `site` is the one above with what the scenario sets over
      * it, and among peers as that Baton's node sees it; it outlives the policy. Called for
      * each Baton, and again when one starts again. */

@@ -72,6 +72,8 @@ enum world_lease_op {
                               has it, bound to its lease, with `epoch` */
     WORLD_LEASE_RELEASE,   /* this one has it with `epoch`: now nobody does. The epoch stays */
     WORLD_LEASE_PUBLISH,   /* `member`, for as long as the lease lives */
+    WORLD_LEASE_VERIFY,    /* is what was published last still there? Makes no new revision. With
+                              `try_write` it also finds out whether the store accepts writes */
     WORLD_LEASE_PAUSE, /* `why` not NULL: the group is paused, for all; NULL: no more. A lower epoch
                           in the store is raised to `epoch` */
     WORLD_LEASE_FORWARD,    /* put `forwarded`; its id is the revision that it gets, in `value` */
@@ -270,6 +272,7 @@ struct world_request {
             enum group_plan_kind how;                  /* ACQUIRE, PASS */
             const char *why;                           /* ACQUIRE, PASS, PAUSE */
             const struct group_member *member;         /* PUBLISH */
+            bool try_write;                            /* VERIFY */
             const struct forwarded_command *forwarded; /* FORWARD */
             const struct lease_answer *answer;         /* ANSWER */
         } lease;
@@ -365,8 +368,8 @@ struct world_result {
      * takes nothing that is written, from nobody. GUARD ASK: it lacks its hardware watchdog. */
     bool refused;
     int64_t value;          /* LEASE FORWARD, GUARD ASK, POOL TAKE and KEEP */
-    const char *difference; /* LEASE PUBLISH: how our configuration differs from the agreed one;
-                               NULL: it does not */
+    const char *difference; /* LEASE PUBLISH and VERIFY: how our configuration differs from the
+                               agreed one; NULL: it does not */
     const struct kv_answer *answer;           /* STORE */
     const struct store_snapshot *snapshot;    /* LEASE WATCH */
     const struct world_question *question;    /* PEER LISTEN */

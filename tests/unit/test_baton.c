@@ -120,6 +120,20 @@ START_TEST(without_etcd_old_news_is_told_with_its_age)
 }
 END_TEST
 
+START_TEST(old_measurements_of_another_peer_are_left_out_or_dated)
+{
+    start_anew("server02", "at(40, pause()), at(50, crash_service 'server01')");
+    cli_run("status mail");
+    cli_says("(as of 2026-01-01T00:00:5");
+    start_anew("server02", NULL);
+    cli_run("check mail");
+    cli_says_not("'smtp'=");
+    start_anew("server01", NULL);
+    cli_run("check mail");
+    cli_says("'smtp'=");
+}
+END_TEST
+
 START_TEST(what_is_passed_on_says_to_whom)
 {
     start_anew("server02", NULL);
@@ -814,6 +828,7 @@ int main(void)
     tcase_add_test(tcase, status_says_who_holds_it_and_why_it_stays);
     tcase_add_test(tcase, status_of_a_hold_says_what_to_do);
     tcase_add_test(tcase, status_among_peers_says_how_the_lease_stands);
+    tcase_add_test(tcase, old_measurements_of_another_peer_are_left_out_or_dated);
     tcase_add_test(tcase, without_etcd_old_news_is_told_with_its_age);
     tcase_add_test(tcase, what_is_passed_on_says_to_whom);
     tcase_add_test(tcase, status_is_coloured_on_a_terminal_only);

@@ -258,6 +258,39 @@ START_TEST(old_observations_go_records_stay)
 }
 END_TEST
 
+/* An hour of observations is kept. The space of older ones is used again, so the file stops
+ * growing. */
+START_TEST(the_file_stops_growing_when_observations_expire)
+{
+    off_t size[8];
+    struct stat file;
+
+    bench.keep_ms = 3600 * 1000;
+    for (int hour = 0; hour < 8; hour++) {
+        int left = INT_MAX;
+
+        bench_open(&bench); /* which is when it looks for old ones at once */
+        for (int i = 0; i < 400; i++) {
+            int64_t at_ms = hour * INT64_C(3600000) + i * INT64_C(9000);
+
+            journal_observe(
+                bench.journal, "mail", "server01", "smtp", GROUP_OK, 1,
+                "220 mail.example.org ESMTP", at_ms, BENCH_WALL_MS + at_ms);
+        }
+        for (int i = 0; i < 1000 && left > 402; i++) { /* each query lets one more slice go */
+            json_t *rows = bench_history(&bench, &(struct journal_query){.observations = true});
+
+            left = (int)json_array_size(rows);
+            json_decref(rows);
+        }
+        bench_close(&bench);
+        ck_assert_int_eq(stat(bench.file, &file), 0);
+        size[hour] = file.st_size;
+    }
+    ck_assert_int_le(size[7] - size[3], (size[1] - size[0]) / 2);
+}
+END_TEST
+
 /* Four observations in 70 minutes of batond's time, with a reboot between the second and the third:
  * only the first is older than an hour, whatever the clock showed. */
 START_TEST(only_time_in_which_batond_ran_makes_observations_old)
@@ -1112,6 +1145,7 @@ int main(void)
     tcase_add_test(tc, observations_are_merged_in_the_order_they_were_made);
     tcase_add_test(tc, a_whole_history_is_walked_oldest_first_and_outlined);
     tcase_add_test(tc, old_observations_go_records_stay);
+    tcase_add_test(tc, the_file_stops_growing_when_observations_expire);
     tcase_add_loop_test(tc, only_time_in_which_batond_ran_makes_observations_old, 0, 4);
     tcase_add_test(tc, observations_counted_from_two_boots_go_in_time_too);
     tcase_add_test(tc, a_new_journal_remembers_nothing);

@@ -4,6 +4,7 @@
 
 #include "lease/protocol/client.h"
 #include "world/live/request.h"
+#include "world/live/store_survey.h"
 
 #include <arpa/inet.h>
 #include <event2/dns.h>
@@ -223,6 +224,30 @@ static void renew(const char *node, enum world_outcome outcome)
     ck_outcome(outcome);
 }
 
+static void verify(const char *node)
+{
+    struct world_request request = question(WORLD_LEASE_VERIFY);
+
+    request.u.lease.try_write = true;
+    ask(node, &request);
+}
+
+static struct etcd_report report;
+
+static void keep_report(void *arg, const struct etcd_report *given)
+{
+    (void)arg;
+    report = *given;
+    a.ended = true;
+}
+
+static void survey(void)
+{
+    a.ended = false;
+    store_survey_start((struct live *)f.world, keep_report, NULL);
+    fixture_until(&f, has_ended, NULL);
+}
+
 /* ---- Set-up ---------------------------------------------------------------------------------- */
 
 static void begin(int n, bool blackhole)
@@ -290,6 +315,25 @@ START_TEST(an_empty_store_has_no_holder_and_epoch_0)
     ck_assert_int_eq(snapshot.epoch, 0);
     ck_assert(snapshot.member[0] == NULL && snapshot.member[1] == NULL);
     ck_assert(!snapshot.mine);
+}
+END_TEST
+
+START_TEST(a_verification_makes_no_revision_and_notices_another_configuration)
+{
+    int64_t revision;
+
+    renew(A, WORLD_OK);
+    publish(A, "well");
+    look(A);
+    revision = snapshot.revision;
+    verify(A);
+    ck_outcome(WORLD_OK);
+    look(A);
+    ck_assert_int_eq(snapshot.revision, revision);
+    service = "unit=exim";
+    verify(A);
+    ck_outcome(WORLD_FAIL);
+    ck_assert(!a.refused);
 }
 END_TEST
 
@@ -976,6 +1020,17 @@ START_TEST(a_full_store_refuses_a_grant_at_once_and_for_good)
     ck_outcome(WORLD_FAIL);
     ck_assert(a.refused);
     ck_assert_msg(strstr(a.detail, "database space exceeded") != NULL, "%s", a.detail);
+    verify(A);
+    ck_outcome(WORLD_FAIL);
+    ck_assert(a.refused);
+    survey();
+    ck_assert(report.no_space);
+    ck_assert_int_eq(report.n_members, 1);
+    ck_assert_str_eq(report.member[0].url[0], url[0]);
+    ck_assert_int_gt(report.server[0].quota_bytes, 0);
+    ck_assert_int_gt(report.server[0].size_bytes, 0);
+    ck_assert_int_gt(report.server[0].revision, 0);
+    ck_assert(!report.server[0].silent && !report.server[0].auto_compaction);
 }
 END_TEST
 
@@ -1099,6 +1154,7 @@ int main(void)
     tcase_add_test(slow, a_login_is_not_begun_anew_because_it_takes_long);
     tcase_add_test(full, a_full_store_refuses_a_grant_at_once_and_for_good);
     tcase_add_test(one, an_empty_store_has_no_holder_and_epoch_0);
+    tcase_add_test(one, a_verification_makes_no_revision_and_notices_another_configuration);
     tcase_add_test(one, the_baton_is_taken_once_and_names_its_holder);
     tcase_add_test(one, without_a_lease_nothing_is_taken);
     tcase_add_test(one, an_epoch_is_granted_once_and_they_rise_by_one);

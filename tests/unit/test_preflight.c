@@ -313,7 +313,7 @@ START_TEST(among_peers_only_this_node)
         text, sizeof text,
         "<baton><state directory=\"state\"/><control socket=\"sock\"/>"
         "<lua directory=\"" SOURCE_DIR "/lua\"/><hooks directory=\"hooks\"/>\n"
-        "<peers self=\"server02\"><etcd><endpoint url=\"http://127.0.0.1:2379\"/></etcd></peers>\n"
+        "<peers self=\"server02\"><etcd><endpoint url=\"http://127.0.0.1:1\"/></etcd></peers>\n"
         "<group name=\"mail\"><address ip=\"10.9.0.100/24\" interface=\"lo\"/>"
         "<share path=\"%sshare\"/><policy file=\"" SOURCE_DIR "/tests/unit/preflight.lua\"/>\n"
         "<guardian><stop command=\"true\"/></guardian>"
@@ -323,8 +323,9 @@ START_TEST(among_peers_only_this_node)
     cli_put("baton.xml", text);
     make_facts();
     cli_run(cli_here("preflight mail"));
-    cli_ends(0);
-    cli_says("mail  12 of 12 passed\n\ngroup  server02  \n");
+    cli_ends(1); /* no etcd runs */
+    cli_says("mail  12 of 15 passed, 3 unknown\n\ngroup  server02  \n");
+    cli_says("etcd has not listed its members");
     cli_says(" ok              the policy was explored as it is now: on 20");
     cli_says("it stops the service before its lease ends, and the next server takes the baton");
     cli_says_not("confirm-out");

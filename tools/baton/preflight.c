@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "control/client.h"
 #include "controller/readiness.h"
+#include "daemon/etcd_health.h"
 #include "daemon/expiry.h"
 #include "daemon/facts.h"
 #include "ground.h"
@@ -19,7 +20,8 @@ struct preflight {
     const struct args *args;
     struct ground *ground;
     struct expiry *expiry;
-    struct run *run; /* of each group */
+    struct etcd_health *etcd_health; /* NULL: there is no etcd */
+    struct run *run;                 /* of each group */
     int total, done;
     char last[GROUP_TEXT_MAX]; /* what answered last, in words */
 };
@@ -55,6 +57,11 @@ static void say_fact(void *arg, enum readiness_fact fact, struct readiness_word 
     const struct ground *ground = run->preflight->ground;
 
     switch (fact) {
+    case READINESS_ETCD_QUORUM:
+    case READINESS_ETCD_SPACE:
+    case READINESS_ETCD_COMPACTION:
+        etcd_health_check(run->preflight->etcd_health, fact, &run->group->site, word);
+        return;
     case READINESS_FENCE:
         facts_fence(ground->config, run->group->policy, word);
         return;
@@ -104,6 +111,7 @@ static void preflight_begin(struct preflight *preflight)
     int i;
 
     preflight->expiry = expiry_new(ground->config, ground->state, ground->front.behind);
+    preflight->etcd_health = etcd_health_new(ground->config, ground->front.behind);
     preflight->run = calloc((size_t)ground->n_groups, sizeof *preflight->run);
     for (i = 0; i < ground->n_groups; i++) {
         struct run *run = &preflight->run[i];
@@ -115,6 +123,7 @@ static void preflight_begin(struct preflight *preflight)
             .self = ground->group[i].self,
             .fencing_tokens = config_keeps_tokens(ground->config, ground->group[i].config),
             .certificates = expiry_ask(preflight->expiry, ground->group[i].config, &early) > 0,
+            .etcd = preflight->etcd_health != NULL,
             .fact = say_fact,
             .on_change = on_check_changed,
             .arg = run,
@@ -125,7 +134,8 @@ static void preflight_begin(struct preflight *preflight)
         run->readiness = readiness_new(&setup);
         preflight->total += readiness_count(run->readiness);
     }
-    while (expiry_is_busy(preflight->expiry) && !ground->stopped) { /* servers show theirs */
+    while ((expiry_is_busy(preflight->expiry) || etcd_health_is_busy(preflight->etcd_health)) &&
+           !ground->stopped) {
         ground_turn(ground);
     }
     for (i = 0; i < ground->n_groups; i++) {
@@ -142,6 +152,7 @@ static void preflight_end(struct preflight *preflight)
     }
     free(preflight->run);
     expiry_free(preflight->expiry);
+    etcd_health_free(preflight->etcd_health);
 }
 
 /* ---- What it came to --------------------------------------------------------------------- */

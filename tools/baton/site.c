@@ -3,6 +3,7 @@
 
 #include "daemon/facts.h"
 #include "daemon/loader.h"
+#include "daemon/placement.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -81,6 +82,7 @@ void site_warn(struct stage *stage)
     struct policy *policy = NULL;
     char text[FACTS_HOOK_TEXT_MAX];
 
+    placement_warn(stage->config, stage->group, &stage->store);
     stage_setup(stage, &run);
     /* Where it does not load, the run says why. */
     if (run.load(run.load_arg, loader_world(), NULL, &stage->site, &policy, NULL) == BATON_OK &&

@@ -1,5 +1,5 @@
 # Calls of the key-value store as etcd takes them, and its answers; core/world/live sends them.
-add_library(baton_etcd STATIC call.c answer.c value.c)
+add_library(baton_etcd STATIC call.c answer.c value.c report.c)
 target_link_libraries(baton_etcd PUBLIC baton_lease baton_fsm PRIVATE baton_text_json)
 
 baton_test(test_etcd SOURCES ${PROJECT_SOURCE_DIR}/tests/unit/test_etcd.c

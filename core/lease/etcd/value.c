@@ -141,6 +141,7 @@ static json_t *value_of_member(const struct group_member *member)
         group_answer_name(member->fit), "fit_why", text_json(member->fit_why), "rests",
         (int)member->rests, "hold", group_hold_name((enum group_hold)member->hold), "policy",
         policy, "probes", probes);
+    json_object_set_new(value, "reported", json_integer(member->reported_wall_ms));
     if (member->maintenance[0] != '\0') {
         json_object_set_new(
             value, "maintenance",
@@ -304,6 +305,7 @@ static bool value_to_member(
         snprintf(why, size, "%.100s", error.text);
     } else {
         member->rests = rests != 0;
+        member->reported_wall_ms = json_integer_value(json_object_get(value, "reported"));
         to_maintenance(value, member);
         to_prepare(value, member);
         good = to_member(&words, member, why, size) && to_probes(probes, member, why, size);

@@ -113,15 +113,28 @@ static struct kv_value *retained(struct kv_value *value)
     return value;
 }
 
+static void add_reads(const struct lease_site *site, struct kv_call *call)
+{
+    kv_add(call, KV_GET_ALL, 0, NULL, OFFERED, site->keys);
+    for (int i = 0; i < site->claims.count; i++) {
+        kv_add(call, KV_GET, 0, NULL, AGREED, site->claims.claim[i].name);
+    }
+}
+
 void agree_offer(const struct lease_op *op, struct kv_call *call)
 {
     const struct lease_site *site = op->site;
 
     kv_add(call, KV_PUT, op->lease, retained(site->shared), OFFERED, site->keys, site->self);
-    kv_add(call, KV_GET_ALL, 0, NULL, OFFERED, site->keys);
-    for (int i = 0; i < site->claims.count; i++) {
-        kv_add(call, KV_GET, 0, NULL, AGREED, site->claims.claim[i].name);
-    }
+    add_reads(site, call);
+}
+
+void agree_verify(const struct lease_op *op, struct kv_call *call)
+{
+    const struct lease_site *site = op->site;
+
+    kv_add(call, KV_IF_TEXT, 0, retained(site->shared), OFFERED, site->keys, site->self);
+    add_reads(site, call);
 }
 
 /* The baton of a group's old name must be gone, unless its service is taken up where it runs. */

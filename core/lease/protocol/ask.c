@@ -144,6 +144,11 @@ static void add_change(const struct lease_op *op, struct kv_call *call)
         put_own_value(op, call, op->lease, "member/", self);
         agree_offer(op, call);
         break;
+    case WORLD_LEASE_VERIFY:
+        kv_add(call, KV_IF_REVISION, op->memory->member_revision, NULL, keys, "member/", self);
+        kv_add(call, KV_IF_LEASE, op->lease, NULL, keys, "member/", self);
+        agree_verify(op, call);
+        break;
     case WORLD_LEASE_PAUSE:
         add_pause(op, call);
         break;
@@ -164,6 +169,18 @@ static void add_change(const struct lease_op *op, struct kv_call *call)
     case WORLD_LEASE_WATCH:
         break;
     }
+}
+
+/* etcd checks its quota, its alarms and the user's permissions before it evaluates the conditions.
+ * So it refuses this transaction whenever it would refuse a real write, and never changes a key. */
+struct kv_call *ask_try_write(const struct lease_site *site)
+{
+    struct kv_call *call = about_group(site, KV_TRANSACTION);
+
+    kv_add(call, KV_IF_REVISION, -1, NULL, site->keys, "never");
+    kv_add(call, KV_PUT, 0, kv_text(""), site->keys, "never");
+    call->takes_no = true;
+    return call;
 }
 
 struct kv_call *ask_transaction(const struct lease_op *op)

@@ -100,7 +100,8 @@ enum lease_stage {
     LEASE_STAGE_MEMBER, /* RENEW: bind the member to the new lease */
     LEASE_STAGE_CHANGE, /* the transaction */
     LEASE_STAGE_OFFER,  /* offer our configuration, and read the agreed one */
-    LEASE_STAGE_AGREE,  /* PUBLISH: ours becomes the agreed one */
+    LEASE_STAGE_AGREE,  /* PUBLISH, VERIFY: ours becomes the agreed one */
+    LEASE_STAGE_TRY,    /* VERIFY: a write whose condition never holds */
     LEASE_STAGE_LATE,   /* ANSWER to a forwarded command that isn't there any more */
 };
 
@@ -155,6 +156,7 @@ struct kv_call *ask_lease(enum kv_call_kind kind, int64_t lease, int64_t ttl_ms)
 struct kv_call *ask_all(const struct lease_site *site, bool keys_only);
 struct kv_call *ask_proof(const struct lease_site *site);
 struct kv_call *ask_watch(const struct lease_op *op);
+struct kv_call *ask_try_write(const struct lease_site *site);
 /* The transaction of its operation and stage. If a condition does not hold, it reads all keys. */
 struct kv_call *ask_transaction(const struct lease_op *op);
 
@@ -166,7 +168,9 @@ void agree_describe(
 void agree_forget(struct lease_site *ours);
 /* Add to a transaction: offer our configuration, and read the agreed one and all offers. */
 void agree_offer(const struct lease_op *op, struct kv_call *call);
-/* Fill in `op->agreement` from the answer to such a transaction. */
+/* Add to a transaction: if our offer is there already, read the same without writing. */
+void agree_verify(const struct lease_op *op, struct kv_call *call);
+/* Fill in `op->agreement` from the answer to either transaction. */
 void agree_read(struct lease_op *op, const struct kv_answer *answer);
 void agree_fini(struct lease_agreement *agreement);
 /* Add to a transaction: ours is the agreed one, or becomes it now if it was found agreeable. */

@@ -325,6 +325,23 @@ static enum lease_next publish_heard(struct lease_op *op, const struct kv_answer
     return again(op, LEASE_STAGE_CHANGE);
 }
 
+static enum lease_next verify_heard(struct lease_op *op, const struct kv_answer *answer)
+{
+    if (op->stage == LEASE_STAGE_TRY) {
+        return go(op, LEASE_STAGE_CHANGE);
+    }
+    if (op->stage == LEASE_STAGE_CHANGE && !op->view.done) {
+        return lease_end(&op->end, WORLD_FAIL, "the store does not have what was published last");
+    }
+    if (op->stage == LEASE_STAGE_CHANGE) {
+        agree_read(op, answer);
+        if (op->agreement.state == LEASE_AGREEABLE) {
+            return go(op, LEASE_STAGE_AGREE);
+        }
+    }
+    return lease_end(&op->end, WORLD_OK, "unchanged");
+}
+
 static enum lease_next pause_heard(struct lease_op *op)
 {
     const struct store_snapshot *snapshot = &op->view.snapshot;
@@ -380,7 +397,7 @@ static enum lease_next answer_heard(struct lease_op *op)
 static bool needs_lease(enum world_lease_op op)
 {
     return op == WORLD_LEASE_ACQUIRE || op == WORLD_LEASE_PASS || op == WORLD_LEASE_RELEASE ||
-           op == WORLD_LEASE_PUBLISH || op == WORLD_LEASE_STRIKE_OUT;
+           op == WORLD_LEASE_PUBLISH || op == WORLD_LEASE_VERIFY || op == WORLD_LEASE_STRIKE_OUT;
 }
 
 /* What the operation puts; NULL: nothing of its own. */
@@ -416,7 +433,7 @@ static struct kv_value *value_to_put(const struct lease_op *op, const struct wor
     }
 }
 
-static enum lease_next first_call(struct lease_op *op)
+static enum lease_next first_call(struct lease_op *op, const struct world_request *request)
 {
     switch (op->op) {
     case WORLD_LEASE_RENEW:
@@ -430,6 +447,8 @@ static enum lease_next first_call(struct lease_op *op)
         }
         op->to_lease = op->memory->seen_lease[op->to];
         return go(op, op->to_lease != 0 ? LEASE_STAGE_CHANGE : LEASE_STAGE_ALL);
+    case WORLD_LEASE_VERIFY:
+        return go(op, request->u.lease.try_write ? LEASE_STAGE_TRY : LEASE_STAGE_CHANGE);
     case WORLD_LEASE_STRIKE_OUT:
         return go(op, LEASE_STAGE_OFFER);
     case WORLD_LEASE_PAUSE:
@@ -462,7 +481,7 @@ enum lease_next lease_op_begin(
     if (needs_lease(op->op) && op->lease == 0) {
         return lease_end(&op->end, WORLD_UNKNOWN, "this Baton has no lease in the store yet");
     }
-    return first_call(op);
+    return first_call(op, request);
 }
 
 struct kv_call *lease_op_ask(const struct lease_op *op)
@@ -473,6 +492,8 @@ struct kv_call *lease_op_ask(const struct lease_op *op)
         return ask_all(op->site, op->stage == LEASE_STAGE_CHECK);
     case LEASE_STAGE_PROOF:
         return ask_proof(op->site);
+    case LEASE_STAGE_TRY:
+        return ask_try_write(op->site);
     case LEASE_STAGE_KEEP:
         return ask_lease(KV_KEEP_ALIVE, op->lease, 0);
     case LEASE_STAGE_GRANT:
@@ -497,6 +518,8 @@ static enum lease_next heard(struct lease_op *op, const struct kv_answer *answer
         return release_heard(op);
     case WORLD_LEASE_PUBLISH:
         return publish_heard(op, answer);
+    case WORLD_LEASE_VERIFY:
+        return verify_heard(op, answer);
     case WORLD_LEASE_STRIKE_OUT:
         return op->view.done ? lease_end(&op->end, WORLD_OK, "%s is struck out", op->target)
                              : lease_end(&op->end, WORLD_FAIL, "the Baton of %s runs", op->target);

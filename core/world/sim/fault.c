@@ -364,6 +364,7 @@ enum baton_err sim_inject(struct sim *sim, const struct sim_fault *fault, struct
         sim->on_trace(sim->on_trace_arg, &trace);
     }
     strike_fault(sim, fault);
+    sim_store_follow_nodes(sim);
     serve_count(sim, is_hands_doing(sim, fault) ? SERVE_BY_HAND : SERVE_BY_FAULT);
     return BATON_OK;
 }

@@ -396,6 +396,8 @@ struct store_content {
 struct sim_store {
     bool lost;
     int64_t term;
+    bool struck;                           /* by SIM_LOSE_STORE; `lost` also counts the nodes */
+    int n_members, on_node[SIM_NODES_MAX]; /* see sim_place_store */
     struct store_content now;
     struct store_content backup; /* as it was before the last grant */
     int holder;                  /* for sim_holder */
@@ -412,6 +414,9 @@ void sim_store_work(struct sim *sim, struct event *event);
 void sim_store_expire(struct sim *sim, struct event *event);
 /* A link or a Baton works again: calls that wait for that go on. */
 void sim_store_wake(struct sim *sim);
+/* A node may have gone off or come back: the store loses or regains its majority. Events may move.
+ */
+void sim_store_follow_nodes(struct sim *sim);
 /* The store is lost, restored or rolled back. */
 void sim_store_strike(struct sim *sim, enum sim_fault_kind kind);
 

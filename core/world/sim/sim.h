@@ -379,6 +379,10 @@ struct sim_peers {
 };
 /* The times are taken as they are, checked or not. */
 void sim_set_peers(struct sim *sim, const struct sim_peers *peers);
+/* The store has `total` members, of which `on_node[i]` run on node i. It is lost while no majority
+ * of them runs, and to whoever is cut off from a majority. Until this is called none is on a node.
+ */
+void sim_place_store(struct sim *sim, int total, const int on_node[SIM_NODES_MAX]);
 /* The world of a daemon: SIM_CONTROLLER, SIM_CONTROLLER2, or among peers SIM_NODE + i. Its requests
  * set out from there; among peers it acts on its own node only, and all its times are of that
  * node's clock. */
@@ -420,6 +424,10 @@ bool sim_serves(const struct sim *sim, int node);
 bool sim_has_late_order(const struct sim *sim);
 /* SIM_ROLL_BACK_STORE goes back to what the store has now. Among peers each grant does this. */
 void sim_back_up_store(struct sim *sim);
+/* Is `place` cut off from the nodes that have a majority of the store's members? */
+bool sim_store_is_cut_off(const struct sim *sim, int place);
+/* Rises with each change of a key. */
+int64_t sim_store_revision(const struct sim *sim);
 /* The lease store answers nobody. */
 bool sim_store_is_lost(const struct sim *sim);
 /* Among peers: the guardian of this node was killed, and no other one is armed yet: until then

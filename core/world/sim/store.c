@@ -281,6 +281,9 @@ static void call_goes_on(struct sim *sim, struct event *event)
     const struct kv_call *call = event->more->call;
     int64_t way_ms = call->kind == KV_WATCH ? 0 : sim->probe_ms;
 
+    if (sim_store_is_cut_off(sim, event->from)) {
+        return;
+    }
     if (call->kind != KV_WATCH) {
         if (!sim_instance_waits(sim_instance_of(sim, event)) &&
             model_passes(sim, event->from, SIM_STORE, &way_ms)) {
@@ -392,35 +395,87 @@ void sim_store_close(struct sim *sim)
     memory_free(sim->store);
 }
 
-/* A new leader gives each lease its whole time again; so does a store that is made from a copy. */
-void sim_store_strike(struct sim *sim, enum sim_fault_kind kind)
+void sim_place_store(struct sim *sim, int total, const int on_node[SIM_NODES_MAX])
+{
+    sim->store->n_members = total;
+    memcpy(sim->store->on_node, on_node, sizeof sim->store->on_node);
+}
+
+/* Does a majority of the members run, and does `place` reach it? SIM_STORE reaches all. */
+static bool has_majority(const struct sim *sim, int place)
+{
+    const struct sim_store *store = sim->store;
+    int missing = 0;
+
+    for (int i = 0; store->n_members > 0 && i < sim->n_nodes; i++) {
+        if (model_is_silent(sim, SIM_NODE + i) ||
+            (place != SIM_STORE && !model_open(sim, place, SIM_NODE + i))) {
+            missing += store->on_node[i];
+        }
+    }
+    return missing == 0 || 2 * missing < store->n_members;
+}
+
+bool sim_store_is_cut_off(const struct sim *sim, int place)
+{
+    return !has_majority(sim, place);
+}
+
+/* A new leader gives each lease its whole time again, unless `time_went_on`. */
+static void begin_term(struct sim *sim, bool time_went_on)
 {
     struct sim_store *store = sim->store;
 
-    if (kind == SIM_ROLL_BACK_STORE) {
-        for (int i = 0; i < store->now.n_leases; i++) {
-            queue_stop_timer(sim, &store->now.lease[i].timer);
-        }
-        content_copy(&store->now, &store->backup);
-    } else if (store->lost == (kind == SIM_LOSE_STORE)) {
-        return;
-    } else {
-        store->lost = !store->lost;
-    }
     store->term++;
     for (int i = 0; i < store->now.n_leases; i++) {
         struct store_lease *lease = &store->now.lease[i];
         int64_t left_ms = lease->until_ms > sim->now_ms ? lease->until_ms - sim->now_ms : 0;
-        bool goes_on = kind == SIM_LOSE_STORE || kind == SIM_RESTORE_STORE_LATE;
 
-        lease_lasts(sim, lease, sim->now_ms + (goes_on ? left_ms : lease->ttl_ms));
+        lease_lasts(sim, lease, sim->now_ms + (time_went_on ? left_ms : lease->ttl_ms));
     }
     store_changed(sim);
+}
+
+static void update_lost(struct sim *sim, bool late)
+{
+    struct sim_store *store = sim->store;
+    bool lost = store->struck || !has_majority(sim, SIM_STORE);
+
+    if (lost != store->lost) {
+        store->lost = lost;
+        begin_term(sim, lost || late);
+    }
+}
+
+void sim_store_follow_nodes(struct sim *sim)
+{
+    update_lost(sim, false);
+}
+
+void sim_store_strike(struct sim *sim, enum sim_fault_kind kind)
+{
+    struct sim_store *store = sim->store;
+
+    if (kind != SIM_ROLL_BACK_STORE) {
+        store->struck = kind == SIM_LOSE_STORE;
+        update_lost(sim, kind == SIM_RESTORE_STORE_LATE);
+        return;
+    }
+    for (int i = 0; i < store->now.n_leases; i++) {
+        queue_stop_timer(sim, &store->now.lease[i].timer);
+    }
+    content_copy(&store->now, &store->backup);
+    begin_term(sim, false);
 }
 
 void sim_back_up_store(struct sim *sim)
 {
     content_copy(&sim->store->backup, &sim->store->now);
+}
+
+int64_t sim_store_revision(const struct sim *sim)
+{
+    return sim->store->now.revision;
 }
 
 bool sim_store_is_lost(const struct sim *sim)

@@ -91,7 +91,7 @@ static uint64_t mix_pair(uint64_t hash, const struct sim *sim, const struct kv_p
 static uint64_t mix_store(uint64_t hash, const struct sim *sim)
 {
     const struct sim_store *store = sim->store;
-    uint64_t leases = store->lost;
+    uint64_t leases = (uint64_t)store->struck << 1 | store->lost;
 
     for (int i = 0; i < store->now.n_pairs; i++) {
         if (store->now.pair[i]->value != NULL) {

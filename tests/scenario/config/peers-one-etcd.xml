@@ -1,0 +1,25 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<!-- A Baton on each of two servers, and the only member of etcd on server01. -->
+<baton>
+  <state directory="state"/>
+  <control socket="control.sock"/>
+  <lua directory="../../../lua"/>
+  <peers>
+    <etcd allow-plain="yes">
+      <endpoint url="http://10.9.0.1:2379"/>
+    </etcd>
+    <lease ttl="10s" renew="2s" stop="3s" guardian="1500ms" margin="1s"/>
+  </peers>
+
+  <group name="mail">
+    <address ip="10.9.0.100/24" interface="eth0"/>
+    <share path="/srv/mail"/>
+    <gateway address="10.9.0.254"/>
+    <witness address="10.9.0.253" port="53"/>
+    <policy file="../../../policies/postfix-floating-ip.lua">
+      <set name="standby" value="hot"/>
+    </policy>
+    <node name="server01" address="10.9.0.1" priority="1"/>
+    <node name="server02" address="10.9.0.2" priority="2"/>
+  </group>
+</baton>

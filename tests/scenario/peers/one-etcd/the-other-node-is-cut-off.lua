@@ -1,0 +1,10 @@
+-- The way to etcd is the way to server01: the active node loses its lease.
+return scenario "the active node is cut off from the node with etcd" {
+    serving { "server01" },
+    at(60, failover()),
+    at(90, cut("server01", "server02")),
+    expect.serves("server02", { from = 75, to = 90 }),
+    expect.serves("server01", { from = 120, to = 150 }),
+    expect.never "two nodes serve",
+    ends(150),
+}
