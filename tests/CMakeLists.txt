@@ -86,6 +86,11 @@ script(tree/completion ALL SANITIZED BUILDS baton COST 20)
 script(tree/threads ALL NICE COST 60)
 script(scenario/run BUILDS baton COST 60)
 script(scenario/run-leased ALL SANITIZED BUILDS baton COST 40)
+foreach(name clock-step disk-on-both-servers failed-starts-back-off fence-that-is-not-configured
+        last-server-is-not-fenced linux-policy-on-windows policy-that-can-never-move second-instance-after-a-fence
+        slow-answers slow-start windows-reboots)
+  script(scenario/cases/${name}.sh ALL BUILDS baton)
+endforeach()
 script(model/run ALL NICE COST 60)
 script(fuzz/run LONG NICE)
 

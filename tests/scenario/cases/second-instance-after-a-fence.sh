@@ -1,0 +1,18 @@
+#!/bin/bash
+# A fence reports success and does nothing. The old server is reachable again and still serves. Baton must stop it as
+# soon as it sees that.
+# shellcheck source=tests/scenario/cases/common
+. "$(dirname "$0")/common"
+configure_database
+simulate <<'END'
+return scenario "the old server still serves after the fence" {
+    set { unconfirmed = "fence", fall = 2, restarts = 0 },
+    at(59, fence_lies()),
+    at(61, cut("controller", "server01")),
+    at(step("grant", { on = "server02", after = 1 }), mend("controller", "server01")),
+    expect.serves("server02", { from = 80, to = 200 }),
+    ends(200),
+}
+END
+# The false fence lets two servers serve for a moment, so the scenario as a whole always fails.
+grep -q '^ *held  *server02 to serve' timeline || fail "server01 is left alone"

@@ -1,0 +1,15 @@
+#!/bin/bash
+# For the half hour of its backup the active node answers everybody after a second or two. It keeps the service.
+# shellcheck source=tests/scenario/cases/common
+. "$(dirname "$0")/common"
+configure postfix-floating-ip.lua
+simulate <<'END'
+return scenario "a busy server during its backup" {
+    at(600, slow("controller", "server01", 0.7), slow("client", "server01", 0.7), slow("server02", "server01", 0.7)),
+    at(2400, mend("controller", "server01"), mend("client", "server01"), mend("server02", "server01")),
+    expect.outage { at_most = 0 },
+    expect.never "a move",
+    expect.never "a fence",
+    ends(3600),
+}
+END
