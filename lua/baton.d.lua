@@ -197,6 +197,13 @@ probe = {}
 ---@return Probe
 function probe.tcp(spec) end
 
+--- Does the node's sshd answer? The probe is a keepalive message on the connection that commands use, so
+--- it needs no login and no process. Never probe sshd with probe.tcp: sshd locks out clients that don't log in.
+--- A node that refuses the login passes, because it is alive. So does the controller's own machine.
+---@param spec ProbeOptions
+---@return Probe
+function probe.ssh(spec) end
+
 ---@class PingProbe : ProbeOptions
 ---@field every? number    seconds between two pings (0.1)
 ---@field timeout? number  seconds, longer than the round trip (half of every)
@@ -534,6 +541,16 @@ function http(request) end
 ---@param request TcpRequest
 ---@return Result
 function tcp(request) end
+
+---@class SshRequest
+---@field node Node|string
+---@field timeout? number   seconds (1)
+---@field patience? number  seconds for a login, once the node has accepted the connection (0)
+
+--- Ask whether a node's sshd answers, as probe.ssh does. Waits.
+---@param request SshRequest
+---@return Result
+function ssh(request) end
 
 ---@class MailRequest
 ---@field proto "smtp"|"imap"|"pop3"

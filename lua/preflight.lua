@@ -4,6 +4,7 @@
 -- adds: what becomes of a server that is out of reach, what was explored, when the last drill was.
 
 local both   = require "both"
+local limits = require "limits"
 local remote = require "remote"
 local service = require "service"
 local windows_login = require "windows_login"
@@ -404,6 +405,9 @@ function preflight.checks(spec, tools)
     end
     if #group.addresses > 1 and group.interface and not are_all_windows() then
         list[#list + 1] = check(can_take)
+    end
+    for _, made in ipairs(limits.checks(spec)) do
+        list[#list + 1] = check(made)
     end
     local units = units_of(spec)
     if #units > 0 then

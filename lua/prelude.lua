@@ -40,6 +40,10 @@ function ping(fields)
     return core.wait("ping", fields)
 end
 
+function ssh(fields)
+    return core.wait("ssh", fields)
+end
+
 function mail(fields)
     return core.wait("mail", fields)
 end
@@ -223,6 +227,10 @@ local function ping_request(p, node)
     return { kind = "ping", host = host_of(p, node), timeout = p.timeout or (p.every or 0.1) / 2 }
 end
 
+local function ssh_request(p, node)
+    return { kind = "ssh", node = node.name, timeout = p.timeout or 1, patience = p.patience }
+end
+
 local function http_request(p, node)
     local host = host_of(p, node)
     return {
@@ -378,6 +386,7 @@ end
 local kinds = {
     tcp     = { keys = takes("patience", "port", "expect", "host", "tripwire"), request = tcp_request, patient = true },
     ping    = { keys = takes "host", request = ping_request, heartbeat = true },
+    ssh     = { keys = takes "patience", request = ssh_request, patient = true },
     smtp    = mail_kind("smtp", "220"),
     imap    = mail_kind("imap", "* "),
     pop3    = mail_kind("pop3", "+OK"),

@@ -151,6 +151,10 @@ end
 -- SmarterMail 17 and up. A token lives for about a quarter of an hour.
 local TOKEN_LIFE = 600
 
+-- Seconds after a refused login. SmarterMail's brute force rules lock the account, or block the address.
+local LOGIN_PAUSE = 900
+local LOGIN_REFUSED = { [400] = true, [401] = true, [403] = true, [429] = true }
+
 ---@class SmarterMailApi
 ---@field url string           "https://mail.example.org"; https, because a password is sent
 ---@field user string          a system administrator
@@ -166,7 +170,7 @@ end
 -- Asks on behalf of all probes of one API, with one token. The question goes out with `asks` for
 -- the simulated world, which has no JSON: it says yes or no.
 local function api_client(api)
-    local token, until_time = nil, 0
+    local token, until_time, paused_until, refusal = nil, 0, -math.huge, nil
     local timeout = api.timeout or 5
 
     local function call(node, path, fields)
@@ -176,6 +180,9 @@ local function api_client(api)
     end
 
     local function log_in(node)
+        if now() < paused_until then
+            return false, ("%s (next login within %d s, or after `baton reload`)"):format(refusal, LOGIN_PAUSE)
+        end
         local result = call(node, "auth/authenticate-user", {
             method = "POST", headers = { ["Content-Type"] = "application/json" },
             body = ('{"username":%s,"password":"{{secret}}"}'):format(json.quote(api.user)),
@@ -184,7 +191,11 @@ local function api_client(api)
         local answer = result.out == "yes" and { accessToken = "simulated" } or result.ok and json.read(result.out)
         token = type(answer) == "table" and type(answer.accessToken) == "string" and answer.accessToken or nil
         until_time = now() + TOKEN_LIFE
-        return token ~= nil, result.ok and "it gives no token" or result.detail
+        refusal = result.ok and "it gives no token" or result.detail
+        if not token and (result.ok or LOGIN_REFUSED[result.code]) then
+            paused_until = now() + LOGIN_PAUSE
+        end
+        return token ~= nil, refusal
     end
 
     return function(node, path, asks, read)

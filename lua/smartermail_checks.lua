@@ -6,6 +6,7 @@ local both        = require "both"
 local files       = require "files"
 local nlb         = require "nlb"
 local powershell  = require "powershell"
+local limits      = require "limits"
 local remote      = require "remote"
 local smartermail = require "smartermail"
 local smartermail_files = require "smartermail_files"
@@ -474,6 +475,20 @@ local function on_linux(spec, add)
     end
 end
 
+-- SmarterMail's IDS rules never block these networks. Its whitelist can't be read from here.
+local PRIVATE = "10.0.0.0/8 172.16.0.0/12 192.168.0.0/16 127.0.0.0/8"
+
+local function ids(add)
+    local ip = group.addresses[1] and group.addresses[1].ip
+    if ip and not group.peers and not limits.is_listed(ip, PRIVATE) then
+        add { name = "ids", title = "a reminder about SmarterMail's IDS rules", on = "group",
+            run = function()
+                return true, "not checked: unless the controller has a private IPv4 address, add it to "
+                    .. "SmarterMail's whitelist (Settings, Security), or its probes may be blocked"
+            end }
+    end
+end
+
 -- ---- All ---------------------------------------------------------------------------------------
 
 --- The checks of a SmarterMail policy.
@@ -497,6 +512,7 @@ function smartermail_checks.checks(spec)
     end
     ports(spec, add)
     licence(spec, add)
+    ids(add)
     return list
 end
 

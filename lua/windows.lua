@@ -200,29 +200,37 @@ end
 ---@param node Node
 ---@return integer[]
 function windows.login_ports(node)
-    local port = node.login_port or math.tointeger(param.winrm_port)
+    local port = node.login_port or node.transport == "winrm" and math.tointeger(param.winrm_port)
     return port and { port } or node.transport == "winrm" and { 5985, 5986 } or { 22 }
 end
 
---- A probe of each Windows server: does it take connections at the port at which Baton logs in?
----@param spec ProbeOptions|{ port?: integer }  without a port, that of each node's <winrm> or <ssh>
+--- A probe of each Windows server: does its WinRM port take connections, or its sshd answer?
+---@param spec ProbeOptions|{ port?: integer }  of WinRM; without a port, that of each node's <winrm>
 ---@return Probe
 function windows.login_probe(spec)
-    local ports, distinct = {}, 0
+    local ports, distinct, by_ssh = {}, 0, 0
     for _, node in ipairs(group.nodes) do
+        by_ssh = by_ssh + (node.transport == "ssh-powershell" and 1 or 0)
         for _, port in ipairs(windows.login_ports(node)) do
             distinct, ports[port] = distinct + (ports[port] and 0 or 1), true
         end
     end
-    if spec.port or distinct == 1 then
-        spec.port = spec.port or next(ports)
+    local timeout, winrm_port = spec.timeout, spec.port
+    if by_ssh == 0 and (winrm_port or distinct == 1) then
+        spec.port = winrm_port or next(ports)
         return probe.tcp(spec)
     end
-    local timeout = spec.timeout
+    spec.port = nil
+    if by_ssh == #group.nodes then
+        return probe.ssh(spec)
+    end
     spec.pure, spec.timeout = true, 2 * timeout + 0.1
     function spec.run(node)
+        if node.transport == "ssh-powershell" then
+            return ssh { node = node, timeout = timeout, patience = 2 * timeout }
+        end
         local first
-        for _, port in ipairs(windows.login_ports(node)) do
+        for _, port in ipairs(winrm_port and { winrm_port } or windows.login_ports(node)) do
             local result = tcp { host = node.address, port = port, timeout = timeout }
             if result.ok then
                 return result

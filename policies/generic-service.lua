@@ -38,7 +38,6 @@ local set = settings.read {
     expect          = settings.optional "string", -- what the first line must start with
     check_command   = settings.optional "string", -- a line for /bin/sh, run on the holder: 0 if it does its work
     check_timeout   = settings.number(10, 0.1),
-    ssh_port        = settings.integer(22, 1, 65535),
 
     -- Probe intervals and timeouts (seconds; fall and rise: results in a row).
     every           = settings.number(2, 0.05),
@@ -108,7 +107,7 @@ local probes = {
     service = set.port and probe.tcp(often { port = set.port, expect = set.expect, on = "holder" })
         or asked_if_it_runs(),
     -- With a Baton on every node each looks after its own server, and nobody logs in.
-    ssh     = not group.peers and probe.tcp(often { port = set.ssh_port, expect = "SSH-" }) or nil,
+    ssh     = not group.peers and probe.ssh(often {}) or nil,
     uplink  = isolation.probe { every = set.every, timeout = set.timeout },
 }
 local needs, own, tolerated, way = { "service" }, { "service" }, {}, {}

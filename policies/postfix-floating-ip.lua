@@ -60,7 +60,6 @@ local set = settings.read {
     -- Where things are on the servers.
     smtp_port        = settings.integer(25, 1, 65535),
     imap_port        = settings.integer(143, 1, 65535),
-    ssh_port         = settings.integer(22, 1, 65535),
     share_mounted    = true, -- false: the share is a directory in a mounted file system
     disk             = "/var/tmp", -- folder for a write test of each server's own disk; "": no test
     postfix_config   = settings.optional "string", -- a directory: `postfix -c` instead of systemd
@@ -97,7 +96,7 @@ local probes = {
     smtp   = probe.smtp(often { port = set.smtp_port, on = mail_on, tripwire = wire }),
     imap   = probe.imap(often { port = set.imap_port, on = mail_on, tripwire = wire }),
     -- With a Baton on every node each looks after its own server, and nobody logs in.
-    ssh    = not group.peers and probe.tcp(often { port = set.ssh_port, expect = "SSH-" }) or nil,
+    ssh    = not group.peers and probe.ssh(often {}) or nil,
     uplink = isolation.probe { every = set.every, timeout = set.timeout },
     clock  = probe.clock { max_skew = set.max_skew, every = set.clock_every, timeout = 5 },
     -- As clients see it: the service may be healthy while another machine has its address.

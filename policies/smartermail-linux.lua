@@ -49,7 +49,6 @@ local set = settings.read {
     pop3_port        = settings.integer(110, 0, 65535),
     web_port         = settings.integer(80, 0, 65535),
     web_path         = "/",
-    ssh_port         = settings.integer(22, 1, 65535),
     share_mounted    = true, -- false: the share is a directory in a mounted file system
     disk             = "/var/tmp", -- folder for a write test of each server's own disk; "": no test
 
@@ -98,7 +97,7 @@ end
 
 local probes = {
     -- With a Baton on every node each looks after its own server, and nobody logs in.
-    ssh      = not group.peers and probe.tcp(often { port = set.ssh_port, expect = "SSH-" }) or nil,
+    ssh      = not group.peers and probe.ssh(often {}) or nil,
     uplink   = isolation.probe { every = set.every, timeout = set.timeout },
     clock    = probe.clock { max_skew = set.max_skew, every = set.clock_every, timeout = 5 },
     floating = floating_ip.probe { every = set.every, timeout = set.timeout, fall = set.fall, rise = set.rise },

@@ -58,7 +58,7 @@ local set = settings.read {
     pop3_port        = settings.integer(110, 0, 65535),
     web_port         = settings.integer(80, 0, 65535),
     web_path         = "/",
-    winrm_port       = settings.optional "number", -- port to probe; default: that of <winrm> or <ssh>
+    winrm_port       = settings.optional "number", -- port to probe; default: that of <winrm>
 
     -- SmarterMail's own API (version 17 and newer); used only if url, user and secret are set.
     api_url          = settings.optional "string", -- https, because a password is sent

@@ -56,7 +56,7 @@ endfunction()
 
 # ---- Without a build, or with the command only ----
 
-foreach(name fence guards shipped smartermail)
+foreach(name fence guards limits shipped smartermail)
   script(policy/${name}.lua)
   string(JOIN "\\;" path "${PROJECT_SOURCE_DIR}/lua/?.lua" "${CMAKE_CURRENT_SOURCE_DIR}/policy/?.lua")
   if(NOT BATON_SANITIZE)
@@ -125,6 +125,7 @@ script(live/failover.sh ALL BUILDS programs COST 30)
 script(live/unit-restarts.sh LONG BUILDS programs COST 50)
 script(live/several-addresses.sh ALL BUILDS programs COST 40)
 script(live/planted-links.sh ALL BUILDS programs COST 20)
+script(live/server-limits.sh ALL BUILDS programs COST 40)
 script(live/maintenance.sh ALL SANITIZED BUILDS programs COST 20)
 script(live/certificates.sh ALL SANITIZED BUILDS programs COST 60)
 script(live/anywhere.sh ALL COST 40)

@@ -35,8 +35,8 @@ static uint64_t dry_start(
     *free = (struct dry_request){
         .id = ++w->last,
         .sleeps_ms = kind == WORLD_SLEEP ? request->timeout_ms : -1,
-        .connects =
-            kind == WORLD_TCP || kind == WORLD_MAIL || kind == WORLD_PING || kind == WORLD_HTTP,
+        .connects = kind == WORLD_TCP || kind == WORLD_MAIL || kind == WORLD_PING ||
+                    kind == WORLD_SSH || kind == WORLD_HTTP,
         .done = done,
         .arg = arg,
     };

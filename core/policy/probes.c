@@ -130,7 +130,8 @@ static bool is_answered_by_node(const struct policy *policy, const struct policy
                        : request->kind == WORLD_MAIL ? request->u.mail.host
                                                      : NULL;
 
-    return !probe->scripted && host != NULL && strcmp(host, policy->site->node[0].address) == 0;
+    return !probe->scripted && (request->kind == WORLD_SSH ||
+                                (host != NULL && strcmp(host, policy->site->node[0].address) == 0));
 }
 
 static void read_probe(lua_State *L, int index, const char *name, int probe)

@@ -369,8 +369,18 @@ static void read_hook(lua_State *L, int index, struct world_request *request)
     request->u.hook.json = text(L, index, "json", NULL);
 }
 
+static void read_ssh(lua_State *L, int index, struct world_request *request)
+{
+    request->timeout_ms = seconds_ms(L, index, "timeout", 1);
+    request->patience_ms = seconds_ms(L, index, "patience", 0);
+    request->u.ssh.node = node_name(L, index);
+    if (request->u.ssh.node == NULL) {
+        run_blame(L, "ssh wants a node");
+    }
+}
+
 static const char *const kinds[] = {"sleep", "tcp",     "ping", "mail", "http",
-                                    "exec",  "address", "hook", NULL};
+                                    "exec",  "address", "hook", "ssh",  NULL};
 
 enum world_kind request_kind(lua_State *L, const char *name)
 {
@@ -388,7 +398,8 @@ enum world_kind request_kind(lua_State *L, const char *name)
 void request_read(lua_State *L, enum world_kind kind, int node, struct world_request *request)
 {
     static void (*const readers[])(lua_State *, int, struct world_request *) = {
-        NULL, read_tcp, read_ping, read_mail, read_http, read_exec, read_address, read_hook,
+        NULL,      read_tcp,     read_ping, read_mail, read_http,
+        read_exec, read_address, read_hook, read_ssh,
     };
     int index = lua_gettop(L);
 

@@ -386,8 +386,8 @@ void task_ask(struct policy_task *task, struct world_request *request)
 {
     struct policy_task *root = task_root(task);
     enum policy_entry entry = root->entry;
-    bool port =
-        request->kind == WORLD_TCP || request->kind == WORLD_MAIL || request->kind == WORLD_PING;
+    bool port = request->kind == WORLD_TCP || request->kind == WORLD_MAIL ||
+                request->kind == WORLD_PING || request->kind == WORLD_SSH;
 
     assert(task->request == 0);
     root->asked_ports = root->asked_ports || port;

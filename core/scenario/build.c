@@ -48,9 +48,9 @@ static void set_params(struct run *run)
 /* The usual ports of ssh and WinRM are always open in the simulated world; 0: there is no other. */
 static int login_port_of(const struct run *run)
 {
-    int ssh = port_of(run, "ssh_port"), winrm = port_of(run, "winrm_port");
+    int winrm = port_of(run, "winrm_port");
 
-    return ssh > 0 ? ssh : winrm > 0 ? winrm : run->site.node[0].login_port;
+    return winrm > 0 ? winrm : run->site.node[0].login_port;
 }
 
 /* A node of an NLB cluster has all addresses of the cluster, or none. */

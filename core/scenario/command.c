@@ -203,6 +203,7 @@ static void print(struct line *line, const struct world_request *request)
     case WORLD_SLEEP:
     case WORLD_TCP:
     case WORLD_PING:
+    case WORLD_SSH:
     case WORLD_MAIL:
     case WORLD_STORE:
     case WORLD_LEASE:

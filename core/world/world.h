@@ -13,7 +13,8 @@
  *    for each started request that was not cancelled, and never after a cancel.
  *  - A request always ends: at the latest `timeout_ms` after its start it completes
  *    with WORLD_UNKNOWN or WORLD_FAIL (see below) and everything it used is gone: socket
- *    closed, process group killed and reaped.
+ *    closed, process group killed and reaped. Only what a server would punish if it were cut short
+ *    goes on in the background: a login by ssh, and the QUIT of an SMTP session.
  *  - What a completion carries (text, output) is valid during the call of `done` only.
  *  - Nothing blocks, name look-ups included.
  *
@@ -44,6 +45,7 @@ enum world_kind {
     WORLD_EXEC,          /* a program, on the controller or on a node through its transport */
     WORLD_ADDRESS,       /* a floating address on a node, by netlink or by its `ip` */
     WORLD_HOOK,          /* all programs in hooks/EVENT.d, in order of their names */
+    WORLD_SSH,           /* does a node's sshd answer on the connection that its commands use? */
     WORLD_STORE,         /* one call to the lease store */
     WORLD_PEER,          /* the Baton of another node, asked directly */
     WORLD_GUARD,         /* this node's guardian */
@@ -166,8 +168,8 @@ typedef void world_hook_ended_fn(void *arg, const struct world_hook_end *end);
 struct world_request {
     enum world_kind kind;
     int64_t timeout_ms;
-    int64_t patience_ms; /* TCP, MAIL, HTTP: who has taken the connection may answer for so long, if
-                            that is longer than timeout_ms */
+    int64_t patience_ms; /* TCP, MAIL, HTTP, SSH: who has taken the connection may answer for so
+                            long, if that is longer than timeout_ms */
     const char *group;   /* for logs; may be NULL */
     bool acts;           /* made by what is there to change something: a step or a remedy, not a
                             probe, a look or a verification. The shadow world asks; others ignore it */
@@ -188,6 +190,9 @@ struct world_request {
         struct {
             const char *host; /* an address */
         } ping;
+        struct {
+            const char *node;
+        } ssh;
         struct {
             enum world_mail_proto proto;
             enum world_tls tls;

@@ -144,7 +144,7 @@ function minihost.new(options)
     end
     env.group.floating = env.group.floating and env.group.addresses[1].cidr
     for _, kind in ipairs {
-        "tcp", "ping", "smtp", "imap", "pop3", "http", "exec", "address", "share", "clock", "custom",
+        "tcp", "ssh", "ping", "smtp", "imap", "pop3", "http", "exec", "address", "share", "clock", "custom",
     } do
         env.probe[kind] = maker(kind)
     end

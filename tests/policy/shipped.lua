@@ -52,7 +52,7 @@ test("postfix: hot standby by default, with figures for production", function()
     equal(names(policy.start), { "add the floating address" })
     equal({ policy.probes.smtp.every, policy.probes.smtp.fall, policy.probes.smtp.port, policy.probes.smtp.on },
         { 2, 3, 25, "all" })
-    equal({ policy.probes.ssh.port, policy.probes.ssh.expect }, { 22, "SSH-" })
+    equal(policy.probes.ssh.kind, "ssh")
     equal({ policy.unconfirmed, #policy.remedies, #policy.transitions }, { "hold", 3, 2 })
     equal({ policy.fence[1].name, policy.verify[1].kind, policy.verify[1].via }, { "hook fence", "smtp", "floating" })
 end)

@@ -185,6 +185,10 @@ test("api: what it does not say is unknown, not failed", function()
     answers.services = { code = 401 }
     probes.api.run(node)
     equal({ probes.api.run(node) }, { nil, "API login failed: HTTP status 403" })
+    local requests = #host.requests -- brute force rules count refused logins
+    says(select(2, probes.api.run(node)), "HTTP status 403 (next login within 900 s")
+    equal(#host.requests, requests)
+    host.time = host.time + 901
     answers["authenticate-user"] = '{"success":false}'
     equal({ probes.api.run(node) }, { nil, "API login failed: it gives no token" })
 end)

@@ -80,6 +80,7 @@ static void write_files(const struct sshd *sshd, const char *host_key)
     snprintf(path, sizeof path, "%s/sshd_config", sshd->dir);
     file = fopen(path, "we");
     ck_assert_ptr_nonnull(file);
+    fprintf(file, "%s\n", sshd->options != NULL ? sshd->options : "");
     fprintf(
         file,
         "Port %d\nListenAddress 127.0.0.1\nHostKey %s/%s\nAuthorizedKeysFile %s/client.pub\n"
@@ -124,6 +125,10 @@ static bool start(struct sshd *sshd)
     while (!listens && fgets(line, sizeof line, said) != NULL) {
         listens = strstr(line, "Server listening") != NULL;
     }
+    if (listens && sshd->options != NULL) {
+        sshd->log_fd = fcntl(ends[0], F_DUPFD_CLOEXEC, 0);
+        fcntl(sshd->log_fd, F_SETFL, O_NONBLOCK);
+    }
     fclose(said);
     if (!listens) {
         waitpid(sshd->pid, NULL, 0);
@@ -146,6 +151,15 @@ void sshd_begin(struct sshd *sshd, const char *host_key)
         }
     }
     ck_abort_msg("sshd does not start on port %d", sshd->port);
+}
+
+const char *sshd_read_log(const struct sshd *sshd)
+{
+    static char text[65536];
+    ssize_t len = read(sshd->log_fd, text, sizeof text - 1);
+
+    text[len > 0 ? len : 0] = '\0';
+    return text;
 }
 
 static pid_t parent_of(pid_t pid)
@@ -205,6 +219,10 @@ void sshd_kill(struct sshd *sshd)
         signal_tree(sshd->pid, SIGKILL);
         waitpid(sshd->pid, NULL, 0);
         sshd->pid = 0;
+        if (sshd->log_fd > 0) {
+            close(sshd->log_fd);
+            sshd->log_fd = 0;
+        }
     }
 }
 

@@ -11,6 +11,8 @@ struct sshd {
     const char *dir; /* for keys and configuration; borrowed */
     pid_t pid;
     int port;
+    const char *options; /* NULL, or first lines of sshd_config; then its log is kept */
+    int log_fd;
 };
 
 /* Why there can't be one here (not root, no sshd), or NULL. */
@@ -23,6 +25,8 @@ void sshd_keys(struct sshd *sshd, const char *dir);
 void sshd_begin(struct sshd *sshd, const char *host_key);
 /* A group "mail" whose one node, server01, is reached by it. The texts belong to the fixture. */
 void sshd_group(const struct sshd *sshd, struct config_group *group);
+/* What an sshd with `options` has logged since the last call. */
+const char *sshd_read_log(const struct sshd *sshd);
 /* Kill it with all its connections, as a crash of the machine would. */
 void sshd_kill(struct sshd *sshd);
 /* Stop and continue all its processes: a network that swallows everything. */

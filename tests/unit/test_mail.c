@@ -505,8 +505,8 @@ START_TEST(a_cancelled_probe_closes_its_connection_and_is_not_answered)
     struct world_request request;
     uint64_t id;
 
-    server_up(&server, f.base, &deaf);
-    request = question(WORLD_SMTP, WORLD_PLAIN);
+    server_up(&server, f.base, &mute);
+    request = question(WORLD_IMAP, WORLD_PLAIN);
     id = world_start(f.world, &request, answer_keep, &a);
     fixture_turn(&f);
     ck_assert_int_eq(server.n_connections, 1);
@@ -514,6 +514,52 @@ START_TEST(a_cancelled_probe_closes_its_connection_and_is_not_answered)
     fixture_turn(&f);
     ck_assert_int_eq(server.n_closed, 1);
     ck_assert_int_eq(a.count, 0);
+}
+END_TEST
+
+static bool is_closed(void *arg)
+{
+    (void)arg;
+    return server.n_closed == 1;
+}
+
+/* A cancelled SMTP probe, a check of the banner, and a tripwire that is released. */
+START_TEST(an_smtp_session_that_ends_early_ends_with_quit)
+{
+    struct world_request request = {.kind = WORLD_TCP, .timeout_ms = 10000};
+    uint64_t id;
+
+    server_up(&server, f.base, &smtp);
+    request.u.tcp.host = "127.0.0.1";
+    request.u.tcp.port = server.port;
+    request.u.tcp.expect = _i == 1 ? "220" : NULL;
+    request.u.tcp.hold = _i == 2;
+    request = _i == 0 ? question(WORLD_SMTP, WORLD_PLAIN) : request;
+    id = world_start(f.world, &request, answer_keep, &a);
+    if (_i > 0) {
+        fixture_turn(&f);
+    }
+    world_cancel(f.world, id);
+    fixture_until(&f, is_closed, NULL);
+    heard("QUIT|");
+}
+END_TEST
+
+START_TEST(quit_is_not_sent_before_the_last_reply)
+{
+    ask(&deaf, WORLD_SMTP, WORLD_PLAIN, 300);
+    fixture_turn(&f);
+    ck_assert_str_eq(server.heard, "EHLO [127.0.0.1]\n");
+}
+END_TEST
+
+START_TEST(a_rate_limit_on_this_client_is_no_failure)
+{
+    static const struct server_script limited = {
+        .banner = "421 4.7.0 mail.test Error: too many connections\r\n", .then = SERVER_CLOSE};
+
+    ask(&limited, WORLD_SMTP, _i == 0 ? WORLD_PLAIN : WORLD_STARTTLS, 10000);
+    says(WORLD_OK, 421, "421 4.7.0 mail.test Error: too many connections");
 }
 END_TEST
 
@@ -552,6 +598,9 @@ int main(void)
     tcase_add_test(tests, a_pop3_server_is_greeted_without_a_login);
     tcase_add_test(tests, names_are_resolved_and_those_that_are_not_are_unknown);
     tcase_add_test(tests, an_address_that_refuses_outweighs_one_that_can_not_be_asked);
+    tcase_add_loop_test(tests, an_smtp_session_that_ends_early_ends_with_quit, 0, 3);
+    tcase_add_test(tests, quit_is_not_sent_before_the_last_reply);
+    tcase_add_loop_test(tests, a_rate_limit_on_this_client_is_no_failure, 0, 2);
     tcase_add_test(tests, a_cancelled_probe_closes_its_connection_and_is_not_answered);
     suite_add_tcase(suite, tests);
     srunner_run_all(runner, CK_NORMAL);

@@ -647,15 +647,162 @@ static bool has_no_socket(void *arg)
 
 START_TEST(a_node_that_is_back_gets_a_master_with_its_first_answer)
 {
-    char older[32];
-
     ask_until_master((char *)"ssh-1");
-    snprintf(older, sizeof older, "sleep %d", SSH_AGAIN_MS / 1000); /* a young one has to wait */
-    ask(older, 20000);
     sshd_kill(&sshd);
     fixture_until(&f, has_no_socket, (char *)"ssh-1");
     sshd_begin(&sshd, "host");
-    ask_until_master((char *)"ssh-1");
+    ask_until_master((char *)"ssh-2");
+}
+END_TEST
+
+/* ---- sshd's limits ---- */
+
+static void restart_sshd(const char *options)
+{
+    sshd_kill(&sshd);
+    sshd.options = options;
+    sshd_begin(&sshd, "host");
+}
+
+static void probe(int64_t timeout_ms, int64_t patience_ms)
+{
+    struct world_request request = {
+        .kind = WORLD_SSH, .timeout_ms = timeout_ms, .patience_ms = patience_ms};
+
+    request.u.ssh.node = "server01";
+    fixture_ask(&f, &request, &a);
+}
+
+static void probe_passes(void)
+{
+    probe(20000, 0);
+    ck_assert_msg(a.outcome == WORLD_OK, "%s", a.detail);
+}
+
+static int count_in(const char *text, const char *part)
+{
+    int count = 0;
+
+    for (; (text = strstr(text, part)) != NULL; text++) {
+        count++;
+    }
+    return count;
+}
+
+/* Each connection that sshd has seen was a login that succeeded. Returns their number. */
+static int count_logins(void)
+{
+    const char *log = sshd_read_log(&sshd);
+    int count = count_in(log, "Connection from");
+
+    ck_assert_msg(count == count_in(log, "Accepted publickey"), "%.3000s", log);
+    return count;
+}
+
+START_TEST(probes_and_commands_share_one_login)
+{
+    restart_sshd("LogLevel VERBOSE");
+    for (int i = 0; i < 50; i++) {
+        probe_passes();
+    }
+    ask("exit 0", 20000);
+    ck_assert_int_eq(a.outcome, WORLD_OK);
+    ck_assert_int_eq(count_logins(), 1);
+}
+END_TEST
+
+START_TEST(a_login_outlives_the_request_that_began_it)
+{
+    restart_sshd("LogLevel VERBOSE");
+    sshd_freeze(&sshd);
+    for (int i = 0; i < 3; i++) {
+        ask("exit 0", 100);
+        ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
+        live_set_config(f.world, &f.config);
+    }
+    sshd_thaw(&sshd);
+    probe_passes();
+    ck_assert_int_eq(count_logins(), 1);
+}
+END_TEST
+
+static const char *const strict[] = {
+    "MaxStartups 2\nMaxSessions 1", "MaxStartups 2\nMaxSessions 2", "MaxStartups 2"};
+
+START_TEST(many_commands_keep_within_max_startups_and_max_sessions)
+{
+    const char *argv[] = {"sleep", "0.1", NULL};
+    struct world_request request = remote(argv, 60000);
+    int waiting = 24;
+
+    restart_sshd(strict[_i]);
+    probe_passes();
+    for (int i = 0; i < 24; i++) {
+        world_start(f.world, &request, count_down, &waiting);
+    }
+    fixture_until(&f, is_zero, &waiting);
+    probe_passes();
+    ck_assert_ptr_null(strstr(sshd_read_log(&sshd), "MaxStartups"));
+}
+END_TEST
+
+START_TEST(a_refused_login_is_not_repeated_and_the_node_counts_as_alive)
+{
+    restart_sshd("LogLevel VERBOSE");
+    strcat(group.node[0].ssh.identity, "-other");
+    for (int i = 0; i < 5; i++) {
+        probe_passes();
+        ck_assert_ptr_nonnull(strstr(a.detail, "sshd answers, but server01 refused the login"));
+        ask("exit 0", 20000);
+        ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
+        ck_assert_ptr_nonnull(strstr(a.detail, "(next login within 10 s, or after"));
+    }
+    ck_assert_int_eq(count_in(sshd_read_log(&sshd), "Connection from"), 1);
+    live_set_config(f.world, &f.config);
+    ask("exit 0", 20000);
+    ask("exit 0", 20000);
+    ck_assert_ptr_nonnull(strstr(a.detail, "(next login within 60 s, or after"));
+    sshd_kill(&sshd);
+    probe(20000, 0);
+    ck_assert_int_eq(a.outcome, WORLD_FAIL);
+}
+END_TEST
+
+START_TEST(a_corrected_known_hosts_ends_the_pause)
+{
+    fixture_file(&f, "known_hosts", 0600, "");
+    ask("exit 0", 20000);
+    ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
+    restart_sshd(NULL); /* writes the file again */
+    ask("exit 0", 20000);
+    ck_assert_msg(a.outcome == WORLD_OK, "%s", a.detail);
+}
+END_TEST
+
+START_TEST(the_probe_waits_for_a_slow_sshd_and_not_for_a_dead_one)
+{
+    probe_passes();
+    sshd_freeze(&sshd);
+    probe(1000, 1500);
+    ck_assert_int_eq(a.outcome, WORLD_FAIL);
+    ck_assert_str_eq(a.detail, "connected, but no login within 1.5 s");
+    sshd_thaw(&sshd);
+    probe_passes();
+    sshd_kill(&sshd);
+    probe(20000, 30000);
+    ck_assert_int_eq(a.outcome, WORLD_FAIL);
+    ck_assert_msg(strstr(a.detail, "within") == NULL, "%s", a.detail);
+}
+END_TEST
+
+START_TEST(the_keepalive_channel_answers_client_alive_messages)
+{
+    restart_sshd("LogLevel VERBOSE\nClientAliveInterval 1\nClientAliveCountMax 1");
+    probe_passes();
+    ask("sleep 3", 20000);
+    ck_assert_msg(a.outcome == WORLD_OK, "%s", a.detail);
+    probe_passes();
+    ck_assert_int_eq(count_logins(), 1);
 }
 END_TEST
 
@@ -777,7 +924,7 @@ START_TEST(a_start_does_not_end_while_its_daemon_keeps_the_streams)
 }
 END_TEST
 
-START_TEST(a_prepared_command_needs_no_master)
+START_TEST(a_prepared_command_waits_for_the_login)
 {
     ask_prepared(SAYS);
     ck_assert_str_eq(a.out, "out\n\nend");
@@ -906,8 +1053,15 @@ static Suite *suite(void)
     tcase_add_test(c, a_program_that_hangs_is_asked_nothing_more);
     tcase_add_test(c, a_slow_command_does_not_end_others_on_its_connection);
     tcase_add_test(c, a_reload_takes_another_connection);
+    tcase_add_test(c, probes_and_commands_share_one_login);
+    tcase_add_test(c, a_login_outlives_the_request_that_began_it);
+    tcase_add_test(c, a_refused_login_is_not_repeated_and_the_node_counts_as_alive);
+    tcase_add_test(c, a_corrected_known_hosts_ends_the_pause);
+    tcase_add_test(c, the_probe_waits_for_a_slow_sshd_and_not_for_a_dead_one);
+    tcase_add_test(c, the_keepalive_channel_answers_client_alive_messages);
+    tcase_add_loop_test(c, many_commands_keep_within_max_startups_and_max_sessions, 0, 3);
     tcase_add_test(c, prepared_commands_are_run_by_one_shell_that_stays);
-    tcase_add_test(c, a_prepared_command_needs_no_master);
+    tcase_add_test(c, a_prepared_command_waits_for_the_login);
     tcase_add_test(c, a_node_that_is_back_gets_a_master_with_its_first_answer);
     tcase_add_test(c, no_prepared_command_waits_behind_another);
     tcase_add_loop_test(c, a_newer_order_ends_a_prepared_command_and_not_its_shell, 0, 2);

@@ -414,7 +414,7 @@ START_TEST(a_cancelled_probe_closes_its_connection_and_is_not_answered)
     server_up(&server, f.base, &mute);
     request.u.tcp.host = "127.0.0.1";
     request.u.tcp.port = server.port;
-    request.u.tcp.expect = "220";
+    request.u.tcp.expect = "+PONG";
     id = world_start(f.world, &request, answer_keep, &a);
     fixture_turn(&f);
     ck_assert_int_eq(server.n_connections, 1);

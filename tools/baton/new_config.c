@@ -108,7 +108,6 @@ void new_print_group(const struct wizard *wizard, FILE *out)
         fprintf(out, "      <set name=\"share_mounted\" value=\"false\"/>\n");
     }
     if (wizard->args->ssh_port != 0) {
-        fprintf(out, "      <set name=\"ssh_port\" value=\"%d\"/>\n", (int)wizard->args->ssh_port);
         snprintf(port, sizeof port, " port=\"%d\"", (int)wizard->args->ssh_port);
     }
     fprintf(out, "    </policy>\n");

@@ -236,8 +236,8 @@ static bool run_ssh(
             .user = user, .port = ssh_port(wizard), .identity = key, .known_hosts = known_hosts}};
     bool ok;
 
+    ssh_words_option(words, "ConnectTimeout=10"); /* A person waits; the first value counts. */
     ssh_words_way(words, &node);
-    ssh_words_connect_timeout(words, (int64_t)SSH_CONNECT_S * 1000);
     add_owned_option(words, text_format("HostName=%s", server->address));
     ssh_words_add(words, server->host);
     if (command != NULL) {

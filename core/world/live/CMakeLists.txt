@@ -2,7 +2,8 @@
 add_library(baton_hooks STATIC hooks_find.c)
 target_link_libraries(baton_hooks PUBLIC baton_base PRIVATE baton_trust)
 
-add_library(baton_live STATIC live.c request.c process.c child.c streams.c runner_link.c exec.c ssh.c ssh_explain.c ssh_words.c mux.c dialog.c shell.c hooks.c log.c dial.c probe.c curl.c http.c
+add_library(baton_live STATIC live.c request.c process.c child.c streams.c runner_link.c exec.c hooks.c log.c dial.c probe.c smtp_quit.c curl.c http.c
+                              ssh.c ssh_pool.c ssh_login.c ssh_probe.c ssh_explain.c ssh_words.c mux.c mux_keepalive.c dialog.c shell.c
                               ping.c address.c address_far.c announce.c resolve.c secret.c lease.c store.c store_call.c store_login.c store_stream.c store_survey.c peer.c peer_listener.c peer_visitor.c peer_parse.c guard.c guard_link.c token_file.c token_file_windows.c order.c
                               powershell.c powershell_process.c powershell_text.c lockout.c handshake.c
                               winrm.c winrm_shell.c winrm_link.c winrm_http.c winrm_gss.c winrm_ticket.c)

@@ -66,11 +66,6 @@ void child_peek(const struct child *child, struct child_result *result)
     streams_peek(&child->streams, result);
 }
 
-bool child_feed(struct child *child, const char *text, size_t len)
-{
-    return streams_say(&child->streams, text, len);
-}
-
 /* Has it ended? Also where nobody can tell how: it is gone. */
 static bool child_ended(struct child *child, siginfo_t *info)
 {

@@ -41,7 +41,7 @@ struct child_setup {
     struct program program;
     const char *input;
     size_t input_len;
-    bool talks;        /* its standard input stays open, for child_feed or mux_say */
+    bool talks;        /* its standard input stays open, for mux_say */
     const char *until; /* dialog.h: how the line begins that ends an answer; else NULL */
     size_t output_max; /* of each of output and errors */
     size_t errors_min; /* at least this much of the errors is kept, whatever output_max says */
@@ -73,9 +73,6 @@ struct child *child_start(
 /* SIGKILL to the group (where it is reaped, to all that it started), no `done`; reaped in the
  * background. The child is gone for the caller. NULL is fine. */
 void child_stop(struct child *child);
-
-/* More for the standard input of one that talks. False: that is closed, or too much waits. */
-bool child_feed(struct child *child, const char *text, size_t len);
 
 /* What it has said so far. */
 void child_peek(const struct child *child, struct child_result *result);

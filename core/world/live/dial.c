@@ -290,6 +290,19 @@ void dial_end(struct dial *dial, bool reset)
     }
 }
 
+int dial_detach(struct dial *dial)
+{
+    struct sockaddr_storage other;
+    socklen_t len = sizeof other;
+
+    if (!dial->open || getpeername(dial->fd, (struct sockaddr *)&other, &len) != 0) {
+        return -1;
+    }
+    event_del(&dial->event);
+    dial->open = false;
+    return dial->fd;
+}
+
 /* A machine that dies meanwhile says nothing: its kernel is asked. */
 bool dial_keeps(int fd)
 {

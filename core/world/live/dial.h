@@ -43,6 +43,9 @@ void dial_start(
  * TIME-WAIT behind. At some thousands a second that would use up our ports. */
 void dial_end(struct dial *dial, bool reset);
 
+/* Hand the socket over to the caller. -1: there is no established connection. */
+int dial_detach(struct dial *dial);
+
 /* The other end has taken the connection. From now on its machine is asked each second whether it
  * is still there. */
 bool dial_is_connected(struct dial *dial);

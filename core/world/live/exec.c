@@ -121,7 +121,7 @@ static bool exec_start(
             live_ssh(request->live), node, wanted->u.exec.argv,
             wanted->u.exec.until == NULL ? exec->term_ms : 0, request->timeout_ms);
         if (wanted->u.exec.fresh) {
-            ssh_call_alone(exec->call);
+            ssh_call_require_new_login(exec->call);
         }
         live_order(request, wanted, name, &order);
         ssh_call_order(exec->call, &order);

@@ -54,6 +54,7 @@ struct live {
     struct lockout *lockout;
     struct announcer *announcer;
     struct spares *spares; /* dial.c */
+    struct smtp_quits *smtp_quits;
     struct pinger *pinger; /* NULL: not needed yet */
     struct log *log;
     struct hooks_user hooks_user;

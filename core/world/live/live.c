@@ -9,6 +9,7 @@
 #include "world/live/ping.h"
 #include "world/live/powershell.h"
 #include "world/live/runner_link.h"
+#include "world/live/smtp_quit.h"
 #include "world/live/store.h"
 #include "world/live/winrm.h"
 
@@ -201,6 +202,11 @@ struct powershells *live_powershells(struct live *live)
     return live->powershells;
 }
 
+struct smtp_quits *live_smtp_quits(struct live *live)
+{
+    return live->smtp_quits;
+}
+
 struct lockout *live_lockout(struct live *live)
 {
     return live->lockout;
@@ -326,6 +332,7 @@ enum baton_err live_new(
     live->children = children_new(live->base);
     live->announcer = announcer_new(live->base);
     live->spares = spares_new(live->base);
+    live->smtp_quits = smtp_quits_new(live->base);
     live->lockout = lockout_new(
         setup->state_directory != NULL ? setup->state_directory : config->state_directory);
     signal(SIGPIPE, SIG_IGN); /* a reader that has gone is an error of write, not our end */
@@ -381,6 +388,7 @@ void live_free(struct world *world)
     ssh_free(live->ssh);
     children_free(live->children, LIVE_PATIENCE_MS);
     announcer_free(live->announcer);
+    smtp_quits_free(live->smtp_quits, LIVE_PATIENCE_MS);
     spares_free(live->spares);
     pinger_free(live->pinger);
     live_curl_free(live->curl);

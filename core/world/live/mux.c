@@ -13,11 +13,10 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#define MUX_VERSION     4
-#define MUX_REQUEST     1 /* the number of ours: there is one a connection */
-#define MUX_NO_ESCAPE   0xffffffffu
-#define MUX_PACKET_MAX  4096  /* of what a master says */
-#define MUX_COMMAND_MAX 65536 /* so much fits into the socket at once */
+#define MUX_VERSION    4
+#define MUX_REQUEST    1 /* the number of ours: there is one a connection */
+#define MUX_NO_ESCAPE  0xffffffffu
+#define MUX_PACKET_MAX 4096 /* of what a master says */
 
 enum mux_type { /* PROTOCOL.mux, 8 */
     MUX_MSG_HELLO = 0x00000001,
@@ -38,16 +37,23 @@ struct mux {
 
 /* ---- What it is asked ------------------------------------------------------------------ */
 
-static void mux_put(struct evbuffer *packet, uint32_t number)
+void mux_put(struct evbuffer *packet, uint32_t number)
 {
     number = htonl(number);
     evbuffer_add(packet, &number, sizeof number);
 }
 
-static void put_text(struct evbuffer *packet, const char *text)
+void mux_put_text(struct evbuffer *packet, const char *text)
 {
     mux_put(packet, (uint32_t)strlen(text));
     evbuffer_add(packet, text, strlen(text));
+}
+
+void mux_put_hello(struct evbuffer *packet)
+{
+    mux_put(packet, 8);
+    mux_put(packet, MUX_MSG_HELLO);
+    mux_put(packet, MUX_VERSION);
 }
 
 static void put_session(struct evbuffer *packet, const char *command)
@@ -56,14 +62,15 @@ static void put_session(struct evbuffer *packet, const char *command)
 
     mux_put(packet, MUX_C_NEW_SESSION);
     mux_put(packet, MUX_REQUEST);
-    put_text(packet, "");
+    mux_put_text(packet, "");
     for (i = 0; i < 4; i++) {
         mux_put(packet, 0); /* no terminal, X11, agent; no subsystem */
     }
     mux_put(packet, MUX_NO_ESCAPE);
-    put_text(packet, "");
-    put_text(packet, command);
-    put_text(packet, "LANG=C.UTF-8"); /* as in spawn_environment; sent where ssh_config says so */
+    mux_put_text(packet, "");
+    mux_put_text(packet, command);
+    mux_put_text(
+        packet, "LANG=C.UTF-8"); /* as in spawn_environment; sent where ssh_config says so */
 }
 
 /* All that is asked, as one piece: the master hears all of it or ends the connection. */
@@ -74,9 +81,7 @@ static bool mux_ask(int fd, const char *command)
     bool ok;
 
     put_session(session, command);
-    mux_put(all, 8);
-    mux_put(all, MUX_MSG_HELLO);
-    mux_put(all, MUX_VERSION);
+    mux_put_hello(all);
     mux_put(all, (uint32_t)evbuffer_get_length(session));
     evbuffer_add_buffer(all, session);
     len = evbuffer_get_length(all);
@@ -185,7 +190,7 @@ static void on_heard(evutil_socket_t fd, short what, void *arg)
 
 /* ---- Life -------------------------------------------------------------------------------- */
 
-static int dial(const char *socket_path)
+int mux_connect(const char *socket_path)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
@@ -214,7 +219,7 @@ struct mux *mux_start(
     mux->code = MUX_NOT_OPENED;
     mux->done = setup->done;
     mux->arg = setup->arg;
-    mux->fd = dial(socket_path);
+    mux->fd = mux_connect(socket_path);
     mux->heard = evbuffer_new();
     mux->event = event_new(base, mux->fd, EV_READ | EV_PERSIST, on_heard, mux);
     ok = mux->fd >= 0 && event_add(mux->event, NULL) == 0;

@@ -258,9 +258,9 @@ static void open_by_ssh(
     };
     char why[256];
 
-    process->call = ssh_call_new(
-        live_ssh(live), node, (const char *const[]){POWERSHELL_LINE, NULL}, 0,
-        SSH_CONNECT_S * INT64_C(1000));
+    process->call =
+        ssh_call_new(live_ssh(live), node, (const char *const[]){POWERSHELL_LINE, NULL}, 0, 0);
+    ssh_call_require_new_login(process->call);
     if (!ssh_call_start(process->call, &setup, why, sizeof why)) {
         process_over(process, -1, why, true);
     }

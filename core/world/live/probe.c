@@ -7,7 +7,9 @@
  * minutes if the server hangs. A CONNECT_ONLY connection it just closes. */
 #include "world/live/curl.h"
 #include "world/live/dial.h"
+#include "world/live/smtp_quit.h"
 
+#include <arpa/inet.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -99,6 +101,7 @@ struct probe {
     size_t heard;                  /* bytes */
     bool pipelines;                /* the server has offered that */
     bool parted;                   /* it has answered the last command: a reset harms nothing */
+    struct smtp_state smtp;        /* of any connection: a TCP probe may meet an SMTP server, too */
     int code;
     int64_t latency_us;          /* up to the last answer that is required */
     char banner[LINE_MAX_BYTES]; /* the first line */
@@ -115,6 +118,12 @@ static struct probe *probe_of(struct live_request *request)
 static bool has_tls(const struct probe *probe)
 {
     return probe->transfer.easy != NULL;
+}
+
+static bool expects_smtp(const struct probe *probe)
+{
+    return probe->rows == smtp_rows ||
+           (probe->expect != NULL && strncmp(probe->expect, "220", strlen("220")) == 0);
 }
 
 /* ---- Lines ------------------------------------------------------------------------------ */
@@ -146,6 +155,13 @@ static int reply_code(const char *line)
 static bool has_no_room(const struct probe *probe)
 {
     return probe->code == 452 || (probe->code >= 0 && strncmp(probe->last + 3, " 4.3.", 5) == 0);
+}
+
+/* RFC 3463, X.7: a rule about this client, such as Postfix's smtpd_client_connection_rate_limit.
+ * The server works, and a restart or a failover would only disturb the other clients. */
+static bool is_rate_limited(const char *banner)
+{
+    return strncmp(banner, "421 4.7.", strlen("421 4.7.")) == 0;
 }
 
 static void keep_line(struct probe *probe, const char *line, size_t len)
@@ -200,8 +216,13 @@ static ssize_t transfer_bytes(struct probe *probe, bool sends, char *bytes, size
     CURLcode code;
 
     if (!has_tls(probe)) {
-        return sends ? send(probe->dial.fd, bytes, len, MSG_NOSIGNAL)
-                     : recv(probe->dial.fd, bytes, len, 0);
+        ssize_t n = sends ? send(probe->dial.fd, bytes, len, MSG_NOSIGNAL)
+                          : recv(probe->dial.fd, bytes, len, 0);
+
+        if (n > 0) {
+            (sends ? smtp_state_sent : smtp_state_received)(&probe->smtp, bytes, (size_t)n);
+        }
+        return n;
     }
     code = sends ? curl_easy_send(probe->transfer.easy, bytes, len, &len)
                  : curl_easy_recv(probe->transfer.easy, bytes, len, &len);
@@ -209,13 +230,25 @@ static ssize_t transfer_bytes(struct probe *probe, bool sends, char *bytes, size
     return code == CURLE_OK ? (ssize_t)len : -1;
 }
 
-static const char *host_name(void)
+/* Our name for EHLO: an address literal (RFC 5321, 4.1.3). A host name that is not fully qualified
+ * or not in the DNS would fail common HELO restrictions. */
+static const char *format_helo_name(const struct probe *probe)
 {
-    static char name[65];
+    static char name[INET6_ADDRSTRLEN + sizeof "[IPv6:]"];
+    char text[INET6_ADDRSTRLEN] = "";
+    union {
+        struct sockaddr any;
+        struct sockaddr_in four;
+        struct sockaddr_in6 six;
+    } own = {.six = {0}};
+    socklen_t len = sizeof own;
 
-    if (name[0] == 0 && gethostname(name, sizeof name - 1) != 0) {
-        snprintf(name, sizeof name, "localhost");
-    }
+    getsockname(probe->dial.fd, &own.any, &len);
+    inet_ntop(
+        own.any.sa_family,
+        probe->dial.six ? (const void *)&own.six.sin6_addr : (const void *)&own.four.sin_addr, text,
+        sizeof text);
+    snprintf(name, sizeof name, "[%s%s]", probe->dial.six ? "IPv6:" : "", text);
     return name;
 }
 
@@ -224,7 +257,8 @@ static void begin_row(struct probe *probe, int number)
 {
     const struct row *row = &probe->rows[number];
     char text[96], *at = text, *end = stpcpy(text, row->send);
-    size_t left = (size_t)(stpcpy(stpcpy(end, end[-1] == ' ' ? host_name() : ""), "\r\n") - text);
+    size_t left =
+        (size_t)(stpcpy(stpcpy(end, end[-1] == ' ' ? format_helo_name(probe) : ""), "\r\n") - text);
 
     if (probe->row->weight == REQUIRED) {
         probe->latency_us = live_now_us() - probe->head.began_us;
@@ -250,7 +284,8 @@ static void begin_row(struct probe *probe, int number)
 static void judge_tcp_banner(struct probe *probe)
 {
     keep_line(probe, probe->line, probe->line_len);
-    if (strncmp(probe->line, probe->expect, strlen(probe->expect)) == 0) {
+    if (strncmp(probe->line, probe->expect, strlen(probe->expect)) == 0 ||
+        (expects_smtp(probe) && is_rate_limited(probe->line))) {
         live_request_say(&probe->head, WORLD_OK, -1, "connected, banner \"%.200s\"", probe->last);
     } else {
         live_request_say(
@@ -275,6 +310,8 @@ static bool judge_answer(struct probe *probe)
     if (row->weight == ROOM_ONLY && has_no_room(probe)) {
         live_request_say(
             &probe->head, WORLD_FAIL, probe->code, "takes no mail: \"%.200s\"", probe->last);
+    } else if (row == smtp_rows && is_rate_limited(probe->line)) {
+        probe_passes(probe);
     } else if (expected && next == 0) {
         probe->parted = true;
         probe_passes(probe);
@@ -359,7 +396,7 @@ static void probe_read(struct probe *probe)
 /* Whatever it says, until it lets go. */
 static void read_while_held(struct probe *probe)
 {
-    ssize_t n = recv(probe->dial.fd, probe->line, sizeof probe->line, 0);
+    ssize_t n = transfer_bytes(probe, false, probe->line, sizeof probe->line);
 
     if (n == 0) {
         live_request_say(&probe->head, WORLD_FAIL, -1, "the other end closed the connection");
@@ -405,7 +442,9 @@ static void greeting_fails(struct probe *probe, CURLcode code)
     char why[320];
     enum world_outcome outcome = curl_transfer_judge(&probe->transfer, code, why, sizeof why);
 
-    if (probe->banner[0] == 0 || outcome == WORLD_UNKNOWN) {
+    if (is_rate_limited(probe->banner)) {
+        probe_passes(probe);
+    } else if (probe->banner[0] == 0 || outcome == WORLD_UNKNOWN) {
         live_request_say(&probe->head, outcome, probe->code, "%s", why);
     } else if (code == CURLE_WEIRD_SERVER_REPLY && strcmp(probe->last, probe->banner) == 0) {
         live_request_say(&probe->head, outcome, probe->code, "banner \"%.200s\"", probe->last);
@@ -543,6 +582,9 @@ static void probe_stop(struct live_request *request)
         event_del(&probe->readable);
     }
     curl_transfer_fini(&probe->transfer);
+    if (!probe->parted && (expects_smtp(probe) || probe->smtp.greeted)) {
+        smtp_quit(live_smtp_quits(request->live), dial_detach(&probe->dial), &probe->smtp);
+    }
     dial_end(&probe->dial, probe->protocol == NULL || probe->parted);
     free(probe->expect);
 }

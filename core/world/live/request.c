@@ -26,7 +26,7 @@ static const struct live_kind *kind_of(struct live *live, const struct world_req
         [WORLD_ADDRESS] = &live_kind_address, [WORLD_HOOK] = &live_kind_hook,
         [WORLD_STORE] = &live_kind_store,     [WORLD_PEER] = &live_kind_peer,
         [WORLD_GUARD] = &live_kind_guard,     [WORLD_FENCING_TOKEN] = &live_kind_fencing_token,
-        [WORLD_PROCESS] = &live_kind_process,
+        [WORLD_PROCESS] = &live_kind_process, [WORLD_SSH] = &live_kind_ssh,
     };
 
     assert((unsigned)kind < sizeof kinds / sizeof kinds[0]);

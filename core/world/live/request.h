@@ -85,6 +85,7 @@ void live_orders_free(struct live *live);
 struct ssh *live_ssh(struct live *live);                 /* ssh.c */
 struct winrm *live_winrm(struct live *live);             /* winrm.c; made when first needed */
 struct powershells *live_powershells(struct live *live); /* made when first needed */
+struct smtp_quits *live_smtp_quits(struct live *live);
 struct lockout *live_lockout(struct live *live);
 struct announcer *live_announcer(struct live *live);
 const struct hooks_user *live_hooks_user(struct live *live); /* hooks.c */
@@ -97,6 +98,7 @@ int64_t live_now_us(void); /* CLOCK_BOOTTIME */
 extern const struct live_kind live_kind_sleep;   /* live.c */
 extern const struct live_kind live_kind_probe;   /* probe.c: TCP and mail, on dial.c and curl.c */
 extern const struct live_kind live_kind_ping;    /* ping.c */
+extern const struct live_kind live_kind_ssh;     /* ssh_probe.c */
 extern const struct live_kind live_kind_http;    /* http.c, on curl.c */
 extern const struct live_kind live_kind_exec;    /* exec.c, with ssh.c, on child.c */
 extern const struct live_kind live_kind_address; /* address.c, with announce.c */

@@ -86,6 +86,7 @@ void ssh_words_way(struct ssh_words *words, const struct config_node *node)
         "PermitLocalCommand=no", "UpdateHostKeys=no",
         "RequestTTY=no",         "RemoteCommand=none",
         "EscapeChar=none",       "ControlPersist=no",
+        "ConnectTimeout=30", /* also the wait for the version of an sshd that is overloaded */
     };
     char port[32];
     size_t i;
@@ -114,16 +115,6 @@ void ssh_words_way(struct ssh_words *words, const struct config_node *node)
         ssh_words_add(words, "-l");
         ssh_words_add(words, node->ssh.user);
     }
-}
-
-void ssh_words_connect_timeout(struct ssh_words *words, int64_t timeout_ms)
-{
-    int64_t seconds = (timeout_ms + 999) / 1000;
-    char text[64];
-
-    seconds = seconds < 1 ? 1 : seconds > SSH_CONNECT_S ? SSH_CONNECT_S : seconds;
-    snprintf(text, sizeof text, "ConnectTimeout=%d", (int)seconds);
-    ssh_words_option(words, text);
 }
 
 /* Becomes the command "$@", in the process $self. $last is the last moment, of the server's uptime:

@@ -9,7 +9,6 @@
 #include <stdint.h>
 
 #define SSH_WORDS_MAX 64
-#define SSH_CONNECT_S 10 /* at most, to connect */
 #define SSH_ORDER_MAX (2 * GROUP_NAME_MAX + 2)
 
 struct ssh_words { /* zeroed: there are none */
@@ -21,7 +20,6 @@ void ssh_words_add(struct ssh_words *words, const char *word);
 void ssh_words_option(struct ssh_words *words, const char *option); /* "-o" and the option */
 /* What leads to the node, without its name. The command line wins over any ssh_config. */
 void ssh_words_way(struct ssh_words *words, const struct config_node *node);
-void ssh_words_connect_timeout(struct ssh_words *words, int64_t timeout_ms);
 void ssh_words_free(struct ssh_words *words);
 
 /* argv as one line for a shell: each word in single quotes. malloc'd. */

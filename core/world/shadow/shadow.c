@@ -36,6 +36,7 @@ bool shadow_stops(const struct world_request *request)
     case WORLD_SLEEP:
     case WORLD_TCP:
     case WORLD_PING:
+    case WORLD_SSH:
     case WORLD_MAIL:
     case WORLD_PROCESS:
         return false;

@@ -444,6 +444,11 @@ uint64_t ask_start(
     case WORLD_PING:
         start_ping(sim, event, request->u.ping.host);
         break;
+    case WORLD_SSH: /* sshd also answers where it refuses the login */
+        start_probe(
+            sim, event, request->u.ssh.node, strlen(request->u.ssh.node), SIM_SSH_PORT,
+            WANTS_GREETING, request->patience_ms);
+        break;
     case WORLD_MAIL:
         start_probe(
             sim, event, request->u.mail.host, strlen(request->u.mail.host), request->u.mail.port,

@@ -10,7 +10,7 @@ local mail = postfix.instance { unit = "postfix.service", deadline = 10 }
 return policy {
     probes = {
         smtp = probe.smtp { port = 25, every = 2, timeout = 1, on = "holder" },
-        ssh  = probe.tcp { port = 22, expect = "SSH-", every = 2, timeout = 1 },
+        ssh  = probe.ssh { every = 2, timeout = 1 },
     },
     serving = probe.custom { every = 2, timeout = 3, run = mail.look },
     fit = function(node)

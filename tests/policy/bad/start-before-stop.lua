@@ -26,7 +26,7 @@ local take_early = action {
 return policy {
     probes = {
         smtp = probe.smtp { port = 25, every = 2, timeout = 1 },
-        ssh  = probe.tcp { port = 22, expect = "SSH-", every = 2, timeout = 1 },
+        ssh  = probe.ssh { every = 2, timeout = 1 },
     },
     serving = probe.custom { every = 2, timeout = 3, run = function(node) return floating_ip.look(node) end },
     fit = function(node) return node.smtp.ok end,

@@ -1,0 +1,178 @@
+--- Preflight checks: will the servers take the probes for an attack?
+--
+-- The probes keep within the default limits of sshd, Postfix, Dovecot, fail2ban and SmarterMail. These
+-- checks find the stricter settings for which only an exemption helps. See PROBES AND SERVER LIMITS in
+-- baton-policy(7).
+
+local remote = require "remote"
+
+local limits = {}
+
+-- ---- Addresses ---------------------------------------------------------------------------------
+
+-- The bytes of an IPv4 or IPv6 address; nil for anything else.
+local function parse_address(text)
+    local bytes = { text:match "^(%d+)%.(%d+)%.(%d+)%.(%d+)$" }
+    if #bytes == 4 then
+        return { tonumber(bytes[1]), tonumber(bytes[2]), tonumber(bytes[3]), tonumber(bytes[4]) }
+    elseif not text:match "^[%x:]*:[%x:]*$" then
+        return nil
+    end
+    local _, words = text:gsub("%x+", "")
+    for word in text:gsub("::", (":0"):rep(8 - words) .. ":"):gmatch "%x+" do
+        local number = tonumber(word, 16)
+        bytes[#bytes + 1], bytes[#bytes + 2] = number >> 8, number & 255
+    end
+    return #bytes == 16 and bytes or nil
+end
+
+local function is_in_network(address, network, bits)
+    for i = 1, #address do
+        local ignored = 8 - math.max(0, math.min(8, bits - 8 * (i - 1)))
+        if #address ~= #network or address[i] >> ignored ~= network[i] >> ignored then
+            return false
+        end
+    end
+    return true
+end
+
+--- Is the address in a list such as "127.0.0.0/8 [::1]/128, 192.0.2.7"?
+---@param address string
+---@param list string
+---@return boolean? listed  nil: only if a host name, a file or a table in the list covers it
+function limits.is_listed(address, list)
+    local own, listed = parse_address(address), false
+    for entry in list:gsub("[%[%]]", ""):gmatch "[^%s,]+" do
+        local text, bits = entry:match "^([^/]*)/?(%d*)$"
+        local network = text and parse_address(text)
+        if not network or not own then
+            listed = nil
+        elseif is_in_network(own, network, tonumber(bits) or 128) then
+            return true
+        end
+    end
+    return listed
+end
+
+-- ---- Postfix -----------------------------------------------------------------------------------
+
+-- Each SMTP probe counts once against each of these.
+local RATES = { "smtpd_client_connection_rate_limit", "smtpd_client_message_rate_limit",
+    "smtpd_client_recipient_rate_limit" }
+
+-- Prints "name = value" lines. $1: Postfix's configuration directory; the others: parameters.
+local READ_SETTINGS = [[
+PATH=$PATH:/usr/sbin:/usr/local/sbin
+echo "client = ${SSH_CLIENT%% *}"
+! command -v fail2ban-client >/dev/null || echo "fail2ban = yes"
+postconf -x -c "$@" 2>/dev/null
+exit 0]]
+
+local UNITS = { [""] = 1, s = 1, m = 60, h = 3600, d = 86400, w = 604800 }
+
+local function read_settings(node)
+    local command = { "sh", "-c", READ_SETTINGS, "sh", param.postfix_config or "/etc/postfix",
+        "anvil_rate_time_unit", "smtpd_client_event_limit_exceptions", table.unpack(RATES) }
+    local result, found = node:exec { command = command, timeout = 20 }, {}
+    for name, value in result.out:gmatch "([%w_]+) = ([^\n]+)" do
+        found[name] = value
+    end
+    return result.ok and found or nil, result
+end
+
+-- `per_second`: SMTP probes of the active node.
+local function check_postfix(node, found, per_second)
+    local count, unit = (found.anvil_rate_time_unit or "60s"):match "^(%d+)(%a?)$"
+    local seconds = (tonumber(count) or 60) * (UNITS[unit] or 1)
+    local needed = math.ceil(per_second * seconds) + 1 -- and the tripwire
+    local exceptions = found.smtpd_client_event_limit_exceptions or ""
+    for _, name in ipairs(RATES) do
+        local limit = tonumber(found[name]) or 0
+        if limit > 0 and limit < needed and limits.is_listed(found.client, exceptions) == false then
+            return ("Postfix's %s is %d in %d s, and the probes need %d"):format(name, limit, seconds, needed),
+                ("on %s: add %s to smtpd_client_event_limit_exceptions in main.cf, then postfix reload")
+                    :format(node.name, found.client)
+        end
+    end
+end
+
+-- ---- fail2ban ----------------------------------------------------------------------------------
+
+-- Prints a line for each jail that counts connections without a login: its name, then its ignoreip.
+local READ_JAILS = [[
+for jail in $(fail2ban-client status 2>/dev/null | sed -n 's/.*Jail list://p' | tr , ' '); do
+    fail2ban-client get "$jail" failregex | grep -q 'no auth attempts' || continue
+    echo "jail $jail" $(fail2ban-client get "$jail" ignoreip | sed -n 's/^[|`]- //p')
+done]]
+
+local function check_fail2ban(node, found)
+    local result = found.fail2ban and node:exec { command = remote.shell(READ_JAILS), timeout = 30 }
+    for jail, ignored in (result and result.out or ""):gmatch "jail (%S+)([^\n]*)" do
+        if limits.is_listed(found.client, ignored) == false then
+            return ("fail2ban's jail %s bans clients that don't log in, as the IMAP and POP3 probes"):format(jail),
+                ("on %s: add %s to ignoreip in /etc/fail2ban/jail.local, then fail2ban-client reload")
+                    :format(node.name, found.client)
+        end
+    end
+end
+
+-- ---- The checks --------------------------------------------------------------------------------
+
+local function mail_check(smtp_per_second, has_mailbox_probe)
+    return {
+        name = "limits", title = "the server's limits allow the probes", timeout = 60,
+        run = function(node)
+            if node.transport ~= "ssh" then
+                return true, "it probes itself"
+            end
+            local found, result = read_settings(node)
+            if not found then
+                return remote.unanswered(result)
+            end
+            local problem, advice
+            if found.client and smtp_per_second > 0 then
+                problem, advice = check_postfix(node, found, smtp_per_second)
+            end
+            if found.client and has_mailbox_probe and not problem then
+                problem, advice = check_fail2ban(node, found)
+            end
+            return not problem, problem or "none of Postfix or fail2ban is in the way", advice
+        end,
+    }
+end
+
+local function sshd_check(name)
+    return {
+        name = "sshd-probe", title = "no probe connects to sshd without logging in", on = "group",
+        advice = "in the policy, use probe.ssh instead",
+        run = function()
+            return false, ("probe %s does; OpenSSH 9.8 and later, and fail2ban, lock the controller out"):format(name)
+        end,
+    }
+end
+
+--- The checks that the policy's probes call for.
+---@param spec PolicySpec
+---@return CheckSpec[]
+function limits.checks(spec)
+    local smtp_per_second, has_mailbox_probe, of_sshd, by_ssh = 0, false, nil, false
+    for name, made in pairs(type(spec.probes) == "table" and spec.probes or {}) do
+        local kind = type(made) == "table" and made.kind
+        if kind == "smtp" then
+            smtp_per_second = smtp_per_second + 1 / (tonumber(made.every) or 2)
+        elseif kind == "tcp" and tostring(made.expect):match "^SSH" then
+            of_sshd = name
+        end
+        has_mailbox_probe = has_mailbox_probe or kind == "imap" or kind == "pop3"
+    end
+    for _, node in ipairs(group.nodes) do
+        by_ssh = by_ssh or node.transport == "ssh"
+    end
+    local list = { of_sshd and sshd_check(of_sshd) }
+    if by_ssh and (smtp_per_second > 0 or has_mailbox_probe) then
+        list[#list + 1] = mail_check(smtp_per_second, has_mailbox_probe)
+    end
+    return list
+end
+
+return limits
