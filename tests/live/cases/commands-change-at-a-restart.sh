@@ -1,0 +1,14 @@
+#!/bin/bash
+# The service was started by commands of its own. The administrator names a unit in their place and restarts batond.
+# Baton must not lose sight of the instance that runs.
+# shellcheck source=tests/live/cases/common
+. "$(dirname "$0")/common"
+lab_enter systemd "$@"
+lab_up records
+with_unit=$(lab_group_xml "${LAB_QUICK[@]}")
+use_own_commands
+lab_guard "${LAB_QUICK[@]}"
+
+lab_stop_batond && lab_configure_groups <<<"$with_unit" && lab_start_batond || lab_broken "can't restart batond"
+wait_for 60 lab_is_in_state server02 Standby || lab_broken "server02 is no standby after the restart"
+try_to_move

@@ -1,0 +1,15 @@
+#!/bin/bash
+# A client waits on an open connection, as one in IMAP IDLE does. After a planned move it must learn that the
+# connection has ended, so that it can connect again.
+# shellcheck source=tests/live/cases/common
+. "$(dirname "$0")/common"
+lab_enter systemd "$@"
+lab_up records
+extend_unit server01 Environment=IDLE=3600
+lab_guard "${LAB_QUICK[@]}"
+
+lab_exec client bash -c "exec cat </dev/tcp/$LAB_FLOATING/$SERVICE_PORT" >"$LAB_DIR/greeting" &
+idle=$!
+wait_for 30 grep server01 "$LAB_DIR/greeting" || lab_broken "the idle client is not greeted"
+lab_baton failover --wait || lab_broken "the move fails"
+check "the idle client's connection ends" wait_for 15 not kill -0 $idle

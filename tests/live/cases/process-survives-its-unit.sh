@@ -1,0 +1,11 @@
+#!/bin/bash
+# The unit has SendSIGKILL=no, as MariaDB's has, and its shutdown takes longer than systemd waits. The unit is "failed"
+# and its process still writes. No other server may start until that process has ended.
+# shellcheck source=tests/live/cases/common
+. "$(dirname "$0")/common"
+lab_enter systemd "$@"
+lab_up records
+extend_unit server01 SendSIGKILL=no TimeoutStopSec=1 Environment=SHUTDOWN=600
+lab_guard "${LAB_QUICK[@]}" unconfirmed=fence
+
+try_to_move

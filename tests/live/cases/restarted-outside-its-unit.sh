@@ -1,0 +1,14 @@
+#!/bin/bash
+# An administrator restarts the service with its own tool, as with pg_ctl. It answers, and its unit is inactive. Baton
+# must not start a second one.
+# shellcheck source=tests/live/cases/common
+. "$(dirname "$0")/common"
+lab_enter systemd "$@"
+lab_up records
+lab_guard "${LAB_QUICK[@]}"
+
+# The pause only keeps Baton from reacting to the gap between the stop and the start.
+lab_baton pause --reason "a restart by hand" && lab_on server01 sh -c "systemctl stop records; $START_DAEMON" &&
+    wait_for 30 lab_on server01 bash -c ": </dev/tcp/127.0.0.1/$SERVICE_PORT" && lab_baton resume ||
+    lab_broken "can't restart the service by hand"
+try_to_move
