@@ -56,7 +56,7 @@ struct daemon {
     struct event *trim, *watchdog;
     struct trial *trial;
     int runner;           /* 0, or the connection to who runs hooks as another user */
-    char unfiltered[160]; /* not empty: why system calls are not filtered */
+    char unfiltered[160]; /* not empty: why filter_load has failed */
 };
 
 /* `use` returns its argument. `drop` frees at the last user; NULL is fine. */

@@ -112,7 +112,11 @@ bool filter_load(char *why, size_t size)
     }
     seccomp_release(filter);
     if (failed != 0) {
-        snprintf(why, size, "system calls are not filtered: %s", strerror(-failed));
+        snprintf(
+            why, size,
+            "can't load Baton's own system call filter: %s; the kernel and the unit's "
+            "SystemCallFilter= must allow seccomp(2)",
+            strerror(-failed));
     }
     return failed == 0;
 }
