@@ -90,8 +90,12 @@ local function share_advice(node)
         return ("on %s: Test-Path '%s'; give the user= of <share> Modify on share and folder")
             :format(node.name, group.share)
     end
-    return ("on %s: findmnt %s; if it is not there: mount %s")
-        :format(node.name, group.share, group.share)
+    local mount = ("on %s: findmnt %s; if it is not there: mount %s"):format(node.name, group.share, group.share)
+    if group.peers then
+        return ("%s. batond writes there itself: let the user baton write to that folder, and add"
+            .. " ReadWritePaths=%s with `systemctl edit batond`"):format(mount, group.share)
+    end
+    return mount
 end
 
 -- The policy's own probe of the group's share.
