@@ -172,10 +172,13 @@ static void guard_answered(void *arg, uint64_t request, const struct world_resul
 
     (void)request;
     k->guard.request = 0;
+    if (k->guard.wanted_ms != 0) {
+        k->guard.refused = result->outcome == WORLD_FAIL;
+    }
     if (ok) {
         k->guard.until_ms = k->guard.wanted_ms;
         k->guard.next_ms = 0;
-        if (k->guard.wanted_ms != 0 || !k->guard.doubtful) {
+        if (!k->guard.refused) { /* a disarm does not show that arming works again */
             well_again(c);
         }
         k->guard.doubtful = false;

@@ -162,6 +162,7 @@ struct keeper_guard {
     int64_t wanted_ms; /* it was asked to be armed until then */
     int64_t next_ms;   /* after a failure: not asked before */
     bool doubtful;     /* it may be armed, although it did not say so */
+    bool refused;      /* the last request to arm it was refused, not just left unanswered */
     bool silent;
     char detail[256]; /* of the last failure; "" where there is none */
 };
