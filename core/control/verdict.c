@@ -63,7 +63,7 @@ static void say_state(const json_t *group, struct verdict *verdict)
     /* What peers say of each other comes late, so a move among them may look like two. */
     if (running > 1 && !json_is_object(json_object_get(group, "peers"))) {
         SAY(verdict->state, "runs TWICE, on %s", names);
-    } else if (is(group, "serves", "yes")) {
+    } else if (is(group, "serves", "yes") && (running == 1 || holder_of(group) != NULL)) {
         SAY(verdict->state, "runs on %s", running == 1 ? names : text_of(group, "holder"));
     } else if (is(group, "serves", "no")) {
         SAY(verdict->state, "is DOWN%s%s", down_ms < 1000 ? "" : " for ",

@@ -127,6 +127,10 @@ enum group_answer group_serves(const struct group *group)
                                 : n->serving == GROUP_YES || unseen ? facts_own(group, i)
                                                                     : GROUP_NO;
 
+        if (own == GROUP_YES && unseen &&
+            (n->state == FSM_FAILING_OVER || n->state == FSM_FAILING_BACK)) {
+            own = GROUP_UNSURE; /* it has not started yet, and a probe of its disk passes anyway */
+        }
         if (own == GROUP_YES || (own == GROUP_UNSURE && !unseen)) {
             return GROUP_YES;
         }

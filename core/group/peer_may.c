@@ -26,6 +26,10 @@ enum baton_err peer_decides(const struct group *g, int node, struct baton_error 
             "the store names %s as holder, but that node has not taken up the baton yet",
             g->node[p->self].name);
     }
+    if (p->holder == GROUP_NOBODY && p->difference[0] != '\0') {
+        return baton_fail(
+            error, BATON_REFUSED, "%s takes no baton: %s", g->node[p->self].name, p->difference);
+    }
     if (p->holder == GROUP_NOBODY && g->holder == GROUP_NOBODY && node != p->self && node >= 0) {
         return baton_fail(
             error, BATON_REFUSED, "nobody holds the baton: %s can only be started by its own Baton",

@@ -417,6 +417,33 @@ START_TEST(a_node_with_another_configuration_is_not_fit_and_says_why)
 }
 END_TEST
 
+START_TEST(a_node_with_another_configuration_refuses_to_take_a_free_baton)
+{
+    struct group_event event = {.kind = GROUP_EV_PROVEN};
+
+    normal("");
+    event.u.proven.stop_at_ms = group_of(1)->peers->lease_ms;
+    event.u.proven.difference = "its configuration differs";
+    feed(1, event);
+    snapshot(1, group_of(1)->epoch, GROUP_NOBODY, false);
+    ck_refused(order(1, GROUP_CMD_FAILOVER, 1), "takes no baton: its configuration differs");
+}
+END_TEST
+
+START_TEST(a_node_that_is_still_starting_is_not_said_to_serve)
+{
+    static struct group group;
+
+    normal("");
+    group = *group_of(0);
+    group.rules.probe[0].own = true;
+    group.node[0].serving = GROUP_UNSURE;
+    ck_assert_int_eq(group_serves(&group), GROUP_YES);
+    group.node[0].state = FSM_FAILING_OVER;
+    ck_assert_int_eq(group_serves(&group), GROUP_UNSURE);
+}
+END_TEST
+
 START_TEST(what_another_baton_says_of_its_probes_is_shown)
 {
     static struct group_member member = {
@@ -744,6 +771,8 @@ int main(void)
     tcase_add_test(tc, an_alarm_told_to_the_wrong_baton_says_whom_to_tell);
     tcase_add_test(tc, a_group_that_no_store_can_serve_is_refused);
     tcase_add_test(tc, a_node_with_another_configuration_is_not_fit_and_says_why);
+    tcase_add_test(tc, a_node_with_another_configuration_refuses_to_take_a_free_baton);
+    tcase_add_test(tc, a_node_that_is_still_starting_is_not_said_to_serve);
     tcase_add_test(tc, what_another_baton_says_of_its_probes_is_shown);
     tcase_add_test(tc, who_lost_it_and_was_stopped_consents_to_the_next_one);
     tcase_add_test(tc, consent_keeps_a_free_baton_untaken);
