@@ -102,12 +102,12 @@ script(decisions/run BUILDS baton baton_situation COST 30)
 # ---- Real programs, and networks of their own ----
 
 add_custom_target(demo DEPENDS batond baton loopback_init)
-add_custom_target(lab DEPENDS programs mailer mail_service witness step_clock kill_at_write)
+add_custom_target(lab DEPENDS programs mailer mail_service step_clock kill_at_write)
 if(TARGET windows_lab)
   add_dependencies(lab windows_lab)
 endif()
 foreach(name alerts api dovecot-status fence-ipmi full-disk hooks many-groups monitoring
-        peers-check rewrite-file secrets smartermail-nlb stands-still two-controllers windows-client
+        rewrite-file secrets smartermail-nlb stands-still two-controllers windows-client
         upgrade windows-snippets)
   script(live/${name}.sh ALL SANITIZED BUILDS lab COST 20)
 endforeach()
@@ -149,7 +149,6 @@ endforeach()
 foreach(name kill-daemon peers-changes)
   script(live/${name}.sh ALL BUILDS lab COST 100)
 endforeach()
-script(live/peers-upgrade.sh LONG ALONE BUILDS lab)
 script(live/monitor-proof.sh LONG ALONE BUILDS lab)
 script(live/soak.sh LONG ALONE BUILDS lab)
 script(live/valgrind.sh LONG ALONE BUILDS lab)

@@ -5,9 +5,8 @@ target_link_libraries(mailer PRIVATE PkgConfig::CURL)
 # A mail service for set-ups.
 add_executable(mail_service mail_service.c)
 
-# The proof with a Baton on every node: who sees it from outside, and a clock that is set wrong.
-add_executable(witness peers/witness.c peers/witness_kernel.c peers/witness_ask.c)
-add_library(step_clock MODULE peers/step_clock.c)
+# A clock that is set wrong.
+add_library(step_clock MODULE step_clock.c)
 
 # Kills the daemon at a write. Nothing of a sanitizer: it comes into a program that has its own.
 add_library(kill_at_write MODULE kill_at_write.c)

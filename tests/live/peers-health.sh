@@ -39,7 +39,7 @@ lab_kill_service server01
 check "a node whose service is dead answers 503" wait_for 15 codes_are "503 503 503"
 service_start server01
 check "it answers 200 when the service is back, also in a pause" wait_for 20 codes_are "200 503 503"
-wait_for 20 peers_all lab_is_active server01 && require "the pause ends" lab_baton resume mail
+peers_await_active 20 server01 && require "the pause ends" lab_baton resume mail
 
 require "a move" wait_for 20 peers_move server03 server02
 check "the health address follows it" wait_for 5 codes_are "503 200 503"
@@ -55,7 +55,7 @@ check "the active node warns" wait_for 5 prints server02 check "^BATON WARNING .
 check "it still answers 200" codes_are "503 200 503"
 lab_on server02 nft delete table inet cut
 check "it reaches etcd again" wait_for 30 peers_at server03 lab_status '.peers.decides != null'
-check "all know it" wait_for 15 peers_all lab_is_active server02
+check "all know it" peers_await_active 15 server02
 
 # ---- etcd is gone, and one node can't consent: nobody serves
 peers_kill server01 batond
