@@ -68,6 +68,15 @@ bool group_probe_rests(const struct group *group, int node, int probe)
     return on != GROUP_ON_ALL && (group->holder == node) == (on == GROUP_ON_OTHERS);
 }
 
+static void begin_anew(struct group *g, int node, int probe)
+{
+    struct group_health *health = &g->node[node].health[probe];
+
+    memset(health, 0, sizeof *health);
+    health->since_ms = g->now_ms;
+    health->resting = group_probe_rests(g, node, probe);
+}
+
 /* The node's part changes: looks that began before say nothing any more, and probes that
  * depend on who holds the baton begin anew. */
 void node_new_role(struct group *g, int node)
@@ -81,8 +90,7 @@ void node_new_role(struct group *g, int node)
     n->retry_after_ms = n->part_ms = 0;
     for (i = 0; i < g->rules.n_probes; i++) {
         if (g->rules.probe[i].on != GROUP_ON_ALL) {
-            memset(&n->health[i], 0, sizeof n->health[i]);
-            n->health[i].since_ms = g->now_ms;
+            begin_anew(g, node, i);
         }
     }
 }
@@ -131,15 +139,6 @@ void node_stepped_down(
     node_new_role(g, node);
     node_transit(g, fx, node, how, 0, why, NULL);
     node_judge(g, node);
-}
-
-static void begin_anew(struct group *g, int node, int probe)
-{
-    struct group_health *health = &g->node[node].health[probe];
-
-    memset(health, 0, sizeof *health);
-    health->since_ms = g->now_ms;
-    health->resting = group_probe_rests(g, node, probe);
 }
 
 static bool ask_anew(struct group *g, int node, int probe)

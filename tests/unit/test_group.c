@@ -2201,6 +2201,15 @@ START_TEST(a_probe_of_the_holder_rests_on_the_others_and_begins_anew)
 }
 END_TEST
 
+START_TEST(a_probe_of_the_holder_still_rests_on_a_standby_that_was_confirmed_out)
+{
+    story_normal(&s, 2);
+    ck_assert_int_eq(story_order(&s, GROUP_CMD_CONFIRM_OUT, 1, false, "it is off", NULL), BATON_OK);
+    ck_assert(s.group->node[1].health[1].resting);
+    story_end(&s);
+}
+END_TEST
+
 /* ---- journal, restarts, invariants ---- */
 
 START_TEST(a_full_disk_under_the_journal_moves_nothing_and_is_over_when_there_is_room)
@@ -2958,6 +2967,7 @@ int main(void)
     tcase_add_test(tc, a_holder_whose_probe_is_about_to_fail_is_left_to_the_policy);
     tcase_add_test(tc, a_holder_is_not_left_to_the_policy_for_ever);
     tcase_add_test(tc, a_probe_of_the_holder_rests_on_the_others_and_begins_anew);
+    tcase_add_test(tc, a_probe_of_the_holder_still_rests_on_a_standby_that_was_confirmed_out);
     tc = tests(suite, "journal and invariants");
     tcase_add_test(tc, a_full_disk_under_the_journal_moves_nothing_and_is_over_when_there_is_room);
     tcase_add_test(tc, a_disk_that_fills_as_a_failover_begins_cancels_it_untouched);
