@@ -1,45 +1,15 @@
 #!/bin/bash
-# An hour of the demo's two mail servers, asked ten times as often as by default, while one thing
-# after another breaks: batond grows by nothing, keeps no descriptor, and leaves out no probe.
-#
-#   soak.sh BUILD_DIRECTORY    BATON_SOAK_SECONDS: how long, 3600
-set -u
-build=$(cd "$1" && pwd) || exit 2
-# shellcheck source=tests/able
-. "$(dirname "$0")/../able" namespaces postfix dovecot sshd jq ip
-# shellcheck source=tests/live/lab
-. "$(dirname "$0")/lab"
-# shellcheck disable=SC2034  # for the lab
-LAB_BUILD=$build
-# shellcheck source=tests/live/lab-baton
-. "$(dirname "$0")/lab-baton"
-trap 'lab_down' EXIT
-trap 'exit 130' INT TERM
+# An hour of faults on two mail servers that are probed ten times as often as by default: batond does not grow, leaks no
+# descriptor, and leaves out no probe. BATON_SOAK_SECONDS sets another length, BATON_SOAK_SEED other faults.
+# shellcheck source=tests/lab/lab
+. "$(dirname "$0")/../lab/lab"
+lab_enter systemd "$@"
 seconds=${BATON_SOAK_SECONDS:-3600}
 RANDOM=${BATON_SOAK_SEED:-1}
 
-fail() {
-    echo "FAILED: $*"
-    tail -n 30 "$LAB_DIR/monitor/batond.log" | cut -c1-300
-    exit 1
-}
-
-# Who was fenced stays off until somebody pushes the button.
-see_to_it() {
-    local host
-    for host in "${LAB_SERVERS[@]}"; do
-        lab_init_pid "$host" >/dev/null || lab_boot "$host"
-        [ -n "$(lab_mail_pids "$host")" ] || lab_mail_start "$host"
-    done
-}
-
-quiet() {
-    for _ in $(seq 12); do
-        lab_wait_holder server01 10 && lab_wait_state server02 Standby 10 && return 0
-        see_to_it
-    done >>"$LAB_DIR/broken" 2>&1
-    return 1
-}
+# A fenced server stays off until somebody switches it on.
+boot_if_off() { lab_is_on "$1" || lab_boot "$1"; }
+is_well_again() { lab_each boot_if_off && lab_all_well server01; }
 
 probes() { # "PROBE@NODE COUNT" lines
     lab_baton metrics | sed -n 's/^baton_probe_observations_total{\(.*\)} \(.*\)/\1 \2/p' | awk '{
@@ -49,7 +19,7 @@ probes() { # "PROBE@NODE COUNT" lines
 }
 
 # With nothing broken, a probe that is made every 200 ms is made 5 times a second.
-check_beat() { # WHEN
+no_probe_is_left_out() {
     local began ended
     began=$(awk '{ print $1 }' /proc/uptime)
     probes >"$LAB_DIR/before"
@@ -60,7 +30,7 @@ check_beat() { # WHEN
         $1 ~ /^(smtp|imap)@/ { made = $3 - $2; due = span / 0.2; seen++
             printf "%s: %d of %d probes were made\n", $1, made, due
             if (made < 0.99 * due - 2) bad = 1 }
-        END { exit bad || seen == 0 }' || fail "probes were left out $1"
+        END { exit bad || seen == 0 }'
 }
 
 size() { awk '/^VmRSS:/ { print $2 }' "/proc/$LAB_BATOND/status"; }
@@ -75,38 +45,27 @@ open_files() {
 break_something() {
     local victim=${LAB_SERVERS[RANDOM % 2]}
     case $((RANDOM % 4)) in
-    0 | 1) lab_mail_kill "$victim" && sleep $((RANDOM % 5)) && lab_mail_start "$victim" ;;
-    2) lab_power_off "$victim" && sleep $((RANDOM % 10)) && lab_boot "$victim" && lab_mail_start "$victim" ;;
-    3) lab_baton failover $LAB_GROUP --reason "a soak" --wait &&
-        lab_baton failback $LAB_GROUP --reason "a soak" --wait ;;
-    esac >>"$LAB_DIR/broken" 2>&1
-    return 0
+    0 | 1) lab_kill_service "$victim" && sleep $((RANDOM % 5)) && lab_on "$victim" systemctl restart postfix dovecot ;;
+    2) lab_power_off "$victim" && sleep $((RANDOM % 10)) && lab_boot "$victim" ;;
+    3) lab_baton failover mail --wait && lab_baton failback mail --wait ;;
+    esac >/dev/null 2>&1
 }
 
-lab_up || { echo "the lab could not be made" && exit 1; }
-for host in "${LAB_SERVERS[@]}"; do
-    lab_boot "$host" && lab_mail_start "$host" >"$LAB_DIR/$host/log/start.log" 2>&1 ||
-        fail "$host does not start"
-done
-# Patient with what is slow, or each fault of the machine would be one of the servers'.
-lab_baton_configure every=0.2 timeout=2 fall=20 share_every=0.2 || fail "no configuration"
-lab_baton_start || fail "batond does not start"
-quiet || fail "no start"
-check_beat "at the start"
+LAB_CLIENT_EVERY_MS=500
+lab_up mail
+lab_guard every=0.2 timeout=2 fall=20 share_every=0.2 restarts=0 failback_after=4 unconfirmed=fence
+check "no probe is left out at the start" no_probe_is_left_out
 
-# What grows at first is what libraries keep, and the histories of probes: a fifth of the time is
-# for that.
+# The caches of libraries and the histories of probes grow at first. A fifth of the time is allowed for that.
 faults=0 end=$((SECONDS + seconds)) warm=$((SECONDS + seconds / 5))
-: >"$LAB_DIR/sizes"
 while [ $SECONDS -lt $end ]; do
     break_something
-    faults=$((faults + 1))
-    quiet || fail "fault $faults: not well again"
+    require "all is well after fault $((++faults))" wait_for 120 is_well_again
     [ $SECONDS -lt $warm ] || echo "$(size) $(open_files)" >>"$LAB_DIR/sizes"
     [ ! -t 1 ] || printf '\r%d faults, %d s left, %d KiB ' $faults $((end - SECONDS)) "$(size)"
 done
-check_beat "at the end"
-awk -v faults=$faults '{ kib[NR] = $1; files[NR] = $2 }
+check "no probe is left out at the end" no_probe_is_left_out
+check "it does not grow" awk -v faults=$faults '{ kib[NR] = $1; files[NR] = $2 }
     END {
         part = int(NR / 4)
         if (part < 1) { print "too few samples"; exit 1 }
@@ -120,5 +79,5 @@ awk -v faults=$faults '{ kib[NR] = $1; files[NR] = $2 }
         printf "%d faults; resident %d KiB, then %d KiB (%+.2f %%); descriptors at rest %d, then %d\n",
             faults, first, last, 100 * (last - first) / first, least, later
         exit last > first * 1.02 || later > least
-    }' "$LAB_DIR/sizes" || fail "it grows"
-echo "1 passed, 0 failed"
+    }' "$LAB_DIR/sizes"
+cat "$LAB_DIR/output"
