@@ -25,8 +25,8 @@ add_compile_options(-Wall -Wextra -Wshadow -Wpointer-arith -Wstrict-prototypes -
 if(CMAKE_C_COMPILER_ID STREQUAL "GNU")
   add_compile_options(-Wno-format-truncation)
 endif()
-# Warnings are errors for the compilers of Debian 12. Others know other warnings, and build all the same.
-if(NOT DEFINED CMAKE_COMPILE_WARNING_AS_ERROR AND "${CMAKE_C_COMPILER_ID} ${CMAKE_C_COMPILER_VERSION}" MATCHES "^(GNU 12|Clang 14)\\.")
+# Warnings are errors for the compilers of Debian 12 and for gcc of Debian 13. Others may warn, and build all the same.
+if(NOT DEFINED CMAKE_COMPILE_WARNING_AS_ERROR AND "${CMAKE_C_COMPILER_ID} ${CMAKE_C_COMPILER_VERSION}" MATCHES "^(GNU 1[24]|Clang 14)\\.")
   set(CMAKE_COMPILE_WARNING_AS_ERROR ON)
 endif()
 if(BATON_SANITIZE)

@@ -100,9 +100,8 @@ static void set_oom(const char *value)
 
 static enum baton_err change(const struct passwd *user, struct baton_error *error)
 {
-    int failed;
+    int failed = capng_get_caps_process();
 
-    capng_get_caps_process();
     for (int cap = 0; cap <= CAP_LAST_CAP; cap++) {
         if (cap != (int)kept[0] && cap != (int)kept[1]) {
             capng_update(
@@ -111,7 +110,9 @@ static enum baton_err change(const struct passwd *user, struct baton_error *erro
                 (unsigned)cap);
         }
     }
-    failed = capng_apply(CAPNG_SELECT_BOUNDS);
+    if (failed == 0) {
+        failed = capng_apply(CAPNG_SELECT_BOUNDS);
+    }
     if (failed == 0) {
         failed = capng_change_id((int)user->pw_uid, (int)user->pw_gid, CAPNG_INIT_SUPP_GRP);
     }
