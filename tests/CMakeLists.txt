@@ -128,6 +128,8 @@ foreach(name commands-change-at-a-restart groups-with-different-logins idle-clie
   script(live/cases/${name}.sh LONG BUILDS programs COST 40)
 endforeach()
 script(live/unit-restarts.sh LONG BUILDS programs COST 50)
+script(live/idle.sh LONG BUILDS programs COST 60)
+script(live/idle-controller.sh LONG BUILDS programs COST 40)
 script(live/several-addresses.sh ALL BUILDS programs COST 40)
 script(live/planted-links.sh ALL BUILDS programs COST 20)
 script(live/server-limits.sh ALL BUILDS programs COST 40)
