@@ -75,7 +75,7 @@ static void *take_from_region(size_t size)
         memory_end(size);
     }
     head = (struct head *)((char *)arena + arena->used);
-    head->class = (uint32_t) class;
+    head->class = (uint32_t)class;
     arena->used += rounded + sizeof *head;
     return head + 1;
 }

@@ -14,10 +14,15 @@ struct names {
 };
 
 #define NAMES_OF(array, count)                                                                     \
-    ((struct names){                                                                               \
-        (array), sizeof(array)[0], offsetof(__typeof__((array)[0]), name),                         \
-        _Generic(&(array)[0].name, char **: true, char *const *: true, const char **: true, const char *const *: true, default: false),    \
-        (count)})
+    ((struct names){(array), sizeof(array)[0], offsetof(__typeof__((array)[0]), name),             \
+                    _Generic(                                                                      \
+                        &(array)[0].name,                                                          \
+                        char **: true,                                                             \
+                        char *const *: true,                                                       \
+                        const char **: true,                                                       \
+                        const char *const *: true,                                                 \
+                        default: false),                                                           \
+                    (count)})
 
 /* The nodes of anything that has `node` and `n_nodes`: a site, a group, a configured group. */
 #define NODES_OF(owner) NAMES_OF((owner)->node, (owner)->n_nodes)

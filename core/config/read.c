@@ -174,10 +174,10 @@ static bool add_address(
             "a group has at most %d floating addresses: remove some", SITE_ADDRESSES_MAX);
         return false;
     }
-    group->address[group->n_addresses++] = (struct config_address){
-        .ip = ip != NULL ? strdup(ip) : NULL,
-        .interface = interface != NULL ? strdup(interface) : NULL,
-        .line = xml_line(node)};
+    group->address[group->n_addresses++] =
+        (struct config_address){.ip = ip != NULL ? strdup(ip) : NULL,
+                                .interface = interface != NULL ? strdup(interface) : NULL,
+                                .line = xml_line(node)};
     return true;
 }
 

@@ -26,13 +26,12 @@ static struct controller_alert_answer alert_tell(
         client->via, alert->by[0] != '\0' ? ")" : "");
     controller_alert(
         controller,
-        &(struct controller_alert){
-            .down = alert->status == ALERT_DOWN,
-            .node = alert->node,
-            .since_ms = alert->since_ms,
-            .by = by,
-            .name = alert->name,
-            .text = alert->text},
+        &(struct controller_alert){.down = alert->status == ALERT_DOWN,
+                                   .node = alert->node,
+                                   .since_ms = alert->since_ms,
+                                   .by = by,
+                                   .name = alert->name,
+                                   .text = alert->text},
         &answer);
     return answer;
 }

@@ -31,8 +31,8 @@ static struct hook_call call_of(const struct controller *c, const struct group_r
 {
     const struct group *g = c->group;
 
-    return (struct hook_call){
-        *record, g->holder, g->epoch, c->world->ops->wall_ms(c->world), g->hold};
+    return (struct hook_call){*record, g->holder, g->epoch, c->world->ops->wall_ms(c->world),
+                              g->hold};
 }
 
 static const char *name_or_empty(const struct group *g, int node)

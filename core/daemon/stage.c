@@ -175,9 +175,9 @@ enum baton_err stage_open(
         stage_among(stage, stage->config->peers);
         stage->store = placement_of_config(stage->config, stage->group);
         if (stage->config->pool != NULL) {
-            stage->pool = (struct run_pool){
-                stage->config->pool->ttl_ms, stage->config->pool->renew_ms,
-                CONFIG_POOL_STOP_MS + CONFIG_POOL_MARGIN_MS};
+            stage->pool =
+                (struct run_pool){stage->config->pool->ttl_ms, stage->config->pool->renew_ms,
+                                  CONFIG_POOL_STOP_MS + CONFIG_POOL_MARGIN_MS};
         }
         err = loader_read(stage->policy_file, &stage->policy_text, &stage->policy_len, error);
     }

@@ -61,7 +61,7 @@ static enum baton_err make_start(
     struct sim *sim;
     enum baton_err err;
 
-    scenario->file = scenario->name = (char *)(uintptr_t) "explore";
+    scenario->file = scenario->name = (char *)(uintptr_t)"explore";
     scenario->serving_given = start != STORY_ONE;
     scenario->serves[0] = start != STORY_NONE;
     scenario->serves[1] = start == STORY_TWO;
@@ -81,14 +81,14 @@ static enum baton_err make_start(
     sim->on_trace = trace;
     sim->on_trace_arg = player;
     player->start_run[start] = player->run;
-    player->course = (struct course){
-        .repaired_ms = -1,
-        .unserved_ms = sim->count.serving > 0 ? -1 : 0,
-        .faults = start != STORY_ONE,
-        .moves_max = EXPLORE_MOVES_SPARE + (start != STORY_ONE ? 2 : 0),
-        .by_hand = start == STORY_TWO,
-        .struck = start == STORY_TWO ? ~0u : 0,
-        .holder = GROUP_NOBODY};
+    player->course =
+        (struct course){.repaired_ms = -1,
+                        .unserved_ms = sim->count.serving > 0 ? -1 : 0,
+                        .faults = start != STORY_ONE,
+                        .moves_max = EXPLORE_MOVES_SPARE + (start != STORY_ONE ? 2 : 0),
+                        .by_hand = start == STORY_TWO,
+                        .struck = start == STORY_TWO ? ~0u : 0,
+                        .holder = GROUP_NOBODY};
     image_keep(player, &player->start[start]);
     return BATON_OK;
 }

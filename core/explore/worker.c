@@ -319,8 +319,8 @@ static int busy_hands(const struct crew *crew, struct pollfd *fds)
     int n = 0, i;
 
     for (i = 0; i < crew->n; i++) {
-        fds[i] = (struct pollfd){
-            .fd = crew->hand[i].busy ? crew->hand[i].answers : -1, .events = POLLIN};
+        fds[i] = (struct pollfd){.fd = crew->hand[i].busy ? crew->hand[i].answers : -1,
+                                 .events = POLLIN};
         n += crew->hand[i].busy;
     }
     return n;

@@ -167,12 +167,11 @@ void alert_recall(struct group *g, const struct group_setup *setup)
 
         if (node < g->n_nodes && wall_ms > 0 && g->now_ms - at_ms < GROUP_ALERT_MS &&
             alert_make_room(&g->alerts)) {
-            g->alerts.alert[g->alerts.count++] = (struct group_alert){
-                .node = node,
-                .about = node,
-                .by = "the history",
-                .began_ms = at_ms,
-                .heard_ms = at_ms};
+            g->alerts.alert[g->alerts.count++] = (struct group_alert){.node = node,
+                                                                      .about = node,
+                                                                      .by = "the history",
+                                                                      .began_ms = at_ms,
+                                                                      .heard_ms = at_ms};
         }
     }
 }

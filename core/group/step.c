@@ -11,8 +11,8 @@
 
 static struct group_step_ref ref_of(const struct group *g, const struct group_plan *plan)
 {
-    return (struct group_step_ref){
-        (int)(plan - g->plan), plan->id, plan->epoch, plan->step, plan->steps[plan->step].attempt};
+    return (struct group_step_ref){(int)(plan - g->plan), plan->id, plan->epoch, plan->step,
+                                   plan->steps[plan->step].attempt};
 }
 
 static struct group_record *record_any(

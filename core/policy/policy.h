@@ -196,7 +196,7 @@ const struct policy_check *policy_columns(const struct policy *policy, int *coun
 const struct policy_step *policy_steps(
     const struct policy *policy, enum policy_setup setup, int *count);
 /* `index` of POLICY_STEP_LOOK to POLICY_STEP_UNDO. */
-#define POLICY_STEP_INDEX(setup, step) ((int)(setup)*POLICY_STEPS_MAX + (step))
+#define POLICY_STEP_INDEX(setup, step) ((int)(setup) * POLICY_STEPS_MAX + (step))
 /* What the step's `run` said on that node (policy_result.more), for its `undo` and for another run.
  * Copied. NULL: nothing. BATON_LIMIT */
 enum baton_err policy_remember(

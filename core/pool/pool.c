@@ -604,13 +604,12 @@ struct world *pool_world(struct pool *pool)
 
 void pool_look(const struct pool *pool, struct pool_state *state)
 {
-    *state = (struct pool_state){
-        .n_controllers = pool->n_names,
-        .n_groups = pool->setup.n_groups,
-        .n_here = pool->n_here,
-        .proven_ms = pool->proven ? stop_at_ms(pool, pool->good_ms) : 0,
-        .other = pool->other,
-        .why = pool->why};
+    *state = (struct pool_state){.n_controllers = pool->n_names,
+                                 .n_groups = pool->setup.n_groups,
+                                 .n_here = pool->n_here,
+                                 .proven_ms = pool->proven ? stop_at_ms(pool, pool->good_ms) : 0,
+                                 .other = pool->other,
+                                 .why = pool->why};
 }
 
 uint64_t pool_digest(const struct pool *pool, const struct lease_names *names, uint64_t hash)

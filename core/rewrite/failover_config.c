@@ -75,12 +75,11 @@ static void on_open(void *arg, const char *name, int64_t content, int64_t slash)
         scan->again_line = line_of(scan, content);
         return;
     }
-    scan->place[which] = (struct place){
-        .there = true,
-        .plain = true,
-        .line = line_of(scan, content),
-        .content = content,
-        .slash = slash};
+    scan->place[which] = (struct place){.there = true,
+                                        .plain = true,
+                                        .line = line_of(scan, content),
+                                        .content = content,
+                                        .slash = slash};
     snprintf(scan->place[which].name, sizeof scan->place[which].name, "%s", name);
 }
 

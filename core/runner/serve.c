@@ -146,12 +146,11 @@ static void start_program(struct runner *runner, const struct runner_call *call,
     int failed;
 
     make_env(call, env, sizeof env / sizeof env[0]);
-    *program = (struct running){
-        .runner = runner,
-        .link = fd[RUNNER_LINK],
-        .reaped = call->reaped,
-        .bound = call->bound,
-        .sweep = call->sweep};
+    *program = (struct running){.runner = runner,
+                                .link = fd[RUNNER_LINK],
+                                .reaped = call->reaped,
+                                .bound = call->bound,
+                                .sweep = call->sweep};
     failed = spawn_program(&wanted, &pipes, &program->pid);
     if (failed != 0) { /* as a shell says it */
         dprintf(fd[RUNNER_ERR], "can't run %s: %s\n", call->argv[0], strerror(failed));

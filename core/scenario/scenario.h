@@ -40,8 +40,8 @@ enum scenario_action_kind {
     SCENARIO_COMMAND, /* failover { to =, force =, reason = }, failback(), pause { reason = },
                          resume(), confirm_out("server01", { reason = }),
                          maintenance("server01", { reason = }), maintenance_over "server01" */
-    SCENARIO_ALERT, /* alert.down("server01", { name =, text =, since = }), alert.clear(…): what a
-                       monitoring system outside says */
+    SCENARIO_ALERT,   /* alert.down("server01", { name =, text =, since = }), alert.clear(…): what a
+                         monitoring system outside says */
 };
 
 struct scenario_action {

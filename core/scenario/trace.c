@@ -290,11 +290,10 @@ static void recorded(struct run *run, const struct sim_trace *trace)
         } else if (record->kind == GROUP_REC_RELEASE) {
             trace_line(
                 run,
-                &(struct run_entry){
-                    .kind = RUN_GRANT,
-                    .node = GROUP_NOBODY,
-                    .level = WORLD_INFO,
-                    .epoch = record->epoch},
+                &(struct run_entry){.kind = RUN_GRANT,
+                                    .node = GROUP_NOBODY,
+                                    .level = WORLD_INFO,
+                                    .epoch = record->epoch},
                 "nobody holds the baton");
         }
     }

@@ -62,8 +62,8 @@ static struct run *settled(void)
     struct run *run;
     bool more = true;
 
-    scenario.file = (char *)(uintptr_t) "bench";
-    scenario.name = (char *)(uintptr_t) "a bench";
+    scenario.file = (char *)(uintptr_t)"bench";
+    scenario.name = (char *)(uintptr_t)"a bench";
     scenario.serves[0] = true;
     scenario.end_ms = 2 * SERVED_MS;
     stage_setup(stage, &setup);

@@ -252,7 +252,7 @@ static void move(struct mail *mail)
     }
 }
 
-static void delete (struct mail *mail)
+static void delete(struct mail *mail)
 {
     if (unlink(path_of(mail->folder, mail->id)) == 0) {
         note("deleted %s\n", mail->id);

@@ -97,7 +97,7 @@ static struct shared {
     atomic_int spared;     /* how often */
     atomic_bool armed, traced;
     char last[200]; /* that went wrong */
-} * shared;
+} *shared;
 
 const char *bad_name(enum bad_kind kind)
 {

@@ -87,14 +87,13 @@ struct site mail_site(const char *group, int n_nodes, bool among_peers)
 {
     const char *transport = among_peers ? "peer" : "ssh";
 
-    return (struct site){
-        .group = group,
-        .self = among_peers ? "server01" : NULL,
-        .floating = "10.9.0.100/24",
-        .interface = "eth0",
-        .n_nodes = n_nodes,
-        .node = {
-            {"server01", "10.9.0.1", transport, 1, NULL, 0, 0},
-            {"server02", "10.9.0.2", transport, 2, NULL, 0, 0},
-            {"server03", "10.9.0.3", transport, 3, NULL, 0, 0}}};
+    return (struct site){.group = group,
+                         .self = among_peers ? "server01" : NULL,
+                         .floating = "10.9.0.100/24",
+                         .interface = "eth0",
+                         .n_nodes = n_nodes,
+                         .node = {
+                             {"server01", "10.9.0.1", transport, 1, NULL, 0, 0},
+                             {"server02", "10.9.0.2", transport, 2, NULL, 0, 0},
+                             {"server03", "10.9.0.3", transport, 3, NULL, 0, 0}}};
 }

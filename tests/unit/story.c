@@ -23,7 +23,7 @@ static const struct story *stories;
 static struct tried {
     long calls[BAD_KINDS], points[BAD_KINDS], told[BAD_KINDS];
     bool skipped;
-} * tried; /* shared with the tests, which are processes of their own */
+} *tried; /* shared with the tests, which are processes of their own */
 
 /* Check notes each assertion that is passed, and ends the test where it can't. */
 void __real__mark_point(const char *file, int line);

@@ -181,10 +181,9 @@ static void start_api(void)
     snprintf(folder, sizeof folder, "%s/baton-oom-XXXXXX", temporary());
     ck_assert_ptr_nonnull(mkdtemp(folder));
     snprintf(path, sizeof path, "%s/control.sock", folder);
-    config = (struct config_api){
-        .enabled = true,
-        .address = (char *)(uintptr_t) "127.0.0.1",
-        .port = 12000 + getpid() % 20000};
+    config = (struct config_api){.enabled = true,
+                                 .address = (char *)(uintptr_t)"127.0.0.1",
+                                 .port = 12000 + getpid() % 20000};
     base = event_base_new();
     batond = sim_daemon_new(
         base, &(struct sim_daemon_setup){.socket = path, .api = &config, .directory = folder});

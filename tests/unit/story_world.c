@@ -137,13 +137,12 @@ static void start_world(void)
     fputs("#!/bin/sh\nexec cat\n", hook);
     fclose(hook);
     chmod(path, 0755);
-    config = (struct config){
-        .state_directory = folder,
-        .hooks_directory = hooks,
-        .hooks_deadline_ms = WELL_MS,
-        .log_level = WORLD_ALERT,
-        .n_groups = 1,
-        .group = &group};
+    config = (struct config){.state_directory = folder,
+                             .hooks_directory = hooks,
+                             .hooks_deadline_ms = WELL_MS,
+                             .log_level = WORLD_ALERT,
+                             .n_groups = 1,
+                             .group = &group};
     start_servers();
     start_nodes();
 }

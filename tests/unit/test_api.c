@@ -38,10 +38,9 @@ static void set_up(void)
     ck_assert_ptr_nonnull(mkdtemp(folder));
     snprintf(path, sizeof path, "%s/control.sock", folder);
     /* A port of the run's own, which no outgoing connection is given. */
-    config = (struct config_api){
-        .enabled = true,
-        .address = (char *)(uintptr_t) "127.0.0.1",
-        .port = 12000 + getpid() % 20000};
+    config = (struct config_api){.enabled = true,
+                                 .address = (char *)(uintptr_t)"127.0.0.1",
+                                 .port = 12000 + getpid() % 20000};
     base = event_base_new();
     batond = sim_daemon_new(
         base, &(struct sim_daemon_setup){.socket = path, .api = &config, .directory = folder});
@@ -484,7 +483,7 @@ START_TEST(a_reload_warns_if_the_api_cannot_use_its_settings)
     if (_i == 0) {
         config.certificate = config.key = path; /* a socket */
     } else {
-        config.address = (char *)(uintptr_t) "192.0.2.1"; /* not of this machine */
+        config.address = (char *)(uintptr_t)"192.0.2.1"; /* not of this machine */
     }
     control_configure(batond->control, &config);
     evbuffer_add_printf(

@@ -871,12 +871,11 @@ START_TEST(which_node_it_is_can_be_said_and_is_checked)
     check_config();
     ck_assert_int_eq(code, 1);
     says("baton.xml:2: <peers>: which node is this one?");
-    run((char *[]){
-        (char *)"batond", (char *)"--config", config, (char *)"--check", (char *)"--node",
-        (char *)"server03", NULL});
+    run((char *[]){(char *)"batond", (char *)"--config", config, (char *)"--check",
+                   (char *)"--node", (char *)"server03", NULL});
     ck_assert_msg(code == 0, "%s", out);
-    run((char *[]){
-        (char *)"batond", (char *)"--config", config, (char *)"--node", (char *)"server09", NULL});
+    run((char *[]){(char *)"batond", (char *)"--config", config, (char *)"--node",
+                   (char *)"server09", NULL});
     ck_assert_int_eq(code, 1);
     says("--node server09 is none of them (server01, server02, server03)");
     ck_assert(!is_there("control.sock"));
@@ -886,8 +885,8 @@ END_TEST
 START_TEST(a_lease_that_is_too_short_does_not_start)
 {
     put_peers("7s");
-    run((char *[]){
-        (char *)"batond", (char *)"--config", config, (char *)"--node", (char *)"server01", NULL});
+    run((char *[]){(char *)"batond", (char *)"--config", config, (char *)"--node",
+                   (char *)"server01", NULL});
     ck_assert_int_eq(code, 1);
     says("baton.xml:2: <lease>: 2 × 2 s renew + 3 s stop + 1.5 s guardian + 1 s margin = 9.5 s");
 }
@@ -922,9 +921,8 @@ END_TEST
 START_TEST(there_is_no_shadow_among_peers)
 {
     put_peers("10s");
-    run((char *[]){
-        (char *)"batond", (char *)"--config", config, (char *)"--shadow", (char *)"--node",
-        (char *)"server01", NULL});
+    run((char *[]){(char *)"batond", (char *)"--config", config, (char *)"--shadow",
+                   (char *)"--node", (char *)"server01", NULL});
     ck_assert_int_eq(code, 1);
     says("baton.xml:2: with <peers> there is no shadow");
 }

@@ -14,17 +14,16 @@
 
 static struct site two_nodes(void)
 {
-    return (struct site){
-        .group = "mail",
-        .floating = "10.9.0.100/24",
-        .interface = "eth0",
-        .share = "/srv/mail",
-        .gateway = "10.9.0.254",
-        .n_nodes = 2,
-        .node = {
-            {"server01", "10.9.0.1", "ssh", 1, NULL, 0, 0},
-            {"server02", "10.9.0.2", "ssh", 2, NULL, 0, 0},
-        }};
+    return (struct site){.group = "mail",
+                         .floating = "10.9.0.100/24",
+                         .interface = "eth0",
+                         .share = "/srv/mail",
+                         .gateway = "10.9.0.254",
+                         .n_nodes = 2,
+                         .node = {
+                             {"server01", "10.9.0.1", "ssh", 1, NULL, 0, 0},
+                             {"server02", "10.9.0.2", "ssh", 2, NULL, 0, 0},
+                         }};
 }
 
 /* A Baton on each, as the first one sees it. */
@@ -279,10 +278,9 @@ static void open_peers(int i, struct site *site, bool guardian)
     site->param = peer_groups[i].shipped.set;
     site->n_params = peer_groups[i].shipped.n_sets;
     open_stage(peer_groups[i].shipped.file, site);
-    stage->peers = (struct run_peers){
-        .times = lease_times_default(),
-        .guardian = guardian,
-        .peer_consent = peer_groups[i].peer_consent};
+    stage->peers = (struct run_peers){.times = lease_times_default(),
+                                      .guardian = guardian,
+                                      .peer_consent = peer_groups[i].peer_consent};
 }
 
 START_TEST(nothing_is_found_in_a_shipped_policy_among_peers)
@@ -291,10 +289,9 @@ START_TEST(nothing_is_found_in_a_shipped_policy_among_peers)
     struct site site;
 
     open_peers(_i, &site, true);
-    if (look_for((struct explore_setup){
-            .faults = longer && site.n_nodes == 2 ? 2 : 1,
-            .seeds = longer ? 2000 : 20,
-            .first_seed = 1}) != BATON_OK) {
+    if (look_for((struct explore_setup){.faults = longer && site.n_nodes == 2 ? 2 : 1,
+                                        .seeds = longer ? 2000 : 20,
+                                        .first_seed = 1}) != BATON_OK) {
         ck_abort_msg("%s", error.text);
     }
     ck_assert_msg(!result.failed, "%s\n%s", result.failure.text, result.failure.scenario);

@@ -20,18 +20,17 @@ static struct baton_error error;
 
 static void set_up(bool peers)
 {
-    site = (struct site){
-        .group = "mail",
-        .floating = "10.9.0.100/24",
-        .interface = "eth0",
-        .share = "/srv/mail",
-        .gateway = "10.9.0.254",
-        .self = peers ? "server01" : NULL,
-        .n_nodes = 2,
-        .node = {
-            {"server01", "10.9.0.1", peers ? "local" : "ssh", 1, NULL, 0, 0},
-            {"server02", "10.9.0.2", peers ? "peer" : "ssh", 2, NULL, 0, 0},
-        }};
+    site = (struct site){.group = "mail",
+                         .floating = "10.9.0.100/24",
+                         .interface = "eth0",
+                         .share = "/srv/mail",
+                         .gateway = "10.9.0.254",
+                         .self = peers ? "server01" : NULL,
+                         .n_nodes = 2,
+                         .node = {
+                             {"server01", "10.9.0.1", peers ? "local" : "ssh", 1, NULL, 0, 0},
+                             {"server02", "10.9.0.2", peers ? "peer" : "ssh", 2, NULL, 0, 0},
+                         }};
     ck_assert_msg(
         stage_open_policy(
             SOURCE_DIR "/" POLICY, SOURCE_DIR "/lua", &(struct policy_limits){0}, &site, &stage,

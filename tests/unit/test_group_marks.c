@@ -101,9 +101,8 @@ START_TEST(a_server_that_cannot_remember_is_the_last_choice)
     marked(1, GROUP_UNKNOWN, 1, 0);
     story_feed(
         &s,
-        &(struct group_event){
-            .kind = GROUP_EV_VERDICT,
-            .u.verdict = {.node = 0, .fit = GROUP_NO, .why = "smtp failed"}},
+        &(struct group_event){.kind = GROUP_EV_VERDICT,
+                              .u.verdict = {.node = 0, .fit = GROUP_NO, .why = "smtp failed"}},
         NULL);
     ck_assert_int_eq(group_may(s.group, 1, FSM_PROMOTE, &error), BATON_REFUSED);
     ck_assert_str_eq(error.text, "server02 can't remember the last grant, so server03 goes first");

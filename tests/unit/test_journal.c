@@ -133,8 +133,8 @@ START_TEST(history_is_chosen_by_group_time_id_and_number)
     rows = bench_history(&bench, &(struct journal_query){.after_id = 7});
     ck_assert_str_eq(bench_ids(rows), "8 9 10");
     rows = bench_history(
-        &bench, &(struct journal_query){
-                    .since_ms = BENCH_WALL_MS + 2000, .until_ms = BENCH_WALL_MS + 4000});
+        &bench, &(struct journal_query){.since_ms = BENCH_WALL_MS + 2000,
+                                        .until_ms = BENCH_WALL_MS + 4000});
     ck_assert_str_eq(bench_ids(rows), "3 4 5");
 }
 END_TEST

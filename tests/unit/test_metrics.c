@@ -89,12 +89,12 @@ static void set_up(void)
     now_ms = 1000000;
     want = SIZE_MAX;
     memset(&mail, 0, sizeof mail);
-    mail.group = (struct group){
-        .name = "mail",
-        .n_nodes = NODES,
-        .node = mail.node,
-        .phase = GROUP_RUNNING,
-        .rules = {.n_probes = 2, .probe = {{.name = "smtp"}, {.name = "web"}}}};
+    mail.group =
+        (struct group){.name = "mail",
+                       .n_nodes = NODES,
+                       .node = mail.node,
+                       .phase = GROUP_RUNNING,
+                       .rules = {.n_probes = 2, .probe = {{.name = "smtp"}, {.name = "web"}}}};
     for (i = 0; i < NODES; i++) {
         snprintf(mail.node[i].name, GROUP_NAME_MAX, "server0%d", i + 1);
         mail.node[i].health = mail.health[i];

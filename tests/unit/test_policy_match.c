@@ -255,10 +255,7 @@ struct piece {
     size_t len;
 };
 
-#define PIECE(text)                                                                                \
-    {                                                                                              \
-        text, sizeof(text) - 1                                                                     \
-    }
+#define PIECE(text) {text, sizeof(text) - 1}
 
 static const struct piece bytes[] = {
     PIECE("a"), PIECE("b"), PIECE("a"),  PIECE("b"), PIECE("("), PIECE(")"), PIECE("["), PIECE("]"),

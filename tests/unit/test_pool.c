@@ -201,10 +201,9 @@ static void up(void)
     sim_run(sim, 1000);
     for (int g = 0; g < GROUPS; g++) {
         snprintf(group_name[g], sizeof group_name[g], "mail%02d", g + 1);
-        group[g] = (struct site){
-            .group = group_name[g],
-            .n_nodes = 2,
-            .node = {{.name = "server01"}, {.name = "server02"}}};
+        group[g] = (struct site){.group = group_name[g],
+                                 .n_nodes = 2,
+                                 .node = {{.name = "server01"}, {.name = "server02"}}};
     }
 }
 

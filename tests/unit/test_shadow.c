@@ -142,14 +142,13 @@ static void end_behind(void)
 static const char *const command[] = {"ip", "address", "add", "10.0.0.9/24", NULL};
 
 #define EXEC(...)                                                                                  \
-    {                                                                                              \
-        .kind = WORLD_EXEC, .timeout_ms = 1000, .u.exec.node = "server01", .u.exec.argv = command, \
-        __VA_ARGS__                                                                                \
-    }
+    {.kind = WORLD_EXEC,                                                                           \
+     .timeout_ms = 1000,                                                                           \
+     .u.exec.node = "server01",                                                                    \
+     .u.exec.argv = command,                                                                       \
+     __VA_ARGS__}
 #define HTTP(...)                                                                                  \
-    {                                                                                              \
-        .kind = WORLD_HTTP, .timeout_ms = 1000, .u.http.url = "http://cloud/move", __VA_ARGS__     \
-    }
+    {.kind = WORLD_HTTP, .timeout_ms = 1000, .u.http.url = "http://cloud/move", __VA_ARGS__}
 #define STORE(what)                                                                                \
     {                                                                                              \
         .kind = WORLD_STORE, .timeout_ms = 5, .u.store.call = &(struct kv_call)                    \
@@ -158,11 +157,12 @@ static const char *const command[] = {"ip", "address", "add", "10.0.0.9/24", NUL
         }                                                                                          \
     }
 #define ADDRESS(what)                                                                              \
-    {                                                                                              \
-        .kind = WORLD_ADDRESS, .timeout_ms = 1000, .u.address.op = (what),                         \
-        .u.address.node = "server01", .u.address.interface = "eth0",                               \
-        .u.address.address = "10.0.0.9/24"                                                         \
-    }
+    {.kind = WORLD_ADDRESS,                                                                        \
+     .timeout_ms = 1000,                                                                           \
+     .u.address.op = (what),                                                                       \
+     .u.address.node = "server01",                                                                 \
+     .u.address.interface = "eth0",                                                                \
+     .u.address.address = "10.0.0.9/24"}
 
 static const struct {
     struct world_request request;

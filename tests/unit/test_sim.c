@@ -1062,12 +1062,11 @@ static void losses(uint64_t seed, int took_s[40])
     int i;
 
     make(seed);
-    inject((struct sim_fault){
-        .kind = SIM_LOSSY,
-        .place = SIM_CONTROLLER,
-        .other = NODE(0),
-        .value = 0.3,
-        .one_way = true});
+    inject((struct sim_fault){.kind = SIM_LOSSY,
+                              .place = SIM_CONTROLLER,
+                              .other = NODE(0),
+                              .value = 0.3,
+                              .one_way = true});
     for (i = 0; i < 40; i++) {
         int64_t began_ms = sim->now_ms;
 

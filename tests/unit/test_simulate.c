@@ -749,8 +749,8 @@ START_TEST(the_axis_holds_any_story)
         for (i = 0; i < n; i++) {
             int64_t span = round % 3 == 0 ? ends[e] / 100 + 1 : ends[e] + 1;
 
-            times[i] =
-                (int64_t)(((uint64_t)rand_r(&seed) << 31 | (unsigned)rand_r(&seed)) % (uint64_t)span);
+            times[i] = (int64_t)(((uint64_t)rand_r(&seed) << 31 | (unsigned)rand_r(&seed)) %
+                                 (uint64_t)span);
         }
         axis_lay(&axis, times, n, ends[e]);
         check_axis(&axis, times, n, ends[e]);

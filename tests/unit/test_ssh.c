@@ -816,8 +816,8 @@ static const char *const *const prepared[] = {
     (const char *[]){"sh", "-c", "yes | head -c 300000; yes | head -c 300000 >&2; exit 4", NULL},
     (const char *[]){"sh", "-c", "kill -9 $$", NULL},
     (const char *[]){"no-such-program", "daemon-of-the-test", NULL},
-    (const char *[]){
-        "sh", "-c", "cat; pgrep -f '[d]aemon-of-the-test' || env | grep BATON_SH", NULL},
+    (const char *[]){"sh", "-c", "cat; pgrep -f '[d]aemon-of-the-test' || env | grep BATON_SH",
+                     NULL},
     (const char *[]){"sh", "-c", "exit 150", NULL},
     (const char *[]){"sh", "-c", "sleep 3 >/dev/null 2>&1 &", NULL},
     (const char *[]){"sh", "-c", "sleep 3 >/dev/null &", NULL},
@@ -918,7 +918,9 @@ START_TEST(a_start_does_not_end_while_its_daemon_keeps_the_streams)
         begin_prepared(which, 2000, 1, &a);
         fixture_wait(&f, &a);
         ck_assert_int_eq(a.outcome, which == DETACHES ? WORLD_OK : WORLD_UNKNOWN);
-        ask_until_master((char *)(which == KEEPS_ERRORS ? "ssh-2" : which == DETACHES ? "ssh-1" : "ssh-3"));
+        ask_until_master((char *)(which == KEEPS_ERRORS ? "ssh-2"
+                                  : which == DETACHES   ? "ssh-1"
+                                                        : "ssh-3"));
     }
     forget_orders();
 }

@@ -29,13 +29,12 @@ static void take_step(struct drawing *d, const struct run_entry *entry)
     struct draw_step *step = find_step(d, entry);
 
     if (entry->begins) {
-        d->step[d->n_steps++] = (struct draw_step){
-            .node = entry->node,
-            .from_ms = entry->at_ms,
-            .to_ms = d->story->end_ms,
-            .open = true,
-            .name = entry->name,
-            .text = entry->text};
+        d->step[d->n_steps++] = (struct draw_step){.node = entry->node,
+                                                   .from_ms = entry->at_ms,
+                                                   .to_ms = d->story->end_ms,
+                                                   .open = true,
+                                                   .name = entry->name,
+                                                   .text = entry->text};
     } else if (step != NULL) {
         step->open = false;
         step->to_ms = entry->at_ms;
@@ -67,13 +66,12 @@ static void take_probe(struct drawing *d, const struct run_entry *entry)
         bad->to_ms = entry->at_ms;
     }
     if (entry->outcome != GROUP_OK) {
-        d->bad[d->n_bads++] = (struct draw_bad){
-            .node = entry->node,
-            .from_ms = entry->at_ms,
-            .to_ms = -1,
-            .outcome = entry->outcome,
-            .name = entry->name,
-            .text = entry->text};
+        d->bad[d->n_bads++] = (struct draw_bad){.node = entry->node,
+                                                .from_ms = entry->at_ms,
+                                                .to_ms = -1,
+                                                .outcome = entry->outcome,
+                                                .name = entry->name,
+                                                .text = entry->text};
     }
 }
 

@@ -64,9 +64,9 @@ static void answer_daemon(
     struct guardian_answer message;
 
     memset(&message, 0, sizeof message);
-    message.head = (struct guardian_head){
-        GUARDIAN_MAGIC, GUARDIAN_VERSION, head != NULL ? head->op : 0,
-        head != NULL ? head->number : 0};
+    message.head =
+        (struct guardian_head){GUARDIAN_MAGIC, GUARDIAN_VERSION, head != NULL ? head->op : 0,
+                               head != NULL ? head->number : 0};
     message.word = (int32_t)word;
     message.instance = g->instance;
     if (guarded != NULL) {

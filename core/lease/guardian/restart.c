@@ -205,15 +205,15 @@ static bool read_groups(struct guardian *g, int fd, int count)
             guardian_request_check(&saved.setup, sizeof saved.setup) != NULL) {
             return false;
         }
-        g->guarded[g->n_guarded++] = (struct guarded_group){
-            .setup = saved.setup,
-            .connection = saved.connection,
-            .state = (enum guardian_state)saved.state,
-            .until_ms = saved.until_ms,
-            .epoch = saved.epoch,
-            .fired_ms = saved.fired_ms,
-            .over_ms = saved.over_ms,
-            .again_ms = saved.again_ms};
+        g->guarded[g->n_guarded++] =
+            (struct guarded_group){.setup = saved.setup,
+                                   .connection = saved.connection,
+                                   .state = (enum guardian_state)saved.state,
+                                   .until_ms = saved.until_ms,
+                                   .epoch = saved.epoch,
+                                   .fired_ms = saved.fired_ms,
+                                   .over_ms = saved.over_ms,
+                                   .again_ms = saved.again_ms};
     }
     return true;
 }

@@ -305,10 +305,9 @@ void agree_read(struct lease_op *op, const struct kv_answer *answer)
     struct kv_value *offer = read_text(answer, OFFERED, site->keys, op->target);
 
     agree_fini(found);
-    *found = (struct lease_agreement){
-        .state = LEASE_AGREED,
-        .revision = answer->revision,
-        .target_offer = offer != NULL ? retained(offer) : NULL};
+    *found = (struct lease_agreement){.state = LEASE_AGREED,
+                                      .revision = answer->revision,
+                                      .target_offer = offer != NULL ? retained(offer) : NULL};
     for (int i = 0; i < site->claims.count; i++) {
         const struct kv_value *agreed = read_text(answer, AGREED, site->claims.claim[i].name, "");
 

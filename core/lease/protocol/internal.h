@@ -22,7 +22,7 @@ struct lease_claims {
     int count;
     struct lease_claim {
         char name[LEASE_CLAIM_MAX];
-    } * claim; /* owned */
+    } *claim; /* owned */
 };
 
 struct lease_site {

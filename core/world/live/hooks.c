@@ -178,8 +178,8 @@ static char *make_json(const struct hook *hook, const struct world_request *want
         const struct world_pair *fact = &wanted->u.hook.fact[i];
 
         for (c = 0; fact->name[c] != 0 && c + 1 < sizeof name; c++) {
-            name[c] =
-                (char)(fact->name[c] >= 'A' && fact->name[c] <= 'Z' ? fact->name[c] + 32 : fact->name[c]);
+            name[c] = (char)(fact->name[c] >= 'A' && fact->name[c] <= 'Z' ? fact->name[c] + 32
+                                                                          : fact->name[c]);
         }
         name[c] = 0;
         json_object_set_new(facts, name, text_json(fact->value != NULL ? fact->value : ""));

@@ -152,7 +152,7 @@ static uint16_t sum_of(const struct echo *echo)
         sum += word[i];
     }
     sum = (sum >> 16) + (sum & 0xffff);
-    return (uint16_t) ~(sum + (sum >> 16));
+    return (uint16_t)~(sum + (sum >> 16));
 }
 
 /* 0, or errno. */

@@ -62,9 +62,9 @@ static uint64_t mix_node(uint64_t hash, const struct sim *sim, int at)
     int i;
 
     hash = digest_mix(
-        hash,
-        (uint64_t)(node->on | node->hung << 1 | node->disk_hangs << 8 | node->locked << 9 | node->disk_full << 10) |
-            (uint64_t)node->share << 2);
+        hash, (uint64_t)(node->on | node->hung << 1 | node->disk_hangs << 8 | node->locked << 9 |
+                         node->disk_full << 10) |
+                  (uint64_t)node->share << 2);
     if (node->old.exists) {
         hash = digest_mix(hash, (uint64_t)node->old.up << 1 | node->old.serves);
     }
@@ -75,7 +75,9 @@ static uint64_t mix_node(uint64_t hash, const struct sim *sim, int at)
 
         things += digest_mix(
             digest_mix_text(2, thing->name),
-            (uint64_t)(thing->up | thing->hung << 1 | thing->crashed << 2 | thing->keeps_up << 3 | thing->keeps_down << 4 | thing->slow << 5 | thing->broken << 6 | thing->jammed << 7));
+            (uint64_t)(thing->up | thing->hung << 1 | thing->crashed << 2 | thing->keeps_up << 3 |
+                       thing->keeps_down << 4 | thing->slow << 5 | thing->broken << 6 |
+                       thing->jammed << 7));
     }
     return digest_mix(hash, things);
 }

@@ -123,11 +123,10 @@ static void lease_grant(struct sim *sim, const struct kv_call *call, int instanc
 
     now->lease = memory_resize(now->lease, (size_t)(now->n_leases + 1) * sizeof *lease);
     lease = &now->lease[now->n_leases++];
-    *lease = (struct store_lease){
-        .id = call->lease,
-        .ttl_ms = (call->ttl_ms + 999) / 1000 * 1000,
-        .instance = instance,
-        .machine = sim_machine(sim, sim->instance[instance].place)};
+    *lease = (struct store_lease){.id = call->lease,
+                                  .ttl_ms = (call->ttl_ms + 999) / 1000 * 1000,
+                                  .instance = instance,
+                                  .machine = sim_machine(sim, sim->instance[instance].place)};
     lease_lasts(sim, lease, sim->now_ms + lease->ttl_ms);
 }
 
