@@ -2,9 +2,6 @@
 add_executable(mailer mailer.c mailer_meter.c mailer_post.c mailer_count.c)
 target_link_libraries(mailer PRIVATE PkgConfig::CURL)
 
-# A mail service for set-ups.
-add_executable(mail_service mail_service.c)
-
 # A clock that is set wrong.
 add_library(step_clock MODULE step_clock.c)
 

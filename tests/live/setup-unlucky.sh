@@ -2,137 +2,105 @@
 # Ordinary bad luck around `baton migrate` and its undo on two real Linux servers: who starts the service in the wrong
 # moment, who has prepared the share by hand, who changes the configuration between the two, and disks, links and
 # folders as years have left them.
-#
-#   setup-unlucky.sh BUILD_DIRECTORY
-set -u
-export LC_ALL=C.UTF-8
-
-build=$(cd "$1" && pwd) || exit 2
-# shellcheck source=tests/able
-. "$(dirname "$0")/../able" namespaces postfix dovecot sshd jq ip rsync
-
-# shellcheck source=tests/live/lab
-. "$(dirname "$0")/lab"
-LAB_BUILD=$build
-# shellcheck source=tests/live/lab-baton
-. "$(dirname "$0")/lab-baton"
-# shellcheck source=tests/live/lab-smartermail
-. "$(dirname "$0")/lab-smartermail"
-# shellcheck source=tests/live/lab-setup
-. "$(dirname "$0")/lab-setup"
-trap 'lab_down' EXIT
-trap 'exit 130' INT TERM
-
-lab_up || die "the lab could not be made"
-for host in "${LAB_SERVERS[@]}"; do
-    install_systemctl "$host"
-done
-own=$LAB_DIR/server01/own/smartermail share=$LAB_DIR/share users="Domains/my domain.test/Users"
-anew() {
-    fresh
-    lab_baton_configure || die "no configuration could be written"
-}
-by_mail() { chown -R 5000:5000 "$@"; }
+# shellcheck source=tests/lab/lab
+. "$(dirname "$0")/../lab/lab"
+lab_enter systemd "$@"
+# shellcheck source=tests/lab/setup
+. "$LAB_HERE/setup"
+setup_up
 
 # ---- Started by hand while it is copied -------------------------------------------------------------
 
-anew
-install_rsync server01
-# It waits in the last pass only: when the service is stopped.
-sed -i 's,^echo \$\$ >.*,pgrep -x master >/dev/null || &\npgrep -x master >/dev/null \&\& exec /usr/bin/rsync "$@",' \
-    "$LAB_DIR/server01/etc/ssh/bin/rsync"
-ok "to the downtime" ends 1 migrate --yes
-hold_copies server01
-begin migrate --yes
-ok "the last copy is being made" wait_for 60 copy_waits server01
-lab_ssh server01 systemctl start smartermail.service
-echo accepted >"$own/$users/accepted.eml" && by_mail "$own/$users/accepted.eml"
-lab_ssh server01 systemctl stop smartermail.service
-let_copies_go server01
-ok "a mail comes meanwhile" begun_ends 1
-ok "it is not left behind" says "has changed since it was copied"
-ok "migrate" to_the_end migrate
-ok "it is on the share" test -e "$share/$users/accepted.eml"
+check "to the downtime" exits 1 migrate --yes
+hold_copies '! ss -Hltn sport 25 | grep -q .' # in the last pass only
+in_background migrate --yes
+check "the last copy is being made" wait_for 60 copy_waits
+lab_on server01 systemctl start smartermail
+echo accepted >"$mail/$users/accepted.eml" && give_to_mail "$mail/$users/accepted.eml"
+lab_on server01 systemctl stop smartermail
+release_copies
+check "a mail comes meanwhile" background_exits 1
+check "it is not left behind" printed "has changed since it was copied"
+check "migrate" to_the_end migrate
+check "it is on the share" test -e "$share/$users/accepted.eml"
 
-hold_copies server01
-begin migrate --undo --yes
-ok "all is being brought back" wait_for 60 copy_waits server01
-lab_ssh server01 systemctl start smartermail.service
-echo accepted >"$share/$users/later.eml" && by_mail "$share/$users/later.eml"
-let_copies_go server01
-ok "a mail comes meanwhile on the share" begun_ends 1
-ok "it is not left behind there" says "the service runs from the share again"
-ok "server01 serves" serves server01
-ok "taken back" ends 0 migrate --undo --yes
-ok "with that mail" test -e "$own/$users/later.eml"
+hold_copies
+in_background migrate --undo --yes
+check "all is being brought back" wait_for 60 copy_waits
+lab_on server01 systemctl start smartermail
+echo accepted >"$share/$users/later.eml" && give_to_mail "$share/$users/later.eml"
+release_copies
+check "a mail comes meanwhile on the share" background_exits 1
+check "it is not left behind there" printed "the service runs from the share again"
+check "server01 serves" serves server01
+check "taken back" exits 0 migrate --undo --yes
+check "with that mail" test -e "$mail/$users/later.eml"
 
 # ---- The share is gone when a beginning is taken back -------------------------------------------------------
 
-anew
-ok "to the downtime" ends 1 migrate --yes
+reset_servers
+check "to the downtime" exits 1 migrate --yes
 lab_on server01 umount -l "$LAB_SHARE"
-ok "taken back without the share" ends 1 migrate --undo --yes
-ok "it says so" says "Is the share mounted?"
-lab_on server01 mount --bind "$LAB_DIR/share" "$LAB_SHARE"
-ok "taken back with it" ends 0 migrate --undo --yes
-ok "nothing is left of it that stops the next migration" to_the_end migrate
+check "taken back without the share" exits 1 migrate --undo --yes
+check "it says so" printed "Is the share mounted?"
+mount_share server01
+check "taken back with it" exits 0 migrate --undo --yes
+check "nothing is left of it that stops the next migration" to_the_end migrate
 
 # ---- The configuration is another one when it is taken back ------------------------------------------------
 
-ok "migrate" to_the_end migrate
-sed -i 's/priority="1"/priority="X"/; s/priority="2"/priority="1"/; s/priority="X"/priority="2"/' "$LAB_DIR/monitor/baton.xml"
-ok "server02 is preferred by now: taken back" ends 1 migrate --undo --yes
-ok "nothing is touched" says "Set names and priorities as they were then"
-ok "server01 serves, as before" serves server01
-rm -r "$LAB_DIR/monitor/state"
-lab_baton_configure
-for _ in 1 2 3 4; do ends 1 migrate --yes >/dev/null; done
-ok "the monitor's state is lost: taken back" ends 1 migrate --undo --yes
-ok "it says that nothing is" says "so it has no record of what was done"
+check "migrate" to_the_end migrate
+sed -i 's/priority="1"/priority="X"/; s/priority="2"/priority="1"/; s/priority="X"/priority="2"/' "$config"
+check "server02 is preferred by now: taken back" exits 1 migrate --undo --yes
+check "nothing is touched" printed "Set names and priorities as they were then"
+check "server01 serves, as before" serves server01
+rm -r "$LAB_DIR/controller/state"
+lab_configure
+for _ in 1 2 3 4; do exits 1 migrate --yes >/dev/null; done
+check "the controller's state is lost: taken back" exits 1 migrate --undo --yes
+check "it says that nothing is" printed "so it has no record of what was done"
 
 # ---- The share was filled by hand some weeks before -----------------------------------------------------------
 
-anew
-mkdir "$own/Archive" && echo "archived, old" >"$own/Archive/1.grp" && echo queued >"$own/Spool/7.eml" && by_mail "$own"
+reset_servers
+mkdir "$mail/Archive" && echo "archived, old" >"$mail/Archive/1.grp" && echo queued >"$mail/Spool/7.eml" && give_to_mail "$mail"
 lab_on server01 rsync -a $MAIL/ $LAB_SHARE/
-rm -r "$own/Archive" "$own/Spool/7.eml"
-ok "a share that was filled by hand" ends 1 migrate --yes
-ok "mail that was sent since is not sent again" says "Before this migration there was mail in $LAB_SHARE/Spool"
+rm -r "$mail/Archive" "$mail/Spool/7.eml"
+check "a share that was filled by hand" exits 1 migrate --yes
+check "mail that was sent since is not sent again" printed "Before this migration there was mail in $LAB_SHARE/Spool"
 rm "$share/Spool/7.eml"
-mkdir "$own/Archive" && echo "archived, new" >"$own/Archive/1.grp" && by_mail "$own/Archive"
-ok "what the source has got since" to_the_end migrate
+mkdir "$mail/Archive" && echo "archived, new" >"$mail/Archive/1.grp" && give_to_mail "$mail/Archive"
+check "what the source has got since" to_the_end migrate
 echo "archived, newer" >"$share/Archive/1.grp"
-ok "taken back" ends 0 migrate --undo --yes
-ok "is its own, and comes back" grep -q newer "$own/Archive/1.grp"
+check "taken back" exits 0 migrate --undo --yes
+check "is its own, and comes back" grep -q newer "$mail/Archive/1.grp"
 
 # ---- A domain with a disk of its own ------------------------------------------------------------------------
 
-anew
-mkdir -p "$LAB_DIR/disk2" "$own/Domains/small.test" && echo mail >"$LAB_DIR/disk2/1.eml"
-by_mail "$LAB_DIR/disk2" "$own/Domains/small.test"
-lab_on server01 mount --bind "$LAB_DIR/disk2" "$MAIL/Domains/small.test"
-ok "to the downtime, with a domain on its own disk" ends 1 migrate --yes
+reset_servers
+mkdir -p "$own/disk2" "$mail/Domains/small.test" && echo mail >"$own/disk2/1.eml"
+give_to_mail "$own/disk2" "$mail/Domains/small.test"
+lab_on server01 mount --bind /srv/own/disk2 "$MAIL/Domains/small.test"
+check "to the downtime, with a domain on its own disk" exits 1 migrate --yes
 lab_on server01 umount -l "$MAIL/Domains/small.test"
-ok "which is not mounted then" ends 1 migrate --yes
-ok "it is named" says "Domains/small.test had a disk of its own at the last copy"
-ok "its mail stays on the share" test -e "$share/Domains/small.test/1.eml"
+check "which is not mounted then" exits 1 migrate --yes
+check "it is named" printed "Domains/small.test had a disk of its own at the last copy"
+check "its mail stays on the share" test -e "$share/Domains/small.test/1.eml"
 
 # ---- Links by their whole path, and folders with new names -----------------------------------------------------
 
-anew
-ln -s "$MAIL/Domains/my domain.test" "$own/Domains/old.test"
-ok "a link by its whole path" ends 1 migrate --yes
-ok "would lead from the share to the old disk" says "make it a relative link first"
-ln -sfn "my domain.test" "$own/Domains/old.test"
+reset_servers
+ln -s "$MAIL/Domains/my domain.test" "$mail/Domains/old.test"
+check "a link by its whole path" exits 1 migrate --yes
+check "would lead from the share to the old disk" printed "make it a relative link first"
+ln -sfn "my domain.test" "$mail/Domains/old.test"
 for user in alice carol; do
-    mkdir "$own/$users/$user" && echo "Dear $user, it is ${user}1" >"$own/$users/$user/1.eml"
-    touch -d "2026-01-01 12:00" "$own/$users/$user/1.eml"
+    mkdir "$mail/$users/$user" && echo "Dear $user, it is ${user}1" >"$mail/$users/$user/1.eml"
+    touch -d "2026-01-01 12:00" "$mail/$users/$user/1.eml"
 done
-by_mail "$own/$users"
-ok "to the downtime" ends 1 migrate --yes
-mv "$own/$users/alice" "$own/$users/t" && mv "$own/$users/carol" "$own/$users/alice" && mv "$own/$users/t" "$own/$users/carol"
-ok "two folders change their names" to_the_end migrate
-ok "and nobody reads the other's mail" diff -r "$own/$users" "$share/$users"
-
-echo "$passed passed, $failed failed"
-exit $((failed > 0))
+give_to_mail "$mail/$users"
+check "to the downtime" exits 1 migrate --yes
+mv "$mail/$users/alice" "$mail/$users/t" && mv "$mail/$users/carol" "$mail/$users/alice" && mv "$mail/$users/t" "$mail/$users/carol"
+check "two folders change their names" to_the_end migrate
+check "and nobody reads the other's mail" diff -r "$mail/$users" "$share/$users"
+guard_result server01
