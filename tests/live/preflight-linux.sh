@@ -10,7 +10,10 @@ LAB_GROUP_XML='<readiness every="8s"/><marks directory="/var/lib/marks"/>'
 configure() { lab_configure restarts=0 every=1 timeout=5 settle=1 failback=false look_deadline=6 "$@"; }
 restart_with() { smartermail_drop_in server01 "Environment=$*" && lab_on server01 systemctl restart smartermail; }
 with_config() { lab_baton "$1" $LAB_GROUP --config "$config" "${@:2}"; }
-hashes() { find "$LAB_DIR"/{share,disks/*/root/srv/own} -type f ! -name records -exec sha256sum {} + | sort; }
+hashes() {
+    find "$LAB_DIR/share" {"$(lab_disk server01)","$(lab_disk server02)"}/srv/own -type f ! -name records \
+        -exec sha256sum {} + | sort
+}
 look() {
     with_config preflight --json >"$LAB_DIR/result.json" 2>"$LAB_DIR/error"
     echo "ended with $?" >>"$LAB_DIR/error"

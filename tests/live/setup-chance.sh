@@ -34,7 +34,7 @@ fill_disk() { # SERVER MAILS
 prepare_round() { fill_disk server01 300 && fill_disk server02 0 && write_configurations; }
 
 # What the users of both servers did; smartermail-server describes the lines.
-diary() { sort -sn "$LAB_DIR"/disks/*/root/opt/diary | cut -d ' ' -f 2-; }
+diary() { sort -sn {"$(lab_disk server01)","$(lab_disk server02)"}/opt/diary | cut -d ' ' -f 2-; }
 
 # ---- Two people with Baton ----------------------------------------------------------------------------
 
