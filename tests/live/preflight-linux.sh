@@ -5,6 +5,7 @@
 . "$(dirname "$0")/../lab/lab"
 lab_enter systemd "$@"
 lab_up smartermail
+lab_each speed_up_logins
 config=$LAB_DIR/controller/baton.xml
 LAB_GROUP_XML='<readiness every="8s"/><marks directory="/var/lib/marks"/>'
 configure() { lab_configure restarts=0 every=1 timeout=5 settle=1 failback=false look_deadline=6 "$@"; }
@@ -116,12 +117,13 @@ configure unconfirmed=fence licence_until=2099-12-31
 (cd "$LAB_DIR" && lab_baton explore "$config" --faults 1 --seeds 5 >"$LAB_DIR/explored" 2>&1)
 require "batond starts" lab_start_batond
 ready() { lab_baton status $LAB_GROUP --json | jq -e ".groups[0].readiness | ($1)"; }
-check "server01 is adopted" wait_for 60 lab_is_active server01
+check "server01 is adopted" wait_for 60 lab_all_well server01
 check "each check is made" wait_for 60 ready '[.checks[].since] | all'
 check "only the drill is missing" ready '[.checks[] | select(.outcome != "ok") | .name] == ["drill"] and (.ok | not)'
 check "status has a line of it" grep -q "not known to be ready  .. of .. checks passed; a planned move was tried not long ago: no planned" \
     <(lab_baton status)
 check "a move there" lab_baton failover --wait
+check "server01 is ready again" wait_for 60 lab_all_well server02
 check "and back" lab_baton failback --wait
 check "was a drill: all is so" wait_for 60 ready '.ok'
 check "status says so" grep -qE "  ready  ([0-9]+) of \\1 checks passed$" <(lab_baton status)
