@@ -102,7 +102,7 @@ script(decisions/run BUILDS baton baton_situation COST 30)
 # ---- Real programs, and networks of their own ----
 
 add_custom_target(demo DEPENDS batond baton loopback_init)
-add_custom_target(lab DEPENDS programs mailer step_clock kill_at_write)
+add_custom_target(lab DEPENDS programs step_clock kill_at_write)
 if(TARGET windows_lab)
   add_dependencies(lab windows_lab)
 endif()

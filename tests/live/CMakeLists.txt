@@ -1,7 +1,3 @@
-# The client of the live lab: sends, measures, counts.
-add_executable(mailer mailer.c mailer_meter.c mailer_post.c mailer_count.c)
-target_link_libraries(mailer PRIVATE PkgConfig::CURL)
-
 # A clock that is set wrong.
 add_library(step_clock MODULE step_clock.c)
 
