@@ -129,7 +129,7 @@ foreach(name another-machine conf-d controllers fence-share journald late-order 
   script(live/${name}.sh ALL BUILDS lab COST 20)
 endforeach()
 script(live/failover.sh ALL BUILDS programs COST 30)
-foreach(name commands-change-at-a-restart groups-with-different-logins idle-client interface-is-renamed
+foreach(name commands-change-at-a-restart crash-loop groups-with-different-logins idle-client interface-is-renamed
         peer-stops-slower-than-its-lease peers-without-a-guardian pid-file-is-lost process-survives-its-unit
         restarted-outside-its-unit service-binds-the-address slow-start start-hangs start-outlives-its-deadline
         start-waits-in-the-queue target-stops-before-its-members)
