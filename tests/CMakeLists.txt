@@ -129,6 +129,11 @@ foreach(name another-machine conf-d controllers fence-share journald late-order 
   script(live/${name}.sh ALL BUILDS lab COST 20)
 endforeach()
 script(live/failover.sh ALL BUILDS programs COST 30)
+script(live/nfs-failover.sh ALL ALONE BUILDS programs COST 200)
+foreach(name nfs-cut-with-fence nfs-cut-without-fence nfs-late-write nfs-server-boots-last nfs-server-outage
+        nfs-stale-lock reboot-active slow-login)
+  script(live/${name}.sh LONG ALONE BUILDS programs)
+endforeach()
 foreach(name commands-change-at-a-restart crash-loop groups-with-different-logins idle-client interface-is-renamed
         peer-stops-slower-than-its-lease peers-without-a-guardian pid-file-is-lost process-survives-its-unit
         restarted-outside-its-unit service-binds-the-address slow-start start-hangs start-outlives-its-deadline
