@@ -251,6 +251,7 @@ START_TEST(a_node_without_sshd_is_unknown)
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_ptr_nonnull(strstr(a.detail, "ssh to server01 failed: "));
     ck_assert_ptr_nonnull(strstr(a.detail, "Connection refused"));
+    ck_assert_ptr_null(strstr(a.detail, "sshconnect.c"));
 }
 END_TEST
 

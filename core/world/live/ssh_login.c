@@ -98,10 +98,18 @@ static void parse_address(struct ssh_login *login, const char *text)
     }
 }
 
+/* With LogVerbose, a message begins with "file.c:function():line (pid=N): ". */
+static const char *skip_origin(const char *line)
+{
+    const char *origin = strstr(line, "():"), *end = strstr(line, "): ");
+
+    return origin != NULL && end != NULL && origin < end ? end + strlen("): ") : line;
+}
+
 static void parse_line(struct ssh_login *login, const char *line)
 {
     if (strncmp(line, "debug", strlen("debug")) != 0) {
-        add_error(login, line);
+        add_error(login, skip_origin(line));
         return;
     }
     for (size_t i = 0; i < sizeof progress / sizeof progress[0]; i++) {
