@@ -145,15 +145,9 @@ bool ssh_login_start(struct ssh_master *master, child_done_fn *done)
     struct ssh_login *login = &endpoint->login;
     char path[sizeof master->path + 16];
     const char *const bound[] = {SSH_SETPRIV, "--pdeathsig", "KILL", "--", NULL};
-    const char *const own[] = {
-        "-oLogVerbose=*:ssh_connect_direct():*,*:ssh_proxy_*connect():*,"
-        "*:kex_exchange_identification():*",
-        path,
-        "-M",
-        "-N",
-        "--",
-        endpoint->host,
-        NULL};
+    const char *const verbose = "-oLogVerbose=*:ssh_connect_direct():*,*:ssh_proxy_*connect():*,"
+                                "*:kex_exchange_identification():*";
+    const char *const own[] = {verbose, path, "-M", "-N", "--", endpoint->host, NULL};
     const char *const *parts[] = {bound, (const char *const *)endpoint->words.word, own};
     const char *words[SSH_WORDS_MAX + 16] = {NULL};
     struct child_setup setup = {
