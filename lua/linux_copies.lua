@@ -92,7 +92,7 @@ if [ ! -s "$kept/.baton-pair" ]; then
     [ -n "$(find "$from/." -mindepth 1 ! -path '*/.baton-*' -print -quit)" ] ||
         die "$from is empty. Is its disk mounted?"
     # One that is there stays: a target that has gone for a moment has one that matches.
-    [ -s "$from/.baton-pair" ] || { od -An -N16 -tx1 /dev/urandom | put "$from/.baton-pair" &&
+    [ -s "$from/.baton-pair" ] || { od -An -N16 -tx1 /dev/urandom 2>/dev/null | put "$from/.baton-pair" &&
         touch -d "@$(($(stat -c %Y "$from/.baton-pair") - 2))" "$from/.baton-pair"; } || exit 1
     put .baton-anew </dev/null && put .baton-pair <"$from/.baton-pair" || exit 1
 fi

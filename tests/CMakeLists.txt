@@ -135,7 +135,7 @@ foreach(name nfs-cut-with-fence nfs-cut-without-fence nfs-late-write nfs-server-
   script(live/${name}.sh LONG ALONE BUILDS programs)
 endforeach()
 foreach(name commands-change-at-a-restart crash-loop groups-with-different-logins idle-client interface-is-renamed
-        peer-stops-slower-than-its-lease peers-without-a-guardian pid-file-is-lost process-survives-its-unit
+        peer-stops-slower-than-its-lease peers-without-a-guardian postfix-master-dies pid-file-is-lost process-survives-its-unit
         restarted-outside-its-unit service-binds-the-address slow-start start-hangs start-outlives-its-deadline
         start-waits-in-the-queue target-stops-before-its-members)
   script(live/cases/${name}.sh LONG BUILDS programs COST 40)

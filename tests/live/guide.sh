@@ -89,7 +89,8 @@ takes_no_lies() {
         count=$((count + 1))
         printf '%s\n' '5 lie lie /opt' '5 aaaaaaaaaaaaaaaa lie /opt' '5 $(touch /opt/lie)' \
             'ip address add 10.99.0.1/32 dev lo' 'address add 10.99.0.1/32 dev lo' 'add 10.99.0.1/32 lo' |
-            by_key "$command" || return
+            by_key "$command" >"$LAB_DIR/answer" 2>&1
+        [ $? -ne 255 ] && ! grep "not in " "$LAB_DIR/answer" || return # it has run, with whichever result
     done 3< <(lab_on server01 sort -zu $list.said)
     [ $count -ge 2 ] && lab_on server01 test ! -e /opt/lie && ! lab_has_address server01 10.99.0.1
 }

@@ -44,6 +44,8 @@ void fixture_prepare(struct fixture *f)
     ck_assert_int_eq(mkdir(f->hooks, 0755), 0);
     f->config.state_directory = f->dir;
     f->config.hooks_directory = f->hooks;
+    /* Not baton-hooks, which exists where Baton is installed. */
+    f->config.hooks_user = geteuid() == 0 ? (char *)"root" : NULL;
     f->config.hooks_deadline_ms = 10000;
     f->config.log_to = CONFIG_LOG_STDERR;
     f->config.log_level = WORLD_ALERT;

@@ -139,6 +139,7 @@ static void start_world(void)
     chmod(path, 0755);
     config = (struct config){.state_directory = folder,
                              .hooks_directory = hooks,
+                             .hooks_user = geteuid() == 0 ? (char *)"root" : NULL,
                              .hooks_deadline_ms = WELL_MS,
                              .log_level = WORLD_ALERT,
                              .n_groups = 1,

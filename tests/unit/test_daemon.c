@@ -973,7 +973,7 @@ static void put_all_for(const char *user)
     ck_assert_int_eq(chmod(line, 0777), 0);
     snprintf(
         text, sizeof text,
-        "<baton><daemon user=\"%s\"/><state directory=\"%s/state\"/>"
+        "<baton><daemon user=\"%s\"/><hooks user=\"nobody\"/><state directory=\"%s/state\"/>"
         "<control socket=\"%s/run/control.sock\"/><log to=\"stderr\"/><lua directory=\"%s/lua\"/>"
         "<api enabled=\"no\"/><group name=\"mail\"><policy file=\"policy.lua\">"
         "<set name=\"up\" value=\"%s/up\"/><set name=\"beat\" value=\"%s/beat\"/></policy>"

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 static void hook(const char *event, const char *name, const char *text)
 {
@@ -19,17 +20,21 @@ static void hook(const char *event, const char *name, const char *text)
 
 static void up(void)
 {
+    char text[1024];
+
     cli_up();
     unsetenv("BATON_SOCKET");
     ck_assert_int_eq(mkdir(cli_path("hooks"), 0700), 0);
-    cli_put(
-        "baton.xml",
+    snprintf(
+        text, sizeof text,
         "<baton><state directory=\"state\"/><control socket=\"sock\"/><lua directory=\"" SOURCE_DIR
-        "/lua\"/><hooks directory=\"hooks\"/>\n<group name=\"mail\"><address "
+        "/lua\"/><hooks directory=\"hooks\"%s/>\n<group name=\"mail\"><address "
         "ip=\"10.9.0.100/24\"/><policy file=\"" SOURCE_DIR "/tests/unit/preflight.lua\"/>\n"
         "<node name=\"server01\" address=\"127.0.0.1\" priority=\"1\"><ssh port=\"1\"/></node>\n"
         "<node name=\"server02\" address=\"127.0.0.2\" priority=\"2\"><ssh port=\"1\"/></node>\n"
-        "</group></baton>\n");
+        "</group></baton>\n",
+        geteuid() == 0 ? " user=\"root\"" : "");
+    cli_put("baton.xml", text);
 }
 
 static void try(const char *words)

@@ -267,7 +267,7 @@ START_TEST(new_groups_are_shared_out_and_no_old_one_moves)
     n_groups = GROUPS / 2;
     begin_all();
     memcpy(before, instance[0].runs, sizeof before);
-    grant(0, (int)((bool *)memchr(before, true, GROUPS) - before), 2); /* under way meanwhile */
+    grant(0, (int)((bool *)memchr(before, 1, GROUPS) - before), 2); /* under way meanwhile */
     pool_grow(instance[0].pool, group, GROUPS);
     run_for(10000);
     pool_look(instance[1].pool, &state);

@@ -163,6 +163,7 @@ void restart_accept(struct guardian *g)
 {
     int groups;
 
+    /* cppcheck-suppress nullPointer ; the address of the peer is optional */
     g->successor = accept4(g->restart_listener, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
     if (g->successor < 0 || !guardian_trusts(g, g->successor)) {
         close_fd(&g->successor);

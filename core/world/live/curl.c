@@ -466,6 +466,14 @@ static bool has_answered(const struct curl_transfer *transfer)
     return first_byte_us > 0;
 }
 
+static bool is_http(const struct curl_transfer *transfer)
+{
+    const char *scheme = NULL;
+
+    curl_easy_getinfo(transfer->easy, CURLINFO_SCHEME, &scheme);
+    return scheme != NULL && strncasecmp(scheme, "http", strlen("http")) == 0;
+}
+
 static enum world_outcome transfer_judge(
     struct curl_transfer *transfer, CURLcode code, char *text, size_t size)
 {
@@ -496,7 +504,11 @@ static enum world_outcome transfer_judge(
     case CURLE_USE_SSL_FAILED:
         snprintf(text, size, "no STARTTLS: %.200s", words(transfer, code));
         return WORLD_FAIL;
-    case CURLE_WEIRD_SERVER_REPLY:
+    case CURLE_WEIRD_SERVER_REPLY: /* older versions say UNSUPPORTED_PROTOCOL for HTTP */
+        snprintf(
+            text, size, "%s%.200s", is_http(transfer) ? "the answer is not HTTP: " : "",
+            words(transfer, code));
+        return WORLD_FAIL;
     case CURLE_REMOTE_ACCESS_DENIED:
     case CURLE_LOGIN_DENIED:
     case CURLE_OPERATION_TIMEDOUT:
