@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <sys/wait.h>
@@ -769,6 +770,24 @@ START_TEST(a_refused_login_is_not_repeated_and_the_node_counts_as_alive)
 }
 END_TEST
 
+START_TEST(a_lack_of_descriptors_is_not_blamed_on_sshd)
+{
+    struct rlimit limit;
+
+    restart_sshd("LogLevel VERBOSE");
+    ask("exit 0", 20000);
+    ck_assert_int_eq(getrlimit(RLIMIT_NOFILE, &limit), 0);
+    setrlimit(RLIMIT_NOFILE, &(struct rlimit){0, limit.rlim_max});
+    ask("exit 0", 20000);
+    setrlimit(RLIMIT_NOFILE, &limit);
+    ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
+    ck_assert_str_eq(a.detail, "ssh to server01 failed: on the controller: Too many open files");
+    ask("exit 0", 20000);
+    ck_assert_msg(a.outcome == WORLD_OK, "%s", a.detail);
+    ck_assert_int_eq(count_in(sshd_read_log(&sshd), "Connection from"), 1);
+}
+END_TEST
+
 START_TEST(a_corrected_known_hosts_ends_the_pause)
 {
     fixture_file(&f, "known_hosts", 0600, "");
@@ -1059,6 +1078,7 @@ static Suite *suite(void)
     tcase_add_test(c, probes_and_commands_share_one_login);
     tcase_add_test(c, a_login_outlives_the_request_that_began_it);
     tcase_add_test(c, a_refused_login_is_not_repeated_and_the_node_counts_as_alive);
+    tcase_add_test(c, a_lack_of_descriptors_is_not_blamed_on_sshd);
     tcase_add_test(c, a_corrected_known_hosts_ends_the_pause);
     tcase_add_test(c, the_probe_waits_for_a_slow_sshd_and_not_for_a_dead_one);
     tcase_add_test(c, the_keepalive_channel_answers_client_alive_messages);

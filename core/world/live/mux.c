@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <event2/buffer.h>
 #include <event2/event.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -31,6 +32,7 @@ struct mux {
     int fd;
     struct evbuffer *heard;
     int code;
+    int error; /* 0, or the errno of a system call that failed on this machine */
     child_done_fn *done;
     void *arg;
 };
@@ -73,19 +75,21 @@ static void put_session(struct evbuffer *packet, const char *command)
         packet, "LANG=C.UTF-8"); /* as in spawn_environment; sent where ssh_config says so */
 }
 
-/* All that is asked, as one piece: the master hears all of it or ends the connection. */
+/* Sends the whole request, which fits into the socket's buffer. False: errno says why not. */
 static bool mux_ask(int fd, const char *command)
 {
     struct evbuffer *session = evbuffer_new(), *all = evbuffer_new();
-    size_t len;
-    bool ok;
+    bool ok = true;
 
     put_session(session, command);
     mux_put_hello(all);
     mux_put(all, (uint32_t)evbuffer_get_length(session));
     evbuffer_add_buffer(all, session);
-    len = evbuffer_get_length(all);
-    ok = send(fd, evbuffer_pullup(all, -1), len, MSG_NOSIGNAL) == (ssize_t)len;
+    while (ok && evbuffer_get_length(all) > 0) {
+        ssize_t sent = send(fd, evbuffer_pullup(all, -1), evbuffer_get_length(all), MSG_NOSIGNAL);
+
+        ok = sent > 0 && evbuffer_drain(all, (size_t)sent) == 0;
+    }
     evbuffer_free(session);
     evbuffer_free(all);
     return ok;
@@ -127,15 +131,28 @@ static void mux_free(struct mux *mux)
     free(mux);
 }
 
+/* Any other errno is this machine's own trouble, and says nothing about the master or sshd. */
+static bool means_master_is_gone(int error)
+{
+    return error == ENOENT || error == ECONNREFUSED || error == ECONNRESET || error == EPIPE;
+}
+
 /* The master has closed the connection: whatever the command said was written before. */
 static void over(struct mux *mux)
 {
     struct child_result result;
+    char text[160];
 
     event_del(mux->event);
     streams_drain(&mux->streams);
     mux_peek(mux, &result);
     result.code = mux->code;
+    if (mux->error != 0) {
+        snprintf(text, sizeof text, "on the controller: %s", strerror(mux->error));
+        result.code = SSH_FAILED;
+        result.err = text;
+        result.err_len = strlen(text);
+    }
     mux->done(mux->arg, &result);
     mux_free(mux);
 }
@@ -166,11 +183,14 @@ static void on_heard(evutil_socket_t fd, short what, void *arg)
 {
     struct mux *mux = arg;
     uint32_t packet[3]; /* type, number, and the exit code where it has one */
-    int got = evbuffer_read(mux->heard, fd, MUX_PACKET_MAX);
+    int got = mux->error == 0 ? evbuffer_read(mux->heard, fd, MUX_PACKET_MAX) : 0;
 
     (void)what;
     if (got < 0 && (errno == EAGAIN || errno == EINTR)) {
         return;
+    }
+    if (got < 0 && !means_master_is_gone(errno)) {
+        mux->error = errno;
     }
     while (mux_take(mux, packet)) {
         if (packet[0] == MUX_S_SESSION_OPENED) {
@@ -207,7 +227,7 @@ struct mux *mux_start(
     struct event_base *base, const char *socket_path, const char *command,
     const struct child_setup *setup)
 {
-    struct spawn_pipes pipes;
+    struct spawn_pipes pipes = {{-1, -1}, {-1, -1}, {-1, -1}};
     struct mux *mux;
     bool ok;
 
@@ -222,17 +242,19 @@ struct mux *mux_start(
     mux->fd = mux_connect(socket_path);
     mux->heard = evbuffer_new();
     mux->event = event_new(base, mux->fd, EV_READ | EV_PERSIST, on_heard, mux);
-    ok = mux->fd >= 0 && event_add(mux->event, NULL) == 0;
-    if (ok) {
-        ok = spawn_pipes_make(&pipes, setup->input_len > 0 ? NULL : "/dev/null") &&
-             streams_watch(&mux->streams, setup, &pipes) && mux_ask(mux->fd, command) &&
-             give_descriptor(mux->fd, pipes.in[0]) && give_descriptor(mux->fd, pipes.out[1]) &&
-             give_descriptor(mux->fd, pipes.err[1]); /* with the last one it runs */
-        spawn_pipes_close(&pipes);
-    }
-    if (!ok) {
+    ok = mux->fd >= 0 && event_add(mux->event, NULL) == 0 &&
+         spawn_pipes_make(&pipes, setup->input_len > 0 ? NULL : "/dev/null") &&
+         streams_watch(&mux->streams, setup, &pipes) && mux_ask(mux->fd, command) &&
+         give_descriptor(mux->fd, pipes.in[0]) && give_descriptor(mux->fd, pipes.out[1]) &&
+         give_descriptor(mux->fd, pipes.err[1]); /* with the last one it runs */
+    mux->error = ok ? 0 : errno != 0 ? errno : EIO;
+    spawn_pipes_close(&pipes);
+    if (means_master_is_gone(mux->error)) {
         mux_free(mux);
         return NULL;
+    }
+    if (!ok) {
+        event_active(mux->event, EV_READ, 0);
     }
     return mux;
 }

@@ -13,8 +13,8 @@ struct mux;
 #define MUX_COMMAND_MAX 131072
 
 /* `command` is a line for the node's shell. Of the setup are used: input, `talks`, limits, `done`,
- * `heard`. A session that is lost ends with the code 255, as ssh does. NULL where the master can't
- * be asked.
+ * `heard`. A session that is lost ends with the code 255, as ssh does. So does one for which
+ * a system call fails on this machine, with that error as its stderr. NULL if the master has ended.
  */
 struct mux *mux_start(
     struct event_base *base, const char *socket, const char *command,
