@@ -58,7 +58,10 @@ static void take_baton(struct controller *c, const struct store_snapshot *snapsh
     /* The lease of an earlier run may end before it is taken up. The first renewal would then prove
      * a new one, to which no baton is bound. */
     bool mine = snapshot->mine && c->keeper->lease.ours;
-    bool same = w->received && w->revision == snapshot->revision && w->mine == mine;
+    /* A store that was restored from a backup can have another grant at the same revision. */
+    bool same = w->received && w->revision == snapshot->revision && w->mine == mine &&
+                w->epoch == snapshot->epoch && w->holder == snapshot->holder &&
+                w->granted_at == snapshot->granted_at;
 
     w->received = true;
     w->revision = snapshot->revision;

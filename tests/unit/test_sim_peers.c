@@ -551,6 +551,27 @@ START_TEST(who_watches_hears_of_what_is_newer_and_of_nothing_else)
 }
 END_TEST
 
+START_TEST(a_watch_notices_a_restored_store_that_has_reached_the_same_revision)
+{
+    struct end *waits;
+    int64_t seen;
+
+    ok(renew(0));
+    ok(renew(2));
+    ok(publish(0, GROUP_NO));
+    ok(publish(2, GROUP_NO));
+    ok(acquire(0, 1));
+    ok(pass(0, 2, 2));
+    seen = snapshot(1)->snapshot.revision;
+    strike(SIM_ROLL_BACK_STORE, SIM_NOWHERE);
+    ok(publish(2, GROUP_UNSURE));
+    waits = watch(1, seen, 30000);
+    ok(come_to(waits));
+    ck_assert_int_eq(waits->snapshot.revision, seen);
+    ck_assert_int_eq(waits->snapshot.epoch, 1);
+}
+END_TEST
+
 START_TEST(who_watches_hears_of_a_lease_that_ran_out)
 {
     struct end *waits;
@@ -1320,6 +1341,7 @@ static Suite *suite(void)
     tcase_add_test(t, a_lease_runs_out_by_true_time_from_when_the_store_heard_of_it);
     tcase_add_test(t, a_new_daemon_takes_up_the_lease_of_the_baton);
     tcase_add_test(t, who_watches_hears_of_what_is_newer_and_of_nothing_else);
+    tcase_add_test(t, a_watch_notices_a_restored_store_that_has_reached_the_same_revision);
     tcase_add_test(t, who_watches_hears_of_a_lease_that_ran_out);
     tcase_add_test(t, who_watches_over_a_cut_link_hears_when_it_is_mended);
     tcase_add_test(t, what_was_asked_is_done_though_nobody_hears_of_it);

@@ -271,7 +271,7 @@ uint64_t lease_client_digest(
     uint64_t all = 0;
 
     hash = hash_mix(hash, names->lease(names->arg, memory->lease));
-    hash = hash_mix(hash, (uint64_t)memory->seen_keys << 2 | memory->known << 1 | memory->gone);
+    hash = hash_mix(hash, (uint64_t)memory->known << 1 | memory->gone);
     hash = hash_mix(hash, names->revision(names->arg, memory->member_revision));
     hash = hash_mix(hash, names->revision(names->arg, memory->seen_revision));
     for (int i = 0; i < client->site.n_nodes; i++) {

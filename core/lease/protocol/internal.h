@@ -44,7 +44,7 @@ struct lease_memory {
     bool known;    /* looked up once: the lease of an earlier run is taken up once only */
     bool gone;     /* the lease of the earlier run is gone, and nobody has been told yet */
     int64_t member_revision, seen_revision;
-    int seen_keys;
+    uint64_t seen_hash;                  /* keys_hash at seen_revision */
     int64_t seen_lease[GROUP_NODES_MAX]; /* of the batond of each node; 0: none */
 };
 
@@ -71,9 +71,8 @@ enum lease_next lease_end(
 /* All keys of a group at one revision. */
 struct lease_view {
     int64_t term;
-    bool done; /* of a transaction: its conditions held. Then there are no keys */
-    int n_keys;
-    int64_t newest; /* highest revision of a key */
+    bool done;          /* of a transaction: its conditions held. Then there are no keys */
+    uint64_t keys_hash; /* of the names and revisions of all keys */
     int64_t baton_lease, forwarded_revision, answer_revision, pause_revision;
     uint64_t forwarded_nonce;
     char holder[GROUP_NAME_MAX]; /* the name in the baton */

@@ -182,13 +182,14 @@ static enum lease_next renew_heard(struct lease_op *op, const struct kv_answer *
 
 /* ---- Watch --------------------------------------------------------------------------------- */
 
-/* A key that was deleted has no revision any more: their number tells. */
+/* The highest revision does not show every change: a deleted key has none, and a store that was
+ * restored from a backup uses the same revisions again for other writes. */
 static bool is_new(const struct lease_op *op)
 {
     const struct lease_memory *memory = op->memory;
 
-    return op->view.newest > op->seen || op->view.snapshot.revision < op->seen ||
-           memory->seen_revision != op->seen || memory->seen_keys != op->view.n_keys;
+    return op->view.snapshot.revision < op->seen || memory->seen_revision != op->seen ||
+           memory->seen_hash != op->view.keys_hash;
 }
 
 static enum lease_next watch_heard(struct lease_op *op)
@@ -203,7 +204,7 @@ static enum lease_next watch_heard(struct lease_op *op)
         return go(op, LEASE_STAGE_ALL);
     }
     memory->seen_revision = snapshot->revision;
-    memory->seen_keys = op->view.n_keys;
+    memory->seen_hash = op->view.keys_hash;
     memcpy(memory->seen_lease, op->view.member_lease, sizeof memory->seen_lease);
     /* Before the first renewal of a run: the lease that it will take up. */
     snapshot->mine = memory->known ? memory->lease != 0 && op->view.baton_lease == memory->lease

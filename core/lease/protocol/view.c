@@ -162,8 +162,7 @@ void lease_view_read(
         const char *key = kv_below(pair->key, site->keys);
 
         if (key != NULL) {
-            view->n_keys++;
-            view->newest = pair->revision > view->newest ? pair->revision : view->newest;
+            view->keys_hash += hash_mix(text_hash(TEXT_HASH, key), (uint64_t)pair->revision);
         }
         if (key != NULL && values) {
             read_group_key(site, view, key, pair);
