@@ -413,6 +413,21 @@ static bool judge_service(const json_t *group, struct verdict *verdict)
     return true;
 }
 
+/* The status check misses a part of the service on the active node, before any probe has failed. */
+static bool judge_parts(const json_t *group, struct verdict *verdict)
+{
+    const json_t *holder = holder_of(group);
+
+    if (!is(group, "serves", "unsure") || !is(holder, "serving", "yes")) {
+        return false;
+    }
+    verdict->level = VERDICT_WARNING;
+    SAY(verdict->text, "Only a part of it runs on %s: %s.", text_of(holder, "name"),
+        text_of(holder, "serving_why"));
+    SAY(verdict->advice, "To see what Baton waits for: baton why %s", text_of(group, "name"));
+    return true;
+}
+
 static bool judge_guardian(const json_t *peers, struct verdict *verdict)
 {
     const char *error = text_of(json_object_get(peers, "guardian"), "error");
@@ -461,9 +476,9 @@ void verdict_judge(const json_t *group, struct verdict *verdict)
 {
     /* The worst first. */
     static bool (*const judges[])(const json_t *, struct verdict *) = {
-        judge_silence,  judge_hold,        judge_sight,         judge_start,
-        judge_move,     judge_service,     judge_store,         judge_pause,
-        judge_standbys, judge_maintenance, verdict_judge_risks,
+        judge_silence, judge_hold,     judge_sight,       judge_start,
+        judge_move,    judge_service,  judge_store,       judge_pause,
+        judge_parts,   judge_standbys, judge_maintenance, verdict_judge_risks,
     };
     size_t i = 0;
 

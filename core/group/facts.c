@@ -131,7 +131,9 @@ enum group_answer group_serves(const struct group *group)
             (n->state == FSM_FAILING_OVER || n->state == FSM_FAILING_BACK)) {
             own = GROUP_UNSURE; /* it has not started yet, and a probe of its disk passes anyway */
         }
-        if (own == GROUP_YES || (own == GROUP_UNSURE && !unseen)) {
+        if (own != GROUP_NO && n->serving == GROUP_YES && n->whole == GROUP_NO) {
+            own = GROUP_UNSURE; /* the missing part may be the address of the clients */
+        } else if (own == GROUP_YES || (own == GROUP_UNSURE && !unseen)) {
             return GROUP_YES;
         }
         all = own == GROUP_UNSURE ? GROUP_UNSURE : all;

@@ -208,7 +208,7 @@ static void completed(struct group *g, struct group_effects *fx, struct group_pl
         return;
     }
     g->node[target].must_stop = false;
-    g->node[target].part_ms = 0;                                   /* it is looked at anew */
+    node_counted(g, target, GROUP_UNSURE); /* the last count of its parts may be from half-way */
     if (kind == GROUP_PLAN_RESTORE || kind == GROUP_PLAN_REMEDY) { /* its probes say more */
         g->node[target].restore_owed = g->node[target].incomplete = false;
     }

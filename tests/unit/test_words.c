@@ -68,6 +68,9 @@ static const struct {
     {"'serves':'yes','holder':'a','nodes':[{'name':'a','state':'Degraded','holder':true,'serving':"
      "'yes','probes':[{'name':'announced','status':'fail','detail':'3A:28 has 10.0.0.9, too'}]}]",
      {"CRITICAL - mail runs on a. On a, the probe announced fails: 3A:28 has 10.0.0.9, too. No "}},
+    {"'serves':'unsure','holder':'a','nodes':[{'name':'a','state':'Active','holder':true,'serving':"
+     "'yes','serving_why':'10.0.0.9 is not on a'}]",
+     {"WARNING - mail may be DOWN. Only a part of it runs on a: 10.0.0.9 is not on a. To see"}},
     {UNSEEN("60001"),
      {"\n  can't see whether server02 serves: sudo: no tty\n", "WARNING",
       "A failover would wait for you: Baton can't see what runs on server02."}},
