@@ -39,8 +39,9 @@ for host in "${LAB_NODES[@]}"; do
     check "$host has the share" lab_on "$host" sh -c "${commands[1]}"
 done
 require "keys" monitor $page keys
-manual_example $page config floating-ip |
-    sed 's,\(<policy [^>]*\)/>,\1><set name="every" value="0.3"/><set name="restart_deadline" value="60"/></policy>,' |
+# The service on server01 is killed three times. By default, the second time within ten minutes moves it.
+settings=$(printf '<set name="%s" value="%s"/>' every 0.3 restart_deadline 60 restarts 3)
+manual_example $page config floating-ip | sed "s,\(<policy [^>]*\)/>,\1>$settings</policy>," |
     lab_write server03 /etc/baton/baton.xml
 require "check" monitor $page check
 misses_only_a_drill() { output_has "baton drill mail" && ! output_has "can't be reached"; }

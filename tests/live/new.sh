@@ -45,13 +45,15 @@ refuses() { state >"$LAB_DIR/before" && ends "$@" && wait_for 60 is_as_before; }
 serves() { wait_for 10 lab_served_by "$1" && ! lab_on "$2" systemctl is-active redis-server; } # and the other does not
 start_afresh() {
     lab_on server03 sh -c 'systemctl --quiet disable --now batond; rm -rf /etc/baton/* /var/lib/baton/*'
-    on_both lab_on sh -c "systemctl stop redis-server other; ip address flush to $LAB_FLOATING; : >~/.ssh/authorized_keys"
+    on_both lab_on sh -c "systemctl stop redis-server other; ip address flush to $LAB_FLOATING; : >~/.ssh/authorized_keys
+        rm -rf /var/lib/baton-marks"
+    lab_on client ip neighbour flush to "$LAB_FLOATING"
 }
 # Types each answer after its question; \003 is Ctrl-C.
 talk() { # CODE QUESTION ANSWER…
     expect -f - -- "${@:2}" >"$LAB_DIR/said" 2>&1 <<'END'
 set timeout 100
-spawn $env(LAB_DIR)/lab on server03 baton new
+spawn -ignore SIGINT $env(LAB_DIR)/lab on server03 env --default-signal=INT baton new
 foreach {question answer} $argv {
     expect -exact $question { send -- "$answer\r" } default { puts "not asked: $question"; exit 99 }
 }
@@ -100,7 +102,7 @@ check "... the unit is disabled" not lab_on server02 systemctl is-enabled redis-
 check "... the key has a line of its own" lab_on server02 sh -c 'grep "^restrict ssh-ed25519" ~/.ssh/authorized_keys'
 check "... Baton can move it" lab_baton failover redis-server --wait
 check "... server02 serves alone" serves server02 server01
-check "the same service again" refuses 1 "guards redis-server.service" again "${flags[@]}" --take-over --yes
+check "the same service again" refuses 1 "guards redis-server.service" again "${flags[@]}" --unit redis-server --take-over --yes
 
 on_both let_root_in yes
 second_group() {

@@ -73,7 +73,7 @@ ok "both have the same failoverConfig.xml" is \
 ok "with what was in it" is 'local f = at(P .. "\\failoverConfig.xml") return f:find("<!-- as installed -->\r\n", 1, true)
     and f:find("<IsEnabled>True</IsEnabled>\r\n", 1, true)
     and f:find("<SharedSystemFilesPath>" .. S .. "\\Service</SharedSystemFilesPath>", 1, true)
-    and f:find("<FailoverIPAddress>10.9.0.100</FailoverIPAddress>", 1, true) and true' true
+    and f:find("<FailoverIPAddress>127.0.0.100</FailoverIPAddress>", 1, true) and true' true
 
 changed() { diff "$work/before.hosts" <(lua 'return all("hosts")') | sed -n 's/^[<>] \(server0[12] C:.*\) [0-9]* [0-9A-F]* *$/\1/p' | sort -u; }
 ok "nothing else of theirs was changed: it is what the dry run said" diff <(changed | grep -v 'SmarterMail\\[DS][^e]') - <<END
@@ -85,12 +85,12 @@ END
 ok "the licence is there: server01 is started again" ends 1 migrate --yes
 ok "server01 serves" serves server01
 ok "server02 is stopped" stopped server02
-change 'lab.server01.ports = { { address = "10.9.0.100", port = 25 }, { address = "0.0.0.0", port = 143 } }
+change 'lab.server01.ports = { { address = "127.0.0.100", port = 25 }, { address = "0.0.0.0", port = 143 } }
     lab.server02.bindings = { "*:80:" }'
 ok "then the licence there, and the ports" ends 1 migrate --yes
 ok "bound to another address: not done" says "bound to another address: 0.0.0.0:143"
 change 'lab.server01.ports = {} for i, port in ipairs { 25, 587, 143, 110 } do
-    lab.server01.ports[i] = { address = "10.9.0.100", port = port } end'
+    lab.server01.ports[i] = { address = "127.0.0.100", port = port } end'
 ok "then the IIS bindings" ends 1 migrate --yes
 ok "of which one is not so" says "server02: bound to *:80:"
 change 'lab.server02.bindings = nil

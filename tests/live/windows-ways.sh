@@ -125,7 +125,7 @@ ok "a failback" ask failback mail --wait
 ok "server01 serves" is 'return lab.serving()' server01
 ok "server02 is a standby" wait_for 40 state_is server01 "Active Standby"
 ok "a drill" ask drill mail --wait
-ok "the policy is explored" baton explore "$work/baton.xml" --faults 1
+ok "the policy is explored" baton explore "$work/baton.xml" --faults 1 --seeds 5
 ok "preflight is green" baton preflight --config "$work/baton.xml"
 cp "$work/said" "$work/preflight"
 ok "and says how it got in" grep -q "server02: by $how" "$work/preflight"

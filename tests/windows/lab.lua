@@ -29,7 +29,7 @@ function lab.add_host(name)
     local host = {
         name = name, faults = {}, files = {}, directories = {}, clock = 0, processes = {}, registry = {},
         nlb = { state = priority == 1 and "Started" or "Stopped", initial = "Stopped", priority = priority,
-            interface = "WAN", mode = "MULTICAST", address = "10.9.0.100", rule = "Single",
+            interface = "WAN", mode = "MULTICAST", address = "127.0.0.100", rule = "Single",
             name = other and name .. ".example.org" or name }, -- one as it was typed, one as it was found
         pools = { SmarterMail = priority == 1 and "Started" or "Stopped" },
         services = { MailService = { status = priority == 1 and "Running" or "Stopped", start = "Manual",

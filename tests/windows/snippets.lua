@@ -135,7 +135,7 @@ local list = io.popen("grep -lE 'require \"(powershell|both)\"' " .. minihost.ro
 for file in list:lines() do
     local name = file:match "([^/]*)%.lua$"
     local make = made[name] or error(file .. " sends PowerShell and tests/windows/snippets.lua does not know it")
-    local host = minihost.new { group = { floating = "10.9.0.100/24", share = HOSTILE, gateway = HOSTILE },
+    local host = minihost.new { group = { floating = "127.0.0.100/24", share = HOSTILE, gateway = HOSTILE },
         answer = function() return ANSWERS[name] or { code = 1 } end }
     local powershell = host.require "powershell"
     local request = powershell.request
