@@ -51,6 +51,12 @@ static int endpoint_of(const struct attempt *attempt)
     return (int)(attempt - attempt->call->attempt);
 }
 
+/* etcd answers a keepalive and most questions about itself without checking the token. */
+static bool needs_token(const struct store_call *call)
+{
+    return strncmp(call->path, "/kv/", strlen("/kv/")) == 0;
+}
+
 static void wait(struct store_call *call, int64_t ms)
 {
     struct timeval pause = {ms / 1000, ms % 1000 * 1000};
@@ -141,7 +147,9 @@ static void hear_call(
 {
     struct store *store = attempt->call->store;
 
-    store->unanswered_us = 0;
+    if (needs_token(attempt->call)) {
+        store->unanswered_us = 0;
+    }
     switch (meaning) {
     case ETCD_GOOD:
     case ETCD_NO_LEASE:
@@ -364,9 +372,11 @@ struct store_call *store_call_start(
 {
     struct store_call *call = calloc(1, sizeof *call);
 
-    doubt_token(store);
     call->store = store;
     call->path = path;
+    if (needs_token(call)) {
+        doubt_token(store);
+    }
     call->body = body;
     call->done = done;
     call->arg = arg;
