@@ -104,7 +104,7 @@ endfunction()
 # unit_test(name ARGUMENT…): a program that is run as a test of its own. A run of all tests has it with
 # sanitizers only, but for those in `also_released`, which do less with them: what is tagged "wide" is
 # left out, and of what is tried by chance one in ONE_IN.
-set(also_released test_daemon test_explore test_explore_command test_guardian test_policy_match
+set(also_released test_daemon test_explore test_explore_command test_guardian test_idle test_policy_match
     test_rewrite_bad)
 function(unit_test name)
   declare_test(${name} ${name} ${ARGN})

@@ -138,7 +138,7 @@ foreach(name commands-change-at-a-restart crash-loop groups-with-different-login
         start-waits-in-the-queue target-stops-before-its-members)
   script(live/cases/${name}.sh LONG BUILDS programs COST 40)
 endforeach()
-script(live/unit-restarts.sh LONG BUILDS programs COST 50)
+script(live/unit-restarts.sh LONG ALONE BUILDS programs COST 50)
 script(live/idle.sh LONG BUILDS programs COST 60)
 script(live/idle-controller.sh LONG BUILDS programs COST 40)
 script(live/several-addresses.sh ALL BUILDS programs COST 40)

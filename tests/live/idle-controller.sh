@@ -8,12 +8,14 @@ lab_guard "${LAB_QUICK[@]}"
 
 has_settled() { lab_status 'all(.nodes[].probes[]; .resting or .status == "ok") and all(.readiness.checks[]; .since)'; }
 share_probes='first(.nodes[0].probes[] | select(.name == "share")).run'
+# A spare ssh connection of the start is closed after a minute. A new login would still show in the journal.
 footprint() {
     local host
     lab_log
     for host in "${LAB_SERVERS[@]}"; do
-        lab_on "$host" journalctl --quiet -o short-precise | grep -v ' sudo\['
-        lab_on "$host" sh -c 'find /run /tmp /home /var/lib/baton* -xdev -type f ! -path "/run/log/*" -printf "%p %s\n"' | sort
+        lab_on "$host" journalctl --quiet -o short-precise | grep -vE ' sudo\[|session closed|logged out|Removed session|scope: '
+        lab_on "$host" sh -c 'find /run /tmp /home /var/lib/baton* -xdev -type f -printf "%p %s\n"' |
+            grep -vE '^/run/(log/|systemd/(sessions/|users/|transient/session-))' | sort
     done
 }
 has_no_probe_file() { [ -z "$(lab_on server01 find "$LAB_SHARE" -name '.baton-??????')" ]; }

@@ -430,6 +430,22 @@ START_TEST(a_node_with_another_configuration_refuses_to_take_a_free_baton)
 }
 END_TEST
 
+START_TEST(a_target_in_maintenance_or_with_another_configuration_does_not_agree)
+{
+    struct group_event event = {.kind = GROUP_EV_PROVEN};
+
+    normal("");
+    ck_assert_int_eq(order(1, GROUP_CMD_MAINTENANCE, 1), BATON_OK);
+    ck_assert_int_eq(group_can_take_over(group_of(1), &error), GROUP_NO);
+    ck_assert_ptr_nonnull(strstr(error.text, "a test"));
+    event.u.proven.stop_at_ms = group_of(1)->peers->lease_ms;
+    event.u.proven.difference = "its configuration differs";
+    feed(1, event);
+    ck_assert_int_eq(group_can_take_over(group_of(1), &error), GROUP_NO);
+    ck_assert_str_eq(error.text, event.u.proven.difference);
+}
+END_TEST
+
 START_TEST(a_node_that_is_still_starting_is_not_said_to_serve)
 {
     static struct group group;
@@ -772,6 +788,7 @@ int main(void)
     tcase_add_test(tc, a_group_that_no_store_can_serve_is_refused);
     tcase_add_test(tc, a_node_with_another_configuration_is_not_fit_and_says_why);
     tcase_add_test(tc, a_node_with_another_configuration_refuses_to_take_a_free_baton);
+    tcase_add_test(tc, a_target_in_maintenance_or_with_another_configuration_does_not_agree);
     tcase_add_test(tc, a_node_that_is_still_starting_is_not_said_to_serve);
     tcase_add_test(tc, what_another_baton_says_of_its_probes_is_shown);
     tcase_add_test(tc, who_lost_it_and_was_stopped_consents_to_the_next_one);

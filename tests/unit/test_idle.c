@@ -8,7 +8,7 @@
 #include <string.h>
 
 #define SETTLED_MS (INT64_C(10) * 60000)
-#define IDLE_MS    (INT64_C(30) * 60000)
+#define IDLE_MS    (INT64_C(30) * 60000 / ONE_IN)
 
 static const char *const configs[] = {"peers-two", "controllers"};
 
