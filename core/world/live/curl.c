@@ -458,20 +458,12 @@ bool curl_transfer_is_connected(const struct curl_transfer *transfer)
 }
 
 /* Has the server said anything? */
-static bool has_answered(const struct curl_transfer *transfer)
+static bool request_was_sent(const struct curl_transfer *transfer)
 {
-    curl_off_t first_byte_us = 0;
+    long bytes = 0;
 
-    curl_easy_getinfo(transfer->easy, CURLINFO_STARTTRANSFER_TIME_T, &first_byte_us);
-    return first_byte_us > 0;
-}
-
-static bool is_http(const struct curl_transfer *transfer)
-{
-    const char *scheme = NULL;
-
-    curl_easy_getinfo(transfer->easy, CURLINFO_SCHEME, &scheme);
-    return scheme != NULL && strncasecmp(scheme, "http", strlen("http")) == 0;
+    curl_easy_getinfo(transfer->easy, CURLINFO_REQUEST_SIZE, &bytes);
+    return bytes > 0;
 }
 
 static enum world_outcome transfer_judge(
@@ -504,11 +496,7 @@ static enum world_outcome transfer_judge(
     case CURLE_USE_SSL_FAILED:
         snprintf(text, size, "no STARTTLS: %.200s", words(transfer, code));
         return WORLD_FAIL;
-    case CURLE_WEIRD_SERVER_REPLY: /* older versions say UNSUPPORTED_PROTOCOL for HTTP */
-        snprintf(
-            text, size, "%s%.200s", is_http(transfer) ? "the answer is not HTTP: " : "",
-            words(transfer, code));
-        return WORLD_FAIL;
+    case CURLE_WEIRD_SERVER_REPLY:
     case CURLE_REMOTE_ACCESS_DENIED:
     case CURLE_LOGIN_DENIED:
     case CURLE_OPERATION_TIMEDOUT:
@@ -523,7 +511,7 @@ static enum world_outcome transfer_judge(
 #if LIBCURL_VERSION_NUM >= 0x080600
     case CURLE_TOO_LARGE: /* a header; older ones call that a lack of memory */
 #endif
-        if (has_answered(transfer)) {
+        if (request_was_sent(transfer)) {
             snprintf(text, size, "the answer is not HTTP: %.200s", words(transfer, code));
             return WORLD_FAIL;
         }
