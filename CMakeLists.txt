@@ -142,7 +142,7 @@ endfunction()
 
 # What may see what: base ← fsm ← group ← policy ← controller ← the rest. The first five
 # link nothing but libc and Lua, so an I/O library in them does not even link.
-foreach(part base rights fsm group lease lease/protocol lease/etcd lease/guardian wsman rewrite policy controller tls world pool process runner world/sim world/shadow world/live scenario explore replay journal config
+foreach(part base rights fsm group lease lease/protocol lease/etcd lease/guardian wsman rewrite policy controller tls world pool process runner world/sim world/shadow world/live scenario explore journal config
              control daemon)
   add_subdirectory(core/${part})
 endforeach()

@@ -163,7 +163,7 @@ function shared_folder.is_signed(node, share)
         return nil, "can't say: " .. remote.complaint(result)
     end
     local whose = result.out:match "^%S*"
-    if whose ~= mine:match "^%S*" and whose ~= mine:match "^[^:]*" then -- an older version wrote the machine only
+    if whose ~= mine:match "^%S*" then
         return nil, ("%s is migrating data to %s, since %s. If that has ended, remove %s there to take over"):format(
             result.out:match "^%S* ([^,\r\n]*)" or "somebody else", share,
             result.out:match ", ([^,\r\n]*)" or "some time", SIGN), true

@@ -54,8 +54,6 @@ local set = settings.read {
     fail_after      = settings.number(0, 0), -- fail over when the holder is unfit this long
     failback        = true,
     failback_after  = settings.number(600, 0), -- fail back when the preferred server is fit this long
-    max_moves       = settings.optional "number", -- obsolete: no effect
-    window          = settings.optional "number", -- obsolete: no effect
     settle          = settings.number(10, 0),
     deadline        = settings.number(30, 0.1), -- for one step of a move
     look_deadline   = settings.number(5, 0.1),
@@ -235,8 +233,6 @@ return policy {
     -- Among peers a holder whose disk is full can't record a move. It steps down only if it does not serve.
     own           = group.peers and probes.disk and { "disk", table.unpack(own) } or own,
     unconfirmed   = set.unconfirmed,
-    max_moves     = set.max_moves,
-    window        = set.window,
     settle        = set.settle,
     look_deadline = set.look_deadline,
 }

@@ -48,8 +48,6 @@ local set = settings.read {
     fail_after       = settings.number(0, 0), -- fail over when the holder is unfit this long
     failback         = true,
     failback_after   = settings.number(600, 0), -- fail back when the preferred server is fit this long
-    max_moves        = settings.optional "number", -- obsolete: no effect
-    window           = settings.optional "number", -- obsolete: no effect
     settle           = settings.number(10, 0),
     deadline         = settings.number(10, 0.1), -- for one step of a move
     look_deadline    = settings.number(5, 0.1),
@@ -238,8 +236,6 @@ return policy {
     controls      = { "standby", "postfix_config", "dovecot_config", "smtp_port", "imap_port" },
     own           = { "smtp", "imap" },
     unconfirmed   = set.unconfirmed,
-    max_moves     = set.max_moves,
-    window        = set.window,
     settle        = set.settle,
     look_deadline = set.look_deadline,
 }

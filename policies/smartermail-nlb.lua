@@ -79,8 +79,6 @@ local set = settings.read {
     fail_after       = settings.number(0, 0), -- fail over when the holder is unfit this long
     failback         = true,
     failback_after   = settings.number(600, 0), -- fail back when the preferred server is fit this long
-    max_moves        = settings.optional "number", -- obsolete: no effect
-    window           = settings.optional "number", -- obsolete: no effect
     settle           = settings.number(15, 0),
     deadline         = settings.number(60, 0.1), -- for a start or stop of the service
     nlb_deadline     = settings.number(30, 0.1), -- for a start or stop of the NLB node
@@ -316,8 +314,6 @@ return policy {
     controls      = { "interface", "service", "pool" },
     own           = own,
     unconfirmed   = set.unconfirmed,
-    max_moves     = set.max_moves,
-    window        = set.window,
     settle        = set.settle,
     look_deadline = set.look_deadline,
 

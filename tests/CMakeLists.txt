@@ -108,7 +108,7 @@ if(TARGET windows_lab)
 endif()
 foreach(name alerts api dovecot-status fence-ipmi full-disk hooks many-groups monitoring
         rewrite-file secrets smartermail-nlb stands-still two-controllers windows-client
-        upgrade windows-snippets)
+        windows-snippets)
   script(live/${name}.sh ALL SANITIZED BUILDS lab COST 20)
 endforeach()
 script(live/setup-breaks.sh ALL SANITIZED NICE BUILDS programs COST 150)

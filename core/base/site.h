@@ -1,5 +1,5 @@
-/* A group and its nodes, as the configuration describes them. Policy, group, controller, pool,
- * simulator and replay all borrow this one description; its strings must outlive them. */
+/* A group and its nodes, as the configuration describes them. Policy, group, controller, pool and
+ * simulator all borrow this one description; its strings must outlive them. */
 #ifndef BATON_BASE_SITE_H
 #define BATON_BASE_SITE_H
 

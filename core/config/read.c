@@ -202,11 +202,10 @@ static void read_address(const struct reader *r, const xmlNode *node, struct con
     free(interface);
 }
 
-/* Policies compare addresses with what the servers print, which is the short spelling. A single
- * address stays as it is written: peers of an older version compare that text. */
+/* Policies compare addresses with what the servers print, which is the short spelling. */
 static void finish_addresses(struct config_group *group)
 {
-    for (int i = 0; group->n_addresses > 1 && i < group->n_addresses; i++) {
+    for (int i = 0; i < group->n_addresses; i++) {
         if (group->address[i].ip != NULL) {
             take_replace(&group->address[i].ip, value_canonical(group->address[i].ip));
         }

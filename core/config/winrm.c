@@ -39,9 +39,7 @@ static void check_auth(const struct reader *r, const struct config_node *node, c
 {
     const char *wrong = NULL;
 
-    if (node->winrm.auth == CONFIG_BASIC && node->winrm.scheme == CONFIG_HTTP) {
-        wrong = "auth=\"basic\" would send the password over http for all to read: use https";
-    } else if (node->winrm.auth == CONFIG_BASIC && node->winrm.secret == NULL) {
+    if (node->winrm.auth == CONFIG_BASIC && node->winrm.secret == NULL) {
         wrong = "auth=\"basic\" needs password=\"…\", the name of a <secret>";
     } else if (node->winrm.auth == CONFIG_BASIC && node->winrm.keytab != NULL) {
         wrong = "a keytab is for auth=\"negotiate\"";
@@ -49,10 +47,6 @@ static void check_auth(const struct reader *r, const struct config_node *node, c
         node->winrm.auth == CONFIG_NEGOTIATE &&
         (node->winrm.secret == NULL) == (node->winrm.keytab == NULL)) {
         wrong = "auth=\"negotiate\" needs one of password=\"…\" (a <secret>) and keytab=\"…\"";
-    } else if (
-        node->winrm.scheme == CONFIG_HTTP &&
-        (node->winrm.ca_file != NULL || node->winrm.fingerprint != NULL)) {
-        wrong = "with allow-plain=\"yes\" there is no certificate: remove ca and fingerprint";
     } else if (node->winrm.ca_file != NULL && node->winrm.fingerprint != NULL) {
         wrong = "ca and fingerprint both say whom to trust: keep one";
     }
@@ -63,15 +57,10 @@ static void check_auth(const struct reader *r, const struct config_node *node, c
     }
 }
 
-/* allow-plain is of versions that could not encrypt over http; it only chooses the scheme now. */
-static enum config_winrm_scheme scheme_of(const xmlNode *element, const struct config_node *node)
+static enum config_winrm_scheme scheme_of(const struct config_node *node)
 {
-    if (take_flag(element, "allow-plain", false)) {
-        return CONFIG_HTTP;
-    }
-    if (!take_flag(element, "allow-plain", true) || node->winrm.auth == CONFIG_BASIC ||
-        node->winrm.ca_file != NULL || node->winrm.fingerprint != NULL ||
-        node->winrm.port == CONFIG_WINRM_HTTPS_PORT) {
+    if (node->winrm.auth == CONFIG_BASIC || node->winrm.ca_file != NULL ||
+        node->winrm.fingerprint != NULL || node->winrm.port == CONFIG_WINRM_HTTPS_PORT) {
         return CONFIG_HTTPS;
     }
     return CONFIG_EITHER;
@@ -82,7 +71,7 @@ int winrm_port(const struct config_node *node)
     if (node->winrm.port != 0 || node->winrm.scheme == CONFIG_EITHER) {
         return node->winrm.port;
     }
-    return node->winrm.scheme == CONFIG_HTTP ? CONFIG_WINRM_HTTP_PORT : CONFIG_WINRM_HTTPS_PORT;
+    return CONFIG_WINRM_HTTPS_PORT;
 }
 
 void winrm_read(const struct reader *r, const xmlNode *node, struct config_node *to)
@@ -98,7 +87,7 @@ void winrm_read(const struct reader *r, const xmlNode *node, struct config_node 
     to->winrm.port = (int)take_number(r, node, "port", 1, 65535, 0);
     take_replace(&to->winrm.ca_file, take_file(r, node, "ca", FILES_TRUSTED));
     take_replace(&to->winrm.fingerprint, take_fingerprint(r, node));
-    to->winrm.scheme = scheme_of(node, to);
+    to->winrm.scheme = scheme_of(to);
     take_replace(&to->winrm.host, take_by(r, node, "host", value_host));
     check_auth(r, to, to->name != NULL ? to->name : "?");
 }

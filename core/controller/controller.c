@@ -162,7 +162,6 @@ enum baton_err controller_new(
 
     *out = NULL;
     c->world = setup->world;
-    c->fed = setup->fed;
     c->delay_ms = setup->delay_ms;
     c->phase = setup->phase;
     c->news = setup->news;
@@ -175,7 +174,7 @@ enum baton_err controller_new(
     group.rules = &policy_table(setup->policy)->rules;
     group.memory = setup->memory;
     group.shadow = setup->shadow;
-    group.fencing_tokens = setup->fencing_tokens && !setup->fed;
+    group.fencing_tokens = setup->fencing_tokens;
     group.token = group.fencing_tokens ? c->world->ops->random(c->world) : 0;
     if (setup->peers && !setup->shadow) { /* a shadow takes no baton, and follows who serves */
         group.peers = true;

@@ -7,9 +7,8 @@
  * decides nothing: what is legal is the group's, what is wise the policy's. It knows no
  * libevent and no socket, so the daemon and the simulator run the same controller.
  *
- * What it sees it gives the world to keep: each observation of a probe, and under the name
- * CONTROLLER_SERVING what a look says, when that changes and once a minute. So a replay can
- * feed another controller with it.
+ * The journal gets each change of a probe and, under the name CONTROLLER_SERVING, of the status
+ * check. In between it gets one result of each probe every 10 s, for the charts of the web page.
  */
 #ifndef BATON_CONTROLLER_CONTROLLER_H
 #define BATON_CONTROLLER_CONTROLLER_H
@@ -22,7 +21,6 @@
 #include "world/world.h"
 
 #define CONTROLLER_SERVING "serving" /* no probe has this name: nodes have a field of it */
-#define CONTROLLER_SEEN_MS 60000     /* a look that says the same is kept so often */
 #define CONTROLLER_HOOK_MS 60000     /* for all hooks of a notice */
 
 struct controller;
@@ -43,7 +41,6 @@ struct controller_setup {
     struct policy *policy;      /* owned by the controller on success; its site has the nodes */
     struct world *world;        /* borrowed */
     bool shadow;                /* the group's, see group.h; the world must be a shadow too */
-    bool fed;                   /* makes no probe and no look: all is told it */
     bool fencing_tokens;      /* the nodes are to remember the last epoch (group/fencing_token.c) */
     bool peers;               /* a Baton on every node */
     int self;                 /* peers: the node of this Baton, which looks at no other */
@@ -168,7 +165,7 @@ void controller_alert(
 enum baton_err controller_reload(
     struct controller *controller, struct policy *policy, struct baton_error *error);
 
-/* For one that is fed: what was observed, now. A probe that rests on the node is left out. */
+/* The result of a probe, now. A probe that rests on the node is left out. */
 struct controller_observation {
     int node, probe;
     enum group_outcome outcome;
@@ -178,9 +175,6 @@ struct controller_observation {
 };
 void controller_observed(
     struct controller *controller, const struct controller_observation *observation);
-/* Tell it whether a node was seen serving. */
-void controller_looked(
-    struct controller *controller, int node, enum group_answer serving, const char *detail);
 
 const struct group *controller_group(const struct controller *controller);
 const struct policy *controller_policy(const struct controller *controller);

@@ -500,7 +500,7 @@ void drill_start(struct controller *c, const struct group_drills *kept)
 {
     c->drill.says.kept = *kept;
     c->drill.says.home = c->drill.says.away = GROUP_NOBODY;
-    if (drill_may_ever(c, NULL) == BATON_OK && !c->fed && (kept->at_ms != 0 || kept->open)) {
+    if (drill_may_ever(c, NULL) == BATON_OK && (kept->at_ms != 0 || kept->open)) {
         drill_arm(c, DRILL_LOOK_MS);
     }
 }

@@ -35,11 +35,12 @@
 #define CONTROLLER_LATER_MS    5  /* for so long a record that nobody waits for waits for others */
 #define CONTROLLER_HOOKS_MAX   64 /* notices whose hooks have not run yet */
 #define CONTROLLER_PENDING_MAX 16
-#define CONTROLLER_URGENT_MS   2    /* between two urgent questions */
-#define CONTROLLER_BEATS_KEPT  10   /* of so many answers to a heartbeat one is kept */
-#define CONTROLLER_STALL_MS    2000 /* a beat so late: this process stood still */
-#define CONTROLLER_LOOK        (-1) /* "probe" number of a look */
-#define CONTROLLER_REFUSED     400  /* codes of mail and HTTP from here on; no exit status */
+#define CONTROLLER_URGENT_MS   2     /* between two urgent questions */
+#define CONTROLLER_BEATS_KEPT  10    /* of so many answers to a heartbeat one is reported */
+#define CONTROLLER_SAMPLE_MS   10000 /* an unchanged result of a probe is journaled so often */
+#define CONTROLLER_STALL_MS    2000  /* a beat so late: this process stood still */
+#define CONTROLLER_LOOK        (-1)  /* "probe" number of a look */
+#define CONTROLLER_REFUSED     400   /* codes of mail and HTTP from here on; no exit status */
 
 /* One probe on one node, or the look at one node. */
 struct schedule_slot {
@@ -60,7 +61,6 @@ struct schedule_slot {
     bool wire_blind; /* the last tripwire could not be made, and the log says so */
     bool kept;       /* LOOK: one was kept before */
     enum group_outcome kept_outcome;
-    int64_t kept_ms;
 };
 
 /* The step of a plan that runs now. */
@@ -322,7 +322,6 @@ struct controller {
     struct lease_client *lease_client; /* among peers; `world` is its front then */
     struct policy *policy;
     struct world *world;
-    bool fed;
     int64_t delay_ms; /* until the first probes; 0 from then on */
     double phase;
     controller_news_fn *news;

@@ -19,7 +19,7 @@ static void check_again(void *arg, uint64_t request, const struct world_result *
 
 void ready_setup(struct controller *c, const struct controller_setup *setup)
 {
-    c->ready.every_ms = setup->fed ? 0 : setup->ready_every_ms;
+    c->ready.every_ms = setup->ready_every_ms;
     c->ready.drilled_ms = setup->drilled_ms;
     c->ready.fact = setup->fact;
     c->ready.fact_arg = setup->fact_arg;
@@ -298,7 +298,7 @@ void ready_stop(struct controller *c)
 
 void controller_ready_every(struct controller *controller, int64_t ready_every_ms)
 {
-    if (controller->ready.every_ms == ready_every_ms || controller->fed) {
+    if (controller->ready.every_ms == ready_every_ms) {
         return;
     }
     ready_stop(controller);

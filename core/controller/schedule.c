@@ -58,7 +58,7 @@ static void tell_change(
     controller_tell(c, &news);
 }
 
-/* The same answer ten times a second need not be kept and told each time. Who fails is. */
+/* The same answer ten times a second need not be told each time. Who fails is. */
 static bool is_tiresome(const struct controller *c, const struct controller_observation *seen)
 {
     const struct group_health *health = &c->group->node[seen->node].health[seen->probe];
@@ -76,11 +76,13 @@ void controller_observed(
     const struct group_health *health = &c->group->node[node].health[probe];
     enum group_outcome before = health->status;
     bool tiresome = is_tiresome(c, observation);
+    bool journaled = health->seen_ms == 0 || observation->outcome != health->last ||
+                     event.now_ms / CONTROLLER_SAMPLE_MS != health->seen_ms / CONTROLLER_SAMPLE_MS;
 
     if (group_probe_rests(c->group, node, probe)) {
         return; /* the node's role changed while it was asked */
     }
-    if (!tiresome) {
+    if (journaled) {
         c->world->ops->observe(
             c->world, c->group->name, c->group->node[node].name, c->group->rules.probe[probe].name,
             observation->outcome, observation->latency_us, observation->detail);
@@ -188,25 +190,16 @@ static void take_look(
     controller_settle(c);
 }
 
-void controller_looked(
-    struct controller *controller, int node, enum group_answer serving, const char *detail)
-{
-    take_look(controller, node, serving, 0, world_now_ms(controller->world), detail);
-}
-
-/* What the same look says every second need not be kept every second. */
+/* The journal gets only the changes of a status check. */
 static void keep_look(struct schedule_slot *slot, const struct policy_result *result)
 {
     struct controller *c = slot->controller;
-    int64_t now = world_now_ms(c->world);
 
-    if (slot->kept && slot->kept_outcome == result->outcome &&
-        now - slot->kept_ms < CONTROLLER_SEEN_MS) {
+    if (slot->kept && slot->kept_outcome == result->outcome) {
         return;
     }
     slot->kept = true;
     slot->kept_outcome = result->outcome;
-    slot->kept_ms = now;
     c->world->ops->observe(
         c->world, c->group->name, c->group->node[slot->node].name, CONTROLLER_SERVING,
         result->outcome, result->latency_us, result->detail);
@@ -453,9 +446,6 @@ void schedule_start(struct controller *c)
     int64_t now = world_now_ms(c->world) + c->delay_ms;
     int node, probe, i = 0;
 
-    if (c->fed) {
-        return;
-    }
     c->n_slots = (end - first) * (n_probes + 1);
     c->slot = memory_zeroed((size_t)c->n_slots, sizeof c->slot[0]);
     for (node = first; node < end; node++) {

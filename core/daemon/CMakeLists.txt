@@ -15,7 +15,7 @@ add_library(baton_expiry STATIC expiry.c etcd_health.c)
 target_link_libraries(baton_expiry PUBLIC baton_live baton_stage baton_control PRIVATE baton_tls)
 
 # What the process owes to systemd and to the machine's memory.
-add_library(baton_process STATIC notify.c trim.c)
+add_library(baton_process STATIC notify.c)
 
 add_library(baton_daemon STATIC daemon.c groups.c become.c batons.c shared.c trial.c reload.c reload_check.c check.c guarded.c)
 target_link_libraries(baton_daemon PUBLIC baton_loader baton_rehearse baton_process baton_rights baton_filter baton_control baton_controller baton_pool
@@ -40,7 +40,7 @@ add_dependencies(test_daemon batond)
 set(unit ${PROJECT_SOURCE_DIR}/tests/unit)
 baton_test(test_calls
            SOURCES ${unit}/story_daemon.c ${unit}/story.c ${unit}/bad_calls.c ${unit}/journal_bench.c
-           LIBS baton_stage baton_journal baton_replay PkgConfig::EVENT PkgConfig::SECCOMP WRAP _mark_point)
+           LIBS baton_stage baton_journal PkgConfig::EVENT PkgConfig::SECCOMP WRAP _mark_point)
 baton_test(test_calls_control
            SOURCES ${unit}/story_control.c ${unit}/story.c ${unit}/bad_calls.c
            LIBS sim_daemon PkgConfig::TLS PkgConfig::SECCOMP WRAP _mark_point)

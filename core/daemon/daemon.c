@@ -2,7 +2,6 @@
 #include "base/text.h"
 #include "daemon/internal.h"
 #include "daemon/notify.h"
-#include "daemon/trim.h"
 #include "world/shadow/shadow.h"
 
 #include <signal.h>
@@ -12,8 +11,6 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <time.h>
-
-static const struct timeval trim_after = {1, 0};
 
 /* ---- Configurations ------------------------------------------------------------------- */
 
@@ -104,25 +101,12 @@ static void on_hangup(evutil_socket_t signal, short what, void *arg)
     daemon_reload(arg, NULL, NULL);
 }
 
-static void on_trim(evutil_socket_t fd, short what, void *arg)
-{
-    (void)fd;
-    (void)what;
-    (void)arg;
-    trim_now();
-}
-
 static void on_watchdog(evutil_socket_t fd, short what, void *arg)
 {
     (void)fd;
     (void)what;
     (void)arg;
     notify_send("WATCHDOG=1");
-}
-
-void daemon_trim_soon(struct daemon *daemon)
-{
-    evtimer_add(daemon->trim, &trim_after);
 }
 
 static enum baton_err add_events(struct daemon *daemon, struct baton_error *error)
@@ -139,9 +123,7 @@ static enum baton_err add_events(struct daemon *daemon, struct baton_error *erro
             return baton_fail(error, BATON_IO, "can't listen for signal %d", number[i]);
         }
     }
-    daemon->trim = evtimer_new(daemon->base, on_trim, daemon);
     daemon->watchdog = event_new(daemon->base, -1, EV_PERSIST, on_watchdog, daemon);
-    daemon_trim_soon(daemon);
     if (watchdog_us > 0) {
         event_add(daemon->watchdog, &every);
     }
@@ -276,9 +258,6 @@ static void free_events(struct daemon *daemon)
         if (daemon->signal[i] != NULL) {
             event_free(daemon->signal[i]);
         }
-    }
-    if (daemon->trim != NULL) {
-        event_free(daemon->trim);
     }
     if (daemon->watchdog != NULL) {
         event_free(daemon->watchdog);

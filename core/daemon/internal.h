@@ -53,7 +53,7 @@ struct daemon {
     struct expiry *expiry;           /* of `config` */
     struct etcd_health *etcd_health; /* NULL: there is no etcd */
     struct event *signal[DAEMON_SIGNALS];
-    struct event *trim, *watchdog;
+    struct event *watchdog;
     struct trial *trial;
     int runner;           /* 0, or the connection to who runs hooks as another user */
     char unfiltered[160]; /* not empty: why filter_load has failed */
@@ -68,9 +68,6 @@ enum baton_err daemon_config_load(
 void daemon_log(
     struct daemon *daemon, enum world_level level, const char *group, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
-
-/* Give start-up memory back, some seconds from now. */
-void daemon_trim_soon(struct daemon *daemon);
 
 /* ---- groups.c --------------------------------------------------------------------------- */
 

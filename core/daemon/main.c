@@ -1,7 +1,6 @@
 /* batond: arguments, the process's own limits, and the way in. */
 #include "daemon/check.h"
 #include "daemon/daemon.h"
-#include "daemon/trim.h"
 
 #include <errno.h>
 #include <getopt.h>
@@ -44,7 +43,6 @@ static void prepare_process(void)
 {
     struct rlimit limit;
 
-    trim_start();
     umask(077);
     signal(SIGPIPE, SIG_IGN);
     if (getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur < DESCRIPTORS_MIN) {

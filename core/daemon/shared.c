@@ -53,7 +53,6 @@ static void on_took(void *arg, int group, bool known, struct group_memory *memor
             "not watched: %s; then start this controller again", error.text);
         return;
     }
-    daemon_trim_soon(shared->daemon);
 }
 
 static void on_lost(void *arg, int group, const char *why)

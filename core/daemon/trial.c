@@ -65,7 +65,6 @@ static void trial_end(struct trial *trial, const struct baton_error *failed, con
             daemon, WORLD_ALERT, NULL, "not reloaded, nothing has changed: %s", failed->text);
     }
     notify_send("READY=1");
-    daemon_trim_soon(daemon);
     trial_answer(&trial->now, failed, warnings);
     trial->now = trial->then;
     trial->then = NULL;

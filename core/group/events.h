@@ -237,7 +237,7 @@ enum group_record_kind {
 };
 
 /* Something that happened in a group. The journal, the log, hooks, metrics, those who follow a
- * move, the simulator's timeline and a replay all read this one shape. */
+ * move and the simulator's timeline all read this one shape. */
 struct group_record {
     int64_t seq; /* rises by one in each group; 0: it is not kept */
     enum group_record_kind kind;

@@ -230,7 +230,7 @@ int64_t maintenance_wake_ms(const struct group *g)
 
 /* ---- What others have kept ---- */
 
-/* A journal or a store can hold any number, and older versions kept none. */
+/* A journal or a store can hold any number. */
 static int64_t plausible_ms(int64_t wall_ms, int64_t otherwise_ms)
 {
     return wall_ms > 0 && wall_ms <= GROUP_NUMBER_MAX ? wall_ms : otherwise_ms;

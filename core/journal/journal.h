@@ -6,7 +6,7 @@
  * record, or 512) and not acknowledged. Records survive kill -9 at any instant.
  *
  * The state directory is locked (flock) for the life of the journal: a second controller
- * on it is refused. A journal written by a newer schema is refused, never altered. One that is
+ * on it is refused. A journal of another schema version is refused, never altered. One that is
  * deleted or replaced while it is open is made anew, with everything that was in it, before
  * anything else is written.
  */
@@ -100,38 +100,9 @@ json_t *journal_read(
 /* The kinds of rows that a query may name, from 0 on; NULL after the last. */
 const char *journal_kind(int i);
 
-/* All rows from a file, oldest first and one at a time, however many there are. Text is valid
- * during the call and NULL where a row has none. */
-struct journal_row {
-    int64_t id, wall_ms, latency_us;
-    bool observation;      /* `name` is the probe; else a record */
-    const char *kind;      /* of a record: group_record_name */
-    const char *plan_kind; /* group_plan_name */
-    const char *node, *name, *from, *to, *outcome, *text;
-};
-typedef bool journal_row_fn(void *arg, const struct journal_row *row); /* false: enough */
-
-/* Of `query` only group, times, `after_id` and `observations` are heeded. Blocks, and keeps what is
- * read from being taken out of the log of a running daemon meanwhile. BATON_OK also where `each`
- * had enough. */
-enum baton_err journal_walk(
-    const char *file, const struct journal_query *query, journal_row_fn *each, void *arg,
-    struct baton_error *error);
-
 /* When the last planned move of a group (a failback, or a move by an operator) ended well, as the
  * file says; 0: never. Read-only, one row by an index, without a daemon; blocks. */
 enum baton_err journal_last_drill(
     const char *file, const char *group, int64_t *wall_ms, struct baton_error *error);
-
-/* What there is in a file: a part for each probe on each node of each group, and one with
- * neither for the records of a group. Groups, nodes and probes come in the order of their
- * names. Blocks, and reads all. */
-struct journal_part {
-    const char *group, *node, *probe;
-    int64_t count, first_ms, last_ms; /* wall */
-};
-typedef void journal_part_fn(void *arg, const struct journal_part *part);
-enum baton_err journal_outline(
-    const char *file, journal_part_fn *each, void *arg, struct baton_error *error);
 
 #endif

@@ -36,17 +36,6 @@ static int64_t value_at(sqlite3_stmt *stmt, int column)
                                                             : sqlite3_column_int64(stmt, column);
 }
 
-/* Older versions kept the kind of a step only as the first word of its name. */
-static enum group_step_kind step_kind_of(const struct group_record *record)
-{
-    if (record->value[0] > 0) {
-        return (enum group_step_kind)(record->value[0] - 1);
-    }
-    return strncmp(record->name, "start", 5) == 0    ? GROUP_STEP_START
-           : strncmp(record->name, "remedy", 6) == 0 ? GROUP_STEP_REMEDY
-                                                     : GROUP_STEP_LOOK;
-}
-
 /* False where the row has numbers that were never given. */
 static bool read_record(sqlite3_stmt *stmt, const struct site *site, struct group_record *record)
 {
@@ -65,7 +54,8 @@ static bool read_record(sqlite3_stmt *stmt, const struct site *site, struct grou
     record->value[0] = value_at(stmt, 10);
     record->value[1] = value_at(stmt, 11);
     if (record->kind == GROUP_REC_STEP_BEGIN || record->kind == GROUP_REC_STEP_END) {
-        record->step_kind = step_kind_of(record);
+        record->step_kind =
+            record->value[0] > 0 ? (enum group_step_kind)(record->value[0] - 1) : GROUP_STEP_LOOK;
     }
     return record->seq >= 0 && record->seq <= GROUP_NUMBER_MAX && record->epoch >= 0 &&
            record->epoch <= GROUP_NUMBER_MAX && record->plan_id >= 0 &&
@@ -110,13 +100,8 @@ enum baton_err store_recall(
     struct store *store, const struct site *site, struct group_memory *memory,
     struct baton_error *error)
 {
-    /* Without room on the disk a journal of an older Baton has no values yet. */
-    const char *sql =
-        store->insert_record != NULL
-            ? "SELECT seq, kind, epoch, plan, plan_kind, node, name, outcome, text, wall_ms,"
-              " value1, value2 FROM record WHERE grp = ?1 ORDER BY seq"
-            : "SELECT seq, kind, epoch, plan, plan_kind, node, name, outcome, text, wall_ms,"
-              " NULL, NULL FROM record WHERE grp = ?1 ORDER BY seq";
+    const char *sql = "SELECT seq, kind, epoch, plan, plan_kind, node, name, outcome, text,"
+                      " wall_ms, value1, value2 FROM record WHERE grp = ?1 ORDER BY seq";
     char stranger[GROUP_NAME_MAX] = "";
     sqlite3_stmt *stmt = NULL;
     enum baton_err err = store_prepare(store, sql, &stmt, error);

@@ -1,6 +1,5 @@
 /* The database file: opened, made, checked; errors in words. */
 #include "journal/store.h"
-#include "group/memory.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -26,28 +25,13 @@ static const char schema[] =
     " UNIQUE(grp, seq));"
     "CREATE INDEX record_kind ON record(grp, kind, seq);"
     "CREATE INDEX record_plan ON record(grp, kind, plan);"
-    /* Here boot_ms is ran_ms of struct store_observation. Older versions of Baton wrote the time
-     * since the machine's boot. */
+    /* Here boot_ms is ran_ms of struct store_observation. */
     "CREATE TABLE observation("
     " id INTEGER PRIMARY KEY, wall_ms INTEGER NOT NULL, boot_ms INTEGER NOT NULL,"
     " grp TEXT NOT NULL, node TEXT, name TEXT NOT NULL, outcome TEXT NOT NULL,"
     " latency_us INTEGER NOT NULL, text TEXT);"
     "CREATE INDEX observation_time ON observation(wall_ms);"
-    /* Older journals have none, which is but slower: to make it can take minutes. */
     "CREATE INDEX observation_shelf ON observation(" STORE_SHELF("grp") ", wall_ms);";
-
-/* Older journals have no values: what a drill says stood in its text alone, and what ended
- * a hold had no name. */
-static const char add_values[] =
-    "BEGIN IMMEDIATE; ALTER TABLE record ADD COLUMN value1 INTEGER;"
-    "ALTER TABLE record ADD COLUMN value2 INTEGER;"
-    "UPDATE record SET value1 = 1000 * strftime('%s', substr(text, 1, 20))"
-    " WHERE kind = 'drill' AND name = 'planned';"
-    "UPDATE record SET value1 = CAST(substr(text, instr(text, 'answer for ') + 11) AS INTEGER),"
-    " value2 = CAST(substr(text, instr(text, ' there and ') + 11) AS INTEGER)"
-    " WHERE kind = 'drill' AND name = 'done' AND instr(text, ' ms there and ') > 0;"
-    "UPDATE record SET name = '" GROUP_NOTE_HOLD_OVER "' WHERE kind = 'note' AND name IS NULL"
-    " AND text LIKE 'hold \"%'; COMMIT";
 
 /* ---- Errors ---- */
 
@@ -210,15 +194,12 @@ static enum baton_err check_file(struct store *store, bool thorough, struct bato
             error, BATON_INVALID,
             "%s is a database, but not a Baton journal: name another state directory", store->file);
     }
-    if (version > STORE_VERSION) {
+    if (version != STORE_VERSION) {
         return baton_fail(
             error, BATON_REFUSED,
-            "journal %s was written by a newer Baton (schema %lld, this one knows %d): it is left "
-            "as it is; install that version, or restore the backup made before the upgrade",
+            "journal %s has version %lld, and this Baton reads only version %d: use the Baton that "
+            "wrote it, or move it away after checking that at most one node serves",
             store->file, (long long)version, STORE_VERSION);
-    }
-    if (version != STORE_VERSION) {
-        return store_damaged(store->file, "its schema has no version", error);
     }
     return thorough ? check_pages(store, error) : BATON_OK;
 }
@@ -364,20 +345,6 @@ static enum baton_err look_at_file(const char *file, bool *exists, struct baton_
     return BATON_OK;
 }
 
-enum baton_err store_upgrade(struct store *store, struct baton_error *error)
-{
-    int64_t values = 0;
-    enum baton_err err = read_int(
-        store, "SELECT count(*) FROM pragma_table_info('record') WHERE name = 'value2'", &values,
-        error);
-
-    if (err == BATON_OK && values == 0) {
-        err = store_run(store, add_values, "write", error);
-        sqlite3_exec(store->db, "ROLLBACK", NULL, NULL, NULL); /* of what has failed */
-    }
-    return err;
-}
-
 enum baton_err store_open(const char *file, struct store **out, struct baton_error *error)
 {
     static const char set_up[] =
@@ -402,8 +369,8 @@ enum baton_err store_open(const char *file, struct store **out, struct baton_err
         sqlite3_db_config(store->db, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 0, NULL);
         err = store_run(store, set_up, "open", error);
     }
-    if (err == BATON_OK && store_upgrade(store, error) == BATON_OK) {
-        err = store_prepare_writes(store, error); /* else with the first record */
+    if (err == BATON_OK) {
+        err = store_prepare_writes(store, error);
     }
     if (err != BATON_OK) {
         store_close(store);
@@ -519,13 +486,9 @@ enum baton_err store_last_id(struct store *store, int64_t *id, struct baton_erro
         id, error);
 }
 
-/* Only in a journal whose count began anew with each boot can the first have more than the last. To
- * go on from the last would then keep the first ones for as long as that machine had been up. */
 enum baton_err store_last_ran(struct store *store, int64_t *ran_ms, struct baton_error *error)
 {
     return read_int(
-        store,
-        "SELECT coalesce(max(boot_ms), 0) FROM observation WHERE id IN"
-        " ((SELECT min(id) FROM observation), (SELECT max(id) FROM observation))",
+        store, "SELECT coalesce((SELECT boot_ms FROM observation ORDER BY id DESC LIMIT 1), 0)",
         ran_ms, error);
 }

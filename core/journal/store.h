@@ -15,7 +15,7 @@
 #include <sqlite3.h>
 #include <stdint.h>
 
-#define STORE_VERSION     1          /* of the schema; a newer one is refused */
+#define STORE_VERSION     2          /* of the schema; any other is refused */
 #define STORE_APPLICATION 0x4241544e /* "BATN": this is a journal, no other database */
 
 /* SQL: which of 32 shelves a group's observations are on, a number of its name. An index by group,
@@ -55,8 +55,8 @@ struct store {
     bool has_reserve;         /* see store_keep_reserve */
 };
 
-/* Open the database, make it where it isn't there. What is newer, damaged or no journal
- * at all is refused and left as it is. */
+/* Open the database, make it where it isn't there. What has another version, is damaged or no
+ * journal at all is refused and left as it is. */
 enum baton_err store_open(const char *file, struct store **out, struct baton_error *error);
 
 /* Open for reading only, beside a running daemon. */
@@ -119,9 +119,6 @@ enum baton_err store_damaged(const char *file, const char *why, struct baton_err
 /* Statements without rows; `what` as in store_fail. */
 enum baton_err store_run(
     struct store *store, const char *sql, const char *what, struct baton_error *error);
-
-/* A journal of an older Baton gets what this one keeps; one of this one is left as it is. */
-enum baton_err store_upgrade(struct store *store, struct baton_error *error);
 
 /* The statements that stay with the store. */
 enum baton_err store_prepare_writes(struct store *store, struct baton_error *error);

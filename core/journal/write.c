@@ -139,16 +139,9 @@ static enum baton_err end_transaction(
 static enum baton_err write_records(
     struct store *store, const struct store_record *record, int count, struct baton_error *error)
 {
-    enum baton_err err = BATON_OK;
+    enum baton_err err = store_run(store, "BEGIN IMMEDIATE", "write", error);
     int i;
 
-    if (store->insert_record == NULL) { /* there was no room for it when it was opened */
-        err = store_upgrade(store, error);
-        err = err == BATON_OK ? store_prepare_writes(store, error) : err;
-    }
-    if (err == BATON_OK) {
-        err = store_run(store, "BEGIN IMMEDIATE", "write", error);
-    }
     if (err != BATON_OK) {
         return err;
     }

@@ -247,9 +247,8 @@ struct policy {
     struct policy_front front;     /* port 0: none */
     struct host_limits limits;
     struct policy_table table;
-    int table_line;    /* where the policy's table is made */
-    bool limits_moves; /* it has max_moves or window, of older versions */
-    uint64_t digest;   /* of all text that was read */
+    int table_line;  /* where the policy's table is made */
+    uint64_t digest; /* of all text that was read */
 
     /* while loading only */
     const struct policy_source *source;

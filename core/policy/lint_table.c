@@ -165,13 +165,6 @@ static void look_at_rules(struct lint *lint)
             "there is no verify: a move counts as done though nobody looked whether clients are "
             "served; give it verify = { probe.… { via = \"floating\" } }");
     }
-    if (lint->policy->limits_moves) {
-        lint_report(
-            lint, lint_table_place(lint),
-            "max_moves and window are not needed any more, and have no effect: a service that is "
-            "down is always started again, and the more often it was moved, the longer it stays on "
-            "a server that serves");
-    }
     if (rules->look_fall == 1) {
         lint_report(
             lint, lint_table_place(lint),

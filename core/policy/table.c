@@ -355,14 +355,6 @@ static void read_marks(lua_State *L, int index)
     }
 }
 
-/* Older versions had a limit on moves; what is left of it is a warning. */
-static void read_limits(lua_State *L, int index)
-{
-    host_policy(L)->limits_moves = lua_getfield(L, index, "max_moves") != LUA_TNIL ||
-                                   lua_getfield(L, index, "window") != LUA_TNIL;
-    lua_settop(L, index);
-}
-
 /* alerts = { down = "failover", clear = "failback" }: what an alarm from outside may want. */
 static void read_alerts(lua_State *L, int index)
 {
@@ -482,11 +474,10 @@ static void read_controls(lua_State *L, int index)
 void table_read(lua_State *L)
 {
     static const char *const keys[] = {
-        "probes",    "serving", "fit",    "remedies",      "transitions",
-        "stop",      "start",   "fence",  "verify",        "unconfirmed",
-        "max_moves", "window",  "settle", "look_deadline", "look_fall",
-        "checks",    "cluster", "init",   "migrate",       "clean",
-        "alerts",    "own",     "needed", "controls",      NULL,
+        "probes",    "serving", "fit",     "remedies",    "transitions", "stop",
+        "start",     "fence",   "verify",  "unconfirmed", "settle",      "look_deadline",
+        "look_fall", "checks",  "cluster", "init",        "migrate",     "clean",
+        "alerts",    "own",     "needed",  "controls",    NULL,
     };
     struct policy *policy = host_policy(L);
     int index = lua_gettop(L), n_odd_times;
@@ -505,7 +496,6 @@ void table_read(lua_State *L)
     probes_read(L, index);
     read_marks(L, index);
     read_controls(L, index);
-    read_limits(L, index);
     read_list(L, index, GROUP_LIST_STOP, "stop");
     read_list(L, index, GROUP_LIST_START, "start");
     read_list(L, index, GROUP_LIST_FENCE, "fence");

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define KEPT_VERSION 1
+#define KEPT_VERSION 2
 
 /* ---- To the store -------------------------------------------------------------------------- */
 
@@ -17,14 +17,13 @@ static json_t *node_name_json(const struct site *group, int node)
     return node >= 0 && node < group->n_nodes ? text_json(group->node[node].name) : json_null();
 }
 
-/* A list, as older versions kept several. */
 static json_t *open_json(const struct group_open_move *open, const struct site *group)
 {
     if (open->kind == GROUP_PLAN_NONE) {
-        return json_array();
+        return json_null();
     }
     return json_pack(
-        "[{s:I, s:s, s:o, s:b}]", "id", (json_int_t)open->id, "kind",
+        "{s:I, s:s, s:o, s:b}", "id", (json_int_t)open->id, "kind",
         group_plan_name((enum group_plan_kind)open->kind), "taker",
         node_name_json(group, open->target), "granted", (int)open->granted);
 }
@@ -137,14 +136,12 @@ static void kept_copy(char *to, size_t size, const json_t *object, const char *k
     snprintf(to, size, "%s", text != NULL ? text : "");
 }
 
-static struct group_open_move read_open(const json_t *all, const struct site *group)
+static struct group_open_move read_open(const json_t *open, const struct site *group)
 {
-    const json_t *last = json_array_get(all, json_array_size(all) - 1);
-
     return (struct group_open_move){
-        (int)group_plan_named(json_string_value(json_object_get(last, "kind"))), number(last, "id"),
-        names_find(NODES_OF(group), json_string_value(json_object_get(last, "taker"))),
-        json_is_true(json_object_get(last, "granted"))};
+        (int)group_plan_named(json_string_value(json_object_get(open, "kind"))), number(open, "id"),
+        names_find(NODES_OF(group), json_string_value(json_object_get(open, "taker"))),
+        json_is_true(json_object_get(open, "granted"))};
 }
 
 static void read_nodes(json_t *object, const struct site *group, int64_t *time, int count)
@@ -178,15 +175,12 @@ static void read_times(const json_t *object, const struct site *group, struct gr
     read_nodes(json_object_get(object, "starts"), group, memory->start_wall_ms, GROUP_NODES_MAX);
 }
 
-/* An older version has kept nothing of it: there, all but the holder are out. */
-static enum group_answer read_out(const json_t *server, const struct group_memory *memory, int node)
+static enum group_answer read_out(const json_t *server)
 {
     const char *out = json_string_value(json_object_get(server, "out"));
 
     if (out == NULL) {
-        return memory->holder == GROUP_NOBODY || memory->paused ? GROUP_UNSURE
-               : node == memory->holder                         ? GROUP_NO
-                                                                : GROUP_YES;
+        return GROUP_NO;
     }
     return strcmp(out, group_answer_name(GROUP_YES)) == 0      ? GROUP_YES
            : strcmp(out, group_answer_name(GROUP_UNSURE)) == 0 ? GROUP_UNSURE
@@ -209,7 +203,7 @@ static void read_servers(json_t *object, const struct site *group, struct group_
                 number(times, "since"), number(times, "until"), number(times, "reminded")};
             memory->leaving[node] = json_is_true(json_object_get(value, "leaving"));
             memory->must_stop[node] = json_is_true(json_object_get(value, "must_stop"));
-            memory->out[node] = read_out(value, memory, node);
+            memory->out[node] = read_out(value);
             memory->token_way[node] =
                 (uint32_t)json_integer_value(json_object_get(value, "told_way"));
             memory->token_directory[node] = (uint32_t)number(value, "token_directory");

@@ -113,7 +113,7 @@ static void sum_groups(struct pool *pool)
 }
 
 /* A group that only some have in their configuration may be, by its name, one of the others', who
- * know nothing of it. An older controller says nothing of its groups. */
+ * know nothing of it. */
 static void compare(struct pool *pool, const char *other)
 {
     char text[GROUP_NAME_MAX + 160];

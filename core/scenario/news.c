@@ -121,6 +121,9 @@ void news_trace(void *arg, const struct controller *controller, const struct gro
 
     run->speaker = instance->node;
     switch (news->kind) {
+    case GROUP_REC_OBSERVED:
+        run->figures.probes++;
+        break;
     case GROUP_REC_PROBE:
         news_status(run, news, words);
         break;

@@ -414,7 +414,6 @@ void trace_world(void *arg, const struct sim_trace *trace)
         }
         break;
     case SIM_TRACE_OBSERVED:
-        run->figures.probes++;
         break;
     case SIM_TRACE_RECORD:
         recorded(run, trace);

@@ -19,11 +19,6 @@ static const struct {
     [WSMAN_DELETE] = {"Delete", TRANSFER "Delete"},
 };
 
-const char *wsman_action_name(enum wsman_action action)
-{
-    return actions[action].name;
-}
-
 /* ---- Pieces: `w` is the writer; libxml2 escapes every text ------------------------------- */
 
 static void open_element(xmlTextWriter *w, const char *name)

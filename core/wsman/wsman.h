@@ -47,7 +47,6 @@ struct wsman_ask {
 
 /* The envelope, malloc'd. */
 char *wsman_envelope(const struct wsman_ask *ask, size_t *len);
-const char *wsman_action_name(enum wsman_action action); /* "Create" */
 
 /* What a fault asks for. */
 enum wsman_fault {

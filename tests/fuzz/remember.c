@@ -57,17 +57,6 @@ static void recall(const char *from)
     store_close(store);
 }
 
-static bool on_row(void *arg, const struct journal_row *row)
-{
-    (void)arg;
-    return row->id >= 0 || row->observation;
-}
-
-static void on_part(void *arg, const struct journal_part *part)
-{
-    *(int64_t *)arg += part->count;
-}
-
 void remember(const char *from)
 {
     static const struct journal_query all = {.observations = true};
@@ -79,7 +68,5 @@ void remember(const char *from)
     recall(from);
     json_decref(journal_read(from, &all, &error));
     json_decref(journal_read(from, &some, &error));
-    journal_walk(from, &all, on_row, NULL, &error);
-    journal_outline(from, on_part, &number, &error);
     journal_last_drill(from, "mail", &number, &error);
 }

@@ -110,8 +110,7 @@ for attack in symbolic_links hard_links fifos linked_folders linked_state; do
     done <<END
 explore baton.xml --faults 1 --time 1 --out failure.lua
 history --journal $state/journal.db
-replay $state --policy policies/generic-service.lua --config baton.xml
-preflight --config baton.xml --html $state/out
+preflight --config baton.xml
 support $state/out --config baton.xml
 certificates a=192.0.2.1 --out $state/tls
 init demo --yes --config setup.xml

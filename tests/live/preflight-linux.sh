@@ -144,19 +144,3 @@ check "and that it is so again" wait_for 60 ready '.ok'
 with_config cluster >"$LAB_DIR/cluster"
 check "the servers" grep -qE "^server01 +$(lab_address server01) +1 +Active, holds the baton +yes +runs" "$LAB_DIR/cluster"
 check "both" grep -qE "^server02 +$(lab_address server02) +2 +Standby +no +stopped" "$LAB_DIR/cluster"
-
-# ---- The page -----------------------------------------------------------------------------------
-
-chromium=$(command -v chromium || command -v chromium-browser || command -v google-chrome)
-if [ -n "$chromium" ]; then
-    with_config preflight --html "$LAB_DIR/page.html" >"$LAB_DIR/said"
-    lab_on client timeout -k 5 90 "$chromium" --headless --no-sandbox --disable-gpu --no-first-run --disable-sync \
-        --disable-background-networking --disable-component-update --disable-dev-shm-usage --no-proxy-server \
-        --host-resolver-rules='MAP * ~NOTFOUND' --enable-logging=stderr --user-data-dir="$LAB_DIR/profile" \
-        --log-net-log="$LAB_DIR/net.json" --dump-dom "file://$LAB_DIR/page.html" >"$LAB_DIR/dom" 2>"$LAB_DIR/chromium.log"
-    check "the page is read to its end" grep -q '</html>' "$LAB_DIR/dom"
-    check "its console says nothing" not grep -a :CONSOLE: "$LAB_DIR/chromium.log"
-    check "it asks for nothing" bash -c '! grep -a "\"network_isolation_key\":\"file://" "$0" | grep -q http' "$LAB_DIR/net.json"
-    check "it says that all is so" grep -q '✓ ready' "$LAB_DIR/dom"
-    rm -rf "$LAB_DIR/profile"
-fi

@@ -1,10 +1,9 @@
 /* A configuration and a policy are loaded, the primary dies and comes back, the journal is written
- * and read, and another policy replays what it has. */
+ * and read. */
 #include "config/config.h"
 #include "daemon/loader.h"
 #include "daemon/stage.h"
 #include "journal_bench.h"
-#include "replay/replay.h"
 #include "story.h"
 #include "temporary.h"
 
@@ -235,59 +234,6 @@ static enum baton_err tell_journal(struct baton_error *error)
     return err;
 }
 
-/* ---- A history is replayed ------------------------------------------------------------------- */
-
-#define REPLAY_S 60
-
-static enum baton_err load(
-    void *arg, struct world *world, struct policy **out, struct baton_error *error)
-{
-    return loader_group(config, &config->group[0], world, arg, out, error);
-}
-
-/* Both are well and server01 serves, until its smtp fails in the middle. */
-static enum baton_err replay_second(struct replay *replay, int second, struct baton_error *error)
-{
-    static const char *const probes[] = {CONTROLLER_SERVING, "ssh", "smtp", "imap"};
-    enum baton_err err = BATON_OK;
-
-    for (int i = 0; i < 8 && err == BATON_OK; i++) {
-        struct replay_observation seen = {
-            .wall_ms = BENCH_WALL_MS + second * 1000,
-            .node = i / 4,
-            .probe = probes[i % 4],
-            .outcome = GROUP_OK,
-            .detail = "220 hello"};
-
-        if (i == 4 || (i == 2 && second > REPLAY_S / 2)) {
-            seen.outcome = GROUP_FAIL;
-            seen.detail = "stopped";
-        }
-        err = replay_observed(replay, &seen, error);
-    }
-    return err;
-}
-
-static enum baton_err tell_replay(struct baton_error *error)
-{
-    static struct site site;
-    struct replay_setup setup = {.site = &site, .load = load, .load_arg = &site};
-    struct replay *replay = NULL;
-    enum baton_err err = replay_new(&setup, &replay, error);
-
-    for (int second = 0; second < REPLAY_S && err == BATON_OK; second += 2) {
-        err = replay_second(replay, second, error);
-    }
-    if (err == BATON_OK) {
-        err = replay_end(replay, error);
-    }
-    if (err == BATON_OK && replay_sum(replay).new == 0) {
-        err = baton_fail(error, BATON_INVALID, "it decides nothing: %s", replay_sum(replay).broken);
-    }
-    replay_free(replay);
-    return err;
-}
-
 int main(void)
 {
     static const struct story stories[] = {
@@ -295,8 +241,7 @@ int main(void)
         {"policy", start_policy, stop_policy, tell_policy},
         {"moves", start_moves, stop_moves, tell_moves},
         {"journal", start_journal, stop_journal, tell_journal},
-        {"replay", start_policy, stop_policy, tell_replay},
     };
 
-    return stories_tell(stories, 5);
+    return stories_tell(stories, 4);
 }

@@ -459,21 +459,6 @@ START_TEST(an_answer_for_a_client_that_has_gone_is_thrown_away)
 }
 END_TEST
 
-START_TEST(an_older_baton_is_told_what_to_do)
-{
-    int fd = dial();
-    json_t *answer;
-
-    dprintf(fd, "%s\n", "{\"do\":\"status\",\"limit\":50}");
-    answer = get(fd);
-    ck_assert_str_eq(
-        text_of(json_object_get(answer, "error"), "text"),
-        "this baton is older than batond: use the baton that was installed with batond");
-    json_decref(answer);
-    close(fd);
-}
-END_TEST
-
 START_TEST(one_client_too_many_is_turned_away)
 {
     int fd[CONTROL_CLIENTS_MAX + 1], i;
@@ -889,7 +874,6 @@ int main(void)
     tcase_add_test(tcase, a_watcher_hears_the_answer);
     tcase_add_test(tcase, a_half_closed_client_still_gets_its_answer);
     tcase_add_test(tcase, an_answer_for_a_client_that_has_gone_is_thrown_away);
-    tcase_add_test(tcase, an_older_baton_is_told_what_to_do);
     tcase_add_test(tcase, one_client_too_many_is_turned_away);
     tcase_add_test(tcase, who_may_only_look_does_not_keep_out_who_acts);
     tcase_add_test(tcase, reload_says_what_is_wrong_with_the_policy);

@@ -178,7 +178,6 @@ static void on_news(void *arg, const struct controller *from, const struct group
     (void)arg;
     if (news->kind == GROUP_REC_OBSERVED) {
         heard.news++;
-        heard.odd += heard.news != heard.probes; /* one for each that is kept, at once */
         heard.odd += group->node[news->node].health[news->probe].seen_ms != sim->now_ms;
     }
 }
@@ -327,9 +326,9 @@ START_TEST(a_service_that_hangs_up_is_asked_at_once_until_it_is_settled)
     ck_trace(
         "  10.52 probe: smtp ok → fail: connection refused\n"
         "  10.52 transition: server01 Active → Degraded: smtp failed 3/3: connection refused\n");
-    ck_assert_int_le(heard.probes, 4);
+    ck_assert_int_le(heard.news, 4);
     sim_run(sim, 11900); /* from then on once a beat */
-    ck_assert_int_le(heard.probes, 4 + 2 * 3);
+    ck_assert_int_le(heard.news, 4 + 2 * 3);
     tear_down();
 }
 END_TEST
@@ -340,7 +339,7 @@ START_TEST(one_closed_connection_is_no_failure)
     ends("service", false);
     sim_run(sim, 10900);
     ck_assert_str_eq(sim->trace, "");
-    ck_assert_int_eq(heard.probes, 1);
+    ck_assert_int_eq(heard.news, 1);
     sim_run(sim, 12500); /* the next one is held: by the probes of 11 s and 12 s */
     ends("service", true);
     sim_run(sim, 12600);
@@ -787,7 +786,7 @@ START_TEST(in_shadow_all_is_said_and_nothing_done)
 }
 END_TEST
 
-START_TEST(what_looks_see_is_kept_when_it_changes_and_once_a_minute)
+START_TEST(what_looks_see_is_kept_when_it_changes)
 {
     memset(&heard, 0, sizeof heard);
     set_up();
@@ -797,10 +796,10 @@ START_TEST(what_looks_see_is_kept_when_it_changes_and_once_a_minute)
     sim_run(sim, 59000);
     ck_assert_int_eq(heard.looks, 2); /* of two nodes, once */
     sim_run(sim, 299000);
-    ck_assert_int_eq(heard.looks, 10);
+    ck_assert_int_eq(heard.looks, 2);
     inject(SIM_CRASH, SIM_NODE + 1, SIM_NOWHERE);
     sim_run(sim, 310000);
-    ck_assert_int_eq(heard.looks, 10 + 1 + 1); /* server02 can't say; and server01's minute */
+    ck_assert_int_eq(heard.looks, 3); /* server02 can't say */
     tear_down();
 }
 END_TEST
@@ -829,8 +828,24 @@ START_TEST(each_observation_is_news_with_the_health_it_made)
     start();
     sim_run(sim, 10000);
     ck_assert_int_ge(heard.news, 20); /* ssh twice and smtp once a second, once settled */
-    ck_assert_int_eq(heard.news, heard.probes);
     ck_assert_int_eq(heard.odd, 0);
+    tear_down();
+}
+END_TEST
+
+START_TEST(the_journal_gets_each_change_of_a_probe_and_a_sample_every_ten_seconds)
+{
+    set_up();
+    sim->on_trace = listen;
+    serving(0);
+    start();
+    sim_run(sim, 13000);
+    heard.probes = 0;
+    sim_run(sim, 73000);
+    ck_assert_int_eq(heard.probes, 3 * 6); /* ssh on two nodes, and smtp */
+    inject(SIM_CRASH, SIM_NODE + 1, SIM_NOWHERE);
+    sim_run(sim, 79000);
+    ck_assert_int_eq(heard.probes, 3 * 6 + 1);
     tear_down();
 }
 END_TEST
@@ -875,7 +890,7 @@ int main(void)
     tcase_add_test(tc, an_alarm_from_before_the_restart_is_known_after_it);
     tcase_add_test(tc, an_alarm_that_commands_is_answered_with_what_came_of_it);
     tcase_add_test(tc, in_shadow_an_alarm_moves_nothing);
-    tcase_add_test(tc, what_looks_see_is_kept_when_it_changes_and_once_a_minute);
+    tcase_add_test(tc, what_looks_see_is_kept_when_it_changes);
     tcase_add_test(tc, a_look_that_can_not_say_is_told_once_and_when_it_can_again);
     tcase_add_test(tc, each_observation_is_news_with_the_health_it_made);
     tcase_add_test(tc, a_remedy_is_tried_before_the_holder_is_given_up);
@@ -888,6 +903,7 @@ int main(void)
     tcase_add_test(tc, hooks_are_told_of_which_plan_they_hear_the_end);
     tcase_add_test(tc, why_says_what_blocks_a_move_and_when_it_would_clear);
     tcase_add_test(tc, a_policy_is_reloaded_without_losing_state);
+    tcase_add_test(tc, the_journal_gets_each_change_of_a_probe_and_a_sample_every_ten_seconds);
     tcase_add_test(tc, the_same_story_gives_the_same_trace);
     srunner_run_all(runner, CK_NORMAL);
     failed = srunner_ntests_failed(runner);

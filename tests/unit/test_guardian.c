@@ -875,7 +875,6 @@ START_TEST(what_does_not_fit_into_a_message_is_refused)
     request.budget_ms = 1;
     ck_assert(guardian_request_command(&request, argv, 0)); /* fills it exactly */
     ck_assert_ptr_null(guardian_request_check(&request, sizeof request));
-    ck_assert_uint_eq(guardian_request_size(&request), 4392); /* what older guardians take */
     request.further[0] = (struct guardian_address){"fd00::100", "eth0"};
     ck_assert_ptr_nonnull(guardian_request_check(&request, guardian_request_size(&request)));
     big[sizeof big - 2] = 'x';

@@ -163,73 +163,6 @@ START_TEST(observations_are_merged_in_the_order_they_were_made)
 }
 END_TEST
 
-static int walked[8], n_walked, enough_at;
-
-static bool on_row(void *arg, const struct journal_row *row)
-{
-    ck_assert_ptr_null(arg);
-    walked[n_walked++] = row->observation ? -(int)row->id : (int)row->id;
-    if (row->observation) {
-        ck_assert_str_eq(row->name, "smtp");
-        ck_assert_ptr_null(row->kind);
-    } else {
-        ck_assert_str_eq(row->kind, "note");
-    }
-    return n_walked != enough_at;
-}
-
-static void on_part(void *arg, const struct journal_part *part)
-{
-    char *text = arg;
-    size_t used = strlen(text);
-
-    snprintf(
-        text + used, 500 - used, "%s %s %s %lld %lld\n", part->group,
-        part->node != NULL ? part->node : "-", part->probe != NULL ? part->probe : "-",
-        (long long)part->count, (long long)(part->last_ms - part->first_ms));
-}
-
-START_TEST(a_whole_history_is_walked_oldest_first_and_outlined)
-{
-    static const struct journal_query all = {.group = "mail", .limit = 1, .observations = true};
-    static const int order[] = {-1, 2, -3, 4};
-    struct baton_error error;
-    char text[500] = "";
-    int i;
-
-    bench_open(&bench);
-    for (i = 0; i < 2; i++) {
-        struct group_record r = bench_record(&bench, GROUP_REC_NOTE);
-
-        bench.wall_ms = BENCH_WALL_MS + i * 1000;
-        journal_observe(
-            bench.journal, "mail", "server01", "smtp", GROUP_OK, 1, "", 1, bench.wall_ms);
-        ck_assert_int_eq(bench_write(&bench, &r, 1), BATON_OK);
-    }
-    bench_close(&bench);
-    n_walked = 0;
-    ck_assert_int_eq(journal_walk(bench.file, &all, on_row, NULL, &error), BATON_OK);
-    ck_assert_int_eq(n_walked, 4); /* no limit */
-    ck_assert_int_eq(memcmp(walked, order, sizeof order), 0);
-    enough_at = 2;
-    n_walked = 0;
-    ck_assert_int_eq(journal_walk(bench.file, &all, on_row, NULL, &error), BATON_OK);
-    ck_assert_int_eq(n_walked, 2);
-    enough_at = n_walked = 0;
-    ck_assert_int_eq(
-        journal_walk(
-            bench.file, &(struct journal_query){.since_ms = BENCH_WALL_MS + 1}, on_row, NULL,
-            &error),
-        BATON_OK);
-    ck_assert_int_eq(n_walked, 1);
-    ck_assert_int_eq(walked[0], 4);
-    ck_assert_int_eq(journal_outline(bench.file, on_part, text, &error), BATON_OK);
-    ck_assert_str_eq(text, "mail - - 2 1000\nmail server01 smtp 2 1000\n");
-    ck_assert_int_eq(journal_walk("/nowhere", &all, on_row, NULL, &error), BATON_NOT_FOUND);
-    ck_assert_int_eq(journal_outline("/nowhere", on_part, text, &error), BATON_NOT_FOUND);
-}
-END_TEST
-
 START_TEST(old_observations_go_records_stay)
 {
     struct group_record r = bench_record(&bench, GROUP_REC_NOTE);
@@ -337,32 +270,6 @@ static void run_sql(const char *sql)
     ck_assert_int_eq(sqlite3_exec(db, sql, NULL, NULL, NULL), SQLITE_OK);
     sqlite3_close(db);
 }
-
-START_TEST(observations_counted_from_two_boots_go_in_time_too)
-{
-    static const int64_t hour = 3600 * 1000;
-    json_t *rows;
-    int i, left = 4;
-
-    bench.keep_ms = hour / 2;
-    bench_open(&bench);
-    for (i = 0; i < 4; i++) {
-        if (i == 2) {
-            bench_close(&bench);
-            run_sql("UPDATE observation SET boot_ms = 8640000000 WHERE id = 1"); /* 100 days */
-            bench_open(&bench);
-        }
-        journal_observe(
-            bench.journal, "mail", "server01", "smtp", GROUP_OK, 1, "", i * hour, BENCH_WALL_MS);
-    }
-    for (i = 0; i < 1000 && left == 4; i++) {
-        rows = bench_history(&bench, &(struct journal_query){.observations = true});
-        left = (int)json_array_size(rows);
-        json_decref(rows);
-    }
-    ck_assert_int_eq(left, 1);
-}
-END_TEST
 
 /* ---- What it remembers ---- */
 
@@ -604,77 +511,6 @@ START_TEST(the_fold_of_the_same_records_remembers_the_same)
 }
 END_TEST
 
-/* As a Baton of 2026 left it: what a drill said stood in its text alone. */
-static void age_journal(void)
-{
-    char file[PATH_MAX];
-    sqlite3 *db = NULL;
-
-    journal_close(bench.journal);
-    bench.journal = NULL;
-    snprintf(file, sizeof file, "%s/" JOURNAL_FILE, bench.directory);
-    ck_assert_int_eq(sqlite3_open(file, &db), SQLITE_OK);
-    ck_assert_int_eq(
-        sqlite3_exec(
-            db,
-            "ALTER TABLE record DROP COLUMN value1; ALTER TABLE record DROP COLUMN value2;"
-            "UPDATE record SET name = NULL WHERE kind = 'note'",
-            NULL, NULL, NULL),
-        SQLITE_OK);
-    sqlite3_close(db);
-}
-
-START_TEST(an_upgrade_forgets_no_start_without_an_end)
-{
-    struct group_record r = bench_record(&bench, GROUP_REC_STEP_BEGIN);
-    struct group_memory m;
-
-    bench_open(&bench);
-    r.node = 1;
-    strcpy(r.name, "start postfix");
-    ck_assert_int_eq(bench_write(&bench, &r, 1), BATON_OK);
-    age_journal();
-    bench_open(&bench);
-    ck_assert_int_eq(recall(&m, NULL), BATON_OK);
-    ck_assert(m.start_wall_ms[0] == 0 && m.start_wall_ms[1] > 0);
-}
-END_TEST
-
-START_TEST(an_upgrade_forgets_no_drill)
-{
-    struct group_record r = bench_record(&bench, GROUP_REC_DRILL);
-    struct group_memory m = {0};
-    json_t *rows;
-
-    bench_open(&bench);
-    strcpy(r.name, "done");
-    strcpy(
-        r.text, "server02 and back: clients had no answer for 120 ms there and 80 ms back; the "
-                "moves took 300 and 200 ms");
-    ck_assert_int_eq(bench_write(&bench, &r, 1), BATON_OK);
-    r = bench_record(&bench, GROUP_REC_DRILL);
-    strcpy(r.name, "planned");
-    strcpy(r.text, "2027-01-02T00:00:00Z by root");
-    ck_assert_int_eq(bench_write(&bench, &r, 1), BATON_OK);
-    r = bench_record(&bench, GROUP_REC_NOTE);
-    strcpy(r.text, "hold \"unconfirmed\" ends: it can be seen again");
-    ck_assert_int_eq(bench_write(&bench, &r, 1), BATON_OK);
-    age_journal();
-    bench_open(&bench);
-    ck_assert_int_eq(recall(&m, NULL), BATON_OK);
-    ck_assert_int_eq(m.drills.at_ms, INT64_C(1798848000000));
-    ck_assert_str_eq(m.drills.why, "by root");
-    ck_assert_int_eq(m.drills.outage_ms[0], 120);
-    ck_assert_int_eq(m.drills.outage_ms[1], 80);
-    rows = bench_history(&bench, &(struct journal_query){.kind = "note"});
-    ck_assert_str_eq(
-        json_string_value(json_object_get(json_array_get(rows, 0), "name")), "hold-over");
-    json_decref(rows);
-    r = bench_record(&bench, GROUP_REC_NOTE);
-    ck_assert_int_eq(bench_write(&bench, &r, 1), BATON_OK);
-}
-END_TEST
-
 /* ---- How it writes ---- */
 
 START_TEST(completions_come_in_the_order_of_the_calls)
@@ -900,11 +736,13 @@ static void write_some_and_close(void)
     bench_close(&bench);
 }
 
-START_TEST(a_journal_of_a_newer_schema_is_refused_and_left_alone)
+START_TEST(a_journal_of_another_version_is_refused_and_left_alone)
 {
     write_some_and_close();
-    run_sql("PRAGMA user_version = 2");
-    refused(BATON_REFUSED, "newer Baton (schema 2");
+    run_sql("PRAGMA user_version = 1");
+    refused(BATON_REFUSED, "has version 1, and this Baton reads only version 2");
+    run_sql("PRAGMA user_version = 3");
+    refused(BATON_REFUSED, "has version 3");
 }
 END_TEST
 
@@ -1143,19 +981,15 @@ int main(void)
     tcase_add_test(tc, a_text_that_was_cut_within_a_letter_is_told_up_to_there);
     tcase_add_test(tc, history_is_chosen_by_group_time_id_and_number);
     tcase_add_test(tc, observations_are_merged_in_the_order_they_were_made);
-    tcase_add_test(tc, a_whole_history_is_walked_oldest_first_and_outlined);
     tcase_add_test(tc, old_observations_go_records_stay);
     tcase_add_test(tc, the_file_stops_growing_when_observations_expire);
     tcase_add_loop_test(tc, only_time_in_which_batond_ran_makes_observations_old, 0, 4);
-    tcase_add_test(tc, observations_counted_from_two_boots_go_in_time_too);
     tcase_add_test(tc, a_new_journal_remembers_nothing);
     tcase_add_test(tc, the_last_grant_names_holder_and_epoch);
     tcase_add_test(tc, an_interrupted_handover_is_remembered_with_its_grant);
     tcase_add_test(tc, a_pause_outlives_a_restart);
     tcase_add_test(tc, unplanned_moves_are_remembered_with_their_times);
     tcase_add_loop_test(tc, the_fold_of_the_same_records_remembers_the_same, 0, 4);
-    tcase_add_test(tc, an_upgrade_forgets_no_drill);
-    tcase_add_test(tc, an_upgrade_forgets_no_start_without_an_end);
     tcase_add_test(tc, a_holder_that_is_configured_no_more_is_named);
     tcase_add_test(tc, completions_come_in_the_order_of_the_calls);
     tcase_add_test(tc, records_given_again_are_fine_others_of_their_number_are_not);
@@ -1165,7 +999,7 @@ int main(void)
     tcase_add_test(tc, it_can_be_read_while_it_is_written);
     tcase_add_test(tc, only_its_owner_can_read_it);
     tcase_add_test(tc, a_second_controller_is_refused_with_the_number_of_the_first);
-    tcase_add_test(tc, a_journal_of_a_newer_schema_is_refused_and_left_alone);
+    tcase_add_test(tc, a_journal_of_another_version_is_refused_and_left_alone);
     tcase_add_test(tc, another_database_is_refused_and_left_alone);
     tcase_add_test(tc, an_empty_or_overwritten_file_is_damage_not_a_new_journal);
     tcase_add_test(tc, a_row_that_is_too_long_is_damage_and_not_read);

@@ -1,7 +1,6 @@
 /* Policies from files: what is refused, what a module may be called, what the check finds. */
 #include "daemon/loader.h"
 #include "daemon/notify.h"
-#include "daemon/trim.h"
 #include "temporary.h"
 
 #include <check.h>
@@ -10,7 +9,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -229,44 +227,6 @@ START_TEST(the_watchdog_is_only_for_the_process_it_names)
 }
 END_TEST
 
-START_TEST(trimming_drops_clean_pages_and_keeps_written_ones)
-{
-    static char written[3 * 4096] = "kept";
-    size_t len = 4 << 20;
-    volatile char sum = 0;
-    int fd;
-    char *clean;
-    size_t i, there = 0;
-
-    write_file("policy.lua", "x", 0644);
-    fd = open(file, O_RDONLY | O_CLOEXEC);
-    ck_assert_int_eq(truncate(file, (off_t)len), 0);
-    clean = mmap(NULL, len, PROT_READ, MAP_PRIVATE, fd, 0);
-    ck_assert_ptr_ne(clean, MAP_FAILED);
-    for (i = 0; i < len; i += 4096) {
-        sum = (char)(sum + clean[i]);
-    }
-    written[4096] = 'w';
-    ck_assert_uint_ge(trim_now(), len);
-    ck_assert_int_eq(clean[0], 'x'); /* it comes back when it is needed */
-    ck_assert_str_eq(written, "kept");
-    ck_assert_int_eq(written[4096], 'w');
-    /* mincore(2) asks the page cache, not this process: pagemap knows. */
-    close(fd);
-    fd = open("/proc/self/pagemap", O_RDONLY | O_CLOEXEC);
-    for (i = 0; i < len / 4096; i++) {
-        uint64_t entry = 0;
-        off_t at = (off_t)(((uintptr_t)clean / 4096 + i) * 8);
-
-        ck_assert_int_eq(pread(fd, &entry, sizeof entry, at), (ssize_t)sizeof entry);
-        there += entry >> 63;
-    }
-    close(fd);
-    munmap(clean, len);
-    ck_assert_msg(there < len / 4096 / 4, "%zu of %zu pages are still there", there, len / 4096);
-}
-END_TEST
-
 int main(void)
 {
     Suite *suite = suite_create("loader");
@@ -284,7 +244,6 @@ int main(void)
     tcase_add_test(tcase, what_the_group_would_refuse_is_found);
     tcase_add_test(tcase, notify_says_it_to_the_socket_that_systemd_names);
     tcase_add_test(tcase, the_watchdog_is_only_for_the_process_it_names);
-    tcase_add_test(tcase, trimming_drops_clean_pages_and_keeps_written_ones);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_ENV);
     failed = srunner_ntests_failed(runner);

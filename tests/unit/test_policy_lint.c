@@ -157,7 +157,6 @@ static const struct {
     {"probes = { smtp = probe.smtp { fall = 1 } },", "test.lua:9: ", "probe smtp: with fall = 1"},
     {"probes = { smtp = probe.smtp {},\n imap = probe.imap {} },",
      "test.lua:10: ", "probe imap: neither fit nor a guard or remedy ever reads it"},
-    {"window = 20, max_moves = 2,", "test.lua:6: ", "max_moves and window are not needed any more"},
     {"look_fall = 1,", "test.lua:6: ", "look_fall = 1"},
     {"transitions = {\n{ from = 'Standby', to = 'FailingBack', when = preferred_fit_for(0) } },",
      "test.lua:10: ", "this failback is wanted (\"server01 preferred, fit for 0 s\") as soon as"},
@@ -382,13 +381,13 @@ END_TEST
 START_TEST(the_same_policy_gets_the_same_words)
 {
     char first[sizeof said];
-    const char *text = policy_with("window = 20, look_fall = 1,\n"
+    const char *text = policy_with("look_fall = 1,\n"
                                    "probes = { a = probe.smtp {}, b = probe.smtp {}, smtp = "
                                    "probe.smtp { fall = 1 } },");
 
-    ck_assert_int_eq(lint_text(text), 5);
+    ck_assert_int_eq(lint_text(text), 4);
     snprintf(first, sizeof first, "%s", said);
-    ck_assert_int_eq(lint_text(text), 5);
+    ck_assert_int_eq(lint_text(text), 4);
     ck_assert_str_eq(first, said);
 }
 END_TEST

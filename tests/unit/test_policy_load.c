@@ -30,7 +30,7 @@ START_TEST(reads_the_table)
               "    { from = 'Standby', to = 'FailingBack', when = preferred_fit_for(2) } },\n"
               "  stop = { stop }, start = { action { run = function() end, undo = stop } },\n"
               "  verify = { probe.imap { via = 'floating', timeout = 2 } },\n"
-              "  unconfirmed = 'fence', fence = { stop }, settle = 0, max_moves = 2, window = 60, "
+              "  unconfirmed = 'fence', fence = { stop }, settle = 0, "
               "look_fall = 1 }");
     table = policy_table(fake_policy);
     ck_assert_int_eq(table->rules.n_probes, 4);

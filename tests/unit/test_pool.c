@@ -564,10 +564,10 @@ END_TEST
 static const struct {
     const char *text, *says;
 } odd[] = {
-    {"{\"version\":1,\"epoch\":8,\"seq\":3,\"holder\":\"server09\"}", "server09 had the baton"},
-    {"{\"version\":2,\"epoch\":8}", "it is of another version, or damaged"},
-    {"{\"version\":1,\"epoch\":-8}", "it is of another version, or damaged"},
-    {"{\"version\":1,", "can't be read"},
+    {"{\"version\":2,\"epoch\":8,\"seq\":3,\"holder\":\"server09\"}", "server09 had the baton"},
+    {"{\"version\":3,\"epoch\":8}", "it is of another version, or damaged"},
+    {"{\"version\":2,\"epoch\":-8}", "it is of another version, or damaged"},
+    {"{\"version\":2,", "can't be read"},
 };
 
 START_TEST(what_cannot_be_understood_pauses_the_group)

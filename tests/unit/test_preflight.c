@@ -368,28 +368,6 @@ START_TEST(json_is_the_contract)
 }
 END_TEST
 
-START_TEST(a_page_for_people)
-{
-    char line[256];
-    const char *page;
-
-    cli_put("share/no-own-server02", "");
-    snprintf(line, sizeof line, "preflight mail --html %s", cli_path("page.html"));
-    cli_run(cli_here(line));
-    cli_ends(1);
-    page = cli_get("page.html");
-    ck_assert_ptr_nonnull(strstr(page, "<title>Preflight of mail: not ready</title>"));
-    ck_assert_ptr_nonnull(strstr(page, "it says &quot;no&quot; &amp; &lt;no&gt;"));
-    ck_assert_ptr_nonnull(strstr(page, "<b>Do this</b>put it there"));
-    ck_assert_ptr_nonnull(strstr(page, "</html>"));
-    ck_assert_ptr_null(strstr(page, "http:"));
-    snprintf(line, sizeof line, "preflight mail --html %s", cli_path("no/page.html"));
-    cli_run(cli_here(line));
-    cli_ends(1);
-    cli_says("can't be written");
-}
-END_TEST
-
 /* ---- baton cluster ----------------------------------------------------------------------- */
 
 START_TEST(the_servers)
@@ -457,7 +435,6 @@ int main(void)
     tcase_add_test(machines, the_servers);
     tcase_add_test(machines, the_servers_as_json);
     tcase_add_test(machines, json_is_the_contract);
-    tcase_add_test(machines, a_page_for_people);
     runner = srunner_create(suite);
     srunner_run_all(runner, CK_ENV);
     failed = srunner_ntests_failed(runner);

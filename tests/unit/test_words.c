@@ -472,20 +472,6 @@ START_TEST(only_a_group_has_a_why)
 }
 END_TEST
 
-/* What batond answered to HTTP while its socket took lines of JSON. */
-START_TEST(an_older_batond_is_named_with_what_to_do)
-{
-    answer_with(
-        "",
-        "{'ok':false,'error':{'code':'invalid','text':'this is no JSON: `[` or `{` expected'}}\n");
-    cli_run("failover mail --wait");
-    cli_says("batond is older than this baton: run systemctl restart batond");
-    cli_run("status");
-    cli_ends(3);
-    cli_says("batond is older than this baton: run systemctl restart batond");
-}
-END_TEST
-
 static Suite *suite(void)
 {
     Suite *s = suite_create("words");
@@ -497,7 +483,6 @@ static Suite *suite(void)
     tcase_add_loop_test(
         c, each_answer_is_told_in_words, 0, (int)(sizeof commands / sizeof commands[0]));
     tcase_add_test(c, only_a_group_has_a_why);
-    tcase_add_test(c, an_older_batond_is_named_with_what_to_do);
     suite_add_tcase(s, c);
     return s;
 }

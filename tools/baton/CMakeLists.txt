@@ -1,9 +1,9 @@
 # All but main.c, so that tests can call a command, too.
 add_library(baton_commands STATIC commands.c client.c print.c status.c peers.c watch.c move.c maintenance.c drill.c history.c machine.c policy.c site.c
-                     simulate.c explore.c replay.c replay_print.c story.c report_text.c report_json.c report_junit.c
+                     simulate.c explore.c story.c report_text.c report_json.c report_junit.c
                      report_html.c draw.c flag.c lane.c axis.c tag.c save.c
                      setup.c setup_run.c setup_undo.c setup_record.c setup_world.c setup_tell.c progress.c rewrite.c
-                     ground.c preflight.c preflight_text.c preflight_html.c
+                     ground.c preflight.c preflight_text.c
                      new.c new_ask.c new_address.c new_server.c new_ssh.c new_config.c
                      cluster.c certificates.c support.c redact.c
                      hooks.c hooks_test.c
@@ -12,12 +12,10 @@ add_library(baton_commands STATIC commands.c client.c print.c status.c peers.c w
                      fold.c screen.c)
 target_compile_definitions(baton_commands PUBLIC BATON_VERSION="${PROJECT_VERSION}"
     BATON_LUA_DIRECTORY="${CMAKE_INSTALL_FULL_DATADIR}/baton/lua"
-    BATON_REPORT_CSS="${CMAKE_CURRENT_SOURCE_DIR}/report.css"
-    BATON_PREFLIGHT_CSS="${CMAKE_CURRENT_SOURCE_DIR}/preflight.css")
+    BATON_REPORT_CSS="${CMAKE_CURRENT_SOURCE_DIR}/report.css")
 # The styles of the pages are in the program.
 set_source_files_properties(report_html.c PROPERTIES OBJECT_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/report.css)
-set_source_files_properties(preflight_html.c PROPERTIES OBJECT_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/preflight.css)
-target_link_libraries(baton_commands PUBLIC baton_replay baton_rehearse baton_explore baton_stage baton_loader baton_control baton_live baton_shadow baton_journal baton_fsm baton_rewrite PkgConfig::CRYPTO PkgConfig::JANSSON
+target_link_libraries(baton_commands PUBLIC baton_rehearse baton_explore baton_stage baton_loader baton_control baton_live baton_shadow baton_journal baton_fsm baton_rewrite PkgConfig::CRYPTO PkgConfig::JANSSON
                                     baton_expiry baton_tls PkgConfig::CURL PkgConfig::SMARTCOLS PkgConfig::XML)
 add_executable(baton main.c)
 target_link_libraries(baton PRIVATE baton_commands)
@@ -38,7 +36,6 @@ command_test(test_watch SOURCES ${unit}/test_watch.c fold.c print.c ${unit}/cli_
 command_test(test_hooks_command SOURCES ${unit}/test_hooks_command.c ${unit}/cli_fixture.c LIBS util)
 command_test(test_words SOURCES ${unit}/test_words.c ${unit}/cli_fixture.c LIBS util)
 command_test(test_daemon_shadow LIBS PkgConfig::JANSSON)
-command_test(test_replay SOURCES ${unit}/test_replay.c ${unit}/cli_fixture.c ${unit}/journal_bench.c LIBS baton_journal PkgConfig::EVENT util)
 command_test(test_explore_command)
 command_test(test_setup SOURCES ${unit}/test_setup.c ${unit}/cli_fixture.c LIBS sim_daemon util PkgConfig::JANSSON)
 command_test(test_preflight SOURCES ${unit}/test_preflight.c ${unit}/cli_fixture.c LIBS baton_journal PkgConfig::JANSSON PkgConfig::EVENT util)

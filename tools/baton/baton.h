@@ -34,7 +34,7 @@ struct args {
     bool json, watch, wait, force, observations, follow, all, strict, dry_run, yes, undo, clean;
     bool cancel, really, decisions, end;
     bool verbose;
-    const char *to, *reason, *since, *until, *journal, *format, *config, *lua, *group, *policy;
+    const char *to, *reason, *since, *until, *journal, *format, *config, *lua, *group;
     const char *junit, *html, *out, *role, *expires;
     const char *node, *kind, *search, *probe, *at;
     int64_t limit; /* 0: not given, as the others here */
@@ -70,7 +70,6 @@ int command_fsm(const struct args *args);
 int command_policy_check(const struct args *args);
 int command_simulate(const struct args *args);
 int command_explore(const struct args *args);
-int command_replay(const struct args *args);
 int command_new(const struct args *args);
 int command_init(const struct args *args);
 int command_migrate(const struct args *args);

@@ -316,11 +316,6 @@ static json_t *take_failure(struct client *client)
     CURLcode end = client->end;
 
     client->end = CURLE_GOT_NOTHING;
-    if (end == CURLE_UNSUPPORTED_PROTOCOL) { /* older versions answer in lines of JSON */
-        return failure(
-            "unreachable", "batond is older than this baton: run systemctl restart batond, which "
-                           "leaves the service where it is");
-    }
     return end == CURLE_WRITE_ERROR
                ? failure("limit", "the answer is larger than 64 MiB: is this batond's socket?")
                : NULL;

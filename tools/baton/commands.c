@@ -202,35 +202,17 @@ const struct command commands[] = {
      "Examples:\n"
      "  baton explore /etc/baton/baton.xml\n"
      "  baton explore /etc/baton/baton.xml --faults 1 --seeds 100000 --jobs 8\n"},
-    {"replay",
-     "HISTORY --policy FILE [--config FILE] [--group GROUP] [--since TIME] [--until TIME]",
-     "pcgsUle", 1, 1, command_replay,
-     "show what another policy would have decided, from the history",
-     "Needs no batond. HISTORY is a journal.db, or a folder that has one. Exits with 0\n"
-     "if both policies decide the same, 1 if they differ, 2 if it can't be replayed.\n"
-     "\n"
-     "  --policy FILE     the other policy\n"
-     "  --config FILE     for nodes, addresses and parameters\n"
-     "  --group GROUP     the group, if the history has several\n"
-     "  --since TIME, --until TIME\n"
-     "                    30m, 2h, 3d ago, or 2026-11-24T21:59:00Z\n"
-     "  --set NAME=VALUE  as <set> in the configuration would; can be repeated\n"
-     "  --lua DIRECTORY   where `require` looks\n"
-     "\n"
-     "Example:\n"
-     "  baton replay /var/lib/baton --policy new.lua --config /etc/baton/baton.xml\n"},
-    {"preflight", "[GROUP] [--config FILE] [--html FILE]", "cH", 0, 1, command_preflight,
+    {"preflight", "[GROUP] [--config FILE]", "c", 0, 1, command_preflight,
      "check on every server that a failover would work",
      "Needs no batond. Changes nothing, except that it writes a file to the share\n"
      "and removes it again. Exits with 0 if all checks pass, 1 if one fails or can't\n"
      "be made, 2 if the configuration can't be used.\n"
      "\n"
      "  --config FILE   batond's configuration (/etc/baton/baton.xml)\n"
-     "  --html FILE     also write the result as an HTML page\n"
      "\n"
      "Examples:\n"
      "  baton preflight\n"
-     "  baton preflight mail --html mail.html\n"
+     "  baton preflight mail\n"
      "  baton preflight --json | jq '.groups[].checks[] | select(.outcome != \"ok\")'\n"},
     {"support", "FILE [GROUP] [--config FILE]", "c", 1, 2, command_support,
      "write a report about Windows servers, without names or secrets",

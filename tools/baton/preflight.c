@@ -177,19 +177,6 @@ static json_t *result_of(const struct preflight *preflight)
     return json_pack("{s:b,s:o}", "ok", ok, "groups", groups);
 }
 
-static bool save_page(const struct args *args, const json_t *result)
-{
-    size_t len = 0;
-    char *page = preflight_html(result, &len);
-    bool ok = save_file(args->html, page, len);
-
-    if (!ok) {
-        print_error(args, BATON_NO, "io", "%s: can't be written: %s", args->html, strerror(errno));
-    }
-    free(page);
-    return ok;
-}
-
 json_t *preflight_ask(const struct args *args, struct ground *ground)
 {
     struct preflight preflight = {.args = args, .ground = ground};
@@ -216,7 +203,7 @@ static int preflight_finish(const struct args *args, json_t *result)
 {
     int code = bool_at(result, "ok") ? BATON_DONE : BATON_NO;
 
-    if (result == NULL || (args->html != NULL && !save_page(args, result))) {
+    if (result == NULL) {
         code = BATON_NO;
     } else if (args->json) {
         print_json(result);

@@ -6,7 +6,17 @@
 
 /* ---- The grid ---------------------------------------------------------------------------- */
 
-void preflight_grid(struct preflight_grid *grid, const json_t *group)
+#define PREFLIGHT_NODES_MAX 16
+
+/* A group's checks as a table: rows in their order, a column for each node. */
+struct preflight_grid {
+    const json_t *group;
+    int n_nodes;
+    const char *node[PREFLIGHT_NODES_MAX];
+    int count, ok, fail, unknown;
+};
+
+static void preflight_grid(struct preflight_grid *grid, const json_t *group)
 {
     const json_t *check;
     size_t i;
@@ -31,7 +41,8 @@ void preflight_grid(struct preflight_grid *grid, const json_t *group)
     }
 }
 
-const json_t *preflight_cell(const struct preflight_grid *grid, const char *name, int node)
+/* The check of this name on node `node`; -1: that of the group. NULL: there is none. */
+static const json_t *preflight_cell(const struct preflight_grid *grid, const char *name, int node)
 {
     const char *wanted = node >= 0 ? grid->node[node] : NULL;
     const json_t *check;
@@ -47,7 +58,8 @@ const json_t *preflight_cell(const struct preflight_grid *grid, const char *name
     return NULL;
 }
 
-bool preflight_leads(const struct preflight_grid *grid, size_t index)
+/* Is it the first of its name? */
+static bool preflight_leads(const struct preflight_grid *grid, size_t index)
 {
     const json_t *checks = json_object_get(grid->group, "checks");
     const char *name = text_at(json_array_get(checks, index), "name");
@@ -61,7 +73,8 @@ bool preflight_leads(const struct preflight_grid *grid, size_t index)
     return true;
 }
 
-bool preflight_follows(const struct preflight_grid *grid, const json_t *check)
+/* Can it not be found out because its node is not reached, which another check says? */
+static bool preflight_follows(const struct preflight_grid *grid, const json_t *check)
 {
     const json_t *other;
     size_t i;
@@ -79,7 +92,8 @@ bool preflight_follows(const struct preflight_grid *grid, const json_t *check)
     return false;
 }
 
-const char *preflight_sum(const struct preflight_grid *grid, char *text, size_t size)
+/* "22 of 24 passed, 1 failed, 1 unknown". Returns `text`. */
+static const char *preflight_sum(const struct preflight_grid *grid, char *text, size_t size)
 {
     size_t used = (size_t)snprintf(text, size, "%d of %d passed", grid->ok, grid->count);
 

@@ -98,24 +98,6 @@ static void on_count(evutil_socket_t fd, short what, void *arg)
     count_newest(arg);
 }
 
-/* Older versions of `baton` send a line of JSON, and can read only one of that kind. */
-static void on_first_bytes(struct evbuffer *input, const struct evbuffer_cb_info *info, void *arg)
-{
-    char first = 0;
-
-    if (info->n_added == 0) {
-        return;
-    }
-    evbuffer_copyout(input, &first, 1);
-    evbuffer_remove_cb(input, on_first_bytes, arg);
-    if (first == '{') {
-        turn_away(
-            bufferevent_getfd(arg),
-            "{\"ok\":false,\"error\":{\"code\":\"invalid\",\"text\":\"this baton is older than "
-            "batond: use the baton that was installed with batond\"}}\n");
-    }
-}
-
 static struct bufferevent *on_client(struct event_base *base, void *arg)
 {
     struct api_socket *socket = arg;
@@ -125,7 +107,6 @@ static struct bufferevent *on_client(struct event_base *base, void *arg)
     bufferevent_incref(stream);
     socket->newest = stream;
     event_active(socket->count, EV_TIMEOUT, 0);
-    evbuffer_add_cb(bufferevent_get_input(stream), on_first_bytes, stream);
     return stream;
 }
 

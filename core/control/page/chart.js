@@ -3,6 +3,7 @@
 import { el } from "./dom.js";
 
 const WINDOW_S = 600, HEIGHT = 34;
+const SAMPLE_S = 10; // the journal has one result in this time, and each change: a failure lasts until the next result
 const series = new Map(); // "group/node/probe" → [{ at (s), ms, outcome }], the oldest first
 const charts = new Map(); // element → uPlot
 let loading;
@@ -34,11 +35,13 @@ const colour = (node, name) => getComputedStyle(node).getPropertyValue(name);
 function draw_bad(plot) {
     const { ctx, bbox } = plot;
     const wide = Math.max(2, devicePixelRatio * 2);
-    for (const { at, outcome } of series.get(plot.root.parentNode.dataset.chart) ?? []) {
-        if (outcome === "ok") continue;
+    const list = series.get(plot.root.parentNode.dataset.chart) ?? [];
+    list.forEach(({ at, outcome }, i) => {
+        if (outcome === "ok") return;
+        const [from, to] = [at, Math.min(list[i + 1]?.at ?? at, at + 2 * SAMPLE_S)].map(time => plot.valToPos(time, "x", true));
         ctx.fillStyle = colour(plot.root, outcome === "fail" ? "--bad" : "--warn");
-        ctx.fillRect(plot.valToPos(at, "x", true) - wide / 2, bbox.top, wide, bbox.height);
-    }
+        ctx.fillRect(from - wide / 2, bbox.top, to - from + wide, bbox.height);
+    });
 }
 
 // No more points than there is room for: each the mean of what was ok in its part of the time.

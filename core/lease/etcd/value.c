@@ -238,9 +238,7 @@ static bool to_member(
         snprintf(why, size, "%.150s", error.text);
         return false;
     }
-    /* Older versions had one for too many moves, which holds nobody else. */
-    member->hold = strcmp(words->hold, "moves") == 0 ? GROUP_HOLD_NONE
-                                                     : value_of_name(name_of_hold, words->hold);
+    member->hold = value_of_name(name_of_hold, words->hold);
     if (member->hold < 0) {
         snprintf(why, size, "\"%.32s\" is not a hold", words->hold);
         return false;
@@ -254,7 +252,7 @@ static bool to_member(
     return true;
 }
 
-/* A member that is not in maintenance has no such key, and neither has an older version. */
+/* A member that is not in maintenance has no such key. */
 static void to_maintenance(json_t *value, struct group_member *member)
 {
     json_int_t since_ms, until_ms;

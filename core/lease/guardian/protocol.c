@@ -9,10 +9,9 @@ const char *const guardian_folders[] = {
 
 #define GUARDIAN_TIME_MAX_MS 3600000 /* no budget or deadline is longer */
 
-/* Without further addresses. */
-static size_t short_size(int op)
+size_t guardian_request_size(const struct guardian_request *request)
 {
-    switch (op) {
+    switch (request->head.op) {
     case GUARDIAN_HELLO:
     case GUARDIAN_WATCHDOG:
     case GUARDIAN_ARM:
@@ -20,17 +19,10 @@ static size_t short_size(int op)
     case GUARDIAN_ASK:
         return offsetof(struct guardian_request, command);
     case GUARDIAN_SETUP:
-        return offsetof(struct guardian_request, further);
+        return sizeof *request;
     default:
         return 0;
     }
-}
-
-size_t guardian_request_size(const struct guardian_request *request)
-{
-    return request->head.op == GUARDIAN_SETUP && request->further[0].ip[0] != 0
-               ? sizeof *request
-               : short_size(request->head.op);
 }
 
 static bool ends(const char *text, size_t size)
@@ -74,7 +66,7 @@ static const char *address_check(const char *ip, const char *interface)
     return NULL;
 }
 
-static const char *setup_check(const struct guardian_request *request, size_t size)
+static const char *setup_check(const struct guardian_request *request)
 {
     const char *wrong = address_check(request->path, request->interface);
 
@@ -89,7 +81,7 @@ static const char *setup_check(const struct guardian_request *request, size_t si
             return "a command without words, or with an end that is missing";
         }
     }
-    for (int i = 0; size == sizeof *request && i < GUARDIAN_FURTHER_MAX && wrong == NULL; i++) {
+    for (int i = 0; i < GUARDIAN_FURTHER_MAX && wrong == NULL; i++) {
         const struct guardian_address *address = &request->further[i];
 
         wrong = ends(address->ip, sizeof address->ip) &&
@@ -110,8 +102,7 @@ const char *guardian_request_check(const void *message, size_t size)
     if (request->head.version != GUARDIAN_VERSION) {
         return "a message of another version of Baton";
     }
-    if (size != short_size(request->head.op) &&
-        (request->head.op != GUARDIAN_SETUP || size != sizeof *request)) {
+    if (size != guardian_request_size(request)) {
         return "an unknown operation, or one of the wrong size";
     }
     if (!ends(request->group, sizeof request->group) ||
@@ -136,7 +127,7 @@ const char *guardian_request_check(const void *message, size_t size)
     if (request->until_ms < 0 || request->until_ms > INT64_MAX / 4) {
         return "an invalid time";
     }
-    return request->head.op == GUARDIAN_SETUP ? setup_check(request, size) : NULL;
+    return request->head.op == GUARDIAN_SETUP ? setup_check(request) : NULL;
 }
 
 const char *guardian_answer_check(const void *message, size_t size)
@@ -223,14 +214,4 @@ bool guardian_address_parse(const char *text, int *family, unsigned char bytes[1
     most = *family == AF_INET6 ? 128 : 32;
     *prefix_len = value;
     return value >= 1 && value <= most;
-}
-
-const char *guardian_state_name(int state)
-{
-    static const char *const names[] = {
-        [GUARDIAN_NONE] = "unknown", [GUARDIAN_DISARMED] = "disarmed",
-        [GUARDIAN_ARMED] = "armed",  [GUARDIAN_FIRING] = "firing",
-        [GUARDIAN_FIRED] = "fired",  [GUARDIAN_FAILED] = "failed"};
-
-    return state >= 0 && state < (int)(sizeof names / sizeof names[0]) ? names[state] : "?";
 }

@@ -8,8 +8,7 @@
  *
  * Over a UNIX socket of SOCK_SEQPACKET: one message a packet, one answer to each request, in
  * order. A request is a struct guardian_request, cut behind its head where the operation needs
- * no more (guardian_request_size), and behind its commands if the group has no second address,
- * which is the size that older guardians know. An answer is a struct guardian_answer.
+ * no more (guardian_request_size). An answer is a struct guardian_answer.
  * The head of both is the same in all versions: a daemon and a guardian of
  * different versions can tell each other so. Both are of one machine: native byte order.
  *
@@ -86,8 +85,7 @@ struct guardian_request {
     char interface[16];            /* SETUP: … and where it is; "" for both: none */
     /* The other operations end here. */
     struct guardian_command command[GUARDIAN_COMMANDS_MAX]; /* SETUP */
-    /* SETUP; those in use come first. It begins where a request of older versions ends. */
-    _Alignas(int64_t) struct guardian_address further[GUARDIAN_FURTHER_MAX];
+    struct guardian_address further[GUARDIAN_FURTHER_MAX];  /* SETUP; those in use first */
 };
 
 enum guardian_word {
@@ -141,7 +139,5 @@ bool guardian_request_command(
  * False: it is no such thing. */
 bool guardian_address_parse(
     const char *text, int *family, unsigned char bytes[16], int *prefix_len);
-
-const char *guardian_state_name(int state); /* "armed"; never NULL */
 
 #endif

@@ -79,7 +79,7 @@ void agree_forget(struct lease_site *ours)
     ours->claims = (struct lease_claims){0};
 }
 
-/* Older versions compare this text byte by byte. */
+/* etcd compares this text byte by byte. */
 void agree_describe(
     struct lease_site *ours, const struct site *site, const struct lease_times *times,
     const char *service)
@@ -177,10 +177,7 @@ void agree_require_of_target(const struct lease_op *op, struct kv_call *call)
     const struct lease_site *site = op->site;
     const struct lease_agreement *found = &op->agreement;
 
-    if (found->state != LEASE_UNREAD && found->target_offer == NULL) {
-        /* An older version offers nothing. */
-        kv_add(call, KV_IF_ABSENT, 0, NULL, OFFERED, site->keys, op->target);
-    } else if (found->state == LEASE_DIFFERENT) {
+    if (found->state == LEASE_DIFFERENT && found->target_offer != NULL) {
         kv_add(call, KV_IF_TEXT, 0, retained(found->target_offer), OFFERED, site->keys, op->target);
         kv_add(call, KV_IF_TEXT, 0, retained(found->target_offer), AGREED, "group/", site->group);
     } else {

@@ -77,7 +77,7 @@ static enum lease_next end_with_holder(
 
 /* The number of a lease is positive, and names the machine that made it: another machine with the
  * same configuration would take the lease for that of its own earlier run, and both would serve.
- * Odd numbers, as older versions make them, name no machine. */
+ * A client that does not know its machine makes an odd number. */
 #define MACHINE_BITS (UINT64_C(0xfffff) << 1)
 
 static uint64_t new_lease_number(const struct lease_site *site, uint64_t random)

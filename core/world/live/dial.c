@@ -84,67 +84,6 @@ void dial_printable(char *line)
     }
 }
 
-/* ---- Sockets that are used again -------------------------------------------------------- */
-
-/* To make a socket and to close it is a tenth of what a probe costs. So one that has been reset
- * is kept for the next probe, if that comes soon. */
-#define SPARES_MAX 64
-#define SPARES_US  100000
-
-struct spares {
-    struct event over;
-    int count[2], fd[2][SPARES_MAX]; /* for IPv4, for IPv6 */
-};
-
-static void on_spares_over(evutil_socket_t fd, short what, void *arg)
-{
-    struct spares *spares = arg;
-
-    (void)fd;
-    (void)what;
-    for (int six = 0; six < 2; six++) {
-        while (spares->count[six] > 0) {
-            close(spares->fd[six][--spares->count[six]]);
-        }
-    }
-}
-
-struct spares *spares_new(struct event_base *base)
-{
-    struct spares *spares = calloc(1, sizeof *spares);
-
-    event_assign(&spares->over, base, -1, 0, on_spares_over, spares);
-    return spares;
-}
-
-void spares_free(struct spares *spares)
-{
-    if (spares != NULL) {
-        event_del(&spares->over);
-        on_spares_over(-1, 0, spares);
-        free(spares);
-    }
-}
-
-static int spare_take(struct spares *spares, bool six)
-{
-    return spares->count[six] > 0
-               ? spares->fd[six][--spares->count[six]]
-               : socket(six ? AF_INET6 : AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-}
-
-static void spare_keep(struct spares *spares, bool six, int fd)
-{
-    if (spares->count[six] == SPARES_MAX) {
-        close(fd);
-        return;
-    }
-    spares->fd[six][spares->count[six]++] = fd;
-    if (!event_pending(&spares->over, EV_TIMEOUT, NULL)) {
-        event_add(&spares->over, &(struct timeval){0, SPARES_US});
-    }
-}
-
 /* ---- A connection ----------------------------------------------------------------------- */
 
 static void dial_let_go(struct dial *dial)
@@ -190,7 +129,7 @@ static int dial_one(struct dial *dial, const struct sockaddr *address, socklen_t
     short wanted = EV_READ | EV_PERSIST | (dial->hears ? 0 : EV_WRITE);
 
     dial->six = address->sa_family == AF_INET6;
-    dial->fd = spare_take(dial->request->live->spares, dial->six);
+    dial->fd = socket(address->sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (dial->fd < 0) {
         return errno;
     }
@@ -202,7 +141,6 @@ static int dial_one(struct dial *dial, const struct sockaddr *address, socklen_t
     }
     if (dial->lasts) {
         keep_alive(dial->fd);
-        dial->has_options = true;
     }
     event_assign(
         &dial->event, live_base(dial->request->live), dial->fd, wanted, on_dial_socket, dial);
@@ -274,15 +212,11 @@ void dial_start(
 
 void dial_end(struct dial *dial, bool reset)
 {
-    static const struct sockaddr nowhere = {
-        .sa_family = AF_UNSPEC}; /* connect(2): that resets it */
+    static const struct linger at_once = {.l_onoff = 1, .l_linger = 0}; /* close sends a RST */
 
     resolve_cancel(dial->resolve);
-    if (dial->open && reset && connect(dial->fd, &nowhere, sizeof nowhere) == 0 &&
-        !dial->has_options) {
-        event_del(&dial->event);
-        spare_keep(dial->request->live->spares, dial->six, dial->fd);
-        dial->open = false;
+    if (dial->open && reset) {
+        setsockopt(dial->fd, SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once);
     }
     dial_let_go(dial);
     if (dial->found != NULL) {
@@ -329,6 +263,5 @@ bool dial_keeps(int fd)
 
 bool dial_is_connected(struct dial *dial)
 {
-    dial->has_options = true;
     return dial->open && dial_keeps(dial->fd);
 }

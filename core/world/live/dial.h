@@ -11,11 +11,6 @@
 #include <event2/event_struct.h>
 
 struct resolve;
-struct spares;
-
-/* Sockets that wait for another connection; a world has one such store. NULL may be freed. */
-struct spares *spares_new(struct event_base *base);
-void spares_free(struct spares *spares);
 
 /* The connection is there and, where something is to be heard, has something to read: called each
  * time that it does. May end the request. */
@@ -29,7 +24,6 @@ struct dial { /* within the request's struct; zeroed: there is none */
     struct event event;
     int fd; /* while `open` */
     bool open, connected, six;
-    bool has_options; /* its socket is of no use for another */
     bool hears;  /* set before: what the other end says is wanted, and not only the connection */
     bool lasts;  /* set before: it is held open for long, and nobody says anything */
     int said_no; /* errno of an address that refused; outweighs those that can't be asked */

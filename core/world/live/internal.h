@@ -53,7 +53,6 @@ struct live {
     struct powershells *powershells; /* NULL: not needed yet */
     struct lockout *lockout;
     struct announcer *announcer;
-    struct spares *spares; /* dial.c */
     struct smtp_quits *smtp_quits;
     struct pinger *pinger; /* NULL: not needed yet */
     struct log *log;

@@ -331,7 +331,6 @@ enum baton_err live_new(
     live->ack_turn = event_new(live->base, -1, 0, on_ack, live);
     live->children = children_new(live->base);
     live->announcer = announcer_new(live->base);
-    live->spares = spares_new(live->base);
     live->smtp_quits = smtp_quits_new(live->base);
     live->lockout = lockout_new(
         setup->state_directory != NULL ? setup->state_directory : config->state_directory);
@@ -389,7 +388,6 @@ void live_free(struct world *world)
     children_free(live->children, LIVE_PATIENCE_MS);
     announcer_free(live->announcer);
     smtp_quits_free(live->smtp_quits, LIVE_PATIENCE_MS);
-    spares_free(live->spares);
     pinger_free(live->pinger);
     live_curl_free(live->curl);
     if (live->dns != NULL) {
