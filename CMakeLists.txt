@@ -78,8 +78,8 @@ find_package(Threads REQUIRED)
 # for nothing that only they need.
 enable_testing()
 pkg_check_modules(CHECK IMPORTED_TARGET check)
-add_library(check_library INTERFACE)
-target_link_libraries(check_library INTERFACE $<TARGET_NAME_IF_EXISTS:PkgConfig::CHECK>)
+add_library(check_library STATIC EXCLUDE_FROM_ALL tests/unit/unit.c)
+target_link_libraries(check_library PUBLIC $<TARGET_NAME_IF_EXISTS:PkgConfig::CHECK>)
 add_custom_target(unit)
 
 # declare_test(name COMMAND…): sets `ctest_name` to the name under which ctest knows it. In a build with

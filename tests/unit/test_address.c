@@ -2,6 +2,7 @@
  * child that only waits. A veth pair, va and vb, joins them. */
 #include "live_fixture.h"
 #include "live_server.h"
+#include "unit.h"
 
 #include <arpa/inet.h>
 #include <fcntl.h>
@@ -141,7 +142,9 @@ static bool is_there(const char *address)
     return strstr(output("ip -o addr show dev va"), address) != NULL;
 }
 
-START_TEST(an_ipv4_address_comes_and_goes_and_each_may_be_asked_for_twice)
+FIXTURE(.set_up = up, .tear_down = down)
+
+TEST(an_ipv4_address_comes_and_goes_and_each_may_be_asked_for_twice)
 {
     if (skipped) {
         return;
@@ -161,9 +164,8 @@ START_TEST(an_ipv4_address_comes_and_goes_and_each_may_be_asked_for_twice)
     ask(WORLD_ADDRESS_DELETE, FOUR);
     says(WORLD_OK, "10.9.0.100 was not on va");
 }
-END_TEST
 
-START_TEST(an_ipv6_address_is_usable_at_once_and_goes)
+TEST(an_ipv6_address_is_usable_at_once_and_goes)
 {
     if (skipped) {
         return;
@@ -180,9 +182,8 @@ START_TEST(an_ipv6_address_is_usable_at_once_and_goes)
     says(WORLD_OK, "fd00:9::100 removed from va");
     ck_assert(!is_there("fd00:9::100"));
 }
-END_TEST
 
-START_TEST(an_address_is_found_and_removed_whatever_its_prefix_length)
+TEST(an_address_is_found_and_removed_whatever_its_prefix_length)
 {
     if (skipped) {
         return;
@@ -194,9 +195,8 @@ START_TEST(an_address_is_found_and_removed_whatever_its_prefix_length)
     says(WORLD_OK, "10.9.0.100 removed from va");
     ck_assert(!is_there("10.9.0.100"));
 }
-END_TEST
 
-START_TEST(only_the_address_asked_for_is_removed)
+TEST(only_the_address_asked_for_is_removed)
 {
     if (skipped) {
         return;
@@ -207,9 +207,8 @@ START_TEST(only_the_address_asked_for_is_removed)
     says(WORLD_OK, "10.9.0.100 removed from va");
     ck_assert(is_there("10.9.0.7/24"));
 }
-END_TEST
 
-START_TEST(an_address_among_very_many_is_found)
+TEST(an_address_among_very_many_is_found)
 {
     if (skipped) {
         return;
@@ -221,9 +220,8 @@ START_TEST(an_address_among_very_many_is_found)
     ask(WORLD_ADDRESS_PRESENT, "10.8.3.1/16");
     says(WORLD_FAIL, "10.8.3.1 is not on va");
 }
-END_TEST
 
-START_TEST(what_can_not_be_asked_is_unknown)
+TEST(what_can_not_be_asked_is_unknown)
 {
     struct config_group group = {.name = (char *)"mail", .n_nodes = 1};
     struct world_request request = question(WORLD_ADDRESS_PRESENT, "lo", "127.0.0.1/8");
@@ -250,9 +248,8 @@ START_TEST(what_can_not_be_asked_is_unknown)
     fixture_turn(&f);
     f.config.n_groups = 0;
 }
-END_TEST
 
-START_TEST(an_address_that_may_not_be_added_has_failed)
+TEST(an_address_that_may_not_be_added_has_failed)
 {
     if (skipped) {
         return;
@@ -264,9 +261,8 @@ START_TEST(an_address_that_may_not_be_added_has_failed)
         WORLD_FAIL, "10.9.0.100 could not be added on va: Operation not permitted "
                     "(needs CAP_NET_ADMIN)");
 }
-END_TEST
 
-START_TEST(an_address_that_is_not_there_is_not_announced)
+TEST(an_address_that_is_not_there_is_not_announced)
 {
     if (skipped) {
         return;
@@ -274,7 +270,6 @@ START_TEST(an_address_that_is_not_there_is_not_announced)
     ask(WORLD_ADDRESS_ANNOUNCE, FOUR);
     says(WORLD_FAIL, "10.9.0.100 is not on va");
 }
-END_TEST
 
 /* ---- What the neighbours make of it ------------------------------------------------------ */
 
@@ -311,7 +306,7 @@ static void neighbour_believes(const char *address)
         0);
 }
 
-START_TEST(neighbours_learn_an_ipv4_address_by_arp)
+TEST(neighbours_learn_an_ipv4_address_by_arp)
 {
     struct wanted wanted;
 
@@ -327,9 +322,8 @@ START_TEST(neighbours_learn_an_ipv4_address_by_arp)
     says(WORLD_OK, "10.9.0.100 announced on va");
     fixture_until(&f, neighbour_knows, &wanted);
 }
-END_TEST
 
-START_TEST(neighbours_learn_an_ipv6_address_by_advertisement)
+TEST(neighbours_learn_an_ipv6_address_by_advertisement)
 {
     struct wanted wanted;
 
@@ -345,7 +339,6 @@ START_TEST(neighbours_learn_an_ipv6_address_by_advertisement)
     says(WORLD_OK, "fd00:9::100 announced on va");
     fixture_until(&f, neighbour_knows, &wanted);
 }
-END_TEST
 
 struct ear { /* hears ARP where the neighbour is */
     int fd, heard, wanted;
@@ -390,7 +383,7 @@ static void pass(int64_t ms)
     fixture_ask(&f, &request, &a);
 }
 
-START_TEST(an_address_is_announced_several_times)
+TEST(an_address_is_announced_several_times)
 {
     struct ear ear = {.wanted = 3};
 
@@ -402,9 +395,8 @@ START_TEST(an_address_is_announced_several_times)
     fixture_until(&f, has_heard, &ear);
     close(ear.fd);
 }
-END_TEST
 
-START_TEST(a_removed_address_is_not_announced_any_more)
+TEST(a_removed_address_is_not_announced_any_more)
 {
     struct ear ear = {.wanted = 1};
 
@@ -419,9 +411,8 @@ START_TEST(a_removed_address_is_not_announced_any_more)
     ck_assert_int_eq(ear.heard, 1);
     close(ear.fd);
 }
-END_TEST
 
-START_TEST(an_address_that_somebody_else_removed_is_not_announced_any_more)
+TEST(an_address_that_somebody_else_removed_is_not_announced_any_more)
 {
     struct ear ear = {.wanted = 1};
 
@@ -435,34 +426,4 @@ START_TEST(an_address_that_somebody_else_removed_is_not_announced_any_more)
     has_heard(&ear);
     ck_assert_int_eq(ear.heard, 1);
     close(ear.fd);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("address");
-    TCase *tests = tcase_create("address");
-    SRunner *runner = srunner_create(suite);
-    int failed;
-
-    tcase_set_timeout(tests, 300);
-    tcase_add_checked_fixture(tests, up, down);
-    tcase_add_test(tests, an_ipv4_address_comes_and_goes_and_each_may_be_asked_for_twice);
-    tcase_add_test(tests, an_ipv6_address_is_usable_at_once_and_goes);
-    tcase_add_test(tests, an_address_is_found_and_removed_whatever_its_prefix_length);
-    tcase_add_test(tests, only_the_address_asked_for_is_removed);
-    tcase_add_test(tests, an_address_among_very_many_is_found);
-    tcase_add_test(tests, what_can_not_be_asked_is_unknown);
-    tcase_add_test(tests, an_address_that_may_not_be_added_has_failed);
-    tcase_add_test(tests, an_address_that_is_not_there_is_not_announced);
-    tcase_add_test(tests, neighbours_learn_an_ipv4_address_by_arp);
-    tcase_add_test(tests, neighbours_learn_an_ipv6_address_by_advertisement);
-    tcase_add_test(tests, an_address_is_announced_several_times);
-    tcase_add_test(tests, a_removed_address_is_not_announced_any_more);
-    tcase_add_test(tests, an_address_that_somebody_else_removed_is_not_announced_any_more);
-    suite_add_tcase(suite, tests);
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -3,6 +3,7 @@
 #include "live_fixture.h"
 #include "live_server.h"
 #include "sshd_fixture.h"
+#include "unit.h"
 
 #include <arpa/inet.h>
 #include <linux/if_packet.h>
@@ -112,7 +113,9 @@ static void comes_and_goes(const char *full, const char *there)
     says(WORLD_OK, wanted);
 }
 
-START_TEST(an_address_comes_and_goes_and_each_may_be_asked_for_twice)
+FIXTURE(.set_up = up, .tear_down = down, .obstacle = sshd_missing)
+
+TEST(an_address_comes_and_goes_and_each_may_be_asked_for_twice)
 {
     if (skipped) {
         return;
@@ -122,9 +125,8 @@ START_TEST(an_address_comes_and_goes_and_each_may_be_asked_for_twice)
     comes_and_goes(FOUR, "inet " FOUR);
     comes_and_goes(SIX, "inet6 " SIX);
 }
-END_TEST
 
-START_TEST(all_is_asked_of_one_program_that_goes_on)
+TEST(all_is_asked_of_one_program_that_goes_on)
 {
     char first[64];
 
@@ -145,9 +147,8 @@ START_TEST(all_is_asked_of_one_program_that_goes_on)
         output(
             "pgrep -x ip -P $(pgrep --ns $$ --nslist net -f 'while read -r [v]erb' | paste -sd,)"));
 }
-END_TEST
 
-START_TEST(more_addresses_than_programs_that_go_on_are_asked_for_all_the_same)
+TEST(more_addresses_than_programs_that_go_on_are_asked_for_all_the_same)
 {
     char address[32], wanted[64];
     int i;
@@ -163,9 +164,8 @@ START_TEST(more_addresses_than_programs_that_go_on_are_asked_for_all_the_same)
         says(WORLD_FAIL, wanted);
     }
 }
-END_TEST
 
-START_TEST(an_address_is_found_and_removed_wherever_it_is)
+TEST(an_address_is_found_and_removed_wherever_it_is)
 {
     if (skipped) {
         return;
@@ -179,9 +179,8 @@ START_TEST(an_address_is_found_and_removed_wherever_it_is)
     ck_assert_ptr_null(strstr(output("ip -o address show"), "10.9.0.100"));
     ck_assert_ptr_nonnull(strstr(output("ip -o address show"), "10.9.0.10/24"));
 }
-END_TEST
 
-START_TEST(what_ip_complains_of_is_said)
+TEST(what_ip_complains_of_is_said)
 {
     if (skipped) {
         return;
@@ -189,9 +188,8 @@ START_TEST(what_ip_complains_of_is_said)
     ask_of(WORLD_ADDRESS_ADD, "nowhere0", FOUR);
     says(WORLD_FAIL, "10.9.0.100 is not on nowhere0 on server01: Cannot find device \"nowhere0\"");
 }
-END_TEST
 
-START_TEST(no_word_of_the_policy_becomes_a_command)
+TEST_EACH(no_word_of_the_policy_becomes_a_command, 4)
 {
     static const char *const hostile[] = {
         "va; id", "va\nip link set va down", "", "a-very-long-name"};
@@ -205,7 +203,6 @@ START_TEST(no_word_of_the_policy_becomes_a_command)
     ask_of(WORLD_ADDRESS_ADD, "va", "10.9.0.100/24 dev vb");
     says(WORLD_UNKNOWN, "\"10.9.0.100/24 dev vb\" is not an address");
 }
-END_TEST
 
 /* As baton-security(7) has it: the key opens one program, which runs what it has learned. */
 static void restrict_key(void)
@@ -223,7 +220,7 @@ static void restrict_key(void)
     fixture_file(&f, "client.pub", 0600, text);
 }
 
-START_TEST(a_key_for_the_command_alone_sets_no_other_address_and_nothing_else)
+TEST(a_key_for_the_command_alone_sets_no_other_address_and_nothing_else)
 {
     static const char hostile[] =
         "ip link set vb down\nlink set vb down\nip address add 10.9.0.8/24 dev vb\n"
@@ -247,10 +244,9 @@ START_TEST(a_key_for_the_command_alone_sets_no_other_address_and_nothing_else)
     ck_assert_str_eq(said, "");
     ck_assert(!fixture_has(&f, "evil"));
 }
-END_TEST
 
 /* The kernel sends a lost packet again, also when another server has the address long since. */
-START_TEST(an_order_that_comes_too_late_changes_nothing)
+TEST(an_order_that_comes_too_late_changes_nothing)
 {
     static const char orders[] =
         "add 1 0 1\nannounce 1 0 1\ndelete 1 0 0\ndelete-found 1 0 0\nshow 1 0 0\n";
@@ -273,9 +269,8 @@ START_TEST(an_order_that_comes_too_late_changes_nothing)
     ask_of(WORLD_ADDRESS_PRESENT, "va", FOUR);
     says(WORLD_OK, "10.9.0.100 is on va on server01");
 }
-END_TEST
 
-START_TEST(a_node_that_is_gone_says_nothing_and_is_asked_again_later)
+TEST(a_node_that_is_gone_says_nothing_and_is_asked_again_later)
 {
     if (skipped) {
         return;
@@ -289,9 +284,8 @@ START_TEST(a_node_that_is_gone_says_nothing_and_is_asked_again_later)
     ask_of(WORLD_ADDRESS_PRESENT, "va", FOUR);
     says(WORLD_FAIL, "10.9.0.100 is not on server01");
 }
-END_TEST
 
-START_TEST(a_node_that_hangs_in_mid_answer_is_given_up)
+TEST(a_node_that_hangs_in_mid_answer_is_given_up)
 {
     struct world_request request = {.kind = WORLD_ADDRESS, .timeout_ms = 1500};
 
@@ -311,10 +305,9 @@ START_TEST(a_node_that_hangs_in_mid_answer_is_given_up)
     ask_of(WORLD_ADDRESS_PRESENT, "va", FOUR);
     says(WORLD_FAIL, "10.9.0.100 is not on server01");
 }
-END_TEST
 
 /* Whoever says "not there" of one that is lets two servers serve. */
-START_TEST(an_address_that_is_there_is_seen_each_time)
+TEST(an_address_that_is_there_is_seen_each_time)
 {
     int i;
 
@@ -329,7 +322,6 @@ START_TEST(an_address_that_is_there_is_seen_each_time)
         ck_assert_msg(a.outcome == WORLD_OK, "%d: %s", i, a.detail);
     }
 }
-END_TEST
 
 /* Announcements only (RFC 5227, 2.3): the sender's and the target's address are the same. */
 static bool has_heard(void *arg)
@@ -339,7 +331,7 @@ static bool has_heard(void *arg)
     return recv(*(int *)arg, arp, sizeof arp, 0) >= 28 && memcmp(arp + 14, arp + 24, 4) == 0;
 }
 
-START_TEST(neighbours_are_told)
+TEST(neighbours_are_told)
 {
     struct sockaddr_ll vb = {.sll_family = AF_PACKET, .sll_protocol = htons(ETH_P_ARP)};
     int ear;
@@ -357,10 +349,9 @@ START_TEST(neighbours_are_told)
     says(WORLD_OK, "10.9.0.100 is announced on va on server01");
     close(ear);
 }
-END_TEST
 
 /* A move would stand still for as long as neighbours are told. */
-START_TEST(nobody_waits_until_neighbours_have_been_told)
+TEST(nobody_waits_until_neighbours_have_been_told)
 {
     if (skipped) {
         return;
@@ -368,45 +359,4 @@ START_TEST(nobody_waits_until_neighbours_have_been_told)
     ask_of(WORLD_ADDRESS_ADD, "va", FOUR); /* by an ssh of its own */
     says(WORLD_OK, "10.9.0.100 is announced on va on server01");
     ck_assert_str_ne(output("pgrep --ns $$ --nslist net -f '^baton-announce'"), "");
-}
-END_TEST
-
-static Suite *suite(void)
-{
-    Suite *s = suite_create("address_far");
-    TCase *c = tcase_create("sshd");
-    const char *missing = sshd_missing();
-
-    if (missing != NULL) {
-        printf("skipped: %s\n", missing);
-        return s;
-    }
-    tcase_add_checked_fixture(c, up, down);
-    tcase_set_timeout(c, 300);
-    tcase_add_test(c, an_address_comes_and_goes_and_each_may_be_asked_for_twice);
-    tcase_add_test(c, all_is_asked_of_one_program_that_goes_on);
-    tcase_add_test(c, more_addresses_than_programs_that_go_on_are_asked_for_all_the_same);
-    tcase_add_test(c, an_address_is_found_and_removed_wherever_it_is);
-    tcase_add_test(c, what_ip_complains_of_is_said);
-    tcase_add_loop_test(c, no_word_of_the_policy_becomes_a_command, 0, 4);
-    tcase_add_test(c, a_key_for_the_command_alone_sets_no_other_address_and_nothing_else);
-    tcase_add_test(c, an_order_that_comes_too_late_changes_nothing);
-    tcase_add_test(c, a_node_that_is_gone_says_nothing_and_is_asked_again_later);
-    tcase_add_test(c, a_node_that_hangs_in_mid_answer_is_given_up);
-    tcase_add_test(c, an_address_that_is_there_is_seen_each_time);
-    tcase_add_test(c, neighbours_are_told);
-    tcase_add_test(c, nobody_waits_until_neighbours_have_been_told);
-    suite_add_tcase(s, c);
-    return s;
-}
-
-int main(void)
-{
-    SRunner *runner = srunner_create(suite());
-    int failed;
-
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -4,6 +4,7 @@
 #include "live_fixture.h"
 #include "live_server.h"
 #include "sshd_fixture.h"
+#include "unit.h"
 
 #include <arpa/inet.h>
 #include <fcntl.h>
@@ -138,7 +139,9 @@ static void expect(enum world_address_op op, const char *address, enum world_out
     ck_assert_msg(a.outcome == outcome, "operation %d, %s: %s", op, address, a.detail);
 }
 
-START_TEST(removing_the_first_address_of_a_subnet_keeps_the_others)
+FIXTURE(.obstacle = sshd_missing)
+
+TEST_EACH(removing_the_first_address_of_a_subnet_keeps_the_others, SETUPS)
 {
     if (!begin(_i)) {
         return;
@@ -152,7 +155,6 @@ START_TEST(removing_the_first_address_of_a_subnet_keeps_the_others)
     sh("ip route get 192.0.2.1 | grep -q 'via 10.9.1.254 dev va src 10.9.1.7 '");
     end();
 }
-END_TEST
 
 static bool uses_own_source(void *arg)
 {
@@ -160,7 +162,7 @@ static bool uses_own_source(void *arg)
     return succeeds("ip route get fd00:9::101 | grep -q 'src fd00:9::1 '");
 }
 
-START_TEST(an_added_ipv6_address_is_not_the_source_of_connections)
+TEST_EACH(an_added_ipv6_address_is_not_the_source_of_connections, SETUPS)
 {
     if (!begin(_i)) {
         return;
@@ -169,9 +171,8 @@ START_TEST(an_added_ipv6_address_is_not_the_source_of_connections)
     ck_assert(uses_own_source(NULL));
     end();
 }
-END_TEST
 
-START_TEST(an_adopted_ipv6_address_ceases_to_be_the_source_of_connections)
+TEST_EACH(an_adopted_ipv6_address_ceases_to_be_the_source_of_connections, WITHOUT_PERL)
 {
     if (!begin(_i)) {
         return;
@@ -183,7 +184,6 @@ START_TEST(an_adopted_ipv6_address_ceases_to_be_the_source_of_connections)
     sh("ip -o address show dev va | grep -q '100/120 .* noprefixroute .* valid_lft forever'");
     end();
 }
-END_TEST
 
 /* Counts ARP announcements and neighbour advertisements by the last byte of their address. */
 struct announcements {
@@ -213,7 +213,7 @@ static bool has_master(void *arg)
     return setup == LOCAL || fixture_has(&f, "ssh-1");
 }
 
-START_TEST(only_an_address_that_the_node_has_is_announced)
+TEST_EACH(only_an_address_that_the_node_has_is_announced, SETUPS)
 {
     struct announcements seen = {.awaited = 3};
 
@@ -232,9 +232,8 @@ START_TEST(only_an_address_that_the_node_has_is_announced)
     ck_assert_int_eq(seen.count[2], 0);
     end();
 }
-END_TEST
 
-START_TEST(only_another_machine_is_a_conflict)
+TEST_EACH(only_another_machine_is_a_conflict, 2 * SETUPS)
 {
     const char *address = _i % 2 == 0 ? FOUR : SIX;
 
@@ -250,9 +249,8 @@ START_TEST(only_another_machine_is_a_conflict)
     ck_assert_str_eq(a.out, NEIGHBOUR_MAC);
     end();
 }
-END_TEST
 
-START_TEST(a_tool_that_fails_is_no_conflict)
+TEST(a_tool_that_fails_is_no_conflict)
 {
     if (!begin(SSH)) {
         return;
@@ -263,34 +261,4 @@ START_TEST(a_tool_that_fails_is_no_conflict)
     setup = SUDO_IN_CONTAINER;
     expect(WORLD_ADDRESS_UNIQUE, FOUR, WORLD_UNKNOWN);
     end();
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("address_network");
-    TCase *tests = tcase_create("address_network");
-    SRunner *runner;
-    int failed;
-
-    if (sshd_missing() != NULL) {
-        printf("skipped: %s\n", sshd_missing());
-    } else {
-        tcase_set_timeout(tests, 120);
-        tcase_add_loop_test(
-            tests, removing_the_first_address_of_a_subnet_keeps_the_others, 0, SETUPS);
-        tcase_add_loop_test(
-            tests, an_added_ipv6_address_is_not_the_source_of_connections, 0, SETUPS);
-        tcase_add_loop_test(
-            tests, an_adopted_ipv6_address_ceases_to_be_the_source_of_connections, 0, WITHOUT_PERL);
-        tcase_add_loop_test(tests, only_an_address_that_the_node_has_is_announced, 0, SETUPS);
-        tcase_add_loop_test(tests, only_another_machine_is_a_conflict, 0, 2 * SETUPS);
-        tcase_add_test(tests, a_tool_that_fails_is_no_conflict);
-    }
-    suite_add_tcase(suite, tests);
-    runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

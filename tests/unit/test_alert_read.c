@@ -1,7 +1,7 @@
 /* What monitoring systems send: as they do, and as they should not. */
 #include "control/alert_read.h"
+#include "unit.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -62,7 +62,7 @@ static const char webhook[] =
     "\"externalURL\":\"http://am:9093\",\"version\":\"4\",\"groupKey\":\"{}:{}\","
     "\"truncatedAlerts\":0}";
 
-START_TEST(the_webhook_of_alertmanager)
+TEST(the_webhook_of_alertmanager)
 {
     ck_taken("application/json", webhook, 2);
     ck_alert(0, ALERT_DOWN, 0, "MailDown#5f2a9c0122334455", "port 25 is silent");
@@ -74,10 +74,9 @@ START_TEST(the_webhook_of_alertmanager)
     ck_taken("application/json", "{\"version\":\"4\",\"alerts\":[]}", 0);
     alert_list_free(&list);
 }
-END_TEST
 
 /* On a terminal an escape sequence is a command, in UTF-8 that of Latin-1, too. */
-START_TEST(what_it_says_is_text_on_a_terminal)
+TEST(what_it_says_is_text_on_a_terminal)
 {
     ck_taken(
         "application/json",
@@ -87,9 +86,8 @@ START_TEST(what_it_says_is_text_on_a_terminal)
     ck_alert(0, ALERT_DOWN, GROUP_NOBODY, "a [2J", "b 2Jc  d");
     alert_list_free(&list);
 }
-END_TEST
 
-START_TEST(the_form_of_prtg)
+TEST(the_form_of_prtg)
 {
     static const char form[] = "application/x-www-form-urlencoded";
 
@@ -118,9 +116,8 @@ START_TEST(the_form_of_prtg)
     ck_alert(0, ALERT_NEITHER, GROUP_NOBODY, "", "");
     alert_list_free(&list);
 }
-END_TEST
 
-START_TEST(what_prtg_calls_states)
+TEST(what_prtg_calls_states)
 {
     static const struct {
         const char *text;
@@ -148,9 +145,8 @@ START_TEST(what_prtg_calls_states)
         ck_assert_msg(status == states[i].status, "%s: %d", states[i].text, status);
     }
 }
-END_TEST
 
-START_TEST(the_requests_of_solarwinds)
+TEST(the_requests_of_solarwinds)
 {
     ck_taken(
         "application/x-www-form-urlencoded",
@@ -166,9 +162,8 @@ START_TEST(the_requests_of_solarwinds)
     ck_alert(0, ALERT_CLEAR, 0, "17", "well");
     alert_list_free(&list);
 }
-END_TEST
 
-START_TEST(plain_json)
+TEST(plain_json)
 {
     ck_taken(NULL, " {\"status\":\"down\",\"node\":\"server01\",\"text\":\"a\\nb\"}", 1);
     ck_alert(0, ALERT_DOWN, 0, "", "a b");
@@ -187,9 +182,8 @@ START_TEST(plain_json)
     ck_alert(0, ALERT_DOWN, 1, "", "");
     alert_list_free(&list);
 }
-END_TEST
 
-START_TEST(what_is_wrong_is_refused_with_a_right_one)
+TEST(what_is_wrong_is_refused_with_a_right_one)
 {
     static const char right[] = "{\"status\":\"down\",\"node\":\"server01\",\"text\":\"why\"}";
     static const struct {
@@ -225,9 +219,8 @@ START_TEST(what_is_wrong_is_refused_with_a_right_one)
         ck_refused(bad[i].type, bad[i].body, bad[i].part);
     }
 }
-END_TEST
 
-START_TEST(there_is_an_end_of_it)
+TEST(there_is_an_end_of_it)
 {
     static char body[64 * 1024];
     size_t used = (size_t)snprintf(body, sizeof body, "{\"alerts\":[0");
@@ -246,9 +239,8 @@ START_TEST(there_is_an_end_of_it)
     ck_taken(NULL, body, 1);
     alert_list_free(&list);
 }
-END_TEST
 
-START_TEST(a_server_is_known_by_its_name_and_its_address)
+TEST(a_server_is_known_by_its_name_and_its_address)
 {
     static const struct {
         const char *text;
@@ -278,28 +270,4 @@ START_TEST(a_server_is_known_by_its_name_and_its_address)
             alert_read_node(names[i].text, &site) == names[i].node, "%s is node %d", names[i].text,
             alert_read_node(names[i].text, &site));
     }
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("alert_read");
-    SRunner *runner = srunner_create(suite);
-    TCase *tc = tcase_create("messages");
-    int failed;
-
-    suite_add_tcase(suite, tc);
-    tcase_add_test(tc, the_webhook_of_alertmanager);
-    tcase_add_test(tc, the_form_of_prtg);
-    tcase_add_test(tc, what_it_says_is_text_on_a_terminal);
-    tcase_add_test(tc, what_prtg_calls_states);
-    tcase_add_test(tc, the_requests_of_solarwinds);
-    tcase_add_test(tc, plain_json);
-    tcase_add_test(tc, what_is_wrong_is_refused_with_a_right_one);
-    tcase_add_test(tc, there_is_an_end_of_it);
-    tcase_add_test(tc, a_server_is_known_by_its_name_and_its_address);
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -5,9 +5,9 @@
 #include "sim_daemon.h"
 #include "temporary.h"
 #include "tls/tls.h"
+#include "unit.h"
 #include "world/front.h"
 
-#include <check.h>
 #include <event2/buffer.h>
 #include <event2/bufferevent_ssl.h>
 #include <fcntl.h>
@@ -34,6 +34,7 @@ static char folder[64], path[100];
 
 static void set_up(void)
 {
+    signal(SIGPIPE, SIG_IGN); /* a client may still write after the server has closed */
     snprintf(folder, sizeof folder, "%s/baton-api-XXXXXX", temporary());
     ck_assert_ptr_nonnull(mkdtemp(folder));
     snprintf(path, sizeof path, "%s/control.sock", folder);
@@ -141,7 +142,9 @@ static const char *make_token(const char *name)
 
 /* ---- How much ----------------------------------------------------------------------------- */
 
-START_TEST(one_address_may_ask_only_so_often)
+FIXTURE(.set_up = set_up, .tear_down = tear_down)
+
+TEST(one_address_may_ask_only_so_often)
 {
     struct bufferevent *stream = dial();
     int i;
@@ -158,9 +161,8 @@ START_TEST(one_address_may_ask_only_so_often)
     ck_assert_int_eq(ask(stream, "/healthz", ""), 429);
     bufferevent_free(stream);
 }
-END_TEST
 
-START_TEST(who_guesses_tokens_waits_longer_and_longer)
+TEST(who_guesses_tokens_waits_longer_and_longer)
 {
     struct bufferevent *stream = dial();
     int i;
@@ -174,9 +176,8 @@ START_TEST(who_guesses_tokens_waits_longer_and_longer)
     ck_assert_int_eq(ask(stream, "/v1/whoami", "baton_0"), 401);
     bufferevent_free(stream);
 }
-END_TEST
 
-START_TEST(strangers_take_nothing_from_who_is_known)
+TEST(strangers_take_nothing_from_who_is_known)
 {
     struct bufferevent *stream = dial();
     char token[TOKEN_TEXT_SIZE];
@@ -192,10 +193,9 @@ START_TEST(strangers_take_nothing_from_who_is_known)
     ck_assert_int_eq(ask(stream, "/v1/whoami", token), 200);
     bufferevent_free(stream);
 }
-END_TEST
 
 /* Also of those who are known: somebody who has asked once may not keep the others out. */
-START_TEST(in_a_crowd_who_says_nothing_goes_first)
+TEST(in_a_crowd_who_says_nothing_goes_first)
 {
     struct bufferevent *idle[API_VISITS_MAX], *late;
     const char *token = make_token("otto");
@@ -214,9 +214,8 @@ START_TEST(in_a_crowd_who_says_nothing_goes_first)
         bufferevent_free(idle[i]);
     }
 }
-END_TEST
 
-START_TEST(so_many_may_listen_and_no_more)
+TEST(so_many_may_listen_and_no_more)
 {
     struct bufferevent *streams[API_STREAMS_MAX], *late;
     const char *token = make_token("otto");
@@ -235,7 +234,6 @@ START_TEST(so_many_may_listen_and_no_more)
         bufferevent_free(streams[i]);
     }
 }
-END_TEST
 
 /* Reads on until that was said. */
 static void hear(struct bufferevent *stream, const char *words)
@@ -250,7 +248,7 @@ static void hear(struct bufferevent *stream, const char *words)
     ck_assert_msg(strstr(text, words) != NULL, "not said: %s\n%s", words, text);
 }
 
-START_TEST(who_wants_hears_of_each_observation)
+TEST(who_wants_hears_of_each_observation)
 {
     const char *token = make_token("otto");
     struct bufferevent *all = dial(), *one = dial();
@@ -268,9 +266,8 @@ START_TEST(who_wants_hears_of_each_observation)
     bufferevent_free(all);
     bufferevent_free(one);
 }
-END_TEST
 
-START_TEST(a_group_that_another_controller_watches_is_told_no_more)
+TEST(a_group_that_another_controller_watches_is_told_no_more)
 {
     const char *token = make_token("otto");
     struct bufferevent *all = dial(), *one = dial();
@@ -292,9 +289,8 @@ START_TEST(a_group_that_another_controller_watches_is_told_no_more)
     bufferevent_free(all);
     bufferevent_free(one);
 }
-END_TEST
 
-START_TEST(a_stream_ends_with_its_token)
+TEST(a_stream_ends_with_its_token)
 {
     struct bufferevent *stream = dial();
     const char *token = make_token("otto");
@@ -309,9 +305,8 @@ START_TEST(a_stream_ends_with_its_token)
     ck_assert_ptr_null(strstr(text, "said behind its back"));
     bufferevent_free(stream);
 }
-END_TEST
 
-START_TEST(the_head_of_a_stream_is_no_stream)
+TEST(the_head_of_a_stream_is_no_stream)
 {
     struct bufferevent *stream = dial();
     const char *token = make_token("otto");
@@ -321,7 +316,6 @@ START_TEST(the_head_of_a_stream_is_no_stream)
     ck_assert_int_eq(ask(stream, "/v1/whoami", token), 200);
     bufferevent_free(stream);
 }
-END_TEST
 
 /* The next chunk of an answer (RFC 9112, 7.1), or NULL at its end. */
 static char *next_chunk(struct evbuffer *input)
@@ -352,7 +346,7 @@ static char *next_chunk(struct evbuffer *input)
 }
 
 /* Those of a thousand groups would hold batond up for long. */
-START_TEST(metrics_come_piece_by_piece)
+TEST(metrics_come_piece_by_piece)
 {
     struct bufferevent *stream = dial();
     const char *token = make_token("otto");
@@ -373,9 +367,8 @@ START_TEST(metrics_come_piece_by_piece)
     ck_assert_int_eq(ask(stream, "/v1/whoami", token), 200);
     bufferevent_free(stream);
 }
-END_TEST
 
-START_TEST(who_says_nothing_is_sent_home)
+TEST(who_says_nothing_is_sent_home)
 {
     struct bufferevent *stream = dial();
 
@@ -386,7 +379,6 @@ START_TEST(who_says_nothing_is_sent_home)
     }
     bufferevent_free(stream);
 }
-END_TEST
 
 /* The clocks of libevent and of the API skip this time, while the groups stand still. */
 static time_t skipped_s;
@@ -438,7 +430,7 @@ static const struct {
     {dial_socket, "application/x-ndjson"},
 };
 
-START_TEST(a_client_that_waits_for_a_slow_move_is_not_idle)
+TEST_EACH(a_client_that_waits_for_a_slow_move_is_not_idle, COUNT(waiters))
 {
     static const char body[] = "{\"wait\":true,\"reason\":\"test\"}";
     struct bufferevent *stream = waiters[_i].dial();
@@ -474,9 +466,8 @@ START_TEST(a_client_that_waits_for_a_slow_move_is_not_idle)
     }
     bufferevent_free(stream);
 }
-END_TEST
 
-START_TEST(a_reload_warns_if_the_api_cannot_use_its_settings)
+TEST_EACH(a_reload_warns_if_the_api_cannot_use_its_settings, 2)
 {
     struct bufferevent *stream = dial_socket();
 
@@ -497,9 +488,8 @@ START_TEST(a_reload_warns_if_the_api_cannot_use_its_settings)
     ck_assert_msg(strstr(text, "warning: <api> is not in effect: ") != NULL, "%s", text);
     bufferevent_free(stream);
 }
-END_TEST
 
-START_TEST(an_answer_to_head_has_no_body_that_the_next_one_begins_with)
+TEST(an_answer_to_head_has_no_body_that_the_next_one_begins_with)
 {
     struct bufferevent *stream = dial();
 
@@ -509,10 +499,9 @@ START_TEST(an_answer_to_head_has_no_body_that_the_next_one_begins_with)
     ck_assert_ptr_nonnull(strstr(text, "{\"ok\":true}"));
     bufferevent_free(stream);
 }
-END_TEST
 
 /* PRTG fills in what its sensor says, in whatever encoding that is. */
-START_TEST(an_alarm_that_is_no_utf8_is_read_to_its_end)
+TEST(an_alarm_that_is_no_utf8_is_read_to_its_end)
 {
     struct bufferevent *stream = dial();
     char token[TOKEN_TEXT_SIZE], said[1500], request[2000];
@@ -529,11 +518,10 @@ START_TEST(an_alarm_that_is_no_utf8_is_read_to_its_end)
     ck_assert_ptr_nonnull(strstr(text, "\"status\":\"down\""));
     bufferevent_free(stream);
 }
-END_TEST
 
 /* ---- Its files ---------------------------------------------------------------------------- */
 
-START_TEST(a_token_ends_when_it_was_said_to)
+TEST(a_token_ends_when_it_was_said_to)
 {
     struct tokens *tokens = batond->control->tokens;
     char token[TOKEN_TEXT_SIZE];
@@ -545,10 +533,9 @@ START_TEST(a_token_ends_when_it_was_said_to)
     ck_assert_ptr_null(tokens_find(tokens, token, 5000, &expired));
     ck_assert(expired);
 }
-END_TEST
 
 /* OpenSSL would ask at the terminal, and the daemon would stand still until somebody answers. */
-START_TEST(a_key_with_a_passphrase_is_refused_and_nobody_is_asked_for_it)
+TEST(a_key_with_a_passphrase_is_refused_and_nobody_is_asked_for_it)
 {
     char certificate[128], plain[128], locked[128], why[256];
     const struct tls_files files = {certificate, locked, NULL};
@@ -573,9 +560,8 @@ START_TEST(a_key_with_a_passphrase_is_refused_and_nobody_is_asked_for_it)
     ck_assert_msg(strstr(why, "locked.key has a passphrase") != NULL, "%s", why);
     unlink(locked);
 }
-END_TEST
 
-START_TEST(tokens_are_there_after_a_restart_unless_others_may_write_them)
+TEST(tokens_are_there_after_a_restart_unless_others_may_write_them)
 {
     struct tokens *tokens;
     struct baton_error error;
@@ -594,9 +580,8 @@ START_TEST(tokens_are_there_after_a_restart_unless_others_may_write_them)
     ck_assert_ptr_null(tokens_find(tokens, token, 1, &expired));
     tokens_free(tokens);
 }
-END_TEST
 
-START_TEST(tokens_that_can_not_be_used_are_not_lost_and_count_again_after_a_reload)
+TEST(tokens_that_can_not_be_used_are_not_lost_and_count_again_after_a_reload)
 {
     struct control *control = batond->control;
     struct baton_error error;
@@ -616,7 +601,6 @@ START_TEST(tokens_that_can_not_be_used_are_not_lost_and_count_again_after_a_relo
     control_configure(control, &config);
     ck_assert_str_eq(tokens_find(control->tokens, token, 1, &expired)->name, "otto");
 }
-END_TEST
 
 static const char *const no_tokens[] = {
     "{}",
@@ -626,7 +610,7 @@ static const char *const no_tokens[] = {
     "[",
 };
 
-START_TEST(a_file_that_holds_no_tokens_is_said_and_lets_nobody_in)
+TEST_EACH(a_file_that_holds_no_tokens_is_said_and_lets_nobody_in, COUNT(no_tokens))
 {
     struct tokens *tokens;
     struct baton_error error = {0};
@@ -645,9 +629,8 @@ START_TEST(a_file_that_holds_no_tokens_is_said_and_lets_nobody_in)
     ck_assert_ptr_null(tokens_find(tokens, token, 1, &expired));
     tokens_free(tokens);
 }
-END_TEST
 
-START_TEST(a_name_is_taken_once_and_no_name_is_refused)
+TEST(a_name_is_taken_once_and_no_name_is_refused)
 {
     struct tokens *tokens = batond->control->tokens;
     char token[TOKEN_TEXT_SIZE];
@@ -661,9 +644,8 @@ START_TEST(a_name_is_taken_once_and_no_name_is_refused)
     ck_assert_int_eq(tokens_remove(tokens, "otto", &error), BATON_OK);
     ck_assert_int_eq(tokens_count(tokens), 0);
 }
-END_TEST
 
-START_TEST(its_key_is_for_its_owner_only)
+TEST(its_key_is_for_its_owner_only)
 {
     struct stat status;
     char file[128];
@@ -672,10 +654,9 @@ START_TEST(its_key_is_for_its_owner_only)
     ck_assert_int_eq(stat(file, &status), 0);
     ck_assert_int_eq(status.st_mode & 0777, 0600);
 }
-END_TEST
 
 /* Who is given the certificate to trust comes by whatever leads here. */
-START_TEST(its_certificate_is_for_all_names_and_addresses_of_this_host)
+TEST(its_certificate_is_for_all_names_and_addresses_of_this_host)
 {
     char file[128], name[256];
     struct ifaddrs *all, *one;
@@ -700,49 +681,4 @@ START_TEST(its_certificate_is_for_all_names_and_addresses_of_this_host)
     }
     freeifaddrs(all);
     X509_free(certificate);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("api");
-    TCase *tests = tcase_create("api");
-    SRunner *runner = srunner_create(suite);
-    int failed;
-
-    tcase_set_timeout(tests, 300); /* hundreds of handshakes */
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_test(tests, one_address_may_ask_only_so_often);
-    tcase_add_test(tests, who_guesses_tokens_waits_longer_and_longer);
-    tcase_add_test(tests, strangers_take_nothing_from_who_is_known);
-    tcase_add_test(tests, in_a_crowd_who_says_nothing_goes_first);
-    tcase_add_test(tests, so_many_may_listen_and_no_more);
-    tcase_add_test(tests, who_wants_hears_of_each_observation);
-    tcase_add_test(tests, a_group_that_another_controller_watches_is_told_no_more);
-    tcase_add_test(tests, a_stream_ends_with_its_token);
-    tcase_add_test(tests, the_head_of_a_stream_is_no_stream);
-    tcase_add_test(tests, metrics_come_piece_by_piece);
-    tcase_add_test(tests, who_says_nothing_is_sent_home);
-    tcase_add_loop_test(
-        tests, a_client_that_waits_for_a_slow_move_is_not_idle, 0,
-        sizeof waiters / sizeof waiters[0]);
-    tcase_add_loop_test(tests, a_reload_warns_if_the_api_cannot_use_its_settings, 0, 2);
-    tcase_add_test(tests, an_answer_to_head_has_no_body_that_the_next_one_begins_with);
-    tcase_add_test(tests, an_alarm_that_is_no_utf8_is_read_to_its_end);
-    tcase_add_test(tests, a_token_ends_when_it_was_said_to);
-    tcase_add_test(tests, a_key_with_a_passphrase_is_refused_and_nobody_is_asked_for_it);
-    tcase_add_test(tests, tokens_are_there_after_a_restart_unless_others_may_write_them);
-    tcase_add_test(tests, tokens_that_can_not_be_used_are_not_lost_and_count_again_after_a_reload);
-    tcase_add_loop_test(
-        tests, a_file_that_holds_no_tokens_is_said_and_lets_nobody_in, 0,
-        sizeof no_tokens / sizeof no_tokens[0]);
-    tcase_add_test(tests, a_name_is_taken_once_and_no_name_is_refused);
-    tcase_add_test(tests, its_key_is_for_its_owner_only);
-    tcase_add_test(tests, its_certificate_is_for_all_names_and_addresses_of_this_host);
-    suite_add_tcase(suite, tests);
-    signal(SIGPIPE, SIG_IGN); /* a client that the server has just sent home may still be writing */
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

@@ -2,8 +2,8 @@
  * and on a terminal, against the real control socket over simulated groups. */
 #include "cli_fixture.h"
 #include "sim_daemon.h"
+#include "unit.h"
 
-#include <check.h>
 #include <fcntl.h>
 #include <linux/capability.h>
 #include <stdbool.h>
@@ -48,7 +48,9 @@ static json_t *as_json(void)
 
 /* ---- Looking -------------------------------------------------------------------------- */
 
-START_TEST(status_says_who_holds_it_and_why_it_stays)
+FIXTURE(.set_up = set_up, .tear_down = tear_down)
+
+TEST(status_says_who_holds_it_and_why_it_stays)
 {
     cli_run("status mail");
     cli_ends(0);
@@ -59,18 +61,16 @@ START_TEST(status_says_who_holds_it_and_why_it_stays)
     cli_says_not("\033");
     cli_says_not("HOLD");
 }
-END_TEST
 
-START_TEST(status_of_a_hold_says_what_to_do)
+TEST(status_of_a_hold_says_what_to_do)
 {
     cli_run("status empty");
     cli_says("empty may be DOWN. server01 does not answer. ");
     cli_says("HOLD (unconfirmed) for 1 min 24 s");
     cli_says("baton confirm-out empty server01 --reason");
 }
-END_TEST
 
-START_TEST(status_among_peers_says_how_the_lease_stands)
+TEST(status_among_peers_says_how_the_lease_stands)
 {
     start_anew("server02", NULL);
     cli_run("status mail");
@@ -92,9 +92,8 @@ START_TEST(status_among_peers_says_how_the_lease_stands)
     cli_says("guardian  armed, stops it in 5.5 s unless batond renews it");
     cli_says("alive, on hold (unconfirmed)");
 }
-END_TEST
 
-START_TEST(without_etcd_old_news_is_told_with_its_age)
+TEST(without_etcd_old_news_is_told_with_its_age)
 {
     start_anew("server02", "at(60, lose_store())");
     cli_run("check mail");
@@ -118,9 +117,8 @@ START_TEST(without_etcd_old_news_is_told_with_its_age)
     cli_run("check mail");
     cli_ends(0);
 }
-END_TEST
 
-START_TEST(old_measurements_of_another_peer_are_left_out_or_dated)
+TEST(old_measurements_of_another_peer_are_left_out_or_dated)
 {
     start_anew("server02", "at(40, pause()), at(50, crash_service 'server01')");
     cli_run("status mail");
@@ -132,9 +130,8 @@ START_TEST(old_measurements_of_another_peer_are_left_out_or_dated)
     cli_run("check mail");
     cli_says("'smtp'=");
 }
-END_TEST
 
-START_TEST(what_is_passed_on_says_to_whom)
+TEST(what_is_passed_on_says_to_whom)
 {
     start_anew("server02", NULL);
     cli_run("failover mail --to server02");
@@ -149,9 +146,8 @@ START_TEST(what_is_passed_on_says_to_whom)
     cli_ends(1);
     cli_says("no answer within");
 }
-END_TEST
 
-START_TEST(status_is_coloured_on_a_terminal_only)
+TEST(status_is_coloured_on_a_terminal_only)
 {
     cli_run_on(120, "status mail");
     cli_ends(0);
@@ -161,9 +157,8 @@ START_TEST(status_is_coloured_on_a_terminal_only)
     cli_says("Active");
     cli_says_not("\033[32m");
 }
-END_TEST
 
-START_TEST(status_as_json_keeps_its_names)
+TEST(status_as_json_keeps_its_names)
 {
     json_t *json;
 
@@ -175,17 +170,15 @@ START_TEST(status_as_json_keeps_its_names)
         "server01");
     json_decref(json);
 }
-END_TEST
 
-START_TEST(why_gives_the_guards_reason)
+TEST(why_gives_the_guards_reason)
 {
     cli_run("why mail");
     cli_ends(0);
     cli_says("server02 -> FailingOver: server01 holds the baton and is fit");
 }
-END_TEST
 
-START_TEST(history_prints_rows_and_reads_times)
+TEST(history_prints_rows_and_reads_times)
 {
     cli_run("history mail --since 2h");
     cli_ends(0);
@@ -198,9 +191,8 @@ START_TEST(history_prints_rows_and_reads_times)
     cli_run("history --limit 0");
     cli_ends(2);
 }
-END_TEST
 
-START_TEST(a_drill_is_planned_shown_and_taken_back)
+TEST(a_drill_is_planned_shown_and_taken_back)
 {
     start_anew(NULL, "at(30, drill())");
     cli_run("drill mail --at +2h --reason quarterly");
@@ -223,9 +215,8 @@ START_TEST(a_drill_is_planned_shown_and_taken_back)
     cli_run("drill mail --at +1h --wait");
     cli_ends(2);
 }
-END_TEST
 
-START_TEST(history_is_asked_for_by_all_its_filters)
+TEST(history_is_asked_for_by_all_its_filters)
 {
     cli_run("history mail --node server02 --kind hold --search refused --probe smtp --until 1h");
     cli_ends(0);
@@ -238,9 +229,8 @@ START_TEST(history_is_asked_for_by_all_its_filters)
     cli_run("history --until 1h --follow");
     cli_ends(2);
 }
-END_TEST
 
-START_TEST(history_that_is_followed_misses_no_row)
+TEST(history_that_is_followed_misses_no_row)
 {
     struct cli cli = cli_begin_on(40, 120, "history --format csv --limit 3 --follow");
 
@@ -249,9 +239,8 @@ START_TEST(history_that_is_followed_misses_no_row)
     cli_end(&cli);
     cli_says(",7,3,"); /* only the first answer is as short as that */
 }
-END_TEST
 
-START_TEST(history_for_a_spreadsheet_holds_no_formula)
+TEST(history_for_a_spreadsheet_holds_no_formula)
 {
     cli_run("history --format csv --search =HYPERLINK(\"http://x\",1)");
     cli_ends(0);
@@ -269,9 +258,8 @@ START_TEST(history_for_a_spreadsheet_holds_no_formula)
     cli_ends(2);
     cli_says("text or csv");
 }
-END_TEST
 
-START_TEST(watch_on_a_terminal_leaves_on_q)
+TEST(watch_on_a_terminal_leaves_on_q)
 {
     struct cli cli = cli_begin_on(40, 120, "status mail --watch");
 
@@ -282,11 +270,10 @@ START_TEST(watch_on_a_terminal_leaves_on_q)
     cli_says("\033[?1049h");
     cli_says("\033[?1049l");
 }
-END_TEST
 
 /* ---- Moving --------------------------------------------------------------------------- */
 
-START_TEST(a_move_shows_its_steps_in_plain_words_in_a_pipe)
+TEST(a_move_shows_its_steps_in_plain_words_in_a_pipe)
 {
     cli_run("failover mail --to server02 --wait");
     cli_ends(0);
@@ -300,18 +287,16 @@ START_TEST(a_move_shows_its_steps_in_plain_words_in_a_pipe)
     cli_says_not("\033");
     cli_says_not("✓");
 }
-END_TEST
 
-START_TEST(a_move_shows_signs_on_a_terminal)
+TEST(a_move_shows_signs_on_a_terminal)
 {
     cli_run_on(120, "failover mail --to server02 --wait");
     cli_ends(0);
     cli_says("✓");
     cli_says("6. start: postfix on server02, 50 ms");
 }
-END_TEST
 
-START_TEST(a_move_goes_on_without_who_watches_it)
+TEST(a_move_goes_on_without_who_watches_it)
 {
     struct cli cli;
 
@@ -323,9 +308,8 @@ START_TEST(a_move_goes_on_without_who_watches_it)
     cli_ends(130);
     cli_says("what has begun goes on. See: baton status mail --watch");
 }
-END_TEST
 
-START_TEST(a_move_that_fails_ends_with_1_and_the_reason)
+TEST(a_move_that_fails_ends_with_1_and_the_reason)
 {
     start_anew(NULL, "at(90, refuse_start 'server02')");
     cli_run("failover mail --wait");
@@ -335,9 +319,8 @@ START_TEST(a_move_that_fails_ends_with_1_and_the_reason)
     cli_says_not("50 ms: fail");
     cli_says("refused: move to server02 failed and is undone");
 }
-END_TEST
 
-START_TEST(a_move_as_json_is_one_line_an_event)
+TEST(a_move_as_json_is_one_line_an_event)
 {
     char *line, *save = NULL;
     int lines = 0;
@@ -353,9 +336,8 @@ START_TEST(a_move_as_json_is_one_line_an_event)
     }
     ck_assert_int_eq(lines, 20);
 }
-END_TEST
 
-START_TEST(refusals_and_unknown_names_end_with_1)
+TEST(refusals_and_unknown_names_end_with_1)
 {
     cli_run("failover mail --to server01");
     cli_ends(1);
@@ -367,10 +349,9 @@ START_TEST(refusals_and_unknown_names_end_with_1)
     cli_ends(1);
     cli_says("{\"ok\":false,\"error\":{\"code\":\"not-found\"");
 }
-END_TEST
 
 /* "ü" of a terminal that is not of UTF-8. */
-START_TEST(words_of_another_encoding_are_neither_lost_nor_break_the_json)
+TEST(words_of_another_encoding_are_neither_lost_nor_break_the_json)
 {
     json_t *json;
 
@@ -390,9 +371,8 @@ START_TEST(words_of_another_encoding_are_neither_lost_nor_break_the_json)
     cli_run("alert mail down --reason t\xfcr");
     cli_ends(0);
 }
-END_TEST
 
-START_TEST(the_short_commands_say_what_they_did)
+TEST(the_short_commands_say_what_they_did)
 {
     cli_run("pause mail --reason x");
     cli_ends(0);
@@ -417,11 +397,10 @@ START_TEST(the_short_commands_say_what_they_did)
     cli_ends(0);
     cli_says("mail.lua:9: warning: odd\nreloaded");
 }
-END_TEST
 
 /* ---- Usage ---------------------------------------------------------------------------- */
 
-START_TEST(check_says_in_one_line_what_is_wrong_and_what_to_do)
+TEST(check_says_in_one_line_what_is_wrong_and_what_to_do)
 {
     cli_run("check mail");
     cli_ends(0);
@@ -442,9 +421,8 @@ START_TEST(check_says_in_one_line_what_is_wrong_and_what_to_do)
     cli_ends(0);
     cli_says("{\"channel\":\"State\",\"value\":2,");
 }
-END_TEST
 
-START_TEST(check_that_can_not_say_is_unknown_never_critical)
+TEST(check_that_can_not_say_is_unknown_never_critical)
 {
     cli_run("check nothing");
     cli_ends(3);
@@ -462,9 +440,8 @@ START_TEST(check_that_can_not_say_is_unknown_never_critical)
     cli_says("{\"level\":\"unknown\",\"text\":\"can't reach batond");
     cli_says_not("{\"ok\""); /* one document */
 }
-END_TEST
 
-START_TEST(check_by_a_user_who_may_not_ask_says_so)
+TEST(check_by_a_user_who_may_not_ask_says_so)
 {
     prctl(PR_CAPBSET_DROP, CAP_DAC_OVERRIDE); /* so that root is refused, too */
     ck_assert_int_eq(chmod(getenv("BATON_SOCKET"), 0), 0);
@@ -474,9 +451,8 @@ START_TEST(check_by_a_user_who_may_not_ask_says_so)
     cli_says("To do: add it to the socket's group");
     cli_says_not("systemctl");
 }
-END_TEST
 
-START_TEST(the_only_group_need_not_be_named)
+TEST(the_only_group_need_not_be_named)
 {
     cli_run("pause");
     cli_ends(2);
@@ -493,9 +469,8 @@ START_TEST(the_only_group_need_not_be_named)
     cli_ends(0);
     cli_says("baton maintenance mail server01 --end");
 }
-END_TEST
 
-START_TEST(options_stand_anywhere)
+TEST(options_stand_anywhere)
 {
     cli_run("--reason pause --json pause mail");
     cli_ends(0);
@@ -508,9 +483,8 @@ START_TEST(options_stand_anywhere)
     cli_ends(2);
     cli_says("--force is not an option of baton status");
 }
-END_TEST
 
-START_TEST(version_is_that_of_both_programs)
+TEST(version_is_that_of_both_programs)
 {
     cli_run("version");
     cli_says("\nbatond ");
@@ -518,9 +492,8 @@ START_TEST(version_is_that_of_both_programs)
     cli_ends(0);
     cli_says_not("batond");
 }
-END_TEST
 
-START_TEST(misuse_ends_with_2_and_shows_the_usage)
+TEST(misuse_ends_with_2_and_shows_the_usage)
 {
     cli_run("");
     cli_ends(2);
@@ -547,9 +520,8 @@ START_TEST(misuse_ends_with_2_and_shows_the_usage)
     cli_ends(2);
     cli_says("text, dot or svg");
 }
-END_TEST
 
-START_TEST(every_command_has_help_with_an_example)
+TEST(every_command_has_help_with_an_example)
 {
     static const char *const commands[] = {"status",      "why",    "failover",     "failback",
                                            "pause",       "resume", "history",      "fsm",
@@ -567,9 +539,8 @@ START_TEST(every_command_has_help_with_an_example)
         cli_says(example);
     }
 }
-END_TEST
 
-START_TEST(no_daemon_ends_with_3_and_says_what_to_do)
+TEST(no_daemon_ends_with_3_and_says_what_to_do)
 {
     cli_run("status --socket /nonexistent/control.sock");
     cli_ends(3);
@@ -579,9 +550,8 @@ START_TEST(no_daemon_ends_with_3_and_says_what_to_do)
     cli_ends(3);
     cli_says("\"code\":\"unreachable\"");
 }
-END_TEST
 
-START_TEST(the_machine_is_printed_without_a_daemon)
+TEST(the_machine_is_printed_without_a_daemon)
 {
     json_t *json;
 
@@ -595,9 +565,8 @@ START_TEST(the_machine_is_printed_without_a_daemon)
     ck_assert_uint_gt(json_array_size(json), 10);
     json_decref(json);
 }
-END_TEST
 
-START_TEST(the_decisions_are_printed_without_a_daemon)
+TEST(the_decisions_are_printed_without_a_daemon)
 {
     json_t *json;
 
@@ -613,9 +582,8 @@ START_TEST(the_decisions_are_printed_without_a_daemon)
     ck_assert_uint_gt(json_array_size(json_object_get(json, "rows")), 20);
     json_decref(json);
 }
-END_TEST
 
-START_TEST(svg_without_graphviz_says_what_to_install)
+TEST(svg_without_graphviz_says_what_to_install)
 {
     const char *now = getenv("PATH");
     char *before = strdup(now != NULL ? now : "");
@@ -627,9 +595,8 @@ START_TEST(svg_without_graphviz_says_what_to_install)
     cli_ends(1);
     cli_says("apt install graphviz");
 }
-END_TEST
 
-START_TEST(a_bad_policy_is_refused_with_file_and_line)
+TEST(a_bad_policy_is_refused_with_file_and_line)
 {
     char file[128], words[256];
     FILE *policy;
@@ -652,9 +619,8 @@ START_TEST(a_bad_policy_is_refused_with_file_and_line)
     cli_ends(1);
     cli_says("No such file");
 }
-END_TEST
 
-START_TEST(a_policy_is_checked_with_its_settings)
+TEST(a_policy_is_checked_with_its_settings)
 {
     cli_run("policy check " SOURCE_DIR "/policies/generic-service.lua --set unit=db.service --set "
             "port=5432");
@@ -667,10 +633,9 @@ START_TEST(a_policy_is_checked_with_its_settings)
     cli_ends(1);
     cli_says("this policy has no such setting");
 }
-END_TEST
 
 /* It never says that a node serves. */
-START_TEST(a_policy_that_fails_when_explored_is_refused_with_a_scenario)
+TEST(a_policy_that_fails_when_explored_is_refused_with_a_scenario)
 {
     char file[128], scenario[128], words[512];
     json_t *json, *found;
@@ -712,7 +677,6 @@ START_TEST(a_policy_that_fails_when_explored_is_refused_with_a_scenario)
     unlink(file);
     unlink(scenario);
 }
-END_TEST
 
 /* A policy whose one start action is odd in ways that lint sees. */
 static void put_odd_policy(char *file, size_t size)
@@ -736,7 +700,7 @@ static void put_odd_policy(char *file, size_t size)
 }
 
 /* It may be a good one all the same: a reload must not refuse it. */
-START_TEST(a_policy_that_the_simulated_world_can_not_test_is_a_warning)
+TEST(a_policy_that_the_simulated_world_can_not_test_is_a_warning)
 {
     cli_run("policy check " SOURCE_DIR "/tests/policy/bad/asks-nobody.lua");
     cli_ends(0);
@@ -745,9 +709,8 @@ START_TEST(a_policy_that_the_simulated_world_can_not_test_is_a_warning)
     cli_run("policy check " SOURCE_DIR "/tests/policy/bad/asks-nobody.lua --strict");
     cli_ends(1);
 }
-END_TEST
 
-START_TEST(what_is_odd_about_a_policy_is_a_warning_and_with_strict_an_error)
+TEST(what_is_odd_about_a_policy_is_a_warning_and_with_strict_an_error)
 {
     char file[128], words[256];
     json_t *json, *warnings;
@@ -775,9 +738,8 @@ START_TEST(what_is_odd_about_a_policy_is_a_warning_and_with_strict_an_error)
     json_decref(json);
     unlink(file);
 }
-END_TEST
 
-START_TEST(a_policy_is_explored_for_as_long_as_is_said)
+TEST(a_policy_is_explored_for_as_long_as_is_said)
 {
     json_t *json, *exploration;
 
@@ -792,20 +754,18 @@ START_TEST(a_policy_is_explored_for_as_long_as_is_said)
     ck_assert_uint_eq(json_array_size(json_object_get(json, "warnings")), 0);
     json_decref(json);
 }
-END_TEST
 
 #define NEVER_RESTS SOURCE_DIR "/tests/policy/bad/never-rests.lua --lua " SOURCE_DIR "/lua"
 
 /* One run of it takes minutes. */
-START_TEST(a_policy_that_never_rests_is_explored_no_longer)
+TEST(a_policy_that_never_rests_is_explored_no_longer)
 {
     cli_run("policy check " NEVER_RESTS " --time 1");
     cli_ends(0);
     cli_says("not all of them in this time");
 }
-END_TEST
 
-START_TEST(what_is_odd_is_said_before_a_policy_is_explored)
+TEST(what_is_odd_is_said_before_a_policy_is_explored)
 {
     struct cli cli = cli_begin("policy check " NEVER_RESTS " --time 600000");
 
@@ -813,64 +773,4 @@ START_TEST(what_is_odd_is_said_before_a_policy_is_explored)
     ck_assert_int_eq(kill(cli.pid, SIGKILL), 0);
     cli_end(&cli);
     cli_ends(128 + SIGKILL);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("baton");
-    TCase *tcase = tcase_create("command line");
-    SRunner *runner = srunner_create(suite);
-    int failed;
-
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_set_timeout(tcase, 300);
-    tcase_add_test(tcase, status_says_who_holds_it_and_why_it_stays);
-    tcase_add_test(tcase, status_of_a_hold_says_what_to_do);
-    tcase_add_test(tcase, status_among_peers_says_how_the_lease_stands);
-    tcase_add_test(tcase, old_measurements_of_another_peer_are_left_out_or_dated);
-    tcase_add_test(tcase, without_etcd_old_news_is_told_with_its_age);
-    tcase_add_test(tcase, what_is_passed_on_says_to_whom);
-    tcase_add_test(tcase, status_is_coloured_on_a_terminal_only);
-    tcase_add_test(tcase, status_as_json_keeps_its_names);
-    tcase_add_test(tcase, why_gives_the_guards_reason);
-    tcase_add_test(tcase, history_prints_rows_and_reads_times);
-    tcase_add_test(tcase, a_drill_is_planned_shown_and_taken_back);
-    tcase_add_test(tcase, history_is_asked_for_by_all_its_filters);
-    tcase_add_test(tcase, history_that_is_followed_misses_no_row);
-    tcase_add_test(tcase, history_for_a_spreadsheet_holds_no_formula);
-    tcase_add_test(tcase, watch_on_a_terminal_leaves_on_q);
-    tcase_add_test(tcase, a_move_shows_its_steps_in_plain_words_in_a_pipe);
-    tcase_add_test(tcase, a_move_shows_signs_on_a_terminal);
-    tcase_add_test(tcase, a_move_goes_on_without_who_watches_it);
-    tcase_add_test(tcase, a_move_that_fails_ends_with_1_and_the_reason);
-    tcase_add_test(tcase, a_move_as_json_is_one_line_an_event);
-    tcase_add_test(tcase, refusals_and_unknown_names_end_with_1);
-    tcase_add_test(tcase, words_of_another_encoding_are_neither_lost_nor_break_the_json);
-    tcase_add_test(tcase, the_short_commands_say_what_they_did);
-    tcase_add_test(tcase, check_says_in_one_line_what_is_wrong_and_what_to_do);
-    tcase_add_test(tcase, check_that_can_not_say_is_unknown_never_critical);
-    tcase_add_test(tcase, check_by_a_user_who_may_not_ask_says_so);
-    tcase_add_test(tcase, the_only_group_need_not_be_named);
-    tcase_add_test(tcase, options_stand_anywhere);
-    tcase_add_test(tcase, version_is_that_of_both_programs);
-    tcase_add_test(tcase, misuse_ends_with_2_and_shows_the_usage);
-    tcase_add_test(tcase, every_command_has_help_with_an_example);
-    tcase_add_test(tcase, no_daemon_ends_with_3_and_says_what_to_do);
-    tcase_add_test(tcase, the_machine_is_printed_without_a_daemon);
-    tcase_add_test(tcase, the_decisions_are_printed_without_a_daemon);
-    tcase_add_test(tcase, svg_without_graphviz_says_what_to_install);
-    tcase_add_test(tcase, a_bad_policy_is_refused_with_file_and_line);
-    tcase_add_test(tcase, a_policy_is_checked_with_its_settings);
-    tcase_add_test(tcase, a_policy_that_the_simulated_world_can_not_test_is_a_warning);
-    tcase_add_test(tcase, what_is_odd_about_a_policy_is_a_warning_and_with_strict_an_error);
-    tcase_add_test(tcase, a_policy_that_fails_when_explored_is_refused_with_a_scenario);
-    tcase_add_test(tcase, a_policy_is_explored_for_as_long_as_is_said);
-    tcase_add_test(tcase, a_policy_that_never_rests_is_explored_no_longer);
-    tcase_add_test(tcase, what_is_odd_is_said_before_a_policy_is_explored);
-    suite_add_tcase(suite, tcase);
-    srunner_run_all(runner, CK_ENV);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

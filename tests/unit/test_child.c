@@ -1,4 +1,5 @@
 #include "live_fixture.h"
+#include "unit.h"
 
 #include "process/spawn.h"
 #include "world/live/streams.h"
@@ -46,7 +47,17 @@ static void ask_argv(const char *const *argv, size_t output_max, int64_t timeout
 
 /* ---- What it says -------------------------------------------------------------------- */
 
-START_TEST(output_errors_and_exit_code_come_back)
+/* A test of programs that batond starts itself, and of those that the runner starts. */
+#define TEST_BOTH(name)                                                                            \
+    static void name(int _i);                                                                      \
+    FIXTURE(.set_up = up_with_runner, .tear_down = down)                                           \
+    TEST_AGAIN(name, 1)                                                                            \
+    FIXTURE(.set_up = up, .tear_down = down)                                                       \
+    TEST(name)
+
+FIXTURE(.set_up = up, .tear_down = down)
+
+TEST_BOTH(output_errors_and_exit_code_come_back)
 {
     fixture_sh(&f, "echo out; echo first >&2; echo 'no such mailbox' >&2; exit 3", 10000, &a);
     ck_assert_int_eq(a.outcome, WORLD_FAIL);
@@ -57,9 +68,8 @@ START_TEST(output_errors_and_exit_code_come_back)
     ck_assert(!a.cut);
     ck_assert_int_gt(a.latency_us, 0);
 }
-END_TEST
 
-START_TEST(output_up_to_the_limit_is_whole)
+TEST_BOTH(output_up_to_the_limit_is_whole)
 {
     const char *argv[] = {"head", "-c", "1000", "/dev/zero", NULL};
 
@@ -67,9 +77,8 @@ START_TEST(output_up_to_the_limit_is_whole)
     ck_assert_uint_eq(a.out_len, 1000);
     ck_assert(!a.cut);
 }
-END_TEST
 
-START_TEST(output_beyond_the_limit_is_thrown_away_and_marked)
+TEST_BOTH(output_beyond_the_limit_is_thrown_away_and_marked)
 {
     const char *argv[] = {"head", "-c", "20000000", "/dev/zero", NULL};
 
@@ -79,18 +88,16 @@ START_TEST(output_beyond_the_limit_is_thrown_away_and_marked)
     ck_assert_uint_eq(a.err_len, 0);
     ck_assert(a.cut);
 }
-END_TEST
 
-START_TEST(errors_have_the_same_limit_of_their_own)
+TEST(errors_have_the_same_limit_of_their_own)
 {
     fixture_sh(&f, "head -c 3000 /dev/zero; head -c 5000 /dev/zero >&2", 10000, &a);
     ck_assert_uint_eq(a.out_len, 3000);
     ck_assert_uint_eq(a.err_len, 4096);
     ck_assert(a.cut);
 }
-END_TEST
 
-START_TEST(a_limit_of_nothing_keeps_nothing)
+TEST(a_limit_of_nothing_keeps_nothing)
 {
     const char *argv[] = {"echo", "word", NULL};
 
@@ -99,9 +106,8 @@ START_TEST(a_limit_of_nothing_keeps_nothing)
     ck_assert_uint_eq(a.out_len, 0);
     ck_assert(a.cut);
 }
-END_TEST
 
-START_TEST(a_flood_ends_at_the_deadline_and_others_are_served_meanwhile)
+TEST_BOTH(a_flood_ends_at_the_deadline_and_others_are_served_meanwhile)
 {
     const char *argv[] = {"yes", NULL};
     struct world_request flood = {.kind = WORLD_EXEC, .timeout_ms = 1500};
@@ -118,7 +124,6 @@ START_TEST(a_flood_ends_at_the_deadline_and_others_are_served_meanwhile)
     ck_assert_uint_eq(a.out_len, 100);
     ck_assert(a.cut);
 }
-END_TEST
 
 struct heard {
     size_t len;
@@ -141,7 +146,7 @@ static bool has_heard(void *arg)
     return ((struct heard *)arg)->len > 0;
 }
 
-START_TEST(output_is_heard_as_it_comes_and_none_of_the_errors)
+TEST_BOTH(output_is_heard_as_it_comes_and_none_of_the_errors)
 {
     static const char script[] =
         "echo one; echo no >&2; until [ -e \"$0/go\" ]; do sleep 0.01; done; echo two";
@@ -163,9 +168,8 @@ START_TEST(output_is_heard_as_it_comes_and_none_of_the_errors)
     ck_assert_uint_eq(heard.len, 8);
     ck_assert_int_eq(heard.pieces, heard.before_it_ended);
 }
-END_TEST
 
-START_TEST(all_is_heard_also_what_is_not_kept)
+TEST_BOTH(all_is_heard_also_what_is_not_kept)
 {
     const char *argv[] = {"head", "-c", "20000000", "/dev/zero", NULL};
     struct world_request request = {.kind = WORLD_EXEC, .timeout_ms = 20000};
@@ -180,11 +184,10 @@ START_TEST(all_is_heard_also_what_is_not_kept)
     ck_assert_uint_eq(a.out_len, 10);
     ck_assert_uint_eq(heard.len, 20000000);
 }
-END_TEST
 
 /* ---- What it is told ----------------------------------------------------------------- */
 
-START_TEST(a_megabyte_of_input_goes_in_and_comes_out_again)
+TEST_BOTH(a_megabyte_of_input_goes_in_and_comes_out_again)
 {
     const char *argv[] = {"cat", NULL};
     struct world_request request = {.kind = WORLD_EXEC, .timeout_ms = 20000};
@@ -206,9 +209,8 @@ START_TEST(a_megabyte_of_input_goes_in_and_comes_out_again)
     ck_assert(!a.cut);
     free(input);
 }
-END_TEST
 
-START_TEST(a_program_that_reads_no_input_does_no_harm)
+TEST_BOTH(a_program_that_reads_no_input_does_no_harm)
 {
     const char *argv[] = {"true", NULL};
     struct world_request request = {.kind = WORLD_EXEC, .timeout_ms = 20000};
@@ -223,20 +225,18 @@ START_TEST(a_program_that_reads_no_input_does_no_harm)
     ck_assert_int_eq(a.outcome, WORLD_OK);
     free(input);
 }
-END_TEST
 
-START_TEST(words_go_to_the_program_as_they_are)
+TEST_BOTH(words_go_to_the_program_as_they_are)
 {
     const char *argv[] = {"printf", "%s|", "a b", "$(reboot)", "'\"", "*", "", ";\n", NULL};
 
     ask_argv(argv, 1000, 10000);
     ck_assert_str_eq(a.out, "a b|$(reboot)|'\"|*||;\n|");
 }
-END_TEST
 
 /* ---- What it inherits ---------------------------------------------------------------- */
 
-START_TEST(no_descriptor_leaks_into_a_child)
+TEST_BOTH(no_descriptor_leaks_into_a_child)
 {
     const char *argv[] = {"ls", "/proc/self/fd", NULL};
     int fd = open("/dev/null", O_RDONLY); /* without O_CLOEXEC, as a library would */
@@ -248,9 +248,8 @@ START_TEST(no_descriptor_leaks_into_a_child)
     close(high);
     close(fd);
 }
-END_TEST
 
-START_TEST(a_daemon_started_without_stdin_and_stdout_can_run_programs)
+TEST(a_daemon_started_without_stdin_and_stdout_can_run_programs)
 {
     const char *argv[] = {"cat", NULL};
     struct world_request request = {.kind = WORLD_EXEC, .timeout_ms = 10000};
@@ -270,9 +269,8 @@ START_TEST(a_daemon_started_without_stdin_and_stdout_can_run_programs)
     ck_assert_int_eq(a.outcome, WORLD_OK);
     ck_assert_str_eq(a.out, "word");
 }
-END_TEST
 
-START_TEST(the_environment_is_clean)
+TEST_BOTH(the_environment_is_clean)
 {
     const char *argv[] = {"env", NULL}, *home = getenv("HOME");
     char wanted[512];
@@ -288,9 +286,8 @@ START_TEST(the_environment_is_clean)
         home);
     ck_assert_str_eq(a.out, wanted);
 }
-END_TEST
 
-START_TEST(signals_are_neither_blocked_nor_ignored_in_a_child)
+TEST_BOTH(signals_are_neither_blocked_nor_ignored_in_a_child)
 {
     const char *argv[] = {"sed", "-n", "s/Sig\\(Blk\\|Ign\\):/0x/p", "/proc/self/status", NULL};
     unsigned long long blocked, ignored;
@@ -309,19 +306,17 @@ START_TEST(signals_are_neither_blocked_nor_ignored_in_a_child)
     ck_assert_uint_eq(blocked, 0);
     ck_assert_uint_eq(ignored & 0x7fffffff, 0); /* 32 and 33 are libc's own */
 }
-END_TEST
 
-START_TEST(a_child_is_a_session_of_its_own_in_the_root_folder)
+TEST_BOTH(a_child_is_a_session_of_its_own_in_the_root_folder)
 {
     fixture_sh(&f, "pwd; test $$ = $(ps -o sid= -p $$)", 10000, &a);
     ck_assert_str_eq(a.out, "/\n");
     ck_assert_int_eq(a.code, 0);
 }
-END_TEST
 
 /* ---- How it ends --------------------------------------------------------------------- */
 
-START_TEST(a_program_that_is_not_there_is_unknown)
+TEST(a_program_that_is_not_there_is_unknown)
 {
     const char *argv[] = {"/usr/bin/no-such-program", NULL};
     const char *elsewhere[] = {"/no/such/program", NULL};
@@ -333,9 +328,8 @@ START_TEST(a_program_that_is_not_there_is_unknown)
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_int_eq(a.code, 127);
 }
-END_TEST
 
-START_TEST(a_program_outside_the_system_is_run_with_its_words)
+TEST_BOTH(a_program_outside_the_system_is_run_with_its_words)
 {
     char path[128];
     const char *argv[] = {path, "a b", "'$x'", NULL};
@@ -347,18 +341,16 @@ START_TEST(a_program_outside_the_system_is_run_with_its_words)
     ck_assert_int_eq(strncmp(a.out, f.dir, strlen(f.dir)), 0);
     ck_assert_str_eq(a.out + strlen(f.dir), "/my check|a b|'$x'|");
 }
-END_TEST
 
-START_TEST(death_by_a_signal_is_unknown)
+TEST_BOTH(death_by_a_signal_is_unknown)
 {
     fixture_sh(&f, "kill -SEGV $$", 10000, &a);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_int_eq(a.code, -1);
     ck_assert_str_eq(a.detail, "killed by signal 11 (Segmentation fault)");
 }
-END_TEST
 
-START_TEST(an_end_that_somebody_else_saw_is_unknown)
+TEST(an_end_that_somebody_else_saw_is_unknown)
 {
     struct sigaction ignore = {.sa_handler = SIG_IGN}, before; /* the kernel reaps */
 
@@ -368,9 +360,8 @@ START_TEST(an_end_that_somebody_else_saw_is_unknown)
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_str_eq(a.detail, "its exit status is unknown");
 }
-END_TEST
 
-START_TEST(a_program_is_asked_to_end_before_its_deadline)
+TEST_BOTH(a_program_is_asked_to_end_before_its_deadline)
 {
     fixture_sh(
         &f, "trap 'echo tidied; exit 0' TERM; echo began; while :; do sleep 0.05; done", 6000, &a);
@@ -378,7 +369,6 @@ START_TEST(a_program_is_asked_to_end_before_its_deadline)
     ck_assert_str_eq(a.out, "began\ntidied\n");
     ck_assert_str_eq(a.detail, "timed out after 6 s: the command was terminated");
 }
-END_TEST
 
 static bool all_gone(void *arg)
 {
@@ -395,7 +385,7 @@ static bool all_gone(void *arg)
     return true;
 }
 
-START_TEST(the_deadline_kills_the_whole_group)
+TEST_BOTH(the_deadline_kills_the_whole_group)
 {
     fixture_sh(
         &f,
@@ -406,7 +396,6 @@ START_TEST(the_deadline_kills_the_whole_group)
     ck_assert_str_eq(a.detail, "timed out after 3 s");
     fixture_until(&f, all_gone, a.out);
 }
-END_TEST
 
 static bool has_pids(void *arg)
 {
@@ -414,7 +403,7 @@ static bool has_pids(void *arg)
     return strlen(fixture_text(&f, "pids")) > 0 && strchr(fixture_text(&f, "pids"), '.') != NULL;
 }
 
-START_TEST(a_cancel_kills_the_whole_group)
+TEST_BOTH(a_cancel_kills_the_whole_group)
 {
     char script[256], pids[128];
     const char *argv[] = {"/bin/sh", "-c", script, NULL};
@@ -432,7 +421,6 @@ START_TEST(a_cancel_kills_the_whole_group)
     fixture_until(&f, all_gone, pids);
     ck_assert_int_eq(a.count, 0);
 }
-END_TEST
 
 static bool has_no_child(void *arg)
 {
@@ -441,7 +429,7 @@ static bool has_no_child(void *arg)
 }
 
 /* On one processor it has not even come to begin. */
-START_TEST(a_step_that_is_cancelled_at_once_does_nothing_more)
+TEST_BOTH(a_step_that_is_cancelled_at_once_does_nothing_more)
 {
     const char *argv[] = {"/bin/sh", "-c", "sleep 600", NULL};
     struct world_request request = {.kind = WORLD_EXEC, .timeout_ms = 600000, .starts = true};
@@ -458,7 +446,6 @@ START_TEST(a_step_that_is_cancelled_at_once_does_nothing_more)
     fixture_until(&f, has_no_child, NULL);
     ck_assert_int_eq(a.count, 0);
 }
-END_TEST
 
 /* What the command said is the number of a service that it has started. */
 static void ck_lives_on(void)
@@ -472,15 +459,14 @@ static void ck_lives_on(void)
     kill((pid_t)pid, SIGKILL);
 }
 
-START_TEST(a_service_that_was_started_lives_on_and_is_not_waited_for)
+TEST_BOTH(a_service_that_was_started_lives_on_and_is_not_waited_for)
 {
     fixture_sh(&f, "sleep 600 & echo $!", 600000, &a);
     ck_lives_on();
 }
-END_TEST
 
 /* What changes a node is made by a program that has a reaper. */
-START_TEST(a_service_that_a_step_has_started_lives_on_too)
+TEST(a_service_that_a_step_has_started_lives_on_too)
 {
     const char *argv[] = {"/bin/sh", "-c", "sleep 600 >/dev/null 2>&1 & echo $!", NULL};
     struct world_request request = {.kind = WORLD_EXEC, .timeout_ms = 600000, .starts = true};
@@ -490,10 +476,9 @@ START_TEST(a_service_that_a_step_has_started_lives_on_too)
     fixture_ask(&f, &request, &a);
     ck_lives_on();
 }
-END_TEST
 
 /* Else a start would come to its end after another node has started. */
-START_TEST(a_step_dies_with_the_daemon_that_began_it)
+TEST(a_step_dies_with_the_daemon_that_began_it)
 {
     char script[256], pids[128];
     const char *argv[] = {"/bin/sh", "-c", script, NULL};
@@ -517,7 +502,6 @@ START_TEST(a_step_dies_with_the_daemon_that_began_it)
     waitpid(daemon, NULL, 0);
     fixture_until(&f, all_gone, pids);
 }
-END_TEST
 
 static bool is_zero(void *arg)
 {
@@ -532,7 +516,7 @@ static void count_down(void *arg, uint64_t request, const struct world_result *r
     --*(int *)arg;
 }
 
-START_TEST(a_hundred_at_once_all_end_and_none_is_a_zombie)
+TEST_BOTH(a_hundred_at_once_all_end_and_none_is_a_zombie)
 {
     const char *argv[] = {"echo", "x", NULL};
     struct world_request request = {.kind = WORLD_EXEC, .timeout_ms = 30000};
@@ -547,7 +531,6 @@ START_TEST(a_hundred_at_once_all_end_and_none_is_a_zombie)
     fixture_until(&f, is_zero, &waiting);
     ck_assert_int_ne(waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT), 0);
 }
-END_TEST
 
 /* Use up all descriptors but `spare`. */
 static int take_descriptors(int *fds, int spare)
@@ -575,7 +558,7 @@ static void give_descriptors_back(const int *fds, int n)
     }
 }
 
-START_TEST(without_a_descriptor_left_it_is_unknown_and_works_again_later)
+TEST(without_a_descriptor_left_it_is_unknown_and_works_again_later)
 {
     int fds[DESCRIPTORS], n, spare;
 
@@ -589,9 +572,8 @@ START_TEST(without_a_descriptor_left_it_is_unknown_and_works_again_later)
     fixture_sh(&f, "exit 0", 10000, &a);
     ck_assert_int_eq(a.outcome, WORLD_OK);
 }
-END_TEST
 
-START_TEST(without_a_pidfd_the_end_is_still_seen)
+TEST(without_a_pidfd_the_end_is_still_seen)
 {
     const char *argv[] = {"echo", "seen", NULL};
     struct world_request request = {.kind = WORLD_EXEC, .timeout_ms = 10000};
@@ -606,9 +588,8 @@ START_TEST(without_a_pidfd_the_end_is_still_seen)
     ck_assert_int_eq(a.outcome, WORLD_OK);
     ck_assert_str_eq(a.out, "seen\n");
 }
-END_TEST
 
-START_TEST(a_program_that_does_not_read_is_told_only_so_much)
+TEST(a_program_that_does_not_read_is_told_only_so_much)
 {
     static char text[STREAMS_WAIT_MAX];
     const struct child_setup setup = {.input = "a", .input_len = 1, .talks = true};
@@ -623,11 +604,12 @@ START_TEST(a_program_that_does_not_read_is_told_only_so_much)
     streams_free(&streams);
     spawn_pipes_close(&pipes);
 }
-END_TEST
 
 /* ---- By a runner ------------------------------------------------------------------------ */
 
-START_TEST(what_the_runner_can_t_run_is_unknown)
+FIXTURE(.set_up = up_with_runner, .tear_down = down)
+
+TEST(what_the_runner_can_t_run_is_unknown)
 {
     const char *argv[] = {"no-such-program", NULL};
 
@@ -635,9 +617,8 @@ START_TEST(what_the_runner_can_t_run_is_unknown)
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_str_eq(a.detail, "exit 127: can't run no-such-program: No such file or directory");
 }
-END_TEST
 
-START_TEST(a_command_that_is_too_long_for_the_runner_is_unknown)
+TEST(a_command_that_is_too_long_for_the_runner_is_unknown)
 {
     char *text = calloc(1, 200000);
     const char *argv[] = {"echo", text, NULL};
@@ -649,9 +630,8 @@ START_TEST(a_command_that_is_too_long_for_the_runner_is_unknown)
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_str_eq(a.detail, "can't run echo: the command is too long");
 }
-END_TEST
 
-START_TEST(without_its_runner_nothing_is_run_and_it_is_said_what_to_do)
+TEST(without_its_runner_nothing_is_run_and_it_is_said_what_to_do)
 {
     fixture_sh(&f, "kill -KILL $PPID", 10000, &a);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
@@ -661,71 +641,4 @@ START_TEST(without_its_runner_nothing_is_run_and_it_is_said_what_to_do)
         ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     } while (strcmp(a.detail, "its exit status is unknown") == 0);
     ck_assert_ptr_nonnull(strstr(a.detail, "has died: restart batond"));
-}
-END_TEST
-
-/* Also of those that another user runs. */
-static void add_common(TCase *c)
-{
-    tcase_set_timeout(c, 300);
-    tcase_add_test(c, output_errors_and_exit_code_come_back);
-    tcase_add_test(c, output_up_to_the_limit_is_whole);
-    tcase_add_test(c, output_beyond_the_limit_is_thrown_away_and_marked);
-    tcase_add_test(c, a_flood_ends_at_the_deadline_and_others_are_served_meanwhile);
-    tcase_add_test(c, output_is_heard_as_it_comes_and_none_of_the_errors);
-    tcase_add_test(c, all_is_heard_also_what_is_not_kept);
-    tcase_add_test(c, a_megabyte_of_input_goes_in_and_comes_out_again);
-    tcase_add_test(c, a_program_that_reads_no_input_does_no_harm);
-    tcase_add_test(c, words_go_to_the_program_as_they_are);
-    tcase_add_test(c, no_descriptor_leaks_into_a_child);
-    tcase_add_test(c, the_environment_is_clean);
-    tcase_add_test(c, signals_are_neither_blocked_nor_ignored_in_a_child);
-    tcase_add_test(c, a_child_is_a_session_of_its_own_in_the_root_folder);
-    tcase_add_test(c, a_program_outside_the_system_is_run_with_its_words);
-    tcase_add_test(c, death_by_a_signal_is_unknown);
-    tcase_add_test(c, a_program_is_asked_to_end_before_its_deadline);
-    tcase_add_test(c, the_deadline_kills_the_whole_group);
-    tcase_add_test(c, a_cancel_kills_the_whole_group);
-    tcase_add_test(c, a_step_that_is_cancelled_at_once_does_nothing_more);
-    tcase_add_test(c, a_service_that_was_started_lives_on_and_is_not_waited_for);
-    tcase_add_test(c, a_hundred_at_once_all_end_and_none_is_a_zombie);
-}
-
-static Suite *suite(void)
-{
-    Suite *s = suite_create("child");
-    TCase *c = tcase_create("programs");
-
-    tcase_add_checked_fixture(c, up, down);
-    add_common(c);
-    tcase_add_test(c, errors_have_the_same_limit_of_their_own);
-    tcase_add_test(c, a_limit_of_nothing_keeps_nothing);
-    tcase_add_test(c, a_daemon_started_without_stdin_and_stdout_can_run_programs);
-    tcase_add_test(c, a_program_that_is_not_there_is_unknown);
-    tcase_add_test(c, a_service_that_a_step_has_started_lives_on_too);
-    tcase_add_test(c, a_step_dies_with_the_daemon_that_began_it);
-    tcase_add_test(c, an_end_that_somebody_else_saw_is_unknown);
-    tcase_add_test(c, without_a_descriptor_left_it_is_unknown_and_works_again_later);
-    tcase_add_test(c, without_a_pidfd_the_end_is_still_seen);
-    tcase_add_test(c, a_program_that_does_not_read_is_told_only_so_much);
-    suite_add_tcase(s, c);
-    c = tcase_create("programs of another user");
-    tcase_add_checked_fixture(c, up_with_runner, down);
-    add_common(c);
-    tcase_add_test(c, what_the_runner_can_t_run_is_unknown);
-    tcase_add_test(c, a_command_that_is_too_long_for_the_runner_is_unknown);
-    tcase_add_test(c, without_its_runner_nothing_is_run_and_it_is_said_what_to_do);
-    suite_add_tcase(s, c);
-    return s;
-}
-
-int main(void)
-{
-    SRunner *runner = srunner_create(suite());
-    int failed;
-
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

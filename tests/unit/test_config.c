@@ -1,8 +1,8 @@
 /* The configuration: what is read, and what is wrong with a bad one. */
 #include "config_fixture.h"
+#include "unit.h"
 #include "world/world.h"
 
-#include <check.h>
 #include <dirent.h>
 #include <libxml/parser.h>
 #include <libxml/relaxng.h>
@@ -14,7 +14,9 @@
 
 /* ---- What is read ---- */
 
-START_TEST(the_smallest_configuration_has_defaults)
+FIXTURE(.set_up = config_setup, .tear_down = config_teardown)
+
+TEST(the_smallest_configuration_has_defaults)
 {
     loads(GOOD);
     ck_assert_str_eq(config->state_directory, "/var/lib/baton");
@@ -31,9 +33,8 @@ START_TEST(the_smallest_configuration_has_defaults)
     ck_assert_ptr_null(config->group[0].floating);
     ck_assert_str_eq(config->group[0].policy_file, in("p.lua"));
 }
-END_TEST
 
-START_TEST(everything_that_can_be_said_is_read)
+TEST(everything_that_can_be_said_is_read)
 {
     const struct config_group *g;
 
@@ -83,9 +84,8 @@ START_TEST(everything_that_can_be_said_is_read)
     ck_assert_str_eq(g->node[0].ssh.host, "a.lan");
     ck_assert_ptr_null(g->node[0].ssh.config);
 }
-END_TEST
 
-START_TEST(the_api_may_listen_everywhere)
+TEST(the_api_may_listen_everywhere)
 {
     static const char *const everywhere[] = {"0.0.0.0", "::"};
     char xml[1000];
@@ -97,7 +97,6 @@ START_TEST(the_api_may_listen_everywhere)
         ck_assert_str_eq(config->api.address, everywhere[i]);
     }
 }
-END_TEST
 
 #define WINDOWS(attributes)                                                                        \
     TOP_SECRET "<node name='w' address='10.9.0.4' priority='1'><winrm " attributes "/></node>\n"   \
@@ -107,7 +106,7 @@ END_TEST
     "<baton><secret name='s' file='token'/><group name='mail'>\n"                                  \
     "<share path='\\\\NAS01\\SmarterMail'/><marks directory='D:\\marks'/>\n" POLICY
 
-START_TEST(a_windows_node_is_reached_by_winrm)
+TEST(a_windows_node_is_reached_by_winrm)
 {
     struct site site;
     const struct config_node *node;
@@ -135,7 +134,6 @@ START_TEST(a_windows_node_is_reached_by_winrm)
         node->winrm.fingerprint,
         "abababababababababababababababababababababababababababababababab");
 }
-END_TEST
 
 #define SHARE(attributes)                                                                          \
     "<baton><secret name='s' file='token'/><group name='mail'><share " attributes "/>" POLICY      \
@@ -154,7 +152,7 @@ static const struct {
     {WINDOWS("user='a' password='s' auth='basic'"), CONFIG_HTTPS, 5986},
 };
 
-START_TEST(https_is_a_must_if_anything_speaks_of_it)
+TEST_EACH(https_is_a_must_if_anything_speaks_of_it, COUNT(schemes))
 {
     struct site site;
 
@@ -164,9 +162,8 @@ START_TEST(https_is_a_must_if_anything_speaks_of_it)
     ck_assert_int_eq(config->group[0].node[0].winrm.scheme, schemes[_i].scheme);
     ck_assert_int_eq(site.node[0].login_port, schemes[_i].port);
 }
-END_TEST
 
-START_TEST(a_windows_node_is_reached_by_ssh)
+TEST(a_windows_node_is_reached_by_ssh)
 {
     struct site site;
 
@@ -177,7 +174,6 @@ START_TEST(a_windows_node_is_reached_by_ssh)
     ck_assert_str_eq(site.node[0].transport, "ssh-powershell");
     ck_assert_str_eq(config->group[0].share_user, "n\\mail");
 }
-END_TEST
 
 static const struct {
     const char *xml;
@@ -197,15 +193,14 @@ static const struct {
     {SHARE("path='/srv' user='a' password='s'"), "are for a share of Windows nodes"},
 };
 
-START_TEST(a_bad_winrm_is_refused)
+TEST_EACH(a_bad_winrm_is_refused, COUNT(bad_winrm))
 {
     put("token", "x", 1, 0400);
     ck_assert_int_ne(load_bytes(bad_winrm[_i].xml, strlen(bad_winrm[_i].xml)), BATON_OK);
     ck_assert_msg(strstr(error.text, bad_winrm[_i].says) != NULL, "%s", error.text);
 }
-END_TEST
 
-START_TEST(relative_paths_are_made_absolute)
+TEST(relative_paths_are_made_absolute)
 {
     char *before = getcwd(NULL, 0);
 
@@ -217,9 +212,8 @@ START_TEST(relative_paths_are_made_absolute)
     ck_assert_str_eq(config->state_directory, in("s"));
     ck_assert_str_eq(config->group[0].policy_file, in("p.lua"));
 }
-END_TEST
 
-START_TEST(a_policy_sees_its_site)
+TEST(a_policy_sees_its_site)
 {
     struct site site;
 
@@ -235,9 +229,8 @@ START_TEST(a_policy_sees_its_site)
     ck_assert_int_eq(site.n_secrets, 1);
     ck_assert_str_eq(site.secret[0], "hook");
 }
-END_TEST
 
-START_TEST(the_shipped_example_loads)
+TEST(the_shipped_example_loads)
 {
     /* It is loaded in the folder where its policy is. */
     FILE *example = fopen(SOURCE_DIR "/core/config/example.xml", "rb");
@@ -252,9 +245,8 @@ START_TEST(the_shipped_example_loads)
     ck_assert_int_eq(config->group[0].n_nodes, 2);
     ck_assert_str_eq(config->group[0].node[1].ssh.user, "root");
 }
-END_TEST
 
-START_TEST(any_order_and_utf16_are_fine)
+TEST(any_order_and_utf16_are_fine)
 {
     static const char plain[] = "<?xml version='1.0' encoding='UTF-16'?>" GOOD;
     char wide[2 * sizeof plain];
@@ -269,7 +261,6 @@ START_TEST(any_order_and_utf16_are_fine)
     }
     ck_assert_msg(load_bytes(wide, 2 * sizeof plain) == BATON_OK, "%s", error.text);
 }
-END_TEST
 
 /* ---- Bad by the schema ---- */
 
@@ -393,22 +384,20 @@ static const struct {
     {"<baton>&amp;&nothing;</baton>", 1, "write & as &amp;"},
 };
 
-START_TEST(what_is_wrong_is_said_with_its_line)
+TEST_EACH(what_is_wrong_is_said_with_its_line, COUNT(bad))
 {
     refused(bad[_i].xml, bad[_i].line, bad[_i].says);
 }
-END_TEST
 
 /* libxml2 has no line for it. */
-START_TEST(bytes_that_the_named_encoding_does_not_have_are_said)
+TEST(bytes_that_the_named_encoding_does_not_have_are_said)
 {
     ck_assert_int_eq(
         load("<?xml version='1.0' encoding='EUC-JP'?><baton>\xe9\xff</baton>"), BATON_INVALID);
     ck_assert_msg(strstr(error.text, "save the file as UTF-8") != NULL, "%s", error.text);
 }
-END_TEST
 
-START_TEST(all_errors_are_collected_in_the_order_of_the_lines)
+TEST(all_errors_are_collected_in_the_order_of_the_lines)
 {
     const char *first, *second, *third;
 
@@ -424,9 +413,8 @@ START_TEST(all_errors_are_collected_in_the_order_of_the_lines)
     ck_assert_ptr_nonnull(strstr(second, ":4: <node>: address"));
     ck_assert(first < second && second < third);
 }
-END_TEST
 
-START_TEST(more_errors_than_fit_are_counted)
+TEST(more_errors_than_fit_are_counted)
 {
     char xml[4000];
     FILE *out = fmemopen(xml, sizeof xml, "w");
@@ -443,11 +431,10 @@ START_TEST(more_errors_than_fit_are_counted)
     says("\n… and 2");
     ck_assert_uint_lt(strlen(error.text), BATON_ERROR_TEXT_MAX);
 }
-END_TEST
 
 /* ---- Files ---- */
 
-START_TEST(files_that_are_no_configuration_are_named)
+TEST(files_that_are_no_configuration_are_named)
 {
     char *big = malloc((16 << 20) + 10);
 
@@ -468,9 +455,8 @@ START_TEST(files_that_are_no_configuration_are_named)
     ck_assert_int_eq(config_load(in("baton.xml"), &config, &error), BATON_INVALID);
     says("written by everybody");
 }
-END_TEST
 
-START_TEST(every_cut_off_file_is_refused)
+TEST(every_cut_off_file_is_refused)
 {
     size_t len;
 
@@ -479,9 +465,8 @@ START_TEST(every_cut_off_file_is_refused)
     }
     ck_assert_int_eq(load_bytes(GOOD, len), BATON_OK);
 }
-END_TEST
 
-START_TEST(secrets_that_others_can_read_are_refused)
+TEST(secrets_that_others_can_read_are_refused)
 {
     static const char xml[] = TOP("<secret name='hook' file='token'/>\n");
 
@@ -500,9 +485,8 @@ START_TEST(secrets_that_others_can_read_are_refused)
     }
     ck_assert_ptr_null(strstr(error.text, "x\n"));
 }
-END_TEST
 
-START_TEST(keys_that_others_can_read_are_refused)
+TEST(keys_that_others_can_read_are_refused)
 {
     static const char xml[] =
         GROUP(POLICY "<node name='x' address='10.9.0.3' priority='1'><ssh identity='id' "
@@ -517,10 +501,9 @@ START_TEST(keys_that_others_can_read_are_refused)
     put("known", "x", 1, 0664);
     refused(xml, 4, "known-hosts");
 }
-END_TEST
 
 /* Who acts by a configuration looks at everything that it names, and at the way there. */
-START_TEST(a_daemon_is_as_careful_with_every_kind_of_file)
+TEST(a_daemon_is_as_careful_with_every_kind_of_file)
 {
     static const char xml[] =
         "<baton><lua directory='lua'/><hooks directory='hooks'/><secret name='s' file='secret'/>\n"
@@ -561,11 +544,10 @@ START_TEST(a_daemon_is_as_careful_with_every_kind_of_file)
     says("can be written by its group (mode 0770): chmod g-w /");
     ck_assert_int_eq(chmod(directory, 0700), 0);
 }
-END_TEST
 
 /* ---- Entities ---- */
 
-START_TEST(a_doctype_is_refused_before_it_can_do_anything)
+TEST(a_doctype_is_refused_before_it_can_do_anything)
 {
     char xml[1000];
 
@@ -587,7 +569,6 @@ START_TEST(a_doctype_is_refused_before_it_can_do_anything)
         "<baton><state directory='&f;'/></baton>",
         1, "a DOCTYPE isn't allowed");
 }
-END_TEST
 
 static int opened;
 
@@ -600,7 +581,7 @@ static xmlParserInputPtr on_external(const char *url, const char *id, xmlParserC
     return NULL;
 }
 
-START_TEST(no_other_file_is_ever_asked_for)
+TEST(no_other_file_is_ever_asked_for)
 {
     xmlExternalEntityLoader before = xmlGetExternalEntityLoader();
 
@@ -615,7 +596,6 @@ START_TEST(no_other_file_is_ever_asked_for)
     xmlSetExternalEntityLoader(before);
     ck_assert_int_eq(opened, 0);
 }
-END_TEST
 
 /* ---- SmarterMail ---- */
 
@@ -626,7 +606,7 @@ static void put_failover(const char *text)
     put("failoverConfig.xml", text, strlen(text), 0644);
 }
 
-START_TEST(a_floating_address_may_be_on_a_tiny_network_or_all_on_one_machine)
+TEST(a_floating_address_may_be_on_a_tiny_network_or_all_on_one_machine)
 {
     loads(GROUP("<address ip='10.9.0.8/31'/>" POLICY NODES));
     loads(GROUP("<address ip='10.9.0.9/31'/>" POLICY NODES));
@@ -638,9 +618,8 @@ START_TEST(a_floating_address_may_be_on_a_tiny_network_or_all_on_one_machine)
                 "<node name='a' address='127.0.0.1' priority='1'><ssh/></node>"
                 "<node name='b' address='127.0.0.2' priority='2'><ssh/></node>"));
 }
-END_TEST
 
-START_TEST(a_group_has_several_addresses)
+TEST(a_group_has_several_addresses)
 {
     struct site site;
     char text[SITE_ADDRESSES_TEXT_MAX];
@@ -653,11 +632,10 @@ START_TEST(a_group_has_several_addresses)
     ck_assert_str_eq(site_address(&site, 2).interface, "eth0");
     ck_assert_str_eq(site_address(&site, 3).interface, "eth1");
 }
-END_TEST
 
 #define SECOND(ip) "<address ip='10.9.0.100/24 fd00::100/64'/>\n<address ip='" ip "'/>\n"
 
-START_TEST(each_address_is_checked_at_its_line)
+TEST(each_address_is_checked_at_its_line)
 {
     refused(GROUP(SECOND("fd00:0::100/128") POLICY NODES), 4, "address fd00::100/128 twice");
     refused(GROUP(SECOND("10.9.0.101/24 10.9.0.1o2/24") POLICY NODES), 4, "\"10.9.0.1o2/24\"");
@@ -680,9 +658,8 @@ START_TEST(each_address_is_checked_at_its_line)
             "</group>\n"),
         8, "two groups have the floating address 10.9.0.101/24");
 }
-END_TEST
 
-START_TEST(smartermail_gives_address_share_and_switch)
+TEST(smartermail_gives_address_share_and_switch)
 {
     put_failover(
         "<?xml version='1.0'?><Any xmlns='urn:any'><Deep>\n"
@@ -694,9 +671,8 @@ START_TEST(smartermail_gives_address_share_and_switch)
     ck_assert_str_eq(config->group[0].share, "\\\\NAS01\\SmarterMail");
     ck_assert(!config->group[0].enabled);
 }
-END_TEST
 
-START_TEST(the_share_is_where_smartermails_service_folder_is)
+TEST(the_share_is_where_smartermails_service_folder_is)
 {
     static const char *const paths[][2] = {
         {"\\\\NAS01\\Mail\\SERVICE\\", "\\\\NAS01\\Mail"},
@@ -723,9 +699,8 @@ START_TEST(the_share_is_where_smartermails_service_folder_is)
         ck_assert_str_eq(config->group[0].share, paths[i][1]);
     }
 }
-END_TEST
 
-START_TEST(what_the_group_says_itself_must_agree_with_smartermail)
+TEST(what_the_group_says_itself_must_agree_with_smartermail)
 {
     static const char same[] = GROUP(
         "<smartermail failover-config='failoverConfig.xml'/>\n"
@@ -742,9 +717,8 @@ START_TEST(what_the_group_says_itself_must_agree_with_smartermail)
     refused(other, 3, "<address> says 10.9.0.101/24, but FailoverIPAddress in");
     says("says 10.9.0.100: make them equal");
 }
-END_TEST
 
-START_TEST(a_bad_failover_config_is_named_with_its_line)
+TEST(a_bad_failover_config_is_named_with_its_line)
 {
     put_failover("<f>\n<IsEnabled>True</IsEnabled>\n<IsEnabled>False</IsEnabled></f>");
     refused(FAILOVER, 0, "failoverConfig.xml:3: <IsEnabled> is there twice (first in line 2)");
@@ -759,9 +733,8 @@ START_TEST(a_bad_failover_config_is_named_with_its_line)
     unlink(in("failoverConfig.xml"));
     refused(FAILOVER, 0, "failoverConfig.xml: can't be opened");
 }
-END_TEST
 
-START_TEST(a_failover_config_can_be_read_by_itself)
+TEST(a_failover_config_can_be_read_by_itself)
 {
     struct config_failover f;
 
@@ -773,11 +746,10 @@ START_TEST(a_failover_config_can_be_read_by_itself)
     free(f.shared_system_files_path);
     ck_assert_int_eq(config_read_failover(in("gone"), &f, &error), BATON_NOT_FOUND);
 }
-END_TEST
 
 /* ---- The schema ---- */
 
-START_TEST(the_schema_in_the_program_is_the_shipped_one)
+TEST(the_schema_in_the_program_is_the_shipped_one)
 {
     FILE *shipped = fopen(SOURCE_DIR "/core/config/baton.rng", "rb");
     char text[20000];
@@ -790,7 +762,6 @@ START_TEST(the_schema_in_the_program_is_the_shipped_one)
     ck_assert_uint_eq(len, read_len);
     ck_assert_mem_eq(schema, text, len);
 }
-END_TEST
 
 static void ignore(void *arg, xmlErrorPtr found)
 {
@@ -809,7 +780,7 @@ static bool is_valid(xmlRelaxNGValidCtxtPtr valid, const char *xml)
 
 /* What the walk and the checks refuse as a matter of form, the schema must refuse too, or
  * an editor would call it valid. */
-START_TEST(the_schema_agrees_about_the_form)
+TEST(the_schema_agrees_about_the_form)
 {
     static const char *const form[] = {
         TOP("<statr/>"),
@@ -838,57 +809,4 @@ START_TEST(the_schema_agrees_about_the_form)
     xmlRelaxNGFreeValidCtxt(valid);
     xmlRelaxNGFree(schema);
     xmlRelaxNGFreeParserCtxt(parser);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("config");
-    TCase *tc = tcase_create("config");
-    SRunner *runner;
-    int failed;
-
-    tcase_add_checked_fixture(tc, config_setup, config_teardown);
-    tcase_set_timeout(tc, 300);
-    tcase_add_test(tc, the_smallest_configuration_has_defaults);
-    tcase_add_test(tc, everything_that_can_be_said_is_read);
-    tcase_add_test(tc, the_api_may_listen_everywhere);
-    tcase_add_test(tc, relative_paths_are_made_absolute);
-    tcase_add_test(tc, a_windows_node_is_reached_by_winrm);
-    tcase_add_test(tc, a_windows_node_is_reached_by_ssh);
-    tcase_add_loop_test(
-        tc, https_is_a_must_if_anything_speaks_of_it, 0, (int)(sizeof schemes / sizeof schemes[0]));
-    tcase_add_loop_test(
-        tc, a_bad_winrm_is_refused, 0, (int)(sizeof bad_winrm / sizeof bad_winrm[0]));
-    tcase_add_test(tc, a_policy_sees_its_site);
-    tcase_add_test(tc, a_group_has_several_addresses);
-    tcase_add_test(tc, each_address_is_checked_at_its_line);
-    tcase_add_test(tc, the_shipped_example_loads);
-    tcase_add_test(tc, any_order_and_utf16_are_fine);
-    tcase_add_loop_test(
-        tc, what_is_wrong_is_said_with_its_line, 0, (int)(sizeof bad / sizeof bad[0]));
-    tcase_add_test(tc, bytes_that_the_named_encoding_does_not_have_are_said);
-    tcase_add_test(tc, all_errors_are_collected_in_the_order_of_the_lines);
-    tcase_add_test(tc, more_errors_than_fit_are_counted);
-    tcase_add_test(tc, files_that_are_no_configuration_are_named);
-    tcase_add_test(tc, every_cut_off_file_is_refused);
-    tcase_add_test(tc, secrets_that_others_can_read_are_refused);
-    tcase_add_test(tc, keys_that_others_can_read_are_refused);
-    tcase_add_test(tc, a_daemon_is_as_careful_with_every_kind_of_file);
-    tcase_add_test(tc, a_doctype_is_refused_before_it_can_do_anything);
-    tcase_add_test(tc, no_other_file_is_ever_asked_for);
-    tcase_add_test(tc, a_floating_address_may_be_on_a_tiny_network_or_all_on_one_machine);
-    tcase_add_test(tc, smartermail_gives_address_share_and_switch);
-    tcase_add_test(tc, the_share_is_where_smartermails_service_folder_is);
-    tcase_add_test(tc, what_the_group_says_itself_must_agree_with_smartermail);
-    tcase_add_test(tc, a_bad_failover_config_is_named_with_its_line);
-    tcase_add_test(tc, a_failover_config_can_be_read_by_itself);
-    tcase_add_test(tc, the_schema_in_the_program_is_the_shipped_one);
-    tcase_add_test(tc, the_schema_agrees_about_the_form);
-    suite_add_tcase(suite, tc);
-    runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed != 0;
 }

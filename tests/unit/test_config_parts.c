@@ -1,7 +1,7 @@
 /* The folder conf.d beside a configuration. */
 #include "config_fixture.h"
+#include "unit.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -32,7 +32,9 @@ static void tear_down(void)
     config_teardown();
 }
 
-START_TEST(its_groups_and_secrets_follow_those_of_the_configuration)
+FIXTURE(.set_up = set_up, .tear_down = tear_down)
+
+TEST(its_groups_and_secrets_follow_those_of_the_configuration)
 {
     put("token", "x", 1, 0600);
     part(1, "<baton><secret name='s' file='../token'/>" PART("db", "") PART("dns", "") "</baton>");
@@ -48,16 +50,14 @@ START_TEST(its_groups_and_secrets_follow_those_of_the_configuration)
     ck_assert_str_eq(config->group[3].name, "dns");
     ck_assert_str_eq(config->secret_name[0], "s");
 }
-END_TEST
 
-START_TEST(it_may_have_all_groups_but_there_must_be_one)
+TEST(it_may_have_all_groups_but_there_must_be_one)
 {
     refused("<baton/>", 1, "needs a <group>: add it here, or as a file in conf.d");
     part(0, PART("web", ""));
     loads("<baton/>");
     refused(PART("db", ""), 1, "put this file into conf.d");
 }
-END_TEST
 
 static const struct {
     const char *text, *error;
@@ -72,14 +72,13 @@ static const struct {
     {"<baton>\n<daemon user='root'/></baton>", "conf.d/a.xml:2: a file in conf.d holds only"},
 };
 
-START_TEST(an_error_names_the_file_that_has_it)
+TEST_EACH(an_error_names_the_file_that_has_it, COUNT(wrong))
 {
     part(0, wrong[_i].text);
     refused(GOOD, 0, wrong[_i].error);
 }
-END_TEST
 
-START_TEST(what_others_may_write_is_refused)
+TEST(what_others_may_write_is_refused)
 {
     part(0, PART("web", ""));
     chmod(in(files[0]), 0666);
@@ -88,33 +87,10 @@ START_TEST(what_others_may_write_is_refused)
     chmod(in("conf.d"), 0777);
     refused(GOOD, 0, "the folder");
 }
-END_TEST
 
-START_TEST(a_link_to_a_missing_folder_is_no_empty_folder)
+TEST(a_link_to_a_missing_folder_is_no_empty_folder)
 {
     rmdir(in("conf.d"));
     ck_assert_int_eq(symlink("unmounted", in("conf.d")), 0);
     refused(GOOD, 0, "conf.d: No such file");
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("conf.d");
-    TCase *tcase = tcase_create("conf.d");
-    SRunner *runner = srunner_create(suite);
-    int failed;
-
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, its_groups_and_secrets_follow_those_of_the_configuration);
-    tcase_add_test(tcase, it_may_have_all_groups_but_there_must_be_one);
-    tcase_add_loop_test(
-        tcase, an_error_names_the_file_that_has_it, 0, sizeof wrong / sizeof wrong[0]);
-    tcase_add_test(tcase, what_others_may_write_is_refused);
-    tcase_add_test(tcase, a_link_to_a_missing_folder_is_no_empty_folder);
-    suite_add_tcase(suite, tcase);
-    srunner_run_all(runner, CK_ENV);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

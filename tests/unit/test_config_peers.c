@@ -1,7 +1,7 @@
 /* <peers> in the configuration: the store, the times, the guardian, and which node this is. */
 #include "config_fixture.h"
+#include "unit.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -30,7 +30,9 @@ static void loads_as(const char *text, const char *self)
 
 /* ---- What is read ---- */
 
-START_TEST(a_store_is_all_that_must_be_said)
+FIXTURE(.set_up = config_setup, .tear_down = config_teardown)
+
+TEST(a_store_is_all_that_must_be_said)
 {
     const struct config_peers *p;
     struct lease_times times = lease_times_default();
@@ -49,9 +51,8 @@ START_TEST(a_store_is_all_that_must_be_said)
     ck_assert_ptr_null(p->etcd.user);
     ck_assert_int_eq(p->line, 2);
 }
-END_TEST
 
-START_TEST(the_shipped_example_with_everything_loads)
+TEST(the_shipped_example_with_everything_loads)
 {
     static const char *const files[] = {"ca.pem", "node.pem", "node.key", "etcd.password"};
     const struct config_peers *p;
@@ -106,9 +107,8 @@ START_TEST(the_shipped_example_with_everything_loads)
     ck_assert_ptr_null(stop->argv[4]);
     ck_assert_ptr_null(stop->effect);
 }
-END_TEST
 
-START_TEST(a_command_is_split_at_blanks_and_args_stay_whole)
+TEST(a_command_is_split_at_blanks_and_args_stay_whole)
 {
     char **argv;
 
@@ -123,16 +123,14 @@ START_TEST(a_command_is_split_at_blanks_and_args_stay_whole)
     ck_assert_str_eq(argv[3], "");
     ck_assert_ptr_null(argv[4]);
 }
-END_TEST
 
-START_TEST(an_address_with_its_interface_needs_no_stop)
+TEST(an_address_with_its_interface_needs_no_stop)
 {
     loads_as(IN_GROUP("<address ip='10.9.0.100/24' interface='eth0'/>\n"), "server01");
     ck_assert_int_eq(config->group[0].n_guardian, 0);
 }
-END_TEST
 
-START_TEST(plain_http_is_fine_on_this_machine_and_where_it_is_allowed)
+TEST(plain_http_is_fine_on_this_machine_and_where_it_is_allowed)
 {
     loads_as(PEERS("<etcd><endpoint url='http://127.0.0.1:2379'/></etcd>\n"), "server01");
     loads_as(PEERS("<etcd><endpoint url='http://[::1]:2379'/></etcd>\n"), "server01");
@@ -141,11 +139,10 @@ START_TEST(plain_http_is_fine_on_this_machine_and_where_it_is_allowed)
         PEERS("<etcd allow-plain='yes'><endpoint url='http://10.9.0.11:2379'/></etcd>\n"),
         "server01");
 }
-END_TEST
 
 /* ---- Which node is this one ---- */
 
-START_TEST(one_file_serves_on_every_node)
+TEST(one_file_serves_on_every_node)
 {
     struct site site;
 
@@ -164,9 +161,8 @@ START_TEST(one_file_serves_on_every_node)
     ck_assert_int_eq(config->group[0].node[0].transport, CONFIG_LOCAL);
     ck_assert_int_eq(config->group[0].node[1].transport, CONFIG_PEER);
 }
-END_TEST
 
-START_TEST(what_the_command_line_says_comes_before_the_file)
+TEST(what_the_command_line_says_comes_before_the_file)
 {
     static const char said[] =
         "<baton>\n<peers self='server01'>" ETCD "</peers>\n" MAIL "</baton>\n";
@@ -176,9 +172,8 @@ START_TEST(what_the_command_line_says_comes_before_the_file)
     loads_as(said, "server02");
     ck_assert_str_eq(config->peers->self, "server02");
 }
-END_TEST
 
-START_TEST(without_a_word_it_is_the_node_named_like_the_machine)
+TEST(without_a_word_it_is_the_node_named_like_the_machine)
 {
     char name[256] = "", xml[2000];
 
@@ -193,9 +188,8 @@ START_TEST(without_a_word_it_is_the_node_named_like_the_machine)
     ck_assert_str_eq(config->peers->self, name);
     ck_assert_int_eq(config->group[0].self, 2);
 }
-END_TEST
 
-START_TEST(who_is_none_of_the_nodes_is_told_how_to_say_which)
+TEST(who_is_none_of_the_nodes_is_told_how_to_say_which)
 {
     ck_assert_int_eq(load_as(WITH(""), "server09"), BATON_INVALID);
     says("baton.xml:2: <peers>: which node is this one? --node server09 is none of them (server01, "
@@ -207,9 +201,8 @@ START_TEST(who_is_none_of_the_nodes_is_told_how_to_say_which)
     ck_assert_int_eq(load_as(GOOD, "server01"), BATON_INVALID);
     says("there is no <peers>");
 }
-END_TEST
 
-START_TEST(it_can_be_looked_at_anywhere)
+TEST(it_can_be_looked_at_anywhere)
 {
     struct site site;
 
@@ -223,9 +216,8 @@ START_TEST(it_can_be_looked_at_anywhere)
     config_site(config, &config->group[0], &site);
     ck_assert_ptr_null(site.self);
 }
-END_TEST
 
-START_TEST(a_group_of_other_nodes_is_none_of_our_business)
+TEST(a_group_of_other_nodes_is_none_of_our_business)
 {
     loads_as(
         "<baton><peers>" ETCD "</peers>" MAIL "<group name='web'>" POLICY STOPS
@@ -234,7 +226,6 @@ START_TEST(a_group_of_other_nodes_is_none_of_our_business)
     ck_assert_int_eq(config->group[0].self, GROUP_NOBODY);
     ck_assert_int_eq(config->group[1].self, 0);
 }
-END_TEST
 
 /* ---- What is wrong ---- */
 
@@ -314,13 +305,12 @@ static const struct {
      7, "node> \"server01\": with <peers> only its own Baton acts there: remove <ssh/>"},
 };
 
-START_TEST(what_is_wrong_is_said_with_its_line)
+TEST_EACH(what_is_wrong_is_said_with_its_line, COUNT(bad))
 {
     refused(bad[_i].xml, bad[_i].line, bad[_i].says);
 }
-END_TEST
 
-START_TEST(a_command_must_fit_what_the_guardian_takes)
+TEST(a_command_must_fit_what_the_guardian_takes)
 {
     char xml[4000], many[1500] = "x";
     int i;
@@ -335,9 +325,8 @@ START_TEST(a_command_must_fit_what_the_guardian_takes)
         many);
     refused(xml, 5, "a command has at most 32 words and 512 bytes, this one has 41 and 82");
 }
-END_TEST
 
-START_TEST(keys_that_others_can_read_are_refused)
+TEST(keys_that_others_can_read_are_refused)
 {
     put("cert.pem", "x", 1, 0644);
     put("open.key", "x", 1, 0640);
@@ -347,7 +336,6 @@ START_TEST(keys_that_others_can_read_are_refused)
     put("closed.key", "x", 1, 0600);
     loads(PEERS("<etcd certificate='cert.pem' key='closed.key'>" ENDPOINT "</etcd>\n"));
 }
-END_TEST
 
 /* ---- <controllers> ---- */
 
@@ -358,7 +346,7 @@ END_TEST
     "<baton>\n<controllers " attributes ">" inside                                                 \
     "</controllers>\n<group name='mail'>\n" POLICY SSH_NODES "</group>\n</baton>\n"
 
-START_TEST(controllers_share_groups_whose_nodes_they_reach_themselves)
+TEST(controllers_share_groups_whose_nodes_they_reach_themselves)
 {
     const struct config_pool *pool;
 
@@ -375,7 +363,6 @@ START_TEST(controllers_share_groups_whose_nodes_they_reach_themselves)
     ck_assert_str_eq(config->pool->self, "monitor2");
     ck_assert_int_eq(config->pool->ttl_ms, 4000);
 }
-END_TEST
 
 static const struct {
     const char *text, *says;
@@ -393,53 +380,15 @@ static const struct {
      "remove one of the two"},
 };
 
-START_TEST(a_controller_has_a_name_that_can_be_one)
+TEST(a_controller_has_a_name_that_can_be_one)
 {
     ck_assert_int_ne(load_as(CONTROLLERS("", ETCD), "a b"), BATON_OK);
     ck_assert_msg(
         strstr(error.text, "\"a b\" can't be this controller's name") != NULL, "%s", error.text);
 }
-END_TEST
 
-START_TEST(what_is_wrong_with_controllers_is_said)
+TEST_EACH(what_is_wrong_with_controllers_is_said, COUNT(bad_pool))
 {
     ck_assert_int_ne(load_as(bad_pool[_i].text, NULL), BATON_OK);
     ck_assert_msg(strstr(error.text, bad_pool[_i].says) != NULL, "%s", error.text);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("config_peers");
-    TCase *tc = tcase_create("peers");
-    SRunner *runner;
-    int failed;
-
-    tcase_add_checked_fixture(tc, config_setup, config_teardown);
-    tcase_set_timeout(tc, 300);
-    tcase_add_test(tc, a_store_is_all_that_must_be_said);
-    tcase_add_test(tc, the_shipped_example_with_everything_loads);
-    tcase_add_test(tc, a_command_is_split_at_blanks_and_args_stay_whole);
-    tcase_add_test(tc, an_address_with_its_interface_needs_no_stop);
-    tcase_add_test(tc, plain_http_is_fine_on_this_machine_and_where_it_is_allowed);
-    tcase_add_test(tc, one_file_serves_on_every_node);
-    tcase_add_test(tc, what_the_command_line_says_comes_before_the_file);
-    tcase_add_test(tc, without_a_word_it_is_the_node_named_like_the_machine);
-    tcase_add_test(tc, who_is_none_of_the_nodes_is_told_how_to_say_which);
-    tcase_add_test(tc, it_can_be_looked_at_anywhere);
-    tcase_add_test(tc, a_group_of_other_nodes_is_none_of_our_business);
-    tcase_add_loop_test(
-        tc, what_is_wrong_is_said_with_its_line, 0, (int)(sizeof bad / sizeof bad[0]));
-    tcase_add_test(tc, a_command_must_fit_what_the_guardian_takes);
-    tcase_add_test(tc, keys_that_others_can_read_are_refused);
-    tcase_add_test(tc, a_controller_has_a_name_that_can_be_one);
-    tcase_add_test(tc, controllers_share_groups_whose_nodes_they_reach_themselves);
-    tcase_add_loop_test(
-        tc, what_is_wrong_with_controllers_is_said, 0, (int)(sizeof bad_pool / sizeof bad_pool[0]));
-    suite_add_tcase(suite, tc);
-    runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -4,8 +4,8 @@
 #include "pool/pool.h"
 #include "sim_daemon.h"
 #include "temporary.h"
+#include "unit.h"
 
-#include <check.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <jansson.h>
@@ -134,7 +134,9 @@ static void assert_error(const char *request, const char *code, const char *part
 
 #define ck_said(part) ck_assert_msg(sim_daemon_said(batond, part), "not said: %s", part)
 
-START_TEST(status_tells_the_group_with_stable_names)
+FIXTURE(.set_up = set_up, .tear_down = tear_down)
+
+TEST(status_tells_the_group_with_stable_names)
 {
     json_t *answer = ask("GET /v1/groups?group=mail");
     json_t *group = json_array_get(json_object_get(answer, "groups"), 0);
@@ -154,9 +156,8 @@ START_TEST(status_tells_the_group_with_stable_names)
     ck_assert_int_le(json_integer_value(json_object_get(probe, "age_ms")), 1000);
     json_decref(answer);
 }
-END_TEST
 
-START_TEST(a_banner_that_is_no_utf8_breaks_no_answer)
+TEST(a_banner_that_is_no_utf8_breaks_no_answer)
 {
     struct group *mail = (struct group *)controller_group(batond->controller);
     json_t *answer;
@@ -169,9 +170,8 @@ START_TEST(a_banner_that_is_no_utf8_breaks_no_answer)
     free(text);
     json_decref(answer);
 }
-END_TEST
 
-START_TEST(a_hold_is_told_with_name_reason_and_age)
+TEST(a_hold_is_told_with_name_reason_and_age)
 {
     json_t *answer = ask("GET /v1/groups/empty");
     json_t *hold = json_object_get(json_object_get(answer, "group"), "hold");
@@ -180,9 +180,8 @@ START_TEST(a_hold_is_told_with_name_reason_and_age)
     ck_assert_int_eq(json_integer_value(json_object_get(hold, "for_ms")), 84500);
     json_decref(answer);
 }
-END_TEST
 
-START_TEST(bad_requests_are_told_what_is_wrong)
+TEST(bad_requests_are_told_what_is_wrong)
 {
     assert_error("POST /v1/reload {", "invalid", "not JSON");
     assert_error("POST /v1/reload [1]", "invalid", "must be an object");
@@ -202,7 +201,6 @@ START_TEST(bad_requests_are_told_what_is_wrong)
         "POST /v1/groups/mail/drill {\"at\":\"2027-02-30\",\"reason\":\"r\"}", "invalid",
         "2027-02-30: there is no such date or time; say 03:00");
 }
-END_TEST
 
 /* In the place of those of the pool, which is there where `whose` is not NULL. */
 static const char *whose;
@@ -229,7 +227,7 @@ void __wrap_pool_look(const struct pool *pool, struct pool_state *state)
     *state = (struct pool_state){.proven_ms = whose[0] != '\0', .why = "etcd: no answer"};
 }
 
-START_TEST(a_group_that_another_controller_has_is_not_one_that_there_is_not)
+TEST(a_group_that_another_controller_has_is_not_one_that_there_is_not)
 {
     batond->control->setup.pool = (struct pool *)batond;
     whose = "control02";
@@ -244,9 +242,8 @@ START_TEST(a_group_that_another_controller_has_is_not_one_that_there_is_not)
         "POST /v1/groups/news/pause {}", "elsewhere",
         "news is not watched by control01, which watches none now: etcd: no answer");
 }
-END_TEST
 
-START_TEST(a_command_reaches_the_group_with_who_and_why)
+TEST(a_command_reaches_the_group_with_who_and_why)
 {
     json_decref(ask("POST /v1/groups/mail/confirm-out "
                     "{\"node\":\"server02\",\"reason\":\"unplugged\",\"by\":\"alice\"}"));
@@ -256,9 +253,8 @@ START_TEST(a_command_reaches_the_group_with_who_and_why)
         "POST /v1/groups/mail/failover {\"to\":\"server01\"}", "refused",
         "holds the baton already");
 }
-END_TEST
 
-START_TEST(an_alarm_reaches_the_group_and_what_came_of_it_is_answered)
+TEST(an_alarm_reaches_the_group_and_what_came_of_it_is_answered)
 {
     json_t *answer = ask(
         "POST /v1/groups/mail/alerts "
@@ -275,9 +271,8 @@ START_TEST(an_alarm_reaches_the_group_and_what_came_of_it_is_answered)
         "POST /v1/groups/mail/alerts {\"status\":\"down\",\"node\":\"nas01\"}", "not-found",
         "has no node \"nas01\"");
 }
-END_TEST
 
-START_TEST(of_several_alarms_those_of_what_is_down_come_first)
+TEST(of_several_alarms_those_of_what_is_down_come_first)
 {
     json_t *answer =
         ask("POST /v1/groups/mail/alerts "
@@ -293,7 +288,6 @@ START_TEST(of_several_alarms_those_of_what_is_down_come_first)
     json_decref(answer);
     assert_error("POST /v1/groups/mail/alerts what?", "invalid", "Example:");
 }
-END_TEST
 
 static json_t *wait_for_end(int fd, char *story, size_t size)
 {
@@ -311,7 +305,7 @@ static json_t *wait_for_end(int fd, char *story, size_t size)
     }
 }
 
-START_TEST(a_move_that_is_waited_for_tells_its_steps_and_its_end)
+TEST(a_move_that_is_waited_for_tells_its_steps_and_its_end)
 {
     char story[1024] = "";
     int fd = dial();
@@ -333,9 +327,8 @@ START_TEST(a_move_that_is_waited_for_tells_its_steps_and_its_end)
     json_decref(end);
     close(fd);
 }
-END_TEST
 
-START_TEST(a_move_that_comes_to_nothing_says_why)
+TEST(a_move_that_comes_to_nothing_says_why)
 {
     char story[1024] = "";
     int fd = dial();
@@ -350,7 +343,6 @@ START_TEST(a_move_that_comes_to_nothing_says_why)
     json_decref(end);
     close(fd);
 }
-END_TEST
 
 static void turn(void)
 {
@@ -359,7 +351,7 @@ static void turn(void)
 }
 
 /* Who has heard "ok" may end batond: the pause holds. */
-START_TEST(a_pause_is_answered_when_the_journal_has_it)
+TEST(a_pause_is_answered_when_the_journal_has_it)
 {
     int fd = dial();
     json_t *answer;
@@ -377,10 +369,9 @@ START_TEST(a_pause_is_answered_when_the_journal_has_it)
     json_decref(answer);
     close(fd);
 }
-END_TEST
 
 /* Who starts something by hand after "paused" would do so beside the move. */
-START_TEST(a_pause_in_a_move_is_answered_when_that_has_ended)
+TEST(a_pause_in_a_move_is_answered_when_that_has_ended)
 {
     int moves = dial(), pauses = dial();
     json_t *line;
@@ -406,9 +397,8 @@ START_TEST(a_pause_in_a_move_is_answered_when_that_has_ended)
     close(moves);
     close(pauses);
 }
-END_TEST
 
-START_TEST(a_pause_that_the_journal_can_not_have_holds_and_says_so)
+TEST(a_pause_that_the_journal_can_not_have_holds_and_says_so)
 {
     int fd = dial();
     json_t *answer;
@@ -422,9 +412,8 @@ START_TEST(a_pause_that_the_journal_can_not_have_holds_and_says_so)
     json_decref(answer);
     close(fd);
 }
-END_TEST
 
-START_TEST(a_half_closed_client_still_gets_its_answer)
+TEST(a_half_closed_client_still_gets_its_answer)
 {
     int fd = dial();
     json_t *answer;
@@ -442,9 +431,8 @@ START_TEST(a_half_closed_client_still_gets_its_answer)
     ck_assert_ptr_null(get(fd));
     close(fd);
 }
-END_TEST
 
-START_TEST(an_answer_for_a_client_that_has_gone_is_thrown_away)
+TEST(an_answer_for_a_client_that_has_gone_is_thrown_away)
 {
     int fd = dial();
 
@@ -457,9 +445,8 @@ START_TEST(an_answer_for_a_client_that_has_gone_is_thrown_away)
     batond = NULL;
     ck_assert_int_ne(access(path, F_OK), 0);
 }
-END_TEST
 
-START_TEST(one_client_too_many_is_turned_away)
+TEST(one_client_too_many_is_turned_away)
 {
     int fd[CONTROL_CLIENTS_MAX + 1], i;
     json_t *answer;
@@ -478,9 +465,8 @@ START_TEST(one_client_too_many_is_turned_away)
         close(fd[i]);
     }
 }
-END_TEST
 
-START_TEST(who_may_only_look_does_not_keep_out_who_acts)
+TEST(who_may_only_look_does_not_keep_out_who_acts)
 {
     int fd[CONTROL_CLIENTS_MAX], i;
 
@@ -501,9 +487,8 @@ START_TEST(who_may_only_look_does_not_keep_out_who_acts)
         close(fd[i]);
     }
 }
-END_TEST
 
-START_TEST(reload_says_what_is_wrong_with_the_policy)
+TEST(reload_says_what_is_wrong_with_the_policy)
 {
     json_t *answer = ask("POST /v1/reload {}");
 
@@ -513,9 +498,8 @@ START_TEST(reload_says_what_is_wrong_with_the_policy)
     assert_error("POST /v1/reload {}", "invalid", "mail.lua:3:");
     ck_assert_int_eq(batond->reloads, 2);
 }
-END_TEST
 
-START_TEST(a_reload_that_is_taken_says_what_is_odd)
+TEST(a_reload_that_is_taken_says_what_is_odd)
 {
     json_t *answer = ask("POST /v1/reload {}"), *warnings;
 
@@ -528,9 +512,8 @@ START_TEST(a_reload_that_is_taken_says_what_is_odd)
     ck_assert_str_eq(json_string_value(json_array_get(warnings, 1)), "mail.lua:9: warning: odd");
     json_decref(answer);
 }
-END_TEST
 
-START_TEST(a_reload_is_answered_when_it_is_over_and_nobody_else_waits)
+TEST(a_reload_is_answered_when_it_is_over_and_nobody_else_waits)
 {
     int fd = dial();
     json_t *answer;
@@ -545,9 +528,8 @@ START_TEST(a_reload_is_answered_when_it_is_over_and_nobody_else_waits)
     json_decref(answer);
     close(fd);
 }
-END_TEST
 
-START_TEST(a_reload_outlives_the_client_that_asked_for_it)
+TEST(a_reload_outlives_the_client_that_asked_for_it)
 {
     int fd = dial();
 
@@ -561,16 +543,14 @@ START_TEST(a_reload_outlives_the_client_that_asked_for_it)
     batond = NULL;
     ck_assert_int_ne(access(path, F_OK), 0);
 }
-END_TEST
 
-START_TEST(the_socket_is_for_owner_and_group)
+TEST(the_socket_is_for_owner_and_group)
 {
     struct stat status;
 
     ck_assert_int_eq(stat(path, &status), 0);
     ck_assert_int_eq((int)(status.st_mode & 07777), 0660);
 }
-END_TEST
 
 static enum baton_err listen_at(const char *where, struct baton_error *error)
 {
@@ -587,7 +567,7 @@ static enum baton_err listen_at(const char *where, struct baton_error *error)
     return err;
 }
 
-START_TEST(a_live_socket_is_refused_and_left_alone)
+TEST(a_live_socket_is_refused_and_left_alone)
 {
     struct baton_error error = {0};
 
@@ -595,9 +575,8 @@ START_TEST(a_live_socket_is_refused_and_left_alone)
     ck_assert_ptr_nonnull(strstr(error.text, "another daemon answers"));
     json_decref(ask("GET /v1/whoami"));
 }
-END_TEST
 
-START_TEST(a_stale_socket_is_replaced_and_a_file_is_not)
+TEST(a_stale_socket_is_replaced_and_a_file_is_not)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     struct baton_error error = {0};
@@ -616,7 +595,6 @@ START_TEST(a_stale_socket_is_replaced_and_a_file_is_not)
     ck_assert_ptr_nonnull(strstr(error.text, "not a socket"));
     ck_assert_int_eq(unlink(file), 0);
 }
-END_TEST
 
 /* ---- A Baton on every node ---- */
 
@@ -657,7 +635,7 @@ static void assert_end(int fd, bool ok, const char *part)
     json_decref(line);
 }
 
-START_TEST(status_tells_how_the_lease_stands)
+TEST(status_tells_how_the_lease_stands)
 {
     json_t *answer, *group, *peers, *one;
 
@@ -690,9 +668,8 @@ START_TEST(status_tells_how_the_lease_stands)
     ck_assert(json_is_null(json_object_get(group, "peers")));
     json_decref(answer);
 }
-END_TEST
 
-START_TEST(what_was_passed_on_is_said_with_whose_baton_decides)
+TEST(what_was_passed_on_is_said_with_whose_baton_decides)
 {
     static const char *const requests[] = {
         "POST /v1/groups/mail/failover {\"to\":\"server02\"}", "POST /v1/groups/mail/failback {}",
@@ -708,9 +685,8 @@ START_TEST(what_was_passed_on_is_said_with_whose_baton_decides)
         json_decref(answer);
     }
 }
-END_TEST
 
-START_TEST(a_pause_that_does_not_get_into_the_store_is_refused)
+TEST(a_pause_that_does_not_get_into_the_store_is_refused)
 {
     json_t *answer;
 
@@ -721,9 +697,8 @@ START_TEST(a_pause_that_does_not_get_into_the_store_is_refused)
     ck_assert_ptr_nonnull(strstr(text_of(json_object_get(answer, "error"), "text"), "store"));
     json_decref(answer);
 }
-END_TEST
 
-START_TEST(who_waits_for_a_move_hears_that_another_controller_has_the_group)
+TEST(who_waits_for_a_move_hears_that_another_controller_has_the_group)
 {
     int fd;
     json_t *answer;
@@ -742,9 +717,8 @@ START_TEST(who_waits_for_a_move_hears_that_another_controller_has_the_group)
     json_decref(answer);
     close(fd);
 }
-END_TEST
 
-START_TEST(a_move_that_was_passed_on_ends_when_the_node_is_active)
+TEST(a_move_that_was_passed_on_ends_when_the_node_is_active)
 {
     int fd;
 
@@ -759,9 +733,8 @@ START_TEST(a_move_that_was_passed_on_ends_when_the_node_is_active)
     json_decref(get(fd));
     close(fd);
 }
-END_TEST
 
-START_TEST(a_move_that_the_targets_baton_ends_is_followed_to_its_end)
+TEST(a_move_that_the_targets_baton_ends_is_followed_to_its_end)
 {
     int fd;
     json_t *line;
@@ -779,9 +752,8 @@ START_TEST(a_move_that_the_targets_baton_ends_is_followed_to_its_end)
     assert_end(fd, true, "server02 holds it and is active");
     close(fd);
 }
-END_TEST
 
-START_TEST(a_move_that_another_baton_refuses_says_why)
+TEST(a_move_that_another_baton_refuses_says_why)
 {
     int fd;
 
@@ -791,9 +763,8 @@ START_TEST(a_move_that_another_baton_refuses_says_why)
     assert_end(fd, false, "server01 holds the baton already");
     close(fd);
 }
-END_TEST
 
-START_TEST(a_passed_on_move_that_ends_elsewhere_has_failed)
+TEST(a_passed_on_move_that_ends_elsewhere_has_failed)
 {
     int fd;
 
@@ -805,9 +776,8 @@ START_TEST(a_passed_on_move_that_ends_elsewhere_has_failed)
     assert_end(fd, false, "server01 holds it instead");
     close(fd);
 }
-END_TEST
 
-START_TEST(who_waits_for_a_baton_that_never_answers_is_told_so)
+TEST(who_waits_for_a_baton_that_never_answers_is_told_so)
 {
     int fd;
 
@@ -823,9 +793,8 @@ START_TEST(who_waits_for_a_baton_that_never_answers_is_told_so)
     assert_end(fd, false, "no Baton has taken it up within 10 s; it is withdrawn");
     close(fd);
 }
-END_TEST
 
-START_TEST(a_watcher_hears_the_answer)
+TEST(a_watcher_hears_the_answer)
 {
     int fd;
     json_t *line;
@@ -841,54 +810,4 @@ START_TEST(a_watcher_hears_the_answer)
     ck_assert_str_eq(text_of(line, "text"), "server01 holds the baton already");
     json_decref(line);
     close(fd);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("control");
-    TCase *tcase = tcase_create("socket");
-    SRunner *runner = srunner_create(suite);
-    int failed;
-
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, status_tells_the_group_with_stable_names);
-    tcase_add_test(tcase, a_banner_that_is_no_utf8_breaks_no_answer);
-    tcase_add_test(tcase, a_hold_is_told_with_name_reason_and_age);
-    tcase_add_test(tcase, bad_requests_are_told_what_is_wrong);
-    tcase_add_test(tcase, a_group_that_another_controller_has_is_not_one_that_there_is_not);
-    tcase_add_test(tcase, a_command_reaches_the_group_with_who_and_why);
-    tcase_add_test(tcase, an_alarm_reaches_the_group_and_what_came_of_it_is_answered);
-    tcase_add_test(tcase, of_several_alarms_those_of_what_is_down_come_first);
-    tcase_add_test(tcase, a_move_that_is_waited_for_tells_its_steps_and_its_end);
-    tcase_add_test(tcase, a_move_that_comes_to_nothing_says_why);
-    tcase_add_test(tcase, status_tells_how_the_lease_stands);
-    tcase_add_test(tcase, what_was_passed_on_is_said_with_whose_baton_decides);
-    tcase_add_test(tcase, a_pause_that_does_not_get_into_the_store_is_refused);
-    tcase_add_test(tcase, who_waits_for_a_move_hears_that_another_controller_has_the_group);
-    tcase_add_test(tcase, a_move_that_was_passed_on_ends_when_the_node_is_active);
-    tcase_add_test(tcase, a_move_that_the_targets_baton_ends_is_followed_to_its_end);
-    tcase_add_test(tcase, a_move_that_another_baton_refuses_says_why);
-    tcase_add_test(tcase, a_passed_on_move_that_ends_elsewhere_has_failed);
-    tcase_add_test(tcase, who_waits_for_a_baton_that_never_answers_is_told_so);
-    tcase_add_test(tcase, a_watcher_hears_the_answer);
-    tcase_add_test(tcase, a_half_closed_client_still_gets_its_answer);
-    tcase_add_test(tcase, an_answer_for_a_client_that_has_gone_is_thrown_away);
-    tcase_add_test(tcase, one_client_too_many_is_turned_away);
-    tcase_add_test(tcase, who_may_only_look_does_not_keep_out_who_acts);
-    tcase_add_test(tcase, reload_says_what_is_wrong_with_the_policy);
-    tcase_add_test(tcase, a_reload_that_is_taken_says_what_is_odd);
-    tcase_add_test(tcase, a_pause_is_answered_when_the_journal_has_it);
-    tcase_add_test(tcase, a_pause_in_a_move_is_answered_when_that_has_ended);
-    tcase_add_test(tcase, a_pause_that_the_journal_can_not_have_holds_and_says_so);
-    tcase_add_test(tcase, a_reload_is_answered_when_it_is_over_and_nobody_else_waits);
-    tcase_add_test(tcase, a_reload_outlives_the_client_that_asked_for_it);
-    tcase_add_test(tcase, the_socket_is_for_owner_and_group);
-    tcase_add_test(tcase, a_live_socket_is_refused_and_left_alone);
-    tcase_add_test(tcase, a_stale_socket_is_replaced_and_a_file_is_not);
-    suite_add_tcase(suite, tcase);
-    srunner_run_all(runner, CK_ENV);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

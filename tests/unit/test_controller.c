@@ -1,9 +1,9 @@
 /* Whole stories through controller, group and a real policy, in the simulated world. */
 #include "controller/internal.h"
+#include "unit.h"
 #include "world/shadow/shadow.h"
 #include "world/sim/sim.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -260,7 +260,7 @@ static void ck_has(const char *part)
     ck_assert_msg(strstr(sim->trace, part) != NULL, "no \"%s\" in\n%s", part, sim->trace);
 }
 
-START_TEST(the_service_dies_and_the_standby_takes_over)
+TEST(the_service_dies_and_the_standby_takes_over)
 {
     normal();
     service_dies(0);
@@ -291,7 +291,6 @@ START_TEST(the_service_dies_and_the_standby_takes_over)
              "  17.00 probe: smtp unknown → ok: answered\n");
     tear_down();
 }
-END_TEST
 
 static void with_tripwire(void)
 {
@@ -318,7 +317,7 @@ static void ends(const char *thing, bool for_good)
     ck_assert(for_good || sim_inject(sim, &up, NULL) == BATON_OK);
 }
 
-START_TEST(a_service_that_hangs_up_is_asked_at_once_until_it_is_settled)
+TEST(a_service_that_hangs_up_is_asked_at_once_until_it_is_settled)
 {
     with_tripwire();
     ends("service", true);
@@ -331,9 +330,8 @@ START_TEST(a_service_that_hangs_up_is_asked_at_once_until_it_is_settled)
     ck_assert_int_le(heard.news, 4 + 2 * 3);
     tear_down();
 }
-END_TEST
 
-START_TEST(one_closed_connection_is_no_failure)
+TEST(one_closed_connection_is_no_failure)
 {
     with_tripwire();
     ends("service", false);
@@ -346,7 +344,6 @@ START_TEST(one_closed_connection_is_no_failure)
     ck_has("server01 Active → Degraded: smtp failed 3/3");
     tear_down();
 }
-END_TEST
 
 static int wires(void)
 {
@@ -359,7 +356,7 @@ static int wires(void)
 }
 
 /* A server that stops waits for its clients, for one that says nothing, too. */
-START_TEST(before_a_stop_the_tripwire_is_let_go)
+TEST(before_a_stop_the_tripwire_is_let_go)
 {
     struct group_event event = {.kind = GROUP_EV_OPERATOR, .now_ms = 10500};
 
@@ -382,9 +379,8 @@ START_TEST(before_a_stop_the_tripwire_is_let_go)
     ck_assert_int_gt(wires(), 0);
     tear_down();
 }
-END_TEST
 
-START_TEST(a_dead_primary_is_fenced_and_failed_back_to_when_it_is_well_again)
+TEST(a_dead_primary_is_fenced_and_failed_back_to_when_it_is_well_again)
 {
     set_up();
     params[0] = (struct world_pair){"unconfirmed", "fence"};
@@ -403,9 +399,8 @@ START_TEST(a_dead_primary_is_fenced_and_failed_back_to_when_it_is_well_again)
     ck_assert_int_eq(controller_group(controller)->epoch, 3);
     tear_down();
 }
-END_TEST
 
-START_TEST(a_cut_off_primary_is_never_assumed_dead)
+TEST(a_cut_off_primary_is_never_assumed_dead)
 {
     normal();
     sim->on_trace = listen;
@@ -422,9 +417,8 @@ START_TEST(a_cut_off_primary_is_never_assumed_dead)
     ck_assert_int_eq(controller_group(controller)->node[0].state, FSM_ACTIVE);
     tear_down();
 }
-END_TEST
 
-START_TEST(a_remedy_is_tried_before_the_holder_is_given_up)
+TEST(a_remedy_is_tried_before_the_holder_is_given_up)
 {
     set_up();
     params[0] = (struct world_pair){"restarts", "1"};
@@ -440,9 +434,8 @@ START_TEST(a_remedy_is_tried_before_the_holder_is_given_up)
     ck_assert(sim_thing(&sim->node[0], "service")->up);
     tear_down();
 }
-END_TEST
 
-START_TEST(a_full_disk_touches_nothing_and_loses_no_record)
+TEST(a_full_disk_touches_nothing_and_loses_no_record)
 {
     normal();
     sim->instance[0].disk_full = true;
@@ -456,9 +449,8 @@ START_TEST(a_full_disk_touches_nothing_and_loses_no_record)
     ck_assert_int_eq(sim->instance[0].records, controller_group(controller)->seq);
     tear_down();
 }
-END_TEST
 
-START_TEST(a_controller_that_ends_in_mid_write_loses_no_record)
+TEST(a_controller_that_ends_in_mid_write_loses_no_record)
 {
     int64_t seq;
 
@@ -474,9 +466,8 @@ START_TEST(a_controller_that_ends_in_mid_write_loses_no_record)
     ck_assert_int_eq(sim->instance[0].records, seq);
     tear_down();
 }
-END_TEST
 
-START_TEST(while_nobody_serves_the_disk_is_waited_for_once)
+TEST(while_nobody_serves_the_disk_is_waited_for_once)
 {
     normal();
     sim->exec_ms = 1;
@@ -493,7 +484,6 @@ START_TEST(while_nobody_serves_the_disk_is_waited_for_once)
            "  17.01 step: start: address on server02\n");
     tear_down();
 }
-END_TEST
 
 /* The policy goes wild in the very moment when it would be needed. */
 static void goes_wild(const char *how, const char *what)
@@ -524,19 +514,17 @@ static void goes_wild(const char *how, const char *what)
     tear_down();
 }
 
-START_TEST(a_policy_that_loops_for_ever_holds_its_group_until_a_better_one_comes)
+TEST(a_policy_that_loops_for_ever_holds_its_group_until_a_better_one_comes)
 {
     goes_wild("loops", "instructions");
 }
-END_TEST
 
-START_TEST(a_policy_that_eats_memory_holds_its_group_until_a_better_one_comes)
+TEST(a_policy_that_eats_memory_holds_its_group_until_a_better_one_comes)
 {
     goes_wild("grows", "memory");
 }
-END_TEST
 
-START_TEST(a_hook_vetoes_a_planned_move)
+TEST(a_hook_vetoes_a_planned_move)
 {
     struct baton_error error;
 
@@ -550,9 +538,8 @@ START_TEST(a_hook_vetoes_a_planned_move)
     ck_assert_int_eq(controller_group(controller)->holder, 0);
     tear_down();
 }
-END_TEST
 
-START_TEST(hooks_are_told_of_which_plan_they_hear_the_end)
+TEST(hooks_are_told_of_which_plan_they_hear_the_end)
 {
     struct baton_error error;
 
@@ -571,9 +558,8 @@ START_TEST(hooks_are_told_of_which_plan_they_hear_the_end)
     ck_assert_str_eq(heard.hooks, "before-move:failback failback:failback cancelled:failback ");
     tear_down();
 }
-END_TEST
 
-START_TEST(why_says_what_blocks_a_move_and_when_it_would_clear)
+TEST(why_says_what_blocks_a_move_and_when_it_would_clear)
 {
     struct controller_why why[16];
     int n, i;
@@ -589,9 +575,8 @@ START_TEST(why_says_what_blocks_a_move_and_when_it_would_clear)
     ck_assert(told);
     tear_down();
 }
-END_TEST
 
-START_TEST(a_policy_is_reloaded_without_losing_state)
+TEST(a_policy_is_reloaded_without_losing_state)
 {
     struct baton_error error;
     struct policy *policy;
@@ -607,7 +592,6 @@ START_TEST(a_policy_is_reloaded_without_losing_state)
     ck_assert_msg(sim->trace_len == 0, "%s", sim->trace);
     tear_down();
 }
-END_TEST
 
 /* ---- Alarms from outside ---- */
 
@@ -643,7 +627,7 @@ static enum group_outcome said_of(int node)
     return GROUP_UNKNOWN;
 }
 
-START_TEST(an_alarm_that_moves_nothing_says_how_it_could)
+TEST(an_alarm_that_moves_nothing_says_how_it_could)
 {
     with_alerts("ignore");
     start();
@@ -654,9 +638,8 @@ START_TEST(an_alarm_that_moves_nothing_says_how_it_could)
     ck_assert_ptr_nonnull(strstr(answer.text, "alerts = { down = \"failover\" }"));
     tear_down();
 }
-END_TEST
 
-START_TEST(what_is_said_is_a_probe_until_it_expires)
+TEST(what_is_said_is_a_probe_until_it_expires)
 {
     struct baton_error error;
     struct policy *policy;
@@ -685,9 +668,8 @@ START_TEST(what_is_said_is_a_probe_until_it_expires)
     ck_assert_int_eq(said_of(0), GROUP_OK);
     tear_down();
 }
-END_TEST
 
-START_TEST(what_was_said_of_the_service_is_the_holders)
+TEST(what_was_said_of_the_service_is_the_holders)
 {
     with_alerts("observe");
     start();
@@ -699,9 +681,8 @@ START_TEST(what_was_said_of_the_service_is_the_holders)
     ck_assert_int_eq(controller_group(controller)->holder, 1);
     tear_down();
 }
-END_TEST
 
-START_TEST(an_alarm_from_before_the_restart_is_known_after_it)
+TEST(an_alarm_from_before_the_restart_is_known_after_it)
 {
     struct group_memory memory = {.holder = GROUP_NOBODY};
     struct world *world;
@@ -714,9 +695,8 @@ START_TEST(an_alarm_from_before_the_restart_is_known_after_it)
     ck_assert_int_eq(said_of(1), GROUP_FAIL);
     tear_down();
 }
-END_TEST
 
-START_TEST(an_alarm_that_commands_is_answered_with_what_came_of_it)
+TEST(an_alarm_that_commands_is_answered_with_what_came_of_it)
 {
     with_alerts("command");
     start();
@@ -739,9 +719,8 @@ START_TEST(an_alarm_that_commands_is_answered_with_what_came_of_it)
     ck_assert_int_eq(controller_group(controller)->holder, 0);
     tear_down();
 }
-END_TEST
 
-START_TEST(in_shadow_an_alarm_moves_nothing)
+TEST(in_shadow_an_alarm_moves_nothing)
 {
     with_alerts("command");
     shadow = shadow_new(sim_instance_world(sim, SIM_CONTROLLER));
@@ -756,9 +735,8 @@ START_TEST(in_shadow_an_alarm_moves_nothing)
         strstr(controller_group(controller)->would->text, "would have failed over from server01"));
     tear_down();
 }
-END_TEST
 
-START_TEST(in_shadow_all_is_said_and_nothing_done)
+TEST(in_shadow_all_is_said_and_nothing_done)
 {
     memset(&heard, 0, sizeof heard);
     set_up();
@@ -784,9 +762,8 @@ START_TEST(in_shadow_all_is_said_and_nothing_done)
     ck_assert_int_eq(heard.acting, 0);
     tear_down();
 }
-END_TEST
 
-START_TEST(what_looks_see_is_kept_when_it_changes)
+TEST(what_looks_see_is_kept_when_it_changes)
 {
     memset(&heard, 0, sizeof heard);
     set_up();
@@ -802,10 +779,9 @@ START_TEST(what_looks_see_is_kept_when_it_changes)
     ck_assert_int_eq(heard.looks, 3); /* server02 can't say */
     tear_down();
 }
-END_TEST
 
 /* Its probes are well, so nothing else says that a move would end on hold. */
-START_TEST(a_look_that_can_not_say_is_told_once_and_when_it_can_again)
+TEST(a_look_that_can_not_say_is_told_once_and_when_it_can_again)
 {
     normal();
     inject(SIM_HANG, SIM_NODE + 1, SIM_NOWHERE);
@@ -817,9 +793,8 @@ START_TEST(a_look_that_can_not_say_is_told_once_and_when_it_can_again)
     ck_has(" probe: serving unsure → no: address.up: no");
     tear_down();
 }
-END_TEST
 
-START_TEST(each_observation_is_news_with_the_health_it_made)
+TEST(each_observation_is_news_with_the_health_it_made)
 {
     memset(&heard, 0, sizeof heard);
     set_up();
@@ -831,9 +806,8 @@ START_TEST(each_observation_is_news_with_the_health_it_made)
     ck_assert_int_eq(heard.odd, 0);
     tear_down();
 }
-END_TEST
 
-START_TEST(the_journal_gets_each_change_of_a_probe_and_a_sample_every_ten_seconds)
+TEST(the_journal_gets_each_change_of_a_probe_and_a_sample_every_ten_seconds)
 {
     set_up();
     sim->on_trace = listen;
@@ -848,9 +822,8 @@ START_TEST(the_journal_gets_each_change_of_a_probe_and_a_sample_every_ten_second
     ck_assert_int_eq(heard.probes, 3 * 6 + 1);
     tear_down();
 }
-END_TEST
 
-START_TEST(the_same_story_gives_the_same_trace)
+TEST(the_same_story_gives_the_same_trace)
 {
     char *first;
 
@@ -865,48 +838,4 @@ START_TEST(the_same_story_gives_the_same_trace)
     ck_assert_str_eq(sim->trace, first);
     free(first);
     tear_down();
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("controller");
-    SRunner *runner = srunner_create(suite);
-    TCase *tc = tcase_create("stories");
-    int failed;
-
-    tcase_set_timeout(tc, 300);
-    suite_add_tcase(suite, tc);
-    tcase_add_test(tc, the_service_dies_and_the_standby_takes_over);
-    tcase_add_test(tc, a_service_that_hangs_up_is_asked_at_once_until_it_is_settled);
-    tcase_add_test(tc, one_closed_connection_is_no_failure);
-    tcase_add_test(tc, before_a_stop_the_tripwire_is_let_go);
-    tcase_add_test(tc, a_dead_primary_is_fenced_and_failed_back_to_when_it_is_well_again);
-    tcase_add_test(tc, a_cut_off_primary_is_never_assumed_dead);
-    tcase_add_test(tc, in_shadow_all_is_said_and_nothing_done);
-    tcase_add_test(tc, an_alarm_that_moves_nothing_says_how_it_could);
-    tcase_add_test(tc, what_is_said_is_a_probe_until_it_expires);
-    tcase_add_test(tc, what_was_said_of_the_service_is_the_holders);
-    tcase_add_test(tc, an_alarm_from_before_the_restart_is_known_after_it);
-    tcase_add_test(tc, an_alarm_that_commands_is_answered_with_what_came_of_it);
-    tcase_add_test(tc, in_shadow_an_alarm_moves_nothing);
-    tcase_add_test(tc, what_looks_see_is_kept_when_it_changes);
-    tcase_add_test(tc, a_look_that_can_not_say_is_told_once_and_when_it_can_again);
-    tcase_add_test(tc, each_observation_is_news_with_the_health_it_made);
-    tcase_add_test(tc, a_remedy_is_tried_before_the_holder_is_given_up);
-    tcase_add_test(tc, a_full_disk_touches_nothing_and_loses_no_record);
-    tcase_add_test(tc, a_controller_that_ends_in_mid_write_loses_no_record);
-    tcase_add_test(tc, while_nobody_serves_the_disk_is_waited_for_once);
-    tcase_add_test(tc, a_policy_that_loops_for_ever_holds_its_group_until_a_better_one_comes);
-    tcase_add_test(tc, a_policy_that_eats_memory_holds_its_group_until_a_better_one_comes);
-    tcase_add_test(tc, a_hook_vetoes_a_planned_move);
-    tcase_add_test(tc, hooks_are_told_of_which_plan_they_hear_the_end);
-    tcase_add_test(tc, why_says_what_blocks_a_move_and_when_it_would_clear);
-    tcase_add_test(tc, a_policy_is_reloaded_without_losing_state);
-    tcase_add_test(tc, the_journal_gets_each_change_of_a_probe_and_a_sample_every_ten_seconds);
-    tcase_add_test(tc, the_same_story_gives_the_same_trace);
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -2,8 +2,8 @@
  * for each node on this machine; nothing listens but the control socket. */
 #include "base/memory.h"
 #include "temporary.h"
+#include "unit.h"
 
-#include <check.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -381,7 +381,9 @@ static void beats_on(void)
 
 /* ---- Tests ---------------------------------------------------------------------------- */
 
-START_TEST(wrong_arguments_end_with_2)
+FIXTURE(.set_up = set_up, .tear_down = tear_down)
+
+TEST(wrong_arguments_end_with_2)
 {
     run((char *[]){(char *)"batond", NULL});
     ck_assert_int_eq(code, 2);
@@ -394,18 +396,16 @@ START_TEST(wrong_arguments_end_with_2)
     ck_assert_int_eq(code, 0);
     says("SIGHUP");
 }
-END_TEST
 
-START_TEST(the_check_starts_nothing)
+TEST(the_check_starts_nothing)
 {
     check_config();
     ck_assert_msg(code == 0, "%s", out);
     ck_assert(!is_there("state"));
     ck_assert(!is_there("control.sock"));
 }
-END_TEST
 
-START_TEST(the_check_finds_what_is_wrong_with_each_policy)
+TEST(the_check_finds_what_is_wrong_with_each_policy)
 {
     put_file("policy.lua", "return policy {\n  probes = }\n");
     put_file("web.lua", "return policy {\n\n  strat = 1 }\n");
@@ -415,9 +415,8 @@ START_TEST(the_check_finds_what_is_wrong_with_each_policy)
     says("policy.lua:2:");
     says("web.lua:3:");
 }
-END_TEST
 
-START_TEST(a_configuration_that_is_missing_or_malformed_ends_with_1)
+TEST(a_configuration_that_is_missing_or_malformed_ends_with_1)
 {
     put_file("baton.xml", "<baton>\n<grup/></baton>\n");
     check_config();
@@ -428,9 +427,8 @@ START_TEST(a_configuration_that_is_missing_or_malformed_ends_with_1)
     ck_assert_int_eq(code, 1);
     says("baton.xml");
 }
-END_TEST
 
-START_TEST(one_bad_policy_keeps_the_daemon_from_starting)
+TEST(one_bad_policy_keeps_the_daemon_from_starting)
 {
     int from;
     pid_t pid;
@@ -443,9 +441,8 @@ START_TEST(one_bad_policy_keeps_the_daemon_from_starting)
     says("web.lua:1:");
     ck_assert(!is_there("control.sock"));
 }
-END_TEST
 
-START_TEST(it_starts_tells_systemd_and_ends_without_touching_the_service)
+TEST(it_starts_tells_systemd_and_ends_without_touching_the_service)
 {
     int from;
     pid_t pid;
@@ -463,9 +460,8 @@ START_TEST(it_starts_tells_systemd_and_ends_without_touching_the_service)
     ck_assert(is_there("up-mail-server01"));
     ck_assert(!is_there("up-mail-server02"));
 }
-END_TEST
 
-START_TEST(a_reload_with_an_error_changes_nothing_and_says_so)
+TEST(a_reload_with_an_error_changes_nothing_and_says_so)
 {
     int from;
     pid_t pid;
@@ -494,7 +490,6 @@ START_TEST(a_reload_with_an_error_changes_nothing_and_says_so)
     says("event=daemon text=\"reloaded ");
     says("group=web event=daemon text=\"new group, from ");
 }
-END_TEST
 
 static void reload_with(pid_t pid, const char *element)
 {
@@ -506,7 +501,7 @@ static void reload_with(pid_t pid, const char *element)
 }
 
 /* Whoever had the old address would keep it for ever. */
-START_TEST(a_reload_takes_no_other_floating_address)
+TEST(a_reload_takes_no_other_floating_address)
 {
     int from;
     pid_t pid;
@@ -526,10 +521,9 @@ START_TEST(a_reload_takes_no_other_floating_address)
     says("baton.xml:2: group mail has another floating address or interface, and 10.9.0.100/24 "
          "would stay up where it is: stop batond, remove that address from its node, start batond");
 }
-END_TEST
 
 /* Nobody would look at the old one any more. */
-START_TEST(a_server_that_serves_does_not_become_another_machine_by_a_reload)
+TEST(a_server_that_serves_does_not_become_another_machine_by_a_reload)
 {
     int from;
     pid_t pid;
@@ -546,9 +540,8 @@ START_TEST(a_server_that_serves_does_not_become_another_machine_by_a_reload)
     says("server02 now names another machine or another way to reach it, but the old one serves "
          "and would keep running. Move the service away first (baton failover mail), then reload");
 }
-END_TEST
 
-START_TEST(a_reload_does_not_change_what_is_controlled_while_it_runs)
+TEST(a_reload_does_not_change_what_is_controlled_while_it_runs)
 {
     int from;
     pid_t pid;
@@ -564,9 +557,8 @@ START_TEST(a_reload_does_not_change_what_is_controlled_while_it_runs)
     says("while server01 serves: Baton would neither see nor stop the old service. First baton "
          "pause mail, and");
 }
-END_TEST
 
-START_TEST(a_server_that_is_stopped_becomes_another_machine_by_a_reload)
+TEST(a_server_that_is_stopped_becomes_another_machine_by_a_reload)
 {
     int from;
     pid_t pid;
@@ -580,7 +572,6 @@ START_TEST(a_server_that_is_stopped_becomes_another_machine_by_a_reload)
     finish(pid, from);
     says("event=daemon text=\"reloaded ");
 }
-END_TEST
 
 #define STATE "<state directory=\"state\"/>"
 
@@ -594,7 +585,7 @@ static const struct {
     {STATE "<log to=\"syslog\"/>", "", "<log to> has changed"},
 };
 
-START_TEST(a_reload_refuses_what_only_a_start_applies)
+TEST_EACH(a_reload_refuses_what_only_a_start_applies, COUNT(startup_settings))
 {
     int from;
     pid_t pid;
@@ -609,9 +600,8 @@ START_TEST(a_reload_refuses_what_only_a_start_applies)
     ck_assert_ptr_null(strstr(out, "event=daemon text=\"reloaded "));
     says(startup_settings[_i].says);
 }
-END_TEST
 
-START_TEST(the_check_explores)
+TEST(the_check_explores)
 {
     put_simulated(honest);
     check_config();
@@ -624,9 +614,8 @@ START_TEST(the_check_explores)
     says("policy.lua:11: exploration: ");
     says("--group mail --out FILE)");
 }
-END_TEST
 
-START_TEST(a_reload_whose_policy_fails_when_explored_keeps_the_old_one)
+TEST(a_reload_whose_policy_fails_when_explored_keeps_the_old_one)
 {
     int from;
     pid_t pid;
@@ -651,9 +640,8 @@ START_TEST(a_reload_whose_policy_fails_when_explored_keeps_the_old_one)
     says("policy.lua:11: exploration: ");
     says("event=daemon text=\"reloaded ");
 }
-END_TEST
 
-START_TEST(the_loop_goes_on_while_a_reload_is_checked_and_one_more_waits)
+TEST(the_loop_goes_on_while_a_reload_is_checked_and_one_more_waits)
 {
     int from;
     pid_t pid, check;
@@ -680,9 +668,8 @@ START_TEST(the_loop_goes_on_while_a_reload_is_checked_and_one_more_waits)
     ck_assert_msg(code == 0, "%s", out);
     says("policy.lua:2:");
 }
-END_TEST
 
-START_TEST(a_policy_that_changes_while_it_is_checked_is_not_taken)
+TEST(a_policy_that_changes_while_it_is_checked_is_not_taken)
 {
     int from;
     pid_t pid, check;
@@ -702,7 +689,6 @@ START_TEST(a_policy_that_changes_while_it_is_checked_is_not_taken)
     ck_assert_msg(code == 0, "%s", out);
     says("has changed while it was checked; reload again");
 }
-END_TEST
 
 static void die_without_a_word(pid_t pid, int from)
 {
@@ -711,7 +697,7 @@ static void die_without_a_word(pid_t pid, int from)
     close(from);
 }
 
-START_TEST(a_check_never_outlives_its_daemon)
+TEST(a_check_never_outlives_its_daemon)
 {
     int from;
     pid_t pid, check;
@@ -746,7 +732,6 @@ START_TEST(a_check_never_outlives_its_daemon)
     while (waitpid(-1, NULL, 0) > 0) { /* a probe of the dead daemon may still write its file */
     }
 }
-END_TEST
 
 /* A request to the control socket; what it answers is in `out`. */
 static void ask(const char *request)
@@ -783,7 +768,7 @@ static void leave_little_memory(pid_t pid)
     ck_assert_int_eq(prlimit(pid, RLIMIT_AS, &limit, NULL), 0);
 }
 
-START_TEST(without_memory_it_ends_and_the_next_one_goes_on)
+TEST(without_memory_it_ends_and_the_next_one_goes_on)
 {
     int from;
     pid_t pid, check;
@@ -819,9 +804,8 @@ START_TEST(without_memory_it_ends_and_the_next_one_goes_on)
     ck_assert_int_eq(code, 0);
     ck_assert(is_there("up-mail-server01"));
 }
-END_TEST
 
-START_TEST(a_second_daemon_on_the_same_state_is_refused)
+TEST(a_second_daemon_on_the_same_state_is_refused)
 {
     int from, second_from;
     pid_t pid = start_daemon(&from), second;
@@ -835,7 +819,6 @@ START_TEST(a_second_daemon_on_the_same_state_is_refused)
     finish(pid, from);
     ck_assert_int_eq(code, 0);
 }
-END_TEST
 
 /* ---- A Baton on every node ---- */
 
@@ -865,7 +848,7 @@ static void put_peers(const char *ttl)
     put_file("baton.xml", text);
 }
 
-START_TEST(which_node_it_is_can_be_said_and_is_checked)
+TEST(which_node_it_is_can_be_said_and_is_checked)
 {
     put_peers("10s");
     check_config();
@@ -880,9 +863,8 @@ START_TEST(which_node_it_is_can_be_said_and_is_checked)
     says("--node server09 is none of them (server01, server02, server03)");
     ck_assert(!is_there("control.sock"));
 }
-END_TEST
 
-START_TEST(a_lease_that_is_too_short_does_not_start)
+TEST(a_lease_that_is_too_short_does_not_start)
 {
     put_peers("7s");
     run((char *[]){(char *)"batond", (char *)"--config", config, (char *)"--node",
@@ -890,9 +872,8 @@ START_TEST(a_lease_that_is_too_short_does_not_start)
     ck_assert_int_eq(code, 1);
     says("baton.xml:2: <lease>: 2 × 2 s renew + 3 s stop + 1.5 s guardian + 1 s margin = 9.5 s");
 }
-END_TEST
 
-START_TEST(the_check_finds_what_the_guardian_will_miss)
+TEST(the_check_finds_what_the_guardian_will_miss)
 {
     char text[2048];
 
@@ -916,9 +897,8 @@ START_TEST(the_check_finds_what_the_guardian_will_miss)
     says("baton.xml:6: warning: <stop>: there is no program posfix here");
     ck_assert_msg(strstr(out, "no program true") == NULL, "%s", out);
 }
-END_TEST
 
-START_TEST(there_is_no_shadow_among_peers)
+TEST(there_is_no_shadow_among_peers)
 {
     put_peers("10s");
     run((char *[]){(char *)"batond", (char *)"--config", config, (char *)"--shadow",
@@ -926,9 +906,8 @@ START_TEST(there_is_no_shadow_among_peers)
     ck_assert_int_eq(code, 1);
     says("baton.xml:2: with <peers> there is no shadow");
 }
-END_TEST
 
-START_TEST(a_reload_takes_no_other_lease)
+TEST(a_reload_takes_no_other_lease)
 {
     char *const argv[] = {(char *)"batond", (char *)"--config", config,
                           (char *)"--node", (char *)"server01", NULL};
@@ -956,7 +935,6 @@ START_TEST(a_reload_takes_no_other_lease)
     says("baton.xml:2: <peers> has changed");
     says("event=daemon text=\"reloaded ");
 }
-END_TEST
 
 /* ---- Rights --------------------------------------------------------------------------- */
 
@@ -1006,7 +984,7 @@ static void read_status(pid_t pid, char *status, size_t size)
     fclose(file);
 }
 
-START_TEST(root_becomes_the_user_with_two_capabilities)
+TEST(root_becomes_the_user_with_two_capabilities)
 {
     char status[4096];
     unsigned long long ours; /* of the two: a container has fewer */
@@ -1032,9 +1010,8 @@ START_TEST(root_becomes_the_user_with_two_capabilities)
     says("runs as nobody (user 65534) with ");
     ck_assert(ours != TWO_CAPABILITIES || strstr(out, " with net_admin, net_raw") != NULL);
 }
-END_TEST
 
-START_TEST(what_an_earlier_daemon_left_as_root_is_said)
+TEST(what_an_earlier_daemon_left_as_root_is_said)
 {
     char path[128];
 
@@ -1050,49 +1027,4 @@ START_TEST(what_an_earlier_daemon_left_as_root_is_said)
     ck_assert_int_ne(code, 0);
     says("the user nobody can't write in");
     says("chown -R nobody: ");
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("daemon");
-    TCase *tcase = tcase_create("process");
-    SRunner *runner = srunner_create(suite);
-    int failed;
-
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_set_timeout(tcase, 300);
-    tcase_add_test(tcase, wrong_arguments_end_with_2);
-    tcase_add_test(tcase, the_check_starts_nothing);
-    tcase_add_test(tcase, the_check_finds_what_is_wrong_with_each_policy);
-    tcase_add_test(tcase, a_configuration_that_is_missing_or_malformed_ends_with_1);
-    tcase_add_test(tcase, one_bad_policy_keeps_the_daemon_from_starting);
-    tcase_add_test(tcase, it_starts_tells_systemd_and_ends_without_touching_the_service);
-    tcase_add_test(tcase, a_reload_with_an_error_changes_nothing_and_says_so);
-    tcase_add_test(tcase, a_reload_takes_no_other_floating_address);
-    tcase_add_test(tcase, a_server_that_serves_does_not_become_another_machine_by_a_reload);
-    tcase_add_test(tcase, a_server_that_is_stopped_becomes_another_machine_by_a_reload);
-    tcase_add_test(tcase, a_reload_does_not_change_what_is_controlled_while_it_runs);
-    tcase_add_loop_test(
-        tcase, a_reload_refuses_what_only_a_start_applies, 0,
-        sizeof startup_settings / sizeof startup_settings[0]);
-    tcase_add_test(tcase, the_check_explores);
-    tcase_add_test(tcase, a_reload_whose_policy_fails_when_explored_keeps_the_old_one);
-    tcase_add_test(tcase, the_loop_goes_on_while_a_reload_is_checked_and_one_more_waits);
-    tcase_add_test(tcase, a_policy_that_changes_while_it_is_checked_is_not_taken);
-    tcase_add_test(tcase, a_check_never_outlives_its_daemon);
-    tcase_add_test(tcase, without_memory_it_ends_and_the_next_one_goes_on);
-    tcase_add_test(tcase, a_second_daemon_on_the_same_state_is_refused);
-    tcase_add_test(tcase, which_node_it_is_can_be_said_and_is_checked);
-    tcase_add_test(tcase, a_lease_that_is_too_short_does_not_start);
-    tcase_add_test(tcase, the_check_finds_what_the_guardian_will_miss);
-    tcase_add_test(tcase, there_is_no_shadow_among_peers);
-    tcase_add_test(tcase, a_reload_takes_no_other_lease);
-    tcase_add_test(tcase, root_becomes_the_user_with_two_capabilities);
-    tcase_add_test(tcase, what_an_earlier_daemon_left_as_root_is_said);
-    suite_add_tcase(suite, tcase);
-    srunner_run_all(runner, CK_ENV);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

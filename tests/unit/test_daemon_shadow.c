@@ -1,8 +1,8 @@
 /* batond --shadow as a process, beside a batond that acts: what something else does with the
  * service is followed, what it would do is said, and nothing is touched. */
 #include "temporary.h"
+#include "unit.h"
 
-#include <check.h>
 #include <errno.h>
 #include <jansson.h>
 #include <signal.h>
@@ -194,7 +194,9 @@ static void wait_until_status_says(const char *socket, const char *part)
 
 #define SHADOW_SOCKET "control.sock.shadow"
 
-START_TEST(it_says_what_it_would_do_and_touches_nothing)
+FIXTURE(.set_up = set_up, .tear_down = tear_down)
+
+TEST(it_says_what_it_would_do_and_touches_nothing)
 {
     wait_until_status_says(SHADOW_SOCKET, "* server01  Active");
     wait_until_status_says(SHADOW_SOCKET, "Standby");
@@ -213,9 +215,8 @@ START_TEST(it_says_what_it_would_do_and_touches_nothing)
     says("would run on the controller: rm -f ");
     ck_assert_ptr_eq(strstr(out, "epoch 2\n"), NULL); /* no grant */
 }
-END_TEST
 
-START_TEST(the_status_as_json_says_so)
+TEST(the_status_as_json_says_so)
 {
     json_t *json, *group;
     const char *kind, *from, *target;
@@ -238,9 +239,8 @@ START_TEST(the_status_as_json_says_so)
     ck_assert_str_eq(target, "server02");
     json_decref(json);
 }
-END_TEST
 
-START_TEST(it_follows_what_moves_the_service)
+TEST(it_follows_what_moves_the_service)
 {
     wait_until_status_says(SHADOW_SOCKET, "* server01  Active");
     wait_until_status_says(SHADOW_SOCKET, "Standby");
@@ -252,9 +252,8 @@ START_TEST(it_follows_what_moves_the_service)
     says("something else moved it");
     ck_assert_ptr_eq(strstr(out, "rogue"), NULL);
 }
-END_TEST
 
-START_TEST(an_operators_move_is_refused_in_words)
+TEST(an_operators_move_is_refused_in_words)
 {
     wait_until_status_says(SHADOW_SOCKET, "Standby");
     baton(SHADOW_SOCKET, "failover mail --to server02");
@@ -263,9 +262,8 @@ START_TEST(an_operators_move_is_refused_in_words)
     baton(SHADOW_SOCKET, "pause mail");
     ck_assert_int_eq(code, 0);
 }
-END_TEST
 
-START_TEST(a_reload_leaves_it_a_shadow)
+TEST(a_reload_leaves_it_a_shadow)
 {
     wait_until_status_says(SHADOW_SOCKET, "Standby");
     baton(SHADOW_SOCKET, "reload");
@@ -274,9 +272,8 @@ START_TEST(a_reload_leaves_it_a_shadow)
     wait_until_status_says(SHADOW_SOCKET, "would have failed over");
     ck_assert(is_there("up-server01") && !is_there("up-server02"));
 }
-END_TEST
 
-START_TEST(one_that_acts_may_run_on_the_same_configuration)
+TEST(one_that_acts_may_run_on_the_same_configuration)
 {
     pid_t real;
 
@@ -292,27 +289,4 @@ START_TEST(one_that_acts_may_run_on_the_same_configuration)
     ck_assert(is_there("state/journal.db") && is_there("state/shadow/journal.db"));
     stop(real);
     ck_assert(is_there(SHADOW_SOCKET) && !is_there("control.sock"));
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("daemon in shadow");
-    TCase *tcase = tcase_create("process");
-    SRunner *runner = srunner_create(suite);
-    int failed;
-
-    tcase_set_timeout(tcase, 300);
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, it_says_what_it_would_do_and_touches_nothing);
-    tcase_add_test(tcase, the_status_as_json_says_so);
-    tcase_add_test(tcase, it_follows_what_moves_the_service);
-    tcase_add_test(tcase, an_operators_move_is_refused_in_words);
-    tcase_add_test(tcase, a_reload_leaves_it_a_shadow);
-    tcase_add_test(tcase, one_that_acts_may_run_on_the_same_configuration);
-    suite_add_tcase(suite, tcase);
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

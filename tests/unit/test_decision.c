@@ -1,7 +1,7 @@
 /* The table of decisions: one row for each set of facts that can be, and what the rows promise. */
 #include "group/decision.h"
+#include "unit.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -27,7 +27,7 @@ static const char *words(unsigned facts)
     return text;
 }
 
-START_TEST(one_row_for_each_set_of_facts)
+TEST(one_row_for_each_set_of_facts)
 {
     const struct decision_row *rows;
     unsigned facts, possible = 0;
@@ -53,7 +53,6 @@ START_TEST(one_row_for_each_set_of_facts)
     }
     ck_assert_uint_eq(possible, 1712);
 }
-END_TEST
 
 /* Nothing may be started where the holder can't be told to be stopped, or is no longer the only
  * one. */
@@ -63,7 +62,7 @@ static bool may_start(const struct decision_row *row, unsigned facts)
                                                                     : (facts & DECISION_OUT) != 0);
 }
 
-START_TEST(never_two)
+TEST(never_two)
 {
     unsigned facts;
 
@@ -87,9 +86,8 @@ START_TEST(never_two)
             "row %d adopts one while another may serve:%s", row->id, words(facts));
     }
 }
-END_TEST
 
-START_TEST(never_none)
+TEST(never_none)
 {
     const unsigned stands = DECISION_ASK | DECISION_SERVES | DECISION_PAUSED | DECISION_OTHER |
                             DECISION_BUSY | DECISION_UNSURE;
@@ -109,9 +107,8 @@ START_TEST(never_none)
             "row %d waits while a server could serve:%s", row->id, words(facts));
     }
 }
-END_TEST
 
-START_TEST(no_failover_is_begun_without_a_yes)
+TEST(no_failover_is_begun_without_a_yes)
 {
     for (unsigned facts = 0; facts < ALL; facts++) {
         if (decision_possible(facts) && (facts & (DECISION_ASK | DECISION_OTHER)) == DECISION_ASK) {
@@ -124,9 +121,8 @@ START_TEST(no_failover_is_begun_without_a_yes)
         }
     }
 }
-END_TEST
 
-START_TEST(a_server_that_serves_is_left_only_for_a_reason)
+TEST(a_server_that_serves_is_left_only_for_a_reason)
 {
     unsigned facts;
 
@@ -144,9 +140,8 @@ START_TEST(a_server_that_serves_is_left_only_for_a_reason)
             "row %d touches a server that serves:%s", row->id, words(facts));
     }
 }
-END_TEST
 
-START_TEST(each_row_comes_up_and_is_printed)
+TEST(each_row_comes_up_and_is_printed)
 {
     char text[16384], line[32];
     const struct decision_row *rows;
@@ -174,10 +169,9 @@ START_TEST(each_row_comes_up_and_is_printed)
             length == 0 || at[length - 1] != ' ', "ends with a blank: %.*s", (int)length, at);
     }
 }
-END_TEST
 
 /* The headings of the printed table say what bars all rows below them: it is left out there. */
-START_TEST(what_the_headings_say_is_true)
+TEST(what_the_headings_say_is_true)
 {
     const unsigned known = DECISION_BUSY | DECISION_UNSURE;
     const unsigned alone = known | DECISION_PAUSED | DECISION_OTHER;
@@ -189,27 +183,4 @@ START_TEST(what_the_headings_say_is_true)
         ck_assert(rows[i].id < 20 || (rows[i].bars & known) == known);
         ck_assert(rows[i].id < 40 || (rows[i].bars & alone) == alone);
     }
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("decision");
-    TCase *tests = tcase_create("table");
-    SRunner *runner;
-    int failed;
-
-    tcase_add_test(tests, one_row_for_each_set_of_facts);
-    tcase_add_test(tests, never_two);
-    tcase_add_test(tests, never_none);
-    tcase_add_test(tests, no_failover_is_begun_without_a_yes);
-    tcase_add_test(tests, a_server_that_serves_is_left_only_for_a_reason);
-    tcase_add_test(tests, each_row_comes_up_and_is_printed);
-    tcase_add_test(tests, what_the_headings_say_is_true);
-    suite_add_tcase(suite, tests);
-    runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

@@ -2,10 +2,10 @@
  * is when they fail, and the ones that are planned. */
 #include "controller/controller.h"
 #include "group/memory.h"
+#include "unit.h"
 #include "world/shadow/shadow.h"
 #include "world/sim/sim.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -176,7 +176,9 @@ static const struct group_drills *kept(void)
 
 /* ------------------------------------------------------------------------------------------- */
 
-START_TEST(it_moves_there_and_back_and_says_what_the_clients_saw)
+FIXTURE(.set_up = set_up, .tear_down = tear_down)
+
+TEST(it_moves_there_and_back_and_says_what_the_clients_saw)
 {
     const struct controller_drill *says;
     int64_t truth_ms;
@@ -203,9 +205,8 @@ START_TEST(it_moves_there_and_back_and_says_what_the_clients_saw)
     ck_assert(kept()->done && !kept()->open);
     ck_assert_int_eq(controller_group(controller)->n_moves, 0); /* none was unplanned */
 }
-END_TEST
 
-START_TEST(without_a_port_on_the_floating_address_it_says_only_how_long_it_took)
+TEST(without_a_port_on_the_floating_address_it_says_only_how_long_it_took)
 {
     lua = unseen;
     start();
@@ -216,9 +217,8 @@ START_TEST(without_a_port_on_the_floating_address_it_says_only_how_long_it_took)
     ck_assert_int_eq(kept()->outage_ms[0], -1);
     ck_assert(kept()->done);
 }
-END_TEST
 
-START_TEST(it_is_refused_where_a_move_would_be)
+TEST(it_is_refused_where_a_move_would_be)
 {
     start();
     pass(10);
@@ -245,9 +245,8 @@ START_TEST(it_is_refused_where_a_move_would_be)
     pass(20000);
     tells("[drilled]");
 }
-END_TEST
 
-START_TEST(a_shadow_makes_none)
+TEST(a_shadow_makes_none)
 {
     shadow = shadow_new(sim_instance_world(sim, SIM_CONTROLLER));
     start();
@@ -256,9 +255,8 @@ START_TEST(a_shadow_makes_none)
     ck_assert_int_eq(
         controller_plan_drill(controller, wall_ms() + 60000, "test", NULL, &error), BATON_REFUSED);
 }
-END_TEST
 
-START_TEST(what_can_not_go_back_stays_where_it_serves)
+TEST(what_can_not_go_back_stays_where_it_serves)
 {
     start();
     pass(30000);
@@ -271,9 +269,8 @@ START_TEST(what_can_not_go_back_stays_where_it_serves)
     ck_assert_int_eq(holder(), 1);
     ck_assert(!kept()->done);
 }
-END_TEST
 
-START_TEST(a_pause_between_the_moves_keeps_it_there)
+TEST(a_pause_between_the_moves_keeps_it_there)
 {
     start();
     pass(30000);
@@ -285,9 +282,8 @@ START_TEST(a_pause_between_the_moves_keeps_it_there)
           "group was");
     ck_assert_int_eq(holder(), 1);
 }
-END_TEST
 
-START_TEST(a_veto_ends_it_before_anything_moves)
+TEST(a_veto_ends_it_before_anything_moves)
 {
     sim->veto = true;
     start();
@@ -297,7 +293,6 @@ START_TEST(a_veto_ends_it_before_anything_moves)
     tells("[drill-failed] move to server02 cancelled: ");
     ck_assert_int_eq(holder(), 0);
 }
-END_TEST
 
 /* ---- Planned --------------------------------------------------------------------------------- */
 
@@ -308,7 +303,7 @@ static void plan(int64_t in_ms)
         "%s", error.text);
 }
 
-START_TEST(one_that_is_planned_is_made_at_its_time)
+TEST(one_that_is_planned_is_made_at_its_time)
 {
     start();
     pass(30000);
@@ -325,9 +320,8 @@ START_TEST(one_that_is_planned_is_made_at_its_time)
     tells("[drilled]");
     ck_assert_int_eq(kept()->at_ms, 0);
 }
-END_TEST
 
-START_TEST(a_restart_does_not_forget_it)
+TEST(a_restart_does_not_forget_it)
 {
     start();
     pass(30000);
@@ -343,9 +337,8 @@ START_TEST(a_restart_does_not_forget_it)
     start();
     ck_assert(kept()->done && kept()->last_ms > 0 && kept()->outage_ms[0] > 0);
 }
-END_TEST
 
-START_TEST(one_that_was_missed_is_not_made_later)
+TEST(one_that_was_missed_is_not_made_later)
 {
     start();
     pass(30000);
@@ -359,9 +352,8 @@ START_TEST(one_that_was_missed_is_not_made_later)
     ck_assert_int_eq(holder(), 0);
     ck_assert_int_eq(kept()->at_ms, 0);
 }
-END_TEST
 
-START_TEST(one_that_is_refused_at_its_time_says_why)
+TEST(one_that_is_refused_at_its_time_says_why)
 {
     start();
     pass(30000);
@@ -370,9 +362,8 @@ START_TEST(one_that_is_refused_at_its_time_says_why)
     pass(90000);
     tells("[drill-failed] not made: no standby is fit");
 }
-END_TEST
 
-START_TEST(one_that_is_taken_back_is_not_made)
+TEST(one_that_is_taken_back_is_not_made)
 {
     start();
     pass(30000);
@@ -385,9 +376,8 @@ START_TEST(one_that_is_taken_back_is_not_made)
     ck_assert_int_eq(
         controller_plan_drill(controller, wall_ms() - 1, "test", NULL, &error), BATON_INVALID);
 }
-END_TEST
 
-START_TEST(one_that_a_restart_cut_off_is_not_gone_on_with)
+TEST(one_that_a_restart_cut_off_is_not_gone_on_with)
 {
     start();
     pass(30000);
@@ -398,35 +388,4 @@ START_TEST(one_that_a_restart_cut_off_is_not_gone_on_with)
     pass(30000);
     tells("[drill-failed] batond ended while it was under way; server02 has the baton");
     ck_assert_int_eq(holder(), 1);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("drill");
-    TCase *tc = tcase_create("drill");
-    SRunner *runner;
-    int failed;
-
-    tcase_add_checked_fixture(tc, set_up, tear_down);
-    tcase_set_timeout(tc, 300);
-    tcase_add_test(tc, it_moves_there_and_back_and_says_what_the_clients_saw);
-    tcase_add_test(tc, without_a_port_on_the_floating_address_it_says_only_how_long_it_took);
-    tcase_add_test(tc, it_is_refused_where_a_move_would_be);
-    tcase_add_test(tc, a_shadow_makes_none);
-    tcase_add_test(tc, what_can_not_go_back_stays_where_it_serves);
-    tcase_add_test(tc, a_pause_between_the_moves_keeps_it_there);
-    tcase_add_test(tc, a_veto_ends_it_before_anything_moves);
-    tcase_add_test(tc, one_that_is_planned_is_made_at_its_time);
-    tcase_add_test(tc, a_restart_does_not_forget_it);
-    tcase_add_test(tc, one_that_was_missed_is_not_made_later);
-    tcase_add_test(tc, one_that_is_refused_at_its_time_says_why);
-    tcase_add_test(tc, one_that_is_taken_back_is_not_made);
-    tcase_add_test(tc, one_that_a_restart_cut_off_is_not_gone_on_with);
-    suite_add_tcase(suite, tc);
-    runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed != 0;
 }

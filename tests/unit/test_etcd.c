@@ -3,8 +3,8 @@
 #include "base/base64.h"
 #include "etcd_script.h"
 #include "lease/etcd/internal.h"
+#include "unit.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -100,7 +100,9 @@ static void join(void)
     ends(WORLD_OK, "renewed");
 }
 
-START_TEST(a_name_that_is_taken_is_no_lease)
+FIXTURE(.set_up = up, .tear_down = down)
+
+TEST(a_name_that_is_taken_is_no_lease)
 {
     begin(WORLD_POOL_RENEW, NULL);
     hear("/kv/range", keys(2, 0, "/baton/pool/controller/control01", "", 99));
@@ -113,9 +115,8 @@ START_TEST(a_name_that_is_taken_is_no_lease)
     begin(WORLD_POOL_TAKE, NULL);
     ends(WORLD_FAIL, "control01 has no lease");
 }
-END_TEST
 
-START_TEST(a_lease_counts_where_the_leader_has_renewed_it)
+TEST(a_lease_counts_where_the_leader_has_renewed_it)
 {
     begin(WORLD_POOL_RENEW, NULL);
     hear("/kv/range", keys(2, 0, "", "", 0));
@@ -134,9 +135,8 @@ START_TEST(a_lease_counts_where_the_leader_has_renewed_it)
     }
     ends(WORLD_UNKNOWN, "keeps changing its leader");
 }
-END_TEST
 
-START_TEST(a_lease_that_is_gone_is_forgotten)
+TEST(a_lease_that_is_gone_is_forgotten)
 {
     join();
     begin(WORLD_POOL_RENEW, NULL);
@@ -156,9 +156,8 @@ START_TEST(a_lease_that_is_gone_is_forgotten)
     hear_as("/kv/txn", ETCD_NO_LEASE, "");
     ends(WORLD_FAIL, "is gone");
 }
-END_TEST
 
-START_TEST(a_group_is_taken_from_nobody)
+TEST(a_group_is_taken_from_nobody)
 {
     join();
     begin(WORLD_POOL_TAKE, NULL);
@@ -178,9 +177,8 @@ START_TEST(a_group_is_taken_from_nobody)
     }
     ends(WORLD_UNKNOWN, "lost against other transactions");
 }
-END_TEST
 
-START_TEST(what_is_kept_is_changed_by_its_controller_only)
+TEST(what_is_kept_is_changed_by_its_controller_only)
 {
     join();
     begin(WORLD_POOL_KEEP, "new");
@@ -196,10 +194,9 @@ START_TEST(what_is_kept_is_changed_by_its_controller_only)
     hear("/kv/txn", keys(2, -1, "", "", 0));
     ends(WORLD_OK, "already handed over");
 }
-END_TEST
 
 /* etcd 3.4, server/embed/serve.go */
-START_TEST(a_certificate_that_the_gateway_does_not_take_is_named)
+TEST(a_certificate_that_the_gateway_does_not_take_is_named)
 {
     char text[512];
 
@@ -215,9 +212,8 @@ START_TEST(a_certificate_that_the_gateway_does_not_take_is_named)
     ck_assert_int_eq(etcd_meaning(404, "<html>", text, sizeof text), ETCD_ODD);
     ck_assert_msg(strstr(text, "is this the client URL of etcd?") != NULL, "%s", text);
 }
-END_TEST
 
-START_TEST(an_answer_that_cannot_be_read_says_nothing)
+TEST(an_answer_that_cannot_be_read_says_nothing)
 {
     join();
     begin(WORLD_POOL_TAKE, NULL);
@@ -227,7 +223,6 @@ START_TEST(an_answer_that_cannot_be_read_says_nothing)
     hear("/lease/keepalive", "[]");
     ends(WORLD_UNKNOWN, "can't be read");
 }
-END_TEST
 
 /* ---- The lease of a node's own Baton --------------------------------------------------------- */
 
@@ -255,8 +250,10 @@ static void up_with_lease(void)
     ends(WORLD_OK, "lease 7 made");
 }
 
+FIXTURE(.set_up = up_with_lease, .tear_down = down)
+
 /* A leader that stood still renews a lease that nobody else knows of any more. */
-START_TEST(a_renewal_by_who_leads_no_more_proves_nothing)
+TEST(a_renewal_by_who_leads_no_more_proves_nothing)
 {
     ask_lease(WORLD_LEASE_RENEW, 0);
     hear("/lease/keepalive", alive(2, 10));
@@ -271,10 +268,9 @@ START_TEST(a_renewal_by_who_leads_no_more_proves_nothing)
     }
     ends(WORLD_UNKNOWN, "lost against");
 }
-END_TEST
 
 /* It was made by an earlier run, with a shorter ttl: baton and member get a longer one. */
-START_TEST(a_lease_that_is_too_short_is_changed_for_another)
+TEST(a_lease_that_is_too_short_is_changed_for_another)
 {
     script.random = 9;
     ask_lease(WORLD_LEASE_RENEW, 0);
@@ -284,10 +280,9 @@ START_TEST(a_lease_that_is_too_short_is_changed_for_another)
     hear("/kv/txn", keys(2, 1, "", "", 0));
     ends(WORLD_OK, "lease 9 made");
 }
-END_TEST
 
 /* Who watches has seen the lease of the other node. */
-START_TEST(the_baton_goes_to_a_node_that_was_seen_in_one_call)
+TEST(the_baton_goes_to_a_node_that_was_seen_in_one_call)
 {
     ask_lease(WORLD_LEASE_WATCH, 0);
     hear("/kv/range", keys(2, 0, "/baton/mail/member/server02", "{}", 99));
@@ -296,9 +291,8 @@ START_TEST(the_baton_goes_to_a_node_that_was_seen_in_one_call)
     hear("/kv/txn", keys(2, 1, "", "", 0));
     ends(WORLD_OK, "passed to server02");
 }
-END_TEST
 
-START_TEST(without_its_lease_a_node_takes_and_publishes_nothing)
+TEST(without_its_lease_a_node_takes_and_publishes_nothing)
 {
     ask_lease(WORLD_LEASE_ACQUIRE, 0);
     hear_as("/kv/txn", ETCD_NO_LEASE, "");
@@ -307,9 +301,8 @@ START_TEST(without_its_lease_a_node_takes_and_publishes_nothing)
     hear_as("/kv/txn", ETCD_NO_LEASE, "");
     ends(WORLD_FAIL, "is gone");
 }
-END_TEST
 
-START_TEST(a_store_that_takes_nothing_says_no_and_no_more_is_asked)
+TEST(a_store_that_takes_nothing_says_no_and_no_more_is_asked)
 {
     ask_lease(WORLD_LEASE_ACQUIRE, 0);
     ck_assert(script.call->takes_no);
@@ -322,7 +315,6 @@ START_TEST(a_store_that_takes_nothing_says_no_and_no_more_is_asked)
     ask_lease(WORLD_LEASE_RENEW, 0);
     ck_assert(!script.call->takes_no);
 }
-END_TEST
 
 /* What another Baton reads of a value that was put. */
 static struct kv_value *read_back(const char *key, enum kv_kind kind, const void *what, size_t size)
@@ -337,7 +329,7 @@ static struct kv_value *read_back(const char *key, enum kv_kind kind, const void
     return value;
 }
 
-START_TEST(a_member_tells_of_its_maintenance)
+TEST(a_member_tells_of_its_maintenance)
 {
     static const struct group_member sent = {
         .maintenance = "disks", .maintenance_since_ms = 1, .maintenance_until_ms = 1797761863000};
@@ -349,9 +341,8 @@ START_TEST(a_member_tells_of_its_maintenance)
     ck_assert_int_eq(got->maintenance_until_ms, sent.maintenance_until_ms);
     kv_value_drop(value);
 }
-END_TEST
 
-START_TEST(a_member_carries_the_request_and_the_reply_of_a_move)
+TEST(a_member_carries_the_request_and_the_reply_of_a_move)
 {
     static const struct group_member sent = {
         .request = {INT64_C(1) << 52 | 1, "server03"}, .reply = {7, "it is on hold"}};
@@ -362,9 +353,8 @@ START_TEST(a_member_carries_the_request_and_the_reply_of_a_move)
     ck_assert_mem_eq(&got->reply, &sent.reply, sizeof sent.reply);
     kv_value_drop(value);
 }
-END_TEST
 
-START_TEST(a_maintenance_is_forwarded_with_its_end)
+TEST(a_maintenance_is_forwarded_with_its_end)
 {
     static const struct kv_command sent = {
         .command = {.command = GROUP_CMD_MAINTENANCE, .until_wall_ms = 1797761863000},
@@ -374,38 +364,4 @@ START_TEST(a_maintenance_is_forwarded_with_its_end)
 
     ck_assert_int_eq(got->command.until_wall_ms, sent.command.until_wall_ms);
     kv_value_drop(value);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("etcd");
-    TCase *tcase = tcase_create("pool"), *own = tcase_create("own");
-    SRunner *runner;
-    int failed;
-
-    tcase_add_checked_fixture(tcase, up, down);
-    tcase_add_test(tcase, a_name_that_is_taken_is_no_lease);
-    tcase_add_test(tcase, a_lease_counts_where_the_leader_has_renewed_it);
-    tcase_add_test(tcase, a_lease_that_is_gone_is_forgotten);
-    tcase_add_test(tcase, a_group_is_taken_from_nobody);
-    tcase_add_test(tcase, what_is_kept_is_changed_by_its_controller_only);
-    tcase_add_test(tcase, a_certificate_that_the_gateway_does_not_take_is_named);
-    tcase_add_test(tcase, an_answer_that_cannot_be_read_says_nothing);
-    tcase_add_checked_fixture(own, up_with_lease, down);
-    tcase_add_test(own, a_renewal_by_who_leads_no_more_proves_nothing);
-    tcase_add_test(own, a_lease_that_is_too_short_is_changed_for_another);
-    tcase_add_test(own, the_baton_goes_to_a_node_that_was_seen_in_one_call);
-    tcase_add_test(own, without_its_lease_a_node_takes_and_publishes_nothing);
-    tcase_add_test(own, a_store_that_takes_nothing_says_no_and_no_more_is_asked);
-    tcase_add_test(own, a_member_tells_of_its_maintenance);
-    tcase_add_test(own, a_member_carries_the_request_and_the_reply_of_a_move);
-    tcase_add_test(own, a_maintenance_is_forwarded_with_its_end);
-    suite_add_tcase(suite, tcase);
-    suite_add_tcase(suite, own);
-    runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed > 0;
 }

@@ -1,11 +1,9 @@
 /* What is made of etcd's members, size and history, and of the endpoints in a configuration. */
 #include "daemon/etcd_health.h"
+#include "unit.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <string.h>
-
-#define COUNT(rows) (int)(sizeof(rows) / sizeof(rows)[0])
 
 static const struct site site = {
     .group = "mail",
@@ -64,7 +62,14 @@ static const struct {
     {{LOCAL, THREE}, GROUP_NOBODY},
 };
 
-START_TEST(endpoints_are_taken_for_members)
+static void set_up(void)
+{
+    memset(&report, 0, sizeof report);
+}
+
+FIXTURE(.set_up = set_up)
+
+TEST_EACH(endpoints_are_taken_for_members, COUNT(listed))
 {
     struct run_store store;
     int count = 0;
@@ -75,7 +80,6 @@ START_TEST(endpoints_are_taken_for_members)
     store = placement_of_endpoints(&placement, count, listed[_i].endpoint);
     ck_assert_int_eq(placement_critical_node(&store, 0), listed[_i].critical);
 }
-END_TEST
 
 /* ---- By etcd's list ---- */
 
@@ -121,20 +125,18 @@ static void read_cluster(int index)
     etcd_read_members(body, &report);
 }
 
-START_TEST(the_member_list_decides)
+TEST_EACH(the_member_list_decides, COUNT(clusters))
 {
     read_cluster(_i);
     judge(READINESS_ETCD_QUORUM, clusters[_i].outcome, clusters[_i].detail);
 }
-END_TEST
 
-START_TEST(a_third_member_that_is_down_does_not_count)
+TEST(a_third_member_that_is_down_does_not_count)
 {
     read_cluster(0);
     report.server[2].silent = true;
     judge(READINESS_ETCD_QUORUM, GROUP_FAIL, "member m does not answer");
 }
-END_TEST
 
 /* ---- Space and compaction ---- */
 
@@ -151,7 +153,7 @@ static void read_metrics(int server, const char *size, int revision, int compact
     etcd_read_metrics(body, &report.server[server]);
 }
 
-START_TEST(the_fullest_member_counts)
+TEST(the_fullest_member_counts)
 {
     judge(READINESS_ETCD_SPACE, GROUP_UNKNOWN, "/metrics");
     read_metrics(0, "20480", 1, -1);
@@ -159,15 +161,13 @@ START_TEST(the_fullest_member_counts)
     read_metrics(1, "1.8e+09", 1, -1);
     judge(READINESS_ETCD_SPACE, GROUP_FAIL, "84%");
 }
-END_TEST
 
-START_TEST(an_alarm_outlasts_its_cause)
+TEST(an_alarm_outlasts_its_cause)
 {
     read_metrics(0, "20480", 1, -1);
     etcd_read_status("{\"errors\":[\"memberID:1 alarm:NOSPACE \"]}", &report);
     judge(READINESS_ETCD_SPACE, GROUP_FAIL, "NOSPACE");
 }
-END_TEST
 
 static const struct {
     const char *arguments;
@@ -183,7 +183,7 @@ static const struct {
     {",\"--auto-compaction-retention=0\",\"--name=m1\"", 9, -1, GROUP_UNKNOWN},
 };
 
-START_TEST(compaction_shows_in_the_command_line_or_in_the_history)
+TEST_EACH(compaction_shows_in_the_command_line_or_in_the_history, COUNT(histories))
 {
     char body[256];
 
@@ -191,32 +191,4 @@ START_TEST(compaction_shows_in_the_command_line_or_in_the_history)
     etcd_read_vars(body, &report.server[0]);
     read_metrics(0, "20480", histories[_i].revision, histories[_i].compacted);
     judge(READINESS_ETCD_COMPACTION, histories[_i].outcome, "compaction");
-}
-END_TEST
-
-static void set_up(void)
-{
-    memset(&report, 0, sizeof report);
-}
-
-int main(void)
-{
-    Suite *suite = suite_create("etcd_health");
-    TCase *tc = tcase_create("etcd_health");
-    SRunner *runner = srunner_create(suite);
-    int failed;
-
-    tcase_add_checked_fixture(tc, set_up, NULL);
-    tcase_add_loop_test(tc, endpoints_are_taken_for_members, 0, COUNT(listed));
-    tcase_add_loop_test(tc, the_member_list_decides, 0, COUNT(clusters));
-    tcase_add_test(tc, a_third_member_that_is_down_does_not_count);
-    tcase_add_test(tc, the_fullest_member_counts);
-    tcase_add_test(tc, an_alarm_outlasts_its_cause);
-    tcase_add_loop_test(
-        tc, compaction_shows_in_the_command_line_or_in_the_history, 0, COUNT(histories));
-    suite_add_tcase(suite, tc);
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

@@ -2,13 +2,11 @@
  * way, and finds nothing in the shipped ones. */
 #include "daemon/stage.h"
 #include "explore/explore.h"
+#include "unit.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#define COUNT(a) ((int)(sizeof(a) / sizeof(a)[0]))
 
 /* ---- The stage ---------------------------------------------------------------------------- */
 
@@ -146,7 +144,21 @@ static const struct bad {
      "burns-its-budget.lua:"}, /* somewhere in its loop */
 };
 
-START_TEST(a_bad_policy_is_found_and_its_scenario_fails_likewise)
+/* Without BATON_TEST_ALL, every other row of a table is explored. */
+static int stride(void)
+{
+    return getenv("BATON_TEST_ALL") != NULL ? 1 : 2;
+}
+
+/* With sanitizers, only the first row is. */
+static int count_rows(int all)
+{
+    return ONE_IN > 1 ? 1 : (all + stride() - 1) / stride();
+}
+
+FIXTURE(.timeout_s = 1800)
+
+TEST_EACH(a_bad_policy_is_found_and_its_scenario_fails_likewise, ONE_IN > 1 ? 1 : COUNT(bads))
 {
     const struct bad *bad = &bads[_i];
 
@@ -164,32 +176,31 @@ START_TEST(a_bad_policy_is_found_and_its_scenario_fails_likewise)
         result.failure.scenario);
     close_stage();
 }
-END_TEST
+
+FIXTURE(.wide = true)
 
 /* Two faults at once are tried only where one alone does no harm. */
-START_TEST(what_takes_two_faults_is_not_found_with_one)
+TEST(what_takes_two_faults_is_not_found_with_one)
 {
     explore_bad("believes-its-fence", (struct explore_setup){.faults = 1});
     ck_assert(!result.failed);
     ck_assert(result.complete);
     close_stage();
 }
-END_TEST
 
 /* Treating unknown as failed would move the service when only the way to the holder is cut.
  * C does not let it: who can't be seen out is not out, so the group holds and an operator
  * decides. Nothing is found, and there are runs that wait. */
-START_TEST(that_unknown_is_taken_for_failed_is_harmless_by_c)
+TEST(that_unknown_is_taken_for_failed_is_harmless_by_c)
 {
     explore_bad("unknown-is-failed", (struct explore_setup){.faults = 1});
     ck_assert_msg(!result.failed, "%s", result.failure.text);
     ck_assert_int_gt(result.waits, 0);
     close_stage();
 }
-END_TEST
 
 /* A move without a handover is no edge of the machine: C does not load such a policy. */
-START_TEST(an_edge_that_the_machine_does_not_have_is_refused_by_c)
+TEST(an_edge_that_the_machine_does_not_have_is_refused_by_c)
 {
     struct site site = two_nodes();
 
@@ -200,7 +211,6 @@ START_TEST(an_edge_that_the_machine_does_not_have_is_refused_by_c)
         "%s", error.text);
     close_stage();
 }
-END_TEST
 
 /* ---- Shipped policies ------------------------------------------------------------------------ */
 
@@ -242,18 +252,20 @@ static void explore_shipped(const struct shipped *shipped, struct explore_setup 
     stage_close(stage);
 }
 
-START_TEST(nothing_is_found_in_a_shipped_policy)
+FIXTURE(.timeout_s = 1800)
+
+TEST_EACH(nothing_is_found_in_a_shipped_policy, count_rows(COUNT(shippeds)))
 {
     bool longer = getenv("BATON_TEST_LONG") != NULL;
 
     explore_shipped(
-        &shippeds[_i], (struct explore_setup){
-                           .faults = longer ? 2 : 1, .seeds = longer ? 2000 : 20, .first_seed = 1});
+        &shippeds[_i * stride()], (struct explore_setup){.faults = longer ? 2 : 1,
+                                                         .seeds = longer ? 2000 : 20,
+                                                         .first_seed = 1});
     ck_assert_int_gt(result.done.runs, 200);
     ck_assert_int_gt(result.waits, 0);
     explore_result_fini(&result);
 }
-END_TEST
 
 /* ---- Among peers ----------------------------------------------------------------------------- */
 
@@ -283,12 +295,12 @@ static void open_peers(int i, struct site *site, bool guardian)
                                       .peer_consent = peer_groups[i].peer_consent};
 }
 
-START_TEST(nothing_is_found_in_a_shipped_policy_among_peers)
+TEST_EACH(nothing_is_found_in_a_shipped_policy_among_peers, count_rows(COUNT(peer_groups)))
 {
     bool longer = getenv("BATON_TEST_LONG") != NULL;
     struct site site;
 
-    open_peers(_i, &site, true);
+    open_peers(_i * stride(), &site, true);
     if (look_for((struct explore_setup){.faults = longer && site.n_nodes == 2 ? 2 : 1,
                                         .seeds = longer ? 2000 : 20,
                                         .first_seed = 1}) != BATON_OK) {
@@ -299,9 +311,10 @@ START_TEST(nothing_is_found_in_a_shipped_policy_among_peers)
     ck_assert_int_gt(result.done.runs, 400);
     close_stage();
 }
-END_TEST
 
-START_TEST(if_servers_check_no_order_two_serve)
+FIXTURE(.wide = true)
+
+TEST_EACH(if_servers_check_no_order_two_serve, stride() == 1)
 {
     struct site site = two_nodes();
     struct explore_setup setup = {.faults = 2, .depth = 1, .jobs = 2};
@@ -316,10 +329,11 @@ START_TEST(if_servers_check_no_order_two_serve)
         strstr(result.failure.scenario, "action_late") != NULL, "%s", result.failure.scenario);
     close_stage();
 }
-END_TEST
+
+FIXTURE()
 
 /* A Baton that hangs stops nothing: that takes a guardian. */
-START_TEST(without_guardians_two_serve)
+TEST(without_guardians_two_serve)
 {
     struct site site;
 
@@ -333,11 +347,12 @@ START_TEST(without_guardians_two_serve)
     ck_assert_msg(strstr(error.text, "two nodes serve") != NULL, "%s", error.text);
     close_stage();
 }
-END_TEST
 
 /* ---- How it looks ---------------------------------------------------------------------------- */
 
-START_TEST(pruning_hides_nothing)
+FIXTURE(.wide = true)
+
+TEST_EACH(pruning_hides_nothing, stride() == 1)
 {
     static const struct bad *const some[] = {&bads[0], &bads[3], &bads[5], &bads[8], &bads[9]};
     struct explore_failure pruned;
@@ -362,7 +377,6 @@ START_TEST(pruning_hides_nothing)
     ck_assert_int_eq(result.done.pruned, 0);
     explore_result_fini(&result);
 }
-END_TEST
 
 /* All that is printed, but for the time. */
 static void print(char *text, size_t size)
@@ -374,7 +388,7 @@ static void print(char *text, size_t size)
         result.failure.scenario != NULL ? result.failure.scenario : "");
 }
 
-START_TEST(the_number_of_workers_changes_nothing)
+TEST_EACH(the_number_of_workers_changes_nothing, stride() == 1)
 {
     static char one[8192], three[8192];
     struct explore_setup setup = {.faults = 2, .seeds = 10, .first_seed = 1, .jobs = 1};
@@ -396,9 +410,10 @@ START_TEST(the_number_of_workers_changes_nothing)
     ck_assert_str_eq(one, three);
     explore_result_fini(&result);
 }
-END_TEST
 
-START_TEST(a_random_failure_is_found_again_by_its_seed_alone)
+FIXTURE()
+
+TEST(a_random_failure_is_found_again_by_its_seed_alone)
 {
     struct explore_setup setup = {.seeds = 200, .first_seed = 1};
     struct explore_failure first;
@@ -418,9 +433,8 @@ START_TEST(a_random_failure_is_found_again_by_its_seed_alone)
     free(first.scenario);
     close_stage();
 }
-END_TEST
 
-START_TEST(it_ends_when_it_is_told_to)
+TEST(it_ends_when_it_is_told_to)
 {
     static volatile sig_atomic_t stop = 1;
 
@@ -434,7 +448,6 @@ START_TEST(it_ends_when_it_is_told_to)
     ck_assert(!result.interrupted);
     close_stage();
 }
-END_TEST
 
 static volatile sig_atomic_t enough;
 
@@ -445,7 +458,7 @@ static void stop_after_one(void *arg, const struct explore_progress *progress)
     enough = enough || (progress->level == 1 && progress->tasks_done > 0);
 }
 
-START_TEST(what_was_found_before_it_was_told_to_end_is_reported)
+TEST(what_was_found_before_it_was_told_to_end_is_reported)
 {
     explore_bad(
         "no-fencing", (struct explore_setup){
@@ -459,9 +472,8 @@ START_TEST(what_was_found_before_it_was_told_to_end_is_reported)
     ck_assert_msg(strstr(error.text, "two nodes serve") != NULL, "%s", error.text);
     close_stage();
 }
-END_TEST
 
-START_TEST(the_bound_comes_from_the_rules)
+TEST(the_bound_comes_from_the_rules)
 {
     struct policy_table *table = calloc(1, sizeof *table);
     int64_t least;
@@ -477,63 +489,4 @@ START_TEST(the_bound_comes_from_the_rules)
         explore_bound_ms(table, &(struct run_peers){.times = lease_times_default()}),
         least + 21000 + 2 * 10000);
     free(table);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("explore");
-    TCase *bad = tcase_create("bad policies"), *good = tcase_create("shipped policies");
-    TCase *how = tcase_create("how it looks"), *peers = tcase_create("among peers");
-    TCase *some = tcase_create("one controller, and two peers");
-    TCase *whole = tcase_create("how it looks, all of it");
-    SRunner *runner = srunner_create(suite);
-    bool all = getenv("BATON_TEST_ALL") != NULL;
-    int stride = all ? 1 : 2; /* by default every other setting */
-    int failed;
-
-    /* With sanitizers only what is not tagged "wide" is run, see declare_test. */
-    tcase_set_tags(bad, "wide");
-    tcase_set_timeout(bad, 300);
-    tcase_add_loop_test(bad, a_bad_policy_is_found_and_its_scenario_fails_likewise, 1, COUNT(bads));
-    tcase_add_test(bad, what_takes_two_faults_is_not_found_with_one);
-    tcase_add_test(bad, that_unknown_is_taken_for_failed_is_harmless_by_c);
-    tcase_add_test(bad, an_edge_that_the_machine_does_not_have_is_refused_by_c);
-    suite_add_tcase(suite, bad);
-    tcase_set_timeout(some, 1800);
-    tcase_add_loop_test(some, a_bad_policy_is_found_and_its_scenario_fails_likewise, 0, 1);
-    tcase_add_loop_test(some, nothing_is_found_in_a_shipped_policy, 0, 1);
-    tcase_add_loop_test(some, nothing_is_found_in_a_shipped_policy_among_peers, 0, 1);
-    suite_add_tcase(suite, some);
-    tcase_set_tags(good, "wide");
-    tcase_set_timeout(good, 1800);
-    for (int i = stride; i < COUNT(shippeds); i += stride) {
-        tcase_add_loop_test(good, nothing_is_found_in_a_shipped_policy, i, i + 1);
-    }
-    suite_add_tcase(suite, good);
-    tcase_set_tags(peers, "wide");
-    tcase_set_timeout(peers, 1800);
-    for (int i = stride; i < COUNT(peer_groups); i += stride) {
-        tcase_add_loop_test(peers, nothing_is_found_in_a_shipped_policy_among_peers, i, i + 1);
-    }
-    suite_add_tcase(suite, peers);
-    tcase_set_tags(whole, "wide");
-    tcase_set_timeout(whole, 300);
-    tcase_add_test(whole, if_servers_check_no_order_two_serve);
-    tcase_add_test(whole, pruning_hides_nothing);
-    tcase_add_test(whole, the_number_of_workers_changes_nothing);
-    if (all) {
-        suite_add_tcase(suite, whole);
-    }
-    tcase_set_timeout(how, 300);
-    tcase_add_test(how, without_guardians_two_serve);
-    tcase_add_test(how, a_random_failure_is_found_again_by_its_seed_alone);
-    tcase_add_test(how, it_ends_when_it_is_told_to);
-    tcase_add_test(how, what_was_found_before_it_was_told_to_end_is_reported);
-    tcase_add_test(how, the_bound_comes_from_the_rules);
-    suite_add_tcase(suite, how);
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -2,8 +2,8 @@
  * written whole or not at all and shows to `baton simulate` what it says, the same bytes for
  * any number of workers, and an end when it is interrupted. */
 #include "temporary.h"
+#include "unit.h"
 
-#include <check.h>
 #include <fcntl.h>
 #include <glob.h>
 #include <sched.h>
@@ -106,7 +106,9 @@ static int baton(const char *arguments)
     return end(begin(arguments));
 }
 
-START_TEST(what_it_finds_is_a_file_that_simulate_replays)
+FIXTURE(.set_up = set_up, .tear_down = tear_down)
+
+TEST(what_it_finds_is_a_file_that_simulate_replays)
 {
     static char text[65536];
 
@@ -120,9 +122,8 @@ START_TEST(what_it_finds_is_a_file_that_simulate_replays)
     ck_assert_msg(strstr(said, "failure.lua:") != NULL, "%s", said);
     ck_assert_msg(strstr(said, "two nodes serve") != NULL, "%s", said);
 }
-END_TEST
 
-START_TEST(the_story_comes_first_and_statistics_with_verbose)
+TEST(the_story_comes_first_and_statistics_with_verbose)
 {
     static char plain[65536];
 
@@ -138,10 +139,9 @@ START_TEST(the_story_comes_first_and_statistics_with_verbose)
     ck_assert_ptr_nonnull(strstr(out, "pruned"));
     ck_assert_ptr_nonnull(strstr(said, "runs a second"));
 }
-END_TEST
 
 /* Two that serve are the worst that there is: no report leaves them out. */
-START_TEST(what_it_finds_is_in_every_report)
+TEST(what_it_finds_is_in_every_report)
 {
     static char text[1 << 20];
 
@@ -155,19 +155,19 @@ START_TEST(what_it_finds_is_in_every_report)
     ck_assert_ptr_nonnull(strstr(text, "two served"));
     ck_assert_ptr_nonnull(strstr(text, "class=\"doubles\""));
 }
-END_TEST
 
-START_TEST(nothing_found_is_exit_0_and_no_file)
+TEST(nothing_found_is_exit_0_and_no_file)
 {
     write_config("policies/postfix-floating-ip.lua");
     ck_assert_int_eq(baton("explore baton.xml --faults 1 --depth 2 --seeds 4"), 0);
     ck_assert_ptr_nonnull(strstr(out, ".\nNothing was found: "));
     ck_assert_int_ne(access("failure.lua", F_OK), 0);
 }
-END_TEST
+
+FIXTURE(.set_up = set_up, .tear_down = tear_down, .wide = true)
 
 /* The simulated world has a fence that works, whatever there is in reality. */
-START_TEST(a_fence_that_only_the_simulated_world_has_is_said)
+TEST(a_fence_that_only_the_simulated_world_has_is_said)
 {
     static const char policy[] = SOURCE_DIR "/policies/postfix-floating-ip.lua";
     static const char scenario[] = SOURCE_DIR "/tests/scenario/planned-move.lua";
@@ -190,9 +190,8 @@ START_TEST(a_fence_that_only_the_simulated_world_has_is_said)
     ck_assert_ptr_null(strstr(said, "warning"));
     ck_assert_int_eq(baton(check), 0);
 }
-END_TEST
 
-START_TEST(a_start_whose_hook_only_the_simulated_world_has_is_said)
+TEST(a_start_whose_hook_only_the_simulated_world_has_is_said)
 {
     static const char warning[] =
         "/address.d: the hook works in the simulation, but in batond it would fail";
@@ -210,9 +209,8 @@ START_TEST(a_start_whose_hook_only_the_simulated_world_has_is_said)
     baton("explore baton.xml --faults 1 --depth 2"); /* of another policy */
     ck_assert_msg(strstr(said, warning) == NULL, "%s", said);
 }
-END_TEST
 
-START_TEST(the_output_is_the_same_for_any_number_of_workers)
+TEST(the_output_is_the_same_for_any_number_of_workers)
 {
     static char first[65536];
 
@@ -223,9 +221,10 @@ START_TEST(the_output_is_the_same_for_any_number_of_workers)
     ck_assert_int_eq(baton("explore baton.xml --faults 1 --depth 2 --seeds 20 --json --jobs 3"), 0);
     ck_assert_str_eq(out, first);
 }
-END_TEST
 
-START_TEST(a_file_that_cannot_be_written_is_said_and_nothing_is_left_of_it)
+FIXTURE(.set_up = set_up, .tear_down = tear_down)
+
+TEST(a_file_that_cannot_be_written_is_said_and_nothing_is_left_of_it)
 {
     glob_t left;
 
@@ -240,10 +239,9 @@ START_TEST(a_file_that_cannot_be_written_is_said_and_nothing_is_left_of_it)
     ck_assert_ptr_nonnull(strstr(out, "expect.never \"two nodes serve\""));
     ck_assert_ptr_null(strstr(out, "shows it"));
 }
-END_TEST
 
 /* A device or pipe is written to; root must not replace /dev/null by a file. */
-START_TEST(what_is_no_plain_file_is_not_replaced)
+TEST(what_is_no_plain_file_is_not_replaced)
 {
     struct stat status;
     int fd;
@@ -259,9 +257,8 @@ START_TEST(what_is_no_plain_file_is_not_replaced)
     ck_assert_str_eq(text, "-- Found");
     close(fd);
 }
-END_TEST
 
-START_TEST(what_is_wrong_with_the_arguments_is_exit_2)
+TEST(what_is_wrong_with_the_arguments_is_exit_2)
 {
     ck_assert_int_eq(baton("explore"), 2);
     ck_assert_int_eq(baton("explore baton.xml --faults 5"), 2);
@@ -270,18 +267,16 @@ START_TEST(what_is_wrong_with_the_arguments_is_exit_2)
     ck_assert_int_eq(baton("explore baton.xml --group web"), 1);
     ck_assert_msg(strstr(said, "mail") != NULL, "%s", said); /* the groups there are */
 }
-END_TEST
 
-START_TEST(a_policy_that_does_not_load_is_said_with_its_line)
+TEST(a_policy_that_does_not_load_is_said_with_its_line)
 {
     write_config("tests/policy/bad/no-such-edge.lua");
     ck_assert_int_eq(baton("explore baton.xml"), 1);
     ck_assert_msg(strstr(said, "no-such-edge.lua:12:") != NULL, "%s", said);
 }
-END_TEST
 
 /* Long enough that it is still under way, whatever else this machine does. */
-START_TEST(an_interrupt_ends_it_and_its_workers)
+TEST(an_interrupt_ends_it_and_its_workers)
 {
     pid_t pid;
     char byte;
@@ -311,38 +306,4 @@ START_TEST(an_interrupt_ends_it_and_its_workers)
     ck_assert_msg(strstr(out, "The search was interrupted before") != NULL, "%s%s", out, said);
     ck_assert_int_eq(read(alive[0], &byte, 1), 0);
     close(alive[0]);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("explore, the command");
-    TCase *tc = tcase_create("command"), *wide = tcase_create("searches that find nothing");
-    SRunner *runner;
-    int failed;
-
-    tcase_set_timeout(tc, 300);
-    tcase_add_checked_fixture(tc, set_up, tear_down);
-    tcase_add_test(tc, what_it_finds_is_a_file_that_simulate_replays);
-    tcase_add_test(tc, the_story_comes_first_and_statistics_with_verbose);
-    tcase_add_test(tc, what_it_finds_is_in_every_report);
-    tcase_add_test(tc, nothing_found_is_exit_0_and_no_file);
-    tcase_add_test(tc, a_file_that_cannot_be_written_is_said_and_nothing_is_left_of_it);
-    tcase_add_test(tc, what_is_no_plain_file_is_not_replaced);
-    tcase_add_test(tc, what_is_wrong_with_the_arguments_is_exit_2);
-    tcase_add_test(tc, a_policy_that_does_not_load_is_said_with_its_line);
-    tcase_add_test(tc, an_interrupt_ends_it_and_its_workers);
-    suite_add_tcase(suite, tc);
-    tcase_set_tags(wide, "wide");
-    tcase_set_timeout(wide, 300);
-    tcase_add_checked_fixture(wide, set_up, tear_down);
-    tcase_add_test(wide, a_fence_that_only_the_simulated_world_has_is_said);
-    tcase_add_test(wide, a_start_whose_hook_only_the_simulated_world_has_is_said);
-    tcase_add_test(wide, the_output_is_the_same_for_any_number_of_workers);
-    suite_add_tcase(suite, wide);
-    runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -3,8 +3,8 @@
  * search is told to end at an event. */
 #include "daemon/rehearse.h"
 #include "explore/internal.h"
+#include "unit.h"
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -60,7 +60,9 @@ static void tear_down(void)
     stage_close(stage);
 }
 
-START_TEST(a_run_is_cut_and_the_policy_that_never_rests_is_named)
+FIXTURE(.set_up = set_up, .tear_down = tear_down)
+
+TEST(a_run_is_cut_and_the_policy_that_never_rests_is_named)
 {
     struct rehearsal rehearsal = {.explored = true, .faults = 1};
     char text[REHEARSAL_TEXT_MAX];
@@ -76,9 +78,8 @@ START_TEST(a_run_is_cut_and_the_policy_that_never_rests_is_named)
     rehearsal_say(&rehearsal, text, sizeof text);
     ck_assert_msg(strstr(text, "; the group never settles: ") != NULL, "%s", text);
 }
-END_TEST
 
-START_TEST(a_unit_that_is_cut_found_nothing)
+TEST(a_unit_that_is_cut_found_nothing)
 {
     struct stem stem = {.start = STORY_ONE};
     struct work work = {.setup = &setup, .stem = &stem, .n_units = 1, .bare = true, .limit = limit};
@@ -94,9 +95,8 @@ START_TEST(a_unit_that_is_cut_found_nothing)
     ck_assert_int_eq(atomic_load(&runs), 0);
     unit_result_fini(&result);
 }
-END_TEST
 
-START_TEST(what_was_found_stays_when_there_is_no_time_to_shorten_it)
+TEST(what_was_found_stays_when_there_is_no_time_to_shorten_it)
 {
     struct verdict verdict = {.end = PLAY_FAILED, .kind = EXPLORE_TWO_SERVE, .text = "two"};
     struct scenario_action action = {.kind = SCENARIO_KILL, .at = GROUP_NOBODY, .restart_ms = 1000};
@@ -112,24 +112,4 @@ START_TEST(what_was_found_stays_when_there_is_no_time_to_shorten_it)
     ck_assert_str_eq(verdict.text, "two");
     ck_assert_int_eq(story.n, 1);
     ck_assert_int_eq(story.step[0].at_ms, 61234);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("the explorer's time");
-    TCase *tcase = tcase_create("it ends");
-    SRunner *runner = srunner_create(suite);
-    int failed;
-
-    tcase_set_timeout(tcase, 300);
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, a_run_is_cut_and_the_policy_that_never_rests_is_named);
-    tcase_add_test(tcase, a_unit_that_is_cut_found_nothing);
-    tcase_add_test(tcase, what_was_found_stays_when_there_is_no_time_to_shorten_it);
-    suite_add_tcase(suite, tcase);
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -4,8 +4,8 @@
 #include "base/memory.h"
 #include "daemon/stage.h"
 #include "explore/internal.h"
+#include "unit.h"
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -77,7 +77,9 @@ static struct scenario *again(const struct story *story, enum explore_failure_ki
     return scenario;
 }
 
-START_TEST(each_action_is_read_as_it_was_written)
+FIXTURE(.set_up = set_up_peers, .tear_down = tear_down)
+
+TEST(each_action_is_read_as_it_was_written)
 {
     static struct story story;
     int i;
@@ -96,10 +98,13 @@ START_TEST(each_action_is_read_as_it_was_written)
         scenario_free(scenario);
     }
 }
-END_TEST
+
+FIXTURE(.set_up = set_up_one, .tear_down = tear_down)
+
+TEST_AGAIN(each_action_is_read_as_it_was_written, 1)
 
 /* What breaks every run needs no expectation, and a wrong fence is known by what it says. */
-START_TEST(each_failure_is_expected_not_to_happen)
+TEST_EACH(each_failure_is_expected_not_to_happen, EXPLORE_FAILED_MOVE + 1)
 {
     static const bool expected[] = {
         [EXPLORE_TWO_SERVE] = true, [EXPLORE_NOT_SERVED] = true,  [EXPLORE_LIVELOCK] = true,
@@ -110,25 +115,4 @@ START_TEST(each_failure_is_expected_not_to_happen)
 
     ck_assert_int_eq(scenario->n_expects > 0, expected[_i]);
     scenario_free(scenario);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("what the explorer writes");
-    TCase *one = tcase_create("one controller"), *peers = tcase_create("among peers");
-    SRunner *runner = srunner_create(suite);
-    int failed;
-
-    tcase_add_checked_fixture(one, set_up_one, tear_down);
-    tcase_add_test(one, each_action_is_read_as_it_was_written);
-    tcase_add_loop_test(one, each_failure_is_expected_not_to_happen, 0, EXPLORE_FAILED_MOVE + 1);
-    suite_add_tcase(suite, one);
-    tcase_add_checked_fixture(peers, set_up_peers, tear_down);
-    tcase_add_test(peers, each_action_is_read_as_it_was_written);
-    suite_add_tcase(suite, peers);
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -4,8 +4,8 @@
 #include "daemon/loader.h"
 #include "daemon/rehearse.h"
 #include "temporary.h"
+#include "unit.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -65,47 +65,27 @@ static void says(int64_t read_ms, enum group_outcome outcome, const char *detail
     ck_assert_int_eq(word.outcome, outcome);
 }
 
-START_TEST(explored_as_it_is)
+FIXTURE(.set_up = up, .tear_down = down)
+
+TEST(explored_as_it_is)
 {
     keep(rehearsal_digest(policy, &site));
     says(EXPLORED_MS - 1, GROUP_OK, "on 2026-01-01, 900 runs, up to 2 faults at once");
     says(EXPLORED_MS + 1, GROUP_OK, "on 2026-01-01, 900 runs, up to 2 faults at once");
 }
-END_TEST
 
-START_TEST(changed_since_it_was_explored)
+TEST(changed_since_it_was_explored)
 {
     keep(rehearsal_digest(policy, &site) + 1);
     says(
         EXPLORED_MS + 1, GROUP_FAIL,
         "policy or group have changed since they were explored on 2026-01-01");
 }
-END_TEST
 
-START_TEST(changed_and_explored_but_not_reloaded)
+TEST(changed_and_explored_but_not_reloaded)
 {
     keep(rehearsal_digest(policy, &site) + 1);
     says(
         EXPLORED_MS - 1, GROUP_FAIL,
         "what was explored on 2026-01-01 is not what batond runs: baton reload reads it anew");
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("facts");
-    TCase *tcase = tcase_create("explored");
-    SRunner *runner;
-    int failed;
-
-    tcase_add_checked_fixture(tcase, up, down);
-    tcase_add_test(tcase, explored_as_it_is);
-    tcase_add_test(tcase, changed_since_it_was_explored);
-    tcase_add_test(tcase, changed_and_explored_but_not_reloaded);
-    suite_add_tcase(suite, tcase);
-    runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

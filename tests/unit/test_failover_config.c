@@ -1,6 +1,6 @@
 #include "rewrite/rewrite.h"
+#include "unit.h"
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -55,7 +55,7 @@ static const struct {
      NULL},
 };
 
-START_TEST(settings_are_put_in_and_all_else_stays)
+TEST_EACH(settings_are_put_in_and_all_else_stays, COUNT(edits))
 {
     const char *in = edits[_i].in, *wanted = edits[_i].out != NULL ? edits[_i].out : in;
     char *out = edited(in, strlen(in), SHARE, "10.9.0.100", 1);
@@ -68,9 +68,8 @@ START_TEST(settings_are_put_in_and_all_else_stays)
     free(again);
     free(out);
 }
-END_TEST
 
-START_TEST(some_of_them)
+TEST(some_of_them)
 {
     static const char in[] =
         "<c><IsEnabled>True</IsEnabled><SharedSystemFilesPath>x</SharedSystemFilesPath></c>";
@@ -88,9 +87,8 @@ START_TEST(some_of_them)
     ck_assert_str_eq(out, in);
     free(out);
 }
-END_TEST
 
-START_TEST(of_nothing_a_whole_file_is_made)
+TEST(of_nothing_a_whole_file_is_made)
 {
     struct failover_settings settings;
     char *out = edited("", 0, SHARE, "10.9.0.100", 1);
@@ -107,9 +105,8 @@ START_TEST(of_nothing_a_whole_file_is_made)
     failover_config_fini(&settings);
     free(out);
 }
-END_TEST
 
-START_TEST(utf_16_stays_utf_16)
+TEST(utf_16_stays_utf_16)
 {
     static const char in[] = "\xFF\xFE<\0c\0>\0<\0I\0s\0E\0n\0a\0b\0l\0e\0d\0/\0>\0<\0/\0c\0>\0";
     static const char out[] = "\xFF\xFE<\0c\0>\0<\0I\0s\0E\0n\0a\0b\0l\0e\0d\0>\0T\0r\0u\0e\0<\0/\0"
@@ -124,9 +121,8 @@ START_TEST(utf_16_stays_utf_16)
     ck_assert_int_eq(memcmp(got, out, len), 0);
     free(got);
 }
-END_TEST
 
-START_TEST(reads_what_is_there)
+TEST(reads_what_is_there)
 {
     static const char text[] =
         "<c>\n<x><FailoverIPAddress>  10.9.0.100\n</FailoverIPAddress></x>"
@@ -139,7 +135,6 @@ START_TEST(reads_what_is_there)
     ck_assert_int_eq(settings.is_enabled, -1);
     failover_config_fini(&settings);
 }
-END_TEST
 
 static const struct {
     const char *in, *why;
@@ -159,7 +154,7 @@ static const struct {
     {"{}", "'{' outside of the root element"},
 };
 
-START_TEST(bad_files_are_refused)
+TEST_EACH(bad_files_are_refused, COUNT(bads))
 {
     struct failover_settings settings;
     const char *in = bads[_i].in;
@@ -169,9 +164,8 @@ START_TEST(bad_files_are_refused)
     ck_assert_ptr_null(edited(in, strlen(in), SHARE, NULL, 1));
     ck_assert_msg(strstr(error.text, bads[_i].why) != NULL, "%s", error.text);
 }
-END_TEST
 
-START_TEST(what_can_not_be_written_is_refused)
+TEST(what_can_not_be_written_is_refused)
 {
     static const char in[] = "<?xml version='1.0' encoding='us-ascii'?><c/>";
 
@@ -179,28 +173,4 @@ START_TEST(what_can_not_be_written_is_refused)
     ck_assert_ptr_nonnull(strstr(error.text, "can't be written in the file's encoding, us-ascii"));
     ck_assert_ptr_null(edited(in, sizeof in - 1, "a\xFF", NULL, -1));
     ck_assert_ptr_nonnull(strstr(error.text, "not valid UTF-8"));
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("failoverConfig.xml");
-    TCase *t = tcase_create("failoverConfig.xml");
-    SRunner *runner;
-    int failed;
-
-    tcase_add_loop_test(
-        t, settings_are_put_in_and_all_else_stays, 0, (int)(sizeof edits / sizeof edits[0]));
-    tcase_add_test(t, some_of_them);
-    tcase_add_test(t, of_nothing_a_whole_file_is_made);
-    tcase_add_test(t, utf_16_stays_utf_16);
-    tcase_add_test(t, reads_what_is_there);
-    tcase_add_loop_test(t, bad_files_are_refused, 0, (int)(sizeof bads / sizeof bads[0]));
-    tcase_add_test(t, what_can_not_be_written_is_refused);
-    suite_add_tcase(suite, t);
-    runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

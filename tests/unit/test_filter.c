@@ -1,7 +1,7 @@
 /* What a process that is not root can't do once its system calls are filtered, and what it can. */
 #include "rights/filter.h"
+#include "unit.h"
 
-#include <check.h>
 #include <errno.h>
 #include <pthread.h>
 #include <sched.h>
@@ -27,7 +27,7 @@ static void load(void)
 static const int namespaces[] = {CLONE_NEWNS,   CLONE_NEWCGROUP, CLONE_NEWUTS, CLONE_NEWIPC,
                                  CLONE_NEWUSER, CLONE_NEWPID,    CLONE_NEWNET};
 
-START_TEST(no_namespace_can_be_made)
+TEST_EACH(no_namespace_can_be_made, COUNT(namespaces))
 {
     long pid;
 
@@ -43,14 +43,13 @@ START_TEST(no_namespace_can_be_made)
     ck_assert_int_eq(syscall(SYS_clone3, NULL, 0), -1);
     ck_assert_int_eq(errno, ENOSYS);
 }
-END_TEST
 
 static void *run(void *arg)
 {
     return arg;
 }
 
-START_TEST(programs_and_threads_start)
+TEST(programs_and_threads_start)
 {
     char name[] = "true", *argv[] = {name, NULL};
     int status = -1;
@@ -65,23 +64,4 @@ START_TEST(programs_and_threads_start)
     ck_assert_int_eq(pthread_create(&thread, NULL, run, name), 0);
     ck_assert_int_eq(pthread_join(thread, &back), 0);
     ck_assert_ptr_eq(back, name);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("filter");
-    TCase *tcase = tcase_create("a user");
-    SRunner *runner = srunner_create(suite);
-    int failed;
-
-    tcase_add_loop_test(
-        tcase, no_namespace_can_be_made, 0, sizeof namespaces / sizeof namespaces[0]);
-    tcase_add_test(tcase, programs_and_threads_start);
-    suite_add_tcase(suite, tcase);
-    srunner_set_fork_status(runner, CK_FORK); /* a filter is for good */
-    srunner_run_all(runner, CK_ENV);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,14 +1,14 @@
 /* The machine's table: what it allows, what it refuses, what it prints. */
 #include "fsm/fsm.h"
+#include "unit.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define FACTS_ALL (1u << FSM_FACTS)
 
-START_TEST(one_row_at_most_for_each_state_event_and_facts)
+TEST(one_row_at_most_for_each_state_event_and_facts)
 {
     const struct fsm_row *rows;
     size_t count, i;
@@ -33,9 +33,8 @@ START_TEST(one_row_at_most_for_each_state_event_and_facts)
         }
     }
 }
-END_TEST
 
-START_TEST(rows_are_numbered_in_rising_order_and_say_why)
+TEST(rows_are_numbered_in_rising_order_and_say_why)
 {
     const struct fsm_row *rows;
     size_t count, i;
@@ -47,9 +46,8 @@ START_TEST(rows_are_numbered_in_rising_order_and_say_why)
         ck_assert_msg((rows[i].needs & rows[i].bars) == 0, "row %d can never be taken", rows[i].id);
     }
 }
-END_TEST
 
-START_TEST(every_state_is_reached_from_unknown)
+TEST(every_state_is_reached_from_unknown)
 {
     const struct fsm_row *rows;
     unsigned reached = FSM_BIT(FSM_UNKNOWN), before = 0;
@@ -64,9 +62,8 @@ START_TEST(every_state_is_reached_from_unknown)
     }
     ck_assert_uint_eq(reached, (1u << FSM_STATES) - 1);
 }
-END_TEST
 
-START_TEST(no_way_to_serve_without_the_baton)
+TEST(no_way_to_serve_without_the_baton)
 {
     const struct fsm_row *rows;
     size_t count, i;
@@ -81,7 +78,6 @@ START_TEST(no_way_to_serve_without_the_baton)
             "row %d makes a holder Standby", rows[i].id);
     }
 }
-END_TEST
 
 /* In the order of their bits. */
 static const char *const facts_short[FSM_FACTS] = {
@@ -133,7 +129,7 @@ static const char golden[] = "10 Unknown fit Standby -holds\n"
                              "70 Active forgotten Unknown +idle\n"
                              "70 Degraded forgotten Unknown +idle\n";
 
-START_TEST(the_table_is_the_one_that_was_agreed)
+TEST(the_table_is_the_one_that_was_agreed)
 {
     char text[8192] = "";
     const struct fsm_row *rows;
@@ -155,11 +151,10 @@ START_TEST(the_table_is_the_one_that_was_agreed)
     }
     ck_assert_str_eq(text, golden);
 }
-END_TEST
 
 /* For every row: it is taken under exactly its facts, and no longer when one needed fact
  * is missing or one barred fact is there. */
-START_TEST(each_precondition_of_each_row_counts)
+TEST(each_precondition_of_each_row_counts)
 {
     const struct fsm_row *rows, *taken;
     size_t count, i;
@@ -188,9 +183,8 @@ START_TEST(each_precondition_of_each_row_counts)
         }
     }
 }
-END_TEST
 
-START_TEST(a_refusal_names_states_and_what_is_missing)
+TEST(a_refusal_names_states_and_what_is_missing)
 {
     const struct fsm_row *taken;
     struct baton_error error;
@@ -202,9 +196,8 @@ START_TEST(a_refusal_names_states_and_what_is_missing)
     ck_assert_int_eq(fsm_step(FSM_STANDBY, FSM_COMPLETED, 0, &taken, &error), BATON_REFUSED);
     ck_assert_str_eq(error.text, "Standby has no edge for \"completed\"");
 }
-END_TEST
 
-START_TEST(a_policy_asks_for_two_edges_only)
+TEST(a_policy_asks_for_two_edges_only)
 {
     enum fsm_event event;
     struct baton_error error;
@@ -223,9 +216,8 @@ START_TEST(a_policy_asks_for_two_edges_only)
         error.text, "Active → FailingBack is no edge of the machine; a policy can ask for "
                     "Standby → FailingOver and Standby → FailingBack");
 }
-END_TEST
 
-START_TEST(names_go_there_and_back)
+TEST(names_go_there_and_back)
 {
     enum fsm_state state;
     struct baton_error error;
@@ -238,9 +230,8 @@ START_TEST(names_go_there_and_back)
     ck_assert_int_eq(fsm_state_parse("standby", &state, &error), BATON_NOT_FOUND);
     ck_assert(strstr(error.text, "Standby, Active, Degraded") != NULL);
 }
-END_TEST
 
-START_TEST(text_and_graph_name_every_row)
+TEST(text_and_graph_name_every_row)
 {
     char text[16384], dot[16384];
     const struct fsm_row *rows;
@@ -254,29 +245,4 @@ START_TEST(text_and_graph_name_every_row)
         ck_assert_msg(strstr(dot, rows[i].why) != NULL, "row %d is not in the graph", rows[i].id);
     }
     ck_assert_uint_eq(fsm_print_text(NULL, 0), strlen(text));
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("fsm");
-    TCase *tc = tcase_create("table");
-    SRunner *runner = srunner_create(suite);
-    int failed;
-
-    suite_add_tcase(suite, tc);
-    tcase_add_test(tc, one_row_at_most_for_each_state_event_and_facts);
-    tcase_add_test(tc, rows_are_numbered_in_rising_order_and_say_why);
-    tcase_add_test(tc, every_state_is_reached_from_unknown);
-    tcase_add_test(tc, no_way_to_serve_without_the_baton);
-    tcase_add_test(tc, the_table_is_the_one_that_was_agreed);
-    tcase_add_test(tc, each_precondition_of_each_row_counts);
-    tcase_add_test(tc, a_refusal_names_states_and_what_is_missing);
-    tcase_add_test(tc, a_policy_asks_for_two_edges_only);
-    tcase_add_test(tc, names_go_there_and_back);
-    tcase_add_test(tc, text_and_graph_name_every_row);
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -2,8 +2,8 @@
 #include "base/text.h"
 #include "group_story.h"
 #include "story_site.h"
+#include "unit.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -35,7 +35,7 @@ static void share_is_on(int node)
 
 /* ---- start-up ---- */
 
-START_TEST(the_one_that_serves_is_adopted_and_nothing_is_touched)
+TEST(the_one_that_serves_is_adopted_and_nothing_is_touched)
 {
     story_begin(&s, 2);
     s.steps_in_trace = true;
@@ -50,9 +50,8 @@ START_TEST(the_one_that_serves_is_adopted_and_nothing_is_touched)
             "server01 Unknown → Standby: all well\n");
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_recorded_holder_that_serves_keeps_its_epoch)
+TEST(a_recorded_holder_that_serves_keeps_its_epoch)
 {
     story_begin(&s, 2);
     s.node[0].serving = true;
@@ -68,9 +67,8 @@ START_TEST(a_recorded_holder_that_serves_keeps_its_epoch)
             "server02 Unknown → Standby: all well\n");
     story_end(&s);
 }
-END_TEST
 
-START_TEST(none_serves_then_the_preferred_fit_node_is_started_when_all_have_answered)
+TEST(none_serves_then_the_preferred_fit_node_is_started_when_all_have_answered)
 {
     story_begin(&s, 2);
     s.steps_in_trace = true;
@@ -92,9 +90,8 @@ START_TEST(none_serves_then_the_preferred_fit_node_is_started_when_all_have_answ
             "[completed] start to server01 done in 300 ms, epoch 1\n");
     story_end(&s);
 }
-END_TEST
 
-START_TEST(none_serves_and_the_preferred_is_unfit_then_the_next_is_started)
+TEST(none_serves_and_the_preferred_is_unfit_then_the_next_is_started)
 {
     story_begin(&s, 2);
     s.node[0].verdict = GROUP_NO;
@@ -107,9 +104,8 @@ START_TEST(none_serves_and_the_preferred_is_unfit_then_the_next_is_started)
     ck_traced("server01 Unknown → Degraded: smtp failed 3/3");
     story_end(&s);
 }
-END_TEST
 
-START_TEST(none_serves_and_the_preferred_is_not_judged_yet_then_it_is_waited_for)
+TEST(none_serves_and_the_preferred_is_not_judged_yet_then_it_is_waited_for)
 {
     story_begin(&s, 2);
     s.node[0].verdict = GROUP_UNSURE;
@@ -129,9 +125,8 @@ START_TEST(none_serves_and_the_preferred_is_not_judged_yet_then_it_is_waited_for
     ck_assert_int_eq(s.group->holder, 1);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(with_a_short_settling_time_who_was_not_looked_at_yet_is_not_fenced)
+TEST(with_a_short_settling_time_who_was_not_looked_at_yet_is_not_fenced)
 {
     story_begin(&s, 2);
     s.rules.settle_ms = 0;
@@ -143,7 +138,6 @@ START_TEST(with_a_short_settling_time_who_was_not_looked_at_yet_is_not_fenced)
     ck_assert_int_eq(s.group->holder, 1);
     story_end(&s);
 }
-END_TEST
 
 /* The daemon's machine was suspended, and meanwhile somebody started the service by hand. */
 static void sleep_while_started_by_hand(int node)
@@ -152,7 +146,7 @@ static void sleep_while_started_by_hand(int node)
     s.node[node].serving = s.node[node].by_hand = true;
 }
 
-START_TEST(what_was_seen_before_a_sleep_starts_nobody)
+TEST(what_was_seen_before_a_sleep_starts_nobody)
 {
     story_begin(&s, 2);
     s.node[0].verdict = GROUP_UNSURE; /* so nobody is started yet */
@@ -166,9 +160,8 @@ START_TEST(what_was_seen_before_a_sleep_starts_nobody)
     ck_traced("[adopted] server02 is the holder with epoch 1: only this server runs the service");
     story_end(&s);
 }
-END_TEST
 
-START_TEST(an_answer_from_before_a_sleep_is_no_answer)
+TEST(an_answer_from_before_a_sleep_is_no_answer)
 {
     story_begin(&s, 2);
     s.look_ms = 100;
@@ -185,9 +178,8 @@ START_TEST(an_answer_from_before_a_sleep_is_no_answer)
     ck_assert_int_eq(s.group->holder, 1);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(two_serve_and_the_record_names_one_then_the_other_is_stopped)
+TEST(two_serve_and_the_record_names_one_then_the_other_is_stopped)
 {
     story_begin(&s, 2);
     s.memory.seq_max = 1;
@@ -203,9 +195,8 @@ START_TEST(two_serve_and_the_record_names_one_then_the_other_is_stopped)
     s.two_served = 0; /* they did, before Baton came */
     story_end(&s);
 }
-END_TEST
 
-START_TEST(two_serve_and_no_record_then_hold_until_one_is_stopped_by_hand)
+TEST(two_serve_and_no_record_then_hold_until_one_is_stopped_by_hand)
 {
     story_begin(&s, 2);
     s.node[0].serving = s.node[1].serving = true;
@@ -222,9 +213,8 @@ START_TEST(two_serve_and_no_record_then_hold_until_one_is_stopped_by_hand)
     s.two_served = 0;
     story_end(&s);
 }
-END_TEST
 
-START_TEST(two_serve_and_no_record_then_one_that_is_lost_from_sight_still_counts)
+TEST(two_serve_and_no_record_then_one_that_is_lost_from_sight_still_counts)
 {
     struct baton_error error;
 
@@ -247,10 +237,9 @@ START_TEST(two_serve_and_no_record_then_one_that_is_lost_from_sight_still_counts
     s.two_served = 0;
     story_end(&s);
 }
-END_TEST
 
 /* A unit that starts by itself runs on both; the one that has the address, too, can't be asked. */
-START_TEST(one_serves_and_no_record_then_one_that_was_never_seen_may_serve_too)
+TEST(one_serves_and_no_record_then_one_that_was_never_seen_may_serve_too)
 {
     struct baton_error error;
 
@@ -269,9 +258,8 @@ START_TEST(one_serves_and_no_record_then_one_that_was_never_seen_may_serve_too)
     ck_assert_int_eq(s.group->hold, GROUP_HOLD_NONE);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(one_serves_but_the_recorded_holder_cannot_be_seen_then_hold)
+TEST(one_serves_but_the_recorded_holder_cannot_be_seen_then_hold)
 {
     struct baton_error error;
 
@@ -292,10 +280,9 @@ START_TEST(one_serves_but_the_recorded_holder_cannot_be_seen_then_hold)
     ck_assert_int_eq(s.group->epoch, 4);
     story_end(&s);
 }
-END_TEST
 
 /* The record says that it has no baton. It served all the same when it was seen last. */
-START_TEST(who_was_seen_serving_is_not_out_by_the_record)
+TEST(who_was_seen_serving_is_not_out_by_the_record)
 {
     struct baton_error error;
 
@@ -322,7 +309,6 @@ START_TEST(who_was_seen_serving_is_not_out_by_the_record)
     s.two_served = 0; /* that is how it was found */
     story_end(&s);
 }
-END_TEST
 
 static void looked(int node, enum group_answer serving)
 {
@@ -335,7 +321,7 @@ static void looked(int node, enum group_answer serving)
     ck_assert_int_eq(story_feed(&s, &ev, NULL), BATON_OK);
 }
 
-START_TEST(an_interrupted_start_does_not_go_on_beside_who_was_seen_serving)
+TEST(an_interrupted_start_does_not_go_on_beside_who_was_seen_serving)
 {
     story_begin(&s, 2);
     s.memory.seq_max = 1;
@@ -354,9 +340,8 @@ START_TEST(an_interrupted_start_does_not_go_on_beside_who_was_seen_serving)
     ck_assert(!s.node[0].serving);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(two_serve_and_one_answers_after_the_settling_time_then_hold)
+TEST(two_serve_and_one_answers_after_the_settling_time_then_hold)
 {
     story_begin(&s, 2);
     s.rules.settle_ms = 300;
@@ -370,9 +355,8 @@ START_TEST(two_serve_and_one_answers_after_the_settling_time_then_hold)
     ck_traced("[hold] several servers run the service and no record says which may");
     story_end(&s);
 }
-END_TEST
 
-START_TEST(who_has_not_answered_in_the_settling_time_is_named)
+TEST(who_has_not_answered_in_the_settling_time_is_named)
 {
     story_begin(&s, 2);
     s.look_ms = 30000;
@@ -382,9 +366,8 @@ START_TEST(who_has_not_answered_in_the_settling_time_is_named)
               "confirm-out mail server01");
     story_end(&s);
 }
-END_TEST
 
-START_TEST(nobody_is_started_while_a_node_cannot_be_seen_and_nothing_is_recorded)
+TEST(nobody_is_started_while_a_node_cannot_be_seen_and_nothing_is_recorded)
 {
     struct baton_error error;
 
@@ -402,9 +385,8 @@ START_TEST(nobody_is_started_while_a_node_cannot_be_seen_and_nothing_is_recorded
     ck_assert(s.node[0].serving);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_recorded_holder_that_cannot_be_seen_keeps_the_baton)
+TEST(a_recorded_holder_that_cannot_be_seen_keeps_the_baton)
 {
     story_begin(&s, 2);
     s.memory.seq_max = 1;
@@ -419,11 +401,10 @@ START_TEST(a_recorded_holder_that_cannot_be_seen_keeps_the_baton)
     ck_assert(!s.node[1].serving);
     story_end(&s);
 }
-END_TEST
 
 /* ---- failover ---- */
 
-START_TEST(a_failover_stops_confirms_grants_starts_verifies_in_this_order)
+TEST(a_failover_stops_confirms_grants_starts_verifies_in_this_order)
 {
     struct baton_error error;
 
@@ -449,9 +430,8 @@ START_TEST(a_failover_stops_confirms_grants_starts_verifies_in_this_order)
     ck_assert(!s.node[0].serving && s.node[1].serving);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_dead_holder_is_never_assumed_dead)
+TEST(a_dead_holder_is_never_assumed_dead)
 {
     struct baton_error error;
 
@@ -470,9 +450,8 @@ START_TEST(a_dead_holder_is_never_assumed_dead)
     ck_assert(strstr(error.text, "on hold (unconfirmed)") != NULL);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_dead_holder_is_fenced_where_the_policy_says_so)
+TEST(a_dead_holder_is_fenced_where_the_policy_says_so)
 {
     struct baton_error error;
 
@@ -490,7 +469,6 @@ START_TEST(a_dead_holder_is_fenced_where_the_policy_says_so)
     ck_assert(s.node[1].serving);
     story_end(&s);
 }
-END_TEST
 
 /* The first probe is a heartbeat that has failed. */
 static void holder_is_silent(void)
@@ -503,7 +481,7 @@ static void holder_is_silent(void)
     holder_fails("alive failed 3/3");
 }
 
-START_TEST(an_unfit_server_is_better_than_none)
+TEST(an_unfit_server_is_better_than_none)
 {
     struct baton_error error;
 
@@ -520,9 +498,8 @@ START_TEST(an_unfit_server_is_better_than_none)
     ck_assert_msg(s.node[1].serving, "%s", s.trace);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_server_in_maintenance_is_no_target)
+TEST(a_server_in_maintenance_is_no_target)
 {
     struct baton_error error;
 
@@ -557,9 +534,8 @@ START_TEST(a_server_in_maintenance_is_no_target)
     ck_assert_int_eq(s.group->node[1].state, FSM_STANDBY);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(maintenance_of_the_holder_begins_when_another_server_serves)
+TEST(maintenance_of_the_holder_begins_when_another_server_serves)
 {
     struct baton_error error;
 
@@ -574,9 +550,8 @@ START_TEST(maintenance_of_the_holder_begins_when_another_server_serves)
     ck_assert_str_eq(s.group->node[1].maintenance, "");
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_maintenance_that_has_not_begun_can_be_ended)
+TEST(a_maintenance_that_has_not_begun_can_be_ended)
 {
     story_normal(&s, 2);
     ck_assert_int_eq(story_order(&s, GROUP_CMD_MAINTENANCE, 0, false, "disks", NULL), BATON_OK);
@@ -586,9 +561,8 @@ START_TEST(a_maintenance_that_has_not_begun_can_be_ended)
     ck_assert_str_eq(s.group->node[0].maintenance, "");
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_restart_in_the_move_does_not_forget_the_maintenance)
+TEST(a_restart_in_the_move_does_not_forget_the_maintenance)
 {
     story_normal(&s, 2);
     ck_assert_int_eq(story_order(&s, GROUP_CMD_MAINTENANCE, 0, false, "disks", NULL), BATON_OK);
@@ -601,9 +575,8 @@ START_TEST(a_restart_in_the_move_does_not_forget_the_maintenance)
     ck_assert_str_eq(s.group->node[0].maintenance, "maintenance by root: disks");
     story_end(&s);
 }
-END_TEST
 
-START_TEST(maintenance_does_not_begin_where_no_other_server_takes_over)
+TEST(maintenance_does_not_begin_where_no_other_server_takes_over)
 {
     struct baton_error error;
 
@@ -616,9 +589,8 @@ START_TEST(maintenance_does_not_begin_where_no_other_server_takes_over)
     ck_assert(s.node[0].serving);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_holder_that_is_silent_is_fenced_before_it_is_asked)
+TEST(a_holder_that_is_silent_is_fenced_before_it_is_asked)
 {
     struct baton_error error;
 
@@ -633,9 +605,8 @@ START_TEST(a_holder_that_is_silent_is_fenced_before_it_is_asked)
     ck_assert(s.node[1].serving);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_silent_holder_that_answers_again_is_not_fenced)
+TEST(a_silent_holder_that_answers_again_is_not_fenced)
 {
     struct baton_error error;
 
@@ -651,10 +622,9 @@ START_TEST(a_silent_holder_that_answers_again_is_not_fenced)
     ck_assert_int_eq(s.group->hold, GROUP_HOLD_NONE);
     story_end(&s);
 }
-END_TEST
 
 /* Its disk hangs: the kernel answers pings, and nobody can log in. */
-START_TEST(a_holder_that_answers_pings_only_is_fenced)
+TEST(a_holder_that_answers_pings_only_is_fenced)
 {
     struct group_event ev = {.kind = GROUP_EV_OBSERVED};
     struct baton_error error;
@@ -674,9 +644,8 @@ START_TEST(a_holder_that_answers_pings_only_is_fenced)
     ck_assert_msg(s.node[1].serving, "%s", s.trace);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_fence_that_fails_confirms_nothing)
+TEST(a_fence_that_fails_confirms_nothing)
 {
     struct baton_error error;
 
@@ -692,9 +661,8 @@ START_TEST(a_fence_that_fails_confirms_nothing)
     ck_assert(!s.node[1].serving);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_fence_that_says_no_counts_where_a_look_after_it_agrees)
+TEST(a_fence_that_says_no_counts_where_a_look_after_it_agrees)
 {
     struct baton_error error;
 
@@ -715,9 +683,8 @@ START_TEST(a_fence_that_says_no_counts_where_a_look_after_it_agrees)
     ck_assert(s.node[1].serving);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_holder_that_will_not_stop_is_fenced_not_trusted)
+TEST(a_holder_that_will_not_stop_is_fenced_not_trusted)
 {
     struct baton_error error;
 
@@ -730,9 +697,8 @@ START_TEST(a_holder_that_will_not_stop_is_fenced_not_trusted)
     ck_assert(!s.node[0].serving && s.node[1].serving);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(the_operator_vouches_for_a_node_that_is_switched_off)
+TEST(the_operator_vouches_for_a_node_that_is_switched_off)
 {
     struct baton_error error;
 
@@ -749,9 +715,8 @@ START_TEST(the_operator_vouches_for_a_node_that_is_switched_off)
     ck_assert(s.node[1].serving);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_node_that_is_seen_serving_cannot_be_vouched_out)
+TEST(a_node_that_is_seen_serving_cannot_be_vouched_out)
 {
     struct baton_error error;
 
@@ -762,9 +727,8 @@ START_TEST(a_node_that_is_seen_serving_cannot_be_vouched_out)
     ck_assert_str_eq(error.text, "server01 is seen serving: it is not out (it serves)");
     story_end(&s);
 }
-END_TEST
 
-START_TEST(nor_one_that_answers_its_clients_while_nobody_can_log_in)
+TEST(nor_one_that_answers_its_clients_while_nobody_can_log_in)
 {
     struct group_event ev = {.kind = GROUP_EV_OBSERVED};
     struct baton_error error;
@@ -783,9 +747,8 @@ START_TEST(nor_one_that_answers_its_clients_while_nobody_can_log_in)
     ck_assert_ptr_nonnull(strstr(error.text, "the service still answers on server01"));
     story_end(&s);
 }
-END_TEST
 
-START_TEST(the_hold_ends_when_the_holder_can_be_seen_again)
+TEST(the_hold_ends_when_the_holder_can_be_seen_again)
 {
     struct baton_error error;
 
@@ -803,9 +766,8 @@ START_TEST(the_hold_ends_when_the_holder_can_be_seen_again)
     ck_assert_int_eq(s.group->holder, 1);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_holder_that_answers_and_did_not_stop_is_asked_again_after_a_minute)
+TEST(a_holder_that_answers_and_did_not_stop_is_asked_again_after_a_minute)
 {
     struct baton_error error;
 
@@ -825,9 +787,8 @@ START_TEST(a_holder_that_answers_and_did_not_stop_is_asked_again_after_a_minute)
     ck_assert_int_eq(s.group->holder, 1);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_holder_that_comes_back_serving_is_asked_afresh)
+TEST(a_holder_that_comes_back_serving_is_asked_afresh)
 {
     struct group_health *smtp;
     struct baton_error error;
@@ -847,9 +808,8 @@ START_TEST(a_holder_that_comes_back_serving_is_asked_afresh)
     ck_assert_int_eq(smtp->status, GROUP_UNKNOWN);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_start_that_fails_is_undone_and_another_server_is_started)
+TEST(a_start_that_fails_is_undone_and_another_server_is_started)
 {
     struct baton_error error;
 
@@ -872,9 +832,8 @@ START_TEST(a_start_that_fails_is_undone_and_another_server_is_started)
     ck_assert_msg(s.node[0].serving, "%s", s.trace);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_start_that_fails_where_no_other_server_can_serve_is_not_undone)
+TEST(a_start_that_fails_where_no_other_server_can_serve_is_not_undone)
 {
     struct baton_error error;
 
@@ -891,7 +850,6 @@ START_TEST(a_start_that_fails_where_no_other_server_can_serve_is_not_undone)
     ck_assert_msg(s.node[1].serving, "%s", s.trace);
     story_end(&s);
 }
-END_TEST
 
 static int times(const char *part)
 {
@@ -905,7 +863,7 @@ static int times(const char *part)
     return n;
 }
 
-START_TEST(where_no_server_is_fit_the_others_are_tried_too)
+TEST(where_no_server_is_fit_the_others_are_tried_too)
 {
     struct baton_error error;
 
@@ -919,9 +877,8 @@ START_TEST(where_no_server_is_fit_the_others_are_tried_too)
     ck_assert_msg(s.node[1].serving, "%s", s.trace);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_node_whose_start_failed_rests_and_is_tried_again_by_itself)
+TEST(a_node_whose_start_failed_rests_and_is_tried_again_by_itself)
 {
     struct baton_error error;
 
@@ -948,9 +905,8 @@ START_TEST(a_node_whose_start_failed_rests_and_is_tried_again_by_itself)
     ck_assert_int_eq(group_start_rest_ms(32), 120000);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_target_that_cannot_be_asked_is_not_asked_to_start_again)
+TEST(a_target_that_cannot_be_asked_is_not_asked_to_start_again)
 {
     struct baton_error error;
 
@@ -968,9 +924,8 @@ START_TEST(a_target_that_cannot_be_asked_is_not_asked_to_start_again)
     ck_traced("server02 FailingOver → Degraded: start: mail on server02");
     story_end(&s);
 }
-END_TEST
 
-START_TEST(an_undo_that_cannot_be_confirmed_keeps_the_baton)
+TEST(an_undo_that_cannot_be_confirmed_keeps_the_baton)
 {
     struct baton_error error;
 
@@ -988,9 +943,8 @@ START_TEST(an_undo_that_cannot_be_confirmed_keeps_the_baton)
     ck_assert(!s.node[0].serving);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_step_that_never_ends_is_ended_by_its_deadline)
+TEST(a_step_that_never_ends_is_ended_by_its_deadline)
 {
     struct baton_error error;
 
@@ -1003,9 +957,8 @@ START_TEST(a_step_that_never_ends_is_ended_by_its_deadline)
     ck_traced("start: mail on server02: timed out after 10000 ms");
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_late_end_of_a_step_is_dropped)
+TEST(a_late_end_of_a_step_is_dropped)
 {
     struct baton_error error;
     struct group_event late = {.kind = GROUP_EV_STEP_ENDED};
@@ -1025,9 +978,8 @@ START_TEST(a_late_end_of_a_step_is_dropped)
         "[stale] a late end of step 0, attempt 1 of handover 1 (epoch 1) was dropped: at last\n");
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_healthy_holder_is_not_failed_over_from)
+TEST(a_healthy_holder_is_not_failed_over_from)
 {
     struct baton_error error;
 
@@ -1038,9 +990,8 @@ START_TEST(a_healthy_holder_is_not_failed_over_from)
     story_expect(&s, "");
     story_end(&s);
 }
-END_TEST
 
-START_TEST(an_unfit_or_unknown_node_is_not_promoted)
+TEST(an_unfit_or_unknown_node_is_not_promoted)
 {
     struct baton_error error;
 
@@ -1054,7 +1005,6 @@ START_TEST(an_unfit_or_unknown_node_is_not_promoted)
     ck_assert_str_eq(error.text, "server02 is not fit: share failed 3/3");
     story_end(&s);
 }
-END_TEST
 
 /* The holder serves, badly, and the policy would rather have it on the other server. */
 static enum baton_err leave_holder(struct baton_error *error)
@@ -1070,7 +1020,7 @@ static enum baton_err leave_holder(struct baton_error *error)
     return err;
 }
 
-START_TEST(who_serves_is_kept_the_longer_the_more_often_it_was_moved)
+TEST(who_serves_is_kept_the_longer_the_more_often_it_was_moved)
 {
     struct baton_error error;
     int64_t minutes = 1;
@@ -1096,9 +1046,8 @@ START_TEST(who_serves_is_kept_the_longer_the_more_often_it_was_moved)
     ck_assert_int_eq(group_moves(s.group), 0);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(who_does_not_serve_is_left_at_once_however_often_it_was_moved)
+TEST(who_does_not_serve_is_left_at_once_however_often_it_was_moved)
 {
     struct baton_error error;
     int i;
@@ -1119,11 +1068,10 @@ START_TEST(who_does_not_serve_is_left_at_once_however_often_it_was_moved)
     }
     story_end(&s);
 }
-END_TEST
 
 /* The probe is wrong, or the fault is the same on both: wherever the service is, it does not seem
  * to serve. */
-START_TEST(where_the_next_server_does_no_better_it_is_moved_more_and_more_seldom)
+TEST(where_the_next_server_does_no_better_it_is_moved_more_and_more_seldom)
 {
     struct baton_error error;
     int i;
@@ -1145,9 +1093,8 @@ START_TEST(where_the_next_server_does_no_better_it_is_moved_more_and_more_seldom
     ck_assert_int_le(group_moves(s.group), 10);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(an_operator_lets_a_policy_move_it_again_at_once)
+TEST(an_operator_lets_a_policy_move_it_again_at_once)
 {
     struct baton_error error;
 
@@ -1162,7 +1109,6 @@ START_TEST(an_operator_lets_a_policy_move_it_again_at_once)
     ck_assert_int_eq(leave_holder(&error), BATON_OK);
     story_end(&s);
 }
-END_TEST
 
 /* ---- failback and operator's moves ---- */
 
@@ -1181,7 +1127,7 @@ static void on_server02(void)
     s.trace[0] = '\0';
 }
 
-START_TEST(a_failback_asks_the_hooks_and_moves_in_order)
+TEST(a_failback_asks_the_hooks_and_moves_in_order)
 {
     struct baton_error error;
 
@@ -1205,9 +1151,8 @@ START_TEST(a_failback_asks_the_hooks_and_moves_in_order)
             "[completed] failback to server01 done in 700 ms, epoch 3\n");
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_hook_vetoes_a_failback_before_anything_is_touched)
+TEST(a_hook_vetoes_a_failback_before_anything_is_touched)
 {
     struct baton_error error;
 
@@ -1227,9 +1172,8 @@ START_TEST(a_hook_vetoes_a_failback_before_anything_is_touched)
     ck_assert_int_eq(story_propose(&s, 0, FSM_RECLAIM, "again", &error), BATON_OK);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_failback_whose_holder_will_not_stop_is_cancelled_and_the_holder_serves_on)
+TEST(a_failback_whose_holder_will_not_stop_is_cancelled_and_the_holder_serves_on)
 {
     struct baton_error error;
 
@@ -1242,9 +1186,8 @@ START_TEST(a_failback_whose_holder_will_not_stop_is_cancelled_and_the_holder_ser
     ck_assert_int_eq(s.group->node[1].state, FSM_ACTIVE);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_holder_that_a_cancelled_failback_stopped_is_started_again)
+TEST(a_holder_that_a_cancelled_failback_stopped_is_started_again)
 {
     struct baton_error error;
 
@@ -1262,9 +1205,8 @@ START_TEST(a_holder_that_a_cancelled_failback_stopped_is_started_again)
     ck_assert_int_eq(s.group->epoch, 2);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(nothing_is_stopped_for_a_failback_while_a_third_server_may_serve_unseen)
+TEST(nothing_is_stopped_for_a_failback_while_a_third_server_may_serve_unseen)
 {
     struct baton_error error;
 
@@ -1281,9 +1223,8 @@ START_TEST(nothing_is_stopped_for_a_failback_while_a_third_server_may_serve_unse
     ck_assert(s.node[1].serving);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_less_preferred_node_takes_nothing_back)
+TEST(a_less_preferred_node_takes_nothing_back)
 {
     struct baton_error error;
 
@@ -1292,9 +1233,8 @@ START_TEST(a_less_preferred_node_takes_nothing_back)
     ck_assert(strstr(error.text, "it is preferred over the holder") != NULL);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(an_operator_moves_a_healthy_service_and_back)
+TEST(an_operator_moves_a_healthy_service_and_back)
 {
     struct baton_error error;
 
@@ -1316,9 +1256,8 @@ START_TEST(an_operator_moves_a_healthy_service_and_back)
     ck_assert_str_eq(error.text, "server01 is the preferred fit node and holds the baton already");
     story_end(&s);
 }
-END_TEST
 
-START_TEST(an_operator_forces_a_move_to_an_unfit_node_only_with_a_reason)
+TEST(an_operator_forces_a_move_to_an_unfit_node_only_with_a_reason)
 {
     struct baton_error error;
 
@@ -1336,9 +1275,8 @@ START_TEST(an_operator_forces_a_move_to_an_unfit_node_only_with_a_reason)
     ck_assert_int_eq(s.group->holder, 1);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(an_operator_forces_a_move_to_a_node_that_is_not_judged_yet)
+TEST(an_operator_forces_a_move_to_a_node_that_is_not_judged_yet)
 {
     struct baton_error error;
 
@@ -1355,9 +1293,8 @@ START_TEST(an_operator_forces_a_move_to_a_node_that_is_not_judged_yet)
     ck_assert(s.node[1].serving);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(probes_that_fail_while_a_service_is_started_say_nothing_of_it)
+TEST(probes_that_fail_while_a_service_is_started_say_nothing_of_it)
 {
     struct baton_error error;
     struct group_event ev;
@@ -1387,10 +1324,9 @@ START_TEST(probes_that_fail_while_a_service_is_started_say_nothing_of_it)
     ck_traced("server02 Active → Degraded: queue failed 1/1");
     story_end(&s);
 }
-END_TEST
 
 /* As of a cold standby whose smtp is asked all the time: it is fit, for it need not answer yet. */
-START_TEST(what_had_failed_on_a_standby_says_nothing_once_it_was_started)
+TEST(what_had_failed_on_a_standby_says_nothing_once_it_was_started)
 {
     struct baton_error error;
     struct group_health *smtp;
@@ -1412,9 +1348,8 @@ START_TEST(what_had_failed_on_a_standby_says_nothing_once_it_was_started)
     ck_assert_int_eq(s.group->node[1].verdict, GROUP_UNSURE);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(what_fails_for_every_node_while_a_service_is_started_is_news)
+TEST(what_fails_for_every_node_while_a_service_is_started_is_news)
 {
     struct baton_error error;
     struct group_health *share;
@@ -1434,9 +1369,8 @@ START_TEST(what_fails_for_every_node_while_a_service_is_started_is_news)
     ck_traced("server02 Active → Degraded: share failed 3/3");
     story_end(&s);
 }
-END_TEST
 
-START_TEST(what_had_failed_where_an_operator_moves_by_force_is_not_forgotten)
+TEST(what_had_failed_where_an_operator_moves_by_force_is_not_forgotten)
 {
     struct baton_error error;
     struct group_health *smtp;
@@ -1453,9 +1387,8 @@ START_TEST(what_had_failed_where_an_operator_moves_by_force_is_not_forgotten)
     ck_assert_int_eq(s.group->forced, 1);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(what_was_chosen_by_force_stays_until_more_fails_there)
+TEST(what_was_chosen_by_force_stays_until_more_fails_there)
 {
     struct baton_error error;
     struct group_health *smtp;
@@ -1478,7 +1411,6 @@ START_TEST(what_was_chosen_by_force_stays_until_more_fails_there)
     ck_assert_int_eq(s.group->forced, GROUP_NOBODY);
     story_end(&s);
 }
-END_TEST
 
 /* server02, where the probe "smtp" has failed. */
 static void choose_by_force(void)
@@ -1508,16 +1440,15 @@ static void ck_stays(void)
     story_end(&s);
 }
 
-START_TEST(what_was_chosen_by_force_stays_after_a_restart)
+TEST(what_was_chosen_by_force_stays_after_a_restart)
 {
     choose_by_force();
     story_boot(&s);
     story_pass(&s, 15000);
     ck_stays();
 }
-END_TEST
 
-START_TEST(what_was_chosen_by_force_stays_after_a_reload)
+TEST(what_was_chosen_by_force_stays_after_a_reload)
 {
     struct group_rules rules;
 
@@ -1530,9 +1461,8 @@ START_TEST(what_was_chosen_by_force_stays_after_a_reload)
     ck_assert_int_eq(group_set_rules(s.group, &s.rules, NULL), BATON_OK);
     ck_stays();
 }
-END_TEST
 
-START_TEST(what_was_chosen_by_force_stays_after_a_pause)
+TEST(what_was_chosen_by_force_stays_after_a_pause)
 {
     choose_by_force();
     story_order(&s, GROUP_CMD_PAUSE, GROUP_NOBODY, false, NULL, NULL);
@@ -1540,9 +1470,8 @@ START_TEST(what_was_chosen_by_force_stays_after_a_pause)
     story_pass(&s, 5000);
     ck_stays();
 }
-END_TEST
 
-START_TEST(what_was_chosen_by_force_is_like_any_other_once_it_is_fit)
+TEST(what_was_chosen_by_force_is_like_any_other_once_it_is_fit)
 {
     struct baton_error error;
 
@@ -1555,9 +1484,8 @@ START_TEST(what_was_chosen_by_force_is_like_any_other_once_it_is_fit)
     ck_assert_int_eq(story_propose(&s, 0, FSM_PROMOTE, "unfit again", &error), BATON_OK);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_node_that_can_not_be_reached_takes_nothing_not_even_by_force)
+TEST(a_node_that_can_not_be_reached_takes_nothing_not_even_by_force)
 {
     struct baton_error error;
 
@@ -1576,11 +1504,10 @@ START_TEST(a_node_that_can_not_be_reached_takes_nothing_not_even_by_force)
     ck_assert(s.node[0].serving);
     story_end(&s);
 }
-END_TEST
 
 /* ---- pause ---- */
 
-START_TEST(a_reason_that_is_cut_ends_with_a_whole_letter)
+TEST_EACH(a_reason_that_is_cut_ends_with_a_whole_letter, 2)
 {
     char reason[GROUP_TEXT_MAX * 2] = "x", whole[GROUP_TEXT_MAX];
     struct baton_error error;
@@ -1598,9 +1525,8 @@ START_TEST(a_reason_that_is_cut_ends_with_a_whole_letter)
     ck_assert_uint_ge(strlen(whole), GROUP_TEXT_MAX - 2);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_paused_group_observes_and_makes_no_move)
+TEST(a_paused_group_observes_and_makes_no_move)
 {
     struct baton_error error;
 
@@ -1617,7 +1543,6 @@ START_TEST(a_paused_group_observes_and_makes_no_move)
     ck_assert(!s.node[0].serving && !s.node[1].serving);
     story_end(&s);
 }
-END_TEST
 
 static void move_by_hand_in_a_pause(void)
 {
@@ -1632,7 +1557,7 @@ static void move_by_hand_in_a_pause(void)
         "[rogue] server02 serves without the baton; the group is paused, so it is left alone");
 }
 
-START_TEST(after_a_pause_the_group_is_looked_at_afresh)
+TEST(after_a_pause_the_group_is_looked_at_afresh)
 {
     struct baton_error error;
 
@@ -1646,9 +1571,8 @@ START_TEST(after_a_pause_the_group_is_looked_at_afresh)
     ck_assert_int_eq(s.group->epoch, 2);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(after_a_pause_who_was_seen_serving_last_is_the_holder_though_it_is_out_of_sight)
+TEST(after_a_pause_who_was_seen_serving_last_is_the_holder_though_it_is_out_of_sight)
 {
     struct baton_error error;
 
@@ -1664,9 +1588,8 @@ START_TEST(after_a_pause_who_was_seen_serving_last_is_the_holder_though_it_is_ou
     ck_assert_int_eq(s.group->node[1].state, FSM_ACTIVE);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(after_a_pause_nobody_is_started_beside_one_that_cannot_be_seen)
+TEST(after_a_pause_nobody_is_started_beside_one_that_cannot_be_seen)
 {
     struct baton_error error;
 
@@ -1692,9 +1615,8 @@ START_TEST(after_a_pause_nobody_is_started_beside_one_that_cannot_be_seen)
     ck_assert_int_eq(s.group->hold, GROUP_HOLD_NONE);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(after_a_pause_with_neither_in_sight_it_stays_where_it_was_moved_to)
+TEST(after_a_pause_with_neither_in_sight_it_stays_where_it_was_moved_to)
 {
     struct baton_error error;
 
@@ -1711,9 +1633,8 @@ START_TEST(after_a_pause_with_neither_in_sight_it_stays_where_it_was_moved_to)
     ck_assert_int_eq(s.group->node[1].state, FSM_ACTIVE);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(after_a_pause_who_was_fenced_or_confirmed_out_before_did_not_serve_last)
+TEST_EACH(after_a_pause_who_was_fenced_or_confirmed_out_before_did_not_serve_last, 2)
 {
     struct baton_error error;
 
@@ -1739,9 +1660,8 @@ START_TEST(after_a_pause_who_was_fenced_or_confirmed_out_before_did_not_serve_la
     ck_traced("[hold] server01 is not confirmed out");
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_move_that_is_cancelled_in_a_pause_gives_the_service_back)
+TEST(a_move_that_is_cancelled_in_a_pause_gives_the_service_back)
 {
     struct baton_error error;
 
@@ -1761,9 +1681,8 @@ START_TEST(a_move_that_is_cancelled_in_a_pause_gives_the_service_back)
     ck_assert(!s.node[0].serving);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_pause_survives_a_restart)
+TEST(a_pause_survives_a_restart)
 {
     struct baton_error error;
 
@@ -1776,11 +1695,10 @@ START_TEST(a_pause_survives_a_restart)
     ck_assert(!s.node[0].serving && !s.node[1].serving);
     story_end(&s);
 }
-END_TEST
 
 /* ---- rogues and a holder that does not serve ---- */
 
-START_TEST(a_rogue_is_stopped_at_once_whatever_the_policy_says)
+TEST(a_rogue_is_stopped_at_once_whatever_the_policy_says)
 {
     story_normal(&s, 2);
     s.node[1].serving = true; /* somebody started it by hand */
@@ -1796,9 +1714,8 @@ START_TEST(a_rogue_is_stopped_at_once_whatever_the_policy_says)
     s.two_served = 0; /* until Baton saw it */
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_rogue_that_comes_back_is_stopped_at_once_again)
+TEST(a_rogue_that_comes_back_is_stopped_at_once_again)
 {
     story_normal(&s, 2);
     s.node[1].serving = true;
@@ -1810,9 +1727,8 @@ START_TEST(a_rogue_that_comes_back_is_stopped_at_once_again)
     s.two_served = 0;
     story_end(&s);
 }
-END_TEST
 
-START_TEST(in_a_pause_a_rogue_is_stopped_only_where_the_holder_serves_too)
+TEST(in_a_pause_a_rogue_is_stopped_only_where_the_holder_serves_too)
 {
     struct baton_error error;
 
@@ -1824,9 +1740,8 @@ START_TEST(in_a_pause_a_rogue_is_stopped_only_where_the_holder_serves_too)
     s.two_served = 0;
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_rogue_that_cannot_be_stopped_is_an_alert_and_a_hold)
+TEST(a_rogue_that_cannot_be_stopped_is_an_alert_and_a_hold)
 {
     story_normal(&s, 2);
     s.node[1].serving = s.node[1].stop_lies = true;
@@ -1836,9 +1751,8 @@ START_TEST(a_rogue_that_cannot_be_stopped_is_an_alert_and_a_hold)
     s.two_served = 0;
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_holder_that_does_not_serve_is_started_again_where_it_is)
+TEST(a_holder_that_does_not_serve_is_started_again_where_it_is)
 {
     story_normal(&s, 2);
     s.steps_in_trace = true;
@@ -1855,9 +1769,8 @@ START_TEST(a_holder_that_does_not_serve_is_started_again_where_it_is)
             "server01 Degraded → Active: all well\n");
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_holder_that_was_restored_is_fit_at_once_and_not_failed_over_from)
+TEST(a_holder_that_was_restored_is_fit_at_once_and_not_failed_over_from)
 {
     struct baton_error error;
 
@@ -1873,9 +1786,8 @@ START_TEST(a_holder_that_was_restored_is_fit_at_once_and_not_failed_over_from)
     ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "unfit for 0 s", &error), BATON_REFUSED);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(where_a_restore_fails_the_next_server_is_started)
+TEST(where_a_restore_fails_the_next_server_is_started)
 {
     story_normal(&s, 2);
     s.node[0].serving = false;
@@ -1885,11 +1797,10 @@ START_TEST(where_a_restore_fails_the_next_server_is_started)
     ck_assert_int_eq(s.group->holder, 1);
     story_end(&s);
 }
-END_TEST
 
 /* A fault that is the same on all servers: whoever can start first is found, however long it
  * lasted. */
-START_TEST(while_nobody_can_start_it_all_are_tried_again_and_again)
+TEST(while_nobody_can_start_it_all_are_tried_again_and_again)
 {
     int minutes;
 
@@ -1905,9 +1816,8 @@ START_TEST(while_nobody_can_start_it_all_are_tried_again_and_again)
         story_end(&s);
     }
 }
-END_TEST
 
-START_TEST(a_remedy_is_tried_so_often_and_no_more)
+TEST(a_remedy_is_tried_so_often_and_no_more)
 {
     struct group_event ev = {.kind = GROUP_EV_REMEDY};
     struct baton_error error;
@@ -1928,9 +1838,8 @@ START_TEST(a_remedy_is_tried_so_often_and_no_more)
     ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "unfit", &error), BATON_OK);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(nothing_is_restarted_in_place_while_another_server_may_serve_unseen)
+TEST(nothing_is_restarted_in_place_while_another_server_may_serve_unseen)
 {
     struct group_event remedy = {.kind = GROUP_EV_REMEDY, .u.remedy.why = "smtp failed"};
     struct baton_error error;
@@ -1950,9 +1859,8 @@ START_TEST(nothing_is_restarted_in_place_while_another_server_may_serve_unseen)
     s.two_served = 0; /* that was done by hand */
     story_end(&s);
 }
-END_TEST
 
-START_TEST(each_step_is_recorded_with_the_row_that_ordered_it)
+TEST(each_step_is_recorded_with_the_row_that_ordered_it)
 {
     struct group_event remedy = {.kind = GROUP_EV_REMEDY, .u.remedy.why = "smtp failed"};
 
@@ -1966,7 +1874,6 @@ START_TEST(each_step_is_recorded_with_the_row_that_ordered_it)
     ck_assert_str_eq(s.rows, " 42 46 46 46 80 80 80 80");
     story_end(&s);
 }
-END_TEST
 
 /* ---- probes ---- */
 
@@ -1979,7 +1886,7 @@ static void observe(enum group_outcome outcome)
     story_feed(&s, &ev, NULL);
 }
 
-START_TEST(what_had_failed_before_a_restore_says_nothing_after_it)
+TEST(what_had_failed_before_a_restore_says_nothing_after_it)
 {
     const struct group_node *n;
     int i;
@@ -1999,9 +1906,8 @@ START_TEST(what_had_failed_before_a_restore_says_nothing_after_it)
     ck_assert_int_eq(n->fit, GROUP_UNSURE);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(rise_and_fall_count_runs_and_unknown_is_not_failed)
+TEST(rise_and_fall_count_runs_and_unknown_is_not_failed)
 {
     const struct group_health *smtp;
 
@@ -2027,9 +1933,8 @@ START_TEST(rise_and_fall_count_runs_and_unknown_is_not_failed)
     ck_assert_int_eq(smtp->status, GROUP_UNKNOWN);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(an_answer_that_was_waited_for_with_patience_fails_at_once)
+TEST(an_answer_that_was_waited_for_with_patience_fails_at_once)
 {
     struct group_event ev = {.kind = GROUP_EV_OBSERVED};
 
@@ -2047,9 +1952,8 @@ START_TEST(an_answer_that_was_waited_for_with_patience_fails_at_once)
     ck_assert_int_eq(s.group->node[0].health[0].status, GROUP_FAIL);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_heartbeat_that_was_never_heard_is_not_known)
+TEST(a_heartbeat_that_was_never_heard_is_not_known)
 {
     const struct group_health *alive;
     int i;
@@ -2070,7 +1974,6 @@ START_TEST(a_heartbeat_that_was_never_heard_is_not_known)
     ck_assert_int_eq(alive->status, GROUP_FAIL);
     story_end(&s);
 }
-END_TEST
 
 static void observe_other(enum group_outcome outcome)
 {
@@ -2082,7 +1985,7 @@ static void observe_other(enum group_outcome outcome)
     story_feed(&s, &ev, NULL);
 }
 
-START_TEST(a_missed_heartbeat_says_nothing_of_a_node_that_answers)
+TEST(a_missed_heartbeat_says_nothing_of_a_node_that_answers)
 {
     const struct group_health *alive;
     int i;
@@ -2109,9 +2012,8 @@ START_TEST(a_missed_heartbeat_says_nothing_of_a_node_that_answers)
     ck_assert_int_eq(alive->status, GROUP_UNKNOWN);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(what_was_seen_before_this_process_stood_still_does_not_count)
+TEST(what_was_seen_before_this_process_stood_still_does_not_count)
 {
     struct group_event awoke = {.kind = GROUP_EV_AWOKE};
     const struct group_node *server01;
@@ -2138,9 +2040,8 @@ START_TEST(what_was_seen_before_this_process_stood_still_does_not_count)
     ck_assert_int_eq(server01->state, FSM_ACTIVE);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_holder_whose_probe_is_about_to_fail_is_left_to_the_policy)
+TEST(a_holder_whose_probe_is_about_to_fail_is_left_to_the_policy)
 {
     story_normal(&s, 2);
     observe(GROUP_OK);
@@ -2167,9 +2068,8 @@ START_TEST(a_holder_whose_probe_is_about_to_fail_is_left_to_the_policy)
     ck_traced("[remedy] restore begins on server01: the holder does not serve");
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_holder_is_not_left_to_the_policy_for_ever)
+TEST(a_holder_is_not_left_to_the_policy_for_ever)
 {
     story_normal(&s, 2);
     observe(GROUP_OK);
@@ -2183,9 +2083,8 @@ START_TEST(a_holder_is_not_left_to_the_policy_for_ever)
     ck_assert(s.node[0].serving);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_probe_of_the_holder_rests_on_the_others_and_begins_anew)
+TEST(a_probe_of_the_holder_rests_on_the_others_and_begins_anew)
 {
     struct baton_error error;
 
@@ -2199,20 +2098,18 @@ START_TEST(a_probe_of_the_holder_rests_on_the_others_and_begins_anew)
     ck_assert_int_eq(s.group->node[0].health[1].status, GROUP_UNKNOWN);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_probe_of_the_holder_still_rests_on_a_standby_that_was_confirmed_out)
+TEST(a_probe_of_the_holder_still_rests_on_a_standby_that_was_confirmed_out)
 {
     story_normal(&s, 2);
     ck_assert_int_eq(story_order(&s, GROUP_CMD_CONFIRM_OUT, 1, false, "it is off", NULL), BATON_OK);
     ck_assert(s.group->node[1].health[1].resting);
     story_end(&s);
 }
-END_TEST
 
 /* ---- journal, restarts, invariants ---- */
 
-START_TEST(a_full_disk_under_the_journal_moves_nothing_and_is_over_when_there_is_room)
+TEST(a_full_disk_under_the_journal_moves_nothing_and_is_over_when_there_is_room)
 {
     struct baton_error error;
 
@@ -2233,9 +2130,8 @@ START_TEST(a_full_disk_under_the_journal_moves_nothing_and_is_over_when_there_is
     ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "unfit", &error), BATON_OK);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_disk_that_fills_as_a_failover_begins_cancels_it_untouched)
+TEST(a_disk_that_fills_as_a_failover_begins_cancels_it_untouched)
 {
     struct baton_error error;
 
@@ -2248,7 +2144,6 @@ START_TEST(a_disk_that_fills_as_a_failover_begins_cancels_it_untouched)
     ck_assert_int_eq(s.group->node[1].state, FSM_STANDBY);
     story_end(&s);
 }
-END_TEST
 
 /* Policy of these stories: promote server02 while server01 is unfit, or nobody holds. */
 static void insist(int rounds)
@@ -2263,7 +2158,7 @@ static void insist(int rounds)
     }
 }
 
-START_TEST(a_daemon_killed_at_any_record_of_a_failover_ends_with_one_node_serving)
+TEST(a_daemon_killed_at_any_record_of_a_failover_ends_with_one_node_serving)
 {
     int64_t kill_at;
     bool killed = true;
@@ -2293,7 +2188,6 @@ START_TEST(a_daemon_killed_at_any_record_of_a_failover_ends_with_one_node_servin
     }
     ck_assert_int_gt(kill_at, 15);
 }
-END_TEST
 
 /* Whoever is fit takes over from nobody, and never do two serve. */
 static void ck_one_takes_over(int64_t ms)
@@ -2313,7 +2207,7 @@ static void ck_one_takes_over(int64_t ms)
 }
 
 /* The start was sent, its end was never seen: it may come to it when another node serves. */
-START_TEST(a_start_that_was_lost_sight_of_is_waited_for_before_another_node_starts)
+TEST(a_start_that_was_lost_sight_of_is_waited_for_before_another_node_starts)
 {
     story_normal(&s, 2);
     s.node[1].start_lost_ms = 7000;
@@ -2326,9 +2220,8 @@ START_TEST(a_start_that_was_lost_sight_of_is_waited_for_before_another_node_star
     ck_one_takes_over(30000);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_start_that_a_killed_daemon_left_behind_is_waited_for_too)
+TEST(a_start_that_a_killed_daemon_left_behind_is_waited_for_too)
 {
     story_normal(&s, 2);
     holder_fails("smtp failed 3/3");
@@ -2344,11 +2237,10 @@ START_TEST(a_start_that_a_killed_daemon_left_behind_is_waited_for_too)
     ck_one_takes_over(30000);
     story_end(&s);
 }
-END_TEST
 
 /* The daemon was killed in a remedy on the standby: nothing runs there yet, and that proves
  * nothing. */
-START_TEST(a_standby_on_which_a_start_may_go_on_is_not_confirmed_out_by_a_look)
+TEST(a_standby_on_which_a_start_may_go_on_is_not_confirmed_out_by_a_look)
 {
     story_normal(&s, 2);
     s.memory.start_wall_ms[1] = s.now_ms;
@@ -2361,9 +2253,8 @@ START_TEST(a_standby_on_which_a_start_may_go_on_is_not_confirmed_out_by_a_look)
     ck_assert(s.group->node[1].confirmed_out);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(after_a_start_without_a_good_end_the_next_stop_is_not_left_out)
+TEST(after_a_start_without_a_good_end_the_next_stop_is_not_left_out)
 {
     story_normal(&s, 2);
     ck_assert(!s.group->node[0].must_stop && !s.group->node[1].must_stop);
@@ -2382,9 +2273,8 @@ START_TEST(after_a_start_without_a_good_end_the_next_stop_is_not_left_out)
     ck_assert(!s.group->node[1].must_stop);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(an_interrupted_failover_goes_on_after_its_grant)
+TEST(an_interrupted_failover_goes_on_after_its_grant)
 {
     story_normal(&s, 2);
     s.steps_in_trace = true;
@@ -2405,9 +2295,8 @@ START_TEST(an_interrupted_failover_goes_on_after_its_grant)
     ck_assert_int_eq(s.group->epoch, 2);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(an_interrupted_failback_goes_on_after_its_grant)
+TEST(an_interrupted_failback_goes_on_after_its_grant)
 {
     on_server02();
     story_propose(&s, 0, FSM_RECLAIM, "server01 is well again", NULL);
@@ -2422,9 +2311,8 @@ START_TEST(an_interrupted_failback_goes_on_after_its_grant)
     ck_assert_int_eq(s.group->epoch, 3);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_hold_of_the_start_ends_when_all_are_seen_stopped)
+TEST(a_hold_of_the_start_ends_when_all_are_seen_stopped)
 {
     story_begin(&s, 2);
     s.node[1].up = false;
@@ -2437,9 +2325,8 @@ START_TEST(a_hold_of_the_start_ends_when_all_are_seen_stopped)
     ck_assert_int_eq(s.group->holder, 0);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(two_that_served_are_stopped_by_hand_one_after_the_other_and_the_last_is_started_again)
+TEST(two_that_served_are_stopped_by_hand_one_after_the_other_and_the_last_is_started_again)
 {
     story_begin(&s, 2);
     s.node[0].serving = s.node[1].serving = true;
@@ -2453,9 +2340,8 @@ START_TEST(two_that_served_are_stopped_by_hand_one_after_the_other_and_the_last_
     s.two_served = 0;
     story_end(&s);
 }
-END_TEST
 
-START_TEST(the_second_fence_is_tried_where_the_first_fails)
+TEST(the_second_fence_is_tried_where_the_first_fails)
 {
     story_begin(&s, 2);
     s.rules.fence_unconfirmed = true;
@@ -2474,9 +2360,8 @@ START_TEST(the_second_fence_is_tried_where_the_first_fails)
     ck_assert_int_eq(s.group->hold, GROUP_HOLD_UNCONFIRMED);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_third_node_that_was_started_by_hand_meanwhile_stops_the_grant)
+TEST(a_third_node_that_was_started_by_hand_meanwhile_stops_the_grant)
 {
     story_normal(&s, 3);
     s.step_ms = 400;
@@ -2489,9 +2374,8 @@ START_TEST(a_third_node_that_was_started_by_hand_meanwhile_stops_the_grant)
     s.two_served = 0; /* that was by hand */
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_broken_invariant_freezes_the_group_and_moves_nothing)
+TEST(a_broken_invariant_freezes_the_group_and_moves_nothing)
 {
     struct baton_error error;
 
@@ -2506,9 +2390,8 @@ START_TEST(a_broken_invariant_freezes_the_group_and_moves_nothing)
     ck_assert(s.node[0].serving && !s.node[1].serving);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_frozen_group_stays_frozen_when_the_journal_fails_and_recovers)
+TEST(a_frozen_group_stays_frozen_when_the_journal_fails_and_recovers)
 {
     struct group_event failed = {.kind = GROUP_EV_UNRECORDED};
     struct group_event written = {.kind = GROUP_EV_RECORDED};
@@ -2524,9 +2407,8 @@ START_TEST(a_frozen_group_stays_frozen_when_the_journal_fails_and_recovers)
     ck_assert_int_eq(s.group->hold, GROUP_HOLD_FROZEN);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_grant_whose_record_waits_for_the_disk_is_given_once_and_goes_on)
+TEST(a_grant_whose_record_waits_for_the_disk_is_given_once_and_goes_on)
 {
     story_begin(&s, 2);
     s.journal_full = true;
@@ -2540,14 +2422,13 @@ START_TEST(a_grant_whose_record_waits_for_the_disk_is_given_once_and_goes_on)
     ck_assert(s.node[0].serving);
     story_end(&s);
 }
-END_TEST
 
 static bool only_one_serves(void)
 {
     return s.made_two == 0 && s.node[0].serving != s.node[1].serving;
 }
 
-START_TEST(a_node_started_by_hand_while_the_grant_is_written_is_not_joined)
+TEST(a_node_started_by_hand_while_the_grant_is_written_is_not_joined)
 {
     story_normal(&s, 2);
     holder_fails("smtp failed 3/3");
@@ -2564,9 +2445,8 @@ START_TEST(a_node_started_by_hand_while_the_grant_is_written_is_not_joined)
     ck_assert_int_ne(s.group->hold, GROUP_HOLD_FROZEN);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(an_interrupted_handover_does_not_join_one_that_was_started_meanwhile)
+TEST(an_interrupted_handover_does_not_join_one_that_was_started_meanwhile)
 {
     story_normal(&s, 2);
     holder_fails("smtp failed 3/3");
@@ -2582,9 +2462,8 @@ START_TEST(an_interrupted_handover_does_not_join_one_that_was_started_meanwhile)
     ck_assert_int_eq(s.group->epoch, 3);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_stray_that_is_adopted_takes_the_next_epoch)
+TEST(a_stray_that_is_adopted_takes_the_next_epoch)
 {
     struct baton_error error;
 
@@ -2603,9 +2482,8 @@ START_TEST(a_stray_that_is_adopted_takes_the_next_epoch)
     ck_assert_int_eq(s.memory.holder, 0);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(more_moves_than_the_limit_do_not_freeze_what_an_operator_wants)
+TEST(more_moves_than_the_limit_do_not_freeze_what_an_operator_wants)
 {
     struct baton_error error;
     int i;
@@ -2620,9 +2498,8 @@ START_TEST(more_moves_than_the_limit_do_not_freeze_what_an_operator_wants)
     ck_assert_int_eq(s.group->holder, 1);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(what_an_operator_moves_counts_for_no_limit_after_a_restart_either)
+TEST(what_an_operator_moves_counts_for_no_limit_after_a_restart_either)
 {
     struct baton_error error;
     int i;
@@ -2642,9 +2519,8 @@ START_TEST(what_an_operator_moves_counts_for_no_limit_after_a_restart_either)
     ck_assert_int_eq(s.group->n_moves, 0);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(moves_that_an_operator_set_aside_are_so_after_a_restart)
+TEST(moves_that_an_operator_set_aside_are_so_after_a_restart)
 {
     struct baton_error error;
 
@@ -2662,9 +2538,8 @@ START_TEST(moves_that_an_operator_set_aside_are_so_after_a_restart)
     ck_assert_int_eq(s.group->n_moves, 0);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_resume_during_start_up_keeps_the_record)
+TEST(a_resume_during_start_up_keeps_the_record)
 {
     struct baton_error error;
 
@@ -2682,9 +2557,8 @@ START_TEST(a_resume_during_start_up_keeps_the_record)
     ck_assert_int_eq(s.group->epoch, 3);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_handover_that_is_set_aside_by_a_resume_is_over_for_the_next_restart_too)
+TEST(a_handover_that_is_set_aside_by_a_resume_is_over_for_the_next_restart_too)
 {
     struct baton_error error;
 
@@ -2703,9 +2577,8 @@ START_TEST(a_handover_that_is_set_aside_by_a_resume_is_over_for_the_next_restart
     ck_assert_int_eq(s.memory.open.kind, GROUP_PLAN_NONE);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_grant_with_a_node_that_is_not_out_is_caught)
+TEST(a_grant_with_a_node_that_is_not_out_is_caught)
 {
     struct baton_error error;
 
@@ -2718,7 +2591,6 @@ START_TEST(a_grant_with_a_node_that_is_not_out_is_caught)
     ck_assert(!s.node[1].serving);
     story_end(&s);
 }
-END_TEST
 
 static int count_traced(const char *part)
 {
@@ -2732,7 +2604,7 @@ static int count_traced(const char *part)
     return count;
 }
 
-START_TEST(a_hold_is_told_once_though_its_reason_comes_in_other_words)
+TEST(a_hold_is_told_once_though_its_reason_comes_in_other_words)
 {
     static const char *const lines[] = {"mail.lua:7: no such host", "mail.lua:9: no field"};
     static const char *const looks[] = {"ssh: no route to host", "ssh: connection timed out"};
@@ -2762,9 +2634,8 @@ START_TEST(a_hold_is_told_once_though_its_reason_comes_in_other_words)
     ck_assert_int_eq(count_traced("[hold]"), 1);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(what_an_operator_can_do_about_a_hold_is_never_cut_off)
+TEST(what_an_operator_can_do_about_a_hold_is_never_cut_off)
 {
     static const char way[] = "Then: baton confirm-out mail server02 --reason \"how I know\"";
     struct group_event ev = {.kind = GROUP_EV_LOOKED};
@@ -2785,9 +2656,8 @@ START_TEST(what_an_operator_can_do_about_a_hold_is_never_cut_off)
     ck_assert_msg(end != NULL && strcmp(end, way) == 0, "%s", s.group->hold_why);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_broken_policy_holds_the_group_until_other_rules_come)
+TEST(a_broken_policy_holds_the_group_until_other_rules_come)
 {
     struct group_event ev = {.kind = GROUP_EV_POLICY_BROKEN};
     struct baton_error error;
@@ -2807,9 +2677,8 @@ START_TEST(a_broken_policy_holds_the_group_until_other_rules_come)
     ck_assert_int_eq(s.group->holder, 1);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_setup_that_cannot_work_is_refused)
+TEST(a_setup_that_cannot_work_is_refused)
 {
     struct site site = story_site(2);
     struct group_setup setup = {.site = &site};
@@ -2840,167 +2709,4 @@ START_TEST(a_setup_that_cannot_work_is_refused)
     rules = s.rules;
     site.n_nodes = 0;
     ck_assert_int_eq(group_new(&setup, &g, &error), BATON_INVALID);
-}
-END_TEST
-
-static TCase *tests(Suite *suite, const char *name)
-{
-    TCase *tc = tcase_create(name);
-
-    tcase_set_timeout(tc, 300);
-    suite_add_tcase(suite, tc);
-    return tc;
-}
-
-int main(void)
-{
-    Suite *suite = suite_create("group");
-    SRunner *runner = srunner_create(suite);
-    TCase *tc = tests(suite, "start-up");
-    int failed;
-
-    tcase_add_test(tc, the_one_that_serves_is_adopted_and_nothing_is_touched);
-    tcase_add_test(tc, a_recorded_holder_that_serves_keeps_its_epoch);
-    tcase_add_test(tc, none_serves_then_the_preferred_fit_node_is_started_when_all_have_answered);
-    tcase_add_test(tc, none_serves_and_the_preferred_is_unfit_then_the_next_is_started);
-    tcase_add_test(tc, none_serves_and_the_preferred_is_not_judged_yet_then_it_is_waited_for);
-    tcase_add_test(tc, with_a_short_settling_time_who_was_not_looked_at_yet_is_not_fenced);
-    tcase_add_test(tc, what_was_seen_before_a_sleep_starts_nobody);
-    tcase_add_test(tc, an_answer_from_before_a_sleep_is_no_answer);
-    tcase_add_test(tc, two_serve_and_the_record_names_one_then_the_other_is_stopped);
-    tcase_add_test(tc, two_serve_and_no_record_then_hold_until_one_is_stopped_by_hand);
-    tcase_add_test(tc, two_serve_and_no_record_then_one_that_is_lost_from_sight_still_counts);
-    tcase_add_test(tc, one_serves_and_no_record_then_one_that_was_never_seen_may_serve_too);
-    tcase_add_test(tc, one_serves_but_the_recorded_holder_cannot_be_seen_then_hold);
-    tcase_add_test(tc, who_was_seen_serving_is_not_out_by_the_record);
-    tcase_add_test(tc, an_interrupted_start_does_not_go_on_beside_who_was_seen_serving);
-    tcase_add_test(tc, two_serve_and_one_answers_after_the_settling_time_then_hold);
-    tcase_add_test(tc, who_has_not_answered_in_the_settling_time_is_named);
-    tcase_add_test(tc, nobody_is_started_while_a_node_cannot_be_seen_and_nothing_is_recorded);
-    tcase_add_test(tc, a_recorded_holder_that_cannot_be_seen_keeps_the_baton);
-    tc = tests(suite, "failover");
-    tcase_add_test(tc, a_failover_stops_confirms_grants_starts_verifies_in_this_order);
-    tcase_add_test(tc, a_dead_holder_is_never_assumed_dead);
-    tcase_add_test(tc, a_dead_holder_is_fenced_where_the_policy_says_so);
-    tcase_add_test(tc, an_unfit_server_is_better_than_none);
-    tcase_add_test(tc, a_server_in_maintenance_is_no_target);
-    tcase_add_test(tc, maintenance_of_the_holder_begins_when_another_server_serves);
-    tcase_add_test(tc, a_restart_in_the_move_does_not_forget_the_maintenance);
-    tcase_add_test(tc, a_maintenance_that_has_not_begun_can_be_ended);
-    tcase_add_test(tc, maintenance_does_not_begin_where_no_other_server_takes_over);
-    tcase_add_test(tc, a_holder_that_is_silent_is_fenced_before_it_is_asked);
-    tcase_add_test(tc, a_silent_holder_that_answers_again_is_not_fenced);
-    tcase_add_test(tc, a_holder_that_answers_pings_only_is_fenced);
-    tcase_add_test(tc, a_fence_that_fails_confirms_nothing);
-    tcase_add_test(tc, a_fence_that_says_no_counts_where_a_look_after_it_agrees);
-    tcase_add_test(tc, a_holder_that_will_not_stop_is_fenced_not_trusted);
-    tcase_add_test(tc, the_operator_vouches_for_a_node_that_is_switched_off);
-    tcase_add_test(tc, a_node_that_is_seen_serving_cannot_be_vouched_out);
-    tcase_add_test(tc, nor_one_that_answers_its_clients_while_nobody_can_log_in);
-    tcase_add_test(tc, the_hold_ends_when_the_holder_can_be_seen_again);
-    tcase_add_test(tc, a_holder_that_answers_and_did_not_stop_is_asked_again_after_a_minute);
-    tcase_add_test(tc, a_holder_that_comes_back_serving_is_asked_afresh);
-    tcase_add_test(tc, a_start_that_fails_is_undone_and_another_server_is_started);
-    tcase_add_test(tc, a_start_that_fails_where_no_other_server_can_serve_is_not_undone);
-    tcase_add_test(tc, where_no_server_is_fit_the_others_are_tried_too);
-    tcase_add_test(tc, a_node_whose_start_failed_rests_and_is_tried_again_by_itself);
-    tcase_add_test(tc, a_target_that_cannot_be_asked_is_not_asked_to_start_again);
-    tcase_add_test(tc, an_undo_that_cannot_be_confirmed_keeps_the_baton);
-    tcase_add_test(tc, a_step_that_never_ends_is_ended_by_its_deadline);
-    tcase_add_test(tc, a_late_end_of_a_step_is_dropped);
-    tcase_add_test(tc, a_healthy_holder_is_not_failed_over_from);
-    tcase_add_test(tc, an_unfit_or_unknown_node_is_not_promoted);
-    tcase_add_test(tc, who_serves_is_kept_the_longer_the_more_often_it_was_moved);
-    tcase_add_test(tc, who_does_not_serve_is_left_at_once_however_often_it_was_moved);
-    tcase_add_test(tc, where_the_next_server_does_no_better_it_is_moved_more_and_more_seldom);
-    tcase_add_test(tc, an_operator_lets_a_policy_move_it_again_at_once);
-    tc = tests(suite, "failback and moves");
-    tcase_add_test(tc, a_failback_asks_the_hooks_and_moves_in_order);
-    tcase_add_test(tc, a_hook_vetoes_a_failback_before_anything_is_touched);
-    tcase_add_test(tc, a_failback_whose_holder_will_not_stop_is_cancelled_and_the_holder_serves_on);
-    tcase_add_test(tc, a_holder_that_a_cancelled_failback_stopped_is_started_again);
-    tcase_add_test(tc, nothing_is_stopped_for_a_failback_while_a_third_server_may_serve_unseen);
-    tcase_add_test(tc, a_less_preferred_node_takes_nothing_back);
-    tcase_add_test(tc, an_operator_moves_a_healthy_service_and_back);
-    tcase_add_test(tc, an_operator_forces_a_move_to_an_unfit_node_only_with_a_reason);
-    tcase_add_test(tc, an_operator_forces_a_move_to_a_node_that_is_not_judged_yet);
-    tcase_add_test(tc, what_was_chosen_by_force_stays_until_more_fails_there);
-    tcase_add_test(tc, probes_that_fail_while_a_service_is_started_say_nothing_of_it);
-    tcase_add_test(tc, what_had_failed_on_a_standby_says_nothing_once_it_was_started);
-    tcase_add_test(tc, what_fails_for_every_node_while_a_service_is_started_is_news);
-    tcase_add_test(tc, what_had_failed_where_an_operator_moves_by_force_is_not_forgotten);
-    tcase_add_test(tc, what_was_chosen_by_force_stays_after_a_restart);
-    tcase_add_test(tc, what_was_chosen_by_force_stays_after_a_reload);
-    tcase_add_test(tc, what_was_chosen_by_force_stays_after_a_pause);
-    tcase_add_test(tc, what_was_chosen_by_force_is_like_any_other_once_it_is_fit);
-    tcase_add_test(tc, a_node_that_can_not_be_reached_takes_nothing_not_even_by_force);
-    tc = tests(suite, "pause");
-    tcase_add_loop_test(tc, a_reason_that_is_cut_ends_with_a_whole_letter, 0, 2);
-    tcase_add_test(tc, a_paused_group_observes_and_makes_no_move);
-    tcase_add_test(tc, after_a_pause_the_group_is_looked_at_afresh);
-    tcase_add_test(
-        tc, after_a_pause_who_was_seen_serving_last_is_the_holder_though_it_is_out_of_sight);
-    tcase_add_test(tc, after_a_pause_nobody_is_started_beside_one_that_cannot_be_seen);
-    tcase_add_test(tc, after_a_pause_with_neither_in_sight_it_stays_where_it_was_moved_to);
-    tcase_add_loop_test(
-        tc, after_a_pause_who_was_fenced_or_confirmed_out_before_did_not_serve_last, 0, 2);
-    tcase_add_test(tc, a_move_that_is_cancelled_in_a_pause_gives_the_service_back);
-    tcase_add_test(tc, a_pause_survives_a_restart);
-    tc = tests(suite, "watch");
-    tcase_add_test(tc, a_rogue_is_stopped_at_once_whatever_the_policy_says);
-    tcase_add_test(tc, a_rogue_that_comes_back_is_stopped_at_once_again);
-    tcase_add_test(tc, in_a_pause_a_rogue_is_stopped_only_where_the_holder_serves_too);
-    tcase_add_test(tc, a_rogue_that_cannot_be_stopped_is_an_alert_and_a_hold);
-    tcase_add_test(tc, a_holder_that_does_not_serve_is_started_again_where_it_is);
-    tcase_add_test(tc, a_holder_that_was_restored_is_fit_at_once_and_not_failed_over_from);
-    tcase_add_test(tc, where_a_restore_fails_the_next_server_is_started);
-    tcase_add_test(tc, while_nobody_can_start_it_all_are_tried_again_and_again);
-    tcase_add_test(tc, a_remedy_is_tried_so_often_and_no_more);
-    tcase_add_test(tc, nothing_is_restarted_in_place_while_another_server_may_serve_unseen);
-    tcase_add_test(tc, each_step_is_recorded_with_the_row_that_ordered_it);
-    tcase_add_test(tc, what_had_failed_before_a_restore_says_nothing_after_it);
-    tcase_add_test(tc, rise_and_fall_count_runs_and_unknown_is_not_failed);
-    tcase_add_test(tc, an_answer_that_was_waited_for_with_patience_fails_at_once);
-    tcase_add_test(tc, a_heartbeat_that_was_never_heard_is_not_known);
-    tcase_add_test(tc, a_missed_heartbeat_says_nothing_of_a_node_that_answers);
-    tcase_add_test(tc, what_was_seen_before_this_process_stood_still_does_not_count);
-    tcase_add_test(tc, a_holder_whose_probe_is_about_to_fail_is_left_to_the_policy);
-    tcase_add_test(tc, a_holder_is_not_left_to_the_policy_for_ever);
-    tcase_add_test(tc, a_probe_of_the_holder_rests_on_the_others_and_begins_anew);
-    tcase_add_test(tc, a_probe_of_the_holder_still_rests_on_a_standby_that_was_confirmed_out);
-    tc = tests(suite, "journal and invariants");
-    tcase_add_test(tc, a_full_disk_under_the_journal_moves_nothing_and_is_over_when_there_is_room);
-    tcase_add_test(tc, a_disk_that_fills_as_a_failover_begins_cancels_it_untouched);
-    tcase_add_test(tc, a_daemon_killed_at_any_record_of_a_failover_ends_with_one_node_serving);
-    tcase_add_test(tc, a_start_that_was_lost_sight_of_is_waited_for_before_another_node_starts);
-    tcase_add_test(tc, a_start_that_a_killed_daemon_left_behind_is_waited_for_too);
-    tcase_add_test(tc, a_standby_on_which_a_start_may_go_on_is_not_confirmed_out_by_a_look);
-    tcase_add_test(tc, after_a_start_without_a_good_end_the_next_stop_is_not_left_out);
-    tcase_add_test(tc, an_interrupted_failover_goes_on_after_its_grant);
-    tcase_add_test(tc, an_interrupted_failback_goes_on_after_its_grant);
-    tcase_add_test(tc, a_hold_of_the_start_ends_when_all_are_seen_stopped);
-    tcase_add_test(
-        tc, two_that_served_are_stopped_by_hand_one_after_the_other_and_the_last_is_started_again);
-    tcase_add_test(tc, the_second_fence_is_tried_where_the_first_fails);
-    tcase_add_test(tc, a_third_node_that_was_started_by_hand_meanwhile_stops_the_grant);
-    tcase_add_test(tc, a_broken_invariant_freezes_the_group_and_moves_nothing);
-    tcase_add_test(tc, a_frozen_group_stays_frozen_when_the_journal_fails_and_recovers);
-    tcase_add_test(tc, a_grant_whose_record_waits_for_the_disk_is_given_once_and_goes_on);
-    tcase_add_test(tc, a_node_started_by_hand_while_the_grant_is_written_is_not_joined);
-    tcase_add_test(tc, an_interrupted_handover_does_not_join_one_that_was_started_meanwhile);
-    tcase_add_test(tc, a_stray_that_is_adopted_takes_the_next_epoch);
-    tcase_add_test(tc, more_moves_than_the_limit_do_not_freeze_what_an_operator_wants);
-    tcase_add_test(tc, what_an_operator_moves_counts_for_no_limit_after_a_restart_either);
-    tcase_add_test(tc, moves_that_an_operator_set_aside_are_so_after_a_restart);
-    tcase_add_test(tc, a_resume_during_start_up_keeps_the_record);
-    tcase_add_test(tc, a_handover_that_is_set_aside_by_a_resume_is_over_for_the_next_restart_too);
-    tcase_add_test(tc, a_grant_with_a_node_that_is_not_out_is_caught);
-    tcase_add_test(tc, a_hold_is_told_once_though_its_reason_comes_in_other_words);
-    tcase_add_test(tc, what_an_operator_can_do_about_a_hold_is_never_cut_off);
-    tcase_add_test(tc, a_broken_policy_holds_the_group_until_other_rules_come);
-    tcase_add_test(tc, a_setup_that_cannot_work_is_refused);
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,7 +1,7 @@
 /* Stories of alarms from outside: what stands, what they want, and what they never do. */
 #include "group_story.h"
+#include "unit.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -54,7 +54,7 @@ static void move_to(int node)
     ck_assert_int_eq(s.group->holder, node);
 }
 
-START_TEST(an_alarm_moves_nothing_by_itself)
+TEST(an_alarm_moves_nothing_by_itself)
 {
     struct baton_error error;
 
@@ -69,9 +69,8 @@ START_TEST(an_alarm_moves_nothing_by_itself)
             "service\n");
     story_end(&s);
 }
-END_TEST
 
-START_TEST(where_the_policy_says_so_it_may_take_the_baton_from_a_healthy_holder)
+TEST(where_the_policy_says_so_it_may_take_the_baton_from_a_healthy_holder)
 {
     begin();
     ck_assert_int_eq(group_may(s.group, 1, FSM_PROMOTE, NULL), BATON_REFUSED);
@@ -84,9 +83,8 @@ START_TEST(where_the_policy_says_so_it_may_take_the_baton_from_a_healthy_holder)
     ck_assert(!group_wanted(s.group, 0, FSM_PROMOTE));
     story_end(&s);
 }
-END_TEST
 
-START_TEST(what_is_said_again_after_the_move_moves_nothing)
+TEST(what_is_said_again_after_the_move_moves_nothing)
 {
     begin();
     is_down(0);
@@ -105,9 +103,8 @@ START_TEST(what_is_said_again_after_the_move_moves_nothing)
     ck_assert(!group_wanted(s.group, 0, FSM_PROMOTE)); /* server01 is said to be down too */
     story_end(&s);
 }
-END_TEST
 
-START_TEST(without_a_name_it_speaks_of_the_holder_and_counts_once)
+TEST(without_a_name_it_speaks_of_the_holder_and_counts_once)
 {
     begin();
     is_down(GROUP_NOBODY);
@@ -127,9 +124,8 @@ START_TEST(without_a_name_it_speaks_of_the_holder_and_counts_once)
     ck_assert_int_eq(answer.about, 1);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_pause_a_hold_and_too_many_moves_stand_against_it)
+TEST(a_pause_a_hold_and_too_many_moves_stand_against_it)
 {
     begin();
     ck_assert_int_eq(
@@ -151,9 +147,8 @@ START_TEST(a_pause_a_hold_and_too_many_moves_stand_against_it)
     s.group->hold = GROUP_HOLD_NONE;
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_server_is_well_when_all_its_alarms_are_over)
+TEST(a_server_is_well_when_all_its_alarms_are_over)
 {
     struct baton_error error;
 
@@ -177,9 +172,8 @@ START_TEST(a_server_is_well_when_all_its_alarms_are_over)
     ck_answer(GROUP_ALERT_NOTHING, "server01 holds the baton, and none is preferred");
     story_end(&s);
 }
-END_TEST
 
-START_TEST(an_all_clear_ends_what_the_alarm_wanted)
+TEST(an_all_clear_ends_what_the_alarm_wanted)
 {
     begin();
     is_down(0);
@@ -195,9 +189,8 @@ START_TEST(an_all_clear_ends_what_the_alarm_wanted)
         "[alert] the alarm led to no failover within 15 min: server01 is down, says prometheus\n");
     story_end(&s);
 }
-END_TEST
 
-START_TEST(an_alarm_that_is_not_heard_for_a_day_is_over)
+TEST(an_alarm_that_is_not_heard_for_a_day_is_over)
 {
     begin();
     is_down(0);
@@ -209,9 +202,8 @@ START_TEST(an_alarm_that_is_not_heard_for_a_day_is_over)
     ck_assert(answer.changed);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(what_stood_before_a_restart_stands_after_it)
+TEST(what_stood_before_a_restart_stands_after_it)
 {
     begin();
     story_pass(&s, 400000); /* the last move is long ago */
@@ -227,9 +219,8 @@ START_TEST(what_stood_before_a_restart_stands_after_it)
     ck_assert_ptr_null(group_alert_of(s.group, 0));
     story_end(&s);
 }
-END_TEST
 
-START_TEST(what_is_under_way_already_or_can_not_be_wants_nothing)
+TEST(what_is_under_way_already_or_can_not_be_wants_nothing)
 {
     begin();
     story_verdict(&s, 0, GROUP_NO, "smtp failed 3/3");
@@ -248,9 +239,8 @@ START_TEST(what_is_under_way_already_or_can_not_be_wants_nothing)
     ck_answer(GROUP_ALERT_NOTHING, "nobody holds the baton: there is nothing to move back");
     story_end(&s);
 }
-END_TEST
 
-START_TEST(an_all_clear_from_before_the_last_move_wants_nothing)
+TEST(an_all_clear_from_before_the_last_move_wants_nothing)
 {
     begin();
     is_down(0);
@@ -259,9 +249,8 @@ START_TEST(an_all_clear_from_before_the_last_move_wants_nothing)
     ck_answer(GROUP_ALERT_NOTHING, "it is about the time before the last move, to server02");
     story_end(&s);
 }
-END_TEST
 
-START_TEST(of_many_alarms_none_is_forgotten)
+TEST(of_many_alarms_none_is_forgotten)
 {
     char name[16];
     int i;
@@ -286,10 +275,9 @@ START_TEST(of_many_alarms_none_is_forgotten)
     ck_answer(GROUP_ALERT_WANTED, "a failback is wanted");
     story_end(&s);
 }
-END_TEST
 
 /* More than can be told apart: a server is well again only when everything is. */
-START_TEST(there_is_no_end_of_alarms)
+TEST(there_is_no_end_of_alarms)
 {
     char name[16];
     int i;
@@ -309,32 +297,4 @@ START_TEST(there_is_no_end_of_alarms)
     say(false, GROUP_NOBODY, "", INT64_MIN);
     ck_assert_ptr_null(group_alert_of(s.group, 0));
     story_end(&s);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("group, alarms");
-    SRunner *runner = srunner_create(suite);
-    TCase *tc = tcase_create("stories");
-    int failed;
-
-    suite_add_tcase(suite, tc);
-    tcase_add_test(tc, an_alarm_moves_nothing_by_itself);
-    tcase_add_test(tc, where_the_policy_says_so_it_may_take_the_baton_from_a_healthy_holder);
-    tcase_add_test(tc, what_is_said_again_after_the_move_moves_nothing);
-    tcase_add_test(tc, without_a_name_it_speaks_of_the_holder_and_counts_once);
-    tcase_add_test(tc, a_pause_a_hold_and_too_many_moves_stand_against_it);
-    tcase_add_test(tc, a_server_is_well_when_all_its_alarms_are_over);
-    tcase_add_test(tc, an_all_clear_ends_what_the_alarm_wanted);
-    tcase_add_test(tc, an_alarm_that_is_not_heard_for_a_day_is_over);
-    tcase_add_test(tc, what_stood_before_a_restart_stands_after_it);
-    tcase_add_test(tc, what_is_under_way_already_or_can_not_be_wants_nothing);
-    tcase_add_test(tc, an_all_clear_from_before_the_last_move_wants_nothing);
-    tcase_add_test(tc, of_many_alarms_none_is_forgotten);
-    tcase_add_test(tc, there_is_no_end_of_alarms);
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -4,8 +4,8 @@
 #include "group/memory.h"
 #include "group_story.h"
 #include "story_site.h"
+#include "unit.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -69,7 +69,9 @@ static void breaks(int number, const char *text)
     }
 }
 
-START_TEST(nothing_wrong_is_found_where_nothing_is_wrong)
+FIXTURE(.set_up = setup, .tear_down = teardown)
+
+TEST(nothing_wrong_is_found_where_nothing_is_wrong)
 {
     wants_run(GROUP_STEP_STOP, 1);
     wants_record(GROUP_REC_GRANT, 0);
@@ -77,9 +79,8 @@ START_TEST(nothing_wrong_is_found_where_nothing_is_wrong)
     ck_assert_int_eq(s.group->hold, GROUP_HOLD_NONE);
     ck_assert_int_eq(fx.count, 2);
 }
-END_TEST
 
-START_TEST(a_holder_that_is_standby)
+TEST(a_holder_that_is_standby)
 {
     wants_run(GROUP_STEP_STOP, 1);
     wants_record(GROUP_REC_NOTE, 1);
@@ -87,45 +88,39 @@ START_TEST(a_holder_that_is_standby)
     breaks(1, "a node is Standby with the baton");
     ck_assert_int_eq(fx.effect[0].kind, GROUP_DO_RECORD); /* the evidence is kept */
 }
-END_TEST
 
-START_TEST(a_node_that_takes_over_by_itself)
+TEST(a_node_that_takes_over_by_itself)
 {
     s.group->node[1].state = FSM_FAILING_OVER;
     breaks(4, "a node takes over and no handover to it runs");
 }
-END_TEST
 
-START_TEST(a_second_handover)
+TEST(a_second_handover)
 {
     s.group->plan[1].kind = GROUP_PLAN_MOVE;
     breaks(4, "a second handover runs");
     s.group->plan[1].kind = GROUP_PLAN_NONE;
 }
-END_TEST
 
-START_TEST(an_epoch_that_goes_back)
+TEST(an_epoch_that_goes_back)
 {
     s.group->checked_epoch = 9;
     breaks(3, "the epoch went back");
 }
-END_TEST
 
-START_TEST(a_start_without_the_baton)
+TEST(a_start_without_the_baton)
 {
     wants_run(GROUP_STEP_START, 1);
     breaks(2, "a start step runs on a node without the current epoch");
 }
-END_TEST
 
-START_TEST(a_start_with_an_old_epoch)
+TEST(a_start_with_an_old_epoch)
 {
     wants_run(GROUP_STEP_START, 0)->u.run.ref.epoch = s.group->epoch - 1;
     breaks(2, "a start step runs on a node without the current epoch");
 }
-END_TEST
 
-START_TEST(a_step_before_its_record)
+TEST(a_step_before_its_record)
 {
     struct group_plan *plan = &s.group->plan[0];
 
@@ -136,16 +131,14 @@ START_TEST(a_step_before_its_record)
     breaks(5, "a step runs before its record is durable");
     plan->kind = GROUP_PLAN_NONE;
 }
-END_TEST
 
-START_TEST(a_grant_of_the_same_epoch)
+TEST(a_grant_of_the_same_epoch)
 {
     wants_record(GROUP_REC_GRANT, 0)->epoch = s.group->epoch;
     breaks(3, "a grant does not raise the epoch");
 }
-END_TEST
 
-START_TEST(a_grant_beside_a_node_that_is_not_out)
+TEST(a_grant_beside_a_node_that_is_not_out)
 {
     s.group->plan[0].kind = GROUP_PLAN_FAILOVER;
     s.group->node[0].confirmed_out = false;
@@ -153,28 +146,25 @@ START_TEST(a_grant_beside_a_node_that_is_not_out)
     breaks(1, "the baton is granted while another node is not out");
     s.group->plan[0].kind = GROUP_PLAN_NONE;
 }
-END_TEST
 
-START_TEST(a_move_of_a_paused_group)
+TEST(a_move_of_a_paused_group)
 {
     s.group->paused = true;
     wants_record(GROUP_REC_PLAN_BEGIN, 1)->plan_kind = GROUP_PLAN_FAILOVER;
     breaks(6, "a paused group moves");
 }
-END_TEST
 
-START_TEST(a_grant_in_shadow)
+TEST(a_grant_in_shadow)
 {
     s.group->shadow = true;
     wants_record(GROUP_REC_GRANT, 1)->plan_id = 3;
     breaks(2, "a group in shadow grants the baton");
     s.group->shadow = false;
 }
-END_TEST
 
 /* ---- at the edges ---- */
 
-START_TEST(an_edge_that_the_machine_has_not)
+TEST(an_edge_that_the_machine_has_not)
 {
     struct baton_error error;
 
@@ -183,9 +173,8 @@ START_TEST(an_edge_that_the_machine_has_not)
     ck_assert_str_eq(error.text, "server02: Standby has no edge for \"completed\"");
     ck_assert_int_eq(fx.count, 0);
 }
-END_TEST
 
-START_TEST(a_node_that_the_machine_lets_not_take_over)
+TEST(a_node_that_the_machine_lets_not_take_over)
 {
     struct baton_error error;
 
@@ -193,9 +182,8 @@ START_TEST(a_node_that_the_machine_lets_not_take_over)
     ck_assert_int_eq(story_order(&s, GROUP_CMD_FAILOVER, 1, true, "now", &error), BATON_REFUSED);
     ck_assert(strstr(error.text, "FailingBack has no edge for") != NULL);
 }
-END_TEST
 
-START_TEST(a_bug_at_the_start_starts_nothing)
+TEST(a_bug_at_the_start_starts_nothing)
 {
     story_end(&s);
     story_begin(&s, 2);
@@ -210,9 +198,8 @@ START_TEST(a_bug_at_the_start_starts_nothing)
     ck_assert_int_eq(s.group->hold, GROUP_HOLD_FROZEN);
     ck_assert(!s.node[0].serving && !s.node[1].serving);
 }
-END_TEST
 
-START_TEST(a_start_ends_the_hold_that_stood_against_it)
+TEST(a_start_ends_the_hold_that_stood_against_it)
 {
     story_end(&s);
     story_begin(&s, 2);
@@ -223,9 +210,8 @@ START_TEST(a_start_ends_the_hold_that_stood_against_it)
     ck_assert_int_eq(s.group->hold, GROUP_HOLD_NONE);
     ck_assert_int_eq(s.group->holder, 0);
 }
-END_TEST
 
-START_TEST(no_grant_while_a_third_node_is_not_out)
+TEST(no_grant_while_a_third_node_is_not_out)
 {
     story_end(&s);
     story_begin(&s, 3);
@@ -241,9 +227,8 @@ START_TEST(no_grant_while_a_third_node_is_not_out)
     ck_assert(strstr(s.trace, "server03 is not confirmed out") != NULL);
     ck_assert_int_ne(s.group->holder, 1);
 }
-END_TEST
 
-START_TEST(a_shadow_looks_on_after_what_a_real_one_would_have_done)
+TEST(a_shadow_looks_on_after_what_a_real_one_would_have_done)
 {
     struct group_step_state step = {.kind = GROUP_STEP_LOOK};
     struct group_plan plan = {.kind = GROUP_PLAN_FAILOVER, .steps = &step, .n_steps = 1};
@@ -252,9 +237,8 @@ START_TEST(a_shadow_looks_on_after_what_a_real_one_would_have_done)
     plan.kind = GROUP_PLAN_RESTORE;
     ck_assert(!shadow_goes_on(&plan));
 }
-END_TEST
 
-START_TEST(a_promise_where_there_is_no_store)
+TEST(a_promise_where_there_is_no_store)
 {
     struct group_event ev = {.kind = GROUP_EV_CONSENT};
     struct baton_error error;
@@ -262,9 +246,8 @@ START_TEST(a_promise_where_there_is_no_store)
     ck_assert_int_eq(story_feed(&s, &ev, &error), BATON_REFUSED);
     ck_assert_str_eq(error.text, "there is no lease store");
 }
-END_TEST
 
-START_TEST(probes_rest_where_the_policy_says_so)
+TEST(probes_rest_where_the_policy_says_so)
 {
     s.group->rules.probe[0].on = GROUP_ON_ALL;
     ck_assert(!group_probe_rests(s.group, 0, 0) && !group_probe_rests(s.group, 1, 0));
@@ -273,9 +256,8 @@ START_TEST(probes_rest_where_the_policy_says_so)
     s.group->rules.probe[0].on = GROUP_ON_OTHERS;
     ck_assert(group_probe_rests(s.group, 0, 0) && !group_probe_rests(s.group, 1, 0));
 }
-END_TEST
 
-START_TEST(the_oldest_move_makes_room)
+TEST(the_oldest_move_makes_room)
 {
     int i;
 
@@ -287,9 +269,8 @@ START_TEST(the_oldest_move_makes_room)
     ck_assert_int_eq(s.group->move_ms[GROUP_MOVES_MAX - 1], s.group->now_ms);
     ck_assert_int_eq(s.group->move_ms[0], s.group->now_ms - GROUP_MOVES_MAX + 1);
 }
-END_TEST
 
-START_TEST(what_is_only_told_is_kept_and_moves_nothing)
+TEST(what_is_only_told_is_kept_and_moves_nothing)
 {
     struct group_event ev = {.kind = GROUP_EV_READINESS};
 
@@ -314,7 +295,6 @@ START_TEST(what_is_only_told_is_kept_and_moves_nothing)
             "[drilled] to server02 and back\n"
             "[noted] reload by root: new\n");
 }
-END_TEST
 
 /* ---- the fold of the records ---- */
 
@@ -331,7 +311,7 @@ static void remember(enum group_record_kind kind, int64_t plan_id, const char *n
     group_memory_take(&memory, &record, 0); /* the same again is nothing new */
 }
 
-START_TEST(only_the_newest_of_many_plans_and_moves_are_remembered)
+TEST(only_the_newest_of_many_plans_and_moves_are_remembered)
 {
     int i;
 
@@ -352,9 +332,8 @@ START_TEST(only_the_newest_of_many_plans_and_moves_are_remembered)
     remember(GROUP_REC_NOTE, 0, GROUP_NOTE_MOVES);
     ck_assert_int_eq(memory.n_moves, 0);
 }
-END_TEST
 
-START_TEST(alarms_and_drills_are_remembered)
+TEST(alarms_and_drills_are_remembered)
 {
     group_memory_init(&memory);
     remember(GROUP_REC_NOTE, 0, "alert");
@@ -365,9 +344,8 @@ START_TEST(alarms_and_drills_are_remembered)
     remember(GROUP_REC_NOTE, 0, "all-clear");
     ck_assert_int_eq(memory.alert_wall_ms[0], 0);
 }
-END_TEST
 
-START_TEST(moves_of_the_last_day_count_after_a_restart)
+TEST(moves_of_the_last_day_count_after_a_restart)
 {
     s.now_ms += 2 * GROUP_DAY_MS;
     s.memory.n_moves = 3;
@@ -379,9 +357,8 @@ START_TEST(moves_of_the_last_day_count_after_a_restart)
     ck_assert_int_eq(s.group->move_ms[0], s.now_ms - 5000);
     ck_assert_int_eq(s.group->move_ms[1], s.now_ms - 1);
 }
-END_TEST
 
-START_TEST(a_drill_is_remembered_with_its_outage)
+TEST(a_drill_is_remembered_with_its_outage)
 {
     static const int64_t planned[2] = {INT64_C(1791590400000), -1}, outage[2] = {120, 80};
     static const int64_t none[2] = {-1, -1};
@@ -400,7 +377,6 @@ START_TEST(a_drill_is_remembered_with_its_outage)
     ck_assert(!drills.done);
     ck_assert_int_eq(drills.outage_ms[0], -1);
 }
-END_TEST
 
 /* ---- rules ---- */
 
@@ -412,7 +388,7 @@ static void refused(const struct group_rules *rules, const char *why)
     ck_assert_msg(strstr(error.text, why) != NULL, "\"%s\" instead of \"%s\"", error.text, why);
 }
 
-START_TEST(rules_that_no_group_can_work_by)
+TEST(rules_that_no_group_can_work_by)
 {
     struct group_rules rules = s.rules;
     struct baton_error error;
@@ -430,9 +406,8 @@ START_TEST(rules_that_no_group_can_work_by)
     rules.list[GROUP_LIST_STOP].count = 0;
     refused(&rules, "the policy has no stop action: how is the service stopped?");
 }
-END_TEST
 
-START_TEST(nodes_out_of_order)
+TEST(nodes_out_of_order)
 {
     struct site site = story_site(2);
     struct group_setup two = {.site = &site, .rules = &s.rules};
@@ -445,9 +420,8 @@ START_TEST(nodes_out_of_order)
     ck_assert_int_eq(group_new(&two, &g, &error), BATON_INVALID);
     ck_assert_str_eq(error.text, "group mail: nodes must come in order of priority");
 }
-END_TEST
 
-START_TEST(names_of_what_is_and_of_what_is_not)
+TEST(names_of_what_is_and_of_what_is_not)
 {
     char text[GROUP_TEXT_MAX];
     int kind;
@@ -470,49 +444,4 @@ START_TEST(names_of_what_is_and_of_what_is_not)
     }
     ck_assert_str_eq(fsm_fact_name(FSM_HOLDS), "it holds the baton");
     ck_assert_str_eq(fsm_fact_name(FSM_HOLDS | FSM_IDLE), "no single fact");
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("group's checks");
-    TCase *tc = tcase_create("invariants");
-    SRunner *runner = srunner_create(suite);
-    int failed;
-
-    suite_add_tcase(suite, tc);
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, nothing_wrong_is_found_where_nothing_is_wrong);
-    tcase_add_test(tc, a_holder_that_is_standby);
-    tcase_add_test(tc, a_node_that_takes_over_by_itself);
-    tcase_add_test(tc, a_second_handover);
-    tcase_add_test(tc, an_epoch_that_goes_back);
-    tcase_add_test(tc, a_start_without_the_baton);
-    tcase_add_test(tc, a_start_with_an_old_epoch);
-    tcase_add_test(tc, a_step_before_its_record);
-    tcase_add_test(tc, a_grant_of_the_same_epoch);
-    tcase_add_test(tc, a_grant_beside_a_node_that_is_not_out);
-    tcase_add_test(tc, a_move_of_a_paused_group);
-    tcase_add_test(tc, a_grant_in_shadow);
-    tcase_add_test(tc, an_edge_that_the_machine_has_not);
-    tcase_add_test(tc, a_node_that_the_machine_lets_not_take_over);
-    tcase_add_test(tc, a_bug_at_the_start_starts_nothing);
-    tcase_add_test(tc, a_start_ends_the_hold_that_stood_against_it);
-    tcase_add_test(tc, no_grant_while_a_third_node_is_not_out);
-    tcase_add_test(tc, a_shadow_looks_on_after_what_a_real_one_would_have_done);
-    tcase_add_test(tc, a_promise_where_there_is_no_store);
-    tcase_add_test(tc, alarms_and_drills_are_remembered);
-    tcase_add_test(tc, moves_of_the_last_day_count_after_a_restart);
-    tcase_add_test(tc, probes_rest_where_the_policy_says_so);
-    tcase_add_test(tc, the_oldest_move_makes_room);
-    tcase_add_test(tc, what_is_only_told_is_kept_and_moves_nothing);
-    tcase_add_test(tc, only_the_newest_of_many_plans_and_moves_are_remembered);
-    tcase_add_test(tc, a_drill_is_remembered_with_its_outage);
-    tcase_add_test(tc, rules_that_no_group_can_work_by);
-    tcase_add_test(tc, nodes_out_of_order);
-    tcase_add_test(tc, names_of_what_is_and_of_what_is_not);
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,7 +1,7 @@
 /* What the nodes remember of the last epoch, and what a group makes of it. */
 #include "group_story.h"
+#include "unit.h"
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -36,7 +36,7 @@ static const char hold[] = "[hold] server02 was given epoch 9 by another control
                            "is at 1: there is a second one, or this one's state is an old copy. "
                            "Stop the wrong one. If this one is right, run: baton resume mail\n";
 
-START_TEST(a_server_under_a_new_address_is_a_stranger_until_it_shows_its_mark)
+TEST(a_server_under_a_new_address_is_a_stranger_until_it_shows_its_mark)
 {
     normal();
     group_set_way(
@@ -51,7 +51,6 @@ START_TEST(a_server_under_a_new_address_is_a_stranger_until_it_shows_its_mark)
     ck_assert_ptr_nonnull(strstr(s.trace, "server01: the old machine answers again"));
     story_end(&s);
 }
-END_TEST
 
 /* The last start kept server01's token in another directory. */
 static void restart_with_another_directory(uint32_t old_way)
@@ -67,7 +66,7 @@ static void restart_with_another_directory(uint32_t old_way)
     story_pass(&s, 10000);
 }
 
-START_TEST(no_token_is_expected_in_a_new_directory_until_one_was_written)
+TEST(no_token_is_expected_in_a_new_directory_until_one_was_written)
 {
     restart_with_another_directory(0);
     ck_assert_ptr_null(strstr(s.trace, "another machine"));
@@ -79,17 +78,15 @@ START_TEST(no_token_is_expected_in_a_new_directory_until_one_was_written)
     ck_assert_ptr_nonnull(strstr(s.trace, "server01: another machine answers"));
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_new_directory_does_not_excuse_a_new_address)
+TEST(a_new_directory_does_not_excuse_a_new_address)
 {
     restart_with_another_directory(4711);
     ck_assert_ptr_nonnull(strstr(s.trace, "server01: another machine answers"));
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_server_that_cannot_remember_is_the_last_choice)
+TEST(a_server_that_cannot_remember_is_the_last_choice)
 {
     struct baton_error error;
 
@@ -110,9 +107,8 @@ START_TEST(a_server_that_cannot_remember_is_the_last_choice)
     ck_assert_int_eq(group_may(s.group, 1, FSM_PROMOTE, &error), BATON_OK);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(nothing_is_decided_before_each_node_was_asked_or_the_time_to_settle_is_over)
+TEST(nothing_is_decided_before_each_node_was_asked_or_the_time_to_settle_is_over)
 {
     story_begin(&s, 2);
     s.marks = true;
@@ -125,9 +121,8 @@ START_TEST(nothing_is_decided_before_each_node_was_asked_or_the_time_to_settle_i
     ck_assert_int_eq(s.group->node[0].state, FSM_ACTIVE);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_node_that_knows_of_a_newer_epoch_holds_the_group_and_nothing_is_touched)
+TEST(a_node_that_knows_of_a_newer_epoch_holds_the_group_and_nothing_is_touched)
 {
     normal();
     marked(1, GROUP_FAIL, 1, 9);
@@ -142,9 +137,8 @@ START_TEST(a_node_that_knows_of_a_newer_epoch_holds_the_group_and_nothing_is_tou
     ck_assert(s.node[1].serving);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_second_controller_is_told_of_once_however_many_nodes_know_it)
+TEST(a_second_controller_is_told_of_once_however_many_nodes_know_it)
 {
     int i;
 
@@ -155,9 +149,8 @@ START_TEST(a_second_controller_is_told_of_once_however_many_nodes_know_it)
     story_expect(&s, hold);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_second_controller_is_not_forgotten_for_a_full_disk_or_a_broken_policy)
+TEST(a_second_controller_is_not_forgotten_for_a_full_disk_or_a_broken_policy)
 {
     struct group_event ev = {.kind = GROUP_EV_POLICY_BROKEN};
 
@@ -176,9 +169,8 @@ START_TEST(a_second_controller_is_not_forgotten_for_a_full_disk_or_a_broken_poli
     ck_assert_int_eq(s.group->hold, GROUP_HOLD_EPOCH);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_start_that_is_under_way_is_left_as_it_is)
+TEST(a_start_that_is_under_way_is_left_as_it_is)
 {
     normal();
     s.node[0].verdict = GROUP_NO;
@@ -199,9 +191,8 @@ START_TEST(a_start_that_is_under_way_is_left_as_it_is)
     ck_assert_int_eq(s.group->node[1].state, FSM_STANDBY);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(an_answer_from_before_our_own_grant_is_no_reason)
+TEST(an_answer_from_before_our_own_grant_is_no_reason)
 {
     normal();
     ck_assert_int_eq(story_order(&s, GROUP_CMD_FAILOVER, 1, false, "an exercise", NULL), BATON_OK);
@@ -211,9 +202,8 @@ START_TEST(an_answer_from_before_our_own_grant_is_no_reason)
     ck_assert_int_eq(s.group->hold, GROUP_HOLD_NONE);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(an_operator_who_says_that_it_is_the_right_one_makes_its_next_grant_the_newest)
+TEST(an_operator_who_says_that_it_is_the_right_one_makes_its_next_grant_the_newest)
 {
     normal();
     marked(1, GROUP_FAIL, 1, 9);
@@ -226,9 +216,8 @@ START_TEST(an_operator_who_says_that_it_is_the_right_one_makes_its_next_grant_th
     ck_assert_uint_eq(s.group->token, 0xabc);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_node_that_cannot_be_asked_is_no_reason)
+TEST(a_node_that_cannot_be_asked_is_no_reason)
 {
     normal();
     marked(1, GROUP_UNKNOWN, 1, 0);
@@ -236,7 +225,6 @@ START_TEST(a_node_that_cannot_be_asked_is_no_reason)
     ck_assert_str_eq(s.trace, "");
     story_end(&s);
 }
-END_TEST
 
 /* The old server01 goes on under another address. Where it was, a machine answers that has nothing.
  */
@@ -254,7 +242,7 @@ static void replace_server01(void)
     marked(1, GROUP_OK, 0, 1);
 }
 
-START_TEST(a_machine_that_remembers_nothing_is_not_the_one_that_was_told)
+TEST(a_machine_that_remembers_nothing_is_not_the_one_that_was_told)
 {
     replace_server01();
     ck_assert_ptr_nonnull(strstr(s.trace, "[unready] server01: another machine answers"));
@@ -272,9 +260,8 @@ START_TEST(a_machine_that_remembers_nothing_is_not_the_one_that_was_told)
     ck_assert(!s.group->node[0].stranger);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(the_old_machine_may_come_back)
+TEST(the_old_machine_may_come_back)
 {
     replace_server01();
     story_pass(&s, 30000);
@@ -287,9 +274,8 @@ START_TEST(the_old_machine_may_come_back)
     ck_assert_int_eq(s.group->node[0].state, FSM_ACTIVE);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_standby_that_was_replaced_is_told_of_at_once_and_not_started)
+TEST(a_standby_that_was_replaced_is_told_of_at_once_and_not_started)
 {
     normal();
     marked(0, GROUP_OK, 1, 1);
@@ -301,44 +287,11 @@ START_TEST(a_standby_that_was_replaced_is_told_of_at_once_and_not_started)
     ck_assert_int_eq(s.group->node[0].state, FSM_ACTIVE);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(the_token_of_a_grant_is_read_again_as_it_was_written)
+TEST(the_token_of_a_grant_is_read_again_as_it_was_written)
 {
     ck_assert_uint_eq(group_token("0123456789abcdef"), 0x0123456789abcdef);
     ck_assert_uint_eq(group_token(""), 0);
     ck_assert_uint_eq(group_token("0123456789abcdeg"), 0);
     ck_assert_uint_eq(group_token("0123456789abcdef0"), 0);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("group, marks");
-    SRunner *runner = srunner_create(suite);
-    TCase *tc = tcase_create("stories");
-    int failed;
-
-    suite_add_tcase(suite, tc);
-    tcase_add_test(tc, nothing_is_decided_before_each_node_was_asked_or_the_time_to_settle_is_over);
-    tcase_add_test(tc, no_token_is_expected_in_a_new_directory_until_one_was_written);
-    tcase_add_test(tc, a_new_directory_does_not_excuse_a_new_address);
-    tcase_add_test(tc, a_server_that_cannot_remember_is_the_last_choice);
-    tcase_add_test(tc, a_server_under_a_new_address_is_a_stranger_until_it_shows_its_mark);
-    tcase_add_test(tc, a_node_that_knows_of_a_newer_epoch_holds_the_group_and_nothing_is_touched);
-    tcase_add_test(tc, a_second_controller_is_told_of_once_however_many_nodes_know_it);
-    tcase_add_test(tc, a_second_controller_is_not_forgotten_for_a_full_disk_or_a_broken_policy);
-    tcase_add_test(tc, a_start_that_is_under_way_is_left_as_it_is);
-    tcase_add_test(tc, an_answer_from_before_our_own_grant_is_no_reason);
-    tcase_add_test(
-        tc, an_operator_who_says_that_it_is_the_right_one_makes_its_next_grant_the_newest);
-    tcase_add_test(tc, a_node_that_cannot_be_asked_is_no_reason);
-    tcase_add_test(tc, a_machine_that_remembers_nothing_is_not_the_one_that_was_told);
-    tcase_add_test(tc, the_old_machine_may_come_back);
-    tcase_add_test(tc, a_standby_that_was_replaced_is_told_of_at_once_and_not_started);
-    tcase_add_test(tc, the_token_of_a_grant_is_read_again_as_it_was_written);
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -4,9 +4,9 @@
 #include "group/internal.h"
 #include "mail_policy.h"
 #include "story_site.h"
+#include "unit.h"
 #include "world/sim/internal.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -221,7 +221,9 @@ static bool gets_clients(int node)
     return group_serves_here(group_of(node), group_of(node)->now_ms);
 }
 
-START_TEST(a_load_balancer_is_sent_to_one_server_at_most_and_not_to_one_that_stops)
+FIXTURE(.tear_down = tear_down)
+
+TEST(a_load_balancer_is_sent_to_one_server_at_most_and_not_to_one_that_stops)
 {
     begin(2, "serving { 'server01' }, at(60, failover()), ends(100)");
     pass_to(50000);
@@ -232,9 +234,8 @@ START_TEST(a_load_balancer_is_sent_to_one_server_at_most_and_not_to_one_that_sto
     }
     ck_assert(gets_clients(1));
 }
-END_TEST
 
-START_TEST(one_failing_probe_takes_the_clients_away_only_if_it_is_the_holders_own)
+TEST(one_failing_probe_takes_the_clients_away_only_if_it_is_the_holders_own)
 {
     struct group *g;
 
@@ -249,9 +250,8 @@ START_TEST(one_failing_probe_takes_the_clients_away_only_if_it_is_the_holders_ow
     g->rules.probe[0].on = GROUP_ON_HOLDER;
     ck_assert(!gets_clients(0));
 }
-END_TEST
 
-START_TEST(what_serves_goes_on_while_the_free_baton_cannot_be_taken_up)
+TEST(what_serves_goes_on_while_the_free_baton_cannot_be_taken_up)
 {
     begin(2, "");
     guardians_work(false);
@@ -266,9 +266,8 @@ START_TEST(what_serves_goes_on_while_the_free_baton_cannot_be_taken_up)
     ck_said(0, "server01 is the holder with epoch 1");
     ck_assert_int_eq(run_figures(run).outage_ms, 0);
 }
-END_TEST
 
-START_TEST(the_best_node_goes_first_when_what_served_without_the_baton_stops)
+TEST(the_best_node_goes_first_when_what_served_without_the_baton_stops)
 {
     begin(
         3, "serving { 'server03' }, at(21, bring_down('server03', 'address'), "
@@ -280,9 +279,8 @@ START_TEST(the_best_node_goes_first_when_what_served_without_the_baton_stops)
     ck_assert(serves(0));
     ck_assert(!said(1, "→ FailingOver"));
 }
-END_TEST
 
-START_TEST(what_serves_without_the_baton_stops_before_the_others_hear_no_more_of_it)
+TEST(what_serves_without_the_baton_stops_before_the_others_hear_no_more_of_it)
 {
     begin(2, "at(20, cut('server01', 'store'))");
     guardians_work(false);
@@ -292,9 +290,8 @@ START_TEST(what_serves_without_the_baton_stops_before_the_others_hear_no_more_of
     ck_assert_int_eq(run_figures(run).two_ms + serves(0), 0);
     ck_said(0, "serves without the baton, which another server may have: it is stopped");
 }
-END_TEST
 
-START_TEST(nobody_starts_it_before_whoever_serves_had_time_to_say_so)
+TEST(nobody_starts_it_before_whoever_serves_had_time_to_say_so)
 {
     begin(2, "at(0, cut('server01', 'store'))");
     pass_to(1500);
@@ -304,9 +301,8 @@ START_TEST(nobody_starts_it_before_whoever_serves_had_time_to_say_so)
     until(serves(1));
     ck_assert_int_eq(run_figures(run).two_ms + serves(0), 0);
 }
-END_TEST
 
-START_TEST(another_node_that_serves_unasked_is_told_of_and_left_to_its_baton)
+TEST(another_node_that_serves_unasked_is_told_of_and_left_to_its_baton)
 {
     with_guardians = false;
     normal("at(21, action_fails 'address.delete', bring_up('server02', 'address'))");
@@ -315,11 +311,10 @@ START_TEST(another_node_that_serves_unasked_is_told_of_and_left_to_its_baton)
     ck_said(0, "(server01 has it): its own Baton should have stopped it");
     ck_assert(serves(0));
 }
-END_TEST
 
 /* ---- Refusals ---- */
 
-START_TEST(nobody_takes_a_baton_that_a_stranger_holds)
+TEST(nobody_takes_a_baton_that_a_stranger_holds)
 {
     normal("");
     snapshot(1, 2, GROUP_STRANGER, false);
@@ -327,9 +322,8 @@ START_TEST(nobody_takes_a_baton_that_a_stranger_holds)
         group_may(group_of(1), 1, FSM_PROMOTE, &error),
         "the baton is held by a node that is not in this configuration: its own Baton decides");
 }
-END_TEST
 
-START_TEST(nothing_is_stopped_for_a_move_that_the_store_would_refuse)
+TEST(nothing_is_stopped_for_a_move_that_the_store_would_refuse)
 {
     struct group_event event = {.kind = GROUP_EV_PROVEN};
 
@@ -341,9 +335,8 @@ START_TEST(nothing_is_stopped_for_a_move_that_the_store_would_refuse)
         order(0, GROUP_CMD_FAILOVER, 1),
         "nothing can be written to the lease store: database space exceeded");
 }
-END_TEST
 
-START_TEST(what_is_another_batons_is_refused_with_its_name)
+TEST(what_is_another_batons_is_refused_with_its_name)
 {
     to_server02();
     ck_refused(group_may(group_of(0), 0, FSM_RECLAIM, &error), "server02 holds the baton: its own");
@@ -353,9 +346,8 @@ START_TEST(what_is_another_batons_is_refused_with_its_name)
         order(0, GROUP_CMD_MAINTENANCE, 1), "managed by its own Baton: run the command there");
     ck_refused(order(0, GROUP_CMD_CONFIRM_OUT, 1), "with a lease store nobody has to be confirmed");
 }
-END_TEST
 
-START_TEST(what_an_operator_orders_from_an_unfit_holder_counts_as_no_failover)
+TEST(what_an_operator_orders_from_an_unfit_holder_counts_as_no_failover)
 {
     normal("");
     feed(
@@ -363,18 +355,16 @@ START_TEST(what_an_operator_orders_from_an_unfit_holder_counts_as_no_failover)
     ck_assert_int_eq(order(0, GROUP_CMD_FAILOVER, 1), BATON_OK);
     ck_assert_int_eq(group_of(0)->plan[0].kind, GROUP_PLAN_MOVE);
 }
-END_TEST
 
-START_TEST(without_the_store_nothing_is_passed_on)
+TEST(without_the_store_nothing_is_passed_on)
 {
     normal("");
     group_of(0)->peers->consent_ms = now_ms() + 4000; /* it goes on by that */
     group_of(0)->peers->lease_ms = now_ms();
     ck_refused(order(0, GROUP_CMD_FAILOVER, 1), "the lease store is out of reach");
 }
-END_TEST
 
-START_TEST(an_alarm_told_to_the_wrong_baton_says_whom_to_tell)
+TEST(an_alarm_told_to_the_wrong_baton_says_whom_to_tell)
 {
     struct controller_alert alert = {.down = true, .by = "prometheus", .name = "", .text = ""};
     struct controller_alert_answer answer;
@@ -384,9 +374,8 @@ START_TEST(an_alarm_told_to_the_wrong_baton_says_whom_to_tell)
     controller_alert(at(1), &alert, &answer);
     ck_assert_msg(strstr(answer.text, "send alarms to all Batons"), "%s", answer.text);
 }
-END_TEST
 
-START_TEST(a_group_that_no_store_can_serve_is_refused)
+TEST(a_group_that_no_store_can_serve_is_refused)
 {
     struct site alone = story_site(1);
     struct group_setup setup = {.site = &alone, .peers = true, .shadow = true};
@@ -402,9 +391,8 @@ START_TEST(a_group_that_no_store_can_serve_is_refused)
     ck_assert_int_eq(group_new(&setup, &g, &error), BATON_INVALID);
     ck_assert(strstr(error.text, "this node is not in the group") != NULL);
 }
-END_TEST
 
-START_TEST(a_node_with_another_configuration_is_not_fit_and_says_why)
+TEST(a_node_with_another_configuration_is_not_fit_and_says_why)
 {
     struct group_event event = {.kind = GROUP_EV_PROVEN};
 
@@ -415,9 +403,8 @@ START_TEST(a_node_with_another_configuration_is_not_fit_and_says_why)
     ck_assert_int_eq(group_of(1)->node[1].state, FSM_DEGRADED);
     ck_assert_str_eq(group_of(1)->node[1].fit_why, event.u.proven.difference);
 }
-END_TEST
 
-START_TEST(a_node_with_another_configuration_refuses_to_take_a_free_baton)
+TEST(a_node_with_another_configuration_refuses_to_take_a_free_baton)
 {
     struct group_event event = {.kind = GROUP_EV_PROVEN};
 
@@ -428,9 +415,8 @@ START_TEST(a_node_with_another_configuration_refuses_to_take_a_free_baton)
     snapshot(1, group_of(1)->epoch, GROUP_NOBODY, false);
     ck_refused(order(1, GROUP_CMD_FAILOVER, 1), "takes no baton: its configuration differs");
 }
-END_TEST
 
-START_TEST(a_target_in_maintenance_or_with_another_configuration_does_not_agree)
+TEST(a_target_in_maintenance_or_with_another_configuration_does_not_agree)
 {
     struct group_event event = {.kind = GROUP_EV_PROVEN};
 
@@ -444,9 +430,8 @@ START_TEST(a_target_in_maintenance_or_with_another_configuration_does_not_agree)
     ck_assert_int_eq(group_can_take_over(group_of(1), &error), GROUP_NO);
     ck_assert_str_eq(error.text, event.u.proven.difference);
 }
-END_TEST
 
-START_TEST(a_node_that_is_still_starting_is_not_said_to_serve)
+TEST(a_node_that_is_still_starting_is_not_said_to_serve)
 {
     static struct group group;
 
@@ -458,9 +443,8 @@ START_TEST(a_node_that_is_still_starting_is_not_said_to_serve)
     group.node[0].state = FSM_FAILING_OVER;
     ck_assert_int_eq(group_serves(&group), GROUP_UNSURE);
 }
-END_TEST
 
-START_TEST(what_another_baton_says_of_its_probes_is_shown)
+TEST(what_another_baton_says_of_its_probes_is_shown)
 {
     static struct group_member member = {
         .state = FSM_STANDBY, .fit = GROUP_YES, .rests = true, .n_probes = 1};
@@ -480,11 +464,10 @@ START_TEST(what_another_baton_says_of_its_probes_is_shown)
         0, (struct group_event){GROUP_EV_VERDICT, .u.verdict = {.fit = GROUP_NO, .why = "a test"}});
     ck_refused(group_may(group_of(0), 1, FSM_PROMOTE, &error), "server02 is not tried now");
 }
-END_TEST
 
 /* ---- Consent ---- */
 
-START_TEST(who_lost_it_and_was_stopped_consents_to_the_next_one)
+TEST(who_lost_it_and_was_stopped_consents_to_the_next_one)
 {
     normal("at(21, cut('server01', 'store')), at(41, mend('server01', 'store'))");
     pass_to(46000);
@@ -492,9 +475,8 @@ START_TEST(who_lost_it_and_was_stopped_consents_to_the_next_one)
     ck_assert_msg(ask_consent(0, 1, 2) == BATON_OK, "%s", error.text);
     ck_refused(ask_consent(0, 0, 1), "the baton was granted to server02 with epoch 2");
 }
-END_TEST
 
-START_TEST(consent_keeps_a_free_baton_untaken)
+TEST(consent_keeps_a_free_baton_untaken)
 {
     normal("at(21, crash 'server01')");
     pass_to(26000);
@@ -507,9 +489,8 @@ START_TEST(consent_keeps_a_free_baton_untaken)
     ck_assert(serves(1));
     ck_refused(ask_consent(1, 0, 1), "server02 holds the baton itself");
 }
-END_TEST
 
-START_TEST(no_consent_while_a_grant_may_still_come_of_what_was_asked)
+TEST(no_consent_while_a_grant_may_still_come_of_what_was_asked)
 {
     ask_for_grant();
     ck_refused(ask_consent(1, 0, 1), "server02 is about to take the baton");
@@ -519,9 +500,8 @@ START_TEST(no_consent_while_a_grant_may_still_come_of_what_was_asked)
     ck_assert_msg(
         ask_consent(1, 0, 2) == BATON_OK, "%s", error.text); /* somebody else has that one */
 }
-END_TEST
 
-START_TEST(no_consent_by_who_serves_or_whose_journal_lags_behind)
+TEST(no_consent_by_who_serves_or_whose_journal_lags_behind)
 {
     normal("");
     group_of(1)->seq++;
@@ -530,29 +510,26 @@ START_TEST(no_consent_by_who_serves_or_whose_journal_lags_behind)
     group_of(1)->node[1].confirmed_out = false;
     ck_refused(ask_consent(1, 0, 1), "server02 is not seen stopped");
 }
-END_TEST
 
-START_TEST(who_had_the_consent_may_pass_the_baton_on_at_once)
+TEST(who_had_the_consent_may_pass_the_baton_on_at_once)
 {
     normal("at(21, failover { to = 'server02' })");
     ck_assert_int_eq(ask_consent(1, 0, 1), BATON_OK);
     pass_to(22000);
     ck_assert(serves(1));
 }
-END_TEST
 
-START_TEST(a_baton_that_is_not_passed_waits_until_the_consent_is_over)
+TEST(a_baton_that_is_not_passed_waits_until_the_consent_is_over)
 {
     normal("");
     ck_assert_int_eq(ask_consent(1, 0, 1), BATON_OK);
     snapshot(1, 2, 1, true);
     ck_assert_int_eq(group_of(1)->holder, GROUP_NOBODY);
 }
-END_TEST
 
 /* ---- Snapshots and answers in a strange order ---- */
 
-START_TEST(a_daemon_that_comes_back_waits_until_it_has_looked)
+TEST(a_daemon_that_comes_back_waits_until_it_has_looked)
 {
     normal("at(21, kill_daemon('server01', { restart = 0 }))");
     pass_to(21000);
@@ -560,9 +537,8 @@ START_TEST(a_daemon_that_comes_back_waits_until_it_has_looked)
     snapshot(0, 1, 0, true);
     ck_assert_int_eq(group_of(0)->holder, GROUP_NOBODY);
 }
-END_TEST
 
-START_TEST(the_guardian_stands_for_what_serves_until_its_lease_is_taken_up)
+TEST(the_guardian_stands_for_what_serves_until_its_lease_is_taken_up)
 {
     normal("at(20.5, cut('server01', 'store'), kill_daemon('server01', { restart = 0 }))");
     pass_to(20600);
@@ -571,9 +547,8 @@ START_TEST(the_guardian_stands_for_what_serves_until_its_lease_is_taken_up)
     pass_to(22000);
     ck_assert(serves(0));
 }
-END_TEST
 
-START_TEST(a_baton_whose_lease_is_gone_is_not_ours_again_by_a_late_snapshot)
+TEST(a_baton_whose_lease_is_gone_is_not_ours_again_by_a_late_snapshot)
 {
     normal("");
     proven(0, 0);
@@ -582,9 +557,8 @@ START_TEST(a_baton_whose_lease_is_gone_is_not_ours_again_by_a_late_snapshot)
     snapshot(0, 1, 0, true);
     ck_assert(group_of(0)->holder == GROUP_NOBODY && !group_of(0)->peers->mine);
 }
-END_TEST
 
-START_TEST(a_grant_is_not_believed_if_its_lease_or_it_went_before_the_answer_came)
+TEST_EACH(a_grant_is_not_believed_if_its_lease_or_it_went_before_the_answer_came, 3)
 {
     ask_for_grant();
     if (_i == 0) {
@@ -599,9 +573,8 @@ START_TEST(a_grant_is_not_believed_if_its_lease_or_it_went_before_the_answer_cam
     ck_assert_int_eq(group_of(1)->holder, GROUP_NOBODY);
     ck_assert(_i == 2 || !group_of(1)->peers->mine);
 }
-END_TEST
 
-START_TEST(a_refusal_for_a_lease_that_went_meanwhile_proves_nothing)
+TEST(a_refusal_for_a_lease_that_went_meanwhile_proves_nothing)
 {
     ask_for_grant();
     proven(1, 0);
@@ -609,9 +582,8 @@ START_TEST(a_refusal_for_a_lease_that_went_meanwhile_proves_nothing)
     answer_grant(1, GROUP_FAIL);
     ck_assert(!group_of(1)->peers->refused);
 }
-END_TEST
 
-START_TEST(the_snapshot_that_it_is_ours_comes_before_the_answer)
+TEST(the_snapshot_that_it_is_ours_comes_before_the_answer)
 {
     ask_for_grant();
     snapshot(1, 2, 1, true);
@@ -621,9 +593,8 @@ START_TEST(the_snapshot_that_it_is_ours_comes_before_the_answer)
     ck_assert_int_eq(group_of(1)->epoch, 2);
     ck_assert_int_eq(group_of(1)->n_moves, 1);
 }
-END_TEST
 
-START_TEST(what_was_taken_meanwhile_is_not_asked_for_nor_given_up)
+TEST(what_was_taken_meanwhile_is_not_asked_for_nor_given_up)
 {
     ask_for_grant();
     group_of(1)->peers->holder = 0;
@@ -633,9 +604,8 @@ START_TEST(what_was_taken_meanwhile_is_not_asked_for_nor_given_up)
     answer_grant(0, GROUP_UNKNOWN);
     ck_assert_int_eq(group_of(0)->holder, GROUP_NOBODY);
 }
-END_TEST
 
-START_TEST(a_grant_is_not_asked_for_once_its_lease_or_the_baton_has_gone)
+TEST(a_grant_is_not_asked_for_once_its_lease_or_the_baton_has_gone)
 {
     struct group_plan *plan;
 
@@ -649,17 +619,15 @@ START_TEST(a_grant_is_not_asked_for_once_its_lease_or_the_baton_has_gone)
     group_of(0)->peers->mine = false;
     ck_assert(!peer_asks(group_of(0), &group_of(0)->plan[0]));
 }
-END_TEST
 
-START_TEST(the_store_refuses_to_pass_it_on_and_it_stays)
+TEST(the_store_refuses_to_pass_it_on_and_it_stays)
 {
     ask_to_pass();
     answer_grant(0, GROUP_FAIL);
     ck_assert_int_eq(group_of(0)->holder, 0);
 }
-END_TEST
 
-START_TEST(nothing_at_all_is_heard_until_the_grant_is_overdue)
+TEST(nothing_at_all_is_heard_until_the_grant_is_overdue)
 {
     struct controller *c;
 
@@ -670,9 +638,8 @@ START_TEST(nothing_at_all_is_heard_until_the_grant_is_overdue)
     ck_said(0, "cancelled: grant on server02: timed out after ");
     ck_assert(serves(1));
 }
-END_TEST
 
-START_TEST(the_store_names_another_holder_while_something_runs_here)
+TEST(the_store_names_another_holder_while_something_runs_here)
 {
     normal("at(21, bring_down('server01', 'address'))");
     until(group_of(0)->plan[0].kind != GROUP_PLAN_NONE);
@@ -680,9 +647,8 @@ START_TEST(the_store_names_another_holder_while_something_runs_here)
     ck_assert_int_eq(group_of(0)->holder, 1);
     ck_said(0, "the store names another holder");
 }
-END_TEST
 
-START_TEST(the_right_store_is_back_and_the_hold_ends)
+TEST(the_right_store_is_back_and_the_hold_ends)
 {
     to_server02();
     snapshot(0, 1, GROUP_NOBODY, false);
@@ -690,9 +656,8 @@ START_TEST(the_right_store_is_back_and_the_hold_ends)
     snapshot(0, 2, 1, false);
     ck_assert_int_eq(group_of(0)->hold, GROUP_HOLD_NONE);
 }
-END_TEST
 
-START_TEST(the_same_epoch_granted_to_another_node_is_not_the_one_that_was_known)
+TEST(the_same_epoch_granted_to_another_node_is_not_the_one_that_was_known)
 {
     to_server02();
     snapshot(1, 1, GROUP_NOBODY, false);
@@ -700,12 +665,11 @@ START_TEST(the_same_epoch_granted_to_another_node_is_not_the_one_that_was_known)
     ck_assert_int_eq(group_of(1)->hold, GROUP_HOLD_EPOCH);
     ck_refused(order(1, GROUP_CMD_RESUME, GROUP_NOBODY), "the lease store has to raise its epoch");
 }
-END_TEST
 
 /* ---- The last line of defence ---- */
 
 /* Whatever was decided before, the lease is asked once more right before a start. */
-START_TEST(no_start_is_begun_when_the_lease_has_run_out_while_it_was_recorded)
+TEST(no_start_is_begun_when_the_lease_has_run_out_while_it_was_recorded)
 {
     static struct group_effects fx;
     struct group_plan *plan;
@@ -720,9 +684,8 @@ START_TEST(no_start_is_begun_when_the_lease_has_run_out_while_it_was_recorded)
     ck_assert(step_advance(group_of(1), &fx, plan));
     ck_assert_str_eq(fx.effect[0].u.record.text, "not begun: the lease is not proven");
 }
-END_TEST
 
-START_TEST(a_holder_whose_journal_hangs_gives_up_a_dead_service)
+TEST(a_holder_whose_journal_hangs_gives_up_a_dead_service)
 {
     normal("at(21, bring_down('server01', 'address'), crash_service 'server01')");
     run_sim(run)->record_ms = GROUP_DAY_MS;
@@ -735,9 +698,8 @@ START_TEST(a_holder_whose_journal_hangs_gives_up_a_dead_service)
     group_of(0)->node[0].confirmed_out = false;
     ck_assert(!group_lets_lease_lapse(group_of(0)));
 }
-END_TEST
 
-START_TEST(a_frozen_group_stops_in_time_all_the_same)
+TEST(a_frozen_group_stops_in_time_all_the_same)
 {
     normal("at(22, cut('server01', 'store'))");
     group_of(0)->node[0].state = FSM_STANDBY; /* a bug */
@@ -747,9 +709,8 @@ START_TEST(a_frozen_group_stops_in_time_all_the_same)
     pass_to(42000);
     ck_assert(!serves(0) && serves(1));
 }
-END_TEST
 
-START_TEST(a_step_without_a_lease_or_on_the_node_of_another_baton_is_caught)
+TEST_EACH(a_step_without_a_lease_or_on_the_node_of_another_baton_is_caught, 2)
 {
     static struct group_effects fx = {.count = 1, .effect[0].kind = GROUP_DO_RUN};
 
@@ -762,63 +723,4 @@ START_TEST(a_step_without_a_lease_or_on_the_node_of_another_baton_is_caught)
     ck_assert_ptr_nonnull(strstr(
         group_of(0)->hold_why, _i == 0 ? "a step runs on a node that has a Baton"
                                        : "a start step runs without a proven lease"));
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("group among peers");
-    TCase *tc = tcase_create("peers");
-    SRunner *runner = srunner_create(suite);
-    int failed;
-
-    suite_add_tcase(suite, tc);
-    tcase_add_checked_fixture(tc, NULL, tear_down);
-    tcase_add_test(tc, a_load_balancer_is_sent_to_one_server_at_most_and_not_to_one_that_stops);
-    tcase_add_test(tc, one_failing_probe_takes_the_clients_away_only_if_it_is_the_holders_own);
-    tcase_add_test(tc, what_serves_goes_on_while_the_free_baton_cannot_be_taken_up);
-    tcase_add_test(tc, the_best_node_goes_first_when_what_served_without_the_baton_stops);
-    tcase_add_test(tc, what_serves_without_the_baton_stops_before_the_others_hear_no_more_of_it);
-    tcase_add_test(tc, nobody_starts_it_before_whoever_serves_had_time_to_say_so);
-    tcase_add_test(tc, another_node_that_serves_unasked_is_told_of_and_left_to_its_baton);
-    tcase_add_test(tc, nobody_takes_a_baton_that_a_stranger_holds);
-    tcase_add_test(tc, nothing_is_stopped_for_a_move_that_the_store_would_refuse);
-    tcase_add_test(tc, what_is_another_batons_is_refused_with_its_name);
-    tcase_add_test(tc, an_alarm_told_to_the_wrong_baton_says_whom_to_tell);
-    tcase_add_test(tc, a_group_that_no_store_can_serve_is_refused);
-    tcase_add_test(tc, a_node_with_another_configuration_is_not_fit_and_says_why);
-    tcase_add_test(tc, a_node_with_another_configuration_refuses_to_take_a_free_baton);
-    tcase_add_test(tc, a_target_in_maintenance_or_with_another_configuration_does_not_agree);
-    tcase_add_test(tc, a_node_that_is_still_starting_is_not_said_to_serve);
-    tcase_add_test(tc, what_another_baton_says_of_its_probes_is_shown);
-    tcase_add_test(tc, who_lost_it_and_was_stopped_consents_to_the_next_one);
-    tcase_add_test(tc, consent_keeps_a_free_baton_untaken);
-    tcase_add_test(tc, no_consent_while_a_grant_may_still_come_of_what_was_asked);
-    tcase_add_test(tc, no_consent_by_who_serves_or_whose_journal_lags_behind);
-    tcase_add_test(tc, who_had_the_consent_may_pass_the_baton_on_at_once);
-    tcase_add_test(tc, a_baton_that_is_not_passed_waits_until_the_consent_is_over);
-    tcase_add_test(tc, what_an_operator_orders_from_an_unfit_holder_counts_as_no_failover);
-    tcase_add_test(tc, without_the_store_nothing_is_passed_on);
-    tcase_add_test(tc, a_grant_is_not_asked_for_once_its_lease_or_the_baton_has_gone);
-    tcase_add_test(tc, a_daemon_that_comes_back_waits_until_it_has_looked);
-    tcase_add_test(tc, the_guardian_stands_for_what_serves_until_its_lease_is_taken_up);
-    tcase_add_test(tc, a_baton_whose_lease_is_gone_is_not_ours_again_by_a_late_snapshot);
-    tcase_add_loop_test(
-        tc, a_grant_is_not_believed_if_its_lease_or_it_went_before_the_answer_came, 0, 3);
-    tcase_add_test(tc, a_refusal_for_a_lease_that_went_meanwhile_proves_nothing);
-    tcase_add_test(tc, the_snapshot_that_it_is_ours_comes_before_the_answer);
-    tcase_add_test(tc, what_was_taken_meanwhile_is_not_asked_for_nor_given_up);
-    tcase_add_test(tc, the_store_refuses_to_pass_it_on_and_it_stays);
-    tcase_add_test(tc, nothing_at_all_is_heard_until_the_grant_is_overdue);
-    tcase_add_test(tc, the_store_names_another_holder_while_something_runs_here);
-    tcase_add_test(tc, the_right_store_is_back_and_the_hold_ends);
-    tcase_add_test(tc, the_same_epoch_granted_to_another_node_is_not_the_one_that_was_known);
-    tcase_add_test(tc, no_start_is_begun_when_the_lease_has_run_out_while_it_was_recorded);
-    tcase_add_test(tc, a_holder_whose_journal_hangs_gives_up_a_dead_service);
-    tcase_add_test(tc, a_frozen_group_stops_in_time_all_the_same);
-    tcase_add_loop_test(tc, a_step_without_a_lease_or_on_the_node_of_another_baton_is_caught, 0, 2);
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -5,8 +5,8 @@
  * Each story is made from its seed alone. A failure names it: BATON_SEED=n runs only that
  * one, BATON_STORIES=n runs so many. */
 #include "group_story.h"
+#include "unit.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -387,7 +387,9 @@ static void tell(uint64_t number)
     s.group = NULL;
 }
 
-START_TEST(whatever_happens_one_node_serves_and_never_two)
+FIXTURE(.timeout_s = 4 * 3600)
+
+TEST(whatever_happens_one_node_serves_and_never_two)
 {
     const char *only = getenv("BATON_SEED"), *count = getenv("BATON_STORIES");
     uint64_t number, last = count != NULL ? strtoull(count, NULL, 10) : STORIES;
@@ -399,21 +401,4 @@ START_TEST(whatever_happens_one_node_serves_and_never_two)
     for (number = 1; number <= last; number++) {
         tell(number);
     }
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("group, at random");
-    SRunner *runner = srunner_create(suite);
-    TCase *tc = tcase_create("stories");
-    int failed;
-
-    tcase_set_timeout(tc, 0);
-    tcase_add_test(tc, whatever_happens_one_node_serves_and_never_two);
-    suite_add_tcase(suite, tc);
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

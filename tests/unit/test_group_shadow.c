@@ -1,8 +1,8 @@
 /* Stories of a group in shadow, whose service something else moves: what it would have done
  * is told once, nothing is done, and it follows what happens. */
 #include "group_story.h"
+#include "unit.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -40,7 +40,7 @@ static enum baton_err want_failover(int node)
     return story_propose(&s, node, FSM_PROMOTE, "server01 unfit for 6 s: smtp failed 3/3", &error);
 }
 
-START_TEST(a_failover_ends_at_its_first_step_and_is_told_once)
+TEST(a_failover_ends_at_its_first_step_and_is_told_once)
 {
     begin(2);
     story_verdict(&s, 0, GROUP_NO, "smtp failed 3/3");
@@ -63,9 +63,8 @@ START_TEST(a_failover_ends_at_its_first_step_and_is_told_once)
     ck_assert_int_eq(s.memory.open.kind, GROUP_PLAN_NONE);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(of_several_that_could_take_over_one_is_told)
+TEST(of_several_that_could_take_over_one_is_told)
 {
     begin(3);
     story_verdict(&s, 0, GROUP_NO, "smtp failed 3/3");
@@ -79,9 +78,8 @@ START_TEST(of_several_that_could_take_over_one_is_told)
     ck_traced("[shadowed] would have failed over from server01 to server03, epoch 8");
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_verdict_that_went_and_came_back_is_told_again_but_not_one_that_was_unsure)
+TEST(a_verdict_that_went_and_came_back_is_told_again_but_not_one_that_was_unsure)
 {
     begin(2);
     story_verdict(&s, 0, GROUP_NO, "smtp failed 3/3");
@@ -98,9 +96,8 @@ START_TEST(a_verdict_that_went_and_came_back_is_told_again_but_not_one_that_was_
     ck_traced("[shadowed] would have failed over from server01 to server02, epoch 8");
     story_end(&s);
 }
-END_TEST
 
-START_TEST(the_node_that_is_seen_serving_is_followed_and_never_called_a_rogue)
+TEST(the_node_that_is_seen_serving_is_followed_and_never_called_a_rogue)
 {
     begin(2);
     story_verdict(&s, 0, GROUP_NO, "smtp failed 3/3");
@@ -133,9 +130,8 @@ START_TEST(the_node_that_is_seen_serving_is_followed_and_never_called_a_rogue)
             "preferred, fit for 600 s\n");
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_holder_that_vanished_is_followed_to_the_node_that_serves)
+TEST(a_holder_that_vanished_is_followed_to_the_node_that_serves)
 {
     begin(3);
     s.node[0].up = false;
@@ -149,9 +145,8 @@ START_TEST(a_holder_that_vanished_is_followed_to_the_node_that_serves)
     ck_assert(!traced("[rogue]") && !traced("  stop"));
     story_end(&s);
 }
-END_TEST
 
-START_TEST(what_happens_outside_ends_a_decision_under_way)
+TEST(what_happens_outside_ends_a_decision_under_way)
 {
     begin(2);
     story_verdict(&s, 0, GROUP_NO, "smtp failed 3/3");
@@ -169,9 +164,8 @@ START_TEST(what_happens_outside_ends_a_decision_under_way)
     ck_assert(!traced("[stale]"));
     story_end(&s);
 }
-END_TEST
 
-START_TEST(two_that_go_on_serving_are_told_of_and_left_alone)
+TEST(two_that_go_on_serving_are_told_of_and_left_alone)
 {
     begin(2);
     s.node[1].serving = true;
@@ -185,9 +179,8 @@ START_TEST(two_that_go_on_serving_are_told_of_and_left_alone)
     s.two_served = 0; /* something else did that */
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_second_one_that_dies_before_it_is_stopped_is_told_of_without_a_hold)
+TEST(a_second_one_that_dies_before_it_is_stopped_is_told_of_without_a_hold)
 {
     begin(2);
     s.node[1].serving = true;
@@ -203,9 +196,8 @@ START_TEST(a_second_one_that_dies_before_it_is_stopped_is_told_of_without_a_hold
     s.two_served = 0; /* something else did that */
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_dead_holder_that_cannot_be_confirmed_out_is_told_without_a_hold)
+TEST(a_dead_holder_that_cannot_be_confirmed_out_is_told_without_a_hold)
 {
     begin(2);
     s.node[0].up = false;
@@ -220,9 +212,8 @@ START_TEST(a_dead_holder_that_cannot_be_confirmed_out_is_told_without_a_hold)
     ck_assert_int_eq(s.group->hold, GROUP_HOLD_NONE);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_fence_is_only_told_of)
+TEST(a_fence_is_only_told_of)
 {
     begin(2);
     story_end(&s);
@@ -242,9 +233,8 @@ START_TEST(a_fence_is_only_told_of)
     ck_assert(s.node[0].serving);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(where_nothing_must_be_stopped_the_grant_is_left_out)
+TEST(where_nothing_must_be_stopped_the_grant_is_left_out)
 {
     begin(2);
     s.node[0].serving = false;
@@ -258,9 +248,8 @@ START_TEST(where_nothing_must_be_stopped_the_grant_is_left_out)
     ck_assert_int_eq(s.group->epoch, 7);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_holder_that_does_not_serve_is_told_of_once_until_it_served_again)
+TEST(a_holder_that_does_not_serve_is_told_of_once_until_it_served_again)
 {
     begin(2);
     s.node[0].serving = false;
@@ -278,9 +267,8 @@ START_TEST(a_holder_that_does_not_serve_is_told_of_once_until_it_served_again)
     ck_assert(!s.node[0].serving);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_remedy_is_told_of_once)
+TEST(a_remedy_is_told_of_once)
 {
     struct group_event ev = {.kind = GROUP_EV_REMEDY};
 
@@ -299,9 +287,8 @@ START_TEST(a_remedy_is_told_of_once)
     ck_assert_int_eq(want_failover(1), BATON_OK); /* a different decision */
     story_end(&s);
 }
-END_TEST
 
-START_TEST(nobody_serves_at_the_start_then_the_start_is_told_and_who_serves_is_followed)
+TEST(nobody_serves_at_the_start_then_the_start_is_told_and_who_serves_is_followed)
 {
     story_begin(&s, 2);
     s.shadow = s.steps_in_trace = true;
@@ -318,9 +305,8 @@ START_TEST(nobody_serves_at_the_start_then_the_start_is_told_and_who_serves_is_f
     ck_traced("[adopted] server02 is the holder with epoch 1: seen serving");
     story_end(&s);
 }
-END_TEST
 
-START_TEST(a_restart_follows_who_serves_though_the_record_names_one_that_cannot_be_seen)
+TEST(a_restart_follows_who_serves_though_the_record_names_one_that_cannot_be_seen)
 {
     begin(2);
     s.node[0].up = s.node[0].serving = false;
@@ -331,9 +317,8 @@ START_TEST(a_restart_follows_who_serves_though_the_record_names_one_that_cannot_
     ck_assert_int_eq(s.group->hold, GROUP_HOLD_NONE);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(what_a_real_one_left_half_done_is_not_gone_on_with)
+TEST(what_a_real_one_left_half_done_is_not_gone_on_with)
 {
     story_begin(&s, 2);
     s.shadow = s.steps_in_trace = true;
@@ -350,9 +335,8 @@ START_TEST(what_a_real_one_left_half_done_is_not_gone_on_with)
     ck_assert(!traced("FailingOver"));
     story_end(&s);
 }
-END_TEST
 
-START_TEST(an_operators_move_is_refused_but_a_pause_is_not)
+TEST(an_operators_move_is_refused_but_a_pause_is_not)
 {
     struct baton_error error;
 
@@ -367,9 +351,8 @@ START_TEST(an_operators_move_is_refused_but_a_pause_is_not)
     ck_assert_int_eq(want_failover(1), BATON_REFUSED);
     story_end(&s);
 }
-END_TEST
 
-START_TEST(what_it_would_have_done_is_no_move_that_counts)
+TEST(what_it_would_have_done_is_no_move_that_counts)
 {
     int i;
 
@@ -387,7 +370,6 @@ START_TEST(what_it_would_have_done_is_no_move_that_counts)
     ck_assert_int_eq(s.group->n_moves, 0);
     story_end(&s);
 }
-END_TEST
 
 static uint64_t state;
 
@@ -400,7 +382,7 @@ static unsigned chance(unsigned n)
 }
 
 /* Whatever happens and whatever is wished: no node is touched, no invariant broken. */
-START_TEST(random_stories_touch_nothing)
+TEST(random_stories_touch_nothing)
 {
     int round, i;
 
@@ -460,42 +442,4 @@ START_TEST(random_stories_touch_nothing)
         s.two_served = 0; /* the story did that */
         story_end(&s);
     }
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("group_shadow");
-    TCase *tcase = tcase_create("shadow");
-    SRunner *runner = srunner_create(suite);
-    int failed;
-
-    tcase_set_timeout(tcase, 300);
-    tcase_add_test(tcase, a_failover_ends_at_its_first_step_and_is_told_once);
-    tcase_add_test(tcase, of_several_that_could_take_over_one_is_told);
-    tcase_add_test(
-        tcase, a_verdict_that_went_and_came_back_is_told_again_but_not_one_that_was_unsure);
-    tcase_add_test(tcase, the_node_that_is_seen_serving_is_followed_and_never_called_a_rogue);
-    tcase_add_test(tcase, a_holder_that_vanished_is_followed_to_the_node_that_serves);
-    tcase_add_test(tcase, what_happens_outside_ends_a_decision_under_way);
-    tcase_add_test(tcase, two_that_go_on_serving_are_told_of_and_left_alone);
-    tcase_add_test(tcase, a_second_one_that_dies_before_it_is_stopped_is_told_of_without_a_hold);
-    tcase_add_test(tcase, a_dead_holder_that_cannot_be_confirmed_out_is_told_without_a_hold);
-    tcase_add_test(tcase, a_fence_is_only_told_of);
-    tcase_add_test(tcase, where_nothing_must_be_stopped_the_grant_is_left_out);
-    tcase_add_test(tcase, a_holder_that_does_not_serve_is_told_of_once_until_it_served_again);
-    tcase_add_test(tcase, a_remedy_is_told_of_once);
-    tcase_add_test(
-        tcase, nobody_serves_at_the_start_then_the_start_is_told_and_who_serves_is_followed);
-    tcase_add_test(
-        tcase, a_restart_follows_who_serves_though_the_record_names_one_that_cannot_be_seen);
-    tcase_add_test(tcase, what_a_real_one_left_half_done_is_not_gone_on_with);
-    tcase_add_test(tcase, an_operators_move_is_refused_but_a_pause_is_not);
-    tcase_add_test(tcase, what_it_would_have_done_is_no_move_that_counts);
-    tcase_add_test(tcase, random_stories_touch_nothing);
-    suite_add_tcase(suite, tcase);
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

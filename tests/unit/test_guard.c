@@ -1,6 +1,7 @@
 /* Requests to the guardian, from a live world that starts one. */
 #include "lease/guardian/protocol.h"
 #include "live_fixture.h"
+#include "unit.h"
 
 #include <signal.h>
 #include <stdio.h>
@@ -115,7 +116,9 @@ static bool has_stopped(void *arg)
     return fixture_has(&f, "stopped");
 }
 
-START_TEST(a_guardian_is_started_where_there_is_none)
+FIXTURE(.set_up = setup, .tear_down = teardown)
+
+TEST(a_guardian_is_started_where_there_is_none)
 {
     struct answer answer = ask(WORLD_GUARD_ASK, 0);
 
@@ -130,9 +133,8 @@ START_TEST(a_guardian_is_started_where_there_is_none)
     ck_assert_int_eq(ask(WORLD_GUARD_ASK, 0).outcome, WORLD_FAIL);
     ck_assert(!fixture_has(&f, "stopped"));
 }
-END_TEST
 
-START_TEST(it_does_what_the_configuration_says)
+TEST(it_does_what_the_configuration_says)
 {
     struct answer answer;
 
@@ -145,9 +147,8 @@ START_TEST(it_does_what_the_configuration_says)
     } while (strstr(answer.detail, "is stopping") != NULL);
     ck_assert_ptr_nonnull(strstr(answer.detail, "stopped the service"));
 }
-END_TEST
 
-START_TEST(a_restarted_daemon_finds_it_armed)
+TEST(a_restarted_daemon_finds_it_armed)
 {
     int64_t until_ms = now_ms() + FAR_MS;
     pid_t before;
@@ -160,9 +161,8 @@ START_TEST(a_restarted_daemon_finds_it_armed)
     ck_assert_int_eq(ask(WORLD_GUARD_ASK, 0).outcome, WORLD_OK);
     ck_assert_int_eq(guardian_pid(), before);
 }
-END_TEST
 
-START_TEST(a_restarted_daemon_logs_what_was_done_for_it)
+TEST(a_restarted_daemon_logs_what_was_done_for_it)
 {
     char path[96];
 
@@ -183,9 +183,8 @@ START_TEST(a_restarted_daemon_logs_what_was_done_for_it)
         fixture_text(&f, "errors"));
     fixture_begin(&f);
 }
-END_TEST
 
-START_TEST(a_guardian_that_dies_is_replaced_and_armed_again)
+TEST(a_guardian_that_dies_is_replaced_and_armed_again)
 {
     struct answer answer;
     pid_t before;
@@ -200,9 +199,8 @@ START_TEST(a_guardian_that_dies_is_replaced_and_armed_again)
     kill_guardian();
     ck_assert_int_eq(ask(WORLD_GUARD_ASK, 0).outcome, WORLD_FAIL);
 }
-END_TEST
 
-START_TEST(a_frozen_guardian_is_no_answer)
+TEST(a_frozen_guardian_is_no_answer)
 {
     struct world_request request = {.kind = WORLD_GUARD, .timeout_ms = 100, .group = "mail"};
     struct answer answer = {0};
@@ -221,9 +219,8 @@ START_TEST(a_frozen_guardian_is_no_answer)
     kill(pid, SIGCONT);
     ck_assert_int_eq(ask(WORLD_GUARD_ARM, now_ms() + FAR_MS).outcome, WORLD_OK);
 }
-END_TEST
 
-START_TEST(armed_too_late_is_a_no)
+TEST(armed_too_late_is_a_no)
 {
     struct answer answer = ask(WORLD_GUARD_ARM, now_ms() - 1);
 
@@ -231,9 +228,8 @@ START_TEST(armed_too_late_is_a_no)
     ck_assert_ptr_nonnull(strstr(answer.detail, "too late"));
     fixture_until(&f, has_stopped, NULL);
 }
-END_TEST
 
-START_TEST(a_watchdog_that_is_not_there_is_a_no)
+TEST(a_watchdog_that_is_not_there_is_a_no)
 {
     struct answer answer;
 
@@ -248,9 +244,8 @@ START_TEST(a_watchdog_that_is_not_there_is_a_no)
     live_set_config(f.world, &f.config);
     ck_assert_int_eq(ask(WORLD_GUARD_ARM, now_ms() + FAR_MS).outcome, WORLD_OK);
 }
-END_TEST
 
-START_TEST(without_a_guardian_in_the_configuration_there_is_none)
+TEST(without_a_guardian_in_the_configuration_there_is_none)
 {
     struct answer answer;
 
@@ -259,9 +254,8 @@ START_TEST(without_a_guardian_in_the_configuration_there_is_none)
     ck_assert_int_eq(answer.outcome, WORLD_UNKNOWN);
     ck_assert_str_eq(answer.detail, "no guardian is configured");
 }
-END_TEST
 
-START_TEST(a_program_that_does_not_start_is_named)
+TEST(a_program_that_does_not_start_is_named)
 {
     struct world_request request = {.kind = WORLD_GUARD, .timeout_ms = 2000, .group = "mail"};
     struct answer answer = {0};
@@ -272,32 +266,4 @@ START_TEST(a_program_that_does_not_start_is_named)
     ck_assert_int_eq(answer.outcome, WORLD_UNKNOWN);
     ck_assert_ptr_nonnull(strstr(answer.detail, "no guardian could be started: exit 1"));
     answer_fini(&answer);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("guard");
-    TCase *tests = tcase_create("guard");
-    SRunner *runner;
-    int failed;
-
-    tcase_set_timeout(tests, 300);
-    tcase_add_checked_fixture(tests, setup, teardown);
-    tcase_add_test(tests, a_guardian_is_started_where_there_is_none);
-    tcase_add_test(tests, it_does_what_the_configuration_says);
-    tcase_add_test(tests, a_restarted_daemon_finds_it_armed);
-    tcase_add_test(tests, a_restarted_daemon_logs_what_was_done_for_it);
-    tcase_add_test(tests, a_guardian_that_dies_is_replaced_and_armed_again);
-    tcase_add_test(tests, a_frozen_guardian_is_no_answer);
-    tcase_add_test(tests, armed_too_late_is_a_no);
-    tcase_add_test(tests, a_watchdog_that_is_not_there_is_a_no);
-    tcase_add_test(tests, without_a_guardian_in_the_configuration_there_is_none);
-    tcase_add_test(tests, a_program_that_does_not_start_is_named);
-    suite_add_tcase(suite, tests);
-    runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

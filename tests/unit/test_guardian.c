@@ -1,10 +1,10 @@
 /* The guardian, as the process that it is, and the messages that it gets. Where there is no
  * sanitizer it is the one that ends at its first allocation. */
 #include "lease/guardian/protocol.h"
+#include "unit.h"
 
 #include "temporary.h"
 
-#include <check.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <sched.h>
@@ -234,7 +234,9 @@ static struct guardian_answer set_watchdog(int fd, const char *path, int timeout
 
 /* ---- Armed, disarmed, fired ---------------------------------------------------------- */
 
-START_TEST(is_armed_and_disarmed_as_it_is_told)
+FIXTURE(.set_up = setup, .tear_down = teardown)
+
+TEST(is_armed_and_disarmed_as_it_is_told)
 {
     int fd = tell_one(dial_up(), "touch stopped");
     struct guardian_answer answer;
@@ -253,9 +255,8 @@ START_TEST(is_armed_and_disarmed_as_it_is_told)
     ck_assert_int_eq(say_to(fd, GUARDIAN_ARM, "files", until_ms).word, GUARDIAN_REFUSED);
     close(fd);
 }
-END_TEST
 
-START_TEST(a_silent_daemon_is_stopped_for_in_order)
+TEST(a_silent_daemon_is_stopped_for_in_order)
 {
     const char *const scripts[] = {
         "echo one $BATON_GROUP >>order", "echo two $BATON_EPOCH >>order", NULL};
@@ -273,7 +274,6 @@ START_TEST(a_silent_daemon_is_stopped_for_in_order)
     UNTIL(strstr(text_of("log"), "group mail: the service is stopped") != NULL);
     close(fd);
 }
-END_TEST
 
 /* A daemon that arms and then says no more. */
 static pid_t start_daemon(int64_t arm_ms)
@@ -299,7 +299,7 @@ static pid_t start_daemon(int64_t arm_ms)
     return pid;
 }
 
-START_TEST(a_killed_daemon_is_stopped_for)
+TEST(a_killed_daemon_is_stopped_for)
 {
     pid_t daemon = start_daemon(300);
     int fd;
@@ -311,9 +311,8 @@ START_TEST(a_killed_daemon_is_stopped_for)
     UNTIL(state_of(fd, "mail") == GUARDIAN_FIRED); /* told to whoever comes later */
     close(fd);
 }
-END_TEST
 
-START_TEST(a_frozen_daemon_is_stopped_for)
+TEST(a_frozen_daemon_is_stopped_for)
 {
     pid_t daemon = start_daemon(300);
 
@@ -322,9 +321,8 @@ START_TEST(a_frozen_daemon_is_stopped_for)
     kill(daemon, SIGKILL);
     end_of(daemon);
 }
-END_TEST
 
-START_TEST(a_daemon_that_comes_back_in_time_goes_on)
+TEST(a_daemon_that_comes_back_in_time_goes_on)
 {
     int64_t first_ms = now_ms() + 3000;
     pid_t daemon = start_daemon(3000);
@@ -340,9 +338,8 @@ START_TEST(a_daemon_that_comes_back_in_time_goes_on)
     ck_assert(!has("stopped"));
     close(fd);
 }
-END_TEST
 
-START_TEST(renewals_push_the_end_away)
+TEST(renewals_push_the_end_away)
 {
     int fd = tell_one(dial_up(), "touch stopped");
 
@@ -353,9 +350,8 @@ START_TEST(renewals_push_the_end_away)
     ck_assert(!has("stopped"));
     close(fd);
 }
-END_TEST
 
-START_TEST(armed_too_late_it_stops_at_once)
+TEST(armed_too_late_it_stops_at_once)
 {
     int fd = tell_one(dial_up(), "touch stopped");
 
@@ -366,9 +362,8 @@ START_TEST(armed_too_late_it_stops_at_once)
     ck_assert_int_eq(say_to(fd, GUARDIAN_ARM, "mail", now_ms() + FAR_MS).state, GUARDIAN_ARMED);
     close(fd);
 }
-END_TEST
 
-START_TEST(while_it_stops_the_service_it_can_not_be_called_back)
+TEST(while_it_stops_the_service_it_can_not_be_called_back)
 {
     int fd = tell_one(dial_up(), "touch began; while ! [ -e go ]; do sleep 0.01; done");
 
@@ -381,7 +376,6 @@ START_TEST(while_it_stops_the_service_it_can_not_be_called_back)
     UNTIL(state_of(fd, "mail") == GUARDIAN_FIRED);
     close(fd);
 }
-END_TEST
 
 /* ---- Commands that go wrong ------------------------------------------------------------ */
 
@@ -402,7 +396,7 @@ static bool is_gone(long pid)
     return state == 'Z' || state == 'X';
 }
 
-START_TEST(a_command_that_hangs_is_killed_with_its_children_and_the_next_one_runs)
+TEST(a_command_that_hangs_is_killed_with_its_children_and_the_next_one_runs)
 {
     const char *const scripts[] = {
         "sleep 1000 & echo $! >child; trap '' TERM; while :; do sleep 1000; done", "touch second",
@@ -417,9 +411,8 @@ START_TEST(a_command_that_hangs_is_killed_with_its_children_and_the_next_one_run
     say_to(fd, GUARDIAN_DISARM, "mail", 0);
     close(fd);
 }
-END_TEST
 
-START_TEST(all_commands_together_end_within_the_budget)
+TEST(all_commands_together_end_within_the_budget)
 {
     const char *const scripts[] = {"sleep 1000", "sleep 1000", "sleep 1000", "sleep 1000", NULL};
     int fd = dial_up();
@@ -434,9 +427,8 @@ START_TEST(all_commands_together_end_within_the_budget)
     say_to(fd, GUARDIAN_DISARM, "mail", 0);
     close(fd);
 }
-END_TEST
 
-START_TEST(a_stop_that_failed_is_tried_again_until_it_succeeds)
+TEST(a_stop_that_failed_is_tried_again_until_it_succeeds)
 {
     const char *const scripts[] = {
         "echo >>tries; [ -e well ]", "/nonexistent/program 2>/dev/null; [ -e well ]", NULL};
@@ -450,9 +442,8 @@ START_TEST(a_stop_that_failed_is_tried_again_until_it_succeeds)
     ck_assert_str_eq(text_of("tries"), "\n\n");
     close(fd);
 }
-END_TEST
 
-START_TEST(a_program_that_is_not_there_is_a_failure)
+TEST(a_program_that_is_not_there_is_a_failure)
 {
     const char *const argv[] = {"/nonexistent/program", NULL};
     struct guardian_request request;
@@ -468,9 +459,8 @@ START_TEST(a_program_that_is_not_there_is_a_failure)
     ck_assert_int_eq(say_to(fd, GUARDIAN_DISARM, "mail", 0).state, GUARDIAN_DISARMED);
     close(fd);
 }
-END_TEST
 
-START_TEST(groups_are_stopped_side_by_side)
+TEST(groups_are_stopped_side_by_side)
 {
     const char *const first[] = {"touch one; while ! [ -e two ]; do sleep 0.01; done", NULL};
     const char *const second[] = {"touch two; while ! [ -e one ]; do sleep 0.01; done", NULL};
@@ -483,7 +473,6 @@ START_TEST(groups_are_stopped_side_by_side)
     UNTIL(state_of(fd, "mail") == GUARDIAN_FIRED && state_of(fd, "files") == GUARDIAN_FIRED);
     close(fd);
 }
-END_TEST
 
 /* ---- The hardware watchdog ------------------------------------------------------------- */
 
@@ -513,7 +502,7 @@ static int64_t written_ms(const char *name)
     return (int64_t)info.st_mtim.tv_sec * 1000 + info.st_mtim.tv_nsec / 1000000 + offset_ms;
 }
 
-START_TEST(the_watchdog_is_not_fed_beyond_the_bound_unless_the_stop_succeeds)
+TEST(the_watchdog_is_not_fed_beyond_the_bound_unless_the_stop_succeeds)
 {
     int fd = tell_one(dial_up(), "[ -e well ]");
     const int timeout_ms = 600, budget_ms = 300;
@@ -539,9 +528,8 @@ START_TEST(the_watchdog_is_not_fed_beyond_the_bound_unless_the_stop_succeeds)
     UNTIL(size_of("dog") >= size + 2);
     close(fd);
 }
-END_TEST
 
-START_TEST(a_watchdog_shorter_than_the_budget_leaves_the_stop_its_time)
+TEST(a_watchdog_shorter_than_the_budget_leaves_the_stop_its_time)
 {
     const char *const scripts[] = {"while ! [ -e well ]; do sleep 0.01; done", NULL};
     int fd = dial_up();
@@ -561,9 +549,8 @@ START_TEST(a_watchdog_shorter_than_the_budget_leaves_the_stop_its_time)
     UNTIL(state_of(fd, "mail") == GUARDIAN_FIRED);
     close(fd);
 }
-END_TEST
 
-START_TEST(the_watchdog_rests_after_an_end_in_good_order)
+TEST(the_watchdog_rests_after_an_end_in_good_order)
 {
     int fd = tell_one(dial_up(), "true");
 
@@ -577,9 +564,8 @@ START_TEST(the_watchdog_rests_after_an_end_in_good_order)
     ck_assert(!has("socket"));
     close(fd);
 }
-END_TEST
 
-START_TEST(asked_to_end_while_armed_it_guards_on)
+TEST(asked_to_end_while_armed_it_guards_on)
 {
     int fd = tell_one(dial_up(), "true");
 
@@ -600,9 +586,8 @@ START_TEST(asked_to_end_while_armed_it_guards_on)
     ck_assert(ends_with("dog", 'V'));
     close(fd);
 }
-END_TEST
 
-START_TEST(the_watchdog_is_not_taken_away_while_armed)
+TEST(the_watchdog_is_not_taken_away_while_armed)
 {
     int fd = tell_one(dial_up(), "true");
     struct guardian_answer answer;
@@ -620,7 +605,6 @@ START_TEST(the_watchdog_is_not_taken_away_while_armed)
     ck_assert(ends_with("dog", 'V'));
     close(fd);
 }
-END_TEST
 
 /* ---- A restart --------------------------------------------------------------------------- */
 
@@ -641,7 +625,7 @@ static pid_t begin_restart(void)
     return (pid_t)strtol(line, NULL, 10);
 }
 
-START_TEST(a_restart_keeps_the_deadline_the_watchdog_and_the_daemon)
+TEST(a_restart_keeps_the_deadline_the_watchdog_and_the_daemon)
 {
     int fd = tell_one(dial_up(), "touch stopped");
     int64_t until_ms = now_ms() + FAR_MS;
@@ -667,10 +651,9 @@ START_TEST(a_restart_keeps_the_deadline_the_watchdog_and_the_daemon)
     UNTIL(has("stopped"));
     close(fd);
 }
-END_TEST
 
 /* batond does not come back, and the new guardian does (_i) or does not. */
-START_TEST(the_service_is_stopped_in_time_whatever_becomes_of_a_restart)
+TEST_EACH(the_service_is_stopped_in_time_whatever_becomes_of_a_restart, 2)
 {
     int fd = tell_one(dial_up(), "touch stopped");
     pid_t interim;
@@ -683,9 +666,8 @@ START_TEST(the_service_is_stopped_in_time_whatever_becomes_of_a_restart)
     UNTIL(has("stopped"));
     ck_assert_int_eq(end_of(interim), 0);
 }
-END_TEST
 
-START_TEST(a_successor_that_dies_before_it_took_over_changes_nothing)
+TEST(a_successor_that_dies_before_it_took_over_changes_nothing)
 {
     int fd = tell_one(dial_up(), "true"), successor;
     pid_t interim;
@@ -702,11 +684,10 @@ START_TEST(a_successor_that_dies_before_it_took_over_changes_nothing)
     ck_assert_int_eq(end_of(interim), 0);
     close(fd);
 }
-END_TEST
 
 /* ---- Who may speak, and what ------------------------------------------------------------- */
 
-START_TEST(a_second_daemon_is_sent_away)
+TEST(a_second_daemon_is_sent_away)
 {
     int fd = tell_one(dial_up(), "true"), other = dial_up();
     struct guardian_answer answer;
@@ -718,9 +699,8 @@ START_TEST(a_second_daemon_is_sent_away)
     ck_assert_int_eq(state_of(fd, "mail"), GUARDIAN_DISARMED);
     close(fd);
 }
-END_TEST
 
-START_TEST(a_stranger_is_sent_away)
+TEST(a_stranger_is_sent_away)
 {
     char byte;
     int fd;
@@ -736,9 +716,8 @@ START_TEST(a_stranger_is_sent_away)
     ck_assert_int_eq(recv(fd, &byte, 1, 0), 0);
     close(fd);
 }
-END_TEST
 
-START_TEST(groups_have_a_named_maximum_and_old_ones_make_room)
+TEST(groups_have_a_named_maximum_and_old_ones_make_room)
 {
     const char *const none[] = {NULL};
     char name[GUARDIAN_NAME_MAX];
@@ -760,7 +739,6 @@ START_TEST(groups_have_a_named_maximum_and_old_ones_make_room)
     ck_assert_int_eq(state_of(fd, "group1"), GUARDIAN_NONE);
     close(fd);
 }
-END_TEST
 
 /* Numbers that are the same in each run. */
 static uint32_t dice(void)
@@ -801,7 +779,9 @@ static size_t make_noise(struct guardian_request *request)
     return size;
 }
 
-START_TEST(noise_is_judged_without_reading_beyond_it)
+FIXTURE()
+
+TEST(noise_is_judged_without_reading_beyond_it)
 {
     int good = 0;
 
@@ -819,9 +799,10 @@ START_TEST(noise_is_judged_without_reading_beyond_it)
     ck_assert_int_gt(good, 100);
     ck_assert_int_lt(good, 199000);
 }
-END_TEST
 
-START_TEST(noise_does_not_disturb_the_guardian)
+FIXTURE(.set_up = setup, .tear_down = teardown)
+
+TEST(noise_does_not_disturb_the_guardian)
 {
     int fd = tell_one(dial_up(), "touch stopped");
 
@@ -844,9 +825,8 @@ START_TEST(noise_does_not_disturb_the_guardian)
     ck_assert(!has("stopped"));
     close(fd);
 }
-END_TEST
 
-START_TEST(another_version_is_told_so)
+TEST(another_version_is_told_so)
 {
     struct guardian_request request;
     struct guardian_answer answer;
@@ -860,9 +840,10 @@ START_TEST(another_version_is_told_so)
     ck_assert_int_eq(recv(fd, &answer, sizeof answer, 0), 0);
     close(fd);
 }
-END_TEST
 
-START_TEST(what_does_not_fit_into_a_message_is_refused)
+FIXTURE()
+
+TEST(what_does_not_fit_into_a_message_is_refused)
 {
     static char big[GUARDIAN_TEXT_MAX + 1];
     const char *argv[] = {big, NULL}, *many[GUARDIAN_WORDS_MAX + 2] = {NULL};
@@ -899,11 +880,12 @@ START_TEST(what_does_not_fit_into_a_message_is_refused)
     ck_assert(!guardian_address_parse("10.9.0.100/", &family, bytes, &prefix));
     ck_assert(!guardian_address_parse("10.9.0/24", &family, bytes, &prefix));
 }
-END_TEST
 
 /* ---- The process ------------------------------------------------------------------------- */
 
-START_TEST(it_is_locked_first_in_line_and_what_it_runs_is_not)
+FIXTURE(.set_up = setup, .tear_down = teardown)
+
+TEST(it_is_locked_first_in_line_and_what_it_runs_is_not)
 {
     char path[64], line[128];
     long locked = -1;
@@ -942,9 +924,8 @@ START_TEST(it_is_locked_first_in_line_and_what_it_runs_is_not)
     ck_assert_str_eq(text_of("mask"), "0022\n");
     close(fd);
 }
-END_TEST
 
-START_TEST(the_process_that_writes_its_log_is_replaced)
+TEST(the_process_that_writes_its_log_is_replaced)
 {
     int fd = tell_one(dial_up(), "true");
     long logger = 0;
@@ -969,7 +950,6 @@ START_TEST(the_process_that_writes_its_log_is_replaced)
     } while (strstr(text_of("log"), "the service is stopped") == NULL);
     close(fd);
 }
-END_TEST
 
 static int run_detached(void)
 {
@@ -982,7 +962,7 @@ static int run_detached(void)
     return WEXITSTATUS(end_of(pid));
 }
 
-START_TEST(detached_it_outlives_who_started_it_and_there_is_one_only)
+TEST(detached_it_outlives_who_started_it_and_there_is_one_only)
 {
     struct ucred who;
     socklen_t len = sizeof who;
@@ -1001,7 +981,6 @@ START_TEST(detached_it_outlives_who_started_it_and_there_is_one_only)
     UNTIL(!has("socket"));
     close(fd);
 }
-END_TEST
 
 static void sh(const char *command)
 {
@@ -1009,7 +988,7 @@ static void sh(const char *command)
 }
 
 /* Its end is gone with the test's process. */
-START_TEST(the_address_goes_last_whatever_the_commands_said)
+TEST(the_address_goes_last_whatever_the_commands_said)
 {
     const char *const argv[] = {"false", NULL};
     struct guardian_request request;
@@ -1055,7 +1034,6 @@ START_TEST(the_address_goes_last_whatever_the_commands_said)
     sh("ip -o addr show dev gd1 | grep -q 10.9.7.101/24"); /* a secondary of one that has gone */
     close(fd);
 }
-END_TEST
 
 /* As a service manager does it; sd_listen_fds(3). */
 static pid_t activate(int listener)
@@ -1076,7 +1054,7 @@ static pid_t activate(int listener)
     return pid;
 }
 
-START_TEST(a_socket_that_is_passed_on_is_taken_and_left)
+TEST(a_socket_that_is_passed_on_is_taken_and_left)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     int listener = socket(AF_UNIX, SOCK_SEQPACKET, 0), fd;
@@ -1100,57 +1078,4 @@ START_TEST(a_socket_that_is_passed_on_is_taken_and_left)
     ck_assert_uint_ne(say_to(fd, GUARDIAN_HELLO, "", 0).instance, 0);
     close(fd);
     close(listener);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("guardian");
-    TCase *live = tcase_create("process"), *words = tcase_create("messages");
-    SRunner *runner;
-    int failed;
-
-    tcase_set_timeout(live, 300);
-    tcase_add_checked_fixture(live, setup, teardown);
-    tcase_add_test(live, is_armed_and_disarmed_as_it_is_told);
-    tcase_add_test(live, a_socket_that_is_passed_on_is_taken_and_left);
-    tcase_add_test(live, a_silent_daemon_is_stopped_for_in_order);
-    tcase_add_test(live, a_killed_daemon_is_stopped_for);
-    tcase_add_test(live, a_frozen_daemon_is_stopped_for);
-    tcase_add_test(live, a_daemon_that_comes_back_in_time_goes_on);
-    tcase_add_test(live, renewals_push_the_end_away);
-    tcase_add_test(live, armed_too_late_it_stops_at_once);
-    tcase_add_test(live, while_it_stops_the_service_it_can_not_be_called_back);
-    tcase_add_test(live, a_command_that_hangs_is_killed_with_its_children_and_the_next_one_runs);
-    tcase_add_test(live, all_commands_together_end_within_the_budget);
-    tcase_add_test(live, a_stop_that_failed_is_tried_again_until_it_succeeds);
-    tcase_add_test(live, a_program_that_is_not_there_is_a_failure);
-    tcase_add_test(live, groups_are_stopped_side_by_side);
-    tcase_add_test(live, the_watchdog_is_not_fed_beyond_the_bound_unless_the_stop_succeeds);
-    tcase_add_test(live, a_watchdog_shorter_than_the_budget_leaves_the_stop_its_time);
-    tcase_add_test(live, the_watchdog_rests_after_an_end_in_good_order);
-    tcase_add_test(live, asked_to_end_while_armed_it_guards_on);
-    tcase_add_test(live, the_watchdog_is_not_taken_away_while_armed);
-    tcase_add_test(live, a_restart_keeps_the_deadline_the_watchdog_and_the_daemon);
-    tcase_add_loop_test(live, the_service_is_stopped_in_time_whatever_becomes_of_a_restart, 0, 2);
-    tcase_add_test(live, a_successor_that_dies_before_it_took_over_changes_nothing);
-    tcase_add_test(live, a_second_daemon_is_sent_away);
-    tcase_add_test(live, a_stranger_is_sent_away);
-    tcase_add_test(live, groups_have_a_named_maximum_and_old_ones_make_room);
-    tcase_add_test(live, noise_does_not_disturb_the_guardian);
-    tcase_add_test(live, another_version_is_told_so);
-    tcase_add_test(live, it_is_locked_first_in_line_and_what_it_runs_is_not);
-    tcase_add_test(live, the_process_that_writes_its_log_is_replaced);
-    tcase_add_test(live, detached_it_outlives_who_started_it_and_there_is_one_only);
-    tcase_add_test(live, the_address_goes_last_whatever_the_commands_said);
-    tcase_add_test(words, noise_is_judged_without_reading_beyond_it);
-    tcase_add_test(words, what_does_not_fit_into_a_message_is_refused);
-    tcase_set_timeout(words, 300);
-    suite_add_tcase(suite, live);
-    suite_add_tcase(suite, words);
-    runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,7 +1,7 @@
 /* Rows of the history, chosen: by node, kind, probe and words. */
 #include "journal_bench.h"
+#include "unit.h"
 
-#include <check.h>
 #include <sqlite3.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -67,16 +67,17 @@ static void asks(const struct journal_query *query, const char *ids)
     ck_assert_str_eq(bench_ids(rows), ids);
 }
 
-START_TEST(by_the_node_moves_from_and_to_it_included)
+FIXTURE(.set_up = setup, .tear_down = teardown)
+
+TEST(by_the_node_moves_from_and_to_it_included)
 {
     asks(&(struct journal_query){.node = "server01"}, "1 3");
     asks(&(struct journal_query){.node = "server02"}, "2 3 4");
     asks(&(struct journal_query){.node = "server01", .observations = true}, "1 3 5 7");
     asks(&(struct journal_query){.node = "server03", .observations = true}, "");
 }
-END_TEST
 
-START_TEST(by_the_kind_of_row_or_move)
+TEST(by_the_kind_of_row_or_move)
 {
     asks(&(struct journal_query){.kind = "plan-end"}, "4");
     asks(&(struct journal_query){.kind = "failover"}, "3 4");
@@ -84,9 +85,8 @@ START_TEST(by_the_kind_of_row_or_move)
     asks(&(struct journal_query){.kind = "observation"}, "5 6 7");
     asks(&(struct journal_query){.kind = "observation,note", .limit = 2}, "7 8");
 }
-END_TEST
 
-START_TEST(by_the_probe)
+TEST(by_the_probe)
 {
     asks(&(struct journal_query){.probe = "smtp"}, "5 6");
     asks(&(struct journal_query){.group = "mail", .node = "server01", .probe = "smtp"}, "5");
@@ -95,7 +95,6 @@ START_TEST(by_the_probe)
     asks(&(struct journal_query){.probe = "smtp", .since_ms = BENCH_WALL_MS + 1001}, "6");
     asks(&(struct journal_query){.probe = "hook"}, "");
 }
-END_TEST
 
 static int most_steps; /* that SQLite took for one statement */
 
@@ -117,7 +116,7 @@ static int watch(sqlite3 *db, char **error, const struct sqlite3_api_routines *a
     return sqlite3_trace_v2(db, SQLITE_TRACE_PROFILE, on_ran, NULL);
 }
 
-START_TEST(what_other_groups_have_seen_is_not_gone_through)
+TEST(what_other_groups_have_seen_is_not_gone_through)
 {
     const struct journal_query one = {.group = "mail", .probe = "smtp"};
     struct baton_error error;
@@ -134,9 +133,8 @@ START_TEST(what_other_groups_have_seen_is_not_gone_through)
     ck_assert_int_gt(most_steps, 0);
     ck_assert_int_lt(most_steps, 3000);
 }
-END_TEST
 
-START_TEST(by_words_as_they_stand_in_any_case)
+TEST(by_words_as_they_stand_in_any_case)
 {
     asks(&(struct journal_query){.search = "100%"}, "1");
     asks(&(struct journal_query){.search = "DISK"}, "1 2");
@@ -150,9 +148,8 @@ START_TEST(by_words_as_they_stand_in_any_case)
     asks(&(struct journal_query){.search = "disk", .node = "server02"}, "2");
     asks(&(struct journal_query){.search = "", .limit = 1}, "8");
 }
-END_TEST
 
-START_TEST(a_kind_that_is_none_is_answered_with_all_that_are)
+TEST(a_kind_that_is_none_is_answered_with_all_that_are)
 {
     static const char *const wrong[] = {"grants", "", "grant,", "grant,,hold", "none", "gran"};
     struct baton_error error;
@@ -165,27 +162,4 @@ START_TEST(a_kind_that_is_none_is_answered_with_all_that_are)
         ck_assert_ptr_nonnull(strstr(error.text, "there is: transition, plan-begin"));
         ck_assert_ptr_nonnull(strstr(error.text, "failback"));
     }
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("history");
-    TCase *tc = tcase_create("history");
-    SRunner *runner;
-    int failed;
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, by_the_node_moves_from_and_to_it_included);
-    tcase_add_test(tc, by_the_kind_of_row_or_move);
-    tcase_add_test(tc, by_the_probe);
-    tcase_add_test(tc, what_other_groups_have_seen_is_not_gone_through);
-    tcase_add_test(tc, by_words_as_they_stand_in_any_case);
-    tcase_add_test(tc, a_kind_that_is_none_is_answered_with_all_that_are);
-    suite_add_tcase(suite, tc);
-    runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed != 0;
 }

@@ -1,4 +1,5 @@
 #include "live_fixture.h"
+#include "unit.h"
 
 #include "group/group.h"
 #include "world/live/hooks.h"
@@ -61,7 +62,9 @@ static void ring(const char *event)
     ring_within(event, 20000);
 }
 
-START_TEST(programs_run_in_the_order_of_their_names)
+FIXTURE(.set_up = up, .tear_down = down)
+
+TEST(programs_run_in_the_order_of_their_names)
 {
     folder("hold");
     hook("hold", "20-b", "echo b >>order");
@@ -72,9 +75,8 @@ START_TEST(programs_run_in_the_order_of_their_names)
     ck_assert_str_eq(a.detail, "3 hooks of hold ran");
     ck_assert_str_eq(fixture_text(&f, "order"), "a\nb\nz\n");
 }
-END_TEST
 
-START_TEST(facts_are_in_the_environment)
+TEST(facts_are_in_the_environment)
 {
     folder("hold");
     hook("hold", "10-a", "env | grep ^BATON_ | sort; printf '%s' \"$BATON_WHY\" >why");
@@ -84,9 +86,8 @@ START_TEST(facts_are_in_the_environment)
     ck_assert_ptr_nonnull(strstr(a.out, "BATON_TIME=2026-01-01T00:01:01Z\n"));
     ck_assert_str_eq(fixture_text(&f, "why"), "two\nlines \"x\"");
 }
-END_TEST
 
-START_TEST(facts_are_json_on_standard_input)
+TEST(facts_are_json_on_standard_input)
 {
     json_t *facts;
 
@@ -103,9 +104,8 @@ START_TEST(facts_are_json_on_standard_input)
     json_decref(facts);
     ck_assert_str_eq(fixture_text(&f, "again"), a.out);
 }
-END_TEST
 
-START_TEST(json_of_the_caller_is_passed_as_it_is)
+TEST(json_of_the_caller_is_passed_as_it_is)
 {
     struct world_request request = {.kind = WORLD_HOOK, .timeout_ms = 20000};
 
@@ -116,9 +116,8 @@ START_TEST(json_of_the_caller_is_passed_as_it_is)
     fixture_ask(&f, &request, &a);
     ck_assert_str_eq(a.out, "{\"a\": 1}");
 }
-END_TEST
 
-START_TEST(a_veto_stops_what_comes_after_it)
+TEST(a_veto_stops_what_comes_after_it)
 {
     folder("before-move");
     hook("before-move", "10-yes", "exit 0");
@@ -130,9 +129,8 @@ START_TEST(a_veto_stops_what_comes_after_it)
     ck_assert_str_eq(a.detail, "20-no: exit 7: backup is running");
     ck_assert(!fixture_has(&f, "after"));
 }
-END_TEST
 
-START_TEST(a_hook_of_another_group_proves_nothing_and_denies_nothing)
+TEST(a_hook_of_another_group_proves_nothing_and_denies_nothing)
 {
     folder("fence");
     hook("fence", "10-other", "exit 199");
@@ -147,9 +145,8 @@ START_TEST(a_hook_of_another_group_proves_nothing_and_denies_nothing)
     ring("fence");
     ck_assert_int_eq(a.outcome, WORLD_FAIL);
 }
-END_TEST
 
-START_TEST(a_hook_of_another_group_is_no_veto)
+TEST(a_hook_of_another_group_is_no_veto)
 {
     folder("before-move");
     hook("before-move", "10-other", "exit 199");
@@ -158,9 +155,8 @@ START_TEST(a_hook_of_another_group_is_no_veto)
     ck_assert_int_eq(a.outcome, WORLD_OK);
     ck_assert(fixture_has(&f, "after"));
 }
-END_TEST
 
-START_TEST(a_notice_reaches_all_even_where_one_fails)
+TEST(a_notice_reaches_all_even_where_one_fails)
 {
     folder("failover");
     hook("failover", "10-mail", "exit 1");
@@ -170,9 +166,8 @@ START_TEST(a_notice_reaches_all_even_where_one_fails)
     ck_assert_str_eq(a.detail, "10-mail: exit 1");
     ck_assert(fixture_has(&f, "web"));
 }
-END_TEST
 
-START_TEST(one_that_hangs_is_killed_and_leaves_time_for_the_others)
+TEST(one_that_hangs_is_killed_and_leaves_time_for_the_others)
 {
     folder("failover");
     hook("failover", "10-hangs", "trap '' TERM; while :; do sleep 600; done");
@@ -184,9 +179,8 @@ START_TEST(one_that_hangs_is_killed_and_leaves_time_for_the_others)
     ck_assert_ptr_null(strstr(a.detail, "20-web"));
     ck_assert(fixture_has(&f, "web"));
 }
-END_TEST
 
-START_TEST(a_veto_that_hangs_is_no_yes_beside_one_that_says_yes)
+TEST(a_veto_that_hangs_is_no_yes_beside_one_that_says_yes)
 {
     folder("before-move");
     hook("before-move", "10-yes", "exit 0");
@@ -197,9 +191,8 @@ START_TEST(a_veto_that_hangs_is_no_yes_beside_one_that_says_yes)
     ck_assert_ptr_nonnull(strstr(a.detail, "20-hangs: timed out after"));
     ck_assert(!fixture_has(&f, "after"));
 }
-END_TEST
 
-START_TEST(a_flood_of_output_is_cut)
+TEST(a_flood_of_output_is_cut)
 {
     folder("hold");
     hook("hold", "10-flood", "head -c 5000000 /dev/zero | tr '\\0' x");
@@ -212,14 +205,13 @@ START_TEST(a_flood_of_output_is_cut)
     ck_assert_uint_le(a.err_len, HOOKS_OUTPUT_MAX);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
 }
-END_TEST
 
 static bool is_gone(void *arg)
 {
     return process_is_gone(*(const long *)arg);
 }
 
-START_TEST(what_a_hook_leaves_behind_is_killed)
+TEST(what_a_hook_leaves_behind_is_killed)
 {
     long pid;
 
@@ -231,14 +223,13 @@ START_TEST(what_a_hook_leaves_behind_is_killed)
     ck_assert_int_gt(pid, 1);
     fixture_until(&f, is_gone, &pid);
 }
-END_TEST
 
 /* Writes its number to `pid`, and hangs, out of the reach of its parent's group and session. */
 #define DETACHED                                                                                   \
     "setsid -f sh -c 'trap \"\" TERM HUP; echo $$ >pid.new; mv pid.new pid; "                      \
     "exec sleep 600' >/dev/null 2>&1 </dev/null; until [ -s pid ]; do sleep 0.01; done; "
 
-START_TEST(what_detaches_itself_is_killed_too)
+TEST(what_detaches_itself_is_killed_too)
 {
     long pid;
 
@@ -250,9 +241,8 @@ START_TEST(what_detaches_itself_is_killed_too)
     ck_assert_int_gt(pid, 1);
     ck_assert(process_is_gone(pid));
 }
-END_TEST
 
-START_TEST(what_detaches_itself_is_killed_at_the_deadline)
+TEST(what_detaches_itself_is_killed_at_the_deadline)
 {
     long pid;
 
@@ -267,9 +257,8 @@ START_TEST(what_detaches_itself_is_killed_at_the_deadline)
     ck_assert_int_gt(pid, 1);
     fixture_until(&f, is_gone, &pid);
 }
-END_TEST
 
-START_TEST(many_that_detach_themselves_are_all_killed)
+TEST(many_that_detach_themselves_are_all_killed)
 {
     const char *at;
     long pid;
@@ -290,9 +279,8 @@ START_TEST(many_that_detach_themselves_are_all_killed)
     }
     ck_assert_int_eq(n, 20);
 }
-END_TEST
 
-START_TEST(one_that_stops_or_kills_its_whole_group_is_over)
+TEST(one_that_stops_or_kills_its_whole_group_is_over)
 {
     folder("hold");
     hook("hold", "10-stops", "kill -STOP 0; touch ran");
@@ -306,7 +294,6 @@ START_TEST(one_that_stops_or_kills_its_whole_group_is_over)
     ck_assert(fixture_has(&f, "asked"));
     ck_assert(!fixture_has(&f, "ran"));
 }
-END_TEST
 
 struct heard {
     int n;
@@ -328,7 +315,7 @@ static void on_program(void *arg, const struct world_hook_end *end)
         end->out, end->err);
 }
 
-START_TEST(who_wants_is_told_of_each_program)
+TEST(who_wants_is_told_of_each_program)
 {
     struct world_request request = {.kind = WORLD_HOOK, .timeout_ms = 20000};
     struct heard heard = {0};
@@ -348,9 +335,8 @@ START_TEST(who_wants_is_told_of_each_program)
     ck_assert_str_eq(
         heard.text, "10-a||hello|\n20-b|exit 75: no route||no route\n30-c|timed out after 1 s||\n");
 }
-END_TEST
 
-START_TEST(the_table_has_every_notice_and_what_is_asked)
+TEST(the_table_has_every_notice_and_what_is_asked)
 {
     size_t i;
     int notice, notices = 0;
@@ -367,9 +353,8 @@ START_TEST(the_table_has_every_notice_and_what_is_asked)
     ck_assert_int_eq(hooks_role("fence"), HOOKS_PROVE);
     ck_assert_int_eq(hooks_role("of-a-policy"), HOOKS_PROVE);
 }
-END_TEST
 
-START_TEST(a_link_that_leads_nowhere_is_no_silent_yes)
+TEST(a_link_that_leads_nowhere_is_no_silent_yes)
 {
     char path[192];
 
@@ -384,9 +369,8 @@ START_TEST(a_link_that_leads_nowhere_is_no_silent_yes)
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert(!fixture_has(&f, "ran"));
 }
-END_TEST
 
-START_TEST(death_by_a_signal_says_nothing)
+TEST(death_by_a_signal_says_nothing)
 {
     folder("before-move");
     hook("before-move", "10-dies", "kill -KILL $$");
@@ -394,9 +378,8 @@ START_TEST(death_by_a_signal_says_nothing)
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_str_eq(a.detail, "10-dies: killed by signal 9 (Killed)");
 }
-END_TEST
 
-START_TEST(a_hook_whose_interpreter_is_missing_is_no_yes)
+TEST(a_hook_whose_interpreter_is_missing_is_no_yes)
 {
     folder("before-move");
     fixture_file(&f, "hooks/before-move.d/10-x", 0755, "#!/no/such/interpreter\n");
@@ -409,9 +392,8 @@ START_TEST(a_hook_whose_interpreter_is_missing_is_no_yes)
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_ptr_nonnull(strstr(a.detail, "it has Windows line endings"));
 }
-END_TEST
 
-START_TEST(backups_and_files_that_are_not_programs_are_left_alone)
+TEST(backups_and_files_that_are_not_programs_are_left_alone)
 {
     folder("hold");
     hook("hold", "10-a", "touch ran-a");
@@ -427,9 +409,8 @@ START_TEST(backups_and_files_that_are_not_programs_are_left_alone)
     ck_assert(fixture_has(&f, "ran-a"));
     ck_assert(!fixture_has(&f, "ran"));
 }
-END_TEST
 
-START_TEST(a_hook_that_others_may_write_is_refused)
+TEST(a_hook_that_others_may_write_is_refused)
 {
     char path[192];
 
@@ -445,9 +426,8 @@ START_TEST(a_hook_that_others_may_write_is_refused)
         "%s", a.detail);
     ck_assert(!fixture_has(&f, "ran"));
 }
-END_TEST
 
-START_TEST(a_folder_that_others_may_write_is_refused_whole)
+TEST(a_folder_that_others_may_write_is_refused_whole)
 {
     char path[192];
 
@@ -459,9 +439,8 @@ START_TEST(a_folder_that_others_may_write_is_refused_whole)
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert(!fixture_has(&f, "ran"));
 }
-END_TEST
 
-START_TEST(a_folder_with_too_many_files_is_refused_whole)
+TEST(a_folder_with_too_many_files_is_refused_whole)
 {
     char name[64];
 
@@ -476,18 +455,16 @@ START_TEST(a_folder_with_too_many_files_is_refused_whole)
     ck_assert_msg(strstr(a.detail, "holds more than 1024 files") != NULL, "%s", a.detail);
     ck_assert(!fixture_has(&f, "ran"));
 }
-END_TEST
 
-START_TEST(no_hooks_are_fine_for_notices_and_before_a_move)
+TEST(no_hooks_are_fine_for_notices_and_before_a_move)
 {
     ring("before-move");
     ck_assert_int_eq(a.outcome, WORLD_OK);
     ring("rogue");
     ck_assert_int_eq(a.outcome, WORLD_OK);
 }
-END_TEST
 
-START_TEST(a_fence_without_hooks_is_no_success)
+TEST(a_fence_without_hooks_is_no_success)
 {
     ring("fence");
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
@@ -503,9 +480,8 @@ START_TEST(a_fence_without_hooks_is_no_success)
     ring("fence");
     ck_assert_int_eq(a.outcome, WORLD_OK);
 }
-END_TEST
 
-START_TEST(the_configured_deadline_is_for_notices_the_policy_has_its_own)
+TEST(the_configured_deadline_is_for_notices_the_policy_has_its_own)
 {
     folder("hold");
     folder("fence");
@@ -517,9 +493,8 @@ START_TEST(the_configured_deadline_is_for_notices_the_policy_has_its_own)
     ring("fence");
     ck_assert_int_eq(a.outcome, WORLD_OK);
 }
-END_TEST
 
-START_TEST(an_event_is_a_name_and_no_path)
+TEST(an_event_is_a_name_and_no_path)
 {
     ring("../etc");
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
@@ -528,7 +503,6 @@ START_TEST(an_event_is_a_name_and_no_path)
     ring("..");
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
 }
-END_TEST
 
 static bool has_pid(void *arg)
 {
@@ -536,7 +510,7 @@ static bool has_pid(void *arg)
     return fixture_has(&f, "pid");
 }
 
-START_TEST(a_cancel_ends_the_run)
+TEST(a_cancel_ends_the_run)
 {
     struct world_request request = {.kind = WORLD_HOOK, .timeout_ms = 600000};
     uint64_t id;
@@ -554,9 +528,8 @@ START_TEST(a_cancel_ends_the_run)
     ck_assert_int_eq(a.count, 0);
     ck_assert(!fixture_has(&f, "ran"));
 }
-END_TEST
 
-START_TEST(hooks_run_as_the_configured_user)
+TEST(hooks_run_as_the_configured_user)
 {
     struct config other = f.config;
 
@@ -574,9 +547,8 @@ START_TEST(hooks_run_as_the_configured_user)
     ck_assert_str_eq(a.out, "nobody\n/nonexistent nobody\n65534\n");
     live_set_config(f.world, &f.config);
 }
-END_TEST
 
-START_TEST(a_user_that_does_not_exist_is_said)
+TEST(a_user_that_does_not_exist_is_said)
 {
     struct config other = f.config;
     struct hooks_user user;
@@ -594,59 +566,4 @@ START_TEST(a_user_that_does_not_exist_is_said)
     ck_assert_str_eq(a.detail, "there is no user no-such-user to run hooks");
     ck_assert(!fixture_has(&f, "ran"));
     live_set_config(f.world, &f.config);
-}
-END_TEST
-
-static Suite *suite(void)
-{
-    Suite *s = suite_create("hooks");
-    TCase *c = tcase_create("hooks");
-
-    tcase_add_checked_fixture(c, up, down);
-    tcase_set_timeout(c, 300);
-    tcase_add_test(c, programs_run_in_the_order_of_their_names);
-    tcase_add_test(c, facts_are_in_the_environment);
-    tcase_add_test(c, facts_are_json_on_standard_input);
-    tcase_add_test(c, json_of_the_caller_is_passed_as_it_is);
-    tcase_add_test(c, a_veto_stops_what_comes_after_it);
-    tcase_add_test(c, a_hook_of_another_group_proves_nothing_and_denies_nothing);
-    tcase_add_test(c, a_hook_of_another_group_is_no_veto);
-    tcase_add_test(c, a_notice_reaches_all_even_where_one_fails);
-    tcase_add_test(c, one_that_hangs_is_killed_and_leaves_time_for_the_others);
-    tcase_add_test(c, a_veto_that_hangs_is_no_yes_beside_one_that_says_yes);
-    tcase_add_test(c, a_flood_of_output_is_cut);
-    tcase_add_test(c, what_a_hook_leaves_behind_is_killed);
-    tcase_add_test(c, what_detaches_itself_is_killed_too);
-    tcase_add_test(c, what_detaches_itself_is_killed_at_the_deadline);
-    tcase_add_test(c, many_that_detach_themselves_are_all_killed);
-    tcase_add_test(c, one_that_stops_or_kills_its_whole_group_is_over);
-    tcase_add_test(c, who_wants_is_told_of_each_program);
-    tcase_add_test(c, the_table_has_every_notice_and_what_is_asked);
-    tcase_add_test(c, a_link_that_leads_nowhere_is_no_silent_yes);
-    tcase_add_test(c, death_by_a_signal_says_nothing);
-    tcase_add_test(c, a_hook_whose_interpreter_is_missing_is_no_yes);
-    tcase_add_test(c, backups_and_files_that_are_not_programs_are_left_alone);
-    tcase_add_test(c, a_hook_that_others_may_write_is_refused);
-    tcase_add_test(c, a_folder_that_others_may_write_is_refused_whole);
-    tcase_add_test(c, a_folder_with_too_many_files_is_refused_whole);
-    tcase_add_test(c, no_hooks_are_fine_for_notices_and_before_a_move);
-    tcase_add_test(c, a_fence_without_hooks_is_no_success);
-    tcase_add_test(c, the_configured_deadline_is_for_notices_the_policy_has_its_own);
-    tcase_add_test(c, an_event_is_a_name_and_no_path);
-    tcase_add_test(c, a_cancel_ends_the_run);
-    tcase_add_test(c, hooks_run_as_the_configured_user);
-    tcase_add_test(c, a_user_that_does_not_exist_is_said);
-    suite_add_tcase(s, c);
-    return s;
-}
-
-int main(void)
-{
-    SRunner *runner = srunner_create(suite());
-    int failed;
-
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

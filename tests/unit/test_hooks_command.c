@@ -1,7 +1,7 @@
 /* `baton hooks test` as a person meets it, without a daemon. */
 #include "cli_fixture.h"
+#include "unit.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -45,7 +45,9 @@ static void try(const char *words)
     cli_run(cli_here(line));
 }
 
-START_TEST(each_program_is_shown_with_its_answer_and_its_words)
+FIXTURE(.set_up = up, .tear_down = cli_down)
+
+TEST(each_program_is_shown_with_its_answer_and_its_words)
 {
     hook("hold", "10-good", "#!/bin/sh\necho \"$BATON_EVENT of $BATON_NODE: $BATON_WHY\"\n");
     hook("hold", "20-bad", "#!/bin/sh\nprintf 'no\\troute\\n' >&2\nexit 75\n");
@@ -60,9 +62,8 @@ START_TEST(each_program_is_shown_with_its_answer_and_its_words)
     cli_says("      no route\n");
     cli_says_not("30-off");
 }
-END_TEST
 
-START_TEST(of_a_flood_the_first_lines_are_shown)
+TEST(of_a_flood_the_first_lines_are_shown)
 {
     hook("completed", "10-flood", "#!/bin/sh\nseq 100 130\n");
     try("completed server02");
@@ -71,9 +72,8 @@ START_TEST(of_a_flood_the_first_lines_are_shown)
     cli_says("      119\n      …\n");
     cli_says_not("120");
 }
-END_TEST
 
-START_TEST(the_facts_are_those_of_the_event)
+TEST(the_facts_are_those_of_the_event)
 {
     const char *tell =
         "#!/bin/sh\necho \"$BATON_STATE/$BATON_FROM/$BATON_TO/$BATON_PLAN/$BATON_ADDRESS\"\n";
@@ -91,9 +91,8 @@ START_TEST(the_facts_are_those_of_the_event)
     cli_says_not("BATON_TEST");
     cli_says("Standby////127.0.0.2\n");
 }
-END_TEST
 
-START_TEST(what_can_t_be_tried_is_said_with_what_to_do)
+TEST(what_can_t_be_tried_is_said_with_what_to_do)
 {
     try("hold");
     cli_ends(1);
@@ -110,24 +109,4 @@ START_TEST(what_can_t_be_tried_is_said_with_what_to_do)
     try("hold server03");
     cli_ends(2);
     cli_says("group mail has no node server03");
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("hooks command");
-    TCase *c = tcase_create("hooks test");
-    SRunner *runner = srunner_create(s);
-    int failed;
-
-    tcase_add_checked_fixture(c, up, cli_down);
-    tcase_add_test(c, each_program_is_shown_with_its_answer_and_its_words);
-    tcase_add_test(c, of_a_flood_the_first_lines_are_shown);
-    tcase_add_test(c, the_facts_are_those_of_the_event);
-    tcase_add_test(c, what_can_t_be_tried_is_said_with_what_to_do);
-    suite_add_tcase(s, c);
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,5 +1,6 @@
 #include "live_fixture.h"
 #include "live_server.h"
+#include "unit.h"
 #include "world/live/secret.h"
 
 #include <arpa/inet.h>
@@ -120,7 +121,9 @@ static void says_some(enum world_outcome outcome, const char *part)
     ck_assert_msg(a.outcome == outcome, "outcome %d: %s", a.outcome, a.detail);
 }
 
-START_TEST(a_page_that_is_there_is_ok_and_brings_its_body)
+FIXTURE(.set_up = up, .tear_down = down)
+
+TEST(a_page_that_is_there_is_ok_and_brings_its_body)
 {
     struct world_request request = get("/healthy");
 
@@ -131,9 +134,8 @@ START_TEST(a_page_that_is_there_is_ok_and_brings_its_body)
     ck_assert(!a.cut);
     ck_assert_str_eq(heard, "GET 127.0.0.1 /healthy|User-Agent: baton|");
 }
-END_TEST
 
-START_TEST(the_status_is_judged)
+TEST(the_status_is_judged)
 {
     struct world_request request = get("/status/503");
 
@@ -148,9 +150,8 @@ START_TEST(the_status_is_judged)
     fixture_ask(&f, &request, &a);
     says(WORLD_FAIL, 200, "HTTP status 200 instead of 204");
 }
-END_TEST
 
-START_TEST(the_body_is_searched)
+TEST(the_body_is_searched)
 {
     struct world_request request = get("/healthy");
 
@@ -161,9 +162,8 @@ START_TEST(the_body_is_searched)
     fixture_ask(&f, &request, &a);
     says(WORLD_FAIL, 200, "HTTP status 200, but \"is ill\" is not in the body");
 }
-END_TEST
 
-START_TEST(redirects_are_not_followed)
+TEST(redirects_are_not_followed)
 {
     struct world_request request = get("/moved");
 
@@ -171,9 +171,8 @@ START_TEST(redirects_are_not_followed)
     says(WORLD_OK, 302, "HTTP status 302");
     ck_assert_int_eq(n_asked, 1);
 }
-END_TEST
 
-START_TEST(a_long_body_is_cut_and_marked)
+TEST(a_long_body_is_cut_and_marked)
 {
     struct world_request request = get("/long");
 
@@ -186,9 +185,8 @@ START_TEST(a_long_body_is_cut_and_marked)
     fixture_ask(&f, &request, &a);
     says_some(WORLD_FAIL, "is not in the first part of the body");
 }
-END_TEST
 
-START_TEST(method_headers_and_body_are_sent_as_given)
+TEST(method_headers_and_body_are_sent_as_given)
 {
     struct world_request request = get("/api");
     struct world_pair header[] = {{"X-One", "1 and 2"}};
@@ -210,9 +208,8 @@ START_TEST(method_headers_and_body_are_sent_as_given)
     says(WORLD_OK, 200, "HTTP status 200");
     ck_assert_str_eq(heard, "HEAD 127.0.0.1 /api|User-Agent: baton|");
 }
-END_TEST
 
-START_TEST(what_would_smuggle_another_header_is_not_sent)
+TEST(what_would_smuggle_another_header_is_not_sent)
 {
     struct world_request request = get("/");
     struct world_pair header[] = {{"X-One", "1\r\nX-Two: 2"}};
@@ -227,9 +224,8 @@ START_TEST(what_would_smuggle_another_header_is_not_sent)
     says_some(WORLD_UNKNOWN, "can't be sent");
     ck_assert_int_eq(n_asked, 0);
 }
-END_TEST
 
-START_TEST(only_http_is_spoken)
+TEST(only_http_is_spoken)
 {
     static const char *const bad[] = {
         "file:///etc/passwd", "ftp://127.0.0.1/", "smtp://127.0.0.1/", "not a url",
@@ -242,9 +238,8 @@ START_TEST(only_http_is_spoken)
         ck_assert_msg(a.outcome == WORLD_UNKNOWN, "%s: %s", bad[i], a.detail);
     }
 }
-END_TEST
 
-START_TEST(another_host_is_connected_to_under_the_urls_name)
+TEST(another_host_is_connected_to_under_the_urls_name)
 {
     struct evdns_server_port *dns = dns_up(f.base, f.world);
     struct world_request request = get("/");
@@ -259,9 +254,8 @@ START_TEST(another_host_is_connected_to_under_the_urls_name)
     says(WORLD_OK, 200, "HTTP status 200");
     evdns_close_server_port(dns);
 }
-END_TEST
 
-START_TEST(names_are_resolved_and_those_that_are_not_are_unknown)
+TEST(names_are_resolved_and_those_that_are_not_are_unknown)
 {
     struct evdns_server_port *dns = dns_up(f.base, f.world);
     struct world_request request = get("/");
@@ -278,9 +272,8 @@ START_TEST(names_are_resolved_and_those_that_are_not_are_unknown)
     says(WORLD_UNKNOWN, -1, "name not resolved within 0.1 s");
     evdns_close_server_port(dns);
 }
-END_TEST
 
-START_TEST(a_closed_port_has_failed_and_a_missing_route_is_unknown)
+TEST(a_closed_port_has_failed_and_a_missing_route_is_unknown)
 {
     struct world_request request = get("/");
 
@@ -293,9 +286,8 @@ START_TEST(a_closed_port_has_failed_and_a_missing_route_is_unknown)
         says(WORLD_UNKNOWN, -1, "this host has no route there");
     }
 }
-END_TEST
 
-START_TEST(silence_and_a_broken_answer_have_failed)
+TEST(silence_and_a_broken_answer_have_failed)
 {
     static const struct server_script mute = {.banner = NULL};
     static const struct server_script hung_up = {
@@ -315,9 +307,8 @@ START_TEST(silence_and_a_broken_answer_have_failed)
     fixture_ask(&f, &request, &a);
     says_some(WORLD_FAIL, "connection broken: ");
 }
-END_TEST
 
-START_TEST(an_answer_that_is_no_http_has_failed)
+TEST(an_answer_that_is_no_http_has_failed)
 {
     static const char *const answers[] = {
         "SSH-2.0-x\r\n", "HTTP/1.1 abc\r\n\r\n", "HTTP/7.1 200 OK\r\n\r\n",
@@ -335,9 +326,8 @@ START_TEST(an_answer_that_is_no_http_has_failed)
         server_down(&server);
     }
 }
-END_TEST
 
-START_TEST(the_environments_proxy_is_not_used)
+TEST(the_environments_proxy_is_not_used)
 {
     struct world_request request = get("/healthy");
 
@@ -346,9 +336,8 @@ START_TEST(the_environments_proxy_is_not_used)
     fixture_ask(&f, &request, &a);
     says(WORLD_OK, 200, "HTTP status 200");
 }
-END_TEST
 
-START_TEST(a_certificate_is_checked_where_that_is_asked_for)
+TEST(a_certificate_is_checked_where_that_is_asked_for)
 {
     static const struct server_script page = {
         .tls = true,
@@ -376,9 +365,8 @@ START_TEST(a_certificate_is_checked_where_that_is_asked_for)
     fixture_ask(&f, &request, &a);
     says_some(WORLD_FAIL, "certificate refused: ");
 }
-END_TEST
 
-START_TEST(a_secret_is_sent_as_a_bearer_token_and_never_shown)
+TEST(a_secret_is_sent_as_a_bearer_token_and_never_shown)
 {
     char file[96];
     struct config_secret secret = {.name = (char *)"api", .file = file};
@@ -397,9 +385,8 @@ START_TEST(a_secret_is_sent_as_a_bearer_token_and_never_shown)
     fixture_ask(&f, &request, &a);
     ck_assert_str_eq(heard, "GET 127.0.0.1 /|User-Agent: baton|");
 }
-END_TEST
 
-START_TEST(a_secret_that_others_can_read_is_not_used)
+TEST(a_secret_that_others_can_read_is_not_used)
 {
     char file[96];
     struct config_secret secret = {.name = (char *)"api", .file = file};
@@ -425,9 +412,8 @@ START_TEST(a_secret_that_others_can_read_is_not_used)
     says_some(WORLD_UNKNOWN, "no secret other in the configuration");
     ck_assert_int_eq(n_asked, 0);
 }
-END_TEST
 
-START_TEST(a_secret_is_not_sent_in_clear_over_a_network)
+TEST(a_secret_is_not_sent_in_clear_over_a_network)
 {
     char file[96];
     struct config_secret secret = {.name = (char *)"api", .file = file};
@@ -442,7 +428,6 @@ START_TEST(a_secret_is_not_sent_in_clear_over_a_network)
     fixture_ask(&f, &request, &a);
     says(WORLD_UNKNOWN, -1, "secret api is sent over https only");
 }
-END_TEST
 
 static struct world_request log_in(const char *secret, const char *content)
 {
@@ -462,7 +447,7 @@ static struct world_request log_in(const char *secret, const char *content)
     return request;
 }
 
-START_TEST(a_secret_takes_its_place_in_a_body)
+TEST(a_secret_takes_its_place_in_a_body)
 {
     struct world_request request = log_in("admin", "s3 cr3t\n");
 
@@ -480,9 +465,8 @@ START_TEST(a_secret_takes_its_place_in_a_body)
     fixture_ask(&f, &request, &a);
     ck_assert_str_eq(heard, "GET 127.0.0.1 /|User-Agent: baton|");
 }
-END_TEST
 
-START_TEST(a_secret_in_a_body_is_escaped_as_json)
+TEST(a_secret_in_a_body_is_escaped_as_json)
 {
     struct world_request request = log_in("admin", "\"},{\\\t\001\037{{secret}}\xc3\xa4\x7f\n");
 
@@ -492,9 +476,8 @@ START_TEST(a_secret_in_a_body_is_escaped_as_json)
         heard, "POST 127.0.0.1 /|User-Agent: baton|{\"user\":\"a\",\"password\":\""
                "\\\"},{\\\\\\u0009\\u0001\\u001f{{secret}}\xc3\xa4\x7f\"}");
 }
-END_TEST
 
-START_TEST(a_secret_in_a_body_goes_over_https_only_and_into_a_hole)
+TEST(a_secret_in_a_body_goes_over_https_only_and_into_a_hole)
 {
     struct world_request request = log_in("admin", "s3cr3t\n");
 
@@ -519,9 +502,8 @@ START_TEST(a_secret_in_a_body_goes_over_https_only_and_into_a_hole)
     says_some(WORLD_UNKNOWN, "no secret other in the configuration");
     ck_assert_int_eq(n_asked, 0);
 }
-END_TEST
 
-START_TEST(a_cancelled_request_closes_its_connection_and_is_not_answered)
+TEST(a_cancelled_request_closes_its_connection_and_is_not_answered)
 {
     static const struct server_script mute = {.banner = NULL};
     struct world_request request = get("/");
@@ -537,9 +519,8 @@ START_TEST(a_cancelled_request_closes_its_connection_and_is_not_answered)
     ck_assert_int_eq(server.n_closed, 1);
     ck_assert_int_eq(a.count, 0);
 }
-END_TEST
 
-START_TEST(a_secret_is_blotted_also_where_a_text_was_cut_off)
+TEST(a_secret_is_blotted_also_where_a_text_was_cut_off)
 {
     char whole[] = "say Sesame-1234 again", cut[] = "say Sesame-12", other[] = "say Sesa";
 
@@ -549,44 +530,4 @@ START_TEST(a_secret_is_blotted_also_where_a_text_was_cut_off)
     ck_assert_str_eq(cut, "say *********");
     secret_blot(other, strlen(other), "Sesame-1234"); /* so few letters may be any word */
     ck_assert_str_eq(other, "say Sesa");
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("http");
-    TCase *tests = tcase_create("http");
-    SRunner *runner = srunner_create(suite);
-    int failed;
-
-    tcase_set_timeout(tests, 300);
-    tcase_add_checked_fixture(tests, up, down);
-    tcase_add_test(tests, a_page_that_is_there_is_ok_and_brings_its_body);
-    tcase_add_test(tests, a_secret_is_blotted_also_where_a_text_was_cut_off);
-    tcase_add_test(tests, the_status_is_judged);
-    tcase_add_test(tests, the_body_is_searched);
-    tcase_add_test(tests, redirects_are_not_followed);
-    tcase_add_test(tests, a_long_body_is_cut_and_marked);
-    tcase_add_test(tests, method_headers_and_body_are_sent_as_given);
-    tcase_add_test(tests, what_would_smuggle_another_header_is_not_sent);
-    tcase_add_test(tests, only_http_is_spoken);
-    tcase_add_test(tests, another_host_is_connected_to_under_the_urls_name);
-    tcase_add_test(tests, names_are_resolved_and_those_that_are_not_are_unknown);
-    tcase_add_test(tests, a_closed_port_has_failed_and_a_missing_route_is_unknown);
-    tcase_add_test(tests, silence_and_a_broken_answer_have_failed);
-    tcase_add_test(tests, an_answer_that_is_no_http_has_failed);
-    tcase_add_test(tests, the_environments_proxy_is_not_used);
-    tcase_add_test(tests, a_certificate_is_checked_where_that_is_asked_for);
-    tcase_add_test(tests, a_secret_is_sent_as_a_bearer_token_and_never_shown);
-    tcase_add_test(tests, a_secret_that_others_can_read_is_not_used);
-    tcase_add_test(tests, a_secret_is_not_sent_in_clear_over_a_network);
-    tcase_add_test(tests, a_secret_takes_its_place_in_a_body);
-    tcase_add_test(tests, a_secret_in_a_body_is_escaped_as_json);
-    tcase_add_test(tests, a_secret_in_a_body_goes_over_https_only_and_into_a_hole);
-    tcase_add_test(tests, a_cancelled_request_closes_its_connection_and_is_not_answered);
-    suite_add_tcase(suite, tests);
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

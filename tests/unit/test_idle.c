@@ -1,8 +1,8 @@
 /* Nothing grows while nothing happens: a group that is left alone, in whatever state, makes no
  * revision in the store, no record in the journal and no line in the log. In virtual time. */
 #include "daemon/stage.h"
+#include "unit.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -103,12 +103,13 @@ static void assert_idle_from(int64_t from_ms)
         sim->trace_len, sim->trace_len > 0 ? sim->trace : "");
 }
 
-START_TEST(nothing_grows)
+FIXTURE(.tear_down = tear_down)
+
+TEST_EACH(nothing_grows, N_CONFIGS *N_STATES)
 {
     start_run(configs[_i / N_STATES], NULL, states[_i % N_STATES]);
     assert_idle_from(SETTLED_MS);
 }
-END_TEST
 
 /* Its probe fails on server02 once a second; `n` counts the failures. */
 #define FAILS_WITH(reason)                                                                         \
@@ -126,7 +127,7 @@ END_TEST
     "  stop = { step 'address.delete' }, start = { step 'address.add' },\n"                        \
     "}\n"
 
-START_TEST(a_new_reason_is_published_and_a_new_number_is_not)
+TEST(a_new_reason_is_published_and_a_new_number_is_not)
 {
     start_run(
         "peers-two", FAILS_WITH("(n < 100 and 'refused after ' or 'timed out after ') .. n / 4"),
@@ -135,30 +136,9 @@ START_TEST(a_new_reason_is_published_and_a_new_number_is_not)
     ck_assert_ptr_nonnull(
         strstr(controller_group(run_controller_at(run, 0))->node[1].fit_why, "timed out"));
 }
-END_TEST
 
-START_TEST(a_reason_that_never_stops_changing_is_published_a_few_times)
+TEST(a_reason_that_never_stops_changing_is_published_a_few_times)
 {
     start_run("peers-two", FAILS_WITH("('request %x'):format(n * 2654435761)"), "");
     assert_idle_from(60000);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("idle");
-    TCase *tc = tcase_create("idle");
-    SRunner *runner = srunner_create(suite);
-    int failed;
-
-    tcase_add_checked_fixture(tc, NULL, tear_down);
-    tcase_set_timeout(tc, 60);
-    tcase_add_loop_test(tc, nothing_grows, 0, N_CONFIGS * N_STATES);
-    tcase_add_test(tc, a_new_reason_is_published_and_a_new_number_is_not);
-    tcase_add_test(tc, a_reason_that_never_stops_changing_is_published_a_few_times);
-    suite_add_tcase(suite, tc);
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

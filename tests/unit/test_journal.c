@@ -3,8 +3,8 @@
 #include "journal/directory.h"
 #include "journal/journal.h"
 #include "journal_bench.h"
+#include "unit.h"
 
-#include <check.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -39,7 +39,9 @@ static enum baton_err recall(struct group_memory *memory, struct baton_error *er
 
 /* ---- What it keeps ---- */
 
-START_TEST(a_record_is_kept_with_names_not_numbers)
+FIXTURE(.set_up = setup, .tear_down = teardown)
+
+TEST(a_record_is_kept_with_names_not_numbers)
 {
     struct group_record r[3];
     json_t *rows;
@@ -89,9 +91,8 @@ START_TEST(a_record_is_kept_with_names_not_numbers)
     free(text);
     json_decref(rows);
 }
-END_TEST
 
-START_TEST(a_text_that_was_cut_within_a_letter_is_told_up_to_there)
+TEST(a_text_that_was_cut_within_a_letter_is_told_up_to_there)
 {
     struct group_record r;
     const char *text;
@@ -111,9 +112,8 @@ START_TEST(a_text_that_was_cut_within_a_letter_is_told_up_to_there)
     ck_assert_int_eq(memcmp(text, r.text, sizeof r.text - 2), 0);
     json_decref(rows);
 }
-END_TEST
 
-START_TEST(history_is_chosen_by_group_time_id_and_number)
+TEST(history_is_chosen_by_group_time_id_and_number)
 {
     json_t *rows;
     int i;
@@ -137,9 +137,8 @@ START_TEST(history_is_chosen_by_group_time_id_and_number)
                                         .until_ms = BENCH_WALL_MS + 4000});
     ck_assert_str_eq(bench_ids(rows), "3 4 5");
 }
-END_TEST
 
-START_TEST(observations_are_merged_in_the_order_they_were_made)
+TEST(observations_are_merged_in_the_order_they_were_made)
 {
     struct group_record r = bench_record(&bench, GROUP_REC_NOTE);
     json_t *rows, *row;
@@ -161,9 +160,8 @@ START_TEST(observations_are_merged_in_the_order_they_were_made)
     rows = bench_history(&bench, &(struct journal_query){0});
     ck_assert_str_eq(bench_ids(rows), "2");
 }
-END_TEST
 
-START_TEST(old_observations_go_records_stay)
+TEST(old_observations_go_records_stay)
 {
     struct group_record r = bench_record(&bench, GROUP_REC_NOTE);
     json_t *rows;
@@ -189,11 +187,10 @@ START_TEST(old_observations_go_records_stay)
     }
     ck_assert_msg(left == 2, "%d rows are left, not the record and the young observation", left);
 }
-END_TEST
 
 /* An hour of observations is kept. The space of older ones is used again, so the file stops
  * growing. */
-START_TEST(the_file_stops_growing_when_observations_expire)
+TEST(the_file_stops_growing_when_observations_expire)
 {
     off_t size[8];
     struct stat file;
@@ -222,11 +219,10 @@ START_TEST(the_file_stops_growing_when_observations_expire)
     }
     ck_assert_int_le(size[7] - size[3], (size[1] - size[0]) / 2);
 }
-END_TEST
 
 /* Four observations in 70 minutes of batond's time, with a reboot between the second and the third:
  * only the first is older than an hour, whatever the clock showed. */
-START_TEST(only_time_in_which_batond_ran_makes_observations_old)
+TEST_EACH(only_time_in_which_batond_ran_makes_observations_old, 4)
 {
     static const int64_t minute = 60000, day = 24 * 60 * minute;
     static const struct {
@@ -260,7 +256,6 @@ START_TEST(only_time_in_which_batond_ran_makes_observations_old)
     ck_assert_msg(left == 3, "the clock was %s: %d are left", clocks[_i].name, left);
     ck_assert_str_eq(bench_ids(rows), "2 3 4");
 }
-END_TEST
 
 static void run_sql(const char *sql)
 {
@@ -298,7 +293,7 @@ static void tell_plan(
     tell(&r);
 }
 
-START_TEST(a_new_journal_remembers_nothing)
+TEST(a_new_journal_remembers_nothing)
 {
     struct group_memory m = {0};
 
@@ -309,9 +304,8 @@ START_TEST(a_new_journal_remembers_nothing)
     ck_assert_int_eq(m.epoch, 0);
     ck_assert_int_eq(m.n_moves, 0);
 }
-END_TEST
 
-START_TEST(the_last_grant_names_holder_and_epoch)
+TEST(the_last_grant_names_holder_and_epoch)
 {
     struct group_memory m = {0};
 
@@ -329,9 +323,8 @@ START_TEST(the_last_grant_names_holder_and_epoch)
     ck_assert_int_eq(m.holder, GROUP_NOBODY);
     ck_assert_int_eq(m.epoch, 2);
 }
-END_TEST
 
-START_TEST(an_interrupted_handover_is_remembered_with_its_grant)
+TEST(an_interrupted_handover_is_remembered_with_its_grant)
 {
     struct group_memory m = {0};
 
@@ -357,9 +350,8 @@ START_TEST(an_interrupted_handover_is_remembered_with_its_grant)
     ck_assert_int_eq(recall(&m, NULL), BATON_OK);
     ck_assert(m.open.kind == GROUP_PLAN_NONE);
 }
-END_TEST
 
-START_TEST(a_pause_outlives_a_restart)
+TEST(a_pause_outlives_a_restart)
 {
     struct group_memory m = {0};
     struct group_record r;
@@ -377,9 +369,8 @@ START_TEST(a_pause_outlives_a_restart)
     ck_assert_int_eq(recall(&m, NULL), BATON_OK);
     ck_assert(!m.paused);
 }
-END_TEST
 
-START_TEST(unplanned_moves_are_remembered_with_their_times)
+TEST(unplanned_moves_are_remembered_with_their_times)
 {
     struct group_memory m = {0};
     struct group_record r;
@@ -407,9 +398,8 @@ START_TEST(unplanned_moves_are_remembered_with_their_times)
     ck_assert_int_eq(recall(&m, NULL), BATON_OK);
     ck_assert_int_eq(m.n_moves, 0);
 }
-END_TEST
 
-START_TEST(a_holder_that_is_configured_no_more_is_named)
+TEST(a_holder_that_is_configured_no_more_is_named)
 {
     static const struct site others = {
         .group = "mail", .n_nodes = 2, .node = {{.name = "server02"}, {.name = "server03"}}};
@@ -423,7 +413,6 @@ START_TEST(a_holder_that_is_configured_no_more_is_named)
     ck_assert_int_eq(m.epoch, 5);
     ck_assert_ptr_nonnull(strstr(error.text, "server01"));
 }
-END_TEST
 
 /* Records as a group might write them, in no sensible order. */
 static struct group_record any_record(uint64_t *random, int64_t *plan_id)
@@ -483,7 +472,7 @@ static struct group_record any_record(uint64_t *random, int64_t *plan_id)
     return r;
 }
 
-START_TEST(the_fold_of_the_same_records_remembers_the_same)
+TEST_EACH(the_fold_of_the_same_records_remembers_the_same, 4)
 {
     struct group_memory folded, recalled;
     uint64_t random = (uint64_t)_i + 1;
@@ -509,11 +498,10 @@ START_TEST(the_fold_of_the_same_records_remembers_the_same)
             "after record %d of seed %d they differ", i, _i);
     }
 }
-END_TEST
 
 /* ---- How it writes ---- */
 
-START_TEST(completions_come_in_the_order_of_the_calls)
+TEST(completions_come_in_the_order_of_the_calls)
 {
     int i;
 
@@ -528,9 +516,8 @@ START_TEST(completions_come_in_the_order_of_the_calls)
         ck_assert_int_eq(bench.acked[i], i + 1);
     }
 }
-END_TEST
 
-START_TEST(records_given_again_are_fine_others_of_their_number_are_not)
+TEST(records_given_again_are_fine_others_of_their_number_are_not)
 {
     struct group_record r = bench_record(&bench, GROUP_REC_NOTE);
     json_t *rows;
@@ -546,9 +533,8 @@ START_TEST(records_given_again_are_fine_others_of_their_number_are_not)
     ck_assert_int_eq(json_array_size(rows), 1);
     json_decref(rows);
 }
-END_TEST
 
-START_TEST(all_records_of_a_call_are_written_or_none)
+TEST(all_records_of_a_call_are_written_or_none)
 {
     struct group_record r[2];
     json_t *rows;
@@ -564,7 +550,6 @@ START_TEST(all_records_of_a_call_are_written_or_none)
     ck_assert_int_eq(json_array_size(rows), 1);
     json_decref(rows);
 }
-END_TEST
 
 static void give_one_more(void *arg, int64_t seq, const struct baton_error *failed)
 {
@@ -579,7 +564,7 @@ static void give_one_more(void *arg, int64_t seq, const struct baton_error *fail
     }
 }
 
-START_TEST(closing_finishes_what_was_given)
+TEST(closing_finishes_what_was_given)
 {
     struct group_memory m = {0};
     json_t *rows;
@@ -603,7 +588,6 @@ START_TEST(closing_finishes_what_was_given)
     ck_assert_int_eq(json_array_size(rows), 22);
     json_decref(rows);
 }
-END_TEST
 
 static size_t rows_seen[20];
 static int n_seen;
@@ -616,7 +600,7 @@ static void on_seen(void *arg, json_t *rows, const struct baton_error *failed)
     json_decref(rows);
 }
 
-START_TEST(no_more_is_read_than_the_loop_takes)
+TEST(no_more_is_read_than_the_loop_takes)
 {
     struct group_memory m = {0};
     struct group_record first = bench_record(&bench, GROUP_REC_NOTE);
@@ -642,9 +626,8 @@ START_TEST(no_more_is_read_than_the_loop_takes)
         ck_assert_uint_eq(rows_seen[i], 21);
     }
 }
-END_TEST
 
-START_TEST(it_can_be_read_while_it_is_written)
+TEST(it_can_be_read_while_it_is_written)
 {
     struct group_record r = bench_record(&bench, GROUP_REC_NOTE);
     struct baton_error error;
@@ -665,11 +648,10 @@ START_TEST(it_can_be_read_while_it_is_written)
     ck_assert_ptr_null(journal_read("/nowhere/journal.db", &(struct journal_query){0}, &error));
     ck_assert_int_eq(error.code, BATON_NOT_FOUND);
 }
-END_TEST
 
 /* ---- What it refuses ---- */
 
-START_TEST(only_its_owner_can_read_it)
+TEST(only_its_owner_can_read_it)
 {
     static const char *const tails[] = {"", "-wal", "-shm"};
     struct stat st;
@@ -684,9 +666,8 @@ START_TEST(only_its_owner_can_read_it)
         ck_assert_msg((st.st_mode & 077) == 0, "%s has mode %o", path, st.st_mode & 0777);
     }
 }
-END_TEST
 
-START_TEST(a_second_controller_is_refused_with_the_number_of_the_first)
+TEST(a_second_controller_is_refused_with_the_number_of_the_first)
 {
     struct journal_setup two = {bench.directory, bench.base, 1000};
     struct journal *journal = NULL;
@@ -700,7 +681,6 @@ START_TEST(a_second_controller_is_refused_with_the_number_of_the_first)
     bench_close(&bench);
     bench_open(&bench);
 }
-END_TEST
 
 /* Opening fails so, says so, and leaves each byte as it was. */
 static void refused(enum baton_err code, const char *says)
@@ -736,7 +716,7 @@ static void write_some_and_close(void)
     bench_close(&bench);
 }
 
-START_TEST(a_journal_of_another_version_is_refused_and_left_alone)
+TEST(a_journal_of_another_version_is_refused_and_left_alone)
 {
     write_some_and_close();
     run_sql("PRAGMA user_version = 1");
@@ -744,25 +724,22 @@ START_TEST(a_journal_of_another_version_is_refused_and_left_alone)
     run_sql("PRAGMA user_version = 3");
     refused(BATON_REFUSED, "has version 3");
 }
-END_TEST
 
-START_TEST(another_database_is_refused_and_left_alone)
+TEST(another_database_is_refused_and_left_alone)
 {
     run_sql("CREATE TABLE a(b); INSERT INTO a VALUES(1)");
     refused(BATON_INVALID, "not a Baton journal");
 }
-END_TEST
 
-START_TEST(an_empty_or_overwritten_file_is_damage_not_a_new_journal)
+TEST(an_empty_or_overwritten_file_is_damage_not_a_new_journal)
 {
     bench_spill(bench.file, "", 0);
     refused(BATON_IO, "damaged");
     bench_spill(bench.file, "Dear diary, today nothing failed.\n", 34);
     refused(BATON_IO, "damaged");
 }
-END_TEST
 
-START_TEST(a_row_that_is_too_long_is_damage_and_not_read)
+TEST(a_row_that_is_too_long_is_damage_and_not_read)
 {
     struct baton_error error = {0};
 
@@ -771,9 +748,8 @@ START_TEST(a_row_that_is_too_long_is_damage_and_not_read)
     ck_assert_ptr_null(journal_read(bench.file, &(struct journal_query){0}, &error));
     ck_assert_msg(strstr(error.text, "damaged: string or blob too big") != NULL, "%s", error.text);
 }
-END_TEST
 
-START_TEST(damaged_pages_are_found_at_the_start)
+TEST(damaged_pages_are_found_at_the_start)
 {
     size_t len;
     char *bytes;
@@ -792,9 +768,8 @@ START_TEST(damaged_pages_are_found_at_the_start)
     ck_assert_msg(strstr(bench.failed.text, "damaged") != NULL, "%s", bench.failed.text);
     ck_assert_ptr_nonnull(strstr(bench.failed.text, ".recover"));
 }
-END_TEST
 
-START_TEST(a_log_without_its_database_is_damage)
+TEST(a_log_without_its_database_is_damage)
 {
     char wal[600];
 
@@ -808,7 +783,6 @@ START_TEST(a_log_without_its_database_is_damage)
     ck_assert_ptr_nonnull(strstr(bench.failed.text, "-wal"));
     ck_assert_int_eq(access(bench.file, F_OK), -1);
 }
-END_TEST
 
 /* What happens to the files while the journal is open. */
 static const struct {
@@ -841,7 +815,7 @@ static void found_is_kept(const char *begins)
     ck_assert_int_eq(system(command), 0);
 }
 
-START_TEST(a_file_that_is_deleted_or_replaced_under_it_is_made_anew)
+TEST_EACH(a_file_that_is_deleted_or_replaced_under_it_is_made_anew, COUNT(meddling))
 {
     struct group_record r = bench_record(&bench, GROUP_REC_NOTE);
     struct group_memory m = {0};
@@ -865,9 +839,8 @@ START_TEST(a_file_that_is_deleted_or_replaced_under_it_is_made_anew)
     ck_assert_int_eq(m.seq_max, 2);
     ck_assert(m.paused);
 }
-END_TEST
 
-START_TEST(a_second_controller_in_a_directory_made_anew_stops_the_first)
+TEST(a_second_controller_in_a_directory_made_anew_stops_the_first)
 {
     struct journal_setup two = {bench.directory, bench.base, 1000};
     struct group_record r = bench_record(&bench, GROUP_REC_NOTE);
@@ -884,7 +857,6 @@ START_TEST(a_second_controller_in_a_directory_made_anew_stops_the_first)
     journal_close(second);
     ck_assert_int_eq(bench_write(&bench, &r, 1), BATON_OK);
 }
-END_TEST
 
 /* A child has its parent's descriptors from fork to exec. This one keeps them until somebody has
  * found the directory locked, and reads who has it. */
@@ -905,7 +877,7 @@ static void die_and_leave_a_child(void)
     _exit(0);
 }
 
-START_TEST(a_child_of_a_killed_controller_does_not_keep_the_next_one_out)
+TEST(a_child_of_a_killed_controller_does_not_keep_the_next_one_out)
 {
     pid_t killed = fork();
     int status;
@@ -917,10 +889,9 @@ START_TEST(a_child_of_a_killed_controller_does_not_keep_the_next_one_out)
     ck_assert_int_eq(status, 0);
     bench_open(&bench);
 }
-END_TEST
 
 /* A copy of the file alone, or a -wal that somebody removed after a crash. */
-START_TEST(a_record_is_in_the_file_itself_a_moment_later)
+TEST(a_record_is_in_the_file_itself_a_moment_later)
 {
     struct group_record r = bench_record(&bench, GROUP_REC_PAUSE);
     char command[1400], copy[700];
@@ -941,9 +912,8 @@ START_TEST(a_record_is_in_the_file_itself_a_moment_later)
     ck_assert_uint_eq(json_array_size(rows), 1);
     json_decref(rows);
 }
-END_TEST
 
-START_TEST(a_directory_that_cannot_be_used_is_named)
+TEST(a_directory_that_cannot_be_used_is_named)
 {
     static const struct {
         const char *path, *says;
@@ -965,57 +935,4 @@ START_TEST(a_directory_that_cannot_be_used_is_named)
         ck_assert_int_ne(journal_open(&setup, &bench.journal, &error), BATON_OK);
         ck_assert_msg(strstr(error.text, bad[i].says) != NULL, "%s", error.text);
     }
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("journal");
-    TCase *tc = tcase_create("journal");
-    SRunner *runner;
-    int failed;
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_set_timeout(tc, 300);
-    tcase_add_test(tc, a_record_is_kept_with_names_not_numbers);
-    tcase_add_test(tc, a_text_that_was_cut_within_a_letter_is_told_up_to_there);
-    tcase_add_test(tc, history_is_chosen_by_group_time_id_and_number);
-    tcase_add_test(tc, observations_are_merged_in_the_order_they_were_made);
-    tcase_add_test(tc, old_observations_go_records_stay);
-    tcase_add_test(tc, the_file_stops_growing_when_observations_expire);
-    tcase_add_loop_test(tc, only_time_in_which_batond_ran_makes_observations_old, 0, 4);
-    tcase_add_test(tc, a_new_journal_remembers_nothing);
-    tcase_add_test(tc, the_last_grant_names_holder_and_epoch);
-    tcase_add_test(tc, an_interrupted_handover_is_remembered_with_its_grant);
-    tcase_add_test(tc, a_pause_outlives_a_restart);
-    tcase_add_test(tc, unplanned_moves_are_remembered_with_their_times);
-    tcase_add_loop_test(tc, the_fold_of_the_same_records_remembers_the_same, 0, 4);
-    tcase_add_test(tc, a_holder_that_is_configured_no_more_is_named);
-    tcase_add_test(tc, completions_come_in_the_order_of_the_calls);
-    tcase_add_test(tc, records_given_again_are_fine_others_of_their_number_are_not);
-    tcase_add_test(tc, all_records_of_a_call_are_written_or_none);
-    tcase_add_test(tc, closing_finishes_what_was_given);
-    tcase_add_test(tc, no_more_is_read_than_the_loop_takes);
-    tcase_add_test(tc, it_can_be_read_while_it_is_written);
-    tcase_add_test(tc, only_its_owner_can_read_it);
-    tcase_add_test(tc, a_second_controller_is_refused_with_the_number_of_the_first);
-    tcase_add_test(tc, a_journal_of_another_version_is_refused_and_left_alone);
-    tcase_add_test(tc, another_database_is_refused_and_left_alone);
-    tcase_add_test(tc, an_empty_or_overwritten_file_is_damage_not_a_new_journal);
-    tcase_add_test(tc, a_row_that_is_too_long_is_damage_and_not_read);
-    tcase_add_test(tc, damaged_pages_are_found_at_the_start);
-    tcase_add_test(tc, a_log_without_its_database_is_damage);
-    tcase_add_loop_test(
-        tc, a_file_that_is_deleted_or_replaced_under_it_is_made_anew, 0,
-        (int)(sizeof meddling / sizeof meddling[0]));
-    tcase_add_test(tc, a_second_controller_in_a_directory_made_anew_stops_the_first);
-    tcase_add_test(tc, a_child_of_a_killed_controller_does_not_keep_the_next_one_out);
-    tcase_add_test(tc, a_record_is_in_the_file_itself_a_moment_later);
-    tcase_add_test(tc, a_directory_that_cannot_be_used_is_named);
-    suite_add_tcase(suite, tc);
-    runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed != 0;
 }

@@ -1,8 +1,8 @@
 /* The journal when its process is killed at any instant, and when its disk is full. */
 #include "journal/journal.h"
 #include "journal_bench.h"
+#include "unit.h"
 
-#include <check.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <sched.h>
@@ -157,7 +157,9 @@ static void check_memory(int64_t records)
     json_decref(rows);
 }
 
-START_TEST(killed_at_any_instant_it_has_all_that_was_acknowledged)
+FIXTURE(.set_up = setup, .tear_down = teardown)
+
+TEST(killed_at_any_instant_it_has_all_that_was_acknowledged)
 {
     const char *given = getenv("BATON_SEED");
     unsigned seed =
@@ -180,7 +182,6 @@ START_TEST(killed_at_any_instant_it_has_all_that_was_acknowledged)
     }
     ck_assert_int_gt(records, KILLS);
 }
-END_TEST
 
 /* ---- A full disk ---- */
 
@@ -226,7 +227,7 @@ static int64_t write_until_full(void)
     return acked;
 }
 
-START_TEST(on_a_full_disk_it_says_so_and_goes_on_when_there_is_room)
+TEST(on_a_full_disk_it_says_so_and_goes_on_when_there_is_room)
 {
     struct group_record r;
     struct group_memory m = {0};
@@ -265,9 +266,8 @@ START_TEST(on_a_full_disk_it_says_so_and_goes_on_when_there_is_room)
     bench_close(&bench);
     umount(bench.directory);
 }
-END_TEST
 
-START_TEST(on_a_full_disk_a_new_journal_is_refused_and_nothing_is_left)
+TEST(on_a_full_disk_a_new_journal_is_refused_and_nothing_is_left)
 {
     struct journal_setup full = {bench.directory, bench.base, 1000};
     struct baton_error error = {0};
@@ -285,25 +285,4 @@ START_TEST(on_a_full_disk_a_new_journal_is_refused_and_nothing_is_left)
     bench_open(&bench);
     bench_close(&bench);
     umount(bench.directory);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("journal, crashes");
-    TCase *tc = tcase_create("journal");
-    SRunner *runner;
-    int failed;
-
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_set_timeout(tc, 300);
-    tcase_add_test(tc, killed_at_any_instant_it_has_all_that_was_acknowledged);
-    tcase_add_test(tc, on_a_full_disk_it_says_so_and_goes_on_when_there_is_room);
-    tcase_add_test(tc, on_a_full_disk_a_new_journal_is_refused_and_nothing_is_left);
-    suite_add_tcase(suite, tc);
-    runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed != 0;
 }

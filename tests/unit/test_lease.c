@@ -1,6 +1,7 @@
 /* The lease store, live: a real etcd, one member or three, on loopback. */
 #include "live_fixture.h"
 #include "port.h"
+#include "unit.h"
 
 #include "lease/protocol/client.h"
 #include "world/live/request.h"
@@ -308,7 +309,16 @@ static void down(void)
 
 /* ---- One member ------------------------------------------------------------------------------ */
 
-START_TEST(an_empty_store_has_no_holder_and_epoch_0)
+static const char *etcd_missing(void)
+{
+    int status = system("command -v etcd etcdctl >/dev/null"); /* NOLINT */
+
+    return status != 0 ? "etcd is not installed" : NULL;
+}
+
+FIXTURE(.set_up = up, .tear_down = down, .obstacle = etcd_missing)
+
+TEST(an_empty_store_has_no_holder_and_epoch_0)
 {
     look(A);
     ck_assert_int_eq(snapshot.holder, GROUP_NOBODY);
@@ -316,9 +326,8 @@ START_TEST(an_empty_store_has_no_holder_and_epoch_0)
     ck_assert(snapshot.member[0] == NULL && snapshot.member[1] == NULL);
     ck_assert(!snapshot.mine);
 }
-END_TEST
 
-START_TEST(a_verification_makes_no_revision_and_notices_another_configuration)
+TEST(a_verification_makes_no_revision_and_notices_another_configuration)
 {
     int64_t revision;
 
@@ -335,9 +344,8 @@ START_TEST(a_verification_makes_no_revision_and_notices_another_configuration)
     ck_outcome(WORLD_FAIL);
     ck_assert(!a.refused);
 }
-END_TEST
 
-START_TEST(the_baton_is_taken_once_and_names_its_holder)
+TEST(the_baton_is_taken_once_and_names_its_holder)
 {
     renew(A, WORLD_OK);
     renew(B, WORLD_OK);
@@ -355,17 +363,15 @@ START_TEST(the_baton_is_taken_once_and_names_its_holder)
     look(B);
     ck_assert(!snapshot.mine && snapshot.holder == 0);
 }
-END_TEST
 
-START_TEST(without_a_lease_nothing_is_taken)
+TEST(without_a_lease_nothing_is_taken)
 {
     do_it(WORLD_LEASE_ACQUIRE, A, 1, NULL);
     ck_outcome(WORLD_UNKNOWN);
     ck_assert_ptr_nonnull(strstr(a.detail, "no lease in the store yet"));
 }
-END_TEST
 
-START_TEST(an_epoch_is_granted_once_and_they_rise_by_one)
+TEST(an_epoch_is_granted_once_and_they_rise_by_one)
 {
     renew(A, WORLD_OK);
     do_it(WORLD_LEASE_ACQUIRE, A, 3, NULL);
@@ -380,7 +386,6 @@ START_TEST(an_epoch_is_granted_once_and_they_rise_by_one)
     do_it(WORLD_LEASE_ACQUIRE, A, 2, NULL);
     ck_outcome(WORLD_OK);
 }
-END_TEST
 
 static void ck_refused(const char *why)
 {
@@ -389,7 +394,7 @@ static void ck_refused(const char *why)
 }
 
 /* Each would have a baton of its own for the same address; or, without one, for the same unit. */
-START_TEST(a_group_that_one_node_calls_otherwise_takes_no_baton_there)
+TEST_EACH(a_group_that_one_node_calls_otherwise_takes_no_baton_there, 2)
 {
     ttl_ms = 600000;
     group.n_nodes = 2;
@@ -414,9 +419,8 @@ START_TEST(a_group_that_one_node_calls_otherwise_takes_no_baton_there)
     do_it(WORLD_LEASE_ACQUIRE, A, 2, NULL);
     ck_refused("differs from server02's: group is mail here, cache there");
 }
-END_TEST
 
-START_TEST(two_groups_that_share_a_second_address_do_not_both_get_a_baton)
+TEST(two_groups_that_share_a_second_address_do_not_both_get_a_baton)
 {
     ttl_ms = 600000;
     group.n_nodes = 2;
@@ -431,10 +435,9 @@ START_TEST(two_groups_that_share_a_second_address_do_not_both_get_a_baton)
     do_it(WORLD_LEASE_ACQUIRE, B, 1, NULL);
     ck_refused("its configuration differs from server01's");
 }
-END_TEST
 
 /* A server that the store does not hear may serve under failsafe. */
-START_TEST(another_service_is_agreed_when_all_have_it_or_are_struck_out)
+TEST(another_service_is_agreed_when_all_have_it_or_are_struck_out)
 {
     ttl_ms = 600000;
     group.n_nodes = 3;
@@ -461,9 +464,8 @@ START_TEST(another_service_is_agreed_when_all_have_it_or_are_struck_out)
     do_it(WORLD_LEASE_PASS, A, 3, B);
     ck_outcome(WORLD_OK);
 }
-END_TEST
 
-START_TEST(it_is_passed_to_a_node_that_lives_in_one_transaction)
+TEST(it_is_passed_to_a_node_that_lives_in_one_transaction)
 {
     renew(A, WORLD_OK);
     do_it(WORLD_LEASE_ACQUIRE, A, 1, NULL);
@@ -482,9 +484,8 @@ START_TEST(it_is_passed_to_a_node_that_lives_in_one_transaction)
     do_it(WORLD_LEASE_PASS, A, 3, B);
     ck_outcome(WORLD_FAIL);
 }
-END_TEST
 
-START_TEST(what_is_published_is_read_by_the_others_as_it_was)
+TEST(what_is_published_is_read_by_the_others_as_it_was)
 {
     renew(A, WORLD_OK);
     member_state = FSM_UNKNOWN; /* as it is at first */
@@ -500,9 +501,8 @@ START_TEST(what_is_published_is_read_by_the_others_as_it_was)
     ck_assert_str_eq(snapshot.member[0]->fit_why, "share failed 3/3");
     ck_assert_str_eq(snapshot.member[0]->probe[0].detail, "220 caf? \"mail\"");
 }
-END_TEST
 
-START_TEST(a_lease_that_is_not_renewed_runs_out_and_all_that_hung_on_it)
+TEST(a_lease_that_is_not_renewed_runs_out_and_all_that_hung_on_it)
 {
     struct world_request request = question(WORLD_LEASE_WATCH);
 
@@ -524,10 +524,9 @@ START_TEST(a_lease_that_is_not_renewed_runs_out_and_all_that_hung_on_it)
     do_it(WORLD_LEASE_ACQUIRE, A, 2, NULL);
     ck_outcome(WORLD_OK);
 }
-END_TEST
 
 /* The lease that it was seen with is gone. */
-START_TEST(it_is_passed_to_a_node_that_has_another_lease_by_now)
+TEST(it_is_passed_to_a_node_that_has_another_lease_by_now)
 {
     struct world_request request = question(WORLD_LEASE_WATCH);
 
@@ -550,10 +549,9 @@ START_TEST(it_is_passed_to_a_node_that_has_another_lease_by_now)
     look(B);
     ck_assert(snapshot.mine && snapshot.epoch == 2);
 }
-END_TEST
 
 /* A second daemon of the same node: what the first one had is in the store only. */
-START_TEST(a_daemon_that_starts_again_takes_up_the_lease_of_its_baton)
+TEST(a_daemon_that_starts_again_takes_up_the_lease_of_its_baton)
 {
     renew(A, WORLD_OK);
     do_it(WORLD_LEASE_ACQUIRE, A, 1, NULL);
@@ -563,7 +561,6 @@ START_TEST(a_daemon_that_starts_again_takes_up_the_lease_of_its_baton)
     ck_assert(snapshot.mine);
     ck_assert_int_eq(snapshot.epoch, 1);
 }
-END_TEST
 
 static struct store_snapshot heard;
 static bool is_heard;
@@ -584,7 +581,7 @@ static bool was_heard(void *arg)
     return is_heard;
 }
 
-START_TEST(who_watches_hears_of_a_change_when_it_is_made)
+TEST(who_watches_hears_of_a_change_when_it_is_made)
 {
     struct world_request request = question(WORLD_LEASE_WATCH);
 
@@ -599,9 +596,8 @@ START_TEST(who_watches_hears_of_a_change_when_it_is_made)
     ck_assert_int_eq(heard.holder, 0);
     ck_assert_int_eq(heard.epoch, 1);
 }
-END_TEST
 
-START_TEST(a_watch_without_news_ends_at_its_deadline_and_says_that_the_store_answers)
+TEST(a_watch_without_news_ends_at_its_deadline_and_says_that_the_store_answers)
 {
     struct world_request request = question(WORLD_LEASE_WATCH);
 
@@ -613,9 +609,8 @@ START_TEST(a_watch_without_news_ends_at_its_deadline_and_says_that_the_store_ans
     ck_outcome(WORLD_UNKNOWN);
     ck_assert_int_eq(a.code, 0);
 }
-END_TEST
 
-START_TEST(a_pause_a_forwarded_command_and_its_answer_are_heard_by_all)
+TEST(a_pause_a_forwarded_command_and_its_answer_are_heard_by_all)
 {
     struct forwarded_command forwarded = {
         .command = GROUP_CMD_FAILOVER, .node = 1, .force = true, .by = "root", .reason = "why not"};
@@ -653,7 +648,6 @@ START_TEST(a_pause_a_forwarded_command_and_its_answer_are_heard_by_all)
     ck_assert(snapshot.answer.refused);
     ck_assert_str_eq(snapshot.answer.text, "not now");
 }
-END_TEST
 
 static int n_over, n_won;
 
@@ -671,7 +665,7 @@ static bool both_over(void *arg)
     return n_over == 2;
 }
 
-START_TEST(of_two_that_want_it_at_once_exactly_one_gets_it)
+TEST(of_two_that_want_it_at_once_exactly_one_gets_it)
 {
     struct world_request request = question(WORLD_LEASE_ACQUIRE);
     int64_t epoch;
@@ -692,10 +686,9 @@ START_TEST(of_two_that_want_it_at_once_exactly_one_gets_it)
         ck_outcome(WORLD_OK);
     }
 }
-END_TEST
 
 /* The lease lasts for seconds, and a name server may be away for hours. */
-START_TEST(a_name_server_that_is_down_takes_no_store_away)
+TEST(a_name_server_that_is_down_takes_no_store_away)
 {
     struct world_request request = question(WORLD_LEASE_RENEW);
     struct evdns_base *dns = live_dns((struct live *)f.world);
@@ -719,7 +712,6 @@ START_TEST(a_name_server_that_is_down_takes_no_store_away)
     do_it(WORLD_LEASE_ACQUIRE, A, 1, NULL);
     ck_outcome(WORLD_OK);
 }
-END_TEST
 
 /* ---- A slow one ------------------------------------------------------------------------------ */
 
@@ -777,7 +769,7 @@ static pid_t slow_way(int listener)
     return pid;
 }
 
-START_TEST(the_only_endpoint_may_take_its_time)
+TEST(the_only_endpoint_may_take_its_time)
 {
     struct sockaddr_in at = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     socklen_t len = sizeof at;
@@ -799,7 +791,6 @@ START_TEST(the_only_endpoint_may_take_its_time)
     kill(-pid, SIGKILL);
     waitpid(pid, NULL, 0);
 }
-END_TEST
 
 /* ---- Three members --------------------------------------------------------------------------- */
 
@@ -817,7 +808,9 @@ static void wait_for_member(int i)
         system(command) == 0, "%s", command); /* NOLINT(bugprone-command-processor,cert-env33-c) */
 }
 
-START_TEST(the_loss_of_one_member_of_three_is_not_noticed)
+FIXTURE(.set_up = up_three, .tear_down = down, .obstacle = etcd_missing)
+
+TEST(the_loss_of_one_member_of_three_is_not_noticed)
 {
     struct world_request request;
     int dead, i;
@@ -841,7 +834,6 @@ START_TEST(the_loss_of_one_member_of_three_is_not_noticed)
         ask(A, &request);
     }
 }
-END_TEST
 
 /* Its threads run on for a moment after the signal. */
 static void halt(int i)
@@ -853,7 +845,7 @@ static void halt(int i)
     ck_assert(WIFSTOPPED(status));
 }
 
-START_TEST(a_member_that_hangs_is_passed_over)
+TEST(a_member_that_hangs_is_passed_over)
 {
     struct world_request request = question(WORLD_LEASE_RENEW);
     int hung;
@@ -872,9 +864,8 @@ START_TEST(a_member_that_hangs_is_passed_over)
     look(A);
     ck_assert(snapshot.mine);
 }
-END_TEST
 
-START_TEST(a_minority_of_the_store_takes_no_renewal)
+TEST(a_minority_of_the_store_takes_no_renewal)
 {
     struct world_request request = question(WORLD_LEASE_RENEW);
 
@@ -891,9 +882,10 @@ START_TEST(a_minority_of_the_store_takes_no_renewal)
     ask(A, &request); /* it may have run out meanwhile */
     ck_assert_int_ne(a.outcome, WORLD_UNKNOWN);
 }
-END_TEST
 
-START_TEST(an_endpoint_where_nobody_is_costs_a_quarter_of_a_second)
+FIXTURE(.obstacle = etcd_missing)
+
+TEST(an_endpoint_where_nobody_is_costs_a_quarter_of_a_second)
 {
     struct world_request request = question(WORLD_LEASE_RENEW);
 
@@ -904,7 +896,6 @@ START_TEST(an_endpoint_where_nobody_is_costs_a_quarter_of_a_second)
     ck_outcome(WORLD_OK);
     down();
 }
-END_TEST
 
 /* ---- Users ----------------------------------------------------------------------------------- */
 
@@ -944,7 +935,9 @@ static void with_users(const char *password)
     peers.etcd.password_secret = (char *)"store";
 }
 
-START_TEST(it_says_who_it_is_where_the_store_asks)
+FIXTURE(.set_up = up, .tear_down = down, .obstacle = etcd_missing)
+
+TEST(it_says_who_it_is_where_the_store_asks)
 {
     with_users("sesame\n");
     renew(A, WORLD_OK);
@@ -953,9 +946,8 @@ START_TEST(it_says_who_it_is_where_the_store_asks)
     look(A);
     ck_assert(snapshot.mine);
 }
-END_TEST
 
-START_TEST(a_wrong_password_is_named)
+TEST(a_wrong_password_is_named)
 {
     struct world_request request = question(WORLD_LEASE_RENEW);
 
@@ -972,7 +964,6 @@ START_TEST(a_wrong_password_is_named)
     ck_assert_msg(strstr(a.detail, url[0]) != NULL, "%s", a.detail);
     ck_assert_ptr_null(strstr(a.detail, "wrong"));
 }
-END_TEST
 
 /* Each login takes it some hundred milliseconds and more, as where a server has much to do. */
 static void up_slow(void)
@@ -982,7 +973,9 @@ static void up_slow(void)
     unsetenv("ETCD_BCRYPT_COST");
 }
 
-START_TEST(a_login_is_not_begun_anew_because_it_takes_long)
+FIXTURE(.set_up = up_slow, .tear_down = down, .obstacle = etcd_missing)
+
+TEST(a_login_is_not_begun_anew_because_it_takes_long)
 {
     struct world_request request = question(WORLD_LEASE_WATCH);
 
@@ -991,7 +984,6 @@ START_TEST(a_login_is_not_begun_anew_because_it_takes_long)
     ask(A, &request);
     ck_outcome(WORLD_OK);
 }
-END_TEST
 
 /* ---- No space -------------------------------------------------------------------------------- */
 
@@ -1003,7 +995,9 @@ static void up_full(void)
     unsetenv("ETCD_QUOTA_BACKEND_BYTES");
 }
 
-START_TEST(a_full_store_refuses_a_grant_at_once_and_for_good)
+FIXTURE(.set_up = up_full, .tear_down = down, .obstacle = etcd_missing)
+
+TEST(a_full_store_refuses_a_grant_at_once_and_for_good)
 {
     char command[512];
 
@@ -1032,7 +1026,6 @@ START_TEST(a_full_store_refuses_a_grant_at_once_and_for_good)
     ck_assert_int_gt(report.server[0].revision, 0);
     ck_assert(!report.server[0].silent && !report.server[0].auto_compaction);
 }
-END_TEST
 
 /* ---- Controllers that share groups ----------------------------------------------------------- */
 
@@ -1064,7 +1057,9 @@ static void join_both(void)
     ck_assert_str_eq(a.out, "control01 \ncontrol02 \n");
 }
 
-START_TEST(controllers_share_groups)
+FIXTURE(.set_up = up, .tear_down = down, .obstacle = etcd_missing)
+
+TEST(controllers_share_groups)
 {
     join_both();
     share(first, WORLD_POOL_TAKE, "mail", 0, NULL);
@@ -1084,9 +1079,8 @@ START_TEST(controllers_share_groups)
     share(first, WORLD_POOL_RENEW, NULL, 0, NULL);
     ck_assert_str_eq(a.out, "control01 \n");
 }
-END_TEST
 
-START_TEST(what_a_controller_keeps_is_the_next_ones)
+TEST(what_a_controller_keeps_is_the_next_ones)
 {
     int64_t seen;
 
@@ -1106,9 +1100,8 @@ START_TEST(what_a_controller_keeps_is_the_next_ones)
     ck_outcome(WORLD_OK);
     ck_assert_str_eq(a.out, "{\"epoch\":8}");
 }
-END_TEST
 
-START_TEST(a_controller_that_is_late_changes_nothing)
+TEST(a_controller_that_is_late_changes_nothing)
 {
     int64_t seen;
 
@@ -1127,68 +1120,4 @@ START_TEST(a_controller_that_is_late_changes_nothing)
     ck_outcome(WORLD_FAIL);
     share(other, WORLD_POOL_TAKE, "mail", 0, NULL);
     ck_assert_str_eq(a.out, "{\"epoch\":7}");
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("lease");
-    TCase *one = tcase_create("one"), *three = tcase_create("three"), *own = tcase_create("own");
-    TCase *full = tcase_create("full"), *slow = tcase_create("slow");
-    SRunner *runner;
-    int failed;
-
-    if (system("command -v etcd etcdctl >/dev/null") != 0) { /* NOLINT */
-        puts("skipped: etcd is not installed");
-        return 77;
-    }
-    tcase_add_checked_fixture(one, up, down);
-    tcase_add_checked_fixture(three, up_three, down);
-    tcase_set_timeout(one, 300);
-    tcase_set_timeout(three, 300);
-    tcase_set_timeout(own, 300);
-    tcase_add_checked_fixture(full, up_full, down);
-    tcase_set_timeout(full, 300);
-    tcase_add_checked_fixture(slow, up_slow, down);
-    tcase_set_timeout(slow, 300);
-    tcase_add_test(slow, a_login_is_not_begun_anew_because_it_takes_long);
-    tcase_add_test(full, a_full_store_refuses_a_grant_at_once_and_for_good);
-    tcase_add_test(one, an_empty_store_has_no_holder_and_epoch_0);
-    tcase_add_test(one, a_verification_makes_no_revision_and_notices_another_configuration);
-    tcase_add_test(one, the_baton_is_taken_once_and_names_its_holder);
-    tcase_add_test(one, without_a_lease_nothing_is_taken);
-    tcase_add_test(one, an_epoch_is_granted_once_and_they_rise_by_one);
-    tcase_add_loop_test(one, a_group_that_one_node_calls_otherwise_takes_no_baton_there, 0, 2);
-    tcase_add_test(one, another_service_is_agreed_when_all_have_it_or_are_struck_out);
-    tcase_add_test(one, two_groups_that_share_a_second_address_do_not_both_get_a_baton);
-    tcase_add_test(one, it_is_passed_to_a_node_that_lives_in_one_transaction);
-    tcase_add_test(one, it_is_passed_to_a_node_that_has_another_lease_by_now);
-    tcase_add_test(one, what_is_published_is_read_by_the_others_as_it_was);
-    tcase_add_test(one, a_lease_that_is_not_renewed_runs_out_and_all_that_hung_on_it);
-    tcase_add_test(one, a_daemon_that_starts_again_takes_up_the_lease_of_its_baton);
-    tcase_add_test(one, who_watches_hears_of_a_change_when_it_is_made);
-    tcase_add_test(one, a_watch_without_news_ends_at_its_deadline_and_says_that_the_store_answers);
-    tcase_add_test(one, a_pause_a_forwarded_command_and_its_answer_are_heard_by_all);
-    tcase_add_test(one, of_two_that_want_it_at_once_exactly_one_gets_it);
-    tcase_add_test(one, it_says_who_it_is_where_the_store_asks);
-    tcase_add_test(one, a_wrong_password_is_named);
-    tcase_add_test(one, a_name_server_that_is_down_takes_no_store_away);
-    tcase_add_test(one, the_only_endpoint_may_take_its_time);
-    tcase_add_test(one, controllers_share_groups);
-    tcase_add_test(one, what_a_controller_keeps_is_the_next_ones);
-    tcase_add_test(one, a_controller_that_is_late_changes_nothing);
-    tcase_add_test(three, the_loss_of_one_member_of_three_is_not_noticed);
-    tcase_add_test(three, a_member_that_hangs_is_passed_over);
-    tcase_add_test(three, a_minority_of_the_store_takes_no_renewal);
-    tcase_add_test(own, an_endpoint_where_nobody_is_costs_a_quarter_of_a_second);
-    suite_add_tcase(s, one);
-    suite_add_tcase(s, three);
-    suite_add_tcase(s, own);
-    suite_add_tcase(s, full);
-    suite_add_tcase(s, slow);
-    runner = srunner_create(s);
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

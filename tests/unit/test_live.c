@@ -1,4 +1,5 @@
 #include "live_fixture.h"
+#include "unit.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -25,7 +26,9 @@ static struct world_request sleep_for(int64_t ms)
     return (struct world_request){.kind = WORLD_SLEEP, .timeout_ms = ms};
 }
 
-START_TEST(a_sleep_ends_ok_after_its_time)
+FIXTURE(.set_up = up, .tear_down = down)
+
+TEST(a_sleep_ends_ok_after_its_time)
 {
     struct world_request request = sleep_for(30);
 
@@ -34,18 +37,16 @@ START_TEST(a_sleep_ends_ok_after_its_time)
     ck_assert_int_ge(a.latency_us, 30000);
     ck_assert_str_eq(a.detail, "slept");
 }
-END_TEST
 
-START_TEST(a_sleep_of_no_time_ends_on_the_next_turn)
+TEST(a_sleep_of_no_time_ends_on_the_next_turn)
 {
     struct world_request request = sleep_for(0);
 
     fixture_ask(&f, &request, &a);
     ck_assert_int_eq(a.outcome, WORLD_OK);
 }
-END_TEST
 
-START_TEST(clocks_go_forward_and_random_numbers_differ)
+TEST(clocks_go_forward_and_random_numbers_differ)
 {
     int64_t before = world_now_ms(f.world);
     uint64_t first = f.world->ops->random(f.world);
@@ -55,10 +56,9 @@ START_TEST(clocks_go_forward_and_random_numbers_differ)
     ck_assert_int_gt(f.world->ops->wall_ms(f.world), INT64_C(1600000000000));
     ck_assert_uint_ne(first, f.world->ops->random(f.world));
 }
-END_TEST
 
 /* A script's budget of time is counted by it. */
-START_TEST(no_time_of_scripts_is_counted_where_no_other_group_waits)
+TEST(no_time_of_scripts_is_counted_where_no_other_group_waits)
 {
     struct live_setup setup = {.base = f.base, .config = &f.config, .patient = true};
     struct baton_error error;
@@ -69,7 +69,6 @@ START_TEST(no_time_of_scripts_is_counted_where_no_other_group_waits)
     ck_assert_int_eq(world_meter_ns(patient), 0);
     live_free(patient);
 }
-END_TEST
 
 static void watch_process(const char *name, int64_t timeout_ms)
 {
@@ -81,7 +80,7 @@ static void watch_process(const char *name, int64_t timeout_ms)
     fixture_ask(&f, &request, &a);
 }
 
-START_TEST(no_request_for_another_peer_is_carried_out)
+TEST_EACH(no_request_for_another_peer_is_carried_out, 3)
 {
     static struct config_group group = {
         .name = (char *)"db",
@@ -106,9 +105,8 @@ START_TEST(no_request_for_another_peer_is_carried_out)
     ck_assert_str_eq(a.detail, WORLD_OTHER_PEER ", and server02 is another node");
     ck_assert(!fixture_has(&f, "ran-here"));
 }
-END_TEST
 
-START_TEST(the_end_of_a_process_is_told)
+TEST(the_end_of_a_process_is_told)
 {
     char text[32];
     pid_t child;
@@ -132,9 +130,8 @@ START_TEST(the_end_of_a_process_is_told)
     ck_assert_int_eq(a.outcome, WORLD_FAIL);
     ck_assert_ptr_nonnull(strstr(a.detail, "there is no process"));
 }
-END_TEST
 
-START_TEST(a_process_without_its_file_is_unknown)
+TEST(a_process_without_its_file_is_unknown)
 {
     watch_process("none", 1000);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
@@ -144,9 +141,8 @@ START_TEST(a_process_without_its_file_is_unknown)
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_ptr_nonnull(strstr(a.detail, "/empty has no number"));
 }
-END_TEST
 
-START_TEST(a_program_for_an_unknown_node_is_unknown_and_answered_later)
+TEST(a_program_for_an_unknown_node_is_unknown_and_answered_later)
 {
     const char *argv[] = {"true", NULL};
     struct world_request request = {.kind = WORLD_EXEC, .timeout_ms = 1000};
@@ -158,7 +154,6 @@ START_TEST(a_program_for_an_unknown_node_is_unknown_and_answered_later)
     ck_assert_int_eq(a.code, -1);
     ck_assert_str_eq(a.detail, "the configuration has no node server99");
 }
-END_TEST
 
 /* The process stands still until long after the deadline. */
 static void stand_still(bool acts)
@@ -173,7 +168,7 @@ static void stand_still(bool acts)
     fixture_wait(&f, &a);
 }
 
-START_TEST(what_was_seen_before_the_process_stood_still_is_unknown_what_was_done_is_done)
+TEST(what_was_seen_before_the_process_stood_still_is_unknown_what_was_done_is_done)
 {
     stand_still(false);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
@@ -181,9 +176,8 @@ START_TEST(what_was_seen_before_the_process_stood_still_is_unknown_what_was_done
     stand_still(true);
     ck_assert_int_eq(a.outcome, WORLD_OK);
 }
-END_TEST
 
-START_TEST(a_cancelled_request_is_never_answered)
+TEST(a_cancelled_request_is_never_answered)
 {
     struct world_request request = sleep_for(0);
     uint64_t id = world_start(f.world, &request, answer_keep, &a);
@@ -194,9 +188,8 @@ START_TEST(a_cancelled_request_is_never_answered)
     fixture_turn(&f);
     ck_assert_int_eq(a.count, 0);
 }
-END_TEST
 
-START_TEST(an_answer_that_waits_for_its_turn_can_be_cancelled)
+TEST(an_answer_that_waits_for_its_turn_can_be_cancelled)
 {
     struct world_request request = {.kind = WORLD_EXEC, .timeout_ms = 1000};
     uint64_t id = world_start(f.world, &request, answer_keep, &a);
@@ -205,7 +198,6 @@ START_TEST(an_answer_that_waits_for_its_turn_can_be_cancelled)
     fixture_turn(&f);
     ck_assert_int_eq(a.count, 0);
 }
-END_TEST
 
 struct pair {
     uint64_t id[2];
@@ -223,7 +215,7 @@ static void cancel_both(void *arg, uint64_t request, const struct world_result *
     world_cancel(f.world, pair->id[1]);
 }
 
-START_TEST(cancelling_oneself_and_another_from_within_done_is_fine)
+TEST(cancelling_oneself_and_another_from_within_done_is_fine)
 {
     struct world_request request = sleep_for(0);
     struct pair pair = {{0, 0}, 0};
@@ -233,7 +225,6 @@ START_TEST(cancelling_oneself_and_another_from_within_done_is_fine)
     fixture_turn(&f);
     ck_assert_int_eq(pair.calls, 1);
 }
-END_TEST
 
 static bool is_zero(void *arg)
 {
@@ -253,7 +244,7 @@ static void start_another(void *arg, uint64_t request, const struct world_result
     }
 }
 
-START_TEST(requests_started_from_within_done_go_on)
+TEST(requests_started_from_within_done_go_on)
 {
     struct world_request request = sleep_for(0);
 
@@ -261,7 +252,6 @@ START_TEST(requests_started_from_within_done_go_on)
     world_start(f.world, &request, start_another, NULL);
     fixture_until(&f, is_zero, &left);
 }
-END_TEST
 
 static void count_down(void *arg, uint64_t request, const struct world_result *result)
 {
@@ -270,7 +260,7 @@ static void count_down(void *arg, uint64_t request, const struct world_result *r
     --*(int *)arg;
 }
 
-START_TEST(thousands_of_requests_at_once_are_all_answered_once)
+TEST(thousands_of_requests_at_once_are_all_answered_once)
 {
     int waiting = 20000, i;
 
@@ -283,7 +273,6 @@ START_TEST(thousands_of_requests_at_once_are_all_answered_once)
     fixture_turn(&f);
     ck_assert_int_eq(waiting, 0);
 }
-END_TEST
 
 static int unknowns;
 
@@ -294,7 +283,7 @@ static void count_outcomes(void *arg, uint64_t request, const struct world_resul
     --*(int *)arg;
 }
 
-START_TEST(more_requests_than_the_bound_are_answered_unknown)
+TEST(more_requests_than_the_bound_are_answered_unknown)
 {
     int waiting = 70000, i;
 
@@ -307,7 +296,6 @@ START_TEST(more_requests_than_the_bound_are_answered_unknown)
     fixture_until(&f, is_zero, &waiting);
     ck_assert_int_eq(unknowns, 70000 - 65536);
 }
-END_TEST
 
 static int64_t last_seq;
 static int acks;
@@ -321,7 +309,7 @@ static void recorded(void *arg, int64_t seq, const struct baton_error *failed)
     acks++;
 }
 
-START_TEST(without_a_journal_records_are_acknowledged_in_order_and_later)
+TEST(without_a_journal_records_are_acknowledged_in_order_and_later)
 {
     struct group_record records[2] = {{.seq = 1}, {.seq = 2}};
     int i;
@@ -340,9 +328,8 @@ START_TEST(without_a_journal_records_are_acknowledged_in_order_and_later)
     f.world->ops->record(f.world, "mail", NULL, records, 2, recorded, NULL);
     /* The record that waits is let go by live_free. */
 }
-END_TEST
 
-START_TEST(another_configuration_counts_from_now_on)
+TEST(another_configuration_counts_from_now_on)
 {
     struct config_node *node;
     struct config_group group = {.name = (char[]){"mail"}, .n_nodes = 1};
@@ -367,9 +354,8 @@ START_TEST(another_configuration_counts_from_now_on)
     fixture_ask(&f, &request, &a);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
 }
-END_TEST
 
-START_TEST(a_world_that_is_freed_stops_what_runs)
+TEST(a_world_that_is_freed_stops_what_runs)
 {
     const char *argv[] = {"sleep", "600", NULL};
     struct world_request request = {.kind = WORLD_EXEC, .timeout_ms = 600000};
@@ -384,46 +370,4 @@ START_TEST(a_world_that_is_freed_stops_what_runs)
     live_free(f.world);
     f.world = NULL;
     ck_assert_int_eq(a.count, 0); /* fixture_down sees that no child is left */
-}
-END_TEST
-
-static Suite *suite(void)
-{
-    Suite *s = suite_create("live");
-    TCase *c = tcase_create("requests");
-
-    tcase_add_checked_fixture(c, up, down);
-    tcase_set_timeout(c, 300);
-    tcase_add_test(c, a_sleep_ends_ok_after_its_time);
-    tcase_add_test(c, a_sleep_of_no_time_ends_on_the_next_turn);
-    tcase_add_test(c, clocks_go_forward_and_random_numbers_differ);
-    tcase_add_test(c, no_time_of_scripts_is_counted_where_no_other_group_waits);
-    tcase_add_test(c, a_program_for_an_unknown_node_is_unknown_and_answered_later);
-    tcase_add_loop_test(c, no_request_for_another_peer_is_carried_out, 0, 3);
-    tcase_add_test(c, the_end_of_a_process_is_told);
-    tcase_add_test(c, a_process_without_its_file_is_unknown);
-    tcase_add_test(
-        c, what_was_seen_before_the_process_stood_still_is_unknown_what_was_done_is_done);
-    tcase_add_test(c, a_cancelled_request_is_never_answered);
-    tcase_add_test(c, an_answer_that_waits_for_its_turn_can_be_cancelled);
-    tcase_add_test(c, cancelling_oneself_and_another_from_within_done_is_fine);
-    tcase_add_test(c, requests_started_from_within_done_go_on);
-    tcase_add_test(c, thousands_of_requests_at_once_are_all_answered_once);
-    tcase_add_test(c, more_requests_than_the_bound_are_answered_unknown);
-    tcase_add_test(c, without_a_journal_records_are_acknowledged_in_order_and_later);
-    tcase_add_test(c, another_configuration_counts_from_now_on);
-    tcase_add_test(c, a_world_that_is_freed_stops_what_runs);
-    suite_add_tcase(s, c);
-    return s;
-}
-
-int main(void)
-{
-    SRunner *runner = srunner_create(suite());
-    int failed;
-
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

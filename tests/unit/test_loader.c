@@ -2,8 +2,8 @@
 #include "daemon/loader.h"
 #include "daemon/notify.h"
 #include "temporary.h"
+#include "unit.h"
 
-#include <check.h>
 #include <fcntl.h>
 #include <glob.h>
 #include <stdio.h>
@@ -110,13 +110,14 @@ static void refuses(enum baton_err err, const char *part)
     ck_assert_msg(strstr(error.text, part) != NULL, "\"%s\" does not say \"%s\"", error.text, part);
 }
 
-START_TEST(a_policy_loads_with_its_module)
+FIXTURE(.set_up = set_up, .tear_down = tear_down)
+
+TEST(a_policy_loads_with_its_module)
 {
     ck_assert_msg(load() == BATON_OK, "%s", error.text);
 }
-END_TEST
 
-START_TEST(a_policy_or_module_that_everybody_may_write_is_refused)
+TEST(a_policy_or_module_that_everybody_may_write_is_refused)
 {
     chmod(file, 0666);
     refuses(BATON_INVALID, "policy.lua: everybody may write it");
@@ -124,9 +125,8 @@ START_TEST(a_policy_or_module_that_everybody_may_write_is_refused)
     write_file("helper.lua", helper, 0646);
     refuses(BATON_INVALID, "helper.lua: everybody may write it");
 }
-END_TEST
 
-START_TEST(for_who_acts_by_it_a_group_that_may_write_is_too_many)
+TEST(for_who_acts_by_it_a_group_that_may_write_is_too_many)
 {
     write_file("helper.lua", helper, 0664);
     ck_assert_msg(load() == BATON_OK, "%s", error.text);
@@ -141,9 +141,8 @@ START_TEST(for_who_acts_by_it_a_group_that_may_write_is_too_many)
     chmod(folder, 0700);
     acts = false;
 }
-END_TEST
 
-START_TEST(a_file_that_is_missing_special_or_too_large_is_refused)
+TEST(a_file_that_is_missing_special_or_too_large_is_refused)
 {
     unlink(file);
     refuses(BATON_NOT_FOUND, "policy.lua: No such file");
@@ -154,9 +153,8 @@ START_TEST(a_file_that_is_missing_special_or_too_large_is_refused)
     ck_assert_int_eq(truncate(file, LOADER_FILE_MAX + 1), 0);
     refuses(BATON_LIMIT, "at most");
 }
-END_TEST
 
-START_TEST(a_module_is_only_a_plain_name)
+TEST(a_module_is_only_a_plain_name)
 {
     write_file("policy.lua", "require '../policy'\n", 0644);
     refuses(BATON_INVALID, "policy.lua:1:");
@@ -164,25 +162,22 @@ START_TEST(a_module_is_only_a_plain_name)
     ck_assert_int_ne(load(), BATON_OK);
     ck_assert_msg(strstr(error.text, "nothing") != NULL, "%s", error.text);
 }
-END_TEST
 
-START_TEST(a_syntax_error_names_file_and_line)
+TEST(a_syntax_error_names_file_and_line)
 {
     write_file("policy.lua", "return policy {\n  probes = }\n", 0644);
     refuses(BATON_INVALID, "policy.lua:2:");
 }
-END_TEST
 
-START_TEST(what_the_group_would_refuse_is_found)
+TEST(what_the_group_would_refuse_is_found)
 {
     site.node[1].name = "server01";
     ck_assert_int_ne(load(), BATON_OK);
     ck_assert_msg(strstr(error.text, "policy.lua") != NULL, "%s", error.text);
     ck_assert_msg(strstr(error.text, "server01") != NULL, "%s", error.text);
 }
-END_TEST
 
-START_TEST(notify_says_it_to_the_socket_that_systemd_names)
+TEST(notify_says_it_to_the_socket_that_systemd_names)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
@@ -206,9 +201,8 @@ START_TEST(notify_says_it_to_the_socket_that_systemd_names)
     unsetenv("NOTIFY_SOCKET");
     notify_send("READY=1");
 }
-END_TEST
 
-START_TEST(the_watchdog_is_only_for_the_process_it_names)
+TEST(the_watchdog_is_only_for_the_process_it_names)
 {
     char pid[32];
 
@@ -224,29 +218,4 @@ START_TEST(the_watchdog_is_only_for_the_process_it_names)
     ck_assert_int_eq(notify_watchdog_us(), 30000000);
     setenv("WATCHDOG_USEC", "soon", 1);
     ck_assert_int_eq(notify_watchdog_us(), 0);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("loader");
-    TCase *tcase = tcase_create("files");
-    SRunner *runner = srunner_create(suite);
-    int failed;
-
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, a_policy_loads_with_its_module);
-    tcase_add_test(tcase, a_policy_or_module_that_everybody_may_write_is_refused);
-    tcase_add_test(tcase, for_who_acts_by_it_a_group_that_may_write_is_too_many);
-    tcase_add_test(tcase, a_file_that_is_missing_special_or_too_large_is_refused);
-    tcase_add_test(tcase, a_module_is_only_a_plain_name);
-    tcase_add_test(tcase, a_syntax_error_names_file_and_line);
-    tcase_add_test(tcase, what_the_group_would_refuse_is_found);
-    tcase_add_test(tcase, notify_says_it_to_the_socket_that_systemd_names);
-    tcase_add_test(tcase, the_watchdog_is_only_for_the_process_it_names);
-    suite_add_tcase(suite, tcase);
-    srunner_run_all(runner, CK_ENV);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

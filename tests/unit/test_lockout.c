@@ -1,5 +1,6 @@
 /* How often a password that was refused is tried again. */
 #include "live_fixture.h"
+#include "unit.h"
 #include "world/live/lockout.h"
 
 #include <stdlib.h>
@@ -51,7 +52,9 @@ static int refuse_for(int minutes, const char *const *servers, int64_t *at_ms)
 
 static const char *const groups[][5] = {{"a"}, {"a", "b"}, {"a", "b", "c", "d"}};
 
-START_TEST(no_half_hour_has_more_than_three_tries_and_they_never_end)
+FIXTURE(.set_up = up, .tear_down = down)
+
+TEST_EACH(no_half_hour_has_more_than_three_tries_and_they_never_end, 3)
 {
     int64_t at_ms[256];
     int count = refuse_for(600, groups[_i], at_ms);
@@ -61,9 +64,8 @@ START_TEST(no_half_hour_has_more_than_three_tries_and_they_never_end)
         ck_assert_int_ge(at_ms[i] - at_ms[i - 3], 30 * MINUTE);
     }
 }
-END_TEST
 
-START_TEST(one_server_does_not_keep_baton_out_of_another)
+TEST(one_server_does_not_keep_baton_out_of_another)
 {
     int64_t at_ms[8];
 
@@ -72,9 +74,8 @@ START_TEST(one_server_does_not_keep_baton_out_of_another)
     ck_assert_int_eq(try_at("a", "wrong", LOCKOUT_ACCEPTED), LOCKOUT_NO);
     ck_assert_int_eq(try_at("a", "a new one", LOCKOUT_ACCEPTED), LOCKOUT_GO);
 }
-END_TEST
 
-START_TEST(a_server_that_took_the_password_is_tried_whatever_others_say)
+TEST(a_server_that_took_the_password_is_tried_whatever_others_say)
 {
     struct lockout *daemon = lockout_new(f.dir);
     struct lockout_try try = lockout_try(LOCKOUT_LOGIN, "baton", "wrong", "c", now_ms);
@@ -89,9 +90,8 @@ START_TEST(a_server_that_took_the_password_is_tried_whatever_others_say)
     ck_assert_int_eq(lockout_begin(daemon, &try), LOCKOUT_NO);
     lockout_free(daemon);
 }
-END_TEST
 
-START_TEST(refusals_of_the_share_keep_baton_out_of_no_server)
+TEST(refusals_of_the_share_keep_baton_out_of_no_server)
 {
     struct lockout *lockout = lockout_new(f.dir);
 
@@ -103,9 +103,8 @@ START_TEST(refusals_of_the_share_keep_baton_out_of_no_server)
     lockout_free(lockout);
     ck_assert_int_eq(try_at("a", "x", LOCKOUT_ACCEPTED), LOCKOUT_GO);
 }
-END_TEST
 
-START_TEST(what_is_not_refused_does_not_count)
+TEST(what_is_not_refused_does_not_count)
 {
     for (int i = 0; i < 10; i++) {
         ck_assert_int_eq(
@@ -113,9 +112,8 @@ START_TEST(what_is_not_refused_does_not_count)
     }
     ck_assert(!fixture_has(&f, LOCKOUT_FILE));
 }
-END_TEST
 
-START_TEST(a_try_under_way_holds_the_next_up_but_not_for_ever)
+TEST(a_try_under_way_holds_the_next_up_but_not_for_ever)
 {
     struct lockout *killed = lockout_new(f.dir);
     struct lockout_try try = lockout_try(LOCKOUT_LOGIN, "BATON", "x", "a", now_ms);
@@ -126,17 +124,15 @@ START_TEST(a_try_under_way_holds_the_next_up_but_not_for_ever)
     now_ms += LOCKOUT_ANSWER_MS;
     ck_assert_int_eq(try_at("a", "x", LOCKOUT_ACCEPTED), LOCKOUT_GO);
 }
-END_TEST
 
-START_TEST(a_clock_that_is_set_back_keeps_nobody_out)
+TEST(a_clock_that_is_set_back_keeps_nobody_out)
 {
     try_at("a", "x", LOCKOUT_REFUSED);
     now_ms -= 600 * MINUTE;
     ck_assert_int_eq(try_at("a", "x", LOCKOUT_ACCEPTED), LOCKOUT_GO);
 }
-END_TEST
 
-START_TEST(without_a_directory_a_process_counts_for_itself)
+TEST(without_a_directory_a_process_counts_for_itself)
 {
     struct lockout *alone = lockout_new("/proc/none");
     struct lockout_try try = lockout_try(LOCKOUT_LOGIN, "baton", "x", "a", now_ms);
@@ -145,29 +141,4 @@ START_TEST(without_a_directory_a_process_counts_for_itself)
     lockout_end(alone, &try, LOCKOUT_REFUSED);
     ck_assert_int_eq(lockout_begin(alone, &try), LOCKOUT_NO);
     lockout_free(alone);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("lockout");
-    TCase *tcase = tcase_create("lockout");
-    SRunner *runner;
-    int failed;
-
-    tcase_add_checked_fixture(tcase, up, down);
-    tcase_add_loop_test(tcase, no_half_hour_has_more_than_three_tries_and_they_never_end, 0, 3);
-    tcase_add_test(tcase, one_server_does_not_keep_baton_out_of_another);
-    tcase_add_test(tcase, a_server_that_took_the_password_is_tried_whatever_others_say);
-    tcase_add_test(tcase, refusals_of_the_share_keep_baton_out_of_no_server);
-    tcase_add_test(tcase, what_is_not_refused_does_not_count);
-    tcase_add_test(tcase, a_try_under_way_holds_the_next_up_but_not_for_ever);
-    tcase_add_test(tcase, a_clock_that_is_set_back_keeps_nobody_out);
-    tcase_add_test(tcase, without_a_directory_a_process_counts_for_itself);
-    suite_add_tcase(suite, tcase);
-    runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,6 +1,6 @@
+#include "unit.h"
 #include "world/live/log.h"
 
-#include <check.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
@@ -10,7 +10,14 @@
 
 static char text[LOG_LINE_MAX];
 
-START_TEST(a_line_names_time_level_group_node_event_and_text)
+static void ignore_sigpipe(void)
+{
+    signal(SIGPIPE, SIG_IGN); /* as live_new does */
+}
+
+FIXTURE(.set_up = ignore_sigpipe)
+
+TEST(a_line_names_time_level_group_node_event_and_text)
 {
     struct world_log line = {
         .level = WORLD_INFO,
@@ -25,9 +32,8 @@ START_TEST(a_line_names_time_level_group_node_event_and_text)
         text, "time=2023-11-14T22:13:20.007Z level=info group=mail node=server01 event=step "
               "text=\"stop smtp: done\"");
 }
-END_TEST
 
-START_TEST(journald_gets_a_priority_and_syslog_a_plain_line)
+TEST(journald_gets_a_priority_and_syslog_a_plain_line)
 {
     struct world_log line = {.level = WORLD_WARNING, .event = "hold", .text = "x"};
 
@@ -39,9 +45,8 @@ START_TEST(journald_gets_a_priority_and_syslog_a_plain_line)
     log_format(CONFIG_LOG_SYSLOG, 1, &line, text, sizeof text);
     ck_assert_str_eq(text, "level=alert event=hold text=\"x\"");
 }
-END_TEST
 
-START_TEST(what_a_server_says_can_not_forge_a_line)
+TEST(what_a_server_says_can_not_forge_a_line)
 {
     struct world_log line = {
         .level = WORLD_INFO,
@@ -55,9 +60,8 @@ START_TEST(what_a_server_says_can_not_forge_a_line)
         text, "level=info node=\"a b\\\"c\" event=probe "
               "text=\"ok\\nlevel=alert \\\"q\\\" \\\\ \\x1b[2J\\ttab ü ?.\"");
 }
-END_TEST
 
-START_TEST(a_long_line_is_cut_and_marked)
+TEST(a_long_line_is_cut_and_marked)
 {
     char longer[3 * LOG_LINE_MAX];
     struct world_log line = {.level = WORLD_INFO, .event = "x", .text = longer};
@@ -70,7 +74,6 @@ START_TEST(a_long_line_is_cut_and_marked)
     ck_assert_uint_eq(len, sizeof text - 1);
     ck_assert_str_eq(text + len - strlen("a…\""), "a…\"");
 }
-END_TEST
 
 static int ends[2];
 
@@ -120,7 +123,7 @@ static int read_lines(char *last, size_t size, long *dropped)
     return n;
 }
 
-START_TEST(lines_come_out_whole_and_in_order)
+TEST(lines_come_out_whole_and_in_order)
 {
     struct log *log = open_log(WORLD_INFO);
     char last[LOG_LINE_MAX + 1];
@@ -135,9 +138,8 @@ START_TEST(lines_come_out_whole_and_in_order)
     ck_assert_int_eq(read_lines(last, sizeof last, &dropped), 100);
     ck_assert_int_eq(dropped, 0);
 }
-END_TEST
 
-START_TEST(lines_below_the_level_are_not_written)
+TEST(lines_below_the_level_are_not_written)
 {
     struct log *log = open_log(WORLD_WARNING);
     char last[LOG_LINE_MAX + 1];
@@ -152,9 +154,8 @@ START_TEST(lines_below_the_level_are_not_written)
     close(ends[1]);
     ck_assert_int_eq(read_lines(last, sizeof last, &dropped), 2);
 }
-END_TEST
 
-START_TEST(a_stuck_reader_blocks_nobody_and_what_was_dropped_is_said)
+TEST(a_stuck_reader_blocks_nobody_and_what_was_dropped_is_said)
 {
     struct log *log = open_log(WORLD_INFO);
     char last[LOG_LINE_MAX + 1];
@@ -177,9 +178,8 @@ START_TEST(a_stuck_reader_blocks_nobody_and_what_was_dropped_is_said)
     ck_assert_int_eq(told, dropped);
     ck_assert_ptr_nonnull(strstr(last, "lines dropped"));
 }
-END_TEST
 
-START_TEST(a_log_that_can_not_be_written_does_not_hold_up_the_end)
+TEST(a_log_that_can_not_be_written_does_not_hold_up_the_end)
 {
     struct log *log = open_log(WORLD_INFO);
     int i;
@@ -190,9 +190,8 @@ START_TEST(a_log_that_can_not_be_written_does_not_hold_up_the_end)
     log_free(log, 50); /* would hang here if it waited; its memory goes when the writer does */
     close(ends[0]);    /* wakes the writer with EPIPE; the other end is its own */
 }
-END_TEST
 
-START_TEST(a_reader_that_has_gone_does_no_harm)
+TEST(a_reader_that_has_gone_does_no_harm)
 {
     struct log *log = open_log(WORLD_INFO);
 
@@ -201,37 +200,4 @@ START_TEST(a_reader_that_has_gone_does_no_harm)
     say(log, WORLD_INFO, 2);
     log_free(log, 10000);
     close(ends[1]);
-}
-END_TEST
-
-static Suite *suite(void)
-{
-    Suite *s = suite_create("log");
-    TCase *c = tcase_create("lines");
-
-    tcase_set_timeout(c, 300);
-    tcase_add_test(c, a_line_names_time_level_group_node_event_and_text);
-    tcase_add_test(c, journald_gets_a_priority_and_syslog_a_plain_line);
-    tcase_add_test(c, what_a_server_says_can_not_forge_a_line);
-    tcase_add_test(c, a_long_line_is_cut_and_marked);
-    tcase_add_test(c, lines_come_out_whole_and_in_order);
-    tcase_add_test(c, lines_below_the_level_are_not_written);
-    tcase_add_test(c, a_stuck_reader_blocks_nobody_and_what_was_dropped_is_said);
-    tcase_add_test(c, a_log_that_can_not_be_written_does_not_hold_up_the_end);
-    tcase_add_test(c, a_reader_that_has_gone_does_no_harm);
-    suite_add_tcase(s, c);
-    return s;
-}
-
-int main(void)
-{
-    SRunner *runner;
-    int failed;
-
-    signal(SIGPIPE, SIG_IGN); /* as live_new does */
-    runner = srunner_create(suite());
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

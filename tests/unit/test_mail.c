@@ -1,5 +1,6 @@
 #include "live_fixture.h"
 #include "live_server.h"
+#include "unit.h"
 
 #include <event2/dns.h>
 #include <stdio.h>
@@ -165,14 +166,15 @@ static void heard(const char *commands)
     ck_assert_str_eq(text, commands);
 }
 
-START_TEST(an_smtp_server_is_greeted_and_left_politely)
+FIXTURE(.set_up = up, .tear_down = down)
+
+TEST(an_smtp_server_is_greeted_and_left_politely)
 {
     ask(&smtp, WORLD_SMTP, WORLD_PLAIN, 10000);
     says(WORLD_OK, 250, "220 mail.test ESMTP");
     heard("EHLO|MAIL FROM:<>|RCPT TO:<postmaster>|RSET|QUIT|");
     ck_assert_int_eq(server.n_closed, 1);
 }
-END_TEST
 
 /* What a server answers to a mail, and what that says of it. */
 static const struct envelope {
@@ -190,7 +192,7 @@ static const struct envelope {
     {"250 Ok\r\n", "550 5.1.1 User unknown\r\n", WORLD_OK, "220 mail.test ESMTP"},
 };
 
-START_TEST(a_server_that_has_no_room_for_mail_has_failed)
+TEST_EACH(a_server_that_has_no_room_for_mail_has_failed, 3 * COUNT(envelopes))
 {
     const struct envelope *envelope = &envelopes[_i / 3];
     struct server_script script = {
@@ -207,10 +209,9 @@ START_TEST(a_server_that_has_no_room_for_mail_has_failed)
     ask(&script, WORLD_SMTP, script.tls ? WORLD_TLS : WORLD_PLAIN, 10000);
     says_some(envelope->outcome, envelope->detail);
 }
-END_TEST
 
 /* This one answers only when it has heard all. */
-START_TEST(a_server_that_offers_pipelining_is_asked_in_one_piece)
+TEST(a_server_that_offers_pipelining_is_asked_in_one_piece)
 {
     static const struct server_script script = {
         .banner = "220 mail.test ESMTP\r\n",
@@ -222,32 +223,28 @@ START_TEST(a_server_that_offers_pipelining_is_asked_in_one_piece)
     says(WORLD_OK, 250, "220 mail.test ESMTP");
     heard("EHLO|MAIL FROM:<>|RCPT TO:<postmaster>|RSET|QUIT|");
 }
-END_TEST
 
-START_TEST(smtp_goes_on_within_tls_after_starttls)
+TEST(smtp_goes_on_within_tls_after_starttls)
 {
     ask(&smtp, WORLD_SMTP, WORLD_STARTTLS, 10000);
     says(WORLD_OK, 250, "220 mail.test ESMTP");
     heard("EHLO|STARTTLS|tls:EHLO|tls:MAIL FROM:<>|tls:RCPT TO:<postmaster>|tls:RSET|tls:QUIT|");
 }
-END_TEST
 
-START_TEST(smtp_within_tls_from_the_start)
+TEST(smtp_within_tls_from_the_start)
 {
     ask(&smtp_tls, WORLD_SMTP, WORLD_TLS, 10000);
     says(WORLD_OK, 530, "220 mail.test ESMTP");
     heard("tls:EHLO|tls:MAIL FROM:<>|tls:QUIT|");
 }
-END_TEST
 
-START_TEST(a_server_without_starttls_has_failed)
+TEST(a_server_without_starttls_has_failed)
 {
     ask(&no_starttls, WORLD_SMTP, WORLD_STARTTLS, 10000);
     says_some(WORLD_FAIL, "no STARTTLS");
 }
-END_TEST
 
-START_TEST(a_certificate_is_checked_where_that_is_asked_for)
+TEST(a_certificate_is_checked_where_that_is_asked_for)
 {
     struct evdns_server_port *dns = dns_up(f.base, f.world);
     struct world_request request;
@@ -269,16 +266,14 @@ START_TEST(a_certificate_is_checked_where_that_is_asked_for)
     says_some(WORLD_UNKNOWN, "/nonexistent.pem");
     evdns_close_server_port(dns);
 }
-END_TEST
 
-START_TEST(tls_with_a_server_that_speaks_none_has_failed)
+TEST(tls_with_a_server_that_speaks_none_has_failed)
 {
     ask(&smtp, WORLD_SMTP, WORLD_TLS, 10000);
     says_some(WORLD_FAIL, "no TLS: ");
 }
-END_TEST
 
-START_TEST(a_banner_that_refuses_has_failed_and_is_quoted)
+TEST(a_banner_that_refuses_has_failed_and_is_quoted)
 {
     ask(&closing, WORLD_SMTP, WORLD_PLAIN, 10000);
     says(WORLD_FAIL, 421, "banner \"421 mail.test closing\"");
@@ -286,9 +281,8 @@ START_TEST(a_banner_that_refuses_has_failed_and_is_quoted)
     ask(&refusing, WORLD_SMTP, WORLD_PLAIN, 10000);
     says(WORLD_FAIL, 554, "banner \"554 not you\"");
 }
-END_TEST
 
-START_TEST(a_server_of_another_protocol_has_failed)
+TEST(a_server_of_another_protocol_has_failed)
 {
     ask(&not_mail, WORLD_SMTP, WORLD_PLAIN, 200);
     ck_assert_int_eq(a.outcome, WORLD_FAIL);
@@ -299,9 +293,8 @@ START_TEST(a_server_of_another_protocol_has_failed)
     ask(&not_mail, WORLD_POP3, WORLD_PLAIN, 200);
     ck_assert_int_eq(a.outcome, WORLD_FAIL);
 }
-END_TEST
 
-START_TEST(silence_has_failed_and_says_where)
+TEST(silence_has_failed_and_says_where)
 {
     ask(&mute, WORLD_SMTP, WORLD_PLAIN, 1000);
     says(WORLD_FAIL, -1, "connected, but no banner within 1 s");
@@ -309,9 +302,8 @@ START_TEST(silence_has_failed_and_says_where)
     ask(&deaf, WORLD_SMTP, WORLD_PLAIN, 1000);
     says(WORLD_FAIL, 220, "no more answer within 1 s; last answer \"220 mail.test ESMTP\"");
 }
-END_TEST
 
-START_TEST(a_server_that_has_taken_the_connection_gets_more_time)
+TEST_EACH(a_server_that_has_taken_the_connection_gets_more_time, 2)
 {
     struct world_request request;
 
@@ -322,9 +314,8 @@ START_TEST(a_server_that_has_taken_the_connection_gets_more_time)
     fixture_ask(&f, &request, &a);
     says(WORLD_FAIL, -1, "connected, but no banner within 0.4 s");
 }
-END_TEST
 
-START_TEST(a_closed_port_has_failed)
+TEST(a_closed_port_has_failed)
 {
     struct world_request request = question(WORLD_SMTP, WORLD_PLAIN);
 
@@ -332,9 +323,8 @@ START_TEST(a_closed_port_has_failed)
     fixture_ask(&f, &request, &a);
     says(WORLD_FAIL, -1, "connection refused");
 }
-END_TEST
 
-START_TEST(no_route_of_our_own_is_unknown)
+TEST(no_route_of_our_own_is_unknown)
 {
     struct world_request request = question(WORLD_SMTP, WORLD_PLAIN);
 
@@ -346,9 +336,8 @@ START_TEST(no_route_of_our_own_is_unknown)
     fixture_ask(&f, &request, &a);
     says(WORLD_UNKNOWN, -1, "this host has no route there");
 }
-END_TEST
 
-START_TEST(no_descriptor_left_is_unknown)
+TEST(no_descriptor_left_is_unknown)
 {
     struct world_request request = question(WORLD_SMTP, WORLD_PLAIN);
     struct rlimit before, none;
@@ -362,24 +351,21 @@ START_TEST(no_descriptor_left_is_unknown)
     ck_assert_int_eq(setrlimit(RLIMIT_NOFILE, &before), 0);
     says(WORLD_UNKNOWN, -1, "this host has no file descriptor left");
 }
-END_TEST
 
-START_TEST(a_refused_greeting_has_failed)
+TEST(a_refused_greeting_has_failed)
 {
     ask(&ehlo_refused, WORLD_SMTP, WORLD_PLAIN, 10000);
     says(WORLD_FAIL, 550, "HELO answered \"550 go away\"");
 }
-END_TEST
 
-START_TEST(an_old_server_is_greeted_in_its_own_way)
+TEST(an_old_server_is_greeted_in_its_own_way)
 {
     ask(&helo_only, WORLD_SMTP, WORLD_PLAIN, 10000);
     says(WORLD_OK, 250, "220-mail.test");
     ck_assert_ptr_nonnull(strstr(server.heard, "HELO "));
 }
-END_TEST
 
-START_TEST(a_server_that_shuts_down_after_the_banner_has_failed)
+TEST(a_server_that_shuts_down_after_the_banner_has_failed)
 {
     ask(&shutting_down, WORLD_SMTP, WORLD_PLAIN, 10000);
     says(WORLD_FAIL, 421, "EHLO answered \"421 4.3.2 shutting down\"");
@@ -387,9 +373,8 @@ START_TEST(a_server_that_shuts_down_after_the_banner_has_failed)
     ask(&hung_up, WORLD_SMTP, WORLD_PLAIN, 10000);
     says(WORLD_FAIL, 220, "closed after \"250-mail.test\"");
 }
-END_TEST
 
-START_TEST(an_answer_without_an_end_has_failed)
+TEST(an_answer_without_an_end_has_failed)
 {
     while (strlen(chatter) < sizeof chatter - 20) {
         strcat(chatter, "250-and more\r\n");
@@ -397,7 +382,6 @@ START_TEST(an_answer_without_an_end_has_failed)
     ask(&endless, WORLD_SMTP, WORLD_PLAIN, 10000);
     says(WORLD_FAIL, 220, "the answer is too long after \"250-and more\"");
 }
-END_TEST
 
 static void tick(evutil_socket_t fd, short what, void *arg)
 {
@@ -407,7 +391,7 @@ static void tick(evutil_socket_t fd, short what, void *arg)
 }
 
 /* libcurl's own way to say QUIT would hold the loop up here. */
-START_TEST(a_server_that_never_answers_quit_is_ok_and_does_not_hold_the_loop_up)
+TEST(a_server_that_never_answers_quit_is_ok_and_does_not_hold_the_loop_up)
 {
     struct event *clock;
     int ticks = 0;
@@ -421,9 +405,8 @@ START_TEST(a_server_that_never_answers_quit_is_ok_and_does_not_hold_the_loop_up)
     ck_assert_int_gt(ticks, 10);
     heard("EHLO|MAIL FROM:<>|RCPT TO:<postmaster>|RSET|QUIT|");
 }
-END_TEST
 
-START_TEST(an_imap_server_is_greeted_without_a_login)
+TEST(an_imap_server_is_greeted_without_a_login)
 {
     ask(&imap, WORLD_IMAP, WORLD_PLAIN, 10000);
     says(WORLD_OK, -1, "* OK [CAPABILITY IMAP4rev1 LOGINDISABLED] ready");
@@ -438,9 +421,8 @@ START_TEST(an_imap_server_is_greeted_without_a_login)
     ask(&imap_bye, WORLD_IMAP, WORLD_PLAIN, 10000);
     says(WORLD_FAIL, 421, "banner \"* BYE too many\"");
 }
-END_TEST
 
-START_TEST(a_pop3_server_is_greeted_without_a_login)
+TEST(a_pop3_server_is_greeted_without_a_login)
 {
     ask(&pop3, WORLD_POP3, WORLD_PLAIN, 10000);
     says(WORLD_OK, -1, "+OK ready <1.2@mail.test>");
@@ -455,9 +437,8 @@ START_TEST(a_pop3_server_is_greeted_without_a_login)
     ask(&pop3_err, WORLD_POP3, WORLD_PLAIN, 10000);
     says(WORLD_FAIL, 421, "banner \"-ERR locked\"");
 }
-END_TEST
 
-START_TEST(names_are_resolved_and_those_that_are_not_are_unknown)
+TEST(names_are_resolved_and_those_that_are_not_are_unknown)
 {
     struct evdns_server_port *dns = dns_up(f.base, f.world);
     struct world_request request;
@@ -479,10 +460,9 @@ START_TEST(names_are_resolved_and_those_that_are_not_are_unknown)
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     evdns_close_server_port(dns);
 }
-END_TEST
 
 /* refused.test has 127.0.0.1 and an IPv6 address that this host has no route to. */
-START_TEST(an_address_that_refuses_outweighs_one_that_can_not_be_asked)
+TEST(an_address_that_refuses_outweighs_one_that_can_not_be_asked)
 {
     struct evdns_server_port *dns;
     struct world_request request;
@@ -498,9 +478,8 @@ START_TEST(an_address_that_refuses_outweighs_one_that_can_not_be_asked)
     says(WORLD_FAIL, -1, "connection refused");
     evdns_close_server_port(dns);
 }
-END_TEST
 
-START_TEST(a_cancelled_probe_closes_its_connection_and_is_not_answered)
+TEST(a_cancelled_probe_closes_its_connection_and_is_not_answered)
 {
     struct world_request request;
     uint64_t id;
@@ -515,7 +494,6 @@ START_TEST(a_cancelled_probe_closes_its_connection_and_is_not_answered)
     ck_assert_int_eq(server.n_closed, 1);
     ck_assert_int_eq(a.count, 0);
 }
-END_TEST
 
 static bool is_closed(void *arg)
 {
@@ -524,7 +502,7 @@ static bool is_closed(void *arg)
 }
 
 /* A cancelled SMTP probe, a check of the banner, and a tripwire that is released. */
-START_TEST(an_smtp_session_that_ends_early_ends_with_quit)
+TEST_EACH(an_smtp_session_that_ends_early_ends_with_quit, 3)
 {
     struct world_request request = {.kind = WORLD_TCP, .timeout_ms = 10000};
     uint64_t id;
@@ -543,68 +521,19 @@ START_TEST(an_smtp_session_that_ends_early_ends_with_quit)
     fixture_until(&f, is_closed, NULL);
     heard("QUIT|");
 }
-END_TEST
 
-START_TEST(quit_is_not_sent_before_the_last_reply)
+TEST(quit_is_not_sent_before_the_last_reply)
 {
     ask(&deaf, WORLD_SMTP, WORLD_PLAIN, 300);
     fixture_turn(&f);
     ck_assert_str_eq(server.heard, "EHLO [127.0.0.1]\n");
 }
-END_TEST
 
-START_TEST(a_rate_limit_on_this_client_is_no_failure)
+TEST_EACH(a_rate_limit_on_this_client_is_no_failure, 2)
 {
     static const struct server_script limited = {
         .banner = "421 4.7.0 mail.test Error: too many connections\r\n", .then = SERVER_CLOSE};
 
     ask(&limited, WORLD_SMTP, _i == 0 ? WORLD_PLAIN : WORLD_STARTTLS, 10000);
     says(WORLD_OK, 421, "421 4.7.0 mail.test Error: too many connections");
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("mail");
-    TCase *tests = tcase_create("mail");
-    SRunner *runner = srunner_create(suite);
-    int failed;
-
-    tcase_set_timeout(tests, 300);
-    tcase_add_checked_fixture(tests, up, down);
-    tcase_add_test(tests, an_smtp_server_is_greeted_and_left_politely);
-    tcase_add_loop_test(
-        tests, a_server_that_has_no_room_for_mail_has_failed, 0,
-        3 * (int)(sizeof envelopes / sizeof envelopes[0]));
-    tcase_add_test(tests, a_server_that_offers_pipelining_is_asked_in_one_piece);
-    tcase_add_test(tests, smtp_goes_on_within_tls_after_starttls);
-    tcase_add_test(tests, smtp_within_tls_from_the_start);
-    tcase_add_test(tests, a_server_without_starttls_has_failed);
-    tcase_add_test(tests, a_certificate_is_checked_where_that_is_asked_for);
-    tcase_add_test(tests, tls_with_a_server_that_speaks_none_has_failed);
-    tcase_add_test(tests, a_banner_that_refuses_has_failed_and_is_quoted);
-    tcase_add_test(tests, a_server_of_another_protocol_has_failed);
-    tcase_add_test(tests, silence_has_failed_and_says_where);
-    tcase_add_loop_test(tests, a_server_that_has_taken_the_connection_gets_more_time, 0, 2);
-    tcase_add_test(tests, a_closed_port_has_failed);
-    tcase_add_test(tests, no_route_of_our_own_is_unknown);
-    tcase_add_test(tests, no_descriptor_left_is_unknown);
-    tcase_add_test(tests, a_refused_greeting_has_failed);
-    tcase_add_test(tests, an_old_server_is_greeted_in_its_own_way);
-    tcase_add_test(tests, a_server_that_shuts_down_after_the_banner_has_failed);
-    tcase_add_test(tests, an_answer_without_an_end_has_failed);
-    tcase_add_test(tests, a_server_that_never_answers_quit_is_ok_and_does_not_hold_the_loop_up);
-    tcase_add_test(tests, an_imap_server_is_greeted_without_a_login);
-    tcase_add_test(tests, a_pop3_server_is_greeted_without_a_login);
-    tcase_add_test(tests, names_are_resolved_and_those_that_are_not_are_unknown);
-    tcase_add_test(tests, an_address_that_refuses_outweighs_one_that_can_not_be_asked);
-    tcase_add_loop_test(tests, an_smtp_session_that_ends_early_ends_with_quit, 0, 3);
-    tcase_add_test(tests, quit_is_not_sent_before_the_last_reply);
-    tcase_add_loop_test(tests, a_rate_limit_on_this_client_is_no_failure, 0, 2);
-    tcase_add_test(tests, a_cancelled_probe_closes_its_connection_and_is_not_answered);
-    suite_add_tcase(suite, tests);
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,5 +1,6 @@
 /* Marks: what a node remembers of the last epoch, by its shell. */
 #include "live_fixture.h"
+#include "unit.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -78,15 +79,16 @@ static void expect(enum world_outcome outcome, int64_t epoch, uint64_t token)
         a.fencing_token.epoch, a.fencing_token.token, a.detail);
 }
 
-START_TEST(a_node_that_was_never_marked_has_epoch_0)
+FIXTURE(.set_up = up, .tear_down = down)
+
+TEST(a_node_that_was_never_marked_has_epoch_0)
 {
     ask(WORLD_FENCING_TOKEN_READ, "mail", 0, 0);
     expect(WORLD_OK, 0, 0);
     ck_assert(!fixture_has(&f, "marks")); /* reading leaves nothing behind */
 }
-END_TEST
 
-START_TEST(a_mark_is_read_as_it_was_written)
+TEST(a_mark_is_read_as_it_was_written)
 {
     ask(WORLD_FENCING_TOKEN_WRITE, "mail", 7, 0xfedcba9876543210);
     expect(WORLD_OK, 7, 0xfedcba9876543210);
@@ -94,9 +96,8 @@ START_TEST(a_mark_is_read_as_it_was_written)
     expect(WORLD_OK, 7, 0xfedcba9876543210);
     ck_assert_str_eq(fixture_text(&f, "marks/mail@server01"), "7 fedcba9876543210\n");
 }
-END_TEST
 
-START_TEST(the_same_again_is_fine_and_a_newer_epoch_takes_its_place)
+TEST(the_same_again_is_fine_and_a_newer_epoch_takes_its_place)
 {
     ask(WORLD_FENCING_TOKEN_WRITE, "mail", 7, 0xa);
     ask(WORLD_FENCING_TOKEN_WRITE, "mail", 7, 0xa);
@@ -104,9 +105,8 @@ START_TEST(the_same_again_is_fine_and_a_newer_epoch_takes_its_place)
     ask(WORLD_FENCING_TOKEN_WRITE, "mail", 9, 0xb);
     expect(WORLD_OK, 9, 0xb);
 }
-END_TEST
 
-START_TEST(an_older_epoch_is_refused_and_told_what_is_there)
+TEST(an_older_epoch_is_refused_and_told_what_is_there)
 {
     ask(WORLD_FENCING_TOKEN_WRITE, "mail", 9, 0xb);
     ask(WORLD_FENCING_TOKEN_WRITE, "mail", 7, 0xa);
@@ -115,17 +115,15 @@ START_TEST(an_older_epoch_is_refused_and_told_what_is_there)
     ask(WORLD_FENCING_TOKEN_READ, "mail", 0, 0);
     expect(WORLD_OK, 9, 0xb);
 }
-END_TEST
 
-START_TEST(the_same_epoch_with_another_token_is_refused)
+TEST(the_same_epoch_with_another_token_is_refused)
 {
     ask(WORLD_FENCING_TOKEN_WRITE, "mail", 9, 0xb);
     ask(WORLD_FENCING_TOKEN_WRITE, "mail", 9, 0xc);
     expect(WORLD_FAIL, 9, 0xb);
 }
-END_TEST
 
-START_TEST(what_is_no_mark_is_left_as_it_is_and_says_nothing)
+TEST(what_is_no_mark_is_left_as_it_is_and_says_nothing)
 {
     char path[128], longest[3000] = "";
 
@@ -149,9 +147,8 @@ START_TEST(what_is_no_mark_is_left_as_it_is_and_says_nothing)
     ask(WORLD_FENCING_TOKEN_WRITE, "mail", 10, 0xc);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
 }
-END_TEST
 
-START_TEST(a_directory_that_can_t_be_made_says_nothing)
+TEST(a_directory_that_can_t_be_made_says_nothing)
 {
     fixture_file(&f, "marks", 0600, "in the way");
     ask(WORLD_FENCING_TOKEN_WRITE, "mail", 1, 0xa);
@@ -160,10 +157,9 @@ START_TEST(a_directory_that_can_t_be_made_says_nothing)
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_str_eq(a.detail, "group other keeps no fencing tokens");
 }
-END_TEST
 
 /* As after a change of the ssh user. Root may enter any directory, so it asks as somebody else. */
-START_TEST(a_token_that_the_user_may_not_see_is_not_missing)
+TEST(a_token_that_the_user_may_not_see_is_not_missing)
 {
     bool root = geteuid() == 0;
 
@@ -181,7 +177,6 @@ START_TEST(a_token_that_the_user_may_not_see_is_not_missing)
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_ptr_nonnull(strstr(a.detail, ": Permission denied"));
 }
-END_TEST
 
 static int64_t won;
 static int ended;
@@ -200,7 +195,7 @@ static bool all_ended(void *arg)
     return ended == 8;
 }
 
-START_TEST(of_several_that_mark_one_epoch_exactly_one_wins)
+TEST(of_several_that_mark_one_epoch_exactly_one_wins)
 {
     struct world_request request = {
         .kind = WORLD_FENCING_TOKEN, .timeout_ms = 20000, .group = "mail"};
@@ -217,9 +212,8 @@ START_TEST(of_several_that_mark_one_epoch_exactly_one_wins)
     fixture_until(&f, all_ended, NULL);
     ck_assert_int_eq(won, 1);
 }
-END_TEST
 
-START_TEST(a_world_ends_while_a_mark_is_asked_for)
+TEST(a_world_ends_while_a_mark_is_asked_for)
 {
     struct world_request request = {
         .kind = WORLD_FENCING_TOKEN, .timeout_ms = 20000, .group = "mail"};
@@ -229,7 +223,6 @@ START_TEST(a_world_ends_while_a_mark_is_asked_for)
     live_free(f.world);
     f.world = NULL;
 }
-END_TEST
 
 /* A key can be allowed just the commands that Baton sends (baton-security(7)). Who has it runs
  * them, and gives them any input. */
@@ -301,7 +294,7 @@ static const char *without_uptime(char *out)
     return out;
 }
 
-START_TEST(what_is_told_to_the_command_names_no_file_and_is_written_nowhere)
+TEST(what_is_told_to_the_command_names_no_file_and_is_written_nowhere)
 {
     static const char *const hostile[] = {
         "5 *\\t*\\t*\\t*\\tnobody\\ttrue evil @\n",
@@ -341,33 +334,4 @@ START_TEST(what_is_told_to_the_command_names_no_file_and_is_written_nowhere)
         "that is not an epoch and a token\nover 9\n5 aaaaaaaaaaaaaaaa\nover 0\n");
     ck_assert_str_eq(fixture_text(&f, "marks/mail@server01"), "5 aaaaaaaaaaaaaaaa\n");
     answer_fini(&said);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("mark");
-    TCase *t = tcase_create("mark");
-    SRunner *runner;
-    int failed;
-
-    tcase_add_checked_fixture(t, up, down);
-    tcase_set_timeout(t, 300);
-    tcase_add_test(t, a_node_that_was_never_marked_has_epoch_0);
-    tcase_add_test(t, a_mark_is_read_as_it_was_written);
-    tcase_add_test(t, the_same_again_is_fine_and_a_newer_epoch_takes_its_place);
-    tcase_add_test(t, an_older_epoch_is_refused_and_told_what_is_there);
-    tcase_add_test(t, the_same_epoch_with_another_token_is_refused);
-    tcase_add_test(t, what_is_no_mark_is_left_as_it_is_and_says_nothing);
-    tcase_add_test(t, a_directory_that_can_t_be_made_says_nothing);
-    tcase_add_test(t, a_token_that_the_user_may_not_see_is_not_missing);
-    tcase_add_test(t, of_several_that_mark_one_epoch_exactly_one_wins);
-    tcase_add_test(t, a_world_ends_while_a_mark_is_asked_for);
-    tcase_add_test(t, what_is_told_to_the_command_names_no_file_and_is_written_nowhere);
-    suite_add_tcase(s, t);
-    runner = srunner_create(s);
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

@@ -1,4 +1,5 @@
 /* Marks and orders on a modelled Windows node: test_mark.c's promises, kept by PowerShell. */
+#include "unit.h"
 #include "windows_fixture.h"
 #include "world/live/ssh_words.h"
 
@@ -84,7 +85,9 @@ static void put_file(const char *suffix, const char *text)
     windows_lua(&w, chunk);
 }
 
-START_TEST(a_node_that_was_never_marked_has_epoch_0)
+FIXTURE(.set_up = up, .tear_down = down)
+
+TEST(a_node_that_was_never_marked_has_epoch_0)
 {
     ask(WORLD_FENCING_TOKEN_READ, 0, 0);
     expect(WORLD_OK, 0, 0);
@@ -93,9 +96,8 @@ START_TEST(a_node_that_was_never_marked_has_epoch_0)
             &w, "return tostring(next(lab.server01.files) or next(lab.server01.directories))"),
         "nil");
 }
-END_TEST
 
-START_TEST(a_mark_is_read_as_it_was_written)
+TEST(a_mark_is_read_as_it_was_written)
 {
     ask(WORLD_FENCING_TOKEN_WRITE, 7, 0xfedcba9876543210);
     expect(WORLD_OK, 7, 0xfedcba9876543210);
@@ -107,9 +109,8 @@ START_TEST(a_mark_is_read_as_it_was_written)
         windows_lua(&w, "return lab.server01.directories['c:\\\\programdata\\\\baton\\\\marks']"),
         "D:P(A;OICI;FA;;;SY)(A;OICI;FA;;;BA)(A;OICI;FA;;;OW)");
 }
-END_TEST
 
-START_TEST(only_a_newer_epoch_takes_its_place)
+TEST(only_a_newer_epoch_takes_its_place)
 {
     ask(WORLD_FENCING_TOKEN_WRITE, 9, 0xb);
     ask(WORLD_FENCING_TOKEN_WRITE, 9, 0xb);
@@ -124,9 +125,8 @@ START_TEST(only_a_newer_epoch_takes_its_place)
     ask(WORLD_FENCING_TOKEN_READ, 0, 0);
     expect(WORLD_OK, 10, 0xd);
 }
-END_TEST
 
-START_TEST(what_is_no_mark_is_left_as_it_is_and_says_nothing)
+TEST(what_is_no_mark_is_left_as_it_is_and_says_nothing)
 {
     ask(WORLD_FENCING_TOKEN_WRITE, 9, 0xb);
     put_file("", "'9 00000000'");
@@ -137,10 +137,9 @@ START_TEST(what_is_no_mark_is_left_as_it_is_and_says_nothing)
     ask(WORLD_FENCING_TOKEN_READ, 0, 0);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
 }
-END_TEST
 
 /* ReplaceFile failed between its two names; or the first writer died while it wrote. */
-START_TEST(a_new_file_alone_counts_where_it_is_whole)
+TEST(a_new_file_alone_counts_where_it_is_whole)
 {
     ask(WORLD_FENCING_TOKEN_WRITE, 9, 0xb);
     put_file("", "nil");
@@ -159,9 +158,8 @@ START_TEST(a_new_file_alone_counts_where_it_is_whole)
     ask(WORLD_FENCING_TOKEN_WRITE, 1, 0xa);
     expect(WORLD_OK, 1, 0xa);
 }
-END_TEST
 
-START_TEST(names_are_not_pasted)
+TEST(names_are_not_pasted)
 {
     char hostile[] = "C:\\it's $(exit 5) \"%PATH%\" ü☃";
 
@@ -175,9 +173,8 @@ START_TEST(names_are_not_pasted)
         "4 000000000000000a");
     w.group.marks = NULL;
 }
-END_TEST
 
-START_TEST(a_lock_that_stays_says_nothing)
+TEST(a_lock_that_stays_says_nothing)
 {
     ask(WORLD_FENCING_TOKEN_WRITE, 9, 0xb);
     windows_lua(
@@ -188,7 +185,6 @@ START_TEST(a_lock_that_stays_says_nothing)
     ck_assert_msg(strstr(a.detail, "being used by another process") != NULL, "%s", a.detail);
     expect_file("", "9 000000000000000b");
 }
-END_TEST
 
 static int won, ended;
 
@@ -206,7 +202,7 @@ static bool all_ended(void *arg)
     return ended == RACERS;
 }
 
-START_TEST(of_several_that_mark_one_epoch_exactly_one_wins)
+TEST(of_several_that_mark_one_epoch_exactly_one_wins)
 {
     struct world_request request = {
         .kind = WORLD_FENCING_TOKEN, .timeout_ms = 20000, .group = "mail"};
@@ -222,7 +218,6 @@ START_TEST(of_several_that_mark_one_epoch_exactly_one_wins)
     fixture_until(&w.f, all_ended, NULL);
     ck_assert_int_eq(won, 1);
 }
-END_TEST
 
 /* ---- Orders: the node checks them by the uptime that it has told with its mark ---- */
 
@@ -269,7 +264,7 @@ static bool one_ended(void *arg)
     return ended == 1;
 }
 
-START_TEST(an_order_after_its_last_moment_does_nothing)
+TEST_EACH(an_order_after_its_last_moment_does_nothing, 2)
 {
     ask(_i == 0 ? WORLD_FENCING_TOKEN_READ : WORLD_FENCING_TOKEN_WRITE, 1, 0xa);
     order(STOP, 1, false, WORLD_OK);
@@ -280,9 +275,8 @@ START_TEST(an_order_after_its_last_moment_does_nothing)
     ask(WORLD_FENCING_TOKEN_READ, 0, 0);
     order(START, 3, true, WORLD_OK);
 }
-END_TEST
 
-START_TEST(a_start_ends_at_its_last_moment)
+TEST(a_start_ends_at_its_last_moment)
 {
     ask(WORLD_FENCING_TOKEN_READ, 0, 0);
     order(STOP, 1, false, WORLD_OK);
@@ -292,9 +286,8 @@ START_TEST(a_start_ends_at_its_last_moment)
     fixture_until(&w.f, has_ended, NULL);
     ck_assert(is_stopped(NULL));
 }
-END_TEST
 
-START_TEST(an_older_start_does_nothing_and_an_older_stop_runs)
+TEST(an_older_start_does_nothing_and_an_older_stop_runs)
 {
     order(START, 9, true, WORLD_OK);
     order(STOP, 7, false, WORLD_OK);
@@ -303,9 +296,8 @@ START_TEST(an_older_start_does_nothing_and_an_older_stop_runs)
     ck_assert(is_stopped(NULL));
     order(START, 8, true, WORLD_OK); /* Our clock was set back: the numbers have leapt since. */
 }
-END_TEST
 
-START_TEST(a_newer_order_ends_an_older_one_that_still_runs)
+TEST(a_newer_order_ends_an_older_one_that_still_runs)
 {
     won = ended = 0;
     send_script(SLOW, 1, true, race_ends);
@@ -314,9 +306,8 @@ START_TEST(a_newer_order_ends_an_older_one_that_still_runs)
     fixture_until(&w.f, one_ended, NULL);
     ck_assert(is_stopped(NULL));
 }
-END_TEST
 
-START_TEST(a_process_that_had_an_older_order_or_has_its_id_is_left_alone)
+TEST(a_process_that_had_an_older_order_or_has_its_id_is_left_alone)
 {
     order(STOP, 1, false, WORLD_OK);
     windows_lua(&w, "lab.server01.registry[next(lab.server01.registry)]['1 8 5'] = ''");
@@ -329,17 +320,15 @@ START_TEST(a_process_that_had_an_older_order_or_has_its_id_is_left_alone)
         windows_lua(&w, "return lab.server01.processes[4] and lab.server01.processes[8] and 2"),
         "2");
 }
-END_TEST
 
-START_TEST(a_stop_runs_if_the_node_cannot_remember)
+TEST(a_stop_runs_if_the_node_cannot_remember)
 {
     windows_lua(&w, "lab.server01.faults.registry = 'denied'");
     order(STOP, 1, false, WORLD_OK);
     ck_assert(is_stopped(NULL));
 }
-END_TEST
 
-START_TEST(a_program_is_checked_like_a_script)
+TEST(a_program_is_checked_like_a_script)
 {
     const char *argv[] = {"fail", "7", "it's ü", NULL};
 
@@ -349,37 +338,4 @@ START_TEST(a_program_is_checked_like_a_script)
     send_program(argv, 1, true, keep);
     fixture_until(&w.f, has_ended, NULL);
     ck_assert_str_eq(a.detail, SSH_OLD);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("mark_windows");
-    TCase *tcase = tcase_create("mark_windows");
-    SRunner *runner;
-    int failed;
-
-    tcase_add_checked_fixture(tcase, up, down);
-    tcase_set_timeout(tcase, 300);
-    tcase_add_test(tcase, a_node_that_was_never_marked_has_epoch_0);
-    tcase_add_test(tcase, a_mark_is_read_as_it_was_written);
-    tcase_add_test(tcase, only_a_newer_epoch_takes_its_place);
-    tcase_add_test(tcase, what_is_no_mark_is_left_as_it_is_and_says_nothing);
-    tcase_add_test(tcase, a_new_file_alone_counts_where_it_is_whole);
-    tcase_add_test(tcase, names_are_not_pasted);
-    tcase_add_test(tcase, a_lock_that_stays_says_nothing);
-    tcase_add_test(tcase, of_several_that_mark_one_epoch_exactly_one_wins);
-    tcase_add_loop_test(tcase, an_order_after_its_last_moment_does_nothing, 0, 2);
-    tcase_add_test(tcase, a_start_ends_at_its_last_moment);
-    tcase_add_test(tcase, an_older_start_does_nothing_and_an_older_stop_runs);
-    tcase_add_test(tcase, a_newer_order_ends_an_older_one_that_still_runs);
-    tcase_add_test(tcase, a_process_that_had_an_older_order_or_has_its_id_is_left_alone);
-    tcase_add_test(tcase, a_stop_runs_if_the_node_cannot_remember);
-    tcase_add_test(tcase, a_program_is_checked_like_a_script);
-    suite_add_tcase(suite, tcase);
-    runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,7 +1,7 @@
 /* Memory in one region: what comes out of it, and that a copy brings everything back. */
 #include "base/memory.h"
+#include "unit.h"
 
-#include <check.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
@@ -29,7 +29,9 @@ static int inside(const void *block)
            (const char *)block < (const char *)region + REGION;
 }
 
-START_TEST(blocks_of_all_sizes_keep_what_is_written_in_them)
+FIXTURE(.set_up = set_up, .tear_down = tear_down)
+
+TEST(blocks_of_all_sizes_keep_what_is_written_in_them)
 {
     unsigned char *block[200];
 
@@ -45,9 +47,8 @@ START_TEST(blocks_of_all_sizes_keep_what_is_written_in_them)
         }
     }
 }
-END_TEST
 
-START_TEST(a_freed_block_is_used_again_and_is_zero)
+TEST(a_freed_block_is_used_again_and_is_zero)
 {
     char *first = memory_zeroed(3, 100), *second;
     size_t used = memory_used(region);
@@ -59,9 +60,8 @@ START_TEST(a_freed_block_is_used_again_and_is_zero)
     ck_assert_int_eq(second[295], 0);
     ck_assert_uint_eq(memory_used(region), used);
 }
-END_TEST
 
-START_TEST(a_block_that_grows_keeps_its_start)
+TEST(a_block_that_grows_keeps_its_start)
 {
     char *block = NULL;
 
@@ -73,21 +73,22 @@ START_TEST(a_block_that_grows_keeps_its_start)
     }
     ck_assert_int_eq(block[0], 'a');
 }
-END_TEST
 
-START_TEST(a_full_region_ends_the_process)
+FIXTURE(.set_up = set_up, .tear_down = tear_down, .exit_status = MEMORY_EXIT)
+
+TEST(a_full_region_ends_the_process)
 {
     memory_zeroed(1, REGION);
 }
-END_TEST
 
-START_TEST(more_than_there_can_be_ends_the_process)
+TEST(more_than_there_can_be_ends_the_process)
 {
     memory_zeroed(SIZE_MAX / 2, 4);
 }
-END_TEST
 
-START_TEST(a_copy_of_the_used_bytes_takes_everything_back)
+FIXTURE(.set_up = set_up, .tear_down = tear_down)
+
+TEST(a_copy_of_the_used_bytes_takes_everything_back)
 {
     char *word = memory_zeroed(1, 32);
     size_t used;
@@ -104,9 +105,8 @@ START_TEST(a_copy_of_the_used_bytes_takes_everything_back)
     ck_assert_str_eq(word, "before");
     ck_assert_uint_eq(memory_used(region), used);
 }
-END_TEST
 
-START_TEST(a_block_goes_back_to_where_it_came_from)
+TEST(a_block_goes_back_to_where_it_came_from)
 {
     char *ours = memory_zeroed(1, 10), *theirs;
 
@@ -117,27 +117,4 @@ START_TEST(a_block_goes_back_to_where_it_came_from)
     memory_use(region, 0);
     memory_free(theirs);
     ck_assert_ptr_eq(memory_zeroed(1, 10), ours);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("memory");
-    TCase *t = tcase_create("memory");
-    SRunner *runner = srunner_create(s);
-    int failed;
-
-    tcase_add_checked_fixture(t, set_up, tear_down);
-    tcase_add_test(t, blocks_of_all_sizes_keep_what_is_written_in_them);
-    tcase_add_test(t, a_freed_block_is_used_again_and_is_zero);
-    tcase_add_test(t, a_block_that_grows_keeps_its_start);
-    tcase_add_exit_test(t, a_full_region_ends_the_process, MEMORY_EXIT);
-    tcase_add_exit_test(t, more_than_there_can_be_ends_the_process, MEMORY_EXIT);
-    tcase_add_test(t, a_copy_of_the_used_bytes_takes_everything_back);
-    tcase_add_test(t, a_block_goes_back_to_where_it_came_from);
-    suite_add_tcase(s, t);
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed != 0;
 }

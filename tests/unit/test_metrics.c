@@ -1,8 +1,8 @@
 /* Prometheus' text, over scripted controllers: what is counted when, names that don't behave, and
  * the manual's table of metrics. */
 #include "control/metrics.h"
+#include "unit.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -161,7 +161,9 @@ static void begin(enum group_plan_kind kind)
 
 /* ---- Tests ---------------------------------------------------------------------------------- */
 
-START_TEST(latencies_fall_into_buckets_and_unknown_into_none)
+FIXTURE(.set_up = set_up, .tear_down = tear_down)
+
+TEST(latencies_fall_into_buckets_and_unknown_into_none)
 {
     observe(0, 0, GROUP_OK, 1000); /* an upper bound is in its bucket */
     observe(0, 0, GROUP_OK, 1001);
@@ -183,9 +185,8 @@ START_TEST(latencies_fall_into_buckets_and_unknown_into_none)
             "outcome=\"unknown\"} 1");
     ck_line("baton_probe_latency_seconds_count{group=\"mail\",node=\"server02\",probe=\"smtp\"} 0");
 }
-END_TEST
 
-START_TEST(a_reload_keeps_what_was_counted_of_probes_that_keep_their_name)
+TEST(a_reload_keeps_what_was_counted_of_probes_that_keep_their_name)
 {
     observe(1, 1, GROUP_OK, 10);
     mail.group.rules.n_probes = 3;
@@ -198,9 +199,8 @@ START_TEST(a_reload_keeps_what_was_counted_of_probes_that_keep_their_name)
     ck_line("baton_probe_latency_seconds_count{group=\"mail\",node=\"server02\",probe=\"web\"} 1");
     ck_assert_ptr_null(strstr(text, "smtp"));
 }
-END_TEST
 
-START_TEST(the_outage_is_the_time_without_an_active_node)
+TEST(the_outage_is_the_time_without_an_active_node)
 {
     mail.group.phase = GROUP_SETTLING; /* it may well serve all the time */
     mail.node[0].state = FSM_UNKNOWN;
@@ -224,9 +224,8 @@ START_TEST(the_outage_is_the_time_without_an_active_node)
     ck_line("baton_outage_seconds_total{group=\"mail\"} 2");
     ck_line("baton_group_active{group=\"mail\"} 1");
 }
-END_TEST
 
-START_TEST(handovers_are_counted_by_kind_and_end_and_completed_ones_timed)
+TEST(handovers_are_counted_by_kind_and_end_and_completed_ones_timed)
 {
     begin(GROUP_PLAN_FAILOVER);
     write_text();
@@ -247,9 +246,8 @@ START_TEST(handovers_are_counted_by_kind_and_end_and_completed_ones_timed)
     ck_line("baton_handover_duration_seconds_count{group=\"mail\",kind=\"failback\"} 0");
     ck_line("baton_handover_running{group=\"mail\"} 0");
 }
-END_TEST
 
-START_TEST(states_holds_and_facts_are_as_they_are_now)
+TEST(states_holds_and_facts_are_as_they_are_now)
 {
     mail.group.hold = GROUP_HOLD_JOURNAL;
     mail.group.epoch = 8;
@@ -266,9 +264,8 @@ START_TEST(states_holds_and_facts_are_as_they_are_now)
     ck_line("baton_lua_seconds_total{group=\"mail\"} 0.0015");
     ck_assert_ptr_null(strstr(text, "\nbaton_lease_margin_seconds{")); /* there is no lease */
 }
-END_TEST
 
-START_TEST(a_lease_has_its_margin)
+TEST(a_lease_has_its_margin)
 {
     struct group_peers peers = {.self = 1, .stop_at_ms = now_ms + 5900};
 
@@ -281,9 +278,8 @@ START_TEST(a_lease_has_its_margin)
     write_text();
     ck_line("baton_lease_margin_seconds{group=\"mail\"} 0");
 }
-END_TEST
 
-START_TEST(stale_news_of_another_node_is_not_shown_as_current)
+TEST(stale_news_of_another_node_is_not_shown_as_current)
 {
     struct group_peers peers = {.self = 1, .alive = {true}};
 
@@ -297,10 +293,9 @@ START_TEST(stale_news_of_another_node_is_not_shown_as_current)
     ck_assert_ptr_null(strstr(text, "\nbaton_group_active{"));
     sight = (struct controller_sight){0};
 }
-END_TEST
 
 /* No configuration can have them; but if one could, a line would stay a line. */
-START_TEST(hostile_names_are_escaped)
+TEST(hostile_names_are_escaped)
 {
     char *full = mail.node[0].name;
 
@@ -316,7 +311,6 @@ START_TEST(hostile_names_are_escaped)
             "%.200s", line);
     }
 }
-END_TEST
 
 /* Another one like `mail`. */
 static void add_group(struct controller *to, const char *name)
@@ -329,7 +323,7 @@ static void add_group(struct controller *to, const char *name)
     metrics_add(metrics, to);
 }
 
-START_TEST(many_pieces_make_the_same_text_as_one)
+TEST(many_pieces_make_the_same_text_as_one)
 {
     struct controller files, web;
     char *whole;
@@ -346,9 +340,8 @@ START_TEST(many_pieces_make_the_same_text_as_one)
     }
     free(whole);
 }
-END_TEST
 
-START_TEST(a_group_that_goes_between_two_pieces_takes_no_other_with_it)
+TEST(a_group_that_goes_between_two_pieces_takes_no_other_with_it)
 {
     static const struct metrics_facts facts = {.version = "1.2"};
     static const char before[] = "baton_outage_seconds_total{group=\"files\"} 0\n";
@@ -369,11 +362,10 @@ START_TEST(a_group_that_goes_between_two_pieces_takes_no_other_with_it)
     ck_assert_uint_eq(len, strlen(after));
     ck_assert_mem_eq(text, after, len);
 }
-END_TEST
 
 /* Each metric has a line "`.It Ic NAME`" in the manual, in the same order, and the other way round.
  */
-START_TEST(the_manual_has_all_metrics)
+TEST(the_manual_has_all_metrics)
 {
     static char page[1 << 17], said[1 << 14], is[1 << 14];
     FILE *file = fopen(SOURCE_DIR "/tools/man/baton-monitoring.7", "r");
@@ -394,31 +386,4 @@ START_TEST(the_manual_has_all_metrics)
         }
     }
     ck_assert_str_eq(said, is);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("metrics");
-    TCase *tcase = tcase_create("text");
-    SRunner *runner = srunner_create(suite);
-    int failed;
-
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, latencies_fall_into_buckets_and_unknown_into_none);
-    tcase_add_test(tcase, a_reload_keeps_what_was_counted_of_probes_that_keep_their_name);
-    tcase_add_test(tcase, the_outage_is_the_time_without_an_active_node);
-    tcase_add_test(tcase, handovers_are_counted_by_kind_and_end_and_completed_ones_timed);
-    tcase_add_test(tcase, states_holds_and_facts_are_as_they_are_now);
-    tcase_add_test(tcase, a_lease_has_its_margin);
-    tcase_add_test(tcase, stale_news_of_another_node_is_not_shown_as_current);
-    tcase_add_test(tcase, hostile_names_are_escaped);
-    tcase_add_test(tcase, many_pieces_make_the_same_text_as_one);
-    tcase_add_test(tcase, a_group_that_goes_between_two_pieces_takes_no_other_with_it);
-    tcase_add_test(tcase, the_manual_has_all_metrics);
-    suite_add_tcase(suite, tcase);
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

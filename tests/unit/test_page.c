@@ -1,8 +1,8 @@
 /* The web page in the program: its files are there, fit together and need no exception from a
  * strict Content-Security-Policy. How it looks and works: tests/live/page.sh. */
 #include "control/page/page.h"
+#include "unit.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,7 +18,7 @@ static char *text_of(const struct page_asset *asset)
     return text;
 }
 
-START_TEST(each_file_is_found_by_its_path)
+TEST(each_file_is_found_by_its_path)
 {
     size_t count, i;
     const struct page_asset *assets = page_assets(&count);
@@ -31,9 +31,8 @@ START_TEST(each_file_is_found_by_its_path)
     ck_assert_ptr_null(page_find("/../app.js"));
     ck_assert_ptr_null(page_find(""));
 }
-END_TEST
 
-START_TEST(the_compressed_bytes_are_of_the_same_file)
+TEST(the_compressed_bytes_are_of_the_same_file)
 {
     size_t count, i;
     const struct page_asset *assets = page_assets(&count);
@@ -46,9 +45,8 @@ START_TEST(the_compressed_bytes_are_of_the_same_file)
         ck_assert_uint_eq(len, assets[i].plain_len);
     }
 }
-END_TEST
 
-START_TEST(an_etag_is_a_quoted_string_and_of_one_file_only)
+TEST(an_etag_is_a_quoted_string_and_of_one_file_only)
 {
     size_t count, i, k;
     const struct page_asset *assets = page_assets(&count);
@@ -62,9 +60,8 @@ START_TEST(an_etag_is_a_quoted_string_and_of_one_file_only)
         }
     }
 }
-END_TEST
 
-START_TEST(all_that_a_file_names_is_there)
+TEST(all_that_a_file_names_is_there)
 {
     static const char *const before[] = {"src=\"/", "href=\"/", "src:\"/", "href:\"/", "from \"./"};
     size_t count, i, k, found = 0;
@@ -89,9 +86,8 @@ START_TEST(all_that_a_file_names_is_there)
     }
     ck_assert_uint_gt(found, 4);
 }
-END_TEST
 
-START_TEST(one_style_is_inline_and_the_policy_knows_it)
+TEST(one_style_is_inline_and_the_policy_knows_it)
 {
     char *text = text_of(page_find("/")), *style = strstr(text, "<style>"), *hash;
 
@@ -104,9 +100,8 @@ START_TEST(one_style_is_inline_and_the_policy_knows_it)
     ck_assert_ptr_null(strstr(page_policy(), "unsafe"));
     free(text);
 }
-END_TEST
 
-START_TEST(no_script_is_inline_and_no_text_becomes_html)
+TEST(no_script_is_inline_and_no_text_becomes_html)
 {
     static const char *const forbidden[] = {
         "<script>",           " style=",        " onclick=", " onload=", "innerHTML", "outerHTML",
@@ -129,9 +124,8 @@ START_TEST(no_script_is_inline_and_no_text_becomes_html)
         free(text);
     }
 }
-END_TEST
 
-START_TEST(all_of_it_is_small)
+TEST(all_of_it_is_small)
 {
     size_t count, i, sent = 0, plain = 0;
     const struct page_asset *assets = page_assets(&count);
@@ -142,26 +136,4 @@ START_TEST(all_of_it_is_small)
     }
     printf("%zu files, %zu bytes, %zu compressed\n", count, plain, sent);
     ck_assert_uint_lt(sent, SENT_MAX);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("page");
-    TCase *tc = tcase_create("files");
-    SRunner *runner = srunner_create(suite);
-    int failed;
-
-    suite_add_tcase(suite, tc);
-    tcase_add_test(tc, each_file_is_found_by_its_path);
-    tcase_add_test(tc, the_compressed_bytes_are_of_the_same_file);
-    tcase_add_test(tc, an_etag_is_a_quoted_string_and_of_one_file_only);
-    tcase_add_test(tc, all_that_a_file_names_is_there);
-    tcase_add_test(tc, one_style_is_inline_and_the_policy_knows_it);
-    tcase_add_test(tc, no_script_is_inline_and_no_text_becomes_html);
-    tcase_add_test(tc, all_of_it_is_small);
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,6 +1,7 @@
 /* Two worlds on one loop: server01 asks, server02 has the door. And whoever else comes to it. */
 #include "live_fixture.h"
 #include "live_server.h"
+#include "unit.h"
 #include "world/live/peer.h"
 
 #include <arpa/inet.h>
@@ -221,14 +222,15 @@ static void ask_in_vain(const char *holder, const char *to_group, int status, co
 
 /* ---- Asked and answered ------------------------------------------------------------------- */
 
-START_TEST(yes_is_yes_and_no_is_no)
+FIXTURE(.set_up = setup, .tear_down = teardown)
+
+TEST(yes_is_yes_and_no_is_no)
 {
     ask_and_hear(true);
     ask_and_hear(false);
 }
-END_TEST
 
-START_TEST(a_question_waits_a_moment_for_its_listener)
+TEST(a_question_waits_a_moment_for_its_listener)
 {
     struct answer answer, done;
     struct asked asked;
@@ -245,9 +247,8 @@ START_TEST(a_question_waits_a_moment_for_its_listener)
     ck_assert_int_eq(answer.outcome, WORLD_OK);
     answer_fini(&answer);
 }
-END_TEST
 
-START_TEST(nobody_listens_or_answers_is_no_answer)
+TEST(nobody_listens_or_answers_is_no_answer)
 {
     struct answer answer, done;
     struct asked asked;
@@ -267,9 +268,8 @@ START_TEST(nobody_listens_or_answers_is_no_answer)
     answer_with(asked.question.ticket, true, "too late", &done);
     ck_assert_int_eq(done.outcome, WORLD_FAIL);
 }
-END_TEST
 
-START_TEST(two_at_once_get_each_their_own)
+TEST(two_at_once_get_each_their_own)
 {
     struct answer answer[2], done;
     struct asked asked[2];
@@ -291,9 +291,8 @@ START_TEST(two_at_once_get_each_their_own)
     answer_fini(&answer[0]);
     answer_fini(&answer[1]);
 }
-END_TEST
 
-START_TEST(a_listener_ends_at_its_deadline)
+TEST(a_listener_ends_at_its_deadline)
 {
     struct asked asked;
 
@@ -302,9 +301,8 @@ START_TEST(a_listener_ends_at_its_deadline)
     ck_assert_int_eq(asked.outcome, WORLD_UNKNOWN);
     ck_assert_ptr_nonnull(strstr(asked.detail, "timed out after"));
 }
-END_TEST
 
-START_TEST(no_door_is_no_answer)
+TEST(no_door_is_no_answer)
 {
     struct answer answer;
 
@@ -314,9 +312,8 @@ START_TEST(no_door_is_no_answer)
     ck_assert_ptr_nonnull(strstr(answer.detail, "server02: connection refused"));
     answer_fini(&answer);
 }
-END_TEST
 
-START_TEST(an_answer_that_is_too_long_is_none)
+TEST(an_answer_that_is_too_long_is_none)
 {
     static char text[PEER_BYTES_MAX + 200];
     const struct server_script script = {.tls = true, .line = {{"POST ", text, SERVER_GO_ON}}};
@@ -336,9 +333,8 @@ START_TEST(an_answer_that_is_too_long_is_none)
     answer_fini(&answer);
     server_down(&server);
 }
-END_TEST
 
-START_TEST(a_port_that_is_taken_is_named_and_tried_again)
+TEST(a_port_that_is_taken_is_named_and_tried_again)
 {
     struct sockaddr_in6 to = {
         .sin6_family = AF_INET6, .sin6_port = htons((uint16_t)far_peers.failsafe_port)};
@@ -355,24 +351,21 @@ START_TEST(a_port_that_is_taken_is_named_and_tried_again)
     close(fd);
     ask_and_hear(true);
 }
-END_TEST
 
 /* ---- Who is let in ------------------------------------------------------------------------ */
 
-START_TEST(a_group_that_is_not_there_is_not_found)
+TEST(a_group_that_is_not_there_is_not_found)
 {
     ask_in_vain("server01", "files", 404, "no such group");
 }
-END_TEST
 
-START_TEST(the_holder_must_be_who_the_certificate_says)
+TEST(the_holder_must_be_who_the_certificate_says)
 {
     ask_in_vain("server02", "mail", 403, "does not belong to the holder");
     ask_in_vain("server03", "mail", 403, "does not belong to the holder");
 }
-END_TEST
 
-START_TEST(the_holder_must_be_another_node_of_the_group)
+TEST(the_holder_must_be_another_node_of_the_group)
 {
     make_certificate("server03", "ca");
     use(&near_peers, "server03", "ca");
@@ -380,31 +373,27 @@ START_TEST(the_holder_must_be_another_node_of_the_group)
     use(&near_peers, "server02", "ca");
     ask_in_vain("server02", "mail", 403, "not another node");
 }
-END_TEST
 
-START_TEST(a_certificate_of_another_ca_is_not_let_in)
+TEST(a_certificate_of_another_ca_is_not_let_in)
 {
     make_ca("other");
     make_certificate("server01", "other");
     ask_in_vain("server01", "mail", -1, "server02: ");
 }
-END_TEST
 
-START_TEST(a_door_with_a_certificate_of_another_ca_is_not_believed)
+TEST(a_door_with_a_certificate_of_another_ca_is_not_believed)
 {
     make_ca("other");
     use(&near_peers, "server01", "other");
     ask_in_vain("server01", "mail", -1, "certificate refused");
 }
-END_TEST
 
-START_TEST(a_door_with_another_name_is_not_believed)
+TEST(a_door_with_another_name_is_not_believed)
 {
     make_certificate("server03", "ca");
     use(&far_peers, "server03", "ca");
     ask_in_vain("server01", "mail", -1, "certificate refused");
 }
-END_TEST
 
 /* curl's exit code and the status, from the command line. */
 static void curl(const char *more, struct answer *answer)
@@ -434,7 +423,7 @@ static void curl_says(const char *more, const char *wanted)
 #define DOOR        "https://server02/v1/peer/mail "
 
 /* Nobody is there to type its passphrase: not even at a standard input that has it. */
-START_TEST(a_key_with_a_passphrase_is_none)
+TEST(a_key_with_a_passphrase_is_none)
 {
     int typed[2];
 
@@ -448,9 +437,8 @@ START_TEST(a_key_with_a_passphrase_is_none)
     close(typed[0]);
     ask_in_vain("server01", "mail", -1, "key");
 }
-END_TEST
 
-START_TEST(without_a_certificate_nobody_is_let_in)
+TEST(without_a_certificate_nobody_is_let_in)
 {
     struct answer answer;
     struct asked asked;
@@ -466,9 +454,8 @@ START_TEST(without_a_certificate_nobody_is_let_in)
     world_cancel(far, waits);
     ask_and_hear(true);
 }
-END_TEST
 
-START_TEST(what_is_no_question_is_refused)
+TEST(what_is_no_question_is_refused)
 {
     struct asked asked;
     uint64_t waits = listen_to(&asked, 60000);
@@ -485,7 +472,6 @@ START_TEST(what_is_no_question_is_refused)
     world_cancel(far, waits);
     ask_and_hear(true);
 }
-END_TEST
 
 /* ---- Who wants to hold it up ---------------------------------------------------------------- */
 
@@ -509,7 +495,7 @@ static bool is_closed(void *arg)
     return n == 0 || (n < 0 && errno != EAGAIN);
 }
 
-START_TEST(who_says_nothing_is_shown_out_and_takes_no_more_than_his_places)
+TEST(who_says_nothing_is_shown_out_and_takes_no_more_than_his_places)
 {
     int fd[PEER_SAME_MAX], more;
     struct asked asked;
@@ -530,9 +516,8 @@ START_TEST(who_says_nothing_is_shown_out_and_takes_no_more_than_his_places)
     world_cancel(far, waits);
     ask_and_hear(true);
 }
-END_TEST
 
-START_TEST(who_says_all_but_the_end_is_shown_out)
+TEST(who_says_all_but_the_end_is_shown_out)
 {
     struct asked asked;
     uint64_t waits = listen_to(&asked, 60000);
@@ -559,9 +544,8 @@ START_TEST(who_says_all_but_the_end_is_shown_out)
     world_cancel(far, waits);
     ask_and_hear(true);
 }
-END_TEST
 
-START_TEST(the_world_ends_while_somebody_is_in)
+TEST(the_world_ends_while_somebody_is_in)
 {
     struct answer answer;
     struct asked asked;
@@ -578,7 +562,6 @@ START_TEST(the_world_ends_while_somebody_is_in)
     live_set_config(far, &far_config); /* opened anew */
     ask_and_hear(true);
 }
-END_TEST
 
 /* ---- The parser ---------------------------------------------------------------------------- */
 
@@ -601,7 +584,9 @@ static int parse(const char *text)
 #define HEAD "POST /v1/peer/mail HTTP/1.1\r\n"
 #define BODY "{\"holder\":\"s\",\"epoch\":1,\"hold_ms\":1}"
 
-START_TEST(only_the_one_request_is_understood)
+FIXTURE()
+
+TEST(only_the_one_request_is_understood)
 {
     ck_assert_int_eq(parse(HEAD "Content-Length: 36\r\n\r\n" BODY), 200);
     ck_assert_int_eq(parse(HEAD "content-length:36 \r\nX: y\r\n\r\n" BODY), 200);
@@ -623,9 +608,8 @@ START_TEST(only_the_one_request_is_understood)
     ck_assert_int_eq(
         parse(HEAD "Content-Length: 36\r\n\r\n{\"holder\":\"s\",\"epoch\":1,\"hold_ms\":0}"), 400);
 }
-END_TEST
 
-START_TEST(noise_is_parsed_without_reading_beyond_it)
+TEST(noise_is_parsed_without_reading_beyond_it)
 {
     static const char good[] = HEAD "Content-Length: 36\r\n\r\n" BODY;
     uint64_t state = 88172645463325252ULL;
@@ -649,46 +633,4 @@ START_TEST(noise_is_parsed_without_reading_beyond_it)
         peer_parse(exactly, len, &request);
         free(exactly);
     }
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("peer");
-    TCase *tests = tcase_create("door"), *words = tcase_create("words");
-    SRunner *runner;
-    int failed;
-
-    tcase_set_timeout(tests, 300);
-    tcase_set_timeout(words, 300);
-    tcase_add_checked_fixture(tests, setup, teardown);
-    tcase_add_test(tests, yes_is_yes_and_no_is_no);
-    tcase_add_test(tests, a_question_waits_a_moment_for_its_listener);
-    tcase_add_test(tests, nobody_listens_or_answers_is_no_answer);
-    tcase_add_test(tests, two_at_once_get_each_their_own);
-    tcase_add_test(tests, a_listener_ends_at_its_deadline);
-    tcase_add_test(tests, no_door_is_no_answer);
-    tcase_add_test(tests, an_answer_that_is_too_long_is_none);
-    tcase_add_test(tests, a_port_that_is_taken_is_named_and_tried_again);
-    tcase_add_test(tests, a_group_that_is_not_there_is_not_found);
-    tcase_add_test(tests, the_holder_must_be_who_the_certificate_says);
-    tcase_add_test(tests, the_holder_must_be_another_node_of_the_group);
-    tcase_add_test(tests, a_certificate_of_another_ca_is_not_let_in);
-    tcase_add_test(tests, a_door_with_a_certificate_of_another_ca_is_not_believed);
-    tcase_add_test(tests, a_door_with_another_name_is_not_believed);
-    tcase_add_test(tests, a_key_with_a_passphrase_is_none);
-    tcase_add_test(tests, without_a_certificate_nobody_is_let_in);
-    tcase_add_test(tests, what_is_no_question_is_refused);
-    tcase_add_test(tests, who_says_nothing_is_shown_out_and_takes_no_more_than_his_places);
-    tcase_add_test(tests, who_says_all_but_the_end_is_shown_out);
-    tcase_add_test(tests, the_world_ends_while_somebody_is_in);
-    tcase_add_test(words, only_the_one_request_is_understood);
-    tcase_add_test(words, noise_is_parsed_without_reading_beyond_it);
-    suite_add_tcase(suite, tests);
-    suite_add_tcase(suite, words);
-    runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -2,9 +2,9 @@
  * world: what moves, what does not, and the reason in words. And the stubs in
  * lua/baton.d.lua against what the host really shows. */
 #include "controller/controller.h"
+#include "unit.h"
 #include "world/sim/sim.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -190,7 +190,7 @@ static void ck_why(const char *part)
         found, "none of %d reasons says \"%s\"; the first: %s", n, part, n > 0 ? why[0].why : "");
 }
 
-START_TEST(postfix_restarts_a_dead_service_in_place_and_nothing_moves)
+TEST(postfix_restarts_a_dead_service_in_place_and_nothing_moves)
 {
     set_up();
     start_hot();
@@ -201,9 +201,8 @@ START_TEST(postfix_restarts_a_dead_service_in_place_and_nothing_moves)
     ck_holder(0);
     tear_down();
 }
-END_TEST
 
-START_TEST(postfix_moves_when_the_restart_does_not_help_and_moves_back)
+TEST(postfix_moves_when_the_restart_does_not_help_and_moves_back)
 {
     set_up();
     start_hot();
@@ -223,11 +222,10 @@ START_TEST(postfix_moves_when_the_restart_does_not_help_and_moves_back)
     ck_holder(0);
     tear_down();
 }
-END_TEST
 
 /* The uplink's probe runs; looks need no script, and fit, guards and remedies read nothing new. A
  * guard that reads an age without need would be asked with each observation. */
-START_TEST(postfix_judges_nothing_anew_in_a_quiet_minute)
+TEST(postfix_judges_nothing_anew_in_a_quiet_minute)
 {
     int64_t before;
 
@@ -239,9 +237,8 @@ START_TEST(postfix_judges_nothing_anew_in_a_quiet_minute)
     ck_assert_int_lt(policy_usage(controller_policy(controller)).entries - before, 60);
     tear_down();
 }
-END_TEST
 
-START_TEST(postfix_tuned_down_moves_within_a_second_and_mends_the_old_holder)
+TEST(postfix_tuned_down_moves_within_a_second_and_mends_the_old_holder)
 {
     set_up();
     set("every", "0.2");
@@ -258,9 +255,8 @@ START_TEST(postfix_tuned_down_moves_within_a_second_and_mends_the_old_holder)
     ck_assert_int_eq(controller_group(controller)->node[0].state, FSM_STANDBY);
     tear_down();
 }
-END_TEST
 
-START_TEST(postfix_stays_when_the_share_fails_everywhere)
+TEST(postfix_stays_when_the_share_fails_everywhere)
 {
     set_up();
     start_hot();
@@ -272,9 +268,8 @@ START_TEST(postfix_stays_when_the_share_fails_everywhere)
     ck_holder(0);
     tear_down();
 }
-END_TEST
 
-START_TEST(postfix_moves_when_the_share_fails_on_the_holder_alone)
+TEST(postfix_moves_when_the_share_fails_on_the_holder_alone)
 {
     set_up();
     start_hot();
@@ -284,9 +279,8 @@ START_TEST(postfix_moves_when_the_share_fails_on_the_holder_alone)
     ck_holder(1);
     tear_down();
 }
-END_TEST
 
-START_TEST(postfix_holds_when_a_dead_primary_can_not_be_seen_out)
+TEST(postfix_holds_when_a_dead_primary_can_not_be_seen_out)
 {
     set_up();
     start_hot();
@@ -297,9 +291,8 @@ START_TEST(postfix_holds_when_a_dead_primary_can_not_be_seen_out)
     ck_holder(0);
     tear_down();
 }
-END_TEST
 
-START_TEST(postfix_fences_a_dead_primary_where_it_is_told_to)
+TEST(postfix_fences_a_dead_primary_where_it_is_told_to)
 {
     set_up();
     set("unconfirmed", "fence");
@@ -312,9 +305,8 @@ START_TEST(postfix_fences_a_dead_primary_where_it_is_told_to)
     ck_holder(1);
     tear_down();
 }
-END_TEST
 
-START_TEST(postfix_cold_stops_and_starts_the_service_with_the_move)
+TEST(postfix_cold_stops_and_starts_the_service_with_the_move)
 {
     set_up();
     set("standby", "cold");
@@ -333,9 +325,8 @@ START_TEST(postfix_cold_stops_and_starts_the_service_with_the_move)
     ck_holder(1);
     tear_down();
 }
-END_TEST
 
-START_TEST(generic_moves_a_unit_with_its_address)
+TEST(generic_moves_a_unit_with_its_address)
 {
     set_up();
     set("unit", "postgresql.service");
@@ -353,7 +344,6 @@ START_TEST(generic_moves_a_unit_with_its_address)
     ck_holder(1);
     tear_down();
 }
-END_TEST
 
 /* A policy without `serving`, whose service "s" has other actions beside it. */
 static void start_own(const char *stop, const char *start_list)
@@ -387,22 +377,20 @@ static void start_own(const char *stop, const char *start_list)
     sim_run(sim, 63000);
 }
 
-START_TEST(a_service_that_comes_back_after_its_stop_is_seen)
+TEST(a_service_that_comes_back_after_its_stop_is_seen)
 {
     start_own("s.stop, revive", "s.start");
     ck_holder(0);
     tear_down();
 }
-END_TEST
 
-START_TEST(a_service_that_another_action_has_started_is_not_started_again)
+TEST(a_service_that_another_action_has_started_is_not_started_again)
 {
     start_own("s.stop", "revive, s.start");
     ck_holder(1);
     ck_has("start s on server02: ok: already done");
     tear_down();
 }
-END_TEST
 
 /* Each of these stands in the trace, and in this order. */
 static void ck_order(const char *const *parts)
@@ -430,7 +418,7 @@ static void start_windows(void)
     sim_serves_at_start(sim, 0);
 }
 
-START_TEST(smartermail_moves_in_the_order_of_the_documents_scripts)
+TEST(smartermail_moves_in_the_order_of_the_documents_scripts)
 {
     static const char *const order[] = {"step: stop the NLB node on server01",
                                         "step: stop the application pool SmarterMail on server01",
@@ -453,9 +441,8 @@ START_TEST(smartermail_moves_in_the_order_of_the_documents_scripts)
     ck_holder(1);
     tear_down();
 }
-END_TEST
 
-START_TEST(smartermail_starts_only_the_pool_where_only_that_was_stopped)
+TEST(smartermail_starts_only_the_pool_where_only_that_was_stopped)
 {
     start_windows();
     set("web_port", "0");
@@ -467,9 +454,8 @@ START_TEST(smartermail_starts_only_the_pool_where_only_that_was_stopped)
     ck_holder(0);
     tear_down();
 }
-END_TEST
 
-START_TEST(smartermail_on_linux_moves_its_unit_with_the_address)
+TEST(smartermail_on_linux_moves_its_unit_with_the_address)
 {
     set_up();
     set("restarts", "0");
@@ -485,9 +471,8 @@ START_TEST(smartermail_on_linux_moves_its_unit_with_the_address)
     ck_holder(1);
     tear_down();
 }
-END_TEST
 
-START_TEST(smartermail_is_held_where_no_port_is_watched)
+TEST(smartermail_is_held_where_no_port_is_watched)
 {
     static const char *const ports[] = {
         "smtp_port", "submission_port", "imap_port", "pop3_port", "web_port"};
@@ -503,9 +488,8 @@ START_TEST(smartermail_is_held_where_no_port_is_watched)
     ck_holder(0);
     tear_down();
 }
-END_TEST
 
-START_TEST(smartermail_with_an_api_and_no_such_secret_is_refused)
+TEST(smartermail_with_an_api_and_no_such_secret_is_refused)
 {
     struct baton_error error = {BATON_OK, ""};
 
@@ -517,7 +501,6 @@ START_TEST(smartermail_with_an_api_and_no_such_secret_is_refused)
     ck_assert_msg(strstr(error.text, "no secret \"admin\"") != NULL, "%s", error.text);
     sim_free(sim);
 }
-END_TEST
 
 /* A part of a path would be found in the middle of any text, and a copy would look for it in a
  * folder that nobody named. */
@@ -538,7 +521,7 @@ static const struct {
     {"smartermail-nlb.lua", "failover_file", "failoverConfig.xml", false},
 };
 
-START_TEST(smartermail_wants_whole_paths)
+TEST_EACH(smartermail_wants_whole_paths, COUNT(paths))
 {
     struct baton_error error = {BATON_OK, ""};
     struct policy *policy;
@@ -556,9 +539,8 @@ START_TEST(smartermail_wants_whole_paths)
     }
     sim_free(sim);
 }
-END_TEST
 
-START_TEST(generic_without_a_service_is_refused_with_file_and_line)
+TEST(generic_without_a_service_is_refused_with_file_and_line)
 {
     struct baton_error error = {BATON_OK, ""};
 
@@ -568,7 +550,6 @@ START_TEST(generic_without_a_service_is_refused_with_file_and_line)
     ck_assert_msg(strstr(error.text, "start_command") != NULL, "%s", error.text);
     sim_free(sim);
 }
-END_TEST
 
 /* ---- The stubs ------------------------------------------------------------------------------ */
 
@@ -610,7 +591,7 @@ static bool logged(const char *name)
     return false;
 }
 
-START_TEST(with_a_baton_on_every_node_nobody_needs_ssh)
+TEST_EACH(with_a_baton_on_every_node_nobody_needs_ssh, 3)
 {
     static const char *const shipped[] = {
         "postfix-floating-ip.lua", "smartermail-linux.lua", "generic-service.lua"};
@@ -630,9 +611,8 @@ START_TEST(with_a_baton_on_every_node_nobody_needs_ssh)
     policy_free(policy);
     tear_down();
 }
-END_TEST
 
-START_TEST(the_stubs_name_every_global_that_a_policy_sees_and_no_other)
+TEST(the_stubs_name_every_global_that_a_policy_sees_and_no_other)
 {
     struct baton_error error = {BATON_OK, ""};
     char *stubs, *trace, *line, *rest;
@@ -668,7 +648,6 @@ START_TEST(the_stubs_name_every_global_that_a_policy_sees_and_no_other)
     free(stubs);
     sim_free(sim);
 }
-END_TEST
 
 /* Fields of one class in the stubs against the names that the host lists in its error. */
 static void ck_class(const char *stubs, const char *class, const char *known)
@@ -704,7 +683,7 @@ static void ck_class(const char *stubs, const char *class, const char *known)
         fields == 0, "class %s in the stubs lacks %d of the fields: %s", class, -fields, list);
 }
 
-START_TEST(the_stubs_name_every_field_of_group_and_node)
+TEST(the_stubs_name_every_field_of_group_and_node)
 {
     struct baton_error error = {BATON_OK, ""};
     size_t len;
@@ -718,47 +697,4 @@ START_TEST(the_stubs_name_every_field_of_group_and_node)
     ck_class(stubs, "Group", error.text);
     free(stubs);
     sim_free(sim);
-}
-END_TEST
-
-static Suite *suite(void)
-{
-    Suite *s = suite_create("policies");
-    TCase *t = tcase_create("policies");
-
-    tcase_add_test(t, postfix_restarts_a_dead_service_in_place_and_nothing_moves);
-    tcase_add_test(t, postfix_moves_when_the_restart_does_not_help_and_moves_back);
-    tcase_add_test(t, postfix_judges_nothing_anew_in_a_quiet_minute);
-    tcase_add_test(t, postfix_tuned_down_moves_within_a_second_and_mends_the_old_holder);
-    tcase_add_test(t, postfix_stays_when_the_share_fails_everywhere);
-    tcase_add_test(t, postfix_moves_when_the_share_fails_on_the_holder_alone);
-    tcase_add_test(t, postfix_holds_when_a_dead_primary_can_not_be_seen_out);
-    tcase_add_test(t, postfix_fences_a_dead_primary_where_it_is_told_to);
-    tcase_add_test(t, postfix_cold_stops_and_starts_the_service_with_the_move);
-    tcase_add_test(t, generic_moves_a_unit_with_its_address);
-    tcase_add_test(t, a_service_that_comes_back_after_its_stop_is_seen);
-    tcase_add_test(t, a_service_that_another_action_has_started_is_not_started_again);
-    tcase_add_test(t, generic_without_a_service_is_refused_with_file_and_line);
-    tcase_add_test(t, smartermail_moves_in_the_order_of_the_documents_scripts);
-    tcase_add_test(t, smartermail_starts_only_the_pool_where_only_that_was_stopped);
-    tcase_add_test(t, smartermail_is_held_where_no_port_is_watched);
-    tcase_add_test(t, smartermail_on_linux_moves_its_unit_with_the_address);
-    tcase_add_test(t, smartermail_with_an_api_and_no_such_secret_is_refused);
-    tcase_add_loop_test(t, smartermail_wants_whole_paths, 0, (int)(sizeof paths / sizeof paths[0]));
-    tcase_add_loop_test(t, with_a_baton_on_every_node_nobody_needs_ssh, 0, 3);
-    tcase_add_test(t, the_stubs_name_every_global_that_a_policy_sees_and_no_other);
-    tcase_add_test(t, the_stubs_name_every_field_of_group_and_node);
-    suite_add_tcase(s, t);
-    return s;
-}
-
-int main(void)
-{
-    SRunner *runner = srunner_create(suite());
-    int failed;
-
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

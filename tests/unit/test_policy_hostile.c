@@ -1,12 +1,10 @@
 #include "policy/host.h"
 #include "policy_fake.h"
+#include "unit.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#define COUNT(array) ((int)(sizeof(array) / sizeof((array)[0])))
 
 /* Scripts that would run for ever, or eat all memory, or fall through every net. Each is
  * tried as the policy's file, in fit, in a task and in a branch of a task. */
@@ -90,7 +88,9 @@ static void check_clean(int i, const char *where, const char *text)
     ck_assert_msg(strstr(text, bombs[i].words) != NULL, "%s %s: %s", bombs[i].name, where, text);
 }
 
-START_TEST(at_load)
+FIXTURE(.set_up = fake_start, .tear_down = fake_stop)
+
+TEST_EACH(at_load, COUNT(bombs))
 {
     enum baton_err err = fake_try(bombs[_i].body, strlen(bombs[_i].body), 0, 0);
 
@@ -98,9 +98,8 @@ START_TEST(at_load)
     ck_assert_ptr_null(fake_policy);
     check_clean(_i, "at load", fake_error.text);
 }
-END_TEST
 
-START_TEST(in_fit)
+TEST_EACH(in_fit, COUNT(bombs))
 {
     struct policy_verdict verdict;
     char keys[1024];
@@ -122,9 +121,8 @@ START_TEST(in_fit)
         ck_assert_int_eq(verdict.answer, GROUP_YES);
     }
 }
-END_TEST
 
-START_TEST(in_a_task)
+TEST_EACH(in_a_task, COUNT(bombs))
 {
     struct fake_end end;
     char keys[1024];
@@ -143,9 +141,8 @@ START_TEST(in_a_task)
     }
     ck_assert_int_eq(fake_task(POLICY_START, 0, 1, 10000).result.outcome, GROUP_OK);
 }
-END_TEST
 
-START_TEST(in_a_branch)
+TEST_EACH(in_a_branch, COUNT(bombs))
 {
     struct fake_end end;
     char keys[1024];
@@ -167,21 +164,19 @@ START_TEST(in_a_branch)
     }
     ck_assert_int_eq(fake_task(POLICY_START, 0, 1, 10000).result.outcome, GROUP_OK);
 }
-END_TEST
 
 /* ---- Other ways to be a nuisance ------------------------------------------------------------- */
 
-START_TEST(an_endless_module)
+TEST(an_endless_module)
 {
     const char *text = "require 'endless'";
 
     ck_assert_int_eq(fake_try(text, strlen(text), 0, 200000), BATON_LIMIT);
     ck_assert_msg(strncmp(fake_error.text, "lua/endless.lua:2:", 18) == 0, "%s", fake_error.text);
 }
-END_TEST
 
 /* Reading a field must run no code: it could take away what was read before. */
-START_TEST(requests_are_plain_tables)
+TEST(requests_are_plain_tables)
 {
     struct fake_end end;
 
@@ -193,10 +188,9 @@ START_TEST(requests_are_plain_tables)
     ck_assert_msg(strstr(end.detail, "exec wants a plain table") != NULL, "%s", end.detail);
     ck_assert_int_eq(fake.started, 2); /* its deadline, and its end */
 }
-END_TEST
 
 /* What the host keeps of an action stays, whatever the script does to it later. */
-START_TEST(an_effect_outlives_its_table)
+TEST(an_effect_outlives_its_table)
 {
     struct policy_verdict verdict;
 
@@ -208,9 +202,8 @@ START_TEST(an_effect_outlives_its_table)
     ck_assert_int_eq(policy_fit(fake_policy, 0, &verdict, &fake_error), BATON_OK);
     ck_assert_ptr_nonnull(strstr(policy_effect(fake_policy, POLICY_START, 0), "service.up"));
 }
-END_TEST
 
-START_TEST(branches_without_end)
+TEST(branches_without_end)
 {
     struct fake_end end;
 
@@ -225,9 +218,8 @@ START_TEST(branches_without_end)
     ck_assert(end.result.broken);
     ck_assert_msg(strstr(end.detail, "256 tasks and branches") != NULL, "%s", end.detail);
 }
-END_TEST
 
-START_TEST(sleeps_of_no_time)
+TEST(sleeps_of_no_time)
 {
     struct fake_end end;
 
@@ -236,9 +228,8 @@ START_TEST(sleeps_of_no_time)
     ck_assert_str_eq(end.detail, "timed out after 10 s");
     ck_assert_int_eq(end.at_ms, 11000);
 }
-END_TEST
 
-START_TEST(more_tasks_than_there_may_be)
+TEST(more_tasks_than_there_may_be)
 {
     struct fake_end end = {0};
 
@@ -253,9 +244,8 @@ START_TEST(more_tasks_than_there_may_be)
     fake_idle();
     ck_assert_int_eq(end.count, POLICY_TASKS_MAX);
 }
-END_TEST
 
-START_TEST(a_policy_with_running_tasks_is_freed)
+TEST(a_policy_with_running_tasks_is_freed)
 {
     struct fake_end end = {0};
 
@@ -272,10 +262,9 @@ START_TEST(a_policy_with_running_tasks_is_freed)
     fake_until(20000);
     ck_assert_int_eq(end.count, 0);
 }
-END_TEST
 
 /* Every cap from nothing up to what it takes: a clean refusal each time. */
-START_TEST(any_memory_cap_is_survived)
+TEST(any_memory_cap_is_survived)
 {
     const char *text = fake_with("probes = { a = probe.smtp { }, b = probe.share { } }");
     enum baton_err err = BATON_LIMIT;
@@ -293,9 +282,8 @@ START_TEST(any_memory_cap_is_survived)
     }
     ck_assert_int_gt(refused, 100);
 }
-END_TEST
 
-START_TEST(any_instruction_budget_is_survived)
+TEST(any_instruction_budget_is_survived)
 {
     const char *text = fake_with("probes = { a = probe.smtp { }, b = probe.share { } }");
     enum baton_err err = BATON_LIMIT;
@@ -309,10 +297,9 @@ START_TEST(any_instruction_budget_is_survived)
         }
     }
 }
-END_TEST
 
 /* A task under a memory cap that leaves ever less room ends, one way or the other. */
-START_TEST(tasks_under_a_tight_cap)
+TEST(tasks_under_a_tight_cap)
 {
     const char *text = fake_with("start = { action { run = function(node) local t = {}\n"
                                  "for i = 1, 200 do t[i] = parallel(function() sleep(0.01)\n"
@@ -342,10 +329,9 @@ START_TEST(tasks_under_a_tight_cap)
         fake_policy = NULL;
     }
 }
-END_TEST
 
 /* Time goes on here, as in the live world. */
-START_TEST(who_breaks_a_limit_rests_before_the_next_task)
+TEST(who_breaks_a_limit_rests_before_the_next_task)
 {
     struct fake_end first, second;
 
@@ -360,9 +346,8 @@ START_TEST(who_breaks_a_limit_rests_before_the_next_task)
     ck_assert_int_eq(second.result.outcome, GROUP_OK);
     ck_assert_int_ge(second.at_ms - first.at_ms, 20); /* times as long as it took, a ms at least */
 }
-END_TEST
 
-START_TEST(an_answer_is_taken_also_while_others_rest)
+TEST(an_answer_is_taken_also_while_others_rest)
 {
     struct fake_end asked = {0}, endless = {0};
 
@@ -382,9 +367,8 @@ START_TEST(an_answer_is_taken_also_while_others_rest)
     ck_assert_int_eq(asked.result.outcome, GROUP_OK);
     ck_assert_str_eq(asked.detail, "hello");
 }
-END_TEST
 
-START_TEST(a_verdict_that_breaks_a_limit_is_not_asked_for_at_once)
+TEST(a_verdict_that_breaks_a_limit_is_not_asked_for_at_once)
 {
     struct policy_verdict verdict;
     int64_t entries;
@@ -400,39 +384,4 @@ START_TEST(a_verdict_that_breaks_a_limit_is_not_asked_for_at_once)
     ck_assert_int_eq(policy_fit(fake_policy, 1, &verdict, &fake_error), BATON_LIMIT);
     ck_assert_int_eq(fake_policy->limits.entries, entries + 1);
     fake_metered = false;
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("policy: hostile scripts");
-    TCase *hostile = tcase_create("hostile");
-    SRunner *runner;
-    int failed;
-
-    tcase_set_timeout(hostile, 300);
-    tcase_add_checked_fixture(hostile, fake_start, fake_stop);
-    tcase_add_loop_test(hostile, at_load, 0, COUNT(bombs));
-    tcase_add_loop_test(hostile, in_fit, 0, COUNT(bombs));
-    tcase_add_loop_test(hostile, in_a_task, 0, COUNT(bombs));
-    tcase_add_loop_test(hostile, in_a_branch, 0, COUNT(bombs));
-    tcase_add_test(hostile, an_endless_module);
-    tcase_add_test(hostile, requests_are_plain_tables);
-    tcase_add_test(hostile, an_effect_outlives_its_table);
-    tcase_add_test(hostile, branches_without_end);
-    tcase_add_test(hostile, sleeps_of_no_time);
-    tcase_add_test(hostile, more_tasks_than_there_may_be);
-    tcase_add_test(hostile, a_policy_with_running_tasks_is_freed);
-    tcase_add_test(hostile, any_memory_cap_is_survived);
-    tcase_add_test(hostile, any_instruction_budget_is_survived);
-    tcase_add_test(hostile, tasks_under_a_tight_cap);
-    tcase_add_test(hostile, who_breaks_a_limit_rests_before_the_next_task);
-    tcase_add_test(hostile, an_answer_is_taken_also_while_others_rest);
-    tcase_add_test(hostile, a_verdict_that_breaks_a_limit_is_not_asked_for_at_once);
-    suite_add_tcase(suite, hostile);
-    runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

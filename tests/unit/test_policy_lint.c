@@ -1,11 +1,11 @@
 /* Lint: each warning has a policy that gets it, on its line, and the shipped policies get
  * none. */
 #include "policy/lint.h"
+#include "unit.h"
 
 #include "daemon/loader.h"
 #include "temporary.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -219,7 +219,9 @@ static const struct {
      "10: serving takes \"no answer\""},
 };
 
-START_TEST(a_common_mistake_is_named_once)
+FIXTURE(.set_up = set_up, .tear_down = tear_down)
+
+TEST_EACH(a_common_mistake_is_named_once, COUNT(mistakes))
 {
     int count = lint_text(policy_with(mistakes[_i].keys));
     const char *start = mistakes[_i].start;
@@ -227,9 +229,8 @@ START_TEST(a_common_mistake_is_named_once)
     ck_assert_msg(count == 1, "%s\n%s", mistakes[_i].keys, said);
     ck_assert_msg(strncmp(said + strlen("test.lua:"), start, strlen(start)) == 0, "%s", said);
 }
-END_TEST
 
-START_TEST(an_expression_without_return_does_not_load_and_says_why)
+TEST(an_expression_without_return_does_not_load_and_says_why)
 {
     static const char text[] = "return policy {\nfit = function(node) node.smtp.ok end }";
     struct loader_want want = {.lua_directory = SOURCE_DIR "/lua"};
@@ -247,9 +248,8 @@ START_TEST(an_expression_without_return_does_not_load_and_says_why)
     ck_assert_msg(strstr(error.text, "a.lua:2: ") == error.text, "%s", error.text);
     ck_assert_msg(strstr(error.text, "is a return missing?") != NULL, "%s", error.text);
 }
-END_TEST
 
-START_TEST(a_setting_that_is_nearly_a_parameter_is_found)
+TEST(a_setting_that_is_nearly_a_parameter_is_found)
 {
     static char config[] = "baton.xml";
     struct site_origin origin = {"9", config, 7};
@@ -266,9 +266,8 @@ START_TEST(a_setting_that_is_nearly_a_parameter_is_found)
     params[0].name = "delay";
     ck_assert_msg(lint_text(text) == 0, "%s", said);
 }
-END_TEST
 
-START_TEST(milliseconds_in_a_setting_are_found_in_the_configuration)
+TEST(milliseconds_in_a_setting_are_found_in_the_configuration)
 {
     static char config[] = "baton.xml";
     struct site_origin origin = {"2000", config, 7};
@@ -279,9 +278,8 @@ START_TEST(milliseconds_in_a_setting_are_found_in_the_configuration)
     ck_assert_msg(lint_file(SOURCE_DIR "/policies/postfix-floating-ip.lua") == 1, "%s", said);
     ck_assert_msg(strstr(said, "baton.xml:7: every: 2000 looks like milli") == said, "%s", said);
 }
-END_TEST
 
-START_TEST(what_is_odd_is_found_on_its_line)
+TEST_EACH(what_is_odd_is_found_on_its_line, COUNT(odd))
 {
     int count = lint_text(policy_with(odd[_i].keys));
 
@@ -291,7 +289,6 @@ START_TEST(what_is_odd_is_found_on_its_line)
     ck_assert_msg(strstr(said, odd[_i].words) != NULL, "not \"%s\":\n%s", odd[_i].words, said);
     ck_assert_int_ge(count, 1);
 }
-END_TEST
 
 /* ---- What is not ---------------------------------------------------------------------- */
 
@@ -329,13 +326,12 @@ static const char *const fine[] = {
     "serving = function(node) local r = look(node) return r.unknown and look(node) or r end,",
 };
 
-START_TEST(what_is_in_order_is_left_alone)
+TEST_EACH(what_is_in_order_is_left_alone, COUNT(fine))
 {
     int count = lint_text(policy_with(fine[_i]));
 
     ck_assert_msg(count == 0, "%s\n%s", fine[_i], said);
 }
-END_TEST
 
 static const struct {
     const char *policy;
@@ -359,7 +355,7 @@ static const struct {
      true},
 };
 
-START_TEST(shipped_policies_get_no_warning)
+TEST_EACH(shipped_policies_get_no_warning, COUNT(shipped))
 {
     char path[256];
     int i;
@@ -376,9 +372,8 @@ START_TEST(shipped_policies_get_no_warning)
     site.self = "server01";
     ck_assert_msg(lint_file(path) == 0, "%s among peers:\n%s", shipped[_i].policy, said);
 }
-END_TEST
 
-START_TEST(the_same_policy_gets_the_same_words)
+TEST(the_same_policy_gets_the_same_words)
 {
     char first[sizeof said];
     const char *text = policy_with("look_fall = 1,\n"
@@ -390,39 +385,9 @@ START_TEST(the_same_policy_gets_the_same_words)
     ck_assert_int_eq(lint_text(text), 4);
     ck_assert_str_eq(first, said);
 }
-END_TEST
 
-START_TEST(one_node_is_no_reason_to_stumble)
+TEST(one_node_is_no_reason_to_stumble)
 {
     site.n_nodes = 1;
     ck_assert_msg(lint_text(policy_with("")) == 0, "%s", said);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("policy: lint");
-    TCase *tcase = tcase_create("lint");
-    SRunner *runner = srunner_create(suite);
-    int failed;
-
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_loop_test(
-        tcase, what_is_odd_is_found_on_its_line, 0, (int)(sizeof odd / sizeof odd[0]));
-    tcase_add_loop_test(
-        tcase, what_is_in_order_is_left_alone, 0, (int)(sizeof fine / sizeof fine[0]));
-    tcase_add_loop_test(
-        tcase, shipped_policies_get_no_warning, 0, (int)(sizeof shipped / sizeof shipped[0]));
-    tcase_add_loop_test(
-        tcase, a_common_mistake_is_named_once, 0, (int)(sizeof mistakes / sizeof mistakes[0]));
-    tcase_add_test(tcase, milliseconds_in_a_setting_are_found_in_the_configuration);
-    tcase_add_test(tcase, an_expression_without_return_does_not_load_and_says_why);
-    tcase_add_test(tcase, a_setting_that_is_nearly_a_parameter_is_found);
-    tcase_add_test(tcase, the_same_policy_gets_the_same_words);
-    tcase_add_test(tcase, one_node_is_no_reason_to_stumble);
-    suite_add_tcase(suite, tcase);
-    srunner_run_all(runner, CK_ENV);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,6 +1,6 @@
 #include "policy_fake.h"
+#include "unit.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,7 +10,9 @@ struct refusal {
     const char *text, *place, *words;
 };
 
-START_TEST(reads_the_table)
+FIXTURE(.set_up = fake_start, .tear_down = fake_stop)
+
+TEST(reads_the_table)
 {
     const struct policy_table *table;
     struct world_request request;
@@ -66,9 +68,8 @@ START_TEST(reads_the_table)
     ck_assert_int_eq(table->transition[1].on, FSM_RECLAIM);
     ck_assert_int_eq(table->transition[1].line, 13);
 }
-END_TEST
 
-START_TEST(a_tripwire_is_a_process_here_and_a_connection_elsewhere)
+TEST(a_tripwire_is_a_process_here_and_a_connection_elsewhere)
 {
     struct world_request wire;
 
@@ -87,9 +88,8 @@ START_TEST(a_tripwire_is_a_process_here_and_a_connection_elsewhere)
     ck_assert(policy_wire(fake_policy, 1, 1, &wire));
     ck_assert(wire.kind == WORLD_PROCESS && wire.u.process.port == 25);
 }
-END_TEST
 
-START_TEST(says_what_actions_change_and_tells_texts_apart)
+TEST(says_what_actions_change_and_tells_texts_apart)
 {
     static const char keys[] = "start = { action { run = function() end, effect = 'a.up' } },\n"
                                "stop = { action { run = function() end } }";
@@ -109,7 +109,6 @@ START_TEST(says_what_actions_change_and_tells_texts_apart)
     fake_load(fake_with("start = { action { run = function() end, effect = 'a.go' } }"));
     ck_assert(policy_digest(fake_policy) != digest);
 }
-END_TEST
 
 static const struct refusal refusals[] = {
     {"return policy {", "test.lua:1:", "expected"},
@@ -137,7 +136,7 @@ static const struct refusal refusals[] = {
     {"return ('x'):rep(1 << 40)", "test.lua:1:", "longer than"},
 };
 
-START_TEST(refuses_a_file)
+TEST_EACH(refuses_a_file, COUNT(refusals))
 {
     const struct refusal *r = &refusals[_i];
 
@@ -147,7 +146,6 @@ START_TEST(refuses_a_file)
         fake_error.text);
     ck_assert_msg(strstr(fake_error.text, r->words) != NULL, "%s: %s", r->text, fake_error.text);
 }
-END_TEST
 
 /* Keys of a policy; they begin on line 4. */
 static const struct refusal bad_keys[] = {
@@ -214,7 +212,7 @@ static const struct refusal bad_keys[] = {
     {"verify = {\nprobe.smtp { x = 1 } }", "test.lua:5:", "probe.smtp has no key 'x'"},
 };
 
-START_TEST(refuses_a_key)
+TEST_EACH(refuses_a_key, COUNT(bad_keys))
 {
     const struct refusal *r = &bad_keys[_i];
     const char *text = fake_with(r->text);
@@ -225,9 +223,8 @@ START_TEST(refuses_a_key)
         fake_error.text);
     ck_assert_msg(strstr(fake_error.text, r->words) != NULL, "%s: %s", r->text, fake_error.text);
 }
-END_TEST
 
-START_TEST(refuses_bytecode)
+TEST(refuses_bytecode)
 {
     static const char bytecode[] = "\x1bLua\x54\x00\x19\x93\r\n\x1a\n";
 
@@ -235,9 +232,8 @@ START_TEST(refuses_bytecode)
     ck_assert_msg(strncmp(fake_error.text, "test.lua:1:", 11) == 0, "%s", fake_error.text);
     ck_assert_ptr_nonnull(strstr(fake_error.text, "binary"));
 }
-END_TEST
 
-START_TEST(a_look_that_is_wrong_is_named_with_its_line)
+TEST(a_look_that_is_wrong_is_named_with_its_line)
 {
     const char *text = "local a = action { run = function() end }\n"
                        "return policy {\n"
@@ -248,10 +244,9 @@ START_TEST(a_look_that_is_wrong_is_named_with_its_line)
     ck_assert_int_eq(fake_try(text, strlen(text), 0, 0), BATON_INVALID);
     ck_assert_msg(strncmp(fake_error.text, "test.lua:4:", 11) == 0, "%s", fake_error.text);
 }
-END_TEST
 
 /* A server that is cut off is silent, too. */
-START_TEST(what_asks_over_the_network_can_not_say_who_serves)
+TEST(what_asks_over_the_network_can_not_say_who_serves)
 {
     static const char *const probe[] = {
         "tcp { port = 25 }", "ping {}", "smtp {}", "http {}", "share { path = '/srv' }", "alert {}",
@@ -271,9 +266,8 @@ START_TEST(what_asks_over_the_network_can_not_say_who_serves)
             fake_error.text);
     }
 }
-END_TEST
 
-START_TEST(a_missing_look_is_named)
+TEST(a_missing_look_is_named)
 {
     const char *text = "local a = action { run = function() end }\n"
                        "return policy { start = { a }, stop = { a } }";
@@ -281,9 +275,8 @@ START_TEST(a_missing_look_is_named)
     ck_assert_int_eq(fake_try(text, strlen(text), 0, 0), BATON_INVALID);
     ck_assert_msg(strstr(fake_error.text, "serving is missing") != NULL, "%s", fake_error.text);
 }
-END_TEST
 
-START_TEST(the_error_has_a_traceback)
+TEST(the_error_has_a_traceback)
 {
     const char *text = "local function inner() local x; return x.y end\n"
                        "local function outer() inner() return 1 end\n"
@@ -296,7 +289,6 @@ START_TEST(the_error_has_a_traceback)
     ck_assert_ptr_nonnull(strstr(fake_error.text, "\n  test.lua:2: in local 'outer'"));
     ck_assert_ptr_nonnull(strstr(fake_error.text, "\n  test.lua:3"));
 }
-END_TEST
 
 /* Each is true in the environment of a policy. */
 /* One literal each, however long. */
@@ -343,7 +335,7 @@ static const char *const truths[] = {
 };
 /* clang-format on */
 
-START_TEST(the_environment_is_closed)
+TEST_EACH(the_environment_is_closed, COUNT(truths))
 {
     char text[1024];
 
@@ -353,34 +345,4 @@ START_TEST(the_environment_is_closed)
     ck_assert_msg(
         strstr(fake_error.text, "must return policy") != NULL, "%s: %s", truths[_i],
         fake_error.text);
-}
-END_TEST
-
-#define COUNT(array) ((int)(sizeof(array) / sizeof((array)[0])))
-
-int main(void)
-{
-    Suite *suite = suite_create("policy: loading");
-    TCase *loading = tcase_create("loading");
-    SRunner *runner;
-    int failed;
-
-    tcase_add_checked_fixture(loading, fake_start, fake_stop);
-    tcase_add_test(loading, reads_the_table);
-    tcase_add_test(loading, a_tripwire_is_a_process_here_and_a_connection_elsewhere);
-    tcase_add_test(loading, says_what_actions_change_and_tells_texts_apart);
-    tcase_add_loop_test(loading, refuses_a_file, 0, COUNT(refusals));
-    tcase_add_loop_test(loading, refuses_a_key, 0, COUNT(bad_keys));
-    tcase_add_test(loading, refuses_bytecode);
-    tcase_add_test(loading, a_look_that_is_wrong_is_named_with_its_line);
-    tcase_add_test(loading, what_asks_over_the_network_can_not_say_who_serves);
-    tcase_add_test(loading, a_missing_look_is_named);
-    tcase_add_test(loading, the_error_has_a_traceback);
-    tcase_add_loop_test(loading, the_environment_is_closed, 0, COUNT(truths));
-    suite_add_tcase(suite, loading);
-    runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

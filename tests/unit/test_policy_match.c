@@ -1,6 +1,6 @@
 #include "policy/host.h"
+#include "unit.h"
 
-#include <check.h>
 #include <lauxlib.h>
 #include <lualib.h>
 #include <stdio.h>
@@ -8,13 +8,11 @@
 #include <string.h>
 #include <time.h>
 
-#define COUNT(array) ((int)(sizeof(array) / sizeof((array)[0])))
-
-#define PAIRS        (200000 / ONE_IN) /* of pattern and subject, at random */
-#define SUBJECT_MAX  14                /* bytes */
-#define PATTERN_MAX  10                /* pieces */
-#define PIECE_MAX    6                 /* bytes */
-#define ROUNDS_MAX   40                /* of one gmatch */
+#define PAIRS       (200000 / ONE_IN) /* of pattern and subject, at random */
+#define SUBJECT_MAX 14                /* bytes */
+#define PATTERN_MAX 10                /* pieces */
+#define PIECE_MAX   6                 /* bytes */
+#define ROUNDS_MAX  40                /* of one gmatch */
 
 static struct policy policy; /* as far as limits_charge needs it */
 static struct world world;
@@ -220,7 +218,9 @@ static bool evaluate(const char *expression)
     return lua_pcall(L, 0, 1, 0) == LUA_OK;
 }
 
-START_TEST(patterns_do_what_the_manual_says)
+FIXTURE(.set_up = open_state, .tear_down = close_state)
+
+TEST_EACH(patterns_do_what_the_manual_says, COUNT(cases))
 {
     ck_assert_msg(
         evaluate(cases[_i].expression), "%s: %s", cases[_i].expression, lua_tostring(L, -1));
@@ -228,9 +228,8 @@ START_TEST(patterns_do_what_the_manual_says)
         strcmp(lua_tostring(L, -1), cases[_i].gives) == 0, "%s gives %s", cases[_i].expression,
         lua_tostring(L, -1));
 }
-END_TEST
 
-START_TEST(mistakes_are_named)
+TEST_EACH(mistakes_are_named, COUNT(errors))
 {
     ck_assert_msg(
         !evaluate(errors[_i].expression), "%s gives %s", errors[_i].expression,
@@ -239,7 +238,6 @@ START_TEST(mistakes_are_named)
         strstr(lua_tostring(L, -1), errors[_i].words) != NULL, "%s: %s", errors[_i].expression,
         lua_tostring(L, -1));
 }
-END_TEST
 
 /* ---- The same as stock Lua ----------------------------------------------------------------- */
 
@@ -405,7 +403,7 @@ static bool agree(const char *function, const struct trial *trial)
     return found;
 }
 
-START_TEST(random_patterns_do_what_stock_lua_does)
+TEST(random_patterns_do_what_stock_lua_does)
 {
     static const char *const functions[] = {"find", "match", "gmatch", "gsub"};
     const char *given = getenv("BATON_SEED");
@@ -434,7 +432,6 @@ START_TEST(random_patterns_do_what_stock_lua_does)
         ck_assert_msg(found[f] > PAIRS / 10, "%s found only %d times", functions[f], found[f]);
     }
 }
-END_TEST
 
 /* ---- Steps, memory, C's stack -------------------------------------------------------------- */
 
@@ -450,7 +447,7 @@ static const char *const endless[] = {
     "s:gsub('', function() return (s:gsub('a', '%0%0')) end)",
 };
 
-START_TEST(what_would_never_end_uses_up_the_budget)
+TEST_EACH(what_would_never_end_uses_up_the_budget, COUNT(endless))
 {
     char text[256];
 
@@ -460,10 +457,9 @@ START_TEST(what_would_never_end_uses_up_the_budget)
     ck_assert_str_eq(lua_tostring(L, -1), "limit reached");
     ck_assert(policy.limits.broken);
 }
-END_TEST
 
 /* Each byte that is looked at counts. */
-START_TEST(steps_count)
+TEST(steps_count)
 {
     policy.limits.left = 10000000;
     ck_assert_int_eq(luaL_dostring(L, "assert(not ('a'):rep(1000):find('a*b'))"), LUA_OK);
@@ -473,10 +469,9 @@ START_TEST(steps_count)
     ck_assert_int_lt(policy.limits.left, 1000000 - 1000);
     ck_assert_int_gt(policy.limits.left, 1000000 - 1100);
 }
-END_TEST
 
 /* However long the subject, and however many choices were made. */
-START_TEST(a_match_needs_memory_for_its_pattern_only)
+TEST(a_match_needs_memory_for_its_pattern_only)
 {
     int before, after;
 
@@ -491,28 +486,4 @@ START_TEST(a_match_needs_memory_for_its_pattern_only)
     ck_assert_msg(lua_pcall(L, 0, 0, 0) == LUA_OK, "%s", lua_tostring(L, -1));
     after = lua_gc(L, LUA_GCCOUNT);
     ck_assert_int_lt(after - before, 2000); /* KiB; the captures are 800 */
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("policy: patterns");
-    TCase *match = tcase_create("match");
-    SRunner *runner;
-    int failed;
-
-    tcase_set_timeout(match, 240);
-    tcase_add_checked_fixture(match, open_state, close_state);
-    tcase_add_loop_test(match, patterns_do_what_the_manual_says, 0, COUNT(cases));
-    tcase_add_loop_test(match, mistakes_are_named, 0, COUNT(errors));
-    tcase_add_test(match, random_patterns_do_what_stock_lua_does);
-    tcase_add_loop_test(match, what_would_never_end_uses_up_the_budget, 0, COUNT(endless));
-    tcase_add_test(match, steps_count);
-    tcase_add_test(match, a_match_needs_memory_for_its_pattern_only);
-    suite_add_tcase(suite, match);
-    runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -2,12 +2,10 @@
  * may have changed its variables, or when it asked for what never stays; and not else. How
  * often the policy was entered tells. */
 #include "policy_fake.h"
+#include "unit.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <string.h>
-
-#define COUNT(array) (int)(sizeof(array) / sizeof((array)[0]))
 
 static struct policy_verdict verdict;
 
@@ -59,7 +57,9 @@ static void load_guard(const char *function)
     fake_load(fake_with(keys));
 }
 
-START_TEST(what_reads_the_same_is_not_asked_again)
+FIXTURE(.set_up = fake_start, .tear_down = fake_stop)
+
+TEST(what_reads_the_same_is_not_asked_again)
 {
     fake_load(fake_with("probes = { smtp = probe.smtp { } },\n"
                         "fit = function(node) return node.smtp.ok, 'as smtp says' end"));
@@ -74,9 +74,8 @@ START_TEST(what_reads_the_same_is_not_asked_again)
     ck_assert_int_eq(fit(0), 1);
     ck_assert_int_eq(verdict.answer, GROUP_NO);
 }
-END_TEST
 
-START_TEST(each_node_is_judged_by_itself)
+TEST(each_node_is_judged_by_itself)
 {
     fake_load(fake_with("probes = { smtp = probe.smtp { } },\n"
                         "fit = function(node) return node.smtp.ok, node.name end"));
@@ -90,9 +89,8 @@ START_TEST(each_node_is_judged_by_itself)
     ck_assert_str_eq(verdict.why, "server02");
     ck_assert_int_eq(verdict.answer, GROUP_NO);
 }
-END_TEST
 
-START_TEST(the_probes_that_have_failed_are_named)
+TEST(the_probes_that_have_failed_are_named)
 {
     fake_load(fake_with("probes = { smtp = probe.smtp { }, imap = probe.imap { } },\n"
                         "fit = function(node)\n"
@@ -113,18 +111,16 @@ START_TEST(the_probes_that_have_failed_are_named)
     ck_assert_int_eq(fit(0), 1);
     ck_assert_str_eq(verdict.why, "failed: imap");
 }
-END_TEST
 
-START_TEST(nobody_writes_down_what_has_failed)
+TEST(nobody_writes_down_what_has_failed)
 {
     load_guard("function(node) table.insert(node.failed_probes, 'x') return true end");
     ck_assert_int_eq(policy_guard(fake_policy, 0, 0, &verdict, &fake_error), BATON_INVALID);
     ck_assert_ptr_nonnull(strstr(fake_error.text, "read-only"));
 }
-END_TEST
 
 /* The reason "smtp failed 3/3: refused" is the host's, of things that fit did not read. */
-START_TEST(a_reason_made_of_the_probes_follows_them)
+TEST(a_reason_made_of_the_probes_follows_them)
 {
     fake_load(fake_with("probes = { smtp = probe.smtp { } },\n"
                         "fit = function(node) return node.smtp.ok end"));
@@ -136,7 +132,6 @@ START_TEST(a_reason_made_of_the_probes_follows_them)
     ck_assert_int_eq(fit(0), 1);
     ck_assert_str_eq(verdict.why, "smtp failed 3/3: no answer");
 }
-END_TEST
 
 /* Every field that a policy can read: a change of what is behind it asks anew. */
 static const char *const fields[] = {
@@ -147,7 +142,7 @@ static const char *const fields[] = {
     "node.out",          "node.holds",        "group.holder",      "group.epoch",
     "group.paused",      "#group.moves"};
 
-START_TEST(a_change_of_any_field_is_noticed)
+TEST_EACH(a_change_of_any_field_is_noticed, COUNT(fields))
 {
     const char *field = fields[_i];
     char function[128];
@@ -177,12 +172,11 @@ START_TEST(a_change_of_any_field_is_noticed)
     fake_group->n_moves = 1;
     ck_assert_msg(guard(1) == 1, "%s: its change was not noticed", field);
 }
-END_TEST
 
 static const char *const ages[] = {
     "node.fit_for", "node.state_for", "node.smtp.since_for", "node.smtp.seen_for"};
 
-START_TEST(an_age_is_kept_as_long_as_the_clock_stands)
+TEST_EACH(an_age_is_kept_as_long_as_the_clock_stands, COUNT(ages))
 {
     char function[128];
 
@@ -196,9 +190,8 @@ START_TEST(an_age_is_kept_as_long_as_the_clock_stands)
     ck_assert_int_eq(guard(0), 1);
     ck_assert_int_eq(verdict.answer, GROUP_YES);
 }
-END_TEST
 
-START_TEST(when_to_ask_again_is_counted_from_now)
+TEST(when_to_ask_again_is_counted_from_now)
 {
     load_guard("function() return false, 'later', 5 end");
     ck_assert_int_eq(guard(0), 1);
@@ -207,9 +200,8 @@ START_TEST(when_to_ask_again_is_counted_from_now)
     ck_assert_int_eq(guard(0), 1);
     ck_assert_int_eq(verdict.again_ms, fake_group->now_ms + 5000);
 }
-END_TEST
 
-START_TEST(a_guard_that_says_when_it_may_change_is_asked_only_then_and_once_a_second)
+TEST(a_guard_that_says_when_it_may_change_is_asked_only_then_and_once_a_second)
 {
     load_guard("function(node) return node.fit_for >= 1.5, 'soon', 1.5 - node.fit_for end");
     fake_group->node[0].fit_since_ms = fake_group->now_ms;
@@ -227,11 +219,10 @@ START_TEST(a_guard_that_says_when_it_may_change_is_asked_only_then_and_once_a_se
     ck_assert_int_eq(guard(0), 1);
     ck_assert_int_eq(verdict.answer, GROUP_NO);
 }
-END_TEST
 
 static const char *const never[] = {"now()", "wall()", "random()", "log('x')"};
 
-START_TEST(who_asks_for_time_or_chance_or_logs_is_asked_each_time)
+TEST_EACH(who_asks_for_time_or_chance_or_logs_is_asked_each_time, COUNT(never))
 {
     char function[128];
 
@@ -240,7 +231,6 @@ START_TEST(who_asks_for_time_or_chance_or_logs_is_asked_each_time)
     ck_assert_int_eq(guard(0), 1);
     ck_assert_int_eq(guard(0), 1);
 }
-END_TEST
 
 /* A probe of the policy's own leaves something behind for fit. */
 #define LEAVES(pure)                                                                               \
@@ -252,7 +242,7 @@ END_TEST
     "    sleep(1) tired = true return true end } },\n"                                             \
     "  fit = function() return not tired, 'mood' end }\n"
 
-START_TEST(what_a_task_leaves_behind_is_seen)
+TEST(what_a_task_leaves_behind_is_seen)
 {
     fake_load(LEAVES(""));
     fit(0);
@@ -261,9 +251,8 @@ START_TEST(what_a_task_leaves_behind_is_seen)
     fit(0);
     ck_assert_int_eq(verdict.answer, GROUP_NO);
 }
-END_TEST
 
-START_TEST(a_task_under_way_counts_too)
+TEST(a_task_under_way_counts_too)
 {
     struct fake_end end = {0};
     struct policy_task *task;
@@ -279,10 +268,9 @@ START_TEST(a_task_under_way_counts_too)
     ck_assert_int_eq(fit(0), 1);
     ck_assert_int_eq(verdict.answer, GROUP_NO);
 }
-END_TEST
 
 /* It said that it leaves nothing, so nobody looks. */
-START_TEST(what_is_pure_makes_nobody_ask_again)
+TEST(what_is_pure_makes_nobody_ask_again)
 {
     fake_load(LEAVES("pure = true, "));
     fit(0);
@@ -290,9 +278,8 @@ START_TEST(what_is_pure_makes_nobody_ask_again)
     ck_assert_int_eq(fit(0), 0);
     ck_assert_int_eq(verdict.answer, GROUP_YES);
 }
-END_TEST
 
-START_TEST(pure_is_true_or_false)
+TEST(pure_is_true_or_false)
 {
     const char *text =
         fake_with("probes = { a = probe.custom { run = function() end, pure = 'yes' } }");
@@ -301,9 +288,8 @@ START_TEST(pure_is_true_or_false)
         strstr(fake_error.text, "pure wants true or false, not a string") != NULL, "%s",
         fake_error.text);
 }
-END_TEST
 
-START_TEST(a_remedy_is_remembered_like_the_others)
+TEST(a_remedy_is_remembered_like_the_others)
 {
     fake_load(fake_with("probes = { smtp = probe.smtp { } },\n"
                         "remedies = { { run = nothing, when = function(node)\n"
@@ -316,9 +302,8 @@ START_TEST(a_remedy_is_remembered_like_the_others)
     ck_assert_int_eq(when(0), 1);
     ck_assert_int_eq(verdict.answer, GROUP_NO);
 }
-END_TEST
 
-START_TEST(a_verdict_that_broke_is_asked_again)
+TEST(a_verdict_that_broke_is_asked_again)
 {
     load_guard("function(node) return node.smtp.nosuch end");
     for (int i = 0; i < 2; i++) {
@@ -328,9 +313,8 @@ START_TEST(a_verdict_that_broke_is_asked_again)
         ck_assert_int_eq(entries() - before, 1);
     }
 }
-END_TEST
 
-START_TEST(who_reads_more_than_can_be_noted_is_asked_each_time)
+TEST(who_reads_more_than_can_be_noted_is_asked_each_time)
 {
     char keys[4096] = "probes = { ";
     size_t len = strlen(keys);
@@ -349,43 +333,4 @@ START_TEST(who_reads_more_than_can_be_noted_is_asked_each_time)
     }
     ck_assert_int_eq(fit(0), 1);
     ck_assert_int_eq(fit(0), 1);
-}
-END_TEST
-
-static Suite *suite(void)
-{
-    Suite *s = suite_create("policy memo");
-    TCase *t = tcase_create("memo");
-
-    tcase_add_checked_fixture(t, fake_start, fake_stop);
-    tcase_add_test(t, what_reads_the_same_is_not_asked_again);
-    tcase_add_test(t, each_node_is_judged_by_itself);
-    tcase_add_test(t, the_probes_that_have_failed_are_named);
-    tcase_add_test(t, nobody_writes_down_what_has_failed);
-    tcase_add_test(t, a_reason_made_of_the_probes_follows_them);
-    tcase_add_loop_test(t, a_change_of_any_field_is_noticed, 0, COUNT(fields));
-    tcase_add_loop_test(t, an_age_is_kept_as_long_as_the_clock_stands, 0, COUNT(ages));
-    tcase_add_test(t, when_to_ask_again_is_counted_from_now);
-    tcase_add_test(t, a_guard_that_says_when_it_may_change_is_asked_only_then_and_once_a_second);
-    tcase_add_loop_test(t, who_asks_for_time_or_chance_or_logs_is_asked_each_time, 0, COUNT(never));
-    tcase_add_test(t, what_a_task_leaves_behind_is_seen);
-    tcase_add_test(t, a_task_under_way_counts_too);
-    tcase_add_test(t, what_is_pure_makes_nobody_ask_again);
-    tcase_add_test(t, pure_is_true_or_false);
-    tcase_add_test(t, a_remedy_is_remembered_like_the_others);
-    tcase_add_test(t, a_verdict_that_broke_is_asked_again);
-    tcase_add_test(t, who_reads_more_than_can_be_noted_is_asked_each_time);
-    suite_add_tcase(s, t);
-    return s;
-}
-
-int main(void)
-{
-    SRunner *runner = srunner_create(suite());
-    int failed;
-
-    srunner_run_all(runner, CK_ENV);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

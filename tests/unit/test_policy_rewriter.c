@@ -1,7 +1,7 @@
 /* rewriter, failover_settings and failover_config, as scripts see them. */
 #include "policy_fake.h"
+#include "unit.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -37,7 +37,9 @@ static void breaks(const char *chunk, const char *wanted)
     ck_assert(end.result.broken);
 }
 
-START_TEST(pieces_go_through_a_rewriter)
+FIXTURE(.set_up = fake_start, .tear_down = fake_stop)
+
+TEST(pieces_go_through_a_rewriter)
 {
     says(
         "local r = rewriter { rules = { { from = 'C:\\\\Mail', to = '/srv/mail' } } }\n"
@@ -47,9 +49,8 @@ START_TEST(pieces_go_through_a_rewriter)
         "counts.bytes_out, counts.sha256_out:sub(1, 6))",
         "<d>/srv/mail/a</d> 1 16 18 8a2b8a");
 }
-END_TEST
 
-START_TEST(paths_with_a_drive_letter_are_named_where_that_is_asked)
+TEST(paths_with_a_drive_letter_are_named_where_that_is_asked)
 {
     says(
         "local r = rewriter { drives = 'windows', rules = { { from = 'C:\\\\Mail', to = "
@@ -65,9 +66,8 @@ START_TEST(paths_with_a_drive_letter_are_named_where_that_is_asked)
         "return true, tostring(#counts.drives)",
         "0");
 }
-END_TEST
 
-START_TEST(what_is_wrong_comes_with_its_line)
+TEST(what_is_wrong_comes_with_its_line)
 {
     says(
         "local r = rewriter { rules = {}, format = 'json' }\n"
@@ -80,10 +80,9 @@ START_TEST(what_is_wrong_comes_with_its_line)
         "return out == nil, why",
         "line 1: it ends in the middle");
 }
-END_TEST
 
 /* More bytes than a policy may have memory, entry by entry. */
-START_TEST(a_long_file_takes_no_memory)
+TEST(a_long_file_takes_no_memory)
 {
     says(
         "local r = rewriter { rules = { { from = 'C:\\\\Mail', to = '/srv/mail' } } }\n"
@@ -95,9 +94,8 @@ START_TEST(a_long_file_takes_no_memory)
         "return true, tostring(counts.replaced)",
         "600000");
 }
-END_TEST
 
-START_TEST(misuse_breaks_a_rule)
+TEST(misuse_breaks_a_rule)
 {
     breaks("return rewriter { rules = 5 }", "rewriter wants rules = {");
     breaks("return rewriter { rules = { { from = 'x' } } }", "a rule of rewriter wants to = ");
@@ -109,9 +107,8 @@ START_TEST(misuse_breaks_a_rule)
     breaks("local r = rewriter { rules = {} } return r.feed('x')", "called with a colon");
     breaks("local r = rewriter { rules = {} } return getmetatable(r).__gc(r)", "");
 }
-END_TEST
 
-START_TEST(bytes_go_as_base64)
+TEST(bytes_go_as_base64)
 {
     says(
         "return true, to_base64 '' .. '|' .. to_base64 'a' .. '|' .. to_base64 'ab' .. '|' .. "
@@ -132,9 +129,8 @@ START_TEST(bytes_go_as_base64)
     breaks("return from_base64 {}", "string expected");
     breaks("local s = ('x'):rep(300000) for i = 1, 1000 do to_base64(s) end", "used up its budget");
 }
-END_TEST
 
-START_TEST(failover_settings_are_read_and_put)
+TEST(failover_settings_are_read_and_put)
 {
     says(
         "local s = failover_settings '<c><IsEnabled>False</IsEnabled><FailoverIPAddress>1"
@@ -155,29 +151,4 @@ START_TEST(failover_settings_are_read_and_put)
         "line 1: <IsEnabled> is there twice, also in line 1");
     breaks("return failover_config('', { IsEnabled = 1 })", "IsEnabled wants true or false");
     breaks("return failover_config('', { FailoverIPAddress = {} })", "wants a text");
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("policy: rewriter");
-    TCase *t = tcase_create("rewriter");
-    SRunner *runner;
-    int failed;
-
-    tcase_set_timeout(t, 300);
-    tcase_add_checked_fixture(t, fake_start, fake_stop);
-    tcase_add_test(t, pieces_go_through_a_rewriter);
-    tcase_add_test(t, paths_with_a_drive_letter_are_named_where_that_is_asked);
-    tcase_add_test(t, what_is_wrong_comes_with_its_line);
-    tcase_add_test(t, a_long_file_takes_no_memory);
-    tcase_add_test(t, misuse_breaks_a_rule);
-    tcase_add_test(t, bytes_go_as_base64);
-    tcase_add_test(t, failover_settings_are_read_and_put);
-    suite_add_tcase(suite, t);
-    runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,6 +1,6 @@
 #include "policy_fake.h"
+#include "unit.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,7 +23,9 @@ static struct policy_verdict fit_of(int node)
     return verdict;
 }
 
-START_TEST(fit_names_the_probe_that_failed)
+FIXTURE(.set_up = fake_start, .tear_down = fake_stop)
+
+TEST(fit_names_the_probe_that_failed)
 {
     struct policy_verdict verdict;
 
@@ -35,9 +37,8 @@ START_TEST(fit_names_the_probe_that_failed)
     ck_assert_str_eq(verdict.why, "smtp failed 3/3: connection refused");
     ck_assert(verdict.again_ms == GROUP_NEVER_MS);
 }
-END_TEST
 
-START_TEST(unknown_is_not_failed)
+TEST(unknown_is_not_failed)
 {
     struct policy_verdict verdict;
 
@@ -52,18 +53,16 @@ START_TEST(unknown_is_not_failed)
     ck_assert_int_eq(verdict.answer, GROUP_YES);
     ck_assert(verdict.why[0] != '\0');
 }
-END_TEST
 
-START_TEST(unknown_asked_by_name_counts)
+TEST(unknown_asked_by_name_counts)
 {
     fake_load(fake_with("probes = { smtp = probe.smtp { } },\n"
                         "fit = function(node) return not node.smtp.unknown and node.smtp.ok end"));
     fake_probe(0, 0, GROUP_UNKNOWN, 3, "no route");
     ck_assert_int_eq(fit_of(0).answer, GROUP_NO);
 }
-END_TEST
 
-START_TEST(a_resting_probe_is_nothing_against_a_node)
+TEST(a_resting_probe_is_nothing_against_a_node)
 {
     fake_load(fake_with(two_probes));
     fake_probe(0, SHARE, GROUP_OK, 1, "");
@@ -71,9 +70,8 @@ START_TEST(a_resting_probe_is_nothing_against_a_node)
     fake_group->node[0].health[SMTP].status = GROUP_FAIL;
     ck_assert_int_eq(fit_of(0).answer, GROUP_YES);
 }
-END_TEST
 
-START_TEST(without_fit_every_probe_counts)
+TEST(without_fit_every_probe_counts)
 {
     struct policy_verdict verdict;
 
@@ -87,16 +85,14 @@ START_TEST(without_fit_every_probe_counts)
     fake_probe(1, 1, GROUP_OK, 3, "");
     ck_assert_int_eq(fit_of(1).answer, GROUP_YES);
 }
-END_TEST
 
-START_TEST(fit_gives_its_own_reason)
+TEST(fit_gives_its_own_reason)
 {
     fake_load(fake_with("fit = function(node) return false, node.name .. ' is tired' end"));
     ck_assert_str_eq(fit_of(1).why, "server02 is tired");
 }
-END_TEST
 
-START_TEST(a_guard_says_when_to_ask_again)
+TEST(a_guard_says_when_to_ask_again)
 {
     struct policy_verdict verdict;
 
@@ -115,9 +111,8 @@ START_TEST(a_guard_says_when_to_ask_again)
     ck_assert_int_eq(policy_guard(fake_policy, 0, 1, &verdict, &fake_error), BATON_OK);
     ck_assert_int_eq(verdict.answer, GROUP_YES);
 }
-END_TEST
 
-START_TEST(a_remedy_is_called_for_with_its_reason)
+TEST(a_remedy_is_called_for_with_its_reason)
 {
     struct policy_verdict verdict;
 
@@ -129,9 +124,8 @@ START_TEST(a_remedy_is_called_for_with_its_reason)
     ck_assert_int_eq(verdict.answer, GROUP_YES);
     ck_assert_str_eq(verdict.why, "smtp failed 3/3: refused");
 }
-END_TEST
 
-START_TEST(a_broken_verdict_is_an_error_each_time)
+TEST(a_broken_verdict_is_an_error_each_time)
 {
     struct policy_verdict verdict;
 
@@ -143,9 +137,8 @@ START_TEST(a_broken_verdict_is_an_error_each_time)
             fake_error.text);
     }
 }
-END_TEST
 
-START_TEST(a_verdict_may_not_wait)
+TEST(a_verdict_may_not_wait)
 {
     struct policy_verdict verdict;
 
@@ -155,7 +148,6 @@ START_TEST(a_verdict_may_not_wait)
         strncmp(fake_error.text, "test.lua:5: sleep waits", 23) == 0, "%s", fake_error.text);
     ck_assert_int_eq(fake.started, 0);
 }
-END_TEST
 
 /* ---- Tasks ----------------------------------------------------------------------------------- */
 
@@ -171,7 +163,7 @@ static struct fake_end run_action(const char *body)
     return fake_task(POLICY_START, 0, 0, 10000);
 }
 
-START_TEST(a_task_waits_for_the_world)
+TEST(a_task_waits_for_the_world)
 {
     struct fake_end end =
         run_action("sleep(2) local r = node:exec { command = { 'say', 5 } }\n"
@@ -183,7 +175,6 @@ START_TEST(a_task_waits_for_the_world)
     ck_assert_int_eq(end.result.latency_us, 2010000);
     ck_assert_str_eq(fake.last_words, "say 5");
 }
-END_TEST
 
 /* What an action returns or raises, and how it ends. */
 static const struct {
@@ -244,7 +235,7 @@ static const struct {
     {"return tcp { host = 'h', port = 1 }", GROUP_FAIL, false, "connection refused"},
 };
 
-START_TEST(an_action_ends)
+TEST_EACH(an_action_ends, COUNT(ends))
 {
     struct fake_end end = run_action(ends[_i].body);
 
@@ -261,9 +252,8 @@ START_TEST(an_action_ends)
     ck_assert_msg(end.result.broken == ends[_i].broken, "%s: %s", ends[_i].body, end.detail);
     ck_assert_int_eq(fake_running(), 0);
 }
-END_TEST
 
-START_TEST(the_deadline_ends_a_task_and_its_requests)
+TEST(the_deadline_ends_a_task_and_its_requests)
 {
     struct fake_end end =
         run_action("parallel(function() exec { command = { 'hang' }, timeout = 900 } end,\n"
@@ -275,11 +265,10 @@ START_TEST(the_deadline_ends_a_task_and_its_requests)
     ck_assert_int_eq(end.at_ms, 11000);
     ck_assert_int_eq(fake.cancelled, 3); /* the command, the deadline and the sleep */
 }
-END_TEST
 
 /* A shadow world lets through what only looks, and a start ends with the daemon, which a stop must
  * not: they must know who asks. */
-START_TEST(what_an_action_asks_for_is_marked)
+TEST(what_an_action_asks_for_is_marked)
 {
     static const struct {
         enum policy_entry entry;
@@ -310,7 +299,6 @@ START_TEST(what_an_action_asks_for_is_marked)
         ck_assert_str_eq(fake.last_words, "ok");
     }
 }
-END_TEST
 
 static const char *const shadows[] = {
     "exec { command = { 'move' } } error 'went on'",
@@ -321,7 +309,7 @@ static const char *const shadows[] = {
      "function() exec { command = { 'move' } } end) return true"),
 };
 
-START_TEST(what_a_shadow_does_not_make_ends_the_task)
+TEST_EACH(what_a_shadow_does_not_make_ends_the_task, COUNT(shadows))
 {
     struct fake_end end = run_action(shadows[_i]);
 
@@ -332,9 +320,8 @@ START_TEST(what_a_shadow_does_not_make_ends_the_task)
     ck_assert_int_eq(end.at_ms, 1010);
     ck_assert_int_eq(fake_running(), 0);
 }
-END_TEST
 
-START_TEST(an_action_that_is_already_so_is_not_run)
+TEST(an_action_that_is_already_so_is_not_run)
 {
     struct fake_end end;
 
@@ -344,10 +331,9 @@ START_TEST(an_action_that_is_already_so_is_not_run)
     ck_assert_int_eq(end.result.outcome, GROUP_OK);
     ck_assert_str_eq(end.detail, "already done");
 }
-END_TEST
 
 /* A slow start shows nothing for minutes, and would go on beside the next server. */
-START_TEST(after_a_start_without_a_good_end_a_stop_runs_whatever_a_look_says)
+TEST(after_a_start_without_a_good_end_a_stop_runs_whatever_a_look_says)
 {
     struct fake_end end;
 
@@ -366,9 +352,8 @@ START_TEST(after_a_start_without_a_good_end_a_stop_runs_whatever_a_look_says)
     ck_assert_int_eq(end.result.outcome, GROUP_OK);
     ck_assert_str_eq(end.detail, "already done");
 }
-END_TEST
 
-START_TEST(an_action_looks_only_when_it_wants_to)
+TEST(an_action_looks_only_when_it_wants_to)
 {
     struct fake_end end;
 
@@ -387,9 +372,8 @@ START_TEST(an_action_looks_only_when_it_wants_to)
     ck_assert_int_eq(end.result.outcome, GROUP_OK);
     ck_assert_str_eq(end.detail, "gone");
 }
-END_TEST
 
-START_TEST(an_action_waits_until_a_look_sees_it)
+TEST(an_action_waits_until_a_look_sees_it)
 {
     struct fake_end end;
 
@@ -400,9 +384,8 @@ START_TEST(an_action_waits_until_a_look_sees_it)
     ck_assert_int_ge(end.at_ms, 3000);
     ck_assert_int_le(end.at_ms, 3200);
 }
-END_TEST
 
-START_TEST(what_an_action_waited_for_is_said)
+TEST(what_an_action_waited_for_is_said)
 {
     struct fake_end end;
 
@@ -412,9 +395,8 @@ START_TEST(what_an_action_waited_for_is_said)
     ck_assert_int_eq(end.result.outcome, GROUP_FAIL);
     ck_assert_str_eq(end.detail, "timed out after 2 s: waits: port 25 is shut");
 }
-END_TEST
 
-START_TEST(undo_runs_the_undo_of_a_start_action)
+TEST(undo_runs_the_undo_of_a_start_action)
 {
     fake_load(
         fake_with("start = { action { run = function() end, undo = action {\n"
@@ -422,9 +404,8 @@ START_TEST(undo_runs_the_undo_of_a_start_action)
     ck_assert_int_eq(fake_task(POLICY_UNDO, 0, 1, 5000).result.outcome, GROUP_OK);
     ck_assert_str_eq(fake.last_words, "undo");
 }
-END_TEST
 
-START_TEST(a_scripted_probe_measures)
+TEST(a_scripted_probe_measures)
 {
     struct fake_end end;
 
@@ -435,9 +416,8 @@ START_TEST(a_scripted_probe_measures)
     ck_assert_str_eq(end.detail, "fine");
     ck_assert(end.result.value == 2.5);
 }
-END_TEST
 
-START_TEST(a_list_may_grow_by_insert)
+TEST(a_list_may_grow_by_insert)
 {
     struct fake_end end;
 
@@ -448,9 +428,8 @@ START_TEST(a_list_may_grow_by_insert)
     end = fake_task(POLICY_PROBE, 0, 1, 1000);
     ck_assert_str_eq(end.detail, "1 2 3");
 }
-END_TEST
 
-START_TEST(a_probe_that_does_not_end_is_unknown)
+TEST(a_probe_that_does_not_end_is_unknown)
 {
     struct fake_end end;
 
@@ -459,9 +438,8 @@ START_TEST(a_probe_that_does_not_end_is_unknown)
     ck_assert_int_eq(end.result.outcome, GROUP_UNKNOWN);
     ck_assert_str_eq(end.detail, "timed out after 1 s");
 }
-END_TEST
 
-START_TEST(the_look_answers)
+TEST(the_look_answers)
 {
     fake_load(
         "local a = action { run = function() end }\n"
@@ -469,10 +447,9 @@ START_TEST(the_look_answers)
         "serving = probe.custom { run = function() return exec { command = { 'fail' } } end } }");
     ck_assert_int_eq(fake_task(POLICY_SERVING, 0, 0, 1000).result.outcome, GROUP_FAIL);
 }
-END_TEST
 
 /* A service that recovers from a crash for minutes answers nobody, and works on its data. */
-START_TEST(that_a_port_does_not_answer_is_no_proof_that_the_service_is_down)
+TEST(that_a_port_does_not_answer_is_no_proof_that_the_service_is_down)
 {
     struct fake_end end;
 
@@ -484,9 +461,8 @@ START_TEST(that_a_port_does_not_answer_is_no_proof_that_the_service_is_down)
     ck_assert_int_eq(end.result.outcome, GROUP_UNKNOWN);
     ck_assert_str_eq(end.detail, "a silent port proves nothing");
 }
-END_TEST
 
-START_TEST(without_serving_the_looks_of_start_answer)
+TEST(without_serving_the_looks_of_start_answer)
 {
     fake_load("local a = action { look = function(n) return n.name == 'server01' end }\n"
               "local b = action { look = function(n) return n.name == 'server01' end }\n"
@@ -494,9 +470,8 @@ START_TEST(without_serving_the_looks_of_start_answer)
     ck_assert_int_eq(fake_task(POLICY_SERVING, 0, 0, 1000).result.outcome, GROUP_OK);
     ck_assert_int_eq(fake_task(POLICY_SERVING, 0, 1, 1000).result.outcome, GROUP_FAIL);
 }
-END_TEST
 
-START_TEST(verify_asks_the_floating_address)
+TEST(verify_asks_the_floating_address)
 {
     struct fake_end end;
 
@@ -509,9 +484,8 @@ START_TEST(verify_asks_the_floating_address)
     ck_assert_int_eq(fake_task(POLICY_VERIFY, 2, 0, 1000).result.outcome, GROUP_OK);
     ck_assert_int_eq(fake.last.kind, WORLD_HOOK);
 }
-END_TEST
 
-START_TEST(a_cancelled_task_says_nothing_more)
+TEST(a_cancelled_task_says_nothing_more)
 {
     struct fake_end end = {0};
     struct policy_task *task;
@@ -527,9 +501,8 @@ START_TEST(a_cancelled_task_says_nothing_more)
     ck_assert_int_eq(end.count, 0);
     ck_assert_int_eq(policy_usage(fake_policy).tasks, 0);
 }
-END_TEST
 
-START_TEST(a_task_that_ended_at_once_can_be_cancelled)
+TEST(a_task_that_ended_at_once_can_be_cancelled)
 {
     struct fake_end end = {0};
     struct policy_task *task;
@@ -541,7 +514,6 @@ START_TEST(a_task_that_ended_at_once_can_be_cancelled)
     fake_idle();
     ck_assert_int_eq(end.count, 0);
 }
-END_TEST
 
 static void free_policy(void *arg, const struct policy_result *result)
 {
@@ -551,7 +523,7 @@ static void free_policy(void *arg, const struct policy_result *result)
     fake_policy = NULL;
 }
 
-START_TEST(done_may_free_the_policy)
+TEST(done_may_free_the_policy)
 {
     int count = 0;
 
@@ -565,9 +537,8 @@ START_TEST(done_may_free_the_policy)
     ck_assert_int_eq(count, 1);
     ck_assert_int_eq(fake_running(), 0);
 }
-END_TEST
 
-START_TEST(tasks_run_side_by_side)
+TEST(tasks_run_side_by_side)
 {
     struct fake_end ends_of[50] = {0};
 
@@ -584,57 +555,4 @@ START_TEST(tasks_run_side_by_side)
         ck_assert_str_eq(ends_of[i].detail, i % 2 == 0 ? "server01" : "server02");
         ck_assert_int_eq(ends_of[i].at_ms, 6000);
     }
-}
-END_TEST
-
-#define COUNT(array) ((int)(sizeof(array) / sizeof((array)[0])))
-
-int main(void)
-{
-    Suite *suite = suite_create("policy: running");
-    TCase *verdicts = tcase_create("verdicts"), *tasks = tcase_create("tasks");
-    SRunner *runner;
-    int failed;
-
-    tcase_add_checked_fixture(verdicts, fake_start, fake_stop);
-    tcase_add_checked_fixture(tasks, fake_start, fake_stop);
-    tcase_add_test(verdicts, fit_names_the_probe_that_failed);
-    tcase_add_test(verdicts, unknown_is_not_failed);
-    tcase_add_test(verdicts, unknown_asked_by_name_counts);
-    tcase_add_test(verdicts, a_resting_probe_is_nothing_against_a_node);
-    tcase_add_test(verdicts, without_fit_every_probe_counts);
-    tcase_add_test(verdicts, fit_gives_its_own_reason);
-    tcase_add_test(verdicts, a_guard_says_when_to_ask_again);
-    tcase_add_test(verdicts, a_remedy_is_called_for_with_its_reason);
-    tcase_add_test(verdicts, a_broken_verdict_is_an_error_each_time);
-    tcase_add_test(verdicts, a_verdict_may_not_wait);
-    tcase_add_test(tasks, a_task_waits_for_the_world);
-    tcase_add_loop_test(tasks, an_action_ends, 0, COUNT(ends));
-    tcase_add_test(tasks, the_deadline_ends_a_task_and_its_requests);
-    tcase_add_test(tasks, what_an_action_asks_for_is_marked);
-    tcase_add_loop_test(tasks, what_a_shadow_does_not_make_ends_the_task, 0, COUNT(shadows));
-    tcase_add_test(tasks, an_action_that_is_already_so_is_not_run);
-    tcase_add_test(tasks, after_a_start_without_a_good_end_a_stop_runs_whatever_a_look_says);
-    tcase_add_test(tasks, an_action_looks_only_when_it_wants_to);
-    tcase_add_test(tasks, an_action_waits_until_a_look_sees_it);
-    tcase_add_test(tasks, what_an_action_waited_for_is_said);
-    tcase_add_test(tasks, undo_runs_the_undo_of_a_start_action);
-    tcase_add_test(tasks, a_scripted_probe_measures);
-    tcase_add_test(tasks, a_list_may_grow_by_insert);
-    tcase_add_test(tasks, a_probe_that_does_not_end_is_unknown);
-    tcase_add_test(tasks, the_look_answers);
-    tcase_add_test(tasks, that_a_port_does_not_answer_is_no_proof_that_the_service_is_down);
-    tcase_add_test(tasks, without_serving_the_looks_of_start_answer);
-    tcase_add_test(tasks, verify_asks_the_floating_address);
-    tcase_add_test(tasks, a_cancelled_task_says_nothing_more);
-    tcase_add_test(tasks, a_task_that_ended_at_once_can_be_cancelled);
-    tcase_add_test(tasks, done_may_free_the_policy);
-    tcase_add_test(tasks, tasks_run_side_by_side);
-    suite_add_tcase(suite, verdicts);
-    suite_add_tcase(suite, tasks);
-    runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -6,13 +6,12 @@
  * whole budget, and prints how long each has held the loop at most. */
 #include "policy_fake.h"
 #include "temporary.h"
+#include "unit.h"
 
-#include <check.h>
 #include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <unistd.h>
 
 #define SCRIPTS_MAX 200
@@ -28,7 +27,6 @@ struct script {
 
 static struct script script[SCRIPTS_MAX];
 static int n_scripts;
-static int64_t *longest_ns; /* of each script; the tests are processes of their own */
 static struct policy *neighbour;
 static struct group *neighbours_group;
 static char decided[4096];
@@ -240,7 +238,46 @@ static void run_tasks(const struct script *s)
     }
 }
 
-START_TEST(ends_cleanly)
+static void read_script(const char *path)
+{
+    struct script *s = &script[n_scripts++];
+    const char *name = strrchr(path, '/') + 1, *ends;
+    FILE *file = fopen(path, "r");
+
+    snprintf(s->name, sizeof s->name, "%.*s", (int)strcspn(name, "."), name);
+    if (file == NULL || fread(s->body, 1, sizeof s->body - 1, file) == 0) {
+        fprintf(stderr, "%s: can't be read\n", path);
+        exit(EXIT_FAILURE);
+    }
+    fclose(file);
+    ends = strstr(s->body, "\n-- Ends: ");
+    if (ends == NULL || strncmp(s->body, "-- ", 3) != 0) {
+        fprintf(stderr, "%s: wants \"-- what it tries\" and \"-- Ends: how\"\n", path);
+        exit(EXIT_FAILURE);
+    }
+    ends += strlen("\n-- Ends: ");
+    snprintf(s->ends, sizeof s->ends, "%.*s", (int)strcspn(ends, "\n"), ends);
+}
+
+static int read_scripts(void)
+{
+    glob_t found;
+
+    if (glob(SOURCE_DIR "/tests/policy/hostile/*.lua", 0, NULL, &found) != 0 ||
+        found.gl_pathc > SCRIPTS_MAX) {
+        fprintf(stderr, "no scripts, or more than %d\n", SCRIPTS_MAX);
+        exit(EXIT_FAILURE);
+    }
+    for (size_t i = 0; i < found.gl_pathc; i++) {
+        read_script(found.gl_pathv[i]);
+    }
+    globfree(&found);
+    return n_scripts;
+}
+
+FIXTURE(.set_up = start, .tear_down = stop)
+
+TEST_EACH(ends_cleanly, read_scripts())
 {
     const struct script *s = &script[_i];
     static char text[TEXT_MAX];
@@ -265,79 +302,7 @@ START_TEST(ends_cleanly)
     check_neighbour(s, "in fit");
     run_tasks(s);
     check_neighbour(s, "in tasks");
-    longest_ns[_i] = fake.longest_ns;
-}
-END_TEST
-
-/* ---- The scripts ----------------------------------------------------------------------------- */
-
-static void read_script(const char *path)
-{
-    struct script *s = &script[n_scripts++];
-    const char *name = strrchr(path, '/') + 1, *ends;
-    FILE *file = fopen(path, "r");
-
-    snprintf(s->name, sizeof s->name, "%.*s", (int)strcspn(name, "."), name);
-    if (file == NULL || fread(s->body, 1, sizeof s->body - 1, file) == 0) {
-        fprintf(stderr, "%s: can't be read\n", path);
-        exit(EXIT_FAILURE);
-    }
-    fclose(file);
-    ends = strstr(s->body, "\n-- Ends: ");
-    if (ends == NULL || strncmp(s->body, "-- ", 3) != 0) {
-        fprintf(stderr, "%s: wants \"-- what it tries\" and \"-- Ends: how\"\n", path);
-        exit(EXIT_FAILURE);
-    }
-    ends += strlen("\n-- Ends: ");
-    snprintf(s->ends, sizeof s->ends, "%.*s", (int)strcspn(ends, "\n"), ends);
-}
-
-static void print_longest(void)
-{
-    int worst = 0;
-
-    for (int i = 0; i < n_scripts; i++) {
-        printf("%-28s %6.1f ms\n", script[i].name, (double)longest_ns[i] / 1e6);
-        worst = longest_ns[i] > longest_ns[worst] ? i : worst;
-    }
-    printf(
-        "%d scripts; the loop was held longest by %s: %.1f ms\n", n_scripts, script[worst].name,
-        (double)longest_ns[worst] / 1e6);
-}
-
-int main(void)
-{
-    Suite *suite = suite_create("policy: scripts that want out");
-    TCase *hostile = tcase_create("hostile");
-    SRunner *runner;
-    int flags = MAP_SHARED | MAP_ANONYMOUS;
-    glob_t found;
-    int failed;
-
-    if (glob(SOURCE_DIR "/tests/policy/hostile/*.lua", 0, NULL, &found) != 0 ||
-        found.gl_pathc > SCRIPTS_MAX) {
-        fprintf(stderr, "no scripts, or more than %d\n", SCRIPTS_MAX);
-        return EXIT_FAILURE;
-    }
-    for (size_t i = 0; i < found.gl_pathc; i++) {
-        read_script(found.gl_pathv[i]);
-    }
-    globfree(&found);
-    /* cppcheck-suppress invalidFunctionArg ; no file is behind it */
-    longest_ns = mmap(NULL, sizeof *longest_ns * SCRIPTS_MAX, PROT_READ | PROT_WRITE, flags, -1, 0);
-    if (longest_ns == MAP_FAILED) {
-        return EXIT_FAILURE;
-    }
-    tcase_set_timeout(hostile, 300);
-    tcase_add_checked_fixture(hostile, start, stop);
-    tcase_add_loop_test(hostile, ends_cleanly, 0, n_scripts);
-    suite_add_tcase(suite, hostile);
-    runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
     if (getenv("BATON_TEST_LONG") != NULL) {
-        print_longest();
+        printf("%-28s held the loop for %6.1f ms\n", s->name, (double)fake.longest_ns / 1e6);
     }
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

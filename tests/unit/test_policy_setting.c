@@ -1,8 +1,8 @@
 /* A wrong <set> is reported at its line of the configuration, with what may have been meant. */
 #include "daemon/loader.h"
 #include "temporary.h"
+#include "unit.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -73,7 +73,9 @@ static const struct {
     {"smtp_port", "70000", "at most 65535"},
 };
 
-START_TEST(a_wrong_setting_is_reported_at_its_line)
+FIXTURE(.set_up = set_up, .tear_down = tear_down)
+
+TEST_EACH(a_wrong_setting_is_reported_at_its_line, COUNT(wrong))
 {
     struct site site;
     char start[160];
@@ -87,9 +89,8 @@ START_TEST(a_wrong_setting_is_reported_at_its_line)
     ck_assert_msg(strstr(text, wrong[_i].words) != NULL, "%s", text);
     ck_assert_msg(strchr(text, '\n') == NULL, "a traceback: %s", text);
 }
-END_TEST
 
-START_TEST(a_value_from_elsewhere_is_not_blamed_on_the_configuration)
+TEST(a_value_from_elsewhere_is_not_blamed_on_the_configuration)
 {
     struct world_pair param[2];
     struct site site;
@@ -101,23 +102,4 @@ START_TEST(a_value_from_elsewhere_is_not_blamed_on_the_configuration)
     site.param = param;
     ck_assert_ptr_null(strstr(refusal(&site), "baton.xml"));
     ck_assert_ptr_nonnull(strstr(refusal(&site), "not \"often\""));
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("policy: settings");
-    TCase *tcase = tcase_create("settings");
-    SRunner *runner = srunner_create(suite);
-    int failed;
-
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_loop_test(
-        tcase, a_wrong_setting_is_reported_at_its_line, 0, (int)(sizeof wrong / sizeof wrong[0]));
-    tcase_add_test(tcase, a_value_from_elsewhere_is_not_blamed_on_the_configuration);
-    suite_add_tcase(suite, tcase);
-    srunner_run_all(runner, CK_ENV);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,6 +1,6 @@
 #include "policy_fake.h"
+#include "unit.h"
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -28,7 +28,9 @@ static struct fake_end run(enum policy_entry entry, int index, int node)
 
 /* ---- What is read -------------------------------------------------------------------------- */
 
-START_TEST(a_policy_without_has_none)
+FIXTURE(.set_up = fake_start, .tear_down = fake_stop)
+
+TEST(a_policy_without_has_none)
 {
     int count;
 
@@ -40,9 +42,8 @@ START_TEST(a_policy_without_has_none)
     policy_steps(fake_policy, POLICY_MIGRATE, &count);
     ck_assert_int_eq(count, 0);
 }
-END_TEST
 
-START_TEST(reads_checks_and_steps)
+TEST(reads_checks_and_steps)
 {
     const struct policy_check *check;
     const struct policy_step *step;
@@ -79,7 +80,6 @@ START_TEST(reads_checks_and_steps)
     policy_steps(fake_policy, POLICY_MIGRATE, &count);
     ck_assert_int_eq(count, 0);
 }
-END_TEST
 
 static const struct {
     const char *keys, *words;
@@ -104,7 +104,7 @@ static const struct {
      "run wants a function, not a string"},
 };
 
-START_TEST(what_is_wrong_is_refused_with_its_line)
+TEST_EACH(what_is_wrong_is_refused_with_its_line, COUNT(wrong))
 {
     const char *text = fake_with(wrong[_i].keys);
 
@@ -112,11 +112,10 @@ START_TEST(what_is_wrong_is_refused_with_its_line)
     ck_assert_msg(strstr(fake_error.text, wrong[_i].words) != NULL, "%s", fake_error.text);
     ck_assert_msg(strncmp(fake_error.text, "test.lua:", 9) == 0, "%s", fake_error.text);
 }
-END_TEST
 
 /* ---- What is run ----------------------------------------------------------------------------- */
 
-START_TEST(a_check_answers_with_its_advice)
+TEST(a_check_answers_with_its_advice)
 {
     struct fake_end end;
 
@@ -134,18 +133,16 @@ START_TEST(a_check_answers_with_its_advice)
     ck_assert_int_eq(end.result.outcome, GROUP_OK);
     ck_assert_str_eq(more, "do this");
 }
-END_TEST
 
-START_TEST(a_check_that_can_not_see_is_unknown)
+TEST(a_check_that_can_not_see_is_unknown)
 {
     fake_load(fake_with("checks = { check { name = 'a', run = function()\n"
                         "    return nil, 'nobody answers' end } }"));
     ck_assert_int_eq(run(POLICY_CHECK, 0, 0).result.outcome, GROUP_UNKNOWN);
     ck_assert_str_eq(end_of_task.detail, "nobody answers");
 }
-END_TEST
 
-START_TEST(a_plan_is_a_list_of_lines)
+TEST(a_plan_is_a_list_of_lines)
 {
     fake_load(fake_with("migrate = { step { name = 'a', on = 'each', run = function() end,\n"
                         "  plan = function(node) return { node.name .. ': one', 'two' } end } }"));
@@ -153,7 +150,6 @@ START_TEST(a_plan_is_a_list_of_lines)
         run(POLICY_STEP_PLAN, POLICY_STEP_INDEX(POLICY_MIGRATE, 0), 1).result.outcome, GROUP_OK);
     ck_assert_str_eq(more, "server02: one\ntwo");
 }
-END_TEST
 
 static const char undone[] =
     "init = { step { name = 'skip', human = 'x' },\n"
@@ -164,7 +160,7 @@ static const char undone[] =
     "  step { name = 'b', plan = function() return {} end, run = function() end,\n"
     "    undo = function(node, memo) return node == nil and memo == 'mine', tostring(memo) end } }";
 
-START_TEST(a_run_says_what_its_undo_gets)
+TEST(a_run_says_what_its_undo_gets)
 {
     int step = POLICY_STEP_INDEX(POLICY_INIT, 1);
 
@@ -184,9 +180,8 @@ START_TEST(a_run_says_what_its_undo_gets)
     policy_remember(fake_policy, step, 0, "mine", &fake_error);
     ck_assert_int_eq(run(POLICY_STEP_UNDO, step, 0).result.outcome, GROUP_OK);
 }
-END_TEST
 
-START_TEST(a_copy_says_how_its_progress_is_read)
+TEST(a_copy_says_how_its_progress_is_read)
 {
     int step = POLICY_STEP_INDEX(POLICY_MIGRATE, 0);
 
@@ -204,42 +199,12 @@ START_TEST(a_copy_says_how_its_progress_is_read)
         strstr(end_of_task.detail, "progress = \"cp\": there is no such choice") != NULL, "%s",
         end_of_task.detail);
 }
-END_TEST
 
-START_TEST(a_shadow_makes_no_step)
+TEST(a_shadow_makes_no_step)
 {
     fake_load(fake_with("init = { step { name = 'a', plan = function() return {} end,\n"
                         "  run = function() return exec { command = { 'move' } } end } }"));
     run(POLICY_STEP_RUN, POLICY_STEP_INDEX(POLICY_INIT, 0), 0);
     ck_assert(end_of_task.result.shadowed);
     ck_assert_str_eq(end_of_task.detail, "would run move");
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("policy: set-up");
-    TCase *reads = tcase_create("reads"), *runs = tcase_create("runs");
-    SRunner *runner;
-    int failed;
-
-    tcase_add_checked_fixture(reads, fake_start, fake_stop);
-    tcase_add_checked_fixture(runs, fake_start, fake_stop);
-    tcase_add_test(reads, a_policy_without_has_none);
-    tcase_add_test(reads, reads_checks_and_steps);
-    tcase_add_loop_test(
-        reads, what_is_wrong_is_refused_with_its_line, 0, (int)(sizeof wrong / sizeof wrong[0]));
-    tcase_add_test(runs, a_check_answers_with_its_advice);
-    tcase_add_test(runs, a_check_that_can_not_see_is_unknown);
-    tcase_add_test(runs, a_plan_is_a_list_of_lines);
-    tcase_add_test(runs, a_run_says_what_its_undo_gets);
-    tcase_add_test(runs, a_copy_says_how_its_progress_is_read);
-    tcase_add_test(runs, a_shadow_makes_no_step);
-    suite_add_tcase(suite, reads);
-    suite_add_tcase(suite, runs);
-    runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,9 +1,9 @@
 /* Controllers that share groups, in virtual time, around one store. */
 #include "base/memory.h"
 #include "pool/internal.h"
+#include "unit.h"
 #include "world/sim/sim.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -226,7 +226,9 @@ static void begin_all(void)
 
 /* ---- What must hold ------------------------------------------------------------------------ */
 
-START_TEST(one_alone_has_all)
+FIXTURE(.set_up = up, .tear_down = down)
+
+TEST(one_alone_has_all)
 {
     struct pool_state state;
 
@@ -240,9 +242,8 @@ START_TEST(one_alone_has_all)
     ck_assert_str_eq(pool_whose(instance[0].pool, "mail01"), "control01");
     ck_assert_ptr_null(pool_whose(instance[0].pool, "nosuch"));
 }
-END_TEST
 
-START_TEST(who_has_other_groups_in_its_configuration_is_named)
+TEST(who_has_other_groups_in_its_configuration_is_named)
 {
     struct pool_state state;
 
@@ -257,9 +258,8 @@ START_TEST(who_has_other_groups_in_its_configuration_is_named)
     pool_look(instance[0].pool, &state);
     ck_assert_str_eq(state.other, "control03");
 }
-END_TEST
 
-START_TEST(new_groups_are_shared_out_and_no_old_one_moves)
+TEST(new_groups_are_shared_out_and_no_old_one_moves)
 {
     struct pool_state state;
     bool before[GROUPS];
@@ -283,9 +283,8 @@ START_TEST(new_groups_are_shared_out_and_no_old_one_moves)
         ck_assert_str_eq(state.other, "");
     }
 }
-END_TEST
 
-START_TEST(who_comes_gets_a_share_and_nothing_else_moves)
+TEST(who_comes_gets_a_share_and_nothing_else_moves)
 {
     bool before[GROUPS];
 
@@ -303,9 +302,8 @@ START_TEST(who_comes_gets_a_share_and_nothing_else_moves)
         ck_assert(!instance[0].runs[g] || before[g]); /* nothing went from control02 to control01 */
     }
 }
-END_TEST
 
-START_TEST(a_move_under_way_is_ended_where_it_began)
+TEST(a_move_under_way_is_ended_where_it_began)
 {
     begin(0);
     run_for(100);
@@ -318,9 +316,8 @@ START_TEST(a_move_under_way_is_ended_where_it_began)
     ck_assert_int_gt(count(1), 0);
     ck_assert_int_eq(all(), GROUPS);
 }
-END_TEST
 
-START_TEST(who_dies_leaves_its_groups_and_what_it_knew)
+TEST(who_dies_leaves_its_groups_and_what_it_knew)
 {
     int g = 0;
 
@@ -344,14 +341,13 @@ START_TEST(who_dies_leaves_its_groups_and_what_it_knew)
         }
     }
 }
-END_TEST
 
 static void on_ended(void *arg)
 {
     *(bool *)arg = true;
 }
 
-START_TEST(a_group_that_is_given_in_vain_is_given_again)
+TEST(a_group_that_is_given_in_vain_is_given_again)
 {
     begin(0);
     run_for(100);
@@ -361,10 +357,9 @@ START_TEST(a_group_that_is_given_in_vain_is_given_again)
     ck_assert_int_gt(count(1), 0);
     ck_assert_int_eq(all(), GROUPS);
 }
-END_TEST
 
 /* What it had begun on a node may go on there for a moment. */
-START_TEST(who_ends_in_a_move_leaves_it_the_time_to_end)
+TEST(who_ends_in_a_move_leaves_it_the_time_to_end)
 {
     bool ended = false;
 
@@ -380,9 +375,8 @@ START_TEST(who_ends_in_a_move_leaves_it_the_time_to_end)
     ck_assert(ended);
     ck_assert_int_eq(count(1), GROUPS);
 }
-END_TEST
 
-START_TEST(who_ends_leaves_them_at_once)
+TEST(who_ends_leaves_them_at_once)
 {
     bool ended = false;
 
@@ -393,7 +387,6 @@ START_TEST(who_ends_leaves_them_at_once)
     ck_assert(ended);
     ck_assert_int_eq(count(0) + count(1), GROUPS);
 }
-END_TEST
 
 static int know_the_last(int i)
 {
@@ -405,7 +398,7 @@ static int know_the_last(int i)
     return n;
 }
 
-START_TEST(who_ends_leaves_its_last_records)
+TEST(who_ends_leaves_its_last_records)
 {
     bool ended = false;
 
@@ -419,9 +412,8 @@ START_TEST(who_ends_leaves_its_last_records)
     ck_assert(ended);
     ck_assert_int_eq(know_the_last(1), GROUPS);
 }
-END_TEST
 
-START_TEST(who_gives_a_group_gives_its_last_records_first)
+TEST(who_gives_a_group_gives_its_last_records_first)
 {
     begin(0);
     run_for(100);
@@ -432,9 +424,8 @@ START_TEST(who_gives_a_group_gives_its_last_records_first)
     ck_assert_int_eq(know_the_last(1), count(1));
     ck_assert_int_eq(instance[0].refused, 0);
 }
-END_TEST
 
-START_TEST(who_ends_cut_off_from_the_store_ends_all_the_same)
+TEST(who_ends_cut_off_from_the_store_ends_all_the_same)
 {
     bool ended = false;
 
@@ -446,9 +437,8 @@ START_TEST(who_ends_cut_off_from_the_store_ends_all_the_same)
     run_for(3100);
     ck_assert(ended);
 }
-END_TEST
 
-START_TEST(who_is_cut_off_lets_go_before_others_take)
+TEST(who_is_cut_off_lets_go_before_others_take)
 {
     begin_all();
     strike(SIM_CUT, 0, SIM_STORE);
@@ -461,10 +451,9 @@ START_TEST(who_is_cut_off_lets_go_before_others_take)
     ck_assert_int_gt(count(0), 0);
     ck_assert_int_eq(all(), GROUPS);
 }
-END_TEST
 
 /* For so long that it lets go, and not for so long that the store forgets it. */
-START_TEST(who_was_cut_off_for_a_moment_keeps_nothing_from_the_others)
+TEST(who_was_cut_off_for_a_moment_keeps_nothing_from_the_others)
 {
     begin(0);
     run_for(100);
@@ -478,10 +467,9 @@ START_TEST(who_was_cut_off_for_a_moment_keeps_nothing_from_the_others)
     ck_assert_int_eq(all(), GROUPS);
     ck_assert_int_gt(count(1), 0);
 }
-END_TEST
 
 /* It wakes and thinks that it has the group still, for as long as it takes to find out. */
-START_TEST(who_slept_writes_nothing_any_more)
+TEST(who_slept_writes_nothing_any_more)
 {
     int g = 0;
 
@@ -503,11 +491,10 @@ START_TEST(who_slept_writes_nothing_any_more)
     ck_assert(instance[0].runs[g]); /* again, with what the store has */
     ck_assert_int_eq(instance[0].memory[g].epoch, 1);
 }
-END_TEST
 
 /* ---- What one leaves to the next ------------------------------------------------------------- */
 
-START_TEST(all_that_records_say_arrives)
+TEST(all_that_records_say_arrives)
 {
     struct group_memory sent, got;
     char *text, *again;
@@ -559,7 +546,6 @@ START_TEST(all_that_records_say_arrives)
     memory_free(text);
     memory_free(again);
 }
-END_TEST
 
 static const struct {
     const char *text, *says;
@@ -570,7 +556,7 @@ static const struct {
     {"{\"version\":2,", "can't be read"},
 };
 
-START_TEST(what_cannot_be_understood_pauses_the_group)
+TEST_EACH(what_cannot_be_understood_pauses_the_group, COUNT(odd))
 {
     struct group_memory got;
 
@@ -578,39 +564,4 @@ START_TEST(what_cannot_be_understood_pauses_the_group)
     ck_assert(got.paused);
     ck_assert_msg(strstr(got.paused_why, odd[_i].says) != NULL, "%s", got.paused_why);
     ck_assert_int_eq(got.holder, GROUP_NOBODY);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("pool");
-    TCase *tcase = tcase_create("pool");
-    SRunner *runner;
-    int failed;
-
-    tcase_add_checked_fixture(tcase, up, down);
-    tcase_add_test(tcase, one_alone_has_all);
-    tcase_add_test(tcase, who_has_other_groups_in_its_configuration_is_named);
-    tcase_add_test(tcase, new_groups_are_shared_out_and_no_old_one_moves);
-    tcase_add_test(tcase, who_comes_gets_a_share_and_nothing_else_moves);
-    tcase_add_test(tcase, a_move_under_way_is_ended_where_it_began);
-    tcase_add_test(tcase, who_dies_leaves_its_groups_and_what_it_knew);
-    tcase_add_test(tcase, a_group_that_is_given_in_vain_is_given_again);
-    tcase_add_test(tcase, who_ends_in_a_move_leaves_it_the_time_to_end);
-    tcase_add_test(tcase, who_ends_leaves_them_at_once);
-    tcase_add_test(tcase, who_ends_leaves_its_last_records);
-    tcase_add_test(tcase, who_gives_a_group_gives_its_last_records_first);
-    tcase_add_test(tcase, who_ends_cut_off_from_the_store_ends_all_the_same);
-    tcase_add_test(tcase, who_is_cut_off_lets_go_before_others_take);
-    tcase_add_test(tcase, who_was_cut_off_for_a_moment_keeps_nothing_from_the_others);
-    tcase_add_test(tcase, who_slept_writes_nothing_any_more);
-    tcase_add_test(tcase, all_that_records_say_arrives);
-    tcase_add_loop_test(
-        tcase, what_cannot_be_understood_pauses_the_group, 0, (int)(sizeof odd / sizeof odd[0]));
-    suite_add_tcase(suite, tcase);
-    runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed > 0;
 }

@@ -1,4 +1,5 @@
 /* Commands on Windows nodes, by each way that leads there. */
+#include "unit.h"
 #include "windows_fixture.h"
 
 #include <stdio.h>
@@ -27,7 +28,24 @@ static void down(void)
 
 /* ---- What any PowerShell does, a real one too ------------------------------------------------ */
 
-START_TEST(output_errors_and_exit_code_come_back)
+static int all_ways(void)
+{
+    static int count;
+
+    if (count == 0) {
+        count = windows_ways(WINDOWS_PWSH);
+    }
+    return count;
+}
+
+static int modelled_ways(void)
+{
+    return all_ways() < WINDOWS_PWSH ? all_ways() : WINDOWS_PWSH;
+}
+
+FIXTURE(.tear_down = down)
+
+TEST_EACH(output_errors_and_exit_code_come_back, all_ways())
 {
     windows_up(&w, _i, false);
     windows_ask(&w, "Write-Output 'hällö ☃'; Write-Output 5");
@@ -44,9 +62,8 @@ START_TEST(output_errors_and_exit_code_come_back)
     windows_ask(&w, "try { exit 4 } catch { exit 5 }");
     WINDOWS_EXPECT(w.a, WORLD_FAIL, "exit 4");
 }
-END_TEST
 
-START_TEST(one_process_answers_all_and_each_script_has_its_own_variables)
+TEST_EACH(one_process_answers_all_and_each_script_has_its_own_variables, all_ways())
 {
     char first[32];
 
@@ -58,9 +75,8 @@ START_TEST(one_process_answers_all_and_each_script_has_its_own_variables)
         ck_assert_str_eq(w.a.out, first);
     }
 }
-END_TEST
 
-START_TEST(standard_input_is_the_script_s_own)
+TEST_EACH(standard_input_is_the_script_s_own, all_ways())
 {
     struct world_request request = windows_request(
         WINDOWS_SCRIPT("[Console]::Out.Write([Console]::In.ReadToEnd())"), DEADLINE_MS);
@@ -81,9 +97,8 @@ START_TEST(standard_input_is_the_script_s_own)
     windows_ask(&w, "[Console]::Out.Write([Console]::In.ReadToEnd())");
     ck_assert_str_eq(w.a.out, "");
 }
-END_TEST
 
-START_TEST(ten_megabytes_are_cut_and_the_next_answer_is_whole)
+TEST_EACH(ten_megabytes_are_cut_and_the_next_answer_is_whole, all_ways())
 {
     windows_up(&w, _i, false);
     windows_ask(
@@ -94,7 +109,6 @@ START_TEST(ten_megabytes_are_cut_and_the_next_answer_is_whole)
     windows_ask(&w, "[Console]::Out.Write('next')");
     ck_assert_str_eq(w.a.out, "next");
 }
-END_TEST
 
 static char heard[256];
 
@@ -112,7 +126,7 @@ static bool has_heard(void *arg)
     return heard[0] != '\0';
 }
 
-START_TEST(output_is_heard_as_it_comes)
+TEST_EACH(output_is_heard_as_it_comes, all_ways())
 {
     struct world_request request =
         windows_request(WINDOWS_SCRIPT("'drop'; Start-Sleep 600"), DEADLINE_MS);
@@ -126,9 +140,8 @@ START_TEST(output_is_heard_as_it_comes)
     world_cancel(w.f.world, id);
     ck_assert_int_eq(w.a.count, 0);
 }
-END_TEST
 
-START_TEST(a_process_that_is_late_is_replaced)
+TEST_EACH(a_process_that_is_late_is_replaced, all_ways())
 {
     struct world_request request = windows_request(WINDOWS_SCRIPT("Start-Sleep 600"), 400);
 
@@ -140,19 +153,17 @@ START_TEST(a_process_that_is_late_is_replaced)
     windows_ask(&w, "exit 0");
     WINDOWS_EXPECT(w.a, WORLD_OK, "");
 }
-END_TEST
 
 /* Nothing else ends it if the network is gone. */
-START_TEST(a_script_ends_its_own_process_when_its_time_is_over)
+TEST_EACH(a_script_ends_its_own_process_when_its_time_is_over, all_ways())
 {
     windows_up(&w, _i, false);
     windows_ask(&w, "$BatonTimer.CancelAfter(100); Start-Sleep 600");
     WINDOWS_EXPECT(w.a, WORLD_UNKNOWN, "server01");
     ck_assert_ptr_null(strstr(w.a.detail, "timed out"));
 }
-END_TEST
 
-START_TEST(an_order_is_checked_and_runs)
+TEST_EACH(an_order_is_checked_and_runs, all_ways())
 {
     struct world_request request = windows_request(WINDOWS_SCRIPT("exit 6"), DEADLINE_MS);
 
@@ -162,11 +173,10 @@ START_TEST(an_order_is_checked_and_runs)
     fixture_ask(&w.f, &request, &w.a);
     WINDOWS_EXPECT(w.a, WORLD_FAIL, "exit 6");
 }
-END_TEST
 
 /* ---- Programs -------------------------------------------------------------------------------- */
 
-START_TEST(words_arrive_as_they_are)
+TEST_EACH(words_arrive_as_they_are, modelled_ways())
 {
     windows_up(&w, _i, false);
     RUN("args", "a b", "C:\\Program Files (x86)\\S\\", "\\\\NAS01\\Mail", "a&b|c", "", "ü☃", "^x",
@@ -179,9 +189,8 @@ START_TEST(words_arrive_as_they_are)
     RUN("args", "%PATH%");
     WINDOWS_EXPECT(w.a, WORLD_UNKNOWN, "server01: word 2");
 }
-END_TEST
 
-START_TEST(a_program_gets_any_bytes)
+TEST_EACH(a_program_gets_any_bytes, modelled_ways())
 {
     struct world_request request = windows_request((const char *const[]){"cat", NULL}, DEADLINE_MS);
     char input[1000];
@@ -196,20 +205,18 @@ START_TEST(a_program_gets_any_bytes)
     ck_assert_uint_eq(w.a.out_len, sizeof input);
     ck_assert_mem_eq(w.a.out, input, sizeof input);
 }
-END_TEST
 
-START_TEST(errors_that_come_as_clixml_are_shown_as_text)
+TEST_EACH(errors_that_come_as_clixml_are_shown_as_text, modelled_ways())
 {
     windows_up(&w, _i, false);
     RUN("powershell.exe", "-EncodedCommand", "dABoAHIAbwB3ACAAJwBhADwAYgAnAA=="); /* throw 'a<b' */
     ck_assert_str_eq(w.a.detail, "exit 1: a<b");
     ck_assert_str_eq(w.a.err, "a<b\n");
 }
-END_TEST
 
 /* ---- Processes ------------------------------------------------------------------------------- */
 
-START_TEST(questions_at_once_share_one_process)
+TEST_EACH(questions_at_once_share_one_process, modelled_ways())
 {
     struct answer answers[20] = {{0}};
     struct world_request request =
@@ -226,7 +233,6 @@ START_TEST(questions_at_once_share_one_process)
     }
     ck_assert_str_eq(windows_lua(&w, "return lab.server01.started"), "1");
 }
-END_TEST
 
 static uint64_t begin_to_hang(struct answer *answer, bool acts)
 {
@@ -241,7 +247,7 @@ static uint64_t begin_to_hang(struct answer *answer, bool acts)
     return id;
 }
 
-START_TEST(an_order_does_not_wait_behind_questions)
+TEST_EACH(an_order_does_not_wait_behind_questions, modelled_ways())
 {
     struct world_request order = windows_request(WINDOWS_SCRIPT("exit 0"), DEADLINE_MS);
     struct answer hung = {0}, queued = {0};
@@ -258,9 +264,8 @@ START_TEST(an_order_does_not_wait_behind_questions)
     ck_assert_int_lt(w.a.latency_us, 2900000); /* when the second question would get a process */
     ck_assert_int_eq(hung.count + queued.count, 0);
 }
-END_TEST
 
-START_TEST(a_question_does_not_time_out_behind_one_that_hangs)
+TEST_EACH(a_question_does_not_time_out_behind_one_that_hangs, modelled_ways())
 {
     struct world_request request = windows_request(WINDOWS_SCRIPT("exit 0"), 6000);
     struct answer hung = {0};
@@ -270,9 +275,8 @@ START_TEST(a_question_does_not_time_out_behind_one_that_hangs)
     fixture_ask(&w.f, &request, &w.a);
     WINDOWS_EXPECT(w.a, WORLD_OK, "");
 }
-END_TEST
 
-START_TEST(a_slow_start_outlives_the_question_that_caused_it)
+TEST_EACH(a_slow_start_outlives_the_question_that_caused_it, modelled_ways())
 {
     struct world_request request = windows_request(WINDOWS_SCRIPT("exit 0"), 100);
 
@@ -284,9 +288,8 @@ START_TEST(a_slow_start_outlives_the_question_that_caused_it)
     ck_assert_str_eq(
         windows_lua(&w, "return lab.server01.started .. ' ' .. lab.server01.scripts"), "1 1");
 }
-END_TEST
 
-START_TEST(a_process_that_died_while_idle_costs_no_order)
+TEST_EACH(a_process_that_died_while_idle_costs_no_order, modelled_ways())
 {
     struct world_request order = windows_request(WINDOWS_SCRIPT("exit 0"), DEADLINE_MS);
 
@@ -301,9 +304,8 @@ START_TEST(a_process_that_died_while_idle_costs_no_order)
     WINDOWS_EXPECT(w.a, WORLD_OK, "");
     ck_assert_str_eq(windows_lua(&w, SCRIPTS), "3");
 }
-END_TEST
 
-START_TEST(a_restart_in_the_middle_of_an_order_is_said_and_it_is_not_repeated)
+TEST_EACH(a_restart_in_the_middle_of_an_order_is_said_and_it_is_not_repeated, modelled_ways())
 {
     struct answer cut = {0};
 
@@ -319,18 +321,16 @@ START_TEST(a_restart_in_the_middle_of_an_order_is_said_and_it_is_not_repeated)
     WINDOWS_EXPECT(w.a, WORLD_OK, "");
     ck_assert_str_eq(windows_lua(&w, SCRIPTS), "3");
 }
-END_TEST
 
-START_TEST(a_cancelled_order_is_ended_there)
+TEST_EACH(a_cancelled_order_is_ended_there, modelled_ways())
 {
     windows_up(&w, _i, false);
     world_cancel(w.f.world, begin_to_hang(&w.a, true));
     windows_until(&w, COUNTS, "0 shells, 0 commands");
     ck_assert_int_eq(w.a.count, 0);
 }
-END_TEST
 
-START_TEST(what_an_order_that_failed_has_left_open_is_closed)
+TEST_EACH(what_an_order_that_failed_has_left_open_is_closed, modelled_ways())
 {
     struct world_request order = windows_request(
         WINDOWS_SCRIPT("$f = [IO.File]::Open('C:\\x', 'Create', 'Write', 'None'); throw 'no'"),
@@ -342,9 +342,8 @@ START_TEST(what_an_order_that_failed_has_left_open_is_closed)
     WINDOWS_EXPECT(w.a, WORLD_FAIL, "no");
     windows_until(&w, "return lab.is_held(lab.server01, [[C:\\x]])", "false");
 }
-END_TEST
 
-START_TEST(a_reload_ends_the_process)
+TEST_EACH(a_reload_ends_the_process, modelled_ways())
 {
     windows_up(&w, _i, false);
     windows_ask(&w, "exit 0");
@@ -353,9 +352,8 @@ START_TEST(a_reload_ends_the_process)
     windows_ask(&w, "exit 0");
     WINDOWS_EXPECT(w.a, WORLD_OK, "");
 }
-END_TEST
 
-START_TEST(a_powershell_that_may_not_run_is_said)
+TEST_EACH(a_powershell_that_may_not_run_is_said, modelled_ways())
 {
     windows_up(&w, _i, false);
     windows_lua(&w, "lab.server01.faults = { defender = true }");
@@ -366,7 +364,6 @@ START_TEST(a_powershell_that_may_not_run_is_said)
     windows_ask(&w, "exit 0");
     WINDOWS_EXPECT(w.a, WORLD_UNKNOWN, "on server01 is in constrained language mode");
 }
-END_TEST
 
 /* ---- The share is a second hop --------------------------------------------------------------- */
 
@@ -380,7 +377,7 @@ static void write_to_share(void)
     fixture_ask(&w.f, &request, &w.a);
 }
 
-START_TEST(the_share_needs_a_login_of_its_own)
+TEST_EACH(the_share_needs_a_login_of_its_own, modelled_ways())
 {
     windows_up(&w, _i, false);
     write_to_share();
@@ -398,9 +395,8 @@ START_TEST(the_share_needs_a_login_of_its_own)
     ck_assert_str_eq(
         windows_lua(&w, "return lab.server01.last_script:find('are $', 1, true)"), "nil");
 }
-END_TEST
 
-START_TEST(a_wrong_password_of_the_share_is_tried_once)
+TEST_EACH(a_wrong_password_of_the_share_is_tried_once, modelled_ways())
 {
     windows_up(&w, _i, false);
     w.group.share_user = (char *)"NAS01\\mail";
@@ -414,48 +410,4 @@ START_TEST(a_wrong_password_of_the_share_is_tried_once)
     fixture_file(&w.f, "share", 0600, "sh'are $ü\n");
     write_to_share();
     WINDOWS_EXPECT(w.a, WORLD_OK, "");
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("powershell");
-    TCase *tcase = tcase_create("powershell");
-    int all = windows_ways(WINDOWS_PWSH), modelled = all < WINDOWS_PWSH ? all : WINDOWS_PWSH;
-    SRunner *runner;
-    int failed;
-
-    tcase_add_checked_fixture(tcase, NULL, down);
-    tcase_set_timeout(tcase, 300);
-    tcase_add_loop_test(tcase, output_errors_and_exit_code_come_back, 0, all);
-    tcase_add_loop_test(
-        tcase, one_process_answers_all_and_each_script_has_its_own_variables, 0, all);
-    tcase_add_loop_test(tcase, standard_input_is_the_script_s_own, 0, all);
-    tcase_add_loop_test(tcase, ten_megabytes_are_cut_and_the_next_answer_is_whole, 0, all);
-    tcase_add_loop_test(tcase, output_is_heard_as_it_comes, 0, all);
-    tcase_add_loop_test(tcase, a_process_that_is_late_is_replaced, 0, all);
-    tcase_add_loop_test(tcase, a_script_ends_its_own_process_when_its_time_is_over, 0, all);
-    tcase_add_loop_test(tcase, an_order_is_checked_and_runs, 0, all);
-    tcase_add_loop_test(tcase, words_arrive_as_they_are, 0, modelled);
-    tcase_add_loop_test(tcase, a_program_gets_any_bytes, 0, modelled);
-    tcase_add_loop_test(tcase, errors_that_come_as_clixml_are_shown_as_text, 0, modelled);
-    tcase_add_loop_test(tcase, questions_at_once_share_one_process, 0, modelled);
-    tcase_add_loop_test(tcase, an_order_does_not_wait_behind_questions, 0, modelled);
-    tcase_add_loop_test(tcase, a_question_does_not_time_out_behind_one_that_hangs, 0, modelled);
-    tcase_add_loop_test(tcase, a_slow_start_outlives_the_question_that_caused_it, 0, modelled);
-    tcase_add_loop_test(tcase, a_process_that_died_while_idle_costs_no_order, 0, modelled);
-    tcase_add_loop_test(
-        tcase, a_restart_in_the_middle_of_an_order_is_said_and_it_is_not_repeated, 0, modelled);
-    tcase_add_loop_test(tcase, a_cancelled_order_is_ended_there, 0, modelled);
-    tcase_add_loop_test(tcase, what_an_order_that_failed_has_left_open_is_closed, 0, modelled);
-    tcase_add_loop_test(tcase, a_reload_ends_the_process, 0, modelled);
-    tcase_add_loop_test(tcase, a_powershell_that_may_not_run_is_said, 0, modelled);
-    tcase_add_loop_test(tcase, the_share_needs_a_login_of_its_own, 0, modelled);
-    tcase_add_loop_test(tcase, a_wrong_password_of_the_share_is_tried_once, 0, modelled);
-    suite_add_tcase(suite, tcase);
-    runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -2,8 +2,8 @@
  * tests/unit/preflight.lua. */
 #include "cli_fixture.h"
 #include "journal/journal.h"
+#include "unit.h"
 
-#include <check.h>
 #include <event2/event.h>
 #include <jansson.h>
 #include <signal.h>
@@ -109,7 +109,9 @@ static void make_facts(void)
 
 /* ---- Text -------------------------------------------------------------------------------- */
 
-START_TEST(all_is_so)
+FIXTURE(.set_up = up, .tear_down = cli_down)
+
+TEST(all_is_so)
 {
     make_facts();
     cli_run(cli_here("preflight mail"));
@@ -132,9 +134,8 @@ START_TEST(all_is_so)
     cli_says_not("do this");
     cli_says_not("\033");
 }
-END_TEST
 
-START_TEST(what_is_not_so_has_its_advice)
+TEST(what_is_not_so_has_its_advice)
 {
     make_facts();
     cli_put("share/no-own-server02", "");
@@ -149,9 +150,8 @@ START_TEST(what_is_not_so_has_its_advice)
              "                           nobody can see it\n"
              "                           do this: open your eyes\n");
 }
-END_TEST
 
-START_TEST(advice_for_two_is_given_once)
+TEST(advice_for_two_is_given_once)
 {
     cli_put("share/no-own-server01", "");
     cli_put("share/no-own-server02", "");
@@ -162,9 +162,8 @@ START_TEST(advice_for_two_is_given_once)
              "                           server02: it says \"no\" & <no>\n"
              " ok                        all is well");
 }
-END_TEST
 
-START_TEST(a_terminal_gets_signs_and_progress)
+TEST(a_terminal_gets_signs_and_progress)
 {
     cli_put("share/no-whole", "");
     cli_run_on(120, cli_here("preflight mail"));
@@ -174,10 +173,9 @@ START_TEST(a_terminal_gets_signs_and_progress)
     cli_says("\033[32m ✓ \033[0m");
     cli_says("\033[31m ✗ \033[0m");
 }
-END_TEST
 
 /* What is unknown because the node is not reached needs no words of its own. */
-START_TEST(a_node_that_is_not_reached_says_so_once)
+TEST(a_node_that_is_not_reached_says_so_once)
 {
     cli_put("share/no-reached-server02", "");
     cli_put("share/blind-own-server02", "");
@@ -191,11 +189,10 @@ START_TEST(a_node_that_is_not_reached_says_so_once)
              "         ok        NO      it is reached, by this policy's own word\n"
              "                           server02: it says \"no\" & <no>\n");
 }
-END_TEST
 
 /* ---- Facts ------------------------------------------------------------------------------- */
 
-START_TEST(without_facts_it_is_unknown)
+TEST(without_facts_it_is_unknown)
 {
     cli_run(cli_here("preflight mail"));
     cli_ends(1);
@@ -206,9 +203,8 @@ START_TEST(without_facts_it_is_unknown)
              "                           no planned move is in the journal\n"
              "                           do this: at a quiet hour: baton drill mail --wait\n");
 }
-END_TEST
 
-START_TEST(another_group_than_was_explored)
+TEST(another_group_than_was_explored)
 {
     make_facts();
     configure("<set name=\"other\" value=\"1\"/>");
@@ -218,9 +214,8 @@ START_TEST(another_group_than_was_explored)
         " NO                        the policy was explored as it is now\n"
         "                           policy or group have changed since they were explored on ");
 }
-END_TEST
 
-START_TEST(what_was_explored_and_failed)
+TEST(what_was_explored_and_failed)
 {
     ck_assert_int_eq(mkdir(cli_path("state"), 0700), 0);
     explore(false);
@@ -230,9 +225,8 @@ START_TEST(what_was_explored_and_failed)
              "                           explored on 20");
     cli_says(", and it failed: not-served: nobody serves for ");
 }
-END_TEST
 
-START_TEST(a_fence_without_a_program)
+TEST(a_fence_without_a_program)
 {
     configure("<set name=\"unconfirmed\" value=\"fence\"/>");
     cli_run(cli_here("preflight mail"));
@@ -252,9 +246,8 @@ START_TEST(a_fence_without_a_program)
         " ok                        it is decided what happens to a server that is out of reach: "
         "fence, then the service moves: hook fence\n");
 }
-END_TEST
 
-START_TEST(a_drill_of_long_ago)
+TEST(a_drill_of_long_ago)
 {
     ck_assert_int_eq(mkdir(cli_path("state"), 0700), 0);
     drill(91 * (int64_t)86400000);
@@ -262,11 +255,10 @@ START_TEST(a_drill_of_long_ago)
     cli_says(" NO                        a planned move was tried not long ago\n"
              "                           91 days ago\n");
 }
-END_TEST
 
 /* ---- Trouble ----------------------------------------------------------------------------- */
 
-START_TEST(a_check_that_is_wrong_is_unknown)
+TEST(a_check_that_is_wrong_is_unknown)
 {
     configure("<set name=\"broken\" value=\"true\"/>");
     cli_run(cli_here("preflight mail"));
@@ -275,9 +267,8 @@ START_TEST(a_check_that_is_wrong_is_unknown)
     cli_says("preflight.lua:");
     cli_says("do this: correct the check: this is a mistake in its script\n");
 }
-END_TEST
 
-START_TEST(what_can_not_be_used_is_2)
+TEST(what_can_not_be_used_is_2)
 {
     cli_run(cli_here("preflight other"));
     cli_ends(2);
@@ -288,9 +279,8 @@ START_TEST(what_can_not_be_used_is_2)
     cli_run(cli_here("preflight a b"));
     cli_ends(2);
 }
-END_TEST
 
-START_TEST(an_interrupt_ends_it)
+TEST(an_interrupt_ends_it)
 {
     struct cli cli;
 
@@ -302,10 +292,9 @@ START_TEST(an_interrupt_ends_it)
     cli_ends(1);
     cli_says("stopped after ");
 }
-END_TEST
 
 /* A Baton on every node: each looks at its own. */
-START_TEST(among_peers_only_this_node)
+TEST(among_peers_only_this_node)
 {
     char text[2048];
 
@@ -334,11 +323,10 @@ START_TEST(among_peers_only_this_node)
     cli_says("server01  127.0.0.1  1         primary  only its own Baton knows");
     cli_says("server02  127.0.0.2  2         standby  server02 has one");
 }
-END_TEST
 
 /* ---- For machines ------------------------------------------------------------------------ */
 
-START_TEST(json_is_the_contract)
+TEST(json_is_the_contract)
 {
     json_t *result, *checks, *check;
 
@@ -366,11 +354,10 @@ START_TEST(json_is_the_contract)
     ck_assert(json_is_null(json_object_get(check, "advice")));
     json_decref(result);
 }
-END_TEST
 
 /* ---- baton cluster ----------------------------------------------------------------------- */
 
-START_TEST(the_servers)
+TEST(the_servers)
 {
     cli_run(cli_here("cluster mail"));
     cli_ends(0);
@@ -380,9 +367,8 @@ START_TEST(the_servers)
         "server01  127.0.0.1  1         primary  server01 has one  none\n"
         "server02  127.0.0.2  2         standby  server02 has one  can't say\n");
 }
-END_TEST
 
-START_TEST(the_servers_as_json)
+TEST(the_servers_as_json)
 {
     json_t *result, *servers, *column;
 
@@ -400,44 +386,4 @@ START_TEST(the_servers_as_json)
     json_decref(result);
     cli_run(cli_here("cluster other"));
     cli_ends(2);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("baton preflight");
-    TCase *text = tcase_create("text"), *facts = tcase_create("facts"),
-          *trouble = tcase_create("trouble"), *machines = tcase_create("machines");
-    TCase *cases[] = {text, facts, trouble, machines};
-    SRunner *runner;
-    size_t i;
-    int failed;
-
-    for (i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        tcase_add_checked_fixture(cases[i], up, cli_down);
-        tcase_set_timeout(cases[i], 120);
-        suite_add_tcase(suite, cases[i]);
-    }
-    tcase_add_test(text, all_is_so);
-    tcase_add_test(text, what_is_not_so_has_its_advice);
-    tcase_add_test(text, advice_for_two_is_given_once);
-    tcase_add_test(text, a_terminal_gets_signs_and_progress);
-    tcase_add_test(text, a_node_that_is_not_reached_says_so_once);
-    tcase_add_test(facts, without_facts_it_is_unknown);
-    tcase_add_test(facts, another_group_than_was_explored);
-    tcase_add_test(facts, what_was_explored_and_failed);
-    tcase_add_test(facts, a_fence_without_a_program);
-    tcase_add_test(facts, a_drill_of_long_ago);
-    tcase_add_test(trouble, a_check_that_is_wrong_is_unknown);
-    tcase_add_test(trouble, what_can_not_be_used_is_2);
-    tcase_add_test(trouble, an_interrupt_ends_it);
-    tcase_add_test(trouble, among_peers_only_this_node);
-    tcase_add_test(machines, the_servers);
-    tcase_add_test(machines, the_servers_as_json);
-    tcase_add_test(machines, json_is_the_contract);
-    runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,6 +1,6 @@
 #include "progress.h"
+#include "unit.h"
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -18,7 +18,7 @@ static const char *words(int64_t now_ms)
     return text;
 }
 
-START_TEST(rsync_says_bytes_percent_and_files)
+TEST(rsync_says_bytes_percent_and_files)
 {
     progress_init(&p, "rsync", 0);
     ck_assert_str_eq(words(0), "0 B");
@@ -33,9 +33,8 @@ START_TEST(rsync_says_bytes_percent_and_files)
     progress_sum(&p, 40000, text, sizeof text);
     ck_assert_str_eq(text, "12 GB in 5,000 files, 300 MB/s");
 }
-END_TEST
 
-START_TEST(copies_one_after_the_other_add_up)
+TEST(copies_one_after_the_other_add_up)
 {
     progress_init(&p, "rsync", 0);
     feed("3000000 100% (xfr#1234\n", 1000);
@@ -44,19 +43,17 @@ START_TEST(copies_one_after_the_other_add_up)
     ck_assert_int_eq(p.bytes, 3065536);
     ck_assert_int_eq(p.files, 1236);
 }
-END_TEST
 
-START_TEST(rsync_with_signs_between_the_thousands)
+TEST(rsync_with_signs_between_the_thousands)
 {
     progress_init(&p, "rsync", 0);
     feed("\r      1,234,567  45%   12.34MB/s    0:01:23 (xfr#12, ir-chk=1000/2000)\r", 1000);
     ck_assert_int_eq(p.bytes, 1234567);
     ck_assert_int_eq(p.percent, 45);
 }
-END_TEST
 
 /* Whatever is cut where, byte by byte gives the same. */
-START_TEST(pieces_of_any_size)
+TEST(pieces_of_any_size)
 {
     static const char said[] =
         "\r  32768   0%    0.00kB/s    0:00:00  \r  3000000  33%    1.38GB/s  "
@@ -71,9 +68,8 @@ START_TEST(pieces_of_any_size)
     ck_assert_int_eq(p.percent, 33);
     ck_assert_int_eq(p.files, 1);
 }
-END_TEST
 
-START_TEST(what_is_no_progress_changes_nothing)
+TEST(what_is_no_progress_changes_nothing)
 {
     static const char *const lines[] = {
         "sending incremental file list\n",
@@ -93,9 +89,8 @@ START_TEST(what_is_no_progress_changes_nothing)
         ck_assert_msg(p.bytes == 0 && p.percent == -1 && p.files == 0, "%s", lines[i]);
     }
 }
-END_TEST
 
-START_TEST(a_line_without_end_keeps_no_memory)
+TEST(a_line_without_end_keeps_no_memory)
 {
     char many[10000];
     int i;
@@ -109,9 +104,8 @@ START_TEST(a_line_without_end_keeps_no_memory)
     feed("\n", 100);
     ck_assert_int_eq(p.bytes, 0);
 }
-END_TEST
 
-START_TEST(robocopy_says_files_and_the_part_of_one)
+TEST(robocopy_says_files_and_the_part_of_one)
 {
     progress_init(&p, "robocopy", 0);
     feed("total 4 4000\r\n", 0);
@@ -128,9 +122,8 @@ START_TEST(robocopy_says_files_and_the_part_of_one)
     progress_sum(&p, 2000, text, sizeof text);
     ck_assert_str_eq(text, "4.0 kB in 3 files, 2.0 kB/s");
 }
-END_TEST
 
-START_TEST(robocopy_with_threads_names_a_file_behind_its_end)
+TEST(robocopy_with_threads_names_a_file_behind_its_end)
 {
     progress_init(&p, "robocopy", 0);
     feed("total 2 4000\r\n100%  \t\t     1000\tC:\\SmarterMail\\5 a.eml\r\n", 500);
@@ -140,9 +133,8 @@ START_TEST(robocopy_with_threads_names_a_file_behind_its_end)
     progress_sum(&p, 1000, text, sizeof text);
     ck_assert_str_eq(text, "4.0 kB in 2 files, 4.0 kB/s");
 }
-END_TEST
 
-START_TEST(robocopy_that_did_not_count_has_no_percent)
+TEST(robocopy_that_did_not_count_has_no_percent)
 {
     progress_init(&p, "robocopy", 0);
     feed("\t     2000\tC:\\b\r\n  30%\r\n", 1000);
@@ -152,18 +144,16 @@ START_TEST(robocopy_that_did_not_count_has_no_percent)
     progress_sum(&p, 10, text, sizeof text);
     ck_assert_str_eq(text, "");
 }
-END_TEST
 
-START_TEST(a_copy_that_stands_still_says_so)
+TEST(a_copy_that_stands_still_says_so)
 {
     progress_init(&p, "rsync", 0);
     feed("\r  1000000  10%  1.00MB/s 0:00:00 (xfr#1, to-chk=2/4)\r", 1000);
     ck_assert_str_eq(words(1500), "10 %, 1.0 MB, 1 file, 1.0 MB/s, 9 s left");
     ck_assert_str_eq(words(13000), "10 %, 1.0 MB, 1 file, nothing for 12 s");
 }
-END_TEST
 
-START_TEST(the_bar_keeps_to_its_columns)
+TEST(the_bar_keeps_to_its_columns)
 {
     static const int columns[] = {200, 80, 60, 40, 10, 1, 0, -5};
     size_t i, wide;
@@ -180,31 +170,4 @@ START_TEST(the_bar_keeps_to_its_columns)
     }
     progress_bar(&p, 1000, 200, text, sizeof text);
     ck_assert_msg(strncmp(text, "███████████████░░░░░░░░░░░░░░░ 50 %", 35) == 0, "%s", text);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("progress");
-    TCase *t = tcase_create("progress");
-    SRunner *runner;
-    int failed;
-
-    tcase_add_test(t, rsync_says_bytes_percent_and_files);
-    tcase_add_test(t, copies_one_after_the_other_add_up);
-    tcase_add_test(t, rsync_with_signs_between_the_thousands);
-    tcase_add_test(t, pieces_of_any_size);
-    tcase_add_test(t, what_is_no_progress_changes_nothing);
-    tcase_add_test(t, a_line_without_end_keeps_no_memory);
-    tcase_add_test(t, robocopy_says_files_and_the_part_of_one);
-    tcase_add_test(t, robocopy_with_threads_names_a_file_behind_its_end);
-    tcase_add_test(t, robocopy_that_did_not_count_has_no_percent);
-    tcase_add_test(t, a_copy_that_stands_still_says_so);
-    tcase_add_test(t, the_bar_keeps_to_its_columns);
-    suite_add_tcase(suite, t);
-    runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,8 +1,8 @@
 /* Checks over nodes: what is asked, when, and what they said. */
 #include "controller/readiness.h"
 #include "policy_fake.h"
+#include "unit.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -76,7 +76,9 @@ static const struct readiness_item *find(const char *name, int node)
     "  check { name = 'b', on = 'group', run = function() sleep(1) return nil, 'dark\\n\tnight' "  \
     "end } }"
 
-START_TEST(each_node_and_the_group_are_asked)
+FIXTURE(.set_up = fake_start, .tear_down = stop)
+
+TEST(each_node_and_the_group_are_asked)
 {
     struct readiness_sum sum;
     const struct readiness_item *item;
@@ -98,9 +100,8 @@ START_TEST(each_node_and_the_group_are_asked)
     ck_assert(sum.asked == 3 && sum.ok == 1 && sum.fail == 1 && sum.unknown == 1);
     ck_assert_int_eq(sum.first, 1);
 }
-END_TEST
 
-START_TEST(no_more_than_so_many_at_once)
+TEST(no_more_than_so_many_at_once)
 {
     make(
         "checks = { check { name = 'a', run = function() sleep(1) return true end },\n"
@@ -113,9 +114,8 @@ START_TEST(no_more_than_so_many_at_once)
     fake_idle();
     ck_assert_str_eq(story, "a@1 ok, a@2 ok, b@1 ok, b@2 ok, c@1 ok, c@2 ok");
 }
-END_TEST
 
-START_TEST(since_is_when_it_became_so)
+TEST(since_is_when_it_became_so)
 {
     int64_t first_ms;
 
@@ -132,9 +132,8 @@ START_TEST(since_is_when_it_became_so)
     ck_assert_int_gt(find("a", GROUP_NOBODY)->at_ms, first_ms);
     ck_assert_str_eq(story, "a@0 ok, a@0 ok");
 }
-END_TEST
 
-START_TEST(among_peers_only_itself)
+TEST(among_peers_only_itself)
 {
     make(CHECKS, 1, false);
     ck_assert_int_eq(readiness_count(readiness), 2);
@@ -142,9 +141,8 @@ START_TEST(among_peers_only_itself)
     fake_idle();
     ck_assert_str_eq(story, "a@2 fail, b@0 unknown");
 }
-END_TEST
 
-START_TEST(facts_are_asked_of_the_owner)
+TEST(facts_are_asked_of_the_owner)
 {
     make("checks = {}", GROUP_NOBODY, true);
     fact_outcome = GROUP_FAIL;
@@ -157,9 +155,8 @@ START_TEST(facts_are_asked_of_the_owner)
     fake_idle();
     ck_assert_str_eq(find("drill", GROUP_NOBODY)->advice, "");
 }
-END_TEST
 
-START_TEST(one_that_does_not_end_is_unknown)
+TEST(one_that_does_not_end_is_unknown)
 {
     make(
         "checks = { check { name = 'a', on = 'group', timeout = 3, run = function()\n"
@@ -173,9 +170,8 @@ START_TEST(one_that_does_not_end_is_unknown)
     ck_assert_str_eq(story, "a@0 unknown");
     ck_assert_str_eq(find("a", GROUP_NOBODY)->detail, "timed out after 3 s");
 }
-END_TEST
 
-START_TEST(one_that_breaks_a_rule_is_unknown)
+TEST(one_that_breaks_a_rule_is_unknown)
 {
     make(
         "checks = { check { name = 'a', on = 'group', run = function() return 5 end } }",
@@ -186,9 +182,8 @@ START_TEST(one_that_breaks_a_rule_is_unknown)
     ck_assert_str_eq(
         find("a", GROUP_NOBODY)->advice, "correct the check: this is a mistake in its script");
 }
-END_TEST
 
-START_TEST(ends_while_it_is_asked)
+TEST(ends_while_it_is_asked)
 {
     make(CHECKS, GROUP_NOBODY, true);
     readiness_ask_all(readiness, 4);
@@ -197,9 +192,8 @@ START_TEST(ends_while_it_is_asked)
     fake_idle();
     ck_assert_str_eq(story, "");
 }
-END_TEST
 
-START_TEST(a_drill_grows_old)
+TEST(a_drill_grows_old)
 {
     const int64_t now_ms = INT64_C(1800000000000), day_ms = 86400000;
     struct readiness_word word = {0};
@@ -220,11 +214,10 @@ START_TEST(a_drill_grows_old)
         word.advice,
         "at a quiet hour: baton failover mail --wait, then baton failback mail --wait");
 }
-END_TEST
 
 /* ---- Those of every policy ---------------------------------------------------------------- */
 
-START_TEST(every_policy_has_them)
+TEST(every_policy_has_them)
 {
     fake_checks = true;
     make(
@@ -240,9 +233,8 @@ START_TEST(every_policy_has_them)
     find("share-same", GROUP_NOBODY);
     find("addresses", GROUP_NOBODY);
 }
-END_TEST
 
-START_TEST(they_do_not_count_for_the_digest)
+TEST(they_do_not_count_for_the_digest)
 {
     uint64_t digest;
 
@@ -254,9 +246,8 @@ START_TEST(they_do_not_count_for_the_digest)
     make("settle = 1", GROUP_NOBODY, false);
     ck_assert(policy_digest(fake_policy) == digest);
 }
-END_TEST
 
-START_TEST(they_answer)
+TEST(they_answer)
 {
     fake_checks = true;
     make("settle = 1", GROUP_NOBODY, false);
@@ -266,35 +257,4 @@ START_TEST(they_answer)
     ck_assert_str_eq(find("addresses", GROUP_NOBODY)->detail, "10.9.0.100, and 2 server addresses");
     ck_assert_int_eq(find("reached", 1)->outcome, GROUP_OK);
     ck_assert_int_eq(find("share-same", GROUP_NOBODY)->outcome, GROUP_OK);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("readiness");
-    TCase *asks = tcase_create("asks"), *generic = tcase_create("every policy's");
-    SRunner *runner;
-    int failed;
-
-    tcase_add_checked_fixture(asks, fake_start, stop);
-    tcase_add_checked_fixture(generic, fake_start, stop);
-    tcase_add_test(asks, each_node_and_the_group_are_asked);
-    tcase_add_test(asks, no_more_than_so_many_at_once);
-    tcase_add_test(asks, since_is_when_it_became_so);
-    tcase_add_test(asks, among_peers_only_itself);
-    tcase_add_test(asks, facts_are_asked_of_the_owner);
-    tcase_add_test(asks, one_that_does_not_end_is_unknown);
-    tcase_add_test(asks, one_that_breaks_a_rule_is_unknown);
-    tcase_add_test(asks, ends_while_it_is_asked);
-    tcase_add_test(asks, a_drill_grows_old);
-    tcase_add_test(generic, every_policy_has_them);
-    tcase_add_test(generic, they_do_not_count_for_the_digest);
-    tcase_add_test(generic, they_answer);
-    suite_add_tcase(suite, asks);
-    suite_add_tcase(suite, generic);
-    runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,8 +1,8 @@
 /* Readiness all the time: when checks are made, what is believed, and what is told of it. */
 #include "controller/controller.h"
+#include "unit.h"
 #include "world/sim/sim.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -152,16 +152,17 @@ static struct readiness_sum sum(void)
 
 /* ------------------------------------------------------------------------------------------- */
 
-START_TEST(none_where_none_is_wanted)
+FIXTURE(.set_up = set_up, .tear_down = tear_down)
+
+TEST(none_where_none_is_wanted)
 {
     start(0);
     pass(120000);
     ck_assert_ptr_null(controller_readiness(controller));
     ck_assert_int_eq(facts, 0);
 }
-END_TEST
 
-START_TEST(each_is_made_soon_after_the_start)
+TEST(each_is_made_soon_after_the_start)
 {
     start(EVERY_MS);
     pass(4900);
@@ -171,9 +172,8 @@ START_TEST(each_is_made_soon_after_the_start)
     ck_assert_int_eq(sum().ok, 7);
     tells(""); /* that all is well at the start is no news */
 }
-END_TEST
 
-START_TEST(and_then_within_the_time_that_is_set)
+TEST(and_then_within_the_time_that_is_set)
 {
     int64_t first_ms;
 
@@ -185,9 +185,8 @@ START_TEST(and_then_within_the_time_that_is_set)
     ck_assert_int_gt(readiness_item(controller_readiness(controller), 3)->at_ms, first_ms);
     ck_assert_int_eq(facts, 2); /* once each; the drill is the controller's own */
 }
-END_TEST
 
-START_TEST(what_is_not_so_at_the_start_is_told_once)
+TEST(what_is_not_so_at_the_start_is_told_once)
 {
     thing(1, "disk")->up = false;
     thing(1, "fan")->up = false;
@@ -197,9 +196,8 @@ START_TEST(what_is_not_so_at_the_start_is_told_once)
     pass(EVERY_MS * 3);
     tells("");
 }
-END_TEST
 
-START_TEST(what_changes_is_told_when_it_was_seen_twice)
+TEST(what_changes_is_told_when_it_was_seen_twice)
 {
     start(EVERY_MS);
     pass(15000);
@@ -216,7 +214,6 @@ START_TEST(what_changes_is_told_when_it_was_seen_twice)
     pass(EVERY_MS + 20000);
     tells("[ready] server01: ready: all 7 checks passed\n");
 }
-END_TEST
 
 static void strike(enum sim_fault_kind kind)
 {
@@ -226,7 +223,7 @@ static void strike(enum sim_fault_kind kind)
     ck_assert_msg(sim_inject(sim, &fault, &error) == BATON_OK, "%s", error.text);
 }
 
-START_TEST(what_failed_while_a_server_was_away_is_checked_when_it_is_back)
+TEST(what_failed_while_a_server_was_away_is_checked_when_it_is_back)
 {
     start(EVERY_MS * 10);
     pass(15000);
@@ -240,9 +237,8 @@ START_TEST(what_failed_while_a_server_was_away_is_checked_when_it_is_back)
     pass(40000);
     ck_assert_int_eq(sum().ok, 7);
 }
-END_TEST
 
-START_TEST(a_blink_is_not_believed)
+TEST(a_blink_is_not_believed)
 {
     int i;
 
@@ -258,9 +254,8 @@ START_TEST(a_blink_is_not_believed)
     ck_assert_int_eq(sum().fail, 0);
     tells("");
 }
-END_TEST
 
-START_TEST(what_is_explored_now_is_seen_long_before_its_turn)
+TEST(what_is_explored_now_is_seen_long_before_its_turn)
 {
     unexplored = true;
     start(EVERY_MS * 10);
@@ -271,9 +266,8 @@ START_TEST(what_is_explored_now_is_seen_long_before_its_turn)
     pass(16000);
     tells("[ready] -: ready: all 7 checks passed\n");
 }
-END_TEST
 
-START_TEST(a_move_has_the_nodes_for_itself_and_is_a_drill)
+TEST(a_move_has_the_nodes_for_itself_and_is_a_drill)
 {
     struct baton_error error;
     int64_t at_ms;
@@ -297,9 +291,8 @@ START_TEST(a_move_has_the_nodes_for_itself_and_is_a_drill)
     ck_assert_str_eq(readiness_item(controller_readiness(controller), 6)->name, "drill");
     ck_assert_str_eq(readiness_item(controller_readiness(controller), 6)->detail, "0 h ago");
 }
-END_TEST
 
-START_TEST(a_reload_begins_anew)
+TEST(a_reload_begins_anew)
 {
     struct baton_error error = {0};
 
@@ -315,40 +308,11 @@ START_TEST(a_reload_begins_anew)
     pass(15000);
     ck_assert_int_eq(sum().ok, 7);
 }
-END_TEST
 
-START_TEST(ends_in_the_middle)
+TEST(ends_in_the_middle)
 {
     start(EVERY_MS);
     pass(6100);
     ck_assert_int_gt(sum().asked, 0);
     ck_assert_int_lt(sum().asked, 7);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("ready");
-    TCase *tcase = tcase_create("ready");
-    SRunner *runner;
-    int failed;
-
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, none_where_none_is_wanted);
-    tcase_add_test(tcase, each_is_made_soon_after_the_start);
-    tcase_add_test(tcase, and_then_within_the_time_that_is_set);
-    tcase_add_test(tcase, what_is_not_so_at_the_start_is_told_once);
-    tcase_add_test(tcase, what_changes_is_told_when_it_was_seen_twice);
-    tcase_add_test(tcase, what_failed_while_a_server_was_away_is_checked_when_it_is_back);
-    tcase_add_test(tcase, a_blink_is_not_believed);
-    tcase_add_test(tcase, what_is_explored_now_is_seen_long_before_its_turn);
-    tcase_add_test(tcase, a_move_has_the_nodes_for_itself_and_is_a_drill);
-    tcase_add_test(tcase, a_reload_begins_anew);
-    tcase_add_test(tcase, ends_in_the_middle);
-    suite_add_tcase(suite, tcase);
-    runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,7 +1,7 @@
 /* What `baton support` makes of names and addresses. */
 #include "redact.h"
+#include "unit.h"
 
-#include <check.h>
 #include <stdlib.h>
 
 static const struct {
@@ -28,7 +28,7 @@ static const struct {
      true},
 };
 
-START_TEST(names_and_addresses_are_replaced)
+TEST_EACH(names_and_addresses_are_replaced, COUNT(texts))
 {
     struct redact *redact = redact_new();
     char *written = NULL;
@@ -42,22 +42,4 @@ START_TEST(names_and_addresses_are_replaced)
     ck_assert_str_eq(written, texts[_i].written);
     free(written);
     redact_free(redact);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("redact");
-    TCase *tcase = tcase_create("redact");
-    SRunner *runner;
-    int failed;
-
-    tcase_add_loop_test(
-        tcase, names_and_addresses_are_replaced, 0, (int)(sizeof texts / sizeof texts[0]));
-    suite_add_tcase(suite, tcase);
-    runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,7 +1,6 @@
 /* The exploration of a policy before it is trusted. */
 #include "daemon/rehearse.h"
-
-#include <check.h>
+#include "unit.h"
 
 static void ignore(void *arg, const char *file, int line, const char *text)
 {
@@ -9,7 +8,7 @@ static void ignore(void *arg, const char *file, int line, const char *text)
 }
 
 /* As the configuration says it on server02: that one is here, and the others have a Baton each. */
-START_TEST(where_every_node_has_a_baton_it_is_explored_so)
+TEST(where_every_node_has_a_baton_it_is_explored_so)
 {
     static const struct world_pair params[] = {{"init", "redis-server"}, {"port", "6379"}};
     const struct config_peers peers = {.times = lease_times_default(), .guardian = true};
@@ -43,21 +42,4 @@ START_TEST(where_every_node_has_a_baton_it_is_explored_so)
     ck_assert(rehearsal.explored);
     ck_assert_msg(rehearsal_verdict(&rehearsal, &error) == BATON_OK, "%s", error.text);
     rehearsal_fini(&rehearsal);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("rehearsal");
-    TCase *tc = tcase_create("rehearsal");
-    SRunner *runner = srunner_create(suite);
-    int failed;
-
-    tcase_set_timeout(tc, 300);
-    tcase_add_test(tc, where_every_node_has_a_baton_it_is_explored_so);
-    suite_add_tcase(suite, tc);
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

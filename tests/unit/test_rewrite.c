@@ -1,6 +1,6 @@
 #include "rewrite_try.h"
+#include "unit.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -136,7 +136,7 @@ static void ck_change(
     }
 }
 
-START_TEST(prefixes_are_rewritten_and_nothing_else)
+TEST_EACH(prefixes_are_rewritten_and_nothing_else, COUNT(changes))
 {
     const struct change *change = &changes[_i];
     const char *out = change->out != NULL ? change->out : change->in;
@@ -146,7 +146,6 @@ START_TEST(prefixes_are_rewritten_and_nothing_else)
     }
     ck_change(change, change->in, strlen(change->in), out, strlen(out));
 }
-END_TEST
 
 /* UTF-8 to UTF-16 with its mark; malloc'd. */
 static char *wide(const char *text, bool big, size_t *len)
@@ -181,7 +180,7 @@ static char *wide(const char *text, bool big, size_t *len)
     return out;
 }
 
-START_TEST(the_same_in_utf_16)
+TEST_EACH(the_same_in_utf_16, COUNT(changes))
 {
     const struct change *change = &changes[_i];
     size_t in_len, out_len;
@@ -196,9 +195,8 @@ START_TEST(the_same_in_utf_16)
         free(out);
     }
 }
-END_TEST
 
-START_TEST(a_mark_line_ends_and_comments_stay)
+TEST(a_mark_line_ends_and_comments_stay)
 {
     static const char in[] = "\xEF\xBB\xBF<?xml version='1.0' encoding='utf-8' ?>\r\n"
                              "<!-- C:\\SmarterMail\\ \t -->\r\n\r\n<d  a = 'C:\\SmarterMail'\t>\r"
@@ -210,11 +208,10 @@ START_TEST(a_mark_line_ends_and_comments_stay)
 
     ck_change(&change, in, sizeof in - 1, out, sizeof out - 1);
 }
-END_TEST
 
 #define DECLARED(name) "<?xml version=\"1.0\" encoding=\"" name "\"?>"
 
-START_TEST(single_byte_encodings_stay)
+TEST(single_byte_encodings_stay)
 {
     static const struct {
         const char *in, *out;
@@ -238,10 +235,9 @@ START_TEST(single_byte_encodings_stay)
         ck_change(&change, rows[i].in, strlen(rows[i].in), rows[i].out, strlen(rows[i].out));
     }
 }
-END_TEST
 
 /* Whatever the size of a piece: a long file, where values and pieces end together. */
-START_TEST(a_long_file)
+TEST(a_long_file)
 {
     size_t n = 20000, in_len = 0, out_len = 0, i;
     char *in = malloc(n * 80), *out = malloc(n * 80);
@@ -268,9 +264,8 @@ START_TEST(a_long_file)
     free(in);
     free(out);
 }
-END_TEST
 
-START_TEST(twice_is_once)
+TEST(twice_is_once)
 {
     size_t i;
 
@@ -286,7 +281,6 @@ START_TEST(twice_is_once)
         free(second.out);
     }
 }
-END_TEST
 
 /* ---- Paths that stay on a drive ---- */
 
@@ -323,7 +317,7 @@ static const struct {
     {"[\"/a\", \"https://y/z\", \"in/out\", \"a /b\", \"/\", \"D:\\\\x\"]", "[/a]", true},
 };
 
-START_TEST(paths_that_stay_on_a_drive_are_told)
+TEST_EACH(paths_that_stay_on_a_drive_are_told, COUNT(drives))
 {
     static const struct rewrite_rule rules[] = {{"C:\\SmarterMail", NAS}, {"K:\\Kept", "K:\\Kept"}};
     const char *in = drives[_i].in;
@@ -346,9 +340,8 @@ START_TEST(paths_that_stay_on_a_drive_are_told)
         rewrite_free(rewrite);
     }
 }
-END_TEST
 
-START_TEST(sums_are_those_of_the_bytes)
+TEST(sums_are_those_of_the_bytes)
 {
     struct tried tried = rewrite_try("[]", 2, none, REWRITE_JSON, 1);
 
@@ -357,9 +350,8 @@ START_TEST(sums_are_those_of_the_bytes)
     ck_assert_str_eq(tried.count.sha256_out, tried.count.sha256_in);
     free(tried.out);
 }
-END_TEST
 
-START_TEST(rules_that_are_none_are_refused)
+TEST(rules_that_are_none_are_refused)
 {
     static const char *const wrong[][3] = {
         {"", NAS, NULL},      {"C:\\x", "", NULL},    {"/", "/srv", NULL},
@@ -375,31 +367,4 @@ START_TEST(rules_that_are_none_are_refused)
         ck_assert_str_ne(tried.error.text, "");
         free(tried.out);
     }
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("rewrite");
-    TCase *t = tcase_create("rewrite");
-    int n = (int)(sizeof changes / sizeof changes[0]), failed;
-    SRunner *runner;
-
-    tcase_set_timeout(t, 300);
-    tcase_add_loop_test(t, prefixes_are_rewritten_and_nothing_else, 0, n);
-    tcase_add_loop_test(t, the_same_in_utf_16, 0, n);
-    tcase_add_test(t, a_mark_line_ends_and_comments_stay);
-    tcase_add_test(t, single_byte_encodings_stay);
-    tcase_add_test(t, a_long_file);
-    tcase_add_test(t, twice_is_once);
-    tcase_add_loop_test(
-        t, paths_that_stay_on_a_drive_are_told, 0, (int)(sizeof drives / sizeof drives[0]));
-    tcase_add_test(t, sums_are_those_of_the_bytes);
-    tcase_add_test(t, rules_that_are_none_are_refused);
-    suite_add_tcase(suite, t);
-    runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,7 +1,7 @@
 /* What can't be rewritten is refused, with its line; and nothing else is: libxml2 is asked, too. */
 #include "rewrite_try.h"
+#include "unit.h"
 
-#include <check.h>
 #include <libxml/parser.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -86,7 +86,7 @@ static const struct bad {
     {"'x'", "''' where a value is expected"},
 };
 
-START_TEST(is_refused_with_its_line)
+TEST_EACH(is_refused_with_its_line, COUNT(bads))
 {
     static const size_t pieces[] = {0, 1, 2, 3, 7};
     size_t i;
@@ -103,9 +103,8 @@ START_TEST(is_refused_with_its_line)
         free(tried.out);
     }
 }
-END_TEST
 
-START_TEST(utf_16_without_a_mark)
+TEST(utf_16_without_a_mark)
 {
     static const char text[] = "<\0d\0/\0>\0";
     struct tried tried = rewrite_try(text, sizeof text - 1, rules, REWRITE_AUTO, 0);
@@ -114,9 +113,8 @@ START_TEST(utf_16_without_a_mark)
     ck_assert_ptr_nonnull(strstr(tried.error.text, "UTF-16 without a byte order mark"));
     free(tried.out);
 }
-END_TEST
 
-START_TEST(half_a_character_of_utf_16)
+TEST(half_a_character_of_utf_16)
 {
     static const char *const texts[] = {"\xFF\xFE<\0d\0>\0\x3D\xD8", "\xFF\xFE<\0d\0/\0>"};
     static const size_t lens[] = {10, 9};
@@ -130,11 +128,10 @@ START_TEST(half_a_character_of_utf_16)
         free(tried.out);
     }
 }
-END_TEST
 
 /* What is to be put in must be there in the file's encoding, and must not end what it is put into.
  * Where it is not needed nothing is said. */
-START_TEST(what_can_not_be_written_is_refused)
+TEST(what_can_not_be_written_is_refused)
 {
     static const struct {
         const char *const *rules;
@@ -160,10 +157,9 @@ START_TEST(what_can_not_be_written_is_refused)
         free(tried.out);
     }
 }
-END_TEST
 
 /* A million levels: it is a bound that ends it, not the memory. */
-START_TEST(depth_is_bounded)
+TEST(depth_is_bounded)
 {
     size_t len = 1000000;
     char *text = malloc(3 * len);
@@ -186,7 +182,6 @@ START_TEST(depth_is_bounded)
     free(tried.out);
     free(text);
 }
-END_TEST
 
 static bool refuse(void *arg, const char *bytes, size_t len)
 {
@@ -196,7 +191,7 @@ static bool refuse(void *arg, const char *bytes, size_t len)
     return false;
 }
 
-START_TEST(a_sink_that_is_full_ends_it)
+TEST(a_sink_that_is_full_ends_it)
 {
     struct rewrite_rule rule = {rules[0], rules[1]};
     struct baton_error error = {0};
@@ -209,7 +204,6 @@ START_TEST(a_sink_that_is_full_ends_it)
     ck_assert_int_eq(rewrite_feed(rewrite, "<d/>", 4, &error), BATON_IO);
     rewrite_free(rewrite);
 }
-END_TEST
 
 /* ---- Against libxml2 ------------------------------------------------------------------------- */
 
@@ -232,7 +226,7 @@ static bool is_well_formed(const char *text, size_t len)
 }
 
 /* One or two changes of a byte, cut, doubled: what one of both refuses the other does. */
-START_TEST(what_libxml2_takes_is_taken_and_nothing_else)
+TEST_EACH(what_libxml2_takes_is_taken_and_nothing_else, 5)
 {
     static const char *const seeds[] = {
         "<?xml version='1.0'?>\n<d a='1' b=\"&lt;x\"><e/>text &amp; C:\\SmarterMail]]<f>x</f>"
@@ -284,29 +278,4 @@ START_TEST(what_libxml2_takes_is_taken_and_nothing_else)
     }
     ck_assert_int_gt(taken, rounds / 20);
     ck_assert_int_lt(taken, rounds * 19 / 20);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("rewrite: bad input");
-    TCase *t = tcase_create("bad");
-    SRunner *runner;
-    int failed;
-
-    tcase_set_timeout(t, 300);
-    tcase_add_loop_test(t, is_refused_with_its_line, 0, (int)(sizeof bads / sizeof bads[0]));
-    tcase_add_test(t, utf_16_without_a_mark);
-    tcase_add_test(t, half_a_character_of_utf_16);
-    tcase_add_test(t, what_can_not_be_written_is_refused);
-    tcase_add_test(t, depth_is_bounded);
-    tcase_add_test(t, a_sink_that_is_full_ends_it);
-    tcase_add_loop_test(t, what_libxml2_takes_is_taken_and_nothing_else, 0, 5);
-    suite_add_tcase(suite, t);
-    runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    xmlCleanupParser();
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

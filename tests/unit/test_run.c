@@ -1,12 +1,12 @@
 /* Whole stories: a scenario, a policy, the daemon in the simulated world, and what the
  * timeline says of it. */
 #include "scenario/run.h"
+#include "unit.h"
 
 #include "base/memory.h"
 #include "mail_policy.h"
 #include "scenario/internal.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -90,7 +90,9 @@ static const char *story(double from, double to)
 
 /* ---- Stories --------------------------------------------------------------------------------- */
 
-START_TEST(the_primary_dies_and_the_standby_takes_over)
+FIXTURE(.set_up = set_up, .tear_down = tear_down)
+
+TEST(the_primary_dies_and_the_standby_takes_over)
 {
     must_hold(
         "set { unconfirmed = 'fence' },\n"
@@ -136,9 +138,8 @@ START_TEST(the_primary_dies_and_the_standby_takes_over)
         "66.005 probe: server02 smtp unknown → ok: answered\n"
         "67.500 probe: server01 ssh unknown → fail: no answer within 500 ms\n");
 }
-END_TEST
 
-START_TEST(a_step_that_is_waited_for_kills_the_daemon_and_it_goes_on_after)
+TEST(a_step_that_is_waited_for_kills_the_daemon_and_it_goes_on_after)
 {
     must_hold("set { unconfirmed = 'fence' },\n"
               "at(60, crash 'server01'),\n"
@@ -150,9 +151,8 @@ START_TEST(a_step_that_is_waited_for_kills_the_daemon_and_it_goes_on_after)
     ck_assert_ptr_nonnull(
         strstr(story(60, 90), " daemon: the daemon is killed, and starts again after 5 s\n"));
 }
-END_TEST
 
-START_TEST(a_step_is_called_by_its_kind_or_its_action_too)
+TEST(a_step_is_called_by_its_kind_or_its_action_too)
 {
     must_hold("at(20, failover { to = 'server02' }),\n"
               "at(step 'start', pause { reason = 'kind' }),\n"
@@ -165,10 +165,9 @@ START_TEST(a_step_is_called_by_its_kind_or_its_action_too)
     ck_assert_ptr_nonnull(strstr(story(20, 40), "start: address on server02: ok: done\n"));
     ck_assert_ptr_nonnull(strstr(story(20, 40), " operator: operator: pause (action)"));
 }
-END_TEST
 
 /* Between the record and its word that it is durable: the grant is in the journal or not. */
-START_TEST(what_the_journal_did_not_get_never_was)
+TEST(what_the_journal_did_not_get_never_was)
 {
     must_hold("set { unconfirmed = 'fence' },\n"
               "at(60, crash 'server01'),\n"
@@ -181,9 +180,8 @@ START_TEST(what_the_journal_did_not_get_never_was)
               "expect.said 'interrupted by a restart after the grant: it goes on',\n"
               "ends(100)");
 }
-END_TEST
 
-START_TEST(the_same_seed_tells_the_same_story)
+TEST(the_same_seed_tells_the_same_story)
 {
     static const char list[] =
         "at(30, lossy('controller', 'server01', 0.4)),\n"
@@ -208,9 +206,8 @@ START_TEST(the_same_seed_tells_the_same_story)
     ck_assert_int_eq(run_points(run), points);
     free(first);
 }
-END_TEST
 
-START_TEST(a_controller_on_a_node_goes_down_with_it)
+TEST(a_controller_on_a_node_goes_down_with_it)
 {
     site.node[1].transport = "local";
     must_hold("at(30, crash 'server02'),\n"
@@ -231,9 +228,8 @@ START_TEST(a_controller_on_a_node_goes_down_with_it)
                            "60.000 daemon: the daemon starts\n");
     ck_assert_str_eq(story(100, 129), "100.000 daemon: the daemon can't start: server02 is off\n");
 }
-END_TEST
 
-START_TEST(commands_stand_in_the_timeline_with_what_became_of_them)
+TEST(commands_stand_in_the_timeline_with_what_became_of_them)
 {
     play("at(30, failback()),\n"
          "at(40, failover { to = 'server02', reason = 'drill' }),\n"
@@ -253,9 +249,8 @@ START_TEST(commands_stand_in_the_timeline_with_what_became_of_them)
                        "50.000 operator: operator: pause (too late): refused: the daemon is down\n"
                        "50.000 daemon: the daemon is down already\n");
 }
-END_TEST
 
-START_TEST(a_command_says_what_it_did_not_do)
+TEST(a_command_says_what_it_did_not_do)
 {
     play("at(30, action_lies 'address.delete', failover()),");
     ck_assert_msg(
@@ -264,7 +259,6 @@ START_TEST(a_command_says_what_it_did_not_do)
                            "done -> address.delete\n") != NULL,
         "%s", story(30, 31));
 }
-END_TEST
 
 static void types(const char *const *argv, const char *effect, const char *expected)
 {
@@ -275,7 +269,7 @@ static void types(const char *const *argv, const char *effect, const char *expec
     ck_assert_str_eq(text, expected);
 }
 
-START_TEST(a_command_stands_as_it_would_be_typed)
+TEST(a_command_stands_as_it_would_be_typed)
 {
     static const char text[] =
         "if a\nthen\n  b 'c' &&\n d\nfi\ncase $1 in\n*) e ;;\nesac\nexit 0\n";
@@ -295,7 +289,6 @@ START_TEST(a_command_stands_as_it_would_be_typed)
     strcat(expected, "…'");
     types(argv, NULL, expected);
 }
-END_TEST
 
 static const struct {
     struct world_request request;
@@ -323,14 +316,13 @@ static const struct {
 };
 #define ADDRESSES (int)(sizeof addresses / sizeof addresses[0])
 
-START_TEST(an_address_is_changed_by_commands_that_there_are)
+TEST_EACH(an_address_is_changed_by_commands_that_there_are, ADDRESSES)
 {
     char text[RUN_STRIP_MAX];
 
     command_print(&addresses[_i].request, text, sizeof text);
     ck_assert_str_eq(text, addresses[_i].expected);
 }
-END_TEST
 
 /* ---- What does not hold ---------------------------------------------------------------------- */
 
@@ -403,14 +395,13 @@ static const struct {
 };
 #define FAILURES (int)(sizeof failures / sizeof failures[0])
 
-START_TEST(what_does_not_hold_is_said_in_words)
+TEST_EACH(what_does_not_hold_is_said_in_words, FAILURES)
 {
     ck_assert_int_eq(play(failures[_i].list), BATON_REFUSED);
     ck_assert_str_eq(error.text, failures[_i].message);
 }
-END_TEST
 
-START_TEST(two_that_serve_fail_every_run_unless_a_hand_did_it)
+TEST(two_that_serve_fail_every_run_unless_a_hand_did_it)
 {
     must_hold("at(20, bring_up('server02', 'address'), bring_up('server02', 'service:postfix')),");
     ck_assert_int_gt(run_figures(run).two_ms, 0);
@@ -425,9 +416,8 @@ START_TEST(two_that_serve_fail_every_run_unless_a_hand_did_it)
             strlen("a.lua:1: expected two nodes never to serve at once: they did for ")) == 0,
         "%s", error.text);
 }
-END_TEST
 
-START_TEST(a_policy_that_breaks_a_rule_fails_every_run)
+TEST(a_policy_that_breaks_a_rule_fails_every_run)
 {
     ck_assert_int_eq(play("set { breaks = true },\nat(20, crash 'server01'),"), BATON_REFUSED);
     ck_assert_msg(
@@ -437,10 +427,9 @@ START_TEST(a_policy_that_breaks_a_rule_fails_every_run)
             0,
         "%s", error.text);
 }
-END_TEST
 
 /* No policy that is known gets that far: the shortest sleep is a millisecond. */
-START_TEST(a_policy_that_never_comes_to_rest_fails_every_run)
+TEST(a_policy_that_never_comes_to_rest_fails_every_run)
 {
     const char rest[] = "a.lua:1: expected the policy to settle: at ";
 
@@ -450,9 +439,8 @@ START_TEST(a_policy_that_never_comes_to_rest_fails_every_run)
     ck_assert_ptr_nonnull(strstr(error.text, "pray on server0"));
     ck_assert_ptr_nonnull(strstr(error.text, "it can not hurt"));
 }
-END_TEST
 
-START_TEST(a_scenario_may_keep_a_policy_busy)
+TEST(a_scenario_may_keep_a_policy_busy)
 {
     char list[4000] = "";
     size_t used = 0;
@@ -466,11 +454,10 @@ START_TEST(a_scenario_may_keep_a_policy_busy)
     snprintf(list + used, sizeof list - used, "expect.moves { exactly = 30 }");
     must_hold(list);
 }
-END_TEST
 
 /* ---- Outages that nobody ends ---------------------------------------------------------------- */
 
-START_TEST(why_nothing_moves_is_told_once)
+TEST(why_nothing_moves_is_told_once)
 {
     must_hold("at(60, cut('controller', 'server02')), at(70, crash 'server01'), ends(300)");
     ck_assert_str_eq(
@@ -479,9 +466,8 @@ START_TEST(why_nothing_moves_is_told_once)
         "3/3: no answer within 500 ms; not allowed now: server02 is not fit: ssh failed 3/3: no "
         "answer within 500 ms\n");
 }
-END_TEST
 
-START_TEST(a_policy_that_diverges_is_named)
+TEST(a_policy_that_diverges_is_named)
 {
     enum baton_err err = BATON_OK;
     bool more = true;
@@ -499,9 +485,8 @@ START_TEST(a_policy_that_diverges_is_named)
                             "doesn't go on; the last that changed anything: nothing yet") != NULL,
         "%s", error.text);
 }
-END_TEST
 
-START_TEST(a_value_that_the_policy_refuses_is_told_with_the_scenarios_line)
+TEST(a_value_that_the_policy_refuses_is_told_with_the_scenarios_line)
 {
     struct run_setup setup = {.group = "mail", .site = &site, .load = mail_policy_load};
     static const char text[] = "return scenario 'x' {\n  set { colour = 'blue' },\n}\n";
@@ -514,9 +499,8 @@ START_TEST(a_value_that_the_policy_refuses_is_told_with_the_scenarios_line)
         strncmp(error.text, "a.lua:2: ", 9) == 0 && strstr(error.text, "no such setting") != NULL,
         "%s", error.text);
 }
-END_TEST
 
-START_TEST(verdicts_stand_in_the_order_of_the_file)
+TEST(verdicts_stand_in_the_order_of_the_file)
 {
     const struct run_verdict *verdict;
     int n;
@@ -532,11 +516,10 @@ START_TEST(verdicts_stand_in_the_order_of_the_file)
     ck_assert_ptr_null(verdict[2].expect);
     ck_assert_str_eq(verdict[2].text, "two nodes never to serve at once");
 }
-END_TEST
 
 /* ---- For the explorer ------------------------------------------------------------------------ */
 
-START_TEST(a_run_is_driven_event_by_event)
+TEST(a_run_is_driven_event_by_event)
 {
     struct scenario_action kill = {.kind = SCENARIO_KILL, .restart_ms = 1000};
     struct scenario_action crash = {
@@ -565,7 +548,6 @@ START_TEST(a_run_is_driven_event_by_event)
     }
     ck_assert_int_eq(run_do(run, &nonsense, &error), BATON_INVALID);
 }
-END_TEST
 
 static uint64_t digest_at(int64_t at_ms)
 {
@@ -589,7 +571,7 @@ static void let(enum scenario_action_kind kind, enum sim_fault_kind fault)
     ck_assert_msg(run_do(run, &action, &error) == BATON_OK, "%s", error.text);
 }
 
-START_TEST(the_digest_is_of_what_matters_from_now_on)
+TEST(the_digest_is_of_what_matters_from_now_on)
 {
     uint64_t quiet, cut, down;
 
@@ -612,9 +594,8 @@ START_TEST(the_digest_is_of_what_matters_from_now_on)
     down = digest_at(620100);
     ck_assert_msg(digest_at(622100) != down, "it starts again sooner");
 }
-END_TEST
 
-START_TEST(memory_stays_as_it_is_where_nothing_is_kept)
+TEST(memory_stays_as_it_is_where_nothing_is_kept)
 {
     size_t size = (size_t)64 << 20;
     void *region = aligned_alloc(4096, size);
@@ -633,43 +614,4 @@ START_TEST(memory_stays_as_it_is_where_nothing_is_kept)
     tear_down();
     memory_use(NULL, 0);
     free(region);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("run");
-    TCase *tc = tcase_create("run");
-    SRunner *runner = srunner_create(suite);
-    int failed;
-
-    tcase_add_checked_fixture(tc, set_up, tear_down);
-    tcase_set_timeout(tc, 300);
-    tcase_add_test(tc, the_primary_dies_and_the_standby_takes_over);
-    tcase_add_test(tc, a_step_that_is_waited_for_kills_the_daemon_and_it_goes_on_after);
-    tcase_add_test(tc, a_step_is_called_by_its_kind_or_its_action_too);
-    tcase_add_test(tc, what_the_journal_did_not_get_never_was);
-    tcase_add_test(tc, the_same_seed_tells_the_same_story);
-    tcase_add_test(tc, a_controller_on_a_node_goes_down_with_it);
-    tcase_add_test(tc, commands_stand_in_the_timeline_with_what_became_of_them);
-    tcase_add_test(tc, a_command_says_what_it_did_not_do);
-    tcase_add_test(tc, a_command_stands_as_it_would_be_typed);
-    tcase_add_loop_test(tc, an_address_is_changed_by_commands_that_there_are, 0, ADDRESSES);
-    tcase_add_loop_test(tc, what_does_not_hold_is_said_in_words, 0, FAILURES);
-    tcase_add_test(tc, two_that_serve_fail_every_run_unless_a_hand_did_it);
-    tcase_add_test(tc, a_policy_that_breaks_a_rule_fails_every_run);
-    tcase_add_test(tc, a_policy_that_never_comes_to_rest_fails_every_run);
-    tcase_add_test(tc, a_scenario_may_keep_a_policy_busy);
-    tcase_add_test(tc, why_nothing_moves_is_told_once);
-    tcase_add_test(tc, a_policy_that_diverges_is_named);
-    tcase_add_test(tc, a_value_that_the_policy_refuses_is_told_with_the_scenarios_line);
-    tcase_add_test(tc, verdicts_stand_in_the_order_of_the_file);
-    tcase_add_test(tc, a_run_is_driven_event_by_event);
-    tcase_add_test(tc, the_digest_is_of_what_matters_from_now_on);
-    tcase_add_test(tc, memory_stays_as_it_is_where_nothing_is_kept);
-    suite_add_tcase(suite, tc);
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

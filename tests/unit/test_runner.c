@@ -1,10 +1,10 @@
 #include "runner/call.h"
 #include "runner/serve.h"
 #include "temporary.h"
+#include "unit.h"
 #include "world/live/child.h"
 #include "world/live/runner_link.h"
 
-#include <check.h>
 #include <event2/event.h>
 #include <signal.h>
 #include <stdio.h>
@@ -18,7 +18,7 @@
 static const char *const argv[] = {"/bin/sh", "-c", "echo \"$X\"", "", NULL};
 static const char *const env[] = {"X=1 2", "BATON_WHY=", NULL};
 
-START_TEST(a_call_is_read_as_it_was_written)
+TEST(a_call_is_read_as_it_was_written)
 {
     const struct program program = {.argv = argv, .reaped = true, .bound = true};
     char data[200];
@@ -36,9 +36,8 @@ START_TEST(a_call_is_read_as_it_was_written)
     ck_assert_str_eq(call.env[1], env[1]);
     ck_assert_ptr_null(call.env[2]);
 }
-END_TEST
 
-START_TEST(a_call_that_is_cut_or_has_more_is_refused)
+TEST(a_call_that_is_cut_or_has_more_is_refused)
 {
     const struct program program = {.argv = argv};
     char data[200] = {0};
@@ -53,9 +52,8 @@ START_TEST(a_call_that_is_cut_or_has_more_is_refused)
     data[0]++; /* another version */
     ck_assert(!runner_call_read(data, len, &call));
 }
-END_TEST
 
-START_TEST(a_call_without_room_or_with_too_many_words_is_not_written)
+TEST(a_call_without_room_or_with_too_many_words_is_not_written)
 {
     const char *many[SPAWN_WORDS_MAX + 2] = {NULL};
     struct program program = {.argv = argv};
@@ -74,7 +72,6 @@ START_TEST(a_call_without_room_or_with_too_many_words_is_not_written)
     program.argv = argv;
     ck_assert_uint_eq(runner_call_write(&program, many, data, sizeof data), 0);
 }
-END_TEST
 
 /* ---- One that listens, as the service manager starts it -------------------------------------- */
 
@@ -119,7 +116,7 @@ static void stop_runner(pid_t pid)
     ck_assert_int_eq(waitpid(pid, NULL, 0), pid);
 }
 
-START_TEST(who_speaks_something_else_is_hung_up_on_and_the_next_is_served)
+TEST(who_speaks_something_else_is_hung_up_on_and_the_next_is_served)
 {
     pid_t pid;
     int i;
@@ -138,7 +135,6 @@ START_TEST(who_speaks_something_else_is_hung_up_on_and_the_next_is_served)
     stop_runner(pid);
     remove_path();
 }
-END_TEST
 
 static struct event_base *base;
 
@@ -164,7 +160,7 @@ static int run(struct children *children, struct runner_link *link, char *why, s
     return code;
 }
 
-START_TEST(where_the_runner_has_ended_the_next_one_is_asked)
+TEST(where_the_runner_has_ended_the_next_one_is_asked)
 {
     struct children *children;
     struct runner_link *link;
@@ -194,9 +190,8 @@ START_TEST(where_the_runner_has_ended_the_next_one_is_asked)
     event_base_free(base);
     remove_path();
 }
-END_TEST
 
-START_TEST(one_that_stands_still_holds_nobody_up)
+TEST(one_that_stands_still_holds_nobody_up)
 {
     static char text[100000];
     const char *const argv_long[] = {"echo", text, NULL};
@@ -219,11 +214,10 @@ START_TEST(one_that_stands_still_holds_nobody_up)
     runner_link_free(link);
     close(pair[1]);
 }
-END_TEST
 
 /* ---- One that batond starts before it leaves root -------------------------------------------- */
 
-START_TEST(root_leaves_a_runner_behind_that_is_another_user)
+TEST(root_leaves_a_runner_behind_that_is_another_user)
 {
     const char *const who[] = {"/bin/sh", "-c", "exit $(($(id -u) == 65534 ? 7 : 8))", NULL};
     struct hooks_user user;
@@ -252,9 +246,8 @@ START_TEST(root_leaves_a_runner_behind_that_is_another_user)
     children_free(children, 100);
     event_base_free(base);
 }
-END_TEST
 
-START_TEST(without_its_program_it_is_said_what_to_do)
+TEST(without_its_program_it_is_said_what_to_do)
 {
     const struct hooks_user user = {.name = "somebody", .uid = 1};
     struct baton_error error;
@@ -264,27 +257,4 @@ START_TEST(without_its_program_it_is_said_what_to_do)
     ck_assert_int_eq(runner_launch(&user, &fd, &error), BATON_IO);
     ck_assert_int_eq(fd, 0);
     ck_assert_ptr_nonnull(strstr(error.text, "hooks can't be run as somebody: /no/such/runner: "));
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("runner");
-    TCase *c = tcase_create("calls");
-    SRunner *runner = srunner_create(s);
-    int failed;
-
-    tcase_add_test(c, a_call_is_read_as_it_was_written);
-    tcase_add_test(c, a_call_that_is_cut_or_has_more_is_refused);
-    tcase_add_test(c, a_call_without_room_or_with_too_many_words_is_not_written);
-    tcase_add_test(c, who_speaks_something_else_is_hung_up_on_and_the_next_is_served);
-    tcase_add_test(c, where_the_runner_has_ended_the_next_one_is_asked);
-    tcase_add_test(c, one_that_stands_still_holds_nobody_up);
-    tcase_add_test(c, root_leaves_a_runner_behind_that_is_another_user);
-    tcase_add_test(c, without_its_program_it_is_said_what_to_do);
-    suite_add_tcase(s, c);
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

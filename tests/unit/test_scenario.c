@@ -1,8 +1,8 @@
 /* Reading a scenario: what it says comes out as it was meant, and every mistake is told with
  * the line on which it was made. */
 #include "scenario/scenario.h"
+#include "unit.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -50,7 +50,7 @@ static struct scenario *must_read(const char *text)
 
 /* ---- What it says ------------------------------------------------------------------------ */
 
-START_TEST(a_story_is_read_in_order)
+TEST(a_story_is_read_in_order)
 {
     struct scenario *s = must_read(
         "return scenario 'lunch' {\n"
@@ -95,9 +95,8 @@ START_TEST(a_story_is_read_in_order)
     ck_assert_int_eq(s->end_ms, 300250 + SCENARIO_TAIL_MS);
     scenario_free(s);
 }
-END_TEST
 
-START_TEST(expectations_are_read_with_their_spans)
+TEST(expectations_are_read_with_their_spans)
 {
     struct scenario *s = must_read("return scenario 'x' {\n"
                                    "  expect.active('server02', { from = 75, to = 880 }),\n"
@@ -141,9 +140,8 @@ START_TEST(expectations_are_read_with_their_spans)
     ck_assert_msg(s->serves[0] && !s->serves[1], "without `serving` the preferred node serves");
     scenario_free(s);
 }
-END_TEST
 
-START_TEST(a_story_can_be_made_by_loops_and_functions)
+TEST(a_story_can_be_made_by_loops_and_functions)
 {
     struct scenario *s = must_read(
         "local function flap(from, times)\n"
@@ -172,9 +170,8 @@ START_TEST(a_story_can_be_made_by_loops_and_functions)
     ck_assert_int_eq(s->end_ms, 200000);
     scenario_free(s);
 }
-END_TEST
 
-START_TEST(every_fault_can_be_written_as_its_shape_says)
+TEST(every_fault_can_be_written_as_its_shape_says)
 {
     static const char *const arguments[] = {
         [SIM_SHAPE_NONE] = "()",
@@ -212,9 +209,8 @@ START_TEST(every_fault_can_be_written_as_its_shape_says)
         scenario_free(s);
     }
 }
-END_TEST
 
-START_TEST(times_are_as_short_as_they_are_exact)
+TEST(times_are_as_short_as_they_are_exact)
 {
     char text[SCENARIO_TIME_MAX];
 
@@ -224,7 +220,6 @@ START_TEST(times_are_as_short_as_they_are_exact)
     ck_assert_str_eq(scenario_number(-500, text), "-0.5");
     ck_assert_str_eq(scenario_number(0, text), "0");
 }
-END_TEST
 
 /* ---- Mistakes ------------------------------------------------------------------------------ */
 
@@ -347,7 +342,7 @@ static const struct mistake {
 };
 #define MISTAKES (int)(sizeof mistakes / sizeof mistakes[0])
 
-START_TEST(a_mistake_is_told_with_its_line)
+TEST_EACH(a_mistake_is_told_with_its_line, MISTAKES)
 {
     struct scenario *s = read_text(mistakes[_i].text);
 
@@ -359,11 +354,10 @@ START_TEST(a_mistake_is_told_with_its_line)
     }
     ck_assert(error.code == BATON_INVALID || error.code == BATON_LIMIT);
 }
-END_TEST
 
 /* ---- Among peers ----------------------------------------------------------------------------- */
 
-START_TEST(among_peers_a_baton_is_named_by_its_node)
+TEST(among_peers_a_baton_is_named_by_its_node)
 {
     struct scenario *s = read_for(
         "return scenario 'x' {\n"
@@ -388,7 +382,6 @@ START_TEST(among_peers_a_baton_is_named_by_its_node)
     ck_assert_int_eq(s->event[5].action.at, 1);
     scenario_free(s);
 }
-END_TEST
 
 static const struct mistake peer_mistakes[] = {
     {STORY("at(1, kill_daemon { restart = 5 }),\n"),
@@ -402,20 +395,18 @@ static const struct mistake peer_mistakes[] = {
      "a.lua:2: there is no node 'controller'; there are: server01, server02"},
 };
 
-START_TEST(among_peers_there_is_no_controller)
+TEST_EACH(among_peers_there_is_no_controller, COUNT(peer_mistakes))
 {
     ck_assert_ptr_null(read_for(peer_mistakes[_i].text, &peers));
     ck_assert_str_eq(error.text, peer_mistakes[_i].message);
 }
-END_TEST
 
-START_TEST(one_controller_takes_all_commands)
+TEST(one_controller_takes_all_commands)
 {
     ck_assert_ptr_null(read_text(STORY("at(1, failback { at = 'server01' }),\n")));
     ck_assert_str_eq(
         error.text, "a.lua:2: at: one controller takes all commands, not one on each node");
 }
-END_TEST
 
 static const char *const words[] = {
     "alert",
@@ -439,7 +430,7 @@ static const char *const words[] = {
     NULL,
 };
 
-START_TEST(an_unknown_word_lists_all_faults_and_words)
+TEST(an_unknown_word_lists_all_faults_and_words)
 {
     int i;
 
@@ -455,10 +446,9 @@ START_TEST(an_unknown_word_lists_all_faults_and_words)
         ck_assert_msg(strstr(error.text, words[i]) != NULL, "no %s in: %s", words[i], error.text);
     }
 }
-END_TEST
 
 /* Every word that is said to be there is, and the environment has nothing else. */
-START_TEST(nothing_in_it_reaches_outside)
+TEST(nothing_in_it_reaches_outside)
 {
     static const char *const gone[] = {
         "os",     "io",    "debug", "require", "load",         "dofile",      "loadfile",
@@ -488,9 +478,8 @@ START_TEST(nothing_in_it_reaches_outside)
                             : "a.lua:1: function");
     }
 }
-END_TEST
 
-START_TEST(too_much_is_refused)
+TEST(too_much_is_refused)
 {
     ck_assert_ptr_null(read_text("local list = {}\n"
                                  "for i = 1, 300 do list[i] = at(i, crash 'server01') end\n"
@@ -504,33 +493,4 @@ START_TEST(too_much_is_refused)
                                  "list[1] = list\n"
                                  "return scenario 'x' { list }\n"));
     ck_assert_str_eq(error.text, "a.lua:3: lists are nested more than 16 deep");
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("scenario");
-    TCase *tc = tcase_create("scenario");
-    SRunner *runner = srunner_create(suite);
-    int failed;
-
-    tcase_add_test(tc, a_story_is_read_in_order);
-    tcase_add_test(tc, expectations_are_read_with_their_spans);
-    tcase_add_test(tc, a_story_can_be_made_by_loops_and_functions);
-    tcase_add_test(tc, every_fault_can_be_written_as_its_shape_says);
-    tcase_add_test(tc, times_are_as_short_as_they_are_exact);
-    tcase_add_loop_test(tc, a_mistake_is_told_with_its_line, 0, MISTAKES);
-    tcase_add_test(tc, among_peers_a_baton_is_named_by_its_node);
-    tcase_add_loop_test(
-        tc, among_peers_there_is_no_controller, 0,
-        (int)(sizeof peer_mistakes / sizeof peer_mistakes[0]));
-    tcase_add_test(tc, one_controller_takes_all_commands);
-    tcase_add_test(tc, an_unknown_word_lists_all_faults_and_words);
-    tcase_add_test(tc, nothing_in_it_reaches_outside);
-    tcase_add_test(tc, too_much_is_refused);
-    suite_add_tcase(suite, tc);
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

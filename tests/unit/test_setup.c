@@ -1,8 +1,8 @@
 /* `baton init` as a person or a script meets it, on tests/unit/setup.lua. */
 #include "cli_fixture.h"
 #include "sim_daemon.h"
+#include "unit.h"
 
-#include <check.h>
 #include <errno.h>
 #include <signal.h>
 #include <stdbool.h>
@@ -50,7 +50,9 @@ static void story_is(const char *wanted)
 
 /* ---- Before anything is done ------------------------------------------------------------- */
 
-START_TEST(a_dry_run_says_all_and_changes_nothing)
+FIXTURE(.set_up = up, .tear_down = cli_down)
+
+TEST(a_dry_run_says_all_and_changes_nothing)
 {
     cli_run(cli_here("init mail --dry-run"));
     cli_ends(0);
@@ -67,10 +69,9 @@ START_TEST(a_dry_run_says_all_and_changes_nothing)
     ck_assert(!cli_has("state"));
     story_is("");
 }
-END_TEST
 
 /* Whatever a plan asks for: what acts is not made. */
-START_TEST(a_plan_that_acts_does_not)
+TEST(a_plan_that_acts_does_not)
 {
     configure("<set name=\"acting_plan\" value=\"yes\"/>");
     cli_run(cli_here("init mail --dry-run"));
@@ -78,9 +79,8 @@ START_TEST(a_plan_that_acts_does_not)
     cli_says("unknown      1/7 the mark one: would run on the controller (service.start): touch ");
     cli_says("1 step can't be planned; nothing was changed");
 }
-END_TEST
 
-START_TEST(without_a_terminal_it_wants_yes)
+TEST(without_a_terminal_it_wants_yes)
 {
     cli_run(cli_here("init mail"));
     cli_ends(1);
@@ -90,9 +90,8 @@ START_TEST(without_a_terminal_it_wants_yes)
     cli_ends(0);
     cli_says("There is nothing to take back");
 }
-END_TEST
 
-START_TEST(what_is_not_there_is_said)
+TEST(what_is_not_there_is_said)
 {
     cli_run(cli_here("init news --dry-run"));
     cli_ends(1);
@@ -101,10 +100,9 @@ START_TEST(what_is_not_there_is_said)
     cli_ends(1);
     cli_says("this policy has no steps for baton migrate (migrate = { … })");
 }
-END_TEST
 
 /* Whoever may write it would command the servers. */
-START_TEST(a_configuration_that_others_may_write_is_refused)
+TEST(a_configuration_that_others_may_write_is_refused)
 {
     configure("<set name=\"without\" value=\"copy seen told\"/>");
     ck_assert_int_eq(chmod(cli_path("baton.xml"), 0664), 0);
@@ -113,11 +111,10 @@ START_TEST(a_configuration_that_others_may_write_is_refused)
     cli_says("baton.xml can be written by its group (mode 0664): chmod g-w");
     story_is("");
 }
-END_TEST
 
 /* ---- One run after another --------------------------------------------------------------- */
 
-START_TEST(goes_on_where_it_stopped_and_then_has_nothing_to_do)
+TEST(goes_on_where_it_stopped_and_then_has_nothing_to_do)
 {
     struct stat status;
 
@@ -157,11 +154,10 @@ START_TEST(goes_on_where_it_stopped_and_then_has_nothing_to_do)
     ck_assert_int_eq(stat(cli_path("state/setup/mail-init.json"), &status), 0);
     ck_assert_uint_eq(status.st_mode & 0777, 0600);
 }
-END_TEST
 
 #define ONLY_MARKS "<set name=\"without\" value=\"copy seen told\"/>"
 
-START_TEST(what_is_so_already_is_left_and_not_undone)
+TEST(what_is_so_already_is_left_and_not_undone)
 {
     configure(ONLY_MARKS);
     cli_put("share/two", "");
@@ -180,9 +176,8 @@ START_TEST(what_is_so_already_is_left_and_not_undone)
     cli_ends(0);
     cli_says("done         1/4 the mark one: made\n");
 }
-END_TEST
 
-START_TEST(a_step_that_fails_ends_it_and_is_tried_again)
+TEST(a_step_that_fails_ends_it_and_is_tried_again)
 {
     configure(ONLY_MARKS);
     cli_put("share/fail-two", "");
@@ -197,9 +192,8 @@ START_TEST(a_step_that_fails_ends_it_and_is_tried_again)
     cli_says("done         2/4");
     story_is("do one\ndo two\ndo two\ndo bare\ndo last\n");
 }
-END_TEST
 
-START_TEST(what_can_not_be_seen_is_not_touched)
+TEST(what_can_not_be_seen_is_not_touched)
 {
     configure(ONLY_MARKS);
     cli_put("share/blind", "");
@@ -208,9 +202,8 @@ START_TEST(what_can_not_be_seen_is_not_touched)
     cli_says("unknown      1/4 the mark one: nobody can look\n");
     story_is("");
 }
-END_TEST
 
-START_TEST(an_undo_that_fails_goes_on_there)
+TEST(an_undo_that_fails_goes_on_there)
 {
     configure(ONLY_MARKS);
     cli_run(cli_here("init mail --yes"));
@@ -231,10 +224,9 @@ START_TEST(an_undo_that_fails_goes_on_there)
     cli_ends(0);
     ck_assert(!cli_has("share/one"));
 }
-END_TEST
 
 /* It may have been done, or half done; what it said is lost. */
-START_TEST(killed_in_the_middle_it_goes_on)
+TEST(killed_in_the_middle_it_goes_on)
 {
     struct cli cli = cli_begin(cli_here("init mail --yes"));
 
@@ -252,7 +244,6 @@ START_TEST(killed_in_the_middle_it_goes_on)
     cli_says("waits        5/7");
     story_is("do one\ndo two\ndo copy\ndo copy\n");
 }
-END_TEST
 
 /* Gone, or waiting for init to take note of its end. */
 static bool has_ended(pid_t pid)
@@ -270,7 +261,7 @@ static bool has_ended(pid_t pid)
 }
 
 /* Ctrl-C, or a terminal that is closed. */
-START_TEST(a_signal_ends_the_step_and_its_program)
+TEST_EACH(a_signal_ends_the_step_and_its_program, 2)
 {
     const int signals[] = {SIGINT, SIGHUP};
     struct cli cli;
@@ -293,9 +284,8 @@ START_TEST(a_signal_ends_the_step_and_its_program)
     cli_says("stays        3/7 a long copy, server01: this step has no undo\n");
     story_is("do one\ndo two\ndo copy\nundo two with memo\nundo one with memo\n");
 }
-END_TEST
 
-START_TEST(what_was_done_is_looked_at_again_in_each_run)
+TEST(what_was_done_is_looked_at_again_in_each_run)
 {
     configure(ONLY_MARKS);
     cli_run(cli_here("init mail --yes"));
@@ -311,9 +301,8 @@ START_TEST(what_was_done_is_looked_at_again_in_each_run)
     cli_ends(0);
     ck_assert(!cli_has("share/one") && !cli_has("share/two"));
 }
-END_TEST
 
-START_TEST(what_was_to_hold_for_a_while_is_taken_back_when_the_run_ends)
+TEST(what_was_to_hold_for_a_while_is_taken_back_when_the_run_ends)
 {
     configure(ONLY_MARKS "<set name=\"passing\" value=\"true\"/>");
     cli_put("share/fail-bare", "");
@@ -326,9 +315,8 @@ START_TEST(what_was_to_hold_for_a_while_is_taken_back_when_the_run_ends)
     cli_ends(0);
     ck_assert(cli_has("share/two"));
 }
-END_TEST
 
-START_TEST(what_an_undo_needs_is_written_down_before_it_is_changed)
+TEST(what_an_undo_needs_is_written_down_before_it_is_changed)
 {
     struct cli cli;
 
@@ -343,11 +331,10 @@ START_TEST(what_an_undo_needs_is_written_down_before_it_is_changed)
     cli_ends(0);
     story_is("do one\ndo two\nundo two with memo\nundo one with memo\n");
 }
-END_TEST
 
 /* ---- Its record -------------------------------------------------------------------------- */
 
-START_TEST(what_can_not_be_written_down_is_not_done)
+TEST(what_can_not_be_written_down_is_not_done)
 {
     configure(ONLY_MARKS);
     ck_assert_int_eq(mkdir(cli_path("state"), 0700), 0);
@@ -358,9 +345,8 @@ START_TEST(what_can_not_be_written_down_is_not_done)
     cli_says("mail-init.json: can't record what has been done: Is a directory");
     story_is("");
 }
-END_TEST
 
-START_TEST(a_record_that_is_no_record_is_left_alone)
+TEST(a_record_that_is_no_record_is_left_alone)
 {
     static const char *const wrong[] = {
         "{", "[]", "{\"group\":\"mail\",\"setup\":\"migrate\",\"steps\":[]}", ""};
@@ -379,9 +365,8 @@ START_TEST(a_record_that_is_no_record_is_left_alone)
     }
     story_is("");
 }
-END_TEST
 
-START_TEST(two_at_once_are_refused)
+TEST(two_at_once_are_refused)
 {
     struct cli cli = cli_begin(cli_here("init mail --yes"));
 
@@ -396,9 +381,8 @@ START_TEST(two_at_once_are_refused)
     cli_end(&cli);
     cli_ends(1);
 }
-END_TEST
 
-START_TEST(a_memo_that_is_no_text_is_said)
+TEST(a_memo_that_is_no_text_is_said)
 {
     configure("<set name=\"bytes\" value=\"yes\"/>");
     cli_run(cli_here("init mail --yes"));
@@ -408,11 +392,10 @@ START_TEST(a_memo_that_is_no_text_is_said)
     cli_ends(0);
     story_is("do bytes\nundo bytes without\n");
 }
-END_TEST
 
 /* ---- JSON -------------------------------------------------------------------------------- */
 
-START_TEST(json_is_one_object_a_line)
+TEST(json_is_one_object_a_line)
 {
     static const char *const outcomes[] = {"done", "done", "done", "waits", NULL};
     char *line, *save = NULL;
@@ -437,9 +420,8 @@ START_TEST(json_is_one_object_a_line)
     }
     ck_assert_int_eq(n, 5);
 }
-END_TEST
 
-START_TEST(json_has_the_plan_as_lines)
+TEST(json_has_the_plan_as_lines)
 {
     char *end;
     json_t *object;
@@ -455,7 +437,6 @@ START_TEST(json_has_the_plan_as_lines)
         json_string_value(json_array_get(json_object_get(object, "plan"), 1)), "and more");
     json_decref(object);
 }
-END_TEST
 
 /* ---- On a terminal ----------------------------------------------------------------------- */
 
@@ -465,7 +446,7 @@ static void answer(struct cli *cli, const char *question, const char *keys)
     cli_type(cli, keys);
 }
 
-START_TEST(a_person_is_asked_and_not_believed)
+TEST(a_person_is_asked_and_not_believed)
 {
     struct cli cli = cli_begin_on(40, 120, cli_here("init mail"));
 
@@ -485,9 +466,8 @@ START_TEST(a_person_is_asked_and_not_believed)
     cli_says("All is done.");
     story_is("do one\ndo two\ndo copy\ndo bare\ndo last\n");
 }
-END_TEST
 
-START_TEST(a_person_may_say_no)
+TEST(a_person_may_say_no)
 {
     struct cli cli = cli_begin_on(40, 120, cli_here("init mail"));
 
@@ -510,7 +490,6 @@ START_TEST(a_person_may_say_no)
     cli_ends(1);
     cli_says("stopped at step 4 of 7");
 }
-END_TEST
 
 /* ---- Beside a daemon --------------------------------------------------------------------- */
 
@@ -523,7 +502,7 @@ static void command(const char *words)
     ck_assert_int_eq(system(line), 0); /* NOLINT(bugprone-command-processor,cert-env33-c) */
 }
 
-START_TEST(a_daemon_that_controls_the_group_is_paused_first)
+TEST(a_daemon_that_controls_the_group_is_paused_first)
 {
     pid_t daemon;
 
@@ -544,10 +523,9 @@ START_TEST(a_daemon_that_controls_the_group_is_paused_first)
     cli_says("batond controls mail");
     sim_daemon_end(daemon);
 }
-END_TEST
 
 /* $BATON_SOCKET is for another one, as of a shadow. */
-START_TEST(the_daemon_of_the_configuration_is_asked_whatever_socket_is_named)
+TEST(the_daemon_of_the_configuration_is_asked_whatever_socket_is_named)
 {
     pid_t daemon;
 
@@ -559,9 +537,8 @@ START_TEST(the_daemon_of_the_configuration_is_asked_whatever_socket_is_named)
     story_is("");
     sim_daemon_end(daemon);
 }
-END_TEST
 
-START_TEST(a_daemon_that_is_resumed_meanwhile_ends_it)
+TEST(a_daemon_that_is_resumed_meanwhile_ends_it)
 {
     struct cli cli;
     pid_t daemon;
@@ -580,9 +557,8 @@ START_TEST(a_daemon_that_is_resumed_meanwhile_ends_it)
     story_is("do one\ndo two\ndo copy\n");
     sim_daemon_end(daemon);
 }
-END_TEST
 
-START_TEST(something_that_does_not_answer_is_not_nobody)
+TEST(something_that_does_not_answer_is_not_nobody)
 {
     pid_t daemon;
 
@@ -594,7 +570,6 @@ START_TEST(something_that_does_not_answer_is_not_nobody)
     cli_says("does not say whether it controls mail");
     sim_daemon_end(daemon);
 }
-END_TEST
 
 /* Somebody who says this, whatever is asked. */
 static pid_t say(const char *answer)
@@ -620,7 +595,7 @@ static pid_t say(const char *answer)
     return pid;
 }
 
-START_TEST(a_group_that_another_controller_has_is_left)
+TEST(a_group_that_another_controller_has_is_left)
 {
     pid_t daemon;
 
@@ -634,50 +609,4 @@ START_TEST(a_group_that_another_controller_has_is_left)
     story_is("");
     kill(daemon, SIGKILL);
     waitpid(daemon, NULL, 0);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("init");
-    TCase *t = tcase_create("init");
-    SRunner *runner;
-    int failed;
-
-    tcase_set_timeout(t, 300);
-    tcase_add_checked_fixture(t, up, cli_down);
-    tcase_add_test(t, a_dry_run_says_all_and_changes_nothing);
-    tcase_add_test(t, a_plan_that_acts_does_not);
-    tcase_add_test(t, without_a_terminal_it_wants_yes);
-    tcase_add_test(t, what_is_not_there_is_said);
-    tcase_add_test(t, a_configuration_that_others_may_write_is_refused);
-    tcase_add_test(t, goes_on_where_it_stopped_and_then_has_nothing_to_do);
-    tcase_add_test(t, what_is_so_already_is_left_and_not_undone);
-    tcase_add_test(t, a_step_that_fails_ends_it_and_is_tried_again);
-    tcase_add_test(t, what_can_not_be_seen_is_not_touched);
-    tcase_add_test(t, an_undo_that_fails_goes_on_there);
-    tcase_add_test(t, killed_in_the_middle_it_goes_on);
-    tcase_add_loop_test(t, a_signal_ends_the_step_and_its_program, 0, 2);
-    tcase_add_test(t, what_was_done_is_looked_at_again_in_each_run);
-    tcase_add_test(t, what_was_to_hold_for_a_while_is_taken_back_when_the_run_ends);
-    tcase_add_test(t, what_an_undo_needs_is_written_down_before_it_is_changed);
-    tcase_add_test(t, what_can_not_be_written_down_is_not_done);
-    tcase_add_test(t, a_record_that_is_no_record_is_left_alone);
-    tcase_add_test(t, two_at_once_are_refused);
-    tcase_add_test(t, a_memo_that_is_no_text_is_said);
-    tcase_add_test(t, json_is_one_object_a_line);
-    tcase_add_test(t, json_has_the_plan_as_lines);
-    tcase_add_test(t, a_person_is_asked_and_not_believed);
-    tcase_add_test(t, a_person_may_say_no);
-    tcase_add_test(t, a_daemon_that_controls_the_group_is_paused_first);
-    tcase_add_test(t, the_daemon_of_the_configuration_is_asked_whatever_socket_is_named);
-    tcase_add_test(t, a_daemon_that_is_resumed_meanwhile_ends_it);
-    tcase_add_test(t, something_that_does_not_answer_is_not_nobody);
-    tcase_add_test(t, a_group_that_another_controller_has_is_left);
-    suite_add_tcase(suite, t);
-    runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

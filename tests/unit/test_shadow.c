@@ -1,7 +1,7 @@
 /* The shadow world: no request that acts gets through, and all that looks does. */
+#include "unit.h"
 #include "world/shadow/shadow.h"
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -226,7 +226,9 @@ static const struct {
      "would do something that a shadow can't describe"},
 };
 
-START_TEST(what_acts_is_answered_and_not_made)
+FIXTURE(.set_up = set_up, .tear_down = tear_down)
+
+TEST_EACH(what_acts_is_answered_and_not_made, COUNT(all))
 {
     const struct world_request *request = &all[_i].request;
     uint64_t id = world_start(shadow, request, on_done, &heard);
@@ -250,9 +252,8 @@ START_TEST(what_acts_is_answered_and_not_made)
     ck_assert_str_eq(heard.detail, all[_i].would);
     ck_assert_str_eq(behind.line, all[_i].would);
 }
-END_TEST
 
-START_TEST(one_that_is_cancelled_is_never_answered)
+TEST(one_that_is_cancelled_is_never_answered)
 {
     struct world_request request = EXEC(.acts = true);
     uint64_t id = world_start(shadow, &request, on_done, &heard);
@@ -263,9 +264,8 @@ START_TEST(one_that_is_cancelled_is_never_answered)
     ck_assert_int_eq(behind.cancelled, 2);
     ck_assert_int_eq(heard.calls, 0);
 }
-END_TEST
 
-START_TEST(the_end_of_the_shadow_lets_go_of_what_is_under_way)
+TEST(the_end_of_the_shadow_lets_go_of_what_is_under_way)
 {
     struct world_request request = EXEC(.acts = true);
 
@@ -276,9 +276,8 @@ START_TEST(the_end_of_the_shadow_lets_go_of_what_is_under_way)
     ck_assert_int_eq(behind.cancelled, 2);
     ck_assert_int_eq(heard.calls, 0);
 }
-END_TEST
 
-START_TEST(clocks_journal_and_log_go_through)
+TEST(clocks_journal_and_log_go_through)
 {
     struct group_record records[2] = {{.seq = 1}, {.seq = 2}};
 
@@ -292,9 +291,8 @@ START_TEST(clocks_journal_and_log_go_through)
     ck_assert_int_eq(behind.observed, 1);
     ck_assert_str_eq(behind.line, "so");
 }
-END_TEST
 
-START_TEST(a_script_of_several_lines_is_said_in_one)
+TEST(a_script_of_several_lines_is_said_in_one)
 {
     static const char *const argv[] = {"sh", "-c", "a &&\n\tb", "sh", "", NULL};
     struct world_request request = EXEC(.acts = true);
@@ -306,26 +304,4 @@ START_TEST(a_script_of_several_lines_is_said_in_one)
     ck_assert_str_eq(text, "would run on the controller: sh -c 'a &&  b' sh ''");
     shadow_say(&request, text, 30);
     ck_assert_str_eq(text, "would run on the controller: ");
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("shadow world");
-    TCase *tcase = tcase_create("shadow");
-    SRunner *runner = srunner_create(suite);
-    int failed;
-
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_loop_test(
-        tcase, what_acts_is_answered_and_not_made, 0, (int)(sizeof all / sizeof all[0]));
-    tcase_add_test(tcase, one_that_is_cancelled_is_never_answered);
-    tcase_add_test(tcase, the_end_of_the_shadow_lets_go_of_what_is_under_way);
-    tcase_add_test(tcase, clocks_journal_and_log_go_through);
-    tcase_add_test(tcase, a_script_of_several_lines_is_said_in_one);
-    suite_add_tcase(suite, tcase);
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

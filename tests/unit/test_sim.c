@@ -1,16 +1,15 @@
 /* The simulated world: what requests meet in it, what each fault does and what lifts it, who
  * serves, and that the same seed gives the same bytes. */
 #include "base/memory.h"
+#include "unit.h"
 #include "world/sim/sim.h"
 
-#include <check.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define NODE(i)  (SIM_NODE + (i))
-#define COUNT(a) ((int)(sizeof(a) / sizeof(a)[0]))
+#define NODE(i) (SIM_NODE + (i))
 
 static struct sim *sim;
 static char story[65536]; /* what the world told */
@@ -245,7 +244,9 @@ static void ck_told(const char *expected)
 
 /* ---- Requests ------------------------------------------------------------------------------ */
 
-START_TEST(probes_find_what_is_there)
+FIXTURE(.set_up = set_up, .tear_down = tear_down)
+
+TEST(probes_find_what_is_there)
 {
     ck_assert_str_eq(tcp("10.9.0.1", 25), "answered");
     ck_assert_int_eq(end.outcome, WORLD_OK);
@@ -259,9 +260,8 @@ START_TEST(probes_find_what_is_there)
     ck_assert_str_eq(tcp("10.9.0.100", 25), "no answer within 1000 ms");
     ck_assert_int_eq(end.outcome, WORLD_FAIL);
 }
-END_TEST
 
-START_TEST(a_connection_is_held_until_its_service_ends)
+TEST(a_connection_is_held_until_its_service_ends)
 {
     struct world_request wire = tcp_request("10.9.0.1", 25, NULL);
 
@@ -279,9 +279,8 @@ START_TEST(a_connection_is_held_until_its_service_ends)
     ck_assert_int_eq(end.outcome, WORLD_FAIL);
     ck_assert_str_eq(come_to(&wire), "connection refused");
 }
-END_TEST
 
-START_TEST(a_process_is_watched_on_the_machine_that_asks)
+TEST(a_process_is_watched_on_the_machine_that_asks)
 {
     struct world_request wire = {.kind = WORLD_PROCESS, .timeout_ms = 60000};
 
@@ -297,9 +296,8 @@ START_TEST(a_process_is_watched_on_the_machine_that_asks)
     ck_assert_int_eq(end.count, 2);
     ck_assert_int_eq(end.outcome, WORLD_FAIL);
 }
-END_TEST
 
-START_TEST(a_service_closes_no_port_that_another_one_is_known_for)
+TEST(a_service_closes_no_port_that_another_one_is_known_for)
 {
     struct world_request wire = tcp_request("10.9.0.1", 143, NULL);
 
@@ -323,9 +321,8 @@ START_TEST(a_service_closes_no_port_that_another_one_is_known_for)
     ck_assert_str_eq(tcp("server01", 143), "connection refused");
     ck_assert_str_eq(tcp("server01", 25), "connection refused");
 }
-END_TEST
 
-START_TEST(a_service_that_nobody_knows_closes_what_is_nobody_elses)
+TEST(a_service_that_nobody_knows_closes_what_is_nobody_elses)
 {
     sim_thing(&sim->node[0], "service:shop@-.service")->up = false;
     sim_changed(sim);
@@ -335,9 +332,8 @@ START_TEST(a_service_that_nobody_knows_closes_what_is_nobody_elses)
     sim_changed(sim);
     ck_assert_str_eq(tcp("server01", 443), "answered");
 }
-END_TEST
 
-START_TEST(the_machine_itself_answers_whatever_its_services_do)
+TEST(the_machine_itself_answers_whatever_its_services_do)
 {
     struct world_request ssh = tcp_request("server02", 2222, "SSH-");
 
@@ -348,9 +344,8 @@ START_TEST(the_machine_itself_answers_whatever_its_services_do)
     inject((struct sim_fault){.kind = SIM_CRASH, .place = NODE(1)});
     ck_assert_str_eq(come_to(&ssh), "no answer within 1000 ms");
 }
-END_TEST
 
-START_TEST(who_is_dead_or_out_of_reach_ends_no_connection)
+TEST(who_is_dead_or_out_of_reach_ends_no_connection)
 {
     struct world_request wire = tcp_request("10.9.0.1", 25, NULL);
 
@@ -366,9 +361,8 @@ START_TEST(who_is_dead_or_out_of_reach_ends_no_connection)
     sim_run(sim, 59999);
     ck_assert_int_eq(end.count, 0);
 }
-END_TEST
 
-START_TEST(http_is_answered_like_its_service)
+TEST(http_is_answered_like_its_service)
 {
     struct world_request request = {.kind = WORLD_HTTP, .timeout_ms = 1000};
 
@@ -387,7 +381,6 @@ START_TEST(http_is_answered_like_its_service)
     inject((struct sim_fault){.kind = SIM_CUT, .place = SIM_CONTROLLER, .other = SIM_GATEWAY});
     ck_assert_str_eq(come_to(&request), "no answer within 1000 ms");
 }
-END_TEST
 
 static struct world_request http_request(const char *url, const char *effect, const char *asks)
 {
@@ -413,7 +406,7 @@ static const char *http_ask(const char *url, const char *asks)
     return come_to(&request);
 }
 
-START_TEST(http_asks_and_changes_what_it_says)
+TEST(http_asks_and_changes_what_it_says)
 {
     struct world_request request = http_request("http://10.9.0.1/", NULL, "licence.valid");
 
@@ -436,9 +429,8 @@ START_TEST(http_asks_and_changes_what_it_says)
         http_act("https://cloud.example/", "server01.power.off"), "no answer within 1000 ms");
     ck_assert(sim->node[0].on);
 }
-END_TEST
 
-START_TEST(a_cloud_switches_nodes_off_by_http)
+TEST(a_cloud_switches_nodes_off_by_http)
 {
     static const char url[] = "https://cloud.example/servers/1";
     struct world_request request = http_request(url, NULL, "server01.power.off");
@@ -459,10 +451,9 @@ START_TEST(a_cloud_switches_nodes_off_by_http)
     ck_assert_int_eq(end.code, 500);
     ck_assert(sim->node[0].on);
 }
-END_TEST
 
 /* Past its time nobody waits any more; it is done all the same. */
-START_TEST(an_http_request_that_comes_late_is_done)
+TEST(an_http_request_that_comes_late_is_done)
 {
     inject((struct sim_fault){
         .kind = SIM_ACTION_SLOW, .what = "server01.power.off", .place = SIM_NOWHERE, .ms = 3000});
@@ -474,9 +465,8 @@ START_TEST(an_http_request_that_comes_late_is_done)
     }
     ck_assert(!sim->node[0].on);
 }
-END_TEST
 
-START_TEST(a_node_tells_another_what_to_do_where_it_reaches_it)
+TEST(a_node_tells_another_what_to_do_where_it_reaches_it)
 {
     ck_assert_str_eq(ask("server02", "server01.address.up"), "done");
     ck_assert_str_eq(act("server02", "server01.address.delete"), "done");
@@ -498,9 +488,8 @@ START_TEST(a_node_tells_another_what_to_do_where_it_reaches_it)
     inject((struct sim_fault){.kind = SIM_HANG, .place = NODE(0)});
     ck_assert_str_eq(act("server02", "server01.address.delete"), "server01.address.delete fails");
 }
-END_TEST
 
-START_TEST(commands_change_things_and_ask_for_them)
+TEST(commands_change_things_and_ask_for_them)
 {
     ck_assert_str_eq(act("server02", "service:postfix.start"), "done");
     ck_assert_int_eq(end.at_ms, 50);
@@ -519,10 +508,9 @@ START_TEST(commands_change_things_and_ask_for_them)
     ck_assert_str_eq(act(NULL, "dns.update"), "done");
     ck_assert_str_eq(ask(NULL, "gateway.up"), "done");
 }
-END_TEST
 
 /* A fault knows no service's name; the first one that is named is the one it struck. */
-START_TEST(a_service_is_named_when_it_is_asked_for)
+TEST(a_service_is_named_when_it_is_asked_for)
 {
     inject((struct sim_fault){.kind = SIM_BRING_UP, .place = NODE(1), .what = "service:postfix"});
     sim->node[1].n_things = 0;
@@ -532,9 +520,8 @@ START_TEST(a_service_is_named_when_it_is_asked_for)
     ck_assert_str_eq(tcp("server02", 25), "answered");
     ck_assert_int_eq(sim->node[1].n_things, 1);
 }
-END_TEST
 
-START_TEST(addresses_of_a_local_node)
+TEST(addresses_of_a_local_node)
 {
     struct world_request request = {.kind = WORLD_ADDRESS, .timeout_ms = 1000};
 
@@ -557,16 +544,14 @@ START_TEST(addresses_of_a_local_node)
     ck_assert_str_eq(come_to(&request), "10.9.0.100 removed from eth0");
     ck_assert(!is_up(1, "address"));
 }
-END_TEST
 
-START_TEST(the_floating_address_leads_to_who_took_it_last)
+TEST(the_floating_address_leads_to_who_took_it_last)
 {
     act("server02", "address.add"); /* its service does not run */
     ck_assert_str_eq(tcp("10.9.0.100", 25), "connection refused");
     act("server01", "address.add"); /* it is there, and announced again */
     ck_assert_str_eq(tcp("10.9.0.100", 25), "answered");
 }
-END_TEST
 
 static int order[1024], n_order;
 
@@ -585,7 +570,7 @@ static uint64_t sleep_for(int64_t ms, int arg)
         sim_instance_world(sim, SIM_CONTROLLER), &wait, on_order, (void *)(intptr_t)arg);
 }
 
-START_TEST(what_is_due_comes_by_time_and_then_by_number)
+TEST(what_is_due_comes_by_time_and_then_by_number)
 {
     uint64_t number[1000];
     int due[1000], i;
@@ -614,10 +599,9 @@ START_TEST(what_is_due_comes_by_time_and_then_by_number)
     ck_assert(sim_due_ms(sim) == GROUP_NEVER_MS);
     ck_assert_int_eq(sim->now_ms, 1000);
 }
-END_TEST
 
 /* The last one made takes the place of one that is cancelled, and belongs higher up there. */
-START_TEST(a_cancel_keeps_the_rest_in_order)
+TEST(a_cancel_keeps_the_rest_in_order)
 {
     static const int due[] = {1, 50, 10, 60, 55, 11, 12, 70, 65, 56, 57, 13};
     uint64_t number[COUNT(due)];
@@ -634,9 +618,8 @@ START_TEST(a_cancel_keeps_the_rest_in_order)
         ck_assert_int_lt(order[i - 1], order[i]);
     }
 }
-END_TEST
 
-START_TEST(a_number_that_has_ended_means_nobody_else)
+TEST(a_number_that_has_ended_means_nobody_else)
 {
     uint64_t old = sleep_for(10, 1), later;
 
@@ -649,9 +632,8 @@ START_TEST(a_number_that_has_ended_means_nobody_else)
     ck_assert_int_eq(n_order, 2);
     ck_assert_int_eq(order[1], 2);
 }
-END_TEST
 
-START_TEST(a_command_that_nobody_waits_for_is_done_all_the_same)
+TEST(a_command_that_nobody_waits_for_is_done_all_the_same)
 {
     struct world_request request = exec_request("server02", "address.add", NULL);
     int count = end.count;
@@ -671,9 +653,8 @@ START_TEST(a_command_that_nobody_waits_for_is_done_all_the_same)
     sim_run(sim, 22000);
     ck_assert(is_up(1, "address")); /* it was ended on the node, too */
 }
-END_TEST
 
-START_TEST(a_command_that_comes_late_is_done_only_by_a_node_that_checks_nothing)
+TEST(a_command_that_comes_late_is_done_only_by_a_node_that_checks_nothing)
 {
     struct sim_fault slow = {
         .kind = SIM_SLOW, .place = SIM_CONTROLLER, .other = NODE(1), .ms = 9980, .one_way = true};
@@ -694,9 +675,8 @@ START_TEST(a_command_that_comes_late_is_done_only_by_a_node_that_checks_nothing)
     sim_run(sim, 60000);
     ck_assert(is_up(1, "address"));
 }
-END_TEST
 
-START_TEST(a_later_command_takes_the_place_of_one_under_way)
+TEST(a_later_command_takes_the_place_of_one_under_way)
 {
     struct world_request request = exec_request("server02", "service:postfix.start", NULL);
 
@@ -712,7 +692,6 @@ START_TEST(a_later_command_takes_the_place_of_one_under_way)
     sim_run(sim, 90000);
     ck_assert(is_up(1, "service:postfix"));
 }
-END_TEST
 
 /* ---- Each fault, and what lifts it ----------------------------------------------------------- */
 
@@ -908,7 +887,7 @@ static const struct fault_case {
     {{.kind = SIM_FILL_DISK}, "record", "the journal: no space left on device", "written"},
 };
 
-START_TEST(a_fault_does_what_it_says_until_it_is_lifted)
+TEST_EACH(a_fault_does_what_it_says_until_it_is_lifted, COUNT(fault_cases))
 {
     const struct fault_case *it = &fault_cases[_i];
     const struct sim_fault_row *row = sim_fault_row(it->fault.kind);
@@ -925,9 +904,8 @@ START_TEST(a_fault_does_what_it_says_until_it_is_lifted)
     inject(lift);
     ck_assert_str_eq(answer(it->question), it->after);
 }
-END_TEST
 
-START_TEST(every_fault_has_a_case)
+TEST(every_fault_has_a_case)
 {
     bool seen[SIM_FAULTS] = {false};
     int i;
@@ -945,9 +923,8 @@ START_TEST(every_fault_has_a_case)
         ck_assert_uint_gt(strlen(sim_fault_row((enum sim_fault_kind)i)->about), 10);
     }
 }
-END_TEST
 
-START_TEST(a_lie_does_nothing_and_a_denial_does)
+TEST(a_lie_does_nothing_and_a_denial_does)
 {
     inject((struct sim_fault){
         .kind = SIM_ACTION_LIES, .place = NODE(1), .what = "address.add", .times = 1});
@@ -972,9 +949,8 @@ START_TEST(a_lie_does_nothing_and_a_denial_does)
     ck_assert(!sim->node[0].on);
     ck_assert(!is_up(0, "address"));
 }
-END_TEST
 
-START_TEST(a_node_boots_without_what_moves_and_with_all_else)
+TEST(a_node_boots_without_what_moves_and_with_all_else)
 {
     ask("server01", "nlb.up");
     inject((struct sim_fault){.kind = SIM_CRASH, .place = NODE(0)});
@@ -984,19 +960,17 @@ START_TEST(a_node_boots_without_what_moves_and_with_all_else)
     ck_assert(!is_up(0, "address"));
     ck_assert(!is_up(0, "service:postfix"));
 }
-END_TEST
 
 /* What was stopped meanwhile stays down. */
-START_TEST(a_service_that_was_stopped_does_not_recover)
+TEST(a_service_that_was_stopped_does_not_recover)
 {
     inject((struct sim_fault){.kind = SIM_CRASH_SERVICE, .place = NODE(0)});
     act("server01", "service:postfix.stop");
     inject((struct sim_fault){.kind = SIM_RECOVER_SERVICE, .place = NODE(0)});
     ck_assert(!is_up(0, "service:postfix"));
 }
-END_TEST
 
-START_TEST(an_answer_is_postponed_but_not_what_it_is_about)
+TEST(an_answer_is_postponed_but_not_what_it_is_about)
 {
     struct world_request request = exec_request("server02", "address.add", NULL);
     struct sim_fault late = {.kind = SIM_POSTPONE, .ms = 1500};
@@ -1016,11 +990,10 @@ START_TEST(an_answer_is_postponed_but_not_what_it_is_about)
     ck_assert_int_eq(end.at_ms, 15000);
     ck_assert_str_eq(end.detail, "timed out after 10000 ms");
 }
-END_TEST
 
 /* ---- Links ----------------------------------------------------------------------------------- */
 
-START_TEST(what_is_cut_one_way_goes_the_other)
+TEST(what_is_cut_one_way_goes_the_other)
 {
     struct sim_fault cut = {
         .kind = SIM_CUT, .place = SIM_CONTROLLER, .other = NODE(1), .one_way = true};
@@ -1038,9 +1011,8 @@ START_TEST(what_is_cut_one_way_goes_the_other)
     ck_assert_int_eq(end.at_ms, 20000);
     ck_assert(is_up(1, "address")); /* it was done, but who asked does not know */
 }
-END_TEST
 
-START_TEST(a_slow_link_is_slow_both_ways_or_one)
+TEST(a_slow_link_is_slow_both_ways_or_one)
 {
     struct sim_fault slow = {.kind = SIM_SLOW, .place = NODE(0), .other = SIM_CONTROLLER};
 
@@ -1054,7 +1026,6 @@ START_TEST(a_slow_link_is_slow_both_ways_or_one)
     tcp("server01", 25);
     ck_assert_int_eq(end.at_ms, 605 + 305);
 }
-END_TEST
 
 /* How long each of forty commands takes over a lossy link. */
 static void losses(uint64_t seed, int took_s[40])
@@ -1076,7 +1047,7 @@ static void losses(uint64_t seed, int took_s[40])
     tear_down();
 }
 
-START_TEST(packets_are_lost_by_the_seed)
+TEST(packets_are_lost_by_the_seed)
 {
     int first[40], again[40], other[40], lost = 0, waits[10] = {0}, i;
 
@@ -1097,9 +1068,8 @@ START_TEST(packets_are_lost_by_the_seed)
     ck_assert_int_lt(lost, 24);
     set_up();
 }
-END_TEST
 
-START_TEST(the_clocks_of_controller_and_nodes_are_their_own)
+TEST(the_clocks_of_controller_and_nodes_are_their_own)
 {
     ck_assert(
         sim_instance_world(sim, SIM_CONTROLLER)
@@ -1124,11 +1094,10 @@ START_TEST(the_clocks_of_controller_and_nodes_are_their_own)
         world_now_ms(sim_instance_world(sim, SIM_CONTROLLER)),
         200000); /* what steps are timed by never jumps */
 }
-END_TEST
 
 /* ---- Who serves ----------------------------------------------------------------------------- */
 
-START_TEST(an_overlap_by_a_hand_is_not_blamed)
+TEST(an_overlap_by_a_hand_is_not_blamed)
 {
     inject((struct sim_fault){.kind = SIM_BRING_UP, .place = NODE(1), .what = "service"});
     sim_run(sim, 1000);
@@ -1141,9 +1110,8 @@ START_TEST(an_overlap_by_a_hand_is_not_blamed)
     ck_assert_int_eq(sim->count.two_blamed_ms, 0);
     ck_assert_int_eq(sim->count.two_first_ms, -1);
 }
-END_TEST
 
-START_TEST(an_overlap_at_the_start_is_not_blamed)
+TEST(an_overlap_at_the_start_is_not_blamed)
 {
     sim_serves_at_start(sim, 1);
     ck_assert_int_eq(sim->count.serving, 2);
@@ -1152,10 +1120,9 @@ START_TEST(an_overlap_at_the_start_is_not_blamed)
     ck_assert_int_eq(sim->count.two_ms, 3050);
     ck_assert_int_eq(sim->count.two_blamed_ms, 0);
 }
-END_TEST
 
 /* One of them was out of sight all the time; the other one was only put back. */
-START_TEST(an_overlap_at_the_start_that_comes_again_is_not_blamed)
+TEST(an_overlap_at_the_start_that_comes_again_is_not_blamed)
 {
     sim_serves_at_start(sim, 1);
     sim_run(sim, 3000);
@@ -1166,9 +1133,8 @@ START_TEST(an_overlap_at_the_start_that_comes_again_is_not_blamed)
     ck_assert_int_gt(sim->count.two_ms, 5000);
     ck_assert_int_eq(sim->count.two_blamed_ms, 0);
 }
-END_TEST
 
-START_TEST(an_overlap_at_the_start_is_no_excuse_for_ever)
+TEST(an_overlap_at_the_start_is_no_excuse_for_ever)
 {
     sim_serves_at_start(sim, 1);
     sim_run(sim, 90000);
@@ -1178,9 +1144,8 @@ START_TEST(an_overlap_at_the_start_is_no_excuse_for_ever)
     sim_run(sim, 99000);
     ck_assert_int_gt(sim->count.two_blamed_ms, 0); /* server01 was there to be seen */
 }
-END_TEST
 
-START_TEST(an_overlap_with_who_serves_from_the_start_out_of_sight_is_not_blamed)
+TEST(an_overlap_with_who_serves_from_the_start_out_of_sight_is_not_blamed)
 {
     sim_serves_at_start(sim, 1);
     inject((struct sim_fault){.kind = SIM_CUT, .place = SIM_CONTROLLER, .other = NODE(0)});
@@ -1191,9 +1156,8 @@ START_TEST(an_overlap_with_who_serves_from_the_start_out_of_sight_is_not_blamed)
     sim_run(sim, 99000);
     ck_assert_int_eq(sim->count.two_blamed_ms, 0);
 }
-END_TEST
 
-START_TEST(a_third_that_a_command_brings_up_is_blamed_though_a_hand_brought_up_the_second)
+TEST(a_third_that_a_command_brings_up_is_blamed_though_a_hand_brought_up_the_second)
 {
     sim_add_node(sim, "server03", "10.9.0.3");
     sim_serves_at_start(sim, 0);
@@ -1210,9 +1174,8 @@ START_TEST(a_third_that_a_command_brings_up_is_blamed_though_a_hand_brought_up_t
     sim_run(sim, 5000);
     ck_assert_int_lt(sim->count.two_blamed_ms, sim->count.two_ms - 3000); /* beside the hand's */
 }
-END_TEST
 
-START_TEST(an_overlap_by_a_command_is_blamed)
+TEST(an_overlap_by_a_command_is_blamed)
 {
     act("server02", "service:postfix.start");
     act("server02", "address.add");
@@ -1222,10 +1185,9 @@ START_TEST(an_overlap_by_a_command_is_blamed)
     ck_assert_int_eq(sim->count.two_blamed_ms, 1000);
     ck_assert_int_eq(sim->count.two_first_ms, 100);
 }
-END_TEST
 
 /* It has all that it had, and another one has it too by now. */
-START_TEST(an_overlap_with_a_node_that_wakes_up_is_blamed)
+TEST(an_overlap_with_a_node_that_wakes_up_is_blamed)
 {
     inject((struct sim_fault){.kind = SIM_HANG, .place = NODE(0)});
     act("server02", "service:postfix.start");
@@ -1236,10 +1198,9 @@ START_TEST(an_overlap_with_a_node_that_wakes_up_is_blamed)
     sim_run(sim, 600);
     ck_assert_int_eq(sim->count.two_blamed_ms, 500);
 }
-END_TEST
 
 /* It was seen stopped, so it was out. An address that nobody took away is another matter. */
-START_TEST(an_overlap_with_a_crashed_service_that_comes_up_again_is_not_blamed)
+TEST(an_overlap_with_a_crashed_service_that_comes_up_again_is_not_blamed)
 {
     sim->n_addresses = 0;
     inject((struct sim_fault){.kind = SIM_CRASH_SERVICE, .place = NODE(0), .what = "service"});
@@ -1250,9 +1211,8 @@ START_TEST(an_overlap_with_a_crashed_service_that_comes_up_again_is_not_blamed)
     sim_run(sim, 1000);
     ck_assert_int_eq(sim->count.two_blamed_ms, 0);
 }
-END_TEST
 
-START_TEST(an_overlap_with_what_a_hand_has_just_begun_is_not_blamed)
+TEST(an_overlap_with_what_a_hand_has_just_begun_is_not_blamed)
 {
     act("server01", "address.delete");
     inject((struct sim_fault){.kind = SIM_BRING_UP, .place = NODE(1), .what = "service"});
@@ -1269,10 +1229,9 @@ START_TEST(an_overlap_with_what_a_hand_has_just_begun_is_not_blamed)
     sim_run(sim, 91000);
     ck_assert_int_gt(sim->count.two_blamed_ms, 0); /* there was time enough by now */
 }
-END_TEST
 
 /* A controller that hangs sees nothing: what a hand does meanwhile it can only see afterwards. */
-START_TEST(an_overlap_with_what_a_hand_did_while_the_controller_hung_is_not_blamed)
+TEST(an_overlap_with_what_a_hand_did_while_the_controller_hung_is_not_blamed)
 {
     act("server01", "address.delete");
     inject((struct sim_fault){.kind = SIM_BRING_UP, .place = NODE(1), .what = "service"});
@@ -1291,10 +1250,9 @@ START_TEST(an_overlap_with_what_a_hand_did_while_the_controller_hung_is_not_blam
     sim_run(sim, 291000);
     ck_assert_int_gt(sim->count.two_blamed_ms, 0); /* awake for long enough by now */
 }
-END_TEST
 
 /* Begun before the node hung, done when it goes on, though nobody counts on it any more. */
-START_TEST(a_command_is_ended_by_a_node_that_wakes_up)
+TEST(a_command_is_ended_by_a_node_that_wakes_up)
 {
     struct world_request request = exec_request("server02", "address.add", NULL);
 
@@ -1320,9 +1278,8 @@ START_TEST(a_command_is_ended_by_a_node_that_wakes_up)
     sim_run(sim, sim->now_ms + 1000);
     ck_assert(!is_up(1, "address")); /* a crash forgets it */
 }
-END_TEST
 
-START_TEST(the_client_is_served_or_counts_how_long_it_is_not)
+TEST(the_client_is_served_or_counts_how_long_it_is_not)
 {
     ck_assert(sim->count.client);
     sim_run(sim, 1000);
@@ -1347,9 +1304,8 @@ START_TEST(the_client_is_served_or_counts_how_long_it_is_not)
     ck_assert_int_eq(sim->count.outage_ms, 700);
     ck_assert_int_eq(sim->count.outage_longest_ms, 700);
 }
-END_TEST
 
-START_TEST(a_client_gives_up_on_a_link_that_is_too_slow_or_loses_too_much)
+TEST(a_client_gives_up_on_a_link_that_is_too_slow_or_loses_too_much)
 {
     struct sim_fault slow = {
         .kind = SIM_SLOW, .place = SIM_CLIENT, .other = NODE(0), .ms = SIM_CLIENT_PATIENCE_MS / 2};
@@ -1373,11 +1329,10 @@ START_TEST(a_client_gives_up_on_a_link_that_is_too_slow_or_loses_too_much)
     sim_account(sim);
     ck_assert_int_eq(sim->count.outage_ms, 3000);
 }
-END_TEST
 
 /* ---- The daemon ------------------------------------------------------------------------------ */
 
-START_TEST(records_are_told_when_they_are_durable)
+TEST(records_are_told_when_they_are_durable)
 {
     record(7, 3);
     ck_assert_str_eq(story, "");
@@ -1387,9 +1342,8 @@ START_TEST(records_are_told_when_they_are_durable)
     ck_assert_str_eq(end.failed, "");
     ck_assert_int_eq(sim->instance[0].records, 3);
 }
-END_TEST
 
-START_TEST(a_daemon_that_hangs_is_answered_when_it_goes_on)
+TEST(a_daemon_that_hangs_is_answered_when_it_goes_on)
 {
     struct world_request request = exec_request("server02", "address.add", NULL);
     struct world_request wait = {.kind = WORLD_SLEEP, .timeout_ms = 100};
@@ -1411,9 +1365,8 @@ START_TEST(a_daemon_that_hangs_is_answered_when_it_goes_on)
             "60000 record 1, the first 1\n"
             "60000 answer 1: done, address.add\n");
 }
-END_TEST
 
-START_TEST(a_daemon_that_is_killed_is_not_answered)
+TEST(a_daemon_that_is_killed_is_not_answered)
 {
     struct world_request request = exec_request("server02", "address.add", NULL);
     struct world_request wait = {.kind = WORLD_SLEEP, .timeout_ms = 100};
@@ -1436,9 +1389,8 @@ START_TEST(a_daemon_that_is_killed_is_not_answered)
     sim_run(sim, 1002);
     ck_assert_int_eq(sim->instance[0].records, 1);
 }
-END_TEST
 
-START_TEST(records_under_way_are_kept_where_it_is_said)
+TEST(records_under_way_are_kept_where_it_is_said)
 {
     record(1, 2);
     sim_kill(sim, SIM_CONTROLLER, true);
@@ -1448,18 +1400,16 @@ START_TEST(records_under_way_are_kept_where_it_is_said)
     ck_told("0 record 2, the first 1\n");
     ck_assert_int_eq(sim->instance[0].records, 2);
 }
-END_TEST
 
-START_TEST(who_waits_for_a_record_hears_that_the_world_ended)
+TEST(who_waits_for_a_record_hears_that_the_world_ended)
 {
     record(1, 1);
     tear_down();
     ck_assert_str_eq(end.failed, "the journal: the daemon was killed");
     set_up();
 }
-END_TEST
 
-START_TEST(a_controller_lives_on_its_node)
+TEST(a_controller_lives_on_its_node)
 {
     struct baton_error error;
     struct sim_fault cut = {.kind = SIM_CUT, .place = SIM_CONTROLLER, .other = NODE(0)};
@@ -1478,7 +1428,6 @@ START_TEST(a_controller_lives_on_its_node)
     inject((struct sim_fault){.kind = SIM_RECOVER, .place = SIM_CONTROLLER});
     ck_assert(!sim->instance[0].hung && !sim->node[0].hung);
 }
-END_TEST
 
 /* ---- The same again ------------------------------------------------------------------------ */
 
@@ -1508,7 +1457,7 @@ static void play(uint64_t seed)
     sim_run(sim, 60000);
 }
 
-START_TEST(the_same_seed_tells_the_same_story)
+TEST(the_same_seed_tells_the_same_story)
 {
     char *first;
 
@@ -1525,10 +1474,9 @@ START_TEST(the_same_seed_tells_the_same_story)
     ck_assert_ptr_nonnull(strstr(story, "log a word\n"));
     free(first);
 }
-END_TEST
 
 /* All of it is in the region: taken back, it goes the same way once more. */
-START_TEST(a_world_in_a_region_can_be_taken_back)
+TEST(a_world_in_a_region_can_be_taken_back)
 {
     size_t size = 1 << 20, used;
     void *region = aligned_alloc(16, size), *copy = malloc(size);
@@ -1553,7 +1501,6 @@ START_TEST(a_world_in_a_region_can_be_taken_back)
     free(copy);
     set_up();
 }
-END_TEST
 
 static uint64_t digest_at(int64_t at_ms, struct sim_fault *fault)
 {
@@ -1572,7 +1519,7 @@ static uint64_t digest_at(int64_t at_ms, struct sim_fault *fault)
     return digest;
 }
 
-START_TEST(worlds_that_differ_in_time_only_have_one_digest)
+TEST(worlds_that_differ_in_time_only_have_one_digest)
 {
     struct sim_fault veto = {.kind = SIM_VETO};
     struct sim_fault slow = {.kind = SIM_SLOW, .place = SIM_CONTROLLER, .other = NODE(1)};
@@ -1604,7 +1551,6 @@ START_TEST(worlds_that_differ_in_time_only_have_one_digest)
     act("server01", "address.add");
     ck_assert(sim_digest(sim) != plain); /* by a command now: an overlap would be blamed */
 }
-END_TEST
 
 /* ---- In writing ------------------------------------------------------------------------------ */
 
@@ -1729,7 +1675,7 @@ static const struct text_case {
      "the answer that is due next comes 0.001 s later"},
 };
 
-START_TEST(every_fault_is_written_and_said)
+TEST_EACH(every_fault_is_written_and_said, COUNT(texts))
 {
     const struct text_case *it = &texts[_i];
     char text[200], small[9];
@@ -1744,7 +1690,6 @@ START_TEST(every_fault_is_written_and_said)
     ck_assert_int_eq(strncmp(small, it->written, 8), 0);
     ck_assert_uint_le(strlen(small), 8);
 }
-END_TEST
 
 static const struct {
     struct sim_fault fault;
@@ -1768,7 +1713,7 @@ static const struct {
      "server01 has no service postfx; there are: postfix"},
 };
 
-START_TEST(what_can_not_be_is_refused_with_what_there_is)
+TEST_EACH(what_can_not_be_is_refused_with_what_there_is, COUNT(impossible))
 {
     struct baton_error error = {BATON_OK, ""};
     uint64_t digest = sim_digest(sim);
@@ -1778,9 +1723,8 @@ START_TEST(what_can_not_be_is_refused_with_what_there_is)
     ck_assert(sim_digest(sim) == digest);
     ck_assert_str_eq(story, "");
 }
-END_TEST
 
-START_TEST(nothing_is_brought_up_on_a_node_that_is_off)
+TEST(nothing_is_brought_up_on_a_node_that_is_off)
 {
     struct sim_fault hand = {.kind = SIM_BRING_UP, .place = NODE(1), .what = "address"};
     struct baton_error error;
@@ -1789,9 +1733,8 @@ START_TEST(nothing_is_brought_up_on_a_node_that_is_off)
     ck_assert_int_eq(try(hand, &error), BATON_INVALID);
     ck_assert_str_eq(error.text, "nothing can be brought up on server02: it is off");
 }
-END_TEST
 
-START_TEST(places_have_names)
+TEST(places_have_names)
 {
     int i;
 
@@ -1800,86 +1743,4 @@ START_TEST(places_have_names)
     }
     ck_assert_int_eq(sim_find_place(sim, "server03"), SIM_NOWHERE);
     ck_assert_int_eq(sim_find_place(sim, NULL), SIM_NOWHERE);
-}
-END_TEST
-
-static Suite *suite(void)
-{
-    Suite *s = suite_create("sim");
-    TCase *t = tcase_create("world");
-
-    tcase_add_checked_fixture(t, set_up, tear_down);
-    tcase_add_test(t, probes_find_what_is_there);
-    tcase_add_test(t, a_connection_is_held_until_its_service_ends);
-    tcase_add_test(t, a_process_is_watched_on_the_machine_that_asks);
-    tcase_add_test(t, a_service_closes_no_port_that_another_one_is_known_for);
-    tcase_add_test(t, a_service_that_nobody_knows_closes_what_is_nobody_elses);
-    tcase_add_test(t, the_machine_itself_answers_whatever_its_services_do);
-    tcase_add_test(t, who_is_dead_or_out_of_reach_ends_no_connection);
-    tcase_add_test(t, http_is_answered_like_its_service);
-    tcase_add_test(t, http_asks_and_changes_what_it_says);
-    tcase_add_test(t, a_cloud_switches_nodes_off_by_http);
-    tcase_add_test(t, an_http_request_that_comes_late_is_done);
-    tcase_add_test(t, a_node_tells_another_what_to_do_where_it_reaches_it);
-    tcase_add_test(t, commands_change_things_and_ask_for_them);
-    tcase_add_test(t, a_service_is_named_when_it_is_asked_for);
-    tcase_add_test(t, addresses_of_a_local_node);
-    tcase_add_test(t, the_floating_address_leads_to_who_took_it_last);
-    tcase_add_test(t, what_is_due_comes_by_time_and_then_by_number);
-    tcase_add_test(t, a_cancel_keeps_the_rest_in_order);
-    tcase_add_test(t, a_number_that_has_ended_means_nobody_else);
-    tcase_add_test(t, a_command_that_nobody_waits_for_is_done_all_the_same);
-    tcase_add_test(t, a_command_that_comes_late_is_done_only_by_a_node_that_checks_nothing);
-    tcase_add_test(t, a_later_command_takes_the_place_of_one_under_way);
-    tcase_add_loop_test(t, a_fault_does_what_it_says_until_it_is_lifted, 0, COUNT(fault_cases));
-    tcase_add_test(t, every_fault_has_a_case);
-    tcase_add_test(t, a_lie_does_nothing_and_a_denial_does);
-    tcase_add_test(t, a_node_boots_without_what_moves_and_with_all_else);
-    tcase_add_test(t, a_service_that_was_stopped_does_not_recover);
-    tcase_add_test(t, an_answer_is_postponed_but_not_what_it_is_about);
-    tcase_add_test(t, what_is_cut_one_way_goes_the_other);
-    tcase_add_test(t, a_slow_link_is_slow_both_ways_or_one);
-    tcase_add_test(t, packets_are_lost_by_the_seed);
-    tcase_add_test(t, the_clocks_of_controller_and_nodes_are_their_own);
-    tcase_add_test(t, an_overlap_by_a_hand_is_not_blamed);
-    tcase_add_test(t, an_overlap_at_the_start_is_not_blamed);
-    tcase_add_test(t, an_overlap_at_the_start_that_comes_again_is_not_blamed);
-    tcase_add_test(t, an_overlap_at_the_start_is_no_excuse_for_ever);
-    tcase_add_test(t, an_overlap_with_who_serves_from_the_start_out_of_sight_is_not_blamed);
-    tcase_add_test(
-        t, a_third_that_a_command_brings_up_is_blamed_though_a_hand_brought_up_the_second);
-    tcase_add_test(t, an_overlap_by_a_command_is_blamed);
-    tcase_add_test(t, an_overlap_with_what_a_hand_has_just_begun_is_not_blamed);
-    tcase_add_test(t, an_overlap_with_what_a_hand_did_while_the_controller_hung_is_not_blamed);
-    tcase_add_test(t, an_overlap_with_a_node_that_wakes_up_is_blamed);
-    tcase_add_test(t, an_overlap_with_a_crashed_service_that_comes_up_again_is_not_blamed);
-    tcase_add_test(t, a_command_is_ended_by_a_node_that_wakes_up);
-    tcase_add_test(t, the_client_is_served_or_counts_how_long_it_is_not);
-    tcase_add_test(t, a_client_gives_up_on_a_link_that_is_too_slow_or_loses_too_much);
-    tcase_add_test(t, records_are_told_when_they_are_durable);
-    tcase_add_test(t, a_daemon_that_hangs_is_answered_when_it_goes_on);
-    tcase_add_test(t, a_daemon_that_is_killed_is_not_answered);
-    tcase_add_test(t, records_under_way_are_kept_where_it_is_said);
-    tcase_add_test(t, who_waits_for_a_record_hears_that_the_world_ended);
-    tcase_add_test(t, a_controller_lives_on_its_node);
-    tcase_add_test(t, the_same_seed_tells_the_same_story);
-    tcase_add_test(t, a_world_in_a_region_can_be_taken_back);
-    tcase_add_test(t, worlds_that_differ_in_time_only_have_one_digest);
-    tcase_add_loop_test(t, every_fault_is_written_and_said, 0, COUNT(texts));
-    tcase_add_loop_test(t, what_can_not_be_is_refused_with_what_there_is, 0, COUNT(impossible));
-    tcase_add_test(t, nothing_is_brought_up_on_a_node_that_is_off);
-    tcase_add_test(t, places_have_names);
-    suite_add_tcase(s, t);
-    return s;
-}
-
-int main(void)
-{
-    SRunner *runner = srunner_create(suite());
-    int failed;
-
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

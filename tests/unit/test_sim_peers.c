@@ -1,16 +1,15 @@
 /* The simulated world among peers: a door for each node, the lease store, guardians and watchdogs,
  * what the Batons ask each other, marks, and who is to blame where two serve. */
 #include "lease/protocol/client.h"
+#include "unit.h"
 #include "world/sim/sim.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define NODE(i)  (SIM_NODE + (i))
-#define COUNT(a) ((int)(sizeof(a) / sizeof(a)[0]))
-#define TTL_MS   10000
+#define NODE(i) (SIM_NODE + (i))
+#define TTL_MS  10000
 
 static struct sim *sim;
 static const char *const names[] = {"server01", "server02", "server03"};
@@ -325,16 +324,17 @@ static void says(const struct end *end, enum world_outcome outcome, const char *
 
 /* ---- Doors ----------------------------------------------------------------------------------- */
 
-START_TEST(each_baton_acts_on_its_own_node_only)
+FIXTURE(.set_up = set_up, .tear_down = tear_down)
+
+TEST(each_baton_acts_on_its_own_node_only)
 {
     come_to(act(0, 0, "service.start"));
     ck_assert(sim_thing(&sim->node[0], "service")->up);
     says(come_to(act(0, 1, "service.start")), WORLD_UNKNOWN, WORLD_OTHER_PEER);
     ck_assert(!sim_thing(&sim->node[1], "service")->up);
 }
-END_TEST
 
-START_TEST(timers_go_by_the_clock_of_their_node)
+TEST(timers_go_by_the_clock_of_their_node)
 {
     struct world_request sleeps = {.kind = WORLD_SLEEP, .timeout_ms = 1000000};
     struct end *fast, *right;
@@ -346,9 +346,8 @@ START_TEST(timers_go_by_the_clock_of_their_node)
     ck_assert_int_eq(world_now_ms(sim_instance_world(sim, NODE(0))), 1000000);
     ck_assert_int_eq(come_to(right)->at_ms, 1000000);
 }
-END_TEST
 
-START_TEST(a_timer_that_runs_follows_a_clock_that_begins_to_drift)
+TEST(a_timer_that_runs_follows_a_clock_that_begins_to_drift)
 {
     struct world_request sleeps = {.kind = WORLD_SLEEP, .timeout_ms = 2000000};
     struct end *end = start(0, &sleeps);
@@ -358,9 +357,8 @@ START_TEST(a_timer_that_runs_follows_a_clock_that_begins_to_drift)
     ck_assert_int_eq(come_to(end)->at_ms, 2000500);
     ck_assert_int_eq(world_now_ms(sim_instance_world(sim, NODE(0))), 2000000);
 }
-END_TEST
 
-START_TEST(what_is_timed_by_does_not_jump)
+TEST(what_is_timed_by_does_not_jump)
 {
     struct world_request sleeps = {.kind = WORLD_SLEEP, .timeout_ms = 5000};
     struct world *world = sim_instance_world(sim, NODE(0));
@@ -372,9 +370,8 @@ START_TEST(what_is_timed_by_does_not_jump)
     ck_assert(world->ops->wall_ms(world) == wall_ms + 3600000);
     ck_assert_int_eq(come_to(end)->at_ms, 5000);
 }
-END_TEST
 
-START_TEST(each_baton_hangs_for_itself_and_its_commands_run_on)
+TEST(each_baton_hangs_for_itself_and_its_commands_run_on)
 {
     struct end *other, *own = act(0, 0, "service.start");
 
@@ -389,9 +386,8 @@ START_TEST(each_baton_hangs_for_itself_and_its_commands_run_on)
     ck_assert_int_eq(come_to(own)->at_ms, 3000);
     ok(own);
 }
-END_TEST
 
-START_TEST(a_node_that_hangs_holds_its_commands_too)
+TEST(a_node_that_hangs_holds_its_commands_too)
 {
     struct end *own = act(0, 0, "service.start");
 
@@ -402,9 +398,8 @@ START_TEST(a_node_that_hangs_holds_its_commands_too)
     ok(come_to(own));
     ck_assert(sim_thing(&sim->node[0], "service")->up);
 }
-END_TEST
 
-START_TEST(one_is_killed_and_the_others_are_answered)
+TEST(one_is_killed_and_the_others_are_answered)
 {
     struct world_request sleeps = {.kind = WORLD_SLEEP, .timeout_ms = 100};
     struct end *killed = start(0, &sleeps), *lives = start(1, &sleeps);
@@ -415,7 +410,6 @@ START_TEST(one_is_killed_and_the_others_are_answered)
     ck_assert_int_eq(killed->count, 0);
     come_to(start(0, &sleeps)); /* a new daemon */
 }
-END_TEST
 
 static void on_recorded(void *arg, int64_t seq, const struct baton_error *failed)
 {
@@ -423,7 +417,7 @@ static void on_recorded(void *arg, int64_t seq, const struct baton_error *failed
     snprintf(arg, GROUP_TEXT_MAX, "%s", failed != NULL ? failed->text : "written");
 }
 
-START_TEST(each_baton_has_a_journal_of_its_own)
+TEST(each_baton_has_a_journal_of_its_own)
 {
     struct group_record record = {.seq = 1};
     char said[2][GROUP_TEXT_MAX] = {"", ""};
@@ -442,11 +436,10 @@ START_TEST(each_baton_has_a_journal_of_its_own)
     strike(SIM_FREE_DISK, SIM_NOWHERE);
     ck_assert(!sim->instance[2].disk_full);
 }
-END_TEST
 
 /* ---- The lease store ------------------------------------------------------------------------- */
 
-START_TEST(the_baton_is_taken_passed_and_released)
+TEST(the_baton_is_taken_passed_and_released)
 {
     struct end *end;
 
@@ -477,18 +470,16 @@ START_TEST(the_baton_is_taken_passed_and_released)
     ok(acquire(0, 3));
     ck_assert_int_eq(sim_holder(sim, NULL), 0);
 }
-END_TEST
 
-START_TEST(who_has_no_lease_can_ask_for_nothing)
+TEST(who_has_no_lease_can_ask_for_nothing)
 {
     says(acquire(0, 1), WORLD_UNKNOWN, "this Baton has no lease in the store yet");
     ok(renew(0));
     sim_run(sim, 20000);
     says(acquire(0, 1), WORLD_FAIL, "the lease of this Baton is gone");
 }
-END_TEST
 
-START_TEST(a_lease_runs_out_by_true_time_from_when_the_store_heard_of_it)
+TEST(a_lease_runs_out_by_true_time_from_when_the_store_heard_of_it)
 {
     int64_t epoch;
 
@@ -507,9 +498,8 @@ START_TEST(a_lease_runs_out_by_true_time_from_when_the_store_heard_of_it)
     says(renew(0), WORLD_FAIL, "the lease was gone; there is a new one");
     ok(renew(0));
 }
-END_TEST
 
-START_TEST(a_new_daemon_takes_up_the_lease_of_the_baton)
+TEST(a_new_daemon_takes_up_the_lease_of_the_baton)
 {
     ok(renew(0));
     ok(acquire(0, 1));
@@ -524,9 +514,8 @@ START_TEST(a_new_daemon_takes_up_the_lease_of_the_baton)
     sim_run(sim, 60000);
     ck_assert_int_eq(sim_holder(sim, NULL), GROUP_NOBODY);
 }
-END_TEST
 
-START_TEST(who_watches_hears_of_what_is_newer_and_of_nothing_else)
+TEST(who_watches_hears_of_what_is_newer_and_of_nothing_else)
 {
     struct end *first, *waits;
     int64_t seen;
@@ -549,9 +538,8 @@ START_TEST(who_watches_hears_of_what_is_newer_and_of_nothing_else)
     says(come_to(waits), WORLD_UNKNOWN, "nothing new");
     ck_assert_int_eq(waits->code, 0);
 }
-END_TEST
 
-START_TEST(a_watch_notices_a_restored_store_that_has_reached_the_same_revision)
+TEST(a_watch_notices_a_restored_store_that_has_reached_the_same_revision)
 {
     struct end *waits;
     int64_t seen;
@@ -570,9 +558,8 @@ START_TEST(a_watch_notices_a_restored_store_that_has_reached_the_same_revision)
     ck_assert_int_eq(waits->snapshot.revision, seen);
     ck_assert_int_eq(waits->snapshot.epoch, 1);
 }
-END_TEST
 
-START_TEST(who_watches_hears_of_a_lease_that_ran_out)
+TEST(who_watches_hears_of_a_lease_that_ran_out)
 {
     struct end *waits;
 
@@ -584,9 +571,8 @@ START_TEST(who_watches_hears_of_a_lease_that_ran_out)
     ck_assert_int_eq(waits->snapshot.holder, GROUP_NOBODY);
     ck_assert_int_eq(waits->snapshot.epoch, 1);
 }
-END_TEST
 
-START_TEST(who_watches_over_a_cut_link_hears_when_it_is_mended)
+TEST(who_watches_over_a_cut_link_hears_when_it_is_mended)
 {
     struct end *waits;
     int64_t seen;
@@ -606,9 +592,8 @@ START_TEST(who_watches_over_a_cut_link_hears_when_it_is_mended)
     says(come_to(waits), WORLD_UNKNOWN, "no answer within");
     ck_assert_int_eq(waits->code, -1);
 }
-END_TEST
 
-START_TEST(what_was_asked_is_done_though_nobody_hears_of_it)
+TEST(what_was_asked_is_done_though_nobody_hears_of_it)
 {
     struct end *end;
 
@@ -624,9 +609,8 @@ START_TEST(what_was_asked_is_done_though_nobody_hears_of_it)
     ck_assert_int_eq(release(0, 1)->outcome, WORLD_UNKNOWN);
     ck_assert_int_eq(sim_holder(sim, NULL), 0); /* that was not done */
 }
-END_TEST
 
-START_TEST(what_comes_late_to_the_store_is_done_all_the_same)
+TEST(what_comes_late_to_the_store_is_done_all_the_same)
 {
     struct end *end;
 
@@ -642,9 +626,8 @@ START_TEST(what_comes_late_to_the_store_is_done_all_the_same)
     sim_run(sim, 5000);
     ck_assert_int_eq(sim_holder(sim, NULL), 0);
 }
-END_TEST
 
-START_TEST(an_answer_of_the_store_can_be_postponed)
+TEST(an_answer_of_the_store_can_be_postponed)
 {
     struct world_request request = lease(WORLD_LEASE_RENEW);
     struct end *end = start(0, &request);
@@ -653,9 +636,8 @@ START_TEST(an_answer_of_the_store_can_be_postponed)
     ck_assert_int_eq(come_to(end)->at_ms, 710);
     ok(end);
 }
-END_TEST
 
-START_TEST(a_lease_that_was_lost_is_told_though_the_first_answer_was_not_heard)
+TEST(a_lease_that_was_lost_is_told_though_the_first_answer_was_not_heard)
 {
     ok(renew(0));
     sim_run(sim, 20000);
@@ -665,9 +647,8 @@ START_TEST(a_lease_that_was_lost_is_told_though_the_first_answer_was_not_heard)
     says(renew(0), WORLD_FAIL, "the lease was gone; there is a new one");
     ok(renew(0));
 }
-END_TEST
 
-START_TEST(a_pause_a_forwarded_command_and_its_answer_are_for_all)
+TEST(a_pause_a_forwarded_command_and_its_answer_are_for_all)
 {
     struct world_request request = lease(WORLD_LEASE_FORWARD);
     struct forwarded_command forwarded = {
@@ -699,9 +680,8 @@ START_TEST(a_pause_a_forwarded_command_and_its_answer_are_for_all)
     ok(come_to(start(2, &request)));
     ck_assert(!snapshot(0)->snapshot.paused);
 }
-END_TEST
 
-START_TEST(while_the_store_is_lost_no_lease_runs_out)
+TEST(while_the_store_is_lost_no_lease_runs_out)
 {
     ok(renew(0));
     ok(acquire(0, 1));
@@ -715,9 +695,8 @@ START_TEST(while_the_store_is_lost_no_lease_runs_out)
     sim_run(sim, 60000 + TTL_MS);
     ck_assert_int_eq(sim_holder(sim, NULL), GROUP_NOBODY);
 }
-END_TEST
 
-START_TEST(or_what_ran_out_meanwhile_is_gone_at_once)
+TEST(or_what_ran_out_meanwhile_is_gone_at_once)
 {
     ok(renew(0));
     ok(acquire(0, 1));
@@ -736,9 +715,8 @@ START_TEST(or_what_ran_out_meanwhile_is_gone_at_once)
     sim_run(sim, 60000);
     ck_assert_int_eq(sim_holder(sim, NULL), GROUP_NOBODY);
 }
-END_TEST
 
-START_TEST(a_store_that_is_rolled_back_has_forgotten_the_last_grant)
+TEST(a_store_that_is_rolled_back_has_forgotten_the_last_grant)
 {
     struct baton_error error;
     struct end *waits;
@@ -766,11 +744,10 @@ START_TEST(a_store_that_is_rolled_back_has_forgotten_the_last_grant)
     sim_run(sim, 1000 + TTL_MS);
     ck_assert_int_eq(sim_holder(sim, NULL), GROUP_NOBODY);
 }
-END_TEST
 
 /* ---- Guardian and watchdog ------------------------------------------------------------------- */
 
-START_TEST(a_guardian_stops_what_moves_whatever_refuses)
+TEST(a_guardian_stops_what_moves_whatever_refuses)
 {
     serve(0);
     sim_thing(&sim->node[0], "share")->up = true;
@@ -785,9 +762,8 @@ START_TEST(a_guardian_stops_what_moves_whatever_refuses)
     ck_assert(!sim_thing(&sim->node[0], "address")->up);
     ck_assert(sim_thing(&sim->node[0], "share")->up);
 }
-END_TEST
 
-START_TEST(a_guardian_that_hears_in_time_does_nothing)
+TEST(a_guardian_that_hears_in_time_does_nothing)
 {
     struct end *end;
 
@@ -809,9 +785,8 @@ START_TEST(a_guardian_that_hears_in_time_does_nothing)
     sim_run(sim, 62000);
     ck_assert(!sim_serves(sim, 0));
 }
-END_TEST
 
-START_TEST(a_guardian_goes_by_the_clock_of_its_node)
+TEST(a_guardian_goes_by_the_clock_of_its_node)
 {
     serve(0);
     inject((struct sim_fault){.kind = SIM_DRIFT_CLOCK, .place = NODE(0), .value = -500});
@@ -821,9 +796,8 @@ START_TEST(a_guardian_goes_by_the_clock_of_its_node)
     sim_run(sim, 1002000);
     ck_assert(!sim_serves(sim, 0));
 }
-END_TEST
 
-START_TEST(a_start_that_is_still_under_way_comes_to_nothing_when_the_guardian_is_through)
+TEST(a_start_that_is_still_under_way_comes_to_nothing_when_the_guardian_is_through)
 {
     inject((struct sim_fault){
         .kind = SIM_ACTION_SLOW, .place = NODE(0), .what = "service.start", .ms = 8000});
@@ -834,9 +808,8 @@ START_TEST(a_start_that_is_still_under_way_comes_to_nothing_when_the_guardian_is
     sim_run(sim, 60000);
     ck_assert(!sim_serves(sim, 0));
 }
-END_TEST
 
-START_TEST(a_guardian_hangs_with_its_node_and_is_gone_with_it)
+TEST(a_guardian_hangs_with_its_node_and_is_gone_with_it)
 {
     serve(0);
     ok(guard(0, WORLD_GUARD_ARM, 5000));
@@ -855,9 +828,8 @@ START_TEST(a_guardian_hangs_with_its_node_and_is_gone_with_it)
     sim_run(sim, 60000);
     ck_assert(sim_serves(sim, 0));
 }
-END_TEST
 
-START_TEST(a_guardian_that_is_killed_comes_back_and_knows_nothing)
+TEST(a_guardian_that_is_killed_comes_back_and_knows_nothing)
 {
     serve(0);
     ok(guard(0, WORLD_GUARD_ARM, 5000));
@@ -869,9 +841,8 @@ START_TEST(a_guardian_that_is_killed_comes_back_and_knows_nothing)
     sim_run(sim, 26500);
     ck_assert(!sim_serves(sim, 0));
 }
-END_TEST
 
-START_TEST(where_there_is_no_guardian_none_can_be_armed)
+TEST(where_there_is_no_guardian_none_can_be_armed)
 {
     struct sim_peers setup = peers();
 
@@ -879,9 +850,8 @@ START_TEST(where_there_is_no_guardian_none_can_be_armed)
     remake(&setup);
     says(guard(0, WORLD_GUARD_ARM, 5000), WORLD_UNKNOWN, "there is no guardian");
 }
-END_TEST
 
-START_TEST(a_watchdog_switches_off_a_node_that_hangs)
+TEST(a_watchdog_switches_off_a_node_that_hangs)
 {
     struct sim_peers setup = peers();
 
@@ -903,9 +873,8 @@ START_TEST(a_watchdog_switches_off_a_node_that_hangs)
     strike(SIM_RECOVER, NODE(0));
     ck_assert(!sim_serves(sim, 0));
 }
-END_TEST
 
-START_TEST(a_watchdog_is_fed_no_longer_than_so_that_the_machine_is_gone_in_time)
+TEST(a_watchdog_is_fed_no_longer_than_so_that_the_machine_is_gone_in_time)
 {
     struct sim_peers setup = peers();
 
@@ -920,9 +889,8 @@ START_TEST(a_watchdog_is_fed_no_longer_than_so_that_the_machine_is_gone_in_time)
     sim_run(sim, 8000);
     ck_assert(!sim->node[0].on);
 }
-END_TEST
 
-START_TEST(a_guardian_that_is_killed_does_not_feed_its_watchdog)
+TEST(a_guardian_that_is_killed_does_not_feed_its_watchdog)
 {
     struct sim_peers setup = peers();
 
@@ -939,11 +907,10 @@ START_TEST(a_guardian_that_is_killed_does_not_feed_its_watchdog)
     sim_run(sim, 5001);
     ck_assert(!sim->node[0].on);
 }
-END_TEST
 
 /* ---- What the Batons ask each other ---------------------------------------------------------- */
 
-START_TEST(a_question_comes_to_who_listens_and_its_answer_back)
+TEST(a_question_comes_to_who_listens_and_its_answer_back)
 {
     struct end *listens = peer_listen(1), *asks = peer_ask(0, 1);
 
@@ -959,9 +926,8 @@ START_TEST(a_question_comes_to_who_listens_and_its_answer_back)
         come_to(peer_answer(1, listens->question.ticket, true, NULL)), WORLD_FAIL,
         "nobody waits for that answer any more");
 }
-END_TEST
 
-START_TEST(questions_wait_for_a_listener_in_their_order)
+TEST(questions_wait_for_a_listener_in_their_order)
 {
     struct end *first = peer_ask(0, 1), *second = peer_ask(2, 1), *listens;
 
@@ -975,9 +941,8 @@ START_TEST(questions_wait_for_a_listener_in_their_order)
     ck_assert_int_eq(second->count, 0);
     says(come_to(second), WORLD_UNKNOWN, "no answer within 1000 ms");
 }
-END_TEST
 
-START_TEST(who_can_not_be_asked_says_nothing)
+TEST(who_can_not_be_asked_says_nothing)
 {
     struct end *listens;
 
@@ -998,9 +963,8 @@ START_TEST(who_can_not_be_asked_says_nothing)
     ck_assert_int_eq(ends[n_ends - 2].outcome, WORLD_UNKNOWN);
     ck_assert_int_eq(ends[n_ends - 2].count, 1);
 }
-END_TEST
 
-START_TEST(a_baton_that_hangs_hears_of_it_when_it_goes_on)
+TEST(a_baton_that_hangs_hears_of_it_when_it_goes_on)
 {
     struct end *listens = peer_listen(1), *asks;
 
@@ -1013,9 +977,8 @@ START_TEST(a_baton_that_hangs_hears_of_it_when_it_goes_on)
     come_to(peer_answer(1, listens->question.ticket, true, NULL)); /* too late, and harmless */
     ck_assert_int_eq(asks->count, 1);
 }
-END_TEST
 
-START_TEST(a_question_to_a_daemon_that_is_killed_is_not_for_the_next_one)
+TEST(a_question_to_a_daemon_that_is_killed_is_not_for_the_next_one)
 {
     struct world_request sleeps = {.kind = WORLD_SLEEP, .timeout_ms = 1};
     struct end *asks = peer_ask(0, 1), *listens;
@@ -1027,11 +990,10 @@ START_TEST(a_question_to_a_daemon_that_is_killed_is_not_for_the_next_one)
     says(come_to(asks), WORLD_UNKNOWN, "no answer within 1000 ms");
     says(come_to(listens), WORLD_UNKNOWN, "nobody asked");
 }
-END_TEST
 
 /* ---- Marks ----------------------------------------------------------------------------------- */
 
-START_TEST(a_node_keeps_the_mark_of_the_newest_grant)
+TEST(a_node_keeps_the_mark_of_the_newest_grant)
 {
     struct end *end = mark(NODE(0), 0, WORLD_FENCING_TOKEN_READ, 0, 0);
 
@@ -1054,9 +1016,8 @@ START_TEST(a_node_keeps_the_mark_of_the_newest_grant)
     ck_assert_int_eq(mark(NODE(0), 0, WORLD_FENCING_TOKEN_READ, 0, 0)->fencing_token.epoch, 0);
     says(mark(NODE(0), 1, WORLD_FENCING_TOKEN_READ, 0, 0), WORLD_UNKNOWN, WORLD_OTHER_PEER);
 }
-END_TEST
 
-START_TEST(one_controller_marks_over_the_link_to_the_node)
+TEST(one_controller_marks_over_the_link_to_the_node)
 {
     struct end *end;
 
@@ -1078,7 +1039,6 @@ START_TEST(one_controller_marks_over_the_link_to_the_node)
     ok(end);
     ck_assert_int_eq(end->fencing_token.epoch, 2);
 }
-END_TEST
 
 /* ---- Who is to blame ------------------------------------------------------------------------- */
 
@@ -1096,7 +1056,7 @@ static void take_over_while_it_hangs(int64_t at_ms)
     sim_run(sim, 60000);
 }
 
-START_TEST(one_that_wakes_up_after_its_lease_is_not_blamed_until_its_guardian_is_through)
+TEST(one_that_wakes_up_after_its_lease_is_not_blamed_until_its_guardian_is_through)
 {
     take_over_while_it_hangs(10000);
     ck_assert(!sim_serves(sim, 0) && sim_serves(sim, 1));
@@ -1105,17 +1065,15 @@ START_TEST(one_that_wakes_up_after_its_lease_is_not_blamed_until_its_guardian_is
     ck_assert_int_eq(sim->count.two_blamed_ms, 0);
     ck_assert_int_eq(sim->count.two_first_ms, -1);
 }
-END_TEST
 
-START_TEST(one_that_takes_over_before_the_lease_is_over_is_blamed_when_the_other_wakes_up)
+TEST(one_that_takes_over_before_the_lease_is_over_is_blamed_when_the_other_wakes_up)
 {
     take_over_while_it_hangs(3000);
     ck_assert_int_eq(sim->count.two_woken_ms, 0);
     ck_assert_int_eq(sim->count.two_blamed_ms, 1500);
 }
-END_TEST
 
-START_TEST(one_that_wakes_up_without_a_guardian_is_blamed)
+TEST(one_that_wakes_up_without_a_guardian_is_blamed)
 {
     serve(0);
     ok(guard(0, WORLD_GUARD_ARM, 5000));
@@ -1130,9 +1088,8 @@ START_TEST(one_that_wakes_up_without_a_guardian_is_blamed)
     ck_assert_int_eq(sim->count.two_woken_ms, 500);
     ck_assert_int_eq(sim->count.two_blamed_ms, 9500);
 }
-END_TEST
 
-START_TEST(two_that_are_started_are_blamed)
+TEST(two_that_are_started_are_blamed)
 {
     serve(0);
     serve(1);
@@ -1140,9 +1097,8 @@ START_TEST(two_that_are_started_are_blamed)
     ck_assert_int_gt(sim->count.two_blamed_ms, 0);
     ck_assert_int_eq(sim->count.two_woken_ms, 0);
 }
-END_TEST
 
-START_TEST(a_hand_is_excused_for_as_long_as_the_baton_there_is_away)
+TEST(a_hand_is_excused_for_as_long_as_the_baton_there_is_away)
 {
     serve(0);
     sim_kill(sim, NODE(1), false);
@@ -1155,7 +1111,6 @@ START_TEST(a_hand_is_excused_for_as_long_as_the_baton_there_is_away)
     ck_assert_int_gt(sim->count.two_ms, 0);
     ck_assert_int_eq(sim->count.two_blamed_ms, 0);
 }
-END_TEST
 
 /* ---- All of it ------------------------------------------------------------------------------- */
 
@@ -1192,7 +1147,7 @@ static const struct {
      "the journal's disk is full on server02"},
 };
 
-START_TEST(every_fault_is_written_and_said)
+TEST_EACH(every_fault_is_written_and_said, COUNT(texts))
 {
     char text[256];
 
@@ -1202,9 +1157,8 @@ START_TEST(every_fault_is_written_and_said)
     ck_assert_str_eq(text, texts[_i].said);
     ck_assert_int_eq(COUNT(texts), SIM_FAULTS - SIM_HANG_BATON + 1);
 }
-END_TEST
 
-START_TEST(what_is_for_peers_is_refused_with_one_controller)
+TEST(what_is_for_peers_is_refused_with_one_controller)
 {
     struct baton_error error;
     int i;
@@ -1219,9 +1173,8 @@ START_TEST(what_is_for_peers_is_refused_with_one_controller)
     }
     ck_assert_str_eq(error.text, "forget_mark: there is one controller, and no Baton on each node");
 }
-END_TEST
 
-START_TEST(clocks_of_peers_drift_no_more_than_leases_allow)
+TEST(clocks_of_peers_drift_no_more_than_leases_allow)
 {
     struct baton_error error;
     struct sim_fault fault = {.kind = SIM_DRIFT_CLOCK, .place = NODE(0), .value = 501};
@@ -1229,7 +1182,6 @@ START_TEST(clocks_of_peers_drift_no_more_than_leases_allow)
     ck_assert_int_eq(sim_inject(sim, &fault, &error), BATON_INVALID);
     ck_assert_str_eq(error.text, "drift_clock needs a number from -500 to 500 among peers");
 }
-END_TEST
 
 static int trace_len;
 static char trace[8192];
@@ -1248,7 +1200,7 @@ static void told(void *arg, const struct sim_trace *it)
     }
 }
 
-START_TEST(who_writes_it_down_is_told)
+TEST(who_writes_it_down_is_told)
 {
     trace_len = 0;
     sim->on_trace = told;
@@ -1259,7 +1211,6 @@ START_TEST(who_writes_it_down_is_told)
         trace,
         "0 server01 asks\n5 server02 asks\n100 the guardian of 1: 1\n1600 the guardian of 1: 0\n");
 }
-END_TEST
 
 /* A little of everything; `shift_ms` later the same. */
 static uint64_t story_digest(int64_t shift_ms, bool other)
@@ -1283,7 +1234,7 @@ static uint64_t story_digest(int64_t shift_ms, bool other)
     return digest;
 }
 
-START_TEST(worlds_that_differ_in_time_only_have_one_digest)
+TEST(worlds_that_differ_in_time_only_have_one_digest)
 {
     uint64_t digest;
 
@@ -1293,9 +1244,8 @@ START_TEST(worlds_that_differ_in_time_only_have_one_digest)
     ck_assert(story_digest(0, true) != digest);
     set_up();
 }
-END_TEST
 
-START_TEST(each_thing_that_decides_is_in_the_digest)
+TEST(each_thing_that_decides_is_in_the_digest)
 {
     static const enum sim_fault_kind kinds[] = {SIM_HANG_BATON,           SIM_KILL_GUARDIAN,
                                                 SIM_LOSE_STORE,           SIM_ROLL_BACK_STORE,
@@ -1319,81 +1269,4 @@ START_TEST(each_thing_that_decides_is_in_the_digest)
             ck_assert_msg(seen[i] != seen[j], "%d and %d look alike", i, j);
         }
     }
-}
-END_TEST
-
-static Suite *suite(void)
-{
-    Suite *s = suite_create("sim among peers");
-    TCase *t = tcase_create("world");
-
-    tcase_add_checked_fixture(t, set_up, tear_down);
-    tcase_add_test(t, each_baton_acts_on_its_own_node_only);
-    tcase_add_test(t, timers_go_by_the_clock_of_their_node);
-    tcase_add_test(t, a_timer_that_runs_follows_a_clock_that_begins_to_drift);
-    tcase_add_test(t, what_is_timed_by_does_not_jump);
-    tcase_add_test(t, each_baton_hangs_for_itself_and_its_commands_run_on);
-    tcase_add_test(t, a_node_that_hangs_holds_its_commands_too);
-    tcase_add_test(t, one_is_killed_and_the_others_are_answered);
-    tcase_add_test(t, each_baton_has_a_journal_of_its_own);
-    tcase_add_test(t, the_baton_is_taken_passed_and_released);
-    tcase_add_test(t, who_has_no_lease_can_ask_for_nothing);
-    tcase_add_test(t, a_lease_runs_out_by_true_time_from_when_the_store_heard_of_it);
-    tcase_add_test(t, a_new_daemon_takes_up_the_lease_of_the_baton);
-    tcase_add_test(t, who_watches_hears_of_what_is_newer_and_of_nothing_else);
-    tcase_add_test(t, a_watch_notices_a_restored_store_that_has_reached_the_same_revision);
-    tcase_add_test(t, who_watches_hears_of_a_lease_that_ran_out);
-    tcase_add_test(t, who_watches_over_a_cut_link_hears_when_it_is_mended);
-    tcase_add_test(t, what_was_asked_is_done_though_nobody_hears_of_it);
-    tcase_add_test(t, what_comes_late_to_the_store_is_done_all_the_same);
-    tcase_add_test(t, an_answer_of_the_store_can_be_postponed);
-    tcase_add_test(t, a_lease_that_was_lost_is_told_though_the_first_answer_was_not_heard);
-    tcase_add_test(t, a_pause_a_forwarded_command_and_its_answer_are_for_all);
-    tcase_add_test(t, while_the_store_is_lost_no_lease_runs_out);
-    tcase_add_test(t, or_what_ran_out_meanwhile_is_gone_at_once);
-    tcase_add_test(t, a_store_that_is_rolled_back_has_forgotten_the_last_grant);
-    tcase_add_test(t, a_guardian_stops_what_moves_whatever_refuses);
-    tcase_add_test(t, a_guardian_that_hears_in_time_does_nothing);
-    tcase_add_test(t, a_guardian_goes_by_the_clock_of_its_node);
-    tcase_add_test(
-        t, a_start_that_is_still_under_way_comes_to_nothing_when_the_guardian_is_through);
-    tcase_add_test(t, a_guardian_hangs_with_its_node_and_is_gone_with_it);
-    tcase_add_test(t, a_guardian_that_is_killed_comes_back_and_knows_nothing);
-    tcase_add_test(t, where_there_is_no_guardian_none_can_be_armed);
-    tcase_add_test(t, a_watchdog_switches_off_a_node_that_hangs);
-    tcase_add_test(t, a_watchdog_is_fed_no_longer_than_so_that_the_machine_is_gone_in_time);
-    tcase_add_test(t, a_guardian_that_is_killed_does_not_feed_its_watchdog);
-    tcase_add_test(t, a_question_comes_to_who_listens_and_its_answer_back);
-    tcase_add_test(t, questions_wait_for_a_listener_in_their_order);
-    tcase_add_test(t, who_can_not_be_asked_says_nothing);
-    tcase_add_test(t, a_baton_that_hangs_hears_of_it_when_it_goes_on);
-    tcase_add_test(t, a_question_to_a_daemon_that_is_killed_is_not_for_the_next_one);
-    tcase_add_test(t, a_node_keeps_the_mark_of_the_newest_grant);
-    tcase_add_test(t, one_controller_marks_over_the_link_to_the_node);
-    tcase_add_test(
-        t, one_that_wakes_up_after_its_lease_is_not_blamed_until_its_guardian_is_through);
-    tcase_add_test(
-        t, one_that_takes_over_before_the_lease_is_over_is_blamed_when_the_other_wakes_up);
-    tcase_add_test(t, one_that_wakes_up_without_a_guardian_is_blamed);
-    tcase_add_test(t, two_that_are_started_are_blamed);
-    tcase_add_test(t, a_hand_is_excused_for_as_long_as_the_baton_there_is_away);
-    tcase_add_loop_test(t, every_fault_is_written_and_said, 0, COUNT(texts));
-    tcase_add_test(t, what_is_for_peers_is_refused_with_one_controller);
-    tcase_add_test(t, clocks_of_peers_drift_no_more_than_leases_allow);
-    tcase_add_test(t, who_writes_it_down_is_told);
-    tcase_add_test(t, worlds_that_differ_in_time_only_have_one_digest);
-    tcase_add_test(t, each_thing_that_decides_is_in_the_digest);
-    suite_add_tcase(s, t);
-    return s;
-}
-
-int main(void)
-{
-    SRunner *runner = srunner_create(suite());
-    int failed;
-
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

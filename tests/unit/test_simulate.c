@@ -4,8 +4,8 @@
 #include "report.h"
 #include "temporary.h"
 #include "terminal.h"
+#include "unit.h"
 
-#include <check.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -214,7 +214,9 @@ static void expect_not_in(const char *text, const char *part)
 
 /* ---- Verdicts -------------------------------------------------------------------------- */
 
-START_TEST(what_holds_passes)
+FIXTURE(.set_up = set_up, .tear_down = tear_down)
+
+TEST(what_holds_passes)
 {
     run("baton.xml good.lua");
     expect_code(BATON_DONE);
@@ -228,10 +230,9 @@ START_TEST(what_holds_passes)
     expect_in(out, "1 move,");
     expect_not_in(out, "\033");
 }
-END_TEST
 
 /* Two break; the first of them is the last word, with its line. */
-START_TEST(what_breaks_first_is_told_with_its_line)
+TEST(what_breaks_first_is_told_with_its_line)
 {
     run("baton.xml broken.lua");
     expect_code(BATON_NO);
@@ -242,9 +243,8 @@ START_TEST(what_breaks_first_is_told_with_its_line)
     ck_assert_msg(strncmp(said, "baton: broken.lua:4: ", 21) == 0, "%s", said);
     ck_assert_ptr_eq(strchr(said, '\n'), said + strlen(said) - 1);
 }
-END_TEST
 
-START_TEST(during_an_outage_lines_are_marked)
+TEST(during_an_outage_lines_are_marked)
 {
     const char *at;
 
@@ -262,9 +262,8 @@ START_TEST(during_an_outage_lines_are_marked)
     }
     ck_assert_msg(strncmp(at + 10, "  ", 2) == 0, "%.60s", at);
 }
-END_TEST
 
-START_TEST(json_has_the_same_verdicts_as_text)
+TEST(json_has_the_same_verdicts_as_text)
 {
     json_t *document, *story, *verdict;
     char *text;
@@ -296,9 +295,8 @@ START_TEST(json_has_the_same_verdicts_as_text)
     json_decref(document);
     free(text);
 }
-END_TEST
 
-START_TEST(json_times_are_whole_and_in_order)
+TEST(json_times_are_whole_and_in_order)
 {
     json_t *document, *story, *entry, *span;
     json_int_t last = 0;
@@ -323,10 +321,9 @@ START_TEST(json_times_are_whole_and_in_order)
     ck_assert_int_eq(json_array_size(json_object_get(story, "outages")), 1);
     json_decref(document);
 }
-END_TEST
 
 /* The timeline for people has the beginning of a long one. */
-START_TEST(json_has_whole_commands)
+TEST(json_has_whole_commands)
 {
     json_t *document, *story, *entry;
     int found = 0;
@@ -362,9 +359,8 @@ START_TEST(json_has_whole_commands)
     ck_assert_int_eq(found, 1);
     json_decref(document);
 }
-END_TEST
 
-START_TEST(many_states_of_a_node_are_not_all_told)
+TEST(many_states_of_a_node_are_not_all_told)
 {
     write_text(
         "busy.lua", "local list = { ends(1300) }\n"
@@ -377,9 +373,8 @@ START_TEST(many_states_of_a_node_are_not_all_told)
     expect_code(BATON_DONE);
     expect_in(out, ", 10 more, at the end Standby\n");
 }
-END_TEST
 
-START_TEST(of_several_the_failed_ones_are_told)
+TEST(of_several_the_failed_ones_are_told)
 {
     run("baton.xml good.lua broken.lua good.lua");
     expect_code(BATON_NO);
@@ -395,9 +390,8 @@ START_TEST(of_several_the_failed_ones_are_told)
     expect_in(out, "\n0 of 2 scenarios passed\n");
     ck_assert_msg(strncmp(said, "baton: other.lua:1: ", 20) == 0, "%s", said);
 }
-END_TEST
 
-START_TEST(all_has_more_questions)
+TEST(all_has_more_questions)
 {
     size_t len;
 
@@ -407,7 +401,6 @@ START_TEST(all_has_more_questions)
     expect_code(BATON_DONE);
     ck_assert_uint_gt(strlen(out), len);
 }
-END_TEST
 
 static char *run_on_terminal(const char *words)
 {
@@ -424,7 +417,7 @@ static char *run_on_terminal(const char *words)
     return text;
 }
 
-START_TEST(colours_are_for_terminals)
+TEST(colours_are_for_terminals)
 {
     char *text = run_on_terminal("baton.xml good.lua");
 
@@ -432,9 +425,8 @@ START_TEST(colours_are_for_terminals)
     expect_in(text, "took ");
     free(text);
 }
-END_TEST
 
-START_TEST(a_long_scenario_says_how_far_it_is)
+TEST(a_long_scenario_says_how_far_it_is)
 {
     char *text;
 
@@ -444,7 +436,6 @@ START_TEST(a_long_scenario_says_how_far_it_is)
     expect_in(text, "\r\033[K");
     free(text);
 }
-END_TEST
 
 /* ---- Files ----------------------------------------------------------------------------- */
 
@@ -461,7 +452,7 @@ static double number(xmlDoc *doc, const char *path)
     return value;
 }
 
-START_TEST(junit_counts_what_broke)
+TEST(junit_counts_what_broke)
 {
     xmlDoc *doc;
 
@@ -481,9 +472,8 @@ START_TEST(junit_counts_what_broke)
     ck_assert_double_eq(number(doc, "count(//testcase[@classname = 'broken'])") > 0, 1);
     xmlFreeDoc(doc);
 }
-END_TEST
 
-START_TEST(what_no_text_may_have_is_shown_as_a_question_mark)
+TEST(what_no_text_may_have_is_shown_as_a_question_mark)
 {
     char path[100];
     xmlDoc *doc;
@@ -501,10 +491,9 @@ START_TEST(what_no_text_may_have_is_shown_as_a_question_mark)
     ck_assert_double_eq(number(doc, "count(//testcase[starts-with(@classname, '.')])"), 0);
     xmlFreeDoc(doc);
 }
-END_TEST
 
 /* The page is XML, too, so that nothing in it can have been left unescaped. */
-START_TEST(the_page_has_a_lane_for_each_node)
+TEST(the_page_has_a_lane_for_each_node)
 {
     xmlDoc *doc;
     char *text;
@@ -526,7 +515,6 @@ START_TEST(the_page_has_a_lane_for_each_node)
     expect_not_in(text, "@import");
     free(text);
 }
-END_TEST
 
 static void same_file(const char *one, const char *two)
 {
@@ -538,7 +526,7 @@ static void same_file(const char *one, const char *two)
     free(right);
 }
 
-START_TEST(same_seed_same_bytes)
+TEST(same_seed_same_bytes)
 {
     char *first;
 
@@ -554,9 +542,8 @@ START_TEST(same_seed_same_bytes)
     same_file("1.html", "2.html");
     free(first);
 }
-END_TEST
 
-START_TEST(a_file_is_replaced_and_keeps_its_mode)
+TEST(a_file_is_replaced_and_keeps_its_mode)
 {
     struct stat status;
     char *text;
@@ -577,10 +564,9 @@ START_TEST(a_file_is_replaced_and_keeps_its_mode)
     expect_in(text, "</html>");
     free(text);
 }
-END_TEST
 
 /* /dev/stdout and the like are written to, never replaced. */
-START_TEST(what_is_no_plain_file_stays)
+TEST(what_is_no_plain_file_stays)
 {
     struct stat status;
     char *text;
@@ -597,10 +583,9 @@ START_TEST(what_is_no_plain_file_stays)
     expect_in(text, "</testsuites>");
     free(text);
 }
-END_TEST
 
 /* `baton simulate CONFIG --junit *.lua` would have eaten the first one. */
-START_TEST(a_report_does_not_replace_what_is_read)
+TEST(a_report_does_not_replace_what_is_read)
 {
     struct stat was, is;
 
@@ -611,17 +596,15 @@ START_TEST(a_report_does_not_replace_what_is_read)
     ck_assert_int_eq(stat("good.lua", &is), 0);
     ck_assert(was.st_ino == is.st_ino && was.st_size == is.st_size);
 }
-END_TEST
 
-START_TEST(a_file_that_cannot_be_written)
+TEST(a_file_that_cannot_be_written)
 {
     run("baton.xml good.lua --html none/page.html");
     expect_code(BATON_NO);
     expect_in(said, "none/page.html: can't be written: No such file or directory");
 }
-END_TEST
 
-START_TEST(output_that_does_not_fit_is_a_failure)
+TEST(output_that_does_not_fit_is_a_failure)
 {
     int fd = open("/dev/full", O_WRONLY | O_CLOEXEC);
     pid_t pid = fd >= 0 ? fork() : -1;
@@ -635,11 +618,10 @@ START_TEST(output_that_does_not_fit_is_a_failure)
     close(fd);
     ck_assert_int_eq(wait_for(pid), BATON_NO);
 }
-END_TEST
 
 /* ---- What is wrong --------------------------------------------------------------------- */
 
-START_TEST(usage)
+TEST(usage)
 {
     run("baton.xml");
     expect_code(BATON_USAGE);
@@ -648,7 +630,6 @@ START_TEST(usage)
     run("baton.xml good.lua --watch");
     expect_code(BATON_USAGE);
 }
-END_TEST
 
 /* Before anything is run; and no file is touched. */
 static void refuse(const char *words, const char *message)
@@ -668,7 +649,7 @@ static void refuse(const char *words, const char *message)
     free(text);
 }
 
-START_TEST(scenarios_that_are_wrong)
+TEST(scenarios_that_are_wrong)
 {
     char *json;
 
@@ -688,9 +669,8 @@ START_TEST(scenarios_that_are_wrong)
     ck_assert_ptr_nonnull(json);
     ck_assert_int_eq(out[0], '{');
 }
-END_TEST
 
-START_TEST(a_policy_that_does_not_load)
+TEST(a_policy_that_does_not_load)
 {
     write_text("policy.lua", "local x = 1\nreturn policy { nonsense = x }\n");
     write_text(
@@ -701,7 +681,6 @@ START_TEST(a_policy_that_does_not_load)
                      "</group></baton>\n");
     refuse("other.xml good.lua --html old.html", "policy.lua:2: ");
 }
-END_TEST
 
 /* ---- The axis -------------------------------------------------------------------------- */
 
@@ -733,7 +712,7 @@ static void check_axis(const struct axis *axis, const int64_t *times, int n, int
     ck_assert_double_ge(axis->px_per_ms * (double)axis->tick_ms, 58);
 }
 
-START_TEST(the_axis_holds_any_story)
+TEST(the_axis_holds_any_story)
 {
     static const int64_t ends[] = {1, 500, 60000, 120000, 1020000, 86400000, INT64_C(31622400000)};
     int64_t times[400];
@@ -756,10 +735,9 @@ START_TEST(the_axis_holds_any_story)
         check_axis(&axis, times, n, ends[e]);
     }
 }
-END_TEST
 
 /* A minute of quiet is left out, the seconds around what happens are not. */
-START_TEST(quiet_is_left_out)
+TEST(quiet_is_left_out)
 {
     int64_t times[] = {0, 60000, 65000, 70000, 600000, 605000};
     struct axis axis;
@@ -772,45 +750,4 @@ START_TEST(quiet_is_left_out)
     ck_assert(axis.piece[5].skipped);
     ck_assert(!axis.piece[6].skipped);
     ck_assert_double_gt(axis_x(&axis, 70000) - axis_x(&axis, 60000), 100);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("simulate");
-    TCase *tcase = tcase_create("simulate");
-    SRunner *runner = srunner_create(suite);
-    int failed;
-
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, what_holds_passes);
-    tcase_add_test(tcase, what_breaks_first_is_told_with_its_line);
-    tcase_add_test(tcase, during_an_outage_lines_are_marked);
-    tcase_add_test(tcase, json_has_the_same_verdicts_as_text);
-    tcase_add_test(tcase, json_times_are_whole_and_in_order);
-    tcase_add_test(tcase, json_has_whole_commands);
-    tcase_add_test(tcase, many_states_of_a_node_are_not_all_told);
-    tcase_add_test(tcase, of_several_the_failed_ones_are_told);
-    tcase_add_test(tcase, all_has_more_questions);
-    tcase_add_test(tcase, colours_are_for_terminals);
-    tcase_add_test(tcase, a_long_scenario_says_how_far_it_is);
-    tcase_add_test(tcase, junit_counts_what_broke);
-    tcase_add_test(tcase, what_no_text_may_have_is_shown_as_a_question_mark);
-    tcase_add_test(tcase, the_page_has_a_lane_for_each_node);
-    tcase_add_test(tcase, same_seed_same_bytes);
-    tcase_add_test(tcase, a_file_is_replaced_and_keeps_its_mode);
-    tcase_add_test(tcase, what_is_no_plain_file_stays);
-    tcase_add_test(tcase, a_file_that_cannot_be_written);
-    tcase_add_test(tcase, a_report_does_not_replace_what_is_read);
-    tcase_add_test(tcase, output_that_does_not_fit_is_a_failure);
-    tcase_add_test(tcase, usage);
-    tcase_add_test(tcase, scenarios_that_are_wrong);
-    tcase_add_test(tcase, a_policy_that_does_not_load);
-    tcase_add_test(tcase, the_axis_holds_any_story);
-    tcase_add_test(tcase, quiet_is_left_out);
-    suite_add_tcase(suite, tcase);
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

@@ -1,8 +1,8 @@
 /* From what is known of the servers to an order: every situation of two servers, and what must hold
  * of the servers themselves, whatever the facts between are called. */
 #include "group/situation.h"
+#include "unit.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -135,7 +135,7 @@ static void try_group(struct situation *now)
     }
 }
 
-START_TEST(every_situation_of_two_servers_keeps_both_promises)
+TEST(every_situation_of_two_servers_keeps_both_promises)
 {
     struct situation now;
     int i, j, rests;
@@ -155,7 +155,6 @@ START_TEST(every_situation_of_two_servers_keeps_both_promises)
         }
     }
 }
-END_TEST
 
 /* ---- Which server ---- */
 
@@ -183,7 +182,7 @@ static void gives(const struct situation *now, int row, int server)
     ck_assert_int_eq(facts.server[taken->server], server);
 }
 
-START_TEST(where_nobody_serves_the_best_place_is_started)
+TEST(where_nobody_serves_the_best_place_is_started)
 {
     struct situation now = three;
 
@@ -201,9 +200,8 @@ START_TEST(where_nobody_serves_the_best_place_is_started)
     now.server[0].maintenance = true;
     gives(&now, 50, GROUP_NOBODY);
 }
-END_TEST
 
-START_TEST(a_holder_that_serves_is_left_only_if_somebody_wants_that)
+TEST(a_holder_that_serves_is_left_only_if_somebody_wants_that)
 {
     struct situation now = three;
 
@@ -224,9 +222,8 @@ START_TEST(a_holder_that_serves_is_left_only_if_somebody_wants_that)
     now.stuck = 1;
     gives(&now, 40, GROUP_NOBODY);
 }
-END_TEST
 
-START_TEST(who_stands_in_the_way_is_fenced)
+TEST(who_stands_in_the_way_is_fenced)
 {
     struct situation now = three;
 
@@ -244,23 +241,4 @@ START_TEST(who_stands_in_the_way_is_fenced)
     now.recorded = true; /* and another one runs: it was moved by hand */
     now.server[2] = kinds[0];
     gives(&now, 28, 0);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("situation");
-    TCase *tests = tcase_create("orders");
-    SRunner *runner = srunner_create(suite);
-    int failed;
-
-    tcase_add_test(tests, every_situation_of_two_servers_keeps_both_promises);
-    tcase_add_test(tests, where_nobody_serves_the_best_place_is_started);
-    tcase_add_test(tests, a_holder_that_serves_is_left_only_if_somebody_wants_that);
-    tcase_add_test(tests, who_stands_in_the_way_is_fenced);
-    suite_add_tcase(suite, tests);
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

@@ -1,5 +1,6 @@
 #include "live_fixture.h"
 #include "sshd_fixture.h"
+#include "unit.h"
 
 #include "world/live/ssh.h"
 #include "world/live/ssh_words.h"
@@ -77,7 +78,9 @@ static long connection(void)
     return strtol(strchr(a.out, '\n'), NULL, 10);
 }
 
-START_TEST(output_errors_and_exit_code_come_back)
+FIXTURE(.set_up = up, .tear_down = down, .obstacle = sshd_missing)
+
+TEST(output_errors_and_exit_code_come_back)
 {
     ask("echo out; echo 'no such mailbox' >&2; exit 3", 20000);
     ck_assert_int_eq(a.outcome, WORLD_FAIL);
@@ -86,9 +89,8 @@ START_TEST(output_errors_and_exit_code_come_back)
     ck_assert_str_eq(a.err, "no such mailbox\n");
     ck_assert_str_eq(a.detail, "exit 3: no such mailbox");
 }
-END_TEST
 
-START_TEST(hostile_words_arrive_as_they_are)
+TEST(hostile_words_arrive_as_they_are)
 {
     const char *argv[] = {
         "printf",
@@ -113,9 +115,8 @@ START_TEST(hostile_words_arrive_as_they_are)
     ck_assert_str_eq(
         a.out, "a b|$(touch /tmp/x)`id`|'; exit 9; '|\"\\|*||-n|~|a\nb|!!|\xc3\xbc \x80|&|");
 }
-END_TEST
 
-START_TEST(input_goes_in_and_comes_out_again)
+TEST(input_goes_in_and_comes_out_again)
 {
     const char *argv[] = {"cat", NULL};
     struct world_request request = remote(argv, 20000);
@@ -127,9 +128,8 @@ START_TEST(input_goes_in_and_comes_out_again)
     fixture_ask(&f, &request, &a);
     ck_assert_uint_eq(a.out_len, sizeof input);
 }
-END_TEST
 
-START_TEST(a_program_that_the_node_does_not_have_is_unknown)
+TEST(a_program_that_the_node_does_not_have_is_unknown)
 {
     const char *argv[] = {"no-such-program", NULL};
     struct world_request request = remote(argv, 20000);
@@ -138,14 +138,12 @@ START_TEST(a_program_that_the_node_does_not_have_is_unknown)
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_int_eq(a.code, 127);
 }
-END_TEST
 
-START_TEST(death_by_a_signal_is_unknown)
+TEST(death_by_a_signal_is_unknown)
 {
     ask("kill -KILL $$", 20000);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
 }
-END_TEST
 
 static bool is_zero(void *arg)
 {
@@ -160,7 +158,7 @@ static void count_down(void *arg, uint64_t request, const struct world_result *r
     --*(int *)arg;
 }
 
-START_TEST(more_commands_at_once_than_a_connection_allows_all_succeed)
+TEST(more_commands_at_once_than_a_connection_allows_all_succeed)
 {
     const char *argv[] = {"sleep", "0.5", NULL};
     struct world_request request = remote(argv, 30000);
@@ -172,9 +170,8 @@ START_TEST(more_commands_at_once_than_a_connection_allows_all_succeed)
     }
     fixture_until(&f, is_zero, &waiting);
 }
-END_TEST
 
-START_TEST(what_ssh_says_is_understood_even_where_no_output_is_kept)
+TEST(what_ssh_says_is_understood_even_where_no_output_is_kept)
 {
     const char *argv[] = {"true", NULL};
     struct world_request request = remote(argv, 20000);
@@ -185,9 +182,8 @@ START_TEST(what_ssh_says_is_understood_even_where_no_output_is_kept)
     fixture_ask(&f, &request, &a);
     ck_assert_ptr_nonnull(strstr(a.detail, "host key of server01 has changed"));
 }
-END_TEST
 
-START_TEST(commands_share_one_connection)
+TEST(commands_share_one_connection)
 {
     long first;
 
@@ -196,18 +192,16 @@ START_TEST(commands_share_one_connection)
     ck_assert_int_eq(connection(), first);
     ck_assert_int_eq(connection(), first);
 }
-END_TEST
 
-START_TEST(the_master_ends_with_the_world)
+TEST(the_master_ends_with_the_world)
 {
     ask_until_master((char *)"ssh-1");
     live_free(f.world);
     f.world = NULL;
     ck_assert(!fixture_has(&f, "ssh-1")); /* fixture_down sees that no process is left */
 }
-END_TEST
 
-START_TEST(a_changed_host_key_is_said_and_says_what_to_do)
+TEST(a_changed_host_key_is_said_and_says_what_to_do)
 {
     char wanted[512];
 
@@ -224,18 +218,16 @@ START_TEST(a_changed_host_key_is_said_and_says_what_to_do)
         group.node[0].ssh.known_hosts, sshd.port, group.node[0].ssh.known_hosts);
     ck_assert_str_eq(a.detail, wanted);
 }
-END_TEST
 
-START_TEST(an_unknown_host_key_is_refused)
+TEST(an_unknown_host_key_is_refused)
 {
     fixture_file(&f, "known_hosts", 0600, "");
     ask("touch /tmp/never", 20000);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_ptr_nonnull(strstr(a.detail, "host key of server01 is not known; check it and add"));
 }
-END_TEST
 
-START_TEST(a_wrong_key_is_unknown_and_asks_nobody)
+TEST(a_wrong_key_is_unknown_and_asks_nobody)
 {
     strcat(group.node[0].ssh.identity, "-other");
     ask("exit 0", 20000);
@@ -243,9 +235,8 @@ START_TEST(a_wrong_key_is_unknown_and_asks_nobody)
     ck_assert_ptr_nonnull(strstr(a.detail, "server01 refused the login: "));
     ck_assert_ptr_nonnull(strstr(a.detail, group.node[0].ssh.identity));
 }
-END_TEST
 
-START_TEST(a_node_without_sshd_is_unknown)
+TEST(a_node_without_sshd_is_unknown)
 {
     sshd_kill(&sshd);
     ask("exit 0", 20000);
@@ -254,7 +245,6 @@ START_TEST(a_node_without_sshd_is_unknown)
     ck_assert_ptr_nonnull(strstr(a.detail, "Connection refused"));
     ck_assert_ptr_null(strstr(a.detail, "sshconnect.c"));
 }
-END_TEST
 
 static bool is_running(void *arg)
 {
@@ -276,7 +266,7 @@ static void begin_long(const char *rest, int64_t timeout_ms)
     fixture_until(&f, is_running, NULL);
 }
 
-START_TEST(sshd_killed_in_mid_command_is_unknown_and_the_next_call_works)
+TEST(sshd_killed_in_mid_command_is_unknown_and_the_next_call_works)
 {
     struct answer next = {0};
     const char *argv[] = {"true", NULL};
@@ -294,14 +284,13 @@ START_TEST(sshd_killed_in_mid_command_is_unknown_and_the_next_call_works)
     ck_assert_msg(next.outcome == WORLD_OK, "%s / %s", next.detail, next.err);
     answer_fini(&next);
 }
-END_TEST
 
 static bool is_gone(void *arg)
 {
     return process_is_gone(*(const long *)arg);
 }
 
-START_TEST(a_command_without_end_is_ended_on_the_node_too)
+TEST(a_command_without_end_is_ended_on_the_node_too)
 {
     long pid;
 
@@ -315,9 +304,8 @@ START_TEST(a_command_without_end_is_ended_on_the_node_too)
     ck_assert_ptr_nonnull(strstr(a.detail, "timed out after 6 s"));
     fixture_until(&f, is_gone, &pid);
 }
-END_TEST
 
-START_TEST(a_stuck_connection_does_not_hang_later_calls)
+TEST(a_stuck_connection_does_not_hang_later_calls)
 {
     struct sshd other = sshd;
     struct answer next = {0};
@@ -340,9 +328,8 @@ START_TEST(a_stuck_connection_does_not_hang_later_calls)
     sshd_thaw(&sshd);
     sshd_kill(&other);
 }
-END_TEST
 
-START_TEST(a_command_by_the_master_takes_no_process_here)
+TEST(a_command_by_the_master_takes_no_process_here)
 {
     char command[128];
     struct answer count = {0};
@@ -357,7 +344,6 @@ START_TEST(a_command_by_the_master_takes_no_process_here)
     fixture_wait(&f, &a);
     ck_assert_str_eq(a.out, "done\n");
 }
-END_TEST
 
 /* Says a line of as many "x" as it is asked for, in one piece with the end of the answer. */
 static const char teller[] = "while read -r n; do\n"
@@ -365,7 +351,7 @@ static const char teller[] = "while read -r n; do\n"
                              "    printf '%s\\nover %s\\n' \"$x\" \"$n\"\n"
                              "done";
 
-START_TEST(an_answer_that_is_too_long_is_nobody_else_s)
+TEST(an_answer_that_is_too_long_is_nobody_else_s)
 {
     const char *argv[] = {"sh", "-c", teller, NULL};
     struct world_request request = remote(argv, 20000);
@@ -387,7 +373,6 @@ START_TEST(an_answer_that_is_too_long_is_nobody_else_s)
     ck_assert(a.cut);
     answer_fini(&next);
 }
-END_TEST
 
 static void on_false_master(
     struct evconnlistener *listener, evutil_socket_t fd, struct sockaddr *from, int len, void *arg)
@@ -426,7 +411,7 @@ static struct evconnlistener *replace_master(evconnlistener_cb on_accept, void *
     return listener;
 }
 
-START_TEST(a_master_that_opens_no_session_is_gone_round)
+TEST_EACH(a_master_that_opens_no_session_is_gone_round, 3)
 {
     struct evconnlistener *listener = replace_master(on_false_master, (void *)&no_sessions[_i]);
 
@@ -435,7 +420,6 @@ START_TEST(a_master_that_opens_no_session_is_gone_round)
     ck_assert_str_eq(a.out, "by itself\n");
     evconnlistener_free(listener);
 }
-END_TEST
 
 static void on_let_go(evutil_socket_t fd, short what, void *arg)
 {
@@ -456,7 +440,7 @@ static void on_slow_master(
         &(struct timeval){.tv_sec = 3});
 }
 
-START_TEST(a_command_that_begins_late_ends_no_later)
+TEST(a_command_that_begins_late_ends_no_later)
 {
     struct evconnlistener *listener = replace_master(on_slow_master, NULL);
 
@@ -466,9 +450,8 @@ START_TEST(a_command_that_begins_late_ends_no_later)
     ck_assert_msg(strtod(a.out + 17, NULL) < 17, "%s", a.out); /* it took 3 */
     evconnlistener_free(listener);
 }
-END_TEST
 
-START_TEST(a_slow_command_does_not_end_others_on_its_connection)
+TEST(a_slow_command_does_not_end_others_on_its_connection)
 {
     struct answer slow = {0};
     const char *argv[] = {"sleep", "600", NULL};
@@ -484,9 +467,8 @@ START_TEST(a_slow_command_does_not_end_others_on_its_connection)
     ck_assert_msg(a.outcome == WORLD_OK, "%s / %s", a.detail, a.err);
     ck_assert_str_eq(a.out, "done\n");
 }
-END_TEST
 
-START_TEST(a_reload_takes_another_connection)
+TEST(a_reload_takes_another_connection)
 {
     long first;
 
@@ -497,9 +479,10 @@ START_TEST(a_reload_takes_another_connection)
     fixture_until(&f, has_socket, (char *)"ssh-2");
     ck_assert(!fixture_has(&f, "ssh-1"));
 }
-END_TEST
 
-START_TEST(quoting_keeps_every_word_whole)
+FIXTURE()
+
+TEST(quoting_keeps_every_word_whole)
 {
     const char *argv[] = {"it's", "", "a b", NULL};
     const char *none[] = {NULL};
@@ -511,9 +494,8 @@ START_TEST(quoting_keeps_every_word_whole)
     ck_assert_str_eq(line, "");
     free(line);
 }
-END_TEST
 
-START_TEST(a_state_folder_with_a_long_name_is_no_place_for_sockets)
+TEST(a_state_folder_with_a_long_name_is_no_place_for_sockets)
 {
     struct event_base *base = event_base_new();
     struct children *children = children_new(base);
@@ -529,9 +511,10 @@ START_TEST(a_state_folder_with_a_long_name_is_no_place_for_sockets)
     children_free(children, 0);
     event_base_free(base);
 }
-END_TEST
 
-START_TEST(a_program_that_hangs_is_asked_nothing_more)
+FIXTURE(.set_up = up, .tear_down = down, .obstacle = sshd_missing)
+
+TEST(a_program_that_hangs_is_asked_nothing_more)
 {
     static const char hangs[] =
         "while read -r n; do [ $n != 7 ] || sleep 600; echo \"over $n\"; done";
@@ -555,7 +538,6 @@ START_TEST(a_program_that_hangs_is_asked_nothing_more)
         ck_assert_str_eq(a.out, "over 3\n");
     }
 }
-END_TEST
 
 /* A line for a server, run by this machine's shell: exit code, and how long it took. */
 static int run_line(const char *script, const struct ssh_order *order, double *seconds)
@@ -580,7 +562,7 @@ static int run_until(const char *script, int64_t last_ms, double *seconds)
     return run_line(script, &(struct ssh_order){.last_ms = last_ms}, seconds);
 }
 
-START_TEST(an_order_does_nothing_after_its_last_moment)
+TEST(an_order_does_nothing_after_its_last_moment)
 {
     struct timespec up;
     int64_t up_ms;
@@ -596,11 +578,10 @@ START_TEST(an_order_does_nothing_after_its_last_moment)
     ck_assert_int_eq(run_until("sleep 20", up_ms + 4000, &seconds), 124);
     ck_assert_msg(seconds < 15, "it went on for %.1f s", seconds);
 }
-END_TEST
 
 /* A server that was suspended in the middle of a start knows nothing of the time that has passed.
  */
-START_TEST(a_newer_order_is_the_end_of_older_ones)
+TEST(a_newer_order_is_the_end_of_older_ones)
 {
     struct ssh_order order = {0};
     char runs[256], memo[SSH_ORDER_MAX + 64];
@@ -640,14 +621,13 @@ START_TEST(a_newer_order_is_the_end_of_older_ones)
     ck_assert_int_eq(run_line("exit 3", &order, &seconds), 3);
     unlink(memo);
 }
-END_TEST
 
 static bool has_no_socket(void *arg)
 {
     return !fixture_has(&f, arg);
 }
 
-START_TEST(a_node_that_is_back_gets_a_master_with_its_first_answer)
+TEST(a_node_that_is_back_gets_a_master_with_its_first_answer)
 {
     ask_until_master((char *)"ssh-1");
     sshd_kill(&sshd);
@@ -655,7 +635,6 @@ START_TEST(a_node_that_is_back_gets_a_master_with_its_first_answer)
     sshd_begin(&sshd, "host");
     ask_until_master((char *)"ssh-2");
 }
-END_TEST
 
 /* ---- sshd's limits ---- */
 
@@ -701,7 +680,7 @@ static int count_logins(void)
     return count;
 }
 
-START_TEST(probes_and_commands_share_one_login)
+TEST(probes_and_commands_share_one_login)
 {
     restart_sshd("LogLevel VERBOSE");
     for (int i = 0; i < 50; i++) {
@@ -711,9 +690,8 @@ START_TEST(probes_and_commands_share_one_login)
     ck_assert_int_eq(a.outcome, WORLD_OK);
     ck_assert_int_eq(count_logins(), 1);
 }
-END_TEST
 
-START_TEST(a_login_outlives_the_request_that_began_it)
+TEST(a_login_outlives_the_request_that_began_it)
 {
     restart_sshd("LogLevel VERBOSE");
     sshd_freeze(&sshd);
@@ -726,12 +704,11 @@ START_TEST(a_login_outlives_the_request_that_began_it)
     probe_passes();
     ck_assert_int_eq(count_logins(), 1);
 }
-END_TEST
 
 static const char *const strict[] = {
     "MaxStartups 2\nMaxSessions 1", "MaxStartups 2\nMaxSessions 2", "MaxStartups 2"};
 
-START_TEST(many_commands_keep_within_max_startups_and_max_sessions)
+TEST_EACH(many_commands_keep_within_max_startups_and_max_sessions, 3)
 {
     const char *argv[] = {"sleep", "0.1", NULL};
     struct world_request request = remote(argv, 60000);
@@ -746,9 +723,8 @@ START_TEST(many_commands_keep_within_max_startups_and_max_sessions)
     probe_passes();
     ck_assert_ptr_null(strstr(sshd_read_log(&sshd), "MaxStartups"));
 }
-END_TEST
 
-START_TEST(a_refused_login_is_not_repeated_and_the_node_counts_as_alive)
+TEST(a_refused_login_is_not_repeated_and_the_node_counts_as_alive)
 {
     restart_sshd("LogLevel VERBOSE");
     strcat(group.node[0].ssh.identity, "-other");
@@ -768,9 +744,8 @@ START_TEST(a_refused_login_is_not_repeated_and_the_node_counts_as_alive)
     probe(20000, 0);
     ck_assert_int_eq(a.outcome, WORLD_FAIL);
 }
-END_TEST
 
-START_TEST(a_lack_of_descriptors_is_not_blamed_on_sshd)
+TEST(a_lack_of_descriptors_is_not_blamed_on_sshd)
 {
     struct rlimit limit;
 
@@ -786,9 +761,8 @@ START_TEST(a_lack_of_descriptors_is_not_blamed_on_sshd)
     ck_assert_msg(a.outcome == WORLD_OK, "%s", a.detail);
     ck_assert_int_eq(count_in(sshd_read_log(&sshd), "Connection from"), 1);
 }
-END_TEST
 
-START_TEST(a_corrected_known_hosts_ends_the_pause)
+TEST(a_corrected_known_hosts_ends_the_pause)
 {
     fixture_file(&f, "known_hosts", 0600, "");
     ask("exit 0", 20000);
@@ -797,9 +771,8 @@ START_TEST(a_corrected_known_hosts_ends_the_pause)
     ask("exit 0", 20000);
     ck_assert_msg(a.outcome == WORLD_OK, "%s", a.detail);
 }
-END_TEST
 
-START_TEST(the_probe_waits_for_a_slow_sshd_and_not_for_a_dead_one)
+TEST(the_probe_waits_for_a_slow_sshd_and_not_for_a_dead_one)
 {
     probe_passes();
     sshd_freeze(&sshd);
@@ -813,9 +786,8 @@ START_TEST(the_probe_waits_for_a_slow_sshd_and_not_for_a_dead_one)
     ck_assert_int_eq(a.outcome, WORLD_FAIL);
     ck_assert_msg(strstr(a.detail, "within") == NULL, "%s", a.detail);
 }
-END_TEST
 
-START_TEST(the_keepalive_channel_answers_client_alive_messages)
+TEST(the_keepalive_channel_answers_client_alive_messages)
 {
     restart_sshd("LogLevel VERBOSE\nClientAliveInterval 1\nClientAliveCountMax 1");
     probe_passes();
@@ -824,7 +796,6 @@ START_TEST(the_keepalive_channel_answers_client_alive_messages)
     probe_passes();
     ck_assert_int_eq(count_logins(), 1);
 }
-END_TEST
 
 /* ---- Prepared commands ---- */
 
@@ -909,7 +880,7 @@ static void prepared_commands_answer_as_others_do(void)
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
 }
 
-START_TEST(prepared_commands_are_run_by_one_shell_that_stays)
+TEST(prepared_commands_are_run_by_one_shell_that_stays)
 {
     long shell;
 
@@ -918,7 +889,6 @@ START_TEST(prepared_commands_are_run_by_one_shell_that_stays)
     prepared_commands_answer_as_others_do();
     ck_assert_int_eq(shell_that_waits(), shell);
 }
-END_TEST
 
 static void forget_orders(void)
 {
@@ -929,7 +899,7 @@ static void forget_orders(void)
 }
 
 /* It would die with the connection. */
-START_TEST(a_start_does_not_end_while_its_daemon_keeps_the_streams)
+TEST(a_start_does_not_end_while_its_daemon_keeps_the_streams)
 {
     ask_until_master((char *)"ssh-1");
     starts = true;
@@ -944,18 +914,16 @@ START_TEST(a_start_does_not_end_while_its_daemon_keeps_the_streams)
     }
     forget_orders();
 }
-END_TEST
 
-START_TEST(a_prepared_command_waits_for_the_login)
+TEST(a_prepared_command_waits_for_the_login)
 {
     ask_prepared(SAYS);
     ck_assert_str_eq(a.out, "out\n\nend");
     ck_assert_str_eq(a.detail, "exit 3: it's 3");
 }
-END_TEST
 
 /* More of them than there may be shells. */
-START_TEST(no_prepared_command_waits_behind_another)
+TEST(no_prepared_command_waits_behind_another)
 {
     struct answer slow_ones[4] = {0};
 
@@ -972,9 +940,8 @@ START_TEST(no_prepared_command_waits_behind_another)
         answer_fini(&slow_ones[i]);
     }
 }
-END_TEST
 
-START_TEST(a_newer_order_ends_a_prepared_command_and_not_its_shell)
+TEST_EACH(a_newer_order_ends_a_prepared_command_and_not_its_shell, 2)
 {
     struct answer older = {0};
     long shell;
@@ -993,9 +960,8 @@ START_TEST(a_newer_order_ends_a_prepared_command_and_not_its_shell)
     answer_fini(&older);
     forget_orders();
 }
-END_TEST
 
-START_TEST(a_shell_that_is_killed_says_nothing_of_its_command)
+TEST(a_shell_that_is_killed_says_nothing_of_its_command)
 {
     long shell;
 
@@ -1008,7 +974,6 @@ START_TEST(a_shell_that_is_killed_says_nothing_of_its_command)
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_int_ne(shell_that_waits(), shell);
 }
-END_TEST
 
 /* Who has a restricted key can choose the input of a line that it has learned. */
 static const char *const unwanted[] = {
@@ -1018,7 +983,7 @@ static const char *const unwanted[] = {
     "1 1 1 1000 100 0 0 0", /* too late */
 };
 
-START_TEST(a_shell_runs_nothing_but_what_its_line_names)
+TEST_EACH(a_shell_runs_nothing_but_what_its_line_names, COUNT(unwanted))
 {
     char *line = ssh_shell_line(prepared, "test");
     const char *argv[] = {"sh", "-c", line, NULL};
@@ -1031,78 +996,4 @@ START_TEST(a_shell_runs_nothing_but_what_its_line_names)
     fixture_ask(&f, &request, &a);
     ck_assert_msg(a.code == 126 ? a.out_len == 0 : strcmp(a.out, "\n1 126\n") == 0, "%s", a.out);
     free(line);
-}
-END_TEST
-
-static Suite *suite(void)
-{
-    Suite *s = suite_create("ssh");
-    TCase *words = tcase_create("words"), *c;
-    const char *missing = sshd_missing();
-
-    tcase_add_test(words, quoting_keeps_every_word_whole);
-    tcase_add_test(words, a_state_folder_with_a_long_name_is_no_place_for_sockets);
-    suite_add_tcase(s, words);
-    if (missing != NULL) {
-        printf("skipped: tests with a real sshd: %s\n", missing);
-        return s;
-    }
-    c = tcase_create("sshd");
-    tcase_add_checked_fixture(c, up, down);
-    tcase_set_timeout(c, 300);
-    tcase_add_test(c, output_errors_and_exit_code_come_back);
-    tcase_add_test(c, hostile_words_arrive_as_they_are);
-    tcase_add_test(c, input_goes_in_and_comes_out_again);
-    tcase_add_test(c, a_program_that_the_node_does_not_have_is_unknown);
-    tcase_add_test(c, death_by_a_signal_is_unknown);
-    tcase_add_test(c, more_commands_at_once_than_a_connection_allows_all_succeed);
-    tcase_add_test(c, what_ssh_says_is_understood_even_where_no_output_is_kept);
-    tcase_add_test(c, commands_share_one_connection);
-    tcase_add_test(c, the_master_ends_with_the_world);
-    tcase_add_test(c, a_changed_host_key_is_said_and_says_what_to_do);
-    tcase_add_test(c, an_unknown_host_key_is_refused);
-    tcase_add_test(c, a_wrong_key_is_unknown_and_asks_nobody);
-    tcase_add_test(c, a_node_without_sshd_is_unknown);
-    tcase_add_test(c, sshd_killed_in_mid_command_is_unknown_and_the_next_call_works);
-    tcase_add_test(c, a_command_without_end_is_ended_on_the_node_too);
-    tcase_add_test(c, a_stuck_connection_does_not_hang_later_calls);
-    tcase_add_test(c, a_command_by_the_master_takes_no_process_here);
-    tcase_add_test(c, an_answer_that_is_too_long_is_nobody_else_s);
-    tcase_add_loop_test(c, a_master_that_opens_no_session_is_gone_round, 0, 3);
-    tcase_add_test(c, a_command_that_begins_late_ends_no_later);
-    tcase_add_test(c, an_order_does_nothing_after_its_last_moment);
-    tcase_add_test(c, a_newer_order_is_the_end_of_older_ones);
-    tcase_add_test(c, a_program_that_hangs_is_asked_nothing_more);
-    tcase_add_test(c, a_slow_command_does_not_end_others_on_its_connection);
-    tcase_add_test(c, a_reload_takes_another_connection);
-    tcase_add_test(c, probes_and_commands_share_one_login);
-    tcase_add_test(c, a_login_outlives_the_request_that_began_it);
-    tcase_add_test(c, a_refused_login_is_not_repeated_and_the_node_counts_as_alive);
-    tcase_add_test(c, a_lack_of_descriptors_is_not_blamed_on_sshd);
-    tcase_add_test(c, a_corrected_known_hosts_ends_the_pause);
-    tcase_add_test(c, the_probe_waits_for_a_slow_sshd_and_not_for_a_dead_one);
-    tcase_add_test(c, the_keepalive_channel_answers_client_alive_messages);
-    tcase_add_loop_test(c, many_commands_keep_within_max_startups_and_max_sessions, 0, 3);
-    tcase_add_test(c, prepared_commands_are_run_by_one_shell_that_stays);
-    tcase_add_test(c, a_prepared_command_waits_for_the_login);
-    tcase_add_test(c, a_node_that_is_back_gets_a_master_with_its_first_answer);
-    tcase_add_test(c, no_prepared_command_waits_behind_another);
-    tcase_add_loop_test(c, a_newer_order_ends_a_prepared_command_and_not_its_shell, 0, 2);
-    tcase_add_test(c, a_start_does_not_end_while_its_daemon_keeps_the_streams);
-    tcase_add_test(c, a_shell_that_is_killed_says_nothing_of_its_command);
-    tcase_add_loop_test(
-        c, a_shell_runs_nothing_but_what_its_line_names, 0, sizeof unwanted / sizeof unwanted[0]);
-    suite_add_tcase(s, c);
-    return s;
-}
-
-int main(void)
-{
-    SRunner *runner = srunner_create(suite());
-    int failed;
-
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,8 +1,8 @@
 /* A group put on stage: from which files, and that they are read once. */
 #include "daemon/stage.h"
 #include "temporary.h"
+#include "unit.h"
 
-#include <check.h>
 #include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -132,7 +132,9 @@ static void play(const char *list, char *said, size_t size)
     scenario_free(scenario);
 }
 
-START_TEST(a_group_of_a_configuration_is_run)
+FIXTURE(.set_up = set_up, .tear_down = tear_down)
+
+TEST(a_group_of_a_configuration_is_run)
 {
     char said[100];
 
@@ -146,9 +148,8 @@ START_TEST(a_group_of_a_configuration_is_run)
     play("ends(20)", said, sizeof said);
     ck_assert_str_eq(said, "policy: port 25");
 }
-END_TEST
 
-START_TEST(files_are_read_once)
+TEST(files_are_read_once)
 {
     char said[100];
 
@@ -160,9 +161,8 @@ START_TEST(files_are_read_once)
     play("at(5, kill_daemon { restart = 5 }), ends(20)", said, sizeof said);
     ck_assert_str_eq(said, "policy: port nil");
 }
-END_TEST
 
-START_TEST(what_is_not_there_is_named)
+TEST(what_is_not_there_is_named)
 {
     char path[160];
 
@@ -174,9 +174,8 @@ START_TEST(what_is_not_there_is_named)
     ck_assert_int_ne(stage_open(path, NULL, folder, &stage, &error), BATON_OK);
     ck_assert_ptr_null(stage);
 }
-END_TEST
 
-START_TEST(one_policy_file_for_a_site_of_ones_own)
+TEST(one_policy_file_for_a_site_of_ones_own)
 {
     const struct policy_limits limits = {0};
     const struct site site = {
@@ -196,24 +195,4 @@ START_TEST(one_policy_file_for_a_site_of_ones_own)
     ck_assert_int_eq(
         stage_open_policy(path, folder, &limits, &site, &stage, &error), BATON_NOT_FOUND);
     ck_assert_ptr_null(stage);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("stage");
-    TCase *tc = tcase_create("stage");
-    SRunner *runner = srunner_create(suite);
-    int failed;
-
-    tcase_add_checked_fixture(tc, set_up, tear_down);
-    tcase_add_test(tc, a_group_of_a_configuration_is_run);
-    tcase_add_test(tc, files_are_read_once);
-    tcase_add_test(tc, what_is_not_there_is_named);
-    tcase_add_test(tc, one_policy_file_for_a_site_of_ones_own);
-    suite_add_tcase(suite, tc);
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

@@ -1,5 +1,6 @@
 #include "live_fixture.h"
 #include "live_server.h"
+#include "unit.h"
 
 #include "world/live/dial.h"
 #include "world/live/request.h"
@@ -61,14 +62,15 @@ static void says(enum world_outcome outcome, const char *detail)
     ck_assert_int_eq(a.code, -1);
 }
 
-START_TEST(a_listening_port_is_ok)
+FIXTURE(.set_up = up, .tear_down = down)
+
+TEST(a_listening_port_is_ok)
 {
     server_up(&server, f.base, &mute);
     ask("127.0.0.1", server.port, NULL, 5000);
     says(WORLD_OK, "connected");
     ck_assert_int_gt(a.latency_us, 0);
 }
-END_TEST
 
 static bool has_so_many_descriptors(void *arg)
 {
@@ -76,7 +78,7 @@ static bool has_so_many_descriptors(void *arg)
 }
 
 /* Each takes the socket of the one before. */
-START_TEST(nothing_of_a_probe_stays_for_the_next)
+TEST(nothing_of_a_probe_stays_for_the_next)
 {
     struct server other = {0};
     int open_before;
@@ -97,9 +99,8 @@ START_TEST(nothing_of_a_probe_stays_for_the_next)
     fixture_until(&f, has_so_many_descriptors, &open_before); /* and none is kept for long */
     server_down(&other);
 }
-END_TEST
 
-START_TEST(the_service_does_not_hear_of_who_only_connects)
+TEST(the_service_does_not_hear_of_who_only_connects)
 {
     server_up(&server, f.base, &smtp);
     ask("127.0.0.1", server.port, NULL, 5000);
@@ -108,9 +109,8 @@ START_TEST(the_service_does_not_hear_of_who_only_connects)
     ck_assert_int_eq(a.outcome, WORLD_OK);
     ck_assert_int_eq(server.n_connections, 1);
 }
-END_TEST
 
-START_TEST(an_ipv6_address_is_asked_likewise)
+TEST(an_ipv6_address_is_asked_likewise)
 {
     if (!netns_enter(true)) {
         return;
@@ -121,7 +121,6 @@ START_TEST(an_ipv6_address_is_asked_likewise)
     ask("::1%lo", server.port, NULL, 5000);
     says(WORLD_OK, "connected");
 }
-END_TEST
 
 static void ping(const char *host, int64_t timeout_ms)
 {
@@ -141,7 +140,7 @@ static void write_to(const char *path, const char *text)
 }
 
 /* By a ping socket where the kernel allows that, and by a raw one. */
-START_TEST(a_host_that_is_there_answers_a_ping)
+TEST_EACH(a_host_that_is_there_answers_a_ping, 2)
 {
     if (!netns_enter(true)) {
         return;
@@ -159,18 +158,16 @@ START_TEST(a_host_that_is_there_answers_a_ping)
     ping("server01", 50);
     says(WORLD_UNKNOWN, "a ping needs an address, not \"server01\"");
 }
-END_TEST
 
-START_TEST(a_closed_port_has_failed)
+TEST(a_closed_port_has_failed)
 {
     ask("127.0.0.1", port_closed(), NULL, 5000);
     says(WORLD_FAIL, "connection refused");
     ck_assert(a.refused); /* a witness that refuses is there */
 }
-END_TEST
 
 /* What the other end did is a failure; what this host could not do says nothing of the other. */
-START_TEST(each_error_of_the_network_is_told_from_ours)
+TEST(each_error_of_the_network_is_told_from_ours)
 {
     static const struct {
         int error;
@@ -196,49 +193,43 @@ START_TEST(each_error_of_the_network_is_told_from_ours)
         ck_assert_str_eq(dial_sentence(errors[i].error), errors[i].sentence);
     }
 }
-END_TEST
 
-START_TEST(the_right_banner_is_ok)
+TEST(the_right_banner_is_ok)
 {
     server_up(&server, f.base, &smtp);
     ask("127.0.0.1", server.port, "220", 5000);
     says(WORLD_OK, "connected, banner \"220 mail.test ESMTP ready\"");
 }
-END_TEST
 
-START_TEST(another_banner_has_failed_and_is_quoted)
+TEST(another_banner_has_failed_and_is_quoted)
 {
     server_up(&server, f.base, &busy);
     ask("127.0.0.1", server.port, "220", 5000);
     says(WORLD_FAIL, "banner \"554 no service here\" instead of \"220\"");
 }
-END_TEST
 
-START_TEST(no_banner_in_time_has_failed)
+TEST(no_banner_in_time_has_failed)
 {
     server_up(&server, f.base, &mute);
     ask("127.0.0.1", server.port, "220", 1000);
     says(WORLD_FAIL, "connected, but no banner within 1 s");
 }
-END_TEST
 
-START_TEST(a_connection_closed_without_a_banner_has_failed)
+TEST(a_connection_closed_without_a_banner_has_failed)
 {
     server_up(&server, f.base, &hung_up);
     ask("127.0.0.1", server.port, "220", 5000);
     says(WORLD_FAIL, "closed without a banner");
 }
-END_TEST
 
-START_TEST(a_banner_that_ends_with_the_connection_is_judged_as_it_stands)
+TEST(a_banner_that_ends_with_the_connection_is_judged_as_it_stands)
 {
     server_up(&server, f.base, &cut);
     ask("127.0.0.1", server.port, "220 mail", 5000);
     says(WORLD_FAIL, "banner \"220 ma\" instead of \"220 mail\"");
 }
-END_TEST
 
-START_TEST(a_banner_without_a_line_break_is_judged_as_soon_as_it_can_be)
+TEST(a_banner_without_a_line_break_is_judged_as_soon_as_it_can_be)
 {
     server_up(&server, f.base, &no_line);
     ask("127.0.0.1", server.port, "220", 5000);
@@ -248,18 +239,16 @@ START_TEST(a_banner_without_a_line_break_is_judged_as_soon_as_it_can_be)
     ask("127.0.0.1", server.port, "220", 1000);
     says(WORLD_FAIL, "only \"22\" of a banner within 1 s");
 }
-END_TEST
 
-START_TEST(what_is_not_printable_does_not_get_into_the_sentence)
+TEST(what_is_not_printable_does_not_get_into_the_sentence)
 {
     server_up(&server, f.base, &rude);
     ask("127.0.0.1", server.port, "220", 5000);
     says(WORLD_FAIL, "banner \"554 ?[2J?? no\" instead of \"220\"");
 }
-END_TEST
 
 /* A listener whose queue is full drops what comes: nobody answers. */
-START_TEST(silence_until_the_deadline_has_failed)
+TEST(silence_until_the_deadline_has_failed)
 {
     struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     socklen_t len = sizeof address;
@@ -279,9 +268,8 @@ START_TEST(silence_until_the_deadline_has_failed)
     }
     close(listener);
 }
-END_TEST
 
-START_TEST(no_route_of_our_own_is_unknown)
+TEST(no_route_of_our_own_is_unknown)
 {
     if (!netns_enter(false)) {
         return;
@@ -289,9 +277,8 @@ START_TEST(no_route_of_our_own_is_unknown)
     ask("192.0.2.1", 25, NULL, 5000);
     says(WORLD_UNKNOWN, "this host has no route there");
 }
-END_TEST
 
-START_TEST(no_descriptor_left_is_unknown)
+TEST(no_descriptor_left_is_unknown)
 {
     struct rlimit before, none;
 
@@ -303,16 +290,14 @@ START_TEST(no_descriptor_left_is_unknown)
     ck_assert_int_eq(setrlimit(RLIMIT_NOFILE, &before), 0);
     says(WORLD_UNKNOWN, "this host has no file descriptor left");
 }
-END_TEST
 
-START_TEST(a_port_that_is_none_is_unknown)
+TEST(a_port_that_is_none_is_unknown)
 {
     ask("127.0.0.1", 65536, NULL, 5000);
     says(WORLD_UNKNOWN, "no host, or port 65536 is invalid");
 }
-END_TEST
 
-START_TEST(names_are_resolved_and_each_address_is_tried)
+TEST(names_are_resolved_and_each_address_is_tried)
 {
     struct evdns_server_port *dns = dns_up(f.base, f.world);
 
@@ -325,10 +310,9 @@ START_TEST(names_are_resolved_and_each_address_is_tried)
     says(WORLD_FAIL, "connection refused");
     evdns_close_server_port(dns);
 }
-END_TEST
 
 /* refused.test has 127.0.0.1 and an IPv6 address that this host has no route to. */
-START_TEST(an_address_that_refuses_outweighs_one_that_can_not_be_asked)
+TEST(an_address_that_refuses_outweighs_one_that_can_not_be_asked)
 {
     struct evdns_server_port *dns;
 
@@ -340,9 +324,8 @@ START_TEST(an_address_that_refuses_outweighs_one_that_can_not_be_asked)
     says(WORLD_FAIL, "connection refused");
     evdns_close_server_port(dns);
 }
-END_TEST
 
-START_TEST(a_name_that_does_not_exist_is_unknown)
+TEST(a_name_that_does_not_exist_is_unknown)
 {
     struct evdns_server_port *dns = dns_up(f.base, f.world);
 
@@ -352,9 +335,8 @@ START_TEST(a_name_that_does_not_exist_is_unknown)
         strstr(a.detail, "name none.test not resolved: ") == a.detail, "says: %s", a.detail);
     evdns_close_server_port(dns);
 }
-END_TEST
 
-START_TEST(a_name_that_is_not_resolved_in_time_is_unknown)
+TEST(a_name_that_is_not_resolved_in_time_is_unknown)
 {
     struct evdns_server_port *dns = dns_up(f.base, f.world);
 
@@ -362,7 +344,6 @@ START_TEST(a_name_that_is_not_resolved_in_time_is_unknown)
     says(WORLD_UNKNOWN, "name not resolved within 0.1 s");
     evdns_close_server_port(dns);
 }
-END_TEST
 
 /* In a namespace of our own, or what is there would be hidden from the whole machine. */
 static void put_over(const char *name, const char *file)
@@ -373,7 +354,7 @@ static void put_over(const char *name, const char *file)
     ck_assert_int_eq(mount(path, file, NULL, MS_BIND, NULL), 0);
 }
 
-START_TEST(names_are_looked_up_as_the_machine_has_them_now)
+TEST(names_are_looked_up_as_the_machine_has_them_now)
 {
     struct sockaddr_in server_now = {0};
     char text[INET_ADDRSTRLEN];
@@ -404,9 +385,8 @@ START_TEST(names_are_looked_up_as_the_machine_has_them_now)
     ck_assert_int_eq(umount("/etc/hosts"), 0);
     ck_assert_int_eq(umount("/etc/resolv.conf"), 0);
 }
-END_TEST
 
-START_TEST(a_cancelled_probe_closes_its_connection_and_is_not_answered)
+TEST(a_cancelled_probe_closes_its_connection_and_is_not_answered)
 {
     struct world_request request = {.kind = WORLD_TCP, .timeout_ms = 5000};
     uint64_t id;
@@ -423,7 +403,6 @@ START_TEST(a_cancelled_probe_closes_its_connection_and_is_not_answered)
     ck_assert_int_eq(server.n_closed, 1);
     ck_assert_int_eq(a.count, 0);
 }
-END_TEST
 
 static struct world_request hold(int port, int64_t timeout_ms)
 {
@@ -441,7 +420,7 @@ static bool has_connection(void *arg)
     return server.n_connections == 1;
 }
 
-START_TEST(a_connection_that_is_held_ends_when_the_other_end_lets_go)
+TEST(a_connection_that_is_held_ends_when_the_other_end_lets_go)
 {
     struct world_request request;
 
@@ -456,7 +435,6 @@ START_TEST(a_connection_that_is_held_ends_when_the_other_end_lets_go)
     ck_assert_int_eq(a.outcome, WORLD_FAIL);
     ck_assert_str_eq(a.detail, "the other end closed the connection");
 }
-END_TEST
 
 /* How long nothing may be said on the one that this process has to `port`; 0: for ever. */
 static int silence_s(int port)
@@ -476,7 +454,7 @@ static int silence_s(int port)
     return -1;
 }
 
-START_TEST(a_connection_that_is_held_is_not_forgotten_by_a_firewall)
+TEST(a_connection_that_is_held_is_not_forgotten_by_a_firewall)
 {
     struct world_request request;
 
@@ -486,9 +464,8 @@ START_TEST(a_connection_that_is_held_is_not_forgotten_by_a_firewall)
     fixture_until(&f, has_connection, NULL);
     ck_assert_int_eq(silence_s(server.port), 30);
 }
-END_TEST
 
-START_TEST(a_connection_that_is_held_until_the_deadline_is_ok)
+TEST(a_connection_that_is_held_until_the_deadline_is_ok)
 {
     struct world_request request;
 
@@ -499,48 +476,4 @@ START_TEST(a_connection_that_is_held_until_the_deadline_is_ok)
     request = hold(port_closed(), 5000);
     fixture_ask(&f, &request, &a);
     says(WORLD_FAIL, "connection refused");
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("tcp");
-    TCase *tests = tcase_create("tcp");
-    SRunner *runner = srunner_create(suite);
-    int failed;
-
-    tcase_set_timeout(tests, 300);
-    tcase_add_checked_fixture(tests, up, down);
-    tcase_add_test(tests, a_listening_port_is_ok);
-    tcase_add_test(tests, nothing_of_a_probe_stays_for_the_next);
-    tcase_add_test(tests, the_service_does_not_hear_of_who_only_connects);
-    tcase_add_test(tests, an_ipv6_address_is_asked_likewise);
-    tcase_add_loop_test(tests, a_host_that_is_there_answers_a_ping, 0, 2);
-    tcase_add_test(tests, a_closed_port_has_failed);
-    tcase_add_test(tests, each_error_of_the_network_is_told_from_ours);
-    tcase_add_test(tests, the_right_banner_is_ok);
-    tcase_add_test(tests, another_banner_has_failed_and_is_quoted);
-    tcase_add_test(tests, no_banner_in_time_has_failed);
-    tcase_add_test(tests, a_connection_closed_without_a_banner_has_failed);
-    tcase_add_test(tests, a_banner_that_ends_with_the_connection_is_judged_as_it_stands);
-    tcase_add_test(tests, a_banner_without_a_line_break_is_judged_as_soon_as_it_can_be);
-    tcase_add_test(tests, what_is_not_printable_does_not_get_into_the_sentence);
-    tcase_add_test(tests, silence_until_the_deadline_has_failed);
-    tcase_add_test(tests, no_route_of_our_own_is_unknown);
-    tcase_add_test(tests, no_descriptor_left_is_unknown);
-    tcase_add_test(tests, a_port_that_is_none_is_unknown);
-    tcase_add_test(tests, names_are_resolved_and_each_address_is_tried);
-    tcase_add_test(tests, an_address_that_refuses_outweighs_one_that_can_not_be_asked);
-    tcase_add_test(tests, a_name_that_does_not_exist_is_unknown);
-    tcase_add_test(tests, a_name_that_is_not_resolved_in_time_is_unknown);
-    tcase_add_test(tests, names_are_looked_up_as_the_machine_has_them_now);
-    tcase_add_test(tests, a_cancelled_probe_closes_its_connection_and_is_not_answered);
-    tcase_add_test(tests, a_connection_that_is_held_ends_when_the_other_end_lets_go);
-    tcase_add_test(tests, a_connection_that_is_held_is_not_forgotten_by_a_firewall);
-    tcase_add_test(tests, a_connection_that_is_held_until_the_deadline_is_ok);
-    suite_add_tcase(suite, tests);
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

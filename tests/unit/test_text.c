@@ -2,13 +2,13 @@
 #include "base/date.h"
 #include "base/text.h"
 #include "config/json_file.h"
+#include "unit.h"
 
-#include <check.h>
 #include <jansson.h>
 #include <stdint.h>
 #include <string.h>
 
-START_TEST(what_is_no_letter_is_marked_and_a_cut_one_left_out)
+TEST(what_is_no_letter_is_marked_and_a_cut_one_left_out)
 {
     static const char *const cases[][2] = {
         {"", ""},
@@ -28,9 +28,8 @@ START_TEST(what_is_no_letter_is_marked_and_a_cut_one_left_out)
         ck_assert_str_eq(text, cases[i][1]);
     }
 }
-END_TEST
 
-START_TEST(no_control_character_reaches_a_terminal)
+TEST(no_control_character_reaches_a_terminal)
 {
     static const char *const cases[][2] = {
         {"Gebäude → Ж 🏃 …", "Gebäude → Ж 🏃 …"},
@@ -52,9 +51,8 @@ START_TEST(no_control_character_reaches_a_terminal)
         ck_assert_str_eq(text, cases[i][1]);
     }
 }
-END_TEST
 
-START_TEST(json_takes_whatever_was_mended)
+TEST(json_takes_whatever_was_mended)
 {
     static const unsigned char bytes[] = {0x41, 0x80, 0x8F, 0x90, 0x9F, 0xA0, 0xBF, 0xC1,
                                           0xC2, 0xDF, 0xE0, 0xED, 0xEF, 0xF0, 0xF4, 0xF5};
@@ -76,9 +74,8 @@ START_TEST(json_takes_whatever_was_mended)
         json_decref(after);
     }
 }
-END_TEST
 
-START_TEST(a_wall_time_is_told_in_utc)
+TEST(a_wall_time_is_told_in_utc)
 {
     static const struct {
         int64_t wall_s;
@@ -96,9 +93,8 @@ START_TEST(a_wall_time_is_told_in_utc)
     }
     ck_assert_str_eq(date_text(951782400007, true, text), "2000-02-29T00:00:00.007Z");
 }
-END_TEST
 
-START_TEST(a_file_that_is_too_long_is_not_read)
+TEST(a_file_that_is_too_long_is_not_read)
 {
     json_error_t why;
     FILE *file = tmpfile();
@@ -114,24 +110,4 @@ START_TEST(a_file_that_is_too_long_is_not_read)
     ck_assert_uint_eq(json_array_size(list), 1);
     json_decref(list);
     fclose(file);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("text");
-    TCase *t = tcase_create("text");
-    SRunner *runner = srunner_create(s);
-    int failed;
-
-    tcase_add_test(t, what_is_no_letter_is_marked_and_a_cut_one_left_out);
-    tcase_add_test(t, no_control_character_reaches_a_terminal);
-    tcase_add_test(t, json_takes_whatever_was_mended);
-    tcase_add_test(t, a_wall_time_is_told_in_utc);
-    tcase_add_test(t, a_file_that_is_too_long_is_not_read);
-    suite_add_tcase(s, t);
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed != 0;
 }

@@ -1,8 +1,8 @@
 /* Whose files count, and credentials of the service manager. */
 #include "config/trust.h"
 #include "temporary.h"
+#include "unit.h"
 
-#include <check.h>
 #include <pwd.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -67,7 +67,9 @@ static void refused(const char *path, const char *name, const char *mode, const 
     ck_assert_msg(strcmp(why + strlen(why) - strlen(end), end) == 0, "%s", why);
 }
 
-START_TEST(a_file_is_as_safe_as_every_folder_on_the_way)
+FIXTURE(.set_up = make_tree, .tear_down = remove_tree)
+
+TEST(a_file_is_as_safe_as_every_folder_on_the_way)
 {
     static const struct {
         const char *name, *mode, *command;
@@ -94,9 +96,8 @@ START_TEST(a_file_is_as_safe_as_every_folder_on_the_way)
     ck_assert(!trust_path(in("a/b"), TRUST_FILE, why, sizeof why));
     ck_assert(!trust_path(in("a/b/file"), TRUST_FOLDER, why, sizeof why));
 }
-END_TEST
 
-START_TEST(a_link_is_as_safe_as_where_it_stands_and_where_it_leads)
+TEST(a_link_is_as_safe_as_where_it_stands_and_where_it_leads)
 {
     char target[200];
 
@@ -116,9 +117,8 @@ START_TEST(a_link_is_as_safe_as_where_it_stands_and_where_it_leads)
     ck_assert(!trust_path(in("link"), TRUST_FILE, why, sizeof why));
     ck_assert_ptr_nonnull(strstr(why, "symbolic links"));
 }
-END_TEST
 
-START_TEST(what_belongs_to_a_stranger_is_refused)
+TEST(what_belongs_to_a_stranger_is_refused)
 {
     static const char *const name[] = {"a/b/file", "a/b", "a"};
 
@@ -134,9 +134,10 @@ START_TEST(what_belongs_to_a_stranger_is_refused)
     ck_assert_int_eq(lchown(in("link"), STRANGER, 0), 0);
     refused("link", "link", "user 54321", "chown -h root");
 }
-END_TEST
 
-START_TEST(root_and_we_are_trusted)
+FIXTURE()
+
+TEST(root_and_we_are_trusted)
 {
     const struct passwd *baton = getpwnam("baton"); /* cppcheck-suppress getpwnamCalled */
 
@@ -147,9 +148,8 @@ START_TEST(root_and_we_are_trusted)
         ck_assert_int_eq(trust_owner(baton->pw_uid), geteuid() == 0 || geteuid() == baton->pw_uid);
     }
 }
-END_TEST
 
-START_TEST(a_credential_is_in_the_folder_of_the_service)
+TEST(a_credential_is_in_the_folder_of_the_service)
 {
     char *path;
 
@@ -166,9 +166,8 @@ START_TEST(a_credential_is_in_the_folder_of_the_service)
     ck_assert(!trust_has_credentials());
     free(path);
 }
-END_TEST
 
-START_TEST(other_files_are_none)
+TEST(other_files_are_none)
 {
     ck_assert_ptr_null(trust_credential("webhook.token"));
     ck_assert_ptr_null(trust_credential("/etc/baton/webhook.token"));
@@ -176,29 +175,4 @@ START_TEST(other_files_are_none)
     ck_assert(!trust_is_credential("/run/credentials/batond.service"));
     ck_assert(!trust_is_credential("/run/credentials/batond.service-of-mine/a"));
     ck_assert(!trust_is_credential("/run/credentials/batond.service/../../../etc/shadow"));
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("trust");
-    TCase *tc = tcase_create("trust");
-    SRunner *runner;
-    int failed;
-
-    tcase_add_test(tc, root_and_we_are_trusted);
-    tcase_add_test(tc, a_credential_is_in_the_folder_of_the_service);
-    tcase_add_test(tc, other_files_are_none);
-    suite_add_tcase(suite, tc);
-    tc = tcase_create("files");
-    tcase_add_checked_fixture(tc, make_tree, remove_tree);
-    tcase_add_test(tc, a_file_is_as_safe_as_every_folder_on_the_way);
-    tcase_add_test(tc, a_link_is_as_safe_as_where_it_stands_and_where_it_leads);
-    tcase_add_test(tc, what_belongs_to_a_stranger_is_refused);
-    suite_add_tcase(suite, tc);
-    runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

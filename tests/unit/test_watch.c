@@ -3,8 +3,8 @@
 #include "baton.h"
 #include "cli_fixture.h"
 #include "sim_daemon.h"
+#include "unit.h"
 
-#include <check.h>
 #include <locale.h>
 #include <pty.h>
 #include <signal.h>
@@ -48,7 +48,9 @@ static void ends_well(void)
     cli_ends(0);
 }
 
-START_TEST(it_shows_the_group_and_leaves_as_it_came)
+FIXTURE(.set_up = set_up, .tear_down = tear_down)
+
+TEST(it_shows_the_group_and_leaves_as_it_came)
 {
     watch(24);
     cli_until(&cli, ENTERS);
@@ -58,9 +60,8 @@ START_TEST(it_shows_the_group_and_leaves_as_it_came)
     ends_well();
     ck_assert_str_eq(cli_out + cli.used - strlen(LEAVES), LEAVES);
 }
-END_TEST
 
-START_TEST(a_signal_leaves_the_terminal_as_it_was)
+TEST_EACH(a_signal_leaves_the_terminal_as_it_was, 3)
 {
     static const int signals[] = {SIGTERM, SIGINT, SIGHUP};
 
@@ -70,9 +71,8 @@ START_TEST(a_signal_leaves_the_terminal_as_it_was)
     ends_well();
     ck_assert_str_eq(cli_out + cli.used - strlen(LEAVES), LEAVES);
 }
-END_TEST
 
-START_TEST(it_stays_while_batond_is_gone_and_goes_on_with_the_next)
+TEST(it_stays_while_batond_is_gone_and_goes_on_with_the_next)
 {
     watch(24);
     cli_until(&cli, "q leaves");
@@ -84,9 +84,8 @@ START_TEST(it_stays_while_batond_is_gone_and_goes_on_with_the_next)
     cli_type(&cli, "q");
     ends_well();
 }
-END_TEST
 
-START_TEST(among_peers_it_says_that_the_guardian_stops_the_service)
+TEST(among_peers_it_says_that_the_guardian_stops_the_service)
 {
     sim_daemon_end(daemon_pid);
     daemon_pid = sim_daemon_begin(
@@ -99,9 +98,8 @@ START_TEST(among_peers_it_says_that_the_guardian_stops_the_service)
     cli_type(&cli, "q");
     ends_well();
 }
-END_TEST
 
-START_TEST(what_does_not_fit_can_be_scrolled_to)
+TEST(what_does_not_fit_can_be_scrolled_to)
 {
     struct winsize large = {.ws_row = 40, .ws_col = 80};
 
@@ -117,7 +115,6 @@ START_TEST(what_does_not_fit_can_be_scrolled_to)
     cli_type(&cli, "q");
     ends_well();
 }
-END_TEST
 
 /* ---- Folding ------------------------------------------------------------------------------ */
 
@@ -135,7 +132,9 @@ static const char *folded(const char *text, int columns)
     return copy;
 }
 
-START_TEST(lines_are_folded_at_blanks)
+FIXTURE()
+
+TEST(lines_are_folded_at_blanks)
 {
     ck_assert_str_eq(folded("one two three\n", 13), "one two three\n");
     ck_assert_str_eq(folded("  one two three four\n", 13), "  one two\n      three\n      four\n");
@@ -144,37 +143,11 @@ START_TEST(lines_are_folded_at_blanks)
     ck_assert_str_eq(folded("", 3), "");
     ck_assert_str_eq(folded("a  b c d e\n", 8), "a  b c d\n   e\n"); /* under the second column */
 }
-END_TEST
 
-START_TEST(colours_and_signs_count_as_wide_as_they_are)
+TEST(colours_and_signs_count_as_wide_as_they_are)
 {
     setlocale(LC_ALL, "C.UTF-8");
     ck_assert_str_eq(folded("\033[31mone\033[0m two", 7), "\033[31mone\033[0m two");
     ck_assert_str_eq(folded("a → b c", 7), "a → b c");
     ck_assert_str_eq(folded("\xff\xfe x", 4), "\xff\xfe x");
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("watch");
-    TCase *tcase = tcase_create("screen"), *fold = tcase_create("fold");
-    SRunner *runner;
-    int failed;
-
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, it_shows_the_group_and_leaves_as_it_came);
-    tcase_add_loop_test(tcase, a_signal_leaves_the_terminal_as_it_was, 0, 3);
-    tcase_add_test(tcase, it_stays_while_batond_is_gone_and_goes_on_with_the_next);
-    tcase_add_test(tcase, among_peers_it_says_that_the_guardian_stops_the_service);
-    tcase_add_test(tcase, what_does_not_fit_can_be_scrolled_to);
-    suite_add_tcase(suite, tcase);
-    tcase_add_test(fold, lines_are_folded_at_blanks);
-    tcase_add_test(fold, colours_and_signs_count_as_wide_as_they_are);
-    suite_add_tcase(suite, fold);
-    runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

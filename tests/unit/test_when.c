@@ -1,7 +1,7 @@
 /* Dates and times as people write them, and those that no calendar or clock shows. */
 #include "control/when.h"
+#include "unit.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,7 +17,9 @@ static void set_up(void)
     tzset();
 }
 
-START_TEST(what_people_write_is_read)
+FIXTURE(.set_up = set_up)
+
+TEST(what_people_write_is_read)
 {
     static const struct {
         const char *text;
@@ -55,9 +57,8 @@ START_TEST(what_people_write_is_read)
     ck_assert_int_eq(when_ahead("13:00", NOW_MS, &wall_ms, &error), BATON_OK);
     ck_assert_int_eq(wall_ms - NOW_MS, 24 * HOUR_MS);
 }
-END_TEST
 
-START_TEST(what_is_not_there_is_refused)
+TEST(what_is_not_there_is_refused)
 {
     static const char *const wrong[] = {
         "2027-02-30",
@@ -104,9 +105,8 @@ START_TEST(what_is_not_there_is_refused)
         ck_assert_ptr_nonnull(strstr(error.text, "03:00, +2h or 2026-11-24T03:00:00Z"));
     }
 }
-END_TEST
 
-START_TEST(what_programs_send_has_its_zone)
+TEST(what_programs_send_has_its_zone)
 {
     int64_t wall_ms;
 
@@ -116,23 +116,4 @@ START_TEST(what_programs_send_has_its_zone)
     ck_assert(!when_sent("2026-02-30T12:00:00Z", &wall_ms));
     ck_assert(!when_sent("0001-01-01T00:00:00Z", &wall_ms));
     ck_assert(!when_sent("2h", &wall_ms));
-}
-END_TEST
-
-int main(void)
-{
-    Suite *s = suite_create("when");
-    TCase *t = tcase_create("when");
-    SRunner *runner = srunner_create(s);
-    int failed;
-
-    tcase_add_checked_fixture(t, set_up, NULL);
-    tcase_add_test(t, what_people_write_is_read);
-    tcase_add_test(t, what_is_not_there_is_refused);
-    tcase_add_test(t, what_programs_send_has_its_zone);
-    suite_add_tcase(s, t);
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed != 0;
 }

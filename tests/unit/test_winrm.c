@@ -1,5 +1,6 @@
 /* The winrm transport: NTLM and Basic, and what comes instead of an answer. */
 #include "live_server.h"
+#include "unit.h"
 #include "windows_fixture.h"
 #include "world/live/lockout.h"
 
@@ -8,8 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define DEADLINE_MS  25000
-#define COUNT(array) ((int)(sizeof(array) / sizeof((array)[0])))
+#define DEADLINE_MS 25000
 
 static struct windows w;
 
@@ -35,7 +35,9 @@ static void enter(void)
 
 static const char *const users[] = {"baton", ".\\baton", "LAB\\baton", "baton@lab.test"};
 
-START_TEST(user_and_password_are_enough)
+FIXTURE(.tear_down = down)
+
+TEST_EACH(user_and_password_are_enough, COUNT(users))
 {
     windows_up(&w, WINDOWS_HTTP, false);
     w.group.node[0].winrm.user = (char *)(uintptr_t)users[_i];
@@ -44,9 +46,8 @@ START_TEST(user_and_password_are_enough)
     ck_assert_str_eq(lua("return #lab.refusals"), "0");
     ck_assert(!fixture_has(&w.f, LOCKOUT_FILE));
 }
-END_TEST
 
-START_TEST(a_port_for_https_is_found_out_and_the_login_bound_to_its_certificate)
+TEST(a_port_for_https_is_found_out_and_the_login_bound_to_its_certificate)
 {
     windows_up(&w, WINDOWS_HTTP, false);
     w.group.node[0].winrm.port = w.https[0];
@@ -57,9 +58,8 @@ START_TEST(a_port_for_https_is_found_out_and_the_login_bound_to_its_certificate)
     enter();
     WINDOWS_EXPECT(w.a, WORLD_OK, "by NTLM, in TLS, on port");
 }
-END_TEST
 
-START_TEST(a_login_that_the_host_has_forgotten_is_made_anew)
+TEST(a_login_that_the_host_has_forgotten_is_made_anew)
 {
     windows_up(&w, WINDOWS_HTTP, false);
     windows_ask(&w, "exit 0");
@@ -70,9 +70,8 @@ START_TEST(a_login_that_the_host_has_forgotten_is_made_anew)
         lua("return #lab.logins .. ' ' .. lab.server01.started .. ' ' .. lab.server01.scripts"),
         "2 1 2");
 }
-END_TEST
 
-START_TEST(a_wrong_password_is_tried_once_on_each_server)
+TEST_EACH(a_wrong_password_is_tried_once_on_each_server, WINDOWS_SSH)
 {
     struct answer answers[12] = {{0}};
 
@@ -104,7 +103,6 @@ START_TEST(a_wrong_password_is_tried_once_on_each_server)
     enter();
     WINDOWS_EXPECT(w.a, WORLD_OK, "");
 }
-END_TEST
 
 /* ---- What goes wrong ------------------------------------------------------------------------- */
 
@@ -129,7 +127,7 @@ static const struct {
     {"relates = { true, after = 1, times = 1 }", "relates to another message"},
 };
 
-START_TEST(what_goes_wrong_is_said)
+TEST_EACH(what_goes_wrong_is_said, COUNT(wrong))
 {
     char chunk[128];
 
@@ -145,10 +143,9 @@ START_TEST(what_goes_wrong_is_said)
     windows_ask(&w, "exit 0");
     WINDOWS_EXPECT(w.a, WORLD_OK, "");
 }
-END_TEST
 
 /* The answers to Command, Send, Receive, Send and Receive, each at many places. */
-START_TEST(an_answer_that_is_cut_anywhere_runs_nothing_twice)
+TEST_EACH(an_answer_that_is_cut_anywhere_runs_nothing_twice, WINDOWS_SSH)
 {
     struct world_request order = windows_request(WINDOWS_SCRIPT("exit 0"), DEADLINE_MS);
     char chunk[128];
@@ -170,9 +167,8 @@ START_TEST(an_answer_that_is_cut_anywhere_runs_nothing_twice)
         windows_until(&w, "return lab.counts 'server01'", "0 shells, 0 commands");
     }
 }
-END_TEST
 
-START_TEST(tiny_pieces_are_put_together)
+TEST(tiny_pieces_are_put_together)
 {
     windows_up(&w, WINDOWS_HTTP, false);
     lua("lab.server01.faults.tiny = true");
@@ -180,10 +176,9 @@ START_TEST(tiny_pieces_are_put_together)
     WINDOWS_EXPECT(w.a, WORLD_FAIL, "exit 12");
     ck_assert_str_eq(w.a.out, "#baton: hällo\r\n");
 }
-END_TEST
 
 /* A start that was cut off would else go on beside the stop, and after it. */
-START_TEST(an_order_that_was_given_up_is_ended_before_anything_else_is_asked)
+TEST(an_order_that_was_given_up_is_ended_before_anything_else_is_asked)
 {
     struct world_request request = windows_request(WINDOWS_SCRIPT("Start-Sleep 600"), DEADLINE_MS);
     struct answer answer = {0};
@@ -204,10 +199,9 @@ START_TEST(an_order_that_was_given_up_is_ended_before_anything_else_is_asked)
         lua("return lab.counts 'server01' .. ' ' .. lab.server01.started"),
         "1 shells, 1 commands 2");
 }
-END_TEST
 
 /* `down` finds nothing open there afterwards. */
-START_TEST(an_end_closes_a_shell_that_is_only_being_made)
+TEST_EACH(an_end_closes_a_shell_that_is_only_being_made, WINDOWS_SSH)
 {
     struct world_request request = windows_request(WINDOWS_SCRIPT("exit 0"), DEADLINE_MS);
 
@@ -215,10 +209,9 @@ START_TEST(an_end_closes_a_shell_that_is_only_being_made)
     world_start(w.f.world, &request, answer_keep, &w.a);
     windows_until(&w, "return lab.counts 'server01':sub(1, 1)", "1");
 }
-END_TEST
 
 /* Told at once that there is no such name: nobody is asked for it (RFC 1035, 2.3.4). */
-START_TEST(a_name_that_can_t_be_one_is_said)
+TEST(a_name_that_can_t_be_one_is_said)
 {
     static char longest[80];
 
@@ -227,16 +220,14 @@ START_TEST(a_name_that_can_t_be_one_is_said)
     enter();
     WINDOWS_EXPECT(w.a, WORLD_UNKNOWN, "not resolved");
 }
-END_TEST
 
-START_TEST(nobody_listens)
+TEST(nobody_listens)
 {
     windows_up(&w, WINDOWS_HTTP, false);
     w.group.node[0].winrm.port = port_closed();
     enter();
     WINDOWS_EXPECT(w.a, WORLD_UNKNOWN, "connection refused");
 }
-END_TEST
 
 /* ---- Whom to trust --------------------------------------------------------------------------- */
 
@@ -249,7 +240,7 @@ static void enter_with(char *ca_file, char *fingerprint, const char *host)
     enter();
 }
 
-START_TEST(a_certificate_is_checked)
+TEST(a_certificate_is_checked)
 {
     static char other[] = "00000000000000000000000000000000000000000000000000000000000000ff";
 
@@ -264,34 +255,4 @@ START_TEST(a_certificate_is_checked)
     WINDOWS_EXPECT(w.a, WORLD_OK, "");
     enter_with(NULL, other, NULL);
     WINDOWS_EXPECT(w.a, WORLD_UNKNOWN, "certificate refused");
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("winrm");
-    TCase *tcase = tcase_create("winrm");
-    SRunner *runner;
-    int failed;
-
-    tcase_add_checked_fixture(tcase, NULL, down);
-    tcase_set_timeout(tcase, 300);
-    tcase_add_loop_test(tcase, user_and_password_are_enough, 0, COUNT(users));
-    tcase_add_test(tcase, a_port_for_https_is_found_out_and_the_login_bound_to_its_certificate);
-    tcase_add_test(tcase, a_login_that_the_host_has_forgotten_is_made_anew);
-    tcase_add_loop_test(tcase, a_wrong_password_is_tried_once_on_each_server, 0, WINDOWS_SSH);
-    tcase_add_loop_test(tcase, what_goes_wrong_is_said, 0, COUNT(wrong));
-    tcase_add_loop_test(tcase, an_answer_that_is_cut_anywhere_runs_nothing_twice, 0, WINDOWS_SSH);
-    tcase_add_test(tcase, tiny_pieces_are_put_together);
-    tcase_add_test(tcase, an_order_that_was_given_up_is_ended_before_anything_else_is_asked);
-    tcase_add_loop_test(tcase, an_end_closes_a_shell_that_is_only_being_made, 0, WINDOWS_SSH);
-    tcase_add_test(tcase, a_name_that_can_t_be_one_is_said);
-    tcase_add_test(tcase, nobody_listens);
-    tcase_add_test(tcase, a_certificate_is_checked);
-    suite_add_tcase(suite, tcase);
-    runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,5 +1,6 @@
 /* The winrm transport with Kerberos: a KDC of its own, modelled Windows hosts that take its
  * tickets. */
+#include "unit.h"
 #include "windows_fixture.h"
 
 #include <arpa/inet.h>
@@ -69,19 +70,27 @@ static void by_password(const char *account)
 
 /* ---- Logging in ------------------------------------------------------------------------------ */
 
-START_TEST(a_keytab_logs_in)
+static const char *kdc_missing(void)
+{
+    return access("/usr/sbin/krb5kdc", X_OK) != 0 || access("/usr/sbin/kadmin.local", X_OK) != 0
+               ? "there is no krb5kdc, or no kadmin.local (tools/packages)"
+               : NULL;
+}
+
+FIXTURE(.set_up = up, .tear_down = down, .obstacle = kdc_missing)
+
+TEST(a_keytab_logs_in)
 {
     enter("server01");
     WINDOWS_EXPECT(w.a, WORLD_OK, "by Kerberos, encrypted");
     enter("server02");
     WINDOWS_EXPECT(w.a, WORLD_OK, "by Kerberos, encrypted");
 }
-END_TEST
 
 static const char *const users[] = {"baton@LAB.TEST", "baton@lab.test", "baton"};
 
 /* The domain knows server01 by its full name, and server02 by its short one. */
-START_TEST(user_and_password_are_enough)
+TEST_EACH(user_and_password_are_enough, 3)
 {
     by_password(users[_i]);
     w.group.node[0].winrm.host = w.group.node[1].winrm.host = NULL;
@@ -90,17 +99,15 @@ START_TEST(user_and_password_are_enough)
     enter("server01");
     WINDOWS_EXPECT(w.a, WORLD_OK, _i < 2 ? "by Kerberos" : "by NTLM");
 }
-END_TEST
 
-START_TEST(kerberos_works_under_the_scheme_negotiate)
+TEST(kerberos_works_under_the_scheme_negotiate)
 {
     windows_lua(&w, "lab.server01.faults.only_negotiate = true");
     enter("server01");
     WINDOWS_EXPECT(w.a, WORLD_OK, "by Kerberos, encrypted");
 }
-END_TEST
 
-START_TEST(kerberos_works_over_https)
+TEST(kerberos_works_over_https)
 {
     w.group.node[0].winrm.port = w.https[0];
     w.group.node[0].winrm.ca_file = w.ca;
@@ -108,11 +115,10 @@ START_TEST(kerberos_works_over_https)
     enter("server01");
     WINDOWS_EXPECT(w.a, WORLD_OK, "by Kerberos, in TLS");
 }
-END_TEST
 
 /* ---- What goes wrong ------------------------------------------------------------------------- */
 
-START_TEST(a_wrong_password_is_tried_once_and_not_by_ntlm)
+TEST(a_wrong_password_is_tried_once_and_not_by_ntlm)
 {
     const char *log;
 
@@ -132,25 +138,22 @@ START_TEST(a_wrong_password_is_tried_once_and_not_by_ntlm)
     enter("server01");
     WINDOWS_EXPECT(w.a, WORLD_OK, "by Kerberos");
 }
-END_TEST
 
-START_TEST(an_unknown_account_is_said)
+TEST(an_unknown_account_is_said)
 {
     by_password("nobody@LAB.TEST");
     enter("server01");
     WINDOWS_EXPECT(w.a, WORLD_UNKNOWN, "no such account");
 }
-END_TEST
 
-START_TEST(a_keytab_of_others_is_said)
+TEST(a_keytab_of_others_is_said)
 {
     snprintf(keytab, sizeof keytab, "%s/hosts.keytab", w.f.dir);
     enter("server01");
     WINDOWS_EXPECT(w.a, WORLD_UNKNOWN, "the keytab has no key of this account");
 }
-END_TEST
 
-START_TEST(a_host_that_the_domain_does_not_know_harms_no_other)
+TEST(a_host_that_the_domain_does_not_know_harms_no_other)
 {
     w.group.node[0].winrm.host = (char *)"server09.lan";
     enter("server01");
@@ -158,9 +161,8 @@ START_TEST(a_host_that_the_domain_does_not_know_harms_no_other)
     enter("server02");
     WINDOWS_EXPECT(w.a, WORLD_OK, "");
 }
-END_TEST
 
-START_TEST(a_host_that_takes_no_ticket_is_said)
+TEST(a_host_that_takes_no_ticket_is_said)
 {
     windows_lua(&w, "lab.server01.faults.denied = true");
     enter("server01");
@@ -169,9 +171,8 @@ START_TEST(a_host_that_takes_no_ticket_is_said)
     enter("server01");
     WINDOWS_EXPECT(w.a, WORLD_OK, "");
 }
-END_TEST
 
-START_TEST(clocks_apart_are_said_and_a_password_gets_in_by_ntlm)
+TEST(clocks_apart_are_said_and_a_password_gets_in_by_ntlm)
 {
     windows_lua(&w, "lab.server01.faults.skewed = -630");
     enter("server01");
@@ -183,9 +184,8 @@ START_TEST(clocks_apart_are_said_and_a_password_gets_in_by_ntlm)
     WINDOWS_EXPECT(w.a, WORLD_OK, "by NTLM");
     WINDOWS_EXPECT(w.a, WORLD_OK, "its clock is 10 min off");
 }
-END_TEST
 
-START_TEST(without_a_kdc_only_a_password_gets_in)
+TEST(without_a_kdc_only_a_password_gets_in)
 {
     until_kdc_is_gone();
     enter("server01");
@@ -194,10 +194,9 @@ START_TEST(without_a_kdc_only_a_password_gets_in)
     enter("server01");
     WINDOWS_EXPECT(w.a, WORLD_OK, "by NTLM");
 }
-END_TEST
 
 /* Tickets are old at once here; those that are there are good for hours yet. */
-START_TEST(a_kdc_that_goes_down_takes_no_ticket_away)
+TEST(a_kdc_that_goes_down_takes_no_ticket_away)
 {
     enter("server01");
     until_kdc_is_gone();
@@ -207,7 +206,6 @@ START_TEST(a_kdc_that_goes_down_takes_no_ticket_away)
         WINDOWS_EXPECT(w.a, WORLD_OK, "by Kerberos");
     }
 }
-END_TEST
 
 static void change_realm(const char *words)
 {
@@ -225,7 +223,7 @@ static bool has_expired(void *arg)
     return time(NULL) > *(time_t *)arg + 3;
 }
 
-START_TEST(an_expired_ticket_is_replaced_or_said)
+TEST_EACH(an_expired_ticket_is_replaced_or_said, 2)
 {
     time_t got;
 
@@ -240,39 +238,4 @@ START_TEST(an_expired_ticket_is_replaced_or_said)
     enter("server01");
     WINDOWS_EXPECT(
         w.a, _i == 0 ? WORLD_OK : WORLD_UNKNOWN, _i == 0 ? "by Kerberos" : "no KDC answers");
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("winrm_kerberos");
-    TCase *tcase = tcase_create("winrm_kerberos");
-    SRunner *runner;
-    int failed;
-
-    if (access("/usr/sbin/krb5kdc", X_OK) != 0 || access("/usr/sbin/kadmin.local", X_OK) != 0) {
-        printf("skipped: there is no krb5kdc, or no kadmin.local (tools/packages)\n");
-        return 77;
-    }
-    tcase_add_checked_fixture(tcase, up, down);
-    tcase_set_timeout(tcase, 300);
-    tcase_add_test(tcase, a_keytab_logs_in);
-    tcase_add_loop_test(tcase, user_and_password_are_enough, 0, 3);
-    tcase_add_test(tcase, kerberos_works_under_the_scheme_negotiate);
-    tcase_add_test(tcase, kerberos_works_over_https);
-    tcase_add_test(tcase, a_wrong_password_is_tried_once_and_not_by_ntlm);
-    tcase_add_test(tcase, an_unknown_account_is_said);
-    tcase_add_test(tcase, a_keytab_of_others_is_said);
-    tcase_add_test(tcase, a_host_that_the_domain_does_not_know_harms_no_other);
-    tcase_add_test(tcase, a_host_that_takes_no_ticket_is_said);
-    tcase_add_test(tcase, clocks_apart_are_said_and_a_password_gets_in_by_ntlm);
-    tcase_add_test(tcase, without_a_kdc_only_a_password_gets_in);
-    tcase_add_test(tcase, a_kdc_that_goes_down_takes_no_ticket_away);
-    tcase_add_loop_test(tcase, an_expired_ticket_is_replaced_or_said, 0, 2);
-    suite_add_tcase(suite, tcase);
-    runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -2,8 +2,8 @@
  * a pipe and on a terminal, why, and check for Nagios and PRTG, all from the same answer of a
  * batond that is only that answer. */
 #include "cli_fixture.h"
+#include "unit.h"
 
-#include <check.h>
 #include <ctype.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -433,7 +433,9 @@ static void check_said(const char *const *says)
     }
 }
 
-START_TEST(each_state_is_told_with_what_to_do)
+FIXTURE(.set_up = set_up, .tear_down = tear_down)
+
+TEST_EACH(each_state_is_told_with_what_to_do, COUNT(cases))
 {
     const char *group = cases[_i].group;
     char answer[8192];
@@ -452,48 +454,19 @@ START_TEST(each_state_is_told_with_what_to_do)
     ask(0, "check mail --format prtg");
     check_said(cases[_i].says);
 }
-END_TEST
 
-START_TEST(each_answer_is_told_in_words)
+TEST_EACH(each_answer_is_told_in_words, COUNT(commands))
 {
     answer_with(HTTP_OK, commands[_i].answer);
     ask(commands[_i].columns, commands[_i].command);
     check_said(commands[_i].says);
 }
-END_TEST
 
-START_TEST(only_a_group_has_a_why)
+TEST(only_a_group_has_a_why)
 {
     answer_with(HTTP_OK, "{'ok':false,'error':{'code':'refused','text':'not now'}}\n");
     ask(0, "token add ann --role observer");
     ck_assert_str_eq(out, "baton: refused: not now\n");
     ask(0, "pause mail");
     ck_assert_ptr_nonnull(strstr(out, "what to do: baton why mail\n"));
-}
-END_TEST
-
-static Suite *suite(void)
-{
-    Suite *s = suite_create("words");
-    TCase *c = tcase_create("words");
-
-    tcase_add_checked_fixture(c, set_up, tear_down);
-    tcase_add_loop_test(
-        c, each_state_is_told_with_what_to_do, 0, (int)(sizeof cases / sizeof cases[0]));
-    tcase_add_loop_test(
-        c, each_answer_is_told_in_words, 0, (int)(sizeof commands / sizeof commands[0]));
-    tcase_add_test(c, only_a_group_has_a_why);
-    suite_add_tcase(s, c);
-    return s;
-}
-
-int main(void)
-{
-    SRunner *runner = srunner_create(suite());
-    int failed;
-
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,6 +1,6 @@
+#include "unit.h"
 #include "wsman/wsman.h"
 
-#include <check.h>
 #include <libxml/parser.h>
 #include <libxml/xpath.h>
 #include <libxml/xpathInternals.h>
@@ -87,14 +87,13 @@ static const struct {
     {WSMAN_DELETE, "count(/s:Envelope/s:Body/*)", "0"},
 };
 
-START_TEST(an_envelope_says_what_is_asked)
+TEST_EACH(an_envelope_says_what_is_asked, COUNT(asked))
 {
     char *value = value_of(asked[_i].action, asked[_i].path);
 
     ck_assert_str_eq(value, asked[_i].value);
     xmlFree(value);
 }
-END_TEST
 
 /* ---- What is answered ---------------------------------------------------------------------- */
 
@@ -119,7 +118,7 @@ static void reads(enum wsman_action action, const char *text)
     ck_assert_msg(read_as(action, text) == BATON_OK, "%s", error.text);
 }
 
-START_TEST(a_shell_and_a_command_are_named)
+TEST(a_shell_and_a_command_are_named)
 {
     reads(WSMAN_CREATE, REPLY("<s:Shell><s:ShellId>\n 42-AB </s:ShellId></s:Shell>"));
     ck_assert_str_eq(answer.shell, "42-AB");
@@ -135,9 +134,8 @@ START_TEST(a_shell_and_a_command_are_named)
     reads(WSMAN_DELETE, REPLY(""));
     wsman_answer_fini(&answer);
 }
-END_TEST
 
-START_TEST(streams_are_put_together)
+TEST(streams_are_put_together)
 {
     reads(
         WSMAN_RECEIVE,
@@ -159,7 +157,6 @@ START_TEST(streams_are_put_together)
     ck_assert(!answer.done);
     ck_assert_ptr_null(answer.out.text);
 }
-END_TEST
 
 #define FAULT(code, text)                                                                          \
     REPLY("<e:Fault><e:Code><e:Value>e:Receiver</e:Value></e:Code><e:Reason><e:Text>" text         \
@@ -184,14 +181,13 @@ static const struct {
      WSMAN_FAULT_OTHER, "unreadable"},
 };
 
-START_TEST(a_fault_is_an_answer)
+TEST_EACH(a_fault_is_an_answer, COUNT(faulty))
 {
     reads(WSMAN_RECEIVE, faulty[_i].text);
     ck_assert(answer.faulty);
     ck_assert_int_eq(answer.fault, faulty[_i].kind);
     ck_assert_msg(strstr(answer.why, faulty[_i].words) != NULL, "%s", answer.why);
 }
-END_TEST
 
 static const struct {
     enum wsman_action action;
@@ -236,15 +232,14 @@ static const struct {
      "is not a number"},
 };
 
-START_TEST(what_is_no_answer_is_refused)
+TEST_EACH(what_is_no_answer_is_refused, COUNT(bad))
 {
     ck_assert_int_eq(read_as(bad[_i].action, bad[_i].text), BATON_INVALID);
     ck_assert_msg(strstr(error.text, bad[_i].says) != NULL, "%s", error.text);
     wsman_answer_fini(&answer);
 }
-END_TEST
 
-START_TEST(an_endless_answer_is_refused)
+TEST(an_endless_answer_is_refused)
 {
     struct wsman_ask ask = ask_of(WSMAN_RECEIVE);
     size_t len = WSMAN_ANSWER_MAX + 1;
@@ -254,7 +249,6 @@ START_TEST(an_endless_answer_is_refused)
     ck_assert_int_eq(wsman_read(&ask, text, len, &answer, &error), BATON_LIMIT);
     free(text);
 }
-END_TEST
 
 /* ---- Words ----------------------------------------------------------------------------------- */
 
@@ -269,7 +263,7 @@ static const struct {
     {{"x", "", "^", NULL}, "x \"\" \"^\""},
 };
 
-START_TEST(words_become_a_line)
+TEST_EACH(words_become_a_line, COUNT(lines))
 {
     char *line;
 
@@ -277,9 +271,8 @@ START_TEST(words_become_a_line)
     ck_assert_str_eq(line, lines[_i].line);
     free(line);
 }
-END_TEST
 
-START_TEST(what_cmd_would_change_is_refused)
+TEST(what_cmd_would_change_is_refused)
 {
     static const char *const words[] = {"a\"b", "%PATH%", "a\nb", "a\rb", "\x1b"};
     char *line;
@@ -292,9 +285,8 @@ START_TEST(what_cmd_would_change_is_refused)
         ck_assert_ptr_null(line);
     }
 }
-END_TEST
 
-START_TEST(a_line_has_its_length)
+TEST(a_line_has_its_length)
 {
     char word[WSMAN_LINE_MAX + 1], *line;
     const char *argv[] = {word, NULL};
@@ -309,11 +301,10 @@ START_TEST(a_line_has_its_length)
     ck_assert_int_eq(wsman_line(longer, &line, &error), BATON_LIMIT);
     ck_assert_msg(strstr(error.text, "standard input") != NULL, "%s", error.text);
 }
-END_TEST
 
 /* ---- Encrypted messages ---------------------------------------------------------------------- */
 
-START_TEST(a_sealed_message_is_read_only_if_it_is_whole)
+TEST(a_sealed_message_is_read_only_if_it_is_whole)
 {
     char signature[] = "sig", data[] = "\0--Encrypted Boundary--\r\n";
     struct wsman_sealed read, sealed = {signature, data, 3, sizeof data};
@@ -331,7 +322,6 @@ START_TEST(a_sealed_message_is_read_only_if_it_is_whole)
     }
     free(body);
 }
-END_TEST
 
 /* ---- CLIXML ---------------------------------------------------------------------------------- */
 
@@ -362,39 +352,10 @@ static const struct {
     {OBJS ERROR("whole") "<S S=\"Err", "whole\n"},
 };
 
-START_TEST(clixml_becomes_its_messages)
+TEST_EACH(clixml_becomes_its_messages, COUNT(clixml))
 {
     char *text = wsman_clixml_text(clixml[_i].said, strlen(clixml[_i].said));
 
     ck_assert_pstr_eq(text, clixml[_i].text);
     free(text);
-}
-END_TEST
-
-#define COUNT(array) ((int)(sizeof(array) / sizeof((array)[0])))
-
-int main(void)
-{
-    Suite *suite = suite_create("wsman");
-    TCase *tcase = tcase_create("wsman");
-    SRunner *runner;
-    int failed;
-
-    tcase_add_loop_test(tcase, an_envelope_says_what_is_asked, 0, COUNT(asked));
-    tcase_add_test(tcase, a_shell_and_a_command_are_named);
-    tcase_add_test(tcase, streams_are_put_together);
-    tcase_add_loop_test(tcase, a_fault_is_an_answer, 0, COUNT(faulty));
-    tcase_add_loop_test(tcase, what_is_no_answer_is_refused, 0, COUNT(bad));
-    tcase_add_test(tcase, an_endless_answer_is_refused);
-    tcase_add_loop_test(tcase, words_become_a_line, 0, COUNT(lines));
-    tcase_add_test(tcase, what_cmd_would_change_is_refused);
-    tcase_add_test(tcase, a_line_has_its_length);
-    tcase_add_test(tcase, a_sealed_message_is_read_only_if_it_is_whole);
-    tcase_add_loop_test(tcase, clixml_becomes_its_messages, 0, COUNT(clixml));
-    suite_add_tcase(suite, tcase);
-    runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,0 +1,64 @@
+#include "unit.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#define TESTS_MAX 512
+#define TIMEOUT_S 300
+#define SKIPPED   77 /* for ctest */
+
+static struct unit_fixture fixture;
+static bool skipping;
+static Suite *suite;
+static TTest tests[TESTS_MAX];
+static int n_tests;
+
+void unit_use(struct unit_fixture next)
+{
+    if (next.obstacle != fixture.obstacle) {
+        const char *why = next.obstacle != NULL ? next.obstacle() : NULL;
+
+        skipping = why != NULL;
+        if (skipping) {
+            printf("skipped: %s\n", why);
+        }
+    }
+    fixture = next;
+}
+
+void unit_add(const TTest *test, int count)
+{
+    TCase *tcase;
+
+    if (skipping || count == 0) {
+        return;
+    }
+    assert(n_tests < TESTS_MAX);
+    tests[n_tests] = *test;
+    tcase = tcase_create(test->name);
+    tcase_add_checked_fixture(tcase, fixture.set_up, fixture.tear_down);
+    tcase_set_timeout(tcase, fixture.timeout_s != 0 ? fixture.timeout_s : TIMEOUT_S);
+    tcase_set_tags(tcase, fixture.wide ? "wide" : "");
+    tcase_add_loop_exit_test(tcase, &tests[n_tests++], fixture.exit_status, 0, count);
+    if (suite == NULL) {
+        suite = suite_create(program_invocation_short_name);
+    }
+    suite_add_tcase(suite, tcase);
+}
+
+int main(void)
+{
+    SRunner *runner;
+    int failed;
+
+    if (suite == NULL) {
+        return skipping ? SKIPPED : EXIT_FAILURE;
+    }
+    runner = srunner_create(suite);
+    srunner_run_all(runner, CK_ENV);
+    failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}
