@@ -1,5 +1,5 @@
 # All but main.c, so that tests can call a command, too.
-add_library(baton_commands STATIC commands.c client.c print.c status.c peers.c watch.c move.c maintenance.c drill.c history.c machine.c policy.c site.c
+add_library(baton_commands STATIC commands.c options.c client.c print.c status.c peers.c watch.c move.c maintenance.c drill.c history.c machine.c policy.c site.c
                      simulate.c explore.c story.c report_text.c report_json.c report_junit.c
                      report_html.c draw.c flag.c lane.c axis.c tag.c save.c
                      setup.c setup_run.c setup_undo.c setup_record.c setup_world.c setup_tell.c progress.c rewrite.c

@@ -33,7 +33,7 @@ struct args {
     const char *socket; /* never NULL: given, of the environment, or SOCKET_DEFAULT */
     bool json, watch, wait, force, observations, follow, all, strict, dry_run, yes, undo, clean;
     bool cancel, really, decisions, end;
-    bool verbose;
+    bool verbose, help;
     const char *to, *reason, *since, *until, *journal, *format, *config, *lua, *group;
     const char *junit, *html, *out, *role, *expires;
     const char *node, *kind, *search, *probe, *at;

@@ -1,29 +1,24 @@
-/* What commands there are: names, options, help. main.c reads the arguments by it. */
+/* What commands there are: names, arguments, help. main.c reads the arguments by it. */
 #ifndef BATON_TOOLS_COMMANDS_H
 #define BATON_TOOLS_COMMANDS_H
 
-#include "baton.h"
+#include "options.h"
 
-#include <getopt.h>
 #include <stddef.h>
 
 struct command {
     const char *name;
-    const char *arguments; /* as the help shows them */
-    const char *options;   /* letters of the options it takes, besides those of all */
+    const char *arguments; /* and the options that are required or depend on each other */
     int words_min, words_max;
     int (*run)(const struct args *args);
-    const char *about; /* one line */
-    const char *help;  /* what its options do, and examples */
+    const char *about;       /* one line */
+    const char *description; /* may be NULL */
+    const char *examples;
 };
 
 extern const struct command commands[];
 extern const size_t n_commands;
 
-/* main.c: all options that any command has, and the help of those that every command has. */
-extern const struct option command_options[];
-extern const char common_help[];
-bool command_takes(const struct command *command, int option);
 bool command_of_group(const struct command *command); /* is its first argument a GROUP? */
 
 /* complete.c: print what may stand in the place of the last of `words`, those behind "baton": a

@@ -1,6 +1,6 @@
 /* baton complete, which the shells ask for what may come next: tools/completion has their side.
  *
- * All of it is read from the table of commands, from what their help says; groups and nodes from
+ * All of it is read from the tables of commands and options; groups and nodes from
  * batond, or where that can't be asked, from its configuration. A command that is added there
  * completes without a line here. It answers within seconds, whatever hangs, and never complains.
  */
@@ -30,76 +30,6 @@ struct typed {
     const char *group; /* that its nodes are of */
     bool no_options;   /* after "--" */
 };
-
-/* ---- What the help says ------------------------------------------------------------------ */
-
-static size_t word_length(const char *text)
-{
-    return strcspn(text, " ,;]\n");
-}
-
-/* Behind "--name" in a text, or NULL. */
-static const char *find_option(const char *text, const char *name)
-{
-    size_t len = strlen(name);
-    const char *at = text;
-
-    while ((at = strstr(at, "--")) != NULL) {
-        at += 2;
-        if (strncmp(at, name, len) == 0 && !isalnum((unsigned char)at[len]) && at[len] != '-') {
-            return at + len;
-        }
-    }
-    return NULL;
-}
-
-/* The word that stands for an option's value: "NODE", "text|dot|svg", or "". */
-static void value_word(const struct command *command, const char *name, char *word)
-{
-    const char *at = find_option(command->arguments, name);
-
-    if (at == NULL) {
-        at = find_option(command->help, name);
-    }
-    if (at == NULL) {
-        at = find_option(common_help, name);
-    }
-    snprintf(word, WORD_SIZE, "%.*s", at == NULL ? 0 : (int)word_length(at + (*at == ' ')), at + 1);
-}
-
-/* Is it in the column of options, "  --since TIME, --until TIME", and not in what is said of one?
- */
-static bool is_listed(const char *help, const char *at)
-{
-    const char *line = at;
-
-    while (line > help && line[-1] != '\n') {
-        line--;
-    }
-    return strncmp(line, "  --", 4) == 0 &&
-           memmem(line + 2, (size_t)(at - line - 2), "  ", 2) == NULL;
-}
-
-/* What the help has beside an option, its first line. */
-static void complete_describe(const char *help, const char *name, char *text, size_t size)
-{
-    const char *at = find_option(help, name), *end;
-
-    text[0] = '\0';
-    while (at != NULL && !is_listed(help, at)) {
-        at = find_option(at, name);
-    }
-    if (at == NULL) {
-        return;
-    }
-    end = at + strcspn(at, "\n");
-    at = strstr(at, "  ");
-    if (at != NULL) {
-        at += strspn(at, " \n"); /* or in the next line, where the options are long */
-        end = at > end ? at + strcspn(at, "\n") : end;
-        snprintf(text, size, "%.*s", (int)(end - at), at);
-    }
-}
 
 /* The word of the usage for the argument that comes next: "GROUP", "FILE"; "" where none does. */
 static void argument_word(const struct command *command, int index, char *word)
@@ -226,7 +156,7 @@ static void offer_alternatives(const char *word, const char *current)
 /* A word of the usage says what it stands for. */
 static void offer_value(const struct typed *typed, const char *word, const char *current)
 {
-    static const char *const files[] = {"FILE", "CONFIG", "SCENARIO", "HISTORY", "PATH"};
+    static const char *const files[] = {"FILE", "CONFIG", "SCENARIO", "PATH"};
     bool nodes = strncmp(word, "NODE", 4) == 0;
     size_t i;
 
@@ -256,16 +186,12 @@ static void offer_value(const struct typed *typed, const char *word, const char 
 
 static void offer_options(const struct typed *typed, const char *current)
 {
-    const struct option *option;
     char word[WORD_SIZE], about[160];
 
-    for (option = command_options; option->name != NULL; option++) {
-        if (command_takes(typed->command, option->val)) {
-            snprintf(word, sizeof word, "--%s", option->name);
-            complete_describe(typed->command->help, option->name, about, sizeof about);
-            if (about[0] == '\0') {
-                complete_describe(common_help, option->name, about, sizeof about);
-            }
+    for (const struct option_row *row = option_rows; row->name != NULL; row++) {
+        if (options_apply_to(row, typed->command->name)) {
+            snprintf(word, sizeof word, "--%s", row->name);
+            snprintf(about, sizeof about, "%.*s", (int)strcspn(row->help, "\n"), row->help);
             offer(word, current, about);
         }
     }
@@ -313,24 +239,20 @@ const char *command_nearest(const char *word)
 static void take_option(struct typed *typed, const char *word, const char *value)
 {
     const char *equals = strchr(word, '=');
-    size_t len = equals == NULL ? strlen(word) : (size_t)(equals - word);
-    const struct option *option = command_options;
+    const struct option_row *option;
+    char name[WORD_SIZE];
 
-    while (option->name != NULL &&
-           (strncmp(option->name, word, len) != 0 || option->name[len] != '\0')) {
-        option++;
-    }
-    if (option->name == NULL || option->has_arg == no_argument) {
+    snprintf(name, sizeof name, "%.*s", (int)strcspn(word, "="), word);
+    option = options_find(NULL, name);
+    if (option == NULL || option->value.type == OPTION_FLAG) {
         return;
     }
     value = equals != NULL ? equals + 1 : value;
-    if (value == NULL) {
-        typed->value_of = option->name;
-    } else if (option->val == 'S') {
+    if (value != NULL && strcmp(name, "socket") == 0) {
         typed->socket = value;
-    } else if (option->val == 'c') {
+    } else if (value != NULL && strcmp(name, "config") == 0) {
         typed->config = value;
-    } else if (option->val == 'g') {
+    } else if (value != NULL && strcmp(name, "group") == 0) {
         typed->group = value;
     }
     typed->value_of = value == NULL ? option->name : NULL;
@@ -415,8 +337,10 @@ int command_complete(const struct args *args, int n, char **words)
     if (typed.command == NULL && typed.value_of == NULL) {
         offer_commands(&typed, current);
     } else if (typed.value_of != NULL) {
-        value_word(typed.command != NULL ? typed.command : &commands[0], typed.value_of, word);
-        offer_value(&typed, word, current);
+        const struct option_row *row =
+            options_find(typed.command != NULL ? typed.command->name : "", typed.value_of);
+
+        offer_value(&typed, row != NULL ? row->value.word : "", current);
     } else if (current[0] == '-' && !typed.no_options) {
         offer_options(&typed, current);
     } else {
