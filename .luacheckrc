@@ -9,7 +9,7 @@ local seen_by_policies = {
     "holder_unfit_for", "preferred_fit_for", "all_clear", "all", "any", "negate", "not_flapping", "within_hours",
     "grace", "better_place", "not_isolated", "address", "mail", "ping", "ssh",
     "prepared",
-    "damped", "hysteresis", "check", "step", "rewriter", "failover_settings", "failover_config", "to_base64", "from_base64",
+    "damped", "hysteresis", "check", "step", "migrating", "rewriter", "failover_settings", "failover_config", "to_base64", "from_base64",
 }
 
 local function closed(names)

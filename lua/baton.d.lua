@@ -407,6 +407,11 @@ function step(spec) end
 
 -- ---- Files of the service, changed as text: everything else in them stays byte for byte --------
 
+--- True in baton-migrate, which alone runs `init`, `migrate` and `clean`, and has `rewriter` and `failover_config`.
+--- A policy that builds its steps only then keeps their modules out of batond.
+---@type boolean
+migrating = false
+
 --- Counts of a rewriting.
 ---@class Rewritten
 ---@field replaced integer   prefixes

@@ -137,7 +137,7 @@ function step(fields)
     return core.make("step", nil, fields)
 end
 
-rewriter, failover_settings, failover_config = core.rewriter, core.failover_settings, core.failover_config
+migrating = false -- baton-migrate sets it
 to_base64, from_base64 = core.to_base64, core.from_base64
 
 function policy(fields)

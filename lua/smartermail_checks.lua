@@ -3,8 +3,8 @@
 
 local bindings    = require "bindings"
 local both        = require "both"
-local files       = require "files"
 local nlb         = require "nlb"
+local path_scan   = require "path_scan"
 local powershell  = require "powershell"
 local limits      = require "limits"
 local remote      = require "remote"
@@ -143,7 +143,7 @@ local function counter(rules)
         end
         local mine = known[path]
         if not mine or mine.sum ~= sum then
-            local counts, why = files.would_transform(node, path, rules)
+            local counts, why = path_scan.file(node, path, rules)
             if not counts then
                 return nil, why
             end
@@ -166,10 +166,10 @@ local function look_through(node, folder, count)
         local counts, failed, advice = count(node, path)
         if not counts then
             return nil, failed, advice
-        elseif counts.replaced > 0 then
-            found.old[#found.old + 1] = ("%s %d"):format(path:match "[^/\\]*$", counts.replaced)
+        elseif counts.old > 0 then
+            found.old[#found.old + 1] = ("%s %d"):format(path:match "[^/\\]*$", counts.old)
         end
-        local own, unseen = smartermail_files.own_folders(node, counts.drives, folder)
+        local own, unseen = smartermail_files.own_folders(node, counts.others, folder)
         if not own then
             return nil, unseen
         end

@@ -11,6 +11,7 @@
 
 local bindings          = require "bindings"
 local copies            = require "copies"
+local edits             = require "file_edits"
 local files             = require "files"
 local remote            = require "remote"
 local setup             = require "setup"
@@ -122,7 +123,7 @@ end
 local function paths_left(place, node, folder)
     local lines = {}
     local done, why = for_files(node, folder, function(path)
-        local counts, failed = files.would_transform(node, path, place.rules)
+        local counts, failed = edits.would_transform(node, path, place.rules)
         if counts and counts.replaced > 0 then
             lines[#lines + 1] = ("%s: %s: %d %s → %s"):format(node.name, path, counts.replaced,
                 counts.replaced == 1 and "path" or "paths", place.share)
@@ -247,8 +248,8 @@ local function failover_restored(place, node, sum)
     local text, why = smartermail_files.failover_text(node, path)
     if not text then
         return nil, why
-    elseif text == "" or not sum or files.sum(text) == sum then
-        return files.restore(node, path)
+    elseif text == "" or not sum or edits.sum(text) == sum then
+        return edits.restore(node, path)
     end
     local before, failed, missing = files.read(node, path .. ".before-baton")
     if missing then
@@ -266,10 +267,10 @@ local function failover_restored(place, node, sum)
         FailoverIPAddress = settings.FailoverIPAddress or "" })
     local done
     if new then
-        done, wrong = files.write(node, path, new)
+        done, wrong = edits.write(node, path, new)
     end
     if done then
-        done, wrong = files.settle(node, path)
+        done, wrong = edits.settle(node, path)
     end
     return done or false, done and "switched back; what else was changed in it since is kept" or wrong
 end
@@ -283,7 +284,7 @@ local function failover_step(place, fields, write)
         if not wanted or not text then
             return nil, failed or why
         end
-        return text == wanted, text == wanted and "it says " .. place.service or "not yet", files.sum(wanted)
+        return text == wanted, text == wanted and "it says " .. place.service or "not yet", edits.sum(wanted)
     end
     fields.plan = function(node)
         local text, lines = failover_of(place, node)
@@ -300,8 +301,8 @@ local function failover_step(place, fields, write)
         if not text then
             return nil, why
         end
-        local done, failed = (write or files.write)(node, path, text)
-        return done, done and why:match ": .-: (.*)" or failed, files.sum(text)
+        local done, failed = (write or edits.write)(node, path, text)
+        return done, done and why:match ": .-: (.*)" or failed, edits.sum(text)
     end
     fields.undo = fields.undo or function(node, sum)
         return failover_restored(place, node, sum)
@@ -330,7 +331,7 @@ end
 -- The paths that were on the share before anything was brought there: they stay.
 local function rules_back(place, node, original)
     local rules = { { from = place.share, to = place.spec.mail_folder } }
-    local was = files.would_transform(node, original, {})
+    local was = edits.would_transform(node, original, {})
     for _, path in ipairs(was and was.drives or {}) do
         if #rules < STAYING_MAX and together(node, path, place.share) == "nested" then
             rules[#rules + 1] = { from = path, to = path }
@@ -347,20 +348,20 @@ local function paths_restored(place, node)
         local on_share = files.join(node, shared, path:sub(#files.join(node, own, "") + 1))
         local original = on_share .. ".before-baton"
         local rules, was = rules_back(place, node, original)
-        local then_was = was and files.would_transform(node, original, place.rules)
-        local is, why = files.would_transform(node, path, rules)
+        local then_was = was and edits.would_transform(node, original, place.rules)
+        local is, why = edits.would_transform(node, path, rules)
         if is and was then
-            is, why = files.forget(node, path) and is, why
+            is, why = edits.forget(node, path) and is, why
         end
         if not is then
             return nil, why
         elseif then_was and then_was.sha256_out == is.sha256_in then
             local text = files.read(node, original)
             if text then
-                return files.write(node, path, text, true)
+                return edits.write(node, path, text, true)
             end
         end
-        local done, failed = files.transform(node, path, rules, true)
+        local done, failed = edits.transform(node, path, rules, true)
         return done and true, failed
     end)
 end
@@ -370,12 +371,12 @@ local function share_restored(place, node)
     return for_files(node, place.service, function(path)
         local original = path .. ".before-baton"
         local rules, was = rules_back(place, node, original)
-        local then_was = was and files.would_transform(node, original, place.rules)
-        local is, why = files.would_transform(node, path, rules)
+        local then_was = was and edits.would_transform(node, original, place.rules)
+        local is, why = edits.would_transform(node, path, rules)
         if is and then_was and then_was.sha256_out == is.sha256_in then
-            return files.restore(node, path)
+            return edits.restore(node, path)
         elseif is then
-            is, why = files.transform(node, path, rules)
+            is, why = edits.transform(node, path, rules)
         end
         return is and true, why
     end)
@@ -471,7 +472,7 @@ local function brought_back(place, node, sum)
     local is = smartermail_files.failover_text(node, path)
     so, failed = is == text, nil
     if not so then
-        so, failed = files.write(node, path, text)
+        so, failed = edits.write(node, path, text)
     end
     if so then
         so, failed = setup.start_all(place.spec.start, node)
@@ -494,7 +495,7 @@ local function switched(place)
     local function write(node, path, text)
         local done, why = setup.all_out(place.spec.stop)
         if done then
-            done, why = files.write(node, path, text)
+            done, why = edits.write(node, path, text)
         end
         if done then
             done, why = setup.stop_everywhere(place.spec.stop)
@@ -505,7 +506,7 @@ local function switched(place)
         done, why = nothing_is_new(node)
         local back, failed = true, nil
         if not done then
-            back, failed = files.restore(node, path)
+            back, failed = edits.restore(node, path)
         end
         return done, back and why or ("%s; and %s can't be set back: %s"):format(why, path, failed)
     end
@@ -734,13 +735,13 @@ local function elsewhere(place, node)
     local rules = shared and smartermail_files.rules { old_paths = {}, local_paths = place.spec.local_paths }
         or place.rules
     local done, failed = for_files(node, shared and place.service or place.spec.service_folder, function(path)
-        local counts, wrong = files.would_transform(node, path, rules)
+        local counts, wrong = edits.would_transform(node, path, rules)
         local own, unseen = nil, nil
         if counts then
             own, unseen = smartermail_files.own_folders(node, counts.drives, place.spec.service_folder)
         end
         local left_out = files.join(node, place.spec.mail_folder, "Service") -- on the share that is for settings
-        local inside = own and not shared and files.would_transform(node, path,
+        local inside = own and not shared and edits.would_transform(node, path,
             { { from = left_out, to = place.share } })
         if inside and inside.replaced > 0 then
             own[#own + 1] = left_out
@@ -825,7 +826,7 @@ local function paths_rewritten(place)
             local count, changed = 0, 0
             local done, why = onto_the_share(place, node, function()
                 return for_files(node, service, function(path)
-                    local counts, failed = files.transform(node, path, place.rules)
+                    local counts, failed = edits.transform(node, path, place.rules)
                     if counts and counts.replaced > 0 then
                         count, changed = count + counts.replaced, changed + 1
                     end

@@ -21,7 +21,6 @@ local service     = require "service"
 local settings    = require "settings"
 local smartermail = require "smartermail"
 local smartermail_checks = require "smartermail_checks"
-local smartermail_setup = require "smartermail_setup"
 
 local set = settings.read {
     sudo             = false, -- true if the ssh user is not root and needs sudo
@@ -208,13 +207,13 @@ local to_check = {
 -- Set-up: a fresh installation, or an existing one, onto the share. ------------------------
 
 local address = { start = add, stop = remove, look = floating_ip.look }
-local steps = smartermail_setup.steps {
+local steps = migrating and require("smartermail_setup").steps {
     start = set.order == "address-first" and { address, mail } or { mail, address },
     stop = { address, mail }, mail = mail,
     service_folder = set.service_folder, mail_folder = set.mail_folder, failover_file = failover_file,
     old_paths = old_paths, local_paths = set.local_paths, ports = smartermail.mail_ports(set),
     deadline = 2 * set.restart_deadline + set.deadline, copy_deadline = set.copy_deadline,
-}
+} or {}
 
 -- Verdict: does it serve, as the clients see it? --------------------------------------------
 

@@ -24,7 +24,6 @@ local service     = require "service"
 local settings    = require "settings"
 local smartermail = require "smartermail"
 local smartermail_checks = require "smartermail_checks"
-local smartermail_setup = require "smartermail_setup"
 local windows     = require "windows"
 
 local set = settings.read {
@@ -282,14 +281,14 @@ checks[#checks + 1] = share and fence.share_check(share)
 
 -- Set-up: a fresh installation, or an existing one, onto the share. ------------------------------
 
-local steps = smartermail_setup.steps {
+local steps = migrating and require("smartermail_setup").steps {
     start = parts.web and { cluster, parts.mail, parts.web } or { cluster, parts.mail },
     stop = parts.web and { cluster, parts.web, parts.mail } or { cluster, parts.mail },
     mail = parts.mail, iis = parts.web ~= nil,
     service_folder = set.service_folder, mail_folder = set.mail_folder, failover_file = failover_file,
     old_paths = old_paths, local_paths = set.local_paths, grant = set.grant, ports = smartermail.mail_ports(set),
     deadline = 2 * set.deadline + set.nlb_deadline + 60 * set.drain, copy_deadline = set.copy_deadline,
-}
+} or {}
 
 -- Verdict: does it serve, as the clients see it? --------------------------------------------------
 

@@ -56,7 +56,7 @@ endfunction()
 
 # ---- Without a build, or with the command only ----
 
-foreach(name fence guards limits shipped smartermail)
+foreach(name fence guards limits path_scan shipped smartermail)
   script(policy/${name}.lua)
   string(JOIN "\\;" path "${PROJECT_SOURCE_DIR}/lua/?.lua" "${CMAKE_CURRENT_SOURCE_DIR}/policy/?.lua")
   if(NOT BATON_SANITIZE)

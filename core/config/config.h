@@ -241,10 +241,10 @@ void config_site(const struct config *config, const struct config_group *group, 
  * where the file doesn't have them; `is_enabled` is false only where it says False. */
 struct config_failover {
     char *shared_system_files_path, *failover_ip_address;
-    bool is_enabled;
+    bool is_enabled, has_enabled;
 };
-enum baton_err config_read_failover(
-    const char *file, struct config_failover *out, struct baton_error *error);
+enum baton_err config_parse_failover(
+    const char *text, size_t len, struct config_failover *out, struct baton_error *error);
 
 /* The shipped schema, built into the program. */
 const char *config_schema(size_t *len);

@@ -87,10 +87,11 @@ static bool is_set(const struct found *found, enum setting setting)
     return found->value[setting] != NULL && found->value[setting][0] != '\0';
 }
 
-bool failover_read(const char *file, struct config_failover *out, struct report *report)
+/* Frees `doc`, which is NULL if it could not be read. */
+static bool read_document(
+    xmlDoc *doc, const char *file, struct config_failover *out, struct report *report)
 {
     struct found found = {{NULL}, {0}};
-    xmlDoc *doc = xml_read(file, report);
     int before = report->count + report->more;
     const char *wants;
     int i;
@@ -113,6 +114,7 @@ bool failover_read(const char *file, struct config_failover *out, struct report 
             found.value[ADDRESS], wants);
     }
     out->is_enabled = true;
+    out->has_enabled = is_set(&found, ENABLED);
     if (is_set(&found, ENABLED)) {
         out->is_enabled = strcasecmp(found.value[ENABLED], "true") == 0;
         if (!out->is_enabled && strcasecmp(found.value[ENABLED], "false") != 0) {
@@ -135,6 +137,11 @@ bool failover_read(const char *file, struct config_failover *out, struct report 
         return false;
     }
     return true;
+}
+
+bool failover_read(const char *file, struct config_failover *out, struct report *report)
+{
+    return read_document(xml_read(file, report), file, out, report);
 }
 
 static size_t without_slashes(const char *path, size_t len, const char *slashes)
@@ -172,13 +179,14 @@ void failover_fini(struct config_failover *failover)
     memset(failover, 0, sizeof *failover);
 }
 
-enum baton_err config_read_failover(
-    const char *file, struct config_failover *out, struct baton_error *error)
+enum baton_err config_parse_failover(
+    const char *text, size_t len, struct config_failover *out, struct baton_error *error)
 {
+    static const char file[] = "failoverConfig.xml";
     struct report report = {0};
     enum baton_err err;
 
-    failover_read(file, out, &report);
+    read_document(xml_parse(text, len, file, &report), file, out, &report);
     err = report_end(&report, error);
     report_fini(&report);
     return err;

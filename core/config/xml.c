@@ -77,7 +77,7 @@ static void on_error(void *arg, xmlErrorPtr found)
         (int)len, found->message, advice(found->code));
 }
 
-static xmlDoc *parse(const char *text, size_t len, const char *file, struct report *report)
+xmlDoc *xml_parse(const char *text, size_t len, const char *file, struct report *report)
 {
     struct reading reading = {file, report, false};
     xmlParserCtxt *parser = xmlNewParserCtxt();
@@ -143,7 +143,7 @@ xmlDoc *xml_read(const char *file, struct report *report)
             report, BATON_INVALID, file, 0, "is %s; name the XML file",
             S_ISDIR(st.st_mode) ? "a directory" : "not a regular file");
     } else if ((text = slurp(fd, file, &len, report)) != NULL) {
-        doc = parse(text, len, file, report);
+        doc = xml_parse(text, len, file, report);
         free(text);
     }
     close(fd);

@@ -12,6 +12,8 @@
 
 /* The document of a file, freed with xmlFreeDoc; NULL with what is wrong in `report`. */
 xmlDoc *xml_read(const char *file, struct report *report);
+/* The same of a text; `file` names it in the report. */
+xmlDoc *xml_parse(const char *text, size_t len, const char *file, struct report *report);
 
 /* An attribute's value, freed with free(); NULL if it isn't there. */
 char *xml_attribute(const xmlNode *node, const char *name);

@@ -2,9 +2,12 @@
 #include "daemon/loader.h"
 
 #include "config/trust.h"
+#include "policy/host.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <lauxlib.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -194,6 +197,48 @@ struct world *loader_world(void)
     return &world;
 }
 
+/* ---- failoverConfig.xml, for the checks of a policy --------------------------------------- */
+
+/* failover_settings(text). The values are copied first, because a push may throw. */
+static int failover_settings(lua_State *L)
+{
+    struct config_failover found;
+    struct baton_error error;
+    char path[PATH_MAX], address[64];
+    size_t len;
+    const char *text = luaL_checklstring(L, 1, &len);
+
+    limits_charge(L, (lua_Integer)len + 1000);
+    if (config_parse_failover(text, len, &found, &error) != BATON_OK) {
+        lua_pushnil(L);
+        lua_pushstring(L, error.text);
+        return 2;
+    }
+    snprintf(
+        path, sizeof path, "%s",
+        found.shared_system_files_path != NULL ? found.shared_system_files_path : "");
+    snprintf(
+        address, sizeof address, "%s",
+        found.failover_ip_address != NULL ? found.failover_ip_address : "");
+    free(found.shared_system_files_path);
+    free(found.failover_ip_address);
+    lua_createtable(L, 0, 3);
+    lua_pushstring(L, path);
+    lua_setfield(L, -2, "SharedSystemFilesPath");
+    lua_pushstring(L, address);
+    lua_setfield(L, -2, "FailoverIPAddress");
+    if (found.has_enabled) {
+        lua_pushboolean(L, found.is_enabled);
+        lua_setfield(L, -2, "IsEnabled");
+    }
+    return 1;
+}
+
+void loader_add_globals(lua_State *L)
+{
+    lua_register(L, "failover_settings", failover_settings);
+}
+
 /* ---- Loading -------------------------------------------------------------------------- */
 
 /* What the group will say to these rules, said now. */
@@ -244,6 +289,7 @@ enum baton_err loader_policy(
         .file = want->file,
         .read = loader_read_module,
         .read_arg = &reading,
+        .add_globals = want->add_globals != NULL ? want->add_globals : loader_add_globals,
         .checks = want->checks,
     };
     char *text = NULL;
@@ -259,9 +305,9 @@ enum baton_err loader_policy(
     return err;
 }
 
-static enum baton_err load_group(
-    const struct config *config, const struct config_group *group, bool checks, struct world *world,
-    struct site *site, struct policy **out, struct baton_error *error)
+struct loader_want loader_want_group(
+    const struct config *config, const struct config_group *group, struct world *world,
+    struct site *site)
 {
     struct loader_want want = {
         .file = group->policy_file,
@@ -270,24 +316,29 @@ static enum baton_err load_group(
         .limits = {group->memory_max, group->instructions_max},
         .world = world,
         .acts = true,
-        .checks = checks,
+        .checks = true,
     };
 
     memset(site, 0, sizeof *site);
     config_site(config, group, site);
-    return loader_policy(&want, out, error);
+    return want;
 }
 
 enum baton_err loader_group(
     const struct config *config, const struct config_group *group, struct world *world,
     struct site *site, struct policy **out, struct baton_error *error)
 {
-    return load_group(config, group, true, world, site, out, error);
+    struct loader_want want = loader_want_group(config, group, world, site);
+
+    return loader_policy(&want, out, error);
 }
 
 enum baton_err loader_watched_group(
     const struct config *config, const struct config_group *group, struct world *world,
     struct site *site, struct policy **out, struct baton_error *error)
 {
-    return load_group(config, group, group->ready_every_ms > 0, world, site, out, error);
+    struct loader_want want = loader_want_group(config, group, world, site);
+
+    want.checks = group->ready_every_ms > 0;
+    return loader_policy(&want, out, error);
 }

@@ -20,7 +20,11 @@ struct loader_want {
     struct world *world;
     bool acts;   /* who reads them acts by them: trust_path of trust.h */
     bool checks; /* with the checks that every policy gets, see policy_source */
+    void (*add_globals)(struct lua_State *L); /* NULL: loader_add_globals */
 };
+
+/* For policy_source.add_globals: failover_settings. [-0, +0] MAY_THROW */
+void loader_add_globals(struct lua_State *L);
 
 /* Read the file and run it. A file that everybody may write (or with `acts` anybody but root and
  * us, as may no folder on the way to it), that is no regular file or
@@ -49,7 +53,12 @@ enum baton_err loader_group(
     const struct config *config, const struct config_group *group, struct world *world,
     struct site *site, struct policy **out, struct baton_error *error);
 
-/* The same for batond, which makes no checks where the configuration wants none. */
+/* What loader_group loads, for a caller who changes it before loader_policy. Fills in `site`. */
+struct loader_want loader_want_group(
+    const struct config *config, const struct config_group *group, struct world *world,
+    struct site *site);
+
+/* loader_group for batond, which makes no checks where the configuration wants none. */
 enum baton_err loader_watched_group(
     const struct config *config, const struct config_group *group, struct world *world,
     struct site *site, struct policy **out, struct baton_error *error);

@@ -72,6 +72,7 @@ static enum baton_err stage_load(
         .text = stage->policy_text,
         .len = stage->policy_len,
         .read = read_module,
+        .add_globals = loader_add_globals,
         .read_arg = stage,
         .declares = true,
         .chunks = &stage->chunks,

@@ -6,7 +6,6 @@
  *   sandbox.c  the closed environment; strings.c its string library
  *   match.c    find, match, gmatch, gsub; pattern.h what they share with pattern.c, which
  *              compiles Lua's patterns, and search.c, which looks for matches
- *   rewriter.c core/rewrite for scripts
  *   run.c      the one function that enters Lua, and the words for what went wrong there
  *   slots.c    where tasks live
  *   task.c     coroutines that wait: tasks; wait.c what they call: requests, parallel, deadline
@@ -313,7 +312,6 @@ struct policy {
     struct policy_task *current; /* its task; NULL while loading and in verdicts */
     struct policy_task *ready;
     int n_tasks;
-    int n_rewriters;                            /* that are not finished */
     struct policy_task *task[POLICY_TASKS_MAX]; /* NULL: not needed so far */
 };
 
@@ -575,12 +573,6 @@ bool table_bool(lua_State *L, int index, const char *key, bool otherwise);
 int table_word(lua_State *L, int index, const char *key, const char *const *words, int otherwise);
 /* Is the value at `index` an object that core.make made with this metatable? */
 bool table_is(lua_State *L, int index, int meta_ref);
-
-/* ---- rewriter.c --------------------------------------------------------------------------- */
-
-/* core.rewriter, failover_settings and failover_config into the table on the top. [-0, +0]
- * MAY_THROW */
-void rewriter_register(lua_State *L);
 
 /* ---- strings.c: base64 ----------------------------------------------------------------------- */
 

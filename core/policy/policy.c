@@ -156,7 +156,6 @@ static void run_prelude(lua_State *L)
     view_register(L);
     table_register(L);
     setup_register(L);
-    rewriter_register(L);
     bytes_register(L);
     seconds_register(L);
     sandbox_register(L);
@@ -208,6 +207,9 @@ static int host_load(lua_State *L)
     lua_pushcfunction(L, module_require);
     lua_setglobal(L, "require");
     run_prelude(L);
+    if (policy->source->add_globals != NULL) {
+        policy->source->add_globals(L);
+    }
     lua_pushglobaltable(L);
     lua_createtable(L, 0, 1);
     lua_pushcfunction(L, no_such_global);

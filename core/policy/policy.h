@@ -33,6 +33,7 @@
 
 #define POLICY_CONTROLS_MAX 16
 
+struct lua_State;
 struct policy;
 struct policy_task;
 
@@ -53,6 +54,8 @@ struct policy_source {
         void *arg, const char *name, char **text, size_t *len, char *file, size_t file_size,
         struct baton_error *error);
     void *read_arg;
+    /* NULL, or adds pure functions of a higher layer to the globals. [-0, +0] MAY_THROW */
+    void (*add_globals)(struct lua_State *L);
     bool checks;   /* add the checks that every policy gets (lua/preflight.lua) to its own; they are
                       no part of policy_digest, as they decide nothing */
     bool declares; /* remember what policy_declared tells */

@@ -1,7 +1,8 @@
 /* What scripts see of core/rewrite: rewriter, failover_settings, failover_config. */
-#include "policy/host.h"
+#include "policy/rewriter.h"
 
 #include "base/memory.h"
+#include "policy/host.h"
 #include "rewrite/rewrite.h"
 
 #include <lauxlib.h>
@@ -14,8 +15,10 @@
 #define BYTES_A_CHARGE 16 /* one instruction for so many */
 #define DRIVES_MAX     100
 
+static int n_rewriters; /* that are not finished; the program has one policy */
+
 struct rewriter {
-    struct policy *policy;
+    bool counted;
     struct rewrite *rewrite; /* NULL: it is finished */
     char *out;               /* of the call */
     size_t len, size;
@@ -58,8 +61,8 @@ static void keep_drive(void *arg, const char *path)
 
 static void rewriter_end(struct rewriter *rewriter)
 {
-    if (rewriter->policy != NULL) {
-        rewriter->policy->n_rewriters--;
+    if (rewriter->counted) {
+        n_rewriters--;
     }
     rewrite_free(rewriter->rewrite);
     memory_free(rewriter->out);
@@ -205,7 +208,6 @@ static int make_rewriter(lua_State *L)
 {
     static const char *const formats[] = {"auto", "xml", "json", NULL};
     static const char *const kinds[] = {"no", "windows", "linux", NULL};
-    struct policy *policy = host_policy(L);
     struct rewrite_rule rules[RULES_MAX];
     struct baton_error error = {0};
     struct rewriter *rewriter;
@@ -216,17 +218,17 @@ static int make_rewriter(lua_State *L)
     luaL_checkstack(L, 6, NULL);
     format = table_word(L, 1, "format", formats, REWRITE_AUTO);
     count = read_rules(L, rules);
-    if (policy->n_rewriters == REWRITERS_MAX) {
+    if (n_rewriters == REWRITERS_MAX) {
         lua_gc(L, LUA_GCCOLLECT, 0); /* those that nobody has any more */
     }
-    if (policy->n_rewriters == REWRITERS_MAX) {
+    if (n_rewriters == REWRITERS_MAX) {
         return run_blame(L, "more than %d rewriters at once: finish them", REWRITERS_MAX);
     }
     rewriter = lua_newuserdatauv(L, sizeof *rewriter, 0);
     *rewriter = (struct rewriter){0};
     luaL_setmetatable(L, REWRITER);
-    rewriter->policy = policy;
-    policy->n_rewriters++;
+    rewriter->counted = true;
+    n_rewriters++;
     if (rewrite_new(
             rules, count, (enum rewrite_format)format, rewriter_keep, rewriter, &rewriter->rewrite,
             &error) != BATON_OK) {
@@ -350,7 +352,11 @@ void rewriter_register(lua_State *L)
     };
     static const luaL_Reg methods[] = {{"feed", feed}, {"finish", rewriter_finish}, {NULL, NULL}};
 
+    lua_pushglobaltable(L);
     luaL_setfuncs(L, functions, 0);
+    lua_pushboolean(L, 1);
+    lua_setfield(L, -2, "migrating");
+    lua_pop(L, 1);
     luaL_newmetatable(L, REWRITER);
     lua_createtable(L, 0, 2);
     luaL_setfuncs(L, methods, 0);

@@ -32,7 +32,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (read_it(file, NULL)) {
         read_it(file, "server02");
     }
-    if (config_read_failover(file, &failover, &error) == BATON_OK) {
+    if (config_parse_failover((const char *)data, size, &failover, &error) == BATON_OK) {
         free(failover.shared_system_files_path);
         free(failover.failover_ip_address);
     }

@@ -103,6 +103,7 @@ function minihost.new(options)
         step = function(spec) return spec end,
         hook = function(event) return { name = "hook " .. event } end,
         probe = {},
+        migrating = true,
         exec = function(request) return wait("exec", request) end,
         http = function(request) return wait("http", request) end,
         retry = function(spec) return spec.run() end,

@@ -1,5 +1,7 @@
 #include "policy_fake.h"
 
+#include "policy/rewriter.h"
+
 #include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -285,7 +287,12 @@ void fake_stop(void)
 enum baton_err fake_try(const char *text, size_t len, size_t memory_max, int instructions_max)
 {
     struct policy_source source = {
-        .file = "test.lua", .text = text, .len = len, .read = read_module, .checks = fake_checks};
+        .file = "test.lua",
+        .text = text,
+        .len = len,
+        .read = read_module,
+        .add_globals = rewriter_register,
+        .checks = fake_checks};
     struct policy_limits limits = {.memory_max = memory_max, .instructions_max = instructions_max};
 
     return policy_new(&source, &site, &limits, &fake.world, &fake_policy, &fake_error);

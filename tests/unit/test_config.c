@@ -736,15 +736,16 @@ TEST(a_bad_failover_config_is_named_with_its_line)
 
 TEST(a_failover_config_can_be_read_by_itself)
 {
+    static const char text[] =
+        "<f><FailoverIPAddress/><SharedSystemFilesPath>/x</SharedSystemFilesPath></f>";
     struct config_failover f;
 
-    put_failover("<f><FailoverIPAddress/><SharedSystemFilesPath>/x</SharedSystemFilesPath></f>");
-    ck_assert_int_eq(config_read_failover(in("failoverConfig.xml"), &f, &error), BATON_OK);
+    ck_assert_int_eq(config_parse_failover(text, sizeof text - 1, &f, &error), BATON_OK);
     ck_assert_str_eq(f.shared_system_files_path, "/x");
     ck_assert_ptr_null(f.failover_ip_address);
     ck_assert(f.is_enabled);
     free(f.shared_system_files_path);
-    ck_assert_int_eq(config_read_failover(in("gone"), &f, &error), BATON_NOT_FOUND);
+    ck_assert_int_eq(config_parse_failover(text, 10, &f, &error), BATON_INVALID);
 }
 
 /* ---- The schema ---- */

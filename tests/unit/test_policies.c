@@ -2,6 +2,7 @@
  * world: what moves, what does not, and the reason in words. And the stubs in
  * lua/baton.d.lua against what the host really shows. */
 #include "controller/controller.h"
+#include "policy/rewriter.h"
 #include "unit.h"
 #include "world/sim/sim.h"
 
@@ -47,7 +48,11 @@ static enum baton_err read_module(
 static struct policy *load_text(const char *name, const char *text, struct baton_error *error)
 {
     struct policy_source source = {
-        .file = name, .text = text, .len = strlen(text), .read = read_module};
+        .file = name,
+        .text = text,
+        .len = strlen(text),
+        .add_globals = rewriter_register,
+        .read = read_module};
     struct policy *policy = NULL;
 
     policy_new(&source, &site, NULL, sim_instance_world(sim, SIM_CONTROLLER), &policy, error);
@@ -569,7 +574,7 @@ static bool stub_has(const char *stubs, const char *name)
     char function[96], table[96];
 
     snprintf(function, sizeof function, "\nfunction %s(", name);
-    snprintf(table, sizeof table, "\n%s = {}\n", name);
+    snprintf(table, sizeof table, "\n%s = ", name);
     return strstr(stubs, function) != NULL || strstr(stubs, table) != NULL;
 }
 

@@ -62,6 +62,7 @@ local made = {
     windows_login = function(_, m) return m.enter end,
     copies = all_of_copies,
     windows_copies = all_of_copies,
+    windows_file_edits = function(_, m) return all_of(m) end,
     windows_files = function(_, m) return all_of(m) end,
     shared_folder = function(_, m)
         local list = all_of(m)

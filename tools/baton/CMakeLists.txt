@@ -2,7 +2,7 @@
 add_library(baton_commands STATIC commands.c options.c client.c print.c status.c peers.c watch.c move.c maintenance.c drill.c history.c machine.c policy.c site.c
                      simulate.c explore.c story.c report_text.c report_json.c report_junit.c
                      report_html.c draw.c flag.c lane.c axis.c tag.c save.c
-                     setup.c setup_run.c setup_undo.c setup_record.c setup_world.c setup_tell.c progress.c rewrite.c
+                     run_migrate.c
                      ground.c preflight.c preflight_text.c
                      new.c new_ask.c new_address.c new_server.c new_ssh.c new_config.c
                      cluster.c certificates.c support.c redact.c
@@ -11,6 +11,7 @@ add_library(baton_commands STATIC commands.c options.c client.c print.c status.c
                      token.c monitor.c
                      fold.c screen.c)
 target_compile_definitions(baton_commands PUBLIC BATON_VERSION="${PROJECT_VERSION}"
+    BATON_BIN_DIRECTORY="${CMAKE_INSTALL_FULL_BINDIR}"
     BATON_LUA_DIRECTORY="${CMAKE_INSTALL_FULL_DATADIR}/baton/lua"
     BATON_REPORT_CSS="${CMAKE_CURRENT_SOURCE_DIR}/report.css")
 # The styles of the pages are in the program.
@@ -19,7 +20,12 @@ target_link_libraries(baton_commands PUBLIC baton_rehearse baton_explore baton_s
                                     baton_expiry baton_tls PkgConfig::CURL PkgConfig::SMARTCOLS PkgConfig::XML)
 add_executable(baton main.c)
 target_link_libraries(baton PRIVATE baton_commands)
-install(TARGETS baton RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
+add_executable(baton-migrate main.c ../migrate/commands.c
+               setup.c setup_run.c setup_undo.c setup_record.c setup_world.c setup_tell.c progress.c rewrite.c)
+target_include_directories(baton-migrate PRIVATE .)
+target_link_libraries(baton-migrate PRIVATE baton_commands)
+add_dependencies(baton baton-migrate)
+install(TARGETS baton baton-migrate RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
 
 # Tests that run the command itself; `cli_fixture` for those that stand on it.
 set(unit ${PROJECT_SOURCE_DIR}/tests/unit)

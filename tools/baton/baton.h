@@ -30,6 +30,7 @@ enum {
 #define ARGS_WORDS_MAX 4096
 
 struct args {
+    char **argv;        /* the whole command line */
     const char *socket; /* never NULL: given, of the environment, or SOCKET_DEFAULT */
     bool json, watch, wait, force, observations, follow, all, strict, dry_run, yes, undo, clean;
     bool cancel, really, decisions, end;

@@ -1,5 +1,7 @@
-#include "commands.h"
+/* The commands of baton. */
+#include "migrate_commands.h"
 
+const char commands_program[] = "baton";
 const struct command commands[] = {
     {"status", "[GROUP]", 0, 1, command_status,
      "show each group's holder, nodes and moves, and why it stays", NULL,
@@ -129,34 +131,9 @@ const struct command commands[] = {
      "  baton new redis --servers 10.9.0.1,10.9.0.2 --host-keys \"$one,$two\" \\\n"
      "      --user alice --password-file secret --unit redis-server \\\n"
      "      --address 10.9.0.100 --share /srv/shared --yes\n"},
-    {"init", "[GROUP]", 1, 1, command_init,
-     "prepare the servers of a fresh installation, step by step",
-     "Needs no batond, and refuses while one controls the group and is not paused.\n"
-     "The policy defines the steps. Each finished step is recorded, so a run that was\n"
-     "stopped can be continued. Exits with 1 if a step fails, or if it waits for a\n"
-     "person and there is no terminal.\n",
-     "  baton init mail --dry-run\n"
-     "  baton init mail\n"},
-    {"migrate", "[GROUP]", 1, 1, command_migrate,
-     "bring an existing installation onto the share, step by step",
-     "Needs no batond, and refuses while one controls the group and is not paused.\n"
-     "The policy defines the steps. Each finished step is recorded, so a run that was\n"
-     "stopped can be continued. Exits with 1 if a step fails, or if it waits for a\n"
-     "person and there is no terminal.\n"
-     "\n"
-     "No copy deletes anything: files that it replaced, or took off the share because\n"
-     "the source no longer had them, are kept in .baton-replaced on the share.\n",
-     "  baton migrate mail --dry-run\n"
-     "  baton migrate mail --config /etc/baton/baton.xml\n"
-     "  baton migrate mail --undo\n"},
-    {"rewrite", "FILE OLD... --to NEW [--dry-run] | FILE --undo", 1, 17, command_rewrite,
-     "replace old paths with a new one, in one XML or JSON file",
-     "Matches whole path components in XML text, attributes and JSON strings, with\n"
-     "either slash, ignoring case. The rest of the file is unchanged. The new file is\n"
-     "verified before it replaces the original, which is kept as\n"
-     "FILE.before-baton. Needs no batond.\n",
-     "  baton rewrite domainlist.xml 'C:\\SmarterMail' --to '\\\\NAS01\\SmarterMail'\n"
-     "  baton rewrite domainlist.xml --undo\n"},
+    COMMAND_INIT,
+    COMMAND_MIGRATE,
+    COMMAND_REWRITE,
     {"certificates", "[NAME=ADDRESS]…", 0, ARGS_WORDS_MAX, command_certificates,
      "make or renew the certificates of the peers and their etcd",
      "With names it makes NAME.pem and NAME.key for each server, and a CA if there is\n"

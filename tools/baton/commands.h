@@ -16,6 +16,8 @@ struct command {
     const char *examples;
 };
 
+/* baton and baton-migrate each define these. */
+extern const char commands_program[];
 extern const struct command commands[];
 extern const size_t n_commands;
 

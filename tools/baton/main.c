@@ -33,7 +33,7 @@ static void print_usage(FILE *out, const char *word)
     size_t i;
 
     fprintf(
-        out, "usage: baton %s%s [ARGUMENTS]\n\n", word != NULL ? word : "COMMAND",
+        out, "usage: %s %s%s [ARGUMENTS]\n\n", commands_program, word != NULL ? word : "COMMAND",
         word != NULL ? " COMMAND" : "");
     for (i = 0; i < n_commands; i++) {
         if (word == NULL || begins(&commands[i], word)) {
@@ -289,7 +289,7 @@ static int no_command(const struct args *args, int argc, char **argv)
 int main(int argc, char **argv)
 {
     const struct command *command;
-    struct args args = {.seed = 1, .faults = 2, .seeds = 1000};
+    struct args args = {.argv = argv, .seed = 1, .faults = 2, .seeds = 1000};
     int used = 0, code = BATON_USAGE;
 
     command_prepare(&args);
@@ -304,7 +304,7 @@ int main(int argc, char **argv)
         return help(NULL);
     }
     if (argc > 1 && strcmp(argv[1], "--version") == 0) {
-        printf("baton %s\n", BATON_VERSION);
+        printf("%s %s\n", commands_program, BATON_VERSION);
         return BATON_DONE;
     }
     if (argc < 2 || argv[1][0] == '-') {
@@ -315,12 +315,12 @@ int main(int argc, char **argv)
     if (command == NULL) {
         return no_command(&args, argc, argv);
     }
-    if (command->run == command_policy_check) {
+    if (strcmp(command->name, "policy check") == 0) {
         args.faults = 1; /* the short exploration */
     }
     if (!read_args(command, argc - used, argv + used, &args, &code)) {
         /* 2 would be "critical" to who calls it. */
-        return command->run == command_check && code == BATON_USAGE ? VERDICT_UNKNOWN : code;
+        return strcmp(command->name, "check") == 0 && code == BATON_USAGE ? VERDICT_UNKNOWN : code;
     }
     code = run_command(command, &args);
     return all_is_said(&args) || code != BATON_DONE ? code : BATON_NO;

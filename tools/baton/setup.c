@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "daemon/loader.h"
+#include "policy/rewriter.h"
 #include "world/live/live.h"
 #include "world/shadow/shadow.h"
 
@@ -313,8 +314,11 @@ static enum baton_err setup_load(struct setup *setup, struct baton_error *error)
         err = make_world(setup, error);
     }
     if (err == BATON_OK) {
-        err = loader_group(
-            setup->config, setup->group, setup->world, &setup->site, &setup->policy, error);
+        struct loader_want want =
+            loader_want_group(setup->config, setup->group, setup->world, &setup->site);
+
+        want.add_globals = rewriter_register;
+        err = loader_policy(&want, &setup->policy, error);
     }
     if (err == BATON_OK) {
         err = make_group(setup, error);

@@ -1,0 +1,37 @@
+/* baton init, migrate and rewrite: the program baton-migrate runs them. */
+#include "baton.h"
+
+#include <errno.h>
+#include <libgen.h>
+#include <limits.h>
+#include <string.h>
+#include <unistd.h>
+
+/* Replaces this process. Only the program in the same folder is sure to have the same version. */
+static int run_migrate(const struct args *args)
+{
+    char self[PATH_MAX] = "", path[PATH_MAX + 16] = BATON_BIN_DIRECTORY "/baton-migrate";
+
+    if (readlink("/proc/self/exe", self, sizeof self - 1) > 0) {
+        snprintf(path, sizeof path, "%s/baton-migrate", dirname(self));
+    }
+    execv(path, args->argv);
+    return print_error(
+        args, BATON_NO, "io", "can't run %s: %s. Install it in the same folder as baton", path,
+        strerror(errno));
+}
+
+int command_init(const struct args *args)
+{
+    return run_migrate(args);
+}
+
+int command_migrate(const struct args *args)
+{
+    return run_migrate(args);
+}
+
+int command_rewrite(const struct args *args)
+{
+    return run_migrate(args);
+}
