@@ -19,10 +19,10 @@ end
 
 -- What the C part of the modelled Windows hosts gives its Lua part.
 files["tests/windows/*.lua"] = { std = "lua54", globals = { "arg" }, read_globals = { "lab_write", "lab_sleep", "lab_read", "lab_base64", "lab_unbase64", "lab_sha256", "lab_ticks", "lab_parse", "lab_lose", "lab_kill", "lab_counts" } }
-files["lua/*.lua"] = closed(seen_by_policies)
+files["lua/**/*.lua"] = closed(seen_by_policies)
 files["policies/*.lua"] = closed(seen_by_policies)
-files["tests/live/*.lua"] = closed(seen_by_policies)
-files["tests/unit/*.lua"] = closed(seen_by_policies)
+files["tests/live/**/*.lua"] = closed(seen_by_policies)
+files["tests/unit/**/*.lua"] = closed(seen_by_policies)
 files["tests/policy/bad/*.lua"] = closed(seen_by_policies)
 for _, name in ipairs { "address", "control", "scale" } do
     files["tests/bench/" .. name .. ".lua"] = closed(seen_by_policies)
@@ -44,6 +44,6 @@ files["tests/scenario/**/*.lua"] = closed(seen_by_scenarios)
 -- The prelude makes these names, and takes math.random from the world.
 files["lua/prelude.lua"] = { std = "lua54", globals = seen_by_policies, ignore = { "122/math" } }
 -- The stubs define what they describe.
-files["lua/baton.d.lua"] = { std = "lua54", globals = seen_by_policies, ignore = { "212", "241", "631" } }
-files["lua/scenario.d.lua"] = { std = "lua54", globals = seen_by_scenarios, ignore = { "212", "241", "631" } }
+files["lua/types/baton.d.lua"] = { std = "lua54", globals = seen_by_policies, ignore = { "212", "241", "631" } }
+files["lua/types/scenario.d.lua"] = { std = "lua54", globals = seen_by_scenarios, ignore = { "212", "241", "631" } }
 exclude_files = { "build*", "tests/policy/hostile" } -- the latter are bad on purpose

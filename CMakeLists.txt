@@ -16,9 +16,9 @@ string(REPLACE "-DNDEBUG" "" CMAKE_C_FLAGS_RELWITHDEBINFO "${CMAKE_C_FLAGS_RELWI
 
 option(BATON_SANITIZE "build with AddressSanitizer and UndefinedBehaviorSanitizer" OFF)
 option(BATON_COVERAGE "count what is run, also by what is killed, for llvm-cov; needs clang" OFF)
-option(BATON_FUZZ "build tests/fuzz with libFuzzer, all else for it; needs clang and BATON_SANITIZE" OFF)
+option(BATON_FUZZ "build for libFuzzer; needs clang and BATON_SANITIZE" OFF)
 
-add_compile_definitions(_GNU_SOURCE)
+add_compile_definitions(_GNU_SOURCE BATON_VERSION="${PROJECT_VERSION}")
 add_compile_options(-Wall -Wextra -Wshadow -Wpointer-arith -Wstrict-prototypes -Wmissing-prototypes
                     -Wvla -Wwrite-strings -Wundef -Wformat=2 -fno-common)
 # Texts are cut on purpose: every buffer for people has a named size.
@@ -30,6 +30,7 @@ if(NOT DEFINED CMAKE_COMPILE_WARNING_AS_ERROR AND "${CMAKE_C_COMPILER_ID} ${CMAK
   set(CMAKE_COMPILE_WARNING_AS_ERROR ON)
 endif()
 if(BATON_SANITIZE)
+  add_compile_definitions(BATON_LEAK_CHECK)
   add_compile_options(-fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer)
   add_link_options(-fsanitize=address,undefined)
   if(BATON_FUZZ)
@@ -50,7 +51,8 @@ if(BATON_COVERAGE)
   add_library(counts OBJECT ${PROJECT_BINARY_DIR}/counts.c)
   link_libraries($<TARGET_OBJECTS:counts>)
 endif()
-include_directories(core)
+include_directories(core tools)
+add_link_options(-Wl,--as-needed)
 
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(LUA REQUIRED IMPORTED_TARGET lua5.4)
@@ -74,87 +76,27 @@ pkg_check_modules(CAPNG REQUIRED IMPORTED_TARGET libcap-ng)
 pkg_check_modules(SECCOMP REQUIRED IMPORTED_TARGET libseccomp)
 find_package(Threads REQUIRED)
 
-# Tests are built by their names, or all by the target "unit"; a build of all leaves them out, and asks
-# for nothing that only they need.
-enable_testing()
-pkg_check_modules(CHECK IMPORTED_TARGET check)
-add_library(check_library STATIC EXCLUDE_FROM_ALL tests/unit/unit.c)
-target_link_libraries(check_library PUBLIC $<TARGET_NAME_IF_EXISTS:PkgConfig::CHECK>)
-add_custom_target(unit)
-
-# declare_test(name COMMAND…): sets `ctest_name` to the name under which ctest knows it. In a build with
-# sanitizers that is another one, since a run of all tests has both.
-function(declare_test name)
-  set(environment CK_DEFAULT_TIMEOUT=300)
-  if(BATON_SANITIZE)
-    set(name sanitize/${name})
-    # Shorter traces, and less that waits to be freed: tests that allocate much take a fifth less time.
-    # What is ended from outside, or drops its rights, can't look for leaks.
-    list(APPEND environment CK_TIMEOUT_MULTIPLIER=8 CK_EXCLUDE_TAGS=wide UBSAN_OPTIONS=print_stacktrace=1
-         ASAN_OPTIONS=malloc_context_size=8:quarantine_size_mb=8:detect_leaks=0)
-  endif()
-  add_test(NAME ${name} COMMAND ${ARGN})
-  set_tests_properties(${name} PROPERTIES SKIP_RETURN_CODE 77 ENVIRONMENT "${environment}")
-  if(BATON_SANITIZE)
-    set_tests_properties(${name} PROPERTIES LABELS all)
-  endif()
-  set(ctest_name ${name} PARENT_SCOPE)
+# layer(NAME LIBRARY…): the library baton_NAME, of all C files in and below this folder.
+function(layer name)
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.c)
+  add_library(baton_${name} STATIC ${sources})
+  target_link_libraries(baton_${name} PUBLIC ${ARGN})
 endfunction()
 
-# unit_test(name ARGUMENT…): a program that is run as a test of its own. A run of all tests has it with
-# sanitizers only, but for those in `also_released`, which do less with them: what is tagged "wide" is
-# left out, and of what is tried by chance one in ONE_IN.
-set(also_released test_daemon test_explore test_explore_command test_guardian test_idle test_policy_match
-    test_rewrite_bad)
-function(unit_test name)
-  declare_test(${name} ${name} ${ARGN})
-  if(BATON_SANITIZE)
-    set_property(TEST ${ctest_name} APPEND PROPERTY ENVIRONMENT
-                 ASAN_OPTIONS=malloc_context_size=8:quarantine_size_mb=8:detect_leaks=1)
-  elseif(NOT name IN_LIST also_released)
-    set_tests_properties(${ctest_name} PROPERTIES LABELS sanitized)
-  endif()
-  set_target_properties(${name} PROPERTIES EXCLUDE_FROM_ALL ON)
-  add_dependencies(unit ${name})
-  set(ctest_name ${ctest_name} PARENT_SCOPE)
+# embed(SOURCE MACRO FILE): SOURCE compiles FILE in, whose path is MACRO.
+function(embed source macro file)
+  set(path ${CMAKE_CURRENT_SOURCE_DIR}/${file})
+  set_source_files_properties(${source} PROPERTIES OBJECT_DEPENDS ${path} COMPILE_DEFINITIONS ${macro}="${path}")
 endfunction()
 
-# baton_test(name SOURCES … LIBS … WRAP …): one Check program, tests/unit/<name>.c by default, which
-# has functions of its own in the place of those named last.
-function(baton_test name)
-  cmake_parse_arguments(T "" "" "SOURCES;LIBS;WRAP" ${ARGN})
-  if(NOT T_SOURCES)
-    set(T_SOURCES ${PROJECT_SOURCE_DIR}/tests/unit/${name}.c)
-  endif()
-  add_executable(${name} ${T_SOURCES})
-  target_include_directories(${name} PRIVATE ${PROJECT_SOURCE_DIR}/tests/unit)
-  target_compile_definitions(${name} PRIVATE SOURCE_DIR="${PROJECT_SOURCE_DIR}"
-                             ONE_IN=$<IF:$<BOOL:${BATON_SANITIZE}>,8,1>)
-  target_link_libraries(${name} PRIVATE ${T_LIBS} check_library)
-  # The test itself is compiled in half the time; what it tests is as released.
-  target_compile_options(${name} PRIVATE -O0 -U_FORTIFY_SOURCE)
-  foreach(function ${T_WRAP})
-    target_link_options(${name} PRIVATE -Wl,--wrap=${function})
-  endforeach()
-  unit_test(${name})
-  set(ctest_name ${ctest_name} PARENT_SCOPE)
-endfunction()
-
-# What may see what: base ← fsm ← group ← policy ← controller ← the rest. The first five
-# link nothing but libc and Lua, so an I/O library in them does not even link.
-foreach(part base rights fsm group lease lease/protocol lease/etcd lease/guardian wsman rewrite policy controller tls world pool process runner world/sim world/shadow world/live scenario explore journal config
-             control daemon)
-  add_subdirectory(core/${part})
+# core/README.md explains the layers.
+foreach(folder base engine system config live sim api check programs)
+  add_subdirectory(core/${folder})
 endforeach()
-add_subdirectory(tools/baton)
-add_subdirectory(tools/man)
-add_subdirectory(tools/completion)
-add_subdirectory(tools/systemd)
-add_subdirectory(tools/monitoring)
+foreach(folder baton migrate man completion systemd monitoring)
+  add_subdirectory(tools/${folder})
+endforeach()
 add_subdirectory(policies)
-add_subdirectory(tests/lab EXCLUDE_FROM_ALL)
-add_subdirectory(tests/live EXCLUDE_FROM_ALL)
-add_subdirectory(tests/windows EXCLUDE_FROM_ALL)
-add_subdirectory(tests/fuzz EXCLUDE_FROM_ALL)
-add_subdirectory(tests/bench EXCLUDE_FROM_ALL)
-add_subdirectory(tests)
+
+enable_testing()
+add_subdirectory(tests EXCLUDE_FROM_ALL)

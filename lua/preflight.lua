@@ -3,7 +3,7 @@
 -- A policy that has a check of one of these names itself keeps its own. What the nodes can't say Baton
 -- adds: what becomes of a server that is out of reach, what was explored, when the last drill was.
 
-local both   = require "both"
+local cross_platform   = require "cross_platform"
 local limits = require "limits"
 local remote = require "remote"
 local service = require "service"
@@ -45,7 +45,7 @@ end
 local reached = {
     name = "reached", title = "Baton can run commands on the server", timeout = 60,
     run = function(node)
-        if both.is_windows(node) then
+        if cross_platform.is_windows(node) then
             return windows_login.enter(node)
         end
         local result = node:exec { command = remote.shell "exit 0", timeout = 20, fresh = true }
@@ -59,7 +59,7 @@ local reached = {
 local ways = { name = "ways", title = "Baton can get in, and how", run = windows_login.ways }
 
 local function clock_advice(node)
-    if both.is_windows(node) then
+    if cross_platform.is_windows(node) then
         return ("on %s: w32tm /resync /force; w32tm /query /status shows its time source"):format(node.name)
     end
     return ("on %s: timedatectl set-ntp true; chronyc makestep, or systemctl restart systemd-timesyncd")
@@ -86,7 +86,7 @@ end
 -- ---- The share ---------------------------------------------------------------------------------
 
 local function share_advice(node)
-    if both.is_windows(node) then
+    if cross_platform.is_windows(node) then
         return ("on %s: Test-Path '%s'; give the user= of <share> Modify on share and folder")
             :format(node.name, group.share)
     end
@@ -111,7 +111,7 @@ end
 -- that is told so has no probe of it.
 local function can_be_reached(spec)
     for _, node in ipairs(group.nodes) do
-        if both.is_windows(node) then
+        if cross_platform.is_windows(node) then
             return share_probe(spec) ~= nil
         end
     end
@@ -153,7 +153,7 @@ local WIN_DROP = WIN_PATH .. "[IO.File]::Delete($path)"
 local function sees(node, token)
     local so, detail
     for attempt = 1, 2 do
-        local result = both.run(node, 20, GET, WIN_GET, group.share, token)
+        local result = cross_platform.run(node, 20, GET, WIN_GET, group.share, token)
         so, detail = remote.answer(result, NO, { yes = "", no = "" })
         if so ~= false or attempt == 2 then
             return so, detail
@@ -188,12 +188,12 @@ local same_share = {
         local first = group.nodes[1]
         local token = tostring(random(1 << 53))
         local advice = ("compare what is mounted as %s on %s"):format(group.share, list_of(group.nodes))
-        local written = both.run(first, 20, PUT, WIN_PUT, group.share, token)
+        local written = cross_platform.run(first, 20, PUT, WIN_PUT, group.share, token)
         if not written.ok then
             return nil, ("%s can't write to it: %s"):format(first.name, remote.complaint(written)), advice
         end
         local so, detail = compare(first, token)
-        local removed = both.run(first, 20, DROP, WIN_DROP, group.share, token)
+        local removed = cross_platform.run(first, 20, DROP, WIN_DROP, group.share, token)
         if not removed.ok then
             detail = ("%s; .baton-token-%s stays: %s"):format(detail, token, remote.complaint(removed))
         end
@@ -349,7 +349,7 @@ local function autostart(units)
             local enabled = {}
             for _, unit in ipairs(units) do
                 local result = node:exec { command = remote.shell(IS_ENABLED, unit), timeout = 25 }
-                if both.is_no(result) then
+                if cross_platform.is_no(result) then
                     enabled[#enabled + 1] = unit
                 elseif not result.ok then
                     return nil, remote.complaint(result)
@@ -384,7 +384,7 @@ end
 
 local function are_all_windows()
     for _, node in ipairs(group.nodes) do
-        if not both.is_windows(node) then
+        if not cross_platform.is_windows(node) then
             return false
         end
     end

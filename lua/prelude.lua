@@ -369,7 +369,7 @@ local function mail_kind(proto, greeting)
     }
 end
 
--- The kinds of probe: a new one is a row here. The host reads these fields by name (core/policy/probes.c).
+-- The kinds of probe: a new one is a row here. The host reads these fields by name (core/engine/policy/probes.c).
 --
 --   keys       what its table may have
 --   request    (probe, node) → what is asked, made once and repeated without Lua; nil: `run` asks. Its `greeting`
@@ -462,7 +462,7 @@ local acted_at = {} -- by node: when the last action there ended
 
 -- Safe to run twice: what is already so is not done again, and what was done is waited for
 -- until a look sees it. The task's deadline ends the waiting. With `surely` it is done in any case
--- (stops_surely in core/policy/task.c).
+-- (stops_surely in core/engine/policy/task.c).
 local function act(a, node, surely)
     local look, before = a.look, a.look_before
     if type(before) == "function" then

@@ -64,7 +64,7 @@ local function contains(list, value)
     return false
 end
 
--- The host reads a refusal by position (core/policy/setting.c). It puts the line of the <set> before the
+-- The host reads a refusal by position (core/engine/policy/setting.c). It puts the line of the <set> before the
 -- text. After the text it puts the choice that is nearest to `typed`, or `otherwise` if none is near.
 local Refusal = { __tostring = function(refusal) return refusal[2] .. refusal[5] end }
 

@@ -7,4 +7,3 @@ install(FILES ${CMAKE_CURRENT_BINARY_DIR}/luarc.json DESTINATION ${CMAKE_INSTALL
 # Ready hooks, all switched off: copied to /etc/baton/hooks by whoever wants them.
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/hooks DESTINATION ${CMAKE_INSTALL_DATADIR}/baton
         USE_SOURCE_PERMISSIONS)
-baton_test(test_policies LIBS baton_controller baton_sim)

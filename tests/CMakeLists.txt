@@ -1,5 +1,50 @@
-# Everything that is run as a test and is no unit test; those stand beside the code that they test
-# (baton_test). What a test needs is built by the target of its name, with "-" for each "/".
+# Tests are built by their names, or all by the target "unit"; a build of all leaves them out, and asks
+# for nothing that only they need.
+pkg_check_modules(CHECK IMPORTED_TARGET check)
+add_custom_target(unit)
+
+# declare_test(name COMMAND…): sets `ctest_name` to the name under which ctest knows it. In a build with
+# sanitizers that is another one, since a run of all tests has both.
+function(declare_test name)
+  set(environment CK_DEFAULT_TIMEOUT=300)
+  if(BATON_SANITIZE)
+    set(name sanitize/${name})
+    # Shorter traces, and less that waits to be freed: tests that allocate much take a fifth less time.
+    # What is ended from outside, or drops its rights, can't look for leaks.
+    list(APPEND environment CK_TIMEOUT_MULTIPLIER=8 CK_EXCLUDE_TAGS=wide UBSAN_OPTIONS=print_stacktrace=1
+         ASAN_OPTIONS=malloc_context_size=8:quarantine_size_mb=8:detect_leaks=0)
+  endif()
+  add_test(NAME ${name} COMMAND ${ARGN})
+  set_tests_properties(${name} PROPERTIES SKIP_RETURN_CODE 77 ENVIRONMENT "${environment}")
+  if(BATON_SANITIZE)
+    set_tests_properties(${name} PROPERTIES LABELS all)
+  endif()
+  set(ctest_name ${name} PARENT_SCOPE)
+endfunction()
+
+# unit_test(name ARGUMENT…): a program that is run as a test of its own. A run of all tests has it with
+# sanitizers only, but for those in `also_released`, which do less with them: what is tagged "wide" is
+# left out, and of what is tried by chance one in ONE_IN.
+set(also_released test_daemon test_explore test_explore_command test_guardian test_idle test_policy_match
+    test_rewrite_bad)
+function(unit_test name)
+  declare_test(${name} ${name} ${ARGN})
+  if(BATON_SANITIZE)
+    set_property(TEST ${ctest_name} APPEND PROPERTY ENVIRONMENT
+                 ASAN_OPTIONS=malloc_context_size=8:quarantine_size_mb=8:detect_leaks=1)
+  elseif(NOT name IN_LIST also_released)
+    set_tests_properties(${ctest_name} PROPERTIES LABELS sanitized)
+  endif()
+  add_dependencies(unit ${name})
+  set(ctest_name ${ctest_name} PARENT_SCOPE)
+endfunction()
+
+foreach(folder lab live windows unit fuzz bench)
+  add_subdirectory(${folder})
+endforeach()
+
+# Everything that is run as a test and is no unit test.
+# What a test needs is built by the target of its name, with "-" for each "/".
 #
 # script(FILE [ALL] [LONG] [SANITIZED] [ALONE] [NICE] [COST N] [BUILDS TARGET…]): tests/FILE, called with the
 # build folder. It ends with 0, with 77 where it can't run here (its last line says why), or otherwise.
@@ -95,8 +140,8 @@ script(model/run ALL NICE COST 60)
 script(fuzz/run LONG NICE)
 
 # What the model of the group's decisions asks.
-add_library(baton_situation SHARED EXCLUDE_FROM_ALL ${PROJECT_SOURCE_DIR}/core/group/situation.c
-            ${PROJECT_SOURCE_DIR}/core/group/decision.c)
+add_library(baton_situation SHARED EXCLUDE_FROM_ALL ${PROJECT_SOURCE_DIR}/core/engine/group/situation.c
+            ${PROJECT_SOURCE_DIR}/core/engine/group/decision.c)
 script(decisions/run BUILDS baton baton_situation COST 30)
 
 # ---- Real programs, and networks of their own ----
@@ -106,30 +151,30 @@ add_custom_target(lab DEPENDS programs step_clock kill_at_write)
 if(TARGET windows_lab)
   add_dependencies(lab windows_lab)
 endif()
-foreach(name alerts api dovecot-status fence-ipmi full-disk hooks many-groups monitoring
-        rewrite-file secrets smartermail-nlb stands-still two-controllers windows-client
-        windows-snippets)
+foreach(name api/api daemon/full-disk daemon/hooks daemon/many-groups daemon/suspend daemon/two-controllers
+        fencing/fence-ipmi migration/rewrite-file monitoring/alerts monitoring/monitoring security/secrets
+        services/dovecot-status windows/smartermail-nlb windows/windows-client windows/windows-snippets)
   script(live/${name}.sh ALL SANITIZED BUILDS lab COST 20)
 endforeach()
-script(live/setup-breaks.sh ALL SANITIZED NICE BUILDS programs COST 150)
-script(live/setup-chance.sh LONG SANITIZED NICE BUILDS programs COST 150)
-foreach(name setup-kept setup-later setup-unlucky)
+script(live/migration/setup-breaks.sh ALL SANITIZED NICE BUILDS programs COST 150)
+script(live/migration/setup-chance.sh LONG SANITIZED NICE BUILDS programs COST 150)
+foreach(name migration/setup-kept migration/setup-later migration/setup-unlucky)
   script(live/${name}.sh LONG NICE BUILDS programs COST 150)
 endforeach()
-foreach(name preflight-linux setup-linux setup-names)
+foreach(name migration/setup-linux migration/setup-names services/preflight-linux)
   script(live/${name}.sh ALL BUILDS programs COST 30)
 endforeach()
-script(live/smartermail-linux.sh ALL SANITIZED BUILDS programs COST 30)
-script(live/setup-windows.sh ALL BUILDS lab COST 150)
-script(live/setup-windows-kept.sh LONG BUILDS lab COST 150)
-foreach(name another-machine conf-d controllers fence-share journald late-order page preflight-windows
-        privilege simulate-page windows-ways)
+script(live/services/smartermail-linux.sh ALL SANITIZED BUILDS programs COST 30)
+script(live/migration/setup-windows.sh ALL BUILDS lab COST 150)
+script(live/migration/setup-windows-kept.sh LONG BUILDS lab COST 150)
+foreach(name daemon/conf-d daemon/journald failover/another-machine failover/late-order fencing/fence-share page/page
+        page/simulate-page peers/controllers security/privilege windows/preflight-windows windows/windows-ways)
   script(live/${name}.sh ALL BUILDS lab COST 20)
 endforeach()
-script(live/failover.sh ALL BUILDS programs COST 30)
-script(live/nfs-failover.sh ALL ALONE BUILDS programs COST 600)
-foreach(name nfs-cut-with-fence nfs-cut-without-fence nfs-late-write nfs-server-boots-last nfs-server-outage
-        nfs-stale-lock reboot-active slow-login)
+script(live/failover/failover.sh ALL BUILDS programs COST 30)
+script(live/storage/nfs-failover.sh ALL ALONE BUILDS programs COST 600)
+foreach(name failover/reboot-active failover/slow-login storage/nfs-cut-with-fence storage/nfs-cut-without-fence
+        storage/nfs-late-write storage/nfs-server-boots-last storage/nfs-server-outage storage/nfs-stale-lock)
   script(live/${name}.sh LONG ALONE BUILDS programs)
 endforeach()
 foreach(name commands-change-at-a-restart crash-loop groups-with-different-logins idle-client interface-is-renamed
@@ -138,36 +183,36 @@ foreach(name commands-change-at-a-restart crash-loop groups-with-different-login
         start-waits-in-the-queue target-stops-before-its-members)
   script(live/cases/${name}.sh LONG BUILDS programs COST 40)
 endforeach()
-script(live/unit-restarts.sh LONG ALONE BUILDS programs COST 50)
-script(live/idle.sh LONG BUILDS programs COST 60)
-script(live/idle-controller.sh LONG BUILDS programs COST 40)
-script(live/several-addresses.sh ALL BUILDS programs COST 40)
-script(live/planted-links.sh ALL BUILDS programs COST 20)
-script(live/server-limits.sh ALL BUILDS programs COST 40)
-script(live/maintenance.sh ALL SANITIZED BUILDS programs COST 20)
-script(live/certificates.sh ALL SANITIZED BUILDS programs COST 60)
-script(live/anywhere.sh ALL COST 40)
-script(live/new.sh ALL BUILDS programs COST 150)
-script(live/postfix-status.sh ALL)
-script(live/nlb-neighbour.sh ALL)
-script(live/any-service.sh LONG NICE COST 300)
-script(live/package.sh LONG NICE COST 300)
-foreach(name drill shadow)
+script(live/peers/unit-restarts.sh LONG ALONE BUILDS programs COST 50)
+script(live/peers/idle.sh LONG BUILDS programs COST 60)
+script(live/daemon/idle-controller.sh LONG BUILDS programs COST 40)
+script(live/failover/several-addresses.sh ALL BUILDS programs COST 40)
+script(live/security/planted-links.sh ALL BUILDS programs COST 20)
+script(live/services/server-limits.sh ALL BUILDS programs COST 40)
+script(live/failover/maintenance.sh ALL SANITIZED BUILDS programs COST 20)
+script(live/peers/certificates.sh ALL SANITIZED BUILDS programs COST 60)
+script(live/install/anywhere.sh ALL COST 40)
+script(live/install/new.sh ALL BUILDS programs COST 150)
+script(live/services/postfix-status.sh ALL)
+script(live/windows/nlb-neighbour.sh ALL)
+script(live/install/any-service.sh LONG NICE COST 300)
+script(live/install/package.sh LONG NICE COST 300)
+foreach(name failover/drill failover/shadow)
   script(live/${name}.sh ALL SANITIZED BUILDS programs COST 30)
 endforeach()
-foreach(name guide peers-health peers-proof peers-stories)
+foreach(name install/guide peers/peers-health peers/peers-proof peers/peers-stories)
   script(live/${name}.sh ALL ALONE BUILDS lab COST 500)
 endforeach()
-foreach(name kill-daemon peers-changes)
+foreach(name daemon/kill-daemon peers/peers-changes)
   script(live/${name}.sh ALL BUILDS lab COST 100)
 endforeach()
-script(live/peers-kills.sh LONG ALONE BUILDS lab)
-script(live/monitor-proof.sh LONG ALONE BUILDS lab)
-script(live/debian-13.sh LONG ALONE)
-script(live/soak.sh LONG ALONE BUILDS lab)
-script(live/valgrind.sh LONG ALONE BUILDS lab)
-script(live/demo.sh ALONE BUILDS demo COST 500)
-script(live/demo-loopback.sh ALL ALONE BUILDS demo COST 500)
+script(live/peers/peers-kills.sh LONG ALONE BUILDS lab)
+script(live/failover/controller-proof.sh LONG ALONE BUILDS lab)
+script(live/install/debian-13.sh LONG ALONE)
+script(live/failover/soak.sh LONG ALONE BUILDS lab)
+script(live/daemon/valgrind.sh LONG ALONE BUILDS lab)
+script(live/install/demo.sh ALONE BUILDS demo COST 500)
+script(live/install/demo-loopback.sh ALL ALONE BUILDS demo COST 500)
 
 # A build with sanitizers in this one's folder "sanitize" has its tests run together with these.
 file(WRITE ${PROJECT_BINARY_DIR}/sanitized.cmake

@@ -1,7 +1,1 @@
-add_library(baton_malloc STATIC malloc.c)
-add_library(baton_base STATIC error.c memory.c base64.c names.c site.c text.c date.c)
-target_link_libraries(baton_base PUBLIC baton_malloc)
-add_library(baton_text_json STATIC text_json.c)
-target_link_libraries(baton_text_json PUBLIC baton_base PkgConfig::JANSSON)
-baton_test(test_memory LIBS baton_base)
-baton_test(test_text LIBS baton_text_json baton_json_file)
+layer(base PkgConfig::JANSSON)

@@ -1,7 +1,7 @@
 #include "config/api.h"
 
-#include "config/value.h"
-#include "config/xml.h"
+#include "config/xml/value.h"
+#include "config/xml/xml.h"
 
 #include <stdlib.h>
 #include <string.h>

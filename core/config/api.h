@@ -2,7 +2,7 @@
 #ifndef BATON_CONFIG_API_H
 #define BATON_CONFIG_API_H
 
-#include "config/take.h"
+#include "config/xml/attribute.h"
 
 /* What holds where the file says nothing. */
 void api_defaults(struct config_api *api);

@@ -3,8 +3,8 @@
 
 #include "config/controllers.h"
 #include "config/peers.h"
-#include "config/value.h"
 #include "config/winrm.h"
+#include "config/xml/value.h"
 
 #include <pwd.h>
 #include <stdio.h>

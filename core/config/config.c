@@ -6,10 +6,10 @@
 #include "config/controllers.h"
 #include "config/peers.h"
 #include "config/read.h"
-#include "config/schema.h"
 #include "config/winrm.h"
-#include "config/xml.h"
-#include "world/world.h"
+#include "config/xml/schema.h"
+#include "config/xml/xml.h"
+#include "engine/world.h"
 
 #include <libxml/parser.h>
 #include <stdlib.h>

@@ -13,9 +13,9 @@
 #define BATON_CONFIG_CONFIG_H
 
 #include "base/error.h"
-#include "group/group.h"
-#include "lease/lease.h"
-#include "policy/policy.h"
+#include "engine/group/group.h"
+#include "engine/lease/lease.h"
+#include "engine/policy/policy.h"
 
 #define CONFIG_READY_MS ((int64_t)600000)
 

@@ -2,8 +2,8 @@
 #include "config/controllers.h"
 #include "config/etcd.h"
 
-#include "config/value.h"
-#include "config/xml.h"
+#include "config/xml/value.h"
+#include "config/xml/xml.h"
 
 #include <math.h>
 #include <stdlib.h>

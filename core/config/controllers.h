@@ -2,7 +2,7 @@
 #ifndef BATON_CONFIG_CONTROLLERS_H
 #define BATON_CONFIG_CONTROLLERS_H
 
-#include "config/take.h"
+#include "config/xml/attribute.h"
 
 /* Fill in `config->pool`. */
 void controllers_read(const struct reader *r, const xmlNode *node);

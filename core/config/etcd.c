@@ -1,8 +1,8 @@
 /* <etcd>: the store of <peers> or of <controllers>. */
 #include "config/etcd.h"
 
-#include "config/value.h"
-#include "config/xml.h"
+#include "config/xml/value.h"
+#include "config/xml/xml.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -2,7 +2,7 @@
 #ifndef BATON_CONFIG_ETCD_H
 #define BATON_CONFIG_ETCD_H
 
-#include "config/take.h"
+#include "config/xml/attribute.h"
 
 /* Fill in what is zeroed. */
 void etcd_read(const struct reader *r, const xmlNode *node, struct config_etcd *etcd);

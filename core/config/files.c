@@ -2,7 +2,7 @@
 #include "config/read.h"
 
 #include "base/text.h"
-#include "config/trust.h"
+#include "system/trust.h"
 
 #include <errno.h>
 #include <limits.h>

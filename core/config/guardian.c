@@ -1,9 +1,9 @@
 /* The <guardian> of a group: what stops it where the daemon can't. */
 #include "config/peers.h"
 
-#include "config/value.h"
-#include "config/xml.h"
-#include "lease/guardian/protocol.h"
+#include "config/xml/value.h"
+#include "config/xml/xml.h"
+#include "system/guardian/protocol.h"
 
 #include <stdlib.h>
 #include <string.h>

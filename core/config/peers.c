@@ -2,9 +2,9 @@
 #include "config/peers.h"
 #include "config/etcd.h"
 
-#include "config/value.h"
-#include "config/xml.h"
-#include "lease/guardian/protocol.h"
+#include "config/xml/value.h"
+#include "config/xml/xml.h"
+#include "system/guardian/protocol.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -2,7 +2,7 @@
 #ifndef BATON_CONFIG_PEERS_H
 #define BATON_CONFIG_PEERS_H
 
-#include "config/take.h"
+#include "config/xml/attribute.h"
 
 /* Fill in `config->peers`. */
 void peers_read(const struct reader *r, const xmlNode *node);

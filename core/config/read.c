@@ -5,12 +5,12 @@
 #include "config/api.h"
 #include "config/controllers.h"
 #include "config/peers.h"
-#include "config/take.h"
-#include "config/trust.h"
-#include "config/value.h"
 #include "config/winrm.h"
-#include "config/xml.h"
-#include "world/world.h"
+#include "config/xml/attribute.h"
+#include "config/xml/value.h"
+#include "config/xml/xml.h"
+#include "engine/world.h"
+#include "system/trust.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -3,7 +3,7 @@
 #define BATON_CONFIG_READ_H
 
 #include "config/config.h"
-#include "config/report.h"
+#include "config/xml/report.h"
 
 #include <libxml/tree.h>
 #include <stdbool.h>

@@ -1,7 +1,7 @@
 #include "config/winrm.h"
 
-#include "config/value.h"
-#include "config/xml.h"
+#include "config/xml/value.h"
+#include "config/xml/xml.h"
 
 #include <ctype.h>
 #include <stdlib.h>

@@ -2,7 +2,7 @@
 #ifndef BATON_CONFIG_WINRM_H
 #define BATON_CONFIG_WINRM_H
 
-#include "config/take.h"
+#include "config/xml/attribute.h"
 
 void winrm_read(const struct reader *r, const xmlNode *node, struct config_node *to);
 /* What only the whole configuration tells: secrets that exist, one account for Kerberos. */

@@ -1,7 +1,7 @@
 # Figures, not verdicts: run by tools/bench, never by the tests.
 add_executable(bench_sim bench_sim.c)
-target_link_libraries(bench_sim PRIVATE baton_stage)
+target_link_libraries(bench_sim PRIVATE baton_check)
 add_executable(bench_core bench_core.c)
-target_link_libraries(bench_core PRIVATE baton_stage baton_journal PkgConfig::EVENT)
+target_link_libraries(bench_core PRIVATE baton_check)
 add_executable(bench_answer bench_answer.c)
 add_executable(bench_meter bench_meter.c)

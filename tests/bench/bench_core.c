@@ -4,8 +4,8 @@
  * table bench_core CONFIG policy        all verdicts and guards of one group, afresh bench_core
  * CONFIG journal DIR   records beside observations, and the disk's own sync
  */
-#include "daemon/stage.h"
-#include "journal/journal.h"
+#include "check/simulation.h"
+#include "live/journal/journal.h"
 
 #include <event2/event.h>
 #include <fcntl.h>

@@ -7,7 +7,7 @@
  *   bench_sim CONFIG failure N   the holder dies, N times
  */
 #include "base/memory.h"
-#include "daemon/stage.h"
+#include "check/simulation.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* What monitoring systems send: the first line is the Content-Type, the rest the body. */
-#include "control/alert_read.h"
+#include "api/alert_read.h"
 #include "fuzz.h"
 
 #include <stdlib.h>

@@ -1,9 +1,9 @@
 /* A request to the API, as it comes out of TLS. The target shows an operator's token in its second
  * line, so that what is behind the door is reached too. */
-#include "control/api/internal.h"
-#include "control/tokens.h"
+#include "api/http/internal.h"
+#include "api/tokens.h"
+#include "fixtures/simulated/sim_daemon.h"
 #include "fuzz.h"
-#include "sim_daemon.h"
 
 #include <event2/buffer.h>
 #include <event2/bufferevent_ssl.h>

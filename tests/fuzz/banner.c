@@ -3,7 +3,7 @@
  * a zero between them: each comes when the probe has spoken or waits, and then the server hangs up.
  */
 #include "fuzz.h"
-#include "world/live/live.h"
+#include "live/live.h"
 
 #include <event2/event.h>
 #include <netinet/in.h>

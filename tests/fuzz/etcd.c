@@ -1,6 +1,6 @@
 /* What the lease store answers, line by line: the first letter says what it was asked for, and a
  * line may begin with another HTTP status than 200. */
-#include "../unit/etcd_script.h"
+#include "fixtures/simulated/etcd_script.h"
 #include "fuzz.h"
 
 #include <stdlib.h>

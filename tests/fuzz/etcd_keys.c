@@ -1,8 +1,8 @@
 /* What other Batons have put into the lease store. Each line is a key below the group's and its
  * value: "baton {…}"; the target makes the store's answer of them, and tells a group what it says.
  */
-#include "../unit/etcd_script.h"
 #include "base/base64.h"
+#include "fixtures/simulated/etcd_script.h"
 #include "fuzz.h"
 #include "some_group.h"
 
@@ -45,7 +45,7 @@ static json_t *answer_of(const uint8_t *data, size_t size)
     return json_pack("{s:{s:i, s:i}, s:o}", "header", "revision", 100, "raft_term", 2, "kvs", kvs);
 }
 
-/* As core/controller/snapshot.c does. */
+/* As core/engine/controller/peers/snapshot.c does. */
 static void tell(const struct store_snapshot *snapshot)
 {
     const struct group_memory nothing = {.holder = GROUP_NOBODY};

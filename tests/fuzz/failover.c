@@ -1,7 +1,7 @@
 /* SmarterMail's failoverConfig.xml: what was set is what is read, and who could read the file
  * before can still. */
 #include "fuzz.h"
-#include "rewrite/rewrite.h"
+#include "migrate/rewrite/rewrite.h"
 
 #include <libxml/parser.h>
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 /* Messages between daemon and guardian: what is taken for whole can be read to its end. */
 #include "fuzz.h"
-#include "lease/guardian/protocol.h"
+#include "system/guardian/protocol.h"
 
 #include <string.h>
 

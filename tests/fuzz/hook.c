@@ -1,8 +1,8 @@
 /* What hooks and other programs say at their end: the first line is the exit code, the rest their
  * errors. It goes into sentences and into the log, where a line stays one line. */
 #include "fuzz.h"
-#include "world/live/child.h"
-#include "world/live/log.h"
+#include "live/exec/child.h"
+#include "live/log.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* What comes to the peers' door, as it comes: a request that is whole was not so one byte before.
  */
-#include "world/live/peer.h"
+#include "live/peers/peer.h"
 #include "fuzz.h"
 
 #include <stdlib.h>

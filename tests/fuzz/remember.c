@@ -1,7 +1,7 @@
 #include "remember.h"
 
 #include "fuzz.h"
-#include "journal/store.h"
+#include "live/journal/store.h"
 #include "some_group.h"
 
 #include <stdio.h>

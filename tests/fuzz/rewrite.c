@@ -1,8 +1,8 @@
 /* Paths rewritten in a file of SmarterMail, XML or JSON. Whatever the file: in pieces as at once,
  * no byte changed without a rule, done twice as done once; and who could read it before can still.
  */
+#include "fixtures/simulated/rewrite_try.h"
 #include "fuzz.h"
-#include "rewrite_try.h"
 
 #include <jansson.h>
 #include <libxml/parser.h>

@@ -1,7 +1,7 @@
 /* A journal that is whole, with records that make no sense. Each line is one, its columns parted by
  * tabs: a number, a text, or nothing; the first letter of the line says in which table it is. */
 #include "fuzz.h"
-#include "journal/store.h"
+#include "live/journal/store.h"
 #include "remember.h"
 
 #include <stdlib.h>

@@ -2,7 +2,7 @@
 #ifndef FUZZ_SOME_GROUP_H
 #define FUZZ_SOME_GROUP_H
 
-#include "group/group.h"
+#include "engine/group/group.h"
 
 /* With a Baton on every node, or with one for all. Never NULL; group_free it. */
 struct group *some_group(const struct group_memory *memory, bool peers);

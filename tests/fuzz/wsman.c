@@ -1,5 +1,5 @@
 /* What a Windows host answers, or somebody in its place. */
-#include "wsman/wsman.h"
+#include "live/windows/wsman/wsman.h"
 #include "fuzz.h"
 
 #include <stdlib.h>

@@ -8,6 +8,12 @@ local minihost = {}
 local root = (arg[0]:match("^(.*)/tests/policy/[^/]*$")) or "."
 minihost.root = root
 
+--- The file of a module, from the root of the tree.
+function minihost.find(name)
+    local path = "@/?.lua;@/resources/?.lua;@/os/?.lua;@/smartermail/?.lua;@/migrate/?.lua"
+    return assert(package.searchpath(name, (path:gsub("@", { ["@"] = root .. "/lua" })))):sub(#root + 2)
+end
+
 local function slurp(path)
     local file = assert(io.open(path))
     local text = file:read("a")
@@ -157,7 +163,7 @@ function minihost.new(options)
     end
     env.require = function(name)
         if modules[name] == nil then
-            modules[name] = run("lua/" .. name .. ".lua")
+            modules[name] = run(minihost.find(name))
         end
         return modules[name]
     end

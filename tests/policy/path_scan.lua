@@ -1,4 +1,4 @@
--- lua/path_scan.lua finds old and local paths in XML and JSON, wherever the file is cut into slices.
+-- lua/smartermail/path_scan.lua finds old and local paths in XML and JSON, wherever the file is cut into slices.
 local minihost = require "minihost"
 
 local WINDOWS = { { from = [[C:\Mail]], to = [[\\NAS\Mail]] }, { from = [[C:\Mail\Temp]], to = [[C:\Mail\Temp]] } }

@@ -12,23 +12,6 @@ if(TREE_SITTER_FOUND AND EXISTS ${GRAMMAR}/src/parser.c)
   target_compile_definitions(windows_lab PRIVATE WINDOWS_DIR="${CMAKE_CURRENT_SOURCE_DIR}")
   target_link_libraries(windows_lab PRIVATE powershell_grammar PkgConfig::TREE_SITTER PkgConfig::LUA
                         PkgConfig::EVENT PkgConfig::TLS PkgConfig::XML PkgConfig::GSSAPI)
-
-  foreach(test test_powershell test_winrm test_winrm_kerberos test_mark_windows)
-    baton_test(${test} SOURCES ${PROJECT_SOURCE_DIR}/tests/unit/${test}.c
-               ${PROJECT_SOURCE_DIR}/tests/unit/windows_fixture.c
-               ${PROJECT_SOURCE_DIR}/tests/unit/live_fixture.c
-               ${PROJECT_SOURCE_DIR}/tests/unit/sshd_fixture.c
-               ${PROJECT_SOURCE_DIR}/tests/unit/live_server.c LIBS baton_live event_openssl ssl crypto)
-    target_compile_definitions(${test} PRIVATE WINDOWS_LAB="$<TARGET_FILE:windows_lab>"
-                                               PWSH="${CMAKE_SOURCE_DIR}/build/pwsh/bin/pwsh")
-    add_dependencies(${test} windows_lab)
-    set_property(TEST ${ctest_name} APPEND PROPERTY LABELS all)
-  endforeach()
-
-  # Here a ticket is old at once, so that each login renews it.
-  target_sources(test_winrm_kerberos PRIVATE ${PROJECT_SOURCE_DIR}/core/world/live/winrm_ticket.c)
-  target_compile_definitions(test_winrm_kerberos PRIVATE TICKET_FRESH_MS=1)
-  target_link_libraries(test_winrm_kerberos PRIVATE PkgConfig::CURL PkgConfig::GSSAPI)
 else()
   message(STATUS "no windows_lab, and none of its tests: needs libtree-sitter-dev and tests/windows/fetch")
 endif()

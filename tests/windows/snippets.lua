@@ -49,7 +49,7 @@ local made = {
         return list
     end,
     iis = function(_, m) return { m.pool(HOSTILE), function(node) return m.bindings(node, HOSTILE) end } end,
-    both = function(_, m)
+    cross_platform = function(_, m)
         return function(node)
             m.run(node, 1, "", "Write-Output %s", HOSTILE)
             m.ask(node, "", "Write-Output %s", {}, HOSTILE)
@@ -116,12 +116,12 @@ end, "l")
 
 local function not_come_by(name)
     local number, missed = 0, {}
-    for line in io.lines(("%s/lua/%s.lua"):format(minihost.root, name)) do
+    for line in io.lines(minihost.root .. "/" .. minihost.find(name)) do
         number = number + 1
-        local sends = line:find "powershell%.r%a+%(" or line:find "both%.run%(" or line:find "both%.ask%("
+        local sends = line:find "powershell%.r%a+%(" or line:find "_platform%.run%(" or line:find "_platform%.ask%("
             or line:find "[^%w_]ps%("
         local is_code = not line:find "function" and not line:find "^%s*%-%-"
-        if sends and is_code and not ran[("lua/%s.lua:%d"):format(name, number)] then
+        if sends and is_code and not ran[minihost.find(name) .. ":" .. number] then
             missed[#missed + 1] = tostring(number)
         end
     end
@@ -132,7 +132,7 @@ end
 local ANSWERS = { preflight = {}, shared_folder = {},
     smartermail_checks = { out = "domainlist.xml\r\n" } }
 
-local list = io.popen("grep -lE 'require \"(powershell|both)\"' " .. minihost.root .. "/lua/*.lua")
+local list = io.popen("grep -rlE 'require \"(powershell|cross_platform)\"' " .. minihost.root .. "/lua")
 for file in list:lines() do
     local name = file:match "([^/]*)%.lua$"
     local make = made[name] or error(file .. " sends PowerShell and tests/windows/snippets.lua does not know it")

@@ -1,5 +1,5 @@
 /* The commands of baton. */
-#include "migrate_commands.h"
+#include "baton/cli/migrate_commands.h"
 
 const char commands_program[] = "baton";
 const struct command commands[] = {

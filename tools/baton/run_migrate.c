@@ -1,5 +1,5 @@
 /* baton init, migrate and rewrite: the program baton-migrate runs them. */
-#include "baton.h"
+#include "baton/cli/baton.h"
 
 #include <errno.h>
 #include <libgen.h>

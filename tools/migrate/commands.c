@@ -1,5 +1,5 @@
 /* The commands of baton-migrate. Its main function and its options are those of baton. */
-#include "migrate_commands.h"
+#include "baton/cli/migrate_commands.h"
 
 const char commands_program[] = "baton-migrate";
 const struct command commands[] = {COMMAND_INIT, COMMAND_MIGRATE, COMMAND_REWRITE};

@@ -1,0 +1,133 @@
+/* The keys of a request, from its query or its body. */
+#include "api/command.h"
+
+#include "api/datetime.h"
+#include "base/text.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum kind {
+    TEXT,
+    FLAG,
+    COUNT,
+    TIME
+};
+
+static const struct key {
+    const char *name;
+    enum kind kind;
+    size_t offset;
+} keys[] = {
+    {"group", TEXT, offsetof(struct command, group)},
+    {"to", TEXT, offsetof(struct command, to)},
+    {"node", TEXT, offsetof(struct command, node)},
+    {"reason", TEXT, offsetof(struct command, reason)},
+    {"by", TEXT, offsetof(struct command, by)},
+    {"name", TEXT, offsetof(struct command, name)},
+    {"role", TEXT, offsetof(struct command, role)},
+    {"kind", TEXT, offsetof(struct command, kind)},
+    {"probe", TEXT, offsetof(struct command, probe)},
+    {"search", TEXT, offsetof(struct command, search)},
+    {"at", TEXT, offsetof(struct command, at)},
+    {"format", TEXT, offsetof(struct command, format)},
+    {"force", FLAG, offsetof(struct command, force)},
+    {"wait", FLAG, offsetof(struct command, wait)},
+    {"observations", FLAG, offsetof(struct command, observations)},
+    {"cancel", FLAG, offsetof(struct command, cancel)},
+    {"end", FLAG, offsetof(struct command, end)},
+    {"since", TIME, offsetof(struct command, since_ms)},
+    {"until", TIME, offsetof(struct command, until_ms)},
+    {"after", COUNT, offsetof(struct command, after)},
+    {"limit", COUNT, offsetof(struct command, limit)},
+    {"expires_ms", COUNT, offsetof(struct command, expires_ms)},
+    {"epoch", COUNT, offsetof(struct command, epoch)},
+};
+
+static bool is_among(const char *words, const char *name)
+{
+    size_t len = strlen(name);
+    const char *at = words;
+
+    while (len > 0 && strchr(name, ' ') == NULL && (at = strstr(at, name)) != NULL) {
+        if ((at == words || at[-1] == ' ') && (at[len] == ' ' || at[len] == '\0')) {
+            return true;
+        }
+        at += len;
+    }
+    return false;
+}
+
+/* A reason is one line in the history. */
+static const char *make_plain(json_t *value)
+{
+    char *plain = strdup(json_string_value(value));
+
+    text_plain(plain, "");
+    json_string_set(value, plain);
+    free(plain);
+    return json_string_value(value);
+}
+
+/* A query asks about the past, and there "2h" is two hours ago. A body orders what is to come. */
+static bool read_time_ahead(const json_t *value, int64_t wall_ms, int64_t *at_ms)
+{
+    const char *text = json_string_value(value);
+
+    *at_ms = json_integer_value(value);
+    return (text == NULL || when_ahead(text, wall_ms, at_ms, NULL) == BATON_OK) && *at_ms > 0;
+}
+
+static bool read_value(enum kind kind, json_t *value, bool in_query, int64_t wall_ms, void *field)
+{
+    const char *text = json_string_value(value);
+    json_t *typed = in_query ? json_loads(text, JSON_DECODE_ANY, NULL) : json_incref(value);
+    bool good = true;
+
+    if (kind == TEXT && text != NULL) {
+        *(const char **)field = make_plain(value);
+    } else if (kind == FLAG && json_is_boolean(typed)) {
+        *(bool *)field = json_is_true(typed);
+    } else if (kind == TIME && !in_query) {
+        good = read_time_ahead(value, wall_ms, field);
+    } else if (
+        json_is_integer(typed) &&
+        (kind == TIME || (kind == COUNT && json_integer_value(typed) >= 0))) {
+        *(int64_t *)field = json_integer_value(typed);
+    } else {
+        good = kind == TIME && text != NULL && when_ago(text, wall_ms, field, NULL) == BATON_OK;
+    }
+    json_decref(typed);
+    return good;
+}
+
+enum baton_err command_read(
+    json_t *given, bool in_query, const char *allowed, int64_t wall_ms, struct command *command,
+    struct baton_error *error)
+{
+    static const char *const kinds[] = {
+        "a string", "true or false", "a whole number from 0 on",
+        "a time, like 2026-11-24T21:59:00Z, or ms"};
+    const char *name;
+    json_t *value;
+
+    *command = (struct command){.epoch = -1};
+    json_object_foreach(given, name, value)
+    {
+        const struct key *key = keys;
+
+        /* If it were ignored, something else would be done than was meant. */
+        if (!is_among(allowed, name)) {
+            return baton_fail(
+                error, BATON_INVALID, "this request takes no \"%.64s\"; it takes: %s", name,
+                allowed[0] != '\0' ? allowed : "nothing");
+        }
+        while (strcmp(key->name, name) != 0) {
+            key++;
+        }
+        if (!read_value(key->kind, value, in_query, wall_ms, (char *)command + key->offset)) {
+            return baton_fail(error, BATON_INVALID, "\"%s\" must be %s", name, kinds[key->kind]);
+        }
+    }
+    return BATON_OK;
+}

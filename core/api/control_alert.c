@@ -1,0 +1,130 @@
+/* Alarms of monitoring systems: read, told to the group, answered. */
+#include "api/alert_read.h"
+#include "api/command.h"
+
+#include <event2/buffer.h>
+#include <event2/http.h>
+#include <stdlib.h>
+#include <string.h>
+
+static struct controller_alert_answer alert_tell(
+    const struct control_client *client, struct controller *controller,
+    const struct alert_read *alert)
+{
+    struct controller_alert_answer answer = {.end = CONTROLLER_ALERT_NOTHING};
+    char by[GROUP_TEXT_MAX];
+
+    if (alert->status == ALERT_NEITHER) {
+        snprintf(
+            answer.text, sizeof answer.text, "\"%s\" %s: nothing is done", alert->said,
+            alert_is_placeholder(alert->said) ? "was not filled in by the sender"
+                                              : "is neither down nor clear");
+        return answer;
+    }
+    snprintf(
+        by, sizeof by, "%s%s%s via %s%s", alert->by, alert->by[0] != '\0' ? " (" : "", client->who,
+        client->via, alert->by[0] != '\0' ? ")" : "");
+    controller_alert(
+        controller,
+        &(struct controller_alert){.down = alert->status == ALERT_DOWN,
+                                   .node = alert->node,
+                                   .since_ms = alert->since_ms,
+                                   .by = by,
+                                   .name = alert->name,
+                                   .text = alert->text},
+        &answer);
+    return answer;
+}
+
+static json_t *alert_say(
+    const struct group *group, const struct alert_read *alert,
+    const struct controller_alert_answer *answer)
+{
+    static const char *const words[] = {"clear", "down", "neither"};
+
+    return json_pack(
+        "{s:s,s:o,s:o,s:s,s:o}", "status", words[alert->status], "node",
+        alert->node == GROUP_NOBODY ? json_null() : text_json(group_node_name(group, alert->node)),
+        "name", text_json(alert->name), "result", controller_alerted_name(answer->end), "text",
+        text_json(answer->text));
+}
+
+/* What is down is told first: an all-clear of one alarm is none while another one stands. */
+static void tell_all(
+    struct control_client *client, struct controller *controller, const struct alert_list *list)
+{
+    json_t *alerts = json_array();
+    int i, round;
+
+    for (i = 0; i < list->count; i++) {
+        json_array_append_new(alerts, json_null());
+    }
+    for (round = 0; round < 2; round++) {
+        for (i = 0; i < list->count; i++) {
+            if ((list->alert[i].status == ALERT_DOWN) == (round == 0)) {
+                struct controller_alert_answer answer =
+                    alert_tell(client, controller, &list->alert[i]);
+
+                json_array_set_new(
+                    alerts, (size_t)i,
+                    alert_say(controller_group(controller), &list->alert[i], &answer));
+            }
+        }
+    }
+    control_send_ok(client, json_pack("{s:o}", "alerts", alerts));
+}
+
+void control_alert(struct control_client *client, const struct command *command)
+{
+    struct baton_error error = {BATON_OK, ""};
+    struct controller *controller = control_find(client->control, command->group, &error);
+    struct evbuffer *input = evhttp_request_get_input_buffer(client->request);
+    size_t len = evbuffer_get_length(input);
+    char *body = calloc(1, len + 1);
+    struct alert_list list;
+
+    evbuffer_copyout(input, body, len);
+    if (controller == NULL ||
+        alert_read_body(
+            api_header(client->request, "Content-Type"), body, strlen(body),
+            policy_of_site(controller_policy(controller)), &list, &error) != BATON_OK) {
+        control_send_failed(client, &error);
+    } else {
+        tell_all(client, controller, &list);
+        alert_list_free(&list);
+    }
+    free(body);
+}
+
+/* ---- How it stands ---------------------------------------------------------------------- */
+
+json_t *control_json_alerts(const struct group *group)
+{
+    const struct group_alerts *a = &group->alerts;
+    json_t *standing = json_array(), *last = json_null();
+    int i;
+
+    for (i = 0; i < a->count; i++) {
+        const struct group_alert *alert = &a->alert[i];
+
+        json_array_append_new(
+            standing,
+            json_pack(
+                "{s:o,s:o,s:o,s:I}", "node",
+                alert->node == GROUP_NOBODY ? json_null()
+                                            : text_json(group_node_name(group, alert->node)),
+                "name", text_json(alert->name), "by", text_json(alert->by), "for_ms",
+                (json_int_t)(group->now_ms - alert->began_ms)));
+    }
+    if (a->heard_ms != 0) {
+        last = json_pack(
+            "{s:o,s:o,s:I}", "text", text_json(a->said), "result", text_json(a->done), "for_ms",
+            (json_int_t)(group->now_ms - a->heard_ms));
+    }
+    return json_pack(
+        "{s:s,s:s,s:o,s:o,s:o}", "down", group->rules.alert_failover ? "failover" : "nothing",
+        "clear", group->rules.alert_failback ? "failback" : "nothing", "standing", standing,
+        "wanted",
+        a->wants == GROUP_PLAN_NONE ? json_null() : json_string(group_plan_name(a->wants)), "last",
+        last);
+}

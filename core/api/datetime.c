@@ -1,0 +1,164 @@
+#include "api/datetime.h"
+
+#include <ctype.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+int64_t when_now(void)
+{
+    struct timespec now;
+
+    clock_gettime(CLOCK_REALTIME, &now);
+    return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+}
+
+/* "2h", "30m", "45s", "3d", "1h30m". */
+static bool parse_span(const char *text, int64_t *span_ms)
+{
+    static const struct {
+        const char *unit;
+        int64_t ms;
+    } units[] = {{"s", 1000}, {"m", 60000}, {"min", 60000}, {"h", 3600000}, {"d", 86400000}};
+    char *unit;
+    long long count = strtoll(text, &unit, 10);
+    size_t i;
+
+    if (!isdigit((unsigned char)text[0]) || count > 1000000) {
+        return false;
+    }
+    for (i = 0; i < sizeof units / sizeof units[0]; i++) {
+        size_t len = strlen(units[i].unit);
+        int64_t rest_ms = 0;
+
+        if (strncmp(unit, units[i].unit, len) == 0 &&
+            (unit[len] == '\0' ||
+             (units[i].ms > 1000 && strlen(text) < 24 && parse_span(unit + len, &rest_ms)))) {
+            *span_ms = count * units[i].ms + rest_ms;
+            return true;
+        }
+    }
+    return false;
+}
+
+/* `seconds_of` is mktime or timegm. They take 30 February for 2 March: what comes out is another
+ * date, and the answer is false. So it is for years before 1970. */
+static bool wall_of(const struct tm *date, time_t (*seconds_of)(struct tm *), int64_t *wall_ms)
+{
+    struct tm real = *date;
+
+    *wall_ms = (int64_t)seconds_of(&real) * 1000;
+    return date->tm_year >= 70 && real.tm_mday == date->tm_mday && real.tm_hour == date->tm_hour &&
+           real.tm_min == date->tm_min && real.tm_sec == date->tm_sec;
+}
+
+/* Returns what follows the date and its time of day, NULL where `text` does not begin with a date.
+ */
+static const char *read_date(const char *text, struct tm *date, int *ms)
+{
+    const char *rest = strptime(text, "%Y-%m-%d", date);
+    int unit = 100;
+
+    if (rest == NULL || *rest == '\0') {
+        return rest;
+    }
+    rest = *rest == 'T' || *rest == ' ' ? strptime(rest + 1, "%H:%M", date) : NULL;
+    if (rest != NULL && *rest == ':') {
+        rest = strptime(rest + 1, "%S", date);
+        if (rest != NULL && *rest == '.' && isdigit((unsigned char)rest[1])) {
+            for (rest++; isdigit((unsigned char)*rest); rest++, unit /= 10) {
+                *ms += unit * (*rest - '0');
+            }
+        }
+    }
+    return rest;
+}
+
+bool when_sent(const char *text, int64_t *wall_ms)
+{
+    struct tm date = {0}, zone = {0};
+    int ms = 0;
+    const char *rest = read_date(text, &date, &ms);
+
+    rest = rest != NULL ? strptime(rest, "%z", &zone) : NULL;
+    if (rest == NULL || *rest != '\0' || !wall_of(&date, timegm, wall_ms)) {
+        return false;
+    }
+    *wall_ms += ms - zone.tm_gmtoff * 1000;
+    return true;
+}
+
+static bool parse_date(const char *text, int64_t *wall_ms)
+{
+    struct tm date = {.tm_isdst = -1};
+    int ms = 0;
+    const char *rest = read_date(text, &date, &ms);
+
+    if (rest == NULL || *rest != '\0') {
+        return when_sent(text, wall_ms);
+    }
+    if (!wall_of(&date, mktime, wall_ms)) {
+        return false;
+    }
+    *wall_ms += ms;
+    return true;
+}
+
+/* The next time that the clock shows it here. */
+static bool parse_clock(const char *text, int64_t now_ms, int64_t *wall_ms)
+{
+    time_t now = (time_t)(now_ms / 1000);
+    struct tm local, given = {0};
+    const char *rest = strptime(text, "%H:%M", &given);
+
+    if (rest == NULL || *rest != '\0' || localtime_r(&now, &local) == NULL) {
+        return false;
+    }
+    if (given.tm_hour * 60 + given.tm_min <= local.tm_hour * 60 + local.tm_min) {
+        local.tm_mday++;
+    }
+    local.tm_hour = given.tm_hour;
+    local.tm_min = given.tm_min;
+    local.tm_sec = 0;
+    local.tm_isdst = -1;
+    *wall_ms = (int64_t)mktime(&local) * 1000;
+    return true;
+}
+
+static enum baton_err refuse_time(const char *text, const char *right, struct baton_error *error)
+{
+    return baton_fail(
+        error, BATON_INVALID, "%.100s: there is no such date or time; say %s", text, right);
+}
+
+enum baton_err when_ago(
+    const char *text, int64_t now_ms, int64_t *wall_ms, struct baton_error *error)
+{
+    int64_t span_ms;
+
+    if (parse_span(text, &span_ms)) {
+        *wall_ms = now_ms - span_ms;
+        return BATON_OK;
+    }
+    return parse_date(text, wall_ms)
+               ? BATON_OK
+               : refuse_time(
+                     text,
+                     "how long ago (30m, 2h, 3d) or when (2026-11-24T21:59:00Z, "
+                     "\"2026-11-24 21:59\")",
+                     error);
+}
+
+enum baton_err when_ahead(
+    const char *text, int64_t now_ms, int64_t *wall_ms, struct baton_error *error)
+{
+    int64_t span_ms;
+
+    if (parse_span(text + (text[0] == '+'), &span_ms)) {
+        *wall_ms = now_ms + span_ms;
+        return BATON_OK;
+    }
+    return parse_clock(text, now_ms, wall_ms) || parse_date(text, wall_ms)
+               ? BATON_OK
+               : refuse_time(text, "03:00, +2h or 2026-11-24T03:00:00Z", error);
+}

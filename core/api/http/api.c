@@ -1,0 +1,262 @@
+/* Listening with TLS, and the life of all of it. */
+#include "api/http/internal.h"
+
+#include "system/tls.h"
+
+#include <assert.h>
+#include <event2/bufferevent_ssl.h>
+#include <event2/listener.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+
+static const struct timeval tick_every = {1, 0};
+
+/* Each connection's buffers. Never NULL: evhttp would make some without TLS. */
+static struct bufferevent *on_connection(struct event_base *base, void *arg)
+{
+    struct api *api = arg;
+    SSL *ssl = SSL_new(api->tls);
+    struct bufferevent *stream = bufferevent_openssl_socket_new(
+        base, -1, ssl, BUFFEREVENT_SSL_ACCEPTING, BEV_OPT_CLOSE_ON_FREE);
+
+    assert(stream != NULL);
+    bufferevent_openssl_set_allow_dirty_shutdown(stream, 1);
+    api_visit_begin(api, ssl, stream);
+    return stream;
+}
+
+/* ---- Listening -------------------------------------------------------------------------- */
+
+static void name_files(struct api *api)
+{
+    const struct config_api *config = api->config;
+
+    if (config->certificate != NULL) {
+        snprintf(api->certificate, sizeof api->certificate, "%s", config->certificate);
+        snprintf(api->key, sizeof api->key, "%s", config->key);
+    } else {
+        snprintf(
+            api->certificate, sizeof api->certificate, "%s/" CONFIG_API_CERTIFICATE,
+            api->directory);
+        snprintf(api->key, sizeof api->key, "%s/api.key", api->directory);
+    }
+}
+
+static bool load_tls(struct api *api, char *why, size_t size)
+{
+    struct tls_files files = {api->certificate, api->key, api->config->client_ca};
+    SSL_CTX *tls;
+
+    if (api->config->certificate == NULL &&
+        !api_certificate(api->certificate, api->key, api->config->address, why, size)) {
+        return false;
+    }
+    tls = tls_server(&files, why, size);
+    if (tls == NULL) {
+        return false;
+    }
+    if (files.ca != NULL) {
+        SSL_CTX_set_verify(tls, SSL_VERIFY_PEER, api_visit_verify);
+    }
+    SSL_CTX_free(api->tls);
+    api->tls = tls;
+    return true;
+}
+
+void api_listener_rests(struct evconnlistener *listener, void *unused)
+{
+    (void)unused;
+    evconnlistener_disable(listener);
+}
+
+static bool api_listen_on(struct api *api, char *why, size_t size)
+{
+    const struct config_api *config = api->config;
+    char to[sizeof api->bound_to];
+
+    snprintf(to, sizeof to, "%.60s port %d", config->address, config->port);
+    if (api->bound != NULL && strcmp(to, api->bound_to) == 0) {
+        return true;
+    }
+    if (api->bound != NULL) {
+        evhttp_del_accept_socket(api->http, api->bound);
+    }
+    api->bound = evhttp_bind_socket_with_handle(api->http, config->address, (uint16_t)config->port);
+    if (api->bound == NULL) {
+        snprintf(why, size, "can't listen on %s: %s", to, strerror(errno));
+        return false;
+    }
+    evconnlistener_set_error_cb(evhttp_bound_socket_get_listener(api->bound), api_listener_rests);
+    /* Those that are accepted have it from here: an answer is two writes, and the second one would
+     * wait for the client's delayed acknowledgement of the first. */
+    setsockopt(
+        evhttp_bound_socket_get_fd(api->bound), IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
+    snprintf(api->bound_to, sizeof api->bound_to, "%s", to);
+    return true;
+}
+
+/* Again each second until it listens; what is wrong is said when it is new. */
+static void try_to_listen(struct api *api)
+{
+    char why[sizeof api->why] = "", text[sizeof api->why + 128];
+
+    if (api->bound == NULL && load_tls(api, why, sizeof why)) {
+        api_listen_on(api, why, sizeof why);
+    }
+    if (why[0] != '\0' && strcmp(why, api->why) != 0) {
+        snprintf(
+            text, sizeof text,
+            "no API and no web page: %s; trying again. Check <api> in the configuration", why);
+        control_say(api->control, WORLD_WARNING, text);
+    } else if (why[0] == '\0' && api->why[0] != '\0') {
+        snprintf(text, sizeof text, "the API listens on %s", api->bound_to);
+        control_say(api->control, WORLD_INFO, text);
+    }
+    snprintf(api->why, sizeof api->why, "%s", why);
+}
+
+static void on_tick(evutil_socket_t fd, short what, void *arg)
+{
+    struct api *api = arg;
+
+    (void)fd;
+    (void)what;
+    if (api->bound == NULL && api->config->enabled) {
+        try_to_listen(api);
+    }
+    api_socket_tick(api->socket);
+    api_visits_tick(api);
+    api_streams_tick(api->streams);
+    api_scrapes_tick(api);
+}
+
+/* ---- The calls -------------------------------------------------------------------------- */
+
+struct evhttp *api_server_new(struct api *api)
+{
+    struct evhttp *http = evhttp_new(api->control->setup.base);
+
+    evhttp_set_gencb(http, api_route, api);
+    evhttp_set_max_headers_size(http, API_HEADERS_MAX);
+    evhttp_set_max_body_size(http, 2 * (ssize_t)API_BODY_MAX);
+    evhttp_set_timeout(http, API_IDLE_MS / 1000);
+    evhttp_set_allowed_methods(http, 0xffff); /* those that no path has are refused by route.c */
+    return http;
+}
+
+enum baton_err api_new(
+    struct control *control, const struct control_setup *setup, struct baton_error *error)
+{
+    struct api *api = control->api = calloc(1, sizeof *api);
+
+    api->control = control;
+    api->directory = strdup(setup->state_directory);
+    api->http = api_server_new(api);
+    api->tick = event_new(setup->base, -1, EV_PERSIST, on_tick, api);
+    api->rate_limits = api_rate_limits_new();
+    api->keys = api_keys_new(api->directory);
+    api->streams = api_streams_new(api);
+    evhttp_set_bevcb(api->http, on_connection, api);
+    if (api_socket_open(api, setup->socket, error) != BATON_OK) {
+        return error->code;
+    }
+    event_add(api->tick, &tick_every);
+    api_configure(api, setup->api);
+    return BATON_OK;
+}
+
+void api_configure(struct api *api, const struct config_api *config)
+{
+    char why[sizeof api->why] = "";
+
+    api->config = config;
+    api->tls_error[0] = '\0';
+    name_files(api);
+    if (!config->enabled) {
+        if (api->bound != NULL) {
+            evhttp_del_accept_socket(api->http, api->bound);
+            api->bound = NULL;
+        }
+        return;
+    }
+    if (api->bound == NULL) {
+        try_to_listen(api);
+        return;
+    }
+    /* A bad new certificate leaves the old one in use. */
+    if (!load_tls(api, api->tls_error, sizeof api->tls_error)) {
+        control_say(api->control, WORLD_WARNING, api->tls_error);
+    }
+    if (!api_listen_on(api, why, sizeof why)) {
+        try_to_listen(api);
+    }
+}
+
+const char *api_error(const struct api *api)
+{
+    return api->config->enabled && api->bound == NULL ? api->why : api->tls_error;
+}
+
+void api_free(struct api *api)
+{
+    if (api == NULL) {
+        return;
+    }
+    api_calls_free(api);
+    api_streams_free(api->streams);
+    api_scrapes_free(api);
+    api_socket_free(api->socket);
+    evhttp_free(api->http);
+    api_visits_free(api);
+    event_free(api->tick);
+    SSL_CTX_free(api->tls);
+    free(api->rate_limits);
+    api_keys_free(api->keys);
+    free(api->directory);
+    free(api);
+}
+
+/* SHA-256 of the certificate in use, "AB:CD:…" as browsers show it; null if there is none. */
+static json_t *format_fingerprint(const struct api *api)
+{
+    const X509 *certificate = api->tls != NULL ? SSL_CTX_get0_certificate(api->tls) : NULL;
+    unsigned char sum[EVP_MAX_MD_SIZE];
+    char text[3 * EVP_MAX_MD_SIZE];
+    unsigned len = 0;
+
+    return certificate != NULL && X509_digest(certificate, EVP_sha256(), sum, &len) == 1 &&
+                   OPENSSL_buf2hexstr_ex(text, sizeof text, NULL, sum, len, ':') == 1
+               ? json_string(text)
+               : json_null();
+}
+
+json_t *api_describe(const struct api *api)
+{
+    return json_pack(
+        "{s:b,s:s,s:i,s:s,s:o,s:o,s:i,s:i}", "listens", api->bound != NULL, "address",
+        api->config->address, "port", api->config->port, "certificate", api->certificate,
+        "fingerprint", format_fingerprint(api), "error",
+        api->why[0] != '\0' ? text_json(api->why) : json_null(), "clients", api->n_visits,
+        "streams", api_streams_count(api->streams));
+}
+
+/* ---- Its description ------------------------------------------------------------------------- */
+
+__asm__(".section .rodata\n"
+        ".local api_text, api_text_end\n"
+        "api_text:\n"
+        ".incbin \"" BATON_OPENAPI "\"\n"
+        "api_text_end:\n"
+        ".previous\n");
+extern const char api_text[], api_text_end[];
+
+void api_description(struct control_client *client, const struct command *command)
+{
+    (void)command;
+    api_answer_bytes(
+        client->request, 200, "application/json", api_text,
+        (uintptr_t)api_text_end - (uintptr_t)api_text);
+}

@@ -1,0 +1,146 @@
+/* A certificate of our own, for those who bring none: TLS from the first minute. It is signed by
+ * itself, so clients are given it, or its fingerprint, by another way (baton token list). */
+#include "api/http/internal.h"
+
+#include "system/certificate.h"
+
+#include <errno.h>
+#include <ifaddrs.h>
+#include <netdb.h>
+#include <netinet/in.h>
+#include <openssl/x509v3.h>
+#include <string.h>
+#include <strings.h>
+#include <unistd.h>
+
+#define YEARS 10
+
+/* ---- Whom it names ---------------------------------------------------------------------- */
+
+struct alt_names {
+    char text[4096]; /* "DNS:localhost,IP:127.0.0.1," */
+    size_t len;
+};
+
+/* Once; one that finds no room is left out. */
+static void add_certificate_name(struct alt_names *names, const char *kind, const char *name)
+{
+    char item[300];
+    size_t len = (size_t)snprintf(item, sizeof item, "%s:%s,", kind, name);
+
+    if (len < sizeof item && len < sizeof names->text - names->len &&
+        strstr(names->text, item) == NULL) {
+        memcpy(names->text + names->len, item, len + 1);
+        names->len += len;
+    }
+}
+
+/* Its own name, and that with the domain, which /etc/hosts has: no name server is asked. */
+static void add_host(struct alt_names *names)
+{
+    char host[256] = "localhost", space[2048];
+    struct hostent entry, *found;
+    size_t len;
+    int i, error;
+
+    gethostname(host, sizeof host - 1);
+    len = strlen(host);
+    add_certificate_name(names, "DNS", host);
+    sethostent(0);
+    while (gethostent_r(&entry, space, sizeof space, &found, &error) == 0 && found != NULL) {
+        const char *name = entry.h_name;
+
+        for (i = 0; name != NULL; name = entry.h_aliases[i++]) {
+            if (strncasecmp(name, host, len) == 0 && name[len] == '.') {
+                add_certificate_name(names, "DNS", name);
+            }
+        }
+    }
+    endhostent();
+}
+
+static void add_addresses(struct alt_names *names)
+{
+    struct ifaddrs *all = NULL;
+    const struct ifaddrs *one;
+    char text[NI_MAXHOST];
+
+    getifaddrs(&all);
+    for (one = all; one != NULL; one = one->ifa_next) {
+        int family = one->ifa_addr != NULL ? one->ifa_addr->sa_family : AF_UNSPEC;
+        socklen_t len = family == AF_INET    ? sizeof(struct sockaddr_in)
+                        : family == AF_INET6 ? sizeof(struct sockaddr_in6)
+                                             : 0;
+
+        /* Nobody comes from afar by one that needs its interface named: fe80::1%eth0. */
+        if (len != 0 &&
+            getnameinfo(one->ifa_addr, len, text, sizeof text, NULL, 0, NI_NUMERICHOST) == 0 &&
+            strchr(text, '%') == NULL) {
+            add_certificate_name(names, "IP", text);
+        }
+    }
+    freeifaddrs(all);
+}
+
+/* All by which somebody may come, now or once <api> says another address. */
+static void name_all(struct alt_names *names, const char *address)
+{
+    add_certificate_name(names, "DNS", "localhost");
+    add_certificate_name(names, "IP", "127.0.0.1");
+    add_certificate_name(names, "IP", "::1");
+    if (strspn(address, "0.:") < strlen(address)) { /* not that for all of them */
+        add_certificate_name(names, "IP", address);
+    }
+    add_host(names);
+    add_addresses(names);
+    names->text[names->len - 1] = '\0';
+}
+
+/* ---- The certificate -------------------------------------------------------------------- */
+
+static X509 *make_certificate(EVP_PKEY *key, const char *address)
+{
+    X509 *certificate = X509_new();
+    struct alt_names names = {"", 0};
+    X509_NAME *name;
+
+    name_all(&names, address);
+    name = X509_get_subject_name(certificate);
+    if (X509_set_version(certificate, X509_VERSION_3) != 1 ||
+        !certificate_set_term(certificate, 365 * YEARS) ||
+        X509_NAME_add_entry_by_txt(
+            name, "CN", MBSTRING_UTF8, (const unsigned char *)"Baton", -1, -1, 0) != 1 ||
+        X509_set_issuer_name(certificate, name) != 1 || X509_set_pubkey(certificate, key) != 1 ||
+        !certificate_extend(certificate, certificate, NID_basic_constraints, "critical,CA:TRUE") ||
+        !certificate_extend(certificate, certificate, NID_subject_alt_name, names.text) ||
+        X509_sign(certificate, key, EVP_sha256()) == 0) {
+        X509_free(certificate);
+        return NULL;
+    }
+    return certificate;
+}
+
+bool api_certificate(
+    const char *certificate_file, const char *key_file, const char *address, char *why, size_t size)
+{
+    EVP_PKEY *key;
+    X509 *certificate;
+    bool good;
+
+    if (access(certificate_file, F_OK) == 0 && access(key_file, F_OK) == 0) {
+        return true;
+    }
+    key = EVP_EC_gen("P-256");
+    certificate = key != NULL ? make_certificate(key, address) : NULL;
+    errno = 0;
+    good = certificate != NULL && certificate_save_key(key_file, key) &&
+           certificate_save(certificate_file, certificate);
+    if (!good) {
+        snprintf(
+            why, size, "can't make a certificate in %s: %s", certificate_file,
+            errno != 0 ? strerror(errno) : "OpenSSL failed");
+    }
+    X509_free(certificate);
+    EVP_PKEY_free(key);
+    return good;
+}

@@ -1,0 +1,21 @@
+/* A node as it is shown in status, events and metrics.
+ *
+ * Among peers a group keeps what the store said last of the other nodes, however old that is. If it
+ * is stale, such a node is shown as Unknown, with its last state and the age of that as the reason.
+ */
+#ifndef BATON_API_STATUS_NODE_VIEW_H
+#define BATON_API_STATUS_NODE_VIEW_H
+
+#include "engine/controller/controller.h"
+
+/* Returns the group's own node, or `copy`, which is filled in then. */
+const struct group_node *shown_node(
+    const struct controller *controller, int node, struct group_node *copy);
+
+/* Is the node's own Baton known to run? Without peers: true. */
+bool shown_alive(const struct controller *controller, int node);
+
+/* As group_serves, but old news of the other nodes says nothing. */
+enum group_answer shown_serves(const struct controller *controller);
+
+#endif

@@ -1,0 +1,505 @@
+/* The headline of a group: one consequence, one cause, one action. */
+#include "api/status/verdict_internal.h"
+
+#include "base/date.h"
+#include "base/text.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define ETCD "To see why: etcdctl endpoint health --cluster"
+
+void verdict_say(char *text, size_t size, const char *format, ...)
+{
+    size_t used = strlen(text);
+    va_list args;
+
+    if (used > 0 && used + 1 < size) {
+        text[used++] = ' ';
+    }
+    va_start(args, format);
+    vsnprintf(text + used, size - used, format, args);
+    va_end(args);
+    text_mend(text);
+}
+
+/* Names of the elements whose `key` is `word`, as "a, b and c". Returns how many there are. */
+static int names_with(const json_t *list, const char *key, const char *word, char names[256])
+{
+    const json_t *item;
+    int count = 0, written = 0;
+    size_t i;
+
+    json_array_foreach(list, i, item)
+    {
+        count += is(item, key, word) && !is_set(item, "resting");
+    }
+    names[0] = '\0';
+    json_array_foreach(list, i, item)
+    {
+        if (is(item, key, word) && !is_set(item, "resting")) {
+            written++;
+            snprintf(
+                names + strlen(names), 256 - strlen(names), "%s%s", text_of(item, "name"),
+                written == count       ? ""
+                : written == count - 1 ? " and "
+                                       : ", ");
+        }
+    }
+    return count;
+}
+
+/* ---- The consequence ------------------------------------------------------------------------- */
+
+static void say_state(const json_t *group, struct verdict *verdict)
+{
+    const json_t *nodes = json_object_get(group, "nodes");
+    int64_t down_ms = number_of(group, "down_for_ms");
+    char names[256], span[64];
+    int running = names_with(nodes, "serving", "yes", names);
+
+    /* What peers say of each other comes late, so a move among them may look like two. */
+    if (running > 1 && !json_is_object(json_object_get(group, "peers"))) {
+        SAY(verdict->state, "runs TWICE, on %s", names);
+    } else if (is(group, "serves", "yes") && (running == 1 || holder_of(group) != NULL)) {
+        SAY(verdict->state, "runs on %s", running == 1 ? names : text_of(group, "holder"));
+    } else if (is(group, "serves", "no")) {
+        SAY(verdict->state, "is DOWN%s%s", down_ms < 1000 ? "" : " for ",
+            down_ms < 1000 ? "" : date_span(down_ms / 1000 * 1000, span, sizeof span));
+    } else {
+        SAY(verdict->state, "may be DOWN");
+    }
+}
+
+static void replace_state(struct verdict *verdict, const char *state)
+{
+    snprintf(verdict->state, sizeof verdict->state, "%s", state);
+}
+
+/* ---- Causes ---------------------------------------------------------------------------------- */
+
+static void say_trouble(const json_t *group, const json_t *node, struct verdict *verdict)
+{
+    const char *name = text_of(node, "name");
+    char failed[256];
+    int count = names_with(json_object_get(node, "probes"), "status", "fail", failed);
+
+    if (json_is_false(json_object_get(node, "alive"))) {
+        SAY(verdict->text, "The Baton of %s is silent.", name);
+    } else if (is(node, "serving", "unsure") && count > 0 && !is_set(node, "answers")) {
+        SAY(verdict->text, "%s does not answer.", name);
+    } else if (count == 1 && is_set(node, "holder") && is(group, "serves", "yes")) {
+        /* After "runs on", the name of a probe does not tell what is wrong. */
+        SAY(verdict->text, "On %s, the probe %s fails: %s.", name, failed,
+            text_of(first_with(node, "probes", "name", failed), "detail"));
+    } else if (count > 0) {
+        SAY(verdict->text, "On %s, %s %s.", name, failed, count == 1 ? "fails" : "fail");
+    } else if (is(node, "fit", "no")) {
+        SAY(verdict->text, "%s is not fit: %s.", name, text_of(node, "fit_why"));
+    } else if (is(node, "state", "Active")) { /* so the reason to leave it came from outside */
+        SAY(verdict->text, "Your monitoring system has raised an alarm about %s.", name);
+    } else {
+        SAY(verdict->text, "Baton is still checking %s.", name);
+    }
+}
+
+/* Names of the standbys whose fitness is `fit`. A node stays Standby while that is not known. */
+static int standbys_with(const json_t *group, const char *fit, char names[256])
+{
+    json_t *standbys = json_array(), *node;
+    int count;
+    size_t i;
+
+    EACH_NODE(group, i, node)
+    {
+        if (is(node, "state", "Standby")) {
+            json_array_append(standbys, node);
+        }
+    }
+    count = names_with(standbys, "fit", fit, names);
+    json_decref(standbys);
+    return count;
+}
+
+static void say_standbys(const json_t *group, struct verdict *verdict)
+{
+    char ready[256], unsure[256];
+    int n_ready = standbys_with(group, "yes", ready);
+    int n_unsure = standbys_with(group, "unsure", unsure);
+
+    if (n_ready > 0) {
+        SAY(verdict->text, "%s %s ready.", ready, n_ready == 1 ? "is" : "are");
+    } else if (n_unsure > 0) {
+        SAY(verdict->text, "Baton can't tell whether %s %s ready.", unsure,
+            n_unsure == 1 ? "is" : "are");
+    } else {
+        SAY(verdict->text, "No %sserver is ready.", holder_of(group) != NULL ? "other " : "");
+    }
+}
+
+/* The first node that is neither the holder nor a standby nor in maintenance, or NULL. */
+static const json_t *first_unwell(const json_t *group)
+{
+    const json_t *node;
+    size_t i;
+
+    EACH_NODE(group, i, node)
+    {
+        if (!is_set(node, "holder") && !is(node, "state", "Standby") &&
+            text_of(node, "maintenance")[0] == '\0') {
+            return node;
+        }
+    }
+    return NULL;
+}
+
+static void hold_unconfirmed(const json_t *group, const char *name, struct verdict *verdict)
+{
+    const json_t *node = first_with(group, "nodes", "name", name);
+    bool runs_unseen = is(node, "serving", "unsure") && is_set(node, "answers") &&
+                       is_set(node, "holder") && is(group, "serves", "yes");
+
+    if (is(node, "serving", "yes") || runs_unseen) {
+        SAY(verdict->text, "Baton can't stop it on %s.", name);
+    } else if (is_set(node, "answers")) {
+        SAY(verdict->text, "Baton can't see whether it runs on %s.", name);
+    } else {
+        SAY(verdict->text, "%s does not answer.", name);
+    }
+    if (!is(group, "serves", "yes")) {
+        say_standbys(group, verdict);
+    }
+    if (json_is_object(json_object_get(group, "peers"))) {
+        SAY(verdict->advice, "Repair %s, or switch it off: another server takes over then.", name);
+    } else if (runs_unseen) {
+        SAY(verdict->advice, "Repair Baton's login there. To see how: baton preflight %s",
+            text_of(group, "name"));
+    } else {
+        SAY(verdict->advice,
+            is(node, "serving", "yes") ? "Switch %s off."
+            : is_set(node, "answers")  ? "Is it stopped on %s?"
+                                       : "Is %s off?",
+            name);
+        SAY(verdict->advice, "Then: baton confirm-out %s %s --reason \"how I know\"",
+            text_of(group, "name"), name);
+    }
+}
+
+/* If all servers are silent to one monitor, the monitor may be the one that is cut off. */
+static bool judge_silence(const json_t *group, struct verdict *verdict)
+{
+    const json_t *node;
+    size_t i;
+
+    EACH_NODE(group, i, node)
+    {
+        if (!is(node, "serving", "unsure") || is_set(node, "answers")) {
+            return false;
+        }
+    }
+    if (i < 2 || is(group, "serves", "yes") || is(group, "phase", "settling") ||
+        json_is_object(json_object_get(group, "peers"))) {
+        return false;
+    }
+    verdict->level = VERDICT_CRITICAL;
+    replace_state(verdict, "may be DOWN");
+    SAY(verdict->text, "No server answers.");
+    SAY(verdict->advice, "Is Baton's own machine cut off? Check its network, then the servers.");
+    return true;
+}
+
+static bool judge_hold(const json_t *group, struct verdict *verdict)
+{
+    const json_t *hold = json_object_get(group, "hold");
+    const json_t *cause = holder_of(group) != NULL ? holder_of(group) : first_unwell(group);
+    const char *name = text_of(group, "name"), *node = text_of(hold, "node");
+
+    if (!json_is_object(hold)) {
+        return false;
+    }
+    verdict->level = VERDICT_CRITICAL;
+    if (is(hold, "name", "unconfirmed") && node[0] != '\0') {
+        hold_unconfirmed(group, node, verdict);
+    } else if (is(hold, "name", "ask")) {
+        if (cause != NULL) {
+            say_trouble(group, cause, verdict);
+        }
+        say_standbys(group, verdict);
+        SAY(verdict->advice, "Shall %s take over? Then: baton failover %s --to %s%s", node, name,
+            node,
+            is(first_with(group, "nodes", "name", node), "fit", "yes") ? ""
+                                                                       : " --force --reason TEXT");
+    } else if (is(hold, "name", "two-serve")) {
+        SAY(verdict->text, "Baton has no record of which one may.");
+        SAY(verdict->advice, "Stop it by hand on all but one; Baton adopts that one.");
+    } else if (is(hold, "name", "policy")) {
+        SAY(verdict->text, "It can't fail over, the policy is broken: %s.", text_of(hold, "why"));
+        SAY(verdict->advice, "Correct %s. Then: baton reload",
+            text_of(json_object_get(group, "policy"), "file"));
+    } else if (is(hold, "name", "epoch") && json_is_object(json_object_get(group, "peers"))) {
+        SAY(verdict->text, "It can't fail over: etcd may be an old copy, or another cluster.");
+        SAY(verdict->advice, "Is it the right etcd? Then: baton resume %s", name);
+    } else if (is(hold, "name", "epoch")) {
+        SAY(verdict->text,
+            "It can't fail over: a second batond may be at work, or the state is an old copy.");
+        SAY(verdict->advice, "Is this the only batond, with the right state? Then: baton resume %s",
+            name);
+    } else if (is(hold, "name", "journal")) {
+        SAY(verdict->text, "It can't fail over: %s.", text_of(hold, "why"));
+        SAY(verdict->advice, "Make room on the disk of the state directory; Baton then goes on.");
+    } else {
+        SAY(verdict->text, "It can't fail over: %s.", text_of(hold, "why"));
+        SAY(verdict->advice,
+            "This is a bug: keep the log and the journal, and report it. Then: baton resume %s",
+            name);
+    }
+    return true;
+}
+
+/* A Baton on every node, and this one or the holder can't reach etcd. */
+static bool judge_sight(const json_t *group, struct verdict *verdict)
+{
+    const json_t *peers = json_object_get(group, "peers");
+    const json_t *failsafe = json_object_get(peers, "failsafe");
+    const char *self = text_of(peers, "self"), *last = text_of(peers, "decides");
+    char stale[64];
+
+    date_span(number_of(peers, "stale_ms") / 1000 * 1000, stale, sizeof stale);
+    if (text_of(failsafe, "holder")[0] != '\0') {
+        verdict->level = VERDICT_WARNING;
+        snprintf(
+            verdict->state, sizeof verdict->state, "is held by %s", text_of(failsafe, "holder"));
+        SAY(verdict->text,
+            "It can't reach etcd, and keeps the baton by failsafe (last heard %lld s ago).",
+            (long long)number_of(failsafe, "asked_ago_ms") / 1000);
+    } else if (number_of(peers, "stale_ms") == 0) {
+        return false;
+    } else if (is_set(peers, "blind") || !is(group, "holder", self)) {
+        verdict->level = is_set(peers, "blind") ? VERDICT_UNKNOWN : VERDICT_CRITICAL;
+        replace_state(verdict, is_set(peers, "blind") ? "is in an UNKNOWN state" : "may be DOWN");
+        SAY(verdict->text, "%s has not reached etcd for %s.", self, stale);
+        if (!is_set(peers, "blind")) {
+            SAY(verdict->text, "%s",
+                last[0] != '\0' ? "It has lost the baton." : "Nobody held the baton then.");
+        } else if (last[0] != '\0') {
+            SAY(verdict->text, "The last known holder is %s.", last);
+        }
+    } else {
+        verdict->level =
+            is(holder_of(group), "state", "Active") ? VERDICT_WARNING : VERDICT_CRITICAL;
+        SAY(verdict->text, "It can't fail over: %s has not reached etcd for %s%s.", self, stale,
+            is_set(failsafe, "serves") ? ", and serves by failsafe" : "");
+    }
+    SAY(verdict->advice, ETCD);
+    return true;
+}
+
+static bool judge_start(const json_t *group, struct verdict *verdict)
+{
+    if (!is(group, "phase", "settling")) {
+        return false;
+    }
+    verdict->level = VERDICT_UNKNOWN;
+    replace_state(verdict, "is being checked");
+    SAY(verdict->text, "batond does not know yet who serves.");
+    return true;
+}
+
+static bool judge_move(const json_t *group, struct verdict *verdict)
+{
+    const json_t *plan = json_array_get(json_object_get(group, "plans"), 0);
+    bool planned = is(plan, "kind", "failback") || is(plan, "kind", "move");
+    const char *target = text_of(plan, "taker");
+
+    if (plan == NULL) {
+        return false;
+    }
+    if (planned) {
+        verdict->level = VERDICT_WARNING;
+        snprintf(verdict->state, sizeof verdict->state, "is moving to %s", target);
+        SAY(verdict->text, "This is a planned move.");
+    } else if (is_set(plan, "granted") && is(group, "serves", "yes") && !is_set(plan, "undoing")) {
+        verdict->level = VERDICT_CRITICAL;
+        snprintf(verdict->state, sizeof verdict->state, "is starting on %s", target);
+        SAY(verdict->text, "Baton is checking that it works there.");
+    } else if (is(plan, "kind", "failover") || is(plan, "kind", "start")) {
+        verdict->level = VERDICT_CRITICAL;
+        SAY(verdict->text, "Baton is %s %s.",
+            is(plan, "kind", "start") ? "starting it on" : "moving it to", target);
+    } else if (is(plan, "kind", "evict")) {
+        verdict->level = VERDICT_CRITICAL;
+        SAY(verdict->text, "Baton is stopping it on %s, which does not hold the baton.", target);
+    } else if (is(group, "holder", target) && !is(holder_of(group), "state", "Active")) {
+        verdict->level = VERDICT_CRITICAL;
+        say_trouble(group, holder_of(group), verdict);
+        SAY(verdict->text, "Baton is repairing it there.");
+    } else {
+        return false;
+    }
+    verdict->busy = true;
+    return true;
+}
+
+static bool judge_pause(const json_t *group, struct verdict *verdict)
+{
+    if (!is_set(group, "paused")) {
+        return false;
+    }
+    verdict->level = verdict->level == VERDICT_OK ? VERDICT_WARNING : verdict->level;
+    verdict->topic = VERDICT_PAUSE;
+    SAY(verdict->text, "Baton is paused and moves nothing (%s).", text_of(group, "paused_why"));
+    SAY(verdict->advice, "Is the work done? Then: baton resume %s", text_of(group, "name"));
+    return true;
+}
+
+/* One that may have been forgotten is named first. */
+static bool judge_maintenance(const json_t *group, struct verdict *verdict)
+{
+    const json_t *node, *out = NULL;
+    char when[96] = "", span[64];
+    size_t i;
+
+    EACH_NODE(group, i, node)
+    {
+        if (text_of(node, "maintenance")[0] != '\0' &&
+            (out == NULL || is_set(node, "maintenance_forgotten"))) {
+            out = node;
+        }
+    }
+    if (out == NULL) {
+        return false;
+    }
+    if (text_of(out, "maintenance_until")[0] != '\0') {
+        snprintf(
+            when, sizeof when, " for another %s",
+            date_span(number_of(out, "maintenance_left_ms") / 1000 * 1000, span, sizeof span));
+    } else if (is_set(out, "maintenance_forgotten")) {
+        snprintf(
+            when, sizeof when, " for %lld h and may be forgotten",
+            (long long)(number_of(out, "maintenance_for_ms") / 3600000));
+    }
+    verdict->level = verdict->level == VERDICT_OK ? VERDICT_WARNING : verdict->level;
+    verdict->topic = VERDICT_MAINTENANCE;
+    SAY(verdict->text, "%s is in maintenance%s.", text_of(out, "name"), when);
+    SAY(verdict->advice, "Is the work done? Then: baton maintenance %s %s --end",
+        text_of(group, "name"), text_of(out, "name"));
+    return true;
+}
+
+static bool judge_service(const json_t *group, struct verdict *verdict)
+{
+    const json_t *holder = holder_of(group);
+
+    if (first_with(group, "nodes", "state", "Active") != NULL) {
+        return false;
+    }
+    verdict->level = VERDICT_CRITICAL;
+    if (holder != NULL && (!is_set(group, "paused") || is(holder, "fit", "no"))) {
+        say_trouble(group, holder, verdict);
+    }
+    if (judge_pause(group, verdict) || (first_with(group, "nodes", "state", "Standby") == NULL &&
+                                        judge_maintenance(group, verdict))) {
+        return true;
+    }
+    say_standbys(group, verdict);
+    if (first_with(group, "nodes", "own_hold", "ask") != NULL) {
+        SAY(verdict->advice, "Shall another server take over? Then: baton failover %s",
+            text_of(group, "name"));
+    } else {
+        SAY(verdict->advice, "To see what Baton waits for: baton why %s", text_of(group, "name"));
+    }
+    return true;
+}
+
+/* The status check misses a part of the service on the active node, before any probe has failed. */
+static bool judge_parts(const json_t *group, struct verdict *verdict)
+{
+    const json_t *holder = holder_of(group);
+
+    if (!is(group, "serves", "unsure") || !is(holder, "serving", "yes")) {
+        return false;
+    }
+    verdict->level = VERDICT_WARNING;
+    SAY(verdict->text, "Only a part of it runs on %s: %s.", text_of(holder, "name"),
+        text_of(holder, "serving_why"));
+    SAY(verdict->advice, "To see what Baton waits for: baton why %s", text_of(group, "name"));
+    return true;
+}
+
+static bool judge_guardian(const json_t *peers, struct verdict *verdict)
+{
+    const char *error = text_of(json_object_get(peers, "guardian"), "error");
+
+    if (error[0] != '\0') {
+        verdict->level = VERDICT_WARNING;
+        SAY(verdict->text, "%s can't serve without its guardian: %s.", text_of(peers, "self"),
+            error);
+        SAY(verdict->advice, "To see why: systemctl status baton-guardian");
+    }
+    return error[0] != '\0';
+}
+
+/* A Baton on every node, and a store that can only be read, or a guardian that is gone. */
+static bool judge_store(const json_t *group, struct verdict *verdict)
+{
+    const json_t *lease = json_object_get(json_object_get(group, "peers"), "lease");
+
+    if (text_of(lease, "refusal")[0] == '\0') {
+        return judge_guardian(json_object_get(group, "peers"), verdict);
+    }
+    verdict->level = VERDICT_CRITICAL;
+    SAY(verdict->text, "It can't fail over, etcd takes no writes: %s.", text_of(lease, "refusal"));
+    SAY(verdict->advice, "To see why: etcdctl alarm list");
+    return true;
+}
+
+static bool judge_standbys(const json_t *group, struct verdict *verdict)
+{
+    const json_t *node = first_unwell(group);
+
+    if (node == NULL) {
+        return false;
+    }
+    verdict->level = VERDICT_WARNING;
+    say_trouble(group, node, verdict);
+    if (json_is_false(json_object_get(node, "alive"))) {
+        SAY(verdict->advice, "Is %s on? There: systemctl status batond", text_of(node, "name"));
+    } else if (is(node, "fit", "no")) {
+        SAY(verdict->advice, "Repair %s: until then it can't take over.", text_of(node, "name"));
+    }
+    return true;
+}
+
+void verdict_judge(const json_t *group, struct verdict *verdict)
+{
+    /* The worst first. */
+    static bool (*const judges[])(const json_t *, struct verdict *) = {
+        judge_silence, judge_hold,     judge_sight,       judge_start,
+        judge_move,    judge_service,  judge_store,       judge_pause,
+        judge_parts,   judge_standbys, judge_maintenance, verdict_judge_risks,
+    };
+    size_t i = 0;
+
+    memset(verdict, 0, sizeof *verdict);
+    say_state(group, verdict);
+    while (i < sizeof judges / sizeof judges[0] && !judges[i](group, verdict)) {
+        i++;
+    }
+    if (verdict->level == VERDICT_OK && is_set(group, "shadow")) {
+        SAY(verdict->text, "This batond is a shadow, and moves nothing.");
+    } else if (verdict->level == VERDICT_OK) {
+        say_standbys(group, verdict);
+    }
+    verdict_add_certificates(group, verdict);
+}
+
+char *verdict_headline(const json_t *group, const struct verdict *verdict, bool with_advice)
+{
+    bool advises = with_advice && verdict->advice[0] != '\0';
+
+    return text_format(
+        "%s %s. %s%s%s", text_of(group, "name"), verdict->state, verdict->text, advises ? " " : "",
+        advises ? verdict->advice : "");
+}

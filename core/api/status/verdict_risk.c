@@ -1,0 +1,93 @@
+/* Headlines for a service that runs well, but whose next failover is at risk. */
+#include "api/status/verdict_internal.h"
+
+#include "base/date.h"
+
+#define UNSEEN_MS 60000 /* so long a look may fail before somebody is told */
+
+/* A node that answers its probes, and all the same can't be confirmed out when something moves. */
+static bool judge_looks(const json_t *group, struct verdict *verdict)
+{
+    const json_t *node;
+    size_t i;
+
+    EACH_NODE(group, i, node)
+    {
+        if (is(node, "serving", "unsure") && number_of(node, "serving_for_ms") > UNSEEN_MS) {
+            verdict->level = VERDICT_WARNING;
+            SAY(verdict->text, "A failover would wait for you: Baton can't see what runs on %s.",
+                text_of(node, "name"));
+            SAY(verdict->advice, "To see why: baton preflight %s", text_of(group, "name"));
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool judge_readiness(const json_t *group, struct verdict *verdict)
+{
+    const json_t *check;
+    char age[64];
+    size_t i;
+
+    json_array_foreach(json_object_get(json_object_get(group, "readiness"), "checks"), i, check)
+    {
+        if (is(check, "outcome", "fail") && !is(check, "name", "certificates")) {
+            verdict->level = VERDICT_WARNING;
+            verdict->topic = VERDICT_READINESS;
+            SAY(verdict->text, "A failover may fail. The check \"%s\" failed%s%s %s ago: %s.",
+                text_of(check, "title"), text_of(check, "node")[0] != '\0' ? " on " : "",
+                text_of(check, "node"),
+                date_span(number_of(check, "age_ms") / 1000 * 1000, age, sizeof age),
+                text_of(check, "detail"));
+            SAY(verdict->advice, "To see what to do: baton preflight %s", text_of(group, "name"));
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A failover skips a standby whose fitness is unknown. */
+static bool judge_fitness(const json_t *group, struct verdict *verdict)
+{
+    const json_t *node;
+    size_t i;
+
+    EACH_NODE(group, i, node)
+    {
+        if (is(node, "state", "Standby") && is(node, "fit", "unsure")) {
+            verdict->level = VERDICT_WARNING;
+            SAY(verdict->text, "Baton can't tell whether %s could take over: %s.",
+                text_of(node, "name"), text_of(node, "fit_why"));
+            SAY(verdict->advice, "To see why: baton preflight %s", text_of(group, "name"));
+            return true;
+        }
+    }
+    return false;
+}
+
+bool verdict_judge_risks(const json_t *group, struct verdict *verdict)
+{
+    return judge_looks(group, verdict) || judge_readiness(group, verdict) ||
+           judge_fitness(group, verdict);
+}
+
+/* It is added to any other finding: a pause may last for weeks and must not hide it, and a
+ * certificate that has ended may be the cause of an outage. */
+void verdict_add_certificates(const json_t *group, struct verdict *verdict)
+{
+    const json_t *check =
+        first_with(json_object_get(group, "readiness"), "checks", "name", "certificates");
+
+    if (!is(check, "outcome", "fail")) {
+        return;
+    }
+    if (verdict->level == VERDICT_OK) {
+        verdict->level = VERDICT_WARNING;
+        verdict->topic = VERDICT_READINESS;
+    }
+    SAY(verdict->text, "Also, %s.", text_of(check, "detail"));
+    if (verdict->advice[0] == '\0' && text_of(check, "advice")[0] != '\0') {
+        SAY(verdict->advice, "To do: %s", text_of(check, "advice"));
+    }
+}

@@ -1,0 +1,323 @@
+#include "api/tokens.h"
+
+#include "base/text.h"
+#include "system/json_file.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <openssl/crypto.h>
+#include <openssl/evp.h>
+#include <openssl/rand.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define RANDOM_BYTES   20
+#define FILE_BYTES_MAX ((size_t)256 * 1024) /* TOKENS_MAX of them are some 80 KiB */
+
+struct tokens {
+    char *directory, *file;
+    struct baton_error wrong; /* with the file */
+    int count;
+    struct token token[TOKENS_MAX];
+};
+
+static const char *const roles[] = {"observer", "operator"};
+
+/* ---- Digits --------------------------------------------------------------------------- */
+
+static void to_hex(const unsigned char *bytes, size_t len, char *text)
+{
+    size_t i;
+
+    for (i = 0; i < len; i++) {
+        snprintf(text + 2 * i, 3, "%02x", bytes[i]);
+    }
+}
+
+static bool from_hex(const char *text, unsigned char *bytes, size_t len)
+{
+    size_t got;
+
+    return OPENSSL_hexstr2buf_ex(bytes, len, &got, text, '\0') == 1 && got == len;
+}
+
+static bool hash(const char *text, unsigned char out[32])
+{
+    return EVP_Digest(text, strlen(text), out, NULL, EVP_sha256(), NULL) == 1;
+}
+
+/* ---- The file ------------------------------------------------------------------------- */
+
+static json_t *tokens_describe(const struct token *token)
+{
+    char hex[65];
+
+    to_hex(token->hash, sizeof token->hash, hex);
+    return json_pack(
+        "{s:s,s:s,s:I,s:I,s:s}", "name", token->name, "role", roles[token->may_act], "made_ms",
+        (json_int_t)token->made_ms, "expires_ms", (json_int_t)token->expires_ms, "sha256", hex);
+}
+
+static bool understand(json_t *object, struct token *token)
+{
+    const char *name, *role, *hex;
+    json_int_t made_ms, expires_ms;
+
+    if (json_unpack(
+            object, "{s:s,s:s,s:I,s:I,s:s}", "name", &name, "role", &role, "made_ms", &made_ms,
+            "expires_ms", &expires_ms, "sha256", &hex) != 0 ||
+        strlen(name) >= sizeof token->name || !from_hex(hex, token->hash, sizeof token->hash)) {
+        return false;
+    }
+    snprintf(token->name, sizeof token->name, "%s", name);
+    token->may_act = strcmp(role, roles[1]) == 0;
+    token->made_ms = made_ms;
+    token->expires_ms = expires_ms;
+    return token->may_act || strcmp(role, roles[0]) == 0;
+}
+
+static enum baton_err is_usable(const struct tokens *tokens, struct baton_error *error)
+{
+    return tokens->wrong.code == BATON_OK
+               ? BATON_OK
+               : baton_fail(error, tokens->wrong.code, "%s", tokens->wrong.text);
+}
+
+static enum baton_err read_file(struct tokens *tokens, struct baton_error *error)
+{
+    int fd = open(tokens->file, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+    enum baton_err err = BATON_OK;
+    json_error_t where;
+    struct stat status;
+    json_t *list, *one;
+    size_t i;
+
+    if (fd < 0) {
+        return errno == ENOENT
+                   ? BATON_OK
+                   : baton_fail(error, BATON_IO, "%s: %s", tokens->file, strerror(errno));
+    }
+    if (fstat(fd, &status) != 0 || (status.st_uid != 0 && status.st_uid != geteuid()) ||
+        (status.st_mode & 022) != 0) {
+        close(fd);
+        return baton_fail(
+            error, BATON_INVALID,
+            "%s: users other than batond's may write it, so no token is accepted: chown and chmod "
+            "600 it, and reload",
+            tokens->file);
+    }
+    list = json_file_read(fd, FILE_BYTES_MAX, &where);
+    close(fd);
+    json_array_foreach(list, i, one)
+    {
+        if (tokens->count == TOKENS_MAX || !understand(one, &tokens->token[tokens->count])) {
+            err = BATON_INVALID;
+            break;
+        }
+        tokens->count++;
+    }
+    if (!json_is_array(list) || err != BATON_OK) {
+        tokens->count = 0;
+        err = baton_fail(
+            error, BATON_INVALID,
+            "%s: %s, so no token is accepted: remove it, reload, and make new ones by baton token "
+            "add",
+            tokens->file, list == NULL ? where.text : "this is not a list of tokens");
+    }
+    json_decref(list);
+    return err;
+}
+
+enum baton_err tokens_read(struct tokens *tokens, struct baton_error *error)
+{
+    tokens->count = 0;
+    tokens->wrong = (struct baton_error){0};
+    read_file(tokens, &tokens->wrong);
+    return is_usable(tokens, error);
+}
+
+/* Complete or not at all: beside it, synced, then in its place. */
+static enum baton_err write_file(const struct tokens *tokens, struct baton_error *error)
+{
+    json_t *list = json_array();
+    char *beside, *text;
+    enum baton_err err = BATON_OK;
+    int i, fd, folder;
+
+    for (i = 0; i < tokens->count; i++) {
+        json_array_append_new(list, tokens_describe(&tokens->token[i]));
+    }
+    text = json_dumps(list, JSON_INDENT(2));
+    json_decref(list);
+    beside = text_format("%s.new", tokens->file);
+    unlink(beside);
+    fd = open(beside, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    folder = open(tokens->directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd < 0 || folder < 0 || write(fd, text, strlen(text)) != (ssize_t)strlen(text) ||
+        fsync(fd) != 0 || rename(beside, tokens->file) != 0 || fsync(folder) != 0) {
+        err = baton_fail(
+            error, BATON_IO, "%s: can't write it: %s; nothing has changed", tokens->file,
+            strerror(errno));
+        unlink(beside);
+    }
+    if (fd >= 0) {
+        close(fd);
+    }
+    if (folder >= 0) {
+        close(folder);
+    }
+    free(beside);
+    free(text);
+    return err;
+}
+
+/* ---- The calls ------------------------------------------------------------------------ */
+
+enum baton_err tokens_open(const char *directory, struct tokens **out, struct baton_error *error)
+{
+    struct tokens *tokens = calloc(1, sizeof *tokens);
+
+    *out = tokens;
+    tokens->directory = strdup(directory);
+    tokens->file = text_format("%s/" TOKENS_FILE, directory);
+    return tokens_read(tokens, error);
+}
+
+void tokens_free(struct tokens *tokens)
+{
+    if (tokens != NULL) {
+        free(tokens->directory);
+        free(tokens->file);
+        free(tokens);
+    }
+}
+
+const struct token *tokens_find(
+    const struct tokens *tokens, const char *text, int64_t wall_ms, bool *expired)
+{
+    unsigned char wanted[32];
+    const struct token *found = NULL;
+    int i;
+
+    *expired = false;
+    if (tokens == NULL || !hash(text, wanted)) {
+        return NULL;
+    }
+    for (i = 0; i < tokens->count; i++) {
+        if (CRYPTO_memcmp(tokens->token[i].hash, wanted, sizeof wanted) == 0) {
+            found = &tokens->token[i];
+        }
+    }
+    if (found != NULL && found->expires_ms != 0 && found->expires_ms <= wall_ms) {
+        *expired = true;
+        return NULL;
+    }
+    return found;
+}
+
+static int find_name(const struct tokens *tokens, const char *name)
+{
+    int i;
+
+    for (i = 0; i < tokens->count; i++) {
+        if (strcmp(tokens->token[i].name, name) == 0) {
+            return i;
+        }
+    }
+    return -1;
+}
+
+static bool is_name(const char *name)
+{
+    size_t i;
+
+    for (i = 0; name[i] != '\0'; i++) {
+        if (!isalnum((unsigned char)name[i]) && strchr("._-@", name[i]) == NULL) {
+            return false;
+        }
+    }
+    return i > 0 && i < TOKEN_NAME_MAX;
+}
+
+enum baton_err tokens_add(
+    struct tokens *tokens, const char *name, bool may_act, int64_t wall_ms, int64_t expires_ms,
+    char text[TOKEN_TEXT_SIZE], struct baton_error *error)
+{
+    struct token *token = &tokens->token[tokens->count];
+    unsigned char bytes[RANDOM_BYTES];
+
+    if (is_usable(tokens, error) != BATON_OK) {
+        return tokens->wrong.code;
+    }
+    if (!is_name(name)) {
+        return baton_fail(
+            error, BATON_INVALID,
+            "\"%.64s\" is not a valid token name: letters, digits and . _ - @, %d at most", name,
+            TOKEN_NAME_MAX - 1);
+    }
+    if (find_name(tokens, name) >= 0) {
+        return baton_fail(
+            error, BATON_REFUSED,
+            "there is a token \"%s\" already; remove it first, or take another name", name);
+    }
+    if (tokens->count == TOKENS_MAX) {
+        return baton_fail(
+            error, BATON_LIMIT, "there are %d tokens, and no room for more: remove some",
+            TOKENS_MAX);
+    }
+    if (RAND_bytes(bytes, sizeof bytes) != 1) {
+        return baton_fail(error, BATON_IO, "this machine has no random numbers now; try again");
+    }
+    to_hex(bytes, sizeof bytes, text + snprintf(text, TOKEN_TEXT_SIZE, "baton_"));
+    memset(token, 0, sizeof *token);
+    snprintf(token->name, sizeof token->name, "%s", name);
+    token->may_act = may_act;
+    token->made_ms = wall_ms;
+    token->expires_ms = expires_ms;
+    if (!hash(text, token->hash)) {
+        return baton_fail(error, BATON_IO, "OpenSSL can't hash the token with SHA-256");
+    }
+    tokens->count++;
+    if (write_file(tokens, error) != BATON_OK) {
+        tokens->count--;
+        return BATON_IO;
+    }
+    return BATON_OK;
+}
+
+enum baton_err tokens_remove(struct tokens *tokens, const char *name, struct baton_error *error)
+{
+    int at = find_name(tokens, name);
+    struct token removed;
+
+    if (is_usable(tokens, error) != BATON_OK) {
+        return tokens->wrong.code;
+    }
+    if (at < 0) {
+        return baton_fail(
+            error, BATON_NOT_FOUND, "no token \"%.64s\"; baton token list says which there are",
+            name);
+    }
+    removed = tokens->token[at];
+    tokens->token[at] = tokens->token[--tokens->count];
+    if (write_file(tokens, error) != BATON_OK) {
+        tokens->token[tokens->count++] = tokens->token[at];
+        tokens->token[at] = removed;
+        return BATON_IO;
+    }
+    return BATON_OK;
+}
+
+int tokens_count(const struct tokens *tokens)
+{
+    return tokens->count;
+}
+
+const struct token *tokens_at(const struct tokens *tokens, int index)
+{
+    return &tokens->token[index];
+}

@@ -1,0 +1,1 @@
+layer(check baton_api baton_sim)

@@ -1,0 +1,235 @@
+#include "check/etcd_placement.h"
+
+#include "base/text.h"
+
+#include <ifaddrs.h>
+#include <netdb.h>
+#include <netinet/in.h>
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+#define HOST_MAX 256
+
+/* ---- Hosts and addresses -------------------------------------------------------------------- */
+
+/* Without the brackets of IPv6. Returns `host`. */
+static char *host_of(const char *url, char host[HOST_MAX])
+{
+    const char *scheme_end = strstr(url, "://"), *start = scheme_end != NULL ? scheme_end + 3 : url;
+    bool bracketed = *start == '[';
+
+    start += bracketed;
+    snprintf(host, HOST_MAX, "%.*s", (int)strcspn(start, bracketed ? "]%" : ":/"), start);
+    return host;
+}
+
+/* " 10.0.0.1 "; "" if it is no IP address. */
+static void format_address(const struct sockaddr *address, char *text, size_t size)
+{
+    socklen_t len =
+        address->sa_family == AF_INET ? sizeof(struct sockaddr_in) : sizeof(struct sockaddr_in6);
+    char number[80];
+
+    text[0] = '\0';
+    if ((address->sa_family == AF_INET || address->sa_family == AF_INET6) &&
+        getnameinfo(address, len, number, sizeof number, NULL, 0, NI_NUMERICHOST) == 0) {
+        snprintf(text, size, " %s ", number);
+    }
+}
+
+void placement_format_addresses(
+    const struct addrinfo *found, char addresses[PLACEMENT_ADDRESSES_MAX])
+{
+    addresses[0] = '\0';
+    for (; found != NULL; found = found->ai_next) {
+        size_t used = strlen(addresses);
+
+        format_address(found->ai_addr, addresses + used, PLACEMENT_ADDRESSES_MAX - used);
+    }
+}
+
+static bool look_up(const char *host, int flags, char addresses[PLACEMENT_ADDRESSES_MAX])
+{
+    struct addrinfo hints = {.ai_flags = flags, .ai_socktype = SOCK_STREAM}, *found = NULL;
+    bool known = getaddrinfo(host, NULL, &hints, &found) == 0;
+
+    placement_format_addresses(known ? found : NULL, addresses);
+    if (known) {
+        freeaddrinfo(found);
+    }
+    return known;
+}
+
+/* False: `host` is a name that must be resolved. */
+static bool parse_host(const char *host, char addresses[PLACEMENT_ADDRESSES_MAX])
+{
+    return look_up(
+        strcasecmp(host, "localhost") == 0 ? "127.0.0.1" : host, AI_NUMERICHOST, addresses);
+}
+
+static void find_addresses(
+    const struct placement *placement, const char *host, char addresses[PLACEMENT_ADDRESSES_MAX])
+{
+    if (!parse_host(host, addresses)) {
+        placement->resolve(placement->arg, host, addresses);
+    }
+}
+
+static bool share_address(const char *a, const char *b)
+{
+    char one[96];
+
+    for (a += strspn(a, " "); *a != '\0'; a += strcspn(a, " "), a += strspn(a, " ")) {
+        snprintf(one, sizeof one, " %.*s ", (int)strcspn(a, " "), a);
+        if (strstr(b, one) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool has_loopback(const char *addresses)
+{
+    return strstr(addresses, " 127.") != NULL || share_address(" ::1 0.0.0.0 :: ", addresses);
+}
+
+static bool is_this_machine(const char *addresses)
+{
+    struct ifaddrs *all = NULL;
+    bool found = has_loopback(addresses);
+    char one[96];
+
+    if (found || getifaddrs(&all) != 0) {
+        return found;
+    }
+    for (const struct ifaddrs *each = all; each != NULL && !found; each = each->ifa_next) {
+        if (each->ifa_addr != NULL) {
+            format_address(each->ifa_addr, one, sizeof one);
+            found = share_address(one, addresses);
+        }
+    }
+    freeifaddrs(all);
+    return found;
+}
+
+/* ---- Nodes ---------------------------------------------------------------------------------- */
+
+int placement_node_named(const struct placement *placement, const char *host)
+{
+    for (int i = 0; i < placement->site->n_nodes; i++) {
+        const struct site_node *node = &placement->site->node[i];
+        size_t len = strlen(node->name);
+
+        if (strcasecmp(host, node->address) == 0 ||
+            (strncasecmp(host, node->name, len) == 0 && (host[len] == '\0' || host[len] == '.'))) {
+            return i;
+        }
+    }
+    return GROUP_NOBODY;
+}
+
+bool placement_is_loopback(const char *url)
+{
+    char host[HOST_MAX], addresses[PLACEMENT_ADDRESSES_MAX];
+
+    return parse_host(host_of(url, host), addresses) && has_loopback(addresses);
+}
+
+int placement_node_of(const struct placement *placement, const char *url)
+{
+    const struct site *site = placement->site;
+    char host[HOST_MAX], addresses[PLACEMENT_ADDRESSES_MAX], of_node[PLACEMENT_ADDRESSES_MAX];
+    int node = placement_node_named(placement, host_of(url, host));
+
+    if (node != GROUP_NOBODY) {
+        return node;
+    }
+    find_addresses(placement, host, addresses);
+    for (int i = 0; i < site->n_nodes; i++) {
+        find_addresses(placement, site->node[i].address, of_node);
+        if (share_address(addresses, of_node)) {
+            return i;
+        }
+    }
+    return site->self != NULL && is_this_machine(addresses) ? names_find(NODES_OF(site), site->self)
+                                                            : GROUP_NOBODY;
+}
+
+struct run_store placement_of_endpoints(
+    const struct placement *placement, int n_endpoints, const char *const *endpoint)
+{
+    struct run_store store = {0};
+    bool on_each = false;
+
+    for (int i = 0; i < n_endpoints; i++) {
+        int node;
+
+        if (placement->peers && placement_is_loopback(endpoint[i])) {
+            on_each = true;
+            continue;
+        }
+        store.n_members++;
+        node = placement_node_of(placement, endpoint[i]);
+        if (node != GROUP_NOBODY) {
+            store.on_node[node]++;
+        }
+    }
+    for (int i = 0; on_each && i < placement->site->n_nodes; i++) {
+        if (store.on_node[i] == 0) {
+            store.on_node[i] = 1;
+            store.n_members++;
+        }
+    }
+    return store;
+}
+
+int placement_critical_node(const struct run_store *store, int n_down)
+{
+    for (int i = 0; i < GROUP_NODES_MAX; i++) {
+        if (store->on_node[i] > 0 && 2 * (store->on_node[i] + n_down) >= store->n_members) {
+            return i;
+        }
+    }
+    return GROUP_NOBODY;
+}
+
+/* ---- By the configuration alone ------------------------------------------------------------- */
+
+static void resolve_blocking(void *arg, const char *name, char addresses[PLACEMENT_ADDRESSES_MAX])
+{
+    (void)arg;
+    look_up(name, 0, addresses);
+}
+
+struct run_store placement_of_config(const struct config *config, const struct config_group *group)
+{
+    const struct config_etcd *etcd = config_etcd(config);
+    struct site site = {0};
+    struct placement placement = {&site, config->peers != NULL, resolve_blocking, NULL};
+
+    if (etcd == NULL) {
+        return (struct run_store){0};
+    }
+    config_site(config, group, &site);
+    site.self = group->self != GROUP_NOBODY ? site.self : NULL;
+    return placement_of_endpoints(
+        &placement, etcd->n_endpoints, (const char *const *)etcd->endpoint);
+}
+
+void placement_warn(
+    const struct config *config, const struct config_group *group, const struct run_store *store)
+{
+    int node = placement_critical_node(store, 0);
+
+    if (node == GROUP_NOBODY) {
+        return;
+    }
+    fprintf(
+        stderr,
+        "%s:%d: warning: if %s dies, etcd loses its majority and %s can't fail over: judging by "
+        "the endpoints, %s has %d of %d etcd members. Run three members on three machines, and "
+        "list each as an <endpoint>. baton preflight asks etcd for its real members\n",
+        config->file, config_etcd(config)->line, group->node[node].name, group->name,
+        group->node[node].name, store->on_node[node], store->n_members);
+}

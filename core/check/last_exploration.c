@@ -1,0 +1,118 @@
+#include "check/last_exploration.h"
+
+#include "system/json_file.h"
+#include "system/owner.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <jansson.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define EXPLORED_PATH_MAX  4096
+#define EXPLORED_BYTES_MAX ((size_t)64 * 1024) /* of its file, which has some 500 */
+
+static bool path_of(
+    const char *state_directory, const char *group, const char *end, char *path, size_t size)
+{
+    return snprintf(path, size, "%s/explored/%s%s", state_directory, group, end) < (int)size;
+}
+
+static enum baton_err write_result(
+    const char *state_directory, const char *group, const struct explored *explored,
+    struct baton_error *error)
+{
+    char path[EXPLORED_PATH_MAX], beside[EXPLORED_PATH_MAX], digest[32];
+    json_t *object;
+    bool ok;
+    int fd;
+
+    snprintf(path, sizeof path, "%s/explored", state_directory);
+    if (mkdir(path, 0755) != 0 && errno != EEXIST) {
+        return baton_fail(error, BATON_IO, "%s: can't be made: %s", path, strerror(errno));
+    }
+    if (!path_of(state_directory, group, ".json", path, sizeof path) ||
+        !path_of(state_directory, group, ".new", beside, sizeof beside)) {
+        return baton_fail(error, BATON_LIMIT, "%s: this folder's name is too long", path);
+    }
+    snprintf(digest, sizeof digest, "%016" PRIx64, explored->digest);
+    object = json_pack(
+        "{s:s,s:I,s:b,s:b,s:i,s:I,s:s}", "digest", digest, "wall_ms", (json_int_t)explored->wall_ms,
+        "complete", explored->complete, "failed", explored->failed, "faults", explored->faults,
+        "runs", (json_int_t)explored->runs, "text", explored->text);
+    unlink(beside);
+    fd = open(beside, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
+    ok = fd >= 0 && object != NULL && json_dumpfd(object, fd, JSON_INDENT(2)) == 0;
+    ok = fd >= 0 && close(fd) == 0 && ok && rename(beside, path) == 0;
+    json_decref(object);
+    if (!ok) {
+        baton_fail(error, BATON_IO, "%s: can't be written: %s", path, strerror(errno));
+        unlink(beside);
+        return BATON_IO;
+    }
+    return BATON_OK;
+}
+
+enum baton_err explored_write(
+    const char *state_directory, const char *group, const struct explored *explored,
+    struct baton_error *error)
+{
+    char path[EXPLORED_PATH_MAX];
+    struct owner_saved saved;
+    enum baton_err err;
+
+    path_of(state_directory, group, ".json", path, sizeof path);
+    err = owner_enter(path, TRUST_NO_USER, &saved)
+              ? write_result(state_directory, group, explored, error)
+              : baton_fail(error, BATON_IO, "%s: can't be written: %s", path, strerror(errno));
+    owner_leave(&saved);
+    return err;
+}
+
+enum baton_err explored_read(
+    const char *state_directory, const char *group, struct explored *explored,
+    struct baton_error *error)
+{
+    char path[EXPLORED_PATH_MAX];
+    const char *digest = NULL, *text = NULL;
+    json_int_t wall_ms = 0, runs = 0;
+    int complete = 0, failed = 0;
+    json_error_t wrong;
+    json_t *object;
+    enum baton_err err = BATON_OK;
+    int fd;
+
+    memset(explored, 0, sizeof *explored);
+    if (!path_of(state_directory, group, ".json", path, sizeof path)) {
+        return baton_fail(error, BATON_LIMIT, "%s: this folder's name is too long", path);
+    }
+    fd = owner_open(path);
+    if (fd < 0) {
+        return baton_fail(
+            error, errno == ENOENT ? BATON_NOT_FOUND : BATON_IO, "%s: %s", path, strerror(errno));
+    }
+    object = json_file_read(fd, EXPLORED_BYTES_MAX, &wrong);
+    close(fd);
+    if (object == NULL) {
+        return baton_fail(error, BATON_INVALID, "%s: %s", path, wrong.text);
+    }
+    if (json_unpack(
+            object, "{s:s,s:I,s:b,s:b,s:i,s:I,s:s}", "digest", &digest, "wall_ms", &wall_ms,
+            "complete", &complete, "failed", &failed, "faults", &explored->faults, "runs", &runs,
+            "text", &text) != 0) {
+        err = baton_fail(error, BATON_INVALID, "%s: has an unknown format", path);
+    } else {
+        explored->digest = strtoull(digest, NULL, 16);
+        explored->wall_ms = wall_ms;
+        explored->complete = complete != 0;
+        explored->failed = failed != 0;
+        explored->runs = runs;
+        snprintf(explored->text, sizeof explored->text, "%s", text);
+    }
+    json_decref(object);
+    return err;
+}

@@ -1,0 +1,196 @@
+#include "check/readiness_facts.h"
+
+#include "base/date.h"
+#include "check/last_exploration.h"
+#include "check/policy_trial.h"
+#include "live/exec/hooks.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* ---- A server that is out of reach -------------------------------------------------------- */
+
+/* Programs in HOOKS/EVENT.d that would be run. */
+static int count_hooks(const char *hooks_directory, const char *event)
+{
+    char path[4096];
+    struct hooks_folder folder;
+    int i, count = 0;
+
+    snprintf(path, sizeof path, "%s/%s.d", hooks_directory, event);
+    hooks_folder_read(path, &folder);
+    for (i = 0; i < folder.n && folder.refused[0] == 0; i++) {
+        count += folder.file[i].state == HOOKS_ON;
+    }
+    hooks_folder_fini(&folder);
+    return count;
+}
+
+/* Does the policy fence by hooks alone, and none can be run? */
+static bool lacks_fence(const char *hooks_directory, const struct group_rules *rules)
+{
+    const struct group_list_rules *fence = &rules->list[GROUP_LIST_FENCE];
+    int i;
+
+    for (i = 0; i < fence->count; i++) {
+        if (strcmp(fence->action[i].name, "hook fence") != 0) {
+            return false;
+        }
+    }
+    return rules->fence_unconfirmed && fence->count > 0 &&
+           count_hooks(hooks_directory, "fence") == 0;
+}
+
+/* The event by whose hooks a start or a verify is done, and none can be run; NULL: there is no
+ * such. */
+static const char *lacks_hook(const char *hooks_directory, const struct group_rules *rules)
+{
+    static const enum group_list lists[] = {GROUP_LIST_START, GROUP_LIST_VERIFY};
+    static const char hook[] = "hook "; /* how hook("EVENT") of a policy names its action */
+
+    for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
+        const struct group_list_rules *list = &rules->list[lists[i]];
+
+        for (int j = 0; j < list->count; j++) {
+            const char *name = list->action[j].name;
+
+            if (strncmp(name, hook, strlen(hook)) == 0 &&
+                count_hooks(hooks_directory, name + strlen(hook)) == 0) {
+                return name + strlen(hook);
+            }
+        }
+    }
+    return NULL;
+}
+
+bool facts_hook_is_simulated(
+    const char *hooks_directory, const struct policy *policy, char *text, size_t size)
+{
+    const struct group_rules *rules = &policy_table(policy)->rules;
+    const char *event = lacks_hook(hooks_directory, rules);
+
+    if (event != NULL) {
+        snprintf(
+            text, size,
+            "no program can be run in %.150s/%s.d: the hook works in the simulation, but in batond "
+            "it would fail, and so would each move; put a program there; see baton-hooks(7)",
+            hooks_directory, event);
+        return true;
+    }
+    if (!lacks_fence(hooks_directory, rules)) {
+        return false;
+    }
+    snprintf(
+        text, size,
+        "no program can be run in %.150s/fence.d: the fence works in the simulation, but in batond "
+        "it would fail; put a program there that switches the server off, or set unconfirmed to "
+        "\"hold\"; see baton-hooks(7)",
+        hooks_directory);
+    return true;
+}
+
+void facts_fence(
+    const struct config *config, const struct policy *policy, struct readiness_word *word)
+{
+    const char *hooks_directory = config->hooks_directory;
+    const struct group_rules *rules = &policy_table(policy)->rules;
+    const struct group_list_rules *fence = &rules->list[GROUP_LIST_FENCE];
+
+    word->outcome = GROUP_OK;
+    if (config->peers != NULL) {
+        snprintf(
+            word->detail, sizeof word->detail,
+            "it stops the service before its lease ends, and the next server takes the baton");
+        return;
+    }
+    if (!rules->fence_unconfirmed) {
+        snprintf(
+            word->detail, sizeof word->detail,
+            "hold: nothing moves until you confirm that it is off (baton confirm-out)");
+        return;
+    }
+    if (lacks_fence(hooks_directory, rules)) {
+        word->outcome = GROUP_FAIL;
+        snprintf(
+            word->detail, sizeof word->detail,
+            "fence: but no program can be run in %.150s/fence.d; see `baton hooks`",
+            hooks_directory);
+        snprintf(
+            word->advice, sizeof word->advice,
+            "put a program that switches the server off into %.150s/fence.d, or set unconfirmed to "
+            "\"hold\"; see baton-hooks(7)",
+            hooks_directory);
+        return;
+    }
+    snprintf(
+        word->detail, sizeof word->detail, "fence, then the service moves: %s%s",
+        fence->count > 0 ? fence->action[0].name : "", fence->count > 1 ? ", …" : "");
+}
+
+/* ---- Was it explored? ---------------------------------------------------------------------- */
+
+static void say_explored(
+    const struct explored *explored, bool same, int64_t read_ms, struct readiness_word *word)
+{
+    char date[DATE_SIZE];
+
+    date_text(explored->wall_ms, false, date);
+    date[strlen("2026-12-31")] = '\0';
+    if (!same && explored->wall_ms > read_ms) {
+        word->outcome = GROUP_FAIL;
+        snprintf(
+            word->detail, sizeof word->detail,
+            "what was explored on %s is not what batond runs: baton reload reads it anew", date);
+    } else if (!same) {
+        word->outcome = GROUP_FAIL;
+        snprintf(
+            word->detail, sizeof word->detail,
+            "policy or group have changed since they were explored on %s", date);
+    } else if (explored->failed) {
+        word->outcome = GROUP_FAIL;
+        snprintf(
+            word->detail, sizeof word->detail, "explored on %s, and it failed: %.180s", date,
+            explored->text);
+    } else {
+        word->outcome = GROUP_OK;
+        snprintf(
+            word->detail, sizeof word->detail, "on %s, %lld runs, up to %d fault%s at once%s", date,
+            (long long)explored->runs, explored->faults, explored->faults == 1 ? "" : "s",
+            explored->complete ? "" : ", incomplete");
+    }
+}
+
+/* `baton explore` is none of the nodes: among peers each is another one's to it. */
+static struct site as_explored(const struct site *site)
+{
+    struct site seen = *site;
+    int i;
+
+    for (i = 0; site->self != NULL && i < seen.n_nodes; i++) {
+        seen.node[i].transport = "peer";
+    }
+    return seen;
+}
+
+void facts_explored(
+    const char *state_directory, const char *config_file, const struct policy *policy,
+    const struct site *site, int64_t read_ms, struct readiness_word *word)
+{
+    struct site seen = as_explored(site);
+    struct baton_error error = {0};
+    struct explored explored;
+    enum baton_err err = explored_read(state_directory, site->group, &explored, &error);
+
+    word->outcome = GROUP_UNKNOWN;
+    if (err == BATON_NOT_FOUND) {
+        snprintf(word->detail, sizeof word->detail, "never explored; run baton explore");
+    } else if (err != BATON_OK) {
+        snprintf(word->detail, sizeof word->detail, "%.*s", GROUP_TEXT_MAX - 1, error.text);
+    } else {
+        say_explored(&explored, explored.digest == rehearsal_digest(policy, &seen), read_ms, word);
+    }
+    snprintf(
+        word->advice, sizeof word->advice,
+        "baton explore %s --group %s, as a user that may write %s", config_file, site->group,
+        state_directory);
+}

@@ -1,0 +1,175 @@
+#include "config/xml/xml.h"
+
+#include "base/text.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <libxml/parser.h>
+#include <stdbool.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/* What the parser's callbacks share; hangs on its `_private`. */
+struct reading {
+    const char *file;
+    struct report *report;
+    bool reported; /* the first error says it; those that follow from it don't */
+};
+
+/* Stops before anything of a DOCTYPE is looked at. */
+static void on_doctype(
+    void *arg, const xmlChar *name, const xmlChar *external_id, const xmlChar *system_id)
+{
+    xmlParserCtxt *parser = arg;
+    struct reading *reading = parser->_private;
+
+    (void)name;
+    (void)external_id;
+    (void)system_id;
+    if (!reading->reported) {
+        report_add(
+            reading->report, BATON_INVALID, reading->file, xmlSAX2GetLineNumber(parser),
+            "a DOCTYPE isn't allowed (it could pull in other files): remove it");
+    }
+    reading->reported = true;
+    xmlStopParser(parser);
+}
+
+static const char *advice(int code)
+{
+    switch (code) {
+    case XML_ERR_INVALID_CHAR:
+    case XML_ERR_INVALID_ENCODING:
+    case XML_ERR_UNSUPPORTED_ENCODING:
+    case XML_ERR_UNKNOWN_ENCODING:
+    case XML_I18N_CONV_FAILED:
+        return "save the file as UTF-8, or name its encoding in the first line";
+    case XML_ERR_DOCUMENT_EMPTY:
+    case XML_ERR_DOCUMENT_END:
+    case XML_ERR_TAG_NOT_FINISHED:
+        return "is the file complete?";
+    case XML_ERR_UNDECLARED_ENTITY:
+    case XML_ERR_NAME_REQUIRED:
+    case XML_ERR_ENTITYREF_SEMICOL_MISSING:
+        return "write & as &amp; and < as &lt;";
+    default:
+        return "correct it; xmllint shows more";
+    }
+}
+
+static void on_error(void *arg, xmlErrorPtr found)
+{
+    xmlParserCtxt *parser = arg;
+    struct reading *reading = parser->_private;
+    size_t len = found->message != NULL ? strlen(found->message) : 0;
+
+    if (reading->reported || found->level < XML_ERR_ERROR) {
+        return;
+    }
+    reading->reported = true;
+    while (len > 0 && strchr("\n !", found->message[len - 1]) != NULL) {
+        len--;
+    }
+    report_add(
+        reading->report, BATON_INVALID, reading->file, found->line, "not well-formed XML: %.*s; %s",
+        (int)len, found->message, advice(found->code));
+}
+
+xmlDoc *xml_parse(const char *text, size_t len, const char *file, struct report *report)
+{
+    struct reading reading = {file, report, false};
+    xmlParserCtxt *parser = xmlNewParserCtxt();
+    xmlDoc *doc;
+
+    parser->_private = &reading;
+    parser->sax->serror = on_error;
+    parser->sax->internalSubset = on_doctype;
+    xmlSetStructuredErrorFunc(parser, on_error); /* what decodes the text knows no parser */
+    doc = xmlCtxtReadMemory(
+        parser, text, (int)len, NULL, NULL, XML_PARSE_NONET | XML_PARSE_BIG_LINES);
+    xmlSetStructuredErrorFunc(NULL, NULL);
+    if (doc == NULL && !reading.reported) {
+        report_add(report, BATON_INVALID, file, 0, "can't be read as XML");
+    }
+    if (reading.reported) {
+        xmlFreeDoc(doc);
+        doc = NULL;
+    }
+    xmlFreeParserCtxt(parser);
+    return doc;
+}
+
+static char *slurp(int fd, const char *file, size_t *len, struct report *report)
+{
+    char *text = malloc(XML_SIZE_MAX + 1);
+    ssize_t got = 0;
+
+    *len = 0;
+    while (*len <= XML_SIZE_MAX && (got = read(fd, text + *len, XML_SIZE_MAX + 1 - *len)) > 0) {
+        *len += (size_t)got;
+    }
+    if (got < 0) {
+        report_add(report, BATON_IO, file, 0, "can't be read: %s", strerror(errno));
+    } else if (*len > XML_SIZE_MAX) {
+        report_add(
+            report, BATON_LIMIT, file, 0, "larger than 16 MiB: this is not a Baton configuration");
+    } else if (*len == 0) {
+        report_add(report, BATON_INVALID, file, 0, "is empty; is it still being written?");
+    } else {
+        return text;
+    }
+    free(text);
+    return NULL;
+}
+
+xmlDoc *xml_read(const char *file, struct report *report)
+{
+    xmlDoc *doc = NULL;
+    struct stat st;
+    char *text;
+    size_t len;
+    int fd = open(file, O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* a pipe must not hold us */
+
+    if (fd < 0) {
+        report_add(
+            report, errno == ENOENT ? BATON_NOT_FOUND : BATON_IO, file, 0,
+            "can't be opened: %s; check the name and who may read it", strerror(errno));
+        return NULL;
+    }
+    if (fstat(fd, &st) != 0 || !S_ISREG(st.st_mode)) {
+        report_add(
+            report, BATON_INVALID, file, 0, "is %s; name the XML file",
+            S_ISDIR(st.st_mode) ? "a directory" : "not a regular file");
+    } else if ((text = slurp(fd, file, &len, report)) != NULL) {
+        doc = xml_parse(text, len, file, report);
+        free(text);
+    }
+    close(fd);
+    return doc;
+}
+
+char *xml_attribute(const xmlNode *node, const char *name)
+{
+    xmlChar *value = xmlGetNoNsProp((xmlNode *)(uintptr_t)node, (const xmlChar *)name);
+    char *copy = value != NULL ? strdup((char *)value) : NULL;
+
+    xmlFree(value);
+    return copy;
+}
+
+int xml_line(const xmlNode *node)
+{
+    return (int)xmlGetLineNo((xmlNode *)(uintptr_t)node);
+}
+
+uint64_t xml_hash(uint64_t hash, const xmlNode *node)
+{
+    xmlBuffer *text = xmlBufferCreate();
+
+    xmlNodeDump(text, node->doc, (xmlNode *)(uintptr_t)node, 0, 0);
+    hash = text_hash(hash, (const char *)xmlBufferContent(text));
+    xmlBufferFree(text);
+    return hash;
+}

@@ -1,0 +1,1 @@
+layer(engine baton_base PkgConfig::LUA)

@@ -1,0 +1,129 @@
+/* Among peers, the target of a move must agree before the active node stops anything. A live lease
+ * is not enough: it outlasts a stopped batond by up to its ttl.
+ *
+ * Request and reply are fields of the member records that both nodes publish in the store. So they
+ * need no connection between the nodes, and they disappear with the leases. A reply proves that the
+ * target's batond runs, reads and writes the store, writes its journal and reaches its guardian. */
+#include "base/text.h"
+#include "engine/controller/internal.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* ---- The active node ---- */
+
+void prepare_run(struct controller *c, struct act_step *step, int target)
+{
+    struct keeper_prepare *p = &c->keeper->prepare;
+
+    p->step = step;
+    p->target = target;
+    /* Random, so that no reply to an earlier request matches, of whichever node or run. */
+    p->request.id = (int64_t)(c->world->ops->random(c->world) >> 11) | 1;
+    text_copy(p->request.target, sizeof p->request.target, group_node_name(c->group, target));
+}
+
+void prepare_cancel(struct controller *c, const struct act_step *step)
+{
+    if (c->keeper != NULL && c->keeper->prepare.step == step) {
+        c->keeper->prepare.step = NULL;
+        memset(&c->keeper->prepare.request, 0, sizeof c->keeper->prepare.request);
+    }
+}
+
+static void read_reply(struct controller *c, const struct group_member *target)
+{
+    struct keeper_prepare *p = &c->keeper->prepare;
+    struct act_step *step = p->step;
+
+    if (target != NULL && target->reply.id != p->request.id) {
+        return;
+    }
+    prepare_cancel(c, step);
+    if (target == NULL) {
+        act_end(step, GROUP_UNKNOWN, false, "its lease has expired");
+    } else if (target->reply.refusal[0] != '\0') {
+        act_end(step, GROUP_FAIL, false, target->reply.refusal);
+    } else {
+        act_end(step, GROUP_OK, false, "it agrees to take over");
+    }
+}
+
+/* ---- The target ---- */
+
+static void on_guardian_checked(void *arg, uint64_t request, const struct world_result *result)
+{
+    struct controller *c = arg;
+    struct keeper_prepare *p = &c->keeper->prepare;
+
+    (void)request;
+    p->guardian_check = 0;
+    if (result->outcome == WORLD_UNKNOWN || result->refused) {
+        snprintf(
+            p->guardian_error, sizeof p->guardian_error, "its guardian is not ready: %.200s",
+            result->detail);
+    }
+    controller_settle(c);
+}
+
+static void read_request(struct controller *c, const struct group_member *active)
+{
+    struct keeper_prepare *p = &c->keeper->prepare;
+    struct world_request check = keeper_request(c, WORLD_GUARD, c->keeper->times.renew_ms);
+    struct group_event event = controller_event(c, GROUP_EV_PREPARE);
+    bool for_us = active != NULL &&
+                  strcmp(active->request.target, group_node_name(c->group, c->keeper->self)) == 0;
+    int64_t id = for_us ? active->request.id : 0;
+
+    if (id == p->received_id) {
+        return;
+    }
+    p->received_id = id;
+    p->guardian_error[0] = '\0';
+    keeper_drop(c, &p->guardian_check);
+    if (id == 0) {
+        return;
+    }
+    if (guard_wanted(c)) {
+        check.u.guard.op = WORLD_GUARD_ASK;
+        p->guardian_check = world_start(c->world, &check, on_guardian_checked, c);
+    }
+    controller_take(c, &event, NULL);
+}
+
+void prepare_review(struct controller *c)
+{
+    struct keeper_prepare *p = &c->keeper->prepare;
+    struct baton_error error = {BATON_OK, ""};
+    enum group_answer agrees;
+
+    if (p->received_id == 0 || p->received_id == p->reply.id || p->guardian_check != 0) {
+        return;
+    }
+    agrees = group_can_take_over(c->group, &error);
+    if (agrees != GROUP_UNSURE) {
+        memset(&p->reply, 0, sizeof p->reply);
+        p->reply.id = p->received_id;
+        text_copy(
+            p->reply.refusal, sizeof p->reply.refusal,
+            agrees == GROUP_NO ? error.text : p->guardian_error);
+    }
+}
+
+/* ---- Both ---- */
+
+void prepare_read(struct controller *c, const struct store_snapshot *snapshot)
+{
+    struct keeper *k = c->keeper;
+    bool other = snapshot->holder >= 0 && snapshot->holder != k->self;
+
+    read_request(c, other ? snapshot->member[snapshot->holder] : NULL);
+    if (k->prepare.step != NULL) {
+        read_reply(c, snapshot->member[k->prepare.target]);
+    }
+}
+
+void prepare_stop(struct controller *c)
+{
+    keeper_drop(c, &c->keeper->prepare.guardian_check);
+}

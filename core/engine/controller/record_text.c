@@ -1,0 +1,74 @@
+/* A record as people read it: its sentence, and how bad it is. */
+#include "engine/controller/controller.h"
+
+#include <stdio.h>
+
+/* A look answers a question; "fail" would be the wrong word for "it does not serve". */
+static const char *end_word(const struct group_record *record)
+{
+    static const char *const looked[] = {"can't say", "it serves", "it does not serve"};
+
+    return record->step_kind == GROUP_STEP_LOOK
+               ? looked[record->outcome]
+               : group_outcome_name((enum group_outcome)record->outcome);
+}
+
+const char *controller_words(
+    const struct group *group, const struct group_record *record, char text[CONTROLLER_WORDS_MAX])
+{
+    const char *node = group_node_name(group, record->node);
+    const size_t size = CONTROLLER_WORDS_MAX;
+
+    switch (record->kind) {
+    case GROUP_REC_TRANSITION:
+        snprintf(
+            text, size, "%s %s → %s: %s", node, fsm_state_name((enum fsm_state)record->from),
+            fsm_state_name((enum fsm_state)record->to), record->text);
+        return text;
+    case GROUP_REC_STEP_RUNS:
+        snprintf(text, size, "%s on %s", record->text, node);
+        return text;
+    case GROUP_REC_STEP_END:
+        snprintf(
+            text, size, "%s on %s: %s%s%s", record->name, node, end_word(record),
+            record->text[0] != '\0' ? ": " : "", record->text);
+        return text;
+    case GROUP_REC_GRANT:
+        snprintf(text, size, "epoch %lld to %s", (long long)record->epoch, node);
+        return text;
+    case GROUP_REC_PROBE:
+        snprintf(
+            text, size, "%s %s → %s: %s", record->name,
+            group_outcome_name((enum group_outcome)record->from),
+            group_outcome_name((enum group_outcome)record->to), record->text);
+        return text;
+    default:
+        return record->text;
+    }
+}
+
+enum world_level controller_level(const struct group_record *record)
+{
+    if (record->kind == GROUP_REC_STEP_END) {
+        return record->outcome == (int)GROUP_OK || record->step_kind == GROUP_STEP_LOOK
+                   ? WORLD_INFO
+                   : WORLD_WARNING;
+    }
+    switch (record->notice) {
+    case GROUP_NOTICE_HOLD:
+    case GROUP_NOTICE_FAILED:
+    case GROUP_NOTICE_ROGUE:
+        return WORLD_ALERT;
+    case GROUP_NOTICE_FAILOVER:
+    case GROUP_NOTICE_CANCELLED:
+    case GROUP_NOTICE_STALE:
+    case GROUP_NOTICE_LEASE:
+    case GROUP_NOTICE_UNREADY:
+    case GROUP_NOTICE_DRILL_FAILED:
+    case GROUP_NOTICE_MAINTENANCE_REMINDER:
+    case GROUP_NOTICE_SHADOWED:
+        return WORLD_WARNING;
+    default:
+        return WORLD_INFO;
+    }
+}

@@ -1,0 +1,372 @@
+/* Proposals of the policy and commands of the operator: carried out, or refused with a
+ * reason. */
+#include "engine/group/memory.h"
+#include "internal.h"
+
+/* ---- The policy's proposals ---- */
+
+enum baton_err commands_propose(
+    struct group *g, struct group_effects *fx, const struct group_event *ev,
+    struct baton_error *error)
+{
+    int node = ev->u.propose.node;
+    bool promote = ev->u.propose.on == FSM_PROMOTE;
+    struct baton_error refused;
+    enum baton_err err = group_may(g, node, ev->u.propose.on, &refused);
+
+    if (err == BATON_OK && promote && facts_asks(g) && node != g->home) {
+        hold_until_yes(g, fx, node);
+        err = baton_fail(&refused, BATON_REFUSED, "%s", g->hold_why);
+    }
+    if (err != BATON_OK) {
+        if (promote && !g->paused && g->peers == NULL && g->holder != GROUP_NOBODY &&
+            g->node[node].fit == GROUP_YES) {
+            /* The table tells a person, or has it fenced, when it is silent for long enough. */
+            g->node[g->holder].dropped = !facts_seen(g, g->holder);
+        }
+        return baton_fail(error, err, "%s", refused.text);
+    }
+    err = plan_begin(
+        g, fx, promote ? GROUP_PLAN_FAILOVER : GROUP_PLAN_FAILBACK, node, 0, NULL,
+        ev->u.propose.why, error);
+    if (err == BATON_OK) {
+        alert_granted(g, promote ? GROUP_PLAN_FAILOVER : GROUP_PLAN_FAILBACK);
+    }
+    return err;
+}
+
+enum baton_err commands_remedy(
+    struct group *g, struct group_effects *fx, const struct group_event *ev,
+    struct baton_error *error)
+{
+    struct group_node *n = &g->node[ev->u.remedy.node];
+    int remedy = ev->u.remedy.remedy;
+    enum baton_err err = group_may_remedy(g, ev->u.remedy.node, remedy, error);
+
+    if (err != BATON_OK) {
+        return err;
+    }
+    if (n->remedy_tries[remedy] == 0 ||
+        g->now_ms - n->remedy_first_ms[remedy] >= g->rules.remedy[remedy].within_ms) {
+        n->remedy_tries[remedy] = 0;
+        n->remedy_first_ms[remedy] = g->now_ms;
+    }
+    n->remedy_tries[remedy]++;
+    return plan_begin(
+        g, fx, GROUP_PLAN_REMEDY, ev->u.remedy.node, remedy,
+        ev->u.remedy.node == g->holder ? decide_repair(g) : NULL, ev->u.remedy.why, error);
+}
+
+/* ---- The operator's commands ---- */
+
+static enum baton_err move_to(
+    struct group *g, struct group_effects *fx, int node, bool force, const char *why,
+    struct baton_error *error)
+{
+    const struct group_node *n;
+    const struct group_node *holder = g->holder == GROUP_NOBODY ? NULL : &g->node[g->holder];
+    enum group_plan_kind kind = GROUP_PLAN_FAILOVER;
+
+    if (node == g->holder) {
+        return baton_fail(
+            error, BATON_REFUSED, "%s holds the baton already", group_node_name(g, node));
+    }
+    n = &g->node[node];
+    if (n->maintenance[0] != '\0') {
+        return baton_fail(
+            error, BATON_REFUSED, "%s: %s; when that is over: baton maintenance %s %s --end",
+            n->name, n->maintenance, g->name, n->name);
+    }
+    if (admit_stop(g, error) != BATON_OK ||
+        (g->peers == NULL && decide_may_move(g, node, true, error) != BATON_OK)) {
+        return BATON_REFUSED;
+    }
+    if ((n->fit != GROUP_YES || n->state != FSM_STANDBY) && !force) {
+        return baton_fail(
+            error, BATON_REFUSED, "%s is %s: %s. --force moves there all the same, with a --reason",
+            n->name,
+            n->fit == GROUP_NO       ? "not fit"
+            : n->fit == GROUP_UNSURE ? "not known to be fit"
+                                     : "not seen standing by",
+            n->fit == GROUP_YES ? n->serving_why : n->fit_why);
+    }
+    if (holder != NULL && holder->serving == GROUP_YES && holder->state == FSM_ACTIVE) {
+        kind = n->priority < holder->priority && n->state == FSM_STANDBY ? GROUP_PLAN_FAILBACK
+                                                                         : GROUP_PLAN_MOVE;
+    }
+    if (kind == GROUP_PLAN_FAILOVER &&
+        g->peers != NULL) { /* so that no node counts it as unplanned */
+        kind = holder != NULL ? GROUP_PLAN_MOVE : GROUP_PLAN_START;
+    }
+    g->stuck = GROUP_NOBODY; /* who did not stop a while ago is asked again */
+    if (plan_begin(g, fx, kind, node, 0, NULL, why, error) != BATON_OK) {
+        return error != NULL ? error->code : BATON_REFUSED;
+    }
+    if (g->hold == GROUP_HOLD_ASK) {
+        hold_end(g, fx, why);
+    }
+    g->plan[0].by_operator = true;
+    override_take(g, fx, node);
+    return BATON_OK;
+}
+
+/* Soon after a start the reason is often only that a probe was not asked often enough yet. */
+static enum baton_err nobody_fit(const struct group *g, struct baton_error *error)
+{
+    int i;
+
+    for (i = 0; i < g->n_nodes; i++) {
+        if (i != g->holder && g->node[i].fit == GROUP_UNSURE) {
+            return baton_fail(
+                error, BATON_REFUSED,
+                "no node is fit to take over; whether %s is fit is not known yet: %s",
+                g->node[i].name, g->node[i].fit_why);
+        }
+    }
+    return baton_fail(error, BATON_REFUSED, "no node is fit to take over");
+}
+
+static enum baton_err command_move(
+    struct group *g, struct group_effects *fx, const struct group_event *ev, const char *why,
+    struct baton_error *error)
+{
+    bool back = ev->u.operator.command == GROUP_CMD_FAILBACK;
+    int node = ev->u.operator.node;
+    enum baton_err err = group_admit_move(g, true, error);
+
+    if (err == BATON_OK && g->peers != NULL) {
+        if (node == GROUP_NOBODY && g->peers->holder == GROUP_NOBODY) {
+            node = admission_best_target(g, g->holder);
+        }
+        err = peer_decides(g, node, error);
+    }
+    if (g->shadow) {
+        return baton_fail(
+            error, BATON_REFUSED,
+            "this batond runs in shadow and takes no action: move %s with what moves it now",
+            g->name);
+    }
+    if (err != BATON_OK) {
+        return err;
+    }
+    if (back && g->holder == GROUP_NOBODY) {
+        return baton_fail(
+            error, BATON_REFUSED, "nobody holds the baton: `baton failover %s` starts it", g->name);
+    }
+    if (node == GROUP_NOBODY) {
+        node = admission_best_target(g, back ? GROUP_NOBODY : g->holder);
+    }
+    if (node == GROUP_NOBODY) {
+        return nobody_fit(g, error);
+    }
+    if (back && node == g->holder) {
+        return baton_fail(
+            error, BATON_REFUSED, "%s is the preferred fit node and holds the baton already",
+            g->node[node].name);
+    }
+    if (back && g->node[node].priority > g->node[g->holder].priority) {
+        return baton_fail(
+            error, BATON_REFUSED,
+            "%s is not preferred over %s: `baton failover %s --to %s` moves it", g->node[node].name,
+            g->node[g->holder].name, g->name, g->node[node].name);
+    }
+    if (g->peers != NULL && node != g->holder && peer_can_move(g, node, error) != BATON_OK) {
+        return BATON_REFUSED;
+    }
+    return move_to(g, fx, node, ev->u.operator.force, why, error);
+}
+
+static enum baton_err command_pause(
+    struct group *g, struct group_effects *fx, const char *why, struct baton_error *error)
+{
+    if (g->paused) {
+        return baton_fail(error, BATON_REFUSED, "the group is paused already: %s", g->paused_why);
+    }
+    g->paused = true;
+    alert_drop(g);
+    SET_TEXT(g->paused_why, why);
+    effects_record(g, fx, GROUP_REC_PAUSE, why);
+    effects_notice(fx, GROUP_NOTICE_PAUSED, GROUP_NOBODY, "%s", why);
+    return BATON_OK;
+}
+
+static enum baton_err command_resume(
+    struct group *g, struct group_effects *fx, const char *why, struct baton_error *error)
+{
+    bool was_paused = g->paused;
+    int i;
+
+    if (!was_paused && g->hold == GROUP_HOLD_NONE && group_moves(g) == 0) {
+        return baton_fail(error, BATON_REFUSED, "the group is neither paused nor on hold");
+    }
+    if (!was_paused && g->hold == GROUP_HOLD_ASK) {
+        return baton_fail(error, BATON_REFUSED, "%s", g->hold_why);
+    }
+    if (g->hold == GROUP_HOLD_JOURNAL) {
+        return baton_fail(error, BATON_REFUSED, "the journal can't be written: %s", g->hold_why);
+    }
+    if (g->hold == GROUP_HOLD_EPOCH && g->peers != NULL) {
+        return baton_fail(error, BATON_REFUSED, "the lease store has to raise its epoch first");
+    }
+    if (was_paused && g->peers == NULL && !plan_none(g)) {
+        return baton_fail(
+            error, BATON_REFUSED,
+            "the work that was under way when the group was paused has not ended yet");
+    }
+    if (was_paused) {
+        g->paused = false;
+        g->paused_why[0] = '\0';
+        effects_record(g, fx, GROUP_REC_RESUME, why);
+        effects_notice(fx, GROUP_NOTICE_RESUMED, GROUP_NOBODY, "%s", why);
+        if (g->peers == NULL) {
+            settle_again(g, fx, "resumed after a pause: probed again");
+        } else {
+            effects_look(fx, g->peers->self);
+        }
+    }
+    if (g->hold == GROUP_HOLD_EPOCH) {
+        fencing_token_believe(g, fx);
+    }
+    g->rest_until_ms = g->fence_ms = g->now_ms;
+    g->fence_fails = 0;
+    g->stuck = GROUP_NOBODY;
+    for (i = 0; i < g->n_nodes; i++) {
+        g->node[i].start_fails = g->node[i].stop_fails = 0;
+    }
+    if (g->n_moves > 0) {
+        g->n_moves = 0;
+        effects_note(g, fx, GROUP_NOBODY, GROUP_NOTE_MOVES, "earlier moves no longer count");
+    }
+    hold_end(g, fx, why);
+    return BATON_OK;
+}
+
+static enum baton_err command_confirm_out(
+    struct group *g, struct group_effects *fx, int node, const char *why, struct baton_error *error)
+{
+    struct group_node *n;
+
+    if (node == GROUP_NOBODY) {
+        return baton_fail(error, BATON_INVALID, "confirm-out needs a node");
+    }
+    n = &g->node[node];
+    if (!peer_is_self(g, node)) {
+        return baton_fail(
+            error, BATON_REFUSED,
+            "with a lease store nobody has to be confirmed out: a server stops the service before "
+            "it can lose the baton");
+    }
+    if (n->serving == GROUP_YES) {
+        return baton_fail(
+            error, BATON_REFUSED, "%s is seen serving: it is not out (%s)", n->name,
+            n->serving_why);
+    }
+    if (n->serving == GROUP_UNSURE && facts_seen(g, node)) {
+        return baton_fail(
+            error, BATON_REFUSED,
+            "the service still answers on %s: stop it there or switch the server off, and try "
+            "again",
+            n->name);
+    }
+    if (node_in_plan(g, node)) {
+        return baton_fail(
+            error, BATON_REFUSED, "Baton is working on %s: wait until that has ended", n->name);
+    }
+    n->confirmed_out = true;
+    n->may_serve = n->has_token = n->stranger = false;
+    n->start_until_ms = 0;
+    node_new_role(g, node);
+    effects_note(g, fx, node, GROUP_NOTE_OUT, why);
+    effects_notice(fx, GROUP_NOTICE_NOTED, node, "%s", why);
+    if (g->holder == node) {
+        if (g->peers != NULL) {
+            g->peers->given_epoch = g->peers->epoch;
+        }
+        node_release(g, fx, node, why);
+        node_stepped_down(g, fx, node, FSM_LOST, why);
+    } else if (g->recorded.holder == node && g->phase == GROUP_SETTLING) {
+        effects_record(g, fx, GROUP_REC_RELEASE, why)->node = node;
+        g->recorded.holder = GROUP_NOBODY;
+    }
+    if (g->hold == GROUP_HOLD_UNCONFIRMED || g->hold == GROUP_HOLD_TWO_SERVE) {
+        hold_end(g, fx, why);
+    }
+    return BATON_OK;
+}
+
+/* The holder's begins when another server serves; if none does, not at all. */
+static enum baton_err command_maintenance(
+    struct group *g, struct group_effects *fx, const struct group_event *ev, const char *why,
+    struct baton_error *error)
+{
+    int node = ev->u.operator.node;
+    struct group_event move = *ev;
+    enum baton_err err;
+
+    if (node == GROUP_NOBODY) {
+        return baton_fail(error, BATON_INVALID, "maintenance needs a node");
+    }
+    if (!peer_is_self(g, node)) {
+        return baton_fail(
+            error, BATON_REFUSED, "%s is managed by its own Baton: run the command there",
+            g->node[node].name);
+    }
+    if (ev->u.operator.command == GROUP_CMD_MAINTAINED) {
+        return maintenance_end(g, fx, node, why, error);
+    }
+    err = maintenance_admit(g, node, ev->u.operator.until_wall_ms, error);
+    if (err == BATON_OK && node == g->holder && g->node[node].maintenance[0] == '\0') {
+        move.u.operator.command = GROUP_CMD_FAILOVER;
+        move.u.operator.node = GROUP_NOBODY;
+        err = command_move(g, fx, &move, why, error);
+    }
+    if (err == BATON_OK) {
+        maintenance_ask(g, fx, node, ev->u.operator.until_wall_ms, why);
+    }
+    return err;
+}
+
+enum baton_err commands_operator(
+    struct group *g, struct group_effects *fx, const struct group_event *ev,
+    struct baton_error *error)
+{
+    const char *reason = ev->u.operator.reason;
+    char why[GROUP_TEXT_MAX];
+
+    FORMAT_TEXT(
+        why, "%s by %s%s%s", group_command_name(ev->u.operator.command), ev->u.operator.by,
+        reason != NULL ? ": " : "", reason != NULL ? reason : "");
+    if (reason == NULL &&
+        (ev->u.operator.force || ev->u.operator.command == GROUP_CMD_CONFIRM_OUT)) {
+        return baton_fail(
+            error, BATON_INVALID,
+            "this is risky: say with --reason why you accept it (it goes into the history)");
+    }
+    if (g->hold == GROUP_HOLD_FROZEN && ev->u.operator.command != GROUP_CMD_RESUME) {
+        return baton_fail(
+            error, BATON_REFUSED,
+            "the group is frozen (%s): check the servers, then run `baton resume %s`", g->hold_why,
+            g->name);
+    }
+    switch (ev->u.operator.command) {
+    case GROUP_CMD_FAILOVER:
+    case GROUP_CMD_FAILBACK:
+        return command_move(g, fx, ev, why, error);
+    case GROUP_CMD_PAUSE:
+        return command_pause(g, fx, why, error);
+    case GROUP_CMD_RESUME:
+        return command_resume(g, fx, why, error);
+    case GROUP_CMD_CONFIRM_OUT:
+        return command_confirm_out(g, fx, ev->u.operator.node, why, error);
+    case GROUP_CMD_MAINTENANCE:
+    case GROUP_CMD_MAINTAINED:
+        return command_maintenance(g, fx, ev, why, error);
+    case GROUP_CMD_RELOAD:
+        effects_note(g, fx, GROUP_NOBODY, "reload", why);
+        effects_notice(fx, GROUP_NOTICE_NOTED, GROUP_NOBODY, "%s", why);
+        return BATON_OK;
+    case GROUP_CMD_DRILL:
+        break; /* the controller's */
+    }
+    return baton_fail(error, BATON_INVALID, "no such command");
+}

@@ -1,0 +1,163 @@
+#include "decision.h"
+
+#include <assert.h>
+
+#define BUSY       DECISION_BUSY
+#define UNSURE     DECISION_UNSURE
+#define PAUSED     DECISION_PAUSED
+#define SERVES     DECISION_SERVES
+#define PART       DECISION_PART
+#define OUT        DECISION_OUT
+#define UNSEEN     DECISION_UNSEEN
+#define OTHER      DECISION_OTHER
+#define OTHERS     DECISION_OTHERS
+#define HIDDEN     DECISION_HIDDEN
+#define READY      DECISION_READY
+#define AWAY       DECISION_AWAY
+#define REPAIRABLE DECISION_REPAIRABLE
+#define FENCEABLE  DECISION_FENCEABLE
+#define ASK        DECISION_ASK
+
+/* From row 20 on an order is given only where none is under way and everybody was asked; from row
+ * 40 on only where nobody has the group in hand and nothing runs beside the holder. */
+#define KNOWN (BUSY | UNSURE)
+#define ALONE (KNOWN | PAUSED | OTHER)
+
+/* The whole truth. Numbers are stable and leave gaps (tests/unit/engine/group/test_decision.c tries
+ * every set of facts). */
+static const struct decision_row rows[] = {
+    /* clang-format off */
+    /* id  needs                    bars                                            order             server               why */
+    { 10, BUSY,                     0,                                              DECISION_WAIT,   DECISION_NOBODY,     "one order at a time: the one under way must end or time out first" },
+    { 12, UNSURE,                   BUSY,                                           DECISION_WAIT,   DECISION_NOBODY,     "all servers are asked before anything is done" },
+    { 20, SERVES | OTHER,           KNOWN | FENCEABLE,                              DECISION_STOP,   DECISION_OTHER_ONE,  "the service also runs on another server; Baton stops it there, even in a pause" },
+    { 21, OTHER | FENCEABLE,        KNOWN | OUT,                                    DECISION_FENCE,  DECISION_IN_THE_WAY, "the service may run twice, and Baton can't see or stop one of the servers" },
+    { 22, UNSEEN | OTHER,           KNOWN | PAUSED | FENCEABLE,                     DECISION_STOP,   DECISION_OTHER_ONE,  "the holder may still serve, so Baton stops the service on the other server" },
+    { 24, PART | OTHER,             KNOWN | PAUSED | AWAY | FENCEABLE,              DECISION_STOP,   DECISION_OTHER_ONE,  "the holder is about to serve, so Baton stops the service on the other server" },
+    { 25, PART | OTHER | AWAY,      KNOWN | PAUSED | FENCEABLE,                     DECISION_STOP,   DECISION_HOLDER,     "another server is a better choice, so Baton stops the holder" },
+    { 26, OUT | OTHER,              KNOWN | OTHERS | HIDDEN,                        DECISION_ADOPT,  DECISION_OTHER_ONE,  "only this server runs the service, so Baton adopts it" },
+    { 27, OUT | OTHER | OTHERS,     KNOWN,                                          DECISION_TELL,   DECISION_OTHER_ONE,  "several servers run the service; you decide which one stays" },
+    { 28, OUT | OTHER | HIDDEN,     KNOWN | OTHERS,                                 DECISION_TELL,   DECISION_HIDDEN_ONE, "one server runs the service and an unreachable one may too; you must confirm that one out" },
+    { 30, PAUSED,                   KNOWN | OTHER,                                  DECISION_WAIT,   DECISION_NOBODY,     "paused: Baton only watches" },
+    { 32, PAUSED | OTHER,           KNOWN | SERVES | OUT,                           DECISION_WAIT,   DECISION_NOBODY,     "paused: somebody is moving the service by hand" },
+    { 40, SERVES,                   ALONE | REPAIRABLE | AWAY,                      DECISION_WAIT,   DECISION_NOBODY,     "the service runs, and there is no reason to move it" },
+    { 42, SERVES | REPAIRABLE,      ALONE,                                          DECISION_REPAIR, DECISION_HOLDER,     "the service runs badly; Baton first tries to repair it where it is" },
+    { 44, SERVES | AWAY | HIDDEN,   ALONE | REPAIRABLE,                             DECISION_TELL,   DECISION_HIDDEN_ONE, "the service stays: an unreachable server may run it too, so none can take over" },
+    { 45, SERVES | ASK,             ALONE | REPAIRABLE | HIDDEN,                    DECISION_TELL,   DECISION_NEXT,       "a failover is due, and waits for your yes" },
+    { 46, SERVES | AWAY,            ALONE | REPAIRABLE | HIDDEN | FENCEABLE | ASK,  DECISION_STOP,   DECISION_HOLDER,     "the service is to move, so Baton stops the holder" },
+    { 48, SERVES | AWAY | FENCEABLE, ALONE | REPAIRABLE | HIDDEN | ASK,             DECISION_FENCE,  DECISION_IN_THE_WAY, "the service runs badly and can't be stopped; a fence lets another server take over" },
+    { 50, 0,                        ALONE | SERVES | READY,                         DECISION_WAIT,   DECISION_NOBODY,     "nobody is seen to serve, and each server failed to start recently, can't be reached or is in maintenance" },
+    { 52, READY | FENCEABLE,        ALONE | SERVES | ASK,                           DECISION_FENCE,  DECISION_IN_THE_WAY, "a server is unreachable or can't be stopped; a fence lets another one take over" },
+    { 53, FENCEABLE | ASK,          ALONE | SERVES,                                 DECISION_TELL,   DECISION_NEXT,       "a fence and a failover are due, and wait for your yes" },
+    { 54, READY | HIDDEN,           ALONE | SERVES | FENCEABLE,                     DECISION_TELL,   DECISION_HIDDEN_ONE, "an unreachable server may run the service; it must answer again, or you confirm it out" },
+    { 62, UNSEEN | READY,           ALONE | HIDDEN | FENCEABLE,                     DECISION_TELL,   DECISION_HOLDER,     "the holder may still serve; it must answer again, or you confirm it out" },
+    { 68, PART | READY | REPAIRABLE, ALONE | HIDDEN | FENCEABLE,                    DECISION_REPAIR, DECISION_HOLDER,     "the service is down; Baton first tries to repair it where it is" },
+    { 70, PART | READY,             ALONE | HIDDEN | AWAY | FENCEABLE | REPAIRABLE, DECISION_START,  DECISION_HOLDER,     "the holder does not serve, so Baton starts what is missing there" },
+    { 72, PART | READY | AWAY,      ALONE | HIDDEN | FENCEABLE | REPAIRABLE | ASK,  DECISION_STOP,   DECISION_HOLDER,     "another server is next; Baton first stops the holder" },
+    { 74, ASK,                      ALONE | SERVES | UNSEEN | HIDDEN | FENCEABLE | REPAIRABLE, DECISION_TELL, DECISION_NEXT, "nobody serves, and a failover waits for your yes" },
+    { 80, OUT | READY,              ALONE | HIDDEN | ASK,                           DECISION_START,  DECISION_NEXT,       "nobody serves or can be serving, so Baton starts the next server" },
+    /* clang-format on */
+};
+
+#define N_ROWS (sizeof rows / sizeof rows[0])
+
+static const struct {
+    const char *name, *meaning;
+} facts[DECISION_FACTS] = {
+    {"busy", "an order is under way: it has neither reported its end nor timed out"},
+    {"unsure", "not every server has answered or timed out yet since the start, a resume or a "
+               "sleep of this machine; or another controller grants"},
+    {"paused", "an operator has paused the group, or the journal can't be written"},
+    {"serves", "the holder serves: all parts are up, and clients are answered"},
+    {"part", "the holder is seen, but neither serves nor is confirmed out"},
+    {"out", "the holder is confirmed out, or there is none"},
+    {"unseen", "the holder can't be seen, and is not confirmed out"},
+    {"other", "another server than the holder is seen, and is not confirmed out"},
+    {"others", "two or more other servers are seen, and are not confirmed out"},
+    {"hidden", "another server than the holder can't be seen, and is not confirmed out"},
+    {"ready", "some server is the best place for the service now: the next one"},
+    {"away", "the next one is not the holder"},
+    {"repair", "the holder serves badly or not at all, and the policy has a repair left for it"},
+    {"fence", "the server in the way, unseen or not to be stopped, may be fenced now, and another "
+              "one could serve then"},
+    {"ask", "the group has failover=\"ask\", the next server is not the one that served last, and "
+            "no person has said yes"},
+};
+
+static const char *const order_names[DECISION_ORDERS] = {
+    [DECISION_WAIT] = "wait",   [DECISION_TELL] = "tell",   [DECISION_ADOPT] = "adopt",
+    [DECISION_STOP] = "stop",   [DECISION_START] = "start", [DECISION_REPAIR] = "repair",
+    [DECISION_FENCE] = "fence",
+};
+
+static const char *const server_names[DECISION_SERVERS] = {
+    [DECISION_NOBODY] = "",           [DECISION_HOLDER] = "holder",
+    [DECISION_NEXT] = "next",         [DECISION_OTHER_ONE] = "other",
+    [DECISION_HIDDEN_ONE] = "hidden", [DECISION_IN_THE_WAY] = "in the way",
+};
+
+const struct decision_row *decision_rows(size_t *count)
+{
+    *count = N_ROWS;
+    return rows;
+}
+
+static bool is_one_bit(unsigned set)
+{
+    return set != 0 && (set & (set - 1)) == 0;
+}
+
+bool decision_possible(unsigned set)
+{
+    return is_one_bit(set & (SERVES | PART | OUT | UNSEEN)) &&
+           ((set & OTHERS) == 0 || (set & OTHER) != 0) &&
+           ((set & AWAY) == 0 || (set & READY) != 0) && ((set & ASK) == 0 || (set & AWAY) != 0) &&
+           ((set & REPAIRABLE) == 0 || (set & (SERVES | PART)) != 0) &&
+           ((set & FENCEABLE) == 0 || (set & PAUSED) == 0) &&
+           /* Where the holder is out and nobody else may run, nobody is in the way. */
+           ((set & FENCEABLE) == 0 || (set & OUT) == 0 || (set & (OTHER | HIDDEN)) != 0);
+}
+
+const struct decision_row *decision_take(unsigned set)
+{
+    size_t i = 0;
+
+    assert(decision_possible(set));
+    while ((set & rows[i].needs) != rows[i].needs || (set & rows[i].bars) != 0) {
+        i++;
+        assert(i < N_ROWS);
+    }
+    return &rows[i];
+}
+
+static unsigned index_of(enum decision_fact fact)
+{
+    unsigned i = 0;
+
+    assert(is_one_bit((unsigned)fact));
+    while ((unsigned)fact >> i != 1) {
+        i++;
+    }
+    assert(i < DECISION_FACTS);
+    return i;
+}
+
+const char *decision_fact_name(enum decision_fact fact)
+{
+    return facts[index_of(fact)].name;
+}
+
+const char *decision_fact_meaning(enum decision_fact fact)
+{
+    return facts[index_of(fact)].meaning;
+}
+
+const char *decision_order_name(enum decision_order order)
+{
+    return order_names[order];
+}
+
+const char *decision_server_name(enum decision_server server)
+{
+    return server_names[server];
+}

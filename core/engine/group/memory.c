@@ -1,0 +1,246 @@
+/* What records mean for a group that begins again. */
+#include "engine/group/memory.h"
+#include "internal.h"
+
+#include <string.h>
+
+void group_memory_init(struct group_memory *memory)
+{
+    memset(memory, 0, sizeof *memory);
+    memory->holder = GROUP_NOBODY;
+}
+
+static void grant(struct group_memory *memory, const struct group_record *record, int64_t wall_ms)
+{
+    if (record->plan_kind == (int)GROUP_PLAN_FAILOVER) {
+        if (memory->n_moves == GROUP_MOVES_MAX) {
+            memmove(
+                memory->move_wall_ms, memory->move_wall_ms + 1,
+                (GROUP_MOVES_MAX - 1) * sizeof memory->move_wall_ms[0]);
+            memory->n_moves--;
+        }
+        memory->move_wall_ms[memory->n_moves++] = wall_ms;
+    }
+    memory->holder = record->node;
+    memory->released = false;
+    memory->token = record->epoch >= memory->epoch ? group_token(record->name) : memory->token;
+    memory->epoch = record->epoch > memory->epoch ? record->epoch : memory->epoch;
+    memory->granted_wall_ms = wall_ms;
+    memory->open.granted = memory->open.granted || (memory->open.kind != GROUP_PLAN_NONE &&
+                                                    memory->open.id == record->plan_id);
+}
+
+static void note_maintenance(
+    struct group_memory *memory, const struct group_record *record, int64_t wall_ms)
+{
+    struct group_maintenance_wall *wall = &memory->maintenance_wall[record->node];
+    bool leaving = strcmp(record->name, GROUP_NOTE_LEAVING) == 0;
+
+    if (leaving || strcmp(record->name, GROUP_NOTE_MAINTENANCE) == 0) {
+        memory->leaving[record->node] = leaving;
+        text_copy(memory->maintenance[record->node], GROUP_TEXT_MAX, record->text);
+        wall->since_ms = record->value[0] > 0 ? record->value[0] : wall_ms;
+    } else if (strcmp(record->name, GROUP_NOTE_UNTIL) == 0) {
+        wall->until_ms = record->value[0];
+    } else if (strcmp(record->name, GROUP_NOTE_REMINDED) == 0) {
+        wall->reminded_ms = wall_ms;
+    } else if (strcmp(record->name, GROUP_NOTE_MAINTAINED) == 0) {
+        memory->maintenance[record->node][0] = '\0';
+        *wall = (struct group_maintenance_wall){0};
+    }
+}
+
+static void note(struct group_memory *memory, const struct group_record *record, int64_t wall_ms)
+{
+    bool all;
+    enum group_answer stands = group_alert_noted(record->name, &all);
+
+    if (strcmp(record->name, GROUP_NOTE_MOVES) == 0) {
+        memory->n_moves = 0;
+    } else if (strcmp(record->name, GROUP_NOTE_FORCED) == 0) {
+        memory->forced = true;
+        memory->forced_node = record->node;
+    } else if (strcmp(record->name, GROUP_NOTE_FREE) == 0) {
+        memory->forced = false;
+    } else if (record->node != GROUP_NOBODY && strcmp(record->name, GROUP_NOTE_HAS_TOKEN) == 0) {
+        memory->has_token[record->node] = true;
+        memory->token_way[record->node] = (uint32_t)record->value[0];
+        memory->token_directory[record->node] = (uint32_t)record->value[1];
+    } else if (record->node != GROUP_NOBODY && strcmp(record->name, GROUP_NOTE_OUT) == 0) {
+        memory->has_token[record->node] = false;
+    } else if (record->node != GROUP_NOBODY) {
+        note_maintenance(memory, record, wall_ms);
+    }
+    if (all) {
+        memset(memory->alert_wall_ms, 0, sizeof memory->alert_wall_ms);
+    } else if (stands != GROUP_UNSURE) {
+        memory->alert_wall_ms[record->node == GROUP_NOBODY ? GROUP_NODES_MAX : record->node] =
+            stands == GROUP_YES ? wall_ms : 0;
+    }
+}
+
+/* What began may go on as long as nobody saw its end. */
+static void remember_step(
+    struct group_memory *memory, const struct group_record *record, int64_t wall_ms)
+{
+    if (record->node == GROUP_NOBODY ||
+        (record->step_kind != GROUP_STEP_START && record->step_kind != GROUP_STEP_REMEDY)) {
+        return;
+    }
+    if (record->kind == GROUP_REC_STEP_BEGIN) {
+        memory->start_wall_ms[record->node] = wall_ms;
+    } else if (record->outcome != (int)GROUP_UNKNOWN) {
+        memory->start_wall_ms[record->node] = 0;
+    }
+}
+
+/* What was begun on a server may still go on there. */
+static void doubt(struct group_memory *memory, const struct group_record *record, bool must_stop)
+{
+    if (record->node != GROUP_NOBODY) {
+        memory->must_stop[record->node] = must_stop;
+    }
+}
+
+static void drill(struct group_memory *memory, const struct group_record *record, int64_t wall_ms)
+{
+    enum group_drill what = GROUP_DRILL_PLANNED;
+
+    while (what < GROUP_DRILL_FAILED && strcmp(record->name, group_drill_name(what)) != 0) {
+        what++;
+    }
+    group_drill_take(&memory->drills, what, record->value, record->text, wall_ms);
+}
+
+void memory_take_out(
+    enum group_answer out[GROUP_NODES_MAX], const struct group_record *record, bool paused)
+{
+    enum group_answer yes = paused ? GROUP_UNSURE : GROUP_YES;
+
+    for (int i = 0; i < GROUP_NODES_MAX; i++) {
+        if (record->kind == GROUP_REC_GRANT) {
+            out[i] = i == record->node ? GROUP_NO : yes;
+        } else if (record->kind == GROUP_REC_PAUSE && out[i] == GROUP_YES) {
+            out[i] = GROUP_UNSURE;
+        }
+    }
+    if (record->kind != GROUP_REC_NOTE || record->node == GROUP_NOBODY) {
+        return;
+    }
+    if (strcmp(record->name, GROUP_NOTE_MAY_SERVE) == 0) {
+        out[record->node] = GROUP_NO;
+    } else if (
+        strcmp(record->name, GROUP_NOTE_IS_OUT) == 0 || strcmp(record->name, GROUP_NOTE_OUT) == 0) {
+        out[record->node] = yes;
+    }
+}
+
+void group_memory_take(
+    struct group_memory *memory, const struct group_record *record, int64_t wall_ms)
+{
+    if (record->seq <= memory->seq_max) {
+        return;
+    }
+    memory->seq_max = record->seq;
+    if (record->plan_id > memory->plan_id_max) {
+        memory->plan_id_max = record->plan_id;
+    }
+    memory_take_out(memory->out, record, memory->paused);
+    switch (record->kind) {
+    case GROUP_REC_PLAN_BEGIN:
+        /* A restore, remedy or eviction that was cut off is decided anew from what is seen. */
+        if (plan_is_handover((enum group_plan_kind)record->plan_kind)) {
+            memory->open =
+                (struct group_open_move){record->plan_kind, record->plan_id, record->node, false};
+        }
+        doubt(memory, record, true);
+        break;
+    case GROUP_REC_PLAN_END:
+        if (memory->open.id == record->plan_id) {
+            memory->open = (struct group_open_move){0};
+        }
+        doubt(memory, record, record->outcome != (int)GROUP_OK);
+        break;
+    case GROUP_REC_GRANT:
+        grant(memory, record, wall_ms);
+        break;
+    case GROUP_REC_RELEASE:
+        memory->released = true;
+        memory->released_node = record->node;
+        memory->holder = GROUP_NOBODY;
+        break;
+    case GROUP_REC_PAUSE:
+    case GROUP_REC_RESUME:
+        memory->paused = record->kind == GROUP_REC_PAUSE;
+        SET_TEXT(memory->paused_why, memory->paused ? record->text : "");
+        break;
+    case GROUP_REC_DRILL:
+        drill(memory, record, wall_ms);
+        break;
+    case GROUP_REC_STEP_BEGIN:
+    case GROUP_REC_STEP_END:
+        remember_step(memory, record, wall_ms);
+        break;
+    case GROUP_REC_NOTE:
+        note(memory, record, wall_ms);
+        break;
+    default:
+        break;
+    }
+}
+
+/* ---- Drills ---------------------------------------------------------------------------------- */
+
+/* What is kept of drills: one that is planned, one under way, how the last one ended. The
+ * controller makes them (core/engine/controller/drill.c), as two moves of an operator. */
+
+const char *group_drill_name(enum group_drill what)
+{
+    static const char *const names[] = {
+        [GROUP_DRILL_PLANNED] = "planned", [GROUP_DRILL_CANCELLED] = "cancelled",
+        [GROUP_DRILL_BEGAN] = "began",     [GROUP_DRILL_DONE] = "done",
+        [GROUP_DRILL_FAILED] = "failed",
+    };
+
+    return names[what];
+}
+
+void drill_note(struct group *g, struct group_effects *fx, const struct group_event *ev)
+{
+    enum group_drill what = ev->u.drill.what;
+    struct group_record *record = effects_record(g, fx, GROUP_REC_DRILL, ev->u.drill.text);
+
+    record->node = ev->u.drill.node;
+    memcpy(record->value, ev->u.drill.value, sizeof record->value);
+    FORMAT_TEXT(record->name, "%s", group_drill_name(what));
+    if (what == GROUP_DRILL_DONE || what == GROUP_DRILL_FAILED) {
+        effects_notice(
+            fx, what == GROUP_DRILL_DONE ? GROUP_NOTICE_DRILLED : GROUP_NOTICE_DRILL_FAILED,
+            ev->u.drill.node, "%s", ev->u.drill.text);
+    } else if (what == GROUP_DRILL_PLANNED) {
+        effects_notice(
+            fx, GROUP_NOTICE_NOTED, GROUP_NOBODY, "a drill is planned for %s", ev->u.drill.text);
+    } else if (what == GROUP_DRILL_CANCELLED) {
+        effects_notice(
+            fx, GROUP_NOTICE_NOTED, GROUP_NOBODY, "the planned drill is cancelled %s",
+            ev->u.drill.text);
+    }
+}
+
+void group_drill_take(
+    struct group_drills *drills, enum group_drill what, const int64_t value[2], const char *text,
+    int64_t wall_ms)
+{
+    drills->at_ms = 0;
+    drills->open = what == GROUP_DRILL_BEGAN;
+    if (what == GROUP_DRILL_PLANNED) {
+        drills->at_ms = value[0];
+        text += strcspn(text, " "); /* it begins with the time, for people */
+        SET_TEXT(drills->why, text + (*text == ' '));
+    } else if (what == GROUP_DRILL_DONE || what == GROUP_DRILL_FAILED) {
+        memcpy(drills->outage_ms, value, sizeof drills->outage_ms);
+        drills->last_ms = wall_ms;
+        drills->done = what == GROUP_DRILL_DONE;
+        SET_TEXT(drills->last, text);
+    }
+}

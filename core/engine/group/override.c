@@ -1,0 +1,100 @@
+/* What an operator chose by force, knowing that it is not fit, stays where it was put, or the
+ * policy would undo it in the same moment: as long as it serves, until it is fit, and while
+ * nothing fails there but what had failed already. A restart remembers it by two notes. */
+#include "engine/group/memory.h"
+#include "internal.h"
+
+#include <string.h>
+
+static uint32_t failed_probes(const struct group *g, int node)
+{
+    uint32_t failed = 0;
+    int i;
+
+    for (i = 0; i < g->rules.n_probes; i++) {
+        const struct group_health *health = &g->node[node].health[i];
+
+        failed |= !health->resting && health->status == GROUP_FAIL ? UINT32_C(1) << i : 0;
+    }
+    return failed;
+}
+
+/* An operator moves it there. */
+void override_take(struct group *g, struct group_effects *fx, int node)
+{
+    if (g->node[node].fit == GROUP_YES) {
+        g->forced = GROUP_NOBODY;
+        return;
+    }
+    g->forced = node;
+    g->forced_failed = failed_probes(g, node);
+    g->forced_unasked = 0;
+    effects_note(
+        g, fx, node, GROUP_NOTE_FORCED, "the service stays there, though the server is not fit");
+}
+
+/* As it was before a restart. What fails from its first answer on had failed there already. */
+void override_recall(struct group *g, const struct group_memory *memory)
+{
+    if (memory->forced && memory->forced_node == g->recorded.holder) {
+        g->forced = g->recorded.holder;
+        g->forced_unasked = UINT32_MAX;
+    }
+}
+
+static void learn(struct group *g)
+{
+    int i;
+
+    for (i = 0; i < g->rules.n_probes; i++) {
+        uint32_t probe = UINT32_C(1) << i;
+
+        if ((g->forced_unasked & probe) != 0 &&
+            g->node[g->forced].health[i].status != GROUP_UNKNOWN) {
+            g->forced_unasked &= ~probe;
+            g->forced_failed |= failed_probes(g, g->forced) & probe;
+        }
+    }
+}
+
+/* By other rules: what had failed there is known by its name. */
+void override_keep(struct group *g, const struct group_rules *rules)
+{
+    uint32_t failed = 0;
+    int to, from;
+
+    for (to = 0; to < rules->n_probes; to++) {
+        for (from = 0; from < g->rules.n_probes; from++) {
+            bool same = strcmp(rules->probe[to].name, g->rules.probe[from].name) == 0;
+
+            failed |= same ? (g->forced_failed >> from & 1) << to : 0;
+        }
+    }
+    g->forced_failed = failed;
+}
+
+bool override_stays(const struct group *g)
+{
+    return g->holder != GROUP_NOBODY && g->forced == g->holder &&
+           g->node[g->holder].serving == GROUP_YES &&
+           (failed_probes(g, g->holder) & ~g->forced_failed) == 0;
+}
+
+/* It is over when it is fit, or when another one holds the baton. */
+void override_review(struct group *g, struct group_effects *fx)
+{
+    int node = g->forced;
+
+    if (node != GROUP_NOBODY && g->forced_unasked != 0) {
+        learn(g);
+    }
+    if (node != GROUP_NOBODY && g->plan[0].kind == GROUP_PLAN_NONE && g->phase == GROUP_RUNNING &&
+        (g->holder != node || g->node[node].fit == GROUP_YES)) {
+        g->forced = GROUP_NOBODY;
+        effects_note(
+            g, fx, node, GROUP_NOTE_FREE,
+            g->holder == node
+                ? "it is fit, so the service is no longer forced to stay there"
+                : "it does not hold the baton, so the service is no longer forced to stay there");
+    }
+}

@@ -1,0 +1,55 @@
+/* What is known of a group at a moment, and what follows from it: the facts of the table of
+ * decisions, and which server each of its orders means.
+ *
+ * The caller has done all that needs time or memory: how long a server is silent, how often a start
+ * there failed, how long a holder is not left again. Here it is put together.
+ *
+ * Pure, like decision.h. tests/decisions/situation.py has the same structs.
+ */
+#ifndef BATON_ENGINE_GROUP_SITUATION_H
+#define BATON_ENGINE_GROUP_SITUATION_H
+
+#include "engine/group/decision.h"
+#include "engine/group/rules.h"
+
+struct situation_server {
+    bool seen;   /* it answered the last look, or answers a probe */
+    bool serves; /* all parts are up there, and clients are answered */
+    bool wavers; /* it has begun to answer badly, but too few times in a row to count */
+    bool badly;  /* the policy finds it unfit */
+    bool confirmed_out;
+    bool silent;      /* it has answered nothing for so long that it may be fenced */
+    bool rests;       /* starts there failed, and the next one is not due yet */
+    bool maintenance; /* an operator has taken it out for maintenance */
+    bool lacks;       /* something is missing there that the policy needs for a start */
+    int fails;        /* starts in a row that failed */
+};
+
+struct situation {
+    int n_servers; /* in order of priority */
+    struct situation_server server[GROUP_NODES_MAX];
+    int holder;     /* was granted the baton last */
+    bool elsewhere; /* somebody may hold the baton who is none of these servers */
+    bool recorded; /* the holder is known from the journal only, and was not seen since the start */
+    bool busy;     /* an order is under way */
+    int ordered;   /* the server that carries out the order */
+    bool unsure, paused;
+    bool leaves;    /* an operator or the policy wants the service at `target`, though it serves */
+    int target;     /* of the move that is under way or asked for */
+    int worked;     /* was the last one to serve well */
+    int stuck;      /* was asked to stop a moment ago, and did not */
+    bool may_fence; /* the policy has a fence that did not fail a moment ago */
+    bool repair;    /* the policy wants to repair the holder, and has an attempt left */
+    bool asks;      /* only a person takes the service away from `home` */
+    int home;       /* served last */
+};
+
+/* The facts now, and the one server that each name of the table means, or GROUP_NOBODY. */
+struct situation_facts {
+    unsigned set;
+    int server[DECISION_SERVERS];
+};
+
+void situation_facts(const struct situation *now, struct situation_facts *facts);
+
+#endif

@@ -1,0 +1,360 @@
+/* What a group is at a moment. Written in core/engine/group only, read by anyone who has the group.
+ */
+#ifndef BATON_ENGINE_GROUP_STATE_H
+#define BATON_ENGINE_GROUP_STATE_H
+
+#include "engine/group/decision.h"
+#include "engine/group/rules.h"
+
+enum group_outcome {
+    GROUP_UNKNOWN = 0,
+    GROUP_OK,
+    GROUP_FAIL
+}; /* of one observation */
+
+struct group_health {          /* one probe on one node */
+    enum group_outcome status; /* after rise and fall; GROUP_UNKNOWN at first */
+    enum group_outcome last;   /* the last observation */
+    bool resting;              /* not asked on this node now */
+    int run;                   /* length of the run of `last` */
+    int64_t since_ms;          /* `status` holds since then */
+    int64_t seen_ms;           /* time of the last observation; 0 before the first */
+    int64_t latency_us;        /* of the last observation */
+    double value;              /* what it measured, if it measures (clock offset, …) */
+    char detail[GROUP_TEXT_MAX / 2];
+};
+
+struct group_node {
+    char name[GROUP_NAME_MAX];
+    int priority;
+    uint32_t way, token_directory; /* as in struct site */
+    enum fsm_state state;
+    int64_t state_since_ms;
+    char state_why[GROUP_TEXT_MAX];
+    enum group_answer verdict; /* the policy's last word; GROUP_UNSURE rests on an unknown */
+    char verdict_why[GROUP_TEXT_MAX];
+    enum group_answer fit; /* the verdict; but a holder that does not serve is not fit */
+    int64_t fit_since_ms;
+    char fit_why[GROUP_TEXT_MAX];
+    enum group_answer serving; /* last look, not debounced */
+    int serving_run;
+    int64_t serving_seen_ms, serving_since_ms; /* looked at last; said the same since then */
+    char serving_why[GROUP_TEXT_MAX / 2];
+    bool confirmed_out; /* seen stopped or fenced, and nobody started anything there since */
+    bool may_serve;     /* it was seen serving, and not stopped since */
+    bool met;           /* it has answered a look since the start or a resume, or was granted */
+    bool has_token;     /* it has remembered an epoch, and nobody confirmed it out since */
+    bool stranger;   /* it has another address now, or remembers none: it may be another machine */
+    bool forgetful;  /* it answers, but could not keep its fencing token: it is the last choice */
+    bool dropped;    /* as the holder it can't be seen, and the policy wants another one */
+    int64_t role_ms; /* looks that began before this moment say nothing any more: its
+                      * role changed then, or the last look began */
+    bool rogue_reported;              /* said once that it serves without the baton */
+    bool restore_owed;                /* a cancelled handover may have stopped it: start it again */
+    char maintenance[GROUP_TEXT_MAX]; /* an operator works on it: by whom, and why; "": nobody */
+    char leaving[GROUP_TEXT_MAX];     /* likewise, as soon as another server serves in its place */
+    struct group_maintenance_wall maintenance_wall;
+    bool incomplete;         /* a part is missing there: that another one runs says nothing */
+    enum group_answer whole; /* are all parts up? As the last look said, if it can tell */
+    int64_t part_ms;         /* looks miss a part since then; 0: they do not */
+    bool must_stop; /* what was last begun there had no good end: the next stop runs, whatever a
+                     * look says, because a slow start shows nothing for minutes */
+    int stop_fails; /* moves in a row that could not stop it */
+    int64_t retry_after_ms; /* no other eviction of it before */
+    bool proven;            /* as the holder it has served well for a minute */
+    bool given_up; /* the policy has moved the service away from it, and it was not proven since */
+    int start_fails;             /* moves to it in a row that failed after the grant */
+    int64_t start_rest_ms;       /* nothing is started there before, but by an operator */
+    int64_t start_until_ms;      /* a start whose end nobody saw may go on there until then */
+    int64_t heard_ms;            /* anything there answered last; 0: nothing did */
+    bool missed;                 /* the last heartbeat was missed */
+    bool answered;               /* it has answered another probe since that heartbeat */
+    struct group_health *health; /* [rules.n_probes] */
+    int remedy_tries[GROUP_ACTIONS_MAX];
+    int64_t remedy_first_ms[GROUP_ACTIONS_MAX];
+    unsigned would_plans, would_remedies;       /* shadow: told of it, and all is as it was then */
+    enum group_answer would_fit, would_serving; /* shadow: the last of each that was sure */
+};
+
+enum group_plan_kind {
+    GROUP_PLAN_NONE = 0,
+    GROUP_PLAN_FAILOVER, /* the holder failed, or there is none */
+    GROUP_PLAN_FAILBACK, /* from a healthy holder to a preferred node */
+    GROUP_PLAN_MOVE,     /* an operator moves it from a healthy holder to any fit node */
+    GROUP_PLAN_RESTORE,  /* the holder does not serve: start it again where it is */
+    GROUP_PLAN_REMEDY,   /* one remedy on one node */
+    GROUP_PLAN_EVICT,    /* stop a node that serves without the baton */
+    GROUP_PLAN_START,    /* start-up: nobody serves, the preferred fit node does from now on */
+};
+
+enum group_step_kind {  /* journals keep these numbers: a new one comes last */
+    GROUP_STEP_ASK = 0, /* hooks that may veto a planned move */
+    GROUP_STEP_STOP,
+    GROUP_STEP_LOOK,   /* does it serve? GROUP_NO confirms it out */
+    GROUP_STEP_STATUS, /* is it off already? Asked of the fence; GROUP_OK confirms it out */
+    GROUP_STEP_FENCE,
+    GROUP_STEP_GRANT,
+    GROUP_STEP_START,
+    GROUP_STEP_VERIFY,
+    GROUP_STEP_UNDO,
+    GROUP_STEP_REMEDY,
+    GROUP_STEP_RELEASE, /* peers: give the baton back to the store */
+    GROUP_STEP_PREPARE, /* peers: the target agrees to take over, before anything is stopped */
+};
+
+enum group_step_status {
+    GROUP_STEP_PENDING = 0,
+    GROUP_STEP_RECORDING, /* waits until the journal has it */
+    GROUP_STEP_RUNNING,
+    GROUP_STEP_RESTING, /* between two attempts */
+    GROUP_STEP_DONE,
+    GROUP_STEP_FAILED,
+    GROUP_STEP_SKIPPED,
+};
+
+struct group_step_state {
+    enum group_step_kind kind;
+    enum group_step_status status;
+    int node;
+    int action; /* index in its list; for REMEDY in rules.remedy */
+    int attempt;
+    const struct decision_row *row; /* that gave the order of which it is a part; NULL: none did */
+    bool unasked;                   /* the node could not even be asked to stop */
+    int64_t record_seq;             /* its begin record */
+    int64_t began_ms, ended_ms, due_ms;
+    char detail[GROUP_TEXT_MAX];
+};
+
+struct group_plan {
+    enum group_plan_kind kind; /* GROUP_PLAN_NONE: this slot is free */
+    int64_t id;
+    int64_t epoch;    /* under which its steps run; the next one after the grant */
+    int from, target; /* GROUP_NOBODY where there is none */
+    bool granted, undoing;
+    bool by_operator;
+    int step, n_steps;              /* current, count */
+    const struct decision_row *row; /* that gave its last order */
+    int64_t began_ms;
+    char why[GROUP_TEXT_MAX];
+    struct group_step_state *steps; /* [group.steps_max] */
+};
+
+enum group_hold { /* why the group makes no move; an operator's resume clears any */
+    GROUP_HOLD_NONE = 0,
+    GROUP_HOLD_TWO_SERVE,   /* start-up: two serve and no record says who may */
+    GROUP_HOLD_UNCONFIRMED, /* a node can't be confirmed out */
+    GROUP_HOLD_POLICY,      /* the policy broke a rule or a cap */
+    GROUP_HOLD_JOURNAL,     /* the journal can't be written */
+    GROUP_HOLD_FROZEN,      /* a broken invariant: a bug */
+    GROUP_HOLD_EPOCH,       /* a higher epoch than ours was seen, or the store's went back: another
+                               controller grants, or this one's state is an old copy */
+    GROUP_HOLD_ASK,         /* failover="ask": a failover waits for a person's yes */
+};
+#define GROUP_HOLDS (GROUP_HOLD_ASK + 1)
+
+enum group_phase {
+    GROUP_SETTLING = 0,
+    GROUP_RUNNING
+};
+
+#define GROUP_PLANS 2 /* 0: handover, restore, remedy; 1: evict */
+
+/* An alarm from outside that stands: told, and not cleared since. */
+struct group_alert {
+    int node;                  /* as it was named; GROUP_NOBODY: it speaks of the service */
+    int about;                 /* the node that had the baton then; GROUP_NOBODY: nobody knows */
+    char name[GROUP_NAME_MAX]; /* several of one node are told apart by it; may be "" */
+    char by[GROUP_NAME_MAX];
+    int64_t began_ms, heard_ms;
+};
+
+/* What monitoring systems outside have said (alert.c). */
+struct group_alerts {
+    int count, room;
+    struct group_alert *alert;
+    struct group_alert more;    /* for those that found no room: it may be of any node */
+    enum group_plan_kind wants; /* FAILOVER, FAILBACK; NONE: nothing */
+    int wants_node;             /* FAILOVER: away from there. FAILBACK: to it, or GROUP_NOBODY */
+    int64_t wants_until_ms;
+    char why[GROUP_TEXT_MAX];
+    int64_t
+        heard_ms; /* the last one that changed anything; 0: none. Its words, and what was done: */
+    char said[GROUP_TEXT_MAX], done[GROUP_TEXT_MAX];
+};
+
+/* What a group in shadow would have done last. */
+struct group_would {
+    enum group_plan_kind kind; /* GROUP_PLAN_NONE: nothing yet */
+    int from, target;          /* GROUP_NOBODY where there is none */
+    int64_t at_ms;             /* when it was decided */
+    char why[GROUP_TEXT_MAX];
+    char text[GROUP_TEXT_MAX]; /* "would have failed over from server01 to server02, …" */
+    char end[GROUP_TEXT_MAX];  /* the step at which it ended, and what that would have run */
+    int holder;                /* when anything was told last */
+};
+
+/* What a group among peers knows of its baton in the lease store. */
+struct group_peers {
+    int self;
+    int64_t candidate_ms;
+    bool watchdog;       /* see struct group_setup */
+    int64_t lapse_epoch; /* this baton could not be handed over: its lease is to run out */
+    bool has_snapshot;   /* the store has said something since the start */
+    int holder;          /* what it said last: a node, GROUP_NOBODY or GROUP_STRANGER */
+    bool mine;           /* bound to our own lease */
+    int64_t epoch;       /* of the last grant that it told of */
+    int64_t known_at;    /* the store's revision of the last grant that is not in doubt; 0: none */
+    int known_holder;    /* the node that got it by that grant */
+    bool passed;         /* the last grant was made by the holder before */
+    enum group_plan_kind how;
+    char why[GROUP_TEXT_MAX];
+    int64_t holder_since_ms; /* the store has named `holder` since then */
+    int64_t free_since_ms;
+    bool was_held;               /* somebody held it since our start */
+    int64_t stop_at_ms;          /* from then on we must not serve; 0: not proven at all */
+    bool by_consent;             /* proven by the other nodes, not by the store */
+    int64_t lease_ms;            /* our lease in the store stands until then; 0: it is gone */
+    int64_t consent_ms;          /* the others, or the guardian, let us serve until then */
+    bool proof_known;            /* something of this was said since the start */
+    int64_t consent_given_ms;    /* the baton is not taken before, the holder has our consent */
+    int64_t consent_given_epoch; /* the epoch with which that holder had it */
+    int64_t forgot_ms;           /* nor before: consent may be forgotten */
+    int64_t gone_epoch;          /* our batons up to this one are over for certain */
+    int64_t given_epoch; /* those up to this one were to be given away: nothing starts with them */
+    int64_t had_epoch;   /* what it was granted for is done: with this one we have served */
+    int64_t tried_epoch; /* we asked for this one and do not know what came of it */
+    int64_t void_plan;   /* the lease went while this plan's grant was asked for */
+    int64_t retry_ms;    /* the store is not asked for anything before */
+    bool refused;        /* the store or the guardian said no; else it said nothing */
+    char refused_why[GROUP_TEXT_MAX];
+    int64_t reported_wall_ms[GROUP_NODES_MAX]; /* as in struct group_member */
+    char refusal[GROUP_TEXT_MAX];    /* why the store takes nothing that is written; "": it does */
+    char difference[GROUP_TEXT_MAX]; /* from the agreed configuration; "": none */
+    bool let_be;                   /* it serves, nobody has the baton and this node never had it */
+    bool evict_owed;               /* lost while it served or was being started */
+    bool alive[GROUP_NODES_MAX];   /* it publishes */
+    bool rests[GROUP_NODES_MAX];   /* starts there failed a moment ago */
+    int hold[GROUP_NODES_MAX];     /* enum group_hold of its Baton */
+    int declines[GROUP_NODES_MAX]; /* moves in a row to which that node did not agree */
+    int64_t declined_until_ms[GROUP_NODES_MAX]; /* only an operator asks it again before then */
+};
+
+/* What the journal said at the start, as long as nothing that is seen has replaced it. */
+struct group_recorded {
+    bool known;
+    int holder;
+    int64_t epoch;
+    struct group_open_move open;
+    /* As in struct group_memory. This one follows the journal after the start, too. */
+    enum group_answer out[GROUP_NODES_MAX];
+};
+
+struct group {
+    char name[GROUP_NAME_MAX];
+    struct group_rules rules;
+    int n_nodes;
+    struct group_node *node; /* [n_nodes], in order of priority, then of configuration */
+    enum group_phase phase;
+    int64_t now_ms, born_ms;
+    int64_t wall_ms; /* the wall clock at `now_ms`; only maintenance goes by it */
+    int holder;      /* node index, or GROUP_NOBODY */
+    int64_t epoch;   /* of the last grant; 0 before the first */
+    bool paused;
+    char paused_why[GROUP_TEXT_MAX];
+    enum group_hold hold;
+    char hold_why[GROUP_TEXT_MAX];
+    int64_t hold_since_ms;
+    bool rules_new;          /* POLICY: another one was loaded, the next event ends it */
+    int hold_node;           /* UNCONFIRMED: can't be confirmed out. ASK: could take over */
+    int stuck;               /* the server that was to stop, and did not */
+    bool stuck_asked;        /* that server could be asked to stop */
+    int64_t stuck_until_ms;  /* that server is not asked again before */
+    int fence_fails;         /* fences in a row that failed */
+    int64_t fence_ms;        /* the next fence is not tried before */
+    int forced;              /* put there by force although not fit; or GROUP_NOBODY */
+    uint32_t forced_failed;  /* probes that had failed there by then, a bit each */
+    uint32_t forced_unasked; /* probes that have not answered since a restart */
+    int64_t rest_until_ms;   /* no failback before: the last planned move came to nothing */
+    struct group_plan plan[GROUP_PLANS];
+    int steps_max;
+    int64_t plan_id, seq, recorded_seq;
+    int n_moves;
+    int64_t move_ms[GROUP_MOVES_MAX]; /* times of recent unplanned handovers */
+    struct group_recorded recorded;
+    struct group_alerts alerts;
+    int64_t served_ms;     /* clients were served until then, or the group began */
+    int home;              /* who was Active last; a start that fails does not count */
+    int moved_to;          /* who had the baton last */
+    int64_t moved_ms;      /* since when he has it; INT64_MIN: longer than anybody remembers */
+    int64_t checked_epoch; /* what the check of the invariants saw last */
+    bool shadow;
+    struct group_would *would; /* in shadow only */
+    struct group_peers *peers; /* NULL: one controller acts on all nodes */
+    bool fencing_tokens;
+    uint64_t token, own_token; /* of the last grant, 0: not known; of ours */
+    int64_t adopted_seq;       /* of the record of the last grant that did not wait for it */
+    int64_t nodes_epoch;       /* the highest that a node is known to remember */
+    bool token_asked[GROUP_NODES_MAX]; /* the node was asked since the start */
+};
+
+/* ---- Among peers -------------------------------------------------------------------- */
+
+/* What the keeper of the lease tells a group, and what the group makes of it:
+ *
+ *   STORE     is told once for every snapshot of the store, in the order of its revisions, read so
+ *             that it is not older than the last answer of the store; and again where only `mine`
+ *             changed, as when a lease is taken up. One whose epoch is below ours is an old copy of
+ *             the store, and believed: it says what the next grant will be made from.
+ *   PROVEN    without `by_consent` speaks of our lease, which gives a right to serve only together
+ *             with a baton that is bound to it. 0 says that the lease is gone, and with it the
+ *             baton: that one is not ours any more, whatever a late snapshot says. The consent of
+ *             the others stands until its own end, or until the store names another holder. The
+ *             first PROVEN before the first STORE is what the guardian still holds.
+ *   GRANT     to this node is made as WORLD_LEASE_ACQUIRE, to another one as WORLD_LEASE_PASS, each
+ *             with the epoch of the plan + 1; RELEASE with the epoch of the plan. FAIL means that
+ *             it was not done and will not be; whoever does not know that says UNKNOWN.
+ *
+ * A node whose Baton asked to pass or release the baton and got no answer starts nothing with that
+ * epoch any more, even if the store goes on naming it: the transaction may still arrive. It
+ * gives the baton up until the store has confirmed it. */
+
+struct group_member_probe {
+    char name[GROUP_NAME_MAX];
+    enum group_outcome status, last;
+    bool resting;
+    int run;
+    int64_t latency_us;
+    double value;
+    char detail[GROUP_TEXT_MAX / 2];
+};
+
+/* The active node asks the target of a move whether it will take over (GROUP_STEP_PREPARE). */
+struct group_prepare_request {
+    int64_t id; /* 0: there is no request */
+    char target[GROUP_NAME_MAX];
+};
+
+struct group_prepare_reply {
+    int64_t id;                   /* of the request; 0: there is no reply */
+    char refusal[GROUP_TEXT_MAX]; /* the reason; "": the target agrees */
+};
+
+/* What the Baton of a node says of it, published by each for the others when it changes. */
+struct group_member {
+    int64_t reported_wall_ms; /* by its own clock; counters and measurements are of that moment */
+    enum fsm_state state;
+    enum group_answer serving, fit;
+    char state_why[GROUP_TEXT_MAX], fit_why[GROUP_TEXT_MAX], serving_why[GROUP_TEXT_MAX / 2];
+    bool rests; /* it takes no baton now: starts there failed a moment ago, it is in maintenance, or
+                   has another configuration */
+    int hold;   /* enum group_hold of its Baton */
+    uint64_t policy;                                    /* digest: all Batons should run the same */
+    char maintenance[GROUP_TEXT_MAX];                   /* see struct group_node */
+    int64_t maintenance_since_ms, maintenance_until_ms; /* wall times */
+    struct group_prepare_request request;
+    struct group_prepare_reply reply;
+    int n_probes;
+    struct group_member_probe probe[GROUP_PROBES_MAX];
+};
+
+#endif

@@ -1,0 +1,139 @@
+/* The files of a policy: read, compiled once where they are loaded again and again, and required.
+ */
+#include "base/bom.h"
+#include "base/memory.h"
+#include "engine/policy/host.h"
+
+#include <lauxlib.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+void module_digest(struct policy *policy, const char *text, size_t len)
+{
+    for (size_t i = 0; i < len; i++) { /* FNV-1a */
+        policy->digest = (policy->digest ^ (unsigned char)text[i]) * 0x100000001b3u;
+    }
+    policy->digest = (policy->digest ^ len) * 0x100000001b3u;
+}
+
+void module_add_file(struct policy *policy)
+{
+    policy->file[policy->n_files++] = memory_zeroed(1, HOST_FILE_MAX);
+}
+
+struct policy_chunk {
+    struct policy_chunk *next;
+    char name[HOST_FILE_MAX + 1]; /* of its file, as Lua has it */
+    char *code;
+    size_t len;
+};
+
+void policy_chunks_free(struct policy_chunk *chunks)
+{
+    while (chunks != NULL) {
+        struct policy_chunk *next = chunks->next;
+
+        free(chunks->code);
+        free(chunks);
+        chunks = next;
+    }
+}
+
+static int append_code(lua_State *L, const void *code, size_t len, void *arg)
+{
+    struct policy_chunk *chunk = arg;
+
+    (void)L;
+    chunk->code = realloc(chunk->code, chunk->len + len);
+    memcpy(chunk->code + chunk->len, code, len);
+    chunk->len += len;
+    return 0;
+}
+
+int module_compile(lua_State *L, int slot, const char *text, size_t len)
+{
+    struct policy *policy = host_policy(L);
+    struct policy_chunk **kept = policy->source->chunks, *chunk, made = {0};
+    int status;
+
+    snprintf(made.name, sizeof made.name, "@%s", policy->file[slot]);
+    for (chunk = kept != NULL ? *kept : NULL; chunk != NULL; chunk = chunk->next) {
+        if (strcmp(chunk->name, made.name) == 0) {
+            return luaL_loadbufferx(L, chunk->code, chunk->len, chunk->name, "b");
+        }
+    }
+    text = bom_skip(text, &len);
+    status = luaL_loadbufferx(L, text, len, made.name, "t");
+    if (status == LUA_OK && kept != NULL) {
+        lua_dump(L, append_code, &made, 0);
+        made.next = *kept;
+        *kept = memcpy(malloc(sizeof made), &made, sizeof made);
+    }
+    return status;
+}
+
+void module_load(lua_State *L, const char *name, int slot)
+{
+    struct policy *policy = host_policy(L);
+    const struct policy_source *source = policy->source;
+    struct baton_error error = {0};
+    char *text = NULL;
+    size_t len = 0;
+    int status;
+
+    if (source->read(
+            source->read_arg, name, &text, &len, policy->file[slot], HOST_FILE_MAX, &error) !=
+        BATON_OK) {
+        run_blame(L, "module \"%s\": %s", name, error.text);
+    }
+    if (!policy->generic) {
+        module_digest(policy, text, len);
+    }
+    status = module_compile(L, slot, text, len);
+    free(text);
+    if (status != LUA_OK) {
+        limits_rethrow(L, status);
+        lua_error(L);
+    }
+}
+
+int module_require(lua_State *L)
+{
+    struct policy *policy = host_policy(L);
+    size_t len;
+    const char *name = luaL_checklstring(L, 1, &len);
+
+    if (len == 0 || len >= GROUP_NAME_MAX || name[0] < 'a' || name[0] > 'z' ||
+        strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789_") != len) {
+        return run_blame(L, "require: \"%.100s\" is not a module name", name);
+    }
+    lua_settop(L, 1);
+    lua_rawgeti(L, LUA_REGISTRYINDEX, policy->modules_ref);
+    switch (lua_getfield(L, 2, name)) {
+    case LUA_TNIL:
+        break;
+    case LUA_TLIGHTUSERDATA:
+        return run_blame(L, "require: module \"%s\" requires itself", name);
+    default:
+        return 1;
+    }
+    if (policy->source == NULL) {
+        return run_blame(L, "require \"%s\": only while the policy is loaded", name);
+    }
+    if (policy->n_files == HOST_FILES_MAX) {
+        return run_blame(L, "require \"%s\": more than %d modules", name, HOST_FILES_MAX - 2);
+    }
+    lua_pushlightuserdata(L, policy);
+    lua_setfield(L, 2, name);
+    module_add_file(policy);
+    module_load(L, name, policy->n_files - 1);
+    lua_pushvalue(L, 1);
+    lua_call(L, 1, 1);
+    if (lua_isnil(L, -1)) {
+        lua_pushboolean(L, 1);
+    }
+    lua_pushvalue(L, -1);
+    lua_setfield(L, 2, name);
+    return 1;
+}

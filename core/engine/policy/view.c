@@ -1,0 +1,216 @@
+/* The objects that scripts hold. They know indexes only; what they show is asked of facts.c at each
+ * look. The names of a node are in one table: facts and probes as numbers, methods as functions. */
+#include "engine/policy/host.h"
+
+#include <lauxlib.h>
+
+#define PROBE_BASE 1000 /* in that table: PROBE_BASE + probe */
+
+struct node_view {
+    int node;
+};
+
+struct probe_view {
+    int node, probe;
+};
+
+/* upvalue: table of names */
+static int probe_index(lua_State *L)
+{
+    const struct probe_view *view = lua_touserdata(L, 1);
+
+    lua_pushvalue(L, 2);
+    if (lua_rawget(L, lua_upvalueindex(1)) != LUA_TNUMBER) {
+        return facts_refuse(L, FACTS_PROBE, sandbox_tostring(L, 2));
+    }
+    if (host_policy(L)->fetches != NULL) {
+        condition_read(host_policy(L)->fetches, view->probe);
+    }
+    return facts_push_probe(L, view->node, view->probe, (int)lua_tointeger(L, -1));
+}
+
+/* upvalue: table of names */
+static int node_index(lua_State *L)
+{
+    const struct node_view *view = lua_touserdata(L, 1);
+    lua_Integer code;
+
+    lua_pushvalue(L, 2);
+    switch (lua_rawget(L, lua_upvalueindex(1))) {
+    case LUA_TNUMBER:
+        break;
+    case LUA_TFUNCTION:
+        return 1;
+    default:
+        return facts_refuse(L, FACTS_NODE, sandbox_tostring(L, 2));
+    }
+    code = lua_tointeger(L, -1);
+    if (code < PROBE_BASE) {
+        return facts_push_node(L, view->node, (int)code);
+    }
+    if (host_policy(L)->fetches != NULL && condition_fetched(L, (int)code - PROBE_BASE)) {
+        return 1;
+    }
+    lua_getiuservalue(L, 1, 1);
+    lua_rawgeti(L, -1, code - PROBE_BASE + 1);
+    return 1;
+}
+
+static int node_name(lua_State *L)
+{
+    const struct node_view *view = lua_touserdata(L, 1);
+
+    lua_pushstring(L, host_policy(L)->site->node[view->node].name);
+    return 1;
+}
+
+int view_node(lua_State *L, int index)
+{
+    const struct policy *policy = host_policy(L);
+
+    if (lua_type(L, index) != LUA_TUSERDATA) {
+        return GROUP_NOBODY;
+    }
+    index = lua_absindex(L, index);
+    for (int i = 0; i < policy->site->n_nodes; i++) {
+        bool same;
+
+        lua_rawgeti(L, LUA_REGISTRYINDEX, policy->node_ref[i]);
+        same = lua_rawequal(L, -1, index);
+        lua_pop(L, 1);
+        if (same) {
+            return i;
+        }
+    }
+    return GROUP_NOBODY;
+}
+
+/* upvalue: table of names */
+static int group_index(lua_State *L)
+{
+    lua_pushvalue(L, 2);
+    if (lua_rawget(L, lua_upvalueindex(1)) != LUA_TNUMBER) {
+        return facts_refuse(L, FACTS_GROUP, sandbox_tostring(L, 2));
+    }
+    return facts_push_group(L, (int)lua_tointeger(L, -1));
+}
+
+static int group_name(lua_State *L)
+{
+    lua_pushstring(L, host_policy(L)->site->group);
+    return 1;
+}
+
+/* ---- Set-up -------------------------------------------------------------------------------- */
+
+static int read_only(lua_State *L)
+{
+    return run_blame(L, "%s is read-only", lua_type(L, 1) == LUA_TUSERDATA ? "a view" : "this");
+}
+
+/* A metatable whose __index looks into the table of names on the top. [-1, +1] MAY_THROW */
+static void push_meta(lua_State *L, const char *name, lua_CFunction index, lua_CFunction to_string)
+{
+    lua_createtable(L, 0, 4);
+    lua_insert(L, -2);
+    lua_pushcclosure(L, index, 1);
+    lua_setfield(L, -2, "__index");
+    lua_pushcfunction(L, read_only);
+    lua_setfield(L, -2, "__newindex");
+    if (to_string != NULL) {
+        lua_pushcfunction(L, to_string);
+        lua_setfield(L, -2, "__tostring");
+    }
+    lua_pushstring(L, name);
+    lua_setfield(L, -2, "__name");
+}
+
+/* core.method(name, function): what nodes can do */
+static int add_method(lua_State *L)
+{
+    luaL_checkstring(L, 1);
+    luaL_checktype(L, 2, LUA_TFUNCTION);
+    lua_rawgeti(L, LUA_REGISTRYINDEX, host_policy(L)->names_ref);
+    lua_pushvalue(L, 1);
+    lua_pushvalue(L, 2);
+    lua_rawset(L, -3);
+    return 0;
+}
+
+void view_register(lua_State *L)
+{
+    struct policy *policy = host_policy(L);
+
+    luaL_checkstack(L, 8, NULL);
+    facts_push_names(L, FACTS_NODE);
+    lua_pushvalue(L, -1);
+    policy->names_ref = luaL_ref(L, LUA_REGISTRYINDEX);
+    push_meta(L, "node", node_index, node_name);
+    for (int i = 0; i < policy->site->n_nodes; i++) {
+        struct node_view *view = lua_newuserdatauv(L, sizeof *view, 1);
+
+        view->node = i;
+        lua_newtable(L);
+        lua_setiuservalue(L, -2, 1);
+        lua_pushvalue(L, -2);
+        lua_setmetatable(L, -2);
+        policy->node_ref[i] = luaL_ref(L, LUA_REGISTRYINDEX);
+    }
+    lua_pop(L, 1);
+    lua_newuserdatauv(L, 0, 0);
+    facts_push_names(L, FACTS_GROUP);
+    push_meta(L, "group", group_index, group_name);
+    lua_setmetatable(L, -2);
+    lua_pushvalue(L, -1);
+    policy->group_ref = luaL_ref(L, LUA_REGISTRYINDEX);
+    lua_setfield(L, -2, "group");
+    facts_push_names(L, FACTS_PROBE);
+    push_meta(L, "probe", probe_index, NULL);
+    policy->view_meta_ref = luaL_ref(L, LUA_REGISTRYINDEX);
+    lua_newtable(L);
+    lua_createtable(L, 0, 1);
+    lua_pushcfunction(L, read_only);
+    lua_setfield(L, -2, "__newindex");
+    lua_pushvalue(L, -1);
+    policy->list_meta_ref = luaL_ref(L, LUA_REGISTRYINDEX);
+    lua_setmetatable(L, -2);
+    policy->none_ref = luaL_ref(L, LUA_REGISTRYINDEX);
+    lua_pushcfunction(L, add_method);
+    lua_setfield(L, -2, "method");
+}
+
+void view_add_probe(lua_State *L, int probe)
+{
+    struct policy *policy = host_policy(L);
+    int name = lua_gettop(L);
+
+    luaL_checkstack(L, 6, NULL);
+    for (int i = 0; i < policy->site->n_nodes; i++) {
+        struct probe_view *view;
+
+        lua_rawgeti(L, LUA_REGISTRYINDEX, policy->node_ref[i]);
+        lua_getiuservalue(L, -1, 1);
+        view = lua_newuserdatauv(L, sizeof *view, 0);
+        *view = (struct probe_view){.node = i, .probe = probe};
+        lua_rawgeti(L, LUA_REGISTRYINDEX, policy->view_meta_ref);
+        lua_setmetatable(L, -2);
+        lua_rawseti(L, -2, probe + 1);
+        lua_settop(L, name);
+    }
+    lua_rawgeti(L, LUA_REGISTRYINDEX, policy->names_ref);
+    lua_pushvalue(L, name);
+    lua_pushinteger(L, PROBE_BASE + probe);
+    lua_rawset(L, -3);
+    lua_settop(L, name);
+}
+
+bool view_has_name(lua_State *L)
+{
+    bool has;
+
+    lua_rawgeti(L, LUA_REGISTRYINDEX, host_policy(L)->names_ref);
+    lua_pushvalue(L, -2);
+    has = lua_rawget(L, -2) != LUA_TNIL;
+    lua_pop(L, 2);
+    return has;
+}

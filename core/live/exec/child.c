@@ -1,0 +1,295 @@
+#include "live/exec/child.h"
+
+#include "base/text.h"
+#include "live/exec/runner_link.h"
+#include "live/exec/streams.h"
+#include "system/reaper.h"
+#include "system/spawn.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/pidfd.h>
+#include <sys/wait.h>
+#include <time.h>
+#include <unistd.h>
+#include <utlist.h>
+
+#define CHILD_POLL_MS 50 /* where no pidfd can be had */
+
+struct child {
+    struct children *all;
+    pid_t pid;   /* 0: another user's, whom the runner looks after */
+    int watched; /* pidfd, or the link to the runner */
+    struct event *exited, *term;
+    struct streams streams;
+    bool sweep, reaped, termed, stopped;
+    child_done_fn *done;
+    void *arg;
+    struct child *prev, *next;
+};
+
+struct children {
+    struct event_base *base;
+    struct child *list;
+};
+
+/* ---- Its end ------------------------------------------------------------------------- */
+
+static void child_close(struct child *child)
+{
+    streams_close(&child->streams);
+    if (child->term != NULL) {
+        event_free(child->term);
+        child->term = NULL;
+    }
+}
+
+static void child_free(struct child *child)
+{
+    child_close(child);
+    event_free(child->exited);
+    if (child->watched >= 0) {
+        close(child->watched);
+    }
+    streams_free(&child->streams);
+    DL_DELETE(child->all->list, child);
+    free(child);
+}
+
+void child_peek(const struct child *child, struct child_result *result)
+{
+    *result = (struct child_result){.code = -1, .termed = child->termed};
+    streams_peek(&child->streams, result);
+}
+
+/* Has it ended? Also where nobody can tell how: it is gone. */
+static bool child_ended(struct child *child, siginfo_t *info)
+{
+    return child->pid > 0 ? spawn_ended(child->pid, child->sweep || child->stopped, info)
+                          : runner_ended(child->watched, info);
+}
+
+static void on_exited(evutil_socket_t fd, short what, void *arg)
+{
+    struct child *child = arg;
+    struct child_result result;
+    siginfo_t info;
+
+    (void)fd;
+    (void)what;
+    if (!child_ended(child, &info)) {
+        return;
+    }
+    if (child->done != NULL) {
+        event_del(child->exited);
+        streams_drain(&child->streams);
+        child_peek(child, &result);
+        if (info.si_code == CLD_EXITED) {
+            result.code = info.si_status;
+        } else if (info.si_pid != 0) {
+            result.signal = info.si_status;
+        }
+        child->done(child->arg, &result);
+    }
+    child_free(child);
+}
+
+static void on_term(evutil_socket_t fd, short what, void *arg)
+{
+    struct child *child = arg;
+
+    (void)fd;
+    (void)what;
+    child->termed = true;
+    if (child->pid > 0) {
+        kill(-child->pid, SIGTERM);
+    } else {
+        runner_tell(child->watched, RUNNER_TERM);
+    }
+}
+
+void child_stop(struct child *child)
+{
+    if (child == NULL) {
+        return;
+    }
+    assert(!child->stopped);
+    child->stopped = true;
+    child->done = NULL;
+    if (child->pid == 0) {
+        runner_tell(child->watched, RUNNER_STOP);
+    } else if (child->reaped) {
+        reaper_stop(child->pid);
+    } else {
+        spawn_kill(child->pid);
+    }
+    child_close(child);
+}
+
+/* ---- Its start ----------------------------------------------------------------------- */
+
+static bool watch_end(struct child *child, int64_t term_ms)
+{
+    struct event_base *base = child->all->base;
+    struct timeval poll = {0, CHILD_POLL_MS * 1000L};
+    struct timeval term = {term_ms / 1000, term_ms % 1000 * 1000};
+
+    if (child->pid > 0) {
+        child->watched = pidfd_open(child->pid, 0);
+    }
+    child->exited = event_new(
+        base, child->watched, child->watched >= 0 ? EV_READ | EV_PERSIST : EV_PERSIST, on_exited,
+        child);
+    if (term_ms > 0) {
+        child->term = event_new(base, -1, 0, on_term, child);
+        event_add(child->term, &term);
+    }
+    return event_add(child->exited, child->watched >= 0 ? NULL : &poll) == 0;
+}
+
+static bool spawn_child(
+    struct child *child, const struct child_setup *setup, const struct spawn_pipes *pipes,
+    char *why, size_t why_size)
+{
+    int failed;
+
+    if (setup->runner != NULL) {
+        child->watched = runner_start(setup->runner, &setup->program, pipes, why, why_size);
+        return child->watched >= 0;
+    }
+    failed = spawn_program(&setup->program, pipes, &child->pid);
+    if (failed != 0) {
+        snprintf(why, why_size, "can't run %s: %s", setup->program.argv[0], strerror(failed));
+    }
+    return failed == 0;
+}
+
+struct child *child_start(
+    struct children *children, const struct child_setup *setup, char *why, size_t why_size)
+{
+    const char *file = setup->input_len > 0        ? NULL
+                       : setup->input_file != NULL ? setup->input_file
+                                                   : "/dev/null";
+    struct spawn_pipes pipes;
+    struct child *child;
+    int words;
+
+    for (words = 0; setup->program.argv[words] != NULL; words++) {
+    }
+    if (words == 0 || words > SPAWN_WORDS_MAX) {
+        snprintf(
+            why, why_size, "%s", words == 0 ? "no program named" : "too many words in a command");
+        return NULL;
+    }
+    child = calloc(1, sizeof *child);
+    *child = (struct child){.all = children, .watched = -1};
+    streams_init(&child->streams, children->base, setup);
+    child->sweep = setup->program.sweep;
+    child->reaped = setup->program.reaped;
+    if (!spawn_pipes_make(&pipes, file)) {
+        snprintf(why, why_size, "no pipe for %s: %s", setup->program.argv[0], strerror(errno));
+        spawn_pipes_close(&pipes);
+        free(child);
+        return NULL;
+    }
+    if (!spawn_child(child, setup, &pipes, why, why_size)) {
+        spawn_pipes_close(&pipes);
+        free(child);
+        return NULL;
+    }
+    DL_APPEND(children->list, child);
+    if (!watch_end(child, setup->term_ms) || !streams_watch(&child->streams, setup, &pipes)) {
+        snprintf(why, why_size, "can't watch %s: %s", setup->program.argv[0], strerror(errno));
+        child_stop(child);
+        spawn_pipes_close(&pipes);
+        return NULL;
+    }
+    spawn_pipes_close(&pipes);
+    child->done = setup->done;
+    child->arg = setup->arg;
+    return child;
+}
+
+/* ---- All of them --------------------------------------------------------------------- */
+
+struct children *children_new(struct event_base *base)
+{
+    struct children *children = calloc(1, sizeof *children);
+
+    children->base = base;
+    return children;
+}
+
+struct event_base *children_base(const struct children *children)
+{
+    return children->base;
+}
+
+void children_free(struct children *children, int patience_ms)
+{
+    const struct timespec pause = {0, 5000000};
+    struct child *child, *next;
+    siginfo_t info;
+    int waited_ms;
+
+    if (children == NULL) {
+        return;
+    }
+    DL_FOREACH(children->list, child)
+    {
+        if (!child->stopped) {
+            child_stop(child);
+        }
+    }
+    for (waited_ms = 0; children->list != NULL; waited_ms += 5) {
+        DL_FOREACH_SAFE(children->list, child, next)
+        {
+            if (child_ended(child, &info) || waited_ms >= patience_ms) {
+                child_free(child);
+            }
+        }
+        if (children->list != NULL) {
+            nanosleep(&pause, NULL);
+        }
+    }
+    free(children);
+}
+
+/* ---- Words about it ------------------------------------------------------------------ */
+
+void child_last_line(const char *text, size_t len, char *line, size_t size)
+{
+    size_t end = len, begin, n = 0;
+
+    while (end > 0 && (unsigned char)text[end - 1] <= ' ') {
+        end--;
+    }
+    for (begin = end; begin > 0 && text[begin - 1] != '\n' && text[begin - 1] != '\r'; begin--) {
+    }
+    for (; begin < end && n + 1 < size; begin++) {
+        line[n++] = (char)(text[begin] != 0 ? text[begin] : ' ');
+    }
+    line[n] = 0;
+    text_plain(line, "");
+    text_mend(line);
+}
+
+void child_say(const struct child_result *result, char *text, size_t size)
+{
+    char line[160];
+
+    child_last_line(result->err, result->err_len, line, sizeof line);
+    if (result->signal != 0) {
+        snprintf(text, size, "killed by signal %d (%s)", result->signal, strsignal(result->signal));
+    } else if (result->code < 0) {
+        snprintf(text, size, "its exit status is unknown");
+    } else if (line[0] != 0) {
+        snprintf(text, size, "exit %d: %s", result->code, line);
+    } else {
+        snprintf(text, size, "exit %d", result->code);
+    }
+}

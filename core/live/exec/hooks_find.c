@@ -1,0 +1,235 @@
+/* Which programs there are in a folder of hooks, which of them may be run, and by whom. */
+#include "live/exec/hooks.h"
+
+#include "system/trust.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <grp.h>
+#include <limits.h>
+#include <pwd.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/* ---- Who runs them ------------------------------------------------------------------- */
+
+enum baton_err hooks_user_find(
+    const char *name, bool has_runner, struct hooks_user *user, struct baton_error *error)
+{
+    bool may = has_runner || geteuid() == 0;
+    const char *wanted = name != NULL ? name : HOOKS_USER;
+    char buffer[4096];
+    struct passwd entry, *found = NULL;
+
+    *user = (struct hooks_user){.uid = geteuid()};
+    if (name == NULL && !may) {
+        return BATON_OK;
+    }
+    if (getpwnam_r(wanted, &entry, buffer, sizeof buffer, &found) != 0 || found == NULL) {
+        if (name == NULL) {
+            return BATON_OK;
+        }
+        snprintf(user->problem, sizeof user->problem, "there is no user %s to run hooks", name);
+        return baton_fail(
+            error, BATON_INVALID, "%s; make it, or correct the user of hooks in the configuration",
+            user->problem);
+    }
+    snprintf(user->name, sizeof user->name, "%s", wanted);
+    user->gid = entry.pw_gid;
+    snprintf(user->home, sizeof user->home, "%s", entry.pw_dir);
+    user->other = entry.pw_uid != geteuid();
+    user->uid = entry.pw_uid;
+    user->n_groups = HOOKS_GROUPS_MAX;
+    if (getgrouplist(wanted, entry.pw_gid, user->group, &user->n_groups) < 0) {
+        user->n_groups = HOOKS_GROUPS_MAX;
+    }
+    if (user->other && !may) {
+        snprintf(
+            user->problem, sizeof user->problem,
+            "hooks run as another user (%s) only if root starts batond", name);
+        return baton_fail(error, BATON_INVALID, "%s", user->problem);
+    }
+    return BATON_OK;
+}
+
+/* ---- Which there are ----------------------------------------------------------------- */
+
+bool hooks_name_is_backup(const char *name)
+{
+    static const char *const ends[] = {"~",     ".bak", ".orig", ".rej",     ".old",
+                                       ".save", ".swp", ".tmp",  ".disabled"};
+    size_t len = strlen(name), i;
+
+    if (name[0] == '.' || name[0] == '#' || strstr(name, ".dpkg-") != NULL ||
+        strstr(name, ".ucf-") != NULL || strstr(name, ".rpm") != NULL) {
+        return true;
+    }
+    for (i = 0; i < sizeof ends / sizeof ends[0]; i++) {
+        size_t end = strlen(ends[i]);
+
+        if (len >= end && strcmp(name + len - end, ends[i]) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Who may write it decides what the daemon runs: root and the daemon's own user only. */
+static bool refuses(const char *path, enum trust_rule rule, char why[HOOKS_WHY_MAX])
+{
+    static const char word[] = "refused: ";
+
+    memcpy(why, word, sizeof word);
+    if (trust_path(path, rule, why + strlen(word), HOOKS_WHY_MAX - strlen(word))) {
+        why[0] = '\0';
+    }
+    return why[0] != '\0';
+}
+
+static void take_hook(struct hooks_folder *folder, const char *folder_path, const char *name)
+{
+    struct hooks_file file = {.state = HOOKS_ON};
+    char path[PATH_MAX];
+    struct stat info;
+
+    snprintf(path, sizeof path, "%s/%s", folder_path, name);
+    if (stat(path, &info) != 0) {
+        file.state = HOOKS_REFUSED;
+        snprintf(file.why, sizeof file.why, "refused: it leads to no file");
+    } else if (!S_ISREG(info.st_mode)) {
+        return;
+    } else if ((info.st_mode & (S_IXUSR | S_IXGRP | S_IXOTH)) == 0) {
+        file.state = HOOKS_NOT_RUN;
+        snprintf(file.why, sizeof file.why, "not executable; chmod +x if it is to be run");
+    } else if (refuses(path, TRUST_FILE, file.why)) {
+        file.state = HOOKS_REFUSED;
+    }
+    if (hooks_name_is_backup(name)) {
+        file.state = HOOKS_OFF;
+    }
+    file.name = strdup(name);
+    folder->file = realloc(folder->file, (size_t)(folder->n + 1) * sizeof file);
+    folder->file[folder->n++] = file;
+}
+
+static int compare_hook_names(const void *a, const void *b)
+{
+    return strcmp(((const struct hooks_file *)a)->name, ((const struct hooks_file *)b)->name);
+}
+
+void hooks_folder_read(const char *path, struct hooks_folder *folder)
+{
+    const struct dirent *entry;
+    DIR *directory;
+
+    *folder = (struct hooks_folder){0};
+    directory = opendir(path);
+    if (directory == NULL) {
+        folder->error = errno;
+    } else {
+        refuses(path, TRUST_FOLDER, folder->refused);
+        while (folder->n <= HOOKS_FILES_MAX && (entry = readdir(directory)) != NULL) {
+            take_hook(folder, path, entry->d_name);
+        }
+        if (folder->n > HOOKS_FILES_MAX) {
+            snprintf(
+                folder->refused, sizeof folder->refused,
+                "refused: it holds more than %d files; move away the files that are not hooks",
+                HOOKS_FILES_MAX);
+        }
+        closedir(directory);
+    }
+    if (folder->n > 1) {
+        qsort(folder->file, (size_t)folder->n, sizeof folder->file[0], compare_hook_names);
+    }
+}
+
+void hooks_folder_fini(struct hooks_folder *folder)
+{
+    int i;
+
+    for (i = 0; i < folder->n; i++) {
+        free(folder->file[i].name);
+    }
+    free(folder->file);
+    *folder = (struct hooks_folder){0};
+}
+
+const char *hooks_complaint(const char *path, char *text, size_t size)
+{
+    char first[256], *interpreter, *end;
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    ssize_t got = fd >= 0 ? read(fd, first, sizeof first - 1) : -1;
+
+    if (fd >= 0) {
+        close(fd);
+    }
+    text[0] = '\0';
+    first[got > 0 ? got : 0] = '\0';
+    end = first + strcspn(first, "\n");
+    if (strncmp(first, "#!", 2) != 0) {
+        return text;
+    }
+    if (*end == '\n' && end[-1] == '\r') {
+        snprintf(text, size, "it has Windows line endings: sed -i 's/\\r$//' FILE");
+        return text;
+    }
+    interpreter = first + 2 + strspn(first + 2, " \t");
+    interpreter[strcspn(interpreter, " \t\n")] = '\0';
+    if (interpreter[0] == '/' && access(interpreter, F_OK) != 0) {
+        snprintf(text, size, "its interpreter %.120s is missing", interpreter);
+    }
+    return text;
+}
+
+/* ---- Events ---------------------------------------------------------------------------------- */
+
+/* The one table of events: `baton hooks` prints it, the manual and hooks/README.md have it, and a
+ * test holds them to it. */
+
+const struct hooks_event hooks_events[] = {
+    {"before-move", "before a planned move stops anything; may veto it", HOOKS_ASKED},
+    {"failover", "a failover begins, or the start of a stopped service", HOOKS_NOTIFY},
+    {"failback", "a failback or an operator's move begins", HOOKS_NOTIFY},
+    {"completed", "a move is done and verified", HOOKS_NOTIFY},
+    {"cancelled", "a move ended before the baton changed hands", HOOKS_NOTIFY},
+    {"failed", "a move failed after the baton changed hands; it is undone", HOOKS_NOTIFY},
+    {"remedy", "a remedy or a start in place begins, is done or failed", HOOKS_NOTIFY},
+    {"rogue", "a node serves without the baton; or that is over", HOOKS_NOTIFY},
+    {"hold", "no move until somebody decides, or no fence worked", HOOKS_NOTIFY},
+    {"paused", "an operator paused the group", HOOKS_NOTIFY},
+    {"resumed", "an operator resumed it, or a hold ended by itself", HOOKS_NOTIFY},
+    {"adopted", "the holder was found: it served already, or the record names it", HOOKS_NOTIFY},
+    {"lease", "peers: the lease is unproven, or proven again; failsafe", HOOKS_NOTIFY},
+    {"unready", "a readiness check does not pass", HOOKS_NOTIFY},
+    {"ready", "all readiness checks pass again", HOOKS_NOTIFY},
+    {"drilled", "a drill went well; BATON_WHY says how long clients had no answer", HOOKS_NOTIFY},
+    {"drill-failed", "a drill was skipped or did not finish", HOOKS_NOTIFY},
+    {"maintenance", "a server's maintenance begins, or gets another end", HOOKS_NOTIFY},
+    {"maintenance-end", "a server's maintenance has ended, by command or at its time",
+     HOOKS_NOTIFY},
+    {"maintenance-reminder", "a maintenance without an end has lasted 4 h; then once a day",
+     HOOKS_NOTIFY},
+    {"transition", "each state change of each node; frequent", HOOKS_NOTIFY},
+    {"stale", "an answer came too late and was dropped, or batond itself stood still",
+     HOOKS_NOTIFY},
+    {"fence", "switch a node off; exit 0 means that it is off", HOOKS_PROVE},
+    {"fence-status", "only asks if a node is off; exit 0 means that it is", HOOKS_PROVE},
+};
+const size_t hooks_n_events = sizeof hooks_events / sizeof hooks_events[0];
+
+enum hooks_role hooks_role(const char *event)
+{
+    size_t i;
+
+    for (i = 0; i < hooks_n_events; i++) {
+        if (strcmp(event, hooks_events[i].name) == 0) {
+            return hooks_events[i].word;
+        }
+    }
+    return HOOKS_PROVE; /* a policy counts on it: success must not be invented */
+}

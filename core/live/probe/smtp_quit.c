@@ -1,0 +1,139 @@
+#include "live/probe/smtp_quit.h"
+
+#include "live/request.h"
+
+#include <errno.h>
+#include <event2/event.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+#include <utlist.h>
+
+#define QUITS_MAX  256
+#define QUIT_READS 64 /* then a server that talks without end is left */
+#define QUIT_S     10 /* for each read; postscreen delays the greeting by 6 s */
+
+struct session {
+    struct smtp_quits *quits;
+    struct event *event;
+    struct smtp_state state;
+    int fd, reads;
+    struct session *prev, *next;
+};
+
+struct smtp_quits {
+    struct event_base *base;
+    struct session *sessions;
+    int count;
+};
+
+void smtp_state_sent(struct smtp_state *state, const char *bytes, size_t len)
+{
+    for (size_t i = 0; i < len; i++) {
+        state->commands += bytes[i] == '\n';
+    }
+    state->quit_sent = state->quit_sent || memmem(bytes, len, "QUIT\r", strlen("QUIT\r")) != NULL;
+}
+
+/* RFC 5321, 4.2.1: all lines of a reply but the last have a hyphen after the code. */
+void smtp_state_received(struct smtp_state *state, const char *bytes, size_t len)
+{
+    for (size_t i = 0; i < len; i++) {
+        if (state->column < sizeof state->head) {
+            state->head[state->column++] = bytes[i];
+        }
+        if (bytes[i] == '\n') {
+            bool whole = state->column == sizeof state->head;
+
+            if (state->replies == 0) {
+                state->greeted = whole && memcmp(state->head, "220", 3) == 0;
+            }
+            state->replies += !whole || state->head[3] != '-';
+            state->column = 0;
+        }
+    }
+}
+
+/* The reset leaves no socket in TIME-WAIT here. */
+static void session_free(struct session *session)
+{
+    const struct linger reset = {.l_onoff = session->state.replies > session->state.commands};
+
+    DL_DELETE(session->quits->sessions, session);
+    session->quits->count--;
+    event_free(session->event);
+    setsockopt(session->fd, SOL_SOCKET, SO_LINGER, &reset, sizeof reset);
+    close(session->fd);
+    free(session);
+}
+
+/* False: the session is over. */
+static bool send_quit_if_due(struct session *session)
+{
+    static const char quit[] = "QUIT\r\n";
+
+    if (session->state.replies <= session->state.commands) {
+        return true;
+    }
+    if (session->state.quit_sent || send(session->fd, quit, sizeof quit - 1, MSG_NOSIGNAL) < 0) {
+        return false;
+    }
+    smtp_state_sent(&session->state, quit, sizeof quit - 1);
+    return true;
+}
+
+static void on_reply(evutil_socket_t fd, short what, void *arg)
+{
+    struct session *session = arg;
+    char bytes[1024];
+    ssize_t n = what & EV_READ ? recv(fd, bytes, sizeof bytes, 0) : 0;
+
+    if (n > 0) {
+        smtp_state_received(&session->state, bytes, (size_t)n);
+    }
+    if (n == 0 || (n < 0 && errno != EAGAIN && errno != EINTR) || ++session->reads == QUIT_READS ||
+        !send_quit_if_due(session)) {
+        session_free(session);
+    }
+}
+
+void smtp_quit(struct smtp_quits *quits, int fd, const struct smtp_state *state)
+{
+    struct session *session;
+
+    if (fd < 0) {
+        return;
+    }
+    session = calloc(1, sizeof *session);
+    *session = (struct session){.quits = quits, .state = *state, .fd = fd};
+    session->event = event_new(quits->base, fd, EV_READ | EV_PERSIST, on_reply, session);
+    DL_APPEND(quits->sessions, session);
+    if (++quits->count > QUITS_MAX || !send_quit_if_due(session) ||
+        event_add(session->event, &(struct timeval){QUIT_S, 0}) != 0) {
+        session_free(session);
+    }
+}
+
+struct smtp_quits *smtp_quits_new(struct event_base *base)
+{
+    struct smtp_quits *quits = calloc(1, sizeof *quits);
+
+    quits->base = base;
+    return quits;
+}
+
+void smtp_quits_free(struct smtp_quits *quits, int patience_ms)
+{
+    int64_t end_us = live_now_us() + patience_ms * INT64_C(1000);
+
+    while (quits != NULL && quits->sessions != NULL) {
+        struct pollfd first = {.fd = quits->sessions->fd, .events = POLLIN};
+        int left_ms = (int)((end_us - live_now_us()) / 1000);
+        bool readable = poll(&first, 1, left_ms > 0 ? left_ms : 0) > 0;
+
+        on_reply(first.fd, readable ? EV_READ : EV_TIMEOUT, quits->sessions);
+    }
+    free(quits);
+}

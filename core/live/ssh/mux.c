@@ -1,0 +1,278 @@
+#include "live/ssh/mux.h"
+
+#include "live/exec/streams.h"
+#include "live/ssh/ssh.h"
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <event2/buffer.h>
+#include <event2/event.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#define MUX_VERSION    4
+#define MUX_REQUEST    1 /* the number of ours: there is one a connection */
+#define MUX_NO_ESCAPE  0xffffffffu
+#define MUX_PACKET_MAX 4096 /* of what a master says */
+
+enum mux_type { /* PROTOCOL.mux, 8 */
+    MUX_MSG_HELLO = 0x00000001,
+    MUX_C_NEW_SESSION = 0x10000002,
+    MUX_S_EXIT_MESSAGE = 0x80000004,
+    MUX_S_SESSION_OPENED = 0x80000006,
+};
+
+struct mux {
+    struct streams streams;
+    struct event *event;
+    int fd;
+    struct evbuffer *heard;
+    int code;
+    int error; /* 0, or the errno of a system call that failed on this machine */
+    child_done_fn *done;
+    void *arg;
+};
+
+/* ---- What it is asked ------------------------------------------------------------------ */
+
+void mux_put(struct evbuffer *packet, uint32_t number)
+{
+    number = htonl(number);
+    evbuffer_add(packet, &number, sizeof number);
+}
+
+void mux_put_text(struct evbuffer *packet, const char *text)
+{
+    mux_put(packet, (uint32_t)strlen(text));
+    evbuffer_add(packet, text, strlen(text));
+}
+
+void mux_put_hello(struct evbuffer *packet)
+{
+    mux_put(packet, 8);
+    mux_put(packet, MUX_MSG_HELLO);
+    mux_put(packet, MUX_VERSION);
+}
+
+static void put_session(struct evbuffer *packet, const char *command)
+{
+    int i;
+
+    mux_put(packet, MUX_C_NEW_SESSION);
+    mux_put(packet, MUX_REQUEST);
+    mux_put_text(packet, "");
+    for (i = 0; i < 4; i++) {
+        mux_put(packet, 0); /* no terminal, X11, agent; no subsystem */
+    }
+    mux_put(packet, MUX_NO_ESCAPE);
+    mux_put_text(packet, "");
+    mux_put_text(packet, command);
+    mux_put_text(
+        packet, "LANG=C.UTF-8"); /* as in spawn_environment; sent where ssh_config says so */
+}
+
+/* Sends the whole request, which fits into the socket's buffer. False: errno says why not. */
+static bool mux_ask(int fd, const char *command)
+{
+    struct evbuffer *session = evbuffer_new(), *all = evbuffer_new();
+    bool ok = true;
+
+    put_session(session, command);
+    mux_put_hello(all);
+    mux_put(all, (uint32_t)evbuffer_get_length(session));
+    evbuffer_add_buffer(all, session);
+    while (ok && evbuffer_get_length(all) > 0) {
+        ssize_t sent = send(fd, evbuffer_pullup(all, -1), evbuffer_get_length(all), MSG_NOSIGNAL);
+
+        ok = sent > 0 && evbuffer_drain(all, (size_t)sent) == 0;
+    }
+    evbuffer_free(session);
+    evbuffer_free(all);
+    return ok;
+}
+
+static bool give_descriptor(int fd, int given)
+{
+    union {
+        struct cmsghdr head;
+        char room[CMSG_SPACE(sizeof(int))];
+    } control = {0};
+    char byte = 0;
+    struct iovec part = {&byte, 1};
+    struct msghdr message = {
+        .msg_iov = &part,
+        .msg_iovlen = 1,
+        .msg_control = control.room,
+        .msg_controllen = sizeof control.room,
+    };
+    struct cmsghdr *head = CMSG_FIRSTHDR(&message);
+
+    head->cmsg_level = SOL_SOCKET;
+    head->cmsg_type = SCM_RIGHTS;
+    head->cmsg_len = CMSG_LEN(sizeof given);
+    memcpy(CMSG_DATA(head), &given, sizeof given);
+    return sendmsg(fd, &message, MSG_NOSIGNAL) == 1;
+}
+
+/* ---- What it answers ------------------------------------------------------------------- */
+
+static void mux_free(struct mux *mux)
+{
+    streams_free(&mux->streams);
+    event_free(mux->event);
+    evbuffer_free(mux->heard);
+    if (mux->fd >= 0) {
+        close(mux->fd);
+    }
+    free(mux);
+}
+
+/* Any other errno is this machine's own trouble, and says nothing about the master or sshd. */
+static bool means_master_is_gone(int error)
+{
+    return error == ENOENT || error == ECONNREFUSED || error == ECONNRESET || error == EPIPE;
+}
+
+/* The master has closed the connection: whatever the command said was written before. */
+static void over(struct mux *mux)
+{
+    struct child_result result;
+    char text[160];
+
+    event_del(mux->event);
+    streams_drain(&mux->streams);
+    mux_peek(mux, &result);
+    result.code = mux->code;
+    if (mux->error != 0) {
+        snprintf(text, sizeof text, "on the controller: %s", strerror(mux->error));
+        result.code = SSH_FAILED;
+        result.err = text;
+        result.err_len = strlen(text);
+    }
+    mux->done(mux->arg, &result);
+    mux_free(mux);
+}
+
+/* The next whole packet. False: there is none yet. */
+static bool mux_take(struct mux *mux, uint32_t packet[3])
+{
+    size_t len = evbuffer_get_length(mux->heard);
+    uint32_t size = 0;
+    int i;
+
+    memset(packet, 0, 3 * sizeof packet[0]);
+    if (evbuffer_copyout(mux->heard, &size, sizeof size) != sizeof size ||
+        len < sizeof size + ntohl(size)) {
+        return false;
+    }
+    size = ntohl(size);
+    evbuffer_drain(mux->heard, sizeof size);
+    evbuffer_copyout(mux->heard, packet, size < 3 * sizeof packet[0] ? size : 3 * sizeof packet[0]);
+    evbuffer_drain(mux->heard, size);
+    for (i = 0; i < 3; i++) {
+        packet[i] = ntohl(packet[i]);
+    }
+    return true;
+}
+
+static void on_heard(evutil_socket_t fd, short what, void *arg)
+{
+    struct mux *mux = arg;
+    uint32_t packet[3]; /* type, number, and the exit code where it has one */
+    int got = mux->error == 0 ? evbuffer_read(mux->heard, fd, MUX_PACKET_MAX) : 0;
+
+    (void)what;
+    if (got < 0 && (errno == EAGAIN || errno == EINTR)) {
+        return;
+    }
+    if (got < 0 && !means_master_is_gone(errno)) {
+        mux->error = errno;
+    }
+    while (mux_take(mux, packet)) {
+        if (packet[0] == MUX_S_SESSION_OPENED) {
+            mux->code = SSH_FAILED; /* until it says how the command ended */
+        } else if (packet[0] == MUX_S_EXIT_MESSAGE) {
+            mux->code = (int)packet[2];
+        }
+        /* Whatever else it says, it refuses, and we close. */
+        if (packet[0] != MUX_MSG_HELLO && mux->code == MUX_NOT_OPENED) {
+            got = 0;
+        }
+    }
+    if (got <= 0 || evbuffer_get_length(mux->heard) > MUX_PACKET_MAX) {
+        over(mux);
+    }
+}
+
+/* ---- Life -------------------------------------------------------------------------------- */
+
+int mux_connect(const char *socket_path)
+{
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+
+    strncpy(address.sun_path, socket_path, sizeof address.sun_path - 1);
+    if (fd >= 0 && connect(fd, (struct sockaddr *)&address, sizeof address) != 0) {
+        close(fd);
+        fd = -1;
+    }
+    return fd;
+}
+
+struct mux *mux_start(
+    struct event_base *base, const char *socket_path, const char *command,
+    const struct child_setup *setup)
+{
+    struct spawn_pipes pipes = {{-1, -1}, {-1, -1}, {-1, -1}};
+    struct mux *mux;
+    bool ok;
+
+    if (strlen(command) >= MUX_COMMAND_MAX) {
+        return NULL;
+    }
+    mux = calloc(1, sizeof *mux);
+    streams_init(&mux->streams, base, setup);
+    mux->code = MUX_NOT_OPENED;
+    mux->done = setup->done;
+    mux->arg = setup->arg;
+    mux->fd = mux_connect(socket_path);
+    mux->heard = evbuffer_new();
+    mux->event = event_new(base, mux->fd, EV_READ | EV_PERSIST, on_heard, mux);
+    ok = mux->fd >= 0 && event_add(mux->event, NULL) == 0 &&
+         spawn_pipes_make(&pipes, setup->input_len > 0 ? NULL : "/dev/null") &&
+         streams_watch(&mux->streams, setup, &pipes) && mux_ask(mux->fd, command) &&
+         give_descriptor(mux->fd, pipes.in[0]) && give_descriptor(mux->fd, pipes.out[1]) &&
+         give_descriptor(mux->fd, pipes.err[1]); /* with the last one it runs */
+    mux->error = ok ? 0 : errno != 0 ? errno : EIO;
+    spawn_pipes_close(&pipes);
+    if (means_master_is_gone(mux->error)) {
+        mux_free(mux);
+        return NULL;
+    }
+    if (!ok) {
+        event_active(mux->event, EV_READ, 0);
+    }
+    return mux;
+}
+
+bool mux_say(struct mux *mux, const char *text, size_t len)
+{
+    return streams_say(&mux->streams, text, len);
+}
+
+void mux_stop(struct mux *mux)
+{
+    if (mux != NULL) {
+        mux_free(mux);
+    }
+}
+
+void mux_peek(const struct mux *mux, struct child_result *result)
+{
+    *result = (struct child_result){.code = -1};
+    streams_peek(&mux->streams, result);
+}

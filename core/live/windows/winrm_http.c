@@ -1,0 +1,259 @@
+/* One request on a connection of its own. A login by Kerberos or NTLM holds for one connection, so
+ * libcurl may neither hand that to another request nor open a new one unnoticed. */
+#include "live/request.h"
+#include "live/windows/winrm_internal.h"
+
+#include "base/text.h"
+
+#include <openssl/evp.h>
+#include <openssl/ssl.h>
+#include <openssl/x509.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#define BINDING_NAME "tls-server-end-point:"
+
+int winrm_http_port(const struct winrm_http *http)
+{
+    return http->host->port != 0 ? http->host->port
+           : http->tls           ? CONFIG_WINRM_HTTPS_PORT
+                                 : CONFIG_WINRM_HTTP_PORT;
+}
+
+void winrm_http_url(const struct winrm_http *http, char *url, size_t size)
+{
+    const char *name = http->host->alias != NULL ? http->host->alias : http->host->address;
+    bool six = strchr(name, ':') != NULL;
+
+    snprintf(
+        url, size, "%s://%s%.255s%s:%d/wsman", http->tls ? "https" : "http", six ? "[" : "", name,
+        six ? "]" : "", winrm_http_port(http));
+}
+
+/* ---- TLS ------------------------------------------------------------------------------------- */
+
+/* SSL_CTX_set_cert_verify_callback: this certificate and no other, whoever signed it. */
+static int is_pinned(X509_STORE_CTX *store, void *arg)
+{
+    const char *wanted = arg;
+    unsigned char digest[EVP_MAX_MD_SIZE];
+    unsigned int len = 0;
+    char text[2 * EVP_MAX_MD_SIZE + 1] = "";
+    X509 *cert = X509_STORE_CTX_get0_cert(store);
+
+    if (cert != NULL && X509_digest(cert, EVP_sha256(), digest, &len) == 1) {
+        for (unsigned int i = 0; i < len; i++) {
+            snprintf(text + (size_t)2 * i, 3, "%02x", digest[i]);
+        }
+    }
+    if (strcmp(text, wanted) != 0) {
+        X509_STORE_CTX_set_error(store, X509_V_ERR_CERT_REJECTED);
+        return 0;
+    }
+    return 1;
+}
+
+static CURLcode pin(CURL *easy, void *context, void *arg)
+{
+    (void)easy;
+    SSL_CTX_set_cert_verify_callback(context, is_pinned, arg);
+    return CURLE_OK;
+}
+
+static void set_trust(CURL *easy, const struct winrm_host *host)
+{
+    curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, 1L);
+    curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, host->fingerprint != NULL ? 0L : 2L);
+    curl_easy_setopt(easy, CURLOPT_CAPATH, NULL);
+    if (host->fingerprint != NULL) {
+        curl_easy_setopt(easy, CURLOPT_SSL_CTX_FUNCTION, pin);
+        curl_easy_setopt(easy, CURLOPT_SSL_CTX_DATA, host->fingerprint);
+    } else if (host->ca_file != NULL) {
+        curl_easy_setopt(easy, CURLOPT_CAINFO, host->ca_file);
+    }
+}
+
+/* By the hash that the certificate is signed with, and SHA-256 for older ones: RFC 5929, 4.1. */
+static void note_binding(struct winrm_http *http)
+{
+    const struct curl_tlssessioninfo *tls = NULL;
+    size_t at = strlen(BINDING_NAME);
+    const EVP_MD *digest = NULL;
+    unsigned int len = 0;
+    int nid = NID_undef;
+    X509 *cert;
+
+    http->binding_len = 0;
+    curl_easy_getinfo(http->transfer.easy, CURLINFO_TLS_SSL_PTR, &tls);
+    cert = tls != NULL && tls->internals != NULL ? SSL_get0_peer_certificate(tls->internals) : NULL;
+    if (cert != NULL && X509_get_signature_info(cert, &nid, NULL, NULL, NULL) == 1) {
+        digest = nid == NID_md5 || nid == NID_sha1 ? EVP_sha256() : EVP_get_digestbynid(nid);
+    }
+    if (digest != NULL &&
+        X509_digest(cert, digest, (unsigned char *)http->binding + at, &len) == 1) {
+        memcpy(http->binding, BINDING_NAME, at);
+        http->binding_len = at + len;
+    }
+}
+
+/* ---- The request ----------------------------------------------------------------------------- */
+
+/* CURLOPT_PREREQFUNCTION. If a connection breaks, libcurl sends the request again over a new one:
+ * the host would carry it out twice. */
+static int on_connected(void *arg, char *their_ip, char *our_ip, int their_port, int our_port)
+{
+    struct winrm_http *http = arg;
+
+    (void)their_ip;
+    (void)our_ip;
+    (void)their_port;
+    if (http->sent || (http->same && our_port != http->local_port)) {
+        return CURL_PREREQFUNC_ABORT;
+    }
+    http->sent = true;
+    http->local_port = our_port;
+    note_binding(http);
+    return CURL_PREREQFUNC_OK;
+}
+
+static size_t on_winrm_answer(char *data, size_t one, size_t len, void *arg)
+{
+    struct winrm_http *http = arg;
+
+    if (http->len + len > WSMAN_ANSWER_MAX) {
+        return CURL_WRITEFUNC_ERROR;
+    }
+    http->answer = realloc(http->answer, http->len + len + 1);
+    memcpy(http->answer + http->len, data, len);
+    http->len += len;
+    http->answer[http->len] = '\0';
+    return one * len;
+}
+
+static void on_winrm_done(struct curl_transfer *transfer, CURLcode code)
+{
+    struct winrm_http *http =
+        (struct winrm_http *)((char *)transfer - offsetof(struct winrm_http, transfer));
+
+    http->busy = false;
+    http->host->winrm->requests--;
+    curl_easy_getinfo(transfer->easy, CURLINFO_RESPONSE_CODE, &http->status);
+    http->done(http, code);
+}
+
+static void set_request(struct winrm_http *http, const struct winrm_post *post)
+{
+    CURL *easy = http->transfer.easy;
+    char url[320], *type = text_format("Content-Type: %s", post->content_type);
+
+    winrm_http_url(http, url, sizeof url);
+    http->headers = curl_slist_append(curl_slist_append(NULL, "Expect:"), type);
+    free(type);
+    if (post->authorization != NULL) {
+        curl_slist_append(http->headers, post->authorization);
+    }
+    if (post->password != NULL) {
+        curl_easy_setopt(easy, CURLOPT_USERNAME, http->host->user);
+        curl_easy_setopt(easy, CURLOPT_PASSWORD, post->password);
+    }
+    curl_easy_setopt(easy, CURLOPT_HTTPHEADER, http->headers);
+    curl_easy_setopt(easy, CURLOPT_URL, url);
+    curl_easy_setopt(easy, CURLOPT_USERAGENT, "baton");
+    curl_easy_setopt(easy, CURLOPT_POSTFIELDSIZE, (long)post->len);
+    curl_easy_setopt(easy, CURLOPT_COPYPOSTFIELDS, post->len > 0 ? post->body : "");
+    curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, (long)post->timeout_ms);
+    curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, (long)post->connect_ms);
+    curl_easy_setopt(easy, CURLOPT_SHARE, http->connection);
+    curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT, 0L);
+    curl_easy_setopt(easy, CURLOPT_FORBID_REUSE, 0L);
+    curl_easy_setopt(easy, CURLOPT_PREREQFUNCTION, on_connected);
+    curl_easy_setopt(easy, CURLOPT_PREREQDATA, http);
+    curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, on_winrm_answer);
+    curl_easy_setopt(easy, CURLOPT_WRITEDATA, http);
+    set_trust(easy, http->host);
+}
+
+bool winrm_http_post(struct winrm_http *http, const struct winrm_post *post, char *why, size_t size)
+{
+    struct winrm_host *host = http->host;
+    struct curl_transfer *transfer = &http->transfer;
+
+    winrm_http_stop(http);
+    if (http->connection == NULL) {
+        http->connection = curl_share_init();
+        curl_share_setopt(http->connection, CURLSHOPT_SHARE, CURL_LOCK_DATA_CONNECT);
+    }
+    http->same = post->same;
+    http->sent = false;
+    transfer->abrupt = true;
+    transfer->known = &host->addresses;
+    transfer->by_known = post->same || host->winrm->ending;
+    if (!curl_transfer_init(transfer, host->winrm->live, on_winrm_done, why, size)) {
+        return false;
+    }
+    set_request(http, post);
+    http->busy = curl_transfer_run(transfer, host->address, winrm_http_port(http), true, why, size);
+    host->winrm->requests += http->busy;
+    return http->busy;
+}
+
+void winrm_http_stop(struct winrm_http *http)
+{
+    http->host->winrm->requests -= http->busy;
+    http->busy = false;
+    curl_transfer_fini(&http->transfer);
+    memset(&http->transfer, 0, sizeof http->transfer);
+    curl_slist_free_all(http->headers);
+    free(http->answer);
+    http->headers = NULL;
+    http->answer = NULL;
+    http->len = 0;
+}
+
+void winrm_http_close(struct winrm_http *http)
+{
+    winrm_http_stop(http);
+    if (http->connection != NULL) {
+        curl_share_cleanup(http->connection);
+        http->connection = NULL;
+    }
+}
+
+/* ---- The answer ------------------------------------------------------------------------------ */
+
+static const char *header_value(const struct winrm_http *http, const char *name, size_t index)
+{
+    struct curl_header *header;
+
+    return curl_easy_header(http->transfer.easy, name, index, CURLH_HEADER, -1, &header) ==
+                   CURLHE_OK
+               ? header->value
+               : NULL;
+}
+
+/* A header may hold several schemes, with commas between: RFC 9110, 11.6.1. */
+const char *winrm_http_offer(const struct winrm_http *http, const char *scheme)
+{
+    size_t len = strlen(scheme);
+    const char *value;
+
+    for (size_t i = 0; (value = header_value(http, "WWW-Authenticate", i)) != NULL; i++) {
+        for (; value != NULL; value = strchr(value, ',')) {
+            value += strspn(value, ", ");
+            if (strncasecmp(value, scheme, len) == 0 && strchr(", ", value[len]) != NULL) {
+                return value[len] == ' ' ? value + len + 1 : "";
+            }
+        }
+    }
+    return NULL;
+}
+
+long winrm_http_skew_s(const struct winrm_http *http)
+{
+    const char *date = header_value(http, "Date", 0);
+    time_t theirs = date != NULL ? curl_getdate(date, NULL) : -1;
+
+    return theirs > 0 ? (long)(theirs - time(NULL)) : 0;
+}

@@ -1,9 +1,0 @@
-/* The socket that the service manager has made for this process, see sd_listen_fds(3): connections
- * that come while no process runs wait in it. */
-#ifndef BATON_PROCESS_GIVEN_H
-#define BATON_PROCESS_GIVEN_H
-
-/* Its descriptor, closed on exec; -1: there is none, or more than one. */
-int given_socket(void);
-
-#endif

@@ -1,0 +1,237 @@
+#include "programs/batond/check.h"
+
+#include "check/certificate_expiry.h"
+#include "check/etcd_placement.h"
+#include "check/loader.h"
+#include "check/policy_trial.h"
+#include "config/config.h"
+#include "programs/batond/guardian_check.h"
+#include "system/privileges.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#define CHECK_TIME_MIN_MS 500
+
+/* What batond.service reads, and as whom. */
+#define SERVICE_FILE "/etc/baton/baton.xml"
+#define SERVICE_USER "baton"
+
+struct check {
+    const struct config *config;
+    const struct config_group *group;
+    bool for_reload, terminal;
+    int n_enabled;
+};
+
+/* One more line. */
+static void add_check_line(struct baton_error *all, const struct baton_error *one)
+{
+    size_t used = strlen(all->text);
+
+    all->code = one->code;
+    snprintf(all->text + used, sizeof all->text - used, "%s%s", used > 0 ? "\n" : "", one->text);
+}
+
+static void clear_progress(const struct check *check)
+{
+    if (check->terminal) {
+        fputs("\r\033[K", stderr);
+    }
+}
+
+static void on_found(void *arg, const char *file, int line, const char *text)
+{
+    clear_progress(arg);
+    fprintf(stderr, "%s:%d: warning: %s\n", file, line, text);
+}
+
+static void on_progress(void *arg, const struct explore_progress *progress)
+{
+    const struct check *check = arg;
+
+    clear_progress(check);
+    fprintf(
+        stderr, "%s: %lld runs, %.0f a second", check->group->name, (long long)progress->runs,
+        progress->runs_a_second);
+}
+
+/* All that does not even load is said at once, before anything is explored. */
+static enum baton_err load_all(const struct config *config, struct baton_error *error)
+{
+    struct baton_error one;
+    int i;
+
+    for (i = 0; i < config->n_groups; i++) {
+        struct policy *policy = NULL;
+        struct site site;
+
+        if (loader_group(config, &config->group[i], loader_world(), &site, &policy, &one) !=
+            BATON_OK) {
+            add_check_line(error, &one);
+        }
+        policy_free(policy);
+    }
+    return error->code;
+}
+
+static enum baton_err check_group(struct check *check, struct baton_error *error)
+{
+    const struct config_group *group = check->group;
+    struct policy_limits limits = {group->memory_max, group->instructions_max};
+    struct site site = {0};
+    int64_t share_ms = CHECK_TIME_ALL_MS / check->n_enabled;
+    struct rehearsal_setup setup = {
+        .file = group->policy_file,
+        .lua_directory = check->config->lua_directory,
+        .limits = &limits,
+        .site = &site,
+        .hooks_directory = check->config->hooks_directory,
+        .peers = check->config->peers,
+        .time_ms = share_ms < CHECK_TIME_MS ? share_ms : CHECK_TIME_MS,
+        .jobs = check->for_reload ? 1 : 0,
+        .found = on_found,
+        .progress = check->terminal ? on_progress : NULL,
+        .arg = check,
+    };
+    struct rehearsal rehearsal;
+    char text[REHEARSAL_TEXT_MAX];
+    enum baton_err err;
+
+    if (setup.time_ms < CHECK_TIME_MIN_MS) {
+        setup.time_ms = CHECK_TIME_MIN_MS;
+    }
+    if (!check->for_reload) { /* a reload must not wait for a name server */
+        setup.store = placement_of_config(check->config, group);
+        placement_warn(check->config, group, &setup.store);
+    }
+    config_site(check->config, group, &site);
+    err = rehearse(&setup, &rehearsal, error);
+    clear_progress(check);
+    if (err == BATON_OK) {
+        rehearsal_say(&rehearsal, text, sizeof text);
+        if (check->for_reload) {
+            printf(CHECK_DIGEST, (unsigned long long)rehearsal_digest(rehearsal.policy, &site));
+        } else {
+            printf("%s: %s\n", group->name, text);
+        }
+        fflush(stdout); /* the next one forks */
+        err = rehearsal_verdict(&rehearsal, error);
+    }
+    if (err != BATON_OK && rehearsal.explored) {
+        size_t used = strlen(error->text);
+
+        snprintf(
+            error->text + used, sizeof error->text - used,
+            " (to see it: baton policy check %s --config %s --group %s --out FILE)",
+            group->policy_file, check->config->file, group->name);
+    }
+    rehearsal_fini(&rehearsal);
+    return err;
+}
+
+/* Root reads every file, the service does not: a child that is its user looks once more. A warning
+ * only, because a drop-in may let the service run as somebody else. */
+static void look_as_service(const char *file, const char *node)
+{
+    struct baton_error error;
+    struct config *config = NULL;
+    pid_t child;
+
+    if (geteuid() != 0 || strcmp(file, SERVICE_FILE) != 0) {
+        return;
+    }
+    child = fork();
+    if (child == 0) {
+        if (rights_become(SERVICE_USER, false, &error) == BATON_OK &&
+            config_load_as(file, node, &config, &error) != BATON_OK) {
+            fprintf(
+                stderr,
+                "%s: warning: batond.service runs as the user " SERVICE_USER
+                ", who can't use it:\n%s\n",
+                file, error.text);
+        }
+        _exit(0);
+    }
+    if (child > 0) {
+        waitpid(child, NULL, 0);
+    }
+}
+
+/* A daemon that reloads asks of its own groups only. */
+static bool is_wanted(const struct check *check, const struct config_group *group)
+{
+    return check->for_reload ? config_is_ours(check->config, group) : group->enabled;
+}
+
+/* Groups share most certificates, so only the one that ends first is named. */
+static void warn_of_expiry(const struct check *check)
+{
+    const struct config *config = check->config;
+    struct expiry *expiry = expiry_new(config, config->state_directory, NULL);
+    struct readiness_word first = {.ends_ms = INT64_MAX}, word;
+    int i;
+
+    for (i = 0; i < config->n_groups; i++) {
+        if (is_wanted(check, &config->group[i])) {
+            expiry_ask(expiry, &config->group[i], &word);
+            first = word.outcome == GROUP_FAIL && word.ends_ms < first.ends_ms ? word : first;
+        }
+    }
+    if (first.ends_ms != INT64_MAX) {
+        fprintf(stderr, "%s: warning: %s. To do: %s\n", config->file, first.detail, first.advice);
+    }
+    expiry_free(expiry);
+}
+
+enum baton_err check_run(
+    const char *file, const char *node, bool for_reload, struct baton_error *error)
+{
+    struct check check = {.for_reload = for_reload};
+    struct config *config = NULL;
+    struct baton_error one;
+    enum baton_err err = config_load_as(file, node, &config, error);
+    int i;
+
+    if (err == BATON_OK && config->user != NULL && geteuid() == 0) {
+        /* As the daemon will read it. */
+        err = rights_become(config->user, false, error);
+        config_free(config);
+        config = NULL;
+        if (err == BATON_OK) {
+            err = config_load_as(file, node, &config, error);
+        }
+    }
+    if (err != BATON_OK) {
+        return err;
+    }
+    if (for_reload) {
+        setpriority(PRIO_PROCESS, 0, 19);
+    }
+    check.config = config;
+    check.terminal = !for_reload && isatty(STDERR_FILENO);
+    for (i = 0; i < config->n_groups; i++) {
+        check.n_enabled += is_wanted(&check, &config->group[i]);
+    }
+    if (for_reload || node == NULL) { /* else it may be another machine's */
+        guarded_check(config, on_found, &check);
+    }
+    if (!for_reload && config->user == NULL) {
+        look_as_service(file, node);
+    }
+    warn_of_expiry(&check);
+    *error = (struct baton_error){0};
+    err = load_all(config, error);
+    for (i = 0; err == BATON_OK && i < config->n_groups; i++) {
+        check.group = &config->group[i];
+        if (is_wanted(&check, check.group) && check_group(&check, &one) != BATON_OK) {
+            add_check_line(error, &one);
+        }
+    }
+    config_free(config);
+    return error->code;
+}

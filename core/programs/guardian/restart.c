@@ -1,0 +1,298 @@
+/* A restart of the guardian while a group is armed.
+ *
+ * The service manager starts the new process only after the old one has exited, but an armed group
+ * must never be without a guardian. So the old process forks and exits. Its child, the interim
+ * guardian, does all that a guardian does until a successor connects to its restart socket:
+ *
+ *   interim    sends its state in a memfd, with the watchdog and the connection to batond, and
+ *              reads no more requests. It still keeps its deadlines and feeds the watchdog.
+ *   successor  loads the state, and acknowledges with one byte.
+ *   interim    exits. If the connection ends without the acknowledgement, it goes on as before.
+ */
+#include "programs/guardian/internal.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <syslog.h>
+#include <unistd.h>
+
+#define RESTART_FDS_MAX 3 /* the memfd, the watchdog, batond */
+
+/* A restart follows an upgrade, so the next two are part of the protocol of GUARDIAN_VERSION. */
+struct saved_guardian {
+    struct guardian_head head;
+    uint64_t instance;
+    int64_t watchdog_configured_ms, watchdog_timeout_ms;
+    uint32_t connection;
+    int32_t n_groups, has_watchdog, has_daemon;
+    char watchdog_path[GUARDIAN_PATH_MAX];
+};
+
+struct saved_group {
+    struct guardian_request setup;
+    int64_t until_ms, epoch, fired_ms, over_ms, again_ms;
+    uint32_t connection;
+    int32_t state;
+};
+
+union fd_buffer {
+    struct cmsghdr header;
+    char bytes[CMSG_SPACE(RESTART_FDS_MAX * sizeof(int))];
+};
+
+/* The directory of a socket that the service manager has made may not be ours to write. */
+static bool format_address(const struct guardian *g, struct sockaddr_un *address)
+{
+    const char *directory = g->activated ? getenv("RUNTIME_DIRECTORY") : NULL;
+
+    *address = (struct sockaddr_un){.sun_family = AF_UNIX};
+    errno = ENAMETOOLONG;
+    return (size_t)snprintf(
+               address->sun_path, sizeof address->sun_path,
+               directory != NULL ? "%s/restart.sock" : "%s.restart",
+               directory != NULL ? directory : g->socket_path) < sizeof address->sun_path;
+}
+
+static void remove_socket(const struct guardian *g)
+{
+    struct sockaddr_un address;
+
+    if (format_address(g, &address)) {
+        unlink(address.sun_path);
+    }
+}
+
+static void close_fd(int *fd)
+{
+    if (*fd >= 0) {
+        close(*fd);
+        *fd = -1;
+    }
+}
+
+/* ---- The old process ---- */
+
+static bool listen_for_successor(struct guardian *g)
+{
+    struct sockaddr_un address;
+
+    remove_socket(g);
+    g->restart_listener = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    return g->restart_listener >= 0 && format_address(g, &address) &&
+           bind(g->restart_listener, (struct sockaddr *)&address, sizeof address) == 0 &&
+           listen(g->restart_listener, 4) == 0;
+}
+
+void restart_fork(struct guardian *g)
+{
+    pid_t pid = listen_for_successor(g) ? fork() : -1;
+
+    if (pid > 0) {
+        _exit(EXIT_SUCCESS);
+    }
+    if (pid < 0) {
+        say(g, LOG_ALERT,
+            "can't start an interim guardian (%s), so the restart waits until no group is armed",
+            strerrordesc_np(errno));
+        close_fd(&g->restart_listener);
+        return;
+    }
+    say_died(g); /* The logger is the parent's child. */
+    say_start(g);
+    guardian_become_realtime(g);
+    say(g, LOG_NOTICE, "restarting; this process guards until the new one takes over");
+}
+
+/* ---- The interim guardian ---- */
+
+static bool write_groups(const struct guardian *g, int fd)
+{
+    for (int i = 0; i < g->n_guarded; i++) {
+        const struct guarded_group *from = &g->guarded[i];
+        struct saved_group saved = {
+            .setup = from->setup,
+            .until_ms = from->until_ms,
+            .epoch = from->epoch,
+            .fired_ms = from->fired_ms,
+            .over_ms = from->over_ms,
+            .again_ms = from->again_ms,
+            .connection = from->connection,
+            .state = (int32_t)from->state};
+
+        if (write(fd, &saved, sizeof saved) != (ssize_t)sizeof saved) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool send_state(const struct guardian *g, int groups)
+{
+    struct saved_guardian saved = {
+        .head = {.magic = GUARDIAN_MAGIC, .version = GUARDIAN_VERSION},
+        .instance = g->instance,
+        .watchdog_configured_ms = g->watchdog.configured_ms,
+        .watchdog_timeout_ms = g->watchdog.timeout_ms,
+        .connection = g->connection,
+        .n_groups = g->n_guarded,
+        .has_watchdog = g->watchdog.fd >= 0,
+        .has_daemon = g->daemon >= 0};
+    int fds[RESTART_FDS_MAX] = {groups, saved.has_watchdog ? g->watchdog.fd : g->daemon, g->daemon};
+    size_t size = (size_t)(1 + saved.has_watchdog + saved.has_daemon) * sizeof(int);
+    union fd_buffer control = {.bytes = {0}};
+    struct msghdr message = {
+        .msg_iov = &(struct iovec){&saved, sizeof saved},
+        .msg_iovlen = 1,
+        .msg_control = &control,
+        .msg_controllen = CMSG_SPACE(size)};
+
+    memcpy(saved.watchdog_path, g->watchdog.path, sizeof saved.watchdog_path);
+    control.header.cmsg_len = CMSG_LEN(size);
+    control.header.cmsg_level = SOL_SOCKET;
+    control.header.cmsg_type = SCM_RIGHTS;
+    memcpy(control.bytes + CMSG_LEN(0), fds, size);
+    return sendmsg(g->successor, &message, MSG_DONTWAIT | MSG_NOSIGNAL) == (ssize_t)sizeof saved;
+}
+
+void restart_accept(struct guardian *g)
+{
+    int groups;
+
+    /* cppcheck-suppress nullPointer ; the address of the peer is optional */
+    g->successor = accept4(g->restart_listener, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
+    if (g->successor < 0 || !guardian_trusts(g, g->successor)) {
+        close_fd(&g->successor);
+        return;
+    }
+    groups = memfd_create("baton-guardian", MFD_CLOEXEC);
+    if (groups < 0 || !write_groups(g, groups) || !send_state(g, groups)) {
+        say(g, LOG_ALERT, "can't send the state to the new guardian: %s", strerrordesc_np(errno));
+        close_fd(&g->successor);
+    }
+    close_fd(&groups);
+}
+
+void restart_read_acknowledgement(struct guardian *g)
+{
+    char byte;
+
+    if (recv(g->successor, &byte, 1, MSG_DONTWAIT) == 1) {
+        _exit(EXIT_SUCCESS); /* The watchdog stays on: the successor has it open. */
+    }
+    close_fd(&g->successor);
+}
+
+void restart_close(struct guardian *g)
+{
+    if (g->restart_listener >= 0) {
+        remove_socket(g);
+        close_fd(&g->restart_listener);
+    }
+}
+
+/* ---- The successor ---- */
+
+static bool read_groups(struct guardian *g, int fd, int count)
+{
+    for (int i = 0; i < count; i++) {
+        struct saved_group saved;
+
+        if (pread(fd, &saved, sizeof saved, i * (off_t)sizeof saved) != (ssize_t)sizeof saved ||
+            guardian_request_check(&saved.setup, sizeof saved.setup) != NULL) {
+            return false;
+        }
+        g->guarded[g->n_guarded++] =
+            (struct guarded_group){.setup = saved.setup,
+                                   .connection = saved.connection,
+                                   .state = (enum guardian_state)saved.state,
+                                   .until_ms = saved.until_ms,
+                                   .epoch = saved.epoch,
+                                   .fired_ms = saved.fired_ms,
+                                   .over_ms = saved.over_ms,
+                                   .again_ms = saved.again_ms};
+    }
+    return true;
+}
+
+static bool receive_state(struct guardian *g, int from)
+{
+    struct saved_guardian saved;
+    union fd_buffer control = {.bytes = {0}};
+    struct msghdr message = {
+        .msg_iov = &(struct iovec){&saved, sizeof saved},
+        .msg_iovlen = 1,
+        .msg_control = &control,
+        .msg_controllen = sizeof control};
+    int fds[RESTART_FDS_MAX];
+    bool good;
+
+    if (recvmsg(from, &message, MSG_CMSG_CLOEXEC | MSG_TRUNC) != (ssize_t)sizeof saved ||
+        saved.head.magic != GUARDIAN_MAGIC || saved.head.version != GUARDIAN_VERSION ||
+        saved.n_groups > GUARDIAN_GROUPS_MAX ||
+        control.header.cmsg_len !=
+            CMSG_LEN((size_t)(1 + !!saved.has_watchdog + !!saved.has_daemon) * sizeof(int))) {
+        return false;
+    }
+    memcpy(fds, control.bytes + CMSG_LEN(0), sizeof fds);
+    good = read_groups(g, fds[0], saved.n_groups);
+    close(fds[0]);
+    g->instance = saved.instance;
+    g->connection = saved.connection;
+    g->daemon = saved.has_daemon ? fds[saved.has_watchdog ? 2 : 1] : -1;
+    if (saved.has_watchdog) {
+        g->watchdog.fd = fds[1];
+        g->watchdog.configured_ms = saved.watchdog_configured_ms;
+        g->watchdog.timeout_ms = saved.watchdog_timeout_ms;
+        memcpy(g->watchdog.path, saved.watchdog_path, sizeof g->watchdog.path - 1);
+    }
+    return good;
+}
+
+/* -1: there is no interim guardian. */
+static int connect_to_interim(struct guardian *g)
+{
+    struct sockaddr_un address;
+    int fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
+
+    if (fd >= 0 && (!format_address(g, &address) ||
+                    connect(fd, (struct sockaddr *)&address, sizeof address) != 0 ||
+                    !guardian_trusts(g, fd))) {
+        close_fd(&fd);
+    }
+    return fd;
+}
+
+bool restart_take_over(struct guardian *g)
+{
+    int fd = connect_to_interim(g);
+    bool good;
+
+    if (fd < 0) {
+        return true;
+    }
+    good = receive_state(g, fd);
+    if (good) {
+        /* If this fails the interim guardian is gone, and its state is needed all the more. */
+        send(fd, "", 1, MSG_NOSIGNAL);
+        remove_socket(g);
+        say(g, LOG_NOTICE, "restarted, and took over from the previous process");
+    }
+    close(fd);
+    if (!good) {
+        /* It may have exited meanwhile, because no group is armed any more. */
+        fd = connect_to_interim(g);
+        good = fd < 0;
+        close_fd(&fd);
+    }
+    if (!good) {
+        say(g, LOG_ALERT,
+            "can't take over from the previous guardian, which goes on guarding; it exits once "
+            "the service has moved to another node");
+    }
+    return good;
+}

@@ -1,0 +1,212 @@
+#include "system/certificate.h"
+
+#include "base/base64.h"
+#include "system/owner.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <openssl/err.h>
+#include <openssl/pem.h>
+#include <openssl/rand.h>
+#include <openssl/x509v3.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+/* A file with more is a bundle of public CAs: one of those always ends soon, and is not ours. */
+#define CHAIN_MAX       8
+
+#define SSH_LAST_SECOND UINT64_C(253402300799) /* of the year 9999 */
+
+/* ---- When they end ---------------------------------------------------------------------- */
+
+int64_t certificate_ends_ms(const X509 *certificate)
+{
+    struct tm end;
+
+    return ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &end) == 1
+               ? (int64_t)timegm(&end) * 1000
+               : 0;
+}
+
+/* NULL unless it is a regular file. */
+static FILE *open_regular(const char *file)
+{
+    int fd = owner_open(file);
+    struct stat st;
+    FILE *from = fd >= 0 && fstat(fd, &st) == 0 && S_ISREG(st.st_mode) ? fdopen(fd, "r") : NULL;
+
+    if (from == NULL && fd >= 0) {
+        close(fd);
+    }
+    return from;
+}
+
+int64_t certificate_file_ends_ms(const char *file)
+{
+    FILE *stream = open_regular(file);
+    BIO *from = stream != NULL ? BIO_new_fp(stream, BIO_CLOSE) : NULL;
+    int64_t first_ms = 0;
+    int count = 0;
+    X509 *one;
+
+    while (from != NULL && count <= CHAIN_MAX &&
+           (one = PEM_read_bio_X509_AUX(from, NULL, NULL, NULL)) != NULL) {
+        int64_t ends_ms = certificate_ends_ms(one);
+
+        first_ms = count++ == 0 || ends_ms < first_ms ? ends_ms : first_ms;
+        X509_free(one);
+    }
+    BIO_free(from);
+    ERR_clear_error(); /* The end of the file is an error, which the next TLS call would find. */
+    return count <= CHAIN_MAX ? first_ms : 0;
+}
+
+/* The format is in PROTOCOL.certkeys of OpenSSH. Reading past the end gives zeros. */
+struct ssh_blob {
+    const unsigned char *data;
+    size_t len, at;
+};
+
+static uint64_t ssh_number(struct ssh_blob *blob, int bytes)
+{
+    uint64_t number = 0;
+
+    while (bytes-- > 0) {
+        number = number << 8 | (blob->at < blob->len ? blob->data[blob->at++] : 0);
+    }
+    return number;
+}
+
+static void ssh_skip_strings(struct ssh_blob *blob, int count)
+{
+    while (count-- > 0) {
+        uint64_t len = ssh_number(blob, 4);
+
+        blob->at = len < blob->len - blob->at ? blob->at + (size_t)len : blob->len;
+    }
+}
+
+/* How many strings its public key has. 0: an unknown type. */
+static int ssh_key_strings(const char *type)
+{
+    static const struct {
+        const char *prefix;
+        int strings;
+    } types[] = {
+        {"ssh-ed25519-cert", 1}, {"ssh-rsa-cert", 2}, {"ecdsa-sha2-", 2},
+        {"sk-ssh-ed25519-", 2},  {"sk-ecdsa-", 3},
+    };
+
+    for (size_t i = 0; i < sizeof types / sizeof types[0]; i++) {
+        if (strncmp(type, types[i].prefix, strlen(types[i].prefix)) == 0) {
+            return types[i].strings;
+        }
+    }
+    return 0;
+}
+
+int64_t certificate_ssh_ends_ms(const char *file)
+{
+    FILE *from = open_regular(file);
+    char type[64], text[16384], *data = NULL;
+    struct ssh_blob blob = {0};
+    uint64_t before;
+
+    if (from == NULL) {
+        return 0;
+    }
+    if (fscanf(from, "%63s %16383s", type, text) == 2 && ssh_key_strings(type) > 0) {
+        data = base64_decode(text, &blob.len);
+    }
+    fclose(from);
+    if (data == NULL) {
+        return 0;
+    }
+    blob.data = (const unsigned char *)data;
+    ssh_skip_strings(&blob, 2 + ssh_key_strings(type)); /* type, nonce, key */
+    ssh_number(&blob, 8);                               /* serial number */
+    ssh_number(&blob, 4);                               /* user or host */
+    ssh_skip_strings(&blob, 2);                         /* identifier, principals */
+    ssh_number(&blob, 8);                               /* valid after */
+    before = ssh_number(&blob, 8);
+    free(data);
+    return before <= SSH_LAST_SECOND ? (int64_t)before * 1000 : 0;
+}
+
+/* ---- Making one ------------------------------------------------------------------------- */
+
+bool certificate_set_term(X509 *certificate, int days)
+{
+    uint64_t number;
+
+    return RAND_bytes((unsigned char *)&number, sizeof number) == 1 &&
+           ASN1_INTEGER_set_uint64(X509_get_serialNumber(certificate), number >> 1) == 1 &&
+           X509_gmtime_adj(X509_getm_notBefore(certificate), -86400) != NULL &&
+           X509_time_adj_ex(X509_getm_notAfter(certificate), days, 0, NULL) != NULL;
+}
+
+bool certificate_extend(X509 *certificate, X509 *issuer, int nid, const char *value)
+{
+    X509V3_CTX context;
+    X509_EXTENSION *extension;
+    bool good;
+
+    X509V3_set_ctx_nodb(&context);
+    X509V3_set_ctx(&context, issuer, certificate, NULL, NULL, 0);
+    extension = X509V3_EXT_conf_nid(NULL, &context, nid, value);
+    good = extension != NULL && X509_add_ext(certificate, extension, -1) == 1;
+    X509_EXTENSION_free(extension);
+    return good;
+}
+
+/* Root renews what a service's user must still be able to read. */
+static bool keep_rights(int fd, const char *file)
+{
+    struct stat old;
+
+    return stat(file, &old) != 0 || ((geteuid() != 0 || fchown(fd, old.st_uid, old.st_gid) == 0) &&
+                                     fchmod(fd, old.st_mode & 0777) == 0);
+}
+
+static bool save_pem(const char *file, const EVP_PKEY *key, const X509 *certificate)
+{
+    char beside[PATH_MAX];
+    int fd, why;
+    FILE *to;
+    bool good;
+
+    snprintf(beside, sizeof beside, "%s.new", file);
+    unlink(beside);
+    fd = open(beside, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, key != NULL ? 0600 : 0644);
+    to = fd >= 0 ? fdopen(fd, "w") : NULL;
+    if (to == NULL) {
+        if (fd >= 0) {
+            close(fd);
+        }
+        return false;
+    }
+    good = key != NULL ? PEM_write_PrivateKey(to, key, NULL, NULL, 0, NULL, NULL) == 1
+                       : keep_rights(fd, file) && PEM_write_X509(to, certificate) == 1;
+    good = fflush(to) == 0 && fsync(fd) == 0 && good;
+    good = fclose(to) == 0 && good && rename(beside, file) == 0;
+    if (!good) {
+        why = errno;
+        unlink(beside);
+        errno = why;
+    }
+    return good;
+}
+
+bool certificate_save(const char *file, const X509 *certificate)
+{
+    return save_pem(file, NULL, certificate);
+}
+
+bool certificate_save_key(const char *file, const EVP_PKEY *key)
+{
+    return save_pem(file, key, NULL);
+}

@@ -1,0 +1,75 @@
+#include "system/owner.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <grp.h>
+#include <pwd.h>
+#include <stdlib.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#define GROUPS_MAX 256
+#define NO_GROUP   65534 /* of a user who has no entry in passwd(5) */
+
+/* The bare system calls change only the calling thread. Those of libc would change the journal's
+ * thread, too. The real and the saved user stay root, so the owner can't signal or trace us. */
+static bool set_groups(gid_t gid, int n_groups, const gid_t *group)
+{
+    return syscall(SYS_setgroups, n_groups, group) == 0 && syscall(SYS_setresgid, -1, gid, -1) == 0;
+}
+
+static bool set_user(uid_t uid)
+{
+    return syscall(SYS_setresuid, -1, uid, -1) == 0;
+}
+
+bool owner_enter(const char *path, enum trust_whom whom, struct owner_saved *saved)
+{
+    uid_t uid = trust_path_owner(path, whom);
+    gid_t gid = NO_GROUP, group[GROUPS_MAX];
+    struct passwd entry, *found = NULL;
+    char buffer[4096];
+    int n_groups = 0;
+
+    *saved = (struct owner_saved){0};
+    if (uid == 0) {
+        return true;
+    }
+    if (getpwuid_r(uid, &entry, buffer, sizeof buffer, &found) == 0 && found != NULL) {
+        gid = entry.pw_gid;
+        n_groups = GROUPS_MAX;
+        n_groups = getgrouplist(entry.pw_name, gid, group, &n_groups) < 0 ? GROUPS_MAX : n_groups;
+    }
+    saved->gid = getegid();
+    saved->n_groups = getgroups(0, NULL);
+    saved->group = calloc((size_t)saved->n_groups + 1, sizeof *saved->group);
+    saved->n_groups = getgroups(saved->n_groups, saved->group);
+    saved->entered = set_groups(gid, n_groups, group);
+    return saved->entered && set_user(uid);
+}
+
+void owner_leave(struct owner_saved *saved)
+{
+    int why = errno;
+
+    if (saved->entered) {
+        bool restored = set_user(0) && set_groups(saved->gid, saved->n_groups, saved->group);
+
+        assert(restored);
+    }
+    free(saved->group);
+    *saved = (struct owner_saved){0};
+    errno = why;
+}
+
+int owner_open(const char *path)
+{
+    struct owner_saved saved;
+    int fd = owner_enter(path, TRUST_NO_USER, &saved)
+                 ? open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY)
+                 : -1;
+
+    owner_leave(&saved);
+    return fd;
+}

@@ -1,0 +1,297 @@
+#include "system/runner/server.h"
+
+#include "system/reaper.h"
+#include "system/runner/protocol.h"
+
+#include <errno.h>
+#include <event2/event.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+#include <utlist.h>
+
+struct running {
+    struct runner *runner;
+    pid_t pid;
+    int link;
+    struct event *readable;
+    bool reaped, sweep, bound;
+    struct running *prev, *next;
+};
+
+struct caller { /* a daemon */
+    struct runner *runner;
+    int fd;
+    struct event *calls;
+    struct caller *prev, *next;
+};
+
+struct runner {
+    struct event_base *base;
+    struct event *ended, *listener;
+    struct running *programs;
+    struct caller *callers;
+    bool listens;
+};
+
+/* ---- A program --------------------------------------------------------------------------- */
+
+static void program_free(struct running *program)
+{
+    DL_DELETE(program->runner->programs, program);
+    event_free(program->readable);
+    close(program->link);
+    free(program);
+}
+
+static void runner_stop(struct running *program)
+{
+    if (program->reaped) {
+        reaper_stop(program->pid);
+    } else {
+        program->sweep = true;
+        spawn_kill(program->pid);
+    }
+}
+
+static void on_link_readable(evutil_socket_t fd, short what, void *arg)
+{
+    struct running *program = arg;
+    char word;
+    ssize_t got = recv(fd, &word, 1, MSG_DONTWAIT);
+
+    (void)what;
+    if (got < 0 && (errno == EAGAIN || errno == EINTR)) {
+        return;
+    }
+    if (got != 1) { /* nobody waits for it any more */
+        event_del(program->readable);
+        if (program->reaped || program->bound) {
+            runner_stop(program);
+        }
+    } else if (word == RUNNER_TERM) {
+        kill(-program->pid, SIGTERM);
+    } else {
+        runner_stop(program);
+    }
+}
+
+static void tell_end(int link, int code, int signal)
+{
+    const struct runner_end end = {code, signal};
+
+    if (send(link, &end, sizeof end, MSG_NOSIGNAL | MSG_DONTWAIT) < 0) {
+        errno = 0; /* the daemon is gone */
+    }
+}
+
+static void on_runner_ended(evutil_socket_t number, short what, void *arg)
+{
+    struct runner *runner = arg;
+    struct running *program, *next;
+    siginfo_t info;
+
+    (void)number;
+    (void)what;
+    DL_FOREACH_SAFE(runner->programs, program, next)
+    {
+        if (spawn_ended(program->pid, program->sweep, &info)) {
+            bool exited = info.si_code == CLD_EXITED;
+
+            tell_end(program->link, exited ? info.si_status : -1, exited ? 0 : info.si_status);
+            program_free(program);
+        }
+    }
+}
+
+/* ---- A call ------------------------------------------------------------------------------ */
+
+static void close_all(const int *fd, int n)
+{
+    int i;
+
+    for (i = 0; i < n; i++) {
+        close(fd[i]);
+    }
+}
+
+/* Our own environment, and what the daemon adds. */
+static void make_env(const struct runner_call *call, const char **env, size_t size)
+{
+    const char *const *own = spawn_environment();
+    size_t n = 0, i;
+
+    for (i = 0; own[i] != NULL && n + 1 < size; i++) {
+        env[n++] = own[i];
+    }
+    for (i = 0; call->env[i] != NULL && n + 1 < size; i++) {
+        env[n++] = call->env[i];
+    }
+    env[n] = NULL;
+}
+
+/* `fd` as in enum runner_descriptor. All but the link are closed then. */
+static void start_program(struct runner *runner, const struct runner_call *call, const int *fd)
+{
+    const char *env[RUNNER_ENV_MAX + 16];
+    const struct program wanted = {
+        .argv = call->argv, .env = env, .reaped = call->reaped, .bound = call->bound};
+    const struct spawn_pipes pipes = {
+        {fd[RUNNER_IN], -1}, {-1, fd[RUNNER_OUT]}, {-1, fd[RUNNER_ERR]}};
+    struct running *program = calloc(1, sizeof *program);
+    int failed;
+
+    make_env(call, env, sizeof env / sizeof env[0]);
+    *program = (struct running){.runner = runner,
+                                .link = fd[RUNNER_LINK],
+                                .reaped = call->reaped,
+                                .bound = call->bound,
+                                .sweep = call->sweep};
+    failed = spawn_program(&wanted, &pipes, &program->pid);
+    if (failed != 0) { /* as a shell says it */
+        dprintf(fd[RUNNER_ERR], "can't run %s: %s\n", call->argv[0], strerror(failed));
+        tell_end(fd[RUNNER_LINK], failed == ENOENT ? 127 : 126, 0);
+        close(fd[RUNNER_LINK]);
+        free(program);
+    } else {
+        DL_APPEND(runner->programs, program);
+        program->readable =
+            event_new(runner->base, program->link, EV_READ | EV_PERSIST, on_link_readable, program);
+        if (event_add(program->readable, NULL) != 0) {
+            runner_stop(program);
+        }
+    }
+    close_all(fd, RUNNER_LINK);
+}
+
+/* How many descriptors came with the message, into `fd`. */
+static int take_descriptors(struct msghdr *message, int fd[RUNNER_DESCRIPTORS])
+{
+    const struct cmsghdr *head = CMSG_FIRSTHDR(message);
+    size_t len;
+
+    if (head == NULL || head->cmsg_level != SOL_SOCKET || head->cmsg_type != SCM_RIGHTS) {
+        return 0;
+    }
+    len = head->cmsg_len - CMSG_LEN(0);
+    memcpy(fd, CMSG_DATA(head), len);
+    return (int)(len / sizeof fd[0]);
+}
+
+static void hang_up(struct caller *caller)
+{
+    struct runner *runner = caller->runner;
+
+    DL_DELETE(runner->callers, caller);
+    event_free(caller->calls);
+    close(caller->fd);
+    free(caller);
+    if (!runner->listens) {
+        event_base_loopbreak(runner->base);
+    }
+}
+
+static void on_call(evutil_socket_t from, short what, void *arg)
+{
+    static char data[RUNNER_CALL_MAX];
+    union {
+        struct cmsghdr head;
+        char room[CMSG_SPACE(RUNNER_DESCRIPTORS * sizeof(int))];
+    } rights;
+    struct iovec part = {data, sizeof data};
+    struct msghdr message = {
+        .msg_iov = &part, .msg_iovlen = 1, .msg_control = &rights, .msg_controllen = sizeof rights};
+    struct caller *caller = arg;
+    struct runner_call call;
+    int fd[RUNNER_DESCRIPTORS], n;
+    ssize_t got = recvmsg(from, &message, MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
+
+    (void)what;
+    if (got < 0 && (errno == EAGAIN || errno == EINTR)) {
+        return;
+    }
+    n = got > 0 ? take_descriptors(&message, fd) : 0;
+    if (n == RUNNER_DESCRIPTORS && runner_call_read(data, (size_t)got, &call)) {
+        start_program(caller->runner, &call, fd);
+        return;
+    }
+    close_all(fd, n);
+    hang_up(caller); /* gone, or it speaks something else */
+}
+
+static bool runner_answer(struct runner *runner, int fd)
+{
+    struct caller *caller = calloc(1, sizeof *caller);
+
+    *caller = (struct caller){.runner = runner, .fd = fd};
+    DL_APPEND(runner->callers, caller);
+    caller->calls = event_new(runner->base, fd, EV_READ | EV_PERSIST, on_call, caller);
+    if (event_add(caller->calls, NULL) != 0) {
+        hang_up(caller);
+        return false;
+    }
+    return true;
+}
+
+static void on_connection(evutil_socket_t fd, short what, void *arg)
+{
+    int caller = accept(fd, NULL, NULL);
+
+    (void)what;
+    if (caller >= 0) {
+        runner_answer(arg, caller);
+    }
+}
+
+/* ---- The whole --------------------------------------------------------------------------- */
+
+static bool runner_begin(struct runner *runner, int fd)
+{
+    runner->ended = evsignal_new(runner->base, SIGCHLD, on_runner_ended, runner);
+    if (event_add(runner->ended, NULL) != 0) {
+        return false;
+    }
+    if (!runner->listens) {
+        return runner_answer(runner, fd);
+    }
+    runner->listener = event_new(runner->base, fd, EV_READ | EV_PERSIST, on_connection, runner);
+    return event_add(runner->listener, NULL) == 0;
+}
+
+enum baton_err runner_serve(int fd, bool listens, struct baton_error *error)
+{
+    struct runner runner = {.base = event_base_new(), .listens = listens};
+    struct running *program, *next;
+    enum baton_err err = BATON_OK;
+
+    if (runner.base == NULL) {
+        return baton_fail(error, BATON_IO, "can't start the event loop: %s", strerror(errno));
+    }
+    signal(SIGPIPE, SIG_IGN);
+    if (!runner_begin(&runner, fd)) {
+        err = baton_fail(error, BATON_IO, "can't watch for calls: %s", strerror(errno));
+    } else {
+        event_base_dispatch(runner.base);
+    }
+    /* Those that are reaped end with us, others go on. */
+    DL_FOREACH_SAFE(runner.programs, program, next)
+    {
+        if (program->reaped) {
+            runner_stop(program);
+        }
+        program_free(program);
+    }
+    while (runner.callers != NULL) {
+        hang_up(runner.callers);
+    }
+    event_free(runner.ended);
+    if (runner.listener != NULL) {
+        event_free(runner.listener);
+    }
+    event_base_free(runner.base);
+    return err;
+}

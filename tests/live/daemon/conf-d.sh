@@ -1,0 +1,173 @@
+#!/bin/bash
+# A new group comes as a file in conf.d and a reload, and the old groups are left alone: with one
+# controller, with two that share the groups, and with a Baton on every node.
+#
+#   conf-d.sh BUILD_DIRECTORY
+set -u
+
+build=$(cd "$1" && pwd) || exit 2
+# shellcheck source=tests/able
+. "$(dirname "$0")/../../able" namespaces etcd jq
+[ -n "${CONF_D_INSIDE:-}" ] || CONF_D_INSIDE=yes exec unshare --net --mount --pid --fork --mount-proc --kill-child -- "$0" "$@"
+ip link set lo up || exit 2
+# shellcheck source=tests/live/support/files-lab
+. "$(dirname "$0")/../support/files-lab"
+passed=0 reach='<ssh/>' stop='' running=()
+store='<etcd><endpoint url="http://127.0.0.1:2379"/></etcd>'
+
+# The other processes end with the namespace.
+trap 'kill -9 "${running[@]}" 2>/dev/null; clean_up' EXIT
+
+ok() { # WHAT COMMAND…: within 30 s
+    local what=$1
+    shift
+    wait_for 30 "$@" || fail "FAILED: $what; $(cat "$work/said" 2>&1)"
+    passed=$((passed + 1))
+}
+
+add() { # GROUP N…: its file, for each of these batonds
+    local group=$1 n
+    shift
+    mkdir -p "$work/nodes/$group"
+    touch "$work/nodes/$group"/server0{1,2}.ok "$work/nodes/$group/server01.up"
+    for n in "$@"; do
+        mkdir -p "$work/$n/conf.d"
+        cat >"$work/$n/conf.d/$group.xml" <<XML
+<group name="$group"><marks keep="no"/><readiness enabled="no"/>$stop
+  <policy file="$here/files.lua"><set name="directory" value="$work/nodes/$group"/><set name="every" value="0.5"/></policy>
+  <node name="server01" address="127.0.0.1" priority="1">$reach</node>
+  <node name="server02" address="127.0.0.2" priority="2">$reach</node>
+</group>
+XML
+    done
+}
+
+start() { # N ELEMENT
+    cat >"$work/$1/baton.xml" <<XML
+<baton>
+  <state directory="state"/><control socket="control.sock"/><api enabled="no"/>
+  <lua directory="$work/lua"/><hooks directory="$work/hooks"/>$2
+</baton>
+XML
+    "$build/core/programs/batond/batond" --config "$work/$1/baton.xml" 2>>"$work/$1.log" &
+    running+=($!)
+    disown
+}
+
+end_all() {
+    kill -9 "${running[@]}"
+    running=()
+}
+
+of() { # N WORD…
+    local n=$1
+    shift
+    BATON_SOCKET=$work/$n/control.sock timeout 60 "$build/tools/baton/baton" "$@" 2>&1
+}
+reloads() { of "$1" reload >"$work/said"; }
+refuses() { ! reloads "$1" && grep -qF -- "$2" "$work/said"; }
+watched() { # N…: the groups that have a holder, in one line
+    local n
+    for n in "$@"; do
+        of "$n" status --json | jq -r '.groups[] | select(.holder != null) | .name' 2>/dev/null
+    done | sort | xargs
+}
+watch() { [ "$(watched "${@:2}")" = "$1" ]; } # GROUPS N…
+was_reloaded() { of "$1" history "$2" | grep -q "reload by"; }
+left_alone() { ! was_reloaded "$@"; }
+only_on() { [ "$(cd "$work/nodes/$1" && echo ./*.up)" = "./$2.up" ]; }
+fails_over() { rm -f "$work/nodes/$1/server01.ok" && only_on "$1" server02; }
+
+alone() {
+    add mail one
+    start one ""
+    ok "a group of conf.d is watched" watch mail one
+    add web one
+    add db one
+    echo '<group name="x"><polcy/></group>' >"$work/one/conf.d/x.xml"
+    ok "a wrong file is named" refuses one "conf.d/x.xml:1: unknown element <polcy>"
+    ok "... and no group is taken" watch mail one
+    install -m 600 /dev/null "$work/one/token"
+    echo '<baton><secret name="s" file="../token"/></baton>' >"$work/one/conf.d/x.xml"
+    ok "a reload" reloads one
+    ok "... brings the new groups" watch "db mail web" one
+    ok "... and leaves the old one alone" left_alone one mail
+    ok "... and is in a new one's history" was_reloaded one web
+    ok "a new group fails over" fails_over web
+    sed -i 's/"0.5"/"0.4"/' "$work/one/conf.d/db.xml"
+    ok "a changed group is reloaded" reloads one
+    ok "... alone" left_alone one mail
+    ok "a reload without a change" reloads one
+    ok "... is for all groups" was_reloaded one mail
+    rm "$work/one/conf.d/db.xml"
+    ok "a removed group is refused" refuses one "conf.d/db.xml: group db is gone"
+    end_all
+}
+
+differ() { of "$1" status --json | jq -e .controllers.other >/dev/null; }
+agree() { ! differ c1 && ! differ c2; }
+both_have_some() { watch "g1 g2 g3 g4" c1 c2 && [ -n "$(watched c1)" ] && [ -n "$(watched c2)" ]; }
+
+controllers() {
+    local group n theirs
+    for group in g1 g2 g3 g4; do add $group c1 c2; done
+    for n in c1 c2; do start $n "<controllers self=\"$n\" renew=\"500ms\">$store</controllers>"; done
+    ok "two controllers share four groups" both_have_some
+    for group in a1 a2 a3; do add $group c1 c2; done
+    ok "one of them reloads" reloads c1
+    ok "... and the other one says that they differ" differ c2
+    ok "the other one reloads" reloads c2
+    ok "... and each group is watched once" watch "a1 a2 a3 g1 g2 g3 g4" c1 c2
+    ok "... and they agree again" agree
+    ok "a new group fails over" fails_over a1
+    theirs=$(watched c2 | grep -o 'g.' | head -n 1)
+    ok "an old group was left alone" left_alone c2 "$theirs"
+    ok "... and fails over" fails_over "$theirs"
+    sed -i s/127.0.0.1/127.0.0.9/ "$work/c1/conf.d/"*.xml
+    ok "another machine is refused" refuses c1 "now names another machine"
+    sed -i s/127.0.0.9/127.0.0.1/ "$work/c1/conf.d/"*.xml
+    sed -i 's,"0.5"/>,&<set name="unit" value="other"/>,' "$work/c1/conf.d/$theirs.xml"
+    sed 's/^return policy {/& controls = { "unit" },/' "$here/files.lua" >"$work/unit.lua"
+    sed -i "s,$here/files.lua,$work/unit.lua," "$work/c1/conf.d/$theirs.xml"
+    ok "so is another unit in the other one's group" refuses c1 "this controller can't see whether"
+    sed -i s/500ms/600ms/ "$work/c2/baton.xml"
+    ok "so is another lease" refuses c2 "<controllers> has changed"
+    end_all
+}
+
+never_stopped() { only_on p1 server01 && only_on p2 server01 && ! grep -q event=rogue "$work"/server0?.log; }
+
+peers() {
+    local n
+    reach='' stop='<guardian><stop command="true"/></guardian>'
+    add p1 server01 server02
+    for n in server01 server02; do
+        "$build/core/programs/guardian/baton-guardian" --socket "$work/$n/guardian.sock" 2>>"$work/$n.log" &
+        disown
+        ok "the guardian of $n listens" test -S "$work/$n/guardian.sock"
+        start $n "<peers self=\"$n\">$store<guardian socket=\"guardian.sock\"/></peers>"
+    done
+    ok "two peers have one group" watch "p1 p1" server01 server02
+    stop="<guardian><stop command=\"touch $work/stopped\"/></guardian>"
+    add p2 server01 server02
+    ok "one peer reloads" reloads server01
+    ok "the other one reloads" reloads server02
+    ok "... and both have the new group" watch "p1 p1 p2 p2" server01 server02
+    ok "... and the old one was left alone" left_alone server01 p1
+    ok "... and neither was stopped" never_stopped
+    end_all
+    ok "the guardian stops the new group after batond has died" test -e "$work/stopped"
+}
+
+umask 022
+mkdir -p "$work/hooks"
+cp -R "$here/../../../lua" "$work/" && chmod -R go-w "$work/lua" "$here/files.lua"
+# In memory: a store that waits for a busy disk is another story.
+mkdir "$work/etcd" && mount -t tmpfs -o size=256m tmpfs "$work/etcd" && mounted=$work/etcd
+etcd --data-dir "$work/etcd" --logger zap --log-level error >"$work/etcd.log" 2>&1 &
+disown
+
+alone
+controllers
+peers
+echo "$passed passed, 0 failed"

@@ -1,0 +1,166 @@
+#!/bin/bash
+# Hooks that do all that they should not, under a real batond: the service moves all the same, those
+# behind them are run, and nothing of them is left.
+#
+#   hooks-hostile.sh BUILD_DIRECTORY
+set -u
+
+build=$(cd "$1" && pwd) || exit 2
+# shellcheck source=tests/able
+. "$(dirname "$0")/../../able" jq
+# shellcheck source=tests/live/support/files-lab
+. "$(dirname "$0")/../support/files-lab"
+passed=0
+
+pass() {
+    passed=$((passed + 1))
+}
+
+# hook EVENT NAME LINE…: whatever it starts can be told by its environment.
+hook() {
+    local event=$1 name=$2
+    shift 2
+    mkdir -p "$work/hooks/$event.d"
+    # shellcheck disable=SC2016  # for the hook
+    printf '%s\n' '#!/bin/sh' '[ -n "$HOSTILE" ] || HOSTILE='"$work"' exec "$0"' "cd $work" "$@" >"$work/hooks/$event.d/$name"
+    chmod 755 "$work/hooks/$event.d/$name"
+}
+
+left() { # how many processes of hooks there are
+    grep -lzxF "HOSTILE=$work" /proc/[0-9]*/environ 2>/dev/null | wc -l
+}
+none_left() { [ "$(left)" = 0 ]; }
+is_there() { [ -e "$work/$1" ]; }
+logged() { grep -qF -- "$1" "$work/daemon.log"; }
+
+fresh() { # DEADLINE
+    stop_daemon
+    fresh_nodes
+    rm -rf "$work/state" "$work/hooks"
+    mkdir "$work/hooks"
+    sed -i "s,<hooks ,<hooks deadline=\"$1\" ," "$work/baton.xml"
+}
+
+begin() {
+    start_daemon daemon.log
+    wait_for 60 holder_is server01 || fail "server01 is not adopted"
+}
+
+# ---- One that hangs does not hold up the move, and does not outlive a daemon that is killed ----
+
+fresh 60s
+hook failover 10-hangs "trap '' TERM HUP" 'setsid -f sleep 600' 'touch hangs' 'while :; do sleep 600; done'
+begin
+rm "$work/nodes/server01.ok"
+wait_for 60 is_there hangs || fail "the hook is not run"
+wait_for 50 holder_is server02 || fail "the service does not move while a hook hangs"
+[ "$(left)" -ge 3 ] || fail "the hook has ended before its time"
+pass
+stop_daemon
+wait_for 20 none_left || fail "$(left) processes of a hook are left after the end of the daemon"
+pass
+
+# ---- All at once -------------------------------------------------------------------------------
+
+fresh 2s
+hook failover 10-hangs "trap '' TERM HUP INT" 'while :; do sleep 600; done'
+hook failover 11-floods 'yes >&2 & exec yes'
+hook failover 12-forks 'for i in $(seq 50); do sleep 600 & done'
+hook failover 13-detaches 'for i in $(seq 10); do setsid -f sh -c "sleep 600 & sleep 600"; done'
+hook failover 14-crashes 'kill -SEGV $$'
+hook failover 15-is-deaf 'exec <&- >&- 2>&-; exec sleep 600'
+hook failover 16-stops 'kill -STOP 0'
+hook failover 17-no-program 'touch never' && chmod 644 "$work/hooks/failover.d/17-no-program"
+hook failover 18-no-shell && echo '#!/no/such/shell' >"$work/hooks/failover.d/18-no-shell"
+hook failover 19-open 'touch never' && chmod 777 "$work/hooks/failover.d/19-open"
+ln -s /no/such/program "$work/hooks/failover.d/20-nowhere"
+hook failover 90-good 'touch failover.told'
+hook completed 10-good 'touch completed.told'
+begin
+rm "$work/nodes/server01.ok"
+wait_for 60 holder_is server02 || fail "the service does not move beside such hooks"
+wait_for 60 is_there failover.told || fail "the last hook of the event is not run"
+wait_for 60 is_there completed.told || fail "the hooks of the next event are not run"
+! is_there never || fail "one that others may write, or that is not executable, was run"
+wait_for 20 none_left || fail "$(left) processes of hooks are left"
+pass
+for words in '10-hangs: timed out after' '11-floods: timed out after' '14-crashes: killed by signal 11' \
+    '15-is-deaf: timed out after' '16-stops: timed out after' '18-no-shell: can'"'"'t be run: its interpreter' \
+    'can be written by everybody (mode 0777): chmod go-w ' '20-nowhere: refused: it leads to no file'; do
+    logged "$words" || fail "the log does not say: $words"
+done
+pass
+
+# The table says the same, and has what a policy may ask for by a name.
+mkdir "$work/hooks/flush-cache.d"
+! ask hooks --config "$work/baton.xml" >"$work/table" || fail "baton hooks finds nothing wrong"
+for words in '18-no-shell: its interpreter /no/such/shell is missing' '19-open: ' '20-nowhere: ' \
+    'flush-cache' 'a policy asks for it by its name'; do
+    grep -qF -- "$words" "$work/table" || fail "baton hooks does not say: $words: $(cat "$work/table")"
+done
+pass
+
+# ---- Those that are asked --------------------------------------------------------------------
+
+hook before-move 10-hangs "trap '' TERM" 'while :; do sleep 600; done'
+touch "$work/nodes/server01.ok"
+wait_for 60 eval 'ask status --json | jq -e ".groups[0].nodes[] | select(.name == \"server01\") | .state == \"Standby\"" >/dev/null' ||
+    fail "server01 is not well again"
+! ask failover files --wait || fail "a planned move is made though its hook hangs"
+holder_is server02 || fail "a move that is not made has changed something"
+wait_for 20 none_left || fail "$(left) processes of a hook that was asked are left"
+hook before-move 10-hangs 'setsid -f sleep 600' 'exit 0'
+ask failover files --wait || fail "a planned move is not made though its hook says yes"
+wait_for 20 holder_is server01 || fail "a planned move has not moved the service"
+wait_for 20 none_left || fail "$(left) processes of a hook that said yes are left"
+pass
+
+# ---- baton hooks test --------------------------------------------------------------------------
+
+try_event() { # ARGUMENT…: the JSON of baton hooks test
+    ask hooks test --config "$work/baton.xml" --json "$@" >"$work/try.json"
+}
+try_is() { jq -e "$1" "$work/try.json" >/dev/null || fail "baton hooks test: not so: $1: $(cat "$work/try.json")"; }
+
+# With a daemon that is not root they run as its user.
+fresh 30s
+as_nobody=(setpriv --reuid=nobody --regid=nogroup --clear-groups)
+if [ "$(id -u)" = 0 ] && "${as_nobody[@]}" test -x "$build/core/programs/batond/batond" -a -r "$here/files.lua"; then
+    mkdir "$work/state"
+    chown -R nobody "$work/nodes" "$work/state"
+    rm -f "$work/control.sock" # root's, of the last one
+    chmod 1777 "$work"
+else
+    as_nobody=()
+fi
+start_daemon daemon.log "${as_nobody[@]}"
+wait_for 60 holder_is server01 || fail "server01 is not adopted"
+ask failover files --wait || fail "no planned move"
+hook hold 10-good 'id -un; echo "$BATON_HOLDER $BATON_TEST"'
+try_event hold || fail "a hook that ends well fails in a test"
+try_is '.ok and .hooks[0].code == 0 and .holder == "server02"'
+try_is ".hooks[0].out == \"$(stat -c %U "/proc/$daemon")\\nserver02 yes\\n\""
+hook hold 20-bad 'echo "no route" >&2; exit 75'
+! try_event hold || fail "a hook that fails is fine in a test"
+try_is '(.ok | not) and .hooks[1].code == 75 and .hooks[1].err == "no route\n"'
+hook fence 10-fence 'touch nodes/fenced'
+! try_event fence server01 || fail "a fence is run by a test"
+! is_there nodes/fenced || fail "a test has fenced"
+try_is '.error.code == "refused"'
+try_event fence server01 --really || fail "a fence is not run where that is really wanted"
+is_there nodes/fenced || fail "a fence that is really wanted does nothing"
+! try_event paused || fail "an event without a hook is fine in a test"
+pass
+
+# ---- The ready ones know when it is over -------------------------------------------------------
+
+# shellcheck disable=SC2016  # for the hook
+over='. "'$here'/../../../hooks/lib/common.sh"; is_over && touch "$BATON_EVENT.over"'
+hook rogue 10-over "$over"
+hook remedy 10-over "$over"
+touch "$work/nodes/server01.up"
+wait_for 60 is_there rogue.over || fail "that a rogue is stopped is not known"
+rm "$work/nodes/server02.up"
+wait_for 60 is_there remedy.over || fail "that a remedy is done is not known"
+pass
+echo "$passed passed, 0 failed"

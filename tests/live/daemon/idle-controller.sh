@@ -1,0 +1,27 @@
+#!/bin/bash
+# An idle controller logs nothing, and leaves no file and no log line on its servers, except what sudo logs.
+# shellcheck source=tests/lab/lab
+. "$(dirname "$0")/../../lab/lab"
+lab_enter systemd "$@"
+lab_up records
+lab_guard "${LAB_QUICK[@]}"
+
+has_settled() { lab_status 'all(.nodes[].probes[]; .resting or .status == "ok") and all(.readiness.checks[]; .since)'; }
+share_probes='first(.nodes[0].probes[] | select(.name == "share")).run'
+# A spare ssh connection of the start is closed after a minute. A new login would still show in the journal.
+footprint() {
+    local host
+    lab_log
+    for host in "${LAB_SERVERS[@]}"; do
+        lab_on "$host" journalctl --quiet -o short-precise | grep -vE ' sudo\[|session closed|logged out|Removed session|scope: '
+        lab_on "$host" sh -c 'find /run /tmp /home /var/lib/baton* -xdev -type f -printf "%p %s\n"' |
+            grep -vE '^/run/(log/|systemd/(sessions/|users/|transient/session-))' | sort
+    done
+}
+has_no_probe_file() { [ -z "$(lab_on server01 find "$LAB_SHARE" -name '.baton-??????')" ]; }
+
+require "all probes and checks have run" wait_for 90 has_settled
+footprint >"$LAB_DIR/footprint"
+require "the share is probed 15 more times" wait_for 90 lab_status "$share_probes >= $(lab_status "$share_probes") + 15"
+check "nothing has grown" diff "$LAB_DIR/footprint" <(footprint)
+check "the probe leaves no file on the share" wait_for 10 has_no_probe_file

@@ -1,0 +1,58 @@
+#!/bin/bash
+# What is told of many groups comes in pieces: each of them is there, and once. Needs no root.
+#
+#   many-groups.sh BUILD_DIRECTORY
+set -u
+
+build=$(cd "$1" && pwd) || exit 2
+count=120 passed=0 failed=0
+# shellcheck source=tests/live/support/files-lab
+. "$(dirname "$0")/../support/files-lab"
+
+so() { # WHAT WANTED IS
+    if [ "$2" = "$3" ]; then
+        passed=$((passed + 1))
+    else
+        failed=$((failed + 1))
+        printf 'FAILED: %s\n  wanted: %.200s\n  is:     %.200s\n' "$1" "$2" "$3"
+    fi
+}
+
+fresh_nodes
+cat >"$work/quiet.lua" <<'LUA'
+local nothing = action { name = "nothing", run = function() return true end, look = function() return true end }
+return policy {
+    probes = { ssh = probe.tcp { port = 22, every = 60 } },
+    fit = function() return true, "always" end,
+    serving = probe.custom { every = 60, run = function(node) return node.priority == 1, "the first one does" end },
+    start = { nothing }, stop = { nothing },
+    transitions = { { from = "Standby", to = "FailingOver", when = holder_unfit_for(60) } },
+}
+LUA
+{
+    sed '/<group /,$d' "$work/baton.xml"
+    for ((i = 1; i <= count; i++)); do
+        cat <<XML
+  <group name="group$i">
+    <marks keep="no"/><readiness enabled="no"/><policy file="$work/quiet.lua"/>
+    <node name="server01" address="127.0.0.1" priority="1"><ssh/></node>
+    <node name="server02" address="127.0.0.2" priority="2"><ssh/></node>
+  </group>
+XML
+    done
+    echo '</baton>'
+} >"$work/many.xml"
+mv "$work/many.xml" "$work/baton.xml"
+chmod go-w "$work/baton.xml" "$work/quiet.lua"
+names=$(seq -f 'group%g' $count)
+
+start_daemon batond.log
+wait_for 60 [ -S "$work/control.sock" ] || fail "batond does not run"
+so "baton status --json" "$names" "$(ask status --json | jq -r '.groups[].name, .after // empty')"
+so "baton status" $count "$(ask status | grep -c '^group')"
+so "baton status GROUP, of the last ones" "group$count" "$(ask status group$count --json | jq -r '.groups[].name')"
+so "baton metrics" "$names" "$(ask metrics | sed -n 's/^baton_lua_memory_max_bytes{group="\(.*\)"}.*/\1/p')"
+so "baton check" $count "$(ask check --json | jq '.groups | length')"
+
+echo "$passed passed, $failed failed"
+[ $failed -eq 0 ]

@@ -1,0 +1,46 @@
+#!/bin/bash
+# An operation arrives long after another server has been started, as when the kernel retransmits a lost packet: the
+# program on server02 that is to add the floating address is frozen, and continues when server01 has the address again.
+# Then the same on a virtual machine that was suspended, whose uptime has stood still too.
+# shellcheck source=tests/lab/lab
+. "$(dirname "$0")/../../lab/lab"
+lab_enter systemd "$@"
+LAB_LOGIN=root # through sudo, each operation has a program of its own
+lab_up mail
+lab_guard "${LAB_QUICK[@]}" deadline=1.5 look_deadline=1 start_attempts=1
+
+listeners() { # the programs on server02 that wait for changes of the address
+    local pid
+    for pid in $(ip netns pids server02); do
+        ! grep -qsa delete_found "/proc/$pid/cmdline" || echo "$pid"
+    done
+}
+times_on_server02() { grep -c "server02 $LAB_FLOATING up" "$LAB_DIR/evidence/presence"; }
+
+# False if the frozen program was asked for something else first, so that a new one got the operation.
+move_gets_stuck() {
+    mapfile -t frozen < <(listeners)
+    require "a program on server02 waits for operations" kill -STOP "${frozen[@]}"
+    before=$(times_on_server02)
+    lab_baton failover mail --to server02 --wait >/dev/null 2>&1 || return 0
+    kill -CONT "${frozen[@]}"
+    lab_baton failover mail --to server01 --wait >/dev/null 2>&1
+    wait_for 60 lab_all_well server01
+    return 1
+}
+
+arrives_late() { # WHEN
+    local tries=0
+    until move_gets_stuck || [ $((tries += 1)) -gt 9 ]; do :; done
+    require "server01 serves again$1" wait_for 60 lab_is_active server01
+    kill -CONT "${frozen[@]}"
+    check "the program has read its operations, and ended$1" wait_for 10 not kill -0 "${frozen[0]}"
+    check "server02 never had the address$1" test "$(times_on_server02)" = "$before"
+}
+
+# A program that is started for the first operation would announce the address before it is there.
+check "the program of the status checks takes the operations, too" grep -qa mail@server02 "/proc/$(listeners | head -n 1)/cmdline"
+arrives_late ''
+require "server02 is ready again" wait_for 60 lab_all_well server01
+lab_on server02 sh -c 'cat /proc/uptime >/run/uptime && mount --bind /run/uptime /proc/uptime' || exit 2
+arrives_late ' after a suspension'

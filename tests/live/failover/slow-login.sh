@@ -1,0 +1,21 @@
+#!/bin/bash
+# A login takes 6 s, as when a name server or a directory server is down; commands are quick. Baton logs in once for
+# each server, keeps that connection, also over a reload, and has started the service within a minute.
+# shellcheck source=tests/lab/lab
+. "$(dirname "$0")/../../lab/lab"
+lab_enter systemd "$@"
+lab_up records
+delay_logins() { # SERVER
+    printf '#!/bin/sh\necho >>/run/logins\nsleep 6\n' | lab_write "$1" /opt/slow-login 755 &&
+        lab_on "$1" sh -c 'echo account required pam_exec.so /opt/slow-login >>/etc/pam.d/sshd' &&
+        lab_ssh "$1" sudo rm /run/logins
+}
+logged_in_once() { lab_on "$1" wc -l /run/logins | grep '^1 '; }
+lab_each delay_logins && lab_configure timeout=3 || lab_broken "can't prepare the servers"
+
+require "batond starts" lab_start_batond
+require "Baton starts the service" wait_for 60 lab_all_well server01
+check "it has logged in once on each server" lab_each logged_in_once
+check "a reload" lab_baton reload
+check "a planned move" lab_baton failover --wait
+check "the connections have outlived the reload" lab_each logged_in_once

@@ -1,0 +1,83 @@
+#!/bin/bash
+# An hour of faults on two mail servers that are probed ten times as often as by default: batond does not grow, leaks no
+# descriptor, and leaves out no probe. BATON_SOAK_SECONDS sets another length, BATON_SOAK_SEED other faults.
+# shellcheck source=tests/lab/lab
+. "$(dirname "$0")/../../lab/lab"
+lab_enter systemd "$@"
+seconds=${BATON_SOAK_SECONDS:-3600}
+RANDOM=${BATON_SOAK_SEED:-1}
+
+# A fenced server stays off until somebody switches it on.
+boot_if_off() { lab_is_on "$1" || lab_boot "$1"; }
+is_well_again() { lab_each boot_if_off && lab_all_well server01; }
+
+probes() { # "PROBE@NODE COUNT" lines
+    lab_baton metrics | sed -n 's/^baton_probe_observations_total{\(.*\)} \(.*\)/\1 \2/p' | awk '{
+        match($0, /node="[^"]*"/); node = substr($0, RSTART + 6, RLENGTH - 7)
+        match($0, /probe="[^"]*"/); probe = substr($0, RSTART + 7, RLENGTH - 8)
+        n[probe "@" node] += $NF } END { for (p in n) print p, n[p] }' | sort
+}
+
+# With nothing broken, a probe that is made every 200 ms is made 5 times a second.
+no_probe_is_left_out() {
+    local began ended
+    began=$(awk '{ print $1 }' /proc/uptime)
+    probes >"$LAB_DIR/before"
+    sleep 20
+    ended=$(awk '{ print $1 }' /proc/uptime)
+    probes >"$LAB_DIR/after"
+    join "$LAB_DIR/before" "$LAB_DIR/after" | awk -v span="$(awk -v a="$began" -v b="$ended" 'BEGIN { print b - a }')" '
+        $1 ~ /^(smtp|imap)@/ { made = $3 - $2; due = span / 0.2; seen++
+            printf "%s: %d of %d probes were made\n", $1, made, due
+            if (made < 0.99 * due - 2) bad = 1 }
+        END { exit bad || seen == 0 }'
+}
+
+size() { awk '/^VmRSS:/ { print $2 }' "/proc/$LAB_BATOND/status"; }
+# What a probe or a command holds open is no growth.
+open_files() {
+    for _ in $(seq 20); do
+        find "/proc/$LAB_BATOND/fd" -type l | wc -l
+        sleep 0.05
+    done | sort -n | head -n 1
+}
+
+break_something() {
+    local victim=${LAB_SERVERS[RANDOM % 2]}
+    case $((RANDOM % 4)) in
+    0 | 1) lab_kill_service "$victim" && sleep $((RANDOM % 5)) && lab_on "$victim" systemctl restart postfix dovecot ;;
+    2) lab_power_off "$victim" && sleep $((RANDOM % 10)) && lab_boot "$victim" ;;
+    3) lab_baton failover mail --wait && lab_baton failback mail --wait ;;
+    esac >/dev/null 2>&1
+}
+
+LAB_CLIENT_EVERY_MS=500
+lab_up mail
+lab_guard every=0.2 timeout=2 fall=20 share_every=0.2 restarts=0 failback_after=4 unconfirmed=fence
+check "no probe is left out at the start" no_probe_is_left_out
+
+# The caches of libraries and the histories of probes grow at first. A fifth of the time is allowed for that.
+faults=0 end=$((SECONDS + seconds)) warm=$((SECONDS + seconds / 5))
+while [ $SECONDS -lt $end ]; do
+    break_something
+    require "all is well after fault $((++faults))" wait_for 120 is_well_again
+    [ $SECONDS -lt $warm ] || echo "$(size) $(open_files)" >>"$LAB_DIR/sizes"
+    [ ! -t 1 ] || printf '\r%d faults, %d s left, %d KiB ' $faults $((end - SECONDS)) "$(size)"
+done
+check "no probe is left out at the end" no_probe_is_left_out
+check "it does not grow" awk -v faults=$faults '{ kib[NR] = $1; files[NR] = $2 }
+    END {
+        part = int(NR / 4)
+        if (part < 1) { print "too few samples"; exit 1 }
+        # What is leaked is always there, what is in use is not: the least of many counts.
+        least = files[1]; later = files[NR]
+        for (i = 1; i <= part; i++) {
+            first += kib[i] / part; last += kib[NR - part + i] / part
+            if (files[i] < least) least = files[i]
+            if (files[NR - part + i] < later) later = files[NR - part + i]
+        }
+        printf "%d faults; resident %d KiB, then %d KiB (%+.2f %%); descriptors at rest %d, then %d\n",
+            faults, first, last, 100 * (last - first) / first, least, later
+        exit last > first * 1.02 || later > least
+    }' "$LAB_DIR/sizes"
+cat "$LAB_DIR/output"

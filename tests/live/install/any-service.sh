@@ -1,0 +1,80 @@
+#!/bin/bash
+# From the packages to a guarded Redis with nothing but baton-any-service(7), on three fresh installations of Debian.
+# This script types the page's commands and answers, and counts them. It provides only what the page says that the
+# reader has: a network, alice, /srv/shared and the packages.
+# shellcheck disable=SC2016  # scripts for the servers' shells
+# shellcheck source=tests/able
+. "$(dirname "$0")/../../able" namespaces expect
+# shellcheck source=tests/lab/lab
+. "$(dirname "$0")/../../lab/lab"
+[ -n "${LAB_DIR:-}" ] || "$LAB_HERE/debian" "$1" || exit 1
+lab_enter systemd "$@"
+lab_load manual
+lab_load services/redis
+LAB_IMAGE=$LAB_BUILD/lab/debian LAB_GROUP=redis
+page=baton-any-service.7 password=wonderland commands=0 lines=0
+lab_machines
+lab_each manual_add_user alice $password sudo && cp "$LAB_BUILD"/lab/packages/*.deb "$(lab_disk server03)/" || exit 2
+
+# A line for each question: its words, a tab, what is typed.
+answers() {
+    sed -n '/^\.\\" answers$/,/^\.El/ { /^\.It Em/d; s/^\.It //p }' "$LAB_ROOT/tools/man/$page" | manual_translate |
+        sed "s/ Ta /\t/; s/(alice's.*/$password/; s/ *(.*//"
+}
+answer_new() {
+    ANSWERS=$(answers) expect -f - -- "$LAB_DIR/lab" on server03 sh -c "$(manual_example $page guide new)" <<'END'
+set timeout 200
+spawn -noecho {*}$argv
+foreach line [split $env(ANSWERS) \n] {
+    lassign [split $line \t] question answer
+    expect -re "$question\[^\n]*\[]?:] $" { send -- "$answer\r" } default { puts "not asked: $question"; exit 99 }
+}
+expect eof {} timeout { exit 98 }
+exit [lindex [wait] 3]
+END
+}
+
+begun=$SECONDS
+while read -r -u 3 _ _ _ name machines; do
+    for machine in ${machines/monitor/server03}; do
+        lines=$((lines + $(manual_example $page guide "$name" | wc -l)))
+        commands=$((commands + $(manual_example $page guide "$name" | awk '!text { n++ } /END$/ { text = !text } END { print n }')))
+        if [ "$name" = new ]; then
+            lab_parallel "${LAB_NODES[*]}" redis_set_name && lab_start_client && : >"$LAB_DIR/server03/runs-batond"
+            require "baton new" answer_new
+            guarded=$((SECONDS - begun)) typed="$commands commands in $lines lines, and $(answers | wc -l) answers"
+        else
+            require "$name on $machine" manual_type "$machine" $page "$name" 'export DEBIAN_FRONTEND=noninteractive'
+        fi
+        grep -v '^+' "$LAB_DIR/output" >"$LAB_DIR/$name.$machine"
+    done
+done 3< <(grep '^\.\\" example: guide' "$LAB_ROOT/tools/man/$page")
+cat "$LAB_DIR"/{new,try}.server03
+
+# ---- What the page promises ---------------------------------------------------------------------
+
+serves() { # SERVER OTHER
+    lab_served_by "$1" && ! lab_on "$2" systemctl is-active redis-server &&
+        lab_on server03 env REDISCLI_AUTH=CHANGE-ME redis-cli -h "$LAB_FLOATING" get greeting | grep -x hello
+}
+for machine in "${LAB_NODES[@]}"; do
+    check "the host key of $machine was shown" grep -F "$(cut -d' ' -f2 "$LAB_DIR/fingerprint.$machine")" "$LAB_DIR/new.server03"
+    check "Redis does not start at boot on $machine" test "$(lab_on "$machine" systemctl is-enabled redis-server)" = disabled
+done
+check "batond starts at boot" lab_on server03 systemctl is-enabled batond
+check "server02 serves what server01 wrote" wait_for 10 serves server02 server01
+
+# Debian's unit restarts Redis by itself, so it is broken for good.
+lab_on server02 sh -c 'echo nonsense >>/etc/redis/redis.conf' && lab_kill_service server02
+check "Redis dies on server02, and server01 takes over" wait_for 180 serves server01 server02
+
+plan_has() { # WORDS UNIT
+    echo $password | lab_baton new --dry-run --servers "$(lab_address server01),$(lab_address server02)" --user alice \
+        --host-keys "$(cut -d' ' -f2 "$LAB_DIR"/fingerprint.* | paste -sd,)" --password-file /dev/stdin --address none \
+        --unit "$2" 2>&1 | tee /dev/stderr | grep -F -- "$1"
+}
+lab_parallel "${LAB_NODES[*]}" lab_on sh -c 'systemd-run -q --unit=hollow --remain-after-exit /bin/true
+    systemd-run -q --unit=own -p Type=notify redis-server --port 7000 --supervised systemd'
+check "the port of a unit that runs is found" plan_has 'name="port" value="7000"' own
+check "a unit that only starts others is refused" plan_has "only starts other units" hollow
+echo "To a guarded Redis: $typed; $guarded s without downloads."

@@ -1,0 +1,139 @@
+#!/bin/bash
+# `baton new` on server03, against two servers with Redis, passwords and sudo: by options and on a terminal, as root
+# and as a user with sudo.
+# shellcheck disable=SC2016  # scripts for the servers' shells
+# shellcheck source=tests/able
+. "$(dirname "$0")/../../able" expect redis-server
+# shellcheck source=tests/lab/lab
+. "$(dirname "$0")/../../lab/lab"
+lab_enter systemd "$@"
+lab_load manual
+LAB_GROUP=redis-server
+lab_up redis
+one=$(lab_address server01) two=$(lab_address server02) password='it'\''s $ecret'
+key_of() { ssh-keygen -lf "$LAB_DIR/$1/ssh_host_ed25519_key.pub" | cut -d' ' -f2; }
+key1=$(key_of server01) key2=$(key_of server02)
+on_both() { lab_parallel "${LAB_NODES[*]}" "$@"; }
+let_root_in() { echo "PermitRootLogin $2" | lab_write "$1" /etc/ssh/sshd_config.d/root.conf && lab_on "$1" systemctl restart ssh; }
+
+prepare() { # SERVER
+    manual_add_user "$1" alice "$password" sudo && manual_add_user "$1" bob "$password" &&
+        echo "root:$password" | lab_on "$1" chpasswd -c SHA256 &&
+        printf '[Service]\nExecStart=sleep infinity\n' | lab_write "$1" /etc/systemd/system/other.service &&
+        lab_on "$1" sh -c 'printf "# a line without its end" >~/.ssh/authorized_keys; systemctl --quiet enable redis-server' 2>/dev/null
+}
+on_both prepare && lab_install_baton server03 && echo "$password" | lab_write server03 /opt/password 600 &&
+    echo "$two second" | lab_on server03 tee -a /etc/hosts >/dev/null || exit 2
+: >"$LAB_DIR/server03/runs-batond"
+
+# Later options replace these.
+flags=(--servers "$one,second" --host-keys "$key1,$key2" --user alice --password-file /opt/password --unit redis
+    --address "$LAB_FLOATING")
+
+ends() { # CODE WORDS OPTION…
+    lab_on server03 sh -c 'echo $$ >/run/new.pid; exec baton new "$@"' sh "${@:3}" </dev/null >"$LAB_DIR/said" 2>&1
+    [ $? = "$1" ] && grep -F -- "$2" "$LAB_DIR/said" || { cat "$LAB_DIR/said" && false; }
+}
+state() {
+    lab_on server03 sh -c 'ls -A /etc/baton; cat /etc/baton/baton.xml; pgrep -f "^ssh: /tmp/baton-new"'
+    for host in "${LAB_NODES[@]}"; do
+        lab_on "$host" sh -c 'grep "" ~/.ssh/authorized_keys; systemctl show -p MainPID -p UnitFileState redis-server other'
+    done
+} 2>/dev/null
+is_as_before() { state | diff "$LAB_DIR/before" -; }
+refuses() { state >"$LAB_DIR/before" && ends "$@" && wait_for 60 is_as_before; } # and all stays as it was
+serves() { wait_for 10 lab_served_by "$1" && ! lab_on "$2" systemctl is-active redis-server; } # and the other does not
+start_afresh() {
+    lab_on server03 sh -c 'systemctl --quiet disable --now batond; rm -rf /etc/baton/* /var/lib/baton/*'
+    on_both lab_on sh -c "systemctl stop redis-server other; ip address flush to $LAB_FLOATING; : >~/.ssh/authorized_keys
+        rm -rf /var/lib/baton-marks"
+    lab_on client ip neighbour flush to "$LAB_FLOATING"
+}
+# Types each answer after its question; \003 is Ctrl-C.
+talk() { # CODE QUESTION ANSWER…
+    expect -f - -- "${@:2}" >"$LAB_DIR/said" 2>&1 <<'END'
+set timeout 100
+spawn -ignore SIGINT $env(LAB_DIR)/lab on server03 env --default-signal=INT baton new
+foreach {question answer} $argv {
+    expect -exact $question { send -- "$answer\r" } default { puts "not asked: $question"; exit 99 }
+}
+expect eof {} timeout { exit 98 }
+exit [lindex [wait] 3]
+END
+    [ $? = "$1" ] || { cat "$LAB_DIR/said" && false; }
+}
+
+# ---- Refusals -----------------------------------------------------------------------------------
+
+check "a missing answer names its option" refuses 2 --servers --yes
+check "--yes trusts no host key" refuses 2 --host-keys --servers "$one,$two" --yes
+check "another host key" refuses 1 "no host key of $one" "${flags[@]}" --host-keys "${key1}x" --yes
+check "root by password, on stock Debian" refuses 1 "may use sudo" "${flags[@]}" --user root --yes
+check "a user without sudo" refuses 1 "sudo on $one refuses bob" "${flags[@]}" --user bob --yes
+check "a unit that is not there" refuses 1 "server01 has no unit reddis" "${flags[@]}" --unit reddis --yes
+check "an address of another machine" refuses 1 "another machine answers" "${flags[@]}" --address "$(lab_address client)" --yes
+check "an address of another network" refuses 2 "in no network" "${flags[@]}" --address 10.77.1.100 --yes
+check "--dry-run says the plan" refuses 0 "disable redis-server.service at boot on server02" "${flags[@]}" --dry-run --yes
+check "nothing is done without --yes" refuses 2 --yes "${flags[@]}"
+check "a directory that is not shared: all is taken back" refuses 1 "same share" "${flags[@]}" --share /opt --yes
+
+# `systemctl disable` runs this generator, which holds it until the signal has been sent.
+lab_write server02 /etc/systemd/system-generators/hold 755 <<'END'
+#!/bin/sh
+: >/run/held && timeout 60 sh -c 'until [ -e /run/released ]; do sleep 0.05; done'
+END
+wait_for 60 lab_on server02 test -e /run/held && lab_on server03 sh -c 'kill "$(cat /run/new.pid)"' &&
+    lab_on server02 touch /run/released &
+check "a signal among the changes: all is taken back" refuses 130 "taken back" "${flags[@]}" --yes
+let_root_in server02 no
+check "root may not log in at all: all is taken back" refuses 1 PermitRootLogin "${flags[@]}" --yes
+let_root_in server02 prohibit-password
+
+# ---- By options, as on stock Debian, where the package has started the service everywhere --------
+
+on_both lab_by_hand systemctl start redis-server
+process=$(lab_on server01 systemctl show -p MainPID redis-server)
+check "--yes takes nothing over" refuses 2 --take-over "${flags[@]}" --yes
+check "a port that does not answer" refuses 1 "port 81 does not answer" "${flags[@]}" --port 81 --take-over --yes
+require "--take-over does" ends 0 "redis-server is guarded" "${flags[@]}" --share "$LAB_SHARE" --take-over --yes
+check "... server01 serves alone" serves server01 server02
+check "... by the same process" test "$(lab_on server01 systemctl show -p MainPID redis-server)" = "$process"
+check "... the unit is disabled" not lab_on server02 systemctl is-enabled redis-server
+check "... the key has a line of its own" lab_on server02 sh -c 'grep "^restrict ssh-ed25519" ~/.ssh/authorized_keys'
+check "... Baton can move it" lab_baton failover redis-server --wait
+check "... server02 serves alone" serves server02 server01
+check "the same service again" refuses 1 "guards redis-server.service" again "${flags[@]}" --unit redis-server --take-over --yes
+
+on_both let_root_in yes
+second_group() {
+    lab_baton new "${flags[@]}" --user root --unit other --address none --yes --json </dev/null |
+        jq -e '.groups[0] | .name == "other" and .holder == "server01"' && lab_on server01 systemctl is-active other
+}
+check "a second group, by root's password" second_group
+check "... the first stays where it is" serves server02 server01
+
+# ---- On a terminal ------------------------------------------------------------------------------
+
+start_afresh
+as_root=("Which servers" "$one $two" "[root]" "" "$key1" y "password:" "$password"
+    "$key2" y "password:" "$password" "[redis-server.service]" "" "[6379]" "")
+state >"$LAB_DIR/before"
+check "no to a host key" talk 1 "${as_root[@]:0:5}" ""
+check "Ctrl-C" talk 130 "${as_root[@]}" "floating address" $'\003'
+check "... both leave nothing" wait_for 60 is_as_before
+check "as root" talk 0 "${as_root[@]}" "floating address" "$two" "own address" "$LAB_FLOATING" "[none]" "" \
+    "[redis-server]" cache "Go ahead" y
+check "... server01 serves alone" serves server01 server02
+
+start_afresh
+on_both let_root_in prohibit-password && lab_serve_on server02
+as_alice=("Which servers" "$one,$two" "[root]" alice "$key1" y "password:" "$password"
+    "sudo on $one: " wrong "sudo on $one: " "$password" "$key2" y "password:" "$password"
+    "sudo on $two: " "$password" "[redis-server.service]" "" "[6379]" "" "[$LAB_FLOATING/24]" "" "[none]" ""
+    "[redis-server]" "" "take it over")
+state >"$LAB_DIR/before"
+check "no to taking over" talk 1 "${as_alice[@]}" n
+check "... leaves nothing" wait_for 60 is_as_before
+check "as a user with sudo" talk 0 "${as_alice[@]}" y "Go ahead" y
+check "... the service stays on server02" serves server02 server01
+check "... the password is not shown or kept" not grep -rF "$password" "$LAB_DIR/said" "$(lab_disk server03)/etc/baton"

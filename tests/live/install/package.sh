@@ -1,0 +1,165 @@
+#!/bin/bash
+# The Debian packages on a fresh Debian. server01 runs batond for itself and server02. The packages are installed,
+# started, restarted and upgraded while the service runs, then removed and purged; the service must not notice.
+# shellcheck disable=SC2016  # scripts for the servers' shells
+# shellcheck source=tests/able
+. "$(dirname "$0")/../../able" namespaces
+# shellcheck source=tests/lab/lab
+. "$(dirname "$0")/../../lab/lab"
+[ -n "${LAB_DIR:-}" ] || "$LAB_HERE/debian" "$1" || exit 1
+lab_enter systemd "$@"
+lab_load manual
+LAB_IMAGE=$LAB_BUILD/lab/debian LAB_AT=server01 LAB_GROUP=served
+# The addresses of baton-peers(7), from which etcd computes the identifiers that the page shows.
+LAB_NET=10.9.0 LAB_FLOATING=10.9.0.100
+lab_address() { case $1 in server0?) echo "10.9.0.${1#server0}" ;; client) echo 10.9.0.50 ;; *) echo 10.9.0.9 ;; esac; }
+lab_up records
+
+on() { lab_on server01 env DEBIAN_FRONTEND=noninteractive "$@"; }
+as() { on runuser -u "$1" -- "${@:2}"; }
+property() { on systemctl show --value -p "$2" "$1"; }
+install_from() { on sh -c "apt-get install -y --no-install-recommends $1/*.deb polkitd"; }
+use_group() { LAB_GROUP=$1 && echo "$1" >"$LAB_DIR/server01/runs-batond"; }
+
+configure() { # PEERS TRANSPORT1 TRANSPORT2 GUARDIAN
+    lab_write server01 /etc/baton/baton.xml <<END
+<baton>
+  <log to="journald"/>
+  <secret name="token" file="credential:token"/>
+  $1
+  <group name="$LAB_GROUP">
+    <address ip="$LAB_FLOATING/24" interface="$LAB_INTERFACE"/>
+    <policy file="generic-service.lua">
+      <set name="unit" value="records.service"/> <set name="port" value="$SERVICE_PORT"/>
+      <set name="every" value="0.5"/> <set name="timeout" value="20"/> <set name="look_deadline" value="30"/>
+    </policy>
+    $4
+    <node name="server01" address="10.9.0.1" priority="1">$2</node>
+    <node name="server02" address="10.9.0.2" priority="2">$3</node>
+  </group>
+</baton>
+END
+}
+configure_controller() { use_group served && configure "" "<local/>" '<ssh user="root"/>' ""; }
+
+# Changes with any move, restart or gap of the service.
+fingerprint() { echo "$(property records InvocationID) epoch $(lab_status .epoch) $(grep -c " down$" "$LAB_DIR/evidence/presence")"; }
+did_not_notice() { wait_for 90 lab_is_active server01 && diff <(echo "$before") <(fingerprint); }
+
+# The same packages with a higher version.
+make_upgrade() {
+    local deb tree=$LAB_DIR/deb
+    mkdir "$(lab_disk server01)/next"
+    for deb in "$LAB_BUILD"/lab/packages/*.deb; do
+        rm -rf "$tree" && dpkg-deb -R "$deb" "$tree" &&
+            sed -i -E 's/^Version: .*/&+next/; s/\(= ([^)]*)\)/(= \1+next)/' "$tree/DEBIAN/control" &&
+            dpkg-deb --root-owner-group -Znone -b "$tree" "$(lab_disk server01)/next/" || return
+    done
+}
+
+# ---- Installed, not configured -----------------------------------------------------------------
+
+cp -R "$LAB_BUILD/lab/packages" "$(lab_disk server01)/"
+require "apt installs them" install_from /packages
+check "it says what to do next" output_has "service batond start"
+check "without a configuration nothing runs and nothing has failed" \
+    on sh -c '! systemctl is-active batond && ! systemctl is-failed batond'
+check "the manual and the policies are there" \
+    on ls /usr/share/man/man8/batond.8.gz /usr/share/baton/policies/generic-service.lua /usr/share/baton/lua/types/baton.d.lua
+check "the score of the units is good" \
+    on systemd-analyze security --no-pager --threshold=23 batond.service baton-guardian.service baton-runner.service
+
+# ---- Running -----------------------------------------------------------------------------------
+
+check "the user baton makes its key" as baton ssh-keygen -q -t ed25519 -N "" -f /var/lib/baton/.ssh/id_ed25519
+on cat /var/lib/baton/.ssh/id_ed25519.pub | lab_on server02 sh -c 'cat >>~/.ssh/authorized_keys'
+as baton tee /var/lib/baton/.ssh/known_hosts <"$LAB_DIR/controller/known_hosts" >/dev/null
+configure_controller
+echo hush | lab_write server01 /etc/baton/token 600
+printf '[Service]\nLoadCredential=token:/etc/baton/token\n' | lab_write server01 /etc/systemd/system/batond.service.d/override.conf
+on sh -c 'echo records.service >>/etc/baton/units; systemctl daemon-reload'
+check "root checks the configuration" on batond --config /etc/baton/baton.xml --check
+is_reached() { lab_baton preflight served --json | jq -e '.groups[0].checks[] | select(.name == "reached" and .node == "server02").outcome == "ok"'; }
+check "root's preflight logs in with the daemon's key" is_reached
+require "it starts" on systemctl start batond
+require "server01 serves" wait_for 90 lab_all_well server01
+check "it runs as baton, with two capabilities" on sh -c '
+    [ "$(stat -c %U /proc/$1)" = baton ] && grep "^CapEff:.0*3000$" /proc/$1/status && grep "^CapBnd:.0*3000$" /proc/$1/status' \
+    sh "$(property batond MainPID)"
+
+printf '#!/bin/sh\n{ id -un; cat /var/lib/baton/.ssh/id_ed25519; } >/var/lib/baton-hooks/said 2>&1\n' |
+    lab_write server01 /etc/baton/hooks/paused.d/10-try 755
+lab_baton pause served --reason test >/dev/null
+check "a hook can't read the daemon's key" wait_for 10 on grep "Permission denied" /var/lib/baton-hooks/said
+check "... it runs as a user of its own" on grep -x baton-hooks /var/lib/baton-hooks/said
+check '... which "baton hooks" names' on sh -c 'baton resume served && baton hooks | grep "run as baton-hooks\."'
+on sh -c 'useradd -G baton reader && useradd stranger'
+check "a member of the group reads the status" as reader baton status
+check "... and can't act" not as reader baton pause served
+check "a stranger can't read it" not as stranger baton status
+check "it moves the service by ssh" lab_baton failover served --to server02 --wait
+check "server02 serves" wait_for 90 lab_all_well server02
+check "... and back" lab_baton failback served --wait
+check "server01 serves" wait_for 90 lab_all_well server01
+
+# ---- Reloaded, restarted, upgraded --------------------------------------------------------------
+
+before=$(fingerprint)
+check "systemctl reload" on systemctl reload batond
+check "a restart" on systemctl restart batond
+check "... the service did not notice" did_not_notice
+require "packages of a higher version" make_upgrade
+process=$(property batond MainPID)
+check "apt upgrades them" install_from /next
+check "... the service did not notice" did_not_notice
+check "... another batond runs" test "$(property batond MainPID)" != "$process"
+
+# ---- baton-peers(7), with Baton on server01 only ------------------------------------------------
+
+page=baton-peers.7
+set_up_etcd() { # SERVER
+    lab_on "$1" mkdir -p /etc/baton && on tar -C /etc/baton -cf - ca.pem "$1.pem" "$1.key" | lab_on "$1" tar -C /opt -xf - &&
+        lab_on "$1" sh -c "cd /etc/baton && cp /opt/ca.pem . && cp /opt/$1.pem node.pem && cp /opt/$1.key node.key" &&
+        manual_type "$1" $page etcd 'apt() { DEBIAN_FRONTEND=noninteractive apt-get -y "$@"; }' &&
+        manual_example $page file etcd | sed "/CLUSTER/! s/server01/$1/; /CLUSTER/! s/10.9.0.1:/$(lab_address "$1"):/" |
+        lab_write "$1" /etc/default/etcd && lab_on "$1" systemctl --no-block start etcd
+}
+key_is_unreadable() { on batond --config /etc/baton/baton.xml --check 2>&1 | grep 'key /etc/baton/node.key: Permission denied'; }
+members_are_as_shown() { diff <(manual_type server01 $page members 2>/dev/null) <(manual_example $page file members); }
+
+# Another group, because a new store would be taken for an old copy.
+on sh -c "systemctl stop batond records; ip address flush to $LAB_FLOATING"
+use_group mail && configure "<peers>$(manual_example $page config peers | sed -n '/<etcd/,/<\/etcd/p')"'
+    <lease ttl="30s" renew="2s" stop="10s" guardian="10s" margin="1s"/></peers>' "" "" \
+    '<guardian><stop command="systemctl stop records.service"/></guardian>'
+require "the certificates" on sh -ec "$(manual_example $page shell certificates)"
+require "etcd" lab_each set_up_etcd
+check "--check finds that the daemon can't read its key yet" key_is_unreadable
+require "the units" manual_type server01 $page units 'apt() { :; }'
+check "... now it can" not key_is_unreadable
+check "the members of etcd are as the page shows them" wait_for 60 members_are_as_shown
+require "it starts" manual_type server01 $page start
+require "server01 serves by its lease" wait_for 90 lab_is_active server01
+check "the guardian has a unit of its own" on systemctl is-active baton-guardian
+before=$(fingerprint) process=$(property baton-guardian MainPID)
+check "a restart" on systemctl restart batond
+check "... the service did not notice" did_not_notice
+check "... nor the guardian" test "$(property baton-guardian MainPID)" = "$process"
+on systemctl stop batond
+is_stopped() { ! on systemctl is-active records && ! lab_has_address server01; }
+check "the guardian stops the service when batond is gone for good" wait_for 90 is_stopped
+configure_controller && on systemctl start batond
+require "server01 serves under one controller again" wait_for 90 lab_is_active server01
+
+# ---- Removed, purged ---------------------------------------------------------------------------
+
+before=$(property records InvocationID)
+check "apt removes them" on apt-get remove -y batond baton baton-doc
+check "nothing of Baton runs" on find /proc -maxdepth 1 \( -user baton -o -user baton-hooks \) -exec false {} +
+check "configuration and state are left" on test -s /etc/baton/baton.xml -a -s /var/lib/baton/journal.db
+check "apt purges them" on apt-get purge -y batond baton baton-doc
+check "nothing is left, no file and no user" on sh -c '
+    ! getent passwd baton && ! getent group baton && ! getent passwd baton-hooks && ! getent group baton-hooks &&
+    ! ls -d /etc/baton /var/lib/baton /var/lib/baton-hooks /run/baton /usr/share/baton /usr/share/doc/baton* 2>/dev/null | grep .'
+check "the service runs on, with its address" wait_for 10 lab_served_by server01
+check "... by the same process" test "$(property records InvocationID)" = "$before"

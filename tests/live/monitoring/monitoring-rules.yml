@@ -1,0 +1,141 @@
+# What the alerts of tools/monitoring say when: promtool test rules.
+rule_files:
+  - ../../../tools/monitoring/prometheus-rules.yml
+evaluation_interval: 15s
+
+tests:
+  # A failover of some seconds wakes nobody and is told; an outage that stays does.
+  - interval: 15s
+    input_series:
+      - series: 'baton_group_active{group="mail",instance="monitor"}'
+        values: "1 1 0 1 1 1 1 1 0 0 0 0 0 0"
+      - series: 'baton_group_settling{group="mail",instance="monitor"}'
+        values: "0x14"
+      - series: 'baton_handovers_total{group="mail",instance="monitor",kind="failover",end="completed"}'
+        values: "0 0 0 1 1 1 1 1 1 1 1 1 1 1"
+    alert_rule_test:
+      - eval_time: 45s
+        alertname: BatonServiceDown
+      - eval_time: 3m
+        alertname: BatonServiceDown
+        exp_alerts:
+          - exp_labels: { severity: critical, group: mail, instance: monitor }
+            exp_annotations:
+              summary: "mail: no server is active"
+              description: >-
+                The service is down or impaired for 30 s, and a failover has not ended it.
+                Look: baton status mail. What it waits for: baton why mail.
+      - eval_time: 60s
+        alertname: BatonFailedOver
+        exp_alerts:
+          - exp_labels: { severity: info, group: mail, instance: monitor, kind: failover, end: completed }
+            exp_annotations:
+              summary: "mail has failed over"
+              description: >-
+                The service runs on another server. Why: baton history mail --since 30m.
+                Look after the server that failed: until it is fit, there is one standby fewer.
+
+  # A batond that has just started does not know who serves: no alert.
+  - interval: 15s
+    input_series:
+      - series: 'baton_group_active{group="mail",instance="monitor"}'
+        values: "0x20"
+      - series: 'baton_group_settling{group="mail",instance="monitor"}'
+        values: "1x20"
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: BatonServiceDown
+
+  # A hold is told at once, by its name.
+  - interval: 15s
+    input_series:
+      - series: 'baton_group_hold{group="mail",instance="monitor",hold="unconfirmed"}'
+        values: "0 1 1"
+      - series: 'baton_group_hold{group="mail",instance="monitor",hold="policy"}'
+        values: "0 0 0"
+    alert_rule_test:
+      - eval_time: 15s
+        alertname: BatonHolds
+        exp_alerts:
+          - exp_labels: { severity: critical, group: mail, instance: monitor, hold: unconfirmed }
+            exp_annotations:
+              summary: "mail holds (unconfirmed): it will not move"
+              description: >-
+                Baton makes no move until somebody decides. baton status mail gives the reason
+                and the commands that end it. The service stays where it is meanwhile.
+
+  # One standby of two is enough; none for ten minutes is not.
+  - interval: 1m
+    input_series:
+      - series: 'baton_node_state{group="mail",instance="monitor",node="server01",state="Standby"}'
+        values: "0x30"
+      - series: 'baton_node_state{group="mail",instance="monitor",node="server02",state="Standby"}'
+        values: "1x10 0x20"
+      - series: 'baton_handover_running{group="mail",instance="monitor"}'
+        values: "0x30"
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: BatonNoStandby
+      - eval_time: 25m
+        alertname: BatonNoStandby
+        exp_alerts:
+          - exp_labels: { severity: warning, group: mail, instance: monitor }
+            exp_annotations:
+              summary: "mail has no standby"
+              description: >-
+                If its server fails now, there is nowhere to go. Why the others are not fit:
+                baton status mail.
+
+  # batond is away.
+  - interval: 1m
+    input_series:
+      - series: 'up{job="baton",instance="monitor:7443"}'
+        values: "1 0x10"
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: BatonDaemonDown
+      - eval_time: 7m
+        alertname: BatonDaemonDown
+        exp_alerts:
+          - exp_labels: { severity: critical, job: baton, instance: "monitor:7443" }
+            exp_annotations:
+              summary: "batond on monitor:7443 does not answer"
+              description: >-
+                With a Baton on every node, this server stops serving and another one takes over.
+                With one controller, the service runs on, but nothing moves it if its server fails.
+                Look: systemctl status batond; journalctl -u batond.
+
+  # No metric of a group is left to tell that nobody watches it.
+  - interval: 15s
+    input_series:
+      - series: 'baton_controller_lease{instance="monitor"}'
+        values: "1 0 0 0 0 0 0"
+    alert_rule_test:
+      - eval_time: 30s
+        alertname: BatonControllerCutOff
+      - eval_time: 90s
+        alertname: BatonControllerCutOff
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: monitor }
+            exp_annotations:
+              summary: "the controller on monitor can't reach etcd, and watches no group"
+              description: >-
+                The others watch its groups, unless they are cut off, too: then nothing is moved.
+                Look at etcd: etcdctl endpoint health --cluster; then baton status there.
+
+  # The test's clock begins at 0: this one ends 30 days and a minute later.
+  - interval: 15s
+    input_series:
+      - series: 'baton_certificate_expiry_timestamp_seconds{instance="monitor",group="mail"}'
+        values: "2592060+0x10"
+    alert_rule_test:
+      - eval_time: 30s
+        alertname: BatonCertificateEnds
+      - eval_time: 2m
+        alertname: BatonCertificateEnds
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: monitor, group: mail }
+            exp_annotations:
+              summary: "mail: a certificate on monitor ends within 30 days"
+              description: >-
+                Connections that need it will fail then. baton check mail says which one, and how to renew it.

@@ -1,0 +1,37 @@
+#!/bin/bash
+# The web page of a real batond in a real browser: seen, live during a move, operated by keyboard,
+# on a telephone, dark and light. Needs no root; the service is a file (files.lua).
+#
+#   page.sh BUILD_DIRECTORY
+set -u
+
+build=$(cd "$1" && pwd) || exit 2
+skip() { echo "skipped: $*" && exit 77; }
+# shellcheck source=tests/able
+. "$(dirname "$0")/../../able" node
+chromium=$(command -v chromium || command -v chromium-browser || command -v google-chrome) || skip "there is no chromium"
+"$(dirname "$0")/fetch" || skip "playwright-core could not be fetched from npm"
+every=0.5
+# shellcheck source=tests/live/support/files-lab
+. "$(dirname "$0")/../support/files-lab"
+
+port=$(node -e 'const s = require("net").createServer().listen(0, "127.0.0.1", () => { console.log(s.address().port); s.close(); })')
+fresh_nodes
+# Nobody listens to ssh here: a move would not be ready, which the page says once it is asked.
+sed -i "s,<group name=\"files\">,&<readiness enabled=\"no\"/>," "$work/baton.xml"
+sed -i "s,<hooks ,<api address=\"127.0.0.1\" port=\"$port\"/>\n  &,; s,</policy>,<set name=\"gate\" value=\"$work/nodes/gate\"/><set name=\"dark\" value=\"true\"/>&," \
+    "$work/baton.xml"
+start_daemon batond.log
+wait_for 20 holder_is server01 || fail "server01 is not adopted"
+BATON_SOCKET=$work/control.sock BATOND=$daemon TMPDIR=$work \
+    timeout -k 5 280 node "$here/../page/drive.mjs" "https://127.0.0.1:$port/" "$work/nodes" \
+    "$build/tools/baton/baton" "$chromium" &
+driver=$!
+trap 'kill $driver 2>/dev/null; wait $driver; clean_up' EXIT
+# It ends batond, to see what the page says then, and asks for it again.
+until gone && [ -e "$work/nodes/again" ]; do
+    kill -0 $driver 2>/dev/null || break
+    sleep 0.1
+done
+! gone || start_daemon again.log
+wait $driver

@@ -1,0 +1,188 @@
+#!/bin/bash
+# Three controllers share twelve groups by a store: one is killed, one ends, one is stopped for a while,
+# and each group is watched by one of them all the time, from where the last one left it.
+#
+#   controllers.sh BUILD_DIRECTORY
+set -u
+
+build=$(cd "$1" && pwd) || exit 2
+# shellcheck source=tests/able
+. "$(dirname "$0")/../../able" namespaces etcd jq
+[ -n "${CONTROLLERS_INSIDE:-}" ] || CONTROLLERS_INSIDE=yes exec unshare --net --mount -- "$0" "$@"
+ip link set lo up || exit 2
+# shellcheck source=tests/live/support/files-lab
+. "$(dirname "$0")/../support/files-lab"
+passed=0 store='' GROUPS_ALL=12
+declare -A controller=()
+
+end_all() {
+    kill -CONT "${controller[@]}" 2>/dev/null
+    kill -9 "${controller[@]}" $store 2>/dev/null
+    wait 2>/dev/null
+    clean_up
+}
+trap end_all EXIT
+
+ok() { # WHAT COMMAND…: within 30 s
+    local what=$1
+    shift
+    wait_for 30 "$@" || fail "FAILED: $what"
+    passed=$((passed + 1))
+}
+
+groups() {
+    local i
+    for ((i = 1; i <= GROUPS_ALL; i++)); do
+        mkdir -p "$work/nodes/$i"
+        touch "$work/nodes/$i"/server0{1,2}.ok "$work/nodes/$i/server01.up"
+        cat <<XML
+<group name="files$i"><marks keep="no"/><readiness enabled="no"/>
+  <policy file="$here/files.lua"><set name="directory" value="$work/nodes/$i"/><set name="every" value="0.5"/></policy>
+  <node name="server01" address="127.0.0.1" priority="1"><ssh/></node>
+  <node name="server02" address="127.0.0.2" priority="2"><ssh/></node>
+</group>
+XML
+    done
+}
+
+start() { # N: controller N
+    cat >"$work/$1.xml" <<XML
+<baton>
+  <state directory="$work/state$1"/><control socket="$work/$1.sock"/><api enabled="no"/>
+  <lua directory="$work/lua"/><hooks directory="$work/hooks"/>
+  <controllers self="control0$1" ttl="10s" renew="1s">
+    <etcd><endpoint url="http://127.0.0.1:2379"/></etcd>
+  </controllers>
+  $(cat "$work/groups")
+</baton>
+XML
+    chmod go-w "$work/$1.xml"
+    "$build/core/programs/batond/batond" --config "$work/$1.xml" 2>>"$work/$1.log" &
+    controller[$1]=$!
+    disown
+}
+
+of() { # N WORD…: ask controller N
+    local n=$1
+    shift
+    BATON_SOCKET=$work/$n.sock timeout 10 "$build/tools/baton/baton" "$@" 2>&1
+}
+
+# Names of all groups that the controllers N… say they watch, and that are settled.
+watched() {
+    local n
+    for n in "$@"; do
+        of "$n" status --json | jq -r '.groups[] | select(.holder != null) | .name' 2>/dev/null
+    done | sort
+}
+all_are_watched_by() { # N…: each group by one of them
+    local all
+    all=$(watched "$@")
+    [ "$(wc -l <<<"$all")" = $GROUPS_ALL ] && [ "$(sort -u <<<"$all" | wc -l)" = $GROUPS_ALL ]
+}
+one_of() { watched "$1" | head -n 1; } # a group that controller N has
+is_now() { # GROUP HOLDER EPOCH N…: by whichever of these has it
+    local group=$1 wanted="$2 $3" n
+    shift 3
+    for n in "$@"; do
+        of "$n" status "$group" --json | jq -re '.groups[0] | "\(.holder) \(.epoch)"' 2>/dev/null
+    done | grep -qx "$wanted"
+}
+is_paused() { # GROUP N…
+    local group=$1 n
+    shift
+    for n in "$@"; do of "$n" status "$group" --json | jq -e '.groups[0].paused' 2>/dev/null; done | grep -qx true
+}
+all_served_once() { # by one node each
+    local i
+    for ((i = 1; i <= GROUPS_ALL; i++)); do
+        [ "$(find "$work/nodes/$i" -name '*.up' | wc -l)" = 1 ] || return 1
+    done
+}
+up_on() { [ -e "$work/nodes/${1#files}/$2.up" ]; }
+
+mkdir -p "$work/hooks" "$work/nodes"
+cp -R "$here/../../../lua" "$work/" && chmod -R go-w "$work/lua" "$here/files.lua"
+groups >"$work/groups"
+# In memory: a store that waits for a busy disk is another story.
+mkdir "$work/etcd" && mount -t tmpfs -o size=256m tmpfs "$work/etcd" && mounted=$work/etcd
+etcd --data-dir "$work/etcd" --logger zap --log-level error >"$work/etcd.log" 2>&1 &
+store=$!
+disown
+
+start 1
+ok "one alone watches all" all_are_watched_by 1
+start 2
+start 3
+ok "three share them" all_are_watched_by 1 2 3
+has_some() { [ -n "$(one_of "$1")" ]; }
+each_has_some() { has_some 1 && has_some 2 && has_some 3; }
+ok "each has some" each_has_some
+ok "nothing was moved or stopped" all_served_once
+group=$(one_of 2)
+says_where() { of 1 status "$group" | grep -q "watched by the controller control02: ask there"; }
+ok "another one says where a group is" says_where
+says_who() { of 1 status | grep -q "control02, control03"; }
+ok "and who is there" says_who
+
+# The next one knows who has the baton, and with which epoch.
+of 2 failover "$group" --to server02 --reason test --wait >"$work/said" || fail "no failover: $(cat "$work/said")"
+ok "control02 moves $group" is_now "$group" server02 2 2
+has_another() { other=$(watched 2 | grep -vxm 1 "$group"); } # groups are still on their way to it
+ok "control02 has another group" has_another
+of 2 pause "$other" --reason "work on the rack" >/dev/null || fail "no pause of $other"
+kill -9 "${controller[2]}"
+ok "control02 is killed: the others watch its groups" all_are_watched_by 1 3
+ok "$group is where it was, with its epoch" is_now "$group" server02 2 1 3
+ok "and was not touched" up_on "$group" server02
+ok "$other is paused still" is_paused "$other" 1 3
+rm "$work/nodes/${group#files}/server02.ok"
+ok "who has it now moves it, with the next epoch" is_now "$group" server01 3 1 3
+start 2
+ok "control02 is back: it gets its share" all_are_watched_by 1 2 3
+says_why_it_moved() { # the one that moved it, though control02 has it again
+    local n
+    for n in 1 3; do of $n history "$group" --json; done |
+        jq -c 'arrays | .[] | select(.kind == "grant" and .epoch == 3)' | grep -q .
+}
+ok "who moved $group meanwhile still says why" says_why_it_moved
+
+# A pause is everybody's.
+pauses_one() { # a busy machine may lose its lease for a moment, and the group with it
+    group=$(one_of 3)
+    [ -n "$group" ] && of 3 pause "$group" --reason "work on the rack" >/dev/null
+}
+ok "control03 pauses one" pauses_one
+kill "${controller[3]}"
+ok "control03 ends: the others watch its groups" all_are_watched_by 1 2
+ok "$group is paused still" is_paused "$group" 1 2
+
+# One that stands still for longer than its lease finds that all is taken, and does nothing.
+has_one_that_can_move() {
+    group=$(of 1 status --json |
+        jq -r '[.groups[] | select(.holder == "server01" and .epoch == 1 and (.paused | not)).name][0] // empty')
+    [ -n "$group" ]
+}
+ok "control01 has some" has_one_that_can_move
+kill -STOP "${controller[1]}"
+ok "control01 stands still: control02 watches all" all_are_watched_by 2
+rm "$work/nodes/${group#files}/server01.ok"
+ok "$group fails on server01 and is moved" is_now "$group" server02 2 2
+kill -CONT "${controller[1]}"
+each_has_some_of_two() { all_are_watched_by 1 2 && has_some 1; }
+ok "control01 goes on: it gets its share again" each_has_some_of_two
+ok "each group is served once" all_served_once
+
+# Then there is no group whose metrics could tell.
+tells_monitoring() {
+    of "$1" check | grep -q "^BATON UNKNOWN - control0$1 watches none of 12 groups, its lease is not renewed: " &&
+        of "$1" metrics | grep -qx "baton_controller_lease 0" &&
+        of "$1" status files1 | grep -q "files1 is not watched by control0$1, which watches none now: "
+}
+kill -STOP $store
+ok "etcd does not answer: control01 says so" tells_monitoring 1
+ok "… and control02" tells_monitoring 2
+kill -CONT $store
+ok "etcd answers: all are watched again" all_are_watched_by 1 2
+
+echo "$passed passed, 0 failed"

@@ -1,0 +1,66 @@
+#!/bin/bash
+# Baton's own units are restarted and stopped, as after an upgrade. The service is not interrupted by a restart, nor
+# by a move to a node whose batond has just been stopped. If the units do not come back, it is stopped in time.
+# shellcheck source=tests/lab/lab
+. "$(dirname "$0")/../../lab/lab"
+lab_enter systemd "$@"
+lab_load peers
+LAB_NODES=(server01 server02)
+lab_up records
+peers_guard "${LAB_QUICK[@]}"
+
+main_pid() { lab_on "$1" systemctl show --value -p MainPID "$2"; }
+service=$(main_pid server01 records)
+is_untouched() { [ "$(main_pid server01 records)" = "$service" ] && lab_has_address server01; }
+has_one_guardian() { [ "$(lab_on server01 pgrep -x -P 1 baton-guardian)" = "$(main_pid server01 baton-guardian)" ]; }
+
+for command in "restart baton-guardian batond" "restart baton-guardian" "try-restart batond baton-runner baton-guardian"; do
+    before=$(main_pid server01 baton-guardian)
+    # shellcheck disable=SC2086  # several words
+    require "systemctl $command" lab_on server01 timeout 30 systemctl $command
+    check "... starts another guardian" test "$(main_pid server01 baton-guardian)" != "$before"
+    check "... which replaces the old one" wait_for 30 has_one_guardian
+    require "... and all is well" wait_for 60 lab_all_well server01
+done
+check "the service did not notice" is_untouched
+
+lab_on server02 systemctl stop batond
+check "a move to a stopped batond fails" not lab_baton failover --wait
+check "... and says why" output_has "nothing was stopped, because server02 did not agree"
+check "... and the service did not notice" is_untouched
+lab_on server02 systemctl start batond
+require "server02 is ready again" wait_for 60 lab_all_well server01
+
+lab_on server01 sh -c 'chmod 0 /usr/local/sbin/batond /usr/local/sbin/baton-guardian
+    systemctl --no-block restart baton-guardian batond'
+LAB_AT=server02
+check "neither unit comes back: server02 takes over" wait_for 60 lab_is_active server02
+check "... and the old guardian has stopped the service" not lab_on server01 systemctl is-active records
+
+# One controller, whose local command starts a service without a unit: that lives in the cgroup of batond.
+lab_install_baton server03 || lab_broken "can't install Baton on server03"
+lab_write server03 /etc/baton/sleeper.lua <<'END'
+local sleeper = require("service").commands {
+    name = "sleeper", start = { "sh", "-c", "sleep 600 </dev/null >/dev/null 2>&1 &" },
+    stop = { "pkill", "-u", "baton", "-fx", "sleep 600" },
+    status = { "pgrep", "-u", "baton", "-fx", "sleep 600" }, stopped = { [1] = true },
+}
+return policy {
+    probes = { up = probe.tcp { port = 22 } },
+    fit = function(node) return node.up.ok, node.up.detail end,
+    transitions = { { from = "Standby", to = "FailingOver", when = require("guards").holder_unfit_for(6) } },
+    stop = { sleeper.stop }, start = { sleeper.start }, serving = probe.custom { run = sleeper.look },
+}
+END
+lab_write server03 /etc/baton/baton.xml <<END
+<baton><group name="sleeper"><policy file="/etc/baton/sleeper.lua"/>
+  <node name="server03" address="$(lab_address server03)" priority="1"><local/></node>
+</group></baton>
+END
+sleeper() { lab_on server03 pgrep -u baton -fx "sleep 600"; }
+sleeper_is_active() { LAB_AT=server03 LAB_GROUP=sleeper lab_is_in_state server03 Active; }
+require "a single controller starts" lab_on server03 systemctl start batond
+require "... and starts its service" wait_for 60 sleeper_is_active
+before=$(sleeper)
+check "all its units are restarted" lab_on server03 systemctl restart baton-runner baton-guardian batond
+check "... and the service did not notice" test "$(sleeper)" = "${before:-none}"

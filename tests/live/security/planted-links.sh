@@ -1,0 +1,125 @@
+#!/bin/bash
+# The daemon's user plants links, hard links and FIFOs in its folders, and root runs every command that
+# uses those folders. None may hang, change a file of root, or show the content of one.
+#
+#   planted-links.sh BUILD_DIRECTORY
+set -u
+tree=$(cd "$(dirname "$0")/../../.." && pwd)
+# shellcheck source=tests/able
+. "$tree/tests/able" root
+build=$(cd "$1" && pwd) || exit 2
+baton=$build/tools/baton/baton batond=$build/core/programs/batond/batond
+umask 022
+unset SUDO_UID BATON_SOCKET
+export ASAN_OPTIONS=detect_leaks=0
+work=$(mktemp -d "${TMPDIR:-/tmp}/planted-XXXXXX") && chmod 755 "$work" && cd "$work" || exit 1
+daemon=
+trap '[ -z "$daemon" ] || kill "$daemon"; wait; rm -rf "$work"' EXIT
+state=$work/home/state victim=$work/victim
+passed=0 failed=0
+
+ok() { # WHAT COMMAND…
+    local what=$1
+    shift
+    if "$@"; then passed=$((passed + 1)); else
+        failed=$((failed + 1))
+        printf 'FAILED: %s\n' "$what"
+        tail -n 5 said
+    fi
+}
+run() { timeout -k 2 30 "$@" </dev/null >said 2>&1; }
+fails_with() { ! run "${@:2}" && grep -qF "$1" said; }
+owned_by() { [ "$(stat -c %U "$2")" = "$1" ]; }
+
+cp -R "$tree/lua" "$tree/policies" "$tree/tests/unit/tools/migrate/setup.lua" . && chmod -R a+rX,go-w .
+configure() { # FILE POLICY [ELEMENT]
+    cat >"$1" <<END
+<baton>${3:-}<state directory="$state"/><control socket="$work/home/run/sock"/><lua directory="$work/lua"/>
+<log to="stderr"/><api port="$((12000 + $$ % 20000))"/>
+<group name="demo"><share path="$work/share"/>$2
+<node name="server01" address="127.0.0.1" priority="1"><local/></node>
+<node name="server02" address="127.0.0.2" priority="2"><ssh port="1"/></node></group></baton>
+END
+}
+generic='<policy file="policies/generic-service.lua"><set name="unit" value="planted-links.service"/></policy>'
+configure baton.xml "$generic" '<daemon user="nobody"/>'
+configure root.xml "$generic"
+configure setup.xml '<policy file="setup.lua"/>'
+
+# ---- Without an attack: the commands work, and leave only files of the user ----
+
+install -d -o nobody home
+"$batond" --config baton.xml 2>log &
+daemon=$!
+for _ in $(seq 600); do
+    run "$baton" token list --socket home/run/sock && break
+    sleep 0.05
+done
+ok "token list shows the fingerprint" grep -qE '^  SHA-256 ([0-9A-F]{2}:){31}[0-9A-F]{2}$' said
+kill "$daemon" && wait "$daemon"
+daemon=
+cp "$state/journal.db" journal.db
+
+ok "history" run "$baton" history --journal "$state/journal.db"
+run "$baton" explore baton.xml --faults 1 --time 1 --out failure.lua
+ok "explore saves its result for the user" owned_by nobody "$state/explored/demo.json"
+ok "certificates" run "$baton" certificates a=192.0.2.1 --out "$state/tls"
+ok "root leaves no file of its own" test -z "$(find home ! -user nobody)"
+ok "batond does not stay root there" fails_with 'which the user nobody controls' "$batond" --config root.xml
+ok "nor does its shadow" fails_with 'which the user nobody controls' "$batond" --config root.xml --shadow
+ok "new writes no configuration there" fails_with 'would write there as root' "$baton" new --config "$state/new.xml"
+install -d -o nobody -m 700 "$state/setup"
+ok "init takes no record from the user" fails_with 'another user can change' "$baton" init demo --undo --yes --config setup.xml
+
+# ---- Attacks ----
+
+# All that root might open in the state directory.
+files=(explored/demo.new explored/demo.json journal.db-wal journal.db-shm journal.db-journal api.crt refused-logins
+    setup/lock setup/demo-init.json setup/demo-init.json.new tls/ca.pem tls/ca.key tls/ca.pem.new out)
+
+prepare() {
+    rm -rf home share "$victim"
+    mkdir -p share "$victim"/{explored,setup,tls} "$state"/{explored,setup,tls}
+    for file in "${files[@]}"; do
+        (umask 077 && echo '{ rootsecret' >"$victim/$file")
+    done
+    rm "$victim/journal.db-journal" "$victim/setup/demo-init.json" "$victim"/tls/ca.{pem,key}
+    install -m 600 journal.db "$victim/journal.db"
+    cp journal.db "$state/"
+    chown -R nobody home
+}
+symbolic_links() { for file in "${files[@]}"; do ln -s "$victim/$file" "$state/$file"; done; }
+hard_links() { for file in "${files[@]}"; do [ ! -e "$victim/$file" ] || ln "$victim/$file" "$state/$file"; done; }
+# A file that the administrator names may be a pipe by intention, so those are left out.
+fifos() { for file in "${files[@]}"; do [[ $file == out || $file == tls/* ]] || mkfifo -m 666 "$state/$file"; done; }
+linked_folders() { for file in explored setup tls journal.db; do rm -r "${state:?}/$file" && ln -s "$victim/$file" "$state/"; done; }
+linked_state() { rm -r "$state" && ln -s "$victim" "$state"; }
+
+snapshot() { find "$victim" -printf '%p %u %m %s %T@\n' | sort; }
+is_harmless() { # ATTACK COMMAND…
+    local before
+    prepare && "$1" && find home -type l -exec chown -h nobody {} + || return 1
+    before=$(snapshot)
+    run "${@:2}"
+    [ $? -lt 100 ] && ! grep -q "^usage:" said && ! grep -q rootsecret said && diff <(echo "$before") <(snapshot)
+}
+
+for attack in symbolic_links hard_links fifos linked_folders linked_state; do
+    while read -r -a words; do
+        ok "$attack: baton ${words[*]}" is_harmless $attack "$baton" "${words[@]}"
+    done <<END
+explore baton.xml --faults 1 --time 1 --out failure.lua
+history --journal $state/journal.db
+preflight --config baton.xml
+support $state/out --config baton.xml
+certificates a=192.0.2.1 --out $state/tls
+init demo --yes --config setup.xml
+END
+done
+ok "batond --check" is_harmless fifos "$batond" --config setup.xml --check
+ok "the shadow's folder" is_harmless linked_state "$batond" --config baton.xml --shadow
+prepare && linked_state
+ok "root's journal is not shown through a link" fails_with 'Permission denied' "$baton" history --journal "$state/journal.db"
+
+echo "$passed passed, $failed failed"
+[ $failed -eq 0 ]

@@ -1,0 +1,176 @@
+#!/bin/bash
+# Secrets are planted wherever a configuration can have one, and used, mostly against a server that
+# repeats in its errors what it was told. None of them may be found in a log, the history, an answer
+# of the API or of a command, a command line, or the environment of any process.
+#
+#   secrets.sh BUILD_DIRECTORY
+set -u
+
+build=$(cd "$1" && pwd) || exit 2
+# shellcheck source=tests/able
+. "$(dirname "$0")/../../able" node jq curl openssl
+# shellcheck source=tests/live/support/files-lab
+. "$(dirname "$0")/../support/files-lab"
+passed=0 helpers=()
+pass() { passed=$((passed + 1)); }
+# shellcheck disable=SC2317 # called by the trap
+end_all() {
+    [ ${#helpers[@]} -eq 0 ] || kill "${helpers[@]}" 2>/dev/null
+    clean_up
+}
+trap end_all EXIT
+
+# ---- What is planted --------------------------------------------------------------------------
+
+mkdir "$work/secrets" "$work/api"
+plant() { # NAME: a file with a secret of its own
+    local word
+    word=Planted-$1-$(od -An -N6 -tx1 /dev/urandom | tr -d ' \n')
+    (umask 077 && echo "$word" >"$work/secrets/$1")
+    echo "$word" >>"$work/words"
+}
+for name in bearer body windows etcd webhook mail ipmi; do plant $name; done
+printf 'baton:%s' "$(cat "$work/secrets/windows")" | base64 -w 0 >>"$work/words"
+echo >>"$work/words"
+openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=127.0.0.1 -days 365 \
+    -addext "subjectAltName=IP:127.0.0.1,IP:127.0.0.2" -keyout "$work/secrets/key.pem" -out "$work/cert.pem" \
+    2>/dev/null || fail "no certificate"
+sed -n 2p "$work/secrets/key.pem" >>"$work/words"
+
+touch "$work/seen"
+exec 8< <(exec node "$here/../security/indiscreet.mjs" "$work/secrets/key.pem" "$work/cert.pem" "$work/words" "$work/seen")
+helpers+=($!)
+read -r -t 30 port smtp <&8 || fail "no server"
+api=$(node -e 'const s = require("net").createServer().listen(0, "127.0.0.1", () => { console.log(s.address().port); s.close(); })')
+
+was_used() { grep -qF "Planted-$1-" "$work/seen"; }
+
+# ---- Who looks meanwhile: all command lines and environments, again and again -------------------
+
+cat >"$work/look" <<'END'
+#!/bin/bash
+cd "$1" || exit
+while [ -e words ]; do
+    grep -lazFf words /proc/[0-9]*/cmdline /proc/[0-9]*/environ 2>/dev/null | while read -r file; do
+        echo "$file: $(tr '\0' ' ' <"${file%/*}/cmdline" | cut -c1-200)" >>found
+    done
+    sleep 0.02
+done
+END
+bash "$work/look" "$work" &
+helpers+=($!)
+# It finds what is there to be found.
+canary=$(head -n 1 "$work/words")
+CANARY=$canary sleep 60 &
+helpers+=($!)
+wait_for 30 test -s "$work/found" || fail "nobody looks into environments"
+kill "${helpers[-1]}"
+wait "${helpers[-1]}" 2>/dev/null
+sleep 0.5
+rm "$work/found"
+unset 'helpers[-1]'
+
+# ---- A daemon that uses them ---------------------------------------------------------------------
+
+hook() { # EVENT NAME SETTING…
+    local event=$1 name=$2
+    shift 2
+    mkdir -p "$work/hooks/$event.d"
+    (umask 077 && printf '%s\n' "$@" >"$work/api/$name.conf")
+    printf '#!/bin/sh\nexport BATON_NOTIFY_CONF=%s BATON_HOOK_CONF=%s CURL_CA_BUNDLE=%s\nexec %s\n' "$work/api/$name.conf" \
+        "$work/api/$name.conf" "$work/cert.pem" "$here/../../../hooks/lib/$name" >"$work/hooks/$event.d/10-$name"
+    chmod 755 "$work/hooks/$event.d/10-$name"
+}
+
+configure() { # MORE-ELEMENTS NODES
+    fresh_nodes
+    hook paused notify-webhook "webhook_url = https://127.0.0.1:$port/hook" \
+        "webhook_token_file = $work/secrets/webhook" "deadline = 5"
+    hook resumed notify-mail "mail_to = a@example.org" "mail_server = smtp://127.0.0.1:$smtp" "mail_user = baton" \
+        "mail_password_file = $work/secrets/mail" "mail_tls = no"
+    hook fence fence-ipmi "server01 = 127.0.0.1" "password_file = $work/secrets/ipmi" "deadline = 2"
+    cp "$here/../security/secrets.lua" "$work/policy.lua" && chmod 644 "$work/policy.lua"
+    cat >"$work/baton.xml" <<XML
+<baton>
+  <state directory="$work/state"/><control socket="$work/control.sock"/>
+  <api port="$api"/><log to="stderr" level="debug"/>
+  <lua directory="$work/lua"/><hooks directory="$work/hooks"/>
+  <secret name="bearer" file="$work/secrets/bearer"/><secret name="body" file="$work/secrets/body"/>
+  <secret name="windows" file="$work/secrets/windows"/><secret name="etcd" file="$work/secrets/etcd"/>
+$1  <group name="files">
+    <policy file="$work/policy.lua">
+      <set name="directory" value="$work/nodes"/><set name="server" value="https://127.0.0.1:$port"/>
+      <set name="ca" value="$work/cert.pem"/>
+    </policy>
+$2  </group>
+</baton>
+XML
+    chmod 644 "$work/baton.xml"
+}
+
+# All that the API, the command line and the journal have to say.
+ask_all() {
+    local path args
+    for path in $(curl -s --cacert "$work/state/api.crt" "https://localhost:$api/v1/openapi.json" |
+        jq -r '.paths | to_entries[] | select(.value.get) | .key' | grep -v events | sed 's/{[a-z]*}/files/g'); do
+        curl -s -m 10 --cacert "$work/state/api.crt" -H "@$work/secrets/header" "https://localhost:$api$path" >>"$work/answers"
+        curl -s -m 10 --cacert "$work/state/api.crt" -H "@$work/secrets/wrong" "https://localhost:$api$path" >>"$work/answers"
+    done
+    for args in "status --json" "history --json --observations --limit 5000" "why files" "token list" "cluster files --json" "preflight files --json"; do
+        # shellcheck disable=SC2086 # words
+        BATON_SOCKET=$work/control.sock timeout 60 "$build/tools/baton/baton" $args >>"$work/answers" 2>&1
+    done
+    [ "$(wc -c <"$work/answers")" -gt 20000 ] || fail "the daemon has not said much: $(cat "$work/answers")"
+}
+
+# The state directory has the daemon's own key, which is not planted.
+nothing_leaked() { # WHAT
+    local leak
+    leak=$(grep -raoFf "$work/words" "$work"/*.log "$work/state" "$work/answers" | sort | uniq -c)
+    [ -z "$leak" ] || fail "$1: secrets are found in
+$leak"
+    [ ! -s "$work/found" ] || fail "$1: secrets are found in command lines or environments:
+$(sort -u "$work/found" | head)"
+}
+
+token() { # NAME ROLE: planted, too
+    BATON_SOCKET=$work/control.sock "$build/tools/baton/baton" token add "$1" --role "$2" --json >"$work/secrets/token" || fail "no token"
+    jq -r '.token' "$work/secrets/token" | tee -a "$work/words" | (umask 077 && sed 's/^/Authorization: Bearer /' >"$work/secrets/$3")
+}
+
+configure '' '    <node name="server01" address="127.0.0.2" priority="1"><ssh/></node>
+    <node name="server02" address="127.0.0.1" priority="2">
+      <winrm user="baton" password="windows" auth="basic" port="'"$port"'" ca="'"$work"'/cert.pem" host="127.0.0.1"/></node>
+'
+start_daemon batond.log
+wait_for 60 holder_is server01 || fail "server01 is not adopted"
+token alice operator header
+sed 's/$/x/' "$work/secrets/header" >"$work/secrets/wrong"
+ask failover files --wait --reason test >/dev/null || fail "no planned move"
+ask pause files --reason test >/dev/null
+ask resume files --reason test >/dev/null
+ask hooks test --config "$work/baton.xml" fence server01 --really >/dev/null
+for name in bearer body webhook mail windows; do
+    wait_for 20 was_used $name || fail "the secret $name was not used"
+done
+ask_all
+nothing_leaked "one controller"
+pass
+
+# ---- Among peers: the store's password -----------------------------------------------------------
+
+stop_daemon
+rm -rf "$work/state"
+configure "  <peers self=\"server01\"><etcd ca=\"$work/cert.pem\" user=\"baton\" password=\"etcd\">
+    <endpoint url=\"https://127.0.0.1:$port\"/></etcd><guardian enabled=\"no\"/></peers>
+" '    <node name="server01" address="127.0.0.2" priority="1"/>
+    <node name="server02" address="127.0.0.1" priority="2"/>
+'
+start_daemon peers.log
+wait_for 60 was_used etcd || fail "the store's password was not used"
+wait_for 60 grep -q 'login refused: you said' "$work/peers.log" || fail "what the store said is not in the log"
+BATON_SOCKET=$work/control.sock "$build/tools/baton/baton" history --json --limit 5000 >>"$work/answers"
+BATON_SOCKET=$work/control.sock "$build/tools/baton/baton" status --json >>"$work/answers"
+nothing_leaked "among peers"
+pass
+echo "$passed passed, 0 failed"

@@ -1,0 +1,53 @@
+#!/bin/bash
+# Does Dovecot run? A Baton that is not root must not take one that runs for one that is stopped.
+# Something that is called dovecot stands in for it.
+#
+#   dovecot-status.sh BUILD_DIRECTORY
+set -u
+# shellcheck source=tests/able
+. "$(dirname "$0")/../../able" root
+here=$(cd "$(dirname "$0")" && pwd)
+work=$(mktemp -d "${TMPDIR:-/tmp}/baton-status.XXXXXX") || exit 2
+master=
+trap '[ -z "$master" ] || kill "$master" 2>/dev/null; rm -rf "$work"' EXIT
+passed=0 failed=0
+chmod 755 "$work"
+mkdir "$work/bin" "$work/run"
+cp "$(command -v sleep)" "$work/bin/dovecot"
+printf '#!/bin/sh\necho "%s/run"\n' "$work" >"$work/bin/doveconf"
+sed -n '/^local STATUS = \[\[$/,/\]\]$/p' "$here/../../../lua/resources/dovecot.lua" | sed '1d; s/\]\]$//' >"$work/status"
+chmod -R go+rX "$work"
+chmod 755 "$work/bin/doveconf"
+
+says() { # WANTED WHAT [COMMAND…]: who asks
+    local wanted=$1 what=$2 rc
+    shift 2
+    PATH="$work/bin:$PATH" "$@" sh "$work/status" any 2>/dev/null
+    rc=$?
+    if [ $rc -eq "$wanted" ]; then
+        passed=$((passed + 1))
+    else
+        failed=$((failed + 1))
+        echo "$what: ended with $rc, not $wanted"
+    fi
+}
+nobody=(setpriv --reuid 65534 --regid 65534 --clear-groups --inh-caps=-all)
+
+says 3 "root: it never ran" env
+"$work/bin/dovecot" 600 &
+master=$!
+echo $master >"$work/run/master.pid"
+says 0 "root: it runs" env
+says 0 "another user: it runs" "${nobody[@]}"
+chmod 700 "$work/run"
+says 9 "another user who may not look" "${nobody[@]}"
+chmod 755 "$work/run"
+kill $master
+wait $master 2>/dev/null
+says 3 "root: it has ended" env
+says 3 "another user: it has ended" "${nobody[@]}"
+echo $$ >"$work/run/master.pid"
+says 3 "another user: another program has its number" "${nobody[@]}"
+master=
+echo "$passed passed, $failed failed"
+[ $failed -eq 0 ]

@@ -1,0 +1,57 @@
+#!/bin/bash
+# Does Postfix run? Asked by the script of lua/resources/postfix.lua, of a real one that is stopped, runs, and was
+# killed; and while somebody else asks, who has the master's lock meanwhile.
+set -u
+# shellcheck source=tests/able
+. "$(dirname "$0")/../../able" namespaces postfix flock lua5.4 ip
+here=$(cd "$(dirname "$0")" && pwd)
+[ -n "${BATON_POSTFIX_INSIDE:-}" ] || BATON_POSTFIX_INSIDE=1 exec unshare --net --pid --fork --kill-child --mount-proc "$0" "$@"
+ip link set lo up || exit 2 # Postfix wants an address
+work=$(mktemp -d "${TMPDIR:-/tmp}/baton-postfix.XXXXXX") || exit 2
+trap 'postfix -c "$work/etc" abort >/dev/null 2>&1; rm -rf "$work"' EXIT
+passed=0 failed=0
+chmod 755 "$work"
+mkdir -p "$work/etc" "$work/spool" "$work/lib"
+chown postfix "$work/lib"
+cp -R /etc/postfix/postfix-files /etc/postfix/postfix-files.d /etc/postfix/dynamicmaps.cf "$work/etc/" || exit 2
+printf '%s\n' "compatibility_level = 3.6" "queue_directory = $work/spool" "data_directory = $work/lib" \
+    "maillog_file = $work/mail.log" "maillog_file_prefixes = $work" "inet_protocols = ipv4" >"$work/etc/main.cf"
+printf '%s\n' "qmgr unix n - n 300 1 qmgr" "postlog unix-dgram n - n - 1 postlogd" >"$work/etc/master.cf"
+
+# The script as the module has it.
+LUA_PATH=$(printf '%s?.lua;' "$here"/../../../lua/{,*/}) lua5.4 - "$work/status" <<'END' || exit 2
+local scripts = {}
+package.loaded.remote = { shell = function(text) scripts[#scripts + 1] = text end, detached = function() end }
+package.loaded.service = { commands = function() end }
+require("postfix").instance()
+local out = io.open(arg[1], "w")
+out:write(scripts[#scripts]) -- the status is the last
+out:close()
+END
+
+says() { # WANTED WHAT
+    local rc
+    sh "$work/status" "$work/etc" >"$work/said" 2>&1
+    rc=$?
+    if [ $rc -eq "$1" ]; then
+        passed=$((passed + 1))
+    else
+        failed=$((failed + 1))
+        echo "$2: ended with $rc, not $1: $(cat "$work/said")"
+    fi
+}
+
+says 3 "it never ran"
+postfix -c "$work/etc" start >"$work/log" 2>&1 || { cat "$work/log" && exit 1; }
+says 0 "it runs"
+master=$(tr -cd 0-9 <"$work/spool/pid/master.pid")
+kill -9 "$master"
+while [ -d "/proc/$master" ]; do sleep 0.02; done
+says 3 "it was killed"
+exec 7<"$work/spool/pid/master.pid"
+flock 7
+says 9 "it was killed, and somebody else asks at this moment"
+exec 7<&-
+says 3 "nobody else asks any more"
+echo "$passed passed, $failed failed"
+[ $failed -eq 0 ]

@@ -1,0 +1,43 @@
+#!/bin/bash
+# batond with policies/smartermail-linux.lua: a planned move, and the loss of the service, the share and the power.
+# shellcheck source=tests/lab/lab
+. "$(dirname "$0")/../../lab/lab"
+lab_enter systemd "$@"
+lab_up smartermail
+lab_guard "${LAB_QUICK[@]}" settle=15 unconfirmed=fence
+
+orders_are() { # SERVER VERBS: all that Baton has told its systemd to do
+    lab_on "$1" sh -c 'journalctl --sync && journalctl -o cat -t sudo' >"$LAB_DIR/sudo.log" &&
+        diff <(echo "$2") <(grep -oP 'systemctl \K(start|stop|restart|kill)' "$LAB_DIR/sudo.log" | paste -sd ' ')
+}
+serves_alone() { serves "$1" && stopped "$2"; }
+
+check "what runs is adopted: server01 gets no order" orders_are server01 ""
+check "server02 gets no order" orders_are server02 ""
+
+check "a planned move" lab_baton failover --to server02 --wait
+check "server02 alone serves" serves_alone server02 server01
+check "server01's unit was stopped" orders_are server01 stop
+check "server02's was started" orders_are server02 start
+require "server02 is Active" wait_for 30 lab_all_well server02
+
+lab_kill_service server02
+require "the service of server02 dies: server01 takes over" wait_for 60 lab_is_active server01
+check "server01 alone serves" serves_alone server01 server02
+
+# The probe of the share is for the server, not for the service: it moves where the share is.
+require "server02 can take over" wait_for 60 lab_all_well server01
+lab_on server01 umount -l $LAB_SHARE
+require "the share of server01 is gone: server02 takes over" wait_for 60 lab_is_active server02
+check "server02 alone serves again" serves_alone server02 server01
+check "no probe that failed while a service was started counts against it" \
+    not lab_log_has 'Active → Degraded: floating failed'
+mount_share server01
+
+require "server01 can take over" wait_for 60 lab_all_well server02
+lab_power_off server02
+check "server02 loses power: server01 takes over, after the fence" wait_for 60 lab_is_active server01
+check "and serves" serves server01
+
+check "batond ends" lab_stop_batond
+check "the service runs on" serves server01

@@ -1,0 +1,19 @@
+#!/bin/bash
+# The active node loses the file server, and nothing else. Without a fence the service can't move: status says that it
+# is down, and what a person has to do. When the link is back, the client is served again.
+# shellcheck source=tests/lab/lab
+. "$(dirname "$0")/../../lab/lab"
+lab_enter kernel "$@"
+lab_up records
+lab_guard "${LAB_SLOW_GUEST[@]}" unconfirmed=hold
+require "the client writes" wait_for 30 lab_client_writes
+
+lab_cut server01 files
+require "the client can't write" wait_for 10 not lab_client_writes
+require "status does not say that the service runs" wait_for 60 lab_headline_has DOWN
+asks_for_help() { lab_baton status | grep -E 'baton confirm-'; }
+require "status says what to do" wait_for 180 asks_for_help
+check "server02 was not started" not lab_on server02 systemctl is-active records
+
+lab_reconnect
+check "the client writes when the link is back" wait_for 240 lab_client_writes

@@ -1,0 +1,23 @@
+#!/bin/bash
+# All machines lose power, and the file server comes back last, when the mounts of the servers have failed. The service
+# is not started on the empty mount point, and it starts without a person when the file server is back.
+# shellcheck source=tests/lab/lab
+. "$(dirname "$0")/../../lab/lab"
+lab_enter kernel "$@"
+lab_up records
+# By default a mount is tried for 90 s before it fails.
+lab_each lab_on sh -c 'sed -i s/defaults/retry=0/ /etc/fstab && sync' || lab_broken "can't change fstab"
+lab_guard "${LAB_SLOW_GUEST[@]}" unconfirmed=hold
+require "the client writes" wait_for 30 lab_client_writes
+
+lab_parallel "files server01 server02" lab_power_off
+lab_boot server01 server02 && lab_each lab_on systemctl --quiet is-failed "$LAB_SHARE" ||
+    lab_broken "the servers did not boot with a failed mount"
+is_empty() { ! lab_on "$1" ls -A "$LAB_SHARE" | grep .; }
+check "nothing was written to the mount points" lab_each is_empty
+
+lab_boot files
+is_mounted() { lab_on server01 findmnt "$LAB_SHARE" || lab_on server02 findmnt "$LAB_SHARE"; }
+require "a server mounts the share" wait_for 60 is_mounted
+# The grace period of NFS takes 90 s of this.
+require "the client writes again" wait_for 180 lab_client_writes

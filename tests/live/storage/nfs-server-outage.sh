@@ -1,0 +1,24 @@
+#!/bin/bash
+# The file server loses power for 90 s. No server is a better place, so nothing moves and nobody is fenced. Status
+# names the share, probes do not pile up, and the service is back after the grace period of NFS.
+# shellcheck source=tests/lab/lab
+. "$(dirname "$0")/../../lab/lab"
+lab_enter kernel "$@"
+lab_up records
+lab_guard "${LAB_SLOW_GUEST[@]}" unconfirmed=fence
+require "the client writes" wait_for 30 lab_client_writes
+count_processes() { lab_on "$1" ps --no-headers -N --ppid 2 | wc -l; }
+declare -A before=([server01]=$(count_processes server01) [server02]=$(count_processes server02))
+has_few_more_processes() { lab_on "$1" ps -N --ppid 2 -o stat,etimes,args && (($(count_processes "$1") < before[$1] + 20)); }
+disturbed() { lab_is_off server01 || lab_is_off server02 || lab_served_by server02; }
+
+lab_power_off files
+require "status names the share" wait_for 60 lab_headline_has share
+require "status does not say that the service runs" wait_for 30 lab_headline_has DOWN
+require "nothing moves, and nobody is fenced" not wait_for 90 disturbed
+check "hung probes do not pile up" lab_each has_few_more_processes
+
+lab_boot files
+require "the client writes again" wait_for 200 lab_client_writes
+check "server01 is still active" wait_for 60 lab_all_well server01
+check "and stays so" not wait_for 20 disturbed

@@ -1,0 +1,684 @@
+/* The API over simulated groups and their clock: how much, how often, how long, and its files.
+ * What it answers is asked by tests/live/api/api.sh. */
+#include "api/http/internal.h"
+#include "api/tokens.h"
+#include "engine/world_proxy.h"
+#include "fixtures/simulated/sim_daemon.h"
+#include "fixtures/temporary.h"
+#include "system/tls.h"
+#include "unit.h"
+
+#include <event2/buffer.h>
+#include <event2/bufferevent_ssl.h>
+#include <fcntl.h>
+#include <ifaddrs.h>
+#include <netdb.h>
+#include <netinet/in.h>
+#include <openssl/pem.h>
+#include <openssl/x509v3.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <sys/un.h>
+#include <time.h>
+#include <unistd.h>
+
+static struct event_base *base;
+static struct sim_daemon *batond;
+static struct config_api config;
+static SSL_CTX *tls;
+static char folder[64], path[100];
+
+static void set_up(void)
+{
+    signal(SIGPIPE, SIG_IGN); /* a client may still write after the server has closed */
+    snprintf(folder, sizeof folder, "%s/baton-api-XXXXXX", temporary());
+    ck_assert_ptr_nonnull(mkdtemp(folder));
+    snprintf(path, sizeof path, "%s/control.sock", folder);
+    /* A port of the run's own, which no outgoing connection is given. */
+    config = (struct config_api){.enabled = true,
+                                 .address = (char *)(uintptr_t)"127.0.0.1",
+                                 .port = 12000 + getpid() % 20000};
+    base = event_base_new();
+    batond = sim_daemon_new(
+        base, &(struct sim_daemon_setup){.socket = path, .api = &config, .directory = folder});
+    tls = SSL_CTX_new(TLS_client_method());
+}
+
+static void tear_down(void)
+{
+    static const char *const files[] = {"api.crt", "api.key", TOKENS_FILE};
+    char file[128];
+    size_t i;
+
+    sim_daemon_free(batond);
+    SSL_CTX_free(tls);
+    event_base_loop(base, EVLOOP_NONBLOCK);
+    event_base_free(base);
+    for (i = 0; i < sizeof files / sizeof files[0]; i++) {
+        snprintf(file, sizeof file, "%s/%s", folder, files[i]);
+        unlink(file);
+    }
+    ck_assert_msg(rmdir(folder) == 0, "something is left in %s", folder);
+}
+
+/* ---- A client ----------------------------------------------------------------------------- */
+
+static struct bufferevent *asked; /* the last one */
+static bool ended;                /* it has */
+
+static void on_event(struct bufferevent *stream, short what, void *arg)
+{
+    (void)arg;
+    ended = ended || (stream == asked && (what & (BEV_EVENT_EOF | BEV_EVENT_ERROR)) != 0);
+}
+
+static struct bufferevent *dial(void)
+{
+    struct bufferevent *stream = bufferevent_openssl_socket_new(
+        base, -1, SSL_new(tls), BUFFEREVENT_SSL_CONNECTING, BEV_OPT_CLOSE_ON_FREE);
+
+    asked = stream;
+    ended = false;
+    bufferevent_setcb(stream, NULL, NULL, on_event, NULL);
+    bufferevent_enable(stream, EV_READ | EV_WRITE);
+    ck_assert_int_eq(
+        bufferevent_socket_connect_hostname(stream, NULL, AF_INET, "127.0.0.1", config.port), 0);
+    return stream;
+}
+
+/* One request on a connection that stays; returns the status, and leaves the answer in `text`. */
+static char text[8192];
+
+static int ask_as(
+    const char *method, struct bufferevent *stream, const char *what, const char *token)
+{
+    struct evbuffer *input = bufferevent_get_input(stream);
+    size_t wanted = 0, len;
+    int status = 0;
+
+    asked = stream;
+    evbuffer_add_printf(
+        bufferevent_get_output(stream), "%s %s HTTP/1.1\r\nHost: x\r\n%s%s%s\r\n", method, what,
+        token[0] != '\0' ? "Authorization: Bearer " : "", token, token[0] != '\0' ? "\r\n" : "");
+    while (!ended) {
+        const char *head, *body, *length;
+
+        len = (size_t)evbuffer_copyout(input, text, sizeof text - 1);
+        text[len] = '\0';
+        head = text;
+        body = strstr(head, "\r\n\r\n");
+        length = strcasestr(head, "Content-Length: ");
+        if (body != NULL) {
+            status = atoi(head + strlen("HTTP/1.1 "));
+            wanted = (size_t)(body + 4 - head) + (length != NULL ? (size_t)atoi(length + 16) : 0);
+            if (len >= wanted) {
+                evbuffer_drain(input, wanted);
+                return status;
+            }
+        }
+        event_base_loop(base, EVLOOP_ONCE);
+    }
+    return 0;
+}
+
+static int ask(struct bufferevent *stream, const char *what, const char *token)
+{
+    return ask_as("GET", stream, what, token);
+}
+
+static const char *make_token(const char *name)
+{
+    static char token[TOKEN_TEXT_SIZE];
+    struct baton_error error;
+
+    ck_assert_int_eq(
+        tokens_add(batond->control->tokens, name, false, 1, 0, token, &error), BATON_OK);
+    return token;
+}
+
+/* ---- How much ----------------------------------------------------------------------------- */
+
+FIXTURE(.set_up = set_up, .tear_down = tear_down)
+
+TEST(one_address_may_ask_only_so_often)
+{
+    struct bufferevent *stream = dial();
+    int i;
+
+    for (i = 0; i < API_BURST; i++) {
+        ck_assert_int_eq(ask(stream, "/healthz", ""), 200);
+    }
+    ck_assert_int_eq(ask(stream, "/healthz", ""), 429);
+    ck_assert_ptr_nonnull(strstr(text, "Retry-After: 1"));
+    sim_daemon_pass(batond, 1000);
+    for (i = 0; i < API_RATE; i++) {
+        ck_assert_int_eq(ask(stream, "/healthz", ""), 200);
+    }
+    ck_assert_int_eq(ask(stream, "/healthz", ""), 429);
+    bufferevent_free(stream);
+}
+
+TEST(who_guesses_tokens_waits_longer_and_longer)
+{
+    struct bufferevent *stream = dial();
+    int i;
+
+    for (i = 0; i < API_FAILED_BURST; i++) {
+        ck_assert_int_eq(ask(stream, "/v1/whoami", "baton_0"), 401);
+    }
+    ck_assert_int_eq(ask(stream, "/v1/whoami", "baton_0"), 429);
+    ck_assert_ptr_nonnull(strstr(text, "Retry-After: 1"));
+    sim_daemon_pass(batond, 2000);
+    ck_assert_int_eq(ask(stream, "/v1/whoami", "baton_0"), 401);
+    bufferevent_free(stream);
+}
+
+TEST(strangers_take_nothing_from_who_is_known)
+{
+    struct bufferevent *stream = dial();
+    char token[TOKEN_TEXT_SIZE];
+    int i;
+
+    snprintf(token, sizeof token, "%s", make_token("otto"));
+    for (i = 0; i < API_BURST; i++) {
+        ck_assert_int_eq(
+            ask(stream, "/v1/whoami", i % 2 == 0 ? "baton_0" : ""),
+            i < 2 * API_FAILED_BURST || i % 2 == 1 ? 401 : 429);
+    }
+    ck_assert_int_eq(ask(stream, "/healthz", ""), 429);
+    ck_assert_int_eq(ask(stream, "/v1/whoami", token), 200);
+    bufferevent_free(stream);
+}
+
+/* Also of those who are known: somebody who has asked once may not keep the others out. */
+TEST(in_a_crowd_who_says_nothing_goes_first)
+{
+    struct bufferevent *idle[API_VISITS_MAX], *late;
+    const char *token = make_token("otto");
+    int i;
+
+    for (i = 0; i < API_VISITS_MAX; i++) {
+        idle[i] = dial();
+        ck_assert_int_eq(ask(idle[i], "/v1/whoami", token), 200);
+        sim_daemon_pass(batond, 10);
+    }
+    sim_daemon_pass(batond, API_CROWDED_MS + 1);
+    late = dial();
+    ck_assert_int_eq(ask(late, "/v1/whoami", token), 200);
+    bufferevent_free(late);
+    for (i = 0; i < API_VISITS_MAX; i++) {
+        bufferevent_free(idle[i]);
+    }
+}
+
+TEST(so_many_may_listen_and_no_more)
+{
+    struct bufferevent *streams[API_STREAMS_MAX], *late;
+    const char *token = make_token("otto");
+    int i;
+
+    for (i = 0; i < API_STREAMS_MAX; i++) {
+        streams[i] = dial();
+        ck_assert_int_eq(ask(streams[i], "/v1/events", token), 200);
+        sim_daemon_pass(batond, 100);
+    }
+    late = dial();
+    ck_assert_int_eq(ask(late, "/v1/events", token), 429);
+    ck_assert_int_eq(ask(late, "/v1/whoami", token), 200);
+    bufferevent_free(late);
+    for (i = 0; i < API_STREAMS_MAX; i++) {
+        bufferevent_free(streams[i]);
+    }
+}
+
+/* Reads on until that was said. */
+static void hear(struct bufferevent *stream, const char *words)
+{
+    size_t len = 0;
+
+    do {
+        event_base_loop(base, EVLOOP_ONCE);
+        len = (size_t)evbuffer_copyout(bufferevent_get_input(stream), text, sizeof text - 1);
+        text[len] = '\0';
+    } while (strstr(text, words) == NULL && !ended && len < sizeof text - 1);
+    ck_assert_msg(strstr(text, words) != NULL, "not said: %s\n%s", words, text);
+}
+
+TEST(who_wants_hears_of_each_observation)
+{
+    const char *token = make_token("otto");
+    struct bufferevent *all = dial(), *one = dial();
+
+    ck_assert_int_eq(ask(all, "/v1/events?observations=true", token), 200);
+    ck_assert_int_eq(ask(one, "/v1/events?observations=true&group=mail", token), 200);
+    control_news(
+        batond->control, batond->controller,
+        &(struct group_record){.kind = GROUP_REC_WRITTEN}); /* is none */
+    sim_daemon_tell(batond, "smtp ok");
+    hear(all, "event: observation");
+    hear(one, "event: observation");
+    ck_assert_ptr_nonnull(strstr(text, "\"latency_us\":"));
+    ck_assert_ptr_null(strstr(strstr(text, "event: observation") + 1, "event: observation"));
+    bufferevent_free(all);
+    bufferevent_free(one);
+}
+
+TEST(a_group_that_another_controller_watches_is_told_no_more)
+{
+    const char *token = make_token("otto");
+    struct bufferevent *all = dial(), *one = dial();
+
+    ck_assert_int_eq(ask(all, "/v1/events?observations=true", token), 200);
+    ck_assert_int_eq(ask(one, "/v1/events?observations=true&group=mail", token), 200);
+    sim_daemon_tell(batond, "smtp ok");
+    hear(one, "event: observation");
+    sim_daemon_lose_mail(batond);
+    hear(one, "\r\n0\r\n\r\n"); /* the end */
+    bufferevent_free(one);
+    one = dial();
+    ck_assert_int_eq(ask(one, "/v1/groups/mail", token), 404);
+    sim_daemon_take_mail(batond);
+    hear(all, "{\"group\":\"mail\"");
+    ck_assert_int_eq(ask(one, "/v1/groups/mail", token), 200);
+    sim_daemon_tell(batond, "smtp ok again");
+    hear(all, "smtp ok again");
+    bufferevent_free(all);
+    bufferevent_free(one);
+}
+
+TEST(a_stream_ends_with_its_token)
+{
+    struct bufferevent *stream = dial();
+    const char *token = make_token("otto");
+    struct baton_error error;
+
+    ck_assert_int_eq(ask(stream, "/v1/events?observations=true", token), 200);
+    sim_daemon_tell(batond, "said before");
+    hear(stream, "said before");
+    ck_assert_int_eq(tokens_remove(batond->control->tokens, "otto", &error), BATON_OK);
+    sim_daemon_tell(batond, "said behind its back");
+    hear(stream, "\r\n0\r\n\r\n"); /* the end */
+    ck_assert_ptr_null(strstr(text, "said behind its back"));
+    bufferevent_free(stream);
+}
+
+TEST(the_head_of_a_stream_is_no_stream)
+{
+    struct bufferevent *stream = dial();
+    const char *token = make_token("otto");
+
+    ck_assert_int_eq(ask_as("HEAD", stream, "/v1/events", token), 200);
+    ck_assert_ptr_nonnull(strstr(text, "Content-Type: text/event-stream"));
+    ck_assert_int_eq(ask(stream, "/v1/whoami", token), 200);
+    bufferevent_free(stream);
+}
+
+/* The next chunk of an answer (RFC 9112, 7.1), or NULL at its end. */
+static char *next_chunk(struct evbuffer *input)
+{
+    struct evbuffer_ptr end;
+    size_t len;
+    char *line, *chunk;
+
+    while (evbuffer_search_eol(input, NULL, NULL, EVBUFFER_EOL_CRLF_STRICT).pos < 0) {
+        event_base_loop(base, EVLOOP_ONCE);
+    }
+    line = evbuffer_readln(input, NULL, EVBUFFER_EOL_CRLF_STRICT);
+    len = strtoul(line, NULL, 16);
+    free(line);
+    while (evbuffer_get_length(input) < len + 2) {
+        event_base_loop(base, EVLOOP_ONCE);
+    }
+    chunk = calloc(1, len + 1);
+    evbuffer_remove(input, chunk, len);
+    end = evbuffer_search_eol(input, NULL, NULL, EVBUFFER_EOL_CRLF_STRICT);
+    ck_assert_int_eq(end.pos, 0);
+    evbuffer_drain(input, 2);
+    if (len == 0) {
+        free(chunk);
+        return NULL;
+    }
+    return chunk;
+}
+
+/* Those of a thousand groups would hold batond up for long. */
+TEST(metrics_come_piece_by_piece)
+{
+    struct bufferevent *stream = dial();
+    const char *token = make_token("otto");
+    char *chunk, *last = NULL;
+    int count = 0;
+
+    ck_assert_int_eq(ask(stream, "/metrics", token), 200);
+    while ((chunk = next_chunk(bufferevent_get_input(stream))) != NULL) {
+        count++;
+        ck_assert_int_eq(strstr(chunk, "# HELP baton_build_info") == chunk, count == 1);
+        free(last);
+        last = chunk;
+    }
+    ck_assert_int_gt(count, 1);
+    ck_assert_ptr_nonnull(strstr(last, "\nprocess_max_fds "));
+    free(last);
+    ck_assert_int_eq(ask_as("HEAD", stream, "/metrics", token), 200);
+    ck_assert_int_eq(ask(stream, "/v1/whoami", token), 200);
+    bufferevent_free(stream);
+}
+
+TEST(who_says_nothing_is_sent_home)
+{
+    struct bufferevent *stream = dial();
+
+    ck_assert_int_eq(ask(stream, "/healthz", ""), 200);
+    sim_daemon_pass(batond, API_IDLE_MS + 1);
+    while (!ended) {
+        event_base_loop(base, EVLOOP_ONCE);
+    }
+    bufferevent_free(stream);
+}
+
+/* The clocks of libevent and of the API skip this time, while the groups stand still. */
+static time_t skipped_s;
+
+/* NOLINTNEXTLINE(readability-inconsistent-declaration-parameter-name): libc's are reserved */
+int clock_gettime(clockid_t clock, struct timespec *now)
+{
+    int failed = (int)syscall(SYS_clock_gettime, clock, now);
+
+    now->tv_sec += clock == CLOCK_MONOTONIC || clock == CLOCK_MONOTONIC_COARSE ? skipped_s : 0;
+    return failed;
+}
+
+static struct world_front api_world;
+
+static int64_t api_now_ms(struct world *world)
+{
+    (void)world;
+    return world_now_ms(api_world.behind) + skipped_s * 1000;
+}
+
+static void skip_idle_time(void)
+{
+    skipped_s += API_IDLE_MS / 1000 + 1;
+    event_base_loop(base, EVLOOP_NONBLOCK);
+}
+
+static struct bufferevent *dial_socket(void)
+{
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+
+    snprintf(address.sun_path, sizeof address.sun_path, "%s", path);
+    asked = bufferevent_socket_new(base, -1, BEV_OPT_CLOSE_ON_FREE);
+    ended = false;
+    bufferevent_setcb(asked, NULL, NULL, on_event, NULL);
+    bufferevent_enable(asked, EV_READ | EV_WRITE);
+    ck_assert_int_eq(
+        bufferevent_socket_connect(asked, (struct sockaddr *)&address, sizeof address), 0);
+    return asked;
+}
+
+static const struct {
+    struct bufferevent *(*dial)(void);
+    const char *accept;
+} waiters[] = {
+    {dial, "application/json"},
+    {dial, "application/x-ndjson"},
+    {dial_socket, "application/json"},
+    {dial_socket, "application/x-ndjson"},
+};
+
+TEST_EACH(a_client_that_waits_for_a_slow_move_is_not_idle, COUNT(waiters))
+{
+    static const char body[] = "{\"wait\":true,\"reason\":\"test\"}";
+    struct bufferevent *stream = waiters[_i].dial();
+    struct evbuffer *input = bufferevent_get_input(stream);
+    char token[TOKEN_TEXT_SIZE];
+    struct baton_error error;
+
+    ck_assert_int_eq(
+        tokens_add(batond->control->tokens, "otto", true, 1, 0, token, &error), BATON_OK);
+    world_front_init(&api_world, batond->control->setup.world);
+    api_world.ops.now_ms = api_now_ms;
+    batond->control->setup.world = &api_world.world;
+    batond->holds = true;
+    evbuffer_add_printf(
+        bufferevent_get_output(stream),
+        "POST /v1/groups/mail/failover HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer %s\r\n"
+        "Accept: %s\r\nContent-Type: application/json\r\nContent-Length: %zu\r\n\r\n%s",
+        token, waiters[_i].accept, strlen(body), body);
+    while (batond->control->clients == NULL && evbuffer_get_length(input) == 0) {
+        event_base_loop(base, EVLOOP_ONCE);
+    }
+    event_base_loop(base, EVLOOP_NONBLOCK);
+    skip_idle_time();
+    sim_daemon_release(batond);
+    while (!ended && evbuffer_search(input, "\"holder\":\"server02\"", 19, NULL).pos < 0) {
+        event_base_loop(base, EVLOOP_ONCE);
+    }
+    ck_assert_msg(!ended, "the connection was closed before the move had ended");
+
+    skip_idle_time(); /* now it is idle */
+    while (!ended) {
+        event_base_loop(base, EVLOOP_ONCE);
+    }
+    bufferevent_free(stream);
+}
+
+TEST_EACH(a_reload_warns_if_the_api_cannot_use_its_settings, 2)
+{
+    struct bufferevent *stream = dial_socket();
+
+    if (_i == 0) {
+        config.certificate = config.key = path; /* a socket */
+    } else {
+        config.address = (char *)(uintptr_t)"192.0.2.1"; /* not of this machine */
+    }
+    control_configure(batond->control, &config);
+    evbuffer_add_printf(
+        bufferevent_get_output(stream),
+        "POST /v1/reload HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\n"
+        "Connection: close\r\nContent-Length: 2\r\n\r\n{}");
+    while (!ended) {
+        event_base_loop(base, EVLOOP_ONCE);
+    }
+    text[bufferevent_read(stream, text, sizeof text - 1)] = '\0';
+    ck_assert_msg(strstr(text, "warning: <api> is not in effect: ") != NULL, "%s", text);
+    bufferevent_free(stream);
+}
+
+TEST(an_answer_to_head_has_no_body_that_the_next_one_begins_with)
+{
+    struct bufferevent *stream = dial();
+
+    ck_assert_int_eq(ask_as("HEAD", stream, "/healthz", ""), 200);
+    ck_assert_int_eq(ask_as("HEAD", stream, "/v1/whoami", ""), 401);
+    ck_assert_int_eq(ask(stream, "/healthz", ""), 200);
+    ck_assert_ptr_nonnull(strstr(text, "{\"ok\":true}"));
+    bufferevent_free(stream);
+}
+
+/* PRTG fills in what its sensor says, in whatever encoding that is. */
+TEST(an_alarm_that_is_no_utf8_is_read_to_its_end)
+{
+    struct bufferevent *stream = dial();
+    char token[TOKEN_TEXT_SIZE], said[1500], request[2000];
+    struct baton_error error;
+
+    ck_assert_int_eq(
+        tokens_add(batond->control->tokens, "prtg", true, 1, 0, token, &error), BATON_OK);
+    memset(said, 0xe4, sizeof said - 1);
+    said[sizeof said - 1] = '\0';
+    snprintf(
+        request, sizeof request, "%s\r\nContent-Length: %zu\r\n\r\nmessage=%s&status=Down", token,
+        strlen("message=&status=Down") + strlen(said), said);
+    ck_assert_msg(ask_as("POST", stream, "/v1/groups/mail/alerts", request) == 200, "%s", text);
+    ck_assert_ptr_nonnull(strstr(text, "\"status\":\"down\""));
+    bufferevent_free(stream);
+}
+
+/* ---- Its files ---------------------------------------------------------------------------- */
+
+TEST(a_token_ends_when_it_was_said_to)
+{
+    struct tokens *tokens = batond->control->tokens;
+    char token[TOKEN_TEXT_SIZE];
+    struct baton_error error;
+    bool expired;
+
+    ck_assert_int_eq(tokens_add(tokens, "guest", true, 1000, 5000, token, &error), BATON_OK);
+    ck_assert_ptr_nonnull(tokens_find(tokens, token, 4999, &expired));
+    ck_assert_ptr_null(tokens_find(tokens, token, 5000, &expired));
+    ck_assert(expired);
+}
+
+/* OpenSSL would ask at the terminal, and the daemon would stand still until somebody answers. */
+TEST(a_key_with_a_passphrase_is_refused_and_nobody_is_asked_for_it)
+{
+    char certificate[128], plain[128], locked[128], why[256];
+    const struct tls_files files = {certificate, locked, NULL};
+    FILE *from, *to;
+    EVP_PKEY *key;
+
+    snprintf(certificate, sizeof certificate, "%s/api.crt", folder);
+    snprintf(plain, sizeof plain, "%s/api.key", folder);
+    snprintf(locked, sizeof locked, "%s/locked.key", folder);
+    from = fopen(plain, "re");
+    to = fopen(locked, "we");
+    ck_assert(from != NULL && to != NULL);
+    key = PEM_read_PrivateKey(from, NULL, NULL, NULL);
+    ck_assert_int_eq(
+        PEM_write_PrivateKey(
+            to, key, EVP_aes_128_cbc(), (const unsigned char *)"secret", 6, NULL, NULL),
+        1);
+    EVP_PKEY_free(key);
+    fclose(from);
+    fclose(to);
+    ck_assert_ptr_null(tls_server(&files, why, sizeof why));
+    ck_assert_msg(strstr(why, "locked.key has a passphrase") != NULL, "%s", why);
+    unlink(locked);
+}
+
+TEST(tokens_are_there_after_a_restart_unless_others_may_write_them)
+{
+    struct tokens *tokens;
+    struct baton_error error;
+    char file[128], token[TOKEN_TEXT_SIZE];
+    bool expired;
+
+    snprintf(token, sizeof token, "%s", make_token("otto"));
+    ck_assert_int_eq(tokens_open(folder, &tokens, &error), BATON_OK);
+    ck_assert_str_eq(tokens_find(tokens, token, 1, &expired)->name, "otto");
+    tokens_free(tokens);
+
+    snprintf(file, sizeof file, "%s/" TOKENS_FILE, folder);
+    ck_assert_int_eq(chmod(file, 0666), 0);
+    ck_assert_int_eq(tokens_open(folder, &tokens, &error), BATON_INVALID);
+    ck_assert_ptr_nonnull(strstr(error.text, "chmod 600"));
+    ck_assert_ptr_null(tokens_find(tokens, token, 1, &expired));
+    tokens_free(tokens);
+}
+
+TEST(tokens_that_can_not_be_used_are_not_lost_and_count_again_after_a_reload)
+{
+    struct control *control = batond->control;
+    struct baton_error error;
+    char file[128], token[TOKEN_TEXT_SIZE], other[TOKEN_TEXT_SIZE];
+    bool expired;
+
+    snprintf(token, sizeof token, "%s", make_token("otto"));
+    snprintf(file, sizeof file, "%s/" TOKENS_FILE, folder);
+    ck_assert_int_eq(chmod(file, 0666), 0);
+    control_configure(control, &config);
+    ck_assert_ptr_null(tokens_find(control->tokens, token, 1, &expired));
+    ck_assert_int_eq(
+        tokens_add(control->tokens, "anna", false, 1, 0, other, &error), BATON_INVALID);
+    ck_assert_ptr_nonnull(strstr(error.text, "chmod 600 it, and reload"));
+    ck_assert_int_eq(tokens_remove(control->tokens, "otto", &error), BATON_INVALID);
+    ck_assert_int_eq(chmod(file, 0600), 0);
+    control_configure(control, &config);
+    ck_assert_str_eq(tokens_find(control->tokens, token, 1, &expired)->name, "otto");
+}
+
+static const char *const no_tokens[] = {
+    "{}",
+    "[{\"name\": 7}]",
+    "[{\"name\": \"otto\", \"role\": \"king\", \"hash\": \"00\"}]",
+    "[{\"name\": \"otto\", \"role\": \"observer\", \"hash\": \"xy\"}]",
+    "[",
+};
+
+TEST_EACH(a_file_that_holds_no_tokens_is_said_and_lets_nobody_in, COUNT(no_tokens))
+{
+    struct tokens *tokens;
+    struct baton_error error = {0};
+    char file[128], token[TOKEN_TEXT_SIZE];
+    bool expired;
+    FILE *to;
+
+    snprintf(token, sizeof token, "%s", make_token("otto"));
+    snprintf(file, sizeof file, "%s/" TOKENS_FILE, folder);
+    to = fopen(file, "we");
+    ck_assert_ptr_nonnull(to);
+    fputs(no_tokens[_i], to);
+    fclose(to);
+    ck_assert_int_ne(tokens_open(folder, &tokens, &error), BATON_OK);
+    ck_assert_ptr_nonnull(strstr(error.text, TOKENS_FILE));
+    ck_assert_ptr_null(tokens_find(tokens, token, 1, &expired));
+    tokens_free(tokens);
+}
+
+TEST(a_name_is_taken_once_and_no_name_is_refused)
+{
+    struct tokens *tokens = batond->control->tokens;
+    char token[TOKEN_TEXT_SIZE];
+    struct baton_error error;
+
+    make_token("otto");
+    ck_assert_int_eq(tokens_add(tokens, "otto", true, 1, 0, token, &error), BATON_REFUSED);
+    ck_assert_int_eq(tokens_add(tokens, "", true, 1, 0, token, &error), BATON_INVALID);
+    ck_assert_int_eq(tokens_add(tokens, "a b", true, 1, 0, token, &error), BATON_INVALID);
+    ck_assert_int_eq(tokens_remove(tokens, "anna", &error), BATON_NOT_FOUND);
+    ck_assert_int_eq(tokens_remove(tokens, "otto", &error), BATON_OK);
+    ck_assert_int_eq(tokens_count(tokens), 0);
+}
+
+TEST(its_key_is_for_its_owner_only)
+{
+    struct stat status;
+    char file[128];
+
+    snprintf(file, sizeof file, "%s/api.key", folder);
+    ck_assert_int_eq(stat(file, &status), 0);
+    ck_assert_int_eq(status.st_mode & 0777, 0600);
+}
+
+/* Who is given the certificate to trust comes by whatever leads here. */
+TEST(its_certificate_is_for_all_names_and_addresses_of_this_host)
+{
+    char file[128], name[256];
+    struct ifaddrs *all, *one;
+    X509 *certificate;
+    FILE *from;
+
+    snprintf(file, sizeof file, "%s/api.crt", folder);
+    from = fopen(file, "r");
+    ck_assert_ptr_nonnull(from);
+    certificate = PEM_read_X509(from, NULL, NULL, NULL);
+    fclose(from);
+    ck_assert_int_eq(gethostname(name, sizeof name), 0);
+    ck_assert_int_eq(X509_check_host(certificate, name, 0, 0, NULL), 1);
+    ck_assert_int_eq(getifaddrs(&all), 0);
+    for (one = all; one != NULL; one = one->ifa_next) {
+        if (one->ifa_addr != NULL && one->ifa_addr->sa_family == AF_INET) {
+            getnameinfo(
+                one->ifa_addr, sizeof(struct sockaddr_in), name, sizeof name, NULL, 0,
+                NI_NUMERICHOST);
+            ck_assert_msg(X509_check_ip_asc(certificate, name, 0) == 1, "not for %s", name);
+        }
+    }
+    freeifaddrs(all);
+    X509_free(certificate);
+}

@@ -1,0 +1,194 @@
+/* What is made of etcd's members, size and history, and of the endpoints in a configuration. */
+#include "check/etcd_health.h"
+#include "unit.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static const struct site site = {
+    .group = "mail",
+    .self = "server01",
+    .n_nodes = 2,
+    .node =
+        {{.name = "server01", .address = "192.0.2.1"},
+         {.name = "server02", .address = "2001:db8::2"}},
+};
+
+static void resolve(void *arg, const char *name, char addresses[PLACEMENT_ADDRESSES_MAX])
+{
+    (void)arg;
+    snprintf(
+        addresses, PLACEMENT_ADDRESSES_MAX, "%s",
+        strcmp(name, "etcd.example") == 0 ? " 192.0.2.77  2001:db8::2 " : "");
+}
+
+static const struct placement placement = {&site, true, resolve, NULL};
+
+static struct etcd_report report;
+static struct readiness_word word;
+
+#define ONE   "https://192.0.2.1:2379"
+#define TWO   "https://[2001:db8:0::2]:2379"
+#define THREE "https://192.0.2.3:2379"
+#define FOUR  "https://192.0.2.4:2379"
+#define LOCAL "http://127.0.0.1:2379"
+
+static void judge(enum readiness_fact fact, enum group_outcome outcome, const char *detail)
+{
+    etcd_health_judge(&report, fact, &placement, &word);
+    ck_assert_msg(
+        word.outcome == outcome && strstr(word.detail, detail) != NULL, "%d: %s", word.outcome,
+        word.detail);
+}
+
+/* ---- By the endpoints alone ---- */
+
+static const struct {
+    const char *endpoint[5];
+    int critical;
+} listed[] = {
+    {{ONE}, 0},
+    {{TWO}, 1},
+    {{ONE, TWO}, 0},
+    {{TWO, THREE}, 1},
+    {{ONE, "https://192.0.2.1:2479", THREE}, 0},
+    {{LOCAL}, 0},
+    {{"http://localhost:2379"}, 0},
+    {{"https://Server02.example.org:2379"}, 1},
+    {{"https://etcd.example:2379"}, 1},
+    {{THREE}, GROUP_NOBODY},
+    {{"https://server011:2379"}, GROUP_NOBODY},
+    {{ONE, TWO, THREE}, GROUP_NOBODY},
+    {{LOCAL, THREE}, GROUP_NOBODY},
+};
+
+static void set_up(void)
+{
+    memset(&report, 0, sizeof report);
+}
+
+FIXTURE(.set_up = set_up)
+
+TEST_EACH(endpoints_are_taken_for_members, COUNT(listed))
+{
+    struct run_store store;
+    int count = 0;
+
+    while (listed[_i].endpoint[count] != NULL) {
+        count++;
+    }
+    store = placement_of_endpoints(&placement, count, listed[_i].endpoint);
+    ck_assert_int_eq(placement_critical_node(&store, 0), listed[_i].critical);
+}
+
+/* ---- By etcd's list ---- */
+
+#define AT(url) "{\"name\":\"m\",\"clientURLs\":[\"" url "\"]}"
+
+static const struct {
+    const char *endpoint[4], *members;
+    enum group_outcome outcome;
+    const char *detail;
+} clusters[] = {
+    {{ONE, TWO, THREE}, AT(ONE) "," AT(TWO) "," AT(THREE), GROUP_OK, "3 members"},
+    {{LOCAL}, AT(ONE) "," AT(TWO) "," AT(THREE), GROUP_OK, "3 members"},
+    {{ONE, TWO}, AT(ONE) "," AT(TWO) "," AT(THREE), GROUP_OK, "3 members"},
+    {{THREE}, AT(LOCAL), GROUP_OK, "1 member;"},
+    {{TWO}, AT(LOCAL), GROUP_FAIL, "server02 has 1 of 1"},
+    {{LOCAL}, AT(LOCAL), GROUP_FAIL, "server01 has 1 of 1"},
+    {{THREE},
+     AT(TWO) "," AT("https://etcd.example:2479") "," AT(THREE),
+     GROUP_FAIL,
+     "server02 has 2 of 3"},
+    {{THREE},
+     "{\"name\":\"server02\",\"peerURLs\":[\"" FOUR "\"]}," AT(THREE),
+     GROUP_FAIL,
+     "server02 has 1 of 2"},
+    {{ONE, TWO, THREE},
+     AT(ONE) "," AT(TWO) ",{\"isLearner\":true}",
+     GROUP_FAIL,
+     "server01 has 1 of 2"},
+    {{TWO}, AT(ONE) "," AT(TWO) "," AT(THREE), GROUP_FAIL, "every configured endpoint"},
+    {{ONE, TWO, THREE}, "", GROUP_UNKNOWN, "has not listed its members"},
+};
+
+static void read_cluster(int index)
+{
+    char body[1024];
+
+    for (int i = 0; clusters[index].endpoint[i] != NULL; i++) {
+        snprintf(
+            report.server[report.n_servers++].url, ETCD_URL_MAX, "%s", clusters[index].endpoint[i]);
+    }
+    snprintf(report.listed_by, sizeof report.listed_by, "%s", clusters[index].endpoint[0]);
+    snprintf(body, sizeof body, "{\"members\":[%s]}", clusters[index].members);
+    etcd_read_members(body, &report);
+}
+
+TEST_EACH(the_member_list_decides, COUNT(clusters))
+{
+    read_cluster(_i);
+    judge(READINESS_ETCD_QUORUM, clusters[_i].outcome, clusters[_i].detail);
+}
+
+TEST(a_third_member_that_is_down_does_not_count)
+{
+    read_cluster(0);
+    report.server[2].silent = true;
+    judge(READINESS_ETCD_QUORUM, GROUP_FAIL, "member m does not answer");
+}
+
+/* ---- Space and compaction ---- */
+
+static void read_metrics(int server, const char *size, int revision, int compacted)
+{
+    char body[512];
+
+    snprintf(
+        body, sizeof body,
+        "# HELP\netcd_debugging_mvcc_compact_revision %d\netcd_debugging_mvcc_current_revision %d\n"
+        "etcd_mvcc_db_total_size_in_bytes %s\netcd_server_quota_backend_bytes 2.147483648e+09\n",
+        compacted, revision, size);
+    report.n_servers = server + 1;
+    etcd_read_metrics(body, &report.server[server]);
+}
+
+TEST(the_fullest_member_counts)
+{
+    judge(READINESS_ETCD_SPACE, GROUP_UNKNOWN, "/metrics");
+    read_metrics(0, "20480", 1, -1);
+    judge(READINESS_ETCD_SPACE, GROUP_OK, "0% of its quota of 2048 MiB");
+    read_metrics(1, "1.8e+09", 1, -1);
+    judge(READINESS_ETCD_SPACE, GROUP_FAIL, "84%");
+}
+
+TEST(an_alarm_outlasts_its_cause)
+{
+    read_metrics(0, "20480", 1, -1);
+    etcd_read_status("{\"errors\":[\"memberID:1 alarm:NOSPACE \"]}", &report);
+    judge(READINESS_ETCD_SPACE, GROUP_FAIL, "NOSPACE");
+}
+
+static const struct {
+    const char *arguments;
+    int revision, compacted;
+    enum group_outcome outcome;
+} histories[] = {
+    {"", 9, -1, GROUP_UNKNOWN},
+    {"", 5000, -1, GROUP_FAIL},
+    {"", 5000, 1, GROUP_OK},
+    {"", 500000, 1, GROUP_FAIL},
+    {",\"--auto-compaction-retention=1h\"", 5000, -1, GROUP_OK},
+    {",\"-auto-compaction-retention\",\"1\"", 9, -1, GROUP_OK},
+    {",\"--auto-compaction-retention=0\",\"--name=m1\"", 9, -1, GROUP_UNKNOWN},
+};
+
+TEST_EACH(compaction_shows_in_the_command_line_or_in_the_history, COUNT(histories))
+{
+    char body[256];
+
+    snprintf(body, sizeof body, "{\"cmdline\":[\"etcd\"%s]}", histories[_i].arguments);
+    etcd_read_vars(body, &report.server[0]);
+    read_metrics(0, "20480", histories[_i].revision, histories[_i].compacted);
+    judge(READINESS_ETCD_COMPACTION, histories[_i].outcome, "compaction");
+}

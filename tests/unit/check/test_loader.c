@@ -1,0 +1,221 @@
+/* Policies from files: what is refused, what a module may be called, what the check finds. */
+#include "check/loader.h"
+#include "fixtures/temporary.h"
+#include "programs/batond/notify.h"
+#include "unit.h"
+
+#include <fcntl.h>
+#include <glob.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+static const char good[] =
+    "local helper = require 'helper'\n"
+    "return policy {\n"
+    "  probes = { smtp = probe.tcp { port = 25, every = 1 } },\n"
+    "  fit = function(node) return node.smtp.ok end,\n"
+    "  serving = probe.exec { command = { 'status' } },\n"
+    "  stop = { helper.step }, start = { helper.step }, verify = { helper.step },\n"
+    "}\n";
+static const char helper[] = "return { step = action { name = 'step', run = function() return true "
+                             "end } }\n";
+
+static char folder[64], file[128];
+static struct site site;
+static struct baton_error error;
+
+static void write_file(const char *name, const char *text, mode_t mode)
+{
+    char path[160];
+    FILE *out;
+
+    snprintf(path, sizeof path, "%s/%s", folder, name);
+    out = fopen(path, "w");
+    ck_assert_ptr_nonnull(out);
+    fputs(text, out);
+    fclose(out);
+    ck_assert_int_eq(chmod(path, mode), 0);
+}
+
+/* The shipped modules: the host itself loads some of them. */
+static void link_library(void)
+{
+    char path[256];
+    glob_t found;
+    size_t i;
+
+    ck_assert_int_eq(glob(SOURCE_DIR "/lua/*", 0, NULL, &found), 0);
+    for (i = 0; i < found.gl_pathc; i++) {
+        snprintf(path, sizeof path, "%s/%s", folder, strrchr(found.gl_pathv[i], '/') + 1);
+        ck_assert_int_eq(symlink(found.gl_pathv[i], path), 0);
+    }
+    globfree(&found);
+}
+
+static void set_up(void)
+{
+    snprintf(folder, sizeof folder, "%s/baton-loader-XXXXXX", temporary());
+    ck_assert_ptr_nonnull(mkdtemp(folder));
+    snprintf(file, sizeof file, "%s/policy.lua", folder);
+    write_file("policy.lua", good, 0644);
+    write_file("helper.lua", helper, 0644);
+    link_library();
+    memset(&error, 0, sizeof error);
+    site = (struct site){.group = "mail", .n_nodes = 2};
+    site.node[0] = (struct site_node){"server01", "192.0.2.1", "ssh", 1, NULL, 0, 0};
+    site.node[1] = (struct site_node){"server02", "192.0.2.2", "ssh", 2, NULL, 0, 0};
+}
+
+static void tear_down(void)
+{
+    char pattern[128];
+    glob_t found;
+    size_t i;
+
+    snprintf(pattern, sizeof pattern, "%s/*", folder);
+    ck_assert_int_eq(glob(pattern, 0, NULL, &found), 0);
+    for (i = 0; i < found.gl_pathc; i++) {
+        unlink(found.gl_pathv[i]);
+    }
+    globfree(&found);
+    ck_assert_int_eq(rmdir(folder), 0);
+}
+
+static bool acts;
+
+static enum baton_err load(void)
+{
+    struct loader_want want = {
+        .file = file,
+        .lua_directory = folder,
+        .site = &site,
+        .world = loader_world(),
+        .acts = acts};
+    struct policy *policy = NULL;
+    enum baton_err err = loader_policy(&want, &policy, &error);
+
+    ck_assert_int_eq(policy != NULL, err == BATON_OK);
+    policy_free(policy);
+    return err;
+}
+
+static void refuses(enum baton_err err, const char *part)
+{
+    ck_assert_int_eq(load(), err);
+    ck_assert_msg(strstr(error.text, part) != NULL, "\"%s\" does not say \"%s\"", error.text, part);
+}
+
+FIXTURE(.set_up = set_up, .tear_down = tear_down)
+
+TEST(a_policy_loads_with_its_module)
+{
+    ck_assert_msg(load() == BATON_OK, "%s", error.text);
+}
+
+TEST(a_policy_or_module_that_everybody_may_write_is_refused)
+{
+    chmod(file, 0666);
+    refuses(BATON_INVALID, "policy.lua: everybody may write it");
+    chmod(file, 0644);
+    write_file("helper.lua", helper, 0646);
+    refuses(BATON_INVALID, "helper.lua: everybody may write it");
+}
+
+TEST(for_who_acts_by_it_a_group_that_may_write_is_too_many)
+{
+    write_file("helper.lua", helper, 0664);
+    ck_assert_msg(load() == BATON_OK, "%s", error.text);
+    acts = true;
+    refuses(BATON_INVALID, "helper.lua can be written by its group (mode 0664): chmod g-w /");
+    write_file("helper.lua", helper, 0644);
+    chmod(file, 0664);
+    refuses(BATON_INVALID, "policy.lua can be written by its group (mode 0664): chmod g-w /");
+    chmod(file, 0644);
+    chmod(folder, 0777);
+    refuses(BATON_INVALID, "can be written by everybody (mode 0777): chmod go-w /");
+    chmod(folder, 0700);
+    acts = false;
+}
+
+TEST(a_file_that_is_missing_special_or_too_large_is_refused)
+{
+    unlink(file);
+    refuses(BATON_NOT_FOUND, "policy.lua: No such file");
+    ck_assert_int_eq(mkfifo(file, 0600), 0);
+    refuses(BATON_INVALID, "not a regular file");
+    unlink(file);
+    write_file("policy.lua", "", 0644);
+    ck_assert_int_eq(truncate(file, LOADER_FILE_MAX + 1), 0);
+    refuses(BATON_LIMIT, "at most");
+}
+
+TEST(a_module_is_only_a_plain_name)
+{
+    write_file("policy.lua", "require '../policy'\n", 0644);
+    refuses(BATON_INVALID, "policy.lua:1:");
+    write_file("policy.lua", "require 'nothing'\n", 0644);
+    ck_assert_int_ne(load(), BATON_OK);
+    ck_assert_msg(strstr(error.text, "nothing") != NULL, "%s", error.text);
+}
+
+TEST(a_syntax_error_names_file_and_line)
+{
+    write_file("policy.lua", "return policy {\n  probes = }\n", 0644);
+    refuses(BATON_INVALID, "policy.lua:2:");
+}
+
+TEST(what_the_group_would_refuse_is_found)
+{
+    site.node[1].name = "server01";
+    ck_assert_int_ne(load(), BATON_OK);
+    ck_assert_msg(strstr(error.text, "policy.lua") != NULL, "%s", error.text);
+    ck_assert_msg(strstr(error.text, "server01") != NULL, "%s", error.text);
+}
+
+TEST(notify_says_it_to_the_socket_that_systemd_names)
+{
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    char text[64];
+    ssize_t n;
+
+    snprintf(address.sun_path, sizeof address.sun_path, "%s/notify", folder);
+    ck_assert_int_eq(bind(fd, (struct sockaddr *)&address, sizeof address), 0);
+    setenv("NOTIFY_SOCKET", address.sun_path, 1);
+    notify_send("READY=1");
+    n = recv(fd, text, sizeof text, MSG_DONTWAIT);
+    ck_assert_int_eq(n, 7);
+    ck_assert_int_eq(memcmp(text, "READY=1", 7), 0);
+    notify_reloading();
+    n = recv(fd, text, sizeof text - 1, MSG_DONTWAIT);
+    ck_assert_int_gt(n, 0);
+    text[n] = '\0';
+    ck_assert_ptr_eq(strstr(text, "RELOADING=1\nMONOTONIC_USEC="), text);
+    close(fd);
+    notify_send("READY=1"); /* nobody there: nothing happens */
+    unsetenv("NOTIFY_SOCKET");
+    notify_send("READY=1");
+}
+
+TEST(the_watchdog_is_only_for_the_process_it_names)
+{
+    char pid[32];
+
+    unsetenv("WATCHDOG_PID");
+    unsetenv("WATCHDOG_USEC");
+    ck_assert_int_eq(notify_watchdog_us(), 0);
+    setenv("WATCHDOG_USEC", "30000000", 1);
+    ck_assert_int_eq(notify_watchdog_us(), 30000000);
+    setenv("WATCHDOG_PID", "1", 1);
+    ck_assert_int_eq(notify_watchdog_us(), 0);
+    snprintf(pid, sizeof pid, "%d", (int)getpid());
+    setenv("WATCHDOG_PID", pid, 1);
+    ck_assert_int_eq(notify_watchdog_us(), 30000000);
+    setenv("WATCHDOG_USEC", "soon", 1);
+    ck_assert_int_eq(notify_watchdog_us(), 0);
+}

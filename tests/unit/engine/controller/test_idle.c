@@ -1,0 +1,144 @@
+/* Nothing grows while nothing happens: a group that is left alone, in whatever state, makes no
+ * revision in the store, no record in the journal and no line in the log. In virtual time. */
+#include "check/simulation.h"
+#include "unit.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define SETTLED_MS (INT64_C(10) * 60000)
+#define IDLE_MS    (INT64_C(30) * 60000 / ONE_IN)
+
+static const char *const configs[] = {"peers-two", "controllers"};
+
+static const char *const states[] = {
+    "",
+    "at(60, pause())",
+    "at(60, maintenance 'server02')",
+    "at(60, crash 'server02')",
+    "at(60, crash 'server01')",
+    "at(60, lose_share 'server02')",
+    "at(60, lose_share())",
+    "at(60, crash_service 'server02')",
+    "at(60, jump_clock('server02', 3600), drift_clock('server02', 100))",
+    "at(60, pause()), at(70, crash_service 'server01')",
+    "at(60, steal_address())",
+};
+
+#define N_CONFIGS (int)(sizeof configs / sizeof configs[0])
+#define N_STATES  (int)(sizeof states / sizeof states[0])
+
+static void run_until(struct run *run, int64_t until_ms)
+{
+    struct baton_error error;
+    enum baton_err err = BATON_OK;
+
+    for (bool more = true; more && err == BATON_OK;) {
+        err = run_step(run, until_ms, &more, &error);
+    }
+    ck_assert_msg(err == BATON_OK, "%s", error.text);
+}
+
+static int64_t count_records(const struct sim *sim)
+{
+    int64_t count = 0;
+
+    for (int i = 0; i < SIM_INSTANCES; i++) {
+        count += sim->instance[i].records;
+    }
+    return count;
+}
+
+static struct stage *stage;
+static struct scenario *scenario;
+static struct run *run;
+
+/* `policy`: NULL, or the text to use instead of the configuration's. */
+static void start_run(const char *config, const char *policy, const char *state)
+{
+    struct run_setup setup = {.seed = 1, .quiet = true};
+    struct baton_error error;
+    char text[512];
+
+    snprintf(text, sizeof text, SOURCE_DIR "/tests/scenario/config/%s.xml", config);
+    ck_assert_msg(stage_open(text, NULL, NULL, &stage, &error) == BATON_OK, "%s", error.text);
+    if (policy != NULL) {
+        free(stage->policy_text);
+        stage->policy_text = strdup(policy);
+        stage->policy_len = strlen(policy);
+        stage->site.n_params = 0;
+    }
+    snprintf(text, sizeof text, "return scenario 'idle' { serving { 'server01' }, %s }", state);
+    ck_assert_msg(
+        scenario_read("idle.lua", text, strlen(text), &stage->site, &scenario, &error) == BATON_OK,
+        "%s", error.text);
+    stage_setup(stage, &setup);
+    setup.scenario = scenario;
+    ck_assert_msg(run_new(&setup, &run, &error) == BATON_OK, "%s", error.text);
+}
+
+static void tear_down(void)
+{
+    run_free(run);
+    scenario_free(scenario);
+    stage_close(stage);
+}
+
+static void assert_idle_from(int64_t from_ms)
+{
+    struct sim *sim = run_sim(run);
+    int64_t revision, records;
+
+    run_until(run, from_ms);
+    revision = sim_store_revision(sim);
+    records = count_records(sim);
+    sim->trace_on = true;
+    sim->trace_level = WORLD_INFO;
+    run_until(run, from_ms + IDLE_MS);
+    ck_assert_msg(
+        sim_store_revision(sim) == revision && count_records(sim) == records && sim->trace_len == 0,
+        "%lld revisions, %lld records, %zu bytes of log\n%.500s",
+        (long long)(sim_store_revision(sim) - revision), (long long)(count_records(sim) - records),
+        sim->trace_len, sim->trace_len > 0 ? sim->trace : "");
+}
+
+FIXTURE(.tear_down = tear_down)
+
+TEST_EACH(nothing_grows, N_CONFIGS *N_STATES)
+{
+    start_run(configs[_i / N_STATES], NULL, states[_i % N_STATES]);
+    assert_idle_from(SETTLED_MS);
+}
+
+/* Its probe fails on server02 once a second; `n` counts the failures. */
+#define FAILS_WITH(reason)                                                                         \
+    "local n = 0\n"                                                                                \
+    "local function step(effect) return action { name = effect, effect = effect,\n"                \
+    "  run = function(node) return node:exec { command = { 'x' }, effect = effect }.ok end } "     \
+    "end\n"                                                                                        \
+    "return policy {\n"                                                                            \
+    "  probes = { own = probe.custom { every = 1, run = function(node)\n"                          \
+    "    n = n + 1\n"                                                                              \
+    "    return node.name == 'server01', " reason "\n"                                             \
+    "  end } },\n"                                                                                 \
+    "  serving = function(node) return node:exec { command = { 'x' }, asks = 'address.up' }.ok "   \
+    "end,\n"                                                                                       \
+    "  stop = { step 'address.delete' }, start = { step 'address.add' },\n"                        \
+    "}\n"
+
+TEST(a_new_reason_is_published_and_a_new_number_is_not)
+{
+    start_run(
+        "peers-two", FAILS_WITH("(n < 100 and 'refused after ' or 'timed out after ') .. n / 4"),
+        "");
+    assert_idle_from(110000);
+    ck_assert_ptr_nonnull(
+        strstr(controller_group(run_controller_at(run, 0))->node[1].fit_why, "timed out"));
+}
+
+TEST(a_reason_that_never_stops_changing_is_published_a_few_times)
+{
+    start_run("peers-two", FAILS_WITH("('request %x'):format(n * 2654435761)"), "");
+    assert_idle_from(60000);
+}

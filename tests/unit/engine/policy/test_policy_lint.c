@@ -1,0 +1,393 @@
+/* Lint: each warning has a policy that gets it, on its line, and the shipped policies get
+ * none. */
+#include "engine/policy/lint/lint.h"
+#include "unit.h"
+
+#include "check/loader.h"
+#include "fixtures/temporary.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+static char folder[64], file[96], said[8192];
+static struct site site;
+static struct world_pair params[4];
+
+static void set_up(void)
+{
+    snprintf(folder, sizeof folder, "%s/baton-lint-XXXXXX", temporary());
+    ck_assert_ptr_nonnull(mkdtemp(folder));
+    snprintf(file, sizeof file, "%s/test.lua", folder);
+    memset(&site, 0, sizeof site);
+    site.group = "mail";
+    site.floating = "192.0.2.100/24";
+    site.interface = "eth0";
+    site.share = "/srv/mail";
+    site.gateway = "192.0.2.1";
+    site.n_nodes = 2;
+    site.node[0] = (struct site_node){"server01", "192.0.2.11", "ssh", 1, NULL, 0, 0};
+    site.node[1] = (struct site_node){"server02", "192.0.2.12", "ssh", 2, NULL, 0, 0};
+    site.param = params;
+}
+
+static void tear_down(void)
+{
+    unlink(file);
+    ck_assert_int_eq(rmdir(folder), 0);
+}
+
+/* "test.lua:3: text", one a line. */
+static void on_found(void *arg, const char *where, int line, const char *text)
+{
+    const char *slash = strrchr(where, '/');
+    size_t used = strlen(said);
+
+    (void)arg;
+    snprintf(
+        said + used, sizeof said - used, "%s:%d: %s\n", slash == NULL ? where : slash + 1, line,
+        text);
+}
+
+static int lint_file(const char *path)
+{
+    struct loader_want want = {
+        .file = path,
+        .lua_directory = SOURCE_DIR "/lua",
+        .site = &site,
+        .world = loader_world(),
+    };
+    struct baton_error error = {0};
+    struct policy *policy = NULL;
+    char *source;
+    size_t len;
+    int count = -1;
+
+    said[0] = '\0';
+    ck_assert_msg(loader_policy(&want, &policy, &error) == BATON_OK, "%s", error.text);
+    ck_assert_int_eq(loader_read(path, &source, &len, &error), BATON_OK);
+    count = lint_policy(policy, source, on_found, NULL);
+    free(source);
+    policy_free(policy);
+    return count;
+}
+
+static int lint_text(const char *text)
+{
+    FILE *out = fopen(file, "w");
+
+    ck_assert_ptr_nonnull(out);
+    fputs(text, out);
+    fclose(out);
+    ck_assert_int_eq(chmod(file, 0644), 0);
+    return lint_file(file);
+}
+
+/* A policy with nothing odd about it, but for `keys`, which begin on line 9; those that they
+ * name are left out of the rest. */
+static const char *policy_with(const char *keys)
+{
+    static const struct {
+        const char *key, *text;
+    } usual[] = {
+        {"probes", "probes = { smtp = probe.smtp {} },"},
+        {"fit", "fit = function(node) return node.smtp.ok end,"},
+        {"transitions",
+         "transitions = { { from = 'Standby', to = 'FailingOver', when = holder_unfit_for(6) },"
+         " { from = 'Standby', to = 'FailingBack', when = preferred_fit_for(60) } },"},
+        {"stop", "stop = { down },"},
+        {"start", "start = { up },"},
+        {"verify", "verify = { probe.smtp { via = 'floating' } },"},
+    };
+    static char text[4096];
+    char key[32];
+    size_t i, used;
+
+    used = (size_t)snprintf(
+        text, sizeof text,
+        "local function run(node) return node:exec { command = { 'true' } } end\n"
+        "local function look(node) return node:exec { command = { 'true' } } end\n"
+        "local up = action { name = 'up', run = run, look = look, effect = 'address.add' }\n"
+        "local down = action { name = 'down', run = run, effect = 'address.delete' }\n"
+        "return policy {\n"
+        "serving = look,\n"
+        "settle = 5,\n"
+        "look_deadline = 4,\n"
+        "%s\n",
+        keys);
+    for (i = 0; i < sizeof usual / sizeof usual[0]; i++) {
+        snprintf(key, sizeof key, "%s = ", usual[i].key);
+        if (strstr(keys, key) == NULL) {
+            used += (size_t)snprintf(text + used, sizeof text - used, "%s\n", usual[i].text);
+        }
+    }
+    snprintf(text + used, sizeof text - used, "}\n");
+    return text;
+}
+
+/* ---- What is found -------------------------------------------------------------------- */
+
+static const struct {
+    const char *keys, *place, *words;
+} odd[] = {
+    {"start = { action { name = 'go', run = run, effect = 'address.add' } },",
+     "test.lua:9: ", "start action go: without a look"},
+    {"start = { action { name = 'go', run = run, look = look } },",
+     "test.lua:9: ", "start action go: it declares no effect"},
+    {"stop = { down,\naction { name = 'off', run = run } },",
+     "test.lua:10: ", "stop action off: it declares no effect"},
+    {"start = { up, action { name = 'go', run = run, look = look, effect = 'service.start' } },",
+     "test.lua:9: ", "start action go: no stop action has an effect on \"service\": the node that"},
+    /* an undo takes down what a failed start left, and no more */
+    {"start = { up, action { name = 'go', run = run, look = look, effect = 'service:a.start',\n"
+     "  undo = action { run = run, effect = 'service:a.stop' } } },",
+     "test.lua:9: ", "add one with effect = \"service:a.stop\" to stop"},
+    {"start = { require('floating_ip').add() },\n"
+     "stop = { action { run = run, effect = 'service.stop' } },",
+     "test.lua:6: ", "add remove() of the module floating_ip to stop"},
+    {"start = { action { name = 'go', run = run, look = look, effect = 'service.start' } },\n"
+     "stop = { action { run = run, effect = 'service.stop' } },",
+     "test.lua:6: ", "the group has a floating address, and no start action has an effect on"},
+    {"verify = nil, start = { action { name = 'go', run = run, effect = 'address.add' } },",
+     "test.lua:6: ", "there is no verify"},
+    {"\nprobes = { smtp = probe.smtp { every = 0.2, timeout = 0.2 } },",
+     "test.lua:10: ", "probe smtp: timeout = 0.2 is not below every = 0.2"},
+    {"probes = { smtp = probe.smtp { fall = 1 } },", "test.lua:9: ", "probe smtp: with fall = 1"},
+    {"probes = { smtp = probe.smtp {},\n imap = probe.imap {} },",
+     "test.lua:10: ", "probe imap: neither fit nor a guard or remedy ever reads it"},
+    {"look_fall = 1,", "test.lua:6: ", "look_fall = 1"},
+    {"transitions = {\n{ from = 'Standby', to = 'FailingBack', when = preferred_fit_for(0) } },",
+     "test.lua:10: ", "this failback is wanted (\"server01 preferred, fit for 0 s\") as soon as"},
+    {"transitions = { { from = 'Standby', to = 'FailingOver',\nwhen = function() return true end } "
+     "},",
+     "test.lua:9: ", "this failover is wanted (\"the guard holds\") although the holder serves"},
+    {"remedies = {\n{ when = function(node) return node.smtp.failed end, run = up,\n"
+     "attempts = 3, within = 20 } },",
+     "test.lua:3: ", "remedy up: 3 attempts of up to 10 s do not fit into within = 20"},
+    {"serving = function(node) return tcp { host = node.address, port = 25 } end,",
+     "test.lua:6: ", "serving says no if only a port does not answer, which does not count"},
+    {"fit = function(node)\nreturn node.smtp.ok and node.nonsense end,",
+     "test.lua:10: ", "a verdict raises an error, and the group would hold: "},
+};
+
+/* Each of these gets one warning, which names the mistake, and none for what follows from it. */
+static const struct {
+    const char *keys, *start;
+} mistakes[] = {
+    {"\nfit = function(node) local ok = node.smtp.ok end,", "10: fit ends without a return"},
+    {"fit = function(node) if node.smtp.failed then return false end end,",
+     "9: fit ends without a return"},
+    {"fit = function(node) if node.smtp.ok then return true end end,",
+     "9: fit ends without a return"},
+    {"fit = function(node) return (function() local _ = node.smtp.ok end)() and true end,",
+     "9: fit returns nil and never true"},
+    {"fit = function(node)\nreturn node.smtp and true end,", "10: node.smtp is the probe, not its"},
+    {"fit = function(node)\nreturn node.smtp end,", "10: node.smtp is the probe"},
+    {"fit = function(node)\nreturn node.smtp == true end,", "10: node.smtp is the probe"},
+    {"fit = function(node)\nif not node.smtp then return false end return not node.smtp.unknown "
+     "end,",
+     "10: node.smtp is the probe"},
+    {"remedies = { { run = up, when = function(node)\nreturn not node.smtp end } },",
+     "10: node.smtp is the probe"},
+    {"transitions = { { from = 'Standby', to = 'FailingOver', when = function(node, group)\n"
+     "return node.smtp and group.holder ~= nil and group.holder.fit==false end } },",
+     "10: node.smtp is the probe"},
+    {"probes = { smtp = probe.smtp { port = 500,\ntimeout = 500 } },",
+     "10: timeout: 500 looks like milliseconds, but times are in seconds, so this is about 8 "
+     "minutes; write 0.5"},
+    {"probes = { smtp = probe.smtp { every = 3 * 1000 } },", "9: every: 3000 looks like milli"},
+    {"\nsettle = 10000,", "10: settle: 10000 looks like milliseconds"},
+    {"start = {\nrequire('floating_ip').add { deadline = 30000 } },", "10: deadline: 30000 looks"},
+    {"transitions = { { from = 'Standby', to = 'FailingOver',\nwhen = holder_unfit_for(5000) } },",
+     "10: holder_unfit_for: 5000 looks like milliseconds"},
+    {"stop = { action { effect = 'address.delete', run = function(node)\nsleep(250) end } },",
+     "10: sleep: 250 looks like milliseconds"},
+    {"serving = function(node)\nreturn node:exec { command = { 'x' }, timeout = 2000 } end,",
+     "10: timeout: 2000 looks like milliseconds"},
+    {"serving = function(node)\nreturn node:exec { command = { 'x' } }.ok end,",
+     "10: serving takes \"no answer\" for \"stopped\""},
+    {"serving = function(node)\nreturn node:exec { command = { 'x' } }.code == 0 end,",
+     "10: serving takes \"no answer\""},
+    {"serving = function(node) return http { url = 'http://' .. node.address } end,",
+     "9: serving takes \"no answer\""},
+    {"serving = function(node) return not node.smtp.failed end,", "9: serving takes \"no answer\""},
+    /* It shows only if the other part gets its answer. */
+    {"serving = require('service').any_of { look,\n"
+     "function(node) return node:exec { command = { 'x' } }.ok end },",
+     "10: serving takes \"no answer\""},
+};
+
+FIXTURE(.set_up = set_up, .tear_down = tear_down)
+
+TEST_EACH(a_common_mistake_is_named_once, COUNT(mistakes))
+{
+    int count = lint_text(policy_with(mistakes[_i].keys));
+    const char *start = mistakes[_i].start;
+
+    ck_assert_msg(count == 1, "%s\n%s", mistakes[_i].keys, said);
+    ck_assert_msg(strncmp(said + strlen("test.lua:"), start, strlen(start)) == 0, "%s", said);
+}
+
+TEST(an_expression_without_return_does_not_load_and_says_why)
+{
+    static const char text[] = "return policy {\nfit = function(node) node.smtp.ok end }";
+    struct loader_want want = {.lua_directory = SOURCE_DIR "/lua"};
+    struct policy_source source = {
+        .file = "a.lua",
+        .text = text,
+        .len = strlen(text),
+        .read = loader_read_module,
+        .read_arg = &want,
+    };
+    struct baton_error error = {0};
+    struct policy *policy;
+
+    ck_assert_int_ne(policy_new(&source, &site, NULL, loader_world(), &policy, &error), BATON_OK);
+    ck_assert_msg(strstr(error.text, "a.lua:2: ") == error.text, "%s", error.text);
+    ck_assert_msg(strstr(error.text, "is a return missing?") != NULL, "%s", error.text);
+}
+
+TEST(a_setting_that_is_nearly_a_parameter_is_found)
+{
+    static char config[] = "baton.xml";
+    struct site_origin origin = {"9", config, 7};
+    const char *text = policy_with("settle = param.delay or 5,");
+
+    params[0] = (struct world_pair){"dealy", origin.value};
+    params[1] = (struct world_pair){"sudo", "true"}; /* The library reads it. */
+    site.origin = &origin;
+    site.n_origins = 1;
+    site.n_params = 2;
+    ck_assert_int_eq(lint_text(text), 1);
+    ck_assert_msg(strstr(said, "baton.xml:7: set name=\"dealy\"") == said, "%s", said);
+    ck_assert_msg(strstr(said, "did you mean \"delay\"?") != NULL, "%s", said);
+    params[0].name = "delay";
+    ck_assert_msg(lint_text(text) == 0, "%s", said);
+}
+
+TEST(milliseconds_in_a_setting_are_found_in_the_configuration)
+{
+    static char config[] = "baton.xml";
+    struct site_origin origin = {"2000", config, 7};
+
+    params[0] = (struct world_pair){"every", origin.value};
+    site.origin = &origin;
+    site.n_params = site.n_origins = 1;
+    ck_assert_msg(lint_file(SOURCE_DIR "/policies/postfix-floating-ip.lua") == 1, "%s", said);
+    ck_assert_msg(strstr(said, "baton.xml:7: every: 2000 looks like milli") == said, "%s", said);
+}
+
+TEST_EACH(what_is_odd_is_found_on_its_line, COUNT(odd))
+{
+    int count = lint_text(policy_with(odd[_i].keys));
+
+    ck_assert_msg(
+        strncmp(said, odd[_i].place, strlen(odd[_i].place)) == 0, "not on %s\n%s", odd[_i].place,
+        said);
+    ck_assert_msg(strstr(said, odd[_i].words) != NULL, "not \"%s\":\n%s", odd[_i].words, said);
+    ck_assert_int_ge(count, 1);
+}
+
+/* ---- What is not ---------------------------------------------------------------------- */
+
+static const char *const fine[] = {
+    "",
+    /* read by what comes after another one has failed */
+    "probes = { smtp = probe.smtp {}, imap = probe.imap {}, pop = probe.pop3 {} },\n"
+    "fit = function(node) return node.smtp.ok and node.imap.ok and node.pop.ok end,",
+    /* read by a guard only, and only while the holder is unfit */
+    "probes = { smtp = probe.smtp {}, lan = probe.tcp { port = 1, fall = 1 } },\n"
+    "transitions = { { from = 'Standby', to = 'FailingOver', when = function(node, group)\n"
+    "  local holder = group.holder\n"
+    "  return holder ~= nil and holder.fit==false and not node.lan.failed end } },",
+    /* read by a remedy, and not by its status */
+    "probes = { smtp = probe.smtp {}, disk = probe.custom { run = look } },\n"
+    "remedies = { { when = function(node) return node.disk.value > 9 end, run = up } },",
+    /* without fit all probes count */
+    "fit = nil, probes = { smtp = probe.smtp {}, imap = probe.imap {} },",
+    /* a script's own time */
+    "probes = { smtp = probe.custom { run = look, every = 1, timeout = 5 } },",
+    /* each start action looks, so a move is seen to have worked */
+    "verify = {},",
+    /* it only waits until something is so */
+    "start = { up, action { name = 'wait', look = look } },",
+    /* what can be said of an action can't be said of a hook */
+    "start = { up, hook 'address' }, stop = { down, hook 'address' },",
+    /* "can't say" for an unknown probe needs no return */
+    "fit = function(node) if not node.smtp.unknown then return node.smtp.ok end end,",
+    /* a probe that is kept in a variable, and not always read */
+    "fit = function(node) local smtp = node.smtp return not node.holds or smtp.ok end,",
+    /* long times in whole minutes or hours */
+    "probes = { smtp = probe.smtp { every = 21600, timeout = 300 } }, settle = 1800,",
+    "transitions = { { from = 'Standby', to = 'FailingBack', when = preferred_fit_for(18000) } },",
+    /* a second way to ask, if the first gets no answer */
+    "serving = function(node) local r = look(node) return r.unknown and look(node) or r end,",
+};
+
+TEST_EACH(what_is_in_order_is_left_alone, COUNT(fine))
+{
+    int count = lint_text(policy_with(fine[_i]));
+
+    ck_assert_msg(count == 0, "%s\n%s", fine[_i], said);
+}
+
+static const struct {
+    const char *policy;
+    struct world_pair param[3];
+    int n_params;
+    bool bare; /* no floating address, share or gateway */
+} shipped[] = {
+    {"postfix-floating-ip.lua", {{NULL, NULL}}, 0, false},
+    {"postfix-floating-ip.lua", {{"standby", "cold"}}, 1, false},
+    {"postfix-floating-ip.lua", {{"restarts", "0"}, {"failback", "false"}}, 2, false},
+    {"postfix-floating-ip.lua", {{"unconfirmed", "fence"}, {"sudo", "true"}}, 2, false},
+    {"generic-service.lua", {{"unit", "db.service"}, {"port", "5432"}}, 2, false},
+    {"generic-service.lua", {{"unit", "db.service"}, {"deadline", "500"}}, 2, true},
+    {"smartermail-linux.lua", {{NULL, NULL}}, 0, false},
+    {"smartermail-linux.lua", {{"copy_deadline", "100000"}}, 1, false},
+    {"generic-service.lua", {{"unit", "db.service"}}, 1, false},
+    {"generic-service.lua", {{"init", "db"}, {"port", "5432"}}, 2, true},
+    {"generic-service.lua",
+     {{"start_command", "a"}, {"stop_command", "b"}, {"status_command", "c"}},
+     3,
+     true},
+};
+
+TEST_EACH(shipped_policies_get_no_warning, COUNT(shipped))
+{
+    char path[256];
+    int i;
+
+    snprintf(path, sizeof path, "%s/policies/%s", SOURCE_DIR, shipped[_i].policy);
+    for (i = 0; i < shipped[_i].n_params; i++) {
+        params[i] = shipped[_i].param[i];
+    }
+    site.n_params = i;
+    if (shipped[_i].bare) {
+        site.floating = site.interface = site.share = site.gateway = NULL;
+    }
+    ck_assert_msg(lint_file(path) == 0, "%s:\n%s", shipped[_i].policy, said);
+    site.self = "server01";
+    ck_assert_msg(lint_file(path) == 0, "%s among peers:\n%s", shipped[_i].policy, said);
+}
+
+TEST(the_same_policy_gets_the_same_words)
+{
+    char first[sizeof said];
+    const char *text = policy_with("look_fall = 1,\n"
+                                   "probes = { a = probe.smtp {}, b = probe.smtp {}, smtp = "
+                                   "probe.smtp { fall = 1 } },");
+
+    ck_assert_int_eq(lint_text(text), 4);
+    snprintf(first, sizeof first, "%s", said);
+    ck_assert_int_eq(lint_text(text), 4);
+    ck_assert_str_eq(first, said);
+}
+
+TEST(one_node_is_no_reason_to_stumble)
+{
+    site.n_nodes = 1;
+    ck_assert_msg(lint_text(policy_with("")) == 0, "%s", said);
+}

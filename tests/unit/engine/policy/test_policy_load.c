@@ -1,0 +1,348 @@
+#include "fixtures/simulated/policy_fake.h"
+#include "unit.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* Loading the text fails, and the error has these words; or NULL ends the list. */
+struct refusal {
+    const char *text, *place, *words;
+};
+
+FIXTURE(.set_up = fake_start, .tear_down = fake_stop)
+
+TEST(reads_the_table)
+{
+    const struct policy_table *table;
+    struct world_request request;
+
+    fake_load("local stop = action { name = 'halt', run = function() end, deadline = 3,\n"
+              "  attempts = 2, retry = 0.5 }\n"
+              "return policy {\n"
+              "  probes = { web = probe.http { path = '/x', port = 81, every = 5 },\n"
+              "    smtp = probe.smtp { timeout = 0.5, fall = 2, rise = 1, on = 'holder' },\n"
+              "    far = probe.tcp { port = 99, via = 'floating' },\n"
+              "    own = probe.custom { run = function() return true end } },\n"
+              "  serving = probe.exec { command = { 'ok' }, every = 4, timeout = 2 },\n"
+              "  remedies = { { when = function() end, run = stop, attempts = 4, within = 9,\n"
+              "    on = 'any' } },\n"
+              "  transitions = {\n"
+              "    { from = 'Standby', to = 'FailingOver', when = holder_unfit_for(1) },\n"
+              "    { from = 'Standby', to = 'FailingBack', when = preferred_fit_for(2) } },\n"
+              "  stop = { stop }, start = { action { run = function() end, undo = stop } },\n"
+              "  verify = { probe.imap { via = 'floating', timeout = 2 } },\n"
+              "  unconfirmed = 'fence', fence = { stop }, settle = 0, "
+              "look_fall = 1 }");
+    table = policy_table(fake_policy);
+    ck_assert_int_eq(table->rules.n_probes, 4);
+    ck_assert_str_eq(table->rules.probe[0].name, "far");
+    ck_assert_str_eq(table->rules.probe[1].name, "own");
+    ck_assert(table->probe[1].scripted);
+    ck_assert_str_eq(table->rules.probe[2].name, "smtp");
+    ck_assert_int_eq(table->rules.probe[2].fall, 2);
+    ck_assert_int_eq(table->rules.probe[2].on, GROUP_ON_HOLDER);
+    ck_assert_int_eq(table->probe[2].timeout_ms, 500);
+    ck_assert(!table->probe[2].scripted);
+    request = policy_probe_request(fake_policy, 0, 1);
+    ck_assert_str_eq(request.u.tcp.host, "10.9.0.100");
+    request = policy_probe_request(fake_policy, 2, 1);
+    ck_assert_int_eq(request.u.mail.port, 25);
+    ck_assert_int_eq(request.timeout_ms, 500);
+    ck_assert_str_eq(request.u.mail.host, "fd00::12");
+    request = policy_probe_request(fake_policy, 3, 1);
+    ck_assert_str_eq(request.u.http.url, "http://[fd00::12]:81/x");
+    ck_assert_int_eq(table->look_every_ms, 4000);
+    ck_assert_int_eq(table->rules.look_deadline_ms, 2000);
+    ck_assert_str_eq(table->rules.list[GROUP_LIST_STOP].action[0].name, "halt");
+    ck_assert_int_eq(table->rules.list[GROUP_LIST_STOP].action[0].deadline_ms, 3000);
+    ck_assert_int_eq(table->rules.list[GROUP_LIST_STOP].action[0].retry_ms, 500);
+    ck_assert_str_eq(table->rules.list[GROUP_LIST_START].action[0].name, "start-1");
+    ck_assert(table->rules.list[GROUP_LIST_START].action[0].has_undo);
+    ck_assert_int_eq(table->rules.list[GROUP_LIST_VERIFY].action[0].deadline_ms, 32500);
+    ck_assert_int_eq(table->rules.remedy[0].attempts_max, 4);
+    ck_assert(table->rules.remedy[0].on_any);
+    ck_assert(table->rules.fence_unconfirmed);
+    ck_assert_int_eq(table->n_transitions, 2);
+    ck_assert_int_eq(table->transition[0].on, FSM_PROMOTE);
+    ck_assert_int_eq(table->transition[1].on, FSM_RECLAIM);
+    ck_assert_int_eq(table->transition[1].line, 13);
+}
+
+TEST(a_tripwire_is_a_process_here_and_a_connection_elsewhere)
+{
+    struct world_request wire;
+
+    fake_load(fake_with("probes = { smtp = probe.smtp { tripwire = '/run/x.pid' },\n"
+                        "  cmd = probe.exec { command = { 'x' }, asks = 'x.up', tripwire = "
+                        "'/run/x.pid' } }"));
+    ck_assert(!policy_wire(fake_policy, 0, 0, &wire));
+    ck_assert(policy_wire(fake_policy, 0, 1, &wire));
+    ck_assert_int_eq(wire.kind, WORLD_PROCESS);
+    ck_assert_str_eq(wire.u.process.pid_file, "/run/x.pid");
+    ck_assert_str_eq(wire.u.process.asks, "x.up");
+    ck_assert(policy_wire(fake_policy, 1, 0, &wire));
+    ck_assert_int_eq(wire.kind, WORLD_TCP);
+    ck_assert(wire.u.tcp.hold && wire.u.tcp.port == 25);
+    ck_assert_str_eq(wire.u.tcp.host, "10.9.0.11");
+    ck_assert(policy_wire(fake_policy, 1, 1, &wire));
+    ck_assert(wire.kind == WORLD_PROCESS && wire.u.process.port == 25);
+}
+
+TEST(says_what_actions_change_and_tells_texts_apart)
+{
+    static const char keys[] = "start = { action { run = function() end, effect = 'a.up' } },\n"
+                               "stop = { action { run = function() end } }";
+    uint64_t digest;
+
+    fake_load(fake_with(keys));
+    ck_assert_str_eq(policy_effect(fake_policy, POLICY_START, 0), "a.up");
+    ck_assert_ptr_null(policy_effect(fake_policy, POLICY_STOP, 0));
+    ck_assert_int_eq(policy_line(fake_policy), 2);
+    digest = policy_digest(fake_policy);
+    fake_stop();
+    fake_start();
+    fake_load(fake_with(keys));
+    ck_assert(policy_digest(fake_policy) == digest);
+    fake_stop();
+    fake_start();
+    fake_load(fake_with("start = { action { run = function() end, effect = 'a.go' } }"));
+    ck_assert(policy_digest(fake_policy) != digest);
+}
+
+static const struct refusal refusals[] = {
+    {"return policy {", "test.lua:1:", "expected"},
+    {"x = = 1", "test.lua:1:", "unexpected symbol"},
+    {"return 5", "test.lua:1:", "must return policy"},
+    {"\nreturn policy { fit = 1, strat = {} }", "test.lua:2:", "no key 'strat'; there are: probes"},
+    {"local x\nreturn x.y", "test.lua:2:", "attempt to index a nil value"},
+    {"error 'no luck'", "test.lua:1:", "no luck"},
+    {"error({})", "test.lua:1:", "with a table instead of a text"},
+    {"error()", "test.lua:1:", "with a nil instead of a text"},
+    {"error(setmetatable({}, { __tostring = function() error 'x' end }))", "test.lua:1:", "table"},
+    {"\nexec { command = { 'id' } }", "test.lua:2:", "not in the policy file itself"},
+    {"\nreturn holder_unfit_fr(6)", "test.lua:2:", "there is no \"holder_unfit_fr\""},
+    {"require 'nowhere'", "test.lua:1:", "there is no lua/nowhere.lua"},
+    {"require '../x'", "test.lua:1:", "not a module name"},
+    {"require 'again'", "lua/again.lua:1:", "requires itself"},
+    {"return group.holder", "test.lua:1:", "nothing has been observed yet"},
+    {"group.name = 'x'", "test.lua:1:", "read-only"},
+    {"\nsecret 'other'", "test.lua:2:", "no secret \"other\""},
+    {"\nreturn probe.ftp {}", "test.lua:2:", "no probe.ftp; there are: address, alert, clock"},
+    {"\nlocal x = probe.tcp(5)", "test.lua:2:", "probe.tcp wants a table"},
+    {"return setmetatable({}, { __gc = function() end })", "test.lua:1:", "__gc"},
+    {"return setmetatable({}, { __mode = 'k' })", "test.lua:1:", "__mode"},
+    {"return ('%p'):format({})", "test.lua:1:", "%p"},
+    {"return ('x'):rep(1 << 40)", "test.lua:1:", "longer than"},
+};
+
+TEST_EACH(refuses_a_file, COUNT(refusals))
+{
+    const struct refusal *r = &refusals[_i];
+
+    ck_assert_int_eq(fake_try(r->text, strlen(r->text), 0, 0), BATON_INVALID);
+    ck_assert_msg(
+        strncmp(fake_error.text, r->place, strlen(r->place)) == 0, "%s: %s", r->text,
+        fake_error.text);
+    ck_assert_msg(strstr(fake_error.text, r->words) != NULL, "%s: %s", r->text, fake_error.text);
+}
+
+/* Keys of a policy; they begin on line 4. */
+static const struct refusal bad_keys[] = {
+    {"transitions = {\n{ from = 'Standby', to = 'Active', when = function() end } }",
+     "test.lua:5:", "FailingOver"},
+    {"transitions = { {\n from = 'Sleeping', to = 'Active', when = function() end } }",
+     "test.lua:5:", "Standby"},
+    {"transitions = {\n\n{ from = 'Standby', to = 'FailingOver', if_ = 1 } }",
+     "test.lua:6:", "no key 'if_'; there are: from, to, when"},
+    {"transitions = { { from = 'Standby', to = 'FailingOver' } }",
+     "test.lua:4:", "when wants a function"},
+    {"\nprobes = { smtp = probe.smtp { prot = 25 } }",
+     "test.lua:5:", "probe.smtp has no key 'prot'"},
+    {"probes = {\n a = probe.tcp { port = 70000 } }", "test.lua:5:", "port wants a whole number"},
+    {"probes = {\n a = probe.tcp { port = '25' } }",
+     "test.lua:5:", "port wants a whole number from 1 to 65535, not the text \"25\""},
+    {"probes = {\n a = probe.tcp { } }", "test.lua:5:", "tcp wants port"},
+    {"probes = {\n a = probe.tcp { port = 1, tripwire = 1 } }",
+     "test.lua:5:", "tripwire wants true or the path of a pid file, not a number"},
+    {"probes = {\n a = probe.tcp { port = 1, tripwire = 'x.pid' } }",
+     "test.lua:5:", "tripwire wants true or the path of a pid file, not \"x.pid\""},
+    {"probes = {\n a = probe.exec { command = { 'x' }, tripwire = true } }",
+     "test.lua:5:", "a command has no connection"},
+    {"probes = {\n a = probe.tcp { port = 1, every = 'x' } }",
+     "test.lua:5:", "every wants seconds"},
+    {"probes = {\n a = probe.tcp { port = 1, every = 0 } }", "test.lua:5:", "at least"},
+    {"probes = {\n a = probe.tcp { port = 1, every = 0/0 } }", "test.lua:5:", "at least"},
+    {"probes = {\n a = probe.tcp { port = 1, fall = 1.5 } }", "test.lua:5:", "whole number"},
+    {"probes = {\n a = probe.tcp { port = 1, on = 'moon' } }",
+     "test.lua:5:", "there are: all, holder, others"},
+    {"probes = {\n state = probe.tcp { port = 1 } }", "test.lua:5:", "field of that name"},
+    {"probes = {\n exec = probe.tcp { port = 1 } }", "test.lua:5:", "field of that name"},
+    {"probes = { ['A b'] = probe.tcp { port = 1 } }", "test.lua:4:", "small letter"},
+    {"probes = { a = {} }", "test.lua:4:", "make it with probe"},
+    {"probes = { probe.tcp { port = 1 } }", "test.lua:4:", "wants a name"},
+    {"start = { }", "test.lua:2:", "at least one action"},
+    {"start = { function() end }", "test.lua:4:", "item 1 is a function, not an action"},
+    {"start = {\naction { rn = 1 } }", "test.lua:5:", "an action has no key 'rn'"},
+    {"start = {\naction { name = 'x' } }", "test.lua:5:", "neither run nor look"},
+    {"start = {\naction { name = 'x', look_before = false, look = function() end } }",
+     "test.lua:5:", "action x has no run, so it needs a look"},
+    {"start = {\naction { name = 'x', look_after = 1, look = function() end } }",
+     "test.lua:5:", "look_after wants true or false, not a number"},
+    {"start = {\naction { run = 5 } }", "test.lua:5:", "run wants a function"},
+    {"start = {\naction { run = function() end, undo = 1 } }",
+     "test.lua:5:", "undo wants an action"},
+    {"probes = { a = probe.exec { command = { 'true' }, every = 0.01 },\n"
+     "b = probe.custom { run = function() end, every = 0.05 } }",
+     "test.lua:", "240 scripts and programs a second; more than 200"},
+    {"remedies = { { when = 1 } }", "test.lua:4:", "when wants a function"},
+    {"remedies = {\n{ when = function() end } }", "test.lua:5:", "run wants an action"},
+    {"remedies = 5", "test.lua:2:", "remedies wants a list"},
+    {"start = { action { name = 'up', effect = 'address.add', run = function() end } },\n"
+     "remedies = {\n{ on = 'any', when = function() end,\n"
+     "run = action { effect = 'address.add', run = function() end } } }",
+     "test.lua:6:", "two would serve; say on = \"holder\""},
+    {"fit = true", "test.lua:2:", "fit wants a function"},
+    {"verify = { probe.tcp { port = 1, excused_by = 'thief' } }",
+     "test.lua:4:", "excused_by wants a probe"},
+    {"unconfirmed = 'assume'", "test.lua:2:", "there are: hold, fence"},
+    {"own = 'smtp'", "test.lua:2:", "own wants a list of probes' names, not a string"},
+    {"needed = { 'share' }", "test.lua:2:", "needed names \"share\", and there is no such probe"},
+    {"verify = { 5 }", "test.lua:4:", "not an action or probe"},
+    {"verify = {\nprobe.smtp { x = 1 } }", "test.lua:5:", "probe.smtp has no key 'x'"},
+};
+
+TEST_EACH(refuses_a_key, COUNT(bad_keys))
+{
+    const struct refusal *r = &bad_keys[_i];
+    const char *text = fake_with(r->text);
+
+    ck_assert_int_eq(fake_try(text, strlen(text), 0, 0), BATON_INVALID);
+    ck_assert_msg(
+        strncmp(fake_error.text, r->place, strlen(r->place)) == 0, "%s: %s", r->text,
+        fake_error.text);
+    ck_assert_msg(strstr(fake_error.text, r->words) != NULL, "%s: %s", r->text, fake_error.text);
+}
+
+TEST(refuses_bytecode)
+{
+    static const char bytecode[] = "\x1bLua\x54\x00\x19\x93\r\n\x1a\n";
+
+    ck_assert_int_eq(fake_try(bytecode, sizeof bytecode - 1, 0, 0), BATON_INVALID);
+    ck_assert_msg(strncmp(fake_error.text, "test.lua:1:", 11) == 0, "%s", fake_error.text);
+    ck_assert_ptr_nonnull(strstr(fake_error.text, "binary"));
+}
+
+TEST(a_look_that_is_wrong_is_named_with_its_line)
+{
+    const char *text = "local a = action { run = function() end }\n"
+                       "return policy {\n"
+                       "  start = { a }, stop = { a },\n"
+                       "  serving = probe.address { address = 5, interface = 'eth0' },\n"
+                       "}";
+
+    ck_assert_int_eq(fake_try(text, strlen(text), 0, 0), BATON_INVALID);
+    ck_assert_msg(strncmp(fake_error.text, "test.lua:4:", 11) == 0, "%s", fake_error.text);
+}
+
+/* A server that is cut off is silent, too. */
+TEST(what_asks_over_the_network_can_not_say_who_serves)
+{
+    static const char *const probe[] = {
+        "tcp { port = 25 }", "ping {}", "smtp {}", "http {}", "share { path = '/srv' }", "alert {}",
+    };
+
+    for (size_t i = 0; i < sizeof probe / sizeof probe[0]; i++) {
+        char text[200];
+
+        snprintf(
+            text, sizeof text,
+            "local a = action { run = function() end }\n"
+            "return policy { start = { a }, stop = { a }, serving = probe.%s }",
+            probe[i]);
+        ck_assert_int_eq(fake_try(text, strlen(text), 0, 0), BATON_INVALID);
+        ck_assert_msg(
+            strstr(fake_error.text, "serving wants to ask the node itself") != NULL, "%s",
+            fake_error.text);
+    }
+}
+
+TEST(a_missing_look_is_named)
+{
+    const char *text = "local a = action { run = function() end }\n"
+                       "return policy { start = { a }, stop = { a } }";
+
+    ck_assert_int_eq(fake_try(text, strlen(text), 0, 0), BATON_INVALID);
+    ck_assert_msg(strstr(fake_error.text, "serving is missing") != NULL, "%s", fake_error.text);
+}
+
+TEST(the_error_has_a_traceback)
+{
+    const char *text = "local function inner() local x; return x.y end\n"
+                       "local function outer() inner() return 1 end\n"
+                       "outer()\n";
+
+    ck_assert_int_eq(fake_try(text, strlen(text), 0, 0), BATON_INVALID);
+    ck_assert_msg(
+        strstr(fake_error.text, "\n  test.lua:1: in upvalue 'inner'") != NULL, "%s",
+        fake_error.text);
+    ck_assert_ptr_nonnull(strstr(fake_error.text, "\n  test.lua:2: in local 'outer'"));
+    ck_assert_ptr_nonnull(strstr(fake_error.text, "\n  test.lua:3"));
+}
+
+/* Each is true in the environment of a policy. */
+/* One literal each, however long. */
+/* clang-format off */
+static const char *const truths[] = {
+    "not pcall(function() return os end)",
+    "not pcall(function() return io end)",
+    "not pcall(function() return debug end)",
+    "not pcall(function() return load end)",
+    "not pcall(function() return dofile end)",
+    "not pcall(function() return loadfile end)",
+    "not pcall(function() return coroutine end)",
+    "not pcall(function() return collectgarbage end)",
+    "not pcall(function() return package end)",
+    "not pcall(function() return rawset end)",
+    "string.dump == nil and math.randomseed == nil",
+    "getmetatable('') == nil and getmetatable(group) == nil",
+    "tostring({}) == 'table' and not pcall(function() return print end)",
+    "tostring(tostring) == 'function'",
+    "('%s %s'):format({}, tostring) == 'table function'",
+    "tostring(group.nodes[1]) == 'server01' and tostring(group) == 'mail'",
+    "group.nodes[1] == group.nodes[1] and group.nodes[1] ~= group.nodes[2]",
+    "(function() local s = '' for k in pairs { b = 1, a = 1, [2] = 1, [1] = 1, [1.5] = 1, [true] = 1 } do s = s .. tostring(k) .. ' ' end return s end)() == '1 1.5 2 a b true '",
+    "(function() local n = 0 for k, v in pairs { a = 1, b = 2 } do n = n + v end return n end)() == 3",
+    "(function() local t = { a = 1, b = 2, c = 3 } local n = 0 for k in pairs(t) do n = n + 1 t[k] = nil t.c = nil end return n end)() == 2",
+    "next({}) == nil and next { z = 1, y = 2 } == 'y' and next({ z = 1, y = 2 }, 'y') == 'z'",
+    "(function() local n = '' for k in pairs { [group.nodes[2]] = 1, [group.nodes[1]] = 2 } do n = n .. k.name end return n end)() == 'server01server02'",
+    "not pcall(function() for _ in pairs { [{}] = 1 } do end end)",
+    "param.tries == 5 and param.verbose == true and param.unit == 'postfix' and param.no == nil",
+    "select(2, pcall(error, 'x', 0)) == 'x' and select('#', pcall(error)) == 2",
+    "select(2, pcall(error, 'x')) == 'x'",
+    "select(2, xpcall(function() error('a', 0) end, function(e) return e .. 'b' end)) == 'ab'",
+    "select(2, pcall(assert, false, 'm')) == 'm' or true",
+    "math.random(3, 3) == 3 and random() >= 0 and random() < 1",
+    "now() == 1 and wall() > 1700000000",
+    "secret 'token' == 'token'",
+    "require 'guards' == require 'guards'",
+    "('x'):rep(3, '-') == 'x-x-x' and ('ab'):rep(0) == ''",
+    "table.concat({ 1, 2, 3 }, ',') == '1,2,3' and #table.pack(table.unpack { 1, 2 }) == 2",
+    "('a1b22'):gsub('%d+', '#') == 'a#b#'",
+    "group.nodes[2].address == 'fd00::12' and group.floating == '10.9.0.100/24'",
+    "not pcall(function() return group.nodes[1].nosuch end)",
+    "setmetatable({}, { __index = { a = 1 } }).a == 1",
+};
+/* clang-format on */
+
+TEST_EACH(the_environment_is_closed, COUNT(truths))
+{
+    char text[1024];
+
+    snprintf(text, sizeof text, "if not (%s) then error('not true', 0) end", truths[_i]);
+    strncat(text, "\nreturn 5", sizeof text - strlen(text) - 1);
+    ck_assert_int_eq(fake_try(text, strlen(text), 0, 0), BATON_INVALID);
+    ck_assert_msg(
+        strstr(fake_error.text, "must return policy") != NULL, "%s: %s", truths[_i],
+        fake_error.text);
+}

@@ -1,0 +1,938 @@
+/* The journal: what it keeps, what it remembers, and what it survives. */
+#include "engine/group/memory.h"
+#include "fixtures/journal_fixture.h"
+#include "live/journal/directory.h"
+#include "live/journal/journal.h"
+#include "unit.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <sqlite3.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/inotify.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+static struct bench bench;
+
+static void setup(void)
+{
+    bench_start(&bench);
+}
+
+static void teardown(void)
+{
+    bench_end(&bench);
+}
+
+static const struct site nodes = {
+    .group = "mail", .n_nodes = 2, .node = {{.name = "server01"}, {.name = "server02"}}};
+
+static enum baton_err recall(struct group_memory *memory, struct baton_error *error)
+{
+    return journal_recall(bench.journal, &nodes, memory, error);
+}
+
+/* ---- What it keeps ---- */
+
+FIXTURE(.set_up = setup, .tear_down = teardown)
+
+TEST(a_record_is_kept_with_names_not_numbers)
+{
+    struct group_record r[3];
+    json_t *rows;
+    char *text;
+
+    bench_open(&bench);
+    r[0] = bench_record(&bench, GROUP_REC_PLAN_BEGIN);
+    r[0].plan_id = 7;
+    r[0].plan_kind = GROUP_PLAN_FAILOVER;
+    r[0].node = r[0].to = 1;
+    r[0].from = 0;
+    r[1] = bench_record(&bench, GROUP_REC_STEP_END);
+    r[1].plan_id = 7;
+    r[1].node = 0;
+    r[1].step = 2;
+    r[1].attempt = 1;
+    r[1].outcome = GROUP_FAIL;
+    snprintf(r[1].name, sizeof r[1].name, "stop smtp");
+    snprintf(r[1].text, sizeof r[1].text, "no answer within 3 s");
+    r[2] = bench_record(&bench, GROUP_REC_TRANSITION);
+    r[2].node = 1;
+    r[2].from = FSM_STANDBY;
+    r[2].to = FSM_FAILING_OVER;
+    r[2].row = 20;
+    ck_assert_int_eq(bench_write(&bench, r, 3), BATON_OK);
+    rows = bench_history(&bench, &(struct journal_query){.group = "mail"});
+    ck_assert_int_eq(json_array_size(rows), 3);
+    text = json_dumps(json_array_get(rows, 0), 0);
+    ck_assert_str_eq(
+        text, "{\"id\": 1, \"time\": \"2026-11-24T12:00:00.250Z\", \"wall_ms\": 1795521600250, "
+              "\"group\": \"mail\", \"kind\": \"plan-begin\", \"epoch\": 0, \"plan\": 7, "
+              "\"plan_kind\": \"failover\", \"node\": \"server02\", \"from\": \"server01\", "
+              "\"to\": \"server02\"}");
+    free(text);
+    text = json_dumps(json_array_get(rows, 1), 0);
+    ck_assert_str_eq(
+        text, "{\"id\": 2, \"time\": \"2026-11-24T12:00:00.250Z\", \"wall_ms\": 1795521600250, "
+              "\"group\": \"mail\", \"kind\": \"step-end\", \"epoch\": 0, \"plan\": 7, \"node\": "
+              "\"server01\", \"step\": 2, \"attempt\": 1, \"name\": \"stop smtp\", \"outcome\": "
+              "\"fail\", \"text\": \"no answer within 3 s\"}");
+    free(text);
+    text = json_dumps(json_array_get(rows, 2), 0);
+    ck_assert_str_eq(
+        text, "{\"id\": 3, \"time\": \"2026-11-24T12:00:00.250Z\", \"wall_ms\": 1795521600250, "
+              "\"group\": \"mail\", \"kind\": \"transition\", \"epoch\": 0, \"node\": "
+              "\"server02\", \"from\": \"Standby\", \"to\": \"FailingOver\", \"row\": 20}");
+    free(text);
+    json_decref(rows);
+}
+
+TEST(a_text_that_was_cut_within_a_letter_is_told_up_to_there)
+{
+    struct group_record r;
+    const char *text;
+    json_t *rows;
+    size_t i;
+
+    bench_open(&bench);
+    r = bench_record(&bench, GROUP_REC_PAUSE);
+    for (i = 0; i + 1 < sizeof r.text; i++) { /* an odd number of bytes */
+        r.text[i] = "\xD0\x96"[i % 2];
+    }
+    r.text[i] = '\0';
+    ck_assert_int_eq(bench_write(&bench, &r, 1), BATON_OK);
+    rows = bench_history(&bench, &(struct journal_query){0});
+    text = json_string_value(json_object_get(json_array_get(rows, 0), "text"));
+    ck_assert_uint_eq(strlen(text), sizeof r.text - 2);
+    ck_assert_int_eq(memcmp(text, r.text, sizeof r.text - 2), 0);
+    json_decref(rows);
+}
+
+TEST(history_is_chosen_by_group_time_id_and_number)
+{
+    json_t *rows;
+    int i;
+
+    bench_open(&bench);
+    for (i = 0; i < 10; i++) {
+        struct group_record r = bench_record(&bench, GROUP_REC_NOTE);
+
+        bench.wall_ms = BENCH_WALL_MS + i * 1000;
+        ck_assert_int_eq(bench_write(&bench, &r, 1), BATON_OK);
+    }
+    rows = bench_history(&bench, &(struct journal_query){.group = "web"});
+    ck_assert_int_eq(json_array_size(rows), 0);
+    json_decref(rows);
+    rows = bench_history(&bench, &(struct journal_query){.limit = 3});
+    ck_assert_str_eq(bench_ids(rows), "8 9 10");
+    rows = bench_history(&bench, &(struct journal_query){.after_id = 7});
+    ck_assert_str_eq(bench_ids(rows), "8 9 10");
+    rows = bench_history(
+        &bench, &(struct journal_query){.since_ms = BENCH_WALL_MS + 2000,
+                                        .until_ms = BENCH_WALL_MS + 4000});
+    ck_assert_str_eq(bench_ids(rows), "3 4 5");
+}
+
+TEST(observations_are_merged_in_the_order_they_were_made)
+{
+    struct group_record r = bench_record(&bench, GROUP_REC_NOTE);
+    json_t *rows, *row;
+
+    bench_open(&bench);
+    journal_observe(
+        bench.journal, "mail", "server01", "smtp", GROUP_FAIL, 1500, "refused", 1, BENCH_WALL_MS);
+    ck_assert_int_eq(bench_write(&bench, &r, 1), BATON_OK);
+    journal_observe(
+        bench.journal, "mail", "server02", "smtp", GROUP_OK, 900, "220 hello", 2, BENCH_WALL_MS);
+    rows = bench_history(&bench, &(struct journal_query){.observations = true});
+    ck_assert_int_eq(json_array_size(rows), 3);
+    row = json_array_get(rows, 0);
+    ck_assert_str_eq(json_string_value(json_object_get(row, "kind")), "observation");
+    ck_assert_str_eq(json_string_value(json_object_get(row, "name")), "smtp");
+    ck_assert_str_eq(json_string_value(json_object_get(row, "outcome")), "fail");
+    ck_assert_int_eq(json_integer_value(json_object_get(row, "latency_us")), 1500);
+    ck_assert_str_eq(bench_ids(rows), "1 2 3");
+    rows = bench_history(&bench, &(struct journal_query){0});
+    ck_assert_str_eq(bench_ids(rows), "2");
+}
+
+TEST(old_observations_go_records_stay)
+{
+    struct group_record r = bench_record(&bench, GROUP_REC_NOTE);
+    json_t *rows;
+    int i, left = 0;
+
+    bench.keep_ms = 3600 * 1000;
+    bench.wall_ms = BENCH_WALL_MS - 7200 * 1000;
+    bench_open(&bench);
+    ck_assert_int_eq(bench_write(&bench, &r, 1), BATON_OK);
+    for (i = 0; i < 900; i++) {
+        journal_observe(
+            bench.journal, "mail", "server01", "smtp", GROUP_OK, 1, "", i,
+            BENCH_WALL_MS - 7200 * 1000);
+    }
+    bench_reopen(&bench); /* which is when it looks for old ones at once */
+    journal_observe(bench.journal, "mail", "server01", "smtp", GROUP_OK, 1, "", i, BENCH_WALL_MS);
+    journal_observe(
+        bench.journal, "mail", "server01", "smtp", GROUP_OK, 1, "", i + 7200 * 1000, BENCH_WALL_MS);
+    for (i = 0; i < 1000 && left != 2; i++) { /* each query lets one more slice go */
+        rows = bench_history(&bench, &(struct journal_query){.observations = true});
+        left = (int)json_array_size(rows);
+        json_decref(rows);
+    }
+    ck_assert_msg(left == 2, "%d rows are left, not the record and the young observation", left);
+}
+
+/* An hour of observations is kept. The space of older ones is used again, so the file stops
+ * growing. */
+TEST(the_file_stops_growing_when_observations_expire)
+{
+    off_t size[8];
+    struct stat file;
+
+    bench.keep_ms = 3600 * 1000;
+    for (int hour = 0; hour < 8; hour++) {
+        int left = INT_MAX;
+
+        bench_open(&bench); /* which is when it looks for old ones at once */
+        for (int i = 0; i < 400; i++) {
+            int64_t at_ms = hour * INT64_C(3600000) + i * INT64_C(9000);
+
+            journal_observe(
+                bench.journal, "mail", "server01", "smtp", GROUP_OK, 1,
+                "220 mail.example.org ESMTP", at_ms, BENCH_WALL_MS + at_ms);
+        }
+        for (int i = 0; i < 1000 && left > 402; i++) { /* each query lets one more slice go */
+            json_t *rows = bench_history(&bench, &(struct journal_query){.observations = true});
+
+            left = (int)json_array_size(rows);
+            json_decref(rows);
+        }
+        bench_close(&bench);
+        ck_assert_int_eq(stat(bench.file, &file), 0);
+        size[hour] = file.st_size;
+    }
+    ck_assert_int_le(size[7] - size[3], (size[1] - size[0]) / 2);
+}
+
+/* Four observations in 70 minutes of batond's time, with a reboot between the second and the third:
+ * only the first is older than an hour, whatever the clock showed. */
+TEST_EACH(only_time_in_which_batond_ran_makes_observations_old, 4)
+{
+    static const int64_t minute = 60000, day = 24 * 60 * minute;
+    static const struct {
+        const char *name;
+        int64_t wrong_ms[4]; /* what the clock shows, less what is right */
+    } clocks[] = {
+        {"a year ahead for a moment", {0, 0, 0, 365 * day}},
+        {"a year ahead at the start", {0, 0, 365 * day, 0}},
+        {"in 1970 for a moment", {0, -20780 * day, 0, 0}},
+        {"right, and the machine was off for a month", {0, 0, 30 * day, 30 * day}},
+    };
+    static const int64_t boot_ms[] = {100 * day, 100 * day + 30 * minute, minute, 41 * minute};
+    json_t *rows = NULL;
+    int i, left = 4;
+
+    bench.keep_ms = 60 * minute;
+    bench_open(&bench);
+    for (i = 0; i < 4; i++) {
+        if (i == 2) {
+            bench_reopen(&bench);
+        }
+        journal_observe(
+            bench.journal, "mail", "server01", "smtp", GROUP_OK, 1, "", boot_ms[i],
+            BENCH_WALL_MS + i * 20 * minute + clocks[_i].wrong_ms[i]);
+    }
+    for (i = 0; i < 1000 && left == 4; i++) {
+        json_decref(rows);
+        rows = bench_history(&bench, &(struct journal_query){.observations = true});
+        left = (int)json_array_size(rows);
+    }
+    ck_assert_msg(left == 3, "the clock was %s: %d are left", clocks[_i].name, left);
+    ck_assert_str_eq(bench_ids(rows), "2 3 4");
+}
+
+static void run_sql(const char *sql)
+{
+    sqlite3 *db;
+
+    ck_assert_int_eq(sqlite3_open(bench.file, &db), SQLITE_OK);
+    ck_assert_int_eq(sqlite3_exec(db, sql, NULL, NULL, NULL), SQLITE_OK);
+    sqlite3_close(db);
+}
+
+/* ---- What it remembers ---- */
+
+static struct group_record plan_record(
+    enum group_record_kind kind, int64_t id, enum group_plan_kind plan, int64_t epoch, int node)
+{
+    struct group_record r = bench_record(&bench, kind);
+
+    r.plan_id = id;
+    r.plan_kind = (int)plan;
+    r.epoch = epoch;
+    r.node = r.to = node;
+    return r;
+}
+
+static void tell(const struct group_record *r)
+{
+    ck_assert_int_eq(bench_write(&bench, r, 1), BATON_OK);
+}
+
+static void tell_plan(
+    enum group_record_kind kind, int64_t id, enum group_plan_kind plan, int64_t epoch, int node)
+{
+    struct group_record r = plan_record(kind, id, plan, epoch, node);
+
+    tell(&r);
+}
+
+TEST(a_new_journal_remembers_nothing)
+{
+    struct group_memory m = {0};
+
+    bench_open(&bench);
+    ck_assert_int_eq(recall(&m, NULL), BATON_OK);
+    ck_assert(m.seq_max == 0 && !m.paused && m.open.kind == GROUP_PLAN_NONE);
+    ck_assert_int_eq(m.holder, GROUP_NOBODY);
+    ck_assert_int_eq(m.epoch, 0);
+    ck_assert_int_eq(m.n_moves, 0);
+}
+
+TEST(the_last_grant_names_holder_and_epoch)
+{
+    struct group_memory m = {0};
+
+    bench_open(&bench);
+    tell_plan(GROUP_REC_GRANT, 1, GROUP_PLAN_START, 1, 0);
+    tell_plan(GROUP_REC_GRANT, 2, GROUP_PLAN_FAILOVER, 2, 1);
+    bench_reopen(&bench);
+    ck_assert_int_eq(recall(&m, NULL), BATON_OK);
+    ck_assert_int_eq(m.holder, 1);
+    ck_assert_int_eq(m.epoch, 2);
+    ck_assert_int_eq(m.seq_max, 2);
+    ck_assert_int_eq(m.plan_id_max, 2);
+    tell_plan(GROUP_REC_RELEASE, 2, GROUP_PLAN_NONE, 2, 1);
+    ck_assert_int_eq(recall(&m, NULL), BATON_OK);
+    ck_assert_int_eq(m.holder, GROUP_NOBODY);
+    ck_assert_int_eq(m.epoch, 2);
+}
+
+TEST(an_interrupted_handover_is_remembered_with_its_grant)
+{
+    struct group_memory m = {0};
+
+    bench_open(&bench);
+    tell_plan(GROUP_REC_PLAN_BEGIN, 1, GROUP_PLAN_FAILBACK, 0, 0);
+    tell_plan(GROUP_REC_PLAN_END, 1, GROUP_PLAN_FAILBACK, 1, 0);
+    tell_plan(GROUP_REC_PLAN_BEGIN, 2, GROUP_PLAN_REMEDY, 1, 0);
+    ck_assert_int_eq(recall(&m, NULL), BATON_OK);
+    ck_assert_msg(
+        m.open.kind == GROUP_PLAN_NONE, "a plan that ended, or a remedy, is no open handover");
+    tell_plan(GROUP_REC_PLAN_BEGIN, 3, GROUP_PLAN_FAILOVER, 1, 1);
+    ck_assert_int_eq(recall(&m, NULL), BATON_OK);
+    ck_assert(m.open.kind != GROUP_PLAN_NONE && !m.open.granted);
+    ck_assert_int_eq(m.open.id, 3);
+    ck_assert_int_eq(m.open.kind, GROUP_PLAN_FAILOVER);
+    ck_assert_int_eq(m.open.target, 1);
+    tell_plan(GROUP_REC_GRANT, 3, GROUP_PLAN_FAILOVER, 2, 1);
+    bench_reopen(&bench);
+    ck_assert_int_eq(recall(&m, NULL), BATON_OK);
+    ck_assert(m.open.kind != GROUP_PLAN_NONE && m.open.granted);
+    ck_assert_int_eq(m.holder, 1);
+    tell_plan(GROUP_REC_PLAN_END, 3, GROUP_PLAN_FAILOVER, 2, 1);
+    ck_assert_int_eq(recall(&m, NULL), BATON_OK);
+    ck_assert(m.open.kind == GROUP_PLAN_NONE);
+}
+
+TEST(a_pause_outlives_a_restart)
+{
+    struct group_memory m = {0};
+    struct group_record r;
+
+    bench_open(&bench);
+    r = bench_record(&bench, GROUP_REC_PAUSE);
+    snprintf(r.text, sizeof r.text, "pause by root: new disks");
+    tell(&r);
+    bench_reopen(&bench);
+    ck_assert_int_eq(recall(&m, NULL), BATON_OK);
+    ck_assert(m.paused);
+    ck_assert_str_eq(m.paused_why, "pause by root: new disks");
+    r = bench_record(&bench, GROUP_REC_RESUME);
+    tell(&r);
+    ck_assert_int_eq(recall(&m, NULL), BATON_OK);
+    ck_assert(!m.paused);
+}
+
+TEST(unplanned_moves_are_remembered_with_their_times)
+{
+    struct group_memory m = {0};
+    struct group_record r;
+    int64_t hour = 3600 * 1000;
+
+    bench_open(&bench);
+    bench.wall_ms = BENCH_WALL_MS - 25 * hour;
+    tell_plan(GROUP_REC_GRANT, 1, GROUP_PLAN_FAILOVER, 0, 0);
+    bench.wall_ms = BENCH_WALL_MS - 23 * hour;
+    tell_plan(GROUP_REC_GRANT, 2, GROUP_PLAN_FAILOVER, 0, 0);
+    bench.wall_ms = BENCH_WALL_MS - 2 * hour;
+    tell_plan(GROUP_REC_GRANT, 3, GROUP_PLAN_FAILBACK, 0, 0);
+    bench.wall_ms = BENCH_WALL_MS - hour;
+    tell_plan(GROUP_REC_GRANT, 4, GROUP_PLAN_FAILOVER, 0, 0);
+    bench.wall_ms = BENCH_WALL_MS + hour;
+    tell_plan(GROUP_REC_GRANT, 5, GROUP_PLAN_FAILOVER, 0, 0);
+    ck_assert_int_eq(recall(&m, NULL), BATON_OK);
+    ck_assert_int_eq(m.n_moves, 4);
+    ck_assert_int_eq(m.move_wall_ms[1], BENCH_WALL_MS - 23 * hour);
+    ck_assert_int_eq(m.move_wall_ms[2], BENCH_WALL_MS - hour);
+
+    r = bench_record(&bench, GROUP_REC_NOTE); /* an operator allowed more */
+    snprintf(r.name, sizeof r.name, GROUP_NOTE_MOVES);
+    tell(&r);
+    ck_assert_int_eq(recall(&m, NULL), BATON_OK);
+    ck_assert_int_eq(m.n_moves, 0);
+}
+
+TEST(a_holder_that_is_configured_no_more_is_named)
+{
+    static const struct site others = {
+        .group = "mail", .n_nodes = 2, .node = {{.name = "server02"}, {.name = "server03"}}};
+    struct group_memory m = {0};
+    struct baton_error error;
+
+    bench_open(&bench);
+    tell_plan(GROUP_REC_GRANT, 1, GROUP_PLAN_START, 5, 0);
+    ck_assert_int_eq(journal_recall(bench.journal, &others, &m, &error), BATON_INVALID);
+    ck_assert_int_eq(m.holder, GROUP_NOBODY);
+    ck_assert_int_eq(m.epoch, 5);
+    ck_assert_ptr_nonnull(strstr(error.text, "server01"));
+}
+
+/* Records as a group might write them, in no sensible order. */
+static struct group_record any_record(uint64_t *random, int64_t *plan_id)
+{
+    static const enum group_record_kind kinds[] = {
+        GROUP_REC_PLAN_BEGIN, GROUP_REC_PLAN_END, GROUP_REC_PLAN_END, GROUP_REC_GRANT,
+        GROUP_REC_RELEASE,    GROUP_REC_PAUSE,    GROUP_REC_RESUME,   GROUP_REC_NOTE,
+        GROUP_REC_TRANSITION, GROUP_REC_HOLD,     GROUP_REC_STEP_END, GROUP_REC_STEP_BEGIN,
+        GROUP_REC_DRILL,
+    };
+    struct group_record r;
+
+    *random = *random * 6364136223846793005u + 1442695040888963407u;
+    r = bench_record(&bench, kinds[(*random >> 33) % (sizeof kinds / sizeof kinds[0])]);
+    r.node = (int)(*random >> 40) % 2;
+    r.epoch = (int64_t)(*random >> 44) % 50;
+    r.plan_kind = GROUP_PLAN_FAILOVER + (int)(*random >> 50) % 7;
+    if (r.kind == GROUP_REC_PLAN_BEGIN) {
+        r.plan_id = ++*plan_id;
+        snprintf(
+            r.text, sizeof r.text, "%s",
+            (*random >> 47) % 3 == 0 ? "failover by root: a test" : "unfit for 6 s");
+    } else if ((*random >> 54) % 4 > 0) { /* else it belongs to none */
+        r.plan_id = *plan_id - (int64_t)(*random >> 56) % 3;
+    }
+    r.plan_id = r.plan_id < 0 ? 0 : r.plan_id;
+    if (r.kind == GROUP_REC_NOTE) {
+        static const char *const notes[] = {
+            "alert",
+            "alert-clear",
+            "all-clear",
+            "alert",
+            "",
+            GROUP_NOTE_FORCED,
+            GROUP_NOTE_MOVES,
+            GROUP_NOTE_FORCED,
+            GROUP_NOTE_FREE,
+            GROUP_NOTE_MAINTENANCE,
+            GROUP_NOTE_MAINTAINED};
+
+        snprintf(r.name, sizeof r.name, "%s", notes[(*random >> 46) % 11]);
+        snprintf(r.text, sizeof r.text, "%d failed,", (int)(*random >> 60));
+        r.node = (*random >> 52) % 3 == 0 ? GROUP_NOBODY : r.node;
+    }
+    if (r.kind == GROUP_REC_DRILL) {
+        snprintf(
+            r.name, sizeof r.name, "%s",
+            group_drill_name((enum group_drill)((*random >> 46) % (GROUP_DRILL_FAILED + 1))));
+        r.value[0] = (int64_t)(*random >> 30);
+        r.value[1] = (*random >> 58) % 2 == 0 ? -1 : 80;
+    }
+    if (r.kind == GROUP_REC_STEP_BEGIN || r.kind == GROUP_REC_STEP_END) {
+        r.step_kind = (enum group_step_kind)((*random >> 46) % (GROUP_STEP_PREPARE + 1));
+        r.outcome = (int)(*random >> 52) % 3;
+    }
+    bench.wall_ms += (int64_t)(*random >> 36) % 3600000;
+    return r;
+}
+
+TEST_EACH(the_fold_of_the_same_records_remembers_the_same, 4)
+{
+    struct group_memory folded, recalled;
+    uint64_t random = (uint64_t)_i + 1;
+    int64_t plan_id = 0;
+
+    bench_open(&bench);
+    bench.wall_ms = BENCH_WALL_MS - 40 * 3600 * INT64_C(1000);
+    group_memory_init(&folded);
+    for (int i = 0; i < 120; i++) {
+        struct group_record r = any_record(&random, &plan_id);
+
+        ck_assert_int_eq(bench_write(&bench, &r, 1), BATON_OK);
+        group_memory_take(&folded, &r, bench.wall_ms);
+        group_memory_take(&folded, &r, bench.wall_ms + 1); /* given again */
+        ck_assert_int_eq(recall(&recalled, NULL), BATON_OK);
+        ck_assert(
+            folded.open.kind == recalled.open.kind && folded.open.id == recalled.open.id &&
+            folded.open.target == recalled.open.target &&
+            folded.open.granted == recalled.open.granted);
+        memcpy(&recalled.open, &folded.open, sizeof folded.open); /* its padding may differ */
+        ck_assert_msg(
+            memcmp(&folded, &recalled, sizeof folded) == 0,
+            "after record %d of seed %d they differ", i, _i);
+    }
+}
+
+/* ---- How it writes ---- */
+
+TEST(completions_come_in_the_order_of_the_calls)
+{
+    int i;
+
+    bench_open(&bench);
+    for (i = 0; i < 50; i++) {
+        struct group_record r = bench_record(&bench, GROUP_REC_NOTE);
+
+        bench_give(&bench, &r, 1);
+    }
+    bench_wait(&bench, 50);
+    for (i = 0; i < 50; i++) {
+        ck_assert_int_eq(bench.acked[i], i + 1);
+    }
+}
+
+TEST(records_given_again_are_fine_others_of_their_number_are_not)
+{
+    struct group_record r = bench_record(&bench, GROUP_REC_NOTE);
+    json_t *rows;
+
+    bench_open(&bench);
+    ck_assert_int_eq(bench_write(&bench, &r, 1), BATON_OK);
+    bench.wall_ms++;
+    ck_assert_int_eq(bench_write(&bench, &r, 1), BATON_OK);
+    snprintf(r.text, sizeof r.text, "something else");
+    ck_assert_int_eq(bench_write(&bench, &r, 1), BATON_BUG);
+    ck_assert_ptr_nonnull(strstr(bench.failed.text, "number 1"));
+    rows = bench_history(&bench, &(struct journal_query){0});
+    ck_assert_int_eq(json_array_size(rows), 1);
+    json_decref(rows);
+}
+
+TEST(all_records_of_a_call_are_written_or_none)
+{
+    struct group_record r[2];
+    json_t *rows;
+
+    bench_open(&bench);
+    r[0] = bench_record(&bench, GROUP_REC_NOTE);
+    ck_assert_int_eq(bench_write(&bench, r, 1), BATON_OK);
+    r[1] = r[0];
+    r[0] = bench_record(&bench, GROUP_REC_NOTE);
+    r[1].epoch = 99; /* clashes with the first */
+    ck_assert_int_eq(bench_write(&bench, r, 2), BATON_BUG);
+    rows = bench_history(&bench, &(struct journal_query){0});
+    ck_assert_int_eq(json_array_size(rows), 1);
+    json_decref(rows);
+}
+
+static void give_one_more(void *arg, int64_t seq, const struct baton_error *failed)
+{
+    struct bench *b = arg;
+    struct group_record r;
+
+    ck_assert_ptr_null(failed);
+    b->acked[b->n_acked++] = seq;
+    if (seq == 20) {
+        r = bench_record(b, GROUP_REC_NOTE);
+        bench_give(b, &r, 1);
+    }
+}
+
+TEST(closing_finishes_what_was_given)
+{
+    struct group_memory m = {0};
+    json_t *rows;
+    int i;
+
+    bench_open(&bench);
+    for (i = 0; i < 20; i++) {
+        struct group_record r = bench_record(&bench, GROUP_REC_NOTE);
+
+        journal_record(
+            bench.journal, "mail", &bench.group, &r, 1, 0, BENCH_WALL_MS, give_one_more, &bench);
+    }
+    journal_observe(bench.journal, "mail", "server01", "smtp", GROUP_OK, 1, "", 1, BENCH_WALL_MS);
+    journal_close(bench.journal);
+    bench.journal = NULL;
+    ck_assert_int_eq(bench.n_acked, 21);
+    bench_open(&bench);
+    ck_assert_int_eq(recall(&m, NULL), BATON_OK);
+    ck_assert_int_eq(m.seq_max, 21);
+    rows = bench_history(&bench, &(struct journal_query){.observations = true});
+    ck_assert_int_eq(json_array_size(rows), 22);
+    json_decref(rows);
+}
+
+static size_t rows_seen[20];
+static int n_seen;
+
+static void on_seen(void *arg, json_t *rows, const struct baton_error *failed)
+{
+    (void)arg;
+    ck_assert_ptr_null(failed);
+    rows_seen[n_seen++] = json_array_size(rows);
+    json_decref(rows);
+}
+
+TEST(no_more_is_read_than_the_loop_takes)
+{
+    struct group_memory m = {0};
+    struct group_record first = bench_record(&bench, GROUP_REC_NOTE);
+    int i;
+
+    bench_open(&bench);
+    ck_assert_int_eq(bench_write(&bench, &first, 1), BATON_OK);
+    for (i = 0; i < 20; i++) {
+        journal_history(bench.journal, &(struct journal_query){0}, on_seen, NULL);
+    }
+    for (i = 0; i < 20; i++) {
+        struct group_record r = bench_record(&bench, GROUP_REC_NOTE);
+
+        bench_give(&bench, &r, 1);
+    }
+    /* All are written when this comes back, and the loop has not turned: only the first questions
+     * were answered before. */
+    ck_assert_int_eq(recall(&m, NULL), BATON_OK);
+    while (n_seen < 20) {
+        event_base_loop(bench.base, EVLOOP_ONCE);
+    }
+    for (i = 4; i < 20; i++) {
+        ck_assert_uint_eq(rows_seen[i], 21);
+    }
+}
+
+TEST(it_can_be_read_while_it_is_written)
+{
+    struct group_record r = bench_record(&bench, GROUP_REC_NOTE);
+    struct baton_error error;
+    json_t *rows;
+
+    bench_open(&bench);
+    ck_assert_int_eq(bench_write(&bench, &r, 1), BATON_OK);
+    rows = journal_read(bench.file, &(struct journal_query){0}, &error);
+    ck_assert_msg(rows != NULL, "%s", error.text);
+    ck_assert_int_eq(json_array_size(rows), 1);
+    json_decref(rows);
+    r = bench_record(&bench, GROUP_REC_NOTE);
+    ck_assert_int_eq(bench_write(&bench, &r, 1), BATON_OK);
+    bench_close(&bench);
+    rows = journal_read(bench.file, &(struct journal_query){0}, &error);
+    ck_assert_int_eq(json_array_size(rows), 2);
+    json_decref(rows);
+    ck_assert_ptr_null(journal_read("/nowhere/journal.db", &(struct journal_query){0}, &error));
+    ck_assert_int_eq(error.code, BATON_NOT_FOUND);
+}
+
+/* ---- What it refuses ---- */
+
+TEST(only_its_owner_can_read_it)
+{
+    static const char *const tails[] = {"", "-wal", "-shm"};
+    struct stat st;
+    char path[600];
+    size_t i;
+
+    ck_assert_int_eq(chmod(bench.directory, 0755), 0);
+    bench_open(&bench);
+    for (i = 0; i < sizeof tails / sizeof tails[0]; i++) {
+        snprintf(path, sizeof path, "%s%s", bench.file, tails[i]);
+        ck_assert_int_eq(stat(path, &st), 0);
+        ck_assert_msg((st.st_mode & 077) == 0, "%s has mode %o", path, st.st_mode & 0777);
+    }
+}
+
+TEST(a_second_controller_is_refused_with_the_number_of_the_first)
+{
+    struct journal_setup two = {bench.directory, bench.base, 1000};
+    struct journal *journal = NULL;
+    struct baton_error error;
+    char pid[32];
+
+    bench_open(&bench);
+    snprintf(pid, sizeof pid, "process %ld:", (long)getpid());
+    ck_assert_int_eq(journal_open(&two, &journal, &error), BATON_REFUSED);
+    ck_assert_msg(strstr(error.text, pid) != NULL, "%s", error.text);
+    bench_close(&bench);
+    bench_open(&bench);
+}
+
+/* Opening fails so, says so, and leaves each byte as it was. */
+static void refused(enum baton_err code, const char *says)
+{
+    size_t before_len, after_len;
+    char *before = bench_slurp(bench.file, &before_len), *after;
+    struct journal_setup again = {bench.directory, bench.base, 1000};
+    struct baton_error error = {0};
+
+    ck_assert_int_eq(journal_open(&again, &bench.journal, &error), code);
+    ck_assert_msg(strstr(error.text, says) != NULL, "no \"%s\" in: %s", says, error.text);
+    ck_assert_ptr_nonnull(strstr(error.text, bench.file));
+    after = bench_slurp(bench.file, &after_len);
+    ck_assert_msg(
+        before_len == after_len && memcmp(before, after, after_len) == 0, "the file was altered");
+    free(before);
+    free(after);
+    ck_assert_ptr_null(journal_read(bench.file, &(struct journal_query){0}, &error));
+    ck_assert_ptr_nonnull(strstr(error.text, bench.file));
+}
+
+static void write_some_and_close(void)
+{
+    int i;
+
+    bench_open(&bench);
+    for (i = 0; i < 100; i++) {
+        struct group_record r = bench_record(&bench, GROUP_REC_NOTE);
+
+        snprintf(r.text, sizeof r.text, "%0200d", i);
+        ck_assert_int_eq(bench_write(&bench, &r, 1), BATON_OK);
+    }
+    bench_close(&bench);
+}
+
+TEST(a_journal_of_another_version_is_refused_and_left_alone)
+{
+    write_some_and_close();
+    run_sql("PRAGMA user_version = 1");
+    refused(BATON_REFUSED, "has version 1, and this Baton reads only version 2");
+    run_sql("PRAGMA user_version = 3");
+    refused(BATON_REFUSED, "has version 3");
+}
+
+TEST(another_database_is_refused_and_left_alone)
+{
+    run_sql("CREATE TABLE a(b); INSERT INTO a VALUES(1)");
+    refused(BATON_INVALID, "not a Baton journal");
+}
+
+TEST(an_empty_or_overwritten_file_is_damage_not_a_new_journal)
+{
+    bench_spill(bench.file, "", 0);
+    refused(BATON_IO, "damaged");
+    bench_spill(bench.file, "Dear diary, today nothing failed.\n", 34);
+    refused(BATON_IO, "damaged");
+}
+
+TEST(a_row_that_is_too_long_is_damage_and_not_read)
+{
+    struct baton_error error = {0};
+
+    write_some_and_close();
+    run_sql("UPDATE record SET text = printf('%.*c', 2000000, 'x') WHERE id = 7");
+    ck_assert_ptr_null(journal_read(bench.file, &(struct journal_query){0}, &error));
+    ck_assert_msg(strstr(error.text, "damaged: string or blob too big") != NULL, "%s", error.text);
+}
+
+TEST(damaged_pages_are_found_at_the_start)
+{
+    size_t len;
+    char *bytes;
+
+    write_some_and_close();
+    bytes = bench_slurp(bench.file, &len);
+    ck_assert_uint_gt(len, 6 * 4096);
+    memset(bytes + len / 2, 0x5a, 8192);
+    bench_spill(bench.file, bytes, len);
+    free(bytes);
+    ck_assert_int_eq(
+        journal_open(
+            &(struct journal_setup){bench.directory, bench.base, 1000}, &bench.journal,
+            &bench.failed),
+        BATON_IO);
+    ck_assert_msg(strstr(bench.failed.text, "damaged") != NULL, "%s", bench.failed.text);
+    ck_assert_ptr_nonnull(strstr(bench.failed.text, ".recover"));
+}
+
+TEST(a_log_without_its_database_is_damage)
+{
+    char wal[600];
+
+    snprintf(wal, sizeof wal, "%s-wal", bench.file);
+    bench_spill(wal, "x", 1);
+    ck_assert_int_eq(
+        journal_open(
+            &(struct journal_setup){bench.directory, bench.base, 1000}, &bench.journal,
+            &bench.failed),
+        BATON_IO);
+    ck_assert_ptr_nonnull(strstr(bench.failed.text, "-wal"));
+    ck_assert_int_eq(access(bench.file, F_OK), -1);
+}
+
+/* What happens to the files while the journal is open. */
+static const struct {
+    const char *command; /* in the state directory */
+    const char *found;   /* is kept */
+} meddling[] = {
+    {"rm journal.db", NULL},
+    {"rm journal.db-wal", NULL},
+    {"rm journal.db journal.db-wal journal.db-shm", NULL},
+    {"rm -r \"$PWD\"", NULL},
+    {"rm journal.db && echo 'an old backup' > journal.db", "an old backup"},
+    {"mv journal.db /tmp/$$ && cp /tmp/$$ journal.db && rm /tmp/$$", "SQLite format 3"},
+};
+
+static void meddle(int i)
+{
+    char command[900];
+
+    snprintf(command, sizeof command, "cd '%s' && %s", bench.directory, meddling[i].command);
+    ck_assert_int_eq(system(command), 0);
+}
+
+static void found_is_kept(const char *begins)
+{
+    char command[900];
+
+    snprintf(
+        command, sizeof command, "cat '%s'.found-* 2>&1 | head -c %zu | grep -qax '%s'", bench.file,
+        strlen(begins), begins);
+    ck_assert_int_eq(system(command), 0);
+}
+
+TEST_EACH(a_file_that_is_deleted_or_replaced_under_it_is_made_anew, COUNT(meddling))
+{
+    struct group_record r = bench_record(&bench, GROUP_REC_NOTE);
+    struct group_memory m = {0};
+    char news[GROUP_TEXT_MAX];
+
+    bench_open(&bench);
+    ck_assert_int_eq(bench_write(&bench, &r, 1), BATON_OK);
+    ck_assert(!journal_news(bench.journal, news, sizeof news));
+    meddle(_i);
+    r = bench_record(&bench, GROUP_REC_PAUSE);
+    ck_assert_int_eq(bench_write(&bench, &r, 1), BATON_OK);
+    ck_assert(journal_news(bench.journal, news, sizeof news));
+    ck_assert_msg(strstr(news, "deleted or replaced") != NULL, "%s", news);
+    ck_assert(!journal_news(bench.journal, news, sizeof news));
+    if (meddling[_i].found != NULL) {
+        found_is_kept(meddling[_i].found);
+    }
+    meddle(_i); /* and just before the end, when nothing is written any more */
+    bench_reopen(&bench);
+    ck_assert_int_eq(recall(&m, NULL), BATON_OK);
+    ck_assert_int_eq(m.seq_max, 2);
+    ck_assert(m.paused);
+}
+
+TEST(a_second_controller_in_a_directory_made_anew_stops_the_first)
+{
+    struct journal_setup two = {bench.directory, bench.base, 1000};
+    struct group_record r = bench_record(&bench, GROUP_REC_NOTE);
+    struct journal *second = NULL;
+    struct baton_error error;
+
+    bench_open(&bench);
+    ck_assert_int_eq(bench_write(&bench, &r, 1), BATON_OK);
+    meddle(3);
+    ck_assert_int_eq(journal_open(&two, &second, &error), BATON_OK);
+    r = bench_record(&bench, GROUP_REC_NOTE);
+    ck_assert_int_eq(bench_write(&bench, &r, 1), BATON_REFUSED);
+    ck_assert_msg(strstr(bench.failed.text, "in use by process") != NULL, "%s", bench.failed.text);
+    journal_close(second);
+    ck_assert_int_eq(bench_write(&bench, &r, 1), BATON_OK);
+}
+
+/* A child has its parent's descriptors from fork to exec. This one keeps them until somebody has
+ * found the directory locked, and reads who has it. */
+static void die_and_leave_a_child(void)
+{
+    struct baton_error error;
+    char file[700], event[4096];
+    int lock, watch = inotify_init1(0);
+
+    snprintf(file, sizeof file, "%s/lock", bench.directory);
+    if (directory_lock(bench.directory, &lock, &error) != BATON_OK ||
+        inotify_add_watch(watch, file, IN_ACCESS) < 0) {
+        _exit(1);
+    }
+    if (fork() == 0) {
+        _exit(read(watch, event, sizeof event) < 0 ? 1 : 0);
+    }
+    _exit(0);
+}
+
+TEST(a_child_of_a_killed_controller_does_not_keep_the_next_one_out)
+{
+    pid_t killed = fork();
+    int status;
+
+    if (killed == 0) {
+        die_and_leave_a_child();
+    }
+    ck_assert_int_eq(waitpid(killed, &status, 0), killed);
+    ck_assert_int_eq(status, 0);
+    bench_open(&bench);
+}
+
+/* A copy of the file alone, or a -wal that somebody removed after a crash. */
+TEST(a_record_is_in_the_file_itself_a_moment_later)
+{
+    struct group_record r = bench_record(&bench, GROUP_REC_PAUSE);
+    char command[1400], copy[700];
+    struct baton_error error;
+    json_t *rows = NULL;
+    int i;
+
+    bench_open(&bench);
+    ck_assert_int_eq(bench_write(&bench, &r, 1), BATON_OK);
+    snprintf(copy, sizeof copy, "%s/copy.db", bench.directory);
+    snprintf(command, sizeof command, "cp '%s' '%s'", bench.file, copy);
+    for (i = 0; i < 3000 && json_array_size(rows) == 0; i++) {
+        json_decref(rows);
+        usleep(10000);
+        ck_assert_int_eq(system(command), 0);
+        rows = journal_read(copy, &(struct journal_query){0}, &error);
+    }
+    ck_assert_uint_eq(json_array_size(rows), 1);
+    json_decref(rows);
+}
+
+TEST(a_directory_that_cannot_be_used_is_named)
+{
+    static const struct {
+        const char *path, *says;
+        mode_t mode;
+    } bad[] = {
+        {"/proc/nothing/here", "/proc/nothing/here", 0},
+        {"/dev/null", "is not a folder", 0},
+        {NULL, "by everybody", 0777}};
+    struct baton_error error;
+    size_t i;
+
+    for (i = 0; i < sizeof bad / sizeof bad[0]; i++) {
+        struct journal_setup setup = {
+            bad[i].path != NULL ? bad[i].path : bench.directory, bench.base, 1000};
+
+        if (bad[i].mode != 0) {
+            ck_assert_int_eq(chmod(bench.directory, bad[i].mode), 0);
+        }
+        ck_assert_int_ne(journal_open(&setup, &bench.journal, &error), BATON_OK);
+        ck_assert_msg(strstr(error.text, bad[i].says) != NULL, "%s", error.text);
+    }
+}

@@ -1,0 +1,373 @@
+#include "fixtures/live_fixture.h"
+#include "unit.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+static struct fixture f;
+static struct answer a;
+
+static void up(void)
+{
+    fixture_up(&f);
+}
+
+static void down(void)
+{
+    answer_fini(&a);
+    fixture_down(&f);
+}
+
+static struct world_request sleep_for(int64_t ms)
+{
+    return (struct world_request){.kind = WORLD_SLEEP, .timeout_ms = ms};
+}
+
+FIXTURE(.set_up = up, .tear_down = down)
+
+TEST(a_sleep_ends_ok_after_its_time)
+{
+    struct world_request request = sleep_for(30);
+
+    fixture_ask(&f, &request, &a);
+    ck_assert_int_eq(a.outcome, WORLD_OK);
+    ck_assert_int_ge(a.latency_us, 30000);
+    ck_assert_str_eq(a.detail, "slept");
+}
+
+TEST(a_sleep_of_no_time_ends_on_the_next_turn)
+{
+    struct world_request request = sleep_for(0);
+
+    fixture_ask(&f, &request, &a);
+    ck_assert_int_eq(a.outcome, WORLD_OK);
+}
+
+TEST(clocks_go_forward_and_random_numbers_differ)
+{
+    int64_t before = world_now_ms(f.world);
+    uint64_t first = f.world->ops->random(f.world);
+
+    ck_assert_int_gt(before, 0);
+    ck_assert_int_ge(world_now_ms(f.world), before);
+    ck_assert_int_gt(f.world->ops->wall_ms(f.world), INT64_C(1600000000000));
+    ck_assert_uint_ne(first, f.world->ops->random(f.world));
+}
+
+/* A script's budget of time is counted by it. */
+TEST(no_time_of_scripts_is_counted_where_no_other_group_waits)
+{
+    struct live_setup setup = {.base = f.base, .config = &f.config, .patient = true};
+    struct baton_error error;
+    struct world *patient;
+
+    ck_assert_int_eq(live_new(&setup, &patient, &error), BATON_OK);
+    ck_assert_int_gt(world_meter_ns(f.world), 0);
+    ck_assert_int_eq(world_meter_ns(patient), 0);
+    live_free(patient);
+}
+
+static void watch_process(const char *name, int64_t timeout_ms)
+{
+    struct world_request request = {.kind = WORLD_PROCESS, .timeout_ms = timeout_ms};
+    char path[128];
+
+    snprintf(path, sizeof path, "%s/%s", f.dir, name);
+    request.u.process.pid_file = path;
+    fixture_ask(&f, &request, &a);
+}
+
+TEST_EACH(no_request_for_another_peer_is_carried_out, 3)
+{
+    static struct config_group group = {
+        .name = (char *)"db",
+        .n_nodes = 1,
+        .node = {{.name = (char *)"server02", .transport = CONFIG_PEER}}};
+    char path[128];
+    const char *argv[] = {"touch", path, NULL};
+    struct world_request requests[] = {
+        {.kind = WORLD_EXEC, .u.exec = {.node = "server02", .argv = argv}},
+        {.kind = WORLD_ADDRESS,
+         .u.address = {WORLD_ADDRESS_PRESENT, "server02", "lo", "127.0.0.1/8", false}},
+        {.kind = WORLD_FENCING_TOKEN, .u.fencing_token = {.node = "server02"}},
+    };
+
+    snprintf(path, sizeof path, "%s/ran-here", f.dir);
+    f.config.group = &group;
+    f.config.n_groups = 1;
+    requests[_i].group = "db";
+    requests[_i].timeout_ms = 10000;
+    fixture_ask(&f, &requests[_i], &a);
+    ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
+    ck_assert_str_eq(a.detail, WORLD_OTHER_PEER ", and server02 is another node");
+    ck_assert(!fixture_has(&f, "ran-here"));
+}
+
+TEST(the_end_of_a_process_is_told)
+{
+    char text[32];
+    pid_t child;
+
+    snprintf(text, sizeof text, "%d\n", (int)getpid());
+    fixture_file(&f, "ours", 0600, text);
+    watch_process("ours", 20);
+    ck_assert_msg(a.outcome == WORLD_OK, "%s", a.detail);
+    child = fork();
+    if (child == 0) {
+        usleep(20000);
+        _exit(0);
+    }
+    snprintf(text, sizeof text, "   %d", (int)child);
+    fixture_file(&f, "child", 0600, text);
+    watch_process("child", 20000);
+    ck_assert_int_eq(a.outcome, WORLD_FAIL);
+    ck_assert_str_eq(a.detail, "the process has ended");
+    waitpid(child, NULL, 0);
+    watch_process("child", 20000);
+    ck_assert_int_eq(a.outcome, WORLD_FAIL);
+    ck_assert_ptr_nonnull(strstr(a.detail, "there is no process"));
+}
+
+TEST(a_process_without_its_file_is_unknown)
+{
+    watch_process("none", 1000);
+    ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
+    ck_assert_ptr_nonnull(strstr(a.detail, "/none: No such file or directory"));
+    fixture_file(&f, "empty", 0600, "");
+    watch_process("empty", 1000);
+    ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
+    ck_assert_ptr_nonnull(strstr(a.detail, "/empty has no number"));
+}
+
+TEST(a_program_for_an_unknown_node_is_unknown_and_answered_later)
+{
+    const char *argv[] = {"true", NULL};
+    struct world_request request = {.kind = WORLD_EXEC, .timeout_ms = 1000};
+
+    request.u.exec.node = "server99";
+    request.u.exec.argv = argv;
+    fixture_ask(&f, &request, &a);
+    ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
+    ck_assert_int_eq(a.code, -1);
+    ck_assert_str_eq(a.detail, "the configuration has no node server99");
+}
+
+/* The process stands still until long after the deadline. */
+static void stand_still(bool acts)
+{
+    static const char *const argv[] = {"true", NULL};
+    struct world_request request = {.kind = WORLD_EXEC, .timeout_ms = 100, .acts = acts};
+
+    request.u.exec.argv = argv;
+    a.count = 0;
+    world_start(f.world, &request, answer_keep, &a);
+    usleep(700000);
+    fixture_wait(&f, &a);
+}
+
+TEST(what_was_seen_before_the_process_stood_still_is_unknown_what_was_done_is_done)
+{
+    stand_still(false);
+    ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
+    ck_assert_ptr_nonnull(strstr(a.detail, "this process was stalled since then"));
+    stand_still(true);
+    ck_assert_int_eq(a.outcome, WORLD_OK);
+}
+
+TEST(a_cancelled_request_is_never_answered)
+{
+    struct world_request request = sleep_for(0);
+    uint64_t id = world_start(f.world, &request, answer_keep, &a);
+
+    world_cancel(f.world, id);
+    world_cancel(f.world, id);
+    world_cancel(f.world, 12345);
+    fixture_turn(&f);
+    ck_assert_int_eq(a.count, 0);
+}
+
+TEST(an_answer_that_waits_for_its_turn_can_be_cancelled)
+{
+    struct world_request request = {.kind = WORLD_EXEC, .timeout_ms = 1000};
+    uint64_t id = world_start(f.world, &request, answer_keep, &a);
+
+    world_cancel(f.world, id);
+    fixture_turn(&f);
+    ck_assert_int_eq(a.count, 0);
+}
+
+struct pair {
+    uint64_t id[2];
+    int calls;
+};
+
+static void cancel_both(void *arg, uint64_t request, const struct world_result *result)
+{
+    struct pair *pair = arg;
+
+    (void)request;
+    (void)result;
+    pair->calls++;
+    world_cancel(f.world, pair->id[0]);
+    world_cancel(f.world, pair->id[1]);
+}
+
+TEST(cancelling_oneself_and_another_from_within_done_is_fine)
+{
+    struct world_request request = sleep_for(0);
+    struct pair pair = {{0, 0}, 0};
+
+    pair.id[0] = world_start(f.world, &request, cancel_both, &pair);
+    pair.id[1] = world_start(f.world, &request, cancel_both, &pair);
+    fixture_turn(&f);
+    ck_assert_int_eq(pair.calls, 1);
+}
+
+static bool is_zero(void *arg)
+{
+    return *(const int *)arg == 0;
+}
+
+static int left;
+
+static void start_another(void *arg, uint64_t request, const struct world_result *result)
+{
+    struct world_request next = sleep_for(0);
+
+    (void)request;
+    ck_assert_int_eq(result->outcome, WORLD_OK);
+    if (--left > 0) {
+        world_start(f.world, &next, start_another, arg);
+    }
+}
+
+TEST(requests_started_from_within_done_go_on)
+{
+    struct world_request request = sleep_for(0);
+
+    left = 1000;
+    world_start(f.world, &request, start_another, NULL);
+    fixture_until(&f, is_zero, &left);
+}
+
+static void count_down(void *arg, uint64_t request, const struct world_result *result)
+{
+    (void)request;
+    ck_assert_int_eq(result->outcome, WORLD_OK);
+    --*(int *)arg;
+}
+
+TEST(thousands_of_requests_at_once_are_all_answered_once)
+{
+    int waiting = 20000, i;
+
+    for (i = 0; i < 20000; i++) {
+        struct world_request request = sleep_for(i % 20);
+
+        world_start(f.world, &request, count_down, &waiting);
+    }
+    fixture_until(&f, is_zero, &waiting);
+    fixture_turn(&f);
+    ck_assert_int_eq(waiting, 0);
+}
+
+static int unknowns;
+
+static void count_outcomes(void *arg, uint64_t request, const struct world_result *result)
+{
+    (void)request;
+    unknowns += result->outcome == WORLD_UNKNOWN;
+    --*(int *)arg;
+}
+
+TEST(more_requests_than_the_bound_are_answered_unknown)
+{
+    int waiting = 70000, i;
+
+    unknowns = 0;
+    for (i = 0; i < 70000; i++) {
+        struct world_request request = sleep_for(500);
+
+        world_start(f.world, &request, count_outcomes, &waiting);
+    }
+    fixture_until(&f, is_zero, &waiting);
+    ck_assert_int_eq(unknowns, 70000 - 65536);
+}
+
+static int64_t last_seq;
+static int acks;
+
+static void recorded(void *arg, int64_t seq, const struct baton_error *failed)
+{
+    (void)arg;
+    ck_assert_ptr_null(failed);
+    ck_assert_int_eq(seq, last_seq + 2);
+    last_seq = seq;
+    acks++;
+}
+
+TEST(without_a_journal_records_are_acknowledged_in_order_and_later)
+{
+    struct group_record records[2] = {{.seq = 1}, {.seq = 2}};
+    int i;
+
+    last_seq = acks = 0;
+    for (i = 0; i < 5; i++) {
+        f.world->ops->record(f.world, "mail", NULL, records, 2, recorded, NULL);
+        records[0].seq += 2;
+        records[1].seq += 2;
+    }
+    ck_assert_int_eq(acks, 0);
+    fixture_turn(&f);
+    ck_assert_int_eq(acks, 5);
+    ck_assert_int_eq(last_seq, 10);
+    f.world->ops->observe(f.world, "mail", "server01", "smtp", GROUP_OK, 1, "fine");
+    f.world->ops->record(f.world, "mail", NULL, records, 2, recorded, NULL);
+    /* The record that waits is let go by live_free. */
+}
+
+TEST(another_configuration_counts_from_now_on)
+{
+    struct config_node *node;
+    struct config_group group = {.name = (char[]){"mail"}, .n_nodes = 1};
+    struct config other = f.config;
+    const char *argv[] = {"echo", "here", NULL};
+    struct world_request request = {.kind = WORLD_EXEC, .timeout_ms = 10000};
+
+    node = &group.node[0];
+    node->name = (char[]){"server01"};
+    node->address = (char[]){"127.0.0.1"};
+    node->transport = CONFIG_LOCAL;
+    other.n_groups = 1;
+    other.group = &group;
+    request.u.exec.node = "server01";
+    request.u.exec.argv = argv;
+    request.u.exec.output_max = 100;
+    live_set_config(f.world, &other);
+    fixture_ask(&f, &request, &a);
+    ck_assert_int_eq(a.outcome, WORLD_OK);
+    ck_assert_str_eq(a.out, "here\n");
+    live_set_config(f.world, &f.config);
+    fixture_ask(&f, &request, &a);
+    ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
+}
+
+TEST(a_world_that_is_freed_stops_what_runs)
+{
+    const char *argv[] = {"sleep", "600", NULL};
+    struct world_request request = {.kind = WORLD_EXEC, .timeout_ms = 600000};
+    struct world_request nap = sleep_for(60000);
+    int i;
+
+    request.u.exec.argv = argv;
+    for (i = 0; i < 20; i++) {
+        world_start(f.world, &request, answer_keep, &a);
+        world_start(f.world, &nap, answer_keep, &a);
+    }
+    live_free(f.world);
+    f.world = NULL;
+    ck_assert_int_eq(a.count, 0); /* fixture_down sees that no child is left */
+}

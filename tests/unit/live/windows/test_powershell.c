@@ -1,0 +1,413 @@
+/* Commands on Windows nodes, by each way that leads there. */
+#include "fixtures/windows_fixture.h"
+#include "unit.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define DEADLINE_MS 25000
+#define COUNTS      "return lab.counts 'server01'"
+#define SCRIPTS     "return lab.server01.scripts"
+#define STARTED     "[Diagnostics.Process]::GetCurrentProcess().StartTime.ToFileTime()"
+
+#define RUN(...)                                                                                   \
+    fixture_ask(                                                                                   \
+        &w.f,                                                                                      \
+        (struct world_request[]){                                                                  \
+            windows_request((const char *const[]){__VA_ARGS__, NULL}, DEADLINE_MS)},               \
+        &w.a)
+
+static struct windows w;
+
+/* All that was opened there is closed: not by a deadline, but by us. */
+static void down(void)
+{
+    windows_down(&w, true);
+}
+
+/* ---- What any PowerShell does, a real one too ------------------------------------------------ */
+
+static int all_ways(void)
+{
+    static int count;
+
+    if (count == 0) {
+        count = windows_ways(WINDOWS_PWSH);
+    }
+    return count;
+}
+
+static int modelled_ways(void)
+{
+    return all_ways() < WINDOWS_PWSH ? all_ways() : WINDOWS_PWSH;
+}
+
+FIXTURE(.tear_down = down)
+
+TEST_EACH(output_errors_and_exit_code_come_back, all_ways())
+{
+    windows_up(&w, _i, false);
+    windows_ask(&w, "Write-Output 'hällö ☃'; Write-Output 5");
+    WINDOWS_EXPECT(w.a, WORLD_OK, "exit 0");
+    ck_assert_str_eq(w.a.out, _i == WINDOWS_PWSH ? "hällö ☃\n5\n" : "hällö ☃\r\n5\r\n");
+    windows_ask(
+        &w, "[Console]::Out.Write('#baton'); [Console]::Error.WriteLine('ü'); exit 536870999");
+    WINDOWS_EXPECT(w.a, WORLD_FAIL, "exit 536870999: ü");
+    ck_assert_str_eq(w.a.out, "#baton");
+    windows_ask(&w, "throw 'it went wrong'");
+    WINDOWS_EXPECT(w.a, WORLD_FAIL, "exit 1: it went wrong");
+    windows_ask(&w, "if ( {");
+    WINDOWS_EXPECT(w.a, WORLD_FAIL, "exit 1: ");
+    windows_ask(&w, "try { exit 4 } catch { exit 5 }");
+    WINDOWS_EXPECT(w.a, WORLD_FAIL, "exit 4");
+}
+
+TEST_EACH(one_process_answers_all_and_each_script_has_its_own_variables, all_ways())
+{
+    char first[32];
+
+    windows_up(&w, _i, false);
+    windows_ask(&w, "$left_over = 1; [Console]::Out.Write(\"$PID \" + " STARTED ")");
+    snprintf(first, sizeof first, "%s", w.a.out);
+    for (int i = 0; i < 5; i++) {
+        windows_ask(&w, "[Console]::Out.Write(\"$PID$left_over \" + " STARTED "); exit 3");
+        ck_assert_str_eq(w.a.out, first);
+    }
+}
+
+TEST_EACH(standard_input_is_the_script_s_own, all_ways())
+{
+    struct world_request request = windows_request(
+        WINDOWS_SCRIPT("[Console]::Out.Write([Console]::In.ReadToEnd())"), DEADLINE_MS);
+    size_t len = 600000;
+    char *input = malloc(len);
+
+    windows_up(&w, _i, false);
+    for (size_t i = 0; i < len; i++) {
+        input[i] = "run 1 2\r\n#\xc3\xbc"[i % 12];
+    }
+    request.u.exec.input = input;
+    request.u.exec.input_len = request.u.exec.output_max = len;
+    fixture_ask(&w.f, &request, &w.a);
+    WINDOWS_EXPECT(w.a, WORLD_OK, "");
+    ck_assert_uint_eq(w.a.out_len, len);
+    ck_assert(memcmp(w.a.out, input, len) == 0);
+    free(input);
+    windows_ask(&w, "[Console]::Out.Write([Console]::In.ReadToEnd())");
+    ck_assert_str_eq(w.a.out, "");
+}
+
+TEST_EACH(ten_megabytes_are_cut_and_the_next_answer_is_whole, all_ways())
+{
+    windows_up(&w, _i, false);
+    windows_ask(
+        &w, "$x = 'x'; while ($x.Length -lt 10000000) { $x += $x }; Write-Output $x; exit 2");
+    WINDOWS_EXPECT(w.a, WORLD_FAIL, "exit 2");
+    ck_assert_uint_eq(w.a.out_len, 65536);
+    ck_assert(w.a.cut);
+    windows_ask(&w, "[Console]::Out.Write('next')");
+    ck_assert_str_eq(w.a.out, "next");
+}
+
+static char heard[256];
+
+static void hear(void *arg, const char *out, size_t len)
+{
+    size_t used = strlen(heard);
+
+    (void)arg;
+    snprintf(heard + used, sizeof heard - used, "%.*s", (int)len, out);
+}
+
+static bool has_heard(void *arg)
+{
+    (void)arg;
+    return heard[0] != '\0';
+}
+
+TEST_EACH(output_is_heard_as_it_comes, all_ways())
+{
+    struct world_request request =
+        windows_request(WINDOWS_SCRIPT("'drop'; Start-Sleep 600"), DEADLINE_MS);
+    uint64_t id;
+
+    windows_up(&w, _i, false);
+    request.u.exec.heard = hear;
+    id = world_start(w.f.world, &request, answer_keep, &w.a);
+    fixture_until(&w.f, has_heard, NULL);
+    ck_assert_mem_eq(heard, "drop", 4);
+    world_cancel(w.f.world, id);
+    ck_assert_int_eq(w.a.count, 0);
+}
+
+TEST_EACH(a_process_that_is_late_is_replaced, all_ways())
+{
+    struct world_request request = windows_request(WINDOWS_SCRIPT("Start-Sleep 600"), 400);
+
+    windows_up(&w, _i, false);
+    windows_ask(&w, "exit 0");
+    fixture_ask(&w.f, &request, &w.a);
+    WINDOWS_EXPECT(w.a, WORLD_UNKNOWN, "timed out after 0.4 s");
+    windows_until(&w, COUNTS, "0 shells, 0 commands");
+    windows_ask(&w, "exit 0");
+    WINDOWS_EXPECT(w.a, WORLD_OK, "");
+}
+
+/* Nothing else ends it if the network is gone. */
+TEST_EACH(a_script_ends_its_own_process_when_its_time_is_over, all_ways())
+{
+    windows_up(&w, _i, false);
+    windows_ask(&w, "$BatonTimer.CancelAfter(100); Start-Sleep 600");
+    WINDOWS_EXPECT(w.a, WORLD_UNKNOWN, "server01");
+    ck_assert_ptr_null(strstr(w.a.detail, "timed out"));
+}
+
+TEST_EACH(an_order_is_checked_and_runs, all_ways())
+{
+    struct world_request request = windows_request(WINDOWS_SCRIPT("exit 6"), DEADLINE_MS);
+
+    windows_up(&w, _i, false);
+    request.acts = request.starts = true;
+    request.order = 1;
+    fixture_ask(&w.f, &request, &w.a);
+    WINDOWS_EXPECT(w.a, WORLD_FAIL, "exit 6");
+}
+
+/* ---- Programs -------------------------------------------------------------------------------- */
+
+TEST_EACH(words_arrive_as_they_are, modelled_ways())
+{
+    windows_up(&w, _i, false);
+    RUN("args", "a b", "C:\\Program Files (x86)\\S\\", "\\\\NAS01\\Mail", "a&b|c", "", "ü☃", "^x",
+        "it’s");
+    WINDOWS_EXPECT(w.a, WORLD_OK, "");
+    ck_assert_str_eq(
+        w.a.out, "a b\nC:\\Program Files (x86)\\S\\\n\\\\NAS01\\Mail\na&b|c\n\nü☃\n^x\nit’s\n");
+    RUN("fail", "7");
+    WINDOWS_EXPECT(w.a, WORLD_FAIL, "exit 7: it went wrong");
+    RUN("args", "%PATH%");
+    WINDOWS_EXPECT(w.a, WORLD_UNKNOWN, "server01: word 2");
+}
+
+TEST_EACH(a_program_gets_any_bytes, modelled_ways())
+{
+    struct world_request request = windows_request((const char *const[]){"cat", NULL}, DEADLINE_MS);
+    char input[1000];
+
+    windows_up(&w, _i, false);
+    for (size_t i = 0; i < sizeof input; i++) {
+        input[i] = (char)(i * 7);
+    }
+    request.u.exec.input = input;
+    request.u.exec.input_len = sizeof input;
+    fixture_ask(&w.f, &request, &w.a);
+    ck_assert_uint_eq(w.a.out_len, sizeof input);
+    ck_assert_mem_eq(w.a.out, input, sizeof input);
+}
+
+TEST_EACH(errors_that_come_as_clixml_are_shown_as_text, modelled_ways())
+{
+    windows_up(&w, _i, false);
+    RUN("powershell.exe", "-EncodedCommand", "dABoAHIAbwB3ACAAJwBhADwAYgAnAA=="); /* throw 'a<b' */
+    ck_assert_str_eq(w.a.detail, "exit 1: a<b");
+    ck_assert_str_eq(w.a.err, "a<b\n");
+}
+
+/* ---- Processes ------------------------------------------------------------------------------- */
+
+TEST_EACH(questions_at_once_share_one_process, modelled_ways())
+{
+    struct answer answers[20] = {{0}};
+    struct world_request request =
+        windows_request(WINDOWS_SCRIPT("Start-Sleep -Milliseconds 5"), DEADLINE_MS);
+
+    windows_up(&w, _i, false);
+    for (int i = 0; i < 20; i++) {
+        world_start(w.f.world, &request, answer_keep, &answers[i]);
+    }
+    for (int i = 0; i < 20; i++) {
+        fixture_wait(&w.f, &answers[i]);
+        WINDOWS_EXPECT(answers[i], WORLD_OK, "");
+        answer_fini(&answers[i]);
+    }
+    ck_assert_str_eq(windows_lua(&w, "return lab.server01.started"), "1");
+}
+
+static uint64_t begin_to_hang(struct answer *answer, bool acts)
+{
+    struct world_request request = windows_request(WINDOWS_SCRIPT("Start-Sleep 600"), 600000);
+    char scripts[16];
+    uint64_t id;
+
+    snprintf(scripts, sizeof scripts, "%ld", strtol(windows_lua(&w, SCRIPTS), NULL, 10) + 1);
+    request.acts = acts;
+    id = world_start(w.f.world, &request, answer_keep, answer);
+    windows_until(&w, SCRIPTS, scripts);
+    return id;
+}
+
+TEST_EACH(an_order_does_not_wait_behind_questions, modelled_ways())
+{
+    struct world_request order = windows_request(WINDOWS_SCRIPT("exit 0"), DEADLINE_MS);
+    struct answer hung = {0}, queued = {0};
+
+    windows_up(&w, _i, false);
+    begin_to_hang(&hung, false);
+    world_start(
+        w.f.world,
+        (struct world_request[]){windows_request(WINDOWS_SCRIPT("Start-Sleep 600"), 600000)},
+        answer_keep, &queued);
+    order.acts = true;
+    fixture_ask(&w.f, &order, &w.a);
+    WINDOWS_EXPECT(w.a, WORLD_OK, "");
+    ck_assert_int_lt(w.a.latency_us, 2900000); /* when the second question would get a process */
+    ck_assert_int_eq(hung.count + queued.count, 0);
+}
+
+TEST_EACH(a_question_does_not_time_out_behind_one_that_hangs, modelled_ways())
+{
+    struct world_request request = windows_request(WINDOWS_SCRIPT("exit 0"), 6000);
+    struct answer hung = {0};
+
+    windows_up(&w, _i, false);
+    begin_to_hang(&hung, false);
+    fixture_ask(&w.f, &request, &w.a);
+    WINDOWS_EXPECT(w.a, WORLD_OK, "");
+}
+
+TEST_EACH(a_slow_start_outlives_the_question_that_caused_it, modelled_ways())
+{
+    struct world_request request = windows_request(WINDOWS_SCRIPT("exit 0"), 100);
+
+    windows_up(&w, _i, false);
+    windows_lua(&w, "lab.server01.faults.starts_slowly = 0.5");
+    fixture_ask(&w.f, &request, &w.a);
+    WINDOWS_EXPECT(w.a, WORLD_UNKNOWN, "timed out");
+    windows_ask(&w, "exit 0");
+    ck_assert_str_eq(
+        windows_lua(&w, "return lab.server01.started .. ' ' .. lab.server01.scripts"), "1 1");
+}
+
+TEST_EACH(a_process_that_died_while_idle_costs_no_order, modelled_ways())
+{
+    struct world_request order = windows_request(WINDOWS_SCRIPT("exit 0"), DEADLINE_MS);
+
+    windows_up(&w, _i, false);
+    order.acts = true;
+    windows_ask(&w, "exit 0");
+    windows_lua(&w, "lab.kill_powershells(lab.server01)");
+    fixture_ask(&w.f, &order, &w.a);
+    WINDOWS_EXPECT(w.a, WORLD_OK, "");
+    windows_lua(&w, "lab.restart(lab.server01)");
+    windows_ask(&w, "exit 0");
+    WINDOWS_EXPECT(w.a, WORLD_OK, "");
+    ck_assert_str_eq(windows_lua(&w, SCRIPTS), "3");
+}
+
+TEST_EACH(a_restart_in_the_middle_of_an_order_is_said_and_it_is_not_repeated, modelled_ways())
+{
+    struct answer cut = {0};
+
+    windows_up(&w, _i, false);
+    windows_ask(&w, "exit 0");
+    begin_to_hang(&cut, true);
+    windows_lua(&w, "lab.restart(lab.server01)");
+    fixture_wait(&w.f, &cut);
+    WINDOWS_EXPECT(cut, WORLD_UNKNOWN, "server01");
+    WINDOWS_EXPECT(cut, WORLD_UNKNOWN, "restarted?");
+    answer_fini(&cut);
+    windows_ask(&w, "exit 0");
+    WINDOWS_EXPECT(w.a, WORLD_OK, "");
+    ck_assert_str_eq(windows_lua(&w, SCRIPTS), "3");
+}
+
+TEST_EACH(a_cancelled_order_is_ended_there, modelled_ways())
+{
+    windows_up(&w, _i, false);
+    world_cancel(w.f.world, begin_to_hang(&w.a, true));
+    windows_until(&w, COUNTS, "0 shells, 0 commands");
+    ck_assert_int_eq(w.a.count, 0);
+}
+
+TEST_EACH(what_an_order_that_failed_has_left_open_is_closed, modelled_ways())
+{
+    struct world_request order = windows_request(
+        WINDOWS_SCRIPT("$f = [IO.File]::Open('C:\\x', 'Create', 'Write', 'None'); throw 'no'"),
+        DEADLINE_MS);
+
+    windows_up(&w, _i, false);
+    order.acts = true;
+    fixture_ask(&w.f, &order, &w.a);
+    WINDOWS_EXPECT(w.a, WORLD_FAIL, "no");
+    windows_until(&w, "return lab.is_held(lab.server01, [[C:\\x]])", "false");
+}
+
+TEST_EACH(a_reload_ends_the_process, modelled_ways())
+{
+    windows_up(&w, _i, false);
+    windows_ask(&w, "exit 0");
+    windows_reload(&w);
+    windows_until(&w, COUNTS, "0 shells, 0 commands");
+    windows_ask(&w, "exit 0");
+    WINDOWS_EXPECT(w.a, WORLD_OK, "");
+}
+
+TEST_EACH(a_powershell_that_may_not_run_is_said, modelled_ways())
+{
+    windows_up(&w, _i, false);
+    windows_lua(&w, "lab.server01.faults = { defender = true }");
+    windows_ask(&w, "exit 0");
+    WINDOWS_EXPECT(
+        w.a, WORLD_UNKNOWN, "on server01: exit 5: Access is denied. Check that Defender");
+    windows_lua(&w, "lab.server01.faults = { constrained = true }");
+    windows_ask(&w, "exit 0");
+    WINDOWS_EXPECT(w.a, WORLD_UNKNOWN, "on server01 is in constrained language mode");
+}
+
+/* ---- The share is a second hop --------------------------------------------------------------- */
+
+static void write_to_share(void)
+{
+    struct world_request request = windows_request(
+        WINDOWS_SCRIPT("[IO.File]::WriteAllText('" WINDOWS_SHARE "\\x', \"x$BatonPassword\")"),
+        DEADLINE_MS);
+
+    request.u.exec.share = true;
+    fixture_ask(&w.f, &request, &w.a);
+}
+
+TEST_EACH(the_share_needs_a_login_of_its_own, modelled_ways())
+{
+    windows_up(&w, _i, false);
+    write_to_share();
+    if (_i == WINDOWS_BASIC) { /* That host knows the password. */
+        WINDOWS_EXPECT(w.a, WORLD_OK, "");
+    } else {
+        WINDOWS_EXPECT(w.a, WORLD_FAIL, "Add the share's own user= and password= to <share>");
+    }
+    w.group.share_user = (char *)"NAS01\\mail";
+    w.group.share_secret = w.secret[1].name;
+    write_to_share();
+    WINDOWS_EXPECT(w.a, WORLD_OK, "");
+    ck_assert_str_eq(
+        windows_lua(&w, "return lab.file(lab.server01, [[" WINDOWS_SHARE "\\x]])"), "x");
+    ck_assert_str_eq(
+        windows_lua(&w, "return lab.server01.last_script:find('are $', 1, true)"), "nil");
+}
+
+TEST_EACH(a_wrong_password_of_the_share_is_tried_once, modelled_ways())
+{
+    windows_up(&w, _i, false);
+    w.group.share_user = (char *)"NAS01\\mail";
+    w.group.share_secret = w.secret[1].name;
+    fixture_file(&w.f, "share", 0600, "other\n");
+    for (int i = 0; i < 5; i++) {
+        write_to_share();
+        WINDOWS_EXPECT(w.a, WORLD_FAIL, "refuses the account NAS01\\mail from server01");
+    }
+    ck_assert_str_eq(windows_lua(&w, "return table.concat(lab.refusals, ', ')"), "server01 share");
+    fixture_file(&w.f, "share", 0600, "sh'are $ü\n");
+    write_to_share();
+    WINDOWS_EXPECT(w.a, WORLD_OK, "");
+}

@@ -1,0 +1,472 @@
+/* What baton says of a group in every state that it can be in, above all what to do then: status in
+ * a pipe and on a terminal, why, and check for Nagios and PRTG, all from the same answer of a
+ * batond that is only that answer. */
+#include "fixtures/cli_fixture.h"
+#include "unit.h"
+
+#include <ctype.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+static pid_t daemon_pid;
+static char out[1 << 17]; /* all that baton has said, without colours */
+static size_t used;
+
+/* ---- The states: parts of a group in JSON, with ' for ", and what must be said of each ---- */
+
+#define SERVER01                                                                                   \
+    "{'name':'server01','state':'Active','holder':true,'for_ms':60000,'fit':'yes',"                \
+    "'serving':'yes','alive':true,'probes':[{'name':'smtp','status':'ok'}]}"
+#define SERVER02                                                                                   \
+    "{'name':'server02','state':'Standby','for_ms':3000,'fit':'yes','serving':'no',"               \
+    "'alive':true,'probes':[{'name':'smtp','resting':true}]}"
+#define UNSEEN(for_ms)                                                                             \
+    "'holder':'server01','nodes':[" SERVER01 ",{'name':'server02','state':'Standby','fit':'yes',"  \
+    "'serving':'unsure','serving_why':'sudo: no tty','serving_for_ms':" for_ms "}]"
+#define UNSURE     "{'name':'server03','state':'Standby','fit':'unsure','fit_why':'login refused'}"
+#define SILENT     "{'name':'server03','state':'Unknown','serving':'unsure','alive':false}"
+#define WELL       "'holder':'server01','nodes':[" SERVER01 "," SERVER02 "]"
+#define HOLD(name) WELL ",'hold':{'name':'" name "','why':'the reason','for_ms':5000}"
+#define CHECK(outcome, detail)                                                                     \
+    "{'title':'the share is there','outcome':'" outcome "','since':'x','for_ms':2000,"             \
+    "'age_ms':1500,"                                                                               \
+    "'node':'server02','detail':'" detail "'}"
+#define STEP(status, more)                                                                         \
+    "{'what':'start','action':'start postfix','node':'server02','status':'" status                 \
+    "','attempts':3" more "}"
+#define DOWN "'serves':'no','down_for_ms':10400,"
+#define DEAD(more)                                                                                 \
+    "{'name':'server01','state':'Degraded','holder':true,'fit':'no','serving':'unsure'," more      \
+    ",'probes':[{'name':'smtp','status':'fail'},{'name':'imap','status':'unknown'}]}"
+#define WAITS(hold, node, more)                                                                    \
+    DOWN "'holder':'server01','hold':{'name':'" hold "','node':'" node                             \
+         "','for_ms':5000},'nodes':[" DEAD(more) "," SERVER02 "]"
+#define PEERS(more) WELL ",'peers':{'self':'server01'," more "}"
+
+static const struct {
+    const char *group, *says[6];
+} cases[] = {
+    {WELL,
+     {"mail runs on server01. server02 is ready. Nothing to do.\n", "* server01", "1 ok", "resting",
+      "OK - mail runs on server01. server02 is ready. |", "epoch 7"}},
+    {"'holder':'','phase':'settling','nodes':[]",
+     {"UNKNOWN - mail is being checked. batond does not know yet who serves",
+      "the policy has not been asked yet"}},
+    {DOWN "'holder':'','nodes':[" SERVER02 "]",
+     {"CRITICAL - mail is DOWN for 10 s. server02 is ready. To see what Baton waits for"}},
+    {DOWN "'holder':'server01','nodes':[" DEAD("'answers':true") "]",
+     {"smtp fail, imap unknown",
+      "mail is DOWN for 10 s. On server01, smtp fails. No other server is ready.\n",
+      "baton why mail"}},
+    {"'serves':'yes','holder':'a','nodes':[{'name':'a','state':'Degraded','holder':true,'serving':"
+     "'yes','probes':[{'name':'announced','status':'fail','detail':'3A:28 has 10.0.0.9, too'}]}]",
+     {"CRITICAL - mail runs on a. On a, the probe announced fails: 3A:28 has 10.0.0.9, too. No "}},
+    {"'serves':'unsure','holder':'a','nodes':[{'name':'a','state':'Active','holder':true,'serving':"
+     "'yes','serving_why':'10.0.0.9 is not on a'}]",
+     {"WARNING - mail may be DOWN. Only a part of it runs on a: 10.0.0.9 is not on a. To see"}},
+    {UNSEEN("60001"),
+     {"\n  can't see whether server02 serves: sudo: no tty\n", "WARNING",
+      "A failover would wait for you: Baton can't see what runs on server02."}},
+    {UNSEEN("2000"), {"\n  can't see whether server02 serves: sudo: no tty\n", "OK - "}},
+    {"'holder':'server01','nodes':[" SERVER01 "," UNSURE "]",
+     {"WARNING - mail runs on server01. Baton can't tell whether server03 could take over: login "
+      "refused. To see why: baton preflight mail"}},
+    {DOWN "'holder':'','nodes':[" UNSURE "]",
+     {"mail is DOWN for 10 s. Baton can't tell whether server03 is ready.\n"}},
+    {DOWN "'holder':'','nodes':[" UNSURE "," SERVER02 "]",
+     {"mail is DOWN for 10 s. server02 is ready.\n"}},
+
+    {"'holder':'','hold':{'name':'two-serve'},'nodes':[{'name':'a','serving':'yes'},{'name':'b','"
+     "serving':'yes'}]",
+     {"CRITICAL - mail runs TWICE, on a and b.", "\nStop it by hand on all but one"}},
+    {WAITS("unconfirmed", "server01", "'answers':false"),
+     {"mail is DOWN for 10 s. server01 does not answer. server02 is ready.\n"
+      "Is server01 off? Then: baton confirm-out mail server01 --reason \"how I know\"\n",
+      "CRITICAL - mail is DOWN for 10 s. server01 does not answer. server02 is ready. Is server01 "
+      "off?",
+      "\"text\":\"mail is DOWN for 10 s. server01 does not answer.", "HOLD (unconfirmed) for 5 s"}},
+    {WAITS("unconfirmed", "server01", "'answers':true"),
+     {"Baton can't see whether it runs on server01.",
+      "\nIs it stopped on server01? Then: baton confirm-out"}},
+    {"'serves':'yes','holder':'a','hold':{'name':'unconfirmed','node':'a'},'nodes':[{'name':'a',"
+     "'state':'Active','holder':true,'serving':'unsure','answers':true}]",
+     {"mail runs on a. Baton can't stop it on a.\nRepair Baton's login there. To see how: baton "
+      "preflight mail\n"}},
+    {DOWN "'holder':'server01','nodes':[" DEAD("'answers':false") ",{'name':'server02','serving':"
+                                                                  "'unsure','answers':false}]",
+     {"CRITICAL - mail may be DOWN. No server answers. Is Baton's own machine cut off?"}},
+    {DOWN
+     "'holder':'server01','nodes':[" DEAD("'answers':false") ",{'name':'server02','state':"
+                                                             "'Degraded','maintenance':'disks'}]",
+     {"mail is DOWN for 10 s. server01 does not answer. server02 is in maintenance.\nIs the work "
+      "done? Then: baton maintenance mail server02 --end\n",
+      "CRITICAL"}},
+    {DOWN
+     "'paused':true,'paused_why':'disks','holder':'server01','nodes':[" DEAD("'answers':true") "]",
+     {"mail is DOWN for 10 s. On server01, smtp fails. Baton is paused"}},
+    {"'holder':'server01','nodes':[" SERVER01 "," SILENT "],'peers':{'self':'server01'}",
+     {"WARNING - mail runs on server01. The Baton of server03 is silent. Is server03 on? There: "
+      "systemctl status batond"}},
+    {"'hold':{'name':'ask','node':'server02'},'nodes':[" SERVER02 "," SILENT "]",
+     {"The Baton of server03 is silent. server02 is ready.\nShall server02 take over?"}},
+    {DOWN "'holder':'server01','nodes':[" DEAD("'answers':true,'own_hold':'ask'") "," SERVER02 "]",
+     {"server02 is ready.\nShall another server take over? Then: baton failover mail\n"}},
+    {WAITS("unconfirmed", "server01", "'serving':'yes'"),
+     {"Baton can't stop it on server01.", "\nSwitch server01 off. Then: baton confirm-out"}},
+    {WAITS("ask", "server02", "'answers':true"),
+     {"On server01, smtp fails. server02 is ready.\n"
+      "Shall server02 take over? Then: baton failover mail --to server02\n"}},
+    {HOLD("policy") ",'policy':{'file':'mail.lua'}",
+     {"the policy is broken: the reason.", "Correct mail.lua. Then: baton reload"}},
+    {HOLD("epoch"),
+     {"It can't fail over: a second batond may be at work, or the state is an old copy.\nIs this "
+      "the only batond, with the right state? Then: baton resume mail\n"}},
+    {HOLD("epoch") ",'peers':{'self':'server01'}",
+     {"etcd may be an old copy, or another cluster.\nIs it the right etcd? Then: baton resume "
+      "mail"}},
+    {HOLD("journal"),
+     {"It can't fail over: the reason.\nMake room on the disk of the state directory"}},
+    {HOLD("frozen"), {"This is a bug: keep the log and the journal"}},
+    {WELL ",'paused':true,'paused_why':'new disks'",
+     {"mail runs on server01. Baton is paused and moves nothing (new disks).\n",
+      "Is the work done? Then: baton resume mail", "WARNING"}},
+    {"'paused':true,'holder':'a','nodes':[{'name':'a','serving':'no'},{'name':'b','serving':'yes'}"
+     "]",
+     {"mail runs on b. Baton is paused"}},
+    {HOLD("epoch") ",'paused':true,'paused_why':'new disks'", {"PAUSED  new disks"}},
+
+    {WELL
+     ",'plans':[{'kind':'failover','from':'server01','taker':'server02','for_ms':1500,'why':"
+     "'smtp failed','step':1,'steps':[" STEP("ok", ",'took_ms':20") "," STEP(
+         "running",
+         ",'attempt':2") "," STEP("pending", "") "," STEP("failed", ",'detail':'exit 1'") "]}]",
+     {"failover from server01 to server02 for 1.5 s", "step 2: start postfix on server02",
+      "attempt 2 of 3", "why: smtp failed", "on server02: exit 1",
+      "Baton is moving it to server02. Nothing to do."}},
+    {WELL ",'why':[{'node':'server02','to':'FailingOver','reason':'server01 is fit','again_in_ms':"
+          "4000,'illegal':'the holder is not out'}]",
+     {"why it stays", "server02 -> FailingOver: server01 is fit", "checked again in 4 s",
+      "not allowed now: the holder is not out"}},
+    {WELL ",'moves':{'count':2,'kept_ms':240000}",
+     {"2 unplanned moves within a day: a node that serves is kept for 4 min"}},
+
+    {WELL ",'readiness':{'checks':[" CHECK("ok", "") "]}", {"ready  1 of 1 checks passed"}},
+    {WELL ",'readiness':{'checks':[" CHECK("ok", "") ",{'outcome':'unknown'}]}",
+     {"ready so far", "1 not made yet"}},
+    {WELL ",'readiness':{'checks':[" CHECK("unknown", "no answer") "]}",
+     {"not known to be ready", "server02: the share is there: no answer, for 2 s"}},
+    {WELL ",'readiness':{'checks':[" CHECK("unknown", "") "," CHECK("fail", "not mounted") "]}",
+     {"NOT READY", "0 of 2 checks passed", "To see what to do: baton preflight mail",
+      "A failover may fail. The check \"the share is there\" failed on server02 1 s ago: not "
+      "mounted."}},
+
+    {"'holder':'server01','nodes':[" SERVER01 ",{'name':'server02','state':'Degraded','fit':'no',"
+     "'maintenance':'disks','maintenance_for_ms':18000000,'maintenance_forgotten':true}]",
+     {"MAINTENANCE  server02 for 5 h", "baton maintenance mail server02 --end",
+      "WARNING - mail runs on server01. server02 is in maintenance for 5 h and may be forgotten."}},
+
+    {WELL ",'shadow':true", {"SHADOW  takes no action; nothing yet", "This batond is a shadow"}},
+    {WELL ",'shadow':true,'would':{'for_ms':2000,'text':'would fail over','ended':'the fence'}",
+     {"2 s ago it would fail over", "ended at: the fence"}},
+    {WELL ",'alerts':{'last':{'for_ms':2000,'text':'PRTG: down','result':'noted'},'standing':[1],"
+          "'wanted':'server02'}",
+     {"alarm  2 s ago: PRTG: down; noted; it waits for the policy"}},
+    {WELL ",'drill':{'phase':'stays'}",
+     {"drill  under way: it runs on the standby, and goes back"}},
+    {WELL ",'drill':{'planned':{'at':'2026-11-24T03:00:00Z','in_ms':60000,'why':'monthly'},'last':"
+          "{'ok':true,'for_ms':1000,'there_ms':12,'back_ms':9}}",
+     {"drill planned for 2026-11-24 03:00:00, in 1 min, monthly",
+      "last drill done, 1 s ago: no answer for 12 ms there, 9 ms back"}},
+    {WELL ",'drill':{'last':{'ok':false,'text':'server02 was not fit'}}",
+     {"last drill FAILED", "server02 was not fit"}},
+
+    {PEERS("'told':false"), {"this is server01; the store has not answered yet"}},
+    {PEERS("'stranger':true"), {"the store names a holder that is not configured here"}},
+    {PEERS("'told':true,'decides':''"), {"the baton is free: each Baton decides for its own node"}},
+    {PEERS("'told':true,'decides':'server02','promised_for_ms':4000"),
+     {"the Baton of server02 decides", "takes no baton for 4 s"}},
+    {PEERS(
+         "'told':true,'decides':'server01','mine':true,'lease':{'proven_for_ms':4000,"
+         "'renewed_ago_ms':500,'store':'etcd1','renewals':9,'failures':1},'guardian':{'armed':true,"
+         "'stops_in_ms':3000}"),
+     {"its own Baton decides",
+      "proven for 4 s more; renewed 500 ms ago at etcd1, 9 times and 1 failed",
+      "armed, stops it in 3 s unless batond renews it"}},
+    {PEERS("'told':true,'decides':'server01','mine':true,'lease':{'error':'refused'},'guardian':{"
+           "'error':'it has ended'},'failsafe':{'serves':true,'vouched_ago_ms':100}"),
+     {"not proven any more; not renewed yet", "refused", "none: it has ended",
+      "server01 can't serve without its guardian", "all other nodes consented 100 ms ago"}},
+    {PEERS("'told':true,'decides':'server01','mine':true,'lease':{'refusal':'it is full'}"),
+     {"nothing can be written: it is full", "CRITICAL",
+      "It can't fail over, etcd takes no writes: it is full"}},
+    {PEERS("'told':true,'failsafe':{'asks':true,'error':'server02 is silent'}"),
+     {"the store is out of reach; asks the other nodes", "server02 is silent"}},
+};
+
+/* ---- Other commands: what batond says, a line each, and what they make of it ---- */
+
+#define EXAMPLE SOURCE_DIR "/tests/scenario/config/generic-unit.xml"
+#define ROW(kind, more)                                                                            \
+    "{'id':1,'wall_ms':1700000000123,'group':'mail','node':'server01','kind':'" kind "'," more "}"
+#define ROWS                                                                                                                                                                                   \
+    "{'ok':true,'rows':[" ROW("step", "'step':'stop','name':'look','attempt':2,'outcome':'fail','text':'asked'") "," ROW("plan-begin", "'plan_kind':'failover','text':'smtp failed'") "," ROW( \
+        "plan-end",                                                                                                                                                                            \
+        "'plan_kind':'failover','outcome':'done','text':'in 2 s'") "," ROW("transition", "'from':'Active','to':'Degraded'") "," ROW("grant", "'epoch':8,'name':'5f0e'") "]}\n"
+#define ENDS "ends\n" /* in an answer: batond exits after it, and does not just hang up */
+#define MOVE                                                                                       \
+    "{'event':'plan','kind':'failover','group':'mail','from':'server01','taker':'server02'}\n"     \
+    "{'event':'passed-on','group':'mail','decides':'server02'}\n"                                  \
+    "{'event':'answer','text':'server02 would'}\n"                                                 \
+    "{'event':'step','step':0,'steps':2,'status':'running','what':'stop','node':'server01'}\n"     \
+    "{'event':'step','step':0,'steps':2,'status':'failed','what':'stop','node':'server01','"       \
+    "attempt':2,"                                                                                  \
+    "'attempts':3,'took_ms':5,'detail':'exit 1'}\n"                                                \
+    "{'notice':'completed','text':'all of it'}\n"
+
+#define NO_TIME(option) option ": there is no such date or time; say "
+
+static const struct {
+    const char *command, *answer;
+    int columns; /* of its terminal; 0: a pipe */
+    const char *says[6];
+} commands[] = {
+    {"history mail",
+     ROWS,
+     110,
+     {"11-14 22:13:20  server01  stop look (attempt 2) does not serve: asked",
+      "failover begins: smtp failed", "failover done: in 2 s", "Active -> Degraded",
+      "server01  gets epoch 8"}},
+    {"history mail --follow",
+     ROWS,
+     0,
+     {"2023-11-14 22:13:20.123  mail", "batond has ended; the service has not"}},
+    {"history mail --format csv", ROWS, 0, {"server01,stop,2,look,,,,fail,,asked"}},
+    {"status mail --watch",
+     "{'ok':true}\n{'event':'probe','time':'noon','group':'mail','node':'server01','text':'smtp "
+     "fail'}\n"
+     "{'event':'notice','notice':'hold','time':'noon','group':'mail','text':'no fence'}\n",
+     0,
+     {"noon mail probe server01: smtp fail", "noon mail hold: no fence", "batond still runs"}},
+    {"status mail --watch", "{'ok':true}\n" ENDS, 0, {"batond has ended; the service has not"}},
+    {"status mail", "", 0, {"batond still runs"}},
+    {"status mail", ENDS, 0, {"batond has ended before it answered"}},
+    {"failover mail --wait",
+     MOVE "{'ok':true,'holder':'server02','epoch':8,'took_ms':2000}\n",
+     0,
+     {"failover of mail from server01 to server02", "is passed on to the Baton of server02",
+      "answer: server02 would", "1. stop on server01, attempt 2 of 3, 5 ms: exit 1",
+      "completed: all of it", "server02 holds mail now, epoch 8, after 2 s"}},
+    {"failover mail --wait",
+     MOVE ENDS,
+     200,
+     {"batond has ended before the command was complete. A move that was under way is resumed"}},
+    {"failover mail --wait",
+     MOVE,
+     200,
+     {"batond still runs, and what has begun goes on. See: baton status mail"}},
+    {"failover mail",
+     "{'ok':true,'passed_on':true,'decides':'server02'}\n",
+     0,
+     {"the move of mail is passed on to the Baton of server02; follow it with"}},
+    {"pause mail",
+     "{'ok':true,'passed_on':true,'text':'the group is paused on all nodes'}\n",
+     0,
+     {"mail: the group is paused on all nodes"}},
+    {"pause mail",
+     "{'ok':false,'error':{'code':'refused','text':'the store does not answer'}}\n",
+     1,
+     {"the store does not answer"}},
+    {"failover mail",
+     "{'ok':true,'passed_on':true}\n",
+     0,
+     {"the move of mail is passed on to all Batons; follow it with"}},
+    {"token list",
+     "{'ok':true,'api':{'listens':true,'address':'::1','port':7443,'certificate':'/"
+     "none'},'tokens':["
+     "{'name':'ann','role':'operator','made':'2026-01-02T03:04:05Z'}]}\n",
+     0,
+     {"Web page and API: https://[::1]:7443", "ann", "operator", "2026-01-02", "never"}},
+    {"token list",
+     "{'ok':true,'api':{},'tokens':[]}\n",
+     0,
+     {"No API and no web page", "Nobody has a token: baton token add"}},
+    {"token add ann --role operator --expires 90d",
+     "{'ok':true,'token':'t0k'}\n",
+     200,
+     {"t0k", "it is not shown again. ann may act with it"}},
+    {"hooks --config " EXAMPLE,
+     "",
+     80,
+     {"hold          no move until somebody decides",
+      "or batond itself stood\r\n              still"}},
+    {"complete failover --config " EXAMPLE " l", "", 0, {"licences"}},
+    {"complete failover --config=" EXAMPLE " licences --to s", "", 0, {"server01", "server02"}},
+    {"complete status -- m",
+     "{'ok':true,'groups':[{'name':'mail'},{'name':'main'}]}\n",
+     0,
+     {"mail", "main"}},
+    {"complete hooks test ho", "", 0, {"hold"}},
+    {"complete simulate --lua /t", "", 0, {":directories"}},
+    {"complete history mail --format = c", "", 0, {"csv"}},
+    {"complete history mail --format=c", "", 0, {"csv"}},
+    {"stauts", "", 0, {"did you mean: baton status"}},
+    {"--json stauts", "", 0, {"{\"ok\":false,\"error\":{\"code\":\"usage\""}},
+    {"token", "", 0, {"usage: baton token COMMAND", "token add ", "token remove "}},
+    {"policy --help", "", 0, {"policy check "}},
+    {"token lst", "", 0, {"no command \"token lst\"; did you mean: baton token list"}},
+    {"token frobnicate", "", 0, {"see: baton token --help"}},
+    {"help token add", "", 0, {"usage: baton token add NAME"}},
+    {"status --wach", "", 0, {"--wach: there is no such option"}},
+    {"status --watch=no", "", 0, {"--watch=no: it takes no value"}},
+    {"history --since", "", 0, {"--since: its value is missing"}},
+    {"history --since 1h --until 2h", "", 0, {"--since 1h is later than --until 2h"}},
+    {"token add ann", "", 0, {"which role? --role observer can read"}},
+    {"token add ann --role observer --expires 2020-01-01", "", 0, {"must be in the future"}},
+    {"token add ann --role observer --expires 2027-02-30",
+     "",
+     0,
+     {NO_TIME("--expires 2027-02-30")}},
+    {"drill mail --at 2027-02-30", "", 0, {NO_TIME("--at 2027-02-30"), "say 03:00, +2h or 20"}},
+    {"history --since 2026-02-30", "", 0, {NO_TIME("--since 2026-02-30"), "say how long ago"}},
+    {"history --until 2026-04-31T00:00", "", 0, {NO_TIME("--until 2026-04-31T00:00")}},
+};
+
+/* ---- A batond that has one answer ---------------------------------------------------------- */
+
+#define HTTP_OK "HTTP/1.0 200 OK\r\n\r\n"
+
+static void serve(int listener, const char *answer)
+{
+    char request[4096];
+
+    prctl(PR_SET_PDEATHSIG, SIGKILL);
+    for (;;) {
+        int fd = accept(listener, NULL, NULL);
+        ssize_t len = read(fd, request, sizeof request);
+        bool health = len > 0 && memmem(request, (size_t)len, "/healthz", 8) != NULL;
+        const char *text = health ? HTTP_OK "{\"ok\":true}\n" : answer;
+
+        /* It also ends when the history is followed. */
+        if ((health && strstr(answer, ENDS) != NULL) ||
+            (len > 0 && (memmem(request, (size_t)len, "after=", 6) != NULL ||
+                         write(fd, text, strlen(text)) < 0))) {
+            _exit(1);
+        }
+        close(fd);
+    }
+}
+
+static void answer_with(const char *head, const char *text)
+{
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    int listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    char answer[8192], *quote;
+
+    snprintf(answer, sizeof answer, "%s%s", head, text);
+    while ((quote = strchr(answer, '\'')) != NULL) {
+        *quote = '"';
+    }
+    snprintf(address.sun_path, sizeof address.sun_path, "%s", cli_path("control.sock"));
+    ck_assert_int_eq(bind(listener, (const struct sockaddr *)&address, sizeof address), 0);
+    ck_assert_int_eq(listen(listener, 8), 0);
+    daemon_pid = fork();
+    ck_assert_int_ge(daemon_pid, 0);
+    if (daemon_pid == 0) {
+        serve(listener, answer);
+    }
+    close(listener);
+}
+
+static void set_up(void)
+{
+    cli_up();
+    used = 0;
+}
+
+static void tear_down(void)
+{
+    kill(daemon_pid, SIGKILL);
+    waitpid(daemon_pid, NULL, 0);
+    cli_down();
+}
+
+/* ---- What is said --------------------------------------------------------------------------- */
+
+/* Run `baton WORDS…`, on a terminal of so many columns or, with 0, in a pipe. What is said on a
+ * terminal is found as in a pipe. */
+static void ask(int columns, const char *words)
+{
+    bool escape = false;
+    const char *at;
+
+    if (columns > 0) {
+        cli_run_on(columns, words);
+    } else {
+        cli_run(words);
+    }
+    ck_assert_msg(cli_code < 4, "baton %s: %d", words, cli_code);
+    for (at = cli_out; *at != '\0' && used + 1 < sizeof out; at++) {
+        if (*at == '\033') {
+            escape = true;
+        } else if (!escape) {
+            out[used++] = *at;
+        } else if (isalpha((unsigned char)*at)) { /* the end of any sequence, not of colours only */
+            escape = false;
+        }
+    }
+    out[used] = '\0';
+}
+
+static void check_said(const char *const *says)
+{
+    int i;
+
+    for (i = 0; i < 6 && says[i] != NULL; i++) {
+        ck_assert_msg(strstr(out, says[i]) != NULL, "not said: %s\n%s", says[i], out);
+    }
+}
+
+FIXTURE(.set_up = set_up, .tear_down = tear_down)
+
+TEST_EACH(each_state_is_told_with_what_to_do, COUNT(cases))
+{
+    const char *group = cases[_i].group;
+    char answer[8192];
+
+    snprintf(
+        answer, sizeof answer,
+        "{'ok':true,'groups':[{'name':'mail','epoch':7,'serves':'yes',%s}],"
+        "'group':{'name':'mail','epoch':7,'serves':'yes',%s}}"
+        "\n",
+        group, group);
+    answer_with(HTTP_OK, answer);
+    ask(0, "status mail");
+    ask(400, "status mail");
+    ask(0, "why mail");
+    ask(0, "check mail");
+    ask(0, "check mail --format prtg");
+    check_said(cases[_i].says);
+}
+
+TEST_EACH(each_answer_is_told_in_words, COUNT(commands))
+{
+    answer_with(HTTP_OK, commands[_i].answer);
+    ask(commands[_i].columns, commands[_i].command);
+    check_said(commands[_i].says);
+}
+
+TEST(only_a_group_has_a_why)
+{
+    answer_with(HTTP_OK, "{'ok':false,'error':{'code':'refused','text':'not now'}}\n");
+    ask(0, "token add ann --role observer");
+    ck_assert_str_eq(out, "baton: refused: not now\n");
+    ask(0, "pause mail");
+    ck_assert_ptr_nonnull(strstr(out, "what to do: baton why mail\n"));
+}

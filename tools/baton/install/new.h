@@ -1,0 +1,122 @@
+/* `baton new`: from nothing to a guarded service.
+ *
+ *   new.c          the order of things: the plan, the changes, the start
+ *   new_questions.c      the questions, and what makes an answer wrong
+ *   new_address.c  where the floating address belongs
+ *   new_server.c   what is looked at and changed on a server
+ *   new_ssh.c      host keys, logins and sudo, by OpenSSH's own programs
+ *   new_config.c   the files on this machine
+ *
+ * Nothing is changed anywhere until the plan is accepted. If a step fails before the configuration
+ * is in its place, new_undo takes the earlier steps back.
+ */
+#ifndef BATON_INSTALL_NEW_H
+#define BATON_INSTALL_NEW_H
+
+#include "baton/cli/baton.h"
+#include "config/config.h"
+
+#include <netinet/in.h>
+#include <signal.h>
+
+#define NEW_NONE        "none" /* The answer for no port, address or share. */
+#define NEW_WORD_SIZE   256
+#define NEW_OUTPUT_SIZE 65536
+
+struct new_server {
+    char host[NEW_WORD_SIZE]; /* As the administrator typed it. */
+    char address[INET6_ADDRSTRLEN];
+    char name[64];
+    char *password; /* For sudo; NULL if none is needed. */
+    json_t *facts;  /* What the server reported: a list of texts for each kind. */
+    bool runs, enabled, has_address, stopped;
+    bool key_added, disabled; /* Changes that new_undo takes back. */
+};
+
+struct wizard {
+    const struct args *args;
+    FILE *out; /* For people: standard error with --json. */
+    struct baton_error error;
+    char folder[32];         /* Temporary: known hosts, and the sockets of ssh. */
+    const char *file;        /* The configuration. */
+    struct config *existing; /* NULL if the file is new. */
+    char *password;          /* From --password-file, or NULL. */
+    int askpass;             /* A program that gives ssh that password, or -1. */
+
+    int n_servers;
+    struct new_server server[SITE_NODES_MAX];
+    struct new_server *holder; /* Where the service runs and stays; NULL if it runs nowhere. */
+    char user[NEW_WORD_SIZE], unit[NEW_WORD_SIZE], group[64], share[NEW_WORD_SIZE];
+    char floating[INET6_ADDRSTRLEN], interface[32]; /* Empty without a floating address. */
+    int prefix, port;                               /* Port 0: the unit's state is probed. */
+    bool share_mounted;
+
+    char *key, *public_key, *known_hosts, *draft; /* Paths beside the configuration. */
+    bool key_made, known_hosts_made;
+};
+
+/* Set by SIGINT, SIGTERM and SIGHUP. */
+extern volatile sig_atomic_t new_stopped;
+
+/* Functions that return false have put the reason into `wizard->error`. */
+#define new_fail(wizard, code, ...) (baton_fail(&(wizard)->error, code, __VA_ARGS__), false)
+
+/* ---- new_questions.c ---- */
+
+bool new_ask_all(struct wizard *wizard);
+bool new_can_ask(const struct wizard *wizard);
+/* Anything but "y" and "yes" is a no. Without a terminal the error names `flag`. */
+bool new_ask_yes(struct wizard *wizard, const char *question, const char *flag);
+/* malloc'd; NULL if the input ended. */
+char *new_ask_password(struct wizard *wizard, const char *question);
+
+/* ---- new_address.c ---- */
+
+bool new_has_ip(const struct new_server *server, const char *ip);
+bool new_take_address(struct wizard *wizard, const char *answer);
+
+/* ---- new_server.c ---- */
+
+bool new_look_at_server(struct wizard *wizard, struct new_server *server);
+bool new_look_at_unit(struct wizard *wizard, struct new_server *server, const char *unit);
+bool new_look_at_address(struct wizard *wizard, struct new_server *server);
+bool new_look_at_share(struct wizard *wizard, struct new_server *server, const char *path);
+/* What these four found, by its kind; NULL after the last. */
+const char *new_fact(const struct new_server *server, const char *kind, size_t index);
+bool new_has_fact(const struct new_server *server, const char *kind, const char *text);
+
+bool new_add_key(struct wizard *wizard, struct new_server *server);
+bool new_remove_key(struct wizard *wizard, struct new_server *server);
+bool new_systemctl(struct wizard *wizard, struct new_server *server, const char *verb);
+
+/* ---- new_ssh.c ---- */
+
+struct new_output {
+    char out[NEW_OUTPUT_SIZE];
+    char complaint[512]; /* The last line of standard error. */
+};
+
+/* Run a program to its end. True if it ended with 0. It sets no error. */
+bool new_run(const char *const *argv, const char *input, struct new_output *output);
+bool new_read_password(struct wizard *wizard);
+bool new_trust_host(struct wizard *wizard, struct new_server *server);
+bool new_log_in(struct wizard *wizard, struct new_server *server);
+void new_log_out(struct wizard *wizard, struct new_server *server);
+/* Run a script for sh as root, with $1 and $2. `what` completes "can't …" in the error. */
+bool new_as_root(
+    struct wizard *wizard, struct new_server *server, const char *what, const char *script,
+    const char *first, const char *second, struct new_output *output);
+/* Log in as batond will. */
+bool new_try_key(struct wizard *wizard, const struct new_server *server);
+
+/* ---- new_config.c ---- */
+
+bool new_read_existing(struct wizard *wizard);
+void new_name_files(struct wizard *wizard);
+void new_print_group(const struct wizard *wizard, FILE *out);
+/* The key, the known hosts, and the draft: the whole configuration under another name. */
+bool new_write_files(struct wizard *wizard);
+bool new_install_draft(struct wizard *wizard);
+void new_remove_files(struct wizard *wizard);
+
+#endif

@@ -1,0 +1,108 @@
+/* baton fsm: the machine and the decisions of the daemon's own tables. */
+#include "baton/cli/baton.h"
+
+#include "api/status/fsm_json.h"
+#include "engine/fsm/fsm.h"
+#include "engine/group/decision.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <spawn.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+extern char **environ;
+
+static char *print_whole(size_t (*print)(char *, size_t))
+{
+    size_t size = print(NULL, 0) + 1;
+    char *text = malloc(size);
+
+    print(text, size);
+    return text;
+}
+
+static bool output_write_all(int fd, const char *text)
+{
+    size_t len = strlen(text), sent = 0;
+
+    while (sent < len) {
+        ssize_t n = write(fd, text + sent, len - sent);
+
+        if (n < 0 && errno != EINTR) {
+            return false;
+        }
+        sent += n > 0 ? (size_t)n : 0;
+    }
+    return true;
+}
+
+/* The graph through Graphviz' dot, from its standard input to ours. */
+static int draw_svg(const struct args *args, const char *graph)
+{
+    char *const argv[] = {(char *)"dot", (char *)"-Tsvg", NULL};
+    posix_spawn_file_actions_t actions;
+    int pipe_fd[2], status = 0, failed;
+    bool written;
+    pid_t pid;
+
+    if (pipe2(pipe_fd, O_CLOEXEC) != 0) {
+        return print_error(args, BATON_NO, "io", "no pipe: %s", strerror(errno));
+    }
+    posix_spawn_file_actions_init(&actions);
+    posix_spawn_file_actions_adddup2(&actions, pipe_fd[0], STDIN_FILENO);
+    failed = posix_spawnp(&pid, argv[0], &actions, NULL, argv, environ);
+    posix_spawn_file_actions_destroy(&actions);
+    close(pipe_fd[0]);
+    if (failed != 0) {
+        close(pipe_fd[1]);
+        return print_error(
+            args, BATON_NO, "not-found",
+            "svg is drawn by Graphviz, and `dot` can't be run (%s): apt install graphviz, or take "
+            "--format dot and draw it elsewhere",
+            strerror(failed));
+    }
+    written = output_write_all(pipe_fd[1], graph);
+    close(pipe_fd[1]);
+    if (waitpid(pid, &status, 0) != pid || status != 0 || !written) {
+        return print_error(args, BATON_NO, "io", "`dot -Tsvg` failed");
+    }
+    return BATON_DONE;
+}
+
+int command_fsm(const struct args *args)
+{
+    const char *format = args->format == NULL ? "text" : args->format;
+    int code = BATON_DONE;
+    char *text;
+
+    if (args->json) {
+        json_t *table = args->decisions ? control_json_decisions() : control_json_machine();
+
+        print_json(table);
+        json_decref(table);
+        return BATON_DONE;
+    }
+    if (strcmp(format, "text") != 0 && strcmp(format, "dot") != 0 && strcmp(format, "svg") != 0) {
+        return print_error(
+            args, BATON_USAGE, "usage", "--format %s: must be text, dot or svg", format);
+    }
+    if (args->decisions && strcmp(format, "text") != 0) {
+        return print_error(
+            args, BATON_USAGE, "usage",
+            "--decisions prints a table, not a graph: use text or --json");
+    }
+    text = print_whole(
+        args->decisions               ? decision_print_text
+        : strcmp(format, "text") == 0 ? fsm_print_text
+                                      : fsm_print_dot);
+    if (strcmp(format, "svg") == 0) {
+        code = draw_svg(args, text);
+    } else {
+        fputs(text, stdout);
+    }
+    free(text);
+    return code;
+}
