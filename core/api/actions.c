@@ -103,7 +103,7 @@ static void run_move(
                     "kind", group_plan_name(plan->kind)));
 }
 
-void act_failover(struct control_client *client, const struct command *command)
+void actions_failover(struct control_client *client, const struct command *command)
 {
     if (command->force && (command->reason == NULL || command->reason[0] == '\0')) {
         control_send_error(
@@ -114,12 +114,12 @@ void act_failover(struct control_client *client, const struct command *command)
     run_move(client, command, GROUP_CMD_FAILOVER, command->to);
 }
 
-void act_failback(struct control_client *client, const struct command *command)
+void actions_failback(struct control_client *client, const struct command *command)
 {
     run_move(client, command, GROUP_CMD_FAILBACK, NULL);
 }
 
-void act_drill(struct control_client *client, const struct command *command)
+void actions_drill(struct control_client *client, const struct command *command)
 {
     struct baton_error error;
     struct controller *controller = control_find(client->control, command->group, &error);
@@ -157,7 +157,7 @@ static void run_simple(
     }
 }
 
-void act_pause(struct control_client *client, const struct command *command)
+void actions_pause(struct control_client *client, const struct command *command)
 {
     const struct controller *controller = request_give(client, command, GROUP_CMD_PAUSE, NULL);
 
@@ -177,12 +177,12 @@ void act_pause(struct control_client *client, const struct command *command)
         command->wait);
 }
 
-void act_resume(struct control_client *client, const struct command *command)
+void actions_resume(struct control_client *client, const struct command *command)
 {
     run_simple(client, command, GROUP_CMD_RESUME, NULL);
 }
 
-void act_confirm_out(struct control_client *client, const struct command *command)
+void actions_confirm_out(struct control_client *client, const struct command *command)
 {
     if (command->node == NULL || command->reason == NULL || command->reason[0] == '\0') {
         control_send_error(
@@ -193,7 +193,7 @@ void act_confirm_out(struct control_client *client, const struct command *comman
     run_simple(client, command, GROUP_CMD_CONFIRM_OUT, command->node);
 }
 
-void act_maintenance(struct control_client *client, const struct command *command)
+void actions_maintenance(struct control_client *client, const struct command *command)
 {
     struct baton_error ignored;
     const struct controller *controller = control_find(client->control, command->group, &ignored);
@@ -220,7 +220,7 @@ void act_maintenance(struct control_client *client, const struct command *comman
     }
 }
 
-void act_announce(struct control_client *client, const struct command *command)
+void actions_announce(struct control_client *client, const struct command *command)
 {
     struct baton_error error;
     struct controller *controller = control_find(client->control, command->group, &error);
@@ -288,7 +288,7 @@ static void on_reloaded(void *arg, const struct baton_error *failed, const char 
     }
 }
 
-void act_reload(struct control_client *client, const struct command *command)
+void actions_reload(struct control_client *client, const struct command *command)
 {
     const struct control_setup *setup = &client->control->setup;
     struct control_question *question = control_question_begin(client);

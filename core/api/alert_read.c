@@ -151,7 +151,7 @@ static int64_t read_time(const char *text)
 {
     int64_t wall_ms;
 
-    return when_sent(text, &wall_ms) ? wall_ms : 0;
+    return datetime_sent(text, &wall_ms) ? wall_ms : 0;
 }
 
 /* ---- Fields ----------------------------------------------------------------------------- */

@@ -75,7 +75,7 @@ static bool read_time_ahead(const json_t *value, int64_t wall_ms, int64_t *at_ms
     const char *text = json_string_value(value);
 
     *at_ms = json_integer_value(value);
-    return (text == NULL || when_ahead(text, wall_ms, at_ms, NULL) == BATON_OK) && *at_ms > 0;
+    return (text == NULL || datetime_ahead(text, wall_ms, at_ms, NULL) == BATON_OK) && *at_ms > 0;
 }
 
 static bool read_value(enum kind kind, json_t *value, bool in_query, int64_t wall_ms, void *field)
@@ -95,7 +95,7 @@ static bool read_value(enum kind kind, json_t *value, bool in_query, int64_t wal
         (kind == TIME || (kind == COUNT && json_integer_value(typed) >= 0))) {
         *(int64_t *)field = json_integer_value(typed);
     } else {
-        good = kind == TIME && text != NULL && when_ago(text, wall_ms, field, NULL) == BATON_OK;
+        good = kind == TIME && text != NULL && datetime_ago(text, wall_ms, field, NULL) == BATON_OK;
     }
     json_decref(typed);
     return good;

@@ -23,9 +23,11 @@ enum baton_err command_read(
 
 typedef void command_fn(struct control_client *client, const struct command *command);
 
-command_fn look_health, look_whoami, look_machine, look_status, look_why, look_history;
-command_fn act_failover, act_failback, act_drill, act_pause, act_resume, act_confirm_out;
-command_fn act_maintenance, act_announce, act_reload;
+command_fn queries_health, queries_whoami, queries_machine, queries_status, queries_why,
+    queries_history;
+command_fn actions_failover, actions_failback, actions_drill, actions_pause, actions_resume,
+    actions_confirm_out;
+command_fn actions_maintenance, actions_announce, actions_reload;
 command_fn control_alert; /* reads the body itself, as alert_read.h does */
 command_fn control_token_add, control_token_remove, control_token_list;
 

@@ -15,7 +15,7 @@ void control_plan_drill(
 
     if (at == NULL) {
         controller_cancel_drill(controller, by, reason, &error);
-    } else if (when_ahead(at, world->ops->wall_ms(world), &at_ms, &error) == BATON_OK) {
+    } else if (datetime_ahead(at, world->ops->wall_ms(world), &at_ms, &error) == BATON_OK) {
         controller_plan_drill(controller, at_ms, by, reason, &error);
     }
     if (error.code != BATON_OK) {

@@ -5,7 +5,7 @@
 #include <string.h>
 #include <time.h>
 
-int64_t when_now(void)
+int64_t datetime_now(void)
 {
     struct timespec now;
 
@@ -74,7 +74,7 @@ static const char *read_date(const char *text, struct tm *date, int *ms)
     return rest;
 }
 
-bool when_sent(const char *text, int64_t *wall_ms)
+bool datetime_sent(const char *text, int64_t *wall_ms)
 {
     struct tm date = {0}, zone = {0};
     int ms = 0;
@@ -95,7 +95,7 @@ static bool parse_date(const char *text, int64_t *wall_ms)
     const char *rest = read_date(text, &date, &ms);
 
     if (rest == NULL || *rest != '\0') {
-        return when_sent(text, wall_ms);
+        return datetime_sent(text, wall_ms);
     }
     if (!wall_of(&date, mktime, wall_ms)) {
         return false;
@@ -131,7 +131,7 @@ static enum baton_err refuse_time(const char *text, const char *right, struct ba
         error, BATON_INVALID, "%.100s: there is no such date or time; say %s", text, right);
 }
 
-enum baton_err when_ago(
+enum baton_err datetime_ago(
     const char *text, int64_t now_ms, int64_t *wall_ms, struct baton_error *error)
 {
     int64_t span_ms;
@@ -149,7 +149,7 @@ enum baton_err when_ago(
                      error);
 }
 
-enum baton_err when_ahead(
+enum baton_err datetime_ahead(
     const char *text, int64_t now_ms, int64_t *wall_ms, struct baton_error *error)
 {
     int64_t span_ms;

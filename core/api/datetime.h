@@ -10,17 +10,17 @@
 #include <stdint.h>
 
 /* What has been: also "45s", "30m", "2h" or "3d" ago. BATON_INVALID says how it is written. */
-enum baton_err when_ago(
+enum baton_err datetime_ago(
     const char *text, int64_t now_ms, int64_t *wall_ms, struct baton_error *error);
 
 /* What is to come: also "2h" or "+2h" from now, and "03:00", the next one in local time. A date may
  * be over. */
-enum baton_err when_ahead(
+enum baton_err datetime_ahead(
     const char *text, int64_t now_ms, int64_t *wall_ms, struct baton_error *error);
 
 /* What a program sends: a time of RFC 3339 with its zone; false where it is none. */
-bool when_sent(const char *text, int64_t *wall_ms);
+bool datetime_sent(const char *text, int64_t *wall_ms);
 
-int64_t when_now(void);
+int64_t datetime_now(void);
 
 #endif

@@ -4,13 +4,13 @@
 #include "engine/pool/pool.h"
 #include <stdio.h>
 
-void look_health(struct control_client *client, const struct command *command)
+void queries_health(struct control_client *client, const struct command *command)
 {
     (void)command;
     control_send_ok(client, NULL);
 }
 
-void look_whoami(struct control_client *client, const struct command *command)
+void queries_whoami(struct control_client *client, const struct command *command)
 {
     struct world *world = client->control->setup.world;
 
@@ -22,7 +22,7 @@ void look_whoami(struct control_client *client, const struct command *command)
                     control_json_time(world->ops->wall_ms(world))));
 }
 
-void look_machine(struct control_client *client, const struct command *command)
+void queries_machine(struct control_client *client, const struct command *command)
 {
     (void)command;
     control_send_ok(client, json_pack("{s:o}", "machine", control_json_machine()));
@@ -64,7 +64,7 @@ static void put_groups(
     json_object_set_new(answer, "groups", groups);
 }
 
-void look_status(struct control_client *client, const struct command *command)
+void queries_status(struct control_client *client, const struct command *command)
 {
     const struct control_setup *setup = &client->control->setup;
     struct controller *only = NULL;
@@ -93,7 +93,7 @@ void look_status(struct control_client *client, const struct command *command)
     control_send_ok(client, answer);
 }
 
-void look_why(struct control_client *client, const struct command *command)
+void queries_why(struct control_client *client, const struct command *command)
 {
     struct baton_error error;
     struct controller *controller = control_find(client->control, command->group, &error);
@@ -123,7 +123,7 @@ static void on_rows(void *arg, json_t *rows, const struct baton_error *failed)
     }
 }
 
-void look_history(struct control_client *client, const struct command *command)
+void queries_history(struct control_client *client, const struct command *command)
 {
     struct journal_query query = {
         .group = command->group,

@@ -267,9 +267,10 @@ static void say_later(const struct survey *survey, struct readiness_word *word)
     }
 }
 
-int expiry_ask(struct expiry *expiry, const struct config_group *group, struct readiness_word *word)
+int certificate_expiry_ask(
+    struct expiry *expiry, const struct config_group *group, struct readiness_word *word)
 {
-    struct survey survey = {.expiry = expiry, .now_ms = when_now()};
+    struct survey survey = {.expiry = expiry, .now_ms = datetime_now()};
 
     survey_daemon(&survey);
     for (int i = 0; i < group->n_nodes; i++) {
@@ -290,7 +291,7 @@ int expiry_ask(struct expiry *expiry, const struct config_group *group, struct r
 
 /* ---- Life ------------------------------------------------------------------------------- */
 
-struct expiry *expiry_new(
+struct expiry *certificate_expiry_new(
     const struct config *config, const char *state_directory, struct world *live)
 {
     struct expiry *expiry = calloc(1, sizeof *expiry);
@@ -301,12 +302,12 @@ struct expiry *expiry_new(
     return expiry;
 }
 
-bool expiry_is_busy(const struct expiry *expiry)
+bool certificate_expiry_is_busy(const struct expiry *expiry)
 {
     return expiry->handshakes > 0;
 }
 
-void expiry_free(struct expiry *expiry)
+void certificate_expiry_free(struct expiry *expiry)
 {
     struct seen *seen, *next;
 

@@ -15,16 +15,16 @@ struct expiry;
 
 /* For one configuration, which is borrowed: listeners are taken to have loaded their files now.
  * `live` is the live world; NULL: no server is asked. */
-struct expiry *expiry_new(
+struct expiry *certificate_expiry_new(
     const struct config *config, const char *state_directory, struct world *live);
 /* Before the world is freed. NULL is fine. */
-void expiry_free(struct expiry *expiry);
+void certificate_expiry_free(struct expiry *expiry);
 
 /* Returns how many certificates the group has, with those that could not be read. */
-int expiry_ask(
+int certificate_expiry_ask(
     struct expiry *expiry, const struct config_group *group, struct readiness_word *word);
 
 /* Is a server still to answer? That takes 3 s at most. */
-bool expiry_is_busy(const struct expiry *expiry);
+bool certificate_expiry_is_busy(const struct expiry *expiry);
 
 #endif

@@ -46,17 +46,18 @@ static int locate_member(
     int node;
 
     for (int i = 0; i < member->n_urls; i++) {
-        if (!placement_is_loopback(member->url[i])) {
+        if (!etcd_placement_is_loopback(member->url[i])) {
             only_loopback = false;
-            node = placement_node_of(placement, member->url[i]);
+            node = etcd_placement_node_of(placement, member->url[i]);
             if (node != GROUP_NOBODY) {
                 return node;
             }
         }
     }
-    node = only_loopback || report->n_members == 1 ? placement_node_of(placement, report->listed_by)
-                                                   : GROUP_NOBODY;
-    return node != GROUP_NOBODY ? node : placement_node_named(placement, member->name);
+    node = only_loopback || report->n_members == 1
+               ? etcd_placement_node_of(placement, report->listed_by)
+               : GROUP_NOBODY;
+    return node != GROUP_NOBODY ? node : etcd_placement_node_named(placement, member->name);
 }
 
 /* Only a member that is a configured endpoint can be seen to be down. */
@@ -83,7 +84,7 @@ static void judge_endpoints(
     for (int i = 0; i < report->n_servers; i++) {
         endpoint[i] = report->server[i].url;
     }
-    store = placement_of_endpoints(placement, report->n_servers, endpoint);
+    store = etcd_placement_of_endpoints(placement, report->n_servers, endpoint);
     for (int i = 0; i < placement->site->n_nodes; i++) {
         if (store.on_node[i] > 0 && store.on_node[i] == store.n_members) {
             word->outcome = GROUP_FAIL;
@@ -117,7 +118,7 @@ static void judge_quorum(
         }
     }
     word->outcome = GROUP_FAIL;
-    if ((node = placement_critical_node(&store, 0)) != GROUP_NOBODY) {
+    if ((node = etcd_placement_critical_node(&store, 0)) != GROUP_NOBODY) {
         SET_TEXT(
             word->detail,
             "if %s dies, etcd loses its majority and no node can take over: %s has %d of %d etcd "
@@ -125,7 +126,8 @@ static void judge_quorum(
             placement->site->node[node].name, placement->site->node[node].name, store.on_node[node],
             store.n_members);
         SET_TEXT(word->advice, "run three etcd members on three machines; see baton-peers(7)");
-    } else if (down != NULL && (node = placement_critical_node(&store, n_down)) != GROUP_NOBODY) {
+    } else if (
+        down != NULL && (node = etcd_placement_critical_node(&store, n_down)) != GROUP_NOBODY) {
         SET_TEXT(
             word->detail,
             "if %s dies, etcd loses its majority and no node can take over: the etcd member %s "
@@ -252,7 +254,7 @@ static void on_resolved(void *arg, struct evutil_addrinfo *found, const char *wh
     (void)why;
     name->query = NULL;
     if (found != NULL) {
-        placement_format_addresses(found, name->addresses);
+        etcd_placement_format_addresses(found, name->addresses);
         evutil_freeaddrinfo(found);
     }
 }

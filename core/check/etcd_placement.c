@@ -38,7 +38,7 @@ static void format_address(const struct sockaddr *address, char *text, size_t si
     }
 }
 
-void placement_format_addresses(
+void etcd_placement_format_addresses(
     const struct addrinfo *found, char addresses[PLACEMENT_ADDRESSES_MAX])
 {
     addresses[0] = '\0';
@@ -54,7 +54,7 @@ static bool look_up(const char *host, int flags, char addresses[PLACEMENT_ADDRES
     struct addrinfo hints = {.ai_flags = flags, .ai_socktype = SOCK_STREAM}, *found = NULL;
     bool known = getaddrinfo(host, NULL, &hints, &found) == 0;
 
-    placement_format_addresses(known ? found : NULL, addresses);
+    etcd_placement_format_addresses(known ? found : NULL, addresses);
     if (known) {
         freeaddrinfo(found);
     }
@@ -115,7 +115,7 @@ static bool is_this_machine(const char *addresses)
 
 /* ---- Nodes ---------------------------------------------------------------------------------- */
 
-int placement_node_named(const struct placement *placement, const char *host)
+int etcd_placement_node_named(const struct placement *placement, const char *host)
 {
     for (int i = 0; i < placement->site->n_nodes; i++) {
         const struct site_node *node = &placement->site->node[i];
@@ -129,18 +129,18 @@ int placement_node_named(const struct placement *placement, const char *host)
     return GROUP_NOBODY;
 }
 
-bool placement_is_loopback(const char *url)
+bool etcd_placement_is_loopback(const char *url)
 {
     char host[HOST_MAX], addresses[PLACEMENT_ADDRESSES_MAX];
 
     return parse_host(host_of(url, host), addresses) && has_loopback(addresses);
 }
 
-int placement_node_of(const struct placement *placement, const char *url)
+int etcd_placement_node_of(const struct placement *placement, const char *url)
 {
     const struct site *site = placement->site;
     char host[HOST_MAX], addresses[PLACEMENT_ADDRESSES_MAX], of_node[PLACEMENT_ADDRESSES_MAX];
-    int node = placement_node_named(placement, host_of(url, host));
+    int node = etcd_placement_node_named(placement, host_of(url, host));
 
     if (node != GROUP_NOBODY) {
         return node;
@@ -156,7 +156,7 @@ int placement_node_of(const struct placement *placement, const char *url)
                                                             : GROUP_NOBODY;
 }
 
-struct run_store placement_of_endpoints(
+struct run_store etcd_placement_of_endpoints(
     const struct placement *placement, int n_endpoints, const char *const *endpoint)
 {
     struct run_store store = {0};
@@ -165,12 +165,12 @@ struct run_store placement_of_endpoints(
     for (int i = 0; i < n_endpoints; i++) {
         int node;
 
-        if (placement->peers && placement_is_loopback(endpoint[i])) {
+        if (placement->peers && etcd_placement_is_loopback(endpoint[i])) {
             on_each = true;
             continue;
         }
         store.n_members++;
-        node = placement_node_of(placement, endpoint[i]);
+        node = etcd_placement_node_of(placement, endpoint[i]);
         if (node != GROUP_NOBODY) {
             store.on_node[node]++;
         }
@@ -184,7 +184,7 @@ struct run_store placement_of_endpoints(
     return store;
 }
 
-int placement_critical_node(const struct run_store *store, int n_down)
+int etcd_placement_critical_node(const struct run_store *store, int n_down)
 {
     for (int i = 0; i < GROUP_NODES_MAX; i++) {
         if (store->on_node[i] > 0 && 2 * (store->on_node[i] + n_down) >= store->n_members) {
@@ -202,7 +202,8 @@ static void resolve_blocking(void *arg, const char *name, char addresses[PLACEME
     look_up(name, 0, addresses);
 }
 
-struct run_store placement_of_config(const struct config *config, const struct config_group *group)
+struct run_store etcd_placement_of_config(
+    const struct config *config, const struct config_group *group)
 {
     const struct config_etcd *etcd = config_etcd(config);
     struct site site = {0};
@@ -213,14 +214,14 @@ struct run_store placement_of_config(const struct config *config, const struct c
     }
     config_site(config, group, &site);
     site.self = group->self != GROUP_NOBODY ? site.self : NULL;
-    return placement_of_endpoints(
+    return etcd_placement_of_endpoints(
         &placement, etcd->n_endpoints, (const char *const *)etcd->endpoint);
 }
 
-void placement_warn(
+void etcd_placement_warn(
     const struct config *config, const struct config_group *group, const struct run_store *store)
 {
-    int node = placement_critical_node(store, 0);
+    int node = etcd_placement_critical_node(store, 0);
 
     if (node == GROUP_NOBODY) {
         return;

@@ -57,7 +57,7 @@ static enum baton_err write_result(
     return BATON_OK;
 }
 
-enum baton_err explored_write(
+enum baton_err last_exploration_write(
     const char *state_directory, const char *group, const struct explored *explored,
     struct baton_error *error)
 {
@@ -73,7 +73,7 @@ enum baton_err explored_write(
     return err;
 }
 
-enum baton_err explored_read(
+enum baton_err last_exploration_read(
     const char *state_directory, const char *group, struct explored *explored,
     struct baton_error *error)
 {

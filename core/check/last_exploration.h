@@ -13,7 +13,7 @@
 #include <stdint.h>
 
 struct explored {
-    uint64_t digest; /* rehearsal_digest of what was explored */
+    uint64_t digest; /* policy_trial_digest of what was explored */
     int64_t wall_ms; /* when it ended */
     bool complete;   /* all that was asked for was tried */
     bool failed;
@@ -23,12 +23,12 @@ struct explored {
 };
 
 /* Written beside it and renamed. The folder is made, but not STATE. BATON_IO */
-enum baton_err explored_write(
+enum baton_err last_exploration_write(
     const char *state_directory, const char *group, const struct explored *explored,
     struct baton_error *error);
 
 /* BATON_NOT_FOUND: there is none. BATON_IO, BATON_INVALID */
-enum baton_err explored_read(
+enum baton_err last_exploration_read(
     const char *state_directory, const char *group, struct explored *explored,
     struct baton_error *error);
 

@@ -21,12 +21,12 @@ static int count_mute(const struct policy *policy, const char **first)
     return count;
 }
 
-static void look_at_hooks(const struct rehearsal_setup *setup, struct rehearsal *out)
+static void look_at_hooks(const struct rehearsal_setup *setup, struct policy_trial *out)
 {
     char text[FACTS_HOOK_TEXT_MAX];
 
     if (setup->hooks_directory != NULL &&
-        facts_hook_is_simulated(setup->hooks_directory, out->policy, text, sizeof text)) {
+        readiness_facts_hook_is_simulated(setup->hooks_directory, out->policy, text, sizeof text)) {
         setup->found(setup->arg, policy_file(out->policy), policy_line(out->policy), text);
         out->warnings++;
     }
@@ -34,7 +34,7 @@ static void look_at_hooks(const struct rehearsal_setup *setup, struct rehearsal 
 
 /* A group that is on hold before anything strikes is on hold in every run: they say nothing of the
  * policy. It may be a good one whose questions the simulated world can't answer. */
-static void leave_untested(const struct rehearsal_setup *setup, struct rehearsal *out)
+static void leave_untested(const struct rehearsal_setup *setup, struct policy_trial *out)
 {
     char text[GROUP_TEXT_MAX * 2];
 
@@ -50,8 +50,8 @@ static void leave_untested(const struct rehearsal_setup *setup, struct rehearsal
     explore_result_fini(&out->result);
 }
 
-enum baton_err rehearse(
-    const struct rehearsal_setup *setup, struct rehearsal *out, struct baton_error *error)
+enum baton_err policy_trial_run(
+    const struct rehearsal_setup *setup, struct policy_trial *out, struct baton_error *error)
 {
     struct explore_setup how = {
         .faults = setup->faults > 0 ? setup->faults : 1,
@@ -65,14 +65,14 @@ enum baton_err rehearse(
 
     memset(out, 0, sizeof *out);
     out->faults = how.faults;
-    err = stage_open_policy(
+    err = simulation_open_policy(
         setup->file, setup->lua_directory, setup->limits, setup->site, &out->stage, error);
     if (err != BATON_OK) {
         return err;
     }
-    stage_among(out->stage, setup->peers);
+    simulation_among(out->stage, setup->peers);
     out->stage->store = setup->store;
-    stage_setup(out->stage, &how.run);
+    simulation_setup(out->stage, &how.run);
     err = how.run.load(
         how.run.load_arg, loader_world(), NULL, &out->stage->site, &out->policy, error);
     if (err != BATON_OK) {
@@ -95,16 +95,16 @@ enum baton_err rehearse(
     return err;
 }
 
-void rehearsal_fini(struct rehearsal *rehearsal)
+void policy_trial_fini(struct policy_trial *rehearsal)
 {
     if (rehearsal->explored) {
         explore_result_fini(&rehearsal->result);
     }
     policy_free(rehearsal->policy);
-    stage_close(rehearsal->stage);
+    simulation_close(rehearsal->stage);
 }
 
-enum baton_err rehearsal_verdict(const struct rehearsal *rehearsal, struct baton_error *error)
+enum baton_err policy_trial_verdict(const struct policy_trial *rehearsal, struct baton_error *error)
 {
     const struct policy *policy = rehearsal->policy;
     const char *mute = NULL;
@@ -121,7 +121,7 @@ enum baton_err rehearsal_verdict(const struct rehearsal *rehearsal, struct baton
         rehearsal->result.failure.text, hint);
 }
 
-static void say_runs(const struct rehearsal *rehearsal, char *text, size_t size)
+static void say_runs(const struct policy_trial *rehearsal, char *text, size_t size)
 {
     const struct explore_result *result = &rehearsal->result;
     char what[64] = "single faults";
@@ -142,7 +142,7 @@ static void say_runs(const struct rehearsal *rehearsal, char *text, size_t size)
                            : "; not all of them in this time");
 }
 
-void rehearsal_say(const struct rehearsal *rehearsal, char *text, size_t size)
+void policy_trial_format(const struct policy_trial *rehearsal, char *text, size_t size)
 {
     const char *endless = rehearsal->result.endless;
     size_t used;
@@ -168,7 +168,7 @@ static uint64_t add_text(uint64_t hash, const char *text)
     return (hash ^ (text == NULL ? 2u : 1u)) * 0x100000001b3u;
 }
 
-uint64_t rehearsal_digest(const struct policy *policy, const struct site *site)
+uint64_t policy_trial_digest(const struct policy *policy, const struct site *site)
 {
     uint64_t hash = policy_digest(policy);
     int i;

@@ -27,8 +27,8 @@ struct rehearsal_setup {
     void *arg;                                                            /* of both */
 };
 
-struct rehearsal {
-    struct stage *stage;
+struct policy_trial {
+    struct simulation *stage;
     struct policy *policy; /* to be looked at, not to be run: see lint.h. NULL: it does not load */
     int warnings;          /* of lint, of its fence, or that it can't be explored */
     int faults;
@@ -39,20 +39,21 @@ struct rehearsal {
 /* Load, lint and explore it; all are given the same text, read once. A policy none of whose start
  * actions declares an effect can't be explored: the simulated world would not know what they
  * start. That is a warning. BATON_OK says that it was rehearsed, not that it went well; else what
- * loader_policy or explore say. `rehearsal_fini` in any case. */
-enum baton_err rehearse(
-    const struct rehearsal_setup *setup, struct rehearsal *out, struct baton_error *error);
-void rehearsal_fini(struct rehearsal *rehearsal);
+ * loader_policy or explore say. `policy_trial_fini` in any case. */
+enum baton_err policy_trial_run(
+    const struct rehearsal_setup *setup, struct policy_trial *out, struct baton_error *error);
+void policy_trial_fini(struct policy_trial *rehearsal);
 
 /* BATON_OK where nothing was found. Else BATON_INVALID: "file:line: " and what went wrong. */
-enum baton_err rehearsal_verdict(const struct rehearsal *rehearsal, struct baton_error *error);
+enum baton_err policy_trial_verdict(
+    const struct policy_trial *rehearsal, struct baton_error *error);
 
 /* What was tried, in a sentence: "412 runs in 2.1 s: all single faults …". It takes up to
  * REHEARSAL_TEXT_MAX. */
 #define REHEARSAL_TEXT_MAX (GROUP_TEXT_MAX + 256)
-void rehearsal_say(const struct rehearsal *rehearsal, char *text, size_t size);
+void policy_trial_format(const struct policy_trial *rehearsal, char *text, size_t size);
 
 /* A number for a policy and the site it was loaded for: equal where both were the same. */
-uint64_t rehearsal_digest(const struct policy *policy, const struct site *site);
+uint64_t policy_trial_digest(const struct policy *policy, const struct site *site);
 
 #endif

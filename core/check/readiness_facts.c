@@ -63,7 +63,7 @@ static const char *lacks_hook(const char *hooks_directory, const struct group_ru
     return NULL;
 }
 
-bool facts_hook_is_simulated(
+bool readiness_facts_hook_is_simulated(
     const char *hooks_directory, const struct policy *policy, char *text, size_t size)
 {
     const struct group_rules *rules = &policy_table(policy)->rules;
@@ -89,7 +89,7 @@ bool facts_hook_is_simulated(
     return true;
 }
 
-void facts_fence(
+void readiness_facts_fence(
     const struct config *config, const struct policy *policy, struct readiness_word *word)
 {
     const char *hooks_directory = config->hooks_directory;
@@ -172,14 +172,14 @@ static struct site as_explored(const struct site *site)
     return seen;
 }
 
-void facts_explored(
+void readiness_facts_explored(
     const char *state_directory, const char *config_file, const struct policy *policy,
     const struct site *site, int64_t read_ms, struct readiness_word *word)
 {
     struct site seen = as_explored(site);
     struct baton_error error = {0};
     struct explored explored;
-    enum baton_err err = explored_read(state_directory, site->group, &explored, &error);
+    enum baton_err err = last_exploration_read(state_directory, site->group, &explored, &error);
 
     word->outcome = GROUP_UNKNOWN;
     if (err == BATON_NOT_FOUND) {
@@ -187,7 +187,8 @@ void facts_explored(
     } else if (err != BATON_OK) {
         snprintf(word->detail, sizeof word->detail, "%.*s", GROUP_TEXT_MAX - 1, error.text);
     } else {
-        say_explored(&explored, explored.digest == rehearsal_digest(policy, &seen), read_ms, word);
+        say_explored(
+            &explored, explored.digest == policy_trial_digest(policy, &seen), read_ms, word);
     }
     snprintf(
         word->advice, sizeof word->advice,

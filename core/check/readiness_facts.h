@@ -9,19 +9,19 @@
 
 /* READINESS_FENCE: is there something that fences, where the policy wants that? Among peers nobody
  * has to. */
-void facts_fence(
+void readiness_facts_fence(
     const struct config *config, const struct policy *policy, struct readiness_word *word);
 
 /* For who simulates this policy, where every hook works. False where those by which batond would
  * start, verify or fence can be run, or none is wanted; else `text` is the warning. */
 #define FACTS_HOOK_TEXT_MAX 512
-bool facts_hook_is_simulated(
+bool readiness_facts_hook_is_simulated(
     const char *hooks_directory, const struct policy *policy, char *text, size_t size);
 
 /* READINESS_EXPLORED, of a policy and its site, by what last_exploration.h keeps. `config_file` is
  * for the advice; `read_ms` is when both were read, by the wall clock: what was explored later may
  * be newer. */
-void facts_explored(
+void readiness_facts_explored(
     const char *state_directory, const char *config_file, const struct policy *policy,
     const struct site *site, int64_t read_ms, struct readiness_word *word);
 

@@ -31,7 +31,7 @@ static enum baton_err read_module(
     void *arg, const char *name, char **text, size_t *len, char *file, size_t file_size,
     struct baton_error *error)
 {
-    struct stage *stage = arg;
+    struct simulation *stage = arg;
     struct loader_want want = {.lua_directory = stage->lua_directory};
     struct stage_module *module;
     size_t room;
@@ -64,7 +64,7 @@ static enum baton_err stage_load(
     void *arg, struct world *world, const struct scenario *scenario, struct site *site,
     struct policy **out, struct baton_error *error)
 {
-    struct stage *stage = arg;
+    struct simulation *stage = arg;
     struct loader_want want = {
         .file = stage->policy_file, .site = site, .limits = stage->limits, .world = world};
     struct policy_source source = {
@@ -82,7 +82,7 @@ static enum baton_err stage_load(
     return loader_source(&want, &source, out, error);
 }
 
-void stage_setup(struct stage *stage, struct run_setup *setup)
+void simulation_setup(struct simulation *stage, struct run_setup *setup)
 {
     setup->group = stage->site.group;
     setup->site = &stage->site;
@@ -95,7 +95,7 @@ void stage_setup(struct stage *stage, struct run_setup *setup)
 
 /* ---- Life ----------------------------------------------------------------------------------- */
 
-void stage_close(struct stage *stage)
+void simulation_close(struct simulation *stage)
 {
     if (stage == NULL) {
         return;
@@ -132,7 +132,7 @@ static enum baton_err no_group(
 }
 
 static enum baton_err stage_find_group(
-    struct stage *stage, const char *group, struct baton_error *error)
+    struct simulation *stage, const char *group, struct baton_error *error)
 {
     int i;
 
@@ -147,7 +147,7 @@ static enum baton_err stage_find_group(
     return no_group(stage->config, group, error);
 }
 
-void stage_among(struct stage *stage, const struct config_peers *peers)
+void simulation_among(struct simulation *stage, const struct config_peers *peers)
 {
     if (peers != NULL) {
         stage->peers = (struct run_peers){
@@ -155,11 +155,11 @@ void stage_among(struct stage *stage, const struct config_peers *peers)
     }
 }
 
-enum baton_err stage_open(
-    const char *config_file, const char *group, const char *lua_directory, struct stage **out,
+enum baton_err simulation_open(
+    const char *config_file, const char *group, const char *lua_directory, struct simulation **out,
     struct baton_error *error)
 {
-    struct stage *stage = calloc(1, sizeof *stage);
+    struct simulation *stage = calloc(1, sizeof *stage);
     enum baton_err err;
 
     *out = NULL;
@@ -173,8 +173,8 @@ enum baton_err stage_open(
         stage->limits =
             (struct policy_limits){stage->group->memory_max, stage->group->instructions_max};
         config_site(stage->config, stage->group, &stage->site);
-        stage_among(stage, stage->config->peers);
-        stage->store = placement_of_config(stage->config, stage->group);
+        simulation_among(stage, stage->config->peers);
+        stage->store = etcd_placement_of_config(stage->config, stage->group);
         if (stage->config->pool != NULL) {
             stage->pool =
                 (struct run_pool){stage->config->pool->ttl_ms, stage->config->pool->renew_ms,
@@ -183,18 +183,18 @@ enum baton_err stage_open(
         err = loader_read(stage->policy_file, &stage->policy_text, &stage->policy_len, error);
     }
     if (err != BATON_OK) {
-        stage_close(stage);
+        simulation_close(stage);
         return err;
     }
     *out = stage;
     return BATON_OK;
 }
 
-enum baton_err stage_open_policy(
+enum baton_err simulation_open_policy(
     const char *policy_file, const char *lua_directory, const struct policy_limits *limits,
-    const struct site *site, struct stage **out, struct baton_error *error)
+    const struct site *site, struct simulation **out, struct baton_error *error)
 {
-    struct stage *stage = calloc(1, sizeof *stage);
+    struct simulation *stage = calloc(1, sizeof *stage);
     enum baton_err err;
 
     *out = NULL;
@@ -204,7 +204,7 @@ enum baton_err stage_open_policy(
     stage->site = *site;
     err = loader_read(policy_file, &stage->policy_text, &stage->policy_len, error);
     if (err != BATON_OK) {
-        stage_close(stage);
+        simulation_close(stage);
         return err;
     }
     *out = stage;

@@ -10,7 +10,7 @@
 #include "engine/policy/policy.h"
 #include "sim/scenario/run.h"
 
-struct stage {
+struct simulation {
     struct config *config;            /* NULL where there is none */
     const struct config_group *group; /* NULL likewise */
     const char *policy_file, *lua_directory;
@@ -27,18 +27,18 @@ struct stage {
 
 /* From a configuration file; `group` NULL: its first that is enabled; `lua_directory` NULL:
  * the configuration's. BATON_NOT_FOUND names the groups there are. */
-enum baton_err stage_open(
-    const char *config_file, const char *group, const char *lua_directory, struct stage **out,
+enum baton_err simulation_open(
+    const char *config_file, const char *group, const char *lua_directory, struct simulation **out,
     struct baton_error *error);
 /* One policy file for a site that the caller made, and keeps. */
-enum baton_err stage_open_policy(
+enum baton_err simulation_open_policy(
     const char *policy_file, const char *lua_directory, const struct policy_limits *limits,
-    const struct site *site, struct stage **out, struct baton_error *error);
-void stage_close(struct stage *stage);
+    const struct site *site, struct simulation **out, struct baton_error *error);
+void simulation_close(struct simulation *stage);
 /* Run it with a Baton on every node, as `peers` says; NULL: with one controller for all. */
-void stage_among(struct stage *stage, const struct config_peers *peers);
+void simulation_among(struct simulation *stage, const struct config_peers *peers);
 
 /* Fill in group, site, peers, pool, store, load and load_arg of a run's set-up. */
-void stage_setup(struct stage *stage, struct run_setup *setup);
+void simulation_setup(struct simulation *stage, struct run_setup *setup);
 
 #endif

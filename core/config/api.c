@@ -20,15 +20,16 @@ static void read_client(const struct reader *r, const xmlNode *node)
     static const char *const roles[] = {"observer", "operator"};
     struct config_api *api = &r->config->api;
     struct config_api_client *client,
-        *more = take_room(r, node, api->client, api->n_clients, CLIENTS_MAX, sizeof api->client[0]);
+        *more = attribute_room(
+            r, node, api->client, api->n_clients, CLIENTS_MAX, sizeof api->client[0]);
 
     if (more == NULL) {
         return;
     }
     api->client = more;
     client = &api->client[api->n_clients++];
-    client->name = take_text(r, node, "name");
-    client->may_act = take_word(node, "role", roles, 2) == 1;
+    client->name = attribute_text(r, node, "name");
+    client->may_act = attribute_word(node, "role", roles, 2) == 1;
 }
 
 void api_read(const struct reader *r, const xmlNode *node)
@@ -37,14 +38,15 @@ void api_read(const struct reader *r, const xmlNode *node)
     const xmlNode *child;
 
     api->line = xml_line(node);
-    api->enabled = take_flag(node, "enabled", true);
-    take_replace(&api->address, take_by(r, node, "address", value_listen));
-    api->port = (int)take_number(r, node, "port", 1, 65535, CONFIG_API_PORT);
-    take_replace(&api->certificate, take_file(r, node, "certificate", FILES_TRUSTED));
-    take_replace(&api->key, take_file(r, node, "key", FILES_SECRET));
-    take_replace(&api->client_ca, take_file(r, node, "client-ca", FILES_TRUSTED));
-    for (child = take_next(node->children); child != NULL; child = take_next(child->next)) {
-        if (take_is(child, "client")) {
+    api->enabled = attribute_flag(node, "enabled", true);
+    attribute_replace(&api->address, attribute_checked(r, node, "address", value_listen));
+    api->port = (int)attribute_number(r, node, "port", 1, 65535, CONFIG_API_PORT);
+    attribute_replace(&api->certificate, attribute_file(r, node, "certificate", FILES_TRUSTED));
+    attribute_replace(&api->key, attribute_file(r, node, "key", FILES_SECRET));
+    attribute_replace(&api->client_ca, attribute_file(r, node, "client-ca", FILES_TRUSTED));
+    for (child = attribute_next_element(node->children); child != NULL;
+         child = attribute_next_element(child->next)) {
+        if (attribute_element_is(child, "client")) {
             read_client(r, child);
         }
     }

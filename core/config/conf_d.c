@@ -53,7 +53,7 @@ static void parts_read_folder(const char *folder, struct config *config, struct 
     free((void *)entry);
 }
 
-void parts_read(struct config *config, struct report *report)
+void conf_d_read(struct config *config, struct report *report)
 {
     char *folder = files_resolve(config->file, "conf.d");
     struct stat status;

@@ -20,13 +20,14 @@ void controllers_read(const struct reader *r, const xmlNode *node)
     }
     r->config->pool = pool = calloc(1, sizeof *pool);
     pool->line = xml_line(node);
-    pool->self = take_by(r, node, "self", value_name);
+    pool->self = attribute_checked(r, node, "self", value_name);
     pool->ttl_ms = 10000;
     pool->renew_ms = 2000;
-    take_duration(r, node, "ttl", &pool->ttl_ms);
-    take_duration(r, node, "renew", &pool->renew_ms);
-    for (child = take_next(node->children); child != NULL; child = take_next(child->next)) {
-        if (take_is(child, "etcd")) {
+    attribute_duration(r, node, "ttl", &pool->ttl_ms);
+    attribute_duration(r, node, "renew", &pool->renew_ms);
+    for (child = attribute_next_element(node->children); child != NULL;
+         child = attribute_next_element(child->next)) {
+        if (attribute_element_is(child, "etcd")) {
             etcd_read(r, child, &pool->etcd);
         }
     }

@@ -11,7 +11,7 @@
 
 static void read_endpoint(const struct reader *r, const xmlNode *node, struct config_etcd *etcd)
 {
-    char *url = take_by(r, node, "url", value_endpoint), **more;
+    char *url = attribute_checked(r, node, "url", value_endpoint), **more;
     int i;
 
     for (i = 0; url != NULL && i < etcd->n_endpoints; i++) {
@@ -22,7 +22,7 @@ static void read_endpoint(const struct reader *r, const xmlNode *node, struct co
         }
     }
     more = url == NULL ? NULL
-                       : take_room(
+                       : attribute_room(
                              r, node, etcd->endpoint, etcd->n_endpoints, ENDPOINTS_MAX,
                              sizeof etcd->endpoint[0]);
     if (more == NULL) {
@@ -41,7 +41,7 @@ static bool is_plain(const char *url)
 /* Who can change what the store says decides who serves. */
 static void check_plain(const struct reader *r, const xmlNode *node, const struct config_etcd *etcd)
 {
-    bool allowed = take_flag(node, "allow-plain", false);
+    bool allowed = attribute_flag(node, "allow-plain", false);
     int i;
 
     for (i = 0; i < etcd->n_endpoints; i++) {
@@ -79,15 +79,17 @@ void etcd_read(const struct reader *r, const xmlNode *node, struct config_etcd *
     const xmlNode *child;
 
     etcd->line = xml_line(node);
-    take_replace(&etcd->prefix, strdup("/baton"));
-    take_replace(&etcd->prefix, take_by(r, node, "prefix", value_prefix));
-    take_replace(&etcd->ca_file, take_file(r, node, "ca", FILES_TRUSTED));
-    take_replace(&etcd->certificate_file, take_file(r, node, "certificate", FILES_TRUSTED));
-    take_replace(&etcd->key_file, take_file(r, node, "key", FILES_SECRET));
-    take_replace(&etcd->user, take_by(r, node, "user", value_user));
-    take_replace(&etcd->password_secret, take_by(r, node, "password", value_name));
-    for (child = take_next(node->children); child != NULL; child = take_next(child->next)) {
-        if (take_is(child, "endpoint")) {
+    attribute_replace(&etcd->prefix, strdup("/baton"));
+    attribute_replace(&etcd->prefix, attribute_checked(r, node, "prefix", value_prefix));
+    attribute_replace(&etcd->ca_file, attribute_file(r, node, "ca", FILES_TRUSTED));
+    attribute_replace(
+        &etcd->certificate_file, attribute_file(r, node, "certificate", FILES_TRUSTED));
+    attribute_replace(&etcd->key_file, attribute_file(r, node, "key", FILES_SECRET));
+    attribute_replace(&etcd->user, attribute_checked(r, node, "user", value_user));
+    attribute_replace(&etcd->password_secret, attribute_checked(r, node, "password", value_name));
+    for (child = attribute_next_element(node->children); child != NULL;
+         child = attribute_next_element(child->next)) {
+        if (attribute_element_is(child, "endpoint")) {
             read_endpoint(r, child, etcd);
         }
     }

@@ -18,7 +18,7 @@ static void add_word(struct config_command *command, int *n_words, const char *w
 /* The words of `command`, split at blanks, then each <arg> as one more. */
 static int read_words(const struct reader *r, const xmlNode *node, struct config_command *command)
 {
-    char *text = take_by(r, node, "command", value_command);
+    char *text = attribute_checked(r, node, "command", value_command);
     const char *at = text != NULL ? text : "";
     const xmlNode *child;
     int n_words = 0;
@@ -30,8 +30,9 @@ static int read_words(const struct reader *r, const xmlNode *node, struct config
         at += len;
     }
     free(text);
-    for (child = take_next(node->children); child != NULL; child = take_next(child->next)) {
-        char *value = take_is(child, "arg") ? xml_attribute(child, "value") : NULL;
+    for (child = attribute_next_element(node->children); child != NULL;
+         child = attribute_next_element(child->next)) {
+        char *value = attribute_element_is(child, "arg") ? xml_attribute(child, "value") : NULL;
 
         if (value != NULL && n_words > 0) {
             add_word(command, &n_words, value, strlen(value));
@@ -43,7 +44,7 @@ static int read_words(const struct reader *r, const xmlNode *node, struct config
 
 static void read_stop(const struct reader *r, const xmlNode *node, struct config_group *group)
 {
-    struct config_command *command, *more = take_room(
+    struct config_command *command, *more = attribute_room(
                                         r, node, group->guardian, group->n_guardian,
                                         GUARDIAN_COMMANDS_MAX, sizeof group->guardian[0]);
     size_t bytes = 0;
@@ -56,8 +57,8 @@ static void read_stop(const struct reader *r, const xmlNode *node, struct config
     command = &group->guardian[group->n_guardian++];
     command->line = xml_line(node);
     n_words = read_words(r, node, command);
-    take_duration(r, node, "deadline", &command->deadline_ms);
-    command->effect = take_text(r, node, "effect");
+    attribute_duration(r, node, "deadline", &command->deadline_ms);
+    command->effect = attribute_text(r, node, "effect");
     for (i = 0; i < n_words; i++) {
         bytes += strlen(command->argv[i]) + 1;
     }
@@ -80,8 +81,9 @@ void guardian_read(const struct reader *r, const xmlNode *node, struct config_gr
             "<guardian>: it guards a lease, and there is none without <peers>: add <peers>, or "
             "remove <guardian>");
     }
-    for (child = take_next(node->children); child != NULL; child = take_next(child->next)) {
-        if (take_is(child, "stop")) {
+    for (child = attribute_next_element(node->children); child != NULL;
+         child = attribute_next_element(child->next)) {
+        if (attribute_element_is(child, "stop")) {
             read_stop(r, child, group);
         }
     }

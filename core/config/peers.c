@@ -18,21 +18,21 @@ static void read_lease(const struct reader *r, const xmlNode *node)
 {
     struct lease_times *times = &r->config->peers->times;
 
-    take_duration(r, node, "ttl", &times->ttl_ms);
-    take_duration(r, node, "renew", &times->renew_ms);
-    take_duration(r, node, "stop", &times->stop_ms);
-    take_duration(r, node, "guardian", &times->guardian_ms);
-    take_duration(r, node, "margin", &times->margin_ms);
+    attribute_duration(r, node, "ttl", &times->ttl_ms);
+    attribute_duration(r, node, "renew", &times->renew_ms);
+    attribute_duration(r, node, "stop", &times->stop_ms);
+    attribute_duration(r, node, "guardian", &times->guardian_ms);
+    attribute_duration(r, node, "margin", &times->margin_ms);
 }
 
 static void read_own_guardian(const struct reader *r, const xmlNode *node)
 {
     struct config_peers *peers = r->config->peers;
 
-    peers->guardian = take_flag(node, "enabled", true);
-    take_replace(&peers->guardian_socket, take_path(r, node, "socket"));
-    take_replace(&peers->watchdog, take_path(r, node, "watchdog"));
-    take_duration(r, node, "watchdog-timeout", &peers->times.watchdog_ms);
+    peers->guardian = attribute_flag(node, "enabled", true);
+    attribute_replace(&peers->guardian_socket, attribute_path(r, node, "socket"));
+    attribute_replace(&peers->watchdog, attribute_path(r, node, "watchdog"));
+    attribute_duration(r, node, "watchdog-timeout", &peers->times.watchdog_ms);
     if (peers->watchdog != NULL &&
         xmlHasProp((xmlNode *)(uintptr_t)node, (const xmlChar *)"watchdog-timeout") == NULL) {
         report_add(
@@ -64,19 +64,20 @@ static void read_failsafe(const struct reader *r, const xmlNode *node)
     struct config_peers *peers = r->config->peers;
 
     peers->failsafe = true;
-    peers->failsafe_port = (int)take_number(r, node, "port", 1, 65535, peers->failsafe_port);
-    take_replace(&peers->failsafe_ca, take_file(r, node, "ca", FILES_TRUSTED));
-    take_replace(&peers->failsafe_certificate, take_file(r, node, "certificate", FILES_TRUSTED));
-    take_replace(&peers->failsafe_key, take_file(r, node, "key", FILES_SECRET));
+    peers->failsafe_port = (int)attribute_number(r, node, "port", 1, 65535, peers->failsafe_port);
+    attribute_replace(&peers->failsafe_ca, attribute_file(r, node, "ca", FILES_TRUSTED));
+    attribute_replace(
+        &peers->failsafe_certificate, attribute_file(r, node, "certificate", FILES_TRUSTED));
+    attribute_replace(&peers->failsafe_key, attribute_file(r, node, "key", FILES_SECRET));
 }
 
 static void read_health(const struct reader *r, const xmlNode *node)
 {
     struct config_peers *peers = r->config->peers;
 
-    take_replace(&peers->health_address, strdup("0.0.0.0"));
-    take_replace(&peers->health_address, take_by(r, node, "address", value_listen));
-    peers->health_port = (int)take_number(r, node, "port", 1, 65535, 7401);
+    attribute_replace(&peers->health_address, strdup("0.0.0.0"));
+    attribute_replace(&peers->health_address, attribute_checked(r, node, "address", value_listen));
+    peers->health_port = (int)attribute_number(r, node, "port", 1, 65535, 7401);
 }
 
 void peers_read(const struct reader *r, const xmlNode *node)
@@ -90,21 +91,22 @@ void peers_read(const struct reader *r, const xmlNode *node)
     }
     r->config->peers = peers = calloc(1, sizeof *peers);
     peers->line = xml_line(node);
-    peers->self = take_by(r, node, "self", value_name);
+    peers->self = attribute_checked(r, node, "self", value_name);
     peers->times = lease_times_default();
     peers->guardian = true;
     peers->failsafe_port = 7400;
-    for (child = take_next(node->children); child != NULL; child = take_next(child->next)) {
-        if (take_is(child, "etcd")) {
+    for (child = attribute_next_element(node->children); child != NULL;
+         child = attribute_next_element(child->next)) {
+        if (attribute_element_is(child, "etcd")) {
             etcd_read(r, child, &peers->etcd);
-        } else if (take_is(child, "lease")) {
+        } else if (attribute_element_is(child, "lease")) {
             lease = child;
             read_lease(r, child);
-        } else if (take_is(child, "guardian")) {
+        } else if (attribute_element_is(child, "guardian")) {
             read_own_guardian(r, child);
-        } else if (take_is(child, "failsafe")) {
+        } else if (attribute_element_is(child, "failsafe")) {
             read_failsafe(r, child);
-        } else if (take_is(child, "health")) {
+        } else if (attribute_element_is(child, "health")) {
             read_health(r, child);
         }
     }

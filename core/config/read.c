@@ -27,14 +27,14 @@
 static void read_ssh(const struct reader *r, const xmlNode *node, struct config_node *to)
 {
     to->transport = CONFIG_SSH;
-    take_replace(&to->ssh.user, take_by(r, node, "user", value_user));
-    to->ssh.port = (int)take_number(r, node, "port", 1, 65535, 0);
-    take_replace(&to->ssh.identity, take_file(r, node, "identity", FILES_SECRET));
-    take_replace(&to->ssh.known_hosts, take_file(r, node, "known-hosts", FILES_TRUSTED));
-    take_replace(&to->ssh.config, take_file(r, node, "config", FILES_TRUSTED));
-    take_replace(&to->ssh.host, take_by(r, node, "host", value_host));
+    attribute_replace(&to->ssh.user, attribute_checked(r, node, "user", value_user));
+    to->ssh.port = (int)attribute_number(r, node, "port", 1, 65535, 0);
+    attribute_replace(&to->ssh.identity, attribute_file(r, node, "identity", FILES_SECRET));
+    attribute_replace(&to->ssh.known_hosts, attribute_file(r, node, "known-hosts", FILES_TRUSTED));
+    attribute_replace(&to->ssh.config, attribute_file(r, node, "config", FILES_TRUSTED));
+    attribute_replace(&to->ssh.host, attribute_checked(r, node, "host", value_host));
     to->ssh.powershell =
-        take_word(node, "shell", (const char *const[]){"sh", "powershell"}, 2) == 1;
+        attribute_word(node, "shell", (const char *const[]){"sh", "powershell"}, 2) == 1;
 }
 
 static void read_node(const struct reader *r, const xmlNode *node, struct config_group *group)
@@ -51,17 +51,18 @@ static void read_node(const struct reader *r, const xmlNode *node, struct config
     }
     to = &group->node[group->n_nodes++];
     to->line = xml_line(node);
-    to->name = take_by(r, node, "name", value_name);
-    to->address = take_by(r, node, "address", value_address);
-    to->priority = (int)take_number(r, node, "priority", 1, 1000, 0);
-    for (child = take_next(node->children); child != NULL; child = take_next(child->next)) {
-        if (take_is(child, "ssh")) {
+    to->name = attribute_checked(r, node, "name", value_name);
+    to->address = attribute_checked(r, node, "address", value_address);
+    to->priority = (int)attribute_number(r, node, "priority", 1, 1000, 0);
+    for (child = attribute_next_element(node->children); child != NULL;
+         child = attribute_next_element(child->next)) {
+        if (attribute_element_is(child, "ssh")) {
             read_ssh(r, child, to);
             transports++;
-        } else if (take_is(child, "winrm")) {
+        } else if (attribute_element_is(child, "winrm")) {
             winrm_read(r, child, to);
             transports++;
-        } else if (take_is(child, "local")) {
+        } else if (attribute_element_is(child, "local")) {
             transports++;
         }
     }
@@ -86,8 +87,8 @@ static void read_node(const struct reader *r, const xmlNode *node, struct config
 
 static void read_witness(const struct reader *r, const xmlNode *node, struct config_group *group)
 {
-    char *address = take_by(r, node, "address", value_address);
-    int port = (int)take_number(r, node, "port", 1, 65535, 0);
+    char *address = attribute_checked(r, node, "address", value_address);
+    int port = (int)attribute_number(r, node, "port", 1, 65535, 0);
 
     if (group->n_witnesses == SITE_WITNESSES_MAX) {
         report_add(
@@ -103,8 +104,8 @@ static void read_witness(const struct reader *r, const xmlNode *node, struct con
 static void read_set(const struct reader *r, const xmlNode *node, struct config_group *group)
 {
     struct world_pair *pair,
-        *more =
-            take_room(r, node, group->param, group->n_params, PARAMS_MAX, sizeof group->param[0]);
+        *more = attribute_room(
+            r, node, group->param, group->n_params, PARAMS_MAX, sizeof group->param[0]);
     char *value;
     int i;
 
@@ -112,10 +113,10 @@ static void read_set(const struct reader *r, const xmlNode *node, struct config_
         return;
     }
     group->param = more;
-    group->origin =
-        take_room(r, node, group->origin, group->n_params, PARAMS_MAX, sizeof group->origin[0]);
+    group->origin = attribute_room(
+        r, node, group->origin, group->n_params, PARAMS_MAX, sizeof group->origin[0]);
     pair = &group->param[group->n_params++];
-    pair->name = take_by(r, node, "name", value_word);
+    pair->name = attribute_checked(r, node, "name", value_word);
     value = xml_attribute(node, "value"); /* an empty one means something to a policy */
     pair->value = value;
     group->origin[group->n_params - 1] =
@@ -132,18 +133,20 @@ static void read_set(const struct reader *r, const xmlNode *node, struct config_
 
 static void read_policy(const struct reader *r, const xmlNode *node, struct config_group *group)
 {
-    char *file = take_text(r, node, "file");
+    char *file = attribute_text(r, node, "file");
     const xmlNode *child;
 
     if (file != NULL) {
-        take_replace(&group->policy_file, files_policy(r->file, file, xml_line(node), r->report));
+        attribute_replace(
+            &group->policy_file, files_policy(r->file, file, xml_line(node), r->report));
         free(file);
     }
-    group->memory_max = take_memory(r, node);
+    group->memory_max = attribute_memory(r, node);
     group->instructions_max =
-        (int)take_number(r, node, "instructions", INSTRUCTIONS_MIN, INSTRUCTIONS_MAX, 0);
-    for (child = take_next(node->children); child != NULL; child = take_next(child->next)) {
-        if (take_is(child, "set")) {
+        (int)attribute_number(r, node, "instructions", INSTRUCTIONS_MIN, INSTRUCTIONS_MAX, 0);
+    for (child = attribute_next_element(node->children); child != NULL;
+         child = attribute_next_element(child->next)) {
+        if (attribute_element_is(child, "set")) {
             read_set(r, child, group);
         }
     }
@@ -151,16 +154,16 @@ static void read_policy(const struct reader *r, const xmlNode *node, struct conf
 
 static void read_share(const struct reader *r, const xmlNode *node, struct config_group *group)
 {
-    char *path = take_text(r, node, "path");
+    char *path = attribute_text(r, node, "path");
 
     if (path != NULL && path[0] != '/' && strncmp(path, "\\\\", 2) != 0) {
-        take_wrong(
+        attribute_report_wrong(
             r, node, "path", path,
             "an absolute path on the nodes, like /srv/mail or \\\\NAS\\mail");
     }
-    take_replace(&group->share, path);
-    take_replace(&group->share_user, take_text(r, node, "user"));
-    take_replace(&group->share_secret, take_by(r, node, "password", value_name));
+    attribute_replace(&group->share, path);
+    attribute_replace(&group->share_user, attribute_text(r, node, "user"));
+    attribute_replace(&group->share_secret, attribute_checked(r, node, "password", value_name));
 }
 
 /* `ip` and `interface` may be NULL; both are copied. False: there are too many. */
@@ -184,8 +187,8 @@ static bool add_address(
 /* ip= is a list, with blanks or commas between. */
 static void read_address(const struct reader *r, const xmlNode *node, struct config_group *group)
 {
-    char *list = take_text(r, node, "ip"), *rest = NULL;
-    char *interface = take_by(r, node, "interface", value_interface);
+    char *list = attribute_text(r, node, "ip"), *rest = NULL;
+    char *interface = attribute_checked(r, node, "interface", value_interface);
     const char *ip = list != NULL ? strtok_r(list, ", ", &rest) : NULL, *wants;
 
     if (ip == NULL) {
@@ -193,7 +196,7 @@ static void read_address(const struct reader *r, const xmlNode *node, struct con
     }
     for (; ip != NULL; ip = strtok_r(NULL, ", ", &rest)) {
         if (!value_prefixed(ip, &wants)) {
-            take_wrong(r, node, "ip", ip, wants);
+            attribute_report_wrong(r, node, "ip", ip, wants);
         } else if (!add_address(r, node, group, ip, interface)) {
             break;
         }
@@ -207,7 +210,7 @@ static void finish_addresses(struct config_group *group)
 {
     for (int i = 0; i < group->n_addresses; i++) {
         if (group->address[i].ip != NULL) {
-            take_replace(&group->address[i].ip, value_canonical(group->address[i].ip));
+            attribute_replace(&group->address[i].ip, value_canonical(group->address[i].ip));
         }
     }
     if (group->n_addresses == 1 && group->address[0].ip == NULL &&
@@ -223,12 +226,12 @@ static void finish_addresses(struct config_group *group)
 static void read_smartermail(
     const struct reader *r, const xmlNode *node, struct config_group *group)
 {
-    char *file = take_path(r, node, "failover-config");
+    char *file = attribute_path(r, node, "failover-config");
     struct config_address *first = &group->address[0];
     struct config_failover failover;
     const char *ip;
 
-    if (file == NULL || !failover_read(file, &failover, r->report)) {
+    if (file == NULL || !smartermail_read(file, &failover, r->report)) {
         free(file);
         return;
     }
@@ -247,46 +250,47 @@ static void read_smartermail(
             group->n_addresses > 1 ? "name that address first" : "make them equal");
     }
     if (group->share == NULL && failover.shared_system_files_path != NULL) {
-        group->share = failover_share(failover.shared_system_files_path);
+        group->share = smartermail_share(failover.shared_system_files_path);
     }
-    failover_fini(&failover);
+    smartermail_fini(&failover);
     free(file);
 }
 
 static void read_marks(const struct reader *r, const xmlNode *node, struct config_group *group)
 {
-    char *directory = take_flag(node, "keep", true) ? take_text(r, node, "directory") : strdup("");
+    char *directory =
+        attribute_flag(node, "keep", true) ? attribute_text(r, node, "directory") : strdup("");
 
     if (directory != NULL && directory[0] != 0 && directory[0] != '/' &&
         strncmp(directory + 1, ":\\", 2) != 0) {
-        take_wrong(
+        attribute_report_wrong(
             r, node, "directory", directory,
             "an absolute path on the nodes, like /var/lib/marks or C:\\Baton\\marks");
     }
-    take_replace(&group->marks, directory);
+    attribute_replace(&group->marks, directory);
 }
 
 static void read_group_child(
     const struct reader *r, const xmlNode *node, struct config_group *group)
 {
-    if (take_is(node, "address")) {
+    if (attribute_element_is(node, "address")) {
         read_address(r, node, group);
-    } else if (take_is(node, "share")) {
+    } else if (attribute_element_is(node, "share")) {
         read_share(r, node, group);
-    } else if (take_is(node, "marks")) {
+    } else if (attribute_element_is(node, "marks")) {
         read_marks(r, node, group);
-    } else if (take_is(node, "readiness")) {
-        take_duration(r, node, "every", &group->ready_every_ms);
-        group->ready_every_ms = take_flag(node, "enabled", true) ? group->ready_every_ms : 0;
-    } else if (take_is(node, "gateway")) {
-        take_replace(&group->gateway, take_by(r, node, "address", value_address));
-    } else if (take_is(node, "witness")) {
+    } else if (attribute_element_is(node, "readiness")) {
+        attribute_duration(r, node, "every", &group->ready_every_ms);
+        group->ready_every_ms = attribute_flag(node, "enabled", true) ? group->ready_every_ms : 0;
+    } else if (attribute_element_is(node, "gateway")) {
+        attribute_replace(&group->gateway, attribute_checked(r, node, "address", value_address));
+    } else if (attribute_element_is(node, "witness")) {
         read_witness(r, node, group);
-    } else if (take_is(node, "policy")) {
+    } else if (attribute_element_is(node, "policy")) {
         read_policy(r, node, group);
-    } else if (take_is(node, "node")) {
+    } else if (attribute_element_is(node, "node")) {
         read_node(r, node, group);
-    } else if (take_is(node, "guardian")) {
+    } else if (attribute_element_is(node, "guardian")) {
         guardian_read(r, node, group);
     }
 }
@@ -302,7 +306,7 @@ static void read_group(const struct reader *r, const xmlNode *node)
 {
     struct config *config = r->config;
     struct config_group *group,
-        *more = take_room(
+        *more = attribute_room(
             r, node, config->group, config->n_groups, GROUPS_MAX, sizeof config->group[0]);
     const xmlNode *child;
 
@@ -316,13 +320,15 @@ static void read_group(const struct reader *r, const xmlNode *node)
     group->line = xml_line(node);
     group->enabled = true;
     group->ready_every_ms = CONFIG_READY_MS;
-    group->name = take_by(r, node, "name", value_name);
-    group->ask = take_word(node, "failover", (const char *const[]){"auto", "ask"}, 2) == 1;
-    for (child = take_next(node->children); child != NULL; child = take_next(child->next)) {
+    group->name = attribute_checked(r, node, "name", value_name);
+    group->ask = attribute_word(node, "failover", (const char *const[]){"auto", "ask"}, 2) == 1;
+    for (child = attribute_next_element(node->children); child != NULL;
+         child = attribute_next_element(child->next)) {
         read_group_child(r, child, group);
     }
-    for (child = take_next(node->children); child != NULL; child = take_next(child->next)) {
-        if (take_is(child, "smartermail")) {
+    for (child = attribute_next_element(node->children); child != NULL;
+         child = attribute_next_element(child->next)) {
+        if (attribute_element_is(child, "smartermail")) {
             read_smartermail(r, child, group);
         }
     }
@@ -336,7 +342,7 @@ static void read_secret(const struct reader *r, const xmlNode *node)
 {
     struct config *config = r->config;
     struct config_secret *secret,
-        *more = take_room(
+        *more = attribute_room(
             r, node, config->secret, config->n_secrets, SECRETS_MAX, sizeof config->secret[0]);
     int i;
 
@@ -345,8 +351,8 @@ static void read_secret(const struct reader *r, const xmlNode *node)
     }
     config->secret = more;
     secret = &config->secret[config->n_secrets++];
-    secret->name = take_by(r, node, "name", value_name);
-    secret->file = take_file(r, node, "file", FILES_SECRET);
+    secret->name = attribute_checked(r, node, "name", value_name);
+    secret->file = attribute_file(r, node, "file", FILES_SECRET);
     for (i = 0; i < config->n_secrets - 1; i++) {
         if (secret->name != NULL && config->secret[i].name != NULL &&
             strcmp(config->secret[i].name, secret->name) == 0) {
@@ -361,10 +367,10 @@ static void read_log(const xmlNode *node, struct config *config)
 {
     static const char *const to[] = {"stderr", "syslog", "journald"};
     static const char *const levels[] = {"debug", "info", "warning", "alert"};
-    int word = take_word(node, "to", to, 3);
+    int word = attribute_word(node, "to", to, 3);
 
     config->log_to = word >= 0 ? (enum config_log_to)word : config->log_to;
-    word = take_word(node, "level", levels, 4);
+    word = attribute_word(node, "level", levels, 4);
     config->log_level = word >= 0 ? word : config->log_level;
 }
 
@@ -372,40 +378,43 @@ static void read_child(const struct reader *r, const xmlNode *node)
 {
     struct config *config = r->config;
 
-    if (take_is(node, "daemon")) {
-        take_replace(&config->user, take_by(r, node, "user", value_user));
-    } else if (take_is(node, "state")) {
-        take_replace(&config->state_directory, take_path(r, node, "directory"));
-        take_duration(r, node, "keep", &config->keep_ms);
-    } else if (take_is(node, "control")) {
-        take_replace(&config->control_socket, take_path(r, node, "socket"));
-    } else if (take_is(node, "api")) {
+    if (attribute_element_is(node, "daemon")) {
+        attribute_replace(&config->user, attribute_checked(r, node, "user", value_user));
+    } else if (attribute_element_is(node, "state")) {
+        attribute_replace(&config->state_directory, attribute_path(r, node, "directory"));
+        attribute_duration(r, node, "keep", &config->keep_ms);
+    } else if (attribute_element_is(node, "control")) {
+        attribute_replace(&config->control_socket, attribute_path(r, node, "socket"));
+    } else if (attribute_element_is(node, "api")) {
         api_read(r, node);
-    } else if (take_is(node, "log")) {
+    } else if (attribute_element_is(node, "log")) {
         read_log(node, config);
-    } else if (take_is(node, "lua")) {
-        take_replace(&config->lua_directory, take_file(r, node, "directory", FILES_FOLDER));
-    } else if (take_is(node, "hooks")) {
-        take_replace(&config->hooks_directory, take_file(r, node, "directory", FILES_FOLDER));
-        take_replace(&config->hooks_user, take_by(r, node, "user", value_user));
-        take_duration(r, node, "deadline", &config->hooks_deadline_ms);
-    } else if (take_is(node, "secret")) {
+    } else if (attribute_element_is(node, "lua")) {
+        attribute_replace(
+            &config->lua_directory, attribute_file(r, node, "directory", FILES_FOLDER));
+    } else if (attribute_element_is(node, "hooks")) {
+        attribute_replace(
+            &config->hooks_directory, attribute_file(r, node, "directory", FILES_FOLDER));
+        attribute_replace(&config->hooks_user, attribute_checked(r, node, "user", value_user));
+        attribute_duration(r, node, "deadline", &config->hooks_deadline_ms);
+    } else if (attribute_element_is(node, "secret")) {
         read_secret(r, node);
-    } else if (take_is(node, "peers")) {
+    } else if (attribute_element_is(node, "peers")) {
         peers_read(r, node);
-    } else if (take_is(node, "controllers")) {
+    } else if (attribute_element_is(node, "controllers")) {
         controllers_read(r, node);
-    } else if (take_is(node, "group")) {
+    } else if (attribute_element_is(node, "group")) {
         read_group(r, node);
     }
 }
 
 void read_user(const xmlDoc *doc)
 {
-    const xmlNode *node = take_next(xmlDocGetRootElement((xmlDoc *)(uintptr_t)doc)->children);
+    const xmlNode *node =
+        attribute_next_element(xmlDocGetRootElement((xmlDoc *)(uintptr_t)doc)->children);
 
-    for (; node != NULL; node = take_next(node->next)) {
-        char *user = take_is(node, "daemon") ? xml_attribute(node, "user") : NULL;
+    for (; node != NULL; node = attribute_next_element(node->next)) {
+        char *user = attribute_element_is(node, "daemon") ? xml_attribute(node, "user") : NULL;
 
         if (user != NULL) {
             trust_also(user);
@@ -416,10 +425,10 @@ void read_user(const xmlDoc *doc)
 
 static bool has_peers(const xmlNode *root)
 {
-    const xmlNode *node = take_next(root->children);
+    const xmlNode *node = attribute_next_element(root->children);
 
-    while (node != NULL && !take_is(node, "peers")) {
-        node = take_next(node->next);
+    while (node != NULL && !attribute_element_is(node, "peers")) {
+        node = attribute_next_element(node->next);
     }
     return node != NULL;
 }
@@ -429,12 +438,13 @@ void read_part(const xmlDoc *doc, const char *file, struct config *config, struc
     const xmlNode *root = xmlDocGetRootElement((xmlDoc *)(uintptr_t)doc), *node;
     const struct reader r = {file, config, report, config->peers != NULL};
 
-    if (take_is(root, "group")) {
+    if (attribute_element_is(root, "group")) {
         read_group(&r, root);
         return;
     }
-    for (node = take_next(root->children); node != NULL; node = take_next(node->next)) {
-        if (take_is(node, "group") || take_is(node, "secret")) {
+    for (node = attribute_next_element(root->children); node != NULL;
+         node = attribute_next_element(node->next)) {
+        if (attribute_element_is(node, "group") || attribute_element_is(node, "secret")) {
             read_child(&r, node);
         } else {
             report_add(
@@ -451,17 +461,18 @@ void read_config(const xmlDoc *doc, const char *file, struct config *config, str
     const struct reader r = {file, config, report, has_peers(root)};
     int i;
 
-    if (take_is(root, "group")) {
+    if (attribute_element_is(root, "group")) {
         report_add(
             report, BATON_INVALID, file, xml_line(root),
             "the outermost element is <group>, not <baton>: put this file into conf.d, and name "
             "the configuration beside that folder");
         return;
     }
-    for (node = take_next(root->children); node != NULL; node = take_next(node->next)) {
+    for (node = attribute_next_element(root->children); node != NULL;
+         node = attribute_next_element(node->next)) {
         read_child(&r, node);
     }
-    parts_read(config, report);
+    conf_d_read(config, report);
     if (config->n_groups == 0 && report->count == 0) {
         report_add(
             report, BATON_INVALID, file, xml_line(root),

@@ -14,9 +14,9 @@ void read_user(const xmlDoc *doc);
 /* Fill `config` from the document and conf.d, as far as it can be read; what can't is reported. */
 void read_config(const xmlDoc *doc, const char *file, struct config *config, struct report *report);
 
-/* Add the groups and secrets of one file of conf.d; parts_read does that for each file. */
+/* Add the groups and secrets of one file of conf.d; conf_d_read does that for each file. */
 void read_part(const xmlDoc *doc, const char *file, struct config *config, struct report *report);
-void parts_read(struct config *config, struct report *report);
+void conf_d_read(struct config *config, struct report *report);
 
 /* What one element can't say: what is there twice, what contradicts, what is missing. */
 void check_config(const struct config *config, struct report *report);
@@ -44,11 +44,11 @@ bool files_check(
 char *files_policy(const char *file, const char *policy, int line, struct report *report);
 
 /* A failoverConfig.xml, with what is wrong in `report`; false then. */
-bool failover_read(const char *file, struct config_failover *out, struct report *report);
-void failover_fini(struct config_failover *failover);
+bool smartermail_read(const char *file, struct config_failover *out, struct report *report);
+void smartermail_fini(struct config_failover *failover);
 
 /* The share that has these system files, owned by the caller. They are in its folder Service, which
  * policies add themselves; a path that ends otherwise is taken as it is. */
-char *failover_share(const char *system_files);
+char *smartermail_share(const char *system_files);
 
 #endif

@@ -133,13 +133,13 @@ static bool read_document(
         free(found.value[i]);
     }
     if (report->count + report->more != before) {
-        failover_fini(out);
+        smartermail_fini(out);
         return false;
     }
     return true;
 }
 
-bool failover_read(const char *file, struct config_failover *out, struct report *report)
+bool smartermail_read(const char *file, struct config_failover *out, struct report *report)
 {
     return read_document(xml_read(file, report), file, out, report);
 }
@@ -152,7 +152,7 @@ static size_t without_slashes(const char *path, size_t len, const char *slashes)
     return len;
 }
 
-char *failover_share(const char *system_files)
+char *smartermail_share(const char *system_files)
 {
     static const char service[] = "Service";
     bool is_unc = strncmp(system_files, "\\\\", 2) == 0;
@@ -172,7 +172,7 @@ char *failover_share(const char *system_files)
     return strdup(system_files);
 }
 
-void failover_fini(struct config_failover *failover)
+void smartermail_fini(struct config_failover *failover)
 {
     free(failover->shared_system_files_path);
     free(failover->failover_ip_address);

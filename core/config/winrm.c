@@ -12,7 +12,7 @@
 /* With or without colons, in either case; as 64 small digits. NULL, reported, where it is none. */
 static char *take_fingerprint(const struct reader *r, const xmlNode *node)
 {
-    char *text = take_text(r, node, "fingerprint"), *to = text;
+    char *text = attribute_text(r, node, "fingerprint"), *to = text;
     const char *from = text;
 
     if (text == NULL) {
@@ -24,7 +24,7 @@ static char *take_fingerprint(const struct reader *r, const xmlNode *node)
         }
     }
     if (*from != '\0' || to - text != FINGERPRINT_DIGITS) {
-        take_wrong(
+        attribute_report_wrong(
             r, node, "fingerprint", from,
             "the SHA-256 of the certificate, 64 hexadecimal digits (openssl x509 -noout -sha256 "
             "-fingerprint)");
@@ -77,18 +77,18 @@ int winrm_port(const struct config_node *node)
 void winrm_read(const struct reader *r, const xmlNode *node, struct config_node *to)
 {
     static const char *const auth[] = {"negotiate", "basic"};
-    int word = take_word(node, "auth", auth, 2);
+    int word = attribute_word(node, "auth", auth, 2);
 
     to->transport = CONFIG_WINRM;
     to->winrm.auth = word == 1 ? CONFIG_BASIC : CONFIG_NEGOTIATE;
-    take_replace(&to->winrm.user, take_text(r, node, "user"));
-    take_replace(&to->winrm.secret, take_by(r, node, "password", value_name));
-    take_replace(&to->winrm.keytab, take_file(r, node, "keytab", FILES_SECRET));
-    to->winrm.port = (int)take_number(r, node, "port", 1, 65535, 0);
-    take_replace(&to->winrm.ca_file, take_file(r, node, "ca", FILES_TRUSTED));
-    take_replace(&to->winrm.fingerprint, take_fingerprint(r, node));
+    attribute_replace(&to->winrm.user, attribute_text(r, node, "user"));
+    attribute_replace(&to->winrm.secret, attribute_checked(r, node, "password", value_name));
+    attribute_replace(&to->winrm.keytab, attribute_file(r, node, "keytab", FILES_SECRET));
+    to->winrm.port = (int)attribute_number(r, node, "port", 1, 65535, 0);
+    attribute_replace(&to->winrm.ca_file, attribute_file(r, node, "ca", FILES_TRUSTED));
+    attribute_replace(&to->winrm.fingerprint, take_fingerprint(r, node));
     to->winrm.scheme = scheme_of(to);
-    take_replace(&to->winrm.host, take_by(r, node, "host", value_host));
+    attribute_replace(&to->winrm.host, attribute_checked(r, node, "host", value_host));
     check_auth(r, to, to->name != NULL ? to->name : "?");
 }
 

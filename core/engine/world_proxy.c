@@ -2,7 +2,7 @@
 
 static struct world *behind(struct world *world)
 {
-    return ((struct world_front *)world)->behind;
+    return ((struct world_proxy *)world)->behind;
 }
 
 static int64_t front_world_now_ms(struct world *world)
@@ -55,7 +55,7 @@ static void front_world_log_line(struct world *world, const struct world_log *li
     behind(world)->ops->log(behind(world), line);
 }
 
-void world_front_init(struct world_front *front, struct world *to)
+void world_proxy_init(struct world_proxy *front, struct world *to)
 {
     front->ops = (struct world_ops){
         .now_ms = front_world_now_ms,

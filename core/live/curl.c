@@ -454,7 +454,7 @@ bool curl_transfer_is_connected(const struct curl_transfer *transfer)
     if (fd == CURL_SOCKET_BAD) {
         curl_easy_getinfo(transfer->easy, CURLINFO_ACTIVESOCKET, &fd);
     }
-    return fd != CURL_SOCKET_BAD && dial_keeps(fd);
+    return fd != CURL_SOCKET_BAD && tcp_client_keeps(fd);
 }
 
 /* Has the server said anything? */
@@ -479,8 +479,8 @@ static enum world_outcome transfer_judge(
             snprintf(text, size, "%.250s", words(transfer, code));
             return WORLD_UNKNOWN;
         }
-        snprintf(text, size, "%s", dial_sentence((int)error));
-        return dial_outcome((int)error);
+        snprintf(text, size, "%s", tcp_client_sentence((int)error));
+        return tcp_client_outcome((int)error);
     case CURLE_SEND_ERROR:
     case CURLE_RECV_ERROR:
     case CURLE_GOT_NOTHING:
@@ -528,6 +528,6 @@ enum world_outcome curl_transfer_judge(
 {
     enum world_outcome outcome = transfer_judge(transfer, code, text, size);
 
-    dial_printable(text);
+    tcp_client_printable(text);
     return outcome;
 }

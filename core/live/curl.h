@@ -74,7 +74,7 @@ enum world_outcome curl_transfer_judge(
 /* Still before the first packet: the name is being looked up. */
 bool curl_transfer_resolving(const struct curl_transfer *transfer);
 
-/* As dial_is_connected. */
+/* As tcp_client_is_connected. */
 bool curl_transfer_is_connected(const struct curl_transfer *transfer);
 
 #endif

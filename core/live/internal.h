@@ -12,7 +12,7 @@
 #include <time.h>
 
 struct live_ack;
-struct guard_link;
+struct guardian_link;
 struct peer_listener;
 struct pinger;
 struct store;
@@ -58,7 +58,7 @@ struct live {
     struct log *log;
     struct hooks_user hooks_user;
     struct runner_link *runner;     /* NULL: there is none */
-    struct guard_link *guard;       /* NULL: not needed yet */
+    struct guardian_link *guard;    /* NULL: not needed yet */
     struct peer_listener *listener; /* likewise */
     struct store *store;            /* likewise */
     struct live_ack *acks;

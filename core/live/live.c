@@ -378,7 +378,7 @@ void live_free(struct world *world)
         free(ack);
     }
     event_free(live->ack_turn);
-    guard_link_free(live->guard);
+    guardian_link_free(live->guard);
     peer_listener_free(live->listener);
     store_free(live->store);
     powershells_free(live->powershells);
@@ -420,7 +420,7 @@ void live_set_config(struct world *world, const struct config *config)
     powershells_forget(live->powershells);
     winrm_forget(live->winrm);
     if (live->guard != NULL && config->peers != NULL) {
-        guard_link_tell(live->guard);
+        guardian_link_send(live->guard);
     }
     if (live->listener != NULL) {
         peer_listener_reload(live->listener);

@@ -35,7 +35,7 @@ static bool set(const struct __user_cap_data_struct data[2])
     return syscall(SYS_capset, &head, data) == 0;
 }
 
-void rights_lend(bool lend)
+void privileges_lend(bool lend)
 {
     struct __user_cap_data_struct data[2];
 
@@ -53,7 +53,7 @@ void rights_lend(bool lend)
     }
 }
 
-bool rights_renounce(const struct rights_user *user)
+bool privileges_renounce(const struct rights_user *user)
 {
     const struct __user_cap_data_struct none[2] = {{0}};
 
@@ -125,7 +125,7 @@ static enum baton_err change(const struct passwd *user, struct baton_error *erro
     return BATON_OK;
 }
 
-enum baton_err rights_become(const char *user, bool guarded, struct baton_error *error)
+enum baton_err privileges_become(const char *user, bool guarded, struct baton_error *error)
 {
     char buffer[4096];
     struct passwd entry, *found = NULL;
@@ -159,7 +159,7 @@ enum baton_err rights_become(const char *user, bool guarded, struct baton_error 
 
 /* ---- For good ---------------------------------------------------------------------------- */
 
-void rights_settle(void)
+void privileges_settle(void)
 {
     struct rlimit core;
 
@@ -167,11 +167,11 @@ void rights_settle(void)
         core.rlim_cur = 0; /* a service that we start may set its own again */
         setrlimit(RLIMIT_CORE, &core);
     }
-    rights_lend(false);
+    privileges_lend(false);
     prctl(PR_SET_DUMPABLE, 0, 0, 0, 0); /* last: the kernel resets it with other rights */
 }
 
-void rights_say(char *text, size_t size)
+void privileges_format(char *text, size_t size)
 {
     struct __user_cap_data_struct data[2] = {{0}};
     char buffer[4096], rights[64] = "";

@@ -16,15 +16,15 @@
 /* From root to `user`, with its groups, the two capabilities and a HOME, and no way back: neither
  * we nor a child can get more. With `guarded` a guardian that we start can still lock its memory
  * and run in real time. Before any thread. Where we are `user` already only HOME is as it was. */
-enum baton_err rights_become(const char *user, bool guarded, struct baton_error *error);
+enum baton_err privileges_become(const char *user, bool guarded, struct baton_error *error);
 
 /* Before the first secret is read: no core dump, nobody but root looks into our memory, and our
  * children get no capability. */
-void rights_settle(void);
+void privileges_settle(void);
 
 /* For the start of one program, and then no more: it has the capabilities that we have. The
  * calling thread only. */
-void rights_lend(bool lend);
+void privileges_lend(bool lend);
 
 struct rights_user {
     uid_t uid;
@@ -35,9 +35,9 @@ struct rights_user {
 
 /* In a child between fork and exec: become `user` (NULL: stay who we are) and keep no capability,
  * nor a way to one but for ping's. Calls nothing but the kernel. */
-bool rights_renounce(const struct rights_user *user);
+bool privileges_renounce(const struct rights_user *user);
 
 /* "runs as baton (user 998) with net_admin, net_raw, system calls are filtered" */
-void rights_say(char *text, size_t size);
+void privileges_format(char *text, size_t size);
 
 #endif

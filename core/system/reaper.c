@@ -20,7 +20,7 @@
 static bool renounce(const struct program *program)
 {
     return !program->reaped || (program->user == NULL && geteuid() == 0) ||
-           rights_renounce(program->user);
+           privileges_renounce(program->user);
 }
 
 /* As spawn.c's caller would say it; no more than a fork of ours may do. */

@@ -8,7 +8,7 @@
 
 #define FIRST_GIVEN 3 /* SD_LISTEN_FDS_START */
 
-int given_socket(void)
+int socket_activation_fd(void)
 {
     const char *pid = getenv("LISTEN_PID"), *n = getenv("LISTEN_FDS");
     bool ours =

@@ -4,6 +4,6 @@
 #define BATON_SYSTEM_SOCKET_ACTIVATION_H
 
 /* Its descriptor, closed on exec; -1: there is none, or more than one. */
-int given_socket(void);
+int socket_activation_fd(void);
 
 #endif

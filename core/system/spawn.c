@@ -195,12 +195,12 @@ int spawn_program(const struct program *program, const struct spawn_pipes *pipes
         posix_spawn_file_actions_addclosefrom_np(&actions, 3);
         posix_spawn_file_actions_addchdir_np(&actions, "/");
         if (program->lends) {
-            rights_lend(true);
+            privileges_lend(true);
         }
         failed = posix_spawnp(
             pid, argv[0], &actions, &attributes, (char *const *)argv, (char *const *)env);
         if (program->lends) {
-            rights_lend(false);
+            privileges_lend(false);
         }
     }
     posix_spawnattr_destroy(&attributes);

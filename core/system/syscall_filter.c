@@ -88,7 +88,7 @@ static int deny_namespaces(scmp_filter_ctx filter)
     return failed;
 }
 
-bool filter_load(char *why, size_t size)
+bool syscall_filter_load(char *why, size_t size)
 {
     scmp_filter_ctx filter = seccomp_init(SCMP_ACT_ALLOW);
     bool root = geteuid() == 0;

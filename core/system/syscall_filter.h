@@ -12,6 +12,6 @@
 #include <stddef.h>
 
 /* All threads that there are, and whatever they start. False with a sentence: nothing is denied. */
-bool filter_load(char *why, size_t size);
+bool syscall_filter_load(char *why, size_t size);
 
 #endif

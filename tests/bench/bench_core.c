@@ -21,7 +21,7 @@
 #define OBSERVED  100000
 #define SERVED_MS 60000
 
-static struct stage *stage;
+static struct simulation *stage;
 static struct scenario scenario; /* large */
 
 static double now_s(clockid_t clock)
@@ -66,7 +66,7 @@ static struct run *settled(void)
     scenario.name = (char *)(uintptr_t)"a bench";
     scenario.serves[0] = true;
     scenario.end_ms = 2 * SERVED_MS;
-    stage_setup(stage, &setup);
+    simulation_setup(stage, &setup);
     if (run_new(&setup, &run, &error) != BATON_OK) {
         die("run_new", &error);
     }
@@ -235,7 +235,7 @@ int main(int argc, char **argv)
         fprintf(stderr, "usage: bench_core CONFIG step|policy|journal [DIRECTORY]\n");
         return 2;
     }
-    if (stage_open(argv[1], NULL, NULL, &stage, &error) != BATON_OK) {
+    if (simulation_open(argv[1], NULL, NULL, &stage, &error) != BATON_OK) {
         die("stage_open", &error);
     }
     if (strcmp(what, "step") == 0) {
@@ -248,6 +248,6 @@ int main(int argc, char **argv)
         fprintf(stderr, "bench_core: no bench is called %s\n", what);
         return 2;
     }
-    stage_close(stage);
+    simulation_close(stage);
     return 0;
 }

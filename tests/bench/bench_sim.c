@@ -21,7 +21,7 @@
 #define CRASH_MS  30000
 #define SERVES_MS 300000 /* at the latest */
 
-static struct stage *stage;
+static struct simulation *stage;
 static struct scenario scenario; /* large */
 
 static double now_s(void)
@@ -59,7 +59,7 @@ static struct run *begin(void)
     struct baton_error error;
     struct run *run;
 
-    stage_setup(stage, &setup);
+    simulation_setup(stage, &setup);
     if (run_new(&setup, &run, &error) != BATON_OK) {
         die("run_new", &error);
     }
@@ -219,7 +219,7 @@ int main(int argc, char **argv)
         fprintf(stderr, "usage: bench_sim CONFIG day|year|runs|failure [N]\n");
         return 2;
     }
-    if (stage_open(argv[1], NULL, NULL, &stage, &error) != BATON_OK) {
+    if (simulation_open(argv[1], NULL, NULL, &stage, &error) != BATON_OK) {
         die("stage_open", &error);
     }
     if (strcmp(what, "day") == 0) {

@@ -156,7 +156,7 @@ static enum baton_err open_new(struct job *job, struct baton_error *error)
 
 static void rewrite_draw(struct job *job)
 {
-    int64_t now_ms = tell_now_ms();
+    int64_t now_ms = setup_output_now_ms();
     struct winsize size;
     char bar[512];
 
@@ -194,7 +194,7 @@ static enum baton_err transform(
         rewrite_new(rules, n_rules, REWRITE_AUTO, put_rewritten, job, &rewrite, &wrong);
     ssize_t got = 1;
 
-    progress_init(&job->progress, "rsync", tell_now_ms());
+    progress_init(&job->progress, "rsync", setup_output_now_ms());
     job->progress.bytes_total = job->was.st_size;
     while (err == BATON_OK && (got = read(job->old, job->buffer, sizeof job->buffer)) > 0) {
         err = rewrite_feed(rewrite, job->buffer, (size_t)got, &wrong);

@@ -169,7 +169,7 @@ static void on_tick(evutil_socket_t fd, short what, void *arg)
 {
     (void)fd;
     (void)what;
-    tell_tick(arg);
+    setup_output_tick(arg);
 }
 
 static enum baton_err make_world(struct setup *setup, struct baton_error *error)
@@ -190,8 +190,8 @@ static enum baton_err make_world(struct setup *setup, struct baton_error *error)
     if (setup->args->dry_run) {
         setup->shadow = shadow_new(setup->live);
     }
-    setup->world =
-        watch_new(setup->shadow != NULL ? setup->shadow : setup->live, tell_progress, setup);
+    setup->world = watch_new(
+        setup->shadow != NULL ? setup->shadow : setup->live, setup_output_progress, setup);
     setup->tick = event_new(setup->base, -1, EV_PERSIST, on_tick, setup);
     event_add(setup->tick, &second);
     return hear_signals(setup, error);
@@ -298,7 +298,7 @@ static enum baton_err setup_load(struct setup *setup, struct baton_error *error)
         err = setup_find_group(setup, error);
     }
     if (err == BATON_OK) {
-        ground_name_user(setup->config);
+        context_name_user(setup->config);
         own_state(setup);
         err = record_open(
             setup->daemon_state, setup->group->name, list_of(setup), setup->args->dry_run,
@@ -389,13 +389,14 @@ static void tell_first(const struct setup *setup)
             nodes + used, sizeof nodes - used, "%s%s%s", i > 0 ? ", " : "",
             setup->group->node[i].name, i == 0 ? " (primary)" : "");
     }
-    tell(
+    setup_output_print(
         setup, "%sbaton %s%s %s%s: %s%d steps on %s.%s", print_bold(), setup->name,
         args->undo ? " --undo" : "", setup->group->name, print_plain(),
         args->undo ? "undoing at most " : "", setup->n_units, nodes,
         args->dry_run ? " This is a dry run: nothing is changed." : "");
     if (!args->dry_run) {
-        tell(setup, "What has been done is written to %s.", record_file(setup->record));
+        setup_output_print(
+            setup, "What has been done is written to %s.", record_file(setup->record));
     }
 }
 
@@ -427,7 +428,7 @@ static int run_setup_command(struct setup *setup)
     enum baton_err err = BATON_OK;
 
     if (args->undo && record_is_empty(setup->record)) {
-        return tell_last(
+        return setup_output_last(
             setup, BATON_DONE, "", "There is nothing to take back: %s records no step.",
             record_file(setup->record));
     }
@@ -441,7 +442,7 @@ static int run_setup_command(struct setup *setup)
             err = setup_begin(setup, &error);
         }
         if (err != BATON_OK) {
-            return tell_last(setup, BATON_NO, baton_err_name(err), "%s", error.text);
+            return setup_output_last(setup, BATON_NO, baton_err_name(err), "%s", error.text);
         }
     }
     return args->undo ? setup_undo(setup) : setup_run(setup);

@@ -153,20 +153,21 @@ bool setup_can_ask(const struct setup *setup);
 
 /* ---- setup_output.c: words, or one JSON object a line ------------------------------------- */
 
-int64_t tell_now_ms(void);
+int64_t setup_output_now_ms(void);
 /* What is about to run: on a terminal only, where its end takes the line's place. */
-void tell_begin(struct setup *setup, const struct setup_unit *unit);
+void setup_output_begin(struct setup *setup, const struct setup_unit *unit);
 /* `outcome`: "done", "already", "before" (done in an earlier run), "failed", "unknown", "waits",
  * "skipped", "undone", "stays", "plan", "stopped". `more`: lines to stand below it; NULL: none. */
-void tell_end(
+void setup_output_end(
     struct setup *setup, const struct setup_unit *unit, const char *outcome, const char *detail,
     const char *more);
-void tell_progress(void *arg, const char *node, const struct progress *progress);
-void tell_tick(struct setup *setup); /* each second: also of a copy that stands still */
+void setup_output_progress(void *arg, const char *node, const struct progress *progress);
+void setup_output_tick(struct setup *setup); /* each second: also of a copy that stands still */
 /* A sentence of the run itself; with --json nothing. */
-void tell(const struct setup *setup, const char *format, ...) __attribute__((format(printf, 2, 3)));
+void setup_output_print(const struct setup *setup, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
 /* The last line: with --json an object. Returns `code`. */
-int tell_last(struct setup *setup, int code, const char *word, const char *format, ...)
+int setup_output_last(struct setup *setup, int code, const char *word, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
 
 #endif

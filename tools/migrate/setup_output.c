@@ -12,7 +12,7 @@
 #define DRAW_EVERY_MS 200
 #define TELL_PERCENT  10 /* in a pipe a line for each so much */
 
-int64_t tell_now_ms(void)
+int64_t setup_output_now_ms(void)
 {
     struct timespec now;
 
@@ -63,7 +63,7 @@ static void print_head(const struct setup *setup, const struct setup_unit *unit,
         unit->on[0] != '\0' ? ", " : "", unit->on);
 }
 
-void tell_begin(struct setup *setup, const struct setup_unit *unit)
+void setup_output_begin(struct setup *setup, const struct setup_unit *unit)
 {
     setup->reported_percent = 0;
     setup->drawn_ms = 0;
@@ -104,7 +104,7 @@ static void end_as_json(
     json_object_set_new(object, "of", json_integer(setup->n_units));
     json_object_set_new(object, "outcome", json_string(outcome));
     json_object_set_new(object, "detail", text_json(detail));
-    json_object_set_new(object, "took_ms", json_integer(tell_now_ms() - unit->began_ms));
+    json_object_set_new(object, "took_ms", json_integer(setup_output_now_ms() - unit->began_ms));
     if (more != NULL) {
         json_object_set_new(
             object, strcmp(outcome, "plan") == 0 ? "plan" : "human", lines_json(more));
@@ -130,12 +130,12 @@ static bool says_something(const char *detail)
            strcmp(detail, "exit 0") != 0;
 }
 
-void tell_end(
+void setup_output_end(
     struct setup *setup, const struct setup_unit *unit, const char *outcome, const char *detail,
     const char *more)
 {
     const struct sign *sign = sign_of(outcome);
-    int64_t took_ms = tell_now_ms() - unit->began_ms;
+    int64_t took_ms = setup_output_now_ms() - unit->began_ms;
     const char *words = sign->words;
     char age[64];
 
@@ -175,7 +175,7 @@ void tell_end(
 
 static void setup_tell_draw(struct setup *setup, const char *node, const struct progress *progress)
 {
-    int64_t now_ms = tell_now_ms();
+    int64_t now_ms = setup_output_now_ms();
     char head[64], bar[512];
 
     if (now_ms - setup->drawn_ms < DRAW_EVERY_MS) {
@@ -194,13 +194,13 @@ static void tell_percent(struct setup *setup, const char *node, const struct pro
 
     if (progress->percent / TELL_PERCENT > setup->reported_percent / TELL_PERCENT) {
         setup->reported_percent = progress->percent;
-        progress_words(progress, tell_now_ms(), words, sizeof words);
+        progress_words(progress, setup_output_now_ms(), words, sizeof words);
         printf("            %s%s%s\n", node, node[0] != '\0' ? ": " : "", words);
         fflush(stdout);
     }
 }
 
-void tell_progress(void *arg, const char *node, const struct progress *progress)
+void setup_output_progress(void *arg, const char *node, const struct progress *progress)
 {
     struct setup *setup = arg;
 
@@ -209,7 +209,7 @@ void tell_progress(void *arg, const char *node, const struct progress *progress)
     if (setup->now == NULL || progress == NULL) {
         return;
     }
-    progress_sum(progress, tell_now_ms(), setup->now->copied, sizeof setup->now->copied);
+    progress_sum(progress, setup_output_now_ms(), setup->now->copied, sizeof setup->now->copied);
     if (setup->args->json) {
         return;
     }
@@ -220,7 +220,7 @@ void tell_progress(void *arg, const char *node, const struct progress *progress)
     }
 }
 
-void tell_tick(struct setup *setup)
+void setup_output_tick(struct setup *setup)
 {
     if (setup->shown != NULL && setup->now != NULL && !setup->args->json && print_fancy()) {
         setup_tell_draw(setup, setup->shown_node, setup->shown);
@@ -229,7 +229,7 @@ void tell_tick(struct setup *setup)
 
 /* ---- Of the run -------------------------------------------------------------------------- */
 
-void tell(const struct setup *setup, const char *format, ...)
+void setup_output_print(const struct setup *setup, const char *format, ...)
 {
     va_list list;
 
@@ -243,7 +243,7 @@ void tell(const struct setup *setup, const char *format, ...)
     fflush(stdout);
 }
 
-int tell_last(struct setup *setup, int code, const char *word, const char *format, ...)
+int setup_output_last(struct setup *setup, int code, const char *word, const char *format, ...)
 {
     char text[BATON_ERROR_TEXT_MAX + 256];
     va_list list;

@@ -82,7 +82,7 @@ static bool setup_run_put(
         BATON_OK) {
         return true;
     }
-    tell_end(setup, unit, "failed", error.text, NULL);
+    setup_output_end(setup, unit, "failed", error.text, NULL);
     return false;
 }
 
@@ -91,7 +91,7 @@ static enum next setup_run_failed(
     const struct setup_end *end, const char *outcome)
 {
     if (setup_run_put(setup, unit, state, end->more, end->detail)) {
-        tell_end(setup, unit, end->stopped ? "stopped" : outcome, end->detail, NULL);
+        setup_output_end(setup, unit, end->stopped ? "stopped" : outcome, end->detail, NULL);
     }
     return STOP_HERE;
 }
@@ -115,7 +115,7 @@ static enum next done_before(
     struct setup *setup, const struct setup_unit *unit, enum record_state state)
 {
     setup->already++;
-    tell_end(
+    setup_output_end(
         setup, unit, state == RECORD_SKIPPED ? "skipped" : "before",
         record_time(setup->record, unit->step->name, unit->on), NULL);
     return GO_ON;
@@ -146,7 +146,7 @@ static enum next done_by_person(
         return STOP_HERE;
     }
     setup->done++;
-    tell_end(setup, unit, "done", end->detail, NULL);
+    setup_output_end(setup, unit, "done", end->detail, NULL);
     return GO_ON;
 }
 
@@ -158,7 +158,7 @@ static void tell_person(struct setup *setup, struct setup_unit *unit, const char
     snprintf(
         detail, sizeof detail, "this is for you to %s%s%s", unit->step->question ? "decide" : "do",
         now != NULL ? "; now: " : "", now != NULL ? now : "");
-    tell_end(setup, unit, "waits", detail, unit->step->human);
+    setup_output_end(setup, unit, "waits", detail, unit->step->human);
 }
 
 static enum next ask_person(struct setup *setup, struct setup_unit *unit, const char *now)
@@ -176,12 +176,12 @@ static enum next ask_person(struct setup *setup, struct setup_unit *unit, const 
              (question || strcasecmp(line, "skip") != 0))) {
             return STOP_HERE;
         }
-        unit->began_ms = tell_now_ms();
+        unit->began_ms = setup_output_now_ms();
         if (strcasecmp(line, "skip") == 0) {
             if (!setup_run_put(setup, unit, RECORD_SKIPPED, NULL, "skipped by hand")) {
                 return STOP_HERE;
             }
-            tell_end(setup, unit, "skipped", "", NULL);
+            setup_output_end(setup, unit, "skipped", "", NULL);
             return GO_ON;
         }
         if (seen(setup, unit, true, &end)) {
@@ -190,7 +190,7 @@ static enum next ask_person(struct setup *setup, struct setup_unit *unit, const 
             setup_end_fini(&end);
             return next;
         }
-        tell(setup, "        Not done yet: %s", end.detail);
+        setup_output_print(setup, "        Not done yet: %s", end.detail);
         setup_end_fini(&end);
         if (setup->stopped) {
             return STOP_HERE;
@@ -234,7 +234,7 @@ static enum next found_done(
         return STOP_HERE;
     }
     setup->already++;
-    tell_end(setup, unit, "already", end->detail, NULL);
+    setup_output_end(setup, unit, "already", end->detail, NULL);
     return GO_ON;
 }
 
@@ -246,14 +246,14 @@ static enum next act(struct setup *setup, struct setup_unit *unit, const char *m
     enum next next = STOP_HERE;
 
     if (setup_may_act(setup, &error) != BATON_OK) {
-        tell_end(setup, unit, "failed", error.text, NULL);
+        setup_output_end(setup, unit, "failed", error.text, NULL);
         return STOP_HERE;
     }
     if (!setup_run_put(setup, unit, RECORD_RUNNING, memo, "")) {
         return STOP_HERE;
     }
     if (!setup_remember(setup, unit, &error)) {
-        tell_end(setup, unit, "failed", error.text, NULL);
+        setup_output_end(setup, unit, "failed", error.text, NULL);
         return STOP_HERE;
     }
     setup_task(setup, unit, POLICY_STEP_RUN, &end);
@@ -264,7 +264,7 @@ static enum next act(struct setup *setup, struct setup_unit *unit, const char *m
     } else if (setup_run_put(
                    setup, unit, RECORD_DONE, end.more != NULL ? end.more : "", end.detail)) {
         setup->done++;
-        tell_end(setup, unit, "done", end.detail, NULL);
+        setup_output_end(setup, unit, "done", end.detail, NULL);
         next = GO_ON;
     }
     setup_end_fini(&end);
@@ -277,22 +277,22 @@ static enum next automatic(struct setup *setup, struct setup_unit *unit, enum re
     struct setup_end end = {0};
     enum next next = GO_ON;
 
-    tell_begin(setup, unit);
+    setup_output_begin(setup, unit);
     if (!unit->step->has_look) {
         return act(setup, unit, NULL);
     }
     if (!setup_remember(setup, unit, &error)) {
-        tell_end(setup, unit, "failed", error.text, NULL);
+        setup_output_end(setup, unit, "failed", error.text, NULL);
         return STOP_HERE;
     }
     setup_task(setup, unit, POLICY_STEP_LOOK, &end);
     if (end.stopped) {
-        tell_end(setup, unit, "stopped", "before it began", NULL);
+        setup_output_end(setup, unit, "stopped", "before it began", NULL);
         next = STOP_HERE;
     } else if (end.outcome == GROUP_OK) {
         next = found_done(setup, unit, before, &end);
     } else if (end.outcome == GROUP_UNKNOWN) { /* nothing is done to what can't be seen */
-        tell_end(setup, unit, "unknown", end.detail, NULL);
+        setup_output_end(setup, unit, "unknown", end.detail, NULL);
         next = STOP_HERE;
     } else {
         next = act(setup, unit, end.more);
@@ -384,7 +384,7 @@ static enum next run_unit(struct setup *setup, struct setup_unit *unit)
 {
     enum record_state before = state_before(setup, unit);
 
-    unit->began_ms = tell_now_ms();
+    unit->began_ms = setup_output_now_ms();
     unit->copied[0] = '\0';
     if (is_settled(setup, unit, before)) {
         return done_before(setup, unit, before);
@@ -433,16 +433,16 @@ int setup_run(struct setup *setup)
     }
     if (next != GO_ON && i <= setup->n_units) {
         take_back_passing(setup);
-        return tell_last(
+        return setup_output_last(
             setup, BATON_NO, setup->stopped ? "stopped" : "refused",
             "stopped at step %d of %d. To go on: baton %s %s; to take back what was done: "
             "baton %s %s --undo",
             i, setup->n_units, setup->name, setup->group->name, setup->name, setup->group->name);
     }
     if (setup->which == POLICY_CLEAN) {
-        return tell_last(setup, BATON_DONE, "", "All of it is removed.");
+        return setup_output_last(setup, BATON_DONE, "", "All of it is removed.");
     }
-    return tell_last(
+    return setup_output_last(
         setup, BATON_DONE, "", "%s. Next: baton preflight %s, then batond may watch the group.",
         setup->done == 0 ? "There is nothing left to do" : "All is done", setup->group->name);
 }
@@ -475,19 +475,19 @@ static bool plan(struct setup *setup, struct setup_unit *unit, enum record_state
             goto out;
         } else if (end.outcome == GROUP_OK) {
             setup->already++;
-            tell_end(setup, unit, "already", end.detail, NULL);
+            setup_output_end(setup, unit, "already", end.detail, NULL);
             goto out;
         }
         setup_end_fini(&end);
     }
     unit->planned = true;
     if (unit->step->human != NULL) {
-        tell_end(setup, unit, "waits", "this will be for you to do", unit->step->human);
+        setup_output_end(setup, unit, "waits", "this will be for you to do", unit->step->human);
         goto out;
     }
     setup_task(setup, unit, POLICY_STEP_PLAN, &end);
     ok = end.outcome == GROUP_OK && !end.shadowed;
-    tell_end(setup, unit, ok ? "plan" : "unknown", ok ? "" : end.detail, end.more);
+    setup_output_end(setup, unit, ok ? "plan" : "unknown", ok ? "" : end.detail, end.more);
 out:
     setup_end_fini(&end);
     return ok;
@@ -501,23 +501,23 @@ int setup_dry_run(struct setup *setup)
         struct setup_unit *unit = &setup->unit[i];
         enum record_state before = state_before(setup, unit);
 
-        unit->began_ms = tell_now_ms();
+        unit->began_ms = setup_output_now_ms();
         if (is_settled(setup, unit, before)) {
             done_before(setup, unit, before);
         } else {
-            tell_begin(setup, unit);
+            setup_output_begin(setup, unit);
             failures += !plan(setup, unit, before);
         }
     }
     if (setup->stopped) {
-        return tell_last(setup, BATON_NO, "stopped", "stopped; nothing was changed");
+        return setup_output_last(setup, BATON_NO, "stopped", "stopped; nothing was changed");
     }
     if (failures > 0) {
-        return tell_last(
+        return setup_output_last(
             setup, BATON_NO, "unknown", "%d step%s can't be planned; nothing was changed", failures,
             failures == 1 ? "" : "s");
     }
-    return tell_last(
+    return setup_output_last(
         setup, BATON_DONE, "", "Nothing was changed. To do it: baton %s %s", setup->name,
         setup->group->name);
 }

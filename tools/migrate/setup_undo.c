@@ -59,7 +59,7 @@ static bool put_undone(struct setup *setup, struct setup_unit *unit, const char 
     if (record_put(
             setup->record, unit->step->name, unit->on, RECORD_UNDONE, NULL, detail, &error) !=
         BATON_OK) {
-        tell_end(setup, unit, "failed", error.text, NULL);
+        setup_output_end(setup, unit, "failed", error.text, NULL);
         return false;
     }
     return true;
@@ -71,11 +71,11 @@ bool setup_take_back(struct setup *setup, struct setup_unit *unit)
     struct setup_end end;
     bool ok = false;
 
-    unit->began_ms = tell_now_ms();
+    unit->began_ms = setup_output_now_ms();
     unit->copied[0] = '\0';
-    tell_begin(setup, unit);
+    setup_output_begin(setup, unit);
     if (!setup_remember(setup, unit, &error) || setup_may_act(setup, &error) != BATON_OK) {
-        tell_end(setup, unit, "failed", error.text, NULL);
+        setup_output_end(setup, unit, "failed", error.text, NULL);
         return false;
     }
     setup_task(setup, unit, POLICY_STEP_UNDO, &end);
@@ -83,7 +83,12 @@ bool setup_take_back(struct setup *setup, struct setup_unit *unit)
         ok = put_undone(setup, unit, end.detail);
     }
     if (end.outcome != GROUP_OK || ok) {
-        tell_end(setup, unit, ok ? "undone" : end.stopped ? "stopped" : "failed", end.detail, NULL);
+        setup_output_end(
+            setup, unit,
+            ok            ? "undone"
+            : end.stopped ? "stopped"
+                          : "failed",
+            end.detail, NULL);
     }
     setup->done += ok;
     setup_end_fini(&end);
@@ -101,19 +106,19 @@ static bool take_back(struct setup *setup, const char *step, const char *node)
         return true;
     }
     if (unit == NULL) {
-        tell(
+        setup_output_print(
             setup, "  the policy has no step %s%s%s any more: it stays", step,
             node[0] != '\0' ? " on " : "", node);
         return true;
     }
-    unit->began_ms = tell_now_ms();
+    unit->began_ms = setup_output_now_ms();
     why = why_it_stays(setup, unit, state);
     if (why != NULL) {
-        tell_end(setup, unit, "stays", why, NULL);
+        setup_output_end(setup, unit, "stays", why, NULL);
         return setup->args->dry_run || put_undone(setup, unit, why);
     }
     if (setup->args->dry_run) {
-        tell_end(setup, unit, "plan", "would be undone", NULL);
+        setup_output_end(setup, unit, "plan", "would be undone", NULL);
         return true;
     }
     return setup_take_back(setup, unit);
@@ -182,9 +187,9 @@ static void serve_on(struct setup *setup)
     }
     setup->stopped = false;
     setup->finishes = true;
-    starts->began_ms = tell_now_ms();
+    starts->began_ms = setup_output_now_ms();
     setup_task(setup, starts, POLICY_STEP_RUN, &end);
-    tell_end(setup, starts, end.outcome == GROUP_OK ? "done" : "failed", end.detail, NULL);
+    setup_output_end(setup, starts, end.outcome == GROUP_OK ? "done" : "failed", end.detail, NULL);
     setup_end_fini(&end);
     setup->finishes = false;
 }
@@ -209,7 +214,7 @@ int setup_undo(struct setup *setup)
 
             snprintf(on, sizeof on, "%s", names[i].node);
             free(names);
-            return tell_last(
+            return setup_output_last(
                 setup, BATON_NO, "refused",
                 "nothing is taken back: this was done on %s, and by the configuration other "
                 "servers have its "
@@ -220,7 +225,7 @@ int setup_undo(struct setup *setup)
     }
     if (is_of_another(setup, names, count)) {
         free(names);
-        return tell_last(
+        return setup_output_last(
             setup, BATON_NO, "refused",
             "nothing is taken back: every step was already done when this monitor began, so it has "
             "no "
@@ -233,17 +238,17 @@ int setup_undo(struct setup *setup)
     free(names);
     if (!ok || setup->stopped) {
         serve_on(setup);
-        return tell_last(
+        return setup_output_last(
             setup, BATON_NO, "refused", "not all is taken back. To go on: baton %s %s --undo",
             setup->name, setup->group->name);
     }
     if (setup->args->dry_run) {
-        return tell_last(setup, BATON_DONE, "", "Nothing was changed.");
+        return setup_output_last(setup, BATON_DONE, "", "Nothing was changed.");
     }
     if (record_retire(setup->record, "undone", &error) != BATON_OK) {
-        return tell_last(setup, BATON_NO, baton_err_name(error.code), "%s", error.text);
+        return setup_output_last(setup, BATON_NO, baton_err_name(error.code), "%s", error.text);
     }
-    return tell_last(
+    return setup_output_last(
         setup, BATON_DONE, "",
         "Everything that can be undone is undone; data that was copied stays where "
         "it is.");

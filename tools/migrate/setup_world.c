@@ -18,7 +18,7 @@ struct watched { /* one copy */
 };
 
 struct watch {
-    struct world_front front; /* first: a struct world * is a struct watch * */
+    struct world_proxy front; /* first: a struct world * is a struct watch * */
     watch_fn *on_progress;
     void *arg;
     struct watched *list;
@@ -41,7 +41,7 @@ static void on_heard(void *arg, const char *out, size_t len)
     struct watched *watched = arg;
     struct watch *watch = watched->watch;
 
-    progress_feed(&watched->progress, out, len, tell_now_ms());
+    progress_feed(&watched->progress, out, len, setup_output_now_ms());
     watch->on_progress(watch->arg, watched->node, &watched->progress);
 }
 
@@ -70,7 +70,7 @@ static uint64_t setup_world_start(
     watched->watch = watch;
     watched->done = done;
     watched->arg = arg;
-    progress_init(&watched->progress, request->u.exec.progress, tell_now_ms());
+    progress_init(&watched->progress, request->u.exec.progress, setup_output_now_ms());
     DL_APPEND(watch->list, watched);
     copy.u.exec.heard = on_heard;
     copy.u.exec.heard_arg = watched;
@@ -98,7 +98,7 @@ struct world *watch_new(struct world *behind, watch_fn *on_progress, void *arg)
 {
     struct watch *watch = calloc(1, sizeof *watch);
 
-    world_front_init(&watch->front, behind);
+    world_proxy_init(&watch->front, behind);
     watch->front.ops.start = setup_world_start;
     watch->front.ops.cancel = setup_world_cancel;
     watch->on_progress = on_progress;

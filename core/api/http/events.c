@@ -124,7 +124,7 @@ static json_t *state_json(const struct controller *controller)
 
     for (i = 0; i < group->n_nodes; i++) {
         struct group_node copy;
-        const struct group_node *node = shown_node(controller, i, &copy);
+        const struct group_node *node = node_view_node(controller, i, &copy);
 
         json_array_append_new(
             nodes, json_pack(
@@ -141,7 +141,8 @@ static json_t *state_json(const struct controller *controller)
         group->hold == GROUP_HOLD_NONE ? json_null() : json_string(group_hold_name(group->hold)),
         "shadow", group->shadow, "moving", moving_json(group), "unready",
         checks != NULL ? readiness_sum(checks).fail : 0, "nodes", nodes);
-    json_object_set_new(state, "serves", json_string(group_answer_name(shown_serves(controller))));
+    json_object_set_new(
+        state, "serves", json_string(group_answer_name(node_view_serves(controller))));
     if (group->peers != NULL) {
         json_object_set_new(state, "sight", sight_json(controller));
     }

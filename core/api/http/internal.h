@@ -1,14 +1,14 @@
 /* The inside of the API, in the order in which a request passes it:
  *
- *   socket.c   listens on the UNIX socket
- *   api.c      listens with TLS; certificate.c makes what is needed for that
- *   connection.c    connections by TLS: how many, how long, how often
- *   login.c    who is it, and in which role
- *   route.c    the table of all requests
- *   idempotency.c     which requests have come before
+ *   socket.c       listens on the UNIX socket
+ *   api.c          listens with TLS; certificate.c makes what is needed for that
+ *   connection.c   connections by TLS: how many, how long, how often
+ *   login.c        who is it, and in which role
+ *   route.c        the table of all requests
+ *   idempotency.c  which requests have come before
  *   response.c     carries it out, and answers
- *   events.c   streams of what happens
- *   monitoring.c  what monitoring systems read
+ *   events.c       streams of what happens
+ *   monitoring.c   what monitoring systems read
  */
 #ifndef BATON_API_HTTP_INTERNAL_H
 #define BATON_API_HTTP_INTERNAL_H

@@ -52,7 +52,8 @@ static const char *number(int64_t value, int64_t scale, char text[NUMBER_MAX])
     return at;
 }
 
-void page_head(struct metrics_page *page, const char *name, const char *type, const char *help)
+void exposition_head(
+    struct metrics_page *page, const char *name, const char *type, const char *help)
 {
     put_text(page, "# HELP ");
     put_text(page, name);
@@ -65,7 +66,7 @@ void page_head(struct metrics_page *page, const char *name, const char *type, co
     put_text(page, "\n");
 }
 
-void page_label(struct metrics_labels *labels, const char *name, const char *value)
+void exposition_label(struct metrics_labels *labels, const char *name, const char *value)
 {
     char *text = labels->text;
     size_t len = labels->len, room = sizeof labels->text - 2, i;
@@ -111,7 +112,7 @@ static void put_line(
     page_put(page, "\n", 1);
 }
 
-void page_value(
+void exposition_value(
     struct metrics_page *page, const char *name, const struct metrics_labels *labels, int64_t value,
     int64_t scale)
 {
@@ -120,18 +121,18 @@ void page_value(
     put_line(page, name, "", labels, number(value, scale, text));
 }
 
-void page_one(
+void exposition_one(
     struct metrics_page *page, const char *name, struct metrics_labels *labels, const char *label,
     const char *text, int64_t value)
 {
     size_t len = labels->len;
 
-    page_label(labels, label, text);
-    page_value(page, name, labels, value, 1);
+    exposition_label(labels, label, text);
+    exposition_value(page, name, labels, value, 1);
     labels->len = len;
 }
 
-void page_histogram(
+void exposition_histogram(
     struct metrics_page *page, const char *name, struct metrics_labels *labels,
     const int64_t *bound, const int64_t *count, int n, int64_t sum, int64_t scale)
 {
@@ -142,7 +143,7 @@ void page_histogram(
 
     for (i = 0; i <= n; i++) {
         all += count[i];
-        page_label(labels, "le", i < n ? number(bound[i], scale, text) : "+Inf");
+        exposition_label(labels, "le", i < n ? number(bound[i], scale, text) : "+Inf");
         put_line(page, name, "_bucket", labels, number(all, 1, text));
         labels->len = len;
     }

@@ -196,7 +196,7 @@ static bool is_out(const struct controller *controller)
     int i;
 
     for (i = 0; i < group->n_nodes; i++) {
-        if (shown_node(controller, i, &copy)->state == FSM_ACTIVE) {
+        if (node_view_node(controller, i, &copy)->state == FSM_ACTIVE) {
             return false;
         }
     }

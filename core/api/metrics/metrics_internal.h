@@ -67,18 +67,19 @@ struct metrics_labels {
     size_t len;
 };
 
-void page_head(struct metrics_page *page, const char *name, const char *type, const char *help);
-void page_label(struct metrics_labels *labels, const char *name, const char *value);
+void exposition_head(
+    struct metrics_page *page, const char *name, const char *type, const char *help);
+void exposition_label(struct metrics_labels *labels, const char *name, const char *value);
 /* A line: the value, divided by `scale`, a power of ten. `labels` may be NULL. */
-void page_value(
+void exposition_value(
     struct metrics_page *page, const char *name, const struct metrics_labels *labels, int64_t value,
     int64_t scale);
 /* A line with one label more. */
-void page_one(
+void exposition_one(
     struct metrics_page *page, const char *name, struct metrics_labels *labels, const char *label,
     const char *text, int64_t value);
 /* `count`[n + 1] are not added up; `bound`[n] and `sum` are divided by `scale`. */
-void page_histogram(
+void exposition_histogram(
     struct metrics_page *page, const char *name, struct metrics_labels *labels,
     const int64_t *bound, const int64_t *count, int n, int64_t sum, int64_t scale);
 

@@ -30,10 +30,11 @@ static void write_memory(struct metrics_page *page)
     if (fgets(line, sizeof line, file) != NULL) {
         all = strtoll(line, &end, 10);
         resident = strtoll(end, NULL, 10);
-        page_head(page, "process_virtual_memory_bytes", "gauge", "Virtual memory of batond.");
-        page_value(page, "process_virtual_memory_bytes", NULL, all * page_size, 1);
-        page_head(page, "process_resident_memory_bytes", "gauge", "Resident memory of batond.");
-        page_value(page, "process_resident_memory_bytes", NULL, resident * page_size, 1);
+        exposition_head(page, "process_virtual_memory_bytes", "gauge", "Virtual memory of batond.");
+        exposition_value(page, "process_virtual_memory_bytes", NULL, all * page_size, 1);
+        exposition_head(
+            page, "process_resident_memory_bytes", "gauge", "Resident memory of batond.");
+        exposition_value(page, "process_resident_memory_bytes", NULL, resident * page_size, 1);
     }
     fclose(file);
 }
@@ -51,21 +52,23 @@ static void write_descriptors(struct metrics_page *page)
         count++;
     }
     closedir(folder);
-    page_head(page, "process_open_fds", "gauge", "Open file descriptors of batond.");
-    page_value(page, "process_open_fds", NULL, count, 1);
+    exposition_head(page, "process_open_fds", "gauge", "Open file descriptors of batond.");
+    exposition_value(page, "process_open_fds", NULL, count, 1);
     if (getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY) {
-        page_head(page, "process_max_fds", "gauge", "File descriptors that batond may have open.");
-        page_value(page, "process_max_fds", NULL, (int64_t)limit.rlim_cur, 1);
+        exposition_head(
+            page, "process_max_fds", "gauge", "File descriptors that batond may have open.");
+        exposition_value(page, "process_max_fds", NULL, (int64_t)limit.rlim_cur, 1);
     }
 }
 
 void process_write(struct metrics_page *page, int64_t began_wall_ms)
 {
-    page_head(
+    exposition_head(
         page, "process_cpu_seconds_total", "counter", "Processor time of batond, user and system.");
-    page_value(page, "process_cpu_seconds_total", NULL, used_us(), 1000000);
-    page_head(page, "process_start_time_seconds", "gauge", "When batond started, since 1970.");
-    page_value(page, "process_start_time_seconds", NULL, began_wall_ms, 1000);
+    exposition_value(page, "process_cpu_seconds_total", NULL, used_us(), 1000000);
+    exposition_head(
+        page, "process_start_time_seconds", "gauge", "When batond started, since 1970.");
+    exposition_value(page, "process_start_time_seconds", NULL, began_wall_ms, 1000);
     write_memory(page);
     write_descriptors(page);
 }

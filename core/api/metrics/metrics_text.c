@@ -20,24 +20,24 @@ struct place { /* where the writing is */
     const struct controller *controller;
     const struct group *group;
     int node, probe;
-    const struct group_node *shown; /* That node, as shown_node has it. */
+    const struct group_node *shown; /* That node, as node_view_node has it. */
     int64_t now_ms;
     struct metrics_labels labels;
 };
 
 static void one(struct place *place, int64_t value)
 {
-    page_value(place->page, place->name, &place->labels, value, 1);
+    exposition_value(place->page, place->name, &place->labels, value, 1);
 }
 
 static void format_seconds(struct place *place, int64_t ms)
 {
-    page_value(place->page, place->name, &place->labels, ms, 1000);
+    exposition_value(place->page, place->name, &place->labels, ms, 1000);
 }
 
 static void with(struct place *place, const char *label, const char *text, int64_t value)
 {
-    page_one(place->page, place->name, &place->labels, label, text, value);
+    exposition_one(place->page, place->name, &place->labels, label, text, value);
 }
 
 /* ---- batond --------------------------------------------------------------------------------- */
@@ -80,7 +80,7 @@ static void active(struct place *place)
     for (i = 0; i < place->group->n_nodes; i++) {
         struct group_node copy;
 
-        count += shown_node(place->controller, i, &copy)->state == FSM_ACTIVE;
+        count += node_view_node(place->controller, i, &copy)->state == FSM_ACTIVE;
     }
     one(place, count > 0);
 }
@@ -136,7 +136,7 @@ static void handovers(struct place *place)
     int kind, end;
 
     for (kind = 0; kind < METRICS_KINDS; kind++) {
-        page_label(&place->labels, "kind", group_plan_name(metrics_kinds[kind]));
+        exposition_label(&place->labels, "kind", group_plan_name(metrics_kinds[kind]));
         for (end = 0; end < METRICS_ENDS; end++) {
             with(place, "end", ends[end], place->m->moves[kind].ends[end]);
         }
@@ -152,8 +152,8 @@ static void durations(struct place *place)
     for (kind = 0; kind < METRICS_KINDS; kind++) {
         const struct metrics_moves *m = &place->m->moves[kind];
 
-        page_label(&place->labels, "kind", group_plan_name(metrics_kinds[kind]));
-        page_histogram(
+        exposition_label(&place->labels, "kind", group_plan_name(metrics_kinds[kind]));
+        exposition_histogram(
             place->page, place->name, &place->labels, metrics_duration_ms, m->durations,
             METRICS_DURATIONS, m->duration_ms, 1000);
         place->labels.len = len;
@@ -198,7 +198,7 @@ static void lua_time(struct place *place)
 {
     struct policy_usage usage = policy_usage(controller_policy(place->controller));
 
-    page_value(place->page, place->name, &place->labels, usage.ran_ns, 1000000000);
+    exposition_value(place->page, place->name, &place->labels, usage.ran_ns, 1000000000);
 }
 
 static void lua_entries(struct place *place)
@@ -264,7 +264,7 @@ static void failsafe(struct place *place)
 static void alive(struct place *place)
 {
     if (place->group->peers != NULL) {
-        one(place, shown_alive(place->controller, place->node));
+        one(place, node_view_alive(place->controller, place->node));
     }
 }
 
@@ -368,7 +368,7 @@ static void latencies(struct place *place)
 {
     const struct metrics_probe *probe = counted(place);
 
-    page_histogram(
+    exposition_histogram(
         place->page, place->name, &place->labels, metrics_latency_us, probe->latencies,
         METRICS_LATENCIES, probe->latency_us, 1000000);
 }
@@ -467,13 +467,13 @@ static void write_node(const struct metric *metric, struct place *place)
 {
     size_t len = place->labels.len, node_len;
 
-    page_label(&place->labels, "node", place->shown->name);
+    exposition_label(&place->labels, "node", place->shown->name);
     node_len = place->labels.len;
     if (metric->level == NODE) {
         metric->write(place);
     } else {
         for (place->probe = 0; place->probe < place->m->n_probes; place->probe++) {
-            page_label(&place->labels, "probe", place->group->rules.probe[place->probe].name);
+            exposition_label(&place->labels, "probe", place->group->rules.probe[place->probe].name);
             metric->write(place);
             place->labels.len = node_len;
         }
@@ -491,7 +491,7 @@ static void write_group(
     place->controller = m->controller;
     place->group = controller_group(m->controller);
     place->labels.len = 0;
-    page_label(&place->labels, "group", place->group->name);
+    exposition_label(&place->labels, "group", place->group->name);
     if (metric->level == GROUP) {
         metric->write(place);
         return;
@@ -499,7 +499,7 @@ static void write_group(
     for (place->node = 0; place->node < place->group->n_nodes; place->node++) {
         struct group_node copy;
 
-        place->shown = shown_node(m->controller, place->node, &copy);
+        place->shown = node_view_node(m->controller, place->node, &copy);
         write_node(metric, place);
         place->shown = NULL;
     }
@@ -516,7 +516,7 @@ static int32_t write_metric(
     place->name = metric->name;
     place->labels.len = 0;
     if (after == 0) {
-        page_head(place->page, metric->name, metric->type, metric->help);
+        exposition_head(place->page, metric->name, metric->type, metric->help);
     }
     if (metric->level == DAEMON) {
         metric->write(place);

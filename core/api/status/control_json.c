@@ -123,7 +123,7 @@ static json_t *node_status_json(
 {
     const struct group *group = controller_group(controller);
     struct group_node copy;
-    const struct group_node *node = shown_node(controller, index, &copy);
+    const struct group_node *node = node_view_node(controller, index, &copy);
     json_t *object = json_object(), *probes = json_array();
     int i;
 
@@ -149,7 +149,7 @@ static json_t *node_status_json(
     set_bool(object, "answers", group_node_answers(group, index));
     set_bool(object, "out", node->confirmed_out);
     if (group->peers != NULL) {
-        set_bool(object, "alive", shown_alive(controller, index));
+        set_bool(object, "alive", node_view_alive(controller, index));
         if (group->peers->hold[index] != GROUP_HOLD_NONE) {
             set_status_text(
                 object, "own_hold", group_hold_name((enum group_hold)group->peers->hold[index]));
@@ -376,7 +376,7 @@ json_t *control_json_group(const struct controller *controller, struct world *wo
     const struct group *group = controller_group(controller);
     struct moment moment = moment_now(world);
     json_t *object = json_object(), *nodes = json_array(), *plans = json_array();
-    enum group_answer serves = shown_serves(controller);
+    enum group_answer serves = node_view_serves(controller);
     int i;
 
     set_status_text(object, "name", group->name);

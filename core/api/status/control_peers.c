@@ -40,7 +40,7 @@ static json_t *alive_json(const struct controller *controller)
     int i;
 
     for (i = 0; i < group->n_nodes; i++) {
-        if (shown_alive(controller, i)) {
+        if (node_view_alive(controller, i)) {
             json_array_append_new(alive, text_json(group->node[i].name));
         }
     }

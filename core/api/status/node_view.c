@@ -30,7 +30,7 @@ static const struct group_node *with_report_time(
     return copy;
 }
 
-const struct group_node *shown_node(
+const struct group_node *node_view_node(
     const struct controller *controller, int node, struct group_node *copy)
 {
     static struct group_health unknown[GROUP_PROBES_MAX];
@@ -53,7 +53,7 @@ const struct group_node *shown_node(
     return copy;
 }
 
-bool shown_alive(const struct controller *controller, int node)
+bool node_view_alive(const struct controller *controller, int node)
 {
     const struct group_peers *peers = controller_group(controller)->peers;
     struct controller_sight sight;
@@ -62,7 +62,7 @@ bool shown_alive(const struct controller *controller, int node)
            (peers->alive[node] && !is_stale(controller, node, &sight));
 }
 
-enum group_answer shown_serves(const struct controller *controller)
+enum group_answer node_view_serves(const struct controller *controller)
 {
     const struct group *group = controller_group(controller);
     struct controller_sight sight;

@@ -9,13 +9,13 @@
 #include "engine/controller/controller.h"
 
 /* Returns the group's own node, or `copy`, which is filled in then. */
-const struct group_node *shown_node(
+const struct group_node *node_view_node(
     const struct controller *controller, int node, struct group_node *copy);
 
 /* Is the node's own Baton known to run? Without peers: true. */
-bool shown_alive(const struct controller *controller, int node);
+bool node_view_alive(const struct controller *controller, int node);
 
 /* As group_serves, but old news of the other nodes says nothing. */
-enum group_answer shown_serves(const struct controller *controller);
+enum group_answer node_view_serves(const struct controller *controller);
 
 #endif

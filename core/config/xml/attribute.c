@@ -11,7 +11,7 @@
 #define MEMORY_MAX ((int64_t)1 << 30)
 #define VALUE_MAX  4096
 
-void take_wrong(
+void attribute_report_wrong(
     const struct reader *r, const xmlNode *node, const char *name, const char *value,
     const char *wants)
 {
@@ -20,7 +20,7 @@ void take_wrong(
         node->name, name, value, wants);
 }
 
-char *take_text(const struct reader *r, const xmlNode *node, const char *name)
+char *attribute_text(const struct reader *r, const xmlNode *node, const char *name)
 {
     char *value = xml_attribute(node, name);
     size_t i;
@@ -42,22 +42,23 @@ char *take_text(const struct reader *r, const xmlNode *node, const char *name)
     return value;
 }
 
-char *take_by(const struct reader *r, const xmlNode *node, const char *name, take_rule_fn *rule)
+char *attribute_checked(
+    const struct reader *r, const xmlNode *node, const char *name, take_rule_fn *rule)
 {
-    char *value = take_text(r, node, name);
+    char *value = attribute_text(r, node, name);
     const char *wants = "";
 
     if (value != NULL && !rule(value, &wants)) {
-        take_wrong(r, node, name, value, wants);
+        attribute_report_wrong(r, node, name, value, wants);
         free(value);
         return NULL;
     }
     return value;
 }
 
-char *take_path(const struct reader *r, const xmlNode *node, const char *name)
+char *attribute_path(const struct reader *r, const xmlNode *node, const char *name)
 {
-    char *value = take_text(r, node, name), *path = NULL;
+    char *value = attribute_text(r, node, name), *path = NULL;
 
     if (value != NULL) {
         path = files_resolve(r->file, value);
@@ -66,7 +67,7 @@ char *take_path(const struct reader *r, const xmlNode *node, const char *name)
     return path;
 }
 
-void take_replace(char **field, char *value)
+void attribute_replace(char **field, char *value)
 {
     if (value != NULL) {
         free(*field);
@@ -74,54 +75,54 @@ void take_replace(char **field, char *value)
     }
 }
 
-void take_duration(const struct reader *r, const xmlNode *node, const char *name, int64_t *ms)
+void attribute_duration(const struct reader *r, const xmlNode *node, const char *name, int64_t *ms)
 {
-    char *value = take_text(r, node, name);
+    char *value = attribute_text(r, node, name);
     const char *wants;
     int64_t read_ms;
 
     if (value != NULL && value_duration(value, &read_ms, &wants)) {
         *ms = read_ms;
     } else if (value != NULL) {
-        take_wrong(r, node, name, value, wants);
+        attribute_report_wrong(r, node, name, value, wants);
     }
     free(value);
 }
 
-int64_t take_number(
+int64_t attribute_number(
     const struct reader *r, const xmlNode *node, const char *name, int64_t min, int64_t max,
     int64_t fallback)
 {
-    char *value = take_text(r, node, name), wants[80];
+    char *value = attribute_text(r, node, name), wants[80];
     int64_t number = fallback;
 
     if (value != NULL && !value_number(value, min, max, &number)) {
         snprintf(wants, sizeof wants, "a number from %lld to %lld", (long long)min, (long long)max);
-        take_wrong(r, node, name, value, wants);
+        attribute_report_wrong(r, node, name, value, wants);
         number = fallback;
     }
     free(value);
     return number;
 }
 
-size_t take_memory(const struct reader *r, const xmlNode *node)
+size_t attribute_memory(const struct reader *r, const xmlNode *node)
 {
-    char *value = take_text(r, node, "memory");
+    char *value = attribute_text(r, node, "memory");
     const char *wants;
     int64_t bytes = 0;
 
     if (value != NULL && !value_size(value, &bytes, &wants)) {
-        take_wrong(r, node, "memory", value, wants);
+        attribute_report_wrong(r, node, "memory", value, wants);
         bytes = 0;
     } else if (value != NULL && (bytes < MEMORY_MIN || bytes > MEMORY_MAX)) {
-        take_wrong(r, node, "memory", value, "from 256K to 1G");
+        attribute_report_wrong(r, node, "memory", value, "from 256K to 1G");
         bytes = 0;
     }
     free(value);
     return (size_t)bytes;
 }
 
-int take_word(const xmlNode *node, const char *name, const char *const *words, int count)
+int attribute_word(const xmlNode *node, const char *name, const char *const *words, int count)
 {
     char *value = xml_attribute(node, name);
     int i, found = -1;
@@ -133,7 +134,7 @@ int take_word(const xmlNode *node, const char *name, const char *const *words, i
     return found;
 }
 
-const xmlNode *take_next(const xmlNode *node)
+const xmlNode *attribute_next_element(const xmlNode *node)
 {
     while (node != NULL && node->type != XML_ELEMENT_NODE) {
         node = node->next;
@@ -141,12 +142,12 @@ const xmlNode *take_next(const xmlNode *node)
     return node;
 }
 
-bool take_is(const xmlNode *node, const char *name)
+bool attribute_element_is(const xmlNode *node, const char *name)
 {
     return strcmp((const char *)node->name, name) == 0;
 }
 
-void *take_room(
+void *attribute_room(
     const struct reader *r, const xmlNode *node, void *array, int count, int max, size_t size)
 {
     char *more;
@@ -162,9 +163,10 @@ void *take_room(
     return more;
 }
 
-char *take_file(const struct reader *r, const xmlNode *node, const char *name, enum files_rule rule)
+char *attribute_file(
+    const struct reader *r, const xmlNode *node, const char *name, enum files_rule rule)
 {
-    char *path = take_path(r, node, name), what[80];
+    char *path = attribute_path(r, node, name), what[80];
 
     if (path != NULL) {
         snprintf(what, sizeof what, "<%s>: %s", node->name, name);
@@ -173,10 +175,10 @@ char *take_file(const struct reader *r, const xmlNode *node, const char *name, e
     return path;
 }
 
-bool take_flag(const xmlNode *node, const char *name, bool fallback)
+bool attribute_flag(const xmlNode *node, const char *name, bool fallback)
 {
     static const char *const words[] = {"no", "yes"};
-    int word = take_word(node, name, words, 2);
+    int word = attribute_word(node, name, words, 2);
 
     return word >= 0 ? word == 1 : fallback;
 }

@@ -80,7 +80,7 @@ enum baton_err controller_take(
         group_heard(c->group, node, policy_heard_ms(c->policy, node));
     }
     err = group_step(c->group, event, &effects, error);
-    act_effects(c, &effects);
+    executor_effects(c, &effects);
     c->taking = false;
     return err;
 }
@@ -100,8 +100,8 @@ void controller_settle(struct controller *c)
             controller_take(c, &next, NULL);
         }
         drill_review(c);
-        judge(c);
-        keeper_review(c);
+        evaluate_policy(c);
+        lease_keeper_review(c);
         fencing_token_review(c);
     } while (c->n_pending > 0);
     c->settling = false;
@@ -190,16 +190,16 @@ enum baton_err controller_new(
         memory_free(c);
         return err;
     }
-    ledger_start(c);
+    record_queue_start(c);
     c->policy = setup->policy;
     policy_bind(c->policy, c->group);
     if (setup->peers) {
-        keeper_start(c, setup);
+        lease_keeper_start(c, setup);
     }
-    judge_start(c);
+    evaluate_start(c);
     schedule_start(c);
-    ready_setup(c, setup);
-    ready_start(c);
+    readiness_loop_setup(c, setup);
+    readiness_loop_start(c);
     drill_start(c, &setup->memory.drills);
     fencing_token_begin(c);
     arm_wake(c);
@@ -212,14 +212,14 @@ void controller_free(struct controller *controller)
     if (controller == NULL) {
         return;
     }
-    act_stop(controller);
+    executor_stop(controller);
     fencing_token_stop(controller);
-    keeper_stop(controller);
+    lease_keeper_stop(controller);
     schedule_stop(controller);
-    ready_stop(controller);
+    readiness_loop_stop(controller);
     drill_stop(controller);
     hook_queue_stop(controller);
-    ledger_stop(controller);
+    record_queue_stop(controller);
     if (controller->wake != 0) {
         world_cancel(controller->world, controller->wake);
     }
@@ -280,16 +280,16 @@ enum baton_err controller_reload(
         return err;
     }
     schedule_stop(c);
-    ready_stop(c);
+    readiness_loop_stop(c);
     policy_free(c->policy);
     c->policy = policy;
     if (c->keeper != NULL) {
-        keeper_read_policy(c);
+        lease_keeper_read_policy(c);
     }
     policy_bind(policy, c->group);
-    judge_start(c);
+    evaluate_start(c);
     schedule_start(c);
-    ready_start(c);
+    readiness_loop_start(c);
     event = controller_event(c, GROUP_EV_TICK);
     controller_feed(c, &event, NULL);
     return BATON_OK;

@@ -57,7 +57,7 @@ static void drill_end(struct controller *c, enum group_drill what, const char *t
     int node = c->drill.says.away;
 
     drill_disarm(c);
-    meter_end(c);
+    outage_probe_end(c);
     c->drill.says.phase = CONTROLLER_DRILL_NONE;
     drill_tell(c, what, node, what == GROUP_DRILL_DONE ? c->drill.says.outage_ms : NULL, text);
 }
@@ -78,7 +78,7 @@ static void done(struct controller *c)
         group_node_name(c->group, says->away), outage, (long long)says->took_ms[0],
         (long long)says->took_ms[1],
         measured ? ""
-        : policy_front(c->policy) == NULL
+        : policy_client_endpoint(c->policy) == NULL
             ? "; what clients saw is not known: no probe of the policy asks the floating address"
             : "; what clients saw is not known: the floating address does not answer from here");
     drill_end(c, GROUP_DRILL_DONE, text);
@@ -147,10 +147,10 @@ static enum baton_err order_move(struct controller *c, int node, struct baton_er
     event.u.operator.reason = d->reason;
     d->heard[0] = '\0';
     d->looks_ms = 0;
-    meter_begin(c); /* so that it has asked before anything stops */
+    outage_probe_begin(c); /* so that it has asked before anything stops */
     err = controller_feed(c, &event, error);
     if (err != BATON_OK) {
-        meter_end(c);
+        outage_probe_end(c);
         return err;
     }
     d->plan_id = c->group->plan_id;
@@ -174,12 +174,13 @@ static bool is_over(struct controller *c)
         d->over_ms = now;
         d->says.took_ms[half] = now - d->began_ms;
     }
-    if (d->meter.on && d->meter.good_began_ms < d->over_ms && now < d->over_ms + DRILL_ANSWER_MS) {
+    if (d->outage_probe.on && d->outage_probe.good_began_ms < d->over_ms &&
+        now < d->over_ms + DRILL_ANSWER_MS) {
         drill_arm(c, d->over_ms + DRILL_ANSWER_MS - now);
         return false;
     }
-    meter_end(c);
-    d->says.outage_ms[half] = d->meter.answered ? d->meter.longest_ms : -1;
+    outage_probe_end(c);
+    d->says.outage_ms[half] = d->outage_probe.answered ? d->outage_probe.longest_ms : -1;
     return true;
 }
 
@@ -485,7 +486,7 @@ static void drill_beat(void *arg, uint64_t request, const struct world_result *r
     } else if (c->drill.says.kept.open) {
         interrupted(c);
     } else if (c->drill.says.kept.at_ms != 0) {
-        appointment_keep(c);
+        drill_schedule_keep(c);
     }
 }
 
@@ -508,5 +509,5 @@ void drill_start(struct controller *c, const struct group_drills *kept)
 void drill_stop(struct controller *c)
 {
     drill_disarm(c);
-    meter_end(c);
+    outage_probe_end(c);
 }

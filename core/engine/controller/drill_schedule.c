@@ -24,7 +24,7 @@ static void refused(struct controller *c, const char *why)
 }
 
 /* Its time has come, or is over. */
-void appointment_keep(struct controller *c)
+void drill_schedule_keep(struct controller *c)
 {
     struct group_drills *kept = &c->drill.says.kept;
     int64_t late_ms = appointment_wall_ms(c) - kept->at_ms;

@@ -12,7 +12,7 @@
 #define BROKEN_MS      1000  /* between two lines of the log that say that the policy is broken */
 #define BROKEN_SAME_MS 60000 /* between two such lines with the same words */
 
-void judge_start(struct controller *c)
+void evaluate_start(struct controller *c)
 {
     int count = c->group->n_nodes * policy_table(c->policy)->n_transitions;
 
@@ -21,7 +21,7 @@ void judge_start(struct controller *c)
     c->why = memory_zeroed((size_t)count + 1, sizeof c->why[0]);
 }
 
-void judge_broken(struct controller *c, int node, const char *why)
+void evaluate_broken(struct controller *c, int node, const char *why)
 {
     struct group_event event = controller_event(c, GROUP_EV_POLICY_BROKEN);
     bool same = strncmp(c->broken_why, why, sizeof c->broken_why - 1) == 0;
@@ -58,7 +58,7 @@ static bool judge_fitness(struct controller *c)
             continue;
         }
         if (policy_fit(c->policy, node, &verdict, &error) != BATON_OK) {
-            judge_broken(c, node, error.text);
+            evaluate_broken(c, node, error.text);
             return false;
         }
         ask_again(c, &verdict);
@@ -90,7 +90,7 @@ static bool judge_remedies(struct controller *c)
                 continue;
             }
             if (policy_remedy_when(c->policy, remedy, node, &verdict, &error) != BATON_OK) {
-                judge_broken(c, node, error.text);
+                evaluate_broken(c, node, error.text);
                 return true;
             }
             ask_again(c, &verdict);
@@ -142,7 +142,7 @@ static void judge_transitions(struct controller *c)
                 continue;
             }
             if (policy_guard(c->policy, t, node, &verdict, &error) != BATON_OK) {
-                judge_broken(c, node, error.text);
+                evaluate_broken(c, node, error.text);
                 return;
             }
             ask_again(c, &verdict);
@@ -162,7 +162,7 @@ static void judge_transitions(struct controller *c)
     }
 }
 
-void judge(struct controller *c)
+void evaluate_policy(struct controller *c)
 {
     c->again_ms = GROUP_NEVER_MS;
     if (c->group->hold == GROUP_HOLD_POLICY || c->group->hold == GROUP_HOLD_FROZEN) {

@@ -5,7 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
-void act_end(struct act_step *step, enum group_outcome outcome, bool shadowed, const char *detail)
+void executor_end(
+    struct act_step *step, enum group_outcome outcome, bool shadowed, const char *detail)
 {
     struct controller *c = step->controller;
     struct group_event event = controller_event(c, GROUP_EV_STEP_ENDED);
@@ -28,13 +29,13 @@ static void task_over(void *arg, const struct policy_result *result)
     if (result->broken) {
         controller_log(c, WORLD_ALERT, GROUP_NOBODY, "policy", "%s", result->detail);
     }
-    act_end(step, result->outcome, result->shadowed, result->detail);
+    executor_end(step, result->outcome, result->shadowed, result->detail);
 }
 
 static void request_over(void *arg, uint64_t request, const struct world_result *result)
 {
     (void)request;
-    act_end(arg, (enum group_outcome)result->outcome, result->shadowed, result->detail);
+    executor_end(arg, (enum group_outcome)result->outcome, result->shadowed, result->detail);
 }
 
 static enum policy_entry entry_of(enum group_step_kind kind)
@@ -83,7 +84,7 @@ static void tell_step(struct controller *c, const struct group_effect *effect)
     controller_tell(c, &runs);
 }
 
-void act_fail_soon(
+void executor_fail_soon(
     struct controller *c, const struct group_step_ref *ref, enum group_outcome outcome,
     const char *detail)
 {
@@ -125,11 +126,11 @@ static void effect_run(struct controller *c, const struct group_effect *effect)
         look_ahead(c, effect);
     }
     if (!fencing_token_hold(c, effect)) {
-        act_run(c, effect);
+        executor_run(c, effect);
     }
 }
 
-void act_run(struct controller *c, const struct group_effect *effect)
+void executor_run(struct controller *c, const struct group_effect *effect)
 {
     const struct group_step_ref *ref = &effect->u.run.ref;
     struct act_step *step = &c->step[ref->plan_slot];
@@ -150,9 +151,9 @@ void act_run(struct controller *c, const struct group_effect *effect)
         grant_run(c, step, effect);
         return;
     }
-    if (step->kind == GROUP_STEP_START && !guard_stands(c)) {
+    if (step->kind == GROUP_STEP_START && !guardian_control_stands(c)) {
         step->busy = false;
-        act_fail_soon(
+        executor_fail_soon(
             c, ref, GROUP_FAIL,
             "the guardian is not armed, and nothing is started without it: is baton-guardian "
             "running?");
@@ -163,7 +164,7 @@ void act_run(struct controller *c, const struct group_effect *effect)
         effect->u.run.deadline_ms, task_over, step, &error);
     if (step->task == NULL) {
         step->busy = false;
-        act_fail_soon(c, ref, GROUP_FAIL, error.text);
+        executor_fail_soon(c, ref, GROUP_FAIL, error.text);
     }
 }
 
@@ -201,8 +202,8 @@ static void tell_notice(
 static void keep_record(
     struct controller *c, const struct group_record *record, const struct group_record *ended)
 {
-    ledger_add(c, record);
-    ready_recorded(c, record);
+    record_queue_add(c, record);
+    readiness_loop_recorded(c, record);
     if (record->kind == GROUP_REC_TRANSITION) {
         tell_notice(c, record, ended);
     } else if (record->kind == GROUP_REC_STEP_END || record->kind == GROUP_REC_GRANT) {
@@ -210,7 +211,7 @@ static void keep_record(
     }
 }
 
-void act_effects(struct controller *c, const struct group_effects *effects)
+void executor_effects(struct controller *c, const struct group_effects *effects)
 {
     const struct group_record *ended = NULL;
     int i;
@@ -242,10 +243,10 @@ void act_effects(struct controller *c, const struct group_effects *effects)
             break;
         }
     }
-    ledger_write(c);
+    record_queue_write(c);
 }
 
-void act_stop(struct controller *c)
+void executor_stop(struct controller *c)
 {
     int i;
 

@@ -15,7 +15,7 @@ static void release_steps(struct controller *c, int node)
     for (i = 0; i < GROUP_PLANS; i++) {
         if (c->fencing_tokens.step[i].waits && c->fencing_tokens.step[i].node == node) {
             c->fencing_tokens.step[i].waits = false;
-            act_run(c, &c->fencing_tokens.step[i].effect);
+            executor_run(c, &c->fencing_tokens.step[i].effect);
         }
     }
 }

@@ -1,29 +1,29 @@
 /* What the files of core/engine/controller know of one another; nobody else includes it.
  *
- *   controller.c    life, commands, reload, the one way of an event into the group
- *   schedule.c      probes and looks: when, and what came of them
- *   tripwire.c      what tells at once that the holder's service ends, and what that says
- *   evaluate.c         the policy's verdicts, remedies and proposals
- *   executor.c           the group's effects carried out: steps, notices
- *   alert.c         what monitoring systems outside say, and what came of it
- *   fencing_token.c what the nodes remember of the last epoch
- *   record_queue.c        records on their way to the journal, in order, none lost
- *   hook_queue.c    hooks of notices, one after another
- *   readiness_loop.c         the checks of readiness, one after another; readiness.c what they said
+ *   controller.c      life, commands, reload, the one way of an event into the group
+ *   schedule.c        probes and looks: when, and what came of them
+ *   tripwire.c        what tells at once that the holder's service ends, and what that says
+ *   evaluate.c        the policy's verdicts, remedies and proposals
+ *   executor.c        the group's effects carried out: steps, notices
+ *   alert.c           what monitoring systems outside say, and what came of it
+ *   fencing_token.c   what the nodes remember of the last epoch
+ *   record_queue.c    records on their way to the journal, in order, none lost
+ *   hook_queue.c      hooks of notices, one after another
+ *   readiness_loop.c  the checks of readiness, one after another; readiness.c what they said
  *
- *   drill.c         a planned move there and back; outage_probe.c what it costs the clients
- *   drill_schedule.c   when one is planned for
+ *   drill.c           a planned move there and back; outage_probe.c what it costs the clients
+ *   drill_schedule.c  when one is planned for
  *
  * Among peers, for the one keeper:
  *
- *   lease_keeper.c        its life, and the lease: renewed in time, and what that proves
- *   snapshot.c      what the store says, told to the group
- *   publish.c       what this node's Baton says of it, for the others
- *   guardian_control.c         the guardian: armed while this node may serve
- *   peer_consent.c  the other nodes are asked for their consent, and the other way round
- *   prepare.c       the target of a move agrees before anything is stopped
- *   grant.c         steps that the store has to take
- *   forward.c       commands that are carried out elsewhere, and those from elsewhere
+ *   peers/lease_keeper.c      its life, and the lease: renewed in time, and what that proves
+ *   peers/snapshot.c          what the store says, told to the group
+ *   peers/publish.c           what this node's Baton says of it, for the others
+ *   peers/guardian_control.c  the guardian: armed while this node may serve
+ *   peers/peer_consent.c      the other nodes are asked for their consent, and the other way round
+ *   peers/prepare.c           the target of a move agrees before anything is stopped
+ *   peers/grant.c             steps that the store has to take
+ *   peers/forward.c           commands that are carried out elsewhere, and those from elsewhere
  */
 #ifndef BATON_ENGINE_CONTROLLER_INTERNAL_H
 #define BATON_ENGINE_CONTROLLER_INTERNAL_H
@@ -80,7 +80,7 @@ struct ledger_ticket {
     int under_way;
 };
 
-struct ledger {
+struct record_queue {
     struct ledger_ticket *ticket;
     struct group_record *record;
     int count, size, writing;
@@ -213,7 +213,7 @@ struct keeper_answer { /* ours, to the forwarded command of another Baton */
     struct lease_answer cancelled; /* follows `open` if that move is cancelled; id 0: none */
 };
 
-struct keeper {
+struct lease_keeper {
     int self;
     bool guardian, peer_consent;
     struct lease_times times;
@@ -288,9 +288,9 @@ struct meter_ask {
     bool over, answered;
 };
 
-struct meter {
+struct outage_probe {
     bool on;
-    struct policy_front front;
+    struct policy_client_endpoint front;
     uint64_t timer;
     struct meter_ask ask[METER_ASKS]; /* a ring, in the order in which they began */
     int first, n_asks;
@@ -310,7 +310,7 @@ struct drill {
     int64_t looks_ms; /* the next target is looked at since then, and must answer; 0: no more */
     int64_t plan_id, began_ms, over_ms; /* of the move that runs, or did last; over_ms 0: it runs */
     char heard[GROUP_TEXT_MAX];         /* why it came to nothing */
-    struct meter meter;
+    struct outage_probe outage_probe;
 };
 
 struct controller {
@@ -318,7 +318,7 @@ struct controller {
     struct fencing_tokens fencing_tokens;
     struct ready ready;
     struct group *group;
-    struct keeper *keeper;             /* NULL: not among peers */
+    struct lease_keeper *keeper;       /* NULL: not among peers */
     struct lease_client *lease_client; /* among peers; `world` is its front then */
     struct policy *policy;
     struct world *world;
@@ -330,7 +330,7 @@ struct controller {
     int n_slots;
     struct schedule_slot *slot;
     struct act_step step[GROUP_PLANS];
-    struct ledger ledger;
+    struct record_queue ledger;
     struct hook_queue hook_queue;
     bool taking;                                        /* an event happens to the group now */
     struct group_event pending[CONTROLLER_PENDING_MAX]; /* ends known at once, fed next */
@@ -374,22 +374,23 @@ void schedule_external(struct controller *c, int node, int probe);
 void tripwire_tend(struct schedule_slot *slot, enum group_outcome seen);
 void tripwire_cut(struct schedule_slot *slot);
 
-/* evaluate.c; judge_start makes room for the policy's verdicts, again after a reload */
-void judge_start(struct controller *c);
-void judge(struct controller *c);
+/* evaluate.c; evaluate_start makes room for the policy's verdicts, again after a reload */
+void evaluate_start(struct controller *c);
+void evaluate_policy(struct controller *c);
 /* A probe or a verdict broke a rule. The log is not told at every turn. */
-void judge_broken(struct controller *c, int node, const char *why);
+void evaluate_broken(struct controller *c, int node, const char *why);
 
 /* executor.c */
-void act_effects(struct controller *c, const struct group_effects *effects);
-void act_stop(struct controller *c);
-void act_end(struct act_step *step, enum group_outcome outcome, bool shadowed, const char *detail);
+void executor_effects(struct controller *c, const struct group_effects *effects);
+void executor_stop(struct controller *c);
+void executor_end(
+    struct act_step *step, enum group_outcome outcome, bool shadowed, const char *detail);
 /* A step that can't begin: it ends as soon as the group is ready to hear of it. */
-void act_fail_soon(
+void executor_fail_soon(
     struct controller *c, const struct group_step_ref *ref, enum group_outcome outcome,
     const char *detail);
 
-void act_run(struct controller *c, const struct group_effect *effect);
+void executor_run(struct controller *c, const struct group_effect *effect);
 
 /* fencing_token.c */
 void fencing_token_begin(struct controller *c);
@@ -399,11 +400,11 @@ bool fencing_token_hold(struct controller *c, const struct group_effect *effect)
 void fencing_token_forget(struct controller *c, int plan_slot); /* the step is cancelled */
 void fencing_token_stop(struct controller *c);
 
-/* readiness_loop.c; ready_start after the policy was bound, also after a reload */
-void ready_setup(struct controller *c, const struct controller_setup *setup);
-void ready_start(struct controller *c);
-void ready_stop(struct controller *c);
-void ready_recorded(struct controller *c, const struct group_record *record);
+/* readiness_loop.c; readiness_loop_start after the policy was bound, also after a reload */
+void readiness_loop_setup(struct controller *c, const struct controller_setup *setup);
+void readiness_loop_start(struct controller *c);
+void readiness_loop_stop(struct controller *c);
+void readiness_loop_recorded(struct controller *c, const struct group_record *record);
 
 /* drill.c */
 void drill_start(struct controller *c, const struct group_drills *kept);
@@ -423,19 +424,19 @@ void drill_tell(
 enum baton_err drill_may_ever(const struct controller *c, struct baton_error *error);
 
 /* drill_schedule.c */
-void appointment_keep(struct controller *c); /* its time has come, or is over */
+void drill_schedule_keep(struct controller *c); /* its time has come, or is over */
 
 /* outage_probe.c; what it has measured stays when it has ended */
-void meter_begin(struct controller *c);
-void meter_end(struct controller *c);
+void outage_probe_begin(struct controller *c);
+void outage_probe_end(struct controller *c);
 
 /* record_queue.c */
-void ledger_start(struct controller *c);
-void ledger_add(struct controller *c, const struct group_record *record);
+void record_queue_start(struct controller *c);
+void record_queue_add(struct controller *c, const struct group_record *record);
 /* Now where somebody waits for a record; else a moment later, with what comes meanwhile: while
  * nobody serves, a start need not wait for the disk twice. */
-void ledger_write(struct controller *c);
-void ledger_stop(struct controller *c);
+void record_queue_write(struct controller *c);
+void record_queue_stop(struct controller *c);
 
 void hook_queue_add(struct controller *c, const struct group_record *record);
 /* Start the hooks that may say no to a planned move. Returns the request. */
@@ -445,19 +446,20 @@ uint64_t hook_ask(
 void hook_queue_stop(struct controller *c);
 
 /* lease_keeper.c; `review` follows up what the group is now, after everything that happened */
-void keeper_start(struct controller *c, const struct controller_setup *setup);
-void keeper_begin(struct controller *c);       /* the guardian has said what it holds */
-void keeper_read_policy(struct controller *c); /* at the start, and after a reload */
-void keeper_review(struct controller *c);
-void keeper_stop(struct controller *c);
-struct world_request keeper_request(
+void lease_keeper_start(struct controller *c, const struct controller_setup *setup);
+void lease_keeper_begin(struct controller *c);       /* the guardian has said what it holds */
+void lease_keeper_read_policy(struct controller *c); /* at the start, and after a reload */
+void lease_keeper_review(struct controller *c);
+void lease_keeper_stop(struct controller *c);
+struct world_request lease_keeper_request(
     const struct controller *c, enum world_kind kind, int64_t timeout_ms);
-uint64_t keeper_sleep(struct controller *c, int64_t until_ms, world_done_fn *done);
-void keeper_drop(struct controller *c, uint64_t *request);
-void keeper_proven(struct controller *c, int64_t stop_at_ms, bool by_consent, const char *why);
-bool keeper_shadow(const struct controller *c);
+uint64_t lease_keeper_sleep(struct controller *c, int64_t until_ms, world_done_fn *done);
+void lease_keeper_drop(struct controller *c, uint64_t *request);
+void lease_keeper_proven(
+    struct controller *c, int64_t stop_at_ms, bool by_consent, const char *why);
+bool lease_keeper_shadow(const struct controller *c);
 /* "05:31:07 UTC", of a moment of the world's clock. Returns `text`. */
-const char *keeper_clock(const struct controller *c, int64_t at_ms, char text[16]);
+const char *lease_keeper_clock(const struct controller *c, int64_t at_ms, char text[16]);
 
 /* snapshot.c */
 void snapshot_watch(struct controller *c);
@@ -475,14 +477,15 @@ void publish_afresh(struct controller *c);
 void publish_stop(struct controller *c);
 
 /* guardian_control.c */
-void guard_ask(struct controller *c);
-void guard_review(struct controller *c);
-bool guard_wanted(const struct controller *c); /* there is a guardian to be armed */
-bool guard_stands(const struct controller *c);
+void guardian_control_ask(struct controller *c);
+void guardian_control_review(struct controller *c);
+bool guardian_control_wanted(const struct controller *c); /* there is a guardian to be armed */
+bool guardian_control_stands(const struct controller *c);
 /* The guardian would stop in time what serves here, or may. */
-bool guard_stands_for_service(const struct controller *c); /* it is armed, where it has to be */
-bool guard_arm(struct controller *c); /* false: there is no proof to arm it with */
-void guard_stop(struct controller *c);
+bool guardian_control_stands_for_service(
+    const struct controller *c);                 /* it is armed, where it has to be */
+bool guardian_control_arm(struct controller *c); /* false: there is no proof to arm it with */
+void guardian_control_stop(struct controller *c);
 
 /* peer_consent.c */
 void peer_consent_review(struct controller *c);

@@ -13,7 +13,7 @@
 static void meter_beat(void *arg, uint64_t request, const struct world_result *result);
 
 /* The ones that began first, as far as they have ended. */
-static void count_answers(struct meter *m)
+static void count_answers(struct outage_probe *m)
 {
     while (m->n_asks > 0 && m->ask[m->first].over) {
         const struct meter_ask *ask = &m->ask[m->first];
@@ -38,22 +38,22 @@ static void meter_ended(void *arg, uint64_t request, const struct world_result *
 {
     struct meter_ask *ask = arg;
     struct controller *c = ask->controller;
-    int64_t good_ms = c->drill.meter.good_began_ms;
+    int64_t good_ms = c->drill.outage_probe.good_began_ms;
 
     (void)request;
     ask->request = 0;
     ask->over = true;
     ask->answered = result->outcome == WORLD_OK;
     ask->ended_ms = world_now_ms(c->world);
-    count_answers(&c->drill.meter);
-    if (c->drill.meter.good_began_ms != good_ms) {
+    count_answers(&c->drill.outage_probe);
+    if (c->drill.outage_probe.good_began_ms != good_ms) {
         drill_answered(c);
     }
 }
 
 static void ask_as_client(struct controller *c)
 {
-    struct meter *m = &c->drill.meter;
+    struct outage_probe *m = &c->drill.outage_probe;
     struct world_request request = {.kind = WORLD_TCP, .timeout_ms = METER_MS};
     struct meter_ask *next = &m->ask[(m->first + m->n_asks) % METER_ASKS];
 
@@ -73,7 +73,7 @@ static void meter_arm(struct controller *c)
 {
     struct world_request wait = {.kind = WORLD_SLEEP, .timeout_ms = METER_EACH_MS};
 
-    c->drill.meter.timer = world_start(c->world, &wait, meter_beat, c);
+    c->drill.outage_probe.timer = world_start(c->world, &wait, meter_beat, c);
 }
 
 static void meter_beat(void *arg, uint64_t request, const struct world_result *result)
@@ -86,12 +86,12 @@ static void meter_beat(void *arg, uint64_t request, const struct world_result *r
     ask_as_client(c);
 }
 
-void meter_begin(struct controller *c)
+void outage_probe_begin(struct controller *c)
 {
-    const struct policy_front *front = policy_front(c->policy);
-    struct meter *m = &c->drill.meter;
+    const struct policy_client_endpoint *front = policy_client_endpoint(c->policy);
+    struct outage_probe *m = &c->drill.outage_probe;
 
-    meter_end(c);
+    outage_probe_end(c);
     memset(m, 0, sizeof *m);
     m->good_ms = world_now_ms(c->world);
     if (front != NULL) {
@@ -104,9 +104,9 @@ void meter_begin(struct controller *c)
 
 /* Those that are still under way began no later than the last that was counted, or nothing answers
  * any more. */
-void meter_end(struct controller *c)
+void outage_probe_end(struct controller *c)
 {
-    struct meter *m = &c->drill.meter;
+    struct outage_probe *m = &c->drill.outage_probe;
     int i;
 
     if (!m->on) {

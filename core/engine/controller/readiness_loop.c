@@ -17,7 +17,7 @@
 static void ready_beat(void *arg, uint64_t request, const struct world_result *result);
 static void check_again(void *arg, uint64_t request, const struct world_result *result);
 
-void ready_setup(struct controller *c, const struct controller_setup *setup)
+void readiness_loop_setup(struct controller *c, const struct controller_setup *setup)
 {
     c->ready.every_ms = setup->ready_every_ms;
     c->ready.drilled_ms = setup->drilled_ms;
@@ -230,7 +230,7 @@ static void check_again(void *arg, uint64_t request, const struct world_result *
 }
 
 /* A drill has just ended well: no need to wait for its turn. */
-void ready_recorded(struct controller *c, const struct group_record *record)
+void readiness_loop_recorded(struct controller *c, const struct group_record *record)
 {
     int i;
 
@@ -248,7 +248,7 @@ void ready_recorded(struct controller *c, const struct group_record *record)
 
 /* ---- Life -------------------------------------------------------------------------------- */
 
-void ready_start(struct controller *c)
+void readiness_loop_start(struct controller *c)
 {
     struct readiness_setup setup = {
         .policy = c->policy,
@@ -280,7 +280,7 @@ void ready_start(struct controller *c)
     }
 }
 
-void ready_stop(struct controller *c)
+void readiness_loop_stop(struct controller *c)
 {
     if (c->ready.timer != 0) {
         world_cancel(c->world, c->ready.timer);
@@ -301,7 +301,7 @@ void controller_ready_every(struct controller *controller, int64_t ready_every_m
     if (controller->ready.every_ms == ready_every_ms) {
         return;
     }
-    ready_stop(controller);
+    readiness_loop_stop(controller);
     controller->ready.every_ms = ready_every_ms;
-    ready_start(controller);
+    readiness_loop_start(controller);
 }

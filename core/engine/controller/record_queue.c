@@ -7,7 +7,7 @@
 
 static void written(void *arg, int64_t seq, const struct baton_error *failed);
 
-void ledger_start(struct controller *c)
+void record_queue_start(struct controller *c)
 {
     c->ledger.ticket = memory_zeroed(1, sizeof *c->ledger.ticket);
     c->ledger.ticket->controller = c;
@@ -15,7 +15,7 @@ void ledger_start(struct controller *c)
 
 static void write_from(struct controller *c, int first)
 {
-    struct ledger *ledger = &c->ledger;
+    struct record_queue *ledger = &c->ledger;
 
     ledger->writing = ledger->count;
     ledger->ticket->under_way++;
@@ -73,9 +73,9 @@ static bool is_awaited(const struct group *group)
     return group->peers != NULL;
 }
 
-void ledger_write(struct controller *c)
+void record_queue_write(struct controller *c)
 {
-    struct ledger *ledger = &c->ledger;
+    struct record_queue *ledger = &c->ledger;
 
     if (ledger->failed && ledger->timer != 0) {
         return; /* until the next try */
@@ -88,9 +88,9 @@ void ledger_write(struct controller *c)
     }
 }
 
-void ledger_add(struct controller *c, const struct group_record *record)
+void record_queue_add(struct controller *c, const struct group_record *record)
 {
-    struct ledger *ledger = &c->ledger;
+    struct record_queue *ledger = &c->ledger;
 
     if (ledger->count == ledger->size) {
         int size = ledger->size == 0 ? 16 : ledger->size * 2;
@@ -138,7 +138,7 @@ static void written(void *arg, int64_t seq, const struct baton_error *failed)
 {
     struct ledger_ticket *ticket = arg;
     struct controller *c = ticket->controller;
-    struct ledger *ledger;
+    struct record_queue *ledger;
     struct group_event event;
 
     ticket->under_way--;
@@ -162,14 +162,14 @@ static void written(void *arg, int64_t seq, const struct baton_error *failed)
     event = controller_event(c, GROUP_EV_RECORDED);
     event.u.recorded.seq = seq;
     controller_feed(c, &event, NULL);
-    ledger_write(c);
+    record_queue_write(c);
     ledger_tell(c, NULL);
 }
 
 /* What was not given to the journal yet is given now: it is written before it closes. */
-void ledger_stop(struct controller *c)
+void record_queue_stop(struct controller *c)
 {
-    struct ledger *ledger = &c->ledger;
+    struct record_queue *ledger = &c->ledger;
 
     stop_timer(c);
     if (ledger->ticket != NULL) {

@@ -231,7 +231,7 @@ static void task_over(void *arg, const struct policy_result *result)
     struct controller *c = slot->controller;
 
     if (result->broken) {
-        judge_broken(c, slot->node, result->detail);
+        evaluate_broken(c, slot->node, result->detail);
     }
     if (slot->probe == CONTROLLER_LOOK) {
         look_over(slot, result);

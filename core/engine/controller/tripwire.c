@@ -36,7 +36,7 @@ static void stretch(struct schedule_slot *slot, int64_t now_ms)
     struct controller *c = slot->controller;
     struct world_request wire;
 
-    if (policy_wire(c->policy, slot->probe, slot->node, &wire)) {
+    if (policy_tripwire_request(c->policy, slot->probe, slot->node, &wire)) {
         wire.timeout_ms = TRIPWIRE_MS;
         slot->wire_ms = now_ms;
         slot->wire = world_start(c->world, &wire, tripped, slot);

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-static void front_take(struct policy_front *front, const char *host, size_t len, int port)
+static void front_take(struct policy_client_endpoint *front, const char *host, size_t len, int port)
 {
     if (len < sizeof front->host) {
         snprintf(front->host, sizeof front->host, "%.*s", (int)len, host);
@@ -15,7 +15,7 @@ static void front_take(struct policy_front *front, const char *host, size_t len,
 }
 
 /* "https://[fd00::9]:8443/x". The URL may name a host that is not the one to connect to. */
-static void take_url(struct policy_front *front, const char *url, const char *connect_to)
+static void take_url(struct policy_client_endpoint *front, const char *url, const char *connect_to)
 {
     const char *host = strstr(url, "://"), *end;
     int port = strncmp(url, "https:", 6) == 0 ? 443 : 80;
@@ -43,10 +43,10 @@ static void take_url(struct policy_front *front, const char *url, const char *co
     }
 }
 
-void front_read(lua_State *L, int index)
+void client_endpoint_read(lua_State *L, int index)
 {
     struct policy *policy = host_policy(L);
-    struct policy_front *front = &policy->front;
+    struct policy_client_endpoint *front = &policy->front;
     struct world_request request;
     const char *via, *file = NULL;
     int top = lua_gettop(L), line = policy->blame_line;
@@ -82,7 +82,7 @@ void front_read(lua_State *L, int index)
     lua_settop(L, top);
 }
 
-const struct policy_front *policy_front(const struct policy *policy)
+const struct policy_client_endpoint *policy_client_endpoint(const struct policy *policy)
 {
     return policy->front.port != 0 ? &policy->front : NULL;
 }

@@ -119,10 +119,10 @@ int64_t table_ms(lua_State *L, int index, const char *key, double otherwise, dou
     }
     lua_pop(L, 1);
     ms = (int64_t)(seconds * 1000 + 0.5);
-    if (type == LUA_TNUMBER && seconds_look_like_ms(key, ms)) {
+    if (type == LUA_TNUMBER && time_units_look_like_ms(key, ms)) {
         struct host_place place = table_place(L, index);
 
-        seconds_note(host_policy(L), key, ms, place.file == 1 ? place.line : 0);
+        time_units_note(host_policy(L), key, ms, place.file == 1 ? place.line : 0);
     }
     return ms;
 }

@@ -1,24 +1,27 @@
 /* What the files of the policy host share. Nobody outside core/engine/policy includes this
  * but the tests of its parts.
  *
- *   policy.c   life of a policy, loading; module.c its files
- *   limits.c   memory cap, instruction budget, where tables were made
- *   sandbox.c  the closed environment; string_library.c its string library
- *   string_match.c    find, match, gmatch, gsub; pattern.h what they share with pattern.c, which
- *              compiles Lua's patterns, and pattern_search.c, which looks for matches
- *   run.c      the one function that enters Lua, and the words for what went wrong there
- *   task_slots.c    where tasks live
- *   task.c     coroutines that wait: tasks; wait.c what they call: requests, parallel, deadline
- *   request.c  a Lua table read as a request to the world, a result made a Lua table
- *   fields.c   fields of a table, with errors that name its line
- *   table.c    the policy's table read into C; probes.c its probes
- *   setup.c    its checks, columns and steps
- *   setting.c  a wrong <set>, reported at its line of the configuration
- *   lint*.c    what is odd about it. For that time_units.c notes milliseconds, probe_condition.c
- * finds probes that are taken for conditions, and dry_run.c runs tasks without a world facts.c what
- * there is to know of group, nodes and probes; view.c the objects that show it verdict.c  fit,
- * guards, remedies' when memo.c     what a verdict read, so that it is not asked again while
- * nothing of it changed
+ *   policy.c                life of a policy, loading; module.c its files
+ *   sandbox/limits.c        memory cap, instruction budget, where tables were made
+ *   sandbox/sandbox.c       the closed environment; sandbox/string_library.c its string library
+ *   sandbox/string_match.c  find, match, gmatch, gsub; sandbox/pattern.h what they share with
+ *                           sandbox/pattern.c, which compiles Lua's patterns, and
+ *                           sandbox/pattern_search.c, which looks for matches
+ *   run.c                   the one function that enters Lua, and the words for what went wrong
+ *                           there
+ *   task_slots.c            where tasks live
+ *   task.c                  coroutines that wait: tasks; wait.c what they call: requests, parallel,
+ *                           deadline
+ *   request.c               a Lua table read as a request to the world, a result made a Lua table
+ *   fields.c                fields of a table, with errors that name its line
+ *   table.c                 the policy's table read into C; probes.c its probes
+ *   setup.c                 its checks, columns and steps
+ *   setting.c               a wrong <set>, reported at its line of the configuration
+ *   lint*.c    what is odd about it. For that lint/time_units.c notes milliseconds,
+ * lint/probe_condition.c finds probes that are taken for conditions, and lint/dry_run.c runs tasks
+ * without a world facts.c    what there is to know of group, nodes and probes; view.c the objects
+ * that show it verdict.c  fit, guards, remedies' when memo.c     what a verdict read, so that it is
+ * not asked again while nothing of it changed
  *
  * Functions marked MAY_THROW may leave by longjmp. They are called from inside run_enter
  * or run_protected only, and hold no C resource when they call Lua. Stack effects are
@@ -242,8 +245,8 @@ struct policy {
     struct world *world;
     const struct group *group;
     const struct site *site;
-    char floating[GROUP_NAME_MAX]; /* without the prefix length */
-    struct policy_front front;     /* port 0: none */
+    char floating[GROUP_NAME_MAX];       /* without the prefix length */
+    struct policy_client_endpoint front; /* port 0: none */
     struct host_limits limits;
     struct policy_table table;
     int table_line;  /* where the policy's table is made */
@@ -386,14 +389,14 @@ int run_blame(lua_State *L, const char *format, ...) __attribute__((format(print
 
 /* The closed global environment. [-0, +0] MAY_THROW */
 void sandbox_open(lua_State *L);
-void strings_open(lua_State *L);
-void lists_open(lua_State *L);
+void string_library_open(lua_State *L);
+void table_library_open(lua_State *L);
 /* Call the function that is the first upvalue, one of Lua's own, with all arguments. MAY_THROW */
 int sandbox_pass_on(lua_State *L);
 /* Let these functions of the table on the top count for the texts they get. [-0, +0] MAY_THROW */
 void sandbox_weigh(lua_State *L, const char *const *names);
 /* find, match, gmatch and gsub into the table on the top. [-0, +0] MAY_THROW */
-void match_open(lua_State *L);
+void string_match_open(lua_State *L);
 /* core.deliberate into the table on the top. [-0, +0] MAY_THROW */
 void sandbox_register(lua_State *L);
 /* tostring without addresses. [-0, +1] MAY_THROW */
@@ -484,15 +487,15 @@ int setting_warn(const struct policy *policy, const char *source, lint_found_fn 
  * ------------------------------------------ */
 
 /* Does this time, given in seconds for `key`, look like a number of milliseconds? */
-bool seconds_look_like_ms(const char *key, int64_t ms);
+bool time_units_look_like_ms(const char *key, int64_t ms);
 /* If so, add it to policy->odd_time. `own_line` is the line of the policy's own file that gave it,
  * or 0. */
-void seconds_note(struct policy *policy, const char *key, int64_t ms, int own_line);
+void time_units_note(struct policy *policy, const char *key, int64_t ms, int own_line);
 /* Warn of each, at the line of `source`, the policy's text, or of the configuration that has the
  * number. Returns how many. */
-int seconds_warn(struct policy *policy, const char *source, lint_found_fn *found, void *arg);
+int time_units_warn(struct policy *policy, const char *source, lint_found_fn *found, void *arg);
 /* core.note_seconds into the table on the top. [-0, +0] MAY_THROW */
-void seconds_register(lua_State *L);
+void time_units_register(lua_State *L);
 
 struct host_condition {
     int probe, line; /* line 0: not in the policy's own file */
@@ -500,14 +503,14 @@ struct host_condition {
 };
 /* Does this verdict take a probe for true or false? Probes with a bit in `known` are passed over.
  */
-bool condition_find(
+bool probe_condition_find(
     struct policy *policy, enum host_verdict kind, int index, int node, uint32_t known,
     struct host_condition *found);
 /* While policy->fetches is set: a script fetches a probe of a node. True if a stand-in was pushed
  * for it. [-0, +(0|1)] */
-bool condition_fetched(lua_State *L, int probe);
+bool probe_condition_fetched(lua_State *L, int probe);
 /* While policy->fetches is set: a script reads a field of a probe. */
-void condition_read(struct host_fetches *fetches, int probe);
+void probe_condition_read(struct host_fetches *fetches, int probe);
 
 #define HOST_DRY_TURNS_MAX 64 /* answers to one task */
 struct host_dry {
@@ -527,13 +530,13 @@ void dry_run(struct policy *policy, enum policy_entry entry, int index, struct h
  * ---------------------------------------------------------------------------- */
 
 /* The probe at `index` may say where the clients come. [-0, +0] MAY_THROW */
-void front_read(lua_State *L, int index);
+void client_endpoint_read(lua_State *L, int index);
 
 /* ---- tripwire_request.c
  * ----------------------------------------------------------------------------- */
 
 /* `tripwire` of the probe at `index`. [-0, +0] MAY_THROW */
-void wire_read(lua_State *L, int index, struct policy_probe *into);
+void tripwire_request_read(lua_State *L, int index, struct policy_probe *into);
 
 /* ---- fields.c, table.c, probes.c ------------------------------------------------------------- */
 

@@ -157,7 +157,7 @@ static void run_prelude(lua_State *L)
     table_register(L);
     setup_register(L);
     bytes_register(L);
-    seconds_register(L);
+    time_units_register(L);
     sandbox_register(L);
     policy_register(L);
     lua_call(L, 1, 1);

@@ -75,9 +75,9 @@ struct policy_limits {
 
 struct policy_probe {
     int64_t every_ms, timeout_ms;
-    bool scripted;        /* runs a Lua function; else `request` is made as it stands */
-    bool floating;        /* asks the floating address, not the node's */
-    bool tripwire;        /* between two probes the holder's service is watched: policy_wire */
+    bool scripted; /* runs a Lua function; else `request` is made as it stands */
+    bool floating; /* asks the floating address, not the node's */
+    bool tripwire; /* between two probes the holder's service is watched: policy_tripwire_request */
     const char *pid_file; /* the tripwire watches this process; NULL: it watches a connection */
     int64_t expires_ms; /* probe.alert: what a monitoring system said is unknown after this time */
     /* kind and fields but for the host, which the caller fills in: policy_probe_request */
@@ -256,7 +256,8 @@ int64_t policy_heard_ms(const struct policy *policy, int node);
 
 /* What is asked of the world to hear at once that a probe's service ends on that node: it FAILs
  * then. Strings are borrowed. False: nothing can tell. */
-bool policy_wire(const struct policy *policy, int probe, int node, struct world_request *request);
+bool policy_tripwire_request(
+    const struct policy *policy, int probe, int node, struct world_request *request);
 
 /* The request of a probe that is not scripted, for one node: the probe's template with
  * host and group filled in. Strings are borrowed from policy and site. */
@@ -267,12 +268,12 @@ const struct world_request *policy_look_request(const struct policy *policy, int
 
 /* Where the service's clients come: the floating address and a port on it, of the first probe (or
  * verification) that asks there. NULL: the policy names none. Borrowed. */
-struct policy_front {
+struct policy_client_endpoint {
     char host[GROUP_NAME_MAX];
     int port;
     char expect[GROUP_NAME_MAX]; /* what the server says first; "": it need not speak */
 };
-const struct policy_front *policy_front(const struct policy *policy);
+const struct policy_client_endpoint *policy_client_endpoint(const struct policy *policy);
 
 /* What an action declares that it changes ("service:postfix.start"), NULL where it doesn't
  * say. `entry` is one of POLICY_STOP to POLICY_REMEDY; borrowed from the policy. */

@@ -153,7 +153,7 @@ static void read_probe(lua_State *L, int index, const char *name, int probe)
     into->timeout_ms =
         table_ms(L, index, "timeout", rules->heartbeat ? (double)into->every_ms / 2000 : 1, 0.005);
     into->floating = table_word(L, index, "via", via, 0) == 1;
-    wire_read(L, index, into);
+    tripwire_request_read(L, index, into);
     read_external(L, index, probe);
     if (into->floating && policy->site->floating == NULL) {
         table_fail(
@@ -163,7 +163,7 @@ static void read_probe(lua_State *L, int index, const char *name, int probe)
     policy->probe_place[probe] = table_place(L, index);
     into->scripted = !probes_requests(
         L, index, into->timeout_ms, &policy->request[probe * policy->site->n_nodes]);
-    front_read(L, index);
+    client_endpoint_read(L, index);
     policy->pure_probes |= (uint32_t)probes_pure(L, index) << probe;
     if (!into->scripted) {
         into->request = policy->request[probe * policy->site->n_nodes];

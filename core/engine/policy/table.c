@@ -105,7 +105,7 @@ static void read_verify_probe(lua_State *L, int index, int number, struct group_
     /* A little longer than the probe itself, so that its own words are heard. */
     waits_ms = table_ms(L, index, "timeout", 1, 0.01) + rules->patience_ms;
     rules->deadline_ms = table_ms(L, index, "deadline", (double)waits_ms / 1000 + 0.5, 0.01);
-    front_read(L, index);
+    client_endpoint_read(L, index);
 }
 
 static void read_list(lua_State *L, int index, enum group_list list, const char *name)

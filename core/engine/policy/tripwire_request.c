@@ -5,7 +5,7 @@
 #include <lauxlib.h>
 #include <string.h>
 
-void wire_read(lua_State *L, int index, struct policy_probe *into)
+void tripwire_request_read(lua_State *L, int index, struct policy_probe *into)
 {
     int type = lua_getfield(L, index, "tripwire");
 
@@ -41,7 +41,8 @@ static struct world_request process(
     return wire;
 }
 
-bool policy_wire(const struct policy *policy, int probe, int node, struct world_request *request)
+bool policy_tripwire_request(
+    const struct policy *policy, int probe, int node, struct world_request *request)
 {
     const struct policy_probe *of = &policy->table.probe[probe];
     const char *transport = policy->site->node[node].transport;

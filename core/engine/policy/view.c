@@ -24,7 +24,7 @@ static int probe_index(lua_State *L)
         return facts_refuse(L, FACTS_PROBE, sandbox_tostring(L, 2));
     }
     if (host_policy(L)->fetches != NULL) {
-        condition_read(host_policy(L)->fetches, view->probe);
+        probe_condition_read(host_policy(L)->fetches, view->probe);
     }
     return facts_push_probe(L, view->node, view->probe, (int)lua_tointeger(L, -1));
 }
@@ -48,7 +48,7 @@ static int node_index(lua_State *L)
     if (code < PROBE_BASE) {
         return facts_push_node(L, view->node, (int)code);
     }
-    if (host_policy(L)->fetches != NULL && condition_fetched(L, (int)code - PROBE_BASE)) {
+    if (host_policy(L)->fetches != NULL && probe_condition_fetched(L, (int)code - PROBE_BASE)) {
         return 1;
     }
     lua_getiuservalue(L, 1, 1);

@@ -47,8 +47,8 @@ static int wait_for(lua_State *L)
     lua_settop(L, 2);
     limits_charge(L, HOST_TASK_COST);
     request_read(L, kind, node, &request);
-    if (seconds_look_like_ms(key, request.timeout_ms)) {
-        seconds_note(task->policy, key, request.timeout_ms, run_own_line(L));
+    if (time_units_look_like_ms(key, request.timeout_ms)) {
+        time_units_note(task->policy, key, request.timeout_ms, run_own_line(L));
     }
     task_ask(task, &request);
     return lua_yieldk(L, 0, 0, wait_end);

@@ -45,7 +45,7 @@ struct pool_member { /* a group */
 };
 
 struct pool {
-    struct world_front front;    /* first: what pool_world gives */
+    struct world_proxy front;    /* first: what pool_world gives */
     struct lease_client *client; /* the world behind that */
     struct pool_setup setup;
     char self[GROUP_NAME_MAX];
@@ -92,12 +92,12 @@ void pool_not_kept(struct pool_member *member, const char *why);
 
 /* From now on, or not any more: keep what the group's records say. `text`: what the last one kept,
  * "" for nothing. The group's controller is begun in between. */
-void keep_begin(struct pool_member *member, const char *text, int64_t revision);
-void keep_end(struct pool_member *member);
+void replicate_begin(struct pool_member *member, const char *text, int64_t revision);
+void replicate_end(struct pool_member *member);
 /* Is all in the store that the records say? Also where none are kept. */
-bool keep_is_done(const struct pool_member *member);
+bool replicate_is_done(const struct pool_member *member);
 /* The operation `record` of the world in front. */
-void keep_record(
+void replicate_record(
     struct world *world, const char *group, const struct group *names,
     const struct group_record *records, int count, world_recorded_fn *done, void *arg);
 
@@ -105,8 +105,8 @@ void keep_record(
  * ------------------------------------------------------------------------------- */
 
 /* As JSON, nodes by their names; for memory_free. */
-char *kept_write(const struct group_memory *memory, const struct site *group);
+char *saved_state_write(const struct group_memory *memory, const struct site *group);
 /* What can't be understood pauses the group, and says why. */
-void kept_read(const char *text, const struct site *group, struct group_memory *memory);
+void saved_state_read(const char *text, const struct site *group, struct group_memory *memory);
 
 #endif

@@ -175,7 +175,7 @@ void pool_lose(struct pool_member *member, const char *why)
     snprintf(text, sizeof text, "not watched here any more: %s", why);
     pool_say(member->pool, WORLD_WARNING, member, text);
     pool_let_go(member, POOL_OTHERS, why);
-    keep_end(member);
+    replicate_end(member);
 }
 
 static void lose_all(struct pool *pool, const char *why)
@@ -186,7 +186,7 @@ static void lose_all(struct pool *pool, const char *why)
         if (pool->member[i]->has == POOL_OURS) {
             pool_let_go(pool->member[i], POOL_OTHERS, why);
         }
-        keep_end(pool->member[i]);
+        replicate_end(pool->member[i]);
     }
 }
 
@@ -207,8 +207,8 @@ static void ask_to_give(struct pool_member *member)
 {
     struct pool *pool = member->pool;
 
-    if (keep_is_done(member) && member->request == 0) {
-        keep_end(member);
+    if (replicate_is_done(member) && member->request == 0) {
+        replicate_end(member);
         member->request =
             pool_ask(pool, WORLD_POOL_GIVE, member, NULL, pool->setup.renew_ms, given, member);
     }
@@ -227,7 +227,7 @@ void pool_not_kept(struct pool_member *member, const char *why)
         pool_lose(member, why);
         return;
     }
-    keep_end(member);
+    replicate_end(member);
     member->has = POOL_OTHERS;
 }
 
@@ -254,7 +254,7 @@ static void give_what_is_others(struct pool *pool)
         if (member->has == POOL_GIVING) {
             ask_to_give(member);
         } else if (
-            member->has == POOL_OURS && !member->wanted && keep_is_done(member) &&
+            member->has == POOL_OURS && !member->wanted && replicate_is_done(member) &&
             !pool->setup.busy(pool->setup.arg, i)) {
             pool_give(member);
         }
@@ -286,7 +286,7 @@ static void took(void *arg, uint64_t request, const struct world_result *result)
     if (result->outcome == WORLD_OK && pool->proven) {
         member->has = POOL_OURS;
         pool->n_here++;
-        keep_begin(member, result->out, result->value);
+        replicate_begin(member, result->out, result->value);
     }
     take_more(pool);
 }
@@ -498,9 +498,9 @@ struct pool *pool_new(const struct pool_setup *setup)
     struct pool *pool = memory_zeroed(1, sizeof *pool);
 
     pool->client = lease_client_new(setup->world, setup->self, 0);
-    world_front_init(&pool->front, lease_client_world(pool->client));
+    world_proxy_init(&pool->front, lease_client_world(pool->client));
     pool->front.ops.start = start_unless_overdue;
-    pool->front.ops.record = keep_record;
+    pool->front.ops.record = replicate_record;
     pool->setup = *setup;
     snprintf(pool->self, sizeof pool->self, "%s", setup->self);
     pool->setup.n_groups = 0;
@@ -532,7 +532,7 @@ void pool_free(struct pool *pool)
     stop_all(pool);
     for (i = 0; i < pool->setup.n_groups; i++) {
         pool->member[i]->has = POOL_OTHERS;
-        keep_end(pool->member[i]); /* the journal has written all, and whoever waits is told */
+        replicate_end(pool->member[i]); /* the journal has written all, and whoever waits is told */
     }
     lease_client_free(pool->client);
     for (i = 0; i < pool->setup.n_groups; i++) {
@@ -556,7 +556,7 @@ static bool all_is_kept(const struct pool *pool)
 {
     int i = 0;
 
-    while (i < pool->setup.n_groups && keep_is_done(pool->member[i])) {
+    while (i < pool->setup.n_groups && replicate_is_done(pool->member[i])) {
         i++;
     }
     return i == pool->setup.n_groups;
@@ -619,8 +619,8 @@ uint64_t pool_digest(const struct pool *pool, const struct lease_names *names, u
         const struct pool_member *member = pool->member[i];
         int64_t rest_ms = member->again_ms - pool_now_ms(pool);
 
-        hash =
-            hash_mix(hash, (uint64_t)member->has << 2 | member->wanted << 1 | keep_is_done(member));
+        hash = hash_mix(
+            hash, (uint64_t)member->has << 2 | member->wanted << 1 | replicate_is_done(member));
         hash = hash_mix(hash, (uint64_t)(rest_ms > 0 ? rest_ms : 0));
         hash = hash_mix(hash, names->revision(names->arg, member->revision));
     }

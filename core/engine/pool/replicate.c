@@ -75,25 +75,25 @@ static void kept(void *arg, uint64_t request, const struct world_result *result)
     member->text = NULL;
     settle(member);
     keep_member_memory(member);
-    if (keep_is_done(member)) {
+    if (replicate_is_done(member)) {
         pool_kept(member);
     }
 }
 
 static void keep_member_memory(struct pool_member *member)
 {
-    if (!keep_is_open(member) || member->keeping != 0 || keep_is_done(member)) {
+    if (!keep_is_open(member) || member->keeping != 0 || replicate_is_done(member)) {
         return;
     }
     if (member->text == NULL) {
-        member->text = kept_write(member->memory, pool_group_of(member));
+        member->text = saved_state_write(member->memory, pool_group_of(member));
         member->text_seq = member->memory->seq_max;
     }
     member->keeping = pool_ask(
         member->pool, WORLD_POOL_KEEP, member, member->text, KEEP_TIMEOUT_MS, kept, member);
 }
 
-bool keep_is_done(const struct pool_member *member)
+bool replicate_is_done(const struct pool_member *member)
 {
     return !keep_is_open(member) ||
            (member->text == NULL && member->memory->seq_max <= member->seq);
@@ -106,7 +106,7 @@ void pool_go_on_from(struct group_memory *memory, const struct group_memory *own
         own->plan_id_max > memory->plan_id_max ? own->plan_id_max : memory->plan_id_max;
 }
 
-void keep_begin(struct pool_member *member, const char *text, int64_t revision)
+void replicate_begin(struct pool_member *member, const char *text, int64_t revision)
 {
     const struct pool_setup *setup = &member->pool->setup;
     bool known = text[0] != '\0';
@@ -114,7 +114,7 @@ void keep_begin(struct pool_member *member, const char *text, int64_t revision)
     member->memory = memory_zeroed(1, sizeof *member->memory);
     group_memory_init(member->memory);
     if (known) {
-        kept_read(text, pool_group_of(member), member->memory);
+        saved_state_read(text, pool_group_of(member), member->memory);
     }
     member->revision = revision;
     member->seq = -1;
@@ -122,7 +122,7 @@ void keep_begin(struct pool_member *member, const char *text, int64_t revision)
     keep_member_memory(member);
 }
 
-void keep_end(struct pool_member *member)
+void replicate_end(struct pool_member *member)
 {
     pool_stop(member->pool, &member->keeping);
     memory_free(member->text);
@@ -159,7 +159,7 @@ static struct pool_member *find_pool_member(struct pool *pool, const char *group
     return NULL;
 }
 
-void keep_record(
+void replicate_record(
     struct world *world, const char *group, const struct group *names,
     const struct group_record *records, int count, world_recorded_fn *done, void *arg)
 {

@@ -101,7 +101,7 @@ static json_t *servers_json(const struct group_memory *memory, const struct site
     return all;
 }
 
-char *kept_write(const struct group_memory *memory, const struct site *group)
+char *saved_state_write(const struct group_memory *memory, const struct site *group)
 {
     json_t *object = json_pack(
         "{s:i, s:I, s:I, s:I, s:o, s:o, s:b, s:o, s:o, s:o, s:I, s:o, s:o, s:o, s:o, s:o}",
@@ -231,7 +231,7 @@ static bool is_counted(int64_t value)
     return value >= 0 && value <= GROUP_NUMBER_MAX;
 }
 
-void kept_read(const char *text, const struct site *group, struct group_memory *memory)
+void saved_state_read(const char *text, const struct site *group, struct group_memory *memory)
 {
     json_error_t error;
     json_t *object = json_loads(text, JSON_REJECT_DUPLICATES, &error);

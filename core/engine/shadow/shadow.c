@@ -19,7 +19,7 @@ struct unmade {
 };
 
 struct shadow {
-    struct world_front front; /* first: a struct world * is a struct shadow * */
+    struct world_proxy front; /* first: a struct world * is a struct shadow * */
     struct unmade *unmade;
 };
 
@@ -250,7 +250,7 @@ struct world *shadow_new(struct world *behind)
 {
     struct shadow *shadow = memory_zeroed(1, sizeof *shadow);
 
-    world_front_init(&shadow->front, behind);
+    world_proxy_init(&shadow->front, behind);
     shadow->front.ops.start = shadow_world_start;
     shadow->front.ops.cancel = shadow_world_cancel;
     return &shadow->front.world;

@@ -26,7 +26,7 @@ static void become_runner(int fd, const struct hooks_user *user, const char *pro
     setenv("HOME", user->home, 1);
     if (setsid() > 0 && chdir("/") == 0 && dup2(fd, STDIN_FILENO) == STDIN_FILENO &&
         fcntl(STDIN_FILENO, F_SETFD, 0) == 0 && /* where it was that before */
-        close_range(3, ~0U, 0) == 0 && rights_renounce(&as)) {
+        close_range(3, ~0U, 0) == 0 && privileges_renounce(&as)) {
         execve(program, (char *const *)argv, (char *const *)spawn_environment());
     }
     dprintf(

@@ -9,7 +9,7 @@
 struct guard {
     struct live_request head;
     enum world_guard_op op;
-    struct guard_call call;
+    struct guardian_link_call call;
 };
 
 static struct guard *guard_of(struct live_request *request)
@@ -89,7 +89,7 @@ static bool live_guard_start(
         return false;
     }
     if (live->guard == NULL) {
-        live->guard = guard_link_new(live);
+        live->guard = guardian_link_new(live);
     }
     guard->op = wanted->u.guard.op;
     if (!guardian_request_begin(&guard->call.request, ops[guard->op], 0, wanted->group)) {
@@ -100,13 +100,13 @@ static bool live_guard_start(
     guard->call.request.epoch = wanted->u.guard.epoch;
     guard->call.answered = on_live_guard_answer;
     guard->call.arg = guard;
-    guard_call(live->guard, &guard->call);
+    guardian_link_call(live->guard, &guard->call);
     return true;
 }
 
 static void live_guard_at_deadline(struct live_request *request, struct world_result *result)
 {
-    const char *why = guard_link_why(request->live->guard);
+    const char *why = guardian_link_why(request->live->guard);
 
     if (why[0] != 0) {
         result->detail = why;
@@ -115,7 +115,7 @@ static void live_guard_at_deadline(struct live_request *request, struct world_re
 
 static void live_guard_stop(struct live_request *request)
 {
-    guard_forget(&guard_of(request)->call);
+    guardian_link_forget(&guard_of(request)->call);
 }
 
 const struct live_kind live_kind_guard = {

@@ -14,7 +14,7 @@
 #include <stdint.h>
 
 struct live;
-struct guard_link;
+struct guardian_link;
 
 /* Called once for what was sent, unless it was forgotten before. `unwatched`: "", or why the
  * configured hardware watchdog is not there. Valid during the call. */
@@ -22,28 +22,28 @@ typedef void guard_answer_fn(
     void *arg, const struct guardian_answer *answer, const char *unwatched);
 
 /* One ARM, DISARM or ASK that waits for its answer. Lives in the caller's struct. */
-struct guard_call {
-    struct guard_link *link; /* NULL: not under way */
+struct guardian_link_call {
+    struct guardian_link *link; /* NULL: not under way */
     struct guardian_request request;
     bool sent;
     guard_answer_fn *answered;
     void *arg;
-    struct guard_call *prev, *next;
+    struct guardian_link_call *prev, *next;
 };
 
 /* Doesn't connect yet. */
-struct guard_link *guard_link_new(struct live *live);
+struct guardian_link *guardian_link_new(struct live *live);
 /* The guardian stays as it is. NULL is fine. */
-void guard_link_free(struct guard_link *link);
+void guardian_link_free(struct guardian_link *link);
 /* The configuration is another one: tell the guardian. */
-void guard_link_tell(struct guard_link *link);
+void guardian_link_send(struct guardian_link *link);
 
 /* Sent as soon as there is a guardian, again if that one dies before it has answered. */
-void guard_call(struct guard_link *link, struct guard_call *call);
+void guardian_link_call(struct guardian_link *link, struct guardian_link_call *call);
 /* No answer is wanted any more. One that is over is fine. */
-void guard_forget(struct guard_call *call);
+void guardian_link_forget(struct guardian_link_call *call);
 
 /* Why there is no guardian now, "" where there is one. */
-const char *guard_link_why(const struct guard_link *link);
+const char *guardian_link_why(const struct guardian_link *link);
 
 #endif

@@ -29,7 +29,7 @@ struct armed { /* what the guardian was armed with last */
     int64_t until_ms, epoch;
 };
 
-struct guard_link {
+struct guardian_link {
     struct live *live;
     enum link_phase phase;
     int fd;
@@ -40,7 +40,7 @@ struct guard_link {
     bool owes_setup;               /* it could not take all just now */
     struct child *starter;
     int64_t started_ms;
-    struct guard_call *calls;
+    struct guardian_link_call *calls;
     int n_armed;
     struct armed armed[GUARDIAN_GROUPS_MAX];
     char unwatched[256];
@@ -49,7 +49,7 @@ struct guard_link {
 
 /* ---- What is wrong ----------------------------------------------------------------------- */
 
-static void tell_log(struct guard_link *link, enum world_level level, const char *text)
+static void tell_log(struct guardian_link *link, enum world_level level, const char *text)
 {
     struct world *world = live_world(link->live);
 
@@ -57,7 +57,7 @@ static void tell_log(struct guard_link *link, enum world_level level, const char
 }
 
 __attribute__((format(printf, 2, 3))) static void complain(
-    struct guard_link *link, const char *format, ...)
+    struct guardian_link *link, const char *format, ...)
 {
     char text[sizeof link->why];
     va_list args;
@@ -71,14 +71,14 @@ __attribute__((format(printf, 2, 3))) static void complain(
     }
 }
 
-static void try_later(struct guard_link *link, int delay_ms)
+static void try_later(struct guardian_link *link, int delay_ms)
 {
     event_add(link->again, &(struct timeval){delay_ms / 1000, delay_ms % 1000 * 1000});
 }
 
-static void hang_up(struct guard_link *link)
+static void hang_up(struct guardian_link *link)
 {
-    struct guard_call *call;
+    struct guardian_link_call *call;
 
     if (link->fd >= 0) {
         event_del(link->readable);
@@ -95,7 +95,7 @@ static void hang_up(struct guard_link *link)
 
 /* ---- Sending ----------------------------------------------------------------------------- */
 
-static bool send_request(struct guard_link *link, struct guardian_request *request)
+static bool send_request(struct guardian_link *link, struct guardian_request *request)
 {
     size_t size = guardian_request_size(request);
 
@@ -109,9 +109,9 @@ static bool send_request(struct guard_link *link, struct guardian_request *reque
     return false;
 }
 
-static void send_calls(struct guard_link *link)
+static void send_calls(struct guardian_link *link)
 {
-    struct guard_call *call;
+    struct guardian_link_call *call;
 
     DL_FOREACH(link->calls, call)
     {
@@ -158,7 +158,7 @@ static bool fill_setup(
 }
 
 /* Hello, the watchdog, each group: what a guardian must know before it can be armed. */
-static bool send_configuration(struct guard_link *link)
+static bool send_configuration(struct guardian_link *link)
 {
     const struct config *config = live_config(link->live);
     struct guardian_request request;
@@ -190,7 +190,7 @@ static bool send_configuration(struct guard_link *link)
 
 /* ---- Its answers ------------------------------------------------------------------------- */
 
-static void guard_link_remember(struct guard_link *link, const struct guardian_request *request)
+static void guard_link_remember(struct guardian_link *link, const struct guardian_request *request)
 {
     struct armed *armed = NULL;
 
@@ -214,7 +214,7 @@ static void guard_link_remember(struct guard_link *link, const struct guardian_r
 }
 
 /* Its predecessor has died: this one goes on for it, too late or not. */
-static void arm_again(struct guard_link *link)
+static void arm_again(struct guardian_link *link)
 {
     for (int i = 0; i < link->n_armed && link->fd >= 0; i++) {
         struct guardian_request request;
@@ -226,9 +226,9 @@ static void arm_again(struct guard_link *link)
     }
 }
 
-static void take_call(struct guard_link *link, const struct guardian_answer *answer)
+static void take_call(struct guardian_link *link, const struct guardian_answer *answer)
 {
-    struct guard_call *call;
+    struct guardian_link_call *call;
 
     DL_FOREACH(link->calls, call)
     {
@@ -236,14 +236,14 @@ static void take_call(struct guard_link *link, const struct guardian_answer *ans
             if (answer->word == GUARDIAN_DONE) {
                 guard_link_remember(link, &call->request);
             }
-            guard_forget(call);
+            guardian_link_forget(call);
             call->answered(call->arg, answer, link->unwatched);
             return;
         }
     }
 }
 
-static void take_setup_answer(struct guard_link *link, const struct guardian_answer *answer)
+static void take_setup_answer(struct guardian_link *link, const struct guardian_answer *answer)
 {
     bool refused = answer->word == GUARDIAN_REFUSED;
 
@@ -274,7 +274,7 @@ static void take_setup_answer(struct guard_link *link, const struct guardian_ans
 }
 
 /* What it had to do, for whoever reads the daemon's log only. */
-static void tell_fired(struct guard_link *link, const struct guardian_answer *answer)
+static void tell_fired(struct guardian_link *link, const struct guardian_answer *answer)
 {
     bool fired = answer->state == GUARDIAN_FIRED || answer->state == GUARDIAN_FAILED;
 
@@ -284,7 +284,7 @@ static void tell_fired(struct guard_link *link, const struct guardian_answer *an
     }
 }
 
-static void take_answer(struct guard_link *link, const void *message, size_t size)
+static void take_answer(struct guardian_link *link, const void *message, size_t size)
 {
     const struct guardian_answer *answer = message;
     const char *wrong = guardian_answer_check(message, size);
@@ -312,7 +312,7 @@ static void take_answer(struct guard_link *link, const void *message, size_t siz
 
 static void on_readable(evutil_socket_t fd, short what, void *arg)
 {
-    struct guard_link *link = arg;
+    struct guardian_link *link = arg;
     struct guardian_answer answer;
 
     (void)what;
@@ -333,7 +333,7 @@ static void on_readable(evutil_socket_t fd, short what, void *arg)
 
 /* ---- Starting one ------------------------------------------------------------------------ */
 
-static bool socket_path(struct guard_link *link, char *path, size_t size)
+static bool socket_path(struct guardian_link *link, char *path, size_t size)
 {
     const struct config *config = live_config(link->live);
     int len = config->peers->guardian_socket != NULL
@@ -345,7 +345,7 @@ static bool socket_path(struct guard_link *link, char *path, size_t size)
 
 static void on_started(void *arg, const struct child_result *result)
 {
-    struct guard_link *link = arg;
+    struct guardian_link *link = arg;
     char text[200];
 
     link->starter = NULL;
@@ -356,7 +356,7 @@ static void on_started(void *arg, const struct child_result *result)
     event_active(link->again, EV_TIMEOUT, 0);
 }
 
-static void start_one(struct guard_link *link)
+static void start_one(struct guardian_link *link)
 {
     char program[512], log[512], to[sizeof((struct sockaddr_un *)NULL)->sun_path];
     const char *argv[] = {program, "--detach", "--socket", to, "--log", log, NULL};
@@ -385,7 +385,7 @@ static void start_one(struct guard_link *link)
 
 /* ---- Connecting -------------------------------------------------------------------------- */
 
-static bool connect_to(struct guard_link *link)
+static bool connect_to(struct guardian_link *link)
 {
     struct sockaddr_un to = {.sun_family = AF_UNIX};
 
@@ -408,7 +408,7 @@ static bool connect_to(struct guard_link *link)
     return false;
 }
 
-static void try_to_connect(struct guard_link *link)
+static void try_to_connect(struct guardian_link *link)
 {
     if (live_config(link->live)->peers == NULL) {
         return;
@@ -429,7 +429,7 @@ static void try_to_connect(struct guard_link *link)
 
 static void on_again(evutil_socket_t fd, short what, void *arg)
 {
-    struct guard_link *link = arg;
+    struct guardian_link *link = arg;
 
     (void)fd;
     (void)what;
@@ -442,9 +442,9 @@ static void on_again(evutil_socket_t fd, short what, void *arg)
 
 /* ---- For others -------------------------------------------------------------------------- */
 
-struct guard_link *guard_link_new(struct live *live)
+struct guardian_link *guardian_link_new(struct live *live)
 {
-    struct guard_link *link = calloc(1, sizeof *link);
+    struct guardian_link *link = calloc(1, sizeof *link);
 
     link->live = live;
     link->fd = -1;
@@ -454,13 +454,13 @@ struct guard_link *guard_link_new(struct live *live)
     return link;
 }
 
-void guard_link_free(struct guard_link *link)
+void guardian_link_free(struct guardian_link *link)
 {
     if (link == NULL) {
         return;
     }
     while (link->calls != NULL) {
-        guard_forget(link->calls);
+        guardian_link_forget(link->calls);
     }
     child_stop(link->starter);
     event_free(link->readable);
@@ -471,7 +471,7 @@ void guard_link_free(struct guard_link *link)
     free(link);
 }
 
-void guard_link_tell(struct guard_link *link)
+void guardian_link_send(struct guardian_link *link)
 {
     if (link->phase == LINK_AWAY) {
         return; /* it is told when it is there */
@@ -482,13 +482,13 @@ void guard_link_tell(struct guard_link *link)
     }
 }
 
-void guard_call(struct guard_link *link, struct guard_call *call)
+void guardian_link_call(struct guardian_link *link, struct guardian_link_call *call)
 {
     call->link = link;
     call->sent = false;
     DL_APPEND(link->calls, call);
     if (link->phase == LINK_UP && link->owes_setup) {
-        guard_link_tell(link);
+        guardian_link_send(link);
     }
     if (link->phase == LINK_UP) {
         send_calls(link);
@@ -497,7 +497,7 @@ void guard_call(struct guard_link *link, struct guard_call *call)
     }
 }
 
-void guard_forget(struct guard_call *call)
+void guardian_link_forget(struct guardian_link_call *call)
 {
     if (call->link != NULL) {
         DL_DELETE(call->link->calls, call);
@@ -505,7 +505,7 @@ void guard_forget(struct guard_call *call)
     }
 }
 
-const char *guard_link_why(const struct guard_link *link)
+const char *guardian_link_why(const struct guardian_link *link)
 {
     return link->why;
 }

@@ -18,7 +18,7 @@
 /* ---- Words ------------------------------------------------------------------------------- */
 
 /* Strangers must not be able to fill the log. */
-static void tell_sent_away(struct peer_visitor *visitor, const char *why)
+static void tell_sent_away(struct peer_connection *visitor, const char *why)
 {
     struct peer_listener *listener = visitor->listener;
     int64_t now_ms = live_now_us() / 1000;
@@ -53,7 +53,7 @@ static const char *status_text(int status)
 
 /* ---- Visitors ---------------------------------------------------------------------------- */
 
-void peer_visitor_free(struct peer_visitor *visitor)
+void peer_connection_free(struct peer_connection *visitor)
 {
     struct peer_listener *listener = visitor->listener;
 
@@ -64,13 +64,13 @@ void peer_visitor_free(struct peer_visitor *visitor)
     free(visitor);
 }
 
-static void visitor_stage(struct peer_visitor *visitor, enum peer_stage stage, int timeout_ms)
+static void visitor_stage(struct peer_connection *visitor, enum peer_stage stage, int timeout_ms)
 {
     visitor->stage = stage;
     event_add(visitor->deadline, &(struct timeval){timeout_ms / 1000, timeout_ms % 1000 * 1000});
 }
 
-void peer_visitor_answer(struct peer_visitor *visitor, int status, bool yes, const char *why)
+void peer_connection_answer(struct peer_connection *visitor, int status, bool yes, const char *why)
 {
     json_t *body = json_pack("{s:b, s:o}", "yes", yes, "why", text_json(why));
     char *text = json_dumps(body, JSON_COMPACT);
@@ -86,29 +86,29 @@ void peer_visitor_answer(struct peer_visitor *visitor, int status, bool yes, con
     visitor_stage(visitor, PEER_LEAVING, PEER_GOODBYE_MS);
 }
 
-static void peer_visitor_refuse(struct peer_visitor *visitor, int status, const char *why)
+static void peer_visitor_refuse(struct peer_connection *visitor, int status, const char *why)
 {
     tell_sent_away(visitor, why);
-    peer_visitor_answer(visitor, status, false, why);
+    peer_connection_answer(visitor, status, false, why);
 }
 
 static void on_deadline(evutil_socket_t fd, short what, void *arg)
 {
-    struct peer_visitor *visitor = arg;
+    struct peer_connection *visitor = arg;
 
     (void)fd;
     (void)what;
     if (visitor->stage == PEER_WAITING || visitor->stage == PEER_ASKED) {
-        peer_visitor_answer(visitor, 503, false, "no answer in time");
+        peer_connection_answer(visitor, 503, false, "no answer in time");
         return;
     }
     if (visitor->stage == PEER_READING) {
         tell_sent_away(visitor, "it was too slow");
     }
-    peer_visitor_free(visitor);
+    peer_connection_free(visitor);
 }
 
-void peer_visitor_give(struct peer_visitor *visitor, struct peer_wait *wait)
+void peer_connection_give(struct peer_connection *visitor, struct peer_wait *wait)
 {
     struct world_question question = {
         .ticket = visitor->ticket,
@@ -123,7 +123,7 @@ void peer_visitor_give(struct peer_visitor *visitor, struct peer_wait *wait)
 }
 
 /* 200: the group is ours, and the one who asks is the other node of it that it says. */
-static int peer_visitor_judge(struct peer_visitor *visitor, const char **why)
+static int peer_visitor_judge(struct peer_connection *visitor, const char **why)
 {
     const struct config *config = live_config(visitor->listener->live);
     const struct peer_request *request = &visitor->request;
@@ -144,7 +144,7 @@ static int peer_visitor_judge(struct peer_visitor *visitor, const char **why)
                : 403;
 }
 
-static void on_question(struct peer_visitor *visitor)
+static void on_question(struct peer_connection *visitor)
 {
     struct peer_listener *listener = visitor->listener;
     struct peer_wait *wait;
@@ -161,7 +161,7 @@ static void on_question(struct peer_visitor *visitor)
     DL_FOREACH(listener->waits, wait)
     {
         if (strcmp(wait->group, visitor->request.group) == 0) {
-            peer_visitor_give(visitor, wait);
+            peer_connection_give(visitor, wait);
             return;
         }
     }
@@ -169,7 +169,7 @@ static void on_question(struct peer_visitor *visitor)
 
 static void on_read(struct bufferevent *io, void *arg)
 {
-    struct peer_visitor *visitor = arg;
+    struct peer_connection *visitor = arg;
     struct evbuffer *input = bufferevent_get_input(io);
     size_t len = evbuffer_get_length(input);
     const char *text = (const char *)evbuffer_pullup(input, -1);
@@ -184,17 +184,17 @@ static void on_read(struct bufferevent *io, void *arg)
 
 static void on_written(struct bufferevent *io, void *arg)
 {
-    struct peer_visitor *visitor = arg;
+    struct peer_connection *visitor = arg;
 
     if (visitor->stage == PEER_LEAVING) {
         SSL_shutdown(bufferevent_openssl_get_ssl(io));
-        peer_visitor_free(visitor);
+        peer_connection_free(visitor);
     }
 }
 
 static void on_event(struct bufferevent *io, short what, void *arg)
 {
-    struct peer_visitor *visitor = arg;
+    struct peer_connection *visitor = arg;
     char text[256];
 
     if ((what & (BEV_EVENT_EOF | BEV_EVENT_ERROR)) == 0) {
@@ -208,11 +208,11 @@ static void on_event(struct bufferevent *io, short what, void *arg)
             tell_sent_away(visitor, text);
         }
     }
-    peer_visitor_free(visitor);
+    peer_connection_free(visitor);
 }
 
 /* IPv4 ones as ::ffff:1.2.3.4. */
-static void address_of(const struct sockaddr *from, struct peer_visitor *visitor)
+static void address_of(const struct sockaddr *from, struct peer_connection *visitor)
 {
     if (from->sa_family == AF_INET6) {
         visitor->from = ((const struct sockaddr_in6 *)(const void *)from)->sin6_addr;
@@ -225,9 +225,9 @@ static void address_of(const struct sockaddr *from, struct peer_visitor *visitor
     inet_ntop(AF_INET6, &visitor->from, visitor->from_text, sizeof visitor->from_text);
 }
 
-static bool is_crowded(const struct peer_listener *listener, const struct peer_visitor *visitor)
+static bool is_crowded(const struct peer_listener *listener, const struct peer_connection *visitor)
 {
-    const struct peer_visitor *each;
+    const struct peer_connection *each;
     int same = 0;
 
     DL_FOREACH(listener->visitors, each)
@@ -237,7 +237,7 @@ static bool is_crowded(const struct peer_listener *listener, const struct peer_v
     return listener->n_visitors >= PEER_VISITORS_MAX || same >= PEER_SAME_MAX;
 }
 
-static bool visitor_begin(struct peer_visitor *visitor, evutil_socket_t fd)
+static bool visitor_begin(struct peer_connection *visitor, evutil_socket_t fd)
 {
     struct peer_listener *listener = visitor->listener;
 
@@ -251,10 +251,10 @@ static bool visitor_begin(struct peer_visitor *visitor, evutil_socket_t fd)
     return bufferevent_enable(visitor->io, EV_READ | EV_WRITE) == 0;
 }
 
-void peer_visitor_new(
+void peer_connection_new(
     struct peer_listener *listener, evutil_socket_t fd, const struct sockaddr *from)
 {
-    struct peer_visitor *visitor = calloc(1, sizeof *visitor);
+    struct peer_connection *visitor = calloc(1, sizeof *visitor);
 
     visitor->listener = listener;
     address_of(from, visitor);
@@ -269,6 +269,6 @@ void peer_visitor_new(
     if (visitor_begin(visitor, fd)) {
         visitor_stage(visitor, PEER_READING, PEER_READ_MS);
     } else {
-        peer_visitor_free(visitor);
+        peer_connection_free(visitor);
     }
 }

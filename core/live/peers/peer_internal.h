@@ -16,7 +16,7 @@ enum peer_stage {
     PEER_LEAVING,     /* the answer is on its way */
 };
 
-struct peer_visitor {
+struct peer_connection {
     struct peer_listener *listener;
     struct bufferevent *io;
     struct event *deadline;
@@ -25,7 +25,7 @@ struct peer_visitor {
     char from_text[INET6_ADDRSTRLEN];
     uint64_t ticket;
     struct peer_request request;
-    struct peer_visitor *prev, *next;
+    struct peer_connection *prev, *next;
 };
 
 struct peer_listener {
@@ -34,7 +34,7 @@ struct peer_listener {
     struct evconnlistener *acceptor;
     struct event *rest;
     int n_visitors;
-    struct peer_visitor *visitors; /* oldest first */
+    struct peer_connection *visitors; /* oldest first */
     struct peer_wait *waits;
     uint64_t last_ticket;
     int64_t complained_ms;
@@ -55,11 +55,11 @@ bool peer_tls_is(SSL *ssl, const char *name);
 /* peer_connection.c: one connection, from the handshake to the answer. */
 
 /* Takes `fd` in any case. */
-void peer_visitor_new(
+void peer_connection_new(
     struct peer_listener *listener, evutil_socket_t fd, const struct sockaddr *from);
-void peer_visitor_free(struct peer_visitor *visitor);
+void peer_connection_free(struct peer_connection *visitor);
 /* Its question, to one who waits for it. */
-void peer_visitor_give(struct peer_visitor *visitor, struct peer_wait *wait);
-void peer_visitor_answer(struct peer_visitor *visitor, int status, bool yes, const char *why);
+void peer_connection_give(struct peer_connection *visitor, struct peer_wait *wait);
+void peer_connection_answer(struct peer_connection *visitor, int status, bool yes, const char *why);
 
 #endif

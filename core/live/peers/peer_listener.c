@@ -39,7 +39,7 @@ static void on_visitor(
 {
     (void)acceptor;
     (void)len;
-    peer_visitor_new(arg, fd, from);
+    peer_connection_new(arg, fd, from);
 }
 
 /* No descriptor is left, most likely: libevent would come back here at once, for ever. */
@@ -54,7 +54,7 @@ static void on_no_visitor(struct evconnlistener *acceptor, void *arg)
 static void listener_close(struct peer_listener *listener)
 {
     while (listener->visitors != NULL) {
-        peer_visitor_free(listener->visitors);
+        peer_connection_free(listener->visitors);
     }
     if (listener->acceptor != NULL) {
         evconnlistener_free(listener->acceptor);
@@ -186,7 +186,7 @@ void peer_listener_reload(struct peer_listener *listener)
 
 void peer_listener_wait(struct peer_listener *listener, struct peer_wait *wait)
 {
-    struct peer_visitor *visitor;
+    struct peer_connection *visitor;
 
     listener_try(listener);
     wait->listener = listener;
@@ -194,7 +194,7 @@ void peer_listener_wait(struct peer_listener *listener, struct peer_wait *wait)
     DL_FOREACH(listener->visitors, visitor)
     {
         if (visitor->stage == PEER_WAITING && strcmp(visitor->request.group, wait->group) == 0) {
-            peer_visitor_give(visitor, wait);
+            peer_connection_give(visitor, wait);
             return;
         }
     }
@@ -211,12 +211,12 @@ void peer_listener_leave(struct peer_wait *wait)
 bool peer_listener_answer(
     struct peer_listener *listener, uint64_t ticket, bool yes, const char *why)
 {
-    struct peer_visitor *visitor;
+    struct peer_connection *visitor;
 
     DL_FOREACH(listener->visitors, visitor)
     {
         if (visitor->stage == PEER_ASKED && visitor->ticket == ticket) {
-            peer_visitor_answer(visitor, 200, yes, why);
+            peer_connection_answer(visitor, 200, yes, why);
             return true;
         }
     }

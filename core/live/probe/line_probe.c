@@ -95,7 +95,7 @@ struct probe {
     const struct protocol *protocol; /* NULL: TCP */
     const struct row *rows, *row;
     char *expect;                  /* TCP; NULL: a connection is enough */
-    struct dial dial;              /* without TLS */
+    struct tcp_client dial;        /* without TLS */
     struct curl_transfer transfer; /* with it */
     struct event readable;         /* on libcurl's socket, once that is ours */
     size_t heard;                  /* bytes */
@@ -169,7 +169,7 @@ static void keep_line(struct probe *probe, const char *line, size_t len)
     len = len < sizeof probe->last ? len : sizeof probe->last - 1;
     memcpy(probe->last, line, len);
     probe->last[len] = 0;
-    dial_printable(probe->last);
+    tcp_client_printable(probe->last);
     if (probe->banner[0] == 0) {
         memcpy(probe->banner, probe->last, len + 1);
     }
@@ -274,10 +274,10 @@ static void begin_row(struct probe *probe, int number)
             break;
         }
     }
-    if (left > 0 && (row->weight == FAREWELL || dial_outcome(errno) == WORLD_FAIL)) {
-        on_closed(probe, dial_sentence(errno));
+    if (left > 0 && (row->weight == FAREWELL || tcp_client_outcome(errno) == WORLD_FAIL)) {
+        on_closed(probe, tcp_client_sentence(errno));
     } else if (left > 0) {
-        dial_end_by_error(&probe->head, errno);
+        tcp_client_end_by_error(&probe->head, errno);
     }
 }
 
@@ -385,7 +385,7 @@ static void probe_read(struct probe *probe)
         judge_tcp_banner(probe);
     } else if (n <= 0 || probe->heard > HEARD_MAX_BYTES) {
         on_closed(
-            probe, n < 0    ? dial_sentence(errno)
+            probe, n < 0    ? tcp_client_sentence(errno)
                    : n == 0 ? "closed"
                             : "the answer is too long");
     }
@@ -401,7 +401,7 @@ static void read_while_held(struct probe *probe)
     if (n == 0) {
         live_request_say(&probe->head, WORLD_FAIL, -1, "the other end closed the connection");
     } else if (n < 0 && errno != EAGAIN && errno != EINTR) {
-        dial_end_by_error(&probe->head, errno);
+        tcp_client_end_by_error(&probe->head, errno);
     }
 }
 
@@ -472,7 +472,7 @@ static void on_greeted(struct curl_transfer *transfer, CURLcode code)
         &probe->readable, live_base(probe->head.live), fd, EV_READ | EV_PERSIST, on_readable,
         probe);
     if (event_add(&probe->readable, NULL) != 0) {
-        dial_end_by_error(&probe->head, errno);
+        tcp_client_end_by_error(&probe->head, errno);
     } else {
         begin_row(probe, probe->protocol->greeted);
     }
@@ -529,7 +529,7 @@ static bool probe_start(
         probe->expect = strdup(wanted->u.tcp.expect);
     }
     probe->dial.hears = mail || probe->dial.lasts || probe->expect != NULL;
-    dial_start(&probe->dial, request, host, port, on_dial_ready);
+    tcp_client_start(&probe->dial, request, host, port, on_dial_ready);
     return true;
 }
 
@@ -538,7 +538,7 @@ static bool probe_is_connected(struct live_request *request)
     struct probe *probe = probe_of(request);
 
     return has_tls(probe) ? curl_transfer_is_connected(&probe->transfer)
-                          : dial_is_connected(&probe->dial);
+                          : tcp_client_is_connected(&probe->dial);
 }
 
 static void probe_at_deadline(struct live_request *request, struct world_result *result)
@@ -566,7 +566,7 @@ static void probe_at_deadline(struct live_request *request, struct world_result 
         result->outcome = WORLD_OK;
         snprintf(text, sizeof text, "still connected after %.6g s", seconds);
     } else if (probe->line_len > 0) {
-        dial_printable(probe->line);
+        tcp_client_printable(probe->line);
         snprintf(
             text, sizeof text, "only \"%.60s\" of a banner within %.6g s", probe->line, seconds);
     } else {
@@ -583,9 +583,9 @@ static void probe_stop(struct live_request *request)
     }
     curl_transfer_fini(&probe->transfer);
     if (!probe->parted && (expects_smtp(probe) || probe->smtp.greeted)) {
-        smtp_quit(live_smtp_quits(request->live), dial_detach(&probe->dial), &probe->smtp);
+        smtp_quit(live_smtp_quits(request->live), tcp_client_detach(&probe->dial), &probe->smtp);
     }
-    dial_end(&probe->dial, probe->protocol == NULL || probe->parted);
+    tcp_client_end(&probe->dial, probe->protocol == NULL || probe->parted);
     free(probe->expect);
 }
 

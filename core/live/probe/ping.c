@@ -208,7 +208,7 @@ static bool ping_start(
     }
     error = send_echo(ping, end);
     if (error != 0) {
-        dial_end_by_error(request, error);
+        tcp_client_end_by_error(request, error);
     } else {
         ping_arm(ping);
     }

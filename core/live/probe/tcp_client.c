@@ -14,7 +14,7 @@
 
 /* ---- What a failed connection says ------------------------------------------------------ */
 
-enum world_outcome dial_outcome(int error)
+enum world_outcome tcp_client_outcome(int error)
 {
     switch (error) {
     case ECONNREFUSED:
@@ -30,7 +30,7 @@ enum world_outcome dial_outcome(int error)
     }
 }
 
-const char *dial_sentence(int error)
+const char *tcp_client_sentence(int error)
 {
     static char text[160];
 
@@ -62,19 +62,19 @@ const char *dial_sentence(int error)
     }
 }
 
-void dial_end_by_error(struct live_request *request, int error)
+void tcp_client_end_by_error(struct live_request *request, int error)
 {
     struct world_result result = {
-        .outcome = dial_outcome(error),
+        .outcome = tcp_client_outcome(error),
         .code = -1,
-        .detail = dial_sentence(error),
+        .detail = tcp_client_sentence(error),
         .refused = error == ECONNREFUSED,
     };
 
     live_request_end(request, &result);
 }
 
-void dial_printable(char *line)
+void tcp_client_printable(char *line)
 {
     line[strcspn(line, "\r\n")] = 0;
     for (; *line != 0; line++) {
@@ -86,7 +86,7 @@ void dial_printable(char *line)
 
 /* ---- A connection ----------------------------------------------------------------------- */
 
-static void dial_let_go(struct dial *dial)
+static void dial_let_go(struct tcp_client *dial)
 {
     if (dial->open) {
         event_del(&dial->event);
@@ -95,11 +95,11 @@ static void dial_let_go(struct dial *dial)
     }
 }
 
-static void dial_next(struct dial *dial, int error);
+static void dial_next(struct tcp_client *dial, int error);
 
 static void on_dial_socket(evutil_socket_t fd, short what, void *arg)
 {
-    struct dial *dial = arg;
+    struct tcp_client *dial = arg;
     int error = 0;
     socklen_t len = sizeof error;
 
@@ -124,7 +124,7 @@ static void keep_alive(int fd)
 }
 
 /* Begin with one address. Returns 0, or errno where that failed at once. */
-static int dial_one(struct dial *dial, const struct sockaddr *address, socklen_t len)
+static int dial_one(struct tcp_client *dial, const struct sockaddr *address, socklen_t len)
 {
     short wanted = EV_READ | EV_PERSIST | (dial->hears ? 0 : EV_WRITE);
 
@@ -155,13 +155,13 @@ static int dial_one(struct dial *dial, const struct sockaddr *address, socklen_t
 }
 
 /* The next address that can be tried, else the end with what one of them said. */
-static void dial_next(struct dial *dial, int error)
+static void dial_next(struct tcp_client *dial, int error)
 {
     dial_let_go(dial);
     for (;;) {
         struct evutil_addrinfo *at = dial->next;
 
-        if (dial_outcome(error) == WORLD_FAIL) {
+        if (tcp_client_outcome(error) == WORLD_FAIL) {
             dial->said_no = error;
         }
         if (at == NULL) {
@@ -174,12 +174,12 @@ static void dial_next(struct dial *dial, int error)
         }
     }
     error = dial->said_no != 0 ? dial->said_no : error;
-    dial_end_by_error(dial->request, error);
+    tcp_client_end_by_error(dial->request, error);
 }
 
 static void on_resolved(void *arg, struct evutil_addrinfo *found, const char *why)
 {
-    struct dial *dial = arg;
+    struct tcp_client *dial = arg;
 
     dial->resolve = NULL;
     if (found == NULL) {
@@ -190,8 +190,8 @@ static void on_resolved(void *arg, struct evutil_addrinfo *found, const char *wh
     dial_next(dial, EADDRNOTAVAIL);
 }
 
-void dial_start(
-    struct dial *dial, struct live_request *request, const char *host, int port,
+void tcp_client_start(
+    struct tcp_client *dial, struct live_request *request, const char *host, int port,
     dial_ready_fn *ready)
 {
     struct sockaddr_storage address;
@@ -206,11 +206,11 @@ void dial_start(
     }
     error = dial_one(dial, (const struct sockaddr *)&address, len);
     if (error != 0) {
-        dial_end_by_error(request, error);
+        tcp_client_end_by_error(request, error);
     }
 }
 
-void dial_end(struct dial *dial, bool reset)
+void tcp_client_end(struct tcp_client *dial, bool reset)
 {
     static const struct linger at_once = {.l_onoff = 1, .l_linger = 0}; /* close sends a RST */
 
@@ -224,7 +224,7 @@ void dial_end(struct dial *dial, bool reset)
     }
 }
 
-int dial_detach(struct dial *dial)
+int tcp_client_detach(struct tcp_client *dial)
 {
     struct sockaddr_storage other;
     socklen_t len = sizeof other;
@@ -238,7 +238,7 @@ int dial_detach(struct dial *dial)
 }
 
 /* A machine that dies meanwhile says nothing: its kernel is asked. */
-bool dial_keeps(int fd)
+bool tcp_client_keeps(int fd)
 {
     static const struct {
         int level, name, value;
@@ -261,7 +261,7 @@ bool dial_keeps(int fd)
     return true;
 }
 
-bool dial_is_connected(struct dial *dial)
+bool tcp_client_is_connected(struct tcp_client *dial)
 {
-    return dial->open && dial_keeps(dial->fd);
+    return dial->open && tcp_client_keeps(dial->fd);
 }

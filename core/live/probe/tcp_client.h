@@ -16,7 +16,7 @@ struct resolve;
  * time that it does. May end the request. */
 typedef void dial_ready_fn(struct live_request *request);
 
-struct dial { /* within the request's struct; zeroed: there is none */
+struct tcp_client { /* within the request's struct; zeroed: there is none */
     struct live_request *request;
     dial_ready_fn *ready;
     struct resolve *resolve;
@@ -29,36 +29,36 @@ struct dial { /* within the request's struct; zeroed: there is none */
     int said_no; /* errno of an address that refused; outweighs those that can't be asked */
 };
 
-void dial_start(
-    struct dial *dial, struct live_request *request, const char *host, int port,
+void tcp_client_start(
+    struct tcp_client *dial, struct live_request *request, const char *host, int port,
     dial_ready_fn *ready);
 
 /* Close and free all; a zeroed one is fine. `reset`: without a farewell, so that it leaves no
  * TIME-WAIT behind. At some thousands a second that would use up our ports. */
-void dial_end(struct dial *dial, bool reset);
+void tcp_client_end(struct tcp_client *dial, bool reset);
 
 /* Hand the socket over to the caller. -1: there is no established connection. */
-int dial_detach(struct dial *dial);
+int tcp_client_detach(struct tcp_client *dial);
 
 /* The other end has taken the connection. From now on its machine is asked each second whether it
  * is still there. */
-bool dial_is_connected(struct dial *dial);
+bool tcp_client_is_connected(struct tcp_client *dial);
 
 /* The same of any socket. */
-bool dial_keeps(int fd);
+bool tcp_client_keeps(int fd);
 
 /* WORLD_FAIL where the other side or the way to it said no; WORLD_UNKNOWN where we could not
  * ask: no route, descriptor or port of our own. */
-enum world_outcome dial_outcome(int error);
+enum world_outcome tcp_client_outcome(int error);
 
 /* End the request with the outcome and the sentence of that errno. */
-void dial_end_by_error(struct live_request *request, int error);
+void tcp_client_end_by_error(struct live_request *request, int error);
 
 /* "connection refused"; never NULL, valid until the next call. */
-const char *dial_sentence(int error);
+const char *tcp_client_sentence(int error);
 
 /* What a stranger said goes into logs, JSON and terminals: all that is not printable ASCII
  * becomes '?', the line ends at its first line break. */
-void dial_printable(char *line);
+void tcp_client_printable(char *line);
 
 #endif

@@ -21,13 +21,13 @@ struct question {
     struct question *prev, *next;
 };
 
-struct dialog {
-    struct dialogs *dialogs;
+struct coprocess {
+    struct coprocesses *dialogs;
     struct mux *mux;
     char *command;
     struct event *answered;
     struct question *questions; /* in the order in which they are answered */
-    struct dialog *prev, *next;
+    struct coprocess *prev, *next;
 };
 
 static void question_free(struct question *question)
@@ -36,7 +36,7 @@ static void question_free(struct question *question)
     free(question);
 }
 
-static void dialog_free(struct dialog *dialog)
+static void dialog_free(struct coprocess *dialog)
 {
     struct question *question, *next;
 
@@ -65,7 +65,7 @@ static const char *said(const struct question *question, size_t *len)
 
 /* The first question is over: by its answer, or else by how the program has `ended`. `done` may end
  * the dialog. */
-static void dialog_answer(struct dialog *dialog, const struct child_result *ended)
+static void dialog_answer(struct coprocess *dialog, const struct child_result *ended)
 {
     struct question *question = dialog->questions;
     struct child_result result = {.err = ""};
@@ -84,7 +84,7 @@ static void dialog_answer(struct dialog *dialog, const struct child_result *ende
 
 static void on_answered(evutil_socket_t fd, short what, void *arg)
 {
-    struct dialog *dialog = arg;
+    struct coprocess *dialog = arg;
 
     (void)fd;
     (void)what;
@@ -97,7 +97,7 @@ static void on_answered(evutil_socket_t fd, short what, void *arg)
 /* The program has ended, or its connection. */
 static void on_dialog_ended(void *arg, const struct child_result *result)
 {
-    struct dialog *dialog = arg;
+    struct coprocess *dialog = arg;
 
     dialog->mux = NULL;
     DL_DELETE(dialog->dialogs->dialog, dialog); /* nobody asks it again */
@@ -133,7 +133,7 @@ static bool is_last_line(struct question *question)
     return is_last;
 }
 
-static struct question *unanswered(const struct dialog *dialog)
+static struct question *unanswered(const struct coprocess *dialog)
 {
     struct question *question = dialog->questions;
 
@@ -147,7 +147,7 @@ static struct question *unanswered(const struct dialog *dialog)
  * of the loop. */
 static void on_heard(void *arg, const char *out, size_t len)
 {
-    struct dialog *dialog = arg;
+    struct coprocess *dialog = arg;
 
     while (len > 0) {
         struct question *question = unanswered(dialog);
@@ -169,11 +169,11 @@ static void on_heard(void *arg, const char *out, size_t len)
 
 /* ---- Questions ------------------------------------------------------------------------- */
 
-static struct dialog *dialog_start(
-    struct dialogs *dialogs, struct event_base *base, const char *socket, const char *command,
+static struct coprocess *dialog_start(
+    struct coprocesses *dialogs, struct event_base *base, const char *socket, const char *command,
     const struct child_setup *setup)
 {
-    struct dialog *dialog = calloc(1, sizeof *dialog);
+    struct coprocess *dialog = calloc(1, sizeof *dialog);
     struct child_setup program = *setup;
 
     dialog->dialogs = dialogs;
@@ -194,9 +194,9 @@ static struct dialog *dialog_start(
     return dialog;
 }
 
-int dialogs_count(const struct dialogs *dialogs)
+int coprocess_count(const struct coprocesses *dialogs)
 {
-    const struct dialog *dialog;
+    const struct coprocess *dialog;
     int count;
 
     DL_COUNT(dialogs->dialog, dialog, count);
@@ -205,7 +205,7 @@ int dialogs_count(const struct dialogs *dialogs)
 
 /* A question was given up: all that is asked now would wait behind it. `forsaken`: nobody waits for
  * any other. */
-static bool is_stuck(const struct dialog *dialog, bool *forsaken)
+static bool is_stuck(const struct coprocess *dialog, bool *forsaken)
 {
     const struct question *question;
     bool stuck = false;
@@ -220,11 +220,11 @@ static bool is_stuck(const struct dialog *dialog, bool *forsaken)
 }
 
 /* The program that is told the question now: one that runs, or a new one. */
-static struct dialog *dialog_tell(
-    struct dialogs *dialogs, struct event_base *base, const char *socket, const char *command,
+static struct coprocess *dialog_tell(
+    struct coprocesses *dialogs, struct event_base *base, const char *socket, const char *command,
     const struct child_setup *setup)
 {
-    struct dialog *dialog, *next;
+    struct coprocess *dialog, *next;
     bool forsaken;
 
     DL_FOREACH_SAFE(dialogs->dialog, dialog, next)
@@ -240,16 +240,16 @@ static struct dialog *dialog_tell(
             dialog_free(dialog);
         }
     }
-    return dialogs_count(dialogs) < DIALOGS_MAX
+    return coprocess_count(dialogs) < DIALOGS_MAX
                ? dialog_start(dialogs, base, socket, command, setup)
                : NULL;
 }
 
-struct question *dialog_ask(
-    struct dialogs *dialogs, struct event_base *base, const char *socket, const char *command,
+struct question *coprocess_ask(
+    struct coprocesses *dialogs, struct event_base *base, const char *socket, const char *command,
     const struct child_setup *setup)
 {
-    struct dialog *dialog = dialog_tell(dialogs, base, socket, command, setup);
+    struct coprocess *dialog = dialog_tell(dialogs, base, socket, command, setup);
     struct question *question;
 
     if (dialog == NULL) {
@@ -265,16 +265,16 @@ struct question *dialog_ask(
     return question;
 }
 
-void dialog_forget(struct question *question)
+void coprocess_forget(struct question *question)
 {
     if (question != NULL) {
         question->done = NULL;
     }
 }
 
-void dialogs_end(struct dialogs *dialogs)
+void coprocess_end_all(struct coprocesses *dialogs)
 {
-    struct dialog *dialog, *next;
+    struct coprocess *dialog, *next;
 
     DL_FOREACH_SAFE(dialogs->dialog, dialog, next)
     {

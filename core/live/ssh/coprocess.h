@@ -6,7 +6,7 @@
 
 #include "live/exec/child.h"
 
-struct dialog;
+struct coprocess;
 struct question;
 
 /* By one master. Each group has two on a node (address_remote.c, token_file.c). With more than two
@@ -15,22 +15,22 @@ struct question;
  */
 #define DIALOGS_MAX 4
 
-struct dialogs { /* zeroed: there are none */
-    struct dialog *dialog;
+struct coprocesses { /* zeroed: there are none */
+    struct coprocess *dialog;
 };
 
 /* Ask the program that `command`, a line for the node's shell, has started; or start it now. Of the
  * setup are used: `input`, the question; `until`, which must last; limits, `done`. An answer ends
  * with the code 0; otherwise the program has ended, or was never started (MUX_NOT_OPENED). NULL:
  * there are too many, or the master can't be asked. */
-struct question *dialog_ask(
-    struct dialogs *dialogs, struct event_base *base, const char *socket, const char *command,
+struct question *coprocess_ask(
+    struct coprocesses *dialogs, struct event_base *base, const char *socket, const char *command,
     const struct child_setup *setup);
 /* How many programs run: each has a session. */
-int dialogs_count(const struct dialogs *dialogs);
+int coprocess_count(const struct coprocesses *dialogs);
 /* Nobody waits for the answer any more. Until it comes, another program is asked. NULL is fine. */
-void dialog_forget(struct question *question);
+void coprocess_forget(struct question *question);
 /* All programs are ended. Nobody may wait for an answer. */
-void dialogs_end(struct dialogs *dialogs);
+void coprocess_end_all(struct coprocesses *dialogs);
 
 #endif

@@ -121,7 +121,7 @@ void ssh_call_free(struct ssh_call *call, bool ended)
     if (call == NULL) {
         return;
     }
-    dialog_forget(call->question);
+    coprocess_forget(call->question);
     shell_stop(call->shell);
     mux_stop(call->mux);
     if (call->master != NULL) {
@@ -187,7 +187,7 @@ static bool start_on_master(struct ssh_waiter *waiter, struct ssh_master *master
         char *line = line_of(call, &setup);
 
         if (setup.until != NULL && is_primary) {
-            call->question = dialog_ask(&master->dialogs, base, master->path, line, &setup);
+            call->question = coprocess_ask(&master->dialogs, base, master->path, line, &setup);
         }
         if (call->question == NULL) {
             call->mux = mux_start(base, master->path, line, &setup);

@@ -33,7 +33,7 @@ static void master_free(struct ssh_master *master)
 {
     assert(master->users == 0);
     child_stop(master->child);
-    dialogs_end(&master->dialogs);
+    coprocess_end_all(&master->dialogs);
     shells_end(&master->shells);
     mux_keepalive_free(master->keepalive);
     unlink(master->path);
@@ -49,7 +49,7 @@ static void master_retire(struct ssh_master *master)
 
 static int count_call_sessions(const struct ssh_master *master)
 {
-    return master->sessions + dialogs_count(&master->dialogs) + shells_count(&master->shells);
+    return master->sessions + coprocess_count(&master->dialogs) + shells_count(&master->shells);
 }
 
 static int count_sessions(const struct ssh_master *master)

@@ -71,7 +71,7 @@ struct ssh_master {
     char path[SSH_SOCKET_PATH_MAX + 1];
     struct child *child;             /* NULL: has ended */
     struct mux_keepalive *keepalive; /* NULL: the endpoint's probes use another master */
-    struct dialogs dialogs;
+    struct coprocesses dialogs;
     struct shells shells;
     int users;
     int sessions;     /* of calls that have one to themselves */

@@ -18,12 +18,12 @@ struct ssh_probe {
     struct ssh_waiter waiter;
     struct ssh_endpoint *endpoint;
     struct event overdue;
-    struct dial dial;
+    struct tcp_client dial;
     char *name;    /* of the node */
     char why[512]; /* the last login failed */
 };
 
-/* ssh's words for errors that say nothing about the node; compare dial_outcome. */
+/* ssh's words for errors that say nothing about the node; compare tcp_client_outcome. */
 static const char *const local_errors[] = {
     "Network is unreachable",
     "Cannot assign requested address",
@@ -69,7 +69,8 @@ static void on_wait_over(struct ssh_waiter *waiter, bool answered)
 
         live_request_end(&probe->head, &result);
     } else if (login->address[0] != '\0') {
-        dial_start(&probe->dial, &probe->head, login->address, login->port, pass_without_login);
+        tcp_client_start(
+            &probe->dial, &probe->head, login->address, login->port, pass_without_login);
     } else if (!earlier) {
         pass_without_login(&probe->head);
     } else {
@@ -139,7 +140,7 @@ static void ssh_probe_stop(struct live_request *request)
 
     if (probe->endpoint != NULL) {
         event_del(&probe->overdue);
-        dial_end(&probe->dial, true);
+        tcp_client_end(&probe->dial, true);
         ssh_endpoint_release(probe->endpoint, &probe->waiter);
         free(probe->name);
     }

@@ -98,7 +98,7 @@ static enum baton_err check_group(struct check *check, struct baton_error *error
         .progress = check->terminal ? on_progress : NULL,
         .arg = check,
     };
-    struct rehearsal rehearsal;
+    struct policy_trial rehearsal;
     char text[REHEARSAL_TEXT_MAX];
     enum baton_err err;
 
@@ -106,21 +106,21 @@ static enum baton_err check_group(struct check *check, struct baton_error *error
         setup.time_ms = CHECK_TIME_MIN_MS;
     }
     if (!check->for_reload) { /* a reload must not wait for a name server */
-        setup.store = placement_of_config(check->config, group);
-        placement_warn(check->config, group, &setup.store);
+        setup.store = etcd_placement_of_config(check->config, group);
+        etcd_placement_warn(check->config, group, &setup.store);
     }
     config_site(check->config, group, &site);
-    err = rehearse(&setup, &rehearsal, error);
+    err = policy_trial_run(&setup, &rehearsal, error);
     clear_progress(check);
     if (err == BATON_OK) {
-        rehearsal_say(&rehearsal, text, sizeof text);
+        policy_trial_format(&rehearsal, text, sizeof text);
         if (check->for_reload) {
-            printf(CHECK_DIGEST, (unsigned long long)rehearsal_digest(rehearsal.policy, &site));
+            printf(CHECK_DIGEST, (unsigned long long)policy_trial_digest(rehearsal.policy, &site));
         } else {
             printf("%s: %s\n", group->name, text);
         }
         fflush(stdout); /* the next one forks */
-        err = rehearsal_verdict(&rehearsal, error);
+        err = policy_trial_verdict(&rehearsal, error);
     }
     if (err != BATON_OK && rehearsal.explored) {
         size_t used = strlen(error->text);
@@ -130,7 +130,7 @@ static enum baton_err check_group(struct check *check, struct baton_error *error
             " (to see it: baton policy check %s --config %s --group %s --out FILE)",
             group->policy_file, check->config->file, group->name);
     }
-    rehearsal_fini(&rehearsal);
+    policy_trial_fini(&rehearsal);
     return err;
 }
 
@@ -147,7 +147,7 @@ static void look_as_service(const char *file, const char *node)
     }
     child = fork();
     if (child == 0) {
-        if (rights_become(SERVICE_USER, false, &error) == BATON_OK &&
+        if (privileges_become(SERVICE_USER, false, &error) == BATON_OK &&
             config_load_as(file, node, &config, &error) != BATON_OK) {
             fprintf(
                 stderr,
@@ -172,20 +172,20 @@ static bool is_wanted(const struct check *check, const struct config_group *grou
 static void warn_of_expiry(const struct check *check)
 {
     const struct config *config = check->config;
-    struct expiry *expiry = expiry_new(config, config->state_directory, NULL);
+    struct expiry *expiry = certificate_expiry_new(config, config->state_directory, NULL);
     struct readiness_word first = {.ends_ms = INT64_MAX}, word;
     int i;
 
     for (i = 0; i < config->n_groups; i++) {
         if (is_wanted(check, &config->group[i])) {
-            expiry_ask(expiry, &config->group[i], &word);
+            certificate_expiry_ask(expiry, &config->group[i], &word);
             first = word.outcome == GROUP_FAIL && word.ends_ms < first.ends_ms ? word : first;
         }
     }
     if (first.ends_ms != INT64_MAX) {
         fprintf(stderr, "%s: warning: %s. To do: %s\n", config->file, first.detail, first.advice);
     }
-    expiry_free(expiry);
+    certificate_expiry_free(expiry);
 }
 
 enum baton_err check_run(
@@ -199,7 +199,7 @@ enum baton_err check_run(
 
     if (err == BATON_OK && config->user != NULL && geteuid() == 0) {
         /* As the daemon will read it. */
-        err = rights_become(config->user, false, error);
+        err = privileges_become(config->user, false, error);
         config_free(config);
         config = NULL;
         if (err == BATON_OK) {
@@ -218,7 +218,7 @@ enum baton_err check_run(
         check.n_enabled += is_wanted(&check, &config->group[i]);
     }
     if (for_reload || node == NULL) { /* else it may be another machine's */
-        guarded_check(config, on_found, &check);
+        guardian_check_commands(config, on_found, &check);
     }
     if (!for_reload && config->user == NULL) {
         look_as_service(file, node);

@@ -13,7 +13,7 @@
 #define CHECK_TIME_MS     3000  /* to explore one group in */
 #define CHECK_TIME_ALL_MS 30000 /* to explore all groups in, however many there are */
 
-/* The line that says that a group was checked, with its rehearsal_digest. */
+/* The line that says that a group was checked, with its policy_trial_digest. */
 #define CHECK_DIGEST "digest %016llx\n"
 
 /* Warnings go to standard error, what was tried to standard output. Starts nothing. The error

@@ -85,10 +85,10 @@ static void on_end(evutil_socket_t signal, short what, void *arg)
     daemon_log(
         daemon, WORLD_INFO, NULL, "%s: ending%s", signal == SIGTERM ? "SIGTERM" : "SIGINT",
         daemon->config->config->peers == NULL ? "; every service stays where it is" : "");
-    batons_tell_end(daemon);
+    peer_mode_log_end(daemon);
     notify_send("STOPPING=1");
     if (daemon->shared != NULL) {
-        shared_end(daemon->shared);
+        pool_mode_end(daemon->shared);
     } else {
         event_base_loopbreak(daemon->base);
     }
@@ -172,7 +172,7 @@ static enum baton_err open_world(struct daemon *daemon, struct baton_error *erro
     live.journal = daemon->journal;
     err = live_new(&live, &daemon->live, error);
     daemon->world = daemon->live;
-    daemon->expiry = expiry_new(config, config->state_directory, daemon->live);
+    daemon->expiry = certificate_expiry_new(config, config->state_directory, daemon->live);
     daemon->etcd_health = err == BATON_OK ? etcd_health_new(config, daemon->live) : NULL;
     if (err == BATON_OK && daemon->setup.shadow) {
         daemon->world = shadow_new(daemon->live);
@@ -190,10 +190,10 @@ enum baton_err daemon_new(
     daemon->setup = *setup;
     err = daemon_config_load(setup, &daemon->config, error);
     if (err == BATON_OK) {
-        err = batons_check(daemon, error);
+        err = peer_mode_check(daemon, error);
     }
     if (err == BATON_OK) {
-        err = become_user(daemon, error);
+        err = drop_root(daemon, error);
     }
     if (err == BATON_OK) {
         err = open_world(daemon, error);
@@ -202,7 +202,7 @@ enum baton_err daemon_new(
         err = daemon_start_groups(daemon, error);
     }
     if (err == BATON_OK) {
-        daemon->trial = trial_new(daemon);
+        daemon->trial = reload_trial_new(daemon);
         err = add_events(daemon, error);
     }
     if (err == BATON_OK) {
@@ -213,7 +213,7 @@ enum baton_err daemon_new(
         control.n_controllers = daemon->n_groups;
         control.controller = daemon->controller;
         control.reload_arg = daemon;
-        control.pool = daemon->shared != NULL ? shared_pool(daemon->shared) : NULL;
+        control.pool = daemon->shared != NULL ? pool_mode_pool(daemon->shared) : NULL;
         control.api = &daemon->config->config->api;
         control.state_directory = daemon->config->config->state_directory;
         if (daemon->config->config->peers != NULL) {
@@ -238,8 +238,8 @@ enum baton_err daemon_run(struct daemon *daemon, struct baton_error *error)
             "in shadow: batond takes no action, and logs what it would do; its state is in %s",
             daemon->config->config->state_directory);
     }
-    become_tell(daemon);
-    batons_tell(daemon);
+    drop_root_log(daemon);
+    peer_mode_log_start(daemon);
     daemon_log(
         daemon, WORLD_INFO, NULL, "ready: %d group(s) of %s, control socket %s", daemon->n_groups,
         daemon->config->config->file, daemon->config->config->control_socket);
@@ -271,15 +271,15 @@ void daemon_free(struct daemon *daemon)
     }
     control_free(daemon->control);
     daemon->control = NULL;
-    trial_free(daemon->trial);
+    reload_trial_free(daemon->trial);
     while (daemon->n_groups > 0) {
         daemon_drop_group(daemon, daemon->n_groups - 1);
     }
     if (daemon->journal != NULL) {
         journal_close(daemon->journal);
     }
-    shared_free(daemon->shared);
-    expiry_free(daemon->expiry);
+    pool_mode_free(daemon->shared);
+    certificate_expiry_free(daemon->expiry);
     etcd_health_free(daemon->etcd_health);
     if (daemon->setup.shadow && daemon->world != daemon->live) {
         shadow_free(daemon->world);

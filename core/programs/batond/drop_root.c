@@ -82,7 +82,7 @@ static enum baton_err leave_root(struct daemon *daemon, struct baton_error *erro
     make_folders(config);
     err = leave_runner(daemon, error);
     if (err == BATON_OK) {
-        err = rights_become(config->user, config->peers != NULL, error);
+        err = privileges_become(config->user, config->peers != NULL, error);
     }
     if (err == BATON_OK) {
         err = check_state(config, error);
@@ -143,29 +143,29 @@ static enum baton_err check_root_folders(const struct config *config, struct bat
     return err;
 }
 
-enum baton_err become_user(struct daemon *daemon, struct baton_error *error)
+enum baton_err drop_root(struct daemon *daemon, struct baton_error *error)
 {
     const char *user = daemon->config->config->user;
     enum baton_err err = BATON_OK;
 
     if (user != NULL) {
-        err = geteuid() == 0 ? leave_root(daemon, error) : rights_become(user, false, error);
+        err = geteuid() == 0 ? leave_root(daemon, error) : privileges_become(user, false, error);
     }
     if (err == BATON_OK) {
         err = check_root_folders(daemon->config->config, error);
     }
     if (err == BATON_OK) {
-        rights_settle();
-        filter_load(daemon->unfiltered, sizeof daemon->unfiltered);
+        privileges_settle();
+        syscall_filter_load(daemon->unfiltered, sizeof daemon->unfiltered);
     }
     return err;
 }
 
-void become_tell(struct daemon *daemon)
+void drop_root_log(struct daemon *daemon)
 {
     char text[256];
 
-    rights_say(text, sizeof text);
+    privileges_format(text, sizeof text);
     daemon_log(
         daemon, WORLD_INFO, NULL, "%s%s", text,
         geteuid() == 0 ? "; <daemon user=\"…\"/> in the configuration drops root's rights" : "");

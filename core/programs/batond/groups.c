@@ -35,14 +35,14 @@ static void on_fact(void *arg, enum readiness_fact fact, struct readiness_word *
         return;
     }
     if (fact == READINESS_FENCE) {
-        facts_fence(config, policy, word);
+        readiness_facts_fence(config, policy, word);
         return;
     }
     if (fact == READINESS_CERTIFICATES) { /* of the newest configuration, as `expiry` is */
         const struct config *now = group->daemon->config->config;
         int index = names_find(NAMES_OF(now->group, now->n_groups), group->site->group);
 
-        expiry_ask(group->daemon->expiry, &now->group[index], word);
+        certificate_expiry_ask(group->daemon->expiry, &now->group[index], word);
         return;
     }
     snprintf(state, sizeof state, "%s", config->state_directory);
@@ -50,7 +50,8 @@ static void on_fact(void *arg, enum readiness_fact fact, struct readiness_word *
     if (group->daemon->setup.shadow && len > strlen("/shadow")) {
         state[len - strlen("/shadow")] = '\0';
     }
-    facts_explored(state, config->file, policy, group->site, group->config->read_ms, word);
+    readiness_facts_explored(
+        state, config->file, policy, group->site, group->config->read_ms, word);
 }
 
 /* A holder that is configured no more may serve on unseen: the
@@ -137,7 +138,7 @@ enum baton_err daemon_add_loaded(
     int turn = daemon->n_groups;
 
     *slot = (struct daemon_group){.daemon = daemon, .site = loaded->site};
-    batons_setup(daemon->config->config, group, &setup);
+    peer_mode_setup(daemon->config->config, group, &setup);
     setup.fact_arg = slot;
     setup.delay_ms = daemon->control == NULL ? (int64_t)turn * GROUP_TURN_MS : 0;
     setup.phase = turn * 0.6180339887 - floor(turn * 0.6180339887); /* evenly, however many */
@@ -203,7 +204,7 @@ enum baton_err daemon_start_groups(struct daemon *daemon, struct baton_error *er
     int i;
 
     if (config->pool != NULL && !daemon->setup.shadow) {
-        shared_new(daemon);
+        pool_mode_new(daemon);
         return BATON_OK;
     }
     for (i = 0; i < config->n_groups && err == BATON_OK; i++) {

@@ -59,7 +59,7 @@ static void check_stops(const struct config_group *group, guarded_found_fn *foun
     }
 }
 
-void guarded_check(const struct config *config, guarded_found_fn *found, void *arg)
+void guardian_check_commands(const struct config *config, guarded_found_fn *found, void *arg)
 {
     int i;
 

@@ -8,6 +8,6 @@
 typedef void guarded_found_fn(void *arg, const char *file, int line, const char *text);
 
 /* Tells `found` of each thing that is missing. */
-void guarded_check(const struct config *config, guarded_found_fn *found, void *arg);
+void guardian_check_commands(const struct config *config, guarded_found_fn *found, void *arg);
 
 #endif

@@ -48,15 +48,15 @@ struct daemon {
     int n_groups;
     struct daemon_group **group;
     struct controller **controller; /* the same, as control wants them */
-    struct shared *shared;          /* NULL: all groups are this one's */
+    struct pool_mode *shared;       /* NULL: all groups are this one's */
     struct control *control;
     struct expiry *expiry;           /* of `config` */
     struct etcd_health *etcd_health; /* NULL: there is no etcd */
     struct event *signal[DAEMON_SIGNALS];
     struct event *watchdog;
-    struct trial *trial;
+    struct reload_trial *trial;
     int runner;           /* 0, or the connection to who runs hooks as another user */
-    char unfiltered[160]; /* not empty: why filter_load has failed */
+    char unfiltered[160]; /* not empty: why syscall_filter_load has failed */
 };
 
 /* `use` returns its argument. `drop` frees at the last user; NULL is fine. */
@@ -105,46 +105,46 @@ enum baton_err daemon_recall(
 
 /* ---- pool_mode.c: groups shared with other controllers -------------------------------------- */
 
-void shared_new(struct daemon *daemon);
+void pool_mode_new(struct daemon *daemon);
 /* After the journal. NULL is fine. */
-void shared_free(struct shared *shared);
+void pool_mode_free(struct pool_mode *shared);
 /* Go by this configuration, which has all groups of the old one, and maybe more. */
-void shared_reload(struct shared *shared, const struct config *config);
-const struct pool *shared_pool(const struct shared *shared);
+void pool_mode_reload(struct pool_mode *shared, const struct config *config);
+const struct pool *pool_mode_pool(const struct pool_mode *shared);
 /* Leave all groups to the others, and then end the loop. */
-void shared_end(struct shared *shared);
+void pool_mode_end(struct pool_mode *shared);
 
 /* ---- drop_root.c --------------------------------------------------------------------------- */
 
 /* Be the user of the configuration from now on, where it names one, and read that anew as him; then
  * give up all rights that are not needed. No thread has been started yet. */
-enum baton_err become_user(struct daemon *daemon, struct baton_error *error);
-void become_tell(struct daemon *daemon);
+enum baton_err drop_root(struct daemon *daemon, struct baton_error *error);
+void drop_root_log(struct daemon *daemon);
 
 /* ---- peer_mode.c --------------------------------------------------------------------------- */
 
 /* Can the daemon be what it is set up to be, where there are <peers>? */
-enum baton_err batons_check(const struct daemon *daemon, struct baton_error *error);
+enum baton_err peer_mode_check(const struct daemon *daemon, struct baton_error *error);
 /* For a group of the configuration, also without <peers>. */
-void batons_setup(
+void peer_mode_setup(
     const struct config *config, const struct config_group *group, struct controller_setup *setup);
 /* Say which node this is; and at the end what becomes of a service that is held on a lease: it
  * stays, but not for ever. */
-void batons_tell(struct daemon *daemon);
-void batons_tell_end(struct daemon *daemon);
+void peer_mode_log_start(struct daemon *daemon);
+void peer_mode_log_end(struct daemon *daemon);
 /* Do two configurations share the baton in the same way? NULL: not at all. */
-bool batons_same(const struct config_peers *a, const struct config_peers *b);
+bool peer_mode_same(const struct config_peers *a, const struct config_peers *b);
 /* The same for <controllers>. */
-bool batons_same_pool(const struct config_pool *a, const struct config_pool *b);
+bool peer_mode_same_pool(const struct config_pool *a, const struct config_pool *b);
 
 /* ---- reload_trial.c ----------------------------------------------------------------------------
  */
 
-struct trial; /* of new policies, in a child process */
+struct reload_trial; /* of new policies, in a child process */
 
-struct trial *trial_new(struct daemon *daemon);
+struct reload_trial *reload_trial_new(struct daemon *daemon);
 /* The child is gone then; who waits is told so. NULL is fine. */
-void trial_free(struct trial *trial);
+void reload_trial_free(struct reload_trial *trial);
 
 /* Check the configuration in a child, take it if all is well, log how it went. `arg` is the
  * daemon; `done` may be NULL, see control.h. */

@@ -30,7 +30,7 @@ static bool same_times(const struct lease_times *a, const struct lease_times *b)
            a->margin_ms == b->margin_ms;
 }
 
-bool batons_same(const struct config_peers *a, const struct config_peers *b)
+bool peer_mode_same(const struct config_peers *a, const struct config_peers *b)
 {
     if (a == NULL || b == NULL) {
         return a == b;
@@ -45,7 +45,7 @@ bool batons_same(const struct config_peers *a, const struct config_peers *b)
            a->health_port == b->health_port;
 }
 
-bool batons_same_pool(const struct config_pool *a, const struct config_pool *b)
+bool peer_mode_same_pool(const struct config_pool *a, const struct config_pool *b)
 {
     if (a == NULL || b == NULL) {
         return a == b;
@@ -54,7 +54,7 @@ bool batons_same_pool(const struct config_pool *a, const struct config_pool *b)
            a->renew_ms == b->renew_ms;
 }
 
-enum baton_err batons_check(const struct daemon *daemon, struct baton_error *error)
+enum baton_err peer_mode_check(const struct daemon *daemon, struct baton_error *error)
 {
     const struct config *config = daemon->config->config;
 
@@ -69,7 +69,7 @@ enum baton_err batons_check(const struct daemon *daemon, struct baton_error *err
     return BATON_OK;
 }
 
-void batons_tell(struct daemon *daemon)
+void peer_mode_log_start(struct daemon *daemon)
 {
     const struct config_peers *peers = daemon->config->config->peers;
 
@@ -87,7 +87,7 @@ void batons_tell(struct daemon *daemon)
     }
 }
 
-void batons_setup(
+void peer_mode_setup(
     const struct config *config, const struct config_group *group, struct controller_setup *setup)
 {
     setup->fencing_tokens = config_keeps_tokens(config, group);
@@ -101,7 +101,7 @@ void batons_setup(
     }
 }
 
-void batons_tell_end(struct daemon *daemon)
+void peer_mode_log_end(struct daemon *daemon)
 {
     int64_t now_ms = world_now_ms(daemon->world);
     int i;

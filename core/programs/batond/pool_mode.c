@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-struct shared {
+struct pool_mode {
     struct daemon *daemon;
     struct pool *pool;
     int n_groups;
@@ -15,7 +15,7 @@ struct shared {
     bool ends;
 };
 
-static int shared_find(const struct shared *shared, int group)
+static int shared_find(const struct pool_mode *shared, int group)
 {
     return daemon_find_group(shared->daemon, shared->group[group].group);
 }
@@ -23,7 +23,7 @@ static int shared_find(const struct shared *shared, int group)
 /* What the store has kept counts. Only the numbers of records go on from the journal here, too: its
  * holder is an old one, and may be configured no more. */
 static enum baton_err merge(
-    struct shared *shared, int group, bool known, struct group_memory *memory,
+    struct pool_mode *shared, int group, bool known, struct group_memory *memory,
     struct baton_error *error)
 {
     const struct site *what = &shared->group[group];
@@ -43,7 +43,7 @@ static enum baton_err merge(
 
 static void on_took(void *arg, int group, bool known, struct group_memory *memory)
 {
-    struct shared *shared = arg;
+    struct pool_mode *shared = arg;
     struct baton_error error;
 
     if (merge(shared, group, known, memory, &error) != BATON_OK ||
@@ -57,7 +57,7 @@ static void on_took(void *arg, int group, bool known, struct group_memory *memor
 
 static void on_lost(void *arg, int group, const char *why)
 {
-    const struct shared *shared = arg;
+    const struct pool_mode *shared = arg;
     int index = shared_find(shared, group);
 
     (void)why;
@@ -68,14 +68,14 @@ static void on_lost(void *arg, int group, const char *why)
 
 static bool is_busy(void *arg, int group)
 {
-    const struct shared *shared = arg;
+    const struct pool_mode *shared = arg;
     int index = shared_find(shared, group);
 
     return index >= 0 && controller_is_busy(shared->daemon->controller[index]);
 }
 
 /* The pool knows a group by its index, so each keeps its place, and new ones come last. */
-static void shared_describe(struct shared *shared, const struct config *config)
+static void shared_describe(struct pool_mode *shared, const struct config *config)
 {
     struct site *before = shared->group;
     int n_before = shared->n_groups;
@@ -100,16 +100,16 @@ static void shared_describe(struct shared *shared, const struct config *config)
     free(before);
 }
 
-void shared_reload(struct shared *shared, const struct config *config)
+void pool_mode_reload(struct pool_mode *shared, const struct config *config)
 {
     shared_describe(shared, config);
     pool_grow(shared->pool, shared->group, shared->n_groups);
 }
 
-void shared_new(struct daemon *daemon)
+void pool_mode_new(struct daemon *daemon)
 {
     const struct config *config = daemon->config->config;
-    struct shared *shared = daemon->shared = calloc(1, sizeof *shared);
+    struct pool_mode *shared = daemon->shared = calloc(1, sizeof *shared);
     struct pool_setup setup = {
         .world = daemon->world,
         .self = config->pool->self,
@@ -133,7 +133,7 @@ void shared_new(struct daemon *daemon)
         config->pool->self, shared->n_groups);
 }
 
-void shared_free(struct shared *shared)
+void pool_mode_free(struct pool_mode *shared)
 {
     if (shared == NULL) {
         return;
@@ -147,7 +147,7 @@ void shared_free(struct shared *shared)
     free(shared);
 }
 
-const struct pool *shared_pool(const struct shared *shared)
+const struct pool *pool_mode_pool(const struct pool_mode *shared)
 {
     return shared->pool;
 }
@@ -157,7 +157,7 @@ static void on_shared_ended(void *arg)
     event_base_loopbreak(((struct daemon *)arg)->base);
 }
 
-void shared_end(struct shared *shared)
+void pool_mode_end(struct pool_mode *shared)
 {
     if (shared->ends) { /* told twice: whoever does so will not wait for the store */
         on_shared_ended(shared->daemon);

@@ -28,7 +28,7 @@ static enum baton_err check_digest(
 
     snprintf(
         line, sizeof line, CHECK_DIGEST,
-        (unsigned long long)rehearsal_digest(loaded->policy, loaded->site));
+        (unsigned long long)policy_trial_digest(loaded->policy, loaded->site));
     if (strstr(checked, line) == NULL) {
         return baton_fail(
             error, BATON_REFUSED,
@@ -44,7 +44,7 @@ static uint64_t digest_without_secrets(const struct policy *policy, const struct
     struct site bare = *site;
 
     bare.n_secrets = 0;
-    return rehearsal_digest(policy, &bare);
+    return policy_trial_digest(policy, &bare);
 }
 
 static bool has_other_policy(const struct fresh *fresh)
@@ -162,10 +162,11 @@ static void take_config(struct daemon *daemon, struct daemon_config *config)
 {
     live_set_config(daemon->live, config->config);
     control_configure(daemon->control, &config->config->api);
-    expiry_free(daemon->expiry);
-    daemon->expiry = expiry_new(config->config, config->config->state_directory, daemon->live);
+    certificate_expiry_free(daemon->expiry);
+    daemon->expiry =
+        certificate_expiry_new(config->config, config->config->state_directory, daemon->live);
     if (daemon->shared != NULL) {
-        shared_reload(daemon->shared, config->config);
+        pool_mode_reload(daemon->shared, config->config);
     }
     daemon_config_drop(daemon->config);
     daemon->config = daemon_config_use(config);

@@ -301,14 +301,14 @@ enum baton_err reload_check(
             error, BATON_REFUSED, "%s: %s has changed; that takes a restart", config->file,
             setting);
     }
-    if (!batons_same(old->peers, config->peers)) {
+    if (!peer_mode_same(old->peers, config->peers)) {
         return baton_fail(
             error, BATON_REFUSED,
             "%s:%d: <peers> has changed (store, lease, guardian, failsafe, health or which node "
             "this is); that takes a restart of one node after the other, each within its lease",
             config->file, config->peers != NULL ? config->peers->line : 1);
     }
-    if (!batons_same_pool(old->pool, config->pool)) {
+    if (!peer_mode_same_pool(old->pool, config->pool)) {
         return baton_fail(
             error, BATON_REFUSED,
             "%s:%d: <controllers> has changed; that takes a restart, of one controller after the "

@@ -27,7 +27,7 @@ struct trial_waiter {
     struct trial_waiter *next;
 };
 
-struct trial {
+struct reload_trial {
     struct daemon *daemon;
     struct children *children;
     struct child *child; /* NULL: none runs */
@@ -36,7 +36,7 @@ struct trial {
     bool again;                      /* another one was asked for meanwhile */
 };
 
-static void trial_begin(struct trial *trial);
+static void trial_begin(struct reload_trial *trial);
 
 /* ---- Its end ------------------------------------------------------------------------- */
 
@@ -54,7 +54,8 @@ static void trial_answer(
 }
 
 /* `failed`: NULL where the new policies are in use. */
-static void trial_end(struct trial *trial, const struct baton_error *failed, const char *warnings)
+static void trial_end(
+    struct reload_trial *trial, const struct baton_error *failed, const char *warnings)
 {
     struct daemon *daemon = trial->daemon;
 
@@ -96,7 +97,8 @@ static void trial_append(char *text, size_t size, const char *line)
 
 /* What it wrote to standard error: warnings, and if it failed the reason. */
 static void read_words(
-    struct trial *trial, const char *said, char *warnings, size_t size, struct baton_error *error)
+    struct reload_trial *trial, const char *said, char *warnings, size_t size,
+    struct baton_error *error)
 {
     char line[BATON_ERROR_TEXT_MAX];
 
@@ -116,7 +118,7 @@ static void read_words(
 
 static void on_checked(void *arg, const struct child_result *result)
 {
-    struct trial *trial = arg;
+    struct reload_trial *trial = arg;
     struct baton_error error = {BATON_INVALID, ""};
     char warnings[BATON_ERROR_TEXT_MAX * 4];
 
@@ -142,7 +144,7 @@ static void on_checked(void *arg, const struct child_result *result)
 
 static void on_deadline(evutil_socket_t fd, short what, void *arg)
 {
-    struct trial *trial = arg;
+    struct reload_trial *trial = arg;
     struct baton_error error;
 
     (void)fd;
@@ -169,7 +171,7 @@ static bool full_path(const char *file, char *path, size_t size)
            snprintf(path, size, "%s/%s", here, file) < (int)size;
 }
 
-static enum baton_err start_child(struct trial *trial, struct baton_error *error)
+static enum baton_err start_child(struct reload_trial *trial, struct baton_error *error)
 {
     struct timeval patience = {
         TRIAL_PATIENCE_S + TRIAL_GROUP_S * trial->daemon->config->config->n_groups, 0};
@@ -204,7 +206,7 @@ static enum baton_err start_child(struct trial *trial, struct baton_error *error
     return BATON_OK;
 }
 
-static void trial_begin(struct trial *trial)
+static void trial_begin(struct reload_trial *trial)
 {
     struct baton_error error = {0};
 
@@ -217,7 +219,7 @@ static void trial_begin(struct trial *trial)
 
 void daemon_reload(void *arg, control_reloaded_fn *done, void *done_arg)
 {
-    struct trial *trial = ((struct daemon *)arg)->trial;
+    struct reload_trial *trial = ((struct daemon *)arg)->trial;
     struct trial_waiter **list = trial->child != NULL ? &trial->then : &trial->now, *waiter;
 
     if (done != NULL) {
@@ -235,9 +237,9 @@ void daemon_reload(void *arg, control_reloaded_fn *done, void *done_arg)
 
 /* ---- Life ------------------------------------------------------------------------------ */
 
-struct trial *trial_new(struct daemon *daemon)
+struct reload_trial *reload_trial_new(struct daemon *daemon)
 {
-    struct trial *trial = calloc(1, sizeof *trial);
+    struct reload_trial *trial = calloc(1, sizeof *trial);
 
     trial->daemon = daemon;
     trial->children = children_new(daemon->base);
@@ -245,7 +247,7 @@ struct trial *trial_new(struct daemon *daemon)
     return trial;
 }
 
-void trial_free(struct trial *trial)
+void reload_trial_free(struct reload_trial *trial)
 {
     struct baton_error error;
 

@@ -11,7 +11,7 @@
 
 #define GUARDED_ADDRESS_MS 100 /* of the budget, kept for the address */
 
-struct guarded_group *guarded_find(struct guardian *g, const char *name)
+struct guarded_group *armed_group_find(struct guardian *g, const char *name)
 {
     for (int i = 0; i < g->n_guarded; i++) {
         if (strcmp(g->guarded[i].setup.group, name) == 0) {
@@ -26,7 +26,7 @@ static bool is_quiet(const struct guarded_group *guarded)
     return guarded->state == GUARDIAN_DISARMED || guarded->state == GUARDIAN_FIRED;
 }
 
-bool guarded_any_armed(const struct guardian *g)
+bool armed_group_any_armed(const struct guardian *g)
 {
     for (int i = 0; i < g->n_guarded; i++) {
         if (!is_quiet(&g->guarded[i])) {
@@ -36,7 +36,7 @@ bool guarded_any_armed(const struct guardian *g)
     return false;
 }
 
-bool guarded_any_firing(const struct guardian *g)
+bool armed_group_any_firing(const struct guardian *g)
 {
     for (int i = 0; i < g->n_guarded; i++) {
         if (g->guarded[i].state == GUARDIAN_FIRING) {
@@ -62,9 +62,9 @@ static struct guarded_group *guarded_new(struct guardian *g)
     return NULL;
 }
 
-const char *guarded_setup(struct guardian *g, const struct guardian_request *request)
+const char *armed_group_setup(struct guardian *g, const struct guardian_request *request)
 {
-    struct guarded_group *guarded = guarded_find(g, request->group);
+    struct guarded_group *guarded = armed_group_find(g, request->group);
 
     if (guarded == NULL) {
         guarded = guarded_new(g);
@@ -105,9 +105,10 @@ static void release_old_name(struct guardian *g, const struct guarded_group *gua
     }
 }
 
-const char *guarded_arm(struct guardian *g, const struct guardian_request *request, int64_t now_ms)
+const char *armed_group_arm(
+    struct guardian *g, const struct guardian_request *request, int64_t now_ms)
 {
-    struct guarded_group *guarded = guarded_find(g, request->group);
+    struct guarded_group *guarded = armed_group_find(g, request->group);
 
     if (guarded == NULL) {
         return "it has no stop commands for this group";
@@ -125,9 +126,9 @@ const char *guarded_arm(struct guardian *g, const struct guardian_request *reque
     return request->until_ms <= now_ms ? "too late: it stops the service now" : NULL;
 }
 
-const char *guarded_disarm(struct guardian *g, const struct guardian_request *request)
+const char *armed_group_disarm(struct guardian *g, const struct guardian_request *request)
 {
-    struct guarded_group *guarded = guarded_find(g, request->group);
+    struct guarded_group *guarded = armed_group_find(g, request->group);
 
     if (guarded == NULL) {
         return "it does not know this group";
@@ -156,11 +157,11 @@ static void take_address(
     failed = address_remove(address, interface, &removed);
     if (failed != 0) {
         guarded->n_failed++;
-        say_of(
+        logger_write(
             g, guarded->setup.group, LOG_ALERT, "group %s: %s can't be removed from %s: %s", name,
             address, interface, strerrordesc_np(failed));
     } else {
-        say_of(
+        logger_write(
             g, guarded->setup.group, LOG_ALERT, "group %s: %s %s %s", name, address,
             removed ? "removed from" : "was not on", interface);
     }
@@ -172,7 +173,7 @@ static void guarded_finish(struct guardian *g, struct guarded_group *guarded, in
 
     if (left > 0) {
         guarded->n_failed += left;
-        say_of(
+        logger_write(
             g, guarded->setup.group, LOG_ALERT, "group %s: no time is left for %d of %d commands",
             guarded->setup.group, left, guarded->setup.n_commands);
     }
@@ -183,7 +184,7 @@ static void guarded_finish(struct guardian *g, struct guarded_group *guarded, in
     guarded->over_ms = now_ms;
     if (guarded->n_failed == 0) {
         guarded->state = GUARDIAN_FIRED;
-        say_of(
+        logger_write(
             g, guarded->setup.group, LOG_ALERT,
             "group %s: the service is stopped, after %" PRId64 " ms", guarded->setup.group,
             now_ms - guarded->fired_ms);
@@ -191,7 +192,7 @@ static void guarded_finish(struct guardian *g, struct guarded_group *guarded, in
     }
     guarded->state = GUARDIAN_FAILED;
     guarded->again_ms = now_ms + GUARDIAN_AGAIN_MS;
-    say_of(
+    logger_write(
         g, guarded->setup.group, LOG_ALERT,
         "group %s: %d of its stops failed, the service may still run; next try in %d s%s",
         guarded->setup.group, guarded->n_failed, GUARDIAN_AGAIN_MS / 1000,
@@ -209,7 +210,7 @@ static void guarded_go_on(struct guardian *g, struct guarded_group *guarded, int
         if (command->deadline_ms > 0) {
             share_ms = command->deadline_ms < left_ms ? command->deadline_ms : left_ms;
         }
-        guarded->pid = run_command(g, guarded, command);
+        guarded->pid = stop_command_run(g, guarded, command);
         if (guarded->pid > 0) {
             guarded->began_ms = now_ms;
             guarded->command_due_ms = now_ms + share_ms;
@@ -217,7 +218,7 @@ static void guarded_go_on(struct guardian *g, struct guarded_group *guarded, int
         }
         guarded->pid = 0;
         guarded->n_failed++;
-        say_of(
+        logger_write(
             g, guarded->setup.group, LOG_ALERT, "group %s: %.200s can't be started: %s",
             guarded->setup.group, command->text, strerrordesc_np(errno));
         guarded->command++;
@@ -232,7 +233,7 @@ static void fire(struct guardian *g, struct guarded_group *guarded, int64_t now_
 
     if (guarded->state == GUARDIAN_ARMED) {
         guarded->fired_ms = now_ms;
-        say_of(
+        logger_write(
             g, guarded->setup.group, LOG_ALERT,
             "group %s: batond has been silent for longer than its lease allows (epoch %" PRId64
             ", %" PRId64 " ms past), so the guardian stops the service",
@@ -245,7 +246,7 @@ static void fire(struct guardian *g, struct guarded_group *guarded, int64_t now_
     guarded_go_on(g, guarded, now_ms);
 }
 
-int64_t guarded_due_ms(const struct guarded_group *guarded)
+int64_t armed_group_due_ms(const struct guarded_group *guarded)
 {
     switch (guarded->state) {
     case GUARDIAN_ARMED:
@@ -259,9 +260,9 @@ int64_t guarded_due_ms(const struct guarded_group *guarded)
     }
 }
 
-void guarded_tick(struct guardian *g, struct guarded_group *guarded, int64_t now_ms)
+void armed_group_tick(struct guardian *g, struct guarded_group *guarded, int64_t now_ms)
 {
-    if (now_ms < guarded_due_ms(guarded)) {
+    if (now_ms < armed_group_due_ms(guarded)) {
         return;
     }
     if (guarded->state != GUARDIAN_FIRING) {
@@ -272,7 +273,7 @@ void guarded_tick(struct guardian *g, struct guarded_group *guarded, int64_t now
     kill(-guarded->pid, SIGKILL);
     guarded->pid = 0;
     guarded->n_failed++;
-    say_of(
+    logger_write(
         g, guarded->setup.group, LOG_ALERT, "group %s: %.200s was killed after %" PRId64 " ms",
         guarded->setup.group, guarded->setup.command[guarded->command].text,
         now_ms - guarded->began_ms);
@@ -289,12 +290,12 @@ static void guarded_ended(
     guarded->pid = 0;
     guarded->n_failed += status != 0;
     if (WIFSIGNALED(status)) {
-        say_of(
+        logger_write(
             g, guarded->setup.group, LOG_ALERT,
             "group %s: %.200s died of signal %d after %" PRId64 " ms", guarded->setup.group, text,
             WTERMSIG(status), took_ms);
     } else {
-        say_of(
+        logger_write(
             g, guarded->setup.group, LOG_ALERT,
             "group %s: %.200s ended with %d after %" PRId64 " ms", guarded->setup.group, text,
             WEXITSTATUS(status), took_ms);
@@ -303,7 +304,7 @@ static void guarded_ended(
     guarded_go_on(g, guarded, now_ms);
 }
 
-void guarded_reaped(struct guardian *g, pid_t pid, int status, int64_t now_ms)
+void armed_group_reaped(struct guardian *g, pid_t pid, int status, int64_t now_ms)
 {
     for (int i = 0; i < g->n_guarded; i++) {
         if (g->guarded[i].state == GUARDIAN_FIRING && g->guarded[i].pid == pid) {

@@ -67,20 +67,21 @@ int64_t guardian_now_ms(void); /* CLOCK_BOOTTIME */
 
 /* ---- armed_group.c: what is armed, and stopping it ---- */
 
-struct guarded_group *guarded_find(struct guardian *g, const char *name);
+struct guarded_group *armed_group_find(struct guardian *g, const char *name);
 /* These carry out a request that was checked. NULL, or why not. */
-const char *guarded_setup(struct guardian *g, const struct guardian_request *request);
-const char *guarded_arm(struct guardian *g, const struct guardian_request *request, int64_t now_ms);
-const char *guarded_disarm(struct guardian *g, const struct guardian_request *request);
-/* When guarded_tick wants to be called next. */
-int64_t guarded_due_ms(const struct guarded_group *guarded);
-void guarded_tick(struct guardian *g, struct guarded_group *guarded, int64_t now_ms);
+const char *armed_group_setup(struct guardian *g, const struct guardian_request *request);
+const char *armed_group_arm(
+    struct guardian *g, const struct guardian_request *request, int64_t now_ms);
+const char *armed_group_disarm(struct guardian *g, const struct guardian_request *request);
+/* When armed_group_tick wants to be called next. */
+int64_t armed_group_due_ms(const struct guarded_group *guarded);
+void armed_group_tick(struct guardian *g, struct guarded_group *guarded, int64_t now_ms);
 /* A child has ended; one that is nobody's (any more) is fine. */
-void guarded_reaped(struct guardian *g, pid_t pid, int status, int64_t now_ms);
+void armed_group_reaped(struct guardian *g, pid_t pid, int status, int64_t now_ms);
 /* Is there anything that the guardian must stay for? */
-bool guarded_any_armed(const struct guardian *g);
+bool armed_group_any_armed(const struct guardian *g);
 /* Does a stop command run? Only this process can wait for it. */
-bool guarded_any_firing(const struct guardian *g);
+bool armed_group_any_firing(const struct guardian *g);
 
 /* ---- restart.c: no armed group is unguarded during a restart ---- */
 
@@ -99,7 +100,7 @@ bool restart_take_over(struct guardian *g);
 
 /* Start a command in a process group of its own, as any process of root: default signals, normal
  * priority, killable for want of memory, no input or output. -1 with errno. Doesn't block. */
-pid_t run_command(
+pid_t stop_command_run(
     struct guardian *g, const struct guarded_group *guarded,
     const struct guardian_command *command);
 
@@ -117,14 +118,14 @@ void watchdog_close(struct guardian *g);
 /* ---- logger.c: the log ---- */
 
 /* Starts the process that writes: to g->log_path (NULL: stderr) and to syslog. False with errno. */
-bool say_start(struct guardian *g);
+bool logger_start(struct guardian *g);
 /* It has died, and is started again by the next line. */
-void say_died(struct guardian *g);
+void logger_died(struct guardian *g);
 /* One line; `priority` as syslog's. Never blocks: where the log can't keep up, it is lost. */
-void say_of(struct guardian *g, const char *group, int priority, const char *format, ...)
+void logger_write(struct guardian *g, const char *group, int priority, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
 /* The same for a line that is about no group. */
-#define say(g, ...) say_of(g, "", __VA_ARGS__)
+#define say(g, ...) logger_write(g, "", __VA_ARGS__)
 
 /* ---- loop.c ---- */
 

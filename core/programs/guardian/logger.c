@@ -92,7 +92,7 @@ static void write_lines(int from, const char *path, pid_t pid)
     }
 }
 
-bool say_start(struct guardian *g)
+bool logger_start(struct guardian *g)
 {
     pid_t guardian = getpid();
     int pair[2];
@@ -122,7 +122,7 @@ bool say_start(struct guardian *g)
     return true;
 }
 
-void say_died(struct guardian *g)
+void logger_died(struct guardian *g)
 {
     close(g->log);
     g->log = -1;
@@ -131,7 +131,7 @@ void say_died(struct guardian *g)
 
 /* ---- The guardian's side ---------------------------------------------------------------- */
 
-void say_of(struct guardian *g, const char *group, int priority, const char *format, ...)
+void logger_write(struct guardian *g, const char *group, int priority, const char *format, ...)
 {
     struct say_packet packet = {.priority = priority};
     va_list args;
@@ -148,7 +148,7 @@ void say_of(struct guardian *g, const char *group, int priority, const char *for
         }
     }
     if (g->logger == 0 && guardian_now_ms() - g->logger_ms >= SAY_AGAIN_MS) {
-        say_start(g);
+        logger_start(g);
     }
     send(g->log, &packet, offsetof(struct say_packet, text) + len + 1, MSG_DONTWAIT | MSG_NOSIGNAL);
 }

@@ -60,7 +60,7 @@ static void answer_daemon(
     struct guardian *g, int fd, const struct guardian_head *head, enum guardian_word word,
     const char *group, const char *text)
 {
-    const struct guarded_group *guarded = group != NULL ? guarded_find(g, group) : NULL;
+    const struct guarded_group *guarded = group != NULL ? armed_group_find(g, group) : NULL;
     struct guardian_answer message;
 
     memset(&message, 0, sizeof message);
@@ -98,13 +98,13 @@ static void carry_out(struct guardian *g, const struct guardian_request *request
         failed = watchdog_set(g, request->path, request->budget_ms, now_ms);
         break;
     case GUARDIAN_SETUP:
-        failed = guarded_setup(g, request);
+        failed = armed_group_setup(g, request);
         break;
     case GUARDIAN_ARM:
-        failed = guarded_arm(g, request, now_ms);
+        failed = armed_group_arm(g, request, now_ms);
         break;
     case GUARDIAN_DISARM:
-        failed = guarded_disarm(g, request);
+        failed = armed_group_disarm(g, request);
         break;
     default: /* HELLO, ASK: the answer has it all */
         break;
@@ -195,9 +195,9 @@ static void reap(struct guardian *g)
 
     while ((pid = waitpid(-1, &status, WNOHANG)) > 0) {
         if (pid == g->logger) {
-            say_died(g);
+            logger_died(g);
         }
-        guarded_reaped(g, pid, status, guardian_now_ms());
+        armed_group_reaped(g, pid, status, guardian_now_ms());
     }
 }
 
@@ -210,7 +210,7 @@ static void hear_signals(struct guardian *g)
     while (read(g->signals, &info, sizeof info) == (ssize_t)sizeof info) {
         if (info.ssi_signo == SIGTERM && !g->leaving) {
             g->leaving = true;
-            if (guarded_any_armed(g)) {
+            if (armed_group_any_armed(g)) {
                 say(g, LOG_NOTICE, "asked to end, and will exit once no group is armed");
             }
         } else if (info.ssi_signo == SIGUSR2 && g->restart_listener < 0) {
@@ -228,7 +228,7 @@ static void set_timer(const struct guardian *g)
     struct itimerspec when = {0};
 
     for (int i = 0; i < g->n_guarded; i++) {
-        int64_t each_ms = guarded_due_ms(&g->guarded[i]);
+        int64_t each_ms = armed_group_due_ms(&g->guarded[i]);
 
         due_ms = each_ms < due_ms ? each_ms : due_ms;
     }
@@ -248,14 +248,14 @@ static void tick(struct guardian *g)
         turns = 0; /* woken by something else; the clock is looked at all the same */
     }
     for (int i = 0; i < g->n_guarded; i++) {
-        guarded_tick(g, &g->guarded[i], guardian_now_ms());
+        armed_group_tick(g, &g->guarded[i], guardian_now_ms());
     }
     watchdog_tick(g, guardian_now_ms());
 }
 
 void guardian_loop(struct guardian *g)
 {
-    while (!g->leaving || guarded_any_armed(g) || g->successor >= 0) {
+    while (!g->leaving || armed_group_any_armed(g) || g->successor >= 0) {
         bool serving = g->successor < 0; /* The state that a successor has got must not change. */
         struct pollfd wait[WAITS] = {
             [WAIT_TIMER] = {.fd = g->timer, .events = POLLIN},
@@ -263,7 +263,7 @@ void guardian_loop(struct guardian *g)
             [WAIT_DAEMON] = {.fd = serving ? g->daemon : -1, .events = POLLIN},
             [WAIT_LISTENER] = {.fd = serving ? g->listener : -1, .events = POLLIN},
             [WAIT_RESTART] =
-                {.fd = serving && !guarded_any_firing(g) ? g->restart_listener : -1,
+                {.fd = serving && !armed_group_any_firing(g) ? g->restart_listener : -1,
                  .events = POLLIN},
             [WAIT_SUCCESSOR] = {.fd = g->successor, .events = POLLIN},
         };
@@ -288,7 +288,7 @@ void guardian_loop(struct guardian *g)
             restart_accept(g);
         }
         tick(g);
-        if (g->restarting && guarded_any_armed(g) && !guarded_any_firing(g)) {
+        if (g->restarting && armed_group_any_armed(g) && !armed_group_any_firing(g)) {
             g->restarting = false;
             restart_fork(g);
         }

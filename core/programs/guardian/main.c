@@ -97,7 +97,7 @@ static int take_lock(struct guardian *g)
 /* Whoever made it starts only one of us. */
 static bool take_activated(struct guardian *g)
 {
-    g->listener = given_socket();
+    g->listener = socket_activation_fd();
     g->activated = g->listener >= 0 && fcntl(g->listener, F_SETFL, O_NONBLOCK) == 0;
     return g->activated;
 }
@@ -210,7 +210,8 @@ static void harden(struct guardian *g)
     if (fd >= 0) {
         close(fd);
     }
-    if (!filter_load(why, sizeof why)) { /* before the lock: its library works on the heap */
+    if (!syscall_filter_load(
+            why, sizeof why)) { /* before the lock: its library works on the heap */
         say(g, LOG_WARNING, "%s", why);
     }
     guardian_become_realtime(g);
@@ -267,7 +268,7 @@ static int guardian_prepare(struct guardian *g, const struct options *options)
     if (rc == END_GOOD && options->detach) {
         forget_stdio(g); /* whoever reads its output waits for its end */
     }
-    if (rc == END_GOOD && !say_start(g)) {
+    if (rc == END_GOOD && !logger_start(g)) {
         rc = guardian_fail("can't start", "the process that writes the log");
     }
     return rc;

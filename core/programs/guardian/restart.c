@@ -102,8 +102,8 @@ void restart_fork(struct guardian *g)
         close_fd(&g->restart_listener);
         return;
     }
-    say_died(g); /* The logger is the parent's child. */
-    say_start(g);
+    logger_died(g); /* The logger is the parent's child. */
+    logger_start(g);
     guardian_become_realtime(g);
     say(g, LOG_NOTICE, "restarting; this process guards until the new one takes over");
 }

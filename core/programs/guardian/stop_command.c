@@ -57,7 +57,7 @@ static void become(int null, char *const *argv, char *const *env)
     _exit(errno == ENOENT ? 127 : 126);
 }
 
-pid_t run_command(
+pid_t stop_command_run(
     struct guardian *g, const struct guarded_group *guarded, const struct guardian_command *command)
 {
     char group[sizeof "BATON_GROUP=" + GUARDIAN_NAME_MAX], epoch[64];

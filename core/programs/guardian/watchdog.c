@@ -81,7 +81,7 @@ void watchdog_close(struct guardian *g)
     if (g->watchdog.fd < 0) {
         return;
     }
-    if (!guarded_any_armed(g) && write(g->watchdog.fd, "V", 1) != 1) {
+    if (!armed_group_any_armed(g) && write(g->watchdog.fd, "V", 1) != 1) {
         say(g, LOG_ALERT, "the watchdog %s can't be disarmed: %s", g->watchdog.path,
             strerrordesc_np(errno));
     }
@@ -148,7 +148,7 @@ const char *watchdog_set(struct guardian *g, const char *path, int64_t timeout_m
     if (g->watchdog.fd >= 0 && strcmp(path, g->watchdog.path) == 0) {
         return timeout_ms != g->watchdog.configured_ms ? watchdog_change(g, timeout_ms) : NULL;
     }
-    if (g->watchdog.fd >= 0 && guarded_any_armed(g)) {
+    if (g->watchdog.fd >= 0 && armed_group_any_armed(g)) {
         return "a group is armed: the watchdog can only be changed while no group is armed";
     }
     watchdog_close(g);

@@ -22,14 +22,14 @@ static int runner_fail(const char *what)
 int main(void)
 {
     struct baton_error error;
-    int given = given_socket();
+    int given = socket_activation_fd();
     char why[160];
 
     if (geteuid() == 0) {
         return runner_fail("it runs programs without privileges, so don't start it as root");
     }
-    rights_settle();
-    if (!filter_load(why, sizeof why)) {
+    privileges_settle();
+    if (!syscall_filter_load(why, sizeof why)) {
         runner_fail(why);
     }
     if (runner_serve(given >= 0 ? given : STDIN_FILENO, given >= 0, &error) != BATON_OK) {

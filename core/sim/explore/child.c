@@ -58,7 +58,7 @@ static enum baton_err in_child(
     close(ends[1]);
     alive = (struct pollfd){.fd = ends[0], .events = POLLIN};
     while (pid > 0 && poll(&alive, 1, TICK_MS) <= 0) {
-        limit_interrupted(limit, setup);
+        time_limit_interrupted(limit, setup);
     }
     close(ends[0]);
     return pid < 0 ? baton_fail(error, BATON_IO, "can't fork: %s", strerror(errno))
@@ -97,7 +97,7 @@ static void scout_in_child(void *arg)
                                       policy_table(controller_policy(run_controller(player->run))),
                                       setup->run.peers);
         player->bound_ms = scouted->bound_ms;
-        scouted->err = menu_fill(&scouted->menu, player, &scouted->error);
+        scouted->err = fault_list_fill(&scouted->menu, player, &scouted->error);
     }
 }
 
@@ -154,9 +154,9 @@ static void report_in_child(void *arg)
         _exit(1);
     }
     player->limit = work->limit;
-    limit_extend(work->limit, REPORT_MORE_MS);
+    time_limit_extend(work->limit, REPORT_MORE_MS);
     failure->cut = !shrink(player, &found->story, &found->verdict);
-    text = write_scenario(player, &found->story, &found->verdict, found->seed);
+    text = scenario_writer_write(player, &found->story, &found->verdict, found->seed);
     summary_write(
         run_sim(player->run), &found->story, &found->verdict, failure->summary,
         sizeof failure->summary);
@@ -164,7 +164,7 @@ static void report_in_child(void *arg)
     memcpy(failure->text, found->verdict.text, sizeof failure->text);
     failure->faults = found->story.n;
     snprintf(written->text, sizeof written->text, "%s", text); /* one that is cut does not replay */
-    failure->replays = write_replays(player, text, &found->verdict, &written->error);
+    failure->replays = scenario_writer_replays(player, text, &found->verdict, &written->error);
     failure->untried = !failure->replays && written->error.code == BATON_TIMEOUT;
 }
 

@@ -23,7 +23,7 @@ struct search {
     struct limit *limit;
     struct list cost[EXPLORE_FAULTS_MAX + 1]; /* stems by how many faults they have */
     int64_t began_ms, level_ms;
-    int64_t runs_before; /* of this crew */
+    int64_t runs_before; /* of this pool */
 };
 
 const char *explore_failure_name(enum explore_failure_kind kind)
@@ -121,7 +121,7 @@ static bool tick(void *arg, int64_t runs, int64_t units)
     struct search *search = arg;
     const struct explore_setup *setup = search->setup;
     struct explore_progress *done = &search->result->done;
-    int64_t now = crew_now_ms();
+    int64_t now = worker_pool_now_ms();
     double level_s = (double)(now - search->level_ms) / 1000;
     double all_s = (double)(now - search->began_ms) / 1000;
 
@@ -132,7 +132,7 @@ static bool tick(void *arg, int64_t runs, int64_t units)
     if (setup->progress != NULL) {
         setup->progress(setup->progress_arg, done);
     }
-    return !limit_interrupted(search->limit, setup);
+    return !time_limit_interrupted(search->limit, setup);
 }
 
 /* ---- A level --------------------------------------------------------------------------------- */
@@ -155,7 +155,7 @@ static bool take_results(
         all->points += result->points;
         all->done.pruned += result->pruned;
         for (k = 0; k < result->n_keys; k++) {
-            seen_add(search->seen, result->key[k].key, result->key[k].takes_ms);
+            visited_add(search->seen, result->key[k].key, result->key[k].takes_ms);
         }
         if (search->work.stem != NULL) {
             take_leaves(search, &search->work.stem[first + i], result);
@@ -170,7 +170,7 @@ static bool take_results(
         more = more && !result->stopped;
     }
     all->complete = all->complete && more;
-    all->done.states = seen_count(search->seen);
+    all->done.states = visited_count(search->seen);
     return more;
 }
 
@@ -180,25 +180,25 @@ static enum baton_err run_level(
 {
     struct work *work = &search->work;
     struct unit_result *results = calloc(BATCH, sizeof *results);
-    struct crew *crew = NULL;
+    struct worker_pool *worker_pool = NULL;
     enum baton_err err;
     int64_t first = 0, i;
     bool more = true;
 
-    search->level_ms = crew_now_ms();
+    search->level_ms = worker_pool_now_ms();
     search->runs_before = search->result->done.runs;
     search->result->done.tasks = work->n_units;
     search->result->done.tasks_done = 0;
-    err = crew_new(work, &crew, error);
+    err = worker_pool_new(work, &worker_pool, error);
     while (err == BATON_OK && more && first < work->n_units) {
         int64_t n = work->n_units - first < BATCH ? work->n_units - first : BATCH;
 
-        err = crew_do(crew, first, first + n, results, tick, search, error);
+        err = worker_pool_do(worker_pool, first, first + n, results, tick, search, error);
         if (err == BATON_OK || err == BATON_REFUSED) {
             more = take_results(search, first, n, results, found);
         }
         for (i = 0; i < n; i++) {
-            unit_result_fini(&results[i]);
+            work_unit_result_fini(&results[i]);
         }
         first += n;
     }
@@ -210,8 +210,8 @@ static enum baton_err run_level(
     if (err == BATON_OK && first < work->n_units) {
         search->result->complete = false;
     }
-    tick(search, crew == NULL ? 0 : search->result->done.runs - search->runs_before, first);
-    crew_free(crew);
+    tick(search, worker_pool == NULL ? 0 : search->result->done.runs - search->runs_before, first);
+    worker_pool_free(worker_pool);
     free(results);
     return err;
 }
@@ -267,9 +267,9 @@ static enum baton_err run_seeds(
 static void explore_prepare(struct search *search, const struct explore_setup *setup)
 {
     search->setup = setup;
-    search->began_ms = crew_now_ms();
-    search->seen = seen_new();
-    search->limit = limit_new(setup);
+    search->began_ms = worker_pool_now_ms();
+    search->seen = visited_new();
+    search->limit = time_limit_new(setup);
     search->work.setup = setup;
     search->work.seen = search->seen;
     search->work.limit = search->limit;
@@ -297,12 +297,12 @@ static void sum_up(const struct search *search)
 {
     struct explore_result *result = search->result;
 
-    result->took_ms = crew_now_ms() - search->began_ms;
-    result->interrupted = limit_interrupted(search->limit, search->setup);
+    result->took_ms = worker_pool_now_ms() - search->began_ms;
+    result->interrupted = time_limit_interrupted(search->limit, search->setup);
     result->complete = result->complete && !result->interrupted;
     snprintf(
         result->endless, sizeof result->endless, "%s",
-        result->failed ? "" : limit_blamed(search->limit));
+        result->failed ? "" : time_limit_blamed(search->limit));
 }
 
 enum baton_err explore(
@@ -336,8 +336,8 @@ out:
         list_free(&search.cost[i]);
     }
     child_forget(search.menu);
-    seen_free(search.seen);
-    limit_free(search.limit);
+    visited_free(search.seen);
+    time_limit_free(search.limit);
     free(found);
     return err;
 }

@@ -38,14 +38,14 @@ static int menu_find(const struct menu *menu, const struct scenario_action *acti
     int i;
 
     for (i = 0; i < menu->n; i++) {
-        if (menu_same(&menu->item[i].action, action)) {
+        if (fault_list_same(&menu->item[i].action, action)) {
             return i;
         }
     }
     return -1;
 }
 
-void menu_add(struct menu *menu, const struct scenario_action *action, bool lifts)
+void fault_list_add(struct menu *menu, const struct scenario_action *action, bool lifts)
 {
     if (menu->n < MENU_MAX && menu_find(menu, action) < 0) {
         struct menu_item *item = &menu->item[menu->n++];
@@ -57,7 +57,8 @@ void menu_add(struct menu *menu, const struct scenario_action *action, bool lift
     }
 }
 
-struct scenario_action *menu_blank(struct scenario_action *action, enum scenario_action_kind kind)
+struct scenario_action *fault_list_blank(
+    struct scenario_action *action, enum scenario_action_kind kind)
 {
     memset(action, 0, sizeof *action);
     action->kind = kind;
@@ -71,7 +72,7 @@ static struct scenario_action *a_fault(
 {
     const struct sim_fault_row *row = sim_fault_row(portion->kind);
 
-    menu_blank(action, SCENARIO_FAULT);
+    fault_list_blank(action, SCENARIO_FAULT);
     action->fault.kind = portion->kind;
     if (row->in_ms) {
         action->fault.ms = (int64_t)(portion->size * 1000);
@@ -97,7 +98,7 @@ static void add_of_nodes(
     for (i = 0; i < sim->n_nodes; i++) {
         a_fault(&action, portion)->fault.place = SIM_NODE + i;
         if (shape == SIM_SHAPE_NODE || shape == SIM_SHAPE_CLOCK || shape == SIM_SHAPE_SHARE) {
-            menu_add(menu, &action, false);
+            fault_list_add(menu, &action, false);
             continue;
         }
         for (j = 0; j < sim->node[i].n_things; j++) {
@@ -108,16 +109,16 @@ static void add_of_nodes(
                 snprintf(
                     action.fault.what, sizeof action.fault.what, "%s",
                     thing[7] == ':' ? thing + 8 : "");
-                menu_add(menu, &action, false);
+                fault_list_add(menu, &action, false);
             } else if (shape == SIM_SHAPE_THING) {
                 snprintf(action.fault.what, sizeof action.fault.what, "%s", thing);
-                menu_add(menu, &action, false);
+                fault_list_add(menu, &action, false);
             }
         }
     }
 }
 
-void menu_add_link(
+void fault_list_add_link(
     struct menu *menu, const struct menu_portion *portion, int place, int other, bool one_way)
 {
     struct scenario_action action;
@@ -126,7 +127,7 @@ void menu_add_link(
     action.fault.place = place;
     action.fault.other = other;
     action.fault.one_way = one_way;
-    menu_add(menu, &action, false);
+    fault_list_add(menu, &action, false);
 }
 
 /* Links that the controller's requests go over, and the nodes' to the share. */
@@ -138,21 +139,21 @@ static void add_links(
     int i;
 
     if (site->self != NULL) {
-        menu_add_peer_links(menu, sim, site, portion);
+        fault_list_add_peer_links(menu, sim, site, portion);
         return;
     }
     for (i = 0; i < sim->n_nodes; i++) {
-        menu_add_link(menu, portion, SIM_CONTROLLER, SIM_NODE + i, false);
+        fault_list_add_link(menu, portion, SIM_CONTROLLER, SIM_NODE + i, false);
         if (ways) {
-            menu_add_link(menu, portion, SIM_CONTROLLER, SIM_NODE + i, true);
-            menu_add_link(menu, portion, SIM_NODE + i, SIM_CONTROLLER, true);
+            fault_list_add_link(menu, portion, SIM_CONTROLLER, SIM_NODE + i, true);
+            fault_list_add_link(menu, portion, SIM_NODE + i, SIM_CONTROLLER, true);
         }
         if (site->share != NULL && ways) {
-            menu_add_link(menu, portion, SIM_NODE + i, SIM_SHARE, false);
+            fault_list_add_link(menu, portion, SIM_NODE + i, SIM_SHARE, false);
         }
     }
     if (site->gateway != NULL || site->n_witnesses > 0) {
-        menu_add_link(menu, portion, SIM_CONTROLLER, SIM_GATEWAY, false);
+        fault_list_add_link(menu, portion, SIM_CONTROLLER, SIM_GATEWAY, false);
     }
 }
 
@@ -160,12 +161,12 @@ static void add_links(
 static void add_action(struct menu *menu, const struct sim *sim, struct scenario_action *action)
 {
     if (action->fault.kind != SIM_ACTION_LATE) {
-        menu_add(menu, action, false);
+        fault_list_add(menu, action, false);
         return;
     }
     for (int i = 0; i < sim->n_nodes; i++) {
         action->fault.place = SIM_NODE + i;
-        menu_add(menu, action, false);
+        fault_list_add(menu, action, false);
     }
 }
 
@@ -181,16 +182,16 @@ static void add_portion(
     case SIM_SHAPE_JOURNAL:
         for (i = 0; site->self != NULL && i < sim->n_nodes; i++) {
             a_fault(&action, portion)->fault.place = SIM_NODE + i;
-            menu_add(menu, &action, false);
+            fault_list_add(menu, &action, false);
         }
         if (site->self == NULL) {
-            menu_add(menu, a_fault(&action, portion), false);
+            fault_list_add(menu, a_fault(&action, portion), false);
         }
         break;
     case SIM_SHAPE_ADDRESS:
     case SIM_SHAPE_NONE:
     case SIM_SHAPE_TIME:
-        menu_add(menu, a_fault(&action, portion), false);
+        fault_list_add(menu, a_fault(&action, portion), false);
         break;
     case SIM_SHAPE_LINK:
     case SIM_SHAPE_LINK_VALUE:
@@ -210,13 +211,13 @@ static void add_portion(
         if (site->share == NULL) {
             break;
         }
-        menu_add(menu, a_fault(&action, portion), false);
+        fault_list_add(menu, a_fault(&action, portion), false);
         add_of_nodes(menu, sim, portion);
         break;
     default:
         if (site->self == NULL && (portion->kind == SIM_HANG || portion->kind == SIM_JUMP_CLOCK)) {
             a_fault(&action, portion)->fault.place = SIM_CONTROLLER;
-            menu_add(menu, &action, false);
+            fault_list_add(menu, &action, false);
         }
         add_of_nodes(menu, sim, portion);
         break;
@@ -233,10 +234,10 @@ static void add_daemon(struct menu *menu, int at)
     size_t i;
 
     for (i = 0; i < sizeof kills / sizeof kills[0]; i++) {
-        menu_blank(&action, SCENARIO_KILL)->restart_ms = kills[i].restart_ms;
+        fault_list_blank(&action, SCENARIO_KILL)->restart_ms = kills[i].restart_ms;
         action.keep_records = kills[i].kept;
         action.at = at;
-        menu_add(menu, &action, false);
+        fault_list_add(menu, &action, false);
     }
 }
 
@@ -244,11 +245,11 @@ static void add_command(struct menu *menu, int at, enum group_command command, i
 {
     struct scenario_action action;
 
-    menu_blank(&action, SCENARIO_COMMAND)->command = command;
+    fault_list_blank(&action, SCENARIO_COMMAND)->command = command;
     action.at = at;
     action.node = node;
     snprintf(action.reason, sizeof action.reason, "explored");
-    menu_add(menu, &action, false);
+    fault_list_add(menu, &action, false);
 }
 
 static void add_operator(struct menu *menu, int at, int n_nodes)
@@ -272,8 +273,8 @@ static void add_lifts(struct menu *menu)
     int i, n = menu->n;
 
     for (i = 0; i < n; i++) {
-        if (menu_lift(&menu->item[i].action, &action)) {
-            menu_add(menu, &action, true);
+        if (fault_list_lift(&menu->item[i].action, &action)) {
+            fault_list_add(menu, &action, true);
             menu->item[i].lift = menu_find(menu, &action);
         }
     }
@@ -287,11 +288,11 @@ static void scout_one(
     struct story *story = calloc(1, sizeof *story);
     struct verdict verdict;
 
-    if (!limit_is_over(player->limit)) {
+    if (!time_limit_is_over(player->limit)) {
         story->start = start;
         story->repaired_ms = -1;
         if (action != NULL) {
-            story_add(story, 30000, action, false);
+            sequence_add(story, 30000, action, false);
         }
         player_play(player, story, &verdict);
     }
@@ -338,12 +339,12 @@ static void add_sharing(struct menu *menu, const struct player *player)
     }
     for (int place = SIM_CONTROLLER; place <= SIM_CONTROLLER2; place++) {
         for (size_t i = 0; i < sizeof of_link / sizeof of_link[0]; i++) {
-            menu_add_link(menu, &of_link[i], place, SIM_STORE, false);
+            fault_list_add_link(menu, &of_link[i], place, SIM_STORE, false);
         }
-        menu_add_link(menu, &of_link[0], SIM_STORE, place, true);
+        fault_list_add_link(menu, &of_link[0], SIM_STORE, place, true);
     }
     a_fault(&action, &(struct menu_portion){SIM_HANG, 0})->fault.place = SIM_CONTROLLER2;
-    menu_add(menu, &action, false);
+    fault_list_add(menu, &action, false);
 }
 
 /* Among peers each Baton may be killed, and each is asked. */
@@ -351,7 +352,7 @@ static void fill(struct menu *menu, const struct player *player)
 {
     bool peers = player->setup->run.peers != NULL;
     int n_nodes = run_sim(player->run)->n_nodes, n = (int)N_PORTIONS, i;
-    const struct menu_portion *portion = peers ? menu_peer_portions(&n) : portions;
+    const struct menu_portion *portion = peers ? fault_list_peer_portions(&n) : portions;
 
     menu->n = 0;
     for (i = 0; i < n; i++) {
@@ -391,7 +392,7 @@ static void drop_impossible(struct menu *menu, struct player *player)
     free(image.bytes);
 }
 
-enum baton_err menu_fill(struct menu *menu, struct player *player, struct baton_error *error)
+enum baton_err fault_list_fill(struct menu *menu, struct player *player, struct baton_error *error)
 {
     char effect[MENU_EFFECTS_MAX][SIM_NAME_MAX] = {{0}};
 
@@ -413,7 +414,7 @@ enum baton_err menu_fill(struct menu *menu, struct player *player, struct baton_
 
 /* ---- What goes with an action ---------------------------------------------------------------- */
 
-bool menu_lift(const struct scenario_action *action, struct scenario_action *lift)
+bool fault_list_lift(const struct scenario_action *action, struct scenario_action *lift)
 {
     const struct sim_fault_row *row;
 
@@ -443,7 +444,7 @@ bool menu_lift(const struct scenario_action *action, struct scenario_action *lif
            action->fault.kind != SIM_BRING_UP && action->fault.kind != SIM_BRING_DOWN;
 }
 
-bool menu_same(const struct scenario_action *a, const struct scenario_action *b)
+bool fault_list_same(const struct scenario_action *a, const struct scenario_action *b)
 {
     const struct sim_fault *f = &a->fault, *g = &b->fault;
 
@@ -466,7 +467,7 @@ bool menu_same(const struct scenario_action *a, const struct scenario_action *b)
     }
 }
 
-void menu_vary(struct scenario_action *action, double draw)
+void fault_list_vary(struct scenario_action *action, double draw)
 {
     if (action->kind == SCENARIO_KILL) {
         action->restart_ms = (int64_t)(draw * draw * 40000);
@@ -507,7 +508,7 @@ static bool is_recognisable(const struct run *run, int node)
     return group != NULL && group->node[node].has_token && group->recorded_seq == group->seq;
 }
 
-bool menu_sensible(
+bool fault_list_sensible(
     const struct explore_setup *setup, const struct run *run, const struct scenario_action *action)
 {
     const struct sim *sim = run_sim(run);
@@ -520,5 +521,5 @@ bool menu_sensible(
         setup->run.peers == NULL) {
         return is_recognisable(run, action->fault.place - SIM_NODE);
     }
-    return setup->run.peers == NULL || menu_peers_sensible(run, action);
+    return setup->run.peers == NULL || fault_list_peers_sensible(run, action);
 }

@@ -47,7 +47,7 @@ static const struct menu_portion portions[] = {
     {SIM_POSTPONE, 12},
 };
 
-const struct menu_portion *menu_peer_portions(int *n)
+const struct menu_portion *fault_list_peer_portions(int *n)
 {
     *n = (int)(sizeof portions / sizeof portions[0]);
     return portions;
@@ -55,7 +55,7 @@ const struct menu_portion *menu_peer_portions(int *n)
 
 /* Between each node and the store, and between each two nodes, which ask one another where the
  * store is silent. */
-void menu_add_peer_links(
+void fault_list_add_peer_links(
     struct menu *menu, const struct sim *sim, const struct site *site,
     const struct menu_portion *portion)
 {
@@ -63,25 +63,25 @@ void menu_add_peer_links(
     int i, j;
 
     for (i = 0; i < sim->n_nodes; i++) {
-        menu_add_link(menu, portion, SIM_NODE + i, SIM_STORE, false);
+        fault_list_add_link(menu, portion, SIM_NODE + i, SIM_STORE, false);
         if (!ways) {
             continue;
         }
-        menu_add_link(menu, portion, SIM_NODE + i, SIM_STORE, true);
-        menu_add_link(menu, portion, SIM_STORE, SIM_NODE + i, true);
+        fault_list_add_link(menu, portion, SIM_NODE + i, SIM_STORE, true);
+        fault_list_add_link(menu, portion, SIM_STORE, SIM_NODE + i, true);
         for (j = 0; j < sim->n_nodes; j++) {
             if (i < j) {
-                menu_add_link(menu, portion, SIM_NODE + i, SIM_NODE + j, false);
+                fault_list_add_link(menu, portion, SIM_NODE + i, SIM_NODE + j, false);
             }
             if (i != j) {
-                menu_add_link(menu, portion, SIM_NODE + i, SIM_NODE + j, true);
+                fault_list_add_link(menu, portion, SIM_NODE + i, SIM_NODE + j, true);
             }
         }
         if (site->share != NULL) {
-            menu_add_link(menu, portion, SIM_NODE + i, SIM_SHARE, false);
+            fault_list_add_link(menu, portion, SIM_NODE + i, SIM_SHARE, false);
         }
         if (site->gateway != NULL || site->n_witnesses > 0) {
-            menu_add_link(menu, portion, SIM_NODE + i, SIM_GATEWAY, false);
+            fault_list_add_link(menu, portion, SIM_NODE + i, SIM_GATEWAY, false);
         }
     }
 }
@@ -124,7 +124,7 @@ static bool is_nobodys(const struct run *run, int node)
     return epoch == 0 && sim_serves(run_sim(run), node);
 }
 
-bool menu_peers_sensible(const struct run *run, const struct scenario_action *action)
+bool fault_list_peers_sensible(const struct run *run, const struct scenario_action *action)
 {
     const struct sim *sim = run_sim(run);
     enum sim_fault_kind kind = action->fault.kind;

@@ -25,19 +25,19 @@ struct limit {               /* in memory that all processes of a search share *
     char text[GROUP_TEXT_MAX];
 };
 
-struct limit *limit_new(const struct explore_setup *setup); /* the time begins now */
-void limit_free(struct limit *limit);
+struct limit *time_limit_new(const struct explore_setup *setup); /* the time begins now */
+void time_limit_free(struct limit *limit);
 /* In the parent, a few times a second: was it told to end? The children are told by it, too. */
-bool limit_interrupted(struct limit *limit, const struct explore_setup *setup);
-bool limit_is_over(const struct limit *limit); /* no other run begins. NULL: never */
-/* Is this the end of a run, too? One that began when limit_used_ms was `began_ms` may still take
- * a moment, of this process's own time: on a busy machine as well the first runs are made. */
-bool limit_cuts(const struct limit *limit, int64_t began_ms);
-int64_t limit_used_ms(void);
-void limit_extend(struct limit *limit, int64_t by_ms);
+bool time_limit_interrupted(struct limit *limit, const struct explore_setup *setup);
+bool time_limit_is_over(const struct limit *limit); /* no other run begins. NULL: never */
+/* Is this the end of a run, too? One that began when time_limit_used_ms was `began_ms` may still
+ * take a moment, of this process's own time: on a busy machine as well the first runs are made. */
+bool time_limit_cuts(const struct limit *limit, int64_t began_ms);
+int64_t time_limit_used_ms(void);
+void time_limit_extend(struct limit *limit, int64_t by_ms);
 /* Why the run that was cut would have gone on for ever. The first one to say it is heard. */
-void limit_blame(struct limit *limit, const char *text);
-const char *limit_blamed(const struct limit *limit); /* "": nobody said anything */
+void time_limit_blame(struct limit *limit, const char *text);
+const char *time_limit_blamed(const struct limit *limit); /* "": nobody said anything */
 
 /* ---- fault_list.c: the actions that are worth trying ------------------------------------------
  */
@@ -61,31 +61,32 @@ struct menu_portion {
     enum sim_fault_kind kind;
     double size; /* seconds, parts per million or share lost; 0 where it has none */
 };
-void menu_add(struct menu *menu, const struct scenario_action *action, bool lifts);
-struct scenario_action *menu_blank(struct scenario_action *action, enum scenario_action_kind kind);
-void menu_add_link(
+void fault_list_add(struct menu *menu, const struct scenario_action *action, bool lifts);
+struct scenario_action *fault_list_blank(
+    struct scenario_action *action, enum scenario_action_kind kind);
+void fault_list_add_link(
     struct menu *menu, const struct menu_portion *portion, int place, int other, bool one_way);
 
 /* fault_list_peers.c: what there is instead among peers. */
 /* A Baton and its guardian are not both out of action: who kills both leaves nothing that could
  * stop the service in time, but a watchdog. And a store is not set back to before what nobody has
  * heard of yet. */
-bool menu_peers_sensible(const struct run *run, const struct scenario_action *action);
-const struct menu_portion *menu_peer_portions(int *n);
-void menu_add_peer_links(
+bool fault_list_peers_sensible(const struct run *run, const struct scenario_action *action);
+const struct menu_portion *fault_list_peer_portions(int *n);
+void fault_list_add_peer_links(
     struct menu *menu, const struct sim *sim, const struct site *site,
     const struct menu_portion *portion);
 
 struct player;
 /* For the group of this player: what there is, and what its policy is seen to do. */
-enum baton_err menu_fill(struct menu *menu, struct player *player, struct baton_error *error);
+enum baton_err fault_list_fill(struct menu *menu, struct player *player, struct baton_error *error);
 /* The action that ends what `action` began; false where it ends by itself. */
-bool menu_lift(const struct scenario_action *action, struct scenario_action *lift);
-bool menu_same(const struct scenario_action *a, const struct scenario_action *b);
+bool fault_list_lift(const struct scenario_action *action, struct scenario_action *lift);
+bool fault_list_same(const struct scenario_action *a, const struct scenario_action *b);
 /* Same action, another size: for random runs. `draw` is uniform from 0 to 1. */
-void menu_vary(struct scenario_action *action, double draw);
+void fault_list_vary(struct scenario_action *action, double draw);
 /* May it be done now? What nobody would do, and no one could survive, may not. */
-bool menu_sensible(
+bool fault_list_sensible(
     const struct explore_setup *setup, const struct run *run, const struct scenario_action *action);
 
 /* ---- sequence.c: what happens in one run -------------------------------------------------- */
@@ -124,24 +125,24 @@ struct stem {
 };
 
 /* Insert in order of time, behind those of the same moment. False: it is full. */
-bool story_add(
+bool sequence_add(
     struct story *story, int64_t at_ms, const struct scenario_action *action, bool repair);
-void story_remove(struct story *story, int index);
+void sequence_remove(struct story *story, int index);
 /* Random, by this seed. */
-void story_random(const struct menu *menu, uint64_t seed, struct story *story);
+void sequence_random(const struct menu *menu, uint64_t seed, struct story *story);
 
 /* ---- visited.c: states from which it has been gone on -------------------------------------- */
 
 /* Lies in shared memory; only the parent writes, and only while no worker reads. */
 struct seen;
-struct seen *seen_new(void);
-void seen_free(struct seen *seen);
+struct seen *visited_new(void);
+void visited_free(struct seen *seen);
 /* Is it there, and how long did it take from there until it was served again? */
-bool seen_find(const struct seen *seen, uint64_t key, int32_t *takes_ms);
+bool visited_find(const struct seen *seen, uint64_t key, int32_t *takes_ms);
 /* The longer time stays. */
-void seen_add(struct seen *seen, uint64_t key, int32_t takes_ms);
-void seen_clear(struct seen *seen);
-int64_t seen_count(const struct seen *seen);
+void visited_add(struct seen *seen, uint64_t key, int32_t takes_ms);
+void visited_clear(struct seen *seen);
+int64_t visited_count(const struct seen *seen);
 struct seen_entry {
     uint64_t key;
     int32_t takes_ms;
@@ -198,7 +199,7 @@ struct image { /* a copy of memory at one moment of a run */
 struct player {
     const struct explore_setup *setup;
     struct limit *limit; /* NULL: none */
-    int64_t began_ms;    /* the run, by limit_used_ms */
+    int64_t began_ms;    /* the run, by time_limit_used_ms */
     int64_t bound_ms;
     void *region;
     size_t region_size;
@@ -260,28 +261,28 @@ void player_repair(struct player *player, struct verdict *verdict);
  */
 
 /* Anything that must not be, now. True where there is: then the verdict says it. */
-bool judge_now(struct player *player, struct verdict *verdict);
+bool invariants_now(struct player *player, struct verdict *verdict);
 /* Nothing under way, nothing in doubt. */
 /* Nobody serves, and this server could be started, while the faults last; GROUP_NOBODY: none could,
  * or somebody has to decide first. */
-int judge_place(const struct player *player);
-void judge_idle(struct player *player, struct verdict *verdict, int place);
-bool judge_rests(const struct player *player);
+int invariants_place(const struct player *player);
+void invariants_idle(struct player *player, struct verdict *verdict, int place);
+bool invariants_rests(const struct player *player);
 /* The run is cut: say so where it made plan after plan, and would have gone on. */
-void judge_endless(const struct player *player);
+void invariants_endless(const struct player *player);
 /* At rest after the repairs: is it well, or does it wait as it should? False: neither yet. */
-bool judge_done(struct player *player, struct verdict *verdict);
+bool invariants_done(struct player *player, struct verdict *verdict);
 /* So many moves more it may cause: there and back. A line that loses packets is a fault again
  * and again. */
-int judge_moves(const struct scenario_action *action);
+int invariants_moves(const struct scenario_action *action);
 /* Which nodes may this action harm? What concerns more than one node harms all. */
-unsigned judge_strikes(const struct scenario_action *action);
+unsigned invariants_strikes(const struct scenario_action *action);
 /* After it, may a server run the service although it was confirmed out? */
-bool judge_is_by_hand(const struct scenario_action *action);
+bool invariants_is_by_hand(const struct scenario_action *action);
 /* A move to this node was undone, and this is the notice of it: it ends with why. */
-void judge_failed(struct player *player, int node, const char *notice);
+void invariants_failed(struct player *player, int node, const char *notice);
 /* Sees every request go by, of the Baton at this place. */
-void judge_request(struct player *player, int place, const struct world_request *request);
+void invariants_request(struct player *player, int place, const struct world_request *request);
 
 /* ---- shrink.c, scenario_writer.c
  * -------------------------------------------------------------------- */
@@ -291,16 +292,16 @@ void judge_request(struct player *player, int place, const struct world_request 
 bool shrink(struct player *player, struct story *story, struct verdict *verdict);
 
 /* Lua text for it, to be freed with free(). */
-char *write_scenario(
+char *scenario_writer_write(
     struct player *player, const struct story *story, const struct verdict *verdict, uint64_t seed);
 /* Does `baton simulate` fail by this text as it should? False with BATON_TIMEOUT in the error: the
  * time ended before that was seen. */
-bool write_replays(
+bool scenario_writer_replays(
     struct player *player, const char *text, const struct verdict *verdict,
     struct baton_error *error);
 
 /* The place of the daemon that an action names by `at`. */
-const char *write_daemon_name(const struct sim *sim, int at);
+const char *scenario_writer_daemon_name(const struct sim *sim, int at);
 
 /* ---- summary.c ---------------------------------------------------------------------------- */
 
@@ -357,24 +358,25 @@ struct unit_place { /* where a worker's runs begin */
     struct unit_trial *trial;
 };
 /* `result` is all zero before. */
-void unit_do(struct unit_place *place, int64_t unit, struct unit_result *result);
-void unit_result_fini(struct unit_result *result);
+void work_unit_run(struct unit_place *place, int64_t unit, struct unit_result *result);
+void work_unit_result_fini(struct unit_result *result);
 
 /* ---- worker.c: processes ------------------------------------------------------------------ */
 
 #define TICK_MS 200 /* so often the parent looks at what it is told */
 
-struct crew;
+struct worker_pool;
 /* Fork the workers for these units. */
-enum baton_err crew_new(const struct work *work, struct crew **out, struct baton_error *error);
+enum baton_err worker_pool_new(
+    const struct work *work, struct worker_pool **out, struct baton_error *error);
 /* Do units from `first` to before `last`; `results` has one for each, all zero. `tick` is
  * called a few times a second with what was done so far; false ends it, with BATON_REFUSED. */
-typedef bool crew_tick_fn(void *arg, int64_t runs, int64_t units);
-enum baton_err crew_do(
-    struct crew *crew, int64_t first, int64_t last, struct unit_result *results, crew_tick_fn *tick,
-    void *arg, struct baton_error *error);
-void crew_free(struct crew *crew); /* also kills them */
-int64_t crew_now_ms(void);
+typedef bool worker_pool_tick_fn(void *arg, int64_t runs, int64_t units);
+enum baton_err worker_pool_do(
+    struct worker_pool *worker_pool, int64_t first, int64_t last, struct unit_result *results,
+    worker_pool_tick_fn *tick, void *arg, struct baton_error *error);
+void worker_pool_free(struct worker_pool *worker_pool); /* also kills them */
+int64_t worker_pool_now_ms(void);
 
 /* ---- child.c -------------------------------------------------------------------------------- */
 

@@ -85,12 +85,12 @@ static bool fallen(struct player *player, struct verdict *verdict)
     return true;
 }
 
-int judge_moves(const struct scenario_action *action)
+int invariants_moves(const struct scenario_action *action)
 {
     return action->kind == SCENARIO_FAULT && action->fault.kind == SIM_LOSSY ? 4 : 2;
 }
 
-bool judge_is_by_hand(const struct scenario_action *action)
+bool invariants_is_by_hand(const struct scenario_action *action)
 {
     enum sim_fault_kind kind = action->fault.kind;
 
@@ -101,7 +101,7 @@ bool judge_is_by_hand(const struct scenario_action *action)
            (kind == SIM_BRING_UP || kind == SIM_REPLACE || kind == SIM_FORGET_FENCING_TOKEN);
 }
 
-unsigned judge_strikes(const struct scenario_action *action)
+unsigned invariants_strikes(const struct scenario_action *action)
 {
     const struct sim_fault *fault = &action->fault;
 
@@ -124,7 +124,7 @@ unsigned judge_strikes(const struct scenario_action *action)
 }
 
 /* Of a script's error the first line is kept, without who called whom. */
-void judge_failed(struct player *player, int node, const char *notice)
+void invariants_failed(struct player *player, int node, const char *notice)
 {
     const char *why = strstr(notice, ": "); /* "failover to server01 failed and is undone: …" */
 
@@ -312,7 +312,7 @@ static bool person_decides(const struct group *group)
             group->hold == GROUP_HOLD_ASK);
 }
 
-int judge_place(const struct player *player)
+int invariants_place(const struct player *player)
 {
     const struct sim *sim = run_sim(player->run);
     int i, j;
@@ -338,7 +338,7 @@ int judge_place(const struct player *player)
     return GROUP_NOBODY;
 }
 
-void judge_idle(struct player *player, struct verdict *verdict, int place)
+void invariants_idle(struct player *player, struct verdict *verdict, int place)
 {
     int64_t since = player->course.unserved_ms;
 
@@ -369,7 +369,7 @@ static bool not_served(struct player *player, struct verdict *verdict)
     return true;
 }
 
-bool judge_now(struct player *player, struct verdict *verdict)
+bool invariants_now(struct player *player, struct verdict *verdict)
 {
     const struct course *course = &player->course;
 
@@ -464,7 +464,7 @@ static bool instance_rests(const struct player *player, int instance)
            !guard_waits(player, instance);
 }
 
-bool judge_rests(const struct player *player)
+bool invariants_rests(const struct player *player)
 {
     int i;
 
@@ -493,10 +493,10 @@ static void blame(const struct player *player, const struct group *group)
         text, sizeof text, "%lld plans in %.0f s of one run, the last on %s: %s (%s)",
         (long long)group->plan_id, as_seconds(run_now_ms(player->run)),
         group->node[plan->target].name, name, plan->why);
-    limit_blame(player->limit, text);
+    time_limit_blame(player->limit, text);
 }
 
-void judge_endless(const struct player *player)
+void invariants_endless(const struct player *player)
 {
     int i;
 
@@ -525,7 +525,7 @@ static void held_from_the_start(
         why);
 }
 
-bool judge_done(struct player *player, struct verdict *verdict)
+bool invariants_done(struct player *player, struct verdict *verdict)
 {
     int holder = run_holder(player->run, NULL), i;
 
@@ -617,7 +617,7 @@ static void note_effect(struct player *player, const struct world_request *reque
     snprintf(player->effect[player->n_effects++], SIM_NAME_MAX, "%s", effect);
 }
 
-void judge_request(struct player *player, int place, const struct world_request *request)
+void invariants_request(struct player *player, int place, const struct world_request *request)
 {
     const struct group *group = group_at(player->run, place < SIM_NODE ? 0 : place - SIM_NODE);
     char what[SIM_NAME_MAX];

@@ -29,7 +29,7 @@ void image_restore(struct player *player, const struct image *image)
     memcpy(player->region, image->bytes, image->used);
     memory_use(player->region, 0);
     player->course = image->course;
-    player->began_ms = limit_used_ms();
+    player->began_ms = time_limit_used_ms();
     player->wrong[0] = '\0';
     player->failed = GROUP_NOBODY;
     player->n_places = player->n_before = player->n_keys = 0;
@@ -42,11 +42,11 @@ static void trace(void *arg, const struct sim_trace *what)
     struct player *player = arg;
 
     if (what->kind == SIM_TRACE_REQUEST) {
-        judge_request(player, what->place, what->asked);
+        invariants_request(player, what->place, what->asked);
     } else if (
         what->kind == SIM_TRACE_LOG &&
         strcmp(what->log->event, group_notice_name(GROUP_NOTICE_FAILED)) == 0) {
-        judge_failed(player, what->node, what->log->text);
+        invariants_failed(player, what->node, what->log->text);
     }
     if (player->on_trace != NULL) {
         player->on_trace(player->on_trace_arg, what);
@@ -161,7 +161,7 @@ static bool note(struct player *player, struct verdict *verdict)
         course->served = false;
         course->holder = holder;
     }
-    return judge_now(player, verdict);
+    return invariants_now(player, verdict);
 }
 
 /* One event. False where none was due until then, or the run is over. */
@@ -171,9 +171,9 @@ static bool player_step(struct player *player, int64_t until_ms, struct verdict 
     bool more = false;
     enum baton_err err;
 
-    if (limit_cuts(player->limit, player->began_ms)) {
+    if (time_limit_cuts(player->limit, player->began_ms)) {
         verdict->end = PLAY_CUT;
-        judge_endless(player);
+        invariants_endless(player);
         return false;
     }
     err = run_step(player->run, until_ms, &more, &error);
@@ -201,20 +201,20 @@ void player_do(
 {
     struct baton_error error = {0};
 
-    if (!repair && !menu_sensible(player->setup, player->run, action)) {
+    if (!repair && !fault_list_sensible(player->setup, player->run, action)) {
         verdict->end = PLAY_NOTHING;
         return;
     }
-    player->course.struck |= judge_strikes(action);
+    player->course.struck |= invariants_strikes(action);
     if (run_do(player->run, action, &error) != BATON_OK) {
         verdict->end = repair ? PLAY_ERROR : PLAY_NOTHING;
         snprintf(verdict->text, sizeof verdict->text, "%.500s", error.text);
         return;
     }
     if (!repair) {
-        player->course.by_hand = player->course.by_hand || judge_is_by_hand(action);
+        player->course.by_hand = player->course.by_hand || invariants_is_by_hand(action);
         player->course.faults++;
-        player->course.moves_max += judge_moves(action);
+        player->course.moves_max += invariants_moves(action);
         player->course.fault_ms = run_now_ms(player->run);
         player->course.repaired_ms = -1;
     }
@@ -273,7 +273,7 @@ bool player_seen(struct player *player)
     if (!unserved) {
         served(player, 0);
     }
-    if (seen_find(player->own, key, &takes) || seen_find(player->seen, key, &takes)) {
+    if (visited_find(player->own, key, &takes) || visited_find(player->seen, key, &takes)) {
         if (waited + takes <= player->bound_ms) {
             served(player, takes);
             return true;
@@ -321,9 +321,9 @@ static bool go_to_rest(
             if (places) {
                 add_place(player);
             }
-        } else if (judge_rests(player)) {
+        } else if (invariants_rests(player)) {
             player_go(player, run_now_ms(player->run), verdict);
-            if (verdict_is_final(verdict) || judge_rests(player)) {
+            if (verdict_is_final(verdict) || invariants_rests(player)) {
                 return !verdict_is_final(verdict);
             }
         }
@@ -338,14 +338,14 @@ static bool go_to_rest(
 static void wait_for_service(struct player *player, struct verdict *verdict)
 {
     struct course *course = &player->course;
-    int place = judge_place(player);
+    int place = invariants_place(player);
 
     while (course->unserved_ms >= 0 && place != GROUP_NOBODY && !verdict_is_final(verdict)) {
         int64_t until_ms = course->unserved_ms + player->bound_ms;
 
         if (run_now_ms(player->run) >= until_ms) {
-            if (judge_place(player) == place) {
-                judge_idle(player, verdict, place);
+            if (invariants_place(player) == place) {
+                invariants_idle(player, verdict, place);
             }
             return;
         }
@@ -393,7 +393,7 @@ void player_finish(struct player *player, bool places, struct verdict *verdict)
     }
     last_ms = course->repaired_ms + player->bound_ms + EXPLORE_FAULT_MAX_MS;
     for (;;) {
-        if (!go_to_rest(player, last_ms, places, verdict) || judge_done(player, verdict)) {
+        if (!go_to_rest(player, last_ms, places, verdict) || invariants_done(player, verdict)) {
             served(player, 0);
             return;
         }
@@ -428,7 +428,7 @@ void player_play(struct player *player, struct story *story, struct verdict *ver
             return;
         }
         if (verdict->end == PLAY_NOTHING) {
-            story_remove(story, i--);
+            sequence_remove(story, i--);
         }
         verdict->end = PLAY_OK;
     }

@@ -11,7 +11,7 @@ static void repair_one(
 
     player_do(player, action, true, verdict);
     if (player->story != NULL && !verdict_is_final(verdict) && run_digest(player->run) != before) {
-        story_add(player->story, run_now_ms(player->run), action, true);
+        sequence_add(player->story, run_now_ms(player->run), action, true);
     }
 }
 
@@ -21,7 +21,7 @@ static bool is_lifted(const struct story *story, int step, const struct scenario
     int i;
 
     for (i = step + 1; i < story->n; i++) {
-        if (menu_same(&story->step[i].action, lift)) {
+        if (fault_list_same(&story->step[i].action, lift)) {
             return true;
         }
     }
@@ -36,7 +36,7 @@ static void repair_actions(struct player *player, bool commands, struct verdict 
     int i, n = story->n;
 
     for (i = 0; i < n && !verdict_is_final(verdict); i++) {
-        if (!story->step[i].repair && menu_lift(&story->step[i].action, &action) &&
+        if (!story->step[i].repair && fault_list_lift(&story->step[i].action, &action) &&
             commands == (action.kind == SCENARIO_COMMAND) && !is_lifted(story, i, &action)) {
             repair_one(player, &action, verdict);
         }

@@ -97,7 +97,7 @@ static void put_command(FILE *out, const struct sim *sim, const struct scenario_
     put_options(out, sim, action);
 }
 
-const char *write_daemon_name(const struct sim *sim, int at)
+const char *scenario_writer_daemon_name(const struct sim *sim, int at)
 {
     return sim_place_name(sim, (sim->peers ? SIM_NODE : SIM_CONTROLLER) + at);
 }
@@ -114,7 +114,7 @@ static void put_action(FILE *out, const struct sim *sim, const struct scenario_a
     case SCENARIO_KILL:
         if (action->at != GROUP_NOBODY) {
             fputs("kill_daemon(", out);
-            put_lua_string(out, write_daemon_name(sim, action->at), SIM_NAME_MAX);
+            put_lua_string(out, scenario_writer_daemon_name(sim, action->at), SIM_NAME_MAX);
             fputs(", { ", out);
         } else {
             fputs("kill_daemon { ", out);
@@ -131,7 +131,7 @@ static void put_action(FILE *out, const struct sim *sim, const struct scenario_a
     case SCENARIO_START:
         if (action->at != GROUP_NOBODY) {
             fputs("start_daemon ", out);
-            put_lua_string(out, write_daemon_name(sim, action->at), SIM_NAME_MAX);
+            put_lua_string(out, scenario_writer_daemon_name(sim, action->at), SIM_NAME_MAX);
         } else {
             fputs("start_daemon()", out);
         }
@@ -176,7 +176,7 @@ static int moves_allowed(const struct story *story)
     int most = EXPLORE_MOVES_SPARE + (story->start != STORY_ONE ? 2 : 0);
 
     for (int i = 0; i < story->n; i++) {
-        most += story->step[i].repair ? 0 : judge_moves(&story->step[i].action);
+        most += story->step[i].repair ? 0 : invariants_moves(&story->step[i].action);
     }
     return most;
 }
@@ -275,7 +275,7 @@ static enum baton_err go_to_end(
     bool more = true;
 
     while (err == BATON_OK && more) {
-        if (limit_cuts(player->limit, player->began_ms)) {
+        if (time_limit_cuts(player->limit, player->began_ms)) {
             return baton_fail(
                 error, BATON_TIMEOUT, "the time limit was reached while the scenario was replayed");
         }
@@ -332,7 +332,7 @@ static char *line_said(struct player *player, const char *text, int64_t at_ms)
     return said;
 }
 
-char *write_scenario(
+char *scenario_writer_write(
     struct player *player, const struct story *story, const struct verdict *verdict, uint64_t seed)
 {
     char *text, *said;
@@ -362,7 +362,7 @@ static bool holds(const struct run *run, enum group_hold hold)
     return false;
 }
 
-bool write_replays(
+bool scenario_writer_replays(
     struct player *player, const char *text, const struct verdict *verdict,
     struct baton_error *error)
 {

@@ -4,7 +4,7 @@
 #include <assert.h>
 #include <string.h>
 
-bool story_add(
+bool sequence_add(
     struct story *story, int64_t at_ms, const struct scenario_action *action, bool repair)
 {
     int i = story->n;
@@ -22,7 +22,7 @@ bool story_add(
     return true;
 }
 
-void story_remove(struct story *story, int index)
+void sequence_remove(struct story *story, int index)
 {
     assert(index >= 0 && index < story->n);
     story->n--;
@@ -48,7 +48,7 @@ static double draw_unit(uint64_t *state)
     return (double)(story_draw(state) >> 11) / 9007199254740992.0;
 }
 
-void story_random(const struct menu *menu, uint64_t seed, struct story *story)
+void sequence_random(const struct menu *menu, uint64_t seed, struct story *story)
 {
     uint64_t state = seed;
     int n = 1 + (int)(story_draw(&state) % 6), i, kind = (int)(story_draw(&state) % 8);
@@ -62,11 +62,11 @@ void story_random(const struct menu *menu, uint64_t seed, struct story *story)
         int64_t lasts_ms = (int64_t)(draw_unit(&state) * draw_unit(&state) * 60000);
 
         action = menu->item[story_draw(&state) % (uint64_t)menu->n].action;
-        menu_vary(&action, draw_unit(&state));
-        story_add(story, at_ms, &action, false);
+        fault_list_vary(&action, draw_unit(&state));
+        sequence_add(story, at_ms, &action, false);
         /* Half of them end before the rest does. */
-        if (story_draw(&state) % 2 == 0 && menu_lift(&action, &lift)) {
-            story_add(story, at_ms + lasts_ms, &lift, true);
+        if (story_draw(&state) % 2 == 0 && fault_list_lift(&action, &lift)) {
+            sequence_add(story, at_ms + lasts_ms, &lift, true);
         }
     }
 }

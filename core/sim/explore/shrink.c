@@ -31,7 +31,7 @@ static bool better(struct shrinking *s)
 {
     struct verdict verdict;
 
-    s->cut = s->cut || limit_is_over(s->player->limit);
+    s->cut = s->cut || time_limit_is_over(s->player->limit);
     if (s->cut || s->tries++ >= TRIES_MAX) {
         return false;
     }
@@ -70,7 +70,7 @@ static bool leave_out(struct shrinking *s)
             continue;
         }
         s->trial = *s->story;
-        story_remove(&s->trial, i);
+        sequence_remove(&s->trial, i);
         any = better(s) || any;
     }
     if (s->story->start != STORY_ONE) {

@@ -28,14 +28,14 @@ static void summary_action(
     char text[GROUP_TEXT_MAX];
 
     if (action->kind == SCENARIO_FAULT) {
-        sim_fault_say(sim, &action->fault, text, sizeof text);
+        sim_fault_describe(sim, &action->fault, text, sizeof text);
         text_append(out, "%s", text);
     } else if (action->kind == SCENARIO_COMMAND) {
         summary_command(out, sim, action);
     } else {
         text_append(out, "batond");
         if (action->at != GROUP_NOBODY) {
-            text_append(out, " on %s", write_daemon_name(sim, action->at));
+            text_append(out, " on %s", scenario_writer_daemon_name(sim, action->at));
         }
         text_append(
             out, action->kind == SCENARIO_START ? " is started"

@@ -13,22 +13,22 @@ enum {
     SAID
 };
 
-struct limit *limit_new(const struct explore_setup *setup)
+struct limit *time_limit_new(const struct explore_setup *setup)
 {
     struct limit *limit = pages_new(sizeof *limit, true);
 
     if (setup->time_ms > 0) {
-        limit->at_ms = crew_now_ms() + setup->time_ms;
+        limit->at_ms = worker_pool_now_ms() + setup->time_ms;
     }
     return limit;
 }
 
-void limit_free(struct limit *limit)
+void time_limit_free(struct limit *limit)
 {
     pages_free(limit, sizeof *limit);
 }
 
-bool limit_interrupted(struct limit *limit, const struct explore_setup *setup)
+bool time_limit_interrupted(struct limit *limit, const struct explore_setup *setup)
 {
     if (setup->stop != NULL && *setup->stop) {
         atomic_store(&limit->interrupted, true);
@@ -36,13 +36,13 @@ bool limit_interrupted(struct limit *limit, const struct explore_setup *setup)
     return atomic_load(&limit->interrupted);
 }
 
-bool limit_is_over(const struct limit *limit)
+bool time_limit_is_over(const struct limit *limit)
 {
     return limit != NULL && (atomic_load_explicit(&limit->interrupted, memory_order_relaxed) ||
-                             (limit->at_ms > 0 && crew_now_ms() >= limit->at_ms));
+                             (limit->at_ms > 0 && worker_pool_now_ms() >= limit->at_ms));
 }
 
-int64_t limit_used_ms(void)
+int64_t time_limit_used_ms(void)
 {
     struct timespec used;
 
@@ -50,19 +50,19 @@ int64_t limit_used_ms(void)
     return (int64_t)used.tv_sec * 1000 + used.tv_nsec / 1000000;
 }
 
-bool limit_cuts(const struct limit *limit, int64_t began_ms)
+bool time_limit_cuts(const struct limit *limit, int64_t began_ms)
 {
-    return limit_is_over(limit) &&
+    return time_limit_is_over(limit) &&
            (atomic_load_explicit(&limit->interrupted, memory_order_relaxed) ||
-            limit_used_ms() - began_ms >= RUN_MORE_MS);
+            time_limit_used_ms() - began_ms >= RUN_MORE_MS);
 }
 
-void limit_extend(struct limit *limit, int64_t by_ms)
+void time_limit_extend(struct limit *limit, int64_t by_ms)
 {
     limit->at_ms += limit->at_ms > 0 ? by_ms : 0;
 }
 
-void limit_blame(struct limit *limit, const char *text)
+void time_limit_blame(struct limit *limit, const char *text)
 {
     int unsaid = UNSAID;
 
@@ -72,7 +72,7 @@ void limit_blame(struct limit *limit, const char *text)
     }
 }
 
-const char *limit_blamed(const struct limit *limit)
+const char *time_limit_blamed(const struct limit *limit)
 {
     return atomic_load(&limit->blame) == SAID ? limit->text : "";
 }

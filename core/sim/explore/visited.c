@@ -21,7 +21,7 @@ static size_t room(void)
     return sizeof(struct seen) + (size_t)SEEN_MOST * sizeof(struct seen_entry);
 }
 
-struct seen *seen_new(void)
+struct seen *visited_new(void)
 {
     struct seen *seen = pages_new(room(), true);
 
@@ -29,7 +29,7 @@ struct seen *seen_new(void)
     return seen;
 }
 
-void seen_free(struct seen *seen)
+void visited_free(struct seen *seen)
 {
     pages_free(seen, room());
 }
@@ -44,7 +44,7 @@ static size_t slot_of(const struct seen *seen, uint64_t key)
     return at;
 }
 
-bool seen_find(const struct seen *seen, uint64_t key, int32_t *takes_ms)
+bool visited_find(const struct seen *seen, uint64_t key, int32_t *takes_ms)
 {
     const struct seen_entry *entry;
 
@@ -77,7 +77,7 @@ static bool seen_grow(struct seen *seen)
     return true;
 }
 
-void seen_add(struct seen *seen, uint64_t key, int32_t takes_ms)
+void visited_add(struct seen *seen, uint64_t key, int32_t takes_ms)
 {
     struct seen_entry *entry;
 
@@ -99,7 +99,7 @@ void seen_add(struct seen *seen, uint64_t key, int32_t takes_ms)
     seen->count++;
 }
 
-void seen_clear(struct seen *seen)
+void visited_clear(struct seen *seen)
 {
     if (seen->count > 0) {
         memset(seen->entry, 0, seen->size * sizeof seen->entry[0]);
@@ -108,7 +108,7 @@ void seen_clear(struct seen *seen)
     seen->count = 0;
 }
 
-int64_t seen_count(const struct seen *seen)
+int64_t visited_count(const struct seen *seen)
 {
     return seen->count;
 }

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-void unit_result_fini(struct unit_result *result)
+void work_unit_result_fini(struct unit_result *result)
 {
     int i;
 
@@ -33,7 +33,7 @@ static void keep_keys(struct player *player, struct unit_result *result)
         struct seen_entry entry = {
             player->key[i].key, player->key[i].takes_ms < 0 ? 0 : player->key[i].takes_ms};
 
-        seen_add(player->own, entry.key, entry.takes_ms);
+        visited_add(player->own, entry.key, entry.takes_ms);
         result->key = grown(result->key, result->n_keys, sizeof entry);
         result->key[result->n_keys++] = entry;
     }
@@ -134,7 +134,7 @@ static bool try_one(
         return true;
     }
     *story = *before;
-    story_add(story, stem->place_ms[at], action, false);
+    sequence_add(story, stem->place_ms[at], action, false);
     player->story = story;
     story->end_ms = run_now_ms(player->run);
     if (verdict.end == PLAY_OK) {
@@ -178,7 +178,7 @@ static void play_stem(
         player_go(player, stem->step[i].at_ms, verdict);
         if (verdict->end == PLAY_OK) {
             player_do(player, action, false, verdict);
-            story_add(story, stem->step[i].at_ms, action, false);
+            sequence_add(story, stem->step[i].at_ms, action, false);
         }
         if (verdict->end == PLAY_OK && stem->step[i].repaired_ms >= 0) {
             player_go(player, stem->step[i].repaired_ms, verdict);
@@ -215,7 +215,7 @@ static void do_stem(
     const struct menu *menu = place->work->menu;
     int at, item;
 
-    if (limit_is_over(place->work->limit)) {
+    if (time_limit_is_over(place->work->limit)) {
         result->stopped = true;
         return;
     }
@@ -226,7 +226,7 @@ static void do_stem(
      * next place in a state from which it was gone on already. */
     for (at = stem->n_places - 1; at >= 0; at--) {
         for (item = 0; item < menu->n; item++) {
-            if (limit_is_over(place->work->limit)) {
+            if (time_limit_is_over(place->work->limit)) {
                 result->stopped = true;
                 return;
             }
@@ -267,11 +267,11 @@ static void do_seeds(
     for (; i < (unit + 1) * UNIT_SEEDS && i < setup->seeds; i++) {
         result->seed = setup->first_seed + (uint64_t)i;
         atomic_store_explicit(&place->trial->seed, (long long)result->seed, memory_order_relaxed);
-        if (limit_is_over(place->work->limit)) {
+        if (time_limit_is_over(place->work->limit)) {
             result->stopped = true;
             return;
         }
-        story_random(place->work->menu, result->seed, story);
+        sequence_random(place->work->menu, result->seed, story);
         if (setup->run.site->n_nodes == 1 && story->start == STORY_TWO) {
             story->start = STORY_ONE;
         }
@@ -282,14 +282,14 @@ static void do_seeds(
     }
 }
 
-void unit_do(struct unit_place *place, int64_t unit, struct unit_result *result)
+void work_unit_run(struct unit_place *place, int64_t unit, struct unit_result *result)
 {
     const struct work *work = place->work;
     struct player *player = &place->player;
     struct story *story = calloc(1, sizeof *story);
 
     if (player->own != NULL) {
-        seen_clear(player->own);
+        visited_clear(player->own);
     }
     player->points = 0;
     if (work->stem == NULL) {

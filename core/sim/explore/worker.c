@@ -14,7 +14,7 @@
 
 #define JOBS_MAX 256
 
-struct shared { /* between the parent and all workers */
+struct pool_mode { /* between the parent and all workers */
     atomic_llong next, last, runs;
     struct unit_trial trial[JOBS_MAX];
 };
@@ -27,9 +27,9 @@ struct hand { /* a worker, as the parent knows it */
     bool busy;
 };
 
-struct crew {
+struct worker_pool {
     const struct work *work;
-    struct shared *shared;
+    struct pool_mode *shared;
     int n;
     struct hand hand[];
 };
@@ -39,7 +39,7 @@ struct parcel {   /* heads an answer */
     size_t len;   /* of what follows */
 };
 
-int64_t crew_now_ms(void)
+int64_t worker_pool_now_ms(void)
 {
     struct timespec now;
 
@@ -86,10 +86,10 @@ static void send_result(int fd, int64_t unit, struct unit_result *result)
     }
 }
 
-static void work_on(struct crew *crew, int number, int orders, int answers)
+static void work_on(struct worker_pool *worker_pool, int number, int orders, int answers)
 {
     struct unit_place *place = calloc(1, sizeof *place);
-    const struct work *work = crew->work;
+    const struct work *work = worker_pool->work;
     struct baton_error error;
     struct parcel end = {-1, 0};
     char order;
@@ -100,23 +100,23 @@ static void work_on(struct crew *crew, int number, int orders, int answers)
     place->player.limit = work->limit;
     place->work = work;
     place->story = calloc(1, sizeof *place->story);
-    place->runs = &crew->shared->runs;
-    place->trial = &crew->shared->trial[number];
+    place->runs = &worker_pool->shared->runs;
+    place->trial = &worker_pool->shared->trial[number];
     if (work->stem != NULL && !work->setup->unpruned) {
         place->player.seen = work->seen;
-        place->player.own = seen_new();
+        place->player.own = visited_new();
     }
     while (read(orders, &order, 1) == 1) {
         for (;;) {
-            int64_t unit = atomic_fetch_add(&crew->shared->next, 1);
+            int64_t unit = atomic_fetch_add(&worker_pool->shared->next, 1);
             struct unit_result result = {0};
 
-            if (unit >= atomic_load(&crew->shared->last)) {
+            if (unit >= atomic_load(&worker_pool->shared->last)) {
                 break;
             }
-            unit_do(place, unit, &result);
+            work_unit_run(place, unit, &result);
             send_result(answers, unit, &result);
-            unit_result_fini(&result);
+            work_unit_result_fini(&result);
         }
         worker_put(answers, &end, sizeof end);
     }
@@ -125,7 +125,7 @@ static void work_on(struct crew *crew, int number, int orders, int answers)
 
 /* ---- In the parent ------------------------------------------------------------------------ */
 
-static bool start_hand(struct crew *crew, struct hand *hand)
+static bool start_hand(struct worker_pool *worker_pool, struct hand *hand)
 {
     int orders[2], answers[2];
     pid_t parent = getpid();
@@ -143,7 +143,7 @@ static bool start_hand(struct crew *crew, struct hand *hand)
         child_begin(parent);
         close(orders[1]);
         close(answers[0]);
-        work_on(crew, (int)(hand - crew->hand), orders[0], answers[1]);
+        work_on(worker_pool, (int)(hand - worker_pool->hand), orders[0], answers[1]);
     }
     close(orders[0]);
     close(answers[1]);
@@ -157,49 +157,50 @@ static bool start_hand(struct crew *crew, struct hand *hand)
     return true;
 }
 
-enum baton_err crew_new(const struct work *work, struct crew **out, struct baton_error *error)
+enum baton_err worker_pool_new(
+    const struct work *work, struct worker_pool **out, struct baton_error *error)
 {
     int jobs = work->jobs;
-    struct crew *crew;
+    struct worker_pool *worker_pool;
     int i;
 
     jobs = jobs > JOBS_MAX ? JOBS_MAX : jobs;
     jobs = jobs > work->n_units ? (int)work->n_units : jobs;
-    crew = calloc(1, sizeof *crew + (size_t)jobs * sizeof crew->hand[0]);
-    crew->work = work;
-    crew->shared = pages_new(sizeof *crew->shared, true);
+    worker_pool = calloc(1, sizeof *worker_pool + (size_t)jobs * sizeof worker_pool->hand[0]);
+    worker_pool->work = work;
+    worker_pool->shared = pages_new(sizeof *worker_pool->shared, true);
     for (i = 0; i < jobs; i++) {
-        if (!start_hand(crew, &crew->hand[crew->n])) {
+        if (!start_hand(worker_pool, &worker_pool->hand[worker_pool->n])) {
             break;
         }
-        crew->n++;
+        worker_pool->n++;
     }
-    if (crew->n == 0 && jobs > 0) {
-        crew_free(crew);
+    if (worker_pool->n == 0 && jobs > 0) {
+        worker_pool_free(worker_pool);
         return baton_fail(error, BATON_IO, "no worker can be started: %s", strerror(errno));
     }
-    *out = crew;
+    *out = worker_pool;
     return BATON_OK;
 }
 
-void crew_free(struct crew *crew)
+void worker_pool_free(struct worker_pool *worker_pool)
 {
     int i;
 
-    if (crew == NULL) {
+    if (worker_pool == NULL) {
         return;
     }
-    for (i = 0; i < crew->n; i++) {
-        if (crew->hand[i].pid > 0) {
-            kill(crew->hand[i].pid, SIGKILL);
-            waitpid(crew->hand[i].pid, NULL, 0);
+    for (i = 0; i < worker_pool->n; i++) {
+        if (worker_pool->hand[i].pid > 0) {
+            kill(worker_pool->hand[i].pid, SIGKILL);
+            waitpid(worker_pool->hand[i].pid, NULL, 0);
         }
-        close(crew->hand[i].orders);
-        close(crew->hand[i].answers);
-        free(crew->hand[i].bytes);
+        close(worker_pool->hand[i].orders);
+        close(worker_pool->hand[i].answers);
+        free(worker_pool->hand[i].bytes);
     }
-    pages_free(crew->shared, sizeof *crew->shared);
-    free(crew);
+    pages_free(worker_pool->shared, sizeof *worker_pool->shared);
+    free(worker_pool);
 }
 
 static void take_bytes(void *to, const char **from, size_t len)
@@ -277,14 +278,15 @@ static int take_answers(struct hand *hand, int64_t first, struct unit_result *re
 }
 
 /* "crash at 12.3 s", or the seed that does it again. */
-static void say_trial(const struct crew *crew, const struct hand *hand, char *text, size_t size)
+static void say_trial(
+    const struct worker_pool *worker_pool, const struct hand *hand, char *text, size_t size)
 {
-    struct unit_trial *trial = &crew->shared->trial[hand - crew->hand];
+    struct unit_trial *trial = &worker_pool->shared->trial[hand - worker_pool->hand];
     const struct scenario_action *action =
-        &crew->work->menu->item[atomic_load(&trial->item)].action;
+        &worker_pool->work->menu->item[atomic_load(&trial->item)].action;
     double at_s = (double)atomic_load(&trial->at_ms) / 1000;
 
-    if (crew->work->stem == NULL) {
+    if (worker_pool->work->stem == NULL) {
         snprintf(text, size, "--seeds 1 --seed %lld", (long long)atomic_load(&trial->seed));
     } else if (action->kind == SCENARIO_FAULT) {
         snprintf(text, size, "%s at %.3f s", sim_fault_row(action->fault.kind)->name, at_s);
@@ -296,7 +298,8 @@ static void say_trial(const struct crew *crew, const struct hand *hand, char *te
     }
 }
 
-static enum baton_err died(const struct crew *crew, struct hand *hand, struct baton_error *error)
+static enum baton_err died(
+    const struct worker_pool *worker_pool, struct hand *hand, struct baton_error *error)
 {
     char trial[GROUP_TEXT_MAX];
     int status = 0;
@@ -305,7 +308,7 @@ static enum baton_err died(const struct crew *crew, struct hand *hand, struct ba
     waitpid(hand->pid, &status, 0);
     hand->pid = 0; /* it may be another one's from now on */
     if (WIFSIGNALED(status) && WTERMSIG(status) != SIGKILL) {
-        say_trial(crew, hand, trial, sizeof trial);
+        say_trial(worker_pool, hand, trial, sizeof trial);
         return baton_fail(
             error, BATON_BUG, "a worker was ended by a signal: %s; it tried %s",
             strsignal(WTERMSIG(status)), trial);
@@ -314,47 +317,47 @@ static enum baton_err died(const struct crew *crew, struct hand *hand, struct ba
         error, BATON_IO, "a worker ended: it had no memory, or could not load the policy");
 }
 
-static int busy_hands(const struct crew *crew, struct pollfd *fds)
+static int busy_hands(const struct worker_pool *worker_pool, struct pollfd *fds)
 {
     int n = 0, i;
 
-    for (i = 0; i < crew->n; i++) {
-        fds[i] = (struct pollfd){.fd = crew->hand[i].busy ? crew->hand[i].answers : -1,
-                                 .events = POLLIN};
-        n += crew->hand[i].busy;
+    for (i = 0; i < worker_pool->n; i++) {
+        fds[i] = (struct pollfd){
+            .fd = worker_pool->hand[i].busy ? worker_pool->hand[i].answers : -1, .events = POLLIN};
+        n += worker_pool->hand[i].busy;
     }
     return n;
 }
 
-enum baton_err crew_do(
-    struct crew *crew, int64_t first, int64_t last, struct unit_result *results, crew_tick_fn *tick,
-    void *arg, struct baton_error *error)
+enum baton_err worker_pool_do(
+    struct worker_pool *worker_pool, int64_t first, int64_t last, struct unit_result *results,
+    worker_pool_tick_fn *tick, void *arg, struct baton_error *error)
 {
     struct pollfd fds[JOBS_MAX];
     int64_t units = first;
     int i;
 
-    atomic_store(&crew->shared->next, first);
-    atomic_store(&crew->shared->last, last);
-    for (i = 0; i < crew->n; i++) {
-        crew->hand[i].busy = write(crew->hand[i].orders, "g", 1) == 1;
+    atomic_store(&worker_pool->shared->next, first);
+    atomic_store(&worker_pool->shared->last, last);
+    for (i = 0; i < worker_pool->n; i++) {
+        worker_pool->hand[i].busy = write(worker_pool->hand[i].orders, "g", 1) == 1;
     }
-    while (busy_hands(crew, fds) > 0) {
-        int n = poll(fds, (nfds_t)crew->n, TICK_MS);
+    while (busy_hands(worker_pool, fds) > 0) {
+        int n = poll(fds, (nfds_t)worker_pool->n, TICK_MS);
 
-        for (i = 0; i < crew->n && n > 0; i++) {
+        for (i = 0; i < worker_pool->n && n > 0; i++) {
             if (fds[i].revents == 0) {
                 continue;
             }
-            if (!hear(&crew->hand[i])) {
-                return died(crew, &crew->hand[i], error);
+            if (!hear(&worker_pool->hand[i])) {
+                return died(worker_pool, &worker_pool->hand[i], error);
             }
-            units += take_answers(&crew->hand[i], first, results);
+            units += take_answers(&worker_pool->hand[i], first, results);
         }
-        if (!tick(arg, atomic_load(&crew->shared->runs), units)) {
+        if (!tick(arg, atomic_load(&worker_pool->shared->runs), units)) {
             return BATON_REFUSED;
         }
     }
     /* A worker may have made runs after the last look at their number, and have ended. */
-    return tick(arg, atomic_load(&crew->shared->runs), units) ? BATON_OK : BATON_REFUSED;
+    return tick(arg, atomic_load(&worker_pool->shared->runs), units) ? BATON_OK : BATON_REFUSED;
 }

@@ -216,15 +216,17 @@ static void print(struct line *line, const struct world_request *request)
     }
 }
 
-void command_print(const struct world_request *request, char *text, size_t size)
+void command_text_print(const struct world_request *request, char *text, size_t size)
 {
     struct line line = {
-        .text = text, .size = size, .word_max = ask_changes(request) ? CHANGES_MAX : ASKS_MAX};
+        .text = text,
+        .size = size,
+        .word_max = request_trace_changes(request) ? CHANGES_MAX : ASKS_MAX};
 
     print(&line, request);
 }
 
-char *command_whole(const struct world_request *request)
+char *command_text_whole(const struct world_request *request)
 {
     struct line line = {.size = WHOLE_MAX, .word_max = WHOLE_MAX};
 
@@ -242,7 +244,7 @@ static uint64_t mix_text(uint64_t hash, const char *text)
 }
 
 /* Who is asked what: the same for the same question. */
-uint64_t command_hash(const struct world_request *request, int node)
+uint64_t command_text_hash(const struct world_request *request, int node)
 {
     uint64_t hash = (0xcbf29ce484222325u ^ (uint64_t)(unsigned)node) * 0x100000001b3u;
     int i;

@@ -32,7 +32,7 @@ static void news_step(
         .name = begins ? news->text : news->name};
 
     trace_point(run, RUN_STEP, news->node, begins, entry.name);
-    happen_step(run, entry.name, news->node, begins);
+    inject_step(run, entry.name, news->node, begins);
     if (begins && news->step_kind == GROUP_STEP_REMEDY && news->attempt <= 1) {
         livelock_remedy(run, g, &g->plan[entry.plan_slot]);
     }
@@ -110,7 +110,8 @@ static void news_answer(struct run *run, const struct group_record *news)
     trace_line(run, &entry, "answer to the operator: %s%s", refused ? "refused: " : "", news->text);
 }
 
-void news_trace(void *arg, const struct controller *controller, const struct group_record *news)
+void controller_trace(
+    void *arg, const struct controller *controller, const struct group_record *news)
 {
     const struct run_instance *instance = arg;
     const struct group *g = controller_group(controller);
@@ -133,7 +134,7 @@ void news_trace(void *arg, const struct controller *controller, const struct gro
         break;
     case GROUP_REC_GRANT: /* The grant of an adoption is no step: nothing is under way then. */
         if (!run_among_peers(run) && g->plan[0].kind != GROUP_PLAN_NONE) {
-            happen_step(run, group_step_name(GROUP_STEP_GRANT), news->node, true);
+            inject_step(run, group_step_name(GROUP_STEP_GRANT), news->node, true);
         }
         break;
     case GROUP_REC_TRANSITION:

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-void check_init(struct run *run)
+void expectation_init(struct run *run)
 {
     int i;
 
@@ -101,7 +101,7 @@ static void watch_outage(struct run *run, int i, const struct stretch *s)
     }
 }
 
-void check_span(struct run *run, int64_t from_ms, int64_t to_ms, bool last)
+void expectation_span(struct run *run, int64_t from_ms, int64_t to_ms, bool last)
 {
     struct stretch s = {from_ms, to_ms, last};
     int i;
@@ -147,7 +147,7 @@ static bool says(struct watch *watch, const char *wanted, const char *text)
     return true;
 }
 
-void check_said(struct run *run, const char *text)
+void expectation_said(struct run *run, const char *text)
 {
     int64_t now_ms = run->sim->now_ms;
     int i;
@@ -169,7 +169,7 @@ void check_said(struct run *run, const char *text)
     }
 }
 
-void check_moved(struct run *run)
+void expectation_moved(struct run *run)
 {
     int i;
 

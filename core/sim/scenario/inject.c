@@ -19,7 +19,7 @@ static int first_pending(const struct run *run)
     return first;
 }
 
-int64_t happen_due_ms(const struct run *run)
+int64_t inject_due_ms(const struct run *run)
 {
     int pending = first_pending(run);
     int64_t due_ms = GROUP_NEVER_MS;
@@ -71,7 +71,7 @@ static bool names(const char *said, const char *name)
            strcmp(said, action) == 0;
 }
 
-void happen_step(struct run *run, const char *name, int node, bool begins)
+void inject_step(struct run *run, const char *name, int node, bool begins)
 {
     enum scenario_when_kind when = begins ? SCENARIO_STEP_BEGINS : SCENARIO_STEP_ENDS;
     int i;
@@ -100,14 +100,14 @@ static enum baton_err start_again(struct run *run, int instance, struct baton_er
     return instance_start(run, instance, error);
 }
 
-enum baton_err happen_next(struct run *run, struct baton_error *error)
+enum baton_err inject_next(struct run *run, struct baton_error *error)
 {
     int pending = first_pending(run);
     struct baton_error inner = {0};
     int event;
     enum baton_err err;
 
-    if (pending >= 0 && run->pending[pending].at_ms == happen_due_ms(run)) {
+    if (pending >= 0 && run->pending[pending].at_ms == inject_due_ms(run)) {
         event = run->pending[pending].event;
         run->n_pending--;
         memmove(

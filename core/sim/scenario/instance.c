@@ -98,7 +98,7 @@ static void instance_end(struct run_instance *instance, bool keep_records)
 {
     sim_kill(instance->run->sim, instance->place, keep_records);
     if (instance->pool != NULL) {
-        sharing_kill(instance);
+        sim_pool_kill(instance);
     } else {
         controller_free(instance->controller);
     }
@@ -140,7 +140,7 @@ static void set_up(struct run_instance *instance, struct controller_setup *setup
     const struct run *run = instance->run;
     const struct run_peers *peers = run->setup.peers;
 
-    setup->news = news_trace;
+    setup->news = controller_trace;
     setup->news_arg = instance;
     setup->fencing_tokens = peers == NULL;
     if (peers != NULL) {
@@ -207,7 +207,7 @@ enum baton_err instance_start(struct run *run, int index, struct baton_error *er
         err = instance_watch(instance, world, &instance->memory, error);
     } else if ((err = load_policy(instance, world, &policy, error)) == BATON_OK) {
         policy_free(policy); /* it is loaded again when the group is taken */
-        sharing_start(instance);
+        sim_pool_start(instance);
     }
     if (err != BATON_OK) {
         return err;
@@ -226,7 +226,7 @@ void instance_kill(struct run *run, int index, bool keep_records)
         return;
     }
     instance_end(instance, keep_records);
-    ask_forget(run, index);
+    request_trace_forget(run, index);
     run_look(run);
 }
 

@@ -1,20 +1,20 @@
 /* What the files of core/sim/scenario know of one another; nobody else includes it.
  *
- *   read.c     a scenario's file is read, with the words of language.lua
- *   run.c      life of a run: the world, the Batons, the scenario's clock
- *   instance.c the Batons: started, killed, down with their machine
- *   pool_mode.c   two controllers that share the group
- *   build.c    the world of a run
- *   inject.c   actions done: faults, kills, commands; steps that are waited for
- *   trace.c    what the world says: points, counts, lines of the timeline
- *   controller_trace.c     the same of what the controller says
- *   timeline.c entries, spans and the pool of their texts
- *   request_trace.c      requests in the timeline
- *   command_text.c  a request as it would be typed
- *   expectation.c    what a scenario expects, watched while the run goes on
- *   stall.c    why nothing moves while nobody serves
- *   verdict.c  what was expected, said in words when it is over
- *   digest.c   a hash of all that decides how it goes on
+ *   read.c              a scenario's file is read, with the words of language.lua
+ *   run.c               life of a run: the world, the Batons, the scenario's clock
+ *   instance.c          the Batons: started, killed, down with their machine
+ *   sim_pool.c          two controllers that share the group
+ *   build.c             the world of a run
+ *   inject.c            actions done: faults, kills, commands; steps that are waited for
+ *   trace.c             what the world says: points, counts, lines of the timeline
+ *   controller_trace.c  the same of what the controller says
+ *   timeline.c          entries, spans and the pool of their texts
+ *   request_trace.c     requests in the timeline
+ *   command_text.c      a request as it would be typed
+ *   expectation.c       what a scenario expects, watched while the run goes on
+ *   stall.c             why nothing moves while nobody serves
+ *   verdict.c           what was expected, said in words when it is over
+ *   digest.c            a hash of all that decides how it goes on
  */
 #ifndef BATON_SIM_SCENARIO_INTERNAL_H
 #define BATON_SIM_SCENARIO_INTERNAL_H
@@ -138,7 +138,7 @@ struct stall { /* nobody serves, and nothing is done about it */
 };
 
 struct run_instance {         /* of a Baton: a controller, or among peers the one on a node */
-    struct world_front front; /* first; behind `pool` */
+    struct world_proxy front; /* first; behind `pool` */
     struct run *run;
     int place;                     /* of its world */
     int node;                      /* among peers; else GROUP_NOBODY */
@@ -204,9 +204,9 @@ static inline bool instance_runs(const struct run_instance *instance)
     return instance->controller != NULL || instance->pool != NULL;
 }
 
-/* pool_mode.c */
-void sharing_start(struct run_instance *instance);
-void sharing_kill(struct run_instance *instance); /* after sim_kill; frees its controller, too */
+/* sim_pool.c */
+void sim_pool_start(struct run_instance *instance);
+void sim_pool_kill(struct run_instance *instance); /* after sim_kill; frees its controller, too */
 
 /* instance.c */
 /* Its policy is loaded, and its controller made. */
@@ -241,9 +241,9 @@ enum baton_err build_world(struct run *run, struct baton_error *error);
 void build_on_stage(struct run *run, const struct policy *policy);
 
 /* inject.c */
-int64_t happen_due_ms(const struct run *run); /* GROUP_NEVER_MS: nothing */
-enum baton_err happen_next(struct run *run, struct baton_error *error);
-void happen_step(struct run *run, const char *name, int node, bool begins);
+int64_t inject_due_ms(const struct run *run); /* GROUP_NEVER_MS: nothing */
+enum baton_err inject_next(struct run *run, struct baton_error *error);
+void inject_step(struct run *run, const char *name, int node, bool begins);
 
 /* trace.c */
 void trace_world(void *arg, const struct sim_trace *trace);
@@ -262,27 +262,28 @@ void trace_point(struct run *run, enum run_kind kind, int node, bool begins, con
 void trace_first(struct run *run, enum scenario_never what);
 
 /* controller_trace.c; `arg` is the instance */
-void news_trace(void *arg, const struct controller *controller, const struct group_record *news);
+void controller_trace(
+    void *arg, const struct controller *controller, const struct group_record *news);
 
 /* request_trace.c */
-bool ask_changes(const struct world_request *asked);
-void ask_begins(struct run *run, const struct sim_trace *trace);
-void ask_ends(struct run *run, const struct sim_trace *trace);
-bool ask_changing(const struct run *run, int node, const char *thing);
-void ask_forget(struct run *run, int instance);
+bool request_trace_changes(const struct world_request *asked);
+void request_trace_begins(struct run *run, const struct sim_trace *trace);
+void request_trace_ends(struct run *run, const struct sim_trace *trace);
+bool request_trace_changing(const struct run *run, int node, const char *thing);
+void request_trace_forget(struct run *run, int instance);
 
 /* command_text.c */
-void command_print(const struct world_request *request, char *text, size_t size);
+void command_text_print(const struct world_request *request, char *text, size_t size);
 /* With all its words, however long they are; for memory_free. */
-char *command_whole(const struct world_request *request);
-uint64_t command_hash(const struct world_request *request, int node);
+char *command_text_whole(const struct world_request *request);
+uint64_t command_text_hash(const struct world_request *request, int node);
 
 /* expectation.c */
-void check_init(struct run *run);
+void expectation_init(struct run *run);
 /* All was as `run->moment` says from … until …; the end itself counts where `last`. */
-void check_span(struct run *run, int64_t from_ms, int64_t to_ms, bool last);
-void check_said(struct run *run, const char *text);
-void check_moved(struct run *run);
+void expectation_span(struct run *run, int64_t from_ms, int64_t to_ms, bool last);
+void expectation_said(struct run *run, const char *text);
+void expectation_moved(struct run *run);
 
 /* expectation.c: does the policy come to rest? */
 void livelock_reset(struct run *run); /* the scenario did something */

@@ -7,7 +7,7 @@
 #include <string.h>
 
 /* Does it change something? */
-bool ask_changes(const struct world_request *asked)
+bool request_trace_changes(const struct world_request *asked)
 {
     if (world_effect(asked) != NULL) {
         return true;
@@ -57,7 +57,7 @@ static bool is_reported(const struct world_request *asked)
 {
     return asked->kind == WORLD_EXEC || asked->kind == WORLD_ADDRESS ||
            (asked->kind == WORLD_HOOK && !is_notice(asked->u.hook.event)) ||
-           world_asks(asked) != NULL || ask_changes(asked);
+           world_asks(asked) != NULL || request_trace_changes(asked);
 }
 
 static void forget(struct run *run, int i)
@@ -73,7 +73,7 @@ static char *copy_question_text(const char *text)
     return memcpy(memory_zeroed(size, 1), text, size);
 }
 
-void ask_begins(struct run *run, const struct sim_trace *trace)
+void request_trace_begins(struct run *run, const struct sim_trace *trace)
 {
     const struct world_request *asked = trace->asked;
     char line[RUN_STRIP_MAX], text[RUN_STRIP_MAX + GROUP_NAME_MAX];
@@ -93,10 +93,10 @@ void ask_begins(struct run *run, const struct sim_trace *trace)
     slot->instance = instance_at(run, trace->place);
     slot->node = trace->node;
     slot->entry = -1;
-    slot->kind = ask_changes(asked)          ? RUN_COMMAND
-                 : asked->kind == WORLD_HOOK ? RUN_HOOK
-                                             : RUN_QUESTION;
-    command_print(asked, line, sizeof line);
+    slot->kind = request_trace_changes(asked) ? RUN_COMMAND
+                 : asked->kind == WORLD_HOOK  ? RUN_HOOK
+                                              : RUN_QUESTION;
+    command_text_print(asked, line, sizeof line);
     snprintf(
         text, sizeof text, "%s: %s",
         trace->node != GROUP_NOBODY && asked->kind != WORLD_HOOK ? run_node_name(run, trace->node)
@@ -105,7 +105,7 @@ void ask_begins(struct run *run, const struct sim_trace *trace)
         line);
     slot->text = copy_question_text(text);
     if (slot->kind == RUN_QUESTION) {
-        slot->question = command_hash(asked, trace->node);
+        slot->question = command_text_hash(asked, trace->node);
         if (world_asks(asked) != NULL) {
             snprintf(slot->effect, sizeof slot->effect, "%s", world_asks(asked));
         }
@@ -115,7 +115,7 @@ void ask_begins(struct run *run, const struct sim_trace *trace)
     entry.name = asked->kind == WORLD_HOOK ? asked->u.hook.event : effect_of(asked);
     slot->claims = entry.name[0] != '\0' && slot->kind == RUN_COMMAND;
     snprintf(slot->effect, sizeof slot->effect, "%s", entry.name);
-    whole = slot->kind == RUN_COMMAND && run->timeline.keep ? command_whole(asked) : NULL;
+    whole = slot->kind == RUN_COMMAND && run->timeline.keep ? command_text_whole(asked) : NULL;
     entry.command = whole;
     slot->entry = trace_line(run, &entry, "%s", text);
     memory_free(whole);
@@ -178,7 +178,7 @@ static void command_ends(
               : "");
 }
 
-void ask_ends(struct run *run, const struct sim_trace *trace)
+void request_trace_ends(struct run *run, const struct sim_trace *trace)
 {
     int i;
 
@@ -197,7 +197,7 @@ void ask_ends(struct run *run, const struct sim_trace *trace)
 }
 
 /* Is a command under way that says it changes this thing? */
-bool ask_changing(const struct run *run, int node, const char *thing)
+bool request_trace_changing(const struct run *run, int node, const char *thing)
 {
     size_t len = sim_is_address(thing) ? strlen("address") : strlen(thing);
     int i;
@@ -214,7 +214,7 @@ bool ask_changing(const struct run *run, int node, const char *thing)
 }
 
 /* Nothing is answered any more to the Baton of this instance; -1: to anybody. */
-void ask_forget(struct run *run, int instance)
+void request_trace_forget(struct run *run, int instance)
 {
     int i;
 

@@ -105,7 +105,7 @@ void run_look(struct run *run)
     if (same_moment(&now, &run->moment)) {
         return;
     }
-    check_span(run, run->moment_ms, run->sim->now_ms, false);
+    expectation_span(run, run->moment_ms, run->sim->now_ms, false);
     trace_moment(run, &now);
     run->moment = now;
     run->moment_ms = run->sim->now_ms;
@@ -137,7 +137,7 @@ static enum baton_err run_prepare(struct run *run, struct baton_error *error)
     run->seen = memory_zeroed((size_t)scenario->n_events + 1, sizeof run->seen[0]);
     run->asking = run->texts ? memory_zeroed(1, sizeof *run->asking) : NULL;
     run->watch = memory_zeroed((size_t)scenario->n_expects + 1, sizeof run->watch[0]);
-    check_init(run);
+    expectation_init(run);
     return build_world(run, error);
 }
 
@@ -185,7 +185,7 @@ void run_free(struct run *run)
         run->sim->on_trace = NULL;
     }
     instance_fini(run);
-    ask_forget(run, -1);
+    request_trace_forget(run, -1);
     sim_free(run->sim);
     timeline_free(&run->timeline);
     memory_free(run->param);
@@ -230,7 +230,7 @@ static enum baton_err diverges(struct run *run, struct baton_error *error)
 enum baton_err run_step(struct run *run, int64_t until_ms, bool *more, struct baton_error *error)
 {
     int64_t world_ms = sim_due_ms(run->sim);
-    int64_t action_ms = happen_due_ms(run);
+    int64_t action_ms = inject_due_ms(run);
     enum baton_err err = BATON_OK;
 
     if (world_ms > until_ms && action_ms > until_ms) {
@@ -252,7 +252,7 @@ enum baton_err run_step(struct run *run, int64_t until_ms, bool *more, struct ba
         if (action_ms > run->sim->now_ms) {
             sim_run(run->sim, action_ms);
         }
-        err = happen_next(run, error);
+        err = inject_next(run, error);
     }
     if (run->failed.code != BATON_OK) {
         return baton_fail(error, run->failed.code, "%s", run->failed.text);
@@ -272,7 +272,7 @@ enum baton_err run_scenario(struct run *run, struct baton_error *error)
         }
     }
     run_look(run);
-    check_span(run, run->moment_ms, run->sim->now_ms, true);
+    expectation_span(run, run->moment_ms, run->sim->now_ms, true);
     timeline_span(&run->timeline, run->sim->now_ms, &run->moment, true);
     return verdict_make(run, error);
 }

@@ -20,7 +20,7 @@ static int add_trace_line(struct run *run, const struct run_entry *entry, const 
     made.baton = entry->kind == RUN_OPERATOR ? entry->baton : run->speaker;
     made.name = entry->name != NULL ? entry->name : "";
     made.command = entry->command != NULL ? entry->command : "";
-    check_said(run, text);
+    expectation_said(run, text);
     return timeline_add(&run->timeline, &made);
 }
 
@@ -49,7 +49,7 @@ void trace_more(struct run *run, int line, enum group_outcome outcome, const cha
     va_start(args, format);
     vsnprintf(text, sizeof text, format, args);
     va_end(args);
-    check_said(run, text);
+    expectation_said(run, text);
     if (line >= 0) {
         timeline_retell(&run->timeline, line, text);
         run->timeline.entry[line].outcome = outcome;
@@ -183,7 +183,7 @@ static void moved_to(struct run *run, int node)
     if (run->last_holder != GROUP_NOBODY && run->last_holder != node) {
         run->figures.moves++;
         trace_first(run, SCENARIO_NEVER_MOVE);
-        check_moved(run);
+        expectation_moved(run);
     }
     run->last_holder = node;
 }
@@ -264,7 +264,7 @@ static void granted(struct run *run, const struct group_record *record)
         run, &entry, "%s is granted the baton, epoch %" PRId64, run_node_name(run, record->node),
         record->epoch);
     if (record->plan_id != 0) {
-        happen_step(run, group_step_name(GROUP_STEP_GRANT), record->node, false);
+        inject_step(run, group_step_name(GROUP_STEP_GRANT), record->node, false);
     }
 }
 
@@ -345,9 +345,10 @@ static void changed(struct run *run, const struct sim_trace *trace)
         return;
     }
     /* Where a command or a fault did it, that has a line already. */
-    entry.level = run->effect_ms == run->sim->now_ms || ask_changing(run, trace->node, trace->thing)
-                      ? WORLD_DEBUG
-                      : WORLD_INFO;
+    entry.level =
+        run->effect_ms == run->sim->now_ms || request_trace_changing(run, trace->node, trace->thing)
+            ? WORLD_DEBUG
+            : WORLD_INFO;
     trace_line(
         run, &entry, "%s on %s is %s", trace->thing, run_node_name(run, trace->node),
         trace->up ? "up" : "down");
@@ -362,7 +363,7 @@ static void happened(struct run *run, const struct sim_trace *trace)
     if (run->texts) {
         entry.name = sim_fault_row(trace->fault->kind)->name;
         entry.begins = !sim_fault_row(trace->fault->kind)->lifts;
-        sim_fault_say(run->sim, trace->fault, text, sizeof text);
+        sim_fault_describe(run->sim, trace->fault, text, sizeof text);
         trace_line(run, &entry, "%s", text);
     }
 }
@@ -400,17 +401,17 @@ void trace_world(void *arg, const struct sim_trace *trace)
         break;
     case SIM_TRACE_REQUEST:
         run->figures.requests++;
-        if (ask_changes(trace->asked)) {
+        if (request_trace_changes(trace->asked)) {
             trace_first(run, SCENARIO_NEVER_COMMAND);
         }
         if (run->texts) {
-            ask_begins(run, trace);
+            request_trace_begins(run, trace);
         }
         break;
     case SIM_TRACE_ANSWER:
         run->effect_ms = trace->effect != NULL ? run->sim->now_ms : run->effect_ms;
         if (run->texts) {
-            ask_ends(run, trace);
+            request_trace_ends(run, trace);
         }
         break;
     case SIM_TRACE_OBSERVED:

@@ -40,7 +40,7 @@ bool sim_serves(const struct sim *sim, int node)
     return !sim->node[node].hung && has_all(sim, node);
 }
 
-int serve_replaced(const struct sim *sim)
+int availability_replaced(const struct sim *sim)
 {
     int count = 0;
 
@@ -50,7 +50,7 @@ int serve_replaced(const struct sim *sim)
     return count;
 }
 
-int serve_floating(const struct sim *sim, const struct sim_address *address)
+int availability_floating(const struct sim *sim, const struct sim_address *address)
 {
     int64_t last_ms = -1;
     int found = GROUP_NOBODY, i, j;
@@ -71,9 +71,9 @@ int serve_floating(const struct sim *sim, const struct sim_address *address)
     return found;
 }
 
-int serve_reached(const struct sim *sim, const struct sim_address *address)
+int availability_reached(const struct sim *sim, const struct sim_address *address)
 {
-    return address->stolen || address->missed ? GROUP_NOBODY : serve_floating(sim, address);
+    return address->stolen || address->missed ? GROUP_NOBODY : availability_floating(sim, address);
 }
 
 /* Decided by what a link is like, not by the luck of single packets. */
@@ -104,11 +104,11 @@ static bool client_served(const struct sim *sim)
 {
     int i;
 
-    if (serve_replaced(sim) > 0) {
+    if (availability_replaced(sim) > 0) {
         return true;
     }
     for (i = 0; i < sim->n_addresses; i++) {
-        int node = serve_reached(sim, &sim->address[i]);
+        int node = availability_reached(sim, &sim->address[i]);
 
         if (node == GROUP_NOBODY || !answers_client(sim, node)) {
             return false;
@@ -165,7 +165,7 @@ static bool is_away(const struct sim *sim, const struct sim_instance *instance)
     return sim_instance_waits(instance) || (sim->peers && instance->killed);
 }
 
-int64_t serve_outside_ms(const struct sim *sim, int node)
+int64_t availability_outside_ms(const struct sim *sim, int node)
 {
     const struct sim_inside *inside = sim->inside;
     int64_t ago_ms = -1;
@@ -181,7 +181,7 @@ int64_t serve_outside_ms(const struct sim *sim, int node)
     return ago_ms <= SIM_HAND_MS ? ago_ms : -1;
 }
 
-void serve_wakes(struct sim *sim, const struct sim_instance *instance)
+void availability_wakes(struct sim *sim, const struct sim_instance *instance)
 {
     struct sim_inside *inside = sim->inside;
     int i;
@@ -205,7 +205,7 @@ static bool is_blamed(const struct sim *sim, enum serve_cause late, int early)
 {
     switch (late) {
     case SERVE_BY_COMMAND:
-        return serve_outside_ms(sim, early) < 0;
+        return availability_outside_ms(sim, early) < 0;
     case SERVE_BY_FAULT: /* something that was left comes back */
         return sim->inside->cause[early] == SERVE_BY_COMMAND;
     case SERVE_BY_START:
@@ -248,8 +248,9 @@ static void keep_causes(struct sim *sim, enum serve_cause cause)
             for (j = 0; j < sim->n_nodes; j++) {
                 inside->blamed[i][j] = inside->blamed[j][i] = blame(sim, cause, i, j);
             }
-            inside->blamed[i][i] =
-                cause == SERVE_BY_COMMAND && serve_replaced(sim) > 0 ? BLAME_ALWAYS : BLAME_NONE;
+            inside->blamed[i][i] = cause == SERVE_BY_COMMAND && availability_replaced(sim) > 0
+                                       ? BLAME_ALWAYS
+                                       : BLAME_NONE;
             inside->cause[i] = cause;
             inside->cause_ms[i] = sim->now_ms;
         }
@@ -265,7 +266,8 @@ static void keep_blame(struct sim *sim)
 
     inside->two_blamed = inside->two_woken = false;
     for (i = 0; i < sim->n_nodes; i++) {
-        if (inside->blamed[i][i] != BLAME_NONE && sim_serves(sim, i) && serve_replaced(sim) > 0) {
+        if (inside->blamed[i][i] != BLAME_NONE && sim_serves(sim, i) &&
+            availability_replaced(sim) > 0) {
             inside->two_blamed = true; /* it was started beside a machine that has lost its name */
         }
         for (j = 0; j < i; j++) {
@@ -295,11 +297,11 @@ static void keep_sight(struct sim *sim)
     }
 }
 
-void serve_count(struct sim *sim, enum serve_cause cause)
+void availability_count(struct sim *sim, enum serve_cause cause)
 {
     struct sim_inside *inside = sim->inside;
     bool client = client_served(sim), changed;
-    int serving = serve_replaced(sim), i;
+    int serving = availability_replaced(sim), i;
 
     sim_account(sim);
     keep_causes(sim, cause);
@@ -333,5 +335,5 @@ void serve_count(struct sim *sim, enum serve_cause cause)
 
 void sim_changed(struct sim *sim)
 {
-    serve_count(sim, SERVE_BY_START);
+    availability_count(sim, SERVE_BY_START);
 }

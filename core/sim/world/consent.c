@@ -30,9 +30,9 @@ static void bring_together(struct sim *sim, const struct sim_instance *instance)
     question->more->talk->asked = true;
     *listens->more->talk = *question->more->talk;
     listens->more->talk->ticket = question->number;
-    answer_says(listens, END_SAID, "%s asks", question->more->talk->holder);
+    sim_response_set(listens, END_SAID, "%s asks", question->more->talk->holder);
     queue_take(sim, listens);
-    answer_no(sim, listens, END_SAID);
+    sim_response_no(sim, listens, END_SAID);
 }
 
 static void start_ask(struct sim *sim, struct event *event, const struct world_request *request)
@@ -45,15 +45,15 @@ static void start_ask(struct sim *sim, struct event *event, const struct world_r
     event->more->talk->epoch = request->u.peer.epoch;
     event->more->talk->hold_ms = request->u.peer.hold_ms;
     if (event->node == GROUP_NOBODY) {
-        answer_says(event, END_UNASKED, "there is no node of that name");
-        answer_no(sim, event, END_UNASKED);
+        sim_response_set(event, END_UNASKED, "there is no node of that name");
+        sim_response_no(sim, event, END_UNASKED);
         return;
     }
     event->to = (int8_t)(SIM_NODE + event->node);
     if (model_is_silent(sim, event->to) || !model_passes(sim, event->from, event->to, &way_ms)) {
-        answer_at_deadline(sim, event, END_SILENT);
+        sim_response_at_deadline(sim, event, END_SILENT);
     } else {
-        answer_set_out(sim, event, sim->now_ms + way_ms);
+        sim_response_set_out(sim, event, sim->now_ms + way_ms);
     }
 }
 
@@ -66,17 +66,17 @@ static void start_answer(struct sim *sim, struct event *event, const struct worl
     if (question == NULL || question->kind != EVENT_PEER || question->op != WORLD_PEER_ASK ||
         question->phase != PHASE_WAITS || question->to != event->from ||
         !question->more->talk->asked) {
-        answer_says(event, END_SAID_NO, "nobody waits for that answer any more");
-        answer_no(sim, event, END_SAID_NO);
+        sim_response_set(event, END_SAID_NO, "nobody waits for that answer any more");
+        sim_response_no(sim, event, END_SAID_NO);
         return;
     }
-    answer_says(event, END_SAID, "answered");
-    answer_no(sim, event, END_SAID);
+    sim_response_set(event, END_SAID, "answered");
+    sim_response_no(sim, event, END_SAID);
     if (!model_passes(sim, question->to, question->from, &way_ms) ||
         sim->now_ms + way_ms > question->deadline_ms) {
         return; /* it waits on, for nothing */
     }
-    answer_says(
+    sim_response_set(
         question, request->u.peer.yes ? END_SAID : END_SAID_NO, "%s",
         request->u.peer.why != NULL ? request->u.peer.why
         : request->u.peer.yes       ? "yes"
@@ -95,8 +95,8 @@ void sim_consent_start(struct sim *sim, struct event *event, const struct world_
     queue_more(event, "");
     event->more->talk = memory_zeroed(1, sizeof *event->more->talk);
     if (event->instance == 0 || !sim->inside->setup.peer_consent) {
-        answer_says(event, END_UNASKED, "the Batons don't ask each other");
-        answer_no(sim, event, END_UNASKED);
+        sim_response_set(event, END_UNASKED, "the Batons don't ask each other");
+        sim_response_no(sim, event, END_UNASKED);
         return;
     }
     switch (request->u.peer.op) {
@@ -120,8 +120,8 @@ void sim_consent_work(struct sim *sim, struct event *event)
     const struct sim_instance *instance = &sim->instance[1 + event->node];
 
     if (instance->killed) {
-        answer_says(event, END_UNASKED, "connection refused");
-        answer_back(sim, event);
+        sim_response_set(event, END_UNASKED, "connection refused");
+        sim_response_back(sim, event);
         return;
     }
     event->phase = PHASE_WAITS;
@@ -132,10 +132,10 @@ void sim_consent_work(struct sim *sim, struct event *event)
 void sim_consent_late(struct sim *sim, struct event *event)
 {
     if (event->op == WORLD_PEER_ASK) {
-        answer_at_deadline(sim, event, END_SILENT);
+        sim_response_at_deadline(sim, event, END_SILENT);
     } else {
-        answer_says(event, END_UNASKED, "nobody asked");
-        answer_no(sim, event, END_UNASKED);
+        sim_response_set(event, END_UNASKED, "nobody asked");
+        sim_response_no(sim, event, END_UNASKED);
     }
 }
 

@@ -39,7 +39,7 @@ static uint64_t mix_clock(uint64_t hash, const struct sim *sim, int node, double
 static uint64_t mix_cause(uint64_t hash, const struct sim *sim, int node)
 {
     const struct sim_inside *inside = sim->inside;
-    int64_t ago_ms = serve_outside_ms(sim, node);
+    int64_t ago_ms = availability_outside_ms(sim, node);
     int i;
 
     hash = digest_mix(
@@ -142,7 +142,7 @@ static uint64_t hash_event(const struct sim *sim, const struct event *event)
         hash = digest_mix(hash, (uint64_t)event->end << 16 | (uint16_t)event->code);
     }
     if (event->kind >= EVENT_STORE) {
-        hash = summary_mix_event(hash, sim, event);
+        hash = peers_digest_mix_event(hash, sim, event);
     }
     return event->more != NULL ? digest_mix_text(hash, event->more->words) : hash;
 }
@@ -165,8 +165,9 @@ uint64_t sim_digest(const struct sim *sim)
         const struct sim_address *address = &sim->address[i];
 
         hash = digest_mix(
-            hash, (uint64_t)(serve_floating(sim, address) + 1) | (uint64_t)address->stolen << 8 |
-                      (uint64_t)address->will_miss << 9 | (uint64_t)address->missed << 10);
+            hash, (uint64_t)(availability_floating(sim, address) + 1) |
+                      (uint64_t)address->stolen << 8 | (uint64_t)address->will_miss << 9 |
+                      (uint64_t)address->missed << 10);
     }
     hash = digest_mix(
         hash, (uint64_t)controller->hung << 8 | (uint64_t)controller->disk_full << 9 |
@@ -177,7 +178,7 @@ uint64_t sim_digest(const struct sim *sim)
 
         hash = digest_mix(hash, (uint64_t)sim->monitor << 2 | second->hung << 1 | second->killed);
     }
-    hash = summary_mix(hash, sim);
+    hash = peers_digest_mix(hash, sim);
     if (lossy) {
         hash = digest_mix(hash, sim->inside->loss_state);
     }

@@ -157,7 +157,7 @@ static void change_all(struct sim *sim, struct event *event, const char *name, c
     if (thing != NULL) {
         done = change(sim, event->node, thing, verb);
     }
-    serve_count(sim, SERVE_BY_COMMAND);
+    availability_count(sim, SERVE_BY_COMMAND);
     event->applied = done;
     if (!done) {
         event->end = END_REFUSES;
@@ -172,7 +172,7 @@ static void fence(struct sim *sim, struct event *event, int node)
         event->code = 1;
     } else if (sim->fence != SIM_FENCE_LIES && node != GROUP_NOBODY) {
         model_power_off(sim, node);
-        serve_count(sim, SERVE_BY_COMMAND);
+        availability_count(sim, SERVE_BY_COMMAND);
         event->applied = true;
     }
 }
@@ -191,7 +191,7 @@ static bool power(struct sim *sim, struct event *event, const char *thing, const
         fence(sim, event, node);
     } else if (!sim->node[node].on) {
         model_boot(sim, node);
-        serve_count(sim, SERVE_BY_COMMAND);
+        availability_count(sim, SERVE_BY_COMMAND);
         event->applied = true;
     }
     return true;
@@ -259,7 +259,7 @@ static void affect(struct sim *sim, struct event *event)
     exec_replace(sim, event->node, thing, event->number);
     if (strcmp(thing, "power") == 0 && takes_down(verb)) {
         model_power_off(sim, event->node);
-        serve_count(sim, SERVE_BY_COMMAND);
+        availability_count(sim, SERVE_BY_COMMAND);
         event->applied = true;
         return;
     }
@@ -288,7 +288,7 @@ static bool is_up(struct sim *sim, int node, const char *name)
         return up;
     }
     thing = model_thing(sim, node, name);
-    serve_count(sim, SERVE_BY_COMMAND);
+    availability_count(sim, SERVE_BY_COMMAND);
     return thing == NULL || thing->up;
 }
 
@@ -416,7 +416,7 @@ static void work_address(struct sim *sim, struct event *event)
                 sim->address[i].missed &= strcmp(sim->address[i].thing, name) != 0;
             }
             thing->taken_ms = sim->now_ms;
-            serve_count(sim, SERVE_BY_COMMAND);
+            availability_count(sim, SERVE_BY_COMMAND);
         }
     }
 }

@@ -234,7 +234,7 @@ static enum baton_err check_action(
             error, BATON_INVALID, "%s: there are %d such faults already; lift some by action_works",
             name, SIM_SPELLS_MAX);
     }
-    return known_check_effect(sim, fault->what, error);
+    return fault_targets_check_effect(sim, fault->what, error);
 }
 
 void fault_thing(const struct sim *sim, const struct sim_fault *fault, char name[SIM_NAME_MAX])
@@ -273,8 +273,8 @@ static enum baton_err check_thing(
             error, BATON_INVALID, "nothing can be brought up on %s: it %s", node->name,
             node->on ? "hangs" : "is off");
     }
-    err = known_check_thing(sim, node, name, error);
-    if (err == BATON_OK && node->n_things == SIM_THINGS_MAX && !known_has(node, name)) {
+    err = fault_targets_check_thing(sim, node, name, error);
+    if (err == BATON_OK && node->n_things == SIM_THINGS_MAX && !fault_targets_has(node, name)) {
         return baton_fail(
             error, BATON_INVALID, "%s has %d things already, no %s among them", node->name,
             node->n_things, name);
@@ -317,7 +317,7 @@ static enum baton_err fault_check(
     case SIM_SHAPE_ACTION_TIME:
         return check_action(sim, fault, error);
     case SIM_SHAPE_TIME:
-        if (answer_next(sim) == NULL) {
+        if (sim_response_next(sim) == NULL) {
             return baton_fail(
                 error, BATON_INVALID, "nothing is under way whose answer could come later");
         }
@@ -330,7 +330,8 @@ static enum baton_err fault_check(
         }
         return fault->place < SIM_NODE ? BATON_OK : check_node(sim, fault, error);
     case SIM_SHAPE_ADDRESS:
-        return fault->what[0] != '\0' ? known_check_address(sim, fault->what, error) : BATON_OK;
+        return fault->what[0] != '\0' ? fault_targets_check_address(sim, fault->what, error)
+                                      : BATON_OK;
     case SIM_SHAPE_NONE:
         if (fault->kind == SIM_ROLL_BACK_STORE && sim->store->backup.revision == 0) {
             return baton_fail(error, BATON_INVALID, "%s: there was no grant to undo", row->name);
@@ -363,8 +364,8 @@ enum baton_err sim_inject(struct sim *sim, const struct sim_fault *fault, struct
         trace.node = is_node(sim, fault->place) ? fault->place - SIM_NODE : GROUP_NOBODY;
         sim->on_trace(sim->on_trace_arg, &trace);
     }
-    strike_fault(sim, fault);
+    fault_apply(sim, fault);
     sim_store_follow_nodes(sim);
-    serve_count(sim, is_hands_doing(sim, fault) ? SERVE_BY_HAND : SERVE_BY_FAULT);
+    availability_count(sim, is_hands_doing(sim, fault) ? SERVE_BY_HAND : SERVE_BY_FAULT);
     return BATON_OK;
 }

@@ -58,7 +58,7 @@ static void strike_node(struct sim *sim, const struct sim_fault *fault)
         sim_guardian_node_goes_on(sim, node);
         sim->node[node].hung = false;
         sim->node[node].suspended_ms += sim->now_ms - sim->node[node].hung_at_ms;
-        answer_unpark(sim, node);
+        sim_response_unpark(sim, node);
         hang_instances(sim, SIM_NODE + node, false);
     }
 }
@@ -90,7 +90,7 @@ static void strike_thing(
         break;
     case SIM_RECOVER_SERVICE:
         thing->hung = thing->slow = thing->broken = thing->jammed = false;
-        ask_hang_up(sim, node);
+        sim_request_hang_up(sim, node);
         if (crashed && sim->node[node].on) {
             model_set(sim, node, thing, true);
         }
@@ -118,7 +118,7 @@ static void strike_things(struct sim *sim, const struct sim_fault *fault)
 
     fault_thing(sim, fault, name);
     if (strcmp(name, "service") == 0) { /* all, also those that nobody has asked for yet */
-        known_make_services(sim, at);
+        fault_targets_make_services(sim, at);
     }
     for (i = 0; i < node->n_things; i++) {
         if (model_means(name, node->thing[i].name)) {
@@ -297,7 +297,7 @@ static void strike_flag(struct sim *sim, enum sim_fault_kind kind)
     }
 }
 
-void strike_fault(struct sim *sim, const struct sim_fault *fault)
+void fault_apply(struct sim *sim, const struct sim_fault *fault)
 {
     if (fault->kind == SIM_HANG_BATON || fault->kind == SIM_RECOVER_BATON ||
         fault->kind == SIM_KILL_GUARDIAN || fault->kind == SIM_FORGET_FENCING_TOKEN) {
@@ -337,7 +337,7 @@ void strike_fault(struct sim *sim, const struct sim_fault *fault)
         strike_journal(sim, fault);
         break;
     case SIM_SHAPE_TIME:
-        answer_postpone(sim, answer_next(sim), fault->ms);
+        sim_response_postpone(sim, sim_response_next(sim), fault->ms);
         break;
     }
 }

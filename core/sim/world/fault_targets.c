@@ -21,7 +21,7 @@ void sim_declares(struct sim *sim, const char *effect)
     }
 }
 
-const char *known_thing(const struct sim *sim, int i, char name[SIM_NAME_MAX])
+const char *fault_targets_thing(const struct sim *sim, int i, char name[SIM_NAME_MAX])
 {
     const struct sim_inside *inside = sim->inside;
 
@@ -35,21 +35,21 @@ const char *known_thing(const struct sim *sim, int i, char name[SIM_NAME_MAX])
     return exec_split(inside->known[i], name) != NULL ? name : inside->known[i];
 }
 
-void known_make_services(struct sim *sim, int node)
+void fault_targets_make_services(struct sim *sim, int node)
 {
     char name[SIM_NAME_MAX];
     const char *thing;
     int i;
 
     /* What moves with the baton is a thing of each node from the start. */
-    for (i = sim->inside->n_moves; (thing = known_thing(sim, i, name)) != NULL; i++) {
+    for (i = sim->inside->n_moves; (thing = fault_targets_thing(sim, i, name)) != NULL; i++) {
         if (strncmp(thing, SERVICE, strlen(SERVICE)) == 0) {
             model_thing(sim, node, thing);
         }
     }
 }
 
-bool known_has(const struct sim_node *node, const char *thing)
+bool fault_targets_has(const struct sim_node *node, const char *thing)
 {
     int i;
 
@@ -69,13 +69,13 @@ static bool is_known(const struct sim *sim, const char *thing)
     const char *known;
     int i;
 
-    for (i = 0; (known = known_thing(sim, i, name)) != NULL; i++) {
+    for (i = 0; (known = fault_targets_thing(sim, i, name)) != NULL; i++) {
         if (model_means(thing, known)) {
             return true;
         }
     }
     for (i = 0; i < sim->n_nodes; i++) {
-        if (known_has(&sim->node[i], thing)) {
+        if (fault_targets_has(&sim->node[i], thing)) {
             return true;
         }
     }
@@ -88,7 +88,7 @@ static bool came_before(const struct sim *sim, int n, const char *thing)
     int i;
 
     for (i = 0; i < n; i++) {
-        if (strcmp(known_thing(sim, i, name), thing) == 0) {
+        if (strcmp(fault_targets_thing(sim, i, name), thing) == 0) {
             return true;
         }
     }
@@ -104,7 +104,7 @@ static void list_services(const struct sim *sim, char *text, size_t size)
     int i;
 
     text[0] = '\0';
-    for (i = 0; (known = known_thing(sim, i, name)) != NULL && len < size; i++) {
+    for (i = 0; (known = fault_targets_thing(sim, i, name)) != NULL && len < size; i++) {
         if (strncmp(known, SERVICE, strlen(SERVICE)) == 0 && !came_before(sim, i, known)) {
             len += (size_t)snprintf(
                 text + len, size - len, "%s%s", len > 0 ? ", " : "", known + strlen(SERVICE));
@@ -119,7 +119,7 @@ static const char *nearest_thing(const struct sim *sim, const char *thing, char 
     const char *known;
 
     name[0] = '\0';
-    for (i = 0; (known = known_thing(sim, i, other)) != NULL; i++) {
+    for (i = 0; (known = fault_targets_thing(sim, i, other)) != NULL; i++) {
         off = near_distance(thing, known);
         if (off < least) {
             least = off;
@@ -131,7 +131,8 @@ static const char *nearest_thing(const struct sim *sim, const char *thing, char 
 
 /* ---- Checks ---------------------------------------------------------------------------------- */
 
-enum baton_err known_check_address(const struct sim *sim, const char *ip, struct baton_error *error)
+enum baton_err fault_targets_check_address(
+    const struct sim *sim, const char *ip, struct baton_error *error)
 {
     char list[SITE_ADDRESSES_TEXT_MAX] = "";
 
@@ -158,7 +159,7 @@ static enum baton_err check_name(
         return BATON_OK;
     }
     if (sim->n_addresses > 0 && strncmp(thing, ADDRESS, strlen(ADDRESS)) == 0) {
-        return known_check_address(sim, thing + strlen(ADDRESS), error) != BATON_OK
+        return fault_targets_check_address(sim, thing + strlen(ADDRESS), error) != BATON_OK
                    ? BATON_INVALID
                    : baton_fail(
                          error, BATON_INVALID, "%s no \"%s\"; write \"address\"", where, thing);
@@ -176,7 +177,7 @@ static enum baton_err check_name(
                               thing, near);
 }
 
-enum baton_err known_check_thing(
+enum baton_err fault_targets_check_thing(
     const struct sim *sim, const struct sim_node *node, const char *thing,
     struct baton_error *error)
 {
@@ -186,7 +187,7 @@ enum baton_err known_check_thing(
     return check_name(sim, where, thing, error);
 }
 
-enum baton_err known_check_effect(
+enum baton_err fault_targets_check_effect(
     const struct sim *sim, const char *effect, struct baton_error *error)
 {
     const struct sim_inside *inside = sim->inside;

@@ -361,7 +361,8 @@ static bool say_baton(struct writer *w, const char *place, enum sim_fault_kind k
     }
 }
 
-void sim_fault_say(const struct sim *sim, const struct sim_fault *fault, char *text, size_t size)
+void sim_fault_describe(
+    const struct sim *sim, const struct sim_fault *fault, char *text, size_t size)
 {
     const char *place = sim_place_name(sim, fault->place);
     struct writer w = {text, size, 0};

@@ -62,7 +62,7 @@ static void let_watchdog_expire(struct sim *sim, int node)
 static void reset(struct sim *sim, int node)
 {
     model_power_off(sim, node);
-    serve_count(sim, SERVE_BY_FAULT);
+    availability_count(sim, SERVE_BY_FAULT);
     sim_guard_tell(sim, SIM_TRACE_RESET, node, false);
 }
 
@@ -93,7 +93,7 @@ static void stop_service(struct sim *sim, int node)
             }
         }
     }
-    serve_count(sim, SERVE_BY_COMMAND);
+    availability_count(sim, SERVE_BY_COMMAND);
 }
 
 /* Its time has come; or, `guard_ms` later, it is through. */
@@ -151,7 +151,7 @@ void sim_guardian_kill(struct sim *sim, int node)
     disarm(sim, node);
     guard->there = false;
     guard->killed = true;
-    serve_count(sim, SERVE_BY_FAULT);
+    availability_count(sim, SERVE_BY_FAULT);
 }
 
 bool sim_guardian_is_dead(const struct sim *sim, int node)
@@ -198,15 +198,15 @@ void sim_guardian_start(struct sim *sim, struct event *event, const struct world
     event->from = event->to = (int8_t)sim_instance_place(sim_instance_of(sim, event));
     queue_more(event, "");
     if (event->instance == 0 || !sim->inside->setup.guardian) {
-        answer_says(event, END_UNASKED, "there is no guardian");
-        answer_no(sim, event, END_UNASKED);
+        sim_response_set(event, END_UNASKED, "there is no guardian");
+        sim_response_no(sim, event, END_UNASKED);
         return;
     }
     event->node = (int8_t)(event->instance - 1);
     event->value = request->u.guard.until_ms;
     event->more->seq = request->u.guard.epoch;
     event->effect = request->u.guard.op != WORLD_GUARD_ASK;
-    answer_set_out(sim, event, sim->now_ms + GUARD_WORD_MS);
+    sim_response_set_out(sim, event, sim->now_ms + GUARD_WORD_MS);
 }
 
 static void sim_guard_arm(
@@ -221,9 +221,10 @@ static void sim_guard_arm(
     guard->epoch = epoch;
     set_timer(sim, &guard->timer, EVENT_GUARDIAN, node, true_ms);
     if (true_ms <= sim->now_ms) {
-        answer_says(queue_find(sim, number), END_SAID_NO, "too late: it stops the service now");
+        sim_response_set(
+            queue_find(sim, number), END_SAID_NO, "too late: it stops the service now");
     } else {
-        answer_says(queue_find(sim, number), END_SAID, "armed");
+        sim_response_set(queue_find(sim, number), END_SAID, "armed");
     }
 }
 
@@ -241,17 +242,17 @@ void sim_guardian_work(struct sim *sim, struct event *event)
     }
     if (op == WORLD_GUARD_ASK) {
         event->value = guard->until_ms;
-        answer_says(
+        sim_response_set(
             event, guard->armed ? END_SAID : END_SAID_NO, guard->armed ? "armed" : "not armed");
     } else if (guard->firing) {
-        answer_says(event, END_SAID_NO, "too late: it is stopping the service");
+        sim_response_set(event, END_SAID_NO, "too late: it is stopping the service");
     } else if (op == WORLD_GUARD_ARM) {
         sim_guard_arm(sim, number, node, event->value, event->more->seq);
     } else {
         disarm(sim, node);
-        answer_says(event, END_SAID, "disarmed");
+        sim_response_set(event, END_SAID, "disarmed");
     }
-    answer_back(sim, queue_find(sim, number));
+    sim_response_back(sim, queue_find(sim, number));
 }
 
 /* ---- The fencing token of a grant ------------------------------------------------------------ */
@@ -271,15 +272,15 @@ void sim_fencing_token_work(struct sim *sim, struct event *event)
         *there = *wanted;
     }
     if (fails) {
-        answer_says(event, END_UNASKED, "mark.write fails");
+        sim_response_set(event, END_UNASKED, "mark.write fails");
         return;
     }
     if (writes && event->spell == SIM_ACTION_LIES) {
-        answer_says(event, END_SAID, "epoch %" PRId64, wanted->epoch);
+        sim_response_set(event, END_SAID, "epoch %" PRId64, wanted->epoch);
         return;
     }
     *wanted = *there;
-    answer_says(
+    sim_response_set(
         event, !writes || older ? END_SAID : END_SAID_NO, "epoch %" PRId64 "%s", there->epoch,
         writes && !older ? " stands there" : "");
 }

@@ -113,7 +113,7 @@ static void sim_world_begin(struct sim_instance *instance)
 {
     sim_account(instance->sim);
     if (instance->place >= SIM_NODE && !sim_instance_waits(instance)) {
-        serve_wakes(instance->sim, instance);
+        availability_wakes(instance->sim, instance);
     }
     instance->killed = false;
 }
@@ -126,7 +126,7 @@ static uint64_t sim_world_start(
     if (instance->killed) {
         sim_world_begin(instance);
     }
-    return ask_start(instance, request, done, arg);
+    return sim_request_start(instance, request, done, arg);
 }
 
 /* What a node was told to do it does all the same; a process on the controller's own machine
@@ -273,10 +273,10 @@ void sim_instance_hang(struct sim_instance *instance, bool hung, bool stopped)
 
     if (waited && !hung && !stopped) {
         if (!instance->sim->peers || !instance->killed) {
-            serve_wakes(instance->sim, instance);
+            availability_wakes(instance->sim, instance);
         }
         instance->hung = instance->stopped = false;
-        answer_resume(instance->sim, instance);
+        sim_response_resume(instance->sim, instance);
         return;
     }
     instance->hung = hung;
@@ -297,7 +297,7 @@ void sim_end_records(struct sim *sim, int place)
             event->instance == sim_instance_index(place)) {
             event->lost = !event->applied;
             queue_take(sim, event);
-            answer_written(sim, event);
+            sim_response_written(sim, event);
         }
     }
 }

@@ -1,21 +1,21 @@
 /* What the files of core/sim/world know of one another; nobody else includes it.
  *
- *   sim.c      life and time
- *   instance.c each daemon's struct world: its calls, its clock, hanging and being killed
- *   queue.c    what is due, by time and then by number
- *   model.c    places, links, nodes and their things
- *   availability.c    who serves, and for how long nobody or too many did
- *   sim_request.c      a request is made: where it goes, and what it finds there
- *   ports.c    which service of a node a request finds at a port
- *   sim_response.c   what it meets on its way, and what its answer says
- *   exec.c     what a command, an address request or a hook does to a node
- *   fault.c    the one table of faults; is one possible here and now?
+ *   sim.c           life and time
+ *   instance.c      each daemon's struct world: its calls, its clock, hanging and being killed
+ *   queue.c         what is due, by time and then by number
+ *   model.c         places, links, nodes and their things
+ *   availability.c  who serves, and for how long nobody or too many did
+ *   sim_request.c   a request is made: where it goes, and what it finds there
+ *   ports.c         which service of a node a request finds at a port
+ *   sim_response.c  what it meets on its way, and what its answer says
+ *   exec.c          what a command, an address request or a hook does to a node
+ *   fault.c         the one table of faults; is one possible here and now?
  *   fault_apply.c   what each does
- *   store.c    the lease store: keys, values, leases and a watch
- *   consent.c  what the Batons of the nodes ask each other
- *   guardian.c the guardian and the watchdog of each node, and its fencing token
+ *   store.c         the lease store: keys, values, leases and a watch
+ *   consent.c       what the Batons of the nodes ask each other
+ *   guardian.c      the guardian and the watchdog of each node, and its fencing token
  *   fault_text.c    faults as a scenario writes them and in words
- *   digest.c   a hash of all that decides how it goes on
+ *   digest.c        a hash of all that decides how it goes on
  *   peers_digest.c  a hash of what there is among peers only
  */
 #ifndef BATON_SIM_WORLD_INTERNAL_H
@@ -262,18 +262,19 @@ bool model_carries(struct sim *sim, int from, int to, int64_t *delay_ms);
  */
 
 /* Count anew after a change. */
-void serve_count(struct sim *sim, enum serve_cause cause);
+void availability_count(struct sim *sim, enum serve_cause cause);
 /* What a hand has just brought up on a node, so long ago for a controller that was awake; or the
  * start, where several served, in the time that one could look there. -1: nothing, or there
  * was time enough to see it. */
-int64_t serve_outside_ms(const struct sim *sim, int node);
-void serve_wakes(struct sim *sim, const struct sim_instance *instance); /* its Baton goes on */
+int64_t availability_outside_ms(const struct sim *sim, int node);
+void availability_wakes(
+    struct sim *sim, const struct sim_instance *instance); /* its Baton goes on */
 /* How many machines serve that have lost their names. */
-int serve_replaced(const struct sim *sim);
+int availability_replaced(const struct sim *sim);
 /* The node that took this floating address last, or GROUP_NOBODY. */
-int serve_floating(const struct sim *sim, const struct sim_address *address);
+int availability_floating(const struct sim *sim, const struct sim_address *address);
 /* The node that clients reach at this floating address, or GROUP_NOBODY. */
-int serve_reached(const struct sim *sim, const struct sim_address *address);
+int availability_reached(const struct sim *sim, const struct sim_address *address);
 
 /* ---- instance.c ------------------------------------------------------------------------------ */
 
@@ -312,11 +313,11 @@ void sim_instance_clock_changed(struct sim *sim, int node, const struct sim_node
  */
 
 /* It waits for news, and is no request for whoever writes things down. */
-bool ask_is_patient(const struct event *event);
+bool sim_request_is_patient(const struct event *event);
 /* A service of the node is down, while its kernel runs: connections to its ports end. */
-void ask_hang_up(struct sim *sim, int node);
+void sim_request_hang_up(struct sim *sim, int node);
 /* Take a request. Returns its number. */
-uint64_t ask_start(
+uint64_t sim_request_start(
     struct sim_instance *instance, const struct world_request *request, world_done_fn *done,
     void *arg);
 
@@ -332,28 +333,28 @@ enum event_end ports_answer(const struct sim *sim, int node, int port, bool pati
  */
 
 /* It will have been done at `at_ms`, or be too late then. */
-void answer_set_out(struct sim *sim, struct event *event, int64_t at_ms);
+void sim_response_set_out(struct sim *sim, struct event *event, int64_t at_ms);
 /* A copy that nobody waits for is done at `at_ms`. Returns where the event itself is now. */
-struct event *answer_repeat(struct sim *sim, struct event *event, int64_t at_ms);
+struct event *sim_response_repeat(struct sim *sim, struct event *event, int64_t at_ms);
 /* It ends by this sentence: END_SAID, END_SAID_NO or END_UNASKED. */
-void answer_says(struct event *event, enum event_end end, const char *format, ...)
+void sim_response_set(struct event *event, enum event_end end, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 /* Its answer sets out to who asked. */
-void answer_back(struct sim *sim, struct event *event);
+void sim_response_back(struct sim *sim, struct event *event);
 /* It ends now: nothing sets out. */
-void answer_no(struct sim *sim, struct event *event, enum event_end end);
+void sim_response_no(struct sim *sim, struct event *event, enum event_end end);
 /* It ends at its deadline. */
-void answer_at_deadline(struct sim *sim, struct event *event, enum event_end end);
+void sim_response_at_deadline(struct sim *sim, struct event *event, enum event_end end);
 /* The event is due. */
-void answer_due(struct sim *sim, struct event *event);
+void sim_response_due(struct sim *sim, struct event *event);
 /* Records are written, or not. */
-void answer_written(struct sim *sim, struct event *event);
+void sim_response_written(struct sim *sim, struct event *event);
 /* A Baton or a node goes on where it hung, and with it what waited for it. */
-void answer_resume(struct sim *sim, const struct sim_instance *instance);
-void answer_unpark(struct sim *sim, int node);
+void sim_response_resume(struct sim *sim, const struct sim_instance *instance);
+void sim_response_unpark(struct sim *sim, int node);
 /* The answer that is due next, of a request that somebody waits for; NULL: none. */
-struct event *answer_next(struct sim *sim);
-void answer_postpone(struct sim *sim, struct event *event, int64_t ms);
+struct event *sim_response_next(struct sim *sim);
+void sim_response_postpone(struct sim *sim, struct event *event, int64_t ms);
 
 /* ---- exec.c ------------------------------------------------------------------------------ */
 
@@ -464,20 +465,20 @@ void sim_fencing_token_work(struct sim *sim, struct event *event);
 void fault_thing(const struct sim *sim, const struct sim_fault *fault, char name[SIM_NAME_MAX]);
 
 /* fault_targets.c. BATON_INVALID, with those that there are, where nobody knows the name. */
-bool known_has(const struct sim_node *node, const char *thing);
+bool fault_targets_has(const struct sim_node *node, const char *thing);
 /* Of what moves with the baton and of what the policy's actions declare, maybe more than once;
  * `name` is room for it. NULL after the last. */
-const char *known_thing(const struct sim *sim, int i, char name[SIM_NAME_MAX]);
+const char *fault_targets_thing(const struct sim *sim, int i, char name[SIM_NAME_MAX]);
 /* Each service that the policy acts on is a thing of the node from now on. */
-void known_make_services(struct sim *sim, int node);
-enum baton_err known_check_thing(
+void fault_targets_make_services(struct sim *sim, int node);
+enum baton_err fault_targets_check_thing(
     const struct sim *sim, const struct sim_node *node, const char *thing,
     struct baton_error *error);
-enum baton_err known_check_address(
+enum baton_err fault_targets_check_address(
     const struct sim *sim, const char *ip, struct baton_error *error);
-enum baton_err known_check_effect(
+enum baton_err fault_targets_check_effect(
     const struct sim *sim, const char *effect, struct baton_error *error);
-void strike_fault(struct sim *sim, const struct sim_fault *fault);
+void fault_apply(struct sim *sim, const struct sim_fault *fault);
 
 /* ---- digest.c, peers_digest.c -------------------------------------------------------------------
  */
@@ -486,8 +487,8 @@ uint64_t digest_mix(uint64_t hash, uint64_t value);
 uint64_t digest_mix_text(uint64_t hash, const char *text);
 uint64_t digest_mix_double(uint64_t hash, double value);
 /* The store, guardians and fencing tokens. */
-uint64_t summary_mix(uint64_t hash, const struct sim *sim);
+uint64_t peers_digest_mix(uint64_t hash, const struct sim *sim);
 /* What a request to the store or to another Baton carries. */
-uint64_t summary_mix_event(uint64_t hash, const struct sim *sim, const struct event *event);
+uint64_t peers_digest_mix_event(uint64_t hash, const struct sim *sim, const struct event *event);
 
 #endif

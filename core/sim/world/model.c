@@ -231,7 +231,7 @@ void sim_moves_with_baton(struct sim *sim, const char *thing)
             made->up = inside->starts[i];
         }
     }
-    serve_count(sim, SERVE_BY_START);
+    availability_count(sim, SERVE_BY_START);
 }
 
 void sim_serves_at_start(struct sim *sim, int node)
@@ -249,7 +249,7 @@ void sim_serves_at_start(struct sim *sim, int node)
     for (i = 0; i < at->n_things; i++) {
         at->thing[i].up = at->thing[i].up || model_moves(sim, at->thing[i].name);
     }
-    serve_count(sim, SERVE_BY_START);
+    availability_count(sim, SERVE_BY_START);
 }
 
 static void tell_change(struct sim *sim, int node, const struct sim_thing *thing)
@@ -285,7 +285,7 @@ void model_set(struct sim *sim, int node, struct sim_thing *thing, bool up)
         tell_change(sim, node, thing);
     }
     if (lets_go && sim->node[node].on && model_is_service(thing->name)) {
-        ask_hang_up(sim, node);
+        sim_request_hang_up(sim, node);
     }
 }
 

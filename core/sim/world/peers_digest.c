@@ -148,7 +148,7 @@ static uint64_t mix_fencing_token(
                : digest_mix(hash, (uint64_t)fencing_token->epoch << 8 | (uint64_t)i);
 }
 
-uint64_t summary_mix(uint64_t hash, const struct sim *sim)
+uint64_t peers_digest_mix(uint64_t hash, const struct sim *sim)
 {
     int i;
 
@@ -169,7 +169,7 @@ uint64_t summary_mix(uint64_t hash, const struct sim *sim)
     return mix_store(hash, sim);
 }
 
-uint64_t summary_mix_event(uint64_t hash, const struct sim *sim, const struct event *event)
+uint64_t peers_digest_mix_event(uint64_t hash, const struct sim *sim, const struct event *event)
 {
     const struct event_more *more = event->more;
 

@@ -79,7 +79,7 @@ static bool has_owner(const struct sim *sim, const struct sim_node *node, int po
             return true;
         }
     }
-    for (i = 0; (thing = known_thing(sim, i, name)) != NULL; i++) {
+    for (i = 0; (thing = fault_targets_thing(sim, i, name)) != NULL; i++) {
         if (is_known_for(thing, port)) {
             return true;
         }

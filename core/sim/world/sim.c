@@ -105,7 +105,7 @@ bool sim_step(struct sim *sim, int64_t until_ms)
     } else {
         sim->stuck++;
     }
-    answer_due(sim, first);
+    sim_response_due(sim, first);
     sim_store_follow_nodes(sim); /* a fence or a watchdog may have switched a node off */
     return true;
 }

@@ -404,7 +404,8 @@ enum baton_err sim_inject(
 /* As a scenario writes it: `cut("controller", "server01", { one_way = true })`. */
 void sim_fault_print(const struct sim *sim, const struct sim_fault *fault, char *text, size_t size);
 /* In words: "the link from controller to server01 is cut". */
-void sim_fault_say(const struct sim *sim, const struct sim_fault *fault, char *text, size_t size);
+void sim_fault_describe(
+    const struct sim *sim, const struct sim_fault *fault, char *text, size_t size);
 
 /* When the next event is due, GROUP_NEVER_MS if nothing is. */
 int64_t sim_due_ms(const struct sim *sim);

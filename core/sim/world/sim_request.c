@@ -23,11 +23,11 @@ static int find_host(const struct sim *sim, const char *host, size_t len)
     }
     i = model_address(sim, host, len);
     if (i >= 0) {
-        i = serve_reached(sim, &sim->address[i]);
+        i = availability_reached(sim, &sim->address[i]);
         if (i != GROUP_NOBODY) {
             return SIM_NODE + i;
         }
-        return serve_replaced(sim) > 0 ? SIM_GATEWAY : SIM_NOWHERE;
+        return availability_replaced(sim) > 0 ? SIM_GATEWAY : SIM_NOWHERE;
     }
     return SIM_GATEWAY;
 }
@@ -67,7 +67,7 @@ static void start_probe(
     event->node = (int8_t)(place >= SIM_NODE ? place - SIM_NODE : GROUP_NOBODY);
     if (place == SIM_NOWHERE || model_is_silent(sim, place) ||
         !model_passes(sim, event->from, place, &delay_ms)) {
-        answer_at_deadline(sim, event, END_SILENT);
+        sim_response_at_deadline(sim, event, END_SILENT);
         return;
     }
     event->end = (uint8_t)(place >= SIM_NODE ? listens(sim, place, port, patient) : END_ANSWERED);
@@ -100,9 +100,9 @@ static void start_probe(
         if (event->deadline_ms < event->began_ms + patience_ms) {
             event->deadline_ms = event->began_ms + patience_ms;
         }
-        answer_at_deadline(sim, event, END_SILENT);
+        sim_response_at_deadline(sim, event, END_SILENT);
     } else {
-        answer_set_out(sim, event, sim->now_ms + delay_ms);
+        sim_response_set_out(sim, event, sim->now_ms + delay_ms);
     }
 }
 
@@ -141,7 +141,7 @@ static void start_ping(struct sim *sim, struct event *event, const char *host)
             return;
         }
     }
-    answer_at_deadline(sim, event, END_SILENT);
+    sim_response_at_deadline(sim, event, END_SILENT);
 }
 
 /* What a tripwire watches: the thing that it asks for, or what listens at its port. */
@@ -171,15 +171,15 @@ static void start_process(struct sim *sim, struct event *event, const struct wor
     event->value = request->u.process.port;
     queue_more(event, asks != NULL ? asks : "");
     if (event->node == GROUP_NOBODY || (asks == NULL && event->value == 0)) {
-        answer_says(event, END_UNASKED, "unknown process");
-        answer_no(sim, event, END_UNASKED);
+        sim_response_set(event, END_UNASKED, "unknown process");
+        sim_response_no(sim, event, END_UNASKED);
         return;
     }
     event->end = (uint8_t)watched(sim, event);
-    answer_set_out(sim, event, sim->now_ms);
+    sim_response_set_out(sim, event, sim->now_ms);
 }
 
-void ask_hang_up(struct sim *sim, int node)
+void sim_request_hang_up(struct sim *sim, int node)
 {
     int i;
 
@@ -290,18 +290,18 @@ static void start_on_node(struct sim *sim, struct event *event, const char *node
     event->to = (int8_t)(event->node == GROUP_NOBODY ? event->from : SIM_NODE + event->node);
     if (instance->place >= SIM_NODE && event->to != event->from) {
         event->effect = false;
-        answer_no(sim, event, END_NOT_OURS);
+        sim_response_no(sim, event, END_NOT_OURS);
         return;
     }
     if (model_is_silent(sim, event->to) || !model_passes(sim, event->from, event->to, &way_ms) ||
         way_ms > most_ms || (event->node != GROUP_NOBODY && sim->node[event->node].disk_hangs)) {
         event->effect = false;
-        answer_at_deadline(sim, event, END_SILENT);
+        sim_response_at_deadline(sim, event, END_SILENT);
         return;
     }
     if (event->node != GROUP_NOBODY && event->to != event->from && sim->node[event->node].locked) {
         event->effect = event->asks = false;
-        answer_no(sim, event, END_LOCKED);
+        sim_response_no(sim, event, END_LOCKED);
         return;
     }
     if (event->effect && sim->n_spells > 0) {
@@ -313,10 +313,10 @@ static void start_on_node(struct sim *sim, struct event *event, const char *node
     order_stamp(sim, event);
     if (event->effect && delays.again_ms > 0 && event->to != event->from) {
         event->arrives_ms += delays.again_ms;
-        event = answer_repeat(sim, event, event->arrives_ms + work_ms);
+        event = sim_response_repeat(sim, event, event->arrives_ms + work_ms);
         event->arrives_ms -= delays.again_ms;
     }
-    answer_set_out(sim, event, event->arrives_ms + work_ms);
+    sim_response_set_out(sim, event, event->arrives_ms + work_ms);
 }
 
 static void start_exec(struct sim *sim, struct event *event, const struct world_request *request)
@@ -372,7 +372,7 @@ static void start_hook(struct sim *sim, struct event *event, const struct world_
             event->node = (int8_t)names_find(NODES_OF(sim), request->u.hook.fact[i].value);
         }
     }
-    answer_set_out(sim, event, sim->now_ms + sim->exec_ms);
+    sim_response_set_out(sim, event, sim->now_ms + sim->exec_ms);
 }
 
 static void start_fencing_token(
@@ -390,14 +390,14 @@ static void start_fencing_token(
     }
     if (names_find(NODES_OF(sim), request->u.fencing_token.node) == GROUP_NOBODY) {
         event->effect = false;
-        answer_says(event, END_UNASKED, "there is no node of that name");
-        answer_no(sim, event, END_UNASKED);
+        sim_response_set(event, END_UNASKED, "there is no node of that name");
+        sim_response_no(sim, event, END_UNASKED);
         return;
     }
     start_on_node(sim, event, request->u.fencing_token.node);
 }
 
-bool ask_is_patient(const struct event *event)
+bool sim_request_is_patient(const struct event *event)
 {
     return (event->kind == EVENT_STORE && event->op == KV_WATCH) ||
            (event->kind == EVENT_PEER && event->op == WORLD_PEER_LISTEN) || event->holds;
@@ -416,7 +416,7 @@ static void tell_request(
     sim->on_trace(sim->on_trace_arg, &trace);
 }
 
-uint64_t ask_start(
+uint64_t sim_request_start(
     struct sim_instance *instance, const struct world_request *request, world_done_fn *done,
     void *arg)
 {
@@ -486,11 +486,11 @@ uint64_t ask_start(
     case WORLD_POOL:
         event->kind = EVENT_EXEC;
         queue_more(event, "");
-        answer_says(event, END_UNASKED, "only a client of the lease store takes this");
-        answer_no(sim, event, END_UNASKED);
+        sim_response_set(event, END_UNASKED, "only a client of the lease store takes this");
+        sim_response_no(sim, event, END_UNASKED);
         break;
     }
-    if (sim->on_trace != NULL && !ask_is_patient(queue_find(sim, number))) {
+    if (sim->on_trace != NULL && !sim_request_is_patient(queue_find(sim, number))) {
         tell_request(sim, queue_find(sim, number), request);
     }
     return number;

@@ -191,7 +191,7 @@ static void finish_request(struct sim *sim, struct event *ending)
             result.out = body_of(&event);
             result.out_len = strlen(result.out);
         }
-        if (sim->on_trace != NULL && event.kind != EVENT_SLEEP && !ask_is_patient(&event)) {
+        if (sim->on_trace != NULL && event.kind != EVENT_SLEEP && !sim_request_is_patient(&event)) {
             tell_answer(sim, &event, &result);
         }
         event.u.done(event.arg, event.number, &result);
@@ -199,7 +199,7 @@ static void finish_request(struct sim *sim, struct event *ending)
     queue_drop_more(&event);
 }
 
-void answer_says(struct event *event, enum event_end end, const char *format, ...)
+void sim_response_set(struct event *event, enum event_end end, const char *format, ...)
 {
     va_list args;
 
@@ -214,14 +214,14 @@ void answer_says(struct event *event, enum event_end end, const char *format, ..
 
 /* ---- On its way --------------------------------------------------------------------------- */
 
-void answer_no(struct sim *sim, struct event *event, enum event_end end)
+void sim_response_no(struct sim *sim, struct event *event, enum event_end end)
 {
     event->end = (uint8_t)end;
     event->phase = PHASE_ANSWERS;
     queue_put(sim, event, sim->now_ms);
 }
 
-void answer_at_deadline(struct sim *sim, struct event *event, enum event_end end)
+void sim_response_at_deadline(struct sim *sim, struct event *event, enum event_end end)
 {
     if (event->u.done == NULL) {
         queue_free(sim, event);
@@ -261,7 +261,7 @@ static void split_off(struct sim *sim, struct event **event, int64_t at_ms, bool
     *event = old;
 }
 
-struct event *answer_repeat(struct sim *sim, struct event *event, int64_t at_ms)
+struct event *sim_response_repeat(struct sim *sim, struct event *event, int64_t at_ms)
 {
     event->phase = PHASE_WORKS;
     split_off(sim, &event, at_ms, false);
@@ -270,7 +270,7 @@ struct event *answer_repeat(struct sim *sim, struct event *event, int64_t at_ms)
 }
 
 /* It will be done at `at_ms`, or be too late then. */
-void answer_set_out(struct sim *sim, struct event *event, int64_t at_ms)
+void sim_response_set_out(struct sim *sim, struct event *event, int64_t at_ms)
 {
     if (at_ms <= event->deadline_ms) {
         event->phase = PHASE_WORKS;
@@ -285,24 +285,24 @@ void answer_set_out(struct sim *sim, struct event *event, int64_t at_ms)
         split_off(sim, &event, at_ms, false);
     }
     event->effect = false;
-    answer_at_deadline(sim, event, END_LATE);
+    sim_response_at_deadline(sim, event, END_LATE);
 }
 
-void answer_back(struct sim *sim, struct event *event)
+void sim_response_back(struct sim *sim, struct event *event)
 {
     int64_t delay_ms = event->late_ms;
 
     if (event->u.done == NULL) {
         queue_free(sim, event);
     } else if (!model_passes(sim, event->to, event->from, &delay_ms)) {
-        answer_at_deadline(sim, event, END_SILENT);
+        sim_response_at_deadline(sim, event, END_SILENT);
     } else if (delay_ms == 0 && sim_instance_waits(sim_instance_of(sim, event))) {
         event->phase = PHASE_ANSWERS;
         event->held = true;
     } else if (delay_ms == 0) {
         finish_request(sim, event);
     } else if (sim->now_ms + delay_ms > event->deadline_ms) {
-        answer_at_deadline(sim, event, END_LATE);
+        sim_response_at_deadline(sim, event, END_LATE);
     } else {
         event->phase = PHASE_ANSWERS;
         queue_put(sim, event, sim->now_ms + delay_ms);
@@ -319,7 +319,7 @@ static void work_for_peers(struct sim *sim, struct event *event)
         sim_guardian_work(sim, event);
     } else {
         sim_fencing_token_work(sim, event);
-        answer_back(sim, event);
+        sim_response_back(sim, event);
     }
 }
 
@@ -328,7 +328,7 @@ static void time_is_up(struct sim *sim, struct event *event)
     if (event->kind == EVENT_PROBE) {
         finish_request(sim, event);
     } else if (event->kind == EVENT_STORE) {
-        answer_at_deadline(sim, event, END_SILENT);
+        sim_response_at_deadline(sim, event, END_SILENT);
     } else {
         sim_consent_late(sim, event);
     }
@@ -356,7 +356,7 @@ static void work(struct sim *sim, struct event *event)
             split_off(sim, &event, 0, true);
         }
         event->effect = false;
-        answer_at_deadline(sim, event, END_SILENT);
+        sim_response_at_deadline(sim, event, END_SILENT);
         return;
     }
     if (event->kind >= EVENT_STORE) {
@@ -367,11 +367,11 @@ static void work(struct sim *sim, struct event *event)
         exec_work(sim, event);
         /* It may have switched itself off, and a ping has no answer where there is none. */
         if (model_is_silent(sim, event->to)) {
-            answer_at_deadline(sim, event, END_SILENT);
+            sim_response_at_deadline(sim, event, END_SILENT);
             return;
         }
         if (event->end == END_NO && event->node == GROUP_NOBODY && event->kind != EVENT_PROBE) {
-            answer_at_deadline(sim, event, END_NO);
+            sim_response_at_deadline(sim, event, END_NO);
             return;
         }
     }
@@ -380,10 +380,10 @@ static void work(struct sim *sim, struct event *event)
         queue_put(sim, event, event->deadline_ms);
         return;
     }
-    answer_back(sim, event);
+    sim_response_back(sim, event);
 }
 
-void answer_due(struct sim *sim, struct event *event)
+void sim_response_due(struct sim *sim, struct event *event)
 {
     const struct sim_instance *instance = sim_instance_of(sim, event);
     /* What runs on its machine hangs with that, but not with the Baton alone. */
@@ -396,7 +396,7 @@ void answer_due(struct sim *sim, struct event *event)
     } else if (held && (event->u.done != NULL || event->kind == EVENT_RECORD)) {
         event->held = true;
     } else if (event->kind == EVENT_RECORD) {
-        answer_written(sim, event);
+        sim_response_written(sim, event);
     } else if (event->phase == PHASE_WORKS) {
         work(sim, event);
     } else if (event->phase == PHASE_WAITS) {
@@ -408,7 +408,7 @@ void answer_due(struct sim *sim, struct event *event)
 
 /* ---- Records -------------------------------------------------------------------------------- */
 
-void answer_written(struct sim *sim, struct event *event)
+void sim_response_written(struct sim *sim, struct event *event)
 {
     struct event over = *event;
     struct baton_error error = {BATON_IO, ""};
@@ -467,18 +467,18 @@ static void resume_requests(struct sim *sim, const struct sim_instance *instance
     }
 }
 
-void answer_resume(struct sim *sim, const struct sim_instance *instance)
+void sim_response_resume(struct sim *sim, const struct sim_instance *instance)
 {
     resume_requests(sim, instance, GROUP_NOBODY);
     sim_store_wake(sim);
 }
 
-void answer_unpark(struct sim *sim, int node)
+void sim_response_unpark(struct sim *sim, int node)
 {
     resume_requests(sim, NULL, node);
 }
 
-struct event *answer_next(struct sim *sim)
+struct event *sim_response_next(struct sim *sim)
 {
     struct sim_queue *queue = sim->queue;
     const struct due *earliest = NULL;
@@ -500,7 +500,7 @@ struct event *answer_next(struct sim *sim)
     return earliest == NULL ? NULL : &queue->event[earliest->event];
 }
 
-void answer_postpone(struct sim *sim, struct event *event, int64_t ms)
+void sim_response_postpone(struct sim *sim, struct event *event, int64_t ms)
 {
     if (event->phase == PHASE_WORKS) {
         event->late_ms += ms;
@@ -510,6 +510,6 @@ void answer_postpone(struct sim *sim, struct event *event, int64_t ms)
     if (event->at_ms + ms <= event->deadline_ms) {
         queue_put(sim, event, event->at_ms + ms);
     } else {
-        answer_at_deadline(sim, event, event->end == END_SILENT ? END_SILENT : END_LATE);
+        sim_response_at_deadline(sim, event, event->end == END_SILENT ? END_SILENT : END_LATE);
     }
 }

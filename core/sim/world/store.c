@@ -288,7 +288,7 @@ static void call_goes_on(struct sim *sim, struct event *event)
             model_passes(sim, event->from, SIM_STORE, &way_ms)) {
             event->effect = kv_writes(call);
             queue_take(sim, event);
-            answer_set_out(sim, event, sim->now_ms + way_ms);
+            sim_response_set_out(sim, event, sim->now_ms + way_ms);
         }
     } else if (
         has_news(&sim->store->now, &call->step[0]) && model_open(sim, event->from, SIM_STORE) &&
@@ -365,7 +365,7 @@ void sim_store_work(struct sim *sim, struct event *event)
     }
     event = queue_find(sim, number);
     if (model_open(sim, event->from, SIM_STORE)) {
-        answer_back(sim, event);
+        sim_response_back(sim, event);
     } else {
         kv_answer_fini(&event->more->answer);
         call_waits(sim, event);

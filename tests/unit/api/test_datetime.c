@@ -40,21 +40,21 @@ TEST(what_people_write_is_read)
 
     for (i = 0; i < sizeof dates / sizeof dates[0]; i++) {
         ck_assert_msg(
-            when_ago(dates[i].text, NOW_MS, &wall_ms, &error) == BATON_OK, "%s", error.text);
+            datetime_ago(dates[i].text, NOW_MS, &wall_ms, &error) == BATON_OK, "%s", error.text);
         ck_assert_int_eq(wall_ms - NOW_MS, dates[i].ahead_ms);
         ck_assert_msg(
-            when_ahead(dates[i].text, NOW_MS, &wall_ms, &error) == BATON_OK, "%s", error.text);
+            datetime_ahead(dates[i].text, NOW_MS, &wall_ms, &error) == BATON_OK, "%s", error.text);
         ck_assert_int_eq(wall_ms - NOW_MS, dates[i].ahead_ms);
     }
-    ck_assert_int_eq(when_ago("2h", NOW_MS, &wall_ms, &error), BATON_OK);
+    ck_assert_int_eq(datetime_ago("2h", NOW_MS, &wall_ms, &error), BATON_OK);
     ck_assert_int_eq(wall_ms - NOW_MS, -2 * HOUR_MS);
-    ck_assert_int_eq(when_ahead("+2h", NOW_MS, &wall_ms, &error), BATON_OK);
+    ck_assert_int_eq(datetime_ahead("+2h", NOW_MS, &wall_ms, &error), BATON_OK);
     ck_assert_int_eq(wall_ms - NOW_MS, 2 * HOUR_MS);
-    ck_assert_int_eq(when_ahead("2h", NOW_MS, &wall_ms, &error), BATON_OK);
+    ck_assert_int_eq(datetime_ahead("2h", NOW_MS, &wall_ms, &error), BATON_OK);
     ck_assert_int_eq(wall_ms - NOW_MS, 2 * HOUR_MS);
-    ck_assert_int_eq(when_ahead("13:30", NOW_MS, &wall_ms, &error), BATON_OK);
+    ck_assert_int_eq(datetime_ahead("13:30", NOW_MS, &wall_ms, &error), BATON_OK);
     ck_assert_int_eq(wall_ms - NOW_MS, HOUR_MS / 2);
-    ck_assert_int_eq(when_ahead("13:00", NOW_MS, &wall_ms, &error), BATON_OK);
+    ck_assert_int_eq(datetime_ahead("13:00", NOW_MS, &wall_ms, &error), BATON_OK);
     ck_assert_int_eq(wall_ms - NOW_MS, 24 * HOUR_MS);
 }
 
@@ -96,11 +96,11 @@ TEST(what_is_not_there_is_refused)
     for (i = 0; i < sizeof wrong / sizeof wrong[0]; i++) {
         snprintf(says, sizeof says, "%s: there is no such date or time; say ", wrong[i]);
         ck_assert_msg(
-            when_ago(wrong[i], NOW_MS, &wall_ms, &error) == BATON_INVALID, "%s", wrong[i]);
+            datetime_ago(wrong[i], NOW_MS, &wall_ms, &error) == BATON_INVALID, "%s", wrong[i]);
         ck_assert_msg(strncmp(error.text, says, strlen(says)) == 0, "%s", error.text);
         ck_assert_ptr_nonnull(strstr(error.text, "how long ago (30m, 2h, 3d)"));
         ck_assert_msg(
-            when_ahead(wrong[i], NOW_MS, &wall_ms, &error) == BATON_INVALID, "%s", wrong[i]);
+            datetime_ahead(wrong[i], NOW_MS, &wall_ms, &error) == BATON_INVALID, "%s", wrong[i]);
         ck_assert_msg(strncmp(error.text, says, strlen(says)) == 0, "%s", error.text);
         ck_assert_ptr_nonnull(strstr(error.text, "03:00, +2h or 2026-11-24T03:00:00Z"));
     }
@@ -110,10 +110,10 @@ TEST(what_programs_send_has_its_zone)
 {
     int64_t wall_ms;
 
-    ck_assert(when_sent("2026-11-24T12:00:00.123Z", &wall_ms));
+    ck_assert(datetime_sent("2026-11-24T12:00:00.123Z", &wall_ms));
     ck_assert_int_eq(wall_ms, NOW_MS + 123);
-    ck_assert(!when_sent("2026-11-24T12:00:00", &wall_ms));
-    ck_assert(!when_sent("2026-02-30T12:00:00Z", &wall_ms));
-    ck_assert(!when_sent("0001-01-01T00:00:00Z", &wall_ms));
-    ck_assert(!when_sent("2h", &wall_ms));
+    ck_assert(!datetime_sent("2026-11-24T12:00:00", &wall_ms));
+    ck_assert(!datetime_sent("2026-02-30T12:00:00Z", &wall_ms));
+    ck_assert(!datetime_sent("0001-01-01T00:00:00Z", &wall_ms));
+    ck_assert(!datetime_sent("2h", &wall_ms));
 }

@@ -77,8 +77,8 @@ TEST_EACH(endpoints_are_taken_for_members, COUNT(listed))
     while (listed[_i].endpoint[count] != NULL) {
         count++;
     }
-    store = placement_of_endpoints(&placement, count, listed[_i].endpoint);
-    ck_assert_int_eq(placement_critical_node(&store, 0), listed[_i].critical);
+    store = etcd_placement_of_endpoints(&placement, count, listed[_i].endpoint);
+    ck_assert_int_eq(etcd_placement_critical_node(&store, 0), listed[_i].critical);
 }
 
 /* ---- By etcd's list ---- */

@@ -36,10 +36,10 @@ TEST(where_every_node_has_a_baton_it_is_explored_so)
         .found = ignore,
     };
     struct baton_error error = {0};
-    struct rehearsal rehearsal;
+    struct policy_trial rehearsal;
 
-    ck_assert_msg(rehearse(&setup, &rehearsal, &error) == BATON_OK, "%s", error.text);
+    ck_assert_msg(policy_trial_run(&setup, &rehearsal, &error) == BATON_OK, "%s", error.text);
     ck_assert(rehearsal.explored);
-    ck_assert_msg(rehearsal_verdict(&rehearsal, &error) == BATON_OK, "%s", error.text);
-    rehearsal_fini(&rehearsal);
+    ck_assert_msg(policy_trial_verdict(&rehearsal, &error) == BATON_OK, "%s", error.text);
+    policy_trial_fini(&rehearsal);
 }

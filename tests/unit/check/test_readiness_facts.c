@@ -54,13 +54,14 @@ static void keep(uint64_t digest)
         .digest = digest, .wall_ms = EXPLORED_MS, .complete = true, .faults = 2, .runs = 900};
     struct baton_error error = {0};
 
-    ck_assert_msg(explored_write(state, "mail", &explored, &error) == BATON_OK, "%s", error.text);
+    ck_assert_msg(
+        last_exploration_write(state, "mail", &explored, &error) == BATON_OK, "%s", error.text);
 }
 
 static void says(int64_t read_ms, enum group_outcome outcome, const char *detail)
 {
     memset(&word, 0, sizeof word);
-    facts_explored(state, "baton.xml", policy, &site, read_ms, &word);
+    readiness_facts_explored(state, "baton.xml", policy, &site, read_ms, &word);
     ck_assert_str_eq(word.detail, detail);
     ck_assert_int_eq(word.outcome, outcome);
 }
@@ -69,14 +70,14 @@ FIXTURE(.set_up = up, .tear_down = down)
 
 TEST(explored_as_it_is)
 {
-    keep(rehearsal_digest(policy, &site));
+    keep(policy_trial_digest(policy, &site));
     says(EXPLORED_MS - 1, GROUP_OK, "on 2026-01-01, 900 runs, up to 2 faults at once");
     says(EXPLORED_MS + 1, GROUP_OK, "on 2026-01-01, 900 runs, up to 2 faults at once");
 }
 
 TEST(changed_since_it_was_explored)
 {
-    keep(rehearsal_digest(policy, &site) + 1);
+    keep(policy_trial_digest(policy, &site) + 1);
     says(
         EXPLORED_MS + 1, GROUP_FAIL,
         "policy or group have changed since they were explored on 2026-01-01");
@@ -84,7 +85,7 @@ TEST(changed_since_it_was_explored)
 
 TEST(changed_and_explored_but_not_reloaded)
 {
-    keep(rehearsal_digest(policy, &site) + 1);
+    keep(policy_trial_digest(policy, &site) + 1);
     says(
         EXPLORED_MS - 1, GROUP_FAIL,
         "what was explored on 2026-01-01 is not what batond runs: baton reload reads it anew");

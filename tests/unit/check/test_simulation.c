@@ -43,7 +43,7 @@ static const char helper[] =
     "end\n";
 
 static char folder[64], file[128];
-static struct stage *stage;
+static struct simulation *stage;
 static struct baton_error error;
 
 static void write_file(const char *name, const char *text)
@@ -97,7 +97,7 @@ static void set_up(void)
 
 static void tear_down(void)
 {
-    stage_close(stage);
+    simulation_close(stage);
     stage = NULL;
     for_each_file("*", unlink);
     rmdir(folder);
@@ -118,7 +118,7 @@ static void play(const char *list, char *said, size_t size)
     ck_assert_msg(
         scenario_read("a.lua", text, strlen(text), &stage->site, &scenario, &error) == BATON_OK,
         "%s", error.text);
-    stage_setup(stage, &setup);
+    simulation_setup(stage, &setup);
     setup.scenario = scenario;
     ck_assert_msg(run_new(&setup, &run, &error) == BATON_OK, "%s", error.text);
     ck_assert_msg(run_scenario(run, &error) == BATON_OK, "%s", error.text);
@@ -138,7 +138,8 @@ TEST(a_group_of_a_configuration_is_run)
 {
     char said[100];
 
-    ck_assert_msg(stage_open(file, NULL, folder, &stage, &error) == BATON_OK, "%s", error.text);
+    ck_assert_msg(
+        simulation_open(file, NULL, folder, &stage, &error) == BATON_OK, "%s", error.text);
     ck_assert_str_eq(stage->site.group, "mail");
     ck_assert_str_eq(stage->group->name, "mail");
     play("expect.serves('server01', { from = 1 }), ends(20)", said, sizeof said);
@@ -153,7 +154,8 @@ TEST(files_are_read_once)
 {
     char said[100];
 
-    ck_assert_msg(stage_open(file, "web", folder, &stage, &error) == BATON_OK, "%s", error.text);
+    ck_assert_msg(
+        simulation_open(file, "web", folder, &stage, &error) == BATON_OK, "%s", error.text);
     ck_assert_str_eq(stage->site.group, "web");
     write_file("mail.lua", "return 5");
     play("ends(20)", said, sizeof said);
@@ -166,12 +168,12 @@ TEST(what_is_not_there_is_named)
 {
     char path[160];
 
-    ck_assert_int_eq(stage_open(file, "mial", folder, &stage, &error), BATON_NOT_FOUND);
+    ck_assert_int_eq(simulation_open(file, "mial", folder, &stage, &error), BATON_NOT_FOUND);
     ck_assert_ptr_null(stage);
     ck_assert_ptr_nonnull(
         strstr(error.text, "/baton.xml: there is no group mial; there are: mail, web"));
     snprintf(path, sizeof path, "%s/none.xml", folder);
-    ck_assert_int_ne(stage_open(path, NULL, folder, &stage, &error), BATON_OK);
+    ck_assert_int_ne(simulation_open(path, NULL, folder, &stage, &error), BATON_OK);
     ck_assert_ptr_null(stage);
 }
 
@@ -187,12 +189,13 @@ TEST(one_policy_file_for_a_site_of_ones_own)
     char path[160], said[100];
 
     snprintf(path, sizeof path, "%s/mail.lua", folder);
-    ck_assert_int_eq(stage_open_policy(path, folder, &limits, &site, &stage, &error), BATON_OK);
+    ck_assert_int_eq(
+        simulation_open_policy(path, folder, &limits, &site, &stage, &error), BATON_OK);
     play("at(20, crash 'a'), expect.serves('a', { to = 20 }), ends(29)", said, sizeof said);
     ck_assert_str_eq(said, "policy: port nil");
-    stage_close(stage);
+    simulation_close(stage);
     snprintf(path, sizeof path, "%s/none.lua", folder);
     ck_assert_int_eq(
-        stage_open_policy(path, folder, &limits, &site, &stage, &error), BATON_NOT_FOUND);
+        simulation_open_policy(path, folder, &limits, &site, &stage, &error), BATON_NOT_FOUND);
     ck_assert_ptr_null(stage);
 }

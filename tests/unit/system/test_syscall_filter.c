@@ -21,7 +21,7 @@ static void load(void)
     if (geteuid() == 0) {
         ck_assert_int_eq(setresuid(NOBODY, NOBODY, NOBODY), 0);
     }
-    ck_assert_msg(filter_load(why, sizeof why), "%s", why);
+    ck_assert_msg(syscall_filter_load(why, sizeof why), "%s", why);
 }
 
 static const int namespaces[] = {CLONE_NEWNS,   CLONE_NEWCGROUP, CLONE_NEWUTS, CLONE_NEWIPC,

@@ -199,18 +199,18 @@ bool bool_at(const json_t *object, const char *key);
 
 /* ---- wrap.c: a terminal's width --------------------------------------------------------- */
 
-struct fold {
+struct wrap {
     FILE *memory;
     char *text;
     size_t size;
 };
 
-/* Write to what fold_open returns: on a terminal fold_close prints it with lines that fit. */
-FILE *fold_open(struct fold *fold);
-void fold_close(struct fold *fold);
-void fold_text(FILE *out, const char *text, int columns);
+/* Write to what wrap_open returns: on a terminal wrap_close prints it with lines that fit. */
+FILE *wrap_open(struct wrap *fold);
+void wrap_close(struct wrap *fold);
+void wrap_text(FILE *out, const char *text, int columns);
 /* As much of one line as fits, with "…" where that isn't all. */
-void fold_cut(FILE *out, const char *text, int columns);
+void wrap_cut(FILE *out, const char *text, int columns);
 void print_size(int *rows, int *columns); /* of the terminal; 24 and 80 where there is none */
 
 /* ---- files ---------------------------------------------------------------------------- */

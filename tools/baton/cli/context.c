@@ -19,11 +19,11 @@
 
 static void on_signal(evutil_socket_t signal, short what, void *arg)
 {
-    struct ground *ground = arg;
+    struct context *context = arg;
 
     (void)signal;
     (void)what;
-    ground->stopped = true;
+    context->stopped = true;
 }
 
 static void on_tick(evutil_socket_t fd, short what, void *arg)
@@ -34,63 +34,63 @@ static void on_tick(evutil_socket_t fd, short what, void *arg)
 }
 
 /* What ssh keeps is in a folder of this run. */
-static enum baton_err own_folder(struct ground *ground, struct baton_error *error)
+static enum baton_err own_folder(struct context *context, struct baton_error *error)
 {
-    snprintf(ground->folder, sizeof ground->folder, "/tmp/baton-look-XXXXXX");
-    if (mkdtemp(ground->folder) == NULL) {
-        ground->folder[0] = '\0';
+    snprintf(context->folder, sizeof context->folder, "/tmp/baton-look-XXXXXX");
+    if (mkdtemp(context->folder) == NULL) {
+        context->folder[0] = '\0';
         return baton_fail(error, BATON_IO, "can't make a folder in /tmp: %s", strerror(errno));
     }
-    ground->state = ground->config->state_directory;
-    ground->config->state_directory = strdup(ground->folder);
-    ground->config->log_to = CONFIG_LOG_STDERR;
-    ground->config->log_level = WORLD_ALERT;
+    context->state = context->config->state_directory;
+    context->config->state_directory = strdup(context->folder);
+    context->config->log_to = CONFIG_LOG_STDERR;
+    context->config->log_level = WORLD_ALERT;
     return BATON_OK;
 }
 
-static enum baton_err make_world(struct ground *ground, struct baton_error *error)
+static enum baton_err make_world(struct context *context, struct baton_error *error)
 {
     struct live_setup live = {
-        .config = ground->config, .state_directory = ground->state, .patient = true};
+        .config = context->config, .state_directory = context->state, .patient = true};
     struct timeval tick = {0, TICK_US};
     enum baton_err err;
 
-    ground->base = live.base = event_base_new();
-    if (ground->base == NULL) {
+    context->base = live.base = event_base_new();
+    if (context->base == NULL) {
         return baton_fail(error, BATON_IO, "can't make the event loop");
     }
-    err = live_new(&live, &ground->world, error);
+    err = live_new(&live, &context->world, error);
     if (err != BATON_OK) {
         return err;
     }
-    world_front_init(&ground->front, ground->world);
-    ground->world = &ground->front.world;
-    ground->signals[0] = evsignal_new(ground->base, SIGINT, on_signal, ground);
-    ground->signals[1] = evsignal_new(ground->base, SIGTERM, on_signal, ground);
-    ground->tick = event_new(ground->base, -1, EV_PERSIST, on_tick, ground);
-    event_add(ground->tick, &tick);
-    if (event_add(ground->signals[0], NULL) != 0 || event_add(ground->signals[1], NULL) != 0) {
+    world_proxy_init(&context->front, context->world);
+    context->world = &context->front.world;
+    context->signals[0] = evsignal_new(context->base, SIGINT, on_signal, context);
+    context->signals[1] = evsignal_new(context->base, SIGTERM, on_signal, context);
+    context->tick = event_new(context->base, -1, EV_PERSIST, on_tick, context);
+    event_add(context->tick, &tick);
+    if (event_add(context->signals[0], NULL) != 0 || event_add(context->signals[1], NULL) != 0) {
         return baton_fail(error, BATON_IO, "can't listen for signals: %s", strerror(errno));
     }
     return BATON_OK;
 }
 
-void ground_turn(struct ground *ground)
+void context_turn(struct context *context)
 {
-    event_base_loop(ground->base, EVLOOP_ONCE);
+    event_base_loop(context->base, EVLOOP_ONCE);
 }
 
 /* ---- Groups ------------------------------------------------------------------------------ */
 
 /* The policy looks at a group in which nothing is known yet. */
 static enum baton_err make_state(
-    struct ground *ground, struct ground_group *group, struct baton_error *error)
+    struct context *context, struct context_group *group, struct baton_error *error)
 {
     struct group_setup setup = {
         .site = policy_of_site(group->policy),
         .rules = &policy_table(group->policy)->rules,
         .memory = {.holder = GROUP_NOBODY},
-        .now_ms = world_now_ms(ground->world),
+        .now_ms = world_now_ms(context->world),
     };
     enum baton_err err;
 
@@ -102,32 +102,34 @@ static enum baton_err make_state(
 }
 
 static enum baton_err add_group(
-    struct ground *ground, const struct config_group *config, struct baton_error *error)
+    struct context *context, const struct config_group *config, struct baton_error *error)
 {
-    struct ground_group *group = &ground->group[ground->n_groups++];
+    struct context_group *group = &context->group[context->n_groups++];
     enum baton_err err;
 
     group->config = config;
-    group->self = ground->config->peers != NULL ? config->self : GROUP_NOBODY;
-    err = loader_group(ground->config, config, ground->world, &group->site, &group->policy, error);
-    return err == BATON_OK ? make_state(ground, group, error) : err;
+    group->self = context->config->peers != NULL ? config->self : GROUP_NOBODY;
+    err =
+        loader_group(context->config, config, context->world, &group->site, &group->policy, error);
+    return err == BATON_OK ? make_state(context, group, error) : err;
 }
 
-static enum baton_err add_groups(struct ground *ground, const char *name, struct baton_error *error)
+static enum baton_err add_groups(
+    struct context *context, const char *name, struct baton_error *error)
 {
-    const struct config *config = ground->config;
+    const struct config *config = context->config;
     enum baton_err err = BATON_OK;
     int i;
 
-    ground->group = calloc((size_t)config->n_groups + 1, sizeof *ground->group);
+    context->group = calloc((size_t)config->n_groups + 1, sizeof *context->group);
     for (i = 0; i < config->n_groups && err == BATON_OK; i++) {
         const struct config_group *group = &config->group[i];
 
         if (name != NULL ? strcmp(group->name, name) == 0 : config_is_ours(config, group)) {
-            err = add_group(ground, group, error);
+            err = add_group(context, group, error);
         }
     }
-    if (err == BATON_OK && ground->n_groups == 0) {
+    if (err == BATON_OK && context->n_groups == 0) {
         return name != NULL
                    ? baton_fail(
                          error, BATON_NOT_FOUND, "%s: there is no group %s", config->file, name)
@@ -141,19 +143,19 @@ static enum baton_err add_groups(struct ground *ground, const char *name, struct
 /* ---- Life -------------------------------------------------------------------------------- */
 
 static enum baton_err read_config(
-    struct ground *ground, const char *file, struct baton_error *error)
+    struct context *context, const char *file, struct baton_error *error)
 {
-    enum baton_err err = config_load(file, &ground->config, error);
+    enum baton_err err = config_load(file, &context->config, error);
 
-    if (err == BATON_OK && ground->config->peers != NULL) { /* then it is to be one of the nodes */
-        config_free(ground->config);
-        ground->config = NULL;
-        err = config_load_as(file, NULL, &ground->config, error);
+    if (err == BATON_OK && context->config->peers != NULL) { /* then it is to be one of the nodes */
+        config_free(context->config);
+        context->config = NULL;
+        err = config_load_as(file, NULL, &context->config, error);
     }
     return err;
 }
 
-void ground_name_user(struct config *config)
+void context_name_user(struct config *config)
 {
     char buffer[4096];
     struct passwd entry, *owner = NULL;
@@ -166,57 +168,57 @@ void ground_name_user(struct config *config)
     }
 }
 
-enum baton_err ground_open(
-    struct ground *ground, const char *file, const char *name, struct baton_error *error)
+enum baton_err context_open(
+    struct context *context, const char *file, const char *name, struct baton_error *error)
 {
     enum baton_err err;
 
-    memset(ground, 0, sizeof *ground);
-    err = read_config(ground, file != NULL ? file : GROUND_CONFIG, error);
+    memset(context, 0, sizeof *context);
+    err = read_config(context, file != NULL ? file : CONTEXT_CONFIG, error);
     if (err == BATON_OK) {
-        ground_name_user(ground->config);
-        err = own_folder(ground, error);
+        context_name_user(context->config);
+        err = own_folder(context, error);
     }
     if (err == BATON_OK) {
-        err = make_world(ground, error);
+        err = make_world(context, error);
     }
     if (err == BATON_OK) {
-        err = add_groups(ground, name, error);
+        err = add_groups(context, name, error);
     }
     return err;
 }
 
-void ground_close(struct ground *ground)
+void context_close(struct context *context)
 {
     int i;
 
-    for (i = 0; i < ground->n_groups; i++) {
-        policy_free(ground->group[i].policy);
-        group_free(ground->group[i].state);
+    for (i = 0; i < context->n_groups; i++) {
+        policy_free(context->group[i].policy);
+        group_free(context->group[i].state);
     }
-    live_free(ground->front.behind);
+    live_free(context->front.behind);
     for (i = 0; i < 2; i++) {
-        if (ground->signals[i] != NULL) {
-            event_free(ground->signals[i]);
+        if (context->signals[i] != NULL) {
+            event_free(context->signals[i]);
         }
     }
-    if (ground->tick != NULL) {
-        event_free(ground->tick);
+    if (context->tick != NULL) {
+        event_free(context->tick);
     }
-    if (ground->base != NULL) {
-        event_base_free(ground->base);
+    if (context->base != NULL) {
+        event_base_free(context->base);
     }
-    if (ground->folder[0] != '\0') {
-        rmdir(ground->folder);
+    if (context->folder[0] != '\0') {
+        rmdir(context->folder);
     }
-    config_free(ground->config);
-    free(ground->group);
-    free(ground->state);
+    config_free(context->config);
+    free(context->group);
+    free(context->state);
 }
 
 /* ---- What batond says -------------------------------------------------------------------- */
 
-json_t *ground_status(const struct args *asked, const struct config *config, uid_t *uid)
+json_t *context_status(const struct args *asked, const struct config *config, uid_t *uid)
 {
     struct args args = *asked;
     struct client *client;

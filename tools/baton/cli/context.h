@@ -18,9 +18,9 @@
 struct event;
 struct event_base;
 
-#define GROUND_CONFIG "/etc/baton/baton.xml"
+#define CONTEXT_CONFIG "/etc/baton/baton.xml"
 
-struct ground_group {
+struct context_group {
     const struct config_group *config;
     struct site site;
     struct policy *policy;
@@ -28,34 +28,34 @@ struct ground_group {
     int self;            /* among peers: the one node that can be entered; else GROUP_NOBODY */
 };
 
-struct ground {
+struct context {
     struct config *config;
     char *state; /* the configured state directory */
     char folder[64];
     struct event_base *base;
     struct event *signals[2], *tick;
-    struct world_front front; /* a command may put itself in front of the live world */
+    struct world_proxy front; /* a command may put itself in front of the live world */
     struct world *world;
     bool stopped; /* by a signal */
     int n_groups;
-    struct ground_group *group;
+    struct context_group *group;
 };
 
-/* `name` NULL: all groups that are enabled, and among peers ours. `ground` is for ground_close also
- * where it fails. */
-enum baton_err ground_open(
-    struct ground *ground, const char *file, const char *name, struct baton_error *error);
-void ground_close(struct ground *ground);
+/* `name` NULL: all groups that are enabled, and among peers ours. `context` is for context_close
+ * also where it fails. */
+enum baton_err context_open(
+    struct context *context, const char *file, const char *name, struct baton_error *error);
+void context_close(struct context *context);
 
 /* Who batond is, for root who acts in its place: its ssh keys and known hosts are those that count.
  * Where the configuration names no user it is the owner of the state directory. */
-void ground_name_user(struct config *config);
+void context_name_user(struct config *config);
 
 /* Wait for something to happen; not for ever, so that progress can be drawn. */
-void ground_turn(struct ground *ground);
+void context_turn(struct context *context);
 
 /* What batond answers to "status", where it runs; else NULL, and nothing is printed. `uid`: NULL,
  * or whose process it is. */
-json_t *ground_status(const struct args *args, const struct config *config, uid_t *uid);
+json_t *context_status(const struct args *args, const struct config *config, uid_t *uid);
 
 #endif

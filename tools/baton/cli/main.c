@@ -47,8 +47,8 @@ static void print_usage(FILE *out, const char *word)
 
 static void print_help(const struct command *command)
 {
-    struct fold fold;
-    FILE *out = fold_open(&fold);
+    struct wrap fold;
+    FILE *out = wrap_open(&fold);
     char usage[USAGE_MAX];
 
     options_format_usage(command->name, command->arguments, usage, sizeof usage);
@@ -63,7 +63,7 @@ static void print_help(const struct command *command)
     fprintf(
         out, "Example%s:\n%s", strstr(command->examples, "\n ") != NULL ? "s" : "",
         command->examples);
-    fold_close(&fold);
+    wrap_close(&fold);
 }
 
 /* What nobody could read was not done for whoever asked. A reader that has left has had enough. */
@@ -248,10 +248,10 @@ static bool asks_help(const char *word)
 
 static int help(const char *word)
 {
-    struct fold fold;
+    struct wrap fold;
 
-    print_usage(fold_open(&fold), word);
-    fold_close(&fold);
+    print_usage(wrap_open(&fold), word);
+    wrap_close(&fold);
     return BATON_DONE;
 }
 

@@ -94,7 +94,7 @@ static void fold_line(FILE *out, const char *line, const char *end, int columns)
     }
 }
 
-void fold_text(FILE *out, const char *text, int columns)
+void wrap_text(FILE *out, const char *text, int columns)
 {
     while (*text != '\0') {
         const char *end = text + strcspn(text, "\n");
@@ -108,7 +108,7 @@ void fold_text(FILE *out, const char *text, int columns)
     }
 }
 
-void fold_cut(FILE *out, const char *text, int columns)
+void wrap_cut(FILE *out, const char *text, int columns)
 {
     const char *at = text, *fits = text;
     int used = 0, width;
@@ -125,21 +125,21 @@ void fold_cut(FILE *out, const char *text, int columns)
         used <= columns ? "" : "…");
 }
 
-FILE *fold_open(struct fold *fold)
+FILE *wrap_open(struct wrap *fold)
 {
-    *fold = (struct fold){0};
+    *fold = (struct wrap){0};
     fold->memory = print_terminal() ? open_memstream(&fold->text, &fold->size) : NULL;
     return fold->memory != NULL ? fold->memory : stdout;
 }
 
-void fold_close(struct fold *fold)
+void wrap_close(struct wrap *fold)
 {
     int rows, columns;
 
     if (fold->memory != NULL) {
         fclose(fold->memory);
         print_size(&rows, &columns);
-        fold_text(stdout, fold->text, columns);
+        wrap_text(stdout, fold->text, columns);
         free(fold->text);
     }
 }

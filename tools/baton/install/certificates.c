@@ -170,7 +170,7 @@ static enum baton_err take_ca(struct issue *issue, bool may_make)
             &issue->error, BATON_INVALID,
             "%s is not the certificate of ca.key. Copy ca.pem there from one of the servers", file);
     }
-    if (certificate_ends_ms(ca->certificate) > when_now() + SERVER_DAYS * INT64_C(86400000) ||
+    if (certificate_ends_ms(ca->certificate) > datetime_now() + SERVER_DAYS * INT64_C(86400000) ||
         X509_self_signed(ca->certificate, 1) != 1) {
         return BATON_OK;
     }

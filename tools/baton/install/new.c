@@ -184,17 +184,17 @@ static int report_checks(const struct wizard *wizard, const json_t *checks)
 
 static bool passes_preflight(struct wizard *wizard)
 {
-    struct ground ground;
+    struct context context;
     json_t *result = NULL;
-    bool ok = ground_open(&ground, wizard->draft, wizard->group, &wizard->error) == BATON_OK;
+    bool ok = context_open(&context, wizard->draft, wizard->group, &wizard->error) == BATON_OK;
 
     if (ok) {
         fprintf(wizard->out, "Checking the servers.\n");
-        result = preflight_ask(wizard->args, &ground);
-        new_stopped |= ground.stopped;
+        result = preflight_ask(wizard->args, &context);
+        new_stopped |= context.stopped;
         ok = result != NULL;
     }
-    ground_close(&ground);
+    context_close(&context);
     if (ok &&
         report_checks(
             wizard,
@@ -286,10 +286,10 @@ static bool start_batond(struct wizard *wizard, const struct args *args)
     if (client_listens(args->socket)) {
         return reload_batond(wizard, args);
     }
-    if (!save_same(wizard->file, GROUND_CONFIG)) {
+    if (!save_same(wizard->file, CONTEXT_CONFIG)) {
         return new_fail(
             wizard, BATON_REFUSED,
-            "batond.service reads only " GROUND_CONFIG ". Start it yourself: batond --config %s",
+            "batond.service reads only " CONTEXT_CONFIG ". Start it yourself: batond --config %s",
             wizard->file);
     }
     return (new_run((const char *[]){"systemctl", "enable", "batond", NULL}, NULL, &output) &&
@@ -455,7 +455,7 @@ int command_new(const struct args *args)
     struct wizard wizard = {
         .args = args,
         .out = args->json ? stderr : stdout,
-        .file = args->config != NULL ? args->config : GROUND_CONFIG,
+        .file = args->config != NULL ? args->config : CONTEXT_CONFIG,
         .folder = "/tmp/baton-new-XXXXXX",
         .askpass = -1,
     };

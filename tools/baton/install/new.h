@@ -1,11 +1,11 @@
 /* `baton new`: from nothing to a guarded service.
  *
- *   new.c          the order of things: the plan, the changes, the start
- *   new_questions.c      the questions, and what makes an answer wrong
- *   new_address.c  where the floating address belongs
- *   new_server.c   what is looked at and changed on a server
- *   new_ssh.c      host keys, logins and sudo, by OpenSSH's own programs
- *   new_config.c   the files on this machine
+ *   new.c            the order of things: the plan, the changes, the start
+ *   new_questions.c  the questions, and what makes an answer wrong
+ *   new_address.c    where the floating address belongs
+ *   new_server.c     what is looked at and changed on a server
+ *   new_ssh.c        host keys, logins and sudo, by OpenSSH's own programs
+ *   new_config.c     the files on this machine
  *
  * Nothing is changed anywhere until the plan is accepted. If a step fails before the configuration
  * is in its place, new_undo takes the earlier steps back.

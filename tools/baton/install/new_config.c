@@ -208,7 +208,7 @@ static bool give_key_to_batond(struct wizard *wizard)
     if (config_load(wizard->draft, &config, &wizard->error) != BATON_OK) {
         return false;
     }
-    ground_name_user(config);
+    context_name_user(config);
     user = config->user != NULL ? getpwnam(config->user) : NULL;
     ok = user == NULL || chown(wizard->key, user->pw_uid, user->pw_gid) == 0 ||
          new_fail(

@@ -15,7 +15,7 @@ struct cell {
 
 struct cluster {
     const struct args *args;
-    struct ground ground;
+    struct context context;
     json_t *status; /* of batond; NULL: it does not run, or does not say */
     int n_cells, done;
     struct cell *cell;
@@ -50,7 +50,7 @@ static void on_cell(void *arg, const struct policy_result *result)
 }
 
 static void ask_cell(
-    struct cluster *cluster, const struct ground_group *group, int column, int node,
+    struct cluster *cluster, const struct context_group *group, int column, int node,
     const struct policy_check *check)
 {
     struct cell *cell = &cluster->cell[cluster->n_cells++];
@@ -65,7 +65,7 @@ static void ask_cell(
     }
     cell->task = policy_run(
         group->policy, POLICY_COLUMN, column, node,
-        world_now_ms(cluster->ground.world) + check->timeout_ms, on_cell, cell, &error);
+        world_now_ms(cluster->context.world) + check->timeout_ms, on_cell, cell, &error);
     if (cell->task == NULL) {
         cell->text = strdup(error.text);
         cluster->done++;
@@ -75,17 +75,17 @@ static void ask_cell(
 /* Cells come group by group, node by node, column by column. */
 static void cluster_ask(struct cluster *cluster)
 {
-    const struct ground *ground = &cluster->ground;
+    const struct context *context = &cluster->context;
     size_t room = 1;
     int i, node, column, count;
 
-    for (i = 0; i < ground->n_groups; i++) {
-        policy_columns(ground->group[i].policy, &count);
-        room += (size_t)count * (size_t)ground->group[i].config->n_nodes;
+    for (i = 0; i < context->n_groups; i++) {
+        policy_columns(context->group[i].policy, &count);
+        room += (size_t)count * (size_t)context->group[i].config->n_nodes;
     }
     cluster->cell = calloc(room, sizeof *cluster->cell);
-    for (i = 0; i < ground->n_groups; i++) {
-        const struct ground_group *group = &ground->group[i];
+    for (i = 0; i < context->n_groups; i++) {
+        const struct context_group *group = &context->group[i];
         const struct policy_check *checks = policy_columns(group->policy, &count);
 
         for (node = 0; node < group->config->n_nodes; node++) {
@@ -111,7 +111,7 @@ static json_t *role_of(const json_t *node, int index)
 }
 
 static json_t *server_json(
-    const struct cluster *cluster, const struct ground_group *group, const json_t *status,
+    const struct cluster *cluster, const struct context_group *group, const json_t *status,
     int index, int *next)
 {
     static const char *const outcomes[] = {
@@ -143,8 +143,8 @@ static json_t *result_of(const struct cluster *cluster)
     json_t *groups = json_array();
     int i, node, next = 0;
 
-    for (i = 0; i < cluster->ground.n_groups; i++) {
-        const struct ground_group *group = &cluster->ground.group[i];
+    for (i = 0; i < cluster->context.n_groups; i++) {
+        const struct context_group *group = &cluster->context.group[i];
         const json_t *status =
             named(json_object_get(cluster->status, "groups"), group->config->name);
         json_t *servers = json_array(), *addresses = json_array();
@@ -266,7 +266,7 @@ static void cluster_end(struct cluster *cluster)
     }
     free(cluster->cell);
     json_decref(cluster->status);
-    ground_close(&cluster->ground);
+    context_close(&cluster->context);
 }
 
 int command_cluster(const struct args *args)
@@ -274,7 +274,7 @@ int command_cluster(const struct args *args)
     struct cluster cluster = {.args = args};
     struct baton_error error = {0};
     const char *name = args->n_words > 0 ? args->word[0] : NULL;
-    enum baton_err err = ground_open(&cluster.ground, args->config, name, &error);
+    enum baton_err err = context_open(&cluster.context, args->config, name, &error);
     int code = BATON_DONE;
 
     if (err != BATON_OK) {
@@ -283,11 +283,11 @@ int command_cluster(const struct args *args)
         return code;
     }
     cluster_ask(&cluster);
-    cluster.status = ground_status(args, cluster.ground.config, NULL);
-    while (cluster.done < cluster.n_cells && !cluster.ground.stopped) {
-        ground_turn(&cluster.ground);
+    cluster.status = context_status(args, cluster.context.config, NULL);
+    while (cluster.done < cluster.n_cells && !cluster.context.stopped) {
+        context_turn(&cluster.context);
     }
-    if (cluster.ground.stopped) {
+    if (cluster.context.stopped) {
         code = print_error(args, BATON_NO, "stopped", "stopped before all had answered");
     } else {
         json_t *result = result_of(&cluster);

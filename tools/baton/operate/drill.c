@@ -10,7 +10,7 @@ static const char *local_time(const char *utc, char *text, size_t size)
 {
     int64_t wall_ms;
 
-    return when_sent(utc, &wall_ms) ? print_time(wall_ms, false, text, size) : utc;
+    return datetime_sent(utc, &wall_ms) ? print_time(wall_ms, false, text, size) : utc;
 }
 
 static void print_last(FILE *out, const json_t *last)
@@ -98,7 +98,7 @@ int command_drill(const struct args *args)
             args, BATON_USAGE, "usage",
             "--at, --cancel and --wait exclude each other: give only one");
     }
-    if (args->at != NULL && when_ahead(args->at, when_now(), &at_ms, &error) != BATON_OK) {
+    if (args->at != NULL && datetime_ahead(args->at, datetime_now(), &at_ms, &error) != BATON_OK) {
         return print_error(args, BATON_USAGE, "usage", "--at %s", error.text);
     }
     request = move_request(args, "drill");

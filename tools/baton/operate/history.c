@@ -90,13 +90,13 @@ const char *history_line(const json_t *row, char *text, size_t size)
 static void print_narrow(const json_t *row)
 {
     char line[1024], when[64];
-    struct fold fold;
+    struct wrap fold;
 
     local_time(row, when, sizeof when);
     fprintf(
-        fold_open(&fold), "%s%.5s%s %s\n", print_dim(), when + 5, print_plain(),
+        wrap_open(&fold), "%s%.5s%s %s\n", print_dim(), when + 5, print_plain(),
         history_line(row, line, sizeof line));
-    fold_close(&fold);
+    wrap_close(&fold);
 }
 
 static void print_row(const json_t *row)
@@ -282,7 +282,7 @@ static bool read_time(const struct args *args, const char *option, const char *t
 {
     struct baton_error error;
 
-    if (text == NULL || when_ago(text, when_now(), ms, &error) == BATON_OK) {
+    if (text == NULL || datetime_ago(text, datetime_now(), ms, &error) == BATON_OK) {
         return true;
     }
     print_error(args, BATON_USAGE, "usage", "--%s %s", option, error.text);

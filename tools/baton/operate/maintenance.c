@@ -16,7 +16,7 @@ void status_print_maintenance(FILE *out, const json_t *group, bool advises)
         fprintf(
             out, "  %sMAINTENANCE%s  %s for %s", print_colour("paused"), print_plain(),
             text_at(node, "name"), date_span(int_at(node, "maintenance_for_ms"), age, sizeof age));
-        if (when_sent(text_at(node, "maintenance_until"), &until_ms)) {
+        if (datetime_sent(text_at(node, "maintenance_until"), &until_ms)) {
             fprintf(
                 out, ", ends in %s at %s",
                 date_span(int_at(node, "maintenance_left_ms"), age, sizeof age),
@@ -58,7 +58,8 @@ int command_maintenance(const struct args *args)
             args, BATON_USAGE, "usage",
             "maintenance needs --reason TEXT, which others read in the status; or --end alone");
     }
-    if (args->until != NULL && when_ahead(args->until, when_now(), &until_ms, &error) != BATON_OK) {
+    if (args->until != NULL &&
+        datetime_ahead(args->until, datetime_now(), &until_ms, &error) != BATON_OK) {
         return print_error(args, BATON_USAGE, "usage", "--until %s", error.text);
     }
     request = move_request(args, "maintenance");

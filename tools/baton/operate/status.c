@@ -446,10 +446,10 @@ int command_status(const struct args *args)
     if (args->json) {
         print_json(answer);
     } else {
-        struct fold fold;
+        struct wrap fold;
 
-        status_print(fold_open(&fold), answer);
-        fold_close(&fold);
+        status_print(wrap_open(&fold), answer);
+        wrap_close(&fold);
     }
     json_decref(answer);
     return BATON_DONE;
@@ -506,10 +506,10 @@ int command_why(const struct args *args)
     if (args->json) {
         print_json(answer);
     } else {
-        struct fold fold;
+        struct wrap fold;
 
-        print_why(fold_open(&fold), group);
-        fold_close(&fold);
+        print_why(wrap_open(&fold), group);
+        wrap_close(&fold);
     }
     json_decref(answer);
     return BATON_DONE;

@@ -7,8 +7,8 @@
 
 static enum baton_err read_expires(const char *text, int64_t *wall_ms, struct baton_error *error)
 {
-    int64_t now_ms = when_now();
-    enum baton_err err = when_ahead(text, now_ms, wall_ms, error);
+    int64_t now_ms = datetime_now();
+    enum baton_err err = datetime_ahead(text, now_ms, wall_ms, error);
 
     return err != BATON_OK || *wall_ms > now_ms
                ? err

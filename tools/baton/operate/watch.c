@@ -235,7 +235,7 @@ static void print_rows(FILE *out, const json_t *rows, int room, int columns)
 
         if (is_shown(row)) {
             fputs("  ", out);
-            fold_cut(out, history_line(row, text, sizeof text), columns - 2);
+            wrap_cut(out, history_line(row, text, sizeof text), columns - 2);
             fputc('\n', out);
         }
     }
@@ -281,7 +281,7 @@ static void watch_draw(struct watch *watch)
     }
     fclose(out);
     fits = open_memstream(&folded, &folded_size);
-    fold_text(fits, text, columns);
+    wrap_text(fits, text, columns);
     fflush(fits);
     for (i = 0; i < folded_size; i++) {
         lines += folded[i] == '\n';

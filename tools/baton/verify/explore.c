@@ -169,11 +169,11 @@ static void print_speed(const struct explore_result *result)
 
 /* Where the state directory is there and may be written. */
 static void explore_remember(
-    const struct args *args, struct stage *stage, const struct explore_result *result)
+    const struct args *args, struct simulation *stage, const struct explore_result *result)
 {
     const char *state = stage->config->state_directory;
     struct explored explored = {
-        .wall_ms = when_now(),
+        .wall_ms = datetime_now(),
         .complete = result->complete,
         .failed = result->failed,
         .faults = (int)args->faults,
@@ -186,15 +186,15 @@ static void explore_remember(
     if (result->interrupted || args->lua != NULL || access(state, W_OK) != 0) {
         return;
     }
-    stage_setup(stage, &run);
+    simulation_setup(stage, &run);
     if (run.load(run.load_arg, loader_world(), NULL, &stage->site, &policy, &error) == BATON_OK) {
-        explored.digest = rehearsal_digest(policy, &stage->site);
+        explored.digest = policy_trial_digest(policy, &stage->site);
         if (result->failed) {
             snprintf(
                 explored.text, sizeof explored.text, "%s: %.200s",
                 explore_failure_name(result->failure.kind), result->failure.text);
         }
-        explored_write(state, stage->site.group, &explored, &error);
+        last_exploration_write(state, stage->site.group, &explored, &error);
     }
     policy_free(policy);
     if (error.text[0] != '\0') {
@@ -239,14 +239,14 @@ int command_explore(const struct args *args)
     };
     struct explore_result result;
     struct baton_error error = {0};
-    struct stage *stage = NULL;
+    struct simulation *stage = NULL;
     int code;
 
-    if (stage_open(args->word[0], args->group, args->lua, &stage, &error) != BATON_OK) {
+    if (simulation_open(args->word[0], args->group, args->lua, &stage, &error) != BATON_OK) {
         return print_error(args, BATON_NO, baton_err_name(error.code), "%s", error.text);
     }
-    site_warn(stage);
-    stage_setup(stage, &setup.run);
+    policy_site_warn(stage);
+    simulation_setup(stage, &setup.run);
     if (isatty(STDERR_FILENO)) {
         setup.progress = show_progress;
     }
@@ -259,6 +259,6 @@ int command_explore(const struct args *args)
         code = explore_finish(args, &result);
     }
     explore_result_fini(&result);
-    stage_close(stage);
+    simulation_close(stage);
     return code;
 }

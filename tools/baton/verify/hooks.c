@@ -203,8 +203,8 @@ static void print_event(FILE *out, const json_t *event)
 static void print_all(const json_t *result)
 {
     const json_t *event;
-    struct fold fold;
-    FILE *out = fold_open(&fold);
+    struct wrap fold;
+    FILE *out = wrap_open(&fold);
     size_t i;
 
     if (print_terminal()) {
@@ -218,7 +218,7 @@ static void print_all(const json_t *result)
     fprintf(
         out, "\nThey are in %s/EVENT.d and run as %s. Try them: baton hooks test EVENT\n",
         text_at(result, "directory"), text_at(result, "user"));
-    fold_close(&fold);
+    wrap_close(&fold);
 }
 
 /* ---- The command ------------------------------------------------------------------------- */
@@ -232,7 +232,7 @@ int command_hooks(const struct args *args)
     bool ok = true;
     size_t i;
 
-    if (config_load(args->config != NULL ? args->config : GROUND_CONFIG, &config, &error) !=
+    if (config_load(args->config != NULL ? args->config : CONTEXT_CONFIG, &config, &error) !=
         BATON_OK) {
         return print_error(args, BATON_USAGE, baton_err_name(error.code), "%s", error.text);
     }

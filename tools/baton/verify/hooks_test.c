@@ -23,7 +23,7 @@ struct sample { /* what the facts are made of */
 
 struct test {
     const struct args *args;
-    struct ground ground;
+    struct context context;
     json_t *status; /* of batond; NULL: it does not run */
     struct sample sample;
     json_t *hooks; /* what each program said */
@@ -60,7 +60,7 @@ static bool is_one_of(const char *event, const char *const *events)
  * all as it is. */
 static enum baton_err make_sample(struct test *test, struct baton_error *error)
 {
-    const struct ground_group *group = &test->ground.group[0];
+    const struct context_group *group = &test->context.group[0];
     const json_t *status = named(json_object_get(test->status, "groups"), group->config->name);
     struct sample *sample = &test->sample;
     const char *wanted = test->args->n_words > 1 ? test->args->word[1] : NULL;
@@ -79,7 +79,7 @@ static enum baton_err make_sample(struct test *test, struct baton_error *error)
     i = names_find(NODES_OF(group->config), sample->node);
     if (i == GROUP_NOBODY) {
         return baton_fail(
-            error, BATON_NOT_FOUND, "%s: group %s has no node %s", test->ground.config->file,
+            error, BATON_NOT_FOUND, "%s: group %s has no node %s", test->context.config->file,
             sample->group, sample->node);
     }
     sample->address = group->config->node[i].address;
@@ -152,7 +152,7 @@ static void print_lines(FILE *out, const char *text)
 
 static const char *user_of(const struct test *test)
 {
-    const char *user = test->ground.config->hooks_user;
+    const char *user = test->context.config->hooks_user;
 
     return user != NULL ? user : "?";
 }
@@ -174,8 +174,8 @@ static void print_hook(const json_t *hook)
     const char *detail = text_at(hook, "detail");
     bool ok = bool_at(hook, "ok");
     char age[32], said[32] = "no answer";
-    struct fold fold;
-    FILE *out = fold_open(&fold);
+    struct wrap fold;
+    FILE *out = wrap_open(&fold);
 
     if (json_is_integer(code)) {
         snprintf(said, sizeof said, "exit %lld", (long long)json_integer_value(code));
@@ -186,7 +186,7 @@ static void print_hook(const json_t *hook)
         json_is_integer(code) ? "" : "  ", json_is_integer(code) ? "" : detail);
     print_lines(out, text_at(hook, "out"));
     print_lines(out, text_at(hook, "err"));
-    fold_close(&fold);
+    wrap_close(&fold);
     fflush(stdout);
 }
 
@@ -220,8 +220,8 @@ static void on_over(void *arg, uint64_t request, const struct world_result *resu
 
 static void hooks_test_run(struct test *test)
 {
-    struct world *world = test->ground.world;
-    const struct policy_table *table = policy_table(test->ground.group[0].policy);
+    struct world *world = test->context.world;
+    const struct policy_table *table = policy_table(test->context.group[0].policy);
     struct world_pair fact[HOOKS_FACTS_MAX];
     struct world_request request = {.kind = WORLD_HOOK, .timeout_ms = CONTROLLER_HOOK_MS};
 
@@ -238,8 +238,8 @@ static void hooks_test_run(struct test *test)
     request.u.hook.ended = on_program;
     request.u.hook.ended_arg = test;
     world_start(world, &request, on_over, test);
-    while (!test->ended && !test->ground.stopped) {
-        ground_turn(&test->ground);
+    while (!test->ended && !test->context.stopped) {
+        context_turn(&test->context);
     }
 }
 
@@ -257,14 +257,14 @@ static char *name_of(uid_t uid)
  * own, which may not be ours. */
 static void take_user(struct test *test, uid_t daemon)
 {
-    struct config *config = test->ground.config;
+    struct config *config = test->context.config;
     struct hooks_user user;
 
     if (config->hooks_user == NULL) {
         hooks_user_find(NULL, false, &user, NULL);
         config->hooks_user =
             user.name[0] != '\0' ? strdup(user.name) : name_of(geteuid() == 0 ? daemon : geteuid());
-        live_set_config(test->ground.front.behind, config);
+        live_set_config(test->context.front.behind, config);
     }
 }
 
@@ -279,14 +279,14 @@ static int hooks_test_finish(struct test *test)
     size_t i;
     bool ok = test->outcome == WORLD_OK;
 
-    if (test->ground.stopped) {
+    if (test->context.stopped) {
         return print_error(args, BATON_NO, "stopped", "stopped before the hooks had ended");
     }
     if (json_array_size(test->hooks) == 0) {
         return print_error(
             args, BATON_NO, "not-found",
             "no program is switched on for %s: see %s/%s.d, and baton-hooks(7)%s%s", sample->event,
-            test->ground.config->hooks_directory, sample->event, ok ? "" : "; ",
+            test->context.config->hooks_directory, sample->event, ok ? "" : "; ",
             ok ? "" : test->detail);
     }
     json_array_foreach(test->hooks, i, hook)
@@ -344,9 +344,9 @@ int command_hooks_test(const struct args *args)
         json_decref(test.hooks);
         return code;
     }
-    err = ground_open(&test.ground, args->config, group, &error);
+    err = context_open(&test.context, args->config, group, &error);
     if (err == BATON_OK) {
-        test.status = ground_status(args, test.ground.config, &daemon);
+        test.status = context_status(args, test.context.config, &daemon);
         err = make_sample(&test, &error);
     }
     if (err != BATON_OK) {
@@ -361,6 +361,6 @@ int command_hooks_test(const struct args *args)
     }
     json_decref(test.status);
     json_decref(test.hooks);
-    ground_close(&test.ground);
+    context_close(&test.context);
     return code;
 }

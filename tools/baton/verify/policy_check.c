@@ -216,7 +216,7 @@ static void on_progress(void *arg, const struct explore_progress *progress)
     fprintf(stderr, "%lld runs, %.0f a second", (long long)progress->runs, progress->runs_a_second);
 }
 
-static json_t *exploration_json(const struct rehearsal *rehearsal)
+static json_t *exploration_json(const struct policy_trial *rehearsal)
 {
     const struct explore_result *result = &rehearsal->result;
     json_t *found = json_null();
@@ -234,11 +234,11 @@ static json_t *exploration_json(const struct rehearsal *rehearsal)
         "took_ms", (json_int_t)result->took_ms, "complete", result->complete, "found", found);
 }
 
-static void print_findings(const struct args *args, const struct rehearsal *rehearsal)
+static void print_findings(const struct args *args, const struct policy_trial *rehearsal)
 {
     char text[REHEARSAL_TEXT_MAX];
 
-    rehearsal_say(rehearsal, text, sizeof text);
+    policy_trial_format(rehearsal, text, sizeof text);
     printf("  exploration\n    %s\n", text);
     if (!rehearsal->explored || !rehearsal->result.failed) {
         return;
@@ -254,7 +254,7 @@ static void print_findings(const struct args *args, const struct rehearsal *rehe
 
 /* The scenario of what was found, to where it was asked for. */
 static enum baton_err write_scenario(
-    const struct args *args, const struct rehearsal *rehearsal, struct baton_error *error)
+    const struct args *args, const struct policy_trial *rehearsal, struct baton_error *error)
 {
     const char *text = rehearsal->result.failure.scenario;
 
@@ -269,7 +269,7 @@ static enum baton_err write_scenario(
 
 /* ---- The command ------------------------------------------------------------------------ */
 
-static const char *verdict_words(const struct rehearsal *rehearsal, char *text, size_t size)
+static const char *verdict_words(const struct policy_trial *rehearsal, char *text, size_t size)
 {
     if (rehearsal->explored && rehearsal->result.failed) {
         return "loads, but fails when it is explored";
@@ -288,10 +288,10 @@ static const char *verdict_words(const struct rehearsal *rehearsal, char *text, 
 
 /* Print it. Returns the exit code. */
 static int policy_command_tell(
-    const struct args *args, const struct checking *checking, const struct rehearsal *rehearsal)
+    const struct args *args, const struct checking *checking, const struct policy_trial *rehearsal)
 {
     struct baton_error error = {0};
-    enum baton_err err = rehearsal_verdict(rehearsal, &error);
+    enum baton_err err = policy_trial_verdict(rehearsal, &error);
     json_t *object = policy_json(rehearsal->policy);
     char words[64];
 
@@ -349,15 +349,15 @@ static int policy_command_check(
         .arg = &checking,
     };
     struct baton_error error = {0};
-    struct rehearsal rehearsal;
-    enum baton_err err = rehearse(&setup, &rehearsal, &error);
+    struct policy_trial rehearsal;
+    enum baton_err err = policy_trial_run(&setup, &rehearsal, &error);
     int code;
 
     clear_progress(&checking);
     code = err == BATON_OK
                ? policy_command_tell(args, &checking, &rehearsal)
                : print_error(args, BATON_NO, baton_err_name(error.code), "%s", error.text);
-    rehearsal_fini(&rehearsal);
+    policy_trial_fini(&rehearsal);
     json_decref(checking.warnings);
     return code;
 }
@@ -375,9 +375,9 @@ int command_policy_check(const struct args *args)
     int code;
 
     if (args->config == NULL) {
-        site_example(&site);
-        site_add_sets(args, &site, pair, ARGS_SETS_MAX * 2);
-        folder = site_find_lua(args, lua, sizeof lua);
+        policy_site_example(&site);
+        policy_site_add_sets(args, &site, pair, ARGS_SETS_MAX * 2);
+        folder = policy_site_find_lua(args, lua, sizeof lua);
         narrow_example(args, folder, &site);
         return policy_command_check(args, folder, NULL, &limits, &site);
     }
@@ -391,7 +391,7 @@ int command_policy_check(const struct args *args)
             args->group == NULL ? "at all" : args->group);
     } else {
         config_site(config, group, &site);
-        site_add_sets(args, &site, pair, ARGS_SETS_MAX * 2);
+        policy_site_add_sets(args, &site, pair, ARGS_SETS_MAX * 2);
         limits = (struct policy_limits){group->memory_max, group->instructions_max};
         code = policy_command_check(
             args, args->lua != NULL ? args->lua : config->lua_directory, config, &limits, &site);

@@ -9,7 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
-void site_example(struct site *site)
+void policy_site_example(struct site *site)
 {
     memset(site, 0, sizeof *site);
     site->group = "example";
@@ -31,7 +31,7 @@ static bool has_modules(const char *path)
     return n > 0 && (size_t)n < sizeof file && access(file, R_OK) == 0;
 }
 
-const char *site_find_lua(const struct args *args, char *path, size_t size)
+const char *policy_site_find_lua(const struct args *args, char *path, size_t size)
 {
     char *slash;
     ssize_t n;
@@ -56,7 +56,8 @@ const char *site_find_lua(const struct args *args, char *path, size_t size)
     return BATON_LUA_DIRECTORY;
 }
 
-void site_add_sets(const struct args *args, struct site *site, struct world_pair *pair, size_t max)
+void policy_site_add_sets(
+    const struct args *args, struct site *site, struct world_pair *pair, size_t max)
 {
     size_t n = 0, i;
 
@@ -76,17 +77,18 @@ void site_add_sets(const struct args *args, struct site *site, struct world_pair
     site->n_params = (int)n;
 }
 
-void site_warn(struct stage *stage)
+void policy_site_warn(struct simulation *stage)
 {
     struct run_setup run = {0};
     struct policy *policy = NULL;
     char text[FACTS_HOOK_TEXT_MAX];
 
-    placement_warn(stage->config, stage->group, &stage->store);
-    stage_setup(stage, &run);
+    etcd_placement_warn(stage->config, stage->group, &stage->store);
+    simulation_setup(stage, &run);
     /* Where it does not load, the run says why. */
     if (run.load(run.load_arg, loader_world(), NULL, &stage->site, &policy, NULL) == BATON_OK &&
-        facts_hook_is_simulated(stage->config->hooks_directory, policy, text, sizeof text)) {
+        readiness_facts_hook_is_simulated(
+            stage->config->hooks_directory, policy, text, sizeof text)) {
         fprintf(stderr, "%s:%d: warning: %s\n", policy_file(policy), policy_line(policy), text);
     }
     policy_free(policy);

@@ -7,17 +7,18 @@
 #include "engine/policy/policy.h"
 
 /* Two nodes that stand for any, where no configuration is named. */
-void site_example(struct site *site);
+void policy_site_example(struct site *site);
 
 /* --lua, else the folder beside the program's build tree, else the installed one. `path` is
  * room for it; what is returned may be something else. */
-const char *site_find_lua(const struct args *args, char *path, size_t size);
+const char *policy_site_find_lua(const struct args *args, char *path, size_t size);
 
 /* --set over what the configuration sets, as it would. `pair` is kept by the site. */
-void site_add_sets(const struct args *args, struct site *site, struct world_pair *pair, size_t max);
+void policy_site_add_sets(
+    const struct args *args, struct site *site, struct world_pair *pair, size_t max);
 
 /* On standard error, before a group of a configuration is simulated: what is better there than with
  * batond. */
-void site_warn(struct stage *stage);
+void policy_site_warn(struct simulation *stage);
 
 #endif

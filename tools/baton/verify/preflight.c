@@ -18,7 +18,7 @@
 
 struct preflight {
     const struct args *args;
-    struct ground *ground;
+    struct context *context;
     struct expiry *expiry;
     struct etcd_health *etcd_health; /* NULL: there is no etcd */
     struct run *run;                 /* of each group */
@@ -28,7 +28,7 @@ struct preflight {
 
 struct run {
     struct preflight *preflight;
-    struct ground_group *group;
+    struct context_group *group;
     struct readiness *readiness;
 };
 
@@ -36,16 +36,16 @@ struct run {
 
 static void say_drill(const struct run *run, struct readiness_word *word)
 {
-    const struct ground *ground = run->preflight->ground;
+    const struct context *context = run->preflight->context;
     struct baton_error error = {0};
     int64_t drilled_ms = 0;
-    char *file = text_format("%s/" JOURNAL_FILE, ground->state);
+    char *file = text_format("%s/" JOURNAL_FILE, context->state);
     enum baton_err err = journal_last_drill(file, run->group->config->name, &drilled_ms, &error);
 
     free(file);
     readiness_drill(
-        run->group->config->name, ground->config->peers != NULL, drilled_ms,
-        ground->world->ops->wall_ms(ground->world), word);
+        run->group->config->name, context->config->peers != NULL, drilled_ms,
+        context->world->ops->wall_ms(context->world), word);
     if (err != BATON_OK && err != BATON_NOT_FOUND) {
         snprintf(word->detail, sizeof word->detail, "%.*s", GROUP_TEXT_MAX - 1, error.text);
     }
@@ -54,7 +54,7 @@ static void say_drill(const struct run *run, struct readiness_word *word)
 static void say_fact(void *arg, enum readiness_fact fact, struct readiness_word *word)
 {
     const struct run *run = arg;
-    const struct ground *ground = run->preflight->ground;
+    const struct context *context = run->preflight->context;
 
     switch (fact) {
     case READINESS_ETCD_QUORUM:
@@ -63,17 +63,17 @@ static void say_fact(void *arg, enum readiness_fact fact, struct readiness_word 
         etcd_health_check(run->preflight->etcd_health, fact, &run->group->site, word);
         return;
     case READINESS_FENCE:
-        facts_fence(ground->config, run->group->policy, word);
+        readiness_facts_fence(context->config, run->group->policy, word);
         return;
     case READINESS_DRILL:
         say_drill(run, word);
         return;
     case READINESS_CERTIFICATES:
-        expiry_ask(run->preflight->expiry, run->group->config, word);
+        certificate_expiry_ask(run->preflight->expiry, run->group->config, word);
         return;
     default:
-        facts_explored(
-            ground->state, ground->config->file, run->group->policy, &run->group->site, INT64_MAX,
+        readiness_facts_explored(
+            context->state, context->config->file, run->group->policy, &run->group->site, INT64_MAX,
             word);
     }
 }
@@ -107,22 +107,24 @@ static void on_check_changed(
 
 static void preflight_begin(struct preflight *preflight)
 {
-    struct ground *ground = preflight->ground;
+    struct context *context = preflight->context;
     int i;
 
-    preflight->expiry = expiry_new(ground->config, ground->state, ground->front.behind);
-    preflight->etcd_health = etcd_health_new(ground->config, ground->front.behind);
-    preflight->run = calloc((size_t)ground->n_groups, sizeof *preflight->run);
-    for (i = 0; i < ground->n_groups; i++) {
+    preflight->expiry =
+        certificate_expiry_new(context->config, context->state, context->front.behind);
+    preflight->etcd_health = etcd_health_new(context->config, context->front.behind);
+    preflight->run = calloc((size_t)context->n_groups, sizeof *preflight->run);
+    for (i = 0; i < context->n_groups; i++) {
         struct run *run = &preflight->run[i];
         struct readiness_word early;
         struct readiness_setup setup = {
-            .policy = ground->group[i].policy,
-            .world = ground->world,
-            .n_nodes = ground->group[i].config->n_nodes,
-            .self = ground->group[i].self,
-            .fencing_tokens = config_keeps_tokens(ground->config, ground->group[i].config),
-            .certificates = expiry_ask(preflight->expiry, ground->group[i].config, &early) > 0,
+            .policy = context->group[i].policy,
+            .world = context->world,
+            .n_nodes = context->group[i].config->n_nodes,
+            .self = context->group[i].self,
+            .fencing_tokens = config_keeps_tokens(context->config, context->group[i].config),
+            .certificates =
+                certificate_expiry_ask(preflight->expiry, context->group[i].config, &early) > 0,
             .etcd = preflight->etcd_health != NULL,
             .fact = say_fact,
             .on_change = on_check_changed,
@@ -130,15 +132,16 @@ static void preflight_begin(struct preflight *preflight)
         };
 
         run->preflight = preflight;
-        run->group = &ground->group[i];
+        run->group = &context->group[i];
         run->readiness = readiness_new(&setup);
         preflight->total += readiness_count(run->readiness);
     }
-    while ((expiry_is_busy(preflight->expiry) || etcd_health_is_busy(preflight->etcd_health)) &&
-           !ground->stopped) {
-        ground_turn(ground);
+    while ((certificate_expiry_is_busy(preflight->expiry) ||
+            etcd_health_is_busy(preflight->etcd_health)) &&
+           !context->stopped) {
+        context_turn(context);
     }
-    for (i = 0; i < ground->n_groups; i++) {
+    for (i = 0; i < context->n_groups; i++) {
         readiness_ask_all(preflight->run[i].readiness, AT_ONCE);
     }
 }
@@ -147,11 +150,11 @@ static void preflight_end(struct preflight *preflight)
 {
     int i;
 
-    for (i = 0; preflight->run != NULL && i < preflight->ground->n_groups; i++) {
+    for (i = 0; preflight->run != NULL && i < preflight->context->n_groups; i++) {
         readiness_free(preflight->run[i].readiness);
     }
     free(preflight->run);
-    expiry_free(preflight->expiry);
+    certificate_expiry_free(preflight->expiry);
     etcd_health_free(preflight->etcd_health);
 }
 
@@ -163,11 +166,11 @@ static json_t *result_of(const struct preflight *preflight)
     bool ok = true;
     int i;
 
-    for (i = 0; i < preflight->ground->n_groups; i++) {
+    for (i = 0; i < preflight->context->n_groups; i++) {
         const struct run *run = &preflight->run[i];
         json_t *group = json_pack("{s:s}", "group", run->group->config->name);
         json_t *checks =
-            control_json_readiness(run->readiness, run->group->state, preflight->ground->world);
+            control_json_readiness(run->readiness, run->group->state, preflight->context->world);
 
         ok = ok && bool_at(checks, "ok");
         json_object_update(group, checks);
@@ -177,19 +180,19 @@ static json_t *result_of(const struct preflight *preflight)
     return json_pack("{s:b,s:o}", "ok", ok, "groups", groups);
 }
 
-json_t *preflight_ask(const struct args *args, struct ground *ground)
+json_t *preflight_ask(const struct args *args, struct context *context)
 {
-    struct preflight preflight = {.args = args, .ground = ground};
+    struct preflight preflight = {.args = args, .context = context};
     json_t *result = NULL;
 
     preflight_begin(&preflight);
-    while (preflight.done < preflight.total && !ground->stopped) {
-        ground_turn(ground);
+    while (preflight.done < preflight.total && !context->stopped) {
+        context_turn(context);
     }
     if (shows(&preflight)) {
         printf("\r\033[K");
     }
-    if (ground->stopped) {
+    if (context->stopped) {
         print_error(
             args, BATON_NO, "stopped", "stopped after %d of %d", preflight.done, preflight.total);
     } else {
@@ -216,13 +219,13 @@ static int preflight_finish(const struct args *args, json_t *result)
 
 int command_preflight(const struct args *args)
 {
-    struct ground ground;
+    struct context context;
     struct baton_error error = {0};
     const char *name = args->n_words > 0 ? args->word[0] : NULL;
-    int code = ground_open(&ground, args->config, name, &error) == BATON_OK
-                   ? preflight_finish(args, preflight_ask(args, &ground))
+    int code = context_open(&context, args->config, name, &error) == BATON_OK
+                   ? preflight_finish(args, preflight_ask(args, &context))
                    : print_error(args, BATON_USAGE, baton_err_name(error.code), "%s", error.text);
 
-    ground_close(&ground);
+    context_close(&context);
     return code;
 }

@@ -8,10 +8,10 @@
 
 #include "baton/cli/baton.h"
 
-struct ground;
+struct context;
 
 /* Make all checks. NULL: it was stopped by a signal, which is printed. */
-json_t *preflight_ask(const struct args *args, struct ground *ground);
+json_t *preflight_ask(const struct args *args, struct context *context);
 void preflight_text(const json_t *result);
 
 #endif

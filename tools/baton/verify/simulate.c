@@ -14,9 +14,9 @@
 #define FILE_MAX    ((size_t)4 << 20) /* of a scenario, in bytes */
 #define STEPS_SHOWN 100000            /* of a run, which take some tenths of a second */
 
-struct simulation {
+struct scenario_batch {
     const struct args *args;
-    struct stage *stage;
+    struct simulation *stage;
     char **text; /* of each scenario file, read before the first is run */
     size_t *len;
     json_t *json;
@@ -57,7 +57,7 @@ static char *read_text(const char *file, size_t *len, struct baton_error *error)
 /* ---- One scenario ---------------------------------------------------------------------- */
 
 /* The errors that scenarios have, one a line. */
-static enum baton_err check_all(struct simulation *sim, struct baton_error *error)
+static enum baton_err check_all(struct scenario_batch *sim, struct baton_error *error)
 {
     const struct args *args = sim->args;
     int count = args->n_words - 1, wrong = 0, i;
@@ -87,14 +87,14 @@ static enum baton_err check_all(struct simulation *sim, struct baton_error *erro
     return error->code;
 }
 
-static void keep_first(struct simulation *sim, const struct story *story)
+static void keep_first(struct scenario_batch *sim, const struct story *story)
 {
     if (!story->passed && sim->first[0] == '\0') {
         snprintf(sim->first, sizeof sim->first, "%s", story->why);
     }
 }
 
-static void simulate_tell(struct simulation *sim, const struct story *story)
+static void simulate_tell(struct scenario_batch *sim, const struct story *story)
 {
     const struct args *args = sim->args;
     bool alone = args->n_words == 2;
@@ -134,8 +134,8 @@ static enum baton_err play_to_end(
         code = run_step(run, scenario->end_ms, &more, error);
         if (terminal && steps % STEPS_SHOWN == 0) {
             fprintf(
-                stderr, "\r\033[K%s of %s", story_span(run_now_ms(run), now, sizeof now),
-                story_span(scenario->end_ms, end, sizeof end));
+                stderr, "\r\033[K%s of %s", run_summary_span(run_now_ms(run), now, sizeof now),
+                run_summary_span(scenario->end_ms, end, sizeof end));
         }
     }
     if (terminal && steps > STEPS_SHOWN) {
@@ -146,7 +146,7 @@ static enum baton_err play_to_end(
 
 /* BATON_OK also where an expectation broke: that is told, not an error. */
 static enum baton_err play(
-    struct simulation *sim, const struct scenario *scenario, struct baton_error *error)
+    struct scenario_batch *sim, const struct scenario *scenario, struct baton_error *error)
 {
     struct run_setup setup = {
         .scenario = scenario,
@@ -158,15 +158,15 @@ static enum baton_err play(
     struct baton_error broken = {0};
     enum baton_err code;
 
-    stage_setup(sim->stage, &setup);
+    simulation_setup(sim->stage, &setup);
     code = run_new(&setup, &run, error);
     if (code != BATON_OK) {
         return code;
     }
     code = play_to_end(run, scenario, &broken);
-    story_take(&story, run, code, &broken);
+    run_summary_collect(&story, run, code, &broken);
     simulate_tell(sim, &story);
-    story_fini(&story);
+    run_summary_fini(&story);
     run_free(run);
     return BATON_OK;
 }
@@ -183,7 +183,7 @@ static void show_progress(int done, int total, const char *file)
     }
 }
 
-static enum baton_err play_all(struct simulation *sim, struct baton_error *error)
+static enum baton_err play_all(struct scenario_batch *sim, struct baton_error *error)
 {
     int count = sim->args->n_words - 1, i;
     enum baton_err code = BATON_OK;
@@ -216,7 +216,7 @@ static enum baton_err write_report(
     return BATON_OK;
 }
 
-static enum baton_err write_reports(struct simulation *sim, struct baton_error *error)
+static enum baton_err write_reports(struct scenario_batch *sim, struct baton_error *error)
 {
     enum baton_err code = BATON_OK;
     const char *text;
@@ -251,26 +251,27 @@ static enum baton_err check_reports(const struct args *args, struct baton_error 
     return BATON_OK;
 }
 
-static enum baton_err simulate(struct simulation *sim, struct baton_error *error)
+static enum baton_err simulate(struct scenario_batch *sim, struct baton_error *error)
 {
     const struct args *args = sim->args;
     enum baton_err code = check_reports(args, error);
 
-    code = code != BATON_OK ? code
-                            : stage_open(args->word[0], args->group, args->lua, &sim->stage, error);
+    code = code != BATON_OK
+               ? code
+               : simulation_open(args->word[0], args->group, args->lua, &sim->stage, error);
     if (code != BATON_OK) {
         return code;
     }
     sim->json = args->json ? report_json_open() : NULL;
     sim->junit = args->junit != NULL ? report_junit_open() : NULL;
     sim->html = args->html != NULL ? report_html_open(args->n_words == 2) : NULL;
-    site_warn(sim->stage);
+    policy_site_warn(sim->stage);
     code = check_all(sim, error);
     code = code == BATON_OK ? play_all(sim, error) : code;
     return code == BATON_OK ? write_reports(sim, error) : code;
 }
 
-static void free_all(struct simulation *sim)
+static void free_all(struct scenario_batch *sim)
 {
     int i;
 
@@ -282,7 +283,7 @@ static void free_all(struct simulation *sim)
     json_decref(sim->json);
     report_junit_free(sim->junit);
     report_html_free(sim->html);
-    stage_close(sim->stage);
+    simulation_close(sim->stage);
 }
 
 static double clock_seconds(void)
@@ -295,7 +296,7 @@ static double clock_seconds(void)
 
 int command_simulate(const struct args *args)
 {
-    struct simulation sim = {.args = args};
+    struct scenario_batch sim = {.args = args};
     struct baton_error error = {0};
     double begun = clock_seconds();
     enum baton_err code = simulate(&sim, &error);

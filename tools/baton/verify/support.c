@@ -24,7 +24,7 @@ struct exchange {
 };
 
 struct support {
-    struct ground ground;
+    struct context context;
     struct exchange *exchanges;
     struct redact *redact;
 };
@@ -46,15 +46,15 @@ static uint64_t support_start(
     struct world *world, const struct world_request *request, world_done_fn *done, void *arg)
 {
     struct support *support =
-        (struct support *)((char *)world - offsetof(struct support, ground.front));
-    struct world *live = support->ground.front.behind;
+        (struct support *)((char *)world - offsetof(struct support, context.front));
+    struct world *live = support->context.front.behind;
     const struct config_node *node = NULL;
     struct exchange *exchange;
     size_t len;
     FILE *words;
 
-    for (int i = 0; request->kind == WORLD_EXEC && i < support->ground.n_groups; i++) {
-        const struct config_group *group = support->ground.group[i].config;
+    for (int i = 0; request->kind == WORLD_EXEC && i < support->context.n_groups; i++) {
+        const struct config_group *group = support->context.group[i].config;
 
         for (int n = 0; request->u.exec.node != NULL && n < group->n_nodes; n++) {
             node = strcmp(group->node[n].name, request->u.exec.node) == 0 ? &group->node[n] : node;
@@ -83,8 +83,8 @@ static void learn_names(struct support *support)
     const struct exchange *exchange;
     struct utsname machine;
 
-    for (int i = 0; i < support->ground.n_groups; i++) {
-        const struct config_group *group = support->ground.group[i].config;
+    for (int i = 0; i < support->context.n_groups; i++) {
+        const struct config_group *group = support->context.group[i].config;
 
         for (int n = 0; n < group->n_nodes; n++) {
             const struct config_node *node = &group->node[n];
@@ -112,7 +112,7 @@ static void learn_names(struct support *support)
 /* Before names are replaced: a secret may hold one. */
 static void write_blotted(struct support *support, FILE *out, const char *text, bool script)
 {
-    const struct config *config = support->ground.config;
+    const struct config *config = support->context.config;
     char secret[SECRET_MAX + 1], why[384], *copy = strdup(text);
 
     for (int i = 0; i < config->n_secrets; i++) {
@@ -205,17 +205,17 @@ int command_support(const struct args *args)
     json_t *result = NULL;
     int code;
 
-    if (ground_open(
-            &support.ground, args->config, args->n_words > 1 ? args->word[1] : NULL, &error) !=
+    if (context_open(
+            &support.context, args->config, args->n_words > 1 ? args->word[1] : NULL, &error) !=
         BATON_OK) {
         code = print_error(args, BATON_USAGE, baton_err_name(error.code), "%s", error.text);
     } else {
-        support.ground.front.ops.start = support_start;
-        result = preflight_ask(args, &support.ground);
+        support.context.front.ops.start = support_start;
+        result = preflight_ask(args, &support.context);
         code = result != NULL ? save_report(args, &support, result) : BATON_NO;
     }
     json_decref(result);
-    ground_close(&support.ground);
+    context_close(&support.context);
     LL_FOREACH_SAFE(support.exchanges, exchange, next)
     {
         free(exchange->question);

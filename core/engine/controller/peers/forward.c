@@ -20,7 +20,7 @@ static void forwarded_tell(struct controller *c, bool refused, const char *text)
         .kind = GROUP_REC_ANSWER, .node = GROUP_NOBODY, .outcome = refused ? GROUP_FAIL : GROUP_OK};
 
     text_copy(news.text, sizeof news.text, text);
-    keeper_drop(c, &order->timer);
+    lease_keeper_drop(c, &order->timer);
     order->open = false;
     controller_log(
         c, refused ? WORLD_WARNING : WORLD_INFO, GROUP_NOBODY, "command", "%s by %s%s: %s",
@@ -70,7 +70,7 @@ static bool is_answered(struct controller *c)
 static void not_taken_up(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
-    struct keeper *k = c->keeper;
+    struct lease_keeper *k = c->keeper;
     char text[GROUP_TEXT_MAX];
 
     (void)request;
@@ -92,7 +92,7 @@ static void not_taken_up(void *arg, uint64_t request, const struct world_result 
 static void on_forwarded(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
-    struct keeper *k = c->keeper;
+    struct lease_keeper *k = c->keeper;
     char text[GROUP_TEXT_MAX];
 
     (void)request;
@@ -109,7 +109,8 @@ static void on_forwarded(void *arg, uint64_t request, const struct world_result 
     }
     k->order.id = result->value;
     if (!is_answered(c)) {
-        k->order.timer = keeper_sleep(c, world_now_ms(c->world) + k->times.ttl_ms, not_taken_up);
+        k->order.timer =
+            lease_keeper_sleep(c, world_now_ms(c->world) + k->times.ttl_ms, not_taken_up);
     }
 }
 
@@ -145,7 +146,7 @@ static bool store_went_back(const struct group *g)
 static void put_pause(struct controller *c)
 {
     struct keeper_forwarded *order = &c->keeper->order;
-    struct world_request request = keeper_request(c, WORLD_LEASE, c->keeper->times.renew_ms);
+    struct world_request request = lease_keeper_request(c, WORLD_LEASE, c->keeper->times.renew_ms);
     char why[GROUP_TEXT_MAX];
 
     snprintf(
@@ -163,7 +164,7 @@ static void put_pause(struct controller *c)
 static void put_forwarded(struct controller *c, const struct group_event *event)
 {
     struct keeper_forwarded *order = &c->keeper->order;
-    struct world_request request = keeper_request(c, WORLD_LEASE, c->keeper->times.renew_ms);
+    struct world_request request = lease_keeper_request(c, WORLD_LEASE, c->keeper->times.renew_ms);
     struct forwarded_command forwarded = {.command = order->command};
 
     forwarded.node = event->u.operator.node;
@@ -181,7 +182,7 @@ static void put_forwarded(struct controller *c, const struct group_event *event)
  * the first one that is fit. */
 static int mover(const struct controller *c, int target)
 {
-    const struct keeper *k = c->keeper;
+    const struct lease_keeper *k = c->keeper;
     const struct group *g = c->group;
     int i;
 
@@ -206,7 +207,7 @@ static int addressee(const struct controller *c, enum group_command command, int
                                                                                : GROUP_NOBODY;
 }
 
-static enum baton_err refuse_second_order(const struct keeper *k, struct baton_error *error)
+static enum baton_err refuse_second_order(const struct lease_keeper *k, struct baton_error *error)
 {
     return baton_fail(
         error, BATON_REFUSED, "a %s by %s is on its way: wait for its result",
@@ -215,7 +216,7 @@ static enum baton_err refuse_second_order(const struct keeper *k, struct baton_e
 
 bool controller_awaits_store(const struct controller *controller, enum group_command command)
 {
-    const struct keeper *k = controller->keeper;
+    const struct lease_keeper *k = controller->keeper;
 
     return k != NULL && k->order.open && k->order.command == command;
 }
@@ -224,9 +225,9 @@ enum baton_err controller_strike_out(
     struct controller *controller, const char *server, const char *by, const char *reason,
     struct baton_error *error)
 {
-    struct keeper *k = controller->keeper;
+    struct lease_keeper *k = controller->keeper;
     struct group_event event = controller_event(controller, GROUP_EV_OPERATOR);
-    struct world_request request = keeper_request(controller, WORLD_LEASE, k->times.renew_ms);
+    struct world_request request = lease_keeper_request(controller, WORLD_LEASE, k->times.renew_ms);
 
     if (k->order.open) {
         return refuse_second_order(k, error);
@@ -248,13 +249,14 @@ enum baton_err controller_strike_out(
 enum baton_err forward_command(
     struct controller *c, const struct group_event *event, struct baton_error *error)
 {
-    struct keeper *k = c->keeper;
+    struct lease_keeper *k = c->keeper;
     enum group_command command = event->u.operator.command;
     bool pauses = command == GROUP_CMD_PAUSE || (command == GROUP_CMD_RESUME &&
                                                  (k->snapshot.paused || store_went_back(c->group)));
     int node = addressee(c, command, event->u.operator.node);
 
-    if (keeper_shadow(c) || !k->snapshot.received || (!pauses && (node == k->self || node < 0)) ||
+    if (lease_keeper_shadow(c) || !k->snapshot.received ||
+        (!pauses && (node == k->self || node < 0)) ||
         (command == GROUP_CMD_PAUSE && c->group->paused)) {
         return controller_feed(c, event, error);
     }
@@ -323,7 +325,7 @@ void forward_cancelled(struct controller *c, const char *why)
 
 void forward_heard(struct controller *c, const struct store_snapshot *snapshot, bool first)
 {
-    struct keeper *k = c->keeper;
+    struct lease_keeper *k = c->keeper;
     const struct forwarded_command *forwarded = &snapshot->forwarded;
 
     k->heard = snapshot->answer;
@@ -360,7 +362,7 @@ static void answer_put(void *arg, uint64_t request, const struct world_result *r
 void forward_review(struct controller *c)
 {
     struct keeper_answer *answer = &c->keeper->answer;
-    struct world_request request = keeper_request(c, WORLD_LEASE, c->keeper->times.renew_ms);
+    struct world_request request = lease_keeper_request(c, WORLD_LEASE, c->keeper->times.renew_ms);
 
     if (answer->open.id == 0 && answer->request == 0 && answer->cancelled.id != 0) {
         answer->open = answer->cancelled;
@@ -377,7 +379,7 @@ void forward_review(struct controller *c)
 
 void forward_stop(struct controller *c)
 {
-    keeper_drop(c, &c->keeper->order.request);
-    keeper_drop(c, &c->keeper->order.timer);
-    keeper_drop(c, &c->keeper->answer.request);
+    lease_keeper_drop(c, &c->keeper->order.request);
+    lease_keeper_drop(c, &c->keeper->order.timer);
+    lease_keeper_drop(c, &c->keeper->answer.request);
 }

@@ -18,7 +18,7 @@ static void grant_end(
     struct act_step *step = c->keeper->grant.step;
 
     c->keeper->grant = (struct keeper_grant){NULL, false};
-    act_end(step, outcome, shadowed, detail);
+    executor_end(step, outcome, shadowed, detail);
     snapshot_watch(c);
 }
 
@@ -30,10 +30,10 @@ static void grant_answered(void *arg, uint64_t request, const struct world_resul
 
 static void grant_ask(struct controller *c)
 {
-    struct keeper *k = c->keeper;
+    struct lease_keeper *k = c->keeper;
     struct act_step *step = k->grant.step;
     const struct group_plan *plan = &c->group->plan[step->ref.plan_slot];
-    struct world_request request = keeper_request(c, WORLD_LEASE, k->times.renew_ms);
+    struct world_request request = lease_keeper_request(c, WORLD_LEASE, k->times.renew_ms);
     bool release = step->kind == GROUP_STEP_RELEASE;
 
     request.acts = true;
@@ -49,7 +49,7 @@ static void grant_ask(struct controller *c)
 
 void grant_run(struct controller *c, struct act_step *step, const struct group_effect *effect)
 {
-    struct keeper *k = c->keeper;
+    struct lease_keeper *k = c->keeper;
     const struct group_plan *plan = &c->group->plan[step->ref.plan_slot];
 
     (void)effect;
@@ -57,13 +57,13 @@ void grant_run(struct controller *c, struct act_step *step, const struct group_e
     k->snapshot.revision = 0;  /* what it was told last is not what it will know then */
     k->snapshot.waits = false; /* nor does it know what waits for the guardian */
     snapshot_again(c);
-    if (step->kind == GROUP_STEP_GRANT && plan->target == k->self && guard_wanted(c) &&
-        !guard_stands_for_service(c)) {
+    if (step->kind == GROUP_STEP_GRANT && plan->target == k->self && guardian_control_wanted(c) &&
+        !guardian_control_stands_for_service(c)) {
         k->grant.arming = true;
-        if (!guard_arm(c)) {
+        if (!guardian_control_arm(c)) {
             k->grant = (struct keeper_grant){NULL, false};
             step->busy = false;
-            act_fail_soon(
+            executor_fail_soon(
                 c, &step->ref, GROUP_FAIL, "the store was not asked: the lease is not proven");
             snapshot_watch(c);
         }

@@ -11,8 +11,8 @@ static void guard_answered(void *arg, uint64_t request, const struct world_resul
 
 static void send(struct controller *c, enum world_guard_op op, int64_t until_ms)
 {
-    struct keeper *k = c->keeper;
-    struct world_request request = keeper_request(c, WORLD_GUARD, k->times.renew_ms);
+    struct lease_keeper *k = c->keeper;
+    struct world_request request = lease_keeper_request(c, WORLD_GUARD, k->times.renew_ms);
 
     request.u.guard.op = op;
     request.u.guard.until_ms = until_ms;
@@ -26,7 +26,7 @@ static void send(struct controller *c, enum world_guard_op op, int64_t until_ms)
 static void asked(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
-    struct keeper *k = c->keeper;
+    struct lease_keeper *k = c->keeper;
     char at[16];
 
     (void)request;
@@ -36,8 +36,8 @@ static void asked(void *arg, uint64_t request, const struct world_result *result
         k->guard.until_ms = result->value;
         controller_log(
             c, WORLD_INFO, k->self, "guardian", "it was armed before this start, until %s",
-            keeper_clock(c, result->value, at));
-        keeper_proven(
+            lease_keeper_clock(c, result->value, at));
+        lease_keeper_proven(
             c, lease_stop_at_ms(&k->times, lease_guard_sent_ms(&k->times, result->value)), true,
             "the guardian was armed before this start");
     } else {
@@ -45,9 +45,9 @@ static void asked(void *arg, uint64_t request, const struct world_result *result
             controller_log(c, WORLD_ALERT, k->self, "guardian", "no answer: %s", result->detail);
             k->guard.silent = k->guard.doubtful = true;
         }
-        keeper_proven(c, 0, false, "this Baton has just started");
+        lease_keeper_proven(c, 0, false, "this Baton has just started");
     }
-    keeper_begin(c);
+    lease_keeper_begin(c);
 }
 
 static void none(void *arg, uint64_t request, const struct world_result *result)
@@ -57,19 +57,19 @@ static void none(void *arg, uint64_t request, const struct world_result *result)
     (void)request;
     (void)result;
     c->keeper->guard.request = 0;
-    keeper_proven(c, 0, false, "this Baton has just started");
-    keeper_begin(c);
+    lease_keeper_proven(c, 0, false, "this Baton has just started");
+    lease_keeper_begin(c);
 }
 
 /* The store is asked after it: what serves here has the settling time to hear of the store. */
-void guard_ask(struct controller *c)
+void guardian_control_ask(struct controller *c)
 {
-    struct keeper *k = c->keeper;
-    struct world_request request = keeper_request(c, WORLD_GUARD, k->times.renew_ms / 2);
+    struct lease_keeper *k = c->keeper;
+    struct world_request request = lease_keeper_request(c, WORLD_GUARD, k->times.renew_ms / 2);
 
     request.u.guard.op = WORLD_GUARD_ASK;
     k->guard.request = k->guardian ? world_start(c->world, &request, asked, c)
-                                   : keeper_sleep(c, world_now_ms(c->world), none);
+                                   : lease_keeper_sleep(c, world_now_ms(c->world), none);
 }
 
 /* ---- Armed, disarmed ---- */
@@ -77,7 +77,7 @@ void guard_ask(struct controller *c)
 /* This node serves, or may at any moment. */
 static bool is_needed(const struct controller *c)
 {
-    const struct keeper *k = c->keeper;
+    const struct lease_keeper *k = c->keeper;
     const struct group_node *n = &c->group->node[k->self];
 
     return c->group->holder == k->self || c->group->peers->mine || k->snapshot.mine ||
@@ -85,20 +85,20 @@ static bool is_needed(const struct controller *c)
            n->serving == GROUP_YES;
 }
 
-bool guard_wanted(const struct controller *c)
+bool guardian_control_wanted(const struct controller *c)
 {
     return c->keeper->guardian;
 }
 
-bool guard_stands(const struct controller *c)
+bool guardian_control_stands(const struct controller *c)
 {
     return c->keeper == NULL || !c->keeper->guardian ||
            c->keeper->guard.until_ms > world_now_ms(c->world);
 }
 
-bool guard_stands_for_service(const struct controller *c)
+bool guardian_control_stands_for_service(const struct controller *c)
 {
-    return guard_stands(c) && !c->group->node[c->keeper->self].confirmed_out;
+    return guardian_control_stands(c) && !c->group->node[c->keeper->self].confirmed_out;
 }
 
 /* The best proof there is; 0: none. A lease that the baton is not bound to proves nothing for
@@ -106,11 +106,11 @@ bool guard_stands_for_service(const struct controller *c)
  * it is let be because nobody has the baton. */
 static int64_t proof_ms(const struct controller *c)
 {
-    const struct keeper *k = c->keeper;
+    const struct lease_keeper *k = c->keeper;
     const struct group_peers *p = c->group->peers;
     int64_t until_ms = p->stop_at_ms;
 
-    if ((!guard_stands_for_service(c) || p->let_be) && p->lease_ms > until_ms) {
+    if ((!guardian_control_stands_for_service(c) || p->let_be) && p->lease_ms > until_ms) {
         until_ms = p->lease_ms;
     }
 
@@ -119,9 +119,9 @@ static int64_t proof_ms(const struct controller *c)
                : 0;
 }
 
-bool guard_arm(struct controller *c)
+bool guardian_control_arm(struct controller *c)
 {
-    struct keeper *k = c->keeper;
+    struct lease_keeper *k = c->keeper;
     int64_t until_ms = proof_ms(c);
 
     if (until_ms == 0) {
@@ -135,8 +135,8 @@ bool guard_arm(struct controller *c)
 
 static void guard_failed(struct controller *c, const struct world_result *result)
 {
-    struct keeper *k = c->keeper;
-    bool stands = guard_stands(c);
+    struct lease_keeper *k = c->keeper;
+    bool stands = guardian_control_stands(c);
     char at[16];
 
     k->guard.next_ms = world_now_ms(c->world) + k->times.renew_ms;
@@ -149,13 +149,13 @@ static void guard_failed(struct controller *c, const struct world_result *result
         c, WORLD_ALERT, k->self, "guardian", "%s%s; %s%s%s",
         result->outcome == WORLD_UNKNOWN ? "no answer: " : "", result->detail,
         stands ? "it stops the service at " : "nothing is started here without it",
-        stands ? keeper_clock(c, k->guard.until_ms, at) : "",
+        stands ? lease_keeper_clock(c, k->guard.until_ms, at) : "",
         stands ? " unless it answers before" : "");
 }
 
 static void well_again(struct controller *c)
 {
-    struct keeper *k = c->keeper;
+    struct lease_keeper *k = c->keeper;
 
     if (k->guard.silent) {
         controller_log(c, WORLD_INFO, k->self, "guardian", "it answers again");
@@ -167,7 +167,7 @@ static void well_again(struct controller *c)
 static void guard_answered(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
-    struct keeper *k = c->keeper;
+    struct lease_keeper *k = c->keeper;
     bool ok = result->outcome == WORLD_OK;
 
     (void)request;
@@ -186,22 +186,23 @@ static void guard_answered(void *arg, uint64_t request, const struct world_resul
         k->guard.doubtful = k->guard.doubtful || k->guard.wanted_ms != 0;
         guard_failed(c, result);
     }
-    if (k->guard.wanted_ms == 0 && (k->grant.arming || k->snapshot.waits) && guard_arm(c)) {
+    if (k->guard.wanted_ms == 0 && (k->grant.arming || k->snapshot.waits) &&
+        guardian_control_arm(c)) {
         return; /* it was only just disarmed */
     }
     grant_armed(
-        c, ok && guard_stands(c) ? NULL
-           : ok                  ? "the proof of the lease has expired"
-                                 : result->detail);
+        c, ok && guardian_control_stands(c) ? NULL
+           : ok                             ? "the proof of the lease has expired"
+                                            : result->detail);
     if (k->snapshot.waits) {
         snapshot_deliver(c);
     }
     controller_settle(c);
 }
 
-void guard_review(struct controller *c)
+void guardian_control_review(struct controller *c)
 {
-    struct keeper *k = c->keeper;
+    struct lease_keeper *k = c->keeper;
     const struct group_node *n = &c->group->node[k->self];
 
     if (!k->guardian || !k->guard.asked || k->guard.request != 0 ||
@@ -220,7 +221,7 @@ void guard_review(struct controller *c)
     }
 }
 
-void guard_stop(struct controller *c)
+void guardian_control_stop(struct controller *c)
 {
-    keeper_drop(c, &c->keeper->guard.request);
+    lease_keeper_drop(c, &c->keeper->guard.request);
 }

@@ -13,7 +13,7 @@ static void renew(struct controller *c);
 
 /* ---- What its parts share ---- */
 
-struct world_request keeper_request(
+struct world_request lease_keeper_request(
     const struct controller *c, enum world_kind kind, int64_t timeout_ms)
 {
     struct world_request request = {.kind = kind, .timeout_ms = timeout_ms};
@@ -22,15 +22,16 @@ struct world_request keeper_request(
     return request;
 }
 
-uint64_t keeper_sleep(struct controller *c, int64_t until_ms, world_done_fn *done)
+uint64_t lease_keeper_sleep(struct controller *c, int64_t until_ms, world_done_fn *done)
 {
     int64_t now = world_now_ms(c->world);
-    struct world_request wait = keeper_request(c, WORLD_SLEEP, until_ms > now ? until_ms - now : 1);
+    struct world_request wait =
+        lease_keeper_request(c, WORLD_SLEEP, until_ms > now ? until_ms - now : 1);
 
     return world_start(c->world, &wait, done, c);
 }
 
-void keeper_drop(struct controller *c, uint64_t *request)
+void lease_keeper_drop(struct controller *c, uint64_t *request)
 {
     if (*request != 0) {
         world_cancel(c->world, *request);
@@ -38,12 +39,12 @@ void keeper_drop(struct controller *c, uint64_t *request)
     }
 }
 
-bool keeper_shadow(const struct controller *c)
+bool lease_keeper_shadow(const struct controller *c)
 {
     return c->group->shadow;
 }
 
-const char *keeper_clock(const struct controller *c, int64_t at_ms, char text[16])
+const char *lease_keeper_clock(const struct controller *c, int64_t at_ms, char text[16])
 {
     int64_t wall = c->world->ops->wall_ms(c->world) + at_ms - world_now_ms(c->world);
     int64_t s = wall / 1000 % 86400;
@@ -52,7 +53,7 @@ const char *keeper_clock(const struct controller *c, int64_t at_ms, char text[16
     return text;
 }
 
-void keeper_proven(struct controller *c, int64_t stop_at_ms, bool by_consent, const char *why)
+void lease_keeper_proven(struct controller *c, int64_t stop_at_ms, bool by_consent, const char *why)
 {
     struct group_event event = controller_event(c, GROUP_EV_PROVEN);
 
@@ -81,7 +82,7 @@ static void keeper_answered(struct controller *c)
 
 static void renewed_in_time(struct controller *c)
 {
-    struct keeper *k = c->keeper;
+    struct lease_keeper *k = c->keeper;
     bool first = !k->lease.ours;
 
     keeper_answered(c);
@@ -96,12 +97,13 @@ static void renewed_in_time(struct controller *c)
         k->snapshot.revision = 0; /* the baton may be bound to the lease that was taken up */
         snapshot_again(c);
     }
-    keeper_proven(c, lease_stop_at_ms(&k->times, k->lease.sent_ms), false, "the lease was renewed");
+    lease_keeper_proven(
+        c, lease_stop_at_ms(&k->times, k->lease.sent_ms), false, "the lease was renewed");
 }
 
 static void was_gone(struct controller *c, const char *detail)
 {
-    struct keeper *k = c->keeper;
+    struct lease_keeper *k = c->keeper;
 
     keeper_answered(c);
     controller_log(
@@ -113,12 +115,12 @@ static void was_gone(struct controller *c, const char *detail)
     k->lease.good_ms = 0;
     publish_afresh(c);
     snapshot_again(c);
-    keeper_proven(c, 0, false, detail);
+    lease_keeper_proven(c, 0, false, detail);
 }
 
 static void unanswered(struct controller *c, const char *detail)
 {
-    struct keeper *k = c->keeper;
+    struct lease_keeper *k = c->keeper;
     const struct group_peers *peers = c->group->peers;
     int64_t now = world_now_ms(c->world);
     bool holds = c->group->holder == k->self && now < peers->stop_at_ms;
@@ -134,7 +136,7 @@ static void unanswered(struct controller *c, const char *detail)
     controller_log(
         c, WORLD_WARNING, k->self, "lease", "not renewed for %.1f s (store: %s)%s%s%s",
         (double)(now - k->lease.silent_ms) / 1000, detail, holds ? "; serving until " : "",
-        holds ? keeper_clock(c, peers->stop_at_ms, at) : "", holds ? " at the latest" : "");
+        holds ? lease_keeper_clock(c, peers->stop_at_ms, at) : "", holds ? " at the latest" : "");
     peer_consent_review(c);
 }
 
@@ -143,14 +145,14 @@ static void due(void *arg, uint64_t request, const struct world_result *result);
 static void store_tried(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
-    struct keeper *k = c->keeper;
+    struct lease_keeper *k = c->keeper;
 
     (void)request;
     k->lease.request = 0;
     if (result->outcome == WORLD_OK) {
         renew(c);
     } else {
-        k->lease.timer = keeper_sleep(c, world_now_ms(c->world) + k->times.renew_ms / 2, due);
+        k->lease.timer = lease_keeper_sleep(c, world_now_ms(c->world) + k->times.renew_ms / 2, due);
     }
 }
 
@@ -159,7 +161,7 @@ static void store_tried(void *arg, uint64_t request, const struct world_result *
  * answers a read in good time. */
 static bool must_let_lapse(const struct controller *c)
 {
-    const struct keeper *k = c->keeper;
+    const struct lease_keeper *k = c->keeper;
     int64_t now_ms = world_now_ms(c->world);
 
     return k->lease.silent_ms != 0 && now_ms - k->lease.silent_ms >= k->times.ttl_ms &&
@@ -169,16 +171,17 @@ static bool must_let_lapse(const struct controller *c)
 static void due(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
-    struct keeper *k = c->keeper;
+    struct lease_keeper *k = c->keeper;
     int64_t now_ms = world_now_ms(c->world);
 
     (void)request;
     (void)result;
     k->lease.timer = 0;
     if (group_lets_lease_lapse(c->group) && now_ms - k->lease.sent_ms < 2 * k->times.ttl_ms) {
-        k->lease.timer = keeper_sleep(c, now_ms + k->times.renew_ms / 2, due);
+        k->lease.timer = lease_keeper_sleep(c, now_ms + k->times.renew_ms / 2, due);
     } else if (must_let_lapse(c)) {
-        struct world_request read = keeper_request(c, WORLD_LEASE, c->keeper->times.renew_ms / 2);
+        struct world_request read =
+            lease_keeper_request(c, WORLD_LEASE, c->keeper->times.renew_ms / 2);
 
         read.u.lease.op = WORLD_LEASE_WATCH;
         c->keeper->lease.request = world_start(c->world, &read, store_tried, c);
@@ -209,7 +212,7 @@ static void renewed(void *arg, uint64_t request, const struct world_result *resu
     (void)request;
     lease->request = 0;
     count_renewal(c, result);
-    lease->timer = keeper_sleep(c, lease->sent_ms + c->keeper->times.renew_ms, due);
+    lease->timer = lease_keeper_sleep(c, lease->sent_ms + c->keeper->times.renew_ms, due);
     switch (result->outcome) {
     case WORLD_OK:
         renewed_in_time(c);
@@ -225,8 +228,8 @@ static void renewed(void *arg, uint64_t request, const struct world_result *resu
 
 static void renew(struct controller *c)
 {
-    struct keeper *k = c->keeper;
-    struct world_request request = keeper_request(c, WORLD_LEASE, k->times.renew_ms);
+    struct lease_keeper *k = c->keeper;
+    struct world_request request = lease_keeper_request(c, WORLD_LEASE, k->times.renew_ms);
 
     request.u.lease.op = WORLD_LEASE_RENEW;
     request.u.lease.ttl_ms = k->times.ttl_ms;
@@ -236,7 +239,7 @@ static void renew(struct controller *c)
 
 /* ---- Life ---- */
 
-void keeper_read_policy(struct controller *c)
+void lease_keeper_read_policy(struct controller *c)
 {
     const struct policy_table *table = policy_table(c->policy);
     const struct site *site = policy_of_site(c->policy);
@@ -256,7 +259,7 @@ void keeper_read_policy(struct controller *c)
     lease_client_describe(c->lease_client, site, &c->keeper->times, text);
 }
 
-void keeper_begin(struct controller *c)
+void lease_keeper_begin(struct controller *c)
 {
     renew(c);
     snapshot_watch(c);
@@ -265,9 +268,9 @@ void keeper_begin(struct controller *c)
     }
 }
 
-void keeper_start(struct controller *c, const struct controller_setup *setup)
+void lease_keeper_start(struct controller *c, const struct controller_setup *setup)
 {
-    struct keeper *k = c->keeper = memory_zeroed(1, sizeof *k);
+    struct lease_keeper *k = c->keeper = memory_zeroed(1, sizeof *k);
 
     c->lease_client =
         lease_client_new(c->world, group_node_name(c->group, setup->self), setup->machine);
@@ -278,43 +281,43 @@ void keeper_start(struct controller *c, const struct controller_setup *setup)
     k->peer_consent = setup->peer_consent && !setup->shadow;
     k->snapshot.holder = GROUP_NOBODY;
     k->snapshot.current_ms = world_now_ms(c->world);
-    keeper_read_policy(c);
+    lease_keeper_read_policy(c);
     if (setup->shadow) {
         snapshot_watch(c);
     } else {
-        guard_ask(c);
+        guardian_control_ask(c);
     }
 }
 
-void keeper_review(struct controller *c)
+void lease_keeper_review(struct controller *c)
 {
     if (c->keeper == NULL) {
         return;
     }
     snapshot_pause(c);
-    if (keeper_shadow(c)) {
+    if (lease_keeper_shadow(c)) {
         return;
     }
-    guard_review(c);
+    guardian_control_review(c);
     peer_consent_review(c);
     prepare_review(c);
     publish_review(c);
     forward_review(c);
 }
 
-void keeper_stop(struct controller *c)
+void lease_keeper_stop(struct controller *c)
 {
-    struct keeper *k = c->keeper;
+    struct lease_keeper *k = c->keeper;
 
     if (k == NULL) {
         return;
     }
-    keeper_drop(c, &k->lease.request);
-    keeper_drop(c, &k->lease.timer);
+    lease_keeper_drop(c, &k->lease.request);
+    lease_keeper_drop(c, &k->lease.timer);
     snapshot_stop(c);
     prepare_stop(c);
     publish_stop(c);
-    guard_stop(c);
+    guardian_control_stop(c);
     peer_consent_stop(c);
     forward_stop(c);
     memory_free(k);
@@ -332,7 +335,7 @@ const struct lease_client *controller_lease_client(const struct controller *cont
  * may have stopped without a word. */
 void controller_sight(const struct controller *controller, struct controller_sight *out)
 {
-    const struct keeper *k = controller->keeper;
+    const struct lease_keeper *k = controller->keeper;
     const struct group_peers *p = controller->group->peers;
     int64_t now_ms = world_now_ms(controller->world);
 
@@ -356,7 +359,7 @@ void controller_sight(const struct controller *controller, struct controller_sig
 
 void controller_lease(const struct controller *controller, struct controller_lease *out)
 {
-    const struct keeper *k = controller->keeper;
+    const struct lease_keeper *k = controller->keeper;
 
     memset(out, 0, sizeof *out);
     if (k == NULL) {

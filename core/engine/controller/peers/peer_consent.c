@@ -13,14 +13,14 @@ static void drop_round(struct controller *c)
     int i;
 
     for (i = 0; i < c->group->n_nodes; i++) {
-        keeper_drop(c, &s->ask[i]);
+        lease_keeper_drop(c, &s->ask[i]);
     }
     s->open = 0;
 }
 
 static void round_over(struct controller *c)
 {
-    struct keeper *k = c->keeper;
+    struct lease_keeper *k = c->keeper;
     struct keeper_consent *s = &k->consent;
     int64_t stop_at_ms = lease_stop_at_ms(&k->times, s->asked_ms);
     char at[16];
@@ -37,10 +37,10 @@ static void round_over(struct controller *c)
             c, WORLD_WARNING, k->self, "failsafe",
             "all other nodes consent that this one serves: serving until %s, and longer while they "
             "consent",
-            keeper_clock(c, stop_at_ms, at));
+            lease_keeper_clock(c, stop_at_ms, at));
     }
     s->granted = true;
-    keeper_proven(c, stop_at_ms, true, "all other nodes consent that this one serves");
+    lease_keeper_proven(c, stop_at_ms, true, "all other nodes consent that this one serves");
 }
 
 static void on_consent(void *arg, uint64_t request, const struct world_result *result)
@@ -63,9 +63,9 @@ static void on_consent(void *arg, uint64_t request, const struct world_result *r
 
 static void ask_all(struct controller *c)
 {
-    struct keeper *k = c->keeper;
+    struct lease_keeper *k = c->keeper;
     struct keeper_consent *s = &k->consent;
-    struct world_request request = keeper_request(c, WORLD_PEER, k->times.renew_ms);
+    struct world_request request = lease_keeper_request(c, WORLD_PEER, k->times.renew_ms);
     int i;
 
     drop_round(c);
@@ -90,7 +90,7 @@ static void ask_all(struct controller *c)
 /* Nobody asks while the store proves it. Half of the time is left for the others. */
 static int64_t when_to_ask(const struct controller *c)
 {
-    const struct keeper *k = c->keeper;
+    const struct lease_keeper *k = c->keeper;
     const struct group_peers *p = c->group->peers;
     int64_t sent_ms = lease_sent_ms(&k->times, p->stop_at_ms);
 
@@ -124,10 +124,10 @@ void peer_consent_review(struct controller *c)
     if (s->timer != 0 && s->due_ms == at_ms) {
         return;
     }
-    keeper_drop(c, &s->timer);
+    lease_keeper_drop(c, &s->timer);
     s->due_ms = at_ms;
     if (at_ms != GROUP_NEVER_MS) {
-        s->timer = keeper_sleep(c, at_ms, due);
+        s->timer = lease_keeper_sleep(c, at_ms, due);
     }
     if (!c->group->peers->by_consent && s->granted) {
         s->granted = false;
@@ -140,7 +140,7 @@ static void heard(void *arg, uint64_t request, const struct world_result *result
 
 void peer_consent_listen(struct controller *c)
 {
-    struct world_request request = keeper_request(c, WORLD_PEER, KEEPER_WATCH_MS);
+    struct world_request request = lease_keeper_request(c, WORLD_PEER, KEEPER_WATCH_MS);
 
     request.u.peer.op = WORLD_PEER_LISTEN;
     c->keeper->consent.listen = world_start(c->world, &request, heard, c);
@@ -183,16 +183,16 @@ static enum baton_err give_consent(
 static void heard(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
-    struct keeper *k = c->keeper;
+    struct lease_keeper *k = c->keeper;
     const struct world_question *question = result->question;
-    struct world_request answer = keeper_request(c, WORLD_PEER, k->times.renew_ms);
+    struct world_request answer = lease_keeper_request(c, WORLD_PEER, k->times.renew_ms);
     struct baton_error error = {BATON_OK, "it does not serve here, and nobody takes the baton"};
 
     (void)request;
     k->consent.listen = 0;
     if (result->outcome != WORLD_OK || question == NULL) {
         k->consent.listen =
-            keeper_sleep(c, world_now_ms(c->world) + k->times.renew_ms, listen_again);
+            lease_keeper_sleep(c, world_now_ms(c->world) + k->times.renew_ms, listen_again);
         return;
     }
     answer.u.peer.op = WORLD_PEER_ANSWER;
@@ -210,6 +210,6 @@ static void heard(void *arg, uint64_t request, const struct world_result *result
 void peer_consent_stop(struct controller *c)
 {
     drop_round(c);
-    keeper_drop(c, &c->keeper->consent.timer);
-    keeper_drop(c, &c->keeper->consent.listen);
+    lease_keeper_drop(c, &c->keeper->consent.timer);
+    lease_keeper_drop(c, &c->keeper->consent.listen);
 }

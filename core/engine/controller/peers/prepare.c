@@ -41,11 +41,11 @@ static void read_reply(struct controller *c, const struct group_member *target)
     }
     prepare_cancel(c, step);
     if (target == NULL) {
-        act_end(step, GROUP_UNKNOWN, false, "its lease has expired");
+        executor_end(step, GROUP_UNKNOWN, false, "its lease has expired");
     } else if (target->reply.refusal[0] != '\0') {
-        act_end(step, GROUP_FAIL, false, target->reply.refusal);
+        executor_end(step, GROUP_FAIL, false, target->reply.refusal);
     } else {
-        act_end(step, GROUP_OK, false, "it agrees to take over");
+        executor_end(step, GROUP_OK, false, "it agrees to take over");
     }
 }
 
@@ -69,7 +69,7 @@ static void on_guardian_checked(void *arg, uint64_t request, const struct world_
 static void read_request(struct controller *c, const struct group_member *active)
 {
     struct keeper_prepare *p = &c->keeper->prepare;
-    struct world_request check = keeper_request(c, WORLD_GUARD, c->keeper->times.renew_ms);
+    struct world_request check = lease_keeper_request(c, WORLD_GUARD, c->keeper->times.renew_ms);
     struct group_event event = controller_event(c, GROUP_EV_PREPARE);
     bool for_us = active != NULL &&
                   strcmp(active->request.target, group_node_name(c->group, c->keeper->self)) == 0;
@@ -80,11 +80,11 @@ static void read_request(struct controller *c, const struct group_member *active
     }
     p->received_id = id;
     p->guardian_error[0] = '\0';
-    keeper_drop(c, &p->guardian_check);
+    lease_keeper_drop(c, &p->guardian_check);
     if (id == 0) {
         return;
     }
-    if (guard_wanted(c)) {
+    if (guardian_control_wanted(c)) {
         check.u.guard.op = WORLD_GUARD_ASK;
         p->guardian_check = world_start(c->world, &check, on_guardian_checked, c);
     }
@@ -114,7 +114,7 @@ void prepare_review(struct controller *c)
 
 void prepare_read(struct controller *c, const struct store_snapshot *snapshot)
 {
-    struct keeper *k = c->keeper;
+    struct lease_keeper *k = c->keeper;
     bool other = snapshot->holder >= 0 && snapshot->holder != k->self;
 
     read_request(c, other ? snapshot->member[snapshot->holder] : NULL);
@@ -125,5 +125,5 @@ void prepare_read(struct controller *c, const struct store_snapshot *snapshot)
 
 void prepare_stop(struct controller *c)
 {
-    keeper_drop(c, &c->keeper->prepare.guardian_check);
+    lease_keeper_drop(c, &c->keeper->prepare.guardian_check);
 }

@@ -109,7 +109,7 @@ static bool has_new_outcome(const struct group_member *now, const struct group_m
 static bool has_awaited_observation(const struct controller *c)
 {
     const struct group *g = c->group;
-    const struct keeper *k = c->keeper;
+    const struct lease_keeper *k = c->keeper;
 
     for (int node = 0; node < g->n_nodes; node++) {
         for (int i = 0; node != k->self && i < g->rules.n_probes; i++) {
@@ -183,7 +183,7 @@ static void hear_refusal(struct controller *c, const struct world_result *result
 /* A node with another configuration takes no baton. A person is told before one is needed. */
 static void hear_difference(struct controller *c, const struct world_result *result)
 {
-    struct keeper *k = c->keeper;
+    struct lease_keeper *k = c->keeper;
     const char *now = result->difference != NULL ? result->difference : "";
 
     if (result->outcome != WORLD_OK || strcmp(now, k->publication.difference) == 0) {
@@ -197,7 +197,7 @@ static void hear_difference(struct controller *c, const struct world_result *res
     }
     snprintf(k->publication.difference, sizeof k->publication.difference, "%s", now);
     if (k->lease.good_ms != 0) {
-        keeper_proven(c, lease_stop_at_ms(&k->times, k->lease.good_ms), false, NULL);
+        lease_keeper_proven(c, lease_stop_at_ms(&k->times, k->lease.good_ms), false, NULL);
     }
 }
 
@@ -236,9 +236,9 @@ static void on_verified(void *arg, uint64_t request, const struct world_result *
 
 void publish_verify(struct controller *c)
 {
-    struct keeper *k = c->keeper;
+    struct lease_keeper *k = c->keeper;
     struct keeper_publication *p = &k->publication;
-    struct world_request request = keeper_request(c, WORLD_LEASE, k->times.renew_ms);
+    struct world_request request = lease_keeper_request(c, WORLD_LEASE, k->times.renew_ms);
     int64_t now_ms = world_now_ms(c->world);
 
     if (!p->made || p->request != 0 || p->verification != 0) {
@@ -265,10 +265,10 @@ static void waited(void *arg, uint64_t request, const struct world_result *resul
 static void publish(struct controller *c, const struct group_member *member, size_t size)
 {
     struct keeper_publication *p = &c->keeper->publication;
-    struct world_request request = keeper_request(c, WORLD_LEASE, c->keeper->times.renew_ms);
+    struct world_request request = lease_keeper_request(c, WORLD_LEASE, c->keeper->times.renew_ms);
 
-    keeper_drop(c, &p->timer);
-    keeper_drop(c, &p->verification);
+    lease_keeper_drop(c, &p->timer);
+    lease_keeper_drop(c, &p->verification);
     if (has_changed(member, &p->last)) {
         p->rewordings = 0;
     } else if (has_new_reason(member, &p->last)) {
@@ -290,7 +290,7 @@ static void publish(struct controller *c, const struct group_member *member, siz
 
 void publish_review(struct controller *c)
 {
-    struct keeper *k = c->keeper;
+    struct lease_keeper *k = c->keeper;
     struct keeper_publication *p = &k->publication;
     struct group_member now;
     int64_t at_ms = p->next_ms;
@@ -316,8 +316,8 @@ void publish_review(struct controller *c)
         return;
     }
     if (p->timer == 0 || p->timer_ms != at_ms) {
-        keeper_drop(c, &p->timer);
-        p->timer = keeper_sleep(c, at_ms, waited);
+        lease_keeper_drop(c, &p->timer);
+        p->timer = lease_keeper_sleep(c, at_ms, waited);
         p->timer_ms = at_ms;
     }
 }
@@ -325,14 +325,14 @@ void publish_review(struct controller *c)
 /* The store no longer has what was published. */
 void publish_afresh(struct controller *c)
 {
-    keeper_drop(c, &c->keeper->publication.verification);
+    lease_keeper_drop(c, &c->keeper->publication.verification);
     c->keeper->publication.made = false;
     c->keeper->publication.next_ms = 0;
 }
 
 void publish_stop(struct controller *c)
 {
-    keeper_drop(c, &c->keeper->publication.request);
-    keeper_drop(c, &c->keeper->publication.verification);
-    keeper_drop(c, &c->keeper->publication.timer);
+    lease_keeper_drop(c, &c->keeper->publication.request);
+    lease_keeper_drop(c, &c->keeper->publication.verification);
+    lease_keeper_drop(c, &c->keeper->publication.timer);
 }

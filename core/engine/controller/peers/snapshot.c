@@ -11,7 +11,7 @@ static void watched(void *arg, uint64_t request, const struct world_result *resu
 void snapshot_watch(struct controller *c)
 {
     struct keeper_snapshot *w = &c->keeper->snapshot;
-    struct world_request request = keeper_request(c, WORLD_LEASE, KEEPER_WATCH_MS);
+    struct world_request request = lease_keeper_request(c, WORLD_LEASE, KEEPER_WATCH_MS);
 
     if (w->request != 0 || w->timer != 0 || w->waits || grant_under_way(c)) {
         return;
@@ -26,8 +26,8 @@ void snapshot_again(struct controller *c)
 {
     struct keeper_snapshot *w = &c->keeper->snapshot;
 
-    keeper_drop(c, &w->request);
-    keeper_drop(c, &w->timer);
+    lease_keeper_drop(c, &w->request);
+    lease_keeper_drop(c, &w->timer);
     snapshot_watch(c);
 }
 
@@ -76,7 +76,8 @@ static void take_baton(struct controller *c, const struct store_snapshot *snapsh
         return;
     }
     /* It was passed to us: the start steps come next, and the guardian before them. */
-    if (w->mine && guard_wanted(c) && !guard_stands(c) && guard_arm(c)) {
+    if (w->mine && guardian_control_wanted(c) && !guardian_control_stands(c) &&
+        guardian_control_arm(c)) {
         w->waits = true;
         return;
     }
@@ -119,7 +120,7 @@ static void deliver_member(struct controller *c, int node)
 
     event.u.member.node = node;
     event.u.member.member = c->keeper->snapshot.member[node];
-    if (keeper_shadow(c)) {
+    if (lease_keeper_shadow(c)) {
         tell_shadow(c, node, event.u.member.member);
     } else {
         controller_take(c, &event, NULL);
@@ -227,7 +228,7 @@ static void snapshot_take(struct controller *c, const struct store_snapshot *sna
     w->paused = snapshot->paused;
     snprintf(w->paused_why, sizeof w->paused_why, "%s", snapshot->paused_why);
     take_baton(c, snapshot);
-    if (!keeper_shadow(c)) {
+    if (!lease_keeper_shadow(c)) {
         forward_heard(c, snapshot, first);
         prepare_read(c, snapshot);
     }
@@ -275,7 +276,8 @@ static void watched(void *arg, uint64_t request, const struct world_result *resu
             c, WORLD_WARNING, c->keeper->self, "store", "no longer answers: %s", result->detail);
     }
     if (silent || world_now_ms(c->world) == w->began_ms) {
-        w->timer = keeper_sleep(c, world_now_ms(c->world) + c->keeper->times.renew_ms, rested);
+        w->timer =
+            lease_keeper_sleep(c, world_now_ms(c->world) + c->keeper->times.renew_ms, rested);
     } else {
         snapshot_watch(c);
     }
@@ -286,6 +288,6 @@ void snapshot_stop(struct controller *c)
     for (int node = 0; node < GROUP_NODES_MAX; node++) {
         memory_free(c->keeper->snapshot.member[node]);
     }
-    keeper_drop(c, &c->keeper->snapshot.request);
-    keeper_drop(c, &c->keeper->snapshot.timer);
+    lease_keeper_drop(c, &c->keeper->snapshot.request);
+    lease_keeper_drop(c, &c->keeper->snapshot.timer);
 }

@@ -72,7 +72,7 @@ static void add_claims_of(
     }
 }
 
-void agree_forget(struct lease_site *ours)
+void agreement_forget(struct lease_site *ours)
 {
     kv_value_drop(ours->shared);
     memory_free(ours->claims.claim);
@@ -80,7 +80,7 @@ void agree_forget(struct lease_site *ours)
 }
 
 /* etcd compares this text byte by byte. */
-void agree_describe(
+void agreement_describe(
     struct lease_site *ours, const struct site *site, const struct lease_times *times,
     const char *service)
 {
@@ -98,7 +98,7 @@ void agree_describe(
             "ttl=%lldms stop=%lldms guardian=%lldms margin=%lldms", (long long)times->ttl_ms,
             (long long)times->stop_ms, (long long)times->guardian_ms, (long long)times->margin_ms));
     text = json_dumps(shared, JSON_COMPACT | JSON_SORT_KEYS);
-    agree_forget(ours);
+    agreement_forget(ours);
     ours->shared = kv_text(text);
     add_claims_of(&ours->claims, NULL, shared);
     free(text);
@@ -121,7 +121,7 @@ static void add_reads(const struct lease_site *site, struct kv_call *call)
     }
 }
 
-void agree_offer(const struct lease_op *op, struct kv_call *call)
+void agreement_offer(const struct lease_op *op, struct kv_call *call)
 {
     const struct lease_site *site = op->site;
 
@@ -129,7 +129,7 @@ void agree_offer(const struct lease_op *op, struct kv_call *call)
     add_reads(site, call);
 }
 
-void agree_verify(const struct lease_op *op, struct kv_call *call)
+void agreement_verify(const struct lease_op *op, struct kv_call *call)
 {
     const struct lease_site *site = op->site;
 
@@ -154,7 +154,7 @@ static void drop_old_claims(const struct lease_op *op, struct kv_call *call)
     }
 }
 
-void agree_require(const struct lease_op *op, struct kv_call *call)
+void agreement_require(const struct lease_op *op, struct kv_call *call)
 {
     const struct lease_site *site = op->site;
     bool changes = op->agreement.state == LEASE_AGREEABLE;
@@ -172,7 +172,7 @@ void agree_require(const struct lease_op *op, struct kv_call *call)
     }
 }
 
-void agree_require_of_target(const struct lease_op *op, struct kv_call *call)
+void agreement_require_of_target(const struct lease_op *op, struct kv_call *call)
 {
     const struct lease_site *site = op->site;
     const struct lease_agreement *found = &op->agreement;
@@ -182,11 +182,11 @@ void agree_require_of_target(const struct lease_op *op, struct kv_call *call)
         kv_add(call, KV_IF_TEXT, 0, retained(found->target_offer), AGREED, "group/", site->group);
     } else {
         kv_add(call, KV_IF_TEXT, 0, retained(site->shared), OFFERED, site->keys, op->target);
-        agree_require(op, call);
+        agreement_require(op, call);
     }
 }
 
-void agree_strike_out(const struct lease_op *op, struct kv_call *call)
+void agreement_strike_out(const struct lease_op *op, struct kv_call *call)
 {
     kv_add(call, KV_IF_ABSENT, 0, NULL, op->site->keys, "member/", op->target);
     kv_add(call, KV_PUT, 0, kv_text(STRUCK_OUT), OFFERED, op->site->keys, op->target);
@@ -289,19 +289,19 @@ static void judge_agreed(
     json_decref(agreed);
 }
 
-void agree_fini(struct lease_agreement *agreement)
+void agreement_fini(struct lease_agreement *agreement)
 {
     kv_value_drop(agreement->target_offer);
     memory_free(agreement->old.claim);
 }
 
-void agree_read(struct lease_op *op, const struct kv_answer *answer)
+void agreement_read(struct lease_op *op, const struct kv_answer *answer)
 {
     const struct lease_site *site = op->site;
     struct lease_agreement *found = &op->agreement;
     struct kv_value *offer = read_text(answer, OFFERED, site->keys, op->target);
 
-    agree_fini(found);
+    agreement_fini(found);
     *found = (struct lease_agreement){.state = LEASE_AGREED,
                                       .revision = answer->revision,
                                       .target_offer = offer != NULL ? retained(offer) : NULL};

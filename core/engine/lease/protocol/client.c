@@ -31,7 +31,7 @@ struct dialogue {
 };
 
 struct lease_client {
-    struct world_front front; /* first */
+    struct world_proxy front; /* first */
     struct lease_site site;
     struct lease_memory memory;
     uint64_t made; /* dialogues */
@@ -100,7 +100,7 @@ static void dialogue_calls(struct dialogue *dialogue, enum lease_next next, int6
     }
     request.u.store.whole_ms = dialogue->timeout_ms;
     request.u.store.call = dialogue->of_pool ? pool_op_ask(&dialogue->op.pool)
-                           : dialogue->waits ? ask_watch(&dialogue->op.lease)
+                           : dialogue->waits ? transaction_watch(&dialogue->op.lease)
                                              : lease_op_ask(&dialogue->op.lease);
     dialogue->call =
         world_start(dialogue->client->front.behind, &request, on_store_answer, dialogue);
@@ -219,7 +219,7 @@ struct lease_client *lease_client_new(struct world *behind, const char *self, ui
 {
     struct lease_client *client = memory_zeroed(1, sizeof *client);
 
-    world_front_init(&client->front, behind);
+    world_proxy_init(&client->front, behind);
     client->front.ops.start = client_start;
     client->front.ops.cancel = client_cancel;
     text_copy(client->site.self, sizeof client->site.self, self);
@@ -235,7 +235,7 @@ void lease_client_free(struct lease_client *client)
     while (client->dialogues != NULL) {
         client_cancel(&client->front.world, client->dialogues->number);
     }
-    agree_forget(&client->site);
+    agreement_forget(&client->site);
     memory_free(client);
 }
 
@@ -256,7 +256,7 @@ void lease_client_describe(
     for (int i = 0; i < site->n_nodes; i++) {
         text_copy(ours->node[i].name, sizeof ours->node[i].name, site->node[i].name);
     }
-    agree_describe(ours, site, times, service);
+    agreement_describe(ours, site, times, service);
 }
 
 /* ---- For the explorer ------------------------------------------------------------------------ */

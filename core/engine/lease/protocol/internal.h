@@ -1,11 +1,12 @@
 /* What the files of core/engine/lease/protocol share.
  *
- *   client.c  carries a dialogue on: an operation is begun, asks, hears, until it says LEASE_END
- *   operation.c      the operations of a node's own batond
- *   transaction.c     their calls
- *   view.c    the keys of a group, read
- *   agreement.c   the configuration that all must share
- *   pool.c    the operations of controllers that share groups
+ *   client.c       carries a dialogue on: an operation is begun, asks, hears, until it says
+ *                  LEASE_END
+ *   operation.c    the operations of a node's own batond
+ *   transaction.c  their calls
+ *   view.c         the keys of a group, read
+ *   agreement.c    the configuration that all must share
+ *   pool.c         the operations of controllers that share groups
  */
 #ifndef BATON_ENGINE_LEASE_PROTOCOL_INTERNAL_H
 #define BATON_ENGINE_LEASE_PROTOCOL_INTERNAL_H
@@ -153,34 +154,34 @@ void lease_op_fini(struct lease_op *op);
 /* ---- transaction.c: each returns a new call
  * ------------------------------------------------------- */
 
-struct kv_call *ask_lease(enum kv_call_kind kind, int64_t lease, int64_t ttl_ms);
-struct kv_call *ask_all(const struct lease_site *site, bool keys_only);
-struct kv_call *ask_proof(const struct lease_site *site);
-struct kv_call *ask_watch(const struct lease_op *op);
-struct kv_call *ask_try_write(const struct lease_site *site);
+struct kv_call *transaction_lease(enum kv_call_kind kind, int64_t lease, int64_t ttl_ms);
+struct kv_call *transaction_all(const struct lease_site *site, bool keys_only);
+struct kv_call *transaction_proof(const struct lease_site *site);
+struct kv_call *transaction_watch(const struct lease_op *op);
+struct kv_call *transaction_try_write(const struct lease_site *site);
 /* The transaction of its operation and stage. If a condition does not hold, it reads all keys. */
-struct kv_call *ask_transaction(const struct lease_op *op);
+struct kv_call *transaction_for_operation(const struct lease_op *op);
 
 /* ---- agreement.c --------------------------------------------------------------------------------
  */
 
-void agree_describe(
+void agreement_describe(
     struct lease_site *ours, const struct site *site, const struct lease_times *times,
     const char *service);
-void agree_forget(struct lease_site *ours);
+void agreement_forget(struct lease_site *ours);
 /* Add to a transaction: offer our configuration, and read the agreed one and all offers. */
-void agree_offer(const struct lease_op *op, struct kv_call *call);
+void agreement_offer(const struct lease_op *op, struct kv_call *call);
 /* Add to a transaction: if our offer is there already, read the same without writing. */
-void agree_verify(const struct lease_op *op, struct kv_call *call);
+void agreement_verify(const struct lease_op *op, struct kv_call *call);
 /* Fill in `op->agreement` from the answer to either transaction. */
-void agree_read(struct lease_op *op, const struct kv_answer *answer);
-void agree_fini(struct lease_agreement *agreement);
+void agreement_read(struct lease_op *op, const struct kv_answer *answer);
+void agreement_fini(struct lease_agreement *agreement);
 /* Add to a transaction: ours is the agreed one, or becomes it now if it was found agreeable. */
-void agree_require(const struct lease_op *op, struct kv_call *call);
+void agreement_require(const struct lease_op *op, struct kv_call *call);
 /* Add to a transaction: `op->target` has the agreed one. */
-void agree_require_of_target(const struct lease_op *op, struct kv_call *call);
+void agreement_require_of_target(const struct lease_op *op, struct kv_call *call);
 /* Add to a transaction: `op->target` has no lease, and no change waits for it any more. */
-void agree_strike_out(const struct lease_op *op, struct kv_call *call);
+void agreement_strike_out(const struct lease_op *op, struct kv_call *call);
 
 /* ---- pool.c --------------------------------------------------------------------------------- */
 

@@ -234,7 +234,7 @@ static enum lease_next judge_agreement(struct lease_op *op, const char *what)
 
 static enum lease_next offer_heard(struct lease_op *op, const struct kv_answer *answer)
 {
-    agree_read(op, answer);
+    agreement_read(op, answer);
     if (op->op == WORLD_LEASE_STRIKE_OUT && !op->agreement.target_listed) {
         return lease_end(
             &op->end, WORLD_FAIL, "%s is not on the agreed list of servers", op->target);
@@ -313,7 +313,7 @@ static enum lease_next publish_heard(struct lease_op *op, const struct kv_answer
 
     if (op->stage == LEASE_STAGE_CHANGE && op->view.done) {
         op->memory->member_revision = op->view.snapshot.revision;
-        agree_read(op, answer);
+        agreement_read(op, answer);
         if (op->agreement.state == LEASE_AGREEABLE) {
             return go(op, LEASE_STAGE_AGREE); /* if that is overtaken, the next one tries again */
         }
@@ -335,7 +335,7 @@ static enum lease_next verify_heard(struct lease_op *op, const struct kv_answer 
         return lease_end(&op->end, WORLD_FAIL, "the store does not have what was published last");
     }
     if (op->stage == LEASE_STAGE_CHANGE) {
-        agree_read(op, answer);
+        agreement_read(op, answer);
         if (op->agreement.state == LEASE_AGREEABLE) {
             return go(op, LEASE_STAGE_AGREE);
         }
@@ -490,17 +490,17 @@ struct kv_call *lease_op_ask(const struct lease_op *op)
     switch (op->stage) {
     case LEASE_STAGE_ALL:
     case LEASE_STAGE_CHECK:
-        return ask_all(op->site, op->stage == LEASE_STAGE_CHECK);
+        return transaction_all(op->site, op->stage == LEASE_STAGE_CHECK);
     case LEASE_STAGE_PROOF:
-        return ask_proof(op->site);
+        return transaction_proof(op->site);
     case LEASE_STAGE_TRY:
-        return ask_try_write(op->site);
+        return transaction_try_write(op->site);
     case LEASE_STAGE_KEEP:
-        return ask_lease(KV_KEEP_ALIVE, op->lease, 0);
+        return transaction_lease(KV_KEEP_ALIVE, op->lease, 0);
     case LEASE_STAGE_GRANT:
-        return ask_lease(KV_GRANT, (int64_t)op->random, op->ttl_ms);
+        return transaction_lease(KV_GRANT, (int64_t)op->random, op->ttl_ms);
     default:
-        return ask_transaction(op);
+        return transaction_for_operation(op);
     }
 }
 
@@ -573,5 +573,5 @@ void lease_op_late(struct lease_op *op)
 void lease_op_fini(struct lease_op *op)
 {
     kv_value_drop(op->value);
-    agree_fini(&op->agreement);
+    agreement_fini(&op->agreement);
 }

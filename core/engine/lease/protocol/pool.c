@@ -62,11 +62,11 @@ struct kv_call *pool_op_ask(const struct pool_op *op)
     case POOL_STAGE_PROOF:
         return with_read(op, kv_call_new(KV_READ), KV_GET_ALL);
     case POOL_STAGE_GRANT:
-        return ask_lease(KV_GRANT, op->lease, op->ttl_ms);
+        return transaction_lease(KV_GRANT, op->lease, op->ttl_ms);
     case POOL_STAGE_ALIVE:
-        return ask_lease(KV_KEEP_ALIVE, op->lease, 0);
+        return transaction_lease(KV_KEEP_ALIVE, op->lease, 0);
     case POOL_STAGE_REVOKE:
-        return ask_lease(KV_REVOKE, op->lease, 0);
+        return transaction_lease(KV_REVOKE, op->lease, 0);
     default:
         return pool_transaction(op);
     }

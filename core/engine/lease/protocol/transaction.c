@@ -13,7 +13,7 @@ static struct kv_call *about_group(const struct lease_site *site, enum kv_call_k
     return call;
 }
 
-struct kv_call *ask_lease(enum kv_call_kind kind, int64_t lease, int64_t ttl_ms)
+struct kv_call *transaction_lease(enum kv_call_kind kind, int64_t lease, int64_t ttl_ms)
 {
     struct kv_call *call = kv_call_new(kind);
 
@@ -22,7 +22,7 @@ struct kv_call *ask_lease(enum kv_call_kind kind, int64_t lease, int64_t ttl_ms)
     return call;
 }
 
-struct kv_call *ask_all(const struct lease_site *site, bool keys_only)
+struct kv_call *transaction_all(const struct lease_site *site, bool keys_only)
 {
     struct kv_call *call = about_group(site, KV_READ);
 
@@ -31,7 +31,7 @@ struct kv_call *ask_all(const struct lease_site *site, bool keys_only)
     return call;
 }
 
-struct kv_call *ask_proof(const struct lease_site *site)
+struct kv_call *transaction_proof(const struct lease_site *site)
 {
     struct kv_call *call = about_group(site, KV_READ);
 
@@ -41,7 +41,7 @@ struct kv_call *ask_proof(const struct lease_site *site)
 }
 
 /* From the revision that was read last: older changes were no news, and would be told again. */
-struct kv_call *ask_watch(const struct lease_op *op)
+struct kv_call *transaction_watch(const struct lease_op *op)
 {
     struct kv_call *call = about_group(op->site, KV_WATCH);
     int64_t read = op->view.snapshot.revision;
@@ -126,13 +126,13 @@ static void add_change(const struct lease_op *op, struct kv_call *call)
     case WORLD_LEASE_ACQUIRE:
         kv_add(call, KV_IF_ABSENT, 0, NULL, keys, "baton");
         add_grant(op, call, op->lease);
-        agree_require(op, call);
+        agreement_require(op, call);
         break;
     case WORLD_LEASE_PASS:
         kv_add(call, KV_IF_LEASE, op->lease, NULL, keys, "baton");
         kv_add(call, KV_IF_LEASE, op->to_lease, NULL, keys, "member/", op->target);
         add_grant(op, call, op->to_lease);
-        agree_require_of_target(op, call);
+        agreement_require_of_target(op, call);
         break;
     case WORLD_LEASE_RELEASE:
         kv_add(call, KV_IF_LEASE, op->lease, NULL, keys, "baton");
@@ -142,12 +142,12 @@ static void add_change(const struct lease_op *op, struct kv_call *call)
     case WORLD_LEASE_PUBLISH:
         kv_add(call, KV_IF_REVISION, op->memory->member_revision, NULL, keys, "member/", self);
         put_own_value(op, call, op->lease, "member/", self);
-        agree_offer(op, call);
+        agreement_offer(op, call);
         break;
     case WORLD_LEASE_VERIFY:
         kv_add(call, KV_IF_REVISION, op->memory->member_revision, NULL, keys, "member/", self);
         kv_add(call, KV_IF_LEASE, op->lease, NULL, keys, "member/", self);
-        agree_verify(op, call);
+        agreement_verify(op, call);
         break;
     case WORLD_LEASE_PAUSE:
         add_pause(op, call);
@@ -161,7 +161,7 @@ static void add_change(const struct lease_op *op, struct kv_call *call)
         add_answer(op, call);
         break;
     case WORLD_LEASE_STRIKE_OUT:
-        agree_strike_out(op, call);
+        agreement_strike_out(op, call);
         break;
     case WORLD_LEASE_RENEW:
         add_rebind(op, call);
@@ -173,7 +173,7 @@ static void add_change(const struct lease_op *op, struct kv_call *call)
 
 /* etcd checks its quota, its alarms and the user's permissions before it evaluates the conditions.
  * So it refuses this transaction whenever it would refuse a real write, and never changes a key. */
-struct kv_call *ask_try_write(const struct lease_site *site)
+struct kv_call *transaction_try_write(const struct lease_site *site)
 {
     struct kv_call *call = about_group(site, KV_TRANSACTION);
 
@@ -183,14 +183,14 @@ struct kv_call *ask_try_write(const struct lease_site *site)
     return call;
 }
 
-struct kv_call *ask_transaction(const struct lease_op *op)
+struct kv_call *transaction_for_operation(const struct lease_op *op)
 {
     struct kv_call *call = about_group(op->site, KV_TRANSACTION);
 
     if (op->stage == LEASE_STAGE_OFFER) {
-        agree_offer(op, call);
+        agreement_offer(op, call);
     } else if (op->stage == LEASE_STAGE_AGREE) {
-        agree_require(op, call);
+        agreement_require(op, call);
     } else {
         add_change(op, call);
     }

@@ -111,7 +111,7 @@ static void look_for_condition(struct lint *lint, enum host_verdict kind, int in
 {
     struct host_condition found;
 
-    while (condition_find(lint->policy, kind, index, node, lint->bare, &found)) {
+    while (probe_condition_find(lint->policy, kind, index, node, lint->bare, &found)) {
         const char *name = lint->policy->table.rules.probe[found.probe].name;
 
         lint->bare |= (uint32_t)1 << found.probe;
@@ -458,7 +458,7 @@ int lint_policy(struct policy *policy, const char *source, lint_found_fn *found,
     look_at_guards(&lint);
     look_at_serving(&lint);
     run_scripts(&lint);
-    lint.count += seconds_warn(policy, source, found, arg);
+    lint.count += time_units_warn(policy, source, found, arg);
     lint.count += setting_warn(policy, source, found, arg);
     lint_actions(&lint);
     memory_free(lint.fx);

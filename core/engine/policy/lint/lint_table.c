@@ -27,7 +27,7 @@ static void look_at_probe(struct lint *lint, int i)
 
     /* A script's time is its own business: it may ask several things, one after the other. */
     if (!probe->scripted && probe->timeout_ms >= probe->every_ms &&
-        !seconds_look_like_ms("timeout", probe->timeout_ms)) {
+        !time_units_look_like_ms("timeout", probe->timeout_ms)) {
         lint_report(
             lint, place,
             "probe %s: timeout = %s is not below every = %s: while no answer comes it is asked "
@@ -115,7 +115,7 @@ static void look_at_remedy(struct lint *lint, int i)
     char each[32], within[32];
 
     if (rules->within_ms < rules->action.deadline_ms * rules->attempts_max &&
-        !seconds_look_like_ms("deadline", rules->action.deadline_ms)) {
+        !time_units_look_like_ms("deadline", rules->action.deadline_ms)) {
         lint_report(
             lint, place,
             "remedy %s: %d attempts of up to %s s do not fit into within = %s, so it may be tried "

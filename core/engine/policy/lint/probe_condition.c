@@ -5,7 +5,7 @@
  * fails to read a field, or does not notice. If the verdict changes instead, it was a condition. */
 #include "engine/policy/host.h"
 
-bool condition_fetched(lua_State *L, int probe)
+bool probe_condition_fetched(lua_State *L, int probe)
 {
     struct host_fetches *fetches = host_policy(L)->fetches;
     int at = fetches->count;
@@ -28,7 +28,7 @@ bool condition_fetched(lua_State *L, int probe)
     return true;
 }
 
-void condition_read(struct host_fetches *fetches, int probe)
+void probe_condition_read(struct host_fetches *fetches, int probe)
 {
     if (fetches->count > 0 && fetches->fetch[fetches->count - 1].probe == probe) {
         fetches->fetch[fetches->count - 1].read = true;
@@ -54,7 +54,7 @@ static int condition_ask(
     return (int)verdict.answer;
 }
 
-bool condition_find(
+bool probe_condition_find(
     struct policy *policy, enum host_verdict kind, int index, int node, uint32_t known,
     struct host_condition *found)
 {

@@ -20,7 +20,7 @@ static const struct {
 
 /* Who means a long time writes whole minutes or hours: 300, 1800, 21600. Who means milliseconds
  * writes 250, 5000 or 30000. */
-bool seconds_look_like_ms(const char *key, int64_t ms)
+bool time_units_look_like_ms(const char *key, int64_t ms)
 {
     int64_t s = ms / 1000;
     bool round = ms % 50000 == 0 && (s % 60 != 0 || (s % 500 == 0 && s % 3600 != 0));
@@ -33,11 +33,11 @@ bool seconds_look_like_ms(const char *key, int64_t ms)
     return false;
 }
 
-void seconds_note(struct policy *policy, const char *key, int64_t ms, int own_line)
+void time_units_note(struct policy *policy, const char *key, int64_t ms, int own_line)
 {
     struct host_time *time = policy->odd_time;
 
-    if (policy->n_odd_times == HOST_ODD_TIMES_MAX || !seconds_look_like_ms(key, ms)) {
+    if (policy->n_odd_times == HOST_ODD_TIMES_MAX || !time_units_look_like_ms(key, ms)) {
         return;
     }
     for (; time < policy->odd_time + policy->n_odd_times; time++) {
@@ -57,12 +57,12 @@ static int note_seconds(lua_State *L)
     lua_Number seconds = luaL_checknumber(L, 2);
 
     if (seconds > 0 && seconds < 1e9) {
-        seconds_note(host_policy(L), key, (int64_t)(seconds * 1000), run_own_line(L));
+        time_units_note(host_policy(L), key, (int64_t)(seconds * 1000), run_own_line(L));
     }
     return 0;
 }
 
-void seconds_register(lua_State *L)
+void time_units_register(lua_State *L)
 {
     lua_pushcfunction(L, note_seconds);
     lua_setfield(L, -2, "note_seconds");
@@ -140,7 +140,7 @@ static bool seconds_locate(const struct policy *policy, const char *source, stru
     return time->line > 0;
 }
 
-int seconds_warn(struct policy *policy, const char *source, lint_found_fn *found, void *arg)
+int time_units_warn(struct policy *policy, const char *source, lint_found_fn *found, void *arg)
 {
     struct host_time *time = policy->odd_time;
     char text[BATON_ERROR_TEXT_MAX];

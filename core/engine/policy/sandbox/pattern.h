@@ -101,11 +101,11 @@ struct search {
 
 /* The first match that begins at `start` or later (there only, if anchored) and does not end
  * at `not_to`; SEARCH_NOWHERE: it may end anywhere. [-0, +0] MAY_THROW */
-bool search_find(lua_State *L, struct search *search, size_t start, size_t not_to);
+bool pattern_search_find(lua_State *L, struct search *search, size_t start, size_t not_to);
 /* A capture of the match, from 0; the first is the whole match if there are none.
  * [-0, +1] MAY_THROW */
-void search_push_capture(lua_State *L, const struct search *search, int index);
+void pattern_search_push_capture(lua_State *L, const struct search *search, int index);
 /* All of them: how many. [-0, +result] MAY_THROW */
-int search_push_captures(lua_State *L, const struct search *search);
+int pattern_search_push_captures(lua_State *L, const struct search *search);
 
 #endif

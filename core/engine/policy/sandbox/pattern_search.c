@@ -212,7 +212,7 @@ static bool match_at(struct run *run, size_t from, size_t *to)
     return true;
 }
 
-bool search_find(lua_State *L, struct search *search, size_t start, size_t not_to)
+bool pattern_search_find(lua_State *L, struct search *search, size_t start, size_t not_to)
 {
     struct run run = {
         .L = L, .pattern = search->pattern, .subject = search->subject, .len = search->len};
@@ -234,7 +234,7 @@ bool search_find(lua_State *L, struct search *search, size_t start, size_t not_t
 
 /* ---- Captures ------------------------------------------------------------------------------ */
 
-void search_push_capture(lua_State *L, const struct search *search, int index)
+void pattern_search_push_capture(lua_State *L, const struct search *search, int index)
 {
     const struct pattern *pattern = search->pattern;
     const struct pattern_capture *capture = &pattern->capture[index];
@@ -252,13 +252,13 @@ void search_push_capture(lua_State *L, const struct search *search, int index)
     }
 }
 
-int search_push_captures(lua_State *L, const struct search *search)
+int pattern_search_push_captures(lua_State *L, const struct search *search)
 {
     int n = search->pattern->n_captures > 0 ? search->pattern->n_captures : 1;
 
     luaL_checkstack(L, n, "too many captures");
     for (int i = 0; i < n; i++) {
-        search_push_capture(L, search, i);
+        pattern_search_push_capture(L, search, i);
     }
     return n;
 }

@@ -462,8 +462,8 @@ void sandbox_open(lua_State *L)
     luaL_requiref(L, LUA_UTF8LIBNAME, luaopen_utf8, 1);
     sandbox_weigh(L, weighed_utf8);
     lua_pop(L, 1);
-    lists_open(L);
-    strings_open(L);
+    table_library_open(L);
+    string_library_open(L);
     lua_pushnil(L);
     lua_setfield(L, LUA_REGISTRYINDEX, LUA_LOADED_TABLE);
 }

@@ -83,7 +83,7 @@ static int format(lua_State *L)
     return 1;
 }
 
-void strings_open(lua_State *L)
+void string_library_open(lua_State *L)
 {
     static const char *const names[] = {"char", "upper", "lower", "reverse", NULL};
     static const luaL_Reg wrapped[] = {
@@ -103,7 +103,7 @@ void strings_open(lua_State *L)
     lua_getmetatable(L, -1);
     sandbox_weigh(L, sums);
     lua_pop(L, 2);
-    match_open(L);
+    string_match_open(L);
     lua_pushcfunction(L, rep);
     lua_setfield(L, -2, "rep");
     for (size_t i = 0; i < sizeof wrapped / sizeof wrapped[0]; i++) {

@@ -62,16 +62,16 @@ static int search_once(lua_State *L, bool with_place)
         return find_plain(L, start);
     }
     search.pattern = pattern_push(L, pattern, pattern_len, true);
-    if (!search_find(L, &search, start, SEARCH_NOWHERE)) {
+    if (!pattern_search_find(L, &search, start, SEARCH_NOWHERE)) {
         luaL_pushfail(L);
         return 1;
     }
     if (!with_place) {
-        return search_push_captures(L, &search);
+        return pattern_search_push_captures(L, &search);
     }
     lua_pushinteger(L, (lua_Integer)search.from + 1);
     lua_pushinteger(L, (lua_Integer)search.to);
-    return search.pattern->n_captures > 0 ? 2 + search_push_captures(L, &search) : 2;
+    return search.pattern->n_captures > 0 ? 2 + pattern_search_push_captures(L, &search) : 2;
 }
 
 static int match_find(lua_State *L)
@@ -91,7 +91,7 @@ static int next_match(lua_State *L)
     struct search search = {.pattern = lua_touserdata(L, lua_upvalueindex(2))};
 
     search.subject = lua_tolstring(L, lua_upvalueindex(1), &search.len);
-    if (!search_find(
+    if (!pattern_search_find(
             L, &search, (size_t)lua_tointeger(L, lua_upvalueindex(3)),
             last >= 0 ? (size_t)last : SEARCH_NOWHERE)) {
         return 0;
@@ -99,7 +99,7 @@ static int next_match(lua_State *L)
     lua_pushinteger(L, (lua_Integer)search.to);
     lua_copy(L, -1, lua_upvalueindex(3));
     lua_replace(L, lua_upvalueindex(4));
-    return search_push_captures(L, &search);
+    return pattern_search_push_captures(L, &search);
 }
 
 static int gmatch(lua_State *L)
@@ -150,7 +150,7 @@ static void add_text(lua_State *L, luaL_Buffer *buffer, const struct search *sea
             if (what - '1' >= search->pattern->n_captures && what != '1') {
                 luaL_error(L, "invalid capture index %%%c in replacement string", what);
             }
-            search_push_capture(L, search, what - '1');
+            pattern_search_push_capture(L, search, what - '1');
             limits_charge(L, (lua_Integer)lua_rawlen(L, -1) / 16);
             luaL_addvalue(buffer);
         } else {
@@ -166,11 +166,11 @@ static void add_text(lua_State *L, luaL_Buffer *buffer, const struct search *sea
 static void add_answer(lua_State *L, luaL_Buffer *buffer, const struct search *search)
 {
     if (lua_type(L, REPLACEMENT) == LUA_TTABLE) {
-        search_push_capture(L, search, 0);
+        pattern_search_push_capture(L, search, 0);
         lua_gettable(L, REPLACEMENT);
     } else {
         lua_pushvalue(L, REPLACEMENT);
-        lua_call(L, search_push_captures(L, search), 1);
+        lua_call(L, pattern_search_push_captures(L, search), 1);
     }
     if (!lua_toboolean(L, -1)) {
         lua_pop(L, 1);
@@ -201,7 +201,7 @@ static int gsub(lua_State *L)
     max = luaL_optinteger(L, 4, (lua_Integer)search.len + 1);
     search.pattern = pattern_push(L, pattern, pattern_len, true);
     luaL_buffinit(L, &buffer);
-    while (n < max && search_find(L, &search, done, n > 0 ? search.to : SEARCH_NOWHERE)) {
+    while (n < max && pattern_search_find(L, &search, done, n > 0 ? search.to : SEARCH_NOWHERE)) {
         match_add(L, &buffer, search.subject + done, search.from - done);
         if (type == LUA_TTABLE || type == LUA_TFUNCTION) {
             add_answer(L, &buffer, &search);
@@ -220,7 +220,7 @@ static int gsub(lua_State *L)
     return 2;
 }
 
-void match_open(lua_State *L)
+void string_match_open(lua_State *L)
 {
     static const luaL_Reg functions[] = {
         {"find", match_find}, {"match", match}, {"gmatch", gmatch}, {"gsub", gsub}, {NULL, NULL},

@@ -117,7 +117,7 @@ static int sort(lua_State *L)
     return sandbox_pass_on(L);
 }
 
-void lists_open(lua_State *L)
+void table_library_open(lua_State *L)
 {
     static const luaL_Reg functions[] = {
         {"concat", concat},   {"insert", insert}, {"move", move},

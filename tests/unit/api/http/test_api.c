@@ -392,7 +392,7 @@ int clock_gettime(clockid_t clock, struct timespec *now)
     return failed;
 }
 
-static struct world_front api_world;
+static struct world_proxy api_world;
 
 static int64_t api_now_ms(struct world *world)
 {
@@ -440,7 +440,7 @@ TEST_EACH(a_client_that_waits_for_a_slow_move_is_not_idle, COUNT(waiters))
 
     ck_assert_int_eq(
         tokens_add(batond->control->tokens, "otto", true, 1, 0, token, &error), BATON_OK);
-    world_front_init(&api_world, batond->control->setup.world);
+    world_proxy_init(&api_world, batond->control->setup.world);
     api_world.ops.now_ms = api_now_ms;
     batond->control->setup.world = &api_world.world;
     batond->holds = true;

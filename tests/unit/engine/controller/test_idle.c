@@ -50,7 +50,7 @@ static int64_t count_records(const struct sim *sim)
     return count;
 }
 
-static struct stage *stage;
+static struct simulation *stage;
 static struct scenario *scenario;
 static struct run *run;
 
@@ -62,7 +62,7 @@ static void start_run(const char *config, const char *policy, const char *state)
     char text[512];
 
     snprintf(text, sizeof text, SOURCE_DIR "/tests/scenario/config/%s.xml", config);
-    ck_assert_msg(stage_open(text, NULL, NULL, &stage, &error) == BATON_OK, "%s", error.text);
+    ck_assert_msg(simulation_open(text, NULL, NULL, &stage, &error) == BATON_OK, "%s", error.text);
     if (policy != NULL) {
         free(stage->policy_text);
         stage->policy_text = strdup(policy);
@@ -73,7 +73,7 @@ static void start_run(const char *config, const char *policy, const char *state)
     ck_assert_msg(
         scenario_read("idle.lua", text, strlen(text), &stage->site, &scenario, &error) == BATON_OK,
         "%s", error.text);
-    stage_setup(stage, &setup);
+    simulation_setup(stage, &setup);
     setup.scenario = scenario;
     ck_assert_msg(run_new(&setup, &run, &error) == BATON_OK, "%s", error.text);
 }
@@ -82,7 +82,7 @@ static void tear_down(void)
 {
     run_free(run);
     scenario_free(scenario);
-    stage_close(stage);
+    simulation_close(stage);
 }
 
 static void assert_idle_from(int64_t from_ms)

@@ -103,7 +103,7 @@ static void boot(void)
 
     for (slot = 0; slot < GROUP_PLANS; slot++) {
         const struct story_run *run = &s.run[slot];
-        struct story_node *n = &s.node[run->effect.u.run.node];
+        struct run_summary_node *n = &s.node[run->effect.u.run.node];
 
         if (run->busy && !run->done && n->up && chance(50) &&
             run->effect.u.run.kind == GROUP_STEP_STOP && !n->stop_fails && !n->stop_lies) {
@@ -119,7 +119,7 @@ static void boot(void)
 
 static void node_fault(int node)
 {
-    struct story_node *n = &s.node[node];
+    struct run_summary_node *n = &s.node[node];
 
     switch (below(9)) {
     case 0:
@@ -160,7 +160,7 @@ static void node_fault(int node)
 
 static void well(int node)
 {
-    struct story_node *n = &s.node[node];
+    struct run_summary_node *n = &s.node[node];
 
     n->stop_fails = n->stop_lies = n->start_fails = n->start_hangs = n->verify_fails = false;
     n->answer_lost = false;
@@ -171,7 +171,7 @@ static void well(int node)
 /* Somebody starts or stops the service on a node by hand. */
 static void by_hand(int node)
 {
-    struct story_node *n = &s.node[node];
+    struct run_summary_node *n = &s.node[node];
 
     n->by_hand = !n->serving;
     n->serving = !n->serving;

@@ -395,7 +395,7 @@ TEST(random_stories_touch_nothing)
         s.look_ms = chance(3) * 150;
         story_boot(&s);
         for (i = 0; i < 60; i++) {
-            struct story_node before[STORY_NODES_MAX];
+            struct run_summary_node before[STORY_NODES_MAX];
             int node = (int)chance((unsigned)s.group->n_nodes), n;
             struct group_event ev = {.kind = GROUP_EV_REMEDY};
 

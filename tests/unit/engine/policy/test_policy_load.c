@@ -76,16 +76,16 @@ TEST(a_tripwire_is_a_process_here_and_a_connection_elsewhere)
     fake_load(fake_with("probes = { smtp = probe.smtp { tripwire = '/run/x.pid' },\n"
                         "  cmd = probe.exec { command = { 'x' }, asks = 'x.up', tripwire = "
                         "'/run/x.pid' } }"));
-    ck_assert(!policy_wire(fake_policy, 0, 0, &wire));
-    ck_assert(policy_wire(fake_policy, 0, 1, &wire));
+    ck_assert(!policy_tripwire_request(fake_policy, 0, 0, &wire));
+    ck_assert(policy_tripwire_request(fake_policy, 0, 1, &wire));
     ck_assert_int_eq(wire.kind, WORLD_PROCESS);
     ck_assert_str_eq(wire.u.process.pid_file, "/run/x.pid");
     ck_assert_str_eq(wire.u.process.asks, "x.up");
-    ck_assert(policy_wire(fake_policy, 1, 0, &wire));
+    ck_assert(policy_tripwire_request(fake_policy, 1, 0, &wire));
     ck_assert_int_eq(wire.kind, WORLD_TCP);
     ck_assert(wire.u.tcp.hold && wire.u.tcp.port == 25);
     ck_assert_str_eq(wire.u.tcp.host, "10.9.0.11");
-    ck_assert(policy_wire(fake_policy, 1, 1, &wire));
+    ck_assert(policy_tripwire_request(fake_policy, 1, 1, &wire));
     ck_assert(wire.kind == WORLD_PROCESS && wire.u.process.port == 25);
 }
 

@@ -42,7 +42,7 @@ static void open_state(void)
     ck_assert_int_eq(
         luaL_dostring(L, "stock = {} for k, v in pairs(string) do stock[k] = v end"), LUA_OK);
     lua_getglobal(L, "string");
-    match_open(L);
+    string_match_open(L);
     lua_pop(L, 1);
 }
 
@@ -241,7 +241,7 @@ TEST_EACH(mistakes_are_named, COUNT(errors))
 
 /* ---- The same as stock Lua ----------------------------------------------------------------- */
 
-struct trial {
+struct reload_trial {
     char subject[SUBJECT_MAX], pattern[PATTERN_MAX * PIECE_MAX], replacement[4 * PIECE_MAX];
     size_t subject_len, pattern_len, replacement_len;
     int replace_by; /* LUA_TSTRING, LUA_TTABLE or LUA_TFUNCTION */
@@ -295,10 +295,10 @@ static size_t fill(char *text, const struct piece *from, int n_from, int n)
     return len;
 }
 
-static struct trial draw(void)
+static struct reload_trial draw(void)
 {
     static const int types[] = {LUA_TSTRING, LUA_TSTRING, LUA_TTABLE, LUA_TFUNCTION};
-    struct trial trial = {.replace_by = types[below(COUNT(types))]};
+    struct reload_trial trial = {.replace_by = types[below(COUNT(types))]};
 
     trial.subject_len = fill(trial.subject, bytes, COUNT(bytes), below(SUBJECT_MAX + 1));
     trial.pattern_len = fill(trial.pattern, pieces, COUNT(pieces), below(PATTERN_MAX + 1));
@@ -331,7 +331,7 @@ static bool iterate(void)
 }
 
 /* [-0, +results], or the error */
-static bool call(const char *library, const char *function, const struct trial *trial)
+static bool call(const char *library, const char *function, const struct reload_trial *trial)
 {
     int n = 3;
 
@@ -383,7 +383,7 @@ static bool same(int a, int b, int n)
 }
 
 /* Both libraries do the same: fail, or give the same values. True: they gave some. */
-static bool agree(const char *function, const struct trial *trial)
+static bool agree(const char *function, const struct reload_trial *trial)
 {
     bool stock, ours, found;
     int n;
@@ -421,7 +421,7 @@ TEST(random_patterns_do_what_stock_lua_does)
                "return table.concat({ x, ... }, ',') end"),
         LUA_OK);
     for (int i = 0; i < PAIRS; i++) {
-        struct trial trial = draw();
+        struct reload_trial trial = draw();
 
         policy.limits.left = INT64_MAX;
         for (int f = 0; f < COUNT(functions); f++) {

@@ -21,7 +21,7 @@ static struct sim *sim;
 
 /* Controller i runs on node i of the simulated world. */
 static struct instance {
-    struct world_front front; /* first */
+    struct world_proxy front; /* first */
     bool asleep;              /* it was stopped, and has not noticed yet that time has passed */
     int lost_gives;           /* so many of the next groups that it gives don't get through */
     struct pool *pool;
@@ -168,7 +168,7 @@ static void begin(int i)
         .arg = &instance[i],
     };
 
-    world_front_init(&instance[i].front, sim_instance_world(sim, SIM_NODE + i));
+    world_proxy_init(&instance[i].front, sim_instance_world(sim, SIM_NODE + i));
     instance[i].front.ops.start = start_or_lose;
     instance[i].pool = pool_new(&setup);
 }
@@ -529,11 +529,11 @@ TEST(all_that_records_say_arrives)
     sent.drills.outage_ms[0] = 40;
     sent.drills.outage_ms[1] = -1;
     snprintf(sent.drills.last, sizeof sent.drills.last, "well");
-    text = kept_write(&sent, &group[0]);
+    text = saved_state_write(&sent, &group[0]);
     ck_assert_ptr_nonnull(text);
     memset(&got, 0, sizeof got);
-    kept_read(text, &group[0], &got);
-    again = kept_write(&got, &group[0]);
+    saved_state_read(text, &group[0], &got);
+    again = saved_state_write(&got, &group[0]);
     ck_assert_str_eq(again, text);
     ck_assert_str_eq(got.paused_why, sent.paused_why);
     ck_assert_int_eq(got.start_wall_ms[1], 4);
@@ -560,7 +560,7 @@ TEST_EACH(what_cannot_be_understood_pauses_the_group, COUNT(odd))
 {
     struct group_memory got;
 
-    kept_read(odd[_i].text, &group[0], &got);
+    saved_state_read(odd[_i].text, &group[0], &got);
     ck_assert(got.paused);
     ck_assert_msg(strstr(got.paused_why, odd[_i].says) != NULL, "%s", got.paused_why);
     ck_assert_int_eq(got.holder, GROUP_NOBODY);

@@ -189,8 +189,8 @@ TEST(each_error_of_the_network_is_told_from_ours)
     };
 
     for (size_t i = 0; i < sizeof errors / sizeof errors[0]; i++) {
-        ck_assert_int_eq(dial_outcome(errors[i].error), errors[i].outcome);
-        ck_assert_str_eq(dial_sentence(errors[i].error), errors[i].sentence);
+        ck_assert_int_eq(tcp_client_outcome(errors[i].error), errors[i].outcome);
+        ck_assert_str_eq(tcp_client_sentence(errors[i].error), errors[i].sentence);
     }
 }
 

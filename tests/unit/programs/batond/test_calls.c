@@ -132,7 +132,7 @@ static enum baton_err tell_policy(struct baton_error *error)
 
 /* ---- The primary dies, and comes back -------------------------------------------------------- */
 
-static struct stage *stage;
+static struct simulation *stage;
 static struct scenario *scenario;
 
 static const char scenario_text[] =
@@ -147,7 +147,7 @@ static void start_moves(void)
 
     start_files();
     ck_assert_msg(
-        stage_open(config_file, NULL, NULL, &stage, &error) == BATON_OK, "%s", error.text);
+        simulation_open(config_file, NULL, NULL, &stage, &error) == BATON_OK, "%s", error.text);
     ck_assert_msg(
         scenario_read(
             "there.lua", scenario_text, strlen(scenario_text), &stage->site, &scenario, &error) ==
@@ -158,7 +158,7 @@ static void start_moves(void)
 static void stop_moves(void)
 {
     scenario_free(scenario);
-    stage_close(stage);
+    simulation_close(stage);
     stop_files();
 }
 
@@ -168,7 +168,7 @@ static enum baton_err tell_moves(struct baton_error *error)
     struct run *run = NULL;
     enum baton_err err;
 
-    stage_setup(stage, &setup);
+    simulation_setup(stage, &setup);
     err = run_new(&setup, &run, error);
     if (err == BATON_OK) {
         err = run_scenario(run, error);

@@ -37,7 +37,7 @@ static struct site peer_nodes(int n_nodes)
     return site;
 }
 
-static struct stage *stage;
+static struct simulation *stage;
 static struct baton_error error;
 static struct explore_result result;
 
@@ -46,7 +46,7 @@ static void open_stage(const char *file, const struct site *site)
     static char path[512]; /* the stage keeps it */
 
     snprintf(path, sizeof path, SOURCE_DIR "/%s", file);
-    if (stage_open_policy(
+    if (simulation_open_policy(
             path, SOURCE_DIR "/lua", &(struct policy_limits){0}, site, &stage, &error) !=
         BATON_OK) {
         ck_abort_msg("%s: %s", file, error.text);
@@ -57,7 +57,7 @@ static void open_stage(const char *file, const struct site *site)
 static enum baton_err look_for(struct explore_setup setup)
 {
     setup.jobs = setup.jobs == 0 ? 2 : setup.jobs;
-    stage_setup(stage, &setup.run);
+    simulation_setup(stage, &setup.run);
     explore_result_fini(&result);
     return explore(&setup, &result, &error);
 }
@@ -77,7 +77,7 @@ static void explore_bad(const char *name, struct explore_setup setup)
 static void close_stage(void)
 {
     explore_result_fini(&result);
-    stage_close(stage);
+    simulation_close(stage);
     stage = NULL;
 }
 
@@ -92,7 +92,7 @@ static void replay_for(struct site site)
     ck_assert_msg(
         scenario_read("found.lua", text, strlen(text), &site, &scenario, &error) == BATON_OK,
         "%s\n%s", error.text, text);
-    stage_setup(stage, &setup);
+    simulation_setup(stage, &setup);
     setup.scenario = scenario;
     ck_assert_int_eq(run_new(&setup, &run, &error), BATON_OK);
     ck_assert_msg(run_scenario(run, &error) != BATON_OK, "it does not fail:\n%s", text);
@@ -249,7 +249,7 @@ static void explore_shipped(const struct shipped *shipped, struct explore_setup 
     ck_assert_msg(
         !result.failed, "%s: %s\n%s", shipped->file, result.failure.text, result.failure.scenario);
     ck_assert(result.complete);
-    stage_close(stage);
+    simulation_close(stage);
 }
 
 FIXTURE(.timeout_s = 1800)
@@ -320,7 +320,7 @@ TEST_EACH(if_servers_check_no_order_two_serve, stride() == 1)
     struct explore_setup setup = {.faults = 2, .depth = 1, .jobs = 2};
 
     open_stage("policies/postfix-floating-ip.lua", &site);
-    stage_setup(stage, &setup.run);
+    simulation_setup(stage, &setup.run);
     setup.run.unchecked = true;
     ck_assert_int_eq(explore(&setup, &result, &error), BATON_OK);
     ck_assert(result.failed);
@@ -363,7 +363,7 @@ TEST_EACH(pruning_hides_nothing, stride() == 1)
         ck_assert(result.failed);
         pruned = result.failure;
         result.failure.scenario = NULL;
-        stage_close(stage);
+        simulation_close(stage);
         explore_bad(
             some[i]->name, (struct explore_setup){.faults = some[i]->faults, .unpruned = true});
         ck_assert_int_eq(result.done.pruned, 0);

@@ -19,7 +19,7 @@ static struct site site = {
         {"server01", "10.9.0.1", "ssh", 1, NULL, 0, 0},
         {"server02", "10.9.0.2", "ssh", 2, NULL, 0, 0},
     }};
-static struct stage *stage;
+static struct simulation *stage;
 static struct explore_setup setup;
 static struct unit_place place;
 static struct player *player = &place.player;
@@ -40,13 +40,13 @@ static void on_told(void *arg, const struct sim_trace *what)
 static void set_up(void)
 {
     ck_assert_msg(
-        stage_open_policy(
+        simulation_open_policy(
             SOURCE_DIR "/tests/policy/bad/never-rests.lua", SOURCE_DIR "/lua",
             &(struct policy_limits){0}, &site, &stage, &error) == BATON_OK,
         "%s", error.text);
-    stage_setup(stage, &setup.run);
+    simulation_setup(stage, &setup.run);
     ck_assert_int_eq(player_init(player, &setup, 10000000, &error), BATON_OK);
-    limit = limit_new(&setup);
+    limit = time_limit_new(&setup);
     ck_assert_ptr_nonnull(limit);
     player->limit = limit;
     player->on_trace = on_told;
@@ -55,16 +55,16 @@ static void set_up(void)
 
 static void tear_down(void)
 {
-    limit_free(limit);
+    time_limit_free(limit);
     player_fini(player);
-    stage_close(stage);
+    simulation_close(stage);
 }
 
 FIXTURE(.set_up = set_up, .tear_down = tear_down)
 
 TEST(a_run_is_cut_and_the_policy_that_never_rests_is_named)
 {
-    struct rehearsal rehearsal = {.explored = true, .faults = 1};
+    struct policy_trial rehearsal = {.explored = true, .faults = 1};
     char text[REHEARSAL_TEXT_MAX];
     struct verdict verdict;
 
@@ -72,10 +72,11 @@ TEST(a_run_is_cut_and_the_policy_that_never_rests_is_named)
     ck_assert_int_eq(verdict.end, PLAY_CUT);
     ck_assert_int_le(told, ENOUGH + 100); /* one event tells several things */
     ck_assert_msg(
-        strstr(limit_blamed(limit), "on server01: remedy-1 (always)") != NULL, "\"%s\"",
-        limit_blamed(limit));
-    snprintf(rehearsal.result.endless, sizeof rehearsal.result.endless, "%s", limit_blamed(limit));
-    rehearsal_say(&rehearsal, text, sizeof text);
+        strstr(time_limit_blamed(limit), "on server01: remedy-1 (always)") != NULL, "\"%s\"",
+        time_limit_blamed(limit));
+    snprintf(
+        rehearsal.result.endless, sizeof rehearsal.result.endless, "%s", time_limit_blamed(limit));
+    policy_trial_format(&rehearsal, text, sizeof text);
     ck_assert_msg(strstr(text, "; the group never settles: ") != NULL, "%s", text);
 }
 
@@ -88,12 +89,12 @@ TEST(a_unit_that_is_cut_found_nothing)
 
     place.work = &work;
     place.runs = &runs;
-    unit_do(&place, 0, &result);
+    work_unit_run(&place, 0, &result);
     ck_assert(result.stopped);
     ck_assert(!result.failed && !result.broken);
     ck_assert_int_eq(result.runs, 0);
     ck_assert_int_eq(atomic_load(&runs), 0);
-    unit_result_fini(&result);
+    work_unit_result_fini(&result);
 }
 
 TEST(what_was_found_stays_when_there_is_no_time_to_shorten_it)
@@ -102,7 +103,7 @@ TEST(what_was_found_stays_when_there_is_no_time_to_shorten_it)
     struct scenario_action action = {.kind = SCENARIO_KILL, .at = GROUP_NOBODY, .restart_ms = 1000};
     int before;
 
-    story_add(&story, 61234, &action, false);
+    sequence_add(&story, 61234, &action, false);
     story.end_ms = 62000;
     ck_assert(!shrink(player, &story, &verdict)); /* the first try has no end */
     before = told;

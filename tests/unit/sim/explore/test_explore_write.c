@@ -12,7 +12,7 @@
 #define POLICY "policies/postfix-floating-ip.lua"
 
 static struct site site;
-static struct stage *stage;
+static struct simulation *stage;
 static struct explore_setup setup;
 static struct player player;
 static struct menu menu;
@@ -32,7 +32,7 @@ static void set_up(bool peers)
                              {"server02", "10.9.0.2", peers ? "peer" : "ssh", 2, NULL, 0, 0},
                          }};
     ck_assert_msg(
-        stage_open_policy(
+        simulation_open_policy(
             SOURCE_DIR "/" POLICY, SOURCE_DIR "/lua", &(struct policy_limits){0}, &site, &stage,
             &error) == BATON_OK,
         "%s", error.text);
@@ -40,9 +40,9 @@ static void set_up(bool peers)
         stage->peers = (struct run_peers){
             .times = lease_times_default(), .guardian = true, .peer_consent = true};
     }
-    stage_setup(stage, &setup.run);
+    simulation_setup(stage, &setup.run);
     ck_assert_int_eq(player_init(&player, &setup, 60000, &error), BATON_OK);
-    ck_assert_int_eq(menu_fill(&menu, &player, &error), BATON_OK);
+    ck_assert_int_eq(fault_list_fill(&menu, &player, &error), BATON_OK);
 }
 
 static void set_up_one(void)
@@ -58,7 +58,7 @@ static void set_up_peers(void)
 static void tear_down(void)
 {
     player_fini(&player);
-    stage_close(stage);
+    simulation_close(stage);
 }
 
 /* Written, and read again. */
@@ -66,7 +66,7 @@ static struct scenario *again(const struct story *story, enum explore_failure_ki
 {
     struct verdict verdict = {.end = PLAY_FAILED, .kind = kind, .text = "it\nfails"};
     struct scenario *scenario = NULL;
-    char *text = write_scenario(&player, story, &verdict, 7);
+    char *text = scenario_writer_write(&player, story, &verdict, 7);
 
     memory_use(NULL, 0);
     ck_assert_ptr_nonnull(text);
@@ -90,11 +90,11 @@ TEST(each_action_is_read_as_it_was_written)
         struct scenario *scenario;
 
         story = (struct story){.start = i % STORY_STARTS, .repaired_ms = 2000, .end_ms = 3250};
-        story_add(&story, 1500, action, i % 2 == 0);
+        sequence_add(&story, 1500, action, i % 2 == 0);
         scenario = again(&story, EXPLORE_NOT_SERVED);
         ck_assert_int_eq(scenario->n_events, 1);
         ck_assert_int_eq(scenario->event[0].at_ms, 1500);
-        ck_assert_msg(menu_same(&scenario->event[0].action, action), "item %d is another", i);
+        ck_assert_msg(fault_list_same(&scenario->event[0].action, action), "item %d is another", i);
         scenario_free(scenario);
     }
 }

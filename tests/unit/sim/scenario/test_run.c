@@ -265,7 +265,7 @@ static void types(const char *const *argv, const char *effect, const char *expec
     struct world_request request = {.kind = WORLD_EXEC, .u.exec = {.argv = argv, .effect = effect}};
     char text[RUN_STRIP_MAX];
 
-    command_print(&request, text, sizeof text);
+    command_text_print(&request, text, sizeof text);
     ck_assert_str_eq(text, expected);
 }
 
@@ -320,7 +320,7 @@ TEST_EACH(an_address_is_changed_by_commands_that_there_are, ADDRESSES)
 {
     char text[RUN_STRIP_MAX];
 
-    command_print(&addresses[_i].request, text, sizeof text);
+    command_text_print(&addresses[_i].request, text, sizeof text);
     ck_assert_str_eq(text, addresses[_i].expected);
 }
 

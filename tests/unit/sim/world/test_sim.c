@@ -1684,7 +1684,7 @@ TEST_EACH(every_fault_is_written_and_said, COUNT(texts))
     ck_assert_int_eq(it->fault.kind, _i);
     sim_fault_print(sim, &it->fault, text, sizeof text);
     ck_assert_str_eq(text, it->written);
-    sim_fault_say(sim, &it->fault, text, sizeof text);
+    sim_fault_describe(sim, &it->fault, text, sizeof text);
     ck_assert_str_eq(text, it->said);
     sim_fault_print(sim, &it->fault, small, sizeof small);
     ck_assert_int_eq(strncmp(small, it->written, 8), 0);

@@ -1153,7 +1153,7 @@ TEST_EACH(every_fault_is_written_and_said, COUNT(texts))
 
     sim_fault_print(sim, &texts[_i].fault, text, sizeof text);
     ck_assert_str_eq(text, texts[_i].written);
-    sim_fault_say(sim, &texts[_i].fault, text, sizeof text);
+    sim_fault_describe(sim, &texts[_i].fault, text, sizeof text);
     ck_assert_str_eq(text, texts[_i].said);
     ck_assert_int_eq(COUNT(texts), SIM_FAULTS - SIM_HANG_BATON + 1);
 }

@@ -125,7 +125,7 @@ static const char *folded(const char *text, int columns)
     size_t size;
     FILE *memory = open_memstream(&made, &size);
 
-    fold_text(memory, text, columns);
+    wrap_text(memory, text, columns);
     fclose(memory);
     snprintf(copy, sizeof copy, "%s", made);
     free(made);

@@ -20,7 +20,7 @@ static char folder[64], file[80], backup[100];
 static const char before[] = "<settings>\n  <path>/srv/old/mail/a</path>\n</settings>\n";
 static const char after[] = "<settings>\n  <path>/mnt/share/mail/a</path>\n</settings>\n";
 
-int64_t tell_now_ms(void)
+int64_t setup_output_now_ms(void)
 {
     return 1000;
 }

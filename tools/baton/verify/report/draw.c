@@ -17,7 +17,7 @@ void draw_px(xmlTextWriter *out, const char *name, double value)
     long long hundredths = (long long)(value * 100 + (value < 0 ? -0.5 : 0.5));
     long long rest = hundredths < 0 ? -hundredths : hundredths;
 
-    tag_set(out, name, "%s%lld.%02lld", hundredths < 0 ? "-" : "", rest / 100, rest % 100);
+    xml_writer_set(out, name, "%s%lld.%02lld", hundredths < 0 ? "-" : "", rest / 100, rest % 100);
 }
 
 void draw_bar(
@@ -26,24 +26,24 @@ void draw_bar(
 {
     double x = axis_x(&d->axis, from_ms), width = axis_x(&d->axis, to_ms) - x;
 
-    tag_open(d->out, "rect");
+    xml_writer_open(d->out, "rect");
     if (name != NULL) {
-        tag_set(d->out, "class", "%s", name);
+        xml_writer_set(d->out, "class", "%s", name);
     }
     draw_px(d->out, "x", x);
-    tag_set(d->out, "y", "%d", y);
+    xml_writer_set(d->out, "y", "%d", y);
     draw_px(d->out, "width", width < least ? least : width);
-    tag_set(d->out, "height", "%d", height);
+    xml_writer_set(d->out, "height", "%d", height);
 }
 
 void draw_text(const struct drawing *d, const char *name, double x, int y, const char *text)
 {
-    tag_open(d->out, "text");
-    tag_set(d->out, "class", "%s", name);
+    xml_writer_open(d->out, "text");
+    xml_writer_set(d->out, "class", "%s", name);
     draw_px(d->out, "x", x);
-    tag_set(d->out, "y", "%d", y);
-    tag_text(d->out, "%s", text);
-    tag_close(d->out);
+    xml_writer_set(d->out, "y", "%d", y);
+    xml_writer_text(d->out, "%s", text);
+    xml_writer_close(d->out);
 }
 
 void draw_title(
@@ -51,11 +51,11 @@ void draw_title(
 {
     char from[48], to[48], age[48];
 
-    story_time(from_ms, d->story->end_ms, from, sizeof from);
-    story_time(to_ms, d->story->end_ms, to, sizeof to);
-    tag_leaf(
+    run_summary_time(from_ms, d->story->end_ms, from, sizeof from);
+    run_summary_time(to_ms, d->story->end_ms, to, sizeof to);
+    xml_writer_leaf(
         d->out, "title", NULL, "%s: %s\n%s to %s (%s)", what, more, from + strspn(from, " "),
-        to + strspn(to, " "), story_span(to_ms - from_ms, age, sizeof age));
+        to + strspn(to, " "), run_summary_span(to_ms - from_ms, age, sizeof age));
 }
 
 static size_t characters(const char *text)
@@ -102,13 +102,13 @@ static void draw_tick(const struct drawing *d, int64_t at_ms, double until, doub
 
     axis_label(&d->axis, at_ms, label, sizeof label);
     half = draw_text_px(label, 10) / 2;
-    tag_open(d->out, "rect");
-    tag_set(d->out, "class", "grid");
+    xml_writer_open(d->out, "rect");
+    xml_writer_set(d->out, "class", "grid");
     draw_px(d->out, "x", x - 0.5);
-    tag_set(d->out, "y", "%d", d->top - 5);
-    tag_set(d->out, "width", "1");
-    tag_set(d->out, "height", "%d", d->bottom - d->top + 5);
-    tag_close(d->out);
+    xml_writer_set(d->out, "y", "%d", d->top - 5);
+    xml_writer_set(d->out, "width", "1");
+    xml_writer_set(d->out, "height", "%d", d->bottom - d->top + 5);
+    xml_writer_close(d->out);
     if (x <= half && 2 * half <= until) { /* at the edge */
         draw_text(d, "tick", 0, y + 13, label);
         *free_from = 2 * half + 8;
@@ -141,20 +141,20 @@ static void draw_skip(const struct drawing *d, const struct axis_piece *piece)
 {
     char age[48];
 
-    tag_open(d->out, "g");
-    tag_set(d->out, "class", "skip");
-    tag_open(d->out, "rect");
+    xml_writer_open(d->out, "g");
+    xml_writer_set(d->out, "class", "skip");
+    xml_writer_open(d->out, "rect");
     draw_px(d->out, "x", piece->x);
-    tag_set(d->out, "y", "%d", d->top - AXIS_ROW + 2);
+    xml_writer_set(d->out, "y", "%d", d->top - AXIS_ROW + 2);
     draw_px(d->out, "width", piece->width);
-    tag_set(d->out, "height", "%d", d->bottom - d->top + AXIS_ROW - 2);
+    xml_writer_set(d->out, "height", "%d", d->bottom - d->top + AXIS_ROW - 2);
     draw_title(d, "left out", "nothing happens", piece->from_ms, piece->to_ms);
-    tag_close(d->out);
-    story_span(piece->to_ms - piece->from_ms, age, sizeof age);
+    xml_writer_close(d->out);
+    run_summary_span(piece->to_ms - piece->from_ms, age, sizeof age);
     draw_text(
         d, "tick middle", piece->x + piece->width / 2, d->top - AXIS_ROW + 13,
         draw_text_px(age, 10) < piece->width ? age : "⋯");
-    tag_close(d->out);
+    xml_writer_close(d->out);
 }
 
 /* ---- Through all lanes ----------------------------------------------------------------- */
@@ -166,24 +166,24 @@ static void draw_bands(const struct drawing *d)
     for (i = 0; i < d->story->n_outages; i++) {
         const struct story_interval *outage = &d->story->outage[i];
 
-        tag_open(d->out, "g");
-        tag_set(d->out, "class", "outage");
-        tag_set(d->out, "data-from", "%lld", (long long)outage->from_ms);
-        tag_set(d->out, "data-to", "%lld", (long long)outage->to_ms);
+        xml_writer_open(d->out, "g");
+        xml_writer_set(d->out, "class", "outage");
+        xml_writer_set(d->out, "data-from", "%lld", (long long)outage->from_ms);
+        xml_writer_set(d->out, "data-to", "%lld", (long long)outage->to_ms);
         draw_bar(d, NULL, outage->from_ms, outage->to_ms, d->top, d->bottom - d->top, 1);
         draw_title(d, "outage", "the client is not served", outage->from_ms, outage->to_ms);
-        tag_close(d->out);
-        tag_close(d->out);
+        xml_writer_close(d->out);
+        xml_writer_close(d->out);
     }
     for (i = 0; i < d->story->n_doubles; i++) {
         const struct story_interval *doubles = &d->story->doubles[i];
 
-        tag_open(d->out, "g");
-        tag_set(d->out, "class", "doubles");
+        xml_writer_open(d->out, "g");
+        xml_writer_set(d->out, "class", "doubles");
         draw_bar(d, NULL, doubles->from_ms, doubles->to_ms, d->top, d->bottom - d->top, 2);
         draw_title(d, "two serve", "in truth", doubles->from_ms, doubles->to_ms);
-        tag_close(d->out);
-        tag_close(d->out);
+        xml_writer_close(d->out);
+        xml_writer_close(d->out);
     }
 }
 
@@ -201,12 +201,12 @@ static void draw_passes(const struct drawing *d)
         if (from->node == to->node) {
             continue;
         }
-        tag_open(d->out, "path");
-        tag_set(d->out, "class", "pass");
-        tag_set(
+        xml_writer_open(d->out, "path");
+        xml_writer_set(d->out, "class", "pass");
+        xml_writer_set(
             d->out, "d", "M%lld,%d C%lld,%d %lld,%d %lld,%d", (long long)x0, y0, (long long)x0,
             middle, (long long)x1, middle, (long long)x1, y1);
-        tag_close(d->out);
+        xml_writer_close(d->out);
     }
 }
 
@@ -218,16 +218,16 @@ static void draw_client_bar(
     int y = d->bottom - CLIENT + 10;
     char label[128], age[48];
 
-    story_span(at->to_ms - at->from_ms, age, sizeof age);
+    run_summary_span(at->to_ms - at->from_ms, age, sizeof age);
     snprintf(label, sizeof label, "%s %s", what, age);
     if (strcmp(kind, "served") == 0) { /* how long is no news */
         snprintf(label, sizeof label, "%s", what);
     }
-    tag_open(d->out, "g");
-    tag_set(d->out, "class", "%s", kind);
+    xml_writer_open(d->out, "g");
+    xml_writer_set(d->out, "class", "%s", kind);
     draw_bar(d, NULL, at->from_ms, at->to_ms, y, 24, 2);
     draw_title(d, "client", what, at->from_ms, at->to_ms);
-    tag_close(d->out);
+    xml_writer_close(d->out);
     if (draw_text_px(label, 12) + 8 <= width) {
         draw_text(d, "name", x + 7, y + 16, label);
     } else if (draw_text_px(what, 12) + 8 <= width) {
@@ -235,7 +235,7 @@ static void draw_client_bar(
     } else if (draw_text_px(age, 10) + 4 <= width) {
         draw_text(d, "small middle", x + width / 2, y + 15, age);
     }
-    tag_close(d->out);
+    xml_writer_close(d->out);
 }
 
 static void draw_client(const struct drawing *d)
@@ -280,7 +280,7 @@ static void lay_axis(struct drawing *d)
     int i, n = 0;
 
     for (i = 0; i < story->n_entries; i++) {
-        if (flag_is(&story->entry[i]) || story->entry[i].kind == RUN_OUTAGE) {
+        if (marker_is_needed(&story->entry[i]) || story->entry[i].kind == RUN_OUTAGE) {
             times[n++] = story->entry[i].at_ms;
         }
     }
@@ -306,7 +306,7 @@ static void lay_out(struct drawing *d)
 
     lane_gather(d);
     lay_axis(d);
-    flag_gather(d);
+    marker_gather(d);
     d->top = d->flag_rows * DRAW_FLAG + AXIS_ROW;
     d->bottom = d->top;
     for (node = 0; node < d->story->n_nodes; node++) {
@@ -323,11 +323,11 @@ static void lay_out(struct drawing *d)
 
 static void open_svg(const struct drawing *d, const char *name, int width)
 {
-    tag_open(d->out, "svg");
-    tag_set(d->out, "class", "%s", name);
-    tag_set(d->out, "width", "%d", width);
-    tag_set(d->out, "height", "%d", d->bottom + 2);
-    tag_set(d->out, "viewBox", "0 0 %d %d", width, d->bottom + 2);
+    xml_writer_open(d->out, "svg");
+    xml_writer_set(d->out, "class", "%s", name);
+    xml_writer_set(d->out, "width", "%d", width);
+    xml_writer_set(d->out, "height", "%d", d->bottom + 2);
+    xml_writer_set(d->out, "viewBox", "0 0 %d %d", width, d->bottom + 2);
 }
 
 static void draw_names(const struct drawing *d)
@@ -335,12 +335,12 @@ static void draw_names(const struct drawing *d)
     int node;
 
     open_svg(d, "names", d->names_width);
-    tag_set(d->out, "aria-hidden", "true");
+    xml_writer_set(d->out, "aria-hidden", "true");
     for (node = 0; node < d->story->n_nodes; node++) {
         lane_draw_name(d, node);
     }
     draw_text(d, "node end", d->names_width - 12, d->bottom - CLIENT + 26, "client");
-    tag_close(d->out);
+    xml_writer_close(d->out);
 }
 
 static void draw_lanes(const struct drawing *d)
@@ -348,18 +348,18 @@ static void draw_lanes(const struct drawing *d)
     int i;
 
     open_svg(d, "lanes", (int)d->axis.width + 3);
-    tag_set(d->out, "role", "img");
-    tag_set(
+    xml_writer_set(d->out, "role", "img");
+    xml_writer_set(
         d->out, "aria-label", "Timeline of %s; the table below says the same in words",
         d->story->name);
     for (i = 0; i < d->story->n_nodes; i++) {
-        tag_open(d->out, "rect");
-        tag_set(d->out, "class", "ground");
-        tag_set(d->out, "x", "0");
-        tag_set(d->out, "y", "%d", d->lane[i].y);
-        tag_set(d->out, "width", "%d", (int)d->axis.width);
-        tag_set(d->out, "height", "%d", d->lane[i].height);
-        tag_close(d->out);
+        xml_writer_open(d->out, "rect");
+        xml_writer_set(d->out, "class", "ground");
+        xml_writer_set(d->out, "x", "0");
+        xml_writer_set(d->out, "y", "%d", d->lane[i].y);
+        xml_writer_set(d->out, "width", "%d", (int)d->axis.width);
+        xml_writer_set(d->out, "height", "%d", d->lane[i].height);
+        xml_writer_close(d->out);
     }
     for (i = 0; i < d->axis.n; i++) {
         if (d->axis.piece[i].skipped) {
@@ -369,14 +369,14 @@ static void draw_lanes(const struct drawing *d)
     draw_axis(d);
     draw_bands(d);
     for (i = 0; i < d->n_flags; i++) {
-        flag_draw(d, &d->flag[i]);
+        marker_draw(d, &d->flag[i]);
     }
     draw_passes(d);
     for (i = 0; i < d->story->n_nodes; i++) {
         lane_draw(d, i);
     }
     draw_client(d);
-    tag_close(d->out);
+    xml_writer_close(d->out);
 }
 
 void report_draw(xmlTextWriter *out, const struct story *story)
@@ -384,12 +384,12 @@ void report_draw(xmlTextWriter *out, const struct story *story)
     struct drawing d = {.out = out, .story = story};
 
     lay_out(&d);
-    tag_open(out, "div");
-    tag_set(out, "class", "drawing");
-    tag_set(out, "tabindex", "0");
+    xml_writer_open(out, "div");
+    xml_writer_set(out, "class", "drawing");
+    xml_writer_set(out, "tabindex", "0");
     draw_names(&d);
     draw_lanes(&d);
-    tag_close(out);
+    xml_writer_close(out);
     free(d.step);
     free(d.bad);
     free(d.hold);
@@ -410,15 +410,15 @@ static void add_bar(
     double scale = STRIP_WIDTH / (double)(story->end_ms > 0 ? story->end_ms : 1);
     double width = (double)(to_ms - from_ms) * scale;
 
-    tag_open(out, "g");
-    tag_set(out, "class", "%s", name);
-    tag_open(out, "rect");
+    xml_writer_open(out, "g");
+    xml_writer_set(out, "class", "%s", name);
+    xml_writer_open(out, "rect");
     draw_px(out, "x", (double)from_ms * scale);
-    tag_set(out, "y", "%d", y);
+    xml_writer_set(out, "y", "%d", y);
     draw_px(out, "width", width < 1 ? 1 : width);
-    tag_set(out, "height", "%d", height);
-    tag_close(out);
-    tag_close(out);
+    xml_writer_set(out, "height", "%d", height);
+    xml_writer_close(out);
+    xml_writer_close(out);
 }
 
 void report_draw_strip(xmlTextWriter *out, const struct story *story)
@@ -426,12 +426,12 @@ void report_draw_strip(xmlTextWriter *out, const struct story *story)
     int row = STRIP_HEIGHT / (story->n_nodes > 0 ? story->n_nodes : 1), i;
 
     row = row < 3 ? 3 : row;
-    tag_open(out, "svg");
-    tag_set(out, "class", "strip");
-    tag_set(out, "width", "%d", STRIP_WIDTH);
-    tag_set(out, "height", "%d", row * story->n_nodes);
-    tag_set(out, "role", "img");
-    tag_set(
+    xml_writer_open(out, "svg");
+    xml_writer_set(out, "class", "strip");
+    xml_writer_set(out, "width", "%d", STRIP_WIDTH);
+    xml_writer_set(out, "height", "%d", row * story->n_nodes);
+    xml_writer_set(out, "role", "img");
+    xml_writer_set(
         out, "aria-label", "%d outage%s, %d move%s", story->n_outages,
         story->n_outages == 1 ? "" : "s", story->figures.moves,
         story->figures.moves == 1 ? "" : "s");
@@ -448,5 +448,5 @@ void report_draw_strip(xmlTextWriter *out, const struct story *story)
             out, story, "down", story->outage[i].from_ms, story->outage[i].to_ms, 0,
             row * story->n_nodes);
     }
-    tag_close(out);
+    xml_writer_close(out);
 }

@@ -72,10 +72,10 @@ struct drawing {
 };
 
 /* Does that line have a flag? */
-bool flag_is(const struct run_entry *entry);
+bool marker_is_needed(const struct run_entry *entry);
 /* Gather the flags, and how many rows they take; needs the axis. */
-void flag_gather(struct drawing *d);
-void flag_draw(const struct drawing *d, const struct draw_flag *flag);
+void marker_gather(struct drawing *d);
+void marker_draw(const struct drawing *d, const struct draw_flag *flag);
 
 /* Gather what the lanes show. */
 void lane_gather(struct drawing *d);

@@ -269,21 +269,21 @@ static void draw_state(
     int y = d->lane[node].y + LANE_STATE;
     const char *label = state_label(state, width);
 
-    tag_open(d->out, "g");
-    tag_set(d->out, "class", "state %s", state_class(state));
-    tag_set(d->out, "data-state", "%s", fsm_state_name(state));
-    tag_set(d->out, "data-from", "%lld", (long long)from_ms);
-    tag_set(d->out, "data-to", "%lld", (long long)to_ms);
+    xml_writer_open(d->out, "g");
+    xml_writer_set(d->out, "class", "state %s", state_class(state));
+    xml_writer_set(d->out, "data-state", "%s", fsm_state_name(state));
+    xml_writer_set(d->out, "data-from", "%lld", (long long)from_ms);
+    xml_writer_set(d->out, "data-to", "%lld", (long long)to_ms);
     draw_bar(d, NULL, from_ms, to_ms, y, LANE_STATES, 1);
     draw_title(d, d->story->node[node], fsm_state_name(state), from_ms, to_ms);
-    tag_close(d->out);
+    xml_writer_close(d->out);
     if (label[0] != '\0') {
         bool letter = width < draw_text_px(label, 12) + 10;
 
         draw_text(
             d, letter ? "name middle" : "name", letter ? x + width / 2 : x + 7, y + 16, label);
     }
-    tag_close(d->out);
+    xml_writer_close(d->out);
 }
 
 /* Spans follow one another whenever anything of them changes: one bar for each state. */
@@ -317,15 +317,15 @@ static void draw_truth(const struct drawing *d, int node, int64_t from_ms, int64
     int y = d->lane[node].y + LANE_TRUTH;
     double x = axis_x(&d->axis, from_ms);
 
-    tag_open(d->out, "g");
-    tag_set(d->out, "class", "truth");
+    xml_writer_open(d->out, "g");
+    xml_writer_set(d->out, "class", "truth");
     draw_bar(d, NULL, from_ms, to_ms, y, LANE_TRUTHS, 1);
     draw_title(d, d->story->node[node], "serves in truth", from_ms, to_ms);
-    tag_close(d->out);
+    xml_writer_close(d->out);
     if (axis_x(&d->axis, to_ms) - x > 42) {
         draw_text(d, "small", x + 7, y + 9, "serves");
     }
-    tag_close(d->out);
+    xml_writer_close(d->out);
 }
 
 static void draw_truths(const struct drawing *d, int node)
@@ -363,15 +363,15 @@ static void draw_bads(const struct drawing *d, int node)
         if (bad->node != node) {
             continue;
         }
-        tag_open(d->out, "g");
-        tag_set(d->out, "class", bad->outcome == GROUP_FAIL ? "probe fail" : "probe unsure");
+        xml_writer_open(d->out, "g");
+        xml_writer_set(d->out, "class", bad->outcome == GROUP_FAIL ? "probe fail" : "probe unsure");
         draw_bar(d, NULL, bad->from_ms, bad->to_ms, y + 3, 5, 2);
         draw_title(
             d, bad->name, bad->outcome == GROUP_FAIL ? "failed" : "unknown", bad->from_ms,
             bad->to_ms);
-        tag_close(d->out);
+        xml_writer_close(d->out);
         draw_text(d, "sign", x < 6 ? x + 1 : x - 5, y + 9, bad->outcome == GROUP_FAIL ? "✕" : "?");
-        tag_close(d->out);
+        xml_writer_close(d->out);
     }
 }
 
@@ -385,18 +385,18 @@ static void draw_step(const struct drawing *d, const struct draw_step *step)
 
     to = to < x + 3 ? x + 3 : to;
     step_label(step, label, sizeof label);
-    tag_open(d->out, "g");
-    tag_set(d->out, "class", well ? "step" : "step fail");
-    tag_set(d->out, "data-step", "%s", step->name);
+    xml_writer_open(d->out, "g");
+    xml_writer_set(d->out, "class", well ? "step" : "step fail");
+    xml_writer_set(d->out, "data-step", "%s", step->name);
     draw_bar(d, NULL, step->from_ms, step->to_ms, y + 4, 8, 3);
     draw_title(d, step->name, step->text, step->from_ms, step->to_ms);
-    tag_close(d->out);
+    xml_writer_close(d->out);
     if (!step->bare && to + step_label_px(step) > d->axis.width) {
         draw_text(d, "small end", x - 4, y + 11, label);
     } else if (!step->bare) {
         draw_text(d, "small", to + 4, y + 11, label);
     }
-    tag_close(d->out);
+    xml_writer_close(d->out);
 }
 
 static void draw_rods(const struct drawing *d, int node)
@@ -412,16 +412,16 @@ static void draw_rods(const struct drawing *d, int node)
             continue;
         }
         snprintf(label, sizeof label, "baton, epoch %lld", (long long)hold->epoch);
-        tag_open(d->out, "g");
-        tag_set(d->out, "class", "baton");
+        xml_writer_open(d->out, "g");
+        xml_writer_set(d->out, "class", "baton");
         draw_bar(d, NULL, hold->from_ms, hold->to_ms, y + LANE_ROD, 4, 3);
         draw_title(d, d->story->node[node], label, hold->from_ms, hold->to_ms);
-        tag_close(d->out);
+        xml_writer_close(d->out);
         label[hold->epoch > 0 ? strlen(label) : 5] = '\0';
         if (draw_text_px(label, 10) + 4 < width) {
             draw_text(d, "small", x + 1, y + LANE_ROD - 4, label);
         }
-        tag_close(d->out);
+        xml_writer_close(d->out);
     }
 }
 
@@ -429,9 +429,9 @@ void lane_draw(const struct drawing *d, int node)
 {
     int i;
 
-    tag_open(d->out, "g");
-    tag_set(d->out, "class", "lane");
-    tag_set(d->out, "data-node", "%s", d->story->node[node]);
+    xml_writer_open(d->out, "g");
+    xml_writer_set(d->out, "class", "lane");
+    xml_writer_set(d->out, "data-node", "%s", d->story->node[node]);
     draw_rods(d, node);
     draw_states(d, node);
     draw_truths(d, node);
@@ -441,7 +441,7 @@ void lane_draw(const struct drawing *d, int node)
             draw_step(d, &d->step[i]);
         }
     }
-    tag_close(d->out);
+    xml_writer_close(d->out);
 }
 
 void lane_draw_name(const struct drawing *d, int node)

@@ -21,7 +21,7 @@ static const char *flag_word(const struct run_entry *entry)
     return NULL;
 }
 
-bool flag_is(const struct run_entry *entry)
+bool marker_is_needed(const struct run_entry *entry)
 {
     return entry->kind == RUN_FAULT || entry->kind == RUN_OPERATOR || entry->kind == RUN_ALERT ||
            (entry->kind == RUN_DAEMON && entry->at_ms > 0) ||
@@ -58,7 +58,7 @@ static void set_words(struct draw_flag *flag)
         word != NULL ? ": " : "", draw_clip(flag->entry->text, 46, clipped, sizeof clipped));
 }
 
-void flag_gather(struct drawing *d)
+void marker_gather(struct drawing *d)
 {
     double ends[DRAW_FLAGS_MAX] = {0};
     int i;
@@ -67,7 +67,7 @@ void flag_gather(struct drawing *d)
     for (i = 0; i < d->story->n_entries; i++) {
         struct draw_flag *flag = &d->flag[d->n_flags];
 
-        if (flag_is(&d->story->entry[i])) {
+        if (marker_is_needed(&d->story->entry[i])) {
             flag->entry = &d->story->entry[i];
             set_words(flag);
             place_flag(d, flag, ends);
@@ -76,7 +76,7 @@ void flag_gather(struct drawing *d)
     }
 }
 
-void flag_draw(const struct drawing *d, const struct draw_flag *flag)
+void marker_draw(const struct drawing *d, const struct draw_flag *flag)
 {
     static const char *const kinds[] = {
         [RUN_FAULT] = "fault",   [RUN_OPERATOR] = "operator", [RUN_DAEMON] = "daemon",
@@ -87,26 +87,26 @@ void flag_draw(const struct drawing *d, const struct draw_flag *flag)
     int y = flag->row * DRAW_FLAG;
     char time[48];
 
-    tag_open(d->out, "g");
-    tag_set(d->out, "class", "flag %s%s", kinds[flag->entry->kind], lifts ? " lifted" : "");
-    tag_set(d->out, "data-at", "%lld", (long long)flag->entry->at_ms);
-    tag_open(d->out, "rect");
+    xml_writer_open(d->out, "g");
+    xml_writer_set(d->out, "class", "flag %s%s", kinds[flag->entry->kind], lifts ? " lifted" : "");
+    xml_writer_set(d->out, "data-at", "%lld", (long long)flag->entry->at_ms);
+    xml_writer_open(d->out, "rect");
     draw_px(d->out, "x", x - 0.5);
-    tag_set(d->out, "y", "%d", y + 3);
-    tag_set(d->out, "width", "1");
-    tag_set(d->out, "height", "%d", d->bottom - y - 3);
-    tag_close(d->out);
-    tag_open(d->out, "circle");
+    xml_writer_set(d->out, "y", "%d", y + 3);
+    xml_writer_set(d->out, "width", "1");
+    xml_writer_set(d->out, "height", "%d", d->bottom - y - 3);
+    xml_writer_close(d->out);
+    xml_writer_open(d->out, "circle");
     draw_px(d->out, "cx", x);
-    tag_set(d->out, "cy", "%d", y + 8);
-    tag_set(d->out, "r", "4");
-    story_time(flag->entry->at_ms, d->story->end_ms, time, sizeof time);
-    tag_leaf(d->out, "title", NULL, "%s\n%s", flag->entry->text, time + strspn(time, " "));
-    tag_close(d->out);
+    xml_writer_set(d->out, "cy", "%d", y + 8);
+    xml_writer_set(d->out, "r", "4");
+    run_summary_time(flag->entry->at_ms, d->story->end_ms, time, sizeof time);
+    xml_writer_leaf(d->out, "title", NULL, "%s\n%s", flag->entry->text, time + strspn(time, " "));
+    xml_writer_close(d->out);
     if (!flag->bare) {
         draw_text(
             d, flag->before ? "words end" : "words", flag->before ? x - 8 : x + 8, y + 12,
             flag->words);
     }
-    tag_close(d->out);
+    xml_writer_close(d->out);
 }

@@ -41,29 +41,29 @@ struct story {
 
 /* Tell what `run` did; `result` and `error` are those of run_scenario. Borrows from the run and
  * from `file`. */
-void story_take(
+void run_summary_collect(
     struct story *story, struct run *run, enum baton_err result, const struct baton_error *error);
-void story_fini(struct story *story);
+void run_summary_fini(struct story *story);
 
 /* Text that any format can hold: what is no UTF-8, and control characters, become "?". Made
  * for the story where it has to be changed. */
-const char *story_clean(struct story *story, const char *text);
+const char *run_summary_clean(struct story *story, const char *text);
 
 /* "1:05.250", or with hours where `end_ms` has some: as long as the longest. */
-const char *story_time(int64_t ms, int64_t end_ms, char *text, size_t size);
+const char *run_summary_time(int64_t ms, int64_t end_ms, char *text, size_t size);
 /* "850 ms", "12.4 s", "3 min 20 s": of a duration, to be read. */
-const char *story_span(int64_t ms, char *text, size_t size);
+const char *run_summary_span(int64_t ms, char *text, size_t size);
 /* The node's name; "" for GROUP_NOBODY. */
-const char *story_node(const struct story *story, int node);
+const char *run_summary_node(const struct story *story, int node);
 /* Is the client not served then? */
-bool story_is_down(const struct story *story, int64_t at_ms);
+bool run_summary_is_down(const struct story *story, int64_t at_ms);
 /* Where a line of the timeline belongs, for its column: a node, "controller" or ""; among peers
  * the node whose Baton says so. */
-const char *story_where(const struct story *story, const struct run_entry *entry);
+const char *run_summary_where(const struct story *story, const struct run_entry *entry);
 /* The line without that in front of it, where it is a command. */
-const char *story_words(const struct story *story, const struct run_entry *entry);
+const char *run_summary_words(const struct story *story, const struct run_entry *entry);
 /* "why", without the "file:line: " that it begins with. */
-const char *story_bare(const char *why);
+const char *run_summary_bare(const char *why);
 
 /* ---- Text ------------------------------------------------------------------------------ */
 
@@ -104,18 +104,21 @@ void report_draw_strip(xmlTextWriter *out, const struct story *story);
 /* ---- xml_writer.c: writing elements -----------------------------------------------------------
  */
 
-void tag_open(xmlTextWriter *out, const char *element);
-void tag_close(xmlTextWriter *out); /* always with an end tag, as HTML wants it */
-void tag_set(xmlTextWriter *out, const char *name, const char *format, ...)
+void xml_writer_open(xmlTextWriter *out, const char *element);
+void xml_writer_close(xmlTextWriter *out); /* always with an end tag, as HTML wants it */
+void xml_writer_set(xmlTextWriter *out, const char *name, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
-void tag_text(xmlTextWriter *out, const char *format, ...) __attribute__((format(printf, 2, 3)));
+void xml_writer_text(xmlTextWriter *out, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
 /* <element class="name">text</element> */
-void tag_leaf(xmlTextWriter *out, const char *element, const char *name, const char *format, ...)
+void xml_writer_leaf(
+    xmlTextWriter *out, const char *element, const char *name, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
 
 /* A page up to its body: it asks for nothing from anywhere, and forbids that anything in it does.
  * The html element is left open. */
-void tag_page(xmlTextWriter *out, const char *generator, const char *title, const char *style);
+void xml_writer_page(
+    xmlTextWriter *out, const char *generator, const char *title, const char *style);
 
 /* ---- axis.c: where a time stands in the drawing ---------------------------------------- */
 

@@ -58,63 +58,63 @@ void report_html_free(struct report_html *html)
 
 static void write_word(xmlTextWriter *out, bool good, const char *yes, const char *no)
 {
-    tag_leaf(out, "span", "word", "%s", good ? yes : no);
+    xml_writer_leaf(out, "span", "word", "%s", good ? yes : no);
 }
 
 static void write_figure(xmlTextWriter *out, const char *what, const char *value)
 {
-    tag_open(out, "div");
-    tag_leaf(out, "dt", NULL, "%s", what);
-    tag_leaf(out, "dd", NULL, "%s", value);
-    tag_close(out);
+    xml_writer_open(out, "div");
+    xml_writer_leaf(out, "dt", NULL, "%s", what);
+    xml_writer_leaf(out, "dd", NULL, "%s", value);
+    xml_writer_close(out);
 }
 
 static const char *longest_outage(const struct story *story, char *text, size_t size)
 {
     int64_t ms = story->figures.outage_longest_ms;
 
-    return ms > 0 ? story_span(ms, text, size) : "none";
+    return ms > 0 ? run_summary_span(ms, text, size) : "none";
 }
 
 static void write_figures(xmlTextWriter *out, const struct story *story)
 {
     char text[64];
 
-    tag_open(out, "dl");
-    tag_set(out, "class", "figures");
+    xml_writer_open(out, "dl");
+    xml_writer_set(out, "class", "figures");
     write_figure(out, "longest outage", longest_outage(story, text, sizeof text));
     if (story->figures.two_ms > 0) {
-        write_figure(out, "two served", story_span(story->figures.two_ms, text, sizeof text));
+        write_figure(out, "two served", run_summary_span(story->figures.two_ms, text, sizeof text));
     }
     snprintf(text, sizeof text, "%d", story->figures.moves);
     write_figure(out, story->figures.moves == 1 ? "move" : "moves", text);
     snprintf(text, sizeof text, "%lld", (long long)story->figures.probes);
     write_figure(out, "probes", text);
-    write_figure(out, "of virtual time", story_span(story->end_ms, text, sizeof text));
-    tag_close(out);
+    write_figure(out, "of virtual time", run_summary_span(story->end_ms, text, sizeof text));
+    xml_writer_close(out);
 }
 
 static void write_head(xmlTextWriter *out, const struct story *story, bool alone)
 {
     int i;
 
-    tag_leaf(out, alone ? "h1" : "h2", NULL, "%s", story->name);
-    tag_open(out, "p");
-    tag_set(out, "class", "about");
+    xml_writer_leaf(out, alone ? "h1" : "h2", NULL, "%s", story->name);
+    xml_writer_open(out, "p");
+    xml_writer_set(out, "class", "about");
     write_word(out, story->passed, "✓ passed", "✕ failed");
-    tag_text(out, " %s, group %s of ", story->file, story->group);
+    xml_writer_text(out, " %s, group %s of ", story->file, story->group);
     for (i = 0; i < story->n_nodes; i++) {
-        tag_text(
+        xml_writer_text(
             out, "%s%s",
             i == 0                   ? ""
             : i + 1 < story->n_nodes ? ", "
                                      : " and ",
             story->node[i]);
     }
-    tag_text(out, ", seed %lld", (long long)story->seed);
-    tag_close(out);
+    xml_writer_text(out, ", seed %lld", (long long)story->seed);
+    xml_writer_close(out);
     if (!story->passed) {
-        tag_leaf(out, "p", "why", "%s", story->why);
+        xml_writer_leaf(out, "p", "why", "%s", story->why);
     }
     write_figures(out, story);
 }
@@ -123,39 +123,39 @@ static void write_head(xmlTextWriter *out, const struct story *story, bool alone
 
 static void open_sign(xmlTextWriter *out, const char *name)
 {
-    tag_open(out, "li");
-    tag_open(out, "svg");
-    tag_set(out, "width", "22");
-    tag_set(out, "height", "14");
-    tag_set(out, "aria-hidden", "true");
-    tag_open(out, "g");
-    tag_set(out, "class", "%s", name);
+    xml_writer_open(out, "li");
+    xml_writer_open(out, "svg");
+    xml_writer_set(out, "width", "22");
+    xml_writer_set(out, "height", "14");
+    xml_writer_set(out, "aria-hidden", "true");
+    xml_writer_open(out, "g");
+    xml_writer_set(out, "class", "%s", name);
 }
 
 static void close_sign(xmlTextWriter *out, const char *words)
 {
-    tag_close(out);
-    tag_close(out);
-    tag_text(out, "%s", words);
-    tag_close(out);
+    xml_writer_close(out);
+    xml_writer_close(out);
+    xml_writer_text(out, "%s", words);
+    xml_writer_close(out);
 }
 
 static void write_sign(
     xmlTextWriter *out, const char *name, const char *letter, int height, const char *words)
 {
     open_sign(out, name);
-    tag_open(out, "rect");
-    tag_set(out, "width", "22");
-    tag_set(out, "height", "%d", height);
-    tag_set(out, "y", "%d", (14 - height) / 2);
-    tag_close(out);
+    xml_writer_open(out, "rect");
+    xml_writer_set(out, "width", "22");
+    xml_writer_set(out, "height", "%d", height);
+    xml_writer_set(out, "y", "%d", (14 - height) / 2);
+    xml_writer_close(out);
     if (letter != NULL) {
-        tag_open(out, "text");
-        tag_set(out, "class", "middle");
-        tag_set(out, "x", "11");
-        tag_set(out, "y", "11");
-        tag_text(out, "%s", letter);
-        tag_close(out);
+        xml_writer_open(out, "text");
+        xml_writer_set(out, "class", "middle");
+        xml_writer_set(out, "x", "11");
+        xml_writer_set(out, "y", "11");
+        xml_writer_text(out, "%s", letter);
+        xml_writer_close(out);
     }
     close_sign(out, words);
 }
@@ -178,8 +178,8 @@ static void write_legend(xmlTextWriter *out, const struct story *story)
     for (i = 0; i < story->n_spans; i++) {
         seen[(unsigned)story->span[i].state < FSM_STATES ? story->span[i].state : 0] = true;
     }
-    tag_open(out, "ul");
-    tag_set(out, "class", "legend");
+    xml_writer_open(out, "ul");
+    xml_writer_set(out, "class", "legend");
     for (i = 0; i < FSM_STATES; i++) {
         if (seen[i]) {
             write_sign(out, states[i].name, states[i].letter, 14, states[i].words);
@@ -195,22 +195,22 @@ static void write_legend(xmlTextWriter *out, const struct story *story)
         write_sign(out, "both", NULL, 14, "two serve");
     }
     write_sign(out, "skip", NULL, 14, "nothing happens: left out");
-    tag_close(out);
+    xml_writer_close(out);
 }
 
 /* ---- Tables ---------------------------------------------------------------------------- */
 
 static void write_headings(xmlTextWriter *out, const char *const *heading)
 {
-    tag_open(out, "thead");
-    tag_open(out, "tr");
+    xml_writer_open(out, "thead");
+    xml_writer_open(out, "tr");
     for (; *heading != NULL; heading++) {
         bool number = **heading == '#'; /* to the right */
 
-        tag_leaf(out, "th", number ? "number" : NULL, "%s", *heading + number);
+        xml_writer_leaf(out, "th", number ? "number" : NULL, "%s", *heading + number);
     }
-    tag_close(out);
-    tag_close(out);
+    xml_writer_close(out);
+    xml_writer_close(out);
 }
 
 static void write_verdicts(xmlTextWriter *out, const struct story *story)
@@ -221,34 +221,34 @@ static void write_verdicts(xmlTextWriter *out, const struct story *story)
     if (story->n_verdicts == 0) {
         return;
     }
-    tag_leaf(out, "h3", NULL, "What it expects");
-    tag_open(out, "div");
-    tag_set(out, "class", "scroll");
-    tag_open(out, "table");
-    tag_set(out, "class", "verdicts");
+    xml_writer_leaf(out, "h3", NULL, "What it expects");
+    xml_writer_open(out, "div");
+    xml_writer_set(out, "class", "scroll");
+    xml_writer_open(out, "table");
+    xml_writer_set(out, "class", "verdicts");
     write_headings(out, headings);
-    tag_open(out, "tbody");
+    xml_writer_open(out, "tbody");
     for (i = 0; i < story->n_verdicts; i++) {
         const struct run_verdict *verdict = &story->verdict[i];
 
-        tag_open(out, "tr");
-        tag_set(out, "class", verdict->held ? "held" : "broke");
-        tag_open(out, "td");
+        xml_writer_open(out, "tr");
+        xml_writer_set(out, "class", verdict->held ? "held" : "broke");
+        xml_writer_open(out, "td");
         write_word(out, verdict->held, "✓ held", "✕ broke");
-        tag_close(out);
-        tag_leaf(
+        xml_writer_close(out);
+        xml_writer_leaf(
             out, "td", "what", "%s%s%s", verdict->text, verdict->why[0] != '\0' ? ": " : "",
             verdict->why);
         if (verdict->expect != NULL) {
-            tag_leaf(out, "td", "number", "%d", verdict->expect->line);
+            xml_writer_leaf(out, "td", "number", "%d", verdict->expect->line);
         } else {
-            tag_leaf(out, "td", "number", "always");
+            xml_writer_leaf(out, "td", "number", "always");
         }
-        tag_close(out);
+        xml_writer_close(out);
     }
-    tag_close(out);
-    tag_close(out);
-    tag_close(out);
+    xml_writer_close(out);
+    xml_writer_close(out);
+    xml_writer_close(out);
 }
 
 static void write_entry(
@@ -257,22 +257,23 @@ static void write_entry(
     const char *kind = run_kind_name(entry->kind);
     char time[48];
 
-    tag_open(out, "tr");
-    tag_set(out, "class", "%s%s", kind, story_is_down(story, entry->at_ms) ? " down" : "");
-    story_time(entry->at_ms, story->end_ms, time, sizeof time);
-    tag_leaf(out, "td", "number", "%s", time + strspn(time, " "));
-    tag_leaf(out, "td", NULL, "%s", story_where(story, entry));
-    tag_leaf(out, "td", "kind", "%s", kind);
-    tag_open(out, "td");
-    tag_set(out, "class", "what");
-    tag_text(
+    xml_writer_open(out, "tr");
+    xml_writer_set(
+        out, "class", "%s%s", kind, run_summary_is_down(story, entry->at_ms) ? " down" : "");
+    run_summary_time(entry->at_ms, story->end_ms, time, sizeof time);
+    xml_writer_leaf(out, "td", "number", "%s", time + strspn(time, " "));
+    xml_writer_leaf(out, "td", NULL, "%s", run_summary_where(story, entry));
+    xml_writer_leaf(out, "td", "kind", "%s", kind);
+    xml_writer_open(out, "td");
+    xml_writer_set(out, "class", "what");
+    xml_writer_text(
         out, "%s%s", entry->kind == RUN_COMMAND || entry->kind == RUN_QUESTION ? "$ " : "",
-        story_words(story, entry));
+        run_summary_words(story, entry));
     if (entry->kind == RUN_COMMAND && entry->name[0] != '\0') {
-        tag_leaf(out, "span", "effect", "  %s", entry->name);
+        xml_writer_leaf(out, "span", "effect", "  %s", entry->name);
     }
-    tag_close(out);
-    tag_close(out);
+    xml_writer_close(out);
+    xml_writer_close(out);
 }
 
 static void write_timeline(xmlTextWriter *out, const struct story *story, bool open)
@@ -280,29 +281,29 @@ static void write_timeline(xmlTextWriter *out, const struct story *story, bool o
     static const char *const headings[] = {"#time", "node", "what", "", NULL};
     int rows = story->n_entries < ROWS_MAX ? story->n_entries : ROWS_MAX, i;
 
-    tag_open(out, "details");
+    xml_writer_open(out, "details");
     if (open) {
-        tag_set(out, "open", "open");
+        xml_writer_set(out, "open", "open");
     }
-    tag_leaf(out, "summary", NULL, "The timeline, %d lines", story->n_entries);
-    tag_open(out, "div");
-    tag_set(out, "class", "scroll");
-    tag_open(out, "table");
-    tag_set(out, "class", "timeline");
+    xml_writer_leaf(out, "summary", NULL, "The timeline, %d lines", story->n_entries);
+    xml_writer_open(out, "div");
+    xml_writer_set(out, "class", "scroll");
+    xml_writer_open(out, "table");
+    xml_writer_set(out, "class", "timeline");
     write_headings(out, headings);
-    tag_open(out, "tbody");
+    xml_writer_open(out, "tbody");
     for (i = 0; i < rows; i++) {
         write_entry(out, story, &story->entry[i]);
     }
-    tag_close(out);
-    tag_close(out);
-    tag_close(out);
+    xml_writer_close(out);
+    xml_writer_close(out);
+    xml_writer_close(out);
     if (rows < story->n_entries) {
-        tag_leaf(
+        xml_writer_leaf(
             out, "p", "about", "and %d more lines, which baton simulate --json has",
             story->n_entries - rows);
     }
-    tag_close(out);
+    xml_writer_close(out);
 }
 
 /* ---- One story, and its line in the index ---------------------------------------------- */
@@ -312,40 +313,40 @@ static void write_row(struct report_html *html, const struct story *story)
     xmlTextWriter *out = html->rows;
     char text[64];
 
-    tag_open(out, "tr");
-    tag_set(out, "class", story->passed ? "passed" : "failed");
-    tag_open(out, "td");
+    xml_writer_open(out, "tr");
+    xml_writer_set(out, "class", story->passed ? "passed" : "failed");
+    xml_writer_open(out, "td");
     write_word(out, story->passed, "✓ passed", "✕ failed");
-    tag_close(out);
-    tag_open(out, "td");
-    tag_set(out, "class", "what");
-    tag_open(out, "a");
-    tag_set(out, "href", "#story-%d", html->stories);
-    tag_text(out, "%s", story->name);
-    tag_close(out);
-    tag_close(out);
-    tag_open(out, "td");
+    xml_writer_close(out);
+    xml_writer_open(out, "td");
+    xml_writer_set(out, "class", "what");
+    xml_writer_open(out, "a");
+    xml_writer_set(out, "href", "#story-%d", html->stories);
+    xml_writer_text(out, "%s", story->name);
+    xml_writer_close(out);
+    xml_writer_close(out);
+    xml_writer_open(out, "td");
     report_draw_strip(out, story);
-    tag_close(out);
-    tag_leaf(out, "td", "number", "%s", longest_outage(story, text, sizeof text));
-    tag_leaf(out, "td", "number", "%d", story->figures.moves);
-    tag_leaf(out, "td", "number", "%s", story_span(story->end_ms, text, sizeof text));
-    tag_close(out);
+    xml_writer_close(out);
+    xml_writer_leaf(out, "td", "number", "%s", longest_outage(story, text, sizeof text));
+    xml_writer_leaf(out, "td", "number", "%d", story->figures.moves);
+    xml_writer_leaf(out, "td", "number", "%s", run_summary_span(story->end_ms, text, sizeof text));
+    xml_writer_close(out);
 }
 
 static void write_story(struct report_html *html, const struct story *story)
 {
     xmlTextWriter *out = html->out;
 
-    tag_open(out, "section");
-    tag_set(out, "class", "story %s", story->passed ? "passed" : "failed");
-    tag_set(out, "id", "story-%d", html->stories);
+    xml_writer_open(out, "section");
+    xml_writer_set(out, "class", "story %s", story->passed ? "passed" : "failed");
+    xml_writer_set(out, "id", "story-%d", html->stories);
     write_head(out, story, html->alone);
     report_draw(out, story);
     write_legend(out, story);
     write_verdicts(out, story);
     write_timeline(out, story, html->alone || !story->passed);
-    tag_close(out);
+    xml_writer_close(out);
 }
 
 void report_html_add(struct report_html *html, const struct story *story)
@@ -370,8 +371,8 @@ static void write_top(xmlTextWriter *out, const struct report_html *html)
     } else {
         snprintf(title, sizeof title, "%d of %d scenarios passed", html->passed, html->stories);
     }
-    tag_page(out, "baton simulate", title, report_html_style);
-    tag_open(out, "body");
+    xml_writer_page(out, "baton simulate", title, report_html_style);
+    xml_writer_open(out, "body");
     /* What the drawings fill with. */
     raw(out, "<svg class=\"defs\" aria-hidden=\"true\"><defs>"
              "<pattern id=\"skip\" width=\"7\" height=\"7\" patternUnits=\"userSpaceOnUse\" "
@@ -386,19 +387,19 @@ static void write_index(xmlTextWriter *out, const struct report_html *html)
     static const char *const headings[] = {"verdict", "scenario",      "who serves", "#outage",
                                            "#moves",  "#virtual time", NULL};
 
-    tag_open(out, "header");
-    tag_leaf(out, "h1", NULL, "%d of %d scenarios passed", html->passed, html->stories);
-    tag_open(out, "div");
-    tag_set(out, "class", "scroll");
-    tag_open(out, "table");
-    tag_set(out, "class", "index");
+    xml_writer_open(out, "header");
+    xml_writer_leaf(out, "h1", NULL, "%d of %d scenarios passed", html->passed, html->stories);
+    xml_writer_open(out, "div");
+    xml_writer_set(out, "class", "scroll");
+    xml_writer_open(out, "table");
+    xml_writer_set(out, "class", "index");
     write_headings(out, headings);
-    tag_open(out, "tbody");
+    xml_writer_open(out, "tbody");
     raw(out, (const char *)xmlBufferContent(html->index));
-    tag_close(out);
-    tag_close(out);
-    tag_close(out);
-    tag_close(out);
+    xml_writer_close(out);
+    xml_writer_close(out);
+    xml_writer_close(out);
+    xml_writer_close(out);
 }
 
 const char *report_html_end(struct report_html *html, size_t *len)
@@ -410,10 +411,10 @@ const char *report_html_end(struct report_html *html, size_t *len)
     if (!html->alone) {
         write_index(out, html);
     }
-    tag_open(out, "main");
-    tag_set(out, "class", html->alone ? "alone" : "several");
+    xml_writer_open(out, "main");
+    xml_writer_set(out, "class", html->alone ? "alone" : "several");
     raw(out, (const char *)xmlBufferContent(html->body));
-    tag_close(out);
+    xml_writer_close(out);
     raw(out, "\n");
     ok = xmlTextWriterEndDocument(out) >= 0 && xmlTextWriterFlush(out) >= 0 && ok;
     xmlFreeTextWriter(out);

@@ -5,7 +5,7 @@
 
 static json_t *story_node_json(const struct story *story, int node)
 {
-    const char *name = story_node(story, node);
+    const char *name = run_summary_node(story, node);
 
     return name[0] != '\0' ? json_string(name) : json_null();
 }
@@ -33,7 +33,7 @@ static json_t *entry_json(const struct story *story, const struct run_entry *ent
 
     set_report_text(object, "name", entry->name);
     set_report_text(object, "command", entry->command);
-    set_report_text(object, "baton", story_node(story, entry->baton));
+    set_report_text(object, "baton", run_summary_node(story, entry->baton));
     switch (entry->kind) {
     case RUN_STATE:
         json_object_set_new(object, "from", json_string(fsm_state_name(entry->from)));

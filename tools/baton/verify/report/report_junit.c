@@ -37,7 +37,7 @@ void report_junit_free(struct report_junit *junit)
 
 static void set_seconds(xmlTextWriter *out, int64_t ms)
 {
-    tag_set(out, "time", "%lld.%03lld", (long long)(ms / 1000), (long long)(ms % 1000));
+    xml_writer_set(out, "time", "%lld.%03lld", (long long)(ms / 1000), (long long)(ms % 1000));
 }
 
 /* "tests/scenario/lunch.lua" is "tests.scenario.lunch": what consumers make folders of. */
@@ -64,12 +64,12 @@ static void class_name(const char *file, char *name, size_t size)
 static void open_case(
     xmlTextWriter *out, const struct story *story, const char *name, const char *class, int line)
 {
-    tag_open(out, "testcase");
-    tag_set(out, "name", "%s", name);
-    tag_set(out, "classname", "%s", class);
-    tag_set(out, "file", "%s", story->file);
+    xml_writer_open(out, "testcase");
+    xml_writer_set(out, "name", "%s", name);
+    xml_writer_set(out, "classname", "%s", class);
+    xml_writer_set(out, "file", "%s", story->file);
     if (line > 0) {
-        tag_set(out, "line", "%d", line);
+        xml_writer_set(out, "line", "%d", line);
     }
     set_seconds(out, story->end_ms);
 }
@@ -82,13 +82,14 @@ static void write_case(
 
     open_case(out, story, verdict->text, class, line);
     if (!verdict->held) {
-        tag_open(out, "failure");
-        tag_set(out, "message", "%s", verdict->why);
-        tag_set(out, "type", "%s", verdict->expect != NULL ? "expectation" : "invariant");
+        xml_writer_open(out, "failure");
+        xml_writer_set(out, "message", "%s", verdict->why);
+        xml_writer_set(out, "type", "%s", verdict->expect != NULL ? "expectation" : "invariant");
         if (line > 0) {
-            tag_text(out, "%s:%d: expected %s: %s", story->file, line, verdict->text, verdict->why);
+            xml_writer_text(
+                out, "%s:%d: expected %s: %s", story->file, line, verdict->text, verdict->why);
         } else {
-            tag_text(out, "%s: expected %s: %s", story->file, verdict->text, verdict->why);
+            xml_writer_text(out, "%s: expected %s: %s", story->file, verdict->text, verdict->why);
         }
         xmlTextWriterEndElement(out);
     }
@@ -100,10 +101,10 @@ static void write_whole(xmlTextWriter *out, const struct story *story, const cha
 {
     open_case(out, story, "runs to its end", class, 0);
     if (!story->passed) {
-        tag_open(out, story->stopped ? "error" : "failure");
-        tag_set(out, "message", "%s", story_bare(story->why));
-        tag_set(out, "type", "%s", story->stopped ? "error" : "scenario");
-        tag_text(out, "%s", story->why);
+        xml_writer_open(out, story->stopped ? "error" : "failure");
+        xml_writer_set(out, "message", "%s", run_summary_bare(story->why));
+        xml_writer_set(out, "type", "%s", story->stopped ? "error" : "scenario");
+        xml_writer_text(out, "%s", story->why);
         xmlTextWriterEndElement(out);
     }
     xmlTextWriterEndElement(out);
@@ -120,13 +121,13 @@ void report_junit_add(struct report_junit *junit, const struct story *story)
 
     class_name(story->file, class, sizeof class);
     tests = story->n_verdicts + whole;
-    tag_open(out, "testsuite");
-    tag_set(out, "name", "%s", story->name);
-    tag_set(out, "file", "%s", story->file);
-    tag_set(out, "tests", "%d", tests);
-    tag_set(out, "failures", "%d", failures);
-    tag_set(out, "errors", "%d", story->stopped);
-    tag_set(out, "skipped", "0");
+    xml_writer_open(out, "testsuite");
+    xml_writer_set(out, "name", "%s", story->name);
+    xml_writer_set(out, "file", "%s", story->file);
+    xml_writer_set(out, "tests", "%d", tests);
+    xml_writer_set(out, "failures", "%d", failures);
+    xml_writer_set(out, "errors", "%d", story->stopped);
+    xml_writer_set(out, "skipped", "0");
     set_seconds(out, story->end_ms);
     for (i = 0; i < story->n_verdicts; i++) {
         write_case(out, story, &story->verdict[i], class);
@@ -147,11 +148,11 @@ const char *report_junit_end(struct report_junit *junit, size_t *len)
     bool ok = xmlTextWriterFlush(junit->out) >= 0;
 
     xmlTextWriterStartDocument(out, NULL, "UTF-8", NULL);
-    tag_open(out, "testsuites");
-    tag_set(out, "name", "baton simulate");
-    tag_set(out, "tests", "%d", junit->tests);
-    tag_set(out, "failures", "%d", junit->failures);
-    tag_set(out, "errors", "%d", junit->errors);
+    xml_writer_open(out, "testsuites");
+    xml_writer_set(out, "name", "baton simulate");
+    xml_writer_set(out, "tests", "%d", junit->tests);
+    xml_writer_set(out, "failures", "%d", junit->failures);
+    xml_writer_set(out, "errors", "%d", junit->errors);
     set_seconds(out, junit->ms);
     xmlTextWriterWriteRaw(out, (const xmlChar *)"\n");
     xmlTextWriterWriteRaw(out, xmlBufferContent(junit->body));

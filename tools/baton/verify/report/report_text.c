@@ -38,13 +38,13 @@ static void print_entry(const struct story *story, const struct run_entry *entry
     char time[48];
 
     printf(
-        "%s %s%s%s ", story_time(entry->at_ms, story->end_ms, time, sizeof time),
-        print_colour("fail"), story_is_down(story, entry->at_ms) ? "|" : " ", print_plain());
+        "%s %s%s%s ", run_summary_time(entry->at_ms, story->end_ms, time, sizeof time),
+        print_colour("fail"), run_summary_is_down(story, entry->at_ms) ? "|" : " ", print_plain());
     printf(
-        "%-*s  %s%-8s%s  ", width, story_where(story, entry), print_dim(),
+        "%-*s  %s%-8s%s  ", width, run_summary_where(story, entry), print_dim(),
         run_kind_name(entry->kind), print_plain());
     printf(
-        "%s%s%s%s", colour, command ? "$ " : "", story_words(story, entry),
+        "%s%s%s%s", colour, command ? "$ " : "", run_summary_words(story, entry),
         colour[0] != '\0' ? print_plain() : "");
     if (entry->kind == RUN_COMMAND && entry->name[0] != '\0') {
         printf("  %s(%s)%s", print_dim(), entry->name, print_plain());
@@ -77,7 +77,7 @@ static void print_states(const struct story *story, int node, int width)
     char time[48];
     int i, count = 0;
 
-    printf("  %-*s  ", width, story_node(story, node));
+    printf("  %-*s  ", width, run_summary_node(story, node));
     for (i = 0; i < story->n_spans; i++) {
         const struct run_span *span = &story->span[i];
 
@@ -85,7 +85,7 @@ static void print_states(const struct story *story, int node, int width)
             continue;
         }
         if (last != NULL && count <= STATES_MAX) {
-            story_time(span->from_ms, story->end_ms, time, sizeof time);
+            run_summary_time(span->from_ms, story->end_ms, time, sizeof time);
             printf(" until %s, ", time + strspn(time, " "));
         }
         last = span;
@@ -133,17 +133,19 @@ static void print_figures(const struct story *story)
 
     printf("  %s", print_dim());
     if (figures->outage_longest_ms > 0) {
-        printf("longest outage %s", story_span(figures->outage_longest_ms, outage, sizeof outage));
+        printf(
+            "longest outage %s",
+            run_summary_span(figures->outage_longest_ms, outage, sizeof outage));
     } else {
         printf("no outage");
     }
     if (figures->two_ms > 0) {
-        printf(", two served for %s", story_span(figures->two_ms, two, sizeof two));
+        printf(", two served for %s", run_summary_span(figures->two_ms, two, sizeof two));
     }
     printf(
         ", %d move%s, %lld probes, %s of virtual time%s\n", figures->moves,
         figures->moves == 1 ? "" : "s", (long long)figures->probes,
-        story_span(story->end_ms, end, sizeof end), print_plain());
+        run_summary_span(story->end_ms, end, sizeof end), print_plain());
 }
 
 void report_text_verdict(const struct story *story, bool every)

@@ -37,7 +37,7 @@ static int character(const char *text)
                : len;
 }
 
-const char *story_clean(struct story *story, const char *text)
+const char *run_summary_clean(struct story *story, const char *text)
 {
     size_t from = 0, to = 0, len = strlen(text);
     struct story_text *made;
@@ -69,19 +69,19 @@ const char *story_clean(struct story *story, const char *text)
 
 static void clean_into(struct story *story, char *text, size_t size)
 {
-    const char *clean = story_clean(story, text);
+    const char *clean = run_summary_clean(story, text);
 
     if (clean != text) {
         snprintf(text, size, "%s", clean);
     }
 }
 
-const char *story_node(const struct story *story, int node)
+const char *run_summary_node(const struct story *story, int node)
 {
     return node >= 0 && node < story->n_nodes ? story->node[node] : "";
 }
 
-const char *story_time(int64_t ms, int64_t end_ms, char *text, size_t size)
+const char *run_summary_time(int64_t ms, int64_t end_ms, char *text, size_t size)
 {
     long long s = ms / 1000, left = ms % 1000;
     char longest[32];
@@ -97,7 +97,7 @@ const char *story_time(int64_t ms, int64_t end_ms, char *text, size_t size)
     return text;
 }
 
-const char *story_span(int64_t ms, char *text, size_t size)
+const char *run_summary_span(int64_t ms, char *text, size_t size)
 {
     if (ms >= 1000 && ms < 60000) {
         long long tenths = (long long)(ms + 50) / 100;
@@ -112,7 +112,7 @@ const char *story_span(int64_t ms, char *text, size_t size)
     return date_span(ms, text, size);
 }
 
-const char *story_bare(const char *why)
+const char *run_summary_bare(const char *why)
 {
     const char *at = why;
 
@@ -222,9 +222,9 @@ static void take_timeline(struct story *story, struct run *run)
         struct run_entry *own = &story->entry[i];
 
         *own = entry[i];
-        own->name = story_clean(story, own->name != NULL ? own->name : "");
-        own->text = story_clean(story, own->text);
-        own->command = story_clean(story, own->command);
+        own->name = run_summary_clean(story, own->name != NULL ? own->name : "");
+        own->text = run_summary_clean(story, own->text);
+        own->command = run_summary_clean(story, own->command);
     }
     for (i = 0; i < story->n_verdicts; i++) {
         struct run_verdict *own = &story->verdict[i];
@@ -238,7 +238,7 @@ static void take_timeline(struct story *story, struct run *run)
     find_doubles(story);
 }
 
-void story_take(
+void run_summary_collect(
     struct story *story, struct run *run, enum baton_err result, const struct baton_error *error)
 {
     const struct run_setup *setup = run_setup(run);
@@ -258,13 +258,13 @@ void story_take(
         story->node[i] = site->node[i].name;
     }
     snprintf(story->why, sizeof story->why, "%s", story->passed ? "" : error->text);
-    story->file = story_clean(story, setup->scenario->file);
-    story->name = story_clean(story, setup->scenario->name);
+    story->file = run_summary_clean(story, setup->scenario->file);
+    story->name = run_summary_clean(story, setup->scenario->name);
     clean_into(story, story->why, sizeof story->why);
     take_timeline(story, run);
 }
 
-void story_fini(struct story *story)
+void run_summary_fini(struct story *story)
 {
     struct story_text *text, *next;
 
@@ -279,7 +279,7 @@ void story_fini(struct story *story)
     memset(story, 0, sizeof *story);
 }
 
-bool story_is_down(const struct story *story, int64_t at_ms)
+bool run_summary_is_down(const struct story *story, int64_t at_ms)
 {
     int i;
 
@@ -296,18 +296,19 @@ static bool is_command(const struct run_entry *entry)
     return entry->kind == RUN_COMMAND || entry->kind == RUN_QUESTION || entry->kind == RUN_HOOK;
 }
 
-const char *story_where(const struct story *story, const struct run_entry *entry)
+const char *run_summary_where(const struct story *story, const struct run_entry *entry)
 {
     if (entry->baton != GROUP_NOBODY) {
-        return story_node(story, entry->baton); /* whoever speaks; the words name the others */
+        return run_summary_node(
+            story, entry->baton); /* whoever speaks; the words name the others */
     }
     return is_command(entry) && entry->node == GROUP_NOBODY ? "controller"
-                                                            : story_node(story, entry->node);
+                                                            : run_summary_node(story, entry->node);
 }
 
-const char *story_words(const struct story *story, const struct run_entry *entry)
+const char *run_summary_words(const struct story *story, const struct run_entry *entry)
 {
-    const char *where = story_where(story, entry);
+    const char *where = run_summary_where(story, entry);
     size_t len = strlen(where);
 
     return is_command(entry) && strncmp(entry->text, where, len) == 0 &&

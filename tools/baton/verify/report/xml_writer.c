@@ -5,17 +5,17 @@
 
 #define X(text) ((const xmlChar *)(text))
 
-void tag_open(xmlTextWriter *out, const char *element)
+void xml_writer_open(xmlTextWriter *out, const char *element)
 {
     xmlTextWriterStartElement(out, X(element));
 }
 
-void tag_close(xmlTextWriter *out)
+void xml_writer_close(xmlTextWriter *out)
 {
     xmlTextWriterFullEndElement(out);
 }
 
-void tag_set(xmlTextWriter *out, const char *name, const char *format, ...)
+void xml_writer_set(xmlTextWriter *out, const char *name, const char *format, ...)
 {
     va_list list;
 
@@ -24,7 +24,7 @@ void tag_set(xmlTextWriter *out, const char *name, const char *format, ...)
     va_end(list);
 }
 
-void tag_text(xmlTextWriter *out, const char *format, ...)
+void xml_writer_text(xmlTextWriter *out, const char *format, ...)
 {
     va_list list;
 
@@ -33,45 +33,47 @@ void tag_text(xmlTextWriter *out, const char *format, ...)
     va_end(list);
 }
 
-void tag_leaf(xmlTextWriter *out, const char *element, const char *name, const char *format, ...)
+void xml_writer_leaf(
+    xmlTextWriter *out, const char *element, const char *name, const char *format, ...)
 {
     va_list list;
 
-    tag_open(out, element);
+    xml_writer_open(out, element);
     if (name != NULL) {
-        tag_set(out, "class", "%s", name);
+        xml_writer_set(out, "class", "%s", name);
     }
     va_start(list, format);
     xmlTextWriterWriteVFormatString(out, format, list);
     va_end(list);
-    tag_close(out);
+    xml_writer_close(out);
 }
 
 static void write_meta(xmlTextWriter *out, const char *key, const char *value, const char *content)
 {
-    tag_open(out, "meta");
-    tag_set(out, key, "%s", value);
-    tag_set(out, "content", "%s", content);
+    xml_writer_open(out, "meta");
+    xml_writer_set(out, key, "%s", value);
+    xml_writer_set(out, "content", "%s", content);
     xmlTextWriterEndElement(out);
 }
 
-void tag_page(xmlTextWriter *out, const char *generator, const char *title, const char *style)
+void xml_writer_page(
+    xmlTextWriter *out, const char *generator, const char *title, const char *style)
 {
     xmlTextWriterWriteRaw(out, X("<!DOCTYPE html>\n"));
-    tag_open(out, "html");
-    tag_set(out, "lang", "en");
-    tag_open(out, "head");
-    tag_open(out, "meta");
-    tag_set(out, "charset", "utf-8");
+    xml_writer_open(out, "html");
+    xml_writer_set(out, "lang", "en");
+    xml_writer_open(out, "head");
+    xml_writer_open(out, "meta");
+    xml_writer_set(out, "charset", "utf-8");
     xmlTextWriterEndElement(out);
     write_meta(
         out, "http-equiv", "Content-Security-Policy",
         "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'");
     write_meta(out, "name", "viewport", "width=device-width, initial-scale=1");
     write_meta(out, "name", "generator", generator);
-    tag_leaf(out, "title", NULL, "%s", title);
-    tag_open(out, "style");
+    xml_writer_leaf(out, "title", NULL, "%s", title);
+    xml_writer_open(out, "style");
     xmlTextWriterWriteRaw(out, X(style));
-    tag_close(out);
-    tag_close(out);
+    xml_writer_close(out);
+    xml_writer_close(out);
 }

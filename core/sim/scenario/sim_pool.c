@@ -31,7 +31,7 @@ static void on_group_lost(void *arg, int group, const char *why)
     trace_point(run, RUN_DAEMON, GROUP_NOBODY, false, "a controller lets the group go");
     controller_free(instance->controller);
     instance->controller = NULL;
-    ask_forget(run, (int)(instance - run->instance));
+    request_trace_forget(run, (int)(instance - run->instance));
 }
 
 static bool group_is_busy(void *arg, int group)
@@ -51,7 +51,7 @@ static uint64_t start_while_alive(
     return instance->dies ? 0 : world_start(instance->front.behind, request, done, arg);
 }
 
-void sharing_start(struct run_instance *instance)
+void sim_pool_start(struct run_instance *instance)
 {
     const struct run_pool *times = instance->run->setup.pool;
     struct pool_setup setup = {
@@ -68,13 +68,13 @@ void sharing_start(struct run_instance *instance)
         .busy = group_is_busy,
         .arg = instance};
 
-    world_front_init(&instance->front, sim_instance_world(instance->run->sim, instance->place));
+    world_proxy_init(&instance->front, sim_instance_world(instance->run->sim, instance->place));
     instance->front.ops.start = start_while_alive;
     instance->dies = false;
     instance->pool = pool_new(&setup);
 }
 
-void sharing_kill(struct run_instance *instance)
+void sim_pool_kill(struct run_instance *instance)
 {
     instance->dies = true;
     controller_free(instance->controller);
