@@ -54,7 +54,7 @@ local function scan_value(scan, value)
     end
     local absolute = scan.windows and '()%f[%w_./\\-](%a:[/\\][^%c"<>|?*:;,]*)' or '()(/[^%c"<>|?*:;,]+)'
     for at, path in value:gmatch(absolute) do
-        path = path:match "^(.-) *$"
+        path = path:match "^.*[^ ]"
         if not matches[at] and (scan.windows or at == 1) and not scan.seen[path] and #scan.others < OTHERS_MAX then
             scan.others[#scan.others + 1], scan.seen[path] = path, true
         end

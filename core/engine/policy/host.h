@@ -309,8 +309,7 @@ struct policy {
     int n_odd_times;
     struct host_time odd_time[HOST_ODD_TIMES_MAX];
 
-    lua_State *verdict_co; /* used again and again */
-    int verdict_ref;
+    lua_State *verdict_co;       /* used again and again */
     lua_State *running;          /* the coroutine that runs now */
     struct policy_task *current; /* its task; NULL while loading and in verdicts */
     struct policy_task *ready;

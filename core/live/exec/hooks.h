@@ -13,14 +13,13 @@
 #include <stddef.h>
 #include <sys/types.h>
 
-#define HOOKS_MAX         64   /* programs for one event */
-#define HOOKS_FILES_MAX   1024 /* in the folder of one event, hooks or not */
-#define HOOKS_FACTS_MAX   32   /* facts of one event */
-#define HOOKS_GROUPS_MAX  64   /* of their user */
-#define HOOKS_WHY_MAX     512
-#define HOOKS_OUTPUT_MAX  8192 /* bytes kept of each stream of one program */
-#define HOOKS_BEFORE_MOVE "before-move"
-#define HOOKS_NOT_MINE    199 /* exit code: "not for this group", neither yes nor no */
+#define HOOKS_MAX        64   /* programs for one event */
+#define HOOKS_FILES_MAX  1024 /* in the folder of one event, hooks or not */
+#define HOOKS_FACTS_MAX  32   /* facts of one event */
+#define HOOKS_GROUPS_MAX 64   /* of their user */
+#define HOOKS_WHY_MAX    512
+#define HOOKS_OUTPUT_MAX 8192 /* bytes kept of each stream of one program */
+#define HOOKS_NOT_MINE   199  /* exit code: "not for this group", neither yes nor no */
 
 /* ---- The events ---------------------------------------------------------------------- */
 

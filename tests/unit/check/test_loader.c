@@ -117,6 +117,12 @@ TEST(a_policy_loads_with_its_module)
     ck_assert_msg(load() == BATON_OK, "%s", error.text);
 }
 
+TEST(a_module_in_the_folder_itself_hides_one_in_a_subfolder)
+{
+    write_file("remote.lua", "error 'not the one in os/'\n", 0644);
+    refuses(BATON_INVALID, "not the one in os/");
+}
+
 TEST(a_policy_or_module_that_everybody_may_write_is_refused)
 {
     chmod(file, 0666);

@@ -91,7 +91,7 @@ static enum baton_err make_sample(struct test *test, struct baton_error *error)
     return BATON_OK;
 }
 
-/* As core/engine/controller/bell.c gives them, or for a policy's own event lua/prelude.lua. */
+/* As hook_queue.c gives them, or for a policy's own event lua/prelude.lua. */
 static int make_facts(const struct test *test, struct world_pair *fact)
 {
     static const char *const back[] = {"before-move", "failback", NULL};

@@ -12,7 +12,6 @@
 
 #include "engine/lease/kv.h"
 
-#define ETCD_PREFIX_MAX 128
 #define ETCD_TOKEN_MAX  4096 /* a JSON web token is long */
 #define ETCD_DETAIL_MAX 512
 
