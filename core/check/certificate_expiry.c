@@ -188,16 +188,15 @@ static const char *ssh_home(struct expiry *expiry)
 {
     struct passwd entry, *found = NULL;
     char buffer[4096];
+    int failed;
 
     if (expiry->home != NULL) {
         return expiry->home;
     }
-    if (geteuid() == 0 && expiry->config->user != NULL) {
-        getpwnam_r(expiry->config->user, &entry, buffer, sizeof buffer, &found);
-    } else {
-        getpwuid_r(geteuid(), &entry, buffer, sizeof buffer, &found);
-    }
-    expiry->home = strdup(found != NULL ? found->pw_dir : "");
+    failed = geteuid() == 0 && expiry->config->user != NULL
+                 ? getpwnam_r(expiry->config->user, &entry, buffer, sizeof buffer, &found)
+                 : getpwuid_r(geteuid(), &entry, buffer, sizeof buffer, &found);
+    expiry->home = strdup(failed == 0 && found != NULL ? found->pw_dir : "");
     return expiry->home;
 }
 

@@ -7,7 +7,7 @@ build=$(cd "$build" && pwd) || exit 1
 top=$(cd "$(dirname "$0")/../../.." && pwd)
 # shellcheck source=tests/live/support/windows-hosts
 . "$top/tests/live/support/windows-hosts"
-missing=$(hosts_missing socat)
+missing=$(hosts_missing /usr/bin/python3)
 [ -z "$missing" ] || { echo "skipped: $missing"; exit 77; }
 work=$(mktemp -d "${TMPDIR:-/tmp}/nlb-XXXXXX") || exit 1
 chmod 755 "$work"

@@ -10,7 +10,7 @@ idle_s=${2:-16}
 . "$top/tests/able" namespaces sshd krb5kdc
 # shellcheck source=tests/live/support/windows-hosts
 . "$top/tests/live/support/windows-hosts"
-missing=$(hosts_missing socat)
+missing=$(hosts_missing /usr/bin/python3)
 [ -z "$missing" ] || { echo "skipped: $missing"; exit 77; }
 if [ -z "${way:-}" ]; then
     for way in kerberos ntlm ssh; do way=$way unshare --net "$0" "$build" "$idle_s" & done | awk '
