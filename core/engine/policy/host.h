@@ -1,5 +1,5 @@
-/* What the files of the policy host share. Nobody outside core/engine/policy includes this
- * but the tests of its parts.
+/* What the files of the policy host share. Outside core/engine/policy, only tests and the
+ * functions for policy_source.add_globals include this header.
  *
  *   policy.c                life of a policy, loading; module.c its files
  *   sandbox/limits.c        memory cap, instruction budget, where tables were made
@@ -17,11 +17,10 @@
  *   table.c                 the policy's table read into C; probes.c its probes
  *   setup.c                 its checks, columns and steps
  *   setting.c               a wrong <set>, reported at its line of the configuration
- *   lint*.c    what is odd about it. For that lint/time_units.c notes milliseconds,
- * lint/probe_condition.c finds probes that are taken for conditions, and lint/dry_run.c runs tasks
- * without a world facts.c    what there is to know of group, nodes and probes; view.c the objects
- * that show it verdict.c  fit, guards, remedies' when memo.c     what a verdict read, so that it is
- * not asked again while nothing of it changed
+ *   lint/                   likely mistakes in a policy
+ *   facts.c                 the facts of group, nodes and probes; view.c the objects that show them
+ *   verdict.c               a node's health, guards, and the conditions of remediations
+ *   memo.c                  the cache of verdicts, valid while the facts that they read stay
  *
  * Functions marked MAY_THROW may leave by longjmp. They are called from inside run_enter
  * or run_protected only, and hold no C resource when they call Lua. Stack effects are
