@@ -77,7 +77,8 @@ static bool send_quit_if_due(struct session *session)
     if (session->state.replies <= session->state.commands) {
         return true;
     }
-    if (session->state.quit_sent || send(session->fd, quit, sizeof quit - 1, MSG_NOSIGNAL) < 0) {
+    if (session->state.quit_sent ||
+        send(session->fd, quit, sizeof quit - 1, MSG_NOSIGNAL) != (ssize_t)sizeof quit - 1) {
         return false;
     }
     smtp_state_sent(&session->state, quit, sizeof quit - 1);
