@@ -86,7 +86,8 @@ endfunction()
 # embed(SOURCE MACRO FILE): SOURCE compiles FILE in, whose path is MACRO.
 function(embed source macro file)
   set(path ${CMAKE_CURRENT_SOURCE_DIR}/${file})
-  set_source_files_properties(${source} PROPERTIES OBJECT_DEPENDS ${path} COMPILE_DEFINITIONS ${macro}="${path}")
+  set_property(SOURCE ${source} APPEND PROPERTY OBJECT_DEPENDS ${path})
+  set_property(SOURCE ${source} APPEND PROPERTY COMPILE_DEFINITIONS ${macro}="${path}")
 endfunction()
 
 # core/README.md explains the layers.

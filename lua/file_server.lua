@@ -12,63 +12,8 @@ local file_server = {}
 -- "check" and "cut" fail if a rule would not hold. The node's connections are closed because its locks would
 -- keep the next server out of the files.
 
--- The hook is prerouting, because packets for a container never pass input.
-local LINUX = [[
-verb=$1 name=$2 file=/etc/baton-fence/$2.nft PATH=$PATH:/usr/sbin:/sbin
-shift 2
-set -e
-fail() { echo "$*" >&2; exit 1; }
-tables=$(nft list tables)
-case $verb in
-ask)
-    if [ -e "$file" ] || echo "$tables" | grep -qxF "table inet $name"; then exit 3; fi
-    exit 0 ;;
-give)
-    rm -f "$file"
-    sync /etc/baton-fence
-    exec nft "add table inet $name; delete table inet $name" ;;
-esac
-grep -qs '^include "/etc/baton-fence/\*.nft"' /etc/nftables.conf /etc/sysconfig/nftables.conf ||
-    fail 'a reboot would end the fence: nftables.conf lacks include "/etc/baton-fence/*.nft"'
-[ ! -d /run/systemd/system ] || systemctl -q is-enabled nftables ||
-    fail 'a reboot would end the fence: nftables.service is not enabled'
-[ "$verb" = cut ] || exit 0
-mkdir -p /etc/baton-fence
-{
-    echo "add table inet $name; flush table inet $name"
-    echo "add chain inet $name fence { type filter hook prerouting priority -300; }"
-    for address; do
-        case $address in *:*) family=ip6 ;; *) family=ip ;; esac
-        echo "add rule inet $name fence $family saddr $address drop"
-    done
-} >"$file.new"
-nft -f "$file.new"
-sync "$file.new"
-mv "$file.new" "$file"
-sync /etc/baton-fence
-for address; do
-    ss -tnK dst "[$address]" >/dev/null
-    left=$(ss -tnH state established dst "[$address]")
-    [ -z "$left" ] || fail "ss -K did not close the connections of $address"
-done]]
-
-local WINDOWS = [[
-$verb = %s; $name = %s; $list = %s; $addresses = $list.Split(' ')
-$rule = Get-NetFirewallRule -Name ($name + '*') | Where-Object { $_.Name -eq $name }
-if ($verb -eq 'ask') { if ($rule) { exit 3 }; exit 0 }
-if ($verb -eq 'give') { if ($rule) { Remove-NetFirewallRule -Name $name }; exit 0 }
-foreach ($p in Get-NetFirewallProfile -PolicyStore ActiveStore) {
-    if ("$($p.Enabled)" -ne 'True' -or "$($p.AllowLocalFirewallRules)" -eq 'False') {
-        throw "firewall profile $($p.Name) is off or ignores local rules"
-    }
-}
-if ($verb -ne 'cut') { exit 0 }
-if ($rule) { Set-NetFirewallRule -Name $name -RemoteAddress $addresses -Enabled True }
-else { New-NetFirewallRule -Name $name -DisplayName $name -Action Block -RemoteAddress $addresses | Out-Null }
-Get-NetFirewallRule -PolicyStore ActiveStore -Name $name | Out-Null
-$its = { $addresses -contains ($_.ClientComputerName -replace '\[|\]|%%.*') }
-Get-SmbSession | Where-Object $its | Close-SmbSession -Force
-if (Get-SmbSession | Where-Object $its) { throw "$list still has an SMB session" }]]
+local LINUX = script_file "file_server/fence.sh"
+local WINDOWS = script_file "file_server/fence.ps1"
 
 -- As cmd.exe takes it.
 local READS_SCRIPT = { "powershell.exe", "-NoProfile", "-NonInteractive", "-Command",
@@ -80,8 +25,7 @@ try {
 } catch { [Console]::Error.WriteLine($_.Exception.GetBaseException().Message); exit 1 }
 ]]
 
-local ADDRESSES = "foreach ($one in Get-NetIPAddress) {\n" .. powershell.needs("$one", "an address", "IPAddress")
-    .. "$one.IPAddress }"
+local ADDRESSES = script_file "file_server/addresses.ps1"
 
 local function addresses_of(spec, node)
     local list = {}

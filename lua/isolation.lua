@@ -17,7 +17,7 @@ local SILENT = { [1] = true }
 
 -- https://learn.microsoft.com/powershell/module/microsoft.powershell.management/test-connection
 local REACHED = [[
-$there = Test-Connection -ComputerName %s -Count 1 -Quiet
+$there = Test-Connection -ComputerName $args[0] -Count 1 -Quiet
 if (-not $there) { exit 1 }]]
 
 local function split(witness)

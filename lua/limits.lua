@@ -60,13 +60,7 @@ end
 local RATES = { "smtpd_client_connection_rate_limit", "smtpd_client_message_rate_limit",
     "smtpd_client_recipient_rate_limit" }
 
--- Prints "name = value" lines. $1: Postfix's configuration directory; the others: parameters.
-local READ_SETTINGS = [[
-PATH=$PATH:/usr/sbin:/usr/local/sbin
-echo "client = ${SSH_CLIENT%% *}"
-! command -v fail2ban-client >/dev/null || echo "fail2ban = yes"
-postconf -x -c "$@" 2>/dev/null
-exit 0]]
+local READ_SETTINGS = script_file "limits/read_settings.sh"
 
 local UNITS = { [""] = 1, s = 1, m = 60, h = 3600, d = 86400, w = 604800 }
 

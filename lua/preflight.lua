@@ -41,20 +41,36 @@ local function reach_advice(node)
     return "see what batond says in its log"
 end
 
+-- All that the group's commands depend on. As the input of a command, it makes a restricted key refuse that command
+-- if the key's list is out of date (baton-security(7)).
+local function fingerprint(tools)
+    local parts = { tools.digest or 0, group.share }
+    for name, value in pairs(param) do
+        parts[#parts + 1] = ("%s=%s"):format(name, value)
+    end
+    for _, one in ipairs(group.addresses) do
+        parts[#parts + 1] = ("%s@%s"):format(one.cidr, one.interface)
+    end
+    return table.concat(parts, "\n")
+end
+
 -- By a login of its own: an open connection outlives a key that was taken away, or has ended.
-local reached = {
-    name = "reached", title = "Baton can run commands on the server", timeout = 60,
-    run = function(node)
-        if cross_platform.is_windows(node) then
-            return windows_login.enter(node)
-        end
-        local result = node:exec { command = remote.shell "exit 0", timeout = 20, fresh = true }
-        if result.ok then
-            return true, ("in %d ms"):format(math.floor(result.latency * 1000 + 0.5))
-        end
-        return false, remote.complaint(result), reach_advice(node)
-    end,
-}
+local function reached(tools)
+    return {
+        name = "reached", title = "Baton can run commands on the server", timeout = 60,
+        run = function(node)
+            if cross_platform.is_windows(node) then
+                return windows_login.enter(node)
+            end
+            local result = node:exec { command = remote.shell "exit 0", input = fingerprint(tools), timeout = 20,
+                fresh = true }
+            if result.ok then
+                return true, ("in %d ms"):format(math.floor(result.latency * 1000 + 0.5))
+            end
+            return false, remote.complaint(result), reach_advice(node)
+        end,
+    }
+end
 
 local ways = { name = "ways", title = "Baton can get in, and how", run = windows_login.ways }
 
@@ -137,8 +153,8 @@ local PUT = 'set -C; printf %s "$2" >"$1/.baton-token-$2"'
 local GET = '[ "$(cat -- "$1/.baton-token-$2" 2>/dev/null)" = "$2" ] || exit 3'
 local DROP = 'rm -f -- "$1/.baton-token-$2"'
 local WIN_PATH = [[
-$share = %s
-$token = %s
+$share = $args[0]
+$token = $args[1]
 $path = [IO.Path]::Combine($share, '.baton-token-' + $token)
 ]]
 local WIN_PUT = WIN_PATH .. "[IO.File]::WriteAllText($path, $token)"
@@ -186,7 +202,7 @@ local same_share = {
     name = "share-same", title = "all servers have the same share", on = "group", timeout = 120,
     run = function()
         local first = group.nodes[1]
-        local token = tostring(random(1 << 53))
+        local token = tostring((1 << 53) + random(1 << 53))
         local advice = ("compare what is mounted as %s on %s"):format(group.share, list_of(group.nodes))
         local written = cross_platform.run(first, 20, PUT, WIN_PUT, group.share, token)
         if not written.ok then
@@ -325,21 +341,7 @@ local can_take = {
 
 -- ---- What starts at boot -----------------------------------------------------------------------
 
-local IS_ENABLED = [[
-if ! command -v systemctl >/dev/null; then
-    set -- /etc/rc[2-5].d/S[0-9][0-9]"${1%.service}"
-    [ -e "$1" ] && echo enabled && exit 3
-    exit 0
-fi
-said=$(systemctl is-enabled "$1" 2>&1)
-echo "$said"
-case $said in
-enabled | enabled-runtime | alias) exit 3 ;;
-disabled | static | indirect | masked | masked-runtime | linked | generated) exit 0 ;;
-*"No such file"*) exit 0 ;;
-esac
-echo "$said" >&2
-exit 1]]
+local IS_ENABLED = script_file "preflight/is_enabled.sh"
 
 -- After a power cut it would run beside the server that has the baton, until Baton has seen and stopped it.
 local function autostart(units)
@@ -393,10 +395,10 @@ end
 
 --- The list of them, for a policy.
 ---@param spec PolicySpec
----@param tools { clock: function, ask: function }  of the host
+---@param tools { clock: function, ask: function, digest: integer }  of the host
 ---@return Check[]
 function preflight.checks(spec, tools)
-    local list = { check(servers), check(reached), check(clock(spec, tools)), check(addresses) }
+    local list = { check(servers), check(reached(tools)), check(clock(spec, tools)), check(addresses) }
     if are_all_windows() then -- Without a way in, all else is unknown.
         list[1], list[2] = list[2], list[1]
         table.insert(list, 1, check(ways))

@@ -57,11 +57,6 @@ core.method("exec", function(node, fields)
     return core.wait("exec", fields, node)
 end)
 
-function prepared(command)
-    core.prepare { command = command }
-    return command
-end
-
 parallel, deadline = core.parallel, core.deadline
 now, wall, random = core.now, core.wall, core.random
 
@@ -192,21 +187,7 @@ local function url_of(p, host)
     return ("%s://%s%s%s"):format(scheme, host, port, p.path or "/")
 end
 
--- Mounted, and a new file can be written. A share that hangs holds for ever who asks it, and not even
--- KILL ends that: so it has no part of the output, whose end is waited for, and the rest is killed a
--- little before the probe's own time is over. That counts as failed.
-local share_script = [[
-timeout -s KILL "$3" sh -c '
-if [ "$2" = yes ]; then
-    mountpoint -q -- "$1" </dev/null >/dev/null 2>&1 || { echo "$1 is not mounted" >&2; exit 1; }
-fi
-f=$(mktemp -- "$1/.baton-XXXXXX" </dev/null 2>&1) || { echo "$f" >&2; exit 1; }
-rm -f -- "$f" </dev/null >/dev/null 2>&1
-' sh "$1" "$2"
-code=$?
-[ $code -ne 137 ] || echo "$1 hangs: no answer within $3 s" >&2
-exit $code
-]]
+local share_script = script_file "probe/share.sh"
 
 local remote = require "remote"
 local is_windows = remote.is_windows
@@ -246,7 +227,7 @@ local function exec_request(p, node)
         return nil
     end
     return {
-        kind = "exec", command = p.command, input = p.input, asks = p.asks,
+        kind = "exec", command = p.command, input = p.input, env = p.env, secrets = p.secrets, asks = p.asks,
         node = p.where ~= "controller" and node.name or nil, timeout = p.timeout or 1,
     }
 end
@@ -271,7 +252,7 @@ local function address_request(p, node)
     end
     return {
         kind = "address", op = "present", node = node.name, address = p.address, interface = p.interface,
-        sudo = param.sudo and true, timeout = p.timeout or 1,
+        timeout = p.timeout or 1,
     }
 end
 
@@ -342,7 +323,7 @@ end
 
 local function exec_probe(p, node)
     return answer(core.wait("exec", {
-        command = p.command(node), input = p.input, asks = p.asks,
+        command = p.command(node), input = p.input, env = p.env, secrets = p.secrets, asks = p.asks,
         node = p.where ~= "controller" and node or nil, timeout = p.timeout or 1,
     }))
 end
@@ -392,8 +373,8 @@ local kinds = {
     pop3    = mail_kind("pop3", "+OK"),
     http    = { keys = takes("patience", "path", "port", "scheme", "url", "expect", "match", "verify", "ca_file",
                 "headers", "secret", "method", "host"), request = http_request, patient = true },
-    exec    = { keys = takes("command", "where", "asks", "input", "tripwire"), request = exec_request,
-                run = exec_probe, on_node = true, command = true },
+    exec    = { keys = takes("command", "where", "asks", "input", "env", "secrets", "tripwire"),
+                request = exec_request, run = exec_probe, on_node = true, command = true },
     address = { keys = takes("address", "interface"), request = address_request, run = address_probe,
                 on_node = true, look = true },
     share   = { keys = takes("path", "mounted"), request = share_request, needed = true },
@@ -646,6 +627,6 @@ return {
     step_run = run_step,
     step_undo = undo_step,
     generic = function(spec)
-        return require("preflight").checks(spec, { clock = clock_probe, ask = ask })
+        return require("preflight").checks(spec, { clock = clock_probe, ask = ask, digest = core.digest() })
     end,
 }

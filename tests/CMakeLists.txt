@@ -121,6 +121,8 @@ script(lint/tidy ALL NICE COST 300)
 script(tree/configure)
 script(tree/layout)
 script(lab/test-judge)
+script(node/posix COST 40)
+script(node/windows ALL COST 30)
 script(tree/report ALL)
 script(tree/purity BUILDS programs)
 script(tree/machine ALL BUILDS mutant_test_fsm mutant_test_group mutant_test_group_peer COST 20)
@@ -177,11 +179,15 @@ foreach(name failover/reboot-active failover/slow-login storage/nfs-cut-with-fen
         storage/nfs-late-write storage/nfs-server-boots-last storage/nfs-server-outage storage/nfs-stale-lock)
   script(live/${name}.sh LONG ALONE BUILDS programs)
 endforeach()
-foreach(name commands-change-at-a-restart crash-loop groups-with-different-logins idle-client interface-is-renamed
+foreach(name commands-change-at-a-restart crash-loop idle-client interface-is-renamed
         peer-stops-slower-than-its-lease peers-without-a-guardian postfix-master-dies pid-file-is-lost process-survives-its-unit
-        restarted-outside-its-unit service-binds-the-address slow-start start-hangs start-outlives-its-deadline
+        restarted-outside-its-unit service-binds-the-address slow-start start-hangs
         start-waits-in-the-queue target-stops-before-its-members)
   script(live/cases/${name}.sh LONG BUILDS programs COST 40)
+endforeach()
+foreach(name failed-unit-shows-its-journal groups-with-different-logins hostile-standby restricted-key-with-sudo
+        start-outlives-its-deadline unusual-logins)
+  script(live/cases/${name}.sh ALL BUILDS programs COST 40)
 endforeach()
 script(live/peers/unit-restarts.sh LONG ALONE BUILDS programs COST 50)
 script(live/peers/idle.sh LONG BUILDS programs COST 60)

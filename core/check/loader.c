@@ -127,17 +127,18 @@ enum baton_err loader_read_module(
     struct baton_error *error)
 {
     const struct loader_want *want = arg;
+    bool is_script = strncmp(name, POLICY_SCRIPTS, strlen(POLICY_SCRIPTS)) == 0;
     int n;
 
-    if (!is_module_name(name)) {
+    if (!is_script && !is_module_name(name)) {
         return baton_fail(error, BATON_INVALID, "\"%.64s\" is not a valid module name", name);
     }
-    n = snprintf(file, file_size, "%s/%s.lua", want->lua_directory, name);
+    n = snprintf(file, file_size, "%s/%s%s", want->lua_directory, name, is_script ? "" : ".lua");
     if (n < 0 || (size_t)n >= file_size) {
         return baton_fail(
             error, BATON_LIMIT, "%s: this folder's name is too long", want->lua_directory);
     }
-    if (access(file, F_OK) != 0) {
+    if (!is_script && access(file, F_OK) != 0) {
         find_in_subfolders(want->lua_directory, name, file, file_size);
     }
     return read_wanted(want, file, text, len, error);

@@ -162,6 +162,33 @@ void config_free(struct config *config)
     free(config);
 }
 
+#define TRANSPORT_NAME(ID, name) #name,
+const char *const config_transport_names[] = {CONFIG_TRANSPORTS(TRANSPORT_NAME) "peer"};
+
+const struct config_group *config_find_group(const struct config *config, const char *name)
+{
+    int index = config != NULL && name != NULL
+                    ? names_find(NAMES_OF(config->group, config->n_groups), name)
+                    : -1;
+
+    return index >= 0 ? &config->group[index] : NULL;
+}
+
+const struct config_node *config_find_node(const struct config_group *group, const char *name)
+{
+    int index = group != NULL && name != NULL ? names_find(NODES_OF(group), name) : -1;
+
+    return index >= 0 ? &group->node[index] : NULL;
+}
+
+bool config_uses_sudo(const struct config_group *group, const struct config_node *node)
+{
+    int index = names_find(NAMES_OF(group->param, group->n_params), "sudo");
+
+    return index >= 0 && strcmp(group->param[index].value, "false") != 0 &&
+           config_node_can_sudo(node);
+}
+
 bool config_is_ours(const struct config *config, const struct config_group *group)
 {
     return group->enabled && (config->peers == NULL || group->self != GROUP_NOBODY);
@@ -199,11 +226,6 @@ static uint32_t hash_token_directory(
 
 void config_site(const struct config *config, const struct config_group *group, struct site *site)
 {
-    static const char *const transport[] = {
-        [CONFIG_LOCAL] = "local",
-        [CONFIG_SSH] = "ssh",
-        [CONFIG_PEER] = "peer",
-        [CONFIG_WINRM] = "winrm"};
     int i;
 
     memset(site, 0, sizeof *site);
@@ -235,7 +257,7 @@ void config_site(const struct config *config, const struct config_group *group, 
         site->node[i].way = config_node_way(node);
         site->token_directory[i] = hash_token_directory(config, group, node);
         site->node[i].transport =
-            node->ssh.powershell ? "ssh-powershell" : transport[node->transport];
+            node->ssh.powershell ? "ssh-powershell" : config_transport_names[node->transport];
         site->node[i].login_port =
             node->transport == CONFIG_WINRM ? winrm_port(node) : node->ssh.port;
         site->node[i].identity = node->transport == CONFIG_SSH ? node->ssh.identity : NULL;

@@ -19,12 +19,20 @@
 
 #define CONFIG_READY_MS ((int64_t)600000)
 
+/* A row for each transport: its constant CONFIG_ID, and its name, which is that of its element in
+ * <node>. live/node/transport.h says how to add one. */
+#define CONFIG_TRANSPORTS(ROW)                                                                     \
+    ROW(LOCAL, local)                                                                              \
+    ROW(SSH, ssh)                                                                                  \
+    ROW(WINRM, winrm)
+
+#define CONFIG_TRANSPORT_ID(ID, name) CONFIG_##ID,
 enum config_transport {
-    CONFIG_LOCAL = 0,
-    CONFIG_SSH,
-    CONFIG_PEER,  /* among peers, all nodes but this one */
-    CONFIG_WINRM, /* WS-Management: a Windows node, on which nothing is installed */
+    CONFIG_TRANSPORTS(CONFIG_TRANSPORT_ID)
+    /* No transport: among peers, all nodes but this one. Also the number of transports. */
+    CONFIG_PEER
 };
+extern const char *const config_transport_names[CONFIG_PEER + 1];
 
 #define CONFIG_WINRM_HTTP_PORT  5985
 #define CONFIG_WINRM_HTTPS_PORT 5986
@@ -261,5 +269,16 @@ static inline bool config_node_is_windows(const struct config_node *node)
 {
     return node->transport == CONFIG_WINRM || node->ssh.powershell;
 }
+/* Could its commands run under sudo? On the local node batond has given up that right. */
+static inline bool config_node_can_sudo(const struct config_node *node)
+{
+    return node->transport != CONFIG_LOCAL && !config_node_is_windows(node);
+}
+/* Do they, by the group's setting `sudo`? */
+bool config_uses_sudo(const struct config_group *group, const struct config_node *node);
+
+/* By name; NULL if there is none, or if an argument is NULL. */
+const struct config_group *config_find_group(const struct config *config, const char *name);
+const struct config_node *config_find_node(const struct config_group *group, const char *name);
 
 #endif

@@ -26,7 +26,6 @@
 
 static void read_ssh(const struct reader *r, const xmlNode *node, struct config_node *to)
 {
-    to->transport = CONFIG_SSH;
     attribute_replace(&to->ssh.user, attribute_checked(r, node, "user", value_user));
     to->ssh.port = (int)attribute_number(r, node, "port", 1, 65535, 0);
     attribute_replace(&to->ssh.identity, attribute_file(r, node, "identity", FILES_SECRET));
@@ -56,14 +55,16 @@ static void read_node(const struct reader *r, const xmlNode *node, struct config
     to->priority = (int)attribute_number(r, node, "priority", 1, 1000, 0);
     for (child = attribute_next_element(node->children); child != NULL;
          child = attribute_next_element(child->next)) {
+        for (int i = 0; i < CONFIG_PEER; i++) {
+            if (attribute_element_is(child, config_transport_names[i])) {
+                to->transport = (enum config_transport)i;
+                transports++;
+            }
+        }
         if (attribute_element_is(child, "ssh")) {
             read_ssh(r, child, to);
-            transports++;
         } else if (attribute_element_is(child, "winrm")) {
             winrm_read(r, child, to);
-            transports++;
-        } else if (attribute_element_is(child, "local")) {
-            transports++;
         }
     }
     if (r->peers) {

@@ -79,7 +79,6 @@ void winrm_read(const struct reader *r, const xmlNode *node, struct config_node 
     static const char *const auth[] = {"negotiate", "basic"};
     int word = attribute_word(node, "auth", auth, 2);
 
-    to->transport = CONFIG_WINRM;
     to->winrm.auth = word == 1 ? CONFIG_BASIC : CONFIG_NEGOTIATE;
     attribute_replace(&to->winrm.user, attribute_text(r, node, "user"));
     attribute_replace(&to->winrm.secret, attribute_checked(r, node, "password", value_name));

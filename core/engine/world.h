@@ -21,7 +21,7 @@
  * Unknown is not failed. WORLD_FAIL means: it was asked, and the answer is no — refused,
  * silent until the deadline, wrong banner, exit code not 0. WORLD_UNKNOWN means: it
  * could not be asked — no route of our own, no descriptor left, name not resolved, ssh
- * itself failed (exit 255), a script that did not end in time.
+ * itself failed, a script that did not end in time.
  */
 #ifndef BATON_ENGINE_WORLD_H
 #define BATON_ENGINE_WORLD_H
@@ -170,7 +170,7 @@ struct world_request {
     int64_t timeout_ms;
     int64_t patience_ms; /* TCP, MAIL, HTTP, SSH: who has taken the connection may answer for so
                             long, if that is longer than timeout_ms */
-    const char *group;   /* for logs; may be NULL */
+    const char *group;   /* whose node and login are meant; may be NULL if it names no node */
     bool acts;           /* made by what is there to change something: a step or a remedy, not a
                             probe, a look or a verification. The shadow world asks; others ignore it */
     bool starts; /* made by a start or a remedy: on this machine it ends with who asked for it, or
@@ -221,17 +221,13 @@ struct world_request {
         } http;
         struct {
             const char *node;        /* NULL: on the controller itself */
-            const char *const *argv; /* ends with NULL; never through a shell locally; for a
-                                        remote shell each word is quoted */
-            const char *const *const
-                *prepared; /* NULL, or commands that the group runs again and
-                              again, up to a NULL: a world may keep them ready */
+            const char *const *argv; /* ends with NULL; no shell interprets the words */
+            /* Further environment variables. The value in `secret` is the name of a configured
+             * secret, which is replaced by stars in the output. */
+            const struct world_pair *env, *secret;
+            int n_env, n_secrets;
             const char *input;
             size_t input_len;
-            const char *until;  /* NULL, or how the line begins that ends an answer to `input`, of
-                                   a program that reads line by line until its input ends. It is
-                                   left running where that saves something; then the result is
-                                   OK. Must last. For the live world's own programs */
             size_t output_max;  /* of each stream; more is read and thrown away, marked */
             const char *effect; /* NULL, or what it changes ("service.stop"): the simulated
                                    world applies it to its model; others ignore it */
@@ -240,7 +236,6 @@ struct world_request {
             bool fresh;         /* log in anew: a connection that is open may outlive the login */
             bool share;         /* on Windows: it uses the group's share, and logs in there first */
             bool confidential;  /* input and output are a file's content: no report may show them */
-            bool urgent;        /* a move waits for it, so it waits behind no question */
             const char *progress;  /* NULL, or how its output tells how far it is ("rsync",
                                       "robocopy"): for whoever shows it; worlds ignore it */
             world_heard_fn *heard; /* NULL, or told of standard output as it comes, all of it,
@@ -252,7 +247,6 @@ struct world_request {
         struct {
             enum world_address_op op;
             const char *node, *interface, *address; /* "10.0.0.9/24" or "fd00::9/64" */
-            bool sudo; /* who is entered there by ssh is not root, and may become it so */
         } address;
         struct {
             const char *event;
@@ -340,6 +334,10 @@ static inline const char *world_node(const struct world_request *request)
            : request->kind == WORLD_FENCING_TOKEN ? request->u.fencing_token.node
                                                   : NULL;
 }
+
+/* The details of a request that its node has refused, with WORLD_UNKNOWN. */
+#define WORLD_LATE       "not run: it reached the node after its deadline"
+#define WORLD_SUPERSEDED "not run: a newer operation has reached the node"
 
 enum world_outcome {
     WORLD_UNKNOWN = 0,

@@ -6,7 +6,6 @@
 #include "live/exec/hooks.h"
 #include "live/log.h"
 #include "live/request.h"
-#include "live/ssh/ssh.h"
 
 #include <sys/types.h>
 #include <time.h>
@@ -17,8 +16,6 @@ struct peer_listener;
 struct pinger;
 struct store;
 struct lockout;
-struct powershells;
-struct winrm;
 
 struct live_names { /* /etc/hosts and /etc/resolv.conf, as they were read; compared as bytes */
     struct {
@@ -26,12 +23,6 @@ struct live_names { /* /etc/hosts and /etc/resolv.conf, as they were read; compa
         off_t size;
         struct timespec changed;
     } file[2];
-};
-
-struct live_uptime { /* of a server, in milliseconds: how far it is ahead of our clock */
-    char node[GROUP_NAME_MAX];
-    int64_t ahead_ms;
-    struct live_uptime *next;
 };
 
 struct live {
@@ -45,12 +36,8 @@ struct live {
     struct live_curl *curl;
     struct evdns_base *dns;
     struct live_names names;
-    struct live_uptime *uptimes; /* operation_deadline.c */
-    int64_t order_ahead_ms;      /* an order's number is so far ahead of our clock; 0: not set */
     struct children *children;
-    struct ssh *ssh;
-    struct winrm *winrm;             /* NULL: not needed yet */
-    struct powershells *powershells; /* NULL: not needed yet */
+    struct sessions *sessions;
     struct lockout *lockout;
     struct announcer *announcer;
     struct smtp_quits *smtp_quits;

@@ -4,14 +4,13 @@
 #include "live/etcd/store.h"
 #include "live/exec/runner_link.h"
 #include "live/internal.h"
+#include "live/node/session.h"
 #include "live/peers/guardian_client.h"
 #include "live/peers/peer.h"
 #include "live/probe/ping.h"
 #include "live/probe/smtp_quit.h"
 #include "live/probe/tcp_client.h"
 #include "live/windows/lockout.h"
-#include "live/windows/powershell.h"
-#include "live/windows/winrm.h"
 
 #include <event2/dns.h>
 #include <signal.h>
@@ -181,25 +180,9 @@ struct children *live_children(struct live *live)
     return live->children;
 }
 
-struct ssh *live_ssh(struct live *live)
+struct sessions *live_sessions(struct live *live)
 {
-    return live->ssh;
-}
-
-struct winrm *live_winrm(struct live *live)
-{
-    if (live->winrm == NULL) {
-        live->winrm = winrm_new(live);
-    }
-    return live->winrm;
-}
-
-struct powershells *live_powershells(struct live *live)
-{
-    if (live->powershells == NULL) {
-        live->powershells = powershells_new(live);
-    }
-    return live->powershells;
+    return live->sessions;
 }
 
 struct smtp_quits *live_smtp_quits(struct live *live)
@@ -290,16 +273,9 @@ struct evdns_base *live_dns(struct live *live)
     return live->dns;
 }
 
-const struct config_node *live_node(struct live *live, const char *name)
+const struct config_node *live_node(struct live *live, const char *group, const char *name)
 {
-    for (int g = 0; live->config != NULL && g < live->config->n_groups; g++) {
-        int node = names_find(NODES_OF(&live->config->group[g]), name);
-
-        if (node != GROUP_NOBODY) {
-            return &live->config->group[g].node[node];
-        }
-    }
-    return NULL;
+    return config_find_node(config_find_group(live->config, group), name);
 }
 
 /* ---- Birth and death ----------------------------------------------------------------- */
@@ -351,8 +327,7 @@ enum baton_err live_new(
     if (err != BATON_OK) {
         goto out;
     }
-    live->ssh =
-        ssh_new(live->children, config->state_directory, geteuid() == 0 ? config->user : NULL);
+    live->sessions = sessions_new(live);
     *out = &live->world;
     return BATON_OK;
 out:
@@ -381,10 +356,8 @@ void live_free(struct world *world)
     guardian_link_free(live->guard);
     peer_listener_free(live->listener);
     store_free(live->store);
-    powershells_free(live->powershells);
-    winrm_free(live->winrm, LIVE_PATIENCE_MS);
+    sessions_free(live->sessions);
     lockout_free(live->lockout);
-    ssh_free(live->ssh);
     children_free(live->children, LIVE_PATIENCE_MS);
     announcer_free(live->announcer);
     smtp_quits_free(live->smtp_quits, LIVE_PATIENCE_MS);
@@ -395,7 +368,6 @@ void live_free(struct world *world)
     }
     runner_link_free(live->runner);
     log_free(live->log, LIVE_PATIENCE_MS);
-    live_orders_free(live);
     free(live);
 }
 
@@ -416,9 +388,7 @@ void live_set_config(struct world *world, const struct config *config)
 
     live->config = config;
     log_set_level(live->log, (enum world_level)config->log_level);
-    ssh_forget(live->ssh);
-    powershells_forget(live->powershells);
-    winrm_forget(live->winrm);
+    sessions_reload(live->sessions);
     if (live->guard != NULL && config->peers != NULL) {
         guardian_link_send(live->guard);
     }

@@ -16,7 +16,10 @@ struct live_answer {
     char text[];
 };
 
-static const struct live_kind *kind_of(struct live *live, const struct world_request *wanted)
+/* `node`: NULL, or where the request is carried out. This process sets the addresses of the local
+ * node itself, because its children do not get the capability for that. */
+static const struct live_kind *kind_of(
+    const struct config_node *node, const struct world_request *wanted)
 {
     enum world_kind kind = wanted->kind;
     static const struct live_kind *const kinds[] = {
@@ -25,20 +28,16 @@ static const struct live_kind *kind_of(struct live *live, const struct world_req
         [WORLD_HTTP] = &live_kind_http,       [WORLD_EXEC] = &live_kind_exec,
         [WORLD_ADDRESS] = &live_kind_address, [WORLD_HOOK] = &live_kind_hook,
         [WORLD_STORE] = &live_kind_store,     [WORLD_PEER] = &live_kind_peer,
-        [WORLD_GUARD] = &live_kind_guard,     [WORLD_FENCING_TOKEN] = &live_kind_fencing_token,
+        [WORLD_GUARD] = &live_kind_guard,     [WORLD_FENCING_TOKEN] = &live_kind_node,
         [WORLD_PROCESS] = &live_kind_process, [WORLD_SSH] = &live_kind_ssh,
     };
 
     assert((unsigned)kind < sizeof kinds / sizeof kinds[0]);
+    if (node != NULL && (kind != WORLD_ADDRESS || node->transport != CONFIG_LOCAL)) {
+        return &live_kind_node;
+    }
     if (kind == WORLD_ADDRESS && wanted->u.address.op == WORLD_ADDRESS_UNIQUE) {
         return &live_kind_address_conflict;
-    }
-    if (kind == WORLD_ADDRESS && wanted->u.address.node != NULL) {
-        const struct config_node *node = live_node(live, wanted->u.address.node);
-
-        return node != NULL && node->transport == CONFIG_SSH && !node->ssh.powershell
-                   ? &live_kind_address_far
-                   : kinds[kind];
     }
     return kinds[kind];
 }
@@ -212,25 +211,41 @@ static struct timeval rounded_up(struct live *live, int64_t timeout_ms)
     return timeout;
 }
 
-static bool is_for_other_peer(struct live *live, const struct world_request *wanted)
+/* False: `why` says why the request is not carried out. */
+static bool check_request(
+    const struct live *live, const struct world_request *wanted, const struct config_node *node,
+    char *why, size_t size)
 {
     const char *name = world_node(wanted);
-    const struct config_node *node = name != NULL ? live_node(live, name) : NULL;
 
-    return node != NULL && node->transport == CONFIG_PEER;
+    if (HASH_COUNT(live->requests) >= LIVE_REQUESTS_MAX) {
+        snprintf(why, size, "%d requests are already running", LIVE_REQUESTS_MAX);
+    } else if (name != NULL && node == NULL) {
+        snprintf(why, size, "the configuration has no node %s in this group", name);
+    } else if (node != NULL && node->transport == CONFIG_PEER) {
+        snprintf(why, size, WORLD_OTHER_PEER ", and %s is another node", name);
+    } else if (
+        wanted->kind == WORLD_EXEC &&
+        (wanted->u.exec.argv == NULL || wanted->u.exec.argv[0] == NULL)) {
+        snprintf(why, size, "no program named");
+    } else {
+        return true;
+    }
+    return false;
 }
 
 uint64_t request_start(
     struct world *world, const struct world_request *wanted, world_done_fn *done, void *arg)
 {
     struct live *live = live_of(world);
-    bool full = HASH_COUNT(live->requests) >= LIVE_REQUESTS_MAX;
-    bool other_peer = is_for_other_peer(live, wanted);
+    const char *name = world_node(wanted);
+    const struct config_node *node = name != NULL ? live_node(live, wanted->group, name) : NULL;
+    char why[384] = "";
+    bool valid = check_request(live, wanted, node, why, sizeof why);
     struct live_request *request =
-        request_new(live, full || other_peer ? &live_kind_sleep : kind_of(live, wanted));
+        request_new(live, valid ? kind_of(node, wanted) : &live_kind_sleep);
     int64_t timeout_ms = wanted->timeout_ms > 0 ? wanted->timeout_ms : 0;
     struct timeval timeout = rounded_up(live, timeout_ms);
-    char why[384] = "";
 
     request->done = done;
     request->arg = arg;
@@ -239,14 +254,7 @@ uint64_t request_start(
     request->observes = request->kind->observes && !wanted->acts;
     event_add(request->deadline, &timeout);
     request->starting = true;
-    if (full) {
-        live_request_say(
-            request, WORLD_UNKNOWN, -1, "%d requests are already running", LIVE_REQUESTS_MAX);
-    } else if (other_peer) {
-        live_request_say(
-            request, WORLD_UNKNOWN, -1, WORLD_OTHER_PEER ", and %s is another node",
-            world_node(wanted));
-    } else if (!request->kind->start(request, wanted, why, sizeof why) && !request->ended) {
+    if (!valid || (!request->kind->start(request, wanted, why, sizeof why) && !request->ended)) {
         live_request_say(request, WORLD_UNKNOWN, -1, "%s", why);
     }
     request->starting = false;

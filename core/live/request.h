@@ -11,7 +11,6 @@
 #include "config/config.h"
 #include "engine/world.h"
 #include "live/live.h"
-#include "live/ssh/ssh_command.h"
 
 #include <event2/event.h>
 #include <uthash.h>
@@ -67,24 +66,13 @@ void live_request_say(
 
 struct event_base *live_base(struct live *live);
 const struct config *live_config(struct live *live);
-/* The node of that name in any group of the configuration, NULL if there is none. */
-const struct config_node *live_node(struct live *live, const char *name);
+/* The node of that name in that group, NULL if there is none. Another group may have another login
+ * for it. */
+const struct config_node *live_node(struct live *live, const char *group, const char *name);
 struct live_curl *live_curl(struct live *live);    /* the shared multi handle (curl.c) */
 struct evdns_base *live_dns(struct live *live);    /* for names in resolve.c */
 struct children *live_children(struct live *live); /* child.c */
-/* A server has said, in answer to `request`, for how long it has been up. 0: it has not. */
-void live_heard_uptime(const struct live_request *request, const char *node, int64_t uptime_ms);
-/* What a server checks before it carries out `request`, which is `wanted`. */
-void live_order(
-    const struct live_request *request, const struct world_request *wanted, const char *node,
-    struct ssh_order *order);
-/* It has heard a newer one: the clock was set back, as nobody else says anything there. The next
- * has a higher number. */
-void live_order_refused(struct live *live);
-void live_orders_free(struct live *live);
-struct ssh *live_ssh(struct live *live);                 /* ssh.c */
-struct winrm *live_winrm(struct live *live);             /* winrm.c; made when first needed */
-struct powershells *live_powershells(struct live *live); /* made when first needed */
+struct sessions *live_sessions(struct live *live); /* session.c */
 struct smtp_quits *live_smtp_quits(struct live *live);
 struct lockout *live_lockout(struct live *live);
 struct announcer *live_announcer(struct live *live);
@@ -98,12 +86,11 @@ int64_t live_now_us(void); /* CLOCK_BOOTTIME */
 extern const struct live_kind live_kind_sleep; /* live.c */
 extern const struct live_kind
     live_kind_probe; /* line_probe.c: TCP and mail, on tcp_client.c and curl.c */
-extern const struct live_kind live_kind_ping;        /* ping.c */
-extern const struct live_kind live_kind_ssh;         /* ssh_probe.c */
-extern const struct live_kind live_kind_http;        /* http.c, on curl.c */
-extern const struct live_kind live_kind_exec;        /* exec.c, with ssh.c, on child.c */
-extern const struct live_kind live_kind_address;     /* address.c, with announce.c */
-extern const struct live_kind live_kind_address_far; /* address_remote.c: by ssh, on another host */
+extern const struct live_kind live_kind_ping;             /* ping.c */
+extern const struct live_kind live_kind_ssh;              /* ssh_probe.c */
+extern const struct live_kind live_kind_http;             /* http.c, on curl.c */
+extern const struct live_kind live_kind_exec;             /* exec.c, on child.c */
+extern const struct live_kind live_kind_address;          /* address.c, with announce.c */
 extern const struct live_kind live_kind_address_conflict; /* address_conflict.c */
 extern const struct live_kind live_kind_hook;             /* hooks.c, on child.c */
 extern const struct live_kind
@@ -111,8 +98,8 @@ extern const struct live_kind
 extern const struct live_kind live_kind_peer; /* peer.c, on curl.c and a listener */
 extern const struct live_kind
     live_kind_guard; /* guardian_client.c, on core/programs/guardian's socket */
-extern const struct live_kind live_kind_fencing_token; /* token_file.c, with ssh.c, on child.c */
-extern const struct live_kind live_kind_process;       /* process_watch.c */
+extern const struct live_kind live_kind_node;    /* node_call.c, on session.c */
+extern const struct live_kind live_kind_process; /* process_watch.c */
 
 /* curl.c: libcurl's multi interface on the loop. */
 enum baton_err live_curl_new(

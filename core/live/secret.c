@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -94,4 +95,35 @@ void secret_blot(char *text, size_t len, const char *secret)
             return;
         }
     }
+}
+
+char **secrets_read(
+    const struct config *config, const struct world_request *request, char *why, size_t why_size)
+{
+    char **secrets = calloc((size_t)request->u.exec.n_secrets + 1, sizeof *secrets);
+
+    for (int i = 0; i < request->u.exec.n_secrets; i++) {
+        secrets[i] = calloc(1, SECRET_MAX + 2);
+        if (!secret_read(config, request->u.exec.secret[i].value, secrets[i], why, why_size)) {
+            secrets_free(secrets);
+            return NULL;
+        }
+    }
+    return secrets;
+}
+
+void secrets_blot(char *const *secrets, char *text, size_t len)
+{
+    for (int i = 0; secrets != NULL && secrets[i] != NULL; i++) {
+        secret_blot(text, len, secrets[i]);
+    }
+}
+
+void secrets_free(char **secrets)
+{
+    for (int i = 0; secrets != NULL && secrets[i] != NULL; i++) {
+        explicit_bzero(secrets[i], strlen(secrets[i]));
+        free(secrets[i]);
+    }
+    free(secrets);
 }

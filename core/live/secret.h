@@ -8,6 +8,7 @@
 #define BATON_LIVE_SECRET_H
 
 #include "config/config.h"
+#include "engine/world.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -22,5 +23,13 @@ bool secret_read(
 /* Who was told a secret may repeat it, in an error or on a page for developers, and what he says
  * goes to logs and the history: put stars in its place. */
 void secret_blot(char *text, size_t len, const char *secret);
+
+/* The values of the secrets of a request WORLD_EXEC, up to a NULL. NULL: `why` has the error. */
+char **secrets_read(
+    const struct config *config, const struct world_request *request, char *why, size_t why_size);
+/* secret_blot for each of them. NULL is fine. */
+void secrets_blot(char *const *secrets, char *text, size_t len);
+/* Overwrites and frees them. NULL is fine. */
+void secrets_free(char **secrets);
 
 #endif

@@ -28,7 +28,7 @@ static int keep_variable(const char **env, int n, const char *name, char *text, 
 const char *const *spawn_environment(void)
 {
     static char home[300], zone[100], credentials[300], record[300];
-    static const char *env[8];
+    static const char *env[SPAWN_ENVIRONMENT_MAX];
     const char *value;
     int n = 0;
 

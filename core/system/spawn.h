@@ -10,9 +10,10 @@
 #include <stddef.h>
 #include <sys/types.h>
 
-#define SPAWN_WORDS_MAX 256 /* in a command */
+#define SPAWN_WORDS_MAX       256 /* in a command */
+#define SPAWN_ENVIRONMENT_MAX 8   /* entries of spawn_environment, with its NULL */
 
-#define SPAWN_PATH      "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+#define SPAWN_PATH            "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 struct program {
     const char *const *argv; /* argv[0]: a path, or a name looked for in SPAWN_PATH */

@@ -22,102 +22,47 @@ f=$(mktemp -- "$1/.baton-XXXXXX") || exit 1
 echo "${3:-somebody}" >"$f" && chmod 644 -- "$f" || { rm -f -- "$f" && exit 1; }
 [ -z "$3" ] || mv -nT -- "$f" "$1/$2"
 rm -f -- "$f"]]
--- Moved to its place it is there as a whole at once; one that is there already stays.
-local WIN_SIGN_IT = [[
-$share = %s
-$sign = [IO.Path]::Combine($share, %s)
-$who = %s
-$file = [IO.Path]::Combine($share, '.baton-' + [Guid]::NewGuid().ToString())
-[IO.File]::WriteAllText($file, $who)
-try { if ($who -ne '') { [IO.File]::Move($file, $sign) } }
-catch [IO.IOException] { if (-not [IO.File]::Exists($sign)) { throw } }
-[IO.File]::Delete($file)]]
+local WIN_SIGN_IT = script_file "shared_folder/sign_it.ps1"
 
 local SIGNED_BY = '[ -e "$1/$2" ] || exit 3; exec head -n 1 -- "$1/$2"'
 -- Exists says no, too, where a share is out of reach: that must be an error.
 local WIN_SIGNED_BY = [[
-try { Write-Output ([IO.File]::ReadAllText([IO.Path]::Combine(%s, %s))) }
+try { Write-Output ([IO.File]::ReadAllText([IO.Path]::Combine($args[0], $args[1]))) }
 catch [IO.FileNotFoundException], [IO.DirectoryNotFoundException] { exit 3 }]]
 local UNSIGN = 'exec rm -f -- "$1/$2"'
-local WIN_UNSIGN = "[IO.File]::Delete([IO.Path]::Combine(%s, %s))"
+local WIN_UNSIGN = "[IO.File]::Delete([IO.Path]::Combine($args[0], $args[1]))"
 
 local IN_USE = ".baton-in-use"
 local NOTE = [[
 cd -- "$1" || exit 1
 [ -s "$2" ] || { date -u +%FT%TZ >"$2.new" && mv -fT -- "$2.new" "$2"; }]]
 local WIN_NOTE = [[
-$note = [IO.Path]::Combine(%s, %s)
+$note = [IO.Path]::Combine($args[0], $args[1])
 if (-not [IO.File]::Exists($note)) { [IO.File]::WriteAllText($note, [DateTime]::UtcNow.ToString('s') + 'Z') }]]
 
 local IS_FOLDER = '[ -d "$1" ] || exit 3; [ ! -d "$2" ] || [ "$(stat -c %u "$1")" = "$(stat -Lc %u "$2")" ] || exit 3'
 local WIN_IS_FOLDER = [[
-$folder = %s
+$folder = $args[0]
 try { [IO.File]::GetAttributes($folder) | Out-Null }
 catch [IO.FileNotFoundException], [IO.DirectoryNotFoundException] { exit 3 }
 if (-not [IO.Directory]::Exists($folder)) { throw "$folder is no folder" }]]
 
--- As the folder on the server is, $2: owner and mode, as far as the share keeps them. Root changes nothing but the
--- folder of that very name, wherever a link of that name leads.
-local MAKE = [[
-owner=$(stat -Lc %u -- "$2" 2>/dev/null) || owner=0
-setpriv --reuid "$owner" --clear-groups mkdir -- "$1" 2>/dev/null || [ -d "$1" ] || mkdir -- "$1" || exit 1
-cd -P -- "$1" || exit 1
-[ "$(pwd -P)" = "$(readlink -f -- "${1%/*}")/${1##*/}" ] || { echo "$1 is a link" >&2; exit 1; }
-[ ! -d "$2" ] || { chown --reference="$2" . && chmod --reference="$2" .; } 2>/dev/null
-setpriv --reuid "$owner" --regid "$(stat -c %g .)" --clear-groups test -w . || {
-    echo "the owner of $2 can't write it" >&2
-    exit 1
-}]]
-
-local WIN_MAKE = [[
-$folder = %s
-[IO.Directory]::CreateDirectory($folder) | Out-Null
-foreach ($account in (%s).Split(',')) {
-    if ($account.Trim() -ne '') {
-        icacls.exe $folder /grant ($account.Trim() + ':(OI)(CI)M') | Out-Null
-        if ($LASTEXITCODE -ne 0) { throw "icacls ended with $LASTEXITCODE for $account" }
-    }
-}]]
+local MAKE = script_file "shared_folder/make.sh"
+local WIN_MAKE = script_file "shared_folder/make.ps1"
 
 -- Only where nothing is in it.
 local DROP = 'rmdir -- "$1" 2>/dev/null; [ ! -d "$1" ] || exit 3'
-local WIN_DROP = [[
-$folder = %s
-try { $inside = @([IO.Directory]::GetFileSystemEntries($folder)) }
-catch [IO.DirectoryNotFoundException] { exit 0 }
-if ($inside.Count -gt 0) { exit 3 }
-[IO.Directory]::Delete($folder)]]
+local WIN_DROP = script_file "shared_folder/drop.ps1"
 
 local HAS_FILES = '[ -d "$1" ] && [ -n "$(find "$1/" -mindepth 1 -maxdepth 1 ! -name ".*" -print -quit)" ] || exit 3'
 local WIN_HAS_FILES = [[
-try { $inside = @([IO.Directory]::GetFileSystemEntries(%s)) }
+try { $inside = @([IO.Directory]::GetFileSystemEntries($args[0])) }
 catch [IO.DirectoryNotFoundException] { exit 3 }
 foreach ($one in $inside) { if (-not [IO.Path]::GetFileName($one).StartsWith('.')) { exit 0 } }
 exit 3]]
 
--- $2: another folder. What it has, two levels deep, and the share has not.
-local LACKS = [[
-cd -- "$2" 2>/dev/null || exit 0
-find . -mindepth 1 -maxdepth 2 -print0 | xargs -0r sh -c 'for path; do
-    [ -e "$0/$path" ] || { printf "%s\n" "${path#./}" && exit 255; }
-done' "$1" 2>/dev/null
-exit 0]]
-local WIN_LACKS = [[
-$share = %s
-$other = %s
-try { $all = @([IO.Directory]::GetFileSystemEntries($other)) } catch [IO.DirectoryNotFoundException] { exit 0 }
-foreach ($one in $all) {
-    $inside = @($one)
-    if ([IO.Directory]::Exists($one)) { $inside = @($one) + @([IO.Directory]::GetFileSystemEntries($one)) }
-    foreach ($path in $inside) {
-        $name = $path.Substring($other.Length).TrimStart('\')
-        $there = [IO.Path]::Combine($share, $name)
-        if (-not [IO.File]::Exists($there) -and -not [IO.Directory]::Exists($there)) {
-            Write-Output $name
-            exit 0
-        }
-    }
-}]]
+local LACKS = script_file "shared_folder/lacks.sh"
+local WIN_LACKS = script_file "shared_folder/lacks.ps1"
 
 -- As cross_platform.run and cross_platform.ask, but on Linux as the owner of the folder.
 local function run(node, timeout, linux, windows, folder, ...)
@@ -276,24 +221,8 @@ function shared_folder.drop(node, folder)
     return remote.done(result, "remove " .. folder)
 end
 
--- $2: the folder of mail that waits to be sent. What others had in it when the first copy came.
-local WAITS = [[
-cd -- "$1" || exit 1
-[ -s .baton-others ] || exit 0
-grep -zi "^$2/." .baton-others | xargs -0r sh -c 'for path; do
-    [ ! -e "./$path" ] || { printf "%s\n" "$path" && exit 255; }
-done' sh 2>/dev/null || exit 3]]
-local WIN_WAITS = [[
-$share = %s
-$below = '\' + %s + '\?*'
-$others = [IO.Path]::Combine($share, '.baton-others')
-if (-not [IO.File]::Exists($others)) { exit 0 }
-foreach ($path in [IO.File]::ReadAllLines($others)) {
-    if ($path -like $below -and ([IO.File]::Exists("$share$path") -or [IO.Directory]::Exists("$share$path"))) {
-        Write-Output $path
-        exit 3
-    }
-}]]
+local WAITS = script_file "shared_folder/waits.sh"
+local WIN_WAITS = script_file "shared_folder/waits.ps1"
 
 --- Is the queue free of mail from before the migration? Waits.
 ---@param node Node

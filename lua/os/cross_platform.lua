@@ -13,7 +13,7 @@ cross_platform.is_windows = remote.is_windows
 ---@param node Node
 ---@param timeout number
 ---@param linux string    sees the values as $1, $2 …
----@param windows string  with a %s for each
+---@param windows string  sees them as $args[0], $args[1] …
 ---@param ... string|number
 ---@return Result
 function cross_platform.run(node, timeout, linux, windows, ...)

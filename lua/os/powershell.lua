@@ -1,7 +1,8 @@
 --- Commands of Windows nodes: PowerShell, with no value ever pasted in unquoted.
 --
--- A script is a constant with `%s` where values go. Each value becomes a single-quoted PowerShell string. The
--- whole goes as text to a PowerShell that stays on the node, so no shell on its way has anything to take apart.
+-- A script is a constant with $args[0], $args[1] … outside of quotes. Each is replaced by its value as a
+-- single-quoted string, so that the simulator shows the cmdlets as they run. The text goes to a PowerShell that
+-- stays on the node, so no shell on its way has anything to take apart.
 -- Variables are the script's own; what it leaves open stays open.
 
 local powershell = {}
@@ -20,21 +21,6 @@ function powershell.quote(text)
     return "'" .. text:gsub("'", "''"):gsub(OTHER_QUOTES, "%0%0") .. "'"
 end
 
---- Lines for a script that end it with "the host has no …" if an object lacks one of these properties.
---- PowerShell itself silently gives $null for a missing one.
----@param variable string  "$service"
----@param what string      "a service"
----@param ... string       "Status"
----@return string
-function powershell.needs(variable, what, ...)
-    local lines = {}
-    for i, name in ipairs { ... } do
-        lines[i] = ("if ($null -eq %s.%s) { throw %s }\n"):format(variable, name,
-            powershell.quote(("the host has no %s of %s"):format(name, what)))
-    end
-    return table.concat(lines)
-end
-
 local function folded(path)
     return (path:lower():gsub("/", "\\"):gsub("\\*$", "\\"))
 end
@@ -44,7 +30,7 @@ local share = group.share and folded(group.share)
 --- What runs a script on a Windows node, to be merged into the request of `node:exec`. It ends with 1 and a
 --- line on standard error if the script throws, and else with what the script says by `exit`. If a value is a
 --- path on the group's share, the node logs in there first, by the user and password of <share>.
----@param script string  with a %s for each value; nothing else in it is a `%`
+---@param script string  with $args[0] for the first value, and so on
 ---@param ... string|number  quoted here
 ---@return { command: string[], share: boolean? }
 function powershell.request(script, ...)
@@ -54,13 +40,15 @@ function powershell.request(script, ...)
         on_share = on_share or share and value:find "^[\\/][\\/]" and folded(value):sub(1, #share) == share or nil
         values[i] = powershell.quote(value)
     end
-    return { command = { "powershell.exe", "-Command", script:format(table.unpack(values, 1, values.n)) },
-        share = on_share }
+    local text = script:gsub("%$args%[(%d+)%]", function(index)
+        return values[tonumber(index) + 1] or error(("the script has no value for $args[%s]"):format(index), 0)
+    end)
+    return { command = { "powershell.exe", "-Command", text }, share = on_share }
 end
 
 --- Run a script on a node. Waits.
 ---@param node Node
----@param fields table  of the request: timeout, effect, asks, input
+---@param fields table  of the request: timeout, effect, asks, input, env, secrets
 ---@param script string
 ---@param ... string|number
 ---@return Result

@@ -1,6 +1,6 @@
 --- Commands on nodes: how they are built, and how their answers are read.
 --
--- A command is a list of words. The world quotes each word for the remote shell, so no
+-- A command is a list of words. No shell interprets them, so no
 -- address, path or name can become a second command. Where a shell is needed, its script
 -- is a constant and everything else comes as its arguments ($1, $2 …).
 
@@ -49,31 +49,7 @@ function remote.shell(script, ...)
     return remote.as_root(command)
 end
 
--- $1: the script, $2: the path, and so on: as they come.
-local AS_OWNER = [[
-script=$1
-shift
-cd /
-owners() {
-    set -f
-    IFS=/
-    at=
-    for way in "$1" "$(readlink -f -- "$1")"; do
-        for name in $way; do
-            [ -z "$name" ] || { at=$at/$name && set -- "$@" "$at"; }
-        done
-        at=
-    done
-    shift
-    stat -c %u:%g -- "$@" 2>/dev/null
-}
-if [ "$(id -u)" = 0 ]; then
-    for other in $(owners "$1"); do
-        [ "${other%:*}" = 0 ] ||
-            exec setpriv --reuid "${other%:*}" --regid "${other#*:}" --clear-groups sh -c "$script" sh "$@"
-    done
-fi
-exec sh -c "$script" sh "$@"]]
+local AS_OWNER = script_file "remote/as_owner.sh"
 
 --- As `shell`, for a script that works on a file or folder of somebody else's: it runs as the first user other than
 --- root who owns something on the way there, a link too. So nobody can redirect root with a link.
@@ -85,18 +61,9 @@ function remote.shell_at(script, path, ...)
     return remote.shell(AS_OWNER, script, path, ...)
 end
 
--- Some daemons keep the streams that they were started with (Dovecot its standard error),
--- and ssh does not end before they are closed: they get a file instead.
-local DETACHED = [[
-said=$(mktemp) || exit 1
-exec 3>"$said" 4<"$said"
-rm -f "$said" >/dev/null 2>&1 &
-"$@" >&3 2>&1 </dev/null 3>&- 4<&-
-code=$?
-[ "$code" = 0 ] || cat <&4 >&2
-exit "$code"]]
+local DETACHED = script_file "remote/detached.sh"
 
---- The command, as root, in a way that what it leaves running does not hold the connection.
+--- The command, as root, in a way that what it leaves running does not keep it from ending.
 ---@param command string[]
 ---@return string[]
 function remote.detached(command)

@@ -13,30 +13,13 @@ windows.is = remote.is_windows
 
 -- ---- Services ------------------------------------------------------------------------------
 
--- 0: it runs. 3: it is stopped. 5: it is on its way, and there is no answer yet. ServiceControllerStatus has 4 for
--- Running and 1 for Stopped.
-local STATUS = "$service = Get-Service -Name %s\n" .. powershell.needs("$service", "a service", "Status") .. [[
-Write-Output "$($service.Status)"
-if ([int]$service.Status -eq 4) { exit 0 }
-if ([int]$service.Status -eq 1) { exit 3 }
-[Console]::Error.WriteLine("the service is $($service.Status)")
-exit 5]]
+local STATUS = script_file "windows/status.ps1"
 
-local START = "Start-Service -Name %s"
-local STOP = "Stop-Service -Name %s -Force"
+local START = "Start-Service -Name $args[0]"
+local STOP = "Stop-Service -Name $args[0] -Force"
 
--- Sets $service, which is $null if there is none of that name.
-local FIND = [[
-$name = %s; $service = $null
-foreach ($one in Get-CimInstance -ClassName Win32_Service) {
-]] .. powershell.needs("$one", "a service", "Name") .. [[
-if ($one.Name -eq $name) { $service = $one }
-}
-]]
-
--- A service that hangs in its stop has a process all the same.
-local KILL = FIND .. "if (-not $service) { exit 0 }\n" .. powershell.needs("$service", "a service", "ProcessId") .. [[
-if ($service.ProcessId -gt 0) { Stop-Process -Id $service.ProcessId -Force }]]
+local FIND = script_file "windows/find.ps1" .. "\n"
+local KILL = FIND .. script_file "windows/kill.ps1"
 
 local SCRIPTS = { start = START, stop = STOP, kill = KILL }
 
@@ -64,16 +47,7 @@ function windows.service(name, options)
     }
 end
 
--- StartMode: Auto, Manual, Disabled. Get-Service has it only in newer versions.
-local FACTS = FIND .. [[
-if (-not $service) { exit 0 }
-Write-Output "name $($service.Name)"
-Write-Output "start $($service.StartMode)"
-Write-Output "account $($service.StartName)"
-try {
-    $account = New-Object Security.Principal.NTAccount $service.StartName
-    Write-Output "sid $($account.Translate([Security.Principal.SecurityIdentifier]).Value)"
-} catch { }]]
+local FACTS = FIND .. script_file "windows/facts.ps1"
 
 ---@class ServiceFacts  fields that Windows does not report are nil
 ---@field name string
@@ -104,14 +78,7 @@ function windows.service_facts(node, name)
     return facts
 end
 
--- Windows translates the names of its own accounts, but no SID.
-local ACCESS = "$acl = Get-Acl -LiteralPath %s\n" .. powershell.needs("$acl", "a folder's rights", "Access") .. [[
-foreach ($rule in $acl.Access) {
-]] .. powershell.needs("$rule", "an access rule", "IdentityReference", "AccessControlType", "FileSystemRights") .. [[
-    $who = $rule.IdentityReference
-    try { $sid = $who.Translate([Security.Principal.SecurityIdentifier]).Value } catch { $sid = '' }
-    Write-Output "$([int]$rule.AccessControlType)|$sid|$who|$([int]$rule.FileSystemRights)"
-}]]
+local ACCESS = script_file "windows/access.ps1"
 
 local WRITES = 0x2 | 0x10000000 | 0x40000000 -- FILE_WRITE_DATA, GENERIC_ALL, GENERIC_WRITE
 
@@ -141,9 +108,7 @@ function windows.access(node, path)
     return list
 end
 
-local LISTENERS = "foreach ($one in Get-NetTCPConnection -State Listen) {\n"
-    .. powershell.needs("$one", "a listener", "LocalAddress", "LocalPort")
-    .. 'Write-Output "$($one.LocalAddress) $($one.LocalPort)" }'
+local LISTENERS = script_file "windows/listeners.ps1"
 
 --- Addresses and ports that are listened on, "10.9.0.100 25" a line. Waits.
 ---@param node Node
@@ -169,7 +134,7 @@ end
 
 -- By the share's own user, or else by Baton's account. The service's own account may see it otherwise.
 local SHARE = [[
-$file = [IO.Path]::Combine(%s, '.baton-' + [Guid]::NewGuid().ToString())
+$file = [IO.Path]::Combine($args[0], '.baton-' + [Guid]::NewGuid().ToString())
 [IO.File]::WriteAllText($file, 'x')
 [IO.File]::Delete($file)]]
 

@@ -11,20 +11,10 @@ local windows_files = { PIECE = 192 * 1024 }
 
 local OUT_MAX = 1 << 20
 
--- File.Exists and Directory.Exists say no, too, where a share is out of reach or may not be entered:
--- what is not there is known by what else says so. Others may have open what is only read.
-local PIECE = [[
-try { $stream = [IO.File]::Open(%s, 'Open', 'Read', 'ReadWrite, Delete') }
-catch [IO.FileNotFoundException], [IO.DirectoryNotFoundException] { exit 3 }
-Write-Output $stream.Length
-$stream.Position = [int64]%s
-$bytes = New-Object byte[] ([int]%s)
-$count = $stream.Read($bytes, 0, $bytes.Length)
-$stream.Close()
-Write-Output ([Convert]::ToBase64String($bytes, 0, $count))]]
+local PIECE = script_file "windows_files/piece.ps1"
 
 local LIST = [[
-try { $list = [IO.Directory]::GetFiles(%s) } catch [IO.DirectoryNotFoundException] { exit 3 }
+try { $list = [IO.Directory]::GetFiles($args[0]) } catch [IO.DirectoryNotFoundException] { exit 3 }
 foreach ($file in $list) { Write-Output ([IO.Path]::GetFileName($file)) }]]
 
 local function ps(node, timeout, script, ...)

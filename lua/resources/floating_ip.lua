@@ -59,7 +59,7 @@ end
 local function run(node, op, place, options)
     local deadline = options.deadline or 10
     return request_address {
-        op = op, node = node, interface = place.interface, address = place.cidr, sudo = param.sudo and true,
+        op = op, node = node, interface = place.interface, address = place.cidr,
         timeout = op == "present" and math.min(deadline, 5) or deadline,
     }
 end

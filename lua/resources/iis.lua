@@ -8,20 +8,8 @@ local remote     = require "remote"
 
 local iis = {}
 
--- Sets $name and $state. IIS names the states in English on every Windows.
-local POOL = [[
-Import-Module WebAdministration
-$name = %s; $pool = Get-WebAppPoolState -Name $name
-]] .. powershell.needs("$pool", "an application pool's state", "Value") .. [[
-$state = "$($pool.Value)"
-]]
-
-local STATE = POOL .. [[
-Write-Output $state
-if ($state -eq 'Started') { exit 0 }
-if ($state -eq 'Stopped') { exit 3 }
-[Console]::Error.WriteLine("the pool is $state")
-exit 5]]
+local POOL = script_file "iis/pool.ps1" .. "\n"
+local STATE = POOL .. script_file "iis/state.ps1"
 
 local START = POOL .. [[
 while ($state -eq 'Stopping') { Start-Sleep -Milliseconds 200; $state = "$((Get-WebAppPoolState -Name $name).Value)" }
@@ -29,18 +17,7 @@ if ($state -ne 'Started') { Start-WebAppPool -Name $name }]]
 
 local STOP = POOL .. "if ($state -ne 'Stopped' -and $state -ne 'Stopping') { Stop-WebAppPool -Name $name }"
 
--- Other sites of the server are none of ours: IIS comes with one on all addresses.
-local BINDINGS = [[
-Import-Module WebAdministration
-$pool = %s
-foreach ($site in Get-Website) {
-]] .. powershell.needs("$site", "a web site", "name", "applicationPool") .. [[
-    if ($site.applicationPool -ne $pool) { continue }
-    foreach ($one in Get-WebBinding -Name $site.name) {
-]] .. powershell.needs("$one", "a binding", "protocol", "bindingInformation") .. [[
-        if ($one.protocol -like 'http*') { Write-Output "binding $($one.bindingInformation)" }
-    }
-}]]
+local BINDINGS = script_file "iis/bindings.ps1"
 
 local stopped = { [3] = true }
 

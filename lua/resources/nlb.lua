@@ -9,37 +9,8 @@ local remote     = require "remote"
 
 local nlb = {}
 
--- Sets $node. The cluster lists its nodes by short names or by full ones, as they were added to it. What it
--- has against another node, such as one that is off, is no matter here.
-local NODE = [[
-Import-Module NetworkLoadBalancingClusters
-$all = Get-NlbClusterNode -HostName %s -InterfaceName %s -ErrorAction SilentlyContinue -ErrorVariable trouble
-$short = %s; $node = $null
-foreach ($one in $all) {
-]] .. powershell.needs("$one", "an NLB node", "Name") .. [[
-if ("$($one.Name)".Split('.')[0] -eq $short) { $node = $one }
-}
-if (-not $node -and $trouble) { throw "$($trouble[0])" }
-if (-not $node) { throw "the cluster has no such node; it has: $($all.Name)" }
-]]
-
--- Sets $code, as the script ends. The text of State may be translated, its NodeStatusCode is not. That counts by its
--- number, if it is one of MicrosoftNLB_Node's ("Standard Return Values" of the NLB provider), and else by its name.
-local CODE = NODE .. powershell.needs("$node", "an NLB node", "State") .. [[
-$state = $node.State.NodeStatusCode; $number = 0; $code = 8
-if ($null -eq $state) { $state = $node.State } else { $number = [int]$state }
-if (@(1007, 1008) -contains $number) { $code = 0 }
-elseif ($number -eq 1005) { $code = 3 }
-elseif ($number -eq 1013) { $code = 4 }
-elseif ($number -eq 1006) { $code = 5 }
-elseif ($number -eq 1009) { $code = 6 }
-elseif (@('Started', 'Default') -contains "$state" -or "$state" -like 'Converged*') { $code = 0 }
-elseif ("$state" -eq 'Stopped') { $code = 3 }
-elseif ("$state" -eq 'Suspended') { $code = 4 }
-elseif ("$state" -eq 'Converging') { $code = 5 }
-elseif ("$state" -eq 'Draining') { $code = 6 }
-elseif ("$state" -eq 'Misconfigured') { $code = 7 }
-]]
+local NODE = script_file "nlb/node.ps1" .. "\n"
+local CODE = NODE .. script_file "nlb/code.ps1" .. "\n"
 
 local STOPPED, SUSPENDED, DRAINING = 3, 4, 6
 
@@ -60,38 +31,21 @@ exit $code]]
 
 -- A suspended node ignores a start. Resumed it is stopped.
 local START = CODE .. [[
-if ($code -eq 4) { Resume-NlbClusterNode -HostName %s -InterfaceName %s | Out-Null }
-Start-NlbClusterNode -HostName %s -InterfaceName %s | Out-Null]]
+if ($code -eq 4) { Resume-NlbClusterNode -HostName $args[0] -InterfaceName $args[1] | Out-Null }
+Start-NlbClusterNode -HostName $args[0] -InterfaceName $args[1] | Out-Null]]
 
 local STOP = [[
 Import-Module NetworkLoadBalancingClusters
-Stop-NlbClusterNode -HostName %s -InterfaceName %s | Out-Null]]
+Stop-NlbClusterNode -HostName $args[0] -InterfaceName $args[1] | Out-Null]]
 
 local DRAIN = [[
 Import-Module NetworkLoadBalancingClusters
-Stop-NlbClusterNode -HostName %s -InterfaceName %s -Drain | Out-Null]]
+Stop-NlbClusterNode -HostName $args[0] -InterfaceName $args[1] -Drain | Out-Null]]
 
 local STOP_OTHER = NODE .. "$node | Stop-NlbClusterNode | Out-Null"
 
--- By the properties of the objects: the tables that the cmdlets print have other headings.
-local FACTS = NODE .. [[
-Write-Output "name $($node.Name)"
-Write-Output "initial $($node.InitialHostState)"
-Write-Output "priority $($node.HostPriority)"
-$cluster = Get-NlbCluster -HostName %s -InterfaceName %s
-Write-Output "mode $($cluster.OperationMode)"
-Write-Output "address $($cluster.IPAddress)"
-foreach ($rule in Get-NlbClusterPortRule -HostName %s -InterfaceName %s) {
-]] .. powershell.needs("$rule", "a port rule", "StartPort", "EndPort") .. [[
-    Write-Output "rule $($rule.StartPort)-$($rule.EndPort) $($rule.FilteringMode)"
-}]]
-
-local ADDRESSES = [[
-Import-Module NetworkLoadBalancingClusters
-foreach ($vip in Get-NlbClusterVip -HostName %s -InterfaceName %s) {
-]] .. powershell.needs("$vip", "an address of the cluster", "IPAddress") .. [[
-    Write-Output "$($vip.IPAddress)"
-}]]
+local FACTS = NODE .. script_file "nlb/facts.ps1"
+local ADDRESSES = script_file "nlb/addresses.ps1"
 
 local function short(name)
     return name:match "^[^.]*"
@@ -140,7 +94,7 @@ function nlb.node(spec)
     local function start_on(node)
         local name = node.name
         local result = powershell.run(node, { timeout = deadline, effect = "address.add" }, START, name, interface,
-            short(name), name, interface, name, interface)
+            short(name))
         return remote.done(result, "start the NLB node")
     end
 
@@ -209,16 +163,7 @@ function nlb.probe(spec)
         on = spec.on or "holder", pure = true, run = part.look }
 end
 
--- $1: the address. 0: a cluster's MAC address, as NLB makes them for unicast, multicast and IGMP multicast.
--- 1: another one, which is printed. 3: none is known, as behind a router.
-local NEIGHBOUR = [[
-mac=$(ip -o neighbour show to "$1" | sed -n 's/.* lladdr \([0-9a-f:]*\).*/\1/p' | head -n 1)
-case $mac in
-'') exit 3 ;;
-0[23]:bf:* | 01:00:5e:7f:*) exit 0 ;;
-esac
-echo "$mac"
-exit 1]]
+local NEIGHBOUR = script_file "nlb/neighbour.sh"
 
 local met = {} -- by address: the cluster itself has answered here; else a router may do so for it, by proxy ARP
 
@@ -297,8 +242,7 @@ end
 ---@return string? why
 function nlb.facts(node, interface)
     local name = node.name
-    local result = powershell.run(node, { timeout = 25 }, FACTS, name, interface, short(name), name, interface,
-        name, interface)
+    local result = powershell.run(node, { timeout = 25 }, FACTS, name, interface, short(name))
     if not result.ok then
         return remote.unanswered(result)
     end

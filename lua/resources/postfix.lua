@@ -9,32 +9,10 @@ local service = require "service"
 
 local postfix = {}
 
--- 0: it runs, 3: it is stopped, 9: that can't be told.
-local LOOK = [[
-look() {
-    { read -r queue; read -r daemons; } <<END
-$(postconf -c "$1" -h queue_directory daemon_directory 2>/dev/null)
-END
-    [ -x "$daemons/master" ] || return 9
-    "$daemons/master" -c "$1" -t >/dev/null 2>&1 && return 3
-    pid=$(tr -cd 0-9 2>/dev/null <"$queue/pid/master.pid")
-    [ -n "$pid" ] && [ -d "/proc/$pid" ] || return 9
-}
-look "$1"
-]]
+local LOOK = script_file "postfix/look.sh" .. "\n"
 local STATUS = LOOK .. "exit $?"
-
--- What is dead already is fine; what can't be stopped in order is aborted.
-local STOP = LOOK .. [[
-[ $? -ne 3 ] || exit 0
-postfix -c "$1" stop || postfix -c "$1" abort]]
-
--- `postfix abort` signals the master and its children at once; what is left of the master is killed.
-local KILL = LOOK .. [[
-[ $? -ne 3 ] || exit 0
-postfix -c "$1" abort
-[ -z "$pid" ] || kill -s KILL "-$pid" 2>/dev/null || kill -s KILL "$pid" 2>/dev/null
-exit 0]]
+local STOP = LOOK .. script_file "postfix/stop.sh"
+local KILL = LOOK .. script_file "postfix/kill.sh"
 
 --- The instance that is configured in one directory.
 ---@param options? { config?: string, unit?: string, deadline?: number, attempts?: integer }

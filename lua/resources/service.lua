@@ -7,6 +7,9 @@ local remote = require "remote"
 
 local service = {}
 
+local UNIT_STATUS = script_file "systemd/status.sh"
+local UNIT_JOURNAL = script_file "systemd/journal.sh"
+
 --- Something that runs on a node.
 ---@class Service
 ---@field name string
@@ -124,6 +127,21 @@ function service.new(ways)
     }
 end
 
+local JOURNAL_MAX = 170 -- bytes that fit into a reason, beside the names of the step and the node
+
+-- The last lines of a unit's journal, in one line; nil if the login may not read it.
+local function read_journal(node, unit)
+    local result = node:exec { command = remote.shell(UNIT_JOURNAL, unit), timeout = 3, asks = "journal" }
+    local lines = {}
+    for line in result.out:gmatch "%S[^\n]*" do
+        lines[#lines + 1] = line
+    end
+    while #lines > 1 and #table.concat(lines, " | ") > JOURNAL_MAX do
+        table.remove(lines, 1)
+    end
+    return lines[1] and table.concat(lines, " | ")
+end
+
 --- A service from its own commands.
 ---@param spec ServiceSpec
 ---@return Service
@@ -135,26 +153,34 @@ function service.commands(spec)
         if type(spec[key]) ~= "table" or #spec[key] == 0 then
             error(("service %s: %s is a command, a list of words"):format(name, key), 2)
         end
-        prepared(spec[key])
-    end
-    for _, key in ipairs { "restart", "kill" } do
-        if spec[key] then
-            prepared(spec[key])
-        end
     end
 
     local words = { yes = name .. " runs", no = name .. " is stopped" }
+    local started_at = {} -- by node
     local made = service.new {
         name = name, deadline = deadline, attempts = spec.attempts, restarts = spec.restart ~= nil,
         look = function(node)
             local result = node:exec {
                 command = spec.status, timeout = math.min(deadline, 5), asks = thing .. ".running",
             }
-            return remote.answer(result, stopped, words)
+            local runs, detail, unasked = remote.answer(result, stopped, words)
+            -- `systemctl start` succeeds for a simple unit whose program exits a moment later.
+            if runs == false and spec.unit and result.out == "failed\n" and started_at[node.name]
+                and now() - started_at[node.name] < deadline then
+                detail = name .. " has failed: " .. (read_journal(node, spec.unit) or "see its journal")
+            end
+            return runs, detail, unasked
         end,
         run = function(node, verb)
             local result = node:exec { command = spec[verb] or spec.stop, timeout = deadline,
                 effect = thing .. "." .. (verb == "kill" and "stop" or verb) }
+            started_at[node.name] = (verb == "start" or verb == "restart") and now() or nil
+            -- systemctl has a useful message of its own for a unit that is missing or masked.
+            local journal = result.failed and spec.unit and (result.err == "" or result.err:find "journalctl")
+                and read_journal(node, spec.unit)
+            if journal then
+                return false, ("%s %s: %s"):format(verb, name, journal)
+            end
             return remote.done(result, verb .. " " .. name)
         end,
     }
@@ -182,10 +208,7 @@ function service.systemd(unit, options)
         stop = systemctl "stop",
         restart = systemctl "restart",
         kill = remote.shell(KILL_UNIT, unit),
-        -- is-active ends with 3 for "deactivating" too, which still runs.
-        status = { "sh", "-c", 'state=$(systemctl is-active -- "$1"); code=$?; echo "$state"; '
-            .. 'case $state in activating|deactivating|reloading) echo "$1 is $state" >&2; exit 5;; esac; exit "$code"',
-            "sh", unit },
+        status = { "sh", "-c", UNIT_STATUS, "sh", unit },
         stopped = { [3] = true, [4] = true },
         deadline = options and options.deadline, attempts = options and options.attempts,
     }

@@ -5,7 +5,6 @@ local bindings    = require "bindings"
 local cross_platform        = require "cross_platform"
 local nlb         = require "nlb"
 local path_scan   = require "path_scan"
-local powershell  = require "powershell"
 local limits      = require "limits"
 local remote      = require "remote"
 local smartermail = require "smartermail"
@@ -123,11 +122,7 @@ end
 local SIZE_MAX = 4 << 20 -- a look through more would keep a server busy
 
 local SUM = 'sha256sum -- "$1" && wc -c <"$1"'
-local WIN_SUM = [[
-$path = %s
-$sum = Get-FileHash -LiteralPath $path -Algorithm SHA256; $file = Get-Item -LiteralPath $path
-]] .. powershell.needs("$sum", "a file's sum", "Hash") .. powershell.needs("$file", "a file", "Length") .. [[
-Write-Output $sum.Hash $file.Length]]
+local WIN_SUM = script_file "smartermail_checks/sum.ps1"
 
 -- Looked through once as long as it stays as it is.
 local function counter(rules)

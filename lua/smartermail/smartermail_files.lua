@@ -106,19 +106,7 @@ function smartermail_files.rules(spec)
     return rules
 end
 
--- $1: a folder of the service's. Folders of the system are on each Linux server, and no place for mail, but for those
--- that belong to the service's own user.
-local FOLDERS = [[
-owner=$(stat -Lc %u -- "$1") || exit 1
-shift
-for path; do
-    [ -d "$path" ] || continue
-    case $path in
-    /bin/* | /boot/* | /dev/* | /etc/* | /lib/* | /lib32/* | /lib64/* | /proc/* | /run/* | /sbin/* | /sys/* | /tmp/* | \
-        /usr/* | /var/log* | /var/*/log*) [ "$owner" != 0 ] && [ "$(stat -Lc %u -- "$path")" = "$owner" ] || continue ;;
-    esac
-    printf '%s\n' "$path"
-done]]
+local FOLDERS = script_file "smartermail_files/folders.sh"
 
 --- Among the absolute paths in system files that match no rule: those to folders on the server's
 --- own disks. nil and why if they can't be looked at. Waits.

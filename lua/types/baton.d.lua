@@ -266,6 +266,8 @@ function probe.http(spec) end
 ---@field command string[]|fun(node: Node): string[]
 ---@field where? "node"|"controller"  ("node")
 ---@field input? string    on standard input
+---@field env? table<string, string>      environment variables
+---@field secrets? table<string, string>  more of them; each value is the name of a <secret>, masked in the output
 ---@field asks? string     what it asks, for the simulated world: "service:postfix.running"
 ---@field tripwire? string a pid file, as in MailProbe; on other machines it does nothing
 
@@ -460,13 +462,11 @@ function failover_config(text, settings) end
 ---@return string
 function to_base64(bytes) end
 
---- Says that the policy will run this command on its nodes again and again, or in a move. A shell that knows all
---- such commands then waits on each node that is reached by ssh, and each run spares a session. Only while the policy
---- is loaded, for 32 commands of 8 KiB together, and without `input`; all others run as they always do. The
---- services of the module `service` do it themselves. Raises if it is no list of words.
----@param command string[]
----@return string[] command  the same
-function prepared(command) end
+--- The text of a file in the library's folder "scripts", without the comment at its top and without its last line
+--- feed. Only while the policy is loaded. Raises if there is no such file.
+---@param name string  "dovecot/status.sh" or "nlb/node.ps1"
+---@return string
+function script_file(name) end
 
 --- The decoded bytes; nil and why if the text is not base64.
 ---@param text string
@@ -490,11 +490,13 @@ function from_base64(text) end
 ---@field refused boolean tcp: the host is there, and nothing listens on that port
 
 ---@class ExecRequest
----@field command string[]    words, never a line; each is quoted for a remote shell
+---@field command string[]    words, never a line; no shell interprets them
 ---@field node? Node          nil: on the controller
 ---@field input? string       on standard input
+---@field env? table<string, string>      environment variables
+---@field secrets? table<string, string>  more of them; each value is the name of a <secret>, masked in the output
 ---@field timeout? number     seconds (10)
----@field output_max? integer bytes kept of each stream
+---@field output_max? integer bytes kept of each stream: on a node the first of stdout, and the last of stderr
 ---@field effect? string      what it changes, for the simulated world: THING.VERB, where stop,
 ---   down, delete, remove and off take the thing down, and all other verbs bring it up.
 ---   "service:postfix.stop" is one service of the node, "service.stop" all. Of a command that runs
@@ -582,7 +584,6 @@ function mail(request) end
 ---@field node Node          any but a Windows one
 ---@field interface? string  the group's if missing
 ---@field address? string    the group's first floating address if missing
----@field sudo? boolean      the ssh user is not root, and uses sudo (false)
 ---@field timeout? number    seconds (10)
 
 --- A floating address on a node: by the daemon itself if the transport is local, else by the

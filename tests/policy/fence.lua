@@ -203,7 +203,7 @@ test("powershell: no value gets out of its quotes", function()
     local powershell = minihost.new {}.require "powershell"
     local hostile = { "it's", "'; Remove-Item C:\\ #", "\u{2019}; exit", "$(whoami)", "`n", "a\nb", "\u{1F4E7}", "%s" }
     for _, value in ipairs(hostile) do
-        local text = powershell.request("Write-Output %s", value).command[3]
+        local text = powershell.request("Write-Output $args[0]", value).command[3]
         local inside = text:match "^Write%-Output '(.*)'$"
         for _, quote in ipairs { "'", "\u{2018}", "\u{2019}", "\u{201A}", "\u{201B}" } do
             inside = inside:gsub(quote .. quote, "")
@@ -218,7 +218,7 @@ test("powershell: a script logs in at the share if one of its values is a path t
     local powershell = minihost.new { group = { share = [[\\NAS01\Mail]] } }.require "powershell"
     for path, wanted in pairs { [ [[\\NAS01\Mail]] ] = true, ["//nas01/mail/Service"] = true,
         [ [[\\NAS01\Mail2]] ] = false, [ [[C:\Mail]] ] = false } do
-        equal(powershell.request("%s %s", 1, path).share or false, wanted, path)
+        equal(powershell.request("$args[0] $args[1]", 1, path).share or false, wanted, path)
     end
 end)
 

@@ -136,7 +136,9 @@ function minihost.new(options)
         end,
         secret = function(name) return name end,
         random = math.random,
-        prepared = function(command) return command end,
+        script_file = function(name)
+            return ("\n" .. slurp(root .. "/lua/scripts/" .. name)):match "\n([^#].*)\n$"
+        end,
         to_base64 = minihost.to_base64,
         now = function() return host.time end,
         wall = function() return host.wall end,

@@ -239,8 +239,8 @@ test("floating address: it is taken and given up", function()
     local node = node_of(host, policy, "server02")
     equal({ policy.start[1].run(node) }, { true })
     local request = host.requests[1]
-    equal({ request.kind, request.op, request.interface, request.address, request.sudo },
-        { "address", "add", "wan", "10.9.0.100/24", true })
+    equal({ request.kind, request.op, request.interface, request.address },
+        { "address", "add", "wan", "10.9.0.100/24" })
     equal({ policy.stop[1].run(node) }, { true, "10.9.0.100 is not there" })
     equal(host.requests[2].op, "delete")
     equal(policy.start[1].undo.name, "remove the floating address")

@@ -43,7 +43,7 @@ function accounts.add_types(all, host)
     all["security.principal.windowsidentity"] = { GetCurrent = function()
         return { Name = host.name:upper() .. "\\baton" }
     end }
-    all.environment = { OSVersion = { Version = "10.0.20348.0" } }
+    all.environment.OSVersion = { Version = "10.0.20348.0" }
 end
 
 -- New-Object; nil if the class is not one of these.

@@ -41,7 +41,9 @@ end
 
 function console.utf8()
     return {
-        GetString = function(_, bytes) return files.bytes(bytes) end,
+        GetString = function(_, bytes, from, count)
+            return from and files.bytes(bytes):sub(from + 1, from + count) or files.bytes(bytes)
+        end,
         GetBytes = function(_, s) return files.array_of(s) end,
     }
 end

@@ -210,7 +210,7 @@ local function whole(value)
 end
 
 local function types(host, scope)
-    local lab = host.lab
+    local lab, environment = host.lab, {}
     local all = files.types(host, scope, powershell.throw)
     local others = {
         console = scope.console,
@@ -230,7 +230,11 @@ local function types(host, scope)
                 return lab.base64(from and bytes:sub(from + 1, from + count) or bytes)
             end,
         },
-        scriptblock = { create = function(script) return powershell.block(host, script, scope) end },
+        scriptblock = { create = powershell.block },
+        environment = {
+            getenvironmentvariable = function(name) return environment[name] end,
+            setenvironmentvariable = function(name, value) environment[name] = value end,
+        },
         guid = { newguid = function() return ("%08x-lab"):format(math.random(0, 0x7FFFFFFF)) end },
         datetime = { get = { utcnow = function()
             local ticks = lab_ticks() + math.floor(host.clock * 10000000) + TICKS_OF_1970
@@ -388,6 +392,15 @@ function eval(node, scope)
     fail(node, "there is no " .. node.type .. " here: " .. node.text:sub(1, 60))
 end
 
+-- A value stays what it is, also an array of one; what commands say is one thing or several.
+local function value_of(node, scope)
+    if node.type == "pipeline" and #node == 1 and node[1].type:find "_expression$"
+        and node[1].type ~= "assignment_expression" then
+        return or_null(eval(node[1], scope))
+    end
+    return or_null(from_list(statements({ node }, scope)))
+end
+
 function handlers.variable(node, scope)
     local name = variable_name(node)
     if name == "true" or name == "false" then
@@ -507,10 +520,10 @@ function handlers.array_literal_expression(node, scope)
 end
 
 function handlers.hash_literal_expression(node, scope)
-    local object = {}
+    local object = collections.new("Collections.Hashtable", { { ignores_case = true } })
     for _, body in ipairs(node) do
         for _, entry in ipairs(body) do
-            object[entry[1].text] = or_null(from_list(statements({ entry[2] }, scope)))
+            object.keep(entry[1].text, value_of(entry[2], scope))
         end
     end
     return object
@@ -521,7 +534,7 @@ function handlers.script_block_expression(node, scope)
     while body and body.type ~= "statement_list" do
         body = body[1]
     end
-    return { block = function(item, sink)
+    return { ToString = function() return node.text:sub(2, -2) end, block = function(item, sink)
         local before = scope.variables._
         scope.variables._ = item
         local list = body and (sink and run_all or statements)(body, scope, sink) or {}
@@ -632,21 +645,28 @@ function handlers.bitwise_expression(node, scope)
     end)
 end
 
+local function sum_of(left, right)
+    if type(left) == "number" then
+        return left + number(right)
+    elseif is_array(left) then
+        local list = { array = true, table.unpack(left) }
+        for _, item in ipairs(each(right)) do
+            list[#list + 1] = item
+        end
+        return list
+    elseif type(left) == "table" and left.keep then
+        for _, key in ipairs(right.get.keys()) do
+            left.keep(key, right.index(key))
+        end
+        return left
+    end
+    return text(left) .. text(right)
+end
+
 local function add(node, scope)
     return fold(node, scope, function(operator, left, right)
         right = eval(right, scope)
-        if operator == "-" then
-            return number(left) - number(right)
-        elseif type(left) == "number" then
-            return left + number(right)
-        elseif is_array(left) then
-            local list = { array = true, table.unpack(left) }
-            for _, item in ipairs(each(right)) do
-                list[#list + 1] = item
-            end
-            return list
-        end
-        return text(left) .. text(right)
+        return operator == "-" and number(left) - number(right) or sum_of(left, right)
     end)
 end
 handlers.additive_expression = add
@@ -666,11 +686,10 @@ function handlers.assignment_expression(node, scope)
     while target.type ~= "variable" and target.type ~= "member_access" and target.type ~= "element_access" do
         target = target[1] or fail(node, "nothing can be assigned to that here")
     end
-    local right = node[#node]
-    local is_value = right.type == "pipeline" and #right == 1 and right[1].type:find "_expression$"
-        and right[1].type ~= "assignment_expression"
-    -- A value stays what it is, also an array of one; what commands say is one thing or several.
-    local value = or_null(is_value and eval(right[1], scope) or from_list(statements({ right }, scope)))
+    local value = value_of(node[#node], scope)
+    if operator == "+=" then
+        value, operator = sum_of(eval(target, scope), value), "="
+    end
     if target.type == "element_access" then
         local object = eval(target[1], scope)
         if type(object) ~= "table" or not object.keep or operator ~= "=" then
@@ -680,27 +699,15 @@ function handlers.assignment_expression(node, scope)
         return nil
     elseif target.type == "member_access" then
         local object, name = eval(target[1], scope), target[2].text:lower()
-        local set = type(object) == "table" and object.set and object.set[name]
+        local set = type(object) == "table" and (object.set and object.set[name]
+            or object.keep and function(new) object.keep(name, new) end)
         if not set or operator ~= "=" then
             fail(node, "there is no property " .. name .. " to be set here")
         end
         set(value)
         return nil
     end
-    local name = variable_name(target)
-    if operator == "+=" then
-        local before = scope.variables[name]
-        if is_array(before) then
-            local list = { array = true, table.unpack(before) }
-            for _, item in ipairs(each(value)) do
-                list[#list + 1] = item
-            end
-            value = list
-        else
-            value = type(before) == "number" and before + number(value) or text(before) .. text(value)
-        end
-    end
-    scope.variables[name] = value
+    scope.variables[variable_name(target)] = value
 end
 
 -- ---- Commands ----------------------------------------------------------------------------------
@@ -784,7 +791,7 @@ end
 builtins["new-object"] = function(host, args, _, scope)
     local name = args.typename or table.remove(args, 1)
     local list = args.argumentlist and each(args.argumentlist) or is_array(args[1]) and args[1] or args
-    return { collections.new(name, list, powershell.throw) or processes.new(name)
+    return { collections.new(name, list, powershell.throw) or processes.new(host, name)
         or console.new_object(name, list, text) or accounts.new_object(host, name, list, powershell.throw)
         or files.new_object(host, scope, name, list) }
 end
@@ -889,17 +896,38 @@ end
 
 -- ---- Pipelines ---------------------------------------------------------------------------------
 
+-- A function sees its caller's variables, and assigns to its own.
+local function call_function(node, scope, values)
+    local inner = setmetatable({ variables = setmetatable({}, { __index = scope.variables }) }, { __index = scope })
+    local out, at, body = {}, 0, node[#node]
+    for name in (#node == 3 and node[2].text or ""):gmatch "%$([%w_]+)" do
+        at = at + 1
+        inner.variables[name:lower()] = or_null(values[at])
+    end
+    while body.type ~= "statement_list" do
+        body = body[1]
+    end
+    local ok, why = pcall(run_all, body, inner, function(value) out[#out + 1] = value end)
+    if not ok and not (type(why) == "table" and why.flow == "return") then
+        error(why, 0)
+    end
+    out[#out + 1] = why and why.value
+    return out
+end
+
 local function command(node, scope, input, sink)
     local name_node = node.fields and node.fields.command_name or nil
     local first = node[1]
-    if first.type == "command_invokation_operator" then
+    if first.text == "." then
+        return call_function(scope.functions[node[2].text:lower()], scope, {})
+    elseif first.type == "command_invokation_operator" then
         local called = node[2]
         while called.type ~= "parenthesized_expression" and called.type ~= "variable"
             and called.type ~= "script_block_expression" do
             called = called[1]
         end
         local value = eval(called, scope)
-        return value.block and value.block(NULL, sink) or fail(node, "& wants a script block here")
+        return value.block and value.block(NULL, sink, scope) or fail(node, "& wants a script block here")
     end
     if first.type == "foreach_command" then
         return builtins["foreach-object"](scope.host, { eval(first[1], scope) }, input)
@@ -913,7 +941,9 @@ local function command(node, scope, input, sink)
         return program(name, rest, scope, nil, sink)
     end
     local builtin, run = builtins[name:lower()], scope.cmdlets[name:lower()]
-    if builtin then
+    if scope.functions[name:lower()] then
+        return call_function(scope.functions[name:lower()], scope, arguments(rest, scope))
+    elseif builtin then
         return builtin(scope.host, arguments(rest, scope), input, scope)
     elseif not run then
         powershell.throw(("The term '%s' is not recognized as the name of a cmdlet."):format(name))
@@ -989,7 +1019,7 @@ end
 -- One turn of a loop; true: a `break` ended it.
 local function turn(body, scope, sink)
     local ok, why = pcall(run_all, body, scope, sink)
-    if not ok and not (type(why) == "table" and why.flow) then
+    if not ok and not (type(why) == "table" and why.flow and why.flow ~= "return") then
         error(why, 0)
     end
     return not ok and why.flow == "break"
@@ -1084,8 +1114,8 @@ function statement.flow_control_statement(node, scope)
         error(scope.caught, 0)
     elseif word == "throw" then
         powershell.throw(text(value))
-    elseif word == "break" or word == "continue" then
-        error({ flow = word }, 0)
+    elseif word == "break" or word == "continue" or word == "return" then
+        error({ flow = word, value = value }, 0)
     end
     fail(node, "there is no " .. tostring(word) .. " here")
 end
@@ -1097,6 +1127,10 @@ function statement.pipeline(node, scope, sink)
 end
 
 function statement.empty_statement() end
+
+function statement.function_statement(node, scope)
+    scope.functions[node[1].text:lower()] = node
+end
 
 function statement.param_block(node, scope)
     local at = 0
@@ -1138,9 +1172,9 @@ local function parse(script)
     return tree
 end
 
-function powershell.block(_, script, scope)
+function powershell.block(script)
     local tree = parse(text(script))
-    return { block = function(_, sink)
+    return { block = function(_, sink, scope)
         if sink then
             run_all(tree, scope, sink)
             return {}
@@ -1160,8 +1194,7 @@ function powershell.run_apart(scope, script, values)
     local host = scope.host
     local apart = setmetatable({ variables = variables_of(processes.current(), host), arguments = values },
         { __index = scope })
-    host.scripts, host.last_script = host.scripts + 1, script
-    host.lab.misbehave_in_time(host)
+    host.scripts, host.last_script = host.scripts + 1, values[1]
     run_all(parse(script), apart, function() end)
 end
 
@@ -1171,7 +1204,7 @@ function powershell.run(host, script, how)
     local process = processes.current() or processes.begin(host, how.login)
     local is_child = process.close_files ~= nil
     local scope = { host = host, variables = variables_of(process, host), cmdlets = how.cmdlets, streams = {},
-        read = how.read }
+        functions = {}, read = how.read }
     process.close_files = process.close_files or function() files.close_all(scope) end
     scope.console = console.new(scope, text, how.login)
     scope.types = types(host, scope)

@@ -33,7 +33,7 @@ function processes.begin(host, login)
         id = id + 4
     end
     local process = { Id = id, login = login, killed_at = math.huge, thread = coroutine.running(), shares = {},
-        StartTime = { ToFileTime = function() return started end } }
+        StartTime = { ToFileTime = function() return started end }, WaitForExit = function() return true end }
     function process.Kill()
         if process.thread then
             lab_kill(process.thread)
@@ -78,11 +78,15 @@ local function program_of(host, info)
         "only cmd.exe is started here, and not on PowerShell's own input")
     local program, input = {}, ""
     program.StandardInput = { BaseStream = {
-        Write = function(_, bytes) input = input .. bytes.buffer end,
+        WriteAsync = function(_, bytes)
+            input = input .. bytes.buffer
+            return { Wait = function() return true end }
+        end,
         Close = function() end,
     } }
     function program.WaitForExit()
         program.ExitCode = host.lab.run_line(host, info.arguments:match '^/s /c "(.*)"$', function() return input end)
+        return true
     end
     return program
 end
@@ -123,7 +127,7 @@ function processes.settable(object, ...)
 end
 
 -- New-Object; nil if the class is not one of these.
-function processes.new(class)
+function processes.new(host, class)
     if class == "Diagnostics.ProcessStartInfo" then
         return processes.settable({}, "filename", "arguments", "useshellexecute", "redirectstandardinput")
     elseif class == "Threading.CancellationTokenSource" then
@@ -133,6 +137,7 @@ function processes.new(class)
             CancelAfter = function(_, ms)
                 assert(due.method == "Kill", "a timer only kills here")
                 due.target.killed_at = ms < 0 and math.huge or lab_ticks() + ms * TICKS_A_SECOND // 1000
+                host.lab.misbehave_in_time(host)
             end,
             Dispose = function() due.target.killed_at = math.huge end,
         }

@@ -51,8 +51,8 @@ local made = {
     iis = function(_, m) return { m.pool(HOSTILE), function(node) return m.bindings(node, HOSTILE) end } end,
     cross_platform = function(_, m)
         return function(node)
-            m.run(node, 1, "", "Write-Output %s", HOSTILE)
-            m.ask(node, "", "Write-Output %s", {}, HOSTILE)
+            m.run(node, 1, "", "Write-Output $args[0]", HOSTILE)
+            m.ask(node, "", "Write-Output $args[0]", {}, HOSTILE)
         end
     end,
     file_server = function(_, m)
@@ -141,14 +141,10 @@ for file in list:lines() do
     local powershell = host.require "powershell"
     local request = powershell.request
     powershell.request = function(script, ...)
-        local values = {}
-        for i = 1, select("#", ...) do
-            values[i] = powershell.quote((select(i, ...)))
-        end
         count = count + 1
         by_module[name] = (by_module[name] or 0) + 1
         local out = assert(io.open(("%s/%s-%d.ps1"):format(folder, name, count), "w"))
-        out:write(script:format(table.unpack(values)), "\n")
+        out:write(request(script, ...).command[3], "\n")
         out:close()
         return request(script, ...)
     end

@@ -90,6 +90,12 @@ const struct command commands[] = {
      "  baton preflight\n"
      "  baton preflight mail\n"
      "  baton preflight --json | jq '.groups[].checks[] | select(.outcome != \"ok\")'\n"},
+    {"restrict", "FILE [GROUP]", 1, 2, command_restrict,
+     "write a forced command that limits the ssh key to Baton's requests",
+     "Collects every request that the policies make on Linux nodes, and writes a\n"
+     "script that carries out only those. Nothing is stopped or started. See\n"
+     "baton-security(7).\n",
+     "  baton restrict baton-only\n"},
     {"support", "FILE [GROUP]", 1, 2, command_support,
      "write a report about Windows servers, without names or secrets",
      "Makes the checks of `baton preflight`, and writes the versions, each question\n"

@@ -1,6 +1,7 @@
 /* Listening with TLS, and the life of all of it. */
 #include "api/http/internal.h"
 
+#include "base/embed.h"
 #include "system/tls.h"
 
 #include <assert.h>
@@ -245,18 +246,10 @@ json_t *api_describe(const struct api *api)
 
 /* ---- Its description ------------------------------------------------------------------------- */
 
-__asm__(".section .rodata\n"
-        ".local api_text, api_text_end\n"
-        "api_text:\n"
-        ".incbin \"" BATON_OPENAPI "\"\n"
-        "api_text_end:\n"
-        ".previous\n");
-extern const char api_text[], api_text_end[];
+EMBED_TEXT(api_text, BATON_OPENAPI);
 
 void api_description(struct control_client *client, const struct command *command)
 {
     (void)command;
-    api_answer_bytes(
-        client->request, 200, "application/json", api_text,
-        (uintptr_t)api_text_end - (uintptr_t)api_text);
+    api_answer_bytes(client->request, 200, "application/json", api_text, strlen(api_text));
 }

@@ -1,5 +1,6 @@
 #include "config/xml/schema.h"
 
+#include "base/embed.h"
 #include "config/config.h"
 #include "config/xml/xml.h"
 
@@ -14,21 +15,11 @@
 #include <string.h>
 
 /* The file itself, so that what is shipped for editors is what validates. */
-__asm__(".section .rodata\n"
-        "config_schema_text:\n"
-        ".incbin \"" BATON_SCHEMA "\"\n"
-        "config_schema_end:\n"
-        ".byte 0\n"
-        ".balign 8\n"
-        "config_schema_len:\n"
-        ".quad config_schema_end - config_schema_text\n"
-        ".previous\n");
-extern const char config_schema_text[];
-extern const uint64_t config_schema_len;
+EMBED_TEXT(config_schema_text, BATON_SCHEMA);
 
 const char *config_schema(size_t *len)
 {
-    *len = (size_t)config_schema_len;
+    *len = strlen(config_schema_text);
     return config_schema_text;
 }
 

@@ -63,11 +63,7 @@ struct host_action { /* what the group's rules do not say of an action */
     bool has_run, has_look;
 };
 
-/* Of prepared commands. Quoted twice they are one line for ssh, which may have 64 KiB. */
-#define HOST_PREPARED_MAX   32
-#define HOST_PREPARED_BYTES 8192
-
-#define HOST_ODD_TIMES_MAX  16
+#define HOST_ODD_TIMES_MAX 16
 struct host_time { /* a time that looks like milliseconds */
     char key[24];
     const char *file; /* set by seconds_locate: the policy or the configuration */
@@ -281,8 +277,6 @@ struct policy {
     struct world_request *request; /* [GROUP_PROBES_MAX * nodes]: of plain probes */
     struct world_request *look;    /* [nodes]: does it serve? */
     struct host_setup *setup;      /* NULL: the policy has no checks and no steps */
-    const char *const **prepared;  /* NULL, or commands up to a NULL; Lua keeps them alive */
-    size_t prepared_bytes;
 
     /* which probes a verdict has read: bit = probe */
     uint32_t read[GROUP_NODES_MAX], asked[GROUP_NODES_MAX];
@@ -425,6 +419,8 @@ void module_load(lua_State *L, const char *name, int slot);
 
 /* require(name), for scripts. */
 int module_require(lua_State *L);
+/* The global script_file. MAY_THROW */
+int module_read_script(lua_State *L);
 
 /* ---- task_slots.c ------------------------------------------------------------------------ */
 
@@ -464,8 +460,6 @@ bool wait_passes_on(lua_State *L, lua_CFunction function);
 /* Read the request table on the top; `node` is for whom, or GROUP_NOBODY: as the table says.
  * Strings are borrowed from the table, arrays from what is pushed. [-0, +1] MAY_THROW */
 void request_read(lua_State *L, enum world_kind kind, int node, struct world_request *request);
-/* core.prepare into the table on the top. [-0, +0] MAY_THROW */
-void request_register(lua_State *L);
 enum world_kind request_kind(lua_State *L, const char *name); /* MAY_THROW */
 /* [-0, +1] MAY_THROW */
 void request_push_result(lua_State *L, const struct world_result *result);

@@ -98,6 +98,61 @@ void module_load(lua_State *L, const char *name, int slot)
     }
 }
 
+/* "dovecot/status.sh": no dot but that of the suffix, so the name stays below its folder. */
+static bool is_script_name(const char *name)
+{
+    const char *suffix = name + strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789_/");
+
+    return strcmp(suffix, ".sh") == 0 || strcmp(suffix, ".ps1") == 0;
+}
+
+static int push_text(lua_State *L)
+{
+    lua_pushlstring(L, lua_touserdata(L, 1), (size_t)lua_tointeger(L, 2));
+    return 1;
+}
+
+int module_read_script(lua_State *L)
+{
+    struct policy *policy = host_policy(L);
+    const struct policy_source *source = policy->source;
+    const char *name = luaL_checkstring(L, 1), *begin, *end, *line_end;
+    struct baton_error error = {0};
+    char file[HOST_FILE_MAX], *text = NULL;
+    size_t len = 0;
+    int status;
+
+    if (!is_script_name(name)) {
+        return run_blame(L, "script_file: \"%.100s\" is not a name like \"mail/start.sh\"", name);
+    }
+    if (source == NULL) {
+        return run_blame(L, "script_file \"%.100s\": only while the policy is loaded", name);
+    }
+    name = lua_pushfstring(L, POLICY_SCRIPTS "%s", name);
+    if (source->read(source->read_arg, name, &text, &len, file, sizeof file, &error) != BATON_OK) {
+        return run_blame(L, "script_file: %s", error.text);
+    }
+    if (!policy->generic) {
+        module_digest(policy, text, len);
+    }
+    begin = bom_skip(text, &len);
+    end = begin + len - (len > 0 && begin[len - 1] == '\n');
+    while ((line_end = memchr(begin, '\n', (size_t)(end - begin))) != NULL && begin[0] == '#') {
+        begin = line_end + 1;
+    }
+    /* In a protected call, so that the text is freed if the policy has no memory left. */
+    lua_pushcfunction(L, push_text);
+    lua_pushlightuserdata(L, (void *)begin);
+    lua_pushinteger(L, end - begin);
+    status = lua_pcall(L, 2, 1, 0);
+    free(text);
+    if (status != LUA_OK) {
+        limits_rethrow(L, status);
+        lua_error(L);
+    }
+    return 1;
+}
+
 int module_require(lua_State *L)
 {
     struct policy *policy = host_policy(L);

@@ -113,11 +113,18 @@ static void push_site(lua_State *L)
     lua_setfield(L, -2, "nodes");
 }
 
+static int push_digest(lua_State *L)
+{
+    lua_pushinteger(L, (lua_Integer)(host_policy(L)->digest >> 1));
+    return 1;
+}
+
 void policy_register(lua_State *L)
 {
     static const luaL_Reg functions[] = {
         {"now", now},
         {"wall", wall},
+        {"digest", push_digest},
         {"random", host_random_number},
         {"log", write_log},
         {"secret_exists", secret_exists},
@@ -152,7 +159,6 @@ static void run_prelude(lua_State *L)
     module_load(L, "prelude", 0);
     lua_newtable(L);
     wait_register(L);
-    request_register(L);
     view_register(L);
     table_register(L);
     setup_register(L);
@@ -206,6 +212,8 @@ static int host_load(lua_State *L)
     }
     lua_pushcfunction(L, module_require);
     lua_setglobal(L, "require");
+    lua_pushcfunction(L, module_read_script);
+    lua_setglobal(L, "script_file");
     run_prelude(L);
     if (policy->source->add_globals != NULL) {
         policy->source->add_globals(L);
@@ -394,7 +402,6 @@ void policy_free(struct policy *policy)
     memory_free(policy->request);
     memory_free(policy->look);
     memory_free(policy->setup);
-    memory_free((void *)policy->prepared);
     memory_free(policy);
 }
 

@@ -44,12 +44,15 @@ struct policy_task;
 #define POLICY_CHECKS_MAX           64
 #define POLICY_STEPS_MAX            48 /* of each list */
 
+#define POLICY_SCRIPTS              "scripts/"
+
 struct policy_source {
     const char *file; /* as messages name it */
     const char *text;
     size_t len;
-    /* Text of the module `name` ([a-z][a-z0-9_]*, checked before). `*text` is freed with
-     * free(); `file` gets its name for messages. BATON_NOT_FOUND if there is none. */
+    /* Text of the module `name` ([a-z][a-z0-9_]*, checked before), or of the library's file `name`
+     * if that begins with POLICY_SCRIPTS. `*text` is freed with free(); `file` gets its name for
+     * messages. BATON_NOT_FOUND if there is none. */
     enum baton_err (*read)(
         void *arg, const char *name, char **text, size_t *len, char *file, size_t file_size,
         struct baton_error *error);

@@ -1,7 +1,5 @@
 #include "engine/policy/host.h"
 
-#include "base/memory.h"
-
 #include <lauxlib.h>
 #include <stdio.h>
 #include <string.h>
@@ -122,12 +120,14 @@ static int64_t seconds_ms(lua_State *L, int index, const char *key, double other
     return seconds < 0.001 ? 1 : (int64_t)(seconds * 1000 + 0.5);
 }
 
-/* Room for the one array that a request may need, in the place above the request table.
+/* Room for an array of a request. The place above the request table holds a chain of them.
  * [-0, +0] MAY_THROW */
 static void *request_keep(lua_State *L, int index, size_t size)
 {
-    void *memory = lua_newuserdatauv(L, size, 0);
+    void *memory = lua_newuserdatauv(L, size, 1);
 
+    lua_pushvalue(L, index + 1);
+    lua_setiuservalue(L, -2, 1);
     lua_replace(L, index + 1);
     return memory;
 }
@@ -193,6 +193,9 @@ static void read_pairs(
     for (lua_pushnil(L); lua_next(L, -2); lua_pop(L, 1)) {
         if (lua_type(L, -2) != LUA_TSTRING || lua_type(L, -1) != LUA_TSTRING) {
             run_blame(L, "%s wants a table of names and texts", key);
+        }
+        if (strlen(lua_tostring(L, -1)) != lua_rawlen(L, -1)) {
+            run_blame(L, "%s: %.64s has a zero byte in it", key, lua_tostring(L, -2));
         }
         n++;
     }
@@ -285,6 +288,22 @@ static const char *node_name(lua_State *L, int index)
     return node != GROUP_NOBODY ? site->node[node].name : NULL;
 }
 
+static void read_variables(
+    lua_State *L, int index, const char *key, const struct world_pair **pairs, int *count)
+{
+    static const char letters[] = "0123456789_abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
+
+    read_pairs(L, index, key, pairs, count);
+    for (int i = 0; i < *count; i++) {
+        const char *name = (*pairs)[i].name;
+
+        if (name[0] <= '9' || name[strspn(name, letters)] != '\0') {
+            run_blame(
+                L, "%s: \"%.64s\" is not a variable's name: use letters, digits and _", key, name);
+        }
+    }
+}
+
 static void read_exec(lua_State *L, int index, struct world_request *request)
 {
     static const char *const tools[] = {"rsync", "robocopy", NULL};
@@ -293,7 +312,8 @@ static void read_exec(lua_State *L, int index, struct world_request *request)
     request->timeout_ms = seconds_ms(L, index, "timeout", 10);
     request->u.exec.node = node_name(L, index);
     read_argv(L, index, request);
-    request->u.exec.prepared = host_policy(L)->prepared;
+    read_variables(L, index, "env", &request->u.exec.env, &request->u.exec.n_env);
+    read_variables(L, index, "secrets", &request->u.exec.secret, &request->u.exec.n_secrets);
     request->u.exec.input = bytes(L, index, "input", &request->u.exec.input_len);
     request->u.exec.output_max = (size_t)whole(L, index, "output_max", 65536, 0, 1 << 20);
     request->u.exec.effect = text(L, index, "effect", NULL);
@@ -302,41 +322,6 @@ static void read_exec(lua_State *L, int index, struct world_request *request)
     request->u.exec.share = truth(L, index, "share", false);
     request->u.exec.confidential = truth(L, index, "confidential", false);
     request->u.exec.progress = tool >= 0 ? tools[tool] : NULL;
-}
-
-/* core.prepare { command = … }. More than there is room for are run as any other. MAY_THROW */
-static int prepare(lua_State *L)
-{
-    struct policy *policy = host_policy(L);
-    struct world_request request;
-    size_t size = 0;
-    int count = 0;
-
-    lua_settop(L, 2); /* see request_keep */
-    read_argv(L, 1, &request);
-    while (policy->prepared != NULL && policy->prepared[count] != NULL) {
-        count++;
-    }
-    for (int i = 0; request.u.exec.argv[i] != NULL; i++) {
-        size += strlen(request.u.exec.argv[i]) + 1;
-    }
-    if (!policy->loading || count == HOST_PREPARED_MAX ||
-        size > HOST_PREPARED_BYTES - policy->prepared_bytes) {
-        return 0;
-    }
-    luaL_ref(L, LUA_REGISTRYINDEX);
-    if (policy->prepared == NULL) {
-        policy->prepared = memory_zeroed(HOST_PREPARED_MAX + 1, sizeof *policy->prepared);
-    }
-    policy->prepared[count] = request.u.exec.argv;
-    policy->prepared_bytes += size;
-    return 0;
-}
-
-void request_register(lua_State *L)
-{
-    lua_pushcfunction(L, prepare);
-    lua_setfield(L, -2, "prepare");
 }
 
 static void read_address(lua_State *L, int index, struct world_request *request)
@@ -349,7 +334,6 @@ static void read_address(lua_State *L, int index, struct world_request *request)
     request->u.address.node = node_name(L, index);
     request->u.address.interface = text(L, index, "interface", site->interface);
     request->u.address.address = text(L, index, "address", site->floating);
-    request->u.address.sudo = truth(L, index, "sudo", false);
     if (request->u.address.node == NULL) {
         run_blame(L, "address wants a node");
     }

@@ -404,21 +404,9 @@ static bool local_address_start(
     struct live_request *request, const struct world_request *wanted, char *why, size_t why_size)
 {
     struct address *address = address_of(request);
-    const char *name = wanted->u.address.node;
     const char *interface = wanted->u.address.interface;
     const char *text = wanted->u.address.address;
-    const struct config_node *node = name != NULL ? live_node(request->live, name) : NULL;
 
-    if (name != NULL && node == NULL) {
-        snprintf(why, why_size, "no node %.100s in the configuration", name);
-        return false;
-    }
-    if (node != NULL && node->transport != CONFIG_LOCAL) {
-        snprintf(
-            why, why_size, "node %.100s is a Windows server: use a command there for its address",
-            name);
-        return false;
-    }
     if (text == NULL || !parse(address, text)) {
         snprintf(why, why_size, "\"%.100s\" is not an address", text != NULL ? text : "");
         return false;

@@ -1,10 +1,8 @@
 /* WORLD_ADDRESS_UNIQUE: does another machine answer for an address?
  *
  * The local node sends an ARP probe (RFC 5227, 2.1.1) or a neighbour solicitation (RFC 4861, 7.2.2)
- * and listens for a second. A node that is reached by ssh runs the script of neighbours.h, in a
- * session of its own, so that no other request waits behind it. Only an answer with a foreign MAC
+ * and listens for a second. On other nodes node.sh does the same. Only an answer with a foreign MAC
  * address is a conflict; every error is WORLD_UNKNOWN. */
-#include "live/address/neighbours.h"
 #include "live/request.h"
 
 #include <arpa/inet.h>
@@ -27,7 +25,6 @@ struct conflict {
     char text[INET6_ADDRSTRLEN];
     int family;
     unsigned char ip[sizeof(struct in6_addr)];
-    uint64_t exec;         /* by ssh: the script's request; 0: none */
     int fd;                /* the raw socket of the local node; -1: none */
     struct ifaddrs *links; /* of the local node */
     struct event *readable, *timer;
@@ -60,52 +57,6 @@ static void end_taken(struct conflict *conflict, const char *mac)
     snprintf(detail, sizeof detail, "%.*s answers for %s", CONFLICT_MAC_TEXT, mac, conflict->text);
     live_request_end(&conflict->head, &result);
 }
-
-/* ---- By ssh ---------------------------------------------------------------------------- */
-
-static void on_script_ended(void *arg, uint64_t request, const struct world_result *result)
-{
-    struct conflict *conflict = arg;
-
-    (void)request;
-    conflict->exec = 0;
-    if (result->outcome == WORLD_OK) {
-        end_unique(conflict);
-    } else if (result->code == NEIGHBOURS_TAKEN && result->out_len > CONFLICT_MAC_TEXT) {
-        /* The last line: a login script may have printed others. */
-        end_taken(conflict, result->out + result->out_len - CONFLICT_MAC_TEXT - 1);
-    } else {
-        live_request_say(&conflict->head, WORLD_UNKNOWN, result->code, "%s", result->detail);
-    }
-}
-
-/* sudo logs its command line each time, so it gets the long script through a pipe. The script is
- * still a part of the command that a restricted key has learned. */
-static void start_script(struct conflict *conflict, const struct world_request *wanted)
-{
-    static const char directly[] = "eval \"$3\"";
-    static const char by_sudo[] =
-        "printf %s \"$3\" | sudo -n sh -c 'eval \"$(cat)\"' baton-probe \"$1\" \"$2\"";
-    char *script = neighbours_conflict_script();
-    const char *argv[] = {
-        "sh",
-        "-c",
-        wanted->u.address.sudo ? by_sudo : directly,
-        "sh",
-        conflict->text,
-        wanted->u.address.interface,
-        script,
-        NULL};
-    struct world_request exec = {.kind = WORLD_EXEC, .timeout_ms = conflict->head.timeout_ms};
-
-    exec.u.exec.node = wanted->u.address.node;
-    exec.u.exec.argv = argv;
-    exec.u.exec.output_max = 65536;
-    conflict->exec = world_start(live_world(conflict->head.live), &exec, on_script_ended, conflict);
-    free(script);
-}
-
-/* ---- On the local node ----------------------------------------------------------------- */
 
 /* Returns the Ethernet interface with that index or that MAC address (NULL: none), or NULL. */
 static const struct sockaddr_ll *find_link(
@@ -230,8 +181,7 @@ static bool conflict_start(
     struct live_request *request, const struct world_request *wanted, char *why, size_t why_size)
 {
     struct conflict *conflict = (struct conflict *)request;
-    const char *name = wanted->u.address.node, *address = wanted->u.address.address;
-    const struct config_node *node = name != NULL ? live_node(request->live, name) : NULL;
+    const char *address = wanted->u.address.address;
 
     conflict->fd = -1;
     snprintf(conflict->text, sizeof conflict->text, "%.*s", (int)strcspn(address, "/"), address);
@@ -240,24 +190,13 @@ static bool conflict_start(
         snprintf(why, why_size, "\"%.100s\" is not an address", address);
         return false;
     }
-    if (name == NULL || (node != NULL && node->transport == CONFIG_LOCAL)) {
-        return start_local(conflict, wanted->u.address.interface, why, why_size);
-    }
-    if (node == NULL || node->transport != CONFIG_SSH || node->ssh.powershell) {
-        snprintf(why, why_size, "%.100s is not a Linux node that this batond can reach", name);
-        return false;
-    }
-    start_script(conflict, wanted);
-    return true;
+    return start_local(conflict, wanted->u.address.interface, why, why_size);
 }
 
 static void conflict_stop(struct live_request *request)
 {
     struct conflict *conflict = (struct conflict *)request;
 
-    if (conflict->exec != 0) {
-        world_cancel(live_world(request->live), conflict->exec);
-    }
     if (conflict->readable != NULL) {
         event_free(conflict->readable);
         event_free(conflict->timer);

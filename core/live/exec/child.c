@@ -112,14 +112,26 @@ static void on_term(evutil_socket_t fd, short what, void *arg)
     }
 }
 
+bool child_write(struct child *child, const char *data, size_t len)
+{
+    return streams_write(&child->streams, data, len);
+}
+
+void child_release(struct child *child)
+{
+    if (child != NULL) {
+        assert(!child->stopped);
+        child->stopped = true;
+        child->done = NULL;
+        child_close(child);
+    }
+}
+
 void child_stop(struct child *child)
 {
     if (child == NULL) {
         return;
     }
-    assert(!child->stopped);
-    child->stopped = true;
-    child->done = NULL;
     if (child->pid == 0) {
         runner_tell(child->watched, RUNNER_STOP);
     } else if (child->reaped) {
@@ -127,7 +139,7 @@ void child_stop(struct child *child)
     } else {
         spawn_kill(child->pid);
     }
-    child_close(child);
+    child_release(child);
 }
 
 /* ---- Its start ----------------------------------------------------------------------- */
@@ -171,9 +183,9 @@ static bool spawn_child(
 struct child *child_start(
     struct children *children, const struct child_setup *setup, char *why, size_t why_size)
 {
-    const char *file = setup->input_len > 0        ? NULL
-                       : setup->input_file != NULL ? setup->input_file
-                                                   : "/dev/null";
+    const char *file = setup->input_len > 0 || setup->talks ? NULL
+                       : setup->input_file != NULL          ? setup->input_file
+                                                            : "/dev/null";
     struct spawn_pipes pipes;
     struct child *child;
     int words;

@@ -41,8 +41,7 @@ struct child_setup {
     struct program program;
     const char *input;
     size_t input_len;
-    bool talks;        /* its standard input stays open, for mux_say */
-    const char *until; /* coprocess.h: how the line begins that ends an answer; else NULL */
+    bool talks;        /* its standard input stays open, for more input */
     size_t output_max; /* of each of output and errors */
     size_t errors_min; /* at least this much of the errors is kept, whatever output_max says */
     int64_t term_ms;   /* the group gets SIGTERM then; 0: never */
@@ -73,6 +72,12 @@ struct child *child_start(
 /* SIGKILL to the group (where it is reaped, to all that it started), no `done`; reaped in the
  * background. The child is gone for the caller. NULL is fine. */
 void child_stop(struct child *child);
+
+/* As child_stop, but only its streams are closed: it is left to end by itself. NULL is fine. */
+void child_release(struct child *child);
+
+/* More input for one that talks. False: its stdin is closed, or too much waits already. */
+bool child_write(struct child *child, const char *data, size_t len);
 
 /* What it has said so far. */
 void child_peek(const struct child *child, struct child_result *result);

@@ -135,11 +135,12 @@ static void on_feed(evutil_socket_t fd, short what, void *arg)
         (put < 0 && errno != EAGAIN && errno != EINTR)) {
         feed_close(streams);
     } else if (streams->fed == streams->input_len) {
+        explicit_bzero(streams->input, streams->input_len); /* it may hold a secret */
         event_del(streams->feed);
     }
 }
 
-bool streams_say(struct streams *streams, const char *text, size_t len)
+bool streams_write(struct streams *streams, const char *text, size_t len)
 {
     size_t left = streams->input_len - streams->fed;
     char *all;
@@ -169,12 +170,12 @@ static bool watch_output(struct streams *streams, struct stream *stream, int *fd
 
 static bool watch_input(struct streams *streams, const struct child_setup *setup, int *fd)
 {
-    if (setup->input_len == 0) {
+    if (setup->input_len == 0 && !setup->talks) {
         return true;
     }
-    streams->input = malloc(setup->input_len);
+    streams->input = malloc(setup->input_len + 1);
     streams->feed = event_new(streams->base, *fd, EV_WRITE | EV_PERSIST, on_feed, streams);
-    memcpy(streams->input, setup->input, setup->input_len);
+    memcpy(streams->input, setup->input_len > 0 ? setup->input : "", setup->input_len);
     streams->input_len = setup->input_len;
     streams->feed_fd = *fd;
     *fd = -1;

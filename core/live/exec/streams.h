@@ -24,7 +24,7 @@ struct streams {
     size_t input_len, fed;
     struct stream out, err;
     bool cut;
-    bool talks; /* its input stays open: streams_say */
+    bool talks; /* its input stays open: streams_write */
     bool rests; /* who floods us waits for us */
     void *heard_arg;
 };
@@ -37,7 +37,7 @@ bool streams_watch(
     struct streams *streams, const struct child_setup *setup, struct spawn_pipes *pipes);
 /* More input, behind what is still to be written. False: it is closed, or too much waits already.
  */
-bool streams_say(struct streams *streams, const char *text, size_t len);
+bool streams_write(struct streams *streams, const char *text, size_t len);
 /* Read what is there still, and close. Somebody else may hold a pipe open (a service that was
  * started): that is not waited for. */
 void streams_drain(struct streams *streams);

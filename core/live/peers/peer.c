@@ -105,7 +105,7 @@ static bool live_peer_ask(
     struct peer *peer, const struct world_request *wanted, const struct config_peers *peers,
     char *why, size_t why_size)
 {
-    const struct config_node *node = live_node(peer->head.live, wanted->u.peer.node);
+    const struct config_node *node = live_node(peer->head.live, wanted->group, wanted->u.peer.node);
     char url[256];
     CURL *easy;
 

@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "live/curl.h"
 #include "live/internal.h"
+#include "live/node/session.h"
 #include "live/windows/winrm_internal.h"
 #include "system/certificate.h"
 
@@ -107,9 +108,10 @@ void handshake_cancel(struct handshake *handshake)
 /* If the configuration leaves the scheme open, the first login has chosen one. */
 char *handshake_winrm_url(struct world *world, const struct config_node *node)
 {
+    struct winrm *winrm = sessions_transport_state(live_sessions(live_of(world)), CONFIG_WINRM);
     bool six = strchr(node->address, ':') != NULL;
 
-    if (winrm_host_of(live_winrm(live_of(world)), node)->scheme != CONFIG_HTTPS) {
+    if (winrm_host_of(winrm, node)->scheme != CONFIG_HTTPS) {
         return NULL;
     }
     return text_format(

@@ -1,7 +1,7 @@
 #include "live/ssh/mux.h"
 
 #include "live/exec/streams.h"
-#include "live/ssh/ssh.h"
+#include "live/ssh/ssh_command.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -71,8 +71,6 @@ static void put_session(struct evbuffer *packet, const char *command)
     mux_put(packet, MUX_NO_ESCAPE);
     mux_put_text(packet, "");
     mux_put_text(packet, command);
-    mux_put_text(
-        packet, "LANG=C.UTF-8"); /* as in spawn_environment; sent where ssh_config says so */
 }
 
 /* Sends the whole request, which fits into the socket's buffer. False: errno says why not. */
@@ -140,13 +138,12 @@ static bool means_master_is_gone(int error)
 /* The master has closed the connection: whatever the command said was written before. */
 static void over(struct mux *mux)
 {
-    struct child_result result;
+    struct child_result result = {.code = mux->code};
     char text[160];
 
     event_del(mux->event);
     streams_drain(&mux->streams);
-    mux_peek(mux, &result);
-    result.code = mux->code;
+    streams_peek(&mux->streams, &result);
     if (mux->error != 0) {
         snprintf(text, sizeof text, "on the controller: %s", strerror(mux->error));
         result.code = SSH_FAILED;
@@ -231,9 +228,6 @@ struct mux *mux_start(
     struct mux *mux;
     bool ok;
 
-    if (strlen(command) >= MUX_COMMAND_MAX) {
-        return NULL;
-    }
     mux = calloc(1, sizeof *mux);
     streams_init(&mux->streams, base, setup);
     mux->code = MUX_NOT_OPENED;
@@ -242,8 +236,7 @@ struct mux *mux_start(
     mux->fd = mux_connect(socket_path);
     mux->heard = evbuffer_new();
     mux->event = event_new(base, mux->fd, EV_READ | EV_PERSIST, on_heard, mux);
-    ok = mux->fd >= 0 && event_add(mux->event, NULL) == 0 &&
-         spawn_pipes_make(&pipes, setup->input_len > 0 ? NULL : "/dev/null") &&
+    ok = mux->fd >= 0 && event_add(mux->event, NULL) == 0 && spawn_pipes_make(&pipes, NULL) &&
          streams_watch(&mux->streams, setup, &pipes) && mux_ask(mux->fd, command) &&
          give_descriptor(mux->fd, pipes.in[0]) && give_descriptor(mux->fd, pipes.out[1]) &&
          give_descriptor(mux->fd, pipes.err[1]); /* with the last one it runs */
@@ -259,9 +252,9 @@ struct mux *mux_start(
     return mux;
 }
 
-bool mux_say(struct mux *mux, const char *text, size_t len)
+bool mux_write_stdin(struct mux *mux, const char *text, size_t len)
 {
-    return streams_say(&mux->streams, text, len);
+    return streams_write(&mux->streams, text, len);
 }
 
 void mux_stop(struct mux *mux)
@@ -269,10 +262,4 @@ void mux_stop(struct mux *mux)
     if (mux != NULL) {
         mux_free(mux);
     }
-}
-
-void mux_peek(const struct mux *mux, struct child_result *result)
-{
-    *result = (struct child_result){.code = -1};
-    streams_peek(&mux->streams, result);
 }

@@ -9,9 +9,6 @@ struct mux;
 
 #define MUX_NOT_OPENED (-2) /* as `code` of a result: the master opened no session, nothing ran */
 
-/* Linux's limit for one argument. So much fits into the socket at once. */
-#define MUX_COMMAND_MAX 131072
-
 /* `command` is a line for the node's shell. Of the setup are used: input, `talks`, limits, `done`,
  * `heard`. A session that is lost ends with the code 255, as ssh does. So does one for which
  * a system call fails on this machine, with that error as its stderr. NULL if the master has ended.
@@ -21,10 +18,9 @@ struct mux *mux_start(
     const struct child_setup *setup);
 /* More for the standard input of one that talks. False: that is closed, or too much waits already.
  */
-bool mux_say(struct mux *mux, const char *text, size_t len);
+bool mux_write_stdin(struct mux *mux, const char *text, size_t len);
 /* The session ends, `done` isn't called; what it has started on the node goes on. NULL is fine. */
 void mux_stop(struct mux *mux);
-void mux_peek(const struct mux *mux, struct child_result *result);
 
 /* ---- For mux_keepalive.c ---- */
 

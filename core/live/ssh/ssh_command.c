@@ -1,9 +1,6 @@
 #include "live/ssh/ssh_command.h"
 
-#include "base/text.h"
-
 #include <assert.h>
-#include <event2/buffer.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -76,16 +73,14 @@ static void add_file(struct ssh_words *words, const char *option, const char *fi
 }
 
 /* What leads to the node. The command line wins over any ssh_config. */
-void ssh_words_way(struct ssh_words *words, const struct config_node *node)
+void ssh_words_add_login(struct ssh_words *words, const struct config_node *node)
 {
     static const char *const always[] = {
-        "BatchMode=yes",         "StrictHostKeyChecking=yes",
-        "ServerAliveInterval=2", "ServerAliveCountMax=3",
-        "LogLevel=ERROR",        "ForwardAgent=no",
-        "ForwardX11=no",         "ClearAllForwardings=yes",
-        "PermitLocalCommand=no", "UpdateHostKeys=no",
-        "RequestTTY=no",         "RemoteCommand=none",
-        "EscapeChar=none",       "ControlPersist=no",
+        "BatchMode=yes", "StrictHostKeyChecking=yes", "LogLevel=ERROR", "ForwardAgent=no",
+        "ForwardX11=no", "ClearAllForwardings=yes", "PermitLocalCommand=no", "UpdateHostKeys=no",
+        "RequestTTY=no", "RemoteCommand=none", "EscapeChar=none", "ControlPersist=no",
+        /* Their product also limits each step of a login. ssh_pool.c notices silence sooner. */
+        "ServerAliveInterval=10", "ServerAliveCountMax=3",
         "ConnectTimeout=30", /* also the wait for the version of an sshd that is overloaded */
     };
     char port[32];
@@ -115,98 +110,6 @@ void ssh_words_way(struct ssh_words *words, const struct config_node *node)
         ssh_words_add(words, "-l");
         ssh_words_add(words, node->ssh.user);
     }
-}
-
-/* Becomes the command "$@", in the process $self. $last is the last moment, of the server's uptime:
- * a packet may be lost, and sent again by the kernel when another server has been started long
- * since. $run is until SIGTERM, $more from there to SIGKILL, in milliseconds; the others are an
- * ssh_order's. */
-#define IN_TIME                                                                                    \
-    "if [ $last != 0 ] && read -r up rest </proc/uptime; then "                                    \
-    "left=$((last - more - " SSH_UPTIME_MS ")); "                                                  \
-    "[ $left -gt 0 ] || { echo \"" SSH_LATE "\" >&2; exit 126; }; "                                \
-    "[ $left -ge $run ] || run=$left; fi; "                                                        \
-    "[ $number = 0 ] || newest $number $self $starts || { echo \"" SSH_OLD "\" >&2; exit 126; }; " \
-    "command -v timeout >/dev/null 2>&1 || exec \"$@\"; "                                          \
-    "part=$((run % 1000 + 1000)) rest=$((more % 1000 + 1000)); "                                   \
-    "exec timeout -k $((more / 1000)).${rest#1} $((run / 1000)).${part#1} \"$@\""
-
-/* All that differs each time is a number and a word of its own: the script is the same, which a
- * restricted key may learn (baton-security(7)). */
-static const char in_time[] =
-    SSH_NEWEST "last=$1 run=$2 more=$3 number=$4 starts=$5 memo=$6 self=$$; shift 6; " IN_TIME;
-
-char *ssh_line(
-    const char *command, int64_t term_ms, int64_t timeout_ms, const struct ssh_order *order)
-{
-    char last[24], run[24], more[24], number[24];
-    const char *shell[] = {"sh",      "-c",   in_time,
-                           "sh",      last,   run,
-                           more,      number, order->starts ? "1" : "0",
-                           order->of, NULL},
-               *none[] = {NULL};
-    char *head, *line;
-
-    snprintf(last, sizeof last, "%lld", (long long)order->last_ms);
-    snprintf(run, sizeof run, "%lld", (long long)term_ms);
-    snprintf(more, sizeof more, "%lld", (long long)(timeout_ms - term_ms));
-    snprintf(number, sizeof number, "%lld", (long long)order->number);
-    head = ssh_quote(term_ms > 0 ? shell : none);
-    line = text_format("exec %s %s", head, command);
-    free(head);
-    return line;
-}
-
-/* The commands are a part of the line, which a restricted key learns. What the shell reads can only
- * choose one of them, and is all numbers: a word would be evaluated in the sums. This goes on where
- * ssh_shell_line has listed them.
- *
- * What starts something has pipes of its own, whose end is waited for, as in a session. A daemon
- * that kept the shell's would seem well started, and die when the connection ends. */
-static const char shell_loop[] =
-    "*) exit 126 ;; esac; read -r self rest </proc/self/stat || self=0; " IN_TIME "; }; "
-    "unset BATON_SHELL; " SSH_NEWEST
-    "while read -r tag which last run more number starts piped; do "
-    "case :$tag:$which:$last:$run:$more:$number:$starts:$piped: in "
-    "*[!0-9:]* | *::* | *:*:*:*:*:*:*:*:*:*:* | *:0[0-9]*) exit 126 ;; esac; "
-    "[ $tag != 0 ] || carry_out </dev/null; "
-    "if [ $piped = 0 ]; then (carry_out); code=$?; else { code=$( { { "
-    "{ (carry_out) 3>&- 4>&- 5>&-; echo $? >&5; } 2>&1 >&3 | cat >&2; "
-    "} 3>&1 | cat >&4; } 5>&1 ); } 4>&1; fi </dev/null; "
-    "printf '\\n%s %s\\n' $tag $code; printf '\\n%s %s\\n' $tag $code >&2; "
-    "done";
-
-/* The script is in the environment and not among the arguments: `pgrep -f` would find the service's
- * name there, and `pkill -f` would end the shell. */
-char *ssh_shell_line(const char *const *const *commands, const char *of)
-{
-    const char *words[] = {"env", NULL, "sh", "-c", "eval \"$BATON_SHELL\"", NULL};
-    struct evbuffer *script = evbuffer_new();
-    char *quoted = ssh_quote((const char *[]){of, NULL}), *line;
-
-    evbuffer_add_printf(script, "BATON_SHELL=memo=%s; carry_out() { case $which in ", quoted);
-    free(quoted);
-    for (int i = 0; commands[i] != NULL; i++) {
-        quoted = ssh_quote(commands[i]);
-        evbuffer_add_printf(script, "%d) set -- %s ;; ", i, quoted);
-        free(quoted);
-    }
-    evbuffer_add(script, shell_loop, sizeof shell_loop);
-    words[1] = (const char *)evbuffer_pullup(script, -1);
-    quoted = ssh_quote(words);
-    line = text_format("exec %s", quoted);
-    free(quoted);
-    evbuffer_free(script);
-    return line;
-}
-
-char *ssh_shell_choice(
-    int which, int64_t term_ms, int64_t timeout_ms, const struct ssh_order *order)
-{
-    return text_format(
-        "%d %lld %lld %lld %lld %d %d\n", which, (long long)order->last_ms, (long long)term_ms,
-        (long long)(timeout_ms - term_ms), (long long)order->number, order->starts,
-        order->starts && !order->asks);
 }
 
 void ssh_words_free(struct ssh_words *words)

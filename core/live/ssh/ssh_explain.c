@@ -76,7 +76,8 @@ void ssh_explain(
     } else if (line[0] != 0) {
         snprintf(text, size, "ssh to %s failed: %s", name, line);
     } else {
-        snprintf(text, size, "ssh to %s failed, or the command ended with 255", name);
+        snprintf(
+            text, size, "ssh to %s failed: the connection was lost. Was the node restarted?", name);
     }
 }
 

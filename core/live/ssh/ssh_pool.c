@@ -1,6 +1,5 @@
 #include "live/ssh/ssh_pool.h"
 
-#include "base/text.h"
 #include "live/request.h"
 #include "live/ssh/mux_keepalive.h"
 
@@ -16,10 +15,12 @@
 
 #define SESSIONS_MAX 10       /* of one master: sshd's default for MaxSessions */
 #define MASTERS_MAX  64       /* of one endpoint */
-#define STUCK_US     1000000  /* a call that is stopped earlier says nothing about its master */
+#define SYN_US       1000000  /* at the end, for the answer to a SYN */
 #define IDLE_US      60000000 /* then a master other than the primary one is closed */
 #define RETRY_US     2000000  /* from a failed login to one that only adds sessions */
 #define EXIT_US      3000000  /* at the end, for all logins in progress together */
+#define TICK_S       2        /* between two keepalives of a master */
+#define TICKS_MAX    3        /* without an answer; then the connection is lost */
 #define POLL_MIN_US  2000     /* for the control socket, which appears after authentication */
 
 static void schedule_turn(struct ssh_endpoint *endpoint, int64_t delay_us)
@@ -33,8 +34,6 @@ static void master_free(struct ssh_master *master)
 {
     assert(master->users == 0);
     child_stop(master->child);
-    coprocess_end_all(&master->dialogs);
-    shells_end(&master->shells);
     mux_keepalive_free(master->keepalive);
     unlink(master->path);
     free(master);
@@ -47,22 +46,20 @@ static void master_retire(struct ssh_master *master)
     schedule_turn(master->endpoint, 0);
 }
 
-static int count_call_sessions(const struct ssh_master *master)
+/* Its channels end at once. */
+static void master_abort(struct ssh_master *master)
 {
-    return master->sessions + coprocess_count(&master->dialogs) + shells_count(&master->shells);
+    child_stop(master->child);
+    master->child = NULL;
+    master_retire(master);
 }
 
 static int count_sessions(const struct ssh_master *master)
 {
-    return count_call_sessions(master) + (master->keepalive != NULL);
+    return master->users + (master->keepalive != NULL);
 }
 
-bool ssh_master_has_room(const struct ssh_master *master)
-{
-    return count_sessions(master) < master->sessions_max;
-}
-
-bool ssh_master_is_primary(const struct ssh_master *master)
+static bool is_primary(const struct ssh_master *master)
 {
     const struct ssh_master *first = master->endpoint->masters;
 
@@ -82,18 +79,11 @@ static struct ssh_master *find_keepalive(const struct ssh_endpoint *endpoint)
     return master;
 }
 
-/* A master is given up when a call on it got stuck and nothing has come back since. */
-void ssh_master_leave(struct ssh_master *master, int64_t began_us, bool ended)
+void ssh_master_leave(struct ssh_master *master)
 {
     assert(master->users > 0);
     master->users--;
     master->used_us = live_now_us();
-    if (ended) {
-        master->ok_us = master->used_us;
-        master->worked = true;
-    } else if (master->ok_us < began_us && master->used_us - began_us >= STUCK_US) {
-        master_retire(master);
-    }
     schedule_turn(master->endpoint, 0);
 }
 
@@ -105,12 +95,14 @@ void ssh_master_refused(struct ssh_master *master)
     struct ssh_endpoint *endpoint = master->endpoint;
 
     master->sessions_max = count_sessions(master);
-    if (!master->retired && count_call_sessions(master) == 0) {
+    if (!master->retired && master->users == 0) {
         if (!master->worked && master->keepalive == NULL && endpoint->connecting == NULL) {
             ssh_login_fail(endpoint, "sshd opened no session: check MaxSessions in sshd_config");
         }
         if (master->worked || master->keepalive == NULL) {
             master_retire(master);
+        } else {
+            endpoint->one_session = true;
         }
     }
     schedule_turn(endpoint, 0);
@@ -129,7 +121,9 @@ static void dequeue(struct ssh_endpoint *endpoint, struct ssh_waiter *waiter)
 static bool suits(const struct ssh_master *master, const struct ssh_waiter *waiter)
 {
     return !master->retired && master->started_us >= waiter->login_after_us &&
-           (waiter->need != SSH_NEED_CONNECTION || (!master->used && master->keepalive == NULL));
+           (waiter->need != SSH_NEED_CONNECTION ||
+            (!master->used &&
+             (!master->endpoint->probed || master != find_keepalive(master->endpoint))));
 }
 
 /* False: one of the open masters will serve the waiter sooner or later. */
@@ -184,7 +178,8 @@ static bool serve_waiter(struct ssh_endpoint *endpoint, struct ssh_waiter *waite
     }
     DL_FOREACH(endpoint->masters, master)
     {
-        if (suits(master, waiter) && !master->slow && waiter->start(waiter, master)) {
+        if (suits(master, waiter) && !master->slow &&
+            count_sessions(master) < master->sessions_max && waiter->start(waiter, master)) {
             master->users++;
             master->used = true;
             master->retired = waiter->need == SSH_NEED_CONNECTION;
@@ -231,7 +226,7 @@ static void complete_login(struct ssh_endpoint *endpoint)
 
     endpoint->connecting = NULL;
     endpoint->login.refusals = 0;
-    master->used_us = master->ok_us = live_now_us();
+    master->used_us = live_now_us();
     DL_APPEND(endpoint->masters, master);
     schedule_turn(endpoint, 0);
     finish_waiters(endpoint, true);
@@ -264,7 +259,7 @@ static void on_keepalive(void *arg, bool answered)
             schedule_turn(endpoint, 0);
         }
         master->slow = false;
-        master->ok_us = live_now_us();
+        master->unanswered = 0;
         finish_waiters(endpoint, true);
     } else {
         master_retire(master);
@@ -300,9 +295,9 @@ static void poll_login(struct ssh_endpoint *endpoint)
         return;
     }
     if (older != NULL && older->slow) {
-        master_retire(older);
+        master_abort(older);
     }
-    if (!endpoint->probed || find_keepalive(endpoint) != NULL) {
+    if (endpoint->one_session && find_keepalive(endpoint) != NULL) {
         complete_login(endpoint);
         return;
     }
@@ -348,8 +343,8 @@ static void close_unused_masters(struct ssh_endpoint *endpoint)
 
     DL_FOREACH_SAFE(endpoint->masters, master, next)
     {
-        bool spare = !master->retired && master->users == 0 && master->keepalive == NULL &&
-                     !ssh_master_is_primary(master);
+        bool spare = !master->retired && master->users == 0 && master != find_keepalive(endpoint) &&
+                     !is_primary(master);
 
         if ((master->retired && master->users == 0) ||
             (spare &&
@@ -388,6 +383,21 @@ static void on_turn(evutil_socket_t fd, short what, void *arg)
     }
 }
 
+static void on_keepalive_tick(evutil_socket_t fd, short what, void *arg)
+{
+    const struct ssh_endpoint *endpoint = arg;
+
+    (void)fd;
+    (void)what;
+    for (struct ssh_master *master = endpoint->masters; master != NULL; master = master->next) {
+        if (master->keepalive != NULL && !mux_keepalive_is_pending(master->keepalive)) {
+            mux_keepalive_send(master->keepalive);
+        } else if (master->keepalive != NULL && ++master->unanswered == TICKS_MAX) {
+            master_abort(master);
+        }
+    }
+}
+
 static char *copy_or_null(const char *text)
 {
     return text != NULL ? strdup(text) : NULL;
@@ -404,33 +414,47 @@ static void add_program(const struct ssh *ssh, struct ssh_words *words)
     ssh_words_add(words, "ssh");
 }
 
+static const char *host_of(const struct config_node *node)
+{
+    return node->ssh.host != NULL ? node->ssh.host : node->address;
+}
+
+char *ssh_format_endpoint(const struct config_node *node)
+{
+    struct ssh_words words = {0};
+    char *key;
+
+    ssh_words_add_login(&words, node);
+    ssh_words_add(&words, host_of(node));
+    ssh_words_add(&words, node->ssh.powershell ? "powershell" : "sh");
+    key = ssh_quote((const char *const *)words.word);
+    ssh_words_free(&words);
+    return key;
+}
+
 struct ssh_endpoint *ssh_endpoint_acquire(struct ssh *ssh, const struct config_node *node)
 {
-    const char *host = node->ssh.host != NULL ? node->ssh.host : node->address;
-    struct ssh_words words = {0};
+    char *key = ssh_format_endpoint(node);
     struct ssh_endpoint *endpoint;
-    char *options, *key;
 
-    add_program(ssh, &words);
-    ssh_words_way(&words, node);
-    options = ssh_quote((const char *const *)words.word);
-    key = text_format("%s %s", options, host);
-    free(options);
     HASH_FIND_STR(ssh->endpoints, key, endpoint);
     if (endpoint != NULL) {
-        ssh_words_free(&words);
         free(key);
     } else {
         endpoint = calloc(1, sizeof *endpoint);
         endpoint->ssh = ssh;
         endpoint->key = key;
-        endpoint->words = words;
-        endpoint->host = strdup(host);
+        add_program(ssh, &endpoint->words);
+        ssh_words_add_login(&endpoint->words, node);
+        endpoint->host = strdup(host_of(node));
         endpoint->known_hosts = copy_or_null(node->ssh.known_hosts);
         endpoint->identity = copy_or_null(node->ssh.identity);
         endpoint->port = node->ssh.port;
         endpoint->windows = node->ssh.powershell;
         endpoint->turn = event_new(children_base(ssh->children), -1, 0, on_turn, endpoint);
+        endpoint->tick =
+            event_new(children_base(ssh->children), -1, EV_PERSIST, on_keepalive_tick, endpoint);
+        event_add(endpoint->tick, &(struct timeval){TICK_S, 0});
         HASH_ADD_KEYPTR(hh, ssh->endpoints, key, strlen(key), endpoint);
     }
     endpoint->references++;
@@ -458,6 +482,7 @@ static void endpoint_free(struct ssh_endpoint *endpoint)
     }
     HASH_DEL(endpoint->ssh->endpoints, endpoint);
     event_free(endpoint->turn);
+    event_free(endpoint->tick);
     ssh_words_free(&endpoint->words);
     free(endpoint->key);
     free(endpoint->host);
@@ -488,14 +513,17 @@ static void find_user(struct ssh *ssh, const char *user)
     }
 }
 
-struct ssh *ssh_new(struct children *children, const char *directory, const char *user)
+/* The masters' sockets are in the state directory, or under /tmp if its path is too long for a
+ * socket. Root runs ssh as the daemon's user, whose keys and known hosts it needs. */
+void *ssh_create(struct live *live)
 {
+    const char *directory = live_config(live)->state_directory;
     struct ssh *ssh = calloc(1, sizeof *ssh);
     char own[] = "/tmp/baton-XXXXXX";
     struct stat info;
 
-    ssh->children = children;
-    find_user(ssh, user);
+    ssh->children = live_children(live);
+    find_user(ssh, geteuid() == 0 ? live_config(live)->user : NULL);
     if (ssh->user[0] == 0 && directory != NULL && strlen(directory) <= SSH_SOCKET_PATH_MAX - 16 &&
         strchr(directory, '%') == NULL && stat(directory, &info) == 0 && S_ISDIR(info.st_mode)) {
         snprintf(ssh->directory, sizeof ssh->directory, "%s", directory);
@@ -511,19 +539,39 @@ struct ssh *ssh_new(struct children *children, const char *directory, const char
     return ssh;
 }
 
-void ssh_forget(struct ssh *ssh)
+static void mark_configured(struct ssh *ssh, const struct config_node *node)
 {
-    struct ssh_endpoint *endpoint, *next;
-    struct ssh_master *master;
+    char *key = ssh_format_endpoint(node);
+    struct ssh_endpoint *endpoint;
 
+    HASH_FIND_STR(ssh->endpoints, key, endpoint);
+    if (endpoint != NULL && node->transport == CONFIG_SSH) {
+        endpoint->configured = true;
+    }
+    free(key);
+}
+
+/* A login that was refused is tried again at once. The masters of a login that is gone end with
+ * their last channel. */
+void ssh_reload(void *state, const struct config *config)
+{
+    struct ssh *ssh = state;
+    struct ssh_endpoint *endpoint, *next;
+
+    for (int g = 0; g < config->n_groups; g++) {
+        for (int n = 0; n < config->group[g].n_nodes; n++) {
+            mark_configured(ssh, &config->group[g].node[n]);
+        }
+    }
     HASH_ITER(hh, ssh->endpoints, endpoint, next)
     {
-        endpoint->login.pause_us = 0;
-        schedule_turn(endpoint, 0);
-        DL_FOREACH(endpoint->masters, master)
-        {
+        for (struct ssh_master *master = endpoint->masters; master != NULL && !endpoint->configured;
+             master = master->next) {
             master_retire(master);
         }
+        endpoint->configured = false;
+        endpoint->login.pause_us = 0;
+        schedule_turn(endpoint, 0);
         if (endpoint->references == 0 && endpoint->masters == NULL &&
             endpoint->connecting == NULL && endpoint->login.refusals == 0) {
             endpoint_free(endpoint);
@@ -537,22 +585,20 @@ static void await_login(const struct ssh_endpoint *endpoint, int64_t end_us)
 {
     const struct ssh_master *master = endpoint->connecting;
 
-    if (endpoint->login.stage == SSH_LOGIN_CONNECTING && master->started_us + STUCK_US < end_us) {
-        end_us = master->started_us + STUCK_US;
+    if (endpoint->login.stage == SSH_LOGIN_CONNECTING && master->started_us + SYN_US < end_us) {
+        end_us = master->started_us + SYN_US;
     }
     while (access(master->path, F_OK) != 0 && live_now_us() < end_us) {
         usleep(POLL_MIN_US);
     }
 }
 
-void ssh_free(struct ssh *ssh)
+void ssh_destroy(void *state)
 {
+    struct ssh *ssh = state;
     struct ssh_endpoint *endpoint, *next;
     int64_t end_us = live_now_us() + EXIT_US;
 
-    if (ssh == NULL) {
-        return;
-    }
     HASH_ITER(hh, ssh->endpoints, endpoint, next)
     {
         if (endpoint->connecting != NULL) {

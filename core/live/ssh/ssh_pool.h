@@ -12,18 +12,17 @@
  * Waiters are served, and masters are freed, only from the endpoint's own event: no function here
  * calls a waiter back from within.
  *
- *   ssh_pool.c     the queue and the masters
- *   ssh_login.c    one login: its progress, its failure, the pause after that
- *   ssh.c          commands
- *   ssh_probe.c    the request WORLD_SSH
- *   ssh_explain.c  error messages
+ *   ssh_pool.c       the queue and the masters
+ *   ssh_login.c      one login: its progress, its failure, the pause after that
+ *   ssh_transport.c  channels, for the session layer
+ *   ssh_probe.c      the request WORLD_SSH
+ *   ssh_explain.c    error messages
  */
 #ifndef BATON_LIVE_SSH_SSH_POOL_H
 #define BATON_LIVE_SSH_SSH_POOL_H
 
-#include "live/ssh/coprocess.h"
-#include "live/ssh/shell.h"
-#include "live/ssh/ssh.h"
+#include "live/exec/child.h"
+#include "live/ssh/ssh_command.h"
 
 #include <uthash.h>
 
@@ -70,18 +69,15 @@ struct ssh_master {
     struct ssh_endpoint *endpoint;
     char path[SSH_SOCKET_PATH_MAX + 1];
     struct child *child;             /* NULL: has ended */
-    struct mux_keepalive *keepalive; /* NULL: the endpoint's probes use another master */
-    struct coprocesses dialogs;
-    struct shells shells;
-    int users;
-    int sessions;     /* of calls that have one to themselves */
-    int sessions_max; /* with dialogs, shells and keepalive; lowered when sshd refuses one */
-    bool used;        /* a call was started on it */
-    bool worked;      /* a call on it has ended well */
-    bool slow;        /* the answer to a keepalive is overdue */
-    bool retired;     /* no new users */
+    struct mux_keepalive *keepalive; /* NULL: sshd has no session to spare for it */
+    int unanswered;                  /* ticks for which a keepalive has been pending */
+    int users;                       /* channels */
+    int sessions_max;                /* with the keepalive; lowered when sshd refuses one */
+    bool used;                       /* a channel was started on it */
+    bool worked;                     /* a channel has received output on it */
+    bool slow;                       /* the answer to a keepalive is overdue */
+    bool retired;                    /* no new users */
     int64_t started_us, used_us;
-    int64_t ok_us; /* the last answer of any kind */
     struct ssh_master *prev, *next;
 };
 
@@ -93,9 +89,11 @@ struct ssh_endpoint {
     char *host, *known_hosts, *identity;
     int port;
     bool windows;
-    bool probed; /* one master is to have a keepalive channel */
+    bool probed;      /* one master is kept for the probes */
+    bool one_session; /* MaxSessions is 1 */
+    bool configured;  /* during a reload: the new configuration has it */
     int references;
-    struct event *turn;
+    struct event *turn, *tick;
     struct ssh_master *masters;    /* logged in; the oldest first */
     struct ssh_master *connecting; /* NULL: no login is in progress */
     struct ssh_login login;
@@ -105,15 +103,15 @@ struct ssh_endpoint {
 
 enum ssh_need {
     SSH_NEED_SESSION = 0,
-    SSH_NEED_CONNECTION, /* a master that nobody else uses, and that ends with the call */
+    SSH_NEED_CONNECTION, /* a master that nobody else uses, and that ends with the channel */
     SSH_NEED_ANSWER,     /* any sign of life from sshd */
 };
 
-/* A member of a call or a probe. */
+/* A member of a channel or a probe. */
 struct ssh_waiter {
     enum ssh_need need;
     int64_t login_after_us; /* only a master whose login began then or later will do */
-    /* Start on this master. False: it has no free session. Not for SSH_NEED_ANSWER. */
+    /* Start on this master. False: it has ended. Not for SSH_NEED_ANSWER. */
     bool (*start)(struct ssh_waiter *waiter, struct ssh_master *master);
     /* The wait is over without a start: sshd has `answered`, or the endpoint's login has failed.
      * May free the waiter. */
@@ -124,6 +122,13 @@ struct ssh_waiter {
 
 /* ---- ssh_pool.c ---- */
 
+/* Members of ssh_transport: see transport.h. The state is a struct ssh. */
+struct live;
+void *ssh_create(struct live *live);
+void ssh_reload(void *state, const struct config *config);
+void ssh_destroy(void *state);
+char *ssh_format_endpoint(const struct config_node *node);
+
 /* The node's endpoint, with a reference that ssh_endpoint_release gives back. */
 struct ssh_endpoint *ssh_endpoint_acquire(struct ssh *ssh, const struct config_node *node);
 /* Also takes `waiter` off the queue, if it is there. */
@@ -133,13 +138,9 @@ void ssh_endpoint_enqueue(struct ssh_endpoint *endpoint, struct ssh_waiter *wait
  * replaces the connection if only that is broken. */
 void ssh_endpoint_suspect(struct ssh_endpoint *endpoint);
 
-bool ssh_master_has_room(const struct ssh_master *master);
-/* May dialogs and shells keep sessions of this master? Only one master has them, or they would use
- * up every new one. */
-bool ssh_master_is_primary(const struct ssh_master *master);
-/* A call that began at `began_us` no longer uses the master. `ended`: as of ssh_call_free. */
-void ssh_master_leave(struct ssh_master *master, int64_t began_us, bool ended);
-/* The master opened no session for a call. */
+/* A channel no longer uses the master. */
+void ssh_master_leave(struct ssh_master *master);
+/* The master opened no session for a channel. */
 void ssh_master_refused(struct ssh_master *master);
 
 /* ---- ssh_login.c ---- */

@@ -6,6 +6,7 @@
  * handshake is complete (tcp_client.c). sshd does not see such a connection. */
 #include "live/ssh/ssh_pool.h"
 
+#include "live/node/session.h"
 #include "live/probe/tcp_client.h"
 
 #include <stddef.h>
@@ -91,7 +92,7 @@ static bool ssh_probe_start(
     struct live_request *request, const struct world_request *wanted, char *why, size_t why_size)
 {
     struct ssh_probe *probe = (struct ssh_probe *)request;
-    const struct config_node *node = live_node(request->live, wanted->u.ssh.node);
+    const struct config_node *node = live_node(request->live, wanted->group, wanted->u.ssh.node);
     int64_t half_us = request->timeout_ms * 500;
 
     if (node != NULL && node->transport == CONFIG_LOCAL) {
@@ -103,7 +104,8 @@ static bool ssh_probe_start(
         return false;
     }
     probe->name = strdup(node->name);
-    probe->endpoint = ssh_endpoint_acquire(live_ssh(request->live), node);
+    probe->endpoint = ssh_endpoint_acquire(
+        sessions_transport_state(live_sessions(request->live), CONFIG_SSH), node);
     probe->waiter = (struct ssh_waiter){.need = SSH_NEED_ANSWER, .done = on_wait_over};
     ssh_endpoint_enqueue(probe->endpoint, &probe->waiter);
     event_assign(&probe->overdue, live_base(request->live), -1, 0, on_overdue, probe);

@@ -1,11 +1,14 @@
 /* Windows hosts, and the life of the transport. */
 #include "live/windows/winrm_internal.h"
 
+#include "base/text.h"
 #include "live/request.h"
 
 #include <stdlib.h>
 #include <string.h>
 #include <utlist.h>
+
+#define LOGOUT_MS 2000 /* at the end, to delete all shells */
 
 static char *winrm_copy(const char *text)
 {
@@ -14,6 +17,7 @@ static char *winrm_copy(const char *text)
 
 static void host_free(struct winrm_host *host)
 {
+    free(host->endpoint);
     free(host->name);
     free(host->address);
     free(host->addresses);
@@ -46,36 +50,39 @@ static struct winrm_host *host_new(struct winrm *winrm, const struct config_node
     return host;
 }
 
-/* Old ones go when nobody uses them any more. */
-static void sweep(struct winrm *winrm)
+static char *winrm_format_endpoint(const struct config_node *node)
 {
-    struct winrm_host *host, *next;
+    const char *texts[] = {
+        node->winrm.host, node->winrm.secret, node->winrm.keytab, node->winrm.ca_file,
+        node->winrm.fingerprint};
 
-    DL_FOREACH_SAFE(winrm->hosts, host, next)
-    {
-        if (host->old && host->shells == NULL) {
-            DL_DELETE(winrm->hosts, host);
-            host_free(host);
-        }
+    for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
+        texts[i] = texts[i] != NULL ? texts[i] : "";
     }
+    return text_format(
+        "%s %s %d %d %d %s\n%s\n%s\n%s\n%s\n%s", node->name, node->address, node->winrm.port,
+        (int)node->winrm.scheme, (int)node->winrm.auth, node->winrm.user, texts[0], texts[1],
+        texts[2], texts[3], texts[4]);
 }
 
 struct winrm_host *winrm_host_of(struct winrm *winrm, const struct config_node *node)
 {
+    char *endpoint = winrm_format_endpoint(node);
     struct winrm_host *host;
 
     DL_FOREACH(winrm->hosts, host)
     {
-        if (!host->old && strcmp(host->name, node->name) == 0) {
+        if (strcmp(host->endpoint, endpoint) == 0) {
+            free(endpoint);
             return host;
         }
     }
     host = host_new(winrm, node);
-    sweep(winrm);
+    host->endpoint = endpoint;
     return host;
 }
 
-struct winrm *winrm_new(struct live *live)
+static void *winrm_create(struct live *live)
 {
     struct winrm *winrm = calloc(1, sizeof *winrm);
 
@@ -83,27 +90,28 @@ struct winrm *winrm_new(struct live *live)
     return winrm;
 }
 
-void winrm_forget(struct winrm *winrm)
+/* Forgets the hosts that have no shell, with the scheme and addresses that were found for them. */
+static void winrm_reload(void *state, const struct config *config)
 {
-    struct winrm_host *host;
+    struct winrm *winrm = state;
+    struct winrm_host *host, *next;
 
-    if (winrm == NULL) {
-        return;
-    }
-    DL_FOREACH(winrm->hosts, host)
+    (void)config;
+    DL_FOREACH_SAFE(winrm->hosts, host, next)
     {
-        host->old = true;
+        if (host->shells == NULL) {
+            DL_DELETE(winrm->hosts, host);
+            host_free(host);
+        }
     }
 }
 
-void winrm_free(struct winrm *winrm, int patience_ms)
+static void winrm_destroy(void *state)
 {
-    int64_t end_us = live_now_us() + (int64_t)patience_ms * 1000;
+    struct winrm *winrm = state;
+    int64_t end_us = live_now_us() + (int64_t)LOGOUT_MS * 1000;
     struct winrm_host *host, *next;
 
-    if (winrm == NULL) {
-        return;
-    }
     winrm->ending = true;
     DL_FOREACH(winrm->hosts, host)
     {
@@ -121,3 +129,8 @@ void winrm_free(struct winrm *winrm, int patience_ms)
     winrm_tickets_free(winrm);
     free(winrm);
 }
+
+const struct transport winrm_transport = {
+    winrm_create,     winrm_reload,      winrm_destroy,     winrm_format_endpoint,
+    winrm_shell_open, winrm_shell_write, winrm_shell_close,
+};

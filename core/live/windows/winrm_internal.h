@@ -1,4 +1,12 @@
-/* What the files of the winrm transport share; nobody else includes it.
+/* The transport winrm: a program on a Windows node by WS-Management.
+ *
+ * Each channel has a shell and a connection of its own. The connection logs in by Kerberos or NTLM,
+ * and over http all messages are encrypted by that login; over https Basic is possible, too. A
+ * shell that is closed is deleted in the background, and what runs in it ends with it. If the host
+ * can't be reached for that, it deletes the shell itself after WINRM_LOST_MS.
+ *
+ * An abandoned request never goes on beside a later one: its packets are not sent again, and the
+ * host is sent nothing else before its shell is deleted or forgotten.
  *
  *   winrm.c         hosts, and the life of it all
  *   winrm_shell.c   a shell and its program, from Create to Delete
@@ -11,13 +19,14 @@
 #define BATON_LIVE_WINDOWS_WINRM_INTERNAL_H
 
 #include "live/curl.h"
-#include "live/windows/winrm.h"
+#include "live/node/transport.h"
 #include "live/windows/wsman/wsman.h"
 
 #include <event2/event.h>
 #include <gssapi/gssapi.h>
 
 #define WINRM_WHY_MAX 320
+#define WINRM_LOST_MS 180000 /* until the host deletes an unused shell by itself */
 
 struct winrm {
     struct live *live;
@@ -29,6 +38,7 @@ struct winrm {
 
 struct winrm_host {
     struct winrm *winrm;
+    char *endpoint; /* see transport.h */
     char *name, *address;
     char *alias; /* NULL, or its name in the certificate and in Kerberos */
     char *user, *secret, *keytab, *ca_file, *fingerprint;
@@ -36,7 +46,6 @@ struct winrm_host {
     enum config_winrm_auth auth;
     enum config_winrm_scheme scheme; /* CONFIG_EITHER until WinRM has answered at one */
     int port;                        /* 0: the scheme's own */
-    bool old;                        /* of a configuration that is gone */
     struct winrm_shell *shells;
     struct winrm_host *prev, *next;
 };
@@ -45,6 +54,12 @@ struct winrm_host {
 struct winrm_host *winrm_host_of(struct winrm *winrm, const struct config_node *node);
 
 /* ---- winrm_shell.c --------------------------------------------------------------------------- */
+
+/* Members of winrm_transport: see transport.h. */
+bool winrm_shell_open(
+    void *state, const struct config_node *node, struct channel *channel, char *why, size_t size);
+bool winrm_shell_write(struct channel *channel, const char *data, size_t len);
+void winrm_shell_close(struct channel *channel, bool abandoned);
 
 /* Try once more to delete the host's closed shells. */
 void winrm_shells_delete(struct winrm_host *host);

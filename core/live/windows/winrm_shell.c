@@ -14,16 +14,15 @@
 struct winrm_shell {
     struct winrm_host *host;
     struct winrm_link *link;
-    struct winrm_listener listener;
+    struct channel *channel; /* gone when the shell is closed */
     char *line;
     char id[WSMAN_ID_MAX], command[WSMAN_ID_MAX]; /* "": there is none */
     char *input;
     size_t input_len, sent;
     enum wsman_action action; /* of the last message */
     bool busy;                /* that has no answer yet */
-    bool listens, has_spoken, ended;
-    bool doomed; /* see fail_waiting */
-    bool closed, given_up;
+    bool has_spoken, ended;
+    bool closed, abandoned;
     struct event *lost; /* of a closed one: when the host has forgotten it */
     struct winrm_shell *prev, *next;
 };
@@ -80,12 +79,12 @@ static void shell_end(struct winrm_shell *shell, int code, const char *why, bool
 
     snprintf(text, sizeof text, "winrm: %s: %s", shell->host->name, why != NULL ? why : "");
     shell->ended = true;
-    shell->listener.ended(shell->listener.arg, code, why != NULL ? text : NULL, unread);
+    shell->channel->on_end(shell->channel, code, why != NULL ? text : NULL, unread);
 }
 
 static bool wants_to_ask(const struct winrm_shell *shell)
 {
-    return !shell->closed && !shell->ended && !shell->busy && shell->listens;
+    return !shell->closed && !shell->ended && !shell->busy && shell->channel->expects_data;
 }
 
 static void shell_forget(struct winrm_shell *shell)
@@ -108,33 +107,24 @@ static void on_shell_lost(evutil_socket_t fd, short what, void *arg)
     shell_forget(arg);
 }
 
-/* Those that waited for a shell to be deleted fail for the same reason. Each may close others. */
-static void fail_waiting(struct winrm_host *host, const char *reason)
+/* Those that waited for a shell to be deleted fail for the same reason. */
+static void fail_waiting(struct winrm_host *host, const char *why)
 {
     struct winrm_shell *shell;
-    char why[2 * WINRM_WHY_MAX];
 
-    snprintf(why, sizeof why, "%s", reason);
     DL_FOREACH(host->shells, shell)
     {
-        shell->doomed = wants_to_ask(shell);
-    }
-    do {
-        DL_SEARCH_SCALAR(host->shells, shell, doomed, true);
-        if (shell != NULL) {
-            shell->doomed = false;
-            if (wants_to_ask(shell)) {
-                shell_end(shell, -1, why, false);
-            }
+        if (wants_to_ask(shell)) {
+            shell_end(shell, -1, why, false);
         }
-    } while (shell != NULL);
+    }
 }
 
 /* A shell that can't be deleted now is tried again when the host is asked the next time. */
 static void on_tidied(struct winrm_shell *shell, const struct wsman_answer *answer, const char *why)
 {
     if (answer == NULL && shell->id[0] != '\0') {
-        if (shell->given_up) {
+        if (shell->abandoned) {
             fail_waiting(shell->host, why);
         }
     } else if (shell->action == WSMAN_DELETE || shell->id[0] == '\0') {
@@ -152,13 +142,12 @@ static void shell_tidy(struct winrm_shell *shell)
 }
 
 /* A shell that is being made is waited for: nobody knows its id before. */
-void winrm_shell_close(struct winrm_shell *shell, bool given_up)
+void winrm_shell_close(struct channel *channel, bool abandoned)
 {
-    if (shell == NULL) {
-        return;
-    }
+    struct winrm_shell *shell = channel->handle;
+
     shell->closed = true;
-    shell->given_up = given_up;
+    shell->abandoned = abandoned;
     event_add(shell->lost, &(struct timeval){WINRM_LOST_MS / 1000, 0});
     if (shell->id[0] != '\0') {
         winrm_link_cancel(shell->link);
@@ -194,11 +183,11 @@ void winrm_shells_free(struct winrm_host *host)
 
 /* A virtual machine that was suspended in the middle of a start goes on with it when nobody reckons
  * with that any more. */
-static bool order_may_go_on(const struct winrm_host *host)
+static bool has_abandoned_shell(const struct winrm_host *host)
 {
     const struct winrm_shell *shell;
 
-    DL_SEARCH_SCALAR(host->shells, shell, given_up, true);
+    DL_SEARCH_SCALAR(host->shells, shell, abandoned, true);
     return shell != NULL;
 }
 
@@ -206,10 +195,10 @@ static void shell_advance(struct winrm_shell *shell)
 {
     bool has_input = shell->sent < shell->input_len;
 
-    if (shell->busy || !shell->listens) {
+    if (shell->busy || !shell->channel->expects_data) {
         return;
     }
-    if (has_input && order_may_go_on(shell->host)) {
+    if (has_input && has_abandoned_shell(shell->host)) {
         winrm_shells_delete(shell->host);
     } else if (shell->id[0] == '\0') {
         shell_ask(shell, WSMAN_CREATE);
@@ -241,14 +230,14 @@ static void on_fault(struct winrm_shell *shell, const struct wsman_answer *answe
 
 static void on_received(struct winrm_shell *shell, const struct wsman_answer *answer)
 {
-    const struct winrm_listener *listener = &shell->listener;
+    struct channel *channel = shell->channel;
 
     shell->has_spoken = true;
     if (answer->out.len > 0) {
-        listener->heard(listener->arg, answer->out.text, answer->out.len);
+        channel->on_data(channel, 0, answer->out.text, answer->out.len);
     }
     if (answer->err.len > 0) {
-        listener->heard_errors(listener->arg, answer->err.text, answer->err.len);
+        channel->on_data(channel, 1, answer->err.text, answer->err.len);
     }
     if (answer->done) {
         shell_end(shell, answer->has_exit ? (int)answer->exit_code : -1, NULL, false);
@@ -281,37 +270,31 @@ static void on_shell_answered(void *arg, const struct wsman_answer *answer, cons
     }
 }
 
-struct winrm_shell *winrm_shell_open(
-    struct winrm *winrm, const struct config_node *node, const char *line,
-    const struct winrm_listener *listener)
+bool winrm_shell_open(
+    void *state, const struct config_node *node, struct channel *channel, char *why, size_t size)
 {
-    struct winrm_shell *shell = calloc(1, sizeof *shell);
+    struct winrm *winrm = state;
+    struct winrm_shell *shell = channel->handle = calloc(1, sizeof *shell);
 
+    (void)why;
+    (void)size;
     shell->host = winrm_host_of(winrm, node);
     shell->link = winrm_link_new(shell->host, on_shell_answered, shell);
     shell->lost = event_new(live_base(winrm->live), -1, 0, on_shell_lost, shell);
-    shell->listener = *listener;
-    shell->line = strdup(line);
+    shell->channel = channel;
+    shell->line = strdup(channel->command);
+    channel->login = winrm_link_login(shell->link);
     DL_APPEND(shell->host->shells, shell);
-    return shell;
+    return true;
 }
 
-void winrm_shell_say(struct winrm_shell *shell, const char *text, size_t len)
+bool winrm_shell_write(struct channel *channel, const char *data, size_t len)
 {
-    shell->input = malloc(len);
-    memcpy(shell->input, text, len);
+    struct winrm_shell *shell = channel->handle;
+
+    shell->input = memcpy(malloc(len), data, len);
     shell->input_len = len;
-    shell->listens = true;
     winrm_shells_delete(shell->host);
     shell_advance(shell);
-}
-
-void winrm_shell_rest(struct winrm_shell *shell)
-{
-    shell->listens = false;
-}
-
-const char *winrm_shell_login(const struct winrm_shell *shell)
-{
-    return winrm_link_login(shell->link);
+    return true;
 }

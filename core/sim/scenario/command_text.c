@@ -148,9 +148,6 @@ static void print_address(struct line *line, const struct world_request *request
     char address[GROUP_NAME_MAX];
 
     snprintf(address, sizeof address, "%.*s", (int)strcspn(full, "/"), full);
-    if (request->u.address.sudo) {
-        put_argv(line, (const char *const[]){"sudo", "-n", NULL});
-    }
     switch (request->u.address.op) {
     case WORLD_ADDRESS_ADD:
         put_argv(line, (const char *const[]){"ip", "address", "add", full, "dev", interface, NULL});

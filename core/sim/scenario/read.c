@@ -1,6 +1,7 @@
 /* A scenario's file, read: it runs in a closed Lua state with the words of language.lua, and what
  * comes of it is copied into C. All that takes a lua_State here may throw. */
 #include "base/bom.h"
+#include "base/embed.h"
 #include "base/memory.h"
 #include "base/text.h"
 #include "sim/scenario/scenario.h"
@@ -17,13 +18,7 @@
 #define HOOK_STEP        1000 /* instructions between two looks at the budget */
 #define STORY            "\1" /* the file's name within Lua, which would cut a long one */
 
-__asm__(".section .rodata\n"
-        ".local scenario_language, scenario_language_end\n"
-        "scenario_language:\n"
-        ".incbin \"" BATON_SCENARIO_LANGUAGE "\"\n"
-        "scenario_language_end:\n"
-        ".previous\n");
-extern const char scenario_language[], scenario_language_end[];
+EMBED_TEXT(scenario_language, BATON_SCENARIO_LANGUAGE);
 
 struct reading {
     const char *file, *text;
@@ -346,9 +341,7 @@ static int read_story(lua_State *L)
     luaL_requiref(L, LUA_TABLIBNAME, luaopen_table, 1);
     luaL_requiref(L, LUA_STRLIBNAME, luaopen_string, 1);
     lua_settop(L, 0);
-    load_chunk(
-        L, scenario_language, (uintptr_t)scenario_language_end - (uintptr_t)scenario_language,
-        "=language.lua");
+    load_chunk(L, scenario_language, strlen(scenario_language), "=language.lua");
     push_host(L, reading->site);
     lua_call(L, 1, 2); /* the environment, finish */
     load_chunk(L, reading->text, reading->len, "=" STORY);

@@ -449,8 +449,10 @@ void exec_work(struct sim *sim, struct event *event)
     event->code = 0;
     if ((event->kind == EVENT_ADDRESS || event->kind == EVENT_EXEC) && !order_admit(sim, event)) {
         event->effect = false;
-        event->end = END_VOID;
-        event->code = 126;
+        event->end = event->starts && event->order < sim->node[event->node].newest_order
+                         ? END_SUPERSEDED
+                         : END_VOID;
+        event->code = -1;
     } else if (event->kind == EVENT_ADDRESS) {
         work_address(sim, event);
     } else if (event->kind == EVENT_PROBE) {
@@ -476,7 +478,7 @@ void exec_work(struct sim *sim, struct event *event)
 
 /* ---- Orders ---------------------------------------------------------------------------------- */
 
-/* What a node checks before it carries out an order: the model of live/operation_deadline.c. */
+/* What a node checks before it carries out an order: the model of admit_request in node.sh. */
 
 void order_stamp(const struct sim *sim, struct event *event)
 {

@@ -71,8 +71,9 @@ enum event_end {
     END_CLOCK,   /* the node's clock, in `value` */
     END_VETO,
     END_UNFENCED,
-    END_LOCKED, /* the login was refused */
-    END_VOID,   /* the node refused the order */
+    END_LOCKED,     /* the login was refused */
+    END_VOID,       /* the node refused the request, because of its deadline */
+    END_SUPERSEDED, /* or because of a newer operation */
     END_POWERED,
     END_THERE, /* an address */
     END_NOT_THERE,

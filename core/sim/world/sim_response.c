@@ -24,6 +24,7 @@ static enum world_outcome outcome_of_event(const struct event *event)
     case END_UNASKED:
     case END_LOCKED:
     case END_VOID:
+    case END_SUPERSEDED:
     case END_NOT_OURS:
         return WORLD_UNKNOWN;
     case END_SILENT:
@@ -88,7 +89,9 @@ static const char *detail_of(
     case END_LOCKED:
         return "ssh: Permission denied (publickey)";
     case END_VOID:
-        return "the order came too late, and was not carried out";
+        return WORLD_LATE;
+    case END_SUPERSEDED:
+        return WORLD_SUPERSEDED;
     case END_NOT_OURS:
         return WORLD_OTHER_PEER;
     case END_UNFENCED:
@@ -229,7 +232,7 @@ void sim_response_at_deadline(struct sim *sim, struct event *event, enum event_e
     }
     event->end = (uint8_t)end;
     if (end == END_SILENT) {
-        event->code = event->kind == EVENT_EXEC ? 255 : -1; /* ssh's own */
+        event->code = -1;
     } else if (end == END_LATE) {
         event->code = -1;
     }

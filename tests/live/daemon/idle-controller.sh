@@ -1,5 +1,5 @@
 #!/bin/bash
-# An idle controller logs nothing, and leaves no file and no log line on its servers, except what sudo logs.
+# An idle controller logs nothing, and leaves no file and no log line on its servers.
 # shellcheck source=tests/lab/lab
 . "$(dirname "$0")/../../lab/lab"
 lab_enter systemd "$@"

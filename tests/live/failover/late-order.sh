@@ -5,16 +5,16 @@
 # shellcheck source=tests/lab/lab
 . "$(dirname "$0")/../../lab/lab"
 lab_enter systemd "$@"
-LAB_LOGIN=root # through sudo, each operation has a program of its own
 lab_up mail
 lab_guard "${LAB_QUICK[@]}" deadline=1.5 look_deadline=1 start_attempts=1
 
-listeners() { # the programs on server02 that wait for changes of the address
+listeners() { # the sessions on server02
     local pid
     for pid in $(ip netns pids server02); do
-        ! grep -qsa delete_found "/proc/$pid/cmdline" || echo "$pid"
+        ! grep -qsa '^sh.-s.baton-node' "/proc/$pid/cmdline" || echo "$pid"
     done
 }
+all_wait_or_ended() { ! ps -o stat= -p "${frozen[*]}" | grep -v '^[SZ]'; }
 times_on_server02() { grep -c "server02 $LAB_FLOATING up" "$LAB_DIR/evidence/presence"; }
 
 # False if the frozen program was asked for something else first, so that a new one got the operation.
@@ -34,12 +34,10 @@ arrives_late() { # WHEN
     until move_gets_stuck || [ $((tries += 1)) -gt 9 ]; do :; done
     require "server01 serves again$1" wait_for 60 lab_is_active server01
     kill -CONT "${frozen[@]}"
-    check "the program has read its operations, and ended$1" wait_for 10 not kill -0 "${frozen[0]}"
+    check "the sessions have read their requests$1" wait_for 10 all_wait_or_ended
     check "server02 never had the address$1" test "$(times_on_server02)" = "$before"
 }
 
-# A program that is started for the first operation would announce the address before it is there.
-check "the program of the status checks takes the operations, too" grep -qa mail@server02 "/proc/$(listeners | head -n 1)/cmdline"
 arrives_late ''
 require "server02 is ready again" wait_for 60 lab_all_well server01
 lab_on server02 sh -c 'cat /proc/uptime >/run/uptime && mount --bind /run/uptime /proc/uptime' || exit 2

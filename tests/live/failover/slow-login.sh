@@ -11,10 +11,12 @@ delay_logins() { # SERVER
         lab_ssh "$1" sudo rm /run/logins
 }
 logged_in_once() { lab_on "$1" wc -l /run/logins | grep '^1 '; }
+serves_somewhere() { lab_all_well server01 || lab_all_well server02; }
+LAB_GROUP_XML='<readiness enabled="no"/>' # One of those checks is a new login.
 lab_each delay_logins && lab_configure timeout=3 || lab_broken "can't prepare the servers"
 
 require "batond starts" lab_start_batond
-require "Baton starts the service" wait_for 60 lab_all_well server01
+require "Baton starts the service" wait_for 60 serves_somewhere
 check "it has logged in once on each server" lab_each logged_in_once
 check "a reload" lab_baton reload
 check "a planned move" lab_baton failover --wait

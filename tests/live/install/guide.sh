@@ -39,9 +39,9 @@ for host in "${LAB_NODES[@]}"; do
     check "$host has the share" lab_on "$host" sh -c "${commands[1]}"
 done
 require "keys" monitor $page keys
-# The service on server01 is killed three times. By default, the second time within ten minutes moves it.
-settings=$(printf '<set name="%s" value="%s"/>' every 0.3 restart_deadline 60 restarts 3)
-manual_example $page config floating-ip | sed "s,\(<policy [^>]*\)/>,\1>$settings</policy>," |
+# The service on server01 is killed twice. By default, the second time within ten minutes moves it.
+quick=$(printf '<set name="%s" value="%s"/>' every 0.3 restart_deadline 60 restarts 3)
+manual_example $page config floating-ip | sed "s,\(<policy [^>]*\)/>,\1>$quick</policy>," |
     lab_write server03 /etc/baton/baton.xml
 require "check" monitor $page check
 misses_only_a_drill() { output_has "baton drill mail" && ! output_has "can't be reached"; }
@@ -63,43 +63,19 @@ check "nothing has moved" wait_for 10 lab_is_active server01
 
 # ---- A restricted key ----------------------------------------------------------------------------
 
-page=baton-security.7 list=/etc/baton-only.list
-options=$(manual_translate <"$LAB_ROOT/tools/man/$page" | sed -n 's/^\.Dl \(restrict,.*\) ssh-ed25519 …$/\1/p')
-for host in "${LAB_NODES[@]}"; do
-    # The learned commands are kept in full as well, as an attacker who has the key may know them.
-    manual_example $page guide baton-only |
-        sed '2a [ ! -e "$list.learn" ] || printf "%s\\0" "$SSH_ORIGINAL_COMMAND" >>"$list.said"' |
-        lab_write "$host" /usr/local/sbin/baton-only 755
-    lab_on "$host" sh -c 'touch "$1.learn" && sed -i "s|.* baton\$|$2 &|" ~/.ssh/authorized_keys' sh $list "$options"
-done
-check "the commands are learned" monitor $page learn
-check "server01: a restart is learned, too" is_restarted_after_kill server01
-check "server02: likewise" is_restarted_after_kill server02
-lab_parallel "${LAB_NODES[*]}" lab_on rm $list.learn
+require "the key is restricted" monitor baton-security.7 restrict
 
 by_key() {
     lab_on server03 ssh -F /dev/null -o BatchMode=yes -i /etc/baton/id_ed25519 -o IdentitiesOnly=yes "root@$(lab_address server01)" "$@"
 }
 check "the key opens nothing else" not by_key cat /etc/shadow
-check "it says why" output_has "not in"
-# Some commands read their operations from standard input, where an attacker can write anything.
-takes_no_lies() {
-    local command count=0
-    while IFS= read -r -d '' command <&3; do
-        [[ $command == *'while read -r '* ]] || continue
-        count=$((count + 1))
-        printf '%s\n' '5 lie lie /opt' '5 aaaaaaaaaaaaaaaa lie /opt' '5 $(touch /opt/lie)' \
-            'ip address add 10.99.0.1/32 dev lo' 'address add 10.99.0.1/32 dev lo' 'add 10.99.0.1/32 lo' |
-            by_key "$command" >"$LAB_DIR/answer" 2>&1
-        [ $? -ne 255 ] && ! grep "not in " "$LAB_DIR/answer" || return # it has run, with whichever result
-    done 3< <(lab_on server01 sort -zu $list.said)
-    [ $count -ge 2 ] && lab_on server01 test ! -e /opt/lie && ! lab_has_address server01 10.99.0.1
-}
-check "what it opens takes no file and no address from an attacker" takes_no_lies
+check "it says why" output_has "restricted"
 check "server02 is ready" wait_for 60 lab_all_well server01
 check "the key is enough for moves" monitor baton-floating-ip.7 move
 check "and for preflight" monitor baton-floating-ip.7 check
-check "of which nothing was refused" not output_has "not in "
+check "of which nothing was refused" not output_has "restricted key"
 check "and to repair the service" is_restarted_after_kill server01
 check "it ends where it began" wait_for 30 lab_is_active server01
-check "nothing of Baton was refused" not history_has "not in "
+check "nothing of Baton was refused" not history_has "restricted key"
+refused_nothing() { ! lab_on "$1" journalctl -q -t baton-node | grep .; }
+check "nor do the servers know of a refusal" lab_parallel "${LAB_NODES[*]}" refused_nothing

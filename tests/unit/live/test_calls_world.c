@@ -240,7 +240,7 @@ static enum baton_err ask_nodes(struct turn *turn, struct baton_error *error)
     enum baton_err err = BATON_OK;
 
     for (int i = 0; i < group.n_nodes && err == BATON_OK; i++) {
-        struct world_request request = {.kind = WORLD_EXEC};
+        struct world_request request = {.kind = WORLD_EXEC, .group = group.name};
 
         request.u.exec.node = group.node[i].name;
         request.u.exec.argv = argv;

@@ -91,7 +91,7 @@ TEST_EACH(no_request_for_another_peer_is_carried_out, 3)
     struct world_request requests[] = {
         {.kind = WORLD_EXEC, .u.exec = {.node = "server02", .argv = argv}},
         {.kind = WORLD_ADDRESS,
-         .u.address = {WORLD_ADDRESS_PRESENT, "server02", "lo", "127.0.0.1/8", false}},
+         .u.address = {WORLD_ADDRESS_PRESENT, "server02", "lo", "127.0.0.1/8"}},
         {.kind = WORLD_FENCING_TOKEN, .u.fencing_token = {.node = "server02"}},
     };
 
@@ -152,7 +152,7 @@ TEST(a_program_for_an_unknown_node_is_unknown_and_answered_later)
     fixture_ask(&f, &request, &a);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_int_eq(a.code, -1);
-    ck_assert_str_eq(a.detail, "the configuration has no node server99");
+    ck_assert_str_eq(a.detail, "the configuration has no node server99 in this group");
 }
 
 /* The process stands still until long after the deadline. */
@@ -335,7 +335,7 @@ TEST(another_configuration_counts_from_now_on)
     struct config_group group = {.name = (char[]){"mail"}, .n_nodes = 1};
     struct config other = f.config;
     const char *argv[] = {"echo", "here", NULL};
-    struct world_request request = {.kind = WORLD_EXEC, .timeout_ms = 10000};
+    struct world_request request = {.kind = WORLD_EXEC, .group = "mail", .timeout_ms = 10000};
 
     node = &group.node[0];
     node->name = (char[]){"server01"};

@@ -89,8 +89,8 @@ const struct option_row option_rows[] = {
     {"explore", "out", TEXT(out, "FILE"), "where the scenario goes (failure.lua)"},
     {"explore", "verbose", FLAG(verbose), "print statistics after the result"},
     {"policy check,simulate,explore", "lua", TEXT(lua, "DIRECTORY"), "where `require` looks"},
-    {"preflight,support,cluster,hooks,hooks test,init,migrate", "config", TEXT(config, "FILE"),
-     "batond's configuration (/etc/baton/baton.xml)"},
+    {"preflight,restrict,support,cluster,hooks,hooks test,init,migrate", "config",
+     TEXT(config, "FILE"), "batond's configuration (/etc/baton/baton.xml)"},
     {"hooks test", "really", FLAG(really), "as if it had happened: a fence switches NODE off"},
 
     {"new", "servers", TEXT(servers, "HOST,HOST"), "the servers, the preferred one first"},

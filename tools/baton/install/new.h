@@ -102,9 +102,10 @@ bool new_read_password(struct wizard *wizard);
 bool new_trust_host(struct wizard *wizard, struct new_server *server);
 bool new_log_in(struct wizard *wizard, struct new_server *server);
 void new_log_out(struct wizard *wizard, struct new_server *server);
-/* Run a script for sh as root, with $1 and $2. `what` completes "can't …" in the error. */
+/* Run a function of new_server.sh as root, with $1 and $2. `what` completes "can't …" in the error.
+ */
 bool new_as_root(
-    struct wizard *wizard, struct new_server *server, const char *what, const char *script,
+    struct wizard *wizard, struct new_server *server, const char *what, const char *function,
     const char *first, const char *second, struct new_output *output);
 /* Log in as batond will. */
 bool new_try_key(struct wizard *wizard, const struct new_server *server);

@@ -1,7 +1,10 @@
 /* Host keys, logins and sudo for `baton new`, by OpenSSH's own programs. */
 #include "new.h"
 
+#include "base/embed.h"
 #include "base/text.h"
+#include "live/node/frame.h"
+#include "live/node/node_script.h"
 #include "live/ssh/ssh_command.h"
 
 #include <errno.h>
@@ -15,6 +18,9 @@
 #include <unistd.h>
 
 #define SUDO_TRIES 3
+
+EMBED_TEXT(new_server_sh, BATON_NEW_SERVER_SH);
+EMBED_TEXT(new_askpass_sh, BATON_NEW_ASKPASS_SH);
 
 /* ---- Programs ---------------------------------------------------------------------------- */
 
@@ -189,7 +195,7 @@ bool new_read_password(struct wizard *wizard)
     } else {
         wizard->password[strcspn(wizard->password, "\r\n")] = '\0';
         wizard->askpass = memfd_create("askpass", MFD_CLOEXEC);
-        dprintf(wizard->askpass, "#!/bin/sh\nprintf '%%s\\n' \"$BATON_PASSWORD\"\n");
+        dprintf(wizard->askpass, "%s", new_askpass_sh);
     }
     if (file != NULL) {
         fclose(file);
@@ -237,7 +243,7 @@ static bool run_ssh(
     bool ok;
 
     ssh_words_option(words, "ConnectTimeout=10"); /* A person waits; the first value counts. */
-    ssh_words_way(words, &node);
+    ssh_words_add_login(words, &node);
     add_owned_option(words, text_format("HostName=%s", server->address));
     ssh_words_add(words, server->host);
     if (command != NULL) {
@@ -354,15 +360,25 @@ void new_log_out(struct wizard *wizard, struct new_server *server)
     free(socket);
 }
 
+/* The script is sent on stdin, because a login shell that is not a Bourne shell would take it
+ * apart. With -k, sudo always reads the password before it. */
 bool new_as_root(
-    struct wizard *wizard, struct new_server *server, const char *what, const char *script,
+    struct wizard *wizard, struct new_server *server, const char *what, const char *function,
     const char *first, const char *second, struct new_output *output)
 {
-    const char *argv[] = {"sudo", "-S", "-p", "", "sh", "-c", script, "sh", first, second, NULL};
-    char *command = ssh_quote(strcmp(wizard->user, "root") == 0 ? argv + 4 : argv);
-    bool ok = as_user(wizard, server, command, server->password, output);
+    const char *command = strcmp(wizard->user, "root") == 0 ? "sh"
+                          : server->password != NULL        ? "sudo -k -S -p '' sh"
+                                                            : "sudo -n sh";
+    char *functions = node_script_functions();
+    char *call = ssh_quote((const char *[]){function, first, second, NULL});
+    char *input = text_format(
+        "%s\n%s\n%s%s", server->password != NULL ? server->password : "", functions, new_server_sh,
+        call);
+    bool ok = as_user(wizard, server, command, input, output);
 
-    free(command);
+    frame_wipe(input);
+    free(call);
+    free(functions);
     return ok ||
            new_fail(wizard, BATON_IO, "can't %s on %s: %s", what, server->host, output->complaint);
 }

@@ -125,3 +125,14 @@ char *wsman_clixml_text(const char *text, size_t len)
     fclose(out);
     return plain;
 }
+
+void wsman_clixml_replace(char **text, size_t *len)
+{
+    char *plain = *text != NULL ? wsman_clixml_text(*text, *len) : NULL;
+
+    if (plain != NULL) {
+        free(*text);
+        *text = plain;
+        *len = strlen(plain);
+    }
+}

@@ -96,6 +96,8 @@ enum baton_err wsman_line(const char *const *argv, char **out, struct baton_erro
  * started with -EncodedCommand, as lines of text: their messages, without what tells where in the
  * script they came up. Other text stays. malloc'd; NULL: there is no CLIXML in it. */
 char *wsman_clixml_text(const char *text, size_t len);
+/* The same in place of `*text`, which is malloc'd or NULL. Other text stays as it is. */
+void wsman_clixml_replace(char **text, size_t *len);
 
 /* An encrypted message (MS-WSMV 2.2.9.1), as GSSAPI makes and takes it. */
 struct wsman_sealed {

@@ -116,7 +116,7 @@ static void down(void)
 static struct world_request question(
     enum world_address_op op, const char *interface, const char *address)
 {
-    struct world_request request = {.kind = WORLD_ADDRESS, .timeout_ms = 10000};
+    struct world_request request = {.kind = WORLD_ADDRESS, .group = "mail", .timeout_ms = 10000};
 
     request.u.address.op = op;
     request.u.address.interface = interface;
@@ -238,7 +238,7 @@ TEST(what_can_not_be_asked_is_unknown)
     says(WORLD_OK, "127.0.0.1 is on lo");
     request.u.address.node = "server02";
     fixture_ask(&f, &request, &a);
-    says(WORLD_UNKNOWN, "no node server02 in the configuration");
+    says(WORLD_UNKNOWN, "the configuration has no node server02 in this group");
     request = question(WORLD_ADDRESS_DELETE, "nowhere0", FOUR);
     fixture_ask(&f, &request, &a);
     says(WORLD_UNKNOWN, "this host has no interface nowhere0");

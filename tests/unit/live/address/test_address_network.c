@@ -94,6 +94,8 @@ static void make_network(void)
 /* Returns false if the test must be skipped. */
 static bool begin(int which)
 {
+    static struct world_pair sudo = {"sudo", "true"};
+
     setup = (enum setup)which;
     if (!netns_enter(true)) {
         return false;
@@ -110,6 +112,8 @@ static bool begin(int which)
         sshd_keys(&sshd, f.dir);
         sshd_begin(&sshd, "host");
         sshd_group(&sshd, &group);
+        group.param = &sudo;
+        group.n_params = setup == SUDO_IN_CONTAINER;
         f.config.n_groups = 1;
         f.config.group = &group;
     }
@@ -128,13 +132,12 @@ static void end(void)
 
 static void expect(enum world_address_op op, const char *address, enum world_outcome outcome)
 {
-    struct world_request request = {.kind = WORLD_ADDRESS, .timeout_ms = 20000};
+    struct world_request request = {.kind = WORLD_ADDRESS, .group = "mail", .timeout_ms = 20000};
 
     request.u.address.op = op;
     request.u.address.node = setup == LOCAL ? NULL : "server01";
     request.u.address.interface = "va";
     request.u.address.address = address;
-    request.u.address.sudo = setup == SUDO_IN_CONTAINER;
     fixture_ask(&f, &request, &a);
     ck_assert_msg(a.outcome == outcome, "operation %d, %s: %s", op, address, a.detail);
 }
@@ -258,7 +261,7 @@ TEST(a_tool_that_fails_is_no_conflict)
     sh(REPLACE("perl", "/bin/false") "true");
     expect(WORLD_ADDRESS_UNIQUE, FOUR, WORLD_OK);
     sh(REPLACE("sudo", "/bin/false") "true");
-    setup = SUDO_IN_CONTAINER;
+    group.n_params = 1; /* sudo */
     expect(WORLD_ADDRESS_UNIQUE, FOUR, WORLD_UNKNOWN);
     end();
 }

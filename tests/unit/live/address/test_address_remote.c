@@ -61,7 +61,7 @@ static void down(void)
 
 static void ask_of(enum world_address_op op, const char *interface, const char *address)
 {
-    struct world_request request = {.kind = WORLD_ADDRESS, .timeout_ms = 20000};
+    struct world_request request = {.kind = WORLD_ADDRESS, .group = "mail", .timeout_ms = 20000};
 
     request.u.address.op = op;
     request.u.address.node = "server01";
@@ -120,49 +120,10 @@ TEST(an_address_comes_and_goes_and_each_may_be_asked_for_twice)
     if (skipped) {
         return;
     }
-    comes_and_goes(FOUR, "inet " FOUR); /* each by an ssh of its own, at first */
+    comes_and_goes(FOUR, "inet " FOUR);
     look_until_master();
     comes_and_goes(FOUR, "inet " FOUR);
     comes_and_goes(SIX, "inet6 " SIX);
-}
-
-TEST(all_is_asked_of_one_program_that_goes_on)
-{
-    char first[64];
-
-    if (skipped) {
-        return;
-    }
-    look_until_master();
-    ask_of(WORLD_ADDRESS_PRESENT, "va", FOUR);
-    snprintf(
-        first, sizeof first, "%s",
-        output(
-            "pgrep -x ip -P $(pgrep --ns $$ --nslist net -f 'while read -r [v]erb' | paste -sd,)"));
-    ck_assert_str_ne(first, "");
-    ask_of(WORLD_ADDRESS_ADD, "va", FOUR);
-    ask_of(WORLD_ADDRESS_DELETE, "va", FOUR);
-    ck_assert_str_eq(
-        first,
-        output(
-            "pgrep -x ip -P $(pgrep --ns $$ --nslist net -f 'while read -r [v]erb' | paste -sd,)"));
-}
-
-TEST(more_addresses_than_programs_that_go_on_are_asked_for_all_the_same)
-{
-    char address[32], wanted[64];
-    int i;
-
-    if (skipped) {
-        return;
-    }
-    look_until_master();
-    for (i = 0; i < 16; i++) {
-        snprintf(address, sizeof address, "10.9.0.%d/24", 101 + i % 8);
-        snprintf(wanted, sizeof wanted, "10.9.0.%d is not on server01", 101 + i % 8);
-        ask_of(WORLD_ADDRESS_PRESENT, "va", address);
-        says(WORLD_FAIL, wanted);
-    }
 }
 
 TEST(an_address_is_found_and_removed_wherever_it_is)
@@ -178,6 +139,17 @@ TEST(an_address_is_found_and_removed_wherever_it_is)
     says(WORLD_OK, "10.9.0.100 is not on server01");
     ck_assert_ptr_null(strstr(output("ip -o address show"), "10.9.0.100"));
     ck_assert_ptr_nonnull(strstr(output("ip -o address show"), "10.9.0.10/24"));
+}
+
+/* An ip that stays remembers the index of each name. */
+TEST(an_interface_may_be_created_anew)
+{
+    if (skipped) {
+        return;
+    }
+    comes_and_goes(FOUR, "inet " FOUR);
+    output("ip link del va && ip link add va type veth peer name vb && ip link set va up");
+    comes_and_goes(FOUR, "inet " FOUR);
 }
 
 TEST(what_ip_complains_of_is_said)
@@ -204,79 +176,13 @@ TEST_EACH(no_word_of_the_policy_becomes_a_command, 4)
     says(WORLD_UNKNOWN, "\"10.9.0.100/24 dev vb\" is not an address");
 }
 
-/* As baton-security(7) has it: the key opens one program, which runs what it has learned. */
-static void restrict_key(void)
-{
-    char key[1024], text[1400];
-
-    snprintf(
-        text, sizeof text,
-        "#!/bin/sh\nprintf %%s \"$SSH_ORIGINAL_COMMAND\" >%s/learned\n"
-        "exec sh -c \"$SSH_ORIGINAL_COMMAND\"\n",
-        f.dir);
-    fixture_file(&f, "only", 0755, text);
-    snprintf(key, sizeof key, "%s", fixture_text(&f, "client.pub"));
-    snprintf(text, sizeof text, "restrict,command=\"%s/only\" %s", f.dir, key);
-    fixture_file(&f, "client.pub", 0600, text);
-}
-
-TEST(a_key_for_the_command_alone_sets_no_other_address_and_nothing_else)
-{
-    static const char hostile[] =
-        "ip link set vb down\nlink set vb down\nip address add 10.9.0.8/24 dev vb\n"
-        "address add 10.9.0.8/24 dev vb\nadd 10.9.0.8/24 vb\nadd\tdev vb\ndelete lo\n"
-        "ip -force -batch /etc/passwd\nshow;touch evil\nshow $(touch evil)\n$(touch evil)\n"
-        "arp 10.9.0.8 vb\n\n*\n";
-    static const char state[] = "ip -o link show up | cut -d: -f2; ip -o -4 address";
-    char command[256], before[4096], said[4096];
-
-    if (skipped) {
-        return;
-    }
-    restrict_key();
-    ask_of(WORLD_ADDRESS_PRESENT, "va", FOUR);
-    says(WORLD_FAIL, "10.9.0.100 is not on server01");
-    fixture_file(&f, "hostile", 0600, hostile);
-    snprintf(before, sizeof before, "%s", output(state));
-    snprintf(command, sizeof command, "cd %s && sh -c \"$(cat learned)\" <hostile 2>&1", f.dir);
-    snprintf(said, sizeof said, "%s", output(command));
-    ck_assert_str_eq(output(state), before);
-    ck_assert_str_eq(said, "");
-    ck_assert(!fixture_has(&f, "evil"));
-}
-
-/* The kernel sends a lost packet again, also when another server has the address long since. */
-TEST(an_order_that_comes_too_late_changes_nothing)
-{
-    static const char orders[] =
-        "add 1 0 1\nannounce 1 0 1\ndelete 1 0 0\ndelete-found 1 0 0\nshow 1 0 0\n";
-    char command[256];
-    const char *said;
-
-    if (skipped) {
-        return;
-    }
-    restrict_key();
-    ask_of(WORLD_ADDRESS_PRESENT, "va", FOUR);
-    fixture_file(&f, "orders", 0600, orders);
-    snprintf(command, sizeof command, "cd %s && sh -c \"$(cat learned)\" <orders 2>&1", f.dir);
-    said = output(command);
-    ck_assert_msg(strstr(said, "no-time") != NULL, "%s", said);
-    ask_of(WORLD_ADDRESS_PRESENT, "va", FOUR);
-    says(WORLD_FAIL, "10.9.0.100 is not on server01");
-    ask_of(WORLD_ADDRESS_ADD, "va", FOUR);
-    output(command);
-    ask_of(WORLD_ADDRESS_PRESENT, "va", FOUR);
-    says(WORLD_OK, "10.9.0.100 is on va on server01");
-}
-
 TEST(a_node_that_is_gone_says_nothing_and_is_asked_again_later)
 {
     if (skipped) {
         return;
     }
     look_until_master();
-    ask_of(WORLD_ADDRESS_PRESENT, "va", FOUR); /* its program runs */
+    ask_of(WORLD_ADDRESS_PRESENT, "va", FOUR);
     sshd_kill(&sshd);
     ask_of(WORLD_ADDRESS_PRESENT, "va", FOUR);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
@@ -287,13 +193,13 @@ TEST(a_node_that_is_gone_says_nothing_and_is_asked_again_later)
 
 TEST(a_node_that_hangs_in_mid_answer_is_given_up)
 {
-    struct world_request request = {.kind = WORLD_ADDRESS, .timeout_ms = 1500};
+    struct world_request request = {.kind = WORLD_ADDRESS, .group = "mail", .timeout_ms = 1500};
 
     if (skipped) {
         return;
     }
     look_until_master();
-    ask_of(WORLD_ADDRESS_PRESENT, "va", FOUR); /* its program runs */
+    ask_of(WORLD_ADDRESS_PRESENT, "va", FOUR);
     sshd_freeze(&sshd);
     request.u.address.op = WORLD_ADDRESS_PRESENT;
     request.u.address.node = "server01";
@@ -356,7 +262,7 @@ TEST(nobody_waits_until_neighbours_have_been_told)
     if (skipped) {
         return;
     }
-    ask_of(WORLD_ADDRESS_ADD, "va", FOUR); /* by an ssh of its own */
+    ask_of(WORLD_ADDRESS_ADD, "va", FOUR);
     says(WORLD_OK, "10.9.0.100 is announced on va on server01");
     ck_assert_str_ne(output("pgrep --ns $$ --nslist net -f '^baton-announce'"), "");
 }

@@ -599,8 +599,8 @@ TEST(a_program_that_does_not_read_is_told_only_so_much)
     streams_init(&streams, f.base, &setup);
     ck_assert(spawn_pipes_make(&pipes, NULL));
     ck_assert(streams_watch(&streams, &setup, &pipes));
-    ck_assert(streams_say(&streams, text, sizeof text - 1));
-    ck_assert(!streams_say(&streams, text, 1));
+    ck_assert(streams_write(&streams, text, sizeof text - 1));
+    ck_assert(!streams_write(&streams, text, 1));
     streams_free(&streams);
     spawn_pipes_close(&pipes);
 }

@@ -356,6 +356,11 @@ TEST(a_port_that_is_taken_is_named_and_tried_again)
 
 TEST(a_group_that_is_not_there_is_not_found)
 {
+    static struct config_group only_here;
+
+    only_here = group;
+    only_here.name = (char *)"files";
+    f.config.group = &only_here;
     ask_in_vain("server01", "files", 404, "no such group");
 }
 

@@ -154,13 +154,21 @@ TEST_EACH(a_process_that_is_late_is_replaced, all_ways())
     WINDOWS_EXPECT(w.a, WORLD_OK, "");
 }
 
-/* Nothing else ends it if the network is gone. */
-TEST_EACH(a_script_ends_its_own_process_when_its_time_is_over, all_ways())
+TEST_EACH(variables_and_secrets_are_set_for_one_command, all_ways())
 {
+    static const char script[] =
+        "foreach ($name in @('PLAIN', 'HIDDEN')) { [Console]::Out.Write('<' + "
+        "[Environment]::GetEnvironmentVariable($name) + '>') }";
+    struct world_request request = windows_request(WINDOWS_SCRIPT(script), DEADLINE_MS);
+
     windows_up(&w, _i, false);
-    windows_ask(&w, "$BatonTimer.CancelAfter(100); Start-Sleep 600");
-    WINDOWS_EXPECT(w.a, WORLD_UNKNOWN, "server01");
-    ck_assert_ptr_null(strstr(w.a.detail, "timed out"));
+    request.u.exec.env = &(struct world_pair){"PLAIN", "a=b\n+ü"};
+    request.u.exec.secret = &(struct world_pair){"HIDDEN", "windows"};
+    request.u.exec.n_env = request.u.exec.n_secrets = 1;
+    fixture_ask(&w.f, &request, &w.a);
+    ck_assert_str_eq(w.a.out, "<a=b\n+ü><******>");
+    windows_ask(&w, script);
+    ck_assert_str_eq(w.a.out, "<><>");
 }
 
 TEST_EACH(an_order_is_checked_and_runs, all_ways())
@@ -187,7 +195,7 @@ TEST_EACH(words_arrive_as_they_are, modelled_ways())
     RUN("fail", "7");
     WINDOWS_EXPECT(w.a, WORLD_FAIL, "exit 7: it went wrong");
     RUN("args", "%PATH%");
-    WINDOWS_EXPECT(w.a, WORLD_UNKNOWN, "server01: word 2");
+    WINDOWS_EXPECT(w.a, WORLD_UNKNOWN, "word 2");
 }
 
 TEST_EACH(a_program_gets_any_bytes, modelled_ways())
@@ -343,14 +351,14 @@ TEST_EACH(what_an_order_that_failed_has_left_open_is_closed, modelled_ways())
     windows_until(&w, "return lab.is_held(lab.server01, [[C:\\x]])", "false");
 }
 
-TEST_EACH(a_reload_ends_the_process, modelled_ways())
+TEST_EACH(the_process_outlives_a_reload, modelled_ways())
 {
     windows_up(&w, _i, false);
     windows_ask(&w, "exit 0");
     windows_reload(&w);
-    windows_until(&w, COUNTS, "0 shells, 0 commands");
     windows_ask(&w, "exit 0");
     WINDOWS_EXPECT(w.a, WORLD_OK, "");
+    ck_assert_str_eq(windows_lua(&w, "return lab.server01.started"), "1");
 }
 
 TEST_EACH(a_powershell_that_may_not_run_is_said, modelled_ways())
@@ -362,7 +370,7 @@ TEST_EACH(a_powershell_that_may_not_run_is_said, modelled_ways())
         w.a, WORLD_UNKNOWN, "on server01: exit 5: Access is denied. Check that Defender");
     windows_lua(&w, "lab.server01.faults = { constrained = true }");
     windows_ask(&w, "exit 0");
-    WINDOWS_EXPECT(w.a, WORLD_UNKNOWN, "on server01 is in constrained language mode");
+    WINDOWS_EXPECT(w.a, WORLD_UNKNOWN, "is in constrained language mode");
 }
 
 /* ---- The share is a second hop --------------------------------------------------------------- */
@@ -370,7 +378,7 @@ TEST_EACH(a_powershell_that_may_not_run_is_said, modelled_ways())
 static void write_to_share(void)
 {
     struct world_request request = windows_request(
-        WINDOWS_SCRIPT("[IO.File]::WriteAllText('" WINDOWS_SHARE "\\x', \"x$BatonPassword\")"),
+        WINDOWS_SCRIPT("[IO.File]::WriteAllText('" WINDOWS_SHARE "\\x', \"x$request\")"),
         DEADLINE_MS);
 
     request.u.exec.share = true;

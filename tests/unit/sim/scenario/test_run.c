@@ -294,24 +294,21 @@ static const struct {
     struct world_request request;
     const char *expected;
 } addresses[] = {
-#define ADDRESS(op_, address_, sudo_)                                                              \
+#define ADDRESS(op_, address_)                                                                     \
     {                                                                                              \
         .kind = WORLD_ADDRESS, .u.address = {                                                      \
             .op = (op_),                                                                           \
             .address = (address_),                                                                 \
             .interface = "eth0",                                                                   \
-            .sudo = (sudo_)                                                                        \
         }                                                                                          \
     }
-    {ADDRESS(WORLD_ADDRESS_ADD, "10.9.0.100/24", false), "ip address add 10.9.0.100/24 dev eth0"},
-    {ADDRESS(WORLD_ADDRESS_ADD, "fd00::9/64", false),
+    {ADDRESS(WORLD_ADDRESS_ADD, "10.9.0.100/24"), "ip address add 10.9.0.100/24 dev eth0"},
+    {ADDRESS(WORLD_ADDRESS_ADD, "fd00::9/64"),
      "ip address add fd00::9/64 dev eth0 nodad preferred_lft 0"},
-    {ADDRESS(WORLD_ADDRESS_DELETE, "10.9.0.100/24", true),
-     "sudo -n ip address del 10.9.0.100/24 dev eth0"},
-    {ADDRESS(WORLD_ADDRESS_PRESENT, "10.9.0.100/24", false), "ip address show to 10.9.0.100"},
-    {ADDRESS(WORLD_ADDRESS_ANNOUNCE, "10.9.0.100/24", true),
-     "sudo -n baton-announce eth0 10.9.0.100"},
-    {ADDRESS(WORLD_ADDRESS_UNIQUE, "fd00::9/64", false), "baton-probe eth0 fd00::9"},
+    {ADDRESS(WORLD_ADDRESS_DELETE, "10.9.0.100/24"), "ip address del 10.9.0.100/24 dev eth0"},
+    {ADDRESS(WORLD_ADDRESS_PRESENT, "10.9.0.100/24"), "ip address show to 10.9.0.100"},
+    {ADDRESS(WORLD_ADDRESS_ANNOUNCE, "10.9.0.100/24"), "baton-announce eth0 10.9.0.100"},
+    {ADDRESS(WORLD_ADDRESS_UNIQUE, "fd00::9/64"), "baton-probe eth0 fd00::9"},
 #undef ADDRESS
 };
 #define ADDRESSES (int)(sizeof addresses / sizeof addresses[0])

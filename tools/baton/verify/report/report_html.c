@@ -2,18 +2,15 @@
  * script, no font, no image, and a policy in it that forbids them. */
 #include "report.h"
 
+#include "base/embed.h"
+
 #include <stdlib.h>
 #include <string.h>
 
 #define ROWS_MAX 20000 /* of one timeline; the page says so where there are more */
 
 /* A file of its own, for editors. */
-__asm__(".section .rodata\n"
-        "report_html_style:\n"
-        ".incbin \"" BATON_REPORT_CSS "\"\n"
-        ".byte 0\n"
-        ".previous\n");
-extern const char report_html_style[];
+EMBED_TEXT(report_html_style, BATON_REPORT_CSS);
 
 struct report_html {
     xmlBuffer *index, *body, *all;

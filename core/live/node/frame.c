@@ -1,0 +1,184 @@
+#include "live/node/frame.h"
+
+#include "base/text.h"
+
+#include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* ---- Requests ---- */
+
+void frame_wipe(char *text)
+{
+    if (text != NULL) {
+        explicit_bzero(text, strlen(text));
+        free(text);
+    }
+}
+
+void frame_add_field(struct frame_request *request, const char *key, const char *value)
+{
+    const char *before = request->fields != NULL ? request->fields : "";
+    char *fields = malloc(strlen(before) + strlen(key) + 2 * strlen(value) + sizeof " \n");
+    char *at = stpcpy(stpcpy(stpcpy(fields, before), key), " ");
+
+    for (; *value != '\0'; value++) {
+        *at++ = *value;
+        if (*value == '\n') {
+            *at++ = '+';
+        }
+    }
+    memcpy(at, "\n", sizeof "\n");
+    frame_wipe(request->fields);
+    request->fields = fields;
+}
+
+char *frame_format(const struct frame_request *request)
+{
+    const char *input = request->input != NULL ? request->input : "";
+    char *rest = text_format(
+        " %" PRId64 " %s %s %" PRId64 " %d %d %" PRId64 " %" PRId64 " %" PRId64 " %zu\n%send\n%s",
+        request->id, request->verb, request->scope, request->operation, request->changes,
+        request->starts, request->deadline_ms, request->timeout_ms, request->grace_ms,
+        strlen(input), request->fields != NULL ? request->fields : "", input);
+    char *text = text_format("%08zu%s", strlen(rest), rest);
+
+    frame_wipe(rest);
+    return text;
+}
+
+/* ---- Answers ---- */
+
+void frame_answer_fini(struct frame_answer *answer)
+{
+    free(answer->out.text);
+    free(answer->err.text);
+    memset(answer, 0, sizeof *answer);
+}
+
+void frame_expect(struct frame_answer *answer, int64_t id, size_t out_max, size_t err_max)
+{
+    frame_answer_fini(answer);
+    answer->out.max = out_max;
+    answer->err.max = err_max;
+    answer->stream[0].target = id == 0 ? &answer->out : NULL;
+    answer->stream[1].target = id == 0 ? &answer->err : NULL;
+    snprintf(answer->prefix, sizeof answer->prefix, "#baton:%" PRId64 " ", id);
+}
+
+static void store_output(
+    struct frame_answer *answer, struct frame_output *output, const char *data, size_t len)
+{
+    size_t excess, dropped;
+
+    if (output == NULL || len == 0) {
+        answer->noise_len += len;
+        return;
+    }
+    if (output == &answer->out && answer->on_stdout != NULL) {
+        answer->on_stdout(answer->arg, data, len);
+    }
+    excess = output->len + len > output->max ? output->len + len - output->max : 0;
+    answer->cut = answer->cut || excess > 0;
+    output->text = realloc(output->text, output->len + len - excess + 1);
+    if (output == &answer->err) {
+        dropped = excess < output->len ? excess : output->len;
+        output->len -= dropped;
+        memmove(output->text, output->text + dropped, output->len);
+        excess -= dropped;
+        data += excess;
+    }
+    memcpy(output->text + output->len, data, len - excess);
+    output->len += len - excess;
+    output->text[output->len] = '\0';
+}
+
+static bool parse_number(const char **text, int64_t min, int64_t max, int64_t *number)
+{
+    const char *begin = *text;
+    char *end;
+
+    *number = strtoll(begin, &end, 10);
+    *text = end;
+    return end != begin && *number >= min && *number <= max;
+}
+
+/* "exited 0 84070 0\n" */
+static bool parse_end(struct frame_answer *answer, const char *text)
+{
+    static const char *const names[] = {
+        [FRAME_EXITED] = "exited ",
+        [FRAME_TIMEOUT] = "timeout ",
+        [FRAME_LATE] = "late ",
+        [FRAME_SUPERSEDED] = "superseded ",
+        [FRAME_BLOCKED] = "blocked ",
+        [FRAME_FORBIDDEN] = "forbidden ",
+        [FRAME_SHARE_DENIED] = "share-denied ",
+        [FRAME_SHARE_REFUSED] = "share-refused ",
+    };
+    size_t status = 0;
+    int64_t code;
+
+    while (strncmp(text, names[status], strlen(names[status])) != 0) {
+        if (++status == sizeof names / sizeof names[0]) {
+            return false;
+        }
+    }
+    text += strlen(names[status]);
+    if (!parse_number(&text, INT_MIN, INT_MAX, &code)) {
+        return false;
+    }
+    answer->status = (enum frame_status)status;
+    answer->code = (int)code;
+    return parse_number(&text, 0, FRAME_NUMBER_MAX, &answer->uptime_ms) &&
+           parse_number(&text, 0, FRAME_NUMBER_MAX, &answer->newest) && *text == '\n';
+}
+
+static void parse_mark(struct frame_answer *answer, struct frame_stream *stream)
+{
+    const char *text = stream->mark + strlen(answer->prefix);
+
+    stream->mark[stream->mark_len] = '\0';
+    stream->mark_len = 0;
+    stream->target = strcmp(text, "out\n") == 0   ? &answer->out
+                     : strcmp(text, "err\n") == 0 ? &answer->err
+                                                  : NULL;
+    stream->ended = strncmp(text, "end ", 4) == 0 &&
+                    (stream != &answer->stream[0] || parse_end(answer, text + 4));
+    answer->begun = true;
+}
+
+/* The number of bytes before the first possible mark. */
+static size_t count_plain(const char *prefix, const char *data, size_t len)
+{
+    const char *mark = memmem(data, len, prefix, strlen(prefix));
+    size_t tail = len < strlen(prefix) ? len : strlen(prefix);
+
+    mark = mark != NULL ? mark : memchr(data + len - tail, prefix[0], tail);
+    return mark != NULL ? (size_t)(mark - data) : len;
+}
+
+void frame_parse(struct frame_answer *answer, int stream_index, const char *data, size_t len)
+{
+    struct frame_stream *stream = &answer->stream[stream_index];
+    size_t prefix_len = strlen(answer->prefix), at = 0;
+
+    while (at < len && !stream->ended) {
+        size_t plain = stream->mark_len == 0 ? count_plain(answer->prefix, data + at, len - at) : 0;
+
+        if (plain > 0) {
+            store_output(answer, stream->target, data + at, plain);
+            at += plain;
+        } else if (
+            stream->mark_len < prefix_len ? data[at] != answer->prefix[stream->mark_len]
+                                          : stream->mark_len == FRAME_MARK_MAX - 1) {
+            store_output(answer, stream->target, stream->mark, stream->mark_len);
+            stream->mark_len = 0;
+        } else if ((stream->mark[stream->mark_len++] = data[at++]) == '\n') {
+            parse_mark(answer, stream);
+        }
+    }
+    answer->noise_len += len - at;
+}

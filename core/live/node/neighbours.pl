@@ -1,0 +1,157 @@
+# ARP and IPv6 neighbour discovery, for node.sh.
+#
+#   announce                 reads lines of "INTERFACE ADDRESS", and announces each address while
+#                            the interface has it. Prints the lines that it cannot handle
+#   probe INTERFACE ADDRESS  prints the MAC address of everybody who answers for it within 1 s
+#   promote INTERFACE        sets promote_secondaries, also where /proc/sys is read-only
+#
+# Any exit status but 0 means that the caller should try another tool. The script loads no module,
+# because a minimal system has none. The numbers are those of Linux; a comment above names them.
+my $mode = shift;
+$0 = "baton-$mode";
+my $broadcast = chr(255) x 6;
+my ($interface, $six, $ip, $raw);
+
+# False if there is no raw socket, or if the interface is not Ethernet (ARPHRD_ETHER).
+sub open_interface {
+    ($interface, my $text) = @_;
+    ($six, $ip) = (scalar $text =~ /:/, parse_address($text));
+    # AF_NETLINK, AF_INET6 with IPPROTO_ICMPV6, or AF_PACKET; SOCK_RAW. A move waits for "promote",
+    # and closing a packet socket takes 10 ms.
+    socket $raw, $mode eq "promote" ? 16 : $six ? 10 : 17, 3, $six ? 58 : 0 or return;
+    return !ifindex() || unpack("S", read_interface(0x8927)) == 1;
+}
+
+sub parse_address {
+    return pack "C4", split /[.]/, $_[0] if $_[0] !~ /:/;
+    my ($head, $tail) = map {
+        join "", map { /[.]/ ? parse_address($_) : pack "n", hex } split /:/
+    } split /::/, $_[0];
+    return $head . chr(0) x (16 - length($head . $tail)) . $tail;
+}
+
+sub read_interface {
+    my $request = pack "Z40", $interface;
+    return ioctl($raw, $_[0], $request) ? substr $request, 16 : "";
+}
+# SIOCGIFINDEX, SIOCGIFHWADDR
+sub ifindex { scalar unpack "L", read_interface(0x8933) }
+sub mac { substr read_interface(0x8927), 2, 6 }
+
+sub attribute { pack "S S a*", 4 + length $_[1], @_ }
+
+sub send_netlink {
+    my ($type, $flags, $body) = @_;
+    # AF_NETLINK, SOCK_RAW, NETLINK_ROUTE
+    socket my $netlink, 16, 3, 0;
+    send $netlink, pack("L S S x8 a*", 16 + length $body, $type, $flags, $body), 0;
+    return $netlink;
+}
+
+# Returns the attributes of the address if the interface has it. bind() is no test for that: with
+# ip_nonlocal_bind it succeeds for any address.
+sub find_address {
+    # RTM_GETADDR, NLM_F_REQUEST | NLM_F_DUMP
+    my ($netlink, $index) = (send_netlink(22, 0x301, pack "C x7", $six ? 10 : 2), ifindex());
+    while (sysread $netlink, my $buffer, 65536) {
+        while (my ($length, $type) = unpack "L S", $buffer) {
+            # RTM_NEWADDR
+            return if $type != 20;
+            my ($flags, $on, $rest) = unpack "x18 C x L a*", substr $buffer, 0, $length, "";
+            my %found;
+            while (my ($size, $key) = unpack "S S", $rest) {
+                $found{$key} = substr substr($rest, 0, $size + 3 & ~3, ""), 4, $size - 4;
+            }
+            # IFA_LOCAL, IFA_ADDRESS; IFA_F_TENTATIVE | IFA_F_DADFAILED
+            return \%found if $on == $index && ($found{2} // $found{1}) eq $ip && !($flags & 0x48);
+        }
+    }
+    return;
+}
+
+# See request_deprecation in address.c, also for the prefix length 255.
+sub deprecate {
+    my ($found) = @_;
+    # IFA_CACHEINFO begins with the preferred lifetime.
+    return if !unpack "L", $found->{6};
+    # RTM_NEWADDR, NLM_F_REQUEST | NLM_F_REPLACE; IFA_LOCAL, IFA_FLAGS, IFA_CACHEINFO
+    send_netlink(20, 0x101, pack("C C x2 L", 10, 255, ifindex()) . attribute(2, $ip)
+        . attribute(8, $found->{8}) . attribute(6, chr(0) x 4 . substr $found->{6}, 4));
+}
+
+sub send_arp {
+    my ($operation, $sender, $target_mac) = @_;
+    my $header = $broadcast . mac() . pack "n3 C2 n", 0x806, 1, 0x800, 6, 4, $operation;
+    send $raw, $header . mac() . $sender . $target_mac . $ip, 0,
+        pack "S n L x12", 17, 0x806, ifindex();
+}
+
+sub send_ndp {
+    my ($type, $flags, $option, $to) = @_;
+    # IPPROTO_IPV6, IPV6_MULTICAST_HOPS
+    setsockopt $raw, 41, 18, 255;
+    send $raw, pack("C x3 C x3 a16 C C a6", $type, $flags, $ip, $option, 1, mac()), 0,
+        pack "S x6 a16 L", 10, $to, ifindex();
+}
+
+# RFC 5227, 2.3, and RFC 4861, 7.2.6. Some devices only notice ARP replies, so every second
+# announcement is one. A router that omits the router flag loses its place as a default router.
+sub announce {
+    my ($count) = @_;
+    my $found = find_address() or return;
+    return send_arp($count % 2 ? (2, $ip, mac()) : (1, $ip, $broadcast)) if !$six;
+    open my $forwarding, "<", "/proc/sys/net/ipv6/conf/$interface/forwarding";
+    send_ndp(136, <$forwarding> > 0 ? 0xa0 : 0x20, 2, parse_address("ff02::1"));
+    deprecate($found);
+}
+
+# Returns whether there is something to read, and the time that is left.
+sub await {
+    vec(my $bits, fileno $_[0], 1) = 1;
+    return select $bits, undef, undef, $_[1];
+}
+
+# The first announcement may be lost, so a child process repeats it.
+sub announce_on_request {
+    ($SIG{CHLD}, $|) = ("IGNORE", 1);
+    while (my $line = <STDIN>) {
+        open_interface(split " ", $line) or print($line), next;
+        announce(0);
+        close($raw), next if fork // 1;
+        my @gaps = (0.05, 0.2, 1, 3);
+        while (my $gap = shift @gaps) { select undef, undef, undef, $gap; announce(scalar @gaps) }
+        exit;
+    }
+}
+
+# RFC 5227, 2.1.1, and RFC 4861, 7.2.2.
+sub probe {
+    if ($six) {
+        # SOL_SOCKET, SO_BINDTODEVICE
+        setsockopt $raw, 1, 25, "$interface\0";
+        send_ndp(135, 0, 1, substr(parse_address("ff02::1:ff00:0"), 0, 13) . substr $ip, 13)
+            or exit 1;
+    } else {
+        bind $raw, pack "S n L x12", 17, 0x806, ifindex();
+        send_arp(1, chr(0) x 4, chr(0) x 6) or exit 1;
+    }
+    my ($ready, $left, %seen) = (0, 1);
+    while ($left > 0 && (($ready, $left) = await($raw, $left)) && $ready > 0) {
+        sysread $raw, my $packet, 1500;
+        my ($mac) = $six ? $packet =~ /^\x88.{7}\Q$ip\E\x02\x01(.{6})/s
+            : $packet =~ /^.{20}\0\x02(.{6})\Q$ip\E/s;
+        print join(":", unpack "(H2)6", $mac), "\n" if $mac && !$seen{$mac}++;
+    }
+}
+
+if ($mode eq "promote") {
+    open_interface(@ARGV);
+    # RTM_SETLINK; IFLA_AF_SPEC, AF_INET, IFLA_INET_CONF, IPV4_DEVCONF_PROMOTE_SECONDARIES
+    send_netlink(19, 1, pack("x4 L x8", ifindex())
+        . attribute(26, attribute(2, attribute(1, attribute(20, pack "L", 1)))));
+} elsif ($mode eq "probe") {
+    open_interface(@ARGV) or exit 1;
+    probe();
+} else {
+    announce_on_request();
+}

@@ -1,0 +1,567 @@
+#!/bin/sh
+# Baton's side of a session on a Linux node. Reads one request after the other from stdin and
+# answers each on stdout; frame.h has the format. Runs under dash, bash and BusyBox.
+#
+# batond sends this file to `sh -s`, after an assignment to $neighbours (the text of neighbours.pl).
+# With the argument "sudo" the session runs under sudo, so that it can end any process of a command.
+# `baton restrict` also assigns $baton_allowed, and the result is installed as a forced command.
+#
+# Nothing that is read from stdin is evaluated.
+
+PROTOCOL=1
+NL='
+'
+
+# ---- Time and processes -------------------------------------------------------------------------
+
+# Sets $now to the uptime in milliseconds.
+read_clock() {
+    read -r now _ </proc/uptime
+    now=$((${now%.*} * 1000 + 1${now#*.}0 - 1000))
+}
+
+# Sets $process to "PID:START" of the calling shell or subshell. The kernel reuses a PID, but not
+# together with its start time (proc(5), field 22).
+identify_process() {
+    read -r process </proc/self/stat
+    # shellcheck disable=SC2086  # split into fields
+    set -- "${process%% *}" ${process##*) }
+    process=$1:${21}
+}
+
+# list_processes ID KNOWN: prints "PID:START" of each live process of the request ID, but for this
+# session's shell, its `ip`, and $process with its children. Parents come first: a script whose
+# child is killed before it would go on with its next line.
+#
+# A process belongs to the request if it is in the list KNOWN, or carries a tag, or if its parent or
+# its session leader belongs to it. There are two tags, because `env -i` drops the first and su may
+# drop the second: a variable, and the limit on file locks, which Linux has ignored since 2.4.25.
+list_processes() {
+    export LC_ALL
+    tagged=$(printf '%s\n' /proc/[0-9]*/environ /proc/[0-9]*/limits |
+        xargs grep -ls -e "BATON_REQUEST=$1" -e "^Max file locks  *$1 ")
+    printf '%s\n' /proc/[0-9]*/stat | xargs grep -asH '' |
+        KNOWN="$2 $tagged" awk -v shell=$$ -v ip="$ip_pid" -v caller="${process%:*}" '
+            BEGIN { n = split(ENVIRON["KNOWN"], list); while (n) known[list[n--]] }
+            {
+                split($1, path, "/")
+                pid = path[3]
+                sub(/.*\) /, "")
+                if ($1 == "Z" && $18 == 1) next
+                parent[pid] = $2; leader[pid] = $4; name[pid] = pid ":" $20
+                if (name[pid] in known || ("/proc/" pid "/environ") in known ||
+                    ("/proc/" pid "/limits") in known) found[pid]
+            }
+            END {
+                do {
+                    more = 0
+                    for (pid in parent) if (!(pid in found) && pid != caller &&
+                        (parent[pid] in found || leader[pid] in found && leader[pid] != shell)) {
+                        found[pid]
+                        more = 1
+                    }
+                } while (more)
+                for (pid in found) report(pid)
+                exit !(caller in parent)
+            }
+            function report(pid) {
+                if (!(pid in found) || reported[pid]++) return
+                report(parent[pid])
+                if (pid != shell && pid != ip) printf "%s ", name[pid]
+            }'
+}
+
+# end_processes ID KNOWN [FILE]: sends SIGTERM to the processes of a request, and SIGKILL after half
+# of $grace. Fails if some are left after about a second more; they are in $remaining and in FILE.
+end_processes() {
+    identify_process
+    read_clock
+    kill_at=$((now + grace / 2)) remaining=$2 signal=TERM round=0
+    while [ $((round += 1)) -le $((grace / 40 + 25)) ]; do
+        listed=$(list_processes "$1" "$remaining") || continue
+        remaining=$listed
+        [ -z "$3" ] || printf %s "$remaining" >"$3"
+        [ -n "$remaining" ] || return 0
+        read_clock
+        [ "$now" -lt $kill_at ] && [ $round -le $((grace / 40 + 1)) ] || signal=KILL
+        for one in $remaining; do
+            kill -s $signal "${one%:*}"
+        done
+        signal=CONT
+        sleep 0.02
+    done
+    return 1
+} 2>/dev/null
+
+# ---- The check against late operations ----------------------------------------------------------
+#
+# A request can arrive after the controller has given it up and started another node: the kernel
+# retransmits for minutes, and a virtual machine can be suspended. So each request has a deadline on
+# this node's clock, and each operation a number that rises.
+#
+# An operation is recorded as the empty file SCOPE,NUMBER, in memory. While a request changes
+# something, SCOPE,NUMBER,ID lists its processes. There is no lock that a stop could wait for: each
+# request records itself first and reads the others then, so of two at once at least one sees the
+# other.
+
+# Sets $records to a directory that only this user can write. Fails if there is none. On the local
+# node, batond names its own runtime directory.
+find_records() {
+    for records in "$BATON_RUNTIME" /run /dev/shm /tmp "$XDG_RUNTIME_DIR"; do
+        [ -w "$records" ] || continue
+        records=$records/baton-node-$uid
+        [ -e "$records" ] || mkdir -m 700 "$records"
+        # shellcheck disable=SC3067  # all three shells have -O
+        [ ! -h "$records" ] && [ -d "$records" ] && [ -O "$records" ] && return
+    done
+    return 1
+}
+
+# Records the request, ends what older operations still run, and sets $newest and $status.
+record_operation() {
+    true >>"$records/$scope,$operation,"
+    if [ "$changes" = 1 ]; then
+        record=$records/$scope,$operation,$id
+        echo "$session" >"$record"
+    fi
+    set --
+    for other in "$records/$scope",*; do
+        number=${other#"$records/$scope",}
+        number=${number%,*}
+        is_number "$number" || continue
+        [ "$number" -le "$newest" ] || newest=$number
+        [ "$number" -lt "$operation" ] || continue
+        known=
+        read -r known <"$other"
+        if [ -z "$known" ] || end_processes "${other##*,}" "$known" "$other"; then
+            set -- "$@" "$other"
+        else
+            status=blocked survivors=$remaining
+        fi
+    done
+    [ $# -lt 16 ] || rm -f -- "$@"
+}
+
+# Fails, with the reason in $status, if the request must not run. Only a start is refused for
+# another operation's sake: a stop never harms. Sets $timeout to the time that is left.
+admit_request() {
+    [ "$operation" = 0 ] || ! find_records || record_operation
+    [ "$starts" = 0 ] || [ "$newest" -le "$operation" ] || status=superseded
+    [ "$starts" = 0 ] || [ "$status" = exited ] || return 1
+    read_clock
+    [ $((deadline - now)) -ge "$timeout" ] || timeout=$((deadline - now))
+    [ "$timeout" -le "$grace" ] || return 0
+    status=late
+    return 1
+}
+
+# ---- Commands -----------------------------------------------------------------------------------
+
+# become_command NAME=VALUE… WORD…: replaces this subshell. $variables counts the assignments.
+become_command() {
+    trap - TERM
+    # shellcheck disable=SC3045  # the option is -x in bash and BusyBox, and -w in dash
+    ulimit -S -x "$id" 2>/dev/null || ulimit -S -w "$id" 2>/dev/null
+    export BATON_REQUEST="$id"
+    prefix=
+    if [ -n "$as_login" ] && [ "$as_root" = 0 ]; then
+        prefix=$as_login
+        export HOME="$login_home" USER="$SUDO_USER" LOGNAME="$SUDO_USER" XDG_RUNTIME_DIR="/run/user/$SUDO_UID"
+    fi
+    # An assignment may overwrite any variable of this script but these.
+    baton_count=$variables baton_launcher="$setsid $prefix"
+    while [ $((baton_count -= 1)) -ge 0 ]; do
+        export "${1?}"
+        shift
+    done
+    command -v -- "$1" >/dev/null || [ -e "$1" ] || {
+        printf '%s: command not found\n' "$1" >&2
+        exit 127
+    }
+    IFS=' '
+    # shellcheck disable=SC2086  # several words
+    exec $baton_launcher "$@"
+}
+
+# Runs beside a command, and ends it at its deadline or when the controller closes stdin (fd 3).
+# Prints the PID of a timer, to which SIGUSR1 means that the command has ended by itself.
+supervise_command() {
+    run_ms=$((timeout - grace))
+    fraction=$((run_ms % 1000 + 1000))
+    sleep "$((run_ms / 1000)).${fraction#1}" 3<&- 4>&- &
+    timer=$!
+    { read -r _; kill -s KILL $timer; } <&3 &
+    echo $timer
+    wait $timer
+    reason=$?
+    kill -s KILL $!
+    wait $!
+    [ $reason -le 128 ] || [ $reason = 137 ] || [ $reason = 143 ] || return 0
+    # Among peers another node may start as soon as this node's batond is gone.
+    [ $reason = 0 ] || [ "$starts" = 0 ] || grace=0
+    end_processes "$id" "$session" "$record"
+}
+
+# Prints the command's stderr, with the exit code in it. Its stdout is fd 4. The command runs in the
+# foreground, because a background job would ignore SIGINT, and so would any daemon that it starts.
+await_command() {
+    if [ -z "$input" ]; then
+        (become_command "$@" 2>&1 >&4 4>&-) </dev/null
+    else
+        printf %s "$input" | base64 -d | become_command "$@" 2>&1 >&4 4>&-
+    fi
+    printf ' <%s>' "$id:$?"
+}
+
+# A command has ended when all its processes have closed its stderr, which is a pipe of its own. If
+# it changes something, so is its stdout: a daemon that kept the session's would die with that.
+launch_command() {
+    trap '' TERM
+    read -r timer || return
+    echo "$timer"
+    if [ "$changes" = 0 ]; then
+        await_command "$@"
+    else
+        { await_command "$@" 4>&1 >&5 5>&- | cat >&4; } 5>&1
+    fi
+}
+
+# Sends the end of the command's stderr, and returns its exit code.
+collect_errors() {
+    trap '' TERM
+    read -r timer
+    ! IFS= read -r errors || errors=$errors$NL$(tail -c 65536)
+    kill -s USR1 "$timer"
+    case $errors in *" <$id:"*) code=${errors##*" <$id:"} ;; *) code= ;; esac
+    printf '%serr\n%s%s%soff\n' "$mark" "${errors%" <$id:$code"}" "${code#*>}" "$mark"
+    is_number "${code%%>*}" || return 137
+    return "${code%%>*}"
+}
+
+# Only a command that succeeds may leave processes behind, such as the daemon that it has started.
+run_command() {
+    term_at=$((now + timeout - grace))
+    printf '%sout\n' "$mark"
+    { supervise_command | launch_command "$@" 3<&- | collect_errors; } 3<&0 4>&1 6>&- 7<&- 9>&-
+    code=$?
+    read_clock
+    [ "$now" -lt $term_at ] || status=timeout
+    [ "$changes" = 1 ] && [ $code:$status != 0:exited ] || return 0
+    known=
+    [ -z "$record" ] || read -r known <"$record"
+    end_processes "$id" "$known" "$record" || status=blocked survivors=$remaining record=
+}
+
+# ---- Floating addresses -------------------------------------------------------------------------
+#
+# These functions and keep_token return 0 for yes, 3 for no, and anything else for an error.
+
+# Without perl. Three programs are called arping; Thomas Habets's needs -S, which the others refuse.
+announce_by_tools() {
+    for gap in 0.05 0.2 1 3 0; do
+        if [ -z "$(ip -o address show dev "$1" to "$2")" ]; then
+            :
+        elif [ "$2" != "${2#*:}" ]; then
+            ndptool -t na -U -i "$1" -T "$2" send
+        else
+            arping -q -U -S "$2" -c 1 -w 1 -I "$1" "$2" &
+            arping -q -U -c 1 -w 1 -I "$1" "$2" &
+        fi
+        sleep $gap
+    done
+}
+
+# Reads lines of "INTERFACE ADDRESS", and announces each address for four seconds.
+run_announcer() {
+    { perl -e "${neighbours?}" announce || cat; } | while read -r interface address; do
+        announce_by_tools "$interface" "$address" &
+    done
+}
+
+# Nobody is served between the removal of an address and its announcement, and the start of the
+# programs would triple that time. So the announcer waits on fd 9, and `ip -batch` on fds 6 and 7.
+# Everything works without them: BusyBox's ip has no -batch.
+start_address_helpers() {
+    helpers=failed
+    find_records && set -- "$records/$id.9" "$records/$id.6" "$records/$id.7" && mkfifo "$@" || return
+    ({ exec <"$1" >/dev/null && run_announcer; } &)
+    exec 9>"$1"
+    helpers=started
+    if ip -batch /dev/null >/dev/null; then
+        ip -force -o -batch - <"$2" >"$3" 2>&1 9>&- &
+        exec 6>"$2" 7<"$3"
+        ip_pid=$!
+    fi
+    rm -f "$@"
+}
+
+# Sets $found to the output of `ip -o WORD…`. If the waiting ip complains, a new one is asked.
+run_ip() {
+    found=
+    if [ -e "/proc/${ip_pid:-none}/fd/0" ]; then
+        printf '%s\nlink show dev lo\n' "$*" >&6
+        clean=true
+        while IFS= read -r answer <&7; do
+            case $answer in
+            '1: lo: '*) $clean && return 0 || break ;;
+            [0-9]*:*) found=${found:+$found$NL}$answer ;;
+            *) clean=false ;;
+            esac
+        done
+    fi
+    found=$(ip -o "$@")
+}
+
+# Sets $found to the lines of ip for $address, on any interface and with any prefix length, and
+# $output to the first of those interfaces.
+find_address() {
+    run_ip address show to "$address" || return 1
+    output=${found#*: }
+    output=${output%%[ @]*}
+    [ -n "$found" ] || return 3
+}
+
+announce_address() {
+    if [ "$helpers" = started ]; then
+        echo "$interface $address" >&9
+    else
+        (echo "$interface $address" | run_announcer &) >/dev/null 2>&1
+    fi
+    command -v perl >/dev/null || command -v "$tool" >/dev/null ||
+        echo "perl is not installed: neighbours notice the move late" >&2
+}
+
+# address.c gives the reasons for the flags of IPv6. BusyBox's ip does not know them.
+add_address() {
+    set -- address add "$cidr" dev "$interface"
+    find_address
+    [ "$output" = "${interface%%:*}" ] ||
+        { [ "$family" = 6 ] && run_ip "$@" nodad preferred_lft 0 2>/dev/null; } || run_ip "$@" ||
+        [ -n "$(ip -o address show dev "$interface" to "$address" 2>/dev/null)" ] || return 3
+    output=$interface
+    announce_address
+}
+
+# delete_from INTERFACE CIDR. Without promote_secondaries, the kernel would delete the other
+# addresses of the subnet too.
+delete_from() {
+    sysctl=/proc/sys/net/ipv4/conf/${1%%:*}/promote_secondaries
+    {
+        [ "$family" = 6 ] || { read -r value <"$sysctl"; [ "$value" = 1 ]; } || echo 1 >"$sysctl" ||
+            perl -e "$neighbours" promote "$1"
+    } 2>/dev/null
+    run_ip address del "$2" dev "$1"
+}
+
+delete_address() {
+    for _ in 1 2 3 4 5 6 7 8; do
+        find_address || return $(($? != 3))
+        # shellcheck disable=SC2086  # "2: eth0 inet 192.0.2.100/24 scope global"
+        set -- $found
+        delete_from "$output" "$4" || break
+    done
+    return 3
+}
+
+# Sets $output to the MAC address of another machine that answers for $address. The exit codes of
+# arping differ, so none is interpreted. The node's own interfaces may answer too.
+check_unique() {
+    if replies=$(perl -e "$neighbours" probe "$interface" "$address" 2>/dev/null); then
+        :
+    elif [ "$family" = 6 ] && command -v ndisc6 >/dev/null; then
+        replies=$(ndisc6 -q -m -n -r 1 -w 1000 "$address" "$interface" 2>/dev/null)
+    elif [ "$family" = 4 ] && command -v arping >/dev/null; then
+        replies=$(for option in -0 -D; do arping $option -c 1 -w 1 -I "$interface" "$address"; done 2>/dev/null |
+            grep -E '(reply|bytes) from')
+    else
+        echo "can't ask the neighbours on $interface: is it up, and is perl installed?" >&2
+        return 1
+    fi
+    [ -n "$replies" ] || return 0
+    links=$(ip -o link show) || return 1
+    for mac in $(echo "$replies" | grep -oiE '([0-9a-f]{2}:){5}[0-9a-f]{2}' | tr A-F a-f); do
+        case $links in *" $mac "*) ;; *) output=$mac && return 3 ;; esac
+    done
+}
+
+# manage_address OPERATION CIDR INTERFACE
+manage_address() {
+    cidr=$2 address=${2%/*} interface=$3 family=4 tool=arping
+    case $address in *:*) family=6 tool=ndptool ;; esac
+    command -v ip >/dev/null || {
+        echo "ip (iproute2) is not installed" >&2
+        return 1
+    }
+    case $1 in
+    present) find_address ;;
+    announce) find_address && announce_address ;;
+    add) add_address ;;
+    delete) delete_address ;;
+    unique) check_unique ;;
+    *) return 1 ;;
+    esac
+}
+
+# ---- The fencing token --------------------------------------------------------------------------
+
+# is_token "EPOCH TOKEN"
+is_token() {
+    set -- "${1%% *}" "${1#* }"
+    case $2 in *[!0-9a-f]*) return 1 ;; esac
+    is_number "$1" && [ ${#2} = 16 ]
+}
+
+# Sets $output to the content of the file $1, or to "0 0" if there is no such file.
+read_token() {
+    output='0 0'
+    [ ! -e "$1" ] || { read -r output <"$1" && is_token "$output"; } || {
+        echo "$1 holds no fencing token" >&2
+        return 1
+    }
+}
+
+# keep_token DIRECTORY NAME ["EPOCH TOKEN"]: reads the token, or replaces an older one durably.
+# Returns 13 if this user lacks the permission: a token that can't be seen is not a missing one.
+keep_token() {
+    file=$1/$2 existing=$1/$2
+    until [ -e "${existing:-/}" ] || [ "$existing" = "${existing%/*}" ]; do existing=${existing%/*}; done
+    if [ ! -r "${existing:=/}" ] || { [ -n "$3" ] && [ ! -w "$existing" ]; }; then
+        [ "$uid" = 0 ] || { echo "$existing: Permission denied" >&2 && return 13; }
+    fi
+    [ -n "$3" ] || {
+        read_token "$file"
+        return
+    }
+    is_token "$3" || return 1
+    (
+        umask 077
+        [ -d "$1" ] || mkdir -p -- "$1" || exit 1
+        ! command -v flock >/dev/null || { exec 8>"$file.lock" && flock 8; } || exit 1
+        read_token "$file" || exit 1
+        [ "${output%% *}" -lt "${3%% *}" ] || exit 0
+        echo "$3" >"$file.new" && sync -- "$file.new" && mv -f -- "$file.new" "$file" && sync -- "$1"
+    ) && read_token "$file" || return 1
+    [ "$output" = "$3" ] || return 3
+}
+
+# ---- Requests -----------------------------------------------------------------------------------
+
+# At most 18 digits, which every shell can compare.
+is_number() {
+    case $1 in '' | 0?* | *[!0-9]* | ???????????????????*) return 1 ;; esac
+}
+
+read_header() {
+    read -r _ id verb scope operation changes starts deadline timeout grace input_length || return
+    for number in "$id" "$operation" "$changes" "$starts" "$deadline" "$timeout" "$grace" "$input_length"; do
+        is_number "$number" || return
+    done
+    case $scope in '' | *[/,]*) return 1 ;; esac
+    [ ${#id} = 18 ] || return
+    mark="#baton:$id " status=exited code=0 newest=0 output='' record='' survivors=''
+}
+
+# Reads and answers one request. Fails at the end of stdin; a request that is cut off never runs.
+# $summary is the request as the list $baton_allowed has it: without the values of secrets and tokens,
+# and of random numbers, which have 16 digits or more.
+serve_request() {
+    read_header && IFS= read -r line || return
+    summary="$verb $scope" variables=0 as_root=0 input=
+    while [ "$line" != end ]; do
+        key=${line%% *} value=${line#* } text=$line
+        while IFS= read -r line || return; case $line in +*) ;; *) false ;; esac; do
+            value=$value$NL${line#+} text=$text$NL$line
+        done
+        case $key in
+        env | secret) variables=$((variables + 1)) && set -- "$value" "$@" ;;
+        arg | token) set -- "$@" "$value" ;;
+        user) as_root=1 ;;
+        *) return 1 ;;
+        esac
+        case $key:$value in
+        secret:*) text=${text%%=*}= ;;
+        token:*) text=token ;;
+        arg:*[!0-9]*) ;;
+        arg:????????????????*) text=number ;;
+        esac
+        summary=$summary$NL$text
+    done
+    [ "$input_length" = 0 ] || input=$(head -c "$input_length")
+    [ ${#input} = "$input_length" ] || return
+    if [ -n "$baton_allowed" ] && ! is_allowed; then
+        status=forbidden
+    elif admit_request; then
+        dispatch_request "$@"
+    fi
+    [ -z "$record" ] || true >"$record"
+    send_answer
+}
+
+is_allowed() {
+    case $input in *"$NL"*) return 1 ;; esac
+    case $baton_allowed in *"$NL$NL$summary${NL}end $input$NL$NL"*) return 0 ;; esac
+    printf 'refused: %.500s\n' "$summary" | logger -t baton-node
+    return 1
+}
+
+dispatch_request() {
+    [ "$verb" != run ] || {
+        run_command "$@"
+        return
+    }
+    [ "$verb" != address ] || [ -n "$helpers" ] || start_address_helpers
+    printf '%serr\n' "$mark"
+    case $verb in
+    address) manage_address "$@" ;;
+    token) keep_token "$@" ;;
+    *) false ;;
+    esac </dev/null 2>&1
+    code=$?
+}
+
+send_answer() {
+    [ -z "$survivors" ] || printf '%serr\n\nPID %s\n' "$mark" "${survivors%%:*}"
+    read_clock
+    printf '%sout\n%s%send %s %s %s %s\n' "$mark" "$output" "$mark" "$status" "$code" "$now" "$newest"
+}
+
+# Under sudo, a command that does not ask for root runs as the user who has logged in. BusyBox's
+# setpriv can't change the user.
+prepare_login() {
+    as_login="$(command -v setpriv) --reuid $SUDO_UID --regid $SUDO_GID --init-groups"
+    $as_login true 2>/dev/null || as_login="$(command -v sudo) -n -E -u #$SUDO_UID"
+    login_home=$PWD
+}
+
+# A forced command is sent the script all the same, and skips it.
+enter_restricted() {
+    case $1:$SSH_ORIGINAL_COMMAND in
+    sudo:* | :*' baton-node') ;;
+    :*' baton-node sudo') exec sudo -n "$0" sudo ;;
+    *) echo "this key is restricted to Baton's requests" >&2 && exit 126 ;;
+    esac
+    until [ "$line" = 'main "$@"' ]; do IFS= read -r line || exit; done
+}
+
+main() {
+    # Commands print English and decimal points. LC_ALL is not exported: the shell handles bytes.
+    unset LANGUAGE LC_ALL LC_COLLATE LC_CTYPE LC_MESSAGES LC_NUMERIC LC_TIME
+    export LANG=C.UTF-8 PATH="$PATH:/usr/sbin:/sbin"
+    LC_ALL=C line='' as_login='' helpers='' ip_pid=''
+    [ "$1" != baton-node ] || shift
+    [ -z "${baton_allowed:=}" ] || enter_restricted "$1"
+    for tool in awk base64 cat grep head id setsid sleep tail xargs; do
+        command -v $tool >/dev/null || { echo "$tool is not installed" >&2 && exit 127; }
+    done
+    uid=$(id -u) setsid=$(command -v setsid)
+    [ "$1" != sudo ] || [ "$SUDO_UID" = 0 ] || prepare_login
+    identify_process
+    session=$process
+    mark="#baton"":0 " status=exited code=$PROTOCOL newest=0 output='' survivors=''
+    send_answer
+    exec 2>/dev/null
+    while serve_request; do :; done
+    exit 0
+}
+
+main "$@"

@@ -1,0 +1,207 @@
+#include "live/node/node_request.h"
+
+#include "base/base64.h"
+#include "base/text.h"
+#include "live/windows/wsman/wsman.h"
+
+#include <arpa/inet.h>
+#include <inttypes.h>
+#include <net/if.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define INPUT_MAX (32 << 20) /* bytes; a request's length has 8 digits */
+
+static void add_assignment(
+    struct frame_request *out, const char *key, const char *name, const char *value)
+{
+    char *assignment = text_format("%s=%s", name, value);
+
+    frame_add_field(out, key, assignment);
+    frame_wipe(assignment);
+}
+
+static bool begins_with(const char *const *argv, const char *first, const char *second)
+{
+    return strcmp(argv[0], first) == 0 && argv[1] != NULL && strcmp(argv[1], second) == 0 &&
+           argv[2] != NULL;
+}
+
+/* The session's own PowerShell runs { "powershell.exe", "-Command", SCRIPT }, and cmd.exe any other
+ * command. */
+static enum baton_err build_windows_command(
+    const struct config_group *group, const struct world_request *wanted, struct frame_request *out,
+    struct baton_error *error)
+{
+    const char *const *argv = wanted->u.exec.argv;
+    char *line = NULL;
+    enum baton_err err = BATON_OK;
+
+    if (wanted->u.exec.share && group->share != NULL) {
+        frame_add_field(out, "share", group->share);
+    }
+    if (begins_with(argv, "powershell.exe", "-Command") && argv[3] == NULL) {
+        frame_add_field(out, "script", argv[2]);
+    } else if ((err = wsman_line(argv, &line, error)) == BATON_OK) {
+        frame_add_field(out, "line", line);
+    }
+    free(line);
+    return err;
+}
+
+static enum baton_err build_command(
+    const struct config_group *group, const struct config_node *node,
+    const struct world_request *wanted, char *const *secrets, struct frame_request *out,
+    struct baton_error *error)
+{
+    const char *const *argv = wanted->u.exec.argv;
+
+    if (wanted->u.exec.input_len > INPUT_MAX) {
+        return baton_fail(error, BATON_LIMIT, "the input is longer than 32 MiB: send it in parts");
+    }
+    out->verb = "run";
+    out->changes = wanted->acts && wanted->u.exec.asks == NULL;
+    out->input = base64_encode(wanted->u.exec.input, wanted->u.exec.input_len);
+    for (int i = 0; i < wanted->u.exec.n_env; i++) {
+        add_assignment(out, "env", wanted->u.exec.env[i].name, wanted->u.exec.env[i].value);
+    }
+    for (int i = 0; i < wanted->u.exec.n_secrets; i++) {
+        add_assignment(
+            out, "secret", wanted->u.exec.secret[i].name, secrets != NULL ? secrets[i] : "");
+    }
+    if (config_node_is_windows(node)) {
+        return build_windows_command(group, wanted, out, error);
+    }
+    /* The session runs under sudo already. */
+    if (config_uses_sudo(group, node) && begins_with(argv, "sudo", "-n") && argv[2][0] != '-' &&
+        strchr(argv[2], '=') == NULL) {
+        frame_add_field(out, "user", "root");
+        argv += 2;
+    }
+    for (; *argv != NULL; argv++) {
+        frame_add_field(out, "arg", *argv);
+    }
+    return BATON_OK;
+}
+
+static bool is_cidr(const char *text)
+{
+    size_t len = strcspn(text, "/");
+    char address[INET6_ADDRSTRLEN + 1];
+    struct in6_addr binary;
+
+    snprintf(address, sizeof address, "%.*s", (int)len, text);
+    return strspn(text + len, "/0123456789") == strlen(text + len) &&
+           inet_pton(strchr(address, ':') != NULL ? AF_INET6 : AF_INET, address, &binary) == 1;
+}
+
+static enum baton_err build_address(
+    const struct config_node *node, const struct world_request *wanted, struct frame_request *out,
+    struct baton_error *error)
+{
+    static const char *const operations[] = {
+        [WORLD_ADDRESS_ADD] = "add",         [WORLD_ADDRESS_DELETE] = "delete",
+        [WORLD_ADDRESS_PRESENT] = "present", [WORLD_ADDRESS_ANNOUNCE] = "announce",
+        [WORLD_ADDRESS_UNIQUE] = "unique",
+    };
+    const char *address = wanted->u.address.address, *name = wanted->u.address.interface;
+    size_t len = strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-.:");
+    enum world_address_op op = wanted->u.address.op;
+
+    if (config_node_is_windows(node)) {
+        return baton_fail(
+            error, BATON_INVALID,
+            "node %s is a Windows server: use a command there for its address", node->name);
+    }
+    if (!is_cidr(address)) {
+        return baton_fail(error, BATON_INVALID, "\"%.100s\" is not an address", address);
+    }
+    if (len == 0 || len >= IF_NAMESIZE || name[len] != '\0') {
+        return baton_fail(error, BATON_INVALID, "\"%.100s\" is not a valid interface name", name);
+    }
+    out->verb = "address";
+    out->changes = op == WORLD_ADDRESS_ADD || op == WORLD_ADDRESS_DELETE;
+    frame_add_field(out, "arg", operations[op]);
+    frame_add_field(out, "arg", address);
+    frame_add_field(out, "arg", name);
+    return BATON_OK;
+}
+
+static enum baton_err build_token(
+    const char *directory, const struct world_request *wanted, struct frame_request *out,
+    struct baton_error *error)
+{
+    enum world_fencing_token_op op = wanted->u.fencing_token.op;
+    char text[FRAME_SCOPE_MAX + 8];
+
+    if (directory[0] == '\0') {
+        return baton_fail(error, BATON_INVALID, "group %s keeps no fencing tokens", wanted->group);
+    }
+    out->verb = "token";
+    snprintf(text, sizeof text, "%s%s", out->scope, op == WORLD_FENCING_TOKEN_TRY ? "@try" : "");
+    frame_add_field(out, "arg", directory);
+    frame_add_field(out, "arg", text);
+    if (op != WORLD_FENCING_TOKEN_READ && wanted->u.fencing_token.epoch != 0) {
+        snprintf(
+            text, sizeof text, "%" PRId64 " %016" PRIx64, wanted->u.fencing_token.epoch,
+            wanted->u.fencing_token.token);
+        frame_add_field(out, "token", text);
+    }
+    return BATON_OK;
+}
+
+enum baton_err node_request_build(
+    const struct config *config, const struct world_request *wanted, char *const *secrets,
+    struct frame_request *out, struct baton_error *error)
+{
+    const struct config_group *group = config_find_group(config, wanted->group);
+    const struct config_node *node = config_find_node(group, world_node(wanted));
+    enum baton_err err;
+    char *directory;
+
+    snprintf(out->scope, sizeof out->scope, "%s@%s", group->name, node->name);
+    out->starts = wanted->starts;
+    if (wanted->kind == WORLD_EXEC) {
+        return build_command(group, node, wanted, secrets, out, error);
+    }
+    if (wanted->kind == WORLD_ADDRESS) {
+        return build_address(node, wanted, out, error);
+    }
+    directory = config_token_directory(config, group, node);
+    err = build_token(directory, wanted, out, error);
+    free(directory);
+    return err;
+}
+
+/* In place, as serve_request of node.sh does it. */
+static void generalize_fields(char *fields)
+{
+    for (char *line = fields; *line != '\0'; line = strchr(line, '\n') + 1) {
+        const char *end = strchr(line, '\n');
+        size_t digits = strncmp(line, "arg ", 4) == 0 ? strspn(line + 4, "0123456789") : 0;
+
+        if (strncmp(line, "token ", 6) == 0) {
+            memmove(line + 5, end, strlen(end) + 1);
+        } else if (digits >= 16 && line + 4 + digits == end && end[1] != '+') {
+            memmove(stpcpy(line, "number"), end, strlen(end) + 1);
+        }
+    }
+}
+
+char *node_request_summarize(const struct config *config, const struct world_request *wanted)
+{
+    struct frame_request request = {0};
+    struct baton_error error;
+    char *summary = NULL;
+
+    if (node_request_build(config, wanted, NULL, &request, &error) == BATON_OK) {
+        generalize_fields(request.fields);
+        summary = text_format(
+            "%s %s\n%send %s", request.verb, request.scope, request.fields,
+            request.input != NULL ? request.input : "");
+    }
+    free(request.fields);
+    free(request.input);
+    return summary;
+}

@@ -1,0 +1,72 @@
+#include "live/node/operation.h"
+
+#include "live/node/frame.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <uthash.h>
+
+#define UPTIME_STEP_MS 12 /* /proc/uptime has hundredths of a second, and our times are rounded */
+
+struct operation_scope {
+    char name[FRAME_SCOPE_MAX];
+    int64_t offset;    /* a number is the operation's time plus this */
+    int64_t latest_ms; /* the time of the newest operation */
+    UT_hash_handle hh;
+};
+
+/* The quickest answer gives the best bound. The clock of a suspended machine falls behind. */
+void operation_update_clock(
+    struct node_clock *clock, int64_t uptime_ms, int64_t sent_ms, int64_t received_ms)
+{
+    int64_t least_ms = uptime_ms - received_ms, most_ms = uptime_ms + UPTIME_STEP_MS - sent_ms;
+
+    if (!clock->known || clock->ahead_ms < least_ms || clock->ahead_ms > most_ms) {
+        *clock = (struct node_clock){.known = true, .ahead_ms = least_ms};
+    }
+}
+
+int64_t operation_number(
+    struct operation_scope **scopes, const char *name, int64_t began_ms, int64_t wall_ahead_ms)
+{
+    struct operation_scope *scope;
+
+    if (began_ms == 0) {
+        return 0;
+    }
+    HASH_FIND_STR(*scopes, name, scope);
+    if (scope == NULL) {
+        scope = calloc(1, sizeof *scope);
+        snprintf(scope->name, sizeof scope->name, "%s", name);
+        scope->offset = wall_ahead_ms > 0 ? wall_ahead_ms : 0;
+        HASH_ADD_STR(*scopes, name, scope);
+    }
+    scope->latest_ms = began_ms > scope->latest_ms ? began_ms : scope->latest_ms;
+    return began_ms + scope->offset;
+}
+
+/* No clock gives a number in the upper half of the range. To follow one there would use up the
+ * numbers, and then not even a stop could be sent. */
+bool operation_observe(
+    struct operation_scope *scopes, const char *name, int64_t newest, int64_t now_ms)
+{
+    struct operation_scope *scope;
+
+    HASH_FIND_STR(scopes, name, scope);
+    if (scope == NULL || newest <= now_ms + scope->offset || newest >= FRAME_NUMBER_MAX / 2) {
+        return false;
+    }
+    scope->offset = newest + 1 - scope->latest_ms;
+    return true;
+}
+
+void operation_free_scopes(struct operation_scope *scopes)
+{
+    struct operation_scope *scope = scopes, *next;
+
+    HASH_CLEAR(hh, scopes);
+    for (; scope != NULL; scope = next) {
+        next = scope->hh.next;
+        free(scope);
+    }
+}

@@ -1,0 +1,8 @@
+# shellcheck shell=sh
+# Stops the Dovecot of the configuration file $1.
+# doveadm complains when nothing runs: that is what a stop wants.
+base=$(doveconf -c "$1" -h base_dir) || exit 9
+[ -s "$base/master.pid" ] || exit 0
+read -r pid <"$base/master.pid"
+case $(readlink "/proc/$pid/exe") in */dovecot | *"/dovecot (deleted)") ;; *) exit 0 ;; esac
+doveadm -c "$1" stop

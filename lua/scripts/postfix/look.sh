@@ -1,0 +1,12 @@
+# shellcheck shell=sh
+# 0: it runs, 3: it is stopped, 9: that can't be told.
+look() {
+    { read -r queue; read -r daemons; } <<END
+$(postconf -c "$1" -h queue_directory daemon_directory 2>/dev/null)
+END
+    [ -x "$daemons/master" ] || return 9
+    "$daemons/master" -c "$1" -t >/dev/null 2>&1 && return 3
+    pid=$(tr -cd 0-9 2>/dev/null <"$queue/pid/master.pid")
+    [ -n "$pid" ] && [ -d "/proc/$pid" ] || return 9
+}
+look "$1"

@@ -1,0 +1,11 @@
+# As waits.sh.
+$share = $args[0]
+$below = '\' + $args[1] + '\?*'
+$others = [IO.Path]::Combine($share, '.baton-others')
+if (-not [IO.File]::Exists($others)) { exit 0 }
+foreach ($path in [IO.File]::ReadAllLines($others)) {
+    if ($path -like $below -and ([IO.File]::Exists("$share$path") -or [IO.Directory]::Exists("$share$path"))) {
+        Write-Output $path
+        exit 3
+    }
+}

@@ -1,0 +1,10 @@
+# StartMode: Auto, Manual, Disabled. Get-Service has it only in newer versions.
+# Follows find.ps1.
+if (-not $service) { exit 0 }
+Write-Output "name $($service.Name)"
+Write-Output "start $($service.StartMode)"
+Write-Output "account $($service.StartName)"
+try {
+    $account = New-Object Security.Principal.NTAccount $service.StartName
+    Write-Output "sid $($account.Translate([Security.Principal.SecurityIdentifier]).Value)"
+} catch { }

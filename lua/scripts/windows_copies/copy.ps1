@@ -1,0 +1,292 @@
+# Copies a folder to or from the share.
+# Each round looks at both sides, folder by folder, and then mends what differs; the last pass ends with one that
+# finds nothing. Names of a Hashtable's keys hide its properties, so all keys here are paths: "\Domains\a.test".
+#
+# .baton-files-now stays open meanwhile, so no two copies run at once: one whose Baton was killed goes on
+# for some minutes. What it has listed when it ends early is ours, too.
+# Follows long_paths.ps1.
+$from = $args[0]; $source = $args[1]
+$to = $args[2]; $target = $args[3]
+$is_back = $args[4] -eq 'yes'; $is_last = $args[5] -eq 'yes'
+$skip = ($args[6]).Split('|'); $endings = ($args[7]).Split('|')
+$at_top = ($args[8]).Split('|'); $switches = ($args[9]).Split('|')
+if (-not [IO.Directory]::Exists("$source\")) { $source = $from }
+if (-not [IO.Directory]::Exists("$target\")) { $target = $to }
+$share = $to; $kept = $target; $other = $source
+if ($is_back) { $share = $from; $kept = $source; $other = $target }
+
+# ---- Is the source what it was? ----
+$mark = ''
+try { $mark = [IO.File]::ReadAllText("$kept\.baton-pair") } catch [IO.FileNotFoundException] { }
+if ($mark -eq '') {
+    # One that is there stays: a share that has gone for a moment has one that matches.
+    try { $mark = [IO.File]::ReadAllText("$other\.baton-pair") } catch [IO.FileNotFoundException] { }
+    if ($mark -eq '') {
+        $mark = [Guid]::NewGuid().ToString()
+        [IO.File]::Delete("$other\.baton-pair")
+        [IO.File]::WriteAllText("$other\.baton-pair", $mark)
+    }
+    [IO.File]::Delete("$kept\.baton-anew")
+    [IO.File]::WriteAllText("$kept\.baton-anew", '')
+    [IO.File]::Delete("$kept\.baton-pair")
+    [IO.File]::WriteAllText("$kept\.baton-pair", $mark)
+}
+# What is there of an earlier migration may differ, and have the same size and time: until one copy has come to
+# its end, all is compared by content.
+$is_anew = [IO.File]::Exists("$kept\.baton-anew"); $is_unsure = $false
+$must_be_pair = {
+    foreach ($folder in @($source, $target)) {
+        $its = ''
+        try { $its = [IO.File]::ReadAllText("$folder\.baton-pair") }
+        catch [IO.FileNotFoundException], [IO.DirectoryNotFoundException] { }
+        if ($its -cne $mark) {
+            throw "$from is not the folder of the first copy: its mark .baton-pair is gone. Is its disk there?"
+        }
+    }
+}
+& $must_be_pair
+$since = $source + '\.baton-pair'
+if ($is_back) { $since = $source + '\.baton-proof' }
+$since = [IO.File]::GetLastWriteTimeUtc($since).Ticks - 20000000
+
+# ---- What is not copied, and how exactly does the target keep times? ----
+$probe = '.baton-' + [Guid]::NewGuid().ToString()
+$time = [IO.File]::GetLastWriteTimeUtc("$source\.baton-pair")
+[IO.File]::WriteAllText("$target\$probe", '')
+[IO.File]::SetLastWriteTimeUtc("$target\$probe", $time)
+$left_out = New-Object Collections.Hashtable ([StringComparer]::OrdinalIgnoreCase)
+foreach ($name in $skip) { $left_out["\$name"] = $true }
+if ($is_back -and [IO.File]::Exists("$kept\.baton-others")) {
+    # What others had on the share before the first copy is not taken back, nor what lies in their folders at its top.
+    foreach ($path in [IO.File]::ReadLines("$kept\.baton-others")) {
+        $name = $path.TrimEnd('\')
+        if ($name -eq $path -or $name.LastIndexOf('\') -eq 0) { $left_out[$name] = $true }
+    }
+}
+$near = 0
+foreach ($folder in @($source, $target)) {
+    foreach ($one in (New-Object IO.DirectoryInfo "$folder\").GetFileSystemInfos()) {
+        $is_other = $endings[0] -ne '' -and $one -is [IO.FileInfo] -and $endings -notcontains $one.Extension
+        if ($is_other) { $left_out['\' + $one.Name] = $true }
+        if ($one.Name -eq $probe) { $near = [Math]::Abs($one.LastWriteTimeUtc.Ticks - $time.Ticks) }
+    }
+}
+[IO.File]::Delete("$target\$probe")
+if ($near -gt 20000000) { $near = [int64]::MaxValue } elseif ($near -gt 0) { $near = 20000000 }
+
+# ---- What both had last, and the list for the next time ----
+$list = $null; $tries = 0
+while ($list -eq $null) {
+    try { $list = [IO.File]::Open("$kept\.baton-files-now", 'OpenOrCreate', 'ReadWrite', 'None') }
+    catch [IO.IOException] {
+        $is_open = $_.Exception.GetBaseException().HResult -eq -2147024864
+        if ($is_open -and $tries -ge 240) { throw "another copy between $from and $to is still running" }
+        if (-not $is_open) { throw }
+        $tries += 1
+        Start-Sleep -Seconds 1
+    }
+}
+$before = [IO.File]::Open("$kept\.baton-files", 'Append', 'Write', 'None')
+$list.CopyTo($before)
+$before.Close()
+$list.SetLength(0)
+$lines = New-Object IO.StreamWriter $list
+$lines.WriteLine('') # a list that was cut off ends in the middle of a line
+
+$there = New-Object Collections.Hashtable ([StringComparer]::OrdinalIgnoreCase)
+$extra = New-Object Collections.Hashtable ([StringComparer]::OrdinalIgnoreCase)
+$equal = New-Object Collections.Hashtable ([StringComparer]::OrdinalIgnoreCase)
+$tops = New-Object Collections.Hashtable ([StringComparer]::OrdinalIgnoreCase)
+$folders = New-Object Collections.Queue
+$aside = New-Object Collections.Queue
+$gone = New-Object Collections.Stack
+$hash = New-Object Security.Cryptography.SHA256CryptoServiceProvider
+$in_the_way = New-Object Collections.Hashtable ([StringComparer]::OrdinalIgnoreCase)
+$date = [DateTime]::UtcNow.ToString('s').Replace('T', '-').Replace(':', '')
+$replaced = ".baton-replaced\$date"
+$round = 0; $moved = 0; $total = 0; $left = ''
+while ($true) {
+    $round += 1
+    $began = [DateTime]::UtcNow.Ticks
+    $count = 0; $files = 0; $bytes = 0; $compared = 0; $others = 0; $wrong = 0; $names = ''
+    $extra.Clear(); $tops.Clear(); $gone.Clear()
+
+    # ---- A look at both sides ----
+    $folders.Enqueue('')
+    while ($folders.Count -gt 0) {
+        $at = $folders.Dequeue()
+        $there.Clear(); $here = @()
+        try {
+            if (-not $in_the_way[$at]) {
+                foreach ($one in (New-Object IO.DirectoryInfo "$target$at\").GetFileSystemInfos()) {
+                    $there[$at + '\' + $one.Name] = $one
+                }
+            }
+        } catch [IO.DirectoryNotFoundException] { }
+        try { $here = (New-Object IO.DirectoryInfo "$source$at\").GetFileSystemInfos() }
+        catch [IO.DirectoryNotFoundException] { }
+        foreach ($one in $here) {
+            $path = $at + '\' + $one.Name
+            if ($left_out[$path] -or ($at -eq '' -and $one.Name -like '.baton-*')) { continue }
+            $its = $there[$path]
+            $there.Remove($path)
+            $count += 1
+            $is_folder = $one -is [IO.DirectoryInfo]
+            $is_same = $its -ne $null -and $is_folder -eq ($its -is [IO.DirectoryInfo])
+            if ($is_folder) {
+                $folders.Enqueue($path)
+                $in_the_way[$path] = $its -is [IO.FileInfo]
+                if ($round -eq 1) { $lines.WriteLine($path + '\') }
+            } else {
+                if ($round -eq 1) { $lines.WriteLine($path) }
+                $files += 1
+                $bytes += $one.Length
+                $is_same = $is_same -and $its.Length -eq $one.Length -and
+                    [Math]::Abs($its.LastWriteTimeUtc.Ticks - $one.LastWriteTimeUtc.Ticks) -le $near
+                # A file that was changed again in the moment in which it was copied has its old size and time.
+                $is_new = $one.LastWriteTimeUtc.Ticks -ge $since -or $one.CreationTimeUtc.Ticks -ge $since
+                if ($is_anew -or ($is_last -and $is_new)) {
+                    $compared += 1
+                    if ($is_same -and -not $equal[$path]) {
+                        $sums = @()
+                        try {
+                            foreach ($file in @("$source$path", "$target$path")) {
+                                $stream = [IO.File]::Open($file, 'Open', 'Read', 'Read')
+                                try { $sums += [BitConverter]::ToString($hash.ComputeHash($stream)) }
+                                finally { $stream.Close() }
+                            }
+                            $is_same = $sums[0] -eq $sums[1]
+                            $equal[$path] = $is_same
+                        } catch [IO.IOException] { # it is in use: the next copy looks again
+                            if ($is_last) { throw }
+                            $is_unsure = $true
+                        }
+                    }
+                }
+            }
+            if ($is_same) { continue }
+            if ($its -is [IO.DirectoryInfo]) { $aside.Enqueue($path + '\') }
+            elseif ($its -ne $null) { $aside.Enqueue($path) }
+            if ($wrong -lt 3) { $names += " $path" }
+            $wrong += 1
+            if (-not $is_folder) { $total += $one.Length }
+            $top = $path.Split('\')[1]
+            if ($at -eq '' -and -not $is_folder) { $top = '' }
+            $tops["\$top"] = $true
+        }
+        foreach ($its in $there.Values) {
+            $path = $at + '\' + $its.Name
+            if ($left_out[$path] -or ($at -eq '' -and $its.Name -like '.baton-*')) { continue }
+            if ($its -is [IO.DirectoryInfo]) {
+                $folders.Enqueue($path)
+                $path += '\'
+            } else { $others += 1 }
+            $extra[$path] = $true
+        }
+    }
+    & $must_be_pair
+    if ($round -eq 1) {
+        $lines.Flush()
+        $was = 0
+        try { $was = [int64][IO.File]::ReadAllText("$kept\.baton-count") } catch [IO.FileNotFoundException] { }
+        if ($count * 10 -lt $was * 9) {
+            throw "$from holds $count files and folders, and held $was at the last copy. Is all of it there? " +
+                "If so, run this and try again: del `"$share\.baton-count`""
+        }
+    }
+    if ($extra.Count -gt 0) {
+        foreach ($path in [IO.File]::ReadLines("$kept\.baton-files")) {
+            if (-not $extra[$path]) { continue }
+            $extra.Remove($path)
+            if ($path.Substring($path.Length - 1) -eq '\') { $gone.Push($path) } else {
+                $aside.Enqueue($path)
+                $others -= 1
+            }
+        }
+    }
+    if ($round -eq 1 -and -not $is_back -and ($is_anew -or -not [IO.File]::Exists("$kept\.baton-others"))) {
+        [IO.File]::Delete("$kept\.baton-others")
+        $file = [IO.File]::Open("$kept\.baton-others", 'OpenOrCreate', 'ReadWrite', 'None')
+        $theirs = New-Object IO.StreamWriter $file
+        foreach ($path in $extra.Keys) {
+            $is_folder = $path.EndsWith('\')
+            if (-not $is_folder -or [IO.Directory]::GetFileSystemEntries("$target$path").Length -gt 0) {
+                $theirs.WriteLine($path)
+            }
+        }
+        $theirs.Close()
+    }
+    if ($wrong + $aside.Count -eq 0) { break }
+    if ($round -gt 3) { throw "the copy is not the same as its source:$names" }
+
+    # ---- What differs is moved aside, and what is missing is copied ----
+    foreach ($path in $aside) {
+        $new = "$target\$replaced$path".TrimEnd('\')
+        if ($round -gt 1) { $new += ".$round" }
+        [IO.Directory]::CreateDirectory($new.Substring(0, $new.LastIndexOf('\'))) | Out-Null
+        try {
+            if ($path.Substring($path.Length - 1) -ne '\') { [IO.File]::Move("$target$path", $new) }
+            else { [IO.Directory]::Move("$target$path".TrimEnd('\'), $new) }
+            $moved += 1
+        } catch [IO.IOException] { # one that is in use stays as it is until the next copy
+            if ($is_last) { throw }
+            $left = $_.Exception.GetBaseException().Message
+        }
+    }
+    $aside.Clear()
+    while ($gone.Count -gt 0) {
+        $path = $target + $gone.Pop().TrimEnd('\')
+        try { [IO.Directory]::Delete($path) } catch { } # others have something in it
+    }
+    Write-Output "total $wrong $total"
+    foreach ($top in $tops.Keys) {
+        $words = @("$from$top", "$to$top", '/E') + $switches
+        if ($top -eq '\') { $words = $at_top + $switches + @('/XF', '.baton-*') + $skip }
+        $line = ''; $why = ''; $grave = $is_last
+        # An error has its number in hex in any language ("2026/11/25 12:00:00 ERROR 32 (0x00000020) Copying File
+        # C:\..."), and the next line says it in words. While the service runs, files go away (2, 3) and are
+        # in use (32, 33): the copy after its stop gets them.
+        robocopy.exe $words | ForEach-Object {
+            if ($line -ne '') { $why = "$line $_"; $line = '' }
+            $hex = $_.IndexOf(' (0x')
+            if ($hex -ge 0 -and $_.Length -ge $hex + 13 -and -not $_.Contains("`t")) {
+                $line = $_
+                $number = $_.Substring($hex + 4, 8)
+                if (@('00000002', '00000003', '00000020', '00000021') -notcontains $number) { $grave = $true }
+            }
+            $_
+        }
+        if ($LASTEXITCODE -ge 8) {
+            if ($grave -or $LASTEXITCODE -ge 16 -or $why -eq '') { throw "robocopy ended with ${LASTEXITCODE}: $why" }
+            $left = $why
+        }
+    }
+    if (-not $is_last) { break }
+}
+& $must_be_pair
+$lines.Close()
+[IO.File]::Delete("$kept\.baton-files")
+[IO.File]::Move("$kept\.baton-files-now", "$kept\.baton-files")
+[IO.File]::WriteAllText("$kept\.baton-count", "$count")
+if (-not $is_unsure) { [IO.File]::Delete("$kept\.baton-anew") }
+if (-not $is_back -and [IO.File]::Exists("$kept\.baton-others")) { # what the source has by now is its own
+    $extra.Clear()
+    foreach ($path in [IO.File]::ReadLines("$kept\.baton-others")) { $extra[$path] = $true }
+    $were = $extra.Count
+    foreach ($path in [IO.File]::ReadLines("$kept\.baton-files")) { $extra.Remove($path) }
+    if ($extra.Count -lt $were) { [IO.File]::WriteAllText("$kept\.baton-others", (@($extra.Keys) -join "`r`n")) }
+}
+
+# ---- What came of it ----
+if ($moved -gt 0) { [Console]::Error.WriteLine("@aside $moved $to\$replaced") }
+if ($left -ne '') { [Console]::Error.WriteLine("@left $left") }
+if ($is_last) {
+    [IO.File]::Delete("$kept\.baton-copied")
+    [IO.File]::WriteAllText("$kept\.baton-copied", [string]$began)
+    [IO.File]::Delete("$target\.baton-proof")
+    $proof = "${date}: $files files with $bytes bytes of $from are here, as they are there; " +
+        "$compared that had changed since the first copy were compared by content."
+    [IO.File]::WriteAllText("$target\.baton-proof", $proof)
+    [Console]::Error.WriteLine("@proof $files $bytes $compared $others")
+}
+exit 0

@@ -1,0 +1,35 @@
+#!/bin/bash
+# The key opens only the forced command of `baton restrict`, and sudo runs nothing else. All that Baton does works,
+# although nothing was done before the list was written.
+# shellcheck source=tests/live/cases/common
+. "$(dirname "$0")/common"
+lab_enter systemd "$@"
+lab_up records
+lab_serve_on server01 && lab_configure "${LAB_QUICK[@]}" restarts=1 || lab_broken "can't start the service"
+config=(--config "$LAB_DIR/controller/baton.xml") only=/usr/local/sbin/baton-only
+
+restrict() {
+    lab_write "$1" $only 755 <"$LAB_DIR/only" &&
+        lab_write "$1" /etc/sudoers.d/admin 440 <<<"admin ALL=(root) NOPASSWD: $only" &&
+        lab_on "$1" sh -c "sed -i 's|^|restrict,command=\"$only\" |' ~admin/.ssh/authorized_keys"
+}
+require "the forced command is written" lab_baton restrict "$LAB_DIR/only" "${config[@]}"
+check "that has not touched the service" started_once
+require "it is installed" lab_each restrict
+check "the key opens nothing else" not lab_ssh server01 id
+
+lab_start_batond
+require "Baton takes charge" wait_for 60 lab_all_well server01
+lab_baton preflight "${config[@]}" >/dev/null
+lab_kill_service server01
+check "a restart in place" wait_for 60 lab_log_has 'restart in place.*ok'
+extend_unit server02 'ExecStartPre=/bin/sh -c "echo no disk; ! mkdir /run/once"'
+require "all is well" wait_for 60 lab_all_well server01
+check "a move whose first start fails" lab_baton failover --wait
+check "the journal was read" lab_log_has 'no disk'
+refused_nothing() { ! lab_on "$1" journalctl -q -t baton-node | grep .; }
+check "nothing was refused" lab_each refused_nothing
+
+lab_configure "${LAB_QUICK[@]}" unit=other.service
+check "preflight fails for a configuration that the list does not know" not lab_baton preflight "${config[@]}"
+check "and says what to do" output_has "baton restrict"

@@ -1,0 +1,222 @@
+"""node.sh under dash, bash and BusyBox. With BusyBox all other programs are BusyBox's too. Started by `posix`."""
+import os, shlex, shutil, signal, subprocess
+from pathlib import Path
+from session import ROOT, Session, equal, run_tests, wait_for
+
+NODE = ROOT / 'core/live/node'
+SCRIPT = f'neighbours={shlex.quote((NODE / "neighbours.pl").read_text())}\n{(NODE / "node.sh").read_text()}'
+NOBODY = 65534
+
+
+def connect(shell, *arguments, env={}, **options):
+    path = '/run/busybox' if shell == 'busybox' else '/usr/bin:/bin'
+    return Session([f'/run/{shell}/sh', '-s', 'baton-node', *arguments], SCRIPT, env={'PATH': path, **env}, **options)
+
+
+def words(*command):
+    return ['arg ' + word for word in command]
+
+
+def sh(script):
+    return words('sh', '-c', script)
+
+
+def scope():
+    return {'scope': Path.cwd().name + '@node'}
+
+
+def sleepers():
+    return subprocess.run(['pgrep', '-f', '^sleep 777'], stdout=-1).stdout.split()
+
+
+def test_output_errors_and_exit_code(shell):
+    session = connect(shell)
+    for changes in False, True:
+        answer = session.request(sh(r"printf 'a\0b'; printf 'one\ntwo\n' >&2; exit 255"), changes=changes)
+        equal((answer.status, answer.code, answer.out, answer.err), ('exited', 255, b'a\0b', b'one\ntwo\n'))
+    answer = session.request(words('no-such-program'))
+    equal((answer.code, answer.err), (127, b'no-such-program: command not found\n'))
+    equal(session.request(sh('kill -9 0')).code, 137)
+    answer = session.request(sh('yes | head -c 1000000 >&2; echo the reason >&2; exit 4'))
+    assert answer.code == 4 and answer.err.endswith(b'the reason\n') and len(answer.err) < 70000
+
+
+def test_words_and_input_arrive_unchanged(shell):
+    session = connect(shell)
+    hostile = ['', ' a  b ', '$(exit) `id`', "'\"\\", '*', '-n', '\nend\n+\n', 'ü', os.fsdecode(b'\x81\x01\xc3')]
+    equal(session.request(words('printf', '%s|', *hostile)).out, os.fsencode('|'.join(hostile) + '|'))
+    data = os.urandom(300000)
+    equal(session.request(words('cat'), input=data).out, data)
+    equal(session.request(words('true'), input=data).code, 0)
+    equal(session.request(words('cat')).out, b'')
+
+
+def test_variables_are_for_one_command_and_on_no_command_line(shell):
+    session, command = connect(shell), sh('echo "$id|$IFS2|$HIDDEN"; cat /proc/[0-9]*/cmdline >&2')
+    answer = session.request(['env id=a\nb', 'env IFS2=*', 'secret HIDDEN=open sesame'] + command)
+    equal(answer.out, b'a\nb|*|open sesame\n')
+    assert b'sesame' not in answer.err
+    equal(session.request(command).out, b'||\n')
+
+
+def test_a_command_inherits_no_locale_descriptor_or_ignored_signal(shell):
+    session = connect(shell, env={'LC_ALL': 'de_DE.UTF-8', 'LANGUAGE': 'de'})
+    session.request(words('present', '127.0.0.1', 'lo'), verb='address')
+    for options in {}, {'changes': True, 'input': b'x'}:
+        equal(session.request(sh('echo $LC_ALL$LANGUAGE$LANG'), **options).out, b'C.UTF-8\n')
+        equal(session.request(words('ls', '/proc/self/fd'), **options).out, b'0\n1\n2\n3\n')
+        equal(session.request(words('grep', 'SigIgn', '/proc/self/status'), **options).out.split()[1], b'0' * 16)
+
+
+# Each line is found by only one of: the process tree, the session, the limit, the variable.
+UNTAGGED = 'env -i PATH=$PATH /usr/bin/prlimit --locks=unlimited'
+ESCAPES = f'''trap '' TERM; exec >/dev/null 2>&1
+    {UNTAGGED} setsid sleep 7771 &
+    ({UNTAGGED} sleep 7772 &)
+    (env -i PATH=$PATH setsid sleep 7773 &)
+    (/usr/bin/prlimit --locks=unlimited setsid sleep 7774 &)
+    wait'''
+
+
+def start_escapes(session, **header):
+    session.send(sh(ESCAPES), starts=True, **scope(), **header)
+    wait_for(lambda: len(sleepers()) == 4)
+
+
+def test_the_deadline_ends_all_processes(shell):
+    session = connect(shell)
+    for limit in {'timeout': 400}, {'deadline': session.request(words('true')).uptime + 1200}:
+        assert session.request(sh(ESCAPES), **limit).status in ('timeout', 'late')
+        equal(sleepers(), [])
+    equal(session.request(words('true')).status, 'exited')
+
+
+def test_a_script_that_is_terminated_does_not_go_on(shell):
+    session = connect(shell)
+    session.send(sh('for i in $(seq 20); do (sleep 7771; : >went-on) & done; wait'), changes=True)
+    wait_for(lambda: len(sleepers()) == 20)
+    session.close()
+    equal(os.listdir(), [])
+
+
+def test_the_end_of_stdin_ends_all_processes(shell):
+    session = connect(shell)
+    start_escapes(session)
+    session.close()
+    equal(sleepers(), [])
+
+
+def test_a_newer_operation_ends_all_processes(shell):
+    older, newer = connect(shell), connect(shell)
+    start_escapes(older, operation=5)
+    os.killpg(older.process.pid, signal.SIGSTOP)
+    newer.request(words('true'), operation=5, **scope())
+    newer.request(words('true'), operation=6, scope='other@node')
+    equal(len(sleepers()), 4)
+    equal(newer.request(words('/usr/bin/pgrep', '-f', '^sleep 777'), operation=6, **scope()).out, b'')
+
+
+def test_only_a_command_that_succeeds_leaves_a_daemon(shell):
+    session, daemon = connect(shell), 'setsid sleep 7771 >/dev/null 2>&1 &'
+    equal(session.request(sh(daemon + 'exit 1'), starts=True, operation=1, **scope()).code, 1)
+    for keeps_a_stream in 'sleep 7771 >/dev/null &', 'sleep 7771 2>/dev/null &':
+        assert session.request(sh(keeps_a_stream), starts=True, timeout=300).status != 'exited'
+    equal(sleepers(), [])
+    session.request(sh(daemon), starts=True, operation=2, **scope())
+    session.request(words('false'), changes=True, operation=3, **scope())
+    session.close()
+    wait_for(sleepers)
+    os.kill(int(sleepers()[0]), signal.SIGKILL)
+    wait_for(lambda: not sleepers())
+
+
+def test_a_process_that_cannot_be_killed_blocks_later_operations(shell):
+    shutil.copy('/usr/bin/setpriv', '/run/become-root')
+    os.chmod('/run/become-root', 0o4755)
+    first, second = (connect(shell, user=NOBODY, cwd='/') for _ in range(2))
+    first.send(words('/run/become-root', '--reuid=0', *shlex.split(UNTAGGED.replace('$PATH', '/bin')), 'sleep', '7771'),
+               starts=True, operation=1, **scope())
+    wait_for(sleepers)
+    answer = second.request(words('echo'), starts=True, operation=2, **scope())
+    equal((answer.status, answer.out, answer.err.split()), ('blocked', b'', [b'PID'] + sleepers()))
+    os.kill(int(sleepers()[0]), signal.SIGKILL)
+    equal(second.request(words('echo'), starts=True, operation=3, **scope()).out, b'\n')
+
+
+def test_late_and_superseded_requests_do_nothing(shell):
+    session = connect(shell)
+    uptime = session.request(words('true'), operation=10, **scope()).uptime
+    for verb, fields in (('run', words('touch', 'ran')), ('address', words('add', '127.1.1.1/32', 'lo')),
+                         ('token', words(os.getcwd(), 'ran') + ['token 1 ' + 'a' * 16])):
+        equal(session.request(fields, verb=verb, deadline=uptime).status, 'late')
+        answer = session.request(fields, verb=verb, starts=True, operation=9, **scope())
+        equal((answer.status, answer.newest), ('superseded', 10))
+    equal(os.listdir(), [])
+    equal(session.request(words('present', '127.1.1.1', 'lo'), verb='address').code, 3)
+    equal(session.request(words('echo', 'stop'), changes=True, operation=9, **scope()).out, b'stop\n')
+
+
+def test_records_do_not_pile_up(shell):
+    session = connect(shell)
+    for number in range(1, 40):
+        session.request(words('/none', 'x'), verb='token', changes=True, operation=number, **scope())
+    assert len(list(Path('/run/baton-node-0').glob(scope()['scope'] + '*'))) < 20
+
+
+def test_a_request_that_is_cut_off_or_malformed_does_not_run(shell):
+    for cut, header in (1, {}), (1, {'input': b'abc'}), (0, {'operation': 'a[$(>ran)]'}), (0, {'scope': '../x'}):
+        session = connect(shell)
+        data = session.format(words('touch', 'ran'), **header)
+        session.write(data[:len(data) - cut])
+        session.close()
+        equal((session.process.stdout.read(), os.listdir()), (b'', []))
+
+
+def test_under_sudo_a_command_is_root_only_if_it_asks(shell):
+    session = connect(shell, 'sudo', cwd='/', env={
+        'SUDO_UID': str(NOBODY), 'SUDO_GID': str(NOBODY), 'SUDO_USER': 'nobody', 'PATH': f'/run/{shell}:/usr/bin'})
+    equal(session.request(['secret A=b'] + sh('echo $(id -u) $USER $A')).out, b'65534 nobody b\n')
+    equal(session.request(['user root'] + words('id', '-u')).out, b'0\n')
+
+
+def test_addresses(shell):
+    session = connect(shell)
+    for address in '10.9.0.100/24', 'fd00:9::100/64':
+        for operation, code in (('present', 3), ('announce', 3), ('add', 0), ('add', 0), ('present', 0), ('announce', 0),
+                                ('delete', 0), ('delete', 0), ('present', 3)):
+            answer = session.request(words(operation, address, 'baton-a'), verb='address')
+            assert answer.code == code, (operation, address, answer)
+    answer = session.request(words('add', '10.9.0.100/24', 'missing0'), verb='address')
+    assert answer.code == 3 and b'missing0' in answer.err, answer
+
+
+def test_tokens(shell):
+    session, nine = connect(shell), '9 ' + 'b' * 16
+    for token, code, kept in ((None, 0, '0 0'), (nine, 0, nine), (nine, 0, nine), ('9 ' + 'c' * 16, 3, nine),
+                              ('7 ' + 'a' * 16, 3, nine), ('10 $(>ran)', 1, ''), (None, 0, nine)):
+        answer = session.request(words(os.getcwd() + '/a/b', 'x') + ([f'token {token}'] if token else []), verb='token')
+        equal((answer.code, answer.out.decode()), (code, kept))
+
+
+def test_a_forced_command_runs_only_what_it_lists(shell):
+    allowed = '\n\nrun mail@node\nsecret A=\narg echo\nnumber\nend \n\nrun mail@node\narg cat\nend eA==\n\n'
+    Path('only').write_text(f'baton_allowed={shlex.quote(allowed)}\n{SCRIPT}')
+    command, env = [f'/run/{shell}/sh', 'only'], {'PATH': '/usr/bin', 'SSH_ORIGINAL_COMMAND': 'exec sh -s baton-node'}
+    session, echo = Session(command, 'touch ran\nmain "$@"\n', env=env), ['secret A=any', 'arg echo']
+    equal(session.request(echo + words('1' * 16)).out, b'1' * 16 + b'\n')
+    equal(session.request(words('cat'), input=b'x').out, b'x')
+    for fields, header in ((words('touch', 'ran'), {}), (echo, {}), (echo + words('1' * 16 + '\nx'), {}), (words('*'), {}),
+                           (words('cat'), {'input': b'y'}), (words('cat'), {'input': b'x', 'scope': 'other@node'}),
+                           (['env LD_PRELOAD=x', 'arg cat'], {'input': b'x'}), (['user root', 'arg cat'], {'input': b'x'}),
+                           (words('add', '127.1.1.1', 'lo'), {'verb': 'address'})):
+        equal(session.request(fields, **header).status, 'forbidden')
+    equal(subprocess.run(command, env={'SSH_ORIGINAL_COMMAND': 'touch ran'}, stderr=-1).returncode, 126)
+    equal(os.listdir(), ['only'])
+
+
+assert os.getpid() == 1, 'run tests/node/posix'
+subprocess.run(['sh', '-ec', '''mount -t tmpfs -o mode=755 none /run; mount -t tmpfs none /dev/shm
+    mkdir /run/dash /run/bash /run/busybox; ln -s /bin/dash /run/dash/sh; ln -s /bin/bash /run/bash/sh
+    busybox --install -s /run/busybox
+    ip link set lo up; ip link add baton-a up type veth peer name baton-b'''], check=True)
+run_tests(dict(globals()), ['dash', 'bash', 'busybox'])

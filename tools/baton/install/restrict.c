@@ -1,0 +1,281 @@
+/* baton restrict: writes node.sh with a list of all requests that the policies make, to be the
+ * forced command of Baton's key.
+ *
+ * The list comes from a real preflight, which changes nothing, and from dry runs of each probe and
+ * action, in which nothing reaches a node. A command whose words depend on another's output is not
+ * found that way. */
+#include "base/text.h"
+#include "baton/cli/context.h"
+#include "baton/verify/preflight.h"
+#include "live/node/node_request.h"
+#include "live/node/node_script.h"
+#include "live/ssh/ssh_command.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <utlist.h>
+
+#define VARIED_ANSWERS 6   /* the first answers of a dry run, in each combination of yes and no */
+#define ANSWERS_MAX    100 /* of one dry run */
+#define DRY_RUN_MS     3600000
+
+struct dry_request {
+    uint64_t id;
+    int64_t sleep_ms; /* -1: it is no timer */
+    world_done_fn *done;
+    void *arg;
+    struct dry_request *next;
+};
+
+struct recorder {
+    struct context context;
+    json_t *allowed;             /* its keys are the entries */
+    struct dry_request *pending; /* timers last, the shortest first */
+    uint64_t last_id;
+};
+
+static struct recorder *recorder_of(struct world *world)
+{
+    return (struct recorder *)((char *)world - offsetof(struct recorder, context.front));
+}
+
+static void allow_request(struct recorder *recorder, const struct world_request *request)
+{
+    const struct config *config = recorder->context.config;
+    const struct config_node *node =
+        config_find_node(config_find_group(config, request->group), world_node(request));
+    bool by_key = node != NULL && node->transport == CONFIG_SSH && !config_node_is_windows(node);
+    char *entry = by_key ? node_request_summarize(config, request) : NULL;
+
+    if (entry != NULL) {
+        json_object_set_new_nocheck(recorder->allowed, entry, json_true());
+    }
+    free(entry);
+}
+
+static uint64_t start_for_real(
+    struct world *world, const struct world_request *request, world_done_fn *done, void *arg)
+{
+    allow_request(recorder_of(world), request);
+    return world_start(recorder_of(world)->context.front.behind, request, done, arg);
+}
+
+/* ---- Dry runs ---- */
+
+static uint64_t start_dry(
+    struct world *world, const struct world_request *request, world_done_fn *done, void *arg)
+{
+    struct recorder *recorder = recorder_of(world);
+    struct dry_request *dry = malloc(sizeof *dry), **at = &recorder->pending;
+    int64_t sleep_ms = request->kind == WORLD_SLEEP ? request->timeout_ms : -1;
+
+    allow_request(recorder, request);
+    while (*at != NULL && (*at)->sleep_ms <= sleep_ms) {
+        at = &(*at)->next;
+    }
+    *dry = (struct dry_request){++recorder->last_id, sleep_ms, done, arg, *at};
+    *at = dry;
+    return dry->id;
+}
+
+static void cancel_dry(struct world *world, uint64_t id)
+{
+    struct recorder *recorder = recorder_of(world);
+    struct dry_request *dry;
+
+    LL_SEARCH_SCALAR(recorder->pending, dry, id, id);
+    if (dry != NULL) {
+        LL_DELETE(recorder->pending, dry);
+        free(dry);
+    }
+}
+
+static void on_dry_run_done(void *task, const struct policy_result *result)
+{
+    (void)result;
+    *(struct policy_task **)task = NULL;
+}
+
+/* Each bit of `failures` makes one request fail, with the exit code for "not running". */
+static void answer_task(struct recorder *recorder, struct policy_task **task, unsigned failures)
+{
+    for (int i = 0; *task != NULL && recorder->pending != NULL && i < ANSWERS_MAX; i++) {
+        struct dry_request next = *recorder->pending;
+        bool fails = next.sleep_ms < 0 && (failures & 1) != 0;
+        struct world_result result = {
+            .outcome = fails ? WORLD_FAIL : WORLD_OK,
+            .code = fails ? 3 : 0,
+            .detail = "",
+            .out = "",
+            .err = ""};
+
+        failures >>= next.sleep_ms < 0;
+        cancel_dry(recorder->context.world, next.id);
+        next.done(next.arg, next.id, &result);
+    }
+    if (*task != NULL) {
+        policy_cancel(*task);
+    }
+}
+
+static void run_dry(
+    struct recorder *recorder, struct policy *policy, int node, enum policy_entry entry, int index)
+{
+    int64_t deadline_ms = world_now_ms(recorder->context.world) + DRY_RUN_MS;
+    struct baton_error error;
+    struct policy_task *task;
+
+    for (unsigned failures = 0; failures < 1U << VARIED_ANSWERS; failures++) {
+        task = policy_run(policy, entry, index, node, deadline_ms, on_dry_run_done, &task, &error);
+        answer_task(recorder, &task, failures);
+    }
+}
+
+static void record_actions(struct recorder *recorder, struct policy *policy, int node)
+{
+    static const struct {
+        enum policy_entry entry;
+        enum group_list list;
+    } rows[] = {
+        {POLICY_STOP, GROUP_LIST_STOP},   {POLICY_START, GROUP_LIST_START},
+        {POLICY_UNDO, GROUP_LIST_START},  {POLICY_VERIFY, GROUP_LIST_VERIFY},
+        {POLICY_FENCE, GROUP_LIST_FENCE}, {POLICY_FENCE_STATUS, GROUP_LIST_FENCE},
+    };
+    const struct group_rules *rules = &policy_table(policy)->rules;
+
+    for (size_t row = 0; row < sizeof rows / sizeof rows[0]; row++) {
+        const struct group_list_rules *list = &rules->list[rows[row].list];
+
+        for (int i = 0; i < list->count; i++) {
+            if (rows[row].entry != POLICY_UNDO || list->action[i].has_undo) {
+                run_dry(recorder, policy, node, rows[row].entry, i);
+            }
+        }
+    }
+    for (int i = 0; i < rules->n_remedies; i++) {
+        run_dry(recorder, policy, node, POLICY_REMEDY, i);
+    }
+}
+
+static void record_node(struct recorder *recorder, struct context_group *group, int node)
+{
+    struct policy *policy = group->policy;
+    const struct policy_table *table = policy_table(policy);
+    struct world_request request = {.kind = WORLD_FENCING_TOKEN, .group = group->config->name};
+    int count;
+
+    request.u.fencing_token.node = group->config->node[node].name;
+    request.u.fencing_token.epoch = 1;
+    for (int op = WORLD_FENCING_TOKEN_READ; op <= WORLD_FENCING_TOKEN_TRY; op++) {
+        request.u.fencing_token.op = (enum world_fencing_token_op)op;
+        allow_request(recorder, &request);
+    }
+    run_dry(recorder, policy, node, POLICY_SERVING, 0);
+    for (policy_checks(policy, &count); count > 0; count--) {
+        run_dry(recorder, policy, node, POLICY_CHECK, count - 1);
+    }
+    for (policy_columns(policy, &count); count > 0; count--) {
+        run_dry(recorder, policy, node, POLICY_COLUMN, count - 1);
+    }
+    record_actions(recorder, policy, node);
+    /* What a remediation does depends on the probes that have failed. */
+    for (int i = 0; i < table->rules.n_probes; i++) {
+        struct group_health *health = &group->state->node[node].health[i], before = *health;
+
+        if (table->probe[i].scripted) {
+            run_dry(recorder, policy, node, POLICY_PROBE, i);
+        } else if (!table->rules.probe[i].external) {
+            request = policy_probe_request(policy, i, node);
+            allow_request(recorder, &request);
+        }
+        *health = (struct group_health){.status = GROUP_FAIL, .last = GROUP_FAIL, .run = 1};
+        record_actions(recorder, policy, node);
+        *health = before;
+    }
+}
+
+/* ---- The file ---- */
+
+static char *format_forced_command(json_t *allowed)
+{
+    char *list, *quoted, *text, *script = node_script_posix.format();
+    size_t len;
+    FILE *stream = open_memstream(&list, &len);
+
+    for (void *at = json_object_iter(allowed); at != NULL;
+         at = json_object_iter_next(allowed, at)) {
+        fprintf(stream, "\n\n%s", json_object_iter_key(at));
+    }
+    fputs("\n\n", stream);
+    fclose(stream);
+    quoted = ssh_quote((const char *const[]){list, NULL});
+    text = text_format(
+        "#!/bin/sh\n# Written by `baton restrict` " BATON_VERSION ": see baton-security(7).\n"
+        "baton_allowed=%s\n%s",
+        quoted, script);
+    free(quoted);
+    free(list);
+    free(script);
+    return text;
+}
+
+static int save_forced_command(const struct args *args, json_t *allowed)
+{
+    const char *file = args->word[0];
+    char *text = format_forced_command(allowed);
+    int count = (int)json_object_size(allowed), code = BATON_DONE;
+
+    if (count == 0) {
+        code = print_error(
+            args, BATON_NO, "invalid", "no key to restrict: no Linux node is reached by ssh");
+    } else if (!save_file(file, text, strlen(text))) {
+        code = print_error(args, BATON_NO, "io", "%s: can't be written: %s", file, strerror(errno));
+    } else if (args->json) {
+        json_t *answer = json_pack("{s:b,s:s,s:i}", "ok", 1, "file", file, "requests", count);
+
+        print_json(answer);
+        json_decref(answer);
+    } else {
+        printf(
+            "%s allows %d requests, which are listed at its top.\n"
+            "Install it on each node as /usr/local/sbin/baton-only, mode 755, and put this\n"
+            "before Baton's key in authorized_keys:\n\n"
+            "    restrict,command=\"/usr/local/sbin/baton-only\"\n\n"
+            "Then restart batond, and run `baton preflight`.\n",
+            file, count);
+    }
+    free(text);
+    return code;
+}
+
+int command_restrict(const struct args *args)
+{
+    struct recorder recorder = {.allowed = json_object()};
+    struct context *context = &recorder.context;
+    struct baton_error error = {0};
+    json_t *preflight = NULL;
+    int code = BATON_NO;
+
+    if (context_open(context, args->config, args->n_words > 1 ? args->word[1] : NULL, &error) !=
+        BATON_OK) {
+        code = print_error(args, BATON_USAGE, baton_err_name(error.code), "%s", error.text);
+    } else {
+        context->front.ops.start = start_for_real;
+        preflight = preflight_ask(args, context);
+    }
+    if (preflight != NULL) {
+        context->front.ops.start = start_dry;
+        context->front.ops.cancel = cancel_dry;
+        for (int i = 0; i < context->n_groups; i++) {
+            for (int node = 0; node < context->group[i].config->n_nodes; node++) {
+                record_node(&recorder, &context->group[i], node);
+            }
+        }
+        code = save_forced_command(args, recorder.allowed);
+    }
+    json_decref(preflight);
+    json_decref(recorder.allowed);
+    context_close(context);
+    return code;
+}
