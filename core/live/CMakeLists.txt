@@ -6,3 +6,4 @@ target_compile_definitions(
 embed(node/node_script.c BATON_NODE_SH node/node.sh)
 embed(node/node_script.c BATON_NODE_PS1 node/node.ps1)
 embed(node/node_script.c BATON_NEIGHBOURS_PL node/neighbours.pl)
+embed(node/node_script.c BATON_REAPER_PL node/reaper.pl)

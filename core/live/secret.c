@@ -88,11 +88,13 @@ void secret_blot(char *text, size_t len, const char *secret)
         memset(at, '*', size);
         at += size;
     }
-    /* A text that was cut off may end within it. */
+    /* A text that was cut off may begin or end within it. */
     for (size = size < len ? size : len; text != NULL && size >= BLOT_LEAST; size--) {
+        if (memcmp(text, secret + strlen(secret) - size, size) == 0) {
+            memset(text, '*', size);
+        }
         if (memcmp(text + len - size, secret, size) == 0) {
             memset(text + len - size, '*', size);
-            return;
         }
     }
 }

@@ -4,7 +4,7 @@ from pathlib import Path
 from session import ROOT, Session, equal, run_tests, wait_for
 
 NODE = ROOT / 'core/live/node'
-SCRIPT = f'neighbours={shlex.quote((NODE / "neighbours.pl").read_text())}\n{(NODE / "node.sh").read_text()}'
+SCRIPT = ''.join(f'{file.stem}={shlex.quote(file.read_text())}\n' for file in NODE.glob('*.pl')) + (NODE / 'node.sh').read_text()
 NOBODY = 65534
 
 
@@ -99,6 +99,34 @@ def test_a_script_that_is_terminated_does_not_go_on(shell):
     equal(os.listdir(), [])
 
 
+def test_a_start_loses_no_orphan_without_tags(shell):
+    session = connect(shell, env={'PATH': f'/run/{shell}:/usr/bin'})
+    orphan = f'({UNTAGGED} /usr/bin/setsid sleep 7771 >/dev/null 2>&1 &); '
+    equal(session.request(sh(orphan + 'until pgrep -f "^sleep 777"; do :; done; exit 4'), starts=True).code, 4)
+    equal(sleepers(), [])
+    session.request(sh(orphan + 'sleep 7772'), starts=True, timeout=400)
+    equal(sleepers(), [])
+
+
+def test_a_process_that_respawns_is_ended(shell):
+    Path('hop').write_text('trap "" TERM; [ $1 = 0 ] && : >survived || sh hop $(($1 - 1)) &')
+    for starts in False, True:
+        session = connect(shell)
+        session.send(sh('/usr/bin/flock lock sh hop 5000 >/dev/null 2>&1; sleep 7771'), starts=starts)
+        wait_for(sleepers)
+        session.close()
+        subprocess.run(['flock', 'lock', 'test', '!', '-e', 'survived'], check=True)
+
+
+def test_late_output_stays_in_its_own_answer(shell):
+    equal(connect(shell).request(sh('(sleep 0.05; echo late) 2>/dev/null &')).out, b'late\n')
+
+
+def test_a_session_that_is_about_to_be_killed_takes_no_other_request(shell):
+    claim = sh(': >/run/baton-node-0/claimed,$BATON_REQUEST')
+    equal(connect(shell).request(claim, changes=True, operation=1, **scope()), None)
+
+
 def test_the_end_of_stdin_ends_all_processes(shell):
     session = connect(shell)
     start_escapes(session)
@@ -164,7 +192,8 @@ def test_records_do_not_pile_up(shell):
 
 
 def test_a_request_that_is_cut_off_or_malformed_does_not_run(shell):
-    for cut, header in (1, {}), (1, {'input': b'abc'}), (0, {'operation': 'a[$(>ran)]'}), (0, {'scope': '../x'}):
+    for cut, header in (1, {}), (1, {'input': b'abc'}), (0, {'operation': 'a[$(>ran)]'}), (0, {'scope': '../x'}), \
+            (0, {'operation': 10 ** 18 - 1}):
         session = connect(shell)
         data = session.format(words('touch', 'ran'), **header)
         session.write(data[:len(data) - cut])

@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define MARK_COST 4096 /* bytes of noise that a mark counts as, which bounds their number */
+
 /* ---- Requests ---- */
 
 void frame_wipe(char *text)
@@ -148,6 +150,7 @@ static void parse_mark(struct frame_answer *answer, struct frame_stream *stream)
     stream->ended = strncmp(text, "end ", 4) == 0 &&
                     (stream != &answer->stream[0] || parse_end(answer, text + 4));
     answer->begun = true;
+    answer->noise_len += MARK_COST;
 }
 
 /* The number of bytes before the first possible mark. */

@@ -157,7 +157,7 @@ function Invoke-Run {
     try {
         foreach ($assignment in $request.Variables) {
             $name = $assignment.Substring(0, $assignment.IndexOf('='))
-            $saved[$name] = [Environment]::GetEnvironmentVariable($name)
+            if (-not $saved.ContainsKey($name)) { $saved[$name] = [Environment]::GetEnvironmentVariable($name) }
             [Environment]::SetEnvironmentVariable($name, $assignment.Substring($name.Length + 1))
         }
         if ($request.Line) { Invoke-Program } else { Invoke-Script }

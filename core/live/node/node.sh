@@ -2,7 +2,7 @@
 # Baton's side of a session on a Linux node. Reads one request after the other from stdin and
 # answers each on stdout; frame.h has the format. Runs under dash, bash and BusyBox.
 #
-# batond sends this file to `sh -s`, after an assignment to $neighbours (the text of neighbours.pl).
+# batond sends this file to `sh -s`, after neighbours.pl and reaper.pl in the variables of those names.
 # With the argument "sudo" the session runs under sudo, so that it can end any process of a command.
 # `baton restrict` also assigns $baton_allowed, and the result is installed as a forced command.
 #
@@ -76,17 +76,18 @@ list_processes() {
 end_processes() {
     identify_process
     read_clock
-    kill_at=$((now + grace / 2)) remaining=$2 signal=TERM round=0
+    kill_at=$((now + grace / 2)) remaining=$2 signal=TERM round=0 groups=
     while [ $((round += 1)) -le $((grace / 40 + 25)) ]; do
         listed=$(list_processes "$1" "$remaining") || continue
-        remaining=$listed
-        [ -z "$3" ] || printf %s "$remaining" >"$3"
-        [ -n "$remaining" ] || return 0
+        remaining=$listed groups=${groups:-$listed}
         read_clock
-        [ "$now" -lt $kill_at ] && [ $round -le $((grace / 40 + 1)) ] || signal=KILL
-        for one in $remaining; do
-            kill -s $signal "${one%:*}"
-        done
+        [ -n "$listed" ] && [ "$now" -lt $kill_at ] && [ $round -le $((grace / 40 + 1)) ] || signal=KILL
+        # A scan can miss a process that forks and exits again and again. A signal to its group can't.
+        for one in $remaining; do kill -$signal "${one%:*}"; done
+        [ $signal != KILL ] || for one in $groups; do kill -KILL "-${one%:*}"; done
+        # Without truncation, because a reader must never find the file empty too early.
+        [ -z "$3" ] || echo "$remaining" 1<>"$3"
+        [ -n "$remaining" ] || return 0
         signal=CONT
         sleep 0.02
     done
@@ -102,7 +103,8 @@ end_processes() {
 # An operation is recorded as the empty file SCOPE,NUMBER, in memory. While a request changes
 # something, SCOPE,NUMBER,ID lists its processes. There is no lock that a stop could wait for: each
 # request records itself first and reads the others then, so of two at once at least one sees the
-# other.
+# other. In the same way, a session that is about to be killed finds the file claimed,ID, and exits
+# before it takes a request of another group.
 
 # Sets $records to a directory that only this user can write. Fails if there is none. On the local
 # node, batond names its own runtime directory.
@@ -131,15 +133,15 @@ record_operation() {
         is_number "$number" || continue
         [ "$number" -le "$newest" ] || newest=$number
         [ "$number" -lt "$operation" ] || continue
-        known=
-        read -r known <"$other"
+        known='' claim=$records/claimed,${other##*,}
+        [ ! -s "$other" ] || { true >>"$claim"; read -r known <"$other"; }
         if [ -z "$known" ] || end_processes "${other##*,}" "$known" "$other"; then
-            set -- "$@" "$other"
+            set -- "$@" "$other" "$claim"
         else
             status=blocked survivors=$remaining
         fi
     done
-    [ $# -lt 16 ] || rm -f -- "$@"
+    [ $# -lt 32 ] || rm -f -- "$@"
 }
 
 # Fails, with the reason in $status, if the request must not run. Only a start is refused for
@@ -169,7 +171,9 @@ become_command() {
         export HOME="$login_home" USER="$SUDO_USER" LOGNAME="$SUDO_USER" XDG_RUNTIME_DIR="/run/user/$SUDO_UID"
     fi
     # An assignment may overwrite any variable of this script but these.
-    baton_count=$variables baton_launcher="$setsid $prefix"
+    baton_count=$variables baton_prefix=$prefix baton_setsid=$setsid baton_times="$term_at $grace"
+    baton_reaper=${reaper?} baton_perl=
+    [ "$changes$starts" != 11 ] || baton_perl=$perl
     while [ $((baton_count -= 1)) -ge 0 ]; do
         export "${1?}"
         shift
@@ -180,7 +184,11 @@ become_command() {
     }
     IFS=' '
     # shellcheck disable=SC2086  # several words
-    exec $baton_launcher "$@"
+    if [ -n "$baton_perl" ]; then
+        exec "$baton_perl" -e "$baton_reaper" $baton_times $baton_prefix "$@"
+    else
+        exec "$baton_setsid" $baton_prefix "$@"
+    fi
 }
 
 # Runs beside a command, and ends it at its deadline or when the controller closes stdin (fd 3).
@@ -213,17 +221,13 @@ await_command() {
     printf ' <%s>' "$id:$?"
 }
 
-# A command has ended when all its processes have closed its stderr, which is a pipe of its own. If
-# it changes something, so is its stdout: a daemon that kept the session's would die with that.
+# A command has ended when all its processes have closed its stdout and stderr. They are pipes of
+# its own, so that nothing of it can write into the answer to a later request.
 launch_command() {
     trap '' TERM
     read -r timer || return
     echo "$timer"
-    if [ "$changes" = 0 ]; then
-        await_command "$@"
-    else
-        { await_command "$@" 4>&1 >&5 5>&- | cat >&4; } 5>&1
-    fi
+    { await_command "$@" 4>&1 >&5 5>&- | cat >&4; } 5>&1
 }
 
 # Sends the end of the command's stderr, and returns its exit code.
@@ -457,7 +461,9 @@ read_header() {
         is_number "$number" || return
     done
     case $scope in '' | *[/,]*) return 1 ;; esac
-    [ ${#id} = 18 ] || return
+    # The limit rises faster than the numbers, so nobody can send one that can't be exceeded.
+    read_clock
+    [ ${#id} = 18 ] && [ "$operation" -le $((100000000000000000 + 1000 * now)) ] || return
     mark="#baton:$id " status=exited code=0 newest=0 output='' record='' survivors=''
 }
 
@@ -494,6 +500,7 @@ serve_request() {
         dispatch_request "$@"
     fi
     [ -z "$record" ] || true >"$record"
+    [ ! -e "$records/claimed,$id" ] || return
     send_answer
 }
 
@@ -553,7 +560,7 @@ main() {
     for tool in awk base64 cat grep head id setsid sleep tail xargs; do
         command -v $tool >/dev/null || { echo "$tool is not installed" >&2 && exit 127; }
     done
-    uid=$(id -u) setsid=$(command -v setsid)
+    uid=$(id -u) setsid=$(command -v setsid) perl=$(command -v perl)
     [ "$1" != sudo ] || [ "$SUDO_UID" = 0 ] || prepare_login
     identify_process
     session=$process

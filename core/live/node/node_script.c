@@ -11,14 +11,17 @@
 
 EMBED_TEXT(node_sh, BATON_NODE_SH);
 EMBED_TEXT(node_ps1, BATON_NODE_PS1);
+EMBED_TEXT(reaper_pl, BATON_REAPER_PL);
 EMBED_TEXT(neighbours_pl, BATON_NEIGHBOURS_PL);
 
 static char *format_posix(void)
 {
-    char *perl = ssh_quote((const char *const[]){neighbours_pl, NULL});
-    char *text = text_format("neighbours=%s\n%s", perl, node_sh);
+    char *neighbours = ssh_quote((const char *const[]){neighbours_pl, NULL});
+    char *reaper = ssh_quote((const char *const[]){reaper_pl, NULL});
+    char *text = text_format("neighbours=%s\nreaper=%s\n%s", neighbours, reaper, node_sh);
 
-    free(perl);
+    free(neighbours);
+    free(reaper);
     return text;
 }
 

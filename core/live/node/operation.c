@@ -12,6 +12,7 @@ struct operation_scope {
     char name[FRAME_SCOPE_MAX];
     int64_t offset;    /* a number is the operation's time plus this */
     int64_t latest_ms; /* the time of the newest operation */
+    bool observed;     /* the node has reported a number */
     UT_hash_handle hh;
 };
 
@@ -51,13 +52,19 @@ bool operation_observe(
     struct operation_scope *scopes, const char *name, int64_t newest, int64_t now_ms)
 {
     struct operation_scope *scope;
+    bool first;
 
     HASH_FIND_STR(scopes, name, scope);
-    if (scope == NULL || newest <= now_ms + scope->offset || newest >= FRAME_NUMBER_MAX / 2) {
+    if (scope == NULL || newest == 0) {
+        return false;
+    }
+    first = !scope->observed;
+    scope->observed = true;
+    if (newest <= now_ms + scope->offset || newest >= FRAME_NUMBER_MAX / 2) {
         return false;
     }
     scope->offset = newest + 1 - scope->latest_ms;
-    return true;
+    return first;
 }
 
 void operation_free_scopes(struct operation_scope *scopes)

@@ -25,7 +25,8 @@ struct operation_scope;
 int64_t operation_number(
     struct operation_scope **scopes, const char *name, int64_t began_ms, int64_t wall_ahead_ms);
 /* The scope's node has seen the number `newest`. If that lies in the future, the wall clock was set
- * back: then the scope's numbers go on from there, and the result is true. */
+ * back: then the scope's numbers go on from there. True if that is so in the first answer, whose
+ * request may be sent again. A later such number is that of another controller. */
 bool operation_observe(
     struct operation_scope *scopes, const char *name, int64_t newest, int64_t now_ms);
 void operation_free_scopes(struct operation_scope *scopes);

@@ -77,6 +77,7 @@ TEST_EACH(a_login_script_does_not_disturb_an_answer, COUNT(noisy))
 }
 
 static const char *const hostile[][2] = {
+    {IMPOSTOR "exec yes \"x#baton:$id err\"", "more than 1 MiB"},
     {"exec yes", "sent more than 1 MiB outside of an answer"},
     {IMPOSTOR "printf '#baton:%s ' $id; exec cat /dev/zero", "more than 1 MiB"},
     {IMPOSTOR "printf '#baton:%s out\\n#baton:%s ' $id $id; head -c 60M /dev/zero", "ended during"},
