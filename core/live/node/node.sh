@@ -2,7 +2,7 @@
 # Baton's side of a session on a Linux node. Reads one request after the other from stdin and
 # answers each on stdout; frame.h has the format. Runs under dash, bash and BusyBox.
 #
-# batond sends this file to `sh -s`, after neighbours.pl and reaper.pl in the variables of those names.
+# batond sends this file to `sh -s`, with neighbours.pl in $neighbours and reaper.pl in $reaper.
 # With the argument "sudo" the session runs under sudo, so that it can end any process of a command.
 # `baton restrict` also assigns $baton_allowed, and the result is installed as a forced command.
 #
@@ -37,7 +37,6 @@ identify_process() {
 # its session leader belongs to it. There are two tags, because `env -i` drops the first and su may
 # drop the second: a variable, and the limit on file locks, which Linux has ignored since 2.4.25.
 list_processes() {
-    export LC_ALL
     tagged=$(printf '%s\n' /proc/[0-9]*/environ /proc/[0-9]*/limits |
         xargs grep -ls -e "BATON_REQUEST=$1" -e "^Max file locks  *$1 ")
     printf '%s\n' /proc/[0-9]*/stat | xargs grep -asH '' |
@@ -164,7 +163,7 @@ become_command() {
     trap - TERM
     # shellcheck disable=SC3045  # the option is -x in bash and BusyBox, and -w in dash
     ulimit -S -x "$id" 2>/dev/null || ulimit -S -w "$id" 2>/dev/null
-    export BATON_REQUEST="$id"
+    export BATON_REQUEST="$id" LANG=C.UTF-8
     prefix=
     if [ -n "$as_login" ] && [ "$as_root" = 0 ]; then
         prefix=$as_login
@@ -551,10 +550,10 @@ enter_restricted() {
 }
 
 main() {
-    # Commands print English and decimal points. LC_ALL is not exported: the shell handles bytes.
+    # Commands print English and decimal points. The script itself handles bytes.
     unset LANGUAGE LC_ALL LC_COLLATE LC_CTYPE LC_MESSAGES LC_NUMERIC LC_TIME
-    export LANG=C.UTF-8 PATH="$PATH:/usr/sbin:/sbin"
-    LC_ALL=C line='' as_login='' helpers='' ip_pid=''
+    export LANG=C PATH="$PATH:/usr/sbin:/sbin"
+    line='' as_login='' helpers='' ip_pid=''
     [ "$1" != baton-node ] || shift
     [ -z "${baton_allowed:=}" ] || enter_restricted "$1"
     for tool in awk base64 cat grep head id setsid sleep tail xargs; do
