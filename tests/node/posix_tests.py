@@ -91,12 +91,14 @@ def test_the_deadline_ends_all_processes(shell):
     equal(session.request(words('true')).status, 'exited')
 
 
-def test_a_script_that_is_terminated_does_not_go_on(shell):
+def test_a_script_is_signalled_before_its_children(shell):
     session = connect(shell)
-    session.send(sh('for i in $(seq 20); do (sleep 7771; : >went-on) & done; wait'), changes=True)
-    wait_for(lambda: len(sleepers()) == 20)
-    session.close()
-    equal(os.listdir(), [])
+    Path('chain').write_text('echo $$ >>pids; [ $1 = 0 ] && exec sleep 7771; sh chain $(($1 - 1)); exit')
+    session.send(words('sh', 'chain', '20'))
+    wait_for(sleepers)
+    call = SCRIPT.removesuffix('main "$@"\n') + f'identify_process; list_processes {session.id}'
+    listed = subprocess.run([f'/run/{shell}/sh'], input=call, text=True, stdout=-1).stdout
+    equal([name.split(':')[0] for name in listed.split()], Path('pids').read_text().split())
 
 
 def test_a_start_loses_no_orphan_without_tags(shell):
