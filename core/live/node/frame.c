@@ -176,7 +176,7 @@ void frame_parse(struct frame_answer *answer, int stream_index, const char *data
             at += plain;
         } else if (
             stream->mark_len < prefix_len ? data[at] != answer->prefix[stream->mark_len]
-                                          : stream->mark_len == FRAME_MARK_MAX - 1) {
+                                          : stream->mark_len + 1 >= sizeof stream->mark) {
             store_output(answer, stream->target, stream->mark, stream->mark_len);
             stream->mark_len = 0;
         } else if ((stream->mark[stream->mark_len++] = data[at++]) == '\n') {

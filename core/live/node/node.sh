@@ -4,6 +4,7 @@
 #
 # batond sends this file to `sh -s`, with neighbours.pl in $neighbours and reaper.pl in $reaper.
 # With the argument "sudo" the session runs under sudo, so that it can end any process of a command.
+# The next argument is then $SSH_CONNECTION, which sudo removes from the environment.
 # `baton restrict` also assigns $baton_allowed, and the result is installed as a forced command.
 #
 # Nothing that is read from stdin is evaluated.
@@ -543,7 +544,7 @@ prepare_login() {
 enter_restricted() {
     case $1:$SSH_ORIGINAL_COMMAND in
     sudo:* | :*' baton-node') ;;
-    :*' baton-node sudo') exec sudo -n "$0" sudo ;;
+    :*' baton-node sudo '*) exec sudo -n "$0" sudo "$SSH_CONNECTION" ;;
     *) echo "this key is restricted to Baton's requests" >&2 && exit 126 ;;
     esac
     until [ "$line" = 'main "$@"' ]; do IFS= read -r line || exit; done
@@ -560,6 +561,7 @@ main() {
         command -v $tool >/dev/null || { echo "$tool is not installed" >&2 && exit 127; }
     done
     uid=$(id -u) setsid=$(command -v setsid) perl=$(command -v perl)
+    [ "$1" != sudo ] || export SSH_CONNECTION="$2"
     [ "$1" != sudo ] || [ "$SUDO_UID" = 0 ] || prepare_login
     identify_process
     session=$process

@@ -69,7 +69,7 @@ static const char *advise_windows(int code)
 const struct node_script node_script_posix = {
     .name = "the shell",
     .command = "exec sh -s baton-node",
-    .sudo_command = "exec sudo -n sh -s baton-node sudo",
+    .sudo_command = "exec sudo -n sh -s baton-node sudo \"$SSH_CONNECTION\"",
     .format = format_posix,
     .advise = advise_posix,
     .sessions_max = 256,

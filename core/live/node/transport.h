@@ -18,7 +18,7 @@ struct live;
 /* One running program. The caller fills it in, and keeps it until `close`. No callback is called
  * from within a function of the transport, or after `close`. */
 struct channel {
-    const char *command; /* plain words, which every shell passes on unchanged */
+    const char *command; /* a line that every login shell reads alike */
     bool new_login;      /* do not use a connection that is open already */
     /* `stream` is 0 for stdout and 1 for stderr. Must not close the channel. */
     void (*on_data)(struct channel *channel, int stream, const char *data, size_t len);

@@ -15,7 +15,7 @@ chmod 755 "$work"
 mkdir "$work/bin" "$work/run"
 cp "$(command -v sleep)" "$work/bin/dovecot"
 printf '#!/bin/sh\necho "%s/run"\n' "$work" >"$work/bin/doveconf"
-sed -n '/^local STATUS = \[\[$/,/\]\]$/p' "$here/../../../lua/resources/dovecot.lua" | sed '1d; s/\]\]$//' >"$work/status"
+cp "$here/../../../lua/scripts/dovecot/status.sh" "$work/status"
 chmod -R go+rX "$work"
 chmod 755 "$work/bin/doveconf"
 

@@ -4,11 +4,19 @@
 . "$(dirname "$0")/../../lab/lab"
 lab_enter systemd "$@"
 lab_up smartermail
+log_systemctl() {
+    lab_write "$1" /usr/local/bin/systemctl 755 <<'END'
+#!/bin/sh
+[ -z "$BATON_REQUEST" ] || logger -t from-baton "systemctl $1"
+exec /bin/systemctl "$@"
+END
+}
+lab_each log_systemctl || lab_broken "can't wrap systemctl"
 lab_guard "${LAB_QUICK[@]}" settle=15 unconfirmed=fence
 
 orders_are() { # SERVER VERBS: all that Baton has told its systemd to do
-    lab_on "$1" sh -c 'journalctl --sync && journalctl -o cat -t sudo' >"$LAB_DIR/sudo.log" &&
-        diff <(echo "$2") <(grep -oP 'systemctl \K(start|stop|restart|kill)' "$LAB_DIR/sudo.log" | paste -sd ' ')
+    lab_on "$1" sh -c 'journalctl --sync && journalctl -o cat -t from-baton' >"$LAB_DIR/systemctl.log" &&
+        diff <(echo "$2") <(grep -oP 'systemctl \K(start|stop|restart|kill)' "$LAB_DIR/systemctl.log" | paste -sd ' ')
 }
 serves_alone() { serves "$1" && stopped "$2"; }
 

@@ -165,7 +165,7 @@ bool options_need_value(const char *word)
     }
     found = options_find(NULL, word + 2);
     for (const struct option_row *row = option_rows; found == NULL && row->name != NULL; row++) {
-        found = strncmp(row->name, word + 2, strlen(word + 2)) == 0 ? row : NULL;
+        found = strstr(row->name, word + 2) == row->name ? row : NULL;
     }
     return found != NULL && found->value.type != OPTION_FLAG;
 }
