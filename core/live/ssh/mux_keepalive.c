@@ -12,6 +12,7 @@
 
 #define MUX_C_PROXY       0x1000000f
 #define MUX_REPLIES       2 /* to the hello and to MUX_C_PROXY; then the server's messages follow */
+#define WRITES_MAX        4
 #define KEEPALIVE_IN_MAX  4096
 #define KEEPALIVE_PACKETS 32768 /* the least that RFC 4253, 6.1 allows; none is ever sent */
 
@@ -36,6 +37,15 @@ struct mux_keepalive {
     void *arg;
 };
 
+/* Also after a short or interrupted write. False: not all of `body` was written. */
+static bool write_body(struct mux_keepalive *keepalive)
+{
+    for (int i = 0; i < WRITES_MAX && evbuffer_get_length(keepalive->body) > 0; i++) {
+        evbuffer_write(keepalive->body, keepalive->fd);
+    }
+    return evbuffer_get_length(keepalive->body) == 0;
+}
+
 /* Send `body` as a message. It always fits into the socket's buffer; if the master has gone, the
  * next read says so. */
 static void send_message(struct mux_keepalive *keepalive, enum message type)
@@ -45,7 +55,7 @@ static void send_message(struct mux_keepalive *keepalive, enum message type)
 
     evbuffer_prepend(keepalive->body, head, sizeof head);
     evbuffer_prepend(keepalive->body, &len, sizeof len);
-    evbuffer_write(keepalive->body, keepalive->fd);
+    write_body(keepalive);
     evbuffer_drain(keepalive->body, evbuffer_get_length(keepalive->body));
 }
 
@@ -155,8 +165,7 @@ struct mux_keepalive *mux_keepalive_new(
     mux_put(keepalive->body, 8);
     mux_put(keepalive->body, MUX_C_PROXY);
     mux_put(keepalive->body, 1); /* the number of the request */
-    if (keepalive->fd < 0 || evbuffer_write(keepalive->body, keepalive->fd) < 0 ||
-        event_add(keepalive->readable, NULL) != 0) {
+    if (keepalive->fd < 0 || !write_body(keepalive) || event_add(keepalive->readable, NULL) != 0) {
         mux_keepalive_free(keepalive);
         return NULL;
     }

@@ -301,11 +301,9 @@ static void poll_login(struct ssh_endpoint *endpoint)
         complete_login(endpoint);
         return;
     }
+    /* A failure is this machine's own, such as a lack of descriptors: the next poll tries again. */
     master->keepalive = mux_keepalive_new(
         children_base(endpoint->ssh->children), master->path, on_keepalive, master);
-    if (master->keepalive == NULL) {
-        fail_login(endpoint, "can't connect to the control socket of its master");
-    }
 }
 
 /* Some waiter has a use for another master. Returns the time until the next attempt. */

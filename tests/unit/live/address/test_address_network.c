@@ -82,7 +82,8 @@ static void make_network(void)
         " netns /proc/%d/fd/%d",
         (int)getpid(), node_ns);
     on_neighbour(command);
-    sh("mount --make-rprivate / && cd /proc/sys/net && echo 0 >ipv6/conf/va/accept_dad && "
+    sh("mount --make-rprivate / && mount -t tmpfs -o mode=755 none /run");
+    sh("cd /proc/sys/net && echo 0 >ipv6/conf/va/accept_dad && "
        "echo 1 | tee ipv4/ip_nonlocal_bind >ipv6/ip_nonlocal_bind && "
        "echo 0 | tee ipv4/conf/all/promote_secondaries >ipv4/conf/va/promote_secondaries && "
        "ip link set va up && ip address add 10.9.0.1/24 dev va && "

@@ -163,7 +163,7 @@ TEST_EACH(an_answer_that_is_cut_anywhere_runs_nothing_twice, WINDOWS_SSH)
         windows_until(&w, "return lab.counts 'server01'", "0 shells, 0 commands");
         ck_assert_str_eq(lua("return lab.server01.scripts"), at % 5 < 3 ? "0" : "1");
         windows_ask(&w, "exit 0"); /* so that the last shell is known to be gone */
-        windows_reload(&w);
+        windows_start_anew(&w);
         windows_until(&w, "return lab.counts 'server01'", "0 shells, 0 commands");
     }
 }
