@@ -15,7 +15,7 @@ struct node_script {
     /* The limits for one login on one node. They follow from what a session costs there. */
     int sessions_max, starting_max; /* for requests that no move waits for */
     int urgent_max, idle_max;
-    int64_t patience_ms; /* so long a request waits for a busy session, before it gets a new one */
+    int64_t patience_ms; /* how long a request waits for a busy session before it gets a new one */
 };
 
 extern const struct node_script node_script_posix, node_script_windows;

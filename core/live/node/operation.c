@@ -46,8 +46,8 @@ int64_t operation_number(
     return began_ms + scope->offset;
 }
 
-/* No clock gives a number in the upper half of the range. To follow one there would use up the
- * numbers, and then not even a stop could be sent. */
+/* A number in the upper half of the range is ignored, because no clock produces one. Continuing
+ * above it could exhaust the range, and then not even a stop could be sent. */
 bool operation_observe(
     struct operation_scope *scopes, const char *name, int64_t newest, int64_t now_ms)
 {

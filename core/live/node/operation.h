@@ -24,9 +24,12 @@ struct operation_scope;
  * the wall time, which is `wall_ahead_ms` ahead, so that they also rise over a restart. */
 int64_t operation_number(
     struct operation_scope **scopes, const char *name, int64_t began_ms, int64_t wall_ahead_ms);
-/* The scope's node has seen the number `newest`. If that lies in the future, the wall clock was set
- * back: then the scope's numbers go on from there. True if that is so in the first answer, whose
- * request may be sent again. A later such number is that of another controller. */
+/* Takes `newest`, the highest number that the scope's node reports. If that number lies in the
+ * future, the scope's numbers continue above it.
+ *
+ * Returns true if the node's first report was in the future: the wall clock was set back, and the
+ * caller may send a refused request again. In later reports such a number is another controller's.
+ */
 bool operation_observe(
     struct operation_scope *scopes, const char *name, int64_t newest, int64_t now_ms);
 void operation_free_scopes(struct operation_scope *scopes);
