@@ -91,6 +91,7 @@ struct group_event {
             enum group_answer serving;
             enum group_answer whole; /* it serves: are all its parts up? UNSURE: it does not say */
             int64_t began_ms;        /* when the look began */
+            const struct group_status *status; /* NULL: the node did not answer */
             const char *detail;
         } looked;
         struct {

@@ -48,6 +48,7 @@ static void make_nodes(struct group *g, const struct group_setup *setup)
         FORMAT_TEXT(n->fit_why, "not judged yet");
         FORMAT_TEXT(n->verdict_why, "not judged yet");
         n->health = memory_zeroed((size_t)g->rules.n_probes + 1, sizeof n->health[0]);
+        n->resource = memory_zeroed((size_t)g->rules.n_resources + 1, sizeof n->resource[0]);
     }
 }
 
@@ -165,6 +166,7 @@ void group_free(struct group *group)
     }
     for (i = 0; i < group->n_nodes; i++) {
         memory_free(group->node[i].health);
+        memory_free(group->node[i].resource);
     }
     for (i = 0; i < GROUP_PLANS; i++) {
         memory_free(group->plan[i].steps);
@@ -257,6 +259,7 @@ static enum baton_err take_event(
                                                       g, ev->u.looked.node, ev->u.looked.serving,
                                                       ev->u.looked.began_ms, ev->u.looked.detail)) {
             node_counted(g, ev->u.looked.node, ev->u.looked.whole);
+            node_set_resources(g, ev->u.looked.node, ev->u.looked.status);
         }
         break;
     case GROUP_EV_VERDICT:

@@ -170,6 +170,7 @@ const char *group_step_name(enum group_step_kind kind);
 const char *group_step_words(
     const struct group *group, enum group_step_kind kind, int action, char *text, size_t size);
 const char *group_step_status_name(enum group_step_status status);
+const char *group_resource_state_name(enum group_resource_state state);
 const char *group_outcome_name(enum group_outcome outcome);
 const char *group_answer_name(enum group_answer answer);
 const char *group_hold_name(enum group_hold hold);

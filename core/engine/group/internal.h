@@ -113,6 +113,7 @@ const char *node_unseen_why(const struct group *g, int node);
 bool node_is_well(const struct group *g, int node);
 void node_judge(struct group *g, int node);
 void node_counted(struct group *g, int node, enum group_answer whole);
+void node_set_resources(struct group *g, int node, const struct group_status *status);
 bool node_about_to_fail(const struct group *g, int node);
 void node_follow(struct group *g, struct group_effects *fx, int node);
 bool node_in_plan(const struct group *g, int node);

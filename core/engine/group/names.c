@@ -73,6 +73,14 @@ const char *group_step_status_name(enum group_step_status status)
     return NAME(names, status);
 }
 
+const char *group_resource_state_name(enum group_resource_state state)
+{
+    static const char *const names[] = {"unknown", "stopped",  "starting",
+                                        "running", "stopping", "failed"};
+
+    return NAME(names, state);
+}
+
 const char *group_outcome_name(enum group_outcome outcome)
 {
     static const char *const names[] = {"unknown", "ok", "fail"};

@@ -395,6 +395,22 @@ bool node_looked(
     return true;
 }
 
+void node_set_resources(struct group *g, int node, const struct group_status *status)
+{
+    struct group_node *n = &g->node[node];
+
+    if (status == NULL) {
+        return;
+    }
+    for (int i = 0; i < g->rules.n_resources; i++) {
+        if (n->resource[i].status.state != status->resource[i].state) {
+            n->resource[i].since_ms = g->now_ms;
+        }
+        n->resource[i].status = status->resource[i];
+    }
+    SET_TEXT(n->listener, status->listener);
+}
+
 /* What a look saw of the parts of the service there. */
 void node_counted(struct group *g, int node, enum group_answer whole)
 {

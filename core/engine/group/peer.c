@@ -267,6 +267,11 @@ static void take_member(struct group *g, struct group_effects *fx, const struct 
     p->hold[node] = m != NULL ? m->hold : GROUP_HOLD_NONE;
     m = m != NULL ? m : &silent;
     p->reported_wall_ms[node] = m->reported_wall_ms;
+    for (int i = 0; i < g->rules.n_resources; i++) {
+        if (n->resource[i].status.state != m->resource[i]) {
+            n->resource[i] = (struct group_resource){{.state = m->resource[i]}, g->now_ms};
+        }
+    }
     if (n->state != m->state) {
         n->state = m->state;
         n->state_since_ms = g->now_ms;

@@ -116,6 +116,8 @@ enum baton_err group_set_rules(
         keep_health(group, rules, n, health);
         memory_free(n->health);
         n->health = health;
+        memory_free(n->resource);
+        n->resource = memory_zeroed((size_t)rules->n_resources + 1, sizeof n->resource[0]);
         memset(n->remedy_tries, 0, sizeof n->remedy_tries);
     }
     override_keep(group, rules);

@@ -11,20 +11,21 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define GROUP_NODES_MAX   SITE_NODES_MAX
-#define GROUP_PROBES_MAX  32
-#define GROUP_ACTIONS_MAX 16 /* in one list of a policy */
-#define GROUP_NAME_MAX    64
-#define GROUP_TEXT_MAX    256
-#define GROUP_MOVES_MAX   32
-#define GROUP_EFFECTS_MAX 128
-#define GROUP_DAY_MS      (24 * 3600 * INT64_C(1000))
-#define GROUP_NOBODY      (-1)
-#define GROUP_STRANGER    (-2) /* peers: the baton names a node that is not in our configuration */
-#define GROUP_NEVER_MS    INT64_MAX
-#define GROUP_ALERTS_MAX  1024                        /* of outside alarms that are told apart */
-#define GROUP_ALERT_MS    (24 * 3600 * INT64_C(1000)) /* not heard again: it does not stand */
-#define GROUP_WANTED_MS   (15 * 60 * INT64_C(1000))   /* what an alarm wants is tried so long */
+#define GROUP_NODES_MAX     SITE_NODES_MAX
+#define GROUP_RESOURCES_MAX 96 /* 64 addresses and 32 others */
+#define GROUP_PROBES_MAX    32
+#define GROUP_ACTIONS_MAX   16 /* in one list of a policy */
+#define GROUP_NAME_MAX      64
+#define GROUP_TEXT_MAX      256
+#define GROUP_MOVES_MAX     32
+#define GROUP_EFFECTS_MAX   128
+#define GROUP_DAY_MS        (24 * 3600 * INT64_C(1000))
+#define GROUP_NOBODY        (-1)
+#define GROUP_STRANGER      (-2) /* peers: the baton names a node that is not in our configuration */
+#define GROUP_NEVER_MS      INT64_MAX
+#define GROUP_ALERTS_MAX    1024                        /* of outside alarms that are told apart */
+#define GROUP_ALERT_MS      (24 * 3600 * INT64_C(1000)) /* not heard again: it does not stand */
+#define GROUP_WANTED_MS     (15 * 60 * INT64_C(1000))   /* what an alarm wants is tried so long */
 
 /* No epoch, plan or record has a larger number: what says so was never given out, and one more must
  * be possible. */
@@ -82,7 +83,20 @@ struct group_list_rules {
     struct group_action_rules action[GROUP_ACTIONS_MAX];
 };
 
+/* One resource of the group. The list is started first to last, and stopped last to first. */
+struct group_resource_rules {
+    char name[GROUP_NAME_MAX];
+    char kind[GROUP_NAME_MAX / 2]; /* for people: "address", "unit" */
+    /* As configured. 0: the timeout that its status reports, else 5 minutes. */
+    int64_t start_timeout_ms, stop_timeout_ms;
+    bool exclusive;   /* it must never run on two nodes; otherwise it makes no node "may run" */
+    bool stops_first; /* it is stopped before all others, whatever its place in the list */
+    bool retired;     /* known only from the record of a start: it is stopped, but never started */
+};
+
 struct group_rules {
+    int n_resources;
+    struct group_resource_rules resource[GROUP_RESOURCES_MAX];
     int n_probes;
     struct group_probe_rules probe[GROUP_PROBES_MAX];
     struct group_list_rules list[GROUP_LISTS];

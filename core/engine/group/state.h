@@ -24,6 +24,39 @@ struct group_health {          /* one probe on one node */
     char detail[GROUP_TEXT_MAX / 2];
 };
 
+enum group_resource_state {
+    GROUP_RESOURCE_UNKNOWN = 0, /* no status has reported it */
+    GROUP_RESOURCE_STOPPED,     /* nothing of it is there: no job and no process */
+    GROUP_RESOURCE_STARTING,    /* queued, activating, or its probe has not passed yet */
+    GROUP_RESOURCE_RUNNING,
+    GROUP_RESOURCE_STOPPING,
+    GROUP_RESOURCE_FAILED, /* something of it is there, and does not work */
+};
+
+/* What a status check reports of one resource. */
+struct group_resource_status {
+    enum group_resource_state state;
+    int restarts; /* automatic ones by systemd or Windows, as a counter that rises */
+    int64_t start_timeout_ms, stop_timeout_ms; /* its own; 0: none, or infinite */
+    char detail[GROUP_TEXT_MAX / 2];
+};
+
+/* What one status check found on a node that answered. */
+struct group_status {
+    char boot[GROUP_NAME_MAX]; /* differs after each boot of the node; "": not known */
+    /* The node has run the whole stop list by itself, at its shutdown, and has synced the shares.
+     */
+    bool stopped_at_shutdown;
+    char listener[GROUP_TEXT_MAX / 2]; /* a process of no resource on a resource's port; "": none */
+    struct group_resource_status resource[GROUP_RESOURCES_MAX]; /* [rules.n_resources] are valid */
+};
+
+/* One resource on one node. It keeps its last state while the node does not answer. */
+struct group_resource {
+    struct group_resource_status status;
+    int64_t since_ms; /* it has that state since then */
+};
+
 struct group_node {
     char name[GROUP_NAME_MAX];
     int priority;
@@ -63,13 +96,15 @@ struct group_node {
     int64_t retry_after_ms; /* no other eviction of it before */
     bool proven;            /* as the holder it has served well for a minute */
     bool given_up; /* the policy has moved the service away from it, and it was not proven since */
-    int start_fails;             /* moves to it in a row that failed after the grant */
-    int64_t start_rest_ms;       /* nothing is started there before, but by an operator */
-    int64_t start_until_ms;      /* a start whose end nobody saw may go on there until then */
-    int64_t heard_ms;            /* anything there answered last; 0: nothing did */
-    bool missed;                 /* the last heartbeat was missed */
-    bool answered;               /* it has answered another probe since that heartbeat */
-    struct group_health *health; /* [rules.n_probes] */
+    int start_fails;                   /* moves to it in a row that failed after the grant */
+    int64_t start_rest_ms;             /* nothing is started there before, but by an operator */
+    int64_t start_until_ms;            /* a start whose end nobody saw may go on there until then */
+    int64_t heard_ms;                  /* anything there answered last; 0: nothing did */
+    bool missed;                       /* the last heartbeat was missed */
+    bool answered;                     /* it has answered another probe since that heartbeat */
+    struct group_health *health;       /* [rules.n_probes] */
+    struct group_resource *resource;   /* [rules.n_resources] */
+    char listener[GROUP_TEXT_MAX / 2]; /* as in struct group_status */
     int remedy_tries[GROUP_ACTIONS_MAX];
     int64_t remedy_first_ms[GROUP_ACTIONS_MAX];
     unsigned would_plans, would_remedies;       /* shadow: told of it, and all is as it was then */
@@ -353,6 +388,7 @@ struct group_member {
     int64_t maintenance_since_ms, maintenance_until_ms; /* wall times */
     struct group_prepare_request request;
     struct group_prepare_reply reply;
+    uint8_t resource[GROUP_RESOURCES_MAX]; /* enum group_resource_state, in the order of the list */
     int n_probes;
     struct group_member_probe probe[GROUP_PROBES_MAX];
 };

@@ -236,8 +236,9 @@ struct policy_result {
                       `detail` says which */
     int64_t latency_us;
     double value;
-    const char *detail; /* never NULL; valid during the call */
-    const char *more;   /* CHECK: what to do; STEP_PLAN, STEP_RUN: see there; else NULL */
+    const char *detail;                /* never NULL; valid during the call */
+    const struct group_status *status; /* of a status check that the node answered; else NULL */
+    const char *more; /* CHECK: what to do; STEP_PLAN, STEP_RUN: see there; else NULL */
 };
 
 typedef void policy_done_fn(void *arg, const struct policy_result *result);
