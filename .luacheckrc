@@ -36,7 +36,7 @@ local seen_by_scenarios = {
     "fill_node_disk",
     "postpone", "hang_baton", "recover_baton", "kill_guardian", "lose_store", "restore_store", "restore_store_late",
     "replace", "action_late", "action_twice",
-    "roll_back_store", "forget_mark", "slow_service", "jam_service", "hang_disk", "refuse_login", "miss_address", "break_service", "steal_address", "give_address_back", "kill_daemon", "start_daemon", "failover", "failback", "drill", "pause", "resume", "confirm_out", "maintenance",
+    "roll_back_store", "forget_mark", "slow_service", "jam_service", "hang_disk", "refuse_login", "miss_address", "break_service", "steal_address", "give_address_back", "kill_daemon", "start_daemon", "failover", "failback", "drill", "pause", "resume", "confirm_stopped", "maintenance",
     "maintenance_over", "maintenance", "maintenance_over",
     "alert",
 }

@@ -182,12 +182,12 @@ void actions_resume(struct control_client *client, const struct command *command
     run_simple(client, command, GROUP_CMD_RESUME, NULL);
 }
 
-void actions_confirm_out(struct control_client *client, const struct command *command)
+void actions_confirm_stopped(struct control_client *client, const struct command *command)
 {
     if (command->node == NULL || command->reason == NULL || command->reason[0] == '\0') {
         control_send_error(
             client, baton_err_name(BATON_INVALID),
-            "confirm-out needs \"node\" and \"reason\": say how you know that it is off");
+            "confirm-stopped needs \"node\" and \"reason\": say how you know that it is off");
         return;
     }
     run_simple(client, command, GROUP_CMD_CONFIRM_OUT, command->node);

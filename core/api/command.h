@@ -26,7 +26,7 @@ typedef void command_fn(struct control_client *client, const struct command *com
 command_fn queries_health, queries_whoami, queries_machine, queries_status, queries_why,
     queries_history;
 command_fn actions_failover, actions_failback, actions_drill, actions_pause, actions_resume,
-    actions_confirm_out;
+    actions_confirm_stopped;
 command_fn actions_maintenance, actions_announce, actions_reload;
 command_fn control_alert; /* reads the body itself, as alert_read.h does */
 command_fn control_token_add, control_token_remove, control_token_list;

@@ -11,7 +11,7 @@
  * A reload is answered when the new configuration has been checked, some seconds later. One that
  * comes while another one is checked waits for a check of its own.
  *
- * A pause, a resume, a confirm-out, maintenance and a planned drill are answered when the journal
+ * A pause, a resume, a confirm-stopped, maintenance and a planned drill are answered when the journal
  * has them: they hold then, whatever happens to batond. If it can't be written, "warning":TEXT says
  * so.
  *

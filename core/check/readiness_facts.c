@@ -106,7 +106,7 @@ void readiness_facts_fence(
     if (!rules->fence_unconfirmed) {
         snprintf(
             word->detail, sizeof word->detail,
-            "hold: nothing moves until you confirm that it is off (baton confirm-out)");
+            "hold: nothing moves until you confirm that it is off (baton confirm-stopped)");
         return;
     }
     if (lacks_fence(hooks_directory, rules)) {

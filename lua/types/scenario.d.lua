@@ -371,11 +371,11 @@ function pause(options) end
 ---@return ScenarioAction
 function resume(options) end
 
---- As `baton confirm-out`.
+--- As `baton confirm-stopped`.
 ---@param node string
 ---@param options? { reason?: string, at?: string }
 ---@return ScenarioAction
-function confirm_out(node, options) end
+function confirm_stopped(node, options) end
 
 --- As `baton maintenance`: somebody works on that server. `ends`: as `--until`, a time of the scenario.
 ---@param node string

@@ -3,7 +3,7 @@
 return scenario "an operator confirms a dead primary out" {
     set { unconfirmed = "hold", failback = false },
     at(60,  crash "server01"),
-    at(180, confirm_out("server01", { reason = "the plug is pulled" })),
+    at(180, confirm_stopped("server01", { reason = "the plug is pulled" })),
     at(600, recover "server01"),
     expect.hold("unconfirmed", { from = 100, to = 179 }),
     expect.active("server02", { from = 200, to = 700 }),

@@ -7,7 +7,7 @@ return scenario "sight is lost twice, and then the primary dies" {
     at(360, cut("controller", "server01")),
     at(480, mend("controller", "server01")),
     at(660, crash "server01"),
-    at(780, confirm_out("server01", { reason = "the plug is pulled" })),
+    at(780, confirm_stopped("server01", { reason = "the plug is pulled" })),
     expect.active("server02", { from = 800, to = 900 }),
     expect.moves { exactly = 1 },
     ends(900),

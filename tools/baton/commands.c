@@ -30,11 +30,11 @@ const struct command commands[] = {
      "  baton pause mail --reason \"storage maintenance until 6:00\"\n"},
     {"resume", "[GROUP]", 1, 1, command_resume, "end a pause, and clear a hold", NULL,
      "  baton resume mail\n"},
-    {"confirm-out", "[GROUP] NODE --reason TEXT", 2, 2, command_confirm_out,
+    {"confirm-stopped", "[GROUP] NODE --reason TEXT", 2, 2, command_confirm_stopped,
      "confirm that a node is off and does not serve",
      "Be sure of it: if the node does serve, two will. The reason is recorded.\n"
      "With a Baton on every node it writes off a server that is gone for good.\n",
-     "  baton confirm-out mail server01 --reason \"switched off at the PDU, 3:12\"\n"},
+     "  baton confirm-stopped mail server01 --reason \"switched off at the PDU, 3:12\"\n"},
     {"maintenance", "[GROUP] NODE --reason TEXT [--until TIME] | [GROUP] NODE --end", 2, 2,
      command_maintenance, "take one server out while you work on it",
      "The server is then no target, and Baton starts and repairs nothing there.\n"

@@ -43,7 +43,7 @@ static const struct route {
     {POST, GROUP "/drill", OPERATOR, actions_drill, "at cancel wait " ORDER},
     {POST, GROUP "/pause", OPERATOR, actions_pause, "wait " ORDER},
     {POST, GROUP "/resume", OPERATOR, actions_resume, ORDER},
-    {POST, GROUP "/confirm-out", OPERATOR, actions_confirm_out, "node " ORDER},
+    {POST, GROUP "/confirm-stopped", OPERATOR, actions_confirm_stopped, "node " ORDER},
     {POST, GROUP "/maintenance", OPERATOR, actions_maintenance, "node until end wait " ORDER},
     {POST, GROUP "/announce", OPERATOR, actions_announce, ORDER},
     {POST, GROUP "/alerts", OPERATOR, control_alert, NULL},

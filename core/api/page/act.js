@@ -54,7 +54,7 @@ function consequence({ what, group, node, to }, rows) {
     case "cancel": return el("p", null, "The planned drill will not run.");
     case "pause": return el("p", null, `Baton goes on watching ${name}, but does not move it. If ${holder?.name ?? "its server"} fails meanwhile, ${
         name} is down until you resume.`);
-    case "confirm-out": return [
+    case "confirm-stopped": return [
         el("p", null, `You confirm that ${node} is off, or does not serve ${name}. Baton starts ${name} on another server at once.`),
         el("p.bad", null, icon("warn"), ` If ${node} still serves, two servers write the same data.`),
         el("label.check", null, el("input", { type: "checkbox", required: true }), `I have seen that ${node} is off or stopped`)];
@@ -86,7 +86,7 @@ export async function send_order(form) {
         await order(group.name, what === "cancel" ? "drill" : maintains ? "maintenance" : what, {
             reason, epoch,
             ...(what === "failover" && { to, ...(target.fit !== "yes" && { force: true }) }),
-            ...(what === "confirm-out" && { node }),
+            ...(what === "confirm-stopped" && { node }),
             ...(maintains && { node, end: what === "maintenance-end" }),
             ...(until && { until: new Date(until).toISOString() }),
             ...(what === "cancel" && { cancel: true }),
@@ -120,7 +120,7 @@ export function draw_order({ group: now, move, rows }) {
     const { what, group, sent, busy, error, to } = ask, choices = what === "failover" ? targets(ask) : [];
     const close = el("button", { type: "button", "data-do": "close", "data-key": "close" }, sent ? "Close" : "Cancel");
     fill(box, [el("form.stack", { "data-on": "order" },
-        el("h2", { id: "ask-title" }, what === "confirm-out" ? `${ask.node} is off` : `${titles[what]}: ${ask.node ?? group.name}`),
+        el("h2", { id: "ask-title" }, what === "confirm-stopped" ? `${ask.node} is off` : `${titles[what]}: ${ask.node ?? group.name}`),
         sent ? el("div.stack", { "data-key": "sent" }, followed(move)) : el("div.stack", { "data-key": "ask" },
             choices.length > 1 && el("fieldset", null, el("legend", null, "To"), choices.map(node => el("label.check", null,
                 el("input", { type: "radio", name: "to", value: node.name, checked: node.name === to, "data-on": "target" }),
@@ -131,7 +131,7 @@ export function draw_order({ group: now, move, rows }) {
         error && el("p.bad", { role: "alert", "data-key": "error" }, icon("fail"), " ", error),
         el("div.orders", { "data-key": "buttons" }, close,
             !sent && el("button.main", { "data-key": "go", disabled: Boolean(busy || ask.late) },
-                to && what !== "drill" ? `${titles[what]} to ${to}` : what === "confirm-out" ? "It is off" : titles[what])))]);
+                to && what !== "drill" ? `${titles[what]} to ${to}` : what === "confirm-stopped" ? "It is off" : titles[what])))]);
 }
 
 box.addEventListener("close", () => (ask = null));

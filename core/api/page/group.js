@@ -91,7 +91,7 @@ function decision(group, me) {
         el("p", null, el("b", null, `Waiting since ${moment(Date.parse(group.hold.since))}. `), todo),
         me.role === "operator" && risk && el("div.orders", null,
             node && node.serving !== "yes" && !group.peers
-                && button("confirm-out", `${node.name} is off…`, { "data-node": node.name, class: "main" }),
+                && button("confirm-stopped", `${node.name} is off…`, { "data-node": node.name, class: "main" }),
             button("resume", group.hold.name === "unconfirmed" ? "Look again…" : "Resume…")));
 }
 

@@ -182,7 +182,7 @@ static void hold_unconfirmed(const json_t *group, const char *name, struct verdi
             : is_set(node, "answers")  ? "Is it stopped on %s?"
                                        : "Is %s off?",
             name);
-        SAY(verdict->advice, "Then: baton confirm-out %s %s --reason \"how I know\"",
+        SAY(verdict->advice, "Then: baton confirm-stopped %s %s --reason \"how I know\"",
             text_of(group, "name"), name);
     }
 }

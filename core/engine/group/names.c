@@ -183,7 +183,7 @@ const char *group_command_name(enum group_command command)
         [GROUP_CMD_FAILBACK] = "failback",
         [GROUP_CMD_PAUSE] = "pause",
         [GROUP_CMD_RESUME] = "resume",
-        [GROUP_CMD_CONFIRM_OUT] = "confirm-out",
+        [GROUP_CMD_CONFIRM_OUT] = "confirm-stopped",
         [GROUP_CMD_MAINTENANCE] = "maintenance",
         [GROUP_CMD_MAINTAINED] = "end of maintenance",
         [GROUP_CMD_DRILL] = "drill",

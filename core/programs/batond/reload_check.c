@@ -111,7 +111,7 @@ static enum baton_err check_machines(
         return baton_fail(
             error, BATON_REFUSED,
             "%s:%d: %s now names another machine or another way to reach it, and the old one may "
-            "still serve. When it is switched off: baton confirm-out %s %s --reason \"how I "
+            "still serve. When it is switched off: baton confirm-stopped %s %s --reason \"how I "
             "know\"; then reload",
             wanted->file, wanted->node[i].line, node->name, group->name, node->name);
     }

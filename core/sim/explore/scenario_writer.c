@@ -86,7 +86,7 @@ static void put_command(FILE *out, const struct sim *sim, const struct scenario_
     };
 
     if (action->command == GROUP_CMD_CONFIRM_OUT) {
-        fputs("confirm_out(", out);
+        fputs("confirm_stopped(", out);
         put_lua_string(out, action->node < 0 ? "" : sim->node[action->node].name, SIM_NAME_MAX);
         fputs(", ", out);
         put_options(out, sim, action);

@@ -10,7 +10,7 @@ static void summary_command(
     static const char *const words[] = {
         [GROUP_CMD_FAILOVER] = "failover", [GROUP_CMD_FAILBACK] = "failback",
         [GROUP_CMD_PAUSE] = "pause",       [GROUP_CMD_RESUME] = "resume",
-        [GROUP_CMD_DRILL] = "drill",       [GROUP_CMD_CONFIRM_OUT] = "confirm-out",
+        [GROUP_CMD_DRILL] = "drill",       [GROUP_CMD_CONFIRM_OUT] = "confirm-stopped",
     };
 
     text_append(out, "an operator runs baton %s", words[action->command]);

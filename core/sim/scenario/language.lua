@@ -277,7 +277,7 @@ command("failback", "failback")
 command("drill", "drill")
 command("pause", "pause")
 command("resume", "resume")
-command("confirm_out", "confirm-out", true)
+command("confirm_stopped", "confirm-stopped", true)
 command("maintenance", "maintenance", true, { "at", "ends", "reason" })
 command("maintenance_over", "end of maintenance", true)
 

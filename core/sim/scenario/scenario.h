@@ -38,7 +38,7 @@ enum scenario_action_kind {
     SCENARIO_KILL,    /* kill_daemon { restart = 5, records = "kept" }: kill -9 */
     SCENARIO_START,   /* start_daemon() */
     SCENARIO_COMMAND, /* failover { to =, force =, reason = }, failback(), pause { reason = },
-                         resume(), confirm_out("server01", { reason = }),
+                         resume(), confirm_stopped("server01", { reason = }),
                          maintenance("server01", { reason = }), maintenance_over "server01" */
     SCENARIO_ALERT,   /* alert.down("server01", { name =, text =, since = }), alert.clear(…): what a
                          monitoring system outside says */

@@ -113,7 +113,7 @@ const calls = {
     alerts: ["/v1/groups/files/alerts", { body: { status: "down", node: "server01", text: "port 25 does not answer" } }],
     reload: ["/v1/reload", { body: { reason: "another policy" } }],
     announce: ["/v1/groups/files/announce", { body: { reason: "the router was replaced" } }, 409], // this policy has no such probe
-    confirmOut: ["/v1/groups/files/confirm-out", { body: { reason: "I pulled the plug", node: "server02" } }],
+    confirmStopped: ["/v1/groups/files/confirm-stopped", { body: { reason: "I pulled the plug", node: "server02" } }],
     maintenance: ["/v1/groups/files/maintenance", { body: { reason: "new disks", node: "server02", until: "2h" } }],
 };
 const ajv = new Ajv({ strict: false, validateFormats: false });

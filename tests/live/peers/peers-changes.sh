@@ -70,14 +70,14 @@ require "and hand over" move server03 server02
 
 # ---- A server is gone for good
 since=$EPOCHREALTIME
-check "a server whose batond runs can't be removed" not lab_baton confirm-out post server03 --reason test
+check "a server whose batond runs can't be removed" not lab_baton confirm-stopped post server03 --reason test
 check "the reason" output_has runs
 peers_kill server03 batond
 for host in server01 server02; do require "$host restarts without it" edit $host '/<node name="server03"/d'; done
-check "the shorter list waits for it, and names the command" wait_for 30 shows server01 "baton confirm-out post server03"
-check "a name that is on no list is refused" not lab_baton confirm-out post server3 --reason "a typo"
+check "the shorter list waits for it, and names the command" wait_for 30 shows server01 "baton confirm-stopped post server03"
+check "a name that is on no list is refused" not lab_baton confirm-stopped post server3 --reason "a typo"
 check "the reason" output_has "not on the agreed list"
-check "server03 is removed" lab_baton confirm-out post server03 --reason sold
+check "server03 is removed" lab_baton confirm-stopped post server03 --reason sold
 check "the new list is agreed" wait_for 30 lacks server01 differs
 check "the service was not touched" lab_untouched_since "$since"
 check "it can move" wait_for 30 peers_move server02 server01

@@ -4,7 +4,7 @@ return scenario "a restart forgets nobody who was confirmed out" {
     at(25, crash "server02"),
     at(30, crash "server01"),
     at(50, resume()),
-    at(70, confirm_out("server02", { reason = "off" })),
+    at(70, confirm_stopped("server02", { reason = "off" })),
     at(90, kill_daemon { restart = 2 }),
     at(120, recover "server01"),
     expect.serves("server01", { from = 120, by = 190 }),

@@ -195,7 +195,7 @@ TEST(bad_requests_are_told_what_is_wrong)
     assert_error(
         "POST /v1/groups/mail/failover {\"to\":\"x\"}", "not-found", "it has: server01, server02");
     assert_error("POST /v1/groups/mail/failover {\"force\":true}", "invalid", "needs a reason");
-    assert_error("POST /v1/groups/mail/confirm-out {}", "invalid", "\"node\"");
+    assert_error("POST /v1/groups/mail/confirm-stopped {}", "invalid", "\"node\"");
     assert_error("POST /v1/groups/mail/maintenance {}", "invalid", "\"node\"");
     assert_error(
         "POST /v1/groups/mail/drill {\"at\":\"2027-02-30\",\"reason\":\"r\"}", "invalid",
@@ -245,9 +245,9 @@ TEST(a_group_that_another_controller_has_is_not_one_that_there_is_not)
 
 TEST(a_command_reaches_the_group_with_who_and_why)
 {
-    json_decref(ask("POST /v1/groups/mail/confirm-out "
+    json_decref(ask("POST /v1/groups/mail/confirm-stopped "
                     "{\"node\":\"server02\",\"reason\":\"unplugged\",\"by\":\"alice\"}"));
-    ck_said("confirm-out by alice (");
+    ck_said("confirm-stopped by alice (");
     ck_said("via socket: unplugged");
     assert_error(
         "POST /v1/groups/mail/failover {\"to\":\"server01\"}", "refused",

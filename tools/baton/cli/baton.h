@@ -61,7 +61,7 @@ int command_failback(const struct args *args);
 int command_drill(const struct args *args);
 int command_pause(const struct args *args);
 int command_resume(const struct args *args);
-int command_confirm_out(const struct args *args);
+int command_confirm_stopped(const struct args *args);
 int command_announce(const struct args *args);
 int command_maintenance(const struct args *args);
 int command_version(const struct args *args);

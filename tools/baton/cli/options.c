@@ -25,7 +25,7 @@ const struct option_row option_rows[] = {
     {"failover", "force", FLAG(force), "also to a node that is not fit; needs --reason"},
     {"failover,failback,drill,resume", "reason", TEXT(reason, "TEXT"), "why"},
     {"pause", "reason", TEXT(reason, "TEXT"), "shown in the status until somebody resumes"},
-    {"confirm-out", "reason", TEXT(reason, "TEXT"), "how you know"},
+    {"confirm-stopped", "reason", TEXT(reason, "TEXT"), "how you know"},
     {"maintenance", "reason", TEXT(reason, "TEXT"), "shown in the status until it ends"},
     {"maintenance", "until", TEXT(until, "TIME"),
      "it ends by itself then: 2h, 03:00 or 2026-11-24T03:00:00Z.\n"

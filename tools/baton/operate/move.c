@@ -1,4 +1,4 @@
-/* The commands that act: failover, failback, pause, resume, confirm-out, reload. */
+/* The commands that act: failover, failback, pause, resume, confirm-stopped, reload. */
 #include "baton/cli/baton.h"
 
 #include <signal.h>
@@ -254,7 +254,7 @@ int command_resume(const struct args *args)
         args, move_request(args, "resume"), "resumed: it moves again when its policy says so");
 }
 
-int command_confirm_out(const struct args *args)
+int command_confirm_stopped(const struct args *args)
 {
     char done[96];
     int code;
@@ -263,11 +263,11 @@ int command_confirm_out(const struct args *args)
     if (args->reason == NULL) {
         return print_error(
             args, BATON_USAGE, "usage",
-            "confirm-out needs --reason TEXT: say how you know that %s does not serve. If it "
+            "confirm-stopped needs --reason TEXT: say how you know that %s does not serve. If it "
             "does, two nodes will serve",
             args->word[1]);
     }
-    request = move_request(args, "confirm-out");
+    request = move_request(args, "confirm-stopped");
     json_object_set_new(request, "node", text_json(args->word[1]));
     snprintf(done, sizeof done, "%.63s is recorded as off", args->word[1]);
     code = move_simple(args, request, done);

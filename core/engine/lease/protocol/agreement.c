@@ -258,7 +258,7 @@ static void say_difference(struct lease_op *op, json_t *agreed, const char *serv
     if (silent && len < size) {
         snprintf(
             text + len, size - len,
-            ". If %s is gone for good: baton confirm-out %s %s --reason gone", server,
+            ". If %s is gone for good: baton confirm-stopped %s %s --reason gone", server,
             op->site->group, server);
     }
     json_decref(ours);

@@ -1,7 +1,7 @@
 return scenario "who served last is remembered over a restart" {
     serving { "server01" },
     at(60, crash "server01"),
-    at(150, confirm_out("server01", { reason = "it is off" })),
+    at(150, confirm_stopped("server01", { reason = "it is off" })),
     at(200, kill_daemon()),
     at(210, start_daemon()),
     at(300, recover "server01"),

@@ -4,7 +4,7 @@ return scenario "moved by hand in a pause" {
     at(30, pause { reason = "by hand" }),
     at(35, bring_down("server01", "address")),
     at(50, bring_up("server02", "address")),
-    at(80, confirm_out("server01", { at = "server01", reason = "stopped" })),
+    at(80, confirm_stopped("server01", { at = "server01", reason = "stopped" })),
     at(90, bring_up("server02", "address")),
     expect.said { "only its guardian stops it. To move it by hand", "the guardian of server02 has stopped" },
     expect.serves("server02", { from = 91, to = 150 }),

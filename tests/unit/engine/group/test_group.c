@@ -710,7 +710,7 @@ TEST(the_operator_vouches_for_a_node_that_is_switched_off)
     s.node[0].serving = false; /* now it really is off */
     ck_assert_int_eq(
         story_order(&s, GROUP_CMD_CONFIRM_OUT, 0, false, "plug pulled", &error), BATON_OK);
-    ck_traced("server01 Degraded → Degraded: confirm-out by root: plug pulled");
+    ck_traced("server01 Degraded → Degraded: confirm-stopped by root: plug pulled");
     story_pass(&s, 3000);
     ck_assert(s.node[1].serving);
     story_end(&s);

@@ -186,7 +186,7 @@ TEST(the_same_seed_tells_the_same_story)
     static const char list[] =
         "at(30, lossy('controller', 'server01', 0.4)),\n"
         "at(90, hang 'server01'),\n"
-        "at(120, recover 'server01', fence_fails(), failback(), confirm_out 'server01'),\n"
+        "at(120, recover 'server01', fence_fails(), failback(), confirm_stopped 'server01'),\n"
         "ends(300)";
     uint64_t digest;
     int64_t points;

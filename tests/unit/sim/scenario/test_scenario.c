@@ -411,7 +411,7 @@ TEST(one_controller_takes_all_commands)
 static const char *const words[] = {
     "alert",
     "at",
-    "confirm_out",
+    "confirm_stopped",
     "drill",
     "ends",
     "expect",

@@ -67,7 +67,7 @@ TEST(status_of_a_hold_says_what_to_do)
     cli_run("status empty");
     cli_says("empty may be DOWN. server01 does not answer. ");
     cli_says("HOLD (unconfirmed) for 1 min 24 s");
-    cli_says("baton confirm-out empty server01 --reason");
+    cli_says("baton confirm-stopped empty server01 --reason");
 }
 
 TEST(status_among_peers_says_how_the_lease_stands)
@@ -365,7 +365,7 @@ TEST(words_of_another_encoding_are_neither_lost_nor_break_the_json)
     json = as_json();
     ck_assert(json_is_object(json));
     json_decref(json);
-    cli_run("confirm-out mail server02 --reason ausger\xfc"
+    cli_run("confirm-stopped mail server02 --reason ausger\xfc"
             "ckt");
     cli_ends(0);
     cli_run("alert mail down --reason t\xfcr");
@@ -379,7 +379,7 @@ TEST(the_short_commands_say_what_they_did)
     cli_says("mail: paused");
     cli_run("resume mail");
     cli_says("mail: resumed");
-    cli_run("confirm-out mail server02 --reason unplugged");
+    cli_run("confirm-stopped mail server02 --reason unplugged");
     cli_ends(0);
     cli_run("announce mail");
     cli_ends(0);
@@ -411,7 +411,7 @@ TEST(check_says_in_one_line_what_is_wrong_and_what_to_do)
     cli_run("check empty");
     cli_ends(2);
     cli_says("BATON CRITICAL - empty may be DOWN.");
-    cli_says("Is server01 off? Then: baton confirm-out empty server01");
+    cli_says("Is server01 off? Then: baton confirm-stopped empty server01");
     cli_run("check"); /* both: the worst counts, and what is well is not named */
     cli_ends(2);
     cli_says("BATON CRITICAL - empty may be DOWN");
@@ -500,16 +500,16 @@ TEST(misuse_ends_with_2_and_shows_the_usage)
     cli_run("dance");
     cli_ends(2);
     cli_says("no command \"dance\"");
-    cli_run("confirm-out");
+    cli_run("confirm-stopped");
     cli_ends(2);
-    cli_says("usage: baton confirm-out [GROUP] NODE");
+    cli_says("usage: baton confirm-stopped [GROUP] NODE");
     cli_run("status --force");
     cli_ends(2);
     cli_says("--force is not an option of baton status");
     cli_run("failover mail --force");
     cli_ends(2);
     cli_says("name the risk with --reason");
-    cli_run("confirm-out mail server01");
+    cli_run("confirm-stopped mail server01");
     cli_ends(2);
     cli_run("maintenance mail server01");
     cli_ends(2);
@@ -525,7 +525,7 @@ TEST(every_command_has_help_with_an_example)
 {
     static const char *const commands[] = {"status",      "why",    "failover",     "failback",
                                            "pause",       "resume", "history",      "fsm",
-                                           "confirm-out", "reload", "policy check", "maintenance"};
+                                           "confirm-stopped", "reload", "policy check", "maintenance"};
     size_t i;
 
     for (i = 0; i < sizeof commands / sizeof commands[0]; i++) {

@@ -88,13 +88,13 @@ static const struct {
      {"CRITICAL - mail runs TWICE, on a and b.", "\nStop it by hand on all but one"}},
     {WAITS("unconfirmed", "server01", "'answers':false"),
      {"mail is DOWN for 10 s. server01 does not answer. server02 is ready.\n"
-      "Is server01 off? Then: baton confirm-out mail server01 --reason \"how I know\"\n",
+      "Is server01 off? Then: baton confirm-stopped mail server01 --reason \"how I know\"\n",
       "CRITICAL - mail is DOWN for 10 s. server01 does not answer. server02 is ready. Is server01 "
       "off?",
       "\"text\":\"mail is DOWN for 10 s. server01 does not answer.", "HOLD (unconfirmed) for 5 s"}},
     {WAITS("unconfirmed", "server01", "'answers':true"),
      {"Baton can't see whether it runs on server01.",
-      "\nIs it stopped on server01? Then: baton confirm-out"}},
+      "\nIs it stopped on server01? Then: baton confirm-stopped"}},
     {"'serves':'yes','holder':'a','hold':{'name':'unconfirmed','node':'a'},'nodes':[{'name':'a',"
      "'state':'Active','holder':true,'serving':'unsure','answers':true}]",
      {"mail runs on a. Baton can't stop it on a.\nRepair Baton's login there. To see how: baton "
@@ -119,7 +119,7 @@ static const struct {
     {DOWN "'holder':'server01','nodes':[" DEAD("'answers':true,'own_hold':'ask'") "," SERVER02 "]",
      {"server02 is ready.\nShall another server take over? Then: baton failover mail\n"}},
     {WAITS("unconfirmed", "server01", "'serving':'yes'"),
-     {"Baton can't stop it on server01.", "\nSwitch server01 off. Then: baton confirm-out"}},
+     {"Baton can't stop it on server01.", "\nSwitch server01 off. Then: baton confirm-stopped"}},
     {WAITS("ask", "server02", "'answers':true"),
      {"On server01, smtp fails. server02 is ready.\n"
       "Shall server02 take over? Then: baton failover mail --to server02\n"}},

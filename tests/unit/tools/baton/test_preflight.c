@@ -128,7 +128,7 @@ TEST(all_is_so)
         "         ok        ok      share: it is\n"
         " ok                        share-same: it is\n"
         " ok                        it is decided what happens to a server that is out of reach: "
-        "hold: nothing moves until you confirm that it is off (baton confirm-out)\n"
+        "hold: nothing moves until you confirm that it is off (baton confirm-stopped)\n"
         " ok                        the policy was explored as it is now: on 20");
     cli_says(" ok                        a planned move was tried not long ago: 5 h ago\n");
     cli_says_not("do this");
@@ -318,7 +318,7 @@ TEST(among_peers_only_this_node)
     cli_says("etcd has not listed its members");
     cli_says(" ok              the policy was explored as it is now: on 20");
     cli_says("it stops the service before its lease ends, and the next server takes the baton");
-    cli_says_not("confirm-out");
+    cli_says_not("confirm-stopped");
     cli_run(cli_here("cluster mail"));
     cli_ends(0);
     cli_says("server01  127.0.0.1  1         primary  only its own Baton knows");
