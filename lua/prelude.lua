@@ -154,7 +154,7 @@ function hook(event)
         local facts = {
             GROUP = group.name, EVENT = name, NODE = node.name, ADDRESS = node.address,
             STATE = node.state, EPOCH = tostring(group.epoch),
-            HOLDER = group.holder and group.holder.name or "",
+            ACTIVE_NODE = group.holder and group.holder.name or "",
             FLOATING = group.floating or "", INTERFACE = group.interface or "",
             FLOATING_ALL = all_addresses(), SHARE = group.share or "",
         }

@@ -184,16 +184,16 @@ ask() {
 # Some events come again when it is over: "server01: evict done in 263 ms".
 is_over() {
     case "${BATON_EVENT:-} ${BATON_WHY:-}" in
-    "rogue ${BATON_NODE:-}: evict done in "*) ;;
-    "remedy ${BATON_NODE:-}: remedy done in "* | "remedy ${BATON_NODE:-}: restore done in "*) ;;
+    "unexpected-instance ${BATON_NODE:-}: evict done in "*) ;;
+    "remediation ${BATON_NODE:-}: remedy done in "* | "remediation ${BATON_NODE:-}: restore done in "*) ;;
     "lease the lease in the store is proven again"*) ;;
     *) return 1 ;;
     esac
 }
 
-# What happened, in one sentence. A hold needs a person, who gets the headline with its command.
+# What happened, in one sentence. A blocked group needs a person, who gets the headline with its command.
 sentence() {
-    if [ "${BATON_EVENT:-}" = hold ] && [ -n "${BATON_HEADLINE:-}" ]; then
+    if [ "${BATON_EVENT:-}" = blocked ] && [ -n "${BATON_HEADLINE:-}" ]; then
         one_line "$BATON_HEADLINE" 400
         return
     fi
@@ -203,16 +203,16 @@ sentence() {
     completed) what="move completed and verified" ;;
     cancelled) what="move cancelled, the holder is unchanged" ;;
     failed) what="move FAILED and was undone" ;;
-    rogue)
+    unexpected-instance)
         what="a node serves WITHOUT THE BATON and is stopped"
         ! is_over || what="the node that served without the baton is stopped"
         ;;
-    remedy)
+    remediation)
         what="a remedy is tried"
         ! is_over || what="a remedy is done"
         case ${BATON_WHY:-} in "remedy failed: "* | "restore failed: "*) what="a remedy FAILED" ;; esac
         ;;
-    hold) what="ON HOLD: no move until somebody decides" ;;
+    blocked) what="BLOCKED: no move until somebody decides" ;;
     paused) what="paused" ;;
     resumed)
         what="resumed"

@@ -114,7 +114,7 @@ const struct command commands[] = {
      "there is none. Hooks get BATON_TEST=yes, and the shipped hooks then change\n"
      "nothing. Your own programs are run as they are.\n"
      "Hooks that prove something, such as a fence, are run only with --really.\n",
-     "  baton hooks test hold\n"
+     "  baton hooks test blocked\n"
      "  baton hooks test fence server02 --really\n"},
     {"hooks", "", 0, 0, command_hooks, "list the events, and the hooks that run at each",
      "Needs no batond. Exits with 1 if a hook would not be run.\n",

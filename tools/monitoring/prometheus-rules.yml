@@ -23,7 +23,7 @@ groups:
             and the commands that end it. The service stays where it is meanwhile.
 
       - alert: BatonRogue
-        expr: increase(baton_notices_total{notice="rogue"}[10m]) > 0
+        expr: increase(baton_notices_total{notice="unexpected-instance"}[10m]) > 0
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.group }}: a server served without the baton"

@@ -111,11 +111,11 @@ export function advice(group) {
 
 // Kinds of the journal that make a short history, and all that can be asked for.
 export const kinds = {
-    "What matters": "transition,plan-begin,grant,release,plan-end,drill,pause,resume,hold,note",
+    "What matters": "transition,plan-begin,grant,release,plan-end,drill,pause,resume,blocked,note",
     Moves: "plan-begin,grant,plan-end,drill",
     "Moves with each step": "plan-begin,step-begin,step-end,grant,release,plan-end",
     "States of servers": "transition",
-    "Holds and pauses": "hold,pause,resume",
+    "Blocks and pauses": "blocked,pause,resume",
     "What probes saw": "observation",
 };
 
@@ -136,7 +136,7 @@ export function row_words(row) {
     default: {
         const text = no_verb(row.text ?? "");
         return [row.kind, row.node && !text.startsWith(row.node) ? `${row.node}: ${text}` : text,
-            { hold: "act", pause: "paused", resume: "ok" }[row.kind] ?? "idle"];
+            { blocked: "act", pause: "paused", resume: "ok" }[row.kind] ?? "idle"];
     }
     }
 }

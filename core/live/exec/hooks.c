@@ -164,7 +164,7 @@ static void make_env(struct hook *hook, const struct world_request *wanted)
     }
 }
 
-/* Where the caller has no JSON of its own, the facts make it: {"event":"hold",…}. */
+/* Where the caller has no JSON of its own, the facts make it: {"event":"blocked",…}. */
 static char *make_json(const struct hook *hook, const struct world_request *wanted)
 {
     json_t *facts = json_object();

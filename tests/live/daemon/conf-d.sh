@@ -135,7 +135,7 @@ controllers() {
     end_all
 }
 
-never_stopped() { only_on p1 server01 && only_on p2 server01 && ! grep -q event=rogue "$work"/server0?.log; }
+never_stopped() { only_on p1 server01 && only_on p2 server01 && ! grep -q event=unexpected-instance "$work"/server0?.log; }
 
 peers() {
     local n

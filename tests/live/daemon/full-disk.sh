@@ -59,6 +59,6 @@ wait_for 20 resumed || fail "no end of the pause when there is room"
 wait_for 20 holder_is server02 || fail "it does not go on when there is room"
 check_history
 jq -e '(if type == "array" then . else .rows end)
-    | any(.[]; .kind == "hold" and .name == "journal")' "$work/history.json" >/dev/null ||
+    | any(.[]; .kind == "blocked" and .name == "journal")' "$work/history.json" >/dev/null ||
     fail "the hold is not in the history"
 echo "1 passed, 0 failed"

@@ -136,12 +136,12 @@ fi
 start_daemon daemon.log "${as_nobody[@]}"
 wait_for 60 holder_is server01 || fail "server01 is not adopted"
 ask failover files --wait || fail "no planned move"
-hook hold 10-good 'id -un; echo "$BATON_HOLDER $BATON_TEST"'
-try_event hold || fail "a hook that ends well fails in a test"
+hook blocked 10-good 'id -un; echo "$BATON_ACTIVE_NODE $BATON_TEST"'
+try_event blocked || fail "a hook that ends well fails in a test"
 try_is '.ok and .hooks[0].code == 0 and .holder == "server02"'
 try_is ".hooks[0].out == \"$(stat -c %U "/proc/$daemon")\\nserver02 yes\\n\""
-hook hold 20-bad 'echo "no route" >&2; exit 75'
-! try_event hold || fail "a hook that fails is fine in a test"
+hook blocked 20-bad 'echo "no route" >&2; exit 75'
+! try_event blocked || fail "a hook that fails is fine in a test"
 try_is '(.ok | not) and .hooks[1].code == 75 and .hooks[1].err == "no route\n"'
 hook fence 10-fence 'touch nodes/fenced'
 ! try_event fence server01 || fail "a fence is run by a test"
@@ -156,11 +156,11 @@ pass
 
 # shellcheck disable=SC2016  # for the hook
 over='. "'$here'/../../../hooks/lib/common.sh"; is_over && touch "$BATON_EVENT.over"'
-hook rogue 10-over "$over"
-hook remedy 10-over "$over"
+hook unexpected-instance 10-over "$over"
+hook remediation 10-over "$over"
 touch "$work/nodes/server01.up"
-wait_for 60 is_there rogue.over || fail "that a rogue is stopped is not known"
+wait_for 60 is_there unexpected-instance.over || fail "that a rogue is stopped is not known"
 rm "$work/nodes/server02.up"
-wait_for 60 is_there remedy.over || fail "that a remedy is done is not known"
+wait_for 60 is_there remediation.over || fail "that a remedy is done is not known"
 pass
 echo "$passed passed, 0 failed"

@@ -129,9 +129,9 @@ static void start_world(void)
     snprintf(folder, sizeof folder, "%s/baton-story-XXXXXX", temporary());
     ck_assert_ptr_nonnull(mkdtemp(folder));
     snprintf(hooks, sizeof hooks, "%s/hooks", folder);
-    snprintf(path, sizeof path, "%s/hold.d", hooks);
+    snprintf(path, sizeof path, "%s/blocked.d", hooks);
     ck_assert_int_eq(mkdir(hooks, 0755) | mkdir(path, 0755), 0);
-    snprintf(path, sizeof path, "%s/hold.d/10-cat", hooks);
+    snprintf(path, sizeof path, "%s/blocked.d/10-cat", hooks);
     hook = fopen(path, "w");
     ck_assert_ptr_nonnull(hook);
     fputs("#!/bin/sh\nexec cat\n", hook);
@@ -271,7 +271,7 @@ static enum baton_err ask_all(struct turn *turn, struct baton_error *error)
     err = ask(turn, "program", &request, "words", error);
     if (err == BATON_OK) {
         request = (struct world_request){.kind = WORLD_HOOK};
-        request.u.hook.event = "hold";
+        request.u.hook.event = "blocked";
         request.u.hook.json = "{}";
         err = ask(turn, "hook", &request, NULL, error);
     }

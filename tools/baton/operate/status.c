@@ -207,7 +207,7 @@ static void print_stops(FILE *out, const json_t *group, const struct verdict *ve
     }
     if (json_is_object(hold)) {
         fprintf(
-            out, "  %sHOLD%s (%s) for %s\n", print_colour("hold"), print_plain(),
+            out, "  %sHOLD%s (%s) for %s\n", print_colour("blocked"), print_plain(),
             text_at(hold, "name"), date_span(int_at(hold, "for_ms"), age, sizeof age));
     }
     status_print_maintenance(out, group, verdict->topic != VERDICT_MAINTENANCE);

@@ -103,7 +103,7 @@ static int make_facts(const struct test *test, struct world_pair *fact)
     fact[n++] = (struct world_pair){"EVENT", sample->event};
     fact[n++] = (struct world_pair){"GROUP", sample->group};
     fact[n++] = (struct world_pair){"NODE", sample->node};
-    fact[n++] = (struct world_pair){"HOLDER", sample->holder};
+    fact[n++] = (struct world_pair){"ACTIVE_NODE", sample->holder};
     fact[n++] = (struct world_pair){"EPOCH", sample->epoch};
     if (hooks_role(sample->event) == HOOKS_PROVE) {
         fact[n++] = (struct world_pair){"ADDRESS", sample->address};
@@ -113,7 +113,7 @@ static int make_facts(const struct test *test, struct world_pair *fact)
         fact[n++] = (struct world_pair){"INTERFACE", site->interface};
         fact[n++] = (struct world_pair){"SHARE", site->share};
     } else {
-        fact[n++] = (struct world_pair){"HOLD", sample->hold};
+        fact[n++] = (struct world_pair){"BLOCKED", sample->hold};
         fact[n++] = (struct world_pair){"FROM", moved ? "Standby" : ""};
         fact[n++] = (struct world_pair){"TO", moved ? "FailingOver" : ""};
         fact[n++] =

@@ -123,7 +123,7 @@ static void listen_to_hook(const struct world_request *hook)
     int i;
 
     for (i = 0; i < hook->u.hook.n_facts; i++) {
-        if (strcmp(hook->u.hook.fact[i].name, "HOLD") == 0) {
+        if (strcmp(hook->u.hook.fact[i].name, "BLOCKED") == 0) {
             snprintf(heard.hold, sizeof heard.hold, "%s", hook->u.hook.fact[i].value);
         }
         if (strcmp(hook->u.hook.fact[i].name, "PLAN") == 0 &&

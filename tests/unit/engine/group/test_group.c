@@ -189,7 +189,7 @@ TEST(two_serve_and_the_record_names_one_then_the_other_is_stopped)
     story_boot(&s);
     story_pass(&s, 4000);
     ck_traced("[adopted] server02 is the holder with epoch 7: it serves, as recorded");
-    ck_traced("[rogue] server01 serves without the baton (server02 has it): it is stopped");
+    ck_traced("[unexpected-instance] server01 serves without the baton (server02 has it): it is stopped");
     ck_assert(!s.node[0].serving && s.node[1].serving);
     ck_assert_int_eq(s.group->node[0].state, FSM_STANDBY);
     s.two_served = 0; /* they did, before Baton came */
@@ -204,7 +204,7 @@ TEST(two_serve_and_no_record_then_hold_until_one_is_stopped_by_hand)
     story_boot(&s);
     story_pass(&s, 30000);
     story_expect(
-        &s, "[hold] several servers run the service and no record says which may: stop it by hand "
+        &s, "[blocked] several servers run the service and no record says which may: stop it by hand "
             "on all but one, which then becomes the holder\n");
     s.node[0].serving = false;
     story_pass(&s, 4000);
@@ -222,10 +222,10 @@ TEST(two_serve_and_no_record_then_one_that_is_lost_from_sight_still_counts)
     s.node[0].serving = s.node[1].serving = true;
     story_boot(&s);
     story_pass(&s, 15000);
-    ck_traced("[hold] several servers run the service and no record says which may");
+    ck_traced("[blocked] several servers run the service and no record says which may");
     s.node[1].up = false;
     story_pass(&s, 30000);
-    ck_traced("[hold] server02 is not confirmed out: ssh: no answer. Is server02 off? Then: baton "
+    ck_traced("[blocked] server02 is not confirmed out: ssh: no answer. Is server02 off? Then: baton "
               "confirm-out mail server02");
     ck_assert_int_eq(s.group->hold, GROUP_HOLD_UNCONFIRMED);
     ck_assert_int_eq(s.group->holder, GROUP_NOBODY);
@@ -248,7 +248,7 @@ TEST(one_serves_and_no_record_then_one_that_was_never_seen_may_serve_too)
     s.node[1].serving = true;
     story_boot(&s);
     story_pass(&s, 15000);
-    ck_traced("[hold] server01 is not confirmed out: ssh: no answer. Is server01 off? Then: baton "
+    ck_traced("[blocked] server01 is not confirmed out: ssh: no answer. Is server01 off? Then: baton "
               "confirm-out mail server01");
     ck_assert_int_eq(s.group->holder, GROUP_NOBODY);
     ck_assert_int_eq(
@@ -271,7 +271,7 @@ TEST(one_serves_but_the_recorded_holder_cannot_be_seen_then_hold)
     s.node[1].serving = true;
     story_boot(&s);
     story_pass(&s, 12000);
-    ck_traced("[hold] server01 is not confirmed out: ssh: no answer");
+    ck_traced("[blocked] server01 is not confirmed out: ssh: no answer");
     ck_assert(s.node[1].serving);
     ck_assert_int_eq(
         story_order(&s, GROUP_CMD_CONFIRM_OUT, 0, false, "pulled the plug", &error), BATON_OK);
@@ -352,7 +352,7 @@ TEST(two_serve_and_one_answers_after_the_settling_time_then_hold)
     story_pass(&s, 1000);
     ck_assert_int_eq(s.group->holder, GROUP_NOBODY);
     looked(1, GROUP_YES);
-    ck_traced("[hold] several servers run the service and no record says which may");
+    ck_traced("[blocked] several servers run the service and no record says which may");
     story_end(&s);
 }
 
@@ -362,7 +362,7 @@ TEST(who_has_not_answered_in_the_settling_time_is_named)
     s.look_ms = 30000;
     story_boot(&s);
     story_pass(&s, 15000);
-    ck_traced("[hold] server01 is not confirmed out: no answer yet. Is server01 off? Then: baton "
+    ck_traced("[blocked] server01 is not confirmed out: no answer yet. Is server01 off? Then: baton "
               "confirm-out mail server01");
     story_end(&s);
 }
@@ -375,7 +375,7 @@ TEST(nobody_is_started_while_a_node_cannot_be_seen_and_nothing_is_recorded)
     s.node[1].up = false;
     story_boot(&s);
     story_pass(&s, 15000);
-    ck_traced("[hold] server02 is not confirmed out: ssh: no answer");
+    ck_traced("[blocked] server02 is not confirmed out: ssh: no answer");
     ck_assert(!s.node[0].serving);
     ck_assert_int_eq(story_order(&s, GROUP_CMD_CONFIRM_OUT, 1, false, NULL, &error), BATON_INVALID);
     ck_assert_int_eq(
@@ -846,7 +846,7 @@ TEST(a_start_that_fails_where_no_other_server_can_serve_is_not_undone)
     ck_traced("[failed] failover to server02 failed: start: mail on server02: it would not start");
     s.node[1].start_fails = false;
     story_pass(&s, 6000);
-    ck_traced("[remedy] restore begins on server02");
+    ck_traced("[remediation] restore begins on server02");
     ck_assert_msg(s.node[1].serving, "%s", s.trace);
     story_end(&s);
 }
@@ -1554,7 +1554,7 @@ static void move_by_hand_in_a_pause(void)
     s.node[1].serving = true; /* moved by hand */
     story_pass(&s, 10000);
     ck_traced(
-        "[rogue] server02 serves without the baton; the group is paused, so it is left alone");
+        "[unexpected-instance] server02 serves without the baton; the group is paused, so it is left alone");
 }
 
 TEST(after_a_pause_the_group_is_looked_at_afresh)
@@ -1580,7 +1580,7 @@ TEST(after_a_pause_who_was_seen_serving_last_is_the_holder_though_it_is_out_of_s
     s.node[1].up = false; /* the line to it breaks */
     story_order(&s, GROUP_CMD_RESUME, GROUP_NOBODY, false, NULL, &error);
     story_pass(&s, 60000);
-    ck_traced("[hold] server02 is not confirmed out: ssh: no answer");
+    ck_traced("[blocked] server02 is not confirmed out: ssh: no answer");
     ck_assert(!s.node[0].serving);
     s.node[1].up = true;
     story_pass(&s, 5000);
@@ -1602,7 +1602,7 @@ TEST(after_a_pause_nobody_is_started_beside_one_that_cannot_be_seen)
     story_pass(&s, 5000);
     story_order(&s, GROUP_CMD_RESUME, GROUP_NOBODY, false, NULL, &error);
     story_pass(&s, 60000);
-    ck_traced("[hold] server02 is not confirmed out: ssh: no answer");
+    ck_traced("[blocked] server02 is not confirmed out: ssh: no answer");
     ck_assert_int_eq(s.group->hold, GROUP_HOLD_UNCONFIRMED);
     ck_assert(!s.node[0].serving);
     story_boot(&s); /* which changes nothing of that */
@@ -1657,7 +1657,7 @@ TEST_EACH(after_a_pause_who_was_fenced_or_confirmed_out_before_did_not_serve_las
     story_order(&s, GROUP_CMD_RESUME, GROUP_NOBODY, false, NULL, &error);
     story_pass(&s, 30000);
     ck_assert_int_ne(s.group->holder, 0);
-    ck_traced("[hold] server01 is not confirmed out");
+    ck_traced("[blocked] server01 is not confirmed out");
     story_end(&s);
 }
 
@@ -1705,11 +1705,11 @@ TEST(a_rogue_is_stopped_at_once_whatever_the_policy_says)
     s.steps_in_trace = true;
     story_pass(&s, 4000);
     story_expect(
-        &s, "[rogue] server02 serves without the baton (server01 has it): it is stopped\n"
+        &s, "[unexpected-instance] server02 serves without the baton (server01 has it): it is stopped\n"
             "  stop address on server02\n"
             "  stop mail on server02\n"
             "  look on server02\n"
-            "[rogue] server02: evict done in 300 ms\n");
+            "[unexpected-instance] server02: evict done in 300 ms\n");
     ck_assert(s.node[0].serving && !s.node[1].serving);
     s.two_served = 0; /* until Baton saw it */
     story_end(&s);
@@ -1746,7 +1746,7 @@ TEST(a_rogue_that_cannot_be_stopped_is_an_alert_and_a_hold)
     story_normal(&s, 2);
     s.node[1].serving = s.node[1].stop_lies = true;
     story_pass(&s, 6000);
-    ck_traced("[hold] server02 serves without the baton and can't be stopped: switch it off. "
+    ck_traced("[blocked] server02 serves without the baton and can't be stopped: switch it off. "
               "Is server02 off? Then: baton confirm-out mail server02");
     s.two_served = 0;
     story_end(&s);
@@ -1760,12 +1760,12 @@ TEST(a_holder_that_does_not_serve_is_started_again_where_it_is)
     story_pass(&s, 7000);
     story_expect(
         &s, "server01 Active → Degraded: it holds the baton but does not serve: it is stopped\n"
-            "[remedy] restore begins on server01: the holder does not serve, so Baton starts what "
+            "[remediation] restore begins on server01: the holder does not serve, so Baton starts what "
             "is missing there\n"
             "  start mail on server01\n"
             "  start address on server01\n"
             "  verify smtp on server01\n"
-            "[remedy] server01: restore done in 300 ms\n"
+            "[remediation] server01: restore done in 300 ms\n"
             "server01 Degraded → Active: all well\n");
     story_end(&s);
 }
@@ -2065,7 +2065,7 @@ TEST(a_holder_whose_probe_is_about_to_fail_is_left_to_the_policy)
     story_pass(&s, 9000);
     observe(GROUP_OK); /* it was nothing */
     story_pass(&s, 3000);
-    ck_traced("[remedy] restore begins on server01: the holder does not serve");
+    ck_traced("[remediation] restore begins on server01: the holder does not serve");
     story_end(&s);
 }
 
@@ -2079,7 +2079,7 @@ TEST(a_holder_is_not_left_to_the_policy_for_ever)
     story_pass(&s, 28000);
     story_expect(&s, "");
     story_pass(&s, 10000);
-    ck_traced("[remedy] restore begins on server01: the holder does not serve");
+    ck_traced("[remediation] restore begins on server01: the holder does not serve");
     ck_assert(s.node[0].serving);
     story_end(&s);
 }
@@ -2117,7 +2117,7 @@ TEST(a_full_disk_under_the_journal_moves_nothing_and_is_over_when_there_is_room)
     s.steps_in_trace = true;
     s.journal_full = true;
     holder_fails("smtp failed 3/3");
-    ck_traced("[hold] the journal can't be written, so nothing is moved: no space left on device");
+    ck_traced("[blocked] the journal can't be written, so nothing is moved: no space left on device");
     ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "unfit", &error), BATON_REFUSED);
     story_pass(&s, 5000);
     ck_assert_msg(!traced("  stop"), "a step ran without a record:\n%s", s.trace);
@@ -2382,7 +2382,7 @@ TEST(a_broken_invariant_freezes_the_group_and_moves_nothing)
     story_normal(&s, 2);
     s.group->node[1].state = FSM_ACTIVE; /* a bug */
     story_pass(&s, 2000);
-    ck_traced("[hold] invariant 1 is broken: a node is Active without the baton");
+    ck_traced("[blocked] invariant 1 is broken: a node is Active without the baton");
     holder_fails("smtp failed 3/3");
     ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "unfit", &error), BATON_REFUSED);
     ck_assert(strstr(error.text, "on hold (frozen)") != NULL);
@@ -2616,7 +2616,7 @@ TEST(a_hold_is_told_once_though_its_reason_comes_in_other_words)
         ev.u.policy_broken.why = lines[i % 2];
         story_feed(&s, &ev, NULL);
     }
-    ck_assert_int_eq(count_traced("[hold]"), 1);
+    ck_assert_int_eq(count_traced("[blocked]"), 1);
     ck_assert_str_eq(s.group->hold_why, lines[1]);
     story_end(&s);
     story_begin(&s, 2);
@@ -2631,7 +2631,7 @@ TEST(a_hold_is_told_once_though_its_reason_comes_in_other_words)
         story_feed(&s, &ev, NULL);
     }
     ck_assert_int_eq(s.group->hold, GROUP_HOLD_UNCONFIRMED);
-    ck_assert_int_eq(count_traced("[hold]"), 1);
+    ck_assert_int_eq(count_traced("[blocked]"), 1);
     story_end(&s);
 }
 
@@ -2665,7 +2665,7 @@ TEST(a_broken_policy_holds_the_group_until_other_rules_come)
     story_normal(&s, 2);
     ev.u.policy_broken.why = "mail.lua:7: 1000000 instructions are used up";
     story_feed(&s, &ev, NULL);
-    ck_traced("[hold] mail.lua:7: 1000000 instructions are used up");
+    ck_traced("[blocked] mail.lua:7: 1000000 instructions are used up");
     ck_assert_int_eq(story_order(&s, GROUP_CMD_FAILOVER, 1, false, NULL, &error), BATON_REFUSED);
     ck_assert_int_eq(group_set_rules(s.group, &s.rules, &error), BATON_OK);
     ck_assert_int_eq(story_order(&s, GROUP_CMD_FAILOVER, 1, false, NULL, &error), BATON_OK);

@@ -32,7 +32,7 @@ static void normal(void)
     s.trace[0] = '\0';
 }
 
-static const char hold[] = "[hold] server02 was given epoch 9 by another controller, and this one "
+static const char hold[] = "[blocked] server02 was given epoch 9 by another controller, and this one "
                            "is at 1: there is a second one, or this one's state is an old copy. "
                            "Stop the wrong one. If this one is right, run: baton resume mail\n";
 

@@ -142,7 +142,7 @@ TEST(a_holder_that_vanished_is_followed_to_the_node_that_serves)
     story_pass(&s, 3000);
     ck_assert_int_eq(s.group->holder, 2);
     ck_assert_int_eq(s.group->node[2].state, FSM_ACTIVE);
-    ck_assert(!traced("[rogue]") && !traced("  stop"));
+    ck_assert(!traced("[unexpected-instance]") && !traced("  stop"));
     story_end(&s);
 }
 
@@ -207,7 +207,7 @@ TEST(a_dead_holder_that_cannot_be_confirmed_out_is_told_without_a_hold)
     ck_assert_int_eq(want_failover(1), BATON_OK);
     story_pass(&s, 30000);
     ck_traced("[shadowed] would have failed over from server01 to server02, epoch 8");
-    ck_assert_msg(!traced("[hold]") && !traced("[cancelled]"), "%s", s.trace);
+    ck_assert_msg(!traced("[blocked]") && !traced("[cancelled]"), "%s", s.trace);
     ck_assert_str_eq(s.group->would->end, "server01 is not confirmed out: ssh: no answer");
     ck_assert_int_eq(s.group->hold, GROUP_HOLD_NONE);
     story_end(&s);

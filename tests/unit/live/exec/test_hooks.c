@@ -66,11 +66,11 @@ FIXTURE(.set_up = up, .tear_down = down)
 
 TEST(programs_run_in_the_order_of_their_names)
 {
-    folder("hold");
-    hook("hold", "20-b", "echo b >>order");
-    hook("hold", "10-a", "sleep 0.1; echo a >>order");
-    hook("hold", "9-z", "echo z >>order");
-    ring("hold");
+    folder("blocked");
+    hook("blocked", "20-b", "echo b >>order");
+    hook("blocked", "10-a", "sleep 0.1; echo a >>order");
+    hook("blocked", "9-z", "echo z >>order");
+    ring("blocked");
     ck_assert_int_eq(a.outcome, WORLD_OK);
     ck_assert_str_eq(a.detail, "3 hooks of hold ran");
     ck_assert_str_eq(fixture_text(&f, "order"), "a\nb\nz\n");
@@ -78,11 +78,11 @@ TEST(programs_run_in_the_order_of_their_names)
 
 TEST(facts_are_in_the_environment)
 {
-    folder("hold");
-    hook("hold", "10-a", "env | grep ^BATON_ | sort; printf '%s' \"$BATON_WHY\" >why");
-    ring("hold");
+    folder("blocked");
+    hook("blocked", "10-a", "env | grep ^BATON_ | sort; printf '%s' \"$BATON_WHY\" >why");
+    ring("blocked");
     ck_assert_ptr_nonnull(
-        strstr(a.out, "BATON_EVENT=hold\nBATON_GROUP=mail\nBATON_NODE=server02\n"));
+        strstr(a.out, "BATON_EVENT=blocked\nBATON_GROUP=mail\nBATON_NODE=server02\n"));
     ck_assert_ptr_nonnull(strstr(a.out, "BATON_TIME=2026-01-01T00:01:01Z\n"));
     ck_assert_str_eq(fixture_text(&f, "why"), "two\nlines \"x\"");
 }
@@ -91,13 +91,13 @@ TEST(facts_are_json_on_standard_input)
 {
     json_t *facts;
 
-    folder("hold");
-    hook("hold", "10-a", "cat");
-    hook("hold", "20-b", "cat >again");
-    ring("hold");
+    folder("blocked");
+    hook("blocked", "10-a", "cat");
+    hook("blocked", "20-b", "cat >again");
+    ring("blocked");
     facts = json_loads(a.out, 0, NULL);
     ck_assert_ptr_nonnull(facts);
-    ck_assert_str_eq(json_string_value(json_object_get(facts, "event")), "hold");
+    ck_assert_str_eq(json_string_value(json_object_get(facts, "event")), "blocked");
     ck_assert_str_eq(json_string_value(json_object_get(facts, "group")), "mail");
     ck_assert_str_eq(json_string_value(json_object_get(facts, "time")), "2026-01-01T00:01:01Z");
     ck_assert_str_eq(json_string_value(json_object_get(facts, "why")), "two\nlines \"x\"");
@@ -109,9 +109,9 @@ TEST(json_of_the_caller_is_passed_as_it_is)
 {
     struct world_request request = {.kind = WORLD_HOOK, .timeout_ms = 20000};
 
-    folder("hold");
-    hook("hold", "10-a", "cat");
-    request.u.hook.event = "hold";
+    folder("blocked");
+    hook("blocked", "10-a", "cat");
+    request.u.hook.event = "blocked";
     request.u.hook.json = "{\"a\": 1}";
     fixture_ask(&f, &request, &a);
     ck_assert_str_eq(a.out, "{\"a\": 1}");
@@ -194,14 +194,14 @@ TEST(a_veto_that_hangs_is_no_yes_beside_one_that_says_yes)
 
 TEST(a_flood_of_output_is_cut)
 {
-    folder("hold");
-    hook("hold", "10-flood", "head -c 5000000 /dev/zero | tr '\\0' x");
-    ring("hold");
+    folder("blocked");
+    hook("blocked", "10-flood", "head -c 5000000 /dev/zero | tr '\\0' x");
+    ring("blocked");
     ck_assert_uint_le(a.out_len, HOOKS_OUTPUT_MAX);
     ck_assert_uint_ge(a.out_len, HOOKS_OUTPUT_MAX - 1);
     ck_assert(a.cut);
-    hook("hold", "10-flood", "yes >&2");
-    ring_within("hold", 500);
+    hook("blocked", "10-flood", "yes >&2");
+    ring_within("blocked", 500);
     ck_assert_uint_le(a.err_len, HOOKS_OUTPUT_MAX);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
 }
@@ -215,9 +215,9 @@ TEST(what_a_hook_leaves_behind_is_killed)
 {
     long pid;
 
-    folder("hold");
-    hook("hold", "10-forks", "sleep 600 & echo $!");
-    ring("hold");
+    folder("blocked");
+    hook("blocked", "10-forks", "sleep 600 & echo $!");
+    ring("blocked");
     ck_assert_int_eq(a.outcome, WORLD_OK);
     pid = strtol(a.out, NULL, 10);
     ck_assert_int_gt(pid, 1);
@@ -246,11 +246,11 @@ TEST(what_detaches_itself_is_killed_at_the_deadline)
 {
     long pid;
 
-    folder("hold");
-    hook("hold", "10-daemon", DETACHED "exec >&- 2>&-; trap '' TERM; while :; do sleep 600; done");
-    hook("hold", "20-web", "touch web");
+    folder("blocked");
+    hook("blocked", "10-daemon", DETACHED "exec >&- 2>&-; trap '' TERM; while :; do sleep 600; done");
+    hook("blocked", "20-web", "touch web");
     f.config.hooks_deadline_ms = 1000;
-    ring("hold");
+    ring("blocked");
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert(fixture_has(&f, "web"));
     pid = strtol(fixture_text(&f, "pid"), NULL, 10);
@@ -264,13 +264,13 @@ TEST(many_that_detach_themselves_are_all_killed)
     long pid;
     int n = 0;
 
-    folder("hold");
+    folder("blocked");
     hook(
-        "hold", "10-many",
+        "blocked", "10-many",
         "for i in $(seq 20); do setsid -f sh -c 'echo $$ >>pids; sleep 600 & sleep 600' "
         ">/dev/null; "
         "done; until [ $(wc -l <pids) = 20 ]; do sleep 0.01; done");
-    ring("hold");
+    ring("blocked");
     ck_assert_msg(a.outcome == WORLD_OK, "%s", a.detail);
     for (at = fixture_text(&f, "pids"); *at != '\0'; at = strchr(at, '\n') + 1, n++) {
         pid = strtol(at, NULL, 10);
@@ -282,12 +282,12 @@ TEST(many_that_detach_themselves_are_all_killed)
 
 TEST(one_that_stops_or_kills_its_whole_group_is_over)
 {
-    folder("hold");
-    hook("hold", "10-stops", "kill -STOP 0; touch ran");
-    hook("hold", "20-kills", "kill -KILL 0; touch ran");
-    hook("hold", "30-asks", "trap 'touch asked; exit 0' TERM; kill -TERM 0; exit 1");
+    folder("blocked");
+    hook("blocked", "10-stops", "kill -STOP 0; touch ran");
+    hook("blocked", "20-kills", "kill -KILL 0; touch ran");
+    hook("blocked", "30-asks", "trap 'touch asked; exit 0' TERM; kill -TERM 0; exit 1");
     f.config.hooks_deadline_ms = 1000;
-    ring("hold");
+    ring("blocked");
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_ptr_nonnull(strstr(a.detail, "10-stops: timed out after 1 s, killed"));
     ck_assert_ptr_nonnull(strstr(a.detail, "20-kills: killed by signal 9"));
@@ -320,12 +320,12 @@ TEST(who_wants_is_told_of_each_program)
     struct world_request request = {.kind = WORLD_HOOK, .timeout_ms = 20000};
     struct heard heard = {0};
 
-    folder("hold");
-    hook("hold", "10-a", "printf hello");
-    hook("hold", "20-b", "printf 'no route' >&2; exit 75");
-    hook("hold", "30-c", "sleep 600");
+    folder("blocked");
+    hook("blocked", "10-a", "printf hello");
+    hook("blocked", "20-b", "printf 'no route' >&2; exit 75");
+    hook("blocked", "30-c", "sleep 600");
     f.config.hooks_deadline_ms = 1000;
-    request.u.hook.event = "hold";
+    request.u.hook.event = "blocked";
     request.u.hook.ended = on_program;
     request.u.hook.ended_arg = &heard;
     fixture_ask(&f, &request, &a);
@@ -348,7 +348,7 @@ TEST(the_table_has_every_notice_and_what_is_asked)
     }
     ck_assert_int_eq(notices, GROUP_NOTICES);
     ck_assert_uint_eq(hooks_n_events, GROUP_NOTICES + 3);
-    ck_assert_int_eq(hooks_role("hold"), HOOKS_NOTIFY);
+    ck_assert_int_eq(hooks_role("blocked"), HOOKS_NOTIFY);
     ck_assert_int_eq(hooks_role("before-move"), HOOKS_ASKED);
     ck_assert_int_eq(hooks_role("fence"), HOOKS_PROVE);
     ck_assert_int_eq(hooks_role("of-a-policy"), HOOKS_PROVE);
@@ -395,15 +395,15 @@ TEST(a_hook_whose_interpreter_is_missing_is_no_yes)
 
 TEST(backups_and_files_that_are_not_programs_are_left_alone)
 {
-    folder("hold");
-    hook("hold", "10-a", "touch ran-a");
-    hook("hold", "10-a~", "touch ran");
-    hook("hold", "10-a.bak", "touch ran");
-    hook("hold", "10-a.dpkg-old", "touch ran");
-    hook("hold", ".10-a.swp", "touch ran");
-    fixture_file(&f, "hooks/hold.d/README", 0644, "touch ran\n");
-    folder("hold.d/sub");
-    ring("hold");
+    folder("blocked");
+    hook("blocked", "10-a", "touch ran-a");
+    hook("blocked", "10-a~", "touch ran");
+    hook("blocked", "10-a.bak", "touch ran");
+    hook("blocked", "10-a.dpkg-old", "touch ran");
+    hook("blocked", ".10-a.swp", "touch ran");
+    fixture_file(&f, "hooks/blocked.d/README", 0644, "touch ran\n");
+    folder("blocked.d/sub");
+    ring("blocked");
     ck_assert_int_eq(a.outcome, WORLD_OK);
     ck_assert_str_eq(a.detail, "1 hooks of hold ran");
     ck_assert(fixture_has(&f, "ran-a"));
@@ -414,11 +414,11 @@ TEST(a_hook_that_others_may_write_is_refused)
 {
     char path[192];
 
-    folder("hold");
-    hook("hold", "10-open", "touch ran");
-    snprintf(path, sizeof path, "%s/hold.d/10-open", f.hooks);
+    folder("blocked");
+    hook("blocked", "10-open", "touch ran");
+    snprintf(path, sizeof path, "%s/blocked.d/10-open", f.hooks);
     ck_assert_int_eq(chmod(path, 0757), 0);
-    ring("hold");
+    ring("blocked");
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_msg(
         strstr(a.detail, "10-open: refused: /") != NULL &&
@@ -431,11 +431,11 @@ TEST(a_folder_that_others_may_write_is_refused_whole)
 {
     char path[192];
 
-    folder("hold");
-    hook("hold", "10-a", "touch ran");
-    snprintf(path, sizeof path, "%s/hold.d", f.hooks);
+    folder("blocked");
+    hook("blocked", "10-a", "touch ran");
+    snprintf(path, sizeof path, "%s/blocked.d", f.hooks);
     ck_assert_int_eq(chmod(path, 0777), 0);
-    ring("hold");
+    ring("blocked");
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert(!fixture_has(&f, "ran"));
 }
@@ -444,13 +444,13 @@ TEST(a_folder_with_too_many_files_is_refused_whole)
 {
     char name[64];
 
-    folder("hold");
-    hook("hold", "10-a", "touch ran");
+    folder("blocked");
+    hook("blocked", "10-a", "touch ran");
     for (int i = 0; i < HOOKS_FILES_MAX; i++) {
-        snprintf(name, sizeof name, "hooks/hold.d/note-%d", i);
+        snprintf(name, sizeof name, "hooks/blocked.d/note-%d", i);
         fixture_file(&f, name, 0644, "");
     }
-    ring("hold");
+    ring("blocked");
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_msg(strstr(a.detail, "holds more than 1024 files") != NULL, "%s", a.detail);
     ck_assert(!fixture_has(&f, "ran"));
@@ -460,7 +460,7 @@ TEST(no_hooks_are_fine_for_notices_and_before_a_move)
 {
     ring("before-move");
     ck_assert_int_eq(a.outcome, WORLD_OK);
-    ring("rogue");
+    ring("unexpected-instance");
     ck_assert_int_eq(a.outcome, WORLD_OK);
 }
 
@@ -483,12 +483,12 @@ TEST(a_fence_without_hooks_is_no_success)
 
 TEST(the_configured_deadline_is_for_notices_the_policy_has_its_own)
 {
-    folder("hold");
+    folder("blocked");
     folder("fence");
-    hook("hold", "10-slow", "sleep 1; exit 0");
+    hook("blocked", "10-slow", "sleep 1; exit 0");
     hook("fence", "10-slow", "sleep 1; exit 0");
     f.config.hooks_deadline_ms = 200;
-    ring("hold");
+    ring("blocked");
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ring("fence");
     ck_assert_int_eq(a.outcome, WORLD_OK);
@@ -516,10 +516,10 @@ TEST(a_cancel_ends_the_run)
     uint64_t id;
     long pid;
 
-    folder("hold");
-    hook("hold", "10-a", "echo $$ >pid.new; mv pid.new pid; sleep 600");
-    hook("hold", "20-b", "touch ran");
-    request.u.hook.event = "hold";
+    folder("blocked");
+    hook("blocked", "10-a", "echo $$ >pid.new; mv pid.new pid; sleep 600");
+    hook("blocked", "20-b", "touch ran");
+    request.u.hook.event = "blocked";
     id = world_start(f.world, &request, answer_keep, &a);
     fixture_until(&f, has_pid, NULL);
     pid = strtol(fixture_text(&f, "pid"), NULL, 10);
@@ -538,11 +538,11 @@ TEST(hooks_run_as_the_configured_user)
         return;
     }
     ck_assert_int_eq(chmod(f.dir, 0755), 0);
-    folder("hold");
-    hook("hold", "10-who", "id -un; echo $HOME $USER; id -G");
+    folder("blocked");
+    hook("blocked", "10-who", "id -un; echo $HOME $USER; id -G");
     other.hooks_user = (char[]){"nobody"};
     live_set_config(f.world, &other);
-    ring("hold");
+    ring("blocked");
     ck_assert_msg(a.outcome == WORLD_OK, "%s", a.detail);
     ck_assert_str_eq(a.out, "nobody\n/nonexistent nobody\n65534\n");
     live_set_config(f.world, &f.config);

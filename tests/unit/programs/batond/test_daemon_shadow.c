@@ -250,7 +250,7 @@ TEST(it_follows_what_moves_the_service)
     ck_assert(!is_there("up-server01") && is_there("up-server02"));
     baton(SHADOW_SOCKET, "history mail");
     says("something else moved it");
-    ck_assert_ptr_eq(strstr(out, "rogue"), NULL);
+    ck_assert_ptr_eq(strstr(out, "unexpected-instance"), NULL);
 }
 
 TEST(an_operators_move_is_refused_in_words)

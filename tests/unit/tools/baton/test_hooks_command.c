@@ -50,10 +50,10 @@ FIXTURE(.set_up = up, .tear_down = cli_down)
 
 TEST(each_program_is_shown_with_its_answer_and_its_words)
 {
-    hook("hold", "10-good", "#!/bin/sh\necho \"$BATON_EVENT of $BATON_NODE: $BATON_WHY\"\n");
-    hook("hold", "20-bad", "#!/bin/sh\nprintf 'no\\troute\\n' >&2\nexit 75\n");
-    hook("hold", "30-off.disabled", "#!/bin/sh\nexit 1\n");
-    try("hold");
+    hook("blocked", "10-good", "#!/bin/sh\necho \"$BATON_EVENT of $BATON_NODE: $BATON_WHY\"\n");
+    hook("blocked", "20-bad", "#!/bin/sh\nprintf 'no\\troute\\n' >&2\nexit 75\n");
+    hook("blocked", "30-off.disabled", "#!/bin/sh\nexit 1\n");
+    try("blocked");
     cli_ends(1);
     cli_says("hold of mail, node server01, as user ");
     cli_says(", with BATON_TEST=yes");
@@ -95,7 +95,7 @@ TEST(the_facts_are_those_of_the_event)
 
 TEST(what_can_t_be_tried_is_said_with_what_to_do)
 {
-    try("hold");
+    try("blocked");
     cli_ends(1);
     cli_says("no program is switched on for hold: see ");
     try("hold --json");
@@ -106,7 +106,7 @@ TEST(what_can_t_be_tried_is_said_with_what_to_do)
     try("fence server02");
     cli_ends(1);
     cli_says("baton hooks test fence NODE --really");
-    hook("hold", "10-good", "#!/bin/sh\n");
+    hook("blocked", "10-good", "#!/bin/sh\n");
     try("hold server03");
     cli_ends(2);
     cli_says("group mail has no node server03");

@@ -251,9 +251,9 @@ static const struct {
     {"status mail --watch",
      "{'ok':true}\n{'event':'probe','time':'noon','group':'mail','node':'server01','text':'smtp "
      "fail'}\n"
-     "{'event':'notice','notice':'hold','time':'noon','group':'mail','text':'no fence'}\n",
+     "{'event':'notice','notice':'blocked','time':'noon','group':'mail','text':'no fence'}\n",
      0,
-     {"noon mail probe server01: smtp fail", "noon mail hold: no fence", "batond still runs"}},
+     {"noon mail probe server01: smtp fail", "noon mail blocked: no fence", "batond still runs"}},
     {"status mail --watch", "{'ok':true}\n" ENDS, 0, {"batond has ended; the service has not"}},
     {"status mail", "", 0, {"batond still runs"}},
     {"status mail", ENDS, 0, {"batond has ended before it answered"}},
@@ -312,7 +312,7 @@ static const struct {
      "{'ok':true,'groups':[{'name':'mail'},{'name':'main'}]}\n",
      0,
      {"mail", "main"}},
-    {"complete hooks test ho", "", 0, {"hold"}},
+    {"complete hooks test bl", "", 0, {"blocked"}},
     {"complete simulate --lua /t", "", 0, {":directories"}},
     {"complete history mail --format = c", "", 0, {"csv"}},
     {"complete history mail --format=c", "", 0, {"csv"}},

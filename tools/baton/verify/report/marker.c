@@ -10,7 +10,7 @@
 /* Notices after which nothing goes on as it should. */
 static const char *flag_word(const struct run_entry *entry)
 {
-    static const char *const words[] = {"cancelled", "failed", "hold", "rogue"};
+    static const char *const words[] = {"cancelled", "failed", "blocked", "unexpected-instance"};
     size_t i;
 
     for (i = 0; i < sizeof words / sizeof words[0]; i++) {
