@@ -164,7 +164,7 @@ void control_peers_news(
  *          "store":TEXT|null,"error":TEXT|null,"refusal":TEXT|null},
  * "guardian":{"armed":bool,"stops_in_ms":N|null,"error":TEXT|null},
  * "failsafe":{"serves":bool,"asks":bool,"vouched_ago_ms":N|null,"error":TEXT|null,
- *             "holder":NODE|null,"asked_ago_ms":N|null}}.
+ *             "active_node":NODE|null,"asked_ago_ms":N|null}}.
  * `stale_ms`, `blind`, and `holder` and `asked_ago_ms` of failsafe: see struct controller_sight.
  * `self`: whose Baton answers. `decides`: whose Baton moves it; null: it is free, each Baton
  * decides for its own node. `stranger`: it is held by a node that is not configured. `told`: the
@@ -197,15 +197,15 @@ json_t *control_json_readiness(
  * milliseconds. Text that is no UTF-8 gets question marks. These names are stable.
  *
  * A group: {"name","addresses":["10.9.0.100/24",…],"phase":"settling|running",
- * "holder":NODE|null,"epoch","shadow":bool,
+ * "active_node":NODE|null,"epoch","shadow":bool,
  * ["would":null|{"kind","from","taker","time","for_ms","why","text","ended"}],"paused":bool,
- * ["paused_why"],"hold":null|{"name","why",["node"],"since","for_ms"},
+ * ["paused_why"],"blocked":null|{"name","why",["node"],"since","for_ms"},
  * "moves":{"count","kept_ms"},"alerts":{…},"peers":null|{…},"nodes":[…],"plans":[…],"policy":{…},
  * "readiness":null|{…},"drill":{…},"why":[…]}. "peers": see control_json_peers; "readiness":
  * control_json_readiness, null where no checks are made; "drill": control_json_drill.
- * A node: {"name","address","priority","state","since","for_ms","state_why","holder":bool,
- * "fit":"yes|no|unsure","fit_for_ms","fit_why","maintenance":WHY|null,"serving":"yes|no|unsure","serving_why",
- * ["serving_age_ms"],["serving_for_ms"],"out":bool,["alive":bool],["own_hold"],"probes":[…]}. Among
+ * A node: {"name","address","priority","state","since","for_ms","state_why","owns_group":bool,
+ * "healthy":"yes|no|unsure","health_for_ms","health_why","maintenance":WHY|null,"status":"running|stopped|unknown","status_why",
+ * ["status_age_ms"],["status_for_ms"],"clear":bool,["alive":bool],["blocked"],"probes":[…]}. Among
  * peers: does its own Baton say something, and the hold that this one is in, if any. What stands of
  * it is then what it said last. A probe:
  * {"name","status":"ok|fail|unknown","last","resting":bool,["for_ms"],"detail"}, and unless it is

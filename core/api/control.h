@@ -11,11 +11,11 @@
  * A reload is answered when the new configuration has been checked, some seconds later. One that
  * comes while another one is checked waits for a check of its own.
  *
- * A pause, a resume, a confirm-stopped, maintenance and a planned drill are answered when the journal
- * has them: they hold then, whatever happens to batond. If it can't be written, "warning":TEXT says
- * so.
+ * A pause, a resume, a confirm-stopped, maintenance and a planned drill are answered when the
+ * journal has them: they hold then, whatever happens to batond. If it can't be written,
+ * "warning":TEXT says so.
  *
- * A move with "wait":true is answered when it has ended: {"ok":true,"plan","holder","epoch",
+ * A move with "wait":true is answered when it has ended: {"ok":true,"plan","active_node","epoch",
  * "took_ms","text"} if the handover is completed, {"ok":false,…} if it has ended any other way. A
  * drill has "drill" in the place of "plan". A client that accepts application/x-ndjson gets a line
  * for each thing that happens before that:

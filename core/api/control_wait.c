@@ -48,7 +48,7 @@ void control_wait_verdict(struct control_client *client, bool completed, const c
         json_object_set_new(line, "plan", json_integer((json_int_t)wait->plan_id));
     }
     json_object_set_new(
-        line, "holder",
+        line, "active_node",
         group->holder < 0 ? json_null() : text_json(group_node_name(group, group->holder)));
     json_object_set_new(line, "epoch", json_integer((json_int_t)group->epoch));
     json_object_set_new(

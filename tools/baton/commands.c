@@ -7,7 +7,7 @@ const struct command commands[] = {
      "show each group's holder, nodes and moves, and why it stays", NULL,
      "  baton status\n"
      "  baton status mail --watch\n"
-     "  baton status --json | jq -r '.groups[] | [.name, .holder] | @tsv'\n"},
+     "  baton status --json | jq -r '.groups[] | [.name, .active_node] | @tsv'\n"},
     {"why", "[GROUP]", 1, 1, command_why, "what blocks a failover or failback now", NULL,
      "  baton why mail\n"},
     {"failover", "[GROUP] [--to NODE] [--wait] [--force --reason TEXT]", 1, 1, command_failover,
@@ -15,7 +15,7 @@ const struct command commands[] = {
      "  baton failover mail --wait\n"
      "  baton failover mail --to server02 --reason \"kernel update on server01\"\n"},
     {"failback", "[GROUP]", 1, 1, command_failback,
-     "move the service back to the preferred node that is fit", NULL,
+     "move the service back to the preferred node that is healthy", NULL,
      "  baton failback mail --wait\n"},
     {"drill", "[GROUP] [--at TIME | --cancel | --wait] [--reason TEXT]", 1, 1, command_drill,
      "move the service to the standby and back, and measure the outage",

@@ -14,10 +14,10 @@ groups:
             Look: baton status {{ $labels.group }}. What it waits for: baton why {{ $labels.group }}.
 
       - alert: BatonHolds
-        expr: baton_group_hold == 1
+        expr: baton_group_blocked == 1
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.group }} holds ({{ $labels.hold }}): it will not move"
+          summary: "{{ $labels.group }} is blocked ({{ $labels.reason }}): it will not move"
           description: >-
             Baton makes no move until somebody decides. baton status {{ $labels.group }} gives the reason
             and the commands that end it. The service stays where it is meanwhile.
@@ -58,7 +58,7 @@ groups:
           summary: "{{ $labels.group }} has failed over"
           description: >-
             The service runs on another server. Why: baton history {{ $labels.group }} --since 30m.
-            Look after the server that failed: until it is fit, there is one standby fewer.
+            Look after the server that failed: until it is healthy, there is one standby fewer.
 
       - alert: BatonMovesOften
         expr: baton_group_moves >= 3
@@ -76,7 +76,7 @@ groups:
         annotations:
           summary: "{{ $labels.group }} has no standby"
           description: >-
-            If its server fails now, there is nowhere to go. Why the others are not fit:
+            If its server fails now, there is nowhere to go. Why the others are unhealthy:
             baton status {{ $labels.group }}.
 
       - alert: BatonPaused
@@ -121,7 +121,7 @@ groups:
         annotations:
           summary: "{{ $labels.group }}: the lease store does not answer {{ $labels.instance }}"
           description: >-
-            Without it the holder serves only as long as all other servers consent, and nothing moves.
+            Without it the active node serves only as long as all other servers consent, and nothing moves.
             Look at etcd: etcdctl endpoint health --cluster; then baton status {{ $labels.group }}.
 
       - alert: BatonControllerCutOff

@@ -110,7 +110,7 @@ static json_t *sight_json(const struct controller *controller)
 
     controller_sight(controller, &sight);
     return json_pack(
-        "{s:b,s:b,s:o}", "stale", sight.stale_ms > 0, "blind", sight.blind, "failsafe_holder",
+        "{s:b,s:b,s:o}", "stale", sight.stale_ms > 0, "blind", sight.blind, "failsafe_node",
         node_or_null(controller_group(controller), sight.failsafe_holder));
 }
 
@@ -129,15 +129,15 @@ static json_t *state_json(const struct controller *controller)
         json_array_append_new(
             nodes, json_pack(
                        "{s:s,s:s,s:s,s:s,s:o}", "name", node->name, "state",
-                       fsm_state_name(node->state), "fit", group_answer_name(node->fit), "serving",
-                       group_answer_name(node->serving), "maintenance",
+                       fsm_state_name(node->state), "healthy", group_answer_name(node->fit),
+                       "status", node_view_status(node->serving), "maintenance",
                        node->maintenance[0] != '\0' ? text_json(node->maintenance) : json_null()));
     }
     state = json_pack(
         "{s:s,s:s,s:o,s:I,s:b,s:o,s:b,s:o,s:i,s:o}", "group", group->name, "phase",
-        group->phase == GROUP_SETTLING ? "settling" : "running", "holder",
+        group->phase == GROUP_SETTLING ? "settling" : "running", "active_node",
         node_or_null(group, group->holder), "epoch", (json_int_t)group->epoch, "paused",
-        group->paused, "hold",
+        group->paused, "blocked",
         group->hold == GROUP_HOLD_NONE ? json_null() : json_string(group_hold_name(group->hold)),
         "shadow", group->shadow, "moving", moving_json(group), "unready",
         checks != NULL ? readiness_sum(checks).fail : 0, "nodes", nodes);

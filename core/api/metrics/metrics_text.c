@@ -115,7 +115,7 @@ static void hold(struct place *place)
     int i;
 
     for (i = GROUP_HOLD_NONE + 1; i < GROUP_HOLDS; i++) {
-        with(place, "hold", group_hold_name((enum group_hold)i), (int)place->group->hold == i);
+        with(place, "reason", group_hold_name((enum group_hold)i), (int)place->group->hold == i);
     }
 }
 
@@ -294,24 +294,20 @@ static void holder(struct place *place)
     one(place, place->group->holder == place->node);
 }
 
-static void answers(struct place *place, const char *label, enum group_answer is)
-{
-    static const enum group_answer each[] = {GROUP_YES, GROUP_NO, GROUP_UNSURE};
-    size_t i;
+static const enum group_answer answers[] = {GROUP_YES, GROUP_NO, GROUP_UNSURE};
 
-    for (i = 0; i < sizeof each / sizeof each[0]; i++) {
-        with(place, label, group_answer_name(each[i]), is == each[i]);
+static void healthy(struct place *place)
+{
+    for (size_t i = 0; i < sizeof answers / sizeof answers[0]; i++) {
+        with(place, "healthy", group_answer_name(answers[i]), place->shown->fit == answers[i]);
     }
 }
 
-static void fit(struct place *place)
+static void node_status(struct place *place)
 {
-    answers(place, "fit", place->shown->fit);
-}
-
-static void serving(struct place *place)
-{
-    answers(place, "serving", place->shown->serving);
+    for (size_t i = 0; i < sizeof answers / sizeof answers[0]; i++) {
+        with(place, "status", node_view_status(answers[i]), place->shown->serving == answers[i]);
+    }
 }
 
 static void maintenance(struct place *place)
@@ -392,8 +388,8 @@ static const struct metric {
      "the store, and watches none."},
 
     {"baton_group_active", GROUP, "gauge", active,
-     "1 while a node of the group is Active: it holds the baton, serves and is verified. "
-     "Absent while this peer can't see whether the holder serves."},
+     "1 while a node of the group is Active: it owns the group, serves and is verified. "
+     "Absent while this peer can't see whether the active node serves."},
     {"baton_outage_seconds_total", GROUP, "counter", outage,
      "Time in which no node of the group was Active: the service was down, impaired or being "
      "moved. "
@@ -403,9 +399,9 @@ static const struct metric {
     {"baton_group_epoch", GROUP, "gauge", epoch,
      "Number of the last grant of the baton; it only rises."},
     {"baton_group_paused", GROUP, "gauge", paused, "1 while an operator has paused the group."},
-    {"baton_group_hold", GROUP, "gauge", hold,
-     "1 for the hold that the group is in: it makes no move until somebody decides. All 0: no "
-     "hold."},
+    {"baton_group_blocked", GROUP, "gauge", hold,
+     "1 for the reason why the group is blocked: it makes no move until somebody decides. All 0: "
+     "it is not blocked."},
     {"baton_group_shadow", GROUP, "gauge", shadow,
      "1 if batond only watches and says what it would do."},
     {"baton_group_moves", GROUP, "gauge", moves,
@@ -423,9 +419,12 @@ static const struct metric {
      "Notices to administrators, by kind; each kind has hooks of that name."},
 
     {"baton_node_state", NODE, "gauge", state, "1 for the state that the node is in."},
-    {"baton_node_holder", NODE, "gauge", holder, "1 if the node holds the baton."},
-    {"baton_node_fit", NODE, "gauge", fit, "1 for what the policy says: may this node serve?"},
-    {"baton_node_serving", NODE, "gauge", serving, "1 for what was seen last: does it serve?"},
+    {"baton_node_owns_group", NODE, "gauge", holder,
+     "1 for the active node, which owns the group."},
+    {"baton_node_healthy", NODE, "gauge", healthy,
+     "1 for what the policy says: may this node serve?"},
+    {"baton_node_status", NODE, "gauge", node_status,
+     "1 for the result of the last status check: running, stopped or unknown."},
     {"baton_node_maintenance", NODE, "gauge", maintenance,
      "1 while an operator has taken the node out for maintenance."},
     {"baton_node_maintenance_end_timestamp_seconds", NODE, "gauge", maintenance_until,

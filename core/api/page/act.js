@@ -14,12 +14,12 @@ const titles = {
     maintenance: "Begin maintenance", "maintenance-end": "End maintenance", "maintenance-until": "Set the end",
 };
 
-const holder_of = group => group.nodes.find(node => node.holder);
+const holder_of = group => group.nodes.find(node => node.owns_group);
 
 function targets({ what, group }) {
     const holder = holder_of(group);
     const others = group.nodes.filter(node => node !== holder && can_take(node) && (what !== "failback" || node.priority < holder.priority));
-    return others.sort((a, b) => (b.fit === "yes") - (a.fit === "yes") || a.priority - b.priority);
+    return others.sort((a, b) => (b.healthy === "yes") - (a.healthy === "yes") || a.priority - b.priority);
 }
 
 // For how long clients were cut off in the last drill, or else how long the last move took.
@@ -42,7 +42,7 @@ function consequence({ what, group, node, to }, rows) {
     case "failback": return [
         el("p", null, holder ? `${name} stops on ${holder.name} and starts on ${to}. Clients are cut off${cut_off(group, rows)}`
             : `${name} starts on ${to}.`),
-        target.fit !== "yes" && el("p.bad", null, icon("warn"), ` ${to} is not fit: ${target.fit_why}. It may not serve there.`)];
+        target.healthy !== "yes" && el("p.bad", null, icon("warn"), ` ${to} is unhealthy: ${target.health_why}. It may not serve there.`)];
     case "drill": return [
         el("p", null, `${name} moves from ${holder.name} to ${to}, and back again. Both times clients are cut off${cut_off(group, rows)}`),
         el("label", null, el("span", null, "When (empty: now)"), el("input", { type: "datetime-local", name: "at" }))];
@@ -50,7 +50,7 @@ function consequence({ what, group, node, to }, rows) {
         holder?.name === node && el("p", null, `${name} moves away from ${node} first. Clients are cut off${cut_off(group, rows)}`),
         el("p", null, `During the maintenance ${node} does not take over, and Baton starts and repairs nothing there.`), until_field(false)];
     case "maintenance-until": return [el("p", null, `From that time on ${node} may get ${name} again.`), until_field(true)];
-    case "maintenance-end": return el("p", null, `${node} may get ${name} again as soon as it is fit, also by a failback.`);
+    case "maintenance-end": return el("p", null, `${node} may get ${name} again as soon as it is healthy, also by a failback.`);
     case "cancel": return el("p", null, "The planned drill will not run.");
     case "pause": return el("p", null, `Baton goes on watching ${name}, but does not move it. If ${holder?.name ?? "its server"} fails meanwhile, ${
         name} is down until you resume.`);
@@ -58,7 +58,7 @@ function consequence({ what, group, node, to }, rows) {
         el("p", null, `You confirm that ${node} is off, or does not serve ${name}. Baton starts ${name} on another server at once.`),
         el("p.bad", null, icon("warn"), ` If ${node} still serves, two servers write the same data.`),
         el("label.check", null, el("input", { type: "checkbox", required: true }), `I have seen that ${node} is off or stopped`)];
-    default: return el("p", null, group.hold ? advice(group).risk
+    default: return el("p", null, group.blocked ? advice(group).risk
         : `Baton looks at all servers afresh, and moves ${name} again when it has to.`);
     }
 }
@@ -85,7 +85,7 @@ export async function send_order(form) {
     try {
         await order(group.name, what === "cancel" ? "drill" : maintains ? "maintenance" : what, {
             reason, epoch,
-            ...(what === "failover" && { to, ...(target.fit !== "yes" && { force: true }) }),
+            ...(what === "failover" && { to, ...(target.healthy !== "yes" && { force: true }) }),
             ...(what === "confirm-stopped" && { node }),
             ...(maintains && { node, end: what === "maintenance-end" }),
             ...(until && { until: new Date(until).toISOString() }),
@@ -124,7 +124,7 @@ export function draw_order({ group: now, move, rows }) {
         sent ? el("div.stack", { "data-key": "sent" }, followed(move)) : el("div.stack", { "data-key": "ask" },
             choices.length > 1 && el("fieldset", null, el("legend", null, "To"), choices.map(node => el("label.check", null,
                 el("input", { type: "radio", name: "to", value: node.name, checked: node.name === to, "data-on": "target" }),
-                node.name, node.fit !== "yes" && el("span.soft", null, " not fit")))),
+                node.name, node.healthy !== "yes" && el("span.soft", null, " unhealthy")))),
             el("div.stack", { "data-key": "consequence" }, consequence(ask, rows)),
             el("label", null, el("span", null, "Reason, for the history"),
                 el("input", { name: "reason", required: true, maxlength: 200, autocomplete: "off" }))),

@@ -50,7 +50,7 @@ function take_group(group) {
 function take_state(state) {
     const before = known.groups.get(state.group);
     known.groups.set(state.group, {
-        ...before, ...state, name: state.group, hold: state.hold && { ...before?.hold, name: state.hold },
+        ...before, ...state, name: state.group, blocked: state.blocked && { ...before?.blocked, name: state.blocked },
         nodes: state.nodes.map(node => {
             const old = before?.nodes.find(other => other.name === node.name);
             return { ...old, ...node, began: old?.state === node.state ? old.began : Date.now() };

@@ -15,13 +15,13 @@ export const can_take = node => !node.maintenance && node.answers && node.alive 
 
 // Which orders make sense now; for the others, why not. The server has the last word.
 export function orders(group) {
-    const holder = group.nodes.find(node => node.name === group.holder);
+    const holder = group.nodes.find(node => node.name === group.active_node);
     const others = group.nodes.filter(node => node !== holder);
-    const unseen = group.hold?.name === "unconfirmed" && group.nodes.find(node => node.name === group.hold.node && node.serving === "unsure");
+    const unseen = group.blocked?.name === "unconfirmed" && group.nodes.find(node => node.name === group.blocked.node && node.status === "unknown");
     const busy = group.plans.length ? "a move is under way" : group.shadow ? "this Baton only watches"
-        : group.paused ? "it is paused" : group.phase === "settling" && !group.hold ? "Baton has just started"
+        : group.paused ? "it is paused" : group.phase === "settling" && !group.blocked ? "Baton has just started"
         : unseen ? `${unseen.name} may still serve` : group.peers?.stale_ms ? "etcd is unreachable"
-        : group.hold && !["unconfirmed", "ask"].includes(group.hold.name) ? "Baton waits for your decision" : null;
+        : group.blocked && !["unconfirmed", "ask"].includes(group.blocked.name) ? "Baton waits for your decision" : null;
     const better = holder ? others.filter(node => node.priority < holder.priority).sort((a, b) => a.priority - b.priority) : [];
     return {
         failover: { noun: "failover", label: holder ? "Fail over…" : "Start…", no: busy ?? (!others.length ? "there is no other server"
@@ -29,13 +29,13 @@ export function orders(group) {
             : others.some(can_take) ? null : "no other server can be reached") },
         failback: {
             noun: "failback", label: "Fail back…",
-            no: busy ?? (!holder ? "nobody holds it" : !better.length ? `${holder.name} is the preferred server`
-                : better.some(node => node.fit === "yes") ? null : `${better[0].name} is not fit`),
+            no: busy ?? (!holder ? "there is no active node" : !better.length ? `${holder.name} is the preferred server`
+                : better.some(node => node.healthy === "yes") ? null : `${better[0].name} is unhealthy`),
         },
         drill: { noun: "drill", label: "Drill…", no: busy ?? (holder?.state !== "Active" ? "it does not run well"
-            : others.some(node => node.fit === "yes") ? null : "no other server is fit") },
+            : others.some(node => node.healthy === "yes") ? null : "no other server is healthy") },
         pause: group.paused ? null : { noun: "pause", label: "Pause…", no: group.shadow ? "this Baton only watches"
-            : group.hold?.name === "frozen" ? "Baton waits for your decision" : null },
+            : group.blocked?.name === "frozen" ? "Baton waits for your decision" : null },
         resume: group.paused ? { label: "Resume…", no: null } : null,
     };
 }
@@ -78,21 +78,21 @@ const may_maintain = (group, node, me) => me.role === "operator" && !group.shado
 
 // The holder can only be taken out if the service can move away.
 const may_take_out = (group, node, me) => may_maintain(group, node, me) && !node.maintenance && !group.plans.length
-    && (!node.holder || (!orders(group).failover.no && group.nodes.some(other => other !== node && other.fit === "yes")));
+    && (!node.owns_group || (!orders(group).failover.no && group.nodes.some(other => other !== node && other.healthy === "yes")));
 
 function decision(group, me) {
-    if (!group.hold && !group.paused) return null;
-    if (!group.hold) {
+    if (!group.blocked && !group.paused) return null;
+    if (!group.blocked) {
         const why = no_verb(group.paused_why);
         return el("div.note.warn", { "data-key": "decision" }, el("p", null, el("b", null, "Paused"), why.startsWith("by ") ? " " : ": ", why));
     }
-    const { todo, risk } = advice(group), node = group.nodes.find(one => one.name === group.hold.node);
+    const { todo, risk } = advice(group), node = group.nodes.find(one => one.name === group.blocked.node);
     return el("div.note.act", { "data-key": "decision" },
-        el("p", null, el("b", null, `Waiting since ${moment(Date.parse(group.hold.since))}. `), todo),
+        el("p", null, el("b", null, `Waiting since ${moment(Date.parse(group.blocked.since))}. `), todo),
         me.role === "operator" && risk && el("div.orders", null,
-            node && node.serving !== "yes" && !group.peers
+            node && node.status !== "running" && !group.peers
                 && button("confirm-stopped", `${node.name} is off…`, { "data-node": node.name, class: "main" }),
-            button("resume", group.hold.name === "unconfirmed" ? "Look again…" : "Resume…")));
+            button("resume", group.blocked.name === "unconfirmed" ? "Look again…" : "Resume…")));
 }
 
 const step_sign = { done: "ok", failed: "fail", running: "move", recording: "move", resting: "move", skipped: "idle" };
@@ -129,15 +129,15 @@ function probe(group, node, one) {
 }
 
 function node_card(group, node, me, lost) {
-    const fit = { no: "Not fit", unsure: "Not known to be fit" }[node.fit];
+    const fit = { no: "Unhealthy", unsure: "Not known to be healthy" }[node.healthy];
     return el("article.node", { "data-key": node.name },
-        el("header", null, node.holder && baton(), el("h3", null, node.name, el("span.address", null, " ", node.address)),
+        el("header", null, node.owns_group && baton(), el("h3", null, node.name, el("span.address", null, " ", node.address)),
             el("span.state." + (sign[node.state] ?? "unknown"), null, icon(sign[node.state] ?? "unknown"), node_word(node))),
-        el("p.soft", null, `for ${span(Date.now() - node.began)}`, (node.fit === "yes" || node.maintenance) && node.state_why && `: ${node.state_why}`),
-        node.fit !== "yes" && !node.maintenance && el("p.bad", null, `${fit}: ${node.fit_why}`),
-        node.holder && node.serving !== "yes" && !group.plans.length && el("p.bad", null,
-            `${node.serving === "no" ? "Does not serve" : "Not known to serve"}: ${node.serving_why || node.state_why}`),
-        !node.holder && node.serving === "yes" && !group.plans.length && el("p.bad", null, "Serves without having the baton"),
+        el("p.soft", null, `for ${span(Date.now() - node.began)}`, (node.healthy === "yes" || node.maintenance) && node.state_why && `: ${node.state_why}`),
+        node.healthy !== "yes" && !node.maintenance && el("p.bad", null, `${fit}: ${node.health_why}`),
+        node.owns_group && node.status !== "running" && !group.plans.length && el("p.bad", null,
+            `${node.status === "stopped" ? "Does not serve" : "Not known to serve"}: ${node.status_why || node.state_why}`),
+        !node.owns_group && node.status === "running" && !group.plans.length && el("p.bad", null, "Unexpected instance: it runs here, but this is not the active node"),
         node.alive === false && el("p.bad", null, "Its own Baton does not report"),
         el("ul.probes", null, node.probes.map(one => probe(group, node, one))),
         may_take_out(group, node, me) && el("div.orders", null, button("maintenance", "Maintenance…",
@@ -149,7 +149,7 @@ function why_not(group) {
         const wants = why.wants === "yes" && !why.illegal;
         return el("li", null, icon(wants ? "move" : "idle"), el("span", null,
             el("b", null, `${why.node} ${why.to === "FailingBack" ? "takes it back" : "takes over"}: ${wants ? "yes" : "no"}. `),
-            why.reason, ".", why.illegal && !group.hold && ` Not allowed now: ${no_command(why.illegal)}.`,
+            why.reason, ".", why.illegal && !group.blocked && ` Not allowed now: ${no_command(why.illegal)}.`,
             why.again_in_ms != null && el("span.soft", null, ` Checked again in ${span(why.again_in_ms)}.`)));
     })));
 }
@@ -174,7 +174,7 @@ const lately = (group, rows) => rows && section("Lately", "lately", rows_list(ro
     el("p", null, el("a", { href: `#/history?group=${encodeURIComponent(group.name)}` }, "Search and export the history")));
 
 export function group_page({ group, me, lost, move, machine, rows, alone }) {
-    const told = headline(group), holder = group.nodes.find(node => node.holder);
+    const told = headline(group), holder = group.nodes.find(node => node.owns_group);
     const taken = rows?.find(row => row.kind === "transition" && Date.now() - row.wall_ms < 20000);
     return [
         !alone && el("p.back", { "data-key": "back" }, el("a", { href: "#/" }, "All services")),

@@ -20,7 +20,7 @@ function node_chip(node, holder) {
 }
 
 function row({ group, told }) {
-    const holder = group.nodes.find(node => node.name === group.holder);
+    const holder = group.nodes.find(node => node.name === group.active_node);
     return el("li.row." + told.level, { "data-key": group.name },
         el("a", { href: "#/group/" + encodeURIComponent(group.name) },
             icon(told.level),
@@ -28,7 +28,7 @@ function row({ group, told }) {
             el("span.line", null, told.line, holder?.state === "Active" && told.serves && told.level !== "move"
                 && el("span.soft", null, ` since ${moment(holder.began)}`)),
             el("span.need", null, told.need)),
-        el("ul.nodes", null, group.nodes.map(node => node_chip(node, group.holder))));
+        el("ul.nodes", null, group.nodes.map(node => node_chip(node, group.active_node))));
 }
 
 export function overview(groups) {

@@ -7,7 +7,7 @@ export function brief(group) {
     const plan = group.plans[0];
     return {
         ...group,
-        sight: group.peers && { stale: group.peers.stale_ms != null, blind: group.peers.blind, failsafe_holder: group.peers.failsafe.holder },
+        sight: group.peers && { stale: group.peers.stale_ms != null, blind: group.peers.blind, failsafe_node: group.peers.failsafe.active_node },
         unready: group.readiness?.checks.filter(check => check.outcome === "fail").length,
         moving: plan && { kind: plan.kind, from: plan.from, taker: plan.taker, step: plan.step, steps: plan.steps.length },
     };
@@ -29,9 +29,9 @@ export function headline({ headline: { level, busy, state, text } }) {
 
 // The same in short, from what `state` events have. { level: act|move|warn|ok, line, need }: act is for a person, now.
 export function verdict(group) {
-    const holder = group.nodes.find(node => node.name === group.holder);
-    const serves = holder?.serving === "yes";
-    const runs = group.nodes.filter(node => node.serving === "yes").length > 1 && !group.sight ? "Runs TWICE"
+    const holder = group.nodes.find(node => node.name === group.active_node);
+    const serves = holder?.status === "running";
+    const runs = group.nodes.filter(node => node.status === "running").length > 1 && !group.sight ? "Runs TWICE"
         : group.serves === "no" ? "DOWN" : group.serves === "yes" && holder ? `Runs on ${holder.name}` : "May be DOWN";
     const say = (level, line, need) => ({ level, line, need, serves });
 
@@ -39,21 +39,21 @@ export function verdict(group) {
         const { kind, taker } = group.moving;
         return say("move", `${under_way[kind] ?? kind} ${taker}`, "Baton is working on it. Wait.");
     }
-    if (group.hold) return say("act", runs, "Baton waits for your decision.");
-    const { stale, blind, failsafe_holder } = group.sight ?? {};
-    if (failsafe_holder) return say("warn", `Held by ${failsafe_holder}`, "It can't reach etcd, and keeps the baton by failsafe. Check etcd.");
+    if (group.blocked) return say("act", runs, "Baton waits for your decision.");
+    const { stale, blind, failsafe_node } = group.sight ?? {};
+    if (failsafe_node) return say("warn", `Held by ${failsafe_node}`, "It can't reach etcd, and keeps the baton by failsafe. Check etcd.");
     if (stale && !serves && (blind || !holder))
         return say("act", blind ? "Not known who serves" : "No server is known to serve", "This server can't reach etcd. Check etcd.");
     if (stale && serves) return say("warn", runs, "It can't fail over: etcd is unreachable. Check etcd.");
     if (group.phase === "settling") return say("move", "Finding out who serves", "Baton has just started. Wait.");
-    if (!holder) return say("act", "DOWN", group.paused ? "Paused: Baton won't start it." : "No server holds it.");
-    if (holder.serving === "no") return say("act", "DOWN", group.paused ? "Paused: Baton won't start it."
-        : group.nodes.some(node => node.fit === "yes") ? `${holder.name} holds it, but does not serve.`
-        : "No server is fit. Repair one of them.");
+    if (!holder) return say("act", "DOWN", group.paused ? "Paused: Baton won't start it." : "There is no active node.");
+    if (holder.status === "stopped") return say("act", "DOWN", group.paused ? "Paused: Baton won't start it."
+        : group.nodes.some(node => node.healthy === "yes") ? `${holder.name} is the active node, but the service is stopped.`
+        : "No server is healthy. Repair one of them.");
     if (!serves) return say("warn", runs, "Baton can't see whether it serves.");
     if (group.paused) return say("warn", runs, "Paused: it would not fail over.");
     if (holder.state !== "Active") return say("warn", runs, "The service is impaired. Look at what fails.");
-    if (!group.nodes.some(node => node !== holder && node.fit === "yes"))
+    if (!group.nodes.some(node => node !== holder && node.healthy === "yes"))
         return say("warn", runs, "No other server could take over.");
     if (group.unready) return say("warn", runs, "Not ready for a move. Look at the checks that fail.");
     return say("ok", runs, group.shadow ? "Only watched: this Baton takes no action." : "Nothing to do.");
@@ -85,7 +85,7 @@ export function step_line({ what, action, name, node }) {
 
 // What to do about a hold. `risk`: what resuming accepts; without it, resuming does not help.
 export function advice(group) {
-    const node = group.hold.node ?? "the server";
+    const node = group.blocked.node ?? "the server";
     return {
         unconfirmed: {
             todo: `Is ${node} off? Check at its power switch or hypervisor, not by a ping. Then confirm it.`,
@@ -106,7 +106,7 @@ export function advice(group) {
             todo: "This is a bug in Baton. Keep the history (Export, below) and report it, then check who serves, and resume.",
             risk: "Baton trusts what it sees now. First check that exactly one server serves.",
         },
-    }[group.hold.name] ?? { todo: "Read why, then resume." };
+    }[group.blocked.name] ?? { todo: "Read why, then resume." };
 }
 
 // Kinds of the journal that make a short history, and all that can be asked for.

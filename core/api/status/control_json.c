@@ -135,24 +135,24 @@ static json_t *node_status_json(
     set(object, "since", control_json_time(moment->wall_ms - ago_ms(moment, node->state_since_ms)));
     set_int(object, "for_ms", ago_ms(moment, node->state_since_ms));
     set_status_text(object, "state_why", node->state_why);
-    set_bool(object, "holder", group->holder == index);
-    set_status_text(object, "fit", group_answer_name(node->fit));
-    set_int(object, "fit_for_ms", ago_ms(moment, node->fit_since_ms));
-    set_status_text(object, "fit_why", node->fit_why);
+    set_bool(object, "owns_group", group->holder == index);
+    set_status_text(object, "healthy", group_answer_name(node->fit));
+    set_int(object, "health_for_ms", ago_ms(moment, node->fit_since_ms));
+    set_status_text(object, "health_why", node->fit_why);
     maintenance_fill(object, node, moment->wall_ms);
-    set_status_text(object, "serving", group_answer_name(node->serving));
-    set_status_text(object, "serving_why", node->serving_why);
+    set_status_text(object, "status", node_view_status(node->serving));
+    set_status_text(object, "status_why", node->serving_why);
     if (node->serving_seen_ms != 0) {
-        set_int(object, "serving_age_ms", ago_ms(moment, node->serving_seen_ms));
-        set_int(object, "serving_for_ms", ago_ms(moment, node->serving_since_ms));
+        set_int(object, "status_age_ms", ago_ms(moment, node->serving_seen_ms));
+        set_int(object, "status_for_ms", ago_ms(moment, node->serving_since_ms));
     }
     set_bool(object, "answers", group_node_answers(group, index));
-    set_bool(object, "out", node->confirmed_out);
+    set_bool(object, "clear", node->confirmed_out);
     if (group->peers != NULL) {
         set_bool(object, "alive", node_view_alive(controller, index));
         if (group->peers->hold[index] != GROUP_HOLD_NONE) {
             set_status_text(
-                object, "own_hold", group_hold_name((enum group_hold)group->peers->hold[index]));
+                object, "blocked", group_hold_name((enum group_hold)group->peers->hold[index]));
         }
     }
     for (i = 0; i < group->rules.n_probes; i++) {
@@ -382,7 +382,7 @@ json_t *control_json_group(const struct controller *controller, struct world *wo
     set_status_text(object, "name", group->name);
     set(object, "addresses", addresses_json(site));
     set_status_text(object, "phase", group->phase == GROUP_SETTLING ? "settling" : "running");
-    set_node(object, "holder", group, group->holder);
+    set_node(object, "active_node", group, group->holder);
     set_int(object, "epoch", group->epoch);
     set_status_text(object, "serves", group_answer_name(serves));
     if (serves == GROUP_NO) {
@@ -396,7 +396,7 @@ json_t *control_json_group(const struct controller *controller, struct world *wo
     if (group->paused) {
         set_status_text(object, "paused_why", group->paused_why);
     }
-    set(object, "hold", hold_json(&moment, group));
+    set(object, "blocked", hold_json(&moment, group));
     set(object, "moves", moves_json(&moment, group));
     set(object, "alerts", control_json_alerts(group));
     set(object, "peers", control_json_peers(controller, world));

@@ -71,8 +71,8 @@ static json_t *failsafe_json(
     return json_pack(
         "{s:b,s:b,s:o,s:o,s:o,s:o}", "serves", group_serves_by_consent(group), "asks",
         lease->asks_peers, "vouched_ago_ms", ago(now_ms, lease->consent_ms), "error",
-        text_or_null(lease->peers_error), "holder", node_or_null(group, sight->failsafe_holder),
-        "asked_ago_ms",
+        text_or_null(lease->peers_error), "active_node",
+        node_or_null(group, sight->failsafe_holder), "asked_ago_ms",
         sight->failsafe_holder != GROUP_NOBODY ? json_integer(sight->asked_ago_ms) : json_null());
 }
 

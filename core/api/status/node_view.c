@@ -53,6 +53,11 @@ const struct group_node *node_view_node(
     return copy;
 }
 
+const char *node_view_status(enum group_answer running)
+{
+    return running == GROUP_YES ? "running" : running == GROUP_NO ? "stopped" : "unknown";
+}
+
 bool node_view_alive(const struct controller *controller, int node)
 {
     const struct group_peers *peers = controller_group(controller)->peers;

@@ -12,6 +12,9 @@
 const struct group_node *node_view_node(
     const struct controller *controller, int node, struct group_node *copy);
 
+/* The result of a status check as a word: "running", "stopped" or "unknown". */
+const char *node_view_status(enum group_answer running);
+
 /* Is the node's own Baton known to run? Without peers: true. */
 bool node_view_alive(const struct controller *controller, int node);
 

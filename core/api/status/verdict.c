@@ -58,13 +58,13 @@ static void say_state(const json_t *group, struct verdict *verdict)
     const json_t *nodes = json_object_get(group, "nodes");
     int64_t down_ms = number_of(group, "down_for_ms");
     char names[256], span[64];
-    int running = names_with(nodes, "serving", "yes", names);
+    int running = names_with(nodes, "status", "running", names);
 
     /* What peers say of each other comes late, so a move among them may look like two. */
     if (running > 1 && !json_is_object(json_object_get(group, "peers"))) {
         SAY(verdict->state, "runs TWICE, on %s", names);
     } else if (is(group, "serves", "yes") && (running == 1 || holder_of(group) != NULL)) {
-        SAY(verdict->state, "runs on %s", running == 1 ? names : text_of(group, "holder"));
+        SAY(verdict->state, "runs on %s", running == 1 ? names : text_of(group, "active_node"));
     } else if (is(group, "serves", "no")) {
         SAY(verdict->state, "is DOWN%s%s", down_ms < 1000 ? "" : " for ",
             down_ms < 1000 ? "" : date_span(down_ms / 1000 * 1000, span, sizeof span));
@@ -88,16 +88,16 @@ static void say_trouble(const json_t *group, const json_t *node, struct verdict 
 
     if (json_is_false(json_object_get(node, "alive"))) {
         SAY(verdict->text, "The Baton of %s is silent.", name);
-    } else if (is(node, "serving", "unsure") && count > 0 && !is_set(node, "answers")) {
+    } else if (is(node, "status", "unknown") && count > 0 && !is_set(node, "answers")) {
         SAY(verdict->text, "%s does not answer.", name);
-    } else if (count == 1 && is_set(node, "holder") && is(group, "serves", "yes")) {
+    } else if (count == 1 && is_set(node, "owns_group") && is(group, "serves", "yes")) {
         /* After "runs on", the name of a probe does not tell what is wrong. */
         SAY(verdict->text, "On %s, the probe %s fails: %s.", name, failed,
             text_of(first_with(node, "probes", "name", failed), "detail"));
     } else if (count > 0) {
         SAY(verdict->text, "On %s, %s %s.", name, failed, count == 1 ? "fails" : "fail");
-    } else if (is(node, "fit", "no")) {
-        SAY(verdict->text, "%s is not fit: %s.", name, text_of(node, "fit_why"));
+    } else if (is(node, "healthy", "no")) {
+        SAY(verdict->text, "%s is unhealthy: %s.", name, text_of(node, "health_why"));
     } else if (is(node, "state", "Active")) { /* so the reason to leave it came from outside */
         SAY(verdict->text, "Your monitoring system has raised an alarm about %s.", name);
     } else {
@@ -118,7 +118,7 @@ static int standbys_with(const json_t *group, const char *fit, char names[256])
             json_array_append(standbys, node);
         }
     }
-    count = names_with(standbys, "fit", fit, names);
+    count = names_with(standbys, "healthy", fit, names);
     json_decref(standbys);
     return count;
 }
@@ -147,7 +147,7 @@ static const json_t *first_unwell(const json_t *group)
 
     EACH_NODE(group, i, node)
     {
-        if (!is_set(node, "holder") && !is(node, "state", "Standby") &&
+        if (!is_set(node, "owns_group") && !is(node, "state", "Standby") &&
             text_of(node, "maintenance")[0] == '\0') {
             return node;
         }
@@ -158,10 +158,10 @@ static const json_t *first_unwell(const json_t *group)
 static void hold_unconfirmed(const json_t *group, const char *name, struct verdict *verdict)
 {
     const json_t *node = first_with(group, "nodes", "name", name);
-    bool runs_unseen = is(node, "serving", "unsure") && is_set(node, "answers") &&
-                       is_set(node, "holder") && is(group, "serves", "yes");
+    bool runs_unseen = is(node, "status", "unknown") && is_set(node, "answers") &&
+                       is_set(node, "owns_group") && is(group, "serves", "yes");
 
-    if (is(node, "serving", "yes") || runs_unseen) {
+    if (is(node, "status", "running") || runs_unseen) {
         SAY(verdict->text, "Baton can't stop it on %s.", name);
     } else if (is_set(node, "answers")) {
         SAY(verdict->text, "Baton can't see whether it runs on %s.", name);
@@ -178,9 +178,9 @@ static void hold_unconfirmed(const json_t *group, const char *name, struct verdi
             text_of(group, "name"));
     } else {
         SAY(verdict->advice,
-            is(node, "serving", "yes") ? "Switch %s off."
-            : is_set(node, "answers")  ? "Is it stopped on %s?"
-                                       : "Is %s off?",
+            is(node, "status", "running") ? "Switch %s off."
+            : is_set(node, "answers")     ? "Is it stopped on %s?"
+                                          : "Is %s off?",
             name);
         SAY(verdict->advice, "Then: baton confirm-stopped %s %s --reason \"how I know\"",
             text_of(group, "name"), name);
@@ -195,7 +195,7 @@ static bool judge_silence(const json_t *group, struct verdict *verdict)
 
     EACH_NODE(group, i, node)
     {
-        if (!is(node, "serving", "unsure") || is_set(node, "answers")) {
+        if (!is(node, "status", "unknown") || is_set(node, "answers")) {
             return false;
         }
     }
@@ -212,7 +212,7 @@ static bool judge_silence(const json_t *group, struct verdict *verdict)
 
 static bool judge_hold(const json_t *group, struct verdict *verdict)
 {
-    const json_t *hold = json_object_get(group, "hold");
+    const json_t *hold = json_object_get(group, "blocked");
     const json_t *cause = holder_of(group) != NULL ? holder_of(group) : first_unwell(group);
     const char *name = text_of(group, "name"), *node = text_of(hold, "node");
 
@@ -229,8 +229,9 @@ static bool judge_hold(const json_t *group, struct verdict *verdict)
         say_standbys(group, verdict);
         SAY(verdict->advice, "Shall %s take over? Then: baton failover %s --to %s%s", node, name,
             node,
-            is(first_with(group, "nodes", "name", node), "fit", "yes") ? ""
-                                                                       : " --force --reason TEXT");
+            is(first_with(group, "nodes", "name", node), "healthy", "yes")
+                ? ""
+                : " --force --reason TEXT");
     } else if (is(hold, "name", "two-serve")) {
         SAY(verdict->text, "Baton has no record of which one may.");
         SAY(verdict->advice, "Stop it by hand on all but one; Baton adopts that one.");
@@ -267,16 +268,17 @@ static bool judge_sight(const json_t *group, struct verdict *verdict)
     char stale[64];
 
     date_span(number_of(peers, "stale_ms") / 1000 * 1000, stale, sizeof stale);
-    if (text_of(failsafe, "holder")[0] != '\0') {
+    if (text_of(failsafe, "active_node")[0] != '\0') {
         verdict->level = VERDICT_WARNING;
         snprintf(
-            verdict->state, sizeof verdict->state, "is held by %s", text_of(failsafe, "holder"));
+            verdict->state, sizeof verdict->state, "is held by %s",
+            text_of(failsafe, "active_node"));
         SAY(verdict->text,
             "It can't reach etcd, and keeps the baton by failsafe (last heard %lld s ago).",
             (long long)number_of(failsafe, "asked_ago_ms") / 1000);
     } else if (number_of(peers, "stale_ms") == 0) {
         return false;
-    } else if (is_set(peers, "blind") || !is(group, "holder", self)) {
+    } else if (is_set(peers, "blind") || !is(group, "active_node", self)) {
         verdict->level = is_set(peers, "blind") ? VERDICT_UNKNOWN : VERDICT_CRITICAL;
         replace_state(verdict, is_set(peers, "blind") ? "is in an UNKNOWN state" : "may be DOWN");
         SAY(verdict->text, "%s has not reached etcd for %s.", self, stale);
@@ -284,7 +286,7 @@ static bool judge_sight(const json_t *group, struct verdict *verdict)
             SAY(verdict->text, "%s",
                 last[0] != '\0' ? "It has lost the baton." : "Nobody held the baton then.");
         } else if (last[0] != '\0') {
-            SAY(verdict->text, "The last known holder is %s.", last);
+            SAY(verdict->text, "The last known active node is %s.", last);
         }
     } else {
         verdict->level =
@@ -330,8 +332,8 @@ static bool judge_move(const json_t *group, struct verdict *verdict)
             is(plan, "kind", "start") ? "starting it on" : "moving it to", target);
     } else if (is(plan, "kind", "evict")) {
         verdict->level = VERDICT_CRITICAL;
-        SAY(verdict->text, "Baton is stopping it on %s, which does not hold the baton.", target);
-    } else if (is(group, "holder", target) && !is(holder_of(group), "state", "Active")) {
+        SAY(verdict->text, "Baton is stopping it on %s, which is not the active node.", target);
+    } else if (is(group, "active_node", target) && !is(holder_of(group), "state", "Active")) {
         verdict->level = VERDICT_CRITICAL;
         say_trouble(group, holder_of(group), verdict);
         SAY(verdict->text, "Baton is repairing it there.");
@@ -396,7 +398,7 @@ static bool judge_service(const json_t *group, struct verdict *verdict)
         return false;
     }
     verdict->level = VERDICT_CRITICAL;
-    if (holder != NULL && (!is_set(group, "paused") || is(holder, "fit", "no"))) {
+    if (holder != NULL && (!is_set(group, "paused") || is(holder, "healthy", "no"))) {
         say_trouble(group, holder, verdict);
     }
     if (judge_pause(group, verdict) || (first_with(group, "nodes", "state", "Standby") == NULL &&
@@ -404,7 +406,7 @@ static bool judge_service(const json_t *group, struct verdict *verdict)
         return true;
     }
     say_standbys(group, verdict);
-    if (first_with(group, "nodes", "own_hold", "ask") != NULL) {
+    if (first_with(group, "nodes", "blocked", "ask") != NULL) {
         SAY(verdict->advice, "Shall another server take over? Then: baton failover %s",
             text_of(group, "name"));
     } else {
@@ -418,12 +420,12 @@ static bool judge_parts(const json_t *group, struct verdict *verdict)
 {
     const json_t *holder = holder_of(group);
 
-    if (!is(group, "serves", "unsure") || !is(holder, "serving", "yes")) {
+    if (!is(group, "serves", "unsure") || !is(holder, "status", "running")) {
         return false;
     }
     verdict->level = VERDICT_WARNING;
     SAY(verdict->text, "Only a part of it runs on %s: %s.", text_of(holder, "name"),
-        text_of(holder, "serving_why"));
+        text_of(holder, "status_why"));
     SAY(verdict->advice, "To see what Baton waits for: baton why %s", text_of(group, "name"));
     return true;
 }
@@ -466,7 +468,7 @@ static bool judge_standbys(const json_t *group, struct verdict *verdict)
     say_trouble(group, node, verdict);
     if (json_is_false(json_object_get(node, "alive"))) {
         SAY(verdict->advice, "Is %s on? There: systemctl status batond", text_of(node, "name"));
-    } else if (is(node, "fit", "no")) {
+    } else if (is(node, "healthy", "no")) {
         SAY(verdict->advice, "Repair %s: until then it can't take over.", text_of(node, "name"));
     }
     return true;

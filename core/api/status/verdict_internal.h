@@ -59,7 +59,7 @@ static inline const json_t *first_with(
 
 static inline const json_t *holder_of(const json_t *group)
 {
-    return first_with(group, "nodes", "name", text_of(group, "holder"));
+    return first_with(group, "nodes", "name", text_of(group, "active_node"));
 }
 
 #endif

@@ -13,7 +13,7 @@ static bool judge_looks(const json_t *group, struct verdict *verdict)
 
     EACH_NODE(group, i, node)
     {
-        if (is(node, "serving", "unsure") && number_of(node, "serving_for_ms") > UNSEEN_MS) {
+        if (is(node, "status", "unknown") && number_of(node, "status_for_ms") > UNSEEN_MS) {
             verdict->level = VERDICT_WARNING;
             SAY(verdict->text, "A failover would wait for you: Baton can't see what runs on %s.",
                 text_of(node, "name"));
@@ -55,10 +55,10 @@ static bool judge_fitness(const json_t *group, struct verdict *verdict)
 
     EACH_NODE(group, i, node)
     {
-        if (is(node, "state", "Standby") && is(node, "fit", "unsure")) {
+        if (is(node, "state", "Standby") && is(node, "healthy", "unsure")) {
             verdict->level = VERDICT_WARNING;
             SAY(verdict->text, "Baton can't tell whether %s could take over: %s.",
-                text_of(node, "name"), text_of(node, "fit_why"));
+                text_of(node, "name"), text_of(node, "health_why"));
             SAY(verdict->advice, "To see why: baton preflight %s", text_of(group, "name"));
             return true;
         }

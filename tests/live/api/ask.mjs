@@ -235,7 +235,7 @@ await so("what only goes into the history is an event, too", async () => {
 });
 await so("one that was refused may come again", async () => {
     const headers = { "Idempotency-Key": "7c9e667a" };
-    says(await act("failover", { to: (await group()).holder }, { headers }), 409, "");
+    says(await act("failover", { to: (await group()).active_node }, { headers }), 409, "");
     same((await act("pause", {}, { headers })).status, 200);
     same((await act("resume", {})).status, 200);
 });
@@ -268,7 +268,7 @@ await so("two thousand connections keep nobody from moving the service", async (
     await steady();
     const moved = await act("failover", { wait: true, to: "server02" });
     same(moved.status, 200, moved.text);
-    same(command("status", "--json").includes('"holder": "server02"'), true, "server02 holding it");
+    same(command("status", "--json").includes('"active_node": "server02"'), true, "server02 holding it");
     crowd.forEach(one => one.destroy());
 });
 await so("a stream tells what happens, and goes on where it ended", async () => {

@@ -69,7 +69,7 @@ refuses() { ! reloads "$1" && grep -qF -- "$2" "$work/said"; }
 watched() { # N…: the groups that have a holder, in one line
     local n
     for n in "$@"; do
-        of "$n" status --json | jq -r '.groups[] | select(.holder != null) | .name' 2>/dev/null
+        of "$n" status --json | jq -r '.groups[] | select(.active_node != null) | .name' 2>/dev/null
     done | sort | xargs
 }
 watch() { [ "$(watched "${@:2}")" = "$1" ]; } # GROUPS N…

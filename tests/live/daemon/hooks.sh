@@ -138,7 +138,7 @@ wait_for 60 holder_is server01 || fail "server01 is not adopted"
 ask failover files --wait || fail "no planned move"
 hook blocked 10-good 'id -un; echo "$BATON_ACTIVE_NODE $BATON_TEST"'
 try_event blocked || fail "a hook that ends well fails in a test"
-try_is '.ok and .hooks[0].code == 0 and .holder == "server02"'
+try_is '.ok and .hooks[0].code == 0 and .active_node == "server02"'
 try_is ".hooks[0].out == \"$(stat -c %U "/proc/$daemon")\\nserver02 yes\\n\""
 hook blocked 20-bad 'echo "no route" >&2; exit 75'
 ! try_event blocked || fail "a hook that fails is fine in a test"

@@ -34,7 +34,7 @@ gone_or_on() {
 
 # shellcheck disable=SC2317
 fit_again() {
-    gone || ask status --json | jq -e '.groups[0].nodes[0].fit == "yes"' >/dev/null
+    gone || ask status --json | jq -e '.groups[0].nodes[0].healthy == "yes"' >/dev/null
 }
 
 # shellcheck disable=SC2317

@@ -22,7 +22,7 @@ logged() {
 
 # shellcheck disable=SC2317
 all_fit() {
-    ask status --json | jq -e '[.groups[0].nodes[].fit] | all(. == "yes")' >/dev/null
+    ask status --json | jq -e '[.groups[0].nodes[].healthy] | all(. == "yes")' >/dev/null
 }
 
 moves() {

@@ -40,12 +40,12 @@ second_says() {
 }
 
 second_held_by() {
-    second_says status --json | jq -e --arg name "$1" '.groups[0].hold.name == $name' >/dev/null
+    second_says status --json | jq -e --arg name "$1" '.groups[0].blocked.name == $name' >/dev/null
 }
 
 second_has() { # HOLDER
     [ "$(serving)" = 1 ] && second_says status --json | jq -e --arg node "$1" '
-        .groups[0] | .holder == $node and (.nodes[] | select(.name == $node) | .state == "Active")' >/dev/null
+        .groups[0] | .active_node == $node and (.nodes[] | select(.name == $node) | .state == "Active")' >/dev/null
 }
 
 one_holds() { held_by epoch || second_held_by epoch; }

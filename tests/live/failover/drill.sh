@@ -9,7 +9,7 @@ lab_guard "${LAB_QUICK[@]}"
 
 drill() { lab_baton drill mail --wait --json >"$LAB_DIR/drill"; }
 check "the drill ends" drill
-check "it went well" jq -es 'last | .ok and .drill.last.ok and .holder == "server01"' "$LAB_DIR/drill"
+check "it went well" jq -es 'last | .ok and .drill.last.ok and .active_node == "server01"' "$LAB_DIR/drill"
 # A move may be over between two of its probes; then it reports 0.
 check "it reports the outage of both moves" \
     jq -es 'last.drill.last | [.there_ms, .back_ms] | all(type == "number" and . < 5000)' "$LAB_DIR/drill"

@@ -15,7 +15,7 @@ state() {
 }
 is_as_before() { state | diff "$LAB_DIR/before" -; }
 # batond acts on what it has observed, so after further observations it would have acted.
-has_probed_again() { lab_status '.nodes[0].fit_why | capture("service failed (?<n> *[0-9]+) times").n | tonumber >= 12'; }
+has_probed_again() { lab_status '.nodes[0].health_why | capture("service failed (?<n> *[0-9]+) times").n | tonumber >= 12'; }
 
 lab_serve_on server01 && lab_configure "${LAB_QUICK[@]}" || exit 2
 require "batond starts" lab_start_batond --shadow

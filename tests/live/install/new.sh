@@ -107,7 +107,7 @@ check "the same service again" refuses 1 "guards redis-server.service" again "${
 on_both let_root_in yes
 second_group() {
     lab_baton new "${flags[@]}" --user root --unit other --address none --yes --json </dev/null |
-        jq -e '.groups[0] | .name == "other" and .holder == "server01"' && lab_on server01 systemctl is-active other
+        jq -e '.groups[0] | .name == "other" and .active_node == "server01"' && lab_on server01 systemctl is-active other
 }
 check "a second group, by root's password" second_group
 check "... the first stays where it is" serves server02 server01

@@ -33,7 +33,7 @@ tests:
               summary: "mail has failed over"
               description: >-
                 The service runs on another server. Why: baton history mail --since 30m.
-                Look after the server that failed: until it is fit, there is one standby fewer.
+                Look after the server that failed: until it is healthy, there is one standby fewer.
 
   # A batond that has just started does not know who serves: no alert.
   - interval: 15s
@@ -49,17 +49,17 @@ tests:
   # A hold is told at once, by its name.
   - interval: 15s
     input_series:
-      - series: 'baton_group_hold{group="mail",instance="monitor",hold="unconfirmed"}'
+      - series: 'baton_group_blocked{group="mail",instance="monitor",reason="unconfirmed"}'
         values: "0 1 1"
-      - series: 'baton_group_hold{group="mail",instance="monitor",hold="policy"}'
+      - series: 'baton_group_blocked{group="mail",instance="monitor",reason="policy"}'
         values: "0 0 0"
     alert_rule_test:
       - eval_time: 15s
         alertname: BatonHolds
         exp_alerts:
-          - exp_labels: { severity: critical, group: mail, instance: monitor, hold: unconfirmed }
+          - exp_labels: { severity: critical, group: mail, instance: monitor, reason: unconfirmed }
             exp_annotations:
-              summary: "mail holds (unconfirmed): it will not move"
+              summary: "mail is blocked (unconfirmed): it will not move"
               description: >-
                 Baton makes no move until somebody decides. baton status mail gives the reason
                 and the commands that end it. The service stays where it is meanwhile.
@@ -83,7 +83,7 @@ tests:
             exp_annotations:
               summary: "mail has no standby"
               description: >-
-                If its server fails now, there is nowhere to go. Why the others are not fit:
+                If its server fails now, there is nowhere to go. Why the others are unhealthy:
                 baton status mail.
 
   # batond is away.

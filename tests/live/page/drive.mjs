@@ -125,13 +125,13 @@ await so("a failback is asked for by keyboard, and its consequence is named", as
 });
 await so("it takes a reason", async () => {
     await page.keyboard.press("Enter");
-    return (await page.locator("dialog .steps").count()) === 0 && status().holder === "server02";
+    return (await page.locator("dialog .steps").count()) === 0 && status().active_node === "server02";
 });
 await so("then it happens, and is followed to its end", async () => {
     await page.keyboard.type(reason);
     await page.keyboard.press("Enter");
     await shows(page, "dialog .good", "done");
-    return status().holder === "server01";
+    return status().active_node === "server01";
 });
 await so("Escape closes it, and one is where one was", async () => {
     await page.keyboard.press("Escape");

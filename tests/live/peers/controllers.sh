@@ -72,7 +72,7 @@ of() { # N WORD…: ask controller N
 watched() {
     local n
     for n in "$@"; do
-        of "$n" status --json | jq -r '.groups[] | select(.holder != null) | .name' 2>/dev/null
+        of "$n" status --json | jq -r '.groups[] | select(.active_node != null) | .name' 2>/dev/null
     done | sort
 }
 all_are_watched_by() { # N…: each group by one of them
@@ -85,7 +85,7 @@ is_now() { # GROUP HOLDER EPOCH N…: by whichever of these has it
     local group=$1 wanted="$2 $3" n
     shift 3
     for n in "$@"; do
-        of "$n" status "$group" --json | jq -re '.groups[0] | "\(.holder) \(.epoch)"' 2>/dev/null
+        of "$n" status "$group" --json | jq -re '.groups[0] | "\(.active_node) \(.epoch)"' 2>/dev/null
     done | grep -qx "$wanted"
 }
 is_paused() { # GROUP N…
@@ -160,7 +160,7 @@ ok "$group is paused still" is_paused "$group" 1 2
 # One that stands still for longer than its lease finds that all is taken, and does nothing.
 has_one_that_can_move() {
     group=$(of 1 status --json |
-        jq -r '[.groups[] | select(.holder == "server01" and .epoch == 1 and (.paused | not)).name][0] // empty')
+        jq -r '[.groups[] | select(.active_node == "server01" and .epoch == 1 and (.paused | not)).name][0] // empty')
     [ -n "$group" ]
 }
 ok "control01 has some" has_one_that_can_move

@@ -12,7 +12,7 @@ peers_guard "${LAB_QUICK[@]}" every=1 settle=4
 
 edit() { lab_on "$1" sed -i "$2" /etc/baton/baton.xml && peers_restart "$1"; } # SERVER SED_SCRIPT
 shows() { peers_at "$1" lab_baton status --json | grep -F -- "$2"; }
-lacks() { shows "$1" '"holder"' >/dev/null && ! shows "$1" "$2"; }
+lacks() { shows "$1" '"active_node"' >/dev/null && ! shows "$1" "$2"; }
 is_gone() { peers_etcdctl server01 get --write-out json "/baton/$1" | jq -e '.header and (.count // 0) == 0'; } # KEY
 move() { wait_for 30 peers_move "$1" "$2" && peers_await_active 30 "$2"; }
 

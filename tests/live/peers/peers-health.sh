@@ -62,7 +62,7 @@ peers_kill server01 batond
 for host in "${LAB_SERVERS[@]}"; do peers_signal STOP "$host" etcd; done
 peers_signal STOP server02 batond
 check "a standby says that it does not know who serves" wait_for 20 prints server03 check \
-    "^BATON UNKNOWN .*server03 has not reached etcd for .* The last known holder is server02"
+    "^BATON UNKNOWN .*server03 has not reached etcd for .* The last known active node is server02"
 check "so do its metrics" not prints server03 metrics '^baton_group_active'
 peers_signal CONT server02 batond
 check "a node that wakes up after its lease answers 503 at once" test "$(code server02 /mail)" = 503

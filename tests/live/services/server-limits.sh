@@ -25,7 +25,7 @@ all_groups_well() {
     local number
     lab_all_well server01 || return
     for number in 1 2 3; do
-        LAB_GROUP=app$number lab_status 'any(.nodes[]; .state == "Active") and all(.nodes[]; .fit == "yes")' || return
+        LAB_GROUP=app$number lab_status 'any(.nodes[]; .state == "Active") and all(.nodes[]; .healthy == "yes")' || return
     done
 }
 

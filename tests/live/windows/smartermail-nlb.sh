@@ -42,7 +42,7 @@ wait_for() { # SECONDS COMMAND...
 baton() { "$build/tools/baton/baton" "$1" --socket "$work/control.sock" "${@:2}"; }
 state_is() { # HOLDER STATES
     baton status --json | jq -e --arg holder "$1" --arg states "$2" '.groups[0] |
-        .holder == $holder and ([.nodes[].state] | join(" ")) == $states and (.plans | length) == 0'
+        .active_node == $holder and ([.nodes[].state] | join(" ")) == $states and (.plans | length) == 0'
 }
 
 # ---- The hosts, and who clients reach ------------------------------------------------------
@@ -105,7 +105,7 @@ baton failover mail --to server02 >/dev/null
 ok "a step that hangs is under way" wait_for 20 is 'return lab.server01.in_trouble' stop-nlbclusternode
 lua 'lab.server01.faults = { down = true }' >/dev/null
 ok "the host goes down in the middle: held, nothing is started" wait_for 60 bash -c \
-    "'$build/tools/baton/baton' status --socket '$work/control.sock' --json | jq -e '.groups[0].hold.kind // .groups[0].hold | tostring | test(\"unconfirmed\")'"
+    "'$build/tools/baton/baton' status --socket '$work/control.sock' --json | jq -e '.groups[0].blocked.kind // .groups[0].blocked | tostring | test(\"unconfirmed\")'"
 ok "nobody else was started" is 'return lab.server02.nlb.state' Stopped
 lua 'lab.server01.faults = {}' >/dev/null
 ok "it comes back, and one serves" wait_for 60 is 'return lab.serving() ~= ""' true

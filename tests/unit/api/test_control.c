@@ -146,11 +146,11 @@ TEST(status_tells_the_group_with_stable_names)
     ck_assert(json_is_true(json_object_get(answer, "ok")));
     ck_assert_int_eq((int)json_array_size(json_object_get(answer, "groups")), 1);
     ck_assert_str_eq(text_of(group, "name"), "mail");
-    ck_assert_str_eq(text_of(group, "holder"), "server01");
+    ck_assert_str_eq(text_of(group, "active_node"), "server01");
     ck_assert_int_eq(json_integer_value(json_object_get(group, "epoch")), 1);
-    ck_assert(json_is_null(json_object_get(group, "hold")));
+    ck_assert(json_is_null(json_object_get(group, "blocked")));
     ck_assert_str_eq(text_of(node, "state"), "Active");
-    ck_assert_str_eq(text_of(node, "fit"), "yes");
+    ck_assert_str_eq(text_of(node, "healthy"), "yes");
     ck_assert_str_eq(text_of(node, "since"), "2026-01-01T00:00:00.050Z");
     ck_assert_str_eq(text_of(probe, "status"), "ok");
     ck_assert_int_le(json_integer_value(json_object_get(probe, "age_ms")), 1000);
@@ -174,7 +174,7 @@ TEST(a_banner_that_is_no_utf8_breaks_no_answer)
 TEST(a_hold_is_told_with_name_reason_and_age)
 {
     json_t *answer = ask("GET /v1/groups/empty");
-    json_t *hold = json_object_get(json_object_get(answer, "group"), "hold");
+    json_t *hold = json_object_get(json_object_get(answer, "group"), "blocked");
 
     ck_assert_str_eq(text_of(hold, "name"), group_hold_name(GROUP_HOLD_UNCONFIRMED));
     ck_assert_int_eq(json_integer_value(json_object_get(hold, "for_ms")), 84500);
@@ -320,7 +320,7 @@ TEST(a_move_that_is_waited_for_tells_its_steps_and_its_end)
                "step startrunning;step startdone;step startrunning;step startdone;"
                "step verifyrunning;step verifydone;notice ;notice ;");
     ck_assert(json_is_true(json_object_get(end, "ok")));
-    ck_assert_str_eq(text_of(end, "holder"), "server02");
+    ck_assert_str_eq(text_of(end, "active_node"), "server02");
     json_decref(end);
     end = get(fd); /* it waited for its turn */
     ck_assert_str_ne(text_of(end, "version"), "");

@@ -103,7 +103,7 @@ const char *history_line(const json_t *row, char *text, size_t size);
 
 /* peers.c: nothing where the group has none. */
 void peers_print(FILE *out, const json_t *group);
-const char *peers_node(const json_t *node, char *text, size_t size); /* "silent, on hold (moves)" */
+const char *peers_node(const json_t *node, char *text, size_t size); /* "silent, blocked (ask)" */
 /* An answer with "passed_on", without a line's end: "the pause of mail is passed on to …". */
 void peers_print_passed(const json_t *answer, const char *what, const char *group);
 

@@ -98,7 +98,8 @@ static bool offer_running(const struct typed *typed, bool nodes, const char *cur
         if (!nodes) {
             snprintf(
                 about, sizeof about, "held by %s",
-                text_at(group, "holder")[0] != '\0' ? text_at(group, "holder") : "nobody");
+                text_at(group, "active_node")[0] != '\0' ? text_at(group, "active_node")
+                                                         : "nobody");
             offer(text_at(group, "name"), current, about);
             continue;
         }

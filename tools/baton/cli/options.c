@@ -22,7 +22,7 @@ const struct option_row option_rows[] = {
     {"drill", "at", TEXT(at, "TIME"), "03:00, +2h or 2026-11-24T03:00:00Z; kept over a restart"},
     {"drill", "cancel", FLAG(cancel), "cancel the planned drill"},
     {"failover,failback,drill", "wait", FLAG(wait), "wait until it is done, and show each step"},
-    {"failover", "force", FLAG(force), "also to a node that is not fit; needs --reason"},
+    {"failover", "force", FLAG(force), "also to a node that is unhealthy; needs --reason"},
     {"failover,failback,drill,resume", "reason", TEXT(reason, "TEXT"), "why"},
     {"pause", "reason", TEXT(reason, "TEXT"), "shown in the status until somebody resumes"},
     {"confirm-stopped", "reason", TEXT(reason, "TEXT"), "how you know"},

@@ -43,7 +43,7 @@ const char *print_colour(const char *word)
         {"FailingOver", "\033[33m"}, {"FailingBack", "\033[33m"}, {"done", "\033[32m"},
         {"ok", "\033[32m"},          {"failed", "\033[31m"},      {"fail", "\033[31m"},
         {"no", "\033[31m"},          {"unknown", "\033[33m"},     {"unsure", "\033[33m"},
-        {"blocked", "\033[31m"},        {"paused", "\033[33m"},      {"running", "\033[33m"},
+        {"blocked", "\033[31m"},     {"paused", "\033[33m"},      {"running", "\033[33m"},
         {"resting", "\033[33m"},
     };
     size_t i;

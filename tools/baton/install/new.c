@@ -323,7 +323,7 @@ static bool is_guarded(const json_t *status)
 
     json_array_foreach(json_object_get(group, "nodes"), i, node)
     {
-        if (strcmp(text_at(node, "fit"), "yes") != 0) {
+        if (strcmp(text_at(node, "healthy"), "yes") != 0) {
             return false;
         }
         served = served || (strcmp(text_at(node, "state"), "Active") == 0 && !lacks_address(node));
@@ -338,7 +338,7 @@ static bool await_service(struct wizard *wizard, const struct args *args)
     struct client *client = client_open(args);
     int waited_ms;
 
-    fprintf(wizard->out, "Waiting until %s is served and its standby is fit.\n", wizard->group);
+    fprintf(wizard->out, "Waiting until %s is served and its standby is healthy.\n", wizard->group);
     for (waited_ms = 0;
          client != NULL && !guarded && !gone && !new_stopped && waited_ms < SERVING_MS;
          waited_ms += POLL_MS) {

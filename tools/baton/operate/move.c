@@ -104,9 +104,9 @@ static int print_verdict(const struct args *args, const json_t *line)
         printf("%s\n", text_at(line, "text"));
     } else if (json_object_get(line, "took_ms") != NULL) {
         printf(
-            "%s holds %s%s%s now, epoch %lld, after %s\n",
-            text_at(line, "holder")[0] != '\0' ? text_at(line, "holder") : "nobody", print_bold(),
-            args->word[0], print_plain(), (long long)int_at(line, "epoch"),
+            "%s owns %s%s%s now, epoch %lld, after %s\n",
+            text_at(line, "active_node")[0] != '\0' ? text_at(line, "active_node") : "nobody",
+            print_bold(), args->word[0], print_plain(), (long long)int_at(line, "epoch"),
             date_span(int_at(line, "took_ms"), age, sizeof age));
     } else if (json_object_get(line, "text") != NULL) {
         printf("%s: %s\n", args->word[0], text_at(line, "text"));
@@ -199,7 +199,7 @@ int command_failover(const struct args *args)
     if (args->force && args->reason == NULL) {
         return print_error(
             args, BATON_USAGE, "usage",
-            "--force moves to a node that is not fit: name the risk with --reason TEXT");
+            "--force moves to a node that is unhealthy: name the risk with --reason TEXT");
     }
     request = move_request(args, "failover");
     if (args->to != NULL) {

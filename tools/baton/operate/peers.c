@@ -18,11 +18,12 @@ static void print_who(FILE *out, const json_t *group)
         fprintf(
             out, "%sno news of the other nodes for %s%s\n", print_colour("fail"),
             date_span(int_at(peers, "stale_ms"), age, sizeof age), print_plain());
-    } else if (text_at(part(group, "failsafe"), "holder")[0] != '\0') {
-        fputs("it does not take the baton while the holder asks for consent\n", out);
+    } else if (text_at(part(group, "failsafe"), "active_node")[0] != '\0') {
+        fputs("it does not take the baton while the active node asks for consent\n", out);
     } else if (bool_at(peers, "stranger")) {
         fprintf(
-            out, "%sthe store names a holder that is not configured here%s: nobody takes it\n",
+            out,
+            "%sthe store names an active node that is not configured here%s: nobody takes it\n",
             print_colour("fail"), print_plain());
     } else if (!bool_at(peers, "told")) {
         fprintf(
@@ -130,11 +131,11 @@ void peers_print(FILE *out, const json_t *group)
 
 const char *peers_node(const json_t *node, char *text, size_t size)
 {
-    const char *hold = text_at(node, "own_hold");
+    const char *hold = text_at(node, "blocked");
 
     snprintf(
         text, size, "%s%s%s%s", bool_at(node, "alive") ? "alive" : "silent",
-        hold[0] != '\0' ? ", on hold (" : "", hold, hold[0] != '\0' ? ")" : "");
+        hold[0] != '\0' ? ", blocked (" : "", hold, hold[0] != '\0' ? ")" : "");
     return text;
 }
 

@@ -12,8 +12,8 @@ enum {
     NODE,
     STATE,
     SINCE,
-    FIT,
-    SERVING,
+    HEALTHY,
+    STATUS,
     BATON, /* among peers */
     PROBES,
     REASON,
@@ -68,17 +68,17 @@ static void add_node(struct libscols_table *table, const json_t *node)
         return;
     }
     snprintf(
-        name, sizeof name, "%s %s", bool_at(node, "holder") ? "*" : " ", text_at(node, "name"));
-    set_cell(line, NODE, name, bool_at(node, "holder") ? print_bold() : "");
+        name, sizeof name, "%s %s", bool_at(node, "owns_group") ? "*" : " ", text_at(node, "name"));
+    set_cell(line, NODE, name, bool_at(node, "owns_group") ? print_bold() : "");
     set_cell(line, STATE, state, print_colour(state));
     set_cell(line, SINCE, date_span(int_at(node, "for_ms"), age, sizeof age), "");
-    set_cell(line, FIT, text_at(node, "fit"), print_colour(text_at(node, "fit")));
-    set_cell(line, SERVING, text_at(node, "serving"), "");
+    set_cell(line, HEALTHY, text_at(node, "healthy"), print_colour(text_at(node, "healthy")));
+    set_cell(line, STATUS, text_at(node, "status"), "");
     set_cell(
         line, BATON, peers_node(node, own, sizeof own),
         bool_at(node, "alive") ? "" : print_colour("fail"));
     set_cell(line, PROBES, sum_up_probes(node, probes, sizeof probes), "");
-    set_cell(line, REASON, text_at(node, "fit_why"), "");
+    set_cell(line, REASON, text_at(node, "health_why"), "");
 }
 
 /* On a terminal a reason has the line below its node, so that the table stays narrow. */
@@ -94,8 +94,8 @@ static void print_with_reasons(FILE *out, struct libscols_table *table, const js
         const json_t *node = i == 0 ? NULL : json_array_get(nodes, i - 1);
 
         fprintf(out, "%s\n", line);
-        if (node != NULL && strcmp(text_at(node, "fit"), "yes") != 0) {
-            fprintf(out, "      %s\n", text_at(node, "fit_why"));
+        if (node != NULL && strcmp(text_at(node, "healthy"), "yes") != 0) {
+            fprintf(out, "      %s\n", text_at(node, "health_why"));
         }
         i++;
     }
@@ -110,19 +110,19 @@ static void print_unseen(FILE *out, const json_t *nodes)
 
     json_array_foreach(nodes, i, node)
     {
-        if (strcmp(text_at(node, "serving"), "unsure") == 0 &&
-            text_at(node, "serving_why")[0] != '\0') {
+        if (strcmp(text_at(node, "status"), "unknown") == 0 &&
+            text_at(node, "status_why")[0] != '\0') {
             fprintf(
-                out, "  can't see whether %s serves: %s\n", text_at(node, "name"),
-                text_at(node, "serving_why"));
+                out, "  the status check of %s failed: %s\n", text_at(node, "name"),
+                text_at(node, "status_why"));
         }
     }
 }
 
 static void print_nodes(FILE *out, const json_t *group)
 {
-    static const char *const heads[COLUMNS] = {"  NODE",  "STATE", "FOR",    "FIT",
-                                               "SERVING", "BATON", "PROBES", "WHY"};
+    static const char *const heads[COLUMNS] = {"  NODE", "STATE", "FOR",    "HEALTHY",
+                                               "STATUS", "BATON", "PROBES", "WHY"};
     const json_t *nodes = json_object_get(group, "nodes");
     bool peers = json_is_object(json_object_get(group, "peers"));
     struct libscols_table *table = scols_new_table();
@@ -195,7 +195,7 @@ static void print_shadow(FILE *out, const json_t *group)
 /* What the headline had no room for. */
 static void print_stops(FILE *out, const json_t *group, const struct verdict *verdict)
 {
-    const json_t *hold = json_object_get(group, "hold");
+    const json_t *hold = json_object_get(group, "blocked");
     char age[64];
 
     print_shadow(out, group);
@@ -207,7 +207,7 @@ static void print_stops(FILE *out, const json_t *group, const struct verdict *ve
     }
     if (json_is_object(hold)) {
         fprintf(
-            out, "  %sHOLD%s (%s) for %s\n", print_colour("blocked"), print_plain(),
+            out, "  %sBLOCKED%s (%s) for %s\n", print_colour("blocked"), print_plain(),
             text_at(hold, "name"), date_span(int_at(hold, "for_ms"), age, sizeof age));
     }
     status_print_maintenance(out, group, verdict->topic != VERDICT_MAINTENANCE);
@@ -291,7 +291,8 @@ void status_print_reasons(FILE *out, const json_t *group, const char *indent)
                 out, " (checked again in %s)",
                 date_span(int_at(why, "again_in_ms"), age, sizeof age));
         }
-        if (text_at(why, "illegal")[0] != '\0' && !json_is_object(json_object_get(group, "hold"))) {
+        if (text_at(why, "illegal")[0] != '\0' &&
+            !json_is_object(json_object_get(group, "blocked"))) {
             fprintf(out, "; not allowed now: %s", text_at(why, "illegal"));
         }
         fputc('\n', out);
@@ -361,7 +362,7 @@ static void print_group(FILE *out, const json_t *group)
     alerts_print(out, group);
     /* In a hold the headline has the one reason. */
     if (json_array_size(plans) == 0 && json_array_size(json_object_get(group, "why")) > 0 &&
-        !json_is_object(json_object_get(group, "hold"))) {
+        !json_is_object(json_object_get(group, "blocked"))) {
         fprintf(out, "  why it stays\n");
         status_print_reasons(out, group, "    ");
     }

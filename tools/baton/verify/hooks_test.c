@@ -70,8 +70,8 @@ static enum baton_err make_sample(struct test *test, struct baton_error *error)
     sample->group = group->config->name;
     sample->site = &group->site;
     site_addresses_text(sample->site, sample->floating_all);
-    sample->holder = text_at(status, "holder");
-    sample->hold = text_at(json_object_get(status, "hold"), "name");
+    sample->holder = text_at(status, "active_node");
+    sample->hold = text_at(json_object_get(status, "blocked"), "name");
     if (sample->holder[0] == '\0') {
         sample->holder = group->config->node[0].name;
     }
@@ -295,7 +295,7 @@ static int hooks_test_finish(struct test *test)
     }
     result = json_pack(
         "{s:b,s:s,s:s,s:s,s:s,s:s,s:b,s:O}", "ok", ok, "event", sample->event, "group",
-        sample->group, "node", sample->node, "holder", sample->holder, "user", user_of(test),
+        sample->group, "node", sample->node, "owns_group", sample->holder, "user", user_of(test),
         "really", args->really, "hooks", test->hooks);
     if (args->json) {
         print_json(result);

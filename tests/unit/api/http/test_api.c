@@ -455,7 +455,7 @@ TEST_EACH(a_client_that_waits_for_a_slow_move_is_not_idle, COUNT(waiters))
     event_base_loop(base, EVLOOP_NONBLOCK);
     skip_idle_time();
     sim_daemon_release(batond);
-    while (!ended && evbuffer_search(input, "\"holder\":\"server02\"", 19, NULL).pos < 0) {
+    while (!ended && evbuffer_search(input, "\"active_node\":\"server02\"", 19, NULL).pos < 0) {
         event_base_loop(base, EVLOOP_ONCE);
     }
     ck_assert_msg(!ended, "the connection was closed before the move had ended");

@@ -257,8 +257,8 @@ TEST(states_holds_and_facts_are_as_they_are_now)
     ck_line("baton_journal_errors_total 4");
     ck_line("baton_controller_lease 0");
     ck_line("baton_group_epoch{group=\"mail\"} 8");
-    ck_line("baton_group_hold{group=\"mail\",hold=\"journal\"} 1");
-    ck_line("baton_group_hold{group=\"mail\",hold=\"policy\"} 0");
+    ck_line("baton_group_blocked{group=\"mail\",reason=\"journal\"} 1");
+    ck_line("baton_group_blocked{group=\"mail\",reason=\"policy\"} 0");
     ck_line("baton_node_state{group=\"mail\",node=\"server02\",state=\"Standby\"} 1");
     ck_line("baton_node_state{group=\"mail\",node=\"server02\",state=\"Active\"} 0");
     ck_line("baton_lua_seconds_total{group=\"mail\"} 0.0015");

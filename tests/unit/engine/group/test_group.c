@@ -189,7 +189,8 @@ TEST(two_serve_and_the_record_names_one_then_the_other_is_stopped)
     story_boot(&s);
     story_pass(&s, 4000);
     ck_traced("[adopted] server02 is the holder with epoch 7: it serves, as recorded");
-    ck_traced("[unexpected-instance] server01 serves without the baton (server02 has it): it is stopped");
+    ck_traced(
+        "[unexpected-instance] server01 serves without the baton (server02 has it): it is stopped");
     ck_assert(!s.node[0].serving && s.node[1].serving);
     ck_assert_int_eq(s.group->node[0].state, FSM_STANDBY);
     s.two_served = 0; /* they did, before Baton came */
@@ -204,8 +205,9 @@ TEST(two_serve_and_no_record_then_hold_until_one_is_stopped_by_hand)
     story_boot(&s);
     story_pass(&s, 30000);
     story_expect(
-        &s, "[blocked] several servers run the service and no record says which may: stop it by hand "
-            "on all but one, which then becomes the holder\n");
+        &s,
+        "[blocked] several servers run the service and no record says which may: stop it by hand "
+        "on all but one, which then becomes the holder\n");
     s.node[0].serving = false;
     story_pass(&s, 4000);
     ck_traced("server02 Unknown → Active: only this server runs the service");
@@ -225,8 +227,9 @@ TEST(two_serve_and_no_record_then_one_that_is_lost_from_sight_still_counts)
     ck_traced("[blocked] several servers run the service and no record says which may");
     s.node[1].up = false;
     story_pass(&s, 30000);
-    ck_traced("[blocked] server02 is not confirmed out: ssh: no answer. Is server02 off? Then: baton "
-              "confirm-out mail server02");
+    ck_traced(
+        "[blocked] server02 is not confirmed out: ssh: no answer. Is server02 off? Then: baton "
+        "confirm-out mail server02");
     ck_assert_int_eq(s.group->hold, GROUP_HOLD_UNCONFIRMED);
     ck_assert_int_eq(s.group->holder, GROUP_NOBODY);
     ck_assert_int_eq(
@@ -248,8 +251,9 @@ TEST(one_serves_and_no_record_then_one_that_was_never_seen_may_serve_too)
     s.node[1].serving = true;
     story_boot(&s);
     story_pass(&s, 15000);
-    ck_traced("[blocked] server01 is not confirmed out: ssh: no answer. Is server01 off? Then: baton "
-              "confirm-out mail server01");
+    ck_traced(
+        "[blocked] server01 is not confirmed out: ssh: no answer. Is server01 off? Then: baton "
+        "confirm-out mail server01");
     ck_assert_int_eq(s.group->holder, GROUP_NOBODY);
     ck_assert_int_eq(
         story_order(&s, GROUP_CMD_CONFIRM_OUT, 0, false, "pulled the plug", &error), BATON_OK);
@@ -362,8 +366,9 @@ TEST(who_has_not_answered_in_the_settling_time_is_named)
     s.look_ms = 30000;
     story_boot(&s);
     story_pass(&s, 15000);
-    ck_traced("[blocked] server01 is not confirmed out: no answer yet. Is server01 off? Then: baton "
-              "confirm-out mail server01");
+    ck_traced(
+        "[blocked] server01 is not confirmed out: no answer yet. Is server01 off? Then: baton "
+        "confirm-out mail server01");
     story_end(&s);
 }
 
@@ -1553,8 +1558,8 @@ static void move_by_hand_in_a_pause(void)
     s.node[0].serving = false;
     s.node[1].serving = true; /* moved by hand */
     story_pass(&s, 10000);
-    ck_traced(
-        "[unexpected-instance] server02 serves without the baton; the group is paused, so it is left alone");
+    ck_traced("[unexpected-instance] server02 serves without the baton; the group is paused, so it "
+              "is left alone");
 }
 
 TEST(after_a_pause_the_group_is_looked_at_afresh)
@@ -1705,11 +1710,12 @@ TEST(a_rogue_is_stopped_at_once_whatever_the_policy_says)
     s.steps_in_trace = true;
     story_pass(&s, 4000);
     story_expect(
-        &s, "[unexpected-instance] server02 serves without the baton (server01 has it): it is stopped\n"
-            "  stop address on server02\n"
-            "  stop mail on server02\n"
-            "  look on server02\n"
-            "[unexpected-instance] server02: evict done in 300 ms\n");
+        &s,
+        "[unexpected-instance] server02 serves without the baton (server01 has it): it is stopped\n"
+        "  stop address on server02\n"
+        "  stop mail on server02\n"
+        "  look on server02\n"
+        "[unexpected-instance] server02: evict done in 300 ms\n");
     ck_assert(s.node[0].serving && !s.node[1].serving);
     s.two_served = 0; /* until Baton saw it */
     story_end(&s);
@@ -1759,14 +1765,15 @@ TEST(a_holder_that_does_not_serve_is_started_again_where_it_is)
     s.node[0].serving = false; /* somebody removed the address */
     story_pass(&s, 7000);
     story_expect(
-        &s, "server01 Active → Degraded: it holds the baton but does not serve: it is stopped\n"
-            "[remediation] restore begins on server01: the holder does not serve, so Baton starts what "
-            "is missing there\n"
-            "  start mail on server01\n"
-            "  start address on server01\n"
-            "  verify smtp on server01\n"
-            "[remediation] server01: restore done in 300 ms\n"
-            "server01 Degraded → Active: all well\n");
+        &s,
+        "server01 Active → Degraded: it holds the baton but does not serve: it is stopped\n"
+        "[remediation] restore begins on server01: the holder does not serve, so Baton starts what "
+        "is missing there\n"
+        "  start mail on server01\n"
+        "  start address on server01\n"
+        "  verify smtp on server01\n"
+        "[remediation] server01: restore done in 300 ms\n"
+        "server01 Degraded → Active: all well\n");
     story_end(&s);
 }
 
@@ -2117,7 +2124,8 @@ TEST(a_full_disk_under_the_journal_moves_nothing_and_is_over_when_there_is_room)
     s.steps_in_trace = true;
     s.journal_full = true;
     holder_fails("smtp failed 3/3");
-    ck_traced("[blocked] the journal can't be written, so nothing is moved: no space left on device");
+    ck_traced(
+        "[blocked] the journal can't be written, so nothing is moved: no space left on device");
     ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "unfit", &error), BATON_REFUSED);
     story_pass(&s, 5000);
     ck_assert_msg(!traced("  stop"), "a step ran without a record:\n%s", s.trace);

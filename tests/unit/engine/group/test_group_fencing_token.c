@@ -32,9 +32,10 @@ static void normal(void)
     s.trace[0] = '\0';
 }
 
-static const char hold[] = "[blocked] server02 was given epoch 9 by another controller, and this one "
-                           "is at 1: there is a second one, or this one's state is an old copy. "
-                           "Stop the wrong one. If this one is right, run: baton resume mail\n";
+static const char hold[] =
+    "[blocked] server02 was given epoch 9 by another controller, and this one "
+    "is at 1: there is a second one, or this one's state is an old copy. "
+    "Stop the wrong one. If this one is right, run: baton resume mail\n";
 
 TEST(a_server_under_a_new_address_is_a_stranger_until_it_shows_its_mark)
 {

@@ -247,7 +247,9 @@ TEST(what_detaches_itself_is_killed_at_the_deadline)
     long pid;
 
     folder("blocked");
-    hook("blocked", "10-daemon", DETACHED "exec >&- 2>&-; trap '' TERM; while :; do sleep 600; done");
+    hook(
+        "blocked", "10-daemon",
+        DETACHED "exec >&- 2>&-; trap '' TERM; while :; do sleep 600; done");
     hook("blocked", "20-web", "touch web");
     f.config.hooks_deadline_ms = 1000;
     ring("blocked");

@@ -59,14 +59,14 @@ TEST(status_says_who_holds_it_and_why_it_stays)
     cli_says("Standby");
     cli_says("server02 -> FailingOver: server01 holds the baton and is fit");
     cli_says_not("\033");
-    cli_says_not("HOLD");
+    cli_says_not("BLOCKED");
 }
 
 TEST(status_of_a_hold_says_what_to_do)
 {
     cli_run("status empty");
     cli_says("empty may be DOWN. server01 does not answer. ");
-    cli_says("HOLD (unconfirmed) for 1 min 24 s");
+    cli_says("BLOCKED (unconfirmed) for 1 min 24 s");
     cli_says("baton confirm-stopped empty server01 --reason");
 }
 
@@ -90,7 +90,7 @@ TEST(status_among_peers_says_how_the_lease_stands)
         "at(80, action_fails 'address.delete'), at(85, bring_up('server02', 'address'))");
     cli_run("status mail");
     cli_says("guardian  armed, stops it in 5.5 s unless batond renews it");
-    cli_says("alive, on hold (unconfirmed)");
+    cli_says("alive, blocked (unconfirmed)");
 }
 
 TEST(without_etcd_old_news_is_told_with_its_age)
@@ -166,7 +166,7 @@ TEST(status_as_json_keeps_its_names)
     json = as_json();
     ck_assert_str_eq(
         json_string_value(
-            json_object_get(json_array_get(json_object_get(json, "groups"), 0), "holder")),
+            json_object_get(json_array_get(json_object_get(json, "groups"), 0), "active_node")),
         "server01");
     json_decref(json);
 }
@@ -220,7 +220,7 @@ TEST(history_is_asked_for_by_all_its_filters)
 {
     cli_run("history mail --node server02 --kind hold --search refused --probe smtp --until 1h");
     cli_ends(0);
-    cli_says("hold");
+    cli_says("blocked");
     cli_says("server02");
     cli_says("smtp: refused");
     cli_run("history --until soon");
@@ -283,7 +283,7 @@ TEST(a_move_shows_its_steps_in_plain_words_in_a_pipe)
     cli_says("done    5. grant on server02");
     cli_says("running 6. start: postfix on server02\n");
     cli_says("done    6. start: postfix on server02, 50 ms\n");
-    cli_says("server02 holds mail now, epoch 2");
+    cli_says("server02 owns mail now, epoch 2");
     cli_says_not("\033");
     cli_says_not("✓");
 }
@@ -523,9 +523,9 @@ TEST(misuse_ends_with_2_and_shows_the_usage)
 
 TEST(every_command_has_help_with_an_example)
 {
-    static const char *const commands[] = {"status",      "why",    "failover",     "failback",
-                                           "pause",       "resume", "history",      "fsm",
-                                           "confirm-stopped", "reload", "policy check", "maintenance"};
+    static const char *const commands[] = {
+        "status",  "why", "failover",        "failback", "pause",        "resume",
+        "history", "fsm", "confirm-stopped", "reload",   "policy check", "maintenance"};
     size_t i;
 
     for (i = 0; i < sizeof commands / sizeof commands[0]; i++) {

@@ -22,18 +22,20 @@ static size_t used;
 /* ---- The states: parts of a group in JSON, with ' for ", and what must be said of each ---- */
 
 #define SERVER01                                                                                   \
-    "{'name':'server01','state':'Active','holder':true,'for_ms':60000,'fit':'yes',"                \
-    "'serving':'yes','alive':true,'probes':[{'name':'smtp','status':'ok'}]}"
+    "{'name':'server01','state':'Active','owns_group':true,'for_ms':60000,'healthy':'yes',"        \
+    "'status':'running','alive':true,'probes':[{'name':'smtp','status':'ok'}]}"
 #define SERVER02                                                                                   \
-    "{'name':'server02','state':'Standby','for_ms':3000,'fit':'yes','serving':'no',"               \
+    "{'name':'server02','state':'Standby','for_ms':3000,'healthy':'yes','status':'stopped',"       \
     "'alive':true,'probes':[{'name':'smtp','resting':true}]}"
 #define UNSEEN(for_ms)                                                                             \
-    "'holder':'server01','nodes':[" SERVER01 ",{'name':'server02','state':'Standby','fit':'yes',"  \
-    "'serving':'unsure','serving_why':'sudo: no tty','serving_for_ms':" for_ms "}]"
-#define UNSURE     "{'name':'server03','state':'Standby','fit':'unsure','fit_why':'login refused'}"
-#define SILENT     "{'name':'server03','state':'Unknown','serving':'unsure','alive':false}"
-#define WELL       "'holder':'server01','nodes':[" SERVER01 "," SERVER02 "]"
-#define HOLD(name) WELL ",'hold':{'name':'" name "','why':'the reason','for_ms':5000}"
+    "'active_node':'server01','nodes':[" SERVER01                                                  \
+    ",{'name':'server02','state':'Standby','healthy':'yes',"                                       \
+    "'status':'unknown','status_why':'sudo: no tty','status_for_ms':" for_ms "}]"
+#define UNSURE                                                                                     \
+    "{'name':'server03','state':'Standby','healthy':'unsure','health_why':'login refused'}"
+#define SILENT     "{'name':'server03','state':'Unknown','status':'unknown','alive':false}"
+#define WELL       "'active_node':'server01','nodes':[" SERVER01 "," SERVER02 "]"
+#define HOLD(name) WELL ",'blocked':{'name':'" name "','why':'the reason','for_ms':5000}"
 #define CHECK(outcome, detail)                                                                     \
     "{'title':'the share is there','outcome':'" outcome "','since':'x','for_ms':2000,"             \
     "'age_ms':1500,"                                                                               \
@@ -43,10 +45,10 @@ static size_t used;
     "','attempts':3" more "}"
 #define DOWN "'serves':'no','down_for_ms':10400,"
 #define DEAD(more)                                                                                 \
-    "{'name':'server01','state':'Degraded','holder':true,'fit':'no','serving':'unsure'," more      \
-    ",'probes':[{'name':'smtp','status':'fail'},{'name':'imap','status':'unknown'}]}"
+    "{'name':'server01','state':'Degraded','owns_group':true,'healthy':'no','status':'unknown'"    \
+    "," more ",'probes':[{'name':'smtp','status':'fail'},{'name':'imap','status':'unknown'}]}"
 #define WAITS(hold, node, more)                                                                    \
-    DOWN "'holder':'server01','hold':{'name':'" hold "','node':'" node                             \
+    DOWN "'active_node':'server01','blocked':{'name':'" hold "','node':'" node                     \
          "','for_ms':5000},'nodes':[" DEAD(more) "," SERVER02 "]"
 #define PEERS(more) WELL ",'peers':{'self':'server01'," more "}"
 
@@ -56,69 +58,77 @@ static const struct {
     {WELL,
      {"mail runs on server01. server02 is ready. Nothing to do.\n", "* server01", "1 ok", "resting",
       "OK - mail runs on server01. server02 is ready. |", "epoch 7"}},
-    {"'holder':'','phase':'settling','nodes':[]",
+    {"'active_node':'','phase':'settling','nodes':[]",
      {"UNKNOWN - mail is being checked. batond does not know yet who serves",
       "the policy has not been asked yet"}},
-    {DOWN "'holder':'','nodes':[" SERVER02 "]",
+    {DOWN "'active_node':'','nodes':[" SERVER02 "]",
      {"CRITICAL - mail is DOWN for 10 s. server02 is ready. To see what Baton waits for"}},
-    {DOWN "'holder':'server01','nodes':[" DEAD("'answers':true") "]",
+    {DOWN "'active_node':'server01','nodes':[" DEAD("'answers':true") "]",
      {"smtp fail, imap unknown",
       "mail is DOWN for 10 s. On server01, smtp fails. No other server is ready.\n",
       "baton why mail"}},
-    {"'serves':'yes','holder':'a','nodes':[{'name':'a','state':'Degraded','holder':true,'serving':"
-     "'yes','probes':[{'name':'announced','status':'fail','detail':'3A:28 has 10.0.0.9, too'}]}]",
+    {"'serves':'yes','active_node':'a','nodes':[{'name':'a','state':'Degraded','owns_group':true,'"
+     "status':"
+     "'running','probes':[{'name':'announced','status':'fail','detail':'3A:28 has 10.0.0.9, "
+     "too'}]}]",
      {"CRITICAL - mail runs on a. On a, the probe announced fails: 3A:28 has 10.0.0.9, too. No "}},
-    {"'serves':'unsure','holder':'a','nodes':[{'name':'a','state':'Active','holder':true,'serving':"
-     "'yes','serving_why':'10.0.0.9 is not on a'}]",
+    {"'serves':'unsure','active_node':'a','nodes':[{'name':'a','state':'Active','owns_group':true,'"
+     "status':"
+     "'running','status_why':'10.0.0.9 is not on a'}]",
      {"WARNING - mail may be DOWN. Only a part of it runs on a: 10.0.0.9 is not on a. To see"}},
     {UNSEEN("60001"),
-     {"\n  can't see whether server02 serves: sudo: no tty\n", "WARNING",
+     {"\n  the status check of server02 failed: sudo: no tty\n", "WARNING",
       "A failover would wait for you: Baton can't see what runs on server02."}},
-    {UNSEEN("2000"), {"\n  can't see whether server02 serves: sudo: no tty\n", "OK - "}},
-    {"'holder':'server01','nodes':[" SERVER01 "," UNSURE "]",
+    {UNSEEN("2000"), {"\n  the status check of server02 failed: sudo: no tty\n", "OK - "}},
+    {"'active_node':'server01','nodes':[" SERVER01 "," UNSURE "]",
      {"WARNING - mail runs on server01. Baton can't tell whether server03 could take over: login "
       "refused. To see why: baton preflight mail"}},
-    {DOWN "'holder':'','nodes':[" UNSURE "]",
+    {DOWN "'active_node':'','nodes':[" UNSURE "]",
      {"mail is DOWN for 10 s. Baton can't tell whether server03 is ready.\n"}},
-    {DOWN "'holder':'','nodes':[" UNSURE "," SERVER02 "]",
+    {DOWN "'active_node':'','nodes':[" UNSURE "," SERVER02 "]",
      {"mail is DOWN for 10 s. server02 is ready.\n"}},
 
-    {"'holder':'','hold':{'name':'two-serve'},'nodes':[{'name':'a','serving':'yes'},{'name':'b','"
-     "serving':'yes'}]",
+    {"'active_node':'','blocked':{'name':'two-serve'},'nodes':[{'name':'a','status':'running'},{'"
+     "name':'b','"
+     "status':'running'}]",
      {"CRITICAL - mail runs TWICE, on a and b.", "\nStop it by hand on all but one"}},
     {WAITS("unconfirmed", "server01", "'answers':false"),
      {"mail is DOWN for 10 s. server01 does not answer. server02 is ready.\n"
       "Is server01 off? Then: baton confirm-stopped mail server01 --reason \"how I know\"\n",
       "CRITICAL - mail is DOWN for 10 s. server01 does not answer. server02 is ready. Is server01 "
       "off?",
-      "\"text\":\"mail is DOWN for 10 s. server01 does not answer.", "HOLD (unconfirmed) for 5 s"}},
+      "\"text\":\"mail is DOWN for 10 s. server01 does not answer.",
+      "BLOCKED (unconfirmed) for 5 s"}},
     {WAITS("unconfirmed", "server01", "'answers':true"),
      {"Baton can't see whether it runs on server01.",
       "\nIs it stopped on server01? Then: baton confirm-stopped"}},
-    {"'serves':'yes','holder':'a','hold':{'name':'unconfirmed','node':'a'},'nodes':[{'name':'a',"
-     "'state':'Active','holder':true,'serving':'unsure','answers':true}]",
+    {"'serves':'yes','active_node':'a','blocked':{'name':'unconfirmed','node':'a'},'nodes':[{'name'"
+     ":'a',"
+     "'state':'Active','owns_group':true,'status':'unknown','answers':true}]",
      {"mail runs on a. Baton can't stop it on a.\nRepair Baton's login there. To see how: baton "
       "preflight mail\n"}},
-    {DOWN "'holder':'server01','nodes':[" DEAD("'answers':false") ",{'name':'server02','serving':"
-                                                                  "'unsure','answers':false}]",
-     {"CRITICAL - mail may be DOWN. No server answers. Is Baton's own machine cut off?"}},
     {DOWN
-     "'holder':'server01','nodes':[" DEAD("'answers':false") ",{'name':'server02','state':"
-                                                             "'Degraded','maintenance':'disks'}]",
+     "'active_node':'server01','nodes':[" DEAD("'answers':false") ",{'name':'server02','status':"
+                                                                  "'unknown','answers':false}]",
+     {"CRITICAL - mail may be DOWN. No server answers. Is Baton's own machine cut off?"}},
+    {DOWN "'active_node':'server01','nodes':[" DEAD(
+         "'answers':false") ",{'name':'server02','state':"
+                            "'Degraded','maintenance':'disks'}]",
      {"mail is DOWN for 10 s. server01 does not answer. server02 is in maintenance.\nIs the work "
       "done? Then: baton maintenance mail server02 --end\n",
       "CRITICAL"}},
-    {DOWN
-     "'paused':true,'paused_why':'disks','holder':'server01','nodes':[" DEAD("'answers':true") "]",
+    {DOWN "'paused':true,'paused_why':'disks','active_node':'server01','nodes':[" DEAD(
+         "'answers':true") "]",
      {"mail is DOWN for 10 s. On server01, smtp fails. Baton is paused"}},
-    {"'holder':'server01','nodes':[" SERVER01 "," SILENT "],'peers':{'self':'server01'}",
+    {"'active_node':'server01','nodes':[" SERVER01 "," SILENT "],'peers':{'self':'server01'}",
      {"WARNING - mail runs on server01. The Baton of server03 is silent. Is server03 on? There: "
       "systemctl status batond"}},
-    {"'hold':{'name':'ask','node':'server02'},'nodes':[" SERVER02 "," SILENT "]",
+    {"'blocked':{'name':'ask','node':'server02'},'nodes':[" SERVER02 "," SILENT "]",
      {"The Baton of server03 is silent. server02 is ready.\nShall server02 take over?"}},
-    {DOWN "'holder':'server01','nodes':[" DEAD("'answers':true,'own_hold':'ask'") "," SERVER02 "]",
+    {DOWN "'active_node':'server01','nodes':[" DEAD("'answers':true,'blocked':'ask'") "," SERVER02
+                                                                                      "]",
      {"server02 is ready.\nShall another server take over? Then: baton failover mail\n"}},
-    {WAITS("unconfirmed", "server01", "'serving':'yes'"),
+    {WAITS("unconfirmed", "server01", "'status':'running'"),
      {"Baton can't stop it on server01.", "\nSwitch server01 off. Then: baton confirm-stopped"}},
     {WAITS("ask", "server02", "'answers':true"),
      {"On server01, smtp fails. server02 is ready.\n"
@@ -137,7 +147,8 @@ static const struct {
     {WELL ",'paused':true,'paused_why':'new disks'",
      {"mail runs on server01. Baton is paused and moves nothing (new disks).\n",
       "Is the work done? Then: baton resume mail", "WARNING"}},
-    {"'paused':true,'holder':'a','nodes':[{'name':'a','serving':'no'},{'name':'b','serving':'yes'}"
+    {"'paused':true,'active_node':'a','nodes':[{'name':'a','status':'stopped'},{'name':'b','status'"
+     ":'running'}"
      "]",
      {"mail runs on b. Baton is paused"}},
     {HOLD("epoch") ",'paused':true,'paused_why':'new disks'", {"PAUSED  new disks"}},
@@ -167,7 +178,8 @@ static const struct {
       "A failover may fail. The check \"the share is there\" failed on server02 1 s ago: not "
       "mounted."}},
 
-    {"'holder':'server01','nodes':[" SERVER01 ",{'name':'server02','state':'Degraded','fit':'no',"
+    {"'active_node':'server01','nodes':[" SERVER01
+     ",{'name':'server02','state':'Degraded','healthy':'no',"
      "'maintenance':'disks','maintenance_for_ms':18000000,'maintenance_forgotten':true}]",
      {"MAINTENANCE  server02 for 5 h", "baton maintenance mail server02 --end",
       "WARNING - mail runs on server01. server02 is in maintenance for 5 h and may be forgotten."}},
@@ -188,7 +200,7 @@ static const struct {
      {"last drill FAILED", "server02 was not fit"}},
 
     {PEERS("'told':false"), {"this is server01; the store has not answered yet"}},
-    {PEERS("'stranger':true"), {"the store names a holder that is not configured here"}},
+    {PEERS("'stranger':true"), {"the store names an active node that is not configured here"}},
     {PEERS("'told':true,'decides':''"), {"the baton is free: each Baton decides for its own node"}},
     {PEERS("'told':true,'decides':'server02','promised_for_ms':4000"),
      {"the Baton of server02 decides", "takes no baton for 4 s"}},
@@ -258,11 +270,11 @@ static const struct {
     {"status mail", "", 0, {"batond still runs"}},
     {"status mail", ENDS, 0, {"batond has ended before it answered"}},
     {"failover mail --wait",
-     MOVE "{'ok':true,'holder':'server02','epoch':8,'took_ms':2000}\n",
+     MOVE "{'ok':true,'active_node':'server02','epoch':8,'took_ms':2000}\n",
      0,
      {"failover of mail from server01 to server02", "is passed on to the Baton of server02",
       "answer: server02 would", "1. stop on server01, attempt 2 of 3, 5 ms: exit 1",
-      "completed: all of it", "server02 holds mail now, epoch 8, after 2 s"}},
+      "completed: all of it", "server02 owns mail now, epoch 8, after 2 s"}},
     {"failover mail --wait",
      MOVE ENDS,
      200,
