@@ -478,7 +478,7 @@ static void goes_wild(const char *how, const char *what)
     sim_run(sim, 10000);
     service_dies(0);
     sim_run(sim, 30000);
-    ck_has("hold: ");
+    ck_has("blocked: ");
     ck_has("mail.lua:");
     ck_has(what);
     ck_assert_int_eq(controller_group(controller)->hold, GROUP_HOLD_POLICY);

@@ -72,7 +72,7 @@ TEST(programs_run_in_the_order_of_their_names)
     hook("blocked", "9-z", "echo z >>order");
     ring("blocked");
     ck_assert_int_eq(a.outcome, WORLD_OK);
-    ck_assert_str_eq(a.detail, "3 hooks of hold ran");
+    ck_assert_str_eq(a.detail, "3 hooks of blocked ran");
     ck_assert_str_eq(fixture_text(&f, "order"), "a\nb\nz\n");
 }
 
@@ -407,7 +407,7 @@ TEST(backups_and_files_that_are_not_programs_are_left_alone)
     folder("blocked.d/sub");
     ring("blocked");
     ck_assert_int_eq(a.outcome, WORLD_OK);
-    ck_assert_str_eq(a.detail, "1 hooks of hold ran");
+    ck_assert_str_eq(a.detail, "1 hooks of blocked ran");
     ck_assert(fixture_has(&f, "ran-a"));
     ck_assert(!fixture_has(&f, "ran"));
 }

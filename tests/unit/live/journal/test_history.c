@@ -151,7 +151,7 @@ TEST(by_words_as_they_stand_in_any_case)
 
 TEST(a_kind_that_is_none_is_answered_with_all_that_are)
 {
-    static const char *const wrong[] = {"grants", "", "grant,", "grant,,hold", "none", "gran"};
+    static const char *const wrong[] = {"grants", "", "grant,", "grant,,blocked", "none", "gran"};
     struct baton_error error;
     size_t i;
 

@@ -218,7 +218,7 @@ TEST(a_drill_is_planned_shown_and_taken_back)
 
 TEST(history_is_asked_for_by_all_its_filters)
 {
-    cli_run("history mail --node server02 --kind hold --search refused --probe smtp --until 1h");
+    cli_run("history mail --node server02 --kind blocked --search refused --probe smtp --until 1h");
     cli_ends(0);
     cli_says("blocked");
     cli_says("server02");

@@ -55,10 +55,10 @@ TEST(each_program_is_shown_with_its_answer_and_its_words)
     hook("blocked", "30-off.disabled", "#!/bin/sh\nexit 1\n");
     try("blocked");
     cli_ends(1);
-    cli_says("hold of mail, node server01, as user ");
+    cli_says("blocked of mail, node server01, as user ");
     cli_says(", with BATON_TEST=yes");
     cli_says("exit 0     10-good");
-    cli_says("hold of server01: a test by baton hooks test: nothing has happened");
+    cli_says("blocked of server01: a test by baton hooks test: nothing has happened");
     cli_says("exit 75    20-bad");
     cli_says("      no route\n");
     cli_says_not("30-off");
@@ -97,8 +97,8 @@ TEST(what_can_t_be_tried_is_said_with_what_to_do)
 {
     try("blocked");
     cli_ends(1);
-    cli_says("no program is switched on for hold: see ");
-    try("hold --json");
+    cli_says("no program is switched on for blocked: see ");
+    try("blocked --json");
     cli_says("\"code\":\"not-found\"");
     try("flush-cache");
     cli_ends(2);
@@ -107,7 +107,7 @@ TEST(what_can_t_be_tried_is_said_with_what_to_do)
     cli_ends(1);
     cli_says("baton hooks test fence NODE --really");
     hook("blocked", "10-good", "#!/bin/sh\n");
-    try("hold server03");
+    try("blocked server03");
     cli_ends(2);
     cli_says("group mail has no node server03");
 }

@@ -316,7 +316,7 @@ static const struct {
     {"hooks --config " EXAMPLE,
      "",
      80,
-     {"hold          no move until somebody decides",
+     {"blocked       no move until somebody decides",
       "or batond itself stood\r\n              still"}},
     {"complete failover --config " EXAMPLE " l", "", 0, {"licences"}},
     {"complete failover --config=" EXAMPLE " licences --to s", "", 0, {"server01", "server02"}},
