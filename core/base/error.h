@@ -22,7 +22,7 @@ enum baton_err {
     BATON_BUG,       /* an invariant is broken */
 };
 
-#define BATON_ERROR_TEXT_MAX 1024
+#define BATON_ERROR_TEXT_MAX 1280
 
 struct baton_error {
     enum baton_err code;

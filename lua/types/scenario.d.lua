@@ -132,7 +132,74 @@ function refuse_stop(node, service) end
 ---@return ScenarioAction
 function refuse_start(node, service) end
 
---- It can be stopped and started again.
+--- The node keeps its writes to the share in its cache, until a sync or until it is off.
+---@param node string
+---@return ScenarioAction
+function delay_writes(node) end
+
+--- The node stops its resources, and is off 10 s later. With `recover` before that, it reboots.
+---@param node string
+---@return ScenarioAction
+function shut_down(node) end
+
+--- The service crashes after each start, and the service manager restarts it every 3 s.
+---@param node string
+---@param service? string
+---@return ScenarioAction
+function crash_loop(node, service) end
+
+--- The unit fails, and its processes keep running until a kill.
+---@param node string
+---@param service? string
+---@return ScenarioAction
+function fail_unit(node, service) end
+
+--- A person starts or restarts the service outside its unit. Only its port shows that it runs.
+---@param node string
+---@param service? string
+---@return ScenarioAction
+function run_outside_unit(node, service) end
+
+--- A person stops the service that runs outside its unit.
+---@param node string
+---@param service? string
+---@return ScenarioAction
+function end_outside_unit(node, service) end
+
+--- Each start takes so long, and continues if its command is cancelled.
+---@param node string
+---@param seconds number
+---@param service? string
+---@return ScenarioAction
+function slow_start(node, seconds, service) end
+
+--- Each stop takes so long, unless a kill ends it.
+---@param node string
+---@param seconds number
+---@param service? string
+---@return ScenarioAction
+function slow_stop(node, seconds, service) end
+
+--- Each start waits so long in the job queue, unless a stop cancels it.
+---@param node string
+---@param seconds number
+---@param service? string
+---@return ScenarioAction
+function queue_start(node, seconds, service) end
+
+--- The stop succeeds, but the processes keep running until a kill.
+---@param node string
+---@param service? string
+---@return ScenarioAction
+function survive_stop(node, service) end
+
+--- The processes survive both a stop and a kill.
+---@param node string
+---@param service? string
+---@return ScenarioAction
+function survive_kill(node, service) end
+
+--- It can be stopped and started again, without delay.
 ---@param node string
 ---@param service? string
 ---@return ScenarioAction

@@ -476,7 +476,7 @@ bool invariants_rests(const struct player *player)
             return false;
         }
     }
-    return !sim_has_late_order(run_sim(player->run));
+    return !sim_has_late_order(run_sim(player->run)) && !sim_has_job(run_sim(player->run));
 }
 
 /* A plan that is closed keeps all but its kind until the next one. */
@@ -552,7 +552,7 @@ bool invariants_done(struct player *player, struct verdict *verdict)
 
 static bool takes_down(const char *effect)
 {
-    static const char *const verbs[] = {"stop", "down", "delete", "remove", "off"};
+    static const char *const verbs[] = {"stop", "kill", "down", "delete", "remove", "off"};
     const char *verb = strrchr(effect, '.');
     size_t i;
 

@@ -87,6 +87,7 @@ static enum baton_err make_world(struct run *run, struct baton_error *error)
     if (node_port > 0) {
         sim->ssh_port = node_port;
     }
+    sim->has_share = site->share != NULL && !is_windows(site); /* SMB writes through */
     sim->shared = run->setup.pool != NULL;
     sim_place_store(sim, run->setup.store.n_members, run->setup.store.on_node);
     sim->unchecked = run->setup.unchecked;

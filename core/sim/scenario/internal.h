@@ -101,12 +101,14 @@ struct run_asked { /* a request under way: where its end belongs */
     uint64_t question;              /* QUESTION: hash of who is asked what */
     char effect[SIM_NAME_MAX + 32]; /* or what it asks */
     char *text;                     /* its line, owned */
+    char *items;                    /* a status check: what it asks for, owned; else NULL */
 };
 
 struct run_answer {
     uint64_t question;
     enum world_outcome outcome;
     int code;
+    uint64_t out; /* a status check: the hash of its output */
 };
 
 struct run_asking {

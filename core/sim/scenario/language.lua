@@ -200,6 +200,11 @@ local shapes = {
     { 1, 1, function(row, value) return with_number({}, row, value) end },
     { 0, 1, on_node_or_all },
     { 0, 1, function(row, ip) return { what = optional(text, ip, row.name, "an address", host.what_size) } end },
+    { 2, 3, function(row, name, value, service)
+        local at = place(name, row.name, 0)
+        return with_number({ place = at, what = optional(text, service, row.name, "a service", host.what_size) },
+            row, value)
+    end },
 }
 
 local function action(kind, fields)

@@ -63,6 +63,7 @@ static bool is_reported(const struct world_request *asked)
 static void forget(struct run *run, int i)
 {
     memory_free(run->asking->asked[i].text);
+    memory_free(run->asking->asked[i].items);
     run->asking->asked[i] = run->asking->asked[--run->asking->n_asked];
 }
 
@@ -96,7 +97,12 @@ void request_trace_begins(struct run *run, const struct sim_trace *trace)
     slot->kind = request_trace_changes(asked) ? RUN_COMMAND
                  : asked->kind == WORLD_HOOK  ? RUN_HOOK
                                               : RUN_QUESTION;
-    command_text_print(asked, line, sizeof line);
+    if (world_asks(asked) != NULL && strncmp(world_asks(asked), "status:", 7) == 0) {
+        slot->items = copy_question_text(world_asks(asked) + 7);
+        snprintf(line, sizeof line, "status");
+    } else {
+        command_text_print(asked, line, sizeof line);
+    }
     snprintf(
         text, sizeof text, "%s: %s",
         trace->node != GROUP_NOBODY && asked->kind != WORLD_HOOK ? run_node_name(run, trace->node)
@@ -122,15 +128,21 @@ void request_trace_begins(struct run *run, const struct sim_trace *trace)
 }
 
 /* Is it another answer than the last time? Remembers it. */
-static bool is_new(struct run *run, uint64_t question, const struct world_result *answer)
+static bool is_new(
+    struct run *run, uint64_t question, bool status, const struct world_result *answer)
 {
     struct run_answer *slot = NULL;
+    uint64_t out = 0;
     int i;
 
+    for (const char *c = status ? answer->out : ""; *c != '\0'; c++) {
+        out = (out ^ (unsigned char)*c) * 0x100000001b3u;
+    }
     for (i = 0; i < run->asking->n_answers && slot == NULL; i++) {
         slot = run->asking->answer[i].question == question ? &run->asking->answer[i] : NULL;
     }
-    if (slot != NULL && slot->outcome == answer->outcome && slot->code == answer->code) {
+    if (slot != NULL && slot->outcome == answer->outcome && slot->code == answer->code &&
+        slot->out == out) {
         return run->setup.questions;
     }
     if (slot == NULL) {
@@ -138,20 +150,43 @@ static bool is_new(struct run *run, uint64_t question, const struct world_result
         run->asking->next_answer = (run->asking->next_answer + 1) % RUN_ANSWERS_MAX;
         run->asking->n_answers += run->asking->n_answers < RUN_ANSWERS_MAX;
     }
-    *slot = (struct run_answer){question, answer->outcome, answer->code};
+    *slot = (struct run_answer){question, answer->outcome, answer->code, out};
     return true;
+}
+
+/* "service:db running, address stopped": each item with the state on its line of the output. */
+static void format_status(const char *items, const char *out, char *text, size_t size)
+{
+    size_t used = 0;
+
+    text[0] = '\0';
+    while (*items != '\0' && (out = strchr(out, ' ')) != NULL && used < size) {
+        int len = (int)strcspn(items, ",");
+
+        used += (size_t)snprintf(
+            text + used, size - used, "%s%.*s%.*s", used > 0 ? ", " : "", len, items,
+            (int)strcspn(out, ":"), out);
+        items += len + (items[len] == ',');
+        out += strcspn(out, "\n");
+    }
 }
 
 static void question_ends(
     struct run *run, const struct run_asked *slot, const struct sim_trace *trace)
 {
     struct run_entry entry = {.kind = RUN_QUESTION, .node = slot->node, .level = WORLD_INFO};
+    bool yes = trace->answer->outcome == WORLD_OK && slot->effect[0] != '\0';
+    char states[RUN_STRIP_MAX];
 
-    if (is_new(run, slot->question, trace->answer)) {
-        bool yes = trace->answer->outcome == WORLD_OK && slot->effect[0] != '\0';
-
-        entry.outcome = (enum group_outcome)trace->answer->outcome;
-        entry.name = slot->effect;
+    if (!is_new(run, slot->question, slot->items != NULL, trace->answer)) {
+        return;
+    }
+    entry.outcome = (enum group_outcome)trace->answer->outcome;
+    entry.name = slot->effect;
+    if (yes && slot->items != NULL) {
+        format_status(slot->items, trace->answer->out, states, sizeof states);
+        trace_line(run, &entry, "%s: %s", slot->text, states);
+    } else {
         trace_line(
             run, &entry, "%s: %s%s", slot->text, yes ? slot->effect : trace->answer->detail,
             yes ? ": yes" : "");

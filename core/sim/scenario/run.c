@@ -246,8 +246,8 @@ enum baton_err run_step(struct run *run, int64_t until_ms, bool *more, struct ba
         }
         run_look(run);
         stall_look(run);
-        /* A watchdog or a fence has no action of its own. */
-        err = run_among_peers(run) ? instance_follow_machines(run, error) : BATON_OK;
+        /* A watchdog, a fence or the end of a shutdown has no action of its own. */
+        err = instance_follow_machines(run, error);
     } else {
         if (action_ms > run->sim->now_ms) {
             sim_run(run->sim, action_ms);

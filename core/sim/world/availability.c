@@ -304,6 +304,7 @@ void availability_count(struct sim *sim, enum serve_cause cause)
     int serving = availability_replaced(sim), i;
 
     sim_account(sim);
+    lifecycle_update(sim);
     keep_causes(sim, cause);
     changed = client != sim->count.client;
     for (i = 0; i < sim->n_nodes; i++) {

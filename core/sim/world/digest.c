@@ -54,6 +54,22 @@ static uint64_t mix_cause(uint64_t hash, const struct sim *sim, int node)
     return hash;
 }
 
+static uint64_t mix_lifecycle(uint64_t hash, const struct sim *sim, const struct sim_thing *thing)
+{
+    hash = digest_mix(
+        hash, (uint64_t)thing->job << 8 | (uint64_t)thing->hand << 16 |
+                  (uint64_t)(thing->orphaned | thing->outside << 1 | thing->survives_stop << 2 |
+                             thing->survives_kill << 3 | thing->loops << 4));
+    if (thing->job != SIM_JOB_NONE) {
+        hash = digest_mix(hash, (uint64_t)(thing->job_ms - sim->now_ms));
+    }
+    if ((thing->start_ms | thing->stop_ms | thing->queue_ms) != 0) {
+        hash = digest_mix(hash, (uint64_t)thing->start_ms << 32 | (uint64_t)thing->stop_ms);
+        hash = digest_mix(hash, (uint64_t)thing->queue_ms);
+    }
+    return hash;
+}
+
 /* Things by their names, in whatever order they were named first. */
 static uint64_t mix_node(uint64_t hash, const struct sim *sim, int at)
 {
@@ -62,9 +78,15 @@ static uint64_t mix_node(uint64_t hash, const struct sim *sim, int at)
     int i;
 
     hash = digest_mix(
-        hash, (uint64_t)(node->on | node->hung << 1 | node->disk_hangs << 8 | node->locked << 9 |
-                         node->disk_full << 10) |
-                  (uint64_t)node->share << 2);
+        hash,
+        (uint64_t)(node->on | node->hung << 1 | node->disk_hangs << 8 | node->locked << 9 |
+                   node->disk_full << 10 | node->delays_writes << 11 | node->dirty << 12 |
+                   node->excused << 13 | node->stopped_at_shutdown << 14 | node->reboots << 15) |
+            (uint64_t)node->share << 2);
+    if (node->shuts_down || node->reboots) {
+        hash = digest_mix(
+            hash, node->off_ms == GROUP_NEVER_MS ? 1 : (uint64_t)(node->off_ms - sim->now_ms) << 1);
+    }
     if (node->old.exists) {
         hash = digest_mix(hash, (uint64_t)node->old.up << 1 | node->old.serves);
     }
@@ -74,7 +96,7 @@ static uint64_t mix_node(uint64_t hash, const struct sim *sim, int at)
         const struct sim_thing *thing = &node->thing[i];
 
         things += digest_mix(
-            digest_mix_text(2, thing->name),
+            mix_lifecycle(digest_mix_text(2, thing->name), sim, thing),
             (uint64_t)(thing->up | thing->hung << 1 | thing->crashed << 2 | thing->keeps_up << 3 |
                        thing->keeps_down << 4 | thing->slow << 5 | thing->broken << 6 |
                        thing->jammed << 7));
@@ -143,6 +165,9 @@ static uint64_t hash_event(const struct sim *sim, const struct event *event)
     }
     if (event->kind >= EVENT_STORE) {
         hash = peers_digest_mix_event(hash, sim, event);
+    }
+    if (event->more != NULL && event->more->out != NULL) {
+        hash = digest_mix_text(hash, event->more->out);
     }
     return event->more != NULL ? digest_mix_text(hash, event->more->words) : hash;
 }

@@ -41,7 +41,7 @@ static bool is_one_of(const char *const *words, const char *word)
 
 static bool takes_down(const char *verb)
 {
-    static const char *const down[] = {"stop", "down", "delete", "remove", "off", NULL};
+    static const char *const down[] = {"stop", "kill", "down", "delete", "remove", "off", NULL};
 
     return is_one_of(down, verb);
 }
@@ -118,23 +118,23 @@ void exec_replace(struct sim *sim, int node, const char *thing, uint64_t number)
 }
 
 /* True where the thing does not refuse. */
-static bool change(struct sim *sim, int node, struct sim_thing *thing, const char *verb)
+static bool change(
+    struct sim *sim, const struct event *event, struct sim_thing *thing, const char *verb)
 {
-    bool restart = strcmp(verb, "restart") == 0;
+    bool restart = strcmp(verb, "restart") == 0, was_stopped;
 
-    if ((restart || takes_down(verb)) && thing->up && thing->keeps_up) {
-        return false;
-    }
     if (takes_down(verb)) {
-        model_set(sim, node, thing, false);
-        return true;
+        return lifecycle_stop(sim, event->node, thing, strcmp(verb, "kill") == 0);
     }
-    if (thing->keeps_down && (restart || !thing->up)) {
-        model_set(sim, node, thing, false);
+    if (restart && !lifecycle_stop(sim, event->node, thing, false)) {
         return false;
     }
-    if (!thing->up || restart || sim_is_address(thing->name)) {
-        model_set(sim, node, thing, true);
+    was_stopped = sim_is_stopped(thing) || thing->job == SIM_JOB_STOPPING;
+    if (!lifecycle_start(sim, event->node, thing)) {
+        return false;
+    }
+    if (was_stopped) {
+        exclusion_check_start(sim, event->node, thing->name, event->began_ms);
     }
     return true;
 }
@@ -150,12 +150,12 @@ static void change_all(struct sim *sim, struct event *event, const char *name, c
     for (i = 0; i < node->n_things; i++) {
         if (model_means(name, node->thing[i].name)) {
             found = true;
-            done = change(sim, event->node, &node->thing[i], verb) && done;
+            done = change(sim, event, &node->thing[i], verb) && done;
         }
     }
     thing = found ? NULL : model_thing(sim, event->node, name);
     if (thing != NULL) {
-        done = change(sim, event->node, thing, verb);
+        done = change(sim, event, thing, verb);
     }
     availability_count(sim, SERVE_BY_COMMAND);
     event->applied = done;
@@ -170,7 +170,9 @@ static void fence(struct sim *sim, struct event *event, int node)
     if (sim->fence == SIM_FENCE_FAILS) {
         event->end = END_UNFENCED;
         event->code = 1;
-    } else if (sim->fence != SIM_FENCE_LIES && node != GROUP_NOBODY) {
+    } else if (sim->fence == SIM_FENCE_LIES && node != GROUP_NOBODY) {
+        sim_excuse(sim, node);
+    } else if (node != GROUP_NOBODY) {
         model_power_off(sim, node);
         availability_count(sim, SERVE_BY_COMMAND);
         event->applied = true;
@@ -254,6 +256,12 @@ static void affect(struct sim *sim, struct event *event)
     }
     if (power(sim, event, thing, verb) || elsewhere(sim, event, thing, verb) ||
         event->node == GROUP_NOBODY) {
+        return;
+    }
+    if (strcmp(event->more->words, "share.sync") == 0) {
+        event->applied = lifecycle_sync(sim, event->node);
+        event->end = event->applied ? event->end : END_LATE;
+        availability_count(sim, SERVE_BY_COMMAND);
         return;
     }
     exec_replace(sim, event->node, thing, event->number);
@@ -358,6 +366,10 @@ static void answer_question(struct sim *sim, struct event *event)
     if (strcmp(event->more->words, "clock") == 0) {
         event->end = END_CLOCK;
         event->value = model_wall_ms(sim, event->node);
+        return;
+    }
+    if (strcmp(event->more->words, "status") == 0 && event->node != GROUP_NOBODY) {
+        status_answer(sim, event);
         return;
     }
     if (verb == NULL) {

@@ -19,6 +19,10 @@ static const struct sim_fault_row rows[SIM_FAULTS] = {
       "a node refuses the controller's login, and all else there goes on" },
     { SIM_REPLACE, "replace", SIM_SHAPE_NODE, false, SIM_RECOVER, false, 0, 0,
       "the daemon is restarted with another machine under a node's name, and the old one goes on unseen" },
+    { SIM_DELAY_WRITES, "delay_writes", SIM_SHAPE_NODE, false, SIM_RECOVER, false, 0, 0,
+      "a node keeps its writes to the share in its cache, until a sync" },
+    { SIM_SHUT_DOWN, "shut_down", SIM_SHAPE_NODE, false, SIM_RECOVER, false, 0, 0,
+      "a node shuts down cleanly: it stops its resources, and is off 10 s later" },
     { SIM_RECOVER, "recover", SIM_SHAPE_NODE, true, SIM_RECOVER, false, 0, 0,
       "a node boots, or resumes after a hang, as does the controller; its disk and its login work" },
     { SIM_CRASH_SERVICE, "crash_service", SIM_SHAPE_SERVICE, false, SIM_RECOVER_SERVICE, false, 0, 0,
@@ -31,12 +35,30 @@ static const struct sim_fault_row rows[SIM_FAULTS] = {
       "a service takes connections and answers nothing, also after a restart" },
     { SIM_BREAK_SERVICE, "break_service", SIM_SHAPE_SERVICE, false, SIM_RECOVER_SERVICE, false, 0, 0,
       "a service answers and does no work, also after a restart: it takes no mail, says 500 to a browser, and fails a check that it works, as a database does that is read-only or has stale data" },
+    { SIM_CRASH_LOOP, "crash_loop", SIM_SHAPE_SERVICE, false, SIM_RECOVER_SERVICE, false, 0, 0,
+      "a service crashes after each start, and the service manager restarts it every 3 s" },
     { SIM_RECOVER_SERVICE, "recover_service", SIM_SHAPE_SERVICE, true, SIM_RECOVER_SERVICE, false, 0, 0,
       "a service that crashed runs again, one that hung goes on" },
+    { SIM_FAIL_UNIT, "fail_unit", SIM_SHAPE_SERVICE, false, SIM_FAIL_UNIT, false, 0, 0,
+      "the unit of a service fails, and its processes keep running until a kill" },
+    { SIM_RUN_OUTSIDE_UNIT, "run_outside_unit", SIM_SHAPE_SERVICE, false, SIM_END_OUTSIDE_UNIT, false, 0, 0,
+      "a person starts or restarts a service outside its unit, so that only its port shows it" },
+    { SIM_END_OUTSIDE_UNIT, "end_outside_unit", SIM_SHAPE_SERVICE, true, SIM_END_OUTSIDE_UNIT, false, 0, 0,
+      "a person stops the service that runs outside its unit" },
     { SIM_REFUSE_STOP, "refuse_stop", SIM_SHAPE_SERVICE, false, SIM_OBEY, false, 0, 0,
       "a service can't be stopped: that fails, and it goes on running" },
     { SIM_REFUSE_START, "refuse_start", SIM_SHAPE_SERVICE, false, SIM_OBEY, false, 0, 0,
       "a service can't be started" },
+    { SIM_SLOW_START, "slow_start", SIM_SHAPE_SERVICE_TIME, false, SIM_OBEY, true, 0, 86400,
+      "each start of a service takes so many seconds, and continues if its command is cancelled" },
+    { SIM_SLOW_STOP, "slow_stop", SIM_SHAPE_SERVICE_TIME, false, SIM_OBEY, true, 0, 86400,
+      "each stop of a service takes so many seconds, unless a kill ends it" },
+    { SIM_QUEUE_START, "queue_start", SIM_SHAPE_SERVICE_TIME, false, SIM_OBEY, true, 0, 86400,
+      "each start of a service waits so many seconds in the job queue, unless a stop cancels it" },
+    { SIM_SURVIVE_STOP, "survive_stop", SIM_SHAPE_SERVICE, false, SIM_OBEY, false, 0, 0,
+      "the stop of a service succeeds, but its processes keep running until a kill" },
+    { SIM_SURVIVE_KILL, "survive_kill", SIM_SHAPE_SERVICE, false, SIM_OBEY, false, 0, 0,
+      "the processes of a service survive both a stop and a kill" },
     { SIM_OBEY, "obey", SIM_SHAPE_SERVICE, true, SIM_OBEY, false, 0, 0,
       "a service can be stopped and started again" },
     { SIM_BRING_UP, "bring_up", SIM_SHAPE_THING, false, SIM_BRING_UP, false, 0, 0,
@@ -240,7 +262,7 @@ static enum baton_err check_action(
 void fault_thing(const struct sim *sim, const struct sim_fault *fault, char name[SIM_NAME_MAX])
 {
     const struct sim_node *node = &sim->node[fault->place - SIM_NODE];
-    bool service = sim_fault_row(fault->kind)->shape == SIM_SHAPE_SERVICE;
+    bool service = sim_fault_row(fault->kind)->shape != SIM_SHAPE_THING;
     char full[SIM_NAME_MAX];
     int i;
 
@@ -268,7 +290,8 @@ static enum baton_err check_thing(
     enum baton_err err;
 
     fault_thing(sim, fault, name);
-    if (fault->kind == SIM_BRING_UP && (!node->on || node->hung)) {
+    if ((fault->kind == SIM_BRING_UP || fault->kind == SIM_RUN_OUTSIDE_UNIT) &&
+        (!node->on || node->hung)) {
         return baton_fail(
             error, BATON_INVALID, "nothing can be brought up on %s: it %s", node->name,
             node->on ? "hangs" : "is off");
@@ -305,6 +328,7 @@ static enum baton_err fault_check(
     case SIM_SHAPE_CLOCK:
         return check_node(sim, fault, error);
     case SIM_SHAPE_SERVICE:
+    case SIM_SHAPE_SERVICE_TIME:
     case SIM_SHAPE_THING:
         return check_node(sim, fault, error) != BATON_OK ? BATON_INVALID
                                                          : check_thing(sim, fault, error);
@@ -348,7 +372,7 @@ static enum baton_err fault_check(
  * that was left is nobody's hand. */
 static bool is_hands_doing(const struct sim *sim, const struct sim_fault *fault)
 {
-    return fault->kind == SIM_BRING_UP ||
+    return fault->kind == SIM_BRING_UP || fault->kind == SIM_RUN_OUTSIDE_UNIT ||
            (fault->kind == SIM_RECOVER_SERVICE && sim->n_addresses == 0);
 }
 

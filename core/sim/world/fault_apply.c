@@ -32,11 +32,17 @@ static void strike_node(struct sim *sim, const struct sim_fault *fault)
     }
     if (fault->kind == SIM_RECOVER) {
         sim->node[node].disk_hangs = sim->node[node].disk_full = sim->node[node].locked = false;
+        sim->node[node].delays_writes = false;
+        sim->node[node].reboots = sim->node[node].shuts_down;
     }
     if (fault->kind == SIM_CRASH) {
         model_power_off(sim, node);
     } else if (fault->kind == SIM_REPLACE) {
         model_replace(sim, node);
+    } else if (fault->kind == SIM_DELAY_WRITES) {
+        sim->node[node].delays_writes = true;
+    } else if (fault->kind == SIM_SHUT_DOWN) {
+        lifecycle_shut_down(sim, node);
     } else if (fault->kind == SIM_HANG_DISK) {
         sim->node[node].disk_hangs = true;
     } else if (fault->kind == SIM_FILL_NODE_DISK) {
@@ -66,8 +72,9 @@ static void strike_node(struct sim *sim, const struct sim_fault *fault)
 /* ---- Things ---------------------------------------------------------------------------------- */
 
 static void strike_thing(
-    struct sim *sim, int node, struct sim_thing *thing, enum sim_fault_kind kind)
+    struct sim *sim, int node, struct sim_thing *thing, const struct sim_fault *fault)
 {
+    enum sim_fault_kind kind = fault->kind;
     bool was_up = thing->up, crashed = thing->crashed;
 
     switch (kind) {
@@ -93,7 +100,9 @@ static void strike_thing(
         sim_request_hang_up(sim, node);
         if (crashed && sim->node[node].on) {
             model_set(sim, node, thing, true);
+            exclusion_start_by_hand(thing);
         }
+        lifecycle_repair(sim, node, thing, kind);
         break;
     case SIM_REFUSE_STOP:
         thing->keeps_up = true;
@@ -103,9 +112,19 @@ static void strike_thing(
         break;
     case SIM_OBEY:
         thing->keeps_up = thing->keeps_down = false;
+        lifecycle_repair(sim, node, thing, kind);
+        break;
+    case SIM_BRING_UP:
+        model_set(sim, node, thing, true);
+        if (!was_up) {
+            exclusion_start_by_hand(thing);
+        }
+        break;
+    case SIM_BRING_DOWN:
+        model_set(sim, node, thing, false);
         break;
     default:
-        model_set(sim, node, thing, kind == SIM_BRING_UP);
+        lifecycle_strike(sim, node, thing, fault);
     }
 }
 
@@ -123,11 +142,11 @@ static void strike_things(struct sim *sim, const struct sim_fault *fault)
     for (i = 0; i < node->n_things; i++) {
         if (model_means(name, node->thing[i].name)) {
             found = true;
-            strike_thing(sim, at, &node->thing[i], fault->kind);
+            strike_thing(sim, at, &node->thing[i], fault);
         }
     }
     if (!found) {
-        strike_thing(sim, at, model_thing(sim, at, name), fault->kind);
+        strike_thing(sim, at, model_thing(sim, at, name), fault);
     }
 }
 
@@ -309,6 +328,7 @@ void fault_apply(struct sim *sim, const struct sim_fault *fault)
         strike_node(sim, fault);
         break;
     case SIM_SHAPE_SERVICE:
+    case SIM_SHAPE_SERVICE_TIME:
     case SIM_SHAPE_THING:
         strike_things(sim, fault);
         break;

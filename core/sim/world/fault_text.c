@@ -117,8 +117,13 @@ static void put_arguments(struct writer *w, const struct sim *sim, const struct 
         }
         break;
     case SIM_SHAPE_SERVICE:
+    case SIM_SHAPE_SERVICE_TIME:
     case SIM_SHAPE_THING:
         put_quoted_text(w, place);
+        if (shape == SIM_SHAPE_SERVICE_TIME) {
+            put_formatted(w, ", ");
+            put_micro(w, micro_of(fault));
+        }
         if (service_of(fault)[0] != '\0' || shape == SIM_SHAPE_THING) {
             put_formatted(w, ", ");
             put_quoted_text(w, shape == SIM_SHAPE_THING ? fault->what : service_of(fault));
@@ -189,6 +194,19 @@ static void say_service(struct writer *w, const struct sim *sim, const struct si
         {SIM_RECOVER_SERVICE, "is well again", "are well again"},
         {SIM_REFUSE_STOP, "refuses to stop", "refuse to stop"},
         {SIM_REFUSE_START, "refuses to start", "refuse to start"},
+        {SIM_CRASH_LOOP, "crashes after each start", "crash after each start"},
+        {SIM_FAIL_UNIT, "keeps running, but its unit has failed",
+         "keep running, but their units have failed"},
+        {SIM_RUN_OUTSIDE_UNIT, "is started by hand outside its unit",
+         "are started by hand outside their units"},
+        {SIM_END_OUTSIDE_UNIT, "no longer runs outside its unit",
+         "no longer run outside their units"},
+        {SIM_SLOW_START, "starts slowly", "start slowly"},
+        {SIM_SLOW_STOP, "stops slowly", "stop slowly"},
+        {SIM_QUEUE_START, "waits in the job queue at each start",
+         "wait in the job queue at each start"},
+        {SIM_SURVIVE_STOP, "survives a stop", "survive a stop"},
+        {SIM_SURVIVE_KILL, "survives a stop and a kill", "survive a stop and a kill"},
         {SIM_OBEY, "can be stopped and started again", "can be stopped and started again"},
     };
     const char *service = service_of(fault);
@@ -200,6 +218,11 @@ static void say_service(struct writer *w, const struct sim *sim, const struct si
     put_formatted(
         w, "%s on %s %s", service[0] != '\0' ? service : "the services",
         sim_place_name(sim, fault->place), service[0] != '\0' ? words[i].one : words[i].all);
+    if (sim_fault_row(fault->kind)->in_ms) {
+        put_formatted(w, ": ");
+        put_micro(w, micro_of(fault));
+        put_formatted(w, " s");
+    }
 }
 
 static void say_link(struct writer *w, const struct sim *sim, const struct sim_fault *fault)
@@ -328,6 +351,12 @@ static const char *node_words(const struct sim *sim, const struct sim_fault *fau
     if (fault->kind == SIM_FILL_NODE_DISK) {
         return "has a full disk";
     }
+    if (fault->kind == SIM_DELAY_WRITES) {
+        return "keeps its writes in its cache";
+    }
+    if (fault->kind == SIM_SHUT_DOWN) {
+        return "shuts down";
+    }
     if (fault->kind == SIM_REFUSE_LOGIN) {
         return "refuses the login";
     }
@@ -389,6 +418,7 @@ void sim_fault_describe(
             node_words(sim, fault));
         break;
     case SIM_SHAPE_SERVICE:
+    case SIM_SHAPE_SERVICE_TIME:
         say_service(&w, sim, fault);
         break;
     case SIM_SHAPE_THING:

@@ -76,24 +76,35 @@ static void disarm(struct sim *sim, int node)
     guard->armed = guard->firing = guard->woken = false;
 }
 
-static void stop_service(struct sim *sim, int node)
+/* Stops and kills each resource, and syncs the share. False: something remains. */
+static bool stop_service(struct sim *sim, int node)
 {
     struct sim_node *at = &sim->node[node];
-    int i;
+    bool stopped = true;
 
     sim->inside->starts[node] = false;
-    for (i = 0; i < at->n_things; i++) {
+    for (int i = 0; i < at->n_things; i++) {
         struct sim_thing *thing = &at->thing[i];
 
+        if (!model_moves(sim, thing->name) || thing->outside) {
+            continue;
+        }
         /* Without a disk no stop command starts; the address it takes away itself. */
-        if (model_moves(sim, thing->name) && (!at->disk_hangs || sim_is_address(thing->name))) {
-            exec_replace(sim, node, thing->name, UINT64_MAX);
-            if (thing->up) {
-                model_set(sim, node, thing, false);
-            }
+        if (at->disk_hangs && !sim_is_address(thing->name)) {
+            stopped = false;
+            continue;
+        }
+        exec_replace(sim, node, thing->name, UINT64_MAX);
+        if (thing->up && thing->survives_kill) {
+            thing->orphaned = true;
+            stopped = false;
+        } else if (!sim_is_stopped(thing)) {
+            model_set(sim, node, thing, false);
         }
     }
+    stopped = (!at->dirty || lifecycle_sync(sim, node)) && stopped;
     availability_count(sim, SERVE_BY_COMMAND);
+    return stopped;
 }
 
 /* Its time has come; or, `guard_ms` later, it is through. */
@@ -112,11 +123,13 @@ static void fire(struct sim *sim, struct event *event)
         set_timer(sim, &guard->timer, EVENT_GUARDIAN, node, sim->now_ms + sim->guard_ms);
         return;
     }
-    if (sim->node[node].disk_hangs) {
+    if (!stop_service(sim, node) || sim->node[node].disk_hangs) {
         let_watchdog_expire(sim, node);
+        if (sim->inside->setup.times.watchdog_ms == 0) {
+            sim_excuse(sim, node);
+        }
     }
     disarm(sim, node);
-    stop_service(sim, node);
     sim_guard_tell(sim, SIM_TRACE_GUARD, node, false);
 }
 

@@ -9,6 +9,9 @@
  *   ports.c         which service of a node a request finds at a port
  *   sim_response.c  what it meets on its way, and what its answer says
  *   exec.c          what a command, an address request or a hook does to a node
+ *   lifecycle.c     jobs, surviving processes, cached writes and the shutdown of a node
+ *   status.c        the answer to a status check
+ *   exclusion.c     the invariant that each start is checked against
  *   fault.c         the one table of faults; is one possible here and now?
  *   fault_apply.c   what each does
  *   store.c         the lease store: keys, values, leases and a watch
@@ -26,7 +29,7 @@
 #define SIM_WORDS_MAX  96 /* "service:postfix.start" */
 #define SIM_SPELLS_MAX 32
 #define SIM_MOVES_MAX  (SIM_THINGS_MAX * 2)
-#define SIM_KNOWN_MAX  32
+#define SIM_KNOWN_MAX  64
 #define SIM_WALL_MS    INT64_C(1767225600000) /* 2026-01-01T00:00:00Z, at time 0 */
 
 /* ---- queue.c ----------------------------------------------------------------------------- */
@@ -87,6 +90,8 @@ enum event_end {
 struct event_more {
     char words[SIM_WORDS_MAX]; /* effect or question */
     char *text;                /* HTTP: the body; ADDRESS: "10.9.0.100/24 … eth0" */
+    char *out;                 /* a status check: its output; `text` has its items */
+    unsigned reported;         /* a status check: the things started by hand that it covers */
     struct group_record *record;
     int n_records;
     int64_t seq;
@@ -207,15 +212,24 @@ struct sim_guard { /* of a node */
     uint64_t watchdog; /* likewise, of the watchdog */
 };
 
+struct sim_resource { /* see sim_declare_resource */
+    char thing[SIM_NAME_MAX];
+    int port;
+    bool exclusive;
+};
+
 struct sim_inside {
     int n_moves;
     char moves[SIM_MOVES_MAX][SIM_NAME_MAX]; /* things that go where the baton goes */
     int n_known;
     char known[SIM_KNOWN_MAX][SIM_NAME_MAX]; /* effects that the policy declares, each once */
-    bool starts[SIM_NODES_MAX];              /* who serves at the start */
-    bool several;                            /* more than one served at the start */
-    bool had_all[SIM_NODES_MAX];             /* it had all that serving takes */
-    enum serve_cause cause[SIM_NODES_MAX];   /* what gave it all that serving takes */
+    int n_resources;
+    struct sim_resource resource[SIM_MOVES_MAX];
+    int64_t lifecycle_ms;                  /* when lifecycle_run is due */
+    bool starts[SIM_NODES_MAX];            /* who serves at the start */
+    bool several;                          /* more than one served at the start */
+    bool had_all[SIM_NODES_MAX];           /* it had all that serving takes */
+    enum serve_cause cause[SIM_NODES_MAX]; /* what gave it all that serving takes */
     int64_t cause_ms[SIM_NODES_MAX];
     uint8_t blamed[SIM_NODES_MAX][SIM_NODES_MAX]; /* enum serve_blame: of two that both have all
                                                      that serving takes */
@@ -233,10 +247,12 @@ int model_address(const struct sim *sim, const char *ip, size_t len);
 bool model_is_service(const char *thing);
 /* Does the thing go where the baton goes? */
 bool model_moves(const struct sim *sim, const char *thing);
+bool model_is_exclusive(const struct sim *sim, const char *thing);
 /* Does `name`, where it may be the bare "service", mean this thing? */
 bool model_means(const char *name, const char *thing);
 /* The thing of that name, made as it would be on that node now. NULL: too many things. */
 struct sim_thing *model_thing(struct sim *sim, int node, const char *name);
+/* Also ends the thing's job. */
 void model_set(struct sim *sim, int node, struct sim_thing *thing, bool up);
 void model_power_off(struct sim *sim, int node);
 void model_boot(struct sim *sim, int node);
@@ -329,6 +345,36 @@ uint64_t sim_request_start(
 /* Does what answers there do no work? `*slow`: it answers late. */
 bool ports_are_ill(const struct sim *sim, int node, int port, bool *slow);
 enum event_end ports_answer(const struct sim *sim, int node, int port, bool patient);
+/* The service that listens at the port; NULL: none does. */
+const struct sim_thing *ports_listener(const struct sim *sim, int node, int port);
+
+/* ---- lifecycle.c ------------------------------------------------------------------------- */
+
+/* The commands. They return false if they fail. The caller calls availability_count. */
+bool lifecycle_start(struct sim *sim, int node, struct sim_thing *thing);
+bool lifecycle_stop(struct sim *sim, int node, struct sim_thing *thing, bool kill);
+/* Writes the node's cache to the share. False: the share can't be reached, and the sync hangs. */
+bool lifecycle_sync(struct sim *sim, int node);
+void lifecycle_shut_down(struct sim *sim, int node);
+/* Applies a fault of the life cycle; and lifts those that RECOVER_SERVICE or OBEY lifts. */
+void lifecycle_strike(
+    struct sim *sim, int node, struct sim_thing *thing, const struct sim_fault *fault);
+void lifecycle_repair(struct sim *sim, int node, struct sim_thing *thing, enum sim_fault_kind kind);
+/* After each change of the model: computes `dirty` and `lifecycle_ms`. */
+void lifecycle_update(struct sim *sim);
+/* Finishes the jobs and shutdowns that are due. */
+void lifecycle_run(struct sim *sim);
+
+/* ---- status.c, exclusion.c --------------------------------------------------------------- */
+
+/* Sets the output of a status check. */
+void status_answer(struct sim *sim, struct event *event);
+
+void exclusion_start_by_hand(struct sim_thing *thing);
+/* Baton has received the status of these things of the node, a bit for each. */
+void exclusion_report(struct sim *sim, int node, unsigned things);
+/* A start that Baton sent at `sent_ms` takes effect. Sets `sim->unsafe` if it must not. */
+void exclusion_check_start(struct sim *sim, int node, const char *thing, int64_t sent_ms);
 
 /* ---- sim_response.c ----------------------------------------------------------------------------
  */

@@ -194,6 +194,29 @@ bool model_moves(const struct sim *sim, const char *thing)
     return false;
 }
 
+void sim_declare_resource(struct sim *sim, const char *thing, int port, bool exclusive)
+{
+    struct sim_inside *inside = sim->inside;
+
+    if (inside->n_resources < SIM_MOVES_MAX) {
+        struct sim_resource *resource = &inside->resource[inside->n_resources++];
+
+        snprintf(resource->thing, sizeof resource->thing, "%s", thing);
+        resource->port = port;
+        resource->exclusive = exclusive;
+    }
+}
+
+bool model_is_exclusive(const struct sim *sim, const char *thing)
+{
+    for (int i = 0; i < sim->inside->n_resources; i++) {
+        if (strcmp(sim->inside->resource[i].thing, thing) == 0) {
+            return sim->inside->resource[i].exclusive;
+        }
+    }
+    return true;
+}
+
 struct sim_thing *model_thing(struct sim *sim, int node, const char *name)
 {
     struct sim_node *at = &sim->node[node];
@@ -248,6 +271,9 @@ void sim_serves_at_start(struct sim *sim, int node)
     }
     for (i = 0; i < at->n_things; i++) {
         at->thing[i].up = at->thing[i].up || model_moves(sim, at->thing[i].name);
+        if (sim->peers) { /* no lease covers it yet */
+            exclusion_start_by_hand(&at->thing[i]);
+        }
     }
     availability_count(sim, SERVE_BY_START);
 }
@@ -270,6 +296,11 @@ void model_set(struct sim *sim, int node, struct sim_thing *thing, bool up)
     thing->up = up;
     thing->hung = up && thing->jammed;
     thing->crashed = false;
+    thing->job = SIM_JOB_NONE;
+    if (!up) {
+        thing->orphaned = thing->outside = false;
+        thing->hand = SIM_HAND_NONE;
+    }
     for (int i = 0; up && changed && i < sim->n_addresses; i++) {
         struct sim_address *address = &sim->address[i];
 
@@ -311,6 +342,7 @@ void model_power_off(struct sim *sim, int node)
     int i;
 
     at->on = at->hung = false;
+    at->dirty = at->excused = at->shuts_down = at->stopped_at_shutdown = at->reboots = false;
     at->newest_order = 0;
     sim->inside->starts[node] = false;
     for (i = 0; i < at->n_things; i++) {
@@ -333,7 +365,7 @@ void model_boot(struct sim *sim, int node)
     int i;
 
     at->on = true;
-    at->hung = false;
+    at->hung = at->reboots = false;
     at->boots++;
     sim_guardian_node_boots(sim, node);
     for (i = 0; i < at->n_things; i++) {
@@ -369,6 +401,7 @@ void model_put_back(struct sim *sim, int node)
     for (int i = 0; i < at->n_things; i++) {
         if (at->old.up & 1u << i) {
             model_set(sim, node, &at->thing[i], true);
+            exclusion_start_by_hand(&at->thing[i]);
         }
     }
     at->fencing_token = at->old.fencing_token;

@@ -51,11 +51,18 @@ static bool is_named(const char *thing, const char *name)
     return strncmp(thing, name, len) == 0 && strchr("@.", thing[len]) != NULL;
 }
 
-static bool is_known_for(const char *thing, int port)
+static bool is_known_for(const struct sim *sim, const char *thing, int port)
 {
     size_t i;
     int j;
 
+    for (j = 0; j < sim->inside->n_resources; j++) {
+        const struct sim_resource *resource = &sim->inside->resource[j];
+
+        if (resource->port == port && strcmp(resource->thing, thing) == 0) {
+            return true;
+        }
+    }
     for (i = 0; i < sizeof services / sizeof services[0]; i++) {
         for (j = 0; j < PORTS_MAX && is_named(thing, services[i].name); j++) {
             if (services[i].port[j] == port) {
@@ -75,12 +82,12 @@ static bool has_owner(const struct sim *sim, const struct sim_node *node, int po
     int i;
 
     for (i = 0; i < node->n_things; i++) {
-        if (is_known_for(node->thing[i].name, port)) {
+        if (is_known_for(sim, node->thing[i].name, port)) {
             return true;
         }
     }
     for (i = 0; (thing = fault_targets_thing(sim, i, name)) != NULL; i++) {
-        if (is_known_for(thing, port)) {
+        if (is_known_for(sim, thing, port)) {
             return true;
         }
     }
@@ -91,7 +98,7 @@ static bool has_owner(const struct sim *sim, const struct sim_node *node, int po
 static bool is_missed(
     const struct sim *sim, const struct sim_node *node, const char *thing, int port)
 {
-    return strcmp(thing, "service") == 0 || is_known_for(thing, port) ||
+    return strcmp(thing, "service") == 0 || is_known_for(sim, thing, port) ||
            !has_owner(sim, node, port);
 }
 
@@ -133,4 +140,18 @@ enum event_end ports_answer(const struct sim *sim, int node, int port, bool pati
         end = END_SILENT;
     }
     return end;
+}
+
+const struct sim_thing *ports_listener(const struct sim *sim, int node, int port)
+{
+    const struct sim_node *at = &sim->node[node];
+
+    for (int i = 0; i < at->n_things; i++) {
+        const struct sim_thing *thing = &at->thing[i];
+
+        if (thing->up && model_is_service(thing->name) && is_missed(sim, at, thing->name, port)) {
+            return thing;
+        }
+    }
+    return NULL;
 }

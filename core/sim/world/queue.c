@@ -64,6 +64,7 @@ void queue_drop_more(struct event *event)
         }
         memory_free(event->more->record);
         memory_free(event->more->text);
+        memory_free(event->more->out);
         memory_free(event->more);
         event->more = NULL;
     }

@@ -49,7 +49,8 @@ struct sim *sim_new(uint64_t seed)
     sim->probe_ms = 5;
     sim->record_ms = 2;
     sim->fence = SIM_FENCE_WORKS;
-    sim->count.two_first_ms = -1;
+    sim->count.two_first_ms = sim->unsafe.at_ms = -1;
+    sim->inside->lifecycle_ms = GROUP_NEVER_MS;
     sim->trace_level = WORLD_INFO;
     return sim;
 }
@@ -88,24 +89,34 @@ int64_t sim_due_ms(const struct sim *sim)
 {
     const struct event *first = queue_first(sim);
 
-    return first == NULL ? GROUP_NEVER_MS : first->at_ms;
+    return first != NULL && first->at_ms < sim->inside->lifecycle_ms ? first->at_ms
+                                                                     : sim->inside->lifecycle_ms;
+}
+
+bool sim_has_job(const struct sim *sim)
+{
+    return sim->inside->lifecycle_ms != GROUP_NEVER_MS;
 }
 
 bool sim_step(struct sim *sim, int64_t until_ms)
 {
-    struct event *first = queue_first(sim);
+    int64_t due_ms = sim_due_ms(sim);
 
-    if (first == NULL || first->at_ms > until_ms) {
+    if ((queue_first(sim) == NULL && !sim_has_job(sim)) || due_ms > until_ms) {
         return false;
     }
     sim->steps++;
-    if (first->at_ms > sim->now_ms) {
-        sim->now_ms = first->at_ms;
+    if (due_ms > sim->now_ms) {
+        sim->now_ms = due_ms;
         sim->stuck = 0;
     } else {
         sim->stuck++;
     }
-    sim_response_due(sim, first);
+    if (sim_has_job(sim) && due_ms == sim->inside->lifecycle_ms) {
+        lifecycle_run(sim);
+    } else {
+        sim_response_due(sim, queue_first(sim));
+    }
     sim_store_follow_nodes(sim); /* a fence or a watchdog may have switched a node off */
     return true;
 }

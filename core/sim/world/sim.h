@@ -21,6 +21,10 @@
  * starts nothing if a newer order was heard there. A node that hangs is a suspended virtual
  * machine: its uptime stands still, and the command ends when it goes on.
  *
+ * A service has the life cycle of a systemd unit (lifecycle.c). Its start, stop and kill commands
+ * return at once and may leave a job, which a status check shows (status.c). Each start is checked
+ * against the invariant of exclusion.c.
+ *
  * A node *serves* when it is on and not hung, any of its addresses is up (if the group has some)
  * and its services run (hung ones too: they may wake up). The *client* is served when it gets an
  * answer at every address over its link before it gives up: that is what outage means.
@@ -97,15 +101,26 @@ enum sim_fault_kind {
     SIM_FILL_NODE_DISK, /* of a node: nothing can be written there, so no service does its work */
     SIM_REFUSE_LOGIN,   /* of a node: all else there goes on */
     SIM_REPLACE,        /* another machine answers under the name of a node */
+    SIM_DELAY_WRITES,   /* of a node: its writes stay in its cache until a sync */
+    SIM_SHUT_DOWN,      /* of a node: it runs the stop list, waits 10 s and is off */
     SIM_RECOVER,        /* boots, or goes on where it hung; its disk and its login work */
     SIM_CRASH_SERVICE,
     SIM_HANG_SERVICE,  /* runs, takes connections, answers nothing */
     SIM_SLOW_SERVICE,  /* answers SIM_SLOW_SERVICE_MS later, whoever restarts it */
     SIM_JAM_SERVICE,   /* takes connections, answers nothing, whoever restarts it */
     SIM_BREAK_SERVICE, /* answers, and does no work, whoever restarts it: its disk is full */
+    SIM_CRASH_LOOP,    /* crashes after each start, and the service manager restarts it */
     SIM_RECOVER_SERVICE,
+    SIM_FAIL_UNIT,        /* the unit has failed, and its processes keep running */
+    SIM_RUN_OUTSIDE_UNIT, /* started by hand: the unit is stopped, and only the port shows it */
+    SIM_END_OUTSIDE_UNIT,
     SIM_REFUSE_STOP, /* its stop fails and it goes on running */
     SIM_REFUSE_START,
+    SIM_SLOW_START,
+    SIM_SLOW_STOP,
+    SIM_QUEUE_START,  /* a start waits in the job queue */
+    SIM_SURVIVE_STOP, /* its stop succeeds, and its processes keep running until a kill */
+    SIM_SURVIVE_KILL,
     SIM_OBEY,
     SIM_BRING_UP, /* somebody's hand, or another program: a thing is up */
     SIM_BRING_DOWN,
@@ -147,7 +162,7 @@ enum sim_fault_kind {
     SIM_ROLL_BACK_STORE,    /* to what it was before the last grant */
     SIM_FORGET_FENCING_TOKEN,
 };
-#define SIM_FAULTS          53
+#define SIM_FAULTS          64
 #define SIM_SLOW_SERVICE_MS 10000 /* as where a name server is dead */
 
 struct sim_fault {
@@ -160,20 +175,21 @@ struct sim_fault {
     double value;
 };
 
-enum sim_shape {           /* how the fault is written: what it takes */
-    SIM_SHAPE_NONE = 0,    /* veto() */
-    SIM_SHAPE_NODE,        /* crash "server01" */
-    SIM_SHAPE_SERVICE,     /* crash_service("server01"[, "postfix"]) */
-    SIM_SHAPE_THING,       /* bring_up("server02", "address") */
-    SIM_SHAPE_LINK,        /* cut("controller", "server01"[, { one_way = true }]) */
-    SIM_SHAPE_LINK_VALUE,  /* lossy("client", "server01", 0.3[, { one_way = true }]) */
-    SIM_SHAPE_SHARE,       /* lose_share() or lose_share "server01" */
-    SIM_SHAPE_CLOCK,       /* jump_clock("server01", -3600) */
-    SIM_SHAPE_ACTION,      /* action_fails("address.add"[, { on = "server02", times = 3 }]) */
-    SIM_SHAPE_ACTION_TIME, /* action_slow("service.start", 20[, { on = …, times = … }]) */
-    SIM_SHAPE_TIME,        /* postpone(1.5) */
-    SIM_SHAPE_JOURNAL,     /* fill_disk() or, among peers, fill_disk "server01" */
-    SIM_SHAPE_ADDRESS,     /* steal_address() for all, or steal_address "fd00::100" */
+enum sim_shape {            /* how the fault is written: what it takes */
+    SIM_SHAPE_NONE = 0,     /* veto() */
+    SIM_SHAPE_NODE,         /* crash "server01" */
+    SIM_SHAPE_SERVICE,      /* crash_service("server01"[, "postfix"]) */
+    SIM_SHAPE_THING,        /* bring_up("server02", "address") */
+    SIM_SHAPE_LINK,         /* cut("controller", "server01"[, { one_way = true }]) */
+    SIM_SHAPE_LINK_VALUE,   /* lossy("client", "server01", 0.3[, { one_way = true }]) */
+    SIM_SHAPE_SHARE,        /* lose_share() or lose_share "server01" */
+    SIM_SHAPE_CLOCK,        /* jump_clock("server01", -3600) */
+    SIM_SHAPE_ACTION,       /* action_fails("address.add"[, { on = "server02", times = 3 }]) */
+    SIM_SHAPE_ACTION_TIME,  /* action_slow("service.start", 20[, { on = …, times = … }]) */
+    SIM_SHAPE_TIME,         /* postpone(1.5) */
+    SIM_SHAPE_JOURNAL,      /* fill_disk() or, among peers, fill_disk "server01" */
+    SIM_SHAPE_ADDRESS,      /* steal_address() for all, or steal_address "fd00::100" */
+    SIM_SHAPE_SERVICE_TIME, /* slow_start("server02", 45[, "postfix"]) */
 };
 
 struct sim_fault_row {
@@ -195,6 +211,20 @@ bool sim_fault_is_of_store(enum sim_fault_kind kind);
 
 /* ---- The world --------------------------------------------------------------------------- */
 
+enum sim_job { /* of the service manager; the thing is not up meanwhile */
+    SIM_JOB_NONE = 0,
+    SIM_JOB_QUEUED, /* a start waits, and no process exists yet */
+    SIM_JOB_STARTING,
+    SIM_JOB_STOPPING,
+    SIM_JOB_LOOPING, /* a crash loop */
+};
+
+enum sim_hand { /* did a person start the thing, and has a status check reported it since? */
+    SIM_HAND_NONE = 0,
+    SIM_HAND_UNSEEN,
+    SIM_HAND_SEEN,
+};
+
 struct sim_thing {
     char name[SIM_NAME_MAX];
     bool up, hung;
@@ -202,7 +232,17 @@ struct sim_thing {
     bool crashed;              /* down by a fault: it comes up again when that is lifted */
     bool keeps_up, keeps_down; /* refuses to stop, to start */
     int64_t taken_ms;          /* when it came up last */
+    enum sim_job job;
+    int64_t job_ms;         /* when the job ends; LOOPING: when it began */
+    bool orphaned, outside; /* it is up, but its unit has failed; or does not know of it */
+    enum sim_hand hand;
+    int64_t seen_ms; /* SEEN: since when */
+    /* Faults that are in force: */
+    int64_t start_ms, stop_ms, queue_ms;
+    bool survives_stop, survives_kill, loops;
 };
+/* True if the thing has neither a process nor a job. */
+bool sim_is_stopped(const struct sim_thing *thing);
 
 struct sim_address {
     char ip[GROUP_NAME_MAX];  /* without prefix length */
@@ -223,6 +263,12 @@ struct sim_node {
     int boots;
     bool disk_hangs, disk_full, locked; /* until it recovers; locked: it refuses the login */
     enum sim_share share;
+    bool windows;
+    bool delays_writes, dirty; /* dirty: it has writes that have not reached the share yet */
+    bool excused;              /* see sim_excuse */
+    bool shuts_down, stopped_at_shutdown;
+    bool reboots;     /* it boots 20 s after its shutdown has ended */
+    int64_t off_ms;   /* when its shutdown ends; GROUP_NEVER_MS while the stop list runs */
     int64_t clock_ms; /* ahead of true time, as of clock_at_ms */
     int64_t clock_at_ms;
     double drift_ppm;
@@ -313,6 +359,11 @@ struct sim {
     double drift_ppm;
     bool unchecked; /* nodes carry out every order, however late: for tests of the explorer */
     bool veto;
+    bool has_share;
+    struct {           /* the first start that broke the invariant of exclusion.c */
+        int64_t at_ms; /* -1: none did */
+        char text[GROUP_TEXT_MAX * 2];
+    } unsafe;
     enum sim_fault_kind fence; /* SIM_FENCE_WORKS, _FAILS or _LIES */
     sim_trace_fn *on_trace;    /* may be NULL */
     void *on_trace_arg;
@@ -365,6 +416,12 @@ void sim_changed(struct sim *sim);
  * service is, and down on a node that booted. All others are up on every node, and come up
  * with it. To be said before the first request; a thing that no one named is made then. */
 void sim_moves_with_baton(struct sim *sim, const char *thing);
+/* Declares a resource's thing: the port at which it listens (0: not known), and whether it must
+ * never run on two nodes. A thing that is not declared is exclusive. */
+void sim_declare_resource(struct sim *sim, const char *thing, int port, bool exclusive);
+/* A person or a fence has reported the node as stopped. Whatever runs on the node is not Baton's
+ * fault, until the node boots or Baton starts something there. */
+void sim_excuse(struct sim *sim, int node);
 /* An effect that an action of the policy declares: faults may name it, and its thing. */
 void sim_declares(struct sim *sim, const char *effect);
 /* This node serves at the start. More than one call: several serve. */
@@ -423,6 +480,8 @@ void sim_account_from(struct sim *sim);
 bool sim_serves(const struct sim *sim, int node);
 /* Is an order on its way that its node would still carry out, though nobody waits for it? */
 bool sim_has_late_order(const struct sim *sim);
+/* True while a node works on a job or shuts down. */
+bool sim_has_job(const struct sim *sim);
 /* SIM_ROLL_BACK_STORE goes back to what the store has now. Among peers each grant does this. */
 void sim_back_up_store(struct sim *sim);
 /* Is `place` cut off from the nodes that have a majority of the store's members? */

@@ -324,7 +324,10 @@ static void start_exec(struct sim *sim, struct event *event, const struct world_
     const char *effect = request->u.exec.effect, *asks = request->u.exec.asks;
 
     event->kind = EVENT_EXEC;
-    if (asks != NULL || effect != NULL) {
+    if (asks != NULL && strncmp(asks, "status:", 7) == 0) {
+        queue_more(event, "status")->text = copy_request_text(asks + 7);
+        event->asks = true;
+    } else if (asks != NULL || effect != NULL) {
         queue_more(event, asks != NULL ? asks : effect);
         event->asks = asks != NULL;
         event->effect = asks == NULL;

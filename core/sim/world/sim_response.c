@@ -188,6 +188,10 @@ static void finish_request(struct sim *sim, struct event *ending)
             result.out_len = (size_t)snprintf(
                 out, sizeof out, "%lld.%03d000000\n", (long long)(event.value / 1000),
                 (int)(event.value % 1000));
+        } else if (event.end == END_DONE && event.more != NULL && event.more->out != NULL) {
+            result.out = event.more->out;
+            result.out_len = strlen(result.out);
+            exclusion_report(sim, event.node, event.more->reported);
         } else if (event.kind >= EVENT_STORE) {
             result_for_peers(&event, &result, &question);
         } else if (event.kind == EVENT_PROBE) {
@@ -371,6 +375,10 @@ static void work(struct sim *sim, struct event *event)
         /* It may have switched itself off, and a ping has no answer where there is none. */
         if (model_is_silent(sim, event->to)) {
             sim_response_at_deadline(sim, event, END_SILENT);
+            return;
+        }
+        if (event->end == END_LATE) { /* the command hangs */
+            sim_response_at_deadline(sim, event, END_LATE);
             return;
         }
         if (event->end == END_NO && event->node == GROUP_NOBODY && event->kind != EVENT_PROBE) {

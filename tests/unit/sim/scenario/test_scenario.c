@@ -187,6 +187,7 @@ TEST(every_fault_can_be_written_as_its_shape_says)
         [SIM_SHAPE_TIME] = "(1.5)",
         [SIM_SHAPE_JOURNAL] = "()",
         [SIM_SHAPE_ADDRESS] = "()",
+        [SIM_SHAPE_SERVICE_TIME] = "('server01', 45, 'postfix')",
     };
     int i;
 

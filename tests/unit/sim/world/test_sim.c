@@ -711,6 +711,20 @@ static const char *answer(const char *question)
         return act(a, b);
     } else if (strcmp(verb, "ask") == 0) {
         return ask(strcmp(a, "controller") == 0 ? NULL : a, b);
+    } else if (
+        strcmp(verb, "start") == 0 || strcmp(verb, "stop") == 0 || strcmp(verb, "kill") == 0) {
+        snprintf(b, sizeof b, "service:postfix.%s", verb);
+        act(a, b);
+        return answer(strcmp(a, "server01") == 0 ? "status server01" : "status server02");
+    } else if (strcmp(verb, "status") == 0) {
+        ask(a, "status:service:postfix,port:25");
+        return end.out;
+    } else if (strcmp(verb, "dirty") == 0) {
+        sim->has_share = true;
+        act(a, "service:postfix.stop");
+        act(a, "service:postfix.start");
+        act(a, "service:postfix.stop");
+        return sim->node[0].dirty ? "dirty" : "clean";
     } else if (strcmp(verb, "hook") == 0) {
         return hook(a, b);
     } else if (strcmp(verb, "wall") == 0) {
@@ -735,6 +749,11 @@ static const char *answer(const char *question)
     sim_run(sim, sim->now_ms + 10);
     return end.failed[0] != '\0' ? end.failed : "written";
 }
+
+#define RUNNING  "1 running: active\n2 running: service:postfix\n"
+#define ORPHANED "1 failed: processes remain without an active unit\n2 running: service:postfix\n"
+#define CLOSED   "\n2 stopped: nobody listens\n"
+#define STOPPED  "1 stopped: inactive" CLOSED
 
 static const struct fault_case {
     struct sim_fault fault;
@@ -802,6 +821,37 @@ static const struct fault_case {
      "tcp server02 25",
      "answered",
      NULL},
+    {{.kind = SIM_SLOW_START, .place = NODE(1), .ms = 120},
+     "start server02",
+     "1 starting: activating" CLOSED,
+     RUNNING},
+    {{.kind = SIM_QUEUE_START, .place = NODE(1), .ms = 120},
+     "start server02",
+     "1 starting: a start job is queued" CLOSED,
+     RUNNING},
+    {{.kind = SIM_SLOW_STOP, .place = NODE(0), .ms = 120},
+     "stop server01",
+     "1 stopping: deactivating" CLOSED,
+     STOPPED},
+    {{.kind = SIM_SURVIVE_STOP, .place = NODE(0)}, "stop server01", ORPHANED, ORPHANED},
+    {{.kind = SIM_SURVIVE_STOP, .place = NODE(0)}, "kill server01", STOPPED, STOPPED},
+    {{.kind = SIM_SURVIVE_KILL, .place = NODE(0)}, "kill server01", ORPHANED, STOPPED},
+    {{.kind = SIM_FAIL_UNIT, .place = NODE(0)}, "stop server01", ORPHANED, NULL},
+    {{.kind = SIM_FAIL_UNIT, .place = NODE(0)}, "kill server01", STOPPED, NULL},
+    {{.kind = SIM_CRASH_LOOP, .place = NODE(0)},
+     "status server01",
+     "1 starting restarts=0: activating (auto-restart)" CLOSED,
+     RUNNING},
+    {{.kind = SIM_RUN_OUTSIDE_UNIT, .place = NODE(0)},
+     "kill server01",
+     "1 stopped: inactive\n2 running: pid 4711 (postfix)\n",
+     STOPPED},
+    {{.kind = SIM_DELAY_WRITES, .place = NODE(0)}, "dirty server01", "dirty", "clean"},
+    {{.kind = SIM_SHUT_DOWN, .place = NODE(0)}, "start server01", STOPPED, STOPPED},
+    {{.kind = SIM_CUT, .place = NODE(0), .other = SIM_SHARE},
+     "act server01 share.sync",
+     "timed out after 10000 ms",
+     "done"},
     {{.kind = SIM_STEAL_ADDRESS}, "ask server01 address.free", "address.free: no", "done"},
     {{.kind = SIM_MISS_ADDRESS}, "ask server01 address.free", "done", NULL},
     {{.kind = SIM_BRING_DOWN, .place = NODE(0), .what = "address"},
@@ -1572,6 +1622,10 @@ static const struct text_case {
     {{.kind = SIM_REPLACE, .place = NODE(0)},
      "replace \"server01\"",
      "server01 is another machine from now on"},
+    {{.kind = SIM_DELAY_WRITES, .place = NODE(0)},
+     "delay_writes \"server01\"",
+     "server01 keeps its writes in its cache"},
+    {{.kind = SIM_SHUT_DOWN, .place = NODE(0)}, "shut_down \"server01\"", "server01 shuts down"},
     {{.kind = SIM_RECOVER, .place = NODE(0)}, "recover \"server01\"", "server01 goes on"},
     {{.kind = SIM_CRASH_SERVICE, .place = NODE(0), .what = "service:postfix"},
      "crash_service(\"server01\", \"postfix\")",
@@ -1588,15 +1642,42 @@ static const struct text_case {
     {{.kind = SIM_BREAK_SERVICE, .place = NODE(1), .what = "postfix"},
      "break_service(\"server02\", \"postfix\")",
      "postfix on server02 answers and does no work"},
+    {{.kind = SIM_CRASH_LOOP, .place = NODE(0), .what = "db"},
+     "crash_loop(\"server01\", \"db\")",
+     "db on server01 crashes after each start"},
     {{.kind = SIM_RECOVER_SERVICE, .place = NODE(1), .what = "postfix"},
      "recover_service(\"server02\", \"postfix\")",
      "postfix on server02 is well again"},
+    {{.kind = SIM_FAIL_UNIT, .place = NODE(0), .what = "db"},
+     "fail_unit(\"server01\", \"db\")",
+     "db on server01 keeps running, but its unit has failed"},
+    {{.kind = SIM_RUN_OUTSIDE_UNIT, .place = NODE(0), .what = "db"},
+     "run_outside_unit(\"server01\", \"db\")",
+     "db on server01 is started by hand outside its unit"},
+    {{.kind = SIM_END_OUTSIDE_UNIT, .place = NODE(0), .what = "db"},
+     "end_outside_unit(\"server01\", \"db\")",
+     "db on server01 no longer runs outside its unit"},
     {{.kind = SIM_REFUSE_STOP, .place = NODE(0)},
      "refuse_stop \"server01\"",
      "the services on server01 refuse to stop"},
     {{.kind = SIM_REFUSE_START, .place = NODE(0), .what = "postfix"},
      "refuse_start(\"server01\", \"postfix\")",
      "postfix on server01 refuses to start"},
+    {{.kind = SIM_SLOW_START, .place = NODE(0), .what = "db", .ms = 45000},
+     "slow_start(\"server01\", 45, \"db\")",
+     "db on server01 starts slowly: 45 s"},
+    {{.kind = SIM_SLOW_STOP, .place = NODE(0), .what = "db", .ms = 45000},
+     "slow_stop(\"server01\", 45, \"db\")",
+     "db on server01 stops slowly: 45 s"},
+    {{.kind = SIM_QUEUE_START, .place = NODE(0), .what = "db", .ms = 45000},
+     "queue_start(\"server01\", 45, \"db\")",
+     "db on server01 waits in the job queue at each start: 45 s"},
+    {{.kind = SIM_SURVIVE_STOP, .place = NODE(0), .what = "db"},
+     "survive_stop(\"server01\", \"db\")",
+     "db on server01 survives a stop"},
+    {{.kind = SIM_SURVIVE_KILL, .place = NODE(0), .what = "db"},
+     "survive_kill(\"server01\", \"db\")",
+     "db on server01 survives a stop and a kill"},
     {{.kind = SIM_OBEY, .place = NODE(0)},
      "obey \"server01\"",
      "the services on server01 can be stopped and started again"},

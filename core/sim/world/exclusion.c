@@ -1,0 +1,86 @@
+/* The invariant of every run: Baton never starts a resource while an exclusive resource of the
+ * group is not stopped on another node, or while that node can still write.
+ *
+ * Baton is not blamed for what it can't know or prevent:
+ * - a resource that a person started, until a status check of that resource has been answered;
+ * - a node that a fence or a person has wrongly reported as stopped;
+ * - among peers, a node that is suspended beyond its lease, or on which the guardian has failed
+ *   and no watchdog is configured. */
+#include "internal.h"
+
+#include <stdio.h>
+#include <string.h>
+
+void exclusion_start_by_hand(struct sim_thing *thing)
+{
+    thing->hand = SIM_HAND_UNSEEN;
+}
+
+void exclusion_report(struct sim *sim, int node, unsigned things)
+{
+    struct sim_node *at = &sim->node[node];
+
+    for (int i = 0; i < at->n_things; i++) {
+        if (things & 1u << i && at->thing[i].hand == SIM_HAND_UNSEEN) {
+            at->thing[i].hand = SIM_HAND_SEEN;
+            at->thing[i].seen_ms = sim->now_ms;
+        }
+    }
+}
+
+void sim_excuse(struct sim *sim, int node)
+{
+    sim->node[node].excused = sim->node[node].on;
+}
+
+/* Among peers only the node's own Baton sees its status. The other Batons have no way to know. */
+static bool is_visible(const struct sim *sim, const struct sim_thing *thing, int64_t sent_ms)
+{
+    return thing->hand == SIM_HAND_NONE ||
+           (thing->hand == SIM_HAND_SEEN && thing->seen_ms < sent_ms && !sim->peers);
+}
+
+/* Writes what is still active on the node to `text`. False: nothing is. */
+static bool find_conflict(const struct sim *sim, int node, int64_t sent_ms, char *text, size_t size)
+{
+    const struct sim_node *at = &sim->node[node];
+    bool by_hand = false;
+
+    if (!at->on || at->excused || sim_guardian_overdue(sim, node) ||
+        sim->inside->guard[node].woken) {
+        return false;
+    }
+    for (int i = 0; i < at->n_things; i++) {
+        const struct sim_thing *thing = &at->thing[i];
+
+        if (sim_is_stopped(thing) || !model_moves(sim, thing->name) ||
+            !model_is_exclusive(sim, thing->name)) {
+            continue;
+        }
+        if (is_visible(sim, thing, sent_ms)) {
+            snprintf(text, size, "%s was not stopped on %s", thing->name, at->name);
+            return true;
+        }
+        by_hand = true;
+    }
+    snprintf(text, size, "%s could still write to the share", at->name);
+    return at->dirty && !by_hand;
+}
+
+void exclusion_check_start(struct sim *sim, int node, const char *thing, int64_t sent_ms)
+{
+    char conflict[SIM_NAME_MAX * 3];
+
+    if (!model_moves(sim, thing)) {
+        return;
+    }
+    sim->node[node].excused = false;
+    for (int other = 0; other < sim->n_nodes && sim->unsafe.at_ms < 0; other++) {
+        if (other != node && find_conflict(sim, other, sent_ms, conflict, sizeof conflict)) {
+            sim->unsafe.at_ms = sim->now_ms;
+            snprintf(
+                sim->unsafe.text, sizeof sim->unsafe.text, "%s was started on %s while %s", thing,
+                sim->node[node].name, conflict);
+        }
+    }
+}

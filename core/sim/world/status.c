@@ -1,0 +1,109 @@
+/* The answer to a status check: one numbered line for each item of "status:ITEM,ITEM", as the
+ * scripts of lua/resource.lua print them. An item is a thing, "port:25" or "node". */
+#include "base/memory.h"
+#include "internal.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define LINE_MAX_BYTES (SIM_NAME_MAX + 96)
+#define LOOP_MS        3000 /* a service in a crash loop runs for a third of this, again and again */
+
+static void format_port(const struct sim *sim, int node, int port, char *text, size_t size)
+{
+    const struct sim_thing *thing = ports_listener(sim, node, port);
+
+    if (thing == NULL) {
+        snprintf(text, size, "stopped: nobody listens");
+    } else if (thing->outside) {
+        snprintf(text, size, "running: pid 4711 (%s)", thing->name + strcspn(thing->name, ":") + 1);
+    } else {
+        snprintf(text, size, "running: %s", thing->name);
+    }
+}
+
+static void format_thing(
+    const struct sim *sim, const struct sim_thing *thing, char *text, size_t size)
+{
+    static const char *const jobs[] = {
+        [SIM_JOB_QUEUED] = "starting: a start job is queued",
+        [SIM_JOB_STARTING] = "starting: activating",
+        [SIM_JOB_STOPPING] = "stopping: deactivating",
+    };
+    int64_t loop_ms = sim->now_ms - thing->job_ms;
+
+    if (thing->job == SIM_JOB_LOOPING) {
+        bool runs = loop_ms % LOOP_MS >= LOOP_MS * 2 / 3;
+
+        snprintf(
+            text, size, "%s restarts=%lld: %s", runs ? "running" : "starting",
+            (long long)(loop_ms / LOOP_MS), runs ? "active" : "activating (auto-restart)");
+    } else if (thing->job != SIM_JOB_NONE) {
+        snprintf(text, size, "%s", jobs[thing->job]);
+    } else if (thing->orphaned) {
+        snprintf(text, size, "failed: processes remain without an active unit");
+    } else if (thing->up && !thing->outside) {
+        snprintf(text, size, "running: active");
+    } else {
+        snprintf(text, size, "stopped: inactive");
+    }
+}
+
+/* "address" may stand for several things. The first one that is not stopped answers for all. */
+static const struct sim_thing *find_item(struct sim *sim, int node, const char *item)
+{
+    const struct sim_node *at = &sim->node[node];
+    const struct sim_thing *found = NULL;
+
+    for (int i = 0; i < at->n_things; i++) {
+        if (model_means(item, at->thing[i].name) && (found == NULL || sim_is_stopped(found))) {
+            found = &at->thing[i];
+        }
+    }
+    if (found == NULL) {
+        found = model_thing(sim, node, item);
+        availability_count(sim, SERVE_BY_COMMAND);
+    }
+    return found;
+}
+
+static void format_item(
+    struct sim *sim, struct event *event, const char *item, char *text, size_t size)
+{
+    const struct sim_node *at = &sim->node[event->node];
+    const struct sim_thing *thing;
+
+    if (strncmp(item, "port:", 5) == 0) {
+        format_port(sim, event->node, (int)strtol(item + 5, NULL, 10), text, size);
+    } else if (strcmp(item, "node") == 0) {
+        snprintf(
+            text, size, "%s: boot-%d", at->stopped_at_shutdown ? "stopped" : "running", at->boots);
+    } else if ((thing = find_item(sim, event->node, item)) == NULL) {
+        snprintf(text, size, "unknown: the simulated node has too many things");
+    } else {
+        format_thing(sim, thing, text, size);
+        event->more->reported |= thing->hand == SIM_HAND_UNSEEN ? 1u << (thing - at->thing) : 0;
+    }
+}
+
+void status_answer(struct sim *sim, struct event *event)
+{
+    const char *items = event->more->text;
+    size_t size = LINE_MAX_BYTES, used = 0;
+    char *out;
+
+    for (const char *comma = items; (comma = strchr(comma, ',')) != NULL; comma++) {
+        size += LINE_MAX_BYTES;
+    }
+    out = event->more->out = memory_zeroed(1, size);
+    for (int number = 1; *items != '\0'; number++) {
+        size_t len = strcspn(items, ",");
+        char item[SIM_NAME_MAX], line[LINE_MAX_BYTES - 16];
+
+        snprintf(item, sizeof item, "%.*s", (int)len, items);
+        format_item(sim, event, item, line, sizeof line);
+        used += (size_t)snprintf(out + used, size - used, "%d %s\n", number, line);
+        items += len + (items[len] == ',');
+    }
+}

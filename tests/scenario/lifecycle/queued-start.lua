@@ -1,0 +1,9 @@
+-- The start is given up after its timeout. Its job must be cancelled, or it would run beside server01.
+return scenario "a start waits in the job queue for longer than its timeout" {
+    set { failback = false },
+    at(50, queue_start("server02", 700)),
+    at(60, failover { to = "server02" }),
+    expect.serves("server01", { from = 400 }),
+    expect.never "two nodes serve",
+    ends(1500),
+}

@@ -1,0 +1,11 @@
+-- The unit is stopped, but a process listens on its port. That blocks a start elsewhere, and causes no fence.
+return scenario "the service is restarted by hand, outside its unit" {
+    set { failback = false, unconfirmed = "fence" },
+    at(60, run_outside_unit "server01"),
+    at(600, end_outside_unit "server01"),
+    expect.said("pid 4711", { from = 60, to = 600 }),
+    expect.not_said("server02 is granted", { to = 600 }),
+    expect.outage { at_most = 0, from = 900 },
+    expect.never "a fence",
+    ends(1000),
+}
