@@ -1,0 +1,31 @@
+# shellcheck shell=sh
+# Runs all status checks of a group. The arguments are commands, each preceded by the number of its words.
+# Each line that the command number N prints, also on stderr, is printed as "N LINE". A command that fails is
+# followed by "N exit CODE".
+
+# Runs the first $1 of the other arguments. A script for sh is evaluated, which saves starting a shell.
+run_command() {
+    words='' i=1
+    while [ "$i" -le "$1" ]; do words="$words \"\${$((i += 1))}\""; done
+    eval "set -- $words"
+    [ "$1 $2" = 'sh -c' ] || exec "$@"
+    script=$3
+    shift 4
+    eval "$script"
+}
+
+item=0
+while [ $# -gt 0 ]; do
+    item=$((item + 1))
+    output=$(run_command "$@" </dev/null 2>&1)
+    code=$?
+    shift $(($1 + 1))
+    while [ -n "$output" ]; do
+        line=${output%%"
+"*}
+        printf '%s %s\n' "$item" "$line"
+        output=${output#"$line"}
+        output=${output#?}
+    done
+    [ $code = 0 ] || echo "$item exit $code"
+done
