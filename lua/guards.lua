@@ -107,6 +107,8 @@ function guards.preferred_fit_for(s)
     end
 end
 
+guards.active_unhealthy_for, guards.preferred_healthy_for = guards.holder_unfit_for, guards.preferred_fit_for
+
 --- True when an all-clear from outside wants `node` to take the baton back, and it is fit: for a
 --- policy that moves back only then. See `alerts` of the policy.
 ---@return Guard

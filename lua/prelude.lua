@@ -135,10 +135,6 @@ end
 migrating = false -- baton-migrate sets it
 to_base64, from_base64 = core.to_base64, core.from_base64
 
-function policy(fields)
-    return core.make("policy", nil, fields)
-end
-
 local function all_addresses()
     local list = {}
     for i, one in ipairs(group.addresses) do
@@ -516,6 +512,59 @@ local function serving_by_looks(actions, node)
     return nil, ("start actions: %d in effect, %d not, %d unknown"):format(yes, no, unsure)
 end
 
+-- Resources -------------------------------------------------------------------------------------
+
+local resources -- the policy's ResourceList
+
+local STOP_TIMEOUT, KILL_TIMEOUT, SYNC_TIMEOUT = 60, 10, 30 -- seconds
+
+-- The lists of actions that the engine runs, derived from the resources.
+local function derive_actions(spec, list)
+    local set, order = list.settings, list:stop_order()
+    spec.start, spec.stop = {}, {}
+    for i, r in ipairs(list) do
+        local seconds = r.start_timeout or set.deadline or r.address and 10 or require("resource").DEFAULT_TIMEOUT
+        spec.start[i] = action {
+            name = ("start " .. r.name):sub(1, 63), effect = r.thing .. ".start", deadline = seconds,
+            attempts = set.start_attempts, run = function(node) return list:start(i, node, seconds) end,
+        }
+    end
+    for place, i in ipairs(order) do
+        local r = list[i]
+        local seconds = r.stop_timeout or set.deadline or r.address and 10 or STOP_TIMEOUT
+        spec.stop[place] = action {
+            name = ("stop " .. r.name):sub(1, 63), effect = r.thing .. ".stop",
+            deadline = seconds + (r.kill ~= r.stop and KILL_TIMEOUT or 0),
+            run = function(node) return list:stop_or_kill(i, node, seconds) end,
+        }
+    end
+    if group.share and not is_windows(group.nodes[1]) and list:has_writer() then
+        spec.stop[#order + 1] = action { name = "sync the share", deadline = SYNC_TIMEOUT,
+            run = function(node) return list:sync(node, SYNC_TIMEOUT) end }
+    end
+    spec.serving = probe.custom { every = set.every, timeout = spec.look_deadline, pure = true, run = function() end }
+end
+
+function policy(fields)
+    local spec = core.make("policy", nil, fields)
+    if spec.resources ~= nil then
+        for _, key in ipairs { "start", "stop", "serving", "verify", "own", "needed", "controls" } do
+            if spec[key] ~= nil then
+                error(("policy has no key '%s': it follows from resources; see baton-policy(7)"):format(key), 2)
+            end
+        end
+        require("resource").note = core.note
+        local ok, list = pcall(require("defaults").complete, spec, { ask = ask, changed = core.changed })
+        if not ok then
+            error(list, 2)
+        end
+        resources = list
+        derive_actions(spec, list)
+        spec.fit, spec.remedies, spec.health, spec.remediation = spec.health, spec.remediation, nil, nil
+    end
+    return spec
+end
+
 -- Set-up ----------------------------------------------------------------------------------------
 
 -- The node that it is for; none where it is for the group.
@@ -608,6 +657,11 @@ return {
         end
         return act(item, node)
     end,
+    resource_status = function(_, node) return resources:status(node) end,
+    resource_start = function(i, node, seconds) return resources:start(i, node, seconds) end,
+    resource_stop = function(i, node, seconds) return resources:stop(i, node, seconds) end,
+    resource_kill = function(i, node, seconds) return resources:kill(i, node, seconds) end,
+    sync = function(_, node, seconds) return resources:sync(node, seconds) end,
     act = act,
     status = function(a, node)
         local status = a.status or a.look

@@ -138,23 +138,36 @@ local function default_of(rule)
     return rule
 end
 
+--- The configuration's values for these rules alone.
+---@param rules table<string, any>
+---@return table<string, any>
+function settings.select(rules)
+    local given = {}
+    for name in pairs(rules) do
+        given[name] = param[name]
+    end
+    return given
+end
+
 --- Read the settings.
 ---@param rules table<string, any>  a default value each, or one of the rules above
+---@param given? table<string, any>  instead of all that the configuration sets
 ---@return table<string, any>
-function settings.read(rules)
+function settings.read(rules, given)
+    given = given or param
     local names = {}
     for name in pairs(rules) do
         names[#names + 1] = name
     end
     table.sort(names)
-    for name in pairs(param) do
+    for name in pairs(given) do
         if rules[name] == nil then
             refuse(name, "this policy has no such setting", name, names, "; there are: " .. table.concat(names, ", "))
         end
     end
     local values = {}
     for _, name in ipairs(names) do
-        local value = param[name]
+        local value = given[name]
         if value == nil then
             values[name] = default_of(rules[name])
         else

@@ -40,7 +40,6 @@
 #define CONTROLLER_SAMPLE_MS   10000 /* an unchanged result of a probe is journaled so often */
 #define CONTROLLER_STALL_MS    2000  /* a beat so late: this process stood still */
 #define CONTROLLER_LOOK        (-1)  /* "probe" number of a look */
-#define CONTROLLER_REFUSED     400   /* codes of mail and HTTP from here on; no exit status */
 
 /* One probe on one node, or the look at one node. */
 struct schedule_slot {

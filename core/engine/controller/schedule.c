@@ -172,11 +172,12 @@ static void tell_doubt(struct controller *c, int node, const char *before)
     }
 }
 
-/* `share`: so much of it is there, 1 for all; 0: that is not known. */
+/* The result's value is the share of the resources that is there; 0: that is not known. */
 static void take_look(
-    struct controller *c, int node, enum group_answer serving, double share, int64_t began_ms,
-    const char *detail)
+    struct controller *c, int node, enum group_answer serving, int64_t began_ms,
+    const struct policy_result *result)
 {
+    double share = result->value;
     struct group_event event = controller_event(c, GROUP_EV_LOOKED);
     const char *before = sight(&c->group->node[node]);
 
@@ -184,7 +185,8 @@ static void take_look(
     event.u.looked.serving = serving;
     event.u.looked.whole = share <= 0 ? GROUP_UNSURE : share < 1 ? GROUP_NO : GROUP_YES;
     event.u.looked.began_ms = began_ms;
-    event.u.looked.detail = detail;
+    event.u.looked.status = result->status;
+    event.u.looked.detail = result->detail;
     controller_take(c, &event, NULL);
     tell_doubt(c, node, before);
     controller_settle(c);
@@ -219,7 +221,7 @@ static void look_over(struct schedule_slot *slot, const struct policy_result *re
         result->outcome == GROUP_OK     ? GROUP_YES
         : result->outcome == GROUP_FAIL ? GROUP_NO
                                         : GROUP_UNSURE,
-        result->value, slot->began_ms, result->detail);
+        slot->began_ms, result);
     if (again) {
         schedule_look_now(c, slot->node);
     }
@@ -242,11 +244,11 @@ static void task_over(void *arg, const struct policy_result *result)
 
 static void request_over(void *arg, uint64_t request, const struct world_result *result)
 {
-    bool refused = result->outcome == WORLD_FAIL && result->code >= CONTROLLER_REFUSED;
+    bool has_code = result->outcome == WORLD_FAIL && result->code > 1; /* 1 says only "no" */
     struct policy_result seen = {
         .outcome = (enum group_outcome)result->outcome,
         .latency_us = result->latency_us,
-        .value = refused ? result->code : 0,
+        .value = has_code ? result->code : 0,
         .detail = result->detail,
     };
 

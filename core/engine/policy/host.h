@@ -15,6 +15,7 @@
  *   request.c               a Lua table read as a request to the world, a result made a Lua table
  *   fields.c                fields of a table, with errors that name its line
  *   table.c                 the policy's table read into C; probes.c its probes
+ *   resources.c             its resources, and the result of a status check
  *   setup.c                 its checks, columns and steps
  *   setting.c               a wrong <set>, reported at its line of the configuration
  *   lint/                   likely mistakes in a policy
@@ -199,23 +200,28 @@ enum host_verdict {
     HOST_WHEN_VERDICT,
 };
 
-enum host_function {  /* what prelude.lua gives the host, kept in the registry */
-    HOST_REQUEST = 0, /* (probe, node) → request table, or nil: scripted */
-    HOST_KIND,        /* (probe) → its row in the table of kinds, or nil */
-    HOST_PROBE,       /* (probe, node) → true|false|nil, detail, value */
-    HOST_SERVING,     /* (function or probe, node) → the same */
-    HOST_VERIFY,      /* (probe or action, node) → the same */
-    HOST_ACT,         /* (action, node) → true|false|nil, detail */
-    HOST_STATUS,      /* the same; asks only */
-    HOST_UNDO,        /* the same */
-    HOST_CHECK,       /* (check, node) → true|false|nil, detail, advice */
-    HOST_STEP_LOOK,   /* (step, node) → true|false|nil, detail */
-    HOST_STEP_PLAN,   /* (step, node) → true, detail, lines */
-    HOST_STEP_RUN,    /* (step, node) → true|false|nil, detail, memo */
-    HOST_STEP_UNDO,   /* (step, node) → true|false|nil, detail */
-    HOST_GENERIC,     /* (table of the policy) → the checks that every policy gets */
+enum host_function {      /* what prelude.lua gives the host, kept in the registry */
+    HOST_REQUEST = 0,     /* (probe, node) → request table, or nil: scripted */
+    HOST_KIND,            /* (probe) → its row in the table of kinds, or nil */
+    HOST_PROBE,           /* (probe, node) → true|false|nil, detail, value */
+    HOST_SERVING,         /* (function or probe, node) → the same */
+    HOST_VERIFY,          /* (probe or action, node) → the same */
+    HOST_ACT,             /* (action, node) → true|false|nil, detail */
+    HOST_STATUS,          /* the same; asks only */
+    HOST_UNDO,            /* the same */
+    HOST_CHECK,           /* (check, node) → true|false|nil, detail, advice */
+    HOST_STEP_LOOK,       /* (step, node) → true|false|nil, detail */
+    HOST_STEP_PLAN,       /* (step, node) → true, detail, lines */
+    HOST_STEP_RUN,        /* (step, node) → true|false|nil, detail, memo */
+    HOST_STEP_UNDO,       /* (step, node) → true|false|nil, detail */
+    HOST_GENERIC,         /* (table of the policy) → the checks that every policy gets */
+    HOST_RESOURCE_STATUS, /* (_, node) → true|false|nil, detail, share, status */
+    HOST_RESOURCE_START,  /* (number from 1, node, seconds) → true|false|nil, detail */
+    HOST_RESOURCE_STOP,
+    HOST_RESOURCE_KILL,
+    HOST_SYNC,
 };
-#define HOST_FUNCTIONS 14
+#define HOST_FUNCTIONS 19
 
 struct host_checks {
     int count;
@@ -578,6 +584,14 @@ bool table_is(lua_State *L, int index, int meta_ref);
 
 /* to_base64 and from_base64 into the table on the top. [-0, +0] MAY_THROW */
 void bytes_register(lua_State *L);
+
+/* ---- resources.c -------------------------------------------------------------------------- */
+
+/* Read `resources` of the policy's table at `index`. [-0, +0] MAY_THROW */
+void resources_read(lua_State *L, int index);
+/* Read what List:status of lua/resource_list.lua returns. False if the value at `index` is not
+ * that. Allocates nothing in Lua. [-0, +0] */
+bool resources_read_status(lua_State *L, int index, struct group_status *status);
 
 /* ---- setup.c ------------------------------------------------------------------------------ */
 

@@ -119,10 +119,18 @@ static int push_digest(lua_State *L)
     return 1;
 }
 
+/* A pure task has changed what verdicts read after all. */
+static int invalidate_verdicts(lua_State *L)
+{
+    host_policy(L)->memo_age++;
+    return 0;
+}
+
 void policy_register(lua_State *L)
 {
     static const luaL_Reg functions[] = {
         {"now", now},
+        {"changed", invalidate_verdicts},
         {"wall", wall},
         {"digest", push_digest},
         {"random", host_random_number},
@@ -146,13 +154,25 @@ static int no_such_global(lua_State *L)
 static void run_prelude(lua_State *L)
 {
     static const char *const names[HOST_FUNCTIONS] = {
-        [HOST_REQUEST] = "request",     [HOST_KIND] = "kind",
-        [HOST_PROBE] = "probe",         [HOST_SERVING] = "serving",
-        [HOST_VERIFY] = "verify",       [HOST_ACT] = "act",
-        [HOST_STATUS] = "status",       [HOST_UNDO] = "undo",
-        [HOST_CHECK] = "check",         [HOST_STEP_LOOK] = "step_look",
-        [HOST_STEP_PLAN] = "step_plan", [HOST_STEP_RUN] = "step_run",
-        [HOST_STEP_UNDO] = "step_undo", [HOST_GENERIC] = "generic",
+        [HOST_REQUEST] = "request",
+        [HOST_KIND] = "kind",
+        [HOST_PROBE] = "probe",
+        [HOST_SERVING] = "serving",
+        [HOST_VERIFY] = "verify",
+        [HOST_ACT] = "act",
+        [HOST_STATUS] = "status",
+        [HOST_UNDO] = "undo",
+        [HOST_CHECK] = "check",
+        [HOST_STEP_LOOK] = "step_look",
+        [HOST_STEP_PLAN] = "step_plan",
+        [HOST_STEP_RUN] = "step_run",
+        [HOST_STEP_UNDO] = "step_undo",
+        [HOST_GENERIC] = "generic",
+        [HOST_RESOURCE_STATUS] = "resource_status",
+        [HOST_RESOURCE_START] = "resource_start",
+        [HOST_RESOURCE_STOP] = "resource_stop",
+        [HOST_RESOURCE_KILL] = "resource_kill",
+        [HOST_SYNC] = "sync",
     };
     struct policy *policy = host_policy(L);
 

@@ -93,8 +93,14 @@ struct policy_transition {
     int line;
 };
 
+struct policy_resource {
+    const char *thing; /* what the simulator calls it: "service:postfix" */
+    int port;          /* 0: none */
+};
+
 struct policy_table {
-    struct group_rules rules; /* probe[i] here names probe[i] below */
+    struct policy_resource resource[GROUP_RESOURCES_MAX]; /* as rules.resource[] */
+    struct group_rules rules;                             /* probe[i] here names probe[i] below */
     struct policy_probe probe[GROUP_PROBES_MAX];
     int64_t look_every_ms; /* how often `serving` is asked */
     int n_transitions;
@@ -219,12 +225,16 @@ enum policy_entry {
     POLICY_FENCE_STATUS, /* index: of the fence action. OK: the server is off already */
     POLICY_VERIFY,
     POLICY_REMEDY,
-    POLICY_UNDO,      /* index: of the start action that is undone */
-    POLICY_CHECK,     /* node: any where it is POLICY_ON_GROUP; OK: so it is */
-    POLICY_COLUMN,    /* likewise; `detail` is what stands in the cell */
-    POLICY_STEP_LOOK, /* index: POLICY_STEP_INDEX. OK: it is done already */
-    POLICY_STEP_PLAN, /* `more`: what would change, one thing a line */
-    POLICY_STEP_RUN,  /* `more`: what its undo needs */
+    POLICY_UNDO,           /* index: of the start action that is undone */
+    POLICY_RESOURCE_START, /* index: resource. OK: it runs, and its probes have passed */
+    POLICY_RESOURCE_STOP,  /* OK: it is proven stopped. UNKNOWN: the node does not answer */
+    POLICY_RESOURCE_KILL,  /* likewise */
+    POLICY_SYNC,           /* index: 0. OK: the node's writes have reached the share */
+    POLICY_CHECK,          /* node: any where it is POLICY_ON_GROUP; OK: so it is */
+    POLICY_COLUMN,         /* likewise; `detail` is what stands in the cell */
+    POLICY_STEP_LOOK,      /* index: POLICY_STEP_INDEX. OK: it is done already */
+    POLICY_STEP_PLAN,      /* `more`: what would change, one thing a line */
+    POLICY_STEP_RUN,       /* `more`: what its undo needs */
     POLICY_STEP_UNDO,
 };
 

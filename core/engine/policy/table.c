@@ -477,7 +477,7 @@ void table_read(lua_State *L)
         "probes",    "serving", "fit",     "remedies",    "transitions", "stop",
         "start",     "fence",   "verify",  "unconfirmed", "settle",      "look_deadline",
         "look_fall", "checks",  "cluster", "init",        "migrate",     "clean",
-        "alerts",    "own",     "needed",  "controls",    NULL,
+        "alerts",    "own",     "needed",  "controls",    "resources",   NULL,
     };
     struct policy *policy = host_policy(L);
     int index = lua_gettop(L), n_odd_times;
@@ -494,6 +494,7 @@ void table_read(lua_State *L)
     read_scalars(L, index);
     read_alerts(L, index);
     probes_read(L, index);
+    resources_read(L, index);
     read_marks(L, index);
     read_controls(L, index);
     read_list(L, index, GROUP_LIST_STOP, "stop");

@@ -158,6 +158,10 @@ static bool is_action(enum policy_entry entry)
     case POLICY_FENCE:
     case POLICY_REMEDY:
     case POLICY_UNDO:
+    case POLICY_RESOURCE_START:
+    case POLICY_RESOURCE_STOP:
+    case POLICY_RESOURCE_KILL:
+    case POLICY_SYNC:
         return true;
     case POLICY_PROBE:
     case POLICY_SERVING:
@@ -194,7 +198,8 @@ static void doubt_ports(struct policy_task *root, struct policy_result *result)
     }
 }
 
-static void read_results(struct policy_task *root, struct policy_result *result)
+static void read_results(
+    struct policy_task *root, struct policy_result *result, struct group_status *status)
 {
     lua_State *co = root->co;
     int first = lua_gettop(co) - root->nresults + 1;
@@ -214,6 +219,10 @@ static void read_results(struct policy_task *root, struct policy_result *result)
     } else if (root->nresults > 2 && lua_type(co, first + 2) == LUA_TSTRING) {
         result->more = copy_of(lua_tostring(co, first + 2));
     }
+    if (root->entry == POLICY_SERVING && root->nresults > 3 &&
+        resources_read_status(co, first + 3, status)) {
+        result->status = status;
+    }
     if (root->text[0] == '\0') {
         static const char *const words[] = {"can't say", "yes", "no"};
 
@@ -231,6 +240,7 @@ static void task_finish(struct policy_task *root)
     struct policy_result result = {.outcome = GROUP_UNKNOWN};
     policy_done_fn *done = root->done;
     void *arg = root->arg;
+    struct group_status status;
     char text[BATON_ERROR_TEXT_MAX];
 
     if (root->shadowed) {
@@ -239,7 +249,7 @@ static void task_finish(struct policy_task *root)
         result.outcome = is_action(root->entry) ? GROUP_FAIL : GROUP_UNKNOWN;
         result.broken = root->failed && !root->deliberate;
     } else {
-        read_results(root, &result);
+        read_results(root, &result, &status);
     }
     result.latency_us = (world_now_ms(policy->world) - root->began_ms) * 1000;
     memcpy(text, root->text, strlen(root->text) + 1);
@@ -397,7 +407,8 @@ void task_ask(struct policy_task *task, struct world_request *request)
         strcmp(request->u.exec.node, group_node_name(task->policy->group, task_root(task)->node)) ==
             0;
     request->acts = is_action(entry); /* a shadow world lets only looks through */
-    request->starts = entry == POLICY_START || entry == POLICY_REMEDY;
+    request->starts =
+        entry == POLICY_START || entry == POLICY_RESOURCE_START || entry == POLICY_REMEDY;
     request->order = root->ordered ? root->began_ms : 0;
     task->request = world_start(task->policy->world, request, on_request, task);
 }
@@ -407,7 +418,9 @@ void task_ask(struct policy_task *task, struct world_request *request)
 struct start { /* what a new root calls */
     struct policy *policy;
     enum host_function function;
-    int item_ref, node;
+    int item_ref, node; /* item_ref is LUA_NOREF for the entries of resources */
+    int index;
+    int64_t span_ms;
     bool surely; /* an action is run without a look before it */
     struct policy_task *task;
 };
@@ -420,9 +433,15 @@ static int make_root(lua_State *L)
     struct policy_task *task = task_find(L, policy, 4);
 
     lua_rawgeti(task->co, LUA_REGISTRYINDEX, policy->function_ref[start->function]);
-    lua_rawgeti(task->co, LUA_REGISTRYINDEX, start->item_ref);
-    lua_rawgeti(task->co, LUA_REGISTRYINDEX, policy->node_ref[start->node]);
-    lua_pushboolean(task->co, start->surely);
+    if (start->item_ref == LUA_NOREF) {
+        lua_pushinteger(task->co, start->index + 1);
+        lua_rawgeti(task->co, LUA_REGISTRYINDEX, policy->node_ref[start->node]);
+        lua_pushnumber(task->co, (lua_Number)start->span_ms / 1000);
+    } else {
+        lua_rawgeti(task->co, LUA_REGISTRYINDEX, start->item_ref);
+        lua_rawgeti(task->co, LUA_REGISTRYINDEX, policy->node_ref[start->node]);
+        lua_pushboolean(task->co, start->surely);
+    }
     task_take(policy, task);
     start->task = task;
     start->task->nargs = 3;
@@ -450,8 +469,19 @@ static int entry_item(
         assert(index >= 0 && index < policy->table.rules.n_probes);
         return policy->probe_ref[index];
     case POLICY_SERVING:
-        *function = HOST_SERVING;
+        *function = policy->table.rules.n_resources > 0 ? HOST_RESOURCE_STATUS : HOST_SERVING;
         return policy->serving_ref;
+    case POLICY_RESOURCE_START:
+    case POLICY_RESOURCE_STOP:
+    case POLICY_RESOURCE_KILL:
+        *function = entry == POLICY_RESOURCE_START  ? HOST_RESOURCE_START
+                    : entry == POLICY_RESOURCE_STOP ? HOST_RESOURCE_STOP
+                                                    : HOST_RESOURCE_KILL;
+        assert(index >= 0 && index < policy->table.rules.n_resources);
+        return LUA_NOREF;
+    case POLICY_SYNC:
+        *function = HOST_SYNC;
+        return LUA_NOREF;
     case POLICY_REMEDY:
         *function = HOST_ACT;
         assert(index >= 0 && index < policy->table.rules.n_remedies);
@@ -519,13 +549,14 @@ struct policy_task *policy_run(
     struct policy *policy, enum policy_entry entry, int index, int node, int64_t deadline_ms,
     policy_done_fn *done, void *arg, struct baton_error *error)
 {
-    struct start start = {.policy = policy, .node = node};
+    struct start start = {.policy = policy, .node = node, .index = index};
     struct policy_task *task;
     int64_t now_ms = world_now_ms(policy->world);
 
     assert(policy->group != NULL);
     assert(node >= 0 && node < policy->site->n_nodes);
     start.surely = entry == POLICY_STOP && stops_surely(policy->group, index, node);
+    start.span_ms = deadline_ms > now_ms ? deadline_ms - now_ms : 0;
     start.item_ref = entry_item(policy, entry, index, &start.function);
     if (policy->n_tasks == POLICY_TASKS_MAX) {
         baton_fail(
@@ -545,7 +576,7 @@ struct policy_task *policy_run(
     task->arg = arg;
     task->began_ms = now_ms;
     task->ordered = is_ordered(policy, entry, node);
-    task->span_ms = deadline_ms > now_ms ? deadline_ms - now_ms : 0;
+    task->span_ms = start.span_ms;
     start_timer(task, task->span_ms, on_task_timer);
     task_ready(task);
     turn(task);

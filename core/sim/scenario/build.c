@@ -172,12 +172,18 @@ static bool move_declared(struct run *run, const struct policy *policy, bool *ad
  * every node, as all is that it does not move. */
 void build_on_stage(struct run *run, const struct policy *policy)
 {
+    const struct policy_table *table = policy_table(policy);
     bool floats = run->site.floating != NULL, address = false;
     const char *effect;
     int i;
 
     for (i = 0; (effect = policy_declared(policy, i)) != NULL; i++) {
         sim_declares(run->sim, effect);
+    }
+    for (i = 0; i < table->rules.n_resources; i++) {
+        sim_declare_resource(
+            run->sim, table->resource[i].thing, table->resource[i].port,
+            table->rules.resource[i].exclusive);
     }
 
     if (!move_declared(run, policy, &address)) {

@@ -1,0 +1,95 @@
+/* The resources of a policy, and the result of a status check, read into C. */
+#include "engine/policy/host.h"
+
+#include <lauxlib.h>
+#include <stdio.h>
+
+#define STATUS_HEAD   3 /* boot, stopped at shutdown, listener */
+#define STATUS_FIELDS 5 /* of each resource: state, restarts, start and stop timeout, detail */
+
+/* [-0, +0] MAY_THROW */
+static void read_text(lua_State *L, int index, const char *key, char *text, size_t size)
+{
+    if (lua_getfield(L, index, key) != LUA_TSTRING || lua_rawlen(L, -1) >= size) {
+        table_fail(
+            L, index, "the %s of a resource must be a text of at most %zu bytes", key, size - 1);
+    }
+    snprintf(text, size, "%s", lua_tostring(L, -1));
+    lua_pop(L, 1);
+}
+
+/* [-0, +0] MAY_THROW */
+static void read_resource(lua_State *L, int index, int i)
+{
+    struct policy_table *table = &host_policy(L)->table;
+    struct group_resource_rules *rules = &table->rules.resource[i];
+
+    read_text(L, index, "name", rules->name, sizeof rules->name);
+    read_text(L, index, "kind", rules->kind, sizeof rules->kind);
+    rules->start_timeout_ms = table_ms(L, index, "start_timeout", 0, 0);
+    rules->stop_timeout_ms = table_ms(L, index, "stop_timeout", 0, 0);
+    rules->exclusive = table_bool(L, index, "exclusive", true);
+    rules->stops_first = table_bool(L, index, "stops_first", false);
+    table->resource[i].port = table_int(L, index, "port", 0, 0, 65535);
+    lua_getfield(L, index, "thing");
+    table->resource[i].thing = table_anchor(L, -1);
+    lua_pop(L, 1);
+}
+
+void resources_read(lua_State *L, int index)
+{
+    int type = lua_getfield(L, index, "resources"), at = lua_gettop(L);
+    int count = type == LUA_TTABLE ? (int)lua_rawlen(L, at) : 0;
+
+    if (count > GROUP_RESOURCES_MAX) {
+        table_fail(L, index, "there are more than %d resources", GROUP_RESOURCES_MAX);
+    }
+    for (int i = 0; i < count; i++) {
+        if (lua_rawgeti(L, at, i + 1) != LUA_TTABLE) {
+            table_fail(L, index, "resources: item %d is not a resource", i + 1);
+        }
+        read_resource(L, at + 1, i);
+        lua_pop(L, 1);
+    }
+    host_policy(L)->table.rules.n_resources = count;
+    lua_pop(L, 1);
+}
+
+static void copy_item(lua_State *L, int index, int item, char *text, size_t size)
+{
+    text_copy(text, size, lua_rawgeti(L, index, item) == LUA_TSTRING ? lua_tostring(L, -1) : "");
+    text_plain(text, "");
+    lua_pop(L, 1);
+}
+
+/* Returns 0 for what is not a number from 0 to `max`. */
+static double read_number(lua_State *L, int index, int item, double max)
+{
+    double number = lua_rawgeti(L, index, item) == LUA_TNUMBER ? lua_tonumber(L, -1) : 0;
+
+    lua_pop(L, 1);
+    return number >= 0 && number <= max ? number : 0;
+}
+
+bool resources_read_status(lua_State *L, int index, struct group_status *status)
+{
+    if (lua_type(L, index) != LUA_TTABLE || !lua_checkstack(L, 1)) {
+        return false;
+    }
+    copy_item(L, index, 1, status->boot, sizeof status->boot);
+    lua_rawgeti(L, index, 2);
+    status->stopped_at_shutdown = lua_toboolean(L, -1);
+    lua_pop(L, 1);
+    copy_item(L, index, 3, status->listener, sizeof status->listener);
+    for (int i = 0; i < host_policy(L)->table.rules.n_resources; i++) {
+        struct group_resource_status *one = &status->resource[i];
+        int first = STATUS_HEAD + i * STATUS_FIELDS + 1;
+
+        one->state = (enum group_resource_state)read_number(L, index, first, GROUP_RESOURCE_FAILED);
+        one->restarts = (int)read_number(L, index, first + 1, 1e9);
+        one->start_timeout_ms = (int64_t)(read_number(L, index, first + 2, 1e7) * 1000);
+        one->stop_timeout_ms = (int64_t)(read_number(L, index, first + 3, 1e7) * 1000);
+        copy_item(L, index, first + 4, one->detail, sizeof one->detail);
+    }
+    return true;
+}

@@ -1,0 +1,415 @@
+--- What a policy gets unless it says otherwise: settings, probes, health, remediation, transitions and the fence.
+--
+-- `policy { … }` calls defaults.complete. Probes of the policy are added to the default ones, and replace those of
+-- the same name; `false` removes one. Every other key replaces its default.
+
+local disk          = require "disk"
+local fitness       = require "fitness"
+local floating_ip   = require "floating_ip"
+local guards        = require "guards"
+local isolation     = require "isolation"
+local remediation   = require "remediation"
+local remote        = require "remote"
+local resource      = require "resource"
+local resource_list = require "resource_list"
+local settings      = require "settings"
+
+local defaults = {}
+
+local on_windows = remote.is_windows(group.nodes[1])
+
+local RECOVERY = 120 -- seconds without a failover after a requirement has failed on all nodes
+
+-- The settings of every policy. Times are seconds; fall and rise are results in a row.
+local SETTINGS = {
+    sudo             = false, -- true if the ssh user is not root and needs sudo
+
+    every            = settings.number(2, 0.05),
+    timeout          = settings.number(1, 0.05),
+    fall             = settings.integer(3, 1),
+    rise             = settings.integer(2, 1),
+    look_deadline    = settings.number(5, 0.1), -- for one status check
+    heartbeat        = settings.number(0, 0), -- with a fence: between two pings of the active node; 0: off
+    check_timeout    = settings.number(10, 0.1), -- for a resource's `check`
+    share_every      = settings.number(10, 0), -- 0: the share is not probed
+    share_mounted    = true, -- false: the share is a directory in a mounted file system
+    disk             = on_windows and "C:\\Windows\\Temp" or "/var/tmp", -- for a write test; "": no test
+    clock_every      = settings.number(60, 0.05),
+    max_skew         = settings.number(2, 0), -- a node whose clock is further off does not take over
+
+    restarts         = settings.integer(1, 0), -- on the active node, before a failover
+    restarts_within  = settings.number(600, 1),
+    restart_deadline = settings.number(nil, 0.1), -- the resources' timeouts if missing
+    fail_after       = settings.number(0, 0), -- fail over when the active node is unhealthy this long
+    failback         = true,
+    failback_after   = settings.number(600, 0), -- fail back when the preferred node is healthy this long
+    settle           = settings.number(10, 0),
+    deadline         = settings.number(nil, 0.1), -- for a start or stop of a resource without a configured timeout
+    start_attempts   = settings.integer(3, 1),
+    unconfirmed      = settings.choice { "hold", "fence" }, -- if the active node can't be confirmed stopped
+    alerts           = settings.choice { "ignore", "observe", "command" }, -- use of your monitoring's alarms
+}
+
+local function merge(into, fields)
+    for key, value in pairs(fields) do
+        into[key] = value
+    end
+    return into
+end
+
+--- Read the settings of every policy and those of this one, for `settings` of the policy. Any other is an error.
+---@param rules? table<string, any>  as of settings.read; they may also replace the defaults above
+---@return table<string, any>
+function defaults.read(rules)
+    return settings.read(merge(merge({}, SETTINGS), rules or {}))
+end
+
+-- Probes ------------------------------------------------------------------------------------------------------
+
+local PROTOCOLS = { [25] = "smtp", [587] = "smtp", [110] = "pop3", [143] = "imap" }
+local GREETINGS = { [21] = "220", [22] = "SSH-" }
+
+-- The kernel accepts connections for a hung process, so the probe asks for an answer where the protocol is known.
+local function port_probe(r)
+    if PROTOCOLS[r.port] and not r.expect then
+        return probe[PROTOCOLS[r.port]] { port = r.port }
+    end
+    return probe.tcp { port = r.port, expect = r.expect or GREETINGS[r.port] }
+end
+
+local function apply_schedule(p, set, on)
+    p.every, p.timeout = p.every or set.every, p.timeout or set.timeout
+    p.fall, p.rise, p.on = p.fall or set.fall, p.rise or set.rise, p.on or on
+    return p
+end
+
+local function status_probe(r, set)
+    return probe.custom { timeout = set.look_deadline, pure = true, run = function(node)
+        local state, detail = resource.status(r, node)
+        if state == nil or state == "unknown" then
+            return nil, detail
+        end
+        return state == "running", ("%s is %s: %s"):format(r.name, state, detail)
+    end }
+end
+
+local function add_resource_probes(list, set)
+    for i, r in ipairs(list) do
+        local own, suffix = merge({}, r.probes or {}), "_" .. r.name:lower():gsub("%W", "_"):sub(1, 50)
+        if r.probe or r.port and not r.probes then
+            own[list.probes.service and "service" .. suffix or "service"] = r.probe or port_probe(r)
+        end
+        if r.check then
+            own[list.probes.check and "check" .. suffix or "check"] = probe.exec {
+                command = remote.as_root { "sh", "-c", r.check }, asks = r.thing .. ".works",
+                timeout = set.check_timeout }
+        end
+        list.probes_of[i] = {}
+        for name, p in pairs(own) do
+            list.probes[name] = apply_schedule(p, set, "holder")
+            table.insert(list.probes_of[i], name)
+            table.insert(list.own, name)
+        end
+    end
+end
+
+-- A requirement is a probe, or a resource that runs on every node and that a move does not touch.
+local function add_requirements(list, requires, set)
+    for name, item in pairs(requires) do
+        if type(name) ~= "string" or item and type(item) ~= "table" then
+            error("requires must name its probes or resources: { share = probe.share {} }", 0)
+        elseif resource.is(item) then
+            list.probes[name] = apply_schedule(item.probe or item.port and port_probe(item) or status_probe(item, set),
+                set, "all")
+            list.services[name], list.other_ports[item.port or 0] = item, true
+            table.insert(list.own, name)
+            table.insert(list.required, name)
+        elseif item and item.kind == "clock" then
+            list.probes[name], list.bars_takeover[name] = item, true
+        elseif item then
+            if item.kind == "share" then
+                item.every, item.timeout = item.every or set.share_every, item.timeout or set.look_deadline
+            end
+            list.probes[name] = item
+            table.insert(list.required, name)
+            table.insert(list.shared_requirements, name)
+        end
+    end
+end
+
+local function default_requirements(requires, set)
+    local all = { clock = probe.clock { max_skew = set.max_skew, every = set.clock_every,
+        timeout = set.look_deadline } }
+    if group.share and set.share_every > 0 then
+        all.share = probe.share { mounted = set.share_mounted }
+    end
+    return merge(all, requires)
+end
+
+-- The probe of a port that clients use: that of a requirement or of a resource.
+local function find_client_probe(list)
+    local found
+    for _, name in ipairs(list.own) do
+        local p = list.probes[name]
+        if p.port and not p.host and (not found or p.kind == "smtp" and found.kind ~= "smtp") then
+            found = p
+        end
+    end
+    return found
+end
+
+-- The service may be healthy while another machine has its address.
+local function add_address_probes(list, set)
+    local probes, model, every = list.probes, find_client_probe(list), set.share_every > 0 and set.share_every or 10
+    local direct = model and model.via ~= "floating"
+    probes.announced = floating_ip.announced { every = (direct or not model) and every or 5 }
+    if direct then
+        local fields = merge(merge({}, model), { via = "floating", on = "holder", every = every })
+        fields.tripwire, fields.fall, fields.rise = nil, nil, nil
+        probes.clients = probe[model.kind](fields)
+    end
+    floating_ip.add_further(probes, { every = every, timeout = set.timeout, port = model and model.port })
+end
+
+local function add_node_probes(list, set)
+    local probes, every = list.probes, set.share_every > 0 and set.share_every or 10
+    if on_windows then
+        probes.winrm = require("windows").login_probe(apply_schedule({ port = set.winrm_port }, set))
+    elseif not group.peers then -- Each peer checks its own node, and nobody logs in.
+        probes.ssh = probe.ssh(apply_schedule({}, set))
+    end
+    probes.uplink = isolation.probe { every = set.every, timeout = set.timeout }
+    if set.disk ~= "" then
+        probes.disk = on_windows and require("windows").disk_probe { path = set.disk, every = 60,
+            timeout = set.look_deadline } or disk.probe { path = set.disk, every = 2 * every }
+    end
+    if group.gateway then
+        probes.gateway = isolation.gateway_probe(on_windows and { every = 10, timeout = 5 }
+            or { every = every, timeout = 3 })
+    end
+    -- Without a fence a person decides anyway. Without a gateway or ping host, a cut line looks like a dead server.
+    if set.unconfirmed == "fence" and set.heartbeat > 0 and (group.gateway or #group.witnesses > 0) then
+        probes.alive = probe.ping { every = set.heartbeat, fall = set.fall, on = "holder" }
+    end
+    if set.alerts == "observe" then
+        probes.monitoring = probe.alert {}
+    end
+end
+
+-- Health ------------------------------------------------------------------------------------------------------
+
+local function concat(...)
+    local all = {}
+    for _, names in ipairs { ... } do
+        table.move(names, 1, #names, #all + 1, all)
+    end
+    return all
+end
+
+local function is_client_path(name)
+    return name == "clients" or name == "announced" or name:find "^address%d+$" ~= nil
+end
+
+-- The probes that count against a node only when they have failed, and not on all nodes alike.
+local function find_tolerated(list, warn_only)
+    local other, tolerated = { uplink = true, [list.login or ""] = true }, {}
+    for _, name in ipairs(concat(list.own, list.required, warn_only)) do
+        other[name] = true
+    end
+    for name in pairs(list.probes) do
+        tolerated[#tolerated + 1] = not other[name] and name or nil
+    end
+    return tolerated
+end
+
+-- Does the result of this tolerated probe count against the active node?
+local function counts_for_active(list, node, name, added)
+    if list.bars_takeover[name] or is_client_path(name) and list:lacks_address(node) then
+        return false
+    end
+    return not (added[name] or name == "clients") or list:has_passed(name)
+end
+
+local function default_health(list, added, warn_only)
+    local tolerated, login = find_tolerated(list, warn_only), { list.login }
+    local shared = list.shared_requirements
+    local standby = fitness.needs(merge(concat(login, list.required), { shared = shared, tolerated = tolerated }))
+    return function(node)
+        if not node.holds then
+            local unready = list:find_unready(node)
+            if unready then
+                return false, unready
+            end
+            return standby(node)
+        end
+        local spec, starting = merge(concat(list.required), { shared = shared, tolerated = {} }), nil
+        local is_watched = next(list.services) ~= nil
+        for i, r in ipairs(list) do
+            starting = starting or list:is_starting(node, i) and r.name .. " is starting" or nil
+            for _, name in ipairs(list:is_starting(node, i) and {} or list.probes_of[i]) do
+                local remote_probe = list.probes[name].kind ~= "exec" and list.probes[name].kind ~= "custom"
+                local into = remote_probe and spec or spec.tolerated -- It is unknown while the login is down.
+                is_watched = is_watched or remote_probe and (list:has_passed(name) or not node[name].failed)
+                into[#into + 1] = (list:has_passed(name) or not node[name].failed) and name or nil
+            end
+        end
+        for _, name in ipairs(tolerated) do
+            spec.tolerated[#spec.tolerated + 1] = counts_for_active(list, node, name, added) and name or nil
+        end
+        -- If only the login can see the service, a node that can't be reached is never assumed to be healthy.
+        spec[#spec + 1] = not is_watched and list.login or nil
+        local healthy, why = fitness.needs(spec)(node)
+        local _, broken = list:find_broken(node)
+        if broken and (node.state == "Active" or node.state == "Degraded") then
+            return false, healthy == false and why .. "; " .. broken or broken
+        elseif healthy and starting then
+            return nil, starting
+        end
+        return healthy, why
+    end
+end
+
+-- Transitions -------------------------------------------------------------------------------------------------
+
+-- A file server that comes back is not seen by all nodes at once.
+local function not_recovering(list)
+    return function(node, view)
+        for _, name in ipairs(view.holder and list.shared_requirements or {}) do
+            local there, here = view.holder[name], node[name]
+            if there.failed and here.ok and here.since_for < math.min(there.since_for, RECOVERY) then
+                return false, ("%s had failed on all nodes: %s gets time to recover"):format(name, view.holder.name),
+                    RECOVERY - here.since_for
+            end
+        end
+        return true
+    end
+end
+
+local function default_transitions(list, set)
+    local shared, way = concat(list.shared_requirements), {}
+    for name in pairs(list.probes) do
+        shared[#shared + 1] = (name == "gateway" or name == "disk") and name or nil
+        way[#way + 1] = is_client_path(name) and name or nil
+    end
+    local better_place = guards.better_place { shared = shared, own = list.own, way = way, taken = list.taken }
+    local function move_helps(node, view)
+        local holder = view.holder
+        local _, broken = list:find_broken(holder or node)
+        local helps, why = better_place(node, view)
+        for _, name in ipairs(holder and broken and not helps and shared or {}) do
+            broken = not holder[name].failed and broken or nil
+        end
+        return helps or broken ~= nil, not helps and broken or why
+    end
+    local not_isolated = not list.probes.uplink and function() return true end or isolation.not_isolated("uplink",
+        list.probes.alive and { probe = "alive", fails_in = (set.fall - 1) * set.heartbeat } or nil)
+    local failover = guards.all(guards.active_unhealthy_for(set.fail_after), move_helps, not_recovering(list),
+        not_isolated)
+    local transitions = { { from = "Standby", to = "FailingOver", when = failover } }
+    if set.failback or set.alerts == "command" then
+        local quiet = set.failback and guards.preferred_healthy_for(set.failback_after) or guards.all_clear()
+        transitions[2] = { from = "Standby", to = "FailingBack", when = guards.all(quiet, not_isolated) }
+    end
+    return transitions
+end
+
+-- Remediation -------------------------------------------------------------------------------------------------
+
+-- What belongs to addresses and requirements is there whatever `remediation` of the policy says.
+local function complete_remediation(list, set, own)
+    local has_address, has_other, items = false, false, {}
+    for _, r in ipairs(list) do
+        has_address, has_other = has_address or r.address, has_other or not r.address
+    end
+    items[1] = has_address and remediation.put_address_back { within = set.restarts_within } or nil
+    for _, name in ipairs(list.shared_requirements) do
+        local p = list.probes[name]
+        if p.kind == "share" and p.mounted ~= false and not on_windows then
+            items[#items + 1] = remediation.mount(name, p.path or group.share)
+        end
+    end
+    local restarts = { attempts = set.restarts, within = set.restarts_within, active = true }
+    if next(list.services) then
+        items[#items + 1] = set.restarts > 0 and remediation.restart_required(restarts) or nil
+        items[#items + 1] = remediation.restart_required { active = false, attempts = 1, within = 60 }
+        items[#items + 1] = remediation.start_required()
+    end
+    return concat(items, own or { has_other and set.restarts > 0 and remediation.restart(restarts) or nil })
+end
+
+-- The whole ---------------------------------------------------------------------------------------------------
+
+local function complete_probes(list, spec, set, wanted)
+    add_resource_probes(list, set)
+    add_requirements(list, wanted and default_requirements(spec.requires or {}, set) or spec.requires or {}, set)
+    if wanted then
+        add_node_probes(list, set)
+        if group.floating and group.interface and not on_windows then
+            add_address_probes(list, set)
+        end
+    end
+    for name, p in pairs(spec.probes or {}) do
+        list.probes[name] = p or nil
+    end
+    list.login = list.probes.winrm and "winrm" or list.probes.ssh and "ssh" or nil
+    list.conflict = list.probes.announced and "announced" or list.probes.neighbour and "neighbour" or nil
+    local at_address = {}
+    for _, name in ipairs(list.own) do
+        at_address[#at_address + 1] = list.probes[name].via == "floating" and name or nil
+    end
+    list.taken = list.conflict and #at_address > 0 and { probe = list.conflict, explains = at_address } or nil
+end
+
+-- Otherwise the address would stay where it is, and the group could never move.
+local function check_addresses(list)
+    for _, r in ipairs(list) do
+        if r.address then
+            return
+        end
+    end
+    if group.floating and group.interface then
+        error(("the configuration has the address %s, but the policy does not move it: add address.floating() to"
+            .. " its resources"):format(group.floating), 0)
+    end
+end
+
+--- Fill in all that the policy leaves out. `spec` is changed into what the host reads.
+---@param spec PolicySpec
+---@param host table
+---@return ResourceList
+function defaults.complete(spec, host)
+    local wanted = spec.defaults ~= false
+    local set = spec.settings or settings.read(SETTINGS, not wanted and {} or settings.select(SETTINGS))
+    local list = resource_list.new(spec.resources, host)
+    merge(list, { own = {}, required = {}, shared_requirements = {}, services = {}, bars_takeover = {},
+        fall = set.fall, restart_deadline = set.restart_deadline, settings = set })
+    for _, key in ipairs { "probes", "requires", "remediation", "warn_only" } do
+        if spec[key] ~= nil and type(spec[key]) ~= "table" then
+            error(("%s must be a table, not a %s"):format(key, type(spec[key])), 0)
+        end
+    end
+    complete_probes(list, spec, set, wanted)
+    local items = spec.remediation or {}
+    if wanted then
+        check_addresses(list)
+        items = complete_remediation(list, set, spec.remediation)
+        spec.health = spec.health or default_health(list, spec.probes or {}, spec.warn_only or {})
+        spec.transitions = spec.transitions or default_transitions(list, set)
+        spec.fence = spec.fence or { hook "fence" }
+        spec.alerts = spec.alerts or set.alerts == "command" and { down = "failover", clear = "failback" } or nil
+    end
+    for i, item in ipairs(items) do
+        items[i] = type(item) == "function" and item(list) or item
+    end
+    spec.resources, spec.probes, spec.remediation = { table.unpack(list) }, list.probes, items
+    spec.unconfirmed, spec.settle = spec.unconfirmed or set.unconfirmed, spec.settle or set.settle
+    spec.look_deadline = spec.look_deadline or set.look_deadline
+    resource.status_timeout = spec.look_deadline
+    -- A peer whose disk is full can't record a move, and steps down only if it does not serve.
+    spec.own = concat(list.own, { group.peers and list.probes.disk and not next(list.services) and "disk" or nil })
+    spec.needed = list.shared_requirements
+    spec.requires, spec.settings, spec.defaults, spec.warn_only = nil, nil, nil, nil
+    return list
+end
+
+return defaults

@@ -1,0 +1,403 @@
+--- The resources of a group as a whole: one status for all of them, and a start that waits for their probes.
+--
+-- The engine calls these functions through the policy host. The default health and remediation read what the last
+-- status checks have found.
+
+local remote   = require "remote"
+local resource = require "resource"
+
+local resource_list = {}
+
+local ADDRESSES_MAX, OTHERS_MAX = 64, 32
+local CLIENTS_TIMEOUT = 2 -- seconds for the neighbours to learn of a move
+local EXCUSE_EVERY    = 5 -- seconds between two questions whether another machine has the address
+
+-- The numbers of enum group_resource_state.
+local STATE_NUMBERS = { unknown = 0, stopped = 1, starting = 2, running = 3, stopping = 4, failed = 5 }
+
+local SYNC = script_file "linux/sync.sh"
+
+---@class ResourceList: { [integer]: Resource }
+---@field probes table<string, Probe>  all of the policy
+---@field probes_of string[][]         the names of each resource's probes
+---@field passed table<string, true>   the probes that have passed on some node
+---@field other_ports table<integer, true>  the ports of requirements
+---@field host { ask: function, changed: function }  `changed` makes the host ask for verdicts again
+local List = {}
+List.__index = List
+
+local function flatten(items, into)
+    for i, item in ipairs(items) do
+        if resource.is(item) then
+            into[#into + 1] = item
+        elseif type(item) == "table" and (item[1] or next(item) == nil) then
+            flatten(item, into)
+        else
+            error(("resources: item %d is a %s, not a resource; make it with systemd.unit { … } and the like")
+                :format(i, type(item)), 0)
+        end
+    end
+    return into
+end
+
+local function check_system(r)
+    for _, node in ipairs(group.nodes) do
+        local system = remote.is_windows(node) and "windows" or "linux"
+        if r.system and r.system ~= system and node.transport ~= "peer" then
+            error(("%s %s runs only on %s, but %s is a %s node: use a kind of resource for %s")
+                :format(r.kind, r.name, r.system, node.name, system, system), 0)
+        end
+    end
+end
+
+--- Check the `resources` of a policy. Lists in it are flattened.
+---@param items table
+---@param host table
+---@return ResourceList
+function resource_list.new(items, host)
+    if type(items) ~= "table" then
+        error("resources must be a list, such as { address.floating(), systemd.unit { \"NAME\" } }", 0)
+    end
+    local list, names, addresses = flatten({ resource.is(items) and items or { table.unpack(items) } }, {}), {}, 0
+    for _, r in ipairs(list) do
+        local identity = r.kind .. " " .. r.name
+        if names[identity] then
+            error(("resources has %s twice"):format(identity), 0)
+        end
+        names[identity], addresses = true, addresses + (r.address and 1 or 0)
+        check_system(r)
+    end
+    if #list == 0 then
+        error("resources is empty: a group needs at least one, in <resources> or in its policy", 0)
+    elseif addresses > ADDRESSES_MAX or #list - addresses > OTHERS_MAX then
+        error(("a group can have %d addresses and %d other resources; this one has %d and %d")
+            :format(ADDRESSES_MAX, OTHERS_MAX, addresses, #list - addresses), 0)
+    end
+    list.host, list.probes, list.probes_of, list.passed, list.other_ports, list.seen = host, {}, {}, {}, {}, {}
+    for _, node in ipairs(group.nodes) do
+        list.seen[node] = { changed_at = -math.huge }
+    end
+    return setmetatable(list, List)
+end
+
+--- The indexes of the resources in the order of a stop.
+---@param first? integer  only from this one on
+---@return integer[]
+function List:stop_order(first)
+    local order = {}
+    for _, early in ipairs { true, false } do
+        for i = #self, first or 1, -1 do
+            order[#order + 1] = (self[i].stops_first or false) == early and i or nil
+        end
+    end
+    return order
+end
+
+--- Is any resource more than an address?
+---@return boolean
+function List:has_writer()
+    for _, r in ipairs(self) do
+        if not r.address then
+            return true
+        end
+    end
+    return false
+end
+
+--- Has the probe ever passed, on any node? One that has not may be wrong, and only warns.
+---@param name string
+---@return boolean
+function List:has_passed(name)
+    if not self.passed[name] then
+        for _, node in ipairs(group.nodes) do
+            self.passed[name] = self.passed[name] or node[name].last == "ok" or nil
+        end
+    end
+    return self.passed[name] or false
+end
+
+-- Status ------------------------------------------------------------------------------------------------------
+
+-- Remembers the state of one resource. `count`: so many checks in a row have found it not to work.
+function List:record(node, i, status)
+    local old = self.seen[node][i] or { count = 0 }
+    local state, count = status.state, 0
+    local since = old.state == state and old.since or now()
+    local timeout = self[i].start_timeout or status.start_timeout or resource.DEFAULT_TIMEOUT
+    local works = state == "running" or state == "unknown" or state == "starting" and now() - since <= timeout
+    if node.holds and not works then
+        count = math.min(old.count + 1, self.fall)
+    end
+    if old.state ~= state or old.count ~= count or old.unready ~= status.unready then
+        self.host.changed()
+    end
+    self.seen[node][i] = { state = state, since = since, count = count, detail = status.detail,
+        unready = status.unready, timeout = timeout, stop_timeout = status.stop_timeout,
+        awaits_probe = state == "starting" or state == "running" and old.awaits_probe and now() - since < timeout }
+end
+
+-- A resource that its kind calls running is starting until its probes have passed, and failed when one fails.
+function List:apply_probes(node, i, status)
+    local seen, waiting = self.seen[node][i], nil
+    for _, name in ipairs(self.probes_of[i]) do
+        local observed = node[name]
+        if not self:has_passed(name) then
+            status.detail = observed.failed and ("the probe %s has never passed: %s"):format(name, observed.detail)
+                or status.detail
+        elseif seen.awaits_probe and not observed.ok then
+            waiting = name
+        elseif observed.failed and observed.last == "failed" then
+            status.state, status.detail = "failed", ("the probe %s has failed: %s"):format(name, observed.detail)
+        end
+    end
+    if waiting then
+        status.state, status.detail = "starting", ("waiting for the probe %s"):format(waiting)
+    elseif seen.awaits_probe then
+        seen.awaits_probe = false
+        self.host.changed()
+    end
+end
+
+-- Who listens on the port of a stopped resource, unless another resource or a requirement explains that.
+function List:find_listener(statuses)
+    local explained = {}
+    for i, r in ipairs(self) do
+        if r.port and statuses[i].state ~= "stopped" then
+            explained[r.port] = true
+        end
+    end
+    for port, status in pairs(statuses.ports) do
+        if status.state == "running" and not explained[port] then
+            return ("%s listens on port %d"):format(status.detail, port)
+        end
+    end
+end
+
+function List:listener_ports()
+    local ports, known = {}, {}
+    for _, r in ipairs(self) do
+        if r.port and not (r.shared_port or known[r.port] or self.other_ports[r.port]) then
+            ports[#ports + 1], known[r.port] = r.port, true
+        end
+    end
+    return ports
+end
+
+-- Does anything of the group run there, why, and which share of it is there (nil: not known).
+function List:summarize(statuses, listener)
+    local present, exclusive, unknown, words = 0, 0, false, {}
+    for i, r in ipairs(self) do
+        local state = statuses[i].state
+        if r.exclusive then
+            exclusive, unknown = exclusive + 1, unknown or state == "unknown"
+            present = present + ((state == "stopped" or state == "unknown") and 0 or 1)
+        end
+        words[i] = ("%s is %s%s"):format(r.name, state,
+            (state == "running" or state == "stopped") and "" or ": " .. statuses[i].detail)
+    end
+    words[#words + 1] = listener
+    if present > 0 then
+        return true, table.concat(words, "; "), not unknown and present / exclusive or nil
+    elseif unknown or listener then
+        return nil, table.concat(words, "; ")
+    end
+    return false, table.concat(words, "; ")
+end
+
+--- Check all resources and listeners of a node. Waits.
+---@param node Node
+---@return boolean? runs  true: something runs; false: all is stopped; nil: that is not known
+---@return string detail
+---@return number? share
+---@return table? status  as resources_read_status in core/engine/policy/resources.c reads it
+function List:status(node)
+    self.checker = self.checker or resource.status_checker(self, self:listener_ports())
+    local began = now()
+    local statuses, why = self.checker(node)
+    if not statuses then
+        for i in ipairs(self) do -- Probes decide while the node does not answer.
+            if self.seen[node][i] and self.seen[node][i].awaits_probe then
+                self.seen[node][i].awaits_probe = false
+                self.host.changed()
+            end
+        end
+        return nil, why
+    end
+    local listener = self:find_listener(statuses)
+    local flat = { statuses.boot or "", statuses.shutdown or false, listener or "" }
+    for i in ipairs(self) do
+        local status = statuses[i]
+        if began >= self.seen[node].changed_at then -- Otherwise a command has overtaken this answer.
+            self:record(node, i, status)
+            if status.state == "running" and node.holds then
+                self:apply_probes(node, i, status)
+            end
+        end
+        table.move({ STATE_NUMBERS[status.state], status.restarts or 0, status.start_timeout or 0,
+            status.stop_timeout or 0, status.detail }, 1, 5, #flat + 1, flat)
+    end
+    local runs, detail, share = self:summarize(statuses, listener)
+    return runs, detail, share, flat
+end
+
+--- The first resource that enough status checks in a row have found not to work on the active node.
+---@param node Node
+---@param addresses? boolean  true: only addresses; false: only the others
+---@return integer? index
+---@return string? why
+function List:find_broken(node, addresses)
+    for i, r in ipairs(self) do
+        local seen = self.seen[node][i]
+        if seen and seen.count >= self.fall and (addresses == nil or addresses == (r.address or false)) then
+            return i, ("%s is %s: %s"):format(r.name, seen.state, seen.detail)
+        end
+    end
+end
+
+--- Why the node could not start a resource; nil if nothing is known against that.
+---@param node Node
+---@return string?
+function List:find_unready(node)
+    for i, r in ipairs(self) do
+        local seen = self.seen[node][i]
+        if seen and seen.unready then
+            return ("%s can't be started: %s"):format(r.name, seen.detail)
+        end
+    end
+end
+
+--- Is the resource on its way up, so that its probes may still fail?
+---@return boolean
+function List:is_starting(node, i)
+    local seen = self.seen[node][i]
+    return seen ~= nil and seen.awaits_probe and seen.count == 0
+end
+
+--- Was an address missing at the last status check?
+---@return boolean
+function List:lacks_address(node)
+    for i, r in ipairs(self) do
+        local seen = self.seen[node][i]
+        if r.address and seen and seen.state == "stopped" then
+            return true
+        end
+    end
+    return false
+end
+
+-- Start, stop and sync ----------------------------------------------------------------------------------------
+
+-- The probes that a start of the resource waits for. Those at a floating address wait for the last address.
+function List:awaited_probes(index)
+    local last_address, names = 0, {}
+    for i, r in ipairs(self) do
+        last_address = r.address and i or last_address
+    end
+    for i = 1, index do
+        for _, name in ipairs(self.probes_of[i]) do
+            local due = self.probes[name].via == "floating" and math.max(i, last_address) or i
+            names[#names + 1] = due == index and name or nil
+        end
+    end
+    names[#names + 1] = index == #self and self.probes.clients and "clients" or nil
+    return names
+end
+
+-- Returns the function that tells resource.start whether the probes have passed.
+function List:readiness(index, node)
+    local names, next_name, warning, clients_since, excuse_at = self:awaited_probes(index), 1, nil, nil, -math.huge
+    local function is_excused(name)
+        if self.probes[name].via ~= "floating" or not self.conflict or now() < excuse_at + EXCUSE_EVERY then
+            return false
+        end
+        excuse_at = now()
+        local unique, why = self.host.ask(self.probes[self.conflict], node)
+        return unique == false and "no server would do better: " .. why
+    end
+    return function()
+        while names[next_name] do
+            local name = names[next_name]
+            clients_since = clients_since or name == "clients" and now() or nil
+            local ok, detail = self.host.ask(self.probes[name], node)
+            local excuse = not ok and (is_excused(name) or not self:has_passed(name) and "it has never passed")
+            if ok then
+                self.passed[name] = true
+            elseif excuse then
+                warning = ("the probe %s fails (%s), but %s"):format(name, detail, excuse)
+            elseif clients_since and now() - clients_since >= CLIENTS_TIMEOUT then
+                return false, "no answer at the floating address: " .. tostring(detail)
+            else
+                return nil, ("waiting for the probe %s: %s"):format(name, detail)
+            end
+            next_name = next_name + 1
+        end
+        return true, warning or self[index].name .. " is running"
+    end
+end
+
+function List:finish(node, i, state, done, why)
+    local seen = self.seen[node]
+    seen.changed_at = now()
+    if done then
+        local old = seen[i] or {}
+        seen[i] = { state = state, since = now(), count = 0, detail = why or "", timeout = old.timeout,
+            stop_timeout = old.stop_timeout }
+    end
+    return done, why
+end
+
+--- Start one resource, and wait until it runs and its probes have passed.
+---@param i integer
+---@param node Node
+---@param timeout? number  as of resource.start
+---@return boolean? done
+---@return string? why
+function List:start(i, node, timeout)
+    return self:finish(node, i, "running", resource.start(self[i], node, timeout, self:readiness(i, node)))
+end
+
+--- Stop one resource, and wait until that is proven.
+function List:stop(i, node, timeout)
+    return self:finish(node, i, "stopped", resource.stop(self[i], node, timeout))
+end
+
+--- Kill one resource, and wait until it is proven stopped.
+function List:kill(i, node, timeout)
+    return self:finish(node, i, "stopped", resource.kill(self[i], node, timeout))
+end
+
+--- Seconds for a start or a stop of the resource: as configured, or its own, or the default.
+---@param verb "start"|"stop"
+---@return number
+function List:timeout(verb, i, node)
+    local seen = self.seen[node][i] or {}
+    if verb == "start" then
+        return self[i].start_timeout or seen.timeout or resource.DEFAULT_TIMEOUT
+    end
+    return self[i].stop_timeout or seen.stop_timeout or resource.DEFAULT_TIMEOUT
+end
+
+--- Stop one resource, and kill it if it is not stopped after `timeout` seconds. Waits.
+function List:stop_or_kill(i, node, timeout)
+    local outcome = deadline(timeout, function() return { self:stop(i, node, timeout + 1) } end)
+    if outcome and (outcome[1] ~= false or self[i].kill == self[i].stop) then
+        return outcome[1], outcome[2]
+    end
+    local done, why = self:kill(i, node)
+    return done, not done and outcome and ("%s; %s"):format(outcome[2], why) or why
+end
+
+--- Write out what the node's kernel still holds for the share. Waits.
+---@param node Node
+---@param timeout number
+---@return boolean? done
+---@return string? why
+function List:sync(node, timeout)
+    if not group.share or remote.is_windows(node) or not self:has_writer() then
+        return true, "there is no share to sync"
+    end
+    return remote.done(node:exec { command = remote.shell(SYNC, group.share), effect = "share.sync",
+        timeout = timeout }, "sync " .. group.share)
+end
+
+return resource_list
