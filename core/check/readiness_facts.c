@@ -82,8 +82,8 @@ bool readiness_facts_hook_is_simulated(
     }
     snprintf(
         text, size,
-        "no program can be run in %.150s/fence.d: the fence works in the simulation, but in batond "
-        "it would fail; put a program there that switches the server off, or set unconfirmed to "
+        "no program can be run in %.150s/fence.d: the fence "
+        "would fail; put a program there that switches the server off, or set unconfirmed to "
         "\"hold\"; see baton-hooks(7)",
         hooks_directory);
     return true;

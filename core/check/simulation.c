@@ -3,6 +3,7 @@
 #include "check/simulation.h"
 #include "check/etcd_placement.h"
 #include "check/loader.h"
+#include "live/exec/hooks.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -82,6 +83,23 @@ static enum baton_err stage_load(
     return loader_source(&want, &source, out, error);
 }
 
+/* Who owns the programs is not checked: a simulation may run as any user, from a copy of the files.
+ */
+static bool has_fence_hook(const struct config *config)
+{
+    struct hooks_folder folder;
+    char path[4096];
+    bool found = false;
+
+    snprintf(path, sizeof path, "%s/fence.d", config->hooks_directory);
+    hooks_folder_read(path, &folder);
+    for (int i = 0; i < folder.n; i++) {
+        found = found || folder.file[i].state == HOOKS_ON || folder.file[i].state == HOOKS_REFUSED;
+    }
+    hooks_folder_fini(&folder);
+    return found;
+}
+
 void simulation_setup(struct simulation *stage, struct run_setup *setup)
 {
     setup->group = stage->site.group;
@@ -89,6 +107,7 @@ void simulation_setup(struct simulation *stage, struct run_setup *setup)
     setup->peers = stage->peers.times.ttl_ms > 0 ? &stage->peers : NULL;
     setup->pool = stage->pool.ttl_ms > 0 ? &stage->pool : NULL;
     setup->store = stage->store;
+    setup->no_fence_hook = stage->config != NULL && !has_fence_hook(stage->config);
     setup->load = stage_load;
     setup->load_arg = stage;
 }

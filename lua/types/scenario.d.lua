@@ -542,3 +542,9 @@ function expect.said(text, when) end
 ---@param when? When
 ---@return Part
 function expect.not_said(text, when) end
+
+--- That row of the decision table applies at some time.
+---@param number integer
+---@param when? When
+---@return Part
+function expect.row(number, when) end

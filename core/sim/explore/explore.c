@@ -29,10 +29,11 @@ struct search {
 const char *explore_failure_name(enum explore_failure_kind kind)
 {
     static const char *const names[] = {
-        [EXPLORE_TWO_SERVE] = "two-serve",     [EXPLORE_FROZEN] = "frozen",
-        [EXPLORE_NOT_SERVED] = "not-served",   [EXPLORE_LIVELOCK] = "restless",
-        [EXPLORE_LOST_DATA] = "lost-data",     [EXPLORE_BROKEN] = "broken",
-        [EXPLORE_FAILED_MOVE] = "failed-move", [EXPLORE_ON_HOLD] = "on-hold",
+        [EXPLORE_TWO_SERVE] = "two-serve", [EXPLORE_UNSAFE_START] = "unsafe-start",
+        [EXPLORE_FROZEN] = "frozen",       [EXPLORE_NOT_SERVED] = "not-served",
+        [EXPLORE_LIVELOCK] = "restless",   [EXPLORE_LOST_DATA] = "lost-data",
+        [EXPLORE_BROKEN] = "broken",       [EXPLORE_FAILED_MOVE] = "failed-move",
+        [EXPLORE_ON_HOLD] = "on-hold",
     };
 
     return names[kind];

@@ -72,6 +72,8 @@ struct explore_setup {
 
 enum explore_failure_kind {
     EXPLORE_TWO_SERVE = 0, /* at some instant two nodes served */
+    EXPLORE_UNSAFE_START,  /* a resource was started while another node was not stopped, or could
+                              write */
     EXPLORE_FROZEN,        /* an invariant of the group broke */
     EXPLORE_NOT_SERVED,    /* faults stopped, a fit node is there, and nobody serves in time */
     EXPLORE_LIVELOCK,      /* it serves, but goes on moving though nothing happens */

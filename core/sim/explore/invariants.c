@@ -4,6 +4,9 @@
 #include <string.h>
 
 #define REST_LEAST_MS 2000
+#define UNSAFE_WAIT_MS                                                                             \
+    1000                  /* if two nodes serve so soon after an unsafe start, that is reported    \
+                           */
 #define ENDLESS_PLANS 100 /* more than all faults of a run and their repairs are good for */
 
 static void judge_fail(
@@ -67,6 +70,19 @@ static bool two_serve(struct player *player, struct verdict *verdict)
     return true;
 }
 
+static bool unsafe_start(struct player *player, struct verdict *verdict)
+{
+    const struct sim *sim = run_sim(player->run);
+
+    if (sim->unsafe.at_ms < 0 || run_now_ms(player->run) < sim->unsafe.at_ms + UNSAFE_WAIT_MS) {
+        return false;
+    }
+    judge_fail(
+        player, verdict, EXPLORE_UNSAFE_START, "%.400s, at %.3f s", sim->unsafe.text,
+        as_seconds(sim->unsafe.at_ms));
+    return true;
+}
+
 /* Each grant has a higher epoch than all before it, but where the store itself was set back. */
 static bool fallen(struct player *player, struct verdict *verdict)
 {
@@ -98,7 +114,8 @@ bool invariants_is_by_hand(const struct scenario_action *action)
         return action->command == GROUP_CMD_PAUSE;
     }
     return action->kind == SCENARIO_FAULT &&
-           (kind == SIM_BRING_UP || kind == SIM_REPLACE || kind == SIM_FORGET_FENCING_TOKEN);
+           (kind == SIM_BRING_UP || kind == SIM_RUN_OUTSIDE_UNIT || kind == SIM_REPLACE ||
+            kind == SIM_FORGET_FENCING_TOKEN);
 }
 
 unsigned invariants_strikes(const struct scenario_action *action)
@@ -111,7 +128,8 @@ unsigned invariants_strikes(const struct scenario_action *action)
     if (action->kind != SCENARIO_FAULT && action->at != GROUP_NOBODY) {
         return 1u << action->at;
     }
-    if (action->kind != SCENARIO_FAULT || fault->kind == SIM_BRING_UP) {
+    if (action->kind != SCENARIO_FAULT || fault->kind == SIM_BRING_UP ||
+        fault->kind == SIM_RUN_OUTSIDE_UNIT) {
         return ~0u; /* an address that two nodes have may lead to either */
     }
     if (fault->place >= SIM_NODE && fault->other < SIM_NODE) {
@@ -239,6 +257,12 @@ static bool obeys(const struct sim_node *node, bool starts)
     for (i = 0; i < node->n_things; i++) {
         const struct sim_thing *thing = &node->thing[i];
 
+        /* A slow job is waited for, and its time is not the group's to answer for. */
+        if (thing->outside || thing->job == SIM_JOB_STOPPING || thing->stop_ms > 0 ||
+            thing->survives_stop || thing->survives_kill ||
+            (starts && (thing->loops || thing->start_ms > 0 || thing->queue_ms > 0))) {
+            return false;
+        }
         if (thing->hung || (starts && (thing->jammed || thing->broken || thing->slow)) ||
             (starts ? node->thing[i].keeps_down : node->thing[i].keeps_up)) {
             return false;
@@ -250,7 +274,7 @@ static bool obeys(const struct sim_node *node, bool starts)
 static bool is_workable(const struct sim_node *node)
 {
     return node->on && !node->hung && !node->disk_hangs && !node->disk_full && !node->locked &&
-           !node->old.exists;
+           !node->old.exists && !node->shuts_down;
 }
 
 /* A person decides whether these lose their power: a machine that may not be the one that is meant,
@@ -281,7 +305,7 @@ static bool is_known_out(const struct player *player, const struct sim *sim, int
         return true;
     }
     return (group->rules.fence_unconfirmed && sim->fence == SIM_FENCE_WORKS &&
-            !is_spared(n, group->node[node].verdict)) ||
+            !sim->no_fence_hook && !is_spared(n, group->node[node].verdict)) ||
            (is_workable(n) && obeys(n, false) && passes(sim, sim->monitor, SIM_NODE + node));
 }
 
@@ -373,8 +397,8 @@ bool invariants_now(struct player *player, struct verdict *verdict)
 {
     const struct course *course = &player->course;
 
-    if (two_serve(player, verdict) || bad_holds(player, verdict) || fallen(player, verdict) ||
-        failed_move(player, verdict)) {
+    if (two_serve(player, verdict) || unsafe_start(player, verdict) || bad_holds(player, verdict) ||
+        fallen(player, verdict) || failed_move(player, verdict)) {
         return true;
     }
     if (player->wrong[0] != '\0') {
@@ -468,7 +492,8 @@ bool invariants_rests(const struct player *player)
 {
     int i;
 
-    if (run_now_ms(player->run) - player->course.place_ms < REST_LEAST_MS) {
+    if (run_now_ms(player->run) - player->course.place_ms < REST_LEAST_MS ||
+        run_sim(player->run)->unsafe.at_ms >= 0) {
         return false;
     }
     for (i = 0; i < run_instances(player->run); i++) {

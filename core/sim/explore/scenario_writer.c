@@ -191,6 +191,8 @@ static void put_expectation(
             fputs("  expect.never \"two nodes serve\",\n", out);
         }
         break;
+    case EXPLORE_UNSAFE_START: /* every run checks it */
+        break;
     case EXPLORE_NOT_SERVED:
         fputs("  expect.outage { at_most = ", out);
         put_time(out, player->bound_ms);
@@ -374,6 +376,9 @@ bool scenario_writer_replays(
     switch (verdict->kind) {
     case EXPLORE_TWO_SERVE:
         same = same && run_sim(run)->count.two_blamed_ms > 0;
+        break;
+    case EXPLORE_UNSAFE_START:
+        same = same && run_sim(run)->unsafe.at_ms >= 0;
         break;
     case EXPLORE_FROZEN:
         same = same && (holds(run, GROUP_HOLD_FROZEN) || player->setup->run.peers != NULL);

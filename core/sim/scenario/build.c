@@ -53,10 +53,9 @@ static int login_port_of(const struct run *run)
     return winrm > 0 ? winrm : run->site.node[0].login_port;
 }
 
-/* A node of an NLB cluster has all addresses of the cluster, or none. */
-static bool is_windows(const struct site *site)
+static bool is_windows(const struct site_node *node)
 {
-    const char *transport = site->node[0].transport;
+    const char *transport = node->transport;
 
     return transport != NULL &&
            (strcmp(transport, "winrm") == 0 || strcmp(transport, "ssh-powershell") == 0);
@@ -73,13 +72,18 @@ static enum baton_err make_world(struct run *run, struct baton_error *error)
         if (sim_add_node(sim, site->node[i].name, site->node[i].address) == NULL) {
             return baton_fail(error, BATON_LIMIT, "more than %d nodes", SIM_NODES_MAX);
         }
+        sim->node[i].system = site->node[i].transport == NULL ? SIM_ANY_SYSTEM
+                              : is_windows(&site->node[i])    ? SIM_WINDOWS
+                                                              : SIM_LINUX;
         if (!run_among_peers(run) && run->setup.pool == NULL && site->node[i].transport != NULL &&
             strcmp(site->node[i].transport, "local") == 0) {
             sim->home = i;
         }
     }
+    /* A node of an NLB cluster has all addresses of the cluster, or none. */
     for (i = 0; i < site_n_addresses(site); i++) {
-        sim_add_address(sim, site_address(site, i).ip, site->n_further > 0 && !is_windows(site));
+        sim_add_address(
+            sim, site_address(site, i).ip, site->n_further > 0 && !is_windows(&site->node[0]));
     }
     if (site->gateway != NULL) {
         snprintf(sim->gateway, sizeof sim->gateway, "%s", site->gateway);
@@ -87,7 +91,8 @@ static enum baton_err make_world(struct run *run, struct baton_error *error)
     if (node_port > 0) {
         sim->ssh_port = node_port;
     }
-    sim->has_share = site->share != NULL && !is_windows(site); /* SMB writes through */
+    sim->has_share = site->share != NULL && !is_windows(&site->node[0]); /* SMB writes through */
+    sim->no_fence_hook = run->setup.no_fence_hook;
     sim->shared = run->setup.pool != NULL;
     sim_place_store(sim, run->setup.store.n_members, run->setup.store.on_node);
     sim->unchecked = run->setup.unchecked;

@@ -124,6 +124,7 @@ void expectation_span(struct run *run, int64_t from_ms, int64_t to_ms, bool last
         case SCENARIO_EXPECT_NEVER:
         case SCENARIO_EXPECT_SAID:
         case SCENARIO_EXPECT_NOT_SAID:
+        case SCENARIO_EXPECT_ROW:
             break; /* counted where it happens */
         }
     }
@@ -147,6 +148,29 @@ static bool says(struct watch *watch, const char *wanted, const char *text)
     return true;
 }
 
+static bool is_in_span(const struct scenario_expect *expect, int64_t now_ms)
+{
+    return now_ms >= expect->from_ms && (expect->to_ms < 0 || now_ms <= expect->to_ms) &&
+           (expect->by_ms < 0 || now_ms <= expect->by_ms);
+}
+
+void expectation_rows(struct run *run)
+{
+    for (int i = 0; i < run->scenario->n_expects; i++) {
+        const struct scenario_expect *expect = &run->scenario->expect[i];
+
+        if (expect->kind != SCENARIO_EXPECT_ROW || !is_in_span(expect, run->sim->now_ms)) {
+            continue;
+        }
+        for (int j = 0; j < run->n_instances && !run->watch[i].met; j++) {
+            const struct controller *controller = run->instance[j].controller;
+
+            run->watch[i].met = controller != NULL &&
+                                group_decision(controller_group(controller))->id == expect->row;
+        }
+    }
+}
+
 void expectation_said(struct run *run, const char *text)
 {
     int64_t now_ms = run->sim->now_ms;
@@ -157,9 +181,7 @@ void expectation_said(struct run *run, const char *text)
         struct watch *watch = &run->watch[i];
 
         if ((expect->kind != SCENARIO_EXPECT_SAID && expect->kind != SCENARIO_EXPECT_NOT_SAID) ||
-            watch->met || now_ms < expect->from_ms ||
-            (expect->to_ms >= 0 && now_ms > expect->to_ms) ||
-            (expect->by_ms >= 0 && now_ms > expect->by_ms)) {
+            watch->met || !is_in_span(expect, now_ms)) {
             continue;
         }
         if (says(watch, expect->text, text)) {

@@ -285,6 +285,7 @@ void expectation_init(struct run *run);
 /* All was as `run->moment` says from … until …; the end itself counts where `last`. */
 void expectation_span(struct run *run, int64_t from_ms, int64_t to_ms, bool last);
 void expectation_said(struct run *run, const char *text);
+void expectation_rows(struct run *run); /* after each event */
 void expectation_moved(struct run *run);
 
 /* expectation.c: does the policy come to rest? */

@@ -307,8 +307,8 @@ local alerts = { down = alert("alert.down", true), clear = alert("alert.clear", 
 local expect = {}
 
 local function expectation(kind, fields)
-    fields.kind = number_in({ "state", "holder", "serves", "hold", "outage", "moves", "never", "said", "not_said" },
-        kind)
+    fields.kind = number_in({ "state", "holder", "serves", "hold", "outage", "moves", "never", "said", "not_said",
+        "row" }, kind)
     for _, key in ipairs { "node", "from_ms", "to_ms", "by_ms", "at_most_ms", "least", "most" } do
         fields[key] = fields[key] or -1
     end
@@ -353,6 +353,8 @@ end
 expect.holder = with_span("expect.holder", "holder", node_or_nobody)
 expect.serves = with_span("expect.serves", "serves", node_or_nobody)
 expect.not_said = with_span("expect.not_said", "not_said", one_text)
+
+expect.row = with_span("expect.row", "row", function(fields, what, word) fields.row = whole(what, word, 1) end)
 
 expect.hold = with_span("expect.hold", "hold", function(fields, what, word)
     fields.hold = text(what, word, "a hold", host.name_size) == "any" and -1 or number_in(host.holds, what)

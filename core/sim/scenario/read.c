@@ -256,6 +256,7 @@ static void take_expectation(lua_State *L, struct scenario *scenario)
     TAKE_INT(expect, node);
     TAKE_INT(expect, hold);
     TAKE_INT(expect, never);
+    TAKE_INT(expect, row);
     TAKE_INT(expect, from_ms);
     TAKE_INT(expect, to_ms);
     TAKE_INT(expect, by_ms);

@@ -101,6 +101,7 @@ void run_look(struct run *run)
 {
     struct moment now;
 
+    expectation_rows(run);
     take_moment(run, &now);
     if (same_moment(&now, &run->moment)) {
         return;

@@ -95,9 +95,10 @@ struct run_setup {
     void *news_arg;
     const struct scenario *scenario;
     uint64_t seed;
-    bool quiet;     /* keep no timeline: only states, holder and counts (the explorer) */
-    bool unchecked; /* nodes carry out every order, however late: for tests of the explorer */
-    bool questions; /* every question in the timeline, not only those with a new answer */
+    bool no_fence_hook; /* the configuration's fence.d has no program, so that hook fails */
+    bool quiet;         /* keep no timeline: only states, holder and counts (the explorer) */
+    bool unchecked;     /* nodes carry out every order, however late: for tests of the explorer */
+    bool questions;     /* every question in the timeline, not only those with a new answer */
 };
 
 struct run;
@@ -117,8 +118,9 @@ enum baton_err run_do(
 /* To the scenario's end, and look at what it expects. BATON_OK where all holds. On
  * BATON_REFUSED the error is the first expectation that does not hold: "file:line: expected
  * server02 Active from 75 s to 880 s: it was Standby at 75 s". "Two nodes serve" that began
- * by no hand, a broken invariant (the group is frozen) and a policy that broke a rule or never
- * comes to rest fail every run. Other errors: it could not be run. */
+ * by no hand, a start while another node is not stopped (world/exclusion.c), a broken invariant
+ * (the group is frozen) and a policy that broke a rule or never comes to rest fail every run. Other
+ * errors: it could not be run. */
 enum baton_err run_scenario(struct run *run, struct baton_error *error);
 
 /* How often a decision was made or begun so far (a status or a verdict changed, a plan or

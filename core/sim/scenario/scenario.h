@@ -93,6 +93,8 @@ enum scenario_expect_kind {
     SCENARIO_EXPECT_SAID,      /* expect.said("text"[, {from,to,by}]): part of a timeline line; or
                                   { "one", "two" }: parts of lines, in this order */
     SCENARIO_EXPECT_NOT_SAID,  /* expect.not_said("text"[, {from,to}]) */
+    SCENARIO_EXPECT_ROW, /* expect.row(21[, {from,to,by}]): that row of the decision table applies
+                          */
 };
 
 enum scenario_never {
@@ -120,6 +122,7 @@ struct scenario_expect {
     int node; /* or GROUP_NOBODY */
     int hold; /* enum group_hold, or SCENARIO_HOLD_ANY */
     enum scenario_never never;
+    int row;
     int64_t from_ms, to_ms, by_ms; /* -1: not given; `at` is from = to */
     int64_t at_most_ms;
     int least, most;           /* MOVES; -1: no bound */

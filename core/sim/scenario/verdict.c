@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define ALWAYS 5 /* what must hold in every run */
+#define ALWAYS 6 /* what must hold in every run */
 
 static const char *const never_words[SCENARIO_NEVERS] = {
     [SCENARIO_NEVER_TWO_SERVE] = "no moment at which two nodes serve",
@@ -137,6 +137,10 @@ static void say_expected(const struct run *run, const struct scenario_expect *ex
         break;
     case SCENARIO_EXPECT_NOT_SAID:
         verdict_say(text, "\"%s\" not to be said", expect->text);
+        say_said_span(text, expect);
+        break;
+    case SCENARIO_EXPECT_ROW:
+        verdict_say(text, "row %d of the decision table to apply", expect->row);
         say_said_span(text, expect);
         break;
     }
@@ -294,6 +298,9 @@ static bool held(const struct run *run, const struct scenario_expect *expect, ch
             verdict_say(why, "it was, at %s", scenario_time(watch->at_ms, time));
         }
         return !watch->met;
+    case SCENARIO_EXPECT_ROW:
+        verdict_say(why, "%s", watch->met ? "" : "it did not");
+        return watch->met;
     }
     return false;
 }
@@ -361,12 +368,15 @@ static void make_all(struct run *run)
         verdict[i].line = scenario->line;
     }
     say_two(run, &verdict[0]);
-    say_broken(&verdict[1], "no invariant to be broken", run->frozen_ms, run->frozen);
-    say_broken(&verdict[2], "the policy to keep its rules", run->broken_ms, run->broken);
-    say_broken(&verdict[3], "the policy to settle", run->livelock.at_ms, run->livelock.text);
+    say_broken(
+        &verdict[1], "no start while another node is not stopped", run->sim->unsafe.at_ms,
+        run->sim->unsafe.text);
+    say_broken(&verdict[2], "no invariant to be broken", run->frozen_ms, run->frozen);
+    say_broken(&verdict[3], "the policy to keep its rules", run->broken_ms, run->broken);
+    say_broken(&verdict[4], "the policy to settle", run->livelock.at_ms, run->livelock.text);
     if (run_among_peers(run)) {
         say_broken(
-            &verdict[4], "the store's epoch to rise", run->fallen_ms,
+            &verdict[5], "the store's epoch to rise", run->fallen_ms,
             "it fell, and the store was not restored");
     }
     run->n_verdicts = (int)(verdict - run->verdict) + ALWAYS - !run_among_peers(run);

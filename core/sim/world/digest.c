@@ -197,7 +197,7 @@ uint64_t sim_digest(const struct sim *sim)
     hash = digest_mix(
         hash, (uint64_t)controller->hung << 8 | (uint64_t)controller->disk_full << 9 |
                   (uint64_t)sim->veto << 10 | (uint64_t)controller->killed << 11 |
-                  (uint64_t)sim->fence << 16);
+                  (uint64_t)(sim->unsafe.at_ms >= 0) << 12 | (uint64_t)sim->fence << 16);
     if (sim->shared) {
         const struct sim_instance *second = &sim->instance[SIM_INSTANCES - 1];
 

@@ -465,6 +465,10 @@ void exec_work(struct sim *sim, struct event *event)
                          ? END_SUPERSEDED
                          : END_VOID;
         event->code = -1;
+    } else if (event->foreign) {
+        event->effect = false;
+        event->end = END_NO_PROGRAM;
+        event->code = 127;
     } else if (event->kind == EVENT_ADDRESS) {
         work_address(sim, event);
     } else if (event->kind == EVENT_PROBE) {
@@ -473,6 +477,9 @@ void exec_work(struct sim *sim, struct event *event)
         if (event->op == HOOK_VETO && sim->veto) {
             event->end = END_VETO;
             event->code = 1;
+        } else if (sim->no_fence_hook && (event->op == HOOK_FENCE || event->op == HOOK_STATUS)) {
+            event->effect = false;
+            event->end = END_NO_HOOK;
         } else if (event->op == HOOK_FENCE) {
             event->effect = false;
             fence(sim, event, event->node);

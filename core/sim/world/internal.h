@@ -74,6 +74,8 @@ enum event_end {
     END_CLOCK,   /* the node's clock, in `value` */
     END_VETO,
     END_UNFENCED,
+    END_NO_HOOK,
+    END_NO_PROGRAM, /* the command is for the other operating system */
     END_LOCKED,     /* the login was refused */
     END_VOID,       /* the node refused the request, because of its deadline */
     END_SUPERSEDED, /* or because of a newer operation */
@@ -127,6 +129,7 @@ struct event {
     uint8_t spell; /* enum sim_fault_kind of it, or 0 for none: SIM_CRASH is no spell */
     uint8_t op;    /* of the kind: enum world_address_op, event_hook, kv_call_kind … */
     bool asks;     /* EXEC: `words` is a question */
+    bool foreign;  /* EXEC: the program is for the other operating system */
     bool starts;   /* as in its request */
     bool effect;   /* something is still to be changed on the node */
     bool applied;  /* the effect has taken place; RECORD: it is durable */

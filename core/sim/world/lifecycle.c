@@ -217,8 +217,7 @@ void lifecycle_update(struct sim *sim)
 
     for (int node = 0; node < sim->n_nodes; node++) {
         struct sim_node *at = &sim->node[node];
-        bool caches =
-            sim->has_share && (at->delays_writes || !model_open(sim, SIM_NODE + node, SIM_SHARE));
+        bool caches = sim->has_share && at->delays_writes;
 
         if (!at->on && at->reboots && at->off_ms + REBOOT_MS < due_ms) {
             due_ms = at->off_ms + REBOOT_MS;

@@ -257,13 +257,19 @@ enum sim_share {
     SIM_SHARE_GONE
 };
 
+enum sim_system {
+    SIM_ANY_SYSTEM = 0,
+    SIM_LINUX,
+    SIM_WINDOWS
+};
+
 struct sim_node {
     char name[GROUP_NAME_MAX], address[GROUP_NAME_MAX];
     bool on, hung;
     int boots;
     bool disk_hangs, disk_full, locked; /* until it recovers; locked: it refuses the login */
     enum sim_share share;
-    bool windows;
+    enum sim_system system;    /* a program of the other system fails on it */
     bool delays_writes, dirty; /* dirty: it has writes that have not reached the share yet */
     bool excused;              /* see sim_excuse */
     bool shuts_down, stopped_at_shutdown;
@@ -360,8 +366,9 @@ struct sim {
     bool unchecked; /* nodes carry out every order, however late: for tests of the explorer */
     bool veto;
     bool has_share;
-    struct {           /* the first start that broke the invariant of exclusion.c */
-        int64_t at_ms; /* -1: none did */
+    bool no_fence_hook; /* the hooks fence and fence-status fail: there is no program */
+    struct {            /* the first start that broke the invariant of exclusion.c */
+        int64_t at_ms;  /* -1: none did */
         char text[GROUP_TEXT_MAX * 2];
     } unsafe;
     enum sim_fault_kind fence; /* SIM_FENCE_WORKS, _FAILS or _LIES */

@@ -319,11 +319,38 @@ static void start_on_node(struct sim *sim, struct event *event, const char *node
     sim_response_set_out(sim, event, event->arrives_ms + work_ms);
 }
 
+/* The system for which a program is made, as far as its name tells. */
+static enum sim_system find_system(const char *program)
+{
+    static const char *const of_linux[] = {"sh", "bash", "sudo", "systemctl", "systemd-run", "ip"};
+    const char *suffix = strrchr(program, '.');
+
+    for (size_t i = 0; i < sizeof of_linux / sizeof of_linux[0]; i++) {
+        if (program[0] == '/' || strcmp(program, of_linux[i]) == 0) {
+            return SIM_LINUX;
+        }
+    }
+    return suffix != NULL && strcmp(suffix, ".exe") == 0 ? SIM_WINDOWS : SIM_ANY_SYSTEM;
+}
+
+static bool is_foreign(const struct sim *sim, const struct world_request *request)
+{
+    int node = names_find(NODES_OF(sim), request->u.exec.node);
+    enum sim_system system;
+
+    if (node == GROUP_NOBODY || sim->node[node].system == SIM_ANY_SYSTEM) {
+        return false;
+    }
+    system = find_system(request->u.exec.argv[0]);
+    return system != SIM_ANY_SYSTEM && system != sim->node[node].system;
+}
+
 static void start_exec(struct sim *sim, struct event *event, const struct world_request *request)
 {
     const char *effect = request->u.exec.effect, *asks = request->u.exec.asks;
 
     event->kind = EVENT_EXEC;
+    event->foreign = is_foreign(sim, request);
     if (asks != NULL && strncmp(asks, "status:", 7) == 0) {
         queue_more(event, "status")->text = copy_request_text(asks + 7);
         event->asks = true;

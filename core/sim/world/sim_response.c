@@ -22,6 +22,7 @@ static enum world_outcome outcome_of_event(const struct event *event)
     case END_SAID:
         return WORLD_OK;
     case END_UNASKED:
+    case END_NO_HOOK:
     case END_LOCKED:
     case END_VOID:
     case END_SUPERSEDED:
@@ -96,6 +97,10 @@ static const char *detail_of(
         return WORLD_OTHER_PEER;
     case END_UNFENCED:
         return "10-power: no answer";
+    case END_NO_HOOK:
+        return "there is no hook to run";
+    case END_NO_PROGRAM:
+        return "command not found: it is for another operating system";
     case END_POWERED:
         return "10-power: the power is on";
     case END_STATUS:

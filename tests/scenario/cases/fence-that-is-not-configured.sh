@@ -3,7 +3,7 @@
 # switch: a silent server's service does not move, as on real servers.
 # shellcheck source=tests/scenario/cases/common
 . "$(dirname "$0")/common"
-configure smartermail-nlb.lua windows
+HOOKS=$work configure smartermail-nlb.lua windows
 simulate <<'END'
 return scenario "a silent server, and no power switch" {
     set { unconfirmed = "fence", failback = false },

@@ -4,6 +4,7 @@
   <state directory="state"/>
   <control socket="control.sock"/>
   <lua directory="../../../lua"/>
+  <hooks directory="../../../tests/scenario/config/hooks"/>
 
   <group name="licences">
     <share path="/srv/licences"/>

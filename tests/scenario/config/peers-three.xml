@@ -4,6 +4,7 @@
   <state directory="state"/>
   <control socket="control.sock"/>
   <lua directory="../../../lua"/>
+  <hooks directory="../../../tests/scenario/config/hooks"/>
   <peers>
     <etcd allow-plain="yes">
       <endpoint url="http://10.9.0.201:2379"/>

@@ -4,6 +4,7 @@
   <state directory="state"/>
   <control socket="control.sock"/>
   <lua directory="../../../lua"/>
+  <hooks directory="../../../tests/scenario/config/hooks"/>
 
   <group name="mail">
     <address ip="10.9.0.100/24" interface="eth0"/>

@@ -4,6 +4,7 @@
   <state directory="state"/>
   <control socket="control.sock"/>
   <lua directory="../../../lua"/>
+  <hooks directory="../../../tests/scenario/config/hooks"/>
 
   <secret name="windows" file="secret.example"/>
   <secret name="admin" file="secret.example"/>

@@ -114,8 +114,8 @@ static const struct bad {
     const char *text;  /* part of what the explorer says */
     const char *error; /* part of what the scenario's replay says */
 } bads[] = {
-    {"no-fencing", 1, EXPLORE_TWO_SERVE, "two nodes serve: server01 and server02",
-     "two nodes serve"},
+    {"no-fencing", 1, EXPLORE_UNSAFE_START, "while address was not stopped on server01",
+     "no start while another node is not stopped"},
     {"start-before-stop", 1, EXPLORE_TWO_SERVE, "two nodes serve: server01 and server02",
      "two nodes serve"},
     /* C drops the steps of an older epoch, and stops who serves without the baton; but what a
@@ -131,11 +131,11 @@ static const struct bad {
      "no move that is undone"},
     {"verifies-the-wrong-node", 1, EXPLORE_FAILED_MOVE, "a move to server02 failed",
      "no move that is undone"},
-    {"forgets-the-address", 1, EXPLORE_TWO_SERVE, "two nodes serve: server01 and server02",
-     "two nodes serve"},
+    {"forgets-the-address", 1, EXPLORE_UNSAFE_START, "while address was not stopped on server01",
+     "no start while another node is not stopped"},
     {"believes-itself", 1, EXPLORE_NOT_SERVED, "nobody serves for", "outage"},
-    {"believes-its-fence", 2, EXPLORE_TWO_SERVE, "two nodes serve: server01 and server02",
-     "two nodes serve"},
+    {"believes-its-fence", 2, EXPLORE_UNSAFE_START, "while address was not stopped on server01",
+     "no start while another node is not stopped"},
     /* The step's own words, with the line that broke. */
     {"starts-a-typo", 1, EXPLORE_FAILED_MOVE, "starts-a-typo.lua:18: a node has no 'exce'",
      "no move that is undone"},
@@ -465,11 +465,11 @@ TEST(what_was_found_before_it_was_told_to_end_is_reported)
                           .faults = 1, .jobs = 1, .stop = &enough, .progress = stop_after_one});
     ck_assert(result.interrupted);
     ck_assert(result.failed);
-    ck_assert_int_eq(result.failure.kind, EXPLORE_TWO_SERVE);
+    ck_assert_int_eq(result.failure.kind, EXPLORE_UNSAFE_START);
     ck_assert(result.failure.cut);
     ck_assert(result.failure.untried);
     replay(); /* as it was found it shows it, too */
-    ck_assert_msg(strstr(error.text, "two nodes serve") != NULL, "%s", error.text);
+    ck_assert_msg(strstr(error.text, "no start while") != NULL, "%s", error.text);
     close_stage();
 }
 

@@ -504,7 +504,7 @@ TEST(verdicts_stand_in_the_order_of_the_file)
 
     play("expect.active('server02', { by = 20 }),\nexpect.active('server01', { by = 20 }),");
     n = run_verdicts(run, &verdict);
-    ck_assert_int_eq(n, 6);
+    ck_assert_int_eq(n, 7);
     ck_assert(!verdict[0].held && verdict[1].held && verdict[2].held);
     ck_assert_str_eq(verdict[0].text, "server02 Active by 20 s");
     ck_assert_str_eq(verdict[0].why, "it was Standby at 20 s");

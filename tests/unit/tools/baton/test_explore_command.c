@@ -59,7 +59,7 @@ static void set_up(void)
     snprintf(folder, sizeof folder, "%s/baton-explore-XXXXXX", temporary());
     ck_assert_ptr_nonnull(mkdtemp(folder));
     ck_assert_int_eq(chdir(folder), 0);
-    write_config("tests/policy/bad/forgets-the-address.lua");
+    write_config("tests/policy/bad/start-before-stop.lua");
 }
 
 static void tear_down(void)
@@ -166,13 +166,11 @@ TEST(nothing_found_is_exit_0_and_no_file)
 
 FIXTURE(.set_up = set_up, .tear_down = tear_down, .wide = true)
 
-/* The simulated world has a fence that works, whatever there is in reality. */
-TEST(a_fence_that_only_the_simulated_world_has_is_said)
+TEST(a_fence_without_a_program_is_said)
 {
     static const char policy[] = SOURCE_DIR "/policies/postfix-floating-ip.lua";
     static const char scenario[] = SOURCE_DIR "/tests/scenario/planned-move.lua";
-    static const char warning[] =
-        "/fence.d: the fence works in the simulation, but in batond it would fail";
+    static const char warning[] = "/fence.d: the fence would fail";
     char check[512], simulate[512];
 
     snprintf(check, sizeof check, "policy check %s --config baton.xml --strict", policy);

@@ -113,6 +113,7 @@ static void set_up(void)
         "baton.xml", "<baton>\n"
                      "  <state directory=\"state\"/>\n"
                      "  <lua directory=\"" SOURCE_DIR "/lua\"/>\n"
+                     "  <hooks directory=\"" SOURCE_DIR "/tests/scenario/config/hooks\"/>\n"
                      "  <group name=\"mail\">\n"
                      "    <address ip=\"10.9.0.100/24\" interface=\"eth0\"/>\n"
                      "    <gateway address=\"10.9.0.254\"/>\n"
@@ -332,6 +333,7 @@ TEST(json_has_whole_commands)
     write_text(
         "long.xml",
         "<baton><state directory=\"state\"/><lua directory=\"" SOURCE_DIR "/lua\"/>\n"
+        "<hooks directory=\"" SOURCE_DIR "/tests/scenario/config/hooks\"/>\n"
         "<group name=\"shop\"><address ip=\"10.9.0.100/24\" interface=\"eth0\"/>\n"
         "<policy file=\"" SOURCE_DIR "/policies/generic-service.lua\">\n"
         "<set name=\"start_command\" value=\"echo %0300d; start-the-shop\"/>\n"
