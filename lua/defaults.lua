@@ -16,7 +16,7 @@ local settings      = require "settings"
 
 local defaults = {}
 
-local on_windows = remote.is_windows(group.nodes[1])
+local on_windows = group.nodes[1] ~= nil and remote.is_windows(group.nodes[1])
 
 local RECOVERY = 120 -- seconds without a failover after a requirement has failed on all nodes
 

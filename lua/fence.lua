@@ -5,7 +5,6 @@
 -- report it only when they have seen it; or if a look at the node, made after it, sees it out.
 --
 --   fence = {
---       fence.kill { services = { smtp_service }, address = true },   -- by ssh, hard
 --       fence.ipmi { address = { server01 = "10.1.0.1", server02 = "10.1.0.2" },
 --                    user = "baton", password_file = "/etc/baton/ipmi" },
 --       hook "fence",                                                -- an administrator's own
@@ -13,9 +12,9 @@
 --   unconfirmed = "fence",
 
 local file_server = require "file_server"
-local floating_ip = require "floating_ip"
 local nlb         = require "nlb"
 local remote      = require "remote"
+local resource    = require "resource"
 
 local fence = {}
 
@@ -36,41 +35,6 @@ end
 -- What the simulated world makes of it, for one node.
 local function power(node, verb)
     return node.name .. ".power." .. verb
-end
-
--- ---- By the node itself ------------------------------------------------------------------
-
----@class KillFence
----@field services? Service[]  whose processes are killed, not asked
----@field address? boolean     the floating address is removed first
----@field deadline? number     seconds (10)
-
---- Log in to the node once more and stop the service by force: remove the address, kill the
---- services' processes. It succeeds if the services are then seen stopped.
----@param spec KillFence
----@return Action
-function fence.kill(spec)
-    local deadline = spec.deadline or 10
-    return action {
-        name = "fence: kill what serves",
-        effect = spec.address and "address.delete" or nil,
-        deadline = deadline,
-        run = function(node)
-            local complaints = {}
-            if spec.address then
-                local done, why = floating_ip.remove_on(node, { deadline = deadline })
-                if done == nil then
-                    return nil, why
-                end
-                complaints[#complaints + 1] = not done and why or nil
-            end
-            for _, service in ipairs(spec.services or {}) do
-                local done, why = service.kill_on(node)
-                complaints[#complaints + 1] = not done and why or nil
-            end
-            return #complaints == 0, table.concat(complaints, "; ")
-        end,
-    }
 end
 
 -- ---- By a power switch -------------------------------------------------------------------
@@ -232,7 +196,7 @@ end
 --- a stopped service wrote to NFS, and would send it over the files of the next server.
 ---@param spec ShareFence
 ---@param probe_name string  of the `fence.share_probe`
----@param service Service    that writes to the share
+---@param service Resource   that writes to the share
 ---@return Remedy
 function fence.give_share_back(spec, probe_name, service)
     return {
@@ -247,7 +211,7 @@ function fence.give_share_back(spec, probe_name, service)
             name = "give the share back",
             deadline = 2 * (spec.deadline or 10),
             run = function(node)
-                local runs, detail = service.look(node)
+                local runs, detail = resource.runs(service, node)
                 if runs ~= false then
                     return false, detail
                 end
@@ -317,7 +281,7 @@ end
 
 ---@class NlbFence
 ---@field interface string   of the cluster on the nodes, such as "WAN"
----@field services? Service[]  that must be seen stopped first: they would keep running without clients
+---@field services? Resource[] that must be seen stopped first: they would keep running without clients
 ---@field deadline? number   seconds (20)
 
 --- From each other node in turn, stop the node's part of the Windows NLB cluster. It takes the clients
@@ -344,7 +308,7 @@ function fence.nlb(spec)
 
     local function all_stopped(node)
         for _, part in ipairs(spec.services or {}) do
-            local runs, detail = part.look(node)
+            local runs, detail = resource.runs(part, node)
             if runs ~= false then
                 return false, ("%s: it would keep running there without clients"):format(detail)
             end

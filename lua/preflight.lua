@@ -372,6 +372,9 @@ local function units_of(spec)
     for _, made in ipairs(type(spec.start) == "table" and spec.start or {}) do
         units[#units + 1] = service.units[made]
     end
+    for _, r in ipairs(spec.resources or {}) do
+        units[#units + 1] = r.unit
+    end
     return units
 end
 
@@ -409,11 +412,18 @@ function preflight.checks(spec, tools)
     if group.floating and group.interface and not are_all_windows() then
         list[#list + 1] = check(source)
     end
-    if #group.addresses > 1 and group.interface and not are_all_windows() then
+    if #group.addresses > 0 and group.interface and not are_all_windows() then
         list[#list + 1] = check(can_take)
     end
     for _, made in ipairs(limits.checks(spec)) do
         list[#list + 1] = check(made)
+    end
+    local names = {}
+    for _, r in ipairs(spec.resources or {}) do
+        for _, made in ipairs(r.checks or {}) do
+            list[#list + 1] = not names[made.name] and check(made) or nil
+            names[made.name] = true
+        end
     end
     local units = units_of(spec)
     if #units > 0 then

@@ -143,7 +143,9 @@ function remediation.put_address_back(spec)
                 run = function(node)
                     for i, r in ipairs(list) do
                         local seen = list.seen[node][i]
-                        if r.address and not (seen and seen.state == "running") then
+                        -- A cancelled move has also stopped what is not exclusive, and that is safe to start.
+                        if r.address and not (seen and seen.state == "running")
+                            or not r.exclusive and seen and seen.state == "stopped" then
                             local done, why = list:finish(node, i, "running", resource.start(r, node))
                             if not done then
                                 return done, why

@@ -283,6 +283,21 @@ function resource.status(r, node)
     return status and status.state, status and status.detail or why
 end
 
+--- Does the resource run? For checks and fences, which need a yes or a no. Waits.
+---@param r Resource
+---@param node Node
+---@return boolean? runs  nil: it is neither running nor stopped, or the node does not answer
+---@return string detail
+function resource.runs(r, node)
+    local state, detail = resource.status(r, node)
+    if state == "running" or state == "stopped" then
+        return state == "running", ("%s is %s"):format(r.name, state)
+    elseif state == nil or state == "unknown" then
+        return nil, "can't say: " .. detail
+    end
+    return nil, ("%s is %s: %s"):format(r.name, state, detail)
+end
+
 -- Start, stop and kill ----------------------------------------------------------------------------------------
 
 --- The host sets this: it tells what a task waits for, as a part of "timed out after …".

@@ -136,6 +136,11 @@ function List:record(node, i, status)
         awaits_probe = state == "starting" or state == "running" and old.awaits_probe and now() - since < timeout }
 end
 
+-- A script that has no result, such as one whose login to an API fails, leaves the decision to the other probes.
+function List:is_optional(i, name, is_unknown)
+    return is_unknown and self.probes[name].kind == "custom" and #self.probes_of[i] > 1
+end
+
 -- A resource that its kind calls running is starting until its probes have passed, and failed when one fails.
 function List:apply_probes(node, i, status)
     local seen, waiting = self.seen[node][i], nil
@@ -144,7 +149,7 @@ function List:apply_probes(node, i, status)
         if not self:has_passed(name) then
             status.detail = observed.failed and ("the probe %s has never passed: %s"):format(name, observed.detail)
                 or status.detail
-        elseif seen.awaits_probe and not observed.ok then
+        elseif seen.awaits_probe and not observed.ok and not self:is_optional(i, name, observed.unknown) then
             waiting = name
         elseif observed.failed and observed.last == "failed" then
             status.state, status.detail = "failed", ("the probe %s has failed: %s"):format(name, observed.detail)
@@ -306,20 +311,28 @@ end
 -- Returns the function that tells resource.start whether the probes have passed.
 function List:readiness(index, node)
     local names, next_name, warning, clients_since, excuse_at = self:awaited_probes(index), 1, nil, nil, -math.huge
+    local conflict -- another machine has the floating address, which excuses all probes there
     local function is_excused(name)
-        if self.probes[name].via ~= "floating" or not self.conflict or now() < excuse_at + EXCUSE_EVERY then
+        if self.probes[name].via ~= "floating" or not self.conflict then
             return false
+        elseif conflict or now() < excuse_at + EXCUSE_EVERY then
+            return conflict
         end
         excuse_at = now()
         local unique, why = self.host.ask(self.probes[self.conflict], node)
-        return unique == false and "no server would do better: " .. why
+        conflict = unique == false and "no server would do better: " .. why
+        return conflict
     end
     return function()
         while names[next_name] do
             local name = names[next_name]
             clients_since = clients_since or name == "clients" and now() or nil
-            local ok, detail = self.host.ask(self.probes[name], node)
-            local excuse = not ok and (is_excused(name) or not self:has_passed(name) and "it has never passed")
+            local ok, detail = false, "not tried"
+            if not (conflict and self.probes[name].via == "floating") then
+                ok, detail = self.host.ask(self.probes[name], node)
+            end
+            local excuse = not ok and (is_excused(name) or not self:has_passed(name) and "it has never passed"
+                or self:is_optional(index, name, ok == nil) and "it has no result")
             if ok then
                 self.passed[name] = true
             elseif excuse then

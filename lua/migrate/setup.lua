@@ -1,60 +1,65 @@
---- Steps of a set-up that any service has: parts of it stopped and started on nodes, things for people.
---
--- A part is what moves with the baton: a service, a pool, a floating address. It has `start` and `stop`,
--- actions, and `look`, as in service.lua.
+--- Steps of a set-up that any service has: its resources are stopped and started on nodes, and people do things.
+
+local resource = require "resource"
 
 local setup = {}
 
----@class Part
----@field start Action
----@field stop Action
----@field look fun(node: Node): boolean?, string, boolean?
+-- ---- Resources, outside of a move ----------------------------------------------------------------
 
--- ---- Actions of a policy, outside of a move ------------------------------------------------------
+local WANTED = { start = "running", stop = "stopped" }
 
-local function answered(value, detail)
-    if type(value) == "table" and value.ok ~= nil then
-        if value.ok then
-            return true, value.detail
-        end
-        return value.failed and false or nil, value.detail
+-- Is the resource as `verb` ("start" or "stop") leaves it? nil and why if that can't be seen.
+local function is_done(r, verb, node)
+    local state, detail = resource.status(r, node)
+    if state == nil or state == "unknown" then
+        return nil, "can't say: " .. detail
     end
-    return value, detail
+    return state == WANTED[verb], ("%s is %s: %s"):format(r.name, state, detail)
 end
 
---- Do what an action of the policy does, and wait until it is seen, at most for its deadline. Waits.
----@param action Action
----@param node Node
----@return boolean? done
----@return string? why
-function setup.act(action, node)
-    local there, why = answered(action.look(node))
-    if there == true then
+-- Starts or stops a resource unless that is done, and waits for the result. Unlike a move, a set-up also waits for
+-- the stop of a resource that is not exclusive, because its files are copied next.
+local function act(r, verb, node)
+    local done, why = is_done(r, verb, node)
+    if done then
         return true, why
     end
-    local done, said = answered(action.run(node))
-    if done == false or done == nil and said ~= nil then
-        return done, said
+    local ends = now() + (r[verb .. "_timeout"] or resource.DEFAULT_TIMEOUT)
+    done, why = resource[verb](r, node)
+    if not done or verb == "start" or r.exclusive then
+        return done, why
     end
-    local until_time = now() + (action.deadline or 10)
     while true do
-        there, why = answered(action.look(node))
-        if there == true then
+        done, why = is_done(r, verb, node)
+        if done then
             return true, why
-        elseif now() > until_time then
-            return false, ("%s: timed out: %s"):format(action.name, why or "can't say")
+        elseif now() > ends then
+            return false, ("stop %s: timed out: %s"):format(r.name, why)
         end
         sleep(0.5)
     end
+end
+
+--- The resources in the order in which they are stopped.
+---@param resources Resource[]  in the order in which they are started
+---@return Resource[]
+function setup.stop_order(resources)
+    local list = {}
+    for _, first in ipairs { true, false } do
+        for i = #resources, 1, -1 do
+            list[#list + 1] = (resources[i].stops_first == true) == first and resources[i] or nil
+        end
+    end
+    return list
 end
 
 -- The parts that are not as `which` ("start" or "stop") wants them; nil and why where one can't be seen.
 local function others(parts, which, node)
     local left = {}
     for i, part in ipairs(parts) do
-        local there, why = answered(part[which].look(node))
+        local there, why = is_done(part, which, node)
         if there == nil then
-            return nil, ("%s: %s: %s"):format(node.name, part[which].name, why or "can't say")
+            return nil, ("%s: %s %s: %s"):format(node.name, which, part.name, why)
         elseif not there then
             left[#left + 1] = i
         end
@@ -79,7 +84,7 @@ local function lines_of(parts, which, node)
     local lines = {}
     for i, part in ipairs(#left > 0 and left or parts) do
         local one = #left > 0 and parts[part] or part
-        lines[i] = ("%s: %s"):format(node.name, one[which].name)
+        lines[i] = ("%s: %s %s"):format(node.name, which, one.name)
     end
     return lines
 end
@@ -95,7 +100,7 @@ local function another_serves(spec, node)
                 return true, other.name .. " serves"
             end
             for _, part in ipairs(spec.stop) do
-                local done, failed = setup.act(part.stop, other)
+                local done, failed = act(part, "stop", other)
                 if not done then
                     return nil, failed
                 end
@@ -112,8 +117,8 @@ end
 ---@field title string
 ---@field on? string        stopped: where
 ---@field node? Node        started: where
----@field start Part[]      in the order in which they are started
----@field stop Part[]       in the order in which they are stopped
+---@field start Resource[]   in the order in which they are started
+---@field stop Resource[]    in the order in which they are stopped
 ---@field deadline number   seconds, for all of them
 ---@field unless? fun(node: Node): boolean, string  if this is true nothing is done
 ---@field after? string      an earlier step that changes what is looked at
@@ -150,7 +155,7 @@ function setup.stopped(spec)
         run = function(node, ran)
             ran = ran and ran:gsub(" begun", "")
             for _, part in ipairs(parts) do
-                local done, failed = setup.act(part.stop, node)
+                local done, failed = act(part, "stop", node)
                 if not done then
                     return done, failed, ran
                 end
@@ -172,7 +177,7 @@ function setup.stopped(spec)
             for _, part in ipairs((memo or ""):find "begun" and parts or {}) do
                 local done, why = true, nil
                 if stopped[part] then
-                    done, why = setup.act(part.stop, node)
+                    done, why = act(part, "stop", node)
                 end
                 if not done then
                     return done, why
@@ -181,7 +186,7 @@ function setup.stopped(spec)
             for _, part in ipairs(spec.start) do
                 local done, why = true, nil
                 if stopped[part] then
-                    done, why = setup.act(part.start, node)
+                    done, why = act(part, "start", node)
                 end
                 if not done then
                     return done, why
@@ -193,7 +198,7 @@ function setup.stopped(spec)
 end
 
 --- Is the service stopped on all nodes except `node`? Two must never serve, whatever the steps are. Waits.
----@param parts Part[]
+---@param parts Resource[]
 ---@param node? Node  that may serve
 ---@return boolean? out
 ---@return string? why
@@ -204,7 +209,7 @@ function setup.all_out(parts, node)
             if not left then
                 return nil, why
             elseif #left > 0 then
-                return false, ("%s still has to: %s"):format(other.name, parts[left[1]].stop.name)
+                return false, ("%s still has to: stop %s"):format(other.name, parts[left[1]].name)
             end
         end
     end
@@ -212,7 +217,7 @@ function setup.all_out(parts, node)
 end
 
 --- Stop all parts on all nodes, whoever started them; stop none if a node can't be checked. Waits.
----@param parts Part[]
+---@param parts Resource[]
 ---@return boolean? done
 ---@return string? why
 function setup.stop_everywhere(parts)
@@ -224,7 +229,7 @@ function setup.stop_everywhere(parts)
     end
     for _, node in ipairs(group.nodes) do
         for _, part in ipairs(parts) do
-            local done, why = setup.act(part.stop, node)
+            local done, why = act(part, "stop", node)
             if not done then
                 return done, ("%s: %s"):format(node.name, why)
             end
@@ -234,13 +239,13 @@ function setup.stop_everywhere(parts)
 end
 
 --- Start all parts on a node. Waits.
----@param parts Part[]
+---@param parts Resource[]
 ---@param node Node
 ---@return boolean? done
 ---@return string? why
 function setup.start_all(parts, node)
     for _, part in ipairs(parts) do
-        local done, why = setup.act(part.start, node)
+        local done, why = act(part, "start", node)
         if not done then
             return done, why
         end
@@ -270,12 +275,12 @@ function setup.started(spec)
         end
         if out == false then -- somebody has started it there meanwhile
             for _, part in ipairs(spec.stop) do
-                setup.act(part.stop, node)
+                act(part, "stop", node)
             end
             return out, why
         elseif not done and again then
             for _, part in ipairs(spec.stop) do
-                setup.act(part.stop, node)
+                act(part, "stop", node)
             end
             setup.start_all(spec.start, spec.back)
         end

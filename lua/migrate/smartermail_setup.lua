@@ -14,6 +14,7 @@ local copies            = require "copies"
 local edits             = require "file_edits"
 local files             = require "files"
 local remote            = require "remote"
+local resource          = require "resource"
 local setup             = require "setup"
 local shared_folder     = require "shared_folder"
 local smartermail_files = require "smartermail_files"
@@ -21,9 +22,8 @@ local smartermail_files = require "smartermail_files"
 local smartermail_setup = {}
 
 ---@class SmarterMailSetup
----@field start Part[]          what a start starts, in its order
----@field stop Part[]           what a stop stops
----@field mail Part             the service among them
+---@field start Resource[]      the group's resources, in the order in which they are started
+---@field mail Resource         the service among them
 ---@field service_folder string on the servers: DAT and XML files, settings
 ---@field mail_folder string    on the servers: mail data
 ---@field failover_file string  on the servers: failoverConfig.xml
@@ -31,9 +31,8 @@ local smartermail_setup = {}
 ---@field local_paths? string[] prefixes that stay on each server's own disk
 ---@field grant? string         Windows: accounts that may write the shared Service folder, with commas between
 ---@field ports integer[]       that must be bound to the floating address
----@field iis? boolean          web mail is an IIS site
+---@field web? Resource         the application pool, if web mail is an IIS site
 ---@field copy_deadline number  seconds
----@field deadline number       seconds for a start or stop of all parts
 
 local SYSTEM_FILES = { "dat", "xml", "json" }
 local QUEUE = "Spool"
@@ -218,7 +217,7 @@ local function has_moved(place)
     if not so then
         return so, why
     end
-    return place.spec.mail.look(place.primary)
+    return resource.runs(place.spec.mail, place.primary)
 end
 
 -- A copy to the share, unless that is used: only now, as it is there, is that certain.
@@ -543,11 +542,11 @@ local function who_else_serves(place)
     if used ~= false then
         return used and "" or nil, why
     end
-    local here, unseen = place.spec.mail.look(place.primary)
+    local here, unseen = resource.runs(place.spec.mail, place.primary)
     for _, node in ipairs(here ~= nil and group.nodes or {}) do
         local there, said = false, nil
         if node.name ~= place.primary.name then
-            there, said = place.spec.mail.look(node)
+            there, said = resource.runs(place.spec.mail, node)
         end
         if there == nil then
             return nil, ("%s: %s"):format(node.name, said or "can't say")
@@ -690,7 +689,7 @@ local function mail_pass(place, name, title)
             local how, why = how_they_lie(node)
             if how then
                 return how == "same" or nil, why
-            elseif copied and not last and (first or spec.mail.look(node) ~= true) then
+            elseif copied and not last and (first or resource.runs(spec.mail, node) ~= true) then
                 return true, "copied before"
             elseif not first and not last and place.copied_in and place.copied_in < SHORT then
                 return true, "little can be new: the first copy was short"
@@ -914,7 +913,7 @@ local function paths_seen(place)
             if moved then
                 return true, words
             end
-            local runs, why = place.spec.mail.look(standby)
+            local runs, why = resource.runs(place.spec.mail, standby)
             if not runs then
                 return runs, why
             end
@@ -985,7 +984,7 @@ local function ending(place, parts, list)
             after = "start-standby", unbroken = true }),
         licence(place, primary, "re-activate", "start-primary"),
         ports_bound(place),
-        place.spec.iis and sites_bound(place) or nil,
+        place.spec.web and sites_bound(place) or nil,
     }
     for _, one in ipairs(more) do
         list[#list + 1] = one
@@ -1000,6 +999,11 @@ function smartermail_setup.steps(spec)
     local primary, standby = group.nodes[1], group.nodes[2]
     if not group.share or not standby then
         return {}
+    end
+    spec.stop, spec.deadline = setup.stop_order(spec.start), 0
+    for _, r in ipairs(spec.start) do
+        spec.deadline = spec.deadline + math.max(r.start_timeout or resource.DEFAULT_TIMEOUT,
+            r.stop_timeout or resource.DEFAULT_TIMEOUT)
     end
     local function new_place(mail)
         return {

@@ -1,53 +1,118 @@
---- Windows nodes: services, and what the shipped probes ask of them instead of sh.
+--- Windows nodes: the kinds service and floating address, the status request, and what the shipped probes run.
 --
 -- Nothing is installed there; each command is a PowerShell script (see powershell.lua), sent by
 -- the node's transport, WinRM or ssh.
 
 local powershell = require "powershell"
 local remote     = require "remote"
-local service    = require "service"
+local resource   = require "resource"
 
 local windows = {}
 
 windows.is = remote.is_windows
 
--- ---- Services ------------------------------------------------------------------------------
+-- ---- The status request ----------------------------------------------------------------------
 
-local STATUS = script_file "windows/status.ps1"
+local BATCH = script_file "windows/status.ps1"
+local LISTENER = script_file "windows/listener.ps1"
+local BOOT = script_file "windows/boot.ps1"
 
-local START = "Start-Service -Name $args[0]"
-local STOP = "Stop-Service -Name $args[0] -Force"
+--- One request for all status checks of a Windows node; see status_request.lua. A status script runs inside this
+--- request, so it ends by `return` or `throw`, never by `exit`.
+---@param items StatusItem[]
+---@return table request
+function windows.status_request(items)
+    local scripts, on_share = {}, nil
+    for i, item in ipairs(items) do
+        local command = item.command or powershell.request(item.port and LISTENER or BOOT, item.port).command
+        if command[2] ~= "-Command" then
+            error(("the status of %s can't run on Windows: make it with powershell.request"):format(item.thing), 0)
+        end
+        scripts[i], on_share = powershell.quote(command[3]), on_share or item.share
+    end
+    local request = powershell.request(BATCH)
+    request.command[3] = ("$checks = @(%s)\n%s"):format(table.concat(scripts, ", "), request.command[3])
+    request.share = on_share
+    return request
+end
 
-local FIND = script_file "windows/find.ps1" .. "\n"
-local KILL = FIND .. script_file "windows/kill.ps1"
+-- ---- Floating addresses ----------------------------------------------------------------------
 
-local SCRIPTS = { start = START, stop = STOP, kill = KILL }
+local FIND_ADDRESS = script_file "windows_address/find.ps1" .. "\n"
+local ADDRESS_READY = FIND_ADDRESS .. script_file "windows_address/ready.ps1" .. "\n"
+local ADDRESS_START = ADDRESS_READY .. script_file "windows_address/start.ps1"
+local ADDRESS_STOP = FIND_ADDRESS .. script_file "windows_address/stop.ps1"
+local ADDRESS_STATUS = FIND_ADDRESS .. script_file "windows_address/status.ps1"
 
-local stopped = { [3] = true }
-
---- A Windows service, by its short name ("MailService").
----@param name string
----@param options? { deadline?: number, attempts?: integer }
----@return Service
-function windows.service(name, options)
-    local deadline = options and options.deadline or 60
-    local thing = "service:" .. name
-    local words = { yes = name .. " runs", no = name .. " is stopped" }
-
-    return service.new {
-        name = name, deadline = deadline, attempts = options and options.attempts,
-        look = function(node)
-            local fields = { timeout = math.min(deadline / 2, 10), asks = thing .. ".running" }
-            return remote.answer(powershell.run(node, fields, STATUS, name), stopped, words)
-        end,
-        run = function(node, verb)
-            local fields = { timeout = deadline, effect = thing .. "." .. (verb == "kill" and "stop" or verb) }
-            return remote.done(powershell.run(node, fields, SCRIPTS[verb], name), verb .. " " .. name)
-        end,
+--- A floating address on Windows nodes, without NLB. The interface must not use DHCP.
+---@param place Address  one of group.addresses
+---@return Resource
+function windows.address(place)
+    local thing = #group.addresses > 1 and "address:" .. place.ip or "address"
+    local function command(script, verb)
+        local request = powershell.request(script, place.ip, place.interface, place.cidr:match "%d+$")
+        request.effect = verb and thing .. "." .. verb
+        return request
+    end
+    return resource.new {
+        kind = "address", name = place.ip, system = "windows", thing = thing, address = true,
+        start = command(ADDRESS_START, "add"), stop = command(ADDRESS_STOP, "delete"), status = command(ADDRESS_STATUS),
+        checks = { {
+            name = "interface", title = "the interface can take the floating address",
+            run = function(node)
+                local result = powershell.run(node, { timeout = 25 }, ADDRESS_READY, place.ip, place.interface)
+                local ready, why = remote.done(result, place.interface)
+                return ready, why or place.interface,
+                    ("on %s: Get-NetIPInterface; correct interface= of <address>"):format(node.name)
+            end,
+        } },
     }
 end
 
-local FACTS = FIND .. script_file "windows/facts.ps1"
+-- ---- Services ------------------------------------------------------------------------------
+
+local FIND = script_file "windows_service/find.ps1" .. "\n"
+local LEFTOVERS = FIND .. script_file "windows_service/leftovers.ps1" .. "\n"
+local START = FIND .. script_file "windows_service/start.ps1"
+local STOP = script_file "windows_service/stop.ps1"
+local KILL = LEFTOVERS .. script_file "windows_service/kill.ps1"
+local STATUS = LEFTOVERS .. script_file "windows_service/status.ps1"
+local FACTS = FIND .. script_file "windows_service/facts.ps1"
+
+local function check_start_type(node, name)
+    local facts, why = windows.service_facts(node, name)
+    if not facts then
+        return nil, why
+    elseif not facts.start then
+        return nil, "can't say: the host has no StartMode of a service"
+    end
+    return facts.start:lower() ~= "auto", facts.start,
+        ("on %s: Set-Service -Name %s -StartupType Manual"):format(node.name, name)
+end
+
+--- A Windows service. Baton disables it before a stop or a kill, so that no recovery action starts it again, and
+--- sets it to Manual before a start.
+---@param options table  its short name, then options of resource.new: { "MailService", port = 25 }
+---@return Resource
+function windows.service(options)
+    local name = options[1]
+    return resource.new({
+        kind = "service", name = name, system = "windows",
+        start = powershell.request(START, name), stop = powershell.request(STOP, name),
+        kill = powershell.request(KILL, name), status = powershell.request(STATUS, name),
+        checks = { { name = "autostart", title = "the service does not start by itself", timeout = 60,
+            run = function(node) return check_start_type(node, name) end } },
+    }, options)
+end
+
+--- The resource of <service name="MailService"/>.
+---@param element table  of group.resources
+---@return Resource
+function windows.from_xml(element)
+    local options = resource.read_attributes(element, { name = "string!" })
+    options[1] = options.name
+    return windows.service(options)
+end
 
 ---@class ServiceFacts  fields that Windows does not report are nil
 ---@field name string

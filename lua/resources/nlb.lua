@@ -6,161 +6,100 @@
 
 local powershell = require "powershell"
 local remote     = require "remote"
+local resource   = require "resource"
 
 local nlb = {}
 
 local NODE = script_file "nlb/node.ps1" .. "\n"
-local CODE = NODE .. script_file "nlb/code.ps1" .. "\n"
-
-local STOPPED, SUSPENDED, DRAINING = 3, 4, 6
-
--- By that code, the states in which nobody can say whether it has the address: what that means, and the way out.
-local BETWEEN = {
-    [5] = { "its NLB node is converging",
-        "if that lasts, the nodes differ in their port rules or priorities: nlb.exe query says how" },
-    [DRAINING] = { "its NLB node is draining, and takes no new clients",
-        "Start-NlbClusterNode lets it serve again, Stop-NlbClusterNode ends the drain" },
-    [7] = { "its NLB node is misconfigured",
-        "correct it in Network Load Balancing Manager, Host Properties; then nlb.exe reload" },
-}
-
-local STATE = CODE .. [[
-Write-Output "$state"
-if ($code -eq 8) { throw "the host has no known NodeStatusCode of an NLB node, but $state" }
-exit $code]]
-
--- A suspended node ignores a start. Resumed it is stopped.
-local START = CODE .. [[
-if ($code -eq 4) { Resume-NlbClusterNode -HostName $args[0] -InterfaceName $args[1] | Out-Null }
-Start-NlbClusterNode -HostName $args[0] -InterfaceName $args[1] | Out-Null]]
-
-local STOP = [[
-Import-Module NetworkLoadBalancingClusters
-Stop-NlbClusterNode -HostName $args[0] -InterfaceName $args[1] | Out-Null]]
-
-local DRAIN = [[
-Import-Module NetworkLoadBalancingClusters
-Stop-NlbClusterNode -HostName $args[0] -InterfaceName $args[1] -Drain | Out-Null]]
-
+local STATE = NODE .. script_file "nlb/state.ps1" .. "\n"
+local STATUS = STATE .. script_file "nlb/status.ps1"
+local START = STATE .. script_file "nlb/start.ps1"
+local STOP = script_file "nlb/stop.ps1"
+local DRAIN = script_file "nlb/drain.ps1"
+local IS_STARTED = STATE .. script_file "nlb/is_started.ps1"
 local STOP_OTHER = NODE .. "$node | Stop-NlbClusterNode | Out-Null"
-
 local FACTS = NODE .. script_file "nlb/facts.ps1"
 local ADDRESSES = script_file "nlb/addresses.ps1"
+
+local THIS_COMPUTER = ""
+
+-- The states in which an NLB node is not ready for a move: what each means, and what to do.
+local UNREADY = {
+    starting = { "its NLB node is converging",
+        "if that lasts, the nodes differ in their port rules or priorities: nlb.exe query says how" },
+    stopping = { "its NLB node is draining, and takes no new clients",
+        "Start-NlbClusterNode lets it serve again, Stop-NlbClusterNode ends the drain" },
+    failed = { "its NLB node is misconfigured",
+        "correct it in Network Load Balancing Manager, Host Properties; then nlb.exe reload" },
+}
 
 local function short(name)
     return name:match "^[^.]*"
 end
 
-local out = { [STOPPED] = true, [SUSPENDED] = true }
-
-local function answer(result)
-    local between = result.failed and BETWEEN[result.code]
-    if between then
-        return nil, ("can't say: %s: %s"):format(between[1], between[2])
+local function check_state(r, node)
+    local state, detail = resource.status(r, node)
+    if UNREADY[state] then
+        return false, UNREADY[state][1], ("on %s: %s"):format(node.name, UNREADY[state][2])
+    elseif state ~= "running" and state ~= "stopped" then
+        return nil, "can't say: " .. detail
+    elseif detail == "Suspended" then
+        return true, "its NLB node is suspended; Baton resumes it at a start (Resume-NlbClusterNode)"
     end
-    return remote.answer(result, out, { yes = "its NLB node is started",
-        no = "its NLB node is " .. (result.code == SUSPENDED and "suspended" or "stopped") })
+    return true, state == "running" and "its NLB node is started" or "its NLB node is stopped"
 end
 
----@class NlbSpec
+-- Microsoft's reference has -Timeout in minutes for some versions of Windows, and in seconds for others, so the time
+-- is kept here. The stop that follows ends what is still connected.
+local function drain(r, node, interface, seconds)
+    local ends = now() + seconds
+    local result = powershell.run(node, { timeout = seconds, effect = "address.delete" }, DRAIN, interface)
+    while result.ok and now() < ends and resource.status(r, node) == "stopping" do
+        sleep(math.max(math.min(1, ends - now()), 0.01))
+    end
+end
+
+---@class NlbOptions
 ---@field interface? string  of the cluster on the nodes ("WAN"): Get-NlbClusterNodeNetworkInterface
----@field deadline? number   seconds for one start or stop (30)
----@field attempts? integer  of a start, in a move (1)
----@field drain? number      minutes for connections to end before a node that is well is stopped (0)
+---@field drain? number      minutes for open connections to end, before a healthy node is stopped (0)
+---@field start_timeout? number  seconds
+---@field stop_timeout? number   seconds, after the drain
 
----@class NlbNode
----@field start Action       ends when the cluster says that it is started
----@field stop Action
----@field look fun(node: Node): boolean?, string, boolean?
----@field start_on fun(node: Node): boolean?, string?  the start itself, for remedies
-
---- The node's part of the cluster.
----@param spec? NlbSpec
----@return NlbNode
-function nlb.node(spec)
-    spec = spec or {}
-    local interface, deadline = spec.interface or "WAN", spec.deadline or 30
-    local drain_s = math.ceil((spec.drain or 0) * 60)
-
-    local function ask(node)
-        local fields = { timeout = math.min(deadline / 2, 10), asks = "address.up" }
-        return powershell.run(node, fields, STATE, node.name, interface, short(node.name))
+--- The server's node of the cluster. It carries all addresses of the group. It is stopped before all other
+--- resources, wherever it stands in the list, as in the source document.
+---@param options? NlbOptions
+---@return Resource
+function nlb.node(options)
+    options = options or {}
+    local interface, drain_s = options.interface or "WAN", math.ceil((options.drain or 0) * 60)
+    local function command(script, effect)
+        local request = powershell.request(script, interface, THIS_COMPUTER)
+        request.effect = effect
+        return request
     end
-
-    local function look(node)
-        return answer(ask(node))
+    local r
+    r = resource.new({
+        kind = "nlb", name = "NLB node", system = "windows", thing = "address", address = true, stops_first = true,
+        start = command(START, "address.add"), stop = command(STOP, "address.delete"), status = command(STATUS),
+        before_stop = drain_s > 0 and function(node)
+            if node.state == "Active" then -- A failover does not wait for clients that are served badly.
+                drain(r, node, interface, drain_s)
+            end
+        end or nil,
+        checks = { { name = "nlb-state", title = "the NLB node can be started and stopped", timeout = 60,
+            run = function(node) return check_state(r, node) end } },
+    }, options)
+    if drain_s > 0 then
+        r.stop_timeout = (r.stop_timeout or 30) + drain_s
     end
-
-    local function start_on(node)
-        local name = node.name
-        local result = powershell.run(node, { timeout = deadline, effect = "address.add" }, START, name, interface,
-            short(name))
-        return remote.done(result, "start the NLB node")
-    end
-
-    -- Microsoft's reference has -Timeout in minutes for some versions of Windows, and in seconds for others, so the
-    -- time is kept here. The cmdlet may wait or not. The stop after it ends what is still connected.
-    local function drain_on(node)
-        local ends = now() + drain_s
-        local result = powershell.run(node, { timeout = drain_s, effect = "address.delete" }, DRAIN, node.name,
-            interface)
-        while result.ok and now() < ends and ask(node).code == DRAINING do
-            sleep(math.max(math.min(1, ends - now()), 0.01))
-        end
-    end
-
-    local function stop_on(node)
-        if drain_s > 0 and node.state == "Active" then -- a failover doesn't wait for who is served badly
-            drain_on(node)
-        end
-        local fields = { timeout = deadline, effect = "address.delete" }
-        local result = powershell.run(node, fields, STOP, node.name, interface)
-        return remote.done(result, "stop the NLB node")
-    end
-
-    return {
-        look = look,
-        start_on = start_on,
-        start = action { name = "start the NLB node", run = start_on, look = look, deadline = deadline,
-            attempts = spec.attempts, effect = "address.add" },
-        stop = action { name = "stop the NLB node", run = stop_on, deadline = deadline + drain_s,
-            effect = "address.delete",
-            look = function(node)
-                local up, detail, unasked = look(node)
-                if up == nil then
-                    return nil, detail, unasked
-                end
-                return not up, detail
-            end },
-    }
+    return r
 end
 
---- Could the node's part of the cluster be started or stopped now? For a check. Waits.
----@param node Node
----@param interface string
----@return boolean? ready
----@return string detail
----@return string? advice
-function nlb.is_ready(node, interface)
-    local result = powershell.run(node, { timeout = 25, asks = "address.up" }, STATE, node.name, interface,
-        short(node.name))
-    local between = result.failed and BETWEEN[result.code]
-    local started, detail = answer(result)
-    if between then
-        return false, between[1], ("on %s: %s"):format(node.name, between[2])
-    elseif result.code == SUSPENDED then
-        return true, detail .. "; Baton resumes it at a start (Resume-NlbClusterNode)"
-    end
-    return started ~= nil or nil, detail
-end
-
---- A probe of the NLB node: does it have the address? Runs only on the holder.
----@param spec NlbSpec|ProbeOptions
----@return Probe
-function nlb.probe(spec)
-    local part = nlb.node { interface = spec.interface, deadline = spec.timeout }
-    return probe.custom { every = spec.every, timeout = spec.timeout, fall = spec.fall, rise = spec.rise,
-        on = spec.on or "holder", pure = true, run = part.look }
+--- The resource of <nlb interface="WAN" drain="5"/>.
+---@param element table  of group.resources
+---@return Resource
+function nlb.from_xml(element)
+    return nlb.node(resource.read_attributes(element, { interface = "string", drain = "number" }))
 end
 
 local NEIGHBOUR = script_file "nlb/neighbour.sh"
@@ -210,7 +149,8 @@ end
 ---@return string detail
 function nlb.look_from(other, node, interface, timeout)
     local fields = { timeout = timeout, asks = node.name .. ".address.up" }
-    return answer(powershell.run(other, fields, STATE, other.name, interface, short(node.name)))
+    return remote.answer(powershell.run(other, fields, IS_STARTED, interface, short(node.name)), { [3] = true },
+        { yes = "its NLB node is started", no = "its NLB node is stopped" })
 end
 
 --- Stop `node`'s part of the cluster from another node. Waits. To see whether it stopped, use
@@ -223,7 +163,7 @@ end
 ---@return string why
 function nlb.stop_from(other, node, interface, timeout)
     local fields = { timeout = timeout, effect = node.name .. ".address.delete" }
-    local result = powershell.run(other, fields, STOP_OTHER, other.name, interface, short(node.name))
+    local result = powershell.run(other, fields, STOP_OTHER, interface, short(node.name))
     return result.ok, remote.complaint(result)
 end
 
@@ -241,8 +181,7 @@ end
 ---@return NlbFacts?
 ---@return string? why
 function nlb.facts(node, interface)
-    local name = node.name
-    local result = powershell.run(node, { timeout = 25 }, FACTS, name, interface, short(name))
+    local result = powershell.run(node, { timeout = 25 }, FACTS, interface, THIS_COMPUTER)
     if not result.ok then
         return remote.unanswered(result)
     end
@@ -265,7 +204,7 @@ end
 ---@return boolean?
 ---@return string detail
 function nlb.has_addresses(node, interface)
-    local result = powershell.run(node, { timeout = 25 }, ADDRESSES, node.name, interface)
+    local result = powershell.run(node, { timeout = 25 }, ADDRESSES, interface)
     if not result.ok then
         return remote.unanswered(result)
     end
@@ -279,9 +218,5 @@ function nlb.has_addresses(node, interface)
     return #missing == 0,
         missing[1] and "the cluster lacks " .. table.concat(missing, ", ") or ("all %d"):format(#group.addresses)
 end
-
--- For policies that name them.
-local default = nlb.node { interface = type(param.interface) == "string" and param.interface or nil }
-nlb.start, nlb.stop = default.start, default.stop ---@type Action, Action
 
 return nlb

@@ -7,8 +7,8 @@ local remote = require "remote"
 
 local service = {}
 
-local UNIT_STATUS = script_file "systemd/status.sh"
-local UNIT_JOURNAL = script_file "systemd/journal.sh"
+local UNIT_STATUS = script_file "service/status.sh"
+local UNIT_JOURNAL = script_file "service/journal.sh"
 
 --- Something that runs on a node.
 ---@class Service

@@ -1,78 +1,50 @@
---- SmarterMail: what runs on a node, and what its API says.
---
--- On Windows it is the service MailService and, for web mail, the IIS application pool
--- SmarterMail; on Linux one systemd unit.
+--- SmarterMail: the settings that its policies share, and probes of its ports and of its API.
 
-local iis     = require "iis"
-local json    = require "json"
-local seconds = require "duration".words
-local service = require "service"
-local windows = require "windows"
+local defaults = require "defaults"
+local json     = require "json"
+local seconds  = require "duration".words
+local settings = require "settings"
 
 local smartermail = {}
 
----@class SmarterMailSpec
----@field service? string    Windows service ("MailService")
----@field pool? string       IIS application pool ("SmarterMail"); "" if web mail is no IIS site
----@field unit? string       Linux: the systemd unit ("smartermail.service")
----@field deadline? number   seconds for one start or stop (60)
----@field attempts? integer  of a start, in a move (1)
+local SETTINGS = {
+    -- Where the service listens; 0: not probed.
+    smtp_port        = settings.integer(25, 0, 65535),
+    submission_port  = settings.integer(587, 0, 65535),
+    imap_port        = settings.integer(143, 0, 65535),
+    pop3_port        = settings.integer(110, 0, 65535),
+    web_port         = settings.integer(80, 0, 65535),
+    web_path         = "/",
+    shared_port      = false, -- true: another program listens on the first mail port, at another address
 
----@class SmarterMail
----@field mail Service
----@field web? Service  the application pool
+    -- SmarterMail's own API (version 17 and newer); used only if url, user and secret are set.
+    api_url          = settings.optional "string", -- https, because a password is sent
+    api_user         = settings.optional "string", -- a system administrator
+    api_secret       = settings.optional "string", -- name of the <secret> with the password
+    api_ca_file      = settings.optional "string", -- instead of the system's
+    api_services     = settings.optional "string", -- that must run, by the API's names: "smtp, imap"
+    api_every        = settings.number(30, 1),
+    spool_growth     = settings.number(500, 0), -- alert at this many more messages within spool_over; 0: off
+    spool_over       = settings.number(900, 1),
+    licence_days     = settings.number(14, 0), -- alert if fewer days are left; 0: off
+    licence_every    = settings.number(21600, 1),
+    licence_until    = settings.optional "string", -- "2027-06-30", if the API does not report it
 
---- Its parts on Windows nodes.
----@param spec? SmarterMailSpec
----@return SmarterMail
-function smartermail.on_windows(spec)
-    spec = spec or {}
-    local options = { deadline = spec.deadline or 60, attempts = spec.attempts }
-    local pool = spec.pool or "SmarterMail"
-    return {
-        mail = windows.service(spec.service or "MailService", options),
-        web = pool ~= "" and iis.pool(pool, options) or nil,
-    }
-end
+    -- For preflight, baton init and baton migrate.
+    old_paths        = settings.paths(), -- prefixes besides mail_folder that became the share, comma-separated
+    local_paths      = settings.paths(), -- prefixes that each server has on its own disk
+    failover_file    = settings.path(), -- failoverConfig.xml in the service folder
+    copy_deadline    = settings.number(172800, 1), -- for one pass of a copy
+}
 
---- Its part on Linux nodes.
----@param spec? SmarterMailSpec
----@return SmarterMail
-function smartermail.on_linux(spec)
-    spec = spec or {}
-    return { mail = service.systemd(spec.unit or "smartermail.service",
-        { deadline = spec.deadline or 60, attempts = spec.attempts }) }
-end
-
--- ---- As actions, for policies that name them ---------------------------------------------------
-
-local function is_windows_group()
-    for _, node in ipairs(group.nodes) do
-        if windows.is(node) then
-            return true
-        end
+--- Read the settings of every policy, those of SmarterMail, and `rules`.
+---@param rules table<string, any>  as of settings.read
+---@return table<string, any>
+function smartermail.read_settings(rules)
+    for name, rule in pairs(SETTINGS) do
+        rules[name] = rule
     end
-    return false
-end
-
-local function text_or(value, otherwise)
-    return type(value) == "string" and value or otherwise
-end
-
--- By the group's nodes, and what the configuration calls things.
-local here
-if is_windows_group() then
-    here = smartermail.on_windows { service = text_or(param.service), pool = text_or(param.pool) }
-else
-    here = smartermail.on_linux { unit = text_or(param.unit) }
-end
-
-smartermail.start_service = here.mail.start ---@type Action
-smartermail.stop_service  = here.mail.stop ---@type Action
-smartermail.restart       = here.mail.restart ---@type Action
-if here.web then
-    smartermail.start_app_pool = here.web.start ---@type Action
-    smartermail.stop_app_pool  = here.web.stop ---@type Action
+    return defaults.read(rules)
 end
 
 -- ---- Its ports -------------------------------------------------------------------------------
@@ -84,10 +56,6 @@ end
 ---@field pop3_port integer
 ---@field web_port integer
 ---@field web_path string
----@field every number
----@field timeout number
----@field fall integer
----@field rise integer
 
 local PORTS = {
     { "smtp", "smtp" }, { "submission", "smtp" }, { "imap", "imap" }, { "pop3", "pop3" }, { "web", "http" },
@@ -98,22 +66,19 @@ local function via()
     return group.floating and "floating" or "node"
 end
 
---- Probes of what clients use, on the holder: smtp, submission, imap, pop3, web.
+--- Probes of what clients use, for `probes` of a resource: smtp, submission, imap, pop3, web.
 ---@param set SmarterMailPorts
 ---@return table<string, Probe>
----@return string[] names  in this order
 function smartermail.client_probes(set)
-    local probes, names = {}, {}
+    local probes = {}
     for _, one in ipairs(PORTS) do
         local name, kind = one[1], one[2]
         local port = set[name .. "_port"]
         if port > 0 then
-            names[#names + 1] = name
-            probes[name] = probe[kind] { port = port, path = name == "web" and set.web_path or nil, on = "holder",
-                via = via(), every = set.every, timeout = set.timeout, fall = set.fall, rise = set.rise }
+            probes[name] = probe[kind] { port = port, path = name == "web" and set.web_path or nil, via = via() }
         end
     end
-    return probes, names
+    return probes
 end
 
 --- The ports of mail that are asked; not that of web mail, which IIS binds as it likes.
@@ -128,22 +93,6 @@ function smartermail.mail_ports(set)
         end
     end
     return list
-end
-
---- The end of a move: the first mail port that is asked answers at the floating address. Asked again
---- and again: a cluster converges, neighbours learn of the move late, a mail server takes its time to come up.
----@param set SmarterMailPorts
----@param thief? Probe  fails if another machine has the address
----@return Probe[]
-function smartermail.seen_by_clients(set, thief)
-    for _, one in ipairs(PORTS) do
-        local name, kind = one[1], one[2]
-        if set[name .. "_port"] > 0 and kind ~= "http" then
-            return { probe[kind] { name = name .. " on the floating address", port = set[name .. "_port"],
-                via = via(), timeout = set.timeout, attempts = 30, retry = 1, excused_by = thief } }
-        end
-    end
-    return {}
 end
 
 -- ---- Its API ---------------------------------------------------------------------------------

@@ -7,6 +7,7 @@ local nlb         = require "nlb"
 local path_scan   = require "path_scan"
 local limits      = require "limits"
 local remote      = require "remote"
+local resource    = require "resource"
 local smartermail = require "smartermail"
 local smartermail_files = require "smartermail_files"
 local windows     = require "windows"
@@ -14,14 +15,12 @@ local windows     = require "windows"
 local smartermail_checks = {}
 
 ---@class SmarterMailChecks
----@field mail Service          what runs on a node
----@field web? Service          the application pool
----@field cluster? NlbNode      Windows
+---@field mail Resource         the service
+---@field web? Resource         the application pool
+---@field cluster? Resource     Windows: the NLB node
 ---@field interface? string     Windows: of the cluster
----@field service? string       Windows: the service's short name
----@field unit? string          Linux
 ---@field early? boolean        Linux: the service is started before the address is there
----@field address? fun(node: Node): boolean?, string  Linux: does the node have the floating address?
+---@field address? Resource     Linux: the first floating address
 ---@field failover_file string  failoverConfig.xml on the servers
 ---@field old_paths string[]    prefixes that became the share
 ---@field local_paths? string[] prefixes that each server has on its own disk
@@ -223,7 +222,7 @@ local function ports(spec, add)
     add { name = "ports", title = "the ports are bound to the clients' address, and to no other",
         run = function(node)
             local bound, why = bindings.ports(node, spec.ports)
-            local runs, said = spec.mail.look(node)
+            local runs, said = resource.runs(spec.mail, node)
             if not bound or runs == nil then
                 return nil, why or said
             elseif #bound.wrong > 0 then
@@ -305,8 +304,6 @@ local function cluster(spec, add)
         end) }
     end
 
-    add { name = "nlb-state", title = "the NLB node can be started and stopped", timeout = 60,
-        run = function(node) return nlb.is_ready(node, spec.interface) end }
     fact("mode", "the cluster's operation mode is Multicast", "OperationMode of the cluster", function(node, mode)
         return is_multicast(mode), mode, manager(node, "Cluster Properties, Cluster Parameters; or: "
             .. "Get-NlbCluster | Set-NlbCluster -OperationMode Multicast")
@@ -393,17 +390,9 @@ local function account(node, facts)
 end
 
 local function on_windows(spec, add)
-    local facts_of = once(function(node) return windows.service_facts(node, spec.service) end)
+    local facts_of = once(function(node) return windows.service_facts(node, spec.mail.name) end)
 
     cluster(spec, add)
-    add { name = "autostart", title = "the service does not start by itself", timeout = 60,
-        run = seen(facts_of, function(node, facts)
-            if not facts.start then
-                return unsaid("StartMode of a service")
-            end
-            return facts.start:lower() ~= "auto", facts.start,
-                ("on %s: Set-Service -Name %s -StartupType Manual"):format(node.name, spec.service)
-        end) }
     if group.share and not spec.apart then
         add { name = "account", title = "the service's account may write the share", timeout = 90,
             run = seen(facts_of, account) }
@@ -516,21 +505,21 @@ end
 ---@return Check[]
 function smartermail_checks.columns(spec)
     local list = {}
-    local function column(name, title, look, yes, no)
+    local function column(name, title, r, yes, no)
         list[#list + 1] = check { name = name, title = title, run = function(node)
-            local so, detail = look(node)
+            local so, detail = resource.runs(r, node)
             return so, so == nil and detail or so and yes or no
         end }
     end
     if spec.cluster then
-        column("host-state", "HOST STATE", spec.cluster.look, "started", "stopped")
+        column("host-state", "HOST STATE", spec.cluster, "started", "stopped")
     end
     if spec.address and group.floating then
         column("floating", "ADDRESS HERE", spec.address, "yes", "no")
     end
-    column("service", "SERVICE", spec.mail.look, "runs", "stopped")
+    column("service", "SERVICE", spec.mail, "runs", "stopped")
     if spec.web then
-        column("pool", "POOL", spec.web.look, "started", "stopped")
+        column("pool", "POOL", spec.web, "started", "stopped")
     end
     return list
 end

@@ -76,30 +76,19 @@ test("http: no answer is no success", function()
     equal({ level.run(node) }, { false, "no route" })
 end)
 
-test("kill: the address first, then the services, by force", function()
-    local host = minihost.new { group = { floating = "10.9.0.100/24", interface = "eth0" } }
-    local node = host.node("server01", { holds = true })
-    local unit = host.require "service".systemd "postfix.service"
-    local level = host.require "fence".kill { services = { unit }, address = true }
-    equal((level.run(node)), true)
-    equal({ host.requests[1].op, host.requests[2].effect }, { "delete", "service:postfix.service.stop" })
-    says(host.requests[2].command[3], "--signal=KILL")
-end)
-
-test("kill: a node that can't be asked is not asked again", function()
-    local host = minihost.new { group = { floating = "10.9.0.100/24", interface = "eth0" },
-        answer = function() return { unknown = true, detail = "ssh: no route" } end }
-    local level = host.require "fence".kill { address = true }
-    local done, why = level.run(host.node("server01", { holds = true }))
-    equal(done, nil)
-    says(why, "ssh: no route")
-    equal(#host.requests, 1)
-end)
+-- A resource whose status is what `runs` returns: true, false, or nil for no answer.
+local function stub_resource(host, runs)
+    local function status()
+        return ({ [true] = "running", [false] = "stopped" })[runs()], "no answer"
+    end
+    return host.require "resource".new { kind = "service", name = "MailService", start = status, stop = status,
+        status = status }
+end
 
 test("share: only a Windows server that is seen stopped gets it back", function()
     local host, runs = minihost.new {}, nil
     local back = host.require "fence".give_share_back({ server = "nas01" }, "access",
-        { look = function() return runs end })
+        stub_resource(host, function() return runs end))
     local function node(transport, serving, access)
         return { name = "server01", address = "10.9.0.1", transport = transport, serving = serving,
             access = observed(access) }
@@ -157,7 +146,8 @@ test("nlb: the other nodes do it, one after another", function()
     host.node "server03"
     equal({ host.require "fence".nlb { interface = "WAN" }.run(node) }, { true, "exit 0" })
     local script = host.requests[2].command[3]
-    says(script, "Get-NlbClusterNode -HostName 'server03' -InterfaceName 'WAN' ")
+    equal(host.requests[2].node.name, "server03")
+    says(script, "Get-NlbClusterNode -HostName $hostName -InterfaceName 'WAN' ")
     says(script, "$short = 'server01';")
     says(script, "$node | Stop-NlbClusterNode")
     equal(host.requests[2].effect, "server01.address.delete")
@@ -168,11 +158,11 @@ test("nlb: a service that can't be seen stopped would go on without its clients"
     local node = host.node("server01", { holds = true })
     host.node "server02"
     local runs = true
-    local mail = { look = function() return runs, runs == nil and "no answer" or "MailService runs" end }
+    local mail = stub_resource(host, function() return runs end)
     local level = host.require "fence".nlb { interface = "WAN", services = { mail } }
-    equal({ level.run(node) }, { false, "MailService runs: it would keep running there without clients" })
+    equal({ level.run(node) }, { false, "MailService is running: it would keep running there without clients" })
     runs = nil
-    equal({ level.run(node) }, { false, "no answer: it would keep running there without clients" })
+    equal({ level.run(node) }, { false, "can't say: no answer: it would keep running there without clients" })
     equal(#host.requests, 0)
     runs = false
     equal((level.run(node)), true)

@@ -18,49 +18,47 @@ local function host_with(params)
     return minihost.new { group = site, param = params, transport = "winrm" }
 end
 
-test("nlb: the steps go in the order of the document's scripts", function()
-    local policy = host_with({}).load "policies/smartermail-nlb.lua"
-    equal(names(policy.stop), { "stop the NLB node", "stop the application pool SmarterMail", "stop MailService" })
-    equal(names(policy.start), { "start the NLB node", "start MailService", "start the application pool SmarterMail" })
+test("nlb: the resources are in the order of the document's scripts", function()
+    local resources = host_with({}).load "policies/smartermail-nlb.lua".resources
+    equal(names(resources), { "NLB node", "MailService", "pool SmarterMail" })
+    equal(names(host_with({}).require "setup".stop_order(resources)), { "NLB node", "pool SmarterMail", "MailService" })
 end)
 
 test("nlb: the service first, for those who want the address last", function()
-    local policy = host_with({ order = "service-first" }).load "policies/smartermail-nlb.lua"
-    equal(names(policy.start), { "start MailService", "start the application pool SmarterMail", "start the NLB node" })
-    equal(names(policy.stop)[1], "stop the NLB node")
+    local resources = host_with({ order = "service-first" }).load "policies/smartermail-nlb.lua".resources
+    equal(names(resources), { "MailService", "pool SmarterMail", "NLB node" })
+    equal(resources[3].stops_first, true)
 end)
 
 test("nlb: no pool where web mail is no IIS site", function()
-    local policy = host_with({ pool = "" }).load "policies/smartermail-nlb.lua"
-    equal(names(policy.start), { "start the NLB node", "start MailService" })
+    equal(names(host_with({ pool = "" }).load "policies/smartermail-nlb.lua".resources), { "NLB node", "MailService" })
 end)
 
-test("nlb: host and interface go where they belong, whatever they are called", function()
-    local host = host_with {}
-    local node = host.node("server01", {})
-    host.require "nlb".node { interface = "WAN 'x'" }.start_on(node)
-    says(host.requests[1].command[3], "Start-NlbClusterNode -HostName 'server01' -InterfaceName 'WAN ''x''' ")
-    equal(host.requests[1].effect, "address.add")
+test("nlb: the interface goes where it belongs, whatever it is called", function()
+    local start = host_with({}).require "nlb".node { interface = "WAN 'x'" }.start
+    says(start.command[3], "Start-NlbClusterNode -HostName $hostName -InterfaceName 'WAN ''x''' ")
+    equal(start.effect, "address.add")
 end)
 
 test("nlb: connections get their minutes, whichever unit the server takes -Timeout for", function()
-    local host = host_with {}
-    local node, part = host.node("server01", { state = "Active" }), host.require "nlb".node { drain = 5, deadline = 30 }
-    part.stop.run(node)
+    local host = minihost.new { answer = function() return { out = "1 stopped: Stopped" } end }
+    local node = host.node("server01", { state = "Active", transport = "winrm" })
+    local cluster, resource = host.require "nlb".node { drain = 5, stop_timeout = 30 }, host.require "resource"
+    resource.stop(cluster, node, 30)
     says(host.requests[1].command[3], "-Drain | ")
-    equal(host.requests[2].asks, "address.up") -- the cmdlet need not have waited
-    says(host.requests[3].command[3], "Stop-NlbClusterNode -HostName 'server01' -InterfaceName 'WAN' | Out-Null")
-    equal({ host.requests[1].timeout, host.requests[3].timeout, part.stop.deadline }, { 300, 30, 330 })
-    node.state = "Degraded"
-    part.stop.run(node)
-    equal(#host.requests, 4) -- a failover does not wait
+    equal(host.requests[2].asks, "status:address") -- the cmdlet need not have waited
+    says(host.requests[3].command[3], "-InterfaceName 'WAN' | Out-Null")
+    equal({ host.requests[1].timeout, host.requests[3].timeout, cluster.stop_timeout }, { 300, 30, 330 })
+    node.state, host.requests = "Degraded", {}
+    resource.stop(cluster, node, 30)
+    says(host.requests[1].command[3], "-InterfaceName 'WAN' | Out-Null") -- a failover does not wait
 end)
 
-test("nlb: a state that is neither is called by its name", function()
-    local host = minihost.new { answer = function() return { code = 7 } end }
-    local started, why = host.require "nlb".node().look(host.node("server01", {}))
-    equal(started, nil)
-    says(why, "can't say: its NLB node is misconfigured: correct it in")
+test("nlb: preflight names a state that is neither started nor stopped", function()
+    local host = minihost.new { answer = function() return { out = "1 failed: Misconfigured" } end }
+    local ready, why, advice = host.require "nlb".node().checks[1].run(host.node("server01", { transport = "winrm" }))
+    equal({ ready, why }, { false, "its NLB node is misconfigured" })
+    says(advice, "correct it in")
 end)
 
 test("iis: a site is bound to the clients' address, and to no other", function()
@@ -92,17 +90,6 @@ test("several addresses: a server that answers at the last one is not silent", f
     local host = minihost.new { group = { floating = "10.9.0.100/24 fd00::100/64" },
         answer = function(request) return { code = request.host == "fd00::100" and 0 or 1 } end }
     equal({ host.require "fence".if_silent({ 25 }).run() }, { false, "fd00::100 still answers" })
-end)
-
-test("service: 3 is stopped, 5 is on its way, 1 is no answer", function()
-    for code, wanted in pairs { [0] = true, [3] = false } do
-        local host = minihost.new { answer = function() return { code = code } end }
-        equal((host.require "windows".service "MailService".look(host.node("server01", {}))), wanted)
-    end
-    for _, code in ipairs { 1, 5 } do
-        local host = minihost.new { answer = function() return { code = code } end }
-        equal((host.require "windows".service "MailService".look(host.node("server01", {}))), nil)
-    end
 end)
 
 -- ---- The API -----------------------------------------------------------------------------------
@@ -300,21 +287,6 @@ test("the licence is a check, by the API, by hand, or unknown", function()
         says(why, ("licence_until: there is no date %q"):format(wrong))
     end
     equal(licence(host, { licence_until = "2028-02-29" })[1], true)
-end)
-
--- ---- Actions by name -----------------------------------------------------------------------------
-
-test("actions by name are those of the group's servers", function()
-    local host = minihost.new { group = { nodes = {} } }
-    host.node("server01", { transport = "winrm" })
-    local smartermail, nlb = host.require "smartermail", host.require "nlb"
-    equal({ smartermail.start_service.name, smartermail.stop_app_pool.name, smartermail.restart.effect },
-        { "start MailService", "stop the application pool SmarterMail", "service:MailService.restart" })
-    equal({ nlb.start.effect, nlb.stop.effect }, { "address.add", "address.delete" })
-    host = minihost.new { group = { nodes = {} }, param = { unit = "sm.service" } }
-    host.node("server01", {})
-    smartermail = host.require "smartermail"
-    equal({ smartermail.stop_service.name, smartermail.stop_app_pool }, { "stop sm.service" })
 end)
 
 -- ---- JSON ------------------------------------------------------------------------------------------

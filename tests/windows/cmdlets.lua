@@ -44,96 +44,9 @@ cmdlets["import-module"] = function(_, args)
     end
 end
 
--- ---- Services ------------------------------------------------------------------------------
-
-local function service_of(host, args)
-    local name = args.name or args[1]
-    for key, service in pairs(host.services) do
-        if key:lower() == name:lower() then
-            return service, key
-        end
-    end
-    throw("Cannot find any service with service name '%s'.", name)
-end
-
-local STATUS = { Stopped = 1, StartPending = 2, StopPending = 3, Running = 4, Paused = 7 }
-
--- StartType is there from PowerShell 5 on only.
-local function object_of(service, name)
-    return powershell.object("a service", { Name = name, DisplayName = service.display, ServiceName = name,
-        Status = powershell.enum(service.status, STATUS[service.status]) })
-end
-
-cmdlets["get-service"] = function(host, args)
-    trouble(host, "get-service")
-    return object_of(service_of(host, args))
-end
-
-local function set_status(host, args, status)
-    local service, name = service_of(host, args)
-    if service.status == status then
-        return
-    end
-    local pending = status == "Running" and "StartPending" or "StopPending"
-    service.status = pending
-    trouble(host, status == "Running" and "start-service" or "stop-service")
-    if service.stuck then
-        service.status = status == "Running" and "Stopped" or "Running"
-        throw("Service '%s (%s)' cannot be %s.", service.display, name, status == "Running" and "started" or "stopped")
-    end
-    if status == "Stopped" and service.last_words then -- what it writes as it ends
-        service.last_words()
-    end
-    service.status = status
-    note(host, "service %s %s", name, status)
-end
-
-cmdlets["start-service"] = function(host, args) set_status(host, args, "Running") end
-cmdlets["stop-service"] = function(host, args) set_status(host, args, "Stopped") end
-cmdlets["set-service"] = function(host, args)
-    if args.status then
-        set_status(host, args, args.status:lower() == "running" and "Running" or "Stopped")
-    end
-    if args.startuptype then
-        service_of(host, args).start = args.startuptype
-    end
-end
-
-cmdlets["get-ciminstance"] = function(host, args)
-    assert((args.classname or args[1]):lower() == "win32_service", "Win32_Service is all that is known here")
-    local out, id = {}, 1000
-    for name, service in pairs(host.services) do
-        id = id + 1
-        service.pid = service.status ~= "Stopped" and id or 0
-        out[#out + 1] = powershell.object("a service of CIM",
-            { Name = name, State = service.status, ProcessId = service.pid })
-    end
-    return powershell.array(out)
-end
-
 cmdlets["start-process"] = require("processes").start
 
-cmdlets["stop-process"] = function(host, args)
-    for name, service in pairs(host.services) do
-        if service.pid == args.id then
-            service.status, service.stuck = "Stopped", nil
-            note(host, "process of %s killed", name)
-            return
-        end
-    end
-    throw("Cannot find a process with the process identifier %s.", args.id)
-end
-
--- ---- Ports and files -------------------------------------------------------------------------
-
-cmdlets["get-nettcpconnection"] = function(host)
-    local out = {}
-    for i, port in ipairs(host.ports) do
-        out[i] = powershell.object("a listener", { LocalAddress = port.address, LocalPort = port.port,
-            State = "Listen" })
-    end
-    return powershell.array(out)
-end
+-- ---- Files -----------------------------------------------------------------------------------
 
 local function path_of(args)
     return args.literalpath or args.path or args[1]
@@ -198,6 +111,8 @@ cmdlets["get-filehash"] = function(host, args)
 end
 
 local tools = { throw = throw, trouble = trouble, note = note }
+require("services").add_to(cmdlets, tools)
+require("addresses").add_to(cmdlets, tools)
 require("iis").add_to(cmdlets, tools)
 require("nlb").add_to(cmdlets, tools)
 return require("facts").add_to(cmdlets)

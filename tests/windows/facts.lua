@@ -15,7 +15,7 @@ function facts.add_to(cmdlets)
 
     cmdlets["get-ciminstance"] = function(host, args)
         local list = instances(host, args)
-        for _, item in ipairs(list) do
+        for _, item in ipairs(args.classname == "Win32_Service" and list or {}) do
             local service = host.services[item.Name]
             item.StartMode = MODES[service.start]
             item.StartName = accounts.shown(host, service.account or "EXAMPLE\\smartermail")

@@ -7,6 +7,7 @@ local cmdlets = require "cmdlets"
 local powershell = require "powershell"
 local processes = require "processes"
 local robocopy = require "robocopy"
+local services = require "services"
 local volume = require "volume"
 
 function lab.slurp(path)
@@ -34,7 +35,7 @@ function lab.add_host(name)
         pools = { SmarterMail = priority == 1 and "Started" or "Stopped" },
         services = { MailService = { status = priority == 1 and "Running" or "Stopped", start = "Manual",
             display = "SmarterMail" } },
-        ports = {}, started = 0, scripts = 0, -- PowerShells, and scripts in those
+        ports = {}, addresses = {}, started = 0, scripts = 0, -- PowerShells, and scripts in those
     }
     host.lab = lab
     lab.hosts[name] = host
@@ -79,6 +80,7 @@ function lab.refused(name, how)
 end
 
 lab.stopped = processes.stopped
+lab.crash = services.crash
 
 -- As Defender, or somebody at the console, may.
 function lab.kill_powershells(host)
@@ -90,7 +92,7 @@ end
 -- All that ran there is gone; services and the NLB node stay as they are.
 function lab.restart(host)
     lab_lose(host.name)
-    host.registry = {}
+    host.registry, host.reboots = {}, (host.reboots or 0) + 1
 end
 
 -- The properties that scripts have read of cmdlets' objects, "class: property" a line.
@@ -115,6 +117,7 @@ end
 -- The host that clients reach; "" where there is none.
 function lab.serving()
     for name, host in pairs(lab.hosts) do
+        services.settle(host)
         if host.nlb.state == "Started" and host.services.MailService.status == "Running" and not host.faults.down then
             return name
         end
@@ -233,7 +236,7 @@ end
 
 -- ---- Programs ------------------------------------------------------------------------------
 
-local called = { ["robocopy.exe"] = robocopy.run }
+local called = { ["robocopy.exe"] = robocopy.run, ["taskkill.exe"] = services.taskkill }
 
 -- icacls FOLDER /grant ACCOUNT:(OI)(CI)M
 called["icacls.exe"] = function(host, words, say)

@@ -791,7 +791,7 @@ end
 builtins["new-object"] = function(host, args, _, scope)
     local name = args.typename or table.remove(args, 1)
     local list = args.argumentlist and each(args.argumentlist) or is_array(args[1]) and args[1] or args
-    return { collections.new(name, list, powershell.throw) or processes.new(host, name)
+    return { collections.new(name, list, powershell.throw) or processes.new(host, name, list)
         or console.new_object(name, list, text) or accounts.new_object(host, name, list, powershell.throw)
         or files.new_object(host, scope, name, list) }
 end
@@ -1175,11 +1175,15 @@ end
 function powershell.block(script)
     local tree = parse(text(script))
     return { block = function(_, sink, scope)
-        if sink then
-            run_all(tree, scope, sink)
-            return {}
+        local out = {}
+        sink = sink or function(value) out[#out + 1] = value end
+        local ok, why = pcall(run_all, tree, scope, sink)
+        if not ok and not (type(why) == "table" and why.flow == "return") then
+            error(why, 0)
+        elseif not ok and why.value then
+            sink(why.value)
         end
-        return statements(tree, scope)
+        return out
     end }
 end
 

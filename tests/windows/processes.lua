@@ -28,7 +28,7 @@ end
 
 -- It gets the lowest free id, so that ids are used again.
 function processes.begin(host, login)
-    local id, started = 4, lab_ticks()
+    local id, started = 8, lab_ticks()
     while host.processes[id] do
         id = id + 4
     end
@@ -101,6 +101,9 @@ function processes.add_types(all, host, throw)
     all["diagnostics.process"] = {
         GetCurrentProcess = processes.current,
         GetProcessById = function(id)
+            if id == 4 then -- System
+                return { StartTime = { ToFileTime = function() return BOOTED + (host.reboots or 0) end } }
+            end
             return host.processes[tonumber(id)] or throw(("Process with an Id of %s is not running."):format(id))
         end,
         Start = function(info) return program_of(host, info) end,
@@ -115,6 +118,8 @@ function processes.add_types(all, host, throw)
         host.registry[path] = host.registry[path] or {}
         return key_of(host.registry[path])
     end } }
+    all["microsoft.win32.registry"].GetValue = function(...) return require("services").registry_value(host, ...) end
+    all["net.dns"] = { GetHostName = function() return host.name end }
 end
 
 -- An object whose properties are set, and read by their names in small letters.
@@ -127,8 +132,10 @@ function processes.settable(object, ...)
 end
 
 -- New-Object; nil if the class is not one of these.
-function processes.new(host, class)
-    if class == "Diagnostics.ProcessStartInfo" then
+function processes.new(host, class, arguments)
+    if class == "ComponentModel.Win32Exception" then
+        return require("services").exception(arguments[1])
+    elseif class == "Diagnostics.ProcessStartInfo" then
         return processes.settable({}, "filename", "arguments", "useshellexecute", "redirectstandardinput")
     elseif class == "Threading.CancellationTokenSource" then
         local due

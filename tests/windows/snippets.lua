@@ -43,12 +43,14 @@ end
 local made = {
     windows = function(_, m)
         local list = all_of(m)
-        list.service, list.clock = m.service(HOSTILE), function(node) return m.clock(node, 1) end
+        list.service, list.clock = m.service { HOSTILE }, function(node) return m.clock(node, 1) end
+        list.address = m.address { ip = HOSTILE, cidr = "10.9.0.100/24", interface = HOSTILE }
+        list.status_request = function() return m.status_request { { port = 25 }, { node = true } } end
         list.share_request = function() return m.share_request(HOSTILE, 1) end
         list.disk_probe = function() return m.disk_probe { path = HOSTILE, every = 1, timeout = 1 } end
         return list
     end,
-    iis = function(_, m) return { m.pool(HOSTILE), function(node) return m.bindings(node, HOSTILE) end } end,
+    iis = function(_, m) return { m.pool { HOSTILE }, function(node) return m.bindings(node, HOSTILE) end } end,
     cross_platform = function(_, m)
         return function(node)
             m.run(node, 1, "", "Write-Output $args[0]", HOSTILE)
@@ -99,7 +101,6 @@ local made = {
     nlb = function(host, m)
         return { m.node { interface = HOSTILE }, m.node { interface = HOSTILE, drain = 5 },
             function(node)
-                m.is_ready(node, HOSTILE)
                 m.facts(node, HOSTILE)
                 m.has_addresses(node, HOSTILE)
                 m.look_from(host.node("server02", {}), node, HOSTILE, 5)

@@ -165,7 +165,7 @@ static bool move_declared(struct run *run, const struct policy *policy, bool *ad
         if (dot != NULL && dot > effect) {
             snprintf(thing, sizeof thing, "%.*s", (int)(dot - effect), effect);
             move_thing(run->sim, thing);
-            *address |= strcmp(thing, "address") == 0;
+            *address |= sim_is_address(thing);
             declared = true;
         }
     }

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #define SERVICE   "service:"
-#define PORTS_MAX 6
+#define PORTS_MAX 7
 
 struct known_service {
     const char *name;
@@ -37,6 +37,8 @@ static const struct known_service services[] = {
     {"redis", {6379}},
     {"redis-server", {6379}},
     {"slapd", {389, 636}},
+    {"MailService", {25, 110, 143, 465, 587, 993, 995}},
+    {"pool-SmarterMail", {80, 443}},
 };
 
 /* "service:postfix@-.service" is known as "postfix". */

@@ -4,10 +4,10 @@
 Write-Output "name $($node.Name)"
 Write-Output "initial $($node.InitialHostState)"
 Write-Output "priority $($node.HostPriority)"
-$cluster = Get-NlbCluster -HostName $args[0] -InterfaceName $args[1]
+$cluster = Get-NlbCluster -HostName $hostName -InterfaceName $args[0]
 Write-Output "mode $($cluster.OperationMode)"
 Write-Output "address $($cluster.IPAddress)"
-foreach ($rule in Get-NlbClusterPortRule -HostName $args[0] -InterfaceName $args[1]) {
+foreach ($rule in Get-NlbClusterPortRule -HostName $hostName -InterfaceName $args[0]) {
     if ($null -eq $rule.StartPort) { throw 'the host has no StartPort of a port rule' }
     if ($null -eq $rule.EndPort) { throw 'the host has no EndPort of a port rule' }
     Write-Output "rule $($rule.StartPort)-$($rule.EndPort) $($rule.FilteringMode)"

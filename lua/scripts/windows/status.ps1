@@ -1,9 +1,11 @@
-# 0: it runs. 3: it is stopped. 5: it is on its way, and there is no answer yet. ServiceControllerStatus has 4 for
-# Running and 1 for Stopped.
-$service = Get-Service -Name $args[0]
-if ($null -eq $service.Status) { throw 'the host has no Status of a service' }
-Write-Output "$($service.Status)"
-if ([int]$service.Status -eq 4) { exit 0 }
-if ([int]$service.Status -eq 1) { exit 3 }
-[Console]::Error.WriteLine("the service is $($service.Status)")
-exit 5
+# Runs all status checks of a group. $checks has one script for each. What the script number N prints is printed as
+# "N LINE"; a script that throws is reported as unknown, and does not keep the others from running.
+$item = 0
+foreach ($check in $checks) {
+    $item += 1
+    try {
+        foreach ($printed in @(& ([ScriptBlock]::Create($check)))) { "$item $printed" }
+    } catch {
+        "$item unknown: $($_.Exception.GetBaseException().Message)"
+    }
+}

@@ -21,7 +21,7 @@ ok "a dry run of migrate" ends 0 migrate --dry-run
 ok "it changed nothing" is_as "$work/before"
 ok "it says what would be copied" says 'server01: robocopy C:\SmarterMail \\NAS01\SmarterMail'
 ok "and rewritten" says "server01: $SERVICE\\domainlist.xml: 2 paths → \\\\NAS01\\SmarterMail"
-ok "and stopped" says "server01: stop the application pool SmarterMail"
+ok "and stopped" says "server01: stop pool SmarterMail"
 ok "and who may write" says 'server01: NT AUTHORITY\NETWORK SERVICE may write \\NAS01\SmarterMail\Service'
 ok "without a terminal it wants --yes" ends 1 migrate
 ok "and still changed nothing" is_as "$work/before"

@@ -115,7 +115,7 @@ lua 'lab.server02.language, lab.server02.nlb.own_numbers, lab.server02.nlb.state
 
 # ---- A report for those who have no such server ------------------------------------------------
 ok "a report is written" "$build/tools/baton/baton" support "$work/report.txt" --config "$work/baton.xml"
-for words in 'baton 0.' 'PowerShell 5.1' "Get-NlbClusterNode -HostName 'node2'" 'name node2.zone1.example' 'rule 0-65535 Single'; do
+for words in 'baton 0.' 'PowerShell 5.1' "Get-NlbClusterNode -HostName" 'name node2.zone1.example' 'rule 0-65535 Single'; do
     ok "it has $words" grep -qF "$words" "$work/report.txt"
 done
 ok "and no name, address, secret or content of a file" \

@@ -65,7 +65,7 @@ cat >"$work/baton.xml" <<END
       <set name="submission_port" value="0"/><set name="imap_port" value="0"/>
       <set name="pop3_port" value="0"/><set name="web_port" value="0"/>
       <set name="every" value="0.3"/><set name="timeout" value="1"/><set name="fall" value="2"/><set name="rise" value="1"/>
-      <set name="share_every" value="1"/><set name="settle" value="0.5"/><set name="restarts" value="0"/>
+      <set name="deadline" value="4"/><set name="share_every" value="1"/><set name="settle" value="0.5"/><set name="restarts" value="0"/>
       <set name="failback" value="false"/><set name="look_deadline" value="3"/><set name="drain" value="0.03"/>
     </policy>
     $(hosts_nodes)
@@ -99,6 +99,22 @@ ok "it ends with server02 serving again" wait_for 20 state_is server02 "Standby 
 lua 'lab.log = {} lab.server02.services.MailService.status = "Stopped"; lab.server02.faults["start-service"] = "denied"' >/dev/null
 ok "the service dies and can't be started: server01 takes over" wait_for 40 state_is server01 "Active Standby"
 lua 'lab.server02.faults = {}' >/dev/null
+
+# The service hangs in StopPending and has a recovery action, and IIS needs an hour for the pool.
+lua 'lab.log, lab.server01.faults["stop-service"], lab.server01.pool_stops_in = {}, "hung", 3600
+    lab.server01.services.MailService.recovery_s = 0' >/dev/null
+ok "server02 is a standby again" wait_for 40 state_is server01 "Active Standby"
+ok "a move from a service that stays in StopPending" \
+    timeout 60 "$build/tools/baton/baton" failover --socket "$work/control.sock" mail --to server02 --wait
+ok "its process was killed" is 'return table.concat(lab.log):match "server01: process of MailService killed"' \
+    "server01: process of MailService killed"
+ok "Windows does not restart it, and the pool was not awaited" is 'local host = lab.server01
+    return lab.serving() .. host.services.MailService.status .. host.pools.SmarterMail' server02StoppedStopping
+lua 'lab.server01.faults, lab.server01.stops_at, lab.server01.pool_stops_in = {}, 0, nil' >/dev/null
+ok "server01 is a standby again" wait_for 40 state_is server02 "Standby Active"
+ok "a move to a server whose service is disabled" \
+    timeout 60 "$build/tools/baton/baton" failover --socket "$work/control.sock" mail --to server01 --wait
+ok "it serves" wait_for 20 state_is server01 "Active Standby"
 
 lua 'lab.log = {} lab.server01.faults["stop-nlbclusternode"] = "hung"' >/dev/null
 baton failover mail --to server02 >/dev/null

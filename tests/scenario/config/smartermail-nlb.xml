@@ -17,11 +17,11 @@
     <policy file="../../../policies/smartermail-nlb.lua">
       <set name="every" value="2"/>
       <set name="timeout" value="1"/>
-      <set name="parts_every" value="2"/>
       <set name="share_every" value="10"/>
       <set name="settle" value="10"/>
       <set name="look_deadline" value="3"/>
       <set name="deadline" value="10"/>
+      <set name="restart_deadline" value="15"/>
       <set name="nlb_deadline" value="6"/>
       <set name="api_url" value="https://mail.example.org"/>
       <set name="api_user" value="admin"/>

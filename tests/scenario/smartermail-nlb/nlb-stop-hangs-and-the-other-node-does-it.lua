@@ -5,8 +5,8 @@ return scenario "the stop of the NLB node hangs, and the other node does it" {
     at(30, action_slow("address.delete", 3600, { on = "server01" })),
     at(60, crash_service("server01", "MailService")),
     expect.said {
-        "stop the NLB node on server01: ",
-        "server02: powershell.exe { Import-Module NetworkLoadBalancingClusters; $all = Get-NlbClusterNode",
+        "stop NLB node on server01: ",
+        "server02: powershell.exe … { $node | Stop-NlbClusterNode",
         "fence: stop its NLB node on server01: ok: its NLB node is stopped, as server02 says",
         "server02 is granted the baton",
     },

@@ -158,8 +158,9 @@ static void look_at_rules(struct lint *lint)
     for (i = 0; i < start->count; i++) {
         all_look = all_look && lint->policy->list_action[GROUP_LIST_START][i].has_look;
     }
-    /* Where each start action ends with a look, that is a verdict too. */
-    if (rules->list[GROUP_LIST_VERIFY].count == 0 && !all_look) {
+    /* Where each start action ends with a look, that is a verdict too. The start of a resource
+     * waits for its probes. */
+    if (rules->n_resources == 0 && rules->list[GROUP_LIST_VERIFY].count == 0 && !all_look) {
         lint_report(
             lint, lint_table_place(lint),
             "there is no verify: a move counts as done though nobody looked whether clients are "

@@ -416,14 +416,11 @@ static void start_windows(void)
 
 TEST(smartermail_moves_in_the_order_of_the_documents_scripts)
 {
-    static const char *const order[] = {"step: stop the NLB node on server01",
-                                        "step: stop the application pool SmarterMail on server01",
-                                        "step: stop MailService on server01",
-                                        "step: start the NLB node on server02",
-                                        "step: start MailService on server02",
-                                        "step: start the application pool SmarterMail on server02",
-                                        "server02 FailingOver → Active",
-                                        NULL};
+    static const char *const order[] = {
+        "step: stop NLB node on server01",     "step: stop pool SmarterMail on server01",
+        "step: stop MailService on server01",  "step: start NLB node on server02",
+        "step: start MailService on server02", "step: start pool SmarterMail on server02",
+        "server02 FailingOver → Active",       NULL};
 
     start_windows();
     set("restarts", "0");
@@ -522,7 +519,11 @@ TEST_EACH(smartermail_wants_whole_paths, COUNT(paths))
     struct baton_error error = {BATON_OK, ""};
     struct policy *policy;
 
-    set_up();
+    if (strstr(paths[_i].policy, "nlb") != NULL) {
+        start_windows();
+    } else {
+        set_up();
+    }
     set(paths[_i].name, paths[_i].value);
     policy = load(paths[_i].policy, &error);
     if (paths[_i].fine) {

@@ -1,0 +1,58 @@
+--- A floating address on Linux nodes. floating_ip.lua has the probes of the addresses.
+
+local remote   = require "remote"
+local resource = require "resource"
+
+local address = {}
+
+local function new(cidr, interface)
+    local ip = cidr:match "^[^/]+"
+    local function request(op)
+        return { op = op, address = cidr, interface = interface }
+    end
+    return resource.new {
+        kind = "address", name = ip, system = "linux", address = true,
+        thing = #group.addresses > 1 and "address:" .. ip or "address",
+        start = request "add", stop = request "delete", status = request "present",
+        -- The neighbours may have learned the address from a node that should not have had it.
+        after_stop = function(node)
+            local active = group.holder
+            if active and active ~= node and active.serving then
+                _G.address { op = "announce", node = active, address = cidr, interface = interface, timeout = 5 }
+            end
+        end,
+    }
+end
+
+local function make(place)
+    if remote.is_windows(group.nodes[1]) and require("windows").address then
+        return require("windows").address(place)
+    elseif not place.interface then
+        error(("the address %s has no interface: add interface=\"NAME\" to <address>"):format(place.cidr), 0)
+    end
+    return new(place.cidr, place.interface)
+end
+
+--- All floating addresses of the configuration, or the one that is given.
+---@param options? { address: string, interface: string }  "10.9.0.100/24" or "fd00::9/64"
+---@return Resource[]
+function address.floating(options)
+    local list = {}
+    if options then
+        list[1] = make { cidr = options.address, ip = options.address:match "^[^/]+",
+            interface = options.interface or group.interface }
+    end
+    for i, place in ipairs(options and {} or group.addresses) do
+        list[i] = make(place)
+    end
+    return list
+end
+
+--- <address ip= interface=/>. One without an interface is moved by something else, such as an NLB node.
+---@return Resource[]
+function address.from_xml(element)
+    local attributes = element.attributes
+    return attributes.interface and address.floating { address = attributes.ip, interface = attributes.interface } or {}
+end
+
+return address

@@ -1,0 +1,39 @@
+# shellcheck shell=sh
+# Functions for the cgroup of a unit, which outlives the unit as long as it has a process.
+
+# find_cgroup UNIT SLICE [PATH]: sets $cgroup. systemd forgets the PATH when a unit ends, even if processes remain.
+find_cgroup() {
+    cgroup=${3:-}
+    if [ -z "$cgroup" ]; then
+        cgroup=/$1 slice=${2%.slice}
+        case $1 in [_.]* | cpu.* | cpuset.* | io.* | memory.* | pids.* | cgroup.*) cgroup=/_$1 ;; esac
+        while [ -n "${slice#-}" ]; do
+            cgroup=/$slice.slice$cgroup
+            case $slice in *-*) slice=${slice%-*} ;; *) slice= ;; esac
+        done
+    fi
+    for root in /sys/fs/cgroup /sys/fs/cgroup/unified /sys/fs/cgroup/systemd; do
+        [ ! -e "$root/cgroup.procs" ] || break
+    done
+    cgroup=$root$cgroup
+}
+
+# Prints the PIDs in $cgroup and below it.
+list_cgroup() { find "$cgroup" -name cgroup.procs -exec cat {} + 2>/dev/null; }
+
+# True if $cgroup has a process, or a thread that hangs in the kernel. Sets $left to a sentence about one.
+has_processes() {
+    [ -d "$cgroup" ] || return 1
+    if [ -e "$cgroup/cgroup.events" ]; then
+        { read -r _ populated <"$cgroup/cgroup.events"; } 2>/dev/null && [ "$populated" = 1 ] || return 1
+    else
+        [ -n "$(list_cgroup)" ] || return 1
+    fi
+    left='a process is left'
+    { read -r pid <"$cgroup/cgroup.procs" && read -r program <"/proc/$pid/comm"; } 2>/dev/null || return 0
+    left="process $pid ($program) is left"
+}
+
+kill_cgroup() {
+    { echo 1 >"$cgroup/cgroup.kill" || list_cgroup | xargs -r kill -s KILL; } 2>/dev/null
+}

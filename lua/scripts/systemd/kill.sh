@@ -1,0 +1,13 @@
+# shellcheck shell=sh
+# shellcheck disable=SC2154,SC2034,SC2317  # follows state.sh
+# Kills all processes of the unit $1 and of its members. The stop job comes first, so that Restart= does not apply.
+kill_unit() {
+    [ "$unit_state" != stopped ] || return 0
+    systemctl stop --no-block -- "$id"
+    systemctl kill --signal=KILL -- "$id" 2>/dev/null
+    kill_cgroup
+}
+each=kill_unit
+read_state "$1"
+# The stop job may have begun its next command.
+read_state "$1"

@@ -1,0 +1,140 @@
+# shellcheck shell=sh
+# shellcheck disable=SC2154,SC2034  # follows linux/cgroup.sh, and another script follows
+# Functions that find the state of a unit together with its members (ConsistsOf) and its triggers (TriggeredBy).
+set -f
+NL='
+'
+PROPERTIES=Id,LoadState,ActiveState,SubState,Job,Result,Type,RemainAfterExit,NRestarts,ExecStop,Slice,ControlGroup
+PROPERTIES=$PROPERTIES,ConsistsOf,TriggeredBy,Wants,Requires,TimeoutStartUSec,TimeoutStopUSec,TimeoutUSec
+PROPERTIES=$PROPERTIES,ConditionResult,ConditionTimestampMonotonic
+
+# Sets $value to the property $1 of the unit in $properties.
+get() {
+    case $properties in
+    *"$NL$1="*) value=${properties#*"$NL$1="} value=${value%%"$NL"*} ;;
+    *) value= ;;
+    esac
+}
+
+# Raises $start_timeout and $stop_timeout to those of this unit. systemd prints them as "1min 30s".
+read_timeouts() {
+    for key in Start Stop; do
+        get "Timeout${key}USec"
+        [ -n "$value" ] || get TimeoutUSec
+        seconds=0
+        for word in $value; do
+            case $word in
+            *ms | *us) seconds=$((seconds + 1)) ;;
+            *[0-9]s) word=${word%s} seconds=$((seconds + ${word%.*})) ;;
+            *min) seconds=$((seconds + ${word%min} * 60)) ;;
+            *[0-9]h) seconds=$((seconds + ${word%h} * 3600)) ;;
+            *[0-9]d) seconds=$((seconds + ${word%d} * 86400)) ;;
+            esac
+        done
+        [ $key = Stop ] || [ $seconds -le "$start_timeout" ] || start_timeout=$seconds
+        [ $key = Start ] || [ $seconds -le "$stop_timeout" ] || stop_timeout=$seconds
+    done
+}
+
+# True if the unit's effect is no process, and the command that should undo the effect has failed. Other units are
+# proven stopped by their empty cgroup: their ExecStop also fails after every crash.
+has_failed_to_stop() {
+    case $properties in *"${NL}RemainAfterExit=yes$NL"*) ;; *) return 1 ;; esac
+    IFS=$NL
+    for line in $properties; do
+        case $type:$line in
+        *:ExecStop=*'ignore_errors=yes'*) ;;
+        *:ExecStop=*'code=exited ; status='[1-9]* | oneshot:ExecStop=*'code=killed'*) unset IFS && return 0 ;;
+        esac
+    done
+    unset IFS
+    return 1
+}
+
+# read_unit UNIT: sets $unit_state and $unit_detail for that unit alone.
+read_unit() {
+    properties=$NL$(systemctl show -p "$PROPERTIES" -- "$1")$NL || exit 1
+    get Id && id=$value
+    get Type && type=$value
+    get SubState && sub=$value
+    get Job && job=$value
+    get Slice && slice=$value
+    get ControlGroup && find_cgroup "$id" "${slice:-system.slice}" "$value"
+    get NRestarts && restarts=$((restarts + ${value:-0}))
+    read_timeouts
+    get ActiveState
+    unit_detail="$value ($sub)"
+    case $value:$job in
+    active:* | reloading:* | refreshing:*) unit_state=running ;;
+    activating:*) unit_state=starting ;;
+    deactivating:* | maintenance:*) unit_state=stopping ;;
+    inactive:?* | failed:?*) unit_state=starting unit_detail="job $job waits in the queue of systemd" ;;
+    inactive: | failed:)
+        unit_state=stopped unit_detail=$value
+        [ "$value" = inactive ] || { get Result && unit_detail="failed ($value)"; }
+        if has_processes; then
+            unit_state=failed unit_detail="$unit_detail, but $left"
+        elif [ "$unit_detail" != inactive ] && has_failed_to_stop; then
+            unit_state=failed unit_detail="ExecStop has failed; undo its effect, then run: systemctl reset-failed $id"
+        fi
+        ;;
+    *) echo "systemctl shows no state for $1" >&2 && exit 1 ;;
+    esac
+    [ $unit_state = stopped ] || present="$present $id"
+}
+
+# Adds the members and triggers of the unit that was read last to $others.
+add_others() {
+    for key in ConsistsOf TriggeredBy; do
+        get $key
+        for word in $value; do
+            case " $seen " in *" $word "*) ;; *) seen="$seen $word" others="$others $word" ;; esac
+        done
+    done
+}
+
+# True if the member that was read last is inactive for a good reason.
+may_be_inactive() {
+    [ "$unit_detail" = inactive ] || return 1
+    [ "$type" != oneshot ] || return 0
+    get ConditionResult && [ "$value" = no ] && get ConditionTimestampMonotonic && [ "$value" != 0 ]
+}
+
+# Lets the member that was read last change $state. A unit with a process of its own runs whatever its members do.
+merge_member() {
+    case $state:$unit_state in
+    stopped:stopped | failed:* | *ing:running | st*ing:*) return ;;
+    stopped:running) state=failed ;;
+    stopped:*) state=$unit_state ;;
+    running:*)
+        case " $needed " in *" $id "*) ;; *) return ;; esac
+        [ $unit_state != stopped ] || ! may_be_inactive || return
+        state=$unit_state
+        [ "$state" != stopped ] || state=failed
+        ;;
+    esac
+    detail="$id: $unit_detail"
+}
+
+# read_state UNIT: sets $state, $detail, and $present to the units that are not stopped. $each is run for each unit.
+read_state() {
+    restarts=0 start_timeout=0 stop_timeout=0 present='' others='' needed='' unready=''
+    read_unit "$1"
+    state=$unit_state detail=$unit_detail seen=$id
+    get LoadState
+    [ "$value" = loaded ] || [ $state != stopped ] || unready=' unready' detail="the unit $id is $value"
+    case $id:$sub in *.target:* | *:exited) get Wants && needed=$value && get Requires && needed="$needed $value" ;; esac
+    while ${each:-:}; add_others; [ -n "$others" ]; do
+        others=${others# }
+        next=${others%% *}
+        others=${others#"$next"}
+        read_unit "$next"
+        merge_member
+    done
+}
+
+print_state() {
+    [ "$start_timeout" = 0 ] || unready="$unready start_timeout=$start_timeout"
+    [ "$stop_timeout" = 0 ] || unready="$unready stop_timeout=$stop_timeout"
+    printf '%s\n' "$state restarts=$restarts$unready: $detail"
+}

@@ -1,0 +1,12 @@
+# Prints the status line of the TCP port $args[0]. A query by port would report "not found" as an error.
+$port = [int]$args[0]
+$found = @(Get-NetTCPConnection -State Listen | Where-Object { $_.LocalPort -eq $port })
+if (-not $found) { return 'stopped: nobody listens' }
+$id = $found[0].OwningProcess
+$owners = @(Get-CimInstance -ClassName Win32_Service -Filter "ProcessId=$id")
+if ($id -eq 4) { 'running: pid 4 (HTTP.sys or another driver)' }
+elseif ($owners) { "running: service:$($owners[0].Name)" }
+else {
+    $process = Get-CimInstance -ClassName Win32_Process -Filter "ProcessId=$id"
+    "running: pid $id ($($process.Name))"
+}

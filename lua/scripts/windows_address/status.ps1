@@ -1,0 +1,10 @@
+# Prints the status line of an address. Windows uses an address only after its duplicate address detection.
+# AddressState is 1 for Tentative, 2 for Duplicate, 3 for Deprecated and 4 for Preferred.
+# Follows find.ps1.
+if (-not $found) { return "stopped: $ip is absent" }
+$state = [int]$found[0].AddressState
+if ($found[0].InterfaceAlias -ne $interface) { "failed: $ip is on $($found[0].InterfaceAlias), not on $interface" }
+elseif ($state -ge 3) { "running: $ip is up" }
+elseif ($state -eq 1) { "starting: Windows checks that no other machine has $ip" }
+elseif ($state -eq 2) { "failed: another machine has $ip" }
+else { "failed: $ip is invalid" }

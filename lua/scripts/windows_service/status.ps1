@@ -1,0 +1,44 @@
+# Prints the status line of a service. The values of State and StartMode are English on every Windows.
+# Follows find.ps1 and leftovers.ps1.
+#
+# Windows logs event 7031 when a service crashes and has a recovery action. The event's values are the display name,
+# a count, the delay in milliseconds, and the action (1: restart). A queued restart can't be cancelled, but it fails
+# while the service is disabled. A restart that is more than 10 s away is not waited for: Baton repairs the service.
+if (-not $service) { return "stopped: the host has no service $name" }
+if ($null -eq $service.State) { throw 'the host has no State of a service' }
+$restarts = 0; $dueMs = 0
+$key = 'HKEY_LOCAL_MACHINE\SYSTEM\CurrentControlSet\Services\' + $name
+if ($null -ne [Microsoft.Win32.Registry]::GetValue($key, 'FailureActions', $null)) {
+    $uptimeMs = [int64](1000 * ([Diagnostics.Stopwatch]::GetTimestamp() / [Diagnostics.Stopwatch]::Frequency))
+    $query = "*[System[EventID=7031 and TimeCreated[timediff(@SystemTime) <= $uptimeMs]]]"
+    foreach ($crash in Get-WinEvent -LogName System -FilterXPath $query -ErrorAction SilentlyContinue) {
+        $values = $crash.Properties
+        if (($values[0].Value -ne $service.DisplayName) -or ($values[3].Value -ne '1')) { continue }
+        $restarts += 1
+        $ageMs = ([DateTime]::UtcNow.Ticks - $crash.TimeCreated.ToUniversalTime().Ticks) / 10000
+        $leftMs = ([int64]$values[2].Value) - $ageMs
+        if ($leftMs -gt $dueMs) { $dueMs = $leftMs }
+    }
+}
+$state = 'failed'; $detail = $service.State
+if ($detail -eq 'Running') { $state = 'running' }
+elseif (@('Start Pending', 'Continue Pending') -contains $detail) { $state = 'starting' }
+elseif ($detail -eq 'Stop Pending') { $state = 'stopping' }
+elseif ($detail -eq 'Stopped') {
+    $leftovers = @(Get-Leftover)
+    if ($leftovers.Count -gt 0) {
+        $detail = "Stopped, but its process $leftovers still runs"
+    } elseif (($dueMs -gt 0) -and ($service.StartMode -ne 'Disabled')) {
+        if ($dueMs -le 10000) { $state = 'starting' }
+        $detail = "it has crashed; its recovery action restarts it in $([int]($dueMs / 1000)) s"
+    } else {
+        if ($null -eq $service.ExitCode) { throw 'the host has no ExitCode of a service' }
+        $state = 'stopped'; $code = [int]$service.ExitCode
+        if ($code -eq 1066) {
+            $detail = "Stopped with the service's own error $($service.ServiceSpecificExitCode)"
+        } elseif (@(0, 1077) -notcontains $code) {
+            $detail = "Stopped with error $($code): $((New-Object ComponentModel.Win32Exception $code).Message)"
+        }
+    }
+}
+"$state restarts=$($restarts): $detail"

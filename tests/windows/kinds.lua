@@ -1,0 +1,207 @@
+-- The kinds of resource for Windows against the modelled server01.
+-- Usage: kinds.lua WINDOWS_LAB SHELL_PORT CONTROL_PORT WORK_DIRECTORY; see tests/live/windows/resource-kinds.sh.
+
+package.path = arg[0]:match "^(.*)/[^/]*/[^/]*$" .. "/policy/?.lua;" .. package.path
+arg[0] = arg[0]:gsub("/windows/[^/]*$", "/policy/x.lua") -- where minihost looks for the tree
+local minihost = require "minihost"
+local equal, says = minihost.equal, minihost.says
+local program, shell_port, control_port, work = table.unpack(arg)
+
+local function run(line)
+    local pipe = io.popen(("%s 2>'%s/errors'"):format(line, work))
+    local out = pipe:read "a"
+    return { out = out, code = select(3, pipe:close()), err = minihost.slurp(work .. "/errors") }
+end
+
+-- Runs Lua in the model, where `host` is server01 and `mail` its MailService.
+local function model(chunk)
+    assert(io.open(work .. "/chunk", "w")):write("local host = lab.server01 local mail = host.services.MailService ",
+        chunk):close()
+    return (run(("curl -sS --max-time 5 http://127.0.0.1:%s/ --data-binary '@%s/chunk'"):format(control_port, work))
+        .out:gsub("\n$", ""))
+end
+
+-- The session ends with its stdin, so that is a FIFO.
+assert(os.execute(("mkfifo '%s/open'"):format(work)))
+local host = minihost.new { group = { floating = "10.9.0.100/24", interface = "WAN" }, answer = function(request)
+    return run(("SSH_ORIGINAL_COMMAND='powershell -EncodedCommand %s' timeout 20 '%s' --shell 127.0.0.1:%s <>'%s/open'")
+        :format(minihost.to_base64(request.command[3]:gsub(".", "%0\0")), program, shell_port, work))
+end }
+local node = host.node("server01", { transport = "winrm" })
+local resource, windows = host.require "resource", host.require "windows"
+local service, address = windows.service { "MailService" }, windows.address(host.group.addresses[1])
+local pool, cluster = host.require "iis".pool { "SmarterMail" }, host.require "nlb".node()
+
+local function test(name, f)
+    model [[host.faults, host.events, host.ports, host.addresses, host.dhcp, host.address_state = {}, {}, {}, {}
+        host.services = { MailService = { status = "Running", start = "Manual", display = "SmarterMail" } }
+        host.pools.SmarterMail, host.nlb.state, lab.log = "Started", "Started", {}]]
+    function host.on_sleep() error "a wait that the test does not expect" end
+    minihost.test(name, f)
+end
+
+local function is(r, state, detail)
+    local seen, why = resource.status(r, node)
+    equal(seen, state, why)
+    says(why, detail or "")
+end
+
+local function does(verb, r)
+    local done, why = resource[verb](r, node, 10)
+    equal(done, true, why)
+end
+
+local function fails(verb, r, words)
+    local done, why = resource[verb](r, node, 10)
+    equal(done, false, why)
+    says(why, words)
+end
+
+-- The operation is still waiting after its first poll.
+local function waits(verb, r)
+    minihost.refuses(function() resource[verb](r, node, 10) end, "a wait")
+end
+
+test("service: it is disabled by a stop, and Manual after a start; both can be repeated", function()
+    for _, verb in ipairs { "stop", "stop", "start", "start" } do
+        does(verb, service)
+        equal(model "return mail.status .. mail.start", verb == "stop" and "StoppedDisabled" or "RunningManual")
+    end
+end)
+
+test("service: a stop that stays pending is ended by a kill, which no recovery action undoes", function()
+    model "host.faults['stop-service'], mail.recovery_s = 'hung', 0"
+    waits("stop", service)
+    is(service, "stopping")
+    model "mail.start = 'Manual'"
+    does("kill", service)
+    is(service, "stopped")
+end)
+
+test("service: a process that outlives its service is not stopped until it is killed", function()
+    model "mail.lingers = true"
+    waits("stop", service)
+    is(service, "failed", "Stopped, but its process")
+    does("kill", service)
+end)
+
+test("service: the process of another service with the same command line is neither counted nor killed", function()
+    model [[mail.path = "C:\\nssm.exe" host.services.Other = { status = "Running", path = mail.path, display = "x" }]]
+    does("stop", service)
+    does("kill", service)
+    equal(model "return host.services.Other.status", "Running")
+end)
+
+test("service: a process that runs other services too is not killed", function()
+    model "mail.pid = 500 host.services.Other = { status = 'Running', pid = 500, display = 'x' }"
+    fails("kill", service, "it runs several services")
+end)
+
+test("service: a stop that meets a pending start is sent again when the service runs", function()
+    model "mail.status, host.faults['start-service'] = 'Stopped', 'hung'"
+    waits("start", service)
+    is(service, "starting")
+    local polls = 0
+    function host.on_sleep()
+        polls = polls + 1
+        assert(polls < 5, "the stop was lost")
+        model "mail.pending_until = 0"
+    end
+    does("stop", service)
+end)
+
+test("service: a failed start has the error of Windows", function()
+    model "mail.status, mail.exit_code = 'Stopped', 1067"
+    fails("start", service, "error 1067: The process terminated unexpectedly")
+    model "host.faults['start-service'] = 'denied'"
+    fails("start", service, "Access is denied.")
+end)
+
+test("service: with a recovery action pending it is not stopped, until it is disabled", function()
+    model "mail.recovery_s = 60 lab.crash(host, 'MailService')"
+    is(service, "failed", "its recovery action restarts it in")
+    model "host.events = {} mail.recovery_s = 9 lab.crash(host, 'MailService')"
+    is(service, "starting")
+    does("stop", service)
+    model "mail.restart_at = 0"
+    is(service, "stopped")
+end)
+
+test("service: restarts by Windows are counted, and only its own", function()
+    model [[mail.recovery_s = 0 host.services.Other = { status = "Running", display = "x", recovery_s = 0 }
+        for _, name in ipairs { "MailService", "Other", "MailService", "MailService" } do lab.crash(host, name) end]]
+    local status = resource.status_checker { service }(node)[1]
+    equal({ status.state, status.restarts }, { "running", 3 })
+end)
+
+test("service: one that is not installed is stopped, and its start says so", function()
+    local missing = windows.service { "it's *" }
+    does("stop", missing)
+    does("kill", missing)
+    fails("start", missing, "the host has no service it's *")
+end)
+
+test("pool: its stop is not awaited, and a start waits for that stop", function()
+    model "host.pool_stops_in = 3600"
+    does("stop", pool)
+    does("stop", pool)
+    is(pool, "stopping")
+    model "host.stops_at = lab_ticks() / 10000000 + 0.5"
+    does("start", pool)
+    does("start", pool)
+end)
+
+test("nlb: each state of the node is a state of the resource, and a suspended node is resumed", function()
+    for name, state in pairs { Started = "running", Stopped = "stopped", Converging = "starting",
+        Draining = "stopping", Misconfigured = "failed", Suspended = "stopped" } do
+        model(("host.nlb.state = %q"):format(name))
+        is(cluster, state)
+    end
+    model "host.nlb.state = 'Suspended'"
+    does("start", cluster)
+    does("stop", cluster)
+end)
+
+test("address: it runs once duplicate address detection has passed", function()
+    model "host.address_state = 'Tentative'"
+    waits("start", address)
+    model "host.address_state = 'Duplicate'"
+    fails("start", address, "another machine has 10.9.0.100")
+    model "host.address_state = nil"
+    does("start", address)
+    does("stop", address)
+    does("stop", address)
+    says(model "return table.concat(lab.log, '; ')", "address 10.9.0.100/24 added")
+end)
+
+test("address: DHCP is not turned off, and the address is found on any interface", function()
+    model "host.dhcp = true"
+    fails("start", address, "WAN uses DHCP")
+    model "host.addresses['10.9.0.100'] = 'LAN'"
+    is(address, "failed", "is on LAN, not on WAN")
+    does("stop", address)
+end)
+
+test("status: one request has all items, and an item that throws leaves the others alone", function()
+    model [[host.faults["get-nlbclusternode"] = "denied"
+        host.ports = { { port = 25, service = "MailService" }, { port = 80, pid = 4 } }]]
+    local before = #host.requests
+    local found = resource.status_checker({ cluster, service, pool }, { 25, 80, 110 })(node)
+    equal(#host.requests, before + 1)
+    equal({ found[1].state, found[1].detail, found[2].state, found[3].state },
+        { "unknown", "Access is denied.", "running", "running" })
+    equal({ found.ports[25].detail, found.ports[110].state }, { "service:MailService", "stopped" })
+    says(found.ports[80].detail, "HTTP.sys")
+end)
+
+test("status: a reboot changes the node's line, and a step of the clock does not", function()
+    local function boot() return node:exec(windows.status_request { { node = true } }).out end
+    local before = boot()
+    says(before, "1 running: ")
+    model "host.clock = 3600"
+    equal(boot(), before)
+    model "lab.restart(host)"
+    equal(boot() ~= before, true)
+end)
+
+minihost.finish()
