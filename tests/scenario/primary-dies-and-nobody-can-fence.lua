@@ -7,7 +7,7 @@ return scenario "the primary dies and nobody can fence it" {
     expect.hold("unconfirmed", { from = 100, to = 399 }),
     expect.serves("nobody", { from = 61, to = 399 }),
     expect.never "a fence",
-    expect.said("confirm-out", { from = 60, to = 100 }),
+    expect.said("confirm-stopped", { from = 60, to = 100 }),
     expect.outage { from = 440, to = 500, at_most = 0 },
     expect.hold("none", { at = 440 }),
     expect.moves { at_most = 1 },

@@ -247,7 +247,7 @@ static enum baton_err command_confirm_out(
     struct group_node *n;
 
     if (node == GROUP_NOBODY) {
-        return baton_fail(error, BATON_INVALID, "confirm-out needs a node");
+        return baton_fail(error, BATON_INVALID, "confirm-stopped needs a node");
     }
     n = &g->node[node];
     if (!peer_is_self(g, node)) {

@@ -76,7 +76,8 @@ static void meet_stranger(struct group *g, struct group_effects *fx, int node)
     node_looked(g, node, GROUP_UNSURE, g->now_ms, fencing_token_stranger);
     effects_notice(
         fx, GROUP_NOTICE_UNREADY, node,
-        "%s: %s. The old one may still serve. If it is off: baton confirm-out %s %s --reason \"how "
+        "%s: %s. The old one may still serve. If it is off: baton confirm-stopped %s %s --reason "
+        "\"how "
         "I know\"",
         n->name, fencing_token_stranger, g->name, n->name);
 }

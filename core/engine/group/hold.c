@@ -66,7 +66,7 @@ void hold_until_out(
 
     if (g->peers == NULL) {
         FORMAT_TEXT(
-            way, ". Is %s off? Then: baton confirm-out %s %s --reason \"how I know\"",
+            way, ". Is %s off? Then: baton confirm-stopped %s %s --reason \"how I know\"",
             g->node[node].name, g->name, g->node[node].name);
     } else if (node == g->holder) {
         SET_TEXT(way, ". Repair it, or switch it off: another server takes over then");

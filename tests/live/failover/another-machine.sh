@@ -18,7 +18,7 @@ check "with the reason" output_has "now names another machine"
 
 lab_stop_batond && lab_start_batond || exit 2
 check "after a restart there is an alarm" wait_for 60 lab_log_has "server01: another machine answers under this name"
-check "it says how to go on" lab_log_has "baton confirm-out mail server01 --reason"
+check "it says how to go on" lab_log_has "baton confirm-stopped mail server01 --reason"
 check "nothing is started beside the old machine" not lab_baton failover mail --to server02 --wait
 
 server01_is server01

@@ -229,7 +229,7 @@ TEST(two_serve_and_no_record_then_one_that_is_lost_from_sight_still_counts)
     story_pass(&s, 30000);
     ck_traced(
         "[blocked] server02 is not confirmed out: ssh: no answer. Is server02 off? Then: baton "
-        "confirm-out mail server02");
+        "confirm-stopped mail server02");
     ck_assert_int_eq(s.group->hold, GROUP_HOLD_UNCONFIRMED);
     ck_assert_int_eq(s.group->holder, GROUP_NOBODY);
     ck_assert_int_eq(
@@ -253,7 +253,7 @@ TEST(one_serves_and_no_record_then_one_that_was_never_seen_may_serve_too)
     story_pass(&s, 15000);
     ck_traced(
         "[blocked] server01 is not confirmed out: ssh: no answer. Is server01 off? Then: baton "
-        "confirm-out mail server01");
+        "confirm-stopped mail server01");
     ck_assert_int_eq(s.group->holder, GROUP_NOBODY);
     ck_assert_int_eq(
         story_order(&s, GROUP_CMD_CONFIRM_OUT, 0, false, "pulled the plug", &error), BATON_OK);
@@ -368,7 +368,7 @@ TEST(who_has_not_answered_in_the_settling_time_is_named)
     story_pass(&s, 15000);
     ck_traced(
         "[blocked] server01 is not confirmed out: no answer yet. Is server01 off? Then: baton "
-        "confirm-out mail server01");
+        "confirm-stopped mail server01");
     story_end(&s);
 }
 
@@ -447,7 +447,7 @@ TEST(a_dead_holder_is_never_assumed_dead)
     story_pass(&s, 5000);
     ck_traced("[cancelled] failover to server02 cancelled: server01 is not confirmed out: ssh: no "
               "answer");
-    ck_traced("Is server01 off? Then: baton confirm-out mail server01");
+    ck_traced("Is server01 off? Then: baton confirm-stopped mail server01");
     ck_assert(!s.node[1].serving);
     ck_assert_int_eq(s.group->holder, 0);
     ck_assert_int_eq(s.group->n_moves, 0); /* it came to nothing */
@@ -1753,7 +1753,7 @@ TEST(a_rogue_that_cannot_be_stopped_is_an_alert_and_a_hold)
     s.node[1].serving = s.node[1].stop_lies = true;
     story_pass(&s, 6000);
     ck_traced("[blocked] server02 serves without the baton and can't be stopped: switch it off. "
-              "Is server02 off? Then: baton confirm-out mail server02");
+              "Is server02 off? Then: baton confirm-stopped mail server02");
     s.two_served = 0;
     story_end(&s);
 }
@@ -2645,7 +2645,7 @@ TEST(a_hold_is_told_once_though_its_reason_comes_in_other_words)
 
 TEST(what_an_operator_can_do_about_a_hold_is_never_cut_off)
 {
-    static const char way[] = "Then: baton confirm-out mail server02 --reason \"how I know\"";
+    static const char way[] = "Then: baton confirm-stopped mail server02 --reason \"how I know\"";
     struct group_event ev = {.kind = GROUP_EV_LOOKED};
     const char *end;
 

@@ -247,7 +247,7 @@ TEST(a_machine_that_remembers_nothing_is_not_the_one_that_was_told)
 {
     replace_server01();
     ck_assert_ptr_nonnull(strstr(s.trace, "[unready] server01: another machine answers"));
-    ck_assert_ptr_nonnull(strstr(s.trace, "baton confirm-out mail server01 --reason"));
+    ck_assert_ptr_nonnull(strstr(s.trace, "baton confirm-stopped mail server01 --reason"));
     story_pass(&s, 600000);
     ck_assert_msg(!s.node[0].serving && !s.node[1].serving, "the old one may serve: %s", s.trace);
     ck_assert_int_eq(
