@@ -6,6 +6,7 @@ unused_args = true
 local seen_by_policies = {
     "policy", "probe", "action", "hook", "group", "param",
     "exec", "http", "tcp", "sleep", "parallel", "retry", "deadline", "log", "now", "wall", "random", "secret",
+    "active_unhealthy_for", "preferred_healthy_for",
     "holder_unfit_for", "preferred_fit_for", "all_clear", "all", "any", "negate", "not_flapping", "within_hours",
     "grace", "better_place", "not_isolated", "address", "mail", "ping", "ssh",
     "script_file",

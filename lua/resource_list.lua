@@ -381,6 +381,8 @@ end
 
 --- Seconds for a start or a stop of the resource: as configured, or its own, or the default.
 ---@param verb "start"|"stop"
+---@param i integer
+---@param node Node
 ---@return number
 function List:timeout(verb, i, node)
     local seen = self.seen[node][i] or {}

@@ -27,7 +27,8 @@
 ---@field run integer      how many observations in a row ended like the last one
 ---@field latency number   seconds, of the last observation
 ---@field value number     what it measured, if it measures (clock: the offset in seconds; smtp and http:
----   the code with which the server refused, else 0; imap and pop3: 421 if it greets with a refusal)
+---   the code with which the server refused, else 0; imap and pop3: 421 if it greets with a refusal;
+---   exec and share: an exit code above 1)
 ---@field detail string    the last observation in words
 ---@field since_for number seconds since `status` last changed
 ---@field seen_for number  seconds since the last observation
@@ -654,6 +655,16 @@ function holder_unfit_for(s) end
 ---@param s number
 ---@return Guard
 function preferred_fit_for(s) end
+
+--- The same as holder_unfit_for.
+---@param s number
+---@return Guard
+function active_unhealthy_for(s) end
+
+--- The same as preferred_fit_for.
+---@param s number
+---@return Guard
+function preferred_healthy_for(s) end
 
 --- An all-clear from outside wants a failback to the node, and it is fit: for a policy that moves back
 --- only then. See `alerts` of the policy.
