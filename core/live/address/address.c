@@ -155,6 +155,14 @@ static void ask_act(struct address *address, int prefix_len)
     struct nl_msg *message = NULL;
 
     address->stage = STAGE_ACT;
+    if (address->op == WORLD_ADDRESS_DELETE) {
+        const struct sockaddr_in *in = (const struct sockaddr_in *)&address->where;
+        const struct sockaddr_in6 *in6 = (const struct sockaddr_in6 *)&address->where;
+
+        address_reset_connections(
+            address->family, address->family == AF_INET ? (const unsigned char *)&in->sin_addr
+                                                        : in6->sin6_addr.s6_addr);
+    }
     if (address->op == WORLD_ADDRESS_DELETE && address->family == AF_INET) {
         address_promote_secondaries((unsigned)address->index);
     }

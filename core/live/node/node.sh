@@ -357,9 +357,16 @@ delete_from() {
     run_ip address del "$2" dev "$1"
 }
 
+# Without a reset, a client that waits for data would never learn that its connection is dead. The
+# kernel can send the reset only while it has the address. Not every kernel supports this.
+reset_connections() {
+    ss -K -Hnt state connected exclude time-wait src "[$address]" >/dev/null 2>&1
+}
+
 delete_address() {
-    for _ in 1 2 3 4 5 6 7 8; do
+    for round in 1 2 3 4 5 6 7 8; do
         find_address || return $(($? != 3))
+        [ $round != 1 ] || reset_connections
         # shellcheck disable=SC2086  # "2: eth0 inet 192.0.2.100/24 scope global"
         set -- $found
         delete_from "$output" "$4" || break
@@ -388,6 +395,15 @@ check_unique() {
     done
 }
 
+# If the address is missing, $output says whether the interface is missing too.
+check_present() {
+    find_address
+    set -- $?
+    [ "$1" != 3 ] || [ -d "/proc/sys/net/ipv4/conf/${interface%%:*}" ] ||
+        ip link show dev "${interface%%:*}" >/dev/null 2>&1 || output='no interface'
+    return "$1"
+}
+
 # manage_address OPERATION CIDR INTERFACE
 manage_address() {
     cidr=$2 address=${2%/*} interface=$3 family=4 tool=arping
@@ -397,7 +413,7 @@ manage_address() {
         return 1
     }
     case $1 in
-    present) find_address ;;
+    present) check_present ;;
     announce) find_address && announce_address ;;
     add) add_address ;;
     delete) delete_address ;;

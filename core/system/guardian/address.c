@@ -1,13 +1,15 @@
-/* See rtnetlink(7): RTM_DELADDR and RTM_SETLINK. */
+/* See rtnetlink(7): RTM_DELADDR and RTM_SETLINK, and sock_diag(7). */
 #include "system/guardian/address.h"
 
 #include "system/guardian/protocol.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
+#include <linux/inet_diag.h>
 #include <linux/ip.h>
 #include <linux/netlink.h>
 #include <linux/rtnetlink.h>
+#include <linux/sock_diag.h>
 #include <net/if.h>
 #include <poll.h>
 #include <stddef.h>
@@ -15,8 +17,16 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define ADDRESS_SAME_MAX  8   /* an address may be there with several prefixes */
-#define ADDRESS_ANSWER_MS 500 /* the kernel answers at once, or its network part hangs */
+#define ADDRESS_SAME_MAX  8    /* an address may be there with several prefixes */
+#define ADDRESS_ANSWER_MS 500  /* the kernel answers at once, or its network part hangs */
+#define ADDRESS_READS_MAX 4096 /* each has about 70 connections */
+/* The TCP states of a connection whose client may wait: ESTABLISHED, FIN_WAIT1 and CLOSE_WAIT. */
+#define ADDRESS_OPEN_STATES (1U << 1 | 1U << 4 | 1U << 8)
+
+struct socket_request {
+    struct nlmsghdr head;
+    struct inet_diag_req_v2 request;
+};
 
 struct delete_address {
     struct nlmsghdr head;
@@ -72,6 +82,85 @@ void address_promote_secondaries(unsigned index)
     if (fd >= 0) {
         send(fd, &message, sizeof message, 0); /* The kernel handles it within the call. */
         close(fd);
+    }
+}
+
+static bool has_local_address(
+    const struct inet_diag_msg *found, int family, const unsigned char *bytes)
+{
+    static const unsigned char mapped[12] = {[10] = 0xff, [11] = 0xff};
+    const unsigned char *local = (const unsigned char *)found->id.idiag_src;
+
+    if (found->idiag_family == family) {
+        return memcmp(local, bytes, family == AF_INET6 ? 16 : 4) == 0;
+    }
+    return memcmp(local, mapped, sizeof mapped) == 0 &&
+           memcmp(local + sizeof mapped, bytes, 4) == 0;
+}
+
+/* Lists the sockets of `socket_family` on fds[0], and destroys those of the address on fds[1]. */
+static void reset_sockets(
+    const int fds[2], int socket_family, int family, const unsigned char *bytes)
+{
+    struct socket_request message = {
+        .head =
+            {.nlmsg_len = sizeof message,
+             .nlmsg_type = SOCK_DIAG_BY_FAMILY,
+             .nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP},
+        .request =
+            {.sdiag_family = (uint8_t)socket_family,
+             .sdiag_protocol = IPPROTO_TCP,
+             .idiag_states = ADDRESS_OPEN_STATES},
+    };
+    _Alignas(struct nlmsghdr) char buffer[8192];
+
+    if (send(fds[0], &message, sizeof message, 0) < 0) {
+        return;
+    }
+    message.head.nlmsg_type = SOCK_DESTROY;
+    message.head.nlmsg_flags = NLM_F_REQUEST;
+    for (int i = 0; i < ADDRESS_READS_MAX; i++) {
+        /* The kernel fills the buffer within the call, so there is nothing to wait for. */
+        ssize_t n = recv(fds[0], buffer, sizeof buffer, 0);
+        struct nlmsghdr head;
+        struct inet_diag_msg found;
+
+        if (n <= 0) {
+            return;
+        }
+        for (size_t at = 0; at + sizeof head <= (size_t)n; at += NLMSG_ALIGN(head.nlmsg_len)) {
+            memcpy(&head, buffer + at, sizeof head);
+            if (head.nlmsg_type != SOCK_DIAG_BY_FAMILY ||
+                head.nlmsg_len < NLMSG_LENGTH(sizeof found) || head.nlmsg_len > (size_t)n - at) {
+                return;
+            }
+            memcpy(&found, buffer + at + NLMSG_HDRLEN, sizeof found);
+            if (has_local_address(&found, family, bytes)) {
+                message.request.id = found.id;
+                send(fds[1], &message, sizeof message, 0);
+            }
+        }
+    }
+}
+
+void address_reset_connections(int family, const unsigned char *bytes)
+{
+    int fds[2];
+
+    for (int i = 0; i < 2; i++) {
+        fds[i] = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_SOCK_DIAG);
+    }
+    if (fds[0] >= 0 && fds[1] >= 0) {
+        /* An IPv6 socket takes IPv4 connections too. */
+        reset_sockets(fds, AF_INET6, family, bytes);
+        if (family == AF_INET) {
+            reset_sockets(fds, AF_INET, family, bytes);
+        }
+    }
+    for (int i = 0; i < 2; i++) {
+        if (fds[i] >= 0) {
+            close(fds[i]);
+        }
     }
 }
 

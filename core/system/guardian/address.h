@@ -10,6 +10,11 @@
  * Errors are ignored, because the address must be removed in any case. */
 void address_promote_secondaries(unsigned index);
 
+/* Resets the TCP connections whose local end is that address, so that their clients connect again.
+ * Call it before the address is removed: the kernel can't send from it afterwards. Listening
+ * sockets stay. Errors are ignored; a kernel without CONFIG_INET_DIAG_DESTROY resets nothing. */
+void address_reset_connections(int family, const unsigned char *bytes);
+
 /* Removes the address, and no other, from its interface, whatever its prefix length there. Returns
  * 0 (also if the address or the interface does not exist), or an errno. `removed` says whether the
  * address was there. */

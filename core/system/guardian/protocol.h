@@ -40,7 +40,7 @@
 #define GUARDIAN_COMMANDS_MAX 8   /* of one group */
 #define GUARDIAN_WORDS_MAX    32  /* of one command */
 #define GUARDIAN_TEXT_MAX     512 /* all words of a command, each with its 0 */
-#define GUARDIAN_FURTHER_MAX  7   /* addresses of one group after its first */
+#define GUARDIAN_FURTHER_MAX  63  /* addresses of one group after its first */
 #define GUARDIAN_NAME_MAX     64
 #define GUARDIAN_PATH_MAX     108
 
