@@ -1,6 +1,17 @@
 #include "base/site.h"
 
 #include <stdio.h>
+#include <string.h>
+
+const char *site_attribute(const struct site_element *element, const char *name)
+{
+    for (int i = 0; i < element->n_attributes; i++) {
+        if (strcmp(element->attribute[i].name, name) == 0) {
+            return element->attribute[i].value;
+        }
+    }
+    return NULL;
+}
 
 int site_n_addresses(const struct site *site)
 {
@@ -9,7 +20,8 @@ int site_n_addresses(const struct site *site)
 
 struct site_address site_address(const struct site *site, int i)
 {
-    return i == 0 ? (struct site_address){site->floating, site->interface} : site->further[i - 1];
+    return i == 0 ? (struct site_address){site->floating, site->interface, 0}
+                  : site->further[i - 1];
 }
 
 const char *site_addresses_text(const struct site *site, char text[SITE_ADDRESSES_TEXT_MAX])

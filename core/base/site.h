@@ -8,9 +8,12 @@
 
 #define SITE_NODES_MAX     16
 #define SITE_WITNESSES_MAX 8
-#define SITE_ADDRESSES_MAX 8 /* floating addresses of one group */
+#define SITE_ADDRESSES_MAX 64 /* floating addresses of one group */
+#define SITE_RESOURCES_MAX 32 /* its other resources; likewise its requirements */
 
-struct world_pair;
+struct world_pair {
+    const char *name, *value;
+};
 
 struct site_node {
     const char *name, *address;
@@ -32,6 +35,17 @@ struct site_origin {
 struct site_address {
     const char *ip;        /* with its prefix length */
     const char *interface; /* on the nodes, or NULL */
+    int line;              /* in the configuration; 0: unknown */
+};
+
+/* A child of <resources>, or a <require>. Lua gives it a meaning. */
+struct site_element {
+    const char *tag; /* "unit" */
+    const char *file;
+    int line;
+    int n_attributes, n_settings;
+    const struct world_pair *attribute;
+    const struct world_pair *setting; /* its <set> children */
 };
 
 struct site {
@@ -44,7 +58,10 @@ struct site {
     const char *share;     /* path on the nodes, or NULL */
     const char *gateway;   /* address to ask "am I cut off?", or NULL */
     int n_further;         /* floating addresses after the first; site_address() gives all */
-    struct site_address further[SITE_ADDRESSES_MAX - 1];
+    const struct site_address *further;
+    int n_resources, n_requirements;
+    const struct site_element *resource; /* in start order; each address is one element */
+    const struct site_element *requirement;
     int n_witnesses;
     const char *witness[SITE_WITNESSES_MAX]; /* "address:port" each */
     int n_nodes;
@@ -59,12 +76,15 @@ struct site {
     const char *const *secret; /* names of configured secrets */
 };
 
+/* The value of an attribute, or NULL. */
+const char *site_attribute(const struct site_element *element, const char *name);
+
 int site_n_addresses(const struct site *site);
 
 /* `i` is less than site_n_addresses. */
 struct site_address site_address(const struct site *site, int i);
 
-#define SITE_ADDRESSES_TEXT_MAX 512
+#define SITE_ADDRESSES_TEXT_MAX (SITE_ADDRESSES_MAX * 50)
 /* All floating addresses with blanks between, "10.9.0.100/24 fd00::100/64". Returns `text`. */
 const char *site_addresses_text(const struct site *site, char text[SITE_ADDRESSES_TEXT_MAX]);
 

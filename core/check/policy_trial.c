@@ -168,6 +168,24 @@ static uint64_t add_text(uint64_t hash, const char *text)
     return (hash ^ (text == NULL ? 2u : 1u)) * 0x100000001b3u;
 }
 
+static uint64_t add_pairs(uint64_t hash, const struct world_pair *pair, int count)
+{
+    for (int i = 0; i < count; i++) {
+        hash = add_text(add_text(hash, pair[i].name), pair[i].value);
+    }
+    return add_text(hash, NULL);
+}
+
+static uint64_t add_elements(uint64_t hash, const struct site_element *element, int count)
+{
+    for (int i = 0; i < count; i++) {
+        hash = add_text(hash, element[i].tag);
+        hash = add_pairs(hash, element[i].attribute, element[i].n_attributes);
+        hash = add_pairs(hash, element[i].setting, element[i].n_settings);
+    }
+    return hash;
+}
+
 uint64_t policy_trial_digest(const struct policy *policy, const struct site *site)
 {
     uint64_t hash = policy_digest(policy);
@@ -189,10 +207,9 @@ uint64_t policy_trial_digest(const struct policy *policy, const struct site *sit
         hash = add_text(hash, site->node[i].address);
         hash = add_text(hash, site->node[i].transport) + (uint64_t)site->node[i].priority;
     }
-    for (i = 0; i < site->n_params; i++) {
-        hash = add_text(hash, site->param[i].name);
-        hash = add_text(hash, site->param[i].value);
-    }
+    hash = add_elements(hash, site->resource, site->n_resources);
+    hash = add_elements(hash, site->requirement, site->n_requirements);
+    hash = add_pairs(hash, site->param, site->n_params);
     for (i = 0; i < site->n_secrets; i++) {
         hash = add_text(hash, site->secret[i]);
     }

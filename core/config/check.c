@@ -24,7 +24,7 @@ static bool same_address(const char *a, const char *b)
 }
 
 /* The group's floating address that is `ip`, with any prefix length; NULL if it has none such. */
-static const struct config_address *find_address(const struct config_group *group, const char *ip)
+static const struct site_address *find_address(const struct config_group *group, const char *ip)
 {
     for (int i = 0; i < group->n_addresses; i++) {
         if (same_address(group->address[i].ip, ip)) {
@@ -102,7 +102,7 @@ static void check_all_asked(const struct config_group *group, struct report *rep
 
 /* Where all nodes are on one machine, as in a test, clients may be there too. */
 static void check_loopback(
-    const struct config_group *group, const struct config_address *address, struct report *report)
+    const struct config_group *group, const struct site_address *address, struct report *report)
 {
     int i;
 
@@ -124,8 +124,8 @@ static void check_addresses(const struct config_group *group, struct report *rep
     const char *name = group->name != NULL ? group->name : "?";
 
     for (int i = 0; i < group->n_addresses; i++) {
-        const struct config_address *address = &group->address[i];
-        const struct config_address *first = find_address(group, address->ip);
+        const struct site_address *address = &group->address[i];
+        const struct site_address *first = find_address(group, address->ip);
 
         /* A value that was refused is missing here too: that has been said. */
         if (address->ip == NULL && report->count == 0) {
@@ -200,42 +200,44 @@ static void check_same_node(
     }
 }
 
-static const char *param_of(const struct config_group *group, const char *name)
+static bool has_resource(const struct config_group *group, const struct site_element *element)
 {
-    int i;
+    for (int i = 0; i < group->n_resources; i++) {
+        if (equal(group->resource[i].tag, element->tag) &&
+            equal(site_attribute(&group->resource[i], "name"), site_attribute(element, "name"))) {
+            return true;
+        }
+    }
+    return false;
+}
 
-    for (i = 0; i < group->n_params; i++) {
-        if (equal(group->param[i].name, name)) {
-            return group->param[i].value;
+static const char *find_common_node(const struct config_group *a, const struct config_group *b)
+{
+    for (int i = 0; i < a->n_nodes; i++) {
+        for (int j = 0; j < b->n_nodes; j++) {
+            if (equal(a->node[i].name, b->node[j].name)) {
+                return a->node[i].name;
+            }
         }
     }
     return NULL;
 }
 
-/* What one group has started the other one would stop. */
+/* One group would stop what the other one has started. */
 static void check_same_service(
     const struct config_group *a, const struct config_group *b, struct report *report)
 {
-    static const char *const names[] = {"unit", "init"};
-    size_t n;
-    int i, j;
+    for (int i = 0; i < b->n_resources; i++) {
+        const struct site_element *element = &b->resource[i];
+        const char *node = has_resource(a, element) ? find_common_node(a, b) : NULL;
 
-    for (n = 0; n < sizeof names / sizeof names[0]; n++) {
-        const char *service = param_of(b, names[n]);
-
-        for (i = 0; service != NULL && equal(param_of(a, names[n]), service) && i < a->n_nodes;
-             i++) {
-            for (j = 0; j < b->n_nodes; j++) {
-                if (equal(a->node[i].name, b->node[j].name)) {
-                    report_add(
-                        report, BATON_INVALID, b->file, b->line,
-                        "groups \"%s\" and \"%s\" both control %s on %s, and one would stop what "
-                        "the other has started: keep one of them",
-                        a->name != NULL ? a->name : "?", b->name != NULL ? b->name : "?", service,
-                        b->node[j].name);
-                    return;
-                }
-            }
+        if (node != NULL) {
+            report_add(
+                report, BATON_INVALID, b->file, element->line,
+                "groups \"%s\" and \"%s\" both control %s on %s, and one would stop what "
+                "the other has started: keep one of them",
+                a->name != NULL ? a->name : "?", b->name != NULL ? b->name : "?",
+                site_attribute(element, "name"), node);
         }
     }
 }

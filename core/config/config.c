@@ -6,6 +6,7 @@
 #include "config/controllers.h"
 #include "config/peers.h"
 #include "config/read.h"
+#include "config/resources.h"
 #include "config/winrm.h"
 #include "config/xml/schema.h"
 #include "config/xml/xml.h"
@@ -107,10 +108,7 @@ static void group_fini(struct config_group *group)
     for (i = 0; i < group->n_nodes; i++) {
         node_fini(&group->node[i]);
     }
-    for (i = 0; i < group->n_addresses; i++) {
-        free(group->address[i].ip);
-        free(group->address[i].interface);
-    }
+    resources_free(group);
     for (i = 0; i < group->n_witnesses; i++) {
         free(group->witness[i]);
     }
@@ -237,10 +235,12 @@ void config_site(const struct config *config, const struct config_group *group, 
     site->shared = config->pool != NULL;
     site->floating = group->floating;
     site->interface = group->interface;
-    for (i = 1; i < group->n_addresses; i++) {
-        site->further[site->n_further++] =
-            (struct site_address){group->address[i].ip, group->address[i].interface};
-    }
+    site->n_further = group->n_addresses > 0 ? group->n_addresses - 1 : 0;
+    site->further = group->address + 1;
+    site->n_resources = group->n_resources;
+    site->resource = group->resource;
+    site->n_requirements = group->n_requirements;
+    site->requirement = group->requirement;
     site->share = group->share;
     site->gateway = group->gateway;
     site->n_witnesses = group->n_witnesses;

@@ -77,19 +77,15 @@ struct config_node {
     } winrm;
 };
 
-struct config_address {
-    char *ip;        /* "10.9.0.100/24" */
-    char *interface; /* NULL: the configuration names none */
-    int line;
-};
-
 struct config_group {
     char *name;
     char *file;         /* that has it: the configuration's own, or one in conf.d */
     uint64_t text_hash; /* of the file's name and the whole element: has somebody changed it? */
     int line;
-    int n_addresses; /* floating ones, in the order of the file */
-    struct config_address address[SITE_ADDRESSES_MAX];
+    int n_resources, n_requirements;
+    struct site_element *resource, *requirement;
+    int n_addresses;                  /* floating ones, in the order of the file */
+    struct site_address *address;     /* borrows from `resource` */
     const char *floating, *interface; /* borrowed from the first address; NULL if there is none */
     char *share, *gateway;
     char *share_user, *share_secret; /* by which Windows nodes log in at the share; NULL: none */

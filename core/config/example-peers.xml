@@ -30,7 +30,7 @@
   </peers>
 
   <group name="mail">
-    <address ip="10.9.0.100/24" interface="eth0"/>
+    <resources><address ip="10.9.0.100/24" interface="eth0"/></resources>
     <gateway address="10.9.0.254"/>
     <policy file="postfix-floating-ip.lua"/>
     <!-- What the guardian runs, in order; then it takes the address away. No shell: a command is

@@ -23,7 +23,7 @@
 
   <group name="mail">
     <!-- The floating address that clients use, and the interface that it is put on. -->
-    <address ip="10.9.0.100/24" interface="eth0"/>
+    <resources><address ip="10.9.0.100/24" interface="eth0"/></resources>
     <share path="/srv/mail"/>
     <!-- Baton asks these to see whether it is cut off itself. One answer is enough. -->
     <gateway address="10.9.0.254"/>

@@ -5,6 +5,7 @@
 #include "config/api.h"
 #include "config/controllers.h"
 #include "config/peers.h"
+#include "config/resources.h"
 #include "config/winrm.h"
 #include "config/xml/attribute.h"
 #include "config/xml/value.h"
@@ -167,70 +168,14 @@ static void read_share(const struct reader *r, const xmlNode *node, struct confi
     attribute_replace(&group->share_secret, attribute_checked(r, node, "password", value_name));
 }
 
-/* `ip` and `interface` may be NULL; both are copied. False: there are too many. */
-static bool add_address(
-    const struct reader *r, const xmlNode *node, struct config_group *group, const char *ip,
-    const char *interface)
-{
-    if (group->n_addresses == SITE_ADDRESSES_MAX) {
-        report_add(
-            r->report, BATON_LIMIT, r->file, xml_line(node),
-            "a group has at most %d floating addresses: remove some", SITE_ADDRESSES_MAX);
-        return false;
-    }
-    group->address[group->n_addresses++] =
-        (struct config_address){.ip = ip != NULL ? strdup(ip) : NULL,
-                                .interface = interface != NULL ? strdup(interface) : NULL,
-                                .line = xml_line(node)};
-    return true;
-}
-
-/* ip= is a list, with blanks or commas between. */
-static void read_address(const struct reader *r, const xmlNode *node, struct config_group *group)
-{
-    char *list = attribute_text(r, node, "ip"), *rest = NULL;
-    char *interface = attribute_checked(r, node, "interface", value_interface);
-    const char *ip = list != NULL ? strtok_r(list, ", ", &rest) : NULL, *wants;
-
-    if (ip == NULL) {
-        add_address(r, node, group, NULL, interface);
-    }
-    for (; ip != NULL; ip = strtok_r(NULL, ", ", &rest)) {
-        if (!value_prefixed(ip, &wants)) {
-            attribute_report_wrong(r, node, "ip", ip, wants);
-        } else if (!add_address(r, node, group, ip, interface)) {
-            break;
-        }
-    }
-    free(list);
-    free(interface);
-}
-
-/* Policies compare addresses with what the servers print, which is the short spelling. */
-static void finish_addresses(struct config_group *group)
-{
-    for (int i = 0; i < group->n_addresses; i++) {
-        if (group->address[i].ip != NULL) {
-            attribute_replace(&group->address[i].ip, value_canonical(group->address[i].ip));
-        }
-    }
-    if (group->n_addresses == 1 && group->address[0].ip == NULL &&
-        group->address[0].interface == NULL) {
-        group->n_addresses = 0; /* an empty <address/> says nothing */
-    }
-    group->floating = group->address[0].ip;
-    group->interface = group->address[0].interface;
-}
-
 /* What the group says itself comes first; where both say something else, nobody knows
  * which is meant. */
 static void read_smartermail(
     const struct reader *r, const xmlNode *node, struct config_group *group)
 {
     char *file = attribute_path(r, node, "failover-config");
-    struct config_address *first = &group->address[0];
     struct config_failover failover;
-    const char *ip;
+    const char *ip, *first;
 
     if (file == NULL || !smartermail_read(file, &failover, r->report)) {
         free(file);
@@ -238,16 +183,12 @@ static void read_smartermail(
     }
     ip = failover.failover_ip_address;
     group->enabled = failover.is_enabled;
-    if (ip != NULL && group->n_addresses == 0) {
-        add_address(r, node, group, NULL, NULL);
-    }
-    if (ip != NULL && first->ip == NULL) {
-        first->ip = text_format("%s/%d", ip, strchr(ip, ':') != NULL ? 128 : 32);
-    } else if (ip != NULL && !value_same_address(ip, first->ip)) {
+    first = ip != NULL ? resources_default_address(r, node, group, ip) : NULL;
+    if (first != NULL && !value_same_address(ip, first)) {
         report_add(
             r->report, BATON_INVALID, r->file, xml_line(node),
             "group \"%s\": <address> says %s, but FailoverIPAddress in %s says %s: %s",
-            group->name != NULL ? group->name : "?", first->ip, file, ip,
+            group->name != NULL ? group->name : "?", first, file, ip,
             group->n_addresses > 1 ? "name that address first" : "make them equal");
     }
     if (group->share == NULL && failover.shared_system_files_path != NULL) {
@@ -274,8 +215,10 @@ static void read_marks(const struct reader *r, const xmlNode *node, struct confi
 static void read_group_child(
     const struct reader *r, const xmlNode *node, struct config_group *group)
 {
-    if (attribute_element_is(node, "address")) {
-        read_address(r, node, group);
+    if (attribute_element_is(node, "resources")) {
+        resources_parse(r, node, group);
+    } else if (attribute_element_is(node, "require")) {
+        resources_read_require(r, node, group);
     } else if (attribute_element_is(node, "share")) {
         read_share(r, node, group);
     } else if (attribute_element_is(node, "marks")) {
@@ -301,6 +244,28 @@ static int by_priority(const void *a, const void *b)
     const struct config_node *x = a, *y = b;
 
     return x->priority != y->priority ? x->priority - y->priority : x->line - y->line;
+}
+
+/* Without priorities, the order of the file is the order of preference. */
+static void settle_priorities(const struct reader *r, struct config_group *group)
+{
+    int given = 0;
+
+    for (int i = 0; i < group->n_nodes; i++) {
+        given += group->node[i].priority != 0;
+    }
+    for (int i = 0; i < group->n_nodes; i++) {
+        struct config_node *node = &group->node[i];
+
+        if (given == 0) {
+            node->priority = i + 1;
+        } else if (node->priority == 0 && r->report->count == 0) {
+            report_add(
+                r->report, BATON_INVALID, r->file, node->line,
+                "this <node> has no priority, but another one has: give one to all or to none");
+        }
+    }
+    qsort(group->node, (size_t)group->n_nodes, sizeof group->node[0], by_priority);
 }
 
 static void read_group(const struct reader *r, const xmlNode *node)
@@ -333,8 +298,8 @@ static void read_group(const struct reader *r, const xmlNode *node)
             read_smartermail(r, child, group);
         }
     }
-    finish_addresses(group);
-    qsort(group->node, (size_t)group->n_nodes, sizeof group->node[0], by_priority);
+    resources_list_addresses(group);
+    settle_priorities(r, group);
 }
 
 /* ---- The whole ---- */
@@ -456,6 +421,34 @@ void read_part(const xmlDoc *doc, const char *file, struct config *config, struc
     }
 }
 
+/* The default policy is installed beside the Lua library, which <lua> may name after the groups. */
+static void settle_policy(
+    const struct config *config, struct config_group *group, struct report *report)
+{
+    char *beside;
+
+    if (group->policy_file != NULL || report->count > 0) {
+        return;
+    }
+    if (group->n_resources == 0) {
+        report_add(
+            report, BATON_INVALID, group->file, group->line,
+            "group \"%s\" has nothing to run: add <resources>, or a <policy file=> that names them",
+            group->name);
+        return;
+    }
+    beside = text_format("%s/../policies/default.lua", config->lua_directory);
+    group->policy_file = realpath(beside, NULL);
+    free(beside);
+    if (group->policy_file == NULL) {
+        group->policy_file = strdup(BATON_DATA_DIR "/policies/default.lua");
+    } else {
+        files_check(
+            FILES_READABLE, "the default policy", group->policy_file, group->file, group->line,
+            report);
+    }
+}
+
 void read_config(const xmlDoc *doc, const char *file, struct config *config, struct report *report)
 {
     const xmlNode *root = xmlDocGetRootElement((xmlDoc *)(uintptr_t)doc), *node;
@@ -478,6 +471,9 @@ void read_config(const xmlDoc *doc, const char *file, struct config *config, str
         report_add(
             report, BATON_INVALID, file, xml_line(root),
             "<baton> needs a <group>: add it here, or as a file in conf.d");
+    }
+    for (i = 0; i < config->n_groups; i++) {
+        settle_policy(config, &config->group[i], report);
     }
     config->secret_name = calloc((size_t)config->n_secrets + 1, sizeof config->secret_name[0]);
     for (i = 0; i < config->n_secrets; i++) {

@@ -27,6 +27,7 @@
 #define BATON_ENGINE_WORLD_H
 
 #include "base/error.h"
+#include "base/site.h"
 #include "engine/group/group.h"
 #include "engine/lease/kv.h"
 
@@ -147,10 +148,6 @@ enum world_address_op {
     WORLD_ADDRESS_PRESENT,  /* WORLD_OK: there; WORLD_FAIL: not there */
     WORLD_ADDRESS_ANNOUNCE, /* only if the node has it */
     WORLD_ADDRESS_UNIQUE, /* WORLD_FAIL: another machine answers for it; `out` is its MAC address */
-};
-
-struct world_pair {
-    const char *name, *value;
 };
 
 typedef void world_heard_fn(void *arg, const char *out, size_t len);

@@ -142,7 +142,7 @@ function minihost.new(options)
         to_base64 = minihost.to_base64,
         now = function() return host.time end,
         wall = function() return host.wall end,
-        group = { name = "mail", nodes = {}, witnesses = {}, moves = {} },
+        group = { name = "mail", nodes = {}, witnesses = {}, resources = {}, requires = {}, moves = {} },
     }
     for key, value in pairs(options.group or {}) do
         env.group[key] = value

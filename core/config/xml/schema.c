@@ -43,12 +43,16 @@ static bool is_called(const xmlNode *node, const char *name)
     return node->type == XML_ELEMENT_NODE && strcmp((const char *)node->name, name) == 0;
 }
 
-/* Of a node of the schema, where it is plain text. */
+#define ANY_NAME "*"
+
+/* The name of a node of the schema; ANY_NAME if it has <anyName> instead. */
 static const char *name_of(const xmlNode *node)
 {
     const xmlAttr *name = xmlHasProp((xmlNode *)(uintptr_t)node, (const xmlChar *)"name");
 
-    assert(name != NULL);
+    if (name == NULL) {
+        return ANY_NAME;
+    }
     assert(name->children != NULL);
     return (const char *)name->children->content;
 }
@@ -70,8 +74,14 @@ static void collect(const xmlNode *pattern, bool required, bool many, struct con
 static void collect_one(const xmlNode *node, bool required, bool many, struct content *content)
 {
     if (is_called(node, "element") || is_called(node, "attribute")) {
-        struct allowed *item = &content->item[content->count++];
+        struct allowed *item;
 
+        for (int i = 0; i < content->count; i++) {
+            if (content->item[i].is == node) {
+                return; /* It is in several branches of a choice. */
+            }
+        }
+        item = &content->item[content->count++];
         assert(content->count <= ALLOWED_MAX);
         snprintf(item->name, sizeof item->name, "%s", name_of(node));
         item->is = node;
@@ -109,7 +119,8 @@ static const struct allowed *schema_find(
 
     for (i = 0; i < content->count; i++) {
         if (content->item[i].element == element &&
-            strcmp(content->item[i].name, (const char *)name) == 0) {
+            (strcmp(content->item[i].name, (const char *)name) == 0 ||
+             strcmp(content->item[i].name, ANY_NAME) == 0)) {
             return &content->item[i];
         }
     }
@@ -177,7 +188,7 @@ static void walk_attribute(
             list_of(content, false, text, sizeof text));
         return;
     }
-    value = xml_attribute(node, allowed->name);
+    value = xml_attribute(node, (const char *)attr->name);
     if (value != NULL && words_of(allowed->is, value, &found, text, sizeof text) > 0 && !found) {
         report_add(
             w->report, BATON_INVALID, w->file, xml_line(node),

@@ -38,6 +38,8 @@ enum fact {
     F_GATEWAY,
     F_PEERS,
     F_WITNESSES,
+    F_GROUP_RESOURCES,
+    F_GROUP_REQUIRES,
     F_EPOCH,
     F_PAUSED,
     F_MOVES,
@@ -118,13 +120,22 @@ static const struct name {
 },
   group_names[] =
       {
-          {"name", F_NAME},           {"holder", F_GROUP_HOLDER},
-          {"nodes", F_NODES},         {"floating", F_FLOATING},
-          {"addresses", F_ADDRESSES}, {"interface", F_INTERFACE},
-          {"share", F_SHARE},         {"gateway", F_GATEWAY},
-          {"witnesses", F_WITNESSES}, {"epoch", F_EPOCH},
-          {"paused", F_PAUSED},       {"moves", F_MOVES},
-          {"peers", F_PEERS},         {NULL, 0},
+          {"name", F_NAME},
+          {"holder", F_GROUP_HOLDER},
+          {"nodes", F_NODES},
+          {"floating", F_FLOATING},
+          {"addresses", F_ADDRESSES},
+          {"interface", F_INTERFACE},
+          {"share", F_SHARE},
+          {"gateway", F_GATEWAY},
+          {"witnesses", F_WITNESSES},
+          {"resources", F_GROUP_RESOURCES},
+          {"requires", F_GROUP_REQUIRES},
+          {"epoch", F_EPOCH},
+          {"paused", F_PAUSED},
+          {"moves", F_MOVES},
+          {"peers", F_PEERS},
+          {NULL, 0},
 },
   probe_names[] = {
       {"ok", F_OK},
@@ -406,6 +417,34 @@ static void push_addresses(lua_State *L, const struct site *site)
     }
 }
 
+/* [-0, +1] MAY_THROW */
+static void push_pairs(lua_State *L, const struct world_pair *pair, int count)
+{
+    lua_createtable(L, 0, count);
+    for (int i = 0; i < count; i++) {
+        lua_pushstring(L, pair[i].value);
+        lua_setfield(L, -2, pair[i].name);
+    }
+}
+
+/* [-0, +1] MAY_THROW */
+static void push_elements(lua_State *L, const struct site_element *element, int count)
+{
+    lua_createtable(L, count, 0);
+    for (int i = 0; i < count; i++) {
+        lua_createtable(L, 0, 4);
+        lua_pushstring(L, element[i].tag);
+        lua_setfield(L, -2, "tag");
+        push_pairs(L, element[i].attribute, element[i].n_attributes);
+        lua_setfield(L, -2, "attributes");
+        push_pairs(L, element[i].setting, element[i].n_settings);
+        lua_setfield(L, -2, "settings");
+        lua_pushfstring(L, "%s:%d", element[i].file, element[i].line);
+        lua_setfield(L, -2, "where");
+        lua_rawseti(L, -2, i + 1);
+    }
+}
+
 /* Fields that the configuration says; false if it is none of them. */
 static bool push_group_site(lua_State *L, enum fact fact)
 {
@@ -421,6 +460,12 @@ static bool push_group_site(lua_State *L, enum fact fact)
         return true;
     case F_ADDRESSES:
         push_addresses(L, site);
+        return true;
+    case F_GROUP_RESOURCES:
+        push_elements(L, site->resource, site->n_resources);
+        return true;
+    case F_GROUP_REQUIRES:
+        push_elements(L, site->requirement, site->n_requirements);
         return true;
     case F_INTERFACE:
         lua_pushstring(L, site->interface);

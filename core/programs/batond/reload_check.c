@@ -54,7 +54,7 @@ static bool keeps_address(const struct config_group *wanted, struct site_address
     bool kept = false;
 
     for (int i = 0; i < wanted->n_addresses; i++) {
-        const struct config_address *address = &wanted->address[i];
+        const struct site_address *address = &wanted->address[i];
 
         kept = kept || ((same(address->ip, old.ip) || same(address->ip, ip)) &&
                         same(address->interface, old.interface));

@@ -66,7 +66,7 @@ cat >"$work/baton.xml" <<END
   <lua directory="$work/lua"/><hooks directory="$work/hooks"/><log to="stderr"/>
   <secret name="windows" file="$work/password"/>
   <group name="mail">
-    <address ip="10.9.0.100/24"/><readiness enabled="no"/>
+    <resources><address ip="10.9.0.100/24"/></resources><readiness enabled="no"/>
     <policy file="$work/smartermail-nlb.lua">
       $(printf '<set name="%s" value="%s"/>' submission_port 0 imap_port 0 pop3_port 0 web_port 0 winrm_port "$port" \
         every 0.3 timeout 1 fall 2 rise 1 settle 0.5 restarts 0 failback false look_deadline 1 \

@@ -67,7 +67,7 @@ cat >"$work/baton.xml" <<END
   <control socket="control.sock"/>
   <lua directory="$source/lua"/>
   <group name="mail">
-    <address ip="10.9.0.100/24" interface="eth0"/>
+    <resources><address ip="10.9.0.100/24" interface="eth0"/></resources>
     <share path="/srv/mail"/>
     <gateway address="10.9.0.254"/>
     <policy file="$source/policies/postfix-floating-ip.lua">

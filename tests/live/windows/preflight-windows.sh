@@ -36,7 +36,7 @@ cat >"$work/baton.xml" <<END
   <lua directory="$work/lua"/><hooks directory="$work/hooks"/><log to="stderr"/>
   $(hosts_secrets)
   <group name="mail">
-    <address ip="127.0.0.100/8"/><share path="\\\\NAS01\\SmarterMail" $hosts_share_login/>
+    <resources><address ip="127.0.0.100/8"/></resources><share path="\\\\NAS01\\SmarterMail" $hosts_share_login/>
     <policy file="$work/smartermail-nlb.lua"><set name="licence_until" value="2099-12-31"/></policy>
     $(hosts_nodes)
   </group>
@@ -126,7 +126,7 @@ lua 'lab.server02.nlb.name = "server02.example.org"' >/dev/null
 cp "$work/baton.xml" "$work/own.xml"
 lua 'return lab.file(lab.server01, [[C:\Program Files (x86)\SmarterTools\SmarterMail\Service\failoverConfig.xml]])' \
     >"$work/failoverConfig.xml"
-sed -i "s,<address .*,<smartermail failover-config='failoverConfig.xml'/>," "$work/baton.xml"
+sed -i "s,<resources>.*,<smartermail failover-config='failoverConfig.xml'/>," "$work/baton.xml"
 look
 ok "the share is a second hop" red share server01 "Add the share's own user= and password= to <share>"
 lua 'lab.shares["\\\\NAS01\\SmarterMail"].delegated = true' >/dev/null

@@ -93,7 +93,7 @@ cat >"$work/baton.xml" <<END
   <lua directory="$work/lua"/><hooks directory="$work/hooks"/><log to="stderr"/>
   $(hosts_secrets)
   <group name="mail">
-    <address ip="127.0.0.100/8"/><share path="\\\\NAS01\\SmarterMail" $hosts_share_login/>
+    <resources><address ip="127.0.0.100/8"/></resources><share path="\\\\NAS01\\SmarterMail" $hosts_share_login/>
     <policy file="$work/smartermail-nlb.lua">
       <set name="submission_port" value="0"/><set name="imap_port" value="0"/><set name="pop3_port" value="0"/>
       <set name="web_port" value="0"/><set name="licence_until" value="2099-12-31"/>

@@ -7,7 +7,7 @@
   <hooks directory="../../../tests/scenario/config/hooks"/>
 
   <group name="mail">
-    <address ip="10.9.0.100/24" interface="eth0"/>
+    <resources><address ip="10.9.0.100/24" interface="eth0"/></resources>
     <share path="/srv/mail"/>
     <gateway address="10.9.0.254"/>
     <witness address="10.9.0.253" port="53"/>

@@ -10,7 +10,7 @@
   <secret name="admin" file="secret.example"/>
 
   <group name="mail">
-    <address ip="10.9.0.100/24"/>
+    <resources><address ip="10.9.0.100/24"/></resources>
     <share path="\\NAS01\SmarterMail"/>
     <gateway address="10.9.0.254"/>
     <witness address="10.9.0.253" port="53"/>

@@ -13,7 +13,7 @@
 static const char config[] =
     "<baton>\n"
     "  <group name=\"mail\">\n"
-    "    <address ip=\"10.9.0.100/24\" interface=\"eth0\"/>\n"
+    "    <resources><address ip=\"10.9.0.100/24\" interface=\"eth0\"/></resources>\n"
     "    <policy file=\"mail.lua\"><set name=\"port\" value=\"25\"/></policy>\n"
     "    <node name=\"server01\" address=\"10.9.0.1\" priority=\"1\"><ssh/></node>\n"
     "    <node name=\"server02\" address=\"10.9.0.2\" priority=\"2\"><ssh/></node>\n"

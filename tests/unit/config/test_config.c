@@ -53,7 +53,7 @@ TEST(everything_that_can_be_said_is_read)
           "<node name='a' address='10.9.0.1' priority='3'>\n"
           "  <ssh user='root' port='2222' identity='id' known-hosts='known' host='a.lan'/></node>\n"
           "<gateway address='10.9.0.254'/><share path='/srv/mail'/>\n"
-          "<address interface='eth0' ip='10.9.0.100/24'/>\n"
+          "<resources><address interface='eth0' ip='10.9.0.100/24'/></resources>\n"
           "</group></baton>\n");
     g = &config->group[0];
     ck_assert_str_eq(config->hooks_user, "root");
@@ -101,7 +101,7 @@ TEST(the_api_may_listen_everywhere)
 #define WINDOWS(attributes)                                                                        \
     TOP_SECRET "<node name='w' address='10.9.0.4' priority='1'><winrm " attributes "/></node>\n"   \
                "</group></baton>"
-#define UNIT "<policy file='p.lua'><set name='unit' value='db.service'/></policy>\n"
+#define UNIT "<resources><unit name='db.service'/></resources>\n"
 #define TOP_SECRET                                                                                 \
     "<baton><secret name='s' file='token'/><group name='mail'>\n"                                  \
     "<share path='\\\\NAS01\\SmarterMail'/><marks directory='D:\\marks'/>\n" POLICY
@@ -284,7 +284,7 @@ static const struct {
     {"<baton/>\n", 1, "<baton> needs a <group>"},
     {"<group/>\n", 1, "the outermost element is <group>, not <baton>"},
     {"<baton xmlns='urn:x'/>\n", 1, "of a namespace"},
-    {GROUP(NODES), 2, "<group> needs a <policy>"},
+    {GROUP(NODES), 2, "has nothing to run: add <resources>"},
     {GROUP(POLICY), 2, "<group> needs a <node>"},
     {GROUP(POLICY NODES "<node name='x' address='10.9.0.3' priority='3'/>\n"), 6,
      "needs one way to reach it, <ssh/>, <winrm/> or <local/>, and has none"},
@@ -303,30 +303,40 @@ static const struct {
     {TOP("<lua directory='p.lua'/>\n"), 2, "is not a folder"},
     {"<baton><group name='-x'>\n" POLICY NODES "</group></baton>", 1,
      "name=\"-x\" must be letters"},
-    {GROUP(POLICY NODES "<address ip='10.9.0.300/24'/>\n"), 6,
+    {GROUP(POLICY NODES "<resources><address ip='10.9.0.300/24'/></resources>\n"), 6,
      "ip=\"10.9.0.300/24\" must be an address with its prefix length"},
-    {GROUP(POLICY NODES "<address ip='10.9.0.100'/>\n"), 6, "with its prefix length"},
-    {GROUP(POLICY NODES "<address ip='10.9.0.100/33'/>\n"), 6, "with its prefix length"},
-    {GROUP(POLICY NODES "<address ip='10.9.0.0/24'/>\n"), 6, "the network or broadcast address"},
-    {GROUP(POLICY NODES "<address ip='10.9.0.255/24'/>\n"), 6, "the network or broadcast"},
-    {GROUP(POLICY NODES "<address ip='fd00::/64'/>\n"), 6, "the network or broadcast"},
-    {GROUP(POLICY NODES "<address ip='127.0.0.1/8'/>\n"), 6,
+    {GROUP(POLICY NODES "<resources><address ip='10.9.0.100'/></resources>\n"), 6,
+     "with its prefix length"},
+    {GROUP(POLICY NODES "<resources><address ip='10.9.0.100/33'/></resources>\n"), 6,
+     "with its prefix length"},
+    {GROUP(POLICY NODES "<resources><address ip='10.9.0.0/24'/></resources>\n"), 6,
+     "the network or broadcast address"},
+    {GROUP(POLICY NODES "<resources><address ip='10.9.0.255/24'/></resources>\n"), 6,
+     "the network or broadcast"},
+    {GROUP(POLICY NODES "<resources><address ip='fd00::/64'/></resources>\n"), 6,
+     "the network or broadcast"},
+    {GROUP(POLICY NODES "<resources><address ip='127.0.0.1/8'/></resources>\n"), 6,
      "no client can reach the floating address 127.0.0.1/8"},
-    {GROUP(POLICY NODES "<address ip='::1/128'/>\n"), 6, "no client can reach"},
-    {GROUP(POLICY NODES "<address interface='eth0'/>\n"), 6, "has an interface but no ip"},
-    {GROUP(POLICY NODES "<address ip='10.9.0.1/24'/>\n"), 4, "as its own"},
-    {GROUP(POLICY NODES "<address ip='10.9.0.9/24' interface='way-too-long-name'/>\n"), 6,
-     "name of a network interface"},
+    {GROUP(POLICY NODES "<resources><address ip='::1/128'/></resources>\n"), 6,
+     "no client can reach"},
+    {GROUP(POLICY NODES "<resources><address interface='eth0'/></resources>\n"), 6,
+     "has an interface but no ip"},
+    {GROUP(POLICY NODES "<resources><address ip='10.9.0.1/24'/></resources>\n"), 4, "as its own"},
+    {GROUP(POLICY NODES
+           "<resources><address ip='10.9.0.9/24' interface='way-too-long-name'/></resources>\n"),
+     6, "name of a network interface"},
     {GROUP(POLICY NODES "<gateway address='gw'/>\n"), 6, "must be an IPv4 or IPv6 address"},
     {GROUP(POLICY NODES "<gateway address='0.0.0.0'/>\n"), 6, "must be an IPv4 or IPv6 address"},
     {GROUP(POLICY NODES "<gateway address='10.9.0.1'/>\n"), 4,
      "<gateway> has the address 10.9.0.1 of node \"server01\", which is silent when"},
-    {GROUP(POLICY NODES "<address ip='10.9.0.9/24'/><gateway address='10.9.0.9'/>\n"), 2,
-     "<gateway> has the floating address 10.9.0.9, which is silent when"},
+    {GROUP(POLICY NODES
+           "<resources><address ip='10.9.0.9/24'/></resources><gateway address='10.9.0.9'/>\n"),
+     2, "<gateway> has the floating address 10.9.0.9, which is silent when"},
     {GROUP(POLICY NODES "<witness address='10.9.0.2' port='25'/>\n"), 5,
      "<witness> has the address 10.9.0.2 of node \"server02\""},
-    {GROUP(POLICY NODES "<address ip='fd00::9/64'/><witness address='fd00:0::9' port='25'/>\n"), 2,
-     "<witness> has the floating address fd00:0::9"},
+    {GROUP(POLICY NODES "<resources><address ip='fd00::9/64'/></resources><witness "
+                        "address='fd00:0::9' port='25'/>\n"),
+     2, "<witness> has the floating address fd00:0::9"},
     {GROUP(POLICY NODES "<witness address='10.9.0.7' port='0'/>\n"), 6, "a number from 1 to 65535"},
     {GROUP(POLICY NODES "<witness address='10.9.0.7' port='65536'/>\n"), 6, "port=\"65536\""},
     {GROUP(POLICY NODES "<share path='mail'/>\n"), 6, "must be an absolute path"},
@@ -608,13 +618,13 @@ static void put_failover(const char *text)
 
 TEST(a_floating_address_may_be_on_a_tiny_network_or_all_on_one_machine)
 {
-    loads(GROUP("<address ip='10.9.0.8/31'/>" POLICY NODES));
-    loads(GROUP("<address ip='10.9.0.9/31'/>" POLICY NODES));
-    loads(GROUP("<address ip='10.9.0.255/32'/>" POLICY NODES));
-    loads(GROUP("<address ip='10.9.0.255/23'/>" POLICY NODES));
-    loads(GROUP("<address ip='fd00::/127'/>" POLICY NODES));
-    loads(GROUP("<address ip='fd00::ffff/112'/>" POLICY NODES));
-    loads(GROUP("<address ip='127.0.0.100/8'/>" POLICY
+    loads(GROUP("<resources><address ip='10.9.0.8/31'/></resources>" POLICY NODES));
+    loads(GROUP("<resources><address ip='10.9.0.9/31'/></resources>" POLICY NODES));
+    loads(GROUP("<resources><address ip='10.9.0.255/32'/></resources>" POLICY NODES));
+    loads(GROUP("<resources><address ip='10.9.0.255/23'/></resources>" POLICY NODES));
+    loads(GROUP("<resources><address ip='fd00::/127'/></resources>" POLICY NODES));
+    loads(GROUP("<resources><address ip='fd00::ffff/112'/></resources>" POLICY NODES));
+    loads(GROUP("<resources><address ip='127.0.0.100/8'/></resources>" POLICY
                 "<node name='a' address='127.0.0.1' priority='1'><ssh/></node>"
                 "<node name='b' address='127.0.0.2' priority='2'><ssh/></node>"));
 }
@@ -624,8 +634,9 @@ TEST(a_group_has_several_addresses)
     struct site site;
     char text[SITE_ADDRESSES_TEXT_MAX];
 
-    loads(GROUP("<address ip='10.9.0.100/24, FD00:0::100/64\n 10.9.0.101/24' interface='eth0'/>\n"
-                "<address ip='10.8.0.100/16' interface='eth1'/>\n" POLICY NODES));
+    loads(GROUP("<resources><address ip='10.9.0.100/24, FD00:0::100/64\n 10.9.0.101/24' "
+                "interface='eth0'/>\n"
+                "<address ip='10.8.0.100/16' interface='eth1'/></resources>\n" POLICY NODES));
     config_site(config, &config->group[0], &site);
     ck_assert_str_eq(
         site_addresses_text(&site, text), "10.9.0.100/24 fd00::100/64 10.9.0.101/24 10.8.0.100/16");
@@ -633,7 +644,8 @@ TEST(a_group_has_several_addresses)
     ck_assert_str_eq(site_address(&site, 3).interface, "eth1");
 }
 
-#define SECOND(ip) "<address ip='10.9.0.100/24 fd00::100/64'/>\n<address ip='" ip "'/>\n"
+#define SECOND(ip)                                                                                 \
+    "<resources><address ip='10.9.0.100/24 fd00::100/64'/>\n<address ip='" ip "'/></resources>\n"
 
 TEST(each_address_is_checked_at_its_line)
 {
@@ -647,16 +659,77 @@ TEST(each_address_is_checked_at_its_line)
         GROUP(SECOND("10.9.0.101/24") "<gateway address='10.9.0.101'/>" POLICY NODES), 2,
         "<gateway> has the floating address");
     refused(
-        GROUP(SECOND("::a/8 ::b/8 ::c/8 ::d/8 ::e/8 ::f/8 ::10/8") POLICY NODES), 4, "at most 8");
-    refused(
         GROUP(SECOND("10.9.0.101/24' interface='eth0") POLICY NODES), 3,
         "has no interface, but another one has");
     refused(
         TOP("<group name='web'>" SECOND("10.9.0.101/24") POLICY NODES
             "</group>\n"
-            "<group name='ftp'><address ip='10.9.0.7/24 10.9.0.101/24'/>" POLICY NODES
-            "</group>\n"),
+            "<group name='ftp'><resources><address ip='10.9.0.7/24 "
+            "10.9.0.101/24'/></resources>" POLICY NODES "</group>\n"),
         8, "two groups have the floating address 10.9.0.101/24");
+}
+
+/* A group with `addresses` addresses and `units` units. Element n is in line 3 + n. */
+static const char *group_of_size(int addresses, int units)
+{
+    static char list[8192], text[9000];
+    size_t len = 0;
+
+    for (int i = 0; i < addresses + units; i++) {
+        len += (size_t)snprintf(
+            list + len, sizeof list - len,
+            i < addresses ? "<address ip='10.9.1.%d/16'/>\n" : "<unit name='u%d'/>\n", i + 1);
+    }
+    snprintf(text, sizeof text, GROUP("<resources>\n%s</resources>" NODES), list);
+    return text;
+}
+
+TEST(a_group_has_at_most_64_addresses_and_32_other_resources)
+{
+    loads(group_of_size(64, 32));
+    ck_assert_int_eq(config->group[0].n_resources, 96);
+    refused(group_of_size(65, 0), 3 + 65, "at most 64 floating addresses");
+    refused(group_of_size(1, 33), 3 + 34, "at most 32 resources");
+}
+
+TEST(resources_and_requirements_keep_their_order_attributes_and_lines)
+{
+    struct site site;
+
+    loads(GROUP("<require unit='haproxy.service' port='80'/><resources>\n"
+                "<own-kind name='data'><set name='options' value=''/></own-kind>\n"
+                "<address ip='10.9.0.100/24 FD00:0::100/64' interface='eth0'/>\n"
+                "<unit name='apache2.service' port='80'/></resources>\n"
+                "<node name='b' address='10.9.0.2'><ssh/></node>"
+                "<node name='a' address='10.9.0.1'><ssh/></node>"));
+    config_site(config, &config->group[0], &site);
+    ck_assert_int_eq(site.n_resources, 4);
+    ck_assert_str_eq(site.resource[0].tag, "own-kind");
+    ck_assert_str_eq(site.resource[0].setting[0].name, "options");
+    ck_assert_str_eq(site_attribute(&site.resource[2], "ip"), "fd00::100/64");
+    ck_assert_str_eq(site_attribute(&site.resource[3], "port"), "80");
+    ck_assert_int_eq(site.resource[3].line, 6);
+    ck_assert_str_eq(site_attribute(&site.requirement[0], "unit"), "haproxy.service");
+    ck_assert_str_eq(strrchr(config->group[0].policy_file, '/'), "/default.lua");
+    ck_assert_str_eq(site.node[0].name, "b");
+    ck_assert_int_eq(site.node[1].priority, 2);
+}
+
+TEST(mistakes_in_resources_are_named)
+{
+    refused(GROUP("<address ip='10.9.0.100/24'/>" POLICY NODES), 3, "unknown element <address>");
+    refused(
+        GROUP("<resources><address ip='10.9.0.9/24' port='1'/></resources>" NODES), 3,
+        "unknown attribute \"port\" of <address>");
+    refused(
+        GROUP("<resources><unit><unit/></unit></resources>" NODES), 3, "unknown element <unit>");
+    refused(
+        GROUP("<resources><x><set name='a' value='1'/>\n<set name='a' "
+              "value='2'/></x></resources>" NODES),
+        4, "set twice");
+    refused(
+        GROUP(POLICY NODES "<node name='c' address='10.9.0.3'><ssh/></node>"), 6,
+        "give one to all or to none");
 }
 
 TEST(smartermail_gives_address_share_and_switch)
@@ -702,11 +775,13 @@ TEST(the_share_is_where_smartermails_service_folder_is)
 
 TEST(what_the_group_says_itself_must_agree_with_smartermail)
 {
-    static const char same[] = GROUP(
-        "<smartermail failover-config='failoverConfig.xml'/>\n"
-        "<address ip='10.9.0.100/24' interface='eth0'/>\n<share path='/srv'/>\n" POLICY NODES);
-    static const char other[] = GROUP("<smartermail failover-config='failoverConfig.xml'/>\n"
-                                      "<address ip='10.9.0.101/24'/>\n" POLICY NODES);
+    static const char same[] =
+        GROUP("<smartermail failover-config='failoverConfig.xml'/>\n"
+              "<resources><address ip='10.9.0.100/24' interface='eth0'/></resources>\n<share "
+              "path='/srv'/>\n" POLICY NODES);
+    static const char other[] =
+        GROUP("<smartermail failover-config='failoverConfig.xml'/>\n"
+              "<resources><address ip='10.9.0.101/24'/></resources>\n" POLICY NODES);
 
     put_failover("<f><FailoverIPAddress>10.9.0.100</FailoverIPAddress><IsEnabled>True</IsEnabled>"
                  "<SharedSystemFilesPath>\\\\N\\S</SharedSystemFilesPath></f>");

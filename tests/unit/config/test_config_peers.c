@@ -126,7 +126,9 @@ TEST(a_command_is_split_at_blanks_and_args_stay_whole)
 
 TEST(an_address_with_its_interface_needs_no_stop)
 {
-    loads_as(IN_GROUP("<address ip='10.9.0.100/24' interface='eth0'/>\n"), "server01");
+    loads_as(
+        IN_GROUP("<resources><address ip='10.9.0.100/24' interface='eth0'/></resources>\n"),
+        "server01");
     ck_assert_int_eq(config->group[0].n_guardian, 0);
 }
 
@@ -290,7 +292,8 @@ static const struct {
      "only the guardian feeds the watchdog"},
     {IN_GROUP(""), 4,
      "group \"mail\": how does the guardian stop it? Add <guardian><stop command="},
-    {IN_GROUP("<address ip='10.9.0.100/24'/>\n"), 4, "how does the guardian stop it?"},
+    {IN_GROUP("<resources><address ip='10.9.0.100/24'/></resources>\n"), 4,
+     "how does the guardian stop it?"},
     {GUARDED(""), 5, "<guardian> needs a <stop>: add it"},
     {GUARDED("<stop/>"), 5, "<stop> needs the attribute \"command\""},
     {GUARDED("<stop command='systemctl stop postfix; rm x'/>"), 5, "There is no shell"},

@@ -93,8 +93,8 @@ void new_print_group(const struct wizard *wizard, FILE *out)
 
     fprintf(out, "  <group name=\"%s\">\n", wizard->group);
     if (wizard->floating[0] != '\0') {
-        fprintf(out, "    <address ip=\"%s/%d\"", wizard->floating, wizard->prefix);
-        print_escaped(out, " interface=\"", wizard->interface, "\"/>\n");
+        fprintf(out, "    <resources><address ip=\"%s/%d\"", wizard->floating, wizard->prefix);
+        print_escaped(out, " interface=\"", wizard->interface, "\"/></resources>\n");
     }
     if (wizard->share[0] != '\0') {
         print_escaped(out, "    <share path=\"", wizard->share, "\"/>\n");

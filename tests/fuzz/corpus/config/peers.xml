@@ -16,7 +16,7 @@
     <failsafe port="7400" ca="100" certificate="100" key="100"/>
   </peers>
   <group name="mail">
-    <address ip="10.9.0.100/24" interface="eth0"/>
+    <resources><address ip="10.9.0.100/24" interface="eth0"/></resources>
     <gateway address="10.9.0.254"/>
     <policy file="100"/>
     <guardian>

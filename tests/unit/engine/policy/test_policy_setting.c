@@ -34,7 +34,8 @@ static void configure(const char *name, const char *value)
     ck_assert_ptr_nonnull(out);
     fprintf(
         out,
-        "<baton><group name='mail'><address ip='10.9.0.100/24' interface='eth0'/>\n"
+        "<baton><group name='mail'><resources><address ip='10.9.0.100/24' "
+        "interface='eth0'/></resources>\n"
         "<policy file='" SOURCE_DIR "/policies/postfix-floating-ip.lua'>\n"
         "<set name='settle' value='5'/>\n"
         "<set name='%s' value='%s'/>\n"

@@ -144,7 +144,7 @@ static struct world *world_of(const char *node)
         site.node[i].name = group.node[i].name;
         site.node[i].address = group.node[i].address;
     }
-    site.further[0].ip = second_address;
+    site.further = &(struct site_address){.ip = second_address};
     site.n_further = second_address != NULL;
     if (*client == NULL) {
         *client = lease_client_new(f.world, node, 1);

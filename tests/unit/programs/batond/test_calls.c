@@ -24,7 +24,7 @@ static const char config_text[] =
     "  <lua directory=\"" SOURCE_DIR "/lua\"/>\n"
     "  <secret name=\"token\" file=\"token\"/>\n"
     "  <group name=\"mail\">\n"
-    "    <address ip=\"10.9.0.100/24\" interface=\"eth0\"/>\n"
+    "    <resources><address ip=\"10.9.0.100/24\" interface=\"eth0\"/></resources>\n"
     "    <policy file=\"" SOURCE_DIR "/policies/postfix-floating-ip.lua\">"
     "<set name=\"rise\" value=\"3\"/></policy>\n"
     "    <node name=\"server01\" address=\"10.9.0.1\" priority=\"1\"><ssh/></node>\n"

@@ -506,13 +506,13 @@ TEST(a_reload_takes_no_other_floating_address)
     int from;
     pid_t pid;
 
-    floating = "<address ip=\"10.9.0.100/24\" interface=\"eth0\"/>";
+    floating = "<resources><address ip=\"10.9.0.100/24\" interface=\"eth0\"/></resources>";
     put_config(NULL);
     put_file("up-mail-server01", "");
     pid = start_daemon(&from);
     wait_for_state("READY=1");
-    reload_with(pid, "<address ip=\"10.9.0.101/24\" interface=\"eth0\"/>");
-    reload_with(pid, "<address ip=\"10.9.0.100/24\" interface=\"eth1\"/>");
+    reload_with(pid, "<resources><address ip=\"10.9.0.101/24\" interface=\"eth0\"/></resources>");
+    reload_with(pid, "<resources><address ip=\"10.9.0.100/24\" interface=\"eth1\"/></resources>");
     reload_with(pid, "");
     kill(pid, SIGTERM);
     finish(pid, from);

@@ -40,7 +40,7 @@ static void write_config_with(const char *policy, const char *unconfirmed)
         file,
         "<baton><lua directory=\"" SOURCE_DIR
         "/lua\"/><hooks directory=\".\"/><group name=\"mail\">\n"
-        "  <address ip=\"10.9.0.100/24\" interface=\"eth0\"/>\n"
+        "  <resources><address ip=\"10.9.0.100/24\" interface=\"eth0\"/></resources>\n"
         "  <policy file=\"" SOURCE_DIR "/%s\"><set name=\"unconfirmed\" value=\"%s\"/></policy>\n"
         "  <node name=\"server01\" address=\"10.9.0.1\" priority=\"1\"><ssh/></node>\n"
         "  <node name=\"server02\" address=\"10.9.0.2\" priority=\"2\"><ssh/></node>\n"

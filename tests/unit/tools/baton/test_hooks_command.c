@@ -28,8 +28,8 @@ static void up(void)
     snprintf(
         text, sizeof text,
         "<baton><state directory=\"state\"/><control socket=\"sock\"/><lua directory=\"" SOURCE_DIR
-        "/lua\"/><hooks directory=\"hooks\"%s/>\n<group name=\"mail\"><address "
-        "ip=\"10.9.0.100/24\"/><policy file=\"" SOURCE_DIR
+        "/lua\"/><hooks directory=\"hooks\"%s/>\n<group name=\"mail\"><resources><address "
+        "ip=\"10.9.0.100/24\"/></resources><policy file=\"" SOURCE_DIR
         "/tests/unit/fixtures/preflight.lua\"/>\n"
         "<node name=\"server01\" address=\"127.0.0.1\" priority=\"1\"><ssh port=\"1\"/></node>\n"
         "<node name=\"server02\" address=\"127.0.0.2\" priority=\"2\"><ssh port=\"1\"/></node>\n"

@@ -24,8 +24,8 @@ static void configure(const char *sets)
     snprintf(
         text, sizeof text,
         "<baton><state directory=\"state\"/><control socket=\"sock\"/><lua directory=\"" SOURCE_DIR
-        "/lua\"/><hooks directory=\"hooks\"/>\n<group name=\"mail\"><address "
-        "ip=\"10.9.0.100/24\"/><share path=\"%sshare\"/><marks keep=\"no\"/>"
+        "/lua\"/><hooks directory=\"hooks\"/>\n<group name=\"mail\"><resources><address "
+        "ip=\"10.9.0.100/24\"/></resources><share path=\"%sshare\"/><marks keep=\"no\"/>"
         "<policy file=\"" SOURCE_DIR "/tests/unit/fixtures/preflight.lua\">%s</policy>\n"
         "<node name=\"server01\" address=\"127.0.0.1\" priority=\"1\"><local/></node>\n"
         "<node name=\"server02\" address=\"127.0.0.2\" priority=\"2\"><ssh port=\"1\"/></node>\n"
@@ -303,7 +303,8 @@ TEST(among_peers_only_this_node)
         "<baton><state directory=\"state\"/><control socket=\"sock\"/>"
         "<lua directory=\"" SOURCE_DIR "/lua\"/><hooks directory=\"hooks\"/>\n"
         "<peers self=\"server02\"><etcd><endpoint url=\"http://127.0.0.1:1\"/></etcd></peers>\n"
-        "<group name=\"mail\"><address ip=\"10.9.0.100/24\" interface=\"lo\"/>"
+        "<group name=\"mail\"><resources><address ip=\"10.9.0.100/24\" "
+        "interface=\"lo\"/></resources>"
         "<share path=\"%sshare\"/><policy file=\"" SOURCE_DIR
         "/tests/unit/fixtures/preflight.lua\"/>\n"
         "<guardian><stop command=\"true\"/></guardian>"

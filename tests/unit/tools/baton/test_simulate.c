@@ -110,20 +110,21 @@ static void set_up(void)
     unsetenv("NO_COLOR");
     setenv("TERM", "xterm", 1);
     write_text(
-        "baton.xml", "<baton>\n"
-                     "  <state directory=\"state\"/>\n"
-                     "  <lua directory=\"" SOURCE_DIR "/lua\"/>\n"
-                     "  <hooks directory=\"" SOURCE_DIR "/tests/scenario/config/hooks\"/>\n"
-                     "  <group name=\"mail\">\n"
-                     "    <address ip=\"10.9.0.100/24\" interface=\"eth0\"/>\n"
-                     "    <gateway address=\"10.9.0.254\"/>\n"
-                     "    <policy file=\"" SOURCE_DIR "/policies/postfix-floating-ip.lua\"/>\n"
-                     "    <node name=\"server01\" address=\"10.9.0.1\" priority=\"1\"><ssh "
-                     "user=\"root\"/></node>\n"
-                     "    <node name=\"server02\" address=\"10.9.0.2\" priority=\"2\"><ssh "
-                     "user=\"root\"/></node>\n"
-                     "  </group>\n"
-                     "</baton>\n");
+        "baton.xml",
+        "<baton>\n"
+        "  <state directory=\"state\"/>\n"
+        "  <lua directory=\"" SOURCE_DIR "/lua\"/>\n"
+        "  <hooks directory=\"" SOURCE_DIR "/tests/scenario/config/hooks\"/>\n"
+        "  <group name=\"mail\">\n"
+        "    <resources><address ip=\"10.9.0.100/24\" interface=\"eth0\"/></resources>\n"
+        "    <gateway address=\"10.9.0.254\"/>\n"
+        "    <policy file=\"" SOURCE_DIR "/policies/postfix-floating-ip.lua\"/>\n"
+        "    <node name=\"server01\" address=\"10.9.0.1\" priority=\"1\"><ssh "
+        "user=\"root\"/></node>\n"
+        "    <node name=\"server02\" address=\"10.9.0.2\" priority=\"2\"><ssh "
+        "user=\"root\"/></node>\n"
+        "  </group>\n"
+        "</baton>\n");
     write_text("good.lua", "%s", GOOD);
     write_text("broken.lua", "%s", BROKEN);
 }
@@ -334,7 +335,8 @@ TEST(json_has_whole_commands)
         "long.xml",
         "<baton><state directory=\"state\"/><lua directory=\"" SOURCE_DIR "/lua\"/>\n"
         "<hooks directory=\"" SOURCE_DIR "/tests/scenario/config/hooks\"/>\n"
-        "<group name=\"shop\"><address ip=\"10.9.0.100/24\" interface=\"eth0\"/>\n"
+        "<group name=\"shop\"><resources><address ip=\"10.9.0.100/24\" "
+        "interface=\"eth0\"/></resources>\n"
         "<policy file=\"" SOURCE_DIR "/policies/generic-service.lua\">\n"
         "<set name=\"start_command\" value=\"echo %0300d; start-the-shop\"/>\n"
         "<set name=\"stop_command\" value=\"stop-the-shop\"/>\n"
