@@ -119,8 +119,8 @@ local function add_requirements(list, requires, set)
         if type(name) ~= "string" or item and type(item) ~= "table" then
             error("requires must name its probes or resources: { share = probe.share {} }", 0)
         elseif resource.is(item) then
-            list.probes[name] = apply_schedule(item.probe or item.port and port_probe(item) or status_probe(item, set),
-                set, "all")
+            local p = item.probe or item.probes and item.probes[name] or item.port and port_probe(item)
+            list.probes[name] = apply_schedule(p or status_probe(item, set), set, "all")
             list.services[name], list.other_ports[item.port or 0] = item, true
             table.insert(list.own, name)
             table.insert(list.required, name)

@@ -41,6 +41,7 @@ resource.status_timeout = 5
 ---@field after_stop? fun(node: Node)   runs when the resource is proven stopped, and may wait
 ---@field start_timeout? number seconds, only if they are configured; otherwise the status may report them
 ---@field stop_timeout? number
+---@field start_grace? number   seconds after a successful start in which its status may still say stopped or failed
 ---@field address? boolean      clients reach the group through it: if it is lost, it is put back without a restart
 ---@field exclusive? boolean    false: it may run on two nodes, and its stop is not awaited (true)
 ---@field stops_first? boolean  it is stopped before all others, whatever its place in the list
@@ -60,7 +61,7 @@ local KEYS = {
     kill = "command", status = "command", parse = "function", explain = "command", before_stop = "function",
     after_stop = "function", start_timeout = "number", stop_timeout = "number", address = "boolean",
     exclusive = "boolean", stops_first = "boolean", port = "number", expect = "string", shared_port = "boolean",
-    probe = "table", probes = "table", check = "string", checks = "table", unit = "string",
+    probe = "table", probes = "table", check = "string", checks = "table", unit = "string", start_grace = "number",
 }
 
 -- The fields that every kind accepts from its user.
@@ -209,6 +210,9 @@ local function request_single_status(r, node)
     if result.unknown then
         return nil, remote.complaint(result)
     end
+    if result.failed and (result.out or ""):find "^no interface" then
+        return { state = "stopped", unready = true, detail = "there is no interface " .. r.status.interface }
+    end
     return { state = result.ok and "running" or "stopped", detail = result.ok and "up" or "not there" }
 end
 
@@ -233,10 +237,9 @@ function resource.status_checker(list, ports)
     return function(node)
         local statuses, answer = { ports = {} }, nil
         if #items > 0 then
-            local system = remote.is_windows(node) and "windows" or "linux"
-            requests[system] = requests[system] or status_request.build(items, system)
-            requests[system].timeout = resource.status_timeout
-            local result = node:exec(requests[system])
+            requests[node] = requests[node] or status_request.build(items, node)
+            requests[node].timeout = resource.status_timeout
+            local result = node:exec(requests[node])
             if not result.ok then
                 return nil, remote.complaint(result)
             end
@@ -259,6 +262,8 @@ function resource.status_checker(list, ports)
                 statuses.ports[items[i].port] = status
             elseif status and status.state ~= "unknown" then
                 statuses.boot, statuses.shutdown = status.detail, status.state == "stopped"
+            else
+                statuses.boot = false
             end
         end
         return statuses
@@ -371,13 +376,15 @@ function resource.start(r, node, timeout, is_ready)
     if sent == nil then
         return nil, why
     end
+    local grace_until = now() + (r.start_grace or 0)
     return poll(r, node, first, function(status)
         if status.state == "running" then
+            grace_until = -math.huge
             if is_ready then
                 return is_ready()
             end
             return true, r.name .. " is running"
-        elseif not sent or status.state == "failed" or status.state == "stopped" then
+        elseif not sent or (status.state == "failed" or status.state == "stopped") and now() >= grace_until then
             return false, explain_failure(r, node,
                 why or ("%s is %s after its start: %s"):format(r.name, status.state, status.detail))
         end

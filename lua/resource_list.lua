@@ -3,8 +3,10 @@
 -- The engine calls these functions through the policy host. The default health and remediation read what the last
 -- status checks have found.
 
-local remote   = require "remote"
-local resource = require "resource"
+local remote         = require "remote"
+local resource       = require "resource"
+local shutdown       = require "shutdown"
+local status_request = require "status_request"
 
 local resource_list = {}
 
@@ -164,7 +166,7 @@ function List:apply_probes(node, i, status)
 end
 
 -- Who listens on the port of a stopped resource, unless another resource or a requirement explains that.
-function List:find_listener(statuses)
+function List:find_listener(node, statuses)
     local explained = {}
     for i, r in ipairs(self) do
         if r.port and statuses[i].state ~= "stopped" then
@@ -173,7 +175,7 @@ function List:find_listener(statuses)
     end
     for port, status in pairs(statuses.ports) do
         if status.state == "running" and not explained[port] then
-            return ("%s listens on port %d"):format(status.detail, port)
+            return ("%s listens on port %d"):format(status_request.name_listener(port, node) or status.detail, port)
         end
     end
 end
@@ -228,7 +230,7 @@ function List:status(node)
         end
         return nil, why
     end
-    local listener = self:find_listener(statuses)
+    local listener = self:find_listener(node, statuses)
     local flat = { statuses.boot or "", statuses.shutdown or false, listener or "" }
     for i in ipairs(self) do
         local status = statuses[i]
@@ -242,6 +244,16 @@ function List:status(node)
             status.stop_timeout or 0, status.detail }, 1, 5, #flat + 1, flat)
     end
     local runs, detail, share = self:summarize(statuses, listener)
+    local seen = self.seen[node]
+    -- This is not a part of the start: it would lengthen the outage, and an adopted service had no start.
+    -- The dry run of `baton restrict` gets an answer without a boot, and must see this request too.
+    local is_due = statuses.boot == false or statuses.boot and runs and node.state == "Active"
+    if is_due and seen.prepared_boot ~= statuses.boot then
+        seen.prepared_boot = statuses.boot -- first, because shadow mode ends the task at the request
+        if not shutdown.prepare(self, node, resource.status_timeout) then
+            seen.prepared_boot = nil
+        end
+    end
     return runs, detail, share, flat
 end
 

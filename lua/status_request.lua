@@ -9,11 +9,13 @@
 -- started on this node. A port is "stopped: …" or "running: who listens". The node is "running: BOOT", where
 -- BOOT identifies its boot, or "stopped: BOOT" if it has stopped all resources by itself while it shuts down.
 
-local remote = require "remote"
+local remote   = require "remote"
+local shutdown = require "shutdown"
 
 local status_request = {}
 
 local BATCH = script_file "resource/status.sh"
+local LISTENERS = script_file "linux/listeners.sh"
 
 local STATES = { stopped = true, starting = true, running = true, stopping = true, failed = true, unknown = true }
 
@@ -44,12 +46,30 @@ end
 
 ---@alias StatusItem { command: string[], share: boolean?, thing: string }|{ port: integer }|{ node: true }
 
-local NODE = { "sh", "-c", 'read -r boot </proc/sys/kernel/random/boot_id; echo "running: $boot"', "sh" }
+-- A listener at another address belongs to another group.
+local function listener_command(port, node, ...)
+    local addresses = { node.address }
+    for i, place in ipairs(group.addresses) do
+        addresses[i + 1] = place.ip
+    end
+    return remote.shell(LISTENERS, port, table.concat(addresses, " "), ...)
+end
 
-local function build_linux(items)
+--- Ask which process listens on a port of a Linux node. That is too slow for each status check. Waits.
+---@param port integer
+---@param node Node
+---@return string? process  "pid 4711 (postgres)"
+function status_request.name_listener(port, node)
+    local result = not remote.is_windows(node)
+        and node:exec { command = listener_command(port, node, "-p"), timeout = 1 }
+    local status = result and result.ok and status_request.parse_line(result.out)
+    return status and status.state == "running" and status.detail or nil
+end
+
+local function build_linux(items, node)
     local words = {}
     for _, item in ipairs(items) do
-        local command = item.command or item.node and NODE or { "echo", "unknown: listeners are not checked" }
+        local command = item.command or item.node and shutdown.status or listener_command(item.port, node)
         local first = command[1] == "sudo" and command[2] == "-n" and param.sudo and 3 or 1 -- The batch runs as root.
         words[#words + 1] = #command - first + 1
         table.move(command, first, #command, #words + 1, words)
@@ -57,12 +77,12 @@ local function build_linux(items)
     return { command = remote.shell(BATCH, table.unpack(words)) }
 end
 
---- Build the request, for `node:exec`. It can be sent many times, to any node of that operating system.
+--- Build the request, for `node:exec`. It can be sent many times.
 ---@param items StatusItem[]
----@param system "linux"|"windows"
+---@param node Node
 ---@return table request  without a timeout
-function status_request.build(items, system)
-    local request = system == "windows" and require("windows").status_request(items) or build_linux(items)
+function status_request.build(items, node)
+    local request = remote.is_windows(node) and require("windows").status_request(items) or build_linux(items, node)
     local things = {}
     for i, item in ipairs(items) do
         things[i] = item.port and "port:" .. item.port or item.node and "node" or item.thing

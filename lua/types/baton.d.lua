@@ -73,6 +73,13 @@ function Node:exec(request) end
 ---@field ip string          "10.9.0.100"
 ---@field interface string?  on the nodes
 
+--- A child of <resources>, or a <require>. An <address> with several ips is one element for each.
+---@class Element
+---@field tag string                        "unit"
+---@field attributes table<string, string>
+---@field settings table<string, string>    its <set> children
+---@field where string                      "FILE:LINE", for error messages
+
 --- The group. Name, floating … witnesses are known while the policy is loaded; the rest only
 --- in verdicts, probes and actions.
 ---@class Group
@@ -88,6 +95,8 @@ function Node:exec(request) end
 ---@field share string?       path on the nodes
 ---@field gateway string?     pinged to find out if the controller is cut off
 ---@field peers boolean       there is a Baton on every node, and each looks after its own
+---@field resources Element[] the children of <resources>, in start order
+---@field requires Element[]  the <require> elements
 ---@field witnesses string[]  "address:port" each
 group = {}
 

@@ -258,6 +258,10 @@ static void affect(struct sim *sim, struct event *event)
         event->node == GROUP_NOBODY) {
         return;
     }
+    /* Every simulated node runs the stop list at its shutdown. */
+    if (strcmp(event->more->words, "shutdown.prepare") == 0) {
+        return;
+    }
     if (strcmp(event->more->words, "share.sync") == 0) {
         event->applied = lifecycle_sync(sim, event->node);
         event->end = event->applied ? event->end : END_LATE;

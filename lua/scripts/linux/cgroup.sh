@@ -1,4 +1,5 @@
 # shellcheck shell=sh
+# shellcheck disable=SC2034  # another script follows
 # Functions for the cgroup of a unit, which outlives the unit as long as it has a process.
 
 # find_cgroup UNIT SLICE [PATH]: sets $cgroup. systemd forgets the PATH when a unit ends, even if processes remain.

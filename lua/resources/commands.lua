@@ -1,0 +1,61 @@
+--- A service with commands of its own, or an init script. With systemd it runs in a transient unit, so that none of
+--- its processes is overlooked.
+
+local remote   = require "remote"
+local resource = require "resource"
+
+local commands = {}
+
+local UNIT    = script_file "linux/cgroup.sh" .. "\n" .. script_file "commands/unit.sh" .. "\n"
+local JOURNAL = script_file "systemd/journal.sh" .. "\n"
+
+local START  = UNIT .. JOURNAL .. script_file "commands/start.sh"
+local STOP   = UNIT .. JOURNAL .. script_file "commands/stop.sh"
+local KILL   = UNIT .. JOURNAL .. script_file "commands/kill.sh" .. "\n" .. script_file "commands/stop.sh"
+local STATUS = UNIT .. script_file "commands/status.sh"
+
+local START_GRACE = 30 -- seconds; a daemon may write its pid file after the start command has ended
+
+--- A word for a line of /bin/sh that stands for exactly this text.
+---@param text string
+---@return string
+function commands.quote(text)
+    return "'" .. text:gsub("'", "'\\''") .. "'"
+end
+
+--- A service from lines for /bin/sh. `status` exits with 0 if it runs, and with 3 if it does not.
+---@param options { name: string, start: string, stop: string, status: string, kill?: string, init?: string }
+---  also the options of resource.new. init: a script of /etc/init.d, instead of the lines
+---@return Resource
+function commands.new(options)
+    local lines = { start = options.start, stop = options.stop, status = options.status }
+    if options.init then
+        local init = "service " .. commands.quote(options.init)
+        -- LSB: 1 and 2 say that it is dead and has left a file behind.
+        lines = { start = init .. " start", stop = init .. " stop",
+            status = init .. " status; case $? in 0) ;; 1 | 2 | 3) exit 3 ;; *) exit 4 ;; esac" }
+    end
+    local name = options.name or options.init or group.name
+    for _, key in ipairs { "start", "stop", "status" } do
+        if type(lines[key]) ~= "string" then
+            error(("commands %s: %s is missing; it is a line for /bin/sh"):format(name, key), 0)
+        end
+    end
+    local unit = ("baton-%s-%s"):format(group.name, name):gsub("[^%w%-]", "_")
+    return resource.new({
+        kind = "commands", name = name, system = "linux", unit = options.init, start_grace = START_GRACE,
+        start = remote.shell(START, unit, lines.start, lines.status),
+        stop = remote.shell(STOP, unit, lines.stop, lines.status),
+        kill = remote.shell(KILL, unit, options.kill or lines.stop, lines.status),
+        status = remote.shell(STATUS, unit, lines.status),
+    }, options)
+end
+
+--- <commands name= start= stop= status= kill=/> or <commands name= init=/>
+---@return Resource
+function commands.from_xml(element)
+    return commands.new(resource.read_attributes(element,
+        { name = "string!", start = "string", stop = "string", status = "string", kill = "string", init = "string" }))
+end
+
+return commands

@@ -1,0 +1,22 @@
+# shellcheck shell=sh
+# shellcheck disable=SC2154  # follows unit.sh
+# Runs the status command, which exits with 0 if the resource runs and with 3 if not, and prints the state.
+output=$(sh -c "$line" 2>&1 </dev/null)
+code=$?
+if unit_has_processes "$stop_unit"; then
+    echo 'stopping: the stop command runs'
+elif [ $code = 0 ]; then
+    ! $systemd || unit_has_processes "$unit" || true 2>/dev/null >"$outside"
+    echo 'running: the status command says so'
+elif unit_has_processes "$unit"; then
+    case $(systemctl is-active -- "$unit") in
+    activating) echo 'starting: the start command runs' ;;
+    deactivating) echo "stopping: $left" ;;
+    *) echo "failed: the status command exits with $code, but $left" ;;
+    esac
+elif [ $code = 3 ]; then
+    echo 'stopped: the status command says so'
+else
+    printf '%s\n' "the status command exits with $code${output:+: $output}" >&2
+    exit 1
+fi

@@ -1,0 +1,23 @@
+# shellcheck shell=sh
+# shellcheck disable=SC2154  # follows unit.sh and systemd/journal.sh
+# Runs the stop command, and then ends what the start command has left. Many stop commands fail if nothing runs. That
+# is harmless if the resource has run only in its unit, the unit is empty, and the status command $3 agrees.
+is_stopped() {
+    $systemd && [ ! -e "$outside" ] && ! unit_has_processes "$unit" || return 1
+    sh -c "$3" >/dev/null 2>&1 </dev/null
+    [ $? = 3 ]
+}
+if $systemd && [ -h "/run/systemd/units/invocation:$unit" ] && [ "$(systemctl is-active -- "$unit")" = activating ]; then
+    systemctl stop -- "$unit"
+fi
+# shellcheck disable=SC3013
+if ! $systemd || [ /proc/self/ns/mnt -ef /proc/1/ns/mnt ]; then
+    run_directly || is_stopped "$@" || exit 1
+else
+    ! unit_has_processes "$stop_unit" || systemctl stop -- "$stop_unit"
+    run_in_unit "$stop_unit" --collect || is_stopped "$@" || { print_journal "$stop_unit" >&2; exit 1; }
+fi
+$systemd || exit 0
+[ ! -e "$outside" ] || rm -f "$outside"
+# 5: there is no such unit.
+systemctl stop -- "$unit" 2>/dev/null || [ $? = 5 ]

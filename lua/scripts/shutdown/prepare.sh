@@ -1,0 +1,28 @@
+# shellcheck shell=sh
+# Leaves the transient unit $1, which runs the script $2 when the machine shuts down. If the script succeeds, the unit
+# creates the file "stopped", and keeps sshd and the network up until status.sh has seen it, for at most 10 s.
+# shellcheck disable=SC3013,SC3067  # dash, bash and BusyBox have -ef and -O
+[ -O /run/systemd/system ] && [ /proc/self/ns/net -ef /proc/1/ns/net ] && read -r init </proc/1/comm || exit 0
+case $init in systemd | init) ;; *) exit 0 ;; esac
+set -e
+umask 077
+mkdir -p "/run/$1"
+cd "/run/$1"
+printf '%s' "$2" >stop.new
+mv stop.new stop
+[ ! -h "/run/systemd/units/invocation:$1.service" ] || exit 0
+cat >shut-down <<'END'
+[ "$(systemctl is-system-running)" = stopping ] && sh ./stop >/dev/null && : >stopped || exit 0
+for _ in $(seq 100); do
+    [ ! -e fetched ] || exec sleep 1
+    sleep 0.1
+done
+END
+# A stop job runs before those of the units in After=. This login lives in a scope of its own.
+after='ssh.service sshd.service network.target network-online.target remote-fs.target dbus.service'
+after="$after systemd-logind.service systemd-user-sessions.service"
+after="$after $(sed -n 's,^.*/\(session-[^/]*\.scope\)$,\1,p' /proc/self/cgroup | head -n 1)"
+systemd-run --quiet --collect --unit "$1" --description='Hand over to another node at shutdown' --service-type=oneshot \
+    --property=RemainAfterExit=yes --property=After="$after" --property=TimeoutStopSec=330 \
+    --property=WorkingDirectory="/run/$1" --property=ExecStop='/bin/sh ./shut-down' --setenv=PATH="$PATH" \
+    --setenv=HOME="$HOME" /bin/true
