@@ -8,8 +8,8 @@ lab_serve_on server01 || lab_broken "can't start the service"
 {
     lab_group_xml "${LAB_QUICK[@]}"
     # shellcheck disable=SC2034  # for the lab
-    SERVICE_SETTINGS=('start_command=id -un >/tmp/cache' 'stop_command=rm -f /tmp/cache'
-        'status_command=test -e /tmp/cache || exit 3')
+    SERVICE_SETTINGS=('start=id -un >/tmp/cache' 'stop=rm -f /tmp/cache'
+        'status=test -e /tmp/cache || exit 3')
     LAB_GROUP=cache LAB_LOGIN=root LAB_INTERFACE='' lab_group_xml timeout=3 | sed '/<share/d'
 } | lab_configure_groups
 lab_start_batond && wait_for 90 lab_on server01 test -s /tmp/cache || lab_broken "the second group does not start"

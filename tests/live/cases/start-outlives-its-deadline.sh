@@ -12,6 +12,6 @@ lab_write server02 /opt/start 755 <<<"#!/bin/sh
 sudo -n sh -c 'RECOVERY=600 setsid /opt/record-server 7001 $LAB_SHARE >/dev/null 2>&1 &'
 RECOVERY=600 /opt/record-server $SERVICE_PORT $LAB_SHARE
 $START_DAEMON"
-lab_guard "${LAB_QUICK[@]}" start_command=/opt/start deadline=10 start_attempts=1
+lab_guard "${LAB_QUICK[@]}" start=/opt/start deadline=10 start_attempts=1
 
 try_to_move

@@ -9,6 +9,7 @@
 [ -n "${LAB_DIR:-}" ] || "$LAB_HERE/debian" "$1" || exit 1
 lab_enter systemd "$@"
 lab_load manual
+# shellcheck disable=SC2034  # for the lab
 LAB_IMAGE=$LAB_BUILD/lab/debian LAB_AT=server01 LAB_GROUP=served
 # The addresses of baton-peers(7), from which etcd computes the identifiers that the page shows.
 LAB_NET=10.9.0 LAB_FLOATING=10.9.0.100
@@ -28,9 +29,9 @@ configure() { # PEERS TRANSPORT1 TRANSPORT2 GUARDIAN
   <secret name="token" file="credential:token"/>
   $1
   <group name="$LAB_GROUP">
-    <address ip="$LAB_FLOATING/24" interface="$LAB_INTERFACE"/>
-    <policy file="generic-service.lua">
-      <set name="unit" value="records.service"/> <set name="port" value="$SERVICE_PORT"/>
+    <resources><address ip="$LAB_FLOATING/24" interface="$LAB_INTERFACE"/>
+      <unit name="records.service" port="$SERVICE_PORT"/></resources>
+    <policy>
       <set name="every" value="0.5"/> <set name="timeout" value="20"/> <set name="look_deadline" value="30"/>
     </policy>
     $4
@@ -65,7 +66,7 @@ check "it says what to do next" output_has "service batond start"
 check "without a configuration nothing runs and nothing has failed" \
     on sh -c '! systemctl is-active batond && ! systemctl is-failed batond'
 check "the manual and the policies are there" \
-    on ls /usr/share/man/man8/batond.8.gz /usr/share/baton/policies/generic-service.lua /usr/share/baton/lua/types/baton.d.lua
+    on ls /usr/share/man/man8/batond.8.gz /usr/share/baton/policies/default.lua /usr/share/baton/lua/types/baton.d.lua
 check "the score of the units is good" \
     on systemd-analyze security --no-pager --threshold=23 batond.service baton-guardian.service baton-runner.service
 

@@ -41,7 +41,7 @@ configure() { # FILE POLICY [ELEMENT]
 <node name="server02" address="127.0.0.2" priority="2"><ssh port="1"/></node></group></baton>
 END
 }
-generic='<policy file="policies/generic-service.lua"><set name="unit" value="planted-links.service"/></policy>'
+generic='<resources><unit name="planted-links.service"/></resources><policy file="policies/default.lua"/>'
 configure baton.xml "$generic" '<daemon user="nobody"/>'
 configure root.xml "$generic"
 configure setup.xml '<policy file="setup.lua"/>'

@@ -17,8 +17,8 @@ harden() {
 }
 
 other_group() { # NUMBER
-    LAB_GROUP=app$1 LAB_INTERFACE='' SERVICE_POLICY=generic-service.lua lab_group_xml "${LAB_QUICK[@]}" every=1 \
-        "start_command=touch /run/app$1" "stop_command=rm -f /run/app$1" "status_command=test -e /run/app$1 || exit 3"
+    LAB_GROUP=app$1 LAB_INTERFACE='' SERVICE_POLICY=default.lua lab_group_xml "${LAB_QUICK[@]}" every=1 \
+        "start=touch /run/app$1" "stop=rm -f /run/app$1" "status=test -e /run/app$1 || exit 3"
 }
 
 all_groups_well() {
