@@ -210,6 +210,10 @@ json_t *control_json_readiness(
  * it is then what it said last. A probe:
  * {"name","status":"ok|fail|unknown","last","resting":bool,["for_ms"],"detail"}, and unless it is
  * another peer's: "run",["age_ms"],"latency_us","value".
+ * A node also has "resources":[{"name","kind","state","detail",["for_ms"]}], which keep their last
+ * state while its "status" is unknown; "start_failure":null|{"step","error","time","age_ms"}; and
+ * "listener":null|TEXT, a process of no resource on a resource's port. A group also has
+ * "waiting":null|{"what","node","for_ms",["due_in_ms"],"detail"}: see node_view_wait.
  * A node in maintenance also has "maintenance_since","maintenance_for_ms",
  * "maintenance_until":TIME|null,["maintenance_left_ms"],"maintenance_forgotten":bool.
  * A plan that runs: {"id","kind","from":NODE|null,"taker":NODE|null,"epoch",

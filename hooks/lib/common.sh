@@ -198,10 +198,12 @@ sentence() {
         return
     fi
     case ${BATON_EVENT:-} in
+    down) what="DOWN: clients get no answer" ;;
+    up) what="up again" ;;
     failover) what="failover begins" ;;
-    failback) what="planned move begins" ;;
+    failback) what="failback begins" ;;
     completed) what="move completed and verified" ;;
-    cancelled) what="move cancelled, the holder is unchanged" ;;
+    cancelled) what="move cancelled, the active node is unchanged" ;;
     failed) what="move FAILED and was undone" ;;
     unexpected-instance)
         what="a node serves WITHOUT THE BATON and is stopped"

@@ -13,7 +13,7 @@ groups:
             The service is down or impaired for 30 s, and a failover has not ended it.
             Look: baton status {{ $labels.group }}. What it waits for: baton why {{ $labels.group }}.
 
-      - alert: BatonHolds
+      - alert: BatonBlocked
         expr: baton_group_blocked == 1
         labels: { severity: critical }
         annotations:
@@ -22,11 +22,11 @@ groups:
             Baton makes no move until somebody decides. baton status {{ $labels.group }} gives the reason
             and the commands that end it. The service stays where it is meanwhile.
 
-      - alert: BatonRogue
+      - alert: BatonUnexpectedInstance
         expr: increase(baton_notices_total{notice="unexpected-instance"}[10m]) > 0
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.group }}: a server served without the baton"
+          summary: "{{ $labels.group }}: a standby ran the service"
           description: >-
             Baton stops it by itself. Find out who started the service there, by hand or at boot:
             baton history {{ $labels.group }} --since 30m. Only Baton may start it.
@@ -50,6 +50,21 @@ groups:
           description: >-
             The step that did not work, and what it said, is in baton history {{ $labels.group }} --since 30m.
             Repair it before the next move needs it; baton preflight {{ $labels.group }} looks at all of it.
+
+      - alert: BatonStartFailed
+        expr: time() - baton_start_failure_timestamp_seconds < 900
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.group }}: {{ $labels.step }} failed on {{ $labels.node }}"
+          description: "The error: {{ $labels.error }}. Repair it before the next move needs that server."
+
+      - alert: BatonResourceStuck
+        expr: baton_resource_state{state=~"starting|stopping|failed"} == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.group }}: {{ $labels.resource }} on {{ $labels.node }} is in state {{ $labels.state }}"
+          description: "It has been for 5 minutes. Its last status is in baton status {{ $labels.group }}."
 
       - alert: BatonFailedOver
         expr: increase(baton_handovers_total{kind="failover",end="completed"}[15m]) > 0

@@ -79,7 +79,7 @@ void exposition_label(struct metrics_labels *labels, const char *name, const cha
     }
     text[len++] = '=';
     text[len++] = '"';
-    for (i = 0; i < GROUP_NAME_MAX && len < room && value[i] != '\0'; i++) {
+    for (i = 0; i < GROUP_TEXT_MAX && len < room && value[i] != '\0'; i++) {
         char byte = value[i];
 
         if (byte == '\\' || byte == '"' || byte == '\n') {
@@ -88,7 +88,7 @@ void exposition_label(struct metrics_labels *labels, const char *name, const cha
         if (byte == '\n') {
             byte = 'n';
         } else if ((unsigned char)byte >= 0x80) {
-            byte = '?'; /* configuration and policies take ASCII names only */
+            byte = '?'; /* names are ASCII, and an error may be cut inside a character */
         }
         text[len++] = byte;
     }

@@ -197,7 +197,7 @@ static bool is_out(const struct controller *controller)
 
     for (i = 0; i < group->n_nodes; i++) {
         if (node_view_node(controller, i, &copy)->state == FSM_ACTIVE) {
-            return false;
+            return node_view_serves(controller) == GROUP_NO;
         }
     }
     controller_sight(controller, &sight);

@@ -63,7 +63,7 @@ struct metrics_page {
 
 /* The labels of a series, without braces, escaped. */
 struct metrics_labels {
-    char text[4 * (2 * GROUP_NAME_MAX + 16)];
+    char text[4 * (2 * GROUP_NAME_MAX + 16) + 2 * GROUP_TEXT_MAX];
     size_t len;
 };
 

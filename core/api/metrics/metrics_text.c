@@ -82,7 +82,7 @@ static void active(struct place *place)
 
         count += node_view_node(place->controller, i, &copy)->state == FSM_ACTIVE;
     }
-    one(place, count > 0);
+    one(place, count > 0 && node_view_serves(place->controller) != GROUP_NO);
 }
 
 static void outage(struct place *place)
@@ -116,6 +116,17 @@ static void hold(struct place *place)
 
     for (i = GROUP_HOLD_NONE + 1; i < GROUP_HOLDS; i++) {
         with(place, "reason", group_hold_name((enum group_hold)i), (int)place->group->hold == i);
+    }
+}
+
+static void waiting(struct place *place)
+{
+    struct node_view_wait wait;
+
+    if (node_view_wait(place->controller, &wait)) {
+        exposition_label(&place->labels, "node", group_node_name(place->group, wait.node));
+        exposition_label(&place->labels, "what", wait.what);
+        format_seconds(place, place->now_ms - wait.since_ms);
     }
 }
 
@@ -330,6 +341,52 @@ static void maintenance_forgotten(struct place *place)
         group_maintenance_forgotten(&place->group->node[place->node], place->group->wall_ms));
 }
 
+static void label_resource(struct place *place, int i)
+{
+    exposition_label(&place->labels, "resource", place->group->rules.resource[i].name);
+    exposition_label(&place->labels, "kind", place->group->rules.resource[i].kind);
+}
+
+static void resource_state(struct place *place)
+{
+    size_t len = place->labels.len;
+
+    for (int i = 0; i < place->group->rules.n_resources; i++) {
+        label_resource(place, i);
+        for (int each = GROUP_RESOURCE_UNKNOWN; each <= GROUP_RESOURCE_FAILED; each++) {
+            with(
+                place, "state", group_resource_state_name((enum group_resource_state)each),
+                (int)place->shown->resource[i].status.state == each);
+        }
+        place->labels.len = len;
+    }
+}
+
+static void resource_age(struct place *place)
+{
+    size_t len = place->labels.len;
+
+    for (int i = 0; i < place->group->rules.n_resources; i++) {
+        if (place->shown->resource[i].status.state != GROUP_RESOURCE_UNKNOWN) {
+            label_resource(place, i);
+            format_seconds(place, place->now_ms - place->shown->resource[i].since_ms);
+            place->labels.len = len;
+        }
+    }
+}
+
+static void start_failure(struct place *place)
+{
+    const struct group_start_failure *failure =
+        controller_start_failure(place->controller, place->node);
+
+    if (failure != NULL) {
+        exposition_label(&place->labels, "step", failure->step);
+        exposition_label(&place->labels, "error", failure->error);
+        format_seconds(place, failure->wall_ms);
+    }
+}
+
 static const enum group_outcome outcomes[] = {GROUP_OK, GROUP_FAIL, GROUP_UNKNOWN};
 
 static void status(struct place *place)
@@ -388,7 +445,7 @@ static const struct metric {
      "the store, and watches none."},
 
     {"baton_group_active", GROUP, "gauge", active,
-     "1 while a node of the group is Active: it owns the group, serves and is verified. "
+     "1 while a node of the group is Active, and clients are not known to be without an answer. "
      "Absent while this peer can't see whether the active node serves."},
     {"baton_outage_seconds_total", GROUP, "counter", outage,
      "Time in which no node of the group was Active: the service was down, impaired or being "
@@ -402,6 +459,9 @@ static const struct metric {
     {"baton_group_blocked", GROUP, "gauge", hold,
      "1 for the reason why the group is blocked: it makes no move until somebody decides. All 0: "
      "it is not blocked."},
+    {"baton_group_waiting_seconds", GROUP, "gauge", waiting,
+     "How long the group has waited for the running step, or for a resource to start or stop. "
+     "Absent if it waits for nothing."},
     {"baton_group_shadow", GROUP, "gauge", shadow,
      "1 if batond only watches and says what it would do."},
     {"baton_group_moves", GROUP, "gauge", moves,
@@ -432,6 +492,14 @@ static const struct metric {
     {"baton_node_maintenance_forgotten", NODE, "gauge", maintenance_forgotten,
      "1 if the maintenance of the node has lasted 4 h or more, and has no end."},
 
+    {"baton_resource_state", NODE, "gauge", resource_state,
+     "1 for the state of the resource on the node. It keeps its last state while the node does not "
+     "answer."},
+    {"baton_resource_state_seconds", NODE, "gauge", resource_age,
+     "How long the resource has been in its state on the node."},
+    {"baton_start_failure_timestamp_seconds", NODE, "gauge", start_failure,
+     "When the last start on the node failed, with its error as a label. Absent once a start has "
+     "succeeded there."},
     {"baton_probe_status", PROBE, "gauge", status,
      "1 for the probe's status after rise and fall; all 0: it is not made on this node now."},
     {"baton_probe_observations_total", PROBE, "counter", observations,
@@ -459,7 +527,7 @@ static const struct metric {
      "Instructions of Lua that the policy has run, roughly, since it was loaded."},
     {"baton_lua_memory_bytes", GROUP, "gauge", lua_memory, "Memory that the policy has now."},
     {"baton_lua_memory_max_bytes", GROUP, "gauge", lua_memory_max,
-     "Memory that the policy may have; one that wants more is stopped, and its group holds."},
+     "Memory that the policy may have; one that wants more is stopped, and its group is blocked."},
 };
 
 static void write_node(const struct metric *metric, struct place *place)

@@ -38,7 +38,9 @@ const timed = step => (step.status === "running" ? { ...step, began: Date.now() 
 
 function take_group(group) {
     const now = Date.now();
-    for (const node of group.nodes) node.began = now - node.for_ms;
+    for (const one of [...group.nodes, ...group.nodes.flatMap(node => node.resources), group.waiting])
+        if (one?.for_ms != null) one.began = now - one.for_ms;
+    if (group.waiting?.due_in_ms) group.waiting.due = now + group.waiting.due_in_ms;
     for (const one of group.plans) one.steps = one.steps.map(timed);
     const plan = group.plans[0], before = known.moves.get(group.name);
     if (plan && before?.id !== plan.id) known.moves.set(group.name, { ...plan, at: now - plan.for_ms });

@@ -128,6 +128,22 @@ function probe(group, node, one) {
         state !== "ok" && el("span.detail", null, one.resting ? "not asked here" : one.detail));
 }
 
+const resource_sign = { running: "ok", stopped: "idle", starting: "move", stopping: "move", failed: "fail" };
+
+// A node that does not answer keeps the last states of its resources.
+function resource(node, one) {
+    const old = one.state !== "unknown" && node.status === "unknown" && !node.answers;
+    const settled = one.state === "running" || one.state === "stopped", sign = (!old && resource_sign[one.state]) || "unknown";
+    return el("li.resource." + sign, { "data-key": one.kind + " " + one.name }, icon(sign),
+        el("span.name", null, one.name),
+        el("span.number", null, old ? `was ${one.state}` : settled || one.began == null ? one.state : `${one.state} for ${span(Date.now() - one.began)}`),
+        !settled && one.detail && el("span.detail", null, one.detail));
+}
+
+const waiting = ({ waiting: wait }) => wait && Date.now() - wait.began >= 2000 && el("div.note.move", { "data-key": "waiting" },
+    el("p", null, el("b", null, `Waiting for “${wait.what}” on ${wait.node}, for ${span(Date.now() - wait.began)}. `),
+        wait.due && wait.due > Date.now() && `Timeout in ${span(wait.due - Date.now())}.`, wait.detail && el("span.detail", null, wait.detail)));
+
 function node_card(group, node, me, lost) {
     const fit = { no: "Unhealthy", unsure: "Not known to be healthy" }[node.healthy];
     return el("article.node", { "data-key": node.name },
@@ -139,6 +155,10 @@ function node_card(group, node, me, lost) {
             `${node.status === "stopped" ? "Does not serve" : "Not known to serve"}: ${node.status_why || node.state_why}`),
         !node.owns_group && node.status === "running" && !group.plans.length && el("p.bad", null, "Unexpected instance: it runs here, but this is not the active node"),
         node.alive === false && el("p.bad", null, "Its own Baton does not report"),
+        node.start_failure && el("p.bad", null,
+            `“${node.start_failure.step}” failed, ${moment(Date.parse(node.start_failure.time))}: ${node.start_failure.error}`),
+        node.listener && el("p.bad", null, `Unexpected listener: ${node.listener}`),
+        el("ul.resources", { "aria-label": `Resources on ${node.name}` }, node.resources?.map(one => resource(node, one))),
         el("ul.probes", null, node.probes.map(one => probe(group, node, one))),
         may_take_out(group, node, me) && el("div.orders", null, button("maintenance", "Maintenance…",
             { "data-node": node.name, "aria-label": `Maintenance of ${node.name}…`, disabled: Boolean(lost) })));
@@ -182,7 +202,7 @@ export function group_page({ group, me, lost, move, machine, rows, alone }) {
             el("h1", null, group.name, group.addresses?.length > 0 && el("span.address", null, " ", group.addresses.map(one => one.split("/")[0]).join(", "))),
             el("p.line", { "aria-live": "polite" }, told.line),
             el("p.soft", null, holder?.state === "Active" && group.serves === "yes" && told.level !== "move" ? `since ${moment(holder.began)}, for ${span(Date.now() - holder.began)}. ` : "", el("b", null, told.need)))),
-        decision(group, me), planned(group, me),
+        decision(group, me), waiting(group), planned(group, me),
         ...group.nodes.filter(node => node.maintenance).map(node => in_maintenance(group, node, me, lost)),
         order_bar(group, me, lost),
         el("div.columns", { "data-key": "columns" },

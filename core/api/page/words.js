@@ -30,7 +30,7 @@ export function headline({ headline: { level, busy, state, text } }) {
 // The same in short, from what `state` events have. { level: act|move|warn|ok, line, need }: act is for a person, now.
 export function verdict(group) {
     const holder = group.nodes.find(node => node.name === group.active_node);
-    const serves = holder?.status === "running";
+    const serves = holder?.status === "running" && group.serves === "yes";
     const runs = group.nodes.filter(node => node.status === "running").length > 1 && !group.sight ? "Runs TWICE"
         : group.serves === "no" ? "DOWN" : group.serves === "yes" && holder ? `Runs on ${holder.name}` : "May be DOWN";
     const say = (level, line, need) => ({ level, line, need, serves });
@@ -50,6 +50,7 @@ export function verdict(group) {
     if (holder.status === "stopped") return say("act", "DOWN", group.paused ? "Paused: Baton won't start it."
         : group.nodes.some(node => node.healthy === "yes") ? `${holder.name} is the active node, but the service is stopped.`
         : "No server is healthy. Repair one of them.");
+    if (group.serves === "no") return say("act", "DOWN", `Clients get no answer from ${holder.name}.`);
     if (!serves) return say("warn", runs, "Baton can't see whether it serves.");
     if (group.paused) return say("warn", runs, "Paused: it would not fail over.");
     if (holder.state !== "Active") return say("warn", runs, "The service is impaired. Look at what fails.");

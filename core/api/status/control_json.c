@@ -118,6 +118,69 @@ static void maintenance_fill(json_t *object, const struct group_node *node, int6
     }
 }
 
+static json_t *resources_json(
+    const struct moment *moment, const struct controller *controller, int index,
+    const struct group_node *node)
+{
+    const struct group_rules *rules = &controller_group(controller)->rules;
+    json_t *array = json_array();
+
+    for (int i = 0; i < rules->n_resources; i++) {
+        const struct group_resource *resource = &node->resource[i];
+        bool known = resource->status.state != GROUP_RESOURCE_UNKNOWN;
+        json_t *object = json_object();
+
+        set_status_text(object, "name", rules->resource[i].name);
+        set_status_text(object, "kind", rules->resource[i].kind);
+        set_status_text(object, "state", group_resource_state_name(resource->status.state));
+        if (known) {
+            set_int(object, "for_ms", ago_ms(moment, resource->since_ms));
+        }
+        set_status_text(
+            object, "detail",
+            known ? controller_resource_detail(controller, index, i) : resource->status.detail);
+        json_array_append_new(array, object);
+    }
+    return array;
+}
+
+static json_t *start_failure_json(
+    const struct moment *moment, const struct group_start_failure *failure)
+{
+    json_t *object;
+
+    if (failure == NULL) {
+        return json_null();
+    }
+    object = json_object();
+    set_status_text(object, "step", failure->step);
+    set_status_text(object, "error", failure->error);
+    set(object, "time", control_json_time(failure->wall_ms));
+    set_int(
+        object, "age_ms",
+        moment->wall_ms > failure->wall_ms ? moment->wall_ms - failure->wall_ms : 0);
+    return object;
+}
+
+static json_t *waiting_json(const struct moment *moment, const struct controller *controller)
+{
+    struct node_view_wait wait;
+    json_t *object;
+
+    if (!node_view_wait(controller, &wait)) {
+        return json_null();
+    }
+    object = json_object();
+    set_status_text(object, "what", wait.what);
+    set_node(object, "node", controller_group(controller), wait.node);
+    set_int(object, "for_ms", ago_ms(moment, wait.since_ms));
+    if (wait.due_ms != GROUP_NEVER_MS && wait.due_ms > moment->now_ms) {
+        set_int(object, "due_in_ms", wait.due_ms - moment->now_ms);
+    }
+    set_status_text(object, "detail", wait.detail);
+    return object;
+}
+
 static json_t *node_status_json(
     const struct moment *moment, const struct controller *controller, int index)
 {
@@ -146,6 +209,10 @@ static json_t *node_status_json(
         set_int(object, "status_age_ms", ago_ms(moment, node->serving_seen_ms));
         set_int(object, "status_for_ms", ago_ms(moment, node->serving_since_ms));
     }
+    set(object, "resources", resources_json(moment, controller, index, node));
+    set(object, "start_failure",
+        start_failure_json(moment, controller_start_failure(controller, index)));
+    set(object, "listener", node->listener[0] != '\0' ? text_json(node->listener) : json_null());
     set_bool(object, "answers", group_node_answers(group, index));
     set_bool(object, "clear", node->confirmed_out);
     if (group->peers != NULL) {
@@ -301,7 +368,7 @@ static const char *reason_without_etcd(const struct controller *controller)
 
     controller_sight(controller, &sight);
     if (sight.failsafe_holder != GROUP_NOBODY) {
-        return "the holder can't reach etcd, and keeps the baton by failsafe";
+        return "the active node can't reach etcd, and keeps the baton by failsafe";
     }
     return sight.stale_ms > 0
                ? "etcd is unreachable, so this node can neither take the baton nor pass it on"
@@ -386,7 +453,7 @@ json_t *control_json_group(const struct controller *controller, struct world *wo
     set_int(object, "epoch", group->epoch);
     set_status_text(object, "serves", group_answer_name(serves));
     if (serves == GROUP_NO) {
-        set_int(object, "down_for_ms", ago_ms(&moment, group->served_ms));
+        set_int(object, "down_for_ms", ago_ms(&moment, controller_served_ms(controller)));
     }
     set_bool(object, "shadow", group->shadow);
     if (group->shadow) {
@@ -410,6 +477,7 @@ json_t *control_json_group(const struct controller *controller, struct world *wo
         }
     }
     set(object, "plans", plans);
+    set(object, "waiting", waiting_json(&moment, controller));
     set(object, "policy", policy_json(controller_policy(controller)));
     set(object, "readiness",
         controller_readiness(controller) != NULL

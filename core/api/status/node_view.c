@@ -34,13 +34,15 @@ const struct group_node *node_view_node(
     const struct controller *controller, int node, struct group_node *copy)
 {
     static struct group_health unknown[GROUP_PROBES_MAX];
+    static struct group_resource unknown_resources[GROUP_RESOURCES_MAX];
     const struct group_node *last = &controller_group(controller)->node[node];
     struct controller_sight sight;
 
     if (!is_stale(controller, node, &sight)) {
         return with_report_time(controller_group(controller), node, copy);
     }
-    *copy = (struct group_node){.priority = last->priority, .health = unknown};
+    *copy = (struct group_node){
+        .priority = last->priority, .health = unknown, .resource = unknown_resources};
     copy->state = FSM_UNKNOWN;
     copy->fit = copy->serving = GROUP_UNSURE;
     copy->state_since_ms = copy->fit_since_ms = sight.current_ms;
@@ -76,5 +78,70 @@ enum group_answer node_view_serves(const struct controller *controller)
     return sight.failsafe_holder != GROUP_NOBODY ||
                    (sight.stale_ms > 0 && group->holder != group->peers->self)
                ? GROUP_UNSURE
-               : group_serves(group);
+               : controller_serves(controller);
+}
+
+/* The first resource on `node` that is starting or stopping, or -1. */
+static int find_transition(const struct controller *controller, int node)
+{
+    struct group_node copy;
+    const struct group_node *shown = node_view_node(controller, node, &copy);
+
+    for (int i = 0; i < controller_group(controller)->rules.n_resources; i++) {
+        if (shown->resource[i].status.state == GROUP_RESOURCE_STARTING ||
+            shown->resource[i].status.state == GROUP_RESOURCE_STOPPING) {
+            return i;
+        }
+    }
+    return -1;
+}
+
+static bool find_running_step(const struct controller *controller, struct node_view_wait *wait)
+{
+    const struct group *group = controller_group(controller);
+    const struct group_plan *plan = &group->plan[0];
+    const struct group_step_state *step;
+    int resource;
+
+    if (plan->kind == GROUP_PLAN_NONE || plan->step >= plan->n_steps) {
+        return false;
+    }
+    step = &plan->steps[plan->step];
+    if (step->status != GROUP_STEP_RUNNING || step->node < 0) {
+        return false;
+    }
+    resource = find_transition(controller, step->node);
+    wait->node = step->node;
+    group_step_words(group, step->kind, step->action, wait->what, sizeof wait->what);
+    wait->detail = resource < 0 ? "" : controller_resource_detail(controller, step->node, resource);
+    wait->since_ms = step->began_ms;
+    wait->due_ms = step->due_ms;
+    return true;
+}
+
+bool node_view_wait(const struct controller *controller, struct node_view_wait *wait)
+{
+    const struct group *group = controller_group(controller);
+
+    if (find_running_step(controller, wait)) {
+        return true;
+    }
+    for (int node = 0; node < group->n_nodes; node++) {
+        int i = find_transition(controller, node);
+
+        if (i >= 0 && group_node_answers(group, node)) {
+            const struct group_resource *resource = &group->node[node].resource[i];
+
+            wait->node = node;
+            snprintf(
+                wait->what, sizeof wait->what, "%s %s",
+                resource->status.state == GROUP_RESOURCE_STARTING ? "start" : "stop",
+                group->rules.resource[i].name);
+            wait->detail = controller_resource_detail(controller, node, i);
+            wait->since_ms = resource->since_ms;
+            wait->due_ms = GROUP_NEVER_MS;
+            return true;
+        }
+    }
+    return false;
 }

@@ -18,7 +18,20 @@ const char *node_view_status(enum group_answer running);
 /* Is the node's own Baton known to run? Without peers: true. */
 bool node_view_alive(const struct controller *controller, int node);
 
-/* As group_serves, but old news of the other nodes says nothing. */
+/* As controller_serves, but old news of the other nodes says nothing. */
 enum group_answer node_view_serves(const struct controller *controller);
+
+/* What a group is waiting for. */
+struct node_view_wait {
+    int node;
+    char what[GROUP_TEXT_MAX]; /* "start postfix" */
+    const char *detail;        /* of the resource's last status; valid until the next event */
+    int64_t since_ms;
+    int64_t due_ms; /* its timeout; GROUP_NEVER_MS if none is known */
+};
+
+/* The running step of the plan, else a resource that is starting or stopping on a node that
+ * answers. Returns false if there is neither. */
+bool node_view_wait(const struct controller *controller, struct node_view_wait *wait);
 
 #endif

@@ -9,7 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ETCD "To see why: etcdctl endpoint health --cluster"
+#define ETCD         "To see why: etcdctl endpoint health --cluster"
+#define LONG_WAIT_MS 2000 /* a shorter wait is not in the headline */
 
 void verdict_say(char *text, size_t size, const char *format, ...)
 {
@@ -80,17 +81,78 @@ static void replace_state(struct verdict *verdict, const char *state)
 
 /* ---- Causes ---------------------------------------------------------------------------------- */
 
+/* Adds the error of the last failed start on `node`. Returns false if there is none. */
+static bool add_start_failure(const json_t *node, struct verdict *verdict)
+{
+    const json_t *failure = json_object_get(node, "start_failure");
+
+    if (json_is_object(failure)) {
+        SAY(verdict->text, "On %s, \"%s\" failed: %s.", text_of(node, "name"),
+            text_of(failure, "step"), text_of(failure, "error"));
+    }
+    return json_is_object(failure);
+}
+
+/* Adds the most recent start that failed during this outage, on any node. */
+static void add_last_start_failure(const json_t *group, struct verdict *verdict)
+{
+    const json_t *node, *last = NULL;
+    int64_t age_ms = number_of(group, "down_for_ms");
+    size_t i;
+
+    EACH_NODE(group, i, node)
+    {
+        const json_t *failure = json_object_get(node, "start_failure");
+
+        if (json_is_object(failure) && number_of(failure, "age_ms") <= age_ms) {
+            age_ms = number_of(failure, "age_ms");
+            last = node;
+        }
+    }
+    add_start_failure(last, verdict);
+}
+
+/* Adds what the group has been waiting for. */
+static void add_wait(const json_t *group, struct verdict *verdict)
+{
+    const json_t *wait = json_object_get(group, "waiting");
+    char span[64];
+
+    if (number_of(wait, "for_ms") < LONG_WAIT_MS) {
+        return;
+    }
+    SAY(verdict->text, "It has waited %s for \"%s\" on %s.",
+        date_span(number_of(wait, "for_ms") / 1000 * 1000, span, sizeof span),
+        text_of(wait, "what"), text_of(wait, "node"));
+}
+
 static void say_trouble(const json_t *group, const json_t *node, struct verdict *verdict)
 {
     const char *name = text_of(node, "name");
-    char failed[256];
+    const json_t *broken = first_with(node, "resources", "state", "failed");
+    const json_t *starting = first_with(node, "resources", "state", "starting");
+    char failed[256], span[64];
     int count = names_with(json_object_get(node, "probes"), "status", "fail", failed);
 
     if (json_is_false(json_object_get(node, "alive"))) {
         SAY(verdict->text, "The Baton of %s is silent.", name);
     } else if (is(node, "status", "unknown") && count > 0 && !is_set(node, "answers")) {
         SAY(verdict->text, "%s does not answer.", name);
-    } else if (count == 1 && is_set(node, "owns_group") && is(group, "serves", "yes")) {
+    } else if (starting != NULL && broken == NULL && !is(node, "status", "unknown")) {
+        SAY(verdict->text, "On %s, %s has been starting for %s.", name, text_of(starting, "name"),
+            date_span(number_of(starting, "for_ms") / 1000 * 1000, span, sizeof span));
+    } else if ((is_set(node, "owns_group") || count == 0) && add_start_failure(node, verdict)) {
+        return;
+    } else if (broken != NULL && !is(node, "status", "unknown")) {
+        SAY(verdict->text, "On %s, %s has failed: %s.", name, text_of(broken, "name"),
+            text_of(broken, "detail"));
+        if (count > 0) {
+            SAY(verdict->text, "The %s %s %s.", count == 1 ? "probe" : "probes", failed,
+                count == 1 ? "fails" : "fail");
+        }
+    } else if (
+        count == 1 && is_set(node, "owns_group") &&
+        (is(group, "serves", "yes") || is(node, "state", "Active"))) {
         /* After "runs on", the name of a probe does not tell what is wrong. */
         SAY(verdict->text, "On %s, the probe %s fails: %s.", name, failed,
             text_of(first_with(node, "probes", "name", failed), "detail"));
@@ -98,6 +160,8 @@ static void say_trouble(const json_t *group, const json_t *node, struct verdict 
         SAY(verdict->text, "On %s, %s %s.", name, failed, count == 1 ? "fails" : "fail");
     } else if (is(node, "healthy", "no")) {
         SAY(verdict->text, "%s is unhealthy: %s.", name, text_of(node, "health_why"));
+    } else if (is(node, "state", "Active") && is(group, "serves", "no")) {
+        SAY(verdict->text, "The service is not running on %s.", name);
     } else if (is(node, "state", "Active")) { /* so the reason to leave it came from outside */
         SAY(verdict->text, "Your monitoring system has raised an alarm about %s.", name);
     } else {
@@ -330,6 +394,7 @@ static bool judge_move(const json_t *group, struct verdict *verdict)
         verdict->level = VERDICT_CRITICAL;
         SAY(verdict->text, "Baton is %s %s.",
             is(plan, "kind", "start") ? "starting it on" : "moving it to", target);
+        add_last_start_failure(group, verdict);
     } else if (is(plan, "kind", "evict")) {
         verdict->level = VERDICT_CRITICAL;
         SAY(verdict->text, "Baton is stopping it on %s, which is not the active node.", target);
@@ -340,6 +405,7 @@ static bool judge_move(const json_t *group, struct verdict *verdict)
     } else {
         return false;
     }
+    add_wait(group, verdict);
     verdict->busy = true;
     return true;
 }
@@ -394,12 +460,14 @@ static bool judge_service(const json_t *group, struct verdict *verdict)
 {
     const json_t *holder = holder_of(group);
 
-    if (first_with(group, "nodes", "state", "Active") != NULL) {
+    if (first_with(group, "nodes", "state", "Active") != NULL && !is(group, "serves", "no")) {
         return false;
     }
     verdict->level = VERDICT_CRITICAL;
     if (holder != NULL && (!is_set(group, "paused") || is(holder, "healthy", "no"))) {
         say_trouble(group, holder, verdict);
+    } else if (holder == NULL) {
+        add_last_start_failure(group, verdict);
     }
     if (judge_pause(group, verdict) || (first_with(group, "nodes", "state", "Standby") == NULL &&
                                         judge_maintenance(group, verdict))) {
@@ -415,17 +483,27 @@ static bool judge_service(const json_t *group, struct verdict *verdict)
     return true;
 }
 
-/* The status check misses a part of the service on the active node, before any probe has failed. */
+/* The active node is still Active, but a resource is missing there or a probe of the service fails.
+ */
 static bool judge_parts(const json_t *group, struct verdict *verdict)
 {
     const json_t *holder = holder_of(group);
+    const json_t *missing = first_with(holder, "resources", "state", "stopping");
 
+    missing = missing != NULL ? missing : first_with(holder, "resources", "state", "stopped");
     if (!is(group, "serves", "unsure") || !is(holder, "status", "running")) {
         return false;
     }
     verdict->level = VERDICT_WARNING;
-    SAY(verdict->text, "Only a part of it runs on %s: %s.", text_of(holder, "name"),
-        text_of(holder, "status_why"));
+    if (missing != NULL) {
+        SAY(verdict->text, "On %s, %s is %s.", text_of(holder, "name"), text_of(missing, "name"),
+            text_of(missing, "state"));
+    } else if (first_with(holder, "probes", "status", "fail") != NULL) {
+        say_trouble(group, holder, verdict);
+    } else {
+        SAY(verdict->text, "Only a part of it runs on %s: %s.", text_of(holder, "name"),
+            text_of(holder, "status_why"));
+    }
     SAY(verdict->advice, "To see what Baton waits for: baton why %s", text_of(group, "name"));
     return true;
 }

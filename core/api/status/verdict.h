@@ -2,9 +2,9 @@
  * action. Status, why, check, the page and hooks all begin with it. Its level is for monitoring
  * systems:
  *
- *   critical  no node is Active; or the group holds: it will not move when it has to
+ *   critical  no node is Active, or clients get no answer; or the group is blocked
  *   warning   it serves, but a move would not go well, or is not made: paused, a standby that is
- *             not fit or in maintenance, something not ready; or it is being moved by plan
+ *             unhealthy or in maintenance, something not ready; or it is being moved by plan
  *   unknown   batond has just started and does not know yet, or can't be asked; or it is a peer
  *             that can't reach etcd, and another node held the baton last
  */
@@ -34,7 +34,7 @@ struct verdict {
     enum verdict_topic topic;
     bool busy;        /* Baton is moving or repairing the service */
     char state[160];  /* the consequence, behind the group's name: "is DOWN for 10 s" */
-    char text[640];   /* the cause, in whole sentences */
+    char text[1024];  /* the cause, in whole sentences */
     char advice[384]; /* the action, with its command last; "": nothing to do */
 };
 

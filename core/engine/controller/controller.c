@@ -104,6 +104,7 @@ void controller_settle(struct controller *c)
         lease_keeper_review(c);
         fencing_token_review(c);
     } while (c->n_pending > 0);
+    availability_review(c);
     c->settling = false;
     arm_wake(c);
 }
@@ -167,6 +168,7 @@ enum baton_err controller_new(
     c->news = setup->news;
     c->news_arg = setup->news_arg;
     c->headline = setup->headline;
+    availability_start(c, &setup->memory);
     c->wake_ms = c->again_ms = GROUP_NEVER_MS;
     for (i = 0; i < GROUP_PLANS; i++) {
         c->step[i].controller = c;
@@ -219,6 +221,7 @@ void controller_free(struct controller *controller)
     readiness_loop_stop(controller);
     drill_stop(controller);
     hook_queue_stop(controller);
+    availability_stop(controller);
     record_queue_stop(controller);
     if (controller->wake != 0) {
         world_cancel(controller->world, controller->wake);

@@ -208,6 +208,21 @@ struct controller_sight {
 };
 void controller_sight(const struct controller *controller, struct controller_sight *out);
 
+/* Do clients get an answer? GROUP_YES needs a node on which all resources run, and on which neither
+ * a requirement nor a probe of the service fails. */
+enum group_answer controller_serves(const struct controller *controller);
+/* When clients were last served, or the controller started. */
+int64_t controller_served_ms(const struct controller *controller);
+/* The first resource on `node` that has failed, else is starting, else is stopping; or -1. */
+int controller_unsettled_resource(const struct group *group, int node);
+/* What the last status check said of a resource. Another peer reports that only for its unsettled
+ * resource; "" for the others. */
+const char *controller_resource_detail(const struct controller *controller, int node, int resource);
+/* The last failed start on `node`; NULL if there was none, or a start has succeeded there since.
+ * Valid until the next event. */
+const struct group_start_failure *controller_start_failure(
+    const struct controller *controller, int node);
+
 const struct lease_client *controller_lease_client(
     const struct controller *controller); /* NULL without peers */
 

@@ -204,6 +204,7 @@ static void keep_record(
 {
     record_queue_add(c, record);
     readiness_loop_recorded(c, record);
+    availability_record(c, record);
     if (record->kind == GROUP_REC_TRANSITION) {
         tell_notice(c, record, ended);
     } else if (record->kind == GROUP_REC_STEP_END || record->kind == GROUP_REC_GRANT) {

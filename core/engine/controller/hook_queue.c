@@ -30,9 +30,15 @@ static void on_hooks_done(void *arg, uint64_t request, const struct world_result
 static struct hook_call call_of(const struct controller *c, const struct group_record *record)
 {
     const struct group *g = c->group;
+    struct hook_call call = {
+        .record = *record,
+        .holder = g->holder,
+        .epoch = g->epoch,
+        .wall_ms = c->world->ops->wall_ms(c->world),
+        .hold = g->hold};
 
-    return (struct hook_call){*record, g->holder, g->epoch, c->world->ops->wall_ms(c->world),
-                              g->hold};
+    availability_nodes(c, record, &call.old_node, &call.new_node);
+    return call;
 }
 
 static const char *name_or_empty(const struct group *g, int node)
@@ -56,6 +62,8 @@ static uint64_t start_hooks(
         {"GROUP", c->group->name},
         {"NODE", name_or_empty(c->group, record->node)},
         {"ACTIVE_NODE", name_or_empty(c->group, call->holder)},
+        {"OLD_NODE", name_or_empty(c->group, call->old_node)},
+        {"NEW_NODE", name_or_empty(c->group, call->new_node)},
         {"EPOCH", epoch},
         {"BLOCKED", call->hold == GROUP_HOLD_NONE ? "" : group_hold_name(call->hold)},
         {"FROM", moved ? fsm_state_name((enum fsm_state)record->from) : ""},

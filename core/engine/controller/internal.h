@@ -9,6 +9,7 @@
  *   fencing_token.c   what the nodes remember of the last epoch
  *   record_queue.c    records on their way to the journal, in order, none lost
  *   hook_queue.c      hooks of notices, one after another
+ *   availability.c    whether clients are served; the events "down" and "up"; failed starts
  *   readiness_loop.c  the checks of readiness, one after another; readiness.c what they said
  *
  *   drill.c           a planned move there and back; outage_probe.c what it costs the clients
@@ -93,6 +94,17 @@ struct hook_call {
     int holder;
     int64_t epoch, wall_ms;
     enum group_hold hold;
+    int old_node, new_node; /* of a move or an outage; otherwise GROUP_NOBODY */
+};
+
+struct availability {
+    enum group_answer serves; /* after the last event */
+    bool down;                /* "down" was sent, and "up" is still to come */
+    int64_t served_ms;        /* clients were served until then, or the controller started */
+    int64_t failed_ms;        /* `serves` is GROUP_NO since then */
+    int server;               /* the node that served last, or GROUP_NOBODY */
+    int moved_from;           /* the old node of the last move, or GROUP_NOBODY */
+    struct group_start_failure *start_failure[GROUP_NODES_MAX]; /* owned; NULL: there was none */
 };
 
 struct hook_queue {
@@ -331,6 +343,7 @@ struct controller {
     struct act_step step[GROUP_PLANS];
     struct record_queue ledger;
     struct hook_queue hook_queue;
+    struct availability availability;
     bool taking;                                        /* an event happens to the group now */
     struct group_event pending[CONTROLLER_PENDING_MAX]; /* ends known at once, fed next */
     char pending_text[CONTROLLER_PENDING_MAX][GROUP_TEXT_MAX];
@@ -436,6 +449,16 @@ void record_queue_add(struct controller *c, const struct group_record *record);
  * nobody serves, a start need not wait for the disk twice. */
 void record_queue_write(struct controller *c);
 void record_queue_stop(struct controller *c);
+
+void availability_start(struct controller *c, const struct group_memory *memory);
+/* To be called with each record of the group, before its notices are sent. */
+void availability_record(struct controller *c, const struct group_record *record);
+/* Sends "down" or "up" if the last events call for it. */
+void availability_review(struct controller *c);
+/* The old and the new node of a notice, or of GROUP_REC_PLAN_BEGIN; GROUP_NOBODY if it has none. */
+void availability_nodes(
+    const struct controller *c, const struct group_record *record, int *old_node, int *new_node);
+void availability_stop(struct controller *c);
 
 void hook_queue_add(struct controller *c, const struct group_record *record);
 /* Start the hooks that may say no to a planned move. Returns the request. */

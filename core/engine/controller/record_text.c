@@ -60,6 +60,7 @@ enum world_level controller_level(const struct group_record *record)
     case GROUP_NOTICE_ROGUE:
         return WORLD_ALERT;
     case GROUP_NOTICE_FAILOVER:
+    case GROUP_NOTICE_DOWN:
     case GROUP_NOTICE_CANCELLED:
     case GROUP_NOTICE_STALE:
     case GROUP_NOTICE_LEASE:

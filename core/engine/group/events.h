@@ -183,8 +183,8 @@ struct group_event {
  * (`hooks/EVENT.d`) too. */
 enum group_notice {
     GROUP_NOTICE_TRANSITION = 0, /* "transition" */
-    GROUP_NOTICE_FAILOVER,       /* "failover": begins */
-    GROUP_NOTICE_FAILBACK,       /* "failback": begins; also an operator's move */
+    GROUP_NOTICE_FAILOVER,       /* "failover": begins; also an operator's move */
+    GROUP_NOTICE_FAILBACK,       /* "failback": begins */
     GROUP_NOTICE_COMPLETED,      /* "completed": a handover is done and verified */
     GROUP_NOTICE_CANCELLED,      /* "cancelled": ended before the grant */
     GROUP_NOTICE_FAILED,         /* "failed": undone after the grant */
@@ -204,13 +204,15 @@ enum group_notice {
     GROUP_NOTICE_MAINTENANCE,          /* "maintenance": begins, or got another end: `value[0]` */
     GROUP_NOTICE_MAINTENANCE_END,      /* "maintenance-end" */
     GROUP_NOTICE_MAINTENANCE_REMINDER, /* "maintenance-reminder": it may have been forgotten */
+    GROUP_NOTICE_DOWN,                 /* "down": clients get no answer. The controller sends it */
+    GROUP_NOTICE_UP,                   /* "up": clients get an answer again. Likewise */
 
     GROUP_NOTICE_SHADOWED, /* "shadowed": what it would have done. In shadow no hook runs */
     GROUP_NOTICE_ALERT,    /* "alert": a monitoring system said something. No hook runs */
     GROUP_NOTICE_NOTED,    /* "noted": what else is in the history: a reload, a server that was
                               confirmed out, a drill planned or taken back. No hook runs */
 };
-#define GROUP_NOTICES 21 /* that have hooks */
+#define GROUP_NOTICES 23 /* that have hooks */
 
 enum group_record_kind {
     /* The journal keeps these for ever. */

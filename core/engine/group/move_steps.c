@@ -166,7 +166,7 @@ void move_steps_announce(
     }
     if (plan->kind == GROUP_PLAN_REMEDY || plan->kind == GROUP_PLAN_RESTORE) {
         notice = GROUP_NOTICE_REMEDY;
-    } else if (plan_is_planned(plan->kind)) {
+    } else if (plan->kind == GROUP_PLAN_FAILBACK) {
         notice = GROUP_NOTICE_FAILBACK;
     }
     effects_notice(

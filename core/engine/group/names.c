@@ -135,6 +135,8 @@ const char *group_notice_name(enum group_notice notice)
         [GROUP_NOTICE_MAINTENANCE] = "maintenance",
         [GROUP_NOTICE_MAINTENANCE_END] = "maintenance-end",
         [GROUP_NOTICE_MAINTENANCE_REMINDER] = "maintenance-reminder",
+        [GROUP_NOTICE_DOWN] = "down",
+        [GROUP_NOTICE_UP] = "up",
         [GROUP_NOTICE_SHADOWED] = "shadowed",
         [GROUP_NOTICE_ALERT] = "alert",
         [GROUP_NOTICE_NOTED] = "noted",

@@ -374,6 +374,13 @@ struct group_prepare_reply {
     char refusal[GROUP_TEXT_MAX]; /* the reason; "": the target agrees */
 };
 
+/* The last start on a node that failed, for people. The controller keeps it. */
+struct group_start_failure {
+    char step[GROUP_NAME_MAX]; /* "start postfix"; "": there is no failure */
+    char error[GROUP_TEXT_MAX];
+    int64_t wall_ms;
+};
+
 /* What the Baton of a node says of it, published by each for the others when it changes. */
 struct group_member {
     int64_t reported_wall_ms; /* by its own clock; counters and measurements are of that moment */
@@ -389,6 +396,8 @@ struct group_member {
     struct group_prepare_request request;
     struct group_prepare_reply reply;
     uint8_t resource[GROUP_RESOURCES_MAX]; /* enum group_resource_state, in the order of the list */
+    char resource_detail[GROUP_TEXT_MAX / 2]; /* see controller_unsettled_resource */
+    struct group_start_failure start_failure;
     int n_probes;
     struct group_member_probe probe[GROUP_PROBES_MAX];
 };

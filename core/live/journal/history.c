@@ -20,8 +20,12 @@
     " NULL, NULL, outcome, latency_us, text"
 
 /* Which records a node has to do with: also those of moves from and to it. */
-#define OF_NODE     "(node = ?6 OR (kind = 'plan-begin' AND (from_ = ?6 OR to_ = ?6)))"
-#define OF_KINDS    "(instr(?8, ',' || kind || ',') OR instr(?8, ',' || plan_kind || ','))"
+#define OF_NODE  "(node = ?6 OR (kind = 'plan-begin' AND (from_ = ?6 OR to_ = ?6)))"
+#define OF_KINDS "(instr(?8, ',' || kind || ',') OR instr(?8, ',' || plan_kind || ','))"
+/* What the engine records only for itself. It is shown if its kind is asked for by name. */
+#define NOT_INTERNAL "kind NOT IN ('belief', 'intent')"
+#define NOT_INTERNAL_NOTE                                                                          \
+    "(kind != 'note' OR name IS NULL OR name NOT IN ('out', 'may-serve', 'told', 'prepare'))"
 #define FOUND       "found(text, name, node, kind, plan_kind, from_, to_, outcome)"
 #define SELECT_SIZE 2048
 
@@ -99,7 +103,8 @@ static void add_records(char *sql, const struct journal_query *query)
     add_if(sql, query->since_ms > 0, "wall_ms >= ?2");
     add_if(sql, query->until_ms > 0, "wall_ms <= ?3");
     add_if(sql, query->node != NULL, OF_NODE);
-    add_if(sql, query->kind != NULL, OF_KINDS);
+    add_if(sql, true, query->kind != NULL ? OF_KINDS : NOT_INTERNAL);
+    add_if(sql, true, NOT_INTERNAL_NOTE);
     add_if(sql, query->search != NULL, FOUND);
     history_add(sql, " ORDER BY id DESC LIMIT ?5)");
 }

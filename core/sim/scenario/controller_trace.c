@@ -83,9 +83,12 @@ static void news_notice(struct run *run, const struct group_record *news)
     struct run_entry entry = {
         .kind = RUN_NOTICE, .node = news->node, .level = controller_level(news)};
 
-    if (news->notice == GROUP_NOTICE_FAILOVER) {
+    if (news->notice == GROUP_NOTICE_DOWN || news->notice == GROUP_NOTICE_UP) {
+        return; /* the timeline has the outage as the simulated client saw it */
+    }
+    if (news->notice == GROUP_NOTICE_FAILOVER && news->plan_kind != (int)GROUP_PLAN_MOVE) {
         trace_first(run, SCENARIO_NEVER_FAILOVER);
-    } else if (news->notice == GROUP_NOTICE_FAILBACK) {
+    } else if (news->notice == GROUP_NOTICE_FAILOVER || news->notice == GROUP_NOTICE_FAILBACK) {
         trace_first(run, SCENARIO_NEVER_FAILBACK);
     } else if (news->notice == GROUP_NOTICE_FAILED) {
         trace_first(run, SCENARIO_NEVER_FAILED);

@@ -12,6 +12,9 @@ static uint64_t mix_member(uint64_t hash, const struct group_member *member)
                   (uint64_t)(member->request.id != 0) << 25 |
                   (uint64_t)(member->reply.id != 0) << 26 | (uint64_t)member->hold << 32);
     hash = digest_mix(digest_mix_text(hash, member->fit_why), member->policy);
+    for (i = 0; i < GROUP_RESOURCES_MAX && member->resource[i] != GROUP_RESOURCE_UNKNOWN; i++) {
+        hash = digest_mix(hash, member->resource[i]);
+    }
     for (i = 0; i < member->n_probes; i++) {
         const struct group_member_probe *probe = &member->probe[i];
 

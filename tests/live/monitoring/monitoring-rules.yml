@@ -46,7 +46,32 @@ tests:
       - eval_time: 4m
         alertname: BatonServiceDown
 
-  # A hold is told at once, by its name.
+  # A failed start carries its error, and a resource that hangs is reported after five minutes.
+  - interval: 1m
+    input_series:
+      - series: 'baton_start_failure_timestamp_seconds{group="mail",node="server02",step="start postfix",error="exit 1"}'
+        values: 30x20
+      - series: 'baton_resource_state{group="mail",node="server01",resource="postfix",state="stopping"}'
+        values: 1x20
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: BatonStartFailed
+        exp_alerts:
+          - exp_labels: { severity: warning, group: mail, node: server02, step: start postfix, error: exit 1 }
+            exp_annotations:
+              summary: "mail: start postfix failed on server02"
+              description: "The error: exit 1. Repair it before the next move needs that server."
+      - { eval_time: 16m, alertname: BatonStartFailed, exp_alerts: [] }
+      - { eval_time: 4m, alertname: BatonResourceStuck, exp_alerts: [] }
+      - eval_time: 6m
+        alertname: BatonResourceStuck
+        exp_alerts:
+          - exp_labels: { severity: warning, group: mail, node: server01, resource: postfix, state: stopping }
+            exp_annotations:
+              summary: "mail: postfix on server01 is in state stopping"
+              description: "It has been for 5 minutes. Its last status is in baton status mail."
+
+  # A blocked group is reported at once, by its name.
   - interval: 15s
     input_series:
       - series: 'baton_group_blocked{group="mail",instance="monitor",reason="unconfirmed"}'
@@ -55,7 +80,7 @@ tests:
         values: "0 0 0"
     alert_rule_test:
       - eval_time: 15s
-        alertname: BatonHolds
+        alertname: BatonBlocked
         exp_alerts:
           - exp_labels: { severity: critical, group: mail, instance: monitor, reason: unconfirmed }
             exp_annotations:

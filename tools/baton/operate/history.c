@@ -45,8 +45,10 @@ static void row_words(const json_t *row, char *text, size_t size)
         history_append(text, size, " -> ", text_at(row, "to"));
     }
     history_append(text, size, " ", text_at(row, "step"));
-    history_append(
-        text, size, " ", grant ? "" : text_at(row, "name")); /* a grant's is a random number */
+    /* The name of a grant is a random number, and that of a note is a key for the engine. */
+    if (!grant && strcmp(text_at(row, "kind"), "note") != 0) {
+        history_append(text, size, " ", text_at(row, "name"));
+    }
     history_append(text, size, " ", text_at(row, "probe"));
     if (int_at(row, "attempt") > 1) {
         snprintf(step, sizeof step, "(attempt %lld)", (long long)int_at(row, "attempt"));

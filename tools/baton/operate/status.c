@@ -154,6 +154,120 @@ static void print_nodes(FILE *out, const json_t *group)
     print_unseen(out, nodes);
 }
 
+/* ---- The table of resources ------------------------------------------------------------ */
+
+static bool is_settled(const json_t *resource)
+{
+    const char *state = text_at(resource, "state");
+
+    return strcmp(state, "running") == 0 || strcmp(state, "stopped") == 0;
+}
+
+/* "running", "starting 45 s"; or "was running" if the node does not answer. */
+static void set_resource_cell(
+    struct libscols_line *line, int column, const json_t *node, const json_t *resource)
+{
+    const char *state = text_at(resource, "state");
+    bool known = strcmp(state, "unknown") != 0;
+    bool old =
+        known && strcmp(text_at(node, "status"), "unknown") == 0 && !bool_at(node, "answers");
+    bool timed = known && !old && !is_settled(resource);
+    char text[128], age[64];
+
+    snprintf(
+        text, sizeof text, "%s%s%s%s", old ? "was " : "", state, timed ? " for " : "",
+        timed ? date_span(int_at(resource, "for_ms"), age, sizeof age) : "");
+    set_cell(
+        line, column, text,
+        timed ? print_colour(strcmp(state, "failed") == 0 ? "fail" : "paused") : "");
+}
+
+/* What a cell has no room for: why a resource is not settled, a failed start, a foreign listener.
+ */
+static void print_resource_details(FILE *out, const json_t *node)
+{
+    const json_t *failure = json_object_get(node, "start_failure"), *resource;
+    const char *name = text_at(node, "name");
+    char age[64];
+    size_t i;
+
+    json_array_foreach(json_object_get(node, "resources"), i, resource)
+    {
+        if (!is_settled(resource) && text_at(resource, "detail")[0] != '\0') {
+            fprintf(
+                out, "  %s on %s: %s\n", text_at(resource, "name"), name,
+                text_at(resource, "detail"));
+        }
+    }
+    if (json_is_object(failure)) {
+        fprintf(
+            out, "  \"%s\" failed on %s %s ago: %s\n", text_at(failure, "step"), name,
+            date_span(int_at(failure, "age_ms"), age, sizeof age), text_at(failure, "error"));
+    }
+    if (text_at(node, "listener")[0] != '\0') {
+        fprintf(out, "  unexpected listener on %s: %s\n", name, text_at(node, "listener"));
+    }
+}
+
+/* A row for each resource, a column for each node. */
+static void print_resources(FILE *out, const json_t *nodes)
+{
+    const json_t *first = json_object_get(json_array_get(nodes, 0), "resources"), *node, *resource;
+    struct libscols_table *table = scols_new_table();
+    size_t row, i;
+
+    if (table == NULL) {
+        return;
+    }
+    scols_table_new_column(table, "  RESOURCE", 0, 0);
+    json_array_foreach(nodes, i, node)
+    {
+        scols_table_new_column(table, text_at(node, "name"), 0, 0);
+    }
+    json_array_foreach(first, row, resource)
+    {
+        struct libscols_line *line = scols_table_new_line(table, NULL);
+        char name[128];
+
+        snprintf(name, sizeof name, "  %s", text_at(resource, "name"));
+        set_cell(line, 0, name, "");
+        json_array_foreach(nodes, i, node)
+        {
+            set_resource_cell(
+                line, (int)i + 1, node, json_array_get(json_object_get(node, "resources"), row));
+        }
+    }
+    scols_table_set_column_separator(table, "  ");
+    scols_table_enable_colors(table, print_fancy());
+    scols_table_set_termforce(table, SCOLS_TERMFORCE_NEVER);
+    scols_table_set_stream(table, out);
+    if (json_array_size(first) > 0) {
+        scols_print_table(table);
+    }
+    scols_unref_table(table);
+    json_array_foreach(nodes, i, node)
+    {
+        print_resource_details(out, node);
+    }
+}
+
+static void print_wait(FILE *out, const json_t *wait)
+{
+    char age[64];
+
+    if (!json_is_object(wait)) {
+        return;
+    }
+    fprintf(
+        out, "  %swaiting%s  %s on %s, for %s", print_colour("running"), print_plain(),
+        text_at(wait, "what"), text_at(wait, "node"),
+        date_span(int_at(wait, "for_ms"), age, sizeof age));
+    if (json_object_get(wait, "due_in_ms") != NULL) {
+        fprintf(out, "; timeout in %s", date_span(int_at(wait, "due_in_ms"), age, sizeof age));
+    }
+    fputc('\n', out);
+}
+
 /* ---- The head of a group --------------------------------------------------------------- */
 
 /* The consequence, the cause, and on a line of its own the action. */
@@ -355,10 +469,12 @@ static void print_group(FILE *out, const json_t *group)
     print_headline(out, group, &verdict);
     print_stops(out, group, &verdict);
     print_nodes(out, group);
+    print_resources(out, json_object_get(group, "nodes"));
     json_array_foreach(plans, i, plan)
     {
         print_plan(out, plan);
     }
+    print_wait(out, json_object_get(group, "waiting"));
     alerts_print(out, group);
     /* In a hold the headline has the one reason. */
     if (json_array_size(plans) == 0 && json_array_size(json_object_get(group, "why")) > 0 &&
@@ -482,6 +598,7 @@ static void print_why(FILE *out, const json_t *group)
     {
         print_plan(out, plan);
     }
+    print_wait(out, json_object_get(group, "waiting"));
     alerts_print(out, group);
     if (json_is_object(json_object_get(group, "decision"))) {
         fprintf(out, "  now  %s\n", text_at(json_object_get(group, "decision"), "why"));

@@ -15,7 +15,7 @@
 #define LINES_MAX      20    /* of each stream of a program */
 
 struct sample { /* what the facts are made of */
-    const char *event, *group, *node, *holder, *hold, *address, *state, *why;
+    const char *event, *group, *node, *other, *holder, *hold, *address, *state, *why;
     const struct site *site;
     char floating_all[SITE_ADDRESSES_TEXT_MAX];
     char epoch[24];
@@ -82,6 +82,7 @@ static enum baton_err make_sample(struct test *test, struct baton_error *error)
             error, BATON_NOT_FOUND, "%s: group %s has no node %s", test->context.config->file,
             sample->group, sample->node);
     }
+    sample->other = group->config->node[(i + 1) % group->config->n_nodes].name;
     sample->address = group->config->node[i].address;
     snprintf(
         sample->epoch, sizeof sample->epoch, "%lld",
@@ -95,7 +96,10 @@ static enum baton_err make_sample(struct test *test, struct baton_error *error)
 static int make_facts(const struct test *test, struct world_pair *fact)
 {
     static const char *const back[] = {"before-move", "failback", NULL};
+    static const char *const moves[] = {"before-move", "failover", "failback", "completed",
+                                        "cancelled",   "failed",   "up",       NULL};
     const struct sample *sample = &test->sample;
+    bool is_move = is_one_of(sample->event, moves), is_down = strcmp(sample->event, "down") == 0;
     const struct site *site = sample->site;
     bool moved = strcmp(sample->event, "transition") == 0;
     int n = 0;
@@ -113,6 +117,10 @@ static int make_facts(const struct test *test, struct world_pair *fact)
         fact[n++] = (struct world_pair){"INTERFACE", site->interface};
         fact[n++] = (struct world_pair){"SHARE", site->share};
     } else {
+        fact[n++] = (struct world_pair){"OLD_NODE", is_move   ? sample->other
+                                                    : is_down ? sample->node
+                                                              : ""};
+        fact[n++] = (struct world_pair){"NEW_NODE", is_move ? sample->node : ""};
         fact[n++] = (struct world_pair){"BLOCKED", sample->hold};
         fact[n++] = (struct world_pair){"FROM", moved ? "Standby" : ""};
         fact[n++] = (struct world_pair){"TO", moved ? "FailingOver" : ""};

@@ -29,6 +29,23 @@ static void describe_probe(
     copy_text(probe->detail, health->detail);
 }
 
+static void describe_resources(const struct controller *c, struct group_member *member)
+{
+    const struct group *g = c->group;
+    int self = c->keeper->self, unsettled = controller_unsettled_resource(g, self);
+    const struct group_start_failure *failure = controller_start_failure(c, self);
+
+    for (int i = 0; i < g->rules.n_resources; i++) {
+        member->resource[i] = (uint8_t)g->node[self].resource[i].status.state;
+    }
+    if (unsettled >= 0) {
+        copy_text(member->resource_detail, controller_resource_detail(c, self, unsettled));
+    }
+    if (failure != NULL) {
+        member->start_failure = *failure;
+    }
+}
+
 /* Returns how many bytes of it are filled in: those behind its last probe are not touched. */
 static size_t publish_describe(const struct controller *c, struct group_member *member)
 {
@@ -56,6 +73,7 @@ static size_t publish_describe(const struct controller *c, struct group_member *
     }
     member->request = c->keeper->prepare.request;
     member->reply = c->keeper->prepare.reply;
+    describe_resources(c, member);
     member->n_probes = g->rules.n_probes;
     for (i = 0; i < g->rules.n_probes; i++) {
         describe_probe(&member->probe[i], g->rules.probe[i].name, &n->health[i]);
@@ -72,7 +90,8 @@ static bool matters(const struct group_member *now, const struct group_member *t
         now->rests != then->rests || now->hold != then->hold || now->policy != then->policy ||
         now->maintenance_until_ms != then->maintenance_until_ms ||
         (now->serving_why[0] == '\0') != (then->serving_why[0] == '\0') || /* its first look */
-        now->request.id != then->request.id || now->n_probes != then->n_probes) {
+        now->request.id != then->request.id || now->n_probes != then->n_probes ||
+        memcmp(now->resource, then->resource, sizeof now->resource) != 0) {
         return true;
     }
     for (i = 0; i < now->n_probes; i++) {
@@ -151,13 +170,15 @@ static bool has_new_reason(const struct group_member *now, const struct group_me
             return true;
         }
     }
-    return (now->fit != GROUP_YES && is_reworded(now->fit_why, then->fit_why)) ||
+    return is_reworded(now->resource_detail, then->resource_detail) ||
+           (now->fit != GROUP_YES && is_reworded(now->fit_why, then->fit_why)) ||
            (now->serving != GROUP_YES && is_reworded(now->serving_why, then->serving_why));
 }
 
 static bool has_changed(const struct group_member *now, const struct group_member *then)
 {
     return matters(now, then) || has_new_outcome(now, then) ||
+           now->start_failure.wall_ms != then->start_failure.wall_ms ||
            strcmp(now->maintenance, then->maintenance) != 0 ||
            now->maintenance_since_ms != then->maintenance_since_ms;
 }

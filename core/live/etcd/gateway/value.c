@@ -26,6 +26,11 @@ static const char *name_of_outcome(int value)
     return group_outcome_name((enum group_outcome)value);
 }
 
+static const char *name_of_resource_state(int value)
+{
+    return group_resource_state_name((enum group_resource_state)value);
+}
+
 static const char *name_of_hold(int value)
 {
     return group_hold_name((enum group_hold)value);
@@ -125,6 +130,30 @@ static json_t *value_of_probe(const struct group_member_probe *probe)
         "value", isfinite(probe->value) ? probe->value : 0.0, "detail", text_json(probe->detail));
 }
 
+/* The list of states ends with the last one that is known. */
+static void add_resources(json_t *value, const struct group_member *member)
+{
+    const struct group_start_failure *failure = &member->start_failure;
+    json_t *states = json_array();
+    int count = GROUP_RESOURCES_MAX;
+
+    while (count > 0 && member->resource[count - 1] == GROUP_RESOURCE_UNKNOWN) {
+        count--;
+    }
+    for (int i = 0; i < count; i++) {
+        json_array_append_new(states, json_string(name_of_resource_state(member->resource[i])));
+    }
+    json_object_set_new(value, "resources", states);
+    json_object_set_new(value, "resource_detail", text_json(member->resource_detail));
+    if (failure->step[0] != '\0') {
+        json_object_set_new(
+            value, "start_failure",
+            json_pack(
+                "{s:o, s:o, s:I}", "step", text_json(failure->step), "error",
+                text_json(failure->error), "time", (json_int_t)failure->wall_ms));
+    }
+}
+
 static json_t *value_of_member(const struct group_member *member)
 {
     json_t *probes = json_array(), *value;
@@ -142,6 +171,7 @@ static json_t *value_of_member(const struct group_member *member)
         (int)member->rests, "hold", group_hold_name((enum group_hold)member->hold), "policy",
         policy, "probes", probes);
     json_object_set_new(value, "reported", json_integer(member->reported_wall_ms));
+    add_resources(value, member);
     if (member->maintenance[0] != '\0') {
         json_object_set_new(
             value, "maintenance",
@@ -212,6 +242,40 @@ static bool to_probes(json_t *probes, struct group_member *member, char *why, si
         }
     }
     member->n_probes = (int)json_array_size(probes);
+    return true;
+}
+
+static bool to_resources(json_t *value, struct group_member *member, char *why, size_t size)
+{
+    const char *detail = json_string_value(json_object_get(value, "resource_detail")), *step,
+               *error;
+    json_t *states = json_object_get(value, "resources"), *name;
+    json_int_t wall_ms;
+    size_t i;
+
+    if (json_array_size(states) > GROUP_RESOURCES_MAX) {
+        snprintf(why, size, "more than %d resources", GROUP_RESOURCES_MAX);
+        return false;
+    }
+    json_array_foreach(states, i, name)
+    {
+        const char *word = json_is_string(name) ? json_string_value(name) : "";
+        int state = value_of_name(name_of_resource_state, word);
+
+        if (state < 0) {
+            snprintf(why, size, "\"%.32s\" is not a state of a resource", word);
+            return false;
+        }
+        member->resource[i] = (uint8_t)state;
+    }
+    COPY(member->resource_detail, detail != NULL ? detail : "");
+    if (json_unpack(
+            value, "{s:{s:s, s:s, s:I}}", "start_failure", "step", &step, "error", &error, "time",
+            &wall_ms) == 0) {
+        COPY(member->start_failure.step, step);
+        COPY(member->start_failure.error, error);
+        member->start_failure.wall_ms = wall_ms > 0 ? wall_ms : 0;
+    }
     return true;
 }
 
@@ -306,7 +370,8 @@ static bool value_to_member(
         member->reported_wall_ms = json_integer_value(json_object_get(value, "reported"));
         to_maintenance(value, member);
         to_prepare(value, member);
-        good = to_member(&words, member, why, size) && to_probes(probes, member, why, size);
+        good = to_member(&words, member, why, size) && to_probes(probes, member, why, size) &&
+               to_resources(value, member, why, size);
     }
     json_decref(value);
     return good;

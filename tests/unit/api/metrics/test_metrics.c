@@ -15,6 +15,9 @@ struct controller {
     struct group group;
     struct group_node node[NODES];
     struct group_health health[NODES][3];
+    struct group_resource resource[NODES][2];
+    struct group_start_failure failure; /* of server02 */
+    enum group_answer serves;
 };
 
 static int64_t now_ms;
@@ -59,6 +62,22 @@ void controller_sight(const struct controller *controller, struct controller_sig
     *out = sight;
 }
 
+enum group_answer controller_serves(const struct controller *controller)
+{
+    return controller->serves;
+}
+
+const char *controller_resource_detail(const struct controller *controller, int node, int resource)
+{
+    return controller->resource[node][resource].status.detail;
+}
+
+const struct group_start_failure *controller_start_failure(
+    const struct controller *controller, int node)
+{
+    return node == 1 && controller->failure.step[0] != '\0' ? &controller->failure : NULL;
+}
+
 const struct readiness *controller_readiness(const struct controller *controller)
 {
     (void)controller;
@@ -98,6 +117,7 @@ static void set_up(void)
     for (i = 0; i < NODES; i++) {
         snprintf(mail.node[i].name, GROUP_NAME_MAX, "server0%d", i + 1);
         mail.node[i].health = mail.health[i];
+        mail.node[i].resource = mail.resource[i];
     }
     mail.node[0].state = FSM_ACTIVE;
     mail.node[1].state = FSM_STANDBY;
@@ -361,6 +381,30 @@ TEST(a_group_that_goes_between_two_pieces_takes_no_other_with_it)
     text = metrics_text(metrics, &facts, 1, &at, &len);
     ck_assert_uint_eq(len, strlen(after));
     ck_assert_mem_eq(text, after, len);
+}
+
+TEST(resources_a_wait_and_a_failed_start_are_shown)
+{
+    mail.group.rules.n_resources = 1;
+    mail.group.rules.resource[0] = (struct group_resource_rules){.name = "postfix", .kind = "unit"};
+    mail.resource[0][0] =
+        (struct group_resource){{.state = GROUP_RESOURCE_STARTING}, now_ms - 45000};
+    mail.node[0].serving = GROUP_YES;
+    mail.failure = (struct group_start_failure){"start postfix", "no \"main.cf\"", 7000};
+    mail.serves = GROUP_NO;
+    sight.failsafe_holder = GROUP_NOBODY;
+    write_text();
+    ck_line("baton_resource_state{group=\"mail\",node=\"server01\",resource=\"postfix\",kind="
+            "\"unit\",state=\"starting\"} 1");
+    ck_line("baton_resource_state{group=\"mail\",node=\"server02\",resource=\"postfix\",kind="
+            "\"unit\",state=\"unknown\"} 1");
+    ck_line("baton_resource_state_seconds{group=\"mail\",node=\"server01\",resource=\"postfix\","
+            "kind=\"unit\"} 45");
+    ck_line(
+        "baton_group_waiting_seconds{group=\"mail\",node=\"server01\",what=\"start postfix\"} 45");
+    ck_line("baton_start_failure_timestamp_seconds{group=\"mail\",node=\"server02\",step=\"start "
+            "postfix\",error=\"no \\\"main.cf\\\"\"} 7");
+    ck_line("baton_group_active{group=\"mail\"} 0");
 }
 
 /* Each metric has a line "`.It Ic NAME`" in the manual, in the same order, and the other way round.

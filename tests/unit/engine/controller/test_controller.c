@@ -115,6 +115,7 @@ static struct {
     int acting, looks, probes, news, odd;
     char hold[32];   /* as the last hook had it */
     char hooks[512]; /* "failover:failover ", each event with its plan */
+    char nodes[512]; /* "failover:server01>server02 ", each event with its old and new node */
 } heard;
 
 static void listen_to_hook(const struct world_request *hook)
@@ -125,6 +126,13 @@ static void listen_to_hook(const struct world_request *hook)
     for (i = 0; i < hook->u.hook.n_facts; i++) {
         if (strcmp(hook->u.hook.fact[i].name, "BLOCKED") == 0) {
             snprintf(heard.hold, sizeof heard.hold, "%s", hook->u.hook.fact[i].value);
+        }
+        if (strcmp(hook->u.hook.fact[i].name, "OLD_NODE") == 0 &&
+            strcmp(hook->u.hook.event, "transition") != 0) {
+            snprintf(
+                heard.nodes + strlen(heard.nodes), sizeof heard.nodes - strlen(heard.nodes),
+                "%s:%s>%s ", hook->u.hook.event, hook->u.hook.fact[i].value,
+                hook->u.hook.fact[i + 1].value);
         }
         if (strcmp(hook->u.hook.fact[i].name, "PLAN") == 0 &&
             strcmp(hook->u.hook.event, "transition") != 0) {
@@ -257,6 +265,7 @@ TEST(the_service_dies_and_the_standby_takes_over)
              "  15.11 step: look on server01\n"
              "  15.16 step: look on server01: it does not serve: address.up: no\n"
              "  15.16 grant: epoch 2 to server02\n"
+             "  15.16 down: the service is not running on server01\n"
              "  15.16 transition: server01 Degraded → Degraded: stopped and confirmed out\n"
              "  15.16 step: start: service on server02\n"
              "  15.21 step: start: service on server02: ok: done\n"
@@ -267,6 +276,7 @@ TEST(the_service_dies_and_the_standby_takes_over)
              "  15.27 transition: server02 FailingOver → Active: failover done in 265 ms\n"
              "  15.27 completed: failover to server02 done in 265 ms, epoch 2\n"
              "  15.27 transition: server01 Degraded → Standby: all probes ok\n"
+             "  15.27 up: clients are served by server02, after an outage of 111 ms\n"
              "  17.00 probe: smtp unknown → ok: answered\n");
     tear_down();
 }
@@ -527,7 +537,10 @@ TEST(hooks_are_told_of_which_plan_they_hear_the_end)
     sim->on_trace = listen;
     service_dies(0);
     sim_run(sim, 20000);
-    ck_assert_str_eq(heard.hooks, "failover:failover completed:failover ");
+    ck_assert_str_eq(heard.hooks, "failover:failover down:failover completed:failover up: ");
+    ck_assert_str_eq(
+        heard.nodes, "failover:server01>server02 down:server01> completed:server01>server02 "
+                     "up:server01>server02 ");
     heard.hooks[0] = '\0';
     sim->veto = true;
     ck_assert_int_eq(
@@ -535,6 +548,23 @@ TEST(hooks_are_told_of_which_plan_they_hear_the_end)
         BATON_OK);
     sim_run(sim, sim->now_ms + 1000);
     ck_assert_str_eq(heard.hooks, "before-move:failback failback:failback cancelled:failback ");
+    tear_down();
+}
+
+TEST(a_failover_by_command_fires_failover_and_is_no_outage)
+{
+    struct baton_error error;
+
+    normal();
+    memset(&heard, 0, sizeof heard);
+    sim->on_trace = listen;
+    ck_assert_int_eq(
+        controller_command(controller, GROUP_CMD_FAILOVER, 1, false, "root", "patch day", &error),
+        BATON_OK);
+    sim_run(sim, sim->now_ms + 5000);
+    ck_assert_str_eq(
+        heard.nodes,
+        "before-move:server01>server02 failover:server01>server02 completed:server01>server02 ");
     tear_down();
 }
 

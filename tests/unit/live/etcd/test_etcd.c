@@ -342,6 +342,21 @@ TEST(a_member_tells_of_its_maintenance)
     kv_value_drop(value);
 }
 
+TEST(a_member_carries_its_resources_and_its_failed_start)
+{
+    static const struct group_member sent = {
+        .resource = {GROUP_RESOURCE_RUNNING, GROUP_RESOURCE_UNKNOWN, GROUP_RESOURCE_FAILED},
+        .resource_detail = "crash loop",
+        .start_failure = {"start postfix", "exit 1", 1797761863000}};
+    struct kv_value *value = read_back("member/server02", KV_MEMBER, &sent, sizeof sent);
+    const struct group_member *got = kv_as(value, KV_MEMBER);
+
+    ck_assert_mem_eq(got->resource, sent.resource, sizeof sent.resource);
+    ck_assert_str_eq(got->resource_detail, "crash loop");
+    ck_assert_mem_eq(&got->start_failure, &sent.start_failure, sizeof sent.start_failure);
+    kv_value_drop(value);
+}
+
 TEST(a_member_carries_the_request_and_the_reply_of_a_move)
 {
     static const struct group_member sent = {

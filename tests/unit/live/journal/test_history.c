@@ -69,6 +69,13 @@ static void asks(const struct journal_query *query, const char *ids)
 
 FIXTURE(.set_up = setup, .tear_down = teardown)
 
+TEST(internal_notes_are_not_shown)
+{
+    note("may-serve", 0, "it may serve");
+    note("reload", 0, "reload by root"); /* 10 */
+    asks(&(struct journal_query){.node = "server01"}, "1 3 10");
+}
+
 TEST(by_the_node_moves_from_and_to_it_included)
 {
     asks(&(struct journal_query){.node = "server01"}, "1 3");

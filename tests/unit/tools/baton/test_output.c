@@ -50,6 +50,11 @@ static size_t used;
 #define WAITS(hold, node, more)                                                                    \
     DOWN "'active_node':'server01','blocked':{'name':'" hold "','node':'" node                     \
          "','for_ms':5000},'nodes':[" DEAD(more) "," SERVER02 "]"
+#define WITH_POSTFIX(state, postfix, more)                                                         \
+    "'active_node':'a','nodes':[{'name':'a','state':'" state                                       \
+    "','owns_group':true,'status':'running','resources':[{'name':'10.0.0.9','state':'running'},{'" \
+    "name':'postfix','for_ms':45000," postfix "}]" more                                            \
+    "},{'name':'b','status':'unknown','resources':[{'state':'stopped'},{'state':'stopped'}]}]"
 #define PEERS(more) WELL ",'peers':{'self':'server01'," more "}"
 
 static const struct {
@@ -76,6 +81,28 @@ static const struct {
      "status':"
      "'running','status_why':'10.0.0.9 is not on a'}]",
      {"WARNING - mail may be DOWN. Only a part of it runs on a: 10.0.0.9 is not on a. To see"}},
+    {DOWN WITH_POSTFIX(
+         "FailingOver", "'state':'starting','detail':'activating'",
+         "") ",'plans':[{'kind':'failover','taker':'a'}],'waiting':{'what':'start "
+             "postfix','node':'a','for_ms':45000,'due_in_ms':15000}",
+     {"Baton is moving it to a. It has waited 45 s for \"start postfix\" on a.",
+      "starting for 45 s  was stopped", "postfix on a: activating",
+      "waiting  start postfix on a, for 45 s; timeout in 15 s"}},
+    {DOWN WITH_POSTFIX(
+         "Degraded", "'state':'stopped'",
+         ",'start_failure':{'step':'start postfix','error':'bad main.cf','age_ms':3000}"),
+     {"mail is DOWN for 10 s. On a, \"start postfix\" failed: bad main.cf.",
+      "\"start postfix\" failed on a 3 s ago: bad main.cf"}},
+    {DOWN WITH_POSTFIX(
+         "Active", "'state':'failed','detail':'crash loop'", ",'listener':'pid 7 (smtpd)'"),
+     {"CRITICAL - mail is DOWN for 10 s. On a, postfix has failed: crash loop.",
+      "unexpected listener on a: pid 7 (smtpd)"}},
+    {DOWN WITH_POSTFIX(
+         "Active", "'state':'running'",
+         ",'probes':[{'name':'share','status':'fail','detail':'it hangs'}]"),
+     {"CRITICAL - mail is DOWN for 10 s. On a, the probe share fails: it hangs."}},
+    {"'serves':'unsure'," WITH_POSTFIX("Active", "'state':'stopped'", ""),
+     {"WARNING - mail may be DOWN. On a, postfix is stopped."}},
     {UNSEEN("60001"),
      {"\n  the status check of server02 failed: sudo: no tty\n", "WARNING",
       "A failover would wait for you: Baton can't see what runs on server02."}},
