@@ -135,7 +135,7 @@ script(scenario/run BUILDS baton COST 60)
 script(scenario/run-leased ALL SANITIZED BUILDS baton COST 40)
 foreach(name clock-step disk-on-both-servers failed-starts-back-off fence-that-is-not-configured
         last-server-is-not-fenced linux-policy-on-windows policy-that-can-never-move second-instance-after-a-fence
-        slow-answers slow-start windows-reboots)
+        crash-loop queued-start restarted-outside-its-unit slow-answers slow-start windows-reboots)
   script(scenario/cases/${name}.sh ALL BUILDS baton)
 endforeach()
 script(model/run ALL NICE COST 60)

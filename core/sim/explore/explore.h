@@ -60,11 +60,14 @@ struct explore_setup {
     int depth;            /* places in one run after which no more faults are tried; 0: default */
     int64_t seeds;        /* random runs after it */
     uint64_t first_seed;
-    int jobs;                          /* 0: as many as there are cores */
-    int64_t time_ms;                   /* stop after so long and say so; 0: when all is done.
-                                          What was found then has a moment more to be written */
-    int64_t bound_ms;                  /* to serve again in; 0: computed from the policy */
-    bool unpruned;                     /* play every run to its end: for tests of the pruning */
+    int jobs;         /* 0: as many as there are cores */
+    int64_t time_ms;  /* stop after so long and say so; 0: when all is done.
+                         What was found then has a moment more to be written */
+    int64_t bound_ms; /* to serve again in; 0: computed from the policy */
+    bool unpruned;    /* play every run to its end: for tests of the pruning */
+    /* The faults of the life cycle that are tried too: a bit for each enum sim_fault_kind. None by
+     * default, until the engine handles them; see tests/known-failures. */
+    uint64_t lifecycle;
     const volatile sig_atomic_t *stop; /* not 0: end now; may be NULL */
     void (*progress)(void *arg, const struct explore_progress *progress); /* may be NULL */
     void *progress_arg;

@@ -29,7 +29,14 @@ static const struct menu_portion portions[] = {
 };
 #define N_PORTIONS (sizeof portions / sizeof portions[0])
 
-#define POWER      ".power" /* the thing that a fence switches off */
+/* The longer stop and the longer wait in the queue exceed the default timeouts. */
+static const struct menu_portion lifecycle_portions[] = {
+    {SIM_SHUT_DOWN, 0},        {SIM_DELAY_WRITES, 0},  {SIM_CRASH_LOOP, 0},   {SIM_FAIL_UNIT, 0},
+    {SIM_RUN_OUTSIDE_UNIT, 0}, {SIM_SLOW_START, 45},   {SIM_SLOW_STOP, 20},   {SIM_SLOW_STOP, 90},
+    {SIM_QUEUE_START, 45},     {SIM_QUEUE_START, 400}, {SIM_SURVIVE_STOP, 0}, {SIM_SURVIVE_KILL, 0},
+};
+
+#define POWER ".power" /* the thing that a fence switches off */
 
 /* ---- One action after another -------------------------------------------------------------- */
 
@@ -105,7 +112,7 @@ static void add_of_nodes(
             const char *thing = sim->node[i].thing[j].name;
 
             a_fault(&action, portion)->fault.place = SIM_NODE + i;
-            if (is_service(thing) && shape == SIM_SHAPE_SERVICE) {
+            if (is_service(thing) && shape != SIM_SHAPE_THING) {
                 snprintf(
                     action.fault.what, sizeof action.fault.what, "%s",
                     thing[7] == ':' ? thing + 8 : "");
@@ -357,6 +364,11 @@ static void fill(struct menu *menu, const struct player *player)
     menu->n = 0;
     for (i = 0; i < n; i++) {
         add_portion(menu, player, &portion[i]);
+    }
+    for (size_t j = 0; j < sizeof lifecycle_portions / sizeof lifecycle_portions[0]; j++) {
+        if (player->setup->lifecycle >> lifecycle_portions[j].kind & 1) {
+            add_portion(menu, player, &lifecycle_portions[j]);
+        }
     }
     if (player->setup->run.pool != NULL) {
         add_sharing(menu, player);

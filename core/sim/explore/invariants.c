@@ -378,12 +378,15 @@ static bool not_served(struct player *player, struct verdict *verdict)
     const struct course *course = &player->course;
     int64_t now = run_now_ms(player->run);
     int64_t since = course->unserved_ms;
+    const struct sim *sim = run_sim(player->run);
 
     if (course->repaired_ms < 0 || since < 0) {
         return false;
     }
     since = since > course->repaired_ms ? since : course->repaired_ms;
-    if (now - since <= player->bound_ms || waits_well(player)) {
+    /* The time that a node needs for a slow job does not count. */
+    since = since > sim->job_ended_ms ? since : sim->job_ended_ms;
+    if (now - since <= player->bound_ms || sim_has_job(sim) || waits_well(player)) {
         return false;
     }
     judge_fail(

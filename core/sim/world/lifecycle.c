@@ -239,6 +239,7 @@ void lifecycle_update(struct sim *sim)
 
 void lifecycle_run(struct sim *sim)
 {
+    sim->job_ended_ms = sim->now_ms;
     for (int node = 0; node < sim->n_nodes; node++) {
         struct sim_node *at = &sim->node[node];
 

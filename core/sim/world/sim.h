@@ -366,9 +366,10 @@ struct sim {
     bool unchecked; /* nodes carry out every order, however late: for tests of the explorer */
     bool veto;
     bool has_share;
-    bool no_fence_hook; /* the hooks fence and fence-status fail: there is no program */
-    struct {            /* the first start that broke the invariant of exclusion.c */
-        int64_t at_ms;  /* -1: none did */
+    int64_t job_ended_ms; /* when a node last finished a job or a shutdown */
+    bool no_fence_hook;   /* the hooks fence and fence-status fail: there is no program */
+    struct {              /* the first start that broke the invariant of exclusion.c */
+        int64_t at_ms;    /* -1: none did */
         char text[GROUP_TEXT_MAX * 2];
     } unsafe;
     enum sim_fault_kind fence; /* SIM_FENCE_WORKS, _FAILS or _LIES */

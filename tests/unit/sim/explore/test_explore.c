@@ -179,6 +179,41 @@ TEST_EACH(a_bad_policy_is_found_and_its_scenario_fails_likewise, ONE_IN > 1 ? 1 
 
 FIXTURE(.wide = true)
 
+/* A kind that reports one of its states as "stopped" switches the proof of a stop off. */
+static const struct weak_kind {
+    const char *state;
+    enum sim_fault_kind fault;
+    int faults;
+} weak_kinds[] = {
+    {"failed", SIM_FAIL_UNIT, 1},
+};
+
+TEST_EACH(a_kind_that_hides_a_state_is_found, COUNT(weak_kinds))
+{
+    const struct weak_kind *weak = &weak_kinds[_i];
+    struct explore_setup setup = {
+        .faults = weak->faults, .depth = 1, .lifecycle = UINT64_C(1) << weak->fault};
+    struct world_pair hidden = {"hidden_state", weak->state};
+    struct site site = two_nodes();
+
+    site.floating = site.interface = NULL;
+    open_stage("tests/policy/one-resource.lua", &site);
+    ck_assert_msg(look_for(setup) == BATON_OK, "%s", error.text);
+    ck_assert_msg(!result.failed, "%s", result.failure.scenario);
+    close_stage();
+
+    site.param = &hidden;
+    site.n_params = 1;
+    open_stage("tests/policy/one-resource.lua", &site);
+    ck_assert_msg(look_for(setup) == BATON_OK, "%s", error.text);
+    ck_assert(result.failed);
+    ck_assert_msg(
+        strstr(result.failure.scenario, sim_fault_row(weak->fault)->name) != NULL, "%s",
+        result.failure.scenario);
+    ck_assert(result.failure.replays);
+    close_stage();
+}
+
 /* Two faults at once are tried only where one alone does no harm. */
 TEST(what_takes_two_faults_is_not_found_with_one)
 {

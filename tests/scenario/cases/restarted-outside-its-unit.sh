@@ -1,4 +1,10 @@
--- The unit is stopped, but a process listens on its port. That blocks a start elsewhere, and causes no fence.
+#!/bin/bash
+# The unit is stopped, but a process listens on its port. That blocks a start elsewhere, and causes no fence.
+# shellcheck source=tests/scenario/cases/common
+. "$(dirname "$0")/common"
+configure - <"$root/tests/policy/one-resource.lua"
+sed -i '/<address /d' baton.xml
+simulate <<'END'
 return scenario "the service is restarted by hand, outside its unit" {
     set { failback = false, unconfirmed = "fence" },
     at(60, run_outside_unit "server01"),
@@ -9,3 +15,4 @@ return scenario "the service is restarted by hand, outside its unit" {
     expect.never "a fence",
     ends(1000),
 }
+END

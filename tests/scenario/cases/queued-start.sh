@@ -1,4 +1,10 @@
--- The start is given up after its timeout. Its job must be cancelled, or it would run beside server01.
+#!/bin/bash
+# The start is given up after its timeout. Its job must be cancelled, or it would run beside server01.
+# shellcheck source=tests/scenario/cases/common
+. "$(dirname "$0")/common"
+configure - <"$root/tests/policy/one-resource.lua"
+sed -i '/<address /d' baton.xml
+simulate <<'END'
 return scenario "a start waits in the job queue for longer than its timeout" {
     set { failback = false },
     at(50, queue_start("server02", 700)),
@@ -7,3 +13,4 @@ return scenario "a start waits in the job queue for longer than its timeout" {
     expect.never "two nodes serve",
     ends(1500),
 }
+END
