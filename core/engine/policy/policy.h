@@ -94,8 +94,9 @@ struct policy_transition {
 };
 
 struct policy_resource {
-    const char *thing; /* what the simulator calls it: "service:postfix" */
-    int port;          /* 0: none */
+    const char *thing;    /* what the simulator calls it: "service:postfix" */
+    int port;             /* 0: none */
+    uint64_t status_hash; /* of its name and its status command: which instance Baton can see */
 };
 
 struct policy_table {

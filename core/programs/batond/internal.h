@@ -167,7 +167,12 @@ const struct config_group *reload_find_group(const struct config *config, const 
 /* May this configuration replace the one in use? */
 enum baton_err reload_check(
     const struct daemon *daemon, const struct config *config, struct baton_error *error);
-/* The same for a changed group that another controller watches; `policy` is its new one. */
+/* May `policy` replace the controller's? BATON_REFUSED if it lacks a resource, or checks its status
+ * by another command, while a node runs the group or may run it. */
+enum baton_err reload_check_resources(
+    const struct config_group *wanted, const struct controller *controller,
+    const struct policy *policy, struct baton_error *error);
+/* As reload_check, for a changed group that another controller watches; `policy` is its new one. */
 enum baton_err reload_check_elsewhere(
     const struct config_group *wanted, const struct config_group *was, const struct policy *policy,
     struct baton_error *error);

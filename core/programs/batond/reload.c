@@ -76,7 +76,7 @@ static enum baton_err prepare(
     }
     if (fresh->slot != NULL) {
         fresh->changed = fresh->changed || has_other_policy(fresh);
-        return BATON_OK;
+        return reload_check_resources(wanted, fresh->slot->controller, fresh->loaded.policy, error);
     }
     if (daemon->shared == NULL) {
         fresh->memory = calloc(1, sizeof *fresh->memory);

@@ -193,6 +193,43 @@ static enum baton_err check_controls(
     return BATON_OK;
 }
 
+static bool keeps_resource(const struct policy_table *table, const struct policy_resource *old)
+{
+    for (int i = 0; i < table->rules.n_resources; i++) {
+        if (table->resource[i].status_hash == old->status_hash) {
+            return true;
+        }
+    }
+    return false;
+}
+
+enum baton_err reload_check_resources(
+    const struct config_group *wanted, const struct controller *controller,
+    const struct policy *policy, struct baton_error *error)
+{
+    const struct policy_table *old = policy_table(controller_policy(controller));
+    const struct group *group = controller_group(controller);
+
+    for (int node = 0; node < group->n_nodes && !group->shadow; node++) {
+        const struct group_node *n = &group->node[node];
+        bool runs = n->serving == GROUP_YES ||
+                    (n->serving == GROUP_UNSURE && (n->may_serve || node == group->holder));
+
+        for (int i = 0; runs && i < old->rules.n_resources; i++) {
+            if (!keeps_resource(policy_table(policy), &old->resource[i])) {
+                return baton_fail(
+                    error, BATON_REFUSED,
+                    "%s:%d: group %s: resource %s was changed or removed while it may run on %s: "
+                    "Baton would neither see nor stop it. First baton pause %s, and stop all "
+                    "resources there; then reload, and baton resume %s",
+                    wanted->file, wanted->line, wanted->name, old->rules.resource[i].name, n->name,
+                    wanted->name, wanted->name);
+            }
+        }
+    }
+    return BATON_OK;
+}
+
 enum baton_err reload_check_elsewhere(
     const struct config_group *wanted, const struct config_group *was, const struct policy *policy,
     struct baton_error *error)

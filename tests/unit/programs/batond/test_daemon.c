@@ -558,6 +558,39 @@ TEST(a_reload_does_not_change_what_is_controlled_while_it_runs)
          "pause mail, and");
 }
 
+/* One resource, which runs where the file "up-mail-NODE" exists; only server01 is reachable. */
+static void put_resource(const char *name, const char *detail)
+{
+    char text[1024];
+
+    snprintf(
+        text, sizeof text,
+        "local ignored = param.up .. param.beat\n"
+        "return policy { defaults = false, resources = { require('resource').new {\n"
+        "  kind = 'test', name = '%s', start = { 'true' }, stop = { 'true' },\n"
+        "  status = { 'echo', 'running: %s' } } } }\n",
+        name, detail);
+    put_file("policy.lua", text);
+}
+
+static const char *const changed_resources[][2] = {{"other", "up"}, {"db", "elsewhere"}};
+
+TEST_EACH(a_reload_does_not_change_a_resource_while_it_runs, 2)
+{
+    int from;
+    pid_t pid;
+
+    put_resource("db", "up");
+    pid = start_daemon(&from);
+    wait_until_it_says(from, "event=blocked");
+    put_resource(changed_resources[_i][0], changed_resources[_i][1]);
+    reload_with(pid, "");
+    kill(pid, SIGTERM);
+    finish(pid, from);
+    ck_assert_ptr_null(strstr(out, "event=daemon text=\"reloaded "));
+    says("resource db was changed or removed while it may run on server01");
+}
+
 TEST(a_server_that_is_stopped_becomes_another_machine_by_a_reload)
 {
     int from;
