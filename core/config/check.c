@@ -223,22 +223,49 @@ static const char *find_common_node(const struct config_group *a, const struct c
     return NULL;
 }
 
+static const char *param_of(const struct config_group *group, const char *name)
+{
+    for (int i = 0; i < group->n_params; i++) {
+        if (equal(group->param[i].name, name)) {
+            return group->param[i].value;
+        }
+    }
+    return NULL;
+}
+
+/* A service that both groups name, in <resources> or in the settings of generic-service.lua. */
+static const char *find_common_service(const struct config_group *a, const struct config_group *b)
+{
+    static const char *const settings[] = {"unit", "init"};
+
+    for (int i = 0; i < b->n_resources; i++) {
+        if (has_resource(a, &b->resource[i])) {
+            return site_attribute(&b->resource[i], "name");
+        }
+    }
+    for (size_t i = 0; i < sizeof settings / sizeof settings[0]; i++) {
+        const char *service = param_of(b, settings[i]);
+
+        if (service != NULL && equal(param_of(a, settings[i]), service)) {
+            return service;
+        }
+    }
+    return NULL;
+}
+
 /* One group would stop what the other one has started. */
 static void check_same_service(
     const struct config_group *a, const struct config_group *b, struct report *report)
 {
-    for (int i = 0; i < b->n_resources; i++) {
-        const struct site_element *element = &b->resource[i];
-        const char *node = has_resource(a, element) ? find_common_node(a, b) : NULL;
+    const char *service = find_common_service(a, b);
+    const char *node = service != NULL ? find_common_node(a, b) : NULL;
 
-        if (node != NULL) {
-            report_add(
-                report, BATON_INVALID, b->file, element->line,
-                "groups \"%s\" and \"%s\" both control %s on %s, and one would stop what "
-                "the other has started: keep one of them",
-                a->name != NULL ? a->name : "?", b->name != NULL ? b->name : "?",
-                site_attribute(element, "name"), node);
-        }
+    if (node != NULL) {
+        report_add(
+            report, BATON_INVALID, b->file, b->line,
+            "groups \"%s\" and \"%s\" both control %s on %s, and one would stop what the other "
+            "has started: keep one of them",
+            a->name != NULL ? a->name : "?", b->name != NULL ? b->name : "?", service, node);
     }
 }
 

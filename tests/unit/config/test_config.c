@@ -101,7 +101,8 @@ TEST(the_api_may_listen_everywhere)
 #define WINDOWS(attributes)                                                                        \
     TOP_SECRET "<node name='w' address='10.9.0.4' priority='1'><winrm " attributes "/></node>\n"   \
                "</group></baton>"
-#define UNIT "<resources><unit name='db.service'/></resources>\n"
+#define SET_UNIT "<policy file='p.lua'><set name='unit' value='db.service'/></policy>\n"
+#define UNIT     "<resources><unit name='db.service'/></resources>\n"
 #define TOP_SECRET                                                                                 \
     "<baton><secret name='s' file='token'/><group name='mail'>\n"                                  \
     "<share path='\\\\NAS01\\SmarterMail'/><marks directory='D:\\marks'/>\n" POLICY
@@ -382,6 +383,9 @@ static const struct {
      "groups \"a\" and \"b\" both control db.service on server01, and one would stop what the "
      "other "
      "has started"},
+    {TOP("<group name='a'>" SET_UNIT NODES "</group>\n<group name='b'>" SET_UNIT NODES
+         "</group>\n"),
+     6, "groups \"a\" and \"b\" both control db.service on server01"},
     {TOP("<secret name='a' file='gone'/>\n"), 2, "secret>: file"},
     {TOP("<api address='0.0.0.1'/>\n"), 2, "must be an IPv4 or IPv6 address of this host"},
     {TOP("<api address='localhost'/>\n"), 2, "0.0.0.0 or :: for all"},
