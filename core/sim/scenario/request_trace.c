@@ -6,11 +6,12 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Does it change something? */
+/* Does it change something? Like the fencing token, the stop list that Baton leaves on a node for
+ * its shutdown does not count: it touches no resource. */
 bool request_trace_changes(const struct world_request *asked)
 {
     if (world_effect(asked) != NULL) {
-        return true;
+        return strcmp(world_effect(asked), "shutdown.prepare") != 0;
     }
     switch (asked->kind) {
     case WORLD_EXEC:

@@ -240,7 +240,7 @@ static const struct mistake {
      "a.lua:2: there is no node 'client'; there are: controller, server01, server02"},
     {STORY("expect.activ 'server01',\n"),
      "a.lua:2: there is no expectation 'activ'; there are: active, degraded, failing_back, "
-     "failing_over, hold, holder, moves, never, not_said, outage, said, serves, standby"},
+     "failing_over, hold, holder, moves, never, not_said, outage, row, said, serves, standby"},
     {STORY("expect.never 'two node serve',\n"),
      "a.lua:2: there is no expect.never 'two node serve'; there are: two nodes serve, nobody "
      "serves, a move, a failover, a failback, a failed move, a fence, a hold, a command"},

@@ -223,7 +223,7 @@ TEST(what_was_explored_and_failed)
     cli_ends(1);
     cli_says(" NO                        the policy was explored as it is now\n"
              "                           explored on 20");
-    cli_says(", and it failed: not-served: nobody serves for ");
+    cli_says(", and it failed: unsafe-start: service was started on ");
 }
 
 TEST(a_fence_without_a_program)
@@ -315,7 +315,7 @@ TEST(among_peers_only_this_node)
     make_facts();
     cli_run(cli_here("preflight mail"));
     cli_ends(1); /* no etcd runs */
-    cli_says("mail  12 of 15 passed, 3 unknown\n\ngroup  server02  \n");
+    cli_says("mail  13 of 16 passed, 3 unknown\n\ngroup  server02  \n");
     cli_says("etcd has not listed its members");
     cli_says(" ok              the policy was explored as it is now: on 20");
     cli_says("it stops the service before its lease ends, and the next server takes the baton");
