@@ -31,7 +31,8 @@ isolate() { lab_cut "$1" && sleep "$2" && lab_reconnect; }
 cut_share() { lab_cut "$1" files && sleep $(($2 * 5)) && lab_reconnect; }
 kill_batond() { lab_baton failover; sleep "0.$2"; lab_stop_batond KILL; lab_start_batond; }
 
-boot_if_off() { lab_is_on "$1" || lab_boot "$1"; }
+# Baton may fence a server while it boots, so nothing waits for a boot.
+boot_if_off() { lab_is_on "$1" || lab_power_on "$1"; }
 # A fenced server stays off until the other one serves.
 is_well_again() {
     { lab_client_writes || ! lab_status '.plans != []'; } && lab_each boot_if_off &&
