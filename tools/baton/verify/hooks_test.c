@@ -303,7 +303,7 @@ static int hooks_test_finish(struct test *test)
     }
     result = json_pack(
         "{s:b,s:s,s:s,s:s,s:s,s:s,s:b,s:O}", "ok", ok, "event", sample->event, "group",
-        sample->group, "node", sample->node, "owns_group", sample->holder, "user", user_of(test),
+        sample->group, "node", sample->node, "active_node", sample->holder, "user", user_of(test),
         "really", args->really, "hooks", test->hooks);
     if (args->json) {
         print_json(result);
