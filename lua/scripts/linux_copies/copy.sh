@@ -7,7 +7,7 @@
 # It works from within the target: where that is unmounted meanwhile, nothing goes to the folder below.
 #
 # rsync says after each file how far it is. That goes to a small file, whose end is told five times a
-# second: by ssh all of it would cost a tenth of the time. Where nobody hears it, the copy ends.
+# second: by ssh all of it would cost a tenth of the time. If nobody reads its output, the copy ends.
 # Follows state.sh.
 temp=$1 from=$2 to=$3 kept=$4 how=$6 date=$(date +%Y-%m-%d-%H%M%S)
 shift 6

@@ -1,5 +1,5 @@
 # Copies a folder to or from the share.
-# Each round looks at both sides, folder by folder, and then mends what differs; the last pass ends with one that
+# Each round looks at both sides, folder by folder, and then repairs what differs; the last pass ends with one that
 # finds nothing. Names of a Hashtable's keys hide its properties, so all keys here are paths: "\Domains\a.test".
 #
 # .baton-files-now stays open meanwhile, so no two copies run at once: one whose Baton was killed goes on
