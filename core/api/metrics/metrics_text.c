@@ -445,7 +445,7 @@ static const struct metric {
      "the store, and watches none."},
 
     {"baton_group_active", GROUP, "gauge", active,
-     "1 while a node of the group is Active, and clients are not known to be without an answer. "
+     "1 while a node of the group is Active; 0 if none is, or if clients get no answer. "
      "Absent while this peer can't see whether the active node serves."},
     {"baton_outage_seconds_total", GROUP, "counter", outage,
      "Time in which no node of the group was Active: the service was down, impaired or being "
