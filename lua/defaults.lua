@@ -285,7 +285,17 @@ local function not_recovering(list)
     end
 end
 
-local function default_transitions(list, set)
+local function default_transitions(set)
+    local transitions = { { from = "Standby", to = "FailingOver", when = guards.active_unhealthy_for(set.fail_after) } }
+    if set.failback or set.alerts == "command" then
+        transitions[2] = { from = "Standby", to = "FailingBack",
+            when = set.failback and guards.preferred_healthy_for(set.failback_after) or guards.all_clear() }
+    end
+    return transitions
+end
+
+-- Whatever the policy's guards say, nothing moves while the controller is cut off or no node would do better.
+local function restrict_transitions(list, set, transitions)
     local shared, way = concat(list.shared_requirements), {}
     for name in pairs(list.probes) do
         shared[#shared + 1] = (name == "gateway" or name == "disk") and name or nil
@@ -303,12 +313,12 @@ local function default_transitions(list, set)
     end
     local not_isolated = not list.probes.uplink and function() return true end or isolation.not_isolated("uplink",
         list.probes.alive and { probe = "alive", fails_in = (set.fall - 1) * set.heartbeat } or nil)
-    local failover = guards.all(guards.active_unhealthy_for(set.fail_after), move_helps, not_recovering(list),
-        not_isolated)
-    local transitions = { { from = "Standby", to = "FailingOver", when = failover } }
-    if set.failback or set.alerts == "command" then
-        local quiet = set.failback and guards.preferred_healthy_for(set.failback_after) or guards.all_clear()
-        transitions[2] = { from = "Standby", to = "FailingBack", when = guards.all(quiet, not_isolated) }
+    local conditions = { FailingOver = { move_helps, not_recovering(list), not_isolated },
+        FailingBack = { not_isolated } }
+    for _, transition in ipairs(transitions) do
+        if type(transition) == "table" and conditions[transition.to] and type(transition.when) == "function" then
+            transition.when = guards.all(transition.when, table.unpack(conditions[transition.to]))
+        end
     end
     return transitions
 end
@@ -328,13 +338,15 @@ local function complete_remediation(list, set, own)
             items[#items + 1] = remediation.mount(name, p.path or group.share)
         end
     end
-    local restarts = { attempts = set.restarts, within = set.restarts_within, active = true }
-    if next(list.services) then
-        items[#items + 1] = set.restarts > 0 and remediation.restart_required(restarts) or nil
-        items[#items + 1] = remediation.restart_required { active = false, attempts = 1, within = 60 }
-        items[#items + 1] = remediation.start_required()
+    local has_services = next(list.services) ~= nil
+    if not own and set.restarts > 0 then
+        local restarts = { attempts = set.restarts, within = set.restarts_within }
+        own = concat({ has_services and remediation.restart_required(restarts) or nil },
+            { has_other and remediation.restart(restarts) or nil })
     end
-    return concat(items, own or { has_other and set.restarts > 0 and remediation.restart(restarts) or nil })
+    return concat(items, own or {}, has_services
+        and { remediation.restart_required { standby = true, attempts = 1, within = 60 }, remediation.start_required() }
+        or {})
 end
 
 -- The whole ---------------------------------------------------------------------------------------------------
@@ -383,10 +395,13 @@ function defaults.complete(spec, host)
     local list = resource_list.new(spec.resources, host)
     merge(list, { own = {}, required = {}, shared_requirements = {}, services = {}, bars_takeover = {},
         fall = set.fall, restart_deadline = set.restart_deadline, settings = set })
-    for _, key in ipairs { "probes", "requires", "remediation", "warn_only" } do
+    for _, key in ipairs { "probes", "requires", "remediation", "transitions", "warn_only" } do
         if spec[key] ~= nil and type(spec[key]) ~= "table" then
             error(("%s must be a table, not a %s"):format(key, type(spec[key])), 0)
         end
+    end
+    for _, r in ipairs(list) do
+        r.start_timeout, r.stop_timeout = r.start_timeout or set.deadline, r.stop_timeout or set.deadline
     end
     complete_probes(list, spec, set, wanted)
     local items = spec.remediation or {}
@@ -394,7 +409,7 @@ function defaults.complete(spec, host)
         check_addresses(list)
         items = complete_remediation(list, set, spec.remediation)
         spec.health = spec.health or default_health(list, spec.probes or {}, spec.warn_only or {})
-        spec.transitions = spec.transitions or default_transitions(list, set)
+        spec.transitions = restrict_transitions(list, set, spec.transitions or default_transitions(set))
         spec.fence = spec.fence or { hook "fence" }
         spec.alerts = spec.alerts or set.alerts == "command" and { down = "failover", clear = "failback" } or nil
     end

@@ -219,8 +219,11 @@ local function fails_everywhere(name, r)
     return true
 end
 
-local function restart_service(name, r, node)
-    if fails_everywhere(name, r) then
+local function restart_service(list, name, node)
+    local r = list.services[name]
+    if node[name].value >= REFUSAL and list.host.ask(list.probes[name], node) then
+        return true -- The cause of the refusal, such as a full disk, is gone.
+    elseif fails_everywhere(name, r) then
         return false, ("not restarted: %s runs, and %s fails on all servers alike"):format(r.name, name)
     end
     local stopped, why = resource.stop(r, node)
@@ -233,14 +236,14 @@ local function restart_service(name, r, node)
     return resource.start(r, node)
 end
 
-local function restart_failed_services(node, services)
+local function restart_failed_services(list, node)
     local restarted = {}
     while true do -- Probes do not all fail at the same moment.
         local settled = true
-        for name, r in pairs(services) do
+        for name, r in pairs(list.services) do
             if node[name].failed and not restarted[r] then
                 restarted[r] = true
-                local done, why = restart_service(name, r, node)
+                local done, why = restart_service(list, name, node)
                 if not done then
                     return false, why
                 end
@@ -255,13 +258,13 @@ local function restart_failed_services(node, services)
 end
 
 --- Restart the required services whose probes fail.
----@param spec { active: boolean, attempts: integer, within: number }  active: on the active node; else on the others
+---@param spec { attempts: integer, within: number, standby?: boolean }  standby: on the standbys, not the active node
 function remediation.restart_required(spec)
     return function(list)
         return {
-            on = spec.active and "holder" or "any", attempts = spec.attempts, within = spec.within,
+            on = spec.standby and "any" or "holder", attempts = spec.attempts, within = spec.within,
             when = function(node)
-                local names = node.holds == spec.active and failing_services(node, list.services) or {}
+                local names = node.holds == not spec.standby and failing_services(node, list.services) or {}
                 if #names == 0 then
                     return false, "nothing to restart"
                 end
@@ -275,7 +278,7 @@ function remediation.restart_required(spec)
             end,
             run = action {
                 name = "restart in place", deadline = list.restart_deadline or 30,
-                run = function(node) return restart_failed_services(node, list.services) end,
+                run = function(node) return restart_failed_services(list, node) end,
             },
         }
     end

@@ -1,7 +1,8 @@
---- Dovecot, one instance of it, by its own commands.
+--- Dovecot, as the distribution's unit or as an instance with a configuration of its own.
 
-local remote  = require "remote"
-local service = require "service"
+local commands = require "commands"
+local resource = require "resource"
+local systemd  = require "systemd"
 
 local dovecot = {}
 
@@ -10,32 +11,18 @@ local STOP = script_file "dovecot/stop.sh"
 local KILL = script_file "dovecot/kill.sh"
 local START = script_file "dovecot/start.sh"
 
---- The instance that is configured in one file.
----@param options? { config?: string, unit?: string, deadline?: number, attempts?: integer }
----  config: its configuration file ("/etc/dovecot/dovecot.conf"). unit: the systemd unit that
----  starts and stops it, if systemd is to know of it; else `dovecot` and `doveadm stop` do.
----  deadline: seconds for one start or stop (30). attempts: of a start (1).
----@return Service
+--- Dovecot as a resource or a requirement.
+---@param options? { config?: string }  also the options of resource.new. config: the configuration file of an
+---  instance that systemd does not know; without it, dovecot.service
+---@return Resource
 function dovecot.instance(options)
-    options = options or {}
-    local config = options.config or "/etc/dovecot/dovecot.conf"
-    local spec = {
-        name = "dovecot",
-        start = remote.detached { "sh", "-c", START, "sh", config },
-        stop = remote.shell(STOP, config),
-        kill = remote.shell(KILL, config),
-        status = remote.shell(STATUS, config),
-        stopped = { [3] = true },
-        deadline = options.deadline,
-        attempts = options.attempts,
-    }
-    if options.unit then
-        spec.unit = options.unit
-        for _, verb in ipairs { "start", "stop", "restart" } do
-            spec[verb] = remote.as_root { "systemctl", verb, "--", options.unit }
-        end
+    local config = options and options.config
+    if not config then
+        return resource.new(systemd.unit { "dovecot.service", name = "dovecot" }, options)
     end
-    return service.commands(spec)
+    local argument = "set -- " .. commands.quote(config) .. "\n"
+    return resource.new(commands.new { name = "dovecot", start = argument .. START, stop = argument .. STOP,
+        kill = argument .. KILL, status = argument .. STATUS }, options)
 end
 
 return dovecot

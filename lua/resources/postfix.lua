@@ -1,45 +1,33 @@
---- Postfix, one instance of it, by its own commands.
+--- Postfix, as the distribution's unit or as an instance with a configuration of its own.
 --
 -- `postfix status` ends with 1 both when it is stopped and when it could not find out. And it takes the
 -- master daemon's lock to see whether that is free, so of two who ask at once one is told that it runs.
 -- So the lock is asked for here, and where it is not free the master must be alive, too.
 
-local remote  = require "remote"
-local service = require "service"
+local commands = require "commands"
+local resource = require "resource"
+local systemd  = require "systemd"
 
 local postfix = {}
 
 local LOOK = script_file "postfix/look.sh" .. "\n"
+local START = 'postfix -c "$1" start'
 local STATUS = LOOK .. "exit $?"
 local STOP = LOOK .. script_file "postfix/stop.sh"
 local KILL = LOOK .. script_file "postfix/kill.sh"
 
---- The instance that is configured in one directory.
----@param options? { config?: string, unit?: string, deadline?: number, attempts?: integer }
----  config: its configuration directory ("/etc/postfix"). unit: the systemd unit that starts
----  and stops it, if systemd is to know of it; else `postfix start` and `postfix stop` do.
----  deadline: seconds for one start or stop (30). attempts: of a start (1).
----@return Service
+--- Postfix as a resource or a requirement.
+---@param options? { config?: string }  also the options of resource.new. config: the configuration directory of an
+---  instance that systemd does not know; without it, postfix.service
+---@return Resource
 function postfix.instance(options)
-    options = options or {}
-    local config = options.config or "/etc/postfix"
-    local spec = {
-        name = "postfix",
-        start = remote.detached { "postfix", "-c", config, "start" },
-        stop = remote.shell(STOP, config),
-        kill = remote.shell(KILL, config),
-        status = remote.shell(STATUS, config),
-        stopped = { [3] = true },
-        deadline = options.deadline,
-        attempts = options.attempts,
-    }
-    if options.unit then
-        spec.unit = options.unit
-        for _, verb in ipairs { "start", "stop", "restart" } do
-            spec[verb] = remote.as_root { "systemctl", verb, "--", options.unit }
-        end
+    local config = options and options.config
+    if not config then
+        return resource.new(systemd.unit { "postfix.service", name = "postfix" }, options)
     end
-    return service.commands(spec)
+    local argument = "set -- " .. commands.quote(config) .. "\n"
+    return resource.new(commands.new { name = "postfix", start = argument .. START, stop = argument .. STOP,
+        kill = argument .. KILL, status = argument .. STATUS }, options)
 end
 
 return postfix

@@ -20,13 +20,11 @@ printf '%s\n' "qmgr unix n - n 300 1 qmgr" "postlog unix-dgram n - n - 1 postlog
 
 # The script as the module has it.
 LUA_PATH=$(printf '%s?.lua;' "$here"/../../../lua/{,*/}) lua5.4 - "$work/status" <<'END' || exit 2
-local scripts = {}
 function script_file(name) return io.open(package.path:match "^[^?]*" .. "scripts/" .. name):read "a" end
-package.loaded.remote = { shell = function(text) scripts[#scripts + 1] = text end, detached = function() end }
-package.loaded.service = { commands = function() end }
-require("postfix").instance()
+package.loaded.commands = { new = function(lines) return lines end, quote = function(word) return word end }
+package.loaded.resource, package.loaded.systemd = package.loaded.commands, {}
 local out = io.open(arg[1], "w")
-out:write(scripts[#scripts]) -- the status is the last
+out:write(require("postfix").instance { config = '"$1"' }.status)
 out:close()
 END
 

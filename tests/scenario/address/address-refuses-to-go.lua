@@ -1,12 +1,13 @@
--- The address can't be taken off the primary. A planned move is called off before anything else is
--- stopped there: clients notice nothing.
+-- The address can't be taken off the primary. The service, which was stopped before it, is started again there.
 return scenario "the address refuses to go" {
     set { failback = false },
     at(50,  action_fails("address.delete", { on = "server01" })),
     at(60,  failover { to = "server02", reason = "kernel update" }),
     at(200, action_works "address.delete"),
     at(300, failover { to = "server02", reason = "kernel update" }),
-    expect.active("server01", { from = 20, to = 299 }),
+    expect.holder("server01", { from = 20, to = 299 }),
+    expect.active("server01", { from = 63, to = 299 }),
+    expect.outage { at_most = 3 },
     expect.said "move to server02 cancelled",
     expect.active("server02", { by = 320 }),
     expect.moves { exactly = 1 },

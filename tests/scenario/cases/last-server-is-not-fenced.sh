@@ -3,10 +3,10 @@
 # favour of a server that is off. server02 serves when its trouble is over.
 # shellcheck source=tests/scenario/cases/common
 . "$(dirname "$0")/common"
-configure_database
+ATTRIBUTES='check="/usr/local/bin/db-writes"' configure_database
 simulate <<'END'
 return scenario "the last server is not fenced" {
-    set { unconfirmed = "fence", check_command = "/usr/local/bin/db-writes" },
+    set { unconfirmed = "fence" },
     at(60, break_service "server01", refuse_stop "server01", refuse_stop "server02",
            action_fails("address.add", { on = "server02" })),
     at(400, obey "server02", action_works("address.add", { on = "server02" })),

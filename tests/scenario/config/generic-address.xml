@@ -7,15 +7,14 @@
   <hooks directory="../../../tests/scenario/config/hooks"/>
 
   <group name="files">
-    <resources><address ip="10.9.0.100/24" interface="eth0"/></resources>
+    <resources>
+      <address ip="10.9.0.100/24" interface="eth0"/>
+      <unit name="vsftpd.service" port="21"/>
+    </resources>
     <share path="/srv/files"/>
     <gateway address="10.9.0.254"/>
     <witness address="10.9.0.253" port="53"/>
-    <policy file="../../../policies/generic-service.lua">
-      <set name="unit" value="vsftpd.service"/>
-      <set name="port" value="21"/>
-      <set name="expect" value="220"/>
-    </policy>
+    <policy file="../../../policies/default.lua"/>
     <node name="server01" address="10.9.0.1" priority="1"><ssh user="root"/></node>
     <node name="server02" address="10.9.0.2" priority="2"><ssh user="root"/></node>
   </group>

@@ -15,12 +15,11 @@
   </peers>
 
   <group name="mail">
+    <resources><unit name="licences.service"/></resources>
     <share path="/srv/mail"/>
     <gateway address="10.9.0.254"/>
     <witness address="10.9.0.253" port="53"/>
-    <policy file="../../../policies/generic-service.lua">
-      <set name="unit" value="licences.service"/>
-    </policy>
+    <policy file="../../../policies/default.lua"/>
     <guardian><stop command="systemctl stop licences.service"/></guardian>
     <node name="server01" address="10.9.0.1" priority="1"/>
     <node name="server02" address="10.9.0.2" priority="2"/>

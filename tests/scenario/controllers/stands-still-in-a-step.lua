@@ -1,10 +1,11 @@
--- It stands still between two commands of one step. When it goes on, the other one has had the group for
--- long, and the second command would take the address from a server that serves.
+-- The controller stands still between two commands of one step: the stop and the start of a restart. When it goes on,
+-- the other controller has had the group for long, so the start must not be sent.
 return scenario "a step does not go on after its controller stood still" {
-    at(30, failover { to = "server02" }),
-    at(step("stop", { on = "server01", after = 0.04 }), hang "controller"),
+    set { standby = "cold", restart_deadline = 120 },
+    at(30, crash_service("server01", "postfix")),
+    at(step("restart in place", { on = "server01", after = 0.04 }), hang "controller"),
     at(90, recover "controller"),
-    expect.serves("server01", { from = 0, to = 150 }),
-    expect.not_said "$ ip address del",
+    expect.serves("server01", { from = 80, to = 150 }),
+    expect.not_said("sh -c", { from = 80, to = 92 }),
     ends(150),
 }

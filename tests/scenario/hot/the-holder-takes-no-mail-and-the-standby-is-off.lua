@@ -2,6 +2,6 @@
 return scenario "the holder takes no mail, and the standby is off" {
     at(30, crash "server02"),
     at(60, break_service "server01"),
-    expect.said "systemctl restart",
+    expect.said "service:postfix on server01 is down",
     ends(150),
 }

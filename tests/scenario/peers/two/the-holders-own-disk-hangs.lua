@@ -1,7 +1,7 @@
 -- The holder can't stop its service, and there is no watchdog that would end it. So it keeps the baton, until a
 -- person switches it off.
 return scenario "the holder's own disk hangs, and it has no watchdog" {
-    set { failback = false },
+    set { failback = false, deadline = 10 },
     at(60, hang_disk "server01"),
     at(200, crash "server01"),
     expect.said "switch it off",

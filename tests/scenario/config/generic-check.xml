@@ -1,0 +1,21 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<!-- A database with a check that writes. -->
+<baton>
+  <state directory="state"/>
+  <control socket="control.sock"/>
+  <lua directory="../../../lua"/>
+  <hooks directory="../../../tests/scenario/config/hooks"/>
+
+  <group name="db">
+    <resources>
+      <address ip="10.9.0.100/24" interface="eth0"/>
+      <unit name="postgresql.service" port="5432" check="psql -c 'UPDATE heartbeat SET at = now()'"/>
+    </resources>
+    <share path="/srv/db"/>
+    <gateway address="10.9.0.254"/>
+    <witness address="10.9.0.253" port="53"/>
+    <policy file="../../../policies/default.lua"/>
+    <node name="server01" address="10.9.0.1" priority="1"><ssh user="root"/></node>
+    <node name="server02" address="10.9.0.2" priority="2"><ssh user="root"/></node>
+  </group>
+</baton>
