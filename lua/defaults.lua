@@ -408,7 +408,7 @@ function defaults.complete(spec, host)
     if wanted then
         check_addresses(list)
         items = complete_remediation(list, set, spec.remediation)
-        spec.health = spec.health or default_health(list, spec.probes or {}, spec.warn_only or {})
+        spec.health = spec.health or default_health(list, merge({}, spec.probes or {}), spec.warn_only or {})
         spec.transitions = restrict_transitions(list, set, spec.transitions or default_transitions(set))
         spec.fence = spec.fence or { hook "fence" }
         spec.alerts = spec.alerts or set.alerts == "command" and { down = "failover", clear = "failback" } or nil
@@ -416,7 +416,12 @@ function defaults.complete(spec, host)
     for i, item in ipairs(items) do
         items[i] = type(item) == "function" and item(list) or item
     end
-    spec.resources, spec.probes, spec.remediation = { table.unpack(list) }, list.probes, items
+    spec.probes = spec.probes or {} -- The host reports an error with the line of this table.
+    for name in pairs(spec.probes) do
+        spec.probes[name] = nil
+    end
+    merge(spec.probes, list.probes)
+    spec.resources, spec.remediation = { table.unpack(list) }, items
     spec.unconfirmed, spec.settle = spec.unconfirmed or set.unconfirmed, spec.settle or set.settle
     spec.look_deadline = spec.look_deadline or set.look_deadline
     resource.status_timeout = spec.look_deadline

@@ -542,7 +542,8 @@ local function derive_actions(spec, list)
         spec.stop[#order + 1] = action { name = "sync the share", deadline = SYNC_TIMEOUT,
             run = function(node) return list:sync(node, SYNC_TIMEOUT) end }
     end
-    spec.serving = probe.custom { every = set.every, timeout = spec.look_deadline, pure = true, run = function() end }
+    spec.serving = probe.custom { every = spec.status_every or set.every, pure = true, run = function() end }
+    spec.status_every = nil
 end
 
 function policy(fields)

@@ -1,8 +1,8 @@
 -- The policy of `tools/bench scale` and `probes`: probes of each server, and a service that never moves.
-local function done()
-    return true, "done"
-end
-local nothing = action { name = "nothing", run = done, look = done }
+local service = require("resource").new {
+    kind = "test", name = "service", start = function() end, stop = function() end,
+    status = function(node) return node.priority == 1 and "running" or "stopped" end,
+}
 
 local probes, names = {}, {}
 for kind in param.kinds:gmatch "%S+" do
@@ -11,21 +11,16 @@ for kind in param.kinds:gmatch "%S+" do
 end
 
 return policy {
+    defaults = false,
+    resources = { service },
+    status_every = 60,
     probes = probes,
-    fit = function(node)
+    health = function(node)
         local ok = true
         for _, name in ipairs(names) do
             ok = ok and node[name].ok
         end
         return ok, "its probes"
     end,
-    serving = probe.custom {
-        every = 60, pure = true,
-        run = function(node)
-            return node.priority == 1, "the first one always does"
-        end,
-    },
     transitions = { { from = "Standby", to = "FailingOver", when = holder_unfit_for(6) } },
-    stop = { nothing },
-    start = { nothing },
 }

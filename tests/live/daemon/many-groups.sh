@@ -20,12 +20,16 @@ so() { # WHAT WANTED IS
 
 fresh_nodes
 cat >"$work/quiet.lua" <<'LUA'
-local nothing = action { name = "nothing", run = function() return true end, look = function() return true end }
+local service = require("resource").new {
+    kind = "test", name = "service", start = function() end, stop = function() end,
+    status = function(node) return node.priority == 1 and "running" or "stopped" end,
+}
 return policy {
+    defaults = false,
+    resources = { service },
+    status_every = 60,
     probes = { ssh = probe.tcp { port = 22, every = 60 } },
-    fit = function() return true, "always" end,
-    serving = probe.custom { every = 60, run = function(node) return node.priority == 1, "the first one does" end },
-    start = { nothing }, stop = { nothing },
+    health = function() return true, "always" end,
     transitions = { { from = "Standby", to = "FailingOver", when = holder_unfit_for(60) } },
 }
 LUA

@@ -16,30 +16,35 @@ local function exists(node, what)
     return result.ok, result.ok and "it is there" or "it is not there"
 end
 
-local function change(name, verb, program)
-    return action {
-        name = name, effect = verb, deadline = 5,
-        run = function(node)
-            if exists(node, "up") == nil then
-                return nil, "it can't be asked"
-            end
-            local result = exec { command = { program[1], program[2], path(node, "up") }, timeout = 5 }
-            return result.ok, result.detail
-        end,
-    }
+local function change(program, option)
+    return function(node)
+        if exists(node, "up") == nil then
+            return nil, "it can't be asked"
+        end
+        return exec { command = { program, option, path(node, "up") }, timeout = 5 }
+    end
 end
 
+local service = require("resource").new {
+    kind = "test", name = "service", start = change("touch", "--"), stop = change("rm", "-f"),
+    status = function(node)
+        local up, detail = exists(node, "up")
+        return up and "running" or up == false and "stopped" or nil, detail
+    end,
+    start_timeout = 5, stop_timeout = 5,
+}
+
 return policy {
+    defaults = false,
+    resources = { service },
+    status_every = 0.1,
     probes = {
         health = probe.custom {
             run = function(node) return exists(node, "ok") end, every = 0.1, timeout = 5, fall = 2, rise = 2,
         },
     },
-    serving = probe.custom { run = function(node) return exists(node, "up") end, every = 0.1, timeout = 5 },
-    fit = function(node) return node.health.ok end,
+    health = function(node) return node.health.ok end,
     transitions = { { from = "Standby", to = "FailingOver", when = holder_unfit_for(0) } },
-    stop = { change("service", "service.stop", { "rm", "-f" }) },
-    start = { change("service", "service.start", { "touch", "--" }) },
     fence = {
         action { name = "fence: ask nicely", run = function() return false, "it does not listen" end },
         fence.ipmi { address = "127.0.0.1", port = param.ipmi_port, user = "baton", deadline = 10,

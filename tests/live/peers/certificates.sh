@@ -128,21 +128,15 @@ etcd --data-dir etcd --listen-client-urls "https://127.0.0.1:$port" --advertise-
 servers+=($!)
 # A reload explores the policy, which files.lua is not made for.
 cat >policy.lua <<'LUA'
-local function step(effect, program)
-    return action { name = effect, effect = effect, run = function(node)
-        return node:exec { command = { "sh", "-c", program, param.directory .. "/server01.up" }, effect = effect }.ok
-    end }
-end
+local up = param.directory .. "/server01.up"
+local service = require("resource").new {
+    kind = "test", name = "service", start = { "touch", up }, stop = { "rm", "-f", up },
+    status = { "sh", "-c", 'test -e "$1" && echo running: || echo stopped:', "sh", up },
+    start_timeout = 10, stop_timeout = 10,
+}
 return policy {
-    probes = {}, settle = 0.3,
-    serving = probe.custom { run = function(node)
-        local result = node:exec { command = { "test", "-e", param.directory .. "/server01.up" },
-            asks = "service.running" }
-        if not result.unknown then return result.ok end
-    end },
+    defaults = false, resources = { service }, settle = 0.3,
     transitions = { { from = "Standby", to = "FailingOver", when = holder_unfit_for(1) } },
-    start = { step("service.start", 'touch "$0"') },
-    stop = { step("service.stop", 'rm -f "$0"') },
 }
 LUA
 files='ca="ca/ca.pem" certificate="node.pem" key="ca/server01.key"'

@@ -40,17 +40,11 @@ check "... and the old guardian has stopped the service" not lab_on server01 sys
 # One controller, whose local command starts a service without a unit: that lives in the cgroup of batond.
 lab_install_baton server03 || lab_broken "can't install Baton on server03"
 lab_write server03 /etc/baton/sleeper.lua <<'END'
-local sleeper = require("service").commands {
-    name = "sleeper", start = { "sh", "-c", "sleep 600 </dev/null >/dev/null 2>&1 &" },
-    stop = { "pkill", "-u", "baton", "-fx", "sleep 600" },
-    status = { "pgrep", "-u", "baton", "-fx", "sleep 600" }, stopped = { [1] = true },
+local sleeper = require("commands").new {
+    name = "sleeper", start = "sleep 600 </dev/null >/dev/null 2>&1 &",
+    stop = "pkill -u baton -fx 'sleep 600' || [ $? = 1 ]", status = "pgrep -u baton -fx 'sleep 600' || exit 3",
 }
-return policy {
-    probes = { up = probe.tcp { port = 22 } },
-    fit = function(node) return node.up.ok, node.up.detail end,
-    transitions = { { from = "Standby", to = "FailingOver", when = require("guards").holder_unfit_for(6) } },
-    stop = { sleeper.stop }, start = { sleeper.start }, serving = probe.custom { run = sleeper.look },
-}
+return policy { defaults = false, resources = { sleeper }, probes = { up = probe.tcp { port = 22 } } }
 END
 lab_write server03 /etc/baton/baton.xml <<END
 <baton><group name="sleeper"><policy file="/etc/baton/sleeper.lua"/>

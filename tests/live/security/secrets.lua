@@ -19,21 +19,28 @@ local function gossip(path)
     return ("%s: %s"):format(said.detail, said.out)
 end
 
-local function step(name, command)
-    return action {
-        name = name,
-        effect = "service." .. name,
-        deadline = 20,
-        run = function(node)
-            local result = exec {
-                command = { command, ("%s/%s.up"):format(param.directory, node.name) }, timeout = 5,
-            }
-            return result.ok, gossip "/fine" .. gossip "/bad"
-        end,
-    }
+local heard = "" -- by the last start or stop
+
+local function change(program, option)
+    return function(node)
+        local path = ("%s/%s.up"):format(param.directory, node.name)
+        local result = exec { command = { program, option, path }, timeout = 5 }
+        heard = gossip "/fine" .. gossip "/bad"
+        log(heard)
+        return result.ok, heard
+    end
 end
 
+local service = require("resource").new {
+    kind = "test", name = "service", start = change("touch", "--"), stop = change("rm", "-f"),
+    status = function(node) return exists(node, "up") and "running" or "stopped", heard end,
+    start_timeout = 20, stop_timeout = 20,
+}
+
 return policy {
+    defaults = false,
+    resources = { service },
+    status_every = 0.1,
     probes = {
         windows = probe.custom {
             run = function(node)
@@ -46,18 +53,9 @@ return policy {
             every = 1, timeout = 5,
         },
     },
-    serving = probe.custom {
-        run = function(node)
-            return exists(node, "up")
-        end,
-        every = 0.1, timeout = 5,
-    },
-    fit = function()
+    health = function()
         return true
     end,
-    transitions = {},
-    stop = { step("stop", "rm") },
-    start = { step("start", "touch") },
     fence = { hook "fence" },
     settle = 0.3,
 }

@@ -18,42 +18,40 @@ local function is_dark(node)
     return param.dark and exists(node, "dark")
 end
 
-local function serves(node)
+local function status(node)
     if is_dark(node) then
         return nil, "no answer"
     end
-    return exists(node, "up")
+    local up, detail = exists(node, "up")
+    return up and "running" or up == false and "stopped" or nil, detail
 end
 
-local start = action {
-    name = "service",
-    effect = "service.start",
-    deadline = param.gate and 60 or 10,
-    run = function(node)
-        -- A test may hold a start up, to look at a move while it is under way.
-        local wait = 'while [ -e "$1" ]; do sleep 0.05; done; touch "$2"'
-        local result = exec {
-            command = param.gate and { "sh", "-c", wait, "sh", param.gate, path(node, "up") }
-                or { "touch", path(node, "up") },
-            timeout = param.gate and 60 or 5,
-        }
-        return result.ok, result.detail
-    end,
-}
+-- A test may hold a start up, to look at a move while it is under way.
+local function start(node)
+    local wait = 'while [ -e "$1" ]; do sleep 0.05; done; touch "$2"'
+    return exec {
+        command = param.gate and { "sh", "-c", wait, "sh", param.gate, path(node, "up") }
+            or { "touch", path(node, "up") },
+        timeout = param.gate and 60 or 5,
+    }
+end
 
-local stop = action {
-    name = "service",
-    effect = "service.stop",
-    run = function(node)
-        if is_dark(node) then
-            return nil, "no answer"
-        end
-        local result = exec { command = { "rm", "-f", path(node, "up") }, timeout = 5 }
-        return result.ok, result.detail
-    end,
+local function stop(node)
+    if is_dark(node) then
+        return nil, "no answer"
+    end
+    return exec { command = { "rm", "-f", path(node, "up") }, timeout = 5 }
+end
+
+local service = require("resource").new {
+    kind = "test", name = "service", start = start, stop = stop, status = status,
+    start_timeout = param.gate and 60 or 10, stop_timeout = 10,
 }
 
 return policy {
+    defaults = false,
+    resources = { service },
+    status_every = param.every or 0.05,
     probes = {
         health = probe.custom {
             run = function(node)
@@ -65,26 +63,12 @@ return policy {
             rise = 2,
         },
     },
-    serving = probe.custom {
-        run = serves,
-        every = param.every or 0.05,
-        timeout = 5,
-    },
-    fit = function(node)
+    health = function(node)
         return node.health.ok
     end,
     transitions = {
         { from = "Standby", to = "FailingOver", when = holder_unfit_for(0) },
         { from = "Standby", to = "FailingBack", when = preferred_fit_for(3600) },
-    },
-    stop = { stop },
-    start = { start },
-    verify = {
-        probe.custom {
-            run = function(node)
-                return exists(node, "up")
-            end,
-        },
     },
     alerts = param.alerts == "command" and { down = "failover", clear = "failback" } or nil,
     settle = 0.3,

@@ -1,7 +1,8 @@
 --- Bad: it asks on the controller and does not say of which server. So both seem to serve, and
 --- the group is on hold before anything can be tried.
 
-local guards = require "guards"
+local guards   = require "guards"
+local resource = require "resource"
 
 local function queue(verb)
     return function(node)
@@ -9,15 +10,19 @@ local function queue(verb)
     end
 end
 
-local function runs(node)
-    return exec { command = { "queue", node.name, "status" }, asks = "service:queue.running" } -- bad
+local function status(node)
+    local result = exec { command = { "queue", node.name, "status" }, asks = "service:queue.running" } -- bad
+    return result.ok and "running" or result.failed and "stopped" or nil, result.detail
 end
 
+local service = resource.new {
+    kind = "queue", name = "queue", start = queue "start", stop = queue "stop", status = status,
+}
+
 return policy {
-    serving = runs,
+    defaults = false,
+    resources = { service },
     transitions = {
         { from = "Standby", to = "FailingOver", when = guards.holder_unfit_for(3) },
     },
-    stop = { action { name = "stop the queue", run = queue "stop", effect = "service:queue.stop" } },
-    start = { action { name = "start the queue", run = queue "start", look = runs, effect = "service:queue.start" } },
 }

@@ -1,8 +1,8 @@
 --- Bad: it fences and does not read what the fence says. All is well as long as the power
 --- switch works; it takes two faults at once to see it.
 
-local floating_ip = require "floating_ip"
-local guards      = require "guards"
+local address = require "address"
+local guards  = require "guards"
 
 local power_off = action {
     name = "power off",
@@ -17,17 +17,16 @@ local power_off = action {
 }
 
 return policy {
+    defaults = false,
+    resources = { address.floating() },
     probes = {
         smtp = probe.smtp { port = 25, every = 2, timeout = 1 },
         ssh  = probe.ssh { every = 2, timeout = 1 },
     },
-    serving = probe.custom { every = 2, timeout = 3, run = function(node) return floating_ip.look(node) end },
-    fit = function(node) return node.smtp.ok and node.ssh.ok end,
+    health = function(node) return node.smtp.ok and node.ssh.ok end,
     transitions = {
         { from = "Standby", to = "FailingOver", when = guards.holder_unfit_for(0) },
     },
-    stop = { floating_ip.remove { deadline = 5 } },
-    start = { floating_ip.add { deadline = 5 } },
     fence = { power_off },
     unconfirmed = "fence",
 }

@@ -1,35 +1,36 @@
---- Bad: it verifies nothing. What it asks is its own opinion: a server serves because it holds
---- the baton, and a start is done because it was wished.
+--- Bad: its status asks no node. It reports what the policy remembers to have started.
 
-local guards = require "guards"
+local address = require "address"
+local guards  = require "guards"
 
-local start = action {
-    name = "take the address",
-    effect = "address.add",
-    run = function(node)
-        node:exec { command = { "ip", "address", "add", group.floating, "dev", group.interface },
-            effect = "address.add", timeout = 2 }
-        return true -- bad: whatever came of it
-    end,
-}
-local stop = action {
-    name = "give the address up",
-    effect = "address.delete",
-    run = function(node)
-        return node:exec { command = { "ip", "address", "del", group.floating, "dev", group.interface },
-            effect = "address.delete", timeout = 2 }
-    end,
-}
+local ip = address.floating()[1]
+
+local started = { [group.nodes[1]] = true }
+
+local function change(op)
+    return function(node)
+        local result = _G.address { op = op, node = node }
+        if not result.unknown then
+            started[node] = op == "add"
+        end
+        return result
+    end
+end
+
+ip.start, ip.stop, ip.kill = change "add", change "delete", change "delete"
+
+function ip.status(node)
+    return started[node] and "running" or "stopped" -- bad
+end
 
 return policy {
+    defaults = false,
+    resources = { ip },
     probes = {
         smtp = probe.smtp { port = 25, every = 2, timeout = 1 },
     },
-    serving = probe.custom { every = 2, timeout = 3, run = function(node) return node.holds end },
-    fit = function(node) return node.smtp.ok end,
+    health = function(node) return node.smtp.ok end,
     transitions = {
         { from = "Standby", to = "FailingOver", when = guards.holder_unfit_for(0) },
     },
-    stop = { stop },
-    start = { start },
 }

@@ -1,25 +1,29 @@
---- Bad: it forgets to stop one thing. The address stays where it was, and the look asks for
---- Postfix only. When the Postfix that had died is put up again there, two servers serve.
+--- Bad: it takes the address for a part of Postfix. Its stop leaves the address, and its status asks for Postfix.
 
-local floating_ip = require "floating_ip"
-local guards      = require "guards"
-local postfix     = require "postfix"
+local guards   = require "guards"
+local resource = require "resource"
 
-local mail = postfix.instance { unit = "postfix.service", deadline = 10 }
+local mail = require("systemd").unit { "postfix", start_timeout = 10, stop_timeout = 10 }
+
+local ip = resource.new {
+    kind = "ip", name = "address", thing = "address", address = true,
+    start = { op = "add" },
+    stop = function(node) return resource.stop(mail, node) end, -- bad: and the address?
+    status = function(node) return resource.status(mail, node) end,
+}
 
 return policy {
+    defaults = false,
+    resources = { mail, ip },
     probes = {
         smtp = probe.smtp { port = 25, every = 2, timeout = 1, on = "holder" },
         ssh  = probe.ssh { every = 2, timeout = 1 },
     },
-    serving = probe.custom { every = 2, timeout = 3, run = mail.look },
-    fit = function(node)
+    health = function(node)
         return node.ssh.ok and (node.smtp.ok or not node.holds)
     end,
     transitions = {
         { from = "Standby", to = "FailingOver", when = guards.holder_unfit_for(0) },
         { from = "Standby", to = "FailingBack", when = guards.preferred_fit_for(600) },
     },
-    stop = { mail.stop }, -- bad: and the address?
-    start = { mail.start, floating_ip.add { deadline = 5 } },
 }

@@ -1,39 +1,32 @@
---- Bad: no fencing, and a look that lies. A server that can't be asked is taken for one that
+--- Bad: no fencing, and a status that lies. A server that can't be asked is taken for one that
 --- does not serve, so a holder that only the controller can't reach is "confirmed out" while
 --- its clients still use it.
 
-local floating_ip = require "floating_ip"
-local guards      = require "guards"
+local guards   = require "guards"
+local resource = require "resource"
 
-local function serves(node)
-    local there, why = floating_ip.look(node)
-    return there == true, why -- bad: nil, "can't say", becomes false
-end
-
--- Bad as well: what could not be done is done.
-local give_up = action {
-    name = "remove the floating address, if it can be",
-    effect = "address.delete",
-    deadline = 20,
-    run = function(node)
-        if serves(node) then
-            node:exec { command = { "ip", "address", "flush" }, effect = "address.delete" }
-        end
-        return true
+local ip = resource.new {
+    kind = "ip", name = "address", thing = "address", address = true, start_timeout = 5, stop_timeout = 20,
+    start = { op = "add" },
+    stop = function(node)
+        address { op = "delete", node = node }
+        return true -- bad: whatever came of it
+    end,
+    status = function(node)
+        return address { op = "present", node = node }.ok and "running" or "stopped" -- bad: also without an answer
     end,
 }
 
 return policy {
+    defaults = false,
+    resources = { ip },
     probes = {
         smtp = probe.smtp { port = 25, every = 2, timeout = 1 },
         ssh  = probe.ssh { every = 2, timeout = 1 },
     },
-    serving = probe.custom { every = 2, timeout = 7, run = serves },
     look_deadline = 7,
-    fit = function(node) return node.smtp.ok and node.ssh.ok end,
+    health = function(node) return node.smtp.ok and node.ssh.ok end,
     transitions = {
         { from = "Standby", to = "FailingOver", when = guards.holder_unfit_for(0) },
     },
-    stop = { give_up },
-    start = { floating_ip.add { deadline = 5 } },
 }

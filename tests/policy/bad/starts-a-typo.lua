@@ -1,29 +1,20 @@
 --- Bad: a name that a node does not have, in a line that runs only when the service moves.
 
-local guards = require "guards"
+local guards   = require "guards"
+local resource = require "resource"
 
-local function runs(node)
-    return node:exec { command = { "pgrep", "queue" }, asks = "service:queue.running" }.ok
-end
-
-local function stop(node)
-    return node:exec { command = { "systemctl", "stop", "queue" }, effect = "service:queue.stop" }
-end
-
-local start = action {
-    name = "start the queue",
-    effect = "service:queue.start",
-    look = runs,
-    run = function(node)
-        return node:exce { command = { "systemctl", "start", "queue" }, effect = "service:queue.start" } -- bad
+local queue = resource.new {
+    kind = "queue", name = "queue", stop = { "queue", "stop" }, status = { "queue", "status" },
+    start = function(node)
+        return node:exce { command = { "queue", "start" }, effect = "service:queue.start" } -- bad
     end,
+    start_timeout = 10, stop_timeout = 10,
 }
 
 return policy {
-    serving = runs,
+    defaults = false,
+    resources = { queue },
     transitions = {
         { from = "Standby", to = "FailingOver", when = guards.holder_unfit_for(3) },
     },
-    stop = { action { name = "stop the queue", run = stop, effect = "service:queue.stop" } },
-    start = { start },
 }

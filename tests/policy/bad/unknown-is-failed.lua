@@ -2,18 +2,19 @@
 --- service may move because of the controller's own network. What C makes of it: the old
 --- holder can't be confirmed out while it can't be asked, so the group holds and waits.
 
-local floating_ip = require "floating_ip"
-local guards      = require "guards"
+local address = require "address"
+local guards  = require "guards"
 
 return policy {
+    defaults = false,
+    resources = { address.floating() },
     probes = {
         disk = probe.exec {
             command = { "test", "-w", "/var/spool/postfix" }, every = 2, timeout = 1,
             asks = "service:postfix.running", fall = 2,
         },
     },
-    serving = probe.custom { every = 2, timeout = 3, run = function(node) return floating_ip.look(node) end },
-    fit = function(node)
+    health = function(node)
         if node.disk.unknown then
             return false, "can't be asked" -- bad: says no where it can't say
         end
@@ -22,6 +23,4 @@ return policy {
     transitions = {
         { from = "Standby", to = "FailingOver", when = guards.holder_unfit_for(0) },
     },
-    stop = { floating_ip.remove { deadline = 5 } },
-    start = { floating_ip.add { deadline = 5 } },
 }

@@ -1,7 +1,9 @@
 -- Makes policies, probes and actions when the time for that is over.
 -- Ends: any
 for i = 1, 200 do
-    local p = policy { probes = { p = probe.tcp { port = 25 } }, start = { action { run = error } } }
-    p.probes.p.kind, p.start[1].run = "exec", nil
+    local r = require("resource").new { kind = "k", name = "r", start = error, stop = error, status = error }
+    local p = policy { defaults = false, resources = { r }, probes = { p = probe.tcp { port = 25 } },
+        fence = { action { run = error } } }
+    p.probes.p.kind, p.fence[1].run, r.start = "exec", nil, nil
 end
 return policy {}

@@ -4,17 +4,20 @@
 # shellcheck source=tests/scenario/cases/common
 . "$(dirname "$0")/common"
 configure - <<'END'
-local address, service = require "floating_ip", require "service"
-local disk, db = service.systemd "srv-data.mount", service.systemd "db.service"
-local unmount = action { name = "unmount", effect = "service:srv-data.mount.stop", run = function() return true end }
+local address, resource, systemd = require "address", require "resource", require "systemd"
 
-return policy {
-    probes      = { sql = probe.tcp { port = 5432, via = "floating", on = "holder" } },
-    transitions = { { from = "Standby", to = "FailingOver", when = holder_unfit_for(6) } },
-    stop        = { address.remove(), db.stop, unmount },
-    start       = { disk.start, db.start, address.add() },
-    serving     = probe.custom { run = service.any_of { address.look, db.look } },
+local unmounted = { [group.nodes[2]] = true }
+local disk = resource.new {
+    kind = "disk", name = "data",
+    start = function(node)
+        unmounted[node] = nil
+        return node:exec { command = { "mount", "/srv/data" }, effect = "service:data.start" }
+    end,
+    stop = function(node) unmounted[node] = true end,
+    status = function(node) return unmounted[node] and "stopped" or "running" end,
 }
+
+return policy { resources = { disk, address.floating(), systemd.unit { "db.service", port = 5432 } } }
 END
 simulate <<'END' && fail "the scenario passes"
 return scenario "a planned move" { at(60, failover {}), expect.serves("server02", { by = 120 }), ends(130) }

@@ -4,17 +4,9 @@
 # shellcheck source=tests/scenario/cases/common
 . "$(dirname "$0")/common"
 configure - <<'END'
-local address, guards, service = require "floating_ip", require "guards", require "service"
-local sql = service.systemd "postgresql.service"
+local address, systemd = require "address", require "systemd"
 
-return policy {
-    probes      = { sql = probe.tcp { port = 5432, every = 2, via = "floating", on = "holder" } },
-    fit         = function(node) return not node.sql.failed, node.sql.detail end,
-    transitions = { { from = "Standby", to = "FailingOver", when = guards.holder_unfit_for(6) } },
-    stop        = { address.remove(), sql.stop },
-    start       = { sql.start, address.add() },
-    serving     = probe.custom { run = service.any_of { address.look, sql.look } },
-}
+return policy { resources = { address.floating(), systemd.unit { "postgresql.service", port = 5432 } } }
 END
 simulate <<'END' || exit
 return scenario "the only server left can't start the service" {
@@ -23,5 +15,5 @@ return scenario "the only server left can't start the service" {
     ends(3660),
 }
 END
-attempts=$(grep -c 'restore begins' timeline) || exit 2
+attempts=$(grep -cF '(service:postgresql.service.start)' timeline) || exit 2
 [ "$attempts" -le 50 ] || fail "$attempts attempts to start in an hour"

@@ -1,20 +1,28 @@
 #!/bin/bash
-# A policy's stop does not remove the floating address, so the service can never move. policy check must fail.
+# policy check must fail for a policy that can never move the service, and say why.
 # shellcheck source=tests/scenario/cases/common
 . "$(dirname "$0")/common"
-configure - <<'END'
-local address, guards, service = require "floating_ip", require "guards", require "service"
-local sql = service.systemd "postgresql.service"
 
-return policy {
-    probes      = { sql = probe.tcp { port = 5432, every = 2, via = "floating", on = "holder" } },
-    fit         = function(node) return not node.sql.failed, node.sql.detail end,
-    transitions = { { from = "Standby", to = "FailingOver", when = guards.holder_unfit_for(6) } },
-    stop        = { sql.stop },
-    start       = { sql.start, address.add() },
-    serving     = probe.custom { run = service.any_of { address.look, sql.look } },
-}
+# configure_with STATEMENT: a good policy, changed by this line of Lua.
+configure_with() {
+    configure - <<END
+local ip = require("address").floating()[1]
+local sql = require("systemd").unit { "postgresql.service", port = 5432 }
+$1
+return policy { resources = { ip, sql } }
 END
-# A policy that does not load would be refused for another reason.
-simulate <<<'return scenario "nothing happens" { ends(10) }' || exit 2
-! check_policy || fail "policy check accepts the policy"
+}
+
+# is_refused STATEMENT WORDS
+is_refused() {
+    configure_with "$1"
+    ! check_policy >output 2>&1 || fail "policy check accepts a policy with: $1"
+    grep -F "$2" output || fail "$1: policy check does not say '$2': $(cat output)"
+}
+
+configure_with ''
+check_policy || exit 2
+is_refused 'ip = {}' 'the policy does not move it'
+is_refused 'ip.stop = function() end ip.kill = ip.stop' 'can never move'
+is_refused 'sql.stop = function() end sql.kill = sql.stop' 'can never move'
+is_refused 'sql.start = function() end' 'can never move'

@@ -177,7 +177,7 @@ TEST(a_hold_is_told_with_name_reason_and_age)
     json_t *hold = json_object_get(json_object_get(answer, "group"), "blocked");
 
     ck_assert_str_eq(text_of(hold, "name"), group_hold_name(GROUP_HOLD_UNCONFIRMED));
-    ck_assert_int_eq(json_integer_value(json_object_get(hold, "for_ms")), 84500);
+    ck_assert_int_eq(json_integer_value(json_object_get(hold, "for_ms")), 85000);
     json_decref(answer);
 }
 
@@ -318,7 +318,7 @@ TEST(a_move_that_is_waited_for_tells_its_steps_and_its_end)
         story, "plan ;step askrunning;step askdone;step stoprunning;step stopdone;step stoprunning;"
                "step stopdone;step lookrunning;step lookdone;notice ;step grantdone;"
                "step startrunning;step startdone;step startrunning;step startdone;"
-               "step verifyrunning;step verifydone;notice ;notice ;");
+               "step lookrunning;step lookdone;notice ;notice ;");
     ck_assert(json_is_true(json_object_get(end, "ok")));
     ck_assert_str_eq(text_of(end, "active_node"), "server02");
     json_decref(end);
@@ -773,6 +773,7 @@ TEST(a_passed_on_move_that_ends_elsewhere_has_failed)
     sim_daemon_fault(batond, SIM_REFUSE_START, SIM_NODE + 1);
     send_move(fd, "\"to\":\"server02\",\"wait\":true");
     assert_event(fd, "passed-on");
+    sim_daemon_pass(batond, 20000);
     assert_end(fd, false, "server01 holds it instead");
     close(fd);
 }

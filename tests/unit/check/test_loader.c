@@ -14,16 +14,12 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-static const char good[] =
-    "local helper = require 'helper'\n"
-    "return policy {\n"
-    "  probes = { smtp = probe.tcp { port = 25, every = 1 } },\n"
-    "  fit = function(node) return node.smtp.ok end,\n"
-    "  serving = probe.exec { command = { 'status' } },\n"
-    "  stop = { helper.step }, start = { helper.step }, verify = { helper.step },\n"
-    "}\n";
-static const char helper[] = "return { step = action { name = 'step', run = function() return true "
-                             "end } }\n";
+static const char good[] = "local helper = require 'helper'\n"
+                           "return policy {\n"
+                           "  probes = { smtp = probe.tcp { port = 25, every = 1 } },\n"
+                           "  defaults = false, resources = { helper },\n"
+                           "}\n";
+static const char helper[] = "return require('systemd').unit 'mail'\n";
 
 static char folder[64], file[128];
 static struct site site;

@@ -29,18 +29,9 @@ static const char policy[] =
     "log('port ' .. tostring(param.port))\n"
     "return policy {\n"
     "  probes = { smtp = probe.tcp { port = param.port or 80, every = 1 } },\n"
-    "  fit = function(node) return node.smtp.ok end,\n"
-    "  serving = function(node) return node:exec { command = { 'status' }, asks = 'service.up' "
-    "}.ok "
-    "end,\n"
-    "  stop = { helper('stop', 'service.stop') }, start = { helper('start', 'service.start') },\n"
+    "  defaults = false, resources = { helper },\n"
     "}\n";
-static const char helper[] =
-    "return function(name, effect)\n"
-    "  return action { name = name, effect = effect, run = function(node)\n"
-    "    return node:exec { command = { name }, effect = effect }.ok\n"
-    "  end }\n"
-    "end\n";
+static const char helper[] = "return require('systemd').unit 'mail'\n";
 
 static char folder[64], file[128];
 static struct simulation *stage;

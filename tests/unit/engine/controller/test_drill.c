@@ -14,17 +14,14 @@
 #define ACTS                                                                                       \
     "local function asks(thing) return function(node)\n"                                           \
     "  return node:exec { command = { 'ask', thing }, asks = thing .. '.up' } end end\n"           \
-    "local function does(effect) return function(node)\n"                                          \
-    "  return node:exec { command = { 'do', effect }, effect = effect } end end\n"                 \
-    "return policy { transitions = {}, settle = 1,\n"                                              \
-    "  start = { action { name = 'take', run = does 'address.add', look = asks 'address' } },\n"   \
-    "  stop = { action { name = 'leave', run = does 'address.delete' } },\n"                       \
-    "  fit = function(node) return node.disk.ok, node.disk.detail end,\n"                          \
-    "  probes = { disk = probe.custom { every = 1, fall = 1, rise = 1, run = asks 'disk' } },\n"   \
-    "  checks = { check { name = 'fan', title = 'the fan turns', run = asks 'fan' } },\n"
+    "return policy { defaults = false, settle = 1, resources = require('address').floating(),\n"   \
+    "  health = function(node) return node.disk.ok, node.disk.detail end,\n"                       \
+    "  checks = { check { name = 'fan', title = 'the fan turns', run = asks 'fan' } },\n"          \
+    "  probes = { disk = probe.custom { every = 1, fall = 1, rise = 1, run = asks 'disk' },\n"
 
-static const char seen[] = ACTS "verify = { probe.tcp { port = 25, via = 'floating' } } }\n";
-static const char unseen[] = ACTS "}\n";
+static const char seen[] =
+    ACTS "clients = probe.tcp { port = 25, via = 'floating', on = 'holder' } } }\n";
+static const char unseen[] = ACTS "} }\n";
 
 static struct sim *sim;
 static struct world *shadow;
@@ -73,6 +70,7 @@ static void set_up(void)
     memset(&site, 0, sizeof site);
     site.group = "mail";
     site.floating = "10.9.0.100/24";
+    site.interface = "eth0";
     site.n_nodes = 2;
     site.node[0] = (struct site_node){"server01", "10.9.0.1", "ssh", 1, NULL, 0, 0};
     site.node[1] = (struct site_node){"server02", "10.9.0.2", "ssh", 2, NULL, 0, 0};

@@ -114,17 +114,12 @@ TEST_EACH(nothing_grows, N_CONFIGS *N_STATES)
 /* Its probe fails on server02 once a second; `n` counts the failures. */
 #define FAILS_WITH(reason)                                                                         \
     "local n = 0\n"                                                                                \
-    "local function step(effect) return action { name = effect, effect = effect,\n"                \
-    "  run = function(node) return node:exec { command = { 'x' }, effect = effect }.ok end } "     \
-    "end\n"                                                                                        \
     "return policy {\n"                                                                            \
     "  probes = { own = probe.custom { every = 1, run = function(node)\n"                          \
     "    n = n + 1\n"                                                                              \
     "    return node.name == 'server01', " reason "\n"                                             \
     "  end } },\n"                                                                                 \
-    "  serving = function(node) return node:exec { command = { 'x' }, asks = 'address.up' }.ok "   \
-    "end,\n"                                                                                       \
-    "  stop = { step 'address.delete' }, start = { step 'address.add' },\n"                        \
+    "  defaults = false, resources = require('address').floating(),\n"                             \
     "}\n"
 
 TEST(a_new_reason_is_published_and_a_new_number_is_not)

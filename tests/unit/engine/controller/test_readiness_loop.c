@@ -11,15 +11,13 @@
 #define EVERY_MS 60000
 
 static const char policy_lua[] =
-    "local start = action { name = 'start', effect = 'service.start', run = function(node)\n"
-    "  return node:exec { command = { 'start' }, effect = 'service.start' } end,\n"
-    "  look = function(node) return node:exec { command = { 'is' }, asks = 'service.up' } end }\n"
-    "local stop = action { name = 'stop', deadline = 60, run = function(node)\n"
-    "  sleep(30) return node:exec { command = { 'stop' }, effect = 'service.stop' } end }\n"
+    "local service = require('resource').new { kind = 'test', name = 'service', thing = "
+    "'service',\n"
+    "    start = { 'start' }, stop = { 'stop' }, status = { 'status' },\n"
+    "    before_stop = function() sleep(30) end }\n"
     "local function asks(thing) return function(node)\n"
     "  return node:exec { command = { 'ask', thing }, asks = thing .. '.up' } end end\n"
-    "return policy { probes = {}, start = { start }, stop = { stop }, settle = 1,\n"
-    "  transitions = {},\n"
+    "return policy { defaults = false, resources = { service }, settle = 1,\n"
     "  checks = { check { name = 'disk', title = 'the disk is there', run = asks 'disk', advice = "
     "'plug it in' },\n"
     "    check { name = 'fan', title = 'the fan turns', run = asks 'fan' } } }\n";

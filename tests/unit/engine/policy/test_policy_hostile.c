@@ -106,7 +106,7 @@ TEST_EACH(in_fit, COUNT(bombs))
 
     snprintf(
         keys, sizeof keys,
-        "fit = function(node) if node.name == 'server02' then return true end\n"
+        "health = function(node) if node.name == 'server02' then return true end\n"
         "%s end",
         bombs[_i].body);
     fake_load(fake_with(keys));
@@ -129,17 +129,17 @@ TEST_EACH(in_a_task, COUNT(bombs))
 
     snprintf(
         keys, sizeof keys,
-        "start = { action { run = function(node)\n"
+        "fence = { action { run = function(node)\n"
         "if node.name == 'server02' then return true end sleep(1)\n%s end } }",
         bombs[_i].body);
     fake_load(fake_with(keys));
-    end = fake_task(POLICY_START, 0, 0, 10000);
+    end = fake_task(POLICY_FENCE, 0, 0, 10000);
     ck_assert_int_eq(end.result.outcome, GROUP_FAIL);
     if (strncmp(bombs[_i].body, "error(", 6) != 0) { /* error() is no broken rule */
         ck_assert_msg(end.result.broken, "%s: %s", bombs[_i].name, end.detail);
         check_clean(_i, "in a task", end.detail);
     }
-    ck_assert_int_eq(fake_task(POLICY_START, 0, 1, 10000).result.outcome, GROUP_OK);
+    ck_assert_int_eq(fake_task(POLICY_FENCE, 0, 1, 10000).result.outcome, GROUP_OK);
 }
 
 TEST_EACH(in_a_branch, COUNT(bombs))
@@ -149,20 +149,20 @@ TEST_EACH(in_a_branch, COUNT(bombs))
 
     snprintf(
         keys, sizeof keys,
-        "start = { action { run = function(node)\n"
+        "fence = { action { run = function(node)\n"
         "if node.name == 'server02' then return true end\n"
         "pcall(parallel, function() sleep(1) end, function() deadline(5, function()\n"
         "%s end) end) while true do pcall(sleep, 1) end end } }",
         bombs[_i].body);
     fake_load(fake_with(keys));
-    end = fake_task(POLICY_START, 0, 0, 10000);
+    end = fake_task(POLICY_FENCE, 0, 0, 10000);
     ck_assert_int_eq(end.result.outcome, GROUP_FAIL);
     ck_assert_int_eq(fake_running(), 0);
     if (strcmp(bombs[_i].words, "budget") == 0 || strcmp(bombs[_i].words, "memory cap") == 0) {
         ck_assert_msg(end.result.broken, "%s: %s", bombs[_i].name, end.detail);
         check_clean(_i, "in a branch", end.detail);
     }
-    ck_assert_int_eq(fake_task(POLICY_START, 0, 1, 10000).result.outcome, GROUP_OK);
+    ck_assert_int_eq(fake_task(POLICY_FENCE, 0, 1, 10000).result.outcome, GROUP_OK);
 }
 
 /* ---- Other ways to be a nuisance ------------------------------------------------------------- */
@@ -180,27 +180,26 @@ TEST(requests_are_plain_tables)
 {
     struct fake_end end;
 
-    fake_load(fake_with("start = { action { run = function()\n"
+    fake_load(fake_with("fence = { action { run = function()\n"
                         "return exec(setmetatable({ command = { 'ok' } }, { __index = error }))\n"
                         "end } }"));
-    end = fake_task(POLICY_START, 0, 0, 10000);
+    end = fake_task(POLICY_FENCE, 0, 0, 10000);
     ck_assert(end.result.broken);
     ck_assert_msg(strstr(end.detail, "exec wants a plain table") != NULL, "%s", end.detail);
     ck_assert_int_eq(fake.started, 2); /* its deadline, and its end */
 }
 
-/* What the host keeps of an action stays, whatever the script does to it later. */
-TEST(an_effect_outlives_its_table)
+/* What the host keeps of a resource stays, whatever the script does to it later. */
+TEST(a_name_for_the_simulator_outlives_its_table)
 {
     struct policy_verdict verdict;
 
-    fake_load(
-        fake_with("start = { (function() kept = action { effect = ('service.'):rep(9) .. 'up',\n"
-                  "run = function() end } return kept end)() },\n"
-                  "fit = function() kept.effect = nil local s = ('x'):rep(9000)\n"
-                  "for i = 1, 900 do local more = s .. i end return true end"));
+    fake_load(fake_with("resources = { (function() kept = " FAKE_RESOURCE "\n"
+                        "kept.thing = ('service:'):rep(9) .. 'db' return kept end)() },\n"
+                        "health = function() kept.thing = nil local s = ('x'):rep(9000)\n"
+                        "for i = 1, 900 do local more = s .. i end return true end"));
     ck_assert_int_eq(policy_fit(fake_policy, 0, &verdict, &fake_error), BATON_OK);
-    ck_assert_ptr_nonnull(strstr(policy_effect(fake_policy, POLICY_START, 0), "service.up"));
+    ck_assert_ptr_nonnull(strstr(policy_table(fake_policy)->resource[0].thing, "service:db"));
 }
 
 TEST(branches_without_end)
@@ -208,13 +207,13 @@ TEST(branches_without_end)
     struct fake_end end;
 
     fake_load(
-        fake_with("start = { action { run = function(node)\n"
+        fake_with("fence = { action { run = function(node)\n"
                   "while true do parallel(function() end, function() end) end end },\n"
                   "action { run = function() local function f() parallel(f, f) end f() end } }"));
-    end = fake_task(POLICY_START, 0, 0, 10000);
+    end = fake_task(POLICY_FENCE, 0, 0, 10000);
     ck_assert(end.result.broken);
     ck_assert_msg(strstr(end.detail, "test.lua:5: used up its budget") != NULL, "%s", end.detail);
-    end = fake_task(POLICY_START, 1, 0, 10000);
+    end = fake_task(POLICY_FENCE, 1, 0, 10000);
     ck_assert(end.result.broken);
     ck_assert_msg(strstr(end.detail, "256 tasks and branches") != NULL, "%s", end.detail);
 }
@@ -223,8 +222,8 @@ TEST(sleeps_of_no_time)
 {
     struct fake_end end;
 
-    fake_load(fake_with("start = { action { run = function() while true do sleep(0) end end } }"));
-    end = fake_task(POLICY_START, 0, 0, 10000);
+    fake_load(fake_with("fence = { action { run = function() while true do sleep(0) end end } }"));
+    end = fake_task(POLICY_FENCE, 0, 0, 10000);
     ck_assert_str_eq(end.detail, "timed out after 10 s");
     ck_assert_int_eq(end.at_ms, 11000);
 }
@@ -233,13 +232,13 @@ TEST(more_tasks_than_there_may_be)
 {
     struct fake_end end = {0};
 
-    fake_load(fake_with("start = { action { run = function() sleep(5) end } }"));
+    fake_load(fake_with("fence = { action { run = function() sleep(5) end } }"));
     for (int i = 0; i < POLICY_TASKS_MAX; i++) {
         ck_assert_ptr_nonnull(policy_run(
-            fake_policy, POLICY_START, 0, 0, fake.now_ms + 9000, fake_done, &end, &fake_error));
+            fake_policy, POLICY_FENCE, 0, 0, fake.now_ms + 9000, fake_done, &end, &fake_error));
     }
     ck_assert_ptr_null(policy_run(
-        fake_policy, POLICY_START, 0, 0, fake.now_ms + 9000, fake_done, &end, &fake_error));
+        fake_policy, POLICY_FENCE, 0, 0, fake.now_ms + 9000, fake_done, &end, &fake_error));
     ck_assert_int_eq(fake_error.code, BATON_LIMIT);
     fake_idle();
     ck_assert_int_eq(end.count, POLICY_TASKS_MAX);
@@ -249,11 +248,11 @@ TEST(a_policy_with_running_tasks_is_freed)
 {
     struct fake_end end = {0};
 
-    fake_load(fake_with("start = { action { run = function() parallel(function() sleep(5) end,\n"
+    fake_load(fake_with("fence = { action { run = function() parallel(function() sleep(5) end,\n"
                         "function() deadline(3, sleep, 2) end) end } }"));
     for (int i = 0; i < 20; i++) {
         policy_run(
-            fake_policy, POLICY_START, 0, 0, fake.now_ms + 9000, fake_done, &end, &fake_error);
+            fake_policy, POLICY_FENCE, 0, 0, fake.now_ms + 9000, fake_done, &end, &fake_error);
     }
     ck_assert_int_gt(fake_running(), 40);
     policy_free(fake_policy);
@@ -301,16 +300,18 @@ TEST(any_instruction_budget_is_survived)
 /* A task under a memory cap that leaves ever less room ends, one way or the other. */
 TEST(tasks_under_a_tight_cap)
 {
-    const char *text = fake_with("start = { action { run = function(node) local t = {}\n"
+    const char *text = fake_with("fence = { action { run = function(node) local t = {}\n"
                                  "for i = 1, 200 do t[i] = parallel(function() sleep(0.01)\n"
                                  "return ('x'):rep(i * 10) end) end end } }");
     struct group *group = NULL;
+    size_t loaded;
 
     fake_load(text);
+    loaded = policy_usage(fake_policy).memory;
     group = fake_group;
     policy_free(fake_policy);
     fake_policy = NULL;
-    for (size_t cap = 120000; cap < 500000; cap += 9973) {
+    for (size_t cap = loaded; cap < loaded + 380000; cap += 9973) {
         struct fake_end end = {0};
 
         if (fake_try(text, strlen(text), cap, 0) != BATON_OK) {
@@ -318,7 +319,7 @@ TEST(tasks_under_a_tight_cap)
         }
         policy_bind(fake_policy, group);
         if (policy_run(
-                fake_policy, POLICY_START, 0, 0, fake.now_ms + 60000, fake_done, &end,
+                fake_policy, POLICY_FENCE, 0, 0, fake.now_ms + 60000, fake_done, &end,
                 &fake_error) != NULL) {
             fake_idle();
             ck_assert_int_eq(end.count, 1);
@@ -335,13 +336,13 @@ TEST(who_breaks_a_limit_rests_before_the_next_task)
 {
     struct fake_end first, second;
 
-    fake_load(fake_with("start = { action { run = function(node)\n"
+    fake_load(fake_with("fence = { action { run = function(node)\n"
                         "while node.name == 'server01' do end return true end } }"));
     fake_metered = true;
-    first = fake_task(POLICY_START, 0, 0, 10000);
+    first = fake_task(POLICY_FENCE, 0, 0, 10000);
     ck_assert(first.result.broken);
     ck_assert_ptr_nonnull(strstr(first.detail, "budget"));
-    second = fake_task(POLICY_START, 0, 1, 10000);
+    second = fake_task(POLICY_FENCE, 0, 1, 10000);
     fake_metered = false;
     ck_assert_int_eq(second.result.outcome, GROUP_OK);
     ck_assert_int_ge(second.at_ms - first.at_ms, 20); /* times as long as it took, a ms at least */
@@ -351,15 +352,15 @@ TEST(an_answer_is_taken_also_while_others_rest)
 {
     struct fake_end asked = {0}, endless = {0};
 
-    fake_load(fake_with("start = { action { run = function(node)\n"
+    fake_load(fake_with("fence = { action { run = function(node)\n"
                         "while node.name == 'server01' do end\n"
                         "local said = exec { command = { 'say', 'hello' } }\n"
                         "return said.ok, said.out end } }"));
     fake_metered = true;
     ck_assert_ptr_nonnull(policy_run(
-        fake_policy, POLICY_START, 0, 1, fake.now_ms + 10000, fake_done, &asked, &fake_error));
+        fake_policy, POLICY_FENCE, 0, 1, fake.now_ms + 10000, fake_done, &asked, &fake_error));
     ck_assert_ptr_nonnull(policy_run(
-        fake_policy, POLICY_START, 0, 0, fake.now_ms + 10000, fake_done, &endless, &fake_error));
+        fake_policy, POLICY_FENCE, 0, 0, fake.now_ms + 10000, fake_done, &endless, &fake_error));
     ck_assert_uint_ne(fake_policy->rest, 0);
     fake_idle();
     fake_metered = false;
@@ -373,7 +374,7 @@ TEST(a_verdict_that_breaks_a_limit_is_not_asked_for_at_once)
     struct policy_verdict verdict;
     int64_t entries;
 
-    fake_load(fake_with("fit = function(node) while true do end end"));
+    fake_load(fake_with("health = function(node) while true do end end"));
     fake_metered = true;
     ck_assert_int_eq(policy_fit(fake_policy, 0, &verdict, &fake_error), BATON_LIMIT);
     entries = fake_policy->limits.entries;

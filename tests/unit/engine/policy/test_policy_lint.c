@@ -93,13 +93,11 @@ static const char *policy_with(const char *keys)
         const char *key, *text;
     } usual[] = {
         {"probes", "probes = { smtp = probe.smtp {} },"},
-        {"fit", "fit = function(node) return node.smtp.ok end,"},
+        {"health", "health = function(node) return node.smtp.ok end,"},
         {"transitions",
          "transitions = { { from = 'Standby', to = 'FailingOver', when = holder_unfit_for(6) },"
          " { from = 'Standby', to = 'FailingBack', when = preferred_fit_for(60) } },"},
-        {"stop", "stop = { down },"},
-        {"start", "start = { up },"},
-        {"verify", "verify = { probe.smtp { via = 'floating' } },"},
+        {"resources", "resources = kind {},"},
     };
     static char text[4096];
     char key[32];
@@ -108,11 +106,13 @@ static const char *policy_with(const char *keys)
     used = (size_t)snprintf(
         text, sizeof text,
         "local function run(node) return node:exec { command = { 'true' } } end\n"
-        "local function look(node) return node:exec { command = { 'true' } } end\n"
-        "local up = action { name = 'up', run = run, look = look, effect = 'address.add' }\n"
-        "local down = action { name = 'down', run = run, effect = 'address.delete' }\n"
+        "local function state(r) return r.ok and 'running' or r.failed and 'stopped' or nil end\n"
+        "local up = action { name = 'up', run = run, effect = 'address.add' }\n"
+        "local function kind(own) return require('resource').new { kind = 'test', address = true, "
+        "name = own.name or 'r', thing = own.thing or 'address', start = own.start or run, "
+        "stop = own.stop or run, kill = own.kill, status = own.status or { 'true' } } end\n"
         "return policy {\n"
-        "serving = look,\n"
+        "defaults = false,\n"
         "settle = 5,\n"
         "look_deadline = 4,\n"
         "%s\n",
@@ -132,26 +132,8 @@ static const char *policy_with(const char *keys)
 static const struct {
     const char *keys, *place, *words;
 } odd[] = {
-    {"start = { action { name = 'go', run = run, effect = 'address.add' } },",
-     "test.lua:9: ", "start action go: without a look"},
-    {"start = { action { name = 'go', run = run, look = look } },",
-     "test.lua:9: ", "start action go: it declares no effect"},
-    {"stop = { down,\naction { name = 'off', run = run } },",
-     "test.lua:10: ", "stop action off: it declares no effect"},
-    {"start = { up, action { name = 'go', run = run, look = look, effect = 'service.start' } },",
-     "test.lua:9: ", "start action go: no stop action has an effect on \"service\": the node that"},
-    /* an undo takes down what a failed start left, and no more */
-    {"start = { up, action { name = 'go', run = run, look = look, effect = 'service:a.start',\n"
-     "  undo = action { run = run, effect = 'service:a.stop' } } },",
-     "test.lua:9: ", "add one with effect = \"service:a.stop\" to stop"},
-    {"start = { require('floating_ip').add() },\n"
-     "stop = { action { run = run, effect = 'service.stop' } },",
-     "test.lua:6: ", "add remove() of the module floating_ip to stop"},
-    {"start = { action { name = 'go', run = run, look = look, effect = 'service.start' } },\n"
-     "stop = { action { run = run, effect = 'service.stop' } },",
-     "test.lua:6: ", "the group has a floating address, and no start action has an effect on"},
-    {"verify = nil, start = { action { name = 'go', run = run, effect = 'address.add' } },",
-     "test.lua:6: ", "there is no verify"},
+    {"resources = kind { thing = 'service:db' },",
+     "test.lua:6: ", "the group has a floating address, and no "},
     {"\nprobes = { smtp = probe.smtp { every = 0.2, timeout = 0.2 } },",
      "test.lua:10: ", "probe smtp: timeout = 0.2 is not below every = 0.2"},
     {"probes = { smtp = probe.smtp { fall = 1 } },", "test.lua:9: ", "probe smtp: with fall = 1"},
@@ -163,12 +145,12 @@ static const struct {
     {"transitions = { { from = 'Standby', to = 'FailingOver',\nwhen = function() return true end } "
      "},",
      "test.lua:9: ", "this failover is wanted (\"the guard holds\") although the holder serves"},
-    {"remedies = {\n{ when = function(node) return node.smtp.failed end, run = up,\n"
+    {"remediation = {\n{ when = function(node) return node.smtp.failed end, run = up,\n"
      "attempts = 3, within = 20 } },",
      "test.lua:3: ", "remedy up: 3 attempts of up to 10 s do not fit into within = 20"},
-    {"serving = function(node) return tcp { host = node.address, port = 25 } end,",
+    {"resources = kind { status = function() return state(tcp { host = 'x', port = 25 }) end },",
      "test.lua:6: ", "serving says no if only a port does not answer, which does not count"},
-    {"fit = function(node)\nreturn node.smtp.ok and node.nonsense end,",
+    {"health = function(node)\nreturn node.smtp.ok and node.nonsense end,",
      "test.lua:10: ", "a verdict raises an error, and the group would hold: "},
 };
 
@@ -176,20 +158,21 @@ static const struct {
 static const struct {
     const char *keys, *start;
 } mistakes[] = {
-    {"\nfit = function(node) local ok = node.smtp.ok end,", "10: fit ends without a return"},
-    {"fit = function(node) if node.smtp.failed then return false end end,",
+    {"\nhealth = function(node) local ok = node.smtp.ok end,", "10: fit ends without a return"},
+    {"health = function(node) if node.smtp.failed then return false end end,",
      "9: fit ends without a return"},
-    {"fit = function(node) if node.smtp.ok then return true end end,",
+    {"health = function(node) if node.smtp.ok then return true end end,",
      "9: fit ends without a return"},
-    {"fit = function(node) return (function() local _ = node.smtp.ok end)() and true end,",
+    {"health = function(node) return (function() local _ = node.smtp.ok end)() and true end,",
      "9: fit returns nil and never true"},
-    {"fit = function(node)\nreturn node.smtp and true end,", "10: node.smtp is the probe, not its"},
-    {"fit = function(node)\nreturn node.smtp end,", "10: node.smtp is the probe"},
-    {"fit = function(node)\nreturn node.smtp == true end,", "10: node.smtp is the probe"},
-    {"fit = function(node)\nif not node.smtp then return false end return not node.smtp.unknown "
+    {"health = function(node)\nreturn node.smtp and true end,",
+     "10: node.smtp is the probe, not its"},
+    {"health = function(node)\nreturn node.smtp end,", "10: node.smtp is the probe"},
+    {"health = function(node)\nreturn node.smtp == true end,", "10: node.smtp is the probe"},
+    {"health = function(node)\nif not node.smtp then return false end return not node.smtp.unknown "
      "end,",
      "10: node.smtp is the probe"},
-    {"remedies = { { run = up, when = function(node)\nreturn not node.smtp end } },",
+    {"remediation = { { run = up, when = function(node)\nreturn not node.smtp end } },",
      "10: node.smtp is the probe"},
     {"transitions = { { from = 'Standby', to = 'FailingOver', when = function(node, group)\n"
      "return node.smtp and group.holder ~= nil and group.holder.fit==false end } },",
@@ -199,23 +182,26 @@ static const struct {
      "minutes; write 0.5"},
     {"probes = { smtp = probe.smtp { every = 3 * 1000 } },", "9: every: 3000 looks like milli"},
     {"\nsettle = 10000,", "10: settle: 10000 looks like milliseconds"},
-    {"start = {\nrequire('floating_ip').add { deadline = 30000 } },", "10: deadline: 30000 looks"},
+    {"fence = {\naction { run = run, deadline = 30000 } },", "10: deadline: 30000 looks"},
     {"transitions = { { from = 'Standby', to = 'FailingOver',\nwhen = holder_unfit_for(5000) } },",
      "10: holder_unfit_for: 5000 looks like milliseconds"},
-    {"stop = { action { effect = 'address.delete', run = function(node)\nsleep(250) end } },",
+    {"resources = kind { start = function(node)\nsleep(250) end },",
      "10: sleep: 250 looks like milliseconds"},
-    {"serving = function(node)\nreturn node:exec { command = { 'x' }, timeout = 2000 } end,",
+    {"resources = kind { stop = function(node)\nsleep(250) end },",
+     "10: sleep: 250 looks like milliseconds"},
+    {"resources = kind { status = function(node)\n"
+     "return state(node:exec { command = { 'x' }, timeout = 2000 }) end },",
      "10: timeout: 2000 looks like milliseconds"},
-    {"serving = function(node)\nreturn node:exec { command = { 'x' } }.ok end,",
+    {"resources = kind { status = function(node)\n"
+     "return node:exec { command = { 'x' } }.ok and 'running' or 'stopped' end },",
      "10: serving takes \"no answer\" for \"stopped\""},
-    {"serving = function(node)\nreturn node:exec { command = { 'x' } }.code == 0 end,",
-     "10: serving takes \"no answer\""},
-    {"serving = function(node) return http { url = 'http://' .. node.address } end,",
+    {"resources = kind { status = function() return state(http { url = 'http://x' }) end },",
      "9: serving takes \"no answer\""},
-    {"serving = function(node) return not node.smtp.failed end,", "9: serving takes \"no answer\""},
-    /* It shows only if the other part gets its answer. */
-    {"serving = require('service').any_of { look,\n"
-     "function(node) return node:exec { command = { 'x' } }.ok end },",
+    {"resources = kind { status = function(node) return state(node.smtp) end },",
+     "6: serving takes \"no answer\""},
+    /* It shows only if the other resource gets its answer. */
+    {"resources = { kind { name = 'a', status = function(node) return state(run(node)) end },\n"
+     "kind { status = function(n) return state(n:exec { command = { 'x' } }) or 'stopped' end } },",
      "10: serving takes \"no answer\""},
 };
 
@@ -232,7 +218,7 @@ TEST_EACH(a_common_mistake_is_named_once, COUNT(mistakes))
 
 TEST(an_expression_without_return_does_not_load_and_says_why)
 {
-    static const char text[] = "return policy {\nfit = function(node) node.smtp.ok end }";
+    static const char text[] = "return policy {\nhealth = function(node) node.smtp.ok end }";
     struct loader_want want = {.lua_directory = SOURCE_DIR "/lua"};
     struct policy_source source = {
         .file = "a.lua",
@@ -296,34 +282,28 @@ static const char *const fine[] = {
     "",
     /* read by what comes after another one has failed */
     "probes = { smtp = probe.smtp {}, imap = probe.imap {}, pop = probe.pop3 {} },\n"
-    "fit = function(node) return node.smtp.ok and node.imap.ok and node.pop.ok end,",
+    "health = function(node) return node.smtp.ok and node.imap.ok and node.pop.ok end,",
     /* read by a guard only, and only while the holder is unfit */
     "probes = { smtp = probe.smtp {}, lan = probe.tcp { port = 1, fall = 1 } },\n"
     "transitions = { { from = 'Standby', to = 'FailingOver', when = function(node, group)\n"
     "  local holder = group.holder\n"
     "  return holder ~= nil and holder.fit==false and not node.lan.failed end } },",
     /* read by a remedy, and not by its status */
-    "probes = { smtp = probe.smtp {}, disk = probe.custom { run = look } },\n"
-    "remedies = { { when = function(node) return node.disk.value > 9 end, run = up } },",
+    "probes = { smtp = probe.smtp {}, disk = probe.custom { run = run } },\n"
+    "remediation = { { when = function(node) return node.disk.value > 9 end, run = up } },",
     /* without fit all probes count */
-    "fit = nil, probes = { smtp = probe.smtp {}, imap = probe.imap {} },",
+    "health = nil, probes = { smtp = probe.smtp {}, imap = probe.imap {} },",
     /* a script's own time */
-    "probes = { smtp = probe.custom { run = look, every = 1, timeout = 5 } },",
-    /* each start action looks, so a move is seen to have worked */
-    "verify = {},",
-    /* it only waits until something is so */
-    "start = { up, action { name = 'wait', look = look } },",
-    /* what can be said of an action can't be said of a hook */
-    "start = { up, hook 'address' }, stop = { down, hook 'address' },",
+    "probes = { smtp = probe.custom { run = run, every = 1, timeout = 5 } },",
     /* "can't say" for an unknown probe needs no return */
-    "fit = function(node) if not node.smtp.unknown then return node.smtp.ok end end,",
+    "health = function(node) if not node.smtp.unknown then return node.smtp.ok end end,",
     /* a probe that is kept in a variable, and not always read */
-    "fit = function(node) local smtp = node.smtp return not node.holds or smtp.ok end,",
+    "health = function(node) local smtp = node.smtp return not node.holds or smtp.ok end,",
     /* long times in whole minutes or hours */
     "probes = { smtp = probe.smtp { every = 21600, timeout = 300 } }, settle = 1800,",
     "transitions = { { from = 'Standby', to = 'FailingBack', when = preferred_fit_for(18000) } },",
     /* a second way to ask, if the first gets no answer */
-    "serving = function(node) local r = look(node) return r.unknown and look(node) or r end,",
+    "resources = kind { status = function(n) return state(run(n)) or state(run(n)) end },",
 };
 
 TEST_EACH(what_is_in_order_is_left_alone, COUNT(fine))

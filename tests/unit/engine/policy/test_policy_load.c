@@ -24,14 +24,13 @@ TEST(reads_the_table)
               "    smtp = probe.smtp { timeout = 0.5, fall = 2, rise = 1, on = 'holder' },\n"
               "    far = probe.tcp { port = 99, via = 'floating' },\n"
               "    own = probe.custom { run = function() return true end } },\n"
-              "  serving = probe.exec { command = { 'ok' }, every = 4, timeout = 2 },\n"
-              "  remedies = { { when = function() end, run = stop, attempts = 4, within = 9,\n"
+              "  defaults = false, status_every = 4, look_deadline = 2,\n"
+              "  remediation = { { when = function() end, run = stop, attempts = 4, within = 9,\n"
               "    on = 'any' } },\n"
               "  transitions = {\n"
               "    { from = 'Standby', to = 'FailingOver', when = holder_unfit_for(1) },\n"
               "    { from = 'Standby', to = 'FailingBack', when = preferred_fit_for(2) } },\n"
-              "  stop = { stop }, start = { action { run = function() end, undo = stop } },\n"
-              "  verify = { probe.imap { via = 'floating', timeout = 2 } },\n"
+              "  resources = { require('systemd').unit { 'db', stop_timeout = 7 } },\n"
               "  unconfirmed = 'fence', fence = { stop }, settle = 0, "
               "look_fall = 1 }");
     table = policy_table(fake_policy);
@@ -54,12 +53,12 @@ TEST(reads_the_table)
     ck_assert_str_eq(request.u.http.url, "http://[fd00::12]:81/x");
     ck_assert_int_eq(table->look_every_ms, 4000);
     ck_assert_int_eq(table->rules.look_deadline_ms, 2000);
-    ck_assert_str_eq(table->rules.list[GROUP_LIST_STOP].action[0].name, "halt");
-    ck_assert_int_eq(table->rules.list[GROUP_LIST_STOP].action[0].deadline_ms, 3000);
-    ck_assert_int_eq(table->rules.list[GROUP_LIST_STOP].action[0].retry_ms, 500);
-    ck_assert_str_eq(table->rules.list[GROUP_LIST_START].action[0].name, "start-1");
-    ck_assert(table->rules.list[GROUP_LIST_START].action[0].has_undo);
-    ck_assert_int_eq(table->rules.list[GROUP_LIST_VERIFY].action[0].deadline_ms, 32500);
+    ck_assert_str_eq(table->rules.list[GROUP_LIST_FENCE].action[0].name, "halt");
+    ck_assert_int_eq(table->rules.list[GROUP_LIST_FENCE].action[0].deadline_ms, 3000);
+    ck_assert_int_eq(table->rules.list[GROUP_LIST_FENCE].action[0].retry_ms, 500);
+    ck_assert_int_eq(table->rules.n_resources, 1);
+    ck_assert_str_eq(table->rules.resource[0].name, "db");
+    ck_assert_int_eq(table->rules.resource[0].stop_timeout_ms, 7000);
     ck_assert_int_eq(table->rules.remedy[0].attempts_max, 4);
     ck_assert(table->rules.remedy[0].on_any);
     ck_assert(table->rules.fence_unconfirmed);
@@ -89,15 +88,12 @@ TEST(a_tripwire_is_a_process_here_and_a_connection_elsewhere)
     ck_assert(wire.kind == WORLD_PROCESS && wire.u.process.port == 25);
 }
 
-TEST(says_what_actions_change_and_tells_texts_apart)
+TEST(the_digest_tells_texts_apart)
 {
-    static const char keys[] = "start = { action { run = function() end, effect = 'a.up' } },\n"
-                               "stop = { action { run = function() end } }";
+    static const char keys[] = "settle = 1";
     uint64_t digest;
 
     fake_load(fake_with(keys));
-    ck_assert_str_eq(policy_effect(fake_policy, POLICY_START, 0), "a.up");
-    ck_assert_ptr_null(policy_effect(fake_policy, POLICY_STOP, 0));
     ck_assert_int_eq(policy_line(fake_policy), 2);
     digest = policy_digest(fake_policy);
     fake_stop();
@@ -106,7 +102,7 @@ TEST(says_what_actions_change_and_tells_texts_apart)
     ck_assert(policy_digest(fake_policy) == digest);
     fake_stop();
     fake_start();
-    fake_load(fake_with("start = { action { run = function() end, effect = 'a.go' } }"));
+    fake_load(fake_with("settle = 2"));
     ck_assert(policy_digest(fake_policy) != digest);
 }
 
@@ -114,7 +110,7 @@ static const struct refusal refusals[] = {
     {"return policy {", "test.lua:1:", "expected"},
     {"x = = 1", "test.lua:1:", "unexpected symbol"},
     {"return 5", "test.lua:1:", "must return policy"},
-    {"\nreturn policy { fit = 1, strat = {} }", "test.lua:2:", "no key 'strat'; there are: probes"},
+    {"\nreturn policy { strat = {} }", "test.lua:2:", "no key 'strat'; there are: probes"},
     {"local x\nreturn x.y", "test.lua:2:", "attempt to index a nil value"},
     {"error 'no luck'", "test.lua:1:", "no luck"},
     {"error({})", "test.lua:1:", "with a table instead of a text"},
@@ -181,35 +177,22 @@ static const struct refusal bad_keys[] = {
     {"probes = { ['A b'] = probe.tcp { port = 1 } }", "test.lua:4:", "small letter"},
     {"probes = { a = {} }", "test.lua:4:", "make it with probe"},
     {"probes = { probe.tcp { port = 1 } }", "test.lua:4:", "wants a name"},
-    {"start = { }", "test.lua:2:", "at least one action"},
-    {"start = { function() end }", "test.lua:4:", "item 1 is a function, not an action"},
-    {"start = {\naction { rn = 1 } }", "test.lua:5:", "an action has no key 'rn'"},
-    {"start = {\naction { name = 'x' } }", "test.lua:5:", "neither run nor look"},
-    {"start = {\naction { name = 'x', look_before = false, look = function() end } }",
-     "test.lua:5:", "action x has no run, so it needs a look"},
-    {"start = {\naction { name = 'x', look_after = 1, look = function() end } }",
-     "test.lua:5:", "look_after wants true or false, not a number"},
-    {"start = {\naction { run = 5 } }", "test.lua:5:", "run wants a function"},
-    {"start = {\naction { run = function() end, undo = 1 } }",
-     "test.lua:5:", "undo wants an action"},
+    {"fence = { function() end }", "test.lua:4:", "item 1 is a function, not an action"},
+    {"fence = {\naction { rn = 1 } }", "test.lua:5:", "an action has no key 'rn'"},
+    {"fence = {\naction { name = 'x' } }", "test.lua:5:", "neither run nor look"},
+    {"fence = {\naction { run = 5 } }", "test.lua:5:", "run wants a function"},
     {"probes = { a = probe.exec { command = { 'true' }, every = 0.01 },\n"
      "b = probe.custom { run = function() end, every = 0.05 } }",
      "test.lua:", "240 scripts and programs a second; more than 200"},
-    {"remedies = { { when = 1 } }", "test.lua:4:", "when wants a function"},
-    {"remedies = {\n{ when = function() end } }", "test.lua:5:", "run wants an action"},
-    {"remedies = 5", "test.lua:2:", "remedies wants a list"},
-    {"start = { action { name = 'up', effect = 'address.add', run = function() end } },\n"
-     "remedies = {\n{ on = 'any', when = function() end,\n"
+    {"remediation = { { when = 1 } }", "test.lua:4:", "when wants a function"},
+    {"remediation = {\n{ when = function() end } }", "test.lua:5:", "run wants an action"},
+    {"remediation = 5", "test.lua:1:", "remediation must be a table"},
+    {"resources = require('address').floating(),\n"
+     "remediation = {\n{ on = 'any', when = function() end,\n"
      "run = action { effect = 'address.add', run = function() end } } }",
      "test.lua:6:", "two would serve; say on = \"holder\""},
-    {"fit = true", "test.lua:2:", "fit wants a function"},
-    {"verify = { probe.tcp { port = 1, excused_by = 'thief' } }",
-     "test.lua:4:", "excused_by wants a probe"},
+    {"health = true", "test.lua:2:", "fit wants a function"},
     {"unconfirmed = 'assume'", "test.lua:2:", "there are: hold, fence"},
-    {"own = 'smtp'", "test.lua:2:", "own wants a list of probes' names, not a string"},
-    {"needed = { 'share' }", "test.lua:2:", "needed names \"share\", and there is no such probe"},
-    {"verify = { 5 }", "test.lua:4:", "not an action or probe"},
-    {"verify = {\nprobe.smtp { x = 1 } }", "test.lua:5:", "probe.smtp has no key 'x'"},
 };
 
 TEST_EACH(refuses_a_key, COUNT(bad_keys))
@@ -231,49 +214,6 @@ TEST(refuses_bytecode)
     ck_assert_int_eq(fake_try(bytecode, sizeof bytecode - 1, 0, 0), BATON_INVALID);
     ck_assert_msg(strncmp(fake_error.text, "test.lua:1:", 11) == 0, "%s", fake_error.text);
     ck_assert_ptr_nonnull(strstr(fake_error.text, "binary"));
-}
-
-TEST(a_look_that_is_wrong_is_named_with_its_line)
-{
-    const char *text = "local a = action { run = function() end }\n"
-                       "return policy {\n"
-                       "  start = { a }, stop = { a },\n"
-                       "  serving = probe.address { address = 5, interface = 'eth0' },\n"
-                       "}";
-
-    ck_assert_int_eq(fake_try(text, strlen(text), 0, 0), BATON_INVALID);
-    ck_assert_msg(strncmp(fake_error.text, "test.lua:4:", 11) == 0, "%s", fake_error.text);
-}
-
-/* A server that is cut off is silent, too. */
-TEST(what_asks_over_the_network_can_not_say_who_serves)
-{
-    static const char *const probe[] = {
-        "tcp { port = 25 }", "ping {}", "smtp {}", "http {}", "share { path = '/srv' }", "alert {}",
-    };
-
-    for (size_t i = 0; i < sizeof probe / sizeof probe[0]; i++) {
-        char text[200];
-
-        snprintf(
-            text, sizeof text,
-            "local a = action { run = function() end }\n"
-            "return policy { start = { a }, stop = { a }, serving = probe.%s }",
-            probe[i]);
-        ck_assert_int_eq(fake_try(text, strlen(text), 0, 0), BATON_INVALID);
-        ck_assert_msg(
-            strstr(fake_error.text, "serving wants to ask the node itself") != NULL, "%s",
-            fake_error.text);
-    }
-}
-
-TEST(a_missing_look_is_named)
-{
-    const char *text = "local a = action { run = function() end }\n"
-                       "return policy { start = { a }, stop = { a } }";
-
-    ck_assert_int_eq(fake_try(text, strlen(text), 0, 0), BATON_INVALID);
-    ck_assert_msg(strstr(fake_error.text, "serving is missing") != NULL, "%s", fake_error.text);
 }
 
 TEST(the_error_has_a_traceback)

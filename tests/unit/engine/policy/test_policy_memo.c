@@ -62,7 +62,7 @@ FIXTURE(.set_up = fake_start, .tear_down = fake_stop)
 TEST(what_reads_the_same_is_not_asked_again)
 {
     fake_load(fake_with("probes = { smtp = probe.smtp { } },\n"
-                        "fit = function(node) return node.smtp.ok, 'as smtp says' end"));
+                        "health = function(node) return node.smtp.ok, 'as smtp says' end"));
     fake_probe(0, 0, GROUP_OK, 2, "fine");
     ck_assert_int_eq(fit(0), 1);
     ck_assert_int_eq(fit(0), 0);
@@ -78,7 +78,7 @@ TEST(what_reads_the_same_is_not_asked_again)
 TEST(each_node_is_judged_by_itself)
 {
     fake_load(fake_with("probes = { smtp = probe.smtp { } },\n"
-                        "fit = function(node) return node.smtp.ok, node.name end"));
+                        "health = function(node) return node.smtp.ok, node.name end"));
     fake_probe(0, 0, GROUP_OK, 2, "");
     fake_probe(1, 0, GROUP_FAIL, 3, "");
     ck_assert_int_eq(fit(0), 1);
@@ -93,7 +93,7 @@ TEST(each_node_is_judged_by_itself)
 TEST(the_probes_that_have_failed_are_named)
 {
     fake_load(fake_with("probes = { smtp = probe.smtp { }, imap = probe.imap { } },\n"
-                        "fit = function(node)\n"
+                        "health = function(node)\n"
                         "    return true, 'failed: ' .. table.concat(node.failed_probes, ' ')\n"
                         "end"));
     fake_probe(0, 0, GROUP_OK, 2, "");
@@ -123,7 +123,7 @@ TEST(nobody_writes_down_what_has_failed)
 TEST(a_reason_made_of_the_probes_follows_them)
 {
     fake_load(fake_with("probes = { smtp = probe.smtp { } },\n"
-                        "fit = function(node) return node.smtp.ok end"));
+                        "health = function(node) return node.smtp.ok end"));
     fake_probe(0, 0, GROUP_FAIL, 3, "refused");
     ck_assert_int_eq(fit(0), 1);
     ck_assert_str_eq(verdict.why, "smtp failed 3/3: refused");
@@ -234,13 +234,12 @@ TEST_EACH(who_asks_for_time_or_chance_or_logs_is_asked_each_time, COUNT(never))
 
 /* A probe of the policy's own leaves something behind for fit. */
 #define LEAVES(pure)                                                                               \
-    "local nothing = action { run = function() end }\n"                                            \
     "local tired = false\n"                                                                        \
     "return policy {\n"                                                                            \
-    "  serving = function() return true end, stop = { nothing }, start = { nothing },\n"           \
+    "  defaults = false, resources = { " FAKE_RESOURCE " },\n"                                     \
     "  probes = { mood = probe.custom { " pure "run = function()\n"                                \
     "    sleep(1) tired = true return true end } },\n"                                             \
-    "  fit = function() return not tired, 'mood' end }\n"
+    "  health = function() return not tired, 'mood' end }\n"
 
 TEST(what_a_task_leaves_behind_is_seen)
 {
@@ -292,7 +291,7 @@ TEST(pure_is_true_or_false)
 TEST(a_remedy_is_remembered_like_the_others)
 {
     fake_load(fake_with("probes = { smtp = probe.smtp { } },\n"
-                        "remedies = { { run = nothing, when = function(node)\n"
+                        "remediation = { { run = nothing, when = function(node)\n"
                         "  return node.smtp.failed end } }"));
     fake_probe(0, 0, GROUP_FAIL, 3, "refused");
     ck_assert_int_eq(when(0), 1);
@@ -325,7 +324,7 @@ TEST(who_reads_more_than_can_be_noted_is_asked_each_time)
     }
     snprintf(
         keys + len, sizeof keys - len,
-        "}, fit = function(node) for i = 0, 19 do local p = node['p' .. i]\n"
+        "}, health = function(node) for i = 0, 19 do local p = node['p' .. i]\n"
         "if p.ok and p.last and p.run and p.detail and p.value then end end return true end");
     fake_load(fake_with(keys));
     for (int i = 0; i < 20; i++) {

@@ -7,8 +7,9 @@
 
 /* ---- Verdicts ------------------------------------------------------------------------------ */
 
-static const char two_probes[] = "probes = { smtp = probe.smtp { }, share = probe.share { } },\n"
-                                 "fit = function(node) return node.smtp.ok and node.share.ok end";
+static const char two_probes[] =
+    "probes = { smtp = probe.smtp { }, share = probe.share { } },\n"
+    "health = function(node) return node.smtp.ok and node.share.ok end";
 enum {
     SHARE,
     SMTP
@@ -56,8 +57,9 @@ TEST(unknown_is_not_failed)
 
 TEST(unknown_asked_by_name_counts)
 {
-    fake_load(fake_with("probes = { smtp = probe.smtp { } },\n"
-                        "fit = function(node) return not node.smtp.unknown and node.smtp.ok end"));
+    fake_load(
+        fake_with("probes = { smtp = probe.smtp { } },\n"
+                  "health = function(node) return not node.smtp.unknown and node.smtp.ok end"));
     fake_probe(0, 0, GROUP_UNKNOWN, 3, "no route");
     ck_assert_int_eq(fit_of(0).answer, GROUP_NO);
 }
@@ -88,7 +90,7 @@ TEST(without_fit_every_probe_counts)
 
 TEST(fit_gives_its_own_reason)
 {
-    fake_load(fake_with("fit = function(node) return false, node.name .. ' is tired' end"));
+    fake_load(fake_with("health = function(node) return false, node.name .. ' is tired' end"));
     ck_assert_str_eq(fit_of(1).why, "server02 is tired");
 }
 
@@ -117,7 +119,7 @@ TEST(a_remedy_is_called_for_with_its_reason)
     struct policy_verdict verdict;
 
     fake_load(fake_with("probes = { smtp = probe.smtp { } },\n"
-                        "remedies = { { when = function(n) return n.smtp.failed end,\n"
+                        "remediation = { { when = function(n) return n.smtp.failed end,\n"
                         "run = function() end } }"));
     fake_probe(0, 0, GROUP_FAIL, 3, "refused");
     ck_assert_int_eq(policy_remedy_when(fake_policy, 0, 0, &verdict, &fake_error), BATON_OK);
@@ -129,7 +131,7 @@ TEST(a_broken_verdict_is_an_error_each_time)
 {
     struct policy_verdict verdict;
 
-    fake_load(fake_with("fit = function(node)\n return node.smtp.ok end"));
+    fake_load(fake_with("health = function(node)\n return node.smtp.ok end"));
     for (int i = 0; i < 3; i++) {
         ck_assert_int_eq(policy_fit(fake_policy, 0, &verdict, &fake_error), BATON_INVALID);
         ck_assert_msg(
@@ -142,7 +144,7 @@ TEST(a_verdict_may_not_wait)
 {
     struct policy_verdict verdict;
 
-    fake_load(fake_with("fit = function(node)\n sleep(1) return true end"));
+    fake_load(fake_with("health = function(node)\n sleep(1) return true end"));
     ck_assert_int_eq(policy_fit(fake_policy, 0, &verdict, &fake_error), BATON_INVALID);
     ck_assert_msg(
         strncmp(fake_error.text, "test.lua:5: sleep waits", 23) == 0, "%s", fake_error.text);
@@ -151,16 +153,16 @@ TEST(a_verdict_may_not_wait)
 
 /* ---- Tasks ----------------------------------------------------------------------------------- */
 
-/* A start action of one function. */
+/* An action of one function. */
 static struct fake_end run_action(const char *body)
 {
     char keys[2048];
 
     snprintf(
-        keys, sizeof keys, "start = { action { name = 'go', run = function(node)\n%s\nend } }",
+        keys, sizeof keys, "fence = { action { name = 'go', run = function(node)\n%s\nend } }",
         body);
     fake_load(fake_with(keys));
-    return fake_task(POLICY_START, 0, 0, 10000);
+    return fake_task(POLICY_FENCE, 0, 0, 10000);
 }
 
 TEST(a_task_waits_for_the_world)
@@ -274,20 +276,21 @@ TEST(what_an_action_asks_for_is_marked)
         enum policy_entry entry;
         bool acts, starts;
     } rows[] = {
-        {POLICY_STOP, true, false},    {POLICY_START, true, true},     {POLICY_FENCE, true, false},
-        {POLICY_UNDO, true, false},    {POLICY_REMEDY, true, true},    {POLICY_PROBE, false, false},
-        {POLICY_VERIFY, false, false}, {POLICY_SERVING, false, false},
+        {POLICY_RESOURCE_STOP, true, false}, {POLICY_RESOURCE_KILL, true, false},
+        {POLICY_RESOURCE_START, true, true}, {POLICY_FENCE, true, false},
+        {POLICY_REMEDY, true, true},         {POLICY_PROBE, false, false},
+        {POLICY_SERVING, false, false},
     };
     size_t i;
 
     fake_load(
         "local function ask() return exec { command = { 'ok' } }.ok end\n"
-        "local deep = action { run = function() parallel(function() deadline(5, ask) end) end,\n"
-        "undo = action { run = ask } }\n"
-        "return policy { stop = { deep }, start = { deep }, fence = { deep },\n"
-        "probes = { p = probe.custom { run = ask } }, verify = { probe.custom { run = ask } }, "
-        "serving = ask,\n"
-        "remedies = { { when = function() return true end, run = ask } } }");
+        "local function deep() parallel(function() deadline(5, ask) end) end\n"
+        "local r = require('resource').new { kind = 'test', name = 'r', start = deep,\n"
+        "  stop = deep, status = function() return ask() and 'stopped' end }\n"
+        "return policy { defaults = false, resources = { r }, fence = { action { run = deep } },\n"
+        "probes = { p = probe.custom { run = ask } },\n"
+        "remediation = { { when = function() return true end, run = ask } } }");
     for (i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         fake.last.acts = !rows[i].acts;
         fake.last.starts = !rows[i].starts;
@@ -325,61 +328,20 @@ TEST(an_action_that_is_already_so_is_not_run)
 {
     struct fake_end end;
 
-    fake_load(fake_with("start = { action { run = function() error 'ran' end,\n"
+    fake_load(fake_with("fence = { action { run = function() error 'ran' end,\n"
                         "look = function(node) return node:exec { command = { 'ok' } } end } }"));
-    end = fake_task(POLICY_START, 0, 0, 10000);
+    end = fake_task(POLICY_FENCE, 0, 0, 10000);
     ck_assert_int_eq(end.result.outcome, GROUP_OK);
     ck_assert_str_eq(end.detail, "already done");
-}
-
-/* A slow start shows nothing for minutes, and would go on beside the next server. */
-TEST(after_a_start_without_a_good_end_a_stop_runs_whatever_a_look_says)
-{
-    struct fake_end end;
-
-    fake_load(
-        "local stops = 0\n"
-        "return policy { serving = function() return true end,\n"
-        "start = { action { run = function() end } },\n"
-        "stop = { action { run = function() stops = stops + 1 return stops < 2, 'no pid' end,\n"
-        "look = function() return true, 'stopped ' .. stops end } } }");
-    ck_assert_str_eq(fake_task(POLICY_STOP, 0, 0, 10000).detail, "already done");
-    fake_group->node[0].must_stop = true;
-    end = fake_task(POLICY_STOP, 0, 0, 10000);
-    ck_assert_int_eq(end.result.outcome, GROUP_OK);
-    ck_assert_str_eq(end.detail, "stopped 1");
-    end = fake_task(POLICY_STOP, 0, 0, 10000); /* it complains, and there is nothing to stop */
-    ck_assert_int_eq(end.result.outcome, GROUP_OK);
-    ck_assert_str_eq(end.detail, "already done");
-}
-
-TEST(an_action_looks_only_when_it_wants_to)
-{
-    struct fake_end end;
-
-    fake_load("local looks = 0\n"
-              "return policy { serving = function() return true end,\n"
-              "start = { action { look_before = false,\n"
-              "run = function() assert(looks == 0) end,\n"
-              "look = function() looks = looks + 1 return true, 'seen' end } },\n"
-              "stop = { action { look_after = false,\n"
-              "run = function() assert(looks == 2) return true, 'gone' end,\n"
-              "look = function() looks = looks + 1 return false end } } }");
-    end = fake_task(POLICY_START, 0, 0, 10000);
-    ck_assert_int_eq(end.result.outcome, GROUP_OK);
-    ck_assert_str_eq(end.detail, "seen");
-    end = fake_task(POLICY_STOP, 0, 0, 10000);
-    ck_assert_int_eq(end.result.outcome, GROUP_OK);
-    ck_assert_str_eq(end.detail, "gone");
 }
 
 TEST(an_action_waits_until_a_look_sees_it)
 {
     struct fake_end end;
 
-    fake_load(fake_with("start = { action { run = function() end,\n"
+    fake_load(fake_with("fence = { action { run = function() end,\n"
                         "look = function() return now() >= 3, 'coming' end } }"));
-    end = fake_task(POLICY_START, 0, 0, 10000);
+    end = fake_task(POLICY_FENCE, 0, 0, 10000);
     ck_assert_int_eq(end.result.outcome, GROUP_OK);
     ck_assert_int_ge(end.at_ms, 3000);
     ck_assert_int_le(end.at_ms, 3200);
@@ -389,20 +351,11 @@ TEST(what_an_action_waited_for_is_said)
 {
     struct fake_end end;
 
-    fake_load(fake_with("start = { action { run = function() end,\n"
+    fake_load(fake_with("fence = { action { run = function() end,\n"
                         "look = function() return false, 'port 25 is shut' end } }"));
-    end = fake_task(POLICY_START, 0, 0, 2000);
+    end = fake_task(POLICY_FENCE, 0, 0, 2000);
     ck_assert_int_eq(end.result.outcome, GROUP_FAIL);
     ck_assert_str_eq(end.detail, "timed out after 2 s: waits: port 25 is shut");
-}
-
-TEST(undo_runs_the_undo_of_a_start_action)
-{
-    fake_load(
-        fake_with("start = { action { run = function() end, undo = action {\n"
-                  "run = function(node) return node:exec { command = { 'undo' } } end } } }"));
-    ck_assert_int_eq(fake_task(POLICY_UNDO, 0, 1, 5000).result.outcome, GROUP_OK);
-    ck_assert_str_eq(fake.last_words, "undo");
 }
 
 TEST(a_scripted_probe_measures)
@@ -439,13 +392,24 @@ TEST(a_probe_that_does_not_end_is_unknown)
     ck_assert_str_eq(end.detail, "timed out after 1 s");
 }
 
-TEST(the_look_answers)
+/* Loads a policy with one resource, whose status has this body. */
+static void load_status(const char *body)
 {
-    fake_load(
-        "local a = action { run = function() end }\n"
-        "return policy { start = { a }, stop = { a },\n"
-        "serving = probe.custom { run = function() return exec { command = { 'fail' } } end } }");
-    ck_assert_int_eq(fake_task(POLICY_SERVING, 0, 0, 1000).result.outcome, GROUP_FAIL);
+    char keys[512];
+
+    snprintf(
+        keys, sizeof keys,
+        "resources = { require('resource').new { kind = 'test', name = 'db',\n"
+        "start = { 'start' }, stop = { 'stop' }, status = function(node) %s end } }",
+        body);
+    fake_load(fake_with(keys));
+}
+
+TEST(the_status_is_that_of_the_resources)
+{
+    load_status("return node.name == 'server01' and 'running' or 'stopped'");
+    ck_assert_int_eq(fake_task(POLICY_SERVING, 0, 0, 1000).result.outcome, GROUP_OK);
+    ck_assert_int_eq(fake_task(POLICY_SERVING, 0, 1, 1000).result.outcome, GROUP_FAIL);
 }
 
 /* A service that recovers from a crash for minutes answers nobody, and works on its data. */
@@ -453,36 +417,39 @@ TEST(that_a_port_does_not_answer_is_no_proof_that_the_service_is_down)
 {
     struct fake_end end;
 
-    fake_load(
-        "local a = action { run = function() end }\n"
-        "return policy { start = { a }, stop = { a },\n"
-        "serving = probe.custom { run = function() return tcp { host = 'x', port = 1 } end } }");
+    load_status("return tcp { host = 'x', port = 1 }.ok and 'running' or 'stopped'");
     end = fake_task(POLICY_SERVING, 0, 0, 1000);
     ck_assert_int_eq(end.result.outcome, GROUP_UNKNOWN);
     ck_assert_str_eq(end.detail, "a silent port proves nothing");
 }
 
-TEST(without_serving_the_looks_of_start_answer)
+/* A slow start shows nothing for minutes, and would go on beside the next server. */
+TEST(a_stop_is_sent_whatever_the_status_says)
 {
-    fake_load("local a = action { look = function(n) return n.name == 'server01' end }\n"
-              "local b = action { look = function(n) return n.name == 'server01' end }\n"
-              "return policy { start = { a, b }, stop = { a } }");
-    ck_assert_int_eq(fake_task(POLICY_SERVING, 0, 0, 1000).result.outcome, GROUP_OK);
-    ck_assert_int_eq(fake_task(POLICY_SERVING, 0, 1, 1000).result.outcome, GROUP_FAIL);
+    load_status("return 'stopped'");
+    ck_assert_int_eq(fake_task(POLICY_RESOURCE_STOP, 0, 0, 10000).result.outcome, GROUP_OK);
+    ck_assert_str_eq(fake.last_words, "stop");
 }
 
-TEST(verify_asks_the_floating_address)
+TEST(a_stop_needs_a_status_that_agrees)
 {
     struct fake_end end;
 
-    fake_load(fake_with("verify = { probe.tcp { port = 1, via = 'floating' },\n"
-                        "probe.smtp { via = 'floating' }, hook 'check' }"));
-    end = fake_task(POLICY_VERIFY, 0, 0, 1000);
+    load_status("return 'stopping', 'it flushes'");
+    end = fake_task(POLICY_RESOURCE_STOP, 0, 0, 2000);
     ck_assert_int_eq(end.result.outcome, GROUP_FAIL);
-    ck_assert_str_eq(end.detail, "connection refused");
-    ck_assert_int_eq(fake_task(POLICY_VERIFY, 1, 0, 1000).result.outcome, GROUP_OK);
-    ck_assert_int_eq(fake_task(POLICY_VERIFY, 2, 0, 1000).result.outcome, GROUP_OK);
-    ck_assert_int_eq(fake.last.kind, WORLD_HOOK);
+    ck_assert_str_eq(end.detail, "timed out after 2 s: db is stopping: it flushes");
+}
+
+TEST(a_start_waits_until_the_resource_runs)
+{
+    struct fake_end end;
+
+    load_status("return now() >= 3 and 'running' or 'starting'");
+    end = fake_task(POLICY_RESOURCE_START, 0, 0, 10000);
+    ck_assert_int_eq(end.result.outcome, GROUP_OK);
+    ck_assert_int_ge(end.at_ms, 3000);
+    ck_assert_int_le(end.at_ms, 3300);
 }
 
 TEST(a_cancelled_task_says_nothing_more)
@@ -490,10 +457,10 @@ TEST(a_cancelled_task_says_nothing_more)
     struct fake_end end = {0};
     struct policy_task *task;
 
-    fake_load(fake_with("start = { action { run = function() parallel(function() sleep(5) end,\n"
+    fake_load(fake_with("fence = { action { run = function() parallel(function() sleep(5) end,\n"
                         "function() exec { command = { 'hang' } } end) end } }"));
     task = policy_run(
-        fake_policy, POLICY_START, 0, 0, fake.now_ms + 9000, fake_done, &end, &fake_error);
+        fake_policy, POLICY_FENCE, 0, 0, fake.now_ms + 9000, fake_done, &end, &fake_error);
     ck_assert_int_eq(fake_running(), 3);
     policy_cancel(task);
     ck_assert_int_eq(fake_running(), 0);
@@ -507,9 +474,9 @@ TEST(a_task_that_ended_at_once_can_be_cancelled)
     struct fake_end end = {0};
     struct policy_task *task;
 
-    fake_load(fake_with(""));
+    fake_load(fake_with("fence = { nothing }"));
     task = policy_run(
-        fake_policy, POLICY_START, 0, 0, fake.now_ms + 9000, fake_done, &end, &fake_error);
+        fake_policy, POLICY_FENCE, 0, 0, fake.now_ms + 9000, fake_done, &end, &fake_error);
     policy_cancel(task);
     fake_idle();
     ck_assert_int_eq(end.count, 0);
@@ -527,10 +494,10 @@ TEST(done_may_free_the_policy)
 {
     int count = 0;
 
-    fake_load(fake_with("start = { action { run = function() sleep(1) end } }"));
+    fake_load(fake_with("fence = { action { run = function() sleep(1) end } }"));
     for (int i = 0; i < 3; i++) {
         ck_assert_ptr_nonnull(policy_run(
-            fake_policy, POLICY_START, 0, i % 2, fake.now_ms + 9000, free_policy, &count,
+            fake_policy, POLICY_FENCE, 0, i % 2, fake.now_ms + 9000, free_policy, &count,
             &fake_error));
     }
     fake_idle();
@@ -542,11 +509,11 @@ TEST(tasks_run_side_by_side)
 {
     struct fake_end ends_of[50] = {0};
 
-    fake_load(fake_with("start = { action { run = function(node) for i = 1, 5 do sleep(1) end\n"
+    fake_load(fake_with("fence = { action { run = function(node) for i = 1, 5 do sleep(1) end\n"
                         "return true, node.name end } }"));
     for (int i = 0; i < 50; i++) {
         policy_run(
-            fake_policy, POLICY_START, 0, i % 2, fake.now_ms + 9000, fake_done, &ends_of[i],
+            fake_policy, POLICY_FENCE, 0, i % 2, fake.now_ms + 9000, fake_done, &ends_of[i],
             &fake_error);
     }
     fake_idle();

@@ -44,13 +44,13 @@ static const char neighbours_policy[] =
     "return policy {\n"
     "  probes = { own = probe.custom { run = function(node) sleep(1) calls = calls + 1\n"
     "    return true, whole() .. node.name end } },\n"
-    "  fit = function(node) return node.own.ok, whole() end,\n"
-    "  serving = function(node) return node.name == 'server01', whole() end,\n"
+    "  health = function(node) return node.own.ok, whole() end,\n"
+    "  defaults = false, resources = { require('resource').new { kind = 'test', name = 'r',\n"
+    "    start = { 'say', whole() }, stop = { 'ok' },\n"
+    "    status = function(node) return node.index == 1 and 'running' or 'failed', whole() end } "
+    "},\n"
     "  transitions = { { from = 'Standby', to = 'FailingOver', when = function(node)\n"
     "    return node.name == 'server02', whole() end } },\n"
-    "  start = { action { run = function(node) return exec({ command = { 'say', whole() } }).ok "
-    "end } },\n"
-    "  stop = { action { run = function() end } },\n"
     "}\n";
 
 static void note(char *text, const char *word, int answer, const char *why)
@@ -84,7 +84,7 @@ static void ask_neighbour(char *text)
         note(text, "probe", end.result.outcome, end.detail);
         end = fake_task(POLICY_SERVING, 0, node, 5000);
         note(text, "serving", end.result.outcome, end.detail);
-        end = fake_task(POLICY_START, 0, node, 5000);
+        end = fake_task(POLICY_RESOURCE_START, 0, node, 5000);
         note(text, "start", end.result.outcome, end.detail);
     }
     fake_policy = mine;
@@ -190,8 +190,7 @@ static void run_at_load(const struct script *s)
     snprintf(
         text, sizeof text,
         "local function hostile() %s\nend hostile()\n"
-        "local nothing = action { run = function() end }\n"
-        "return policy { serving = function() end, start = { nothing }, stop = { nothing } }\n",
+        "return policy { defaults = false, resources = { " FAKE_RESOURCE " } }\n",
         s->body);
     err = try_load(text);
     ck_assert_msg(
@@ -225,7 +224,9 @@ static void run_tasks(const struct script *s)
         enum policy_entry entry;
         const char *where;
     } places[] = {
-        {POLICY_PROBE, "in a probe"}, {POLICY_SERVING, "in serving"}, {POLICY_START, "in start"}};
+        {POLICY_PROBE, "in a probe"},
+        {POLICY_SERVING, "in a status"},
+        {POLICY_FENCE, "in a fence"}};
 
     for (size_t i = 0; i < sizeof places / sizeof places[0]; i++) {
         struct fake_end end = fake_task(places[i].entry, 0, 0, 3000);
@@ -288,8 +289,10 @@ TEST_EACH(ends_cleanly, read_scripts())
     snprintf(
         text, sizeof text,
         "local function hostile() %s\nend\n"
-        "return policy { fit = hostile, serving = hostile, stop = { action { run = hostile } },\n"
-        "start = { action { run = hostile } }, probes = { p = probe.custom { run = hostile } },\n"
+        "local r = require('resource').new { kind = 'test', name = 'r', start = hostile,\n"
+        "stop = hostile, status = function(node) hostile(node) return 'running' end }\n"
+        "return policy { defaults = false, resources = { r }, health = hostile,\n"
+        "fence = { action { run = hostile } }, probes = { p = probe.custom { run = hostile } },\n"
         "transitions = { { from = 'Standby', to = 'FailingOver', when = hostile } } }\n",
         s->body);
     ck_assert_msg(try_load(text) == BATON_OK, "%s: %s", s->name, fake_error.text);

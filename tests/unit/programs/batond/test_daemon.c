@@ -21,56 +21,43 @@
 #include <unistd.h>
 
 static const char policy[] =
-    "local up = param.up\n"
-    "local function step(name, ...)\n"
-    "  local words = { ... }\n"
-    "  return action { name = name, run = function(node)\n"
-    "    return exec { command = { words[1], words[2], up .. node.name } }.ok\n"
-    "  end }\n"
+    "local function run(program, option, node)\n"
+    "  return exec { command = { program, option, param.up .. node.name } }.ok\n"
     "end\n"
-    "return policy {\n"
-    "  serving = probe.custom { every = 1, run = function(node)\n"
-    "    return exec { command = { 'test', '-e', up .. node.name } }.ok\n"
-    "  end },\n"
+    "local file = require('resource').new { kind = 'test', name = 'file',\n"
+    "  start = function(node) return run('touch', '--', node) end,\n"
+    "  stop = function(node) return run('rm', '-f', node) end,\n"
+    "  status = function(node) return run('test', '-e', node) and 'running' or 'stopped' end }\n"
+    "return policy { defaults = false, resources = { file }, status_every = 1,\n"
     "  transitions = { { from = 'Standby', to = 'FailingOver', when = holder_unfit_for(1) } },\n"
-    "  stop = { step('remove', 'rm', '-f') }, start = { step('make', 'touch', '--') },\n"
-    "  controls = { 'beat' },\n"
     "}\n";
 
 /* The same for the simulated world, which is told what each command does and asks. It adds a
- * byte to `beat` with each probe. %s: what `serving` answers with. */
+ * byte to `beat` with each probe. %s: the body of the resource's status. */
 static const char simulated[] =
     "local function command(verb, program, option)\n"
     "  return function(node)\n"
-    "    return node:exec { command = { program, option, param.up .. node.name },"
-    " effect = 'service.' .. verb }\n"
+    "    return node:exec { command = { program, option, param.up .. node.name },\n"
+    "      effect = 'service:file.' .. verb }\n"
     "  end\n"
     "end\n"
-    "local function runs(node)\n"
-    "  return node:exec { command = { 'test', '-e', param.up .. node.name }, timeout = 2,\n"
-    "    asks = 'service.running' }\n"
+    "local function state(node)\n"
+    "  local result = node:exec { command = { 'test', '-e', param.up .. node.name },\n"
+    "    timeout = 2, asks = 'service:file.running' }\n"
+    "  return result.ok and 'running' or result.failed and 'stopped' or nil, result.detail\n"
     "end\n"
-    "return policy {\n"
+    "local file = require('resource').new { kind = 'test', name = 'file',\n"
+    "  start = command('start', 'touch', '--'), stop = command('stop', 'rm', '-f'),\n"
+    "  status = function(node) %s end, start_timeout = 10, stop_timeout = 10 }\n"
+    "return policy { defaults = false, resources = { file }, status_every = 1,\n"
     "  probes = { up = probe.exec { command = { 'sh', '-c', 'printf x >>' .. param.beat },\n"
     "    every = 0.1, timeout = 0.09 } },\n"
-    "  serving = probe.custom { every = 1, timeout = 3, run = function(node)\n"
-    "    %s\n"
-    "  end },\n"
     "  transitions = { { from = 'Standby', to = 'FailingOver', when = holder_unfit_for(6) } },\n"
-    "  stop = { action { name = 'halt', effect = 'service.stop',\n"
-    "    run = command('stop', 'rm', '-f'),\n"
-    "    look = function(node)\n"
-    "      local it = runs(node)\n"
-    "      if it.unknown then return nil, it.detail, true end\n"
-    "      return it.failed, it.detail\n"
-    "    end } },\n"
-    "  start = { action { name = 'go', effect = 'service.start',\n"
-    "    run = command('start', 'touch', '--'), look = runs } },\n"
     "}\n";
 /* The slow one keeps the explorer busy until its time is over. */
-static const char honest[] = "return runs(node)",
-                  slow[] = "for _ = 1, 200000 do end return runs(node)",
-                  blind[] = "return false, 'it never serves'";
+static const char honest[] = "return state(node)",
+                  slow[] = "for _ = 1, 200000 do end return state(node)",
+                  blind[] = "return 'stopped', 'it never runs'";
 
 static char folder[64], config[100], out[1 << 16];
 static int code, notify_fd;
@@ -88,11 +75,11 @@ static void put_file(const char *name, const char *text)
     ck_assert_int_eq(chmod(path, 0644), 0);
 }
 
-static void put_simulated(const char *serving)
+static void put_simulated(const char *status)
 {
     char text[4096];
 
-    snprintf(text, sizeof text, simulated, serving);
+    snprintf(text, sizeof text, simulated, status);
     put_file("policy.lua", text);
 }
 
@@ -541,23 +528,6 @@ TEST(a_server_that_serves_does_not_become_another_machine_by_a_reload)
          "and would keep running. Move the service away first (baton failover mail), then reload");
 }
 
-TEST(a_reload_does_not_change_what_is_controlled_while_it_runs)
-{
-    int from;
-    pid_t pid;
-
-    put_file("up-mail-server01", "");
-    pid = start_daemon(&from);
-    wait_until_it_says(from, "event=adopted");
-    beat = "other";
-    reload_with(pid, "");
-    kill(pid, SIGTERM);
-    finish(pid, from);
-    ck_assert_ptr_null(strstr(out, "event=daemon text=\"reloaded "));
-    says("while server01 serves: Baton would neither see nor stop the old service. First baton "
-         "pause mail, and");
-}
-
 /* One resource, which runs where the file "up-mail-NODE" exists; only server01 is reachable. */
 static void put_resource(const char *name, const char *detail)
 {
@@ -644,7 +614,7 @@ TEST(the_check_explores)
     put_simulated(blind);
     check_config();
     ck_assert_int_eq(code, 1);
-    says("policy.lua:11: exploration: ");
+    says("policy.lua:15: exploration: ");
     says("--group mail --out FILE)");
 }
 
@@ -670,7 +640,7 @@ TEST(a_reload_whose_policy_fails_when_explored_keeps_the_old_one)
     finish(pid, from);
     ck_assert_msg(code == 0, "%s", out);
     says("not reloaded, nothing has changed");
-    says("policy.lua:11: exploration: ");
+    says("policy.lua:15: exploration: ");
     says("event=daemon text=\"reloaded ");
 }
 

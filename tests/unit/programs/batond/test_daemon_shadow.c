@@ -20,20 +20,19 @@ static const char policy[] =
     "local there = function(what, node)\n"
     "  return exec { command = { 'test', '-e', param.folder .. what .. node.name } }.ok\n"
     "end\n"
-    "local function step(name, ...)\n"
-    "  local words = { ... }\n"
-    "  return action { name = name, run = function(node)\n"
-    "    return exec { command = { words[1], words[2], param.folder .. 'up-' .. node.name } }.ok\n"
-    "  end }\n"
+    "local function change(program, option)\n"
+    "  return function(node)\n"
+    "    return exec { command = { program, option, param.folder .. 'up-' .. node.name } }.ok\n"
+    "  end\n"
     "end\n"
-    "return policy {\n"
+    "local file = require('resource').new { kind = 'test', name = 'file',\n"
+    "  start = change('touch', '--'), stop = change('rm', '-f'),\n"
+    "  status = function(node) return there('up-', node) and 'running' or 'stopped' end }\n"
+    "return policy { defaults = false, resources = { file }, status_every = 0.2,\n"
     "  probes = { ok = probe.custom { every = 0.2, fall = 2, rise = 2, run = function(node)\n"
     "    return there('ok-', node) end } },\n"
-    "  fit = function(node) return node.ok.ok end,\n"
-    "  serving = probe.custom { every = 0.2, run = function(node) return there('up-', node) end "
-    "},\n"
+    "  health = function(node) return node.ok.ok end,\n"
     "  transitions = { { from = 'Standby', to = 'FailingOver', when = holder_unfit_for(0.5) } },\n"
-    "  stop = { step('remove', 'rm', '-f') }, start = { step('make', 'touch', '--') },\n"
     "  settle = 1,\n"
     "}\n";
 
@@ -205,7 +204,7 @@ TEST(it_says_what_it_would_do_and_touches_nothing)
     wait_until_status_says(
         SHADOW_SOCKET, "ago it would have failed over from server01 to server02, epoch 2: "
                        "server01 unfit for ");
-    says("ended at: stop: remove on server01: would run on the controller: rm -f ");
+    says("ended at: stop file on server01: would run on the controller: rm -f ");
     ck_assert(is_there("up-server01") && !is_there("up-server02"));
     baton(SHADOW_SOCKET, "why mail");
     says("SHADOW  takes no action");

@@ -137,7 +137,7 @@ static const struct bad {
     {"believes-its-fence", 2, EXPLORE_UNSAFE_START, "while address was not stopped on server01",
      "no start while another node is not stopped"},
     /* The step's own words, with the line that broke. */
-    {"starts-a-typo", 1, EXPLORE_FAILED_MOVE, "starts-a-typo.lua:18: a node has no 'exce'",
+    {"starts-a-typo", 1, EXPLORE_FAILED_MOVE, "starts-a-typo.lua:9: a node has no 'exce'",
      "no move that is undone"},
     {"asks-nobody", 1, EXPLORE_ON_HOLD, "asks = node.name .. \".service:NAME.running\"", "hold"},
     {"burns-its-budget", 1, EXPLORE_BROKEN, ": used up its budget",
@@ -242,7 +242,7 @@ TEST(an_edge_that_the_machine_does_not_have_is_refused_by_c)
     open_stage("tests/policy/bad/no-such-edge.lua", &site);
     ck_assert_int_eq(look_for((struct explore_setup){.faults = 1}), BATON_INVALID);
     ck_assert_msg(
-        strstr(error.text, "no-such-edge.lua:12:") != NULL && strstr(error.text, "Active") != NULL,
+        strstr(error.text, "no-such-edge.lua:14:") != NULL && strstr(error.text, "Active") != NULL,
         "%s", error.text);
     close_stage();
 }

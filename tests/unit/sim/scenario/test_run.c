@@ -106,7 +106,7 @@ TEST(the_primary_dies_and_the_standby_takes_over)
         "expect.never 'a hold',\n"
         "expect.said 'failover to server02 done',\n"
         "expect.said { 'server01 crashes', 'the client', 'failover begins', 'server01', 'hook "
-        "fence', 'granted', 'start: postfix on server02', 'failover to server02 done' },\n"
+        "fence', 'granted', 'start postfix on server02', 'failover to server02 done' },\n"
         "expect.not_said 'failback',");
     ck_assert_str_eq(
         story(60, 120),
@@ -123,17 +123,17 @@ TEST(the_primary_dies_and_the_standby_takes_over)
         "64.550 step: is it off: hook fence on server01: ok: done\n"
         "64.552 grant: server02 is granted the baton, epoch 2\n"
         "64.552 state: server01 Degraded → Degraded: stopped and confirmed out\n"
-        "64.552 step: start: postfix on server02 begins\n"
+        "64.552 step: start postfix on server02 begins\n"
         "64.552 command: server02: postfix start -> service:postfix.start\n"
-        "64.602 step: start: postfix on server02: ok: done\n"
-        "64.604 step: start: address on server02 begins\n"
-        "64.604 command: server02: ip add -> address.add\n"
-        "64.654 step: start: address on server02: ok: done\n"
-        "64.654 outage: the client is served again, after 4.654 s\n"
-        "64.656 step: verify: smtp-1 on server02 begins\n"
-        "64.661 step: verify: smtp-1 on server02: ok: answered\n"
-        "64.661 state: server02 FailingOver → Active\n"
-        "64.661 notice: failover to server02 done in 161 ms, epoch 2\n"
+        "64.652 step: start postfix on server02: ok: postfix is running\n"
+        "64.654 step: start address on server02 begins\n"
+        "64.654 command: server02: ip add -> address.add\n"
+        "64.704 outage: the client is served again, after 4.704 s\n"
+        "64.754 step: start address on server02: ok: address is running\n"
+        "64.754 step: look on server02 begins\n"
+        "64.804 step: look on server02: it serves: postfix is running; address is running\n"
+        "64.804 state: server02 FailingOver → Active\n"
+        "64.804 notice: failover to server02 done in 304 ms, epoch 2\n"
         "66.000 probe: server01 announced unknown → ok: fine\n"
         "66.005 probe: server02 smtp unknown → ok: answered\n"
         "67.500 probe: server01 ssh unknown → fail: no answer within 500 ms\n");
@@ -147,7 +147,7 @@ TEST(a_step_that_is_waited_for_kills_the_daemon_and_it_goes_on_after)
               "expect.active('server02', { by = 90 }),\n"
               "expect.moves { exactly = 1 },\n"
               "expect.said 'interrupted by a restart after the grant: it goes on',");
-    ck_assert_ptr_nonnull(strstr(story(60, 90), " step: start: address on server02 begins\n"));
+    ck_assert_ptr_nonnull(strstr(story(60, 90), " step: start address on server02 begins\n"));
     ck_assert_ptr_nonnull(
         strstr(story(60, 90), " daemon: the daemon is killed, and starts again after 5 s\n"));
 }
@@ -156,13 +156,14 @@ TEST(a_step_is_called_by_its_kind_or_its_action_too)
 {
     must_hold("at(20, failover { to = 'server02' }),\n"
               "at(step 'start', pause { reason = 'kind' }),\n"
-              "at(step('address', { nth = 2, ends = true }), pause { reason = 'action' }),\n"
+              "at(step('start address', { ends = true }), pause { reason = 'action' }),\n"
               "ends(40)");
     ck_assert_ptr_nonnull(strstr(
         story(20, 40),
-        "start: postfix on server02 begins\n20.208 command: server02: postfix start -> "
-        "service:postfix.start\n20.208 operator: operator: pause (kind)\n"));
-    ck_assert_ptr_nonnull(strstr(story(20, 40), "start: address on server02: ok: done\n"));
+        "start postfix on server02 begins\n20.308 command: server02: postfix start -> "
+        "service:postfix.start\n20.308 operator: operator: pause (kind)\n"));
+    ck_assert_ptr_nonnull(
+        strstr(story(20, 40), "start address on server02: ok: address is running\n"));
     ck_assert_ptr_nonnull(strstr(story(20, 40), " operator: operator: pause (action)"));
 }
 
@@ -177,7 +178,7 @@ TEST(what_the_journal_did_not_get_never_was)
     must_hold("set { unconfirmed = 'fence' },\n"
               "at(60, crash 'server01'),\n"
               "at(step 'grant', kill_daemon { restart = 5, records = 'kept' }),\n"
-              "expect.said 'interrupted by a restart after the grant: it goes on',\n"
+              "expect.said 'server02 is the holder with epoch 2', expect.serves 'server02',\n"
               "ends(100)");
 }
 
@@ -360,9 +361,9 @@ static const struct {
      "a.lua:4: expected no outage longer than 12 s: the client was never served"},
     {"expect.moves { exactly = 1 },", "a.lua:2: expected exactly 1 move: there was none"},
     {"at(20, failover()),\nexpect.moves { at_most = 0 },\nends(40)",
-     "a.lua:3: expected at most 0 moves: there was 1, the last at 20.208 s"},
+     "a.lua:3: expected at most 0 moves: there was 1, the last at 20.308 s"},
     {"at(20, failover()),\nexpect.never 'a move',",
-     "a.lua:3: expected no move: there was one at 20.208 s"},
+     "a.lua:3: expected no move: there was one at 20.308 s"},
     {"at(20, failover()),\nexpect.never 'a failback',",
      "a.lua:3: expected no failback: there was one at 20 s"},
     {"at(20, failover()),\nexpect.never 'a command',",
@@ -419,8 +420,8 @@ TEST(a_policy_that_breaks_a_rule_fails_every_run)
     ck_assert_int_eq(play("set { breaks = true },\nat(20, crash 'server01'),"), BATON_REFUSED);
     ck_assert_msg(
         strncmp(
-            error.text, "a.lua:1: expected the policy to keep its rules: at 22.5 s: mail.lua:24: ",
-            strlen("a.lua:1: expected the policy to keep its rules: at 22.5 s: mail.lua:24: ")) ==
+            error.text, "a.lua:1: expected the policy to keep its rules: at 22.5 s: mail.lua:20: ",
+            strlen("a.lua:1: expected the policy to keep its rules: at 22.5 s: mail.lua:20: ")) ==
             0,
         "%s", error.text);
 }

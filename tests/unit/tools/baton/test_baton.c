@@ -66,7 +66,7 @@ TEST(status_of_a_hold_says_what_to_do)
 {
     cli_run("status empty");
     cli_says("empty may be DOWN. server01 does not answer. ");
-    cli_says("BLOCKED (unconfirmed) for 1 min 24 s");
+    cli_says("BLOCKED (unconfirmed) for 1 min 25 s");
     cli_says("baton confirm-stopped empty server01 --reason");
 }
 
@@ -278,11 +278,11 @@ TEST(a_move_shows_its_steps_in_plain_words_in_a_pipe)
     cli_run("failover mail --to server02 --wait");
     cli_ends(0);
     cli_says("move of mail from server01 to server02\n");
-    cli_says("stop: address on server01\n");
-    cli_says("stop: address on server01, 50 ms\n");
+    cli_says("stop address on server01\n");
+    cli_says("stop address on server01, 100 ms\n");
     cli_says("done    5. grant on server02");
-    cli_says("running 6. start: postfix on server02\n");
-    cli_says("done    6. start: postfix on server02, 50 ms\n");
+    cli_says("running 6. start postfix on server02\n");
+    cli_says("done    6. start postfix on server02, 100 ms\n");
     cli_says("server02 owns mail now, epoch 2");
     cli_says_not("\033");
     cli_says_not("✓");
@@ -293,7 +293,7 @@ TEST(a_move_shows_signs_on_a_terminal)
     cli_run_on(120, "failover mail --to server02 --wait");
     cli_ends(0);
     cli_says("✓");
-    cli_says("6. start: postfix on server02, 50 ms");
+    cli_says("6. start postfix on server02, 100 ms");
 }
 
 TEST(a_move_goes_on_without_who_watches_it)
@@ -314,8 +314,8 @@ TEST(a_move_that_fails_ends_with_1_and_the_reason)
     start_anew(NULL, "at(90, refuse_start 'server02')");
     cli_run("failover mail --wait");
     cli_ends(1);
-    cli_says("failed  6. start: postfix on server02, 50 ms: ");
-    cli_says_not("50 ms: start: postfix");
+    cli_says("failed  6. start postfix on server02, attempt 3 of 3, 150 ms: ");
+    cli_says_not("50 ms: start postfix on");
     cli_says_not("50 ms: fail");
     cli_says("refused: move to server02 failed and is undone");
 }
@@ -645,14 +645,13 @@ TEST(a_policy_that_fails_when_explored_is_refused_with_a_scenario)
     snprintf(scenario, sizeof scenario, "%s", cli_path("blind-found.lua"));
     policy = fopen(file, "w");
     fputs(
-        "local function act(verb) return action { name = verb, effect = 'service.' .. verb,\n"
-        "  run = function(node)\n"
-        "    return node:exec { command = { 'true' }, effect = 'service.' .. verb } end } end\n"
+        "local blind = require('resource').new { kind = 'test', name = 'blind',\n"
+        "  start = { 'true' }, stop = { 'true' },\n"
+        "  status = function() return 'stopped' end }\n"
         "return policy {\n"
-        "  serving = function() return false end,\n"
+        "  defaults = false, resources = { blind },\n"
         "  transitions = { { from = 'Standby', to = 'FailingOver', when = holder_unfit_for(6) } "
         "},\n"
-        "  stop = { act 'stop' }, start = { act 'start' },\n"
         "}\n",
         policy);
     fclose(policy);
@@ -678,7 +677,7 @@ TEST(a_policy_that_fails_when_explored_is_refused_with_a_scenario)
     unlink(scenario);
 }
 
-/* A policy whose one start action is odd in ways that lint sees. */
+/* A policy that is odd in ways that lint sees. */
 static void put_odd_policy(char *file, size_t size)
 {
     FILE *policy;
@@ -686,13 +685,12 @@ static void put_odd_policy(char *file, size_t size)
     snprintf(file, size, "%s", cli_path("odd.lua"));
     policy = fopen(file, "w");
     fputs(
-        "local function run(node) return node:exec { command = { 'true' } } end\n"
+        "local odd = require('resource').new { kind = 'test', name = 'odd',\n"
+        "  start = { 'true' }, stop = { 'true' },\n"
+        "  status = function() return 'running' end }\n"
         "return policy {\n"
-        "  serving = function(node) return node:exec { command = { 'true' } } end,\n"
-        "  transitions = { { from = 'Standby', to = 'FailingOver', when = holder_unfit_for(6) } "
-        "},\n"
-        "  stop = { action { name = 'halt', run = run, effect = 'service.stop' } },\n"
-        "  start = { action { name = 'go', run = run } },\n"
+        "  defaults = false, resources = { odd }, look_fall = 1,\n"
+        "  probes = { smtp = probe.smtp { fall = 1, every = 1, timeout = 1 } },\n"
         "}\n",
         policy);
     fclose(policy);
@@ -720,7 +718,7 @@ TEST(what_is_odd_about_a_policy_is_a_warning_and_with_strict_an_error)
     cli_run(words);
     cli_ends(0);
     cli_says("odd.lua: good, with 4 warnings");
-    cli_says("odd.lua:6: warning: start action go: without a look");
+    cli_says("odd.lua:6: warning: probe smtp: with fall = 1");
     cli_says("not explored");
     snprintf(words, sizeof words, "policy check %s --strict", file);
     cli_run(words);

@@ -105,7 +105,7 @@ TEST(what_does_not_fit_can_be_scrolled_to)
 
     watch(5);
     cli_until(&cli, "↓ more");
-    cli_type(&cli, "\033[6~\033[6~");
+    cli_type(&cli, "\033[6~\033[6~\033[6~\033[6~");
     cli_until(&cli, "↑ more");
     ck_assert_int_eq(ioctl(cli.fd, TIOCSWINSZ, &large), 0);
     cli_until(&cli, "q leaves");

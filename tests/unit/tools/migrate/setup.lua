@@ -90,13 +90,15 @@ if param.acting_plan then
     end })
 end
 
-local still = action { name = "nothing", effect = "service.start", look = function() return false end }
+local never = require("resource").new {
+    kind = "test", name = "never", start = function() end, stop = function() end,
+    status = function() return "stopped" end,
+}
 
 return policy {
-    probes = { never = probe.tcp { port = 1, every = 3600 } },
-    fit = function() return true, "always" end,
-    serving = probe.custom { every = 3600, run = function() return false end },
-    start = { still }, stop = { still },
+    defaults = false,
+    resources = { never },
+    status_every = 3600,
     init = steps,
     migrate = param.migrate and { mark "one" } or nil,
 }
