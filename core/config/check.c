@@ -233,24 +233,17 @@ static const char *param_of(const struct config_group *group, const char *name)
     return NULL;
 }
 
-/* A service that both groups name, in <resources> or in the settings of generic-service.lua. */
+/* A service that both groups name, in <resources> or in the setting of smartermail-linux.lua. */
 static const char *find_common_service(const struct config_group *a, const struct config_group *b)
 {
-    static const char *const settings[] = {"unit", "init"};
+    const char *unit = param_of(b, "unit");
 
     for (int i = 0; i < b->n_resources; i++) {
         if (has_resource(a, &b->resource[i])) {
             return site_attribute(&b->resource[i], "name");
         }
     }
-    for (size_t i = 0; i < sizeof settings / sizeof settings[0]; i++) {
-        const char *service = param_of(b, settings[i]);
-
-        if (service != NULL && equal(param_of(a, settings[i]), service)) {
-            return service;
-        }
-    }
-    return NULL;
+    return unit != NULL && equal(param_of(a, "unit"), unit) ? unit : NULL;
 }
 
 /* One group would stop what the other one has started. */

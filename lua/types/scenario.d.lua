@@ -35,7 +35,7 @@ function serving(nodes) end
 ---@return Part
 function at(when, ...) end
 
---- A step of a handover: "start: add the floating address", or its kind, or its action.
+--- A step of a handover: "start postfix", or its kind, or its action.
 ---@param name string
 ---@param options? { on?: string, nth?: integer, ends?: boolean, after?: number }
 ---@return Moment

@@ -123,6 +123,7 @@ function minihost.new(options)
             end
             return table.unpack(results, 1, select("#", ...))
         end,
+        deadline = function(_, run, ...) return run(...) end,
         sleep = function(s)
             host.time = host.time + s
             if host.on_sleep then
@@ -158,6 +159,7 @@ function minihost.new(options)
         env.probe[kind] = maker(kind)
     end
 
+    env._G = env
     local modules = {}
     local function run(file)
         local chunk = assert(load(slurp(root .. "/" .. file), "@" .. file, "t", env))

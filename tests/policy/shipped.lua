@@ -8,14 +8,26 @@ local observed = minihost.observed
 
 local mail = { floating = "10.9.0.100/24", interface = "wan", share = "/srv/mail", gateway = "10.9.0.254" }
 
-local function postfix(param, answer)
-    local host = minihost.new { param = param or {}, group = mail, answer = answer }
-    return host, host.load "policies/postfix-floating-ip.lua"
+-- Loads a policy for two nodes, and completes it as `policy { … }` does.
+local function load_policy(file, options)
+    local host = minihost.new(options)
+    host.node "server01"
+    host.node "server02"
+    local spec = host.load("policies/" .. file)
+    local list = host.require "defaults".complete(spec, { changed = function() end })
+    for name in pairs(spec.probes) do
+        list.passed[name] = true
+    end
+    return host, spec
 end
 
-local function generic(param, group, answer)
-    local host = minihost.new { param = param, group = group or mail, answer = answer }
-    return host, host.load "policies/generic-service.lua"
+local function postfix(param, answer)
+    return load_policy("postfix-floating-ip.lua", { param = param, group = mail, answer = answer })
+end
+
+local function unit(attributes, answer)
+    return load_policy("default.lua",
+        { group = { resources = { { tag = "unit", attributes = attributes, where = "baton.xml:3" } } }, answer = answer })
 end
 
 local function names(actions)
@@ -26,18 +38,13 @@ local function names(actions)
     return list
 end
 
--- The words of a command; a script is shortened to its first line.
-local function words(request)
-    local list = {}
-    for i, word in ipairs(request.command) do
-        list[i] = word:match("^[^\n]*")
-    end
-    return list
-end
-
 -- A node on which everything is ok, for a policy with these probes.
 local function node_of(host, shipped, name, fields)
-    local node = host.node(name, fields)
+    local node = host.group.nodes[tonumber(name:sub(-1))]
+    for key, value in pairs(fields or {}) do
+        node[key] = value
+    end
+    host.group.holder = node.holds and node or host.group.holder
     for probe in pairs(shipped.probes) do
         node[probe] = (fields or {})[probe] or observed "ok"
     end
@@ -48,29 +55,29 @@ end
 
 test("postfix: hot standby by default, with figures for production", function()
     local _, policy = postfix()
-    equal(names(policy.stop), { "remove the floating address" })
-    equal(names(policy.start), { "add the floating address" })
+    equal(names(policy.resources), { "10.9.0.100" })
     equal({ policy.probes.smtp.every, policy.probes.smtp.fall, policy.probes.smtp.port, policy.probes.smtp.on },
         { 2, 3, 25, "all" })
     equal(policy.probes.ssh.kind, "ssh")
-    equal({ policy.unconfirmed, #policy.remedies, #policy.transitions }, { "hold", 3, 2 })
-    equal({ policy.fence[1].name, policy.verify[1].kind, policy.verify[1].via }, { "hook fence", "smtp", "floating" })
+    equal({ policy.unconfirmed, #policy.remediation, #policy.transitions }, { "hold", 5, 2 })
+    equal({ policy.fence[1].name, policy.probes.clients.kind, policy.probes.clients.via },
+        { "hook fence", "smtp", "floating" })
 end)
 
 test("postfix: tunable down to fractions of a second", function()
     local _, policy = postfix { every = 0.2, fall = 2, rise = 1, timeout = 0.5, restarts = 0, unconfirmed = "fence",
         smtp_port = 2525, failback = false }
     equal({ policy.probes.smtp.every, policy.probes.smtp.fall, policy.probes.smtp.port }, { 0.2, 2, 2525 })
-    equal({ #policy.remedies, #policy.transitions, policy.unconfirmed }, { 2, 1, "fence" })
-    equal(policy.remedies[1].on, "any")
+    equal({ #policy.remediation, #policy.transitions, policy.unconfirmed }, { 4, 1, "fence" })
+    equal(policy.remediation[3].on, "any")
 end)
 
-test("postfix: cold standby stops the service after the address and starts it before", function()
+test("postfix: cold standby starts the address before the services", function()
     local _, policy = postfix { standby = "cold" }
-    equal(names(policy.stop), { "remove the floating address", "stop postfix", "stop dovecot" })
-    equal(names(policy.start), { "start dovecot", "start postfix", "add the floating address" })
-    equal(policy.probes.smtp.on, "holder")
-    equal({ policy.probes.floating.kind, policy.probes.floating.on }, { "address", "holder" })
+    equal(names(policy.resources), { "10.9.0.100", "dovecot", "postfix" })
+    equal({ policy.probes.smtp.on, policy.resources[3].kind }, { "holder", "unit" })
+    _, policy = postfix { standby = "cold", postfix_config = "/etc/postfix-a" }
+    says(table.concat(policy.resources[3].start.command, " "), "set -- '/etc/postfix-a'\npostfix -c \"$1\" start")
 end)
 
 test("postfix: a setting that it doesn't know, or of the wrong kind, is refused", function()
@@ -86,7 +93,7 @@ local function verdicts(param, first, second)
     first.holds = true
     local one, two = node_of(host, policy, "server01", first), node_of(host, policy, "server02", second)
     local function judge(node)
-        local fit, why = policy.fit(node)
+        local fit, why = policy.health(node)
         node.fit, node.fit_why, node.fit_for = fit, why, node.since or 0
     end
     judge(one)
@@ -99,7 +106,7 @@ local refused = observed("failed", { run = 3, detail = "connection refused" })
 test("postfix: a dead mail service moves at once, and the reason says why", function()
     local one, two, moves, why = verdicts({}, { smtp = refused, imap = refused }, {})
     equal({ one.fit, two.fit, moves }, { false, true, true })
-    says(why, "server01 unfit for 0 s: smtp failed 3 times: connection refused; imap failed 3 times")
+    says(why, "server01 unfit for 0 s: imap failed 3 times: connection refused; smtp failed 3 times")
 end)
 
 test("postfix: with fail_after it says how long of how long, and when to ask again", function()
@@ -141,18 +148,12 @@ test("postfix: a controller that is cut off moves nothing", function()
 end)
 
 test("postfix: the holder is restarted in place when ssh is there, by what its probes say", function()
-    local host, policy = postfix({ postfix_config = "/etc/postfix-a", dovecot_config = "/etc/dovecot-a/dovecot.conf" })
-    local holder, other = policy.remedies[1], policy.remedies[2]
+    local host, policy = postfix()
+    local holder, other = policy.remediation[3], policy.remediation[4]
+    node_of(host, policy, "server02")
     local node = node_of(host, policy, "server01", { holds = true, smtp = refused })
     equal({ holder.when(node) }, { true, "smtp failed: connection refused" })
     equal((other.when(node)), false)
-    host.on_sleep = function() node.smtp = observed "ok" end
-    equal({ holder.run.run(node) }, { true })
-    equal(#host.requests, 2)
-    equal(words(host.requests[2]), { "sh", "-c", "said=$(mktemp) || exit 1", "sh", "postfix", "-c",
-        "/etc/postfix-a", "start" })
-    equal({ host.requests[2].effect, holder.run.effect }, { "service:postfix.start", "service.restart" })
-    node.smtp = refused
     node.ssh = observed("ok", { last = "failed" })
     says(select(2, holder.when(node)), "smtp failed, but server01 can't be reached (ssh)")
     node.ssh, node.holds = observed "ok", false
@@ -161,68 +162,17 @@ test("postfix: the holder is restarted in place when ssh is there, by what its p
     equal((other.when(node)), false)
 end)
 
-test("postfix: under systemd it is restarted by its unit", function()
-    local host, policy = postfix { sudo = true }
-    local node = node_of(host, policy, "server01", { holds = true, imap = refused })
-    host.on_sleep = function() node.imap = observed "ok" end
-    policy.remedies[1].run.run(node)
-    equal(words(host.requests[1]), { "sudo", "-n", "systemctl", "restart", "--", "dovecot.service" })
-end)
-
-test("postfix: a restart that fails says what the program said", function()
-    local host, policy = postfix({}, function()
-        return { code = 1, detail = "exit 1", err = "a\nUnit is masked.\n" }
+test("postfix: a restart is a stop and a start of the failed service, and reports the program's error", function()
+    local host, policy = postfix({ sudo = true }, function(request)
+        return request.effect == "service:postfix.start" and { code = 1, err = "a\nUnit is masked.\n" }
+            or { out = request.asks ~= "journal" and "1 stopped: inactive" or "" }
     end)
+    node_of(host, policy, "server02")
     local node = node_of(host, policy, "server01", { holds = true, smtp = refused })
-    equal({ policy.remedies[1].run.run(node) }, { false, "restart postfix: Unit is masked." })
-end)
-
-test("postfix: serving is where the address is; no answer is no answer", function()
-    local code, unknown
-    local host, policy = postfix({}, function() return { code = code, unknown = unknown, detail = "ssh: no route" } end)
-    local node = node_of(host, policy, "server01")
-    local answers = {}
-    for i, case in ipairs { { 0 }, { -1 }, { -1, true } } do
-        code, unknown = case[1], case[2]
-        answers[i] = tostring((policy.start[1].look(node)))
-    end
-    equal(answers, { "true", "false", "nil" })
-    equal({ host.requests[1].op, host.requests[1].address }, { "present", "10.9.0.100/24" })
-    equal(policy.serving.kind, "address")
-end)
-
-test("postfix: in cold standby a node that is half stopped still serves", function()
-    local up, unknown = {}, nil
-    local host, policy = postfix({ standby = "cold" }, function(request)
-        if request.op == "present" then
-            return { code = up.address or -1, unknown = unknown, detail = "no answer" }
-        end
-        return { code = up[request.asks] or 3, detail = "exit" }
-    end)
-    local node = node_of(host, policy, "server01")
-    equal({ policy.serving.run(node) },
-        { false, "10.9.0.100 is not there; postfix is stopped; dovecot is stopped" })
-    up["service:postfix.running"] = 0
-    equal((policy.serving.run(node)), true)
-    up.address, up["service:postfix.running"] = 0, 3
-    equal((policy.serving.run(node)), true)
-    up.address, unknown = -1, true
-    equal((policy.serving.run(node)), nil)
-end)
-
-test("any_of: a look of one's own may return the result of a request", function()
-    local code, unknown = 1, nil
-    local host = minihost.new { answer = function() return { code = code, unknown = unknown, detail = "exit" } end }
-    local function runs(node) return node:exec { command = { "licences", "status" } } end
-    local serving = host.require "service".any_of { runs, function() return false, "no address" end }
-    local node = host.node "server01"
-    equal({ serving(node) }, { false, "exit; no address" })
-    code = 0
-    equal((serving(node)), true)
-    code, unknown = -1, true
-    equal((serving(node)), nil)
-    local function says_active(n) return n:exec { command = { "status" } }.detail:match "%w+" end
-    refuses(function() host.require "service".any_of { runs, says_active }(node) end, "not a string")
+    equal({ policy.remediation[3].run.run(node) }, { false, "start postfix: Unit is masked." })
+    local stop = host.requests[1]
+    equal({ stop.effect, stop.command[1], stop.command[#stop.command] },
+        { "service:postfix.stop", "sudo", "postfix.service" })
 end)
 
 test("postfix: a heartbeat wants a fence, and somebody else to ask", function()
@@ -234,105 +184,28 @@ test("postfix: a heartbeat wants a fence, and somebody else to ask", function()
     equal(policy.probes.alive, nil)
 end)
 
-test("floating address: it is taken and given up", function()
-    local host, policy = postfix { sudo = true }
-    local node = node_of(host, policy, "server02")
-    equal({ policy.start[1].run(node) }, { true })
-    local request = host.requests[1]
-    equal({ request.kind, request.op, request.interface, request.address },
-        { "address", "add", "wan", "10.9.0.100/24" })
-    equal({ policy.stop[1].run(node) }, { true, "10.9.0.100 is not there" })
-    equal(host.requests[2].op, "delete")
-    equal(policy.start[1].undo.name, "remove the floating address")
-end)
-
-test("floating address: when a rogue gives it up, the holder tells the neighbours again", function()
-    local host, policy = postfix()
+test("floating address: when another node gives it up, the active node announces it again", function()
+    local host, policy = postfix({}, function(request) return { code = request.op == "present" and 1 or 0 } end)
     node_of(host, policy, "server01", { holds = true, serving = true })
-    local rogue = node_of(host, policy, "server02")
-    policy.stop[1].run(rogue)
-    equal({ #host.requests, host.requests[2].node.name, host.requests[2].op }, { 2, "server01", "announce" })
+    host.require "resource".stop(policy.resources[1], node_of(host, policy, "server02"), 10)
+    local first, last = host.requests[1], host.requests[#host.requests]
+    equal({ first.op, first.interface, first.address }, { "delete", "wan", "10.9.0.100/24" })
+    equal({ last.node.name, last.op }, { "server01", "announce" })
 end)
 
-test("floating address: a group without one says what is missing", function()
-    local host = minihost.new {}
-    local add = host.require "floating_ip".add {}
-    refuses(function() add.run(host.node "server01") end, "no floating address: the group needs floating=")
-end)
-
--- ---- generic-service ----------------------------------------------------------------------
-
-test("generic: a systemd unit with a floating address", function()
-    local host, policy = generic { unit = "postgresql.service", port = 5432 }
-    equal(names(policy.stop), { "remove the floating address", "stop postgresql.service" })
-    equal(names(policy.start), { "start postgresql.service", "add the floating address" })
-    equal({ policy.probes.service.port, policy.probes.service.on, policy.verify[1].via },
-        { 5432, "holder", "floating" })
-    local node = node_of(host, policy, "server01")
-    policy.stop[2].run(node)
-    equal(words(host.requests[1]), { "systemctl", "stop", "--", "postgresql.service" })
-    equal(host.requests[1].effect, "service:postgresql.service.stop")
-    equal(policy.remedies[1].run.effect, "service:postgresql.service.restart")
-end)
-
-test("generic: own commands, without address, port or share", function()
-    local host, policy = generic({ start_command = "/opt/lic/run &", stop_command = "pkill -F /run/lic.pid",
-        status_command = "/opt/lic/status" }, {})
-    equal({ names(policy.stop), names(policy.start), #policy.verify }, { { "stop mail" }, { "start mail" }, 0 })
-    equal({ policy.probes.service.kind, policy.probes.share }, { "custom", nil })
-    policy.start[1].run(node_of(host, policy, "server01"))
-    equal(words(host.requests[1]), { "sh", "-c", "said=$(mktemp) || exit 1", "sh", "sh", "-c", "/opt/lic/run &" })
-end)
-
-test("generic: an init script", function()
-    local host, policy = generic({ init = "mydaemon" }, {})
-    policy.start[1].run(node_of(host, policy, "server01"))
-    equal(words(host.requests[1]), { "sh", "-c", "said=$(mktemp) || exit 1", "sh", "service", "mydaemon", "start" })
-end)
-
-test("generic: without saying what the service is it is refused", function()
-    refuses(function() generic {} end, 'set name="start_command" is missing: without unit= or init=')
-end)
-
--- Whether the service runs says nothing about its address.
-test("a lost address is against the holder, one that can't be asked for is not", function()
-    for _, made in ipairs { { postfix { standby = "cold" } }, { generic { unit = "x.service", port = 21 } } } do
-        local host, policy = made[1], made[2]
-        local node = node_of(host, policy, "server01", { holds = true,
-            floating = observed("failed", { run = 3, detail = "10.9.0.100 is not there" }) })
-        local fit, why = policy.fit(node)
-        equal(fit, false)
-        says(why, "floating failed 3 times: 10.9.0.100 is not there")
-        equal(policy.remedies[2].when(node), true)
-        node.floating = observed("unknown", { run = 3, detail = "ssh: no answer" })
-        equal({ policy.fit(node), (policy.remedies[2].when(node)) }, { true, false })
-    end
-end)
+-- ---- default ------------------------------------------------------------------------------
 
 -- Else a dead server would stand there as Active for ever: what can't be asked is unknown.
-test("generic: without a port, a holder that ssh can't reach is given up", function()
+test("default: without a port, a holder that ssh can't reach is given up", function()
     local gone = { holds = true, ssh = observed("failed", { run = 3, detail = "no answer" }),
         service = observed("unknown", { run = 3, detail = "ssh: no answer" }) }
-    local host, policy = generic({ unit = "x.service" }, {})
-    local fit, why = policy.fit(node_of(host, policy, "server01", gone))
+    local host, policy = unit({ name = "x.service" })
+    local fit, why = policy.health(node_of(host, policy, "server01", gone))
     equal(fit, false)
     says(why, "ssh failed 3 times: no answer")
-    host, policy = generic({ unit = "x.service", port = 5432 }, {})
+    host, policy = unit({ name = "x.service", port = "5432" })
     gone.service = nil
-    equal(policy.fit(node_of(host, policy, "server01", gone)), true)
-end)
-
-test("generic: a unit that is stopping is neither running nor stopped", function()
-    local code
-    local host, policy = generic({ unit = "x.service" }, {}, function() return { code = code, detail = "exit" } end)
-    local look = policy.stop[1].look
-    local node = node_of(host, policy, "server01")
-    local answers = {}
-    for i, exit in ipairs { 0, 3, 4, 5, 1 } do
-        code = exit
-        answers[i] = tostring((look(node)))
-    end
-    equal(answers, { "false", "true", "true", "nil", "nil" })
+    equal(policy.health(node_of(host, policy, "server01", gone)), true)
 end)
 
 -- ---- Readiness -----------------------------------------------------------------------------
@@ -399,20 +272,20 @@ end
 
 test("what a policy starts must not start by itself", function()
     local function enabled() return { code = 3, failed = true, detail = "exit 3", out = "enabled" } end
-    local host, policy = generic({ unit = "x.service" }, nil, enabled)
+    local host, policy = unit({ name = "x.service" }, enabled)
     equal(autostart_of(host, policy), { false, "enabled: x.service", "on server02: systemctl disable x.service" })
     host, policy = postfix({ standby = "cold" }, enabled)
     equal(autostart_of(host, policy)[3], "on server02: systemctl disable dovecot.service postfix.service")
     host, policy = postfix({}, enabled) -- they run everywhere
     equal(autostart_of(host, policy), nil)
-    host, policy = generic({ unit = "x.service" }, nil, function() return { ok = true, code = 0, detail = "" } end)
+    host, policy = unit({ name = "x.service" }, function() return { ok = true, code = 0, detail = "" } end)
     equal(autostart_of(host, policy), { true, "not enabled" })
 end)
 
 -- ---- Files ----------------------------------------------------------------------------------
 
 test("each shipped policy begins by saying for whom it is and what to change", function()
-    for _, name in ipairs { "postfix-floating-ip", "generic-service", "smartermail-nlb", "smartermail-linux" } do
+    for _, name in ipairs { "postfix-floating-ip", "default", "smartermail-nlb", "smartermail-linux" } do
         local text = minihost.slurp(minihost.root .. "/policies/" .. name .. ".lua")
         equal(text:sub(1, 9), "--- For: ", name)
         says(text:match("^(.-)\nlocal"), "--- To change: ")

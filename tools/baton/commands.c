@@ -69,7 +69,7 @@ const struct command commands[] = {
     {"policy check", "FILE", 1, 1, command_policy_check,
      "load a policy, warn of likely mistakes, and simulate faults", "Needs no batond.\n",
      "  baton policy check mail.lua\n"
-     "  baton policy check generic-service.lua --set unit=slapd.service --set port=389\n"
+     "  baton policy check postfix-floating-ip.lua --set standby=cold\n"
      "  baton policy check mail.lua --config /etc/baton/baton.xml\n"},
     {"simulate", "CONFIG SCENARIO…", 2, ARGS_WORDS_MAX, command_simulate,
      "play scenarios in virtual time, and check what they expect",

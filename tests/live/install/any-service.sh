@@ -75,6 +75,6 @@ plan_has() { # WORDS UNIT
 }
 lab_parallel "${LAB_NODES[*]}" lab_on sh -c 'systemd-run -q --unit=hollow --remain-after-exit /bin/true
     systemd-run -q --unit=own -p Type=notify redis-server --port 7000 --supervised systemd'
-check "the port of a unit that runs is found" plan_has 'name="port" value="7000"' own
+check "the port of a unit that runs is found" plan_has 'port="7000"' own
 check "a unit that only starts others is refused" plan_has "only starts other units" hollow
 echo "To a guarded Redis: $typed; $guarded s without downloads."

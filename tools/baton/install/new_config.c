@@ -92,25 +92,25 @@ void new_print_group(const struct wizard *wizard, FILE *out)
     int i;
 
     fprintf(out, "  <group name=\"%s\">\n", wizard->group);
-    if (wizard->floating[0] != '\0') {
-        fprintf(out, "    <resources><address ip=\"%s/%d\"", wizard->floating, wizard->prefix);
-        print_escaped(out, " interface=\"", wizard->interface, "\"/></resources>\n");
+    fprintf(out, "    <resources>\n");
+    if (wizard->floating[0] != '\0') { /* First, so that the service can bind it. */
+        fprintf(out, "      <address ip=\"%s/%d\"", wizard->floating, wizard->prefix);
+        print_escaped(out, " interface=\"", wizard->interface, "\"/>\n");
     }
+    print_escaped(out, "      <unit name=\"", wizard->unit, "\"");
+    if (wizard->port != 0) {
+        fprintf(out, " port=\"%d\"", wizard->port);
+    }
+    fprintf(out, "/>\n    </resources>\n");
     if (wizard->share[0] != '\0') {
         print_escaped(out, "    <share path=\"", wizard->share, "\"/>\n");
     }
-    fprintf(out, "    <policy file=\"generic-service.lua\">\n");
-    print_escaped(out, "      <set name=\"unit\" value=\"", wizard->unit, "\"/>\n");
-    if (wizard->port != 0) {
-        fprintf(out, "      <set name=\"port\" value=\"%d\"/>\n", wizard->port);
-    }
     if (!wizard->share_mounted) {
-        fprintf(out, "      <set name=\"share_mounted\" value=\"false\"/>\n");
+        fprintf(out, "    <policy><set name=\"share_mounted\" value=\"false\"/></policy>\n");
     }
     if (wizard->args->ssh_port != 0) {
         snprintf(port, sizeof port, " port=\"%d\"", (int)wizard->args->ssh_port);
     }
-    fprintf(out, "    </policy>\n");
     for (i = 0; i < wizard->n_servers; i++) {
         fprintf(
             out,

@@ -3,6 +3,7 @@
  * lua/types/baton.d.lua against what the host really shows. */
 #include "engine/controller/controller.h"
 #include "fixtures/simulated/modules.h"
+#include "fixtures/simulated/site_resources.h"
 #include "migrate/rewriter.h"
 #include "sim/world/sim.h"
 #include "unit.h"
@@ -15,6 +16,7 @@ static struct sim *sim;
 static struct controller *controller;
 static struct site site;
 static struct world_pair params[8];
+static const struct world_pair postgresql[] = {{"name", "postgresql.service"}, {"port", "5432"}};
 
 static char *slurp(const char *file, size_t *len)
 {
@@ -322,69 +324,21 @@ TEST(postfix_cold_stops_and_starts_the_service_with_the_move)
     tear_down();
 }
 
-TEST(generic_moves_a_unit_with_its_address)
+TEST(the_default_policy_moves_a_unit_with_its_address)
 {
     set_up();
-    set("unit", "postgresql.service");
-    set("port", "5432");
+    site_resources_set(&site, "unit", postgresql, 2);
     set("restarts", "0");
     sim_moves_with_baton(sim, "service:postgresql.service");
     sim_moves_with_baton(sim, "address");
     sim_serves_at_start(sim, 0);
-    start("generic-service.lua");
+    start("default.lua");
     up(0, "service", false);
     sim_run(sim, 100000);
     ck_has("stop postgresql.service on server01");
     ck_has("start postgresql.service on server02");
     ck_has("server02 FailingOver → Active");
     ck_holder(1);
-    tear_down();
-}
-
-/* A policy without `serving`, whose service "s" has other actions beside it. */
-static void start_own(const char *stop, const char *start_list)
-{
-    struct controller_setup setup = {.memory.holder = GROUP_NOBODY};
-    struct baton_error error = {BATON_OK, ""};
-    char text[1024];
-
-    set_up();
-    sim_moves_with_baton(sim, "service:s");
-    sim_serves_at_start(sim, 0);
-    snprintf(
-        text, sizeof text,
-        "local s = require('service').commands { name = 's', start = {'go'}, stop = {'halt'}, "
-        "status = {'runs'} }\n"
-        "local revive = action { name = 'revive', run = function(node)\n"
-        "    return node:exec { command = {'revive'}, effect = 'service:s.start' } end }\n"
-        "return policy { probes = { ssh = probe.tcp { port = 22 } }, fit = function() return true "
-        "end,\n"
-        "    stop = { %s }, start = { %s } }",
-        stop, start_list);
-    setup.world = sim_instance_world(sim, SIM_CONTROLLER);
-    setup.policy = load_text("own.lua", text, &error);
-    ck_assert_msg(setup.policy != NULL, "%s", error.text);
-    ck_assert_msg(controller_new(&setup, &controller, &error) == BATON_OK, "%s", error.text);
-    sim_run(sim, 60000);
-    ck_assert_msg(
-        controller_command(controller, GROUP_CMD_FAILOVER, 1, false, "root", "", &error) ==
-            BATON_OK,
-        "%s", error.text);
-    sim_run(sim, 63000);
-}
-
-TEST(a_service_that_comes_back_after_its_stop_is_seen)
-{
-    start_own("s.stop, revive", "s.start");
-    ck_holder(0);
-    tear_down();
-}
-
-TEST(a_service_that_another_action_has_started_is_not_started_again)
-{
-    start_own("s.stop", "revive, s.start");
-    ck_holder(1);
-    ck_has("start s on server02: ok: already done");
     tear_down();
 }
 
@@ -537,14 +491,15 @@ TEST_EACH(smartermail_wants_whole_paths, COUNT(paths))
     sim_free(sim);
 }
 
-TEST(generic_without_a_service_is_refused_with_file_and_line)
+TEST(the_default_policy_refuses_a_unit_without_a_name_with_file_and_line)
 {
     struct baton_error error = {BATON_OK, ""};
 
     set_up();
-    ck_assert_ptr_null(load("generic-service.lua", &error));
-    ck_assert_msg(strncmp(error.text, "generic-service.lua:", 20) == 0, "%s", error.text);
-    ck_assert_msg(strstr(error.text, "start_command") != NULL, "%s", error.text);
+    site_resources_set(&site, "unit", postgresql + 1, 1);
+    ck_assert_ptr_null(load("default.lua", &error));
+    ck_assert_msg(strstr(error.text, "baton.xml:4") != NULL, "%s", error.text);
+    ck_assert_msg(strstr(error.text, "name is missing") != NULL, "%s", error.text);
     sim_free(sim);
 }
 
@@ -591,13 +546,13 @@ static bool logged(const char *name)
 TEST_EACH(with_a_baton_on_every_node_nobody_needs_ssh, 3)
 {
     static const char *const shipped[] = {
-        "postfix-floating-ip.lua", "smartermail-linux.lua", "generic-service.lua"};
+        "postfix-floating-ip.lua", "smartermail-linux.lua", "default.lua"};
     struct baton_error error;
     struct policy *policy;
 
     set_up();
     if (_i == 2) {
-        set("unit", "redis");
+        site_resources_set(&site, "unit", postgresql, 2);
     }
     site.self = "server01";
     policy = load(shipped[_i], &error);

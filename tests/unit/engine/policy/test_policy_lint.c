@@ -1,6 +1,7 @@
 /* Lint: each warning has a policy that gets it, on its line, and the shipped policies get
  * none. */
 #include "engine/policy/lint/lint.h"
+#include "fixtures/simulated/site_resources.h"
 #include "unit.h"
 
 #include "check/loader.h"
@@ -317,22 +318,13 @@ static const struct {
     const char *policy;
     struct world_pair param[3];
     int n_params;
-    bool bare; /* no floating address, share or gateway */
 } shipped[] = {
-    {"postfix-floating-ip.lua", {{NULL, NULL}}, 0, false},
-    {"postfix-floating-ip.lua", {{"standby", "cold"}}, 1, false},
-    {"postfix-floating-ip.lua", {{"restarts", "0"}, {"failback", "false"}}, 2, false},
-    {"postfix-floating-ip.lua", {{"unconfirmed", "fence"}, {"sudo", "true"}}, 2, false},
-    {"generic-service.lua", {{"unit", "db.service"}, {"port", "5432"}}, 2, false},
-    {"generic-service.lua", {{"unit", "db.service"}, {"deadline", "500"}}, 2, true},
-    {"smartermail-linux.lua", {{NULL, NULL}}, 0, false},
-    {"smartermail-linux.lua", {{"copy_deadline", "100000"}}, 1, false},
-    {"generic-service.lua", {{"unit", "db.service"}}, 1, false},
-    {"generic-service.lua", {{"init", "db"}, {"port", "5432"}}, 2, true},
-    {"generic-service.lua",
-     {{"start_command", "a"}, {"stop_command", "b"}, {"status_command", "c"}},
-     3,
-     true},
+    {"postfix-floating-ip.lua", {{NULL, NULL}}, 0},
+    {"postfix-floating-ip.lua", {{"standby", "cold"}}, 1},
+    {"postfix-floating-ip.lua", {{"restarts", "0"}, {"failback", "false"}}, 2},
+    {"postfix-floating-ip.lua", {{"unconfirmed", "fence"}, {"sudo", "true"}}, 2},
+    {"smartermail-linux.lua", {{NULL, NULL}}, 0},
+    {"smartermail-linux.lua", {{"copy_deadline", "100000"}}, 1},
 };
 
 TEST_EACH(shipped_policies_get_no_warning, COUNT(shipped))
@@ -345,12 +337,33 @@ TEST_EACH(shipped_policies_get_no_warning, COUNT(shipped))
         params[i] = shipped[_i].param[i];
     }
     site.n_params = i;
-    if (shipped[_i].bare) {
-        site.floating = site.interface = site.share = site.gateway = NULL;
-    }
     ck_assert_msg(lint_file(path) == 0, "%s:\n%s", shipped[_i].policy, said);
     site.self = "server01";
     ck_assert_msg(lint_file(path) == 0, "%s among peers:\n%s", shipped[_i].policy, said);
+}
+
+static const struct {
+    const char *tag;
+    struct world_pair attribute[4];
+    int n_attributes;
+    bool bare; /* no floating address, share or gateway */
+} elements[] = {
+    {"unit", {{"name", "db.service"}, {"port", "5432"}}, 2, false},
+    {"unit", {{"name", "db.service"}, {"start-timeout", "500"}}, 2, true},
+    {"unit", {{"name", "db.service"}}, 1, false},
+    {"commands", {{"name", "db"}, {"init", "db"}, {"port", "5432"}}, 3, true},
+    {"commands", {{"name", "db"}, {"start", "a"}, {"stop", "b"}, {"status", "c"}}, 4, true},
+};
+
+TEST_EACH(the_default_policy_gets_no_warning, COUNT(elements))
+{
+    if (elements[_i].bare) {
+        site.floating = site.interface = site.share = site.gateway = NULL;
+    }
+    site_resources_set(&site, elements[_i].tag, elements[_i].attribute, elements[_i].n_attributes);
+    ck_assert_msg(lint_file(SOURCE_DIR "/policies/default.lua") == 0, "%s", said);
+    site.self = "server01";
+    ck_assert_msg(lint_file(SOURCE_DIR "/policies/default.lua") == 0, "among peers:\n%s", said);
 }
 
 TEST(the_same_policy_gets_the_same_words)

@@ -1,6 +1,7 @@
 /* The explorer: it finds what bad policies do, writes it as a scenario that fails in the same
  * way, and finds nothing in the shipped ones. */
 #include "check/simulation.h"
+#include "fixtures/simulated/site_resources.h"
 #include "sim/explore/explore.h"
 #include "unit.h"
 
@@ -258,20 +259,36 @@ static const struct shipped {
     {"policies/postfix-floating-ip.lua", {{"standby", "cold"}}, 1},
     {"policies/postfix-floating-ip.lua", {{"unconfirmed", "fence"}}, 1},
     {"policies/postfix-floating-ip.lua", {{"failback_after", "5"}, {"restarts", "0"}}, 2},
-    {"policies/generic-service.lua", {{"unit", "licensed.service"}, {"port", "7000"}}, 2},
-    {"policies/generic-service.lua", {{"unit", "a.service"}, {"unconfirmed", "fence"}}, 2},
+    {"policies/default.lua", {{"name", "licensed.service"}, {"port", "7000"}}, 2},
+    {"policies/default.lua", {{"name", "a.service"}, {"unconfirmed", "fence"}}, 2},
     {"policies/smartermail-linux.lua", {{0}}, 0},
     {"policies/smartermail-linux.lua", {{"unconfirmed", "fence"}, {"restarts", "0"}}, 2},
     {"policies/smartermail-nlb.lua", {{0}}, 0},
     {"policies/smartermail-nlb.lua", {{"unconfirmed", "fence"}, {"order", "service-first"}}, 2},
 };
 
+/* Leading pairs "name" and "port" are attributes of a <unit>; the others are settings. */
+static void configure(struct site *site, const struct shipped *shipped)
+{
+    const struct world_pair *set = shipped->set;
+    int n = 0;
+
+    while (n < shipped->n_sets &&
+           (strcmp(set[n].name, "name") == 0 || strcmp(set[n].name, "port") == 0)) {
+        n++;
+    }
+    if (n > 0) {
+        site_resources_set(site, "unit", set, n);
+    }
+    site->param = set + n;
+    site->n_params = shipped->n_sets - n;
+}
+
 static void explore_shipped(const struct shipped *shipped, struct explore_setup setup)
 {
     struct site site = two_nodes();
 
-    site.param = shipped->set;
-    site.n_params = shipped->n_sets;
+    configure(&site, shipped);
     if (strstr(shipped->file, "nlb") != NULL) {
         site.interface = NULL;
         site.share = "\\\\NAS01\\SmarterMail";
@@ -313,17 +330,16 @@ static const struct {
     {2, false, {"policies/postfix-floating-ip.lua", {{"standby", "cold"}}, 1}},
     {2, true, {"policies/postfix-floating-ip.lua", {{"unconfirmed", "fence"}}, 1}},
     {3, false, {"policies/postfix-floating-ip.lua", {{0}}, 0}},
-    {2, true, {"policies/generic-service.lua", {{"unit", "a.service"}, {"port", "7000"}}, 2}},
+    {2, true, {"policies/default.lua", {{"name", "a.service"}, {"port", "7000"}}, 2}},
     {3, true, {"policies/postfix-floating-ip.lua", {{"unconfirmed", "fence"}}, 1}},
     {2, true, {"policies/smartermail-linux.lua", {{0}}, 0}},
-    {2, false, {"policies/generic-service.lua", {{"unit", "a.service"}}, 1}},
+    {2, false, {"policies/default.lua", {{"name", "a.service"}}, 1}},
 };
 
 static void open_peers(int i, struct site *site, bool guardian)
 {
     *site = peer_nodes(peer_groups[i].n_nodes);
-    site->param = peer_groups[i].shipped.set;
-    site->n_params = peer_groups[i].shipped.n_sets;
+    configure(site, &peer_groups[i].shipped);
     open_stage(peer_groups[i].shipped.file, site);
     stage->peers = (struct run_peers){.times = lease_times_default(),
                                       .guardian = guardian,

@@ -622,14 +622,15 @@ TEST(a_bad_policy_is_refused_with_file_and_line)
 
 TEST(a_policy_is_checked_with_its_settings)
 {
-    cli_run("policy check " SOURCE_DIR "/policies/generic-service.lua --set unit=db.service --set "
-            "port=5432");
+    cli_run("policy check " SOURCE_DIR
+            "/policies/smartermail-linux.lua --set unit=db.service --set "
+            "smtp_port=2525");
     cli_ends(0);
     cli_says("start db.service");
-    cli_run("policy check " SOURCE_DIR "/policies/generic-service.lua --set unit");
+    cli_run("policy check " SOURCE_DIR "/policies/smartermail-linux.lua --set unit");
     cli_ends(2);
     cli_says("--set takes NAME=VALUE");
-    cli_run("--json policy check " SOURCE_DIR "/policies/generic-service.lua --set colour=red");
+    cli_run("--json policy check " SOURCE_DIR "/policies/smartermail-linux.lua --set colour=red");
     cli_ends(1);
     cli_says("this policy has no such setting");
 }
