@@ -424,7 +424,7 @@ function defaults.complete(spec, host)
     spec.resources, spec.remediation = { table.unpack(list) }, items
     spec.unconfirmed, spec.settle = spec.unconfirmed or set.unconfirmed, spec.settle or set.settle
     spec.look_deadline = spec.look_deadline or set.look_deadline
-    resource.status_timeout = spec.look_deadline
+    resource.status_timeout = spec.look_deadline * 0.98 -- The request ends first, so its own error is reported.
     -- A peer whose disk is full can't record a move, and steps down only if it does not serve.
     spec.own = concat(list.own, { group.peers and list.probes.disk and not next(list.services) and "disk" or nil })
     spec.needed = list.shared_requirements

@@ -3,6 +3,6 @@ return scenario "all servers take no mail" {
     at(60, break_service "server01"),
     at(62, break_service "server02"),
     expect.holder("server01", { from = 20, to = 300 }),
-    expect.not_said "systemctl restart",
+    expect.not_said " is down",
     ends(300),
 }

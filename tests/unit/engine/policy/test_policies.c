@@ -221,8 +221,8 @@ TEST(postfix_moves_when_the_restart_does_not_help_and_moves_back)
     tear_down();
 }
 
-/* The uplink's probe runs; looks need no script, and fit, guards and remedies read nothing new. A
- * guard that reads an age without need would be asked with each observation. */
+/* The status checks enter Lua 120 times, and scripted probes run. Health, guards and remediation
+ * read nothing new. A guard that reads an age without need would run with each observation. */
 TEST(postfix_judges_nothing_anew_in_a_quiet_minute)
 {
     int64_t before;
@@ -231,8 +231,8 @@ TEST(postfix_judges_nothing_anew_in_a_quiet_minute)
     start_hot();
     before = policy_usage(controller_policy(controller)).entries;
     sim_run(sim, 120000);
-    ck_assert_int_gt(policy_usage(controller_policy(controller)).entries - before, 20);
-    ck_assert_int_lt(policy_usage(controller_policy(controller)).entries - before, 60);
+    ck_assert_int_gt(policy_usage(controller_policy(controller)).entries - before, 140);
+    ck_assert_int_lt(policy_usage(controller_policy(controller)).entries - before, 180);
     tear_down();
 }
 
