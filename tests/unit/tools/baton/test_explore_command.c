@@ -251,7 +251,7 @@ TEST(a_policy_that_does_not_load_is_said_with_its_line)
 {
     write_config("tests/policy/bad/no-such-edge.lua");
     ck_assert_int_eq(baton("explore baton.xml"), 1);
-    ck_assert_msg(strstr(said, "no-such-edge.lua:12:") != NULL, "%s", said);
+    ck_assert_msg(strstr(said, "no-such-edge.lua:14:") != NULL, "%s", said);
 }
 
 /* Long enough that it is still under way, whatever else this machine does. */
