@@ -2,11 +2,13 @@
 # random-faults.sh BUILD [SERVICE [FAULTS [SEED]]]: random faults, one after the other, with a fence. After each the
 # client must write again without a person. The lab checks that nothing acknowledged is lost and two never write.
 # Without SERVICE it runs PostgreSQL and mail, each with 150 faults in containers and 25 on NFS.
+# Runs share nothing, so a large number of faults can be split among several at once, each with its own seed.
 if [ $# -eq 1 ]; then
     status=0
     for service in postgresql mail; do
-        "$0" "$1" $service 150 || status=$?
-        LAB_LEVEL=kernel "$0" "$1" $service 25 || status=$?
+        for run in systemd:150 kernel:25; do
+            LAB_LEVEL=${run%:*} "$0" "$1" $service ${run#*:} || status=$(($? == 77 && status != 1 ? 77 : 1))
+        done
     done
     exit $status
 fi
@@ -15,38 +17,54 @@ fi
 lab_enter systemd "$@"
 count=${3:-20} seed=${4:-$RANDOM} patience=120
 faults=(move kill_service stop_unit kill_during_move lose_address power_cut reboot cut_controller isolate kill_batond)
-[ "$LAB_LEVEL" != kernel ] || faults+=(cut_share) patience=400
+# shellcheck disable=SC2034  # for the lab
+[ "$LAB_LEVEL" != kernel ] || faults+=(cut_share cut_share) patience=400 KERNEL_NFS_LEASE_S=15
 echo "to repeat: LAB_LEVEL=$LAB_LEVEL $0 $1 $2 $count $seed"
 
-# Each fault gets a server and a number of seconds.
+# persist SERVER SECONDS: lets a fault last that long. On the active node it lasts four times as long, so that about
+# half of them end in a fence; but only until the other node serves.
+persist() {
+    [ "$1" = "$active" ] || { sleep "$2" && return; }
+    wait_for $(($2 * 4)) lab_served_by "server0[^${1#server0}]" || :
+}
+
+# Each fault gets a server and a number of seconds. One that fails has not happened, and does not count.
 move() { lab_baton failover --wait; }
 kill_service() { lab_kill_service "$1"; }
-stop_unit() { lab_on "$1" systemctl stop "${SERVICE_UNITS[0]}"; }
-kill_during_move() { lab_baton failover && sleep "0.$2" && lab_kill_service "$1"; }
+stop_unit() { lab_on "$1" sh -c "systemctl is-active ${SERVICE_UNITS[0]} && systemctl stop ${SERVICE_UNITS[0]}"; }
+kill_during_move() { lab_baton failover && sleep "0.$2" && wait_for 2 lab_kill_service "$1"; }
 lose_address() { lab_on "$1" ip address del "$LAB_FLOATING/24" dev $LAB_INTERFACE; }
-power_cut() { lab_power_off "$1" && sleep "$2"; }
+power_cut() { lab_power_off "$1" && persist "$@"; }
 reboot() { lab_reboot "$1"; }
-cut_controller() { lab_cut "$1" controller && sleep "$2" && lab_reconnect; }
-isolate() { lab_cut "$1" && sleep "$2" && lab_reconnect; }
-cut_share() { lab_cut "$1" files && sleep $(($2 * 5)) && lab_reconnect; }
-kill_batond() { lab_baton failover; sleep "0.$2"; lab_stop_batond KILL; lab_start_batond; }
+cut_controller() { lab_cut "$1" controller && persist "$@" && lab_reconnect; }
+isolate() { lab_cut "$1" && persist "$@" && lab_reconnect; }
+cut_share() { lab_cut "$1" files && persist "$1" $(($2 * 3)) && lab_reconnect; }
+kill_batond() { lab_baton failover; sleep "0.$2"; lab_stop_batond KILL; lab_start_batond || lab_broken "batond does not start"; }
 
 # Baton may fence a server while it boots, so nothing waits for a boot.
 boot_if_off() { lab_is_on "$1" || lab_power_on "$1"; }
 # A fenced server stays off until the other one serves.
-is_well_again() {
+is_well_again() { # RECORDS: so many were acknowledged when the fault ended
     { lab_client_writes || ! lab_status '.plans != []'; } && lab_each boot_if_off &&
-        lab_all_well "$(lab_address_owner)" && lab_client_writes
+        [ "$(count_records)" -ge $(($1 + 5)) ] && lab_each level_has_booted && lab_all_well "$(lab_address_owner)"
 }
+count_records() { wc -l <"$LAB_DIR/evidence/acknowledged"; }
 
 lab_up "$2"
-lab_guard "${LAB_QUICK[@]}" every=1 restarts=1 restarts_within=20 unconfirmed=fence
-RANDOM=$seed
-for ((round = 1; round <= count; round++)); do
-    fault=${faults[RANDOM % ${#faults[@]}]} seconds=$((1 + RANDOM % 9)) victim=${LAB_SERVERS[RANDOM % 2]}
-    [ $((RANDOM % 2)) = 0 ] || victim=$(lab_address_owner)
-    echo "$SECONDS s: fault $round: $fault $victim $seconds"
-    "$fault" "$victim" $seconds >>"$LAB_DIR/faults.log" 2>&1
-    sleep 2 # Baton must have had the time to notice.
-    require "all is well after fault $round" wait_for $patience is_well_again
+[ "$LAB_LEVEL" = kernel ] || LAB_QUICK+=(every=1 share_every=5)
+lab_guard "${LAB_QUICK[@]}" settle=1 restarts=1 restarts_within=20 unconfirmed=fence
+RANDOM=$seed began=$SECONDS caused=0 bag=()
+for ((try = 0; caused < count && try < 2 * count + 5; try++)); do
+    # Every kind comes once before any comes again. Three of four hit the active node.
+    [ ${#bag[@]} -gt 0 ] || bag=("${faults[@]}")
+    index=$((RANDOM % ${#bag[@]})) seconds=$((1 + RANDOM % 9)) victim=${LAB_SERVERS[RANDOM % 2]}
+    fault=${bag[index]} bag=("${bag[@]:0:index}" "${bag[@]:index+1}")
+    active=$(lab_address_owner)
+    [ $((RANDOM % 2)) = 0 ] || victim=$active
+    echo "$SECONDS s: fault $((caused + 1)): $fault $victim $seconds"
+    "$fault" "$victim" $seconds >>"$LAB_DIR/faults.log" 2>&1 && ((++caused)) || echo "    does not count"
+    require "all is well after $fault" wait_for $patience is_well_again "$(count_records)"
 done
+check "all faults were caused" test $caused -eq "$count"
+echo "$caused faults in $((SECONDS - began)) s, $("$LAB_HERE/judge" moves "$LAB_DIR/evidence" | wc -l) moves," \
+    "$(count_records) records acknowledged"
