@@ -658,7 +658,7 @@ return {
         end
         return act(item, node)
     end,
-    resource_status = function(_, node) return resources:status(node) end,
+    resource_status = function(index, node) return resources:status(node, index == 2) end,
     resource_start = function(i, node, seconds) return resources:start(i, node, seconds) end,
     resource_stop = function(i, node, seconds) return resources:stop(i, node, seconds) end,
     resource_kill = function(i, node, seconds) return resources:kill(i, node, seconds) end,

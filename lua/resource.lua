@@ -4,6 +4,7 @@
 -- escalation of a stop belong to the engine.
 
 local remote         = require "remote"
+local status_cache   = require "status_cache"
 local status_request = require "status_request"
 
 local resource = {}
@@ -216,13 +217,15 @@ local function request_single_status(r, node)
     return { state = result.ok and "running" or "stopped", detail = result.ok and "up" or "not there" }
 end
 
+---@alias NodeStatus { [integer]: ResourceStatus, ports: table, boot: string?, shutdown: boolean? }
+
 --- Make a function that checks these resources, and who listens on these ports, with one request.
---- That function waits, and returns nil and why if the node does not answer.
+--- That function waits, and returns nil and why if the node does not answer. `reuse_since`: see status_cache.new.
 ---@param list Resource[]
 ---@param ports? integer[]  with this list, which may be empty, the request also asks for the boot of the node
----@return fun(node: Node): { [integer]: ResourceStatus, ports: table, boot: string?, shutdown: boolean? }?, string?
+---@return fun(node: Node, reuse_since: number?): NodeStatus?, string?
 function resource.status_checker(list, ports)
-    local items, item_of, requests = {}, {}, {}
+    local items, item_of = {}, {}
     for i, r in ipairs(list) do
         if type(r.status) == "table" and r.status.command then
             items[#items + 1] = { command = r.status.command, share = r.status.share, thing = r.thing }
@@ -234,16 +237,15 @@ function resource.status_checker(list, ports)
         items[#items + 1] = { port = port }
     end
     items[#items + 1] = ports and #items > 0 and { node = true } or nil
-    return function(node)
+    local request_batch = status_cache.new(items)
+    return function(node, reuse_since)
         local statuses, answer = { ports = {} }, nil
         if #items > 0 then
-            requests[node] = requests[node] or status_request.build(items, node)
-            requests[node].timeout = resource.status_timeout
-            local result = node:exec(requests[node])
-            if not result.ok then
+            local result
+            answer, result = request_batch(node, resource.status_timeout, reuse_since)
+            if not answer then
                 return nil, remote.complaint(result)
             end
-            answer = status_request.split(result.out)
         end
         for i, r in ipairs(list) do
             local why

@@ -211,16 +211,33 @@ function List:summarize(statuses, listener)
     return false, table.concat(words, "; ")
 end
 
+-- True if the resources were last seen as the node's role wants them, and no probe disagrees.
+function List:is_idle(node)
+    local wanted = node.state == "Active" and "running" or node.state == "Standby" and "stopped"
+    for i in ipairs(self) do
+        if (self.seen[node][i] or {}).state ~= wanted then
+            return false
+        end
+        for _, name in ipairs(node.holds and self.probes_of[i] or {}) do
+            if node[name].last == "failed" then
+                return false
+            end
+        end
+    end
+    return true
+end
+
 --- Check all resources and listeners of a node. Waits.
 ---@param node Node
+---@param periodic? boolean  no decision waits for this check, so it may use status_cache
 ---@return boolean? runs  true: something runs; false: all is stopped; nil: that is not known
 ---@return string detail
 ---@return number? share
 ---@return table? status  as resources_read_status in core/engine/policy/resources.c reads it
-function List:status(node)
+function List:status(node, periodic)
     self.checker = self.checker or resource.status_checker(self, self:listener_ports())
     local began = now()
-    local statuses, why = self.checker(node)
+    local statuses, why = self.checker(node, periodic and self:is_idle(node) and self.seen[node].changed_at or nil)
     if not statuses then
         for i in ipairs(self) do -- Probes decide while the node does not answer.
             if self.seen[node][i] and self.seen[node][i].awaits_probe then

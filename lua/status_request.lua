@@ -3,11 +3,12 @@
 -- The request has numbered items: status commands, ports, and the node. The answer has lines "N TEXT" for the item N.
 -- TEXT is a status line, unless the resource has a parser of its own:
 --
---   STATE[ unready][ restarts=N][ start_timeout=S][ stop_timeout=S]: detail
+--   STATE[ unready][ restarts=N][ start_timeout=S][ stop_timeout=S][ watch=PID]…: detail
 --
 -- STATE is stopped, starting, running, stopping, failed or unknown. "unready" says that the resource could not be
 -- started on this node. A port is "stopped: …" or "running: who listens". The node is "running: BOOT", where
 -- BOOT identifies its boot, or "stopped: BOOT" if it has stopped all resources by itself while it shuts down.
+-- "watch" says that the state lasts until one of these processes ends, or systemd starts or ends any unit.
 
 local remote   = require "remote"
 local shutdown = require "shutdown"

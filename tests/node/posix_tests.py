@@ -1,5 +1,5 @@
 """node.sh under dash, bash and BusyBox. With BusyBox all other programs are BusyBox's too. Started by `posix`."""
-import os, shlex, shutil, signal, subprocess
+import os, shlex, shutil, signal, socket, subprocess
 from pathlib import Path
 from session import ROOT, Session, equal, run_tests, wait_for
 
@@ -45,6 +45,7 @@ def test_words_and_input_arrive_unchanged(shell):
     session = connect(shell)
     hostile = ['', ' a  b ', '$(exit) `id`', "'\"\\", '*', '-n', '\nend\n+\n', 'ü', os.fsdecode(b'\x81\x01\xc3')]
     equal(session.request(words('printf', '%s|', *hostile)).out, os.fsencode('|'.join(hostile) + '|'))
+    equal(session.request(words('printf', '%s|', *hostile * 50)).out, os.fsencode('|'.join(hostile) + '|') * 50)
     data = os.urandom(300000)
     equal(session.request(words('cat'), input=data).out, data)
     equal(session.request(words('true'), input=data).code, 0)
@@ -219,6 +220,22 @@ def test_addresses(shell):
             assert answer.code == code, (operation, address, answer)
     answer = session.request(words('add', '10.9.0.100/24', 'missing0'), verb='address')
     assert answer.code == 3 and b'missing0' in answer.err, answer
+
+
+def test_the_fingerprint_shows_units_processes_and_listeners(shell):
+    session, process = connect(shell, env={'PATH': f'/run/{shell}:/usr/bin'}), subprocess.Popen(['sleep', '60'])
+    command, listener = words('baton:fingerprint', f'pid={process.pid}', 'port=7001'), socket.socket()
+    equal(session.request(command).code, 1)
+    os.makedirs('/run/systemd/units')
+    for change in (lambda: os.symlink('1', '/run/systemd/units/invocation:a.service'),
+                   lambda: os.mkdir('/run/systemd/generator'), lambda: (process.kill(), process.wait()),
+                   lambda: (listener.bind(('127.0.0.1', 7001)), listener.listen()), listener.close):
+        wait_for(lambda: session.request(command).out == session.request(command).out)
+        before = session.request(command)
+        change()
+        after = session.request(command)
+        assert before.code == after.code == 0 and before.out != after.out, (before, after)
+    shutil.rmtree('/run/systemd')
 
 
 def test_tokens(shell):

@@ -276,7 +276,7 @@ static bool plain_request(const struct schedule_slot *slot, struct world_request
     return look != NULL;
 }
 
-static void schedule_ask(struct schedule_slot *slot)
+static void schedule_ask(struct schedule_slot *slot, bool periodic)
 {
     struct controller *c = slot->controller;
     const struct policy_table *table = policy_table(c->policy);
@@ -294,7 +294,7 @@ static void schedule_ask(struct schedule_slot *slot)
         return;
     }
     slot->task = policy_run(
-        c->policy, look ? POLICY_SERVING : POLICY_PROBE, look ? 0 : slot->probe, slot->node,
+        c->policy, look ? POLICY_SERVING : POLICY_PROBE, look ? periodic : slot->probe, slot->node,
         slot->began_ms + timeout_ms, task_over, slot, &error);
     if (slot->task == NULL) {
         slot->busy = false;
@@ -359,7 +359,7 @@ static void schedule_beat(void *arg, uint64_t request, const struct world_result
     }
     arm_next(slot);
     if (!slot->busy && !rests(slot)) {
-        schedule_ask(slot);
+        schedule_ask(slot, true);
     }
 }
 
@@ -419,7 +419,7 @@ void schedule_look_now(struct controller *c, int node)
         if (slot->busy) {
             slot->again = true; /* what it sees may be older than what is asked now */
         } else {
-            schedule_ask(slot);
+            schedule_ask(slot, false);
         }
     }
 }

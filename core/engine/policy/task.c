@@ -470,7 +470,7 @@ static int entry_item(
         return policy->probe_ref[index];
     case POLICY_SERVING:
         *function = policy->table.rules.n_resources > 0 ? HOST_RESOURCE_STATUS : HOST_SERVING;
-        return policy->serving_ref;
+        return policy->table.rules.n_resources > 0 ? LUA_NOREF : policy->serving_ref;
     case POLICY_RESOURCE_START:
     case POLICY_RESOURCE_STOP:
     case POLICY_RESOURCE_KILL:

@@ -464,6 +464,49 @@ keep_token() {
     [ "$output" = "$3" ] || return 3
 }
 
+# ---- The fingerprint ----------------------------------------------------------------------------
+
+# Sets $output to a number that changes when systemd starts or ends a unit (each has a link in units/)
+# or is reloaded, and every five minutes.
+read_generation() {
+    [ -d /run/systemd/units ] && find_records || return
+    file=$records/generation
+    # shellcheck disable=SC3013  # all three shells have -ot
+    [ /run/systemd/units -ot "$file" ] && [ /run/systemd -ot "$file" ] && read -r output expiry <"$file" &&
+        [ "$now" -lt "$expiry" ] && return
+    output=$id
+    echo "$id $((now + 300000))" >"$file"
+}
+
+# Sets $listeners to the output of ss, which runs only if the number of TCP sockets has changed.
+read_listeners() {
+    { read -r _ && read -r _ _ sockets _; } </proc/net/sockstat
+    read -r _ _ sockets6 </proc/net/sockstat6
+    [ "$listed_for" != "$1 $sockets $sockets6" ] || return 0
+    listed_for=
+    listeners=$(ss -Hltn) && listed_for="$1 $sockets $sockets6"
+}
+
+# read_fingerprint [pid=N | port=N]…: the built-in command baton:fingerprint, for status_cache.lua.
+# $output changes with the generation, when one of the processes ends, and when a listener on one of
+# the ports comes or goes. On an idle node this starts no process.
+read_fingerprint() {
+    read_generation || return
+    case $* in *port=*) read_listeners "$output" || return ;; esac
+    for word; do
+        number=${word#*=} rest=$listeners
+        is_number "$number" || return
+        case $word in
+        pid=*) [ -e "/proc/$number" ] || output="$output $word" ;;
+        port=*)
+            while case $rest in *":$number "*) ;; *) false ;; esac; do
+                output="$output $word" rest=${rest#*":$number "}
+            done
+            ;;
+        esac
+    done
+}
+
 # ---- Requests -----------------------------------------------------------------------------------
 
 # At most 18 digits, which every shell can compare.
@@ -472,32 +515,48 @@ is_number() {
 }
 
 read_header() {
-    read -r _ id verb scope operation changes starts deadline timeout grace input_length || return
-    for number in "$id" "$operation" "$changes" "$starts" "$deadline" "$timeout" "$grace" "$input_length"; do
+    read -r length id verb scope operation changes starts deadline timeout grace input_length || return
+    for number in "1$length" "$id" "$operation" "$changes" "$starts" "$deadline" "$timeout" "$grace" "$input_length"; do
         is_number "$number" || return
     done
     case $scope in '' | *[/,]*) return 1 ;; esac
+    header=" $id $verb $scope $operation $changes $starts $deadline $timeout $grace $input_length$NL"
+    length=$((1$length - 100000000 - ${#header}))
     # The limit rises faster than the numbers, so nobody can send one that can't be exceeded.
     read_clock
     [ ${#id} = 18 ] && [ "$operation" -le $((100000000000000000 + 1000 * now)) ] || return
     mark="#baton:$id " status=exited code=0 newest=0 output='' record='' survivors=''
 }
 
+# Sets $fields to the lines after the header, including "end". A shell reads byte by byte, so for a
+# script it is faster to start head. BusyBox's head would consume the input that follows.
+read_fields() {
+    fields='' line=''
+    if [ "$length" -gt 2000 ] && [ "$input_length" = 0 ]; then
+        fields=$(head -c "$length")
+        [ ${#fields} = $((length - 1)) ] && case $fields in *"${NL}end") ;; *) false ;; esac
+        return
+    fi
+    while [ "$line" != end ]; do
+        IFS= read -r line || return
+        fields=$fields$line$NL
+    done
+}
+
 # Reads and answers one request. Fails at the end of stdin; a request that is cut off never runs.
 # $summary is the request as the list $baton_allowed has it: without the values of secrets and tokens,
 # and of random numbers, which have 16 digits or more.
 serve_request() {
-    read_header && IFS= read -r line || return
-    summary="$verb $scope" variables=0 as_root=0 input=
-    while [ "$line" != end ]; do
-        key=${line%% *} value=${line#* } text=$line
-        while IFS= read -r line || return; case $line in +*) ;; *) false ;; esac; do
-            value=$value$NL${line#+} text=$text$NL$line
-        done
+    read_header && read_fields || return
+    summary="$verb $scope" variables=0 as_root=0 input='' key=none value='' text='' IFS=$NL
+    set -f
+    for line in $fields; do
+        case $line in +*) value=$value$NL${line#+} text=$text$NL$line && continue ;; esac
         case $key in
         env | secret) variables=$((variables + 1)) && set -- "$value" "$@" ;;
         arg | token) set -- "$@" "$value" ;;
         user) as_root=1 ;;
+        none) [ -z "$text" ] || return ;;
         *) return 1 ;;
         esac
         case $key:$value in
@@ -506,11 +565,16 @@ serve_request() {
         arg:*[!0-9]*) ;;
         arg:????????????????*) text=number ;;
         esac
-        summary=$summary$NL$text
+        summary=$summary${text:+$NL}$text key=${line%% *} value=${line#* } text=$line
     done
+    set +f
+    unset IFS
     [ "$input_length" = 0 ] || input=$(head -c "$input_length")
     [ ${#input} = "$input_length" ] || return
-    if [ -n "$baton_allowed" ] && ! is_allowed; then
+    if [ "$verb $1" = 'run baton:fingerprint' ]; then
+        shift
+        read_fingerprint "$@" </dev/null || code=1
+    elif [ -n "$baton_allowed" ] && ! is_allowed; then
         status=forbidden
     elif admit_request; then
         dispatch_request "$@"
@@ -570,7 +634,7 @@ main() {
     # Commands print English and decimal points. The script itself handles bytes.
     unset LANGUAGE LC_ALL LC_COLLATE LC_CTYPE LC_MESSAGES LC_NUMERIC LC_TIME
     export LANG=C PATH="$PATH:/usr/sbin:/sbin"
-    line='' as_login='' helpers='' ip_pid=''
+    line='' listed_for='' as_login='' helpers='' ip_pid=''
     [ "$1" != baton-node ] || shift
     [ -z "${baton_allowed:=}" ] || enter_restricted "$1"
     for tool in awk base64 cat grep head id setsid sleep tail xargs; do

@@ -76,6 +76,9 @@ const struct node_script node_script_posix = {
     .starting_max = 4,
     .urgent_max = 320,
     .idle_max = 32,
+    /* A new session costs the node as much as 20 s of probes, and some checks run every 10 min. */
+    .idle_ms = 900000,
+    .spare_ms = 900000,
 };
 
 /* A PowerShell needs seconds to start. Older hosts allow a user five shells. */
@@ -90,5 +93,7 @@ const struct node_script node_script_windows = {
     .starting_max = 1,
     .urgent_max = 8,
     .idle_max = 2,
+    .idle_ms = 150000, /* less than WINRM_LOST_MS */
+    .spare_ms = 60000,
     .patience_ms = 3000,
 };

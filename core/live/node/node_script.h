@@ -15,6 +15,7 @@ struct node_script {
     /* The limits for one login on one node. They follow from what a session costs there. */
     int sessions_max, starting_max; /* for requests that no move waits for */
     int urgent_max, idle_max;
+    int idle_ms, spare_ms; /* until an unused session is closed: a pool's first, and any other */
     int64_t patience_ms; /* how long a request waits for a busy session before it gets a new one */
 };
 

@@ -17,8 +17,6 @@
 #define START_MS                60000 /* for the login and the start of the script */
 #define RECENT_MS               1000 /* an urgent job counts on a session that began to start so long ago */
 #define DRAIN_MS                2000 /* for the answer to a cancelled job, which saves a new session */
-#define SPARE_MS                60000 /* until an idle session is closed */
-#define IDLE_MS                 150000 /* the same for a pool's first session; less than WINRM_LOST_MS */
 #define AGE_MS                  3600000 /* of a session: it holds memory, and the rights of its login */
 #define TICK_MS                 50      /* between two turns of a pool in which jobs wait */
 #define GRACE_MS                1000      /* at most, from SIGTERM to the deadline */
@@ -259,7 +257,8 @@ static void handle_answer(struct session *session)
         return;
     }
     session->state = SESSION_IDLE;
-    set_timer(session->timer, pool->sessions == session ? IDLE_MS : SPARE_MS);
+    set_timer(
+        session->timer, pool->sessions == session ? pool->script->idle_ms : pool->script->spare_ms);
     event_active(pool->turn, EV_TIMEOUT, 0);
 }
 

@@ -1,7 +1,7 @@
 # shellcheck shell=sh
 # $1: the folder, $2: seconds. A disk that hangs holds for ever who writes to it, so that one has no part of
 # the output, whose end is waited for.
-timeout -s KILL "$2" sh -c '
+LANG=C timeout -s KILL "$2" sh -c '
 case $(stat -f -c "%b %a" -- "$1" </dev/null 2>/dev/null) in
 [1-9]*" 0") echo "$1: no space is left, except for root" >&2; exit 1 ;;
 esac

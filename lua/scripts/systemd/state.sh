@@ -6,7 +6,7 @@ NL='
 '
 PROPERTIES=Id,LoadState,ActiveState,SubState,Job,Result,Type,RemainAfterExit,NRestarts,ExecStop,Slice,ControlGroup
 PROPERTIES=$PROPERTIES,ConsistsOf,TriggeredBy,Wants,Requires,TimeoutStartUSec,TimeoutStopUSec,TimeoutUSec
-PROPERTIES=$PROPERTIES,ConditionResult,ConditionTimestampMonotonic
+PROPERTIES=$PROPERTIES,ConditionResult,ConditionTimestampMonotonic,MainPID
 
 # Sets $value to the property $1 of the unit in $properties.
 get() {
@@ -86,6 +86,18 @@ read_unit() {
     *) echo "systemctl shows no state for $1" >&2 && exit 1 ;;
     esac
     [ $unit_state = stopped ] || present="$present $id"
+    add_watch
+}
+
+# Adds the unit that was read last to $watch, or clears $watchable. Mounts and sockets change without a process.
+add_watch() {
+    get MainPID
+    case $id:$unit_state:$job in
+    *.service:running:) [ -h "/run/systemd/units/invocation:$id" ] || watchable= ;;
+    *.service:stopped: | *.target:running: | *.target:stopped:) ;;
+    *) watchable= ;;
+    esac
+    watch="$watch watch=${value:-0}"
 }
 
 # Adds the members and triggers of the unit that was read last to $others.
@@ -123,7 +135,7 @@ merge_member() {
 
 # read_state UNIT: sets $state, $detail, and $present to the units that are not stopped. $each is run for each unit.
 read_state() {
-    restarts=0 start_timeout=0 stop_timeout=0 present='' others='' needed='' unready=''
+    restarts=0 start_timeout=0 stop_timeout=0 present='' others='' needed='' unready='' watch='' watchable=yes
     read_unit "$1"
     state=$unit_state detail=$unit_detail seen=$id
     get LoadState
@@ -139,6 +151,7 @@ read_state() {
 }
 
 print_state() {
+    [ -n "$unready" ] || unready=${watchable:+$watch}
     [ "$start_timeout" = 0 ] || unready="$unready start_timeout=$start_timeout"
     [ "$stop_timeout" = 0 ] || unready="$unready stop_timeout=$stop_timeout"
     printf '%s\n' "$state restarts=$restarts$unready: $detail"

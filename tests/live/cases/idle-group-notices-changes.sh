@@ -1,0 +1,24 @@
+#!/bin/bash
+# An idle group does not ask systemd at each status check, and still notices what no probe can see.
+# shellcheck source=tests/live/cases/common
+. "$(dirname "$0")/common"
+lab_enter systemd "$@"
+lab_up records
+for host in "${LAB_SERVERS[@]}"; do
+    # shellcheck disable=SC2016  # for that script
+    printf '#!/bin/sh\n: >/run/asked\nexec /usr/bin/systemctl "$@"\n' | lab_write "$host" /usr/local/bin/systemctl 755
+done
+LAB_GROUP_XML='<readiness enabled="no"/>'
+lab_guard "${LAB_QUICK[@]}" every=0.3
+
+is_idle() { lab_on "$1" sh -c 'rm /run/asked; sleep 2; [ ! -e /run/asked ]'; }
+notices() { # WHAT SERVER COMMAND FILTER
+    require "systemd on $2 is left alone" wait_for 30 is_idle "$2"
+    lab_by_hand "$2" sh -c "$3"
+    check "Baton notices $1" wait_for 10 lab_status ".nodes[] | select(.name == \"$2\") | $4"
+}
+
+lab_baton pause --reason "only watch" >/dev/null
+extend_unit server01 KillMode=none
+notices "a listener on the standby" server02 "${START_DAEMON% *} /tmp" '.listener != null'
+notices "that a unit has ended, while its port answers" server01 "systemctl stop records" '.resources[1].state == "failed"'
