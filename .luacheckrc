@@ -43,6 +43,7 @@ local seen_by_scenarios = {
     "alert",
 }
 files["tests/scenario/**/*.lua"] = closed(seen_by_scenarios)
+files["tests/live/simulator/scenarios/*.lua"] = closed(seen_by_scenarios)
 -- The prelude makes these names, and takes math.random from the world.
 files["lua/prelude.lua"] = { std = "lua54", globals = seen_by_policies, ignore = { "122/math" } }
 -- The stubs define what they describe.
