@@ -546,6 +546,12 @@ local function derive_actions(spec, list)
     spec.status_every = nil
 end
 
+local record_host = {} -- the primitives of start_record.lua
+for name in ("read_start_record write_start_record is_start_record_durable ssh_user hash digest changed note")
+    :gmatch "%S+" do
+    record_host[name] = core[name]
+end
+
 function policy(fields)
     local spec = core.make("policy", nil, fields)
     if spec.resources ~= nil then
@@ -555,7 +561,8 @@ function policy(fields)
             end
         end
         require("resource").note = core.note
-        local ok, list = pcall(require("defaults").complete, spec, { ask = ask, changed = core.changed })
+        local ok, list = pcall(require("defaults").complete, spec,
+            { ask = ask, changed = core.changed, record = record_host })
         if not ok then
             error(list, 2)
         end

@@ -146,7 +146,7 @@ function remediation.put_address_back(spec)
                         -- A cancelled move has also stopped what is not exclusive, and that is safe to start.
                         if r.address and not (seen and seen.state == "running")
                             or not r.exclusive and seen and seen.state == "stopped" then
-                            local done, why = list:finish(node, i, "running", resource.start(r, node))
+                            local done, why = list:start(i, node, nil, true)
                             if not done then
                                 return done, why
                             end

@@ -56,6 +56,7 @@ resource.status_timeout = 5
 ---@field unit? string          the systemd unit that could start it at boot, for preflight
 
 ---@class Resource: ResourceSpec  its commands are tables of the second or third form with an `effect`, or functions
+---@field login? { user: string, sudo: boolean }  with which it was started, if that is not today's
 
 local KEYS = {
     kind = "string", name = "string", system = "string", thing = "string", start = "command", stop = "command",
@@ -182,9 +183,9 @@ end
 
 -- Status ------------------------------------------------------------------------------------------------------
 
-local function send(command, node, timeout)
-    local fields = copy(command)
-    fields.timeout = timeout
+local function send(r, verb, node, timeout)
+    local fields = copy(r[verb])
+    fields.timeout, fields.login = timeout, r.login
     if fields.op then
         fields.node = node
         return address(fields)
@@ -207,7 +208,7 @@ local function request_single_status(r, node)
         return type(state) == "string" and status_request.parse_line(("%s: %s"):format(state, detail or ""))
             or error(("the status of %s returned %s, which is not a state"):format(r.name, tostring(state)), 0)
     end
-    local result = send(r.status, node, resource.status_timeout)
+    local result = send(r, "status", node, resource.status_timeout)
     if result.unknown then
         return nil, remote.complaint(result)
     end
@@ -221,7 +222,7 @@ end
 
 --- Make a function that checks these resources, and who listens on these ports, with one request.
 --- That function waits, and returns nil and why if the node does not answer. `reuse_since`: see status_cache.new.
----@param list Resource[]
+---@param list Resource[]  all with the same `login`
 ---@param ports? integer[]  with this list, which may be empty, the request also asks for the boot of the node
 ---@return fun(node: Node, reuse_since: number?): NodeStatus?, string?
 function resource.status_checker(list, ports)
@@ -237,7 +238,7 @@ function resource.status_checker(list, ports)
         items[#items + 1] = { port = port }
     end
     items[#items + 1] = ports and #items > 0 and { node = true } or nil
-    local request_batch = status_cache.new(items)
+    local request_batch = status_cache.new(items, list[1].login)
     return function(node, reuse_since)
         local statuses, answer = { ports = {} }, nil
         if #items > 0 then
@@ -320,7 +321,7 @@ local function run_command(r, verb, node, timeout)
         end
         return done or done == nil and why == nil or done, why
     end
-    local result = send(command, node, timeout)
+    local result = send(r, verb, node, timeout)
     local done, why = remote.done(result, verb .. " " .. r.name)
     return done, why, done and not command.op and status_request.parse_line(result.out) or nil
 end
@@ -349,7 +350,7 @@ local function poll(r, node, status, judge)
 end
 
 local function explain_failure(r, node, otherwise)
-    local result = r.explain and send(r.explain, node, 3)
+    local result = r.explain and send(r, "explain", node, 3)
     local text = result and result.ok and result.out:match "^%s*(.-)%s*$":gsub("%s*\n%s*", " | ")
     return text and text ~= "" and ("start %s: %s"):format(r.name, text) or otherwise
 end

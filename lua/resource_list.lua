@@ -6,6 +6,7 @@
 local remote         = require "remote"
 local resource       = require "resource"
 local shutdown       = require "shutdown"
+local start_record   = require "start_record"
 local status_request = require "status_request"
 
 local resource_list = {}
@@ -22,9 +23,8 @@ local SYNC = script_file "linux/sync.sh"
 ---@class ResourceList: { [integer]: Resource }
 ---@field probes table<string, Probe>  all of the policy
 ---@field probes_of string[][]         the names of each resource's probes
----@field passed table<string, true>   the probes that have passed on some node
 ---@field other_ports table<integer, true>  the ports of requirements
----@field host { ask: function, changed: function }  `changed` makes the host ask for verdicts again
+---@field host { ask: function, changed: function, record: table }  `changed` makes the host ask for verdicts again
 local List = {}
 List.__index = List
 
@@ -75,7 +75,7 @@ function resource_list.new(items, host)
         error(("a group can have %d addresses and %d other resources; this one has %d and %d")
             :format(ADDRESSES_MAX, OTHERS_MAX, addresses, #list - addresses), 0)
     end
-    list.host, list.probes, list.probes_of, list.passed, list.other_ports, list.seen = host, {}, {}, {}, {}, {}
+    list.host, list.probes, list.probes_of, list.other_ports, list.seen, list.loaded_at = host, {}, {}, {}, {}, now()
     for _, node in ipairs(group.nodes) do
         list.seen[node] = { changed_at = -math.huge }
     end
@@ -106,16 +106,48 @@ function List:has_writer()
     return false
 end
 
+-- The controller hands over the start record after the policy is loaded, so it is opened at its first use.
+function List:start_record()
+    self.opened_record = self.opened_record or start_record.open(self, self.host.record)
+    return self.opened_record
+end
+
+--- The resources that Baton may have started on the node, in start order. Not while the policy is loaded.
+---@param node Node
+---@param with_waiting? boolean  also today's resources that wait for the next move
+---@return Resource[]
+function List:resources_on(node, with_waiting)
+    local old = self:start_record().old[node]
+    return old and old:resources(with_waiting) or self
+end
+
+--- The shares to which the node may have written. Not while the policy is loaded.
+---@param node Node
+---@return string[]
+function List:shares_on(node)
+    local shares, known = {}, {}
+    for _, r in ipairs(remote.is_windows(node) and {} or self:resources_on(node, true)) do
+        local share = not r.address and (r.share or group.share)
+        if share and not known[share] then
+            shares[#shares + 1], known[share] = share, true
+        end
+    end
+    return shares
+end
+
 --- Has the probe ever passed, on any node? One that has not may be wrong, and only warns.
 ---@param name string
 ---@return boolean
 function List:has_passed(name)
-    if not self.passed[name] then
+    local record = self:start_record()
+    if not record.passed[name] then
         for _, node in ipairs(group.nodes) do
-            self.passed[name] = self.passed[name] or node[name].last == "ok" or nil
+            if node[name].last == "ok" and record:is_todays_result(node, name) then
+                record:set_passed(name)
+            end
         end
     end
-    return self.passed[name] or false
+    return record.passed[name] ~= nil
 end
 
 -- Status ------------------------------------------------------------------------------------------------------
@@ -235,6 +267,7 @@ end
 ---@return number? share
 ---@return table? status  as resources_read_status in core/engine/policy/resources.c reads it
 function List:status(node, periodic)
+    periodic = periodic and not self:start_record().old[node]
     self.checker = self.checker or resource.status_checker(self, self:listener_ports())
     local began = now()
     local statuses, why = self.checker(node, periodic and self:is_idle(node) and self.seen[node].changed_at or nil)
@@ -247,6 +280,8 @@ function List:status(node, periodic)
         end
         return nil, why
     end
+    local old = self:start_record().old[node]
+    statuses = old and old:status(statuses) or statuses
     local listener = self:find_listener(node, statuses)
     local flat = { statuses.boot or "", statuses.shutdown or false, listener or "" }
     for i in ipairs(self) do
@@ -307,12 +342,13 @@ function List:is_starting(node, i)
     return seen ~= nil and seen.awaits_probe and seen.count == 0
 end
 
---- Was an address missing at the last status check?
+--- Was an address missing at the last status check, or does one wait for the next move?
 ---@return boolean
 function List:lacks_address(node)
+    local old = self:start_record().old[node]
     for i, r in ipairs(self) do
         local seen = self.seen[node][i]
-        if r.address and seen and seen.state == "stopped" then
+        if r.address and (seen and seen.state == "stopped" or old and old:is_waiting(i)) then
             return true
         end
     end
@@ -363,7 +399,7 @@ function List:readiness(index, node)
             local excuse = not ok and (is_excused(name) or not self:has_passed(name) and "it has never passed"
                 or self:is_optional(index, name, ok == nil) and "it has no result")
             if ok then
-                self.passed[name] = true
+                self:start_record():set_passed(name)
             elseif excuse then
                 warning = ("the probe %s fails (%s), but %s"):format(name, detail, excuse)
             elseif clients_since and now() - clients_since >= CLIENTS_TIMEOUT then
@@ -392,20 +428,37 @@ end
 ---@param i integer
 ---@param node Node
 ---@param timeout? number  as of resource.start
+---@param without_probes? boolean
 ---@return boolean? done
 ---@return string? why
-function List:start(i, node, timeout)
-    return self:finish(node, i, "running", resource.start(self[i], node, timeout, self:readiness(i, node)))
+function List:start(i, node, timeout, without_probes)
+    local record, is_ready = self:start_record(), not without_probes and self:readiness(i, node) or nil
+    if record.old[node] then
+        record.old[node]:prepare_start()
+    end
+    record:await_durable()
+    if record.old[node] then
+        return self:finish(node, i, "running", record.old[node]:start(i, timeout, is_ready))
+    end
+    return self:finish(node, i, "running", resource.start(self[i], node, timeout, is_ready))
+end
+
+function List:stop_by(stop, i, node, timeout)
+    local old = self:start_record().old[node]
+    if old then
+        return self:finish(node, i, "stopped", old:stop(stop, i, timeout))
+    end
+    return self:finish(node, i, "stopped", stop(self[i], node, timeout))
 end
 
 --- Stop one resource, and wait until that is proven.
 function List:stop(i, node, timeout)
-    return self:finish(node, i, "stopped", resource.stop(self[i], node, timeout))
+    return self:stop_by(resource.stop, i, node, timeout)
 end
 
 --- Kill one resource, and wait until it is proven stopped.
 function List:kill(i, node, timeout)
-    return self:finish(node, i, "stopped", resource.kill(self[i], node, timeout))
+    return self:stop_by(resource.kill, i, node, timeout)
 end
 
 --- Seconds for a start or a stop of the resource: as configured, or its own, or the default.
@@ -437,11 +490,12 @@ end
 ---@return boolean? done
 ---@return string? why
 function List:sync(node, timeout)
-    if not group.share or remote.is_windows(node) or not self:has_writer() then
+    local shares = self:shares_on(node)
+    if #shares == 0 then
         return true, "there is no share to sync"
     end
-    return remote.done(node:exec { command = remote.shell(SYNC, group.share), effect = "share.sync",
-        timeout = timeout }, "sync " .. group.share)
+    return remote.done(node:exec { command = remote.shell(SYNC, table.unpack(shares)), effect = "share.sync",
+        timeout = timeout }, "sync " .. table.concat(shares, ", "))
 end
 
 return resource_list

@@ -25,16 +25,17 @@ end
 
 -- Returns the stop list as a script, or nil if the node can't run all of it by itself. systemd unmounts only after
 -- sshd has stopped, so the stop of a mount unit would wait for the unit that waits for it.
-local function format_stop_list(list)
+local function format_stop_list(list, shares)
     local lines = { "set -e\n" }
     for i = #list, 1, -1 do
         local stop = list[i].stop
-        if type(stop) ~= "table" or stop.input or stop.env or stop.secrets or (list[i].unit or ""):find "%.mount$" then
+        if type(stop) ~= "table" or stop.input or stop.env or stop.secrets or list[i].login
+            or (list[i].unit or ""):find "%.mount$" then
             return nil
         end
         lines[#lines + 1] = format_line(stop.command or { "sh", "-c", ADDRESS, "sh", stop.address:match "^[^/]+" })
     end
-    lines[#lines + 1] = group.share and list:has_writer() and format_line { "sh", "-c", SYNC, "sh", group.share } or nil
+    lines[#lines + 1] = shares[1] and format_line { "sh", "-c", SYNC, "sh", table.unpack(shares) } or nil
     return table.concat(lines)
 end
 
@@ -44,7 +45,7 @@ end
 ---@param timeout number
 ---@return boolean answered
 function shutdown.prepare(list, node, timeout)
-    local script = node.transport == "ssh" and format_stop_list(list)
+    local script = node.transport == "ssh" and format_stop_list(list:resources_on(node), list:shares_on(node))
     return not script or not node:exec { command = remote.shell(PREPARE, UNIT, script), timeout = timeout,
         effect = "shutdown.prepare" }.unknown
 end

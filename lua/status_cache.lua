@@ -31,8 +31,9 @@ end
 --- Make a function that sends the status request for these items to a node, and waits. That function may repeat an
 --- answer that was requested after the time `reuse_since`. It returns the lines of each item, or nil and the result.
 ---@param items StatusItem[]  the commands come first
+---@param login? table  as of status_request.build; an answer with it must not be reused
 ---@return fun(node: Node, timeout: number, reuse_since: number?): table<integer, string>?, Result?
-function status_cache.new(items)
+function status_cache.new(items, login)
     local requests, cached = {}, {}
     return function(node, timeout, reuse_since)
         local last, began, fingerprint = cached[node], now(), nil
@@ -48,7 +49,7 @@ function status_cache.new(items)
                 return last.answer
             end
         end
-        requests[node] = requests[node] or status_request.build(items, node)
+        requests[node] = requests[node] or status_request.build(items, node, login)
         requests[node].timeout = timeout
         local result = node:exec(requests[node])
         if not result.ok then

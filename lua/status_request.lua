@@ -67,23 +67,26 @@ function status_request.name_listener(port, node)
     return status and status.state == "running" and status.detail or nil
 end
 
-local function build_linux(items, node)
-    local words = {}
+local function build_linux(items, node, sudo)
+    local words = { "sudo", "-n", "sh", "-c", BATCH, "sh" }
     for _, item in ipairs(items) do
         local command = item.command or item.node and shutdown.status or listener_command(item.port, node)
-        local first = command[1] == "sudo" and command[2] == "-n" and param.sudo and 3 or 1 -- The batch runs as root.
+        local first = command[1] == "sudo" and command[2] == "-n" and sudo and 3 or 1 -- The batch runs as root.
         words[#words + 1] = #command - first + 1
         table.move(command, first, #command, #words + 1, words)
     end
-    return { command = remote.shell(BATCH, table.unpack(words)) }
+    return { command = table.move(words, sudo and 1 or 3, #words, 1, {}) }
 end
 
 --- Build the request, for `node:exec`. It can be sent many times.
 ---@param items StatusItem[]
 ---@param node Node
+---@param login? { user: string, sudo: boolean }  instead of the configured one
 ---@return table request  without a timeout
-function status_request.build(items, node)
-    local request = remote.is_windows(node) and require("windows").status_request(items) or build_linux(items, node)
+function status_request.build(items, node, login)
+    local request = remote.is_windows(node) and require("windows").status_request(items)
+        or build_linux(items, node, (login or param).sudo)
+    request.login = login
     local things = {}
     for i, item in ipairs(items) do
         things[i] = item.port and "port:" .. item.port or item.node and "node" or item.thing

@@ -157,3 +157,13 @@ size_t memory_used(const void *region)
 {
     return ((const struct arena *)region)->used;
 }
+
+void memory_set_text(char **text, const char *value)
+{
+    if (value != NULL) {
+        size_t size = strlen(value) + 1;
+
+        memory_free(*text);
+        *text = memcpy(memory_zeroed(1, size), value, size);
+    }
+}

@@ -31,6 +31,10 @@ void *memory_zeroed(size_t count, size_t size);
 /* As realloc: `block` may be NULL. */
 void *memory_resize(void *block, size_t size);
 
+/* Replaces `*text`, which is NULL or from these functions, by a copy of `value`. A `value` of NULL
+ * changes nothing. */
+void memory_set_text(char **text, const char *value);
+
 /* NULL is fine. A block goes back to where it came from, whatever is in use now. */
 void memory_free(void *block);
 

@@ -67,7 +67,9 @@ struct site {
     int n_nodes;
     struct site_node node[SITE_NODES_MAX]; /* in the order of the group's nodes */
     uint32_t
-        token_directory[SITE_NODES_MAX]; /* hash of the directory of each node's fencing token */
+        token_directory[SITE_NODES_MAX];  /* hash of the directory of each node's fencing token */
+    const char *ssh_user[SITE_NODES_MAX]; /* "": the default of ssh; NULL: it is no "ssh" node */
+    int edits, renames;                   /* only in the simulator: see sim/scenario/edit.c */
     int n_params;
     const struct world_pair *param; /* <set name= value=/>: what `param` holds in Lua */
     int n_origins;

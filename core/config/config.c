@@ -261,6 +261,9 @@ void config_site(const struct config *config, const struct config_group *group, 
         site->node[i].login_port =
             node->transport == CONFIG_WINRM ? winrm_port(node) : node->ssh.port;
         site->node[i].identity = node->transport == CONFIG_SSH ? node->ssh.identity : NULL;
+        if (node->transport == CONFIG_SSH && !node->ssh.powershell) {
+            site->ssh_user[i] = node->ssh.user != NULL ? node->ssh.user : "";
+        }
     }
     site->n_params = group->n_params;
     site->param = group->param;

@@ -176,6 +176,12 @@ struct world_request {
         order; /* when that began to which it belongs, by the world's clock: a server starts
                   nothing that was ordered before the last order that it heard, and ends what of
                   an older one still runs. So does a look, where nothing is under way. 0: none */
+    /* EXEC and ADDRESS over ssh: the login with which a resource was started, instead of the
+     * configured one. The key is always the configured one. */
+    struct {
+        const char *user; /* NULL: both are as configured; "": the default of ssh */
+        bool sudo;
+    } login;
     union {
         struct {
             const char *host; /* address or name */

@@ -65,8 +65,7 @@ void controller_log(
     c->world->ops->log(c->world, &line);
 }
 
-/* The one way of an event into the group; its effects are carried out. */
-enum baton_err controller_take(
+static enum baton_err step_group(
     struct controller *c, const struct group_event *event, struct baton_error *error)
 {
     struct group_effects effects;
@@ -83,6 +82,27 @@ enum baton_err controller_take(
     executor_effects(c, &effects);
     c->taking = false;
     return err;
+}
+
+static void queue_start_record(struct controller *c, int64_t now_ms)
+{
+    if (c->start_record.changed) {
+        struct group_event event = controller_event(c, GROUP_EV_START_RECORD);
+
+        event.now_ms = now_ms;
+        c->start_record.changed = false;
+        c->start_record.seq = INT64_MAX; /* until record_queue_add has the note */
+        step_group(c, &event, NULL);
+    }
+}
+
+/* The one way of an event into the group; its effects are carried out. The journal gets the start
+ * record before any adoption that rests on it. */
+enum baton_err controller_take(
+    struct controller *c, const struct group_event *event, struct baton_error *error)
+{
+    queue_start_record(c, event->now_ms);
+    return step_group(c, event, error);
 }
 
 /* What follows at once from what was taken: steps that could not begin, the policy's
@@ -103,6 +123,7 @@ void controller_settle(struct controller *c)
         evaluate_policy(c);
         lease_keeper_review(c);
         fencing_token_review(c);
+        queue_start_record(c, world_now_ms(c->world));
     } while (c->n_pending > 0);
     availability_review(c);
     c->settling = false;
@@ -153,6 +174,14 @@ static void arm_wake(struct controller *c)
 
 /* ---- Life ---- */
 
+/* A shadow starts nothing, so it always goes by today's resources. */
+static void bind_policy(struct controller *c, struct policy *policy)
+{
+    c->policy = policy;
+    policy_bind(policy, c->group);
+    policy_bind_start_record(policy, c->group->shadow ? NULL : &c->start_record);
+}
+
 enum baton_err controller_new(
     const struct controller_setup *setup, struct controller **out, struct baton_error *error)
 {
@@ -193,8 +222,8 @@ enum baton_err controller_new(
         return err;
     }
     record_queue_start(c);
-    c->policy = setup->policy;
-    policy_bind(c->policy, c->group);
+    memory_set_text(&c->start_record.data, setup->memory.start_record);
+    bind_policy(c, setup->policy);
     if (setup->peers) {
         lease_keeper_start(c, setup);
     }
@@ -229,6 +258,7 @@ void controller_free(struct controller *controller)
     lease_client_free(controller->lease_client);
     policy_free(controller->policy);
     group_free(controller->group);
+    memory_free(controller->start_record.data);
     memory_free(controller->why);
     memory_free(controller);
 }
@@ -285,11 +315,10 @@ enum baton_err controller_reload(
     schedule_stop(c);
     readiness_loop_stop(c);
     policy_free(c->policy);
-    c->policy = policy;
+    bind_policy(c, policy);
     if (c->keeper != NULL) {
         lease_keeper_read_policy(c);
     }
-    policy_bind(policy, c->group);
     evaluate_start(c);
     schedule_start(c);
     readiness_loop_start(c);

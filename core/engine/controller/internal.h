@@ -342,6 +342,7 @@ struct controller {
     struct schedule_slot *slot;
     struct act_step step[GROUP_PLANS];
     struct record_queue ledger;
+    struct policy_start_record start_record;
     struct hook_queue hook_queue;
     struct availability availability;
     bool taking;                                        /* an event happens to the group now */

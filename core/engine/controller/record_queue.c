@@ -1,6 +1,7 @@
 /* Records on their way to the journal: in order, all of them, again where it failed. */
 #include "base/memory.h"
 #include "base/text.h"
+#include "engine/group/memory.h"
 #include "internal.h"
 
 #include <string.h>
@@ -13,10 +14,19 @@ void record_queue_start(struct controller *c)
     c->ledger.ticket->controller = c;
 }
 
+static bool is_start_record(const struct group_record *record)
+{
+    return record->kind == GROUP_REC_NOTE && strcmp(record->name, GROUP_NOTE_START_RECORD) == 0;
+}
+
 static void write_from(struct controller *c, int first)
 {
     struct record_queue *ledger = &c->ledger;
 
+    for (int i = first; i < ledger->count; i++) {
+        ledger->record[i].start_record =
+            is_start_record(&ledger->record[i]) ? c->start_record.data : NULL;
+    }
     ledger->writing = ledger->count;
     ledger->ticket->under_way++;
     c->world->ops->record(
@@ -95,7 +105,7 @@ void record_queue_add(struct controller *c, const struct group_record *record)
     if (ledger->count == ledger->size) {
         int size = ledger->size == 0 ? 16 : ledger->size * 2;
 
-        if (size > CONTROLLER_RECORDS_MAX) {
+        if (size > CONTROLLER_RECORDS_MAX && !is_start_record(record)) {
             controller_log(
                 c, WORLD_ALERT, record->node, "journal",
                 "a record is lost, %d wait already: %s: %s", ledger->count,
@@ -106,6 +116,9 @@ void record_queue_add(struct controller *c, const struct group_record *record)
         ledger->size = size;
     }
     ledger->record[ledger->count++] = *record;
+    if (is_start_record(record)) {
+        c->start_record.seq = record->seq;
+    }
 }
 
 static void ledger_tell(struct controller *c, const char *why)

@@ -24,6 +24,7 @@ enum group_event_kind {
     GROUP_EV_ALERT,         /* a monitoring system outside says "down" or "all clear" */
     GROUP_EV_READINESS, /* what must be so for the group to be ready is not, or is again: noted */
     GROUP_EV_DRILL,     /* a drill is planned, has begun, has ended: noted */
+    GROUP_EV_START_RECORD, /* the start record has changed: noted */
     /* among peers */
     GROUP_EV_STORE,   /* what the lease store says */
     GROUP_EV_PROVEN,  /* our lease was renewed, or the others consent; or it is gone */
@@ -261,6 +262,7 @@ struct group_record {
     int64_t value[2];
     char name[GROUP_NAME_MAX]; /* of the step's action, the hold or the note */
     char text[GROUP_TEXT_MAX]; /* why; for people only */
+    const char *start_record;  /* NULL, or the new start record: only in a call to the journal */
 };
 
 /* Has it the name of a notice, and so a folder of hooks? */

@@ -1,5 +1,6 @@
 /* The calls of group.h: set-up, one step, questions. */
 #include "base/memory.h"
+#include "engine/group/memory.h"
 #include "internal.h"
 
 #include <string.h>
@@ -296,6 +297,9 @@ static enum baton_err take_event(
         break;
     case GROUP_EV_DRILL:
         drill_note(g, fx, ev);
+        break;
+    case GROUP_EV_START_RECORD:
+        effects_note(g, fx, GROUP_NOBODY, GROUP_NOTE_START_RECORD, "");
         break;
     case GROUP_EV_STORE:
     case GROUP_EV_PROVEN:

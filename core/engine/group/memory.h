@@ -23,6 +23,9 @@
 #define GROUP_NOTE_UNTIL       "maintenance-until"    /* it ends by itself at a given time */
 #define GROUP_NOTE_REMINDED    "maintenance-reminder" /* people were told that it still lasts */
 
+/* The journal stores the start record (lua/start_record.lua) together with this note. */
+#define GROUP_NOTE_START_RECORD "start-record"
+
 /* Nothing is remembered. */
 void group_memory_init(struct group_memory *memory);
 

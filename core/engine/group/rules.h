@@ -153,6 +153,10 @@ enum group_answer {
 
 /* What a group remembers over a restart: see memory.h. Times are ms since 1970, UTC; 0: never. */
 struct group_memory {
+    /* See lua/start_record.lua; NULL: there is none. The group ignores it. Whoever has loaded the
+     * memory frees it with memory_free. */
+    char *start_record;
+
     int64_t seq_max; /* highest record number; 0: there is no record */
     int64_t plan_id_max;
     int64_t epoch;  /* the highest ever granted */

@@ -38,7 +38,7 @@
 
 #define MAY_THROW
 
-#define HOST_FILES_MAX  48                /* the policy's file and its modules */
+#define HOST_FILES_MAX  64                /* the policy's file and its modules */
 #define HOST_FILE_MAX   256               /* bytes of a file's name in messages */
 #define HOST_BIRTHS_MAX 8192              /* tables whose place of birth is kept while loading */
 #define HOST_STRING_MAX ((size_t)1 << 20) /* bytes of one string */
@@ -252,6 +252,7 @@ struct policy {
     struct policy_table table;
     int table_line;  /* where the policy's table is made */
     uint64_t digest; /* of all text that was read */
+    struct policy_start_record *start_record;
 
     /* while loading only */
     const struct policy_source *source;
@@ -592,6 +593,9 @@ void resources_read(lua_State *L, int index);
 /* Read what List:status of lua/resource_list.lua returns. False if the value at `index` is not
  * that. Allocates nothing in Lua. [-0, +0] */
 bool resources_read_status(lua_State *L, int index, struct group_status *status);
+
+/* start_record.c: adds its primitives to the table on the top. [-0, +0] MAY_THROW */
+void start_record_register(lua_State *L);
 
 /* ---- setup.c ------------------------------------------------------------------------------ */
 

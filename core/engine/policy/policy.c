@@ -182,6 +182,7 @@ static void run_prelude(lua_State *L)
     view_register(L);
     table_register(L);
     setup_register(L);
+    start_record_register(L);
     bytes_register(L);
     time_units_register(L);
     sandbox_register(L);

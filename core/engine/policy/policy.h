@@ -94,9 +94,8 @@ struct policy_transition {
 };
 
 struct policy_resource {
-    const char *thing;    /* what the simulator calls it: "service:postfix" */
-    int port;             /* 0: none */
-    uint64_t status_hash; /* of its name and its status command: which instance Baton can see */
+    const char *thing; /* what the simulator calls it: "service:postfix" */
+    int port;          /* 0: none */
 };
 
 struct policy_table {
@@ -131,6 +130,19 @@ uint64_t policy_digest(const struct policy *policy);
 /* The group that verdicts and tasks look at from now on; borrowed. Must be set before
  * the first verdict or task, and have the same nodes and rules. */
 void policy_bind(struct policy *policy, const struct group *group);
+
+#define POLICY_START_RECORD_MAX (512 << 10) /* bytes; the journal and etcd accept twice as many */
+
+/* What one policy of a group leaves to the next: see lua/start_record.lua. */
+struct policy_start_record {
+    char *data;   /* ASCII, for memory_free; NULL: there is none yet */
+    bool changed; /* set by the policy, and cleared when the text is queued for the journal */
+    int64_t seq;  /* the text is durable with this record of the group */
+};
+
+/* Before the first verdict or task; borrowed. Without this call the policy knows only today's
+ * resources, and a start waits for no journal. */
+void policy_bind_start_record(struct policy *policy, struct policy_start_record *record);
 
 /* ---- Verdicts --------------------------------------------------------------------- */
 

@@ -304,6 +304,16 @@ static void read_variables(
     }
 }
 
+static void read_login(lua_State *L, int index, struct world_request *request)
+{
+    if (lua_getfield(L, index, "login") == LUA_TTABLE) {
+        table_plain(L, lua_gettop(L), "login");
+        request->login.user = text(L, -1, "user", NULL);
+        request->login.sudo = truth(L, -1, "sudo", false);
+    }
+    lua_pop(L, 1);
+}
+
 static void read_exec(lua_State *L, int index, struct world_request *request)
 {
     static const char *const tools[] = {"rsync", "robocopy", NULL};
@@ -312,6 +322,7 @@ static void read_exec(lua_State *L, int index, struct world_request *request)
     request->timeout_ms = seconds_ms(L, index, "timeout", 10);
     request->u.exec.node = node_name(L, index);
     read_argv(L, index, request);
+    read_login(L, index, request);
     read_variables(L, index, "env", &request->u.exec.env, &request->u.exec.n_env);
     read_variables(L, index, "secrets", &request->u.exec.secret, &request->u.exec.n_secrets);
     request->u.exec.input = bytes(L, index, "input", &request->u.exec.input_len);
@@ -332,6 +343,7 @@ static void read_address(lua_State *L, int index, struct world_request *request)
     request->timeout_ms = seconds_ms(L, index, "timeout", 5);
     request->u.address.op = (enum world_address_op)word(L, index, "op", ops, WORLD_ADDRESS_PRESENT);
     request->u.address.node = node_name(L, index);
+    read_login(L, index, request);
     request->u.address.interface = text(L, index, "interface", site->interface);
     request->u.address.address = text(L, index, "address", site->floating);
     if (request->u.address.node == NULL) {

@@ -20,26 +20,6 @@ static void read_text(lua_State *L, int index, const char *key, char *text, size
 }
 
 /* [-0, +0] MAY_THROW */
-/* Adds the words and the input of a resource's status command to `hash`. [-0, +0] MAY_THROW */
-static uint64_t hash_status(lua_State *L, int index, uint64_t hash)
-{
-    int top = lua_gettop(L);
-
-    luaL_checkstack(L, 4, NULL);
-    if (lua_getfield(L, index, "status") == LUA_TTABLE) {
-        lua_getfield(L, top + 1, "input");
-        hash = text_hash(hash, lua_tostring(L, -1));
-        if (lua_getfield(L, top + 1, "command") == LUA_TTABLE) {
-            for (int i = 1; lua_rawgeti(L, top + 3, i) != LUA_TNIL; i++) {
-                hash = hash_mix(text_hash(hash, lua_tostring(L, -1)), (uint64_t)i);
-                lua_pop(L, 1);
-            }
-        }
-    }
-    lua_settop(L, top);
-    return hash;
-}
-
 static void read_resource(lua_State *L, int index, int i)
 {
     struct policy_table *table = &host_policy(L)->table;
@@ -52,7 +32,6 @@ static void read_resource(lua_State *L, int index, int i)
     rules->exclusive = table_bool(L, index, "exclusive", true);
     rules->stops_first = table_bool(L, index, "stops_first", false);
     table->resource[i].port = table_int(L, index, "port", 0, 0, 65535);
-    table->resource[i].status_hash = hash_status(L, index, text_hash(TEXT_HASH, rules->name));
     lua_getfield(L, index, "thing");
     table->resource[i].thing = table_anchor(L, -1);
     lua_pop(L, 1);

@@ -127,6 +127,9 @@ void replicate_end(struct pool_member *member)
     pool_stop(member->pool, &member->keeping);
     memory_free(member->text);
     member->text = NULL;
+    if (member->memory != NULL) {
+        memory_free(member->memory->start_record);
+    }
     memory_free(member->memory);
     member->memory = NULL;
     settle(member);
@@ -177,6 +180,7 @@ void replicate_record(
     job = memory_zeroed(1, sizeof *job);
     for (i = 0; i < count; i++) {
         group_memory_take(member->memory, &records[i], wall_ms);
+        memory_set_text(&member->memory->start_record, records[i].start_record);
     }
     *job = (struct pool_job){
         .member = member, .seq = records[count - 1].seq, .done = done, .arg = arg};

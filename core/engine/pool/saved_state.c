@@ -114,9 +114,14 @@ char *saved_state_write(const struct group_memory *memory, const struct site *gr
         "drills", drills_json(&memory->drills), "starts", nodes_json(memory->start_wall_ms, group),
         "forced", node_name_json(group, memory->forced ? memory->forced_node : GROUP_NOBODY),
         "servers", servers_json(memory, group));
-    size_t len = json_dumpb(object, NULL, 0, JSON_COMPACT);
-    char *text = memory_zeroed(len + 1, 1);
+    size_t len;
+    char *text;
 
+    if (memory->start_record != NULL) {
+        json_object_set_new(object, "start_record", text_json(memory->start_record));
+    }
+    len = json_dumpb(object, NULL, 0, JSON_COMPACT);
+    text = memory_zeroed(len + 1, 1);
     json_dumpb(object, text, len, JSON_COMPACT);
     json_decref(object);
     return text;
@@ -262,6 +267,8 @@ void saved_state_read(const char *text, const struct site *group, struct group_m
         names_find(NODES_OF(group), json_string_value(json_object_get(object, "forced")));
     memory->forced = memory->forced_node != GROUP_NOBODY;
     memory->open = read_open(json_object_get(object, "open"), group);
+    memory_set_text(
+        &memory->start_record, json_string_value(json_object_get(object, "start_record")));
     read_times(object, group, memory);
     read_servers(json_object_get(object, "servers"), group, memory);
     read_drills(json_object_get(object, "drills"), &memory->drills);

@@ -25,7 +25,8 @@
 /* What the engine records only for itself. It is shown if its kind is asked for by name. */
 #define NOT_INTERNAL "kind NOT IN ('belief', 'intent')"
 #define NOT_INTERNAL_NOTE                                                                          \
-    "(kind != 'note' OR name IS NULL OR name NOT IN ('out', 'may-serve', 'told', 'prepare'))"
+    "(kind != 'note' OR name IS NULL OR name NOT IN ('start-record', 'out', 'may-serve', 'told', " \
+    "'prepare'))"
 #define FOUND       "found(text, name, node, kind, plan_kind, from_, to_, outcome)"
 #define SELECT_SIZE 2048
 

@@ -35,6 +35,9 @@ static void job_free(struct job *job)
 {
     int i;
 
+    for (i = 0; i < job->count; i++) {
+        free(job->record[i].start_record);
+    }
     free(job->record);
     for (i = 0; i < QUERY_TEXTS; i++) {
         free((char *)(uintptr_t)*query_text(&job->query, i));
@@ -307,6 +310,7 @@ static void fill_record(
 {
     journal_copy(to->group, sizeof to->group, name);
     to->seq = record->seq;
+    to->start_record = record->start_record != NULL ? strdup(record->start_record) : NULL;
     to->epoch = record->epoch;
     to->plan = record->plan_id;
     to->kind = group_record_name(record->kind);

@@ -51,6 +51,10 @@ enum baton_err journal_recall(
     struct journal *journal, const struct site *site, struct group_memory *memory,
     struct baton_error *error);
 
+/* Reads beside a running daemon. `*text` is set as by memory_set_text, if the group has one. */
+enum baton_err journal_read_start_record(
+    const char *file, const char *group, char **text, struct baton_error *error);
+
 /* Write records durably, all or none; `group` gives the names of nodes and steps.
  * `boot_ms` and `wall_ms` are the clocks now. Everything is copied. Completions come in the
  * order of the calls, from the loop. Records that failed may be given again, also where some

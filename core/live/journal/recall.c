@@ -1,5 +1,6 @@
 /* What a group remembers after a restart: its records are taken one after the other, as they came
  * (engine/group/memory.h). */
+#include "base/memory.h"
 #include "engine/group/memory.h"
 #include "live/journal/store.h"
 
@@ -96,6 +97,41 @@ static enum baton_err take_all(
     return rc == SQLITE_DONE ? BATON_OK : store_fail(store, "read", error);
 }
 
+static enum baton_err recall_start_record(
+    struct store *store, const char *group, char **text, struct baton_error *error)
+{
+    sqlite3_stmt *stmt = NULL;
+    enum baton_err err =
+        store_prepare(store, "SELECT text FROM start_record WHERE grp = ?1", &stmt, error);
+    int rc;
+
+    if (err != BATON_OK) {
+        return err;
+    }
+    sqlite3_bind_text(stmt, 1, group, -1, SQLITE_STATIC);
+    rc = sqlite3_step(stmt);
+    if (rc == SQLITE_ROW) {
+        memory_set_text(text, text_at(stmt, 0));
+    } else if (rc != SQLITE_DONE) {
+        err = store_fail(store, "read", error);
+    }
+    sqlite3_finalize(stmt);
+    return err;
+}
+
+enum baton_err journal_read_start_record(
+    const char *file, const char *group, char **text, struct baton_error *error)
+{
+    struct store *store = NULL;
+    enum baton_err err = store_open_read(file, &store, error);
+
+    if (err == BATON_OK) {
+        err = recall_start_record(store, group, text, error);
+    }
+    store_close(store);
+    return err;
+}
+
 enum baton_err store_recall(
     struct store *store, const struct site *site, struct group_memory *memory,
     struct baton_error *error)
@@ -112,6 +148,9 @@ enum baton_err store_recall(
         err = take_all(store, stmt, site, memory, stranger, error);
     }
     sqlite3_finalize(stmt);
+    if (err == BATON_OK) {
+        err = recall_start_record(store, site->group, &memory->start_record, error);
+    }
     if (err == BATON_OK && stranger[0] != '\0') {
         err = baton_fail(
             error, BATON_INVALID,

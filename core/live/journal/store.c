@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 #define BUSY_MS 2000    /* somebody else has it locked: an administrator's sqlite3, a backup */
-#define ROW_MAX 1048576 /* bytes; ours have some 1000, and what says to have more is damaged */
+#define ROW_MAX 1048576 /* bytes; a row that claims to have more is damaged */
 
 static const char schema[] =
     "CREATE TABLE record("
@@ -25,6 +25,7 @@ static const char schema[] =
     " UNIQUE(grp, seq));"
     "CREATE INDEX record_kind ON record(grp, kind, seq);"
     "CREATE INDEX record_plan ON record(grp, kind, plan);"
+    "CREATE TABLE start_record(grp TEXT PRIMARY KEY, text TEXT NOT NULL);"
     /* Here boot_ms is ran_ms of struct store_observation. */
     "CREATE TABLE observation("
     " id INTEGER PRIMARY KEY, wall_ms INTEGER NOT NULL, boot_ms INTEGER NOT NULL,"

@@ -15,7 +15,7 @@
 #include <sqlite3.h>
 #include <stdint.h>
 
-#define STORE_VERSION     2          /* of the schema; any other is refused */
+#define STORE_VERSION     3          /* of the schema; any other is refused */
 #define STORE_APPLICATION 0x4241544e /* "BATN": this is a journal, no other database */
 
 /* SQL: which of 32 shelves a group's observations are on, a number of its name. An index by group,
@@ -35,7 +35,8 @@ struct store_record {
     char group[GROUP_NAME_MAX], node[GROUP_NAME_MAX];
     char from[GROUP_NAME_MAX], to[GROUP_NAME_MAX];
     char name[GROUP_NAME_MAX], text[GROUP_TEXT_MAX];
-    int64_t value[2]; /* -1: none */
+    int64_t value[2];   /* -1: none */
+    char *start_record; /* NULL, or what replaces the group's start record */
 };
 
 struct store_observation {

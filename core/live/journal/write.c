@@ -102,6 +102,22 @@ static enum baton_err write_record(
                       store->file, r->group, (long long)r->seq);
 }
 
+static enum baton_err replace_start_record(
+    struct store *store, const struct store_record *r, struct baton_error *error)
+{
+    sqlite3_stmt *stmt = NULL;
+    enum baton_err err =
+        store_prepare(store, "REPLACE INTO start_record(grp, text) VALUES(?1, ?2)", &stmt, error);
+
+    if (err == BATON_OK) {
+        bind_text(stmt, 1, r->group);
+        bind_text(stmt, 2, r->start_record);
+        err = sqlite3_step(stmt) == SQLITE_DONE ? BATON_OK : store_fail(store, "write", error);
+    }
+    sqlite3_finalize(stmt);
+    return err;
+}
+
 static enum baton_err write_observation(
     struct store *store, const struct store_observation *o, struct baton_error *error)
 {
@@ -147,6 +163,9 @@ static enum baton_err write_records(
     }
     for (i = 0; i < count && err == BATON_OK; i++) {
         err = write_record(store, &record[i], error);
+        if (err == BATON_OK && record[i].start_record != NULL) {
+            err = replace_start_record(store, &record[i], error);
+        }
     }
     return end_transaction(store, err, error);
 }

@@ -352,7 +352,8 @@ static bool node_call_start(
         .began_ms = request->began_us / 1000,
         .timeout_ms = request->timeout_ms,
         .operation_ms = wanted->order,
-        .sudo = config_uses_sudo(group, node),
+        .sudo = node_request_uses_sudo(group, node, wanted),
+        .ssh_user = wanted->login.user != NULL ? strdup(wanted->login.user) : NULL,
         .urgent = wanted->acts,
         .out_max = BUILTIN_MAX,
         .err_max = ERRORS_MIN,
@@ -405,6 +406,7 @@ static void node_call_stop(struct live_request *request)
     if (call->share.retry != NULL) {
         event_free(call->share.retry);
     }
+    free(call->job.ssh_user);
     free(call->share.path);
     free(call->share.user);
     frame_wipe(call->share.password);

@@ -50,6 +50,14 @@ static enum baton_err build_windows_command(
     return err;
 }
 
+bool node_request_uses_sudo(
+    const struct config_group *group, const struct config_node *node,
+    const struct world_request *wanted)
+{
+    return wanted->login.user != NULL ? wanted->login.sudo && config_node_can_sudo(node)
+                                      : config_uses_sudo(group, node);
+}
+
 static enum baton_err build_command(
     const struct config_group *group, const struct config_node *node,
     const struct world_request *wanted, char *const *secrets, struct frame_request *out,
@@ -74,8 +82,8 @@ static enum baton_err build_command(
         return build_windows_command(group, wanted, out, error);
     }
     /* The session runs under sudo already. */
-    if (config_uses_sudo(group, node) && begins_with(argv, "sudo", "-n") && argv[2][0] != '-' &&
-        strchr(argv[2], '=') == NULL) {
+    if (node_request_uses_sudo(group, node, wanted) && begins_with(argv, "sudo", "-n") &&
+        argv[2][0] != '-' && strchr(argv[2], '=') == NULL) {
         frame_add_field(out, "user", "root");
         argv += 2;
     }

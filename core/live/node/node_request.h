@@ -16,4 +16,9 @@ enum baton_err node_request_build(
  * not a valid request. */
 char *node_request_summarize(const struct config *config, const struct world_request *wanted);
 
+/* Does the request run in a session under sudo? */
+bool node_request_uses_sudo(
+    const struct config_group *group, const struct config_node *node,
+    const struct world_request *wanted);
+
 #endif

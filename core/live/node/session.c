@@ -360,6 +360,18 @@ static char *format_key(const struct config_node *node, bool sudo)
     return key;
 }
 
+/* The node with the job's login: `node` itself, which may be NULL, or `copy`. */
+static const struct config_node *with_login(
+    const struct config_node *node, const struct session_job *job, struct config_node *copy)
+{
+    if (node == NULL || job->ssh_user == NULL) {
+        return node;
+    }
+    *copy = *node;
+    copy->ssh.user = job->ssh_user[0] != '\0' ? job->ssh_user : NULL;
+    return copy;
+}
+
 static bool is_pool_of(const struct session_pool *pool, const struct config_node *node)
 {
     char *key =
@@ -408,7 +420,9 @@ static bool serve_job(struct session_pool *pool, struct session_job *job, int ah
         }
     }
     if (needs_session(pool, job, ahead)) {
-        const struct config_node *node = live_node(pool->all->live, job->group, job->node);
+        struct config_node copy;
+        const struct config_node *node =
+            with_login(live_node(pool->all->live, job->group, job->node), job, &copy);
 
         job->failed = !is_pool_of(pool, node);
         if (!job->failed) {
@@ -454,7 +468,8 @@ static void on_pool_turn(evutil_socket_t fd, short what, void *arg)
 
 void session_submit(struct sessions *all, const struct config_node *node, struct session_job *job)
 {
-    char *key = format_key(node, job->sudo);
+    struct config_node copy;
+    char *key = format_key(with_login(node, job, &copy), job->sudo);
     struct session_pool *pool;
 
     HASH_FIND_STR(all->pools, key, pool);

@@ -24,6 +24,7 @@ struct session_job {
     int64_t began_ms, timeout_ms; /* by the world's clock */
     int64_t operation_ms;         /* when its operation began; 0: it belongs to none */
     bool sudo;                    /* in a session that runs under sudo */
+    char *ssh_user;               /* as world_request.login.user */
     bool urgent;                  /* a move waits for it */
     bool new_login;
     size_t out_max, err_max;

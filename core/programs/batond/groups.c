@@ -1,4 +1,5 @@
 /* The groups that this batond watches: each is added with its policy and its memory, or dropped. */
+#include "base/memory.h"
 #include "base/text.h"
 #include "check/loader.h"
 #include "check/readiness_facts.h"
@@ -226,6 +227,7 @@ enum baton_err daemon_start_groups(struct daemon *daemon, struct baton_error *er
         if (err == BATON_OK) {
             err = daemon_add_group(daemon, &config->group[i], &memory, error);
         }
+        memory_free(memory.start_record);
     }
     return err;
 }

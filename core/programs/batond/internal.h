@@ -169,12 +169,8 @@ enum baton_err reload_check(
     const struct daemon *daemon, const struct config *config, struct baton_error *error);
 /* May `policy` replace the controller's? BATON_REFUSED if it lacks a resource, or checks its status
  * by another command, while a node runs the group or may run it. */
-enum baton_err reload_check_resources(
-    const struct config_group *wanted, const struct controller *controller,
-    const struct policy *policy, struct baton_error *error);
-/* As reload_check, for a changed group that another controller watches; `policy` is its new one. */
+/* As reload_check, for a changed group that another controller watches. */
 enum baton_err reload_check_elsewhere(
-    const struct config_group *wanted, const struct config_group *was, const struct policy *policy,
-    struct baton_error *error);
+    const struct config_group *wanted, const struct config_group *was, struct baton_error *error);
 
 #endif

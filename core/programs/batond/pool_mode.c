@@ -1,5 +1,6 @@
 /* Groups that are shared with other controllers: those that the pool says are this one's are
  * watched, each from where the last one left it. */
+#include "base/memory.h"
 #include "engine/pool/pool.h"
 #include "programs/batond/internal.h"
 
@@ -38,6 +39,7 @@ static enum baton_err merge(
         return err;
     }
     pool_go_on_from(memory, &own);
+    memory_free(own.start_record);
     return BATON_OK;
 }
 

@@ -3,6 +3,7 @@
  * If some groups are new or changed, the others are left alone: their probes, timers and counts of
  * remedies go on. If none is, all are loaded anew, because the administrator has mended something
  * else and wants it tried. */
+#include "base/memory.h"
 #include "check/policy_trial.h"
 #include "programs/batond/check.h"
 #include "programs/batond/internal.h"
@@ -76,14 +77,13 @@ static enum baton_err prepare(
     }
     if (fresh->slot != NULL) {
         fresh->changed = fresh->changed || has_other_policy(fresh);
-        return reload_check_resources(wanted, fresh->slot->controller, fresh->loaded.policy, error);
+        return BATON_OK;
     }
     if (daemon->shared == NULL) {
         fresh->memory = calloc(1, sizeof *fresh->memory);
         return daemon_recall(daemon, wanted, fresh->memory, error);
     }
-    return was != NULL ? reload_check_elsewhere(wanted, was, fresh->loaded.policy, error)
-                       : BATON_OK;
+    return was != NULL ? reload_check_elsewhere(wanted, was, error) : BATON_OK;
 }
 
 /* What was known of the old machine does not hold for the new one: it was seen out. */
@@ -222,6 +222,9 @@ enum baton_err reload_take(struct daemon *daemon, const char *checked, struct ba
     }
     for (i = 0; i < config->n_groups; i++) {
         daemon_policy_fini(&fresh[i].loaded);
+        if (fresh[i].memory != NULL) {
+            memory_free(fresh[i].memory->start_record);
+        }
         free(fresh[i].memory);
     }
     free(fresh);

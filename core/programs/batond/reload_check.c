@@ -1,6 +1,5 @@
 /* What a reload refuses: changes after which a service might run on unseen, or that take a restart.
  */
-#include "config/xml/value.h"
 #include "programs/batond/internal.h"
 
 #include <stdlib.h>
@@ -46,38 +45,6 @@ enum baton_err reload_may(const struct daemon *daemon, struct baton_error *error
 static bool same(const char *a, const char *b)
 {
     return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
-}
-
-static bool keeps_address(const struct config_group *wanted, struct site_address old)
-{
-    char *ip = value_canonical(old.ip);
-    bool kept = false;
-
-    for (int i = 0; i < wanted->n_addresses; i++) {
-        const struct site_address *address = &wanted->address[i];
-
-        kept = kept || ((same(address->ip, old.ip) || same(address->ip, ip)) &&
-                        same(address->interface, old.interface));
-    }
-    free(ip);
-    return kept;
-}
-
-/* A new policy removes its own addresses only: one that is left out would stay up for ever. One
- * that is added is missing on the holder, and is put there like a lost one. */
-static enum baton_err check_address(
-    const struct config_group *wanted, const struct site *now, struct baton_error *error)
-{
-    for (int i = 0; i < site_n_addresses(now); i++) {
-        if (!keeps_address(wanted, site_address(now, i))) {
-            return baton_fail(
-                error, BATON_REFUSED,
-                "%s:%d: group %s has another floating address or interface, and %s would stay up "
-                "where it is: stop batond, remove that address from its node, start batond",
-                wanted->file, wanted->line, wanted->name, site_address(now, i).ip);
-        }
-    }
-    return BATON_OK;
 }
 
 static bool is_same_machine(const struct config_node *a, const struct config_node *b)
@@ -151,100 +118,14 @@ static enum baton_err check_tokens(
     return BATON_OK;
 }
 
-static const char *param_of(const struct config_group *group, const char *name)
-{
-    int i;
-
-    for (i = 0; i < group->n_params; i++) {
-        if (strcmp(group->param[i].name, name) == 0) {
-            return group->param[i].value;
-        }
-    }
-    return NULL;
-}
-
-/* By other settings nobody would stop what runs now, nor see it. */
-static enum baton_err check_controls(
-    const struct config_group *wanted, const struct config_group *was,
-    const struct controller *controller, struct baton_error *error)
-{
-    const struct policy_table *table = policy_table(controller_policy(controller));
-    const struct group *group = controller_group(controller);
-    int serves = GROUP_NOBODY, i;
-
-    for (i = 0; i < group->n_nodes && !group->shadow; i++) {
-        serves = group->node[i].serving == GROUP_YES ? i : serves;
-    }
-    for (i = 0; i < table->n_controls && serves != GROUP_NOBODY; i++) {
-        const char *name = table->controls[i], *now = param_of(wanted, name),
-                   *before = param_of(was, name);
-
-        if (!same(now, before)) {
-            return baton_fail(
-                error, BATON_REFUSED,
-                "%s:%d: group %s: \"%s\" is %s now and was %s, while %s serves: Baton would "
-                "neither see nor stop the old service. First baton pause %s, and stop the service "
-                "there; then reload, and baton resume %s",
-                wanted->file, wanted->line, wanted->name, name, now != NULL ? now : "not set",
-                before != NULL ? before : "not set", group->node[serves].name, wanted->name,
-                wanted->name);
-        }
-    }
-    return BATON_OK;
-}
-
-static bool keeps_resource(const struct policy_table *table, const struct policy_resource *old)
-{
-    for (int i = 0; i < table->rules.n_resources; i++) {
-        if (table->resource[i].status_hash == old->status_hash) {
-            return true;
-        }
-    }
-    return false;
-}
-
-enum baton_err reload_check_resources(
-    const struct config_group *wanted, const struct controller *controller,
-    const struct policy *policy, struct baton_error *error)
-{
-    const struct policy_table *old = policy_table(controller_policy(controller));
-    const struct group *group = controller_group(controller);
-
-    for (int node = 0; node < group->n_nodes && !group->shadow; node++) {
-        const struct group_node *n = &group->node[node];
-        bool runs = n->serving == GROUP_YES ||
-                    (n->serving == GROUP_UNSURE && (n->may_serve || node == group->holder));
-
-        for (int i = 0; runs && i < old->rules.n_resources; i++) {
-            if (!keeps_resource(policy_table(policy), &old->resource[i])) {
-                return baton_fail(
-                    error, BATON_REFUSED,
-                    "%s:%d: group %s: resource %s was changed or removed while it may run on %s: "
-                    "Baton would neither see nor stop it. First baton pause %s, and stop all "
-                    "resources there; then reload, and baton resume %s",
-                    wanted->file, wanted->line, wanted->name, old->rules.resource[i].name, n->name,
-                    wanted->name, wanted->name);
-            }
-        }
-    }
-    return BATON_OK;
-}
-
 enum baton_err reload_check_elsewhere(
-    const struct config_group *wanted, const struct config_group *was, const struct policy *policy,
-    struct baton_error *error)
+    const struct config_group *wanted, const struct config_group *was, struct baton_error *error)
 {
-    const struct policy_table *table = policy_table(policy);
     const char *changed = NULL;
     int i;
 
     for (i = 0; i < wanted->n_nodes; i++) {
         changed = is_same_machine(&was->node[i], &wanted->node[i]) ? changed : wanted->node[i].name;
-    }
-    for (i = 0; i < table->n_controls; i++) {
-        const char *name = table->controls[i];
-
-        changed = same(param_of(wanted, name), param_of(was, name)) ? changed : name;
     }
     if (changed == NULL) {
         return BATON_OK;
@@ -265,7 +146,6 @@ static enum baton_err check_group(
     const struct config_group *wanted = reload_find_group(config, was->name);
     int index = daemon_find_group(daemon, was->name), i;
     const struct controller *controller;
-    struct site now;
     enum baton_err err;
 
     if (wanted == NULL) {
@@ -285,19 +165,12 @@ static enum baton_err check_group(
             "%s:%d: the nodes of group %s, or their order, have changed; that takes a restart",
             wanted->file, wanted->line, was->name);
     }
-    config_site(daemon->config->config, was, &now);
-    err = check_address(wanted, &now, error);
-    if (err == BATON_OK) {
-        err = check_tokens(config, wanted, was, error);
-    }
+    err = check_tokens(config, wanted, was, error);
     if (err != BATON_OK || index < 0) {
         return err;
     }
     controller = daemon->controller[index];
     err = check_machines(wanted, was, controller_group(controller), error);
-    if (err == BATON_OK) {
-        err = check_controls(wanted, was, controller, error);
-    }
     return err != BATON_OK ? err : check_plans(controller_group(controller), error);
 }
 

@@ -1,4 +1,5 @@
 /* What the scenario lets happen: faults, kills and commands, at a time or at a step. */
+#include "base/memory.h"
 #include "internal.h"
 
 #include <assert.h>
@@ -137,6 +138,7 @@ static enum baton_err restart_with_machine(struct run *run, int node, struct bat
 
     instance_kill(run, instance, true);
     if (run_among_peers(run)) {
+        memory_free(run->instance[instance].memory.start_record);
         group_memory_init(&run->instance[instance].memory);
     }
     return start_again(run, instance, error);

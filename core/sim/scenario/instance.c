@@ -111,6 +111,7 @@ void instance_fini(struct run *run)
         if (instance_runs(&run->instance[i])) {
             instance_end(&run->instance[i], false);
         }
+        memory_free(run->instance[i].memory.start_record);
     }
     memory_free(run->instance);
 }

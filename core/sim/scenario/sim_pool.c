@@ -1,4 +1,5 @@
 /* Two controllers that share the group: each has a pool, which says when the group is with it. */
+#include "base/memory.h"
 #include "internal.h"
 
 static void on_group_taken(void *arg, int group, bool known, struct group_memory *memory)
@@ -11,6 +12,8 @@ static void on_group_taken(void *arg, int group, bool known, struct group_memory
         pool_go_on_from(memory, &instance->memory);
     } else {
         *memory = instance->memory;
+        memory->start_record = NULL;
+        memory_set_text(&memory->start_record, instance->memory.start_record);
     }
     run->monitor = (int)(instance - run->instance);
     run->sim->monitor = instance->place;

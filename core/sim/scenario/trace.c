@@ -282,6 +282,7 @@ static void recorded(struct run *run, const struct sim_trace *trace)
         const struct group_record *record = &trace->record[i];
 
         group_memory_take(&instance->memory, record, wall_ms);
+        memory_set_text(&instance->memory.start_record, record->start_record);
         if (run_among_peers(run) || instance != &run->instance[run->monitor]) {
             continue;
         }

@@ -150,6 +150,29 @@ static void sim_world_cancel(struct world *world, uint64_t request)
     }
 }
 
+/* One block for memory_free, with the start records behind the array. */
+static struct group_record *copy_records(const struct group_record *records, int count)
+{
+    size_t size = (size_t)count * sizeof records[0];
+    struct group_record *copy;
+    char *texts;
+
+    for (int i = 0; i < count; i++) {
+        size += records[i].start_record != NULL ? strlen(records[i].start_record) + 1 : 0;
+    }
+    copy = memory_zeroed(1, size);
+    texts = (char *)(copy + count);
+    for (int i = 0; i < count; i++) {
+        copy[i] = records[i];
+        if (records[i].start_record != NULL) {
+            size = strlen(records[i].start_record) + 1;
+            copy[i].start_record = memcpy(texts, records[i].start_record, size);
+            texts += size;
+        }
+    }
+    return copy;
+}
+
 /* ---- What it writes down ------------------------------------------------------------------- */
 
 static void sim_world_record(
@@ -173,8 +196,7 @@ static void sim_world_record(
     event->more->n_records = count;
     event->more->seq = records[count - 1].seq;
     if (sim->on_trace != NULL && !event->lost) {
-        event->more->record = memory_zeroed((size_t)count, sizeof records[0]);
-        memcpy(event->more->record, records, (size_t)count * sizeof records[0]);
+        event->more->record = copy_records(records, count);
     }
     queue_put(sim, event, sim->now_ms + (event->lost ? 0 : sim->record_ms));
 }

@@ -27,8 +27,17 @@ extend_unit server02 'ExecStartPre=/bin/sh -c "echo no disk; ! mkdir /run/once"'
 require "all is well" wait_for 60 lab_all_well server01
 check "a move whose first start fails" lab_baton failover --wait
 check "the journal was read" lab_log_has 'no disk'
-refused_nothing() { ! lab_on "$1" journalctl -q -t baton-node | grep .; }
+refused_nothing() { ! lab_on "$1" journalctl -q -t baton-node --since "@${since:-0}" | grep .; }
 check "nothing was refused" lab_each refused_nothing
+
+# The list for a new configuration must still allow the stop of what runs.
+update() { lab_write "$1" $only 755 <"$LAB_DIR/only"; }
+(use_own_commands && lab_configure "${LAB_QUICK[@]}")
+require "the list is written again" lab_baton restrict "$LAB_DIR/only" "${config[@]}"
+lab_stop_batond && lab_each update && since=$EPOCHREALTIME && lab_start_batond || lab_broken "can't install the list"
+require "the unit is still seen" wait_for 60 lab_all_well server02
+check "and stopped" lab_baton failback --wait
+check "nothing was refused since" lab_each refused_nothing
 
 lab_configure "${LAB_QUICK[@]}" unit=other.service
 check "preflight fails for a configuration that the list does not know" not lab_baton preflight "${config[@]}"

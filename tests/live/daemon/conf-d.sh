@@ -126,10 +126,8 @@ controllers() {
     sed -i s/127.0.0.1/127.0.0.9/ "$work/c1/conf.d/"*.xml
     ok "another machine is refused" refuses c1 "now names another machine"
     sed -i s/127.0.0.9/127.0.0.1/ "$work/c1/conf.d/"*.xml
-    sed -i 's,"0.5"/>,&<set name="unit" value="other"/>,' "$work/c1/conf.d/$theirs.xml"
-    sed 's/^return policy {/& controls = { "unit" },/' "$here/files.lua" >"$work/unit.lua"
-    sed -i "s,$here/files.lua,$work/unit.lua," "$work/c1/conf.d/$theirs.xml"
-    ok "so is another unit in the other one's group" refuses c1 "this controller can't see whether"
+    sed -i s/127.0.0.1/127.0.0.9/ "$work/c1/conf.d/$theirs.xml"
+    ok "so is one in the other one's group" refuses c1 "this controller can't see whether"
     sed -i s/500ms/600ms/ "$work/c2/baton.xml"
     ok "so is another lease" refuses c2 "<controllers> has changed"
     end_all

@@ -38,8 +38,9 @@ require "server01 is active" wait_for 60 lab_all_well server01
 check "an adopted IPv6 address ceases to be the source" wait_for 30 has_own_source server01
 
 configure "$LAB_FLOATING/24 $second/24"
-check "a reload that drops an address is refused" not lab_baton reload
-check "and names it" output_has "$six/64 would stay up"
+require "a reload that replaces an address is accepted" lab_baton reload
+check "and waits for the next move" wait_for 30 lab_log_has "$six keeps its previous configuration"
+check "so the active node keeps the old one" has server01 "$LAB_FLOATING $six"
 configure "$LAB_FLOATING/24 $second/24 $six/64"
 require "a reload that adds one is accepted" lab_baton reload
 require "and the active node gets it" wait_for 30 has server01 "$all"

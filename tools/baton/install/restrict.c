@@ -4,9 +4,12 @@
  * The list comes from a real preflight, which changes nothing, and from dry runs of each probe and
  * action, in which nothing reaches a node. A command whose words depend on another's output is not
  * found that way. */
+#include "base/memory.h"
 #include "base/text.h"
 #include "baton/cli/context.h"
 #include "baton/verify/preflight.h"
+#include "check/loader.h"
+#include "live/journal/journal.h"
 #include "live/node/node_request.h"
 #include "live/node/node_script.h"
 #include "live/ssh/ssh_command.h"
@@ -14,6 +17,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 #include <utlist.h>
 
 #define VARIED_ANSWERS 6   /* the first answers of a dry run, in each combination of yes and no */
@@ -33,6 +37,7 @@ struct recorder {
     json_t *allowed;             /* its keys are the entries */
     struct dry_request *pending; /* timers last, the shortest first */
     uint64_t last_id;
+    const char *output; /* of each command in a dry run */
 };
 
 static struct recorder *recorder_of(struct world *world)
@@ -107,7 +112,8 @@ static void answer_task(struct recorder *recorder, struct policy_task **task, un
             .outcome = fails ? WORLD_FAIL : WORLD_OK,
             .code = fails ? 3 : 0,
             .detail = "",
-            .out = "",
+            .out = recorder->output,
+            .out_len = strlen(recorder->output),
             .err = ""};
 
         failures >>= next.sleep_ms < 0;
@@ -195,6 +201,44 @@ static void record_node(struct recorder *recorder, struct context_group *group, 
     }
 }
 
+/* What an earlier configuration or version has started is checked, repaired and stopped with the
+ * commands of that time. The outputs let each command succeed, so that the next one is sent. */
+static void record_old_resources(struct recorder *recorder, struct context_group *group)
+{
+    struct context *context = &recorder->context;
+    char *file = text_format("%s/" JOURNAL_FILE, context->state);
+    struct policy_start_record record = {0};
+    struct policy *policy = NULL;
+    struct baton_error error;
+    struct site site;
+
+    if ((access(file, F_OK) == 0 || errno != ENOENT) &&
+        (journal_read_start_record(file, group->config->name, &record.data, &error) != BATON_OK ||
+         loader_group(context->config, group->config, context->world, &site, &policy, &error) !=
+             BATON_OK)) {
+        fprintf(
+            stderr, "baton: the commands of running resources may be missing: %s\n", error.text);
+    }
+    for (int node = 0; policy != NULL && node < site.n_nodes; node++) {
+        policy_bind(policy, group->state);
+        policy_bind_start_record(policy, &record);
+        run_dry(recorder, policy, node, POLICY_SERVING, 0);
+        run_dry(recorder, policy, node, POLICY_SYNC, 0);
+        record.changed = false; /* or a start would wait for the journal */
+        for (int i = 0; i < policy_table(policy)->rules.n_resources; i++) {
+            recorder->output = "1 running: dry run";
+            run_dry(recorder, policy, node, POLICY_RESOURCE_START, i);
+            recorder->output = "1 stopped: dry run";
+            run_dry(recorder, policy, node, POLICY_RESOURCE_STOP, i);
+            run_dry(recorder, policy, node, POLICY_RESOURCE_KILL, i);
+        }
+        recorder->output = "";
+    }
+    policy_free(policy);
+    memory_free(record.data);
+    free(file);
+}
+
 /* ---- The file ---- */
 
 static char *format_forced_command(json_t *allowed)
@@ -251,7 +295,7 @@ static int save_forced_command(const struct args *args, json_t *allowed)
 
 int command_restrict(const struct args *args)
 {
-    struct recorder recorder = {.allowed = json_object()};
+    struct recorder recorder = {.allowed = json_object(), .output = ""};
     struct context *context = &recorder.context;
     struct baton_error error = {0};
     json_t *preflight = NULL;
@@ -271,6 +315,7 @@ int command_restrict(const struct args *args)
             for (int node = 0; node < context->group[i].config->n_nodes; node++) {
                 record_node(&recorder, &context->group[i], node);
             }
+            record_old_resources(&recorder, &context->group[i]);
         }
         code = save_forced_command(args, recorder.allowed);
     }

@@ -4,6 +4,7 @@
  * Here: its life, and the lease. A renewal proves the lease from the moment before it was sent,
  * and waits no longer than until the next one is due. In shadow the store is only watched. */
 #include "base/memory.h"
+#include "base/text.h"
 #include "engine/controller/internal.h"
 
 #include <stdio.h>
@@ -244,16 +245,14 @@ void lease_keeper_read_policy(struct controller *c)
     const struct policy_table *table = policy_table(c->policy);
     const struct site *site = policy_of_site(c->policy);
     char text[KEEPER_SERVICE_MAX] = "";
+    struct text_buffer service = {.text = text, .size = sizeof text};
 
-    for (int i = 0; i < table->n_controls; i++) {
-        for (int j = 0; j < site->n_params; j++) {
-            size_t len = strlen(text);
+    for (int i = 0; i < table->rules.n_resources; i++) {
+        const struct group_resource_rules *resource = &table->rules.resource[i];
 
-            if (strcmp(site->param[j].name, table->controls[i]) == 0) {
-                snprintf(
-                    text + len, sizeof text - len, "%s%s=%s", len > 0 ? " " : "",
-                    site->param[j].name, site->param[j].value);
-            }
+        if (strcmp(resource->kind, "address") != 0) { /* the site has those */
+            text_append(
+                &service, "%s%s=%s", text[0] != '\0' ? " " : "", resource->kind, resource->name);
         }
     }
     lease_client_describe(c->lease_client, site, &c->keeper->times, text);

@@ -1,5 +1,5 @@
 /* The configuration that all Batons of a group must share: its name, address, servers, the times of
- * its lease, and what its policy controls.
+ * its lease, and the names of its resources.
  *
  * Batons that differ in these don't know of each other. A renamed group has a baton of its own, and
  * failsafe does not ask a server that only one list has. So the store keeps the agreed

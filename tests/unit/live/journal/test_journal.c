@@ -720,9 +720,9 @@ TEST(a_journal_of_another_version_is_refused_and_left_alone)
 {
     write_some_and_close();
     run_sql("PRAGMA user_version = 1");
-    refused(BATON_REFUSED, "has version 1, and this Baton reads only version 2");
-    run_sql("PRAGMA user_version = 3");
-    refused(BATON_REFUSED, "has version 3");
+    refused(BATON_REFUSED, "has version 1, and this Baton reads only version 3");
+    run_sql("PRAGMA user_version = 4");
+    refused(BATON_REFUSED, "has version 4");
 }
 
 TEST(another_database_is_refused_and_left_alone)

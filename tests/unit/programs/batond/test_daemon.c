@@ -487,28 +487,6 @@ static void reload_with(pid_t pid, const char *element)
     wait_for_state("READY=1");
 }
 
-/* Whoever had the old address would keep it for ever. */
-TEST(a_reload_takes_no_other_floating_address)
-{
-    int from;
-    pid_t pid;
-
-    floating = "<resources><address ip=\"10.9.0.100/24\" interface=\"eth0\"/></resources>";
-    put_config(NULL);
-    put_file("up-mail-server01", "");
-    pid = start_daemon(&from);
-    wait_for_state("READY=1");
-    reload_with(pid, "<resources><address ip=\"10.9.0.101/24\" interface=\"eth0\"/></resources>");
-    reload_with(pid, "<resources><address ip=\"10.9.0.100/24\" interface=\"eth1\"/></resources>");
-    reload_with(pid, "");
-    kill(pid, SIGTERM);
-    finish(pid, from);
-    ck_assert_msg(code == 0, "%s", out);
-    ck_assert_ptr_null(strstr(out, "event=daemon text=\"reloaded "));
-    says("baton.xml:2: group mail has another floating address or interface, and 10.9.0.100/24 "
-         "would stay up where it is: stop batond, remove that address from its node, start batond");
-}
-
 /* Nobody would look at the old one any more. */
 TEST(a_server_that_serves_does_not_become_another_machine_by_a_reload)
 {
@@ -545,7 +523,7 @@ static void put_resource(const char *name, const char *detail)
 
 static const char *const changed_resources[][2] = {{"other", "up"}, {"db", "elsewhere"}};
 
-TEST_EACH(a_reload_does_not_change_a_resource_while_it_runs, 2)
+TEST_EACH(a_changed_resource_is_still_seen_after_a_reload_or_a_restart, 4)
 {
     int from;
     pid_t pid;
@@ -553,12 +531,18 @@ TEST_EACH(a_reload_does_not_change_a_resource_while_it_runs, 2)
     put_resource("db", "up");
     pid = start_daemon(&from);
     wait_until_it_says(from, "event=blocked");
-    put_resource(changed_resources[_i][0], changed_resources[_i][1]);
-    reload_with(pid, "");
+    put_resource(changed_resources[_i % 2][0], changed_resources[_i % 2][1]);
+    if (_i < 2) {
+        reload_with(pid, "");
+    } else {
+        kill(pid, SIGTERM);
+        finish(pid, from);
+        pid = start_daemon(&from);
+    }
+    wait_until_it_says(from, "db keeps its previous configuration until the next move");
     kill(pid, SIGTERM);
     finish(pid, from);
-    ck_assert_ptr_null(strstr(out, "event=daemon text=\"reloaded "));
-    says("resource db was changed or removed while it may run on server01");
+    ck_assert_msg(code == 0, "%s", out);
 }
 
 TEST(a_server_that_is_stopped_becomes_another_machine_by_a_reload)

@@ -1,0 +1,109 @@
+--- Plain Lua values as text, and back. What occurs twice is written once, also each paragraph of a script.
+--
+-- The text is a list of items "TAG LENGTH:BODY" without the blank. The last item is the value. The body of a table
+-- (t) and of a concatenation (c) is a list of the numbers of earlier items.
+
+local serial = {}
+
+--- What a function becomes.
+serial.FUNCTION = "\1function"
+
+local function split_paragraphs(text)
+    local parts, from = {}, 1
+    repeat
+        local _, to = text:find("\n\n", from, true)
+        parts[#parts + 1], from = text:sub(from, to), (to or #text) + 1
+    until from > #text
+    return parts
+end
+
+--- Encode a value without cycles.
+---@param root any
+---@return string
+function serial.encode(root)
+    local items, numbers = {}, {}
+    local function add(value)
+        value = type(value) == "function" and serial.FUNCTION or value
+        if numbers[value] then
+            return numbers[value]
+        end
+        local tag, parts = type(value):sub(1, 1), {}
+        if tag == "t" then
+            for key, field in pairs(value) do
+                table.move({ key, field }, 1, 2, #parts + 1, parts)
+            end
+        elseif tag == "s" then
+            parts = split_paragraphs(value)
+            tag = #parts > 1 and "c" or tag
+        end
+        local is_list = tag == "t" or tag == "c"
+        for i = 1, is_list and #parts or 0 do
+            parts[i] = add(parts[i])
+        end
+        local body = is_list and table.concat(parts, " ") or tostring(value)
+        items[#items + 1] = tag .. #body .. ":" .. body
+        numbers[value] = #items
+        return #items
+    end
+    add(root)
+    return table.concat(items)
+end
+
+local function read_list(body, values)
+    local list = {}
+    for number in body:gmatch "%d+" do
+        local value = values[tonumber(number)]
+        assert(value ~= nil, "an item is missing")
+        list[#list + 1] = value
+    end
+    return list
+end
+
+local READERS = {
+    s = function(body) return body end,
+    n = function(body) return (assert(tonumber(body), "a number is damaged")) end,
+    b = function(body) return body == "true" end,
+    c = function(body, values) return table.concat(read_list(body, values)) end,
+    t = function(body, values)
+        local list, fields = read_list(body, values), {}
+        for i = 1, #list, 2 do
+            fields[list[i]] = list[i + 1]
+        end
+        return fields
+    end,
+}
+
+--- Decode what serial.encode has made. Raises an error for any other text.
+---@param text string
+---@return any
+function serial.decode(text)
+    local values, at = {}, 1
+    while at <= #text do
+        local tag, length, from = text:match("^(%l)(%d+):()", at)
+        at = assert(READERS[tag], "an item is damaged") and from + tonumber(length)
+        assert(at <= #text + 1, "the end is missing")
+        values[#values + 1] = READERS[tag](text:sub(from, at - 1), values)
+    end
+    return values[#values]
+end
+
+--- Would the two values be equal after encoding and decoding?
+---@return boolean
+function serial.equal(a, b)
+    if type(a) ~= "table" or type(b) ~= "table" then
+        return (type(a) == "function" and serial.FUNCTION or a) == (type(b) == "function" and serial.FUNCTION or b)
+    end
+    for key, value in pairs(a) do
+        if not serial.equal(value, b[key]) then
+            return false
+        end
+    end
+    for key in pairs(b) do
+        if a[key] == nil then
+            return false
+        end
+    end
+    return true
+end
+
+return serial

@@ -1,0 +1,147 @@
+--- The start record: the commands and the user of all that may run on a node, and the probes that have passed.
+--
+-- The controller keeps it in the journal, and hands it to the next policy after a reload or a restart. Today's
+-- resources are recorded for all nodes before the first start, so that a move has nothing to write. A node whose
+-- recorded resources differ from today's gets an OldResources, until they are proven stopped there.
+
+local old_resources = require "old_resources"
+local serial        = require "serial"
+
+local start_record = {}
+
+local VERSION = 1
+
+-- The fields that say which instance of a resource is meant. Timeouts, probes and checks are always today's.
+local RECORDED = { "kind", "name", "thing", "start", "stop", "kill", "status", "parse", "address", "exclusive",
+    "stops_first", "start_grace", "unit" }
+
+-- The fields of a probe that do not change what it asks.
+local SCHEDULE = { every = true, fall = true, rise = true, on = true, tripwire = true }
+
+---@class StartRecord
+---@field old table<Node, OldResources>  only the nodes that differ from today's configuration
+---@field passed table<string, integer>  the hash of each probe that has passed on some node
+local Record = {}
+Record.__index = Record
+
+local function describe_today(list, host)
+    local today = { users = {} }
+    for i, r in ipairs(list) do
+        today[i] = { share = not r.address and group.share or nil, sudo = param.sudo and true or false }
+        for _, key in ipairs(RECORDED) do
+            today[i][key] = r[key]
+        end
+    end
+    for _, node in ipairs(group.nodes) do
+        today.users[node.name] = host.ssh_user(node)
+    end
+    return today
+end
+
+local function list_entries(definitions, node)
+    local entries = {}
+    for i, definition in ipairs(definitions) do
+        entries[i] = { definition = definition, user = definitions.users[node.name] }
+    end
+    return entries
+end
+
+local function decode(text)
+    local ok, saved = pcall(function() return serial.decode(assert(from_base64(text))) end)
+    if not ok or type(saved) ~= "table" or saved.version ~= VERSION then
+        error("the record of what was started is damaged, or of another version: see CHANGING RESOURCES in batond(8)",
+            0)
+    end
+    return saved
+end
+
+-- The code of a function can't be compared, so any change of the policy or of its settings counts as one of it.
+function Record:hash_probe(name)
+    local p, fields = self.list.probes[name], {}
+    for key, value in pairs(p) do
+        if type(value) == "function" then
+            fields[key] = { self.host.digest(), param, group.floating or "" }
+        elseif not SCHEDULE[key] then
+            fields[key] = value
+        end
+    end
+    return self.host.hash(serial.encode { fields, p.via == "floating" and group.floating })
+end
+
+function Record:restore(saved)
+    self.is_restored = true
+    for name, hash in pairs(saved.passed) do
+        self.passed[name] = self.list.probes[name] and self:hash_probe(name) == hash and hash or nil
+        self.changed[name] = not self.passed[name]
+    end
+    for _, node in ipairs(group.nodes) do
+        if node.transport ~= "peer" then
+            local entries = saved.nodes[node.name] or list_entries(saved.today, node)
+            self.old[node] = old_resources.new(self, node, entries, list_entries(self.today, node))
+        end
+    end
+end
+
+--- Read what the previous policy has left, and record today's resources. Not while the policy is loaded.
+---@param list ResourceList
+---@param host table  the functions of core/engine/policy/start_record.c, and `digest`
+---@return StartRecord
+function start_record.open(list, host)
+    local self = setmetatable({ list = list, host = host, today = describe_today(list, host), old = {}, passed = {},
+        changed = {} }, Record)
+    local text = host.read_start_record()
+    if text then
+        self:restore(decode(text))
+    end
+    self:save()
+    return self
+end
+
+--- Hand the record to the controller, which writes it if it has changed.
+function Record:save()
+    local nodes = {}
+    for _, node in ipairs(group.nodes) do
+        nodes[node.name] = self.old[node] and self.old[node]:export()
+    end
+    self.host.write_start_record(to_base64(
+        serial.encode { version = VERSION, today = self.today, nodes = nodes, passed = self.passed }))
+end
+
+--- Wait until the journal has all resources that a start may use. Usually it has had them for a long time.
+function Record:await_durable()
+    while not self.is_durable and not self.host.is_start_record_durable() do
+        self.host.note "waiting for the journal"
+        sleep(0.01)
+    end
+    self.is_durable = true
+end
+
+--- The node's resources have changed.
+---@param node Node
+---@param old? OldResources  nil: they are today's
+function Record:set_old(node, old)
+    self.old[node], self.is_durable, self.list.seen[node].prepared_boot = old, false, nil
+    self.host.changed()
+    self:save()
+end
+
+--- Is the last result of this probe on the node one of today's probe? Results outlive a reload, and another peer may
+--- still have the previous configuration.
+---@return boolean
+function Record:is_todays_result(node, name)
+    if node.transport == "peer" then
+        return not self.changed[name]
+    end
+    return not self.is_restored or node[name].seen_for + 0.0005 < now() - self.list.loaded_at
+end
+
+--- Remember that a probe has passed.
+---@param name string
+function Record:set_passed(name)
+    if not self.passed[name] then
+        self.passed[name] = self:hash_probe(name)
+        self:save()
+    end
+end
+
+return start_record

@@ -1,0 +1,28 @@
+#!/bin/bash
+# The service was started by commands of its own, which work only for the user who has started it. In two reloads, the
+# administrator changes the login, and names a unit and another prefix length. Baton must still stop the old instance.
+# shellcheck source=tests/live/cases/common
+. "$(dirname "$0")/common"
+lab_enter systemd "$@"
+lab_up records
+with_unit=$(LAB_LOGIN=root lab_group_xml "${LAB_QUICK[@]}" | sed "s,$LAB_FLOATING/24,$LAB_FLOATING/32,")
+use_own_commands
+SERVICE_SETTINGS=("${SERVICE_SETTINGS[@]/#status=/status=[ x\$SUDO_USER = xadmin ] || exit 3; }")
+lab_guard "${LAB_QUICK[@]}"
+
+LAB_LOGIN=root lab_configure "${LAB_QUICK[@]}" || lab_broken "can't change the login"
+require "another login is accepted" lab_baton reload
+require "the old instance is seen" wait_for 30 lab_log_has "keeps its previous configuration"
+lab_configure_groups <<<"$with_unit" || lab_broken "can't name the unit"
+require "the unit is accepted" lab_baton reload
+require "status shows the old instance" wait_for 30 lab_status \
+    '.nodes[0].resources[1] | .state == "running" and (.detail | test("previous configuration"))'
+require "the group is ready" wait_for 60 lab_all_well server01
+check "the service was not interrupted" started_once
+require "the service moves" lab_baton failover --wait
+check "the old address is gone" not lab_has_address server01 "$LAB_FLOATING"
+check "server02 runs the unit" lab_on server02 systemctl is-active records
+require "server01 is a standby" wait_for 60 lab_is_in_state server01 Standby
+require "the service moves back" lab_baton failback --wait
+check "server01 runs the unit" lab_on server01 systemctl is-active records
+check "the client is served" wait_for 60 lab_served
