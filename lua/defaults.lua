@@ -1,7 +1,8 @@
 --- What a policy gets unless it says otherwise: settings, probes, health, remediation, transitions and the fence.
 --
 -- `policy { … }` calls defaults.complete. Probes of the policy are added to the default ones, and replace those of
--- the same name; `false` removes one. Every other key replaces its default.
+-- the same name; `false` removes one. Every other key replaces its default, but transitions and restarts always wait
+-- for the requirements (requirements.lua).
 
 local disk          = require "disk"
 local fitness       = require "fitness"
@@ -10,6 +11,7 @@ local guards        = require "guards"
 local isolation     = require "isolation"
 local remediation   = require "remediation"
 local remote        = require "remote"
+local requirements  = require "requirements"
 local resource      = require "resource"
 local resource_list = require "resource_list"
 local settings      = require "settings"
@@ -17,8 +19,6 @@ local settings      = require "settings"
 local defaults = {}
 
 local on_windows = group.nodes[1] ~= nil and remote.is_windows(group.nodes[1])
-
-local RECOVERY = 120 -- seconds without a failover after a requirement has failed on all nodes
 
 -- The settings of every policy. Times are seconds; fall and rise are results in a row.
 local SETTINGS = {
@@ -69,12 +69,23 @@ end
 local PROTOCOLS = { [25] = "smtp", [587] = "smtp", [110] = "pop3", [143] = "imap" }
 local GREETINGS = { [21] = "220", [22] = "SSH-" }
 
+-- Requests that need no login. Any answer passes, also "try later". MySQL is missing on purpose: it blocks a host
+-- that reads its greeting and does not log in (max_connect_errors).
+local HTTP = "OPTIONS * HTTP/1.0\r\n\r\n"
+local REQUESTS = {
+    [80] = HTTP, [8080] = HTTP,
+    [5432] = "\0\0\0\8\4\210\22\48", -- PostgreSQL's GSSENCRequest; unlike an SSLRequest, it is not logged
+    [6379] = "PING\r\n",
+}
+
 -- The kernel accepts connections for a hung process, so the probe asks for an answer where the protocol is known.
 local function port_probe(r)
-    if PROTOCOLS[r.port] and not r.expect then
+    if r.expect then
+        return probe.tcp { port = r.port, expect = r.expect ~= "" and r.expect or nil }
+    elseif PROTOCOLS[r.port] then
         return probe[PROTOCOLS[r.port]] { port = r.port }
     end
-    return probe.tcp { port = r.port, expect = r.expect or GREETINGS[r.port] }
+    return probe.tcp { port = r.port, expect = GREETINGS[r.port], send = REQUESTS[r.port] }
 end
 
 local function apply_schedule(p, set, on)
@@ -119,11 +130,14 @@ local function add_requirements(list, requires, set)
         if type(name) ~= "string" or item and type(item) ~= "table" then
             error("requires must name its probes or resources: { share = probe.share {} }", 0)
         elseif resource.is(item) then
-            local p = item.probe or item.probes and item.probes[name] or item.port and port_probe(item)
-            list.probes[name] = apply_schedule(p or status_probe(item, set), set, "all")
-            list.services[name], list.other_ports[item.port or 0] = item, true
-            table.insert(list.own, name)
-            table.insert(list.required, name)
+            local probes = item.probes
+                or { [name] = item.probe or item.port and port_probe(item) or status_probe(item, set) }
+            for probe_name, p in pairs(probes) do
+                list.probes[probe_name], list.services[probe_name] = apply_schedule(p, set, "all"), item
+                table.insert(list.own, probe_name)
+                table.insert(list.required, probe_name)
+            end
+            list.other_ports[item.port or 0] = true
         elseif item and item.kind == "clock" then
             list.probes[name], list.bars_takeover[name] = item, true
         elseif item then
@@ -233,17 +247,24 @@ end
 local function default_health(list, added, warn_only)
     local tolerated, login = find_tolerated(list, warn_only), { list.login }
     local shared = list.shared_requirements
-    local standby = fitness.needs(merge(concat(login, list.required), { shared = shared, tolerated = tolerated }))
     return function(node)
+        local required = {}
+        requirements.find_outage(list)
+        for _, name in ipairs(list.required) do
+            required[#required + 1] = not requirements.is_doubtful(list, name) and name or nil
+        end
         if not node.holds then
             local unready = list:find_unready(node)
             if unready then
                 return false, unready
             end
-            return standby(node)
+            return fitness.needs(merge(concat(login, required), { shared = shared, tolerated = tolerated }))(node)
         end
-        local spec, starting = merge(concat(list.required), { shared = shared, tolerated = {} }), nil
-        local is_watched = next(list.services) ~= nil
+        local spec, starting = merge(concat(required), { shared = shared, tolerated = {} }), nil
+        local is_watched = false
+        for _, name in ipairs(required) do
+            is_watched = is_watched or list.services[name] ~= nil and list.probes[name].port ~= nil
+        end
         for i, r in ipairs(list) do
             starting = starting or list:is_starting(node, i) and r.name .. " is starting" or nil
             for _, name in ipairs(list:is_starting(node, i) and {} or list.probes_of[i]) do
@@ -270,20 +291,6 @@ local function default_health(list, added, warn_only)
 end
 
 -- Transitions -------------------------------------------------------------------------------------------------
-
--- A file server that comes back is not seen by all nodes at once.
-local function not_recovering(list)
-    return function(node, view)
-        for _, name in ipairs(view.holder and list.shared_requirements or {}) do
-            local there, here = view.holder[name], node[name]
-            if there.failed and here.ok and here.since_for < math.min(there.since_for, RECOVERY) then
-                return false, ("%s had failed on all nodes: %s gets time to recover"):format(name, view.holder.name),
-                    RECOVERY - here.since_for
-            end
-        end
-        return true
-    end
-end
 
 local function default_transitions(set)
     local transitions = { { from = "Standby", to = "FailingOver", when = guards.active_unhealthy_for(set.fail_after) } }
@@ -313,8 +320,8 @@ local function restrict_transitions(list, set, transitions)
     end
     local not_isolated = not list.probes.uplink and function() return true end or isolation.not_isolated("uplink",
         list.probes.alive and { probe = "alive", fails_in = (set.fall - 1) * set.heartbeat } or nil)
-    local conditions = { FailingOver = { move_helps, not_recovering(list), not_isolated },
-        FailingBack = { not_isolated } }
+    local conditions = { FailingOver = { move_helps, requirements.allow_move(list), not_isolated },
+        FailingBack = { requirements.allow_move(list), not_isolated } }
     for _, transition in ipairs(transitions) do
         if type(transition) == "table" and conditions[transition.to] and type(transition.when) == "function" then
             transition.when = guards.all(transition.when, table.unpack(conditions[transition.to]))
@@ -347,6 +354,12 @@ local function complete_remediation(list, set, own)
     return concat(items, own or {}, has_services
         and { remediation.restart_required { standby = true, attempts = 1, within = 60 }, remediation.start_required() }
         or {})
+end
+
+-- Other remediation may be that of a requirement, which must run while the requirement fails.
+local function restarts_resources(item)
+    return type(item) == "table" and type(item.when) == "function" and type(item.run) == "table"
+        and item.run.effect == "service.restart"
 end
 
 -- The whole ---------------------------------------------------------------------------------------------------
@@ -394,7 +407,7 @@ function defaults.complete(spec, host)
     local set = spec.settings or settings.read(SETTINGS, not wanted and {} or settings.select(SETTINGS))
     local list = resource_list.new(spec.resources, host)
     merge(list, { own = {}, required = {}, shared_requirements = {}, services = {}, bars_takeover = {},
-        fall = set.fall, restart_deadline = set.restart_deadline, settings = set })
+        recovery_ends = {}, fall = set.fall, restart_deadline = set.restart_deadline, settings = set })
     for _, key in ipairs { "probes", "requires", "remediation", "transitions", "warn_only" } do
         if spec[key] ~= nil and type(spec[key]) ~= "table" then
             error(("%s must be a table, not a %s"):format(key, type(spec[key])), 0)
@@ -415,6 +428,10 @@ function defaults.complete(spec, host)
     end
     for i, item in ipairs(items) do
         items[i] = type(item) == "function" and item(list) or item
+        item = items[i]
+        if restarts_resources(item) then
+            item.when = requirements.suspend_repair(list, item.when)
+        end
     end
     spec.probes = spec.probes or {} -- The host reports an error with the line of this table.
     for name in pairs(spec.probes) do

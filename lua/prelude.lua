@@ -195,8 +195,8 @@ end
 
 local function tcp_request(p, node)
     return {
-        kind = "tcp", host = host_of(p, node), port = p.port, expect = p.expect, greeting = p.expect,
-        timeout = p.timeout or 1, patience = p.patience,
+        kind = "tcp", host = host_of(p, node), port = p.port, send = p.send, expect = p.expect,
+        greeting = not p.send and p.expect or nil, timeout = p.timeout or 1, patience = p.patience,
     }
 end
 
@@ -361,7 +361,8 @@ end
 --   needed     nothing is started where it fails
 --   external   Baton does not make it: a monitoring system says it
 local kinds = {
-    tcp     = { keys = takes("patience", "port", "expect", "host", "tripwire"), request = tcp_request, patient = true },
+    tcp     = { keys = takes("patience", "port", "send", "expect", "host", "tripwire"), request = tcp_request,
+                patient = true },
     ping    = { keys = takes "host", request = ping_request, heartbeat = true },
     ssh     = { keys = takes "patience", request = ssh_request, patient = true },
     smtp    = mail_kind("smtp", "220"),

@@ -3,9 +3,10 @@
 -- Each function returns an item for `remediation` of a policy. The item is a function of the group's resources,
 -- which the policy calls when it is complete.
 
-local fitness  = require "fitness"
-local remote   = require "remote"
-local resource = require "resource"
+local fitness      = require "fitness"
+local remote       = require "remote"
+local requirements = require "requirements"
+local resource     = require "resource"
 
 local remediation = {}
 
@@ -221,9 +222,10 @@ end
 
 local function restart_service(list, name, node)
     local r = list.services[name]
-    if node[name].value >= REFUSAL and list.host.ask(list.probes[name], node) then
-        return true -- The cause of the refusal, such as a full disk, is gone.
-    elseif fails_everywhere(name, r) then
+    if list.probes[name].port and node[name].latency < HANG and list.host.ask(list.probes[name], node) then
+        return true -- The cause, such as a full disk, is gone.
+    elseif requirements.is_doubtful(list, name) and resource.status(r, node) == "running"
+        or fails_everywhere(name, r) then
         return false, ("not restarted: %s runs, and %s fails on all servers alike"):format(r.name, name)
     end
     local stopped, why = resource.stop(r, node)
@@ -269,6 +271,9 @@ function remediation.restart_required(spec)
                     return false, "nothing to restart"
                 end
                 local failed, obstacle = table.concat(names, ", "), find_obstacle(list, node)
+                if not obstacle and node[names[1]].latency >= HANG then -- It may still wait for the file server.
+                    obstacle = requirements.find_outage(list, list.shared_requirements)
+                end
                 if all_refuse(names) then
                     return false, failed .. " is refused on all servers alike"
                 elseif obstacle then

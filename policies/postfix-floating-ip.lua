@@ -39,10 +39,13 @@ local hot = set.standby == "hot"
 -- Probes: each service must greet and answer a command. -------------------------------------
 
 local tripwire = hot and set.tripwire
-local smtp = postfix.instance { config = set.postfix_config, port = set.smtp_port,
-    probes = { smtp = probe.smtp { port = set.smtp_port, tripwire = tripwire } } }
-local imap = dovecot.instance { config = set.dovecot_config, port = set.imap_port,
-    probes = { imap = probe.imap { port = set.imap_port, tripwire = tripwire } } }
+local smtp = postfix.instance { config = set.postfix_config, port = set.smtp_port, probes = {
+    smtp   = probe.smtp { port = set.smtp_port, tripwire = tripwire },
+    master = postfix.master_probe { smtp = "smtp", overdue = set.every + set.timeout, config = set.postfix_config },
+} }
+local imap = dovecot.instance { config = set.dovecot_config, port = set.imap_port, probes = {
+    imap   = probe.imap { port = set.imap_port, tripwire = tripwire },
+} }
 
 -- Remediation: a restart in place comes before a move. --------------------------------------
 

@@ -186,6 +186,8 @@ struct world_request {
         struct {
             const char *host; /* address or name */
             int port;
+            const char *send; /* NULL, or bytes to send first; then an answer is required */
+            size_t send_len;
             const char *expect; /* NULL, or what the first line must start with */
             bool hold;          /* stay connected, whatever is said: FAIL as soon as the other end
                                    lets go, OK at the deadline. `expect` is not asked */

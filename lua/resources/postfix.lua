@@ -5,6 +5,7 @@
 -- So the lock is asked for here, and where it is not free the master must be alive, too.
 
 local commands = require "commands"
+local remote   = require "remote"
 local resource = require "resource"
 local systemd  = require "systemd"
 
@@ -28,6 +29,23 @@ function postfix.instance(options)
     local argument = "set -- " .. commands.quote(config) .. "\n"
     return resource.new(commands.new { name = "postfix", start = argument .. START, stop = argument .. STOP,
         kill = argument .. KILL, status = argument .. STATUS }, options)
+end
+
+--- A probe that fails if the master process is dead. An smtpd that survives its master keeps the port open, and an SMTP
+--- probe can't tell that from a busy server. The node is asked only while the SMTP probe is overdue.
+---@param spec { smtp: string, overdue: number, config?: string }  smtp: the name of the SMTP probe. overdue: seconds
+---  since its last result
+---@return Probe
+function postfix.master_probe(spec)
+    local request = { command = remote.shell(STATUS, spec.config or "/etc/postfix"), timeout = 3,
+        asks = "service:postfix.running" }
+    return probe.custom { on = "holder", timeout = 4, fall = 1, rise = 1, pure = true, run = function(node)
+        local smtp = node[spec.smtp]
+        if smtp.status == "ok" and smtp.seen_for > spec.overdue and node:exec(request).code == 3 then
+            return false, "the master process of Postfix is dead"
+        end
+        return true, "no sign of a dead master process"
+    end }
 end
 
 return postfix

@@ -198,6 +198,7 @@ probe = {}
 
 ---@class TcpProbe : ProbeOptions
 ---@field port integer
+---@field send? string    bytes to send first. The server must answer; without `expect`, any answer passes
 ---@field expect? string  what the server's first line must start with
 ---@field host? string    instead of the node's address
 ---@field tripwire? boolean|string  as in MailProbe

@@ -14,11 +14,11 @@ local function load_policy(file, options)
     host.node "server01"
     host.node "server02"
     local spec = host.load("policies/" .. file)
-    local list = host.require "defaults".complete(spec, { changed = function() end })
+    local list = host.require "defaults".complete(spec, { changed = function() end, ask = function() end })
     for name in pairs(spec.probes) do
         list.passed[name] = true
     end
-    return host, spec
+    return host, spec, list
 end
 
 local function postfix(param, answer)
@@ -26,8 +26,8 @@ local function postfix(param, answer)
 end
 
 local function unit(attributes, answer)
-    return load_policy("default.lua",
-        { group = { resources = { { tag = "unit", attributes = attributes, where = "baton.xml:3" } } }, answer = answer })
+    local element = { tag = "unit", attributes = attributes, where = "baton.xml:3" }
+    return load_policy("default.lua", { group = { resources = { element } }, answer = answer })
 end
 
 local function names(actions)
@@ -173,6 +173,15 @@ test("postfix: a restart is a stop and a start of the failed service, and report
     local stop = host.requests[1]
     equal({ stop.effect, stop.command[1], stop.command[#stop.command] },
         { "service:postfix.stop", "sudo", "postfix.service" })
+end)
+
+test("postfix: a probe that has never passed on any node only warns", function()
+    local host, policy, list = postfix()
+    node_of(host, policy, "server01", { holds = true, imap = refused })
+    local standby = node_of(host, policy, "server02", { imap = refused })
+    equal((policy.health(standby)), false)
+    list.passed.imap = nil
+    equal(policy.health(standby), true)
 end)
 
 test("postfix: a heartbeat wants a fence, and somebody else to ask", function()

@@ -47,6 +47,8 @@ struct schedule_slot {
     struct controller *controller;
     int node, probe;
     uint64_t timer, request;
+    uint64_t slow_request; /* repeats a probe that has timed out, with more time; 0: none */
+    int64_t latency_ms;    /* of the last probe if it has passed, else 0 */
     struct policy_task *task;
     int64_t due_ms;      /* the last beat, or the next, on its grid */
     int64_t expected_ms; /* when the timer should end */

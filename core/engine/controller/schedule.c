@@ -7,6 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#define HTTP_TOO_MANY_REQUESTS 429
+
 static void schedule_beat(void *arg, uint64_t request, const struct world_result *result);
 
 static int64_t every_ms(const struct schedule_slot *slot)
@@ -242,6 +244,75 @@ static void task_over(void *arg, const struct policy_result *result)
     }
 }
 
+/* ---- Slow answers ----
+ * A busy node may need longer than a probe's timeout even to accept the connection. A longer
+ * timeout would delay every failover. So after the first timeout, a second request runs beside the
+ * regular ones until those have failed `fall` times. If it passes, the timeout follows the latency.
+ */
+
+static void request_over(void *arg, uint64_t request, const struct world_result *result);
+
+/* 0 for a probe that makes no connection. */
+static int64_t slow_timeout_ms(const struct schedule_slot *slot)
+{
+    const struct group_probe_rules *rules = slot->controller->group->rules.probe;
+
+    return slot->probe != CONTROLLER_LOOK && rules[slot->probe].patience_ms > 0
+               ? (rules[slot->probe].fall - 1) * every_ms(slot)
+               : 0;
+}
+
+static int64_t extend_timeout_ms(const struct schedule_slot *slot, int64_t timeout_ms)
+{
+    int64_t max_ms = slow_timeout_ms(slot);
+    int64_t wanted_ms = 2 * slot->latency_ms < max_ms ? 2 * slot->latency_ms : max_ms;
+
+    return wanted_ms > timeout_ms ? wanted_ms : timeout_ms;
+}
+
+static void cancel_request(struct schedule_slot *slot, uint64_t *request)
+{
+    if (*request != 0) {
+        world_cancel(slot->controller->world, *request);
+        *request = 0;
+    }
+}
+
+static void slow_request_over(void *arg, uint64_t request, const struct world_result *result)
+{
+    struct schedule_slot *slot = arg;
+
+    slot->slow_request = 0;
+    if (result->outcome == WORLD_OK) {
+        cancel_request(slot, &slot->request);
+        request_over(slot, request, result);
+    }
+}
+
+static void track_latency(struct schedule_slot *slot, const struct world_result *result)
+{
+    struct controller *c = slot->controller;
+    int64_t timeout_ms = policy_table(c->policy)->probe[slot->probe].timeout_ms;
+    /* A real timer may end a millisecond early. */
+    bool timed_out =
+        result->outcome == WORLD_FAIL && world_now_ms(c->world) - slot->began_ms >= timeout_ms - 1;
+    const struct group_health *health = &c->group->node[slot->node].health[slot->probe];
+
+    slot->latency_ms = result->outcome == WORLD_OK ? result->latency_us / 1000 : 0;
+    if (!timed_out) {
+        cancel_request(slot, &slot->slow_request); /* Its answer would be older than this one. */
+    } else if (
+        slot->slow_request == 0 && health->last != GROUP_FAIL &&
+        slow_timeout_ms(slot) > timeout_ms) {
+        struct world_request request = policy_probe_request(c->policy, slot->probe, slot->node);
+
+        request.timeout_ms = slow_timeout_ms(slot);
+        slot->slow_request = world_start(c->world, &request, slow_request_over, slot);
+    }
+}
+
+/* ---- Requests ---- */
+
 static void request_over(void *arg, uint64_t request, const struct world_result *result)
 {
     bool has_code = result->outcome == WORLD_FAIL && result->code > 1; /* 1 says only "no" */
@@ -253,6 +324,12 @@ static void request_over(void *arg, uint64_t request, const struct world_result 
     };
 
     (void)request;
+    if (result->code == HTTP_TOO_MANY_REQUESTS) { /* "Try later": the service works. */
+        seen.outcome = GROUP_OK;
+    }
+    if (slow_timeout_ms(arg) > 0) {
+        track_latency(arg, result);
+    }
     task_over(arg, &seen);
 }
 
@@ -289,7 +366,7 @@ static void schedule_ask(struct schedule_slot *slot, bool periodic)
     slot->busy = slot->asked = true;
     slot->began_ms = world_now_ms(c->world);
     if (plain_request(slot, &request)) {
-        request.timeout_ms = timeout_ms;
+        request.timeout_ms = extend_timeout_ms(slot, timeout_ms);
         slot->request = world_start(c->world, &request, request_over, slot);
         return;
     }
@@ -493,9 +570,8 @@ void schedule_stop(struct controller *c)
         if (slot->timer != 0) {
             world_cancel(c->world, slot->timer);
         }
-        if (slot->request != 0) {
-            world_cancel(c->world, slot->request);
-        }
+        cancel_request(slot, &slot->request);
+        cancel_request(slot, &slot->slow_request);
         tripwire_cut(slot);
         if (slot->task != NULL) {
             policy_cancel(slot->task);

@@ -146,6 +146,7 @@ static void read_tcp(lua_State *L, int index, struct world_request *request)
     request->patience_ms = seconds_ms(L, index, "patience", 0);
     request->u.tcp.host = must(L, index, "host", "tcp");
     request->u.tcp.port = (int)whole(L, index, "port", 0, 1, 65535);
+    request->u.tcp.send = bytes(L, index, "send", &request->u.tcp.send_len);
     request->u.tcp.expect = text(L, index, "expect", NULL);
     if (request->u.tcp.port == 0) {
         run_blame(L, "tcp wants port = 1 to 65535");

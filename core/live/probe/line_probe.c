@@ -94,7 +94,9 @@ struct probe {
     struct live_request head;
     const struct protocol *protocol; /* NULL: TCP */
     const struct row *rows, *row;
-    char *expect;                  /* TCP; NULL: a connection is enough */
+    char *expect;     /* TCP; NULL: a connection is enough */
+    char unsent[128]; /* TCP: the request, until it is sent */
+    size_t unsent_len;
     struct tcp_client dial;        /* without TLS */
     struct curl_transfer transfer; /* with it */
     struct event readable;         /* on libcurl's socket, once that is ours */
@@ -158,10 +160,13 @@ static bool has_no_room(const struct probe *probe)
 }
 
 /* RFC 3463, X.7: a rule about this client, such as Postfix's smtpd_client_connection_rate_limit.
- * The server works, and a restart or a failover would only disturb the other clients. */
+ * Or a limit of connections. The server works, and a restart or a failover would only disturb the
+ * other clients. */
 static bool is_rate_limited(const char *banner)
 {
-    return strncmp(banner, "421 4.7.", strlen("421 4.7.")) == 0;
+    return strncmp(banner, "421 4.7.", strlen("421 4.7.")) == 0 ||
+           (reply_code(banner) == 421 &&
+            (strcasestr(banner, "too many") != NULL || strcasestr(banner, "busy") != NULL));
 }
 
 static void keep_line(struct probe *probe, const char *line, size_t len)
@@ -411,6 +416,13 @@ static void on_dial_ready(struct live_request *request)
 
     if (probe->dial.lasts) {
         read_while_held(probe);
+    } else if (probe->unsent_len > 0) { /* An empty socket buffer has room for it. */
+        size_t len = probe->unsent_len;
+
+        probe->unsent_len = 0;
+        if (transfer_bytes(probe, true, probe->unsent, len) < 0) {
+            tcp_client_end_by_error(request, errno);
+        }
     } else if (probe->dial.hears) {
         probe_read(probe);
     } else {
@@ -528,6 +540,15 @@ static bool probe_start(
     if (!mail && wanted->u.tcp.expect != NULL && wanted->u.tcp.expect[0] != 0) {
         probe->expect = strdup(wanted->u.tcp.expect);
     }
+    if (!mail && wanted->u.tcp.send_len > sizeof probe->unsent) {
+        snprintf(why, why_size, "a TCP probe can send at most %zu bytes", sizeof probe->unsent);
+        return false;
+    } else if (!mail && wanted->u.tcp.send_len > 0) {
+        probe->dial.sends = true;
+        probe->unsent_len = wanted->u.tcp.send_len;
+        memcpy(probe->unsent, wanted->u.tcp.send, probe->unsent_len);
+        probe->expect = probe->expect != NULL ? probe->expect : strdup("");
+    }
     probe->dial.hears = mail || probe->dial.lasts || probe->expect != NULL;
     tcp_client_start(&probe->dial, request, host, port, on_dial_ready);
     return true;
@@ -585,7 +606,8 @@ static void probe_stop(struct live_request *request)
     if (!probe->parted && (expects_smtp(probe) || probe->smtp.greeted)) {
         smtp_quit(live_smtp_quits(request->live), tcp_client_detach(&probe->dial), &probe->smtp);
     }
-    tcp_client_end(&probe->dial, probe->protocol == NULL || probe->parted);
+    /* A server that has got a request would log a reset. */
+    tcp_client_end(&probe->dial, (probe->protocol == NULL && !probe->dial.sends) || probe->parted);
     free(probe->expect);
 }
 

@@ -109,6 +109,16 @@ static void on_dial_socket(evutil_socket_t fd, short what, void *arg)
         dial_next(dial, error);
         return;
     }
+    if (dial->sends && !dial->connected) {
+        event_del(&dial->event);
+        event_assign(
+            &dial->event, live_base(dial->request->live), fd, EV_READ | EV_PERSIST, on_dial_socket,
+            dial);
+        if (event_add(&dial->event, NULL) != 0) {
+            tcp_client_end_by_error(dial->request, errno);
+            return;
+        }
+    }
     dial->connected = true;
     dial->ready(dial->request);
 }
@@ -126,7 +136,7 @@ static void keep_alive(int fd)
 /* Begin with one address. Returns 0, or errno where that failed at once. */
 static int dial_one(struct tcp_client *dial, const struct sockaddr *address, socklen_t len)
 {
-    short wanted = EV_READ | EV_PERSIST | (dial->hears ? 0 : EV_WRITE);
+    short wanted = EV_READ | EV_PERSIST | (dial->hears && !dial->sends ? 0 : EV_WRITE);
 
     dial->six = address->sa_family == AF_INET6;
     dial->fd = socket(address->sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);

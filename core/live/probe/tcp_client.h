@@ -25,6 +25,7 @@ struct tcp_client { /* within the request's struct; zeroed: there is none */
     int fd; /* while `open` */
     bool open, connected, six;
     bool hears;  /* set before: what the other end says is wanted, and not only the connection */
+    bool sends;  /* set before, with `hears`: `ready` is also called once when it is connected */
     bool lasts;  /* set before: it is held open for long, and nobody says anything */
     int said_no; /* errno of an address that refused; outweighs those that can't be asked */
 };

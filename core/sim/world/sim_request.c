@@ -117,7 +117,9 @@ static void start_tcp(struct sim *sim, struct event *event, const struct world_r
     event->value = event->holds ? port : 0;
     start_probe(
         sim, event, host, strlen(host), port,
-        expect == NULL || event->holds ? WANTS_CONNECTION : WANTS_GREETING, request->patience_ms);
+        (expect == NULL && request->u.tcp.send == NULL) || event->holds ? WANTS_CONNECTION
+                                                                        : WANTS_GREETING,
+        request->patience_ms);
 }
 
 /* An echo is sent so often, evenly until the deadline, while none has come back. */

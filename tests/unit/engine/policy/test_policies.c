@@ -232,7 +232,7 @@ TEST(postfix_judges_nothing_anew_in_a_quiet_minute)
     before = policy_usage(controller_policy(controller)).entries;
     sim_run(sim, 120000);
     ck_assert_int_gt(policy_usage(controller_policy(controller)).entries - before, 140);
-    ck_assert_int_lt(policy_usage(controller_policy(controller)).entries - before, 180);
+    ck_assert_int_lt(policy_usage(controller_policy(controller)).entries - before, 210);
     tear_down();
 }
 

@@ -72,6 +72,33 @@ TEST(a_listening_port_is_ok)
     ck_assert_int_gt(a.latency_us, 0);
 }
 
+TEST(a_request_needs_an_answer_and_any_will_do)
+{
+    static const struct server_script loading = {.line = {{"PING", "-LOADING try later\r\n"}}};
+    struct world_request request = {.kind = WORLD_TCP, .timeout_ms = 5000};
+
+    server_up(&server, f.base, &loading);
+    request.u.tcp.host = "127.0.0.1";
+    request.u.tcp.port = server.port;
+    request.u.tcp.send = "PING\r\n";
+    request.u.tcp.send_len = 6;
+    fixture_ask(&f, &request, &a);
+    says(WORLD_OK, "connected, banner \"-LOADING try later\"");
+    request.u.tcp.send = "HANG\r\n";
+    request.timeout_ms = 200;
+    fixture_ask(&f, &request, &a);
+    says(WORLD_FAIL, "connected, but no banner within 0.2 s");
+}
+
+TEST(a_limit_of_connections_is_no_failure)
+{
+    static const struct server_script full = {.banner = "421 Too many connections\r\n"};
+
+    server_up(&server, f.base, &full);
+    ask("127.0.0.1", server.port, "220", 5000);
+    says(WORLD_OK, "connected, banner \"421 Too many connections\"");
+}
+
 static bool has_so_many_descriptors(void *arg)
 {
     return descriptors_open() == *(int *)arg;

@@ -1,0 +1,111 @@
+--- What a failing requirement means for repairs and moves.
+--
+-- A requirement that fails on a node suspends repair there. One that fails on all nodes has a common cause, such as
+-- the file server: nothing is stopped or fenced while it lasts, nor while the service recovers from it.
+
+local fitness = require "fitness"
+
+local requirements = {}
+
+local RECOVERY = 120 -- seconds
+
+local function is_failing(observed)
+    return observed.failed or observed.last == "failed"
+end
+
+-- A node that does not answer fails every probe, and says nothing about a common cause.
+local function fails_on_all_nodes(list, name)
+    local failing, confirmed = 0, false
+    for _, node in ipairs(group.nodes) do
+        local observed = node[name]
+        if not list.login or node[list.login].last == "ok" then
+            if observed.last ~= "failed" then
+                return false
+            end
+            failing, confirmed = failing + 1, confirmed or observed.failed
+        end
+    end
+    return failing > 1 and confirmed
+end
+
+--- Is this the probe of a required service's port that fails on all nodes, and has never passed? It may be wrong,
+--- so it only warns.
+---@param list ResourceList
+---@param name string
+---@return boolean
+function requirements.is_doubtful(list, name)
+    return list.services[name] ~= nil and list.probes[name].port ~= nil and not list:has_passed(name)
+        and fitness.failed_everywhere(name)
+end
+
+--- Find a requirement that fails on all nodes, or did so within the last two minutes. This also records when such
+--- an outage ends, so each verdict on a node's health calls it.
+---@param list ResourceList
+---@param names? string[]  only these requirements
+---@return string? why
+---@return number? seconds  until the recovery is over
+function requirements.find_outage(list, names)
+    local why, seconds
+    for _, name in ipairs(names or list.required) do
+        local ends = list.recovery_ends[name]
+        if not requirements.is_doubtful(list, name) and fails_on_all_nodes(list, name) then
+            ends, why, seconds = math.huge, name .. " fails on all nodes: there is no better place", nil
+        elseif ends and list.services[name] and not list:has_writer() then
+            ends = nil -- Only addresses move: clients go to the first node whose service is back, and nothing is lost.
+        elseif ends then
+            ends = math.min(ends, now() + RECOVERY)
+            if ends <= now() then
+                ends = nil
+            elseif not why then
+                why, seconds = name .. " had failed on all nodes: the service gets time to recover", ends - now()
+            end
+        end
+        list.recovery_ends[name] = ends
+    end
+    return why, seconds
+end
+
+--- A guard that is false while requirements.find_outage finds one, unless there is no active node to stop.
+---@param list ResourceList
+---@return Guard
+function requirements.allow_move(list)
+    return function(node, view)
+        local active, why, seconds = view.holder, requirements.find_outage(list)
+        if active and why then
+            return false, why, seconds
+        end
+        -- The service may fail before the slower probe of a share has failed often enough to count.
+        for _, name in ipairs(active and list.shared_requirements or {}) do
+            if active[name].last == "failed" and node[name].last == "failed" then
+                return false, ("%s failed on %s too: there is no better place"):format(name, node.name)
+            end
+        end
+        return true
+    end
+end
+
+--- Make a remediation of the active node wait while a requirement fails there, and during the recovery. A resource
+--- that is stopped already has nothing to recover, and is started at once.
+---@param list ResourceList
+---@param when fun(node: Node): boolean?, string?, number?  the condition of the remediation
+---@return fun(node: Node): boolean?, string?, number?
+function requirements.suspend_repair(list, when)
+    return function(node, ...)
+        local wanted, why, again = when(node, ...)
+        if not wanted then
+            return wanted, why, again
+        end
+        for _, name in ipairs(list.required) do
+            if is_failing(node[name]) and not requirements.is_doubtful(list, name) then
+                return false, ("the requirement %s fails on %s"):format(name, node.name)
+            end
+        end
+        local broken, outage, seconds = list:find_broken(node, false), requirements.find_outage(list)
+        if outage and not (broken and list.seen[node][broken].state == "stopped") then
+            return false, outage, seconds
+        end
+        return wanted, why, again
+    end
+end
+
+return requirements
