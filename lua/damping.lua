@@ -82,7 +82,7 @@ function damping.damped(spec)
     end
 end
 
---- A criterion for `fit` on a measured value (a latency, a clock offset) with two
+--- A criterion for `health` on a measured value (a latency, a clock offset) with two
 --- thresholds: the node becomes unfit above `worse` and fit again only below `better`. In
 --- between it stays what it is, by the verdict that the group remembers.
 ---@param spec { probe: string, field?: "value"|"latency", better: number, worse: number }

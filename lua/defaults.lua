@@ -440,6 +440,7 @@ function defaults.complete(spec, host)
     merge(spec.probes, list.probes)
     spec.resources, spec.remediation = { table.unpack(list) }, items
     spec.unconfirmed, spec.settle = spec.unconfirmed or set.unconfirmed, spec.settle or set.settle
+    spec.status_every = spec.status_every or set.every
     spec.look_deadline = spec.look_deadline or set.look_deadline
     resource.status_timeout = spec.look_deadline * 0.98 -- The request ends first, so its own error is reported.
     -- A peer whose disk is full can't record a move, and steps down only if it does not serve.

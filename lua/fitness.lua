@@ -1,6 +1,6 @@
 --- Fitness: may this node serve?
 --
--- `needs` makes the usual `fit` from a list of probes. Every one is read, whatever the
+-- `needs` makes the usual `health` from a list of probes. Every one is read, whatever the
 -- others say, so that the reason names all that is wrong, and so that a probe that is only
 -- unknown never hides one that has failed.
 
@@ -88,7 +88,7 @@ function fitness.unexplained(holder, failed, taken)
     return rest, why
 end
 
---- A function for `fit`: true when all probes in the list are ok, false when one has failed,
+--- A function for `health`: true when all probes in the list are ok, false when one has failed,
 --- nil (can't say) when one is unknown and none has failed.
 ---
 --- shared: probes in the list that look at something all nodes share. If one has failed

@@ -323,7 +323,7 @@ function guards.better_place(spec)
         end
         if #failed > 0 then
             local fault = first_among(own, set_of(failed))
-            -- Once it has failed there often enough to count, `fit` says what that means.
+            -- Once it has failed there often enough to count, `health` says what that means.
             if fault and node[fault].ok and node[fault].last == "failed" then
                 return false, ("%s failed on %s too: there is no better place"):format(fault, node.name)
             end

@@ -6,7 +6,6 @@
 local cross_platform   = require "cross_platform"
 local limits = require "limits"
 local remote = require "remote"
-local service = require "service"
 local windows_login = require "windows_login"
 
 local preflight = {}
@@ -85,7 +84,7 @@ end
 -- The policy's own bound, where it has a probe for that.
 local function clock(spec, tools)
     local max_skew = 2
-    for _, made in pairs(type(spec.probes) == "table" and spec.probes or {}) do
+    for _, made in pairs(spec.probes) do
         if type(made) == "table" and made.kind == "clock" then
             max_skew = made.max_skew or max_skew
         end
@@ -116,7 +115,7 @@ end
 
 -- The policy's own probe of the group's share.
 local function share_probe(spec)
-    for _, made in pairs(type(spec.probes) == "table" and spec.probes or {}) do
+    for _, made in pairs(spec.probes) do
         if type(made) == "table" and made.kind == "share" and made.path == nil then
             return made
         end
@@ -369,10 +368,7 @@ end
 -- What the policy starts, by the units that may do so, too.
 local function units_of(spec)
     local units = {}
-    for _, made in ipairs(type(spec.start) == "table" and spec.start or {}) do
-        units[#units + 1] = service.units[made]
-    end
-    for _, r in ipairs(spec.resources or {}) do
+    for _, r in ipairs(spec.resources) do
         units[#units + 1] = r.unit
     end
     return units
@@ -419,7 +415,7 @@ function preflight.checks(spec, tools)
         list[#list + 1] = check(made)
     end
     local names = {}
-    for _, r in ipairs(spec.resources or {}) do
+    for _, r in ipairs(spec.resources) do
         for _, made in ipairs(r.checks or {}) do
             list[#list + 1] = not names[made.name] and check(made) or nil
             names[made.name] = true

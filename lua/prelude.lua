@@ -329,8 +329,7 @@ local function custom_probe(p, node)
 end
 
 local function takes(...)
-    return { "kind", "every", "timeout", "fall", "rise", "on", "via", "name", "attempts", "retry", "deadline",
-        "excused_by", ... }
+    return { "kind", "every", "timeout", "fall", "rise", "on", "via", ... }
 end
 
 local function mail_kind(proto, greeting)
@@ -354,11 +353,8 @@ end
 --   run        (probe, node) → true, false or nil, a detail, a value. May wait
 --   script     `run` runs the policy's own code, which may have a memory
 --   patient    a service that has taken the connection may answer late
---   on_node    it asks the node itself, so it may say whether that serves
---   look       the request alone says so
 --   command    it has no connection that a tripwire could hold
 --   heartbeat  it says whether the server is there at all
---   needed     nothing is started where it fails
 --   external   Baton does not make it: a monitoring system says it
 local kinds = {
     tcp     = { keys = takes("patience", "port", "send", "expect", "host", "tripwire"), request = tcp_request,
@@ -371,12 +367,11 @@ local kinds = {
     http    = { keys = takes("patience", "path", "port", "scheme", "url", "expect", "match", "verify", "ca_file",
                 "headers", "secret", "method", "host"), request = http_request, patient = true },
     exec    = { keys = takes("command", "where", "asks", "input", "env", "secrets", "tripwire"),
-                request = exec_request, run = exec_probe, on_node = true, command = true },
-    address = { keys = takes("address", "interface"), request = address_request, run = address_probe,
-                on_node = true, look = true },
-    share   = { keys = takes("path", "mounted"), request = share_request, needed = true },
+                request = exec_request, run = exec_probe, command = true },
+    address = { keys = takes("address", "interface"), request = address_request, run = address_probe },
+    share   = { keys = takes("path", "mounted"), request = share_request },
     clock   = { keys = takes "max_skew", run = clock_probe },
-    custom  = { keys = takes("run", "pure"), run = custom_probe, script = true, on_node = true },
+    custom  = { keys = takes("run", "pure"), run = custom_probe, script = true },
     alert   = { keys = { "kind", "expires", "on" }, external = true },
 }
 
@@ -417,37 +412,13 @@ local function ask(p, node)
     return run_probe(p, node)
 end
 
-local EXCUSE_EVERY = 5 -- seconds; asking takes time, and a server that really fails is to be left soon
-local excuse_asked = {}
-
--- A fault that the next server would have, too, is no reason to undo a move.
-local function verify_by_probe(p, node)
-    local ok, detail = ask(p, node)
-    if ok or not p.excused_by or excuse_asked.epoch == group.epoch and now() < excuse_asked.at + EXCUSE_EVERY then
-        return ok, detail
-    end
-    excuse_asked = { epoch = group.epoch, at = now() }
-    local well, why = ask(p.excused_by, node)
-    if well == false then
-        return true, ("%s, but no server would do better: %s"):format(detail, why)
-    end
-    return ok, detail
-end
-
 -- Actions ---------------------------------------------------------------------------------------
 
-local acted_at = {} -- by node: when the last action there ended
-
--- Safe to run twice: what is already so is not done again, and what was done is waited for
--- until a look sees it. The task's deadline ends the waiting. With `surely` it is done in any case
--- (stops_surely in core/engine/policy/task.c).
-local function act(a, node, surely)
-    local look, before = a.look, a.look_before
-    if type(before) == "function" then
-        before = before(node, acted_at[node.name] or -math.huge)
-    end
-    surely = surely or before == false
-    if look and not surely then
+-- An action is safe to run twice: it is skipped if its `look` sees the goal, and otherwise polled until then.
+-- The task's deadline ends the polling.
+local function act(a, node)
+    local look = a.look
+    if look then
         local there, why, unasked = look(node)
         if type(there) == "table" then
             unasked = there.unknown
@@ -461,9 +432,7 @@ local function act(a, node, surely)
     end
     local detail
     if a.run then
-        acted_at[node.name] = math.huge
         local value, why = a.run(node)
-        acted_at[node.name] = now()
         if value == nil and why ~= nil then
             return nil, why -- the node could not even be asked
         end
@@ -471,14 +440,12 @@ local function act(a, node, surely)
             value = true
         end
         local done, said = answer(value, why)
-        if not done and surely and look and answer(look(node)) == true then
-            return true, "already done"
-        elseif not done then
+        if not done then
             return false, said or "it failed without saying why"
         end
         detail = said
     end
-    while look and a.look_after ~= false do
+    while look do
         local there, why = answer(look(node))
         if there == true then
             return true, why or detail
@@ -487,30 +454,6 @@ local function act(a, node, surely)
         sleep(0.2)
     end
     return true, detail
-end
-
--- Without `serving`, a node serves when all that its start actions want is true, and
--- certainly does not when none of it is.
-local function serving_by_looks(actions, node)
-    local yes, no, unsure = 0, 0, 0
-    for _, a in ipairs(actions) do
-        if a.look then
-            local there = answer(a.look(node))
-            if there == nil then
-                unsure = unsure + 1
-            elseif there then
-                yes = yes + 1
-            else
-                no = no + 1
-            end
-        end
-    end
-    if no == 0 and unsure == 0 then
-        return true, "everything is started"
-    elseif yes == 0 and unsure == 0 then
-        return false, "nothing is started"
-    end
-    return nil, ("start actions: %d in effect, %d not, %d unknown"):format(yes, no, unsure)
 end
 
 -- Resources -------------------------------------------------------------------------------------
@@ -543,8 +486,37 @@ local function derive_actions(spec, list)
         spec.stop[#order + 1] = action { name = "sync the share", deadline = SYNC_TIMEOUT,
             run = function(node) return list:sync(node, SYNC_TIMEOUT) end }
     end
-    spec.serving = probe.custom { every = spec.status_every or set.every, pure = true, run = function() end }
-    spec.status_every = nil
+end
+
+local POLICY_KEYS = { "resources", "requires", "probes", "warn_only", "health", "remediation", "transitions", "fence",
+    "unconfirmed", "alerts", "settings", "defaults", "settle", "status_every", "look_deadline", "look_fall", "checks",
+    "cluster", "init", "migrate", "clean" }
+
+-- What to write instead of a key that a policy does not have.
+local ADVICE = {
+    start    = "list what is started in resources",
+    stop     = "list what is stopped in resources",
+    serving  = "each item of resources has its own status",
+    verify   = "give the resource a port or a probe, which its start waits for",
+    own      = "give these probes to their resource",
+    needed   = "list these probes in requires",
+    controls = "list what is started in resources",
+    fit      = "write health",
+    remedies = "write remediation",
+}
+
+local function check_keys(spec)
+    local known = {}
+    for _, key in ipairs(POLICY_KEYS) do
+        known[key] = true
+    end
+    for key in pairs(spec) do
+        if ADVICE[key] then
+            core.refuse(spec, ("policy has no key '%s': %s; see baton-policy(7)"):format(key, ADVICE[key]))
+        elseif not known[key] then
+            core.refuse(spec, ("policy has no key '%s'; there are: %s"):format(key, table.concat(POLICY_KEYS, ", ")))
+        end
+    end
 end
 
 local record_host = {} -- the primitives of start_record.lua
@@ -555,22 +527,18 @@ end
 
 function policy(fields)
     local spec = core.make("policy", nil, fields)
-    if spec.resources ~= nil then
-        for _, key in ipairs { "start", "stop", "serving", "verify", "own", "needed", "controls" } do
-            if spec[key] ~= nil then
-                error(("policy has no key '%s': it follows from resources; see baton-policy(7)"):format(key), 2)
-            end
-        end
-        require("resource").note = core.note
-        local ok, list = pcall(require("defaults").complete, spec,
-            { ask = ask, changed = core.changed, record = record_host })
-        if not ok then
-            error(list, 2)
-        end
-        resources = list
-        derive_actions(spec, list)
-        spec.fit, spec.remedies, spec.health, spec.remediation = spec.health, spec.remediation, nil, nil
+    check_keys(spec)
+    require("resource").note = core.note
+    local ok, list = pcall(require("defaults").complete, spec,
+        { ask = ask, changed = core.changed, record = record_host })
+    if not ok and type(list) == "string" and not list:find "^[^:]+:%d+: " then
+        core.refuse(spec, list)
+    elseif not ok then
+        error(list, 0)
     end
+    resources = list
+    derive_actions(spec, list)
+    spec.completed = true
     return spec
 end
 
@@ -650,22 +618,6 @@ return {
     end,
     request = request_of,
     probe = run_probe,
-    serving = function(item, node)
-        if type(item) == "function" then
-            return answer(item(node))
-        elseif core.is("probe", item) and asks_several(item) then -- One of them is enough to serve.
-            return require("floating_ip").look(node, { interface = item.interface })
-        elseif core.is("probe", item) then
-            return ask(item, node)
-        end
-        return serving_by_looks(item, node)
-    end,
-    verify = function(item, node)
-        if core.is("probe", item) then
-            return verify_by_probe(item, node)
-        end
-        return act(item, node)
-    end,
     resource_status = function(index, node) return resources:status(node, index == 2) end,
     resource_start = function(i, node, seconds) return resources:start(i, node, seconds) end,
     resource_stop = function(i, node, seconds) return resources:stop(i, node, seconds) end,
@@ -678,9 +630,6 @@ return {
             return nil, "this fence can't say whether the server is off"
         end
         return answer(status(node))
-    end,
-    undo = function(a, node)
-        return act(a.undo, node)
     end,
     check = run_check,
     step_look = function(s, node)

@@ -47,7 +47,7 @@ end
 function shutdown.prepare(list, node, timeout)
     local script = node.transport == "ssh" and format_stop_list(list:resources_on(node), list:shares_on(node))
     return not script or not node:exec { command = remote.shell(PREPARE, UNIT, script), timeout = timeout,
-        effect = "shutdown.prepare" }.unknown
+        effect = "shutdown.prepare", housekeeping = true }.unknown
 end
 
 return shutdown

@@ -1,25 +1,12 @@
 #include "check/policy_trial.h"
 
 #include "check/loader.h"
+#include "check/move_trial.h"
 #include "check/readiness_facts.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
-
-/* Start actions that do not say what they move: how many, and the first one. */
-static int count_mute(const struct policy *policy, const char **first)
-{
-    const struct group_list_rules *start = &policy_table(policy)->rules.list[GROUP_LIST_START];
-    int i, count = 0;
-
-    for (i = start->count - 1; i >= 0; i--) {
-        if (policy_effect(policy, POLICY_START, i) == NULL) {
-            *first = start->action[i].name;
-            count++;
-        }
-    }
-    return count;
-}
 
 static void look_at_hooks(const struct rehearsal_setup *setup, struct policy_trial *out)
 {
@@ -50,6 +37,19 @@ static void leave_untested(const struct rehearsal_setup *setup, struct policy_tr
     explore_result_fini(&out->result);
 }
 
+/* That no move works says more than what the explorer has found. */
+static void try_move(const struct run_setup *run, struct policy_trial *out)
+{
+    struct explore_failure failure;
+
+    if (out->explored && out->result.endless[0] == '\0' &&
+        move_trial_fails(run, policy_table(out->policy), &failure)) {
+        free(out->result.failure.scenario);
+        out->result.failure = failure;
+        out->result.failed = true;
+    }
+}
+
 enum baton_err policy_trial_run(
     const struct rehearsal_setup *setup, struct policy_trial *out, struct baton_error *error)
 {
@@ -60,7 +60,6 @@ enum baton_err policy_trial_run(
         .progress = setup->progress,
         .progress_arg = setup->arg,
     };
-    const char *mute;
     enum baton_err err;
 
     memset(out, 0, sizeof *out);
@@ -80,18 +79,10 @@ enum baton_err policy_trial_run(
     }
     out->warnings = lint_policy(out->policy, out->stage->policy_text, setup->found, setup->arg);
     look_at_hooks(setup, out);
-    if (count_mute(out->policy, &mute) ==
-        policy_table(out->policy)->rules.list[GROUP_LIST_START].count) {
-        setup->found(
-            setup->arg, policy_file(out->policy), policy_line(out->policy),
-            "it is not explored, as no start action declares an effect: the policy is untested "
-            "against faults");
-        out->warnings++;
-        return BATON_OK;
-    }
     err = explore(&how, &out->result, error);
     out->explored = err == BATON_OK;
     leave_untested(setup, out);
+    try_move(&how.run, out);
     return err;
 }
 
@@ -107,18 +98,13 @@ void policy_trial_fini(struct policy_trial *rehearsal)
 enum baton_err policy_trial_verdict(const struct policy_trial *rehearsal, struct baton_error *error)
 {
     const struct policy *policy = rehearsal->policy;
-    const char *mute = NULL;
-    char hint[GROUP_NAME_MAX * 2] = "";
 
     if (!rehearsal->explored || !rehearsal->result.failed) {
         return BATON_OK;
     }
-    if (count_mute(policy, &mute) > 0) {
-        snprintf(hint, sizeof hint, " (start action %s declares no effect)", mute);
-    }
     return baton_fail(
-        error, BATON_INVALID, "%s:%d: exploration: %s%s", policy_file(policy), policy_line(policy),
-        rehearsal->result.failure.text, hint);
+        error, BATON_INVALID, "%s:%d: exploration: %s", policy_file(policy), policy_line(policy),
+        rehearsal->result.failure.text);
 }
 
 static void say_runs(const struct policy_trial *rehearsal, char *text, size_t size)

@@ -36,10 +36,10 @@ struct policy_trial {
     struct explore_result result; /* where it was explored */
 };
 
-/* Load, lint and explore it; all are given the same text, read once. A policy none of whose start
- * actions declares an effect can't be explored: the simulated world would not know what they
- * start. That is a warning. BATON_OK says that it was rehearsed, not that it went well; else what
- * loader_policy or explore say. `policy_trial_fini` in any case. */
+/* Load, lint and explore it; all are given the same text, read once. A policy whose
+ * status the simulated world can't answer is not explored. That is a warning. BATON_OK says that it
+ * was rehearsed, not that it went well; else what loader_policy or explore say. `policy_trial_fini`
+ * in any case. */
 enum baton_err policy_trial_run(
     const struct rehearsal_setup *setup, struct policy_trial *out, struct baton_error *error);
 void policy_trial_fini(struct policy_trial *rehearsal);

@@ -41,42 +41,11 @@ static bool lacks_fence(const char *hooks_directory, const struct group_rules *r
            count_hooks(hooks_directory, "fence") == 0;
 }
 
-/* The event by whose hooks a start or a verify is done, and none can be run; NULL: there is no
- * such. */
-static const char *lacks_hook(const char *hooks_directory, const struct group_rules *rules)
-{
-    static const enum group_list lists[] = {GROUP_LIST_START, GROUP_LIST_VERIFY};
-    static const char hook[] = "hook "; /* how hook("EVENT") of a policy names its action */
-
-    for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
-        const struct group_list_rules *list = &rules->list[lists[i]];
-
-        for (int j = 0; j < list->count; j++) {
-            const char *name = list->action[j].name;
-
-            if (strncmp(name, hook, strlen(hook)) == 0 &&
-                count_hooks(hooks_directory, name + strlen(hook)) == 0) {
-                return name + strlen(hook);
-            }
-        }
-    }
-    return NULL;
-}
-
 bool readiness_facts_hook_is_simulated(
     const char *hooks_directory, const struct policy *policy, char *text, size_t size)
 {
     const struct group_rules *rules = &policy_table(policy)->rules;
-    const char *event = lacks_hook(hooks_directory, rules);
 
-    if (event != NULL) {
-        snprintf(
-            text, size,
-            "no program can be run in %.150s/%s.d: the hook works in the simulation, but in batond "
-            "it would fail, and so would each move; put a program there; see baton-hooks(7)",
-            hooks_directory, event);
-        return true;
-    }
     if (!lacks_fence(hooks_directory, rules)) {
         return false;
     }

@@ -12,8 +12,7 @@
 void readiness_facts_fence(
     const struct config *config, const struct policy *policy, struct readiness_word *word);
 
-/* For who simulates this policy, where every hook works. False where those by which batond would
- * start, verify or fence can be run, or none is wanted; else `text` is the warning. */
+/* True if the policy fences only by hooks and none can be run; `text` is the warning then. */
 #define FACTS_HOOK_TEXT_MAX 512
 bool readiness_facts_hook_is_simulated(
     const char *hooks_directory, const struct policy *policy, char *text, size_t size);

@@ -8,7 +8,7 @@
 -- table, utf8. There is no io, os, debug, load, coroutine, collectgarbage, print.
 --
 -- Calls marked "waits" give way to everything else while they wait. They may be made in
--- actions, looks, scripted probes and remedies' run; in fit, guards and when they are an
+-- commands of resources, actions and scripted probes; in health, guards and when they are an
 -- error, because a verdict must be there at once.
 
 -- ---- What is observed ------------------------------------------------------------------
@@ -19,7 +19,7 @@
 ---@field ok boolean       also true while the probe is resting
 ---@field failed boolean   the probe ran and failed
 ---@field unknown boolean  the probe could not run, or not often enough yet. Unknown is not failed:
----   a false `fit` that depends on unknown probes only is taken as "can't say". Reading this
+---   a false `health` that depends on unknown probes only is taken as "can't say". Reading this
 ---   field does not count as such a dependency.
 ---@field resting boolean  not run on this node now (see `on`); does not count against the node
 ---@field status "ok"|"failed"|"unknown"|"resting"
@@ -50,7 +50,7 @@
 ---@field fit_why string
 ---@field fit_for number     seconds since the verdict last changed
 ---@field holds boolean      it holds the baton
----@field serving boolean?   result of the last `serving` check; nil: can't say
+---@field serving boolean?   result of the last status check; nil: can't say
 ---@field serving_why string
 ---@field out boolean        confirmed out: it does not serve, and nobody started anything there
 ---@field wanted "failover"|"failback"|nil  an alarm from outside, or its all-clear, wants this node to
@@ -107,7 +107,7 @@ param = {}
 
 -- ---- The policy ------------------------------------------------------------------------
 
----@alias Fit fun(node: Node): boolean?, string?
+---@alias Health fun(node: Node): boolean?, string?
 --- Third result: true if the node is unreachable (ssh failed); an action then ends at once.
 ---@alias Look fun(node: Node): boolean|Result|nil, string?, boolean?
 ---@alias Guard fun(node: Node, group: Group): boolean, string?, number?
@@ -138,26 +138,21 @@ param = {}
 ---@field clear? "nothing"|"failback"  to the preferred node, once it is fit ("nothing")
 
 ---@class PolicySpec
----@field probes? table<string, Probe>  a name may not be that of a field of Node
----@field serving? Look|Probe           does the node serve? true: it does; false: certainly
----   not (this is what confirms a node out); nil: can't say. A probe must be one
----   that asks the node itself (exec, address, custom), and its `every` and `timeout` set how
----   often and how long to look. If missing, the `look` functions of the start actions decide.
----@field fit? Fit                      may this node serve? With a reason, if it has one. If
----   missing, all probes must be ok
----@field transitions? Transition[]    if missing, it never moves by itself
----@field remedies? Remedy[]
----@field stop? Action[]                on the old holder, in order; also on a rogue
----@field start? Action[]               on the target, in order, with the baton
----@field fence? Action[]               run if the old holder can't be confirmed out
----@field verify? (Probe|Action)[]      checked at the end of a handover
+---@field resources (Resource|Resource[])[]  started first to last, stopped last to first
+---@field requires? table<string, Probe|Resource|false>  what a node needs before a start; a move does not touch it
+---@field probes? table<string, Probe|false>  added to the default ones; false removes one. A name may not be that of
+---   a field of Node
+---@field warn_only? string[]           probes that the default health ignores
+---@field health? Health                may this node serve? With a reason
+---@field transitions? Transition[]     {}: the service never moves by itself
+---@field remediation? (Remedy|function)[]  tried before a move; the module remediation makes the usual ones
+---@field fence? Action[]               levels, mildest first, for a node that can't be confirmed stopped
 ---@field unconfirmed? "hold"|"fence"   a holder that can't be confirmed out: wait for an
 ---   operator, or fence ("hold")
----@field controls? string[]            settings that say what is started, stopped and looked at, such as "unit": a
----   reload does not change them while the service runs
----@field own? string[]                 probes that ask the service itself: if one fails on the holder, the holder
----   does not serve, and the service may move at once
----@field needed? string[]              probes that must pass before a start; if missing, those of the share
+---@field settings? table               the result of defaults.read, if the policy has settings of its own
+---@field defaults? boolean             false: no default probes, remediation, transitions or fence, and a node is
+---   healthy if all probes are ok (true)
+---@field status_every? number          seconds between two status checks (the setting `every`)
 ---@field settle? number                seconds after start-up before anything is started (10)
 ---@field look_deadline? number         seconds for one look (5)
 ---@field look_fall? integer            failed looks in a row until a holder counts as not serving (3)
@@ -187,12 +182,6 @@ function policy(spec) end
 ---@field rise? integer    successes in a row that change the status (2)
 ---@field on? "all"|"holder"|"others"  on which nodes; elsewhere it is "resting" ("all")
 ---@field via? "node"|"floating"  ask the first floating address, not the node's own ("node")
----@field name? string      in `verify` only: name in the journal
----@field attempts? integer in `verify` only (5)
----@field retry? number     in `verify` only: seconds between attempts (1)
----@field deadline? number  in `verify` only: seconds for one attempt (timeout and a little)
----@field excused_by? Probe in `verify` only: run if this one fails, at most once in 5 s. If it fails too, the fault
----   is not the node's (another machine has the floating address), and the move is not undone
 
 probe = {}
 
@@ -291,7 +280,7 @@ function probe.exec(spec) end
 ---@field address? string    "10.9.0.100/24"; all of the group's if missing
 ---@field interface? string  on the node; the group's if missing
 
---- Are the floating addresses on the node? As `serving`: is any of them? A node that can't say is unknown, never failed.
+--- Are the floating addresses on the node? A node that can't say is unknown, never failed.
 ---@param spec? AddressProbe
 ---@return Probe
 function probe.address(spec) end
@@ -316,7 +305,7 @@ function probe.clock(spec) end
 ---@class CustomProbe : ProbeOptions
 ---@field run fun(node: Node): boolean|Result|nil, string?, number?  true, false or nil (can't say),
 ---   a detail, a value. May wait.
----@field pure? boolean  true: `run` changes no variable outside itself, so `fit` and the guards
+---@field pure? boolean  true: `run` changes no variable outside itself, so `health` and the guards
 ---   need not be evaluated again after each run (false)
 
 ---@param spec CustomProbe
@@ -338,27 +327,19 @@ function probe.alert(spec) end
 
 ---@class Action
 
+--- A fence level or a remediation.
 --- An action succeeds when `run` returns nothing or true, and `look`, if there is one, then
 --- says true (it is asked again until the deadline). It fails when `run` raises or returns
---- false, "why". nil, "why" means that the node is unreachable: a node that can't be
---- asked to stop is not asked again, but fenced or waited for. If `look` says true at
+--- false, "why". nil, "why" means that the node is unreachable. If `look` says true at
 --- first, the work is already done and `run` is not called.
 ---@class ActionSpec
 ---@field name string
 ---@field run? fun(node: Node): boolean|Result|nil, string?
 ---@field look? Look          has the action reached its goal?
----@field look_before? boolean|fun(node: Node, acted_at: number): boolean  false: `run` does no harm if the work is
----   already done, and is called in any case; saves one `look` before a start (true). A function says it each
----   time; `acted_at` is when the last action on that node ended, by `now()`
----@field look_after? boolean   false: if `run` returns true, the action is done; saves one
----   `look` after a stop (true)
 ---@field effect? string      what it changes, THING.VERB: "service:postfix.stop", "address.add".
----   In the simulated world things that `start` names move with the baton; all others are up
----   on every node
 ---@field deadline? number    seconds for one attempt (10)
 ---@field attempts? integer   (1)
 ---@field retry? number       seconds between attempts (1)
----@field undo? Action        of a start action
 
 ---@param spec ActionSpec
 ---@return Action
@@ -517,6 +498,7 @@ function from_base64(text) end
 ---   stopped, down and gone ask whether the thing is down, other verbs whether it is up
 ---@field fresh? boolean      log in anew, though a connection is open (false)
 ---@field share? boolean      on Windows: log in at the group's share first (false); `powershell.run` sets it
+---@field housekeeping? boolean  it changes no resource, so a scenario does not count it as "a command" (false)
 ---@field confidential? boolean  input and output are a file's content, which `baton support` leaves out (false)
 ---@field progress? "rsync"|"robocopy"  the format of its progress output, for `baton migrate`
 
@@ -707,7 +689,7 @@ function not_flapping(spec) end
 ---@return Guard
 function damped(spec) end
 
---- A criterion for `fit`: unfit above `worse`, fit again only below `better`.
+--- A criterion for `health`: unfit above `worse`, fit again only below `better`.
 ---@param spec { probe: string, field?: "value"|"latency", better: number, worse: number }
 ---@return fun(node: Node): boolean, string
 function hysteresis(spec) end

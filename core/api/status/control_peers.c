@@ -108,19 +108,15 @@ static json_t *passed_json(const struct group *group)
 }
 
 /* All that the steps of a move may take by the policy's own deadlines. */
-static int64_t patience_ms(const struct group *group)
+static int64_t patience_ms(const struct policy_table *table)
 {
-    int64_t sum_ms = PATIENCE_MS + 2 * group->rules.look_deadline_ms;
-    int list, i;
+    const struct group_list_rules *fence = &table->rules.list[GROUP_LIST_FENCE];
+    int64_t sum_ms = PATIENCE_MS + 2 * table->rules.look_deadline_ms + policy_move_ms(table);
 
-    for (list = 0; list < GROUP_LISTS; list++) {
-        for (i = 0; i < group->rules.list[list].count; i++) {
-            const struct group_action_rules *rules = &group->rules.list[list].action[i];
+    for (int i = 0; i < fence->count; i++) {
+        const struct group_action_rules *level = &fence->action[i];
 
-            sum_ms +=
-                rules->attempts * (rules->deadline_ms - rules->patience_ms + rules->retry_ms) +
-                rules->patience_ms;
-        }
+        sum_ms += level->attempts * (level->deadline_ms + level->retry_ms);
     }
     return sum_ms;
 }
@@ -175,7 +171,8 @@ static void control_peers_follow(struct control_client *client)
     json_t *line = passed_json(group);
 
     wait->passed_on = true;
-    wait->until_ms = world_now_ms(client->control->setup.world) + patience_ms(group);
+    wait->until_ms = world_now_ms(client->control->setup.world) +
+                     patience_ms(policy_table(controller_policy(wait->controller)));
     if (wait->gone != NULL) {
         event_free(wait->gone);
     }

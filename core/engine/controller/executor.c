@@ -49,10 +49,6 @@ static enum policy_entry entry_of(enum group_step_kind kind)
         return POLICY_FENCE_STATUS;
     case GROUP_STEP_FENCE:
         return POLICY_FENCE;
-    case GROUP_STEP_VERIFY:
-        return POLICY_VERIFY;
-    case GROUP_STEP_UNDO:
-        return POLICY_UNDO;
     case GROUP_STEP_REMEDY:
         return POLICY_REMEDY;
     case GROUP_STEP_LOOK:
@@ -61,6 +57,8 @@ static enum policy_entry entry_of(enum group_step_kind kind)
     case GROUP_STEP_GRANT:
     case GROUP_STEP_RELEASE:
     case GROUP_STEP_PREPARE:
+    case GROUP_STEP_VERIFY:
+    case GROUP_STEP_UNDO:
         break;
     }
     assert(!"the policy has no step of this kind");

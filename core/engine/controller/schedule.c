@@ -333,26 +333,6 @@ static void request_over(void *arg, uint64_t request, const struct world_result 
     task_over(arg, &seen);
 }
 
-/* What is asked without a script. False: it has one. */
-static bool plain_request(const struct schedule_slot *slot, struct world_request *request)
-{
-    const struct policy *policy = slot->controller->policy;
-    const struct world_request *look;
-
-    if (slot->probe != CONTROLLER_LOOK) {
-        if (policy_table(policy)->probe[slot->probe].scripted) {
-            return false;
-        }
-        *request = policy_probe_request(policy, slot->probe, slot->node);
-        return true;
-    }
-    look = policy_look_request(policy, slot->node);
-    if (look != NULL) {
-        *request = *look;
-    }
-    return look != NULL;
-}
-
 static void schedule_ask(struct schedule_slot *slot, bool periodic)
 {
     struct controller *c = slot->controller;
@@ -365,7 +345,8 @@ static void schedule_ask(struct schedule_slot *slot, bool periodic)
 
     slot->busy = slot->asked = true;
     slot->began_ms = world_now_ms(c->world);
-    if (plain_request(slot, &request)) {
+    if (!look && !table->probe[slot->probe].scripted) {
+        request = policy_probe_request(c->policy, slot->probe, slot->node);
         request.timeout_ms = extend_timeout_ms(slot, timeout_ms);
         slot->request = world_start(c->world, &request, request_over, slot);
         return;

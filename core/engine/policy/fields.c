@@ -247,13 +247,10 @@ static int make_field_table(lua_State *L)
     return 1;
 }
 
-/* core.is(what, value) */
-static int is(lua_State *L)
+/* core.refuse(table, text): raises an error with the line on which the table was made. */
+static int refuse(lua_State *L)
 {
-    const struct policy *policy = host_policy(L);
-
-    lua_pushboolean(L, table_is(L, 2, meta_of(policy, luaL_checkstring(L, 1))));
-    return 1;
+    return table_fail(L, 1, "%s", luaL_checkstring(L, 2));
 }
 
 static int new_meta(lua_State *L, const char *name)
@@ -268,7 +265,8 @@ static int new_meta(lua_State *L, const char *name)
 
 void table_register(lua_State *L)
 {
-    static const luaL_Reg functions[] = {{"make", make_field_table}, {"is", is}, {NULL, NULL}};
+    static const luaL_Reg functions[] = {
+        {"make", make_field_table}, {"refuse", refuse}, {NULL, NULL}};
     struct policy *policy = host_policy(L);
 
     policy->probe_meta_ref = new_meta(L, "probe");

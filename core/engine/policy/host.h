@@ -61,7 +61,6 @@ struct host_place { /* where something was made */
 struct host_action { /* what the group's rules do not say of an action */
     struct host_place place;
     const char *effect; /* that it declares, or NULL; the action's table keeps it alive */
-    bool has_run, has_look;
 };
 
 #define HOST_ODD_TIMES_MAX 16
@@ -204,11 +203,8 @@ enum host_function {      /* what prelude.lua gives the host, kept in the regist
     HOST_REQUEST = 0,     /* (probe, node) → request table, or nil: scripted */
     HOST_KIND,            /* (probe) → its row in the table of kinds, or nil */
     HOST_PROBE,           /* (probe, node) → true|false|nil, detail, value */
-    HOST_SERVING,         /* (function or probe, node) → the same */
-    HOST_VERIFY,          /* (probe or action, node) → the same */
     HOST_ACT,             /* (action, node) → true|false|nil, detail */
     HOST_STATUS,          /* the same; asks only */
-    HOST_UNDO,            /* the same */
     HOST_CHECK,           /* (check, node) → true|false|nil, detail, advice */
     HOST_STEP_LOOK,       /* (step, node) → true|false|nil, detail */
     HOST_STEP_PLAN,       /* (step, node) → true, detail, lines */
@@ -220,8 +216,8 @@ enum host_function {      /* what prelude.lua gives the host, kept in the regist
     HOST_RESOURCE_STOP,
     HOST_RESOURCE_KILL,
     HOST_SYNC,
+    HOST_FUNCTIONS,
 };
-#define HOST_FUNCTIONS 19
 
 struct host_checks {
     int count;
@@ -271,18 +267,16 @@ struct policy {
     int node_ref[GROUP_NODES_MAX], group_ref;
     int none_ref, list_meta_ref; /* an empty list, and what keeps lists from being added to */
     int probe_meta_ref, action_meta_ref, check_meta_ref, step_meta_ref, view_meta_ref;
-    int fit_ref, serving_ref; /* LUA_NOREF: the policy has none */
-    int declared_ref;         /* LUA_NOREF: nobody asks */
+    int fit_ref;      /* LUA_NOREF: the policy has none */
+    int declared_ref; /* LUA_NOREF: nobody asks */
     int probe_ref[GROUP_PROBES_MAX];
     int guard_ref[POLICY_TRANSITIONS_MAX];
     int list_ref[GROUP_LISTS][GROUP_ACTIONS_MAX];
     struct host_place probe_place[GROUP_PROBES_MAX];
-    struct host_action list_action[GROUP_LISTS][GROUP_ACTIONS_MAX];
     struct host_action remedy_action[GROUP_ACTIONS_MAX];
     int remedy_when_ref[GROUP_ACTIONS_MAX], remedy_run_ref[GROUP_ACTIONS_MAX];
 
     struct world_request *request; /* [GROUP_PROBES_MAX * nodes]: of plain probes */
-    struct world_request *look;    /* [nodes]: does it serve? */
     struct host_setup *setup;      /* NULL: the policy has no checks and no steps */
 
     /* which probes a verdict has read: bit = probe */
@@ -299,9 +293,7 @@ struct policy {
     struct host_memo *memo; /* [(1 + transitions + remedies) * nodes], see memo_of */
     uint64_t memo_age;      /* rises when policy code ran that may have changed its variables */
     uint32_t pure_probes;   /* bit: probe whose code changes nothing that outlives it */
-    bool pure_serving;
-    bool plain_look; /* `look` is made as it stands; else `serving` is scripted */
-    bool only_ports; /* `serving` has said no for nothing else than a port that does not answer */
+    bool only_ports;        /* A status has said "stopped" only because a port does not answer. */
 
     /* for lint.c */
     bool no_result;               /* The last verdict returned nothing, not even nil. */
@@ -543,21 +535,11 @@ void tripwire_request_read(lua_State *L, int index, struct policy_probe *into);
 void table_register(lua_State *L);
 /* Where the table at `index` was made. [-0, +0] */
 struct host_place table_place(lua_State *L, int index);
-/* What stands before the last dot of an effect: what it moves. */
-size_t table_thing_len(const char *effect);
-/* The effect that an action of `list` has on the same thing; NULL: none has. */
-const char *table_same_thing(const struct policy *policy, enum group_list list, const char *effect);
 /* Read what the policy's file returned, on the top. [-0, +0] MAY_THROW */
 void table_read(lua_State *L);
 void probes_read(lua_State *L, int index);
-/* Refuse keys that this kind of probe does not have. [-0, +0] MAY_THROW */
-void probes_check(lua_State *L, int index);
 /* Has its kind this field set, in `kinds` of prelude.lua? [-0, +0] MAY_THROW */
 bool probes_is(lua_State *L, int index, const char *trait);
-/* The requests of a plain probe, one for each node. False: it is scripted. [-0, +0] MAY_THROW */
-bool probes_requests(lua_State *L, int index, int64_t timeout_ms, struct world_request *into);
-/* Does the probe at `index` change nothing that outlives it? [-0, +0] MAY_THROW */
-bool probes_pure(lua_State *L, int index);
 
 /* Raise "file:line: …" with the place where the table at `index` was made. MAY_THROW */
 int table_fail(lua_State *L, int index, const char *format, ...)

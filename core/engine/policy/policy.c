@@ -157,11 +157,8 @@ static void run_prelude(lua_State *L)
         [HOST_REQUEST] = "request",
         [HOST_KIND] = "kind",
         [HOST_PROBE] = "probe",
-        [HOST_SERVING] = "serving",
-        [HOST_VERIFY] = "verify",
         [HOST_ACT] = "act",
         [HOST_STATUS] = "status",
-        [HOST_UNDO] = "undo",
         [HOST_CHECK] = "check",
         [HOST_STEP_LOOK] = "step_look",
         [HOST_STEP_PLAN] = "step_plan",
@@ -361,13 +358,12 @@ enum baton_err policy_new(
     *out = NULL;
     policy->request =
         memory_zeroed(GROUP_PROBES_MAX * (size_t)site->n_nodes, sizeof policy->request[0]);
-    policy->look = memory_zeroed((size_t)site->n_nodes, sizeof policy->look[0]);
     module_add_file(policy);
     module_add_file(policy);
     policy->source = source;
     policy->site = site;
     policy->world = world;
-    policy->fit_ref = policy->serving_ref = policy->declared_ref = LUA_NOREF;
+    policy->fit_ref = policy->declared_ref = LUA_NOREF;
     snprintf(policy->file[1], HOST_FILE_MAX, "%s", source->file);
     policy->digest = 0xcbf29ce484222325u;
     module_digest(policy, source->text, source->len);
@@ -421,7 +417,6 @@ void policy_free(struct policy *policy)
         memory_free(policy->file[i]);
     }
     memory_free(policy->request);
-    memory_free(policy->look);
     memory_free(policy->setup);
     memory_free(policy);
 }
@@ -451,19 +446,25 @@ uint64_t policy_digest(const struct policy *policy)
     return policy->digest;
 }
 
-const char *policy_effect(const struct policy *policy, enum policy_entry entry, int index)
+int64_t policy_move_ms(const struct policy_table *table)
 {
-    static const enum group_list lists[] = {
-        [POLICY_STOP] = GROUP_LIST_STOP,
-        [POLICY_START] = GROUP_LIST_START,
-        [POLICY_FENCE] = GROUP_LIST_FENCE,
-        [POLICY_VERIFY] = GROUP_LIST_VERIFY,
-    };
+    const int64_t address_ms = 10000, start_ms = 300000, stop_ms = 60000;
+    const int64_t kill_ms = 10000, sync_ms = 30000;
+    int64_t sum_ms = sync_ms;
 
-    assert(entry >= POLICY_STOP && entry <= POLICY_REMEDY);
-    assert(index >= 0 && index < GROUP_ACTIONS_MAX);
-    return entry == POLICY_REMEDY ? policy->remedy_action[index].effect
-                                  : policy->list_action[lists[entry]][index].effect;
+    for (int i = 0; i < table->rules.n_resources; i++) {
+        const struct group_resource_rules *r = &table->rules.resource[i];
+        bool address = table->resource[i].address;
+
+        sum_ms += kill_ms + (r->stop_timeout_ms > 0 ? r->stop_timeout_ms
+                             : address              ? address_ms
+                                                    : stop_ms);
+        /* A start that times out is repeated with twice the time. */
+        sum_ms += 3 * (r->start_timeout_ms > 0 ? r->start_timeout_ms
+                       : address               ? address_ms
+                                               : start_ms);
+    }
+    return sum_ms;
 }
 
 const char *policy_declared(const struct policy *policy, int index)
@@ -493,12 +494,6 @@ struct world_request policy_probe_request(const struct policy *policy, int probe
     assert(node >= 0 && node < policy->site->n_nodes);
     assert(!policy->table.probe[probe].scripted);
     return policy->request[probe * policy->site->n_nodes + node];
-}
-
-const struct world_request *policy_look_request(const struct policy *policy, int node)
-{
-    assert(node >= 0 && node < policy->site->n_nodes);
-    return policy->plain_look ? &policy->look[node] : NULL;
 }
 
 struct policy_usage policy_usage(const struct policy *policy)

@@ -31,8 +31,6 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define POLICY_CONTROLS_MAX 16
-
 struct lua_State;
 struct policy;
 struct policy_task;
@@ -95,6 +93,7 @@ struct policy_transition {
 
 struct policy_resource {
     const char *thing; /* what the simulator calls it: "service:postfix" */
+    bool address;      /* clients reach the group through it */
     int port;          /* 0: none */
 };
 
@@ -102,11 +101,9 @@ struct policy_table {
     struct policy_resource resource[GROUP_RESOURCES_MAX]; /* as rules.resource[] */
     struct group_rules rules;                             /* probe[i] here names probe[i] below */
     struct policy_probe probe[GROUP_PROBES_MAX];
-    int64_t look_every_ms; /* how often `serving` is asked */
+    int64_t look_every_ms; /* between two status checks */
     int n_transitions;
     struct policy_transition transition[POLICY_TRANSITIONS_MAX];
-    int n_controls; /* settings that say what is started, stopped and looked at: such as `unit` */
-    char controls[POLICY_CONTROLS_MAX][GROUP_NAME_MAX];
 };
 
 /* Run the file and read its table. On BATON_OK `*out` is owned by the caller. On
@@ -236,9 +233,7 @@ enum policy_entry {
     POLICY_START,
     POLICY_FENCE,
     POLICY_FENCE_STATUS, /* index: of the fence action. OK: the server is off already */
-    POLICY_VERIFY,
     POLICY_REMEDY,
-    POLICY_UNDO,           /* index: of the start action that is undone */
     POLICY_RESOURCE_START, /* index: resource. OK: it runs, and its probes have passed */
     POLICY_RESOURCE_STOP,  /* OK: it is proven stopped. UNKNOWN: the node does not answer */
     POLICY_RESOURCE_KILL,  /* likewise */
@@ -289,12 +284,9 @@ bool policy_tripwire_request(
 /* The request of a probe that is not scripted, for one node: the probe's template with
  * host and group filled in. Strings are borrowed from policy and site. */
 struct world_request policy_probe_request(const struct policy *policy, int probe, int node);
-/* The same of the look whether a node serves: ok says that it does, failed that it doesn't. NULL:
- * that is scripted, see POLICY_SERVING. */
-const struct world_request *policy_look_request(const struct policy *policy, int node);
 
-/* Where the service's clients come: the floating address and a port on it, of the first probe (or
- * verification) that asks there. NULL: the policy names none. Borrowed. */
+/* Where the service's clients come: the floating address and a port on it, of the first probe that
+ * asks there. NULL: the policy names none. Borrowed. */
 struct policy_client_endpoint {
     char host[GROUP_NAME_MAX];
     int port;
@@ -302,11 +294,12 @@ struct policy_client_endpoint {
 };
 const struct policy_client_endpoint *policy_client_endpoint(const struct policy *policy);
 
-/* What an action declares that it changes ("service:postfix.start"), NULL where it doesn't
- * say. `entry` is one of POLICY_STOP to POLICY_REMEDY; borrowed from the policy. */
-const char *policy_effect(const struct policy *policy, enum policy_entry entry, int index);
-/* The same of every action that the policy or a module has made, used or not, from 0 on; NULL after
- * the last. Only where the source `declares`; borrowed from the policy. */
+/* A bound for stopping all resources on one node and starting them on another. It does not know
+ * the timeouts that only a node reports, and includes no fence. */
+int64_t policy_move_ms(const struct policy_table *table);
+
+/* The effect of every action that the policy or a module has made, used or not, from 0 on; NULL
+ * after the last. Only where the source `declares`; borrowed from the policy. */
 const char *policy_declared(const struct policy *policy, int index);
 
 /* Figures for `baton status` and metrics. */

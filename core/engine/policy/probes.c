@@ -22,7 +22,7 @@ static void push_kind(lua_State *L, int index)
     }
 }
 
-void probes_check(lua_State *L, int index)
+static void probes_check(lua_State *L, int index)
 {
     char what[GROUP_NAME_MAX];
     const char *keys[PROBES_KEYS_MAX + 1] = {NULL};
@@ -56,7 +56,8 @@ static void check_name(lua_State *L, int index, const char *name)
     lua_pop(L, 1);
 }
 
-bool probes_requests(lua_State *L, int index, int64_t timeout_ms, struct world_request *into)
+/* The requests of a plain probe, one for each node. False: it is scripted. [-0, +0] MAY_THROW */
+static bool probes_requests(lua_State *L, int index, int64_t timeout_ms, struct world_request *into)
 {
     struct policy *policy = host_policy(L);
     const char *file = NULL;
@@ -88,7 +89,8 @@ bool probes_requests(lua_State *L, int index, int64_t timeout_ms, struct world_r
     return true;
 }
 
-bool probes_pure(lua_State *L, int index)
+/* Does the probe at `index` change nothing that outlives it? [-0, +0] MAY_THROW */
+static bool probes_pure(lua_State *L, int index)
 {
     bool scripted = lua_getfield(L, index, "command") == LUA_TFUNCTION;
 
@@ -148,7 +150,6 @@ static void read_probe(lua_State *L, int index, const char *name, int probe)
     rules->rise = table_int(L, index, "rise", 2, 1, 1000);
     rules->on = (enum group_probe_on)table_word(L, index, "on", on, GROUP_ON_ALL);
     rules->heartbeat = probes_is(L, index, "heartbeat");
-    rules->needed = probes_is(L, index, "needed");
     into->every_ms = table_ms(L, index, "every", rules->heartbeat ? 0.1 : 2, 0.01);
     into->timeout_ms =
         table_ms(L, index, "timeout", rules->heartbeat ? (double)into->every_ms / 2000 : 1, 0.005);

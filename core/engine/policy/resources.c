@@ -32,7 +32,10 @@ static void read_resource(lua_State *L, int index, int i)
     rules->exclusive = table_bool(L, index, "exclusive", true);
     rules->stops_first = table_bool(L, index, "stops_first", false);
     table->resource[i].port = table_int(L, index, "port", 0, 0, 65535);
-    lua_getfield(L, index, "thing");
+    table->resource[i].address = table_bool(L, index, "address", false);
+    if (lua_getfield(L, index, "thing") != LUA_TSTRING) {
+        table_fail(L, index, "the thing of a resource must be a text");
+    }
     table->resource[i].thing = table_anchor(L, -1);
     lua_pop(L, 1);
 }
@@ -42,8 +45,8 @@ void resources_read(lua_State *L, int index)
     int type = lua_getfield(L, index, "resources"), at = lua_gettop(L);
     int count = type == LUA_TTABLE ? (int)lua_rawlen(L, at) : 0;
 
-    if (count > GROUP_RESOURCES_MAX) {
-        table_fail(L, index, "there are more than %d resources", GROUP_RESOURCES_MAX);
+    if (count == 0 || count > GROUP_RESOURCES_MAX) {
+        table_fail(L, index, "a group needs 1 to %d resources", GROUP_RESOURCES_MAX);
     }
     for (int i = 0; i < count; i++) {
         if (lua_rawgeti(L, at, i + 1) != LUA_TTABLE) {

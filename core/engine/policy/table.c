@@ -41,11 +41,9 @@ static void read_action(
     struct host_action *action)
 {
     static const char *const keys[] = {
-        "name",     "run",      "look",  "look_before", "look_after", "effect",
-        "deadline", "attempts", "retry", "undo",        "status",     NULL,
+        "name", "run", "look", "effect", "deadline", "attempts", "retry", "status", NULL,
     };
-    const struct policy *policy = host_policy(L);
-    bool before, after;
+    bool has_run, has_look;
     int type;
 
     table_keys(L, index, "an action", keys);
@@ -54,17 +52,10 @@ static void read_action(
     rules->attempts = table_int(L, index, "attempts", 1, 1, 1000);
     rules->retry_ms = table_ms(L, index, "retry", 1, 0);
     action->place = table_place(L, index);
-    action->has_run = has_function(L, index, "run");
-    action->has_look = has_function(L, index, "look");
-    if (!action->has_run && !action->has_look) {
+    has_run = has_function(L, index, "run");
+    has_look = has_function(L, index, "look");
+    if (!has_run && !has_look) {
         table_fail(L, index, "action %s has neither run nor look", rules->name);
-    }
-    before = lua_getfield(L, index, "look_before") != LUA_TFUNCTION &&
-             table_bool(L, index, "look_before", true);
-    lua_pop(L, 1);
-    after = table_bool(L, index, "look_after", true);
-    if (!(before && after) && !action->has_run) {
-        table_fail(L, index, "action %s has no run, so it needs a look", rules->name);
     }
     type = lua_getfield(L, index, "effect");
     if (type != LUA_TNIL && type != LUA_TSTRING) {
@@ -73,39 +64,6 @@ static void read_action(
     }
     action->effect = table_anchor(L, -1);
     lua_pop(L, 1);
-    type = lua_getfield(L, index, "undo");
-    rules->has_undo = type != LUA_TNIL;
-    if (rules->has_undo && !table_is(L, -1, policy->action_meta_ref)) {
-        table_fail(L, index, "undo wants an action { … }, not a %s", lua_typename(L, type));
-    }
-    lua_pop(L, 1);
-}
-
-/* A probe in `verify` is made once for each attempt. */
-static void read_verify_probe(lua_State *L, int index, int number, struct group_action_rules *rules)
-{
-    int64_t waits_ms;
-
-    probes_check(L, index);
-    if (probes_is(L, index, "external")) {
-        table_fail(L, index, "probe.alert only receives alarms: put it in probes, not in verify");
-    }
-    lua_getfield(L, index, "kind");
-    read_name(L, index, lua_tostring(L, -1), number, rules);
-    lua_pop(L, 1);
-    if (lua_getfield(L, index, "excused_by") != LUA_TNIL &&
-        (!table_is(L, -1, host_policy(L)->probe_meta_ref) ||
-         probes_is(L, lua_gettop(L), "external"))) {
-        table_fail(L, index, "excused_by wants a probe that Baton runs itself: probes.NAME");
-    }
-    lua_pop(L, 1);
-    rules->attempts = table_int(L, index, "attempts", 5, 1, 1000);
-    rules->retry_ms = table_ms(L, index, "retry", 1, 0);
-    rules->patience_ms = table_ms(L, index, "patience", 0, 0);
-    /* A little longer than the probe itself, so that its own words are heard. */
-    waits_ms = table_ms(L, index, "timeout", 1, 0.01) + rules->patience_ms;
-    rules->deadline_ms = table_ms(L, index, "deadline", (double)waits_ms / 1000 + 0.5, 0.01);
-    client_endpoint_read(L, index);
 }
 
 static void read_list(lua_State *L, int index, enum group_list list, const char *name)
@@ -134,15 +92,12 @@ static void read_list(lua_State *L, int index, enum group_list list, const char 
     for (int i = 0; i < count; i++) {
         int item_type = lua_rawgeti(L, at, i + 1), item = lua_gettop(L);
 
-        if (table_is(L, item, policy->action_meta_ref)) {
-            read_action(L, item, name, i + 1, &rules->action[i], &policy->list_action[list][i]);
-        } else if (list == GROUP_LIST_VERIFY && table_is(L, item, policy->probe_meta_ref)) {
-            read_verify_probe(L, item, i + 1, &rules->action[i]);
-        } else {
+        if (!table_is(L, item, policy->action_meta_ref)) {
             table_fail(
-                L, at, "%s: item %d is a %s, not an action%s", name, i + 1,
-                lua_typename(L, item_type), list == GROUP_LIST_VERIFY ? " or probe" : "");
+                L, at, "%s: item %d is a %s, not an action", name, i + 1,
+                lua_typename(L, item_type));
         }
+        read_action(L, item, name, i + 1, &rules->action[i], &(struct host_action){0});
         policy->list_ref[list][i] = luaL_ref(L, LUA_REGISTRYINDEX);
     }
     rules->count = (int)count;
@@ -162,40 +117,35 @@ static int keep_function(lua_State *L, int index, const char *key, const char *w
     return luaL_ref(L, LUA_REGISTRYINDEX);
 }
 
-size_t table_thing_len(const char *effect)
+/* Does this effect, such as "address.add", bring up an exclusive resource? */
+static bool starts_resource(const struct policy_table *table, const char *effect)
 {
-    const char *dot = strrchr(effect, '.');
+    const char *verb = strrchr(effect, '.');
+    size_t len = verb != NULL ? (size_t)(verb - effect) : 0;
 
-    return dot != NULL ? (size_t)(dot - effect) : strlen(effect);
-}
+    if (len == 0 || strcmp(verb, ".stop") == 0 || strcmp(verb, ".kill") == 0 ||
+        strcmp(verb, ".delete") == 0) {
+        return false;
+    }
+    for (int i = 0; i < table->rules.n_resources; i++) {
+        const char *thing = table->resource[i].thing;
 
-const char *table_same_thing(const struct policy *policy, enum group_list list, const char *effect)
-{
-    size_t len = table_thing_len(effect);
-    int i;
-
-    for (i = 0; i < policy->table.rules.list[list].count; i++) {
-        const char *other = policy->list_action[list][i].effect;
-
-        if (other != NULL && table_thing_len(other) == len && memcmp(other, effect, len) == 0) {
-            return other;
+        if (table->rules.resource[i].exclusive && strlen(thing) == len &&
+            memcmp(thing, effect, len) == 0) {
+            return true;
         }
     }
-    return NULL;
+    return false;
 }
 
-/* On a node without the baton a remedy may not bring up what a start does: two would serve. */
+/* A remediation for any node may not start a resource: two would serve. */
 static void refuse_start(lua_State *L, int index, const char *name, const char *effect)
 {
-    const struct policy *policy = host_policy(L);
-    const char *stopped = table_same_thing(policy, GROUP_LIST_STOP, effect);
-
-    if (table_same_thing(policy, GROUP_LIST_START, effect) != NULL &&
-        (stopped == NULL || strcmp(stopped, effect) != 0)) {
+    if (starts_resource(&host_policy(L)->table, effect)) {
         table_fail(
             L, index,
-            "remedy %s: %s brings up what start does: on = \"any\" would do that without the "
-            "baton, and two would serve; say on = \"holder\"",
+            "remediation %s: %s starts a resource: on = \"any\" would do that on a standby, "
+            "and two would serve; say on = \"holder\"",
             name, effect);
     }
 }
@@ -309,10 +259,12 @@ static void read_scalars(lua_State *L, int index)
 
     rules->fence_unconfirmed = table_word(L, index, "unconfirmed", unconfirmed, 0) == 1;
     rules->settle_ms = table_ms(L, index, "settle", 10, 0);
+    host_policy(L)->table.look_every_ms = table_ms(L, index, "status_every", 2, 0.02);
+    rules->look_deadline_ms = table_ms(L, index, "look_deadline", 5, 0.01);
     rules->look_fall = table_int(L, index, "look_fall", 3, 1, 100);
 }
 
-static int probe_named(lua_State *L, int index, const char *key, const char *name)
+static int probe_named(lua_State *L, int index, const char *name)
 {
     const struct group_rules *rules = &host_policy(L)->table.rules;
     int i;
@@ -322,11 +274,12 @@ static int probe_named(lua_State *L, int index, const char *key, const char *nam
             return i;
         }
     }
-    return table_fail(L, index, "%s names \"%s\", and there is no such probe", key, name);
+    return table_fail(
+        L, index, "the probe %s can't be removed: a resource or requirement uses it", name);
 }
 
-/* own = { "smtp" }: what asks the service itself. needed = { "share" }: without it no start makes
- * sense. */
+/* lua/defaults.lua lists the probes that ask the service itself in `own`, and those of shared
+ * requirements in `needed`. */
 static void read_marks(lua_State *L, int index)
 {
     static const char *const keys[] = {"own", "needed"};
@@ -336,17 +289,9 @@ static void read_marks(lua_State *L, int index)
     for (key = 0; key < 2; key++) {
         int type = lua_getfield(L, index, keys[key]), list = lua_gettop(L);
 
-        if (type != LUA_TNIL && type != LUA_TTABLE) {
-            table_fail(
-                L, index, "%s wants a list of probes' names, not a %s", keys[key],
-                lua_typename(L, type));
-        }
-        for (at = 0; key == 1 && type == LUA_TTABLE && at < rules->n_probes; at++) {
-            rules->probe[at].needed = false; /* it was the share */
-        }
         for (at = 1; type == LUA_TTABLE && lua_geti(L, list, at) != LUA_TNIL; at++) {
             const char *name = lua_type(L, -1) == LUA_TSTRING ? lua_tostring(L, -1) : "?";
-            struct group_probe_rules *probe = &rules->probe[probe_named(L, index, keys[key], name)];
+            struct group_probe_rules *probe = &rules->probe[probe_named(L, index, name)];
 
             *(key == 0 ? &probe->own : &probe->needed) = true;
             lua_pop(L, 1);
@@ -378,19 +323,6 @@ static void read_alerts(lua_State *L, int index)
     lua_pop(L, 1);
 }
 
-/* Looks that need no script. Of the address only: others say "failed" where nobody answers in time,
- * and that is no "no" here. */
-static void read_look(lua_State *L, int index)
-{
-    struct policy *policy = host_policy(L);
-
-    policy->plain_look =
-        probes_is(L, index, "look") &&
-        probes_requests(L, index, policy->table.rules.look_deadline_ms, policy->look);
-}
-
-/* How it is seen whether a node serves: a function, a probe, or the looks of the start
- * actions. */
 static void find_seldom_probes(struct policy_table *table)
 {
     int64_t look_ms = table->look_every_ms > LOOK_EVERY_MS ? table->look_every_ms : LOOK_EVERY_MS;
@@ -400,85 +332,8 @@ static void find_seldom_probes(struct policy_table *table)
     }
 }
 
-static void read_serving(lua_State *L, int index)
-{
-    struct policy *policy = host_policy(L);
-    struct policy_table *table = &policy->table;
-    int type = lua_getfield(L, index, "serving"), at = lua_gettop(L);
-    double timeout = 5;
-
-    table->look_every_ms = LOOK_EVERY_MS;
-    if (table_is(L, at, policy->probe_meta_ref)) {
-        /* Over the network a server that can't be reached looks like one that does not serve, and
-         * that would confirm it out. */
-        if (!probes_is(L, at, "on_node")) {
-            table_fail(
-                L, index,
-                "serving wants to ask the node itself, by probe.exec, probe.address or a function: "
-                "one that is only silent may serve all the same");
-        }
-        table->look_every_ms = table_ms(L, at, "every", 2, 0.02);
-        timeout = (double)table_ms(L, at, "timeout", 5, 0.01) / 1000;
-        policy->pure_serving = probes_pure(L, at);
-    } else if (type == LUA_TNIL) {
-        bool looks = false;
-
-        lua_pop(L, 1);
-        lua_getfield(L, index, "start");
-        for (int i = 0; i < table->rules.list[GROUP_LIST_START].count; i++) {
-            lua_rawgeti(L, at, i + 1);
-            looks = lua_getfield(L, -1, "look") != LUA_TNIL || looks;
-            lua_pop(L, 2);
-        }
-        if (!looks) {
-            table_fail(
-                L, index,
-                "serving is missing: a function(node) or probe that says whether a node serves "
-                "(or give a start action a look)");
-        }
-    } else if (type != LUA_TFUNCTION) {
-        table_fail(
-            L, index, "serving wants a function(node) or a probe, not a %s", lua_typename(L, type));
-    }
-    table->rules.look_deadline_ms = table_ms(L, index, "look_deadline", timeout, 0.01);
-    if (table_is(L, at, policy->probe_meta_ref)) {
-        read_look(L, at);
-    }
-    policy->serving_ref = luaL_ref(L, LUA_REGISTRYINDEX);
-}
-
-static void read_controls(lua_State *L, int index)
-{
-    struct policy_table *table = &host_policy(L)->table;
-    int at, i, count;
-
-    lua_getfield(L, index, "controls");
-    at = lua_gettop(L);
-    count = lua_istable(L, at) ? (int)lua_rawlen(L, at) : 0;
-    if ((!lua_istable(L, at) && !lua_isnil(L, at)) || count > POLICY_CONTROLS_MAX) {
-        table_fail(
-            L, index, "controls wants a list of at most %d names of settings", POLICY_CONTROLS_MAX);
-    }
-    for (i = 0; i < count; i++) {
-        if (lua_rawgeti(L, at, i + 1) != LUA_TSTRING ||
-            strlen(lua_tostring(L, -1)) >= GROUP_NAME_MAX) {
-            table_fail(L, index, "controls: item %d is not the name of a setting", i + 1);
-        }
-        snprintf(table->controls[i], GROUP_NAME_MAX, "%s", lua_tostring(L, -1));
-        lua_pop(L, 1);
-    }
-    table->n_controls = count;
-    lua_pop(L, 1);
-}
-
 void table_read(lua_State *L)
 {
-    static const char *const keys[] = {
-        "probes",    "serving", "fit",     "remedies",    "transitions", "stop",
-        "start",     "fence",   "verify",  "unconfirmed", "settle",      "look_deadline",
-        "look_fall", "checks",  "cluster", "init",        "migrate",     "clean",
-        "alerts",    "own",     "needed",  "controls",    "resources",   NULL,
-    };
     struct policy *policy = host_policy(L);
     int index = lua_gettop(L), n_odd_times;
     const char *file = policy->file[1];
@@ -490,31 +345,27 @@ void table_read(lua_State *L)
     }
     policy->table_line = 1;
     limits_birth(L, index, &file, &policy->table_line);
-    table_keys(L, index, "policy", keys);
+    table_plain(L, index, "policy");
+    if (!table_bool(L, index, "completed", false)) { /* by policy() of lua/prelude.lua */
+        table_fail(L, index, "the file must return policy { … }, not a plain table");
+    }
     read_scalars(L, index);
     read_alerts(L, index);
     probes_read(L, index);
     resources_read(L, index);
     read_marks(L, index);
-    read_controls(L, index);
     read_list(L, index, GROUP_LIST_STOP, "stop");
     read_list(L, index, GROUP_LIST_START, "start");
     read_list(L, index, GROUP_LIST_FENCE, "fence");
-    read_list(L, index, GROUP_LIST_VERIFY, "verify");
-    if (policy->table.rules.list[GROUP_LIST_START].count == 0 ||
-        policy->table.rules.list[GROUP_LIST_STOP].count == 0) {
-        table_fail(L, index, "start and stop each want at least one action");
-    }
-    read_serving(L, index);
     find_seldom_probes(&policy->table);
-    if (lua_getfield(L, index, "fit") == LUA_TNIL) {
+    if (lua_getfield(L, index, "health") == LUA_TNIL) {
         lua_pop(L, 1);
     } else {
         lua_pop(L, 1);
-        policy->fit_ref = keep_function(L, index, "fit", "policy");
+        policy->fit_ref = keep_function(L, index, "health", "policy");
     }
     policy->table.rules.n_remedies =
-        read_rows(L, index, "remedies", GROUP_ACTIONS_MAX, read_remedy);
+        read_rows(L, index, "remediation", GROUP_ACTIONS_MAX, read_remedy);
     policy->table.n_transitions =
         read_rows(L, index, "transitions", POLICY_TRANSITIONS_MAX, read_transition);
     n_odd_times = policy->n_odd_times;

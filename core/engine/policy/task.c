@@ -157,7 +157,6 @@ static bool is_action(enum policy_entry entry)
     case POLICY_START:
     case POLICY_FENCE:
     case POLICY_REMEDY:
-    case POLICY_UNDO:
     case POLICY_RESOURCE_START:
     case POLICY_RESOURCE_STOP:
     case POLICY_RESOURCE_KILL:
@@ -165,7 +164,6 @@ static bool is_action(enum policy_entry entry)
         return true;
     case POLICY_PROBE:
     case POLICY_SERVING:
-    case POLICY_VERIFY:
     case POLICY_FENCE_STATUS:
     case POLICY_CHECK:
     case POLICY_COLUMN:
@@ -188,14 +186,16 @@ static const char *copy_of(const char *text)
 }
 
 /* A service that recovers for minutes answers on no port, and works on its data. */
-static void doubt_ports(struct policy_task *root, struct policy_result *result)
+static bool doubt_ports(struct policy_task *root, struct policy_result *result)
 {
     if (root->entry == POLICY_SERVING && result->outcome == GROUP_FAIL && root->asked_ports &&
         !root->asked_more) {
         root->policy->only_ports = true;
         result->outcome = GROUP_UNKNOWN;
         snprintf(root->text, sizeof root->text, "a silent port proves nothing");
+        return true;
     }
+    return false;
 }
 
 static void read_results(
@@ -210,7 +210,9 @@ static void read_results(
     } else {
         result->outcome = GROUP_UNKNOWN;
     }
-    doubt_ports(root, result);
+    if (doubt_ports(root, result)) {
+        return;
+    }
     if (root->text[0] == '\0' && root->nresults > 1 && lua_type(co, first + 1) == LUA_TSTRING) {
         snprintf(root->text, sizeof root->text, "%s", lua_tostring(co, first + 1));
     }
@@ -421,7 +423,6 @@ struct start { /* what a new root calls */
     int item_ref, node; /* item_ref is LUA_NOREF for the entries of resources */
     int index;
     int64_t span_ms;
-    bool surely; /* an action is run without a look before it */
     struct policy_task *task;
 };
 
@@ -440,7 +441,7 @@ static int make_root(lua_State *L)
     } else {
         lua_rawgeti(task->co, LUA_REGISTRYINDEX, start->item_ref);
         lua_rawgeti(task->co, LUA_REGISTRYINDEX, policy->node_ref[start->node]);
-        lua_pushboolean(task->co, start->surely);
+        lua_pushnil(task->co);
     }
     task_take(policy, task);
     start->task = task;
@@ -459,8 +460,6 @@ static int entry_item(
         [POLICY_START] = {HOST_ACT, GROUP_LIST_START},
         [POLICY_FENCE] = {HOST_ACT, GROUP_LIST_FENCE},
         [POLICY_FENCE_STATUS] = {HOST_STATUS, GROUP_LIST_FENCE},
-        [POLICY_VERIFY] = {HOST_VERIFY, GROUP_LIST_VERIFY},
-        [POLICY_UNDO] = {HOST_UNDO, GROUP_LIST_START},
     };
 
     switch (entry) {
@@ -469,8 +468,8 @@ static int entry_item(
         assert(index >= 0 && index < policy->table.rules.n_probes);
         return policy->probe_ref[index];
     case POLICY_SERVING:
-        *function = policy->table.rules.n_resources > 0 ? HOST_RESOURCE_STATUS : HOST_SERVING;
-        return policy->table.rules.n_resources > 0 ? LUA_NOREF : policy->serving_ref;
+        *function = HOST_RESOURCE_STATUS;
+        return LUA_NOREF;
     case POLICY_RESOURCE_START:
     case POLICY_RESOURCE_STOP:
     case POLICY_RESOURCE_KILL:
@@ -490,8 +489,6 @@ static int entry_item(
     case POLICY_START:
     case POLICY_FENCE:
     case POLICY_FENCE_STATUS:
-    case POLICY_VERIFY:
-    case POLICY_UNDO:
         break;
     default: /* set-up: setup.c */
         return setup_item(policy, entry, index, function);
@@ -507,7 +504,7 @@ static bool is_pure(const struct policy *policy, enum policy_entry entry, int in
     case POLICY_PROBE:
         return policy->pure_probes >> index & 1;
     case POLICY_SERVING:
-        return policy->pure_serving;
+        return true;
     default:
         return false;
     }
@@ -533,18 +530,6 @@ static bool is_ordered(const struct policy *policy, enum policy_entry entry, int
            group->hold != GROUP_HOLD_EPOCH;
 }
 
-/* A slow start looks like a service that is stopped. And a planned move has just been answered by a
- * server that served: after its first stop action each look is time in which nobody does. */
-static bool stops_surely(const struct group *group, int index, int node)
-{
-    const struct group_plan *plan = &group->plan[0];
-    bool planned = plan->kind == GROUP_PLAN_MOVE || plan->kind == GROUP_PLAN_FAILBACK;
-
-    return group->node[node].must_stop ||
-           (planned && plan->from == node && index > 0 && group->node[node].serving == GROUP_YES &&
-            plan->steps[plan->step].attempt == 1);
-}
-
 struct policy_task *policy_run(
     struct policy *policy, enum policy_entry entry, int index, int node, int64_t deadline_ms,
     policy_done_fn *done, void *arg, struct baton_error *error)
@@ -555,7 +540,6 @@ struct policy_task *policy_run(
 
     assert(policy->group != NULL);
     assert(node >= 0 && node < policy->site->n_nodes);
-    start.surely = entry == POLICY_STOP && stops_surely(policy->group, index, node);
     start.span_ms = deadline_ms > now_ms ? deadline_ms - now_ms : 0;
     start.item_ref = entry_item(policy, entry, index, &start.function);
     if (policy->n_tasks == POLICY_TASKS_MAX) {

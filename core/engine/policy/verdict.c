@@ -261,7 +261,7 @@ static enum baton_err ask_fit(
     } else {
         err = call(policy, policy->fit_ref, node, error);
         if (err == BATON_OK) {
-            err = take_answer(policy, "fit", verdict, error);
+            err = take_answer(policy, "health", verdict, error);
         }
         if (err != BATON_OK) {
             return err;

@@ -41,25 +41,9 @@ const char *explore_failure_name(enum explore_failure_kind kind)
 
 /* ---- The bound ---------------------------------------------------------------------------- */
 
-static int64_t action_ms(const struct group_action_rules *action)
-{
-    return action->attempts * (action->deadline_ms - action->patience_ms) + action->patience_ms +
-           (action->attempts - 1) * action->retry_ms;
-}
-
 int64_t explore_bound_ms(const struct policy_table *table, const struct run_peers *peers)
 {
-    const struct group_rules *rules = &table->rules;
-    int64_t act = 0;
-    int j;
-
-    for (j = 0; j < rules->list[GROUP_LIST_STOP].count; j++) {
-        act += action_ms(&rules->list[GROUP_LIST_STOP].action[j]);
-    }
-    for (j = 0; j < rules->list[GROUP_LIST_START].count; j++) {
-        act += action_ms(&rules->list[GROUP_LIST_START].action[j]);
-    }
-    return NOBODY_SERVES_MS + act + (peers != NULL ? 2 * peers->times.ttl_ms : 0);
+    return NOBODY_SERVES_MS + policy_move_ms(table) + (peers != NULL ? 2 * peers->times.ttl_ms : 0);
 }
 
 /* ---- Stems ---------------------------------------------------------------------------------- */

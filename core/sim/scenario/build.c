@@ -150,30 +150,19 @@ static void move_thing(struct sim *sim, const char *thing)
     }
 }
 
-/* Things that the policy's start brings up. False: it declares none. */
-static bool move_declared(struct run *run, const struct policy *policy, bool *address)
+/* Faults may name the start and the stop of a resource. */
+static void declare_effects(struct sim *sim, const char *thing)
 {
-    const struct group_list_rules *start = &policy_table(policy)->rules.list[GROUP_LIST_START];
-    bool declared = false;
-    int i;
+    char effect[SIM_NAME_MAX];
 
-    for (i = 0; i < start->count; i++) {
-        const char *effect = policy_effect(policy, POLICY_START, i);
-        const char *dot = effect != NULL ? strrchr(effect, '.') : NULL;
-        char thing[SIM_NAME_MAX];
-
-        if (dot != NULL && dot > effect) {
-            snprintf(thing, sizeof thing, "%.*s", (int)(dot - effect), effect);
-            move_thing(run->sim, thing);
-            *address |= sim_is_address(thing);
-            declared = true;
-        }
-    }
-    return declared;
+    snprintf(effect, sizeof effect, "%s.start", thing);
+    sim_declares(sim, effect);
+    snprintf(effect, sizeof effect, "%s.stop", thing);
+    sim_declares(sim, effect);
 }
 
-/* Before the first request: what goes where the baton goes, and who has it. Where the policy
- * declares nothing, what every group has; a floating address that it leaves alone is up on
+/* Before the first request: what goes where the baton goes, and who has it. A floating address
+ * that is no resource is up on
  * every node, as all is that it does not move. */
 void build_on_stage(struct run *run, const struct policy *policy)
 {
@@ -190,13 +179,12 @@ void build_on_stage(struct run *run, const struct policy *policy)
             run->sim, table->resource[i].thing, table->resource[i].port,
             table->rules.resource[i].exclusive);
     }
-
-    if (!move_declared(run, policy, &address)) {
-        sim_moves_with_baton(run->sim, "service");
-        if (floats) {
-            move_thing(run->sim, "address");
-        }
-    } else if (floats && !address) {
+    for (i = 0; i < table->rules.n_resources; i++) {
+        declare_effects(run->sim, table->resource[i].thing);
+        move_thing(run->sim, table->resource[i].thing);
+        address |= sim_is_address(table->resource[i].thing);
+    }
+    if (floats && !address) {
         for (i = 0; i < run->site.n_nodes; i++) {
             for (int j = 0; j < run->sim->n_addresses; j++) {
                 sim_thing(&run->sim->node[i], run->sim->address[j].thing)->up = true;

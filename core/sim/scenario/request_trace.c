@@ -6,12 +6,11 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Does it change something? Like the fencing token, the stop list that Baton leaves on a node for
- * its shutdown does not count: it touches no resource. */
+/* Does it change something? Like the fencing token, housekeeping does not count. */
 bool request_trace_changes(const struct world_request *asked)
 {
     if (world_effect(asked) != NULL) {
-        return strcmp(world_effect(asked), "shutdown.prepare") != 0;
+        return asked->kind != WORLD_EXEC || !asked->u.exec.housekeeping;
     }
     switch (asked->kind) {
     case WORLD_EXEC:

@@ -5,4 +5,5 @@
 configure_database
 check_policy || exit 2
 configure_database windows
-! check_policy || fail "policy check accepts the policy"
+! check_policy >output 2>&1 || fail "policy check accepts the policy"
+grep "runs only on linux" output || fail "policy check gives another reason: $(cat output)"

@@ -140,24 +140,17 @@ static void run_dry(
 
 static void record_actions(struct recorder *recorder, struct policy *policy, int node)
 {
-    static const struct {
-        enum policy_entry entry;
-        enum group_list list;
-    } rows[] = {
-        {POLICY_STOP, GROUP_LIST_STOP},   {POLICY_START, GROUP_LIST_START},
-        {POLICY_UNDO, GROUP_LIST_START},  {POLICY_VERIFY, GROUP_LIST_VERIFY},
-        {POLICY_FENCE, GROUP_LIST_FENCE}, {POLICY_FENCE_STATUS, GROUP_LIST_FENCE},
-    };
     const struct group_rules *rules = &policy_table(policy)->rules;
 
-    for (size_t row = 0; row < sizeof rows / sizeof rows[0]; row++) {
-        const struct group_list_rules *list = &rules->list[rows[row].list];
-
-        for (int i = 0; i < list->count; i++) {
-            if (rows[row].entry != POLICY_UNDO || list->action[i].has_undo) {
-                run_dry(recorder, policy, node, rows[row].entry, i);
-            }
-        }
+    for (int i = 0; i < rules->n_resources; i++) {
+        run_dry(recorder, policy, node, POLICY_RESOURCE_START, i);
+        run_dry(recorder, policy, node, POLICY_RESOURCE_STOP, i);
+        run_dry(recorder, policy, node, POLICY_RESOURCE_KILL, i);
+    }
+    run_dry(recorder, policy, node, POLICY_SYNC, 0);
+    for (int i = 0; i < rules->list[GROUP_LIST_FENCE].count; i++) {
+        run_dry(recorder, policy, node, POLICY_FENCE, i);
+        run_dry(recorder, policy, node, POLICY_FENCE_STATUS, i);
     }
     for (int i = 0; i < rules->n_remedies; i++) {
         run_dry(recorder, policy, node, POLICY_REMEDY, i);

@@ -38,12 +38,10 @@ static const struct config_group *policy_command_find_group(
 
 static bool takes_address(const struct policy *policy)
 {
-    int i;
+    const struct policy_table *table = policy_table(policy);
 
-    for (i = 0; i < policy_table(policy)->rules.list[GROUP_LIST_START].count; i++) {
-        const char *effect = policy_effect(policy, POLICY_START, i);
-
-        if (effect == NULL || strncmp(effect, "address.", strlen("address.")) == 0) {
+    for (int i = 0; i < table->rules.n_resources; i++) {
+        if (table->resource[i].address) {
             return true;
         }
     }
@@ -59,7 +57,7 @@ static void narrow_example(const struct args *args, const char *lua, struct site
         .file = args->word[0], .lua_directory = lua, .site = site, .world = loader_world()};
     struct policy *policy = NULL;
 
-    if (loader_policy(&want, &policy, NULL) != BATON_OK || takes_address(policy)) {
+    if (loader_policy(&want, &policy, NULL) == BATON_OK && takes_address(policy)) {
         policy_free(policy);
         return;
     }
@@ -77,18 +75,16 @@ static void narrow_example(const struct args *args, const char *lua, struct site
 static json_t *action_json(const struct group_action_rules *action)
 {
     return json_pack(
-        "{s:s,s:I,s:i,s:I,s:b}", "name", action->name, "deadline_ms",
-        (json_int_t)action->deadline_ms, "attempts", action->attempts, "retry_ms",
-        (json_int_t)action->retry_ms, "undo", action->has_undo);
+        "{s:s,s:I,s:i,s:I}", "name", action->name, "deadline_ms", (json_int_t)action->deadline_ms,
+        "attempts", action->attempts, "retry_ms", (json_int_t)action->retry_ms);
 }
 
 static json_t *policy_json(const struct policy *policy)
 {
-    static const char *const lists[GROUP_LISTS] = {"stop", "start", "fence", "verify"};
     const struct policy_table *table = policy_table(policy);
     json_t *object = json_pack("{s:b,s:s}", "ok", 1, "file", policy_file(policy));
     json_t *array = json_array();
-    int i, j;
+    int i;
 
     for (i = 0; i < table->rules.n_probes; i++) {
         const struct group_probe_rules *probe = &table->rules.probe[i];
@@ -113,14 +109,20 @@ static json_t *policy_json(const struct policy *policy)
     for (i = 0; i < table->rules.n_remedies; i++) {
         json_array_append_new(array, action_json(&table->rules.remedy[i].action));
     }
-    json_object_set_new(object, "remedies", array);
-    for (i = 0; i < GROUP_LISTS; i++) {
-        array = json_array();
-        for (j = 0; j < table->rules.list[i].count; j++) {
-            json_array_append_new(array, action_json(&table->rules.list[i].action[j]));
-        }
-        json_object_set_new(object, lists[i], array);
+    json_object_set_new(object, "remediation", array);
+    array = json_array();
+    for (i = 0; i < table->rules.n_resources; i++) {
+        const struct group_resource_rules *resource = &table->rules.resource[i];
+
+        json_array_append_new(
+            array, json_pack("{s:s,s:s}", "kind", resource->kind, "name", resource->name));
     }
+    json_object_set_new(object, "resources", array);
+    array = json_array();
+    for (i = 0; i < table->rules.list[GROUP_LIST_FENCE].count; i++) {
+        json_array_append_new(array, action_json(&table->rules.list[GROUP_LIST_FENCE].action[i]));
+    }
+    json_object_set_new(object, "fence", array);
     json_object_set_new(
         object, "unconfirmed", json_string(table->rules.fence_unconfirmed ? "fence" : "hold"));
     return object;
@@ -146,7 +148,7 @@ static void print_actions(const json_t *object, const char *key)
                 ", up to %lld times, %s apart", (long long)int_at(action, "attempts"),
                 date_span(int_at(action, "retry_ms"), age, sizeof age));
         }
-        printf("%s\n", bool_at(action, "undo") ? ", can be undone" : "");
+        printf("\n");
     }
 }
 
@@ -156,7 +158,12 @@ static void print_policy(const json_t *object, const char *how)
     char every[64], timeout[64];
     size_t i;
 
-    printf("%s: %s\n  probes\n", text_at(object, "file"), how);
+    printf("%s: %s\n  resources\n", text_at(object, "file"), how);
+    json_array_foreach(json_object_get(object, "resources"), i, item)
+    {
+        printf("    %zu. %s %s\n", i + 1, text_at(item, "kind"), text_at(item, "name"));
+    }
+    printf("  probes\n");
     json_array_foreach(json_object_get(object, "probes"), i, item)
     {
         printf(
@@ -174,10 +181,7 @@ static void print_policy(const json_t *object, const char *how)
             "    %s -> %s (line %lld)\n", text_at(item, "from"), text_at(item, "to"),
             (long long)int_at(item, "line"));
     }
-    print_actions(object, "remedies");
-    print_actions(object, "stop");
-    print_actions(object, "start");
-    print_actions(object, "verify");
+    print_actions(object, "remediation");
     print_actions(object, "fence");
     printf("  a node that can't be confirmed out: %s\n", text_at(object, "unconfirmed"));
 }

@@ -148,12 +148,13 @@ static void look_at_fit(struct lint *lint)
     if (lint->fit_says_nothing) {
         lint_report(
             lint, place_of_function(lint, lint->policy->fit_ref),
-            "fit ends without a return, which counts as \"can't say\": such a node neither takes "
+            "health ends without a return, which counts as \"can't say\": such a node neither "
+            "takes "
             "over nor is given up; end every path with return true or return false");
     } else if (lint->fit_says_nil && !lint->fit_says_yes) {
         lint_report(
             lint, place_of_function(lint, lint->policy->fit_ref),
-            "fit returns nil and never true, so no node takes over; if a function that it calls "
+            "health returns nil and never true, so no node takes over; if a function that it calls "
             "ends without a return, add one");
     }
 }
@@ -356,7 +357,8 @@ static void cut_off(struct lint *lint)
     }
 }
 
-/* Does `serving` say no if one of its commands gets no answer, or if nothing at all does? */
+/* Does the status say "stopped" if one of its commands gets no answer, or if nothing at all does?
+ */
 static bool takes_silence_for_no(struct lint *lint, int *line)
 {
     struct host_dry dry = {0};
@@ -378,28 +380,25 @@ static bool takes_silence_for_no(struct lint *lint, int *line)
     return false;
 }
 
-static void look_at_serving(struct lint *lint)
+static void check_status(struct lint *lint)
 {
     struct policy *policy = lint->policy;
     int line = 0;
 
-    if (policy->plain_look) {
-        return;
-    }
     set_stage(lint, 0);
     if (takes_silence_for_no(lint, &line)) {
         lint_report(
-            lint,
-            line > 0 ? (struct host_place){1, line} : place_of_function(lint, policy->serving_ref),
-            "serving takes \"no answer\" for \"stopped\": a server that is only unreachable is "
-            "confirmed out, and two may serve; return nil if there is no answer, for example by "
-            "returning the result of node:exec itself, not its .ok");
+            lint, lint_place(lint, (struct host_place){1, line}),
+            "a status takes \"no answer\" for \"stopped\": a server that is only unreachable "
+            "counts as "
+            "stopped, and two may serve; return nil if the result of a request is unknown");
     }
     clear_stage(lint);
     if (policy->only_ports) {
         lint_report(
             lint, lint_table_place(lint),
-            "serving says no if only a port does not answer, which does not count: a service that "
+            "a status says \"stopped\" if only a port does not answer, which does not count: a "
+            "service that "
             "is starting or hangs does the same; ask for its unit or process, by node:exec");
     }
 }
@@ -407,12 +406,6 @@ static void look_at_serving(struct lint *lint)
 /* Scripts give their timeouts and sleeps only when they run. */
 static void run_scripts(struct lint *lint)
 {
-    static const enum policy_entry entries[GROUP_LISTS] = {
-        [GROUP_LIST_STOP] = POLICY_STOP,
-        [GROUP_LIST_START] = POLICY_START,
-        [GROUP_LIST_FENCE] = POLICY_FENCE,
-        [GROUP_LIST_VERIFY] = POLICY_VERIFY,
-    };
     struct policy *policy = lint->policy;
     const struct group_rules *rules = &policy->table.rules;
 
@@ -422,10 +415,13 @@ static void run_scripts(struct lint *lint)
             dry_run(policy, POLICY_PROBE, i, &(struct host_dry){0});
         }
     }
-    for (int list = 0; list < GROUP_LISTS; list++) {
-        for (int i = 0; i < rules->list[list].count; i++) {
-            dry_run(policy, entries[list], i, &(struct host_dry){0});
-        }
+    for (int i = 0; i < rules->n_resources; i++) {
+        dry_run(policy, POLICY_RESOURCE_START, i, &(struct host_dry){0});
+        dry_run(policy, POLICY_RESOURCE_STOP, i, &(struct host_dry){0});
+        dry_run(policy, POLICY_RESOURCE_KILL, i, &(struct host_dry){0});
+    }
+    for (int i = 0; i < rules->list[GROUP_LIST_FENCE].count; i++) {
+        dry_run(policy, POLICY_FENCE, i, &(struct host_dry){0});
     }
     for (int i = 0; i < rules->n_remedies; i++) {
         dry_run(policy, POLICY_REMEDY, i, &(struct host_dry){0});
@@ -456,11 +452,11 @@ int lint_policy(struct policy *policy, const char *source, lint_found_fn *found,
     look_at_fit(&lint);
     lint_rules_and_probes(&lint);
     look_at_guards(&lint);
-    look_at_serving(&lint);
+    check_status(&lint);
     run_scripts(&lint);
     lint.count += time_units_warn(policy, source, found, arg);
     lint.count += setting_warn(policy, source, found, arg);
-    lint_actions(&lint);
+    lint_remediation(&lint);
     memory_free(lint.fx);
     return lint.count;
 }

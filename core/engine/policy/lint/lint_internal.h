@@ -10,7 +10,7 @@ struct lint {
     void *arg;
     int count;
     uint32_t read;         /* probes that some verdict read */
-    uint32_t read_fit;     /* probes that `fit` read */
+    uint32_t read_fit;     /* probes that `health` read */
     uint32_t bare;         /* probes that are taken for a condition, and that has been said */
     bool fit_says_yes;     /* in some situation */
     bool fit_says_nil;     /* without a reason, though no probe was unknown */
@@ -33,7 +33,7 @@ struct host_place lint_place(const struct lint *lint, struct host_place place);
 /* Reports on rules, address and probes. The verdicts must have run: it asks what they read. */
 void lint_rules_and_probes(struct lint *lint);
 
-/* Reports on remedies, stop actions and start actions. */
-void lint_actions(struct lint *lint);
+/* Reports on the limits of each remediation. */
+void lint_remediation(struct lint *lint);
 
 #endif

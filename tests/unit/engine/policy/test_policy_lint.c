@@ -110,7 +110,7 @@ static const char *policy_with(const char *keys)
         "local function state(r) return r.ok and 'running' or r.failed and 'stopped' or nil end\n"
         "local up = action { name = 'up', run = run, effect = 'address.add' }\n"
         "local function kind(own) return require('resource').new { kind = 'test', address = true, "
-        "name = own.name or 'r', thing = own.thing or 'address', start = own.start or run, "
+        "name = own.name or 'r', thing = 'address', start = own.start or run, "
         "stop = own.stop or run, kill = own.kill, status = own.status or { 'true' } } end\n"
         "return policy {\n"
         "defaults = false,\n"
@@ -133,13 +133,13 @@ static const char *policy_with(const char *keys)
 static const struct {
     const char *keys, *place, *words;
 } odd[] = {
-    {"resources = kind { thing = 'service:db' },",
-     "test.lua:6: ", "the group has a floating address, and no "},
+    {"resources = require('systemd').unit 'db',",
+     "test.lua:6: ", "the group has a floating address, and no resource moves it"},
     {"\nprobes = { smtp = probe.smtp { every = 0.2, timeout = 0.2 } },",
      "test.lua:10: ", "probe smtp: timeout = 0.2 is not below every = 0.2"},
     {"probes = { smtp = probe.smtp { fall = 1 } },", "test.lua:9: ", "probe smtp: with fall = 1"},
     {"probes = { smtp = probe.smtp {},\n imap = probe.imap {} },",
-     "test.lua:10: ", "probe imap: neither fit nor a guard or remedy ever reads it"},
+     "test.lua:10: ", "probe imap: neither health nor a guard or remediation ever reads it"},
     {"look_fall = 1,", "test.lua:6: ", "look_fall = 1"},
     {"transitions = {\n{ from = 'Standby', to = 'FailingBack', when = preferred_fit_for(0) } },",
      "test.lua:10: ", "this failback is wanted (\"server01 preferred, fit for 0 s\") as soon as"},
@@ -150,7 +150,8 @@ static const struct {
      "attempts = 3, within = 20 } },",
      "test.lua:3: ", "remedy up: 3 attempts of up to 10 s do not fit into within = 20"},
     {"resources = kind { status = function() return state(tcp { host = 'x', port = 25 }) end },",
-     "test.lua:6: ", "serving says no if only a port does not answer, which does not count"},
+     "test.lua:6: ",
+     "a status says \"stopped\" if only a port does not answer, which does not count"},
     {"health = function(node)\nreturn node.smtp.ok and node.nonsense end,",
      "test.lua:10: ", "a verdict raises an error, and the group would hold: "},
 };
@@ -159,13 +160,13 @@ static const struct {
 static const struct {
     const char *keys, *start;
 } mistakes[] = {
-    {"\nhealth = function(node) local ok = node.smtp.ok end,", "10: fit ends without a return"},
+    {"\nhealth = function(node) local ok = node.smtp.ok end,", "10: health ends without a return"},
     {"health = function(node) if node.smtp.failed then return false end end,",
-     "9: fit ends without a return"},
+     "9: health ends without a return"},
     {"health = function(node) if node.smtp.ok then return true end end,",
-     "9: fit ends without a return"},
+     "9: health ends without a return"},
     {"health = function(node) return (function() local _ = node.smtp.ok end)() and true end,",
-     "9: fit returns nil and never true"},
+     "9: health returns nil and never true"},
     {"health = function(node)\nreturn node.smtp and true end,",
      "10: node.smtp is the probe, not its"},
     {"health = function(node)\nreturn node.smtp end,", "10: node.smtp is the probe"},
@@ -188,6 +189,7 @@ static const struct {
      "10: holder_unfit_for: 5000 looks like milliseconds"},
     {"resources = kind { start = function(node)\nsleep(250) end },",
      "10: sleep: 250 looks like milliseconds"},
+    {"resources = kind { kill = function(node)\nsleep(250) end },", "10: sleep: 250 looks like"},
     {"resources = kind { stop = function(node)\nsleep(250) end },",
      "10: sleep: 250 looks like milliseconds"},
     {"resources = kind { status = function(node)\n"
@@ -195,15 +197,15 @@ static const struct {
      "10: timeout: 2000 looks like milliseconds"},
     {"resources = kind { status = function(node)\n"
      "return node:exec { command = { 'x' } }.ok and 'running' or 'stopped' end },",
-     "10: serving takes \"no answer\" for \"stopped\""},
+     "10: a status takes \"no answer\" for \"stopped\""},
     {"resources = kind { status = function() return state(http { url = 'http://x' }) end },",
-     "9: serving takes \"no answer\""},
+     "9: a status takes \"no answer\""},
     {"resources = kind { status = function(node) return state(node.smtp) end },",
-     "6: serving takes \"no answer\""},
+     "6: a status takes \"no answer\""},
     /* It shows only if the other resource gets its answer. */
     {"resources = { kind { name = 'a', status = function(node) return state(run(node)) end },\n"
      "kind { status = function(n) return state(n:exec { command = { 'x' } }) or 'stopped' end } },",
-     "10: serving takes \"no answer\""},
+     "10: a status takes \"no answer\""},
 };
 
 FIXTURE(.set_up = set_up, .tear_down = tear_down)

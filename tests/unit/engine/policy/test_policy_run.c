@@ -421,6 +421,7 @@ TEST(that_a_port_does_not_answer_is_no_proof_that_the_service_is_down)
     end = fake_task(POLICY_SERVING, 0, 0, 1000);
     ck_assert_int_eq(end.result.outcome, GROUP_UNKNOWN);
     ck_assert_str_eq(end.detail, "a silent port proves nothing");
+    ck_assert_ptr_null(end.result.status);
 }
 
 /* A slow start shows nothing for minutes, and would go on beside the next server. */

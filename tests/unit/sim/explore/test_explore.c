@@ -530,11 +530,11 @@ TEST(the_bound_comes_from_the_rules)
     int64_t least;
 
     ck_assert_ptr_nonnull(table);
-    least = 120000;
+    least = 120000 + 30000;
     ck_assert_int_eq(explore_bound_ms(table, NULL), least);
-    table->rules.list[GROUP_LIST_START].count = 1;
-    table->rules.list[GROUP_LIST_START].action[0] =
-        (struct group_action_rules){.deadline_ms = 10000, .attempts = 2, .retry_ms = 1000};
+    table->rules.n_resources = 1;
+    table->rules.resource[0].start_timeout_ms = 3000;
+    table->rules.resource[0].stop_timeout_ms = 2000;
     ck_assert_int_eq(explore_bound_ms(table, NULL), least + 21000);
     ck_assert_int_eq(
         explore_bound_ms(table, &(struct run_peers){.times = lease_times_default()}),
