@@ -222,9 +222,7 @@ end
 
 local function restart_service(list, name, node)
     local r = list.services[name]
-    if list.probes[name].port and node[name].latency < HANG and list.host.ask(list.probes[name], node) then
-        return true -- The cause, such as a full disk, is gone.
-    elseif requirements.is_doubtful(list, name) and resource.status(r, node) == "running"
+    if requirements.is_doubtful(list, name) and resource.status(r, node) == "running"
         or fails_everywhere(name, r) then
         return false, ("not restarted: %s runs, and %s fails on all servers alike"):format(r.name, name)
     end
@@ -238,12 +236,17 @@ local function restart_service(list, name, node)
     return resource.start(r, node)
 end
 
+-- The cause, such as a full disk, may be gone. To ask a service that hangs would take too long.
+local function passes_again(list, name, node)
+    return list.probes[name].port and node[name].latency < HANG and list.host.ask(list.probes[name], node)
+end
+
 local function restart_failed_services(list, node)
     local restarted = {}
     while true do -- Probes do not all fail at the same moment.
         local settled = true
         for name, r in pairs(list.services) do
-            if node[name].failed and not restarted[r] then
+            if node[name].failed and not restarted[r] and not passes_again(list, name, node) then
                 restarted[r] = true
                 local done, why = restart_service(list, name, node)
                 if not done then

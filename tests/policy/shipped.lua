@@ -15,9 +15,8 @@ local function load_policy(file, options)
     host.node "server02"
     local spec = host.load("policies/" .. file)
     local list = host.require "defaults".complete(spec, { changed = function() end, ask = function() end })
-    for name in pairs(spec.probes) do
-        list.passed[name] = true
-    end
+    local record = { old = {} }
+    list.start_record, list.has_passed = function() return record end, function() return true end
     return host, spec, list
 end
 
@@ -180,7 +179,7 @@ test("postfix: a probe that has never passed on any node only warns", function()
     node_of(host, policy, "server01", { holds = true, imap = refused })
     local standby = node_of(host, policy, "server02", { imap = refused })
     equal((policy.health(standby)), false)
-    list.passed.imap = nil
+    list.has_passed = function(_, name) return name ~= "imap" end
     equal(policy.health(standby), true)
 end)
 
