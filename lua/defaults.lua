@@ -138,6 +138,9 @@ local function add_requirements(list, requires, set)
                 table.insert(list.required, probe_name)
             end
             list.other_ports[item.port or 0] = true
+            for _, verb in ipairs { "start", "stop" } do -- The simulator learns of a service from declared effects.
+                action { name = verb, effect = item.thing .. "." .. verb, run = function() end }
+            end
         elseif item and item.kind == "clock" then
             list.probes[name], list.bars_takeover[name] = item, true
         elseif item then
