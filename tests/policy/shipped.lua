@@ -223,7 +223,7 @@ local function addresses_of(group, ...)
     for i, address in ipairs { ... } do
         host.node("server0" .. i, { address = address })
     end
-    for _, one in ipairs(host.require "preflight".checks({}, {})) do
+    for _, one in ipairs(host.require "preflight".checks({ probes = {}, resources = {} }, {})) do
         if one.name == "addresses" then
             return one.run()
         end
@@ -244,7 +244,7 @@ test("an IPv4 floating address must not become the source of outgoing connection
             lines[i] = ("2: eth0    inet %s scope global %s eth0\n"):format(address:match "(%S+) ?(.*)")
         end
         host.node("server01", { address = "10.9.0.1" })
-        for _, one in ipairs(host.require "preflight".checks({}, {})) do
+        for _, one in ipairs(host.require "preflight".checks({ probes = {}, resources = {} }, {})) do
             if one.name == "source-address" then
                 local so, _, advice = one.run { address = "10.9.0.1",
                     exec = function() return { ok = true, out = table.concat(lines) } end }

@@ -154,8 +154,10 @@ static void start_hot(void)
 {
     sim_moves_with_baton(sim, "address");
     sim_serves_at_start(sim, 0);
-    up(0, "service", true);
-    up(1, "service", true);
+    for (int node = 0; node < 2; node++) {
+        up(node, "service:postfix", true);
+        up(node, "service:dovecot", true);
+    }
     start("postfix-floating-ip.lua");
 }
 
