@@ -20,6 +20,8 @@ local defaults = {}
 
 local on_windows = group.nodes[1] ~= nil and remote.is_windows(group.nodes[1])
 
+local ADDRESS_TIMEOUT = 10 -- seconds for its start or stop
+
 -- The settings of every policy. Times are seconds; fall and rise are results in a row.
 local SETTINGS = {
     sudo             = false, -- true if the ssh user is not root and needs sudo
@@ -361,8 +363,8 @@ end
 
 -- Other remediation may be that of a requirement, which must run while the requirement fails.
 local function restarts_resources(item)
-    return type(item) == "table" and type(item.when) == "function" and type(item.run) == "table"
-        and item.run.effect == "service.restart"
+    return type(item) == "table" and type(item.when) == "function"
+        and (item.run == "restart" or type(item.run) == "table" and item.run.effect == "service.restart")
 end
 
 -- The whole ---------------------------------------------------------------------------------------------------
@@ -417,7 +419,8 @@ function defaults.complete(spec, host)
         end
     end
     for _, r in ipairs(list) do
-        r.start_timeout, r.stop_timeout = r.start_timeout or set.deadline, r.stop_timeout or set.deadline
+        local seconds = set.deadline or r.address and ADDRESS_TIMEOUT or nil
+        r.start_timeout, r.stop_timeout = r.start_timeout or seconds, r.stop_timeout or seconds
     end
     complete_probes(list, spec, set, wanted)
     local items = spec.remediation or {}
@@ -445,6 +448,7 @@ function defaults.complete(spec, host)
     spec.unconfirmed, spec.settle = spec.unconfirmed or set.unconfirmed, spec.settle or set.settle
     spec.status_every = spec.status_every or set.every
     spec.look_deadline = spec.look_deadline or set.look_deadline
+    spec.start_attempts = set.start_attempts
     resource.status_timeout = spec.look_deadline * 0.98 -- The request ends first, so its own error is reported.
     -- A peer whose disk is full can't record a move, and steps down only if it does not serve.
     spec.own = concat(list.own, { group.peers and list.probes.disk and not next(list.services) and "disk" or nil })

@@ -460,34 +460,6 @@ end
 
 local resources -- the policy's ResourceList
 
-local STOP_TIMEOUT, KILL_TIMEOUT, SYNC_TIMEOUT = 60, 10, 30 -- seconds
-
--- The lists of actions that the engine runs, derived from the resources.
-local function derive_actions(spec, list)
-    local set, order = list.settings, list:stop_order()
-    spec.start, spec.stop = {}, {}
-    for i, r in ipairs(list) do
-        local seconds = r.start_timeout or set.deadline or r.address and 10 or require("resource").DEFAULT_TIMEOUT
-        spec.start[i] = action {
-            name = ("start " .. r.name):sub(1, 63), effect = r.thing .. ".start", deadline = seconds,
-            attempts = set.start_attempts, run = function(node) return list:start(i, node, seconds) end,
-        }
-    end
-    for place, i in ipairs(order) do
-        local r = list[i]
-        local seconds = r.stop_timeout or set.deadline or r.address and 10 or STOP_TIMEOUT
-        spec.stop[place] = action {
-            name = ("stop " .. r.name):sub(1, 63), effect = r.thing .. ".stop",
-            deadline = seconds + (r.kill ~= r.stop and KILL_TIMEOUT or 0),
-            run = function(node) return list:stop_or_kill(i, node, seconds) end,
-        }
-    end
-    if group.share and not is_windows(group.nodes[1]) and list:has_writer() then
-        spec.stop[#order + 1] = action { name = "sync the share", deadline = SYNC_TIMEOUT,
-            run = function(node) return list:sync(node, SYNC_TIMEOUT) end }
-    end
-end
-
 local POLICY_KEYS = { "resources", "requires", "probes", "warn_only", "health", "remediation", "transitions", "fence",
     "unconfirmed", "alerts", "settings", "defaults", "settle", "status_every", "look_deadline", "look_fall", "checks",
     "cluster", "init", "migrate", "clean" }
@@ -537,7 +509,6 @@ function policy(fields)
         error(list, 0)
     end
     resources = list
-    derive_actions(spec, list)
     spec.completed = true
     return spec
 end

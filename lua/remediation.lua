@@ -15,7 +15,6 @@ local MOUNT = script_file "resource/mount.sh"
 local REFUSAL     = 400 -- from this value of a probe on, the service runs and refuses its work with that code
 local NOT_MOUNTED = 2   -- the value of probe.share then
 local HANG        = 5   -- seconds; a probe that fails later has waited for a service that hangs
-local STOP_MAX    = 60  -- seconds before a kill, unless a stop timeout is configured
 local LAST_RESORT = 30  -- seconds; a node that could take over has done so by then
 
 local function is_failing(observed)
@@ -35,17 +34,6 @@ local function find_obstacle(list, node)
     end
 end
 
--- Waits until the scheduled probes agree, so that a repair that helps never ends in a move.
-local function await_probes(node, names)
-    for _, name in ipairs(names) do
-        while node[name].failed or node[name].last == "failed" do
-            resource.note(("waiting for the probe %s: %s"):format(name, node[name].detail))
-            sleep(0.1)
-        end
-    end
-    return true
-end
-
 local function find_first_broken(list, node)
     local broken, why = list:find_broken(node, false)
     for i = 1, broken or #list do
@@ -61,45 +49,9 @@ local function find_first_broken(list, node)
     return broken, why
 end
 
--- Stops in reverse order back to the resource `first`, and starts from there.
-local function restart_from(list, node, first)
-    local names = {}
-    for _, i in ipairs(list:stop_order(first)) do
-        local done, why = list:stop_or_kill(i, node,
-            list[i].stop_timeout or math.min(list:timeout("stop", i, node), STOP_MAX))
-        if not done then
-            return done, why
-        end
-    end
-    for i = 1, #list do
-        local seen = list.seen[node][i]
-        if i >= first or seen and seen.state == "stopped" then
-            local done, why = list:start(i, node)
-            if not done then
-                return done, why
-            end
-            table.move(list.probes_of[i], 1, #list.probes_of[i], #names + 1, names)
-        end
-    end
-    for i = #names, 1, -1 do
-        if not list:has_passed(names[i]) then
-            table.remove(names, i)
-        end
-    end
-    return await_probes(node, (fitness.unexplained(node, names, list.taken)))
-end
-
-local function longest_restart(resources)
-    local seconds = 0
-    for _, r in ipairs(resources) do
-        seconds = math.max(seconds, (r.start_timeout or resource.DEFAULT_TIMEOUT) + (r.stop_timeout or 0))
-    end
-    return seconds
-end
-
 --- Repair the active node: stop in reverse order back to the first broken resource, and start from there.
 ---@param spec? { attempts?: integer, within?: number, deadline?: number }  so many restarts (1) within so many
----  seconds (600); then the node may be given up. deadline: seconds for one; the resources' timeouts if missing
+---  seconds (600); then the node may be given up. deadline: seconds for each start; the resource's timeout if missing
 function remediation.restart(spec)
     spec = spec or {}
     return function(list)
@@ -113,17 +65,7 @@ function remediation.restart(spec)
                 end
                 return first ~= nil, why or "nothing to restart"
             end,
-            run = action {
-                name = "restart in place", effect = "service.restart",
-                deadline = spec.deadline or list.restart_deadline or longest_restart(list),
-                run = function(node)
-                    local first = find_first_broken(list, node)
-                    if not first then
-                        return true, "it works again"
-                    end
-                    return restart_from(list, node, first)
-                end,
-            },
+            name = "restart in place", run = "restart", deadline = spec.deadline or list.restart_deadline,
         }
     end
 end
@@ -137,25 +79,10 @@ function remediation.put_address_back(spec)
             on = "holder", attempts = spec.attempts or 2, within = spec.within or 600,
             when = function(node)
                 local lost, why = list:find_broken(node, true)
+                lost = not list:find_broken(node, false) and lost or nil
                 return lost ~= nil, lost and "the address is lost: " .. why or "no address is lost"
             end,
-            run = action {
-                name = "put the floating address back", effect = "address.add", deadline = 30,
-                run = function(node)
-                    for i, r in ipairs(list) do
-                        local seen = list.seen[node][i]
-                        -- A cancelled move has also stopped what is not exclusive, and that is safe to start.
-                        if r.address and not (seen and seen.state == "running")
-                            or not r.exclusive and seen and seen.state == "stopped" then
-                            local done, why = list:start(i, node, nil, true)
-                            if not done then
-                                return done, why
-                            end
-                        end
-                    end
-                    return true
-                end,
-            },
+            name = "put the floating address back", run = "restart",
         }
     end
 end
@@ -166,7 +93,7 @@ end
 function remediation.mount(name, path)
     return function(list)
         return {
-            on = "any", attempts = 1, within = 30,
+            on = "any", attempts = 1, within = 30, requirement = true,
             when = function(node)
                 local login = list.login and node[list.login]
                 return is_failing(node[name]) and node[name].value == NOT_MOUNTED and (not login or login.ok),
@@ -268,6 +195,7 @@ function remediation.restart_required(spec)
     return function(list)
         return {
             on = spec.standby and "any" or "holder", attempts = spec.attempts, within = spec.within,
+            requirement = true,
             when = function(node)
                 local names = node.holds == not spec.standby and failing_services(node, list.services) or {}
                 if #names == 0 then
@@ -297,7 +225,7 @@ end
 function remediation.start_required()
     return function(list)
         return {
-            on = "holder", attempts = 1, within = 60,
+            on = "holder", attempts = 1, within = 60, requirement = true,
             when = function(node)
                 for _, name in ipairs(failing_services(node, list.services)) do
                     local seen = node[name]

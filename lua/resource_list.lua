@@ -166,7 +166,7 @@ function List:record(node, i, status)
         self.host.changed()
     end
     self.seen[node][i] = { state = state, since = since, count = count, detail = status.detail,
-        unready = status.unready, timeout = timeout, stop_timeout = status.stop_timeout,
+        unready = status.unready, timeout = timeout,
         awaits_probe = state == "starting" or state == "running" and old.awaits_probe and now() - since < timeout }
 end
 
@@ -187,9 +187,11 @@ function List:apply_probes(node, i, status)
             waiting = name
         elseif observed.failed and observed.last == "failed" then
             status.state, status.detail = "failed", ("the probe %s has failed: %s"):format(name, observed.detail)
+            status.by_probe = true
         end
     end
     if waiting then
+        status.by_probe = nil
         status.state, status.detail = "starting", ("waiting for the probe %s"):format(waiting)
     elseif seen.awaits_probe then
         seen.awaits_probe = false
@@ -283,7 +285,7 @@ function List:status(node, periodic)
     local old = self:start_record().old[node]
     statuses = old and old:status(statuses) or statuses
     local listener = self:find_listener(node, statuses)
-    local flat = { statuses.boot or "", statuses.shutdown or false, listener or "" }
+    local flat = { statuses.boot or "", statuses.shutdown or false, listener or "", #self:shares_on(node) > 0 }
     for i in ipairs(self) do
         local status = statuses[i]
         if began >= self.seen[node].changed_at then -- Otherwise a command has overtaken this answer.
@@ -293,7 +295,7 @@ function List:status(node, periodic)
             end
         end
         table.move({ STATE_NUMBERS[status.state], status.restarts or 0, status.start_timeout or 0,
-            status.stop_timeout or 0, status.detail }, 1, 5, #flat + 1, flat)
+            status.stop_timeout or 0, status.detail, status.by_probe or false }, 1, 6, #flat + 1, flat)
     end
     local runs, detail, share = self:summarize(statuses, listener)
     local seen = self.seen[node]
@@ -418,8 +420,7 @@ function List:finish(node, i, state, done, why)
     seen.changed_at = now()
     if done then
         local old = seen[i] or {}
-        seen[i] = { state = state, since = now(), count = 0, detail = why or "", timeout = old.timeout,
-            stop_timeout = old.stop_timeout }
+        seen[i] = { state = state, since = now(), count = 0, detail = why or "", timeout = old.timeout }
     end
     return done, why
 end
@@ -428,11 +429,10 @@ end
 ---@param i integer
 ---@param node Node
 ---@param timeout? number  as of resource.start
----@param without_probes? boolean
 ---@return boolean? done
 ---@return string? why
-function List:start(i, node, timeout, without_probes)
-    local record, is_ready = self:start_record(), not without_probes and self:readiness(i, node) or nil
+function List:start(i, node, timeout)
+    local record, is_ready = self:start_record(), self:readiness(i, node)
     if record.old[node] then
         record.old[node]:prepare_start()
     end
@@ -459,29 +459,6 @@ end
 --- Kill one resource, and wait until it is proven stopped.
 function List:kill(i, node, timeout)
     return self:stop_by(resource.kill, i, node, timeout)
-end
-
---- Seconds for a start or a stop of the resource: as configured, or its own, or the default.
----@param verb "start"|"stop"
----@param i integer
----@param node Node
----@return number
-function List:timeout(verb, i, node)
-    local seen = self.seen[node][i] or {}
-    if verb == "start" then
-        return self[i].start_timeout or seen.timeout or resource.DEFAULT_TIMEOUT
-    end
-    return self[i].stop_timeout or seen.stop_timeout or resource.DEFAULT_TIMEOUT
-end
-
---- Stop one resource, and kill it if it is not stopped after `timeout` seconds. Waits.
-function List:stop_or_kill(i, node, timeout)
-    local outcome = deadline(timeout, function() return { self:stop(i, node, timeout + 1) } end)
-    if outcome and (outcome[1] ~= false or self[i].kill == self[i].stop) then
-        return outcome[1], outcome[2]
-    end
-    local done, why = self:kill(i, node)
-    return done, not done and outcome and ("%s; %s"):format(outcome[2], why) or why
 end
 
 --- Write out what the node's kernel still holds for the share. Waits.

@@ -142,8 +142,8 @@ script(model/run ALL NICE COST 60)
 script(fuzz/run LONG NICE)
 
 # What the model of the group's decisions asks.
-add_library(baton_situation SHARED EXCLUDE_FROM_ALL ${PROJECT_SOURCE_DIR}/core/engine/group/situation.c
-            ${PROJECT_SOURCE_DIR}/core/engine/group/decision.c)
+add_library(baton_situation SHARED EXCLUDE_FROM_ALL ${PROJECT_SOURCE_DIR}/core/engine/group/decision/situation.c
+            ${PROJECT_SOURCE_DIR}/core/engine/group/decision/decision.c)
 script(decisions/run BUILDS baton baton_situation COST 30)
 
 # ---- Real programs, and networks of their own ----

@@ -81,8 +81,8 @@ static void run_move(
 {
     struct baton_error ignored;
     struct controller *controller = control_find(client->control, command->group, &ignored);
-    int64_t before = controller != NULL ? controller_group(controller)->plan[0].id : 0;
-    const struct group_plan *plan;
+    int64_t before = controller != NULL ? controller_group(controller)->move.id : 0;
+    const struct group_move *plan;
 
     controller = request_give(client, command, what, to);
     if (controller == NULL) {
@@ -92,7 +92,7 @@ static void run_move(
             client, controller, before, what == GROUP_CMD_MAINTENANCE ? NULL : to, command->wait)) {
         return;
     }
-    plan = &controller_group(controller)->plan[0];
+    plan = &controller_group(controller)->move;
     if (command->wait) {
         control_wait_begin(client, controller);
         return;

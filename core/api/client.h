@@ -217,7 +217,7 @@ json_t *control_json_readiness(
  * A node in maintenance also has "maintenance_since","maintenance_for_ms",
  * "maintenance_until":TIME|null,["maintenance_left_ms"],"maintenance_forgotten":bool.
  * A plan that runs: {"id","kind","from":NODE|null,"taker":NODE|null,"epoch",
- * "granted":bool,"undoing":bool,"by_operator":bool,"for_ms","why","step","steps":[…]}.
+ * "granted":bool,"by_operator":bool,"for_ms","why","step","steps":[…]}.
  * A step: {"what","status","node","action","attempt","attempts",["took_ms"],["due_in_ms"],
  * "detail"}.
  * A policy: {"file","memory","memory_max","entries","instructions","tasks"}.
@@ -225,7 +225,7 @@ json_t *control_json_readiness(
 json_t *control_json_group(const struct controller *controller, struct world *world);
 json_t *control_json_why(const struct controller *controller);
 json_t *control_json_plan_event(
-    const struct controller *controller, struct world *world, const struct group_plan *plan);
+    const struct controller *controller, struct world *world, const struct group_move *plan);
 json_t *control_json_news(
     const struct controller *controller, struct world *world, const struct group_record *news);
 json_t *control_json_lines(const char *text); /* an array, a string for each line */

@@ -11,17 +11,12 @@
  * loop; if none comes within this time, the group's holder says how it ended. */
 static const struct timeval last_word = {0, 200000};
 
-static const struct group_plan *find_plan(const struct control_wait *wait)
+static const struct group_move *find_plan(const struct control_wait *wait)
 {
     const struct group *group = controller_group(wait->controller);
-    int i;
 
-    for (i = 0; i < GROUP_PLANS; i++) {
-        if (group->plan[i].kind != GROUP_PLAN_NONE && group->plan[i].id == wait->plan_id) {
-            return &group->plan[i];
-        }
-    }
-    return NULL;
+    return group->move.kind != GROUP_PLAN_NONE && group->move.id == wait->plan_id ? &group->move
+                                                                                  : NULL;
 }
 
 void control_wait_end(struct control_client *client)
@@ -98,7 +93,7 @@ void control_wait_begin(struct control_client *client, const struct controller *
 {
     struct control_wait *wait = &client->wait;
     const struct group *group = controller_group(controller);
-    const struct group_plan *plan = &group->plan[0];
+    const struct group_move *plan = &group->move;
 
     control_wait_note(client, controller, plan->target);
     wait->plan_id = plan->id;
@@ -124,19 +119,16 @@ static bool is_under_way(const struct group *group, char *text, size_t size)
 {
     int i;
 
-    for (i = 0; i < GROUP_PLANS; i++) {
-        const struct group_plan *plan = &group->plan[i];
-
-        if (plan->kind != GROUP_PLAN_NONE) {
-            snprintf(
-                text, size, "a %s %s %s", group_plan_name(plan->kind),
-                plan->kind == GROUP_PLAN_FAILOVER || plan->kind == GROUP_PLAN_FAILBACK ||
-                        plan->kind == GROUP_PLAN_MOVE
-                    ? "to"
-                    : "on",
-                group_node_name(group, plan->target));
-            return true;
-        }
+    if (group->move.kind != GROUP_PLAN_NONE) {
+        snprintf(
+            text, size, "a %s %s %s", group_plan_name(group->move.kind),
+            group_is_handover(group->move.kind) ? "to" : "on",
+            group_node_name(group, group->move.target));
+        return true;
+    }
+    if (group->paused && group->now_ms < group->pause_at_ms) {
+        snprintf(text, size, "the end of a move");
+        return true;
     }
     for (i = 0; i < group->n_nodes; i++) {
         if (group->node[i].state == FSM_FAILING_OVER || group->node[i].state == FSM_FAILING_BACK) {
@@ -223,7 +215,7 @@ void control_wait_recorded(
 
 /* A grant, and a step that was not needed, end without news of their own. */
 static void tell_silent_steps(
-    struct control_client *client, const struct group_record *news, const struct group_plan *plan)
+    struct control_client *client, const struct group_record *news, const struct group_move *plan)
 {
     struct control_wait *wait = &client->wait;
 
@@ -245,10 +237,10 @@ static void tell_silent_steps(
 static void follow_plan(struct control_client *client, const struct group_record *news)
 {
     struct control_wait *wait = &client->wait;
-    const struct group_plan *plan = &controller_group(wait->controller)->plan[0];
+    const struct group_move *plan = &controller_group(wait->controller)->move;
 
-    if (wait->drill && group_record_is_step(news) && group_record_slot(news) == 0 &&
-        plan->kind != GROUP_PLAN_NONE && plan->id != wait->plan_id) {
+    if (wait->drill && group_record_is_step(news) && plan->kind != GROUP_PLAN_NONE &&
+        plan->id != wait->plan_id) {
         wait->plan_id = plan->id;
         wait->next_step = 0;
         control_send(
@@ -288,8 +280,8 @@ void control_wait_news(
     }
     follow_plan(client, news);
     group = controller_group(controller);
-    if (group_record_is_step(news) && group->plan[group_record_slot(news)].id == wait->plan_id) {
-        tell_silent_steps(client, news, &group->plan[group_record_slot(news)]);
+    if (group_record_is_step(news) && news->plan_id == wait->plan_id) {
+        tell_silent_steps(client, news, &group->move);
         control_send(client, json_copy(line));
     } else if (group_record_is_notice(news)) {
         control_send(client, json_copy(line));

@@ -29,15 +29,14 @@ static int count_hooks(const char *hooks_directory, const char *event)
 /* Does the policy fence by hooks alone, and none can be run? */
 static bool lacks_fence(const char *hooks_directory, const struct group_rules *rules)
 {
-    const struct group_list_rules *fence = &rules->list[GROUP_LIST_FENCE];
     int i;
 
-    for (i = 0; i < fence->count; i++) {
-        if (strcmp(fence->action[i].name, "hook fence") != 0) {
+    for (i = 0; i < rules->n_fences; i++) {
+        if (strcmp(rules->fence[i].name, "hook fence") != 0) {
             return false;
         }
     }
-    return rules->fence_unconfirmed && fence->count > 0 &&
+    return rules->fence_unconfirmed && rules->n_fences > 0 &&
            count_hooks(hooks_directory, "fence") == 0;
 }
 
@@ -63,7 +62,6 @@ void readiness_facts_fence(
 {
     const char *hooks_directory = config->hooks_directory;
     const struct group_rules *rules = &policy_table(policy)->rules;
-    const struct group_list_rules *fence = &rules->list[GROUP_LIST_FENCE];
 
     word->outcome = GROUP_OK;
     if (config->peers != NULL) {
@@ -93,7 +91,7 @@ void readiness_facts_fence(
     }
     snprintf(
         word->detail, sizeof word->detail, "fence, then the service moves: %s%s",
-        fence->count > 0 ? fence->action[0].name : "", fence->count > 1 ? ", …" : "");
+        rules->n_fences > 0 ? rules->fence[0].name : "", rules->n_fences > 1 ? ", …" : "");
 }
 
 /* ---- Was it explored? ---------------------------------------------------------------------- */

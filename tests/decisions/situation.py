@@ -1,4 +1,4 @@
-"""core/engine/group/situation.c, called from here; $SITUATION is the library that has it."""
+"""core/engine/group/decision/situation.c, called from here; $SITUATION is the library that has it."""
 import ctypes
 import os
 

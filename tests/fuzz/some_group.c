@@ -22,15 +22,13 @@ struct group *some_group(const struct group_memory *memory, bool peers)
         .rules = &rules,
         .memory = *memory,
         .now_ms = NOW_MS,
+        .kill_after_ms = 1000,
         .peers = peers};
     struct baton_error error;
     struct group *group = NULL;
 
-    for (int i = 0; i < GROUP_LISTS; i++) {
-        rules.list[i].count = 1;
-        rules.list[i].action[0] =
-            (struct group_action_rules){.name = "smtpd", .deadline_ms = 1000, .attempts = 2};
-    }
+    rules.n_resources = 1;
+    rules.resource[0] = (struct group_resource_rules){.name = "smtpd", .exclusive = true};
     fuzz_must(group_new(&setup, &group, &error) == BATON_OK);
     return group;
 }

@@ -4,7 +4,7 @@ return scenario "the standby dies during the failback" {
     set { unconfirmed = "fence", failback_after = 60 },
     at(60,  crash "server01"),
     at(200, recover "server01"),
-    at(step("look", { on = "server02" }), crash "server02"),
+    at(step("status", { on = "server02" }), crash "server02"),
     expect.serves("server01", { by = 400 }),
     expect.serves "server01",
     ends(480),

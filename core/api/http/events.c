@@ -92,7 +92,7 @@ static json_t *node_or_null(const struct group *group, int node)
 
 static json_t *moving_json(const struct group *group)
 {
-    const struct group_plan *plan = &group->plan[0];
+    const struct group_move *plan = &group->move;
 
     if (plan->kind == GROUP_PLAN_NONE) {
         return json_null();
@@ -100,7 +100,7 @@ static json_t *moving_json(const struct group *group)
     return json_pack(
         "{s:s,s:o,s:o,s:i,s:i}", "kind", group_plan_name(plan->kind), "from",
         node_or_null(group, plan->from), "taker", node_or_null(group, plan->target), "step",
-        plan->step, "steps", plan->n_steps);
+        plan->n_steps > 0 ? plan->n_steps - 1 : 0, "steps", plan->n_steps);
 }
 
 /* It has no ages, which would make it a new state each second. */

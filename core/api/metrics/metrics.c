@@ -169,9 +169,9 @@ static void follow_plan(struct metrics_group *m, const struct group *group)
     int i;
 
     for (i = 0; i < METRICS_KINDS; i++) {
-        if (group->plan[0].kind == metrics_kinds[i]) {
+        if (group->move.kind == metrics_kinds[i]) {
             m->moving = i;
-            m->began_ms = group->plan[0].began_ms;
+            m->began_ms = group->move.began_ms;
         }
     }
 }

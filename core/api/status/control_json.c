@@ -214,7 +214,7 @@ static json_t *node_status_json(
         start_failure_json(moment, controller_start_failure(controller, index)));
     set(object, "listener", node->listener[0] != '\0' ? text_json(node->listener) : json_null());
     set_bool(object, "answers", group_node_answers(group, index));
-    set_bool(object, "clear", node->confirmed_out);
+    set_bool(object, "clear", group_is_clear(node));
     if (group->peers != NULL) {
         set_bool(object, "alive", node_view_alive(controller, index));
         if (group->peers->hold[index] != GROUP_HOLD_NONE) {
@@ -232,26 +232,17 @@ static json_t *node_status_json(
     return object;
 }
 
-static int step_attempts(const struct group *group, const struct group_step_state *step)
-{
-    const struct group_action_rules *rules = group_step_action(group, step->kind, step->action);
-
-    return rules == NULL ? 1 : rules->attempts;
-}
-
 /* The keys that a step has in a status and in news alike. */
 static void step_fill(
     json_t *object, const struct moment *moment, const struct group *group,
     const struct group_step_state *step)
 {
-    const struct group_action_rules *rules = group_step_action(group, step->kind, step->action);
-
     set_status_text(object, "what", group_step_name(step->kind));
     set_status_text(object, "status", group_step_status_name(step->status));
     set_node(object, "node", group, step->node);
-    set_status_text(object, "action", rules == NULL ? "" : rules->name);
+    set_status_text(object, "action", group_step_subject(group, step->kind, step->action));
     set_int(object, "attempt", step->attempt);
-    set_int(object, "attempts", step_attempts(group, step));
+    set_int(object, "attempts", group_step_attempts(group, step->kind, step->action));
     if (step->status >= GROUP_STEP_DONE && step->ended_ms >= step->began_ms) {
         set_int(object, "took_ms", step->ended_ms - step->began_ms);
     } else if (step->status == GROUP_STEP_RUNNING) {
@@ -274,7 +265,7 @@ static json_t *step_json(
 }
 
 static json_t *plan_json(
-    const struct moment *moment, const struct group *group, const struct group_plan *plan)
+    const struct moment *moment, const struct group *group, const struct group_move *plan)
 {
     json_t *object = json_object(), *steps = json_array();
     int i;
@@ -283,13 +274,12 @@ static json_t *plan_json(
     set_status_text(object, "kind", group_plan_name(plan->kind));
     set_node(object, "from", group, plan->from);
     set_node(object, "taker", group, plan->target);
-    set_int(object, "epoch", plan->epoch);
+    set_int(object, "epoch", group->epoch);
     set_bool(object, "granted", plan->granted);
-    set_bool(object, "undoing", plan->undoing);
     set_bool(object, "by_operator", plan->by_operator);
     set_int(object, "for_ms", ago_ms(moment, plan->began_ms));
     set_status_text(object, "why", plan->why);
-    set_int(object, "step", plan->step);
+    set_int(object, "step", plan->n_steps > 0 ? plan->n_steps - 1 : 0);
     for (i = 0; i < plan->n_steps; i++) {
         json_array_append_new(steps, step_json(moment, group, &plan->steps[i]));
     }
@@ -471,10 +461,8 @@ json_t *control_json_group(const struct controller *controller, struct world *wo
         json_array_append_new(nodes, node_status_json(&moment, controller, i));
     }
     set(object, "nodes", nodes);
-    for (i = 0; i < GROUP_PLANS; i++) {
-        if (group->plan[i].kind != GROUP_PLAN_NONE) {
-            json_array_append_new(plans, plan_json(&moment, group, &group->plan[i]));
-        }
+    if (group->move.kind != GROUP_PLAN_NONE) {
+        json_array_append_new(plans, plan_json(&moment, group, &group->move));
     }
     set(object, "plans", plans);
     set(object, "waiting", waiting_json(&moment, controller));
@@ -514,7 +502,7 @@ static json_t *event_json(
 }
 
 json_t *control_json_plan_event(
-    const struct controller *controller, struct world *world, const struct group_plan *plan)
+    const struct controller *controller, struct world *world, const struct group_move *plan)
 {
     const struct group *group = controller_group(controller);
     struct moment moment = moment_now(world);
@@ -532,7 +520,7 @@ static void step_news_fill(
     json_t *object, const struct moment *moment, const struct group *group,
     const struct group_record *news)
 {
-    const struct group_plan *plan = &group->plan[group_record_slot(news)];
+    const struct group_move *plan = &group->move;
 
     set_int(object, "plan", plan->id);
     if (plan->kind != GROUP_PLAN_NONE) { /* its last step's end is told after it is over */

@@ -110,11 +110,10 @@ static json_t *passed_json(const struct group *group)
 /* All that the steps of a move may take by the policy's own deadlines. */
 static int64_t patience_ms(const struct policy_table *table)
 {
-    const struct group_list_rules *fence = &table->rules.list[GROUP_LIST_FENCE];
     int64_t sum_ms = PATIENCE_MS + 2 * table->rules.look_deadline_ms + policy_move_ms(table);
 
-    for (int i = 0; i < fence->count; i++) {
-        const struct group_action_rules *level = &fence->action[i];
+    for (int i = 0; i < table->rules.n_fences; i++) {
+        const struct group_action_rules *level = &table->rules.fence[i];
 
         sum_ms += level->attempts * (level->deadline_ms + level->retry_ms);
     }
@@ -201,7 +200,7 @@ bool control_peers_move(
 {
     const struct group *group = controller_group(controller);
 
-    if (group->peers == NULL || group->plan[0].id != plan_before) {
+    if (group->peers == NULL || group->move.id != plan_before) {
         return false;
     }
     if (wait) {

@@ -1,7 +1,7 @@
 #include "api/status/fsm_json.h"
 
 #include "engine/fsm/fsm.h"
-#include "engine/group/decision.h"
+#include "engine/group/decision/decision.h"
 
 static json_t *states_of(unsigned set)
 {

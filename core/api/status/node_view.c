@@ -66,7 +66,7 @@ bool node_view_alive(const struct controller *controller, int node)
     struct controller_sight sight;
 
     return peers == NULL || peers->self == node ||
-           (peers->alive[node] && !is_stale(controller, node, &sight));
+           (controller_group(controller)->node[node].alive && !is_stale(controller, node, &sight));
 }
 
 enum group_answer node_view_serves(const struct controller *controller)
@@ -99,15 +99,10 @@ static int find_transition(const struct controller *controller, int node)
 static bool find_running_step(const struct controller *controller, struct node_view_wait *wait)
 {
     const struct group *group = controller_group(controller);
-    const struct group_plan *plan = &group->plan[0];
-    const struct group_step_state *step;
+    const struct group_step_state *step = &group->operation.step;
     int resource;
 
-    if (plan->kind == GROUP_PLAN_NONE || plan->step >= plan->n_steps) {
-        return false;
-    }
-    step = &plan->steps[plan->step];
-    if (step->status != GROUP_STEP_RUNNING || step->node < 0) {
+    if (group->operation.row == NULL || step->status != GROUP_STEP_RUNNING) {
         return false;
     }
     resource = find_transition(controller, step->node);

@@ -386,7 +386,7 @@ static bool judge_move(const json_t *group, struct verdict *verdict)
         verdict->level = VERDICT_WARNING;
         snprintf(verdict->state, sizeof verdict->state, "is moving to %s", target);
         SAY(verdict->text, "This is a planned move.");
-    } else if (is_set(plan, "granted") && is(group, "serves", "yes") && !is_set(plan, "undoing")) {
+    } else if (is_set(plan, "granted") && is(group, "serves", "yes")) {
         verdict->level = VERDICT_CRITICAL;
         snprintf(verdict->state, sizeof verdict->state, "is starting on %s", target);
         SAY(verdict->text, "Baton is checking that it works there.");

@@ -22,7 +22,7 @@ const char *controller_alerted_name(enum controller_alerted end)
 static bool speaks_of(
     const struct controller *c, const struct controller_alert *alert, int about, int node)
 {
-    if (c->keeper != NULL && c->keeper->self != node) {
+    if (!controller_watches(c, node)) {
         return false; /* its own Baton observes it */
     }
     if (alert->down) {
@@ -96,7 +96,7 @@ static void conclude(
     const struct controller *c, int64_t plan_before, int listeners,
     const struct group_alert_answer *said, struct controller_alert_answer *answer)
 {
-    const struct group_plan *plan = &c->group->plan[0];
+    const struct group_move *plan = &c->group->move;
 
     snprintf(answer->text, sizeof answer->text, "%s", said->text);
     if (plan->id > plan_before &&

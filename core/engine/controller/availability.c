@@ -18,7 +18,7 @@
 static int find_resource(const struct group *g, int node, enum group_resource_state state)
 {
     for (int i = 0; i < g->rules.n_resources; i++) {
-        if (g->node[node].resource[i].status.state == state && !g->rules.resource[i].retired) {
+        if (g->node[node].resource[i].status.state == state) {
             return i;
         }
     }
@@ -33,19 +33,14 @@ int controller_unsettled_resource(const struct group *group, int node)
     return i >= 0 ? i : find_resource(group, node, GROUP_RESOURCE_STOPPING);
 }
 
-static bool is_other_peer(const struct controller *c, int node)
-{
-    return c->keeper != NULL && node != c->keeper->self;
-}
-
 const char *controller_resource_detail(const struct controller *controller, int node, int resource)
 {
     const struct group_member *member;
 
-    if (!is_other_peer(controller, node)) {
+    if (controller_watches(controller, node)) {
         return controller->group->node[node].resource[resource].status.detail;
     }
-    member = controller->keeper->snapshot.member[node];
+    member = lease_keeper_member(controller, node);
     return member != NULL && resource == controller_unsettled_resource(controller->group, node)
                ? member->resource_detail
                : "";
@@ -56,8 +51,8 @@ const struct group_start_failure *controller_start_failure(
 {
     const struct group_start_failure *failure = controller->availability.start_failure[node];
 
-    if (is_other_peer(controller, node)) {
-        const struct group_member *member = controller->keeper->snapshot.member[node];
+    if (!controller_watches(controller, node)) {
+        const struct group_member *member = lease_keeper_member(controller, node);
 
         failure = member != NULL ? &member->start_failure : NULL;
     }
@@ -174,10 +169,10 @@ static void format_cause(const struct controller *c, char *text, size_t size)
 /* A peer that is not the active node can't tell a planned move from a failure. */
 static bool may_be_planned(const struct controller *c)
 {
-    enum group_plan_kind kind = c->group->plan[0].kind;
+    enum group_plan_kind kind = c->group->move.kind;
 
     return kind == GROUP_PLAN_FAILBACK || kind == GROUP_PLAN_MOVE || kind == GROUP_PLAN_START ||
-           (c->keeper != NULL && c->group->holder != c->keeper->self);
+           (!controller_watches_all(c) && !controller_watches(c, c->group->holder));
 }
 
 static void send_notice(struct controller *c, enum group_notice notice, int node, const char *text)
@@ -186,7 +181,7 @@ static void send_notice(struct controller *c, enum group_notice notice, int node
         .kind = GROUP_REC_NOTICE,
         .notice = notice,
         .node = node,
-        .plan_kind = (int)c->group->plan[0].kind};
+        .plan_kind = (int)c->group->move.kind};
 
     text_copy(record.text, sizeof record.text, text);
     controller_tell(c, &record);

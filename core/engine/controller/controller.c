@@ -188,7 +188,6 @@ enum baton_err controller_new(
     struct controller *c = memory_zeroed(1, sizeof *c);
     struct group_setup group = {.site = policy_of_site(setup->policy)};
     enum baton_err err;
-    int i;
 
     *out = NULL;
     c->world = setup->world;
@@ -199,21 +198,13 @@ enum baton_err controller_new(
     c->headline = setup->headline;
     availability_start(c, &setup->memory);
     c->wake_ms = c->again_ms = GROUP_NEVER_MS;
-    for (i = 0; i < GROUP_PLANS; i++) {
-        c->step[i].controller = c;
-    }
+    c->step.controller = c;
     group.rules = &policy_table(setup->policy)->rules;
     group.memory = setup->memory;
     group.shadow = setup->shadow;
     group.fencing_tokens = setup->fencing_tokens;
     group.token = group.fencing_tokens ? c->world->ops->random(c->world) : 0;
-    if (setup->peers && !setup->shadow) { /* a shadow takes no baton, and follows who serves */
-        group.peers = true;
-        group.self = setup->self;
-        group.watchdog = setup->guardian && setup->times.watchdog_ms > 0;
-        group.candidate_ms = setup->times.renew_ms;
-        group.forgot_ms = setup->peer_consent ? lease_hold_ms(setup->times.ttl_ms) : 0;
-    }
+    lease_keeper_describe(setup, &group);
     group.now_ms = world_now_ms(c->world);
     group.wall_ms = c->world->ops->wall_ms(c->world);
     err = group_new(&group, &c->group, error);
@@ -224,9 +215,8 @@ enum baton_err controller_new(
     record_queue_start(c);
     memory_set_text(&c->start_record.data, setup->memory.start_record);
     bind_policy(c, setup->policy);
-    if (setup->peers) {
-        lease_keeper_start(c, setup);
-    }
+    c->end_node = c->group->n_nodes;
+    lease_keeper_start(c, setup);
     evaluate_start(c);
     schedule_start(c);
     readiness_loop_setup(c, setup);
@@ -272,9 +262,8 @@ static enum baton_err give_command(
     event->u.operator.node = node;
     event->u.operator.by = by;
     event->u.operator.reason = reason;
-    return c->keeper != NULL && event->u.operator.command != GROUP_CMD_RELOAD
-               ? forward_command(c, event, error)
-               : controller_feed(c, event, error);
+    return event->u.operator.command != GROUP_CMD_RELOAD ? forward_command(c, event, error)
+                                                         : controller_feed(c, event, error);
 }
 
 enum baton_err controller_command(
@@ -316,9 +305,7 @@ enum baton_err controller_reload(
     readiness_loop_stop(c);
     policy_free(c->policy);
     bind_policy(c, policy);
-    if (c->keeper != NULL) {
-        lease_keeper_read_policy(c);
-    }
+    lease_keeper_reload(c);
     evaluate_start(c);
     schedule_start(c);
     readiness_loop_start(c);
@@ -351,10 +338,6 @@ int controller_why(const struct controller *controller, struct controller_why *w
 
 bool controller_is_busy(const struct controller *controller)
 {
-    for (int i = 0; i < GROUP_PLANS; i++) {
-        if (controller->group->plan[i].kind != GROUP_PLAN_NONE) {
-            return true;
-        }
-    }
-    return controller_drill(controller)->phase != CONTROLLER_DRILL_NONE;
+    return group_is_busy(controller->group) ||
+           controller_drill(controller)->phase != CONTROLLER_DRILL_NONE;
 }

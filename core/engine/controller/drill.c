@@ -162,7 +162,7 @@ static enum baton_err order_move(struct controller *c, int node, struct baton_er
 /* The move of this half is over, and clients are answered again or won't be. */
 static bool is_over(struct controller *c)
 {
-    const struct group_plan *plan = &c->group->plan[0];
+    const struct group_move *plan = &c->group->move;
     struct drill *d = &c->drill;
     int half = d->says.phase == CONTROLLER_DRILL_BACK;
     int64_t now = world_now_ms(c->world);
@@ -240,7 +240,7 @@ static void stay(struct controller *c)
     int64_t stayed_ms = world_now_ms(c->world) - d->over_ms;
     char why[GROUP_TEXT_MAX * 2];
 
-    if (g->plan[0].from == d->says.away && g->plan[0].kind != GROUP_PLAN_NONE) {
+    if (g->move.from == d->says.away && g->move.kind != GROUP_PLAN_NONE) {
         stays_there(c, "something else moves it");
         return;
     }
@@ -340,7 +340,7 @@ enum baton_err drill_may_ever(const struct controller *c, struct baton_error *er
 {
     const struct group *g = c->group;
 
-    if (c->keeper != NULL) {
+    if (!controller_watches_all(c)) {
         return baton_fail(
             error, BATON_REFUSED,
             "with a Baton on every node nobody sees both moves of a drill: make them yourself, "
@@ -464,7 +464,7 @@ static void interrupted(struct controller *c)
 {
     char text[GROUP_TEXT_MAX];
 
-    if (c->group->phase == GROUP_SETTLING || c->group->plan[0].kind != GROUP_PLAN_NONE) {
+    if (c->group->phase == GROUP_SETTLING || c->group->move.kind != GROUP_PLAN_NONE) {
         drill_arm(c, DRILL_LOOK_MS);
         return;
     }

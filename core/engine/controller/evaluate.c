@@ -35,11 +35,6 @@ void evaluate_broken(struct controller *c, int node, const char *why)
     controller_feed(c, &event, NULL);
 }
 
-static bool is_judged_elsewhere(const struct controller *c, int node)
-{
-    return c->keeper != NULL && c->keeper->self != node;
-}
-
 static void ask_again(struct controller *c, const struct policy_verdict *verdict)
 {
     c->again_ms = verdict->again_ms < c->again_ms ? verdict->again_ms : c->again_ms;
@@ -54,7 +49,7 @@ static bool judge_fitness(struct controller *c)
         const struct group_node *n = &c->group->node[node];
         struct policy_verdict verdict;
 
-        if (is_judged_elsewhere(c, node)) {
+        if (!controller_watches(c, node)) {
             continue;
         }
         if (policy_fit(c->policy, node, &verdict, &error) != BATON_OK) {
@@ -85,7 +80,7 @@ static bool judge_remedies(struct controller *c)
             struct policy_verdict verdict;
             struct group_event event;
 
-            if (is_judged_elsewhere(c, node) ||
+            if (!controller_watches(c, node) ||
                 group_may_remedy(c->group, node, remedy, NULL) != BATON_OK) {
                 continue;
             }

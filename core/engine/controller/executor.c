@@ -5,8 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-void executor_end(
-    struct act_step *step, enum group_outcome outcome, bool shadowed, const char *detail)
+static void end_step(struct act_step *step, const struct policy_result *result)
 {
     struct controller *c = step->controller;
     struct group_event event = controller_event(c, GROUP_EV_STEP_ENDED);
@@ -15,10 +14,18 @@ void executor_end(
     step->task = NULL;
     step->request = 0;
     event.u.step_ended.ref = step->ref;
-    event.u.step_ended.outcome = outcome;
-    event.u.step_ended.shadowed = shadowed;
-    event.u.step_ended.detail = detail;
+    event.u.step_ended.outcome = result->outcome;
+    event.u.step_ended.shadowed = result->shadowed;
+    event.u.step_ended.status = result->status;
+    event.u.step_ended.detail = result->detail;
     controller_feed(c, &event, NULL);
+}
+
+void executor_end(
+    struct act_step *step, enum group_outcome outcome, bool shadowed, const char *detail)
+{
+    end_step(
+        step, &(struct policy_result){.outcome = outcome, .shadowed = shadowed, .detail = detail});
 }
 
 static void task_over(void *arg, const struct policy_result *result)
@@ -29,7 +36,7 @@ static void task_over(void *arg, const struct policy_result *result)
     if (result->broken) {
         controller_log(c, WORLD_ALERT, GROUP_NOBODY, "policy", "%s", result->detail);
     }
-    executor_end(step, result->outcome, result->shadowed, result->detail);
+    end_step(step, result);
 }
 
 static void request_over(void *arg, uint64_t request, const struct world_result *result)
@@ -42,23 +49,25 @@ static enum policy_entry entry_of(enum group_step_kind kind)
 {
     switch (kind) {
     case GROUP_STEP_STOP:
-        return POLICY_STOP;
+        return POLICY_RESOURCE_STOP;
     case GROUP_STEP_START:
-        return POLICY_START;
-    case GROUP_STEP_STATUS:
+        return POLICY_RESOURCE_START;
+    case GROUP_STEP_POWER:
         return POLICY_FENCE_STATUS;
     case GROUP_STEP_FENCE:
         return POLICY_FENCE;
+    case GROUP_STEP_KILL:
+        return POLICY_RESOURCE_KILL;
+    case GROUP_STEP_SYNC:
+        return POLICY_SYNC;
     case GROUP_STEP_REMEDY:
         return POLICY_REMEDY;
-    case GROUP_STEP_LOOK:
+    case GROUP_STEP_STATUS:
         return POLICY_SERVING;
     case GROUP_STEP_ASK:
     case GROUP_STEP_GRANT:
     case GROUP_STEP_RELEASE:
     case GROUP_STEP_PREPARE:
-    case GROUP_STEP_VERIFY:
-    case GROUP_STEP_UNDO:
         break;
     }
     assert(!"the policy has no step of this kind");
@@ -71,8 +80,8 @@ static void tell_step(struct controller *c, const struct group_effect *effect)
     struct group_record runs = {
         .kind = GROUP_REC_STEP_RUNS,
         .epoch = ref->epoch,
-        .plan_id = ref->plan_id,
-        .plan_kind = (int)c->group->plan[ref->plan_slot].kind,
+        .plan_id = ref->step >= 0 ? c->group->move.id : 0,
+        .plan_kind = (int)c->group->move.kind,
         .node = effect->u.run.node,
         .step = ref->step,
         .attempt = ref->attempt,
@@ -97,22 +106,9 @@ void executor_fail_soon(
     c->n_pending++;
 }
 
-/* While the last of a service stops, its next server is looked at: a start that follows soon need
- * not look again (lua/resources/service.lua). */
-static void look_ahead(struct controller *c, const struct group_effect *effect)
-{
-    const struct group_plan *plan = &c->group->plan[effect->u.run.ref.plan_slot];
-    const struct group_rules *rules = &c->group->rules;
-
-    if (c->group->peers == NULL && plan->from == effect->u.run.node && plan->target != plan->from &&
-        effect->u.run.action == rules->list[GROUP_LIST_STOP].count - 1) {
-        schedule_look_now(c, plan->target);
-    }
-}
-
 static void effect_run(struct controller *c, const struct group_effect *effect)
 {
-    struct act_step *step = &c->step[effect->u.run.ref.plan_slot];
+    struct act_step *step = &c->step;
 
     assert(!step->busy);
     step->ref = effect->u.run.ref;
@@ -121,7 +117,6 @@ static void effect_run(struct controller *c, const struct group_effect *effect)
     tell_step(c, effect);
     if (step->kind == GROUP_STEP_STOP) {
         schedule_let_go(c, effect->u.run.node);
-        look_ahead(c, effect);
     }
     if (!fencing_token_hold(c, effect)) {
         executor_run(c, effect);
@@ -131,14 +126,14 @@ static void effect_run(struct controller *c, const struct group_effect *effect)
 void executor_run(struct controller *c, const struct group_effect *effect)
 {
     const struct group_step_ref *ref = &effect->u.run.ref;
-    struct act_step *step = &c->step[ref->plan_slot];
-    bool look = effect->u.run.kind == GROUP_STEP_LOOK;
+    struct act_step *step = &c->step;
+    bool look = effect->u.run.kind == GROUP_STEP_STATUS;
     struct baton_error error;
 
     if (step->kind == GROUP_STEP_ASK) {
         step->request = hook_ask(
-            c, &c->group->plan[ref->plan_slot], effect->u.run.deadline_ms - world_now_ms(c->world),
-            request_over, step);
+            c, &c->group->move, effect->u.run.deadline_ms - world_now_ms(c->world), request_over,
+            step);
         return;
     }
     if (step->kind == GROUP_STEP_PREPARE) {
@@ -176,7 +171,7 @@ static void effect_cancel(struct controller *c, struct act_step *step)
     }
     prepare_cancel(c, step);
     grant_cancelled(c, step);
-    fencing_token_forget(c, (int)(step - c->step));
+    fencing_token_forget(c);
     step->busy = false;
     step->task = NULL;
     step->request = 0;
@@ -189,10 +184,10 @@ static void tell_notice(
 {
     struct group_record notice = *record;
 
-    notice.plan_kind = ended != NULL && ended->node == record->node ? ended->plan_kind
-                                                                    : (int)c->group->plan[0].kind;
+    notice.plan_kind =
+        ended != NULL && ended->node == record->node ? ended->plan_kind : (int)c->group->move.kind;
     controller_tell(c, &notice);
-    if (c->keeper != NULL && notice.notice == GROUP_NOTICE_CANCELLED) {
+    if (notice.notice == GROUP_NOTICE_CANCELLED) {
         forward_cancelled(c, notice.text);
     }
 }
@@ -232,7 +227,7 @@ void executor_effects(struct controller *c, const struct group_effects *effects)
             effect_run(c, effect);
             break;
         case GROUP_DO_CANCEL:
-            effect_cancel(c, &c->step[effect->u.run.ref.plan_slot]);
+            effect_cancel(c, &c->step);
             break;
         case GROUP_DO_NOTICE:
             tell_notice(c, &effect->u.record, ended);
@@ -247,9 +242,5 @@ void executor_effects(struct controller *c, const struct group_effects *effects)
 
 void executor_stop(struct controller *c)
 {
-    int i;
-
-    for (i = 0; i < GROUP_PLANS; i++) {
-        effect_cancel(c, &c->step[i]);
-    }
+    effect_cancel(c, &c->step);
 }

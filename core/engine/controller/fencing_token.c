@@ -10,13 +10,9 @@ static void fencing_token_ask(struct controller *c, int node, bool tell);
 
 static void release_steps(struct controller *c, int node)
 {
-    int i;
-
-    for (i = 0; i < GROUP_PLANS; i++) {
-        if (c->fencing_tokens.step[i].waits && c->fencing_tokens.step[i].node == node) {
-            c->fencing_tokens.step[i].waits = false;
-            executor_run(c, &c->fencing_tokens.step[i].effect);
-        }
+    if (c->fencing_tokens.step.waits && c->fencing_tokens.step.node == node) {
+        c->fencing_tokens.step.waits = false;
+        executor_run(c, &c->fencing_tokens.step.effect);
     }
 }
 
@@ -76,7 +72,7 @@ static void fencing_token_ask(struct controller *c, int node, bool tell)
 {
     struct fencing_tokens *m = &c->fencing_tokens;
     struct world_request request = {.kind = WORLD_FENCING_TOKEN, .timeout_ms = TOKENS_MS};
-    bool durable = c->group->recorded_seq >= c->group->adopted_seq;
+    bool durable = c->group->recorded_seq >= c->group->grant_seq;
     /* Whoever was told before is asked first: another machine under its name has nothing. */
     bool met = !c->group->node[node].has_token || m->said_epoch[node] > 0;
 
@@ -148,12 +144,11 @@ void fencing_token_review(struct controller *c)
         c->fencing_tokens.every_ms = TOKENS_SOON_MS;
         ask_after(c, TOKENS_LATER_MS);
     }
-}
-
-/* A plan that the group makes without being asked by policy or operator. */
-static bool is_own_will(const struct group_plan *plan)
-{
-    return plan->kind == GROUP_PLAN_EVICT || plan->kind == GROUP_PLAN_RESTORE;
+    for (int i = 0; c->fencing_tokens.on && i < c->group->n_nodes; i++) {
+        if (!c->group->token_asked[i]) {
+            fencing_token_ask(c, i, false);
+        }
+    }
 }
 
 static bool is_fresh(const struct controller *c, int node)
@@ -162,38 +157,36 @@ static bool is_fresh(const struct controller *c, int node)
            world_now_ms(c->world) - c->fencing_tokens.good_ms[node] < TOKENS_FRESH_MS;
 }
 
-/* Who is to be asked before this step runs, or GROUP_NOBODY. */
+/* The node that is asked before this step runs, or GROUP_NOBODY. The target of a move is asked
+ * during the stop, so that the start need not wait. */
 static int asked_before(const struct controller *c, const struct group_effect *effect)
 {
-    const struct group_plan *plan = &c->group->plan[effect->u.run.ref.plan_slot];
-    bool first = effect->u.run.ref.step == 0 && effect->u.run.ref.attempt == 1;
+    const struct group *g = c->group;
     int node = effect->u.run.node;
 
-    if (is_own_will(plan)) {
-        return first ? node : GROUP_NOBODY;
+    if (g->intent.kind == GROUP_PLAN_NONE && g->operation.row->order != DECISION_REPAIR &&
+        g->operation.cursor == 0) {
+        return node;
     }
     if (effect->u.run.kind != GROUP_STEP_START) {
-        if (plan->granted || effect->u.run.kind == GROUP_STEP_REMEDY) {
-            return GROUP_NOBODY;
-        }
-        node = plan->target; /* that nobody waits for it later */
+        node = g->intent.kind != GROUP_PLAN_NONE ? g->intent.target : GROUP_NOBODY;
     }
-    return is_fresh(c, node) ? GROUP_NOBODY : node;
+    return node == GROUP_NOBODY || is_fresh(c, node) ? GROUP_NOBODY : node;
 }
 
 /* What comes before a start waits for the target's answer only where the holder still serves. */
 static bool waits(const struct controller *c, const struct group_effect *effect)
 {
-    const struct group_plan *plan = &c->group->plan[effect->u.run.ref.plan_slot];
+    enum group_plan_kind intent = c->group->intent.kind;
     enum group_step_kind kind = effect->u.run.kind;
 
-    return kind == GROUP_STEP_START || is_own_will(plan) ||
-           (kind == GROUP_STEP_STOP && plan->kind != GROUP_PLAN_FAILOVER);
+    return kind == GROUP_STEP_START || intent == GROUP_PLAN_NONE ||
+           (kind == GROUP_STEP_STOP && intent != GROUP_PLAN_FAILOVER);
 }
 
 bool fencing_token_hold(struct controller *c, const struct group_effect *effect)
 {
-    int slot = effect->u.run.ref.plan_slot;
+
     int node = c->fencing_tokens.on ? asked_before(c, effect) : GROUP_NOBODY;
 
     if (node == GROUP_NOBODY) {
@@ -201,17 +194,17 @@ bool fencing_token_hold(struct controller *c, const struct group_effect *effect)
     }
     c->fencing_tokens.done_epoch[node] = -1;
     if (waits(c, effect)) {
-        c->fencing_tokens.step[slot].waits = true;
-        c->fencing_tokens.step[slot].node = node;
-        c->fencing_tokens.step[slot].effect = *effect;
+        c->fencing_tokens.step.waits = true;
+        c->fencing_tokens.step.node = node;
+        c->fencing_tokens.step.effect = *effect;
     }
     fencing_token_ask(c, node, false);
-    return c->fencing_tokens.step[slot].waits;
+    return c->fencing_tokens.step.waits;
 }
 
-void fencing_token_forget(struct controller *c, int plan_slot)
+void fencing_token_forget(struct controller *c)
 {
-    c->fencing_tokens.step[plan_slot].waits = false;
+    c->fencing_tokens.step.waits = false;
 }
 
 void fencing_token_stop(struct controller *c)

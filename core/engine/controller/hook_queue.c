@@ -87,7 +87,7 @@ static uint64_t start_hooks(
 }
 
 uint64_t hook_ask(
-    struct controller *c, const struct group_plan *plan, int64_t timeout_ms, world_done_fn *done,
+    struct controller *c, const struct group_move *plan, int64_t timeout_ms, world_done_fn *done,
     void *arg)
 {
     struct hook_call call = call_of(

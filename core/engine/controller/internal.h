@@ -266,7 +266,7 @@ struct fencing_tokens {
         bool waits; /* a step that runs once that node has answered */
         int node;
         struct group_effect effect;
-    } step[GROUP_PLANS];
+    } step;
 };
 
 #define READY_START_MS 5000  /* after the start, which is for other things */
@@ -342,7 +342,8 @@ struct controller {
     char *(*headline)(const struct controller *controller, struct world *world);
     int n_slots;
     struct schedule_slot *slot;
-    struct act_step step[GROUP_PLANS];
+    int first_node, end_node; /* it probes and judges these nodes */
+    struct act_step step;
     struct record_queue ledger;
     struct policy_start_record start_record;
     struct hook_queue hook_queue;
@@ -360,6 +361,16 @@ struct controller {
     int64_t broken_ms; /* when the log was last told that the policy is broken; 0: never */
     char broken_why[GROUP_TEXT_MAX];
 };
+
+static inline bool controller_watches(const struct controller *c, int node)
+{
+    return node >= c->first_node && node < c->end_node;
+}
+
+static inline bool controller_watches_all(const struct controller *c)
+{
+    return c->end_node - c->first_node == c->group->n_nodes;
+}
 
 /* controller.c: let the event happen to the group and carry out its effects; then let what
  * follows from it happen. `feed` is both. */
@@ -412,7 +423,7 @@ void fencing_token_begin(struct controller *c);
 void fencing_token_review(struct controller *c);
 /* True: the step waits until its node was asked whether another controller grants too. */
 bool fencing_token_hold(struct controller *c, const struct group_effect *effect);
-void fencing_token_forget(struct controller *c, int plan_slot); /* the step is cancelled */
+void fencing_token_forget(struct controller *c); /* the step is cancelled */
 void fencing_token_stop(struct controller *c);
 
 /* readiness_loop.c; readiness_loop_start after the policy was bound, also after a reload */
@@ -466,14 +477,18 @@ void availability_stop(struct controller *c);
 void hook_queue_add(struct controller *c, const struct group_record *record);
 /* Start the hooks that may say no to a planned move. Returns the request. */
 uint64_t hook_ask(
-    struct controller *c, const struct group_plan *plan, int64_t timeout_ms, world_done_fn *done,
+    struct controller *c, const struct group_move *plan, int64_t timeout_ms, world_done_fn *done,
     void *arg);
 void hook_queue_stop(struct controller *c);
 
 /* lease_keeper.c; `review` follows up what the group is now, after everything that happened */
+/* Fills in the ownership of the group that is about to be made. */
+void lease_keeper_describe(const struct controller_setup *setup, struct group_setup *group);
+/* What the Baton of a node has published; NULL: nothing. Only for a node that is not watched. */
+const struct group_member *lease_keeper_member(const struct controller *c, int node);
 void lease_keeper_start(struct controller *c, const struct controller_setup *setup);
-void lease_keeper_begin(struct controller *c);       /* the guardian has said what it holds */
-void lease_keeper_read_policy(struct controller *c); /* at the start, and after a reload */
+void lease_keeper_begin(struct controller *c);  /* the guardian has said what it holds */
+void lease_keeper_reload(struct controller *c); /* at the start, and after a reload */
 void lease_keeper_review(struct controller *c);
 void lease_keeper_stop(struct controller *c);
 struct world_request lease_keeper_request(

@@ -149,7 +149,7 @@ static void say_fact(void *arg, enum readiness_fact fact, struct readiness_word 
 
     if (fact == READINESS_DRILL) {
         readiness_drill(
-            c->group->name, c->keeper != NULL, c->ready.drilled_ms,
+            c->group->name, !controller_watches_all(c), c->ready.drilled_ms,
             c->world->ops->wall_ms(c->world), word);
     } else if (c->ready.fact != NULL) {
         c->ready.fact(c->ready.fact_arg, fact, word);
@@ -160,14 +160,7 @@ static void say_fact(void *arg, enum readiness_fact fact, struct readiness_word 
 
 static bool is_busy(const struct controller *c)
 {
-    int i;
-
-    for (i = 0; i < GROUP_PLANS; i++) {
-        if (c->group->plan[i].kind != GROUP_PLAN_NONE) {
-            return true;
-        }
-    }
-    return c->group->phase == GROUP_SETTLING;
+    return group_is_busy(c->group) || c->group->phase == GROUP_SETTLING;
 }
 
 static int64_t pause_ms(const struct controller *c)
@@ -254,7 +247,7 @@ void readiness_loop_start(struct controller *c)
         .policy = c->policy,
         .world = c->world,
         .n_nodes = c->group->n_nodes,
-        .self = c->keeper != NULL ? c->keeper->self : GROUP_NOBODY,
+        .self = controller_watches_all(c) ? GROUP_NOBODY : c->first_node,
         .fencing_tokens = c->group->fencing_tokens,
         .certificates = c->ready.certificates,
         .etcd = c->ready.etcd,

@@ -67,22 +67,6 @@ static void write_in(struct controller *c, int64_t delay_ms)
     c->ledger.timer = world_start(c->world, &wait, time_has_come, c);
 }
 
-/* A step that waits for its record; among peers, a lease may. */
-static bool is_awaited(const struct group *group)
-{
-    int i;
-
-    for (i = 0; i < GROUP_PLANS; i++) {
-        const struct group_plan *plan = &group->plan[i];
-
-        if (plan->kind != GROUP_PLAN_NONE && plan->step < plan->n_steps &&
-            plan->steps[plan->step].status == GROUP_STEP_RECORDING) {
-            return true;
-        }
-    }
-    return group->peers != NULL;
-}
-
 void record_queue_write(struct controller *c)
 {
     struct record_queue *ledger = &c->ledger;
@@ -90,7 +74,7 @@ void record_queue_write(struct controller *c)
     if (ledger->failed && ledger->timer != 0) {
         return; /* until the next try */
     }
-    if (is_awaited(c->group)) {
+    if (group_awaits_journal(c->group)) {
         stop_timer(c);
         write_now(c);
     } else if (ledger->timer == 0 && ledger->count > ledger->writing) {

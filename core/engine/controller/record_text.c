@@ -3,16 +3,6 @@
 
 #include <stdio.h>
 
-/* A look answers a question; "fail" would be the wrong word for "it does not serve". */
-static const char *end_word(const struct group_record *record)
-{
-    static const char *const looked[] = {"can't say", "it serves", "it does not serve"};
-
-    return record->step_kind == GROUP_STEP_LOOK
-               ? looked[record->outcome]
-               : group_outcome_name((enum group_outcome)record->outcome);
-}
-
 const char *controller_words(
     const struct group *group, const struct group_record *record, char text[CONTROLLER_WORDS_MAX])
 {
@@ -30,7 +20,8 @@ const char *controller_words(
         return text;
     case GROUP_REC_STEP_END:
         snprintf(
-            text, size, "%s on %s: %s%s%s", record->name, node, end_word(record),
+            text, size, "%s on %s: %s%s%s", record->name, node,
+            group_outcome_name((enum group_outcome)record->outcome),
             record->text[0] != '\0' ? ": " : "", record->text);
         return text;
     case GROUP_REC_GRANT:
@@ -50,7 +41,7 @@ const char *controller_words(
 enum world_level controller_level(const struct group_record *record)
 {
     if (record->kind == GROUP_REC_STEP_END) {
-        return record->outcome == (int)GROUP_OK || record->step_kind == GROUP_STEP_LOOK
+        return record->outcome == (int)GROUP_OK || record->step_kind == GROUP_STEP_POWER
                    ? WORLD_INFO
                    : WORLD_WARNING;
     }

@@ -174,18 +174,13 @@ static void tell_doubt(struct controller *c, int node, const char *before)
     }
 }
 
-/* The result's value is the share of the resources that is there; 0: that is not known. */
 static void take_look(
-    struct controller *c, int node, enum group_answer serving, int64_t began_ms,
-    const struct policy_result *result)
+    struct controller *c, int node, int64_t began_ms, const struct policy_result *result)
 {
-    double share = result->value;
     struct group_event event = controller_event(c, GROUP_EV_LOOKED);
     const char *before = sight(&c->group->node[node]);
 
     event.u.looked.node = node;
-    event.u.looked.serving = serving;
-    event.u.looked.whole = share <= 0 ? GROUP_UNSURE : share < 1 ? GROUP_NO : GROUP_YES;
     event.u.looked.began_ms = began_ms;
     event.u.looked.status = result->status;
     event.u.looked.detail = result->detail;
@@ -218,12 +213,7 @@ static void look_over(struct schedule_slot *slot, const struct policy_result *re
     slot->request = 0;
     slot->task = NULL;
     keep_look(slot, result);
-    take_look(
-        c, slot->node,
-        result->outcome == GROUP_OK     ? GROUP_YES
-        : result->outcome == GROUP_FAIL ? GROUP_NO
-                                        : GROUP_UNSURE,
-        slot->began_ms, result);
+    take_look(c, slot->node, slot->began_ms, result);
     if (again) {
         schedule_look_now(c, slot->node);
     }
@@ -461,7 +451,8 @@ enum baton_err controller_announce(struct controller *controller, struct baton_e
         "its policy has no probe \"" CONTROLLER_ANNOUNCED
         "\" that does it: see floating_ip.announced "
         "in baton-policy(7)%s",
-        c->group->peers != NULL ? "; or ask the Baton of the node that has the address" : "");
+        !controller_watches(c, holder) ? "; or ask the Baton of the node that has the address"
+                                       : "");
 }
 
 void schedule_look_now(struct controller *c, int node)
@@ -501,8 +492,7 @@ void schedule_external(struct controller *c, int node, int probe)
 void schedule_start(struct controller *c)
 {
     int n_probes = c->group->rules.n_probes;
-    int first = c->keeper != NULL ? c->keeper->self : 0;
-    int end = c->keeper != NULL ? first + 1 : c->group->n_nodes;
+    int first = c->first_node, end = c->end_node;
     int64_t now = world_now_ms(c->world) + c->delay_ms;
     int node, probe, i = 0;
 

@@ -56,7 +56,7 @@ void tripwire_tend(struct schedule_slot *slot, enum group_outcome seen)
     int64_t now_ms = world_now_ms(slot->controller->world);
 
     const struct group *g = slot->controller->group;
-    bool moves = g->plan[0].kind != GROUP_PLAN_NONE && g->plan[0].from == slot->node;
+    bool moves = g->move.kind != GROUP_PLAN_NONE && g->move.from == slot->node;
 
     if (seen != GROUP_OK || g->holder != slot->node || moves) {
         tripwire_cut(slot);

@@ -35,8 +35,7 @@ static const struct fsm_row rows[] = {
     { 58, DEGRADED,                FSM_PROMOTE,   FSM_IDLE | FSM_HOLDER_GONE | FSM_FORCED, 0,           FSM_FAILING_OVER,  "an operator insists on a node that is not fit" },
     { 60, FAILING_OVER | FAILING_BACK, FSM_COMPLETED, FSM_HOLDS | FSM_VERIFIED,          0,             FSM_ACTIVE,        "all steps are done, it serves through the floating address" },
     { 62, FAILING_OVER | FAILING_BACK, FSM_CANCELLED, 0,                                 FSM_HOLDS,     FSM_STANDBY,       "ended before the grant: it never had the baton" },
-    { 64, FAILING_OVER | FAILING_BACK, FSM_FAILED, FSM_OUT,                              FSM_HOLDS,     FSM_DEGRADED,      "its start is undone and confirmed, the baton is free" },
-    { 66, FAILING_OVER | FAILING_BACK, FSM_FAILED, FSM_HOLDS,                            FSM_OUT,       FSM_DEGRADED,      "its start can't be confirmed undone: it keeps the baton, so nobody else starts" },
+    { 66, FAILING_OVER | FAILING_BACK, FSM_FAILED, FSM_HOLDS,                            0,             FSM_DEGRADED,      "its start has failed: it owns the group until it is stopped or fenced" },
     { 68, FAILING_OVER | FAILING_BACK, FSM_LOST,   0,                                    FSM_HOLDS,     FSM_DEGRADED,      "the baton was taken from it" },
     { 70, STANDBY | ACTIVE | DEGRADED, FSM_FORGOTTEN, FSM_IDLE,                          0,             FSM_UNKNOWN,       "an operator had taken control: the node is probed again" },
     /* clang-format on */

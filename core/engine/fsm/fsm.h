@@ -34,7 +34,7 @@ enum fsm_event {
     FSM_RECLAIM,   /* take back from a healthy holder */
     FSM_COMPLETED, /* the handover's steps are done and verified */
     FSM_CANCELLED, /* the handover ended before the grant */
-    FSM_FAILED,    /* the handover ended after the grant; its start steps are undone */
+    FSM_FAILED,    /* the handover ended after the grant, and the node does not serve */
     FSM_RECOVERED, /* a degraded holder is fit again and serves */
     FSM_RELEASED,  /* gave the baton up: its stop is confirmed */
     FSM_LOST,      /* the baton was taken from it: lease lost, or fenced */

@@ -18,11 +18,11 @@ static bool is_taking(enum fsm_state state)
 /* 1: at most one node holds the baton; 4: at most one handover runs. */
 static struct verdict check_nodes(const struct group *g)
 {
-    bool handover = plan_is_handover(g->plan[0].kind);
+
     int i;
 
     for (i = 0; i < g->n_nodes; i++) {
-        if (!peer_is_self(g, i)) {
+        if (!g->node[i].managed) {
             continue; /* what it says of itself may be late */
         }
         if (g->node[i].state == FSM_ACTIVE && g->holder != i) {
@@ -31,41 +31,34 @@ static struct verdict check_nodes(const struct group *g)
         if (g->node[i].state == FSM_STANDBY && g->holder == i) {
             return (struct verdict){1, "a node is Standby with the baton"};
         }
-        if (is_taking(g->node[i].state) && (!handover || g->plan[0].target != i)) {
+        if (is_taking(g->node[i].state) &&
+            (g->intent.kind == GROUP_PLAN_NONE || g->intent.target != i)) {
             return (struct verdict){4, "a node takes over and no handover to it runs"};
         }
-    }
-    if (g->plan[1].kind != GROUP_PLAN_NONE && g->plan[1].kind != GROUP_PLAN_EVICT) {
-        return (struct verdict){4, "a second handover runs"};
     }
     return (struct verdict){0, NULL};
 }
 
-/* 2, 5 and 8: what is about to run may run and is recorded. */
+/* 1, 2, 5 and 8: what is about to run may run and is recorded. */
 static struct verdict check_run(const struct group *g, const struct group_effect *effect)
 {
-    const struct group_plan *plan = &g->plan[effect->u.run.ref.plan_slot];
+    enum group_step_kind kind = effect->u.run.kind;
+    int node = effect->u.run.node;
 
-    if (effect->u.run.kind == GROUP_STEP_START &&
-        (g->holder != effect->u.run.node || effect->u.run.ref.epoch != g->epoch)) {
-        return (struct verdict){2, "a start step runs on a node without the current epoch"};
-    }
-    if (g->peers != NULL && effect->u.run.kind == GROUP_STEP_START && !peer_may_serve(g)) {
-        return (struct verdict){8, "a start step runs without a proven lease"};
-    }
-    if (g->peers != NULL && effect->u.run.kind != GROUP_STEP_GRANT &&
-        effect->u.run.kind != GROUP_STEP_ASK && effect->u.run.kind != GROUP_STEP_PREPARE &&
-        effect->u.run.node != g->peers->self) {
+    if (!g->node[node].managed && kind != GROUP_STEP_GRANT && kind != GROUP_STEP_ASK &&
+        kind != GROUP_STEP_PREPARE) {
         return (struct verdict){8, "a step runs on a node that has a Baton of its own"};
     }
-    if (plan->kind != GROUP_PLAN_NONE && plan->id == effect->u.run.ref.plan_id &&
-        effect->u.run.kind != GROUP_STEP_LOOK && /* these change nothing */
-        effect->u.run.kind != GROUP_STEP_STATUS &&
-        (effect->u.run.kind != GROUP_STEP_GRANT || /* the store records a baton that is passed on */
-         peer_is_self(g, effect->u.run.node)) &&
-        !(g->peers != NULL && plan->kind == GROUP_PLAN_EVICT &&
-          effect->u.run.kind != GROUP_STEP_RELEASE) &&
-        plan->steps[effect->u.run.ref.step].record_seq > g->recorded_seq) {
+    if (kind == GROUP_STEP_START && (g->holder != node || effect->u.run.ref.epoch != g->epoch)) {
+        return (struct verdict){2, "a start step runs on a node without the current epoch"};
+    }
+    if (kind == GROUP_STEP_START && !g->shadow &&
+        (facts_rival(g, node) != GROUP_NOBODY || g->node[node].belief != GROUP_MAY_RUN)) {
+        return (struct verdict){1,
+                                "a start step runs while its node is clear, or another one is not"};
+    }
+    if ((kind == GROUP_STEP_START || kind == GROUP_STEP_REMEDY || kind == GROUP_STEP_FENCE) &&
+        effect->u.run.ref.seq > g->recorded_seq) {
         return (struct verdict){5, "a step runs before its record is durable"};
     }
     return (struct verdict){0, NULL};
@@ -81,20 +74,10 @@ static struct verdict check_record(const struct group *g, const struct group_rec
         if (record->epoch <= g->checked_epoch) {
             return (struct verdict){3, "a grant does not raise the epoch"};
         }
-        if (plan_is_handover(g->plan[0].kind) &&
-            (g->peers == NULL || record->plan_id == g->plan[0].id) &&
-            plan_not_out(g, record->node) != GROUP_NOBODY) {
-            return (struct verdict){1, "the baton is granted while another node is not out"};
-        }
     }
     if (record->kind == GROUP_REC_PLAN_BEGIN &&
-        plan_is_handover((enum group_plan_kind)record->plan_kind)) {
-        if (g->peers != NULL && g->plan[0].granted) {
-            return (struct verdict){0, NULL}; /* moved by then, by whichever Baton */
-        }
-        if (g->paused) {
-            return (struct verdict){6, "a paused group moves"};
-        }
+        group_is_handover((enum group_plan_kind)record->plan_kind) && facts_paused(g)) {
+        return (struct verdict){6, "a paused group moves"};
     }
     return (struct verdict){0, NULL};
 }
@@ -105,7 +88,7 @@ static struct verdict first_broken_invariant(
     struct verdict broken = check_nodes(g);
     int i;
 
-    if (broken.number == 0 && g->epoch < g->checked_epoch - 1) {
+    if (broken.number == 0 && g->epoch < g->checked_epoch) {
         broken = (struct verdict){3, "the epoch went back"};
     }
     for (i = first; i < fx->count && broken.number == 0; i++) {

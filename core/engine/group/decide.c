@@ -1,446 +1,230 @@
-/* What the table of decisions says is carried out: one order at a time, and when it has ended the
- * table is asked again. What a person sees as one move are several orders of one plan. */
+/* Asks the decision table, and begins the operation that its row orders. When that has ended, or
+ * is not worth waiting for, the table is asked again. */
 #include "internal.h"
 
-/* Among peers, who serves without a right is stopped whatever is under way. */
-static bool may_decide(const struct group *g)
-{
-    if (g->peers != NULL && peer_has_no_right(g)) {
-        return g->plan[1].kind == GROUP_PLAN_NONE;
-    }
-    return plan_none(g) && g->hold != GROUP_HOLD_FROZEN && g->hold != GROUP_HOLD_EPOCH;
-}
-
-static const struct decision_row *order_ask(const struct group *g, struct situation_facts *facts)
+static const struct decision_row *ask_table(const struct group *g, struct situation_facts *facts)
 {
     struct situation now;
 
-    facts_gather(g, &now);
-    situation_facts(&now, facts);
-    return decision_take(facts->set);
-}
-
-/* With an order of this server under way, as far as it is waited for. */
-static const struct decision_row *ask_during(const struct group *g, int node)
-{
-    struct situation_facts facts;
-    struct situation now;
-
-    facts_gather(g, &now);
-    now.busy = node != GROUP_NOBODY;
-    now.ordered = node;
-    now.unsure = g->phase == GROUP_SETTLING;
-    situation_facts(&now, &facts);
-    return decision_take(facts.set);
+    facts_gather(g, &g->intent, &now);
+    return facts_find_row(&now, facts);
 }
 
 const struct decision_row *group_decision(const struct group *group)
 {
-    const struct group_plan *plan =
-        &group->plan
-             [group->plan[0].kind == GROUP_PLAN_NONE && group->plan[1].kind != GROUP_PLAN_NONE];
+    struct situation_facts facts;
 
-    if (plan->kind == GROUP_PLAN_NONE || plan->step == plan->n_steps) {
-        return ask_during(group, GROUP_NOBODY);
-    }
-    return plan->steps[plan->step].row != NULL ? plan->steps[plan->step].row
-                                               : ask_during(group, plan->steps[plan->step].node);
+    return group->operation.row != NULL ? group->operation.row : ask_table(group, &facts);
 }
 
-/* Nothing there has answered for a while: neither a heartbeat nor a look. */
+/* ---- While an operation is under way ---- */
+
+/* Neither a heartbeat nor a status check has been answered for a while. */
 static bool is_gone(const struct group *g, int node)
 {
     const struct group_node *n = &g->node[node];
 
-    return facts_silent(g, node) || (n->serving == GROUP_UNSURE && n->serving_run > 0 &&
-                                     g->now_ms - n->serving_since_ms >= GROUP_SILENT_MS &&
-                                     g->now_ms - n->heard_ms >= GROUP_SILENT_MS);
+    return facts_silent(g, node) ||
+           (n->serving == GROUP_UNSURE && g->now_ms - n->serving_since_ms >= GROUP_SILENT_MS &&
+            g->now_ms - n->heard_ms >= GROUP_SILENT_MS);
 }
 
-bool decide_waits_for(const struct group *g, const struct group_plan *plan)
+/* Each fence level is sent only if the table still orders the fence. */
+static void review_fence(struct group *g, struct group_effects *fx, bool ordered)
 {
-    const struct group_step_state *step = &plan->steps[plan->step];
-
-    return g->peers != NULL || g->shadow || step->kind != GROUP_STEP_START ||
-           !is_gone(g, step->node) || ask_during(g, step->node)->order == DECISION_WAIT;
-}
-
-/* ---- A move ---- */
-
-/* Would the table take the service to `node`, if that was wanted? */
-enum baton_err decide_may_move(
-    const struct group *g, int node, bool by_operator, struct baton_error *error)
-{
-    struct situation_facts facts;
-    const struct decision_row *row;
-    struct situation now;
-    int blind;
-
-    facts_gather(g, &now);
-    now.leaves = true;
-    now.asks = false;
-    now.target = node;
-    now.stuck = by_operator ? GROUP_NOBODY : now.stuck;
-    now.server[node].lacks = now.server[node].lacks && !by_operator;
-    now.server[node].rests = now.server[node].rests && !by_operator;
-    if (now.holder != GROUP_NOBODY) {
-        now.server[now.holder].wavers = false;
-    }
-    situation_facts(&now, &facts);
-    row = decision_take(facts.set);
-    blind = facts.server[row->server];
-    if (row->order == DECISION_STOP || row->order == DECISION_FENCE ||
-        ((row->order == DECISION_START || row->order == DECISION_ADOPT) && blind == node)) {
-        return BATON_OK;
-    }
-    if (row->order == DECISION_TELL) {
-        return baton_fail(
-            error, BATON_REFUSED, "%s is not confirmed out: %s", g->node[blind].name,
-            node_unseen_why(g, blind));
-    }
-    if (!now.server[node].seen) {
-        return baton_fail(
-            error, BATON_REFUSED, "%s can't be reached: %s", g->node[node].name,
-            node_unseen_why(g, node));
-    }
-    return baton_fail(error, BATON_REFUSED, "%s", row->why);
-}
-
-/* What the table says if the policy wants to repair the holder. A holder that misses a part counts
- * as serving for a while, but not here: the repair would start that part. */
-const struct decision_row *decide_repair(const struct group *g)
-{
-    struct situation_facts facts;
-    struct situation now;
-
-    facts_gather(g, &now);
-    now.repair = true;
-    if (now.holder != GROUP_NOBODY && g->node[now.holder].whole == GROUP_NO) {
-        now.server[now.holder].serves = false;
-    }
-    situation_facts(&now, &facts);
-    return decision_take(facts.set);
-}
-
-/* It ends before its grant, or its start has failed and is not undone. */
-static void end_move(
-    struct group *g, struct group_effects *fx, struct group_plan *plan,
-    const struct decision_row *row, int node)
-{
-    int from = plan->from;
-    bool stuck = from != GROUP_NOBODY && from == facts_stuck(g);
-    bool planned = plan_is_planned(plan->kind);
+    const struct group_operation *op = &g->operation;
     char why[GROUP_TEXT_MAX];
 
-    if (plan->granted) {
-        plan_failed(g, fx, plan);
+    if (ordered || (op->step.kind == GROUP_STEP_FENCE && op->step.status == GROUP_STEP_RUNNING)) {
         return;
     }
-    node = row->order == DECISION_TELL && row->server != DECISION_OTHER_ONE ? node
-           : stuck                                                          ? from
-                                                                            : GROUP_NOBODY;
-    if (node != GROUP_NOBODY) {
-        FORMAT_TEXT(
-            why, "%s is not confirmed out: %s", g->node[node].name, node_unseen_why(g, node));
+    if (facts_seen(g, op->node) && node_is_up(g, op->node) && !facts_stuck(g, op->node)) {
+        FORMAT_TEXT(why, "%s answers again", g->node[op->node].name);
+        node_forget_failures(g, op->node);
+        operation_abort(g, fx, why);
     } else {
-        FORMAT_TEXT(why, "%s", row->why);
-    }
-    plan_cancelled(g, fx, plan, why);
-    if (node != GROUP_NOBODY && !planned && !g->shadow) {
-        hold_until_out(g, fx, GROUP_HOLD_UNCONFIRMED, node, "%s", why);
+        operation_interrupt(g, fx, "the fence is no longer needed, or no other node could serve");
     }
 }
 
-/* The next order of a move that has just begun, or whose last order has ended. */
-void decide_move(struct group *g, struct group_effects *fx, struct group_plan *plan)
+/* The fact `busy` ends with the operation. */
+static void review_operation(struct group *g, struct group_effects *fx)
 {
+    const struct group_operation *op = &g->operation;
     struct situation_facts facts;
-    const struct decision_row *row = order_ask(g, &facts);
-    int node = facts.server[row->server];
-    bool room = move_steps_have_room(g, plan), first = plan->n_steps == 0;
+    const struct decision_row *row = ask_table(g, &facts);
+    bool same = row->order == op->row->order && facts.server[row->server] == op->node;
+    bool starts = op->node == g->holder ? step_starts_resource(g) : operation_is(g, DECISION_START);
+    int rival = starts && !g->shadow ? facts_rival(g, op->node) : GROUP_NOBODY;
+    char why[GROUP_TEXT_MAX];
 
-    plan->row = row;
-    if (room && row->order == DECISION_STOP && plan->granted && node == plan->target) {
-        move_steps_undo(g, plan);
-    } else if (room && row->order == DECISION_STOP) {
-        if (first && plan_is_planned(plan->kind)) {
-            move_steps_add(g, plan, GROUP_STEP_ASK, plan->target, 0);
-        }
-        if (first && !peer_is_self(g, plan->target) &&
-            (plan_is_planned(plan->kind) || (facts.set & DECISION_SERVES) != 0)) {
-            move_steps_add(g, plan, GROUP_STEP_PREPARE, plan->target, 0);
-        }
-        move_steps_stop(g, plan, node);
-    } else if (room && row->order == DECISION_FENCE) {
-        move_steps_fence(g, plan, node);
+    if (op->kill_after_ms > 0 || op->step.kind == GROUP_STEP_RELEASE ||
+        operation_is(g, DECISION_ADOPT)) {
+        return;
+    }
+    if (g->hold == GROUP_HOLD_FROZEN ||
+        (g->hold == GROUP_HOLD_JOURNAL && op->step.status == GROUP_STEP_RECORDING && !starts &&
+         !same)) {
+        operation_abort(g, fx, g->hold_why);
+    } else if (operation_is(g, DECISION_FENCE)) {
+        review_fence(g, fx, same);
+    } else if (facts_paused(g) && (op->row->bars & DECISION_PAUSED) != 0) {
+        operation_abort(g, fx, g->paused_why);
+    } else if (rival != GROUP_NOBODY) {
+        FORMAT_TEXT(
+            why, "%s may run the service: %s", g->node[rival].name, node_unseen_why(g, rival));
+        operation_interrupt(g, fx, why);
     } else if (
-        room && (row->order == DECISION_START || row->order == DECISION_ADOPT) &&
-        node == plan->target && !plan->granted) {
-        if (g->shadow) {
-            shadow_end(g, fx, plan, "nothing had to be stopped; the grant is left out");
-            return;
-        }
-        move_steps_grant(g, plan, row->order == DECISION_START);
-    } else {
-        end_move(g, fx, plan, row, node);
+        op->step.kind == GROUP_STEP_START && op->step.status == GROUP_STEP_RUNNING &&
+        g->node[op->node].resource[op->step.action].restart_ms[0] > op->began_ms &&
+        belief_is_crash_loop(g, op->node, op->step.action)) {
+        operation_abort(g, fx, g->node[op->node].resource[op->step.action].status.detail);
+    } else if (
+        row->order == DECISION_FENCE && facts.server[row->server] == op->node &&
+        is_gone(g, op->node)) {
+        FORMAT_TEXT(why, "%s does not answer any more", g->node[op->node].name);
+        operation_interrupt(g, fx, why);
+    } else if (
+        decision_acts(row) && facts.server[row->server] != op->node &&
+        (operation_gives_way(g) ? facts.server[DECISION_NEXT] != op->node
+                                : (row->needs & ~op->row->needs & DECISION_OTHER) != 0)) {
+        operation_interrupt(g, fx, row->why);
     }
 }
 
-/* ---- Nothing is under way ---- */
+/* ---- Between operations ---- */
 
-/* Who may run the service unseen, so that a person has to look; or GROUP_NOBODY. */
-static int who_to_report(
+/* As what people see an operation that serves no intent; NONE: only as its steps. The
+ * retries of a failed stop are not announced as failovers. */
+static enum group_plan_kind find_move_kind(
     const struct group *g, const struct decision_row *row, const struct situation_facts *facts)
 {
-    if (row->order == DECISION_TELL && (row->needs & DECISION_ASK) == 0) {
-        return facts->server[row->server];
+    bool on_owner = facts->server[row->server] == g->holder;
+
+    switch (row->order) {
+    case DECISION_START:
+        return on_owner       ? GROUP_PLAN_RESTORE
+               : g->was_owned ? GROUP_PLAN_FAILOVER
+                              : GROUP_PLAN_START;
+    case DECISION_STOP:
+    case DECISION_FENCE:
+        return on_owner && (facts->set & DECISION_AWAY) != 0 && row->needs != DECISION_UNPROVEN &&
+                       (row->order == DECISION_FENCE || g->node[g->holder].stop_fails == 0)
+                   ? GROUP_PLAN_FAILOVER
+                   : GROUP_PLAN_EVICT;
+    case DECISION_REPAIR:
+        return GROUP_PLAN_REMEDY;
+    default:
+        return GROUP_PLAN_NONE;
     }
-    /* At the start none can be reached, and there is no holder of whom to tell. */
-    return row->order == DECISION_WAIT && g->phase == GROUP_SETTLING && !g->paused
-               ? facts->server[DECISION_HIDDEN_ONE]
-               : GROUP_NOBODY;
 }
 
-/* A hold that waits for one server ends when the table does not wait for it any more; but one that
- * could not be stopped is not asked again and again. */
-static void review_hold(
-    struct group *g, struct group_effects *fx, const struct decision_row *row, bool tells)
+static void count_repair(struct group *g)
 {
-    int node = g->hold_node;
-    bool out = node != GROUP_NOBODY && g->node[node].confirmed_out;
-    bool well = node != GROUP_NOBODY && node == g->holder && g->node[node].fit == GROUP_YES;
+    struct group_node *n = &g->node[g->repair.node];
+    int i = g->repair.remedy;
 
-    if ((g->hold != GROUP_HOLD_UNCONFIRMED && g->hold != GROUP_HOLD_TWO_SERVE) || (tells && !out) ||
-        (!out && !well && node != GROUP_NOBODY && node == facts_stuck(g) &&
-         g->node[node].serving != GROUP_NO)) {
-        return;
+    if (n->remedy_tries[i] == 0 ||
+        g->now_ms - n->remedy_first_ms[i] >= g->rules.remedy[i].within_ms) {
+        n->remedy_tries[i] = 0;
+        n->remedy_first_ms[i] = g->now_ms;
     }
-    hold_end(
-        g, fx,
-        out                    ? "it is confirmed out"
-        : well                 ? "the holder is fit again"
-        : node == g->stuck     ? "it answers, and may be asked to stop again"
-        : node != GROUP_NOBODY ? "it can be seen again"
-                               : row->why);
+    n->remedy_tries[i]++;
 }
 
-/* The question stays open while the service is only tried again where it was. */
-static void review_ask(
-    struct group *g, struct group_effects *fx, const struct decision_row *row, int next)
-{
-    if ((row->needs & DECISION_ASK) != 0) {
-        if (g->phase == GROUP_SETTLING && g->peers == NULL) {
-            settle_release(g, fx, next);
-        }
-        hold_until_yes(g, fx, next);
-    } else if (g->hold == GROUP_HOLD_ASK && (row->order != DECISION_START || !facts_asks(g))) {
-        hold_end(g, fx, row->why);
-    }
-}
-
-/* A person is told, but not of what may be over in a moment. */
-static void order_tell(
-    struct group *g, struct group_effects *fx, const struct decision_row *row, int node)
-{
-    const struct group_node *n = &g->node[node];
-
-    if (g->shadow || g->peers != NULL) {
-        return;
-    }
-    if (row->server == DECISION_OTHER_ONE) {
-        hold_begin(
-            g, fx, GROUP_HOLD_TWO_SERVE, GROUP_NOBODY,
-            "several servers run the service and no record says which may: stop it by hand on all "
-            "but one, which then becomes the holder");
-    } else if (g->now_ms >= node_unseen_ms(g, node) + GROUP_SILENT_MS) {
-        hold_until_out(
-            g, fx, GROUP_HOLD_UNCONFIRMED, node, "%s is not confirmed out: %s", n->name,
-            node_unseen_why(g, node));
-    }
-}
-
-static void stop_other(
-    struct group *g, struct group_effects *fx, const struct decision_row *row, int node)
-{
-    struct group_node *n = &g->node[node];
-    bool first = !n->rogue_reported && (g->peers == NULL || !g->peers->evict_owed);
-    bool known = g->holder != GROUP_NOBODY;
-
-    /* In a pause the service may have been moved by hand. A status of the holder from before the
-     * other instance appeared is no evidence that two nodes serve. */
-    if (g->paused && g->peers == NULL && known &&
-        g->node[g->holder].serving_seen_ms < n->serving_since_ms) {
-        effects_look(fx, g->holder);
-        return;
-    }
-    if (first) {
-        effects_notice(
-            fx, GROUP_NOTICE_ROGUE, node, "%s %s the baton%s%s%s: %s", n->name,
-            n->serving == GROUP_YES ? "serves without" : "may serve unseen without",
-            known ? " (" : "", known ? g->node[g->holder].name : ", which another server may have",
-            known ? " has it)" : "",
-            row->order == DECISION_FENCE ? "it is fenced" : "it is stopped");
-    }
-    n->rogue_reported = true;
-    /* One that was stopped and serves again does not wait for the pause between tries. */
-    if (first || g->now_ms >= n->retry_after_ms) {
-        if (g->peers != NULL) {
-            plan_abandon(g, fx, &g->plan[0], row->why);
-        }
-        n->retry_after_ms = g->now_ms + GROUP_RESTORE_MS;
-        plan_begin(g, fx, GROUP_PLAN_EVICT, node, 0, row, row->why, NULL);
-    }
-}
-
-static void order_start(
-    struct group *g, struct group_effects *fx, int node, const struct decision_row *row)
-{
-    if (g->peers != NULL && node == g->peers->self && node != g->holder) {
-        peer_start(g, fx, row);
-    } else if (g->phase == GROUP_SETTLING) {
-        settle_release(g, fx, node);
-        if (plan_begin(g, fx, GROUP_PLAN_START, node, 0, row, row->why, NULL) != BATON_OK) {
-            g->phase = GROUP_SETTLING;
-        }
-    } else {
-        plan_begin(
-            g, fx, node == g->holder ? GROUP_PLAN_RESTORE : GROUP_PLAN_FAILOVER, node, 0, row,
-            row->why, NULL);
-    }
-}
-
-/* In a pause, or without a journal, nothing is moved; but what a move had stopped is given back,
- * and nobody serves beside the holder. */
-static bool is_left_alone(
-    const struct group *g, const struct decision_row *row, const struct situation_facts *facts)
-{
-    int node = facts->server[row->server];
-
-    if (row->order == DECISION_START && node == facts->server[DECISION_HOLDER]) {
-        return false;
-    }
-    return (g->paused || g->hold == GROUP_HOLD_JOURNAL) && row->order != DECISION_WAIT &&
-           row->order != DECISION_ADOPT && (row->order != DECISION_STOP || node == g->holder);
-}
-
-static void moved_by_hand(struct group *g, struct group_effects *fx, int node)
-{
-    if (node != GROUP_NOBODY && !g->node[node].rogue_reported) {
-        g->node[node].rogue_reported = true;
-        effects_notice(
-            fx, GROUP_NOTICE_ROGUE, node, "%s serves without the baton; the group is paused, so %s",
-            g->node[node].name,
-            g->peers != NULL && g->peers->holder != GROUP_NOBODY
-                ? "only its guardian stops it. To move it by hand, confirm the holder out first"
-                : "it is left alone until another node serves too");
-    }
-}
-
-/* True: there may be more to do at once. */
-static bool carry_out(
+static void begin_move(
     struct group *g, struct group_effects *fx, const struct decision_row *row,
     const struct situation_facts *facts)
 {
+    enum group_plan_kind kind = find_move_kind(g, row, facts);
     int node = facts->server[row->server];
+    char why[GROUP_TEXT_MAX];
 
-    if (is_left_alone(g, row, facts)) {
-        return false;
+    SET_TEXT(why, row->why);
+    if (kind == GROUP_PLAN_REMEDY) {
+        SET_TEXT(why, g->repair.why);
+        count_repair(g);
+    } else if (kind != GROUP_PLAN_EVICT && g->holder != GROUP_NOBODY) {
+        const struct group_node *owner = &g->node[g->holder];
+
+        FORMAT_TEXT(
+            why, "%s does not serve: %s", owner->name,
+            owner->shutting_down ? "it is shutting down" : owner->serving_why);
+        if (owner->failing_ms != 0 && !owner->proven && !g->shadow) {
+            node_start_failed(g, g->holder); /* The service has died soon after its start. */
+        }
     }
-    switch (row->order) {
-    case DECISION_ADOPT:
-        if (g->peers != NULL) {
-            if (node == g->peers->self) { /* else its own Baton does that */
-                peer_take_up(g, fx, row->why);
-            }
-            break;
-        }
-        settle_adopt(g, fx, node, row->why);
-        return true;
-    case DECISION_START:
-        order_start(g, fx, node, row);
-        break;
-    case DECISION_STOP:
-    case DECISION_FENCE:
-        if (node == g->holder) {
-            plan_begin(
-                g, fx, GROUP_PLAN_FAILOVER, facts->server[DECISION_NEXT], 0, row, row->why, NULL);
-        } else if (!g->shadow) {
-            stop_other(g, fx, row, node);
-        }
-        break;
-    case DECISION_WAIT:
-        if (g->paused) {
-            moved_by_hand(g, fx, facts->server[DECISION_OTHER_ONE]);
-        }
-        break;
-    case DECISION_TELL:
-    case DECISION_REPAIR: /* only when the policy wants one: decide_repair */
-        break;
+    if (group_is_handover(kind)) {
+        intent_set(g, fx, (struct group_intent){kind, facts->server[DECISION_NEXT], false}, why);
+    } else if (kind != GROUP_PLAN_NONE) {
+        move_begin(g, fx, kind, node, why);
     }
-    return false;
 }
 
-/* At the start: whoever had the baton still has it, unless it was stopped since. */
-static bool has_recorded_holder(
-    const struct group *g, const struct decision_row *row, const struct situation_facts *facts)
+static void report_unexpected_instance(
+    struct group *g, struct group_effects *fx, const struct decision_row *row, int node)
 {
-    if (g->phase != GROUP_SETTLING || g->peers != NULL || g->recorded.holder == GROUP_NOBODY) {
+    if (node == GROUP_NOBODY || g->shadow || g->node[node].rogue_reported ||
+        !g->node[node].managed || g->node[node].serving != GROUP_YES ||
+        (row->needs & (DECISION_OTHER | DECISION_OUT)) != DECISION_OTHER) {
+        return;
+    }
+    g->node[node].rogue_reported = true;
+    effects_notice(
+        fx, GROUP_NOTICE_ROGUE, node, "%s serves without the baton: %s", g->node[node].name,
+        row->why);
+}
+
+/* In shadow mode an operation that was reported never ends. */
+static const struct decision_row *find_next_row(
+    const struct group *g, struct situation_facts *facts)
+{
+    const struct decision_row *row = ask_table(g, facts);
+
+    if (g->shadow && decision_acts(row) &&
+        shadow_reported(
+            g, g->intent.kind != GROUP_PLAN_NONE ? g->intent.kind : find_move_kind(g, row, facts),
+            facts->server[row->server], g->repair.remedy)) {
+        facts->set |= DECISION_BUSY;
+        row = decision_take(facts->set);
+    }
+    return row;
+}
+
+/* Returns true if an operation has begun. One call of group_step does not end a move and begin the
+ * next, so that the effects of a move can be read together with it. */
+static bool follow_row(struct group *g, struct group_effects *fx)
+{
+    struct situation_facts facts;
+    const struct decision_row *row = find_next_row(g, &facts);
+
+    intent_review(g, fx, row, &facts);
+    if (g->move_ended && g->repair.why == NULL) {
         return false;
     }
-    return (facts->set & DECISION_OUT) == 0 || (g->paused && row->order == DECISION_WAIT) ||
-           (g->recorded.open.kind != GROUP_PLAN_NONE && g->recorded.open.granted &&
-            row->order == DECISION_START && facts->server[DECISION_NEXT] == g->recorded.holder);
+    hold_review(g, fx, row, &facts);
+    report_unexpected_instance(g, fx, row, facts.server[DECISION_OTHER_ONE]);
+    if (!decision_acts(row)) {
+        g->pause_at_ms = g->intent.kind != GROUP_PLAN_NONE ? g->pause_at_ms : 0;
+        return false;
+    }
+    if (g->intent.kind == GROUP_PLAN_NONE) {
+        begin_move(g, fx, row, &facts);
+    }
+    operation_begin(g, row, &facts);
+    g->repair.why = NULL;
+    return true;
 }
 
 void decide(struct group *g, struct group_effects *fx)
 {
-    bool goes_on = true;
-
-    while (goes_on && may_decide(g) &&
-           (g->phase == GROUP_RUNNING || g->peers != NULL || settle_is_over(g, fx))) {
-        struct situation_facts facts;
-        const struct decision_row *row;
-        int blind;
-
-        out_review_pause(g);
-        row = order_ask(g, &facts);
-        blind = who_to_report(g, row, &facts);
-        if (has_recorded_holder(g, row, &facts)) {
-            settle_go_on(g, fx, (facts.set & (DECISION_OTHER | DECISION_HIDDEN)) == 0);
-        } else {
-            if (row->order != DECISION_FENCE || facts.server[row->server] != g->hold_node) {
-                review_hold(g, fx, row, blind != GROUP_NOBODY);
-            }
-            review_ask(g, fx, row, facts.server[DECISION_NEXT]);
-            if (blind != GROUP_NOBODY) {
-                order_tell(g, fx, row, blind);
-            }
-            goes_on = carry_out(g, fx, row, &facts);
+    if (g->operation.row != NULL) {
+        review_operation(g, fx);
+    }
+    while (g->operation.row != NULL ? step_advance(g, fx) : follow_row(g, fx)) {
+        if (g->operation.row == NULL) {
+            g->owner->follow(g, fx);
         }
     }
-}
-
-/* What is decided may change then, although nothing happens. */
-int64_t decide_wake_ms(const struct group *g)
-{
-    int64_t at = GROUP_NEVER_MS;
-    int i;
-
-    if (!may_decide(g)) {
-        return at;
-    }
-    at = sooner_ms(g, at, g->stuck_until_ms);
-    at = sooner_ms(g, at, g->fence_ms);
-    for (i = 0; i < g->n_nodes; i++) {
-        const struct group_node *n = &g->node[i];
-
-        at = sooner_ms(g, at, n->retry_after_ms);
-        at = sooner_ms(g, at, n->part_ms > 0 ? n->part_ms + GROUP_LEAVE_MS : 0);
-        at = sooner_ms(
-            g, at, n->serving == GROUP_UNSURE ? node_unseen_ms(g, i) + GROUP_SILENT_MS : 0);
-        at = sooner_ms(
-            g, at,
-            i == g->holder && n->serving == GROUP_NO ? n->serving_since_ms + GROUP_LEAVE_MS : 0);
-    }
-    return at;
+    g->repair.why = NULL;
 }

@@ -62,13 +62,11 @@ struct group_alert_answer {
     char text[GROUP_TEXT_MAX];
 };
 
-/* Which attempt of which step. A completion that names another plan, step, attempt or
- * epoch than the current one is stale: it is dropped and noticed, never believed. */
+/* One attempt of one step. An end with another `seq` than the current one is dropped. */
 struct group_step_ref {
-    int plan_slot;
-    int64_t plan_id;
+    int64_t seq; /* of the record of its begin */
     int64_t epoch;
-    int step;
+    int step; /* its index in the move; -1: there is no move */
     int attempt;
 };
 
@@ -89,9 +87,7 @@ struct group_event {
         } observed;
         struct {
             int node;
-            enum group_answer serving;
-            enum group_answer whole; /* it serves: are all its parts up? UNSURE: it does not say */
-            int64_t began_ms;        /* when the look began */
+            int64_t began_ms;                  /* when the look began */
             const struct group_status *status; /* NULL: the node did not answer */
             const char *detail;
         } looked;
@@ -117,6 +113,7 @@ struct group_event {
             struct group_step_ref ref;
             enum group_outcome outcome; /* UNKNOWN: could not be found out */
             bool shadowed;              /* it was not made: `detail` says what it would have run */
+            const struct group_status *status; /* STATUS: NULL if the node did not answer */
             const char *detail;
         } step_ended;
         struct {
@@ -227,8 +224,9 @@ enum group_record_kind {
     GROUP_REC_PAUSE,
     GROUP_REC_RESUME,
     GROUP_REC_HOLD,
-    GROUP_REC_NOTE,  /* anything else worth knowing at 3 a.m. */
-    GROUP_REC_DRILL, /* its name is that of a group_drill */
+    GROUP_REC_BELIEF, /* `value`: the enum group_belief of `node`, and its belief_boot */
+    GROUP_REC_NOTE,   /* anything else worth knowing at 3 a.m. */
+    GROUP_REC_DRILL,  /* its name is that of a group_drill */
     /* These are told and not kept. The group makes the first, the controller the others. */
     GROUP_REC_NOTICE,
     GROUP_REC_STEP_RUNS, /* its STEP_BEGIN is on the disk; `text` names the step */
@@ -258,7 +256,8 @@ struct group_record {
     int outcome; /* STEP_END, PLAN_END, ANSWER, WRITTEN: enum group_outcome */
     /* DRILL: of one that is planned its wall time; of one that is done how long clients had no
      * answer, there and back, in ms; -1: not known. NOTE "told": the way to that node. NOTE
-     * "maintenance", "maintenance-until": the wall time of its begin, of its end */
+     * "maintenance", "maintenance-until": the wall time of its begin, of its end. PLAN_BEGIN: 1 if
+     * an operator wants it */
     int64_t value[2];
     char name[GROUP_NAME_MAX]; /* of the step's action, the hold or the note */
     char text[GROUP_TEXT_MAX]; /* why; for people only */
@@ -275,12 +274,6 @@ static inline bool group_record_is_step(const struct group_record *record)
 {
     return record->kind == GROUP_REC_STEP_BEGIN || record->kind == GROUP_REC_STEP_RUNS ||
            record->kind == GROUP_REC_STEP_END;
-}
-
-/* Which of group->plan a step belongs to. */
-static inline int group_record_slot(const struct group_record *record)
-{
-    return record->plan_kind == (int)GROUP_PLAN_EVICT ? 1 : 0;
 }
 
 enum group_effect_kind {

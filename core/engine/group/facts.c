@@ -3,12 +3,6 @@
 
 #include <string.h>
 
-/* Who was granted the baton last. */
-int facts_holder(const struct group *g)
-{
-    return g->phase == GROUP_SETTLING && g->peers == NULL ? g->recorded.holder : g->holder;
-}
-
 /* Does anything there answer? As an answer to a ping says nothing of what runs there, it counts
  * only where the server was looked at since. */
 static bool answers(const struct group *g, int node)
@@ -29,7 +23,7 @@ static bool answers(const struct group *g, int node)
 }
 
 /* Something is missing there without which the policy says that no start makes sense. */
-static bool lacks(const struct group *g, int node)
+bool facts_lacks(const struct group *g, int node)
 {
     int i;
 
@@ -62,19 +56,21 @@ enum group_answer facts_own(const struct group *g, int node)
     return answer;
 }
 
-/* The service died there, and all that the policy knows against it was tried in vain. */
+/* The service has died on the active node, and its restarts are used up or its start is overdue. */
 static bool gave_up(const struct group *g, int node)
 {
     const struct group_node *n = &g->node[node];
-    int i;
 
-    for (i = 0; i < g->rules.n_remedies; i++) {
-        if (n->remedy_tries[i] < g->rules.remedy[i].attempts_max ||
-            g->now_ms - n->remedy_first_ms[i] >= g->rules.remedy[i].within_ms) {
-            return false;
+    if (node != g->holder || n->whole) {
+        return false;
+    }
+    for (int i = 0; i < g->rules.n_remedies && n->failing_ms != 0; i++) {
+        if (!g->rules.remedy[i].on_any && n->remedy_tries[i] >= g->rules.remedy[i].attempts_max &&
+            g->now_ms - n->remedy_first_ms[i] < g->rules.remedy[i].within_ms) {
+            return true;
         }
     }
-    return g->rules.n_remedies > 0 && node == g->holder && n->serving == GROUP_NO;
+    return belief_find(g, node, GROUP_RESOURCE_STARTING) >= 0 && n->start_fails == 0;
 }
 
 /* Its heartbeats are missed, and it has answered nothing else since. */
@@ -98,9 +94,8 @@ static bool serves_unseen(const struct group *g, int node)
     const struct group_node *n = &g->node[node];
     enum group_answer own = facts_own(g, node);
 
-    return n->serving == GROUP_UNSURE && node == facts_holder(g) && !n->confirmed_out &&
-           n->start_fails == 0 && answers(g, node) &&
-           (own == GROUP_YES || (own == GROUP_UNSURE && n->fit == GROUP_YES));
+    return n->serving == GROUP_UNSURE && node == g->holder && !group_is_clear(n) && n->whole &&
+           answers(g, node) && (own == GROUP_YES || (own == GROUP_UNSURE && n->fit == GROUP_YES));
 }
 
 bool facts_seen(const struct group *g, int node)
@@ -121,7 +116,7 @@ enum group_answer group_serves(const struct group *group)
 
     for (int i = 0; i < group->n_nodes; i++) {
         const struct group_node *n = &group->node[i];
-        bool unseen = n->serving == GROUP_UNSURE && !n->confirmed_out &&
+        bool unseen = n->serving == GROUP_UNSURE && (!n->managed || !group_is_clear(n)) &&
                       (i == group->holder || group->holder == GROUP_NOBODY);
         enum group_answer own = n->serving == GROUP_YES && n->state == FSM_ACTIVE ? GROUP_YES
                                 : n->serving == GROUP_YES || unseen ? facts_own(group, i)
@@ -131,7 +126,7 @@ enum group_answer group_serves(const struct group *group)
             (n->state == FSM_FAILING_OVER || n->state == FSM_FAILING_BACK)) {
             own = GROUP_UNSURE; /* it has not started yet, and a probe of its disk passes anyway */
         }
-        if (own != GROUP_NO && n->serving == GROUP_YES && n->whole == GROUP_NO) {
+        if (own != GROUP_NO && n->serving == GROUP_YES && !n->whole) {
             own = GROUP_UNSURE; /* the missing part may be the address of the clients */
         } else if (own == GROUP_YES || (own == GROUP_UNSURE && !unseen)) {
             return GROUP_YES;
@@ -141,132 +136,195 @@ enum group_answer group_serves(const struct group *group)
     return all;
 }
 
-/* A holder that stops answering is left to its policy for a while: it restarts in place or moves,
- * as it was told to. What was stopped by a move that came to nothing is started again at once. */
+/* An active node that stops working is left to the policy for a while, which restarts or moves the
+ * service. A failed start, a crash loop and what Baton has stopped count at once. */
 static bool wavers(const struct group *g, int node)
 {
     const struct group_node *n = &g->node[node];
 
-    if (node != g->holder || g->plan[0].kind != GROUP_PLAN_NONE || n->restore_owed) {
+    if (node != g->holder || group_is_clear(n) || n->listener[0] != '\0' ||
+        !operation_gives_way(g)) {
         return false;
     }
     if (!facts_seen(g, node)) {
-        return !n->dropped;
+        return !n->abandoned;
     }
-    return n->serving == GROUP_NO &&
-           (n->serving_run < g->rules.look_fall || node_about_to_fail(g, node) ||
-            (n->verdict == GROUP_NO && g->now_ms - n->serving_since_ms < GROUP_LEAVE_MS));
-}
-
-static bool somebody_serves(const struct group *g)
-{
-    int i;
-
-    for (i = 0; i < g->n_nodes; i++) {
-        if (g->node[i].serving == GROUP_YES) {
-            return true;
+    for (int i = 0; i < g->rules.n_resources; i++) {
+        if (belief_is_crash_loop(g, node, i)) {
+            return false;
         }
     }
-    return false;
+    return n->failing_ms != 0 && g->now_ms - n->failing_ms < GROUP_LEAVE_MS &&
+           (n->serving_run <= g->rules.look_fall || n->verdict != GROUP_YES ||
+            node_about_to_fail(g, node));
 }
 
-static bool is_out(const struct group *g, int holder, int node)
+/* Until when a resource that is starting outside an operation is waited for; 0: none is. */
+static int64_t starting_until_ms(const struct group *g, int node)
 {
     const struct group_node *n = &g->node[node];
+    int i = n->whole || node != g->holder ? -1 : belief_find(g, node, GROUP_RESOURCE_STARTING);
 
-    if (n->serving == GROUP_YES || n->confirmed_out) {
-        return n->serving != GROUP_YES;
+    if (i < 0 || n->start_fails > 0 || belief_find(g, node, GROUP_RESOURCE_FAILED) >= 0) {
+        return 0;
     }
-    if (n->serving == GROUP_NO) {
-        return node != holder || (g->phase == GROUP_SETTLING && g->now_ms >= n->start_until_ms);
+    return n->resource[i].since_ms + step_start_timeout_ms(g, node, i);
+}
+
+/* Each attempt to stop a node that serves costs an outage, so those become rare. */
+static int64_t next_stop_ms(const struct group *g, int node)
+{
+    const struct group_node *n = &g->node[node];
+
+    if (n->stop_fails == 0) {
+        return 0;
     }
-    /* A shadow goes by who serves. */
-    return g->phase == GROUP_SETTLING &&
-           ((g->shadow && somebody_serves(g)) || out_by_record(g, node));
+    if (node != g->holder || !node_is_up(g, node)) {
+        return n->stop_failed_ms + GROUP_STOP_RETRY_MS;
+    }
+    return n->stop_failed_ms +
+           hold_backoff_ms(
+               GROUP_STOP_AGAIN_MS, 4, n->stop_fails,
+               node_is_well(g, node) && !facts_lacks(g, node) ? GROUP_DAY_MS : GROUP_AGAIN_MAX_MS);
 }
 
-/* A part of the service is enough to be seen serving. Where a start has failed it may be all there
- * is, as long as clients get no answer. One that dies is the policy's business for a while. */
-static bool has_all(const struct group *g, int node)
+/* A stop has failed, and the next one is not due yet. */
+bool facts_stuck(const struct group *g, int node)
 {
-    const struct group_node *n = &g->node[node];
-
-    return n->serving == GROUP_YES && !n->incomplete &&
-           (n->part_ms == 0 || g->now_ms - n->part_ms < GROUP_LEAVE_MS) &&
-           (n->start_fails == 0 || facts_own(g, node) != GROUP_NO);
+    return g->now_ms < next_stop_ms(g, node) ||
+           (g->node[node].stop_fails > 0 && operation_is(g, DECISION_FENCE));
 }
 
-static void describe_server(const struct group *g, int holder, int node, struct situation_server *s)
+int facts_rival(const struct group *g, int node)
+{
+    for (int i = 0; i < g->n_nodes; i++) {
+        if (i != node && g->node[i].managed && !group_is_clear(&g->node[i])) {
+            return i;
+        }
+    }
+    return GROUP_NOBODY;
+}
+
+/* Would a start on the node need a stop, too soon after a requirement has failed on all nodes? */
+static bool awaits_recovery(const struct group *g, int node)
+{
+    return g->now_ms < g->recovery_ms && g->holder != GROUP_NOBODY &&
+           !group_is_clear(&g->node[g->holder]) &&
+           (node != g->holder || belief_find(g, node, GROUP_RESOURCE_FAILED) >= 0);
+}
+
+/* A foreign listener can't be stopped and never causes a fence. To the table its node is one that
+ * can't be seen, but is not silent. So is a stranger: a fence might hit the wrong machine. */
+static void describe_server(
+    const struct group *g, const struct group_intent *intent, int node, struct situation_server *s)
 {
     const struct group_node *n = &g->node[node];
-    bool ordered =
-        g->plan[0].by_operator && g->plan[0].target == node && plan_is_handover(g->plan[0].kind);
+    bool ordered = intent->by_operator && intent->target == node, owns = node == g->holder;
+    bool seen = facts_seen(g, node);
 
-    s->seen = facts_seen(g, node);
-    s->confirmed_out = is_out(g, holder, node);
-    s->serves = has_all(g, node) || serves_unseen(g, node);
-    s->wavers = wavers(g, node);
-    s->badly =
-        node == g->holder ? n->verdict == GROUP_NO && n->serving != GROUP_NO : n->fit != GROUP_YES;
-    s->silent = !s->seen && !n->stranger; /* a fence might hit the new machine, and spare the old */
+    s->seen = seen && (n->listener[0] == '\0' || (!owns && n->serving == GROUP_YES));
+    s->silent = !seen && !n->stranger;
+    s->clear = group_is_clear(n);
+    s->stopped = n->serving == GROUP_NO;
+    s->serves = node_is_up(g, node) || serves_unseen(g, node);
+    s->wavers = intent->kind == GROUP_PLAN_NONE && wavers(g, node);
+    s->badly = owns ? n->verdict == GROUP_NO && n->serving != GROUP_NO : n->fit != GROUP_YES;
     s->rests = !ordered && n->start_fails > 0 && g->now_ms < n->start_rest_ms;
-    s->maintenance = n->maintenance[0] != '\0' && node != g->holder;
-    s->lacks = !ordered && lacks(g, node);
-    s->fails = n->start_fails + gave_up(g, node) + (n->forgetful && node != holder);
+    s->stop_rests = facts_stuck(g, node);
+    s->maintenance = n->maintenance[0] != '\0' && !owns;
+    s->lacks = n->shutting_down || (!ordered && (facts_lacks(g, node) || awaits_recovery(g, node)));
+    s->starting =
+        g->now_ms < starting_until_ms(g, node) && !s->lacks && (!intent->by_operator || ordered);
+    s->fails = n->start_fails + gave_up(g, node) + (n->forgetful && !owns);
+    s->upkeep =
+        g->repair.why != NULL && g->repair.node == node && g->rules.remedy[g->repair.remedy].on_any;
 }
 
-/* Who was asked to stop, and did not, and is not asked again yet. */
-int facts_stuck(const struct group *g)
-{
-    return g->now_ms < g->stuck_until_ms ? g->stuck : GROUP_NOBODY;
-}
-
-/* With failover="ask" only a move that was admitted goes on by itself, also after a restart. The
- * first start of all is no failover. */
+/* With failover="ask" a person decides on each move. The first start of all is no failover. */
 bool facts_asks(const struct group *g)
 {
-    return g->rules.ask && !g->shadow && g->epoch > 0 && !plan_is_handover(g->plan[0].kind) &&
-           g->recorded.open.kind == GROUP_PLAN_NONE;
+    return g->rules.ask && !g->shadow && g->epoch > 0;
 }
 
-/* The policy wanted a failover, which waits for a person; and its reason still stands. */
-static bool waits_for_yes(const struct group *g)
+/* A pause begins when the move that was under way has ended. */
+bool facts_paused(const struct group *g)
 {
-    return g->hold == GROUP_HOLD_ASK && facts_asks(g) && g->hold_node != g->home &&
-           g->holder != GROUP_NOBODY && g->node[g->hold_node].fit == GROUP_YES &&
-           (g->node[g->holder].fit == GROUP_NO || g->alerts.wants == GROUP_PLAN_FAILOVER);
+    return g->paused && g->now_ms >= g->pause_at_ms;
 }
 
-void facts_gather(const struct group *g, struct situation *now)
+/* The target of a failover that waits for a person: for a yes, or for a word on a node that does
+ * not answer. GROUP_NOBODY if there is none, or its reason is over. */
+static int find_waiting_target(const struct group *g)
 {
-    const struct group_plan *plan = &g->plan[0];
-    bool moves = plan_is_handover(plan->kind) && !plan->granted;
-    int i;
+    int rival = facts_rival(g, g->holder);
+
+    if (g->holder == GROUP_NOBODY ||
+        (g->node[g->holder].fit != GROUP_NO && g->alerts.wants != GROUP_PLAN_FAILOVER)) {
+        return GROUP_NOBODY;
+    }
+    if (g->hold == GROUP_HOLD_ASK && facts_asks(g) && g->hold_node != g->home &&
+        g->node[g->hold_node].fit == GROUP_YES) {
+        return g->hold_node;
+    }
+    return rival != GROUP_NOBODY && !facts_seen(g, rival) && !g->shadow
+               ? admission_best_target(g, g->holder)
+               : GROUP_NOBODY;
+}
+
+void facts_gather(const struct group *g, const struct group_intent *intent, struct situation *now)
+{
+    bool wanted = intent->kind != GROUP_PLAN_NONE;
 
     memset(now, 0, sizeof *now);
     now->n_servers = g->n_nodes;
-    now->holder = facts_holder(g);
-    for (i = 0; i < g->n_nodes; i++) {
-        describe_server(g, now->holder, i, &now->server[i]);
+    now->holder = g->holder;
+    now->ordered = now->stuck = GROUP_NOBODY;
+    for (int i = 0; i < g->n_nodes; i++) {
+        describe_server(g, intent, i, &now->server[i]);
+        if (now->server[i].stop_rests && (now->stuck == GROUP_NOBODY || now->stuck == g->holder)) {
+            now->stuck = i;
+        }
     }
-    now->recorded = now->holder != GROUP_NOBODY && g->peers == NULL && !g->node[now->holder].met;
-    now->ordered = GROUP_NOBODY;
-    now->target = moves              ? plan->target
-                  : waits_for_yes(g) ? g->hold_node
-                  : g->paused        ? now->holder
-                  : g->phase == GROUP_SETTLING && g->recorded.open.kind != GROUP_PLAN_NONE
-                      ? g->recorded.open.target
-                      : GROUP_NOBODY;
-    now->leaves = moves || waits_for_yes(g);
-    now->asks = facts_asks(g);
+    now->target = wanted ? intent->target : find_waiting_target(g);
+    now->leaves = now->target != GROUP_NOBODY && !now->server[now->target].lacks;
+    now->asks = !wanted && facts_asks(g);
     now->home = g->home;
-    now->stuck = facts_stuck(g);
     now->worked = g->moved_to;
-    now->may_fence = g->peers == NULL && g->rules.fence_unconfirmed && g->now_ms >= g->fence_ms;
-    /* What was stopped for a move is given back in a pause, too: that is the end of the move. */
-    now->paused = (g->paused || g->hold == GROUP_HOLD_JOURNAL) && plan->kind == GROUP_PLAN_NONE &&
-                  (now->holder == GROUP_NOBODY || !g->node[now->holder].restore_owed);
-    if (g->peers != NULL) {
-        peer_gather(g, now);
+    now->repair = g->repair.why != NULL && g->repair.node == g->holder;
+    now->may_fence = g->rules.fence_unconfirmed && g->now_ms >= g->fence_ms &&
+                     (g->now_ms >= g->recovery_ms || intent->by_operator);
+    now->paused = facts_paused(g) || g->hold == GROUP_HOLD_JOURNAL;
+    now->unsure =
+        g->phase == GROUP_SETTLING || g->hold == GROUP_HOLD_FROZEN || g->hold == GROUP_HOLD_EPOCH;
+    g->owner->describe(g, intent, now);
+    if (g->shadow) {
+        shadow_describe(g, now);
     }
+}
+
+const struct decision_row *facts_find_row(
+    const struct situation *now, struct situation_facts *facts)
+{
+    situation_facts(now, facts);
+    return decision_take(facts->set);
+}
+
+/* A fact may change then, although nothing happens. */
+int64_t facts_wake_ms(const struct group *g)
+{
+    int64_t at = sooner_ms(g, GROUP_NEVER_MS, g->fence_ms);
+
+    at = sooner_ms(g, at, g->recovery_ms);
+    at = sooner_ms(g, at, g->pause_at_ms);
+    for (int i = 0; i < g->n_nodes; i++) {
+        const struct group_node *n = &g->node[i];
+
+        at = sooner_ms(g, at, next_stop_ms(g, i));
+        at = sooner_ms(g, at, starting_until_ms(g, i));
+        at = sooner_ms(g, at, n->start_rest_ms);
+        at = sooner_ms(g, at, n->failing_ms != 0 ? n->failing_ms + GROUP_LEAVE_MS : 0);
+        at = sooner_ms(
+            g, at, n->serving == GROUP_UNSURE ? node_unseen_ms(g, i) + GROUP_SILENT_MS : 0);
+    }
+    return at;
 }

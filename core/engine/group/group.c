@@ -49,7 +49,6 @@ static void make_nodes(struct group *g, const struct group_setup *setup)
         FORMAT_TEXT(n->fit_why, "not judged yet");
         FORMAT_TEXT(n->verdict_why, "not judged yet");
         n->health = memory_zeroed((size_t)g->rules.n_probes + 1, sizeof n->health[0]);
-        n->resource = memory_zeroed((size_t)g->rules.n_resources + 1, sizeof n->resource[0]);
     }
 }
 
@@ -60,42 +59,15 @@ int64_t group_recalled_ms(const struct group_setup *setup, int64_t wall_ms)
     return setup->now_ms - (setup->wall_ms > wall_ms ? setup->wall_ms - wall_ms : 1);
 }
 
-/* A command that a node was given goes on when we are gone, up to its deadline. */
-static void recall_starts(struct group *g, const struct group_setup *setup)
-{
-    const struct group_list_rules *start = &g->rules.list[GROUP_LIST_START];
-    int64_t longest_ms = 0;
-    int i;
-
-    for (i = 0; i < start->count + g->rules.n_remedies; i++) {
-        int64_t ms = i < start->count ? start->action[i].deadline_ms
-                                      : g->rules.remedy[i - start->count].action.deadline_ms;
-
-        longest_ms = ms > longest_ms ? ms : longest_ms;
-    }
-    for (i = 0; i < g->n_nodes; i++) {
-        if (setup->memory.start_wall_ms[i] > 0) {
-            node_may_start(
-                g, i, group_recalled_ms(setup, setup->memory.start_wall_ms[i]) + longest_ms);
-        }
-    }
-}
-
 static void recall(struct group *g, const struct group_setup *setup)
 {
     const struct group_memory *memory = &setup->memory;
-    bool known = memory->seq_max > 0;
     int i;
 
-    g->recorded.known = known;
-    g->recorded.holder = known ? memory->holder : GROUP_NOBODY;
-    g->recorded.epoch = memory->epoch;
-    g->recorded.open = memory->open;
-    g->epoch = g->checked_epoch = g->nodes_epoch = memory->epoch;
-    g->token = memory->token;
+    g->checked_epoch = memory->epoch;
     g->paused = memory->paused;
-    g->moved_to = g->recorded.holder;
-    g->home = memory->released ? memory->released_node : g->recorded.holder;
+    g->moved_to = memory->seq_max > 0 ? memory->holder : GROUP_NOBODY;
+    g->home = memory->released ? memory->released_node : g->moved_to;
     g->moved_ms =
         memory->granted_wall_ms > 0 ? group_recalled_ms(setup, memory->granted_wall_ms) : INT64_MIN;
     SET_TEXT(
@@ -111,11 +83,10 @@ static void recall(struct group *g, const struct group_setup *setup)
     }
     for (i = 0; i < g->n_nodes; i++) {
         maintenance_recall(g, memory, i);
-        g->node[i].must_stop = memory->must_stop[i];
-        g->recorded.out[i] = memory->out[i];
-        g->node[i].may_serve = memory->out[i] == GROUP_NO && i != memory->holder && !setup->peers;
-        fencing_token_recall(g, memory, i);
     }
+    belief_load(g, memory);
+    intent_load(g, &memory->open);
+    override_recall(g, memory);
     alert_recall(g, setup);
 }
 
@@ -133,26 +104,18 @@ enum baton_err group_new(
     g->rules = *setup->rules;
     g->now_ms = g->born_ms = setup->now_ms;
     g->wall_ms = setup->wall_ms;
-    g->holder = g->hold_node = g->forced = g->stuck = GROUP_NOBODY;
+    g->hold_node = g->forced = GROUP_NOBODY;
     g->shadow = setup->shadow;
-    g->fencing_tokens = setup->fencing_tokens && !setup->shadow && !setup->peers;
-    g->own_token = setup->token;
     if (g->shadow) {
         shadow_begin(g);
     }
     make_nodes(g, setup);
-    recall(g, setup);
     rules_make_steps(g);
-    if (setup->peers) {
-        enum baton_err err = peer_begin(g, setup, error);
-
-        if (err != BATON_OK) {
-            group_free(g);
-            return err;
-        }
+    if (owner_init(g, setup, error) != BATON_OK) {
+        group_free(g);
+        return BATON_INVALID;
     }
-    recall_starts(g, setup);
-    override_recall(g, &setup->memory);
+    recall(g, setup);
     rules_rest_probes(g);
     *out = g;
     return BATON_OK;
@@ -169,32 +132,15 @@ void group_free(struct group *group)
         memory_free(group->node[i].health);
         memory_free(group->node[i].resource);
     }
-    for (i = 0; i < GROUP_PLANS; i++) {
-        memory_free(group->plan[i].steps);
-    }
+    memory_free(group->move.steps);
     memory_free(group->node);
     memory_free(group->would);
     memory_free(group->alerts.alert);
-    memory_free(group->peers);
+    owner_fini(group);
     memory_free(group);
 }
 
 /* ---- One step ---- */
-
-/* A grant is not taken back: its record waits with the others and is durable some time. */
-static void unrecorded(struct group *g, struct group_effects *fx, const char *why)
-{
-    struct group_plan *plan = &g->plan[0];
-
-    hold_begin(
-        g, fx, GROUP_HOLD_JOURNAL, GROUP_NOBODY,
-        "the journal can't be written, so nothing is moved: %s", why);
-    if (plan_is_handover(plan->kind) && !plan->granted && plan->step == 0 &&
-        plan->steps[0].kind != GROUP_STEP_GRANT && plan->steps[0].status == GROUP_STEP_RECORDING &&
-        plan->steps[0].attempt == 1) {
-        plan_cancelled(g, fx, plan, "the journal can't be written; nothing was touched");
-    }
-}
 
 static void recorded(struct group *g, struct group_effects *fx, int64_t seq)
 {
@@ -224,7 +170,7 @@ static void awoke(struct group *g, struct group_effects *fx, int64_t stalled_ms)
         "probed again",
         (long long)((stalled_ms + 500) / 1000));
     for (i = 0; i < g->n_nodes; i++) {
-        if (peer_is_self(g, i)) {
+        if (g->node[i].managed) {
             node_forget(g, fx, i, why);
         }
     }
@@ -251,32 +197,33 @@ static enum baton_err take_event(
         awoke(g, fx, ev->u.awoke.stalled_ms);
         break;
     case GROUP_EV_OBSERVED:
-        if (peer_is_self(g, ev->u.observed.node)) { /* of the others their own Batons tell */
-            node_observed(g, ev);
+        if (g->node[ev->u.observed.node].managed) { /* of the others their own Batons tell */
+            node_observed(g, fx, ev);
         }
         break;
     case GROUP_EV_LOOKED:
-        if (peer_is_self(g, ev->u.looked.node) && node_looked(
-                                                      g, ev->u.looked.node, ev->u.looked.serving,
-                                                      ev->u.looked.began_ms, ev->u.looked.detail)) {
-            node_counted(g, ev->u.looked.node, ev->u.looked.whole);
-            node_set_resources(g, ev->u.looked.node, ev->u.looked.status);
+        if (g->node[ev->u.looked.node].managed) {
+            belief_read_status(
+                g, fx, ev->u.looked.node, ev->u.looked.status, ev->u.looked.began_ms,
+                ev->u.looked.detail);
         }
         break;
     case GROUP_EV_VERDICT:
-        if (peer_is_self(g, ev->u.verdict.node)) {
+        if (g->node[ev->u.verdict.node].managed) {
             take_verdict(g, ev);
         }
         break;
     case GROUP_EV_PROPOSE:
         return commands_propose(g, fx, ev, error);
     case GROUP_EV_REMEDY:
-        return commands_remedy(g, fx, ev, error);
+        return commands_remedy(g, ev, error);
     case GROUP_EV_RECORDED:
         recorded(g, fx, ev->u.recorded.seq);
         break;
     case GROUP_EV_UNRECORDED:
-        unrecorded(g, fx, ev->u.recorded.why);
+        hold_begin(
+            g, fx, GROUP_HOLD_JOURNAL, GROUP_NOBODY,
+            "the journal can't be written, so nothing is moved: %s", ev->u.recorded.why);
         break;
     case GROUP_EV_STEP_ENDED:
         step_ended(g, fx, ev);
@@ -306,47 +253,43 @@ static enum baton_err take_event(
     case GROUP_EV_MEMBER:
     case GROUP_EV_CONSENT:
     case GROUP_EV_PREPARE:
-        if (g->peers == NULL) {
-            return baton_fail(error, BATON_REFUSED, "there is no lease store");
-        }
-        return peer_take(g, ev, fx, error);
+        return g->owner->read_event(g, ev, fx, error);
     }
     return BATON_OK;
 }
 
-/* What follows by itself from what the group now is; safe to do twice. */
-static void follow_plans(struct group *g, struct group_effects *fx)
+/* An operator had control: all nodes are checked again, as after a start. */
+void group_settle_again(struct group *g, struct group_effects *fx, const char *why)
 {
-    int i;
-
-    if (g->hold == GROUP_HOLD_FROZEN) {
-        if (g->peers != NULL) { /* who may not serve any more is stopped all the same */
-            peer_follow(g, fx);
-            decide(g, fx);
-            plan_advance(g, fx, &g->plan[1]);
-        }
-        return;
+    for (int i = 0; i < g->n_nodes; i++) {
+        node_transit(g, fx, i, FSM_FORGOTTEN, FSM_IDLE, why);
+        belief_end_pause(g, fx, i);
+        effects_look(fx, i);
     }
+    shadow_forget(g);
+    g->phase = GROUP_SETTLING;
+    g->born_ms = g->now_ms;
+}
+
+/* What follows from what the group now is. Safe to call twice. */
+static void follow_state(struct group *g, struct group_effects *fx)
+{
     shadow_review(g);
     override_review(g, fx);
     alert_review(g, fx);
     maintenance_follow_clock(g, fx);
-    if (g->peers != NULL) {
-        peer_follow(g, fx);
+    g->owner->follow(g, fx);
+    if (g->phase == GROUP_SETTLING && g->hold != GROUP_HOLD_EPOCH && g->owner->is_settled(g, fx)) {
+        g->phase = GROUP_RUNNING;
+        intent_resume(g, fx);
     }
-    for (i = 0; i < g->n_nodes; i++) {
+    for (int i = 0; i < g->n_nodes; i++) {
         node_follow(g, fx, i);
     }
-    if (g->shadow && g->phase == GROUP_RUNNING) {
-        shadow_follow(g, fx);
-    }
     decide(g, fx);
-    for (i = 0; i < GROUP_PLANS; i++) {
-        plan_advance(g, fx, &g->plan[i]);
-    }
-    for (i = 0; i < g->n_nodes; i++) {
+    for (int i = 0; i < g->n_nodes; i++) {
         maintenance_review(g, fx, i);
-        node_follow(g, fx, i); /* a plan that ended frees its nodes */
+        node_follow(g, fx, i);
     }
 }
 
@@ -355,7 +298,7 @@ enum baton_err group_step(
     struct baton_error *error)
 {
     int first = effects->count;
-    int holder = group->holder;
+
     enum baton_err err;
 
     if (event->now_ms > group->now_ms) {
@@ -368,20 +311,14 @@ enum baton_err group_step(
         group->rules_new = false;
         hold_end(group, effects, "another policy was loaded");
     }
-    if (group->served_ms == 0 || group_serves(group) == GROUP_YES) {
-        group->served_ms = group->now_ms;
-    }
+    group->move_ended = false;
     err = take_event(group, event, effects, error);
-    follow_plans(group, effects);
-    if (group->holder != holder) {
-        rules_rest_probes(group);
-        alert_moved(group);
-    }
+    follow_state(group, effects);
     if (group->holder != GROUP_NOBODY &&
         (group->home == GROUP_NOBODY || group->node[group->holder].state == FSM_ACTIVE)) {
         group->home = group->holder;
     }
-    out_record(group, effects, first);
+
     check_invariants(group, effects, first);
     return err;
 }
@@ -395,52 +332,19 @@ static int64_t earlier(int64_t a, int64_t b)
 
 int64_t group_wake_ms(const struct group *group)
 {
-    int64_t at = settle_wake_ms(group);
-    int i;
+    int64_t at = earlier(group->owner->wake_ms(group), step_wake_ms(group));
 
-    if (group->hold == GROUP_HOLD_FROZEN && group->peers == NULL) {
-        return GROUP_NEVER_MS;
-    }
-    if (group->peers != NULL) {
-        at = peer_wake_ms(group);
-    }
-    for (i = 0; i < GROUP_PLANS; i++) {
-        at = earlier(at, step_wake_ms(group, &group->plan[i]));
-    }
-    for (i = 0; i < group->n_nodes; i++) {
-        const struct group_node *n = &group->node[i];
-
-        at = sooner_ms(group, at, n->start_fails > 0 ? n->start_rest_ms : 0);
+    if (group->move_ended) {
+        return group->now_ms;
     }
     at = sooner_ms(group, at, group_kept_ms(group));
     at = earlier(at, maintenance_wake_ms(group));
-    return earlier(at, earlier(decide_wake_ms(group), alert_wake_ms(group)));
+    return earlier(at, earlier(facts_wake_ms(group), alert_wake_ms(group)));
 }
 
-const struct group_action_rules *group_step_action(
-    const struct group *group, enum group_step_kind kind, int action)
+bool group_is_busy(const struct group *group)
 {
-    switch (kind) {
-    case GROUP_STEP_STOP:
-        return &group->rules.list[GROUP_LIST_STOP].action[action];
-    case GROUP_STEP_START:
-    case GROUP_STEP_UNDO:
-        return &group->rules.list[GROUP_LIST_START].action[action];
-    case GROUP_STEP_STATUS:
-    case GROUP_STEP_FENCE:
-        return &group->rules.list[GROUP_LIST_FENCE].action[action];
-    case GROUP_STEP_VERIFY:
-        return &group->rules.list[GROUP_LIST_VERIFY].action[action];
-    case GROUP_STEP_REMEDY:
-        return &group->rules.remedy[action].action;
-    case GROUP_STEP_ASK:
-    case GROUP_STEP_LOOK:
-    case GROUP_STEP_GRANT:
-    case GROUP_STEP_RELEASE:
-    case GROUP_STEP_PREPARE:
-        break;
-    }
-    return NULL;
+    return group->operation.row != NULL || group->intent.kind != GROUP_PLAN_NONE;
 }
 
 int group_find_node(const struct group *group, const char *name)

@@ -6,13 +6,16 @@
  * goes, what counts as confirmed out. When a move is wise is the policy's business; its
  * proposals come in as GROUP_EV_PROPOSE and are carried out or refused with a reason.
  *
- * The order of a handover: stop the old holder, confirm every other node out (by a
- * fresh look, or a fence that reports success), grant the baton with the next epoch,
- * start on the target, verify through the floating address. Each step is in the journal
- * before it runs and after it ended: a step waits in GROUP_STEP_RECORDING until
- * GROUP_EV_RECORDED has acknowledged its record (for those that need not, see is_urgent).
+ *   evidence -> belief -> facts -> table -> operation -> effects
+ *                           ^                   |
+ *                ownership, intent              +-> move: what people see
  *
- * After each step all invariants of the design are checked (group_check.c). A broken
+ * A handover is what comes of asking the table several times: stop or fence the old node until all
+ * nodes but the target are clear, then grant the next epoch and start the resources. A step that
+ * starts or fences anything waits in GROUP_STEP_RECORDING until GROUP_EV_RECORDED has acknowledged
+ * its record. A restart loads the beliefs and the intent, and asks the table again.
+ *
+ * After each step all invariants of the design are checked (check.c). A broken
  * one freezes the group: what runs goes on running, nothing moves any more.
  *
  * A group in shadow watches a service that something else moves. It decides as ever, but a
@@ -20,9 +23,9 @@
  * granted or started. Whoever is seen serving is the holder (shadow.c).
  *
  * With a lease store there is a Baton on every node (`peers`), and each has a group of its own
- * that acts on its own node only (peer.c). Who holds the baton is what the store says; a grant
- * is a transaction there, asked for by a step. Of the other nodes a group knows what their own
- * Batons publish, and takes it as it is. That another node is out follows from the store:
+ * that acts on its own node only (owner/lease.c). Who holds the baton is what the store says; a
+ * grant is a transaction there, asked for by a step. Of the other nodes a group knows what their
+ * own Batons publish, and takes it as it is. That another node is out follows from the store:
  * whoever does not hold the baton has stopped before he could lose it. The table of decisions is
  * the same; a start on another node is to pass the baton on.
  *
@@ -41,11 +44,11 @@
 #define BATON_ENGINE_GROUP_GROUP_H
 
 #include "base/error.h"
-#include "engine/group/decision.h"
+#include "engine/group/decision/decision.h"
 #include "engine/group/events.h"
 
 /* A group in GROUP_SETTLING with all nodes FSM_UNKNOWN. BATON_INVALID where the set-up
- * can't work (no node, two nodes of one name, no start action …). */
+ * can't work (no node, two nodes of one name, no resource …). */
 enum baton_err group_new(
     const struct group_setup *setup, struct group **out, struct baton_error *error);
 void group_free(struct group *group);
@@ -78,6 +81,9 @@ bool group_lets_lease_lapse(const struct group *group);
  * its lease is not proven or its journal lags. */
 enum group_answer group_can_take_over(const struct group *group, struct baton_error *error);
 
+/* Among peers: as what the store records the grant that is being requested. */
+enum group_plan_kind group_grant_kind(const struct group *group);
+
 /* Among peers: may this node serve now only because all others consent (failsafe)? */
 bool group_serves_by_consent(const struct group *group);
 
@@ -89,7 +95,10 @@ bool group_serves_here(const struct group *group, int64_t now_ms);
 /* Take the endpoint and the token directory of a node from the site of a reload. */
 void group_set_way(struct group *group, int node, const struct site *site);
 
-/* Other rules (a reloaded policy) for the same nodes. BATON_REFUSED while a plan runs,
+/* BATON_REFUSED while an operation is under way. */
+enum baton_err group_may_reload(const struct group *group, struct baton_error *error);
+
+/* Other rules (a reloaded policy) for the same nodes, if group_may_reload allows it. The
  * health of probes that keep their name is kept. */
 enum baton_err group_set_rules(
     struct group *group, const struct group_rules *rules, struct baton_error *error);
@@ -103,8 +112,8 @@ enum baton_err group_may(
  * it. */
 const struct decision_row *group_decision(const struct group *group);
 
-/* May `remedy` be tried on `node` now? As group_may; the error says how many tries are
- * left and when. */
+/* Is it worth asking the policy for `remedy` on `node`? BATON_REFUSED says why not. The decision
+ * table may still refuse it. */
 enum baton_err group_may_remedy(
     const struct group *group, int node, int remedy, struct baton_error *error);
 
@@ -144,9 +153,20 @@ bool group_probe_rests(const struct group *group, int node, int probe);
 /* Is the node in maintenance for hours at `wall_ms`, and nobody has given that an end? */
 bool group_maintenance_forgotten(const struct group_node *node, int64_t wall_ms);
 
-/* The action behind a step, NULL for steps without one (ask, look, grant). */
-const struct group_action_rules *group_step_action(
-    const struct group *group, enum group_step_kind kind, int action);
+/* The name of a step's resource, fence level or remediation; "" if it has none. */
+const char *group_step_subject(const struct group *group, enum group_step_kind kind, int action);
+
+/* How often a step is tried at most. */
+int group_step_attempts(const struct group *group, enum group_step_kind kind, int action);
+
+/* Is an operation or a move under way? */
+bool group_is_busy(const struct group *group);
+
+/* Does a move of this kind give the group to another node? */
+bool group_is_handover(enum group_plan_kind kind);
+
+/* Does anything wait until the journal has the last record? */
+bool group_awaits_journal(const struct group *group);
 
 /* Index of a node by name, GROUP_NOBODY if there is none. */
 int group_find_node(const struct group *group, const char *name);
@@ -165,7 +185,7 @@ const char *group_node_name(const struct group *group, int node); /* "nobody" */
 const char *group_plan_name(enum group_plan_kind kind);
 enum group_plan_kind group_plan_named(const char *name); /* NONE: none is called so */
 const char *group_step_name(enum group_step_kind kind);
-/* What a step does, in words: "stop postfix", "start: add the floating address", "look". Its
+/* What a step does, in words: "stop postfix", "fence: hook fence", "status". Its
  * action's name is not given twice where it says the kind itself. Returns `text`. */
 const char *group_step_words(
     const struct group *group, enum group_step_kind kind, int action, char *text, size_t size);

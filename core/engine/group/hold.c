@@ -55,27 +55,86 @@ void hold_begin(
     effects_notice(fx, GROUP_NOTICE_HOLD, node, "%s", why);
 }
 
-/* It ends when that node is confirmed out: what an operator can do for it comes last, and whole.
- * Among peers its lease says that. */
-void hold_until_out(
-    struct group *g, struct group_effects *fx, enum group_hold hold, int node, const char *format,
-    ...)
+/* The advice comes last, and is never cut. */
+static void hold_until_clear(struct group *g, struct group_effects *fx, int node)
 {
-    char why[GROUP_TEXT_MAX], way[GROUP_TEXT_MAX] = "";
-    va_list args;
+    const struct group_node *n = &g->node[node];
+    char why[GROUP_TEXT_MAX], advice[GROUP_TEXT_MAX];
 
-    if (g->peers == NULL) {
-        FORMAT_TEXT(
-            way, ". Is %s off? Then: baton confirm-stopped %s %s --reason \"how I know\"",
-            g->node[node].name, g->name, g->node[node].name);
-    } else if (node == g->holder) {
-        SET_TEXT(way, ". Repair it, or switch it off: another server takes over then");
+    if (n->serving != GROUP_UNSURE && n->listener[0] != '\0') {
+        SET_TEXT(
+            advice, ", and belongs to no resource. Stop that process; if it is another service, "
+                    "set shared-port=\"true\"");
+    } else if (n->serving != GROUP_UNSURE && n->stop_fails > 0) {
+        SET_TEXT(advice, ". Baton keeps trying. Repair it, or switch it off");
+    } else {
+        g->owner->format_advice(g, node, advice);
     }
-    va_start(args, format);
-    vsnprintf(why, sizeof why - strlen(way), format, args);
-    va_end(args);
-    text_mend(why);
-    hold_begin(g, fx, hold, node, "%s%s", why, way);
+    effects_text(
+        why, sizeof why - strlen(advice), "%s is not confirmed stopped: %s", n->name,
+        node_unseen_why(g, node));
+    hold_begin(g, fx, GROUP_HOLD_UNCONFIRMED, node, "%s%s", why, advice);
+}
+
+/* The node that is not clear and needs a person, or GROUP_NOBODY. */
+static int find_blocking_node(
+    const struct group *g, const struct decision_row *row, const struct situation_facts *facts)
+{
+    int node = facts->server[row->server];
+
+    if (node != GROUP_NOBODY && g->node[node].managed &&
+        (row->order == DECISION_TELL || (row->order == DECISION_FENCE && node == g->hold_node))) {
+        return node;
+    }
+    for (int i = 0; i < g->n_nodes && row->order != DECISION_FENCE && !g->paused; i++) {
+        const struct group_node *n = &g->node[i];
+        bool stuck = n->stop_fails > 0 &&
+                     (i != g->holder ||
+                      (n->fit == GROUP_NO &&
+                       (i == g->hold_node || (facts_stuck(g, i) && n->verdict == GROUP_NO))));
+
+        if (n->managed &&
+            (stuck || n->listener[0] != '\0' ||
+             (g->holder == GROUP_NOBODY && i == facts->server[DECISION_HIDDEN_ONE]))) {
+            return i;
+        }
+    }
+    return GROUP_NOBODY;
+}
+
+/* A person is not told of what may be over in a moment. The question of failover="ask" stays open
+ * while the service is only tried again where it was. */
+void hold_review(
+    struct group *g, struct group_effects *fx, const struct decision_row *row,
+    const struct situation_facts *facts)
+{
+    int node = find_blocking_node(g, row, facts), held = g->hold_node;
+
+    if (g->shadow || hold_is_fault(g->hold) || row->needs == DECISION_UNSURE ||
+        row->order == DECISION_REPAIR) {
+        return;
+    }
+    if ((row->needs & DECISION_ASK) != 0) {
+        hold_until_yes(g, fx, facts->server[DECISION_NEXT]);
+    } else if ((row->needs & DECISION_OTHERS) != 0) {
+        hold_begin(
+            g, fx, GROUP_HOLD_TWO_SERVE, GROUP_NOBODY,
+            "several servers run the service and no record says which may: stop it by hand on all "
+            "but one, which then becomes the holder");
+    } else if (node != GROUP_NOBODY) {
+        if (g->node[node].stop_fails > 0 ||
+            g->now_ms >= node_unseen_ms(g, node) + GROUP_SILENT_MS) {
+            hold_until_clear(g, fx, node);
+        }
+    } else if (g->hold == GROUP_HOLD_UNCONFIRMED) {
+        hold_end(
+            g, fx,
+            group_is_clear(&g->node[held]) ? "it is confirmed stopped"
+            : facts_seen(g, held)          ? "it can be seen again"
+                                           : row->why);
+    } else if (g->hold != GROUP_HOLD_ASK || row->order != DECISION_START || !facts_asks(g)) {
+        hold_end(g, fx, row->why);
+    }
 }
 
 /* failover="ask": `node` could take over. */

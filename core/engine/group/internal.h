@@ -1,57 +1,49 @@
 /* What the files of core/engine/group know of one another; nobody else includes it, but for the
  * tests that break the invariants.
  *
- *   group.c         the calls of group.h: set-up, one step, questions
- *   rules.c         what a policy lays down
- *   node.c          one node: its transitions, verdicts, looks, probes' health
- *   facts.c         what is known now, for the table of decisions
- *   decide.c        what the table says is carried out, one order after the other
- *   settle.c        start-up: until everybody has answered; who has the baton then
- *   out.c           who is confirmed out, over a restart and a pause
- *   plan.c          a handover as a list of steps, what follows on each end
- *   move_steps.c    which steps these are
- *   step.c          one step: recorded, run, ended, tried again
- *   hold.c          why no move is made, and until when
- *   admission.c     what stands against a move or a remedy, in words
- *   commands.c      proposals of the policy and commands of the operator: carried out or refused
- *   alert.c         alarms from outside: which stand, and what they want
- *   override.c      what an operator chose by force stays there
- *   shadow.c        what a group does that may do nothing: tells, once, and follows
- *   peer.c          among peers: what the store, our lease and the others say
- *   peer_facts.c    what that means for the table of decisions
- *   peer_follow.c   who holds the baton follows it
- *   peer_step.c     grants and releases in the store
- *   peer_may.c      whose Baton decides
- *   fencing_token.c what the nodes remember of the last epoch
- *   check.c         the invariants
- *   effects.c       filling the list of effects
+ *   group.c       set-up, and one step
+ *   rules.c       what a policy lays down
+ *   belief.c      evidence: the states of resources, and which nodes are clear
+ *   node.c        a node's probes, its health, and its edges of the state machine
+ *   owner/        which node owns the group: by the journal, or by a lease
+ *   intent/       what the policy, operators, alarms and maintenance want
+ *   facts.c       all of that as input for the decision table
+ *   decision/     the decision table
+ *   decide.c      asks the table, and follows its row
+ *   operation.c   the steps of an operation, and what follows from their ends
+ *   step.c        one step: recorded, run, ended, tried again
+ *   move.c        the records and notices of a move
+ *   hold.c        why the group is blocked
+ *   shadow.c      a group that only reports what it would do
+ *   memory.c      what the records mean after a restart
+ *   check.c       the invariants
+ *   effects.c     filling the list of effects
  */
 #ifndef BATON_ENGINE_GROUP_INTERNAL_H
 #define BATON_ENGINE_GROUP_INTERNAL_H
 
 #include "base/text.h"
+#include "engine/group/decision/situation.h"
 #include "engine/group/group.h"
-#include "engine/group/situation.h"
+#include "engine/group/owner/owner.h"
 
 /* How long the group waits: */
 #define GROUP_REST_MS           60000 /* after a planned move that was cancelled or undone */
 #define GROUP_START_REST_MS     5000 /* after a failed start; twice as long after each further one */
 #define GROUP_START_REST_MAX_MS 120000 /* after a failed start, at most */
 #define GROUP_KEEP_MS           60000  /* before a policy may leave a server after the third move */
-#define GROUP_RESTORE_MS        10000  /* between attempts to stop a server without the baton */
+#define GROUP_STOP_RETRY_MS     30000  /* after a failed stop */
+#define GROUP_FINISH_MS         60000  /* for a move to end, before a pause begins */
 #define GROUP_LEAVE_MS          30000  /* for the policy, when the holder has stopped serving */
 #define GROUP_SILENT_MS         3000   /* for any answer, before a server is fenced */
 #define GROUP_LATE_MS           500    /* for the end of a step, after its deadline */
-#define GROUP_LOOK_MS           300    /* between two looks after a stop */
-#define GROUP_STOP_AGAIN_MS     60000  /* after a failed stop or fence; then longer */
+#define GROUP_STOP_AGAIN_MS     60000  /* after a failed fence; then longer */
 #define GROUP_AGAIN_MAX_MS      120000 /* the same, at most, while nobody is served */
 #define GROUP_NO_BETTER_MS      600000 /* before one that fails is left for one that failed, too */
 #define GROUP_REFUSED_MS        10000  /* after the lease store has refused a request */
 #define GROUP_UNANSWERED_MS     2000   /* after the lease store has not answered a request */
 #define GROUP_PREPARE_MS        5000   /* for the target of a move to agree */
 #define GROUP_TAKE_UP_MS        60000  /* after it has refused the baton to a server that serves */
-
-#define GROUP_LOOK_TRIES        3 /* looks after a stop, while the service still runs */
 
 /* `at_ms` if it is still to come and before `first_ms`; else `first_ms`. */
 static inline int64_t sooner_ms(const struct group *g, int64_t first_ms, int64_t at_ms)
@@ -72,6 +64,8 @@ static inline long long seconds_until(const struct group *g, int64_t at_ms)
 /* group.c */
 int64_t group_recalled_ms(const struct group_setup *setup, int64_t wall_ms);
 
+void group_settle_again(struct group *g, struct group_effects *fx, const char *why);
+
 /* effects.c */
 struct group_record *effects_record(
     struct group *g, struct group_effects *fx, enum group_record_kind kind, const char *text);
@@ -88,35 +82,76 @@ void effects_look(struct group_effects *fx, int node);
 void effects_text(char *to, size_t size, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
+/* belief.c */
+enum evidence {
+    EVIDENCE_START,    /* a start or a remediation is about to be sent */
+    EVIDENCE_SEEN,     /* a status shows a resource or a listener */
+    EVIDENCE_NOT_SEEN, /* a status shows everything stopped */
+    EVIDENCE_REBOOTED, /* likewise, in a later boot */
+    EVIDENCE_STOPPED,  /* the stop list has run, a status agrees, and the share is synced */
+    EVIDENCE_FENCED,   /* by a fence, or by the word of an operator */
+    EVIDENCE_PAUSE_ENDED,
+    EVIDENCE_NOT_MOVED, /* the active node still serves after a pause */
+};
+void belief_load(struct group *g, const struct group_memory *memory);
+void belief_update(struct group *g, struct group_effects *fx, int node, enum evidence evidence);
+/* `status` is NULL if the node did not answer the request of `requested_ms`. */
+void belief_read_status(
+    struct group *g, struct group_effects *fx, int node, const struct group_status *status,
+    int64_t requested_ms, const char *detail);
+/* A step has left the resource in this state. */
+void belief_set_resource(
+    struct group *g, int node, int resource, enum group_resource_state state, const char *detail);
+/* The last status is out of date, and so is any that is on its way. */
+void belief_drop_status(struct group *g, int node, const char *why);
+/* Clears the node if its last status is enough for that. */
+void belief_review(struct group *g, struct group_effects *fx, int node);
+void belief_end_pause(struct group *g, struct group_effects *fx, int node);
+/* Copies what the node's own Baton has published. */
+void belief_mirror(struct group *g, int node, const struct group_member *member);
+/* Call it before `rules` replace those of the group. */
+void belief_change_resources(struct group *g, int node, const struct group_rules *rules);
+/* The first resource in this state ; -1 if there is none. */
+int belief_find(const struct group *g, int node, enum group_resource_state state);
+bool belief_is_crash_loop(const struct group *g, int node, int resource);
+
 /* node.c */
-enum baton_err node_transit(
+void node_transit(
     struct group *g, struct group_effects *fx, int node, enum fsm_event event, unsigned more_facts,
-    const char *why, struct baton_error *error);
+    const char *why);
 unsigned node_facts(const struct group *g, int node);
-void node_new_role(struct group *g, int node);
-void node_release(struct group *g, struct group_effects *fx, int node, const char *why);
-void node_granted(struct group *g, int node);
+/* The group has another owner than `from`. Either may be GROUP_NOBODY. */
+void node_change_roles(struct group *g, struct group_effects *fx, int from, const char *why);
 void node_adopted(struct group *g, struct group_effects *fx, int node, const char *why);
-void node_stepped_down(
-    struct group *g, struct group_effects *fx, int node, enum fsm_event how, const char *why);
 void node_forget_failures(struct group *g, int node);
 void node_ask_anew(struct group *g, int node);
 void node_forget(struct group *g, struct group_effects *fx, int node, const char *why);
 void node_forget_starting(struct group *g, int node, bool all, int64_t fit_ms);
-void node_observed(struct group *g, const struct group_event *ev);
-void node_may_start(struct group *g, int node, int64_t deadline_ms);
-bool node_looked(
-    struct group *g, int node, enum group_answer serving, int64_t began_ms, const char *detail);
+void node_observed(struct group *g, struct group_effects *fx, const struct group_event *ev);
+void node_answered(struct group *g, int node);
 void node_start_failed(struct group *g, int node);
+void node_use_up_restarts(struct group *g, int node);
 int64_t node_unseen_ms(const struct group *g, int node);
 const char *node_unseen_why(const struct group *g, int node);
+bool node_is_up(const struct group *g, int node);
 bool node_is_well(const struct group *g, int node);
 void node_judge(struct group *g, int node);
-void node_counted(struct group *g, int node, enum group_answer whole);
-void node_set_resources(struct group *g, int node, const struct group_status *status);
 bool node_about_to_fail(const struct group *g, int node);
 void node_follow(struct group *g, struct group_effects *fx, int node);
-bool node_in_plan(const struct group *g, int node);
+
+/* intent.c */
+void intent_load(struct group *g, const struct group_open_move *open);
+void intent_resume(struct group *g, struct group_effects *fx);
+void intent_set(
+    struct group *g, struct group_effects *fx, struct group_intent intent, const char *why);
+/* Does nothing if there is no intent. */
+void intent_end(struct group *g, struct group_effects *fx, bool fulfilled, const char *why);
+/* Ends an intent that is fulfilled, or that `row` does not lead to. */
+void intent_review(
+    struct group *g, struct group_effects *fx, const struct decision_row *row,
+    const struct situation_facts *facts);
+bool intent_is_planned(const struct group *g);
+bool intent_involves(const struct group *g, int node);
 
 /* alert.c */
 void alert_recall(struct group *g, const struct group_setup *setup);
@@ -135,99 +170,71 @@ void override_keep(struct group *g, const struct group_rules *rules);
 bool override_stays(const struct group *g);
 void override_review(struct group *g, struct group_effects *fx);
 
-/* settle.c */
-bool settle_is_over(const struct group *g, struct group_effects *fx);
-void settle_go_on(struct group *g, struct group_effects *fx, bool alone);
-void settle_close_move(struct group *g, struct group_effects *fx, const char *why);
-void settle_release(struct group *g, struct group_effects *fx, int next);
-void settle_again(struct group *g, struct group_effects *fx, const char *why);
-void settle_adopt(struct group *g, struct group_effects *fx, int node, const char *why);
-int64_t settle_wake_ms(const struct group *g);
-
-/* out.c */
-bool out_by_record(const struct group *g, int node);
-void out_confirm_others(struct group *g, int holder);
-void out_review_pause(struct group *g);
-void out_record(struct group *g, struct group_effects *fx, int first);
-
-/* memory.c */
-void memory_take_out(
-    enum group_answer out[GROUP_NODES_MAX], const struct group_record *record, bool paused);
-
 /* facts.c */
-int facts_holder(const struct group *g);
 bool facts_silent(const struct group *g, int node);
 bool facts_seen(const struct group *g, int node);
+bool facts_lacks(const struct group *g, int node);
 enum group_answer facts_own(const struct group *g, int node);
 bool facts_asks(const struct group *g);
-int facts_stuck(const struct group *g);
-void facts_gather(const struct group *g, struct situation *now);
+bool facts_paused(const struct group *g);
+bool facts_stuck(const struct group *g, int node);
+/* The first managed node but `node` that is not clear, or GROUP_NOBODY. */
+int facts_rival(const struct group *g, int node);
+/* As if no operation were under way, and `intent` were the group's. */
+void facts_gather(const struct group *g, const struct group_intent *intent, struct situation *now);
+const struct decision_row *facts_find_row(
+    const struct situation *now, struct situation_facts *facts);
+int64_t facts_wake_ms(const struct group *g);
 
 /* decide.c */
 void decide(struct group *g, struct group_effects *fx);
-bool decide_waits_for(const struct group *g, const struct group_plan *plan);
-void decide_move(struct group *g, struct group_effects *fx, struct group_plan *plan);
-enum baton_err decide_may_move(
-    const struct group *g, int node, bool by_operator, struct baton_error *error);
-const struct decision_row *decide_repair(const struct group *g);
-int64_t decide_wake_ms(const struct group *g);
 
 /* rules.c */
 void rules_make_steps(struct group *g); /* anew, for the rules that it has */
 void rules_rest_probes(struct group *g);
 
-/* move_steps.c */
-int move_steps_max(const struct group_rules *rules, int n_nodes);
-void move_steps_add(
-    const struct group *g, struct group_plan *plan, enum group_step_kind kind, int node,
-    int action);
-bool move_steps_have_room(const struct group *g, const struct group_plan *plan);
-void move_steps_stop(const struct group *g, struct group_plan *plan, int node);
-void move_steps_fence(const struct group *g, struct group_plan *plan, int node);
-void move_steps_start(const struct group *g, struct group_plan *plan, int node);
-void move_steps_grant(struct group *g, struct group_plan *plan, bool start);
-void move_steps_undo(struct group *g, struct group_plan *plan);
-struct group_plan *move_steps_open(
-    struct group *g, enum group_plan_kind kind, int node, int64_t id, const char *why);
-void move_steps_record(struct group *g, struct group_effects *fx, const struct group_plan *plan);
-void move_steps_announce(
-    const struct group *g, struct group_effects *fx, const struct group_plan *plan);
-
-/* plan.c */
-enum baton_err plan_begin(
-    struct group *g, struct group_effects *fx, enum group_plan_kind kind, int node, int action,
-    const struct decision_row *row, const char *why, struct baton_error *error);
-void plan_resume(struct group *g, struct group_effects *fx);
-void plan_advance(struct group *g, struct group_effects *fx, struct group_plan *plan);
-void plan_cancelled(
-    struct group *g, struct group_effects *fx, struct group_plan *plan, const char *why);
-void plan_abandon(
-    struct group *g, struct group_effects *fx, struct group_plan *plan, const char *why);
-void plan_failed(struct group *g, struct group_effects *fx, struct group_plan *plan);
-void plan_step_failed(struct group *g, struct group_effects *fx, struct group_plan *plan);
-void plan_close(
-    struct group *g, struct group_effects *fx, struct group_plan *plan, enum group_outcome outcome,
-    const char *why);
-bool plan_is_handover(enum group_plan_kind kind);
-bool plan_none(const struct group *g);
-bool plan_is_planned(enum group_plan_kind kind);
-int plan_not_out(const struct group *g, int target);
-int plan_rival(const struct group *g, const struct group_plan *plan, int node);
+/* operation.c */
+void operation_begin(
+    struct group *g, const struct decision_row *row, const struct situation_facts *facts);
+/* The current step has had its last attempt. */
+void operation_continue(struct group *g, struct group_effects *fx, enum group_outcome outcome);
+/* Ends the operation, if there is one, where it is. The intent stays. */
+void operation_interrupt(struct group *g, struct group_effects *fx, const char *why);
+/* Ends the operation and the intent. Nothing is undone. */
+void operation_abort(struct group *g, struct group_effects *fx, const char *why);
+bool operation_is(const struct group *g, enum decision_order order);
+bool operation_is_on(const struct group *g, int node);
+/* Is no operation under way, or only one that gives way to any other? */
+bool operation_gives_way(const struct group *g);
 
 /* step.c */
-bool step_advance(struct group *g, struct group_effects *fx, struct group_plan *plan);
+/* Takes the current step to its next status. False: it has to wait. */
+bool step_advance(struct group *g, struct group_effects *fx);
 void step_ended(struct group *g, struct group_effects *fx, const struct group_event *ev);
-void step_abandon(
-    struct group *g, struct group_effects *fx, struct group_plan *plan, const char *detail);
-int64_t step_wake_ms(const struct group *g, const struct group_plan *plan);
+void step_cancel(struct group *g, struct group_effects *fx, const char *why);
+bool step_starts_resource(const struct group *g);
+bool step_timed_out(const struct group *g);
+int64_t step_start_timeout_ms(const struct group *g, int node, int resource);
+int64_t step_wake_ms(const struct group *g);
+
+/* move.c */
+bool move_is_planned(enum group_plan_kind kind);
+void move_init(struct group *g, enum group_plan_kind kind, int target, const char *why);
+void move_begin(
+    struct group *g, struct group_effects *fx, enum group_plan_kind kind, int target,
+    const char *why);
+/* Copies the current step of the operation. Returns its index in the move, or -1. */
+int move_show_step(struct group *g, bool is_new);
+void move_end(struct group *g, struct group_effects *fx, bool done, const char *why);
 
 /* hold.c */
 void hold_begin(
     struct group *g, struct group_effects *fx, enum group_hold hold, int node, const char *format,
     ...) __attribute__((format(printf, 5, 6)));
-void hold_until_out(
-    struct group *g, struct group_effects *fx, enum group_hold hold, int node, const char *format,
-    ...) __attribute__((format(printf, 5, 6)));
+/* Begins and ends the holds that wait for a node or a person, as `row` requires. */
+void hold_review(
+    struct group *g, struct group_effects *fx, const struct decision_row *row,
+    const struct situation_facts *facts);
 bool hold_is_fault(enum group_hold hold);
 void hold_until_yes(struct group *g, struct group_effects *fx, int node);
 void hold_end(struct group *g, struct group_effects *fx, const char *why);
@@ -236,16 +243,19 @@ void hold_count_move(struct group *g); /* an unplanned one, now */
 
 /* admission.c */
 int admission_best_target(const struct group *g, int except);
-enum baton_err admit_stop(const struct group *g, struct baton_error *error);
-enum baton_err admit_leaving(const struct group *g, int to, struct baton_error *error);
+/* Would the decision table follow this intent? */
+enum baton_err admit_intent(
+    const struct group *g, struct group_intent intent, struct baton_error *error);
+/* Would the decision table run g->repair? */
+enum baton_err admit_repair(const struct group *g, struct baton_error *error);
+enum baton_err admit_state(const struct group *g, bool by_operator, struct baton_error *error);
 
 /* commands.c */
 enum baton_err commands_propose(
     struct group *g, struct group_effects *fx, const struct group_event *ev,
     struct baton_error *error);
 enum baton_err commands_remedy(
-    struct group *g, struct group_effects *fx, const struct group_event *ev,
-    struct baton_error *error);
+    struct group *g, const struct group_event *ev, struct baton_error *error);
 enum baton_err commands_operator(
     struct group *g, struct group_effects *fx, const struct group_event *ev,
     struct baton_error *error);
@@ -254,57 +264,10 @@ enum baton_err commands_operator(
 void shadow_begin(struct group *g);
 void shadow_review(struct group *g);
 bool shadow_reported(const struct group *g, enum group_plan_kind kind, int node, int action);
-void shadow_end(
-    struct group *g, struct group_effects *fx, struct group_plan *plan, const char *format, ...)
-    __attribute__((format(printf, 4, 5)));
-bool shadow_goes_on(const struct group_plan *plan);
-void shadow_follow(struct group *g, struct group_effects *fx);
+/* Reports what the move would have done. `end` names the step that was not run. */
+void shadow_report(struct group *g, struct group_effects *fx, const char *end);
+void shadow_describe(const struct group *g, struct situation *now);
 void shadow_forget(struct group *g);
-
-/* peer.c */
-enum baton_err peer_begin(
-    struct group *g, const struct group_setup *setup, struct baton_error *error);
-enum baton_err peer_take(
-    struct group *g, const struct group_event *ev, struct group_effects *fx,
-    struct baton_error *error);
-bool peer_is_self(const struct group *g, int node); /* true where there are no peers */
-bool peer_may_serve(const struct group *g);
-bool peer_gave_consent(const struct group *g);
-int64_t peer_free_ms(const struct group *g);
-void peer_weigh(struct group_peers *p);
-void peer_count_move(struct group *g, enum group_plan_kind how, bool by_operator);
-struct group_record *peer_note_grant(
-    struct group *g, struct group_effects *fx, int64_t epoch, int holder, const char *why);
-
-/* peer_step.c */
-bool peer_asks(struct group *g, const struct group_plan *plan);
-bool peer_asked(
-    struct group *g, struct group_effects *fx, struct group_plan *plan, enum group_outcome outcome,
-    const char *detail);
-void peer_start(struct group *g, struct group_effects *fx, const struct decision_row *row);
-void peer_take_up(struct group *g, struct group_effects *fx, const char *why);
-void peer_begin_release(struct group *g, struct group_effects *fx, const char *why);
-
-/* peer_facts.c */
-void peer_gather(const struct group *g, struct situation *now);
-bool peer_is_named(const struct group *g);
-bool peer_waits_to_begin(const struct group *g);
-bool peer_goes_on(const struct group *g);
-bool peer_has_no_right(const struct group *g);
-bool peer_has_successor(const struct group *g);
-int64_t peer_cold_ms(const struct group *g);
-int64_t peer_turn_ms(const struct group *g);
-
-/* peer_follow.c */
-void peer_follow(struct group *g, struct group_effects *fx);
-int64_t peer_wake_ms(const struct group *g);
-
-/* peer_may.c */
-void peer_declined(struct group *g, int node);
-bool peer_has_declined(const struct group *g, int node);
-enum baton_err peer_decides(const struct group *g, int node, struct baton_error *error);
-enum baton_err peer_can_move(const struct group *g, int node, struct baton_error *error);
-enum baton_err peer_may(const struct group *g, int node, struct baton_error *error);
 
 /* maintenance.c. `until_ms` is wall time; 0: no end was given. For a node that is in maintenance
  * already, maintenance_ask only sets another end. */
@@ -333,8 +296,9 @@ void fencing_token_recall(struct group *g, const struct group_memory *memory, in
 extern const char fencing_token_stranger[]; /* what is said of one */
 void fencing_token_take(struct group *g, struct group_effects *fx, const struct group_event *ev);
 void fencing_token_sign(const struct group *g, struct group_record *record);
-bool fencing_token_pending(const struct group *g);
-void fencing_token_believe(struct group *g, struct group_effects *fx);
+/* Has the node yet to show that it is the machine that Baton knows? */
+bool fencing_token_pending(const struct group *g, int node);
+void fencing_token_recheck(struct group *g, int node);
 
 /* check.c */
 void check_invariants(struct group *g, struct group_effects *fx, int first);

@@ -26,8 +26,6 @@ static void grant(struct group_memory *memory, const struct group_record *record
     memory->token = record->epoch >= memory->epoch ? group_token(record->name) : memory->token;
     memory->epoch = record->epoch > memory->epoch ? record->epoch : memory->epoch;
     memory->granted_wall_ms = wall_ms;
-    memory->open.granted = memory->open.granted || (memory->open.kind != GROUP_PLAN_NONE &&
-                                                    memory->open.id == record->plan_id);
 }
 
 static void note_maintenance(
@@ -79,29 +77,6 @@ static void note(struct group_memory *memory, const struct group_record *record,
     }
 }
 
-/* What began may go on as long as nobody saw its end. */
-static void remember_step(
-    struct group_memory *memory, const struct group_record *record, int64_t wall_ms)
-{
-    if (record->node == GROUP_NOBODY ||
-        (record->step_kind != GROUP_STEP_START && record->step_kind != GROUP_STEP_REMEDY)) {
-        return;
-    }
-    if (record->kind == GROUP_REC_STEP_BEGIN) {
-        memory->start_wall_ms[record->node] = wall_ms;
-    } else if (record->outcome != (int)GROUP_UNKNOWN) {
-        memory->start_wall_ms[record->node] = 0;
-    }
-}
-
-/* What was begun on a server may still go on there. */
-static void doubt(struct group_memory *memory, const struct group_record *record, bool must_stop)
-{
-    if (record->node != GROUP_NOBODY) {
-        memory->must_stop[record->node] = must_stop;
-    }
-}
-
 static void drill(struct group_memory *memory, const struct group_record *record, int64_t wall_ms)
 {
     enum group_drill what = GROUP_DRILL_PLANNED;
@@ -112,26 +87,13 @@ static void drill(struct group_memory *memory, const struct group_record *record
     group_drill_take(&memory->drills, what, record->value, record->text, wall_ms);
 }
 
-void memory_take_out(
-    enum group_answer out[GROUP_NODES_MAX], const struct group_record *record, bool paused)
+static void remember_belief(struct group_memory *memory, const struct group_record *record)
 {
-    enum group_answer yes = paused ? GROUP_UNSURE : GROUP_YES;
+    bool valid = record->value[0] >= 0 && record->value[0] <= GROUP_CLEAR;
 
-    for (int i = 0; i < GROUP_NODES_MAX; i++) {
-        if (record->kind == GROUP_REC_GRANT) {
-            out[i] = i == record->node ? GROUP_NO : yes;
-        } else if (record->kind == GROUP_REC_PAUSE && out[i] == GROUP_YES) {
-            out[i] = GROUP_UNSURE;
-        }
-    }
-    if (record->kind != GROUP_REC_NOTE || record->node == GROUP_NOBODY) {
-        return;
-    }
-    if (strcmp(record->name, GROUP_NOTE_MAY_SERVE) == 0) {
-        out[record->node] = GROUP_NO;
-    } else if (
-        strcmp(record->name, GROUP_NOTE_IS_OUT) == 0 || strcmp(record->name, GROUP_NOTE_OUT) == 0) {
-        out[record->node] = yes;
+    if (record->node != GROUP_NOBODY) {
+        memory->belief[record->node] = valid ? (enum group_belief)record->value[0] : GROUP_MAY_RUN;
+        memory->belief_boot[record->node] = valid ? (uint32_t)record->value[1] : 0;
     }
 }
 
@@ -145,21 +107,18 @@ void group_memory_take(
     if (record->plan_id > memory->plan_id_max) {
         memory->plan_id_max = record->plan_id;
     }
-    memory_take_out(memory->out, record, memory->paused);
     switch (record->kind) {
     case GROUP_REC_PLAN_BEGIN:
         /* A restore, remedy or eviction that was cut off is decided anew from what is seen. */
-        if (plan_is_handover((enum group_plan_kind)record->plan_kind)) {
-            memory->open =
-                (struct group_open_move){record->plan_kind, record->plan_id, record->node, false};
+        if (group_is_handover((enum group_plan_kind)record->plan_kind)) {
+            memory->open = (struct group_open_move){record->plan_kind, record->plan_id,
+                                                    record->node, record->value[0] == 1};
         }
-        doubt(memory, record, true);
         break;
     case GROUP_REC_PLAN_END:
         if (memory->open.id == record->plan_id) {
             memory->open = (struct group_open_move){0};
         }
-        doubt(memory, record, record->outcome != (int)GROUP_OK);
         break;
     case GROUP_REC_GRANT:
         grant(memory, record, wall_ms);
@@ -177,9 +136,8 @@ void group_memory_take(
     case GROUP_REC_DRILL:
         drill(memory, record, wall_ms);
         break;
-    case GROUP_REC_STEP_BEGIN:
-    case GROUP_REC_STEP_END:
-        remember_step(memory, record, wall_ms);
+    case GROUP_REC_BELIEF:
+        remember_belief(memory, record);
         break;
     case GROUP_REC_NOTE:
         note(memory, record, wall_ms);

@@ -17,8 +17,6 @@
 #define GROUP_NOTE_HOLD_OVER   "hold-over"         /* nothing holds the group any more */
 #define GROUP_NOTE_HAS_TOKEN   "told"              /* that node remembers an epoch from now on */
 #define GROUP_NOTE_OUT         "confirm-out" /* an operator confirmed that it is switched off */
-#define GROUP_NOTE_IS_OUT      "out"         /* that node is confirmed out again */
-#define GROUP_NOTE_MAY_SERVE   "may-serve"   /* that node is not confirmed out any more */
 
 #define GROUP_NOTE_UNTIL       "maintenance-until"    /* it ends by itself at a given time */
 #define GROUP_NOTE_REMINDED    "maintenance-reminder" /* people were told that it still lasts */

@@ -33,30 +33,45 @@ enum group_plan_kind group_plan_named(const char *name)
 const char *group_step_name(enum group_step_kind kind)
 {
     static const char *const names[] = {
-        [GROUP_STEP_ASK] = "ask",          [GROUP_STEP_STOP] = "stop",
-        [GROUP_STEP_LOOK] = "look",        [GROUP_STEP_FENCE] = "fence",
-        [GROUP_STEP_GRANT] = "grant",      [GROUP_STEP_START] = "start",
-        [GROUP_STEP_VERIFY] = "verify",    [GROUP_STEP_UNDO] = "undo",
-        [GROUP_STEP_REMEDY] = "remedy",    [GROUP_STEP_RELEASE] = "release",
-        [GROUP_STEP_STATUS] = "is it off", [GROUP_STEP_PREPARE] = "prepare",
+        [GROUP_STEP_ASK] = "ask",         [GROUP_STEP_STOP] = "stop",
+        [GROUP_STEP_STATUS] = "status",   [GROUP_STEP_FENCE] = "fence",
+        [GROUP_STEP_GRANT] = "grant",     [GROUP_STEP_START] = "start",
+        [GROUP_STEP_KILL] = "kill",       [GROUP_STEP_SYNC] = "sync",
+        [GROUP_STEP_REMEDY] = "remedy",   [GROUP_STEP_RELEASE] = "release",
+        [GROUP_STEP_POWER] = "is it off", [GROUP_STEP_PREPARE] = "prepare",
     };
 
     return NAME(names, kind);
 }
 
+static bool is_resource_step(enum group_step_kind kind)
+{
+    return kind == GROUP_STEP_START || kind == GROUP_STEP_STOP || kind == GROUP_STEP_KILL;
+}
+
+const char *group_step_subject(const struct group *group, enum group_step_kind kind, int action)
+{
+    if (is_resource_step(kind)) {
+        return group->rules.resource[action].name;
+    }
+    if (kind == GROUP_STEP_POWER || kind == GROUP_STEP_FENCE) {
+        return group->rules.fence[action].name;
+    }
+    return kind == GROUP_STEP_REMEDY ? group->rules.remedy[action].action.name : "";
+}
+
 const char *group_step_words(
     const struct group *group, enum group_step_kind kind, int action, char *text, size_t size)
 {
-    const struct group_action_rules *rules = group_step_action(group, kind, action);
-    const char *name = group_step_name(kind);
+    const char *name = group_step_name(kind), *subject = group_step_subject(group, kind, action);
     size_t len = strlen(name);
 
-    if (rules == NULL) {
-        effects_text(text, size, "%s", name);
-    } else if (strncmp(rules->name, name, len) == 0 && rules->name[len] == ' ') {
-        effects_text(text, size, "%s", rules->name);
+    if (subject[0] == '\0') {
+        effects_text(text, size, "%s%s", name, kind == GROUP_STEP_SYNC ? " the share" : "");
+    } else if (strncmp(subject, name, len) == 0 && subject[len] == ' ') {
+        effects_text(text, size, "%s", subject);
     } else {
-        effects_text(text, size, "%s: %s", name, rules->name);
+        effects_text(text, size, "%s%s %s", name, is_resource_step(kind) ? "" : ":", subject);
     }
     return text;
 }
@@ -148,17 +163,12 @@ const char *group_notice_name(enum group_notice notice)
 const char *group_record_name(enum group_record_kind kind)
 {
     static const char *const names[] = {
-        [GROUP_REC_TRANSITION] = "transition",
-        [GROUP_REC_PLAN_BEGIN] = "plan-begin",
-        [GROUP_REC_STEP_BEGIN] = "step-begin",
-        [GROUP_REC_STEP_END] = "step-end",
-        [GROUP_REC_GRANT] = "grant",
-        [GROUP_REC_RELEASE] = "release",
-        [GROUP_REC_PLAN_END] = "plan-end",
-        [GROUP_REC_PAUSE] = "pause",
-        [GROUP_REC_RESUME] = "resume",
-        [GROUP_REC_HOLD] = "blocked",
-        [GROUP_REC_NOTE] = "note",
+        [GROUP_REC_TRANSITION] = "transition", [GROUP_REC_PLAN_BEGIN] = "plan-begin",
+        [GROUP_REC_STEP_BEGIN] = "step-begin", [GROUP_REC_STEP_END] = "step-end",
+        [GROUP_REC_GRANT] = "grant",           [GROUP_REC_RELEASE] = "release",
+        [GROUP_REC_PLAN_END] = "plan-end",     [GROUP_REC_PAUSE] = "pause",
+        [GROUP_REC_RESUME] = "resume",         [GROUP_REC_HOLD] = "blocked",
+        [GROUP_REC_BELIEF] = "belief",         [GROUP_REC_NOTE] = "note",
         [GROUP_REC_DRILL] = "drill",
     };
 

@@ -5,16 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-bool node_in_plan(const struct group *g, int node)
-{
-    const struct group_plan *plan = &g->plan[0];
-
-    if (plan->kind != GROUP_PLAN_NONE && (plan->from == node || plan->target == node)) {
-        return true;
-    }
-    plan = &g->plan[1];
-    return plan->kind != GROUP_PLAN_NONE && plan->target == node;
-}
+#define RECOVERY_MS 120000 /* after a requirement has failed on all nodes */
 
 /* What C itself knows. Facts that depend on the occasion (IDLE, HOLDER_GONE,
  * FORCED, …) are the caller's. */
@@ -24,8 +15,8 @@ unsigned node_facts(const struct group *g, int node)
     unsigned facts = 0;
 
     facts |= g->holder == node ? FSM_HOLDS : 0;
-    facts |= n->confirmed_out ? FSM_OUT : 0;
-    facts |= n->serving == GROUP_YES ? FSM_VERIFIED : 0;
+    facts |= group_is_clear(n) ? FSM_OUT : 0;
+    facts |= node_is_up(g, node) ? FSM_VERIFIED : 0;
     if (g->holder != GROUP_NOBODY && g->holder != node) {
         facts |= n->priority < g->node[g->holder].priority ? FSM_PREFERRED : 0;
         facts |= g->node[g->holder].serving != GROUP_UNSURE ? FSM_REACHABLE : 0;
@@ -33,21 +24,18 @@ unsigned node_facts(const struct group *g, int node)
     return facts;
 }
 
-/* The only place where a node's state changes. */
-enum baton_err node_transit(
+/* The only place where a node's state changes. Without such an edge the state stays. */
+void node_transit(
     struct group *g, struct group_effects *fx, int node, enum fsm_event event, unsigned more_facts,
-    const char *why, struct baton_error *error)
+    const char *why)
 {
     struct group_node *n = &g->node[node];
     enum fsm_state from = n->state;
     const struct fsm_row *row = NULL;
     struct group_record *record;
-    struct baton_error refused;
-    enum baton_err err;
 
-    err = fsm_step(from, event, node_facts(g, node) | more_facts, &row, &refused);
-    if (err != BATON_OK) {
-        return baton_fail(error, err, "%s: %s", n->name, refused.text);
+    if (fsm_step(from, event, node_facts(g, node) | more_facts, &row, NULL) != BATON_OK) {
+        return;
     }
     n->state = row->to;
     n->state_since_ms = g->now_ms;
@@ -58,7 +46,6 @@ enum baton_err node_transit(
     record->to = (int)row->to;
     record->row = row->id;
     SET_TEXT(record->name, fsm_event_name(event));
-    return BATON_OK;
 }
 
 bool group_probe_rests(const struct group *group, int node, int probe)
@@ -77,42 +64,31 @@ static void begin_anew(struct group *g, int node, int probe)
     health->resting = group_probe_rests(g, node, probe);
 }
 
-/* The node's part changes: looks that began before say nothing any more, and probes that
- * depend on who holds the baton begin anew. */
-void node_new_role(struct group *g, int node)
+/* Probes that depend on the node's role begin anew. */
+static void change_role(struct group *g, int node)
 {
-    struct group_node *n = &g->node[node];
-    int i;
-
-    n->role_ms = g->now_ms;
-    n->restore_owed = n->incomplete = n->proven = n->dropped = false;
-    n->stop_fails = 0;
-    n->retry_after_ms = n->part_ms = 0;
-    for (i = 0; i < g->rules.n_probes; i++) {
+    if (node == GROUP_NOBODY || !g->node[node].managed) {
+        return;
+    }
+    g->node[node].proven = g->node[node].abandoned = false;
+    for (int i = 0; i < g->rules.n_probes; i++) {
         if (g->rules.probe[i].on != GROUP_ON_ALL) {
             begin_anew(g, node, i);
         }
     }
 }
 
-/* The holder is one no more. */
-void node_release(struct group *g, struct group_effects *fx, int node, const char *why)
+void node_change_roles(struct group *g, struct group_effects *fx, int from, const char *why)
 {
-    effects_record(g, fx, GROUP_REC_RELEASE, why)->node = node;
-    g->holder = GROUP_NOBODY;
-    node_new_role(g, node);
-}
-
-/* It has become the holder, and nothing is known of what it is about to run. */
-void node_granted(struct group *g, int node)
-{
-    struct group_node *n = &g->node[node];
-
-    g->holder = node;
-    node_new_role(g, node);
-    n->confirmed_out = false;
-    n->serving = GROUP_UNSURE;
-    n->serving_run = 0;
+    change_role(g, from);
+    change_role(g, g->holder);
+    g->move.granted =
+        g->move.granted || (g->intent.kind != GROUP_PLAN_NONE && g->holder == g->intent.target);
+    alert_moved(g);
+    if (from != GROUP_NOBODY && g->node[from].managed) {
+        node_transit(g, fx, from, group_is_clear(&g->node[from]) ? FSM_RELEASED : FSM_LOST, 0, why);
+        node_judge(g, from);
+    }
 }
 
 /* It is taken as the holder as it is. */
@@ -122,23 +98,14 @@ void node_adopted(struct group *g, struct group_effects *fx, int node, const cha
 
     node_judge(g, node);
     if (n->state == FSM_STANDBY) {
-        node_transit(g, fx, node, FSM_FORGOTTEN, FSM_IDLE, why, NULL);
+        node_transit(g, fx, node, FSM_FORGOTTEN, FSM_IDLE, why);
     }
     if (n->state == FSM_UNKNOWN) {
-        node_transit(g, fx, node, FSM_ADOPTED, 0, why, NULL);
+        node_transit(g, fx, node, FSM_ADOPTED, 0, why);
     }
     effects_notice(
         fx, GROUP_NOTICE_ADOPTED, node, "%s is the holder with epoch %lld: %s", n->name,
         (long long)g->epoch, why);
-}
-
-/* It has given up the baton, or lost it: `how` is FSM_RELEASED or FSM_LOST. */
-void node_stepped_down(
-    struct group *g, struct group_effects *fx, int node, enum fsm_event how, const char *why)
-{
-    node_new_role(g, node);
-    node_transit(g, fx, node, how, 0, why, NULL);
-    node_judge(g, node);
 }
 
 static bool ask_anew(struct group *g, int node, int probe)
@@ -180,7 +147,6 @@ void node_forget(struct group *g, struct group_effects *fx, int node, const char
     struct group_node *n = &g->node[node];
 
     node_ask_anew(g, node);
-    n->serving_run = 0;
     n->verdict = GROUP_UNSURE;
     SET_TEXT(n->verdict_why, why);
     node_judge(g, node);
@@ -239,12 +205,28 @@ void group_heard(struct group *group, int node, int64_t at_ms)
 {
     struct group_node *n = &group->node[node];
 
-    if (at_ms > n->heard_ms && peer_is_self(group, node)) {
+    if (at_ms > n->heard_ms && group->node[node].managed) {
         n->heard_ms = at_ms;
     }
 }
 
-void node_observed(struct group *g, const struct group_event *ev)
+/* Has the probe failed on the active node and on another one, and does it pass on none? */
+static bool fails_everywhere(const struct group *g, int probe)
+{
+    int failed = 0;
+
+    for (int i = 0; i < g->n_nodes; i++) {
+        enum group_outcome status = g->node[i].health[probe].status;
+
+        if (status == GROUP_OK || (i == g->holder && status != GROUP_FAIL)) {
+            return false;
+        }
+        failed += status == GROUP_FAIL;
+    }
+    return failed > 1;
+}
+
+void node_observed(struct group *g, struct group_effects *fx, const struct group_event *ev)
 {
     const struct group_probe_rules *rules = &g->rules.probe[ev->u.observed.probe];
     struct group_node *n = &g->node[ev->u.observed.node];
@@ -267,27 +249,16 @@ void node_observed(struct group *g, const struct group_event *ev)
     h->latency_us = ev->u.observed.latency_us;
     h->value = ev->u.observed.value;
     SET_TEXT(h->detail, ev->u.observed.detail);
+    if (rules->needed && fails_everywhere(g, ev->u.observed.probe)) {
+        g->recovery_ms = g->now_ms + RECOVERY_MS;
+    }
     needed = h->last == GROUP_OK ? rules->rise : rules->fall;
     if (h->run >= needed && h->status != h->last) {
         h->status = h->last;
         h->since_ms = g->now_ms;
-    }
-}
-
-/* A "no" that was said before this machine slept: what was started since then it can't know. */
-static bool is_old_news(const struct group *g, enum group_answer serving, int64_t began_ms)
-{
-    return serving == GROUP_NO && g->now_ms - began_ms > g->rules.look_deadline_ms + GROUP_LATE_MS;
-}
-
-/* A start there had no end that we saw: it may go on until its deadline, when the node itself ends
- * it. Among peers it was a child of ours, and is dead. */
-void node_may_start(struct group *g, int node, int64_t deadline_ms)
-{
-    struct group_node *n = &g->node[node];
-
-    if (!g->shadow && g->peers == NULL && deadline_ms + GROUP_LATE_MS > n->start_until_ms) {
-        n->start_until_ms = deadline_ms + GROUP_LATE_MS;
+        if (rules->own && h->status == GROUP_FAIL && ev->u.observed.node == g->holder) {
+            effects_look(fx, g->holder);
+        }
     }
 }
 
@@ -300,10 +271,28 @@ void node_start_failed(struct group *g, int node)
     n->start_rest_ms = g->now_ms + group_start_rest_ms(n->start_fails);
 }
 
-/* Clients are answered there, as far as can be seen. */
+/* The restarts of systemd or Windows in a crash loop count as Baton's own. */
+void node_use_up_restarts(struct group *g, int node)
+{
+    for (int i = 0; i < g->rules.n_remedies; i++) {
+        if (g->rules.remedy[i].restarts) {
+            g->node[node].remedy_tries[i] = g->rules.remedy[i].attempts_max;
+            g->node[node].remedy_first_ms[i] = g->now_ms;
+        }
+    }
+    node_start_failed(g, node);
+}
+
+/* The last status shows all resources as up. */
+bool node_is_up(const struct group *g, int node)
+{
+    return g->node[node].serving == GROUP_YES && g->node[node].whole;
+}
+
+/* Clients get an answer from the node, as far as Baton can see. */
 bool node_is_well(const struct group *g, int node)
 {
-    return g->node[node].serving == GROUP_YES && facts_own(g, node) != GROUP_NO;
+    return node_is_up(g, node) && facts_own(g, node) != GROUP_NO;
 }
 
 /* It can't be seen since then; and why. */
@@ -316,114 +305,32 @@ int64_t node_unseen_ms(const struct group *g, int node)
 
 const char *node_unseen_why(const struct group *g, int node)
 {
-    return g->node[node].serving_why[0] != '\0' ? g->node[node].serving_why : "no answer yet";
+    const struct group_node *n = &g->node[node];
+
+    if (n->serving != GROUP_UNSURE && (n->listener[0] != '\0' || n->stop_fails > 0)) {
+        return n->listener[0] != '\0' ? n->listener : n->stop_error;
+    }
+    return n->serving_why[0] != '\0' ? n->serving_why : "no answer yet";
 }
 
-/* False where it says nothing any more: the node's role changed since it began, a look that
- * began later is in already, or it is old news. */
-bool node_looked(
-    struct group *g, int node, enum group_answer serving, int64_t began_ms, const char *detail)
+/* The node has answered a status check. A minute of service forgives its failed starts. */
+void node_answered(struct group *g, int node)
 {
     struct group_node *n = &g->node[node];
 
-    if (began_ms < n->role_ms) {
-        return false;
-    }
-    if (is_old_news(g, serving, began_ms)) {
-        char words[GROUP_TEXT_MAX];
-
-        FORMAT_TEXT(
-            words, "the answer is from %lld s ago: %s", (long long)((g->now_ms - began_ms) / 1000),
-            detail);
-        node_looked(g, node, GROUP_UNSURE, began_ms, words);
-        return false;
-    }
-    if (serving == GROUP_NO && n->stranger) {
-        return node_looked(g, node, GROUP_UNSURE, began_ms, fencing_token_stranger);
-    }
-    if (serving == GROUP_NO && g->now_ms < n->start_until_ms && node != facts_holder(g)) {
-        char words[GROUP_TEXT_MAX];
-
-        FORMAT_TEXT(
-            words, "a start that was not seen to end may still run there for %lld s: %s",
-            seconds_until(g, n->start_until_ms), detail);
-        return node_looked(g, node, GROUP_UNSURE, began_ms, words);
-    }
-    if (serving != GROUP_UNSURE) {
-        n->role_ms = began_ms;
-        n->heard_ms = g->now_ms;
-        n->met = true;
-        if (n->dropped && serving == GROUP_YES) {
-            node_forget_failures(g, node); /* it serves: they said only "no answer" */
-        }
-        n->dropped = false;
-        if (node == g->stuck && n->serving == GROUP_UNSURE) {
-            /* It could not even be asked, and can be now. */
-            g->stuck_until_ms =
-                g->now_ms + (n->stop_fails <= 1 ? 0
-                                                : hold_backoff_ms(
-                                                      GROUP_START_REST_MS, 2, n->stop_fails - 1,
-                                                      GROUP_START_REST_MAX_MS));
-        }
-    }
-    n->serving_run = n->serving_seen_ms > 0 && n->serving == serving ? n->serving_run + 1 : 1;
-    n->serving_since_ms = n->serving_run == 1 ? g->now_ms : n->serving_since_ms;
-    n->serving = serving;
-    n->serving_seen_ms = g->now_ms;
-    SET_TEXT(n->serving_why, detail);
-    if (serving == GROUP_YES) {
-        n->must_stop = n->must_stop && facts_own(g, node) != GROUP_YES;
-        n->restore_owed = n->incomplete;
-        n->confirmed_out = false;
-        n->may_serve = true;
-        if (g->holder == node && g->now_ms - n->serving_since_ms >= GROUP_KEEP_MS &&
-            node_is_well(g, node)) {
-            n->proven = true; /* what failed before is forgiven */
-            n->given_up = false;
-            n->start_fails = 0;
-        }
-    } else if (serving == GROUP_NO && facts_holder(g) != node && !node_in_plan(g, node)) {
-        n->confirmed_out = true; /* a fresh look saw it stopped, and nobody starts it */
-    }
-    if (serving != GROUP_YES) {
-        n->rogue_reported = false;
-    }
-    if (serving == GROUP_NO) {
-        n->may_serve = false;
-    }
-    node_judge(g, node);
-    return true;
-}
-
-void node_set_resources(struct group *g, int node, const struct group_status *status)
-{
-    struct group_node *n = &g->node[node];
-
-    if (status == NULL) {
+    if (n->serving == GROUP_UNSURE) {
         return;
     }
-    for (int i = 0; i < g->rules.n_resources; i++) {
-        if (n->resource[i].status.state != status->resource[i].state) {
-            n->resource[i].since_ms = g->now_ms;
-        }
-        n->resource[i].status = status->resource[i];
+    n->heard_ms = g->now_ms;
+    if (n->abandoned && node_is_up(g, node)) {
+        node_forget_failures(g, node); /* The probes have only failed to reach it. */
     }
-    SET_TEXT(n->listener, status->listener);
-}
-
-/* What a look saw of the parts of the service there. */
-void node_counted(struct group *g, int node, enum group_answer whole)
-{
-    struct group_node *n = &g->node[node];
-
-    n->whole = n->serving == GROUP_YES ? whole : GROUP_UNSURE;
-    if (n->whole != GROUP_NO) {
-        n->part_ms = 0;
-    } else if (n->part_ms == 0) {
-        n->part_ms = g->now_ms;
-    }
-    if (n->whole == GROUP_YES) {
-        n->incomplete = n->restore_owed = false;
+    n->abandoned = false;
+    if (g->holder == node && node_is_well(g, node) &&
+        g->now_ms - n->serving_since_ms >= GROUP_KEEP_MS) {
+        n->proven = true;
+        n->given_up = false;
+        n->start_fails = n->start_timeouts = 0;
     }
 }
 
@@ -448,6 +355,17 @@ bool node_about_to_fail(const struct group *g, int node)
     return false;
 }
 
+/* Is a resource of the active node down, for long enough to count? */
+static bool is_down(const struct group *g, int node)
+{
+    const struct group_node *n = &g->node[node];
+
+    return g->phase == GROUP_RUNNING && n->serving != GROUP_UNSURE && !n->whole &&
+           !intent_involves(g, node) &&
+           (n->failing_ms == 0 ||
+            (n->serving_run >= g->rules.look_fall && !node_about_to_fail(g, node)));
+}
+
 /* The policy judges probes; that a holder must serve is C's own rule. */
 void node_judge(struct group *g, int node)
 {
@@ -455,9 +373,11 @@ void node_judge(struct group *g, int node)
     enum group_answer fit = n->verdict;
     char why[GROUP_TEXT_MAX];
 
+    if (!n->managed) {
+        return;
+    }
     SET_TEXT(why, n->verdict_why);
-    if (g->holder == node && g->phase == GROUP_RUNNING && n->serving == GROUP_NO &&
-        n->serving_run >= g->rules.look_fall && fit != GROUP_NO && !node_about_to_fail(g, node)) {
+    if (g->holder == node && fit != GROUP_NO && is_down(g, node)) {
         fit = GROUP_NO;
         FORMAT_TEXT(why, "it holds the baton but does not serve: %s", n->serving_why);
     } else if (g->holder != node && n->maintenance[0] != '\0') {
@@ -466,11 +386,9 @@ void node_judge(struct group *g, int node)
     } else if (g->holder != node && n->stranger) {
         fit = GROUP_NO;
         SET_TEXT(why, fencing_token_stranger);
-    } else if (
-        g->holder != node && g->peers != NULL && node == g->peers->self &&
-        g->peers->difference[0] != '\0') {
+    } else if (g->holder != node && n->barred != NULL) {
         fit = GROUP_NO;
-        SET_TEXT(why, g->peers->difference);
+        SET_TEXT(why, n->barred);
     }
     if (fit != n->fit) {
         n->fit = fit;
@@ -483,10 +401,16 @@ static void follow_holder(struct group *g, struct group_effects *fx, int node)
 {
     struct group_node *n = &g->node[node];
 
+    if (n->state == FSM_UNKNOWN) {
+        node_adopted(
+            g, fx, node, node_is_up(g, node) ? "it serves, as recorded" : "the record names it");
+    }
     if (n->state == FSM_ACTIVE && n->fit == GROUP_NO) {
-        node_transit(g, fx, node, FSM_UNFIT, 0, n->fit_why, NULL);
-    } else if (n->state == FSM_DEGRADED && n->fit == GROUP_YES && n->serving == GROUP_YES) {
-        node_transit(g, fx, node, FSM_RECOVERED, 0, n->fit_why, NULL);
+        node_transit(g, fx, node, FSM_UNFIT, 0, n->fit_why);
+    } else if (
+        n->state == FSM_DEGRADED && n->fit == GROUP_YES && node_is_up(g, node) &&
+        !operation_is_on(g, node)) {
+        node_transit(g, fx, node, FSM_RECOVERED, 0, n->fit_why);
     }
 }
 
@@ -498,14 +422,14 @@ static void follow_other(struct group *g, struct group_effects *fx, int node)
     case FSM_UNKNOWN:
     case FSM_DEGRADED:
         if (n->fit == GROUP_YES && n->serving == GROUP_NO) {
-            node_transit(g, fx, node, FSM_FIT, 0, n->fit_why, NULL);
+            node_transit(g, fx, node, FSM_FIT, 0, n->fit_why);
         } else if (n->fit == GROUP_NO && n->state == FSM_UNKNOWN) {
-            node_transit(g, fx, node, FSM_UNFIT, 0, n->fit_why, NULL);
+            node_transit(g, fx, node, FSM_UNFIT, 0, n->fit_why);
         }
         break;
     case FSM_STANDBY:
         if (n->fit == GROUP_NO) {
-            node_transit(g, fx, node, FSM_UNFIT, 0, n->fit_why, NULL);
+            node_transit(g, fx, node, FSM_UNFIT, 0, n->fit_why);
         }
         break;
     default:
@@ -513,21 +437,15 @@ static void follow_other(struct group *g, struct group_effects *fx, int node)
     }
 }
 
-/* Let the state follow the verdict, where no plan has the node in hand. */
+/* Lets the state follow the health. A move has its own edges for the node that owns the group. */
 void node_follow(struct group *g, struct group_effects *fx, int node)
 {
-    const struct group_plan *plan = &g->plan[0];
-
-    if (!peer_is_self(g, node)) {
+    if (!g->node[node].managed || g->phase != GROUP_RUNNING) {
         return;
     }
-    if ((plan_is_handover(plan->kind) || plan->kind == GROUP_PLAN_RESTORE) &&
-        (plan->from == node || plan->target == node)) {
-        return;
-    }
-    if (g->holder == node) {
-        follow_holder(g, fx, node);
-    } else if (g->phase == GROUP_RUNNING) {
+    if (g->holder != node) {
         follow_other(g, fx, node);
+    } else if (!intent_involves(g, node)) {
+        follow_holder(g, fx, node);
     }
 }

@@ -20,8 +20,7 @@ static enum baton_err check_action(
 
 enum baton_err group_check_rules(const struct group_rules *rules, struct baton_error *error)
 {
-    static const char *const lists[GROUP_LISTS] = {"stop", "start", "fence", "verify"};
-    int list, i;
+    int i;
 
     for (i = 0; i < rules->n_probes; i++) {
         if (rules->probe[i].rise < 1 || rules->probe[i].fall < 1) {
@@ -30,20 +29,19 @@ enum baton_err group_check_rules(const struct group_rules *rules, struct baton_e
                 rules->probe[i].name);
         }
     }
-    for (list = 0; list < GROUP_LISTS; list++) {
-        for (i = 0; i < rules->list[list].count; i++) {
-            if (check_action(&rules->list[list].action[i], lists[list], error) != BATON_OK) {
-                return BATON_INVALID;
-            }
+    for (i = 0; i < rules->n_fences; i++) {
+        if (check_action(&rules->fence[i], "fence", error) != BATON_OK) {
+            return BATON_INVALID;
         }
     }
-    if (rules->list[GROUP_LIST_START].count == 0 || rules->list[GROUP_LIST_STOP].count == 0) {
-        return baton_fail(
-            error, BATON_INVALID, "the policy has no %s action: how is the service %s?",
-            rules->list[GROUP_LIST_START].count == 0 ? "start" : "stop",
-            rules->list[GROUP_LIST_START].count == 0 ? "started" : "stopped");
+    for (i = 0; i < rules->n_resources && !rules->resource[i].exclusive; i++) {
     }
-    if (rules->fence_unconfirmed && rules->list[GROUP_LIST_FENCE].count == 0) {
+    if (i == rules->n_resources) {
+        return baton_fail(
+            error, BATON_INVALID,
+            "the group has no resource that runs on only one node: add an address or a service");
+    }
+    if (rules->fence_unconfirmed && rules->n_fences == 0) {
         return baton_fail(
             error, BATON_INVALID, "unconfirmed = \"fence\" needs at least one fence action");
     }
@@ -55,15 +53,13 @@ enum baton_err group_check_rules(const struct group_rules *rules, struct baton_e
     return BATON_OK;
 }
 
+/* Room for a stop with kills, a fence and a start. */
 void rules_make_steps(struct group *g)
 {
-    int i;
-
-    g->steps_max = move_steps_max(&g->rules, g->n_nodes);
-    for (i = 0; i < GROUP_PLANS; i++) {
-        memory_free(g->plan[i].steps);
-        g->plan[i].steps = memory_zeroed((size_t)g->steps_max, sizeof g->plan[i].steps[0]);
-    }
+    g->steps_max = 3 * (g->rules.n_resources + g->rules.n_fences) + 8;
+    memory_free(g->move.steps);
+    g->move.steps = memory_zeroed((size_t)g->steps_max, sizeof g->move.steps[0]);
+    g->move.n_steps = 0;
 }
 
 /* Which probes rest depends on who holds the baton. */
@@ -72,7 +68,7 @@ void rules_rest_probes(struct group *g)
     int node, probe;
 
     for (node = 0; node < g->n_nodes; node++) {
-        for (probe = 0; peer_is_self(g, node) && probe < g->rules.n_probes; probe++) {
+        for (probe = 0; g->node[node].managed && probe < g->rules.n_probes; probe++) {
             g->node[node].health[probe].resting = group_probe_rests(g, node, probe);
         }
     }
@@ -93,6 +89,18 @@ static void keep_health(
     }
 }
 
+enum baton_err group_may_reload(const struct group *group, struct baton_error *error)
+{
+    if (group->operation.row != NULL) {
+        return baton_fail(
+            error, BATON_REFUSED, "group %s: a %s is under way: reload when it is over",
+            group->name,
+            group->move.kind != GROUP_PLAN_NONE ? group_plan_name(group->move.kind)
+                                                : "request to the lease store");
+    }
+    return BATON_OK;
+}
+
 enum baton_err group_set_rules(
     struct group *group, const struct group_rules *rules, struct baton_error *error)
 {
@@ -101,13 +109,8 @@ enum baton_err group_set_rules(
     if (group_check_rules(rules, error) != BATON_OK) {
         return BATON_INVALID;
     }
-    if (group->plan[0].kind != GROUP_PLAN_NONE || group->plan[1].kind != GROUP_PLAN_NONE) {
-        return baton_fail(
-            error, BATON_REFUSED, "group %s: a %s is under way: reload when it is over",
-            group->name,
-            group_plan_name(
-                group->plan[0].kind != GROUP_PLAN_NONE ? group->plan[0].kind
-                                                       : group->plan[1].kind));
+    if (group_may_reload(group, error) != BATON_OK) {
+        return BATON_REFUSED;
     }
     for (i = 0; i < group->n_nodes; i++) {
         struct group_node *n = &group->node[i];
@@ -116,8 +119,7 @@ enum baton_err group_set_rules(
         keep_health(group, rules, n, health);
         memory_free(n->health);
         n->health = health;
-        memory_free(n->resource);
-        n->resource = memory_zeroed((size_t)rules->n_resources + 1, sizeof n->resource[0]);
+        belief_change_resources(group, i, rules);
         memset(n->remedy_tries, 0, sizeof n->remedy_tries);
     }
     override_keep(group, rules);

@@ -58,29 +58,15 @@ struct group_action_rules {
     int64_t deadline_ms; /* for one attempt */
     int64_t retry_ms;    /* pause between attempts */
     int attempts;        /* at least 1 */
-    int64_t patience_ms; /* one that fails after so long is the last, and only that one takes it; 0:
-                            none */
-    bool has_undo;       /* start actions only: undone by its own action */
 };
 
 struct group_remedy_rules {
     struct group_action_rules action;
     int attempts_max; /* within `within_ms`; then the policy may give the holder up */
     int64_t within_ms;
-    bool on_any; /* also on nodes that do not hold the baton */
-};
-
-enum group_list { /* the lists of actions in a policy */
-    GROUP_LIST_STOP = 0,
-    GROUP_LIST_START,
-    GROUP_LIST_FENCE,
-    GROUP_LIST_VERIFY,
-};
-#define GROUP_LISTS 4
-
-struct group_list_rules {
-    int count;
-    struct group_action_rules action[GROUP_ACTIONS_MAX];
+    bool on_any;      /* also on nodes that do not own the group */
+    bool restarts;    /* it has no action: the engine repairs by the list of resources */
+    bool requirement; /* it repairs a requirement, and starts no resource */
 };
 
 /* One resource of the group. The list is started first to last, and stopped last to first. */
@@ -89,9 +75,9 @@ struct group_resource_rules {
     char kind[GROUP_NAME_MAX / 2]; /* for people: "address", "unit" */
     /* As configured. 0: the timeout that its status reports, else 5 minutes. */
     int64_t start_timeout_ms, stop_timeout_ms;
+    bool address;     /* if it is lost, it is put back without a restart */
     bool exclusive;   /* it must never run on two nodes; otherwise it makes no node "may run" */
     bool stops_first; /* it is stopped before all others, whatever its place in the list */
-    bool retired;     /* known only from the record of a start: it is stopped, but never started */
 };
 
 struct group_rules {
@@ -99,7 +85,9 @@ struct group_rules {
     struct group_resource_rules resource[GROUP_RESOURCES_MAX];
     int n_probes;
     struct group_probe_rules probe[GROUP_PROBES_MAX];
-    struct group_list_rules list[GROUP_LISTS];
+    int start_attempts; /* of a start that fails at once; at least 1 */
+    int n_fences;
+    struct group_action_rules fence[GROUP_ACTIONS_MAX]; /* the levels, in their order */
     int n_remedies;
     struct group_remedy_rules remedy[GROUP_ACTIONS_MAX];
     bool fence_unconfirmed;   /* unconfirmed = "fence"; else hold and wait for an operator */
@@ -137,12 +125,21 @@ struct group_maintenance_wall {
     int64_t reminded_ms; /* of the last reminder; 0: there was none */
 };
 
-/* A handover that was begun and has no end in the records. */
+/* An intent that has no end in the records. */
 struct group_open_move {
     int kind; /* enum group_plan_kind; 0: there is none */
     int64_t id;
     int target;
-    bool granted;
+    bool by_operator;
+};
+
+/* May a node run a resource? It may, unless it is GROUP_CLEAR. The other values differ in the
+ * evidence that clears it: see belief.c. Journals keep these numbers. */
+enum group_belief {
+    GROUP_NO_RECORD = 0,
+    GROUP_MAY_RUN,   /* a resource was started or seen on it */
+    GROUP_UNCHECKED, /* it was clear until a pause ended */
+    GROUP_CLEAR,
 };
 
 enum group_answer {
@@ -169,21 +166,18 @@ struct group_memory {
     int forced_node;
     bool paused;
     char paused_why[GROUP_TEXT_MAX]; /* "" if it is not known */
-    /* Is the node confirmed out? NO: it may serve. UNSURE: there was a pause since, in which an
-     * operator may have started it. */
-    enum group_answer out[GROUP_NODES_MAX];
+    enum group_belief belief[GROUP_NODES_MAX];
+    uint32_t belief_boot[GROUP_NODES_MAX]; /* see struct group_node */
     struct group_open_move open;
     int n_moves;
     int64_t move_wall_ms[GROUP_MOVES_MAX]; /* unplanned handovers; the newest is the last */
     struct group_drills drills;
     char maintenance[GROUP_NODES_MAX][GROUP_TEXT_MAX]; /* see struct group_node */
     bool leaving[GROUP_NODES_MAX];                     /* that maintenance has not begun yet */
-    bool must_stop[GROUP_NODES_MAX];                   /* see struct group_node */
     struct group_maintenance_wall maintenance_wall[GROUP_NODES_MAX];
     bool has_token[GROUP_NODES_MAX];
     uint32_t token_way[GROUP_NODES_MAX]; /* by which way it was told: see struct group_node_rules */
     uint32_t token_directory[GROUP_NODES_MAX]; /* where it keeps the token: see struct site */
-    int64_t start_wall_ms[GROUP_NODES_MAX];    /* of a start or remedy whose end nobody saw */
     int64_t
         alert_wall_ms[GROUP_NODES_MAX + 1]; /* of the alarm that stands; the last: of the service */
 };
@@ -199,9 +193,10 @@ struct group_setup {
     bool peers;     /* there is a Baton on every node */
     bool watchdog;  /* peers: this machine is reset if its service can't be stopped in time */
     int self;       /* peers: the node of this Baton */
-    int64_t candidate_ms; /* peers: how long a node leaves a free baton to each one before it */
-    int64_t forgot_ms;    /* peers: for so long after the start no free baton is taken, because a
-                             consent may be forgotten: one ttl with failsafe, else 0 */
+    int64_t kill_after_ms; /* peers: the time for a stop after the lease was lost */
+    int64_t candidate_ms;  /* peers: how long a node leaves a free baton to each one before it */
+    int64_t forgot_ms;     /* peers: for so long after the start no free baton is taken, because a
+                              consent may be forgotten: one ttl with failsafe, else 0 */
 };
 
 #endif

@@ -1,8 +1,8 @@
 /* In shadow: something else moves the service, and this group only says what it would do.
  *
  * It decides as any other: the policy's proposals, remedies, rogues and a holder that does not
- * serve become plans, whose steps are run as far as they only look. The first one that
- * would change anything is answered "shadowed", and there the plan ends; a grant is left out
+ * serve become moves, whose steps are run as far as they only look. The first one that
+ * would change anything is answered "shadowed", and there the move ends; a grant is left out
  * in the same way. What would have been is told once, and again only when what is seen has
  * changed: another holder, or a verdict that went and came back.
  *
@@ -10,9 +10,6 @@
  * serving, when the holder is not, is the holder from then on. */
 #include "base/memory.h"
 #include "internal.h"
-
-#include <stdarg.h>
-#include <stdio.h>
 
 #define BOTH_RUN_MIN 2 /* looks in a row that see two nodes serve: they are not made at once */
 
@@ -79,32 +76,31 @@ bool shadow_reported(const struct group *g, enum group_plan_kind kind, int node,
     if (kind == GROUP_PLAN_REMEDY) {
         return (n->would_remedies & (1u << (unsigned)action)) != 0;
     }
-    for (i = 0; i < g->n_nodes && plan_is_handover(kind); i++) {
+    for (i = 0; i < g->n_nodes && group_is_handover(kind); i++) {
         plans |= g->node[i].would_plans;
     }
     return ((n->would_plans | plans) & bit_of(kind)) != 0;
 }
 
-static void set_reported(struct group *g, const struct group_plan *plan)
+static void set_reported(struct group *g, const struct group_move *move)
 {
-    struct group_node *n = &g->node[plan->target];
+    struct group_node *n = &g->node[move->target];
 
-    if (plan->kind == GROUP_PLAN_REMEDY) {
-        n->would_remedies |= 1u << (unsigned)plan->steps[0].action;
+    if (move->kind == GROUP_PLAN_REMEDY) {
+        n->would_remedies |= 1u << (unsigned)move->remedy;
     } else {
-        n->would_plans |= bit_of(plan->kind);
+        n->would_plans |= bit_of(move->kind);
     }
 }
 
-static void put_into_words(const struct group *g, const struct group_plan *plan, char *to)
+static void put_into_words(const struct group *g, const struct group_move *move, char *to)
 {
-    const char *target = group_node_name(g, plan->target);
+    const char *target = group_node_name(g, move->target);
     char what[GROUP_TEXT_MAX];
 
-    switch (plan->kind) {
+    switch (move->kind) {
     case GROUP_PLAN_REMEDY:
-        FORMAT_TEXT(
-            what, "tried %s on %s", g->rules.remedy[plan->steps[0].action].action.name, target);
+        FORMAT_TEXT(what, "tried %s on %s", g->rules.remedy[move->remedy].action.name, target);
         break;
     case GROUP_PLAN_RESTORE:
         FORMAT_TEXT(what, "started it again on %s", target);
@@ -113,104 +109,54 @@ static void put_into_words(const struct group *g, const struct group_plan *plan,
         FORMAT_TEXT(what, "stopped it on %s", target);
         break;
     default:
-        if (plan->from == GROUP_NOBODY) {
+        if (move->from == GROUP_NOBODY) {
             FORMAT_TEXT(what, "started it on %s, epoch %lld", target, (long long)g->epoch + 1);
         } else {
             FORMAT_TEXT(
                 what, "failed %s from %s to %s, epoch %lld",
-                plan->kind == GROUP_PLAN_FAILBACK ? "back" : "over", group_node_name(g, plan->from),
+                move->kind == GROUP_PLAN_FAILBACK ? "back" : "over", group_node_name(g, move->from),
                 target, (long long)g->epoch + 1);
         }
     }
-    effects_text(to, GROUP_TEXT_MAX, "would have %s: %s", what, plan->why);
+    effects_text(to, GROUP_TEXT_MAX, "would have %s: %s", what, move->why);
 }
 
-/* The plan is not carried out. `format` says where it ended. */
-void shadow_end(
-    struct group *g, struct group_effects *fx, struct group_plan *plan, const char *format, ...)
+void shadow_report(struct group *g, struct group_effects *fx, const char *end)
 {
     struct group_would *would = g->would;
-    va_list args;
+    const struct group_move *move = &g->move;
 
-    would->kind = plan->kind;
-    would->from = plan->from;
-    would->target = plan->target;
-    would->at_ms = plan->began_ms;
-    SET_TEXT(would->why, plan->why);
-    va_start(args, format);
-    vsnprintf(would->end, sizeof would->end, format, args);
-    va_end(args);
-    put_into_words(g, plan, would->text);
-    set_reported(g, plan);
-    plan_close(g, fx, plan, GROUP_UNKNOWN, would->text);
+    would->kind = move->kind;
+    would->from = move->from;
+    would->target = move->target;
+    would->at_ms = move->began_ms;
+    SET_TEXT(would->why, move->why);
+    SET_TEXT(would->end, end);
+    put_into_words(g, move, would->text);
+    set_reported(g, move);
     effects_notice(fx, GROUP_NOTICE_SHADOWED, would->target, "%s", would->text);
 }
 
-/* Its current step has failed: is what follows still worth looking at? */
-bool shadow_goes_on(const struct group_plan *plan)
-{
-    enum group_step_kind kind = plan->steps[plan->step].kind;
-
-    return kind == GROUP_STEP_STOP || kind == GROUP_STEP_FENCE || kind == GROUP_STEP_STATUS ||
-           (kind == GROUP_STEP_LOOK && plan->kind != GROUP_PLAN_RESTORE);
-}
-
-/* Both were seen serving again and again: a real one would stop the one that has no baton. */
-static void both_serve(struct group *g, struct group_effects *fx)
+/* No stop can clear a node, so the status decides. Two nodes are not checked at the same moment, so
+ * a second instance counts only when it is seen again. */
+void shadow_describe(const struct group *g, struct situation *now)
 {
     int run = g->rules.look_fall > BOTH_RUN_MIN ? g->rules.look_fall : BOTH_RUN_MIN;
-    int i;
+    bool owner_runs = g->holder != GROUP_NOBODY && g->node[g->holder].serving == GROUP_YES;
+    bool any_runs = false;
 
-    for (i = 0; i < g->n_nodes; i++) {
+    for (int i = 0; i < g->n_nodes; i++) {
+        any_runs = any_runs || g->node[i].serving == GROUP_YES;
+    }
+    for (int i = 0; i < g->n_nodes; i++) {
         const struct group_node *n = &g->node[i];
 
-        if (i != g->holder && n->serving == GROUP_YES && n->serving_run >= run && !g->paused &&
-            g->plan[1].kind == GROUP_PLAN_NONE) {
-            plan_begin(g, fx, GROUP_PLAN_EVICT, i, 0, NULL, "it serves without the baton", NULL);
+        if (n->serving == GROUP_YES) {
+            now->server[i].clear =
+                owner_runs && i != g->holder && (n->serving_run < run || g->paused);
+        } else if (
+            any_runs || (i != g->holder && (n->serving == GROUP_NO || g->holder != GROUP_NOBODY))) {
+            now->server[i].clear = true;
         }
-    }
-}
-
-static void take_as_holder(struct group *g, struct group_effects *fx, int node)
-{
-    char why[GROUP_TEXT_MAX], now[GROUP_TEXT_MAX];
-    int i;
-
-    FORMAT_TEXT(now, "%s serves by now", g->node[node].name);
-    FORMAT_TEXT(
-        why, "seen serving%s%s%s", g->holder == GROUP_NOBODY ? "" : ", and ",
-        g->holder == GROUP_NOBODY ? "" : g->node[g->holder].name,
-        g->holder == GROUP_NOBODY ? "" : " is not: something else moved it");
-    for (i = 0; i < GROUP_PLANS; i++) {
-        if (g->plan[i].kind != GROUP_PLAN_NONE) {
-            step_abandon(g, fx, &g->plan[i], now);
-            shadow_end(g, fx, &g->plan[i], "%s", now);
-        }
-    }
-    if (g->holder != GROUP_NOBODY) {
-        int old = g->holder;
-
-        g->node[old].confirmed_out = g->node[old].serving == GROUP_NO;
-        g->holder = GROUP_NOBODY;
-        node_stepped_down(g, fx, old, g->node[old].confirmed_out ? FSM_RELEASED : FSM_LOST, why);
-    }
-    node_new_role(g, node);
-    settle_adopt(g, fx, node, why);
-}
-
-void shadow_follow(struct group *g, struct group_effects *fx)
-{
-    int i, count = 0, seen = GROUP_NOBODY;
-
-    for (i = 0; i < g->n_nodes; i++) {
-        if (i != g->holder && g->node[i].serving == GROUP_YES) {
-            seen = i;
-            count++;
-        }
-    }
-    if (g->holder != GROUP_NOBODY && g->node[g->holder].serving == GROUP_YES) {
-        both_serve(g, fx);
-    } else if (count == 1) {
-        take_as_holder(g, fx, seen);
     }
 }

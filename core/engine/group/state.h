@@ -3,7 +3,7 @@
 #ifndef BATON_ENGINE_GROUP_STATE_H
 #define BATON_ENGINE_GROUP_STATE_H
 
-#include "engine/group/decision.h"
+#include "engine/group/decision/decision.h"
 #include "engine/group/rules.h"
 
 enum group_outcome {
@@ -36,7 +36,8 @@ enum group_resource_state {
 /* What a status check reports of one resource. */
 struct group_resource_status {
     enum group_resource_state state;
-    int restarts; /* automatic ones by systemd or Windows, as a counter that rises */
+    bool by_probe; /* FAILED: its kind reports it as running, but its probe fails */
+    int restarts;  /* automatic ones by systemd or Windows, as a counter that rises */
     int64_t start_timeout_ms, stop_timeout_ms; /* its own; 0: none, or infinite */
     char detail[GROUP_TEXT_MAX / 2];
 };
@@ -47,14 +48,18 @@ struct group_status {
     /* The node has run the whole stop list by itself, at its shutdown, and has synced the shares.
      */
     bool stopped_at_shutdown;
+    bool has_share; /* its resources write to a share, which a stop has to sync */
     char listener[GROUP_TEXT_MAX / 2]; /* a process of no resource on a resource's port; "": none */
     struct group_resource_status resource[GROUP_RESOURCES_MAX]; /* [rules.n_resources] are valid */
 };
 
+#define GROUP_CRASH_LOOP 3 /* automatic restarts within two minutes */
+
 /* One resource on one node. It keeps its last state while the node does not answer. */
 struct group_resource {
     struct group_resource_status status;
-    int64_t since_ms; /* it has that state since then */
+    int64_t since_ms;                     /* it has that state since then */
+    int64_t restart_ms[GROUP_CRASH_LOOP]; /* of its last automatic restarts, the oldest first */
 };
 
 struct group_node {
@@ -69,47 +74,59 @@ struct group_node {
     enum group_answer fit; /* the verdict; but a holder that does not serve is not fit */
     int64_t fit_since_ms;
     char fit_why[GROUP_TEXT_MAX];
-    enum group_answer serving; /* last look, not debounced */
-    int serving_run;
-    int64_t serving_seen_ms, serving_since_ms; /* looked at last; said the same since then */
+    bool managed;       /* this controller checks it and acts on it */
+    bool alive;         /* it is not managed, and its own Baton publishes its state */
+    const char *barred; /* why it can't become the owner; NULL: it can */
+
+    /* Written by belief.c only. */
+    enum group_belief belief;
+    uint32_t belief_boot; /* MAY_RUN: the last boot in which anything may have run; 0: not known */
+    uint32_t boot;        /* hash of its boot ID at the last status; 0: not known */
+    struct group_resource *resource; /* [rules.n_resources] */
+    enum group_answer serving;       /* is an exclusive resource not stopped? UNSURE: no status */
+    bool whole;                      /* all resources were up, as far as is known */
+    bool has_share;                  /* as in struct group_status */
+    bool shutting_down;              /* it has run the stop list by itself */
+    bool met; /* it has answered a status check since batond started or a pause ended */
+    char listener[GROUP_TEXT_MAX / 2]; /* as in struct group_status */
+    int serving_run;                   /* status checks in a row with this `serving` and `whole` */
+    int64_t serving_seen_ms, serving_since_ms; /* of the last of them, and of the first */
     char serving_why[GROUP_TEXT_MAX / 2];
-    bool confirmed_out; /* seen stopped or fenced, and nobody started anything there since */
-    bool may_serve;     /* it was seen serving, and not stopped since */
-    bool met;           /* it has answered a look since the start or a resume, or was granted */
-    bool has_token;     /* it has remembered an epoch, and nobody confirmed it out since */
-    bool stranger;   /* it has another address now, or remembers none: it may be another machine */
-    bool forgetful;  /* it answers, but could not keep its fencing token: it is the last choice */
-    bool dropped;    /* as the holder it can't be seen, and the policy wants another one */
-    int64_t role_ms; /* looks that began before this moment say nothing any more: its
-                      * role changed then, or the last look began */
-    bool rogue_reported;              /* said once that it serves without the baton */
-    bool restore_owed;                /* a cancelled handover may have stopped it: start it again */
+    int64_t evidence_ms; /* a status that was requested before then is out of date */
+
+    int64_t failing_ms;  /* it was whole until then, and Baton has not stopped it; 0: not so */
+    bool abandoned;      /* it owns the group and does not answer, and another node is wanted */
+    bool rogue_reported; /* people were told that it runs resources without owning the group */
+    int stop_fails;      /* in a row */
+    int64_t stop_failed_ms, stop_unanswered_ms; /* of the last such stop; 0: there was none */
+    char stop_error[GROUP_TEXT_MAX];            /* of the last failed stop */
+    int start_fails, start_timeouts;            /* since it was last proven */
+    int64_t start_rest_ms; /* only an operator starts anything on it before then */
+    bool proven;           /* it has served well for a minute */
+    bool given_up;         /* the policy has moved the service away, and it was not proven since */
+
+    bool has_token; /* it has stored a fencing token */
+    bool stranger;  /* it has another address now, or no token: it may be another machine */
+    bool forgetful; /* it answers, but could not store its fencing token: it is the last choice */
+
     char maintenance[GROUP_TEXT_MAX]; /* an operator works on it: by whom, and why; "": nobody */
     char leaving[GROUP_TEXT_MAX];     /* likewise, as soon as another server serves in its place */
     struct group_maintenance_wall maintenance_wall;
-    bool incomplete;         /* a part is missing there: that another one runs says nothing */
-    enum group_answer whole; /* are all parts up? As the last look said, if it can tell */
-    int64_t part_ms;         /* looks miss a part since then; 0: they do not */
-    bool must_stop; /* what was last begun there had no good end: the next stop runs, whatever a
-                     * look says, because a slow start shows nothing for minutes */
-    int stop_fails; /* moves in a row that could not stop it */
-    int64_t retry_after_ms; /* no other eviction of it before */
-    bool proven;            /* as the holder it has served well for a minute */
-    bool given_up; /* the policy has moved the service away from it, and it was not proven since */
-    int start_fails;                   /* moves to it in a row that failed after the grant */
-    int64_t start_rest_ms;             /* nothing is started there before, but by an operator */
-    int64_t start_until_ms;            /* a start whose end nobody saw may go on there until then */
-    int64_t heard_ms;                  /* anything there answered last; 0: nothing did */
-    bool missed;                       /* the last heartbeat was missed */
-    bool answered;                     /* it has answered another probe since that heartbeat */
-    struct group_health *health;       /* [rules.n_probes] */
-    struct group_resource *resource;   /* [rules.n_resources] */
-    char listener[GROUP_TEXT_MAX / 2]; /* as in struct group_status */
+
+    int64_t heard_ms;            /* of its last answer to anything; 0: there was none */
+    bool missed;                 /* the last heartbeat was missed */
+    bool answered;               /* it has answered another probe since that heartbeat */
+    struct group_health *health; /* [rules.n_probes] */
     int remedy_tries[GROUP_ACTIONS_MAX];
     int64_t remedy_first_ms[GROUP_ACTIONS_MAX];
     unsigned would_plans, would_remedies;       /* shadow: told of it, and all is as it was then */
     enum group_answer would_fit, would_serving; /* shadow: the last of each that was sure */
 };
+
+static inline bool group_is_clear(const struct group_node *node)
+{
+    return node->belief == GROUP_CLEAR;
+}
 
 enum group_plan_kind {
     GROUP_PLAN_NONE = 0,
@@ -122,16 +139,16 @@ enum group_plan_kind {
     GROUP_PLAN_START,    /* start-up: nobody serves, the preferred fit node does from now on */
 };
 
-enum group_step_kind {  /* journals keep these numbers: a new one comes last */
+enum group_step_kind {
     GROUP_STEP_ASK = 0, /* hooks that may veto a planned move */
-    GROUP_STEP_STOP,
-    GROUP_STEP_LOOK,   /* does it serve? GROUP_NO confirms it out */
-    GROUP_STEP_STATUS, /* is it off already? Asked of the fence; GROUP_OK confirms it out */
+    GROUP_STEP_STOP,    /* of one resource */
+    GROUP_STEP_STATUS,  /* of all resources */
+    GROUP_STEP_POWER,   /* asks a fence level whether the node is off already */
     GROUP_STEP_FENCE,
     GROUP_STEP_GRANT,
-    GROUP_STEP_START,
-    GROUP_STEP_VERIFY,
-    GROUP_STEP_UNDO,
+    GROUP_STEP_START, /* of one resource */
+    GROUP_STEP_KILL,  /* of one resource */
+    GROUP_STEP_SYNC,  /* of the share */
     GROUP_STEP_REMEDY,
     GROUP_STEP_RELEASE, /* peers: give the baton back to the store */
     GROUP_STEP_PREPARE, /* peers: the target agrees to take over, before anything is stopped */
@@ -151,26 +168,54 @@ struct group_step_state {
     enum group_step_kind kind;
     enum group_step_status status;
     int node;
-    int action; /* index in its list; for REMEDY in rules.remedy */
+    int action; /* index of its resource, fence level or remediation */
     int attempt;
-    const struct decision_row *row; /* that gave the order of which it is a part; NULL: none did */
-    bool unasked;                   /* the node could not even be asked to stop */
-    int64_t record_seq;             /* its begin record */
+    int64_t record_seq; /* of the begin of this attempt */
     int64_t began_ms, ended_ms, due_ms;
     char detail[GROUP_TEXT_MAX];
 };
 
-struct group_plan {
-    enum group_plan_kind kind; /* GROUP_PLAN_NONE: this slot is free */
-    int64_t id;
-    int64_t epoch;    /* under which its steps run; the next one after the grant */
-    int from, target; /* GROUP_NOBODY where there is none */
-    bool granted, undoing;
+#define GROUP_STEPS_MAX (3 * GROUP_RESOURCES_MAX + 4) /* of one operation */
+
+/* What one row of the decision table has ordered. A group runs one at a time. */
+struct group_operation {
+    const struct decision_row *row; /* NULL: none is under way */
+    int node;
+    int64_t epoch, began_ms; /* at its begin */
+    int64_t kill_after_ms;   /* the node must stop at once, and has this long; 0: not so */
+    int64_t start_ms;        /* the policy's timeout for each start of a repair; 0: none */
+    int count, cursor;
+    struct {
+        uint8_t kind, node, action;
+    } list[GROUP_STEPS_MAX];
+    struct group_step_state step; /* list[cursor] */
+    char error[GROUP_TEXT_MAX];   /* of the stop that has halted the list; "": none has */
+};
+
+/* Where the policy, an operator or the decision table wants the service. It starts nothing. */
+struct group_intent {
+    enum group_plan_kind kind; /* NONE: nothing is wanted. Otherwise a handover */
+    int target;
     bool by_operator;
-    int step, n_steps;              /* current, count */
-    const struct decision_row *row; /* that gave its last order */
+};
+
+/* The remediation that the policy asks for. It counts for one call of group_step. */
+struct group_repair {
+    const char *why; /* NULL: none */
+    int node, remedy;
+};
+
+/* What people see as one piece of work: the operations that serve an intent, or a single one. No
+ * decision depends on it. */
+struct group_move {
+    enum group_plan_kind kind; /* NONE: it has ended */
+    int64_t id;
+    int from, target; /* GROUP_NOBODY where there is none */
+    int remedy;       /* REMEDY: its index */
+    bool granted, by_operator;
     int64_t began_ms;
     char why[GROUP_TEXT_MAX];
+    int n_steps;                    /* that have begun */
     struct group_step_state *steps; /* [group.steps_max] */
 };
 
@@ -191,8 +236,6 @@ enum group_phase {
     GROUP_SETTLING = 0,
     GROUP_RUNNING
 };
-
-#define GROUP_PLANS 2 /* 0: handover, restore, remedy; 1: evict */
 
 /* An alarm from outside that stands: told, and not cleared since. */
 struct group_alert {
@@ -231,7 +274,9 @@ struct group_would {
 /* What a group among peers knows of its baton in the lease store. */
 struct group_peers {
     int self;
-    int64_t candidate_ms;
+    int64_t candidate_ms, kill_after_ms; /* see struct group_setup */
+    bool has_journal;                    /* the records at the start had a grant */
+    bool held_before;    /* they name this node as owner, and the store has not said otherwise */
     bool watchdog;       /* see struct group_setup */
     int64_t lapse_epoch; /* this baton could not be handed over: its lease is to run out */
     bool has_snapshot;   /* the store has said something since the start */
@@ -241,11 +286,11 @@ struct group_peers {
     int64_t known_at;    /* the store's revision of the last grant that is not in doubt; 0: none */
     int known_holder;    /* the node that got it by that grant */
     bool passed;         /* the last grant was made by the holder before */
+    int passed_by;       /* the last other node that owned the group */
     enum group_plan_kind how;
     char why[GROUP_TEXT_MAX];
     int64_t holder_since_ms; /* the store has named `holder` since then */
     int64_t free_since_ms;
-    bool was_held;               /* somebody held it since our start */
     int64_t stop_at_ms;          /* from then on we must not serve; 0: not proven at all */
     bool by_consent;             /* proven by the other nodes, not by the store */
     int64_t lease_ms;            /* our lease in the store stands until then; 0: it is gone */
@@ -258,7 +303,7 @@ struct group_peers {
     int64_t given_epoch; /* those up to this one were to be given away: nothing starts with them */
     int64_t had_epoch;   /* what it was granted for is done: with this one we have served */
     int64_t tried_epoch; /* we asked for this one and do not know what came of it */
-    int64_t void_plan;   /* the lease went while this plan's grant was asked for */
+    int64_t void_seq;    /* the lease expired during the grant with this record */
     int64_t retry_ms;    /* the store is not asked for anything before */
     bool refused;        /* the store or the guardian said no; else it said nothing */
     char refused_why[GROUP_TEXT_MAX];
@@ -266,22 +311,11 @@ struct group_peers {
     char refusal[GROUP_TEXT_MAX];    /* why the store takes nothing that is written; "": it does */
     char difference[GROUP_TEXT_MAX]; /* from the agreed configuration; "": none */
     bool let_be;                   /* it serves, nobody has the baton and this node never had it */
-    bool evict_owed;               /* lost while it served or was being started */
-    bool alive[GROUP_NODES_MAX];   /* it publishes */
+    bool lost;                     /* it has lost the lease, and is not clear yet */
     bool rests[GROUP_NODES_MAX];   /* starts there failed a moment ago */
     int hold[GROUP_NODES_MAX];     /* enum group_hold of its Baton */
     int declines[GROUP_NODES_MAX]; /* moves in a row to which that node did not agree */
     int64_t declined_until_ms[GROUP_NODES_MAX]; /* only an operator asks it again before then */
-};
-
-/* What the journal said at the start, as long as nothing that is seen has replaced it. */
-struct group_recorded {
-    bool known;
-    int holder;
-    int64_t epoch;
-    struct group_open_move open;
-    /* As in struct group_memory. This one follows the journal after the start, too. */
-    enum group_answer out[GROUP_NODES_MAX];
 };
 
 struct group {
@@ -294,41 +328,45 @@ struct group {
     int64_t wall_ms; /* the wall clock at `now_ms`; only maintenance goes by it */
     int holder;      /* node index, or GROUP_NOBODY */
     int64_t epoch;   /* of the last grant; 0 before the first */
+    bool was_owned;  /* some node has owned the group: the next start is a failover */
     bool paused;
+    int64_t pause_at_ms; /* a move that was under way at the pause may go on until then */
     char paused_why[GROUP_TEXT_MAX];
     enum group_hold hold;
     char hold_why[GROUP_TEXT_MAX];
     int64_t hold_since_ms;
-    bool rules_new;          /* POLICY: another one was loaded, the next event ends it */
-    int hold_node;           /* UNCONFIRMED: can't be confirmed out. ASK: could take over */
-    int stuck;               /* the server that was to stop, and did not */
-    bool stuck_asked;        /* that server could be asked to stop */
-    int64_t stuck_until_ms;  /* that server is not asked again before */
-    int fence_fails;         /* fences in a row that failed */
-    int64_t fence_ms;        /* the next fence is not tried before */
-    int forced;              /* put there by force although not fit; or GROUP_NOBODY */
+    bool rules_new;      /* POLICY: another one was loaded, the next event ends it */
+    int hold_node;       /* UNCONFIRMED: can't be confirmed out. ASK: could take over */
+    int64_t recovery_ms; /* a requirement had failed on all nodes: nothing is stopped until then */
+    int fence_fails;     /* fences in a row that failed */
+    int64_t fence_ms;    /* the next fence is not tried before */
+    int forced;          /* put there by force although not fit; or GROUP_NOBODY */
     uint32_t forced_failed;  /* probes that had failed there by then, a bit each */
     uint32_t forced_unasked; /* probes that have not answered since a restart */
     int64_t rest_until_ms;   /* no failback before: the last planned move came to nothing */
-    struct group_plan plan[GROUP_PLANS];
+    struct group_intent intent;
+    struct group_repair repair;
+    struct group_operation operation;
+    struct group_move move;
+    bool move_ended; /* in the last call of group_step */
     int steps_max;
     int64_t plan_id, seq, recorded_seq;
     int n_moves;
     int64_t move_ms[GROUP_MOVES_MAX]; /* times of recent unplanned handovers */
-    struct group_recorded recorded;
+
     struct group_alerts alerts;
-    int64_t served_ms;     /* clients were served until then, or the group began */
     int home;              /* who was Active last; a start that fails does not count */
     int moved_to;          /* who had the baton last */
     int64_t moved_ms;      /* since when he has it; INT64_MIN: longer than anybody remembers */
     int64_t checked_epoch; /* what the check of the invariants saw last */
     bool shadow;
     struct group_would *would; /* in shadow only */
+    const struct owner *owner;
     struct group_peers *peers; /* NULL: one controller acts on all nodes */
     bool fencing_tokens;
-    uint64_t token, own_token; /* of the last grant, 0: not known; of ours */
-    int64_t adopted_seq;       /* of the record of the last grant that did not wait for it */
-    int64_t nodes_epoch;       /* the highest that a node is known to remember */
+    uint64_t token, own_token;         /* of the last grant, 0: not known; of ours */
+    int64_t grant_seq;                 /* of the record of the last grant */
+    int64_t nodes_epoch;               /* the highest that a node is known to remember */
     bool token_asked[GROUP_NODES_MAX]; /* the node was asked since the start */
 };
 
@@ -346,7 +384,7 @@ struct group {
  *             the others stands until its own end, or until the store names another holder. The
  *             first PROVEN before the first STORE is what the guardian still holds.
  *   GRANT     to this node is made as WORLD_LEASE_ACQUIRE, to another one as WORLD_LEASE_PASS, each
- *             with the epoch of the plan + 1; RELEASE with the epoch of the plan. FAIL means that
+ *             with the epoch of the step + 1; RELEASE with the epoch of the step. FAIL means that
  *             it was not done and will not be; whoever does not know that says UNKNOWN.
  *
  * A node whose Baton asked to pass or release the baton and got no answer starts nothing with that
@@ -386,6 +424,7 @@ struct group_member {
     int64_t reported_wall_ms; /* by its own clock; counters and measurements are of that moment */
     enum fsm_state state;
     enum group_answer serving, fit;
+    bool may_run; /* a resource was started or seen on it, and no stop has cleared it */
     char state_why[GROUP_TEXT_MAX], fit_why[GROUP_TEXT_MAX], serving_why[GROUP_TEXT_MAX / 2];
     bool rests; /* it takes no baton now: starts there failed a moment ago, it is in maintenance, or
                    has another configuration */

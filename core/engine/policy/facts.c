@@ -381,7 +381,7 @@ int facts_push_node(lua_State *L, int index, int fact)
         lua_pushstring(L, node->serving_why);
         return 1;
     case F_OUT:
-        lua_pushboolean(L, node->confirmed_out);
+        lua_pushboolean(L, group_is_clear(node));
         return 1;
     case F_WANTED:
         push_wanted(L, group, index);

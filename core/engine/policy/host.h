@@ -271,7 +271,7 @@ struct policy {
     int declared_ref; /* LUA_NOREF: nobody asks */
     int probe_ref[GROUP_PROBES_MAX];
     int guard_ref[POLICY_TRANSITIONS_MAX];
-    int list_ref[GROUP_LISTS][GROUP_ACTIONS_MAX];
+    int fence_ref[GROUP_ACTIONS_MAX];
     struct host_place probe_place[GROUP_PROBES_MAX];
     struct host_action remedy_action[GROUP_ACTIONS_MAX];
     int remedy_when_ref[GROUP_ACTIONS_MAX], remedy_run_ref[GROUP_ACTIONS_MAX];

@@ -105,7 +105,7 @@ static uint64_t worth(const struct group *group, const struct host_read *read)
     case READ_SERVING_WHY:
         return of_text(node->serving_why);
     case READ_OUT:
-        return node->confirmed_out;
+        return group_is_clear(node);
     case READ_WANTED: /* and why: it changes with every alarm that is heard */
         return group_wanted(group, read->node, FSM_PROMOTE) ||
                        group_wanted(group, read->node, FSM_RECLAIM)

@@ -229,8 +229,6 @@ enum baton_err policy_remember(
 enum policy_entry {
     POLICY_PROBE = 0, /* index: probe; scripted probes only */
     POLICY_SERVING,   /* index: 1 if periodic, else 0. Does the node serve? OK: yes, FAIL: no */
-    POLICY_STOP,      /* index: action in the list */
-    POLICY_START,
     POLICY_FENCE,
     POLICY_FENCE_STATUS, /* index: of the fence action. OK: the server is off already */
     POLICY_REMEDY,

@@ -5,8 +5,8 @@
 #include <lauxlib.h>
 #include <stdio.h>
 
-#define STATUS_HEAD   3 /* boot, stopped at shutdown, listener */
-#define STATUS_FIELDS 5 /* of each resource: state, restarts, start and stop timeout, detail */
+#define STATUS_HEAD   4 /* boot, stopped at shutdown, listener, has a share */
+#define STATUS_FIELDS 6 /* of a resource: state, restarts, two timeouts, detail, by probe */
 
 /* [-0, +0] MAY_THROW */
 static void read_text(lua_State *L, int index, const char *key, char *text, size_t size)
@@ -29,6 +29,7 @@ static void read_resource(lua_State *L, int index, int i)
     read_text(L, index, "kind", rules->kind, sizeof rules->kind);
     rules->start_timeout_ms = table_ms(L, index, "start_timeout", 0, 0);
     rules->stop_timeout_ms = table_ms(L, index, "stop_timeout", 0, 0);
+    rules->address = table_bool(L, index, "address", false);
     rules->exclusive = table_bool(L, index, "exclusive", true);
     rules->stops_first = table_bool(L, index, "stops_first", false);
     table->resource[i].port = table_int(L, index, "port", 0, 0, 65535);
@@ -75,15 +76,22 @@ static double read_number(lua_State *L, int index, int item, double max)
     return number >= 0 && number <= max ? number : 0;
 }
 
+static bool read_flag(lua_State *L, int index, int item)
+{
+    bool flag = lua_rawgeti(L, index, item) == LUA_TBOOLEAN && lua_toboolean(L, -1);
+
+    lua_pop(L, 1);
+    return flag;
+}
+
 bool resources_read_status(lua_State *L, int index, struct group_status *status)
 {
     if (lua_type(L, index) != LUA_TTABLE || !lua_checkstack(L, 1)) {
         return false;
     }
     copy_item(L, index, 1, status->boot, sizeof status->boot);
-    lua_rawgeti(L, index, 2);
-    status->stopped_at_shutdown = lua_toboolean(L, -1);
-    lua_pop(L, 1);
+    status->stopped_at_shutdown = read_flag(L, index, 2);
+    status->has_share = read_flag(L, index, 4);
     copy_item(L, index, 3, status->listener, sizeof status->listener);
     for (int i = 0; i < host_policy(L)->table.rules.n_resources; i++) {
         struct group_resource_status *one = &status->resource[i];
@@ -93,6 +101,7 @@ bool resources_read_status(lua_State *L, int index, struct group_status *status)
         one->restarts = (int)read_number(L, index, first + 1, 1e9);
         one->start_timeout_ms = (int64_t)(read_number(L, index, first + 2, 1e7) * 1000);
         one->stop_timeout_ms = (int64_t)(read_number(L, index, first + 3, 1e7) * 1000);
+        one->by_probe = read_flag(L, index, first + 5);
         copy_item(L, index, first + 4, one->detail, sizeof one->detail);
     }
     return true;

@@ -66,10 +66,11 @@ static void read_action(
     lua_pop(L, 1);
 }
 
-static void read_list(lua_State *L, int index, enum group_list list, const char *name)
+static void read_fences(lua_State *L, int index)
 {
+    const char *name = "fence";
     struct policy *policy = host_policy(L);
-    struct group_list_rules *rules = &policy->table.rules.list[list];
+    struct group_rules *rules = &policy->table.rules;
     int type = lua_getfield(L, index, name), at = lua_gettop(L);
     lua_Integer count;
 
@@ -97,10 +98,10 @@ static void read_list(lua_State *L, int index, enum group_list list, const char 
                 L, at, "%s: item %d is a %s, not an action", name, i + 1,
                 lua_typename(L, item_type));
         }
-        read_action(L, item, name, i + 1, &rules->action[i], &(struct host_action){0});
-        policy->list_ref[list][i] = luaL_ref(L, LUA_REGISTRYINDEX);
+        read_action(L, item, name, i + 1, &rules->fence[i], &(struct host_action){0});
+        policy->fence_ref[i] = luaL_ref(L, LUA_REGISTRYINDEX);
     }
-    rules->count = (int)count;
+    rules->n_fences = (int)count;
     lua_pop(L, 1);
 }
 
@@ -152,7 +153,8 @@ static void refuse_start(lua_State *L, int index, const char *name, const char *
 
 static void read_remedy(lua_State *L, int index, int i)
 {
-    static const char *const keys[] = {"name", "when", "run", "attempts", "within", "on", NULL};
+    static const char *const keys[] = {"name", "when",        "run",      "attempts", "within",
+                                       "on",   "requirement", "deadline", NULL};
     static const char *const on[] = {"holder", "any", NULL};
     struct policy *policy = host_policy(L);
     struct group_remedy_rules *rules = &policy->table.rules.remedy[i];
@@ -163,7 +165,16 @@ static void read_remedy(lua_State *L, int index, int i)
     rules->attempts_max = table_int(L, index, "attempts", 2, 1, 1000);
     rules->within_ms = table_ms(L, index, "within", 60, 0.1);
     rules->on_any = table_word(L, index, "on", on, 0) == 1;
+    rules->requirement = table_bool(L, index, "requirement", false);
     type = lua_getfield(L, index, "run");
+    if (type == LUA_TSTRING && strcmp(lua_tostring(L, -1), "restart") == 0 && !rules->on_any) {
+        rules->restarts = true;
+        rules->action.deadline_ms = table_ms(L, index, "deadline", 0, 0);
+        policy->remedy_run_ref[i] = LUA_NOREF;
+        read_name(L, index, "remedy", i + 1, &rules->action);
+        lua_pop(L, 1);
+        return;
+    }
     if (type == LUA_TFUNCTION) { /* a bare function is an action of its own */
         lua_createtable(L, 0, 1);
         lua_insert(L, -2);
@@ -261,6 +272,7 @@ static void read_scalars(lua_State *L, int index)
     rules->settle_ms = table_ms(L, index, "settle", 10, 0);
     host_policy(L)->table.look_every_ms = table_ms(L, index, "status_every", 2, 0.02);
     rules->look_deadline_ms = table_ms(L, index, "look_deadline", 5, 0.01);
+    rules->start_attempts = table_int(L, index, "start_attempts", 1, 1, 1000);
     rules->look_fall = table_int(L, index, "look_fall", 3, 1, 100);
 }
 
@@ -354,9 +366,7 @@ void table_read(lua_State *L)
     probes_read(L, index);
     resources_read(L, index);
     read_marks(L, index);
-    read_list(L, index, GROUP_LIST_STOP, "stop");
-    read_list(L, index, GROUP_LIST_START, "start");
-    read_list(L, index, GROUP_LIST_FENCE, "fence");
+    read_fences(L, index);
     find_seldom_probes(&policy->table);
     if (lua_getfield(L, index, "health") == LUA_TNIL) {
         lua_pop(L, 1);

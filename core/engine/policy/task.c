@@ -153,8 +153,6 @@ static struct policy_task *turn(struct policy_task *task)
 static bool is_action(enum policy_entry entry)
 {
     switch (entry) {
-    case POLICY_STOP:
-    case POLICY_START:
     case POLICY_FENCE:
     case POLICY_REMEDY:
     case POLICY_RESOURCE_START:
@@ -409,8 +407,7 @@ void task_ask(struct policy_task *task, struct world_request *request)
         strcmp(request->u.exec.node, group_node_name(task->policy->group, task_root(task)->node)) ==
             0;
     request->acts = is_action(entry); /* a shadow world lets only looks through */
-    request->starts =
-        entry == POLICY_START || entry == POLICY_RESOURCE_START || entry == POLICY_REMEDY;
+    request->starts = entry == POLICY_RESOURCE_START || entry == POLICY_REMEDY;
     request->order = root->ordered ? root->began_ms : 0;
     task->request = world_start(task->policy->world, request, on_request, task);
 }
@@ -452,16 +449,6 @@ static int make_root(lua_State *L)
 static int entry_item(
     const struct policy *policy, enum policy_entry entry, int index, enum host_function *function)
 {
-    static const struct {
-        enum host_function function;
-        int list;
-    } rows[] = {
-        [POLICY_STOP] = {HOST_ACT, GROUP_LIST_STOP},
-        [POLICY_START] = {HOST_ACT, GROUP_LIST_START},
-        [POLICY_FENCE] = {HOST_ACT, GROUP_LIST_FENCE},
-        [POLICY_FENCE_STATUS] = {HOST_STATUS, GROUP_LIST_FENCE},
-    };
-
     switch (entry) {
     case POLICY_PROBE:
         *function = HOST_PROBE;
@@ -485,17 +472,15 @@ static int entry_item(
         *function = HOST_ACT;
         assert(index >= 0 && index < policy->table.rules.n_remedies);
         return policy->remedy_run_ref[index];
-    case POLICY_STOP:
-    case POLICY_START:
     case POLICY_FENCE:
     case POLICY_FENCE_STATUS:
         break;
     default: /* set-up: setup.c */
         return setup_item(policy, entry, index, function);
     }
-    *function = rows[entry].function;
-    assert(index >= 0 && index < policy->table.rules.list[rows[entry].list].count);
-    return policy->list_ref[rows[entry].list][index];
+    *function = entry == POLICY_FENCE ? HOST_ACT : HOST_STATUS;
+    assert(index >= 0 && index < policy->table.rules.n_fences);
+    return policy->fence_ref[index];
 }
 
 static bool is_pure(const struct policy *policy, enum policy_entry entry, int index)
@@ -508,26 +493,6 @@ static bool is_pure(const struct policy *policy, enum policy_entry entry, int in
     default:
         return false;
     }
-}
-
-/* What a start without a good end has left on a server is over with the next order there; and with
- * the next look, unless something is under way: what is decided rests on it. */
-static bool is_ordered(const struct policy *policy, enum policy_entry entry, int node)
-{
-    const struct group *group = policy->group;
-
-    if (entry != POLICY_SERVING) {
-        return is_action(entry) && entry < POLICY_CHECK;
-    }
-    for (int i = 0; i < GROUP_PLANS; i++) {
-        const struct group_plan *plan = &group->plan[i];
-
-        if (plan->kind != GROUP_PLAN_NONE && (plan->from == node || plan->target == node)) {
-            return false;
-        }
-    }
-    return group->node[node].must_stop && group->phase == GROUP_RUNNING && !group->shadow &&
-           group->hold != GROUP_HOLD_EPOCH;
 }
 
 struct policy_task *policy_run(
@@ -559,7 +524,7 @@ struct policy_task *policy_run(
     task->done = done;
     task->arg = arg;
     task->began_ms = now_ms;
-    task->ordered = is_ordered(policy, entry, node);
+    task->ordered = is_action(entry) && entry < POLICY_CHECK;
     task->span_ms = start.span_ms;
     start_timer(task, task->span_ms, on_task_timer);
     task_ready(task);

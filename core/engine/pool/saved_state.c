@@ -25,7 +25,7 @@ static json_t *open_json(const struct group_open_move *open, const struct site *
     return json_pack(
         "{s:I, s:s, s:o, s:b}", "id", (json_int_t)open->id, "kind",
         group_plan_name((enum group_plan_kind)open->kind), "taker",
-        node_name_json(group, open->target), "granted", (int)open->granted);
+        node_name_json(group, open->target), "by_operator", (int)open->by_operator);
 }
 
 static json_t *times_json(const int64_t *time, int count)
@@ -91,9 +91,9 @@ static json_t *servers_json(const struct group_memory *memory, const struct site
         json_object_set_new(
             all, group->node[i].name,
             json_pack(
-                "{s:s, s:o, s:b, s:b, s:b, s:I, s:I, s:o}", "out",
-                group_answer_name(memory->out[i]), "maintenance", text_json(memory->maintenance[i]),
-                "leaving", (int)memory->leaving[i], "must_stop", (int)memory->must_stop[i], "told",
+                "{s:i, s:o, s:b, s:I, s:b, s:I, s:I, s:o}", "belief", (int)memory->belief[i],
+                "maintenance", text_json(memory->maintenance[i]), "leaving",
+                (int)memory->leaving[i], "boot", (json_int_t)memory->belief_boot[i], "told",
                 (int)memory->has_token[i], "told_way", (json_int_t)memory->token_way[i],
                 "token_directory", (json_int_t)memory->token_directory[i], "maintenance_times",
                 maintenance_json(&memory->maintenance_wall[i])));
@@ -104,16 +104,16 @@ static json_t *servers_json(const struct group_memory *memory, const struct site
 char *saved_state_write(const struct group_memory *memory, const struct site *group)
 {
     json_t *object = json_pack(
-        "{s:i, s:I, s:I, s:I, s:o, s:o, s:b, s:o, s:o, s:o, s:I, s:o, s:o, s:o, s:o, s:o}",
-        "version", KEPT_VERSION, "seq", (json_int_t)memory->seq_max, "plan",
-        (json_int_t)memory->plan_id_max, "epoch", (json_int_t)memory->epoch, "token",
-        json_sprintf("%016" PRIx64, memory->token), "holder", node_name_json(group, memory->holder),
-        "paused", (int)memory->paused, "paused_why", text_json(memory->paused_why), "open",
-        open_json(&memory->open, group), "moves", times_json(memory->move_wall_ms, memory->n_moves),
-        "granted", (json_int_t)memory->granted_wall_ms, "alerts", alerts_json(memory, group),
-        "drills", drills_json(&memory->drills), "starts", nodes_json(memory->start_wall_ms, group),
-        "forced", node_name_json(group, memory->forced ? memory->forced_node : GROUP_NOBODY),
-        "servers", servers_json(memory, group));
+        "{s:i, s:I, s:I, s:I, s:o, s:o, s:b, s:o, s:o, s:o, s:I, s:o, s:o, s:o, s:o}", "version",
+        KEPT_VERSION, "seq", (json_int_t)memory->seq_max, "plan", (json_int_t)memory->plan_id_max,
+        "epoch", (json_int_t)memory->epoch, "token", json_sprintf("%016" PRIx64, memory->token),
+        "holder", node_name_json(group, memory->holder), "paused", (int)memory->paused,
+        "paused_why", text_json(memory->paused_why), "open", open_json(&memory->open, group),
+        "moves", times_json(memory->move_wall_ms, memory->n_moves), "granted",
+        (json_int_t)memory->granted_wall_ms, "alerts", alerts_json(memory, group), "drills",
+        drills_json(&memory->drills), "forced",
+        node_name_json(group, memory->forced ? memory->forced_node : GROUP_NOBODY), "servers",
+        servers_json(memory, group));
     size_t len;
     char *text;
 
@@ -146,7 +146,7 @@ static struct group_open_move read_open(const json_t *open, const struct site *g
     return (struct group_open_move){
         (int)group_plan_named(json_string_value(json_object_get(open, "kind"))), number(open, "id"),
         names_find(NODES_OF(group), json_string_value(json_object_get(open, "taker"))),
-        json_is_true(json_object_get(open, "granted"))};
+        json_is_true(json_object_get(open, "by_operator"))};
 }
 
 static void read_nodes(json_t *object, const struct site *group, int64_t *time, int count)
@@ -177,19 +177,13 @@ static void read_times(const json_t *object, const struct site *group, struct gr
     }
     read_nodes(
         json_object_get(object, "alerts"), group, memory->alert_wall_ms, GROUP_NODES_MAX + 1);
-    read_nodes(json_object_get(object, "starts"), group, memory->start_wall_ms, GROUP_NODES_MAX);
 }
 
-static enum group_answer read_out(const json_t *server)
+static enum group_belief read_belief(const json_t *server)
 {
-    const char *out = json_string_value(json_object_get(server, "out"));
+    int64_t belief = number(server, "belief");
 
-    if (out == NULL) {
-        return GROUP_NO;
-    }
-    return strcmp(out, group_answer_name(GROUP_YES)) == 0      ? GROUP_YES
-           : strcmp(out, group_answer_name(GROUP_UNSURE)) == 0 ? GROUP_UNSURE
-                                                               : GROUP_NO;
+    return belief >= 0 && belief <= GROUP_CLEAR ? (enum group_belief)belief : GROUP_MAY_RUN;
 }
 
 static void read_servers(json_t *object, const struct site *group, struct group_memory *memory)
@@ -207,8 +201,8 @@ static void read_servers(json_t *object, const struct site *group, struct group_
             memory->maintenance_wall[node] = (struct group_maintenance_wall){
                 number(times, "since"), number(times, "until"), number(times, "reminded")};
             memory->leaving[node] = json_is_true(json_object_get(value, "leaving"));
-            memory->must_stop[node] = json_is_true(json_object_get(value, "must_stop"));
-            memory->out[node] = read_out(value);
+            memory->belief[node] = read_belief(value);
+            memory->belief_boot[node] = (uint32_t)number(value, "boot");
             memory->token_way[node] =
                 (uint32_t)json_integer_value(json_object_get(value, "told_way"));
             memory->token_directory[node] = (uint32_t)number(value, "token_directory");

@@ -23,10 +23,9 @@
 #define OF_NODE  "(node = ?6 OR (kind = 'plan-begin' AND (from_ = ?6 OR to_ = ?6)))"
 #define OF_KINDS "(instr(?8, ',' || kind || ',') OR instr(?8, ',' || plan_kind || ','))"
 /* What the engine records only for itself. It is shown if its kind is asked for by name. */
-#define NOT_INTERNAL "kind NOT IN ('belief', 'intent')"
+#define NOT_INTERNAL "kind != 'belief'"
 #define NOT_INTERNAL_NOTE                                                                          \
-    "(kind != 'note' OR name IS NULL OR name NOT IN ('start-record', 'out', 'may-serve', 'told', " \
-    "'prepare'))"
+    "(kind != 'note' OR name IS NULL OR name NOT IN ('start-record', 'told', 'prepare'))"
 #define FOUND       "found(text, name, node, kind, plan_kind, from_, to_, outcome)"
 #define SELECT_SIZE 2048
 

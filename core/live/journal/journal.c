@@ -326,10 +326,10 @@ static void fill_record(
     name_ends(to, group, record);
     journal_copy(to->name, sizeof to->name, record->name);
     journal_copy(to->text, sizeof to->text, record->text);
-    to->value[0] = record->kind == GROUP_REC_DRILL || record->value[0] > 0 ? record->value[0] : -1;
-    to->value[1] = record->kind == GROUP_REC_DRILL ? record->value[1] : -1;
-    if (record->kind == GROUP_REC_STEP_BEGIN || record->kind == GROUP_REC_STEP_END) {
-        to->value[0] = (int64_t)record->step_kind + 1;
+    for (int i = 0; i < 2; i++) {
+        bool zero_counts = record->kind == GROUP_REC_DRILL || record->kind == GROUP_REC_BELIEF;
+
+        to->value[i] = zero_counts || record->value[i] > 0 ? record->value[i] : -1;
     }
 }
 

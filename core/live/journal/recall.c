@@ -54,10 +54,6 @@ static bool read_record(sqlite3_stmt *stmt, const struct site *site, struct grou
     snprintf(record->text, sizeof record->text, "%s", text_at(stmt, 8));
     record->value[0] = value_at(stmt, 10);
     record->value[1] = value_at(stmt, 11);
-    if (record->kind == GROUP_REC_STEP_BEGIN || record->kind == GROUP_REC_STEP_END) {
-        record->step_kind =
-            record->value[0] > 0 ? (enum group_step_kind)(record->value[0] - 1) : GROUP_STEP_LOOK;
-    }
     return record->seq >= 0 && record->seq <= GROUP_NUMBER_MAX && record->epoch >= 0 &&
            record->epoch <= GROUP_NUMBER_MAX && record->plan_id >= 0 &&
            record->plan_id <= GROUP_NUMBER_MAX;

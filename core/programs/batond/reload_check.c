@@ -17,27 +17,13 @@ const struct config_group *reload_find_group(const struct config *config, const 
     return NULL;
 }
 
-static enum baton_err check_plans(const struct group *group, struct baton_error *error)
-{
-    int i;
-
-    for (i = 0; i < GROUP_PLANS; i++) {
-        if (group->plan[i].kind != GROUP_PLAN_NONE) {
-            return baton_fail(
-                error, BATON_REFUSED, "group %s: a %s is under way; reload when it is over",
-                group->name, group_plan_name(group->plan[i].kind));
-        }
-    }
-    return BATON_OK;
-}
-
 enum baton_err reload_may(const struct daemon *daemon, struct baton_error *error)
 {
     enum baton_err err = BATON_OK;
     int i;
 
     for (i = 0; i < daemon->n_groups && err == BATON_OK; i++) {
-        err = check_plans(controller_group(daemon->controller[i]), error);
+        err = group_may_reload(controller_group(daemon->controller[i]), error);
     }
     return err;
 }
@@ -63,7 +49,7 @@ static enum baton_err check_machines(
     for (i = 0; i < group->n_nodes && group->peers == NULL && !group->shadow; i++) {
         const struct group_node *node = &group->node[i];
 
-        if (node->confirmed_out || node->stranger ||
+        if (group_is_clear(node) || node->stranger ||
             is_same_machine(&was->node[i], &wanted->node[i])) {
             continue; /* a stranger's address was wrong */
         }
@@ -171,7 +157,7 @@ static enum baton_err check_group(
     }
     controller = daemon->controller[index];
     err = check_machines(wanted, was, controller_group(controller), error);
-    return err != BATON_OK ? err : check_plans(controller_group(controller), error);
+    return err != BATON_OK ? err : group_may_reload(controller_group(controller), error);
 }
 
 /* The first changed setting that batond applies only when it starts, or NULL. */

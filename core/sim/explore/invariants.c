@@ -472,13 +472,8 @@ static bool instance_rests(const struct player *player, int instance)
     int64_t wake_ms;
     int i;
 
-    if (group == NULL) {
+    if (group == NULL || group_is_busy(group)) {
         return false;
-    }
-    for (i = 0; i < GROUP_PLANS; i++) {
-        if (group->plan[i].kind != GROUP_PLAN_NONE) {
-            return false;
-        }
     }
     for (i = 0; i < group->n_nodes; i++) {
         if ((!peers || i == instance) && in_doubt(player, instance, i)) {
@@ -510,7 +505,7 @@ bool invariants_rests(const struct player *player)
 /* A plan that is closed keeps all but its kind until the next one. */
 static void blame(const struct player *player, const struct group *group)
 {
-    const struct group_plan *plan = &group->plan[group->plan[1].id > group->plan[0].id];
+    const struct group_move *plan = &group->move;
     const struct group_step_state *step = &plan->steps[0];
     const char *name = step->kind == GROUP_STEP_REMEDY
                            ? group->rules.remedy[step->action].action.name
@@ -649,23 +644,16 @@ void invariants_request(struct player *player, int place, const struct world_req
 {
     const struct group *group = group_at(player->run, place < SIM_NODE ? 0 : place - SIM_NODE);
     char what[SIM_NAME_MAX];
-    int node, i;
+    int node;
 
     note_effect(player, request);
     if (group == NULL) {
         return;
     }
     node = victim(group, request, what);
-    if (node == GROUP_NOBODY) {
+    if (node == GROUP_NOBODY ||
+        (group->operation.row != NULL && group->operation.step.node == node)) {
         return;
-    }
-    for (i = 0; i < GROUP_PLANS; i++) {
-        const struct group_plan *plan = &group->plan[i];
-
-        if (plan->kind != GROUP_PLAN_NONE && plan->step < plan->n_steps &&
-            plan->steps[plan->step].node == node) {
-            return;
-        }
     }
     snprintf(
         player->wrong, sizeof player->wrong,

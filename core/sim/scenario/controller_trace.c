@@ -27,14 +27,16 @@ static void news_step(
         .begins = begins,
         .level = controller_level(news),
         .epoch = news->epoch,
-        .plan_slot = group_record_slot(news),
         .outcome = (enum group_outcome)news->outcome,
         .name = begins ? news->text : news->name};
 
     trace_point(run, RUN_STEP, news->node, begins, entry.name);
     inject_step(run, entry.name, news->node, begins);
-    if (begins && news->step_kind == GROUP_STEP_REMEDY && news->attempt <= 1) {
-        livelock_remedy(run, g, &g->plan[entry.plan_slot]);
+    if (begins && news->plan_kind == GROUP_PLAN_REMEDY && news->step == 0 && news->attempt <= 1) {
+        livelock_remedy(run, g, &g->move);
+        if (news->step_kind != GROUP_STEP_REMEDY) { /* A restart is known by its name too. */
+            inject_step(run, g->rules.remedy[g->move.remedy].action.name, news->node, true);
+        }
     }
     if (begins && news->step_kind == GROUP_STEP_FENCE) {
         trace_first(run, SCENARIO_NEVER_FENCE);
@@ -136,7 +138,7 @@ void controller_trace(
         news_step(run, g, news, words);
         break;
     case GROUP_REC_GRANT: /* The grant of an adoption is no step: nothing is under way then. */
-        if (!run_among_peers(run) && g->plan[0].kind != GROUP_PLAN_NONE) {
+        if (!run_among_peers(run) && g->move.kind != GROUP_PLAN_NONE) {
             inject_step(run, group_step_name(GROUP_STEP_GRANT), news->node, true);
         }
         break;

@@ -50,25 +50,23 @@ static uint64_t mix_node(uint64_t hash, const struct group *g, int node, int64_t
     hash = mix_age(hash, now_ms, n->state_since_ms);
     hash = mix_age(hash, now_ms, n->fit_since_ms);
     hash = hash_mix(hash, (uint64_t)n->serving << 8 | (n->serving_seen_ms > 0));
-    hash = hash_mix(hash, (uint64_t)least(n->serving_run, g->rules.look_fall));
+    hash = hash_mix(hash, (uint64_t)least(n->serving_run, g->rules.look_fall + 1));
     hash = hash_mix(
-        hash, (uint64_t)n->confirmed_out | (uint64_t)n->may_serve << 1 |
-                  (uint64_t)n->rogue_reported << 2 | (uint64_t)n->restore_owed << 3 |
-                  (uint64_t)n->missed << 4 | (uint64_t)n->answered << 5 |
-                  (uint64_t)n->incomplete << 6 | (uint64_t)n->proven << 7 |
-                  (uint64_t)n->given_up << 8 | (uint64_t)n->must_stop << 9 |
-                  (uint64_t)n->whole << 10 | (uint64_t)n->stranger << 12 |
-                  (uint64_t)n->forgetful << 13 | (uint64_t)n->stop_fails << 14);
-    if (n->part_ms > 0) {
-        hash = mix_age(hash, now_ms, n->part_ms);
+        hash, (uint64_t)n->belief | (uint64_t)n->rogue_reported << 2 | (uint64_t)n->abandoned << 3 |
+                  (uint64_t)n->missed << 4 | (uint64_t)n->answered << 5 | (uint64_t)n->met << 6 |
+                  (uint64_t)n->proven << 7 | (uint64_t)n->given_up << 8 |
+                  (uint64_t)n->shutting_down << 9 | (uint64_t)n->whole << 10 |
+                  (uint64_t)(n->listener[0] != '\0') << 11 | (uint64_t)n->stranger << 12 |
+                  (uint64_t)n->forgetful << 13 | (uint64_t)(n->belief_boot == n->boot) << 14 |
+                  (uint64_t)n->stop_fails << 16 | (uint64_t)n->start_timeouts << 32);
+    hash = n->failing_ms != 0 ? mix_age(hash, now_ms, n->failing_ms) : hash;
+    hash = n->stop_fails > 0 ? mix_age(hash, now_ms, n->stop_failed_ms) : hash;
+    for (i = 0; i < g->rules.n_resources; i++) {
+        hash = hash_mix(hash, (uint64_t)n->resource[i].status.state);
     }
-    if (n->serving == GROUP_NO && node == g->holder) {
-        hash = mix_age(hash, now_ms, n->serving_since_ms);
-    }
-    hash = mix_left(hash, now_ms, n->retry_after_ms);
     hash = hash_mix(hash, (uint64_t)n->start_fails);
     hash = mix_left(hash, now_ms, n->start_rest_ms);
-    hash = mix_age(hash, now_ms, n->role_ms);
+    hash = mix_age(hash, now_ms, n->evidence_ms);
     for (i = 0; i < g->rules.n_remedies; i++) {
         hash = hash_mix(hash, (uint64_t)n->remedy_tries[i]);
         if (n->remedy_tries[i] > 0) {
@@ -78,36 +76,24 @@ static uint64_t mix_node(uint64_t hash, const struct group *g, int node, int64_t
     return mix_health(hash, g, node, now_ms);
 }
 
-static uint64_t mix_plan(uint64_t hash, const struct group_plan *plan)
+static uint64_t mix_operation(uint64_t hash, const struct group_operation *op)
 {
-    int i;
-
-    hash = hash_mix(hash, (uint64_t)plan->kind);
-    if (plan->kind == GROUP_PLAN_NONE) {
+    if (op->row == NULL) {
         return hash;
     }
-    hash = hash_mix(hash, (uint64_t)(plan->from + 1) << 8 | (uint64_t)(plan->target + 1));
     hash = hash_mix(
-        hash, (uint64_t)plan->granted | (uint64_t)plan->undoing << 1 |
-                  (uint64_t)plan->by_operator << 2 | (uint64_t)plan->step << 3 |
-                  (uint64_t)plan->n_steps << 32);
-    for (i = 0; i < plan->n_steps; i++) {
-        const struct group_step_state *step = &plan->steps[i];
-
-        hash = hash_mix(
-            hash, (uint64_t)step->kind | (uint64_t)step->status << 4 |
-                      (uint64_t)(step->node + 1) << 8 | (uint64_t)step->action << 16 |
-                      (uint64_t)step->attempt << 32 | (uint64_t)step->unasked << 60);
-    }
-    return hash;
+        hash, (uint64_t)op->row->id << 32 | (uint64_t)op->count << 16 | (uint64_t)op->cursor);
+    return hash_mix(
+        hash, (uint64_t)op->step.kind | (uint64_t)op->step.status << 4 | (uint64_t)op->node << 8 |
+                  (uint64_t)op->step.action << 16 | (uint64_t)op->step.attempt << 32);
 }
 
-static uint64_t mix_out(uint64_t hash, const enum group_answer out[GROUP_NODES_MAX])
+static uint64_t mix_beliefs(uint64_t hash, const enum group_belief belief[GROUP_NODES_MAX])
 {
     uint64_t all = 0;
 
     for (int i = 0; i < GROUP_NODES_MAX; i++) {
-        all = all << 2 | out[i];
+        all = all << 2 | belief[i];
     }
     return hash_mix(hash, all);
 }
@@ -119,16 +105,17 @@ static uint64_t mix_group(uint64_t hash, const struct group *g, int64_t now_ms)
     hash = hash_mix(hash, (uint64_t)g->phase << 8 | (uint64_t)(g->holder + 1));
     hash = hash_mix(
         hash, (uint64_t)g->fence_fails << 9 | (uint64_t)g->paused << 8 | (uint64_t)g->hold);
-    hash = hash_mix(hash, (uint64_t)(g->hold_node + 1) << 8 | (uint64_t)(g->stuck + 1));
+    hash = hash_mix(hash, (uint64_t)(g->hold_node + 1));
     hash = hash_mix(hash, (uint64_t)(g->seq - g->recorded_seq));
     hash = hash_mix(hash, (uint64_t)(g->forced + 1) << 32 | g->forced_failed);
     hash = hash_mix(hash, g->forced_unasked);
-    hash = mix_out(hash, g->recorded.out);
+    hash = mix_left(hash, now_ms, g->recovery_ms);
+    hash = hash_mix(
+        hash,
+        (uint64_t)g->intent.kind << 16 | (uint64_t)g->intent.target << 1 | g->intent.by_operator);
     hash = mix_left(hash, now_ms, g->rest_until_ms);
     if (g->phase == GROUP_SETTLING) {
         hash = mix_age(hash, now_ms, g->born_ms);
-        hash = hash_mix(
-            hash, (uint64_t)(g->recorded.holder + 1) << 8 | (uint64_t)g->recorded.open.kind);
     }
     for (i = 0; i < g->n_moves; i++) {
         hash = mix_left(hash, now_ms, g->move_ms[i] + GROUP_DAY_MS);
@@ -136,10 +123,7 @@ static uint64_t mix_group(uint64_t hash, const struct group *g, int64_t now_ms)
     for (i = 0; i < g->n_nodes; i++) {
         hash = mix_node(hash, g, i, now_ms);
     }
-    for (i = 0; i < GROUP_PLANS; i++) {
-        hash = mix_plan(hash, &g->plan[i]);
-    }
-    return hash;
+    return mix_operation(hash, &g->operation);
 }
 
 /* Times are of the node's own clock. */
@@ -157,7 +141,7 @@ static uint64_t mix_peers(uint64_t hash, const struct group *g, int64_t now_ms)
         hash = mix_age(hash, now_ms, p->free_since_ms);
     }
     for (i = 0; i < g->n_nodes; i++) {
-        hash = hash_mix(hash, (uint64_t)p->alive[i] << 1 | p->rests[i]);
+        hash = hash_mix(hash, (uint64_t)g->node[i].alive << 1 | p->rests[i]);
         hash = mix_left(hash, now_ms, p->declined_until_ms[i]);
     }
     return hash;
@@ -167,10 +151,10 @@ static uint64_t mix_peers(uint64_t hash, const struct group *g, int64_t now_ms)
 static uint64_t mix_memory(uint64_t hash, const struct group_memory *memory)
 {
     hash = hash_mix(hash, (uint64_t)(memory->holder + 1) << 8 | memory->paused);
-    hash = mix_out(hash, memory->out);
+    hash = mix_beliefs(hash, memory->belief);
     return hash_mix(
         hash, (uint64_t)memory->open.kind << 16 | (uint64_t)(memory->open.target + 1) << 8 |
-                  memory->open.granted);
+                  memory->open.by_operator);
 }
 
 static uint64_t mix_instance(uint64_t hash, const struct run *run, int index)

@@ -219,7 +219,7 @@ void livelock_reset(struct run *run)
     run->livelock.remedies = 0;
 }
 
-void livelock_remedy(struct run *run, const struct group *group, const struct group_plan *plan)
+void livelock_remedy(struct run *run, const struct group *group, const struct group_move *plan)
 {
     struct livelock *livelock = &run->livelock;
     char time[SCENARIO_TIME_MAX];
@@ -234,7 +234,7 @@ void livelock_remedy(struct run *run, const struct group *group, const struct gr
             "it tried %d remedies in %s without a new fault, the last time to %.64s on %.64s "
             "because %.300s",
             livelock->remedies, scenario_time(run->sim->now_ms - livelock->from_ms, time),
-            group->rules.remedy[plan->steps[0].action].action.name,
-            run_node_name(run, plan->target), plan->why);
+            group->rules.remedy[plan->remedy].action.name, run_node_name(run, plan->target),
+            plan->why);
     }
 }

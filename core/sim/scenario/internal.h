@@ -290,7 +290,7 @@ void expectation_moved(struct run *run);
 
 /* expectation.c: does the policy come to rest? */
 void livelock_reset(struct run *run); /* the scenario did something */
-void livelock_remedy(struct run *run, const struct group *group, const struct group_plan *plan);
+void livelock_remedy(struct run *run, const struct group *group, const struct group_move *plan);
 
 /* stall.c */
 void stall_look(struct run *run);

@@ -206,7 +206,7 @@ static enum baton_err diverges(struct run *run, struct baton_error *error)
 {
     const struct controller *controller = run_controller(run);
     const struct policy *policy = controller != NULL ? controller_policy(controller) : NULL;
-    const struct group_plan *plan = policy != NULL ? &controller_group(controller)->plan[0] : NULL;
+    const struct group_move *plan = policy != NULL ? &controller_group(controller)->move : NULL;
     char text[SCENARIO_TIME_MAX];
     const char *file = run->scenario->file;
     int line = run->scenario->line, i;

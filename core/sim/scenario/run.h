@@ -41,7 +41,6 @@ struct run_entry {
     int baton;               /* among peers: the node whose Baton says so; else GROUP_NOBODY */
     enum fsm_state from, to; /* STATE */
     int64_t epoch;           /* GRANT, STEP */
-    int plan_slot;           /* STEP */
     bool begins; /* STEP, OUTAGE, GUARDIAN; FAULT: is one, doesn't lift one; CHANGE: up */
     enum group_outcome outcome; /* STEP that ended, PROBE, COMMAND */
     enum world_level level;     /* how bad it is */

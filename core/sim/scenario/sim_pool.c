@@ -37,7 +37,7 @@ static void on_group_lost(void *arg, int group, const char *why)
     request_trace_forget(run, (int)(instance - run->instance));
 }
 
-static bool group_is_busy(void *arg, int group)
+static bool is_group_busy(void *arg, int group)
 {
     const struct run_instance *instance = arg;
 
@@ -68,7 +68,7 @@ void sim_pool_start(struct run_instance *instance)
         .group = &instance->site,
         .took = on_group_taken,
         .lost = on_group_lost,
-        .busy = group_is_busy,
+        .busy = is_group_busy,
         .arg = instance};
 
     world_proxy_init(&instance->front, sim_instance_world(instance->run->sim, instance->place));

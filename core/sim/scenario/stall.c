@@ -67,15 +67,13 @@ static void tell_reasons(struct run *run, const struct run_instance *instance)
 
 static bool is_under_way(const struct run *run)
 {
-    int i, slot;
+    int i;
 
     for (i = 0; i < run->n_instances; i++) {
         const struct controller *controller = run->instance[i].controller;
 
-        for (slot = 0; controller != NULL && slot < GROUP_PLANS; slot++) {
-            if (controller_group(controller)->plan[slot].kind != GROUP_PLAN_NONE) {
-                return true;
-            }
+        if (controller != NULL && group_is_busy(controller_group(controller))) {
+            return true;
         }
     }
     return false;

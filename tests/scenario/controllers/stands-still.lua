@@ -1,7 +1,7 @@
 -- A controller stands still in the middle of a move, and goes on when the other one has long ended that.
 return scenario "a controller that stood still starts nothing" {
     at(30, failover { to = "server02" }),
-    at(step("look", { on = "server01" }), hang "controller"),
+    at(step("status", { on = "server01" }), hang "controller"),
     at(90, recover "controller"),
     expect.said("controller2 takes the group", { from = 30, to = 45 }),
     expect.serves("server02", { from = 45, to = 150 }),

@@ -148,12 +148,14 @@ static void record_actions(struct recorder *recorder, struct policy *policy, int
         run_dry(recorder, policy, node, POLICY_RESOURCE_KILL, i);
     }
     run_dry(recorder, policy, node, POLICY_SYNC, 0);
-    for (int i = 0; i < rules->list[GROUP_LIST_FENCE].count; i++) {
+    for (int i = 0; i < rules->n_fences; i++) {
         run_dry(recorder, policy, node, POLICY_FENCE, i);
         run_dry(recorder, policy, node, POLICY_FENCE_STATUS, i);
     }
     for (int i = 0; i < rules->n_remedies; i++) {
-        run_dry(recorder, policy, node, POLICY_REMEDY, i);
+        if (!policy_table(policy)->rules.remedy[i].restarts) {
+            run_dry(recorder, policy, node, POLICY_REMEDY, i);
+        }
     }
 }
 

@@ -3,7 +3,7 @@
 
 #include "api/status/fsm_json.h"
 #include "engine/fsm/fsm.h"
-#include "engine/group/decision.h"
+#include "engine/group/decision/decision.h"
 
 #include <errno.h>
 #include <fcntl.h>

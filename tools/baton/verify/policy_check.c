@@ -119,8 +119,8 @@ static json_t *policy_json(const struct policy *policy)
     }
     json_object_set_new(object, "resources", array);
     array = json_array();
-    for (i = 0; i < table->rules.list[GROUP_LIST_FENCE].count; i++) {
-        json_array_append_new(array, action_json(&table->rules.list[GROUP_LIST_FENCE].action[i]));
+    for (i = 0; i < table->rules.n_fences; i++) {
+        json_array_append_new(array, action_json(&table->rules.fence[i]));
     }
     json_object_set_new(object, "fence", array);
     json_object_set_new(

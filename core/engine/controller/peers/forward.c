@@ -246,7 +246,7 @@ enum baton_err controller_strike_out(
     return BATON_OK;
 }
 
-enum baton_err forward_command(
+static enum baton_err route_command(
     struct controller *c, const struct group_event *event, struct baton_error *error)
 {
     struct lease_keeper *k = c->keeper;
@@ -288,7 +288,7 @@ static void carry_out(struct controller *c, const struct forwarded_command *forw
     struct keeper_answer *answer = &c->keeper->answer;
     struct group_event event = controller_event(c, GROUP_EV_OPERATOR);
     struct baton_error error = {BATON_OK, ""};
-    int64_t plan_before = c->group->plan[0].id;
+    int64_t plan_before = c->group->move.id;
     enum baton_err err;
 
     event.u.operator.command = forwarded->command;
@@ -305,7 +305,7 @@ static void carry_out(struct controller *c, const struct forwarded_command *forw
                : controller_take(c, &event, &error);
     answer->handled = answer->open.id = forwarded->id;
     answer->open.refused = err != BATON_OK;
-    answer->plan_id = c->group->plan[0].id != plan_before ? c->group->plan[0].id : 0;
+    answer->plan_id = c->group->move.id != plan_before ? c->group->move.id : 0;
     answer->cancelled.id = 0;
     answer->next_ms = 0;
     snprintf(
@@ -315,9 +315,9 @@ static void carry_out(struct controller *c, const struct forwarded_command *forw
 
 void forward_cancelled(struct controller *c, const char *why)
 {
-    struct keeper_answer *answer = &c->keeper->answer;
+    struct keeper_answer *answer = c->keeper != NULL ? &c->keeper->answer : NULL;
 
-    if (answer->plan_id == c->group->plan[0].id) {
+    if (answer != NULL && answer->plan_id == c->group->move.id) {
         answer->cancelled = (struct lease_answer){.id = answer->handled, .refused = true};
         text_copy(answer->cancelled.text, sizeof answer->cancelled.text, why);
     }
@@ -382,4 +382,10 @@ void forward_stop(struct controller *c)
     lease_keeper_drop(c, &c->keeper->order.request);
     lease_keeper_drop(c, &c->keeper->order.timer);
     lease_keeper_drop(c, &c->keeper->answer.request);
+}
+
+enum baton_err forward_command(
+    struct controller *c, const struct group_event *event, struct baton_error *error)
+{
+    return c->keeper != NULL ? route_command(c, event, error) : controller_feed(c, event, error);
 }

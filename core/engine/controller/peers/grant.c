@@ -32,33 +32,32 @@ static void grant_ask(struct controller *c)
 {
     struct lease_keeper *k = c->keeper;
     struct act_step *step = k->grant.step;
-    const struct group_plan *plan = &c->group->plan[step->ref.plan_slot];
     struct world_request request = lease_keeper_request(c, WORLD_LEASE, k->times.renew_ms);
     bool release = step->kind == GROUP_STEP_RELEASE;
 
     request.acts = true;
-    request.u.lease.op = release                   ? WORLD_LEASE_RELEASE
-                         : plan->target == k->self ? WORLD_LEASE_ACQUIRE
-                                                   : WORLD_LEASE_PASS;
+    request.u.lease.op = release                               ? WORLD_LEASE_RELEASE
+                         : c->group->operation.node == k->self ? WORLD_LEASE_ACQUIRE
+                                                               : WORLD_LEASE_PASS;
     request.u.lease.epoch = step->ref.epoch + (release ? 0 : 1);
-    request.u.lease.to = group_node_name(c->group, plan->target);
-    request.u.lease.how = plan->kind;
-    request.u.lease.why = plan->why;
+    request.u.lease.to = group_node_name(c->group, c->group->operation.node);
+    request.u.lease.how = group_grant_kind(c->group);
+    request.u.lease.why =
+        c->group->move.kind != GROUP_PLAN_NONE ? c->group->move.why : c->group->operation.row->why;
     step->request = world_start(c->world, &request, grant_answered, c);
 }
 
 void grant_run(struct controller *c, struct act_step *step, const struct group_effect *effect)
 {
     struct lease_keeper *k = c->keeper;
-    const struct group_plan *plan = &c->group->plan[step->ref.plan_slot];
 
     (void)effect;
     k->grant.step = step;
     k->snapshot.revision = 0;  /* what it was told last is not what it will know then */
     k->snapshot.waits = false; /* nor does it know what waits for the guardian */
     snapshot_again(c);
-    if (step->kind == GROUP_STEP_GRANT && plan->target == k->self && guardian_control_wanted(c) &&
-        !guardian_control_stands_for_service(c)) {
+    if (step->kind == GROUP_STEP_GRANT && c->group->operation.node == k->self &&
+        guardian_control_wanted(c) && !guardian_control_stands_for_service(c)) {
         k->grant.arming = true;
         if (!guardian_control_arm(c)) {
             k->grant = (struct keeper_grant){NULL, false};

@@ -81,8 +81,8 @@ static bool is_needed(const struct controller *c)
     const struct group_node *n = &c->group->node[k->self];
 
     return c->group->holder == k->self || c->group->peers->mine || k->snapshot.mine ||
-           k->grant.arming || (grant_under_way(c) && !n->confirmed_out) || n->may_serve ||
-           n->serving == GROUP_YES;
+           k->grant.arming || (grant_under_way(c) && !group_is_clear(n)) ||
+           (n->belief == GROUP_MAY_RUN && n->met);
 }
 
 bool guardian_control_wanted(const struct controller *c)
@@ -98,7 +98,7 @@ bool guardian_control_stands(const struct controller *c)
 
 bool guardian_control_stands_for_service(const struct controller *c)
 {
-    return guardian_control_stands(c) && !c->group->node[c->keeper->self].confirmed_out;
+    return guardian_control_stands(c) && !group_is_clear(&c->group->node[c->keeper->self]);
 }
 
 /* The best proof there is; 0: none. A lease that the baton is not bound to proves nothing for
@@ -216,7 +216,7 @@ void guardian_control_review(struct controller *c)
             send(c, WORLD_GUARD_ARM, until_ms);
         }
     } else if (
-        (k->guard.until_ms != 0 || k->guard.doubtful) && n->confirmed_out && !grant_under_way(c)) {
+        (k->guard.until_ms != 0 || k->guard.doubtful) && group_is_clear(n) && !grant_under_way(c)) {
         send(c, WORLD_GUARD_DISARM, 0);
     }
 }

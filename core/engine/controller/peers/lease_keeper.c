@@ -240,7 +240,7 @@ static void renew(struct controller *c)
 
 /* ---- Life ---- */
 
-void lease_keeper_read_policy(struct controller *c)
+static void lease_keeper_read_policy(struct controller *c)
 {
     const struct policy_table *table = policy_table(c->policy);
     const struct site *site = policy_of_site(c->policy);
@@ -267,9 +267,40 @@ void lease_keeper_begin(struct controller *c)
     }
 }
 
+void lease_keeper_reload(struct controller *c)
+{
+    if (c->keeper != NULL) {
+        lease_keeper_read_policy(c);
+    }
+}
+
+const struct group_member *lease_keeper_member(const struct controller *c, int node)
+{
+    return c->keeper->snapshot.member[node];
+}
+
+void lease_keeper_describe(const struct controller_setup *setup, struct group_setup *group)
+{
+    if (setup->peers && !setup->shadow) { /* a shadow takes no baton, and follows who serves */
+        group->peers = true;
+        group->self = setup->self;
+        group->watchdog = setup->guardian && setup->times.watchdog_ms > 0;
+        group->kill_after_ms = setup->times.stop_ms;
+        group->candidate_ms = setup->times.renew_ms;
+        group->forgot_ms = setup->peer_consent ? lease_hold_ms(setup->times.ttl_ms) : 0;
+    }
+}
+
 void lease_keeper_start(struct controller *c, const struct controller_setup *setup)
 {
-    struct lease_keeper *k = c->keeper = memory_zeroed(1, sizeof *k);
+    struct lease_keeper *k;
+
+    if (!setup->peers) {
+        return;
+    }
+    k = c->keeper = memory_zeroed(1, sizeof *k);
+    c->first_node = setup->self;
+    c->end_node = setup->self + 1;
 
     c->lease_client =
         lease_client_new(c->world, group_node_name(c->group, setup->self), setup->machine);

@@ -90,9 +90,15 @@ static void take_baton(struct controller *c, const struct store_snapshot *snapsh
 static void tell_shadow(struct controller *c, int node, const struct group_member *member)
 {
     struct group_event event = controller_event(c, GROUP_EV_LOOKED);
+    struct group_status status = {.boot = ""};
 
+    if (member != NULL && member->serving != GROUP_UNSURE) {
+        for (int i = 0; i < c->group->rules.n_resources; i++) {
+            status.resource[i].state = member->resource[i];
+        }
+        event.u.looked.status = &status;
+    }
     event.u.looked.node = node;
-    event.u.looked.serving = member != NULL ? member->serving : GROUP_UNSURE;
     event.u.looked.began_ms = event.now_ms;
     event.u.looked.detail = member != NULL ? member->serving_why : "its Baton is silent";
     controller_take(c, &event, NULL);

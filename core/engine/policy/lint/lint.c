@@ -234,9 +234,14 @@ static void set_stage(struct lint *lint, int holder)
     policy_bind(lint->policy, lint->group);
     for (i = 0; i < site->n_nodes; i++) {
         struct group_event event = {.kind = GROUP_EV_LOOKED, .now_ms = setup.now_ms};
+        struct group_status status = {.boot = ""};
 
+        for (int r = 0; r < rules.n_resources; r++) {
+            status.resource[r].state =
+                i == holder ? GROUP_RESOURCE_RUNNING : GROUP_RESOURCE_STOPPED;
+        }
         event.u.looked.node = i;
-        event.u.looked.serving = i == holder ? GROUP_YES : GROUP_NO;
+        event.u.looked.status = &status;
         event.u.looked.began_ms = setup.now_ms;
         event.u.looked.detail = "";
         lint_take(lint, &event);
@@ -420,11 +425,13 @@ static void run_scripts(struct lint *lint)
         dry_run(policy, POLICY_RESOURCE_STOP, i, &(struct host_dry){0});
         dry_run(policy, POLICY_RESOURCE_KILL, i, &(struct host_dry){0});
     }
-    for (int i = 0; i < rules->list[GROUP_LIST_FENCE].count; i++) {
+    for (int i = 0; i < rules->n_fences; i++) {
         dry_run(policy, POLICY_FENCE, i, &(struct host_dry){0});
     }
     for (int i = 0; i < rules->n_remedies; i++) {
-        dry_run(policy, POLICY_REMEDY, i, &(struct host_dry){0});
+        if (!policy->table.rules.remedy[i].restarts) {
+            dry_run(policy, POLICY_REMEDY, i, &(struct host_dry){0});
+        }
     }
     clear_stage(lint);
 }

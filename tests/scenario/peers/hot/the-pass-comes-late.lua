@@ -2,7 +2,7 @@
 -- serve with that epoch any more, whatever the store says of it meanwhile.
 return scenario "the pass comes late" {
     at(30, failover { to = "server02" }),
-    at(step("look", { on = "server01" }), slow("server01", "store", 2.3, { one_way = true })),
+    at(step("status", { on = "server01" }), slow("server01", "store", 2.3, { one_way = true })),
     at(31, mend("server01", "store")),
     expect.said { "the baton may have been passed on", "is granted the baton by the store, epoch 2" },
     expect.outage { at_most = 5 },

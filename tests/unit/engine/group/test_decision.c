@@ -1,5 +1,5 @@
 /* The table of decisions: one row for each set of facts that can be, and what the rows promise. */
-#include "engine/group/decision.h"
+#include "engine/group/decision/decision.h"
 #include "unit.h"
 
 #include <stdio.h>

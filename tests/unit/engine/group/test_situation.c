@@ -1,6 +1,6 @@
 /* From what is known of the servers to an order: every situation of two servers, and what must hold
  * of the servers themselves, whatever the facts between are called. */
-#include "engine/group/situation.h"
+#include "engine/group/decision/situation.h"
 #include "unit.h"
 
 #include <stdio.h>

@@ -53,9 +53,9 @@ TEST(reads_the_table)
     ck_assert_str_eq(request.u.http.url, "http://[fd00::12]:81/x");
     ck_assert_int_eq(table->look_every_ms, 4000);
     ck_assert_int_eq(table->rules.look_deadline_ms, 2000);
-    ck_assert_str_eq(table->rules.list[GROUP_LIST_FENCE].action[0].name, "halt");
-    ck_assert_int_eq(table->rules.list[GROUP_LIST_FENCE].action[0].deadline_ms, 3000);
-    ck_assert_int_eq(table->rules.list[GROUP_LIST_FENCE].action[0].retry_ms, 500);
+    ck_assert_str_eq(table->rules.fence[0].name, "halt");
+    ck_assert_int_eq(table->rules.fence[0].deadline_ms, 3000);
+    ck_assert_int_eq(table->rules.fence[0].retry_ms, 500);
     ck_assert_int_eq(table->rules.n_resources, 1);
     ck_assert_str_eq(table->rules.resource[0].name, "db");
     ck_assert_int_eq(table->rules.resource[0].stop_timeout_ms, 7000);

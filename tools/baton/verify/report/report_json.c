@@ -40,7 +40,6 @@ static json_t *entry_json(const struct story *story, const struct run_entry *ent
         json_object_set_new(object, "to", json_string(fsm_state_name(entry->to)));
         break;
     case RUN_STEP:
-        json_object_set_new(object, "plan", json_integer(entry->plan_slot));
         json_object_set_new(object, "epoch", json_integer(entry->epoch));
         break;
     case RUN_GRANT:

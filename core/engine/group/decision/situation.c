@@ -2,7 +2,7 @@
 
 static bool may_run(const struct situation *now, int i)
 {
-    return !now->server[i].confirmed_out;
+    return !now->server[i].clear;
 }
 
 static bool is_place(const struct situation *now, int i)
@@ -152,7 +152,7 @@ static void find_servers(const struct situation *now, int holder, struct situati
         if (i != holder && may_run(now, i)) {
             add_fact(facts, DECISION_OTHERS, seen && *first != GROUP_NOBODY);
             add_fact(facts, seen ? DECISION_OTHER : DECISION_HIDDEN, true);
-            *first = *first == GROUP_NOBODY ? i : *first;
+            *first = *first == GROUP_NOBODY || now->server[*first].stop_rests ? i : *first;
         }
     }
 }
@@ -215,16 +215,55 @@ static void find_facts(const struct situation *now, struct situation_facts *fact
                       server[DECISION_IN_THE_WAY] != now->ordered));
 }
 
+/* The fact with a row of its own that is true of `node`, or 0. The other facts lead to `row`. */
+static unsigned find_node_fact(
+    const struct situation *now, const struct situation_facts *facts,
+    const struct decision_row *row, int node)
+{
+    const struct situation_server *s = &now->server[node];
+    bool alone = (facts->set & DECISION_OTHER) == 0;
+
+    if (s->lease_free || s->lease_unused) {
+        return s->lease_free ? DECISION_LEASE_FREE : DECISION_LEASE_UNUSED;
+    }
+    if (s->stop_rests) {
+        if (row->order == DECISION_STOP && facts->server[row->server] == node) {
+            return DECISION_FAILED_STOP;
+        }
+    } else if (
+        s->seen && s->stopped && !s->clear && !now->paused &&
+        (node != now->holder || (!alone && (facts->set & DECISION_AWAY) != 0))) {
+        return DECISION_UNPROVEN;
+    }
+    if (s->upkeep && !decision_acts(row) && !now->paused) {
+        return DECISION_UPKEEP;
+    }
+    return s->starting && s->seen && node == now->holder && alone && !now->paused
+               ? DECISION_STARTING
+               : 0;
+}
+
 void situation_facts(const struct situation *now, struct situation_facts *facts)
 {
-    struct situation lenient;
+    const struct decision_row *row;
 
-    if (!still_serves(now)) {
+    if (still_serves(now)) {
+        struct situation lenient = *now;
+
+        lenient.server[now->holder].seen = lenient.server[now->holder].serves = true;
+        lenient.server[now->holder].clear = false;
+        find_facts(&lenient, facts);
+    } else {
         find_facts(now, facts);
-        return;
     }
-    lenient = *now;
-    lenient.server[now->holder].seen = lenient.server[now->holder].serves = true;
-    lenient.server[now->holder].confirmed_out = false;
-    find_facts(&lenient, facts);
+    row = decision_take(facts->set);
+    for (int i = 0; i < now->n_servers; i++) {
+        unsigned fact = find_node_fact(now, facts, row, i);
+
+        if (fact != 0) {
+            facts->set |= fact;
+            facts->server[DECISION_THAT_ONE] = i;
+            return;
+        }
+    }
 }

@@ -1,51 +1,14 @@
 /* Among peers: what the store, our lease and the other nodes' Batons say. It is kept here and
- * acted on in peer_follow.c, so that its order does not matter.
+ * acted on in lease.c, so that its order does not matter.
  *
  * This node may serve until `stop_at_ms`: as long as the baton is bound to our lease and the
  * lease stands, or the others consent. A baton that we wanted to give away, and do not
  * know whether the store has done it, gives no right. */
-#include "base/memory.h"
-#include "internal.h"
+
+#include "engine/group/owner/lease.h"
 
 #include <assert.h>
 #include <string.h>
-
-enum baton_err peer_begin(
-    struct group *g, const struct group_setup *setup, struct baton_error *error)
-{
-    const struct group_recorded *recorded = &g->recorded;
-    bool held = recorded->holder == setup->self;
-    struct group_peers *p;
-
-    if (setup->shadow || setup->self < 0 || setup->self >= setup->site->n_nodes ||
-        setup->candidate_ms < 0 || setup->forgot_ms < 0) {
-        return baton_fail(
-            error, BATON_INVALID,
-            setup->shadow ? "group %s: a shadow takes no baton, so it has no lease store"
-                          : "group %s: this node is not in the group, or a time is negative",
-            setup->site->group);
-    }
-    p = g->peers = memory_zeroed(1, sizeof *p);
-    p->self = setup->self;
-    p->candidate_ms = setup->candidate_ms;
-    p->watchdog = setup->watchdog;
-    p->holder = GROUP_NOBODY;
-    p->had_epoch = held ? recorded->epoch : 0;
-    /* Who held it when he stopped had given no consent since. */
-    p->forgot_ms = held ? 0 : setup->now_ms + setup->forgot_ms;
-    /* It was given away when we stopped, or was about to be. Nobody knows what came of it. */
-    if (recorded->known &&
-        (!held || (recorded->open.kind != GROUP_PLAN_NONE && !recorded->open.granted &&
-                   recorded->open.target != setup->self))) {
-        p->given_epoch = recorded->epoch;
-    }
-    return BATON_OK;
-}
-
-bool peer_is_self(const struct group *g, int node)
-{
-    return g->peers == NULL || g->peers->self == node;
-}
 
 bool peer_may_serve(const struct group *g)
 {
@@ -66,26 +29,6 @@ void peer_weigh(struct group_peers *p)
 }
 
 /* ---- The store ---- */
-
-void peer_count_move(struct group *g, enum group_plan_kind how, bool by_operator)
-{
-    if (how == GROUP_PLAN_FAILOVER && !by_operator) {
-        hold_count_move(g);
-    }
-}
-
-/* A grant that the store tells of, made by whichever Baton. */
-struct group_record *peer_note_grant(
-    struct group *g, struct group_effects *fx, int64_t epoch, int holder, const char *why)
-{
-    struct group_record *record;
-
-    g->epoch = epoch;
-    record = effects_record(g, fx, GROUP_REC_GRANT, why);
-    record->node = holder >= 0 ? holder : GROUP_NOBODY;
-    record->plan_kind = (int)g->peers->how;
-    return record;
-}
 
 static void went_back(struct group *g, struct group_effects *fx, int64_t epoch)
 {
@@ -144,16 +87,17 @@ static void take_store(struct group *g, struct group_effects *fx, const struct g
     p->passed = ev->u.store.passed;
     p->how = ev->u.store.how;
     SET_TEXT(p->why, ev->u.store.why != NULL ? ev->u.store.why : "");
-    p->was_held = p->was_held || p->holder != GROUP_NOBODY || (p->has_snapshot && epoch > g->epoch);
+    g->was_owned =
+        g->was_owned || p->holder != GROUP_NOBODY || (p->has_snapshot && epoch > g->epoch);
     if (epoch > g->epoch) {
-        peer_count_move(g, p->has_snapshot ? p->how : GROUP_PLAN_NONE, false);
+
         peer_note_grant(g, fx, epoch, p->holder, p->why);
     }
     p->tried_epoch = epoch >= p->tried_epoch ? 0 : p->tried_epoch;
     if (p->holder != GROUP_NOBODY && p->holder != p->self) {
         p->consent_ms = 0;
     }
-    if (epoch == 0 && !p->has_snapshot && !g->recorded.known) {
+    if (epoch == 0 && !p->has_snapshot && !p->has_journal) {
         p->forgot_ms = 0; /* nobody ever held it: there was nobody to give consent to */
     }
     p->has_snapshot = true;
@@ -165,17 +109,14 @@ static void take_store(struct group *g, struct group_effects *fx, const struct g
 static void lease_gone(struct group *g)
 {
     struct group_peers *p = g->peers;
-    struct group_plan *plan = &g->plan[0];
 
     p->lease_ms = 0;
     if (p->mine) {
         p->gone_epoch = p->epoch > p->gone_epoch ? p->epoch : p->gone_epoch;
         p->mine = false;
     }
-    if (plan->kind != GROUP_PLAN_NONE && plan->target == p->self && plan->step < plan->n_steps &&
-        plan->steps[plan->step].kind == GROUP_STEP_GRANT &&
-        plan->steps[plan->step].status == GROUP_STEP_RUNNING) {
-        p->void_plan = plan->id;
+    if (peer_awaits(g, GROUP_STEP_GRANT) && g->operation.node == p->self) {
+        p->void_seq = g->operation.step.record_seq;
     }
 }
 
@@ -195,6 +136,7 @@ static void take_proven(struct group *g, struct group_effects *fx, const struct 
     }
     p->proof_known = true;
     SET_TEXT(p->difference, ev->u.proven.difference != NULL ? ev->u.proven.difference : "");
+    self_of(g)->barred = p->difference[0] != '\0' ? p->difference : NULL;
     node_judge(g, p->self);
     SET_TEXT(p->refusal, ev->u.proven.refusal != NULL ? ev->u.proven.refusal : "");
     peer_weigh(p);
@@ -262,16 +204,11 @@ static void take_member(struct group *g, struct group_effects *fx, const struct 
     if (m != NULL) {
         maintenance_mirror(g, fx, node, m);
     }
-    p->alive[node] = m != NULL;
+    g->node[node].alive = m != NULL;
     p->rests[node] = m != NULL && m->rests;
     p->hold[node] = m != NULL ? m->hold : GROUP_HOLD_NONE;
     m = m != NULL ? m : &silent;
     p->reported_wall_ms[node] = m->reported_wall_ms;
-    for (int i = 0; i < g->rules.n_resources; i++) {
-        if (n->resource[i].status.state != m->resource[i]) {
-            n->resource[i] = (struct group_resource){{.state = m->resource[i]}, g->now_ms};
-        }
-    }
     if (n->state != m->state) {
         n->state = m->state;
         n->state_since_ms = g->now_ms;
@@ -280,20 +217,13 @@ static void take_member(struct group *g, struct group_effects *fx, const struct 
         n->fit = n->verdict = m->fit;
         n->fit_since_ms = g->now_ms;
     }
-    n->serving_run = n->serving == m->serving ? n->serving_run + 1 : 1;
-    if (n->serving == GROUP_YES && m->serving != GROUP_YES) {
-        p->free_since_ms = g->now_ms; /* nobody could take the baton before, the best one neither */
+    if (n->belief == GROUP_MAY_RUN && !m->may_run) {
+        p->free_since_ms = g->now_ms; /* No node could take the lease before. */
     }
-    if (n->serving != m->serving) {
-        n->serving = m->serving;
-        n->serving_since_ms = g->now_ms;
-    }
-    n->serving_seen_ms = m != &silent ? g->now_ms : 0;
-    n->confirmed_out = m->serving == GROUP_NO;
+    belief_mirror(g, node, m);
     SET_TEXT(n->state_why, m->state_why);
     SET_TEXT(n->fit_why, m->fit_why);
     SET_TEXT(n->verdict_why, m->fit_why);
-    SET_TEXT(n->serving_why, m->serving_why);
 }
 
 /* ---- Consent for the holder ---- */
@@ -310,13 +240,12 @@ static enum baton_err give_consent(
     if (g->holder == p->self || p->mine) {
         return baton_fail(error, BATON_REFUSED, "%s holds the baton itself", n->name);
     }
-    if (n->serving == GROUP_YES || n->may_serve || !n->confirmed_out) {
+    if (!group_is_clear(n)) {
         return baton_fail(
             error, BATON_REFUSED, "%s %s", n->name,
             n->serving == GROUP_YES ? "serves" : "is not seen stopped");
     }
-    if (g->plan[0].kind != GROUP_PLAN_NONE && g->plan[0].target == p->self &&
-        g->plan[0].kind != GROUP_PLAN_REMEDY) {
+    if (intent_involves(g, p->self)) {
         return baton_fail(error, BATON_REFUSED, "%s is about to take the baton", n->name);
     }
     if (p->tried_epoch > epoch) {

@@ -1,5 +1,5 @@
 /* Among peers: whose Baton decides, and what stands against a move that is this one's to make. */
-#include "internal.h"
+#include "engine/group/owner/lease.h"
 
 /* Where another node's Baton decides. BATON_OK where it is this one's business. */
 enum baton_err peer_decides(const struct group *g, int node, struct baton_error *error)
@@ -38,18 +38,9 @@ enum baton_err peer_decides(const struct group *g, int node, struct baton_error 
     return BATON_OK;
 }
 
-/* `node` did not agree to a move. Other nodes are preferred for a while, longer each time. */
-void peer_declined(struct group *g, int node)
-{
-    struct group_peers *p = g->peers;
-
-    p->declined_until_ms[node] =
-        g->now_ms + hold_backoff_ms(GROUP_REFUSED_MS, 2, ++p->declines[node], GROUP_AGAIN_MAX_MS);
-}
-
 bool peer_has_declined(const struct group *g, int node)
 {
-    return g->peers != NULL && g->now_ms < g->peers->declined_until_ms[node];
+    return g->now_ms < g->peers->declined_until_ms[node];
 }
 
 enum group_answer group_can_take_over(const struct group *group, struct baton_error *error)
@@ -64,8 +55,8 @@ enum group_answer group_can_take_over(const struct group *group, struct baton_er
     } else if (n->maintenance[0] != '\0') {
         baton_fail(error, BATON_REFUSED, "%s", n->maintenance);
     } else {
-        return group->phase == GROUP_RUNNING && plan_none(group) && group->now_ms < p->lease_ms &&
-                       group->recorded_seq >= group->seq
+        return group->phase == GROUP_RUNNING && operation_gives_way(group) &&
+                       group->now_ms < p->lease_ms && group->recorded_seq >= group->seq
                    ? GROUP_YES
                    : GROUP_UNSURE;
     }
@@ -88,7 +79,7 @@ static enum baton_err may_pass(const struct group *g, int node, struct baton_err
             "nothing can be passed on, because nothing can be written to the lease store: %s",
             p->refusal);
     }
-    if (!p->alive[node]) {
+    if (!g->node[node].alive) {
         return baton_fail(
             error, BATON_REFUSED, "the Baton of %s is silent: nobody would start it there", name);
     }
@@ -107,7 +98,7 @@ static enum baton_err may_take(const struct group *g, struct baton_error *error)
     int i;
 
     for (i = 0; i < g->n_nodes; i++) {
-        if (i != p->self && p->alive[i] && g->node[i].serving == GROUP_YES) {
+        if (i != p->self && g->node[i].belief == GROUP_MAY_RUN) {
             return baton_fail(
                 error, BATON_REFUSED,
                 "%s serves, and nobody holds the baton: its own Baton takes it up or stops it",
@@ -115,13 +106,13 @@ static enum baton_err may_take(const struct group *g, struct baton_error *error)
         }
         /* It may have found that it serves and lost the store then; it goes on while its lease
          * stands. Its first look ends, or its lease does. */
-        if (i != p->self && p->alive[i] && !p->was_held && g->node[i].serving == GROUP_UNSURE &&
-            g->node[i].serving_why[0] == '\0') {
+        if (i != p->self && g->node[i].alive && !g->was_owned &&
+            g->node[i].serving == GROUP_UNSURE && g->node[i].serving_why[0] == '\0') {
             return baton_fail(
                 error, BATON_REFUSED, "%s has not reported yet whether it serves", g->node[i].name);
         }
     }
-    if (!p->was_held && g->now_ms < peer_cold_ms(g)) {
+    if (!g->was_owned && g->now_ms < peer_cold_ms(g)) {
         return baton_fail(
             error, BATON_REFUSED,
             "Baton is still starting: another node may serve already, and would report that within "
@@ -132,7 +123,7 @@ static enum baton_err may_take(const struct group *g, struct baton_error *error)
 }
 
 /* Can this node's Baton do it now, apart from whether it should? */
-enum baton_err peer_can_move(const struct group *g, int node, struct baton_error *error)
+static enum baton_err peer_can_move(const struct group *g, int node, struct baton_error *error)
 {
     const struct group_peers *p = g->peers;
 
@@ -161,22 +152,26 @@ enum baton_err peer_can_move(const struct group *g, int node, struct baton_error
     return BATON_OK;
 }
 
-/* As the policy proposes: in its turn. */
-enum baton_err peer_may(const struct group *g, int node, struct baton_error *error)
+/* An operator need not wait for the turn of the node. */
+enum baton_err peer_admit(
+    const struct group *g, int node, bool by_operator, struct baton_error *error)
 {
     const struct group_peers *p = g->peers;
     enum baton_err err = peer_can_move(g, node, error);
 
-    if (err == BATON_OK && node != p->self && p->rests[node]) {
+    if (err != BATON_OK || by_operator) {
+        return err;
+    }
+    if (node != p->self && p->rests[node]) {
         err = baton_fail(
             error, BATON_REFUSED,
             "%s is not tried now: a start there failed a moment ago, or it is in maintenance",
             g->node[node].name);
-    } else if (err == BATON_OK && peer_has_declined(g, node)) {
+    } else if (peer_has_declined(g, node)) {
         err = baton_fail(
             error, BATON_REFUSED, "%s did not agree to the last move; next try in %lld s",
             g->node[node].name, seconds_until(g, p->declined_until_ms[node]));
-    } else if (err == BATON_OK && node == p->self && peer_turn_ms(g) > g->now_ms) {
+    } else if (node == p->self && peer_turn_ms(g) > g->now_ms) {
         err = baton_fail(
             error, BATON_REFUSED, "better nodes go first: it is the turn of %s in %lld ms",
             g->node[node].name, (long long)(peer_turn_ms(g) - g->now_ms));

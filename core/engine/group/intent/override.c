@@ -1,8 +1,8 @@
 /* What an operator chose by force, knowing that it is not fit, stays where it was put, or the
  * policy would undo it in the same moment: as long as it serves, until it is fit, and while
  * nothing fails there but what had failed already. A restart remembers it by two notes. */
+#include "engine/group/internal.h"
 #include "engine/group/memory.h"
-#include "internal.h"
 
 #include <string.h>
 
@@ -36,8 +36,8 @@ void override_take(struct group *g, struct group_effects *fx, int node)
 /* As it was before a restart. What fails from its first answer on had failed there already. */
 void override_recall(struct group *g, const struct group_memory *memory)
 {
-    if (memory->forced && memory->forced_node == g->recorded.holder) {
-        g->forced = g->recorded.holder;
+    if (memory->forced && memory->forced_node == memory->holder) {
+        g->forced = memory->holder;
         g->forced_unasked = UINT32_MAX;
     }
 }
@@ -75,8 +75,7 @@ void override_keep(struct group *g, const struct group_rules *rules)
 
 bool override_stays(const struct group *g)
 {
-    return g->holder != GROUP_NOBODY && g->forced == g->holder &&
-           g->node[g->holder].serving == GROUP_YES &&
+    return g->holder != GROUP_NOBODY && g->forced == g->holder && node_is_up(g, g->holder) &&
            (failed_probes(g, g->holder) & ~g->forced_failed) == 0;
 }
 
@@ -88,7 +87,7 @@ void override_review(struct group *g, struct group_effects *fx)
     if (node != GROUP_NOBODY && g->forced_unasked != 0) {
         learn(g);
     }
-    if (node != GROUP_NOBODY && g->plan[0].kind == GROUP_PLAN_NONE && g->phase == GROUP_RUNNING &&
+    if (node != GROUP_NOBODY && g->intent.kind == GROUP_PLAN_NONE && g->phase == GROUP_RUNNING &&
         (g->holder != node || g->node[node].fit == GROUP_YES)) {
         g->forced = GROUP_NOBODY;
         effects_note(

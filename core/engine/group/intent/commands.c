@@ -1,7 +1,7 @@
-/* Proposals of the policy and commands of the operator: carried out, or refused with a
+/* Proposals of the policy and commands of the operator: each sets an intent, or is refused with a
  * reason. */
+#include "engine/group/internal.h"
 #include "engine/group/memory.h"
-#include "internal.h"
 
 /* ---- The policy's proposals ---- */
 
@@ -19,48 +19,36 @@ enum baton_err commands_propose(
         err = baton_fail(&refused, BATON_REFUSED, "%s", g->hold_why);
     }
     if (err != BATON_OK) {
-        if (promote && !g->paused && g->peers == NULL && g->holder != GROUP_NOBODY &&
-            g->node[node].fit == GROUP_YES) {
+        if (promote && !g->paused && g->holder != GROUP_NOBODY && g->node[node].fit == GROUP_YES) {
             /* The table tells a person, or has it fenced, when it is silent for long enough. */
-            g->node[g->holder].dropped = !facts_seen(g, g->holder);
+            g->node[g->holder].abandoned = !facts_seen(g, g->holder);
         }
         return baton_fail(error, err, "%s", refused.text);
     }
-    err = plan_begin(
-        g, fx, promote ? GROUP_PLAN_FAILOVER : GROUP_PLAN_FAILBACK, node, 0, NULL,
-        ev->u.propose.why, error);
-    if (err == BATON_OK) {
-        alert_granted(g, promote ? GROUP_PLAN_FAILOVER : GROUP_PLAN_FAILBACK);
-    }
-    return err;
+    intent_set(
+        g, fx,
+        (struct group_intent){promote ? GROUP_PLAN_FAILOVER : GROUP_PLAN_FAILBACK, node, false},
+        ev->u.propose.why);
+    alert_granted(g, g->intent.kind);
+    return BATON_OK;
 }
 
 enum baton_err commands_remedy(
-    struct group *g, struct group_effects *fx, const struct group_event *ev,
-    struct baton_error *error)
+    struct group *g, const struct group_event *ev, struct baton_error *error)
 {
-    struct group_node *n = &g->node[ev->u.remedy.node];
-    int remedy = ev->u.remedy.remedy;
-    enum baton_err err = group_may_remedy(g, ev->u.remedy.node, remedy, error);
-
-    if (err != BATON_OK) {
-        return err;
+    g->repair = (struct group_repair){ev->u.remedy.why, ev->u.remedy.node, ev->u.remedy.remedy};
+    if (group_may_remedy(g, g->repair.node, g->repair.remedy, error) != BATON_OK ||
+        admit_repair(g, error) != BATON_OK) {
+        g->repair.why = NULL;
+        return BATON_REFUSED;
     }
-    if (n->remedy_tries[remedy] == 0 ||
-        g->now_ms - n->remedy_first_ms[remedy] >= g->rules.remedy[remedy].within_ms) {
-        n->remedy_tries[remedy] = 0;
-        n->remedy_first_ms[remedy] = g->now_ms;
-    }
-    n->remedy_tries[remedy]++;
-    return plan_begin(
-        g, fx, GROUP_PLAN_REMEDY, ev->u.remedy.node, remedy,
-        ev->u.remedy.node == g->holder ? decide_repair(g) : NULL, ev->u.remedy.why, error);
+    return BATON_OK;
 }
 
 /* ---- The operator's commands ---- */
 
 static enum baton_err move_to(
-    struct group *g, struct group_effects *fx, int node, bool force, const char *why,
+    struct group *g, struct group_effects *fx, int node, bool back, bool force, const char *why,
     struct baton_error *error)
 {
     const struct group_node *n;
@@ -77,8 +65,7 @@ static enum baton_err move_to(
             error, BATON_REFUSED, "%s: %s; when that is over: baton maintenance %s %s --end",
             n->name, n->maintenance, g->name, n->name);
     }
-    if (admit_stop(g, error) != BATON_OK ||
-        (g->peers == NULL && decide_may_move(g, node, true, error) != BATON_OK)) {
+    if (admit_intent(g, (struct group_intent){kind, node, true}, error) != BATON_OK) {
         return BATON_REFUSED;
     }
     if ((n->fit != GROUP_YES || n->state != FSM_STANDBY) && !force) {
@@ -91,21 +78,16 @@ static enum baton_err move_to(
             n->fit == GROUP_YES ? n->serving_why : n->fit_why);
     }
     if (holder != NULL && holder->serving == GROUP_YES && holder->state == FSM_ACTIVE) {
-        kind = n->priority < holder->priority && n->state == FSM_STANDBY ? GROUP_PLAN_FAILBACK
-                                                                         : GROUP_PLAN_MOVE;
+        kind = back && n->state == FSM_STANDBY ? GROUP_PLAN_FAILBACK : GROUP_PLAN_MOVE;
     }
-    if (kind == GROUP_PLAN_FAILOVER &&
-        g->peers != NULL) { /* so that no node counts it as unplanned */
-        kind = holder != NULL ? GROUP_PLAN_MOVE : GROUP_PLAN_START;
+    for (int i = 0; i < g->n_nodes; i++) {
+        g->node[i].stop_fails = 0;
     }
-    g->stuck = GROUP_NOBODY; /* who did not stop a while ago is asked again */
-    if (plan_begin(g, fx, kind, node, 0, NULL, why, error) != BATON_OK) {
-        return error != NULL ? error->code : BATON_REFUSED;
-    }
+    intent_set(g, fx, (struct group_intent){kind, node, true}, why);
     if (g->hold == GROUP_HOLD_ASK) {
         hold_end(g, fx, why);
     }
-    g->plan[0].by_operator = true;
+
     override_take(g, fx, node);
     return BATON_OK;
 }
@@ -126,19 +108,23 @@ static enum baton_err nobody_fit(const struct group *g, struct baton_error *erro
     return baton_fail(error, BATON_REFUSED, "no node is fit to take over");
 }
 
+/* An operator interrupts a start or a repair that has been waited for. */
 static enum baton_err command_move(
     struct group *g, struct group_effects *fx, const struct group_event *ev, const char *why,
     struct baton_error *error)
 {
     bool back = ev->u.operator.command == GROUP_CMD_FAILBACK;
     int node = ev->u.operator.node;
-    enum baton_err err = group_admit_move(g, true, error);
+    bool interrupts = operation_is_on(g, g->holder) && step_starts_resource(g) &&
+                      node != g->holder && g->now_ms - g->operation.began_ms >= GROUP_SILENT_MS;
+    enum baton_err err =
+        interrupts ? admit_state(g, true, error) : group_admit_move(g, true, error);
 
-    if (err == BATON_OK && g->peers != NULL) {
-        if (node == GROUP_NOBODY && g->peers->holder == GROUP_NOBODY) {
+    if (err == BATON_OK) {
+        if (node == GROUP_NOBODY && g->holder == GROUP_NOBODY) {
             node = admission_best_target(g, g->holder);
         }
-        err = peer_decides(g, node, error);
+        err = g->owner->decides(g, node, error);
     }
     if (g->shadow) {
         return baton_fail(
@@ -170,10 +156,7 @@ static enum baton_err command_move(
             "%s is not preferred over %s: `baton failover %s --to %s` moves it", g->node[node].name,
             g->node[g->holder].name, g->name, g->node[node].name);
     }
-    if (g->peers != NULL && node != g->holder && peer_can_move(g, node, error) != BATON_OK) {
-        return BATON_REFUSED;
-    }
-    return move_to(g, fx, node, ev->u.operator.force, why, error);
+    return move_to(g, fx, node, back, ev->u.operator.force, why, error);
 }
 
 static enum baton_err command_pause(
@@ -183,6 +166,7 @@ static enum baton_err command_pause(
         return baton_fail(error, BATON_REFUSED, "the group is paused already: %s", g->paused_why);
     }
     g->paused = true;
+    g->pause_at_ms = group_is_busy(g) ? g->now_ms + GROUP_FINISH_MS : 0;
     alert_drop(g);
     SET_TEXT(g->paused_why, why);
     effects_record(g, fx, GROUP_REC_PAUSE, why);
@@ -205,31 +189,18 @@ static enum baton_err command_resume(
     if (g->hold == GROUP_HOLD_JOURNAL) {
         return baton_fail(error, BATON_REFUSED, "the journal can't be written: %s", g->hold_why);
     }
-    if (g->hold == GROUP_HOLD_EPOCH && g->peers != NULL) {
-        return baton_fail(error, BATON_REFUSED, "the lease store has to raise its epoch first");
-    }
-    if (was_paused && g->peers == NULL && !plan_none(g)) {
-        return baton_fail(
-            error, BATON_REFUSED,
-            "the work that was under way when the group was paused has not ended yet");
+    if (g->owner->resume(g, fx, error) != BATON_OK) {
+        return BATON_REFUSED;
     }
     if (was_paused) {
         g->paused = false;
         g->paused_why[0] = '\0';
         effects_record(g, fx, GROUP_REC_RESUME, why);
         effects_notice(fx, GROUP_NOTICE_RESUMED, GROUP_NOBODY, "%s", why);
-        if (g->peers == NULL) {
-            settle_again(g, fx, "resumed after a pause: probed again");
-        } else {
-            effects_look(fx, g->peers->self);
-        }
-    }
-    if (g->hold == GROUP_HOLD_EPOCH) {
-        fencing_token_believe(g, fx);
     }
     g->rest_until_ms = g->fence_ms = g->now_ms;
     g->fence_fails = 0;
-    g->stuck = GROUP_NOBODY;
+
     for (i = 0; i < g->n_nodes; i++) {
         g->node[i].start_fails = g->node[i].stop_fails = 0;
     }
@@ -250,13 +221,13 @@ static enum baton_err command_confirm_out(
         return baton_fail(error, BATON_INVALID, "confirm-stopped needs a node");
     }
     n = &g->node[node];
-    if (!peer_is_self(g, node)) {
+    if (!g->node[node].managed) {
         return baton_fail(
             error, BATON_REFUSED,
             "with a lease store nobody has to be confirmed out: a server stops the service before "
             "it can lose the baton");
     }
-    if (n->serving == GROUP_YES) {
+    if (n->serving == GROUP_YES || (n->serving == GROUP_NO && n->listener[0] != '\0')) {
         return baton_fail(
             error, BATON_REFUSED, "%s is seen serving: it is not out (%s)", n->name,
             n->serving_why);
@@ -268,28 +239,18 @@ static enum baton_err command_confirm_out(
             "again",
             n->name);
     }
-    if (node_in_plan(g, node)) {
-        return baton_fail(
-            error, BATON_REFUSED, "Baton is working on %s: wait until that has ended", n->name);
+    if (operation_is_on(g, node)) {
+        operation_interrupt(g, fx, why);
     }
-    n->confirmed_out = true;
-    n->may_serve = n->has_token = n->stranger = false;
-    n->start_until_ms = 0;
-    node_new_role(g, node);
+    if (g->intent.target == node) {
+        intent_end(g, fx, false, why);
+    }
+    belief_update(g, fx, node, EVIDENCE_FENCED);
+    n->has_token = n->stranger = false;
     effects_note(g, fx, node, GROUP_NOTE_OUT, why);
     effects_notice(fx, GROUP_NOTICE_NOTED, node, "%s", why);
     if (g->holder == node) {
-        if (g->peers != NULL) {
-            g->peers->given_epoch = g->peers->epoch;
-        }
-        node_release(g, fx, node, why);
-        node_stepped_down(g, fx, node, FSM_LOST, why);
-    } else if (g->recorded.holder == node && g->phase == GROUP_SETTLING) {
-        effects_record(g, fx, GROUP_REC_RELEASE, why)->node = node;
-        g->recorded.holder = GROUP_NOBODY;
-    }
-    if (g->hold == GROUP_HOLD_UNCONFIRMED || g->hold == GROUP_HOLD_TWO_SERVE) {
-        hold_end(g, fx, why);
+        g->owner->release(g, fx, why);
     }
     return BATON_OK;
 }
@@ -306,7 +267,7 @@ static enum baton_err command_maintenance(
     if (node == GROUP_NOBODY) {
         return baton_fail(error, BATON_INVALID, "maintenance needs a node");
     }
-    if (!peer_is_self(g, node)) {
+    if (!g->node[node].managed) {
         return baton_fail(
             error, BATON_REFUSED, "%s is managed by its own Baton: run the command there",
             g->node[node].name);

@@ -10,7 +10,7 @@
  * One that names no node counts only when it changes from clear to down, and not in the first
  * minutes after a move: then it speaks of what that move has mended. */
 #include "base/memory.h"
-#include "internal.h"
+#include "engine/group/internal.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -264,7 +264,7 @@ static bool is_barred(const struct group *g, struct group_alert_answer *to)
         alert_answer(
             to, GROUP_ALERT_REFUSED, "the group is on hold (%s): %.180s", group_hold_name(g->hold),
             g->hold_why);
-    } else if (g->peers != NULL && peer_decides(g, GROUP_NOBODY, &error) != BATON_OK) {
+    } else if (g->owner->decides(g, GROUP_NOBODY, &error) != BATON_OK) {
         alert_answer(to, GROUP_ALERT_NOTHING, "%.150s: send alarms to all Batons", error.text);
     } else {
         return false;
@@ -299,7 +299,7 @@ static void down(
         alert_answer(
             to, GROUP_ALERT_NOTHING, "%s holds the baton: there is nothing to move away from %s",
             holder, group_node_name(g, alert->node));
-    } else if (g->plan[0].kind == GROUP_PLAN_FAILOVER && g->plan[0].from == g->holder) {
+    } else if (g->intent.kind == GROUP_PLAN_FAILOVER && g->intent.target != g->holder) {
         alert_answer(to, GROUP_ALERT_NOTHING, "a failover away from %s is under way", holder);
     } else if (is_stale(g, alert->began_ms, alert->node != GROUP_NOBODY)) {
         alert_answer(

@@ -4,8 +4,8 @@
  * A maintenance ends by a command or at the time that was given. That time is one of the wall
  * clock, because the operator named it so, and because another batond may have to keep it. */
 #include "base/date.h"
+#include "engine/group/internal.h"
 #include "engine/group/memory.h"
-#include "internal.h"
 
 #define MAINTENANCE_LOOK_MS 60000 /* between two looks at the wall clock, which may be set */
 #define MAINTENANCE_HOUR_MS INT64_C(3600000)
@@ -23,7 +23,8 @@ static bool is_asked_for(const struct group_node *n)
  * switched off. */
 static bool is_ours_to_tell(const struct group *g, int node)
 {
-    return peer_is_self(g, node) || (g->peers->mine && !g->peers->alive[node]);
+    return g->node[node].managed ||
+           (g->holder != GROUP_NOBODY && g->node[g->holder].managed && !g->node[node].alive);
 }
 
 /* ---- Begin and end ---- */
@@ -121,7 +122,8 @@ void maintenance_review(struct group *g, struct group_effects *fx, int node)
     const struct group_node *holder = g->holder == GROUP_NOBODY ? NULL : &g->node[g->holder];
     char why[GROUP_TEXT_MAX];
 
-    if (n->leaving[0] == '\0' || holder == NULL || node_in_plan(g, node)) {
+    if (n->leaving[0] == '\0' || holder == NULL || g->intent.kind != GROUP_PLAN_NONE ||
+        g->phase == GROUP_SETTLING) {
         return;
     }
     if (holder == n) {
@@ -165,7 +167,7 @@ static int64_t due_in_ms(const struct group *g, int node)
     const struct group_node *n = &g->node[node];
     const struct group_maintenance_wall *wall = &n->maintenance_wall;
 
-    if (!is_asked_for(n) || (!peer_is_self(g, node) && g->peers->alive[node])) {
+    if (!is_asked_for(n) || n->alive) {
         return GROUP_NEVER_MS;
     }
     if (wall->until_ms != 0) {

@@ -38,8 +38,15 @@ enum decision_fact {
     DECISION_REPAIRABLE = 1 << 12,
     DECISION_FENCEABLE = 1 << 13,
     DECISION_ASK = 1 << 14,
+    /* At most one of these is true, and it has a row of its own. */
+    DECISION_UNPROVEN = 1 << 15,
+    DECISION_FAILED_STOP = 1 << 16,
+    DECISION_STARTING = 1 << 17,
+    DECISION_UPKEEP = 1 << 18,
+    DECISION_LEASE_FREE = 1 << 19,
+    DECISION_LEASE_UNUSED = 1 << 20,
 };
-#define DECISION_FACTS 15
+#define DECISION_FACTS 21
 
 enum decision_order {
     DECISION_WAIT = 0,
@@ -49,8 +56,9 @@ enum decision_order {
     DECISION_START, /* on another server than the holder: the grant comes first */
     DECISION_REPAIR,
     DECISION_FENCE,
+    DECISION_RELEASE, /* give the lease back */
 };
-#define DECISION_ORDERS 7
+#define DECISION_ORDERS 8
 
 enum decision_server {
     DECISION_NOBODY = 0,
@@ -59,8 +67,9 @@ enum decision_server {
     DECISION_OTHER_ONE,  /* of DECISION_OTHER, the first */
     DECISION_HIDDEN_ONE, /* of DECISION_HIDDEN, the first */
     DECISION_IN_THE_WAY, /* of DECISION_FENCEABLE */
+    DECISION_THAT_ONE,   /* of a fact that has a row of its own */
 };
-#define DECISION_SERVERS 6
+#define DECISION_SERVERS 7
 
 struct decision_row {
     int id;               /* stable: history, tests and manual name rows by it */
@@ -69,6 +78,12 @@ struct decision_row {
     enum decision_server server;
     const char *why; /* one sentence, for people */
 };
+
+/* Does the row begin an operation? */
+static inline bool decision_acts(const struct decision_row *row)
+{
+    return row->order != DECISION_WAIT && row->order != DECISION_TELL;
+}
 
 /* The table itself, in the order of the numbers. */
 const struct decision_row *decision_rows(size_t *count);

@@ -11,8 +11,8 @@
  * It finds another machine under an old name, too: that one remembers nothing. What is seen there
  * says nothing of the server that was told, which may still serve.
  */
+#include "engine/group/internal.h"
 #include "engine/group/memory.h"
-#include "internal.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -51,17 +51,17 @@ void fencing_token_recall(struct group *g, const struct group_memory *memory, in
                    (n->stranger || memory->token_directory[node] == n->token_directory);
 }
 
-/* At start-up nothing is decided before each node was asked, or could not be. */
-bool fencing_token_pending(const struct group *g)
+bool fencing_token_pending(const struct group *g, int node)
 {
-    int i;
+    return g->fencing_tokens && g->node[node].has_token && !g->token_asked[node];
+}
 
-    for (i = 0; g->fencing_tokens && i < g->n_nodes; i++) {
-        if (!g->token_asked[i] && g->now_ms - g->born_ms < g->rules.settle_ms) {
-            return true;
-        }
+/* Another boot ID may be another machine. The controller asks for the token again. */
+void fencing_token_recheck(struct group *g, int node)
+{
+    if (!g->node[node].stranger && !group_is_clear(&g->node[node])) {
+        g->token_asked[node] = false;
     }
-    return false;
 }
 
 static void meet_stranger(struct group *g, struct group_effects *fx, int node)
@@ -69,11 +69,8 @@ static void meet_stranger(struct group *g, struct group_effects *fx, int node)
     struct group_node *n = &g->node[node];
 
     n->stranger = true;
-    n->met = false;
-    n->confirmed_out =
-        n->confirmed_out &&
-        g->phase == GROUP_RUNNING; /* it was seen out before, or the record says so */
-    node_looked(g, node, GROUP_UNSURE, g->now_ms, fencing_token_stranger);
+    belief_drop_status(g, node, fencing_token_stranger);
+    node_judge(g, node);
     effects_notice(
         fx, GROUP_NOTICE_UNREADY, node,
         "%s: %s. The old one may still serve. If it is off: baton confirm-stopped %s %s --reason "
@@ -108,13 +105,16 @@ static void recognise(
 
 void fencing_token_take(struct group *g, struct group_effects *fx, const struct group_event *ev)
 {
-    int node = ev->u.fencing_token.node, i;
+    int node = ev->u.fencing_token.node;
     struct group_node *n = &g->node[node];
     int64_t epoch = ev->u.fencing_token.epoch;
     bool answered = ev->u.fencing_token.outcome != GROUP_UNKNOWN;
 
     recognise(g, fx, node, answered, epoch);
-    g->token_asked[node] = true;
+    if (!g->token_asked[node]) {
+        g->token_asked[node] = true;
+        belief_review(g, fx, node);
+    }
     n->forgetful = answered ? n->forgetful && epoch < ev->u.fencing_token.asked_epoch
                             : n->forgetful || facts_seen(g, node);
     /* An answer to a question of before our last grant may know of that one. */
@@ -123,31 +123,11 @@ void fencing_token_take(struct group *g, struct group_effects *fx, const struct 
         return;
     }
     g->nodes_epoch = epoch > g->nodes_epoch ? epoch : g->nodes_epoch;
-    for (i = 0; i < GROUP_PLANS;
-         i++) { /* nothing is undone: it may be another controller's by now */
-        plan_abandon(g, fx, &g->plan[i], "another controller grants too: it is left as it is");
-    }
+    operation_abort(g, fx, "another controller grants too: it is left as it is");
     hold_begin(
         g, fx, GROUP_HOLD_EPOCH, node,
         "%s was given epoch %lld by another controller, and this one is at %lld: there is a second "
         "one, or this one's state is an old copy. Stop the wrong one. If this one is right, run: "
         "baton resume %s",
         g->node[node].name, (long long)epoch, (long long)g->epoch, g->name);
-}
-
-/* The operator says that this controller is the right one: its next grant is the newest. */
-void fencing_token_believe(struct group *g, struct group_effects *fx)
-{
-    char text[GROUP_TEXT_MAX];
-
-    FORMAT_TEXT(
-        text,
-        "an operator says that this controller is the right one; epoch %lld is taken as the last",
-        (long long)g->nodes_epoch);
-    effects_record(g, fx, GROUP_REC_NOTE, text);
-    g->epoch = g->checked_epoch = g->nodes_epoch > g->epoch ? g->nodes_epoch : g->epoch;
-    g->token = 0; /* that was not ours */
-    settle_again(g, fx, text);
-    g->recorded.known = false; /* whoever serves is adopted, with an epoch of its own */
-    g->recorded.holder = GROUP_NOBODY;
 }

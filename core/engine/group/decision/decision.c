@@ -20,7 +20,10 @@
 
 /* From row 20 on an order is given only where none is under way and everybody was asked; from row
  * 40 on only where nobody has the group in hand and nothing runs beside the holder. */
-#define KNOWN (BUSY | UNSURE)
+#define OWN_ROW                                                                                    \
+    (DECISION_UNPROVEN | DECISION_FAILED_STOP | DECISION_STARTING | DECISION_UPKEEP |              \
+     DECISION_LEASE_FREE | DECISION_LEASE_UNUSED)
+#define KNOWN (BUSY | UNSURE | OWN_ROW)
 #define ALONE (KNOWN | PAUSED | OTHER)
 
 /* The whole truth. Numbers are stable and leave gaps (tests/unit/engine/group/test_decision.c tries
@@ -30,6 +33,12 @@ static const struct decision_row rows[] = {
     /* id  needs                    bars                                            order             server               why */
     { 10, BUSY,                     0,                                              DECISION_WAIT,   DECISION_NOBODY,     "one order at a time: the one under way must end or time out first" },
     { 12, UNSURE,                   BUSY,                                           DECISION_WAIT,   DECISION_NOBODY,     "all servers are asked before anything is done" },
+    { 13, DECISION_LEASE_FREE,      BUSY | UNSURE,                                  DECISION_ADOPT,  DECISION_THAT_ONE,   "the lease has expired and nobody else has taken it, so the active node takes it again" },
+    { 14, DECISION_LEASE_UNUSED,    BUSY | UNSURE,                                  DECISION_RELEASE, DECISION_THAT_ONE,   "this node has stopped the service and still has the lease, so it gives the lease back" },
+    { 15, DECISION_UNPROVEN,        BUSY | UNSURE,                                  DECISION_STOP,   DECISION_THAT_ONE,   "the service was on this node and is not seen any more; a stop proves that nothing is left" },
+    { 16, DECISION_FAILED_STOP,     BUSY | UNSURE,                                  DECISION_TELL,   DECISION_THAT_ONE,   "a stop has failed; Baton tries it again every 30 s" },
+    { 17, DECISION_STARTING,        BUSY | UNSURE,                                  DECISION_WAIT,   DECISION_THAT_ONE,   "a resource is starting; Baton waits until its timeout" },
+    { 18, DECISION_UPKEEP,          BUSY | UNSURE,                                  DECISION_REPAIR, DECISION_THAT_ONE,   "nothing else is to be done, so Baton repairs what this node needs to serve" },
     { 20, SERVES | OTHER,           KNOWN | FENCEABLE,                              DECISION_STOP,   DECISION_OTHER_ONE,  "the service also runs on another server; Baton stops it there, even in a pause" },
     { 21, OTHER | FENCEABLE,        KNOWN | OUT,                                    DECISION_FENCE,  DECISION_IN_THE_WAY, "the service may run twice, and Baton can't see or stop one of the servers" },
     { 22, UNSEEN | OTHER,           KNOWN | PAUSED | FENCEABLE,                     DECISION_STOP,   DECISION_OTHER_ONE,  "the holder may still serve, so Baton stops the service on the other server" },
@@ -82,18 +91,28 @@ static const struct {
               "one could serve then"},
     {"ask", "the group has failover=\"ask\", the next server is not the one that served last, and "
             "no person has said yes"},
+    {"unproven", "a node that is not to serve shows all resources as stopped, but is not clear"},
+    {"failed-stop", "the node that is to be stopped failed to stop a moment ago"},
+    {"starting", "a resource of the active node is starting, and its timeout has not passed"},
+    {"upkeep", "the policy has a remediation that may run on any node, and no other row acts"},
+    {"lease-free", "among peers: this node may still serve, but the lease is free"},
+    {"lease-unused", "among peers: this node has a lease that it has given up"},
 };
 
 static const char *const order_names[DECISION_ORDERS] = {
-    [DECISION_WAIT] = "wait",   [DECISION_TELL] = "tell",   [DECISION_ADOPT] = "adopt",
-    [DECISION_STOP] = "stop",   [DECISION_START] = "start", [DECISION_REPAIR] = "repair",
-    [DECISION_FENCE] = "fence",
+    [DECISION_WAIT] = "wait",   [DECISION_TELL] = "tell",       [DECISION_ADOPT] = "adopt",
+    [DECISION_STOP] = "stop",   [DECISION_START] = "start",     [DECISION_REPAIR] = "repair",
+    [DECISION_FENCE] = "fence", [DECISION_RELEASE] = "release",
 };
 
 static const char *const server_names[DECISION_SERVERS] = {
-    [DECISION_NOBODY] = "",           [DECISION_HOLDER] = "holder",
-    [DECISION_NEXT] = "next",         [DECISION_OTHER_ONE] = "other",
-    [DECISION_HIDDEN_ONE] = "hidden", [DECISION_IN_THE_WAY] = "in the way",
+    [DECISION_NOBODY] = "",
+    [DECISION_HOLDER] = "holder",
+    [DECISION_NEXT] = "next",
+    [DECISION_OTHER_ONE] = "other",
+    [DECISION_HIDDEN_ONE] = "hidden",
+    [DECISION_IN_THE_WAY] = "in the way",
+    [DECISION_THAT_ONE] = "that node",
 };
 
 const struct decision_row *decision_rows(size_t *count)
@@ -110,6 +129,7 @@ static bool is_one_bit(unsigned set)
 bool decision_possible(unsigned set)
 {
     return is_one_bit(set & (SERVES | PART | OUT | UNSEEN)) &&
+           ((set & OWN_ROW) == 0 || is_one_bit(set & OWN_ROW)) &&
            ((set & OTHERS) == 0 || (set & OTHER) != 0) &&
            ((set & AWAY) == 0 || (set & READY) != 0) && ((set & ASK) == 0 || (set & AWAY) != 0) &&
            ((set & REPAIRABLE) == 0 || (set & (SERVES | PART)) != 0) &&

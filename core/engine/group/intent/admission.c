@@ -1,5 +1,5 @@
 /* May it be moved, or a remedy be tried? What stands against it, in words. Changes nothing. */
-#include "internal.h"
+#include "engine/group/internal.h"
 
 /* The best node to move to: fit, not holding, in order of preference. A peer that did not agree to
  * the last move comes last. */
@@ -8,9 +8,9 @@ int admission_best_target(const struct group *g, int except)
     int i, declined = GROUP_NOBODY;
 
     for (i = 0; i < g->n_nodes; i++) {
-        if (i != except && g->node[i].fit == GROUP_YES &&
-            (g->peers == NULL || i == g->peers->self || g->peers->alive[i])) {
-            if (!peer_has_declined(g, i)) {
+        if (i != except && g->node[i].fit == GROUP_YES) {
+            if (i == g->holder || g->holder == GROUP_NOBODY ||
+                g->owner->admit(g, i, false, NULL) == BATON_OK) {
                 return i;
             }
             declined = declined == GROUP_NOBODY ? i : declined;
@@ -19,15 +19,14 @@ int admission_best_target(const struct group *g, int except)
     return declined;
 }
 
-enum baton_err group_admit_move(const struct group *g, bool by_operator, struct baton_error *error)
+enum baton_err admit_state(const struct group *g, bool by_operator, struct baton_error *error)
 {
-    const struct group_plan *plan = &g->plan[0];
 
     if (g->paused) {
         return baton_fail(error, BATON_REFUSED, "the group is paused: %s", g->paused_why);
     }
     if (hold_is_fault(g->hold) || g->hold == GROUP_HOLD_TWO_SERVE ||
-        (g->hold != GROUP_HOLD_NONE && !by_operator)) {
+        (g->hold == GROUP_HOLD_ASK && !by_operator)) {
         return baton_fail(
             error, BATON_REFUSED, "the group is on hold (%s): %s", group_hold_name(g->hold),
             g->hold_why);
@@ -37,17 +36,69 @@ enum baton_err group_admit_move(const struct group *g, bool by_operator, struct 
             error, BATON_REFUSED,
             "Baton is still starting and does not know yet which server serves");
     }
-    if (plan->kind != GROUP_PLAN_NONE) {
-        return baton_fail(
-            error, BATON_REFUSED, "a %s %s %s is under way", group_plan_name(plan->kind),
-            plan->kind == GROUP_PLAN_REMEDY ? "of" : "to", group_node_name(g, plan->target));
+    return BATON_OK;
+}
+
+enum baton_err group_admit_move(const struct group *g, bool by_operator, struct baton_error *error)
+{
+    if (admit_state(g, by_operator, error) != BATON_OK) {
+        return BATON_REFUSED;
     }
-    if (g->plan[1].kind != GROUP_PLAN_NONE) {
+    if (g->intent.kind != GROUP_PLAN_NONE) {
         return baton_fail(
-            error, BATON_REFUSED, "%s is being stopped because it serves without the baton",
-            group_node_name(g, g->plan[1].target));
+            error, BATON_REFUSED, "a %s to %s is under way", group_plan_name(g->intent.kind),
+            group_node_name(g, g->intent.target));
+    }
+    if (!operation_gives_way(g)) {
+        return baton_fail(
+            error, BATON_REFUSED, "the operation \"%s\" on %s is under way",
+            decision_order_name(g->operation.row->order), group_node_name(g, g->operation.node));
     }
     return BATON_OK;
+}
+
+/* An operator has a failed stop tried again at once. */
+enum baton_err admit_intent(
+    const struct group *g, struct group_intent intent, struct baton_error *error)
+{
+    const struct group_node *target = &g->node[intent.target];
+    const struct decision_row *row;
+    struct situation_facts facts;
+    struct situation now;
+    int node;
+
+    if (g->owner->admit(g, intent.target, intent.by_operator, error) != BATON_OK) {
+        return BATON_REFUSED;
+    }
+    facts_gather(g, &intent, &now);
+    for (int i = 0; intent.by_operator && i < g->n_nodes; i++) {
+        now.server[i].stop_rests = false;
+        now.stuck = GROUP_NOBODY;
+    }
+    row = facts_find_row(&now, &facts);
+    if (decision_acts(row) && facts.server[DECISION_NEXT] == intent.target) {
+        return BATON_OK;
+    }
+    node = row->order == DECISION_TELL   ? facts.server[row->server]
+           : target->listener[0] != '\0' ? intent.target
+                                         : now.stuck;
+    if (node != GROUP_NOBODY) {
+        return baton_fail(
+            error, BATON_REFUSED, "%s is not confirmed stopped: %s", g->node[node].name,
+            node_unseen_why(g, node));
+    }
+    if (!now.server[intent.target].seen) {
+        return baton_fail(
+            error, BATON_REFUSED, "%s can't be reached: %s", target->name,
+            node_unseen_why(g, intent.target));
+    }
+    if (g->now_ms < g->recovery_ms) {
+        return baton_fail(
+            error, BATON_REFUSED,
+            "a requirement has failed on all nodes, so nothing is stopped for %lld s more",
+            seconds_until(g, g->recovery_ms));
+    }
+    return baton_fail(error, BATON_REFUSED, "%s", row->why);
 }
 
 int64_t group_start_rest_ms(int fails)
@@ -65,16 +116,6 @@ static enum baton_err may_start(const struct group *g, int node, struct baton_er
             "%s is not tried for %lld s more: %d %s to it in a row failed while starting", n->name,
             seconds_until(g, n->start_rest_ms), n->start_fails,
             n->start_fails == 1 ? "move" : "moves");
-    }
-    for (int i = 0; n->forgetful && i < g->n_nodes; i++) {
-        const struct group_node *other = &g->node[i];
-
-        if (!other->forgetful && other->start_fails == 0 && facts_seen(g, i) &&
-            other->state == FSM_STANDBY) {
-            return baton_fail(
-                error, BATON_REFUSED, "%s can't remember the last grant, so %s goes first", n->name,
-                other->name);
-        }
     }
     return BATON_OK;
 }
@@ -101,7 +142,7 @@ int64_t group_kept_ms(const struct group *group)
  * failed it does not serve, and may be left at once, unless the policy gave up the other server for
  * the same reason a moment ago, and that one is not seen well since: then the probe may be wrong.
  */
-enum baton_err admit_leaving(const struct group *g, int to, struct baton_error *error)
+static enum baton_err admit_leaving(const struct group *g, int to, struct baton_error *error)
 {
     int64_t until_ms = group_kept_ms(g);
     bool well = g->holder != GROUP_NOBODY && node_is_well(g, g->holder);
@@ -109,8 +150,7 @@ enum baton_err admit_leaving(const struct group *g, int to, struct baton_error *
     if (!well && until_ms > g->moved_ms + GROUP_NO_BETTER_MS) {
         until_ms = g->moved_ms + GROUP_NO_BETTER_MS;
     }
-    if (g->holder == GROUP_NOBODY || g->node[g->holder].serving != GROUP_YES ||
-        g->now_ms >= until_ms ||
+    if (g->holder == GROUP_NOBODY || !node_is_up(g, g->holder) || g->now_ms >= until_ms ||
         (!well &&
          (g->node[g->holder].proven || !g->node[to].given_up || facts_own(g, to) == GROUP_YES))) {
         return BATON_OK;
@@ -120,22 +160,6 @@ enum baton_err admit_leaving(const struct group *g, int to, struct baton_error *
         "after %d unplanned moves within a day the service stays on %s for %lld s more; `baton "
         "failover %s` moves it at once",
         group_moves(g), g->node[g->holder].name, seconds_until(g, until_ms), g->name);
-}
-
-/* While a start may go on there whose end nobody saw, the holder can't be confirmed out: stopped
- * now, it would leave nobody who serves until then. */
-enum baton_err admit_stop(const struct group *g, struct baton_error *error)
-{
-    const struct group_node *holder = g->holder == GROUP_NOBODY ? NULL : &g->node[g->holder];
-
-    if (holder == NULL || holder->serving != GROUP_YES || g->now_ms >= holder->start_until_ms) {
-        return BATON_OK;
-    }
-    return baton_fail(
-        error, BATON_REFUSED,
-        "an interrupted start may still be running on %s, and could not be stopped for certain; "
-        "try again in %lld s",
-        holder->name, seconds_until(g, holder->start_until_ms));
 }
 
 static enum baton_err may_promote(const struct group *g, int node, struct baton_error *error)
@@ -172,7 +196,7 @@ static enum baton_err may_reclaim(const struct group *g, int node, struct baton_
             seconds_until(g, g->rest_until_ms));
     }
     if (alert_may_reclaim(g, node, error) != BATON_OK ||
-        admit_leaving(g, node, error) != BATON_OK || admit_stop(g, error) != BATON_OK) {
+        admit_leaving(g, node, error) != BATON_OK) {
         return BATON_REFUSED;
     }
     return may_start(g, node, error);
@@ -193,7 +217,7 @@ static bool is_last_choice(const struct group *g, int node)
         admission_best_target(g, g->holder) != GROUP_NOBODY) {
         return false;
     }
-    facts_gather(g, &now);
+    facts_gather(g, &g->intent, &now);
     return there->seen && !there->lacks && !there->maintenance &&
            (!now.server[g->holder].serves ||
             (facts_own(g, g->holder) == GROUP_NO && facts_own(g, node) != GROUP_NO));
@@ -206,9 +230,10 @@ enum baton_err group_may(
     const struct fsm_row *row;
     struct baton_error refused;
     enum baton_err err;
+    enum group_plan_kind kind = event == FSM_PROMOTE ? GROUP_PLAN_FAILOVER : GROUP_PLAN_FAILBACK;
     bool last;
 
-    err = group->peers != NULL ? peer_decides(group, node, error) : BATON_OK;
+    err = group->owner->decides(group, node, error);
     if (err == BATON_OK) {
         err = group_admit_move(group, false, error);
     }
@@ -226,10 +251,8 @@ enum baton_err group_may(
         err = event == FSM_PROMOTE ? may_promote(group, node, error)
                                    : may_reclaim(group, node, error);
     }
-    if (err == BATON_OK && group->peers != NULL) {
-        err = peer_may(group, node, error);
-    } else if (err == BATON_OK && !group->shadow) {
-        err = decide_may_move(group, node, false, error);
+    if (err == BATON_OK && !group->shadow) {
+        err = admit_intent(group, (struct group_intent){kind, node, false}, error);
     }
     if (err != BATON_OK) {
         return err;
@@ -242,8 +265,7 @@ enum baton_err group_may(
     if (err != BATON_OK) {
         return baton_fail(error, err, "%s: %s", n->name, refused.text);
     }
-    if (shadow_reported(
-            group, event == FSM_PROMOTE ? GROUP_PLAN_FAILOVER : GROUP_PLAN_FAILBACK, node, 0)) {
+    if (shadow_reported(group, kind, node, 0)) {
         return baton_fail(
             error, BATON_REFUSED, "in shadow nothing is moved; this was already reported");
     }
@@ -260,7 +282,7 @@ enum baton_err group_may_remedy(
     if (err != BATON_OK) {
         return err;
     }
-    if (!peer_is_self(group, node)) {
+    if (!group->node[node].managed) {
         return baton_fail(error, BATON_REFUSED, "%s is managed by its own Baton", n->name);
     }
     if (node != group->holder && !rules->on_any) {
@@ -277,12 +299,39 @@ enum baton_err group_may_remedy(
             error, BATON_REFUSED, "%s was tried %d times on %s within %lld s", rules->action.name,
             n->remedy_tries[remedy], n->name, (long long)(rules->within_ms / 1000));
     }
-    if (node == group->holder && decide_repair(group)->order != DECISION_REPAIR) {
-        return baton_fail(error, BATON_REFUSED, "%s", decide_repair(group)->why);
+    if (group->operation.row != NULL && (node != group->holder || operation_is_on(group, node))) {
+        return baton_fail(error, BATON_REFUSED, "another remediation is under way");
     }
     if (shadow_reported(group, GROUP_PLAN_REMEDY, node, remedy)) {
         return baton_fail(
             error, BATON_REFUSED, "in shadow nothing is tried; this was already reported");
+    }
+    return BATON_OK;
+}
+
+/* Nothing is stopped that could not be started again, and no start is given up for a restart. */
+enum baton_err admit_repair(const struct group *g, struct baton_error *error)
+{
+    const struct group_remedy_rules *rules = &g->rules.remedy[g->repair.remedy];
+    int node = g->repair.node;
+    const struct decision_row *row;
+    struct situation_facts facts;
+    struct situation now;
+
+    facts_gather(g, &g->intent, &now);
+    row = facts_find_row(&now, &facts);
+    if (row->order != DECISION_REPAIR) {
+        return baton_fail(error, BATON_REFUSED, "%s", row->why);
+    }
+    if (node == g->holder && !rules->requirement &&
+        (facts.set & (DECISION_HIDDEN | DECISION_OTHER)) != 0) {
+        return baton_fail(error, BATON_REFUSED, "another node may run the service");
+    }
+    if (rules->restarts &&
+        (now.server[node].lacks || belief_find(g, node, GROUP_RESOURCE_STARTING) >= 0)) {
+        return baton_fail(
+            error, BATON_REFUSED, "a requirement has failed on %s, or a resource is still starting",
+            g->node[node].name);
     }
     return BATON_OK;
 }

@@ -1,12 +1,7 @@
 /* Among peers: what the lease store says of who may serve, as the table of decisions wants it. Each
  * Baton acts on its own server only. Of the others it knows what their Batons publish, and that
  * whoever has no lease has stopped. */
-#include "internal.h"
-
-static const struct group_node *self_of(const struct group *g)
-{
-    return &g->node[g->peers->self];
-}
+#include "engine/group/owner/lease.h"
 
 /* The store names this node, and nothing that we asked for may still take the baton away. */
 bool peer_is_named(const struct group *g)
@@ -16,21 +11,18 @@ bool peer_is_named(const struct group *g)
     return p->mine && p->epoch > p->given_epoch && g->now_ms < p->lease_ms;
 }
 
-/* The service runs here: it was seen, or was not seen stopped since the baton was lost. */
+/* After a restart the first status is awaited: the service may be adopted. */
 static bool runs_here(const struct group *g)
 {
-    const struct group_node *n = self_of(g);
-
-    return n->serving == GROUP_YES || (g->peers->evict_owed && !n->confirmed_out);
+    return self_of(g)->belief == GROUP_MAY_RUN &&
+           (g->peers->lost || self_of(g)->serving_seen_ms > 0);
 }
 
 /* It is being asked for, by one who serves already. That is for a moment only. */
 static bool is_being_taken_up(const struct group *g)
 {
-    const struct group_plan *plan = &g->plan[0];
-
-    return plan->kind == GROUP_PLAN_RESTORE && plan->steps[0].kind == GROUP_STEP_GRANT &&
-           g->now_ms - plan->began_ms <= g->rules.look_deadline_ms;
+    return operation_is(g, DECISION_ADOPT) &&
+           g->now_ms - g->operation.began_ms <= g->rules.look_deadline_ms;
 }
 
 /* The baton is free, and no other node takes it while this one's lease stands, by which they see
@@ -49,7 +41,7 @@ bool peer_goes_on(const struct group *g)
 {
     const struct group_peers *p = g->peers;
 
-    if (!is_free(g) || p->evict_owed || self_of(g)->serving != GROUP_YES ||
+    if (!is_free(g) || p->lost || self_of(g)->serving != GROUP_YES ||
         g->hold == GROUP_HOLD_FROZEN || g->hold == GROUP_HOLD_EPOCH) {
         return false;
     }
@@ -63,9 +55,9 @@ bool peer_goes_on(const struct group *g)
 static bool is_coming_in(const struct group *g)
 {
     const struct group_peers *p = g->peers;
-    bool may_be_ours = !g->recorded.known || g->recorded.holder == p->self;
+    bool may_be_ours = !p->has_journal || p->held_before;
 
-    if (p->evict_owed || g->now_ms - g->born_ms >= g->rules.settle_ms) {
+    if (p->lost || g->now_ms - g->born_ms >= g->rules.settle_ms) {
         return false;
     }
     if (!p->has_snapshot) {
@@ -86,14 +78,7 @@ bool peer_has_no_right(const struct group *g)
 
 static bool is_being_stopped(const struct group *g)
 {
-    const struct group_plan *plan = &g->plan[0];
-
-    for (int i = 0; plan->kind != GROUP_PLAN_NONE && i <= plan->step && i < plan->n_steps; i++) {
-        if (plan->steps[i].kind == GROUP_STEP_STOP) {
-            return true;
-        }
-    }
-    return false;
+    return operation_is(g, DECISION_STOP) && g->operation.step.node == g->peers->self;
 }
 
 /* One failing probe is not enough, unless it is made for the holder alone: if IMAP or the disk's
@@ -120,9 +105,8 @@ bool group_serves_here(const struct group *group, int64_t now_ms)
 {
     const struct group_node *n = self_of(group);
 
-    return group->holder == group->peers->self && now_ms < group->peers->stop_at_ms &&
-           n->may_serve && n->serving != GROUP_NO && !answers_nobody(group) &&
-           !is_being_stopped(group);
+    return group->holder == group->peers->self && now_ms < group->peers->stop_at_ms && n->met &&
+           n->whole && !answers_nobody(group) && !is_being_stopped(group);
 }
 
 /* ---- Whose turn it is ---- */
@@ -131,11 +115,11 @@ static bool is_candidate(const struct group *g, int node)
 {
     const struct group_peers *p = g->peers;
 
-    if (!p->alive[node] || p->rests[node] || hold_is_fault((enum group_hold)p->hold[node])) {
+    if (!g->node[node].alive || p->rests[node] || hold_is_fault((enum group_hold)p->hold[node])) {
         return false;
     }
     return g->node[node].fit == GROUP_YES || (g->node[node].fit == GROUP_UNSURE &&
-                                              !p->was_held); /* not judged yet, at a cold start */
+                                              !g->was_owned); /* not judged yet, at a cold start */
 }
 
 /* Would another node take the baton if it were free? */
@@ -165,7 +149,7 @@ int64_t peer_turn_ms(const struct group *g)
     bool fit = g->node[p->self].fit == GROUP_YES;
     int i;
 
-    if (!p->was_held) {
+    if (!g->was_owned) {
         int64_t ready_ms = peer_cold_ms(g);
 
         ready_ms =
@@ -190,68 +174,68 @@ bool peer_waits_to_begin(const struct group *g)
                                     g->now_ms - g->born_ms < g->rules.settle_ms);
 }
 
-/* Another node that holds the baton is looked after by its own Baton; so is one that serves while
- * the baton is free, and takes it up. */
-static void describe_other(const struct group *g, int node, struct situation *now)
+/* A peer that owns the group is looked after by its own Baton. Another one that may run a resource
+ * blocks a start, but not the one for which it has just passed the lease: its report comes later.
+ */
+static void describe_other(
+    const struct group *g, const struct group_intent *intent, int node, struct situation *now)
 {
     const struct group_peers *p = g->peers;
     const struct group_node *n = &g->node[node];
     struct situation_server *s = &now->server[node];
-    bool holds = now->holder == node, lacks = s->lacks;
-    bool free = now->holder == GROUP_NOBODY && !now->elsewhere && !runs_here(g);
+    bool lacks = s->lacks;
 
-    *s = (struct situation_server){
-        .confirmed_out = true, .lacks = true, .badly = n->fit != GROUP_YES};
-    if (holds) { /* paused and stopped: somebody has the service in hand */
-        s->confirmed_out = false;
+    *s = (struct situation_server){.clear = true, .lacks = true, .badly = n->fit != GROUP_YES};
+    if (now->holder == node) {
+        s->clear = false;
         s->seen = true;
-        s->serves = !(p->alive[node] && n->serving == GROUP_NO && n->state == FSM_DEGRADED);
-    } else if (free && p->alive[node] && n->serving == GROUP_YES) {
-        s->confirmed_out = false;
-        s->seen = true;
+        s->serves = !(n->alive && n->serving == GROUP_NO && n->state == FSM_DEGRADED);
     } else if (now->holder == p->self) {
-        bool ordered = g->plan[0].by_operator && g->plan[0].target == node;
-
-        s->seen = p->alive[node];
-        s->rests = (p->rests[node] || peer_has_declined(g, node)) && !ordered;
-        s->lacks = lacks || peer_can_move(g, node, NULL) != BATON_OK;
+        s->clear = n->belief != GROUP_MAY_RUN || (now->target == p->self && node == p->passed_by);
+        s->seen = n->alive && s->clear;
+        s->lacks =
+            lacks ||
+            peer_admit(g, node, intent->by_operator && intent->target == node, NULL) != BATON_OK;
+    } else if (now->holder == GROUP_NOBODY && !now->elsewhere && !runs_here(g)) {
+        s->clear = n->belief != GROUP_MAY_RUN;
     }
 }
 
-void peer_gather(const struct group *g, struct situation *now)
+void peer_describe(const struct group *g, const struct group_intent *intent, struct situation *now)
 {
     const struct group_peers *p = g->peers;
     struct situation_server *self = &now->server[p->self];
-    bool begins = g->holder != p->self && peer_is_named(g);
-    bool holds = g->holder == p->self || begins;
-    int i;
+    bool owns = g->holder == p->self, wanted = intent->kind != GROUP_PLAN_NONE;
+    bool may_ask = g->now_ms >= p->retry_ms && g->now_ms < p->lease_ms &&
+                   (p->mine || p->holder == GROUP_NOBODY) && g->hold != GROUP_HOLD_JOURNAL;
 
-    now->holder = holds                                                       ? p->self
-                  : p->has_snapshot && p->holder >= 0 && p->holder != p->self ? p->holder
-                                                                              : GROUP_NOBODY;
+    now->may_fence = false;
     now->elsewhere =
         now->holder == GROUP_NOBODY && !(is_free(g) && (!runs_here(g) || peer_goes_on(g)));
-    for (i = 0; i < g->n_nodes; i++) {
+    for (int i = 0; i < g->n_nodes; i++) {
         if (i != p->self) {
-            describe_other(g, i, now);
+            describe_other(g, intent, i, now);
         }
     }
-    self->seen = true;
-    if (begins) {
-        self->confirmed_out = self->rests = self->lacks = self->maintenance = false;
-        now->target = p->self;
-        now->asks = false; /* the baton is granted already */
-        now->unsure = peer_waits_to_begin(g);
-        now->paused = now->paused && !p->passed; /* that was begun before the pause */
-    } else if (!holds) {
-        self->confirmed_out = !runs_here(g);
+    self->seen = self->seen || self_of(g)->listener[0] == '\0';
+    if (owns) {
+        self->lease_free = may_ask && !wanted && !p->mine && !self->clear;
+        if (wanted && intent->target == p->self && p->passed) { /* The last owner has chosen. */
+            self->rests = self->lacks = false;
+        }
+    } else {
+        self->clear = !runs_here(g);
         self->lacks = self->lacks || now->holder != GROUP_NOBODY || now->elsewhere ||
-                      peer_can_move(g, p->self, NULL) != BATON_OK ||
-                      (g->plan[0].kind == GROUP_PLAN_NONE && peer_turn_ms(g) > g->now_ms);
+                      peer_admit(g, p->self, wanted, NULL) != BATON_OK;
+        self->lease_unused = may_ask && p->mine && p->epoch <= p->given_epoch &&
+                             p->epoch == g->epoch && group_is_clear(self_of(g));
     }
     if (peer_has_no_right(g)) {
-        now->paused = g->paused && !p->evict_owed && now->holder != GROUP_NOBODY;
-    } else if (!begins) {
-        now->unsure = g->phase == GROUP_SETTLING || (!holds && runs_here(g) && !peer_goes_on(g));
+        now->unsure = false;
+        now->paused = g->paused && !p->lost && now->holder != GROUP_NOBODY;
+        now->stuck = GROUP_NOBODY;
+    } else if (!owns) {
+        now->unsure =
+            now->unsure || peer_is_named(g) || (runs_here(g) && !(peer_goes_on(g) && may_ask));
     }
 }

@@ -9,7 +9,7 @@
 #ifndef BATON_ENGINE_GROUP_SITUATION_H
 #define BATON_ENGINE_GROUP_SITUATION_H
 
-#include "engine/group/decision.h"
+#include "engine/group/decision/decision.h"
 #include "engine/group/rules.h"
 
 struct situation_server {
@@ -17,12 +17,17 @@ struct situation_server {
     bool serves; /* all parts are up there, and clients are answered */
     bool wavers; /* it has begun to answer badly, but too few times in a row to count */
     bool badly;  /* the policy finds it unfit */
-    bool confirmed_out;
+    bool clear;
     bool silent;      /* it has answered nothing for so long that it may be fenced */
     bool rests;       /* starts there failed, and the next one is not due yet */
     bool maintenance; /* an operator has taken it out for maintenance */
     bool lacks;       /* something is missing there that the policy needs for a start */
     int fails;        /* starts in a row that failed */
+    bool stopped;     /* its status shows all resources as stopped */
+    bool stop_rests;  /* a stop has failed, and the next one is not due yet */
+    bool starting;    /* a resource is starting, within its timeout */
+    bool upkeep;      /* the policy has a remediation for it that may run on any node */
+    bool lease_free, lease_unused; /* see the facts of these names */
 };
 
 struct situation {

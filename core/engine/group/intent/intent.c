@@ -1,0 +1,131 @@
+/* The intent: the node to which the service is to move. It is a fact for the decision table, and
+ * lasts until that node serves or the table leads elsewhere. */
+#include "engine/group/internal.h"
+
+#define RESUMED "batond was restarted during this move"
+
+bool intent_is_planned(const struct group *g)
+{
+    return move_is_planned(g->intent.kind);
+}
+
+bool intent_involves(const struct group *g, int node)
+{
+    return g->intent.kind != GROUP_PLAN_NONE && (node == g->intent.target || node == g->holder);
+}
+
+/* Takes the target to FailingOver or FailingBack. Whether it may was checked at the admission. */
+static void enter_state(struct group *g, struct group_effects *fx, const char *why)
+{
+    int target = g->intent.target;
+    const struct group_node *n = &g->node[target];
+    bool back = g->intent.kind == GROUP_PLAN_FAILBACK;
+
+    if (!n->managed || g->shadow) {
+        return;
+    }
+    if (n->state == FSM_UNKNOWN && target == g->holder) {
+        node_transit(g, fx, target, FSM_RESUMED, back ? FSM_PLANNED_BACK : 0, why);
+    } else {
+        node_transit(
+            g, fx, target, back && n->state == FSM_STANDBY ? FSM_RECLAIM : FSM_PROMOTE,
+            FSM_IDLE | FSM_HOLDER_GONE | FSM_PREFERRED | FSM_REACHABLE | FSM_FORCED, why);
+    }
+}
+
+void intent_set(
+    struct group *g, struct group_effects *fx, struct group_intent intent, const char *why)
+{
+    operation_abort(g, fx, why);
+    g->intent = intent;
+    enter_state(g, fx, why);
+    move_begin(g, fx, intent.kind, intent.target, why);
+}
+
+void intent_load(struct group *g, const struct group_open_move *open)
+{
+    if (group_is_handover((enum group_plan_kind)open->kind) && open->target != GROUP_NOBODY &&
+        !g->shadow) {
+        g->intent = (struct group_intent){(enum group_plan_kind)open->kind, open->target,
+                                          open->by_operator};
+        g->pause_at_ms = g->now_ms + GROUP_FINISH_MS;
+        move_init(g, g->intent.kind, open->target, RESUMED);
+        g->move.id = open->id;
+    }
+}
+
+/* The reason of the policy may be over. It proposes the move again if it is not. */
+void intent_resume(struct group *g, struct group_effects *fx)
+{
+    if (g->intent.kind == GROUP_PLAN_NONE) {
+        return;
+    }
+    if (!g->intent.by_operator && g->holder != GROUP_NOBODY && g->holder != g->intent.target &&
+        node_is_up(g, g->holder)) {
+        intent_end(g, fx, false, RESUMED ", before anything was stopped");
+    } else {
+        node_follow(g, fx, g->intent.target);
+        enter_state(g, fx, RESUMED);
+    }
+}
+
+void intent_end(struct group *g, struct group_effects *fx, bool fulfilled, const char *why)
+{
+    if (g->intent.kind == GROUP_PLAN_NONE) {
+        return;
+    }
+    if (!fulfilled && intent_is_planned(g) && !g->shadow) {
+        g->rest_until_ms = g->now_ms + GROUP_REST_MS;
+    }
+    g->intent = (struct group_intent){GROUP_PLAN_NONE};
+    move_end(g, fx, fulfilled, why);
+    if (g->holder != GROUP_NOBODY) {
+        g->node[g->holder].abandoned = !facts_seen(g, g->holder);
+        node_judge(g, g->holder);
+    }
+}
+
+static void format_obstacle(
+    const struct group *g, const struct decision_row *row, int node, char why[GROUP_TEXT_MAX])
+{
+    int target = g->intent.target;
+
+    if (g->holder != GROUP_NOBODY && facts_stuck(g, g->holder)) {
+        text_copy(why, GROUP_TEXT_MAX, g->node[g->holder].stop_error);
+    } else if (row->order == DECISION_TELL) {
+        effects_text(
+            why, GROUP_TEXT_MAX, "%s is not confirmed stopped: %s", g->node[node].name,
+            node_unseen_why(g, node));
+    } else if (!facts_seen(g, target)) {
+        effects_text(
+            why, GROUP_TEXT_MAX, "%s can't be reached: %s", g->node[target].name,
+            node_unseen_why(g, target));
+    } else {
+        effects_text(
+            why, GROUP_TEXT_MAX, "%s",
+            hold_is_fault(g->hold)   ? g->hold_why
+            : facts_lacks(g, target) ? g->node[target].fit_why
+                                     : row->why);
+    }
+}
+
+void intent_review(
+    struct group *g, struct group_effects *fx, const struct decision_row *row,
+    const struct situation_facts *facts)
+{
+    int target = g->intent.target, node = facts->server[row->server];
+    char why[GROUP_TEXT_MAX];
+
+    if (g->intent.kind == GROUP_PLAN_NONE || row->needs == DECISION_UNSURE ||
+        row->needs == DECISION_STARTING) {
+        return;
+    }
+    if (g->holder == target && (!g->node[target].managed || node_is_up(g, target))) {
+        intent_end(g, fx, true, row->why);
+    } else if (
+        !decision_acts(row) || facts->server[DECISION_NEXT] != target ||
+        (row->order == DECISION_ADOPT && node != target)) {
+        format_obstacle(g, row, node, why);
+        intent_end(g, fx, false, why);
+    }
+}

@@ -1,0 +1,456 @@
+/* An operation: the steps that one row of the decision table orders on one node.
+ *
+ *   stop     [ask] [prepare] (stop [kill])... status [sync]
+ *   start    [grant] (stop [kill])... start...    the stops go back to the first broken resource
+ *   repair   status, then as start; or the policy's action
+ *   fence    power... (status of the next node, fence)...
+ *   adopt    grant
+ *   release  release
+ *
+ * An operation that fails undoes nothing: the table is asked again. */
+#include "internal.h"
+
+#include <assert.h>
+
+bool operation_is(const struct group *g, enum decision_order order)
+{
+    return g->operation.row != NULL && g->operation.row->order == order;
+}
+
+bool operation_is_on(const struct group *g, int node)
+{
+    return g->operation.row != NULL && g->operation.node == node;
+}
+
+bool operation_gives_way(const struct group *g)
+{
+    return g->operation.row == NULL || g->operation.row->needs == DECISION_UPKEEP;
+}
+
+/* ---- The steps ---- */
+
+static void add_step(struct group_operation *op, enum group_step_kind kind, int node, int action)
+{
+    assert(op->count < GROUP_STEPS_MAX);
+    op->list[op->count].kind = (uint8_t)kind;
+    op->list[op->count].node = (uint8_t)node;
+    op->list[op->count++].action = (uint8_t)action;
+}
+
+/* Adds the stops from the last resource back to `first`. */
+static void add_stops(struct group *g, int first)
+{
+    struct group_operation *op = &g->operation;
+
+    for (int pass = 0; pass < 2; pass++) {
+        for (int i = g->rules.n_resources - 1; i >= first; i--) {
+            const struct group_resource_rules *r = &g->rules.resource[i];
+
+            if ((r->stops_first || (r->address && op->kill_after_ms > 0)) == (pass == 0)) {
+                add_step(op, GROUP_STEP_STOP, op->node, i);
+                add_step(op, GROUP_STEP_KILL, op->node, i);
+            }
+        }
+    }
+}
+
+static enum group_resource_state state_of(const struct group *g, int resource)
+{
+    return g->node[g->operation.node].resource[resource].status.state;
+}
+
+/* Can the resource be started while those after it run? */
+static bool is_independent(const struct group *g, int resource)
+{
+    return g->rules.resource[resource].address || !g->rules.resource[resource].exclusive;
+}
+
+/* The first resource that has to be stopped before the list is started; n_resources if none. */
+static int find_broken(const struct group *g)
+{
+    int none = g->rules.n_resources, gap = none;
+
+    for (int i = 0; i < none; i++) {
+        enum group_resource_state state = state_of(g, i);
+
+        if (state == GROUP_RESOURCE_STOPPED) {
+            gap = gap == none && !is_independent(g, i) ? i : gap;
+        } else if (gap != none && !is_independent(g, i)) {
+            return gap;
+        } else if (state == GROUP_RESOURCE_FAILED || state == GROUP_RESOURCE_STOPPING) {
+            return i;
+        }
+    }
+    return none;
+}
+
+/* After a failed stop the list is only started again. */
+static void add_starts(struct group *g)
+{
+    struct group_operation *op = &g->operation;
+    bool runs = g->node[op->node].serving == GROUP_YES;
+    int broken = runs && !facts_stuck(g, op->node) ? find_broken(g) : g->rules.n_resources;
+
+    add_stops(g, broken);
+    for (int i = 0; i < g->rules.n_resources; i++) {
+        if (!runs || i >= broken || state_of(g, i) != GROUP_RESOURCE_RUNNING) {
+            add_step(op, GROUP_STEP_START, op->node, i);
+        }
+    }
+}
+
+/* A lost address is put back first, without a restart: it may be why a probe fails. */
+static void add_repair(struct group *g)
+{
+    struct group_operation *op = &g->operation;
+    int count = op->count;
+    bool only_addresses = true;
+
+    for (int i = 0; i < g->rules.n_resources; i++) {
+        if (state_of(g, i) == GROUP_RESOURCE_STOPPED) {
+            only_addresses = only_addresses && is_independent(g, i);
+            add_step(op, GROUP_STEP_START, op->node, i);
+        }
+    }
+    if (op->count == count || !only_addresses) {
+        op->count = count;
+        add_starts(g);
+    }
+}
+
+static void add_stop_list(struct group *g, bool serves)
+{
+    struct group_operation *op = &g->operation;
+    int target = g->intent.target;
+
+    if (g->intent.kind != GROUP_PLAN_NONE && op->node == g->holder && op->node != target) {
+        if (intent_is_planned(g) && serves) {
+            add_step(op, GROUP_STEP_ASK, target, 0);
+        }
+        if (!g->node[target].managed && (intent_is_planned(g) || serves)) {
+            add_step(op, GROUP_STEP_PREPARE, target, 0);
+        }
+    }
+    add_stops(g, 0);
+    add_step(op, GROUP_STEP_STATUS, op->node, 0);
+}
+
+/* No node is fenced in favour of one that does not answer. */
+static void add_fences(struct group *g, int next)
+{
+    struct group_operation *op = &g->operation;
+
+    for (int i = 0; i < g->rules.n_fences && !g->shadow; i++) {
+        add_step(op, GROUP_STEP_POWER, op->node, i);
+    }
+    for (int i = 0; i < g->rules.n_fences; i++) {
+        if (next != GROUP_NOBODY) {
+            add_step(op, GROUP_STEP_STATUS, next, 0);
+        }
+        add_step(op, GROUP_STEP_FENCE, op->node, i);
+    }
+}
+
+static void load_step(struct group_operation *op)
+{
+    op->step = (struct group_step_state){.kind = op->list[op->cursor].kind,
+                                         .node = op->list[op->cursor].node,
+                                         .action = op->list[op->cursor].action};
+}
+
+void operation_begin(
+    struct group *g, const struct decision_row *row, const struct situation_facts *facts)
+{
+    struct group_operation *op = &g->operation;
+    int node = facts->server[row->server];
+
+    assert(op->row == NULL);
+    *op = (struct group_operation){.row = row,
+                                   .node = node,
+                                   .epoch = g->epoch,
+                                   .began_ms = g->now_ms,
+                                   .kill_after_ms = g->owner->kill_after_ms(g)};
+    switch (row->order) {
+    case DECISION_STOP:
+        add_stop_list(g, (facts->set & DECISION_SERVES) != 0);
+        break;
+    case DECISION_START:
+        if (node != g->holder) {
+            add_step(op, GROUP_STEP_GRANT, node, 0);
+        }
+        if (g->node[node].managed) {
+            add_starts(g);
+        }
+        break;
+    case DECISION_REPAIR:
+        op->start_ms = g->rules.remedy[g->repair.remedy].action.deadline_ms;
+        add_step(
+            op, g->rules.remedy[g->repair.remedy].restarts ? GROUP_STEP_STATUS : GROUP_STEP_REMEDY,
+            node, g->repair.remedy);
+        break;
+    case DECISION_FENCE:
+        add_fences(g, facts->server[DECISION_NEXT]);
+        break;
+    default:
+        assert(decision_acts(row));
+        add_step(op, row->order == DECISION_ADOPT ? GROUP_STEP_GRANT : GROUP_STEP_RELEASE, node, 0);
+    }
+    assert(op->count > 0);
+    load_step(op);
+}
+
+/* ---- The end ---- */
+
+/* What Baton has stopped or failed to start counts at once. After a repair the policy decides. */
+static void end_operation(struct group *g, struct group_effects *fx, bool done, const char *why)
+{
+    struct group_operation *op = &g->operation;
+    struct group_node *n = &g->node[op->node];
+
+    if (!operation_gives_way(g)) {
+        n->failing_ms = operation_is(g, DECISION_REPAIR) && !n->whole ? g->now_ms : 0;
+    }
+    op->row = NULL;
+    if (g->intent.kind == GROUP_PLAN_NONE) {
+        move_end(g, fx, done, why);
+    }
+    if (n->managed && !group_is_clear(n)) {
+        effects_look(fx, op->node);
+    }
+    node_judge(g, op->node);
+}
+
+/* The intent can't be fulfilled either. */
+static void fail_operation(struct group *g, struct group_effects *fx, const char *why)
+{
+    end_operation(g, fx, false, why);
+    intent_end(g, fx, false, why);
+}
+
+void operation_interrupt(struct group *g, struct group_effects *fx, const char *why)
+{
+    if (g->operation.row != NULL) {
+        step_cancel(g, fx, why);
+        end_operation(g, fx, false, why);
+    }
+}
+
+void operation_abort(struct group *g, struct group_effects *fx, const char *why)
+{
+    operation_interrupt(g, fx, why);
+    intent_end(g, fx, false, why);
+}
+
+static void fail_stop(struct group *g, struct group_effects *fx, const char *why)
+{
+    struct group_node *n = &g->node[g->operation.node];
+
+    n->stop_fails++;
+    n->stop_failed_ms = g->now_ms;
+    SET_TEXT(n->stop_error, why);
+    end_operation(g, fx, false, why);
+}
+
+/* One lost answer is not a failed stop, which would get the node fenced. */
+static void end_unanswered_stop(struct group *g, struct group_effects *fx, const char *why)
+{
+    const struct group_operation *op = &g->operation;
+    struct group_node *n = &g->node[op->node];
+    bool again =
+        n->stop_unanswered_ms != 0 && op->began_ms - n->stop_unanswered_ms < GROUP_STOP_RETRY_MS;
+
+    n->stop_unanswered_ms = g->now_ms;
+    belief_drop_status(g, op->node, op->step.detail);
+    if (again) {
+        fail_stop(g, fx, why);
+    } else {
+        end_operation(g, fx, false, why);
+    }
+}
+
+static void fail_fence(struct group *g, struct group_effects *fx, const char *why)
+{
+    if (g->fence_fails++ == 0 && !g->shadow) {
+        effects_notice(fx, GROUP_NOTICE_HOLD, g->operation.node, "no fence worked: %s", why);
+    }
+    g->fence_ms =
+        g->now_ms + hold_backoff_ms(GROUP_STOP_AGAIN_MS, 2, g->fence_fails, GROUP_AGAIN_MAX_MS);
+    end_operation(g, fx, false, why);
+}
+
+/* The list has no more steps. `last` describes the end of the last one. */
+static void finish_operation(struct group *g, struct group_effects *fx, const char *last)
+{
+    const struct group_operation *op = &g->operation;
+    const struct group_node *n = &g->node[op->node];
+    bool handover = g->intent.kind != GROUP_PLAN_NONE;
+
+    if (operation_is(g, DECISION_FENCE)) {
+        fail_fence(g, fx, last);
+    } else if (op->error[0] != '\0') {
+        fail_stop(g, fx, op->error);
+    } else if (!operation_is(g, DECISION_STOP)) {
+        if (n->managed && op->step.kind != GROUP_STEP_GRANT &&
+            op->step.kind != GROUP_STEP_RELEASE) {
+            node_forget_starting(
+                g, op->node, !handover, handover && g->forced != op->node ? op->began_ms : -1);
+        }
+        end_operation(g, fx, true, last);
+    } else if (n->serving == GROUP_YES) {
+        fail_stop(g, fx, n->serving_why);
+    } else if (n->listener[0] != '\0' || n->stranger || fencing_token_pending(g, op->node)) {
+        end_operation(g, fx, false, node_unseen_why(g, op->node));
+    } else {
+        belief_update(g, fx, op->node, EVIDENCE_STOPPED);
+        end_operation(g, fx, true, last);
+    }
+}
+
+/* ---- What follows from a step ---- */
+
+/* A failed kill halts the list, so that no disk is unmounted under a running process. */
+static void continue_stop(
+    struct group *g, struct group_effects *fx, enum group_outcome outcome, const char *why)
+{
+    struct group_operation *op = &g->operation;
+    const struct group_step_state *step = &op->step;
+    bool is_kill = step->kind == GROUP_STEP_KILL;
+
+    if (outcome == GROUP_OK) {
+        belief_set_resource(g, op->node, step->action, GROUP_RESOURCE_STOPPED, step->detail);
+        op->error[0] = '\0';
+        op->cursor += !is_kill;
+    } else if (outcome == GROUP_UNKNOWN) {
+        end_unanswered_stop(g, fx, why);
+    } else if (!g->rules.resource[step->action].exclusive) {
+        op->cursor++;
+    } else if (!is_kill) {
+        SET_TEXT(op->error, why);
+    } else {
+        op->count = op->cursor + 1;
+        add_step(op, GROUP_STEP_STATUS, op->node, 0);
+    }
+}
+
+static void continue_start(
+    struct group *g, struct group_effects *fx, enum group_outcome outcome, const char *why)
+{
+    const struct group_step_state *step = &g->operation.step;
+    bool slow = outcome == GROUP_FAIL && step_timed_out(g);
+
+    if (outcome == GROUP_OK || (slow && state_of(g, step->action) == GROUP_RESOURCE_RUNNING &&
+                                facts_own(g, step->node) == GROUP_YES)) {
+        belief_set_resource(g, step->node, step->action, GROUP_RESOURCE_RUNNING, step->detail);
+        return;
+    }
+    belief_set_resource(
+        g, step->node, step->action,
+        slow || outcome == GROUP_UNKNOWN ? GROUP_RESOURCE_STARTING : GROUP_RESOURCE_FAILED, why);
+    if (outcome == GROUP_UNKNOWN) {
+        belief_drop_status(g, step->node, step->detail);
+    }
+    g->node[step->node].start_timeouts += slow && g->operation.start_ms == 0;
+    node_start_failed(g, step->node);
+    fail_operation(g, fx, why);
+}
+
+static void continue_status(struct group *g, struct group_effects *fx, const char *why)
+{
+    struct group_operation *op = &g->operation;
+    const struct group_node *n = &g->node[op->node];
+
+    if (operation_is(g, DECISION_FENCE) || op->error[0] != '\0') {
+        return;
+    }
+    if (operation_is(g, DECISION_STOP)) {
+        if (n->serving == GROUP_UNSURE) {
+            end_unanswered_stop(g, fx, why);
+        } else if (n->serving == GROUP_NO && n->has_share) {
+            add_step(op, GROUP_STEP_SYNC, op->node, 0);
+        }
+    } else if (n->serving == GROUP_UNSURE || n->listener[0] != '\0' || n->shutting_down) {
+        end_operation(g, fx, false, why);
+    } else {
+        add_repair(g);
+    }
+}
+
+static void continue_fence(struct group *g, struct group_effects *fx, const char *why)
+{
+    int node = g->operation.node;
+
+    g->fence_fails = 0;
+    for (int i = 0; i < g->rules.n_resources; i++) {
+        belief_set_resource(g, node, i, GROUP_RESOURCE_STOPPED, "fenced");
+    }
+    belief_update(g, fx, node, EVIDENCE_FENCED);
+    belief_drop_status(g, node, "fenced");
+    node_ask_anew(g, node);
+    end_operation(g, fx, true, why);
+}
+
+static void format_end(const struct group *g, enum group_outcome outcome, char why[GROUP_TEXT_MAX])
+{
+    const struct group_step_state *step = &g->operation.step;
+    const char *node = group_node_name(g, step->node);
+    char words[GROUP_TEXT_MAX];
+
+    if (step->kind == GROUP_STEP_ASK && !g->shadow) {
+        effects_text(why, GROUP_TEXT_MAX, "vetoed by a before-move hook: %s", step->detail);
+    } else if (step->kind == GROUP_STEP_PREPARE) {
+        effects_text(
+            why, GROUP_TEXT_MAX, "nothing was stopped, because %s %s to take over: %s%s", node,
+            outcome == GROUP_UNKNOWN ? "did not agree" : "refused", step->detail,
+            outcome == GROUP_UNKNOWN ? ". Check that batond runs there and reaches etcd" : "");
+    } else {
+        effects_text(
+            why, GROUP_TEXT_MAX, "%s on %s: %s",
+            group_step_words(g, step->kind, step->action, words, sizeof words), node, step->detail);
+    }
+}
+
+void operation_continue(struct group *g, struct group_effects *fx, enum group_outcome outcome)
+{
+    struct group_operation *op = &g->operation;
+    char why[GROUP_TEXT_MAX];
+
+    format_end(g, outcome, why);
+    if (op->step.status == GROUP_STEP_SKIPPED) {
+        fail_operation(g, fx, why);
+        return;
+    }
+    switch (op->step.kind) {
+    case GROUP_STEP_STOP:
+    case GROUP_STEP_KILL:
+        continue_stop(g, fx, outcome, why);
+        break;
+    case GROUP_STEP_START:
+        continue_start(g, fx, outcome, why);
+        break;
+    case GROUP_STEP_STATUS:
+        continue_status(g, fx, why);
+        break;
+    case GROUP_STEP_SYNC:
+        if (outcome == GROUP_UNKNOWN) {
+            end_unanswered_stop(g, fx, why);
+        } else if (outcome == GROUP_FAIL) {
+            fail_stop(g, fx, why);
+        }
+        break;
+    case GROUP_STEP_POWER:
+    case GROUP_STEP_FENCE:
+        if (outcome == GROUP_OK) {
+            continue_fence(g, fx, why);
+        }
+        break;
+    default:
+        if (outcome != GROUP_OK) {
+            fail_operation(g, fx, why);
+        }
+    }
+    if (op->row != NULL && ++op->cursor < op->count) {
+        load_step(op);
+    } else if (op->row != NULL) {
+        finish_operation(g, fx, why);
+    }
+}

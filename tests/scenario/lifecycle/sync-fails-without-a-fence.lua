@@ -1,0 +1,12 @@
+-- Writes of server01 may arrive when its link is back, so server02 must not start before then.
+return scenario "the sync fails, and there is no fence" {
+    set { failback = false, share_every = 5, unconfirmed = "hold" },
+    at(50, delay_writes "server01"),
+    at(60, cut("server01", "share")),
+    at(400, mend("server01", "share")),
+    expect.hold("unconfirmed", { from = 120, to = 399 }),
+    expect.not_said("server02 is granted", { to = 399 }),
+    expect.not_said("failover begins", { from = 120, to = 399 }),
+    expect.outage { at_most = 0, from = 470 },
+    ends(600),
+}
