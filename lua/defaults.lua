@@ -445,6 +445,7 @@ function defaults.complete(spec, host)
     end
     merge(spec.probes, list.probes)
     spec.resources, spec.remediation = { table.unpack(list) }, items
+    spec.resources.stop_list = list.todays_stop_list
     spec.unconfirmed, spec.settle = spec.unconfirmed or set.unconfirmed, spec.settle or set.settle
     spec.status_every = spec.status_every or set.every
     spec.look_deadline = spec.look_deadline or set.look_deadline

@@ -374,6 +374,29 @@ local function units_of(spec)
     return units
 end
 
+local MAY_KILL = script_file "preflight/may_kill.sh"
+
+-- A start or a stop needs only the right for the unit itself, so a missing member would show first at a kill.
+local function may_kill(spec)
+    local units = {}
+    for _, r in ipairs(spec.resources or {}) do
+        units[#units + 1] = r.kind == "unit" and r.unit or nil
+    end
+    return #units > 0 and check {
+        name = "guardian", title = "the guardian may stop and kill the units",
+        run = function(node)
+            local result = node:exec { command = remote.shell(MAY_KILL, table.unpack(units)), timeout = 20 }
+            if not result.ok then
+                return remote.unanswered(result)
+            elseif result.out ~= "" then
+                return false, "not in /etc/baton/units:" .. result.out,
+                    ("on %s: printf '%%s\\n'%s >>/etc/baton/units"):format(node.name, result.out)
+            end
+            return true, table.concat(units, ", ")
+        end,
+    }
+end
+
 local function are_entered_by_ssh()
     for _, node in ipairs(group.nodes) do
         if node.transport == "ssh" then
@@ -425,6 +448,7 @@ function preflight.checks(spec, tools)
     if #units > 0 then
         list[#list + 1] = check(autostart(units))
     end
+    list[#list + 1] = group.peers and may_kill(spec) or nil
     if group.share and can_be_reached(spec) then
         list[#list + 1] = check(share(spec, tools))
         if #group.nodes > 1 and not remote.among_peers() then

@@ -593,6 +593,7 @@ return {
     resource_start = function(i, node, seconds) return resources:start(i, node, seconds) end,
     resource_stop = function(i, node, seconds) return resources:stop(i, node, seconds) end,
     resource_kill = function(i, node, seconds) return resources:kill(i, node, seconds) end,
+    stop_list = function(node) return resources:stop_list(node) end,
     sync = function(_, node, seconds) return resources:sync(node, seconds) end,
     act = act,
     status = function(a, node)

@@ -44,6 +44,7 @@ resource.status_timeout = 5
 ---@field stop_timeout? number
 ---@field start_grace? number   seconds after a successful start in which its status may still say stopped or failed
 ---@field address? boolean      clients reach the group through it: if it is lost, it is put back without a restart
+---@field disk? boolean        a file system or volume: the guardian stops it only when all processes are gone
 ---@field exclusive? boolean    false: it may run on two nodes, and its stop is not awaited (true)
 ---@field stops_first? boolean  it is stopped before all others, whatever its place in the list
 ---@field port? integer         a listener on it blocks a start elsewhere; it is probed unless there is a `probe`
@@ -64,6 +65,7 @@ local KEYS = {
     after_stop = "function", start_timeout = "number", stop_timeout = "number", address = "boolean",
     exclusive = "boolean", stops_first = "boolean", port = "number", expect = "string", shared_port = "boolean",
     probe = "table", probes = "table", check = "string", checks = "table", unit = "string", start_grace = "number",
+    disk = "boolean",
 }
 
 -- The fields that every kind accepts from its user.

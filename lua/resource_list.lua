@@ -8,6 +8,7 @@ local resource       = require "resource"
 local shutdown       = require "shutdown"
 local start_record   = require "start_record"
 local status_request = require "status_request"
+local stop_list      = group.peers and require "stop_list"
 
 local resource_list = {}
 
@@ -79,6 +80,7 @@ function resource_list.new(items, host)
     for _, node in ipairs(group.nodes) do
         list.seen[node] = { changed_at = -math.huge }
     end
+    list.todays_stop_list = stop_list and stop_list.format(list, { List.has_writer(list) and group.share or nil })
     return setmetatable(list, List)
 end
 
@@ -133,6 +135,14 @@ function List:shares_on(node)
         end
     end
     return shares
+end
+
+--- What the guardian of a peer must stop: all that may have been started there. Not while the policy is loaded.
+---@param node Node
+---@return string
+function List:stop_list(node)
+    local resources = self:resources_on(node, true)
+    return resources == self and self.todays_stop_list or stop_list.format(resources, self:shares_on(node))
 end
 
 --- Has the probe ever passed, on any node? One that has not may be wrong, and only warns.

@@ -1,9 +1,11 @@
 #include "check/readiness_facts.h"
 
 #include "base/date.h"
+#include "base/stop_list.h"
 #include "check/last_exploration.h"
 #include "check/policy_trial.h"
 #include "live/exec/hooks.h"
+#include "system/guardian/kernel.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -57,6 +59,34 @@ bool readiness_facts_hook_is_simulated(
     return true;
 }
 
+static void check_reset(
+    const struct config *config, const char *stop_list, struct readiness_word *word)
+{
+    bool has_disk = stop_list_has(stop_list, "disk");
+
+    if (config->peers->watchdog != NULL && !kernel_is_own()) {
+        word->outcome = GROUP_FAIL;
+        snprintf(word->detail, sizeof word->detail, "the watchdog is refused: " KERNEL_SHARED_TEXT);
+        snprintf(
+            word->advice, sizeof word->advice,
+            "remove watchdog= from <guardian>, or use a machine with its own kernel");
+    } else if (config->peers->watchdog == NULL && (has_disk || stop_list_has(stop_list, "share"))) {
+        word->outcome = GROUP_FAIL;
+        snprintf(
+            word->detail, sizeof word->detail,
+            "no watchdog resets a server that can't stop the service, so two could write to the %s",
+            has_disk ? "disk" : "share");
+        snprintf(
+            word->advice, sizeof word->advice,
+            "add <guardian watchdog=\"/dev/watchdog\" watchdog-timeout=\"2s\"/> to <peers>; "
+            "without such a device: modprobe softdog; see baton-peers(7)");
+    } else {
+        snprintf(
+            word->detail, sizeof word->detail,
+            "it stops the service before its lease ends, and the next server takes the baton");
+    }
+}
+
 void readiness_facts_fence(
     const struct config *config, const struct policy *policy, struct readiness_word *word)
 {
@@ -65,9 +95,7 @@ void readiness_facts_fence(
 
     word->outcome = GROUP_OK;
     if (config->peers != NULL) {
-        snprintf(
-            word->detail, sizeof word->detail,
-            "it stops the service before its lease ends, and the next server takes the baton");
+        check_reset(config, policy_table(policy)->stop_list, word);
         return;
     }
     if (!rules->fence_unconfirmed) {

@@ -7,8 +7,8 @@
 #include "engine/controller/readiness.h"
 #include "engine/policy/policy.h"
 
-/* READINESS_FENCE: is there something that fences, where the policy wants that? Among peers nobody
- * has to. */
+/* READINESS_FENCE: is there something that fences, where the policy wants that? Among peers, a
+ * group with a disk or a share needs the watchdog. */
 void readiness_facts_fence(
     const struct config *config, const struct policy *policy, struct readiness_word *word);
 

@@ -127,7 +127,6 @@ static void group_fini(struct config_group *group)
     free(group->marks);
     free(group->gateway);
     free(group->policy_file);
-    guardian_free(group);
 }
 
 void config_free(struct config *config)

@@ -102,21 +102,10 @@ struct config_group {
     struct site_origin *origin; /* one for each of `param` */
     int n_nodes;                /* in order of priority, then of the file */
     struct config_node node[GROUP_NODES_MAX];
-    bool ask;       /* failover="ask" */
-    bool enabled;   /* IsEnabled of a failoverConfig.xml, where one is named */
-    int self;       /* among peers: which of the nodes this is, or GROUP_NOBODY: the group is none
-                       of this node's business */
-    int n_guardian; /* among peers: how the guardian stops the service, in order */
-    struct config_command
-        *guardian; /* after these commands the guardian removes the floating address itself */
-};
-
-/* One <stop>: what the guardian runs, without a policy and without a shell. */
-struct config_command {
-    char **argv; /* ends with NULL; the first is a path, or a name to be looked for */
-    int line;
-    int64_t deadline_ms; /* 0: its share of the guardian's time */
-    char *effect; /* what it changes, for the simulator; NULL: all that moves with the baton */
+    bool ask;     /* failover="ask" */
+    bool enabled; /* IsEnabled of a failoverConfig.xml, where one is named */
+    int self;     /* among peers: which of the nodes this is, or GROUP_NOBODY: the group is none
+                     of this node's business */
 };
 
 struct config_secret {

@@ -33,14 +33,6 @@
     <resources><address ip="10.9.0.100/24" interface="eth0"/></resources>
     <gateway address="10.9.0.254"/>
     <policy file="postfix-floating-ip.lua"/>
-    <!-- What the guardian runs, in order; then it takes the address away. No shell: a command is
-         split at blanks, so put an argument with blanks into an <arg>. -->
-    <guardian>
-      <stop command="systemctl stop postfix" deadline="1s" effect="service:postfix.stop"/>
-      <stop command="systemctl kill --signal=SIGKILL">
-        <arg value="postfix@-.service"/>
-      </stop>
-    </guardian>
     <!-- No <ssh/> or <winrm/>: each node's own Baton acts there. -->
     <node name="server01" address="10.9.0.1" priority="1"/>
     <node name="server02" address="10.9.0.2" priority="2"/>

@@ -119,43 +119,6 @@ void peers_read(const struct reader *r, const xmlNode *node)
 
 /* ---- Together --------------------------------------------------------------------------- */
 
-static void check_stops(const struct config *config, struct report *report)
-{
-    int i, j;
-
-    if (config->n_groups > GUARDIAN_GROUPS_MAX) {
-        report_add(
-            report, BATON_LIMIT, config->file, config->peers->line,
-            "a guardian has at most %d groups, and here are %d: remove some", GUARDIAN_GROUPS_MAX,
-            config->n_groups);
-    }
-    for (i = 0; i < config->n_groups; i++) {
-        const struct config_group *group = &config->group[i];
-        int64_t sum_ms = 0;
-
-        if (group->n_guardian == 0 && (group->floating == NULL || group->interface == NULL)) {
-            report_add(
-                report, BATON_INVALID, group->file, group->line,
-                "group \"%s\": how does the guardian stop it? Add <guardian><stop "
-                "command=\"systemctl stop …\"/></guardian>, or an <address> with its interface, "
-                "which it takes away",
-                group->name != NULL ? group->name : "?");
-        }
-        for (j = 0; j < group->n_guardian; j++) {
-            sum_ms += group->guardian[j].deadline_ms;
-        }
-        if (sum_ms > config->peers->times.guardian_ms) {
-            report_add(
-                report, BATON_INVALID, group->file, group->line,
-                "group \"%s\": the deadlines of its <stop>s add up to %g s, more than the %g s "
-                "that the <lease> leaves the guardian: shorten them, or give the guardian more "
-                "time",
-                group->name != NULL ? group->name : "?", (double)sum_ms / 1000,
-                (double)config->peers->times.guardian_ms / 1000);
-        }
-    }
-}
-
 void peers_check(const struct config *config, struct report *report)
 {
     size_t socket_max = sizeof((struct sockaddr_un *)NULL)->sun_path - 1;
@@ -180,8 +143,11 @@ void peers_check(const struct config *config, struct report *report)
             peers->health_port == config->api.port ? "<api>" : "<failsafe>", peers->health_port);
     }
     etcd_check(config, &peers->etcd, report);
-    if (peers->guardian) {
-        check_stops(config, report);
+    if (peers->guardian && config->n_groups > GUARDIAN_GROUPS_MAX) {
+        report_add(
+            report, BATON_LIMIT, config->file, peers->line,
+            "a guardian has at most %d groups, and here are %d: remove some", GUARDIAN_GROUPS_MAX,
+            config->n_groups);
     }
 }
 

@@ -7,9 +7,6 @@
 /* Fill in `config->peers`. */
 void peers_read(const struct reader *r, const xmlNode *node);
 
-/* The <guardian> of a group: how the guardian stops it. */
-void guardian_read(const struct reader *r, const xmlNode *node, struct config_group *group);
-
 /* What <peers> and the groups say together. */
 void peers_check(const struct config *config, struct report *report);
 
@@ -18,6 +15,5 @@ void peers_check(const struct config *config, struct report *report);
 void peers_settle(struct config *config, bool here, const char *self, struct report *report);
 
 void peers_free(struct config_peers *peers);
-void guardian_free(struct config_group *group);
 
 #endif

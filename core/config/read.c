@@ -234,8 +234,6 @@ static void read_group_child(
         read_policy(r, node, group);
     } else if (attribute_element_is(node, "node")) {
         read_node(r, node, group);
-    } else if (attribute_element_is(node, "guardian")) {
-        guardian_read(r, node, group);
     }
 }
 

@@ -294,6 +294,7 @@ struct world_request {
             enum world_guard_op op;
             int64_t until_ms; /* of the world's clock */
             int64_t epoch;
+            const char *stop_list; /* ARM: see base/stop_list.h */
         } guard;
         struct {
             enum world_fencing_token_op op;

@@ -12,7 +12,7 @@ program(baton-runner runner ${CMAKE_INSTALL_LIBEXECDIR}/baton baton_system)
 
 # The guardian links no layer: nothing but libc, and libseccomp for its start.
 program(baton-guardian guardian ${CMAKE_INSTALL_SBINDIR} PkgConfig::SECCOMP)
-foreach(name base/date system/guardian/address system/guardian/protocol system/journald system/socket_activation
-        system/syscall_filter)
+foreach(name base/date base/stop_list system/guardian/address system/guardian/kernel system/guardian/protocol
+        system/journald system/socket_activation system/syscall_filter)
   target_sources(baton-guardian PRIVATE ${PROJECT_SOURCE_DIR}/core/${name}.c)
 endforeach()

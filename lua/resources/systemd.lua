@@ -24,7 +24,7 @@ function systemd.unit(options)
         error('systemd.unit needs the name of a unit: systemd.unit { "postgresql.service" }', 2)
     end
     return resource.new({
-        kind = "unit", name = options.name or unit, system = "linux", unit = unit,
+        kind = "unit", name = options.name or unit, system = "linux", unit = unit, disk = unit:find "%.mount$" and true,
         start = remote.shell(START, unit), stop = remote.shell(STOP, unit), kill = remote.shell(KILL, unit),
         status = remote.shell(STATUS, unit), explain = { command = remote.shell(EXPLAIN, unit), asks = "journal" },
     }, options)

@@ -269,11 +269,3 @@ bool value_prefix(const char *text, const char **wants)
     return text[0] == '/' && made_of(text, "/", LETTERS UPPER DIGITS "._-/", 200) &&
            text[len - 1] != '/' && strstr(text, "//") == NULL;
 }
-
-bool value_command(const char *text, const char **wants)
-{
-    *wants =
-        "a program and its arguments, separated by blanks. There is no shell: quotes and signs "
-        "like | ; & < > $ mean nothing; an argument with a blank in it is an <arg value=\"…\"/>";
-    return text[0] != ' ' && strpbrk(text, "\"'`\\|;&<>$()\t") == NULL;
-}

@@ -20,7 +20,6 @@ bool value_listen(const char *text, const char **wants); /* an address, or all t
 bool value_prefixed(const char *text, const char **wants); /* an address with its prefix length */
 bool value_endpoint(const char *text, const char **wants); /* http(s)://HOST:PORT */
 bool value_prefix(const char *text, const char **wants);   /* of keys in a store */
-bool value_command(const char *text, const char **wants);  /* words, with no shell in mind */
 
 /* Does an endpoint lead to this machine itself? */
 bool value_is_loopback(const char *endpoint);

@@ -178,6 +178,11 @@ struct keeper_guard {
     bool refused;      /* the last request to arm it was refused, not just left unanswered */
     bool silent;
     char detail[256]; /* of the last failure; "" where there is none */
+
+    char *stop_list;       /* NULL: the policy has failed to give one, so nothing is armed */
+    bool stop_list_sent;   /* with an ARM that has not failed */
+    int64_t stop_list_seq; /* of the start record from which it was made; -1: none yet */
+    int64_t stop_list_retry_ms;
 };
 
 struct keeper_consent {
@@ -525,6 +530,7 @@ bool guardian_control_stands(const struct controller *c);
 bool guardian_control_stands_for_service(
     const struct controller *c);                 /* it is armed, where it has to be */
 bool guardian_control_arm(struct controller *c); /* false: there is no proof to arm it with */
+void guardian_control_read_policy(struct controller *c); /* at the start, and after a reload */
 void guardian_control_stop(struct controller *c);
 
 /* peer_consent.c */

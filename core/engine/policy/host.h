@@ -215,6 +215,7 @@ enum host_function {      /* what prelude.lua gives the host, kept in the regist
     HOST_RESOURCE_START,  /* (number from 1, node, seconds) → true|false|nil, detail */
     HOST_RESOURCE_STOP,
     HOST_RESOURCE_KILL,
+    HOST_STOP_LIST, /* (node) → text */
     HOST_SYNC,
     HOST_FUNCTIONS,
 };

@@ -169,6 +169,7 @@ static void run_prelude(lua_State *L)
         [HOST_RESOURCE_START] = "resource_start",
         [HOST_RESOURCE_STOP] = "resource_stop",
         [HOST_RESOURCE_KILL] = "resource_kill",
+        [HOST_STOP_LIST] = "stop_list",
         [HOST_SYNC] = "sync",
     };
     struct policy *policy = host_policy(L);

@@ -98,6 +98,8 @@ struct policy_resource {
 };
 
 struct policy_table {
+    const char *stop_list; /* of today's resources; NULL without peers. See policy_stop_list */
+
     struct policy_resource resource[GROUP_RESOURCES_MAX]; /* as rules.resource[] */
     struct group_rules rules;                             /* probe[i] here names probe[i] below */
     struct policy_probe probe[GROUP_PROBES_MAX];
@@ -170,6 +172,11 @@ enum baton_err policy_guard(
 enum baton_err policy_remedy_when(
     struct policy *policy, int index, int node, struct policy_verdict *verdict,
     struct baton_error *error);
+
+/* With peers: the guardian's stop list (base/stop_list.h) for all that may have been started on
+ * `node`. It never grows during the life of a policy. `*text` is valid until the next verdict. */
+enum baton_err policy_stop_list(
+    struct policy *policy, int node, const char **text, struct baton_error *error);
 
 /* ---- Set-up: what is asked and done outside of the machine ------------------------- */
 

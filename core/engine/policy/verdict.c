@@ -182,6 +182,21 @@ static enum baton_err call(
     return baton_fail(error, failure.code, "%s", failure.text);
 }
 
+enum baton_err policy_stop_list(
+    struct policy *policy, int node, const char **text, struct baton_error *error)
+{
+    enum baton_err err = call(policy, policy->function_ref[HOST_STOP_LIST], node, error);
+
+    if (err != BATON_OK) {
+        return err;
+    }
+    if (lua_type(policy->verdict_co, 1) != LUA_TSTRING) {
+        return baton_fail(error, BATON_INVALID, "%s: the stop list is not a text", policy->file[1]);
+    }
+    *text = lua_tostring(policy->verdict_co, 1);
+    return BATON_OK;
+}
+
 static void take_reason(const struct policy *policy, struct policy_verdict *verdict)
 {
     lua_State *co = policy->verdict_co;

@@ -5,6 +5,8 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 
 struct guard {
     struct live_request head;
@@ -47,7 +49,7 @@ static void say_state(const struct guardian_answer *answer, char *text, size_t s
 }
 
 static void on_live_guard_answer(
-    void *arg, const struct guardian_answer *answer, const char *unwatched)
+    void *arg, const struct guardian_answer *answer, const char *problem)
 {
     struct guard *guard = arg;
     char text[320];
@@ -59,13 +61,12 @@ static void on_live_guard_answer(
     } else if (guard->op == WORLD_GUARD_ASK) {
         result.outcome = answer->state == GUARDIAN_ARMED ? WORLD_OK : WORLD_FAIL;
         result.value = answer->state == GUARDIAN_ARMED ? answer->until_ms : 0;
-        result.refused = result.outcome == WORLD_FAIL && unwatched[0] != 0;
+        result.refused = result.outcome == WORLD_FAIL && problem[0] != 0;
         if (result.refused) {
-            snprintf(
-                text, sizeof text, "not armed, and without the hardware watchdog: %s", unwatched);
+            snprintf(text, sizeof text, "not armed, and %s", problem);
         }
-    } else if (guard->op == WORLD_GUARD_ARM && unwatched[0] != 0) {
-        snprintf(text, sizeof text, "armed, but without the hardware watchdog: %s", unwatched);
+    } else if (guard->op == WORLD_GUARD_ARM && problem[0] != 0) {
+        snprintf(text, sizeof text, "armed, but %s", problem);
     } else {
         result.outcome = WORLD_OK;
     }
@@ -98,6 +99,10 @@ static bool live_guard_start(
     }
     guard->call.request.until_ms = wanted->u.guard.until_ms;
     guard->call.request.epoch = wanted->u.guard.epoch;
+    if (guard->op == WORLD_GUARD_ARM) {
+        guard->call.request.budget_ms = (int32_t)config->peers->times.guardian_ms;
+        guard->call.stop_list = strdup(wanted->u.guard.stop_list);
+    }
     guard->call.answered = on_live_guard_answer;
     guard->call.arg = guard;
     guardian_link_call(live->guard, &guard->call);
@@ -116,6 +121,8 @@ static void live_guard_at_deadline(struct live_request *request, struct world_re
 static void live_guard_stop(struct live_request *request)
 {
     guardian_link_forget(&guard_of(request)->call);
+    free(guard_of(request)->call.stop_list);
+    guard_of(request)->call.stop_list = NULL;
 }
 
 const struct live_kind live_kind_guard = {

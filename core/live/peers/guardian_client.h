@@ -1,7 +1,7 @@
 /* The connection to this node's guardian (system/guardian/protocol.h), one for all groups.
  *
  * Made when it is needed first and kept from then on. Where no guardian listens, one is
- * started, which outlives the daemon. A guardian is told all about the configuration whenever
+ * started, which outlives the daemon. A guardian is told of the watchdog whenever
  * one is connected to; one that is new is armed again as the last one was. Nothing blocks.
  */
 #ifndef BATON_LIVE_PEERS_GUARDIAN_CLIENT_H
@@ -16,15 +16,15 @@
 struct live;
 struct guardian_link;
 
-/* Called once for what was sent, unless it was forgotten before. `unwatched`: "", or why the
- * configured hardware watchdog is not there. Valid during the call. */
-typedef void guard_answer_fn(
-    void *arg, const struct guardian_answer *answer, const char *unwatched);
+/* Called once for what was sent, unless it was forgotten before. `problem`: "", or why this
+ * guardian can't be relied on. Valid during the call. */
+typedef void guard_answer_fn(void *arg, const struct guardian_answer *answer, const char *problem);
 
 /* One ARM, DISARM or ASK that waits for its answer. Lives in the caller's struct. */
 struct guardian_link_call {
     struct guardian_link *link; /* NULL: not under way */
     struct guardian_request request;
+    char *stop_list; /* ARM; the caller owns it */
     bool sent;
     guard_answer_fn *answered;
     void *arg;

@@ -25,8 +25,10 @@ enum link_phase {
 };
 
 struct armed { /* what the guardian was armed with last */
-    char group[GUARDIAN_NAME_MAX];
-    int64_t until_ms, epoch;
+    struct guardian_request request;
+    char *stop_list;
+    bool known; /* the guardian has this stop list, so a renewal need not carry it */
+    bool owed;  /* to a new guardian, whose predecessor has died; too late or not */
 };
 
 struct guardian_link {
@@ -37,13 +39,12 @@ struct guardian_link {
     uint64_t number, setup_number; /* last that was sent; last of the configuration */
     uint64_t instance;             /* of the guardian that was there last; 0: none */
     int64_t logged_fired_ms;       /* the last time it did its work that the log has */
-    bool owes_setup;               /* it could not take all just now */
     struct child *starter;
     int64_t started_ms;
     struct guardian_link_call *calls;
     int n_armed;
     struct armed armed[GUARDIAN_GROUPS_MAX];
-    char unwatched[256];
+    char problem[256];
     char why[256]; /* what is wrong now, said once */
 };
 
@@ -95,12 +96,30 @@ static void hang_up(struct guardian_link *link)
 
 /* ---- Sending ----------------------------------------------------------------------------- */
 
-static bool send_request(struct guardian_link *link, struct guardian_request *request)
+static struct armed *find_armed(struct guardian_link *link, const char *group)
 {
-    size_t size = guardian_request_size(request);
+    for (int i = 0; i < link->n_armed; i++) {
+        if (strcmp(link->armed[i].request.group, group) == 0) {
+            return &link->armed[i];
+        }
+    }
+    return NULL;
+}
 
+static bool send_request(
+    struct guardian_link *link, struct guardian_request *request, char *stop_list)
+{
+    struct armed *armed = stop_list != NULL ? find_armed(link, request->group) : NULL;
+    struct iovec parts[] = {
+        {request, sizeof *request}, {stop_list, stop_list != NULL ? strlen(stop_list) + 1 : 0}};
+    struct msghdr message = {.msg_iov = parts, .msg_iovlen = 2};
+
+    if (armed != NULL) {
+        armed->known = armed->known && strcmp(armed->stop_list, stop_list) == 0;
+        message.msg_iovlen = armed->known ? 1 : 2;
+    }
     request->head.number = ++link->number;
-    if (send(link->fd, request, size, MSG_DONTWAIT | MSG_NOSIGNAL) == (ssize_t)size) {
+    if (sendmsg(link->fd, &message, MSG_DONTWAIT | MSG_NOSIGNAL) > 0) {
         return true;
     }
     if (errno != EAGAIN) {
@@ -113,13 +132,22 @@ static void send_calls(struct guardian_link *link)
 {
     struct guardian_link_call *call;
 
+    for (int i = 0; i < link->n_armed && link->phase == LINK_UP; i++) {
+        struct armed *armed = &link->armed[i];
+
+        if (armed->owed && !send_request(link, &armed->request, armed->stop_list)) {
+            try_later(link, LINK_AGAIN_MS);
+            return;
+        }
+        armed->owed = false;
+    }
     DL_FOREACH(link->calls, call)
     {
         if (link->phase != LINK_UP) {
             return;
         }
         if (!call->sent) {
-            call->sent = send_request(link, &call->request);
+            call->sent = send_request(link, &call->request, call->stop_list);
             if (!call->sent) { /* its queue is full: it is stopped, or very busy */
                 try_later(link, LINK_AGAIN_MS);
                 return;
@@ -128,101 +156,44 @@ static void send_calls(struct guardian_link *link)
     }
 }
 
-_Static_assert(GUARDIAN_FURTHER_MAX == SITE_ADDRESSES_MAX - 1, "the guardian takes all addresses");
-
-static bool fill_setup(
-    const struct config *config, const struct config_group *group, struct guardian_request *request)
-{
-    if (!guardian_request_begin(request, GUARDIAN_SETUP, 0, group->name)) {
-        return false;
-    }
-    request->budget_ms = (int32_t)config->peers->times.guardian_ms;
-    if (group->floating != NULL && group->interface != NULL) {
-        snprintf(request->path, sizeof request->path, "%s", group->floating);
-        snprintf(request->interface, sizeof request->interface, "%s", group->interface);
-        for (int i = 1; i < group->n_addresses; i++) {
-            struct guardian_address *to = &request->further[i - 1];
-
-            snprintf(to->ip, sizeof to->ip, "%s", group->address[i].ip);
-            snprintf(to->interface, sizeof to->interface, "%s", group->address[i].interface);
-        }
-    }
-    for (int i = 0; i < group->n_guardian; i++) {
-        if (!guardian_request_command(
-                request, (const char *const *)group->guardian[i].argv,
-                (int32_t)group->guardian[i].deadline_ms)) {
-            return false;
-        }
-    }
-    return guardian_request_check(request, sizeof *request) == NULL;
-}
-
-/* Hello, the watchdog, each group: what a guardian must know before it can be armed. */
+/* Hello and the watchdog: what a guardian must know before it can be armed. */
 static bool send_configuration(struct guardian_link *link)
 {
     const struct config *config = live_config(link->live);
     struct guardian_request request;
     bool good;
 
-    link->owes_setup = false;
     guardian_request_begin(&request, GUARDIAN_HELLO, 0, "");
-    good = send_request(link, &request);
+    good = send_request(link, &request, NULL);
     guardian_request_begin(&request, GUARDIAN_WATCHDOG, 0, "");
     if (config->peers->watchdog != NULL) {
         snprintf(request.path, sizeof request.path, "%s", config->peers->watchdog);
         request.budget_ms = (int32_t)config->peers->times.watchdog_ms;
     }
-    good = good && send_request(link, &request);
-    for (int i = 0; good && i < config->n_groups; i++) {
-        if (fill_setup(config, &config->group[i], &request)) {
-            good = send_request(link, &request);
-        } else {
-            complain(
-                link,
-                "group %s: its stops can't be given to the guardian, they are too many or too "
-                "long; make a script of them",
-                config->group[i].name);
-        }
-    }
+    good = good && send_request(link, &request, NULL);
     link->setup_number = link->number;
     return good;
 }
 
 /* ---- Its answers ------------------------------------------------------------------------- */
 
-static void guard_link_remember(struct guardian_link *link, const struct guardian_request *request)
+static void record_answer(
+    struct guardian_link *link, const struct guardian_link_call *call, bool done)
 {
-    struct armed *armed = NULL;
+    struct armed *armed = find_armed(link, call->request.group);
 
-    for (int i = 0; i < link->n_armed; i++) {
-        if (strcmp(link->armed[i].group, request->group) == 0) {
-            armed = &link->armed[i];
-        }
+    if (call->request.head.op == GUARDIAN_ASK) {
+        return;
     }
-    if (request->head.op == GUARDIAN_DISARM && armed != NULL) {
+    if (armed != NULL && !done) {
+        armed->known = false;
+    } else if (armed != NULL) {
+        free(armed->stop_list);
         *armed = link->armed[--link->n_armed];
-    } else if (request->head.op == GUARDIAN_ARM) {
-        if (armed == NULL && link->n_armed < GUARDIAN_GROUPS_MAX) {
-            armed = &link->armed[link->n_armed++];
-        }
-        if (armed != NULL) {
-            memcpy(armed->group, request->group, sizeof armed->group);
-            armed->until_ms = request->until_ms;
-            armed->epoch = request->epoch;
-        }
     }
-}
-
-/* Its predecessor has died: this one goes on for it, too late or not. */
-static void arm_again(struct guardian_link *link)
-{
-    for (int i = 0; i < link->n_armed && link->fd >= 0; i++) {
-        struct guardian_request request;
-
-        guardian_request_begin(&request, GUARDIAN_ARM, 0, link->armed[i].group);
-        request.until_ms = link->armed[i].until_ms;
-        request.epoch = link->armed[i].epoch;
-        send_request(link, &request);
+    if (done && call->request.head.op == GUARDIAN_ARM && link->n_armed < GUARDIAN_GROUPS_MAX) {
+        link->armed[link->n_armed++] = (struct armed){
+            .request = call->request, .stop_list = strdup(call->stop_list), .known = true};
     }
 }
 
@@ -233,11 +204,9 @@ static void take_call(struct guardian_link *link, const struct guardian_answer *
     DL_FOREACH(link->calls, call)
     {
         if (call->sent && call->request.head.number == answer->head.number) {
-            if (answer->word == GUARDIAN_DONE) {
-                guard_link_remember(link, &call->request);
-            }
+            record_answer(link, call, answer->word == GUARDIAN_DONE);
             guardian_link_forget(call);
-            call->answered(call->arg, answer, link->unwatched);
+            call->answered(call->arg, answer, link->problem);
             return;
         }
     }
@@ -248,15 +217,19 @@ static void take_setup_answer(struct guardian_link *link, const struct guardian_
     bool refused = answer->word == GUARDIAN_REFUSED;
 
     if (answer->head.op == GUARDIAN_WATCHDOG) {
-        snprintf(link->unwatched, sizeof link->unwatched, "%s", refused ? answer->text : "");
+        link->problem[0] = 0;
+        if (refused) {
+            snprintf(
+                link->problem, sizeof link->problem, "without the hardware watchdog: %.200s",
+                answer->text);
+        } else if (answer->uid != geteuid()) {
+            snprintf(
+                link->problem, sizeof link->problem,
+                "it runs as another user than batond and may be unable to stop the resources; give "
+                "baton-guardian.service the drop-in of batond.service");
+        }
         if (answer->text[0] != 0) {
             complain(link, "hardware watchdog: %s", answer->text);
-        }
-    } else if (answer->head.op == GUARDIAN_SETUP && refused) {
-        if (answer->state == GUARDIAN_FIRING) {
-            link->owes_setup = true; /* told again with the next call */
-        } else {
-            complain(link, "the guardian does not take the stops of a group: %s", answer->text);
         }
     }
     if (answer->head.number == link->setup_number && link->phase == LINK_TELLING) {
@@ -267,7 +240,10 @@ static void take_setup_answer(struct guardian_link *link, const struct guardian_
         link->instance = answer->instance;
         if (new) {
             tell_log(link, WORLD_INFO, "connected to a new guardian");
-            arm_again(link);
+        }
+        for (int i = 0; i < link->n_armed; i++) {
+            link->armed[i].known = false;
+            link->armed[i].owed = link->armed[i].owed || new;
         }
         send_calls(link);
     }
@@ -302,8 +278,7 @@ static void take_answer(struct guardian_link *link, const void *message, size_t 
         return;
     }
     tell_fired(link, answer);
-    if (answer->head.op == GUARDIAN_HELLO || answer->head.op == GUARDIAN_WATCHDOG ||
-        answer->head.op == GUARDIAN_SETUP) {
+    if (answer->head.op == GUARDIAN_HELLO || answer->head.op == GUARDIAN_WATCHDOG) {
         take_setup_answer(link, answer);
     } else {
         take_call(link, answer);
@@ -462,6 +437,9 @@ void guardian_link_free(struct guardian_link *link)
     while (link->calls != NULL) {
         guardian_link_forget(link->calls);
     }
+    for (int i = 0; i < link->n_armed; i++) {
+        free(link->armed[i].stop_list);
+    }
     child_stop(link->starter);
     event_free(link->readable);
     event_free(link->again);
@@ -487,9 +465,6 @@ void guardian_link_call(struct guardian_link *link, struct guardian_link_call *c
     call->link = link;
     call->sent = false;
     DL_APPEND(link->calls, call);
-    if (link->phase == LINK_UP && link->owes_setup) {
-        guardian_link_send(link);
-    }
     if (link->phase == LINK_UP) {
         send_calls(link);
     } else if (link->phase == LINK_AWAY && !event_pending(link->again, EV_TIMEOUT, NULL)) {

@@ -5,9 +5,10 @@
 #include "check/loader.h"
 #include "check/policy_trial.h"
 #include "config/config.h"
-#include "programs/batond/guardian_check.h"
+#include "system/guardian/kernel.h"
 #include "system/privileges.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -48,6 +49,23 @@ static void on_found(void *arg, const char *file, int line, const char *text)
 {
     clear_progress(arg);
     fprintf(stderr, "%s:%d: warning: %s\n", file, line, text);
+}
+
+/* The device is not opened, which would start it. */
+static void check_watchdog(const struct config *config)
+{
+    const char *device = config->peers != NULL ? config->peers->watchdog : NULL;
+    bool is_missing = device != NULL && access(device, F_OK) != 0;
+
+    if (is_missing || (device != NULL && !kernel_is_own())) {
+        fprintf(
+            stderr,
+            "%s:%d: warning: <guardian>: watchdog %s: %s. Without it this node takes no baton: "
+            "%sremove it here\n",
+            config->file, config->peers->line, device,
+            is_missing ? strerror(errno) : KERNEL_SHARED_TEXT,
+            is_missing ? "load its driver, or " : "");
+    }
 }
 
 static void on_progress(void *arg, const struct explore_progress *progress)
@@ -218,7 +236,7 @@ enum baton_err check_run(
         check.n_enabled += is_wanted(&check, &config->group[i]);
     }
     if (for_reload || node == NULL) { /* else it may be another machine's */
-        guardian_check_commands(config, on_found, &check);
+        check_watchdog(config);
     }
     if (!for_reload && config->user == NULL) {
         look_as_service(file, node);

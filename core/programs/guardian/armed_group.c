@@ -1,20 +1,28 @@
-/* What is armed, and stopping it when its time has come. */
+/* What is armed, and stopping it when its time has come: remove the addresses, stop, kill if the
+ * stop fails or has used a third of the budget, and sync the share. Until all that has succeeded,
+ * watchdog.c counts down to the reset. */
 #include "programs/guardian/internal.h"
 #include "system/guardian/address.h"
 
 #include <errno.h>
 #include <inttypes.h>
 #include <signal.h>
+#include <stdio.h>
 #include <string.h>
-#include <sys/wait.h>
+#include <sys/mman.h>
 #include <syslog.h>
+#include <unistd.h>
 
-#define GUARDED_ADDRESS_MS 100 /* of the budget, kept for the address */
+/* A late kill is better than none, so an attempt may exceed its budget by so much. */
+#define OVERTIME_MS 3000
+
+static const char *const stage_names[] = {
+    [STAGE_STOP] = "stop", [STAGE_KILL] = "kill", [STAGE_SYNC] = "sync"};
 
 struct guarded_group *armed_group_find(struct guardian *g, const char *name)
 {
     for (int i = 0; i < g->n_guarded; i++) {
-        if (strcmp(g->guarded[i].setup.group, name) == 0) {
+        if (strcmp(g->guarded[i].name, name) == 0) {
             return &g->guarded[i];
         }
     }
@@ -48,73 +56,73 @@ bool armed_group_any_firing(const struct guardian *g)
 
 /* ---- Requests ------------------------------------------------------------------------- */
 
-/* A free place, or that of a group which the present daemon does not have any more. */
-static struct guarded_group *guarded_new(struct guardian *g)
+/* A free place, or that of a group which is not armed. */
+static struct guarded_group *find_place(struct guardian *g)
 {
     if (g->n_guarded < GUARDIAN_GROUPS_MAX) {
-        return &g->guarded[g->n_guarded++];
+        char *memory =
+            mmap(NULL, STOP_LIST_MAX, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+
+        if (memory != MAP_FAILED) {
+            g->guarded[g->n_guarded].stop_list = memory;
+            return &g->guarded[g->n_guarded++];
+        }
     }
     for (int i = 0; i < g->n_guarded; i++) {
-        if (g->guarded[i].connection != g->connection && is_quiet(&g->guarded[i])) {
+        if (is_quiet(&g->guarded[i])) {
             return &g->guarded[i];
         }
     }
     return NULL;
 }
 
-const char *armed_group_setup(struct guardian *g, const struct guardian_request *request)
+struct guarded_group *armed_group_add(struct guardian *g, const char *name)
 {
-    struct guarded_group *guarded = armed_group_find(g, request->group);
+    struct guarded_group *guarded = find_place(g);
 
-    if (guarded == NULL) {
-        guarded = guarded_new(g);
-        if (guarded == NULL) {
-            return "too many groups for one guardian";
-        }
-        *guarded = (struct guarded_group){.state = GUARDIAN_DISARMED};
-    } else if (guarded->state == GUARDIAN_FIRING) {
-        return "it is stopping the service with the earlier settings; try again later";
+    if (guarded != NULL) {
+        *guarded =
+            (struct guarded_group){.stop_list = guarded->stop_list, .state = GUARDIAN_DISARMED};
+        guarded->stop_list[0] = 0;
+        snprintf(guarded->name, sizeof guarded->name, "%s", name);
     }
-    guarded->setup = *request;
-    guarded->connection = g->connection;
-    return NULL;
-}
-
-/* The same addresses; without one, the same commands. */
-static bool guards_the_same(const struct guardian_request *a, const struct guardian_request *b)
-{
-    if (a->path[0] != 0 || b->path[0] != 0) {
-        return strcmp(a->path, b->path) == 0 &&
-               memcmp(a->further, b->further, sizeof a->further) == 0;
-    }
-    return a->n_commands == b->n_commands &&
-           memcmp(a->command, b->command, (size_t)a->n_commands * sizeof a->command[0]) == 0;
+    return guarded;
 }
 
 /* A group that was renamed holds its baton under the new name now. The lease of the old name is not
- * renewed any more, and that is no reason to stop the service. */
+ * renewed any more, and that is no reason to stop the same resources. */
 static void release_old_name(struct guardian *g, const struct guarded_group *guarded)
 {
     for (int i = 0; i < g->n_guarded; i++) {
         struct guarded_group *old = &g->guarded[i];
 
         if (old->connection != g->connection && old->state == GUARDIAN_ARMED && old != guarded &&
-            guards_the_same(&old->setup, &guarded->setup)) {
+            strcmp(old->stop_list, guarded->stop_list) == 0) {
             old->state = GUARDIAN_DISARMED;
         }
     }
 }
 
 const char *armed_group_arm(
-    struct guardian *g, const struct guardian_request *request, int64_t now_ms)
+    struct guardian *g, const struct guardian_request *request, const char *stop_list,
+    int64_t now_ms)
 {
     struct guarded_group *guarded = armed_group_find(g, request->group);
 
+    if (guarded == NULL && stop_list == NULL) {
+        return "it has no stop list for this group";
+    }
+    guarded = guarded != NULL ? guarded : armed_group_add(g, request->group);
     if (guarded == NULL) {
-        return "it has no stop commands for this group";
+        return "too many groups for one guardian, or no memory for another one";
     }
     if (guarded->state == GUARDIAN_FIRING) {
         return "too late: it is stopping the service";
+    }
+    if (stop_list != NULL) {
+        memcpy(guarded->stop_list, stop_list, strlen(stop_list) + 1);
+        guarded->budget_ms = request->budget_ms;
+        guarded->connection = g->connection;
     }
     guarded->state = GUARDIAN_ARMED;
     guarded->until_ms = request->until_ms;
@@ -131,7 +139,7 @@ const char *armed_group_disarm(struct guardian *g, const struct guardian_request
     struct guarded_group *guarded = armed_group_find(g, request->group);
 
     if (guarded == NULL) {
-        return "it does not know this group";
+        return NULL;
     }
     if (guarded->state == GUARDIAN_FIRING) {
         return "too late: it is stopping the service";
@@ -144,106 +152,121 @@ const char *armed_group_disarm(struct guardian *g, const struct guardian_request
 
 /* ---- Stopping it ---------------------------------------------------------------------- */
 
-static void take_address(
-    struct guardian *g, struct guarded_group *guarded, const char *address, const char *interface)
-{
-    const char *name = guarded->setup.group;
-    bool removed = false;
-    int failed;
+/* Logs a line about the group. */
+#define log_alert(g, guarded, format, ...)                                                         \
+    logger_write(g, (guarded)->name, LOG_ALERT, "group %s: " format, (guarded)->name, __VA_ARGS__)
 
-    if (address[0] == 0) {
-        return;
-    }
-    failed = address_remove(address, interface, &removed);
-    if (failed != 0) {
-        guarded->n_failed++;
-        logger_write(
-            g, guarded->setup.group, LOG_ALERT, "group %s: %s can't be removed from %s: %s", name,
-            address, interface, strerrordesc_np(failed));
-    } else {
-        logger_write(
-            g, guarded->setup.group, LOG_ALERT, "group %s: %s %s %s", name, address,
-            removed ? "removed from" : "was not on", interface);
+static void remove_addresses(struct guardian *g, struct guarded_group *guarded)
+{
+    struct stop_list_line line;
+
+    guarded->address_remains = false;
+    for (const char *at = guarded->stop_list; stop_list_read_line(&at, &line);) {
+        const char *interface;
+        bool removed = false;
+        int failed;
+
+        if (strcmp(line.key, "address") != 0) {
+            continue;
+        }
+        interface = guardian_address_split(line.value);
+        failed = address_remove(line.value, interface, &removed);
+        if (failed != 0) {
+            guarded->address_remains = true;
+            log_alert(
+                g, guarded, "%s can't be removed from %s: %s", line.value, interface,
+                strerrordesc_np(failed));
+        } else {
+            log_alert(
+                g, guarded, "%s %s %s", line.value, removed ? "removed from" : "was not on",
+                interface);
+        }
     }
 }
 
-static void guarded_finish(struct guardian *g, struct guarded_group *guarded, int64_t now_ms)
+static void finish_attempt(
+    struct guardian *g, struct guarded_group *guarded, bool stopped, int64_t now_ms)
 {
-    int left = guarded->setup.n_commands - guarded->command;
-
-    if (left > 0) {
-        guarded->n_failed += left;
-        logger_write(
-            g, guarded->setup.group, LOG_ALERT, "group %s: no time is left for %d of %d commands",
-            guarded->setup.group, left, guarded->setup.n_commands);
-    }
-    take_address(g, guarded, guarded->setup.path, guarded->setup.interface);
-    for (int i = 0; i < GUARDIAN_FURTHER_MAX; i++) {
-        take_address(g, guarded, guarded->setup.further[i].ip, guarded->setup.further[i].interface);
-    }
     guarded->over_ms = now_ms;
-    if (guarded->n_failed == 0) {
+    if (stopped && !guarded->address_remains) {
         guarded->state = GUARDIAN_FIRED;
-        logger_write(
-            g, guarded->setup.group, LOG_ALERT,
-            "group %s: the service is stopped, after %" PRId64 " ms", guarded->setup.group,
-            now_ms - guarded->fired_ms);
+        log_alert(
+            g, guarded, "the service is stopped, after %" PRId64 " ms%s",
+            now_ms - guarded->fired_ms,
+            now_ms - guarded->fired_ms > guarded->budget_ms
+                ? "; that is longer than guardian= of <lease> allows"
+                : "");
         return;
     }
     guarded->state = GUARDIAN_FAILED;
-    guarded->again_ms = now_ms + GUARDIAN_AGAIN_MS;
-    logger_write(
-        g, guarded->setup.group, LOG_ALERT,
-        "group %s: %d of its stops failed, the service may still run; next try in %d s%s",
-        guarded->setup.group, guarded->n_failed, GUARDIAN_AGAIN_MS / 1000,
+    guarded->again_ms = now_ms + STOP_LIST_RETRY_MS;
+    log_alert(
+        g, guarded, "the service may still run or write; next try in %d s%s",
+        STOP_LIST_RETRY_MS / 1000,
         g->watchdog.fd >= 0 ? ", and the hardware watchdog is not fed until it succeeds" : "");
 }
 
-/* Start the next command that can be started, or finish. */
-static void guarded_go_on(struct guardian *g, struct guarded_group *guarded, int64_t now_ms)
+/* Logs how the stage has ended, with the beginning of its stderr, and closes that. */
+static void close_stage(struct guardian *g, struct guarded_group *guarded, const char *outcome)
 {
-    while (guarded->command < guarded->setup.n_commands && now_ms < guarded->budget_due_ms) {
-        const struct guardian_command *command = &guarded->setup.command[guarded->command];
-        int64_t left_ms = guarded->budget_due_ms - now_ms;
-        int64_t share_ms = left_ms / (guarded->setup.n_commands - guarded->command);
+    char errors[256] = "";
 
-        if (command->deadline_ms > 0) {
-            share_ms = command->deadline_ms < left_ms ? command->deadline_ms : left_ms;
+    if (guarded->errors >= 0) {
+        ssize_t n = pread(guarded->errors, errors, sizeof errors - 1, 0);
+
+        for (ssize_t i = 0; i < n; i++) {
+            errors[i] = (unsigned char)errors[i] < ' ' ? ' ' : errors[i];
         }
-        guarded->pid = stop_command_run(g, guarded, command);
-        if (guarded->pid > 0) {
-            guarded->began_ms = now_ms;
-            guarded->command_due_ms = now_ms + share_ms;
-            return;
-        }
-        guarded->pid = 0;
-        guarded->n_failed++;
-        logger_write(
-            g, guarded->setup.group, LOG_ALERT, "group %s: %.200s can't be started: %s",
-            guarded->setup.group, command->text, strerrordesc_np(errno));
-        guarded->command++;
+        close(guarded->errors);
     }
-    guarded_finish(g, guarded, now_ms);
+    log_alert(
+        g, guarded, "%s: %s%s%s", stage_names[guarded->stage], outcome, errors[0] != 0 ? ": " : "",
+        errors);
+}
+
+static void begin_stage(
+    struct guardian *g, struct guarded_group *guarded, enum stop_stage stage, int64_t now_ms)
+{
+    guarded->stage = stage;
+    guarded->errors = memfd_create("stderr", MFD_CLOEXEC);
+    guarded->pid = stop_command_run(g, guarded, stage_names[stage]);
+    if (guarded->pid < 0) {
+        close_stage(g, guarded, strerrordesc_np(errno));
+        finish_attempt(g, guarded, false, now_ms);
+    }
+}
+
+static void advance_stage(
+    struct guardian *g, struct guarded_group *guarded, bool succeeded, int64_t now_ms)
+{
+    if (!succeeded && guarded->stage == STAGE_STOP) {
+        begin_stage(g, guarded, STAGE_KILL, now_ms);
+    } else if (
+        succeeded && guarded->stage != STAGE_SYNC && stop_list_has(guarded->stop_list, "share")) {
+        begin_stage(g, guarded, STAGE_SYNC, now_ms);
+    } else {
+        finish_attempt(g, guarded, succeeded, now_ms);
+    }
 }
 
 static void fire(struct guardian *g, struct guarded_group *guarded, int64_t now_ms)
 {
-    int64_t budget_ms = guarded->setup.budget_ms;
-    int64_t kept_ms = budget_ms / 10 < GUARDED_ADDRESS_MS ? budget_ms / 10 : GUARDED_ADDRESS_MS;
-
     if (guarded->state == GUARDIAN_ARMED) {
         guarded->fired_ms = now_ms;
-        logger_write(
-            g, guarded->setup.group, LOG_ALERT,
-            "group %s: batond has been silent for longer than its lease allows (epoch %" PRId64
-            ", %" PRId64 " ms past), so the guardian stops the service",
-            guarded->setup.group, guarded->epoch, now_ms - guarded->until_ms);
+        log_alert(
+            g, guarded,
+            "the lease was not renewed in time (epoch %" PRId64 ", %" PRId64
+            " ms past), so the guardian stops the service",
+            guarded->epoch, now_ms - guarded->until_ms);
     }
     guarded->state = GUARDIAN_FIRING;
-    guarded->n_failed = 0;
-    guarded->command = 0;
-    guarded->budget_due_ms = now_ms + budget_ms - kept_ms;
-    guarded_go_on(g, guarded, now_ms);
+    guarded->began_ms = now_ms;
+    remove_addresses(g, guarded);
+    if (stop_list_script(guarded->stop_list)[0] == 0) {
+        finish_attempt(g, guarded, true, now_ms);
+    } else {
+        begin_stage(g, guarded, STAGE_STOP, now_ms);
+    }
 }
 
 int64_t armed_group_due_ms(const struct guarded_group *guarded)
@@ -252,7 +275,9 @@ int64_t armed_group_due_ms(const struct guarded_group *guarded)
     case GUARDIAN_ARMED:
         return guarded->until_ms;
     case GUARDIAN_FIRING:
-        return guarded->command_due_ms;
+        return guarded->began_ms + (guarded->stage == STAGE_STOP
+                                        ? guarded->budget_ms / 3
+                                        : guarded->budget_ms + OVERTIME_MS);
     case GUARDIAN_FAILED:
         return guarded->again_ms;
     default:
@@ -271,44 +296,16 @@ void armed_group_tick(struct guardian *g, struct guarded_group *guarded, int64_t
     }
     /* Not waited for: one that hangs in the kernel does not die by this. */
     kill(-guarded->pid, SIGKILL);
-    guarded->pid = 0;
-    guarded->n_failed++;
-    logger_write(
-        g, guarded->setup.group, LOG_ALERT, "group %s: %.200s was killed after %" PRId64 " ms",
-        guarded->setup.group, guarded->setup.command[guarded->command].text,
-        now_ms - guarded->began_ms);
-    guarded->command++;
-    guarded_go_on(g, guarded, now_ms);
-}
-
-static void guarded_ended(
-    struct guardian *g, struct guarded_group *guarded, int status, int64_t now_ms)
-{
-    const char *text = guarded->setup.command[guarded->command].text;
-    int64_t took_ms = now_ms - guarded->began_ms;
-
-    guarded->pid = 0;
-    guarded->n_failed += status != 0;
-    if (WIFSIGNALED(status)) {
-        logger_write(
-            g, guarded->setup.group, LOG_ALERT,
-            "group %s: %.200s died of signal %d after %" PRId64 " ms", guarded->setup.group, text,
-            WTERMSIG(status), took_ms);
-    } else {
-        logger_write(
-            g, guarded->setup.group, LOG_ALERT,
-            "group %s: %.200s ended with %d after %" PRId64 " ms", guarded->setup.group, text,
-            WEXITSTATUS(status), took_ms);
-    }
-    guarded->command++;
-    guarded_go_on(g, guarded, now_ms);
+    close_stage(g, guarded, "timed out");
+    advance_stage(g, guarded, false, now_ms);
 }
 
 void armed_group_reaped(struct guardian *g, pid_t pid, int status, int64_t now_ms)
 {
     for (int i = 0; i < g->n_guarded; i++) {
         if (g->guarded[i].state == GUARDIAN_FIRING && g->guarded[i].pid == pid) {
-            guarded_ended(g, &g->guarded[i], status, now_ms);
+            close_stage(g, &g->guarded[i], status == 0 ? "done" : "failed");
+            advance_stage(g, &g->guarded[i], status == 0, now_ms);
             return;
         }
     }

@@ -1,9 +1,10 @@
 /* The guardian's own parts. Protocol.h says what it is for.
  *
- * One thread, one loop. After the start it allocates nothing, and never waits for a disk, a child
- * or the daemon: a line of its log goes to a process of its own that may wait, a command is
- * forked (a vfork would hold it until a disk that hangs has given the program), sockets don't
- * block. The clock is CLOCK_BOOTTIME in ms: a machine that slept has let its leases run out.
+ * One thread, one loop. After the start it allocates only the stop list of a new group, and never
+ * waits for a disk, a child or the daemon: a line of its log goes to a process of its own that may
+ * wait, a command is forked (a vfork would hold it until a disk that hangs has given the program),
+ * sockets don't block. The clock is CLOCK_BOOTTIME in ms: a machine that slept has let its leases
+ * run out.
  */
 #ifndef BATON_PROGRAMS_GUARDIAN_INTERNAL_H
 #define BATON_PROGRAMS_GUARDIAN_INTERNAL_H
@@ -15,25 +16,31 @@
 #include <sys/types.h>
 
 #define GUARDIAN_NEVER_MS INT64_MAX
-#define GUARDIAN_AGAIN_MS 3000 /* a stop that failed is tried again after that */
 
 struct guardian;
 
+enum stop_stage {
+    STAGE_STOP,
+    STAGE_KILL,
+    STAGE_SYNC,
+};
+
 /* One group that is watched over. */
 struct guarded_group {
-    struct guardian_request setup; /* the last SETUP; it names the group */
-    unsigned connection;           /* the connection by which `setup` came */
+    char name[GUARDIAN_NAME_MAX];
+    char *stop_list; /* STOP_LIST_MAX bytes; never freed */
+    int64_t budget_ms;
+    unsigned connection; /* the connection by which the stop list came */
     enum guardian_state state;
     int64_t until_ms, epoch;
     int64_t fired_ms, over_ms;
     int64_t again_ms; /* FAILED */
     /* While it fires: */
-    int command;            /* that runs */
-    pid_t pid;              /* its process and process group; 0: none */
-    int64_t began_ms;       /* the command */
-    int64_t command_due_ms; /* killed then */
-    int64_t budget_due_ms;  /* the address goes then at the latest */
-    int n_failed;
+    enum stop_stage stage;
+    pid_t pid;        /* the stage's process and process group */
+    int errors;       /* a memfd with the stage's stderr; -1: none */
+    int64_t began_ms; /* of this attempt */
+    bool address_remains;
 };
 
 struct watchdog { /* the hardware watchdog */
@@ -68,10 +75,12 @@ int64_t guardian_now_ms(void); /* CLOCK_BOOTTIME */
 /* ---- armed_group.c: what is armed, and stopping it ---- */
 
 struct guarded_group *armed_group_find(struct guardian *g, const char *name);
-/* These carry out a request that was checked. NULL, or why not. */
-const char *armed_group_setup(struct guardian *g, const struct guardian_request *request);
+/* Adds a disarmed group with an empty stop list. NULL: there is no room, or no memory. */
+struct guarded_group *armed_group_add(struct guardian *g, const char *name);
+/* These carry out a request that was checked. NULL, or why not. `stop_list` may be NULL. */
 const char *armed_group_arm(
-    struct guardian *g, const struct guardian_request *request, int64_t now_ms);
+    struct guardian *g, const struct guardian_request *request, const char *stop_list,
+    int64_t now_ms);
 const char *armed_group_disarm(struct guardian *g, const struct guardian_request *request);
 /* When armed_group_tick wants to be called next. */
 int64_t armed_group_due_ms(const struct guarded_group *guarded);
@@ -98,11 +107,10 @@ bool restart_take_over(struct guardian *g);
 
 /* ---- stop_command.c ---- */
 
-/* Start a command in a process group of its own, as any process of root: default signals, normal
- * priority, killable for want of memory, no input or output. -1 with errno. Doesn't block. */
-pid_t stop_command_run(
-    struct guardian *g, const struct guarded_group *guarded,
-    const struct guardian_command *command);
+/* Start a stage of the stop list in a process group of its own, as any process of root: default
+ * signals, normal priority, killable for want of memory, stderr to `errors`. -1 with errno. Doesn't
+ * block. */
+pid_t stop_command_run(struct guardian *g, const struct guarded_group *guarded, const char *stage);
 
 /* ---- watchdog.c: the hardware watchdog ---- */
 

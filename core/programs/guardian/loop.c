@@ -52,8 +52,8 @@ static void say_fired(const struct guarded_group *guarded, char *text, size_t si
 
     snprintf(
         text, size,
-        "group %s: the daemon was silent, and the guardian %s the service (epoch %" PRId64 ")",
-        guarded->setup.group, stopped ? "stopped" : "could not stop", guarded->epoch);
+        "group %s: the lease was not renewed, and the guardian %s the service (epoch %" PRId64 ")",
+        guarded->name, stopped ? "stopped" : "could not stop", guarded->epoch);
 }
 
 static void answer_daemon(
@@ -68,6 +68,7 @@ static void answer_daemon(
         (struct guardian_head){GUARDIAN_MAGIC, GUARDIAN_VERSION, head != NULL ? head->op : 0,
                                head != NULL ? head->number : 0};
     message.word = (int32_t)word;
+    message.uid = geteuid();
     message.instance = g->instance;
     if (guarded != NULL) {
         message.state = (int32_t)guarded->state;
@@ -88,7 +89,9 @@ static void answer_daemon(
     }
 }
 
-static void carry_out(struct guardian *g, const struct guardian_request *request, int64_t now_ms)
+static void carry_out(
+    struct guardian *g, const struct guardian_request *request, const char *stop_list,
+    int64_t now_ms)
 {
     const char *failed = NULL, *group = request->group[0] != 0 ? request->group : NULL;
     bool done;
@@ -97,11 +100,8 @@ static void carry_out(struct guardian *g, const struct guardian_request *request
     case GUARDIAN_WATCHDOG:
         failed = watchdog_set(g, request->path, request->budget_ms, now_ms);
         break;
-    case GUARDIAN_SETUP:
-        failed = armed_group_setup(g, request);
-        break;
     case GUARDIAN_ARM:
-        failed = armed_group_arm(g, request, now_ms);
+        failed = armed_group_arm(g, request, stop_list, now_ms);
         break;
     case GUARDIAN_DISARM:
         failed = armed_group_disarm(g, request);
@@ -117,9 +117,10 @@ static void carry_out(struct guardian *g, const struct guardian_request *request
 /* False: nothing more to read now. */
 static bool hear_one(struct guardian *g)
 {
-    struct guardian_request request = {0}; /* what is not sent is empty */
+    static struct guardian_message message;
+    const struct guardian_request *request = &message.request;
     const char *wrong;
-    ssize_t n = recv(g->daemon, &request, sizeof request, MSG_DONTWAIT | MSG_TRUNC);
+    ssize_t n = recv(g->daemon, &message, sizeof message, MSG_DONTWAIT | MSG_TRUNC);
 
     if (n < 0) {
         if (errno != EAGAIN && errno != EINTR) {
@@ -131,17 +132,19 @@ static bool hear_one(struct guardian *g)
         drop_daemon(g); /* what is armed stays armed */
         return false;
     }
-    wrong = (size_t)n > sizeof request ? "a message that is too long"
-                                       : guardian_request_check(&request, (size_t)n);
+    wrong = (size_t)n > sizeof message ? "a message that is too long"
+                                       : guardian_request_check(&message, (size_t)n);
     if (wrong != NULL) {
-        bool has_head = n >= (ssize_t)sizeof request.head && request.head.magic == GUARDIAN_MAGIC;
+        bool has_head = n >= (ssize_t)sizeof request->head && request->head.magic == GUARDIAN_MAGIC;
 
         say(g, LOG_WARNING, "the daemon sent %s; its connection is closed", wrong);
-        answer_daemon(g, g->daemon, has_head ? &request.head : NULL, GUARDIAN_STRANGE, NULL, wrong);
+        answer_daemon(
+            g, g->daemon, has_head ? &request->head : NULL, GUARDIAN_STRANGE, NULL, wrong);
         drop_daemon(g);
         return false;
     }
-    carry_out(g, &request, guardian_now_ms());
+    carry_out(
+        g, request, (size_t)n > sizeof *request ? message.stop_list : NULL, guardian_now_ms());
     return g->daemon >= 0;
 }
 

@@ -33,9 +33,9 @@ struct saved_guardian {
     char watchdog_path[GUARDIAN_PATH_MAX];
 };
 
-struct saved_group {
-    struct guardian_request setup;
-    int64_t until_ms, epoch, fired_ms, over_ms, again_ms;
+struct saved_group { /* STOP_LIST_MAX bytes follow */
+    char name[GUARDIAN_NAME_MAX];
+    int64_t budget_ms, until_ms, epoch, fired_ms, over_ms, again_ms;
     uint32_t connection;
     int32_t state;
 };
@@ -115,7 +115,7 @@ static bool write_groups(const struct guardian *g, int fd)
     for (int i = 0; i < g->n_guarded; i++) {
         const struct guarded_group *from = &g->guarded[i];
         struct saved_group saved = {
-            .setup = from->setup,
+            .budget_ms = from->budget_ms,
             .until_ms = from->until_ms,
             .epoch = from->epoch,
             .fired_ms = from->fired_ms,
@@ -124,7 +124,9 @@ static bool write_groups(const struct guardian *g, int fd)
             .connection = from->connection,
             .state = (int32_t)from->state};
 
-        if (write(fd, &saved, sizeof saved) != (ssize_t)sizeof saved) {
+        memcpy(saved.name, from->name, sizeof saved.name);
+        if (write(fd, &saved, sizeof saved) != (ssize_t)sizeof saved ||
+            write(fd, from->stop_list, STOP_LIST_MAX) != STOP_LIST_MAX) {
             return false;
         }
     }
@@ -199,22 +201,28 @@ void restart_close(struct guardian *g)
 
 static bool read_groups(struct guardian *g, int fd, int count)
 {
+    lseek(fd, 0, SEEK_SET);
     for (int i = 0; i < count; i++) {
         struct saved_group saved;
+        struct guarded_group *to;
 
-        if (pread(fd, &saved, sizeof saved, i * (off_t)sizeof saved) != (ssize_t)sizeof saved ||
-            guardian_request_check(&saved.setup, sizeof saved.setup) != NULL) {
+        if (read(fd, &saved, sizeof saved) != (ssize_t)sizeof saved) {
             return false;
         }
-        g->guarded[g->n_guarded++] =
-            (struct guarded_group){.setup = saved.setup,
-                                   .connection = saved.connection,
-                                   .state = (enum guardian_state)saved.state,
-                                   .until_ms = saved.until_ms,
-                                   .epoch = saved.epoch,
-                                   .fired_ms = saved.fired_ms,
-                                   .over_ms = saved.over_ms,
-                                   .again_ms = saved.again_ms};
+        saved.name[sizeof saved.name - 1] = 0;
+        to = armed_group_add(g, saved.name);
+        if (to == NULL || read(fd, to->stop_list, STOP_LIST_MAX) != STOP_LIST_MAX) {
+            return false;
+        }
+        to->stop_list[STOP_LIST_MAX - 1] = 0;
+        to->budget_ms = saved.budget_ms;
+        to->connection = saved.connection;
+        to->state = (enum guardian_state)saved.state;
+        to->until_ms = saved.until_ms;
+        to->epoch = saved.epoch;
+        to->fired_ms = saved.fired_ms;
+        to->over_ms = saved.over_ms;
+        to->again_ms = saved.again_ms;
     }
     return true;
 }

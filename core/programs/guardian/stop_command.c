@@ -1,4 +1,4 @@
-/* A stop command as a child. */
+/* A stage of the stop list as a child. */
 #include "programs/guardian/internal.h"
 
 #include <errno.h>
@@ -8,14 +8,6 @@
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
-
-static void exec_in(const char *directory, char *const *argv, char *const *env)
-{
-    char path[GUARDIAN_TEXT_MAX + 32];
-
-    snprintf(path, sizeof path, "%s%s", directory, argv[0]);
-    execve(path, argv, env);
-}
 
 /* The guardian is not to be killed for want of memory; what it runs may be. */
 static void become_killable(void)
@@ -30,8 +22,24 @@ static void become_killable(void)
     }
 }
 
-/* In the child. */
-static void become(int null, char *const *argv, char *const *env)
+/* The script is not an argument, where `pkill -f` in a stop command would match it. */
+static void exec_script(const struct guarded_group *guarded, const char *stage)
+{
+    char group[sizeof "BATON_GROUP=" + GUARDIAN_NAME_MAX], epoch[64];
+    char script[sizeof "BATON_SCRIPT=" + STOP_LIST_MAX];
+    char path[] = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+    char language[] = "LANG=C.UTF-8";
+    char *const env[] = {path, language, group, epoch, script, NULL};
+
+    snprintf(group, sizeof group, "BATON_GROUP=%s", guarded->name);
+    snprintf(epoch, sizeof epoch, "BATON_EPOCH=%" PRId64, guarded->epoch);
+    snprintf(script, sizeof script, "BATON_SCRIPT=%s", stop_list_script(guarded->stop_list));
+    execle(
+        "/bin/sh", "sh", "-c", "eval \"unset BATON_SCRIPT; $BATON_SCRIPT\"", "sh", stage,
+        (char *)NULL, env);
+}
+
+static void prepare_child(int null, int errors)
 {
     sigset_t none;
 
@@ -41,43 +49,22 @@ static void become(int null, char *const *argv, char *const *env)
     }
     sigemptyset(&none);
     sigprocmask(SIG_SETMASK, &none, NULL);
-    if (dup2(null, 0) != 0 || dup2(null, 1) != 1 || dup2(null, 2) != 2 || chdir("/") != 0) {
+    if (dup2(null, 0) != 0 || dup2(null, 1) != 1 || dup2(errors, 2) != 2 || chdir("/") != 0) {
         _exit(127);
     }
     /* Before exec, which a dead disk may hold for ever: none must keep the socket and its lock. */
     close_range(3, ~0U, 0);
     become_killable();
-    if (strchr(argv[0], '/') != NULL) {
-        exec_in("", argv, env);
-    } else {
-        for (int i = 0; guardian_folders[i] != NULL; i++) {
-            exec_in(guardian_folders[i], argv, env);
-        }
-    }
-    _exit(errno == ENOENT ? 127 : 126);
 }
 
-pid_t stop_command_run(
-    struct guardian *g, const struct guarded_group *guarded, const struct guardian_command *command)
+pid_t stop_command_run(struct guardian *g, const struct guarded_group *guarded, const char *stage)
 {
-    char group[sizeof "BATON_GROUP=" + GUARDIAN_NAME_MAX], epoch[64];
-    char path[] = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
-    char language[] = "LANG=C.UTF-8";
-    char *const env[] = {path, language, group, epoch, NULL};
-    char *argv[GUARDIAN_WORDS_MAX + 1];
-    const char *word = command->text;
-    pid_t pid;
+    pid_t pid = fork();
 
-    for (int i = 0; i < command->n_words; i++) {
-        argv[i] = (char *)(uintptr_t)word;
-        word += strlen(word) + 1;
-    }
-    argv[command->n_words] = NULL;
-    snprintf(group, sizeof group, "BATON_GROUP=%s", guarded->setup.group);
-    snprintf(epoch, sizeof epoch, "BATON_EPOCH=%" PRId64, guarded->epoch);
-    pid = fork();
     if (pid == 0) {
-        become(g->null, argv, env);
+        prepare_child(g->null, guarded->errors >= 0 ? guarded->errors : g->null);
+        exec_script(guarded, stage);
+        _exit(127);
     }
     if (pid > 0) {
         setpgid(pid, pid); /* whoever of the two is first */

@@ -13,6 +13,7 @@
  * budget before the machine goes.
  */
 #include "programs/guardian/internal.h"
+#include "system/guardian/kernel.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -33,8 +34,8 @@ int64_t watchdog_last_ms(const struct guardian *g)
 
     for (int i = 0; i < g->n_guarded; i++) {
         const struct guarded_group *guarded = &g->guarded[i];
-        int64_t grace_ms = guarded->setup.budget_ms > g->watchdog.configured_ms
-                               ? guarded->setup.budget_ms
+        int64_t grace_ms = guarded->budget_ms > g->watchdog.configured_ms
+                               ? guarded->budget_ms
                                : g->watchdog.configured_ms;
         bool binds = guarded->state == GUARDIAN_ARMED || guarded->state == GUARDIAN_FIRING ||
                      guarded->state == GUARDIAN_FAILED;
@@ -105,8 +106,13 @@ static bool set_device_time(struct watchdog *watchdog)
 static const char *watchdog_open(struct guardian *g, const char *path, int64_t timeout_ms)
 {
     struct stat info;
-    int fd = open(path, O_WRONLY | O_NONBLOCK | O_CLOEXEC);
+    int fd;
 
+    /* Before open(), which starts the device. */
+    if (stat(path, &info) == 0 && S_ISCHR(info.st_mode) && !kernel_is_own()) {
+        return KERNEL_SHARED_TEXT "; remove watchdog= from <guardian>";
+    }
+    fd = open(path, O_WRONLY | O_NONBLOCK | O_CLOEXEC);
     if (fd < 0) {
         return errno == EBUSY ? "another program has the watchdog (systemd's RuntimeWatchdogSec?)"
                               : "the watchdog can't be opened";

@@ -1,10 +1,13 @@
 /* The guardian and the watchdog of each node, and the fencing token that it keeps. */
 #include "internal.h"
 
+#include "base/stop_list.h"
+
 #include <inttypes.h>
 #include <string.h>
 
-#define GUARD_WORD_MS 1 /* for a word to it and back, on the same machine */
+#define GUARD_WORD_MS 1   /* for a word to it and back, on the same machine */
+#define GUARD_STOP_MS 100 /* for the stop commands of resources that stop at once */
 
 static struct sim_guard *guard_of(const struct sim *sim, int node)
 {
@@ -73,64 +76,89 @@ static void disarm(struct sim *sim, int node)
     struct sim_guard *guard = guard_of(sim, node);
 
     queue_stop_timer(sim, &guard->timer);
-    guard->armed = guard->firing = guard->woken = false;
+    guard->armed = guard->firing = guard->woken = guard->kills = guard->failed = false;
 }
 
-/* Stops and kills each resource, and syncs the share. False: something remains. */
-static bool stop_service(struct sim *sim, int node)
+/* False: something of the resource remains. */
+static bool stop_thing(struct sim *sim, int node, struct sim_thing *thing, bool kill)
 {
+    bool is_address = sim_is_address(thing->name);
+
+    /* Without a disk no command starts. The guardian removes an address itself. */
+    if (sim->node[node].disk_hangs && !is_address) {
+        return false;
+    }
+    exec_replace(sim, node, thing->name, UINT64_MAX);
+    if (sim_is_stopped(thing) || thing->outside) {
+        return true;
+    }
+    if (is_address || (kill && !thing->survives_kill)) {
+        model_set(sim, node, thing, false);
+    } else {
+        lifecycle_stop(sim, node, thing, kill);
+    }
+    return sim_is_stopped(thing);
+}
+
+/* A stop halts at the first resource that remains; a kill does not. False: something remains. */
+static bool run_stop_list(struct sim *sim, int node)
+{
+    const struct sim_guard *guard = guard_of(sim, node);
     struct sim_node *at = &sim->node[node];
     bool stopped = true;
 
     sim->inside->starts[node] = false;
-    for (int i = 0; i < at->n_things; i++) {
-        struct sim_thing *thing = &at->thing[i];
-
-        if (!model_moves(sim, thing->name) || thing->outside) {
-            continue;
-        }
-        /* Without a disk no stop command starts; the address it takes away itself. */
-        if (at->disk_hangs && !sim_is_address(thing->name)) {
-            stopped = false;
-            continue;
-        }
-        exec_replace(sim, node, thing->name, UINT64_MAX);
-        if (thing->up && thing->survives_kill) {
-            thing->orphaned = true;
-            stopped = false;
-        } else if (!sim_is_stopped(thing)) {
-            model_set(sim, node, thing, false);
-        }
+    for (int i = 0; i < guard->n_stops && (stopped || guard->kills); i++) {
+        stopped = stop_thing(sim, node, &at->thing[guard->stop[i]], guard->kills) && stopped;
     }
-    stopped = (!at->dirty || lifecycle_sync(sim, node)) && stopped;
+    stopped = stopped && (!guard->syncs || !at->dirty || lifecycle_sync(sim, node));
     availability_count(sim, SERVE_BY_COMMAND);
     return stopped;
 }
 
-/* Its time has come; or, `guard_ms` later, it is through. */
+static void end_attempt(struct sim *sim, int node, bool stopped)
+{
+    struct sim_guard *guard = guard_of(sim, node);
+    bool is_first = !guard->failed;
+
+    if (stopped) {
+        queue_stop_timer(sim, &guard->watchdog);
+    } else if (sim->inside->setup.times.watchdog_ms > 0) {
+        let_watchdog_expire(sim, node);
+    } else {
+        sim_excuse(sim, node);
+    }
+    disarm(sim, node);
+    if (!stopped) {
+        guard->failed = guard->kills = true;
+        set_timer(sim, &guard->timer, EVENT_GUARDIAN, node, sim->now_ms + STOP_LIST_RETRY_MS);
+    }
+    if (is_first) {
+        sim_guard_tell(sim, SIM_TRACE_GUARD, node, false);
+    }
+}
+
+/* The guardian's deadline has come, or its stop, its kill or its next attempt takes effect. */
 static void fire(struct sim *sim, struct event *event)
 {
     int node = event->node; /* NOLINT(*-signed-char-misuse,cert-str34-c) */
     struct sim_guard *guard = guard_of(sim, node);
+    int64_t stop_ms = sim->guard_ms < GUARD_STOP_MS ? sim->guard_ms : GUARD_STOP_MS;
 
     if (sim->node[node].hung) {
         event->parked = true;
-        return;
-    }
-    if (!guard->firing) {
+    } else if (!guard->firing && !guard->failed) {
         guard->firing = true;
         sim_guard_tell(sim, SIM_TRACE_GUARD, node, true);
-        set_timer(sim, &guard->timer, EVENT_GUARDIAN, node, sim->now_ms + sim->guard_ms);
-        return;
+        set_timer(sim, &guard->timer, EVENT_GUARDIAN, node, sim->now_ms + stop_ms);
+    } else if (run_stop_list(sim, node)) {
+        end_attempt(sim, node, true);
+    } else if (guard->kills) {
+        end_attempt(sim, node, false);
+    } else {
+        guard->kills = true;
+        set_timer(sim, &guard->timer, EVENT_GUARDIAN, node, sim->now_ms + sim->guard_ms - stop_ms);
     }
-    if (!stop_service(sim, node) || sim->node[node].disk_hangs) {
-        let_watchdog_expire(sim, node);
-        if (sim->inside->setup.times.watchdog_ms == 0) {
-            sim_excuse(sim, node);
-        }
-    }
-    disarm(sim, node);
-    sim_guard_tell(sim, SIM_TRACE_GUARD, node, false);
 }
 
 void sim_guardian_due(struct sim *sim, struct event *event)
@@ -182,7 +210,7 @@ void sim_guardian_node_goes_on(struct sim *sim, int node)
     struct sim_guard *guard = guard_of(sim, node);
 
     guard->woken = guard->woken || sim_guardian_overdue(sim, node);
-    if (guard->there) {
+    if (guard->there && !guard->failed) {
         queue_stop_timer(sim, &guard->watchdog);
     }
 }
@@ -204,6 +232,23 @@ void sim_guardian_node_boots(struct sim *sim, int node)
 
 /* ---- What its Baton says to it --------------------------------------------------------------- */
 
+static void set_stop_list(struct sim *sim, int node, const char *list)
+{
+    struct sim_guard *guard = guard_of(sim, node);
+    struct stop_list_line line;
+
+    guard->syncs = stop_list_has(list, "share");
+    guard->n_stops = 0;
+    while (guard->n_stops < SIM_THINGS_MAX && stop_list_read_line(&list, &line)) {
+        bool is_thing = strcmp(line.key, "resource") == 0 || strcmp(line.key, "disk") == 0;
+        const struct sim_thing *thing = is_thing ? model_thing(sim, node, line.value) : NULL;
+
+        if (thing != NULL) {
+            guard->stop[guard->n_stops++] = (uint8_t)(thing - sim->node[node].thing);
+        }
+    }
+}
+
 void sim_guardian_start(struct sim *sim, struct event *event, const struct world_request *request)
 {
     event->kind = EVENT_GUARD;
@@ -216,6 +261,9 @@ void sim_guardian_start(struct sim *sim, struct event *event, const struct world
         return;
     }
     event->node = (int8_t)(event->instance - 1);
+    if (request->u.guard.op == WORLD_GUARD_ARM && !guard_of(sim, event->node)->firing) {
+        set_stop_list(sim, event->node, request->u.guard.stop_list);
+    }
     event->value = request->u.guard.until_ms;
     event->more->seq = request->u.guard.epoch;
     event->effect = request->u.guard.op != WORLD_GUARD_ASK;
@@ -229,7 +277,8 @@ static void sim_guard_arm(
     int64_t true_ms = sim_instance_true_ms(&sim->instance[1 + node], until_ms);
 
     guard->armed = true;
-    guard->killed = false;
+    guard->killed = guard->kills = guard->failed = false;
+    queue_stop_timer(sim, &guard->watchdog);
     guard->until_ms = until_ms;
     guard->epoch = epoch;
     set_timer(sim, &guard->timer, EVENT_GUARDIAN, node, true_ms);
@@ -263,6 +312,7 @@ void sim_guardian_work(struct sim *sim, struct event *event)
         sim_guard_arm(sim, number, node, event->value, event->more->seq);
     } else {
         disarm(sim, node);
+        queue_stop_timer(sim, &guard->watchdog);
         sim_response_set(event, END_SAID, "disarmed");
     }
     sim_response_back(sim, queue_find(sim, number));

@@ -207,7 +207,12 @@ enum serve_blame {
 
 struct sim_guard { /* of a node */
     bool there, armed, firing;
-    bool killed;      /* and not armed again since */
+    bool kills;  /* while it fires: the stop has left something */
+    bool failed; /* something has remained, and it tries again */
+    bool syncs;  /* its stop list has a share */
+    int n_stops;
+    uint8_t stop[SIM_THINGS_MAX]; /* its stop list, as indexes of the node's things */
+    bool killed;                  /* and not armed again since */
     bool woken;       /* its node went on when it was overdue, and it is not through yet */
     int64_t until_ms; /* of the node's clock */
     int64_t epoch;

@@ -167,7 +167,8 @@ uint64_t peers_digest_mix(uint64_t hash, const struct sim *sim)
                       (uint64_t)instance->killed << 2 | (uint64_t)instance->disk_full << 3 |
                       (uint64_t)guard->there << 4 | (uint64_t)guard->armed << 5 |
                       (uint64_t)guard->firing << 6 | (uint64_t)guard->woken << 7 |
-                      (uint64_t)guard->killed << 8);
+                      (uint64_t)guard->killed << 8 | (uint64_t)guard->kills << 9 |
+                      (uint64_t)guard->failed << 10);
     }
     return mix_store(hash, sim);
 }

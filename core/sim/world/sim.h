@@ -37,15 +37,16 @@
  * node has a memory for the fencing token of a grant, which survives all but being forgotten.
  *
  * A guardian lives on each node beside its Baton and outlives it. At the moment until which it was
- * armed last it begins to bring down all that moves with the baton, whatever refuses to stop, takes
- * `guard_ms` for it, and ends what was still under way there on those things. It hangs with its
+ * armed last it runs the stop list that it was armed with: it removes the addresses, cancels jobs
+ * and stops. What is left then, or refuses to stop, is killed after `guard_ms`, the latest that the
+ * lease allows. If something survives or the sync fails, it tries again. It hangs with its
  * node, and what was due then is due at once when that goes on. Where there is a watchdog, a node
  * that hangs is off so long after the guardian fed it last, as the real one would.
  *
  * The honest limit without a watchdog: a node that hangs for longer than its lease and then goes on
  * serves again until its guardian, due at once, is through; nothing that runs on a node can stop
  * that node from waking up. Where another one has taken over meanwhile, after the guardian was
- * due, two serve for those `guard_ms`. That is counted in two_woken_ms, and not blamed; everything
+ * due, two serve for up to `guard_ms`. That is counted in two_woken_ms, and not blamed; everything
  * beyond it is.
  *
  * Faults are data: one row for each kind says how it is written in a scenario, what lifts

@@ -4,92 +4,41 @@
 #include <arpa/inet.h>
 #include <string.h>
 
-const char *const guardian_folders[] = {
-    "/usr/local/sbin/", "/usr/local/bin/", "/usr/sbin/", "/usr/bin/", "/sbin/", "/bin/", NULL};
-
-#define GUARDIAN_TIME_MAX_MS 3600000 /* no budget or deadline is longer */
-
-size_t guardian_request_size(const struct guardian_request *request)
-{
-    switch (request->head.op) {
-    case GUARDIAN_HELLO:
-    case GUARDIAN_WATCHDOG:
-    case GUARDIAN_ARM:
-    case GUARDIAN_DISARM:
-    case GUARDIAN_ASK:
-        return offsetof(struct guardian_request, command);
-    case GUARDIAN_SETUP:
-        return sizeof *request;
-    default:
-        return 0;
-    }
-}
+#define GUARDIAN_TIME_MAX_MS 3600000 /* no budget or timeout is longer */
 
 static bool ends(const char *text, size_t size)
 {
     return memchr(text, 0, size) != NULL;
 }
 
-static bool command_is_sound(const struct guardian_command *command)
+const char *guardian_address_split(char *value)
 {
-    size_t at = 0;
+    char *blank = strchr(value, ' ');
 
-    if (command->deadline_ms < 0 || command->deadline_ms > GUARDIAN_TIME_MAX_MS ||
-        command->n_words < 1 || command->n_words > GUARDIAN_WORDS_MAX || command->text[0] == 0) {
-        return false;
+    if (blank == NULL) {
+        return "";
     }
-    for (int i = 0; i < command->n_words; i++) {
-        const char *end = memchr(command->text + at, 0, sizeof command->text - at);
-
-        if (end == NULL) {
-            return false;
-        }
-        at = (size_t)(end - command->text) + 1;
-        if (at == sizeof command->text && i + 1 < command->n_words) {
-            return false;
-        }
-    }
-    return true;
+    *blank = 0;
+    return blank + 1;
 }
 
-static const char *address_check(const char *ip, const char *interface)
+static const char *check_stop_list(const char *list, size_t size)
 {
+    struct stop_list_line line;
     unsigned char bytes[16];
     int family, prefix_len;
 
-    if ((ip[0] == 0) != (interface[0] == 0)) {
-        return "an address needs an interface";
+    if (memchr(list, 0, size) != list + size - 1) {
+        return "a stop list of the wrong size";
     }
-    if (ip[0] != 0 && !guardian_address_parse(ip, &family, bytes, &prefix_len)) {
-        return "the floating address is not an address with a prefix length";
-    }
-    return NULL;
-}
-
-static const char *setup_check(const struct guardian_request *request)
-{
-    const char *wrong = address_check(request->path, request->interface);
-
-    if (request->budget_ms < 1 || request->budget_ms > GUARDIAN_TIME_MAX_MS) {
-        return "a budget must be 1 ms to an hour";
-    }
-    if (request->n_commands < 0 || request->n_commands > GUARDIAN_COMMANDS_MAX) {
-        return "too many commands";
-    }
-    for (int i = 0; i < request->n_commands; i++) {
-        if (!command_is_sound(&request->command[i])) {
-            return "a command without words, or with an end that is missing";
+    while (stop_list_read_line(&list, &line)) {
+        if (strcmp(line.key, "address") == 0 &&
+            (guardian_address_split(line.value)[0] == 0 ||
+             !guardian_address_parse(line.value, &family, bytes, &prefix_len))) {
+            return "a floating address without a prefix length or an interface";
         }
     }
-    for (int i = 0; i < GUARDIAN_FURTHER_MAX && wrong == NULL; i++) {
-        const struct guardian_address *address = &request->further[i];
-
-        wrong = ends(address->ip, sizeof address->ip) &&
-                        ends(address->interface, sizeof address->interface)
-                    ? address_check(address->ip, address->interface)
-                    : "a text without an end";
-    }
-    return wrong;
+    return NULL;
 }
 
 const char *guardian_request_check(const void *message, size_t size)
@@ -102,12 +51,13 @@ const char *guardian_request_check(const void *message, size_t size)
     if (request->head.version != GUARDIAN_VERSION) {
         return "a message of another version of Baton";
     }
-    if (size != guardian_request_size(request)) {
+    if (request->head.op < GUARDIAN_HELLO || request->head.op > GUARDIAN_ASK ||
+        size < sizeof *request ||
+        size > sizeof *request + (request->head.op == GUARDIAN_ARM ? STOP_LIST_MAX : 0)) {
         return "an unknown operation, or one of the wrong size";
     }
     if (!ends(request->group, sizeof request->group) ||
-        !ends(request->path, sizeof request->path) ||
-        !ends(request->interface, sizeof request->interface)) {
+        !ends(request->path, sizeof request->path)) {
         return "a text without an end";
     }
     switch (request->head.op) {
@@ -127,7 +77,13 @@ const char *guardian_request_check(const void *message, size_t size)
     if (request->until_ms < 0 || request->until_ms > INT64_MAX / 4) {
         return "an invalid time";
     }
-    return request->head.op == GUARDIAN_SETUP ? setup_check(request) : NULL;
+    if (size == sizeof *request) {
+        return NULL;
+    }
+    if (request->budget_ms < 1 || request->budget_ms > GUARDIAN_TIME_MAX_MS) {
+        return "a budget must be 1 ms to an hour";
+    }
+    return check_stop_list((const char *)message + sizeof *request, size - sizeof *request);
 }
 
 const char *guardian_answer_check(const void *message, size_t size)
@@ -161,32 +117,6 @@ bool guardian_request_begin(
     }
     memcpy(request->group, group, len + 1);
     return true;
-}
-
-bool guardian_request_command(
-    struct guardian_request *request, const char *const *argv, int32_t deadline_ms)
-{
-    struct guardian_command *command;
-    size_t at = 0;
-    int n;
-
-    if (request->n_commands >= GUARDIAN_COMMANDS_MAX) {
-        return false;
-    }
-    command = &request->command[request->n_commands];
-    for (n = 0; argv[n] != NULL; n++) {
-        size_t size = strlen(argv[n]) + 1;
-
-        if (n >= GUARDIAN_WORDS_MAX || size > sizeof command->text - at) {
-            return false;
-        }
-        memcpy(command->text + at, argv[n], size);
-        at += size;
-    }
-    command->n_words = n;
-    command->deadline_ms = deadline_ms;
-    request->n_commands++;
-    return n > 0;
 }
 
 bool guardian_address_parse(const char *text, int *family, unsigned char bytes[16], int *prefix_len)

@@ -3,12 +3,11 @@
  * The guardian is a small program of its own that stops the service when the daemon can't: it
  * is dead, stopped, or hangs. All that it believes is the last message it
  * got. Each group is armed until a moment, and unless a newer message moves that moment or
- * disarms the group, the guardian then stops the service by the commands that it was told
- * before, and at last takes the floating addresses away itself.
+ * disarms the group, the guardian then runs the group's stop list (base/stop_list.h).
  *
  * Over a UNIX socket of SOCK_SEQPACKET: one message a packet, one answer to each request, in
- * order. A request is a struct guardian_request, cut behind its head where the operation needs
- * no more (guardian_request_size). An answer is a struct guardian_answer.
+ * order. A request is a struct guardian_request, and the stop list if it has one.
+ * An answer is a struct guardian_answer.
  * The head of both is the same in all versions: a daemon and a guardian of
  * different versions can tell each other so. Both are of one machine: native byte order.
  *
@@ -19,9 +18,9 @@
  *   HELLO      first; the answer says which guardian it is (`instance`)
  *   WATCHDOG   the hardware watchdog to feed from now on; "" for none. While a group is armed
  *              it stays the one it is: DONE, and the text says so. REFUSED: there is none
- *   SETUP      how to stop one group. Takes the place of what was said before
  *   ARM        stop it at `until_ms`, unless told otherwise before. In the past: at once. An
- *              end that is before the one it has is taken too: the newest word counts
+ *              end that is before the one it has is taken too: the newest word counts.
+ *              Without a stop list, that of the last ARM stays
  *   DISARM     the service does not run here any more
  *   ASK        what is it up to; the answer has it, as that to any other does
  *
@@ -30,27 +29,21 @@
 #ifndef BATON_SYSTEM_GUARDIAN_PROTOCOL_H
 #define BATON_SYSTEM_GUARDIAN_PROTOCOL_H
 
+#include "base/stop_list.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-#define GUARDIAN_MAGIC        UINT32_C(0x42474431) /* "BGD1" */
-#define GUARDIAN_VERSION      1
-#define GUARDIAN_GROUPS_MAX   32
-#define GUARDIAN_COMMANDS_MAX 8   /* of one group */
-#define GUARDIAN_WORDS_MAX    32  /* of one command */
-#define GUARDIAN_TEXT_MAX     512 /* all words of a command, each with its 0 */
-#define GUARDIAN_FURTHER_MAX  63  /* addresses of one group after its first */
-#define GUARDIAN_NAME_MAX     64
-#define GUARDIAN_PATH_MAX     108
-
-/* Where it looks for a program that is named without a folder: the first one first, NULL last. */
-extern const char *const guardian_folders[];
+#define GUARDIAN_MAGIC      UINT32_C(0x42474431) /* "BGD1" */
+#define GUARDIAN_VERSION    2
+#define GUARDIAN_GROUPS_MAX 32
+#define GUARDIAN_NAME_MAX   64
+#define GUARDIAN_PATH_MAX   108
 
 enum guardian_op {
     GUARDIAN_HELLO = 1,
     GUARDIAN_WATCHDOG,
-    GUARDIAN_SETUP,
     GUARDIAN_ARM,
     GUARDIAN_DISARM,
     GUARDIAN_ASK,
@@ -62,30 +55,18 @@ struct guardian_head {
     uint64_t number; /* of the request; its answer has the same */
 };
 
-struct guardian_command {
-    int32_t deadline_ms; /* 0: a fair share of what is left of the budget */
-    int32_t n_words;
-    char text[GUARDIAN_TEXT_MAX]; /* the words, each ends with 0; the first is an absolute path or
-                                     a name that is looked for where the system's programs are */
-};
-
-struct guardian_address {
-    char ip[64], interface[16]; /* "" for both: none */
-};
-
 struct guardian_request {
     struct guardian_head head;
     char group[GUARDIAN_NAME_MAX]; /* ends with 0; "" for HELLO and WATCHDOG */
     int64_t until_ms;              /* ARM: CLOCK_BOOTTIME */
     int64_t epoch;                 /* ARM: of the baton that is held; 0: it is only asked for */
-    int32_t budget_ms;             /* SETUP: all commands and the address, lease_times.guardian_ms;
-                                      WATCHDOG: so long after it was fed last it resets the machine */
-    int32_t n_commands;            /* SETUP */
-    char path[GUARDIAN_PATH_MAX];  /* WATCHDOG: the device; SETUP: the first address */
-    char interface[16];            /* SETUP: … and where it is; "" for both: none */
-    /* The other operations end here. */
-    struct guardian_command command[GUARDIAN_COMMANDS_MAX]; /* SETUP */
-    struct guardian_address further[GUARDIAN_FURTHER_MAX];  /* SETUP; those in use first */
+    int32_t budget_ms;             /* ARM: lease_times.guardian_ms; WATCHDOG: its timeout */
+    char path[GUARDIAN_PATH_MAX];  /* WATCHDOG: the device */
+};
+
+struct guardian_message {
+    struct guardian_request request;
+    char stop_list[STOP_LIST_MAX]; /* ARM, optional; it is sent up to its final 0 */
 };
 
 enum guardian_word {
@@ -113,11 +94,9 @@ struct guardian_answer {
     uint64_t instance;         /* another one is another guardian, that knows nothing */
     int64_t until_ms, epoch;   /* ARMED and after: of the last ARM */
     int64_t fired_ms, over_ms; /* FIRED, FAILED: when it began to stop the service, and was over */
+    int64_t uid;               /* the user that runs the stop lists */
     char text[256]; /* why not, or of FIRED and FAILED what happened, or ""; ends with 0 */
 };
-
-/* How much of it is sent; 0: there is no such operation. */
-size_t guardian_request_size(const struct guardian_request *request);
 
 /* Is this a whole request of this version that can be carried out as it stands: lengths, ends of
  * texts, counts, an address that parses? NULL, or what is wrong with it in a sentence that lasts
@@ -131,9 +110,8 @@ const char *guardian_answer_check(const void *message, size_t size);
 bool guardian_request_begin(
     struct guardian_request *request, enum guardian_op op, uint64_t number, const char *group);
 
-/* One more command of a SETUP; argv ends with NULL. False: too many commands, words or bytes. */
-bool guardian_request_command(
-    struct guardian_request *request, const char *const *argv, int32_t deadline_ms);
+/* Splits the value of an "#address" line in place, and returns the interface; "" if it has none. */
+const char *guardian_address_split(char *value);
 
 /* "10.9.0.100/24" or "fd00::9/64": AF_INET or AF_INET6, 4 or 16 bytes, and the prefix's length.
  * False: it is no such thing. */

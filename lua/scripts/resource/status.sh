@@ -8,7 +8,7 @@ run_command() {
     words='' i=1
     while [ "$i" -le "$1" ]; do words="$words \"\${$((i += 1))}\""; done
     eval "set -- $words"
-    [ "$1 $2" = 'sh -c' ] || exec "$@"
+    [ "$1 $2 $4" = 'sh -c sh' ] || exec "$@"
     script=$3
     shift 4
     eval "$script"

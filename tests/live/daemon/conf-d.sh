@@ -12,7 +12,7 @@ build=$(cd "$1" && pwd) || exit 2
 ip link set lo up || exit 2
 # shellcheck source=tests/live/support/files-lab
 . "$(dirname "$0")/../support/files-lab"
-passed=0 reach='<ssh/>' stop='' running=()
+passed=0 reach='<ssh/>' running=()
 store='<etcd><endpoint url="http://127.0.0.1:2379"/></etcd>'
 
 # The other processes end with the namespace.
@@ -33,7 +33,7 @@ add() { # GROUP N…: its file, for each of these batonds
     for n in "$@"; do
         mkdir -p "$work/$n/conf.d"
         cat >"$work/$n/conf.d/$group.xml" <<XML
-<group name="$group"><marks keep="no"/><readiness enabled="no"/>$stop
+<group name="$group"><marks keep="no"/><readiness enabled="no"/>
   <policy file="$here/files.lua"><set name="directory" value="$work/nodes/$group"/><set name="every" value="0.5"/></policy>
   <node name="server01" address="127.0.0.1" priority="1">$reach</node>
   <node name="server02" address="127.0.0.2" priority="2">$reach</node>
@@ -137,7 +137,7 @@ never_stopped() { only_on p1 server01 && only_on p2 server01 && ! grep -q event=
 
 peers() {
     local n
-    reach='' stop='<guardian><stop command="true"/></guardian>'
+    reach=''
     add p1 server01 server02
     for n in server01 server02; do
         "$build/core/programs/guardian/baton-guardian" --socket "$work/$n/guardian.sock" 2>>"$work/$n.log" &
@@ -146,7 +146,6 @@ peers() {
         start $n "<peers self=\"$n\">$store<guardian socket=\"guardian.sock\"/></peers>"
     done
     ok "two peers have one group" watch "p1 p1" server01 server02
-    stop="<guardian><stop command=\"touch $work/stopped\"/></guardian>"
     add p2 server01 server02
     ok "one peer reloads" reloads server01
     ok "the other one reloads" reloads server02
@@ -154,7 +153,7 @@ peers() {
     ok "... and the old one was left alone" left_alone server01 p1
     ok "... and neither was stopped" never_stopped
     end_all
-    ok "the guardian stops the new group after batond has died" test -e "$work/stopped"
+    ok "the guardian stops the new group after batond has died" test ! -e "$work/nodes/p2/server01.up"
 }
 
 umask 022

@@ -73,7 +73,7 @@ as_service "$build/core/programs/guardian/baton-guardian" --socket "$work/guardi
 disown
 ok "the guardian listens" test -S "$work/guardian.sock"
 configure web '<peers self="server01"><etcd><endpoint url="http://127.0.0.1:2379"/></etcd><guardian socket="guardian.sock"/></peers>'
-sed -i 's,<ssh/>,,; s,</group>,<guardian><stop command="true"/></guardian>&,' "$work/baton.xml"
+sed -i 's,<ssh/>,,' "$work/baton.xml"
 start_daemon web.log as_service
 ok "a service has fields without any <log>" finds '^level=info group=web' BATON_GROUP=web
 ok "it holds the baton" holder_is server01

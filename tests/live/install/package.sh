@@ -22,7 +22,7 @@ property() { on systemctl show --value -p "$2" "$1"; }
 install_from() { on sh -c "apt-get install -y --no-install-recommends $1/*.deb polkitd"; }
 use_group() { LAB_GROUP=$1 && echo "$1" >"$LAB_DIR/server01/runs-batond"; }
 
-configure() { # PEERS TRANSPORT1 TRANSPORT2 GUARDIAN
+configure() { # PEERS TRANSPORT1 TRANSPORT2
     lab_write server01 /etc/baton/baton.xml <<END
 <baton>
   <log to="journald"/>
@@ -34,7 +34,6 @@ configure() { # PEERS TRANSPORT1 TRANSPORT2 GUARDIAN
     <policy>
       <set name="every" value="0.5"/> <set name="timeout" value="20"/> <set name="look_deadline" value="30"/>
     </policy>
-    $4
     <node name="server01" address="10.9.0.1" priority="1">$2</node>
     <node name="server02" address="10.9.0.2" priority="2">$3</node>
   </group>
@@ -131,8 +130,7 @@ members_are_as_shown() { diff <(manual_type server01 $page members 2>/dev/null) 
 # Another group, because a new store would be taken for an old copy.
 on sh -c "systemctl stop batond records; ip address flush to $LAB_FLOATING"
 use_group mail && configure "<peers>$(manual_example $page config peers | sed -n '/<etcd/,/<\/etcd/p')"'
-    <lease ttl="30s" renew="2s" stop="10s" guardian="10s" margin="1s"/></peers>' "" "" \
-    '<guardian><stop command="systemctl stop records.service"/></guardian>'
+    <lease ttl="30s" renew="2s" stop="10s" guardian="10s" margin="1s"/></peers>' "" ""
 require "the certificates" on sh -ec "$(manual_example $page shell certificates)"
 require "etcd" lab_each set_up_etcd
 check "--check finds that the daemon can't read its key yet" key_is_unreadable

@@ -141,7 +141,6 @@ return policy {
 LUA
 files='ca="ca/ca.pem" certificate="node.pem" key="ca/server01.key"'
 sed -e 's,<ssh/>,,; s|file="[^"]*"|file="policy.lua"|; s|<set name="every"[^>]*>||' \
-    -e "s,</policy>,&<guardian><stop command=\"rm -f $work/nodes/server01.up\"/></guardian>," \
     -e "s,<group,<api port=\"$((port + 2))\"/><peers self=\"server01\"><etcd $files>\
 <endpoint url=\"https://127.0.0.1:$port\"/></etcd><guardian socket=\"$work/guardian.sock\"/>\
 <failsafe port=\"$((port + 3))\" $files/></peers>&," \

@@ -31,9 +31,14 @@ local function change(program, option)
     end
 end
 
+local function status(node)
+    return exists(node, "up") and "running" or "stopped", heard
+end
+
+-- Peers need plain commands. The test's peer has no store, so it never starts the service.
 local service = require("resource").new {
-    kind = "test", name = "service", start = change("touch", "--"), stop = change("rm", "-f"),
-    status = function(node) return exists(node, "up") and "running" or "stopped", heard end,
+    kind = "test", name = "service", start = change("touch", "--"),
+    stop = group.peers and { "true" } or change("rm", "-f"), status = group.peers and { "echo", "stopped:" } or status,
     start_timeout = 20, stop_timeout = 20,
 }
 

@@ -20,7 +20,6 @@
     <gateway address="10.9.0.254"/>
     <witness address="10.9.0.253" port="53"/>
     <policy file="../../../policies/default.lua"/>
-    <guardian><stop command="systemctl stop licences.service"/></guardian>
     <node name="server01" address="10.9.0.1" priority="1"/>
     <node name="server02" address="10.9.0.2" priority="2"/>
   </group>

@@ -10,8 +10,7 @@
 #define PEER_NODES                                                                                 \
     "<node name='server01' address='10.9.0.1' priority='1'/>\n"                                    \
     "<node name='server02' address='10.9.0.2' priority='2'/>\n"
-#define STOPS    "<guardian><stop command='systemctl stop postfix'/></guardian>\n"
-#define MAIL     "<group name='mail'>\n" POLICY STOPS PEER_NODES "</group>\n"
+#define MAIL     "<group name='mail'>\n" POLICY PEER_NODES "</group>\n"
 #define ENDPOINT "<endpoint url='https://10.9.0.11:2379'/>"
 #define ETCD     "<etcd>" ENDPOINT "</etcd>\n"
 
@@ -21,7 +20,6 @@
 #define IN_GROUP(inside)                    /* on line 5 */                                        \
     "<baton>\n<peers>" ETCD "</peers>\n<group name='mail'>\n" inside POLICY PEER_NODES             \
     "</group>\n</baton>\n"
-#define GUARDED(stop) IN_GROUP("<guardian>" stop "</guardian>\n")
 
 static void loads_as(const char *text, const char *self)
 {
@@ -56,7 +54,6 @@ TEST(the_shipped_example_with_everything_loads)
 {
     static const char *const files[] = {"ca.pem", "node.pem", "node.key", "etcd.password"};
     const struct config_peers *p;
-    const struct config_command *stop;
     char text[8000];
     FILE *example = fopen(SOURCE_DIR "/core/config/example-peers.xml", "rb");
     size_t len, i;
@@ -94,42 +91,6 @@ TEST(the_shipped_example_with_everything_loads)
     ck_assert_str_eq(p->failsafe_ca, in("ca.pem"));
     ck_assert_str_eq(p->failsafe_certificate, in("node.pem"));
     ck_assert_str_eq(p->failsafe_key, in("node.key"));
-    ck_assert_int_eq(config->group[0].n_guardian, 2);
-    stop = &config->group[0].guardian[0];
-    ck_assert_str_eq(stop->argv[0], "systemctl");
-    ck_assert_str_eq(stop->argv[1], "stop");
-    ck_assert_str_eq(stop->argv[2], "postfix");
-    ck_assert_ptr_null(stop->argv[3]);
-    ck_assert_int_eq(stop->deadline_ms, 1000);
-    ck_assert_str_eq(stop->effect, "service:postfix.stop");
-    stop = &config->group[0].guardian[1];
-    ck_assert_str_eq(stop->argv[3], "postfix@-.service");
-    ck_assert_ptr_null(stop->argv[4]);
-    ck_assert_ptr_null(stop->effect);
-}
-
-TEST(a_command_is_split_at_blanks_and_args_stay_whole)
-{
-    char **argv;
-
-    loads_as(
-        GUARDED("<stop command='/opt/m/stop  now'><arg value='with a blank; and $more'/>"
-                "<arg value=''/></stop>"),
-        "server01");
-    argv = config->group[0].guardian[0].argv;
-    ck_assert_str_eq(argv[0], "/opt/m/stop");
-    ck_assert_str_eq(argv[1], "now");
-    ck_assert_str_eq(argv[2], "with a blank; and $more");
-    ck_assert_str_eq(argv[3], "");
-    ck_assert_ptr_null(argv[4]);
-}
-
-TEST(an_address_with_its_interface_needs_no_stop)
-{
-    loads_as(
-        IN_GROUP("<resources><address ip='10.9.0.100/24' interface='eth0'/></resources>\n"),
-        "server01");
-    ck_assert_int_eq(config->group[0].n_guardian, 0);
 }
 
 TEST(plain_http_is_fine_on_this_machine_and_where_it_is_allowed)
@@ -183,7 +144,7 @@ TEST(without_a_word_it_is_the_node_named_like_the_machine)
     name[strcspn(name, ".")] = '\0';
     snprintf(
         xml, sizeof xml,
-        "<baton><peers>" ETCD "</peers><group name='mail'>" POLICY STOPS PEER_NODES
+        "<baton><peers>" ETCD "</peers><group name='mail'>" POLICY PEER_NODES
         "<node name='%s' address='10.9.0.3' priority='3'/></group></baton>",
         name);
     loads_as(xml, NULL);
@@ -222,7 +183,7 @@ TEST(it_can_be_looked_at_anywhere)
 TEST(a_group_of_other_nodes_is_none_of_our_business)
 {
     loads_as(
-        "<baton><peers>" ETCD "</peers>" MAIL "<group name='web'>" POLICY STOPS
+        "<baton><peers>" ETCD "</peers>" MAIL "<group name='web'>" POLICY
         "<node name='server03' address='10.9.0.3' priority='1'/></group></baton>",
         "server03");
     ck_assert_int_eq(config->group[0].self, GROUP_NOBODY);
@@ -290,43 +251,15 @@ static const struct {
      "a watchdog counts whole seconds"},
     {WITH("<guardian enabled='no' watchdog='/dev/watchdog' watchdog-timeout='2s'/>"), 3,
      "only the guardian feeds the watchdog"},
-    {IN_GROUP(""), 4,
-     "group \"mail\": how does the guardian stop it? Add <guardian><stop command="},
-    {IN_GROUP("<resources><address ip='10.9.0.100/24'/></resources>\n"), 4,
-     "how does the guardian stop it?"},
-    {GUARDED(""), 5, "<guardian> needs a <stop>: add it"},
-    {GUARDED("<stop/>"), 5, "<stop> needs the attribute \"command\""},
-    {GUARDED("<stop command='systemctl stop postfix; rm x'/>"), 5, "There is no shell"},
-    {GUARDED("<stop command='sh -c \"x\"'/>"), 5, "There is no shell"},
-    {GUARDED("<stop command='x' deadline='1s'/><stop command='x' deadline='1s'/>"), 4,
-     "the deadlines of its <stop>s add up to 2 s, more than the 1.5 s"},
-    {"<baton>\n<group name='mail'>\n" POLICY STOPS NODES "</group></baton>", 4,
-     "it guards a lease, and there is none without <peers>"},
+    {IN_GROUP("<guardian/>\n"), 5, "<guardian>"},
     /* The nodes. */
-    {"<baton>\n<peers>" ETCD "</peers>\n<group name='mail'>\n" POLICY STOPS NODES
-     "</group></baton>\n",
-     7, "node> \"server01\": with <peers> only its own Baton acts there: remove <ssh/>"},
+    {"<baton>\n<peers>" ETCD "</peers>\n<group name='mail'>\n" POLICY NODES "</group></baton>\n", 7,
+     "node> \"server01\": with <peers> only its own Baton acts there: remove <ssh/>"},
 };
 
 TEST_EACH(what_is_wrong_is_said_with_its_line, COUNT(bad))
 {
     refused(bad[_i].xml, bad[_i].line, bad[_i].says);
-}
-
-TEST(a_command_must_fit_what_the_guardian_takes)
-{
-    char xml[4000], many[1500] = "x";
-    int i;
-
-    for (i = 0; i < 40; i++) {
-        strcat(many, " w");
-    }
-    snprintf(
-        xml, sizeof xml,
-        "<baton>\n<peers>" ETCD "</peers>\n<group name='mail'>\n<guardian><stop command='%s'/>"
-        "</guardian>" POLICY PEER_NODES "</group></baton>",
-        many);
-    refused(xml, 5, "a command has at most 32 words and 512 bytes, this one has 41 and 82");
 }
 
 TEST(keys_that_others_can_read_are_refused)

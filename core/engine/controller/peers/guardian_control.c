@@ -3,9 +3,11 @@
  * all the proof there is before the store has answered.
  *
  * What runs already is left running where the guardian is silent; but nothing is started. */
+#include "base/memory.h"
 #include "engine/controller/internal.h"
 
 #include <stdio.h>
+#include <string.h>
 
 static void guard_answered(void *arg, uint64_t request, const struct world_result *result);
 
@@ -17,8 +19,49 @@ static void send(struct controller *c, enum world_guard_op op, int64_t until_ms)
     request.u.guard.op = op;
     request.u.guard.until_ms = until_ms;
     request.u.guard.epoch = k->snapshot.mine ? k->snapshot.epoch : 0;
+    request.u.guard.stop_list = k->guard.stop_list;
+    k->guard.stop_list_sent = true;
     k->guard.wanted_ms = until_ms;
     k->guard.request = world_start(c->world, &request, guard_answered, c);
+}
+
+/* ---- The stop list ---- */
+
+static void update_stop_list(struct controller *c)
+{
+    struct lease_keeper *k = c->keeper;
+    struct baton_error error;
+    const char *text;
+
+    if (!k->guardian || k->guard.stop_list_seq == c->start_record.seq ||
+        world_now_ms(c->world) < k->guard.stop_list_retry_ms) {
+        return;
+    }
+    if (policy_stop_list(c->policy, k->self, &text, &error) != BATON_OK) {
+        if (k->guard.stop_list == NULL && k->guard.stop_list_retry_ms == 0) {
+            controller_log(
+                c, WORLD_ALERT, k->self, "guardian",
+                "this node can't serve, because its guardian gets no stop list: %s", error.text);
+        }
+        k->guard.stop_list_retry_ms = world_now_ms(c->world) + k->times.renew_ms;
+        return;
+    }
+    k->guard.stop_list_seq = c->start_record.seq;
+    if (k->guard.stop_list == NULL || strcmp(k->guard.stop_list, text) != 0) {
+        memory_set_text(&k->guard.stop_list, text);
+        k->guard.stop_list_sent = false;
+    }
+}
+
+void guardian_control_read_policy(struct controller *c)
+{
+    struct keeper_guard *guard = &c->keeper->guard;
+
+    memory_free(guard->stop_list);
+    guard->stop_list = NULL;
+    guard->stop_list_seq = -1;
+    guard->stop_list_retry_ms = 0;
+    update_stop_list(c);
 }
 
 /* ---- At the start ---- */
@@ -114,7 +157,7 @@ static int64_t proof_ms(const struct controller *c)
         until_ms = p->lease_ms;
     }
 
-    return until_ms > world_now_ms(c->world)
+    return k->guard.stop_list != NULL && until_ms > world_now_ms(c->world)
                ? lease_guard_at_ms(&k->times, lease_sent_ms(&k->times, until_ms))
                : 0;
 }
@@ -184,6 +227,7 @@ static void guard_answered(void *arg, uint64_t request, const struct world_resul
         k->guard.doubtful = false;
     } else {
         k->guard.doubtful = k->guard.doubtful || k->guard.wanted_ms != 0;
+        k->guard.stop_list_sent = false;
         guard_failed(c, result);
     }
     if (k->guard.wanted_ms == 0 && (k->grant.arming || k->snapshot.waits) &&
@@ -205,6 +249,7 @@ void guardian_control_review(struct controller *c)
     struct lease_keeper *k = c->keeper;
     const struct group_node *n = &c->group->node[k->self];
 
+    update_stop_list(c);
     if (!k->guardian || !k->guard.asked || k->guard.request != 0 ||
         world_now_ms(c->world) < k->guard.next_ms) {
         return;
@@ -214,6 +259,8 @@ void guardian_control_review(struct controller *c)
 
         if (until_ms > k->guard.until_ms) {
             send(c, WORLD_GUARD_ARM, until_ms);
+        } else if (until_ms != 0 && !k->guard.stop_list_sent) {
+            send(c, WORLD_GUARD_ARM, k->guard.until_ms);
         }
     } else if (
         (k->guard.until_ms != 0 || k->guard.doubtful) && group_is_clear(n) && !grant_under_way(c)) {
@@ -224,4 +271,6 @@ void guardian_control_review(struct controller *c)
 void guardian_control_stop(struct controller *c)
 {
     lease_keeper_drop(c, &c->keeper->guard.request);
+    memory_free(c->keeper->guard.stop_list);
+    c->keeper->guard.stop_list = NULL;
 }

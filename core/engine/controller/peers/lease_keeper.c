@@ -256,6 +256,7 @@ static void lease_keeper_read_policy(struct controller *c)
         }
     }
     lease_client_describe(c->lease_client, site, &c->keeper->times, text);
+    guardian_control_read_policy(c);
 }
 
 void lease_keeper_begin(struct controller *c)

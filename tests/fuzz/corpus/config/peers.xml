@@ -19,12 +19,6 @@
     <resources><address ip="10.9.0.100/24" interface="eth0"/></resources>
     <gateway address="10.9.0.254"/>
     <policy file="100"/>
-    <guardian>
-      <stop command="systemctl stop postfix" deadline="1s" effect="service:postfix.stop"/>
-      <stop command="systemctl kill --signal=SIGKILL">
-        <arg value="postfix@-.service"/>
-      </stop>
-    </guardian>
     <node name="server01" address="10.9.0.1" priority="1"/>
     <node name="server02" address="10.9.0.2" priority="2"/>
   </group>

@@ -17,10 +17,8 @@
 static struct fixture f;
 static struct config_peers peers;
 static struct config_group group;
-static struct config_command command;
 static char script[160], socket_path[96];
-static char sh[] = "sh", option[] = "-c", name[] = "mail", nowhere[] = "/nonexistent/watchdog";
-static char *argv[] = {sh, option, script, NULL};
+static char name[] = "mail", nowhere[] = "/nonexistent/watchdog";
 
 static int64_t now_ms(void)
 {
@@ -34,8 +32,7 @@ static void setup(void)
     f.config.log_level = WORLD_ALERT + 1;
     snprintf(script, sizeof script, "touch %s/stopped", f.dir);
     snprintf(socket_path, sizeof socket_path, "%s/guardian.sock", f.dir);
-    command.argv = argv;
-    group = (struct config_group){.name = name, .n_guardian = 1, .guardian = &command};
+    group = (struct config_group){.name = name};
     peers = (struct config_peers){.guardian = true, .times = lease_times_default()};
     f.config.peers = &peers;
     f.config.n_groups = 1;
@@ -103,6 +100,7 @@ static struct answer ask(enum world_guard_op op, int64_t until_ms)
     static struct answer answer;
 
     request.u.guard.op = op;
+    request.u.guard.stop_list = script;
     request.u.guard.until_ms = until_ms;
     request.u.guard.epoch = 3;
     fixture_ask(&f, &request, &answer);
@@ -134,7 +132,7 @@ TEST(a_guardian_is_started_where_there_is_none)
     ck_assert(!fixture_has(&f, "stopped"));
 }
 
-TEST(it_does_what_the_configuration_says)
+TEST(it_runs_the_stop_list)
 {
     struct answer answer;
 
@@ -146,6 +144,20 @@ TEST(it_does_what_the_configuration_says)
         ck_assert_int_eq(answer.outcome, WORLD_FAIL);
     } while (strstr(answer.detail, "is stopping") != NULL);
     ck_assert_ptr_nonnull(strstr(answer.detail, "stopped the service"));
+}
+
+/* The guardian stays (0), or dies and is replaced (1). */
+TEST_EACH(a_changed_stop_list_reaches_the_guardian, 2)
+{
+    snprintf(script, sizeof script, "true");
+    ask(WORLD_GUARD_ARM, now_ms() + FAR_MS);
+    snprintf(script, sizeof script, "touch %s/stopped", f.dir);
+    ask(WORLD_GUARD_ARM, now_ms() + FAR_MS);
+    if (_i == 1) {
+        kill_guardian();
+    }
+    ask(WORLD_GUARD_ARM, now_ms() - 1);
+    fixture_until(&f, has_stopped, NULL);
 }
 
 TEST(a_restarted_daemon_finds_it_armed)
@@ -210,6 +222,7 @@ TEST(a_frozen_guardian_is_no_answer)
     pid = guardian_pid();
     kill(pid, SIGSTOP);
     request.u.guard.op = WORLD_GUARD_ARM;
+    request.u.guard.stop_list = script;
     request.u.guard.until_ms = now_ms() + FAR_MS;
     for (int i = 0; i < 3; i++) {
         fixture_ask(&f, &request, &answer);

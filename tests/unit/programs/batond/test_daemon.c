@@ -25,9 +25,10 @@ static const char policy[] =
     "  return exec { command = { program, option, param.up .. node.name } }.ok\n"
     "end\n"
     "local file = require('resource').new { kind = 'test', name = 'file',\n"
-    "  start = function(node) return run('touch', '--', node) end,\n"
-    "  stop = function(node) return run('rm', '-f', node) end,\n"
-    "  status = function(node) return run('test', '-e', node) and 'running' or 'stopped' end }\n"
+    "  start = group.peers and { 'true' } or function(node) return run('touch', '--', node) end,\n"
+    "  stop = group.peers and { 'true' } or function(node) return run('rm', '-f', node) end,\n"
+    "  status = group.peers and { 'echo', 'stopped:' } or\n"
+    "    function(node) return run('test', '-e', node) and 'running' or 'stopped' end }\n"
     "return policy { defaults = false, resources = { file }, status_every = 1,\n"
     "  transitions = { { from = 'Standby', to = 'FailingOver', when = holder_unfit_for(1) } },\n"
     "}\n";
@@ -820,12 +821,13 @@ static void put_peers(const char *ttl)
     char text[2048];
     size_t used;
 
+    setenv("BATON_GUARDIAN", "/bin/false", 1); /* a real one would outlive the test */
     used = (size_t)snprintf(
         text, sizeof text,
         "<baton><state directory=\"state\"/><control socket=\"%s/control.sock\"/>"
         "<log to=\"stderr\" level=\"info\"/><lua directory=\"%s/lua\"/>\n"
         "<peers><etcd><endpoint url=\"http://127.0.0.1:1\"/></etcd>"
-        "<lease ttl=\"%s\"/><guardian enabled=\"no\"/></peers>\n",
+        "<lease ttl=\"%s\"/></peers>\n",
         folder, SOURCE_DIR, ttl);
     used += (size_t)snprintf(
         text + used, sizeof text - used, group, "mail", folder, "mail", "server01");
@@ -871,8 +873,6 @@ TEST(the_check_finds_what_the_guardian_will_miss)
         "<guardian watchdog=\"%s/watchdog7\" watchdog-timeout=\"2s\"/></peers>\n"
         "<group name=\"mail\"><policy file=\"policy.lua\"><set name=\"up\" value=\"%s/up-\"/>"
         "</policy>\n"
-        "<guardian><stop command=\"true\"/>\n"
-        "<stop command=\"posfix -c /etc/postfix stop\"/></guardian>\n"
         "<node name=\"server01\" address=\"127.0.0.1\" priority=\"1\"/>"
         "<node name=\"server02\" address=\"127.0.0.2\" priority=\"2\"/></group></baton>\n",
         SOURCE_DIR, folder, folder);
@@ -881,8 +881,6 @@ TEST(the_check_finds_what_the_guardian_will_miss)
     ck_assert_msg(code == 0, "%s", out);
     says("baton.xml:2: warning: <guardian>: watchdog ");
     says("/watchdog7: No such file or directory. Without it this node takes no baton");
-    says("baton.xml:6: warning: <stop>: there is no program posfix here");
-    ck_assert_msg(strstr(out, "no program true") == NULL, "%s", out);
 }
 
 TEST(there_is_no_shadow_among_peers)

@@ -1,5 +1,6 @@
 /* The guardian, as the process that it is, and the messages that it gets. Where there is no
  * sanitizer it is the one that ends at its first allocation. */
+#include "check/loader.h"
 #include "system/guardian/protocol.h"
 #include "unit.h"
 
@@ -167,9 +168,8 @@ static void teardown(void)
 
 /* ---- Talking to it ------------------------------------------------------------------- */
 
-static struct guardian_answer ask_with(int fd, const struct guardian_request *request)
+static struct guardian_answer exchange(int fd, const struct guardian_request *request, size_t size)
 {
-    size_t size = guardian_request_size(request);
     struct guardian_answer answer;
     ssize_t n;
 
@@ -189,7 +189,7 @@ static struct guardian_answer say_to(
     ck_assert(guardian_request_begin(&request, op, ++number, group));
     request.until_ms = until_ms;
     request.epoch = 7;
-    return ask_with(fd, &request);
+    return exchange(fd, &request, sizeof request);
 }
 
 static int state_of(int fd, const char *group)
@@ -197,28 +197,38 @@ static int state_of(int fd, const char *group)
     return say_to(fd, GUARDIAN_ASK, group, 0).state;
 }
 
-/* Commands are scripts for sh, in the test's folder. */
-static void tell(int fd, const char *group, int budget_ms, const char *const *scripts)
+static struct guardian_message message;
+
+/* Fills `message` with an ARM, and returns its size. */
+static size_t format_arm(const char *group, int budget_ms, const char *stop_list)
 {
-    struct guardian_request request;
-    char script[300];
+    ck_assert(guardian_request_begin(&message.request, GUARDIAN_ARM, ++number, group));
+    message.request.budget_ms = budget_ms;
+    message.request.until_ms = now_ms() + FAR_MS;
+    message.request.epoch = 7;
+    snprintf(message.stop_list, sizeof message.stop_list, "%s", stop_list);
+    return sizeof message.request + strlen(message.stop_list) + 1;
+}
 
-    ck_assert(guardian_request_begin(&request, GUARDIAN_SETUP, ++number, group));
-    request.budget_ms = budget_ms;
-    for (; *scripts != NULL; scripts++) {
-        const char *argv[] = {"sh", "-c", script, NULL};
+static int arm_with(int fd, const char *group, int budget_ms, const char *stop_list)
+{
+    return exchange(fd, &message.request, format_arm(group, budget_ms, stop_list)).word;
+}
 
-        snprintf(script, sizeof script, "cd %s; %s", dir, *scripts);
-        ck_assert(guardian_request_command(&request, argv, 0));
-    }
-    ck_assert_int_eq(ask_with(fd, &request).word, GUARDIAN_DONE);
+/* Leaves the group disarmed, with a stop list whose script runs in the test's folder. */
+static void tell(int fd, const char *group, int budget_ms, const char *stop_list)
+{
+    const char *script = stop_list_script(stop_list);
+    static char text[STOP_LIST_MAX];
+
+    snprintf(text, sizeof text, "%.*scd %s; %s", (int)(script - stop_list), stop_list, dir, script);
+    ck_assert_int_eq(arm_with(fd, group, budget_ms, text), GUARDIAN_DONE);
+    say_to(fd, GUARDIAN_DISARM, group, 0);
 }
 
 static int tell_one(int fd, const char *script)
 {
-    const char *const scripts[] = {script, NULL};
-
-    tell(fd, "mail", 20000, scripts);
+    tell(fd, "mail", 20000, script);
     return fd;
 }
 
@@ -229,7 +239,7 @@ static struct guardian_answer set_watchdog(int fd, const char *path, int timeout
     ck_assert(guardian_request_begin(&request, GUARDIAN_WATCHDOG, ++number, ""));
     snprintf(request.path, sizeof request.path, "%s", path);
     request.budget_ms = timeout_ms;
-    return ask_with(fd, &request);
+    return exchange(fd, &request, sizeof request);
 }
 
 /* ---- Armed, disarmed, fired ---------------------------------------------------------- */
@@ -258,16 +268,15 @@ TEST(is_armed_and_disarmed_as_it_is_told)
 
 TEST(a_silent_daemon_is_stopped_for_in_order)
 {
-    const char *const scripts[] = {
-        "echo one $BATON_GROUP >>order", "echo two $BATON_EPOCH >>order", NULL};
+    const char *script = "#share /srv\necho $1 $BATON_GROUP $BATON_EPOCH >>order";
     int fd = dial_up();
     int64_t until_ms = now_ms() + 50;
     struct guardian_answer answer;
 
-    tell(fd, "mail", 20000, scripts);
+    tell(fd, "mail", 20000, script);
     say_to(fd, GUARDIAN_ARM, "mail", until_ms);
     UNTIL(state_of(fd, "mail") == GUARDIAN_FIRED);
-    ck_assert_str_eq(text_of("order"), "one mail\ntwo 7\n");
+    ck_assert_str_eq(text_of("order"), "stop mail 7\nsync mail 7\n");
     answer = say_to(fd, GUARDIAN_ASK, "mail", 0);
     ck_assert_int_ge(answer.fired_ms, until_ms);
     ck_assert_int_ge(answer.over_ms, answer.fired_ms);
@@ -396,74 +405,62 @@ static bool is_gone(long pid)
     return state == 'Z' || state == 'X';
 }
 
-TEST(a_command_that_hangs_is_killed_with_its_children_and_the_next_one_runs)
+TEST(a_stop_that_hangs_is_ended_with_its_children_and_the_kill_runs)
 {
-    const char *const scripts[] = {
-        "sleep 1000 & echo $! >child; trap '' TERM; while :; do sleep 1000; done", "touch second",
-        NULL};
-    int fd = dial_up();
-
-    tell(fd, "mail", 2000, scripts);
-    say_to(fd, GUARDIAN_ARM, "mail", now_ms());
-    UNTIL(state_of(fd, "mail") == GUARDIAN_FAILED);
-    ck_assert(has("second"));
-    UNTIL(strchr(text_of("child"), '\n') != NULL && is_gone(strtol(text_of("child"), NULL, 10)));
-    say_to(fd, GUARDIAN_DISARM, "mail", 0);
-    close(fd);
-}
-
-TEST(all_commands_together_end_within_the_budget)
-{
-    const char *const scripts[] = {"sleep 1000", "sleep 1000", "sleep 1000", "sleep 1000", NULL};
     int fd = dial_up();
     struct guardian_answer answer;
 
-    tell(fd, "mail", 400, scripts);
+    tell(fd, "mail", 3000, "touch $1; [ $1 = kill ] || { sleep 1000 & echo $! >child; wait; }");
     say_to(fd, GUARDIAN_ARM, "mail", now_ms());
-    UNTIL((answer = say_to(fd, GUARDIAN_ASK, "mail", 0)).state == GUARDIAN_FAILED);
-    /* Not by this machine's speed: four times a 100 s nap it can't have waited for. */
-    ck_assert_int_lt(answer.over_ms - answer.fired_ms, 20000);
-    ck_assert_int_ge(answer.over_ms - answer.fired_ms, 360);
-    say_to(fd, GUARDIAN_DISARM, "mail", 0);
+    UNTIL((answer = say_to(fd, GUARDIAN_ASK, "mail", 0)).state == GUARDIAN_FIRED);
+    ck_assert(has("kill"));
+    ck_assert_int_ge(answer.over_ms - answer.fired_ms, 1000);
+    ck_assert_int_lt(answer.over_ms - answer.fired_ms, 3000);
+    UNTIL(strchr(text_of("child"), '\n') != NULL && is_gone(strtol(text_of("child"), NULL, 10)));
     close(fd);
 }
 
 TEST(a_stop_that_failed_is_tried_again_until_it_succeeds)
 {
-    const char *const scripts[] = {
-        "echo >>tries; [ -e well ]", "/nonexistent/program 2>/dev/null; [ -e well ]", NULL};
-    int fd = dial_up();
+    int fd = tell_one(dial_up(), "echo $1 >>tries; [ -e well ]");
 
-    tell(fd, "mail", 20000, scripts);
     say_to(fd, GUARDIAN_ARM, "mail", now_ms());
     UNTIL(state_of(fd, "mail") == GUARDIAN_FAILED);
     put("well");
     UNTIL(state_of(fd, "mail") == GUARDIAN_FIRED);
-    ck_assert_str_eq(text_of("tries"), "\n\n");
+    ck_assert_str_eq(text_of("tries"), "stop\nkill\nstop\n");
     close(fd);
 }
 
-TEST(a_program_that_is_not_there_is_a_failure)
+TEST(a_sync_that_fails_is_a_failure_and_its_error_is_logged)
 {
-    const char *const argv[] = {"/nonexistent/program", NULL};
-    struct guardian_request request;
-    int fd = dial_up();
+    int fd = tell_one(dial_up(), "#share /srv\n[ $1 != sync ] || ! echo stale handle >&2");
 
-    ck_assert(guardian_request_begin(&request, GUARDIAN_SETUP, ++number, "mail"));
-    request.budget_ms = 20000;
-    ck_assert(guardian_request_command(&request, argv, 0));
-    ck_assert_int_eq(ask_with(fd, &request).word, GUARDIAN_DONE);
     say_to(fd, GUARDIAN_ARM, "mail", now_ms());
     UNTIL(state_of(fd, "mail") == GUARDIAN_FAILED);
-    UNTIL(strstr(text_of("log"), "ended with 127") != NULL);
+    UNTIL(strstr(text_of("log"), "sync: failed: stale handle") != NULL);
     ck_assert_int_eq(say_to(fd, GUARDIAN_DISARM, "mail", 0).state, GUARDIAN_DISARMED);
+    close(fd);
+}
+
+TEST(a_renamed_group_releases_its_old_name_only_for_the_same_resources)
+{
+    int fd = dial_up();
+
+    arm_with(fd, "old", 1000, "#address 192.0.2.9/24 gd0\n: one");
+    close(fd);
+    fd = dial_up();
+    arm_with(fd, "new", 1000, "#address 192.0.2.9/24 gd0\n: two");
+    ck_assert_int_eq(state_of(fd, "old"), GUARDIAN_ARMED);
+    arm_with(fd, "new", 1000, "#address 192.0.2.9/24 gd0\n: one");
+    ck_assert_int_eq(state_of(fd, "old"), GUARDIAN_DISARMED);
     close(fd);
 }
 
 TEST(groups_are_stopped_side_by_side)
 {
-    const char *const first[] = {"touch one; while ! [ -e two ]; do sleep 0.01; done", NULL};
-    const char *const second[] = {"touch two; while ! [ -e one ]; do sleep 0.01; done", NULL};
+    const char *first = "touch one; while ! [ -e two ]; do sleep 0.01; done";
+    const char *second = "touch two; while ! [ -e one ]; do sleep 0.01; done";
     int fd = dial_up();
 
     tell(fd, "mail", 25000, first);
@@ -471,6 +468,124 @@ TEST(groups_are_stopped_side_by_side)
     say_to(fd, GUARDIAN_ARM, "mail", now_ms());
     say_to(fd, GUARDIAN_ARM, "files", now_ms());
     UNTIL(state_of(fd, "mail") == GUARDIAN_FIRED && state_of(fd, "files") == GUARDIAN_FIRED);
+    close(fd);
+}
+
+/* ---- The stop list of a policy ---------------------------------------------------------- */
+
+static struct baton_error error;
+
+/* Gives the guardian the stop list of these resources. `file(NAME, STOP, KILL, FIELDS)` is one that
+ * runs while the file NAME exists. False, with `error`: the policy is refused. */
+static bool send_resources(int fd, int budget_ms, const char *resources)
+{
+    const struct site site = {
+        .group = "mail",
+        .self = "a",
+        .share = "/dev/shm",
+        .n_nodes = 2,
+        .node = {
+            {.name = "a", .address = "127.0.0.1", .priority = 1, .transport = "local"},
+            {.name = "b", .address = "127.0.0.2", .priority = 2, .transport = "peer"}}};
+    const struct loader_want want = {
+        .file = path_of("policy.lua"),
+        .lua_directory = SOURCE_DIR "/lua",
+        .site = &site,
+        .world = loader_world()};
+    FILE *file = fopen(want.file, "we");
+    struct policy *policy;
+
+    ck_assert_ptr_nonnull(file);
+    fprintf(
+        file,
+        "local function file(name, stop, kill, fields)\n"
+        "  local function sh(line) return { 'sh', '-c', line, name } end\n"
+        "  local spec = { kind = 'file', name = name, start = sh 'touch $0',\n"
+        "    stop = sh('echo stop $0 >>order; ' .. stop), kill = sh(kill or 'touch killed'),\n"
+        "    status = sh '[ -e $0 ] && echo running: up || echo stopped restarts=0: down' }\n"
+        "  for key, value in pairs(fields or {}) do spec[key] = value end\n"
+        "  return require('resource').new(spec)\n"
+        "end\n"
+        "return policy { resources = { %s } }\n",
+        resources);
+    fclose(file);
+    if (loader_policy(&want, &policy, &error) != BATON_OK) {
+        return false;
+    }
+    tell(fd, "mail", budget_ms, policy_table(policy)->stop_list);
+    policy_free(policy);
+    return true;
+}
+
+/* The resources a, b and c run, and the lease ends. Waits for that state of the guardian. */
+static void expire_lease(int budget_ms, const char *resources, int state)
+{
+    int fd = dial_up();
+
+    put("a");
+    put("b");
+    put("c");
+    ck_assert_msg(send_resources(fd, budget_ms, resources), "%s", error.text);
+    say_to(fd, GUARDIAN_ARM, "mail", now_ms());
+    UNTIL(state_of(fd, "mail") == state);
+    close(fd);
+}
+
+TEST(resources_are_stopped_last_to_first_but_addresses_before_all)
+{
+    expire_lease(
+        60000, "file('a', 'rm a', nil, { address = true }), file('b', 'rm b'), file('c', 'rm c')",
+        GUARDIAN_FIRED);
+    ck_assert_str_eq(text_of("order"), "stop a\nstop c\nstop b\n");
+    ck_assert(!has("killed"));
+    UNTIL(strstr(text_of("log"), "sync: done") != NULL);
+}
+
+TEST(what_survives_its_stop_is_killed_before_the_disk_is_stopped)
+{
+    expire_lease(
+        1500, "file('a', '[ -e b ] || rm a', nil, { disk = true }), file('b', 'true', 'rm b')",
+        GUARDIAN_FIRED);
+    ck_assert_str_eq(text_of("order"), "stop b\nstop a\n");
+    ck_assert(!has("a") && !has("b") && !has("killed"));
+}
+
+TEST(what_survives_its_kill_keeps_the_disk_but_no_other_resource)
+{
+    expire_lease(
+        300,
+        "file('a', 'rm a', nil, { disk = true }), file('b', 'true', 'rm b'), file('c', 'true')",
+        GUARDIAN_FAILED);
+    ck_assert(has("a") && !has("b"));
+    UNTIL(strstr(text_of("log"), "kill: timed out: c: running: up") != NULL);
+}
+
+TEST(a_command_gets_its_words_input_and_environment_unchanged)
+{
+    expire_lease(
+        60000,
+        "file('a', '', nil, { stop = { input = [[it's]], env = { X = '$y *' }, command = { "
+        "'sh', '-c', [[rm a; echo \"$(cat)|$X|$0\" >got]] .. (' '):rep(300), '`z`' } } })",
+        GUARDIAN_FIRED);
+    ck_assert_str_eq(text_of("got"), "it's|$y *|`z`\n");
+}
+
+TEST(many_units_fit_and_what_is_not_plain_data_is_refused)
+{
+    int fd = dial_up();
+
+    ck_assert_msg(
+        send_resources(
+            fd, 1000,
+            "(function() local all = {} for i = 1, 12 do all[i] = require('systemd').unit('u' .. "
+            "i) end return all end)()"),
+        "%s", error.text);
+    ck_assert(!send_resources(fd, 1000, "file('a', '', nil, { kill = function() end })"));
+    ck_assert_ptr_nonnull(
+        strstr(error.text, "file a can't be used with <peers>: its kill is a Lua"));
+    ck_assert(!send_resources(fd, 1000, "file('a', '', nil, { parse = function() end })"));
+    ck_assert(!send_resources(fd, 1000, "file('a', (' '):rep(100000))"));
+    ck_assert_ptr_nonnull(strstr(error.text, "too long for the guardian"));
     close(fd);
 }
 
@@ -506,11 +621,11 @@ TEST(the_watchdog_is_not_fed_beyond_the_bound_unless_the_stop_succeeds)
 {
     int fd = tell_one(dial_up(), "[ -e well ]");
     const int timeout_ms = 600, budget_ms = 300;
-    const char *const scripts[] = {"[ -e well ]", NULL};
+    const char *script = "[ -e well ]";
     int64_t until_ms;
     off_t size;
 
-    tell(fd, "mail", budget_ms, scripts);
+    tell(fd, "mail", budget_ms, script);
     put("dog");
     ck_assert_int_eq(set_watchdog(fd, path_of("dog"), timeout_ms).word, GUARDIAN_DONE);
     UNTIL(size_of("dog") >= 3); /* nothing is armed */
@@ -531,13 +646,13 @@ TEST(the_watchdog_is_not_fed_beyond_the_bound_unless_the_stop_succeeds)
 
 TEST(a_watchdog_shorter_than_the_budget_leaves_the_stop_its_time)
 {
-    const char *const scripts[] = {"while ! [ -e well ]; do sleep 0.01; done", NULL};
+    const char *script = "while ! [ -e well ]; do sleep 0.01; done";
     int fd = dial_up();
     int64_t until_ms;
     off_t size;
 
     put("dog");
-    tell(fd, "mail", 25000, scripts);
+    tell(fd, "mail", 25000, script);
     ck_assert_int_eq(set_watchdog(fd, path_of("dog"), 300).word, GUARDIAN_DONE);
     until_ms = now_ms();
     say_to(fd, GUARDIAN_ARM, "mail", until_ms);
@@ -717,24 +832,18 @@ TEST(a_stranger_is_sent_away)
     close(fd);
 }
 
-TEST(groups_have_a_named_maximum_and_old_ones_make_room)
+TEST(groups_have_a_named_maximum_and_disarmed_ones_make_room)
 {
-    const char *const none[] = {NULL};
     char name[GUARDIAN_NAME_MAX];
-    struct guardian_request request;
     int fd = dial_up();
 
     for (int i = 0; i < GUARDIAN_GROUPS_MAX; i++) {
         snprintf(name, sizeof name, "group%d", i);
-        tell(fd, name, 1000, none);
+        ck_assert_int_eq(arm_with(fd, name, 1000, ""), GUARDIAN_DONE);
     }
-    ck_assert(guardian_request_begin(&request, GUARDIAN_SETUP, ++number, "more"));
-    request.budget_ms = 1000;
-    ck_assert_int_eq(ask_with(fd, &request).word, GUARDIAN_REFUSED);
-    say_to(fd, GUARDIAN_ARM, "group0", now_ms() + FAR_MS);
-    close(fd);
-    fd = dial_up();
-    ck_assert_int_eq(ask_with(fd, &request).word, GUARDIAN_DONE);
+    ck_assert_int_eq(arm_with(fd, "more", 1000, ""), GUARDIAN_REFUSED);
+    say_to(fd, GUARDIAN_DISARM, "group1", 0);
+    ck_assert_int_eq(arm_with(fd, "more", 1000, ""), GUARDIAN_DONE);
     ck_assert_int_eq(state_of(fd, "group0"), GUARDIAN_ARMED);
     ck_assert_int_eq(state_of(fd, "group1"), GUARDIAN_NONE);
     close(fd);
@@ -752,23 +861,20 @@ static uint32_t dice(void)
 }
 
 /* Half of them sound but for some bytes, half of them noise. */
-static size_t make_noise(struct guardian_request *request)
+static size_t make_noise(void)
 {
-    const char *const argv[] = {"sh", "-c", "true", NULL};
-    unsigned char *bytes = (unsigned char *)request;
-    size_t size;
+    struct guardian_request *request = &message.request;
+    unsigned char *bytes = (unsigned char *)&message;
+    size_t size = format_arm(dice() % 2 != 0 ? "noise" : "", 1000, "#address 192.0.2.9/24 gd0");
 
-    ck_assert(guardian_request_begin(
-        request, (enum guardian_op)(1 + dice() % 6), dice(), dice() % 2 != 0 ? "noise" : ""));
-    request->budget_ms = 1000;
-    ck_assert(guardian_request_command(request, argv, 0));
-    size = guardian_request_size(request);
+    request->head.op = (uint16_t)(1 + dice() % GUARDIAN_ASK);
+    size = request->head.op == GUARDIAN_ARM ? size : sizeof *request;
     if (dice() % 2 != 0) {
         for (uint32_t i = 0; i < 1 + dice() % 8; i++) {
             bytes[dice() % size] = (unsigned char)dice();
         }
     } else {
-        size = dice() % sizeof *request;
+        size = dice() % (2 * sizeof *request);
         for (size_t i = 0; i < size; i++) {
             bytes[i] = (unsigned char)dice();
         }
@@ -786,12 +892,11 @@ TEST(noise_is_judged_without_reading_beyond_it)
     int good = 0;
 
     for (int i = 0; i < 200000; i++) {
-        static struct guardian_request request;
-        size_t size = make_noise(&request);
+        size_t size = make_noise();
         void *copy = malloc(size > 0 ? size : 1); /* exactly, for the sanitizer */
 
         ck_assert_ptr_nonnull(copy);
-        memcpy(copy, &request, size);
+        memcpy(copy, &message, size);
         good += guardian_request_check(copy, size) == NULL;
         guardian_answer_check(copy, size);
         free(copy);
@@ -809,14 +914,13 @@ TEST(noise_does_not_disturb_the_guardian)
     say_to(fd, GUARDIAN_ARM, "mail", now_ms() + FAR_MS);
     close(fd);
     for (int i = 0; i < 1000; i++) {
-        struct guardian_request request;
-        size_t size = make_noise(&request);
+        size_t size = make_noise();
 
-        if (strcmp(request.group, "mail") == 0) {
+        if (strcmp(message.request.group, "mail") == 0) {
             continue;
         }
         fd = dial_up();
-        send(fd, &request, size, MSG_NOSIGNAL | MSG_DONTWAIT);
+        send(fd, &message, size, MSG_NOSIGNAL | MSG_DONTWAIT);
         shutdown(fd, SHUT_WR);
         close(fd);
     }
@@ -834,7 +938,7 @@ TEST(another_version_is_told_so)
 
     ck_assert(guardian_request_begin(&request, GUARDIAN_HELLO, ++number, ""));
     request.head.version = GUARDIAN_VERSION + 1;
-    answer = ask_with(fd, &request);
+    answer = exchange(fd, &request, sizeof request);
     ck_assert_int_eq(answer.word, GUARDIAN_STRANGE);
     ck_assert_ptr_nonnull(strstr(answer.text, "another version"));
     ck_assert_int_eq(recv(fd, &answer, sizeof answer, 0), 0);
@@ -845,32 +949,22 @@ FIXTURE()
 
 TEST(what_does_not_fit_into_a_message_is_refused)
 {
-    static char big[GUARDIAN_TEXT_MAX + 1];
-    const char *argv[] = {big, NULL}, *many[GUARDIAN_WORDS_MAX + 2] = {NULL};
+    static char big[STOP_LIST_MAX];
     struct guardian_request request;
     unsigned char bytes[16];
     int family, prefix;
 
-    memset(big, 'x', sizeof big - 2);
-    ck_assert(guardian_request_begin(&request, GUARDIAN_SETUP, 1, "mail"));
-    request.budget_ms = 1;
-    ck_assert(guardian_request_command(&request, argv, 0)); /* fills it exactly */
-    ck_assert_ptr_null(guardian_request_check(&request, sizeof request));
-    request.further[0] = (struct guardian_address){"fd00::100", "eth0"};
-    ck_assert_ptr_nonnull(guardian_request_check(&request, guardian_request_size(&request)));
-    big[sizeof big - 2] = 'x';
-    ck_assert(!guardian_request_command(&request, argv, 0));
-    for (int i = 0; i <= GUARDIAN_WORDS_MAX; i++) {
-        many[i] = "x";
-    }
-    ck_assert(!guardian_request_command(&request, many, 0));
-    ck_assert(!guardian_request_command(&request, many + GUARDIAN_WORDS_MAX + 1, 0));
-    ck_assert(!guardian_request_begin(&request, GUARDIAN_SETUP, 1, big));
+    memset(big, 'x', sizeof big - 1);
+    ck_assert_ptr_null(guardian_request_check(&message, format_arm("mail", 1, big)));
+    ck_assert_ptr_nonnull(guardian_request_check(&message, format_arm("mail", 1, big) - 1));
+    ck_assert_ptr_nonnull(
+        guardian_request_check(&message, format_arm("mail", 1, "#address fd00::100 gd0")));
+    ck_assert(!guardian_request_begin(&request, GUARDIAN_ARM, 1, big));
     ck_assert(guardian_request_begin(&request, GUARDIAN_ARM, 1, "mail"));
     request.until_ms = INT64_MAX;
-    ck_assert_ptr_nonnull(guardian_request_check(&request, guardian_request_size(&request)));
+    ck_assert_ptr_nonnull(guardian_request_check(&request, sizeof request));
     request.until_ms = 1;
-    ck_assert_ptr_null(guardian_request_check(&request, guardian_request_size(&request)));
+    ck_assert_ptr_null(guardian_request_check(&request, sizeof request));
     ck_assert(guardian_address_parse("10.9.0.100/24", &family, bytes, &prefix));
     ck_assert_int_eq(prefix, 24);
     ck_assert(guardian_address_parse("fd00::9/64", &family, bytes, &prefix));
@@ -988,10 +1082,8 @@ static void sh(const char *command)
 }
 
 /* Its end is gone with the test's process. */
-TEST(the_address_goes_last_whatever_the_commands_said)
+TEST(the_addresses_go_first_and_a_namespace_gets_no_watchdog)
 {
-    const char *const argv[] = {"false", NULL};
-    struct guardian_request request;
     int fd;
 
     if (geteuid() != 0 || unshare(CLONE_NEWNET) != 0) {
@@ -1008,26 +1100,18 @@ TEST(the_address_goes_last_whatever_the_commands_said)
        "ip addr add fd07::100/112 dev gd1 nodad && ip addr add 10.9.7.101/24 dev gd1 && "
        "echo 0 | tee /proc/sys/net/ipv4/conf/*/promote_secondaries >/dev/null");
     fd = dial_up();
-    ck_assert(guardian_request_begin(&request, GUARDIAN_SETUP, ++number, "mail"));
-    request.budget_ms = 20000;
-    snprintf(request.path, sizeof request.path, "10.9.8.100/24");
-    snprintf(request.interface, sizeof request.interface, "gd0");
-    ck_assert(guardian_request_command(&request, argv, 0));
-    ck_assert_int_eq(ask_with(fd, &request).word, GUARDIAN_DONE);
-    snprintf(request.group, sizeof request.group, "six");
-    snprintf(request.path, sizeof request.path, "fd09::100/128");
-    ck_assert_int_eq(ask_with(fd, &request).word, GUARDIAN_DONE);
-    snprintf(request.group, sizeof request.group, "nothing");
-    request.further[0] = (struct guardian_address){"10.9.7.100/24", "gd1"};
-    request.further[1] = (struct guardian_address){"fd07::100/64", "gd1"};
-    snprintf(request.path, sizeof request.path, "10.9.8.77/24");
-    request.n_commands = 0;
-    ck_assert_int_eq(ask_with(fd, &request).word, GUARDIAN_DONE);
+    ck_assert_ptr_nonnull(strstr(set_watchdog(fd, "/dev/null", 2000).text, "would hit its host"));
+    tell(fd, "mail", 20000, "#address 10.9.8.100/24 gd0\nip -o addr show dev gd0 >>seen; false");
+    tell(fd, "six", 20000, "#address fd09::100/128 gd0\nfalse");
+    arm_with(
+        fd, "nothing", 20000,
+        "#address 10.9.8.77/24 gd0\n#address 10.9.7.100/24 gd1\n#address fd07::100/64 gd1\n");
     say_to(fd, GUARDIAN_ARM, "mail", now_ms());
     say_to(fd, GUARDIAN_ARM, "six", now_ms());
     say_to(fd, GUARDIAN_ARM, "nothing", now_ms());
     UNTIL(state_of(fd, "mail") == GUARDIAN_FAILED && state_of(fd, "six") == GUARDIAN_FAILED);
     UNTIL(state_of(fd, "nothing") == GUARDIAN_FIRED);
+    ck_assert(strstr(text_of("seen"), "10.9.8.1/") && !strstr(text_of("seen"), "10.9.8.100"));
     sh("! ip -o addr show dev gd0 | grep -q '10.9.8.100\\|fd09::100'");
     sh("! ip -o addr show dev gd1 | grep -q '10.9.7.100\\|fd07::100'");
     sh("ip -o addr show dev gd0 | grep -q 10.9.8.1/24");

@@ -243,6 +243,7 @@ static struct end *guard(int node, enum world_guard_op op, int64_t until_ms)
 
     request.u.guard.op = op;
     request.u.guard.until_ms = until_ms;
+    request.u.guard.stop_list = "#resource address\n#resource service\n";
     request.u.guard.epoch = 1;
     return come_to(start(node, &request));
 }
@@ -755,12 +756,24 @@ TEST(a_guardian_stops_what_moves_whatever_refuses)
     ok(guard(0, WORLD_GUARD_ARM, 5000));
     sim_kill(sim, NODE(0), false); /* it outlives its Baton */
     sim_run(sim, 6499);
-    ck_assert(sim_serves(sim, 0));
+    ck_assert(sim_thing(&sim->node[0], "service")->up);
+    ck_assert(!sim_thing(&sim->node[0], "address")->up);
     sim_run(sim, 6500); /* guardian_ms later */
     ck_assert(!sim_serves(sim, 0));
     ck_assert(!sim_thing(&sim->node[0], "service")->up);
     ck_assert(!sim_thing(&sim->node[0], "address")->up);
     ck_assert(sim_thing(&sim->node[0], "share")->up);
+}
+
+TEST(a_guardian_stops_only_what_its_stop_list_names)
+{
+    serve(0);
+    sim_moves_with_baton(sim, "nlb");
+    sim_thing(&sim->node[0], "nlb")->up = true;
+    ok(guard(0, WORLD_GUARD_ARM, 5000));
+    sim_run(sim, 10000);
+    ck_assert(!sim_thing(&sim->node[0], "service")->up);
+    ck_assert(sim_thing(&sim->node[0], "nlb")->up);
 }
 
 TEST(a_guardian_that_hears_in_time_does_nothing)
@@ -780,7 +793,7 @@ TEST(a_guardian_that_hears_in_time_does_nothing)
     sim_run(sim, 60000);
     ck_assert(sim_serves(sim, 0));
     says(guard(0, WORLD_GUARD_ARM, 59000), WORLD_FAIL, "too late: it stops the service now");
-    sim_run(sim, 60100);
+    sim_run(sim, 60050);
     says(guard(0, WORLD_GUARD_DISARM, 0), WORLD_FAIL, "too late: it is stopping the service");
     sim_run(sim, 62000);
     ck_assert(!sim_serves(sim, 0));
@@ -791,9 +804,9 @@ TEST(a_guardian_goes_by_the_clock_of_its_node)
     serve(0);
     inject((struct sim_fault){.kind = SIM_DRIFT_CLOCK, .place = NODE(0), .value = -500});
     ok(guard(0, WORLD_GUARD_ARM, 1000000));
-    sim_run(sim, 1001999);
+    sim_run(sim, 1000599);
     ck_assert(sim_serves(sim, 0)); /* its clock is late by half a second */
-    sim_run(sim, 1002000);
+    sim_run(sim, 1000600);
     ck_assert(!sim_serves(sim, 0));
 }
 
@@ -882,7 +895,7 @@ TEST(a_watchdog_is_fed_no_longer_than_so_that_the_machine_is_gone_in_time)
     remake(&setup);
     serve(0);
     ok(guard(0, WORLD_GUARD_ARM, 5000));
-    sim_run(sim, 6000); /* the guardian is stopping the service */
+    sim_run(sim, 5050); /* the guardian is stopping the service */
     strike(SIM_HANG, NODE(0));
     sim_run(sim, 7999);
     ck_assert(sim->node[0].on);
@@ -1060,8 +1073,8 @@ TEST(one_that_wakes_up_after_its_lease_is_not_blamed_until_its_guardian_is_throu
 {
     take_over_while_it_hangs(10000);
     ck_assert(!sim_serves(sim, 0) && sim_serves(sim, 1));
-    ck_assert_int_eq(sim->count.two_ms, 1500);
-    ck_assert_int_eq(sim->count.two_woken_ms, 1500);
+    ck_assert_int_eq(sim->count.two_ms, 100);
+    ck_assert_int_eq(sim->count.two_woken_ms, 100);
     ck_assert_int_eq(sim->count.two_blamed_ms, 0);
     ck_assert_int_eq(sim->count.two_first_ms, -1);
 }
@@ -1070,7 +1083,7 @@ TEST(one_that_takes_over_before_the_lease_is_over_is_blamed_when_the_other_wakes
 {
     take_over_while_it_hangs(3000);
     ck_assert_int_eq(sim->count.two_woken_ms, 0);
-    ck_assert_int_eq(sim->count.two_blamed_ms, 1500);
+    ck_assert_int_eq(sim->count.two_blamed_ms, 100);
 }
 
 TEST(one_that_wakes_up_without_a_guardian_is_blamed)
@@ -1082,11 +1095,11 @@ TEST(one_that_wakes_up_without_a_guardian_is_blamed)
     serve(1);
     sim_run(sim, 20000);
     strike(SIM_RECOVER, NODE(0));
-    sim_run(sim, 20500);
+    sim_run(sim, 20050);
     strike(SIM_KILL_GUARDIAN, NODE(0));
     sim_run(sim, 30000);
-    ck_assert_int_eq(sim->count.two_woken_ms, 500);
-    ck_assert_int_eq(sim->count.two_blamed_ms, 9500);
+    ck_assert_int_eq(sim->count.two_woken_ms, 50);
+    ck_assert_int_eq(sim->count.two_blamed_ms, 9950);
 }
 
 TEST(two_that_are_started_are_blamed)
@@ -1209,7 +1222,7 @@ TEST(who_writes_it_down_is_told)
     sim_run(sim, 60000);
     ck_assert_str_eq(
         trace,
-        "0 server01 asks\n5 server02 asks\n100 the guardian of 1: 1\n1600 the guardian of 1: 0\n");
+        "0 server01 asks\n5 server02 asks\n100 the guardian of 1: 1\n200 the guardian of 1: 0\n");
 }
 
 /* A little of everything; `shift_ms` later the same. */

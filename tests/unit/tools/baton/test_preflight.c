@@ -307,7 +307,6 @@ TEST(among_peers_only_this_node)
         "interface=\"lo\"/></resources>"
         "<share path=\"%sshare\"/><policy file=\"" SOURCE_DIR
         "/tests/unit/fixtures/preflight.lua\"/>\n"
-        "<guardian><stop command=\"true\"/></guardian>"
         "<node name=\"server01\" address=\"127.0.0.1\" priority=\"1\"/>\n"
         "<node name=\"server02\" address=\"127.0.0.2\" priority=\"2\"/></group></baton>\n",
         cli_path(""));
@@ -315,10 +314,10 @@ TEST(among_peers_only_this_node)
     make_facts();
     cli_run(cli_here("preflight mail"));
     cli_ends(1); /* no etcd runs */
-    cli_says("mail  13 of 16 passed, 3 unknown\n\ngroup  server02  \n");
+    cli_says("mail  12 of 16 passed, 1 failed, 3 unknown\n\ngroup  server02  \n");
     cli_says("etcd has not listed its members");
     cli_says(" ok              the policy was explored as it is now: on 20");
-    cli_says("it stops the service before its lease ends, and the next server takes the baton");
+    cli_says("can't stop the service, so two could write to the share");
     cli_says_not("confirm-stopped");
     cli_run(cli_here("cluster mail"));
     cli_ends(0);

@@ -1,0 +1,96 @@
+--- The stop list of a group of peers: a shell script with which the guardian stops the resources, without Lua.
+--- core/base/stop_list.h describes the format.
+
+local remote = require "remote"
+
+local stop_list = {}
+
+local RUN  = script_file "stop_list/run.sh"
+local SYNC = script_file "linux/sync.sh"
+
+local SIZE_MAX = 96 * 1024  -- STOP_LIST_MAX
+local SHARED_WORD_MIN = 200 -- bytes; a longer word is the script of a kind, and is written only once
+
+local function quote(word)
+    return "'" .. tostring(word):gsub("'", "'\\''") .. "'"
+end
+
+local function check_plain(r)
+    local problem = r.parse and "its status needs the function `parse`"
+    for _, verb in ipairs { "stop", "kill", "status" } do
+        local command = r[verb]
+        problem = problem or type(command) == "function" and ("its %s is a Lua function"):format(verb)
+            or command.secrets and ("its %s needs a secret"):format(verb)
+            or not r.stop.op and type(command.command) ~= "table" and ("its %s is not a list of words"):format(verb)
+    end
+    if problem then
+        error(("%s %s can't be used with <peers>: %s, but the guardian must stop it without batond. Write stop, kill "
+            .. 'and status as { "program", "argument" }; see baton-guardian(8)'):format(r.kind, r.name, problem), 0)
+    end
+end
+
+-- Appends a shell function that runs the command. `variables` has the long words that `lines` defines already.
+local function add_function(lines, variables, name, command)
+    local words = { command.input and ("printf %%s %s | exec"):format(quote(command.input)) or "exec" }
+    words[2] = command.env and "env"
+    for key, value in pairs(command.env or {}) do
+        words[#words + 1] = quote(key .. "=" .. tostring(value))
+    end
+    for _, word in ipairs(command.command) do
+        if #tostring(word) >= SHARED_WORD_MIN and not variables[word] then
+            variables[word] = ('"$word_%d"'):format(#lines)
+            lines[#lines + 1] = ("word_%d=%s"):format(#lines, quote(word))
+        end
+        words[#words + 1] = variables[word] or quote(word)
+    end
+    lines[#lines + 1] = ("%s() (%s)"):format(name, table.concat(words, " "))
+end
+
+local function format_script(list, order, shares)
+    local lines, variables, disks, others = {}, {}, {}, {}
+    for _, i in ipairs(order) do
+        table.insert(list[i].disk and disks or others, i)
+        lines[#lines + 1] = ("name_%d=%s"):format(i, quote(list[i].name))
+        for _, verb in ipairs { "stop", "kill", "status" } do
+            add_function(lines, variables, verb .. "_" .. i, list[i][verb])
+        end
+    end
+    add_function(lines, variables, "sync_share", { command = remote.shell(SYNC, table.unpack(shares)) })
+    lines[#lines + 1] = ("resources='%s' disks='%s' others='%s'")
+        :format(table.concat(order, " "), table.concat(disks, " "), table.concat(others, " "))
+    lines[#lines + 1] = RUN
+    return table.concat(lines, "\n")
+end
+
+--- Format the stop list. Raises an error for an exclusive resource whose commands are not plain data.
+---@param list Resource[]  in start order
+---@param shares string[]
+---@return string
+function stop_list.format(list, shares)
+    local header, order = {}, {}
+    for rank = 1, 3 do
+        for i = #list, 1, -1 do
+            local r = list[i]
+            if r.exclusive and rank == (r.address and 1 or r.stops_first and 2 or 3) then
+                check_plain(r)
+                header[#header + 1] = ("#%s %s\n"):format(r.disk and "disk" or "resource", (r.thing:gsub("%c", " ")))
+                if r.stop.op then
+                    header[#header + 1] = ("#address %s %s\n"):format(r.stop.address, r.stop.interface)
+                else
+                    order[#order + 1] = i
+                end
+            end
+        end
+    end
+    for _, share in ipairs(shares) do
+        header[#header + 1] = ("#share %s\n"):format((share:gsub("%c", " ")))
+    end
+    local text = table.concat(header) .. (#order > 0 and format_script(list, order, shares) or "")
+    if #text >= SIZE_MAX then
+        error(("the commands of the resources are too long for the guardian (%d bytes, at most %d): put them into "
+            .. "scripts on the nodes"):format(#text, SIZE_MAX - 1), 0)
+    end
+    return text
+end
+
+return stop_list

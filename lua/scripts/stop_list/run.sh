@@ -1,0 +1,49 @@
+# shellcheck shell=sh
+# shellcheck disable=SC2154  # stop_list.lua defines $resources, $disks, $others and the functions of each resource
+# Runs the stage $1 of the guardian: stop, kill or sync. Exits with 0 only if the result is proven. The guardian has the
+# deadlines, so no loop here has one.
+
+# True if the last status line of the resource number $1 says "stopped". Sets $last to that line.
+is_stopped() {
+    last='its status command has failed'
+    output=$("status_$1") || return 1
+    IFS='
+'
+    for line in $output; do
+        case ${line%%[ :]*} in stopped | starting | running | stopping | failed | unknown) last=$line ;; esac
+    done
+    unset IFS
+    [ "${last%%[ :]*}" = stopped ]
+}
+
+# repeat VERB NUMBER: runs that command of the resource until the resource is stopped.
+repeat() {
+    until "$1_$2"; is_stopped "$2"; do
+        eval "name=\$name_$2"
+        [ "$reported" = "$name: $last" ] || printf '%s\n' "$name: $last" >&2
+        reported="$name: $last"
+        sleep 0.05
+    done
+}
+
+set -f
+case $1 in
+stop)
+    for number in $resources; do
+        "stop_$number" || exit
+        until is_stopped "$number"; do sleep 0.05; done
+    done
+    ;;
+kill)
+    # In parallel, so that a resource that hangs does not keep another one alive.
+    pids=
+    for number in $others; do
+        repeat kill "$number" &
+        pids="$pids $!"
+    done
+    for pid in $pids; do wait "$pid" || exit; done
+    # A disk is never unmounted under a running process.
+    for number in $disks; do repeat stop "$number"; done
+    ;;
+sync) sync_share ;;
+esac
