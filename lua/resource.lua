@@ -43,6 +43,7 @@ resource.status_timeout = 5
 ---@field start_timeout? number seconds, only if they are configured; otherwise the status may report them
 ---@field stop_timeout? number
 ---@field start_grace? number   seconds after a successful start in which its status may still say stopped or failed
+---@field status_is_proof? boolean  "stopped" proves that its whole effect is gone, even if its stop has failed
 ---@field address? boolean      clients reach the group through it: if it is lost, it is put back without a restart
 ---@field disk? boolean        a file system or volume: the guardian stops it only when all processes are gone
 ---@field exclusive? boolean    false: it may run on two nodes, and its stop is not awaited (true)
@@ -65,6 +66,7 @@ local KEYS = {
     after_stop = "function", start_timeout = "number", stop_timeout = "number", address = "boolean",
     exclusive = "boolean", stops_first = "boolean", port = "number", expect = "string", shared_port = "boolean",
     probe = "table", probes = "table", check = "string", checks = "table", unit = "string", start_grace = "number",
+    status_is_proof = "boolean",
     disk = "boolean",
 }
 
@@ -404,7 +406,7 @@ local function stop_by(verb, r, node, timeout)
     local last_state
     local done, detail = poll(r, node, first, function(status)
         local state = status.state
-        if state == "stopped" then
+        if state == "stopped" and (sent or r.status_is_proof) then
             return true, r.name .. " is stopped"
         elseif last_state == "starting" and state == "running" then -- Windows refuses to stop what is starting.
             sent, why = run_command(r, verb, node, timeout)

@@ -13,7 +13,7 @@ local VERSION = 1
 
 -- The fields that say which instance of a resource is meant. Timeouts, probes and checks are always today's.
 local RECORDED = { "kind", "name", "thing", "start", "stop", "kill", "status", "parse", "address", "exclusive",
-    "stops_first", "start_grace", "unit", "disk" }
+    "stops_first", "start_grace", "status_is_proof", "unit", "disk" }
 
 -- The fields of a probe that do not change what it asks.
 local SCHEDULE = { every = true, fall = true, rise = true, on = true, tripwire = true }

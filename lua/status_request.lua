@@ -37,7 +37,7 @@ function status_request.parse_line(text)
     for state, flags, detail in ("\n" .. text):gmatch "\n(%l+)([^:\n]*): *([^\r\n]*)" do
         if STATES[state] then
             status = { state = state, detail = detail, unready = flags:find(" unready", 1, true) and true }
-            for name, value in flags:gmatch " ([%l_]+)=([%d.]+)" do
+            for name, value in flags:gmatch " ([a-z_]+)=([0-9.]+)" do
                 status[name] = status[name] or tonumber(value)
             end
         end

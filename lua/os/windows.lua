@@ -56,6 +56,7 @@ function windows.address(place)
     end
     return resource.new {
         kind = "address", name = place.ip, system = "windows", thing = thing, address = true,
+        status_is_proof = true,
         start = command(ADDRESS_START, "add"), stop = command(ADDRESS_STOP, "delete"), status = command(ADDRESS_STATUS),
         checks = { {
             name = "interface", title = "the interface can take the floating address",
@@ -98,6 +99,7 @@ function windows.service(options)
     local name = options[1]
     return resource.new({
         kind = "service", name = name, system = "windows",
+        status_is_proof = true,
         start = powershell.request(START, name), stop = powershell.request(STOP, name),
         kill = powershell.request(KILL, name), status = powershell.request(STATUS, name),
         checks = { { name = "autostart", title = "the service does not start by itself", timeout = 60,

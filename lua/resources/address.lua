@@ -12,6 +12,7 @@ local function new(cidr, interface)
     end
     return resource.new {
         kind = "address", name = ip, system = "linux", address = true,
+        status_is_proof = true,
         thing = #group.addresses > 1 and "address:" .. ip or "address",
         start = request "add", stop = request "delete", status = request "present",
         -- The neighbours may have learned the address from a node that should not have had it.

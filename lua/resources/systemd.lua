@@ -25,6 +25,7 @@ function systemd.unit(options)
     end
     return resource.new({
         kind = "unit", name = options.name or unit, system = "linux", unit = unit, disk = unit:find "%.mount$" and true,
+        status_is_proof = true,
         start = remote.shell(START, unit), stop = remote.shell(STOP, unit), kill = remote.shell(KILL, unit),
         status = remote.shell(STATUS, unit), explain = { command = remote.shell(EXPLAIN, unit), asks = "journal" },
     }, options)
