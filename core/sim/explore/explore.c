@@ -306,6 +306,7 @@ enum baton_err explore(
     if (err != BATON_OK) {
         goto out;
     }
+    result->omits_unkillable = !explore_tries_unkillable(setup);
     result->bound_ms = search.work.bound_ms;
     search.work.menu = search.menu;
     err = run_levels(&search, found, error);

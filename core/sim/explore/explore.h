@@ -60,14 +60,11 @@ struct explore_setup {
     int depth;            /* places in one run after which no more faults are tried; 0: default */
     int64_t seeds;        /* random runs after it */
     uint64_t first_seed;
-    int jobs;         /* 0: as many as there are cores */
-    int64_t time_ms;  /* stop after so long and say so; 0: when all is done.
-                         What was found then has a moment more to be written */
-    int64_t bound_ms; /* to serve again in; 0: computed from the policy */
-    bool unpruned;    /* play every run to its end: for tests of the pruning */
-    /* The faults of the life cycle that are tried too: a bit for each enum sim_fault_kind. None by
-     * default, until the engine handles them; see tests/known-failures. */
-    uint64_t lifecycle;
+    int jobs;                          /* 0: as many as there are cores */
+    int64_t time_ms;                   /* stop after so long and say so; 0: when all is done.
+                                          What was found then has a moment more to be written */
+    int64_t bound_ms;                  /* to serve again in; 0: computed from the policy */
+    bool unpruned;                     /* play every run to its end: for tests of the pruning */
     const volatile sig_atomic_t *stop; /* not 0: end now; may be NULL */
     void (*progress)(void *arg, const struct explore_progress *progress); /* may be NULL */
     void *progress_arg;
@@ -107,6 +104,7 @@ struct explore_result {
     bool interrupted; /* by `stop` */
     /* The time ended in a run that made plan after plan: what it kept doing. Else "". */
     char endless[GROUP_TEXT_MAX];
+    bool omits_unkillable; /* see explore_tries_unkillable */
     int64_t waits; /* runs that ended with the group on hold for an operator, as it should */
     bool failed;
     struct explore_failure failure; /* the shortest one */
@@ -117,6 +115,10 @@ struct explore_result {
 enum baton_err explore(
     const struct explore_setup *setup, struct explore_result *result, struct baton_error *error);
 void explore_result_fini(struct explore_result *result);
+
+/* Is a process that survives a kill among the faults? Not for peers without a watchdog: nothing
+ * can end it when the lease runs out, whatever the policy is. */
+bool explore_tries_unkillable(const struct explore_setup *setup);
 
 const char *explore_failure_name(enum explore_failure_kind kind);
 

@@ -354,6 +354,11 @@ static void add_sharing(struct menu *menu, const struct player *player)
     fault_list_add(menu, &action, false);
 }
 
+bool explore_tries_unkillable(const struct explore_setup *setup)
+{
+    return setup->run.peers == NULL || setup->run.peers->times.watchdog_ms > 0;
+}
+
 /* Among peers each Baton may be killed, and each is asked. */
 static void fill(struct menu *menu, const struct player *player)
 {
@@ -366,7 +371,8 @@ static void fill(struct menu *menu, const struct player *player)
         add_portion(menu, player, &portion[i]);
     }
     for (size_t j = 0; j < sizeof lifecycle_portions / sizeof lifecycle_portions[0]; j++) {
-        if (player->setup->lifecycle >> lifecycle_portions[j].kind & 1) {
+        if (lifecycle_portions[j].kind != SIM_SURVIVE_KILL ||
+            explore_tries_unkillable(player->setup)) {
             add_portion(menu, player, &lifecycle_portions[j]);
         }
     }

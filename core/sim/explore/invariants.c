@@ -296,17 +296,21 @@ static bool is_spared(const struct sim_node *node, enum group_answer verdict)
 static bool is_known_out(const struct player *player, const struct sim *sim, int node)
 {
     const struct sim_node *n = &sim->node[node];
-    const struct group *group = group_at(player->run, 0);
+    const struct group *group = group_at(player->run, sim->peers ? node : 0);
+    /* A node whose sync hangs may still write. */
+    bool stops =
+        obeys(n, false) && (passes(sim, SIM_SHARE, SIM_NODE + node) || group == NULL ||
+                            !group->node[node].has_share || group_is_clear(&group->node[node]));
 
     if (sim->peers) {
-        return !n->on || n->hung || obeys(n, false);
+        return !n->on || n->hung || stops;
     }
     if (player->course.holder >= 0 && node != player->course.holder && !player->course.by_hand) {
         return true;
     }
     return (group->rules.fence_unconfirmed && sim->fence == SIM_FENCE_WORKS &&
             !sim->no_fence_hook && !is_spared(n, group->node[node].verdict)) ||
-           (is_workable(n) && obeys(n, false) && passes(sim, sim->monitor, SIM_NODE + node));
+           (is_workable(n) && stops && passes(sim, sim->monitor, SIM_NODE + node));
 }
 
 /* Does the daemon run that would start this node, and does it reach what it needs for that? */
@@ -331,7 +335,7 @@ static bool can_be_ordered(const struct player *player, const struct sim *sim, i
 static bool person_decides(const struct group *group)
 {
     return group != NULL &&
-           (group->paused || (group->phase == GROUP_SETTLING && group->hold != GROUP_HOLD_NONE) ||
+           (group->paused || (group->epoch == 0 && group->hold != GROUP_HOLD_NONE) ||
             group->hold == GROUP_HOLD_EPOCH || group->hold == GROUP_HOLD_JOURNAL ||
             group->hold == GROUP_HOLD_ASK);
 }
@@ -443,8 +447,7 @@ static bool in_doubt(const struct player *player, int instance, int node)
         return false;
     }
     return n->serving_seen_ms <= player->course.place_ms ||
-           (node == group->holder && n->serving == GROUP_NO &&
-            n->serving_run < group->rules.look_fall);
+           (node == group->holder && !n->whole && n->serving_run <= group->rules.look_fall);
 }
 
 /* Does a guard wait for a time that comes soon? */

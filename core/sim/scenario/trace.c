@@ -381,7 +381,9 @@ static void guarded(struct run *run, const struct sim_trace *trace)
         trace->up ? "a guardian stops the service" : "a guardian is through");
     trace_line(
         run, &entry, "the guardian of %s %s", run_node_name(run, trace->node),
-        trace->up ? "stops the service: the lease is not renewed" : "has stopped the service");
+        trace->up                    ? "stops the service: the lease is not renewed"
+        : trace->outcome == GROUP_OK ? "has stopped the service"
+                                     : "could not stop the service");
 }
 
 /* Whose Baton does or hears this; what happens in the world is said by none. */

@@ -37,7 +37,12 @@ static void set_timer(
 static void sim_guard_tell(struct sim *sim, enum sim_trace_kind kind, int node, bool up)
 {
     if (sim->on_trace != NULL) {
-        sim->on_trace(sim->on_trace_arg, &(struct sim_trace){.kind = kind, .node = node, .up = up});
+        sim->on_trace(
+            sim->on_trace_arg,
+            &(struct sim_trace){.kind = kind,
+                                .node = node,
+                                .up = up,
+                                .outcome = guard_of(sim, node)->failed ? GROUP_FAIL : GROUP_OK});
     }
 }
 

@@ -97,6 +97,10 @@ static void print_nothing_found(const struct args *args, const struct explore_re
         "back%s.\n",
         args->seeds > 0 ? ", then random ones" : "",
         result->waits > 0 ? " or waited for an operator" : "");
+    if (result->omits_unkillable) {
+        puts("Not played: a process that survives a kill. Without a watchdog it outlives a lost "
+             "lease; see baton-peers(7).");
+    }
 }
 
 static void print_statistics(const struct explore_result *result)

@@ -192,8 +192,7 @@ static const struct weak_kind {
 TEST_EACH(a_kind_that_hides_a_state_is_found, COUNT(weak_kinds))
 {
     const struct weak_kind *weak = &weak_kinds[_i];
-    struct explore_setup setup = {
-        .faults = weak->faults, .depth = 1, .lifecycle = UINT64_C(1) << weak->fault};
+    struct explore_setup setup = {.faults = weak->faults, .depth = 1};
     struct world_pair hidden = {"hidden_state", weak->state};
     struct site site = two_nodes();
 
