@@ -120,9 +120,9 @@ static void read_resource(struct group *g, int node, int i, struct group_resourc
 }
 
 /* A failing probe is left to the policy, because a probe can be wrong. */
-static bool is_whole(const struct group *g, const struct group_node *n)
+static bool is_whole(const struct group_rules *list, const struct group_node *n)
 {
-    for (int i = 0; i < g->rules.n_resources; i++) {
+    for (int i = 0; i < list->n_resources; i++) {
         const struct group_resource_status *status = &n->resource[i].status;
 
         if (status->state != GROUP_RESOURCE_RUNNING && status->state != GROUP_RESOURCE_UNKNOWN &&
@@ -153,7 +153,7 @@ static enum group_answer runs_anything(const struct group *g, const struct group
 static void summarize(struct group *g, int node, enum group_answer serving, const char *why)
 {
     struct group_node *n = &g->node[node];
-    bool whole = is_whole(g, n);
+    bool whole = is_whole(&g->rules, n);
 
     if (n->serving_seen_ms == 0 || n->serving != serving || n->whole != whole) {
         n->serving_run = 0;
@@ -197,6 +197,7 @@ void belief_change_resources(struct group *g, int node, const struct group_rules
     }
     memory_free(n->resource);
     n->resource = list;
+    n->whole = is_whole(new_rules, n);
 }
 
 /* ---- Status ---- */

@@ -70,6 +70,8 @@ static void review_operation(struct group *g, struct group_effects *fx)
         review_fence(g, fx, same);
     } else if (facts_paused(g) && (op->row->bars & DECISION_PAUSED) != 0) {
         operation_abort(g, fx, g->paused_why);
+    } else if (op->step.kind == GROUP_STEP_SYNC && g->node[op->node].serving == GROUP_YES) {
+        operation_interrupt(g, fx, "a resource has started again during the sync");
     } else if (rival != GROUP_NOBODY) {
         FORMAT_TEXT(
             why, "%s may run the service: %s", g->node[rival].name, node_unseen_why(g, rival));
@@ -205,7 +207,11 @@ static bool follow_row(struct group *g, struct group_effects *fx)
     hold_review(g, fx, row, &facts);
     report_unexpected_instance(g, fx, row, facts.server[DECISION_OTHER_ONE]);
     if (!decision_acts(row)) {
-        g->pause_at_ms = g->intent.kind != GROUP_PLAN_NONE ? g->pause_at_ms : 0;
+        bool down =
+            g->holder != GROUP_NOBODY && g->node[g->holder].managed && !node_is_up(g, g->holder);
+
+        /* A pause waits for the move, and for the start of what a failed move has stopped. */
+        g->pause_at_ms = g->intent.kind != GROUP_PLAN_NONE || down ? g->pause_at_ms : 0;
         return false;
     }
     if (g->intent.kind == GROUP_PLAN_NONE) {

@@ -192,7 +192,8 @@ static int64_t next_stop_ms(const struct group *g, int node)
 bool facts_stuck(const struct group *g, int node)
 {
     return g->now_ms < next_stop_ms(g, node) ||
-           (g->node[node].stop_fails > 0 && operation_is(g, DECISION_FENCE));
+           (g->node[node].stop_fails > 0 && operation_is(g, DECISION_FENCE) &&
+            operation_is_on(g, node));
 }
 
 int facts_rival(const struct group *g, int node)

@@ -207,7 +207,7 @@ static void end_operation(struct group *g, struct group_effects *fx, bool done, 
     struct group_operation *op = &g->operation;
     struct group_node *n = &g->node[op->node];
 
-    if (!operation_gives_way(g)) {
+    if (!operation_gives_way(g) && !g->shadow) {
         n->failing_ms = operation_is(g, DECISION_REPAIR) && !n->whole ? g->now_ms : 0;
     }
     op->row = NULL;

@@ -153,7 +153,7 @@ bool step_starts_resource(const struct group *g)
 }
 
 /* The active node is not stopped before the journal has shown that a start could follow. A lease
- * that is passed on is recorded by the store. */
+ * that is passed on is recorded by the store, but a restart must know that the move had begun. */
 static bool needs_journal(const struct group *g, const struct group_step_state *step)
 {
     switch (step->kind) {
@@ -165,7 +165,8 @@ static bool needs_journal(const struct group *g, const struct group_step_state *
     case GROUP_STEP_STOP:
         return step->node == g->holder && g->node[step->node].whole;
     default:
-        return g->node[step->node].managed;
+        return g->node[step->node].managed ||
+               (step->kind == GROUP_STEP_GRANT && g->recorded_seq < g->move.steps[0].record_seq);
     }
 }
 

@@ -124,7 +124,7 @@ void intent_review(
         intent_end(g, fx, true, row->why);
     } else if (
         !decision_acts(row) || facts->server[DECISION_NEXT] != target ||
-        (row->order == DECISION_ADOPT && node != target)) {
+        (row->order == DECISION_ADOPT && (node != target || g->shadow))) {
         format_obstacle(g, row, node, why);
         intent_end(g, fx, false, why);
     }
