@@ -218,7 +218,6 @@ static bool follow_row(struct group *g, struct group_effects *fx)
         begin_move(g, fx, row, &facts);
     }
     operation_begin(g, row, &facts);
-    g->repair.why = NULL;
     return true;
 }
 

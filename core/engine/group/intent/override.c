@@ -23,7 +23,6 @@ static uint32_t failed_probes(const struct group *g, int node)
 void override_take(struct group *g, struct group_effects *fx, int node)
 {
     if (g->node[node].fit == GROUP_YES) {
-        g->forced = GROUP_NOBODY;
         return;
     }
     g->forced = node;

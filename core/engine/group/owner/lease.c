@@ -12,7 +12,6 @@ void peer_set_owner(struct group *g, struct group_effects *fx, int node, const c
     g->holder = node;
     if (node == p->self) {
         p->had_epoch = p->epoch;
-        p->lost = false;
     } else if (node != GROUP_NOBODY) {
         p->passed_by = node;
     }

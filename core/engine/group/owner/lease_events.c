@@ -93,7 +93,6 @@ static void take_store(struct group *g, struct group_effects *fx, const struct g
 
         peer_note_grant(g, fx, epoch, p->holder, p->why);
     }
-    p->tried_epoch = epoch >= p->tried_epoch ? 0 : p->tried_epoch;
     if (p->holder != GROUP_NOBODY && p->holder != p->self) {
         p->consent_ms = 0;
     }
@@ -248,7 +247,7 @@ static enum baton_err give_consent(
     if (intent_involves(g, p->self)) {
         return baton_fail(error, BATON_REFUSED, "%s is about to take the baton", n->name);
     }
-    if (p->tried_epoch > epoch) {
+    if (p->tried_epoch > epoch && p->tried_epoch > g->epoch) {
         return baton_fail(
             error, BATON_REFUSED, "%s asked the store for the baton, and does not know the result",
             n->name);

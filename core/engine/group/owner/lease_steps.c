@@ -54,16 +54,12 @@ static bool accept_grant(struct group *g, struct group_effects *fx)
     p->epoch = op->epoch + 1;
     p->passed = !to_self;
     p->how = group_grant_kind(g);
-    g->was_owned = true;
-    p->tried_epoch = 0;
     if (!in_snapshot) {
         p->mine = to_self;
         peer_note_grant(g, fx, p->epoch, op->node, moves ? g->move.why : op->row->why)->plan_id =
             moves ? g->move.id : 0;
     }
     if (!to_self) {
-        p->gone_epoch = op->epoch;
-        p->mine = false;
         p->consent_ms = 0;
     }
     peer_weigh(p);
