@@ -10,6 +10,10 @@
 /* What may run the service beside the holder, or come to run it. */
 #define RIVALS (DECISION_OTHER | DECISION_HIDDEN | DECISION_BUSY | DECISION_UNSURE)
 
+/* The sets without a fact that has a row of its own. test_situation.c checks when those are true.
+ */
+#define GENERAL ((unsigned)DECISION_UNPROVEN)
+
 static const char *words(unsigned facts)
 {
     static char text[256];
@@ -51,7 +55,7 @@ TEST(one_row_for_each_set_of_facts)
         ck_assert_msg(matches == 1, "%d rows for:%s", matches, words(facts));
         ck_assert_ptr_eq(decision_take(facts), match);
     }
-    ck_assert_uint_eq(possible, 1712);
+    ck_assert_uint_eq(possible, 7 * 1712);
 }
 
 /* Nothing may be started where the holder can't be told to be stopped, or is no longer the only
@@ -66,7 +70,7 @@ TEST(never_two)
 {
     unsigned facts;
 
-    for (facts = 0; facts < ALL; facts++) {
+    for (facts = 0; facts < GENERAL; facts++) {
         const struct decision_row *row = decision_possible(facts) ? decision_take(facts) : NULL;
 
         if (row == NULL) {
@@ -93,7 +97,7 @@ TEST(never_none)
                             DECISION_BUSY | DECISION_UNSURE;
     unsigned facts;
 
-    for (facts = 0; facts < ALL; facts++) {
+    for (facts = 0; facts < GENERAL; facts++) {
         bool unseen = (facts & (DECISION_HIDDEN | DECISION_UNSEEN)) != 0;
         const struct decision_row *row;
 
@@ -110,7 +114,7 @@ TEST(never_none)
 
 TEST(no_failover_is_begun_without_a_yes)
 {
-    for (unsigned facts = 0; facts < ALL; facts++) {
+    for (unsigned facts = 0; facts < GENERAL; facts++) {
         if (decision_possible(facts) && (facts & (DECISION_ASK | DECISION_OTHER)) == DECISION_ASK) {
             const struct decision_row *row = decision_take(facts);
 

@@ -31,30 +31,28 @@ static void share_is_on(int node)
     }
 }
 
-#define ck_traced(part) ck_assert_msg(traced(part), "no \"%s\" in\n%s", part, s.trace)
-
 /* ---- start-up ---- */
 
 TEST(the_one_that_serves_is_adopted_and_nothing_is_touched)
 {
     story_begin(&s, 2);
     s.steps_in_trace = true;
-    s.node[1].serving = true;
+    story_set_serving(&s, 1, true);
     story_boot(&s);
     story_pass(&s, 3000);
     story_expect(
-        &s, "  grant epoch 1 to server02\n"
+        &s, "server01 Unknown → Standby: all well\n"
+            "  grant epoch 1 to server02\n"
             "server02 Unknown → Active: only this server runs the service, so Baton adopts it\n"
             "[adopted] server02 is the holder with epoch 1: only this server runs the service, so "
-            "Baton adopts it\n"
-            "server01 Unknown → Standby: all well\n");
+            "Baton adopts it\n");
     story_end(&s);
 }
 
 TEST(a_recorded_holder_that_serves_keeps_its_epoch)
 {
     story_begin(&s, 2);
-    s.node[0].serving = true;
+    story_set_serving(&s, 0, true);
     story_boot(&s);
     story_pass(&s, 3000);
     ck_assert_int_eq(s.group->epoch, 1);
@@ -77,17 +75,17 @@ TEST(none_serves_then_the_preferred_fit_node_is_started_when_all_have_answered)
     story_pass(&s, 3000);
     story_expect(
         &s, "server01 Unknown → Standby: all well\n"
+            "server02 Unknown → Standby: all well\n"
             "server01 Standby → FailingOver: nobody serves or can be serving, so Baton starts the "
             "next server\n"
             "[failover] start begins: nobody → server01: nobody serves or can be serving, so Baton "
             "starts the next server\n"
             "  grant epoch 1 to server01\n"
-            "server02 Unknown → Standby: all well\n"
+
             "  start mail on server01\n"
             "  start address on server01\n"
-            "  verify smtp on server01\n"
-            "server01 FailingOver → Active: start done in 300 ms\n"
-            "[completed] start to server01 done in 300 ms, epoch 1\n");
+            "server01 FailingOver → Active: start done in 200 ms\n"
+            "[completed] start to server01 done in 200 ms, epoch 1\n");
     story_end(&s);
 }
 
@@ -131,10 +129,10 @@ TEST(with_a_short_settling_time_who_was_not_looked_at_yet_is_not_fenced)
     story_begin(&s, 2);
     s.rules.settle_ms = 0;
     s.rules.fence_unconfirmed = true;
-    s.node[1].serving = true;
+    story_set_serving(&s, 1, true);
     story_boot(&s);
     story_pass(&s, 30000);
-    ck_assert_msg(s.node[1].serving, "%s", s.trace);
+    ck_assert_msg(story_serves(&s, 1), "%s", s.trace);
     ck_assert_int_eq(s.group->holder, 1);
     story_end(&s);
 }
@@ -143,7 +141,7 @@ TEST(with_a_short_settling_time_who_was_not_looked_at_yet_is_not_fenced)
 static void sleep_while_started_by_hand(int node)
 {
     s.now_ms += 60000;
-    s.node[node].serving = s.node[node].by_hand = true;
+    story_set_serving(&s, node, true);
 }
 
 TEST(what_was_seen_before_a_sleep_starts_nobody)
@@ -173,7 +171,7 @@ TEST(an_answer_from_before_a_sleep_is_no_answer)
     story_pass(&s, 50);
     ck_assert(!s.look[1].busy || s.look[1].began_ms == s.now_ms); /* it was heard */
     ck_assert_int_eq(s.group->node[1].serving, GROUP_UNSURE);
-    ck_assert_str_eq(s.group->node[1].serving_why, "the answer is from 60 s ago: it is stopped");
+    ck_assert_str_eq(s.group->node[1].serving_why, "the answer came too late");
     story_pass(&s, 3000);
     ck_assert_int_eq(s.group->holder, 1);
     story_end(&s);
@@ -185,13 +183,13 @@ TEST(two_serve_and_the_record_names_one_then_the_other_is_stopped)
     s.memory.seq_max = 1;
     s.memory.epoch = 7;
     s.memory.holder = 1;
-    s.node[0].serving = s.node[1].serving = true;
+    story_set_serving(&s, 0, true);
+    story_set_serving(&s, 1, true);
     story_boot(&s);
     story_pass(&s, 4000);
     ck_traced("[adopted] server02 is the holder with epoch 7: it serves, as recorded");
-    ck_traced(
-        "[unexpected-instance] server01 serves without the baton (server02 has it): it is stopped");
-    ck_assert(!s.node[0].serving && s.node[1].serving);
+    ck_traced("[unexpected-instance] server01 serves without the baton");
+    ck_assert(story_stopped(&s, 0) && story_serves(&s, 1));
     ck_assert_int_eq(s.group->node[0].state, FSM_STANDBY);
     s.two_served = 0; /* they did, before Baton came */
     story_end(&s);
@@ -200,7 +198,8 @@ TEST(two_serve_and_the_record_names_one_then_the_other_is_stopped)
 TEST(two_serve_and_no_record_then_hold_until_one_is_stopped_by_hand)
 {
     story_begin(&s, 2);
-    s.node[0].serving = s.node[1].serving = true;
+    story_set_serving(&s, 0, true);
+    story_set_serving(&s, 1, true);
     s.steps_in_trace = true;
     story_boot(&s);
     story_pass(&s, 30000);
@@ -208,7 +207,7 @@ TEST(two_serve_and_no_record_then_hold_until_one_is_stopped_by_hand)
         &s,
         "[blocked] several servers run the service and no record says which may: stop it by hand "
         "on all but one, which then becomes the holder\n");
-    s.node[0].serving = false;
+    story_set_serving(&s, 0, false);
     story_pass(&s, 4000);
     ck_traced("server02 Unknown → Active: only this server runs the service");
     ck_assert_int_eq(s.group->hold, GROUP_HOLD_NONE);
@@ -221,14 +220,15 @@ TEST(two_serve_and_no_record_then_one_that_is_lost_from_sight_still_counts)
     struct baton_error error;
 
     story_begin(&s, 2);
-    s.node[0].serving = s.node[1].serving = true;
+    story_set_serving(&s, 0, true);
+    story_set_serving(&s, 1, true);
     story_boot(&s);
     story_pass(&s, 15000);
     ck_traced("[blocked] several servers run the service and no record says which may");
     s.node[1].up = false;
     story_pass(&s, 30000);
     ck_traced(
-        "[blocked] server02 is not confirmed out: ssh: no answer. Is server02 off? Then: baton "
+        "[blocked] server02 is not confirmed stopped: ssh: no answer. Is server02 off? Then: baton "
         "confirm-stopped mail server02");
     ck_assert_int_eq(s.group->hold, GROUP_HOLD_UNCONFIRMED);
     ck_assert_int_eq(s.group->holder, GROUP_NOBODY);
@@ -248,11 +248,11 @@ TEST(one_serves_and_no_record_then_one_that_was_never_seen_may_serve_too)
 
     story_begin(&s, 2);
     s.node[0].up = false;
-    s.node[1].serving = true;
+    story_set_serving(&s, 1, true);
     story_boot(&s);
     story_pass(&s, 15000);
     ck_traced(
-        "[blocked] server01 is not confirmed out: ssh: no answer. Is server01 off? Then: baton "
+        "[blocked] server01 is not confirmed stopped: ssh: no answer. Is server01 off? Then: baton "
         "confirm-stopped mail server01");
     ck_assert_int_eq(s.group->holder, GROUP_NOBODY);
     ck_assert_int_eq(
@@ -272,11 +272,11 @@ TEST(one_serves_but_the_recorded_holder_cannot_be_seen_then_hold)
     s.memory.epoch = 3;
     s.memory.holder = 0;
     s.node[0].up = false;
-    s.node[1].serving = true;
+    story_set_serving(&s, 1, true);
     story_boot(&s);
     story_pass(&s, 12000);
-    ck_traced("[blocked] server01 is not confirmed out: ssh: no answer");
-    ck_assert(s.node[1].serving);
+    ck_traced("[blocked] server01 is not confirmed stopped: ssh: no answer");
+    ck_assert(story_serves(&s, 1));
     ck_assert_int_eq(
         story_order(&s, GROUP_CMD_CONFIRM_OUT, 0, false, "pulled the plug", &error), BATON_OK);
     story_pass(&s, 3000);
@@ -295,7 +295,8 @@ TEST(who_was_seen_serving_is_not_out_by_the_record)
     s.memory.epoch = 3;
     s.memory.holder = 0;
     s.node[0].up = false;
-    s.node[0].serving = s.node[1].serving = true;
+    story_set_serving(&s, 0, true);
+    story_set_serving(&s, 1, true);
     story_boot(&s);
     story_pass(&s, 3000);
     s.node[1].up = false;
@@ -303,26 +304,24 @@ TEST(who_was_seen_serving_is_not_out_by_the_record)
     s.node[0].up = true;
     story_pass(&s, 3000);
     ck_assert_int_eq(s.group->holder, 0);
-    ck_assert(!s.group->node[1].confirmed_out);
-    ck_assert(s.group->node[2].confirmed_out);
+    ck_assert(!group_is_clear(&s.group->node[1]));
+    ck_assert(group_is_clear(&s.group->node[2]));
     holder_fails("smtp failed 3/3: connection refused");
     ck_assert_int_eq(story_propose(&s, 2, FSM_PROMOTE, "unfit", &error), BATON_REFUSED);
-    ck_assert_str_eq(error.text, "server02 is not confirmed out: ssh: no answer");
+    ck_assert_str_eq(error.text, "server02 is not confirmed stopped: ssh: no answer");
     story_pass(&s, 20000);
-    ck_assert(!s.node[2].serving);
+    ck_assert(story_stopped(&s, 2));
     s.two_served = 0; /* that is how it was found */
     story_end(&s);
 }
 
 static void looked(int node, enum group_answer serving)
 {
-    struct group_event ev = {.kind = GROUP_EV_LOOKED, .now_ms = s.now_ms};
-
-    ev.u.looked.node = node;
-    ev.u.looked.serving = serving;
-    ev.u.looked.began_ms = s.now_ms;
-    ev.u.looked.detail = serving == GROUP_UNSURE ? "ssh: no answer" : "";
-    ck_assert_int_eq(story_feed(&s, &ev, NULL), BATON_OK);
+    s.node[node].up = serving != GROUP_UNSURE;
+    if (s.node[node].up) {
+        story_set_serving(&s, node, serving == GROUP_YES);
+    }
+    story_check(&s, node);
 }
 
 TEST(an_interrupted_start_does_not_go_on_beside_who_was_seen_serving)
@@ -331,17 +330,16 @@ TEST(an_interrupted_start_does_not_go_on_beside_who_was_seen_serving)
     s.memory.seq_max = 1;
     s.memory.epoch = 3;
     s.memory.holder = 0;
-    s.memory.open.granted = true;
     s.memory.open.kind = GROUP_PLAN_FAILOVER;
     s.memory.open.target = 0;
     s.node[1].up = false;
-    s.node[1].serving = true;
+    story_set_serving(&s, 1, true);
     story_boot(&s);
     looked(1, GROUP_YES);
     looked(1, GROUP_UNSURE);
     looked(0, GROUP_NO);
     story_pass(&s, 30000);
-    ck_assert(!s.node[0].serving);
+    ck_assert(story_stopped(&s, 0));
     story_end(&s);
 }
 
@@ -367,7 +365,7 @@ TEST(who_has_not_answered_in_the_settling_time_is_named)
     story_boot(&s);
     story_pass(&s, 15000);
     ck_traced(
-        "[blocked] server01 is not confirmed out: no answer yet. Is server01 off? Then: baton "
+        "[blocked] server01 is not confirmed stopped: no answer yet. Is server01 off? Then: baton "
         "confirm-stopped mail server01");
     story_end(&s);
 }
@@ -380,14 +378,14 @@ TEST(nobody_is_started_while_a_node_cannot_be_seen_and_nothing_is_recorded)
     s.node[1].up = false;
     story_boot(&s);
     story_pass(&s, 15000);
-    ck_traced("[blocked] server02 is not confirmed out: ssh: no answer");
-    ck_assert(!s.node[0].serving);
+    ck_traced("[blocked] server02 is not confirmed stopped: ssh: no answer");
+    ck_assert(story_stopped(&s, 0));
     ck_assert_int_eq(story_order(&s, GROUP_CMD_CONFIRM_OUT, 1, false, NULL, &error), BATON_INVALID);
     ck_assert_int_eq(
         story_order(&s, GROUP_CMD_CONFIRM_OUT, 1, false, "it is in the workshop", &error),
         BATON_OK);
     story_pass(&s, 3000);
-    ck_assert(s.node[0].serving);
+    ck_assert(story_serves(&s, 0));
     story_end(&s);
 }
 
@@ -403,13 +401,13 @@ TEST(a_recorded_holder_that_cannot_be_seen_keeps_the_baton)
     ck_traced("server01 Unknown → Degraded: the record names it");
     ck_assert_int_eq(s.group->holder, 0);
     ck_assert_int_eq(s.group->epoch, 3);
-    ck_assert(!s.node[1].serving);
+    ck_assert(story_stopped(&s, 1));
     story_end(&s);
 }
 
 /* ---- failover ---- */
 
-TEST(a_failover_stops_confirms_grants_starts_verifies_in_this_order)
+TEST(a_failover_stops_confirms_grants_starts_in_this_order)
 {
     struct baton_error error;
 
@@ -424,15 +422,14 @@ TEST(a_failover_stops_confirms_grants_starts_verifies_in_this_order)
             "[failover] failover begins: server01 → server02: server01 unfit for 6 s\n"
             "  stop address on server01\n"
             "  stop mail on server01\n"
-            "  look on server01\n"
+            "  status on server01\n"
             "  grant epoch 2 to server02\n"
-            "server01 Degraded → Degraded: stopped and confirmed out\n"
+            "server01 Degraded → Degraded: confirmed stopped\n"
             "  start mail on server02\n"
             "  start address on server02\n"
-            "  verify smtp on server02\n"
-            "server02 FailingOver → Active: failover done in 600 ms\n"
-            "[completed] failover to server02 done in 600 ms, epoch 2\n");
-    ck_assert(!s.node[0].serving && s.node[1].serving);
+            "server02 FailingOver → Active: failover done in 500 ms\n"
+            "[completed] failover to server02 done in 500 ms, epoch 2\n");
+    ck_assert(story_stopped(&s, 0) && story_serves(&s, 1));
     story_end(&s);
 }
 
@@ -445,14 +442,15 @@ TEST(a_dead_holder_is_never_assumed_dead)
     holder_fails("ssh failed 3/3");
     story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
     story_pass(&s, 5000);
-    ck_traced("[cancelled] failover to server02 cancelled: server01 is not confirmed out: ssh: no "
-              "answer");
+    ck_traced(
+        "[cancelled] failover to server02 cancelled: server01 is not confirmed stopped: ssh: no "
+        "answer");
     ck_traced("Is server01 off? Then: baton confirm-stopped mail server01");
-    ck_assert(!s.node[1].serving);
+    ck_assert(story_stopped(&s, 1));
     ck_assert_int_eq(s.group->holder, 0);
     ck_assert_int_eq(s.group->n_moves, 0); /* it came to nothing */
     ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "again", &error), BATON_REFUSED);
-    ck_assert(strstr(error.text, "on hold (unconfirmed)") != NULL);
+    ck_assert_str_eq(error.text, "server01 is not confirmed stopped: ssh: no answer");
     story_end(&s);
 }
 
@@ -467,11 +465,10 @@ TEST(a_dead_holder_is_fenced_where_the_policy_says_so)
     holder_fails("ssh failed 3/3");
     story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
     story_pass(&s, 5000);
-    ck_traced("  stop address on server01\n"
-              "  is it off power on server01\n"
-              "  fence power on server01\n"
-              "  grant epoch 2 to server02\n");
-    ck_assert(s.node[1].serving);
+    story_expect_steps(
+        &s, "stop address 1, is it off power 1, status 2, fence power 1, start mail 2, start "
+            "address 2");
+    ck_assert(story_serves(&s, 1));
     story_end(&s);
 }
 
@@ -500,7 +497,7 @@ TEST(an_unfit_server_is_better_than_none)
     story_pass(&s, 30 * 1000);
     ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error), BATON_OK);
     story_pass(&s, 10 * 1000);
-    ck_assert_msg(s.node[1].serving, "%s", s.trace);
+    ck_assert_msg(story_serves(&s, 1), "%s", s.trace);
     story_end(&s);
 }
 
@@ -526,12 +523,12 @@ TEST(a_server_in_maintenance_is_no_target)
     ck_assert_str_eq(
         error.text, "server02: maintenance by root: new disks; when that is over: baton "
                     "maintenance mail server02 --end");
-    s.node[0].serving = false;
+    story_set_serving(&s, 0, false);
     story_pass(&s, 300 * 1000);
-    ck_assert(!s.node[1].serving);
+    ck_assert(story_stopped(&s, 1));
     story_boot(&s);
     story_pass(&s, 300 * 1000);
-    ck_assert(!s.node[1].serving);
+    ck_assert(story_stopped(&s, 1));
     ck_assert_int_eq(story_order(&s, GROUP_CMD_MAINTAINED, 1, false, NULL, &error), BATON_OK);
     ck_assert_int_eq(story_order(&s, GROUP_CMD_MAINTAINED, 1, false, NULL, &error), BATON_REFUSED);
     ck_assert_str_eq(error.text, "server02 is not in maintenance");
@@ -548,7 +545,7 @@ TEST(maintenance_of_the_holder_begins_when_another_server_serves)
     ck_assert_int_eq(story_order(&s, GROUP_CMD_MAINTENANCE, 0, false, "disks", &error), BATON_OK);
     ck_assert_str_eq(s.group->node[0].maintenance, "");
     story_pass(&s, 5000);
-    ck_assert(s.node[1].serving);
+    ck_assert(story_serves(&s, 1));
     ck_assert_str_eq(s.group->node[0].maintenance, "maintenance by root: disks");
     story_order(&s, GROUP_CMD_MAINTENANCE, 1, false, "this one, too", &error);
     ck_assert_str_eq(error.text, "no node is fit to take over");
@@ -562,7 +559,7 @@ TEST(a_maintenance_that_has_not_begun_can_be_ended)
     ck_assert_int_eq(story_order(&s, GROUP_CMD_MAINTENANCE, 0, false, "disks", NULL), BATON_OK);
     ck_assert_int_eq(story_order(&s, GROUP_CMD_MAINTAINED, 0, false, NULL, NULL), BATON_OK);
     story_pass(&s, 30000);
-    ck_assert(s.node[1].serving);
+    ck_assert(story_serves(&s, 1));
     ck_assert_str_eq(s.group->node[0].maintenance, "");
     story_end(&s);
 }
@@ -571,12 +568,10 @@ TEST(a_restart_in_the_move_does_not_forget_the_maintenance)
 {
     story_normal(&s, 2);
     ck_assert_int_eq(story_order(&s, GROUP_CMD_MAINTENANCE, 0, false, "disks", NULL), BATON_OK);
-    while (s.memory.holder != 1) {
-        story_pass(&s, 50);
-    }
+    story_until(&s, s.memory.holder == 1);
     story_boot(&s);
     story_pass(&s, 30000);
-    ck_assert(s.node[1].serving);
+    ck_assert(story_serves(&s, 1));
     ck_assert_str_eq(s.group->node[0].maintenance, "maintenance by root: disks");
     story_end(&s);
 }
@@ -591,7 +586,7 @@ TEST(maintenance_does_not_begin_where_no_other_server_takes_over)
     story_pass(&s, 20000);
     ck_traced("[noted] the maintenance of server01 has not begun: no other server could take over");
     ck_assert_str_eq(s.group->node[0].maintenance, "");
-    ck_assert(s.node[0].serving);
+    ck_assert(story_serves(&s, 0));
     story_end(&s);
 }
 
@@ -607,7 +602,7 @@ TEST(a_holder_that_is_silent_is_fenced_before_it_is_asked)
     ck_traced("  fence power on server01\n"
               "  grant epoch 2 to server02\n");
     ck_assert(strstr(s.trace, "stop address on server01") == NULL);
-    ck_assert(s.node[1].serving);
+    ck_assert(story_serves(&s, 1));
     story_end(&s);
 }
 
@@ -623,7 +618,7 @@ TEST(a_silent_holder_that_answers_again_is_not_fenced)
     s.node[0].up = true; /* half a second without packets */
     story_pass(&s, 5000);
     ck_traced("[cancelled] failover to server02 cancelled: server01 answers again");
-    ck_assert(!traced("fence power") && s.node[0].serving);
+    ck_assert(!traced("fence power") && story_serves(&s, 0));
     ck_assert_int_eq(s.group->hold, GROUP_HOLD_NONE);
     story_end(&s);
 }
@@ -646,7 +641,7 @@ TEST(a_holder_that_answers_pings_only_is_fenced)
         story_feed(&s, &ev, NULL);
         story_pass(&s, 100);
     }
-    ck_assert_msg(s.node[1].serving, "%s", s.trace);
+    ck_assert_msg(story_serves(&s, 1), "%s", s.trace);
     story_end(&s);
 }
 
@@ -663,11 +658,11 @@ TEST(a_fence_that_fails_confirms_nothing)
     story_pass(&s, 5000);
     ck_traced("no fence worked: fence: power on server01: the power switch does not answer");
     ck_assert_int_eq(s.group->hold, GROUP_HOLD_UNCONFIRMED);
-    ck_assert(!s.node[1].serving);
+    ck_assert(story_stopped(&s, 1));
     story_end(&s);
 }
 
-TEST(a_fence_that_says_no_counts_where_a_look_after_it_agrees)
+TEST(a_status_does_not_make_up_for_a_failed_fence)
 {
     struct baton_error error;
 
@@ -677,15 +672,13 @@ TEST(a_fence_that_says_no_counts_where_a_look_after_it_agrees)
     s.node[0].fence_outcome = GROUP_FAIL;
     holder_fails("smtp failed 3/3");
     story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
-    while (s.group->plan[0].steps[s.group->plan[0].step].kind != GROUP_STEP_FENCE) {
-        story_pass(&s, 10);
-    }
-    s.node[0].serving = false; /* it did it all the same */
-    s.steps_in_trace = true;
+    story_until(&s, s.group->operation.step.kind == GROUP_STEP_FENCE);
+    story_set_serving(&s, 0, false); /* it did it all the same */
     story_pass(&s, 5000);
-    ck_traced("  look on server01\n"
-              "  grant epoch 2 to server02\n");
-    ck_assert(s.node[1].serving);
+    ck_assert(story_stopped(&s, 1));
+    s.node[0].stop_fails = false;
+    story_pass(&s, 65000);
+    ck_assert(story_serves(&s, 0) != story_serves(&s, 1));
     story_end(&s);
 }
 
@@ -699,7 +692,7 @@ TEST(a_holder_that_will_not_stop_is_fenced_not_trusted)
     holder_fails("smtp failed 3/3");
     story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
     story_pass(&s, 5000);
-    ck_assert(!s.node[0].serving && s.node[1].serving);
+    ck_assert(story_stopped(&s, 0) && story_serves(&s, 1));
     story_end(&s);
 }
 
@@ -712,12 +705,13 @@ TEST(the_operator_vouches_for_a_node_that_is_switched_off)
     holder_fails("ssh failed 3/3");
     story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
     story_pass(&s, 5000);
-    s.node[0].serving = false; /* now it really is off */
+    story_set_serving(&s, 0, false); /* now it really is off */
     ck_assert_int_eq(
         story_order(&s, GROUP_CMD_CONFIRM_OUT, 0, false, "plug pulled", &error), BATON_OK);
     ck_traced("server01 Degraded → Degraded: confirm-stopped by root: plug pulled");
     story_pass(&s, 3000);
-    ck_assert(s.node[1].serving);
+    ck_assert(story_serves(&s, 1));
+    ck_traced("failover begins: nobody → server02");
     story_end(&s);
 }
 
@@ -786,7 +780,7 @@ TEST(a_holder_that_answers_and_did_not_stop_is_asked_again_after_a_minute)
     story_pass(&s, 50000);
     ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "again", &error), BATON_REFUSED);
     story_pass(&s, 10000);
-    ck_traced("it answers, and may be asked to stop again");
+
     ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error), BATON_OK);
     story_pass(&s, 3000);
     ck_assert_int_eq(s.group->holder, 1);
@@ -814,7 +808,7 @@ TEST(a_holder_that_comes_back_serving_is_asked_afresh)
     story_end(&s);
 }
 
-TEST(a_start_that_fails_is_undone_and_another_server_is_started)
+TEST(a_start_that_fails_is_stopped_and_another_server_is_started)
 {
     struct baton_error error;
 
@@ -824,21 +818,15 @@ TEST(a_start_that_fails_is_undone_and_another_server_is_started)
     holder_fails("smtp failed 3/3");
     story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
     story_pass(&s, 6000);
-    ck_traced(
-        "  start mail on server02\n"
-        "  start mail on server02\n"
-        "  undo mail on server02\n"
-        "  stop address on server02\n"
-        "  stop mail on server02\n"
-        "  look on server02\n"
-        "server02 FailingOver → Degraded: start: mail on server02: it would not start\n"
-        "[failed] failover to server02 failed and is undone: start: mail on server02: it would "
-        "not start\n");
-    ck_assert_msg(s.node[0].serving, "%s", s.trace);
+    story_expect_steps(
+        &s, "stop address 1, stop mail 1, status 1, start mail 2, start mail 2, stop address 2, "
+            "stop mail 2, status 2, start mail 1, start address 1");
+    ck_traced("server02 FailingOver → Degraded: start mail on server02: it would not start");
+    ck_assert_msg(story_serves(&s, 0), "%s", s.trace);
     story_end(&s);
 }
 
-TEST(a_start_that_fails_where_no_other_server_can_serve_is_not_undone)
+TEST(a_start_that_fails_where_no_other_server_can_serve_is_tried_again)
 {
     struct baton_error error;
 
@@ -848,24 +836,12 @@ TEST(a_start_that_fails_where_no_other_server_can_serve_is_not_undone)
     holder_fails("smtp failed 3/3");
     story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
     story_pass(&s, 3000);
-    ck_traced("[failed] failover to server02 failed: start: mail on server02: it would not start");
+    ck_traced("[failed] failover to server02 failed: start mail on server02: it would not start");
     s.node[1].start_fails = false;
     story_pass(&s, 6000);
-    ck_traced("[remediation] restore begins on server02");
-    ck_assert_msg(s.node[1].serving, "%s", s.trace);
+    ck_traced("[remediation] restore on server02 begins");
+    ck_assert_msg(story_serves(&s, 1), "%s", s.trace);
     story_end(&s);
-}
-
-static int times(const char *part)
-{
-    const char *at = s.trace;
-    int n = 0;
-
-    while ((at = strstr(at, part)) != NULL) {
-        at += strlen(part);
-        n++;
-    }
-    return n;
 }
 
 TEST(where_no_server_is_fit_the_others_are_tried_too)
@@ -874,12 +850,12 @@ TEST(where_no_server_is_fit_the_others_are_tried_too)
 
     story_normal(&s, 2);
     s.node[0].start_fails = true;
-    s.node[0].serving = false;
+    story_set_serving(&s, 0, false);
     holder_fails("smtp failed 3/3");
     story_verdict(&s, 1, GROUP_NO, "the licence has ended");
     ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "unfit", &error), BATON_REFUSED);
     story_pass(&s, 60000);
-    ck_assert_msg(s.node[1].serving, "%s", s.trace);
+    ck_assert_msg(story_serves(&s, 1), "%s", s.trace);
     story_end(&s);
 }
 
@@ -894,10 +870,8 @@ TEST(a_node_whose_start_failed_rests_and_is_tried_again_by_itself)
     story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
     story_pass(&s, 6000);
     story_verdict(&s, 1, GROUP_YES, "all well");
-    while (s.group->plan[0].kind != GROUP_PLAN_NONE) {
-        story_pass(&s, 50);
-    }
-    ck_assert(!s.node[1].serving);
+    story_until(&s, s.group->move.kind == GROUP_PLAN_NONE);
+    ck_assert(story_stopped(&s, 1));
     ck_assert_int_le(group_wake_ms(s.group), s.group->node[1].start_rest_ms);
     s.node[1].start_fails = false;
     story_pass(&s, 25000);
@@ -919,33 +893,11 @@ TEST(a_target_that_cannot_be_asked_is_not_asked_to_start_again)
     s.steps_in_trace = true;
     holder_fails("smtp failed 3/3");
     story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
-    while (s.memory.epoch < 2) {
-        story_pass(&s, 50);
-    }
+    story_until(&s, s.memory.epoch >= 2);
     s.node[1].up = false;
     story_pass(&s, 6000);
-    ck_assert_int_eq(times("  start mail on server02\n"), 1);
-    ck_assert_int_eq(times("  undo mail on server02\n"), 0);
-    ck_traced("server02 FailingOver → Degraded: start: mail on server02");
-    story_end(&s);
-}
-
-TEST(an_undo_that_cannot_be_confirmed_keeps_the_baton)
-{
-    struct baton_error error;
-
-    story_normal(&s, 2);
-    s.node[1].verify_fails = true;
-    s.node[1].stop_lies = true;
-    holder_fails("smtp failed 3/3");
-    story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
-    story_pass(&s, 6000);
-    ck_traced("server02 FailingOver → Degraded: verify: smtp on server02: no banner");
-    ck_traced("can't be confirmed out: it keeps the baton");
-    ck_assert_int_eq(s.group->holder, 1);
-    ck_assert_int_eq(s.group->epoch, 2);
-    story_verdict(&s, 0, GROUP_YES, "well again");
-    ck_assert(!s.node[0].serving);
+    ck_assert_int_eq(story_count(&s, "  start mail on server02\n"), 1);
+    ck_traced("server02 FailingOver → Degraded: start mail on server02");
     story_end(&s);
 }
 
@@ -959,7 +911,7 @@ TEST(a_step_that_never_ends_is_ended_by_its_deadline)
     holder_fails("smtp failed 3/3");
     story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
     story_pass(&s, 30000);
-    ck_traced("start: mail on server02: timed out after 10000 ms");
+    ck_traced("start mail on server02: timed out after 10000 ms");
     story_end(&s);
 }
 
@@ -972,15 +924,13 @@ TEST(a_late_end_of_a_step_is_dropped)
     holder_fails("smtp failed 3/3");
     story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
     story_pass(&s, 50);
-    late.u.step_ended.ref = s.run[0].effect.u.run.ref;
+    late.u.step_ended.ref = s.run.effect.u.run.ref;
     late.u.step_ended.outcome = GROUP_OK;
     late.u.step_ended.detail = "at last";
     story_pass(&s, 3000);
     s.trace[0] = '\0';
     story_feed(&s, &late, NULL);
-    story_expect(
-        &s,
-        "[stale] a late end of step 0, attempt 1 of handover 1 (epoch 1) was dropped: at last\n");
+    story_expect(&s, "[stale] the late result of a step of epoch 1 was dropped: at last\n");
     story_end(&s);
 }
 
@@ -1047,7 +997,8 @@ TEST(who_serves_is_kept_the_longer_the_more_often_it_was_moved)
         minutes *= 4;
     }
     ck_assert_int_eq(group_moves(s.group), 6);
-    story_pass(&s, 24 * 3600000);
+    s.now_ms += GROUP_DAY_MS;
+    story_pass(&s, 50);
     ck_assert_int_eq(group_moves(s.group), 0);
     story_end(&s);
 }
@@ -1086,7 +1037,7 @@ TEST(where_the_next_server_does_no_better_it_is_moved_more_and_more_seldom)
     for (i = 0; i < 3600; i++) {
         int holder = s.group->holder;
 
-        if (holder != GROUP_NOBODY && s.group->plan[0].kind == GROUP_PLAN_NONE) {
+        if (holder != GROUP_NOBODY && s.group->move.kind == GROUP_PLAN_NONE) {
             s.group->node[holder].health[0].status = GROUP_FAIL;
             story_verdict(&s, 1 - holder, GROUP_YES, "well");
             story_verdict(&s, holder, GROUP_NO, "smtp failed 3/3");
@@ -1146,14 +1097,13 @@ TEST(a_failback_asks_the_hooks_and_moves_in_order)
             "  ask on server01\n"
             "  stop address on server02\n"
             "  stop mail on server02\n"
-            "  look on server02\n"
+            "  status on server02\n"
             "  grant epoch 3 to server01\n"
-            "server02 Active → Standby: stopped and confirmed out\n"
+            "server02 Active → Standby: confirmed stopped\n"
             "  start mail on server01\n"
             "  start address on server01\n"
-            "  verify smtp on server01\n"
-            "server01 FailingBack → Active: failback done in 700 ms\n"
-            "[completed] failback to server01 done in 700 ms, epoch 3\n");
+            "server01 FailingBack → Active: failback done in 600 ms\n"
+            "[completed] failback to server01 done in 600 ms, epoch 3\n");
     story_end(&s);
 }
 
@@ -1168,7 +1118,7 @@ TEST(a_hook_vetoes_a_failback_before_anything_is_touched)
     ck_traced("[cancelled] failback to server01 cancelled: vetoed by a before-move hook: backup is "
               "running");
     ck_traced("server01 FailingBack → Standby");
-    ck_assert(s.node[1].serving);
+    ck_assert(story_serves(&s, 1));
     ck_assert_int_eq(s.group->node[1].state, FSM_ACTIVE);
     ck_assert_int_eq(story_propose(&s, 0, FSM_RECLAIM, "again", &error), BATON_REFUSED);
     ck_assert(strstr(error.text, "the last planned move failed") != NULL);
@@ -1186,8 +1136,8 @@ TEST(a_failback_whose_holder_will_not_stop_is_cancelled_and_the_holder_serves_on
     s.node[1].stop_lies = true;
     story_propose(&s, 0, FSM_RECLAIM, "server01 fit", &error);
     story_pass(&s, 5000);
-    ck_traced("failback to server01 cancelled: server02 is not confirmed out: it serves");
-    ck_assert(!s.node[0].serving && s.node[1].serving);
+    ck_traced("failback to server01 cancelled: it serves");
+    ck_assert(story_stopped(&s, 0) && story_serves(&s, 1));
     ck_assert_int_eq(s.group->node[1].state, FSM_ACTIVE);
     story_end(&s);
 }
@@ -1198,14 +1148,12 @@ TEST(a_holder_that_a_cancelled_failback_stopped_is_started_again)
 
     on_server02();
     story_propose(&s, 0, FSM_RECLAIM, "server01 fit", &error);
-    while (s.node[1].serving) {
-        story_pass(&s, 50);
-    }
+    story_until(&s, !story_serves(&s, 1));
     s.node[0].up = false;
     looked(0, GROUP_UNSURE);
     story_pass(&s, 6000);
     ck_traced("failback to server01 cancelled");
-    ck_assert(s.node[1].serving);
+    ck_assert(story_serves(&s, 1));
     ck_assert_int_eq(s.group->holder, 1);
     ck_assert_int_eq(s.group->epoch, 2);
     story_end(&s);
@@ -1220,12 +1168,12 @@ TEST(nothing_is_stopped_for_a_failback_while_a_third_server_may_serve_unseen)
     story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
     story_pass(&s, 3000);
     story_verdict(&s, 0, GROUP_YES, "well again");
-    s.group->node[2].confirmed_out = false;
+    s.group->node[2].belief = GROUP_MAY_RUN;
     s.node[2].up = false;
     story_pass(&s, 3000);
     ck_assert_int_eq(story_propose(&s, 0, FSM_RECLAIM, "server01 fit", &error), BATON_REFUSED);
-    ck_assert_str_eq(error.text, "server03 is not confirmed out: ssh: no answer");
-    ck_assert(s.node[1].serving);
+    ck_assert_str_eq(error.text, "server03 is not confirmed stopped: ssh: no answer");
+    ck_assert(story_serves(&s, 1));
     story_end(&s);
 }
 
@@ -1248,7 +1196,7 @@ TEST(an_operator_moves_a_healthy_service_and_back)
         story_order(&s, GROUP_CMD_FAILOVER, GROUP_NOBODY, false, "maintenance", &error), BATON_OK);
     story_pass(&s, 3000);
     ck_traced("server02 Standby → FailingOver: failover by root: maintenance");
-    ck_traced("server01 Active → Standby: stopped and confirmed out");
+    ck_traced("server01 Active → Standby: confirmed stopped");
     ck_assert_int_eq(s.group->holder, 1);
     ck_assert_int_eq(s.group->n_moves, 0);
     ck_assert_int_eq(
@@ -1286,7 +1234,7 @@ TEST(an_operator_forces_a_move_to_a_node_that_is_not_judged_yet)
     struct baton_error error;
 
     story_begin(&s, 2);
-    s.node[0].serving = true;
+    story_set_serving(&s, 0, true);
     s.node[1].verdict = GROUP_UNSURE;
     s.node[1].verdict_why = "smtp is unknown";
     story_boot(&s);
@@ -1295,7 +1243,7 @@ TEST(an_operator_forces_a_move_to_a_node_that_is_not_judged_yet)
     ck_assert_int_eq(story_order(&s, GROUP_CMD_FAILOVER, 1, true, "now", &error), BATON_OK);
     ck_traced("server02 Unknown → FailingOver: failover by root: now");
     story_pass(&s, 3000);
-    ck_assert(s.node[1].serving);
+    ck_assert(story_serves(&s, 1));
     story_end(&s);
 }
 
@@ -1351,6 +1299,7 @@ TEST(what_had_failed_on_a_standby_says_nothing_once_it_was_started)
     ck_assert_msg(!traced("server02 Active → Degraded"), "%s", s.trace);
     ck_assert_int_eq(smtp->status, GROUP_UNKNOWN);
     ck_assert_int_eq(s.group->node[1].verdict, GROUP_UNSURE);
+    ck_assert_str_eq(s.group->node[1].fit_why, "just started");
     story_end(&s);
 }
 
@@ -1367,6 +1316,7 @@ TEST(what_fails_for_every_node_while_a_service_is_started_is_news)
     for (int i = 0; i < 100 && s.group->holder != 1; i++) {
         story_pass(&s, 100);
     }
+    story_pass(&s, 50);
     share->status = share->last = GROUP_FAIL;
     share->since_ms = s.now_ms;
     story_verdict(&s, 1, GROUP_NO, "share failed 3/3");
@@ -1441,6 +1391,7 @@ static void ck_stays(void)
     ck_assert_int_eq(story_propose(&s, 0, FSM_PROMOTE, "unfit", &error), BATON_REFUSED);
     ck_assert_msg(strstr(error.text, "chosen by force") != NULL, "%s", error.text);
     queue->status = queue->last = GROUP_FAIL; /* this had not failed then */
+    story_pass(&s, 2000);
     ck_assert_int_eq(story_propose(&s, 0, FSM_PROMOTE, "unfit", &error), BATON_OK);
     story_end(&s);
 }
@@ -1453,6 +1404,20 @@ TEST(what_was_chosen_by_force_stays_after_a_restart)
     ck_stays();
 }
 
+TEST(a_second_forced_move_tolerates_only_what_had_failed_by_then)
+{
+    choose_by_force();
+    story_boot(&s);
+    story_pass(&s, 3000);
+    story_verdict(&s, 0, GROUP_NO, "share failed 3/3");
+    story_order(&s, GROUP_CMD_FAILOVER, 0, true, "the check is wrong", NULL);
+    story_pass(&s, 3000);
+    story_verdict(&s, 1, GROUP_YES, "well");
+    story_observe(&s, 0, 1, GROUP_FAIL, 1);
+    ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "unfit", NULL), BATON_OK);
+    story_end(&s);
+}
+
 TEST(what_was_chosen_by_force_stays_after_a_reload)
 {
     struct group_rules rules;
@@ -1463,6 +1428,7 @@ TEST(what_was_chosen_by_force_stays_after_a_reload)
     memmove(&rules.probe[1], &rules.probe[0], 2 * sizeof rules.probe[0]);
     snprintf(rules.probe[0].name, sizeof rules.probe[0].name, "clock");
     ck_assert_int_eq(group_set_rules(s.group, &rules, NULL), BATON_OK);
+    ck_assert_int_eq(story_propose(&s, 0, FSM_PROMOTE, "unfit", NULL), BATON_REFUSED);
     ck_assert_int_eq(group_set_rules(s.group, &s.rules, NULL), BATON_OK);
     ck_stays();
 }
@@ -1487,6 +1453,7 @@ TEST(what_was_chosen_by_force_is_like_any_other_once_it_is_fit)
     story_verdict(&s, 1, GROUP_YES, "well");
     story_verdict(&s, 1, GROUP_NO, "share failed 3/3");
     ck_assert_int_eq(story_propose(&s, 0, FSM_PROMOTE, "unfit again", &error), BATON_OK);
+    ck_assert(!s.memory.forced);
     story_end(&s);
 }
 
@@ -1498,7 +1465,7 @@ TEST(a_node_that_can_not_be_reached_takes_nothing_not_even_by_force)
     s.memory.seq_max = 1;
     s.memory.epoch = 3;
     s.memory.holder = 0;
-    s.node[0].serving = true;
+    story_set_serving(&s, 0, true);
     s.node[1].up = false; /* its probes are fine, but ssh is down from the start */
     story_boot(&s);
     story_pass(&s, 12000);
@@ -1506,7 +1473,7 @@ TEST(a_node_that_can_not_be_reached_takes_nothing_not_even_by_force)
     ck_assert_int_eq(story_order(&s, GROUP_CMD_FAILOVER, 1, false, NULL, &error), BATON_REFUSED);
     ck_assert_str_eq(error.text, "server02 can't be reached: ssh: no answer");
     ck_assert_int_eq(story_order(&s, GROUP_CMD_FAILOVER, 1, true, "I know", &error), BATON_REFUSED);
-    ck_assert(s.node[0].serving);
+    ck_assert(story_serves(&s, 0));
     story_end(&s);
 }
 
@@ -1543,9 +1510,9 @@ TEST(a_paused_group_observes_and_makes_no_move)
     ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "unfit", &error), BATON_REFUSED);
     ck_assert_str_eq(error.text, "the group is paused: pause by root: patch day");
     ck_assert_int_eq(story_order(&s, GROUP_CMD_FAILOVER, 1, false, NULL, &error), BATON_REFUSED);
-    s.node[0].serving = false; /* by hand */
+    story_set_serving(&s, 0, false); /* by hand */
     story_pass(&s, 20000);
-    ck_assert(!s.node[0].serving && !s.node[1].serving);
+    ck_assert(story_stopped(&s, 0) && story_stopped(&s, 1));
     story_end(&s);
 }
 
@@ -1555,11 +1522,10 @@ static void move_by_hand_in_a_pause(void)
 
     story_normal(&s, 2);
     story_order(&s, GROUP_CMD_PAUSE, GROUP_NOBODY, false, "by hand", &error);
-    s.node[0].serving = false;
-    s.node[1].serving = true; /* moved by hand */
+    story_set_serving(&s, 0, false);
+    story_set_serving(&s, 1, true); /* moved by hand */
     story_pass(&s, 10000);
-    ck_traced("[unexpected-instance] server02 serves without the baton; the group is paused, so it "
-              "is left alone");
+    ck_traced("[unexpected-instance] server02 serves without the baton: paused");
 }
 
 TEST(after_a_pause_the_group_is_looked_at_afresh)
@@ -1567,7 +1533,7 @@ TEST(after_a_pause_the_group_is_looked_at_afresh)
     struct baton_error error;
 
     move_by_hand_in_a_pause();
-    ck_assert_msg(s.node[1].serving, "what the operator started was stopped");
+    ck_assert_msg(story_serves(&s, 1), "what the operator started was stopped");
     s.trace[0] = '\0';
     story_order(&s, GROUP_CMD_RESUME, GROUP_NOBODY, false, NULL, &error);
     story_pass(&s, 5000);
@@ -1585,8 +1551,8 @@ TEST(after_a_pause_who_was_seen_serving_last_is_the_holder_though_it_is_out_of_s
     s.node[1].up = false; /* the line to it breaks */
     story_order(&s, GROUP_CMD_RESUME, GROUP_NOBODY, false, NULL, &error);
     story_pass(&s, 60000);
-    ck_traced("[blocked] server02 is not confirmed out: ssh: no answer");
-    ck_assert(!s.node[0].serving);
+    ck_traced("[blocked] server02 is not confirmed stopped: ssh: no answer");
+    ck_assert(story_stopped(&s, 0));
     s.node[1].up = true;
     story_pass(&s, 5000);
     ck_assert_int_eq(s.group->holder, 1);
@@ -1600,20 +1566,20 @@ TEST(after_a_pause_nobody_is_started_beside_one_that_cannot_be_seen)
 
     story_normal(&s, 2);
     story_order(&s, GROUP_CMD_PAUSE, GROUP_NOBODY, false, "by hand", &error);
-    s.node[0].serving = false;
+    story_set_serving(&s, 0, false);
     s.node[1].up = false; /* its login does not work any more */
     story_pass(&s, 5000);
-    s.node[1].serving = true; /* moved by hand */
+    story_set_serving(&s, 1, true); /* moved by hand */
     story_pass(&s, 5000);
     story_order(&s, GROUP_CMD_RESUME, GROUP_NOBODY, false, NULL, &error);
     story_pass(&s, 60000);
-    ck_traced("[blocked] server02 is not confirmed out: ssh: no answer");
+    ck_traced("[blocked] server02 is not confirmed stopped: ssh: no answer");
     ck_assert_int_eq(s.group->hold, GROUP_HOLD_UNCONFIRMED);
-    ck_assert(!s.node[0].serving);
+    ck_assert(story_stopped(&s, 0));
     story_boot(&s); /* which changes nothing of that */
     story_pass(&s, 60000);
     ck_assert_int_eq(s.group->hold, GROUP_HOLD_UNCONFIRMED);
-    ck_assert(!s.node[0].serving);
+    ck_assert(story_stopped(&s, 0));
     s.node[1].up = true;
     story_pass(&s, 5000);
     ck_traced("server02 Unknown → Active: only this server runs the service");
@@ -1631,10 +1597,10 @@ TEST(after_a_pause_with_neither_in_sight_it_stays_where_it_was_moved_to)
     story_pass(&s, 30000);
     s.node[1].up = true;
     story_pass(&s, 10000);
-    ck_assert(s.node[1].serving);
+    ck_assert(story_serves(&s, 1));
     s.node[0].up = true;
     story_pass(&s, 10000);
-    ck_assert(s.node[1].serving && !s.node[0].serving);
+    ck_assert(story_serves(&s, 1) && story_stopped(&s, 0));
     ck_assert_int_eq(s.group->node[1].state, FSM_ACTIVE);
     story_end(&s);
 }
@@ -1644,7 +1610,8 @@ TEST_EACH(after_a_pause_who_was_fenced_or_confirmed_out_before_did_not_serve_las
     struct baton_error error;
 
     story_normal(&s, 2);
-    s.node[0].up = s.node[0].serving = false; /* it dies */
+    s.node[0].up = false;
+    story_set_serving(&s, 0, false); /* it dies */
     holder_fails("ssh failed 3/3");
     story_pass(&s, 5000);
     if (_i == 0) {
@@ -1657,12 +1624,12 @@ TEST_EACH(after_a_pause_who_was_fenced_or_confirmed_out_before_did_not_serve_las
     ck_assert_int_eq(s.group->holder, 1);
     s.group->rules.fence_unconfirmed = false;
     story_order(&s, GROUP_CMD_PAUSE, GROUP_NOBODY, false, "by hand", &error);
-    s.node[1].serving = false;
+    story_set_serving(&s, 1, false);
     story_pass(&s, 5000);
     story_order(&s, GROUP_CMD_RESUME, GROUP_NOBODY, false, NULL, &error);
     story_pass(&s, 30000);
     ck_assert_int_ne(s.group->holder, 0);
-    ck_traced("[blocked] server01 is not confirmed out");
+    ck_traced("[blocked] server01 is not confirmed stopped");
     story_end(&s);
 }
 
@@ -1677,13 +1644,13 @@ TEST(a_move_that_is_cancelled_in_a_pause_gives_the_service_back)
     s.node[0].answer_lost = true;
     story_pass(&s, 1000);
     ck_traced("[cancelled]");
-    ck_assert(!s.node[0].serving);
+    ck_assert(!story_serves(&s, 0));
     s.node[0].answer_lost = false;
     story_pass(&s, 15000);
-    ck_assert_msg(s.node[0].serving, "%s", s.trace);
-    s.node[0].serving = false; /* by hand */
+    ck_assert_msg(story_serves(&s, 0), "%s", s.trace);
+    story_set_serving(&s, 0, false); /* by hand */
     story_pass(&s, 60000);
-    ck_assert(!s.node[0].serving);
+    ck_assert(story_stopped(&s, 0));
     story_end(&s);
 }
 
@@ -1693,11 +1660,11 @@ TEST(a_pause_survives_a_restart)
 
     story_normal(&s, 2);
     story_order(&s, GROUP_CMD_PAUSE, GROUP_NOBODY, false, "patch day", &error);
-    s.node[0].serving = false;
+    story_set_serving(&s, 0, false);
     story_boot(&s);
     story_pass(&s, 30000);
     ck_assert(s.group->paused);
-    ck_assert(!s.node[0].serving && !s.node[1].serving);
+    ck_assert(story_stopped(&s, 0) && story_stopped(&s, 1));
     story_end(&s);
 }
 
@@ -1706,17 +1673,12 @@ TEST(a_pause_survives_a_restart)
 TEST(a_rogue_is_stopped_at_once_whatever_the_policy_says)
 {
     story_normal(&s, 2);
-    s.node[1].serving = true; /* somebody started it by hand */
+    story_set_serving(&s, 1, true); /* somebody started it by hand */
     s.steps_in_trace = true;
     story_pass(&s, 4000);
-    story_expect(
-        &s,
-        "[unexpected-instance] server02 serves without the baton (server01 has it): it is stopped\n"
-        "  stop address on server02\n"
-        "  stop mail on server02\n"
-        "  look on server02\n"
-        "[unexpected-instance] server02: evict done in 300 ms\n");
-    ck_assert(s.node[0].serving && !s.node[1].serving);
+    ck_assert_int_eq(story_count(&s, "[unexpected-instance] server02"), 1);
+    story_expect_steps(&s, "stop address 2, stop mail 2, status 2");
+    ck_assert(story_serves(&s, 0) && story_stopped(&s, 1));
     s.two_served = 0; /* until Baton saw it */
     story_end(&s);
 }
@@ -1724,12 +1686,12 @@ TEST(a_rogue_is_stopped_at_once_whatever_the_policy_says)
 TEST(a_rogue_that_comes_back_is_stopped_at_once_again)
 {
     story_normal(&s, 2);
-    s.node[1].serving = true;
+    story_set_serving(&s, 1, true);
     story_pass(&s, 4000);
-    ck_assert(!s.node[1].serving);
-    s.node[1].serving = true; /* another program starts it again and again */
+    ck_assert(story_stopped(&s, 1));
+    story_set_serving(&s, 1, true); /* another program starts it again and again */
     story_pass(&s, 3000);
-    ck_assert(!s.node[1].serving);
+    ck_assert(story_stopped(&s, 1));
     s.two_served = 0;
     story_end(&s);
 }
@@ -1740,9 +1702,9 @@ TEST(in_a_pause_a_rogue_is_stopped_only_where_the_holder_serves_too)
 
     story_normal(&s, 2);
     story_order(&s, GROUP_CMD_PAUSE, GROUP_NOBODY, false, "by hand", &error);
-    s.node[1].serving = true; /* a mistake: server01 still serves */
+    story_set_serving(&s, 1, true); /* a mistake: server01 still serves */
     story_pass(&s, 4000);
-    ck_assert(s.node[0].serving && !s.node[1].serving);
+    ck_assert(story_serves(&s, 0) && story_stopped(&s, 1));
     s.two_served = 0;
     story_end(&s);
 }
@@ -1750,10 +1712,10 @@ TEST(in_a_pause_a_rogue_is_stopped_only_where_the_holder_serves_too)
 TEST(a_rogue_that_cannot_be_stopped_is_an_alert_and_a_hold)
 {
     story_normal(&s, 2);
-    s.node[1].serving = s.node[1].stop_lies = true;
+    story_set_serving(&s, 1, true);
+    s.node[1].stop_lies = true;
     story_pass(&s, 6000);
-    ck_traced("[blocked] server02 serves without the baton and can't be stopped: switch it off. "
-              "Is server02 off? Then: baton confirm-stopped mail server02");
+    ck_traced("[blocked] server02 is not confirmed stopped: it serves. Baton keeps trying");
     s.two_served = 0;
     story_end(&s);
 }
@@ -1762,18 +1724,15 @@ TEST(a_holder_that_does_not_serve_is_started_again_where_it_is)
 {
     story_normal(&s, 2);
     s.steps_in_trace = true;
-    s.node[0].serving = false; /* somebody removed the address */
-    story_pass(&s, 7000);
+    story_set_serving(&s, 0, false); /* somebody removed the address */
+    story_pass(&s, 8000);
     story_expect(
-        &s,
-        "server01 Active → Degraded: it holds the baton but does not serve: it is stopped\n"
-        "[remediation] restore begins on server01: the holder does not serve, so Baton starts what "
-        "is missing there\n"
-        "  start mail on server01\n"
-        "  start address on server01\n"
-        "  verify smtp on server01\n"
-        "[remediation] server01: restore done in 300 ms\n"
-        "server01 Degraded → Active: all well\n");
+        &s, "server01 Active → Degraded: it holds the baton but does not serve: it is stopped\n"
+            "[remediation] restore on server01 begins: server01 does not serve: it is stopped\n"
+            "  start mail on server01\n"
+            "  start address on server01\n"
+            "[remediation] server01: restore done in 200 ms\n"
+            "server01 Degraded → Active: all well\n");
     story_end(&s);
 }
 
@@ -1782,13 +1741,9 @@ TEST(a_holder_that_was_restored_is_fit_at_once_and_not_failed_over_from)
     struct baton_error error;
 
     story_normal(&s, 2);
-    s.node[0].serving = false; /* somebody removed the address */
-    while (s.group->plan[0].kind != GROUP_PLAN_RESTORE) {
-        story_pass(&s, 50);
-    }
-    while (s.group->plan[0].kind == GROUP_PLAN_RESTORE) {
-        story_pass(&s, 50);
-    }
+    story_set_serving(&s, 0, false); /* somebody removed the address */
+    story_until(&s, s.group->move.kind == GROUP_PLAN_RESTORE);
+    story_until(&s, s.group->move.kind != GROUP_PLAN_RESTORE);
     ck_assert_int_eq(s.group->node[0].state, FSM_ACTIVE);
     ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "unfit for 0 s", &error), BATON_REFUSED);
     story_end(&s);
@@ -1797,7 +1752,7 @@ TEST(a_holder_that_was_restored_is_fit_at_once_and_not_failed_over_from)
 TEST(where_a_restore_fails_the_next_server_is_started)
 {
     story_normal(&s, 2);
-    s.node[0].serving = false;
+    story_set_serving(&s, 0, false);
     s.node[0].start_fails = true;
     story_pass(&s, 15000);
     ck_traced("restore failed");
@@ -1813,13 +1768,13 @@ TEST(while_nobody_can_start_it_all_are_tried_again_and_again)
 
     for (minutes = 1; minutes < 100; minutes *= 7) {
         story_normal(&s, 3);
-        s.node[0].serving = false;
+        story_set_serving(&s, 0, false);
         s.node[0].start_fails = s.node[1].start_fails = s.node[2].start_fails = true;
         story_pass(&s, minutes * 60000);
         ck_assert_int_eq(s.group->hold, GROUP_HOLD_NONE);
         s.node[2].start_fails = false;
         story_pass(&s, 125000);
-        ck_assert_msg(s.node[2].serving, "%s", s.trace);
+        ck_assert_msg(story_serves(&s, 2), "%s", s.trace);
         story_end(&s);
     }
 }
@@ -1837,7 +1792,7 @@ TEST(a_remedy_is_tried_so_often_and_no_more)
         ev.u.remedy.why = "smtp failed";
         ck_assert_int_eq(story_feed(&s, &ev, &error), BATON_OK);
         ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "unfit", &error), BATON_REFUSED);
-        ck_assert_str_eq(error.text, "a remedy of server01 is under way");
+        ck_assert_str_eq(error.text, "the operation \"repair\" on server01 is under way");
         story_pass(&s, 1000);
     }
     ck_assert_int_eq(story_feed(&s, &ev, &error), BATON_REFUSED);
@@ -1852,11 +1807,12 @@ TEST(nothing_is_restarted_in_place_while_another_server_may_serve_unseen)
     struct baton_error error;
 
     story_normal(&s, 2);
-    s.node[1].serving = s.node[1].by_hand = s.node[1].stop_fails = true;
+    story_set_serving(&s, 1, true);
+    s.node[1].stop_fails = true;
     story_pass(&s, 9000);
     s.node[1].up = false;
     story_pass(&s, 9000);
-    s.node[0].serving = false;
+    story_set_serving(&s, 0, false);
     story_pass(&s, 2000);
     holder_fails("smtp failed 3/3");
     ck_assert_int_eq(story_feed(&s, &remedy, &error), BATON_REFUSED);
@@ -1878,37 +1834,25 @@ TEST(each_step_is_recorded_with_the_row_that_ordered_it)
     story_pass(&s, 1000);
     ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "unfit", NULL), BATON_OK);
     story_pass(&s, 2000);
-    ck_assert_str_eq(s.rows, " 42 46 46 46 80 80 80 80");
+    ck_assert_str_eq(s.rows, " 42 46 46 46 80 80 80");
     story_end(&s);
 }
 
 /* ---- probes ---- */
 
-static void observe(enum group_outcome outcome)
-{
-    struct group_event ev = {.kind = GROUP_EV_OBSERVED};
-
-    ev.u.observed.outcome = outcome;
-    ev.u.observed.detail = "x";
-    story_feed(&s, &ev, NULL);
-}
-
 TEST(what_had_failed_before_a_restore_says_nothing_after_it)
 {
     const struct group_node *n;
-    int i;
 
     story_normal(&s, 2);
     n = &s.group->node[0];
-    for (i = 0; i < s.rules.probe[0].fall; i++) {
-        observe(GROUP_FAIL);
-    }
+    story_observe(&s, 0, 0, GROUP_FAIL, s.rules.probe[0].fall);
     ck_assert_int_eq(n->health[0].status, GROUP_FAIL);
     holder_fails("smtp failed 3/3");
-    s.node[0].serving = false;
-    s.group->node[0].restore_owed = true; /* by a failover that was cancelled */
-    story_pass(&s, 5000);
-    ck_assert(s.node[0].serving);
+    story_set_serving(&s, 0, false);
+    story_verdict(&s, 1, GROUP_NO, "smtp failed 3/3");
+    story_pass(&s, 35000);
+    ck_assert(story_serves(&s, 0));
     ck_assert_int_eq(n->health[0].status, GROUP_UNKNOWN);
     ck_assert_int_eq(n->fit, GROUP_UNSURE);
     story_end(&s);
@@ -1921,22 +1865,19 @@ TEST(rise_and_fall_count_runs_and_unknown_is_not_failed)
     story_normal(&s, 2);
     smtp = &s.group->node[0].health[0];
     ck_assert_int_eq(smtp->status, GROUP_UNKNOWN);
-    observe(GROUP_OK);
+    story_observe(&s, 0, 0, GROUP_OK, 1);
     ck_assert_int_eq(smtp->status, GROUP_UNKNOWN);
-    observe(GROUP_OK);
+    story_observe(&s, 0, 0, GROUP_OK, 1);
     ck_assert_int_eq(smtp->status, GROUP_OK);
-    observe(GROUP_FAIL);
-    observe(GROUP_FAIL);
-    observe(GROUP_UNKNOWN); /* breaks the run */
-    observe(GROUP_FAIL);
-    observe(GROUP_FAIL);
+    story_observe(&s, 0, 0, GROUP_FAIL, 2);
+    story_observe(&s, 0, 0, GROUP_UNKNOWN, 1); /* breaks the run */
+    story_observe(&s, 0, 0, GROUP_FAIL, 2);
     ck_assert_int_eq(smtp->status, GROUP_OK);
-    observe(GROUP_FAIL);
+    story_observe(&s, 0, 0, GROUP_FAIL, 1);
     ck_assert_int_eq(smtp->status, GROUP_FAIL);
-    observe(GROUP_UNKNOWN);
-    observe(GROUP_UNKNOWN);
+    story_observe(&s, 0, 0, GROUP_UNKNOWN, 2);
     ck_assert_int_eq(smtp->status, GROUP_FAIL);
-    observe(GROUP_UNKNOWN);
+    story_observe(&s, 0, 0, GROUP_UNKNOWN, 1);
     ck_assert_int_eq(smtp->status, GROUP_UNKNOWN);
     story_end(&s);
 }
@@ -1947,8 +1888,7 @@ TEST(an_answer_that_was_waited_for_with_patience_fails_at_once)
 
     story_normal(&s, 2);
     s.group->rules.probe[0].patience_ms = 30000;
-    observe(GROUP_OK);
-    observe(GROUP_OK);
+    story_observe(&s, 0, 0, GROUP_OK, 2);
     ev.u.observed.outcome = GROUP_FAIL;
     ev.u.observed.detail = "no greeting";
     ev.u.observed.latency_us = 29999999;
@@ -1963,33 +1903,17 @@ TEST(an_answer_that_was_waited_for_with_patience_fails_at_once)
 TEST(a_heartbeat_that_was_never_heard_is_not_known)
 {
     const struct group_health *alive;
-    int i;
 
     story_normal(&s, 2);
     s.group->rules.probe[0].heartbeat = true;
     alive = &s.group->node[0].health[0];
-    for (i = 0; i < 6; i++) {
-        observe(GROUP_FAIL);
-    }
+    story_observe(&s, 0, 0, GROUP_FAIL, 6);
     ck_assert_int_eq(alive->status, GROUP_UNKNOWN);
-    observe(GROUP_OK);
-    observe(GROUP_OK);
+    story_observe(&s, 0, 0, GROUP_OK, 2);
     ck_assert_int_eq(alive->status, GROUP_OK);
-    for (i = 0; i < 3; i++) {
-        observe(GROUP_FAIL);
-    }
+    story_observe(&s, 0, 0, GROUP_FAIL, 3);
     ck_assert_int_eq(alive->status, GROUP_FAIL);
     story_end(&s);
-}
-
-static void observe_other(enum group_outcome outcome)
-{
-    struct group_event ev = {.kind = GROUP_EV_OBSERVED};
-
-    ev.u.observed.probe = 1;
-    ev.u.observed.outcome = outcome;
-    ev.u.observed.detail = "x";
-    story_feed(&s, &ev, NULL);
 }
 
 TEST(a_missed_heartbeat_says_nothing_of_a_node_that_answers)
@@ -2001,22 +1925,21 @@ TEST(a_missed_heartbeat_says_nothing_of_a_node_that_answers)
     s.group->rules.probe[0].heartbeat = true;
     s.group->rules.probe[1].answers = true;
     alive = &s.group->node[0].health[0];
-    observe(GROUP_OK);
-    observe(GROUP_OK);
-    observe_other(GROUP_OK); /* before the first miss: no sign of life after it */
-    for (i = 0; i < 3; i++) {
-        observe(GROUP_FAIL);
-    }
+    story_observe(&s, 0, 0, GROUP_OK, 2);
+    story_observe(&s, 0, 1, GROUP_OK, 1); /* before the first miss: no sign of life after it */
+    story_observe(&s, 0, 0, GROUP_FAIL, 3);
     ck_assert_int_eq(alive->status, GROUP_FAIL);
-    observe(GROUP_OK);
-    observe(GROUP_OK);
-    observe(GROUP_FAIL);
-    observe_other(GROUP_OK);
+    story_observe(&s, 0, 0, GROUP_OK, 2);
+    story_observe(&s, 0, 0, GROUP_FAIL, 1);
+    story_observe(&s, 0, 1, GROUP_OK, 1);
     for (i = 0; i < 6; i++) {
-        observe(GROUP_FAIL);
+        story_observe(&s, 0, 0, GROUP_FAIL, 1);
         ck_assert_int_ne(alive->status, GROUP_FAIL);
     }
     ck_assert_int_eq(alive->status, GROUP_UNKNOWN);
+    story_observe(&s, 0, 0, GROUP_OK, 2);
+    story_observe(&s, 0, 0, GROUP_FAIL, 3);
+    ck_assert_int_eq(alive->status, GROUP_FAIL);
     story_end(&s);
 }
 
@@ -2029,10 +1952,8 @@ TEST(what_was_seen_before_this_process_stood_still_does_not_count)
     s.group->rules.probe[1].external = true;
     s.group->node[0].health[1].status = GROUP_OK;
     server01 = &s.group->node[0];
-    observe(GROUP_OK);
-    observe(GROUP_OK);
-    observe(GROUP_FAIL);
-    observe(GROUP_FAIL);
+    story_observe(&s, 0, 0, GROUP_OK, 2);
+    story_observe(&s, 0, 0, GROUP_FAIL, 2);
     s.now_ms += 12000;
     awoke.u.awoke.stalled_ms = 12000;
     story_feed(&s, &awoke, NULL);
@@ -2040,7 +1961,7 @@ TEST(what_was_seen_before_this_process_stood_still_does_not_count)
               "servers are probed again");
     ck_assert_int_eq(server01->fit, GROUP_UNSURE);
     ck_assert_int_eq(s.group->node[1].fit, GROUP_UNSURE);
-    observe(GROUP_FAIL);
+    story_observe(&s, 0, 0, GROUP_FAIL, 1);
     ck_assert_int_eq(server01->health[0].status, GROUP_UNKNOWN);
     ck_assert_int_eq(server01->health[0].run, 1);
     ck_assert_int_eq(server01->health[1].status, GROUP_OK); /* it was told, and that stands */
@@ -2051,43 +1972,39 @@ TEST(what_was_seen_before_this_process_stood_still_does_not_count)
 TEST(a_holder_whose_probe_is_about_to_fail_is_left_to_the_policy)
 {
     story_normal(&s, 2);
-    observe(GROUP_OK);
-    observe(GROUP_OK);
-    s.node[0].serving = false;
-    observe(GROUP_FAIL);
+    story_observe(&s, 0, 0, GROUP_OK, 2);
+    story_set_serving(&s, 0, false);
+    story_observe(&s, 0, 0, GROUP_FAIL, 1);
     story_pass(&s, 9000);
     story_expect(&s, ""); /* not yet: whether that counts is known when the next ones are in */
-    observe(GROUP_FAIL);
-    observe(GROUP_FAIL);
+    story_observe(&s, 0, 0, GROUP_FAIL, 2);
     story_expect(&s, "");
     holder_fails("smtp failed 3/3");
     story_pass(&s, 2000);
     story_expect(&s, "server01 Active → Degraded: smtp failed 3/3\n");
     story_end(&s);
     story_normal(&s, 2);
-    observe(GROUP_OK);
-    observe(GROUP_OK);
-    s.node[0].serving = false;
-    observe(GROUP_FAIL);
+    story_observe(&s, 0, 0, GROUP_OK, 2);
+    story_set_serving(&s, 0, false);
+    story_observe(&s, 0, 0, GROUP_FAIL, 1);
     story_pass(&s, 9000);
-    observe(GROUP_OK); /* it was nothing */
+    story_observe(&s, 0, 0, GROUP_OK, 1); /* it was nothing */
     story_pass(&s, 3000);
-    ck_traced("[remediation] restore begins on server01: the holder does not serve");
+    ck_traced("[remediation] restore on server01 begins: server01 does not serve");
     story_end(&s);
 }
 
 TEST(a_holder_is_not_left_to_the_policy_for_ever)
 {
     story_normal(&s, 2);
-    observe(GROUP_OK);
-    observe(GROUP_OK);
-    s.node[0].serving = false;
-    observe(GROUP_FAIL); /* and is made no more for an hour */
+    story_observe(&s, 0, 0, GROUP_OK, 2);
+    story_set_serving(&s, 0, false);
+    story_observe(&s, 0, 0, GROUP_FAIL, 1); /* and is made no more for an hour */
     story_pass(&s, 28000);
     story_expect(&s, "");
     story_pass(&s, 10000);
-    ck_traced("[remediation] restore begins on server01: the holder does not serve");
-    ck_assert(s.node[0].serving);
+    ck_traced("[remediation] restore on server01 begins: server01 does not serve");
+    ck_assert(story_serves(&s, 0));
     story_end(&s);
 }
 
@@ -2129,7 +2046,7 @@ TEST(a_full_disk_under_the_journal_moves_nothing_and_is_over_when_there_is_room)
     ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "unfit", &error), BATON_REFUSED);
     story_pass(&s, 5000);
     ck_assert_msg(!traced("  stop"), "a step ran without a record:\n%s", s.trace);
-    ck_assert(s.node[0].serving);
+    ck_assert(story_serves(&s, 0));
     s.journal_full = false;
     story_verdict(&s, 1, GROUP_NO, "for a record");
     story_verdict(&s, 1, GROUP_YES, "well");
@@ -2147,8 +2064,8 @@ TEST(a_disk_that_fills_as_a_failover_begins_cancels_it_untouched)
     holder_fails("smtp failed 3/3");
     s.journal_full = true;
     ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "unfit", &error), BATON_OK);
-    ck_traced("failover to server02 cancelled: the journal can't be written; nothing was touched");
-    ck_assert(s.node[0].serving);
+    ck_traced("failover to server02 cancelled: the journal can't be written");
+    ck_assert(story_serves(&s, 0));
     ck_assert_int_eq(s.group->node[1].state, FSM_STANDBY);
     story_end(&s);
 }
@@ -2187,10 +2104,10 @@ TEST(a_daemon_killed_at_any_record_of_a_failover_ends_with_one_node_serving)
         }
         insist(60);
         ck_assert_msg(
-            s.node[1].serving && !s.node[0].serving && s.group->holder == 1 &&
+            story_serves(&s, 1) && story_stopped(&s, 0) && s.group->holder == 1 &&
                 s.group->node[1].state == FSM_ACTIVE,
             "killed at record %lld: server01 %d, server02 %d, holder %d\n%s", (long long)kill_at,
-            s.node[0].serving, s.node[1].serving, s.group->holder, s.trace);
+            story_serves(&s, 0), story_serves(&s, 1), s.group->holder, s.trace);
         ck_assert_int_ge(s.group->epoch, epoch);
         story_end(&s);
     }
@@ -2210,12 +2127,12 @@ static void ck_one_takes_over(int64_t ms)
         }
     }
     ck_assert_int_eq(s.two_served, 0);
-    ck_assert_int_eq(s.node[0].serving + s.node[1].serving, 1);
+    ck_assert_int_eq(story_serves(&s, 0) + story_serves(&s, 1), 1);
     ck_assert_int_eq(s.group->node[s.group->holder].state, FSM_ACTIVE);
 }
 
 /* The start was sent, its end was never seen: it may come to it when another node serves. */
-TEST(a_start_that_was_lost_sight_of_is_waited_for_before_another_node_starts)
+TEST(a_start_that_was_lost_sight_of_is_stopped_before_another_node_starts)
 {
     story_normal(&s, 2);
     s.node[1].start_lost_ms = 7000;
@@ -2223,62 +2140,22 @@ TEST(a_start_that_was_lost_sight_of_is_waited_for_before_another_node_starts)
     story_propose(&s, 1, FSM_PROMOTE, "unfit", NULL);
     story_pass(&s, 3000);
     story_verdict(&s, 0, GROUP_YES, "well again");
-    ck_assert(!s.node[0].serving);
-    ck_assert(!s.group->node[1].confirmed_out);
+    ck_contains(s.steps, "start mail 2, stop address 2, stop mail 2, status 2, start mail 1");
     ck_one_takes_over(30000);
     story_end(&s);
 }
 
-TEST(a_start_that_a_killed_daemon_left_behind_is_waited_for_too)
+TEST(a_start_that_a_killed_daemon_left_behind_is_stopped_too)
 {
     story_normal(&s, 2);
     holder_fails("smtp failed 3/3");
     story_propose(&s, 1, FSM_PROMOTE, "unfit", NULL);
-    while (s.memory.start_wall_ms[1] == 0) {
-        story_pass(&s, 50);
-    }
-    s.run[0].busy = false;
-    s.node[1].serves_ms = s.now_ms + 9500;
+    story_until(&s, story_is_at(&s, GROUP_STEP_START));
+    s.node[1].start_lost_ms = 9500;
     story_boot(&s);
     s.node[1].start_fails = true; /* "another start is under way" */
     story_verdict(&s, 0, GROUP_YES, "well again");
     ck_one_takes_over(30000);
-    story_end(&s);
-}
-
-/* The daemon was killed in a remedy on the standby: nothing runs there yet, and that proves
- * nothing. */
-TEST(a_standby_on_which_a_start_may_go_on_is_not_confirmed_out_by_a_look)
-{
-    story_normal(&s, 2);
-    s.memory.start_wall_ms[1] = s.now_ms;
-    story_boot(&s);
-    story_pass(&s, 3000);
-    ck_assert_int_eq(s.group->node[1].serving, GROUP_UNSURE);
-    ck_assert_ptr_nonnull(strstr(s.group->node[1].serving_why, "a start that was not seen to end"));
-    story_pass(&s, 30000);
-    ck_assert_int_eq(s.group->node[1].serving, GROUP_NO);
-    ck_assert(s.group->node[1].confirmed_out);
-    story_end(&s);
-}
-
-TEST(after_a_start_without_a_good_end_the_next_stop_is_not_left_out)
-{
-    story_normal(&s, 2);
-    ck_assert(!s.group->node[0].must_stop && !s.group->node[1].must_stop);
-    s.node[1].start_fails = true;
-    holder_fails("smtp failed 3/3");
-    story_propose(&s, 1, FSM_PROMOTE, "unfit", NULL);
-    story_pass(&s, 20000);
-    ck_assert(s.group->node[1].must_stop);
-    story_boot(&s);
-    ck_assert(s.group->node[1].must_stop);
-    s.node[1].start_fails = false;
-    story_pass(&s, 30000);
-    story_order(&s, GROUP_CMD_FAILOVER, 1, true, "mended", NULL);
-    story_pass(&s, 30000);
-    ck_assert_int_eq(s.group->holder, 1);
-    ck_assert(!s.group->node[1].must_stop);
     story_end(&s);
 }
 
@@ -2288,17 +2165,12 @@ TEST(an_interrupted_failover_goes_on_after_its_grant)
     s.steps_in_trace = true;
     holder_fails("smtp failed 3/3");
     story_propose(&s, 1, FSM_PROMOTE, "unfit", NULL);
-    while (s.memory.epoch < 2) {
-        story_pass(&s, 50);
-    }
+    story_until(&s, s.memory.epoch >= 2);
     s.trace[0] = '\0';
     story_boot(&s);
     story_pass(&s, 4000);
-    ck_traced(
-        "server02 Unknown → FailingOver: interrupted by a restart after the grant: it goes on");
-    ck_traced("  start mail on server02\n"
-              "  start address on server02\n"
-              "  verify smtp on server02\n"
+    ck_traced("server02 Unknown → FailingOver: batond was restarted during this move");
+    ck_traced("  start address on server02\n"
               "server02 FailingOver → Active");
     ck_assert_int_eq(s.group->epoch, 2);
     story_end(&s);
@@ -2308,13 +2180,11 @@ TEST(an_interrupted_failback_goes_on_after_its_grant)
 {
     on_server02();
     story_propose(&s, 0, FSM_RECLAIM, "server01 is well again", NULL);
-    while (s.memory.epoch < 3) {
-        story_pass(&s, 50);
-    }
+    story_until(&s, s.memory.epoch >= 3);
     s.trace[0] = '\0';
     story_boot(&s);
     story_pass(&s, 4000);
-    ck_traced("server01 Unknown → FailingBack: interrupted by a restart after the grant");
+    ck_traced("server01 Unknown → FailingBack: batond was restarted during this move");
     ck_traced("server01 FailingBack → Active");
     ck_assert_int_eq(s.group->epoch, 3);
     story_end(&s);
@@ -2334,17 +2204,19 @@ TEST(a_hold_of_the_start_ends_when_all_are_seen_stopped)
     story_end(&s);
 }
 
-TEST(two_that_served_are_stopped_by_hand_one_after_the_other_and_the_last_is_started_again)
+TEST(two_that_served_are_stopped_by_hand_and_one_is_started_again)
 {
     story_begin(&s, 2);
-    s.node[0].serving = s.node[1].serving = true;
+    story_set_serving(&s, 0, true);
+    story_set_serving(&s, 1, true);
     story_boot(&s);
     story_pass(&s, 15000);
     ck_assert_int_eq(s.group->hold, GROUP_HOLD_TWO_SERVE);
-    s.node[0].serving = s.node[1].serving = false;
+    story_set_serving(&s, 0, false);
+    story_set_serving(&s, 1, false);
     story_pass(&s, 15000);
     ck_assert_int_eq(s.group->hold, GROUP_HOLD_NONE);
-    ck_assert(s.node[1].serving);
+    ck_assert(story_serves(&s, 0) && story_stopped(&s, 1));
     s.two_served = 0;
     story_end(&s);
 }
@@ -2353,9 +2225,9 @@ TEST(the_second_fence_is_tried_where_the_first_fails)
 {
     story_begin(&s, 2);
     s.rules.fence_unconfirmed = true;
-    s.rules.list[GROUP_LIST_FENCE].count = 2;
-    s.rules.list[GROUP_LIST_FENCE].action[1] = s.rules.list[GROUP_LIST_FENCE].action[0];
-    s.node[0].serving = true;
+    s.rules.n_fences = 2;
+    s.rules.fence[1] = s.rules.fence[0];
+    story_set_serving(&s, 0, true);
     story_boot(&s);
     story_pass(&s, 3000);
     s.steps_in_trace = true;
@@ -2364,7 +2236,8 @@ TEST(the_second_fence_is_tried_where_the_first_fails)
     holder_fails("smtp failed 3/3");
     story_propose(&s, 1, FSM_PROMOTE, "unfit", NULL);
     story_pass(&s, 60000);
-    ck_assert(!s.node[1].serving);
+    ck_assert(story_stopped(&s, 1));
+    ck_contains(s.steps, "fence power 1, status 2, fence power 1");
     ck_assert_int_eq(s.group->hold, GROUP_HOLD_UNCONFIRMED);
     story_end(&s);
 }
@@ -2375,10 +2248,10 @@ TEST(a_third_node_that_was_started_by_hand_meanwhile_stops_the_grant)
     s.step_ms = 400;
     holder_fails("smtp failed 3/3");
     story_propose(&s, 1, FSM_PROMOTE, "unfit", NULL);
-    s.node[2].serving = s.node[2].by_hand = true;
+    story_set_serving(&s, 2, true);
     story_pass(&s, 1500);
-    ck_assert(!s.node[1].serving);
-    s.node[2].serving = false;
+    ck_assert(story_stopped(&s, 1));
+    story_set_serving(&s, 2, false);
     s.two_served = 0; /* that was by hand */
     story_end(&s);
 }
@@ -2395,7 +2268,7 @@ TEST(a_broken_invariant_freezes_the_group_and_moves_nothing)
     ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "unfit", &error), BATON_REFUSED);
     ck_assert(strstr(error.text, "on hold (frozen)") != NULL);
     ck_assert_int_eq(story_order(&s, GROUP_CMD_FAILOVER, 1, false, "x", &error), BATON_REFUSED);
-    ck_assert(s.node[0].serving && !s.node[1].serving);
+    ck_assert(story_serves(&s, 0) && story_stopped(&s, 1));
     story_end(&s);
 }
 
@@ -2422,18 +2295,18 @@ TEST(a_grant_whose_record_waits_for_the_disk_is_given_once_and_goes_on)
     s.journal_full = true;
     story_boot(&s);
     story_pass(&s, 20000);
-    ck_assert(!s.node[0].serving);
+    ck_assert(story_stopped(&s, 0));
     s.journal_full = false;
     story_pass(&s, 5000);
     ck_assert_int_eq(s.group->hold, GROUP_HOLD_NONE);
     ck_assert_int_eq(s.group->epoch, 1);
-    ck_assert(s.node[0].serving);
+    ck_assert(story_serves(&s, 0));
     story_end(&s);
 }
 
 static bool only_one_serves(void)
 {
-    return s.made_two == 0 && s.node[0].serving != s.node[1].serving;
+    return s.made_two == 0 && story_serves(&s, 0) != story_serves(&s, 1);
 }
 
 TEST(a_node_started_by_hand_while_the_grant_is_written_is_not_joined)
@@ -2442,10 +2315,9 @@ TEST(a_node_started_by_hand_while_the_grant_is_written_is_not_joined)
     holder_fails("smtp failed 3/3");
     s.write_ms = 5000;
     story_propose(&s, 1, FSM_PROMOTE, "unfit", NULL);
-    while (s.group->plan[0].steps[s.group->plan[0].step].kind != GROUP_STEP_GRANT) {
-        story_pass(&s, 50);
-    }
-    s.node[0].serving = s.node[0].by_hand = s.node[0].stop_fails = true;
+    story_until(&s, s.group->holder == 1);
+    story_set_serving(&s, 0, true);
+    s.node[0].stop_fails = true;
     story_pass(&s, 3000);
     s.write_ms = 0;
     story_pass(&s, 40000);
@@ -2459,10 +2331,8 @@ TEST(an_interrupted_handover_does_not_join_one_that_was_started_meanwhile)
     story_normal(&s, 2);
     holder_fails("smtp failed 3/3");
     story_propose(&s, 1, FSM_PROMOTE, "unfit", NULL);
-    while (s.memory.epoch < 2) {
-        story_pass(&s, 50);
-    }
-    s.node[0].serving = s.node[0].by_hand = true; /* it started with its machine */
+    story_until(&s, s.memory.epoch >= 2);
+    story_set_serving(&s, 0, true); /* it started with its machine */
     story_boot(&s);
     story_pass(&s, 20000);
     ck_assert_msg(only_one_serves(), "%s", s.trace);
@@ -2480,10 +2350,12 @@ TEST(a_stray_that_is_adopted_takes_the_next_epoch)
     story_pass(&s, 3000);
     share_is_on(0);
     story_verdict(&s, 1, GROUP_NO, "share failed 3/3");
-    s.node[0].up = s.node[0].serving = false;
+    s.node[0].up = false;
+    story_set_serving(&s, 0, false);
     story_pass(&s, 3000);
     story_order(&s, GROUP_CMD_CONFIRM_OUT, 0, false, "plug pulled", &error);
-    s.node[0].up = s.node[0].serving = true;
+    s.node[0].up = true;
+    story_set_serving(&s, 0, true);
     story_pass(&s, 3000);
     ck_assert_int_eq(s.group->holder, 0);
     ck_assert_int_eq(s.group->epoch, 2);
@@ -2571,12 +2443,11 @@ TEST(a_handover_that_is_set_aside_by_a_resume_is_over_for_the_next_restart_too)
     struct baton_error error;
 
     story_begin(&s, 2);
-    s.marks = true; /* the nodes are asked first, so nothing is decided yet */
-    s.memory =
-        (struct group_memory){.seq_max = 1, .paused = true, .epoch = 3, .open.granted = true};
+    s.setup.fencing_tokens = true; /* the nodes are asked first, so nothing is decided yet */
+    s.memory = (struct group_memory){.seq_max = 1, .paused = true, .epoch = 3};
     s.memory.open.id = s.memory.plan_id_max = 7;
     s.memory.open.kind = GROUP_PLAN_FAILOVER;
-    s.node[0].serving = true;
+    story_set_serving(&s, 0, true);
     story_boot(&s);
     story_pass(&s, 1000);
     story_order(&s, GROUP_CMD_RESUME, GROUP_NOBODY, false, NULL, &error);
@@ -2596,20 +2467,8 @@ TEST(a_grant_with_a_node_that_is_not_out_is_caught)
     s.group->checked_epoch = 5; /* as if a higher epoch had been granted before */
     story_pass(&s, 3000);
     ck_traced("invariant 3 is broken");
-    ck_assert(!s.node[1].serving);
+    ck_assert(story_stopped(&s, 1));
     story_end(&s);
-}
-
-static int count_traced(const char *part)
-{
-    const char *at = s.trace;
-    int count = 0;
-
-    while ((at = strstr(at, part)) != NULL) {
-        count++;
-        at++;
-    }
-    return count;
 }
 
 TEST(a_hold_is_told_once_though_its_reason_comes_in_other_words)
@@ -2624,7 +2483,7 @@ TEST(a_hold_is_told_once_though_its_reason_comes_in_other_words)
         ev.u.policy_broken.why = lines[i % 2];
         story_feed(&s, &ev, NULL);
     }
-    ck_assert_int_eq(count_traced("[blocked]"), 1);
+    ck_assert_int_eq(story_count(&s, "[blocked]"), 1);
     ck_assert_str_eq(s.group->hold_why, lines[1]);
     story_end(&s);
     story_begin(&s, 2);
@@ -2639,7 +2498,7 @@ TEST(a_hold_is_told_once_though_its_reason_comes_in_other_words)
         story_feed(&s, &ev, NULL);
     }
     ck_assert_int_eq(s.group->hold, GROUP_HOLD_UNCONFIRMED);
-    ck_assert_int_eq(count_traced("[blocked]"), 1);
+    ck_assert_int_eq(story_count(&s, "[blocked]"), 1);
     story_end(&s);
 }
 
@@ -2702,12 +2561,12 @@ TEST(a_setup_that_cannot_work_is_refused)
     ck_assert_int_eq(group_new(&setup, &g, &error), BATON_INVALID);
     ck_assert_str_eq(error.text, "group mail: two nodes are named server01");
     site.node[1].name = "server02";
-    rules.list[GROUP_LIST_START].count = 0;
+    rules.n_resources = 0;
     ck_assert_int_eq(group_new(&setup, &g, &error), BATON_INVALID);
-    ck_assert_str_eq(error.text, "the policy has no start action: how is the service started?");
+    ck_contains(error.text, "the group has no resource that runs on only one node");
     rules = s.rules;
     rules.fence_unconfirmed = true;
-    rules.list[GROUP_LIST_FENCE].count = 0;
+    rules.n_fences = 0;
     ck_assert_int_eq(group_new(&setup, &g, &error), BATON_INVALID);
     rules = s.rules;
     rules.look_fall = 0;

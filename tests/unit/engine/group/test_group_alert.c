@@ -61,6 +61,8 @@ TEST(an_alarm_moves_nothing_by_itself)
     story_normal(&s, 2);
     is_down(0);
     ck_answer(GROUP_ALERT_NOTED, "the policy does not let alarms move the service");
+    ck_assert_str_eq(s.group->alerts.done, answer.text);
+    ck_assert_int_eq(s.group->alerts.heard_ms, s.now_ms);
     ck_assert(!group_wanted(s.group, 1, FSM_PROMOTE));
     ck_assert_int_eq(group_may(s.group, 1, FSM_PROMOTE, &error), BATON_REFUSED);
     story_pass(&s, 60000);
@@ -122,6 +124,7 @@ TEST(without_a_name_it_speaks_of_the_holder_and_counts_once)
     is_down(GROUP_NOBODY);
     ck_answer(GROUP_ALERT_WANTED, "");
     ck_assert_int_eq(answer.about, 1);
+    ck_assert(group_wanted(s.group, 0, FSM_PROMOTE));
     story_end(&s);
 }
 
@@ -293,7 +296,8 @@ TEST(there_is_no_end_of_alarms)
         say(false, i % 3 - 1, name, INT64_MIN);
     }
     ck_assert_int_eq(s.group->alerts.count, 0);
-    ck_assert_ptr_nonnull(group_alert_of(s.group, 0));
+    ck_contains(group_alert_of(s.group, 0)->name, "too many to list");
+    ck_assert_str_eq(group_alert_of(s.group, 0)->by, "prometheus");
     say(false, GROUP_NOBODY, "", INT64_MIN);
     ck_assert_ptr_null(group_alert_of(s.group, 0));
     story_end(&s);

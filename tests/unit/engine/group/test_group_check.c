@@ -95,13 +95,6 @@ TEST(a_node_that_takes_over_by_itself)
     breaks(4, "a node takes over and no handover to it runs");
 }
 
-TEST(a_second_handover)
-{
-    s.group->plan[1].kind = GROUP_PLAN_MOVE;
-    breaks(4, "a second handover runs");
-    s.group->plan[1].kind = GROUP_PLAN_NONE;
-}
-
 TEST(an_epoch_that_goes_back)
 {
     s.group->checked_epoch = 9;
@@ -122,29 +115,24 @@ TEST(a_start_with_an_old_epoch)
 
 TEST(a_step_before_its_record)
 {
-    struct group_plan *plan = &s.group->plan[0];
-
-    plan->kind = GROUP_PLAN_REMEDY;
-    plan->id = 7;
-    plan->steps[0].record_seq = s.group->recorded_seq + 1;
-    wants_run(GROUP_STEP_REMEDY, 0)->u.run.ref.plan_id = 7;
+    wants_run(GROUP_STEP_REMEDY, 0)->u.run.ref.seq = s.group->recorded_seq + 1;
     breaks(5, "a step runs before its record is durable");
-    plan->kind = GROUP_PLAN_NONE;
 }
 
-TEST(a_grant_of_the_same_epoch)
+TEST_EACH(a_grant_of_the_same_epoch_also_after_a_restart, 2)
 {
+    if (_i == 1) {
+        story_boot(&s);
+    }
     wants_record(GROUP_REC_GRANT, 0)->epoch = s.group->epoch;
     breaks(3, "a grant does not raise the epoch");
 }
 
-TEST(a_grant_beside_a_node_that_is_not_out)
+TEST_EACH(a_start_on_a_clear_node_or_beside_one_that_is_not, 2)
 {
-    s.group->plan[0].kind = GROUP_PLAN_FAILOVER;
-    s.group->node[0].confirmed_out = false;
-    wants_record(GROUP_REC_GRANT, 1);
-    breaks(1, "the baton is granted while another node is not out");
-    s.group->plan[0].kind = GROUP_PLAN_NONE;
+    s.group->node[_i].belief = _i == 0 ? GROUP_CLEAR : GROUP_MAY_RUN;
+    wants_run(GROUP_STEP_START, 0);
+    breaks(1, "a start step runs while its node is clear, or another one is not");
 }
 
 TEST(a_move_of_a_paused_group)
@@ -166,21 +154,9 @@ TEST(a_grant_in_shadow)
 
 TEST(an_edge_that_the_machine_has_not)
 {
-    struct baton_error error;
-
-    ck_assert_int_eq(
-        node_transit(s.group, &fx, 1, FSM_COMPLETED, 0, "a bug", &error), BATON_REFUSED);
-    ck_assert_str_eq(error.text, "server02: Standby has no edge for \"completed\"");
+    node_transit(s.group, &fx, 1, FSM_COMPLETED, 0, "a bug");
+    ck_assert_int_eq(s.group->node[1].state, FSM_STANDBY);
     ck_assert_int_eq(fx.count, 0);
-}
-
-TEST(a_node_that_the_machine_lets_not_take_over)
-{
-    struct baton_error error;
-
-    s.group->node[1].state = FSM_FAILING_BACK; /* a bug */
-    ck_assert_int_eq(story_order(&s, GROUP_CMD_FAILOVER, 1, true, "now", &error), BATON_REFUSED);
-    ck_assert(strstr(error.text, "FailingBack has no edge for") != NULL);
 }
 
 TEST(a_bug_at_the_start_starts_nothing)
@@ -190,13 +166,13 @@ TEST(a_bug_at_the_start_starts_nothing)
     s.node[0].verdict = GROUP_UNSURE;
     story_boot(&s);
     story_pass(&s, 9000);
-    s.group->node[0].state = FSM_FAILING_BACK;
+    s.group->node[1].state = FSM_FAILING_BACK;
     s.group->node[0].verdict = s.group->node[0].fit = GROUP_YES;
     decide(s.group, &fx);
     ck_assert_int_eq(s.group->phase, GROUP_SETTLING);
     story_pass(&s, 2000);
     ck_assert_int_eq(s.group->hold, GROUP_HOLD_FROZEN);
-    ck_assert(!s.node[0].serving && !s.node[1].serving);
+    ck_assert(story_stopped(&s, 0) && story_stopped(&s, 1));
 }
 
 TEST(a_start_ends_the_hold_that_stood_against_it)
@@ -215,27 +191,17 @@ TEST(no_grant_while_a_third_node_is_not_out)
 {
     story_end(&s);
     story_begin(&s, 3);
-    s.node[0].serving = true;
+    story_set_serving(&s, 0, true);
     story_boot(&s);
     story_pass(&s, 3000);
     story_verdict(&s, 0, GROUP_NO, "smtp failed 3/3");
     story_propose(&s, 1, FSM_PROMOTE, "unfit", NULL);
     s.look_every_ms = 3600000;
-    s.group->node[2].confirmed_out = false;
+    s.group->node[2].belief = GROUP_MAY_RUN;
     s.group->node[2].serving = GROUP_UNSURE;
     story_pass(&s, 5000);
-    ck_assert(strstr(s.trace, "server03 is not confirmed out") != NULL);
+    ck_assert(strstr(s.trace, "server03 is not confirmed stopped") != NULL);
     ck_assert_int_ne(s.group->holder, 1);
-}
-
-TEST(a_shadow_looks_on_after_what_a_real_one_would_have_done)
-{
-    struct group_step_state step = {.kind = GROUP_STEP_LOOK};
-    struct group_plan plan = {.kind = GROUP_PLAN_FAILOVER, .steps = &step, .n_steps = 1};
-
-    ck_assert(shadow_goes_on(&plan));
-    plan.kind = GROUP_PLAN_RESTORE;
-    ck_assert(!shadow_goes_on(&plan));
 }
 
 TEST(a_promise_where_there_is_no_store)
@@ -322,10 +288,10 @@ TEST(only_the_newest_of_many_plans_and_moves_are_remembered)
     }
     ck_assert_int_eq(memory.n_moves, GROUP_MOVES_MAX);
     remember(GROUP_REC_PLAN_END, i - 2, "");
-    ck_assert(memory.open.id == i - 1 && !memory.open.granted);
+    ck_assert(memory.open.id == i - 1);
     remember(GROUP_REC_GRANT, i - 1, "");
     remember(GROUP_REC_PAUSE, 0, "");
-    ck_assert(memory.open.granted && memory.paused && memory.holder == 0);
+    ck_assert(memory.paused && memory.holder == 0);
     remember(GROUP_REC_RELEASE, 0, "");
     remember(GROUP_REC_RESUME, 0, "");
     ck_assert(!memory.paused && memory.holder == GROUP_NOBODY);
@@ -340,7 +306,7 @@ TEST(alarms_and_drills_are_remembered)
     remember(GROUP_REC_NOTE, 0, "readiness");
     remember(GROUP_REC_DRILL, 0, "began");
     ck_assert_int_eq(memory.alert_wall_ms[0], 1000);
-    ck_assert(memory.drills.open);
+    ck_assert(memory.drills.open && memory.holder == GROUP_NOBODY);
     remember(GROUP_REC_NOTE, 0, "all-clear");
     ck_assert_int_eq(memory.alert_wall_ms[0], 0);
 }
@@ -400,11 +366,11 @@ TEST(rules_that_no_group_can_work_by)
     refused(&rules, "probe \"smtp\": rise and fall must be at least 1");
     ck_assert_int_eq(group_set_rules(s.group, &rules, &error), BATON_INVALID);
     rules = s.rules;
-    rules.list[GROUP_LIST_START].action[0].deadline_ms = 0;
+    rules.fence[0].deadline_ms = 0;
     refused(&rules, "needs a deadline above 0");
     rules = s.rules;
-    rules.list[GROUP_LIST_STOP].count = 0;
-    refused(&rules, "the policy has no stop action: how is the service stopped?");
+    rules.resource[0].exclusive = rules.resource[1].exclusive = false;
+    refused(&rules, "the group has no resource that runs on only one node");
 }
 
 TEST(nodes_out_of_order)
@@ -436,12 +402,28 @@ TEST(names_of_what_is_and_of_what_is_not)
     ck_assert_int_eq(group_plan_named("holiday"), GROUP_PLAN_NONE);
     ck_assert_int_eq(group_plan_named(NULL), GROUP_PLAN_NONE);
     ck_assert_str_eq(group_step_words(s.group, GROUP_STEP_GRANT, -1, text, sizeof text), "grant");
-    strcpy(s.group->rules.list[GROUP_LIST_START].action[0].name, "start mail");
+    strcpy(s.group->rules.resource[0].name, "start mail");
     ck_assert_str_eq(
         group_step_words(s.group, GROUP_STEP_START, 0, text, sizeof text), "start mail");
     for (kind = GROUP_REC_TRANSITION; kind <= GROUP_REC_NOTE; kind++) {
-        ck_assert(group_record_name(kind)[0] != '\0');
+        enum group_record_kind read;
+
+        ck_assert(group_record_named(group_record_name(kind), &read) && (int)read == kind);
+        ck_assert(!group_record_named("holiday", &read));
     }
     ck_assert_str_eq(fsm_fact_name(FSM_HOLDS), "it holds the baton");
     ck_assert_str_eq(fsm_fact_name(FSM_HOLDS | FSM_IDLE), "no single fact");
+}
+
+TEST(a_new_group_has_judged_no_node)
+{
+    struct site site = story_site(2);
+    struct group_setup two = {.site = &site, .rules = &s.rules, .now_ms = 70, .wall_ms = 900};
+    struct group *g;
+
+    ck_assert_int_eq(group_new(&two, &g, NULL), BATON_OK);
+    ck_assert(g->wall_ms == 900 && g->node[1].state_since_ms == 70);
+    ck_assert_str_eq(g->node[1].fit_why, "not judged yet");
+    ck_assert_str_eq(g->node[1].verdict_why, "not judged yet");
+    group_free(g);
 }

@@ -22,8 +22,8 @@ static void marked(int node, enum group_outcome outcome, int64_t asked_epoch, in
 static void normal(void)
 {
     story_begin(&s, 2);
-    s.marks = true;
-    s.node[0].serving = true;
+    s.setup.fencing_tokens = true;
+    story_set_serving(&s, 0, true);
     story_boot(&s);
     marked(0, GROUP_OK, 0, 0);
     marked(1, GROUP_OK, 0, 0);
@@ -92,8 +92,8 @@ TEST(a_server_that_cannot_remember_is_the_last_choice)
     struct baton_error error;
 
     story_begin(&s, 3);
-    s.marks = true;
-    s.node[0].serving = true;
+    s.setup.fencing_tokens = true;
+    story_set_serving(&s, 0, true);
     story_boot(&s);
     story_pass(&s, 20000);
     marked(1, GROUP_UNKNOWN, 1, 0);
@@ -112,8 +112,8 @@ TEST(a_server_that_cannot_remember_is_the_last_choice)
 TEST(nothing_is_decided_before_each_node_was_asked_or_the_time_to_settle_is_over)
 {
     story_begin(&s, 2);
-    s.marks = true;
-    s.node[0].serving = true;
+    s.setup.fencing_tokens = true;
+    story_set_serving(&s, 0, true);
     story_boot(&s);
     marked(0, GROUP_OK, 0, 0);
     story_pass(&s, s.rules.settle_ms - 100);
@@ -132,10 +132,10 @@ TEST(a_node_that_knows_of_a_newer_epoch_holds_the_group_and_nothing_is_touched)
     s.node[0].verdict_why = "smtp failed 3/3";
     story_verdict(&s, 0, GROUP_NO, "smtp failed 3/3");
     ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "server01 is not fit", NULL), BATON_REFUSED);
-    s.node[1].serving = s.node[1].by_hand = true; /* the other controller starts it there */
-    s.node[0].serving = false;
+    story_set_serving(&s, 1, true); /* the other controller starts it there */
+    story_set_serving(&s, 0, false);
     story_pass(&s, 60000);
-    ck_assert(s.node[1].serving);
+    ck_assert(story_serves(&s, 1));
     story_end(&s);
 }
 
@@ -177,19 +177,15 @@ TEST(a_start_that_is_under_way_is_left_as_it_is)
     s.node[0].verdict = GROUP_NO;
     story_verdict(&s, 0, GROUP_NO, "smtp failed 3/3");
     ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "server01 is not fit", NULL), BATON_OK);
-    while (s.group->epoch < 2) {
-        story_pass(&s, 10);
-    }
+    story_until(&s, s.group->epoch >= 2);
     s.steps_in_trace = true;
     s.trace[0] = '\0';
     marked(1, GROUP_FAIL, 2, 2); /* the same epoch, and another token */
     story_pass(&s, 20000);
-    ck_assert_ptr_null(strstr(s.trace, "undo"));
     ck_assert_ptr_null(strstr(s.trace, "  start"));
     ck_assert_ptr_null(strstr(s.trace, "  stop"));
     ck_assert_int_eq(s.group->hold, GROUP_HOLD_EPOCH);
-    ck_assert_int_eq(s.group->holder, GROUP_NOBODY);
-    ck_assert_int_eq(s.group->node[1].state, FSM_STANDBY);
+    ck_assert_int_eq(s.group->node[1].state, FSM_DEGRADED);
     story_end(&s);
 }
 
@@ -211,9 +207,13 @@ TEST(an_operator_who_says_that_it_is_the_right_one_makes_its_next_grant_the_newe
     ck_assert_int_eq(
         story_order(&s, GROUP_CMD_RESUME, GROUP_NOBODY, false, "the other is off", NULL), BATON_OK);
     ck_assert_int_eq(s.group->hold, GROUP_HOLD_NONE);
+    ck_assert_uint_eq(s.group->token, 0);
     story_pass(&s, 10000);
     ck_assert_int_eq(s.group->node[0].state, FSM_ACTIVE);
     ck_assert_int_eq(s.group->epoch, 10);
+    ck_assert_uint_eq(s.group->token, 0xabc);
+    ck_assert_int_eq(s.group->grant_seq, s.last[GROUP_REC_GRANT].seq);
+    story_boot(&s);
     ck_assert_uint_eq(s.group->token, 0xabc);
     story_end(&s);
 }
@@ -236,7 +236,7 @@ static void replace_server01(void)
     marked(1, GROUP_OK, 1, 1);
     story_pass(&s, 1000);
     story_boot(&s);
-    s.node[0].serving = false; /* what the new machine says */
+    story_set_serving(&s, 0, false); /* what the new machine says */
     story_pass(&s, 1000);
     s.trace[0] = '\0';
     marked(0, GROUP_OK, 0, 0);
@@ -249,11 +249,13 @@ TEST(a_machine_that_remembers_nothing_is_not_the_one_that_was_told)
     ck_assert_ptr_nonnull(strstr(s.trace, "[unready] server01: another machine answers"));
     ck_assert_ptr_nonnull(strstr(s.trace, "baton confirm-stopped mail server01 --reason"));
     story_pass(&s, 600000);
-    ck_assert_msg(!s.node[0].serving && !s.node[1].serving, "the old one may serve: %s", s.trace);
+    ck_assert_msg(
+        story_stopped(&s, 0) && story_stopped(&s, 1), "the old one may serve: %s", s.trace);
     ck_assert_int_eq(
         story_order(&s, GROUP_CMD_CONFIRM_OUT, 0, false, "it is switched off", NULL), BATON_OK);
     story_pass(&s, 20000);
-    ck_assert_msg(s.node[0].serving || s.node[1].serving, "%s", s.trace);
+    ck_assert_msg(story_serves(&s, 0) || story_serves(&s, 1), "%s", s.trace);
+    ck_assert(group_node_answers(s.group, 0));
     story_boot(&s); /* and so it stays */
     marked(0, GROUP_OK, 0, 0);
     marked(1, GROUP_OK, 0, 1);
@@ -266,13 +268,14 @@ TEST(the_old_machine_may_come_back)
 {
     replace_server01();
     story_pass(&s, 30000);
-    s.node[0].serving = true;
+    story_set_serving(&s, 0, true);
     marked(0, GROUP_OK, 0, 1);
     story_verdict(&s, 0, GROUP_YES, "all is well");
     story_pass(&s, 10000);
     ck_assert_ptr_nonnull(strstr(s.trace, "[ready] server01: the old machine answers again"));
     ck_assert_int_eq(s.group->holder, 0);
     ck_assert_int_eq(s.group->node[0].state, FSM_ACTIVE);
+    ck_assert(group_node_answers(s.group, 0));
     story_end(&s);
 }
 
@@ -295,4 +298,18 @@ TEST(the_token_of_a_grant_is_read_again_as_it_was_written)
     ck_assert_uint_eq(group_token(""), 0);
     ck_assert_uint_eq(group_token("0123456789abcdeg"), 0);
     ck_assert_uint_eq(group_token("0123456789abcdef0"), 0);
+}
+
+TEST_EACH(a_new_boot_clears_a_node_only_if_it_still_has_its_token, 2)
+{
+    normal();
+    marked(0, GROUP_OK, 1, 1);
+    story_order(&s, GROUP_CMD_PAUSE, GROUP_NOBODY, false, NULL, NULL);
+    story_power_off(&s, 0);
+    s.node[0].up = true;
+    story_pass(&s, 5000);
+    ck_assert(!group_is_clear(&s.group->node[0]));
+    marked(0, GROUP_OK, 0, _i);
+    ck_assert_int_eq(group_is_clear(&s.group->node[0]), _i);
+    story_end(&s);
 }

@@ -1,7 +1,7 @@
 /* A group among peers, where a story in tests/scenario/peers can't reach: events in an order that
  * no fault brings about, the words of a refusal, and bugs. The simulated world sets the stage. */
 #include "engine/controller/internal.h"
-#include "engine/group/internal.h"
+#include "engine/group/owner/lease.h"
 #include "fixtures/simulated/mail_policy.h"
 #include "fixtures/simulated/story_site.h"
 #include "sim/world/internal.h"
@@ -64,7 +64,8 @@ static void pass_to(int64_t ms)
 }
 
 #define until(condition)                                                                           \
-    while (!(condition) && (step_until(200000) || (ck_abort_msg("never " #condition), false)))
+    while (!(condition) &&                                                                         \
+           (step_until(200000) || (print_timeline(), ck_abort_msg("never " #condition), false)))
 
 static struct controller *at(int node)
 {
@@ -288,7 +289,7 @@ TEST(what_serves_without_the_baton_stops_before_the_others_hear_no_more_of_it)
     guardians_work(true);
     until(serves(1));
     ck_assert_int_eq(run_figures(run).two_ms + serves(0), 0);
-    ck_said(0, "serves without the baton, which another server may have: it is stopped");
+    ck_said(0, "server01 serves without the baton: the holder may still serve");
 }
 
 TEST(nobody_starts_it_before_whoever_serves_had_time_to_say_so)
@@ -353,7 +354,7 @@ TEST(what_an_operator_orders_from_an_unfit_holder_counts_as_no_failover)
     feed(
         0, (struct group_event){GROUP_EV_VERDICT, .u.verdict = {.fit = GROUP_NO, .why = "a test"}});
     ck_assert_int_eq(order(0, GROUP_CMD_FAILOVER, 1), BATON_OK);
-    ck_assert_int_eq(group_of(0)->plan[0].kind, GROUP_PLAN_MOVE);
+    ck_assert_int_eq(group_grant_kind(group_of(0)), GROUP_PLAN_MOVE);
 }
 
 TEST(without_the_store_nothing_is_passed_on)
@@ -378,7 +379,7 @@ TEST(an_alarm_told_to_the_wrong_baton_says_whom_to_tell)
 TEST(a_group_that_no_store_can_serve_is_refused)
 {
     struct site alone = story_site(1);
-    struct group_setup setup = {.site = &alone, .peers = true, .shadow = true};
+    struct group_setup setup = {.site = &alone, .peers = true, .shadow = true, .kill_after_ms = 1};
     struct group *g;
 
     normal("");
@@ -507,7 +508,7 @@ TEST(no_consent_by_who_serves_or_whose_journal_lags_behind)
     group_of(1)->seq++;
     ck_refused(ask_consent(1, 0, 1), "the journal of server02 lags behind");
     group_of(1)->seq--;
-    group_of(1)->node[1].confirmed_out = false;
+    group_of(1)->node[1].belief = GROUP_MAY_RUN;
     ck_refused(ask_consent(1, 0, 1), "server02 is not seen stopped");
 }
 
@@ -598,7 +599,7 @@ TEST(what_was_taken_meanwhile_is_not_asked_for_nor_given_up)
 {
     ask_for_grant();
     group_of(1)->peers->holder = 0;
-    ck_assert(!peer_asks(group_of(1), &group_of(1)->plan[0]));
+    ck_assert_ptr_nonnull(peer_begin_step(group_of(1)));
     ask_to_pass();
     group_of(0)->holder = GROUP_NOBODY;
     answer_grant(0, GROUP_UNKNOWN);
@@ -607,17 +608,15 @@ TEST(what_was_taken_meanwhile_is_not_asked_for_nor_given_up)
 
 TEST(a_grant_is_not_asked_for_once_its_lease_or_the_baton_has_gone)
 {
-    struct group_plan *plan;
 
     normal("at(21, crash 'server01')");
-    plan = &group_of(1)->plan[0];
-    until(plan->kind != GROUP_PLAN_NONE);
+    until(group_is_busy(group_of(1)));
     group_of(1)->peers->lease_ms = now_ms();
     pass_to(now_ms() + 100);
     ck_said(1, "not requested: the baton or the lease has changed");
     ask_to_pass();
     group_of(0)->peers->mine = false;
-    ck_assert(!peer_asks(group_of(0), &group_of(0)->plan[0]));
+    ck_assert_ptr_nonnull(peer_begin_step(group_of(0)));
 }
 
 TEST(the_store_refuses_to_pass_it_on_and_it_stays)
@@ -642,7 +641,7 @@ TEST(nothing_at_all_is_heard_until_the_grant_is_overdue)
 TEST(the_store_names_another_holder_while_something_runs_here)
 {
     normal("at(21, bring_down('server01', 'address'))");
-    until(group_of(0)->plan[0].kind != GROUP_PLAN_NONE);
+    until(group_of(0)->move.kind != GROUP_PLAN_NONE);
     snapshot(0, 2, 1, false);
     ck_assert_int_eq(group_of(0)->holder, 1);
     ck_said(0, "the store names another holder");
@@ -672,16 +671,14 @@ TEST(the_same_epoch_granted_to_another_node_is_not_the_one_that_was_known)
 TEST(no_start_is_begun_when_the_lease_has_run_out_while_it_was_recorded)
 {
     static struct group_effects fx;
-    struct group_plan *plan;
 
     ask_for_grant();
-    plan = &group_of(1)->plan[0];
     until(
-        plan->steps[plan->step].kind == GROUP_STEP_START &&
-        plan->steps[plan->step].status == GROUP_STEP_RECORDING);
+        group_of(1)->operation.step.kind == GROUP_STEP_START &&
+        group_of(1)->operation.step.status == GROUP_STEP_RECORDING);
     group_of(1)->now_ms = group_of(1)->peers->stop_at_ms;
-    group_of(1)->recorded_seq = plan->steps[plan->step].record_seq;
-    ck_assert(step_advance(group_of(1), &fx, plan));
+    group_of(1)->recorded_seq = group_of(1)->operation.step.record_seq;
+    ck_assert(step_advance(group_of(1), &fx));
     ck_assert_str_eq(fx.effect[0].u.record.text, "not begun: the lease is not proven");
 }
 
@@ -695,7 +692,7 @@ TEST(a_holder_whose_journal_hangs_gives_up_a_dead_service)
     ck_said(0, "does not hold the baton any more: it does not serve, and can't hand over");
     /* Only once it is seen stopped: a guardian whose stop reports success feeds the watchdog on. */
     group_of(0)->peers->watchdog = true;
-    group_of(0)->node[0].confirmed_out = false;
+    group_of(0)->node[0].belief = GROUP_MAY_RUN;
     ck_assert(!group_lets_lease_lapse(group_of(0)));
 }
 
@@ -710,17 +707,12 @@ TEST(a_frozen_group_stops_in_time_all_the_same)
     ck_assert(!serves(0) && serves(1));
 }
 
-TEST_EACH(a_step_without_a_lease_or_on_the_node_of_another_baton_is_caught, 2)
+TEST(a_step_on_the_node_of_another_baton_is_caught)
 {
-    static struct group_effects fx = {.count = 1, .effect[0].kind = GROUP_DO_RUN};
+    static struct group_effects fx = {
+        .count = 1, .effect[0] = {GROUP_DO_RUN, .u.run = {.kind = GROUP_STEP_STOP, .node = 1}}};
 
     normal("");
-    fx.effect[0].u.run.kind = _i == 0 ? GROUP_STEP_STOP : GROUP_STEP_START;
-    fx.effect[0].u.run.node = _i == 0 ? 1 : 0;
-    fx.effect[0].u.run.ref.epoch = 1;
-    group_of(0)->now_ms += _i * 60000; /* the lease is over by then */
     check_invariants(group_of(0), &fx, 0);
-    ck_assert_ptr_nonnull(strstr(
-        group_of(0)->hold_why, _i == 0 ? "a step runs on a node that has a Baton"
-                                       : "a start step runs without a proven lease"));
+    ck_assert_ptr_nonnull(strstr(group_of(0)->hold_why, "a step runs on a node that has a Baton"));
 }

@@ -46,16 +46,15 @@ static void give_up(const char *what)
     int i;
 
     story_say(
-        &s, "holder %s, hold %s, paused %d, plans %s and %s\n", group_node_name(g, g->holder),
-        group_hold_name(g->hold), g->paused, group_plan_name(g->plan[0].kind),
-        group_plan_name(g->plan[1].kind));
+        &s, "holder %s, hold %s, paused %d, move %s, row %d\n", group_node_name(g, g->holder),
+        group_hold_name(g->hold), g->paused, group_plan_name(g->move.kind), group_decision(g)->id);
     for (i = 0; i < g->n_nodes; i++) {
         const struct group_node *n = &g->node[i];
 
         story_say(
-            &s, "%s %s: serves %d, seen %s %d times, fit %s, out %d\n", n->name,
-            fsm_state_name(n->state), s.node[i].serving, group_answer_name(n->serving),
-            n->serving_run, group_answer_name(n->fit), n->confirmed_out);
+            &s, "%s %s: serves %d, seen %s %d times, fit %s, clear %d\n", n->name,
+            fsm_state_name(n->state), story_serves(&s, i), group_answer_name(n->serving),
+            n->serving_run, group_answer_name(n->fit), group_is_clear(n));
     }
     puts(s.trace); /* longer than a message may be */
     fflush(stdout);
@@ -77,8 +76,11 @@ static void check_now(void)
     if (g->hold == GROUP_HOLD_FROZEN) {
         give_up(g->hold_why);
     }
+    if (s.spins) {
+        give_up("steps are begun and cancelled without end");
+    }
     if (s.made_two > 0) {
-        give_up("the group made a second node serve");
+        give_up("a resource was started while another node could write");
     }
     if (s.memory.epoch < epoch_seen) {
         give_up("the epoch went back");
@@ -96,20 +98,8 @@ static void pass(int64_t ms)
     }
 }
 
-/* What was under way as the daemon was killed took effect, or did not. */
 static void boot(void)
 {
-    int slot;
-
-    for (slot = 0; slot < GROUP_PLANS; slot++) {
-        const struct story_run *run = &s.run[slot];
-        struct run_summary_node *n = &s.node[run->effect.u.run.node];
-
-        if (run->busy && !run->done && n->up && chance(50) &&
-            run->effect.u.run.kind == GROUP_STEP_STOP && !n->stop_fails && !n->stop_lies) {
-            n->serving = false;
-        }
-    }
     s.now_ms += 50 + 50 * below(200);
     story_say(&s, "-- boots at %lld\n", (long long)s.now_ms);
     story_boot(&s);
@@ -117,65 +107,117 @@ static void boot(void)
     check_now();
 }
 
+static void toggle_fault(int node)
+{
+    struct story_node *n = &s.node[node];
+    const struct {
+        bool *on;
+        const char *name;
+    } faults[] = {
+        {&n->stop_fails, "stop fails"},        {&n->stop_lies, "stop lies"},
+        {&n->stop_hangs, "stop hangs"},        {&n->start_fails, "start fails"},
+        {&n->start_hangs, "start hangs"},      {&n->sync_fails, "sync fails"},
+        {&n->answer_lost, "answers are lost"}, {&n->up, "answers"},
+    };
+    int i = below(COUNT(faults));
+
+    *faults[i].on = !*faults[i].on;
+    story_say(&s, "-- server%02d: %s: %d\n", node + 1, faults[i].name, *faults[i].on);
+}
+
 static void node_fault(int node)
 {
-    struct run_summary_node *n = &s.node[node];
+    static const char *const names[] = {"is cut off",   "loses its power", "reboots",
+                                        "shuts down",   "starts slowly",   "queues a start",
+                                        "has restarts", "has a listener",  "has another fence"};
+    struct story_node *n = &s.node[node];
+    int fault = below(2 * COUNT(names));
 
-    switch (below(9)) {
+    switch (fault) {
     case 0:
-        n->up = false; /* it may well serve on */
+        n->up = false;
         break;
     case 1:
-        n->up = n->serving = n->by_hand = false; /* no power */
-        break;
     case 2:
-        n->stop_fails = !n->stop_fails;
+        story_power_off(&s, node);
+        n->up = fault == 2;
         break;
     case 3:
-        n->stop_lies = !n->stop_lies;
+        story_set_serving(&s, node, false);
+        n->dirty = false;
+        n->stopped_at_shutdown = true;
         break;
     case 4:
-        n->start_fails = !n->start_fails;
+        n->start_ms = 1000 * below(30);
         break;
     case 5:
-        n->start_hangs = !n->start_hangs;
+        n->start_lost_ms = 1000 * below(60);
         break;
     case 6:
-        n->verify_fails = !n->verify_fails;
+        n->resource[0].restarts += 1 + below(3);
         break;
     case 7:
-        n->answer_lost = !n->answer_lost;
+        n->listener = "pid 7 listens on port 25";
+        break;
+    case 8:
+        n->fence_outcome = (enum group_outcome)below(3);
         break;
     default:
-        n->fence_outcome = below(3);
-        break;
+        toggle_fault(node);
+        return;
     }
-    story_say(
-        &s,
-        "-- server%02d: up %d serving %d stop fails %d lies %d start fails %d hangs %d verify "
-        "fails %d lost %d fence %d\n",
-        node + 1, n->up, n->serving, n->stop_fails, n->stop_lies, n->start_fails, n->start_hangs,
-        n->verify_fails, n->answer_lost, n->fence_outcome);
+    story_say(&s, "-- server%02d %s\n", node + 1, names[fault]);
 }
 
 static void well(int node)
 {
-    struct run_summary_node *n = &s.node[node];
+    struct story_node *n = &s.node[node];
 
-    n->stop_fails = n->stop_lies = n->start_fails = n->start_hangs = n->verify_fails = false;
-    n->answer_lost = false;
+    n->stop_fails = n->stop_lies = n->start_fails = n->start_hangs = false;
+    n->answer_lost = n->stop_hangs = n->sync_fails = false;
+    n->start_ms = n->start_lost_ms = 0;
+    n->listener = NULL;
+    if (n->stopped_at_shutdown) {
+        story_power_off(&s, node);
+    }
     n->up = true;
     story_say(&s, "-- server%02d is well\n", node + 1);
 }
 
-/* Somebody starts or stops the service on a node by hand. */
+/* The service, or one resource, changes its state without Baton. */
 static void by_hand(int node)
 {
-    struct run_summary_node *n = &s.node[node];
+    int resource = below(s.rules.n_resources);
+    enum group_resource_state to = (enum group_resource_state)(GROUP_RESOURCE_STOPPED + below(5));
 
-    n->by_hand = !n->serving;
-    n->serving = !n->serving;
-    story_say(&s, "-- server%02d is %s by hand\n", node + 1, n->serving ? "started" : "stopped");
+    if (s.node[node].off || s.node[node].stopped_at_shutdown) {
+        return;
+    }
+    if (chance(50)) {
+        story_set_serving(&s, node, story_stopped(&s, node));
+        story_say(&s, "-- server%02d serves: %d\n", node + 1, story_serves(&s, node));
+    } else {
+        story_set_resource(&s, node, resource, to);
+        story_say(
+            &s, "-- server%02d: %s is %s\n", node + 1, s.rules.resource[resource].name,
+            group_resource_state_name(to));
+    }
+}
+
+static void observe(int node)
+{
+    int probe = below(s.rules.n_probes);
+    enum group_outcome outcome = (enum group_outcome)below(3);
+
+    story_say(&s, "-- server%02d: probe %d: %s\n", node + 1, probe, group_outcome_name(outcome));
+    story_observe(&s, node, probe, outcome, 3);
+}
+
+static void pass_probes(void)
+{
+    for (int i = 0; i < s.n_nodes; i++) {
+        story_observe(&s, i, 0, GROUP_OK, 2);
+    }
 }
 
 static void propose_move(int node)
@@ -187,10 +229,10 @@ static void propose_move(int node)
 
 static void command(int node)
 {
-    enum group_command what = (enum group_command)below(5);
+    enum group_command what = (enum group_command)below(GROUP_CMD_MAINTAINED + 1);
     bool force = chance(20);
 
-    if (what == GROUP_CMD_CONFIRM_OUT && (s.node[node].serving || s.node[node].up)) {
+    if (what == GROUP_CMD_CONFIRM_OUT && (!s.node[node].off || s.node[node].up)) {
         return; /* nobody confirms what is not true */
     }
     if (what == GROUP_CMD_PAUSE && chance(60)) {
@@ -209,15 +251,6 @@ static void pace(void)
     s.write_ms = writes[below(4)];
     s.late_ms = late[below(4)];
     s.step_ms = steps[below(4)];
-}
-
-static void remedy(int node)
-{
-    struct group_event ev = {.kind = GROUP_EV_REMEDY};
-
-    ev.u.remedy.node = node;
-    ev.u.remedy.why = "an eager policy";
-    story_feed(&s, &ev, NULL);
 }
 
 static void reload(void)
@@ -240,7 +273,9 @@ static void act(void)
         well(node);
     } else if (what < 34) {
         by_hand(node);
-    } else if (what < 50) {
+    } else if (what < 40) {
+        observe(node);
+    } else if (what < 53) {
         story_verdict(&s, node, verdicts[below(4)], "a verdict");
     } else if (what < 68) {
         propose_move(node);
@@ -251,10 +286,10 @@ static void act(void)
         story_say(&s, "-- journal %s\n", s.journal_full ? "full" : "free");
     } else if (what < 90) {
         s.die_at_record = s.group->seq + 1 + below(12);
-    } else if (what < 94) {
+    } else if (what < 93) {
         pace();
-    } else if (what < 96) {
-        remedy(node);
+    } else if (what < 97) {
+        story_remedy(&s, node, below(s.rules.n_remedies), NULL);
     } else if (what < 98) {
         reload();
     } else {
@@ -293,8 +328,10 @@ static void operate(void)
         story_order(&s, GROUP_CMD_RESUME, GROUP_NOBODY, false, NULL, NULL);
     }
     for (i = 0; i < s.group->n_nodes && s.group->hold == GROUP_HOLD_TWO_SERVE; i++) {
-        s.node[i].serving = s.node[i].serving && first;
-        first = first && !s.node[i].serving;
+        if (!first) {
+            story_set_serving(&s, i, false);
+        }
+        first = first && story_stopped(&s, i);
     }
 }
 
@@ -320,11 +357,11 @@ static bool all_is_well(void)
     int i, serving = 0;
 
     for (i = 0; i < g->n_nodes; i++) {
-        serving += s.node[i].serving;
+        serving += !story_stopped(&s, i);
     }
-    return serving == 1 && g->holder != GROUP_NOBODY && s.node[g->holder].serving &&
+    return serving == 1 && g->holder != GROUP_NOBODY && story_serves(&s, g->holder) &&
            g->node[g->holder].state == FSM_ACTIVE && g->hold == GROUP_HOLD_NONE && !g->paused &&
-           g->plan[0].kind == GROUP_PLAN_NONE && g->plan[1].kind == GROUP_PLAN_NONE;
+           !group_is_busy(g);
 }
 
 static void must_recover(void)
@@ -338,6 +375,8 @@ static void must_recover(void)
         pass(500);
         for (i = 0; i < s.group->n_nodes; i++) {
             s.node[i].up = true; /* what was fenced is switched on again */
+            story_order(&s, GROUP_CMD_MAINTAINED, i, false, NULL, NULL);
+            story_verdict(&s, i, GROUP_YES, "all well");
         }
         if (!all_is_well()) {
             well_since = GROUP_NEVER_MS;
@@ -346,6 +385,7 @@ static void must_recover(void)
         } else if (s.now_ms - well_since >= STEADY_MS) {
             return;
         }
+        pass_probes();
         operate();
         sane_policy();
     }
@@ -362,13 +402,21 @@ static void tell(uint64_t number)
     story_begin(&s, n_nodes);
     s.steps_in_trace = true;
     s.rules.fence_unconfirmed = chance(50);
-    s.rules.list[GROUP_LIST_VERIFY].count = below(2);
+    s.has_share = chance(50);
+    s.rules.n_resources = 1 + below(3);
+    s.rules.resource[2] =
+        (struct group_resource_rules){"web", "unit", 10000, 10000, .exclusive = chance(70)};
+    s.rules.resource[0].stops_first = chance(10);
+    s.rules.probe[0].needed = chance(20);
+    s.rules.probe[0].heartbeat = chance(30);
+    s.rules.probe[1].own = s.rules.probe[1].answers = chance(50);
     pace();
     i = below(n_nodes + 1);
     if (i < n_nodes) {
-        s.node[i].serving = s.node[i].by_hand = true;
+        story_set_serving(&s, i, true);
     }
     story_boot(&s);
+    pass_probes();
     if (chance(80)) {
         pass(15000);
     }

@@ -14,18 +14,16 @@ static bool traced(const char *part)
     return strstr(s.trace, part) != NULL;
 }
 
-#define ck_traced(part) ck_assert_msg(traced(part), "no \"%s\" in\n%s", part, s.trace)
-
 /* server01 serves, and epoch 7 is known. */
 static void begin(int n_nodes)
 {
     story_begin(&s, n_nodes);
-    s.shadow = true;
+    s.setup.shadow = true;
     s.steps_in_trace = true;
     s.memory.seq_max = 1;
     s.memory.epoch = 7;
     s.memory.holder = 0;
-    s.node[0].serving = true;
+    story_set_serving(&s, 0, true);
     story_boot(&s);
     story_pass(&s, 3000);
     ck_assert_int_eq(s.group->node[0].state, FSM_ACTIVE);
@@ -43,6 +41,7 @@ static enum baton_err want_failover(int node)
 TEST(a_failover_ends_at_its_first_step_and_is_told_once)
 {
     begin(2);
+    ck_assert_int_eq(s.group->would->target, GROUP_NOBODY);
     story_verdict(&s, 0, GROUP_NO, "smtp failed 3/3");
     ck_assert_int_eq(want_failover(1), BATON_OK);
     story_pass(&s, 1000);
@@ -54,12 +53,15 @@ TEST(a_failover_ends_at_its_first_step_and_is_told_once)
             "  stop address on server01\n"
             "[shadowed] would have failed over from server01 to server02, epoch 8: server01 unfit "
             "for 6 s: smtp failed 3/3\n");
-    ck_assert(s.node[0].serving && !s.node[1].serving);
+    ck_assert(story_serves(&s, 0) && story_stopped(&s, 1));
     ck_assert_int_eq(s.group->epoch, 7);
     ck_assert_int_eq(s.group->holder, 0);
     ck_assert_int_eq(s.group->n_moves, 0);
     ck_assert_int_eq(s.group->would->kind, GROUP_PLAN_FAILOVER);
-    ck_assert_str_eq(s.group->would->end, "stop: address on server01: would run it");
+    ck_assert(s.group->would->from == 0 && s.group->would->target == 1);
+    ck_assert_int_eq(s.group->would->at_ms, s.now_ms - 61000);
+    ck_contains(s.group->would->why, "server01 unfit for 6 s");
+    ck_assert_str_eq(s.group->would->end, "stop address on server01: would run it");
     ck_assert_int_eq(s.memory.open.kind, GROUP_PLAN_NONE);
     story_end(&s);
 }
@@ -104,19 +106,12 @@ TEST(the_node_that_is_seen_serving_is_followed_and_never_called_a_rogue)
     ck_assert_int_eq(want_failover(1), BATON_OK);
     story_pass(&s, 1000);
     s.trace[0] = '\0';
-    s.node[0].serving = false; /* by the software that is in charge */
-    s.node[1].serving = true;
+    story_set_serving(&s, 0, false); /* by the software that is in charge */
+    story_set_serving(&s, 1, true);
     story_pass(&s, 3000);
-    story_expect(
-        &s, "server01 Degraded → Degraded: seen serving, and server01 is not: something else "
-            "moved it\n"
-            "  grant epoch 8 to server02\n"
-            "server02 Standby → Unknown: seen serving, and server01 is not: something else moved "
-            "it\n"
-            "server02 Unknown → Active: seen serving, and server01 is not: something else moved "
-            "it\n"
-            "[adopted] server02 is the holder with epoch 8: seen serving, and server01 is not: "
-            "something else moved it\n");
+    ck_traced("server01 Degraded → Degraded: something else has moved the service");
+    ck_traced("[adopted] server02 is the holder with epoch 8");
+    ck_assert(!traced("[unexpected-instance]") && !traced("  stop"));
     story_verdict(&s, 0, GROUP_YES, "all well");
     story_pass(&s, 3000);
     ck_assert_int_eq(s.group->node[0].state, FSM_STANDBY);
@@ -137,8 +132,8 @@ TEST(a_holder_that_vanished_is_followed_to_the_node_that_serves)
     s.node[0].up = false;
     story_pass(&s, 3000);
     ck_assert_int_eq(s.group->holder, 0);
-    s.node[0].serving = false;
-    s.node[2].serving = true;
+    story_set_serving(&s, 0, false);
+    story_set_serving(&s, 2, true);
     story_pass(&s, 3000);
     ck_assert_int_eq(s.group->holder, 2);
     ck_assert_int_eq(s.group->node[2].state, FSM_ACTIVE);
@@ -153,13 +148,13 @@ TEST(what_happens_outside_ends_a_decision_under_way)
     s.step_ms = 8000; /* the look before the first step takes its time */
     ck_assert_int_eq(want_failover(1), BATON_OK);
     story_pass(&s, 100);
-    s.node[0].serving = false;
-    s.node[1].serving = true;
+    story_set_serving(&s, 0, false);
+    story_set_serving(&s, 1, true);
     s.trace[0] = '\0';
     story_pass(&s, 3000);
     ck_traced("[shadowed] would have failed over from server01 to server02, epoch 8");
     ck_assert_int_eq(s.group->holder, 1);
-    ck_assert_str_eq(s.group->would->end, "server02 serves by now");
+    ck_assert_int_eq(s.group->node[1].state, FSM_ACTIVE);
     story_pass(&s, 20000);
     ck_assert(!traced("[stale]"));
     story_end(&s);
@@ -168,14 +163,20 @@ TEST(what_happens_outside_ends_a_decision_under_way)
 TEST(two_that_go_on_serving_are_told_of_and_left_alone)
 {
     begin(2);
-    s.node[1].serving = true;
+    story_set_serving(&s, 1, true);
     story_pass(&s, 3000);
     story_expect(&s, "");
     story_pass(&s, 60000);
     story_expect(
         &s, "  stop address on server02\n"
-            "[shadowed] would have stopped it on server02: it serves without the baton\n");
+            "[shadowed] would have stopped it on server02: the service also runs on another "
+            "server; Baton stops it there, even in a pause\n");
     ck_assert_int_eq(s.group->holder, 0);
+    story_set_serving(&s, 1, false);
+    story_pass(&s, 3000);
+    story_set_serving(&s, 1, true);
+    story_pass(&s, 10000);
+    ck_traced("would have stopped it on server02");
     s.two_served = 0; /* something else did that */
     story_end(&s);
 }
@@ -183,15 +184,12 @@ TEST(two_that_go_on_serving_are_told_of_and_left_alone)
 TEST(a_second_one_that_dies_before_it_is_stopped_is_told_of_without_a_hold)
 {
     begin(2);
-    s.node[1].serving = true;
+    story_set_serving(&s, 1, true);
     s.step_ms = 8000;
-    while (s.group->plan[1].kind == GROUP_PLAN_NONE) {
-        ck_assert_int_lt(s.now_ms, 120000);
-        story_pass(&s, 100);
-    }
+    story_until(&s, s.group->move.kind != GROUP_PLAN_NONE);
     s.node[1].up = false;
     story_pass(&s, 120000);
-    ck_assert_str_eq(s.group->would->end, "it can't be stopped or confirmed out");
+    ck_assert_str_eq(s.group->would->end, "stop address on server02: would run it");
     ck_assert_int_eq(s.group->hold, GROUP_HOLD_NONE);
     s.two_served = 0; /* something else did that */
     story_end(&s);
@@ -208,7 +206,7 @@ TEST(a_dead_holder_that_cannot_be_confirmed_out_is_told_without_a_hold)
     story_pass(&s, 30000);
     ck_traced("[shadowed] would have failed over from server01 to server02, epoch 8");
     ck_assert_msg(!traced("[blocked]") && !traced("[cancelled]"), "%s", s.trace);
-    ck_assert_str_eq(s.group->would->end, "server01 is not confirmed out: ssh: no answer");
+    ck_assert_str_eq(s.group->would->end, "server01 is not confirmed stopped: ssh: no answer");
     ck_assert_int_eq(s.group->hold, GROUP_HOLD_NONE);
     story_end(&s);
 }
@@ -219,8 +217,8 @@ TEST(a_fence_is_only_told_of)
     story_end(&s);
     story_begin(&s, 2);
     s.rules.fence_unconfirmed = true;
-    s.shadow = s.steps_in_trace = true;
-    s.node[0].serving = true;
+    s.setup.shadow = s.steps_in_trace = true;
+    story_set_serving(&s, 0, true);
     story_boot(&s);
     story_pass(&s, 3000);
     s.node[0].up = false;
@@ -230,21 +228,21 @@ TEST(a_fence_is_only_told_of)
     story_pass(&s, 30000);
     ck_assert_str_eq(s.group->would->end, "fence: power on server01: would run it");
     ck_assert_int_eq(s.group->holder, 0);
-    ck_assert(s.node[0].serving);
+    ck_assert(story_serves(&s, 0));
     story_end(&s);
 }
 
-TEST(where_nothing_must_be_stopped_the_grant_is_left_out)
+TEST(a_failover_from_a_dead_service_is_not_followed_by_a_restart)
 {
     begin(2);
-    s.node[0].serving = false;
+    story_set_serving(&s, 0, false);
     story_verdict(&s, 0, GROUP_NO, "smtp failed 3/3");
     story_pass(&s, 3000);
     s.trace[0] = '\0';
     ck_assert_int_eq(want_failover(1), BATON_OK);
     story_pass(&s, 3000);
     ck_assert(!traced("grant") && !traced("start"));
-    ck_assert_str_eq(s.group->would->end, "nothing had to be stopped; the grant is left out");
+    ck_assert_str_eq(s.group->would->end, "stop address on server01: would run it");
     ck_assert_int_eq(s.group->epoch, 7);
     story_end(&s);
 }
@@ -252,19 +250,18 @@ TEST(where_nothing_must_be_stopped_the_grant_is_left_out)
 TEST(a_holder_that_does_not_serve_is_told_of_once_until_it_served_again)
 {
     begin(2);
-    s.node[0].serving = false;
+    story_set_serving(&s, 0, false);
     story_pass(&s, 700000);
-    ck_traced("[shadowed] would have started it again on server01: the holder does not serve, so "
-              "Baton starts what is missing there");
+    ck_traced("[shadowed] would have started it again on server01: server01 does not serve");
     s.trace[0] = '\0';
     story_pass(&s, 700000);
     story_expect(&s, "");
-    s.node[0].serving = true;
+    story_set_serving(&s, 0, true);
     story_pass(&s, 5000);
-    s.node[0].serving = false;
+    story_set_serving(&s, 0, false);
     story_pass(&s, 20000);
     ck_traced("[shadowed] would have started it again on server01");
-    ck_assert(!s.node[0].serving);
+    ck_assert(story_stopped(&s, 0));
     story_end(&s);
 }
 
@@ -291,26 +288,27 @@ TEST(a_remedy_is_told_of_once)
 TEST(nobody_serves_at_the_start_then_the_start_is_told_and_who_serves_is_followed)
 {
     story_begin(&s, 2);
-    s.shadow = s.steps_in_trace = true;
+    s.setup.shadow = s.steps_in_trace = true;
     story_boot(&s);
     story_pass(&s, 30000);
     ck_traced("[shadowed] would have started it on server01, epoch 1: nobody serves or can be "
               "serving, so Baton starts the next server");
-    ck_assert(!s.node[0].serving && !s.node[1].serving);
+    ck_assert(story_stopped(&s, 0) && story_stopped(&s, 1));
     ck_assert_int_eq(
         story_propose(&s, 0, FSM_PROMOTE, "nobody holds the baton", NULL), BATON_REFUSED);
     s.trace[0] = '\0';
-    s.node[1].serving = true;
+    story_set_serving(&s, 1, true);
     story_pass(&s, 3000);
-    ck_traced("[adopted] server02 is the holder with epoch 1: seen serving");
+    ck_traced("[adopted] server02 is the holder with epoch 1");
     story_end(&s);
 }
 
 TEST(a_restart_follows_who_serves_though_the_record_names_one_that_cannot_be_seen)
 {
     begin(2);
-    s.node[0].up = s.node[0].serving = false;
-    s.node[1].serving = true;
+    s.node[0].up = false;
+    story_set_serving(&s, 0, false);
+    story_set_serving(&s, 1, true);
     story_boot(&s);
     story_pass(&s, 15000);
     ck_assert_int_eq(s.group->holder, 1);
@@ -321,16 +319,15 @@ TEST(a_restart_follows_who_serves_though_the_record_names_one_that_cannot_be_see
 TEST(what_a_real_one_left_half_done_is_not_gone_on_with)
 {
     story_begin(&s, 2);
-    s.shadow = s.steps_in_trace = true;
+    s.setup.shadow = s.steps_in_trace = true;
     s.memory.seq_max = 1;
-    s.memory.open.granted = true;
     s.memory.epoch = 3;
     s.memory.holder = s.memory.open.target = 1;
     s.memory.open.id = s.memory.plan_id_max = 5;
     s.memory.open.kind = GROUP_PLAN_FAILOVER;
     story_boot(&s);
     story_pass(&s, 60000);
-    ck_assert(!s.node[0].serving && !s.node[1].serving);
+    ck_assert(story_stopped(&s, 0) && story_stopped(&s, 1));
     ck_assert(!traced("  start") || traced("[shadowed]"));
     ck_assert(!traced("FailingOver"));
     story_end(&s);
@@ -384,24 +381,25 @@ static unsigned chance(unsigned n)
 /* Whatever happens and whatever is wished: no node is touched, no invariant broken. */
 TEST(random_stories_touch_nothing)
 {
-    int round, i;
+    const char *count = getenv("BATON_STORIES");
+    int rounds = count != NULL ? atoi(count) : 300, round, i;
 
-    for (round = 0; round < 300; round++) {
+    for (round = 0; round < rounds; round++) {
         state = (uint64_t)round * UINT64_C(0x9e3779b97f4a7c15) + 1;
         story_begin(&s, 2 + (int)chance(3));
-        s.shadow = true;
+        s.setup.shadow = true;
         s.rules.fence_unconfirmed = chance(2) == 0;
-        s.node[0].serving = chance(4) > 0;
+        story_set_serving(&s, 0, chance(4) > 0);
         s.look_ms = chance(3) * 150;
         story_boot(&s);
         for (i = 0; i < 60; i++) {
-            struct run_summary_node before[STORY_NODES_MAX];
+            bool served[4], up[4];
             int node = (int)chance((unsigned)s.group->n_nodes), n;
             struct group_event ev = {.kind = GROUP_EV_REMEDY};
 
             switch (chance(7)) {
             case 0:
-                s.node[node].serving = !s.node[node].serving;
+                story_set_serving(&s, node, story_stopped(&s, node));
                 break;
             case 1:
                 s.node[node].up = !s.node[node].up;
@@ -424,11 +422,14 @@ TEST(random_stories_touch_nothing)
                 story_order(
                     &s, (enum group_command)chance(5), node, chance(2) == 0, "because", NULL);
             }
-            memcpy(before, s.node, sizeof before);
+            for (n = 0; n < s.n_nodes; n++) {
+                served[n] = story_serves(&s, n);
+                up[n] = s.node[n].up;
+            }
             story_pass(&s, 50 * (int64_t)chance(100));
             for (n = 0; n < s.group->n_nodes; n++) {
                 ck_assert_msg(
-                    before[n].serving == s.node[n].serving && before[n].up == s.node[n].up,
+                    served[n] == story_serves(&s, n) && up[n] == s.node[n].up,
                     "round %d touched server%02d:\n%s", round, n + 1, s.trace);
                 ck_assert(s.group->node[n].state != FSM_FAILING_OVER);
                 ck_assert(s.group->node[n].state != FSM_FAILING_BACK);

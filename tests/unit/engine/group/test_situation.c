@@ -12,10 +12,10 @@ static const struct situation_server kinds[] = {
     {.seen = true, .serves = true, .badly = true},
     {.seen = true},
     {.seen = true, .wavers = true},
-    {.seen = true, .confirmed_out = true, .wavers = true},
-    {.seen = true, .confirmed_out = true},
-    {.seen = true, .confirmed_out = true, .badly = true},
-    {.confirmed_out = true},
+    {.seen = true, .clear = true, .wavers = true},
+    {.seen = true, .clear = true},
+    {.seen = true, .clear = true, .badly = true},
+    {.clear = true},
     {.silent = false},
     {.silent = true},
 };
@@ -43,7 +43,7 @@ static const char *words(const struct situation *now, const struct decision_row 
         used += (size_t)snprintf(
             text + used, sizeof text - used, "; server %d:%s%s%s%s%s%s%s", i,
             s->seen ? " seen" : "", s->serves ? " serves" : "", s->badly ? " badly" : "",
-            s->confirmed_out ? " out" : "", s->silent ? " silent" : "", s->rests ? " rests" : "",
+            s->clear ? " out" : "", s->silent ? " silent" : "", s->rests ? " rests" : "",
             s->fails > 0 ? " failed" : "");
     }
     return text;
@@ -62,7 +62,7 @@ static bool all_others_out(const struct situation *now, int node)
     int i;
 
     for (i = 0; i < now->n_servers; i++) {
-        if (i != node && !now->server[i].confirmed_out) {
+        if (i != node && !now->server[i].clear) {
             return false;
         }
     }
@@ -161,9 +161,9 @@ TEST(every_situation_of_two_servers_keeps_both_promises)
 static const struct situation three = {
     .n_servers = 3,
     .server =
-        {{.seen = true, .confirmed_out = true},
-         {.seen = true, .confirmed_out = true},
-         {.seen = true, .confirmed_out = true}},
+        {{.seen = true, .clear = true},
+         {.seen = true, .clear = true},
+         {.seen = true, .clear = true}},
     .holder = GROUP_NOBODY,
     .ordered = GROUP_NOBODY,
     .target = GROUP_NOBODY,

@@ -1,0 +1,580 @@
+/* The group of one peer, server02 of three. The tests play the store and the other peers. */
+#include "fixtures/simulated/group_story.h"
+#include "unit.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define SELF         1
+#define LONG_MS      3600000
+#define CANDIDATE_MS 3000
+#define KILL_MS      700
+
+static struct story s;
+static struct baton_error error;
+
+static void store(int64_t epoch, int holder)
+{
+    struct group_event ev = {
+        GROUP_EV_STORE, .u.store = {
+                            epoch, epoch, holder, .mine = holder == SELF,
+                            .how = GROUP_PLAN_FAILOVER, .why = "a grant"}};
+
+    story_feed(&s, &ev, NULL);
+}
+
+static void receive_lease(enum group_plan_kind how)
+{
+    struct group_event ev = {
+        GROUP_EV_STORE,
+        .u.store = {2, 2, SELF, .mine = true, .passed = true, .how = how, .why = "passed on"}};
+
+    story_feed(&s, &ev, NULL);
+}
+
+/* For so long from now on; 0: the lease is gone. */
+static void prove(int64_t ms, bool by_consent)
+{
+    struct group_event ev = {
+        GROUP_EV_PROVEN, .u.proven = {ms != 0 ? s.now_ms + ms : 0, .by_consent = by_consent}};
+
+    story_feed(&s, &ev, NULL);
+}
+
+static void publish(int node, const struct group_member *member)
+{
+    story_feed(&s, &(struct group_event){GROUP_EV_MEMBER, .u.member = {node, member}}, NULL);
+}
+
+static const struct group_member standby = {
+    .state = FSM_STANDBY, .fit = GROUP_YES, .serving = GROUP_NO};
+static const struct group_member active = {
+    .state = FSM_ACTIVE, .fit = GROUP_YES, .serving = GROUP_YES, .may_run = true};
+
+static enum baton_err order(enum group_command command, int node)
+{
+    return story_order(&s, command, node, false, "a test", &error);
+}
+
+static enum baton_err ask_consent(int64_t epoch)
+{
+    struct group_event ev = {GROUP_EV_CONSENT, .u.consent = {s.now_ms + 10000, epoch, 0}};
+
+    return story_feed(&s, &ev, &error);
+}
+
+static void boot(int64_t epoch, int holder)
+{
+    story_boot(&s);
+    prove(0, false);
+    story_check(&s, SELF);
+    prove(LONG_MS, false);
+    store(epoch, holder);
+    publish(0, &standby);
+    publish(2, &standby);
+}
+
+static void begin(int holder)
+{
+    story_set_serving(&s, SELF, holder == SELF);
+    story_boot(&s);
+    prove(0, false);
+    prove(LONG_MS, false);
+    store(1, holder);
+    publish(0, &standby);
+    publish(2, &standby);
+    story_pass(&s, 20000);
+    ck_assert_int_eq(s.group->node[SELF].state, holder == SELF ? FSM_ACTIVE : FSM_STANDBY);
+    s.trace[0] = '\0';
+}
+
+/* Lets time pass until such a step runs. */
+static int64_t ms_until(enum group_step_kind kind)
+{
+    int64_t began_ms = s.now_ms;
+
+    story_until(&s, story_is_at(&s, kind));
+    return s.now_ms - began_ms;
+}
+
+static void set_up(void)
+{
+    story_begin(&s, 3);
+    s.setup = (struct group_setup){
+        .peers = true, .self = SELF, .candidate_ms = CANDIDATE_MS, .kill_after_ms = KILL_MS};
+}
+
+static void tear_down(void)
+{
+    ck_assert_msg(s.group->hold != GROUP_HOLD_FROZEN, "%s", s.group->hold_why);
+    story_end(&s);
+}
+
+FIXTURE(.set_up = set_up, .tear_down = tear_down)
+
+/* ---- Taking the lease ---- */
+
+TEST_EACH(a_free_lease_is_left_to_a_better_node_first_unless_that_is_out_of_order, 4)
+{
+    struct group_member better = standby;
+
+    begin(2);
+    better.rests = _i == 1;
+    better.hold = _i == 2 ? GROUP_HOLD_JOURNAL : GROUP_HOLD_NONE;
+    publish(0, _i == 3 ? NULL : &better);
+    store(1, GROUP_NOBODY);
+    ck_assert_int_eq(ms_until(GROUP_STEP_GRANT), _i == 0 ? CANDIDATE_MS : 0);
+    story_pass(&s, 1000);
+    story_expect_steps(&s, "grant 2, start mail 2, start address 2");
+    ck_traced("[completed] failover to server02");
+    ck_assert_int_eq(s.memory.epoch, 2);
+}
+
+TEST(a_peer_that_may_run_blocks_a_start_until_its_lease_runs_out)
+{
+    begin(2);
+    publish(2, &active);
+    store(1, GROUP_NOBODY);
+    story_pass(&s, 60000);
+    story_expect_steps(&s, "");
+    publish(2, NULL);
+    ck_assert(group_is_clear(&s.group->node[2]));
+    ck_assert_int_eq(ms_until(GROUP_STEP_GRANT), CANDIDATE_MS);
+}
+
+TEST_EACH(a_grant_that_failed_is_requested_again_after_a_rest_or_a_change_in_the_store, 3)
+{
+    begin(0);
+    s.store_outcome = _i == 0 ? GROUP_FAIL : GROUP_UNKNOWN;
+    store(1, GROUP_NOBODY);
+    ms_until(GROUP_STEP_GRANT);
+    story_pass(&s, 100);
+    ck_assert_int_eq(order(GROUP_CMD_FAILOVER, SELF), BATON_REFUSED);
+    ck_contains(error.text, "s: the store's answer");
+    if (_i == 2) {
+        store(1, GROUP_NOBODY);
+    }
+    ck_assert_int_eq(ms_until(GROUP_STEP_GRANT), _i == 0 ? 10000 : _i == 1 ? 2000 : 0);
+}
+
+TEST_EACH(after_a_restart_a_forgotten_consent_is_waited_out_unless_the_group_is_new, 2)
+{
+    s.setup.forgot_ms = 40000;
+    boot(_i, GROUP_NOBODY);
+    ck_assert_int_eq(
+        ms_until(GROUP_STEP_GRANT),
+        CANDIDATE_MS + (_i == 1 ? 40000 : s.rules.settle_ms + CANDIDATE_MS));
+}
+
+TEST(a_passed_lease_is_used_at_once_also_in_a_pause_and_before_the_last_owner_reports)
+{
+    begin(2);
+    publish(2, &active);
+    order(GROUP_CMD_PAUSE, GROUP_NOBODY);
+    receive_lease(GROUP_PLAN_FAILBACK);
+    story_pass(&s, 500);
+    ck_traced("server02 Standby → FailingBack: passed on");
+    ck_traced("[completed] failback to server02");
+}
+
+TEST(a_lease_that_expires_while_the_others_consent_is_taken_again_without_a_stop)
+{
+    begin(SELF);
+    prove(10000, true);
+    prove(0, false);
+    ck_assert(group_serves_by_consent(s.group));
+    store(1, GROUP_NOBODY);
+    prove(LONG_MS, false);
+    story_pass(&s, 60000);
+    story_expect_steps(&s, "grant 2");
+    ck_assert_str_eq(s.rows, " 13");
+    ck_assert_int_eq(group_moves(s.group), 0);
+    ck_assert(!group_serves_by_consent(s.group) && group_serves_here(s.group, s.now_ms));
+}
+
+/* ---- Losing the lease ---- */
+
+TEST(without_the_lease_the_addresses_go_first_and_the_kill_comes_early_also_in_a_pause)
+{
+    struct group_resource_rules mail = s.rules.resource[0];
+
+    s.rules.resource[0] = s.rules.resource[1];
+    s.rules.resource[1] = mail;
+    begin(SELF);
+    order(GROUP_CMD_PAUSE, GROUP_NOBODY);
+    s.node[SELF].stop_hangs = true;
+    prove(10000, true);
+    store(2, 0);
+    story_pass(&s, KILL_MS + 1000);
+    story_expect_steps(&s, "stop address 2, stop mail 2, kill mail 2, status 2");
+    ck_traced("server02 Active → Degraded: the store names another holder");
+    ck_assert_int_eq(story_count(&s, "[unexpected-instance]"), 0);
+}
+
+TEST(a_lost_lease_interrupts_a_start)
+{
+    begin(0);
+    s.node[SELF].start_hangs = true;
+    receive_lease(GROUP_PLAN_MOVE);
+    story_pass(&s, 3000);
+    prove(0, false);
+    story_pass(&s, 500);
+    story_expect_steps(&s, "start mail 2, stop address 2, stop mail 2, status 2");
+    ck_traced("server02 FailingOver → Degraded: the lease in the store is gone");
+}
+
+TEST(after_a_failed_stop_the_lease_is_kept_and_its_loss_is_answered_at_once)
+{
+    begin(SELF);
+    s.node[SELF].stop_fails = true;
+    order(GROUP_CMD_FAILOVER, 0);
+    story_pass(&s, 5000);
+    ck_assert(s.group->holder == SELF && !group_lets_lease_lapse(s.group));
+    prove(0, false);
+    ck_assert_int_le(ms_until(GROUP_STEP_STOP), 50);
+}
+
+TEST_EACH(a_dead_service_that_does_not_stop_is_left_to_the_watchdog_if_there_is_one, 2)
+{
+    s.setup.watchdog = _i == 1;
+    begin(SELF);
+    prove(60000, true);
+    s.node[SELF].stop_fails = true;
+    story_set_resource(&s, SELF, 0, GROUP_RESOURCE_FAILED);
+    story_until(&s, story_is_at(&s, GROUP_STEP_KILL));
+    story_pass(&s, 300);
+    ck_assert_int_eq(s.group->holder, _i == 1 ? GROUP_NOBODY : SELF);
+    ck_assert(!group_lets_lease_lapse(s.group));
+}
+
+TEST(a_lease_that_is_proven_again_after_the_stop_is_used_again)
+{
+    story_boot(&s);
+    prove(0, false);
+    prove(10000, false);
+    receive_lease(GROUP_PLAN_MOVE);
+    story_pass(&s, 11000);
+    ck_traced("the lease in the store is not proven any more; it is stopped");
+    ck_assert_int_eq(order(GROUP_CMD_FAILOVER, SELF), BATON_REFUSED);
+    ck_contains(error.text, "has not taken up the baton yet");
+    prove(LONG_MS, false);
+    ck_traced(
+        "start begins: nobody → server02: it is stopped, and the store still names this node");
+}
+
+TEST(an_instance_without_the_lease_interrupts_a_remediation)
+{
+    begin(0);
+    s.step_ms = 5000;
+    story_remedy(&s, SELF, STORY_MOUNT, NULL);
+    story_set_serving(&s, SELF, true);
+    story_check(&s, SELF);
+    story_expect_steps(&s, "remedy mount 2, stop address 2");
+}
+
+/* ---- Passing the lease on ---- */
+
+TEST(a_move_is_prepared_stopped_and_passed_on)
+{
+    begin(SELF);
+    prove(60000, true);
+    order(GROUP_CMD_FAILOVER, 0);
+    story_pass(&s, 5000);
+    story_expect_steps(&s, "ask 1, prepare 1, stop address 2, stop mail 2, status 2, grant 1");
+    ck_assert(s.group->holder == 0 && s.memory.epoch == 2 && group_moves(s.group) == 0);
+    ck_assert(!group_serves_by_consent(s.group));
+    ck_assert(s.group->peers->passed);
+    ck_assert_int_eq(ask_consent(2), BATON_OK);
+}
+
+TEST(a_target_that_does_not_agree_is_left_alone_for_longer_each_time)
+{
+    begin(SELF);
+    s.prepare_outcome = GROUP_FAIL;
+    story_verdict(&s, SELF, GROUP_NO, "slow");
+    for (int i = 0; i < 2; i++) {
+        story_until(&s, story_propose(&s, 0, FSM_PROMOTE, "unhealthy", NULL) == BATON_OK);
+        story_pass(&s, 100);
+        ck_assert_int_eq(group_may(s.group, 0, FSM_PROMOTE, &error), BATON_REFUSED);
+        ck_contains(error.text, i == 0 ? "next try in 10 s" : "next try in 20 s");
+    }
+    order(GROUP_CMD_FAILOVER, GROUP_NOBODY);
+    story_expect_steps(&s, "prepare 1, prepare 1, prepare 3");
+}
+
+TEST(after_a_pass_that_the_store_refused_the_service_is_started_again)
+{
+    begin(SELF);
+    s.store_outcome = GROUP_FAIL;
+    order(GROUP_CMD_FAILOVER, 0);
+    story_pass(&s, 2000);
+    ck_contains(s.steps, "grant 1, start mail 2, start address 2");
+    story_verdict(&s, SELF, GROUP_NO, "slow");
+    ck_assert_int_eq(group_may(s.group, 0, FSM_PROMOTE, NULL), BATON_REFUSED);
+}
+
+TEST_EACH(a_lease_that_may_have_been_passed_on_is_released_and_not_used, 2)
+{
+    begin(SELF);
+    s.store_outcome = GROUP_UNKNOWN;
+    order(GROUP_CMD_FAILOVER, 0);
+    ms_until(GROUP_STEP_GRANT);
+    s.steps[0] = s.rows[0] = '\0';
+    if (_i == 1) {
+        boot(1, SELF);
+    }
+    ms_until(GROUP_STEP_RELEASE);
+    story_pass(&s, 100);
+    s.store_outcome = GROUP_OK;
+    ck_assert_int_eq(ms_until(GROUP_STEP_RELEASE), 2000);
+    story_pass(&s, 100);
+    store(1, SELF); /* late */
+    ck_assert_int_eq(ms_until(GROUP_STEP_GRANT), CANDIDATE_MS);
+    story_expect_steps(&s, "release 2, release 2, grant 2");
+    ck_assert_str_eq(s.rows, " 14 14 80");
+}
+
+TEST(the_lease_of_a_dead_service_is_not_passed_on_before_the_move_is_in_the_journal)
+{
+    begin(SELF);
+    story_set_serving(&s, SELF, false);
+    story_check(&s, SELF);
+    s.write_ms = 2000;
+    order(GROUP_CMD_FAILOVER, 0);
+    ms_until(GROUP_STEP_GRANT);
+    ck_assert_int_eq(s.memory.open.kind, GROUP_PLAN_FAILOVER);
+}
+
+TEST(a_node_that_is_confirmed_stopped_releases_its_lease)
+{
+    begin(SELF);
+    s.store_outcome = GROUP_FAIL;
+    order(GROUP_CMD_FAILOVER, 0);
+    story_pass(&s, 20000);
+    s.steps[0] = '\0';
+    s.store_outcome = GROUP_UNKNOWN;
+    story_set_serving(&s, SELF, false);
+    story_check(&s, SELF);
+    ck_assert_int_eq(order(GROUP_CMD_CONFIRM_OUT, SELF), BATON_OK);
+    story_pass(&s, 100);
+    store(1, SELF); /* The store answers again. */
+    story_expect_steps(&s, "release 2, release 2");
+}
+
+/* ---- What the others publish ---- */
+
+TEST(a_peers_report_is_shown_with_the_time_of_each_change)
+{
+    struct group_member member = {
+        .reported_wall_ms = 77,
+        .state = FSM_DEGRADED,
+        .fit = GROUP_NO,
+        .state_why = "state",
+        .fit_why = "health",
+        .resource = {GROUP_RESOURCE_FAILED},
+        .n_probes = 1,
+        .probe = {{"smtp", GROUP_FAIL, GROUP_OK, true, 4, 500, 2.5, "slow"}}};
+    const struct group_node *n;
+    int64_t changed_ms;
+
+    begin(SELF);
+    n = &s.group->node[0];
+    changed_ms = s.now_ms;
+    publish(0, &member);
+    story_pass(&s, 1000);
+    publish(0, &member);
+    ck_assert_int_eq(s.group->peers->reported_wall_ms[0], 77);
+    ck_assert(n->state_since_ms == changed_ms && n->fit_since_ms == changed_ms);
+    ck_assert_str_eq(n->state_why, "state");
+    ck_assert_str_eq(n->fit_why, "health");
+    ck_assert_str_eq(n->verdict_why, "health");
+    ck_assert_int_eq(n->resource[0].status.state, GROUP_RESOURCE_FAILED);
+    ck_assert(n->health->since_ms == changed_ms && n->health->seen_ms == changed_ms);
+    ck_assert(n->health->resting && n->health->latency_us == 500 && n->health->value == 2.5);
+    publish(0, NULL);
+    ck_assert(n->health->status == GROUP_UNKNOWN && n->health->since_ms == s.now_ms);
+}
+
+TEST(a_peer_that_serves_without_the_lease_has_ten_seconds_and_is_reported_once)
+{
+    begin(0);
+    publish(0, &active);
+    story_pass(&s, 20000);
+    store(2, 2);
+    story_pass(&s, 9000);
+    story_expect(&s, "");
+    story_pass(&s, 20000);
+    ck_assert_int_eq(story_count(&s, "[unexpected-instance] server01"), 1);
+}
+
+TEST(the_maintenance_of_a_peer_is_remembered_while_that_peer_is_off)
+{
+    struct group_member member = {
+        .maintenance = "disks", .maintenance_since_ms = 5, .maintenance_until_ms = 60000};
+
+    begin(SELF);
+    publish(0, &member);
+    publish(2, &member);
+    publish(0, NULL);
+    publish(2, &standby);
+    ck_assert_str_eq(s.memory.maintenance[0], "disks");
+    ck_assert_str_eq(s.memory.maintenance[2], "");
+    story_pass(&s, 40000);
+    ck_traced("[maintenance-end] server01");
+}
+
+/* ---- Restarts ---- */
+
+/* The journal is empty, names this node, or names another one. */
+TEST_EACH(a_service_that_may_be_ours_goes_on_until_the_store_has_had_its_time, 3)
+{
+    if (_i > 0) {
+        begin(_i);
+    }
+    story_set_serving(&s, SELF, true);
+    story_boot(&s);
+    story_check(&s, SELF);
+    ck_assert_int_eq(s.group->peers->holder, GROUP_NOBODY);
+    ck_assert_int_eq(order(GROUP_CMD_FAILOVER, 0), BATON_REFUSED);
+    ck_assert_int_eq(group_may(s.group, 0, FSM_PROMOTE, &error), BATON_REFUSED);
+    ck_contains(error.text, "the lease store has not answered yet");
+    prove(0, false);
+    ck_assert_int_eq(ms_until(GROUP_STEP_STOP), _i < 2 ? s.rules.settle_ms : 0);
+}
+
+TEST_EACH(
+    a_free_lease_is_taken_for_a_running_service_and_only_a_former_owner_stops_if_that_fails, 2)
+{
+    if (_i == 1) {
+        begin(SELF);
+    }
+    story_set_serving(&s, SELF, true);
+    s.store_outcome = GROUP_FAIL;
+    boot(_i, GROUP_NOBODY);
+    story_pass(&s, 9000);
+    ck_assert_int_eq(story_serves(&s, SELF), _i == 0);
+    ck_assert_int_eq(story_count(&s, "which it can't take up"), _i == 0);
+    store(2, 0);
+    story_pass(&s, 2000);
+    ck_assert(story_stopped(&s, SELF));
+    ck_assert_int_eq(story_count(&s, "[unexpected-instance]"), 2 - _i);
+}
+
+TEST(a_grant_that_this_node_has_missed_ends_its_right_to_start_without_a_yes)
+{
+    s.rules.ask = true;
+    begin(SELF);
+    story_set_serving(&s, SELF, false);
+    boot(2, GROUP_NOBODY);
+    story_pass(&s, 60000);
+    ck_assert_int_eq(s.group->hold, GROUP_HOLD_ASK);
+}
+
+TEST(when_the_store_has_raised_its_epoch_the_better_node_goes_first)
+{
+    struct group_member blocked = standby;
+
+    begin(2);
+    store(0, GROUP_NOBODY);
+    blocked.hold = GROUP_HOLD_EPOCH;
+    publish(0, &blocked);
+    story_pass(&s, 20000);
+    ck_assert_int_eq(group_can_take_over(s.group, NULL), GROUP_NO);
+    store(5, GROUP_NOBODY);
+    ck_assert_int_eq(ms_until(GROUP_STEP_GRANT), CANDIDATE_MS);
+}
+
+TEST(a_lost_lease_is_no_reason_for_a_stop_once_the_node_was_clear)
+{
+    begin(SELF);
+    store(2, 0);
+    story_pass(&s, 1000);
+    order(GROUP_CMD_PAUSE, GROUP_NOBODY);
+    publish(0, &(struct group_member){.state = FSM_DEGRADED, .serving = GROUP_NO});
+    story_set_serving(&s, SELF, true);
+    story_pass(&s, 10000);
+    ck_assert(story_serves(&s, SELF));
+    ck_assert_int_eq(story_count(&s, "in a pause only its guardian stops it"), 1);
+    order(GROUP_CMD_RESUME, GROUP_NOBODY);
+    story_pass(&s, 1000);
+    ck_assert(story_stopped(&s, SELF));
+}
+
+/* ---- By chance ---- */
+
+static void do_anything(int what, int how)
+{
+    struct story_node *n = &s.node[SELF];
+    bool *faults[] = {&n->stop_fails, &n->start_fails, &n->start_hangs, &n->up, &s.journal_full};
+    const struct group_member *members[] = {NULL, &standby, &standby, &active};
+    int node = how % 3;
+
+    how /= 3;
+    switch (what % 12) {
+    case 0:
+        store(s.group->epoch + 1, node);
+        break;
+    case 1:
+        store(s.group->epoch, GROUP_NOBODY);
+        break;
+    case 2:
+    case 3:
+        prove(how % 4 * 10000, node == 0);
+        break;
+    case 4:
+        publish(node, members[how % 4]);
+        break;
+    case 5:
+        story_set_serving(&s, SELF, how % 2);
+        break;
+    case 6:
+        *faults[how % 5] = !*faults[how % 5];
+        break;
+    case 7:
+        order((enum group_command)(how % GROUP_CMD_DRILL), node);
+        break;
+    case 8:
+        story_verdict(&s, SELF, (enum group_answer)(how % 3), "a verdict");
+        story_propose(&s, node, FSM_PROMOTE, "a policy", NULL);
+        break;
+    case 9:
+        s.store_outcome = (enum group_outcome)(how % 3);
+        s.write_ms = 100 * node;
+        break;
+    case 10:
+        story_remedy(&s, SELF, how % 3, NULL);
+        break;
+    default:
+        boot(s.group->epoch, s.group->peers->holder);
+    }
+}
+
+TEST(whatever_came_before_a_node_without_the_lease_ends_stopped)
+{
+    const char *count = getenv("BATON_STORIES");
+
+    for (int round = 0; round < (count != NULL ? atoi(count) : 1000 / ONE_IN); round++) {
+        unsigned seed = (unsigned)round;
+
+        group_free(s.group);
+        set_up();
+        s.steps_in_trace = true;
+        begin(round % 2);
+        for (int i = 0; i < 25 && !s.spins && s.group->hold != GROUP_HOLD_FROZEN; i++) {
+            int what = rand_r(&seed);
+
+            story_say(&s, "-- event %d\n", what % 12);
+            do_anything(what, rand_r(&seed));
+            story_pass(&s, 50 * (rand_r(&seed) % (i % 3 == 0 ? 200 : 8)));
+        }
+        s.node[SELF].up = true;
+        s.node[SELF].stop_fails = false;
+        publish(0, &active);
+        store(s.group->epoch + 1, 0);
+        story_pass(&s, 35000);
+        ck_assert_msg(
+            story_stopped(&s, SELF) && !s.spins && s.group->hold != GROUP_HOLD_FROZEN,
+            "round %d:\n%s", round,
+            s.trace + (strlen(s.trace) > 2500 ? strlen(s.trace) - 2500 : 0));
+    }
+}
