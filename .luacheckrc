@@ -25,6 +25,7 @@ files["policies/*.lua"] = closed(seen_by_policies)
 files["tests/live/**/*.lua"] = closed(seen_by_policies)
 files["tests/unit/**/*.lua"] = closed(seen_by_policies)
 files["tests/policy/bad/*.lua"] = closed(seen_by_policies)
+files["tests/policy/edited.lua"] = closed(seen_by_policies)
 for _, name in ipairs { "address", "control", "scale" } do
     files["tests/bench/" .. name .. ".lua"] = closed(seen_by_policies)
 end
@@ -40,7 +41,7 @@ local seen_by_scenarios = {
     "replace", "action_late", "action_twice",
     "roll_back_store", "forget_mark", "slow_service", "jam_service", "hang_disk", "refuse_login", "miss_address", "break_service", "steal_address", "give_address_back", "kill_daemon", "start_daemon", "failover", "failback", "drill", "pause", "resume", "confirm_stopped", "maintenance",
     "maintenance_over", "maintenance", "maintenance_over",
-    "alert",
+    "alert", "reload", "second_group",
 }
 files["tests/scenario/**/*.lua"] = closed(seen_by_scenarios)
 files["tests/live/simulator/scenarios/*.lua"] = closed(seen_by_scenarios)

@@ -358,7 +358,7 @@ local function complete_remediation(list, set, own)
     end
     return concat(items, own or {}, has_services
         and { remediation.restart_required { standby = true, attempts = 1, within = 60 }, remediation.start_required() }
-        or {})
+        or {}, { remediation.start_added() })
 end
 
 -- Other remediation may be that of a requirement, which must run while the requirement fails.

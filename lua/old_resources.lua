@@ -5,7 +5,7 @@
 --
 --   changed   It stays in its slot with its recorded commands.
 --   removed   It is retired: it joins the slot before it, and is stopped with that, but never started or missed.
---   added     It is recorded, and the engine starts it.
+--   added     It is recorded, and remediation.start_added starts it.
 --   replaced  If one is removed and another added, both may be the same service on the same data. Then nothing is
 --             retired or added, and the old list stands in for the new one. The same holds for a new order.
 --
@@ -19,6 +19,11 @@ local old_resources = {}
 
 -- A slot has the state of its entry that comes last here.
 local SEVERITY = { running = 1, starting = 2, stopped = 3, stopping = 4, failed = 5, unknown = 6 }
+
+-- Only the simulator reads these fields. Those of an address change when a second one is added.
+local SIMULATED = { thing = true, effect = true }
+
+local UNKNOWN_MAX = 60 -- seconds for which an entry of unknown state is still checked on a clear node
 
 ---@class RecordedEntry
 ---@field definition table  see RECORDED in start_record.lua
@@ -82,7 +87,7 @@ function Old:match(entry)
     local _, index = find(self.list, function(r) return r.kind == definition.kind and r.name == definition.name end)
     entry.index, entry.user = index, any.user and (entry.user or any.user)
     entry.is_current = index ~= nil and entry.user == any.user
-        and serial.equal(definition, self.today[index].definition)
+        and serial.equal(definition, self.today[index].definition, SIMULATED)
     entry.resource = entry.is_current and self.list[index] or make_resource(entry, self.list, any)
     return entry
 end
@@ -137,7 +142,9 @@ function Old:arrange()
     local matched, previous = self:assign_slots(), find(self.entries, is_needed)
     self.entries, self.checkers, self.runs_today = {}, nil, {}
     for i, slot in ipairs(self.slots) do
-        slot[#slot + 1] = not (matched[i] or self.replaced) and self:match(self.today[i]) or nil
+        if not (matched[i] or self.replaced) then
+            slot[#slot + 1], self.list.seen[self.node].added[i] = self:match(self.today[i]), true
+        end
         for _, entry in ipairs(slot) do
             self.entries[#self.entries + 1], previous = entry, is_needed(entry) and entry or previous
         end
@@ -216,7 +223,8 @@ function Old:check_outdated()
     self.checkers = self.checkers or self:make_checkers()
     for _, checker in pairs(self.checkers) do
         -- The account may be gone, and then the rest of the status check must still end in time.
-        local statuses, why = deadline(resource.status_timeout / 2, checker.run, self.node)
+        local seconds = resource.status_timeout / (checker.resources[1].login and 2 or 1)
+        local statuses, why = deadline(seconds, checker.run, self.node)
         for i, entry in ipairs(checker) do
             local user = entry.resource.login and ("as user %s: "):format(entry.user) or ""
             entry.status = statuses and statuses[i] or { state = "unknown", detail = user .. why }
@@ -245,7 +253,11 @@ function Old:review(is_superseded)
     local outdated, ending = self:check_outdated(), {}
     if commands ~= self.commands or self.record.old[self.node] ~= self then
         return -- A start or a stop has overtaken this answer.
-    elseif was_clear and self.node.out and not find(outdated, function(e) return is_present(e.status) end) then
+    end
+    local is_clear = was_clear and self.node.out and not find(outdated, function(e) return is_present(e.status) end)
+    self.clear_since = is_clear and (self.clear_since or now())
+    if is_clear and (now() - self.clear_since >= UNKNOWN_MAX
+        or not find(outdated, function(entry) return entry.status.state == "unknown" end)) then
         return self.record:set_old(self.node, nil)
     end
     local remaining = find(outdated, function(entry) return is_needed(entry) and entry.status.state ~= "stopped" end)
@@ -255,7 +267,7 @@ function Old:review(is_superseded)
     self.epoch = remaining and is_present(remaining.status) and group.epoch or self.epoch
     local is_over = not remaining and (self.epoch ~= group.epoch or self.start_failed or is_superseded)
     for _, entry in ipairs(outdated) do
-        local ends = not entry.ended and entry.status.state == "stopped" and (entry.retired or is_over)
+        local ends = not entry.ended and (is_clear or entry.status.state == "stopped" and (entry.retired or is_over))
         ending[#ending + 1] = ends and entry or nil
     end
     if #ending > 0 then

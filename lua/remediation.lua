@@ -87,6 +87,34 @@ function remediation.put_address_back(spec)
     end
 end
 
+--- Start the resources that an edit has added, on the active node. Nothing else is restarted for them.
+function remediation.start_added()
+    return function(list)
+        local seconds = 0
+        for _, r in ipairs(list) do
+            seconds = math.max(seconds, r.start_timeout or resource.DEFAULT_TIMEOUT)
+        end
+        list.starts_added = true
+        return {
+            on = "holder", attempts = 3, within = 60,
+            when = function(node)
+                local i = list:find_added(node)
+                return i ~= nil, i and list[i].name .. " was added to the configuration" or "nothing was added"
+            end,
+            run = action {
+                name = "start what was added", deadline = seconds,
+                run = function(node)
+                    local done, why = true, nil
+                    while done and list:find_added(node) do
+                        done, why = list:start(list:find_added(node), node)
+                    end
+                    return done, why
+                end,
+            },
+        }
+    end
+end
+
 --- Mount a share again, on any node on which its probe fails. It must be in /etc/fstab.
 ---@param name string  of the probe
 ---@param path string

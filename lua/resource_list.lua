@@ -78,7 +78,7 @@ function resource_list.new(items, host)
     end
     list.host, list.probes, list.probes_of, list.other_ports, list.seen, list.loaded_at = host, {}, {}, {}, {}, now()
     for _, node in ipairs(group.nodes) do
-        list.seen[node] = { changed_at = -math.huge }
+        list.seen[node] = { changed_at = -math.huge, added = {} }
     end
     list.todays_stop_list = stop_list and stop_list.format(list, { List.has_writer(list) and group.share or nil })
     return setmetatable(list, List)
@@ -169,14 +169,17 @@ function List:record(node, i, status)
     local since = old.state == state and old.since or now()
     local timeout = self[i].start_timeout or status.start_timeout or resource.DEFAULT_TIMEOUT
     local works = state == "running" or state == "unknown" or state == "starting" and now() - since <= timeout
+    if state ~= "stopped" and state ~= "unknown" and not status.is_queued then
+        self.seen[node].added[i] = nil
+    end
     if node.holds and not works then
         count = math.min(old.count + 1, self.fall)
     end
-    if old.state ~= state or old.count ~= count or old.unready ~= status.unready then
+    if old.state ~= state or old.count ~= count or old.unready ~= status.unready or status.is_queued then
         self.host.changed()
     end
     self.seen[node][i] = { state = state, since = since, count = count, detail = status.detail,
-        unready = status.unready, timeout = timeout,
+        is_queued = status.is_queued, unready = status.unready, timeout = timeout,
         awaits_probe = state == "starting" or state == "running" and old.awaits_probe and now() - since < timeout }
 end
 
@@ -206,6 +209,24 @@ function List:apply_probes(node, i, status)
     elseif seen.awaits_probe then
         seen.awaits_probe = false
         self.host.changed()
+    end
+end
+
+-- If the node runs all other resources, an added one is not broken: remediation.start_added is about to start it.
+-- Until then it counts as running, like one that waits for the next move. The engine would only wait for "starting".
+function List:queue_added(node, statuses)
+    local added, queued, serves = self.seen[node].added, {}, false
+    for i in ipairs(self.starts_added and next(added) and self or {}) do
+        if added[i] and statuses[i].state == "stopped" then
+            queued[#queued + 1] = i
+        elseif statuses[i].state ~= "running" then
+            return
+        else
+            serves = serves or self[i].exclusive
+        end
+    end
+    for _, i in ipairs(serves and queued or {}) do
+        statuses[i] = { state = "running", detail = "added to the configuration, not started yet", is_queued = true }
     end
 end
 
@@ -294,6 +315,7 @@ function List:status(node, periodic)
     end
     local old = self:start_record().old[node]
     statuses = old and old:status(statuses) or statuses
+    self:queue_added(node, statuses)
     local listener = self:find_listener(node, statuses)
     local flat = { statuses.boot or "", statuses.shutdown or false, listener or "", #self:shares_on(node) > 0 }
     for i in ipairs(self) do
@@ -331,6 +353,18 @@ function List:find_broken(node, addresses)
         local seen = self.seen[node][i]
         if seen and seen.count >= self.fall and (addresses == nil or addresses == (r.address or false)) then
             return i, ("%s is %s: %s"):format(r.name, seen.state, seen.detail)
+        end
+    end
+end
+
+--- The first resource that an edit has added, and that is now to be started on the node.
+---@param node Node
+---@return integer? index
+function List:find_added(node)
+    local seen = self.seen[node]
+    for i in ipairs(self) do
+        if seen.added[i] and seen[i] and seen[i].is_queued then
+            return i
         end
     end
 end
@@ -447,6 +481,7 @@ function List:start(i, node, timeout)
         record.old[node]:prepare_start()
     end
     record:await_durable()
+    self.seen[node].added[i] = nil
     if record.old[node] then
         return self:finish(node, i, "running", record.old[node]:start(i, timeout, is_ready))
     end
@@ -455,6 +490,7 @@ end
 
 function List:stop_by(stop, i, node, timeout)
     local old = self:start_record().old[node]
+    self.seen[node].added = {}
     if old then
         return self:finish(node, i, "stopped", old:stop(stop, i, timeout))
     end

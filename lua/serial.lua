@@ -23,7 +23,7 @@ end
 function serial.encode(root)
     local items, numbers = {}, {}
     local function add(value)
-        value = type(value) == "function" and serial.FUNCTION or value
+        value = type(value) == "function" and serial.FUNCTION or type(value) == "userdata" and tostring(value) or value
         if numbers[value] then
             return numbers[value]
         end
@@ -88,13 +88,14 @@ function serial.decode(text)
 end
 
 --- Would the two values be equal after encoding and decoding?
+---@param ignored table<string, true>  keys whose values do not count, at any depth
 ---@return boolean
-function serial.equal(a, b)
+function serial.equal(a, b, ignored)
     if type(a) ~= "table" or type(b) ~= "table" then
         return (type(a) == "function" and serial.FUNCTION or a) == (type(b) == "function" and serial.FUNCTION or b)
     end
     for key, value in pairs(a) do
-        if not serial.equal(value, b[key]) then
+        if not (ignored[key] or serial.equal(value, b[key], ignored)) then
             return false
         end
     end

@@ -1,13 +1,18 @@
 /* A group put on stage. Files are read once, into memory of libc's: the pure parts' memory may
  * be taken back to an earlier moment, what was read must not go with it. */
 #include "check/simulation.h"
+#include "base/embed.h"
 #include "check/etcd_placement.h"
 #include "check/loader.h"
+#include "engine/policy/host.h"
 #include "live/exec/hooks.h"
 
+#include <lauxlib.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+EMBED_TEXT(simulated_edit, BATON_SIMULATED_EDIT);
 
 struct stage_module {
     struct stage_module *next;
@@ -60,6 +65,23 @@ static enum baton_err read_module(
     return BATON_OK;
 }
 
+/* [-0, +0] MAY_THROW */
+static void add_globals_and_edit(lua_State *L)
+{
+    const struct site *site = host_policy(L)->site;
+
+    loader_add_globals(L);
+    if (site->edits == 0) {
+        return;
+    }
+    if (luaL_loadbufferx(L, simulated_edit, strlen(simulated_edit), "=edit", "t") != LUA_OK) {
+        lua_error(L);
+    }
+    lua_pushinteger(L, site->edits);
+    lua_pushinteger(L, site->renames);
+    lua_call(L, 2, 0);
+}
+
 /* See run.h. */
 static enum baton_err stage_load(
     void *arg, struct world *world, const struct scenario *scenario, struct site *site,
@@ -73,7 +95,7 @@ static enum baton_err stage_load(
         .text = stage->policy_text,
         .len = stage->policy_len,
         .read = read_module,
-        .add_globals = loader_add_globals,
+        .add_globals = add_globals_and_edit,
         .read_arg = stage,
         .declares = true,
         .chunks = &stage->chunks,

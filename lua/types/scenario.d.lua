@@ -401,7 +401,7 @@ function forget_mark(node) end
 
 -- ---- The daemon, and who commands it --------------------------------------------------------------------
 
----@class KillOptions
+---@class KillOptions: EditOptions
 ---@field restart? number        it starts again after so many seconds
 ---@field records? "kept"|"lost" records written but not yet confirmed as durable ("lost")
 
@@ -414,6 +414,22 @@ function kill_daemon(node, options) end
 ---@param node? string  among peers
 ---@return ScenarioAction
 function start_daemon(node) end
+
+--- How the configuration is edited before a reload or a kill.
+---@class EditOptions
+---@field edit? "commands"|"names"  all resources but the addresses get other commands, or other names too
+---@field set? table<string, string|number|boolean>  settings of the policy
+
+--- All daemons reload, or the one that is named first: reload("server01", { edit = "commands" }).
+---@param node? string|EditOptions
+---@param options? EditOptions
+---@return ScenarioAction
+function reload(node, options) end
+
+--- A second group with the same policy runs on this node; or an action concerns only that group.
+---@param what string|ScenarioAction
+---@return ScenarioAction
+function second_group(what) end
 
 --- As `baton failover`.
 ---@param options? { to?: string, force?: boolean, reason?: string, at?: string }

@@ -195,6 +195,9 @@ void belief_change_resources(struct group *g, int node, const struct group_rules
             }
         }
     }
+    if (new_rules->n_resources < g->rules.n_resources && n->serving == GROUP_YES && !n->whole) {
+        belief_drop_status(g, node, "no answer yet"); /* What did not run may be gone. */
+    }
     memory_free(n->resource);
     n->resource = list;
     n->whole = is_whole(new_rules, n);

@@ -248,6 +248,41 @@ static void add_daemon(struct menu *menu, int at)
     }
 }
 
+/* Peers that differ in the names of their resources do not take over from each other, by design. */
+static void add_edits(struct menu *menu, const struct run_setup *run)
+{
+    int last = run->peers != NULL ? SCENARIO_EDIT_COMMANDS : SCENARIO_EDIT_NAMES;
+    int daemons = run->peers != NULL ? run->site->n_nodes : run->pool != NULL ? 2 : 0;
+    struct scenario_action action;
+
+    for (int edit = SCENARIO_EDIT_COMMANDS; edit <= last; edit++) {
+        fault_list_blank(&action, SCENARIO_RELOAD)->edit = (enum scenario_edit)edit;
+        fault_list_add(menu, &action, false);
+        action.kind = SCENARIO_KILL;
+        action.restart_ms = 5000;
+        for (action.at = daemons > 0 ? 0 : GROUP_NOBODY; action.at < daemons; action.at++) {
+            fault_list_add(menu, &action, false);
+        }
+    }
+}
+
+/* It runs on each node in turn: undisturbed, and cut off so that it may fence or reset that node.
+ */
+static void add_second_group(struct menu *menu, const struct run_setup *run)
+{
+    struct scenario_action action;
+
+    for (int node = 0; node < run->site->n_nodes; node++) {
+        fault_list_blank(&action, SCENARIO_JOIN)->second = true;
+        action.fault.place = SIM_NODE + node;
+        fault_list_add(menu, &action, false);
+        action.kind = SCENARIO_FAULT;
+        action.fault.kind = SIM_CUT;
+        action.fault.other = run->peers != NULL ? SIM_STORE : SIM_CONTROLLER;
+        fault_list_add(menu, &action, false);
+    }
+}
+
 static void add_command(struct menu *menu, int at, enum group_command command, int node)
 {
     struct scenario_action action;
@@ -376,6 +411,8 @@ static void fill(struct menu *menu, const struct player *player)
             add_portion(menu, player, &lifecycle_portions[j]);
         }
     }
+    add_edits(menu, &player->setup->run);
+    add_second_group(menu, &player->setup->run);
     if (player->setup->run.pool != NULL) {
         add_sharing(menu, player);
         add_daemon(menu, 0);
@@ -466,10 +503,11 @@ bool fault_list_same(const struct scenario_action *a, const struct scenario_acti
 {
     const struct sim_fault *f = &a->fault, *g = &b->fault;
 
-    if (a->kind != b->kind) {
+    if (a->kind != b->kind || a->edit != b->edit || a->second != b->second) {
         return false;
     }
     switch (a->kind) {
+    case SCENARIO_JOIN:
     case SCENARIO_FAULT:
         return f->kind == g->kind && f->place == g->place && f->other == g->other &&
                f->one_way == g->one_way && f->times == g->times && f->ms == g->ms &&
@@ -531,6 +569,9 @@ bool fault_list_sensible(
 {
     const struct sim *sim = run_sim(run);
 
+    if (action->edit != SCENARIO_EDIT_NONE && !run_has_start_record(run)) {
+        return false;
+    }
     if (action->kind == SCENARIO_COMMAND && action->command == GROUP_CMD_CONFIRM_OUT) {
         /* Nobody confirms what is not true. */
         return !sim->node[action->node].on && !sim->node[action->node].old.exists;

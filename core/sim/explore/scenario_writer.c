@@ -106,6 +106,7 @@ static void put_action(FILE *out, const struct sim *sim, const struct scenario_a
 {
     char text[GROUP_TEXT_MAX];
 
+    fputs(action->second ? "second_group(" : "", out);
     switch (action->kind) {
     case SCENARIO_FAULT:
         sim_fault_print(sim, &action->fault, text, sizeof text);
@@ -118,6 +119,9 @@ static void put_action(FILE *out, const struct sim *sim, const struct scenario_a
             fputs(", { ", out);
         } else {
             fputs("kill_daemon { ", out);
+        }
+        if (action->edit != SCENARIO_EDIT_NONE) {
+            fprintf(out, "edit = \"%s\", ", scenario_edit[action->edit]);
         }
         if (action->restart_ms >= 0) {
             fputs("restart = ", out);
@@ -141,7 +145,14 @@ static void put_action(FILE *out, const struct sim *sim, const struct scenario_a
         break;
     case SCENARIO_ALERT: /* no explorer's menu has it */
         break;
+    case SCENARIO_RELOAD:
+        fprintf(out, "reload { edit = \"%s\" }", scenario_edit[action->edit]);
+        break;
+    case SCENARIO_JOIN:
+        put_lua_string(out, sim_place_name(sim, action->fault.place), SIM_NAME_MAX);
+        break;
     }
+    fputs(action->second ? ")" : "", out);
 }
 
 static void put_start(FILE *out, const struct sim *sim, enum story_start start)

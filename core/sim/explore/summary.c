@@ -27,9 +27,16 @@ static void summary_action(
 {
     char text[GROUP_TEXT_MAX];
 
-    if (action->kind == SCENARIO_FAULT) {
+    if (action->edit != SCENARIO_EDIT_NONE) {
+        text_append(out, "the %s of the resources are changed and ", scenario_edit[action->edit]);
+    }
+    if (action->kind == SCENARIO_JOIN) {
+        text_append(out, "a second group runs on %s", sim_place_name(sim, action->fault.place));
+    } else if (action->kind == SCENARIO_RELOAD) {
+        text_append(out, "batond reloads");
+    } else if (action->kind == SCENARIO_FAULT) {
         sim_fault_describe(sim, &action->fault, text, sizeof text);
-        text_append(out, "%s", text);
+        text_append(out, "%s%s", text, action->second ? " for a second group" : "");
     } else if (action->kind == SCENARIO_COMMAND) {
         summary_command(out, sim, action);
     } else {

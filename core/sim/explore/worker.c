@@ -293,7 +293,10 @@ static void say_trial(
     } else {
         snprintf(
             text, size, "%s at %.3f s",
-            action->kind == SCENARIO_COMMAND ? group_command_name(action->command) : "kill_daemon",
+            action->kind == SCENARIO_COMMAND  ? group_command_name(action->command)
+            : action->kind == SCENARIO_RELOAD ? "reload"
+            : action->second                  ? "second_group"
+                                              : "kill_daemon",
             at_s);
     }
 }

@@ -134,7 +134,9 @@ static void sort_events(struct run *run)
 enum baton_err build_world(struct run *run, struct baton_error *error)
 {
     set_params(run);
-    sort_events(run);
+    if (!run->setup.second) {
+        sort_events(run);
+    }
     return make_world(run, error);
 }
 
@@ -193,7 +195,7 @@ void build_on_stage(struct run *run, const struct policy *policy)
         sim_changed(run->sim);
     }
     for (i = 0; i < run->site.n_nodes; i++) {
-        if (run->scenario->serves[i]) {
+        if (run->setup.second ? i == run->setup.second_node : run->scenario->serves[i]) {
             sim_serves_at_start(run->sim, i);
         }
     }

@@ -3,6 +3,8 @@
 #include "base/text.h"
 #include "internal.h"
 
+#include <string.h>
+
 #define AGE_STEP_MS 100
 #define AGE_MAX_MS  60000 /* what is older is old; a guard that waits longer has its timer */
 
@@ -165,6 +167,13 @@ static uint64_t mix_instance(uint64_t hash, const struct run *run, int index)
 
     hash = hash_mix(hash, (uint64_t)(instance->controller != NULL) << 1 | instance->home_down);
     hash = mix_memory(hash, &instance->memory);
+    if (run->site.edits > 0) { /* only then do the nodes differ in what is recorded */
+        hash =
+            hash_mix(hash, (uint64_t)instance->site.edits << 16 | (uint64_t)instance->site.renames);
+        hash = hash_mix(
+            hash,
+            instance->memory.start_record != NULL ? strlen(instance->memory.start_record) : 0);
+    }
     hash = instance->pool != NULL ? pool_digest(instance->pool, &names, hash) : hash;
     if (instance->controller != NULL) {
         const struct group *g = controller_group(instance->controller);
@@ -187,6 +196,8 @@ uint64_t run_digest(const struct run *run)
         hash = mix_instance(hash, run, i);
     }
     hash = hash_mix(hash, (uint64_t)run->next_at);
+    hash = hash_mix(hash, (uint64_t)run->site.edits << 16 | (uint64_t)run->site.renames);
+    hash = run->second.run != NULL ? hash_mix(hash, run_digest(run->second.run)) : hash;
     for (i = 0; i < run->n_pending; i++) {
         hash = hash_mix(hash, (uint64_t)run->pending[i].event);
         hash = mix_left(hash, run->sim->now_ms, run->pending[i].at_ms);

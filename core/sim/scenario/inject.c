@@ -317,6 +317,10 @@ enum baton_err run_do(
     enum baton_err err = BATON_OK;
 
     livelock_reset(run);
+    if (action->second) {
+        return second_group_do(run, action, error);
+    }
+    edit_configuration(run, action);
     switch (action->kind) {
     case SCENARIO_FAULT:
         err = do_fault(run, &action->fault, error);
@@ -333,7 +337,12 @@ enum baton_err run_do(
     case SCENARIO_ALERT:
         do_alert(run, action);
         break;
+    case SCENARIO_RELOAD:
+        err = edit_reload(run, action->at, error);
+        break;
+    case SCENARIO_JOIN:
+        break;
     }
     run_look(run);
-    return err;
+    return err == BATON_OK ? second_group_follow(run, action, error) : err;
 }

@@ -154,7 +154,7 @@ static void set_up(struct run_instance *instance, struct controller_setup *setup
     }
 }
 
-static enum baton_err load_policy(
+enum baton_err instance_load_policy(
     struct run_instance *instance, struct world *world, struct policy **policy,
     struct baton_error *error)
 {
@@ -172,6 +172,8 @@ static enum baton_err load_policy(
     }
     if (!run->staged) {
         build_on_stage(run, *policy);
+    } else if (run->settings != NULL) {
+        edit_declare(run, policy_table(*policy));
     }
     return BATON_OK;
 }
@@ -181,7 +183,7 @@ enum baton_err instance_watch(
     struct baton_error *error)
 {
     struct controller_setup setup = {.world = world, .memory = *memory};
-    enum baton_err err = load_policy(instance, world, &setup.policy, error);
+    enum baton_err err = instance_load_policy(instance, world, &setup.policy, error);
 
     if (err != BATON_OK) {
         return err;
@@ -204,9 +206,10 @@ enum baton_err instance_start(struct run *run, int index, struct baton_error *er
     struct policy *policy;
     enum baton_err err;
 
+    edit_read(run, &instance->site);
     if (run->setup.pool == NULL) {
         err = instance_watch(instance, world, &instance->memory, error);
-    } else if ((err = load_policy(instance, world, &policy, error)) == BATON_OK) {
+    } else if ((err = instance_load_policy(instance, world, &policy, error)) == BATON_OK) {
         policy_free(policy); /* it is loaded again when the group is taken */
         sim_pool_start(instance);
     }

@@ -6,6 +6,8 @@
  *   sim_pool.c          two controllers that share the group
  *   build.c             the world of a run
  *   inject.c            actions done: faults, kills, commands; steps that are waited for
+ *   edit.c              an edited configuration, and its reload
+ *   second_group.c      a second group on the same nodes
  *   trace.c             what the world says: points, counts, lines of the timeline
  *   controller_trace.c  the same of what the controller says
  *   timeline.c          entries, spans and the pool of their texts
@@ -157,6 +159,12 @@ struct run {
     const struct scenario *scenario;
     struct site site;
     struct world_pair *param;
+    struct run_settings *settings; /* of the last edit; NULL: there was none */
+    struct {
+        struct run *run;  /* NULL: there is no second group */
+        int64_t ahead_ms; /* of its clock */
+        int copied;       /* entries of its timeline */
+    } second;
     struct sim *sim;
     int n_instances;
     struct run_instance *instance; /* [n_instances] */
@@ -206,11 +214,35 @@ static inline bool instance_runs(const struct run_instance *instance)
     return instance->controller != NULL || instance->pool != NULL;
 }
 
+/* edit.c */
+void edit_configuration(struct run *run, const struct scenario_action *action);
+/* A daemon reads the configuration as it is now. */
+void edit_read(const struct run *run, struct site *site);
+/* `only`: an instance, or GROUP_NOBODY for all. A reload that is refused is BATON_OK. */
+enum baton_err edit_reload(struct run *run, int only, struct baton_error *error);
+/* Tells the world which resources a policy with edited settings has. */
+void edit_declare(struct run *run, const struct policy_table *table);
+void edit_free(struct run *run);
+
+/* second_group.c */
+/* The first action for it starts the group, on the node that the action names. */
+enum baton_err second_group_do(
+    struct run *run, const struct scenario_action *action, struct baton_error *error);
+/* After each action of the first group, and with NULL after each of its events. */
+enum baton_err second_group_follow(
+    struct run *run, const struct scenario_action *action, struct baton_error *error);
+int64_t second_group_due_ms(const struct run *run);
+/* Takes its next events, which are not due later than those of the first group. */
+enum baton_err second_group_step(struct run *run, struct baton_error *error);
+
 /* sim_pool.c */
 void sim_pool_start(struct run_instance *instance);
 void sim_pool_kill(struct run_instance *instance); /* after sim_kill; frees its controller, too */
 
 /* instance.c */
+enum baton_err instance_load_policy(
+    struct run_instance *instance, struct world *world, struct policy **policy,
+    struct baton_error *error);
 /* Its policy is loaded, and its controller made. */
 enum baton_err instance_watch(
     struct run_instance *instance, struct world *world, const struct group_memory *memory,

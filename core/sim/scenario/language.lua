@@ -208,7 +208,7 @@ local shapes = {
 }
 
 local function action(kind, fields)
-    fields.kind = number_in({ "fault", "kill", "start", "command", "alert" }, kind)
+    fields.kind = number_in({ "fault", "kill", "start", "command", "alert", "reload", "join" }, kind)
     fields.at, fields.node, fields.restart_ms = fields.at or NOBODY, fields.node or NOBODY, fields.restart_ms or -1
     fields.fault = fields.fault or {}
     fields.fault.place, fields.fault.other = fields.fault.place or NOWHERE, fields.fault.other or NOWHERE
@@ -249,13 +249,49 @@ local function whose(word, most, ...)
     return node(name, word), given
 end
 
+local EDITS = { "commands", "names" }
+
+-- Adds the options `edit` and `set` to the fields of an action.
+local function with_edit(fields, given, word)
+    local edit, lines = optional(text, given.edit, word, "edit", host.name_size), {}
+    fields.edit = edit and 1 + (number_in(EDITS, edit) or unknown("edit", edit, EDITS))
+    if given.set ~= nil and (type_of(given.set) ~= "table" or #given.set > 0) then
+        fail("%s: write set = { NAME = VALUE, … }", word)
+    end
+    for i, name in ipairs(sorted_names(given.set or {})) do
+        local value = given.set[name]
+        lines[i] = number_in({ "string", "number", "boolean" }, type(value))
+            and match(format("%s\n%s\n", name, value), "^[^\n\0]+\n[^\n\0]*\n$")
+            or fail("%s: %s must be a line of text, a number or a boolean", word, name)
+    end
+    fields.settings = lines[1] and text(concat(lines), word, "set", host.settings_size)
+    return fields
+end
+
+function words.reload(...)
+    local at, given = NOBODY, ...
+    if type(given) == "string" then at, given = whose("reload", 1, ...) else count("reload", 0, 1, ...) end
+    return action("reload", with_edit({ at = at }, options(given, "reload", { "edit", "set" }), "reload"))
+end
+
+function words.second_group(...)
+    local what = count("second_group", 1, 1, ...)
+    if (items[what] or {}).is ~= "action" then
+        return action("join", { second = true, fault = { place = place(what, "second_group", 0) } })
+    end
+    local fields = { second = true }
+    for key, value in pairs(items[what]) do fields[key] = value end
+    return item("action", fields)
+end
+
 function words.kill_daemon(...)
     local at, given = whose("kill_daemon", 1, ...)
-    given = options(given, "kill_daemon", { "restart", "records" })
+    given = options(given, "kill_daemon", { "restart", "records", "edit", "set" })
     local restart_ms = optional(time, given.restart, "restart")
     local records = optional(text, given.records, "kill_daemon", "records", host.name_size) or "lost"
     if records ~= "kept" and records ~= "lost" then unknown("fate of records", records, { "kept", "lost" }) end
-    return action("kill", { at = at, restart_ms = restart_ms, keep_records = records == "kept" })
+    return action("kill",
+        with_edit({ at = at, restart_ms = restart_ms, keep_records = records == "kept" }, given, "kill_daemon"))
 end
 
 function words.start_daemon(...)

@@ -157,6 +157,7 @@ static void push_host(lua_State *L, const struct site *site)
     PUT(lua_pushinteger, "what_size", SIM_NAME_MAX);
     PUT(lua_pushinteger, "events_max", SCENARIO_EVENTS_MAX);
     PUT(lua_pushinteger, "expects_max", SCENARIO_EXPECTS_MAX);
+    PUT(lua_pushinteger, "settings_size", SCENARIO_SETTINGS_MAX);
     PUT(lua_pushinteger, "sets_max", SCENARIO_SETS_MAX);
     PUT(lua_pushinteger, "end_max_ms", SCENARIO_END_MAX_MS);
     PUT(lua_pushinteger, "near_max_ms", SCENARIO_NEAR_MAX_MS);
@@ -226,6 +227,9 @@ static void take_action(lua_State *L, struct scenario_action *action)
     TAKE(action, down, lua_toboolean);
     TAKE_TEXT(action, name);
     TAKE_INT(action, since_ms);
+    TAKE_INT(action, edit);
+    TAKE_TEXT(action, settings);
+    TAKE(action, second, lua_toboolean);
     lua_getfield(L, -1, "fault");
     take_fault(L, &action->fault);
     lua_pop(L, 1);

@@ -190,6 +190,8 @@ void run_free(struct run *run)
     sim_free(run->sim);
     timeline_free(&run->timeline);
     memory_free(run->param);
+    edit_free(run);
+    run_free(run->second.run);
     memory_free(run->watch);
     memory_free(run->verdict);
     memory_free(run->point);
@@ -232,8 +234,14 @@ enum baton_err run_step(struct run *run, int64_t until_ms, bool *more, struct ba
 {
     int64_t world_ms = sim_due_ms(run->sim);
     int64_t action_ms = inject_due_ms(run);
+    int64_t second_ms = second_group_due_ms(run);
     enum baton_err err = BATON_OK;
 
+    if (second_ms != GROUP_NEVER_MS && second_ms <= until_ms && second_ms <= world_ms &&
+        second_ms <= action_ms) {
+        *more = true;
+        return second_group_step(run, error);
+    }
     if (world_ms > until_ms && action_ms > until_ms) {
         sim_run(run->sim, until_ms);
         *more = false;
@@ -249,6 +257,7 @@ enum baton_err run_step(struct run *run, int64_t until_ms, bool *more, struct ba
         stall_look(run);
         /* A watchdog, a fence or the end of a shutdown has no action of its own. */
         err = instance_follow_machines(run, error);
+        err = err == BATON_OK ? second_group_follow(run, NULL, error) : err;
     } else {
         if (action_ms > run->sim->now_ms) {
             sim_run(run->sim, action_ms);

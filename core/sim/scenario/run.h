@@ -98,6 +98,9 @@ struct run_setup {
     bool quiet;         /* keep no timeline: only states, holder and counts (the explorer) */
     bool unchecked;     /* nodes carry out every order, however late: for tests of the explorer */
     bool questions;     /* every question in the timeline, not only those with a new answer */
+    bool second; /* see second_group.c: it serves on `second_node`, and ignores the scenario's
+                    events */
+    int second_node;
 };
 
 struct run;
@@ -141,6 +144,9 @@ struct controller *run_controller(const struct run *run);
  * NULL. */
 int run_holder(const struct run *run, int64_t *epoch);
 const struct run_setup *run_setup(const struct run *run);
+
+/* Has each Baton recorded its resources? Before that it can know nothing of an edit. */
+bool run_has_start_record(const struct run *run);
 
 /* The timeline, in order. */
 int run_entries(const struct run *run, const struct run_entry **entry);

@@ -12,6 +12,8 @@ const char *const scenario_place_name[SIM_NODE] = {
     [SIM_SHARE] = "share",           [SIM_STORE] = "store",
 };
 
+const char *const scenario_edit[] = {"", "commands", "names"};
+
 const char *const scenario_never[SCENARIO_NEVERS] = {
     [SCENARIO_NEVER_TWO_SERVE] = "two nodes serve",
     [SCENARIO_NEVER_NOBODY] = "nobody serves",

@@ -26,12 +26,13 @@
 #include "engine/policy/policy.h"
 #include "sim/world/sim.h"
 
-#define SCENARIO_EVENTS_MAX  256
-#define SCENARIO_EXPECTS_MAX 128
-#define SCENARIO_SETS_MAX    32
-#define SCENARIO_END_MAX_MS  (10 * 366 * 24 * 3600 * INT64_C(1000))
-#define SCENARIO_TAIL_MS     60000 /* after the last thing named, without `ends` */
-#define SCENARIO_NEAR_MAX_MS (24 * 3600 * INT64_C(1000)) /* what is named later needs `ends` */
+#define SCENARIO_EVENTS_MAX   256
+#define SCENARIO_EXPECTS_MAX  128
+#define SCENARIO_SETS_MAX     32
+#define SCENARIO_SETTINGS_MAX 256 /* bytes that one edit sets */
+#define SCENARIO_END_MAX_MS   (10 * 366 * 24 * 3600 * INT64_C(1000))
+#define SCENARIO_TAIL_MS      60000 /* after the last thing named, without `ends` */
+#define SCENARIO_NEAR_MAX_MS  (24 * 3600 * INT64_C(1000)) /* what is named later needs `ends` */
 
 enum scenario_action_kind {
     SCENARIO_FAULT = 0,
@@ -42,7 +43,16 @@ enum scenario_action_kind {
                          maintenance("server01", { reason = }), maintenance_over "server01" */
     SCENARIO_ALERT,   /* alert.down("server01", { name =, text =, since = }), alert.clear(…): what a
                          monitoring system outside says */
+    SCENARIO_RELOAD,  /* reload { edit = "names", set = { … } } */
+    SCENARIO_JOIN,    /* second_group "server02": `fault.place` is where it runs */
 };
+
+enum scenario_edit { /* what is changed in all resources but the addresses */
+    SCENARIO_EDIT_NONE = 0,
+    SCENARIO_EDIT_COMMANDS,
+    SCENARIO_EDIT_NAMES, /* and their commands */
+};
+extern const char *const scenario_edit[SCENARIO_EDIT_NAMES + 1];
 
 struct scenario_action {
     enum scenario_action_kind kind;
@@ -59,6 +69,9 @@ struct scenario_action {
     bool down;                   /* ALERT: an alarm; else an all-clear */
     char name[GROUP_NAME_MAX];   /* ALERT: its name, or "" */
     int64_t since_ms;            /* ALERT: it began then; -1: it does not say */
+    enum scenario_edit edit;     /* KILL, RELOAD: the configuration is edited first */
+    char settings[SCENARIO_SETTINGS_MAX]; /* likewise: names and values, each on a line */
+    bool second;                          /* it concerns only the second group */
 };
 
 enum scenario_when_kind {

@@ -17,7 +17,7 @@ static bool has_all(const struct sim *sim, int node)
         const struct sim_thing *thing = &at->thing[i];
 
         if (model_is_service(thing->name)) {
-            if (!thing->up) {
+            if (!thing->up && !edit_model_is_spare(at, thing)) {
                 return false;
             }
             services = true;

@@ -84,3 +84,14 @@ void exclusion_check_start(struct sim *sim, int node, const char *thing, int64_t
         }
     }
 }
+
+void exclusion_start_twice(struct sim *sim, int node, const char *thing)
+{
+    if (sim->unsafe.at_ms < 0 && model_is_exclusive(sim, thing)) {
+        sim->unsafe.at_ms = sim->now_ms;
+        snprintf(
+            sim->unsafe.text, sizeof sim->unsafe.text,
+            "%s was started on %s beside the instance of another configuration", thing,
+            sim->node[node].name);
+    }
+}

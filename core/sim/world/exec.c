@@ -123,6 +123,13 @@ static bool change(
 {
     bool restart = strcmp(verb, "restart") == 0, was_stopped;
 
+    /* A command without a version may be one of the policy's own actions, which no edit changes. */
+    if (event->more->version > 0 && edit_model_hides(thing, event->more->version)) {
+        if (!takes_down(verb)) {
+            exclusion_start_twice(sim, event->node, thing->name);
+        }
+        return true;
+    }
     if (takes_down(verb)) {
         return lifecycle_stop(sim, event->node, thing, strcmp(verb, "kill") == 0);
     }
@@ -134,6 +141,7 @@ static bool change(
         return false;
     }
     if (was_stopped) {
+        thing->version = event->more->version > 0 ? event->more->version : thing->version;
         exclusion_check_start(sim, event->node, thing->name, event->began_ms);
     }
     return true;

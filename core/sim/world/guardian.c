@@ -1,4 +1,5 @@
 /* The guardian and the watchdog of each node, and the fencing token that it keeps. */
+#include "base/text.h"
 #include "internal.h"
 
 #include "base/stop_list.h"
@@ -85,7 +86,7 @@ static void disarm(struct sim *sim, int node)
 }
 
 /* False: something of the resource remains. */
-static bool stop_thing(struct sim *sim, int node, struct sim_thing *thing, bool kill)
+static bool stop_thing(struct sim *sim, int node, struct sim_thing *thing, int version, bool kill)
 {
     bool is_address = sim_is_address(thing->name);
 
@@ -94,7 +95,7 @@ static bool stop_thing(struct sim *sim, int node, struct sim_thing *thing, bool 
         return false;
     }
     exec_replace(sim, node, thing->name, UINT64_MAX);
-    if (sim_is_stopped(thing) || thing->outside) {
+    if (sim_is_stopped(thing) || thing->outside || edit_model_hides(thing, version)) {
         return true;
     }
     if (is_address || (kill && !thing->survives_kill)) {
@@ -114,7 +115,9 @@ static bool run_stop_list(struct sim *sim, int node)
 
     sim->inside->starts[node] = false;
     for (int i = 0; i < guard->n_stops && (stopped || guard->kills); i++) {
-        stopped = stop_thing(sim, node, &at->thing[guard->stop[i]], guard->kills) && stopped;
+        stopped =
+            stop_thing(sim, node, &at->thing[guard->stop[i]], guard->version[i], guard->kills) &&
+            stopped;
     }
     stopped = stopped && (!guard->syncs || !at->dirty || lifecycle_sync(sim, node));
     availability_count(sim, SERVE_BY_COMMAND);
@@ -246,8 +249,14 @@ static void set_stop_list(struct sim *sim, int node, const char *list)
     guard->n_stops = 0;
     while (guard->n_stops < SIM_THINGS_MAX && stop_list_read_line(&list, &line)) {
         bool is_thing = strcmp(line.key, "resource") == 0 || strcmp(line.key, "disk") == 0;
-        const struct sim_thing *thing = is_thing ? model_thing(sim, node, line.value) : NULL;
+        const struct sim_thing *thing = NULL;
+        char name[SIM_NAME_MAX];
 
+        if (is_thing) {
+            text_copy(name, sizeof name, line.value);
+            guard->version[guard->n_stops] = (uint8_t)edit_model_cut_version(name);
+            thing = model_thing(sim, node, name);
+        }
         if (thing != NULL) {
             guard->stop[guard->n_stops++] = (uint8_t)(thing - sim->node[node].thing);
         }

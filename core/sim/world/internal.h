@@ -91,6 +91,7 @@ enum event_end {
 /* What only few events carry. */
 struct event_more {
     char words[SIM_WORDS_MAX]; /* effect or question */
+    int version;               /* of its command */
     char *text;                /* HTTP: the body; ADDRESS: "10.9.0.100/24 … eth0" */
     char *out;                 /* a status check: its output; `text` has its items */
     unsigned reported;         /* a status check: the things started by hand that it covers */
@@ -181,6 +182,15 @@ static inline bool queue_is_nobodys(const struct event *event)
     return event->kind >= EVENT_EXPIRE;
 }
 
+/* ---- edit_model.c ------------------------------------------------------------------------ */
+
+/* Removes "#N" from `words` and returns N; 0 if there is none. */
+int edit_model_cut_version(char *words);
+/* Is something of the thing there that commands of this version don't know? */
+bool edit_model_hides(const struct sim_thing *thing, int version);
+/* A service that was added or removed is not missed while another one runs on the node. */
+bool edit_model_is_spare(const struct sim_node *node, const struct sim_thing *thing);
+
 /* ---- model.c ----------------------------------------------------------------------------- */
 
 enum serve_cause { /* of a change */
@@ -211,8 +221,9 @@ struct sim_guard { /* of a node */
     bool failed; /* something has remained, and it tries again */
     bool syncs;  /* its stop list has a share */
     int n_stops;
-    uint8_t stop[SIM_THINGS_MAX]; /* its stop list, as indexes of the node's things */
-    bool killed;                  /* and not armed again since */
+    uint8_t stop[SIM_THINGS_MAX];    /* its stop list, as indexes of the node's things */
+    uint8_t version[SIM_THINGS_MAX]; /* of the commands of each: see edit_model.c */
+    bool killed;                     /* and not armed again since */
     bool woken;       /* its node went on when it was overdue, and it is not through yet */
     int64_t until_ms; /* of the node's clock */
     int64_t epoch;
@@ -220,13 +231,8 @@ struct sim_guard { /* of a node */
     uint64_t watchdog; /* likewise, of the watchdog */
 };
 
-struct sim_resource { /* see sim_declare_resource */
-    char thing[SIM_NAME_MAX];
-    int port;
-    bool exclusive;
-};
-
 struct sim_inside {
+    bool edited; /* see sim_edit_commands */
     int n_moves;
     char moves[SIM_MOVES_MAX][SIM_NAME_MAX]; /* things that go where the baton goes */
     int n_known;
@@ -379,6 +385,8 @@ void lifecycle_run(struct sim *sim);
 void status_answer(struct sim *sim, struct event *event);
 
 void exclusion_start_by_hand(struct sim_thing *thing);
+/* Edited commands have started a second instance on the same node. */
+void exclusion_start_twice(struct sim *sim, int node, const char *thing);
 /* Baton has received the status of these things of the node, a bit for each. */
 void exclusion_report(struct sim *sim, int node, unsigned things);
 /* A start that Baton sent at `sent_ms` takes effect. Sets `sim->unsafe` if it must not. */

@@ -300,6 +300,7 @@ void model_set(struct sim *sim, int node, struct sim_thing *thing, bool up)
     if (!up) {
         thing->orphaned = thing->outside = false;
         thing->hand = SIM_HAND_NONE;
+        thing->version = sim->inside->edited ? SIM_ANY_VERSION : 0;
     }
     for (int i = 0; up && changed && i < sim->n_addresses; i++) {
         struct sim_address *address = &sim->address[i];

@@ -133,7 +133,7 @@ enum event_end ports_answer(const struct sim *sim, int node, int port, bool pati
         const struct sim_thing *thing = &at->thing[i];
 
         if (!model_is_service(thing->name) || (thing->up && (!thing->hung || patient)) ||
-            !is_missed(sim, at, thing->name, port)) {
+            edit_model_is_spare(at, thing) || !is_missed(sim, at, thing->name, port)) {
             continue;
         }
         if (!thing->up) {

@@ -187,5 +187,6 @@ struct event_more *queue_more(struct event *event, const char *words)
 {
     event->more = memory_zeroed(1, sizeof *event->more);
     snprintf(event->more->words, sizeof event->more->words, "%s", words);
+    event->more->version = edit_model_cut_version(event->more->words);
     return event->more;
 }

@@ -226,6 +226,8 @@ enum sim_hand { /* did a person start the thing, and has a status check reported
     SIM_HAND_SEEN,
 };
 
+#define SIM_ANY_VERSION (-1)
+
 struct sim_thing {
     char name[SIM_NAME_MAX];
     bool up, hung;
@@ -238,12 +240,20 @@ struct sim_thing {
     bool orphaned, outside; /* it is up, but its unit has failed; or does not know of it */
     enum sim_hand hand;
     int64_t seen_ms; /* SEEN: since when */
+    int version;     /* of the commands that have started it: see edit_model.c */
+    bool optional;   /* an edit has added or removed it */
     /* Faults that are in force: */
     int64_t start_ms, stop_ms, queue_ms;
     bool survives_stop, survives_kill, loops;
 };
 /* True if the thing has neither a process nor a job. */
 bool sim_is_stopped(const struct sim_thing *thing);
+
+struct sim_resource { /* see sim_declare_resource */
+    char thing[SIM_NAME_MAX];
+    int port;
+    bool exclusive;
+};
 
 struct sim_address {
     char ip[GROUP_NAME_MAX];  /* without prefix length */
@@ -428,6 +438,10 @@ void sim_moves_with_baton(struct sim *sim, const char *thing);
 /* Declares a resource's thing: the port at which it listens (0: not known), and whether it must
  * never run on two nodes. A thing that is not declared is exclusive. */
 void sim_declare_resource(struct sim *sim, const char *thing, int port, bool exclusive);
+/* From now on, requests may have the commands of another version. */
+void sim_edit_commands(struct sim *sim);
+/* A policy was loaded again, and may have other resources. New ones are down on all nodes. */
+void sim_edit_resources(struct sim *sim, const struct sim_resource *resource, int count);
 /* A person or a fence has reported the node as stopped. Whatever runs on the node is not Baton's
  * fault, until the node boots or Baton starts something there. */
 void sim_excuse(struct sim *sim, int node);

@@ -68,10 +68,10 @@ static const struct sim_thing *find_item(struct sim *sim, int node, const char *
     return found;
 }
 
-static void format_item(
-    struct sim *sim, struct event *event, const char *item, char *text, size_t size)
+static void format_item(struct sim *sim, struct event *event, char *item, char *text, size_t size)
 {
     const struct sim_node *at = &sim->node[event->node];
+    int version = edit_model_cut_version(item);
     const struct sim_thing *thing;
 
     if (strncmp(item, "port:", 5) == 0) {
@@ -81,6 +81,8 @@ static void format_item(
             text, size, "%s: boot-%d", at->stopped_at_shutdown ? "stopped" : "running", at->boots);
     } else if ((thing = find_item(sim, event->node, item)) == NULL) {
         snprintf(text, size, "unknown: the simulated node has too many things");
+    } else if (edit_model_hides(thing, version)) {
+        snprintf(text, size, "stopped: inactive");
     } else {
         format_thing(sim, thing, text, size);
         event->more->reported |= thing->hand == SIM_HAND_UNSEEN ? 1u << (thing - at->thing) : 0;

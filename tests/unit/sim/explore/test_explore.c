@@ -214,6 +214,29 @@ TEST_EACH(a_kind_that_hides_a_state_is_found, COUNT(weak_kinds))
     close_stage();
 }
 
+TEST(a_policy_that_forgets_its_start_record_is_found)
+{
+    struct explore_setup setup = {.faults = 1, .depth = 30};
+    struct world_pair forgets = {"forgets", "true"};
+    struct site site = two_nodes();
+
+    site.share = site.floating = site.interface = NULL;
+    open_stage("tests/policy/edited.lua", &site);
+    ck_assert_msg(look_for(setup) == BATON_OK, "%s", error.text);
+    ck_assert_msg(!result.failed, "%s", result.failure.scenario);
+    close_stage();
+
+    site.param = &forgets;
+    site.n_params = 1;
+    open_stage("tests/policy/edited.lua", &site);
+    ck_assert_msg(look_for(setup) == BATON_OK, "%s", error.text);
+    ck_assert(result.failed);
+    ck_assert_msg(
+        strstr(result.failure.scenario, "edit = ") != NULL, "%s", result.failure.scenario);
+    ck_assert(result.failure.replays);
+    close_stage();
+}
+
 /* Two faults at once are tried only where one alone does no harm. */
 TEST(what_takes_two_faults_is_not_found_with_one)
 {

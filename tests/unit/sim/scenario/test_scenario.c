@@ -291,7 +291,7 @@ static const struct mistake {
     {STORY("expect.said { ('x'):rep(200), ('x'):rep(55) }\n"),
      "a.lua:2: expect.said: these texts are longer than 256 bytes"},
     {STORY("at(5, kill_daemon { restart = 5, record = 'kept' })\n"),
-     "a.lua:2: kill_daemon has no 'record'; it has: restart, records"},
+     "a.lua:2: kill_daemon has no 'record'; it has: restart, records, edit, set"},
     {STORY("at(5, kill_daemon { records = 'burnt' })\n"),
      "a.lua:2: there is no fate of records 'burnt'; there are: kept, lost"},
     {STORY("at(5, cut('client', 'server01', { oneway = true }))\n"),

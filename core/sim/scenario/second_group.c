@@ -1,0 +1,152 @@
+/* A second group on the same nodes. It is a run of its own with the same policy, and has its own
+ * services, addresses, journal and lease. Both runs go by one clock and share the machines: a node
+ * that one group fences is off for the other, and a fault of a machine, a link or a daemon strikes
+ * both. A start that breaks the invariant in the second group fails the first one's run. */
+#include "internal.h"
+
+#include <stdio.h>
+
+#define HEAD_START_MS 30000 /* it has run so long when it is first named, and is settled */
+
+static void copy_news(struct run *run)
+{
+    const struct sim *other = run->second.run->sim;
+    const struct run_entry *entry;
+
+    for (int n = run_entries(run->second.run, &entry); run->second.copied < n;
+         run->second.copied++) {
+        const struct run_entry *one = &entry[run->second.copied];
+
+        if (one->kind == RUN_FAULT || one->kind == RUN_OPERATOR || one->kind == RUN_NOTICE ||
+            one->kind == RUN_STATE || one->kind == RUN_OUTAGE) {
+            trace_line(
+                run, &(struct run_entry){.kind = RUN_LOG, .node = one->node, .level = one->level},
+                "second group: %s", one->text);
+        }
+    }
+    if (other->unsafe.at_ms >= 0 && run->sim->unsafe.at_ms < 0) {
+        run->sim->unsafe.at_ms = run->sim->now_ms;
+        snprintf(
+            run->sim->unsafe.text, sizeof run->sim->unsafe.text, "in the second group, %.400s",
+            other->unsafe.text);
+    }
+}
+
+static enum baton_err copy_power(const struct run *from, struct run *to, struct baton_error *error)
+{
+    enum baton_err err = BATON_OK;
+
+    for (int i = 0; i < from->sim->n_nodes && err == BATON_OK; i++) {
+        struct sim_fault fault = {
+            .kind = from->sim->node[i].on ? SIM_RECOVER : SIM_CRASH,
+            .place = SIM_NODE + i,
+            .other = SIM_NOWHERE};
+
+        if (from->sim->node[i].on != to->sim->node[i].on &&
+            (err = sim_inject(to->sim, &fault, error)) == BATON_OK) {
+            err = instance_follow_machines(to, error);
+            run_look(to);
+        }
+    }
+    return err;
+}
+
+/* Brings the second group to the time of the first. */
+static enum baton_err catch_up(struct run *run, struct baton_error *error)
+{
+    enum baton_err err = BATON_OK;
+
+    for (bool more = true; more && err == BATON_OK;) {
+        err = run_step(run->second.run, run->sim->now_ms + run->second.ahead_ms, &more, error);
+    }
+    return err;
+}
+
+static enum baton_err start_second_group(struct run *run, int node, struct baton_error *error)
+{
+    struct run_setup setup = run->setup;
+    enum baton_err err;
+
+    setup.second = true;
+    setup.second_node = node >= 0 ? node : 0;
+    setup.seed++;
+    setup.news = NULL;
+    setup.quiet = !run->texts;
+    run->second.ahead_ms = HEAD_START_MS - run->sim->now_ms;
+    if ((err = run_new(&setup, &run->second.run, error)) != BATON_OK ||
+        (err = catch_up(run, error)) != BATON_OK) {
+        return err;
+    }
+    run->second.copied = run->second.run->timeline.n_entries;
+    trace_line(
+        run, &(struct run_entry){.kind = RUN_LOG, .node = setup.second_node, .level = WORLD_INFO},
+        "second group: runs on %s", run_node_name(run, setup.second_node));
+    return copy_power(run, run->second.run, error);
+}
+
+enum baton_err second_group_do(
+    struct run *run, const struct scenario_action *action, struct baton_error *error)
+{
+    const struct sim_fault *fault = &action->fault;
+    int place = fault->place >= SIM_NODE ? fault->place : fault->other;
+    struct scenario_action own = *action;
+    enum baton_err err = run->second.run != NULL ? catch_up(run, error)
+                                                 : start_second_group(run, place - SIM_NODE, error);
+
+    own.second = false;
+    if (err == BATON_OK && (err = run_do(run->second.run, &own, error)) == BATON_OK) {
+        copy_news(run);
+        err = copy_power(run->second.run, run, error);
+    }
+    return err;
+}
+
+static bool strikes_both(const struct scenario_action *action)
+{
+    enum sim_shape shape = sim_fault_row(action->fault.kind)->shape;
+
+    if (action->kind != SCENARIO_FAULT) {
+        return action->kind == SCENARIO_KILL || action->kind == SCENARIO_START ||
+               action->kind == SCENARIO_RELOAD;
+    }
+    return shape == SIM_SHAPE_NONE || shape == SIM_SHAPE_NODE || shape == SIM_SHAPE_LINK ||
+           shape == SIM_SHAPE_LINK_VALUE || shape == SIM_SHAPE_CLOCK || shape == SIM_SHAPE_JOURNAL;
+}
+
+enum baton_err second_group_follow(
+    struct run *run, const struct scenario_action *action, struct baton_error *error)
+{
+    enum baton_err err;
+
+    if (run->second.run == NULL) {
+        return BATON_OK;
+    }
+    err = catch_up(run, error);
+    if (err == BATON_OK && action != NULL && strikes_both(action)) {
+        err = run_do(run->second.run, action, error);
+    }
+    err = err == BATON_OK ? copy_power(run, run->second.run, error) : err;
+    copy_news(run);
+    return err;
+}
+
+int64_t second_group_due_ms(const struct run *run)
+{
+    const struct run *second = run->second.run;
+    int64_t world_ms = second != NULL ? sim_due_ms(second->sim) : GROUP_NEVER_MS;
+    int64_t action_ms = second != NULL ? inject_due_ms(second) : GROUP_NEVER_MS;
+    int64_t due_ms = world_ms < action_ms ? world_ms : action_ms;
+
+    return due_ms != GROUP_NEVER_MS ? due_ms - run->second.ahead_ms : due_ms;
+}
+
+enum baton_err second_group_step(struct run *run, struct baton_error *error)
+{
+    enum baton_err err;
+
+    run->sim->now_ms = second_group_due_ms(run); /* nothing of the first group is due before */
+    run->sim->stuck = 0;
+    err = catch_up(run, error);
+    copy_news(run);
+    return err == BATON_OK ? copy_power(run->second.run, run, error) : err;
+}

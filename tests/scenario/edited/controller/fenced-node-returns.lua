@@ -1,0 +1,9 @@
+return scenario "a node that was fenced comes back to today's resources" {
+    set { unconfirmed = "fence" },
+    at(60, reload { edit = "names" }),
+    at(70, crash "server01"),
+    at(120, recover "server01"),
+    at(200, failover { to = "server01" }),
+    expect.said("service:db#1 running", { from = 200, to = 210 }),
+    expect.serves("server01", { from = 210 }),
+}
