@@ -129,6 +129,7 @@ script(tree/machine ALL BUILDS mutant_test_fsm mutant_test_group mutant_test_gro
 file(GLOB group_tests CONFIGURE_DEPENDS unit/engine/group/test_group*.c)
 list(TRANSFORM group_tests REPLACE ".*/|\\.c$" "")
 script(tree/assignments LONG NICE BUILDS ${group_tests} COST 30)
+script(tree/rules LONG NICE BUILDS baton)
 script(tree/manual BUILDS programs COST 20)
 script(tree/readme BUILDS programs)
 script(tree/annotations SANITIZED BUILDS baton)

@@ -24,7 +24,8 @@
  *
  * What is not tried, because no policy can do anything about it: a fence that reports success
  * and lies (what a fence reports is what confirms a node out), a command of the operator that
- * confirms what is not true, and faults of what only the clients see.
+ * confirms what is not true, a process outside its unit if its resource has no port, and faults of
+ * what only the clients see.
  *
  * Forks workers; blocks; for command lines and child processes only, never in the daemon's
  * own loop.

@@ -427,6 +427,24 @@ static void fill(struct menu *menu, const struct player *player)
     }
 }
 
+/* A process outside its unit shows only by its port. The first node serves. */
+static bool is_invisible(const struct sim *sim, const struct scenario_action *action)
+{
+    if (action->kind != SCENARIO_FAULT || action->fault.kind != SIM_RUN_OUTSIDE_UNIT) {
+        return false;
+    }
+    for (int i = 0; i < sim->node[0].n_things; i++) {
+        const struct sim_thing *thing = &sim->node[0].thing[i];
+        const char *colon = strchr(thing->name, ':');
+
+        if (thing->port_checked &&
+            strcmp(colon != NULL ? colon + 1 : "", action->fault.what) == 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* What can't be at all (a cut between a node and the daemon that runs on it) is left out. */
 static void drop_impossible(struct menu *menu, struct player *player)
 {
@@ -438,6 +456,9 @@ static void drop_impossible(struct menu *menu, struct player *player)
     image_keep(player, &image);
     for (i = 0; i < menu->n; i++) {
         image_restore(player, &image);
+        if (is_invisible(run_sim(player->run), &menu->item[i].action)) {
+            continue;
+        }
         if (menu->item[i].action.kind != SCENARIO_FAULT ||
             run_do(player->run, &menu->item[i].action, &error) == BATON_OK) {
             memmove(&menu->item[n++], &menu->item[i], sizeof menu->item[0]);

@@ -276,7 +276,7 @@ bool invariants_done(struct player *player, struct verdict *verdict);
  * and again. */
 int invariants_moves(const struct scenario_action *action);
 /* Which nodes may this action harm? What concerns more than one node harms all. */
-unsigned invariants_strikes(const struct scenario_action *action);
+unsigned invariants_strikes(const struct player *player, const struct scenario_action *action);
 /* After it, may a server run the service although it was confirmed out? */
 bool invariants_is_by_hand(const struct scenario_action *action);
 /* A move to this node was undone, and this is the notice of it: it ends with why. */

@@ -118,11 +118,28 @@ bool invariants_is_by_hand(const struct scenario_action *action)
             kind == SIM_FORGET_FENCING_TOKEN);
 }
 
-unsigned invariants_strikes(const struct scenario_action *action)
+/* Does a start of `ms` end in time on each resource? The simulated ones report no timeout. */
+static bool is_within_timeouts(const struct player *player, int64_t ms)
+{
+    const struct group *group = group_at(player->run, 0);
+
+    for (int i = 0; group != NULL && i < group->rules.n_resources; i++) {
+        const struct group_resource_rules *r = &group->rules.resource[i];
+
+        if (!r->address && r->start_timeout_ms != 0 && r->start_timeout_ms < 2 * ms) {
+            return false;
+        }
+    }
+    return group != NULL;
+}
+
+unsigned invariants_strikes(const struct player *player, const struct scenario_action *action)
 {
     const struct sim_fault *fault = &action->fault;
 
-    if (action->kind == SCENARIO_COMMAND) {
+    if (action->kind == SCENARIO_COMMAND ||
+        (action->kind == SCENARIO_FAULT && fault->kind == SIM_SLOW_START &&
+         is_within_timeouts(player, fault->ms))) {
         return 0;
     }
     if (action->kind != SCENARIO_FAULT && action->at != GROUP_NOBODY) {
@@ -144,7 +161,7 @@ unsigned invariants_strikes(const struct scenario_action *action)
 /* Of a script's error the first line is kept, without who called whom. */
 void invariants_failed(struct player *player, int node, const char *notice)
 {
-    const char *why = strstr(notice, ": "); /* "failover to server01 failed and is undone: …" */
+    const char *why = strstr(notice, ": "); /* "failover to server01 failed: …" */
 
     why = why == NULL ? notice : why + 2;
     player->failed = node;
@@ -257,10 +274,7 @@ static bool obeys(const struct sim_node *node, bool starts)
     for (i = 0; i < node->n_things; i++) {
         const struct sim_thing *thing = &node->thing[i];
 
-        /* A slow job is waited for, and its time is not the group's to answer for. */
-        if (thing->outside || thing->job == SIM_JOB_STOPPING || thing->stop_ms > 0 ||
-            thing->survives_stop || thing->survives_kill ||
-            (starts && (thing->loops || thing->start_ms > 0 || thing->queue_ms > 0))) {
+        if (thing->outside || thing->survives_kill || (starts && thing->loops)) {
             return false;
         }
         if (thing->hung || (starts && (thing->jammed || thing->broken || thing->slow)) ||

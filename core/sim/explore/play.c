@@ -205,7 +205,7 @@ void player_do(
         verdict->end = PLAY_NOTHING;
         return;
     }
-    player->course.struck |= invariants_strikes(action);
+    player->course.struck |= invariants_strikes(player, action);
     if (run_do(player->run, action, &error) != BATON_OK) {
         verdict->end = repair ? PLAY_ERROR : PLAY_NOTHING;
         snprintf(verdict->text, sizeof verdict->text, "%.500s", error.text);

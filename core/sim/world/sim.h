@@ -238,6 +238,7 @@ struct sim_thing {
     enum sim_job job;
     int64_t job_ms;         /* when the job ends; LOOPING: when it began */
     bool orphaned, outside; /* it is up, but its unit has failed; or does not know of it */
+    bool port_checked;      /* a status check has seen it listen */
     enum sim_hand hand;
     int64_t seen_ms; /* SEEN: since when */
     int version;     /* of the commands that have started it: see edit_model.c */

@@ -10,13 +10,16 @@
 #define LINE_MAX_BYTES (SIM_NAME_MAX + 96)
 #define LOOP_MS        3000 /* a service in a crash loop runs for a third of this, again and again */
 
-static void format_port(const struct sim *sim, int node, int port, char *text, size_t size)
+static void format_port(struct sim *sim, int node, int port, char *text, size_t size)
 {
     const struct sim_thing *thing = ports_listener(sim, node, port);
 
     if (thing == NULL) {
         snprintf(text, size, "stopped: nobody listens");
-    } else if (thing->outside) {
+        return;
+    }
+    model_thing(sim, node, thing->name)->port_checked = true;
+    if (thing->outside) {
         snprintf(text, size, "running: pid 4711 (%s)", thing->name + strcspn(thing->name, ":") + 1);
     } else {
         snprintf(text, size, "running: %s", thing->name);
