@@ -236,7 +236,7 @@ local function asks_several(p)
 end
 
 local function address_probe(p, node)
-    return require("floating_ip").has_all(node, { interface = p.interface })
+    return require("floating_ip").has_all(node, p.interface)
 end
 
 local function address_request(p, node)
@@ -572,9 +572,6 @@ for _, module in ipairs { "guards", "damping" } do
 end
 
 -- Modules are loaded now or never.
-if several then
-    require "floating_ip"
-end
 for _, node in ipairs(group.nodes) do
     if is_windows(node) then
         require "windows"
