@@ -38,6 +38,7 @@ resource.status_timeout = 5
 ---@field status Command        prints a status line (see status_request.lua) and exits with 0
 ---@field parse? fun(output: string): ResourceStatus?  for a status command that prints something else
 ---@field explain? Command      prints why a start has failed
+---@field start_hook? string    the programs in hooks/NAME.d run before each start, which fails if they do
 ---@field before_stop? fun(node: Node)  runs before the stop command, and may wait
 ---@field after_stop? fun(node: Node)   runs when the resource is proven stopped, and may wait
 ---@field start_timeout? number seconds, only if they are configured; otherwise the status may report them
@@ -62,6 +63,7 @@ resource.status_timeout = 5
 
 local KEYS = {
     kind = "string", name = "string", system = "string", thing = "string", start = "command", stop = "command",
+    start_hook = "string",
     kill = "command", status = "command", parse = "function", explain = "command", before_stop = "function",
     after_stop = "function", start_timeout = "number", stop_timeout = "number", address = "boolean",
     exclusive = "boolean", stops_first = "boolean", port = "number", expect = "string", shared_port = "boolean",
@@ -71,7 +73,8 @@ local KEYS = {
 }
 
 -- The fields that every kind accepts from its user.
-local OPTIONS = { "port", "expect", "shared_port", "probe", "probes", "check", "start_timeout", "stop_timeout" }
+local OPTIONS = { "port", "expect", "shared_port", "probe", "probes", "check", "start_timeout", "stop_timeout",
+    "start_hook" }
 
 local function copy(fields)
     local result = {}
@@ -113,7 +116,7 @@ end
 
 --- Make a resource.
 ---@param spec ResourceSpec
----@param options? table  the user's: port, expect, shared_port, probe, probes, check, start_timeout and
+---@param options? table  the user's: port, expect, shared_port, probe, probes, check, start_hook, start_timeout and
 ---  stop_timeout replace those of `spec`
 ---@return Resource
 function resource.new(spec, options)
@@ -378,6 +381,10 @@ function resource.start(r, node, timeout, is_ready)
     if not timeout then
         timeout = r.start_timeout or resource.DEFAULT_TIMEOUT
         return with_timeout(timeout, resource.start, r, node, timeout, is_ready)
+    end
+    local hooks = r.start_hook and hook(r.start_hook).run(node)
+    if hooks and not hooks.ok then
+        return false, ("the hook %s has failed: %s"):format(r.start_hook, hooks.detail)
     end
     local sent, why, first = run_command(r, "start", node, timeout)
     if sent == nil then

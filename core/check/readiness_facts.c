@@ -47,6 +47,19 @@ bool readiness_facts_hook_is_simulated(
 {
     const struct group_rules *rules = &policy_table(policy)->rules;
 
+    for (int i = 0; i < rules->n_resources; i++) {
+        const char *event = policy_table(policy)->resource[i].start_hook;
+
+        if (event != NULL && count_hooks(hooks_directory, event) == 0) {
+            snprintf(
+                text, size,
+                "no program can be run in %.150s/%s.d: the hook works in the simulation, but in "
+                "batond it would fail, and so would each move; put a program there; see "
+                "baton-hooks(7)",
+                hooks_directory, event);
+            return true;
+        }
+    }
     if (!lacks_fence(hooks_directory, rules)) {
         return false;
     }

@@ -12,7 +12,7 @@
 void readiness_facts_fence(
     const struct config *config, const struct policy *policy, struct readiness_word *word);
 
-/* True if the policy fences only by hooks and none can be run; `text` is the warning then. */
+/* True if a start or the fence needs hooks and none can be run; `text` is the warning then. */
 #define FACTS_HOOK_TEXT_MAX 512
 bool readiness_facts_hook_is_simulated(
     const char *hooks_directory, const struct policy *policy, char *text, size_t size);

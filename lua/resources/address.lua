@@ -35,16 +35,21 @@ local function make(place)
 end
 
 --- All floating addresses of the configuration, or the one that is given.
----@param options? { address: string, interface: string }  "10.9.0.100/24" or "fd00::9/64"
+---@param options? { address?: string, interface?: string, start_hook?: string }  address: "10.9.0.100/24" or
+---  "fd00::9/64". start_hook: as of resource.new, for the first address
 ---@return Resource[]
 function address.floating(options)
     local list = {}
-    if options then
+    options = options or {}
+    if options.address then
         list[1] = make { cidr = options.address, ip = options.address:match "^[^/]+",
             interface = options.interface or group.interface }
     end
-    for i, place in ipairs(options and {} or group.addresses) do
+    for i, place in ipairs(options.address and {} or group.addresses) do
         list[i] = make(place)
+    end
+    if list[1] then
+        list[1].start_hook = options.start_hook
     end
     return list
 end

@@ -92,9 +92,10 @@ struct policy_transition {
 };
 
 struct policy_resource {
-    const char *thing; /* what the simulator calls it: "service:postfix" */
-    bool address;      /* clients reach the group through it */
-    int port;          /* 0: none */
+    const char *thing;      /* what the simulator calls it: "service:postfix" */
+    const char *start_hook; /* the event whose hooks run before its start, or NULL */
+    bool address;           /* clients reach the group through it */
+    int port;               /* 0: none */
 };
 
 struct policy_table {

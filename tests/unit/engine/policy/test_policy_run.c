@@ -453,6 +453,19 @@ TEST(a_start_waits_until_the_resource_runs)
     ck_assert_int_le(end.at_ms, 3300);
 }
 
+TEST(a_start_fails_with_its_hook)
+{
+    struct fake_end end;
+
+    fake_load(fake_with("resources = { require('address').floating { start_hook = 'ok' },\n"
+                        "require('systemd').unit { 'db', start_hook = 'fail' } }"));
+    ck_assert_int_eq(fake_task(POLICY_RESOURCE_START, 0, 0, 10000).result.outcome, GROUP_OK);
+    end = fake_task(POLICY_RESOURCE_START, 1, 0, 10000);
+    ck_assert_int_eq(end.result.outcome, GROUP_FAIL);
+    ck_assert_str_eq(end.detail, "the hook fail has failed: exit code 1");
+    ck_assert_int_eq(fake.last.kind, WORLD_HOOK);
+}
+
 TEST(a_cancelled_task_says_nothing_more)
 {
     struct fake_end end = {0};

@@ -189,6 +189,23 @@ TEST(a_fence_without_a_program_is_said)
     ck_assert_int_eq(baton(check), 0);
 }
 
+TEST(a_start_whose_hook_only_the_simulated_world_has_is_said)
+{
+    static const char warning[] =
+        "/address.d: the hook works in the simulation, but in batond it would fail";
+    FILE *file = fopen("hooked.lua", "w");
+
+    ck_assert_ptr_nonnull(file);
+    fputs(
+        "return policy { resources = require('address').floating { start_hook = 'address' } }",
+        file);
+    fclose(file);
+    baton("policy check hooked.lua --config baton.xml");
+    ck_assert_msg(strstr(out, warning) != NULL, "%s", out);
+    baton("explore baton.xml --faults 1 --depth 2"); /* of another policy */
+    ck_assert_msg(strstr(said, warning) == NULL, "%s", said);
+}
+
 TEST(the_output_is_the_same_for_any_number_of_workers)
 {
     static char first[65536];
