@@ -46,8 +46,7 @@ static const char *find_failed_step(const struct run *run)
     int count = run_entries(run, &entry);
 
     for (int i = 0; i < count; i++) {
-        if (entry[i].kind == RUN_STEP && !entry[i].begins && entry[i].outcome == GROUP_FAIL &&
-            strcmp(entry[i].name, "look") != 0) {
+        if (entry[i].kind == RUN_STEP && !entry[i].begins && entry[i].outcome == GROUP_FAIL) {
             return entry[i].text;
         }
     }
@@ -67,6 +66,7 @@ bool move_trial_fails(
     struct run *run = NULL;
     struct baton_error error;
     char text[512];
+    bool unsafe;
 
     /* By force, because a probe of the policy's own may never pass in the simulated world. */
     snprintf(
@@ -84,7 +84,11 @@ bool move_trial_fails(
     if (run_new(&trial, &run, &error) == BATON_OK && stays_inactive(run, target, end_s * 1000)) {
         step = find_failed_step(run);
     }
-    if (step != NULL) {
+    unsafe = run != NULL && run_sim(run)->unsafe.at_ms >= 0;
+    if (unsafe) {
+        *failure = (struct explore_failure){.kind = EXPLORE_UNSAFE_START, .scenario = strdup(text)};
+        snprintf(failure->text, sizeof failure->text, "%s", run_sim(run)->unsafe.text);
+    } else if (step != NULL) {
         *failure = (struct explore_failure){.kind = EXPLORE_FAILED_MOVE, .scenario = strdup(text)};
         snprintf(
             failure->text, sizeof failure->text,
@@ -92,5 +96,5 @@ bool move_trial_fails(
     }
     run_free(run);
     scenario_free(scenario);
-    return step != NULL;
+    return unsafe || step != NULL;
 }

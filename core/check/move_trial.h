@@ -8,8 +8,9 @@
 
 #include "sim/explore/explore.h"
 
-/* Returns true if a step of the move fails and the target never becomes active. `failure` then has
- * the reason, and a scenario that the caller frees. `table` is that of the policy of `setup`. */
+/* Returns true if the move starts something too early, or if a step fails and the target never
+ * becomes active. `failure` then has the reason, and a scenario that the caller frees. `table` is
+ * that of the policy of `setup`. */
 bool move_trial_fails(
     const struct run_setup *setup, const struct policy_table *table,
     struct explore_failure *failure);

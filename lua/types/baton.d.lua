@@ -124,7 +124,10 @@ param = {}
 ---@class Remedy
 ---@field name? string           name in the journal; the name of `run` if missing
 ---@field when fun(node: Node): boolean, string?
----@field run Action|fun(node: Node): boolean?, string?
+---@field run "restart"|Action|fun(node: Node): boolean?, string?  "restart", on the active node only: Baton stops
+---   the resources back to the first broken one, and starts them again
+---@field deadline? number       of "restart": seconds for each start (the resource's timeout)
+---@field requirement? boolean   it repairs a requirement and starts no resource, so it also runs while one fails
 ---@field attempts? integer      within `within`; then the holder may be given up (2)
 ---@field within? number         seconds (60)
 ---@field on? "holder"|"any"     "any": on the other nodes too ("holder")

@@ -455,7 +455,7 @@ int64_t policy_move_ms(const struct policy_table *table)
 
     for (int i = 0; i < table->rules.n_resources; i++) {
         const struct group_resource_rules *r = &table->rules.resource[i];
-        bool address = table->resource[i].address;
+        bool address = table->rules.resource[i].address;
 
         sum_ms += kill_ms + (r->stop_timeout_ms > 0 ? r->stop_timeout_ms
                              : address              ? address_ms

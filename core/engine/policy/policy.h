@@ -94,7 +94,6 @@ struct policy_transition {
 struct policy_resource {
     const char *thing;      /* what the simulator calls it: "service:postfix" */
     const char *start_hook; /* the event whose hooks run before its start, or NULL */
-    bool address;           /* clients reach the group through it */
     int port;               /* 0: none */
 };
 

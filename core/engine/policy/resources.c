@@ -33,7 +33,6 @@ static void read_resource(lua_State *L, int index, int i)
     rules->exclusive = table_bool(L, index, "exclusive", true);
     rules->stops_first = table_bool(L, index, "stops_first", false);
     table->resource[i].port = table_int(L, index, "port", 0, 0, 65535);
-    table->resource[i].address = table_bool(L, index, "address", false);
     lua_getfield(L, index, "start_hook");
     table->resource[i].start_hook = table_anchor(L, -1);
     lua_pop(L, 1);

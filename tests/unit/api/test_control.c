@@ -316,9 +316,9 @@ TEST(a_move_that_is_waited_for_tells_its_steps_and_its_end)
     end = wait_for_end(fd, story, sizeof story);
     ck_assert_str_eq(
         story, "plan ;step askrunning;step askdone;step stoprunning;step stopdone;step stoprunning;"
-               "step stopdone;step lookrunning;step lookdone;notice ;step grantdone;"
+               "step stopdone;step statusrunning;step statusdone;notice ;step grantdone;"
                "step startrunning;step startdone;step startrunning;step startdone;"
-               "step lookrunning;step lookdone;notice ;notice ;");
+               "notice ;notice ;");
     ck_assert(json_is_true(json_object_get(end, "ok")));
     ck_assert_str_eq(text_of(end, "active_node"), "server02");
     json_decref(end);

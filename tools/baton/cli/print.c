@@ -76,6 +76,9 @@ const char *print_step_words(const json_t *step, char *text, size_t size)
 
     if (action[0] == '\0') {
         snprintf(text, size, "%s", what);
+    } else if (
+        strcmp(what, "start") == 0 || strcmp(what, "stop") == 0 || strcmp(what, "kill") == 0) {
+        snprintf(text, size, "%s %s", what, action);
     } else if (strncmp(action, what, strlen(what)) == 0) {
         snprintf(text, size, "%s", action);
     } else {

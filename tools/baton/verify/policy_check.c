@@ -41,7 +41,7 @@ static bool takes_address(const struct policy *policy)
     const struct policy_table *table = policy_table(policy);
 
     for (int i = 0; i < table->rules.n_resources; i++) {
-        if (table->resource[i].address) {
+        if (table->rules.resource[i].address) {
             return true;
         }
     }

@@ -78,7 +78,7 @@ static void look_at_address(struct lint *lint)
     const struct policy_table *table = &lint->policy->table;
 
     for (int i = 0; i < table->rules.n_resources; i++) {
-        if (table->resource[i].address) {
+        if (table->rules.resource[i].address) {
             return;
         }
     }

@@ -174,8 +174,8 @@ static void notice(enum group_notice what)
 
 static void begin(enum group_plan_kind kind)
 {
-    mail.group.plan[0].kind = kind;
-    mail.group.plan[0].began_ms = now_ms;
+    mail.group.move.kind = kind;
+    mail.group.move.began_ms = now_ms;
     notice(GROUP_NOTICE_FAILOVER);
 }
 
@@ -251,11 +251,11 @@ TEST(handovers_are_counted_by_kind_and_end_and_completed_ones_timed)
     write_text();
     ck_line("baton_handover_running{group=\"mail\"} 1");
     now_ms += 1500;
-    mail.group.plan[0].kind = GROUP_PLAN_FAILBACK; /* the next one is there when the end is told */
-    mail.group.plan[0].began_ms = now_ms;
+    mail.group.move.kind = GROUP_PLAN_FAILBACK; /* the next one is there when the end is told */
+    mail.group.move.began_ms = now_ms;
     notice(GROUP_NOTICE_COMPLETED);
     now_ms += 9000;
-    mail.group.plan[0].kind = GROUP_PLAN_NONE;
+    mail.group.move.kind = GROUP_PLAN_NONE;
     notice(GROUP_NOTICE_CANCELLED);
     write_text();
     ck_line("baton_handovers_total{group=\"mail\",kind=\"failover\",end=\"completed\"} 1");
@@ -301,9 +301,10 @@ TEST(a_lease_has_its_margin)
 
 TEST(stale_news_of_another_node_is_not_shown_as_current)
 {
-    struct group_peers peers = {.self = 1, .alive = {true}};
+    struct group_peers peers = {.self = 1};
 
     mail.group.peers = &peers;
+    mail.node[0].alive = true;
     mail.node[0].state = FSM_ACTIVE;
     sight = (struct controller_sight){.stale_ms = 30000, .blind = true};
     write_text();
@@ -388,7 +389,7 @@ TEST(resources_a_wait_and_a_failed_start_are_shown)
     mail.group.rules.n_resources = 1;
     mail.group.rules.resource[0] = (struct group_resource_rules){.name = "postfix", .kind = "unit"};
     mail.resource[0][0] =
-        (struct group_resource){{.state = GROUP_RESOURCE_STARTING}, now_ms - 45000};
+        (struct group_resource){.status.state = GROUP_RESOURCE_STARTING, .since_ms = now_ms - 45000};
     mail.node[0].serving = GROUP_YES;
     mail.failure = (struct group_start_failure){"start postfix", "no \"main.cf\"", 7000};
     mail.serves = GROUP_NO;

@@ -239,23 +239,20 @@ TEST(the_service_dies_and_the_standby_takes_over)
              "  15.01 step: stop address on server01\n"
              "  15.11 step: stop address on server01: ok: address is stopped\n"
              "  15.11 step: stop service on server01\n"
+             "  15.11 down: the service is not running on server01\n"
              "  15.21 step: stop service on server01: ok: service is stopped\n"
-             "  15.21 step: look on server01\n"
-             "  15.26 step: look on server01: it does not serve: service is stopped; address is "
-             "stopped\n"
+             "  15.21 step: status on server01\n"
+             "  15.26 step: status on server01: ok: service is stopped; address is stopped\n"
              "  15.26 grant: epoch 2 to server02\n"
-             "  15.26 down: the service is not running on server01\n"
-             "  15.26 transition: server01 Degraded → Degraded: stopped and confirmed out\n"
+             "  15.26 transition: server01 Degraded → Degraded: confirmed stopped\n"
+             "  15.26 transition: server01 Degraded → Standby: all probes ok\n"
              "  15.26 step: start service on server02\n"
              "  15.36 step: start service on server02: ok: service is running\n"
              "  15.36 step: start address on server02\n"
              "  15.46 step: start address on server02: ok: address is running\n"
-             "  15.46 step: look on server02\n"
-             "  15.51 step: look on server02: it serves: service is running; address is running\n"
-             "  15.51 transition: server02 FailingOver → Active: failover done in 508 ms\n"
-             "  15.51 completed: failover to server02 done in 508 ms, epoch 2\n"
-             "  15.51 transition: server01 Degraded → Standby: all probes ok\n"
-             "  15.51 up: clients are served by server02, after an outage of 5.4 s\n"
+             "  15.46 transition: server02 FailingOver → Active: failover done in 454 ms\n"
+             "  15.46 completed: failover to server02 done in 454 ms, epoch 2\n"
+             "  15.46 up: clients are served by server02, after an outage of 5.4 s\n"
              "  17.00 probe: smtp unknown → ok: answered\n");
     tear_down();
 }
@@ -334,11 +331,10 @@ TEST(before_a_stop_the_tripwire_is_let_go)
     event.u.operator.node = 1;
     event.u.operator.by = "root";
     ck_assert_int_eq(controller_take(controller, &event, NULL), BATON_OK);
-    while (controller_group(controller)->plan[0].kind != GROUP_PLAN_NONE) {
-        const struct group_plan *plan = &controller_group(controller)->plan[0];
+    while (group_is_busy(controller_group(controller))) {
+        const struct group_step_state *step = &controller_group(controller)->operation.step;
 
-        if (plan->step < plan->n_steps && plan->steps[plan->step].kind == GROUP_STEP_STOP &&
-            plan->steps[plan->step].status == GROUP_STEP_RUNNING) {
+        if (step->kind == GROUP_STEP_STOP && step->status == GROUP_STEP_RUNNING) {
             ck_assert_int_eq(wires(), 0);
         }
         sim_run(sim, sim->now_ms + 10);
@@ -374,7 +370,7 @@ TEST(a_cut_off_primary_is_never_assumed_dead)
     sim->on_trace = listen;
     inject(SIM_CUT, SIM_CONTROLLER, SIM_NODE); /* it serves on, unseen */
     sim_run(sim, 120000);
-    ck_has("server01 is not confirmed out");
+    ck_has("server01 is not confirmed stopped");
     ck_assert_int_eq(controller_group(controller)->holder, 0);
     ck_assert_int_eq(controller_group(controller)->hold, GROUP_HOLD_UNCONFIRMED);
     ck_assert_str_eq(heard.hold, "unconfirmed");
@@ -396,7 +392,7 @@ TEST(a_remedy_is_tried_before_the_holder_is_given_up)
     sim_run(sim, 10000);
     service_dies(0);
     sim_run(sim, 20000);
-    ck_has("remedy begins on server01: smtp failed, ssh works");
+    ck_has("service on server01 begins: smtp failed, ssh works");
     ck_assert_int_eq(controller_group(controller)->holder, 0);
     ck_assert_int_eq(controller_group(controller)->node[0].state, FSM_ACTIVE);
     ck_assert(sim_thing(&sim->node[0], "service")->up);
@@ -435,22 +431,19 @@ TEST(a_controller_that_ends_in_mid_write_loses_no_record)
     tear_down();
 }
 
-TEST(while_nobody_serves_the_disk_is_waited_for_once)
+TEST(only_a_start_waits_for_the_disk)
 {
     normal();
     sim->exec_ms = 1;
     sim->record_ms = 500;
     service_dies(0);
     sim_run(sim, 25000);
-    ck_has("  16.01 step: stop service on server01: ok: service is stopped\n"
-           "  16.01 step: look on server01\n"
-           "  16.01 step: look on server01: it does not serve: service is stopped; address is "
-           "stopped\n"
-           "  16.01 grant: epoch 2 to server02\n"
-           "  16.51 transition: server01 Degraded → Degraded: stopped and confirmed out\n"
-           "  16.51 step: start service on server02\n"
-           "  16.51 step: start service on server02: ok: service is running\n"
-           "  17.01 step: start address on server02\n");
+    ck_has("  15.01 grant: epoch 2 to server02\n"
+           "  15.01 transition: server01 Degraded → Degraded: confirmed stopped\n"
+           "  15.01 transition: server01 Degraded → Standby: all probes ok\n"
+           "  16.01 step: start service on server02\n"
+           "  16.01 step: start service on server02: ok: service is running\n"
+           "  16.51 step: start address on server02\n");
     tear_down();
 }
 
@@ -478,8 +471,10 @@ static void goes_wild(const char *how, const char *what)
     good = load(mail_lua, &error);
     ck_assert_msg(good != NULL, "%s", error.text);
     ck_assert_int_eq(controller_reload(controller, good, &error), BATON_OK);
+    ck_has("restore done"); /* A broken policy does not leave the service down. */
+    service_dies(0);
     sim_run(sim, 60000);
-    ck_assert_int_eq(controller_group(controller)->holder, 1);
+    ck_assert_msg(controller_group(controller)->holder == 1, "%s", sim->trace);
     tear_down();
 }
 

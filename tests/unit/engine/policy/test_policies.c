@@ -286,7 +286,7 @@ TEST(postfix_holds_when_a_dead_primary_can_not_be_seen_out)
     start_hot();
     inject(SIM_CRASH, 0);
     sim_run(sim, 300000);
-    ck_has("server01 is not confirmed out");
+    ck_has("server01 is not confirmed stopped");
     ck_has_not("restart in place");
     ck_holder(0);
     tear_down();

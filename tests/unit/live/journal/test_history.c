@@ -71,7 +71,7 @@ FIXTURE(.set_up = setup, .tear_down = teardown)
 
 TEST(internal_notes_are_not_shown)
 {
-    note("may-serve", 0, "it may serve");
+    note("told", 0, "it has a fencing token");
     note("reload", 0, "reload by root"); /* 10 */
     asks(&(struct journal_query){.node = "server01"}, "1 3 10");
 }

@@ -337,14 +337,14 @@ TEST(an_interrupted_handover_is_remembered_with_its_grant)
         m.open.kind == GROUP_PLAN_NONE, "a plan that ended, or a remedy, is no open handover");
     tell_plan(GROUP_REC_PLAN_BEGIN, 3, GROUP_PLAN_FAILOVER, 1, 1);
     ck_assert_int_eq(recall(&m, NULL), BATON_OK);
-    ck_assert(m.open.kind != GROUP_PLAN_NONE && !m.open.granted);
+    ck_assert(m.open.kind != GROUP_PLAN_NONE && m.holder == GROUP_NOBODY);
     ck_assert_int_eq(m.open.id, 3);
     ck_assert_int_eq(m.open.kind, GROUP_PLAN_FAILOVER);
     ck_assert_int_eq(m.open.target, 1);
     tell_plan(GROUP_REC_GRANT, 3, GROUP_PLAN_FAILOVER, 2, 1);
     bench_reopen(&bench);
     ck_assert_int_eq(recall(&m, NULL), BATON_OK);
-    ck_assert(m.open.kind != GROUP_PLAN_NONE && m.open.granted);
+    ck_assert(m.open.kind != GROUP_PLAN_NONE && m.epoch == 2);
     ck_assert_int_eq(m.holder, 1);
     tell_plan(GROUP_REC_PLAN_END, 3, GROUP_PLAN_FAILOVER, 2, 1);
     ck_assert_int_eq(recall(&m, NULL), BATON_OK);
@@ -421,7 +421,7 @@ static struct group_record any_record(uint64_t *random, int64_t *plan_id)
         GROUP_REC_PLAN_BEGIN, GROUP_REC_PLAN_END, GROUP_REC_PLAN_END, GROUP_REC_GRANT,
         GROUP_REC_RELEASE,    GROUP_REC_PAUSE,    GROUP_REC_RESUME,   GROUP_REC_NOTE,
         GROUP_REC_TRANSITION, GROUP_REC_HOLD,     GROUP_REC_STEP_END, GROUP_REC_STEP_BEGIN,
-        GROUP_REC_DRILL,
+        GROUP_REC_DRILL,      GROUP_REC_BELIEF,
     };
     struct group_record r;
 
@@ -432,6 +432,7 @@ static struct group_record any_record(uint64_t *random, int64_t *plan_id)
     r.plan_kind = GROUP_PLAN_FAILOVER + (int)(*random >> 50) % 7;
     if (r.kind == GROUP_REC_PLAN_BEGIN) {
         r.plan_id = ++*plan_id;
+        r.value[0] = (*random >> 47) % 3 == 0;
         snprintf(
             r.text, sizeof r.text, "%s",
             (*random >> 47) % 3 == 0 ? "failover by root: a test" : "unfit for 6 s");
@@ -456,6 +457,10 @@ static struct group_record any_record(uint64_t *random, int64_t *plan_id)
         snprintf(r.name, sizeof r.name, "%s", notes[(*random >> 46) % 11]);
         snprintf(r.text, sizeof r.text, "%d failed,", (int)(*random >> 60));
         r.node = (*random >> 52) % 3 == 0 ? GROUP_NOBODY : r.node;
+    }
+    if (r.kind == GROUP_REC_BELIEF) {
+        r.value[0] = (int64_t)(*random >> 46) % (GROUP_CLEAR + 1);
+        r.value[1] = (int64_t)(*random >> 32);
     }
     if (r.kind == GROUP_REC_DRILL) {
         snprintf(
@@ -491,7 +496,7 @@ TEST_EACH(the_fold_of_the_same_records_remembers_the_same, 4)
         ck_assert(
             folded.open.kind == recalled.open.kind && folded.open.id == recalled.open.id &&
             folded.open.target == recalled.open.target &&
-            folded.open.granted == recalled.open.granted);
+            folded.open.by_operator == recalled.open.by_operator);
         memcpy(&recalled.open, &folded.open, sizeof folded.open); /* its padding may differ */
         ck_assert_msg(
             memcmp(&folded, &recalled, sizeof folded) == 0,

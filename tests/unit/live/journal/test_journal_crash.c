@@ -151,7 +151,7 @@ static void check_memory(int64_t records)
         if (strcmp(kind, "plan-end") != 0) {
             ck_assert(m.open.kind != GROUP_PLAN_NONE);
             ck_assert_int_eq(m.open.id, plan);
-            ck_assert_int_eq(m.open.granted, granted);
+            ck_assert_int_eq(m.epoch == plan, granted);
         }
     }
     json_decref(rows);

@@ -248,7 +248,7 @@ TEST(it_follows_what_moves_the_service)
     wait_until_status_says(SHADOW_SOCKET, "* server02  Active");
     ck_assert(!is_there("up-server01") && is_there("up-server02"));
     baton(SHADOW_SOCKET, "history mail");
-    says("something else moved it");
+    says("something else has moved the service");
     ck_assert_ptr_eq(strstr(out, "unexpected-instance"), NULL);
 }
 

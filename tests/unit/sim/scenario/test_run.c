@@ -121,8 +121,8 @@ TEST(the_primary_dies_and_the_standby_takes_over)
         "64.500 step: is it off: hook fence on server01 begins\n"
         "64.500 hook: controller: hooks fence-status server01\n"
         "64.550 step: is it off: hook fence on server01: ok: done\n"
+        "64.550 state: server01 Degraded → Degraded: confirmed stopped\n"
         "64.552 grant: server02 is granted the baton, epoch 2\n"
-        "64.552 state: server01 Degraded → Degraded: stopped and confirmed out\n"
         "64.552 step: start postfix on server02 begins\n"
         "64.552 command: server02: postfix start -> service:postfix.start\n"
         "64.652 step: start postfix on server02: ok: postfix is running\n"
@@ -130,10 +130,8 @@ TEST(the_primary_dies_and_the_standby_takes_over)
         "64.654 command: server02: ip add -> address.add\n"
         "64.704 outage: the client is served again, after 4.704 s\n"
         "64.754 step: start address on server02: ok: address is running\n"
-        "64.754 step: look on server02 begins\n"
-        "64.804 step: look on server02: it serves: postfix is running; address is running\n"
-        "64.804 state: server02 FailingOver → Active\n"
-        "64.804 notice: failover to server02 done in 304 ms, epoch 2\n"
+        "64.754 state: server02 FailingOver → Active\n"
+        "64.754 notice: failover to server02 done in 254 ms, epoch 2\n"
         "66.000 probe: server01 announced unknown → ok: fine\n"
         "66.005 probe: server02 smtp unknown → ok: answered\n"
         "67.500 probe: server01 ssh unknown → fail: no answer within 500 ms\n");
@@ -146,7 +144,7 @@ TEST(a_step_that_is_waited_for_kills_the_daemon_and_it_goes_on_after)
               "at(step('start address', { on = 'server02' }), kill_daemon { restart = 5 }),\n"
               "expect.active('server02', { by = 90 }),\n"
               "expect.moves { exactly = 1 },\n"
-              "expect.said 'interrupted by a restart after the grant: it goes on',");
+              "expect.said 'batond was restarted during this move',");
     ck_assert_ptr_nonnull(strstr(story(60, 90), " step: start address on server02 begins\n"));
     ck_assert_ptr_nonnull(
         strstr(story(60, 90), " daemon: the daemon is killed, and starts again after 5 s\n"));
@@ -160,8 +158,8 @@ TEST(a_step_is_called_by_its_kind_or_its_action_too)
               "ends(40)");
     ck_assert_ptr_nonnull(strstr(
         story(20, 40),
-        "start postfix on server02 begins\n20.308 command: server02: postfix start -> "
-        "service:postfix.start\n20.308 operator: operator: pause (kind)\n"));
+        "start postfix on server02 begins\n20.306 command: server02: postfix start -> "
+        "service:postfix.start\n20.306 operator: operator: pause (kind)\n"));
     ck_assert_ptr_nonnull(
         strstr(story(20, 40), "start address on server02: ok: address is running\n"));
     ck_assert_ptr_nonnull(strstr(story(20, 40), " operator: operator: pause (action)"));
@@ -173,12 +171,13 @@ TEST(what_the_journal_did_not_get_never_was)
     must_hold("set { unconfirmed = 'fence' },\n"
               "at(60, crash 'server01'),\n"
               "at(step 'grant', kill_daemon { restart = 5, records = 'lost' }),\n"
-              "expect.said 'interrupted by a restart: what is seen now decides',\n"
+              "expect.said { 'the daemon starts', 'granted the baton, epoch 2' },\n"
               "ends(100)");
     must_hold("set { unconfirmed = 'fence' },\n"
               "at(60, crash 'server01'),\n"
               "at(step 'grant', kill_daemon { restart = 5, records = 'kept' }),\n"
-              "expect.said 'server02 is the holder with epoch 2', expect.serves 'server02',\n"
+              "expect.said { 'granted the baton, epoch 2', 'the daemon starts' },\n"
+              "expect.not_said 'epoch 3', expect.serves 'server02',\n"
               "ends(100)");
 }
 
@@ -361,15 +360,15 @@ static const struct {
      "a.lua:4: expected no outage longer than 12 s: the client was never served"},
     {"expect.moves { exactly = 1 },", "a.lua:2: expected exactly 1 move: there was none"},
     {"at(20, failover()),\nexpect.moves { at_most = 0 },\nends(40)",
-     "a.lua:3: expected at most 0 moves: there was 1, the last at 20.308 s"},
+     "a.lua:3: expected at most 0 moves: there was 1, the last at 20.306 s"},
     {"at(20, failover()),\nexpect.never 'a move',",
-     "a.lua:3: expected no move: there was one at 20.308 s"},
+     "a.lua:3: expected no move: there was one at 20.306 s"},
     {"at(20, failover()),\nexpect.never 'a failback',",
      "a.lua:3: expected no failback: there was one at 20 s"},
     {"at(20, failover()),\nexpect.never 'a command',",
      "a.lua:3: expected no command that changes anything: there was one at 20.054 s"},
     {"at(20, crash 'server01'),\nexpect.never 'a hold',",
-     "a.lua:3: expected no hold: there was one at 25 s"},
+     "a.lua:3: expected no hold: there was one at 24.96 s"},
     {"at(20, crash 'server01'),\nexpect.never 'nobody serves',",
      "a.lua:3: expected no moment at which nobody serves: there was one at 20 s"},
     {"at(20, bring_up('server02', 'address'), bring_up('server02', 'service:postfix')),\n"
@@ -460,7 +459,8 @@ TEST(why_nothing_moves_is_told_once)
     must_hold("at(60, cut('controller', 'server02')), at(70, crash 'server01'), ends(300)");
     ck_assert_str_eq(
         story(80, 300),
-        "80.000 notice: nothing moves: server02 → FailingOver: server01 unfit for 7 s: smtp failed "
+        "80.000 notice: nothing moves: server02 → FailingOver: server01 unfit for 7.5 s: smtp "
+        "failed "
         "3/3: no answer within 500 ms; not allowed now: server02 is not fit: ssh failed 3/3: no "
         "answer within 500 ms\n");
 }

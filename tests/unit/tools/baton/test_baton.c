@@ -334,7 +334,7 @@ TEST(a_move_as_json_is_one_line_an_event)
         json_decref(json);
         lines++;
     }
-    ck_assert_int_eq(lines, 20);
+    ck_assert_int_eq(lines, 18);
 }
 
 TEST(refusals_and_unknown_names_end_with_1)
@@ -578,7 +578,7 @@ TEST(the_decisions_are_printed_without_a_daemon)
     cli_says("a table, not a graph");
     cli_run("fsm --decisions --json");
     json = as_json();
-    ck_assert_uint_eq(json_array_size(json_object_get(json, "facts")), 15);
+    ck_assert_uint_eq(json_array_size(json_object_get(json, "facts")), 21);
     ck_assert_uint_gt(json_array_size(json_object_get(json, "rows")), 20);
     json_decref(json);
 }
@@ -626,7 +626,7 @@ TEST(a_policy_is_checked_with_its_settings)
             "/policies/smartermail-linux.lua --set unit=db.service --set "
             "smtp_port=2525");
     cli_ends(0);
-    cli_says("start db.service");
+    cli_says("2. unit db.service");
     cli_run("policy check " SOURCE_DIR "/policies/smartermail-linux.lua --set unit");
     cli_ends(2);
     cli_says("--set takes NAME=VALUE");
