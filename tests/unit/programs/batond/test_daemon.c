@@ -811,7 +811,7 @@ TEST(a_second_daemon_on_the_same_state_is_refused)
 /* ---- A Baton on every node ---- */
 
 /* There is no store at that address: what a daemon makes of that is none of these tests. */
-static void put_peers(const char *ttl)
+static void put_peers(const char *inside)
 {
     static const char group[] = "<group name=\"%s\"><policy file=\"policy.lua\">"
                                 "<set name=\"up\" value=\"%s/up-%s-\"/></policy>"
@@ -827,8 +827,8 @@ static void put_peers(const char *ttl)
         "<baton><state directory=\"state\"/><control socket=\"%s/control.sock\"/>"
         "<log to=\"stderr\" level=\"info\"/><lua directory=\"%s/lua\"/>\n"
         "<peers><etcd><endpoint url=\"http://127.0.0.1:1\"/></etcd>"
-        "<lease ttl=\"%s\"/></peers>\n",
-        folder, SOURCE_DIR, ttl);
+        "%s</peers>\n",
+        folder, SOURCE_DIR, inside);
     used += (size_t)snprintf(
         text + used, sizeof text - used, group, "mail", folder, "mail", "server01");
     used +=
@@ -839,7 +839,7 @@ static void put_peers(const char *ttl)
 
 TEST(which_node_it_is_can_be_said_and_is_checked)
 {
-    put_peers("10s");
+    put_peers("<lease ttl='10s'/>");
     check_config();
     ck_assert_int_eq(code, 1);
     says("baton.xml:2: <peers>: which node is this one?");
@@ -855,7 +855,7 @@ TEST(which_node_it_is_can_be_said_and_is_checked)
 
 TEST(a_lease_that_is_too_short_does_not_start)
 {
-    put_peers("7s");
+    put_peers("<lease ttl='7s'/>");
     run((char *[]){(char *)"batond", (char *)"--config", config, (char *)"--node",
                    (char *)"server01", NULL});
     ck_assert_int_eq(code, 1);
@@ -885,11 +885,26 @@ TEST(the_check_finds_what_the_guardian_will_miss)
 
 TEST(there_is_no_shadow_among_peers)
 {
-    put_peers("10s");
+    put_peers("<lease ttl='10s'/>");
     run((char *[]){(char *)"batond", (char *)"--config", config, (char *)"--shadow",
                    (char *)"--node", (char *)"server01", NULL});
     ck_assert_int_eq(code, 1);
     says("baton.xml:2: with <peers> there is no shadow");
+}
+
+TEST(a_disabled_guardian_is_logged)
+{
+    char *const argv[] = {(char *)"batond", (char *)"--config", config,
+                          (char *)"--node", (char *)"server01", NULL};
+    int from;
+    pid_t pid;
+
+    put_peers("<guardian enabled='no'/>");
+    pid = start(&from, argv);
+    wait_for_state("READY=1");
+    kill(pid, SIGTERM);
+    finish(pid, from);
+    says("there is no guardian");
 }
 
 TEST(a_reload_takes_no_other_lease)
@@ -899,14 +914,14 @@ TEST(a_reload_takes_no_other_lease)
     int from;
     pid_t pid;
 
-    put_peers("10s");
+    put_peers("<lease ttl='10s'/>");
     pid = start(&from, argv);
     wait_for_state("READY=1");
-    put_peers("20s");
+    put_peers("<lease ttl='20s'/>");
     kill(pid, SIGHUP);
     wait_for_state("RELOADING=1");
     wait_for_state("READY=1");
-    put_peers("10s");
+    put_peers("<lease ttl='10s'/>");
     kill(pid, SIGHUP);
     wait_for_state("RELOADING=1");
     wait_for_state("READY=1");
@@ -914,7 +929,6 @@ TEST(a_reload_takes_no_other_lease)
     finish(pid, from);
     ck_assert_msg(code == 0, "%s", out);
     says("this is server01, one of several Batons");
-    says("there is no guardian");
     says("not watched: server01 is not one of its nodes");
     says("not reloaded, nothing has changed");
     says("baton.xml:2: <peers> has changed");
