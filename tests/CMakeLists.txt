@@ -183,7 +183,8 @@ foreach(name failover/reboot-active failover/slow-login storage/nfs-cut-with-fen
         storage/nfs-late-write storage/nfs-server-boots-last storage/nfs-server-outage storage/nfs-stale-lock)
   script(live/${name}.sh LONG ALONE BUILDS programs)
 endforeach()
-foreach(name commands-change-at-a-restart crash-loop idle-client interface-is-renamed
+foreach(name commands-change-at-a-restart commands-change-at-a-reload
+        crash-loop idle-client interface-is-renamed
         peer-stops-slower-than-its-lease peers-without-a-guardian postfix-master-dies pid-file-is-lost process-survives-its-unit
         restarted-outside-its-unit service-binds-the-address slow-start start-hangs
         start-waits-in-the-queue target-stops-before-its-members)

@@ -75,10 +75,13 @@ static void format_item(struct sim *sim, struct event *event, char *item, char *
 {
     const struct sim_node *at = &sim->node[event->node];
     int version = edit_model_cut_version(item);
-    const struct sim_thing *thing;
+    const struct sim_thing *thing, *seen = NULL;
 
     if (strncmp(item, "port:", 5) == 0) {
-        format_port(sim, event->node, (int)strtol(item + 5, NULL, 10), text, size);
+        int port = (int)strtol(item + 5, NULL, 10);
+
+        format_port(sim, event->node, port, text, size);
+        seen = ports_listener(sim, event->node, port);
     } else if (strcmp(item, "node") == 0) {
         snprintf(
             text, size, "%s: boot-%d", at->stopped_at_shutdown ? "stopped" : "running", at->boots);
@@ -88,7 +91,10 @@ static void format_item(struct sim *sim, struct event *event, char *item, char *
         snprintf(text, size, "stopped: inactive");
     } else {
         format_thing(sim, thing, text, size);
-        event->more->reported |= thing->hand == SIM_HAND_UNSEEN ? 1u << (thing - at->thing) : 0;
+        seen = thing->outside ? NULL : thing; /* only a port shows that */
+    }
+    if (seen != NULL && seen->hand == SIM_HAND_UNSEEN) {
+        event->more->reported |= 1u << (seen - at->thing);
     }
 }
 
