@@ -361,12 +361,6 @@ local function complete_remediation(list, set, own)
         or {}, { remediation.start_added() })
 end
 
--- Other remediation may be that of a requirement, which must run while the requirement fails.
-local function restarts_resources(item)
-    return type(item) == "table" and type(item.when) == "function"
-        and (item.run == "restart" or type(item.run) == "table" and item.run.effect == "service.restart")
-end
-
 -- The whole ---------------------------------------------------------------------------------------------------
 
 local function complete_probes(list, spec, set, wanted)
@@ -435,7 +429,7 @@ function defaults.complete(spec, host)
     for i, item in ipairs(items) do
         items[i] = type(item) == "function" and item(list) or item
         item = items[i]
-        if restarts_resources(item) then
+        if wanted and type(item) == "table" and type(item.when) == "function" and not item.requirement then
             item.when = requirements.suspend_repair(list, item.when)
         end
     end

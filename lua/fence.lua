@@ -203,6 +203,7 @@ function fence.give_share_back(spec, probe_name, service)
         on = "any",
         attempts = 2,
         within = 60,
+        requirement = true,
         when = function(node)
             return remote.is_windows(node) and node.serving == false and node[probe_name].failed,
                 "it is stopped, and cut off the share"

@@ -92,7 +92,7 @@ end
 function requirements.suspend_repair(list, when)
     return function(node, ...)
         local wanted, why, again = when(node, ...)
-        if not wanted then
+        if not wanted or not node.holds then
             return wanted, why, again
         end
         for _, name in ipairs(list.required) do
@@ -100,7 +100,7 @@ function requirements.suspend_repair(list, when)
                 return false, ("the requirement %s fails on %s"):format(name, node.name)
             end
         end
-        local broken, outage, seconds = list:find_broken(node, false), requirements.find_outage(list)
+        local broken, outage, seconds = list:find_broken(node), requirements.find_outage(list)
         if outage and not (broken and list.seen[node][broken].state == "stopped") then
             return false, outage, seconds
         end

@@ -244,22 +244,35 @@ static bool ask_servers(struct wizard *wizard)
 
 /* ---- The service ------------------------------------------------------------------------- */
 
+/* In <resources>, or in a setting of its policy. */
+static bool names_unit(const struct config_group *group, const char *unit)
+{
+    for (int i = 0; i < group->n_resources; i++) {
+        const char *name = site_attribute(&group->resource[i], "name");
+
+        if (name != NULL && strcmp(name, unit) == 0) {
+            return true;
+        }
+    }
+    for (int i = 0; i < group->n_params; i++) {
+        if (strcmp(group->param[i].value, unit) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Two groups would start one unit on two servers. */
 static bool is_unguarded(struct wizard *wizard, const struct new_server *server)
 {
-    int i, j, k;
-
-    for (i = 0; wizard->existing != NULL && i < wizard->existing->n_groups; i++) {
+    for (int i = 0; wizard->existing != NULL && i < wizard->existing->n_groups; i++) {
         const struct config_group *group = &wizard->existing->group[i];
 
-        for (j = 0; j < group->n_params; j++) {
-            for (k = 0; k < group->n_nodes; k++) {
-                if (strcmp(group->param[j].value, wizard->unit) == 0 &&
-                    new_has_ip(server, group->node[k].address)) {
-                    return new_fail(
-                        wizard, BATON_REFUSED, "the group %s guards %s on %s already; see %s",
-                        group->name, wizard->unit, server->name, wizard->file);
-                }
+        for (int j = 0; j < group->n_nodes; j++) {
+            if (names_unit(group, wizard->unit) && new_has_ip(server, group->node[j].address)) {
+                return new_fail(
+                    wizard, BATON_REFUSED, "the group %s guards %s on %s already; see %s",
+                    group->name, wizard->unit, server->name, wizard->file);
             }
         }
     }

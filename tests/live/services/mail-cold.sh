@@ -1,0 +1,16 @@
+#!/bin/bash
+# The Postfix policy in cold standby, with Postfix and Dovecot started by their own commands instead of their units.
+# shellcheck source=tests/lab/lab
+. "$(dirname "$0")/../../lab/lab"
+lab_enter systemd "$@"
+lab_up mail
+for server in server01 server02; do
+    lab_on $server env SYSTEMCTL_SKIP_SYSV=1 systemctl --quiet disable --now postfix dovecot &&
+        wait_for 30 not lab_on $server pgrep -x 'master|dovecot' || lab_broken "the units do not stop"
+done
+lab_configure standby=cold postfix_config=/etc/postfix dovecot_config=/etc/dovecot/dovecot.conf failback=false
+require "batond starts" lab_start_batond
+require "server01 serves" wait_for 60 lab_all_well server01
+check "the service moves" lab_baton failover --wait
+check "server02 serves" wait_for 30 lab_all_well server02
+check "nothing is left on server01" not lab_on server01 pgrep -x 'master|smtpd|dovecot'
