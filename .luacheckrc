@@ -25,6 +25,7 @@ files["policies/*.lua"] = closed(seen_by_policies)
 files["tests/live/**/*.lua"] = closed(seen_by_policies)
 files["tests/unit/**/*.lua"] = closed(seen_by_policies)
 files["tests/policy/bad/*.lua"] = closed(seen_by_policies)
+files["tests/policy/one-resource.lua"] = closed(seen_by_policies)
 files["tests/policy/edited.lua"] = closed(seen_by_policies)
 for _, name in ipairs { "address", "control", "scale" } do
     files["tests/bench/" .. name .. ".lua"] = closed(seen_by_policies)

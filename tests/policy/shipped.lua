@@ -58,7 +58,7 @@ test("postfix: hot standby by default, with figures for production", function()
     equal({ policy.probes.smtp.every, policy.probes.smtp.fall, policy.probes.smtp.port, policy.probes.smtp.on },
         { 2, 3, 25, "all" })
     equal(policy.probes.ssh.kind, "ssh")
-    equal({ policy.unconfirmed, #policy.remediation, #policy.transitions }, { "hold", 5, 2 })
+    equal({ policy.unconfirmed, #policy.remediation, #policy.transitions }, { "hold", 6, 2 })
     equal({ policy.fence[1].name, policy.probes.clients.kind, policy.probes.clients.via },
         { "hook fence", "smtp", "floating" })
 end)
@@ -67,7 +67,7 @@ test("postfix: tunable down to fractions of a second", function()
     local _, policy = postfix { every = 0.2, fall = 2, rise = 1, timeout = 0.5, restarts = 0, unconfirmed = "fence",
         smtp_port = 2525, failback = false }
     equal({ policy.probes.smtp.every, policy.probes.smtp.fall, policy.probes.smtp.port }, { 0.2, 2, 2525 })
-    equal({ #policy.remediation, #policy.transitions, policy.unconfirmed }, { 4, 1, "fence" })
+    equal({ #policy.remediation, #policy.transitions, policy.unconfirmed }, { 5, 1, "fence" })
     equal(policy.remediation[3].on, "any")
 end)
 

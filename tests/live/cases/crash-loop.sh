@@ -5,10 +5,10 @@
 . "$(dirname "$0")/common"
 lab_enter systemd "$@"
 lab_up records
-# The client needs an address, so the unit brings its own.
+# The client needs an address, so the unit brings its own, and announces it.
 address="$LAB_FLOATING/24 dev $LAB_INTERFACE"
 lab_each extend_unit Restart=on-failure RestartSec=5 "ExecStartPost=-ip address add $address" \
-    "ExecStopPost=-ip address del $address"
+    "ExecStartPost=-arping -q -U -c 1 -I $LAB_INTERFACE $LAB_FLOATING" "ExecStopPost=-ip address del $address"
 lab_serve_on() { service_start "$1"; }
 LAB_INTERFACE='' lab_guard "${LAB_QUICK[@]}"
 
