@@ -317,7 +317,7 @@ TEST(a_move_that_fails_ends_with_1_and_the_reason)
     cli_says("failed  6. start postfix on server02, attempt 3 of 3, 150 ms: ");
     cli_says_not("50 ms: start postfix on");
     cli_says_not("50 ms: fail");
-    cli_says("refused: move to server02 failed and is undone");
+    cli_says("refused: move to server02 failed: start postfix");
 }
 
 TEST(a_move_as_json_is_one_line_an_event)
