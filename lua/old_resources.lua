@@ -347,6 +347,8 @@ end
 
 --- Stop or kill a slot, and today's resource too if a person has started it. Waits.
 ---@param stop function  resource.stop or resource.kill
+---@param i integer
+---@param timeout? number
 function Old:stop(stop, i, timeout)
     local slot, is_waiting, done, why = self.slots[i], self:is_waiting(i), true, nil
     self.commands, self.runs_today[i] = self.commands + 1, false

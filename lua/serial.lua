@@ -88,6 +88,8 @@ function serial.decode(text)
 end
 
 --- Would the two values be equal after encoding and decoding?
+---@param a any
+---@param b any
 ---@param ignored table<string, true>  keys whose values do not count, at any depth
 ---@return boolean
 function serial.equal(a, b, ignored)

@@ -72,12 +72,12 @@ export const state_words = { FailingOver: "Failing over", FailingBack: "Failing 
 export const node_word = node => (node.maintenance && node.state === "Degraded" ? "In maintenance" : state_words[node.state] ?? node.state);
 
 const step_words = {
-    ask: "Ask the hooks", look: "See that it has stopped", grant: "Give the baton to", fence: "Fence", verify: "Verify",
+    ask: "Ask the hooks", status: "Check the status", grant: "Give the baton to", fence: "Fence", sync: "Sync the share",
     release: "Give the baton back", prepare: "Prepare",
 };
 
 export function step_line({ what, action, name, node }) {
-    const words = action || name || "", plain = words.replace(/^(stop|start|undo|verify|fence|remedy)(: | )/, "");
+    const words = action || name || "", plain = words.replace(/^(stop|start|kill|fence|remedy)(: | )/, "");
     const verb = step_words[what ?? words] ?? what ?? "";
     if (what === "grant" || words === "grant") return `${verb} ${node}`;
     return `${capital(verb)}${plain && plain !== what && plain !== words ? " " + plain

@@ -41,8 +41,8 @@ static size_t used;
     "'age_ms':1500,"                                                                               \
     "'node':'server02','detail':'" detail "'}"
 #define STEP(status, more)                                                                         \
-    "{'what':'start','action':'start postfix','node':'server02','status':'" status                 \
-    "','attempts':3" more "}"
+    "{'what':'start','action':'postfix','node':'server02','status':'" status "','attempts':3" more \
+    "}"
 #define DOWN "'serves':'no','down_for_ms':10400,"
 #define DEAD(more)                                                                                 \
     "{'name':'server01','state':'Degraded','owns_group':true,'healthy':'no','status':'unknown'"    \
