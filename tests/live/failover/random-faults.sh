@@ -17,8 +17,9 @@ fi
 lab_enter systemd "$@"
 count=${3:-20} seed=${4:-$RANDOM} patience=120
 faults=(move kill_service stop_unit kill_during_move lose_address power_cut reboot cut_controller isolate kill_batond)
+# A guest can't start five processes of PostgreSQL a second.
 # shellcheck disable=SC2034  # for the lab
-[ "$LAB_LEVEL" != kernel ] || faults+=(cut_share cut_share) patience=400 KERNEL_NFS_LEASE_S=15
+[ "$LAB_LEVEL" != kernel ] || faults+=(cut_share cut_share) patience=400 KERNEL_NFS_LEASE_S=15 LAB_CLIENT_EVERY_MS=900
 echo "to repeat: LAB_LEVEL=$LAB_LEVEL $0 $1 $2 $count $seed"
 
 # persist SERVER SECONDS: lets a fault last that long. On the active node it lasts four times as long, so that about
