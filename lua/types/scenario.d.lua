@@ -137,7 +137,8 @@ function refuse_start(node, service) end
 ---@return ScenarioAction
 function delay_writes(node) end
 
---- The node stops its resources, and is off 10 s later. With `recover` before that, it reboots.
+--- The node stops its resources, and is off 1 s after Baton has seen that, or after 10 s.
+--- With `recover` before that, it reboots.
 ---@param node string
 ---@return ScenarioAction
 function shut_down(node) end

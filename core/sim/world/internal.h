@@ -370,6 +370,9 @@ bool lifecycle_stop(struct sim *sim, int node, struct sim_thing *thing, bool kil
 /* Writes the node's cache to the share. False: the share can't be reached, and the sync hangs. */
 bool lifecycle_sync(struct sim *sim, int node);
 void lifecycle_shut_down(struct sim *sim, int node);
+/* A status check has asked whether the node has run its stop list. If so, the node is off sooner.
+ */
+void lifecycle_fetch_proof(struct sim *sim, int node);
 /* Applies a fault of the life cycle; and lifts those that RECOVER_SERVICE or OBEY lifts. */
 void lifecycle_strike(
     struct sim *sim, int node, struct sim_thing *thing, const struct sim_fault *fault);

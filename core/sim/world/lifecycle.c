@@ -5,6 +5,7 @@
 #include <string.h>
 
 #define SHUTDOWN_WAIT_MS 10000 /* a node that shuts down waits so long after its stop list */
+#define FETCHED_WAIT_MS  1000  /* or so long after a status check has fetched the proof */
 #define REBOOT_MS        20000 /* a node that reboots is off for so long */
 
 bool sim_is_stopped(const struct sim_thing *thing)
@@ -47,7 +48,8 @@ bool lifecycle_start(struct sim *sim, int node, struct sim_thing *thing)
 {
     int64_t wait_ms = thing->queue_ms;
 
-    if (thing->orphaned || thing->outside || sim->node[node].shuts_down) {
+    if (thing->orphaned || thing->outside ||
+        (sim->node[node].shuts_down && !sim_is_address(thing->name))) {
         return false;
     }
     if (thing->up && sim_is_address(thing->name)) {
@@ -169,7 +171,6 @@ void lifecycle_repair(struct sim *sim, int node, struct sim_thing *thing, enum s
 static void continue_shutdown(struct sim *sim, int node)
 {
     struct sim_node *at = &sim->node[node];
-    bool stopped = true;
 
     for (int i = 0; i < at->n_things; i++) {
         struct sim_thing *thing = &at->thing[i];
@@ -179,11 +180,9 @@ static void continue_shutdown(struct sim *sim, int node)
             if (thing->job == SIM_JOB_STOPPING) {
                 return;
             }
-            lifecycle_stop(sim, node, thing, true);
-            stopped = stopped && (sim_is_stopped(thing) || thing->outside);
         }
     }
-    at->stopped_at_shutdown = stopped && lifecycle_sync(sim, node);
+    at->stopped_at_shutdown = lifecycle_sync(sim, node);
     at->off_ms = sim->now_ms + SHUTDOWN_WAIT_MS;
 }
 
@@ -195,6 +194,16 @@ void lifecycle_shut_down(struct sim *sim, int node)
         at->shuts_down = true;
         at->off_ms = GROUP_NEVER_MS;
         continue_shutdown(sim, node);
+    }
+}
+
+void lifecycle_fetch_proof(struct sim *sim, int node)
+{
+    struct sim_node *at = &sim->node[node];
+
+    if (at->stopped_at_shutdown && at->off_ms > sim->now_ms + FETCHED_WAIT_MS) {
+        at->off_ms = sim->now_ms + FETCHED_WAIT_MS;
+        lifecycle_update(sim);
     }
 }
 

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #define WORLD_OUT_MAX 64
+#define SSH_LOST_MS   7000 /* ssh_pool.c gives up a connection that is silent for so long */
 
 /* ---- The end of it ----------------------------------------------------------------------- */
 
@@ -233,6 +234,14 @@ void sim_response_no(struct sim *sim, struct event *event, enum event_end end)
     queue_put(sim, event, sim->now_ms);
 }
 
+/* Does the request wait on an ssh connection whose keepalives get no answer? */
+static bool loses_connection(const struct sim *sim, const struct event *event)
+{
+    return (event->kind == EVENT_EXEC || event->kind == EVENT_ADDRESS) && event->to >= SIM_NODE &&
+           event->to != event->from && sim->node[event->to - SIM_NODE].system != SIM_WINDOWS &&
+           !sim->node[event->to - SIM_NODE].disk_hangs;
+}
+
 void sim_response_at_deadline(struct sim *sim, struct event *event, enum event_end end)
 {
     if (event->u.done == NULL) {
@@ -240,10 +249,12 @@ void sim_response_at_deadline(struct sim *sim, struct event *event, enum event_e
         return;
     }
     event->end = (uint8_t)end;
-    if (end == END_SILENT) {
+    if (end == END_SILENT || end == END_LATE) {
         event->code = -1;
-    } else if (end == END_LATE) {
-        event->code = -1;
+    }
+    if (end == END_SILENT && loses_connection(sim, event) &&
+        event->deadline_ms > sim->now_ms + SSH_LOST_MS) {
+        event->deadline_ms = sim->now_ms + SSH_LOST_MS;
     }
     event->phase = PHASE_ANSWERS;
     queue_put(sim, event, event->deadline_ms > sim->now_ms ? event->deadline_ms : sim->now_ms);

@@ -35,10 +35,11 @@ static void format_thing(
         [SIM_JOB_STOPPING] = "stopping: deactivating",
     };
     int64_t loop_ms = sim->now_ms - thing->job_ms;
+    bool runs = loop_ms % LOOP_MS >= LOOP_MS * 2 / 3;
 
-    if (thing->job == SIM_JOB_LOOPING) {
-        bool runs = loop_ms % LOOP_MS >= LOOP_MS * 2 / 3;
-
+    if (thing->job == SIM_JOB_LOOPING && !runs && loop_ms / LOOP_MS >= 2) {
+        snprintf(text, size, "failed restarts=%lld: crash loop", (long long)(loop_ms / LOOP_MS));
+    } else if (thing->job == SIM_JOB_LOOPING) {
         snprintf(
             text, size, "%s restarts=%lld: %s", runs ? "running" : "starting",
             (long long)(loop_ms / LOOP_MS), runs ? "active" : "activating (auto-restart)");
@@ -85,6 +86,7 @@ static void format_item(struct sim *sim, struct event *event, char *item, char *
     } else if (strcmp(item, "node") == 0) {
         snprintf(
             text, size, "%s: boot-%d", at->stopped_at_shutdown ? "stopped" : "running", at->boots);
+        lifecycle_fetch_proof(sim, event->node);
     } else if ((thing = find_item(sim, event->node, item)) == NULL) {
         snprintf(text, size, "unknown: the simulated node has too many things");
     } else if (edit_model_hides(thing, version)) {

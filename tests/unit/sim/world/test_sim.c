@@ -1051,14 +1051,14 @@ TEST(what_is_cut_one_way_goes_the_other)
     inject(cut);
     ck_assert_str_eq(act("server02", "address.add"), "ssh: no answer from server02");
     ck_assert_int_eq(end.outcome, WORLD_UNKNOWN);
-    ck_assert_int_eq(end.at_ms, 10000);
+    ck_assert_int_eq(end.at_ms, 7000); /* ssh gives up the connection */
     ck_assert(!is_up(1, "address"));
     inject((struct sim_fault){.kind = SIM_MEND, .place = SIM_CONTROLLER, .other = NODE(1)});
     cut.place = NODE(1);
     cut.other = SIM_CONTROLLER;
     inject(cut);
     ck_assert_str_eq(act("server02", "address.add"), "ssh: no answer from server02");
-    ck_assert_int_eq(end.at_ms, 20000);
+    ck_assert_int_eq(end.at_ms, 14050);
     ck_assert(is_up(1, "address")); /* it was done, but who asked does not know */
 }
 

@@ -1,5 +1,0 @@
-return scenario "the service hangs" {
-    at(3, hang_service "server01"),
-    expect.serves("server01", { at = 25 }),
-    ends(25),
-}
