@@ -22,7 +22,7 @@ lab_start_batond
 require "Baton takes charge" wait_for 60 lab_all_well server01
 lab_baton preflight "${config[@]}" >/dev/null
 lab_kill_service server01
-check "a restart in place" wait_for 60 lab_log_has 'server01: remedy done'
+check "a restart in place" wait_for 60 lab_log_has 'restart in place done'
 extend_unit server02 'ExecStartPre=/bin/sh -c "echo no disk; ! mkdir /run/once"'
 require "all is well" wait_for 60 lab_all_well server01
 check "a move whose first start fails" lab_baton failover --wait
