@@ -3,25 +3,16 @@
  * is frozen: what runs goes on running, nothing is started, stopped or moved any more. */
 #include "internal.h"
 
-#include <stddef.h>
-
 struct verdict {
     int number;
     const char *text;
 };
 
-static bool is_taking(enum fsm_state state)
-{
-    return state == FSM_FAILING_OVER || state == FSM_FAILING_BACK;
-}
-
 /* 1: at most one node holds the baton; 4: at most one handover runs. */
 static struct verdict check_nodes(const struct group *g)
 {
 
-    int i;
-
-    for (i = 0; i < g->n_nodes; i++) {
+    for (int i = 0; i < g->n_nodes; i++) {
         if (!g->node[i].managed) {
             continue; /* what it says of itself may be late */
         }
@@ -31,7 +22,7 @@ static struct verdict check_nodes(const struct group *g)
         if (g->node[i].state == FSM_STANDBY && g->holder == i) {
             return (struct verdict){1, "a node is Standby with the baton"};
         }
-        if (is_taking(g->node[i].state) &&
+        if ((g->node[i].state == FSM_FAILING_OVER || g->node[i].state == FSM_FAILING_BACK) &&
             (g->intent.kind == GROUP_PLAN_NONE || g->intent.target != i)) {
             return (struct verdict){4, "a node takes over and no handover to it runs"};
         }
@@ -86,12 +77,11 @@ static struct verdict first_broken_invariant(
     const struct group *g, const struct group_effects *fx, int first)
 {
     struct verdict broken = check_nodes(g);
-    int i;
 
     if (broken.number == 0 && g->epoch < g->checked_epoch) {
         broken = (struct verdict){3, "the epoch went back"};
     }
-    for (i = first; i < fx->count && broken.number == 0; i++) {
+    for (int i = first; i < fx->count && broken.number == 0; i++) {
         if (fx->effect[i].kind == GROUP_DO_RUN) {
             broken = check_run(g, &fx->effect[i]);
         } else if (fx->effect[i].kind == GROUP_DO_RECORD) {
@@ -101,42 +91,24 @@ static struct verdict first_broken_invariant(
     return broken;
 }
 
-static void remember_epochs(struct group *g, const struct group_effects *fx, int first)
-{
-    int i;
-
-    for (i = first; i < fx->count; i++) {
-        if (fx->effect[i].kind == GROUP_DO_RECORD &&
-            fx->effect[i].u.record.kind == GROUP_REC_GRANT) {
-            g->checked_epoch = fx->effect[i].u.record.epoch;
-        }
-    }
-}
-
-/* Nothing of what a broken step wanted to do is done, but what it recorded is kept: it is
- * the evidence. */
-static void drop_runs(struct group_effects *fx, int first)
-{
-    int i, kept = first;
-
-    for (i = first; i < fx->count; i++) {
-        if (fx->effect[i].kind != GROUP_DO_RUN) {
-            if (kept != i) {
-                fx->effect[kept] = fx->effect[i];
-            }
-            kept++;
-        }
-    }
-    fx->count = kept;
-}
-
+/* If an invariant is broken, no step is run. The records are kept: they are the evidence. */
 void check_invariants(struct group *g, struct group_effects *fx, int first)
 {
     struct verdict broken = first_broken_invariant(g, fx, first);
+    int kept = first;
 
-    remember_epochs(g, fx, first);
+    for (int i = first; i < fx->count; i++) {
+        const struct group_effect *effect = &fx->effect[i];
+
+        if (effect->kind == GROUP_DO_RECORD && effect->u.record.kind == GROUP_REC_GRANT) {
+            g->checked_epoch = effect->u.record.epoch;
+        }
+        if (broken.number != 0 && effect->kind != GROUP_DO_RUN) {
+            fx->effect[kept++] = *effect;
+        }
+    }
     if (broken.number != 0) {
-        drop_runs(fx, first);
+        fx->count = kept;
         hold_begin(
             g, fx, GROUP_HOLD_FROZEN, GROUP_NOBODY,
             "invariant %d is broken: %s. This is a bug in Baton: the service is left as it is, "

@@ -7,9 +7,7 @@
  * only where the server was looked at since. */
 static bool answers(const struct group *g, int node)
 {
-    int i;
-
-    for (i = 0; i < g->rules.n_probes; i++) {
+    for (int i = 0; i < g->rules.n_probes; i++) {
         const struct group_health *health = &g->node[node].health[i];
 
         if ((g->rules.probe[i].answers || g->rules.probe[i].heartbeat) &&
@@ -25,9 +23,7 @@ static bool answers(const struct group *g, int node)
 /* Something is missing there without which the policy says that no start makes sense. */
 bool facts_lacks(const struct group *g, int node)
 {
-    int i;
-
-    for (i = 0; i < g->rules.n_probes; i++) {
+    for (int i = 0; i < g->rules.n_probes; i++) {
         const struct group_health *health = &g->node[node].health[i];
 
         if (g->rules.probe[i].needed && !health->resting && health->status != GROUP_OK) {
@@ -41,9 +37,8 @@ bool facts_lacks(const struct group *g, int node)
 enum group_answer facts_own(const struct group *g, int node)
 {
     enum group_answer answer = GROUP_UNSURE;
-    int i;
 
-    for (i = 0; i < g->rules.n_probes; i++) {
+    for (int i = 0; i < g->rules.n_probes; i++) {
         const struct group_health *health = &g->node[node].health[i];
 
         if (g->rules.probe[i].own && !health->resting) {
@@ -76,9 +71,7 @@ static bool gave_up(const struct group *g, int node)
 /* Its heartbeats are missed, and it has answered nothing else since. */
 bool facts_silent(const struct group *g, int node)
 {
-    int i;
-
-    for (i = 0; i < g->rules.n_probes; i++) {
+    for (int i = 0; i < g->rules.n_probes; i++) {
         if (g->rules.probe[i].heartbeat && !group_probe_rests(g, node, i) &&
             g->node[node].health[i].status == GROUP_FAIL &&
             g->node[node].health[i].since_ms >= g->node[node].heard_ms) {

@@ -9,15 +9,13 @@
 
 static enum baton_err check_setup(const struct group_setup *setup, struct baton_error *error)
 {
-    int i, j;
-
     if (setup->site->n_nodes < 1 || setup->site->n_nodes > GROUP_NODES_MAX) {
         return baton_fail(
             error, BATON_INVALID, "group %s: 1 to %d nodes, not %d", setup->site->group,
             GROUP_NODES_MAX, setup->site->n_nodes);
     }
-    for (i = 0; i < setup->site->n_nodes; i++) {
-        for (j = 0; j < i; j++) {
+    for (int i = 0; i < setup->site->n_nodes; i++) {
+        for (int j = 0; j < i; j++) {
             if (strcmp(setup->site->node[i].name, setup->site->node[j].name) == 0) {
                 return baton_fail(
                     error, BATON_INVALID, "group %s: two nodes are named %s", setup->site->group,
@@ -35,11 +33,9 @@ static enum baton_err check_setup(const struct group_setup *setup, struct baton_
 
 static void make_nodes(struct group *g, const struct group_setup *setup)
 {
-    int i;
-
     g->node = memory_zeroed((size_t)setup->site->n_nodes, sizeof g->node[0]);
     g->n_nodes = setup->site->n_nodes;
-    for (i = 0; i < g->n_nodes; i++) {
+    for (int i = 0; i < g->n_nodes; i++) {
         struct group_node *n = &g->node[i];
 
         SET_TEXT(n->name, setup->site->node[i].name);
@@ -62,7 +58,6 @@ int64_t group_recalled_ms(const struct group_setup *setup, int64_t wall_ms)
 static void recall(struct group *g, const struct group_setup *setup)
 {
     const struct group_memory *memory = &setup->memory;
-    int i;
 
     g->checked_epoch = memory->epoch;
     g->paused = memory->paused;
@@ -76,12 +71,12 @@ static void recall(struct group *g, const struct group_setup *setup)
     g->plan_id = memory->plan_id_max;
     g->seq = g->recorded_seq = memory->seq_max;
     /* What a shadow would have done moved nothing. */
-    for (i = 0; i < memory->n_moves && !g->shadow; i++) {
+    for (int i = 0; i < memory->n_moves && !g->shadow; i++) {
         if (setup->wall_ms - memory->move_wall_ms[i] < GROUP_DAY_MS) {
             g->move_ms[g->n_moves++] = group_recalled_ms(setup, memory->move_wall_ms[i]);
         }
     }
-    for (i = 0; i < g->n_nodes; i++) {
+    for (int i = 0; i < g->n_nodes; i++) {
         maintenance_recall(g, memory, i);
     }
     belief_load(g, memory);
@@ -123,12 +118,10 @@ enum baton_err group_new(
 
 void group_free(struct group *group)
 {
-    int i;
-
     if (group == NULL) {
         return;
     }
-    for (i = 0; i < group->n_nodes; i++) {
+    for (int i = 0; i < group->n_nodes; i++) {
         memory_free(group->node[i].health);
         memory_free(group->node[i].resource);
     }
@@ -162,14 +155,13 @@ static void take_verdict(struct group *g, const struct group_event *ev)
 static void awoke(struct group *g, struct group_effects *fx, int64_t stalled_ms)
 {
     char why[GROUP_TEXT_MAX];
-    int i;
 
     FORMAT_TEXT(
         why,
         "this machine stood still for %lld s: what it knew is out of date, so all servers are "
         "probed again",
         (long long)((stalled_ms + 500) / 1000));
-    for (i = 0; i < g->n_nodes; i++) {
+    for (int i = 0; i < g->n_nodes; i++) {
         if (g->node[i].managed) {
             node_forget(g, fx, i, why);
         }

@@ -158,7 +158,6 @@ void alert_recall(struct group *g, const struct group_setup *setup);
 void alert_take(struct group *g, struct group_effects *fx, const struct group_event *ev);
 void alert_moved(struct group *g); /* somebody holds the baton, maybe another one */
 void alert_review(struct group *g, struct group_effects *fx);
-void alert_granted(struct group *g, enum group_plan_kind kind); /* what it wants is being done */
 void alert_drop(struct group *g);
 int64_t alert_wake_ms(const struct group *g);
 enum baton_err alert_may_reclaim(const struct group *g, int node, struct baton_error *error);

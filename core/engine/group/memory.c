@@ -149,9 +149,6 @@ void group_memory_take(
 
 /* ---- Drills ---------------------------------------------------------------------------------- */
 
-/* What is kept of drills: one that is planned, one under way, how the last one ended. The
- * controller makes them (core/engine/controller/drill.c), as two moves of an operator. */
-
 const char *group_drill_name(enum group_drill what)
 {
     static const char *const names[] = {

@@ -20,9 +20,7 @@ const char *group_plan_name(enum group_plan_kind kind)
 
 enum group_plan_kind group_plan_named(const char *name)
 {
-    int kind;
-
-    for (kind = GROUP_PLAN_START; kind > GROUP_PLAN_NONE && name != NULL; kind--) {
+    for (int kind = GROUP_PLAN_START; kind > GROUP_PLAN_NONE && name != NULL; kind--) {
         if (strcmp(group_plan_name((enum group_plan_kind)kind), name) == 0) {
             return (enum group_plan_kind)kind;
         }
@@ -177,9 +175,7 @@ const char *group_record_name(enum group_record_kind kind)
 
 bool group_record_named(const char *name, enum group_record_kind *kind)
 {
-    int i;
-
-    for (i = GROUP_REC_TRANSITION; i <= GROUP_REC_DRILL; i++) {
+    for (int i = GROUP_REC_TRANSITION; i <= GROUP_REC_DRILL; i++) {
         if (strcmp(group_record_name((enum group_record_kind)i), name) == 0) {
             *kind = (enum group_record_kind)i;
             return true;

@@ -1,8 +1,6 @@
 /* One node: its transitions, what is seen of it, what is thought of it. */
 #include "internal.h"
 
-#include <assert.h>
-#include <stdio.h>
 #include <string.h>
 
 #define RECOVERY_MS 120000 /* after a requirement has failed on all nodes */
@@ -100,9 +98,7 @@ void node_adopted(struct group *g, struct group_effects *fx, int node, const cha
     if (n->state == FSM_STANDBY) {
         node_transit(g, fx, node, FSM_FORGOTTEN, FSM_IDLE, why);
     }
-    if (n->state == FSM_UNKNOWN) {
-        node_transit(g, fx, node, FSM_ADOPTED, 0, why);
-    }
+    node_transit(g, fx, node, FSM_ADOPTED, 0, why);
     effects_notice(
         fx, GROUP_NOTICE_ADOPTED, node, "%s is the holder with epoch %lld: %s", n->name,
         (long long)g->epoch, why);
@@ -122,9 +118,7 @@ static bool ask_anew(struct group *g, int node, int probe)
 /* What has failed is asked anew: until it has failed often enough again it is not known. */
 void node_forget_failures(struct group *g, int node)
 {
-    int i;
-
-    for (i = 0; i < g->rules.n_probes; i++) {
+    for (int i = 0; i < g->rules.n_probes; i++) {
         ask_anew(g, node, i);
     }
 }
@@ -132,9 +126,7 @@ void node_forget_failures(struct group *g, int node)
 /* All that was seen of it is old: what can be asked is asked anew. */
 void node_ask_anew(struct group *g, int node)
 {
-    int i;
-
-    for (i = 0; i < g->rules.n_probes; i++) {
+    for (int i = 0; i < g->rules.n_probes; i++) {
         if (!g->rules.probe[i].external) {
             begin_anew(g, node, i);
         }
@@ -161,9 +153,8 @@ void node_forget_starting(struct group *g, int node, bool all, int64_t fit_ms)
 {
     struct group_node *n = &g->node[node];
     bool any = false;
-    int i;
 
-    for (i = 0; i < g->rules.n_probes; i++) {
+    for (int i = 0; i < g->rules.n_probes; i++) {
         const struct group_health *health = &n->health[i];
         bool tolerated = health->status == GROUP_FAIL && health->since_ms <= fit_ms;
 
@@ -339,12 +330,10 @@ void node_answered(struct group *g, int node)
  * that has to fail a hundred times says nothing in a moment, so it has so long and no longer. */
 bool node_about_to_fail(const struct group *g, int node)
 {
-    int i;
-
     if (g->now_ms - g->node[node].serving_since_ms >= GROUP_LEAVE_MS) {
         return false;
     }
-    for (i = 0; i < g->rules.n_probes; i++) {
+    for (int i = 0; i < g->rules.n_probes; i++) {
         const struct group_health *health = &g->node[node].health[i];
 
         if (!health->resting && !g->rules.probe[i].seldom && health->last == GROUP_FAIL &&
@@ -371,6 +360,9 @@ void node_judge(struct group *g, int node)
 {
     struct group_node *n = &g->node[node];
     enum group_answer fit = n->verdict;
+    const char *barred = n->maintenance[0] != '\0' ? n->maintenance
+                         : n->stranger             ? fencing_token_stranger
+                                                   : n->barred;
     char why[GROUP_TEXT_MAX];
 
     if (!n->managed) {
@@ -380,15 +372,9 @@ void node_judge(struct group *g, int node)
     if (g->holder == node && fit != GROUP_NO && is_down(g, node)) {
         fit = GROUP_NO;
         FORMAT_TEXT(why, "it holds the baton but does not serve: %s", n->serving_why);
-    } else if (g->holder != node && n->maintenance[0] != '\0') {
+    } else if (g->holder != node && barred != NULL) {
         fit = GROUP_NO;
-        SET_TEXT(why, n->maintenance);
-    } else if (g->holder != node && n->stranger) {
-        fit = GROUP_NO;
-        SET_TEXT(why, fencing_token_stranger);
-    } else if (g->holder != node && n->barred != NULL) {
-        fit = GROUP_NO;
-        SET_TEXT(why, n->barred);
+        SET_TEXT(why, barred);
     }
     if (fit != n->fit) {
         n->fit = fit;
@@ -418,22 +404,10 @@ static void follow_other(struct group *g, struct group_effects *fx, int node)
 {
     struct group_node *n = &g->node[node];
 
-    switch (n->state) {
-    case FSM_UNKNOWN:
-    case FSM_DEGRADED:
-        if (n->fit == GROUP_YES && n->serving == GROUP_NO) {
-            node_transit(g, fx, node, FSM_FIT, 0, n->fit_why);
-        } else if (n->fit == GROUP_NO && n->state == FSM_UNKNOWN) {
-            node_transit(g, fx, node, FSM_UNFIT, 0, n->fit_why);
-        }
-        break;
-    case FSM_STANDBY:
-        if (n->fit == GROUP_NO) {
-            node_transit(g, fx, node, FSM_UNFIT, 0, n->fit_why);
-        }
-        break;
-    default:
-        break;
+    if (n->state != FSM_STANDBY && n->fit == GROUP_YES && n->serving == GROUP_NO) {
+        node_transit(g, fx, node, FSM_FIT, 0, n->fit_why);
+    } else if (n->state != FSM_DEGRADED && n->fit == GROUP_NO) {
+        node_transit(g, fx, node, FSM_UNFIT, 0, n->fit_why);
     }
 }
 

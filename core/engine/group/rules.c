@@ -5,19 +5,6 @@
 
 #include <string.h>
 
-static enum baton_err check_action(
-    const struct group_action_rules *action, const char *list, struct baton_error *error)
-{
-    if (action->attempts < 1 || action->deadline_ms <= 0 || action->retry_ms < 0) {
-        return baton_fail(
-            error, BATON_INVALID,
-            "%s action \"%s\" needs a deadline above 0, a retry of 0 or more, and at least one "
-            "attempt",
-            list, action->name);
-    }
-    return BATON_OK;
-}
-
 enum baton_err group_check_rules(const struct group_rules *rules, struct baton_error *error)
 {
     int i;
@@ -30,8 +17,14 @@ enum baton_err group_check_rules(const struct group_rules *rules, struct baton_e
         }
     }
     for (i = 0; i < rules->n_fences; i++) {
-        if (check_action(&rules->fence[i], "fence", error) != BATON_OK) {
-            return BATON_INVALID;
+        const struct group_action_rules *fence = &rules->fence[i];
+
+        if (fence->attempts < 1 || fence->deadline_ms <= 0 || fence->retry_ms < 0) {
+            return baton_fail(
+                error, BATON_INVALID,
+                "fence action \"%s\" needs a deadline above 0, a retry of 0 or more, and at least "
+                "one attempt",
+                fence->name);
         }
     }
     for (i = 0; i < rules->n_resources && !rules->resource[i].exclusive; i++) {
@@ -65,10 +58,8 @@ void rules_make_steps(struct group *g)
 /* Which probes rest depends on who holds the baton. */
 void rules_rest_probes(struct group *g)
 {
-    int node, probe;
-
-    for (node = 0; node < g->n_nodes; node++) {
-        for (probe = 0; g->node[node].managed && probe < g->rules.n_probes; probe++) {
+    for (int node = 0; node < g->n_nodes; node++) {
+        for (int probe = 0; g->node[node].managed && probe < g->rules.n_probes; probe++) {
             g->node[node].health[probe].resting = group_probe_rests(g, node, probe);
         }
     }
@@ -78,10 +69,8 @@ static void keep_health(
     const struct group *g, const struct group_rules *rules, const struct group_node *n,
     struct group_health *health)
 {
-    int to, from;
-
-    for (to = 0; to < rules->n_probes; to++) {
-        for (from = 0; from < g->rules.n_probes; from++) {
+    for (int to = 0; to < rules->n_probes; to++) {
+        for (int from = 0; from < g->rules.n_probes; from++) {
             if (strcmp(rules->probe[to].name, g->rules.probe[from].name) == 0) {
                 health[to] = n->health[from];
             }
@@ -104,15 +93,13 @@ enum baton_err group_may_reload(const struct group *group, struct baton_error *e
 enum baton_err group_set_rules(
     struct group *group, const struct group_rules *rules, struct baton_error *error)
 {
-    int i;
-
     if (group_check_rules(rules, error) != BATON_OK) {
         return BATON_INVALID;
     }
     if (group_may_reload(group, error) != BATON_OK) {
         return BATON_REFUSED;
     }
-    for (i = 0; i < group->n_nodes; i++) {
+    for (int i = 0; i < group->n_nodes; i++) {
         struct group_node *n = &group->node[i];
         struct group_health *health = memory_zeroed((size_t)rules->n_probes + 1, sizeof *health);
 
@@ -126,8 +113,6 @@ enum baton_err group_set_rules(
     group->rules = *rules;
     rules_make_steps(group);
     rules_rest_probes(group);
-    if (group->hold == GROUP_HOLD_POLICY) {
-        group->rules_new = true;
-    }
+    group->rules_new = group->hold == GROUP_HOLD_POLICY;
     return BATON_OK;
 }

@@ -27,9 +27,7 @@ static unsigned bit_of(enum group_plan_kind kind)
 
 void shadow_forget(struct group *g)
 {
-    int i;
-
-    for (i = 0; i < g->n_nodes; i++) {
+    for (int i = 0; i < g->n_nodes; i++) {
         g->node[i].would_plans = g->node[i].would_remedies = 0;
     }
 }
@@ -38,13 +36,12 @@ void shadow_forget(struct group *g)
 void shadow_review(struct group *g)
 {
     bool changed;
-    int i;
 
     if (!g->shadow) {
         return;
     }
     changed = g->would->holder != g->holder;
-    for (i = 0; i < g->n_nodes; i++) {
+    for (int i = 0; i < g->n_nodes; i++) {
         struct group_node *n = &g->node[i];
 
         if (n->fit != GROUP_UNSURE && n->fit != n->would_fit) {
@@ -68,29 +65,14 @@ bool shadow_reported(const struct group *g, enum group_plan_kind kind, int node,
 {
     const struct group_node *n = &g->node[node];
     unsigned plans = 0;
-    int i;
 
-    if (!g->shadow) {
-        return false;
-    }
     if (kind == GROUP_PLAN_REMEDY) {
         return (n->would_remedies & (1u << (unsigned)action)) != 0;
     }
-    for (i = 0; i < g->n_nodes && group_is_handover(kind); i++) {
+    for (int i = 0; i < g->n_nodes && group_is_handover(kind); i++) {
         plans |= g->node[i].would_plans;
     }
     return ((n->would_plans | plans) & bit_of(kind)) != 0;
-}
-
-static void set_reported(struct group *g, const struct group_move *move)
-{
-    struct group_node *n = &g->node[move->target];
-
-    if (move->kind == GROUP_PLAN_REMEDY) {
-        n->would_remedies |= 1u << (unsigned)move->remedy;
-    } else {
-        n->would_plans |= bit_of(move->kind);
-    }
 }
 
 static void put_into_words(const struct group *g, const struct group_move *move, char *to)
@@ -133,7 +115,11 @@ void shadow_report(struct group *g, struct group_effects *fx, const char *end)
     SET_TEXT(would->why, move->why);
     SET_TEXT(would->end, end);
     put_into_words(g, move, would->text);
-    set_reported(g, move);
+    if (move->kind == GROUP_PLAN_REMEDY) {
+        g->node[move->target].would_remedies |= 1u << (unsigned)move->remedy;
+    } else {
+        g->node[move->target].would_plans |= bit_of(move->kind);
+    }
     effects_notice(fx, GROUP_NOTICE_SHADOWED, would->target, "%s", would->text);
 }
 

@@ -6,8 +6,6 @@
  */
 #include "internal.h"
 
-#include <assert.h>
-
 #define DEFAULT_TIMEOUT_MS    300000 /* of a resource that has none */
 #define OWN_TIMEOUT_MARGIN_MS 2000   /* lets systemd or Windows report their own timeout */
 #define FAILOVER_STOP_MS      60000

@@ -152,14 +152,8 @@ const struct decision_row *decision_take(unsigned set)
 
 static unsigned index_of(enum decision_fact fact)
 {
-    unsigned i = 0;
-
-    assert(is_one_bit((unsigned)fact));
-    while ((unsigned)fact >> i != 1) {
-        i++;
-    }
-    assert(i < DECISION_FACTS);
-    return i;
+    assert(is_one_bit((unsigned)fact) && fact < 1 << DECISION_FACTS);
+    return (unsigned)__builtin_ctz(fact);
 }
 
 const char *decision_fact_name(enum decision_fact fact)

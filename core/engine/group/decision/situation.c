@@ -1,10 +1,5 @@
 #include "situation.h"
 
-static bool may_run(const struct situation *now, int i)
-{
-    return !now->server[i].clear;
-}
-
 static bool is_place(const struct situation *now, int i)
 {
     const struct situation_server *s = &now->server[i];
@@ -20,7 +15,8 @@ static bool holder_serves(const struct situation *now)
 
 static bool is_stuck(const struct situation *now)
 {
-    return now->stuck != GROUP_NOBODY && now->server[now->stuck].seen && may_run(now, now->stuck);
+    return now->stuck != GROUP_NOBODY && now->server[now->stuck].seen &&
+           !now->server[now->stuck].clear;
 }
 
 /* Is `a` a better place than `b`, which has the higher priority, where nobody serves? */
@@ -86,10 +82,8 @@ static int next_place(const struct situation *now)
 /* Could a server serve once `in_the_way` is fenced, or does it already? */
 static bool another_could(const struct situation *now, int in_the_way)
 {
-    int i;
-
-    for (i = 0; i < now->n_servers; i++) {
-        bool runs = now->server[i].seen && may_run(now, i);
+    for (int i = 0; i < now->n_servers; i++) {
+        bool runs = now->server[i].seen && !now->server[i].clear;
 
         if (i != in_the_way && (is_place(now, i) || (runs && i != now->holder) ||
                                 (i == now->holder && holder_serves(now)))) {
@@ -121,7 +115,7 @@ static enum decision_fact holder_is(const struct situation *now, int holder)
     if (holder == GROUP_NOBODY && now->elsewhere) {
         return DECISION_UNSEEN;
     }
-    if (holder == GROUP_NOBODY || !may_run(now, holder)) {
+    if (holder == GROUP_NOBODY || now->server[holder].clear) {
         return DECISION_OUT;
     }
     if (!now->server[holder].seen) {
@@ -138,18 +132,16 @@ static void add_fact(struct situation_facts *facts, enum decision_fact fact, boo
 /* Who holds the baton, and who may run the service beside it: of those the first by name. */
 static void find_servers(const struct situation *now, int holder, struct situation_facts *facts)
 {
-    int i;
-
     facts->set = holder_is(now, holder);
-    for (i = 0; i < DECISION_SERVERS; i++) {
+    for (int i = 0; i < DECISION_SERVERS; i++) {
         facts->server[i] = GROUP_NOBODY;
     }
     facts->server[DECISION_HOLDER] = holder;
-    for (i = 0; i < now->n_servers; i++) {
+    for (int i = 0; i < now->n_servers; i++) {
         bool seen = now->server[i].seen;
         int *first = &facts->server[seen ? DECISION_OTHER_ONE : DECISION_HIDDEN_ONE];
 
-        if (i != holder && may_run(now, i)) {
+        if (i != holder && !now->server[i].clear) {
             add_fact(facts, DECISION_OTHERS, seen && *first != GROUP_NOBODY);
             add_fact(facts, seen ? DECISION_OTHER : DECISION_HIDDEN, true);
             *first = *first == GROUP_NOBODY || now->server[*first].stop_rests ? i : *first;
@@ -173,10 +165,8 @@ static int in_the_way(const struct situation *now, const struct situation_facts 
  * what is down is to start it. */
 static bool still_serves(const struct situation *now)
 {
-    int i;
-
-    for (i = 0; i < now->n_servers; i++) {
-        if (i != now->holder && now->server[i].seen && may_run(now, i)) {
+    for (int i = 0; i < now->n_servers; i++) {
+        if (i != now->holder && now->server[i].seen && !now->server[i].clear) {
             return false;
         }
     }

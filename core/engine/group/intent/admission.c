@@ -177,10 +177,7 @@ static enum baton_err may_promote(const struct group *g, int node, struct baton_
             "there, or an operator moves it",
             g->node[g->holder].name);
     }
-    if (admit_leaving(g, node, error) != BATON_OK) {
-        return BATON_REFUSED;
-    }
-    return may_start(g, node, error);
+    return BATON_OK;
 }
 
 static enum baton_err may_reclaim(const struct group *g, int node, struct baton_error *error)
@@ -195,11 +192,7 @@ static enum baton_err may_reclaim(const struct group *g, int node, struct baton_
             "the last planned move failed: the next try is in %lld s at the earliest",
             seconds_until(g, g->rest_until_ms));
     }
-    if (alert_may_reclaim(g, node, error) != BATON_OK ||
-        admit_leaving(g, node, error) != BATON_OK) {
-        return BATON_REFUSED;
-    }
-    return may_start(g, node, error);
+    return alert_may_reclaim(g, node, error);
 }
 
 /* Nobody is fit, and the holder has not served for a while: a server that the policy finds unfit is
@@ -229,41 +222,33 @@ enum baton_err group_may(
     const struct group_node *n = &group->node[node];
     const struct fsm_row *row;
     struct baton_error refused;
-    enum baton_err err;
     enum group_plan_kind kind = event == FSM_PROMOTE ? GROUP_PLAN_FAILOVER : GROUP_PLAN_FAILBACK;
+    unsigned facts = node_facts(group, node) | FSM_IDLE;
     bool last;
 
-    err = group->owner->decides(group, node, error);
-    if (err == BATON_OK) {
-        err = group_admit_move(group, false, error);
+    if (group->owner->decides(group, node, error) != BATON_OK ||
+        group_admit_move(group, false, error) != BATON_OK) {
+        return BATON_REFUSED;
     }
-    if (err == BATON_OK && node == group->holder) {
-        err = baton_fail(error, BATON_REFUSED, "%s holds the baton already", n->name);
+    if (node == group->holder) {
+        return baton_fail(error, BATON_REFUSED, "%s holds the baton already", n->name);
     }
-    last = err == BATON_OK && n->fit != GROUP_YES && event == FSM_PROMOTE &&
-           is_last_choice(group, node);
-    if (err == BATON_OK && n->fit != GROUP_YES && !last) {
-        err = baton_fail(
+    last = n->fit != GROUP_YES && event == FSM_PROMOTE && is_last_choice(group, node);
+    if (n->fit != GROUP_YES && !last) {
+        return baton_fail(
             error, BATON_REFUSED, "%s is %s: %s", n->name,
             n->fit == GROUP_NO ? "not fit" : "not known to be fit", n->fit_why);
     }
-    if (err == BATON_OK) {
-        err = event == FSM_PROMOTE ? may_promote(group, node, error)
-                                   : may_reclaim(group, node, error);
+    if ((event == FSM_PROMOTE ? may_promote : may_reclaim)(group, node, error) != BATON_OK ||
+        admit_leaving(group, node, error) != BATON_OK ||
+        may_start(group, node, error) != BATON_OK ||
+        (!group->shadow &&
+         admit_intent(group, (struct group_intent){kind, node, false}, error) != BATON_OK)) {
+        return BATON_REFUSED;
     }
-    if (err == BATON_OK && !group->shadow) {
-        err = admit_intent(group, (struct group_intent){kind, node, false}, error);
-    }
-    if (err != BATON_OK) {
-        return err;
-    }
-    err = fsm_step(
-        n->state, event,
-        node_facts(group, node) | FSM_IDLE | (event == FSM_PROMOTE ? FSM_HOLDER_GONE : 0u) |
-            (last ? FSM_FORCED : 0u),
-        &row, &refused);
-    if (err != BATON_OK) {
-        return baton_fail(error, err, "%s: %s", n->name, refused.text);
+    facts |= (event == FSM_PROMOTE ? FSM_HOLDER_GONE : 0u) | (last ? FSM_FORCED : 0u);
+    if (fsm_step(n->state, event, facts, &row, &refused) != BATON_OK) {
+        return baton_fail(error, BATON_REFUSED, "%s: %s", n->name, refused.text);
     }
     if (shadow_reported(group, kind, node, 0)) {
         return baton_fail(

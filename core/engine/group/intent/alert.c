@@ -48,9 +48,7 @@ static bool alert_make_room(struct group_alerts *a)
 /* A lost all-clear must not silence all alarms to come. */
 static void forget_old(struct group *g)
 {
-    int i;
-
-    for (i = g->alerts.count - 1; i >= 0; i--) {
+    for (int i = g->alerts.count - 1; i >= 0; i--) {
         if (g->now_ms - g->alerts.alert[i].heard_ms >= GROUP_ALERT_MS) {
             forget(&g->alerts, i);
         }
@@ -72,9 +70,8 @@ static bool has_name(const struct group_alert *alert, const char *name)
 static struct group_alert *alert_find(struct group_alerts *a, const struct group_event *ev)
 {
     struct group_alert *found = NULL;
-    int i;
 
-    for (i = 0; i < a->count; i++) {
+    for (int i = 0; i < a->count; i++) {
         struct group_alert *alert = &a->alert[i];
 
         if (alert->node == ev->u.alert.node &&
@@ -88,9 +85,8 @@ static struct group_alert *alert_find(struct group_alerts *a, const struct group
 const struct group_alert *group_alert_of(const struct group *group, int node)
 {
     const struct group_alert *alert;
-    int i;
 
-    for (i = 0; i < group->alerts.count; i++) {
+    for (int i = 0; i < group->alerts.count; i++) {
         alert = &group->alerts.alert[i];
         if (alert->about == node && group->now_ms - alert->heard_ms < GROUP_ALERT_MS) {
             return alert;
@@ -179,12 +175,10 @@ void alert_recall(struct group *g, const struct group_setup *setup)
 /* The names of notes, as alert_recall needs them after a restart. */
 static const char *note_name(const struct group *g, const struct group_event *ev)
 {
-    int i;
-
     if (!ev->u.alert.down && ev->u.alert.node == GROUP_NOBODY && ev->u.alert.name[0] == '\0') {
         return "all-clear";
     }
-    for (i = 0; i < g->alerts.count; i++) {
+    for (int i = 0; i < g->alerts.count; i++) {
         if (g->alerts.alert[i].node == ev->u.alert.node) {
             return "alert";
         }
@@ -238,11 +232,7 @@ enum baton_err alert_may_reclaim(const struct group *g, int node, struct baton_e
         g->node[node].name, alert->by, alert->name[0] != '\0' ? ", " : "", TITLE(alert->name));
 }
 
-static void alert_answer(
-    struct group_alert_answer *to, enum group_alert_end end, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
-
-static void alert_answer(
+__attribute__((format(printf, 3, 4))) static void alert_answer(
     struct group_alert_answer *to, enum group_alert_end end, const char *format, ...)
 {
     va_list args;
@@ -253,11 +243,12 @@ static void alert_answer(
     to->end = end;
 }
 
-/* What stands against any move that an alarm might want; false: nothing does. */
-static bool is_barred(const struct group *g, struct group_alert_answer *to)
+static void want(
+    struct group *g, struct group_alert_answer *to, enum group_plan_kind kind, int node)
 {
     struct baton_error error = {BATON_OK, ""};
 
+    alert_drop(g);
     if (g->paused) {
         alert_answer(to, GROUP_ALERT_REFUSED, "the group is paused: %.200s", g->paused_why);
     } else if (g->hold != GROUP_HOLD_NONE) {
@@ -267,21 +258,11 @@ static bool is_barred(const struct group *g, struct group_alert_answer *to)
     } else if (g->owner->decides(g, GROUP_NOBODY, &error) != BATON_OK) {
         alert_answer(to, GROUP_ALERT_NOTHING, "%.150s: send alarms to all Batons", error.text);
     } else {
-        return false;
-    }
-    return true;
-}
-
-static void want(
-    struct group *g, struct group_alert_answer *to, enum group_plan_kind kind, int node)
-{
-    g->alerts.wants = kind;
-    g->alerts.wants_node = node;
-    g->alerts.wants_until_ms = g->now_ms + GROUP_WANTED_MS;
-    SET_TEXT(g->alerts.why, g->alerts.said);
-    alert_answer(to, GROUP_ALERT_WANTED, "a %s is wanted", group_plan_name(kind));
-    if (is_barred(g, to)) {
-        alert_drop(g);
+        g->alerts.wants = kind;
+        g->alerts.wants_node = node;
+        g->alerts.wants_until_ms = g->now_ms + GROUP_WANTED_MS;
+        SET_TEXT(g->alerts.why, g->alerts.said);
+        alert_answer(to, GROUP_ALERT_WANTED, "a %s is wanted", group_plan_name(kind));
     }
 }
 
@@ -407,13 +388,6 @@ void alert_moved(struct group *g)
     }
     g->moved_to = g->holder;
     alert_drop(g);
-}
-
-void alert_granted(struct group *g, enum group_plan_kind kind)
-{
-    if (g->alerts.wants == kind) {
-        alert_drop(g);
-    }
 }
 
 void alert_review(struct group *g, struct group_effects *fx)

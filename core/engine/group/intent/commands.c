@@ -11,25 +11,26 @@ enum baton_err commands_propose(
 {
     int node = ev->u.propose.node;
     bool promote = ev->u.propose.on == FSM_PROMOTE;
-    struct baton_error refused;
-    enum baton_err err = group_may(g, node, ev->u.propose.on, &refused);
+    enum baton_err err = group_may(g, node, ev->u.propose.on, error);
 
     if (err == BATON_OK && promote && facts_asks(g) && node != g->home) {
         hold_until_yes(g, fx, node);
-        err = baton_fail(&refused, BATON_REFUSED, "%s", g->hold_why);
+        err = baton_fail(error, BATON_REFUSED, "%s", g->hold_why);
     }
     if (err != BATON_OK) {
         if (promote && !g->paused && g->holder != GROUP_NOBODY && g->node[node].fit == GROUP_YES) {
             /* The table tells a person, or has it fenced, when it is silent for long enough. */
             g->node[g->holder].abandoned = !facts_seen(g, g->holder);
         }
-        return baton_fail(error, err, "%s", refused.text);
+        return err;
     }
     intent_set(
         g, fx,
         (struct group_intent){promote ? GROUP_PLAN_FAILOVER : GROUP_PLAN_FAILBACK, node, false},
         ev->u.propose.why);
-    alert_granted(g, g->intent.kind);
+    if (g->alerts.wants == g->intent.kind) {
+        alert_drop(g);
+    }
     return BATON_OK;
 }
 
@@ -51,15 +52,13 @@ static enum baton_err move_to(
     struct group *g, struct group_effects *fx, int node, bool back, bool force, const char *why,
     struct baton_error *error)
 {
-    const struct group_node *n;
+    const struct group_node *n = &g->node[node];
     const struct group_node *holder = g->holder == GROUP_NOBODY ? NULL : &g->node[g->holder];
     enum group_plan_kind kind = GROUP_PLAN_FAILOVER;
 
     if (node == g->holder) {
-        return baton_fail(
-            error, BATON_REFUSED, "%s holds the baton already", group_node_name(g, node));
+        return baton_fail(error, BATON_REFUSED, "%s holds the baton already", n->name);
     }
-    n = &g->node[node];
     if (n->maintenance[0] != '\0') {
         return baton_fail(
             error, BATON_REFUSED, "%s: %s; when that is over: baton maintenance %s %s --end",
@@ -95,9 +94,7 @@ static enum baton_err move_to(
 /* Soon after a start the reason is often only that a probe was not asked often enough yet. */
 static enum baton_err nobody_fit(const struct group *g, struct baton_error *error)
 {
-    int i;
-
-    for (i = 0; i < g->n_nodes; i++) {
+    for (int i = 0; i < g->n_nodes; i++) {
         if (i != g->holder && g->node[i].fit == GROUP_UNSURE) {
             return baton_fail(
                 error, BATON_REFUSED,
@@ -178,7 +175,6 @@ static enum baton_err command_resume(
     struct group *g, struct group_effects *fx, const char *why, struct baton_error *error)
 {
     bool was_paused = g->paused;
-    int i;
 
     if (!was_paused && g->hold == GROUP_HOLD_NONE && group_moves(g) == 0) {
         return baton_fail(error, BATON_REFUSED, "the group is neither paused nor on hold");
@@ -201,7 +197,7 @@ static enum baton_err command_resume(
     g->rest_until_ms = g->fence_ms = g->now_ms;
     g->fence_fails = 0;
 
-    for (i = 0; i < g->n_nodes; i++) {
+    for (int i = 0; i < g->n_nodes; i++) {
         g->node[i].start_fails = g->node[i].stop_fails = 0;
     }
     if (g->n_moves > 0) {

@@ -7,12 +7,10 @@
 #include "engine/group/internal.h"
 #include "engine/group/memory.h"
 
-#define MAINTENANCE_LOOK_MS 60000 /* between two looks at the wall clock, which may be set */
-#define MAINTENANCE_HOUR_MS INT64_C(3600000)
-#define MAINTENANCE_FORGOTTEN_MS                                                                   \
-    (4 * MAINTENANCE_HOUR_MS)                     /* without an end: the first reminder            \
-                                                   */
-#define MAINTENANCE_AHEAD_MS (366 * GROUP_DAY_MS) /* an end is no later than this */
+#define MAINTENANCE_LOOK_MS      60000 /* between two looks at the wall clock, which may be set */
+#define MAINTENANCE_HOUR_MS      INT64_C(3600000)
+#define MAINTENANCE_FORGOTTEN_MS (4 * MAINTENANCE_HOUR_MS) /* until the first reminder */
+#define MAINTENANCE_AHEAD_MS     (366 * GROUP_DAY_MS)      /* an end is no later than this */
 
 static bool is_asked_for(const struct group_node *n)
 {

@@ -9,9 +9,8 @@
 static uint32_t failed_probes(const struct group *g, int node)
 {
     uint32_t failed = 0;
-    int i;
 
-    for (i = 0; i < g->rules.n_probes; i++) {
+    for (int i = 0; i < g->rules.n_probes; i++) {
         const struct group_health *health = &g->node[node].health[i];
 
         failed |= !health->resting && health->status == GROUP_FAIL ? UINT32_C(1) << i : 0;
@@ -43,9 +42,7 @@ void override_recall(struct group *g, const struct group_memory *memory)
 
 static void learn(struct group *g)
 {
-    int i;
-
-    for (i = 0; i < g->rules.n_probes; i++) {
+    for (int i = 0; i < g->rules.n_probes; i++) {
         uint32_t probe = UINT32_C(1) << i;
 
         if ((g->forced_unasked & probe) != 0 &&
@@ -60,10 +57,9 @@ static void learn(struct group *g)
 void override_keep(struct group *g, const struct group_rules *rules)
 {
     uint32_t failed = 0;
-    int to, from;
 
-    for (to = 0; to < rules->n_probes; to++) {
-        for (from = 0; from < g->rules.n_probes; from++) {
+    for (int to = 0; to < rules->n_probes; to++) {
+        for (int from = 0; from < g->rules.n_probes; from++) {
             bool same = strcmp(rules->probe[to].name, g->rules.probe[from].name) == 0;
 
             failed |= same ? (g->forced_failed >> from & 1) << to : 0;
@@ -83,10 +79,11 @@ void override_review(struct group *g, struct group_effects *fx)
 {
     int node = g->forced;
 
-    if (node != GROUP_NOBODY && g->forced_unasked != 0) {
-        learn(g);
+    if (node == GROUP_NOBODY) {
+        return;
     }
-    if (node != GROUP_NOBODY && g->intent.kind == GROUP_PLAN_NONE && g->phase == GROUP_RUNNING &&
+    learn(g);
+    if (g->intent.kind == GROUP_PLAN_NONE && g->phase == GROUP_RUNNING &&
         (g->holder != node || g->node[node].fit == GROUP_YES)) {
         g->forced = GROUP_NOBODY;
         effects_note(

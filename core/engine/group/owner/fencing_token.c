@@ -74,8 +74,7 @@ static void meet_stranger(struct group *g, struct group_effects *fx, int node)
     effects_notice(
         fx, GROUP_NOTICE_UNREADY, node,
         "%s: %s. The old one may still serve. If it is off: baton confirm-stopped %s %s --reason "
-        "\"how "
-        "I know\"",
+        "\"how I know\"",
         n->name, fencing_token_stranger, g->name, n->name);
 }
 

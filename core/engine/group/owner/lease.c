@@ -183,9 +183,8 @@ static void follow_own(struct group *g, struct group_effects *fx)
 static void tell_rogues(struct group *g, struct group_effects *fx)
 {
     const struct group_peers *p = g->peers;
-    int i;
 
-    for (i = 0; i < g->n_nodes; i++) {
+    for (int i = 0; i < g->n_nodes; i++) {
         struct group_node *n = &g->node[i];
         bool rogue = p->has_snapshot && p->holder != GROUP_NOBODY && i != p->self &&
                      i != p->holder && n->serving == GROUP_YES && g->node[i].alive &&

@@ -57,7 +57,6 @@ int64_t peer_cold_ms(const struct group *g);
 int64_t peer_turn_ms(const struct group *g);
 
 /* lease_admission.c */
-bool peer_has_declined(const struct group *g, int node);
 enum baton_err peer_decides(const struct group *g, int node, struct baton_error *error);
 enum baton_err peer_admit(
     const struct group *g, int node, bool by_operator, struct baton_error *error);

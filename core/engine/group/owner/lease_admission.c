@@ -38,11 +38,6 @@ enum baton_err peer_decides(const struct group *g, int node, struct baton_error 
     return BATON_OK;
 }
 
-bool peer_has_declined(const struct group *g, int node)
-{
-    return g->now_ms < g->peers->declined_until_ms[node];
-}
-
 enum group_answer group_can_take_over(const struct group *group, struct baton_error *error)
 {
     const struct group_peers *p = group->peers;
@@ -95,9 +90,8 @@ static enum baton_err may_pass(const struct group *g, int node, struct baton_err
 static enum baton_err may_take(const struct group *g, struct baton_error *error)
 {
     const struct group_peers *p = g->peers;
-    int i;
 
-    for (i = 0; i < g->n_nodes; i++) {
+    for (int i = 0; i < g->n_nodes; i++) {
         if (i != p->self && g->node[i].belief == GROUP_MAY_RUN) {
             return baton_fail(
                 error, BATON_REFUSED,
@@ -167,7 +161,7 @@ enum baton_err peer_admit(
             error, BATON_REFUSED,
             "%s is not tried now: a start there failed a moment ago, or it is in maintenance",
             g->node[node].name);
-    } else if (peer_has_declined(g, node)) {
+    } else if (g->now_ms < p->declined_until_ms[node]) {
         err = baton_fail(
             error, BATON_REFUSED, "%s did not agree to the last move; next try in %lld s",
             g->node[node].name, seconds_until(g, p->declined_until_ms[node]));

@@ -30,15 +30,6 @@ void peer_weigh(struct group_peers *p)
 
 /* ---- The store ---- */
 
-static void went_back(struct group *g, struct group_effects *fx, int64_t epoch)
-{
-    hold_begin(
-        g, fx, GROUP_HOLD_EPOCH, GROUP_NOBODY,
-        "the store is at epoch %lld, and was at %lld before: it is an old copy, or another one. If "
-        "it is the right one, run: baton resume %s",
-        (long long)epoch, (long long)g->epoch, g->name);
-}
-
 /* An epoch alone does not say it: after an old copy of the store the same one is granted again. */
 static bool is_known_grant(const struct group *g, const struct group_event *ev)
 {
@@ -55,7 +46,12 @@ static void take_store(struct group *g, struct group_effects *fx, const struct g
     bool mine = ev->u.store.mine && ev->u.store.holder == p->self;
 
     if (epoch < g->epoch) {
-        went_back(g, fx, epoch);
+        hold_begin(
+            g, fx, GROUP_HOLD_EPOCH, GROUP_NOBODY,
+            "the store is at epoch %lld, and was at %lld before: it is an old copy, or another "
+            "one. If "
+            "it is the right one, run: baton resume %s",
+            (long long)epoch, (long long)g->epoch, g->name);
     } else if (mine && epoch <= p->gone_epoch) {
         return; /* from before we gave it up, or our lease went */
     } else if (g->hold == GROUP_HOLD_EPOCH && is_known_grant(g, ev)) {
@@ -153,13 +149,11 @@ static void take_proven(struct group *g, struct group_effects *fx, const struct 
 
 static void mirror_probes(struct group *g, struct group_node *n, const struct group_member *member)
 {
-    int i, j;
-
-    for (i = 0; i < g->rules.n_probes; i++) {
+    for (int i = 0; i < g->rules.n_probes; i++) {
         struct group_health *h = &n->health[i];
         const struct group_member_probe *from = NULL;
 
-        for (j = 0; member != NULL && j < member->n_probes; j++) {
+        for (int j = 0; member != NULL && j < member->n_probes; j++) {
             if (strcmp(member->probe[j].name, g->rules.probe[i].name) == 0) {
                 from = &member->probe[j];
             }
@@ -291,8 +285,6 @@ enum baton_err peer_take(
     struct group *g, const struct group_event *ev, struct group_effects *fx,
     struct baton_error *error)
 {
-    enum baton_err err = BATON_OK;
-
     switch (ev->kind) {
     case GROUP_EV_STORE:
         take_store(g, fx, ev);
@@ -308,8 +300,8 @@ enum baton_err peer_take(
         break;
     default:
         assert(ev->kind == GROUP_EV_CONSENT);
-        err = give_consent(g, ev, error);
+        return give_consent(g, ev, error);
     }
     peer_weigh(g->peers);
-    return err;
+    return BATON_OK;
 }

@@ -76,11 +76,6 @@ bool peer_has_no_right(const struct group *g)
            !peer_goes_on(g) && !is_coming_in(g);
 }
 
-static bool is_being_stopped(const struct group *g)
-{
-    return operation_is(g, DECISION_STOP) && g->operation.step.node == g->peers->self;
-}
-
 /* One failing probe is not enough, unless it is made for the holder alone: if IMAP or the disk's
  * probe fails on every server, SMTP must still get its clients. */
 static bool answers_nobody(const struct group *g)
@@ -106,7 +101,8 @@ bool group_serves_here(const struct group *group, int64_t now_ms)
     const struct group_node *n = self_of(group);
 
     return group->holder == group->peers->self && now_ms < group->peers->stop_at_ms && n->met &&
-           n->whole && !answers_nobody(group) && !is_being_stopped(group);
+           n->whole && !answers_nobody(group) &&
+           !(operation_is(group, DECISION_STOP) && group->operation.step.node == group->holder);
 }
 
 /* ---- Whose turn it is ---- */
@@ -147,7 +143,6 @@ int64_t peer_turn_ms(const struct group *g)
     const struct group_peers *p = g->peers;
     int64_t at = p->free_since_ms > peer_free_ms(g) ? p->free_since_ms : peer_free_ms(g);
     bool fit = g->node[p->self].fit == GROUP_YES;
-    int i;
 
     if (!g->was_owned) {
         int64_t ready_ms = peer_cold_ms(g);
@@ -156,7 +151,7 @@ int64_t peer_turn_ms(const struct group *g)
             g->node[p->self].fit_since_ms > ready_ms ? g->node[p->self].fit_since_ms : ready_ms;
         at = at > ready_ms ? at : ready_ms;
     }
-    for (i = 0; i < g->n_nodes; i++) {
+    for (int i = 0; i < g->n_nodes; i++) {
         at += i != p->self && (i < p->self || !fit) && is_candidate(g, i) ? p->candidate_ms : 0;
     }
     return fit ? at : at + GROUP_LEAVE_MS;

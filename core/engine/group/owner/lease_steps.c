@@ -15,10 +15,9 @@ static bool begin_request(struct group *g)
             return false;
         }
         p->tried_epoch = op->epoch + 1;
+    } else if (!p->mine || !group_is_clear(self_of(g))) {
+        return false;
     } else {
-        if (!p->mine || !group_is_clear(self_of(g))) {
-            return false;
-        }
         p->given_epoch = op->epoch;
     }
     peer_weigh(p);

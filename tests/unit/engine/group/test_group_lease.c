@@ -234,10 +234,12 @@ TEST(after_a_failed_stop_the_lease_is_kept_and_its_loss_is_answered_at_once)
     ck_assert_int_le(ms_until(GROUP_STEP_STOP), 50);
 }
 
-TEST_EACH(a_dead_service_that_does_not_stop_is_left_to_the_watchdog_if_there_is_one, 2)
+TEST_EACH(a_dead_service_that_does_not_stop_is_left_to_the_watchdog_if_another_node_can_serve, 3)
 {
-    s.setup.watchdog = _i == 1;
+    s.setup.watchdog = _i > 0;
     begin(SELF);
+    publish(0, NULL);
+    publish(2, _i == 2 ? NULL : &standby);
     prove(60000, true);
     s.node[SELF].stop_fails = true;
     story_set_resource(&s, SELF, 0, GROUP_RESOURCE_FAILED);
