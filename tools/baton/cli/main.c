@@ -37,7 +37,7 @@ static void print_usage(FILE *out, const char *word)
         word != NULL ? " COMMAND" : "");
     for (i = 0; i < n_commands; i++) {
         if (word == NULL || begins(&commands[i], word)) {
-            fprintf(out, "  %-13s %s\n", commands[i].name, commands[i].about);
+            fprintf(out, "  %-12s  %s\n", commands[i].name, commands[i].about);
         }
     }
     fputs("\nOptions of every command:\n", out);

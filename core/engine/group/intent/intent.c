@@ -77,7 +77,7 @@ void intent_end(struct group *g, struct group_effects *fx, bool fulfilled, const
     if (!fulfilled && intent_is_planned(g) && !g->shadow) {
         g->rest_until_ms = g->now_ms + GROUP_REST_MS;
     }
-    g->intent = (struct group_intent){GROUP_PLAN_NONE};
+    g->intent = (struct group_intent){0};
     move_end(g, fx, fulfilled, why);
     if (g->holder != GROUP_NOBODY) {
         g->node[g->holder].abandoned = !facts_seen(g, g->holder);

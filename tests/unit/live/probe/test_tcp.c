@@ -74,7 +74,7 @@ TEST(a_listening_port_is_ok)
 
 TEST(a_request_needs_an_answer_and_any_will_do)
 {
-    static const struct server_script loading = {.line = {{"PING", "-LOADING try later\r\n"}}};
+    static const struct server_script loading = {.line = {{"PING", "-LOADING try later\r\n", 0}}};
     struct world_request request = {.kind = WORLD_TCP, .timeout_ms = 5000};
 
     server_up(&server, f.base, &loading);
