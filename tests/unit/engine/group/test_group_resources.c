@@ -496,7 +496,7 @@ TEST(a_resource_that_a_reload_adds_is_started)
     story_expect_steps(&s, "start imap 1");
 }
 
-TEST(a_reload_may_remove_the_resource_that_does_not_start)
+TEST_EACH(a_reload_may_remove_or_replace_the_resource_that_does_not_start, 2)
 {
     set_requirement(GROUP_OK, GROUP_FAIL);
     s.rules = s.group->rules;
@@ -504,7 +504,8 @@ TEST(a_reload_may_remove_the_resource_that_does_not_start)
     story_set_resource(&s, 0, WEB, DOWN);
     story_until(&s, story_count(&s, "restore failed") > 0);
     s.look_every_ms = 60000;
-    s.rules.n_resources = 2;
+    s.rules.n_resources = 2 + _i;
+    strcpy(s.rules.resource[WEB].name, "imap");
     reload();
     story_pass(&s, 30000);
     ck_assert_int_eq(group_decision(s.group)->id, 40);
