@@ -14,7 +14,8 @@
 #include <unistd.h>
 
 /* A late kill is better than none, so an attempt may exceed its budget by so much. */
-#define OVERTIME_MS 3000
+#define OVERTIME_MS       3000
+#define RETRY_OVERTIME_MS 30000 /* an overloaded machine would never finish a short attempt */
 
 static const char *const stage_names[] = {
     [STAGE_STOP] = "stop", [STAGE_KILL] = "kill", [STAGE_SYNC] = "sync"};
@@ -275,9 +276,11 @@ int64_t armed_group_due_ms(const struct guarded_group *guarded)
     case GUARDIAN_ARMED:
         return guarded->until_ms;
     case GUARDIAN_FIRING:
-        return guarded->began_ms + (guarded->stage == STAGE_STOP
-                                        ? guarded->budget_ms / 3
-                                        : guarded->budget_ms + OVERTIME_MS);
+        if (guarded->stage == STAGE_STOP) {
+            return guarded->began_ms + guarded->budget_ms / 3;
+        }
+        return guarded->began_ms + guarded->budget_ms +
+               (guarded->began_ms == guarded->fired_ms ? OVERTIME_MS : RETRY_OVERTIME_MS);
     case GUARDIAN_FAILED:
         return guarded->again_ms;
     default:

@@ -432,6 +432,17 @@ TEST(a_stop_that_failed_is_tried_again_until_it_succeeds)
     close(fd);
 }
 
+TEST(a_kill_that_is_too_slow_gets_more_time_at_the_next_attempt)
+{
+    int fd = dial_up();
+
+    tell(fd, "mail", 30, "sleep 3.2");
+    say_to(fd, GUARDIAN_ARM, "mail", now_ms());
+    UNTIL(state_of(fd, "mail") == GUARDIAN_FAILED);
+    UNTIL(state_of(fd, "mail") == GUARDIAN_FIRED);
+    close(fd);
+}
+
 TEST(a_sync_that_fails_is_a_failure_and_its_error_is_logged)
 {
     int fd = tell_one(dial_up(), "#share /srv\n[ $1 != sync ] || ! echo stale handle >&2");
