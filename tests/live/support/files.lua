@@ -58,6 +58,9 @@ local service = require("resource").new {
     start_timeout = param.gate and 60 or 10, stop_timeout = 10,
 }
 
+-- Peers take two groups with the same resources for one group that was renamed.
+service.name = group.peers and group.name or service.name
+
 return policy {
     defaults = false,
     resources = { service },
