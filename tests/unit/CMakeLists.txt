@@ -97,7 +97,7 @@ if(NOT BATON_SANITIZE)
 endif()
 
 # The same tests with a changed row in the machine's table, for tests/tree/machine.
-foreach(test fsm/test_fsm group/test_group group/test_group_peer)
+foreach(test fsm/test_fsm group/test_group group/test_group_lease)
   get_filename_component(name ${test} NAME)
   add_executable(mutant_${name} engine/${test}.c engine/fsm/fsm_mutant.c)
   add_needs(mutant_${name} engine/${test}.c engine/fsm/fsm_mutant.c)

@@ -230,7 +230,9 @@ TEST(after_a_failed_stop_the_lease_is_kept_and_its_loss_is_answered_at_once)
     order(GROUP_CMD_FAILOVER, 0);
     story_pass(&s, 5000);
     ck_assert(s.group->holder == SELF && !group_lets_lease_lapse(s.group));
+    story_verdict(&s, SELF, GROUP_NO, "slow");
     prove(0, false);
+    ck_traced("server02 Degraded → Degraded: the lease in the store is gone");
     ck_assert_int_le(ms_until(GROUP_STEP_STOP), 50);
 }
 
@@ -496,7 +498,8 @@ TEST(a_lost_lease_is_no_reason_for_a_stop_once_the_node_was_clear)
     story_set_serving(&s, SELF, true);
     story_pass(&s, 10000);
     ck_assert(story_serves(&s, SELF));
-    ck_assert_int_eq(story_count(&s, "in a pause only its guardian stops it"), 1);
+    ck_traced("in a pause only its guardian stops it");
+    ck_assert_int_eq(story_count(&s, "[unexpected-instance]"), 1);
     order(GROUP_CMD_RESUME, GROUP_NOBODY);
     story_pass(&s, 1000);
     ck_assert(story_stopped(&s, SELF));
