@@ -126,10 +126,11 @@ controllers() {
     sed -i s/127.0.0.1/127.0.0.9/ "$work/c1/conf.d/"*.xml
     ok "another machine is refused" refuses c1 "now names another machine"
     sed -i s/127.0.0.9/127.0.0.1/ "$work/c1/conf.d/"*.xml
-    sed -i s/127.0.0.1/127.0.0.9/ "$work/c1/conf.d/$theirs.xml"
-    ok "so is one in the other one's group" refuses c1 "this controller can't see whether"
+    sed 's/name = "service", start/name = "other", start/' "$here/files.lua" >"$work/other.lua"
+    sed -i "s,$here/files.lua,$work/other.lua," "$work/c1/conf.d/$theirs.xml"
+    ok "another resource in the other one's group is accepted" reloads c1
     sed -i s/500ms/600ms/ "$work/c2/baton.xml"
-    ok "so is another lease" refuses c2 "<controllers> has changed"
+    ok "another lease is refused" refuses c2 "<controllers> has changed"
     end_all
 }
 
