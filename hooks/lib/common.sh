@@ -181,11 +181,11 @@ ask() {
     return 1
 }
 
-# Some events come again when it is over: "server01: evict done in 263 ms".
+# Some events come again when it is over: "server01: restore done in 263 ms".
 is_over() {
     case "${BATON_EVENT:-} ${BATON_WHY:-}" in
-    "unexpected-instance ${BATON_NODE:-}: evict done in "*) ;;
-    "remediation ${BATON_NODE:-}: remedy done in "* | "remediation ${BATON_NODE:-}: restore done in "*) ;;
+    "unexpected-instance ${BATON_NODE:-}: confirmed stopped") ;;
+    "remediation ${BATON_NODE:-}: "*" done in "*) ;;
     "lease the lease in the store is proven again"*) ;;
     *) return 1 ;;
     esac

@@ -187,6 +187,21 @@ static void send_notice(struct controller *c, enum group_notice notice, int node
     controller_tell(c, &record);
 }
 
+/* is_over of hooks/lib/common.sh knows this text. */
+static void report_stopped_instances(struct controller *c)
+{
+    for (int i = 0; i < c->group->n_nodes; i++) {
+        const struct group_node *n = &c->group->node[i];
+        char text[GROUP_TEXT_MAX];
+
+        if (c->availability.unexpected[i] && group_is_clear(n) && n->serving != GROUP_YES) {
+            snprintf(text, sizeof text, "%s: confirmed stopped", n->name);
+            send_notice(c, GROUP_NOTICE_ROGUE, i, text);
+            c->availability.unexpected[i] = false;
+        }
+    }
+}
+
 void availability_review(struct controller *c)
 {
     struct availability *a = &c->availability;
@@ -195,6 +210,7 @@ void availability_review(struct controller *c)
     enum group_answer serves = find_server(c, &server);
     char text[GROUP_TEXT_MAX], span[64];
 
+    report_stopped_instances(c);
     if (a->serves == GROUP_YES) { /* until this event */
         a->served_ms = g->now_ms;
     }

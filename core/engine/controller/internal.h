@@ -100,12 +100,13 @@ struct hook_call {
 };
 
 struct availability {
-    enum group_answer serves; /* after the last event */
-    bool down;                /* "down" was sent, and "up" is still to come */
-    int64_t served_ms;        /* clients were served until then, or the controller started */
-    int64_t failed_ms;        /* `serves` is GROUP_NO since then */
-    int server;               /* the node that served last, or GROUP_NOBODY */
-    int moved_from;           /* the old node of the last move, or GROUP_NOBODY */
+    bool unexpected[GROUP_NODES_MAX]; /* "unexpected-instance" was sent, and its end was not */
+    enum group_answer serves;         /* after the last event */
+    bool down;                        /* "down" was sent, and "up" is still to come */
+    int64_t served_ms; /* clients were served until then, or the controller started */
+    int64_t failed_ms; /* `serves` is GROUP_NO since then */
+    int server;        /* the node that served last, or GROUP_NOBODY */
+    int moved_from;    /* the old node of the last move, or GROUP_NOBODY */
     struct group_start_failure *start_failure[GROUP_NODES_MAX]; /* owned; NULL: there was none */
 };
 
