@@ -474,7 +474,7 @@ static const struct metric {
     {"baton_handovers_total", GROUP, "counter", handovers,
      "Handovers that ended, by how they ended."},
     {"baton_handover_duration_seconds", GROUP, "histogram", durations,
-     "How long completed handovers took, from the decision until the service was verified."},
+     "How long completed handovers took, from the decision until all resources ran."},
     {"baton_notices_total", GROUP, "counter", notices,
      "Notices to administrators, by kind; each kind has hooks of that name."},
 
