@@ -186,9 +186,10 @@ local function restart_service(list, name, node)
         stopped, why = resource.kill(r, node)
     end
     if not stopped then
-        return stopped, why
+        return stopped, ("stop %s: %s"):format(r.name, why)
     end
-    return resource.start(r, node)
+    local started, detail = resource.start(r, node)
+    return started, started and detail or ("start %s: %s"):format(r.name, detail)
 end
 
 -- The cause, such as a full disk, may be gone. To ask a service that hangs would take too long.
@@ -270,7 +271,7 @@ function remediation.start_required()
                         if resource.status(list.services[name], node) == "stopped" then
                             local done, why = resource.start(list.services[name], node)
                             if not done then
-                                return false, why
+                                return false, ("start %s: %s"):format(list.services[name].name, why)
                             end
                         end
                     end

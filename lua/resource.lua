@@ -1,7 +1,7 @@
 --- Resources: what a group starts and stops. A kind of resource is a module that calls `resource.new`.
 --
 -- This module starts, stops and checks one resource on one node. The order of the list, the deadlines and the
--- escalation of a stop belong to the engine.
+-- escalation of a stop belong to the engine. The caller adds the step and the resource to an error.
 
 local remote         = require "remote"
 local status_cache   = require "status_cache"
@@ -324,12 +324,12 @@ local function run_command(r, verb, node, timeout)
     if type(command) == "function" then
         local done, why = command(node)
         if type(done) == "table" then
-            return remote.done(done, verb .. " " .. r.name)
+            return remote.done(done)
         end
         return done or done == nil and why == nil or done, why
     end
     local result = send(r, verb, node, timeout)
-    local done, why = remote.done(result, verb .. " " .. r.name)
+    local done, why = remote.done(result)
     return done, why, done and not command.op and status_request.parse_line(result.out) or nil
 end
 
@@ -359,7 +359,7 @@ end
 local function explain_failure(r, node, otherwise)
     local result = r.explain and send(r, "explain", node, 3)
     local text = result and result.ok and result.out:match "^%s*(.-)%s*$":gsub("%s*\n%s*", " | ")
-    return text and text ~= "" and ("start %s: %s"):format(r.name, text) or otherwise
+    return text and text ~= "" and text or otherwise
 end
 
 local function with_timeout(timeout, operation, ...)

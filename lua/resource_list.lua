@@ -518,7 +518,7 @@ function List:sync(node, timeout)
         return true, "there is no share to sync"
     end
     return remote.done(node:exec { command = remote.shell(SYNC, table.unpack(shares)), effect = "share.sync",
-        timeout = timeout }, "sync " .. table.concat(shares, ", "))
+        timeout = timeout }, table.concat(shares, ", "))
 end
 
 return resource_list

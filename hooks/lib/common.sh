@@ -202,9 +202,9 @@ sentence() {
     up) what="up again" ;;
     failover) what="failover begins" ;;
     failback) what="failback begins" ;;
-    completed) what="move completed and verified" ;;
+    completed) what="move completed" ;;
     cancelled) what="move cancelled, the active node is unchanged" ;;
-    failed) what="move FAILED and was undone" ;;
+    failed) what="move FAILED" ;;
     unexpected-instance)
         what="a node serves WITHOUT THE BATON and is stopped"
         ! is_over || what="the node that served without the baton is stopped"
@@ -212,7 +212,7 @@ sentence() {
     remediation)
         what="a remedy is tried"
         ! is_over || what="a remedy is done"
-        case ${BATON_WHY:-} in "remedy failed: "* | "restore failed: "*) what="a remedy FAILED" ;; esac
+        case ${BATON_WHY:-} in *" on ${BATON_NODE:-} begins: "*) ;; *" failed: "*) what="a remedy FAILED" ;; esac
         ;;
     blocked) what="BLOCKED: no move until somebody decides" ;;
     paused) what="paused" ;;

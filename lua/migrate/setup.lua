@@ -26,7 +26,9 @@ local function act(r, verb, node)
     end
     local ends = now() + (r[verb .. "_timeout"] or resource.DEFAULT_TIMEOUT)
     done, why = resource[verb](r, node)
-    if not done or verb == "start" or r.exclusive then
+    if not done then
+        return done, ("%s %s: %s"):format(verb, r.name, why)
+    elseif verb == "start" or r.exclusive then
         return done, why
     end
     while true do

@@ -98,7 +98,7 @@ end
 --- The end of an action: true, or false and why, as `run` of an action returns it. nil and
 --- why if the node is unreachable: then the group asks it nothing more.
 ---@param result Result
----@param what string  what was tried: "start postfix.service"
+---@param what? string  what was tried: "start postfix.service"
 ---@return boolean? done
 ---@return string? why
 function remote.done(result, what)
@@ -109,7 +109,7 @@ function remote.done(result, what)
     if result.unknown then
         done = nil
     end
-    return done, what .. ": " .. remote.complaint(result)
+    return done, (what and what .. ": " or "") .. remote.complaint(result)
 end
 
 --- The answer of a command that asks a question by its exit code: 0 is yes, the codes in

@@ -108,6 +108,7 @@ export function steps_list(move) {
 }
 
 export const move_title = move => !move.kind ? "Passed on to another server's Baton"
+    : move.kind === "evict" ? `Stop on ${move.taker}`
     : `${capital(move.kind)}${move.from && move.from !== move.taker ? ` from ${move.from}` : ""} to ${move.taker}`;
 
 function move_part(move) {

@@ -9,13 +9,13 @@ export function brief(group) {
         ...group,
         sight: group.peers && { stale: group.peers.stale_ms != null, blind: group.peers.blind, failsafe_node: group.peers.failsafe.active_node },
         unready: group.readiness?.checks.filter(check => check.outcome === "fail").length,
-        moving: plan && { kind: plan.kind, from: plan.from, taker: plan.taker, step: plan.step, steps: plan.steps.length },
+        moving: plan && { kind: plan.kind, from: plan.from, taker: plan.taker },
     };
 }
 
 const under_way = {
     failover: "Failing over to", failback: "Moving back to", move: "Moving to", start: "Starting on",
-    restore: "Being put back on", remedy: "Being repaired on", evict: "Running twice: being stopped on",
+    restore: "Being put back on", remedy: "Being repaired on", evict: "Being stopped on",
 };
 
 // The headline that `baton status` prints, without its command: here are buttons.
@@ -37,6 +37,7 @@ export function verdict(group) {
 
     if (group.moving) {
         const { kind, taker } = group.moving;
+        if (kind === "evict" && runs === "Runs TWICE") return say("move", runs, `Baton is stopping it on ${taker}. Wait.`);
         return say("move", `${under_way[kind] ?? kind} ${taker}`, "Baton is working on it. Wait.");
     }
     if (group.blocked) return say("act", runs, "Baton waits for your decision.");
@@ -72,21 +73,20 @@ export const state_words = { FailingOver: "Failing over", FailingBack: "Failing 
 export const node_word = node => (node.maintenance && node.state === "Degraded" ? "In maintenance" : state_words[node.state] ?? node.state);
 
 const step_words = {
-    ask: "Ask the hooks", status: "Check the status", grant: "Give the baton to", fence: "Fence", sync: "Sync the share",
-    release: "Give the baton back", prepare: "Prepare",
+    ask: "Ask the hooks", status: "Check the status", sync: "Sync the share", grant: "Give the baton to",
+    release: "Give the baton back", "is it off": "Check the power by",
 };
 
-export function step_line({ what, action, name, node }) {
-    const words = action || name || "", plain = words.replace(/^(stop|start|kill|fence|remedy)(: | )/, "");
-    const verb = step_words[what ?? words] ?? what ?? "";
-    if (what === "grant" || words === "grant") return `${verb} ${node}`;
-    return `${capital(verb)}${plain && plain !== what && plain !== words ? " " + plain
-        : what && plain ? " " + plain : ""} on ${node}`;
+export function step_line({ what = "", action = "", node }) {
+    const verb = step_words[what] ?? capital(what), subject = action.replace(/^(fence|remedy)(:? |$)/, "");
+    return what === "grant" ? `${verb} ${node}` : `${verb}${subject && " " + subject} on ${node}`;
 }
 
 // What to do about a hold. `risk`: what resuming accepts; without it, resuming does not help.
 export function advice(group) {
     const node = group.blocked.node ?? "the server";
+    if (group.blocked.name === "unconfirmed" && group.nodes.some(one => one.name === node && one.listener && one.status !== "unknown"))
+        return { todo: `Stop the process that listens on ${node}. If it is another service, set shared-port="true".` };
     return {
         unconfirmed: {
             todo: `Is ${node} off? Check at its power switch or hypervisor, not by a ping. Then confirm it.`,
@@ -130,7 +130,7 @@ export function row_words(row) {
     case "plan-end": return [`${of} ended`, `${row.node}: ${row.text ?? ""}`, bad ? "fail" : "ok"];
     case "step-begin": return ["step", `${row.name} on ${row.node}${row.text ? `: ${row.text}` : ""}`, "idle"];
     case "step-end": return ["step ended", `${row.name} on ${row.node}: ${row.outcome}${row.text ? `, ${row.text}` : ""}`,
-        bad && row.name !== "look" ? "fail" : "ok"];
+        bad ? "fail" : "ok"];
     case "grant": return ["baton", `${row.node} has it, epoch ${row.epoch}: ${row.text ?? ""}`, "baton"];
     case "drill": return [`drill ${row.name}`, row.text ?? "", { done: "ok", failed: "fail", began: "move" }[row.name] ?? "idle"];
     case "observation": return [row.name, `${row.node}: ${row.outcome}, ${row.text ?? ""}`, row.outcome];

@@ -65,7 +65,13 @@ static void say_state(const json_t *group, struct verdict *verdict)
     if (running > 1 && !json_is_object(json_object_get(group, "peers"))) {
         SAY(verdict->state, "runs TWICE, on %s", names);
     } else if (is(group, "serves", "yes") && (running == 1 || holder_of(group) != NULL)) {
-        SAY(verdict->state, "runs on %s", running == 1 ? names : text_of(group, "active_node"));
+        /* "running" also stands for what a failed start has left behind. */
+        const json_t *seen = first_with(group, "nodes", "status", "running");
+        bool leftover = is(holder_of(group), "status", "unknown") &&
+                        json_is_object(json_object_get(seen, "start_failure"));
+
+        SAY(verdict->state, "runs on %s",
+            running == 1 && !leftover ? names : text_of(group, "active_node"));
     } else if (is(group, "serves", "no")) {
         SAY(verdict->state, "is DOWN%s%s", down_ms < 1000 ? "" : " for ",
             down_ms < 1000 ? "" : date_span(down_ms / 1000 * 1000, span, sizeof span));
@@ -225,6 +231,13 @@ static void hold_unconfirmed(const json_t *group, const char *name, struct verdi
     bool runs_unseen = is(node, "status", "unknown") && is_set(node, "answers") &&
                        is_set(node, "owns_group") && is(group, "serves", "yes");
 
+    if (text_of(node, "listener")[0] != '\0' && !is(node, "status", "unknown")) {
+        SAY(verdict->text, "On %s, %s and belongs to no resource.", name,
+            text_of(node, "listener"));
+        SAY(verdict->advice,
+            "Stop that process. If it is another service, set shared-port=\"true\".");
+        return;
+    }
     if (is(node, "status", "running") || runs_unseen) {
         SAY(verdict->text, "Baton can't stop it on %s.", name);
     } else if (is_set(node, "answers")) {
@@ -396,8 +409,12 @@ static bool judge_move(const json_t *group, struct verdict *verdict)
             is(plan, "kind", "start") ? "starting it on" : "moving it to", target);
         add_last_start_failure(group, verdict);
     } else if (is(plan, "kind", "evict")) {
-        verdict->level = VERDICT_CRITICAL;
-        SAY(verdict->text, "Baton is stopping it on %s, which is not the active node.", target);
+        bool stopped = is(first_with(group, "nodes", "name", target), "status", "stopped");
+
+        verdict->level = stopped && is(group, "serves", "yes") ? VERDICT_WARNING : VERDICT_CRITICAL;
+        SAY(verdict->text, "Baton is %s on %s%s.",
+            stopped ? "making sure that it has stopped" : "stopping it", target,
+            stopped || is(group, "active_node", target) ? "" : ", which is not the active node");
     } else if (is(group, "active_node", target) && !is(holder_of(group), "state", "Active")) {
         verdict->level = VERDICT_CRITICAL;
         say_trouble(group, holder_of(group), verdict);

@@ -130,7 +130,7 @@ void hold_review(
         hold_end(
             g, fx,
             group_is_clear(&g->node[held]) ? "it is confirmed stopped"
-            : facts_seen(g, held)          ? "it can be seen again"
+            : facts_seen(g, held)          ? "the node answers and no longer blocks the group"
                                            : row->why);
     } else if (g->hold != GROUP_HOLD_ASK || row->order != DECISION_START || !facts_asks(g)) {
         hold_end(g, fx, row->why);

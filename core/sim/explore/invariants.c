@@ -180,8 +180,8 @@ static bool failed_move(struct player *player, struct verdict *verdict)
     }
     judge_fail(
         player, verdict, EXPLORE_FAILED_MOVE,
-        "a move to %s failed and was undone at %.3f s, though nothing was wrong with it: %s",
-        sim->node[node].name, as_seconds(run_now_ms(player->run)), player->failed_why);
+        "a move to %s failed at %.3f s, though nothing was wrong with it: %s", sim->node[node].name,
+        as_seconds(run_now_ms(player->run)), player->failed_why);
     return true;
 }
 

@@ -213,6 +213,27 @@ static void print(struct line *line, const struct world_request *request)
     }
 }
 
+/* Writes "start postfix" for a long shell script with the effect "service:postfix.start". Returns
+ * false for any other request. */
+static bool format_script_effect(const struct world_request *request, char *text, size_t size)
+{
+    const char *effect = request->kind == WORLD_EXEC ? world_effect(request) : NULL;
+    const char *dot = effect != NULL ? strrchr(effect, '.') : NULL, *name;
+
+    if (dot == NULL) {
+        return false;
+    }
+    name = strncmp(effect, "service:", 8) == 0 ? effect + 8 : effect;
+    for (const char *const *word = request->u.exec.argv; word[0] != NULL && word[1] != NULL;
+         word++) {
+        if (strcmp(word[0], "-c") == 0 && strlen(word[1]) > ASKS_MAX) {
+            snprintf(text, size, "%s %.*s", dot + 1, (int)(dot - name), name);
+            return true;
+        }
+    }
+    return false;
+}
+
 void command_text_print(const struct world_request *request, char *text, size_t size)
 {
     struct line line = {
@@ -220,7 +241,9 @@ void command_text_print(const struct world_request *request, char *text, size_t 
         .size = size,
         .word_max = request_trace_changes(request) ? CHANGES_MAX : ASKS_MAX};
 
-    print(&line, request);
+    if (!format_script_effect(request, text, size)) {
+        print(&line, request);
+    }
 }
 
 char *command_text_whole(const struct world_request *request)

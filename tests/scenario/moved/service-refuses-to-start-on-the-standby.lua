@@ -1,4 +1,4 @@
--- The standby cannot start what has failed on the primary. The failed move is undone, and the
+-- The standby cannot start what has failed on the primary. The move fails, and the
 -- primary, whose service only needed a start, gets it back.
 return scenario "the service refuses to start on the standby" {
     set { restarts = 0, failback = false },

@@ -20,19 +20,6 @@ static void history_append(char *text, size_t size, const char *before, const ch
     }
 }
 
-/* A look answers a question: "fail" is its word for "it does not serve". */
-static const char *outcome_word(const json_t *row)
-{
-    const char *outcome = text_at(row, "outcome");
-
-    if (strcmp(text_at(row, "name"), "look") != 0 || outcome[0] == '\0') {
-        return outcome;
-    }
-    return strcmp(outcome, "ok") == 0     ? "serves"
-           : strcmp(outcome, "fail") == 0 ? "does not serve"
-                                          : "can't say";
-}
-
 /* What the row says besides time, group, kind and node. */
 static void row_words(const json_t *row, char *text, size_t size)
 {
@@ -54,7 +41,7 @@ static void row_words(const json_t *row, char *text, size_t size)
         snprintf(step, sizeof step, "(attempt %lld)", (long long)int_at(row, "attempt"));
         history_append(text, size, " ", step);
     }
-    history_append(text, size, " ", outcome_word(row));
+    history_append(text, size, " ", text_at(row, "outcome"));
     if (grant) {
         snprintf(step, sizeof step, "gets epoch %lld", (long long)int_at(row, "epoch"));
         history_append(text, size, " ", step);
@@ -116,10 +103,7 @@ static void print_row(const json_t *row)
     printf(
         "%s%s%s  %-12s %-11s %-14s %s%s%s\n", print_dim(), local_time(row, when, sizeof when),
         print_plain(), text_at(row, "group"), text_at(row, "kind"), text_at(row, "node"),
-        strcmp(outcome, "fail") == 0 && strcmp(outcome_word(row), "fail") == 0
-            ? print_colour("fail")
-            : "",
-        words, print_plain());
+        strcmp(outcome, "fail") == 0 ? print_colour("fail") : "", words, print_plain());
 }
 
 static bool is_csv(const struct args *args)

@@ -150,7 +150,8 @@ int move_follow(const struct args *args, json_t *request)
         } else if (line == NULL && gone) {
             code = client_disconnected(
                 args, client,
-                " before the command was complete. A move that was under way is resumed or undone "
+                " before the command was complete. A move that was under way is resumed or "
+                "cancelled "
                 "when batond starts again; see: baton status");
         } else if (json_object_get(line, "ok") != NULL) {
             code = print_verdict(args, line);

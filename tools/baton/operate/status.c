@@ -372,7 +372,9 @@ static void print_plan(FILE *out, const json_t *plan)
         fprintf(out, " from %s", text_at(plan, "from"));
     }
     if (text_at(plan, "taker")[0] != '\0') {
-        fprintf(out, " to %s", text_at(plan, "taker"));
+        fprintf(
+            out, " %s %s", strcmp(text_at(plan, "kind"), "evict") == 0 ? "on" : "to",
+            text_at(plan, "taker"));
     }
     fprintf(out, " for %s", date_span(int_at(plan, "for_ms"), age, sizeof age));
     if (step != NULL && !print_terminal()) {

@@ -3,7 +3,9 @@
 #include "sim/scenario/run.h"
 #include "unit.h"
 
+#include "api/control.h"
 #include "base/memory.h"
+#include "engine/controller/internal.h"
 #include "fixtures/simulated/mail_policy.h"
 #include "sim/scenario/internal.h"
 
@@ -135,6 +137,41 @@ TEST(the_primary_dies_and_the_standby_takes_over)
         "66.000 probe: server01 announced unknown → ok: fine\n"
         "66.005 probe: server02 smtp unknown → ok: answered\n"
         "67.500 probe: server01 ssh unknown → fail: no answer within 500 ms\n");
+}
+
+static const char *const failed_starts[] = {
+    "refuse_start 'server02'",
+    "action_lies('service.start', { on = 'server02' })",
+    "action_fails('address.add', { on = 'server02' })",
+    "slow_start('server02', 3000)",
+};
+
+TEST(the_headline_never_says_that_it_runs_where_its_start_fails)
+{
+    for (size_t i = 0; i < sizeof failed_starts / sizeof failed_starts[0]; i++) {
+        bool more = true, names_start = false;
+        char list[256];
+
+        snprintf(
+            list, sizeof list,
+            "set { unconfirmed = 'fence' }, at(10, %s, crash 'server01'), ends(400)",
+            failed_starts[i]);
+        begin(list, false);
+        while (more) {
+            char *headline;
+
+            ck_assert_int_eq(run_step(run, 400000, &more, &error), BATON_OK);
+            headline = control_headline(run_controller(run), run_controller(run)->world);
+            ck_assert_msg(
+                strstr(headline, "mail runs on server02") == NULL, "%s: %s", list, headline);
+            ck_assert_msg(
+                strstr(headline, "failed: start ") == NULL, "the step is named twice: %s",
+                headline);
+            names_start = names_start || strstr(headline, "\"start ") != NULL;
+            free(headline);
+        }
+        ck_assert_msg(names_start, "%s: no headline names the start", list);
+    }
 }
 
 TEST(a_step_that_is_waited_for_kills_the_daemon_and_it_goes_on_after)
@@ -288,6 +325,9 @@ TEST(a_command_stands_as_it_would_be_typed)
     }
     strcat(expected, "…'");
     types(argv, NULL, expected);
+    types(
+        (const char *const[]){"sh", "-c", many, NULL}, "service:db.service.stop",
+        "stop db.service");
 }
 
 static const struct {

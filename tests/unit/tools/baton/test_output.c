@@ -103,6 +103,15 @@ static const struct {
      {"CRITICAL - mail is DOWN for 10 s. On a, the probe share fails: it hangs."}},
     {"'serves':'unsure'," WITH_POSTFIX("Active", "'state':'stopped'", ""),
      {"WARNING - mail may be DOWN. On a, postfix is stopped."}},
+    {"'serves':'yes','active_node':'a','nodes':[{'name':'a','status':'unknown'},"
+     "{'name':'b','status':'running','start_failure':{'step':'start postfix'}}]",
+     {"mail runs on a."}},
+    {WELL ",'plans':[{'kind':'evict','taker':'server02'}]",
+     {"WARNING - mail runs on server01. Baton is making sure that it has stopped on server02.",
+      "evict on server02"}},
+    {WELL ",'plans':[{'kind':'evict','taker':'server01'}]", {"Baton is stopping it on server01."}},
+    {WAITS("unconfirmed", "server01", "'status':'stopped','listener':'smtpd listens on port 25'"),
+     {"On server01, smtpd listens on port 25 and belongs to no resource.\nStop that process."}},
     {UNSEEN("60001"),
      {"\n  the status check of server02 failed: sudo: no tty\n", "WARNING",
       "A failover would wait for you: Baton can't see what runs on server02."}},
@@ -255,7 +264,7 @@ static const struct {
 #define ROW(kind, more)                                                                            \
     "{'id':1,'wall_ms':1700000000123,'group':'mail','node':'server01','kind':'" kind "'," more "}"
 #define ROWS                                                                                                                                                                                   \
-    "{'ok':true,'rows':[" ROW("step", "'step':'stop','name':'look','attempt':2,'outcome':'fail','text':'asked'") "," ROW("plan-begin", "'plan_kind':'failover','text':'smtp failed'") "," ROW( \
+    "{'ok':true,'rows':[" ROW("step", "'step':'stop','name':'smtp','attempt':2,'outcome':'fail','text':'asked'") "," ROW("plan-begin", "'plan_kind':'failover','text':'smtp failed'") "," ROW( \
         "plan-end",                                                                                                                                                                            \
         "'plan_kind':'failover','outcome':'done','text':'in 2 s'") "," ROW("transition", "'from':'Active','to':'Degraded'") "," ROW("grant", "'epoch':8,'name':'5f0e'") "]}\n"
 #define ENDS "ends\n" /* in an answer: batond exits after it, and does not just hang up */
@@ -279,14 +288,13 @@ static const struct {
     {"history mail",
      ROWS,
      110,
-     {"11-14 22:13:20  server01  stop look (attempt 2) does not serve: asked",
-      "failover begins: smtp failed", "failover done: in 2 s", "Active -> Degraded",
-      "server01  gets epoch 8"}},
+     {"11-14 22:13:20  server01  stop smtp (attempt 2) fail: asked", "failover begins: smtp failed",
+      "failover done: in 2 s", "Active -> Degraded", "server01  gets epoch 8"}},
     {"history mail --follow",
      ROWS,
      0,
      {"2023-11-14 22:13:20.123  mail", "batond has ended; the service has not"}},
-    {"history mail --format csv", ROWS, 0, {"server01,stop,2,look,,,,fail,,asked"}},
+    {"history mail --format csv", ROWS, 0, {"server01,stop,2,smtp,,,,fail,,asked"}},
     {"status mail --watch",
      "{'ok':true}\n{'event':'probe','time':'noon','group':'mail','node':'server01','text':'smtp "
      "fail'}\n"
