@@ -47,17 +47,18 @@ local function add_function(lines, variables, name, command)
 end
 
 local function format_script(list, order, shares)
-    local lines, variables, disks, others = {}, {}, {}, {}
+    local lines, variables, disks, others, proofs = {}, {}, {}, {}, {}
     for _, i in ipairs(order) do
         table.insert(list[i].disk and disks or others, i)
+        proofs[#proofs + 1] = list[i].status_is_proof and i or nil
         lines[#lines + 1] = ("name_%d=%s"):format(i, quote(list[i].name))
         for _, verb in ipairs { "stop", "kill", "status" } do
             add_function(lines, variables, verb .. "_" .. i, list[i][verb])
         end
     end
     add_function(lines, variables, "sync_share", { command = remote.shell(SYNC, table.unpack(shares)) })
-    lines[#lines + 1] = ("resources='%s' disks='%s' others='%s'")
-        :format(table.concat(order, " "), table.concat(disks, " "), table.concat(others, " "))
+    lines[#lines + 1] = ("resources='%s' disks='%s' others='%s' proofs='%s'")
+        :format(table.concat(order, " "), table.concat(disks, " "), table.concat(others, " "), table.concat(proofs, " "))
     lines[#lines + 1] = RUN
     return table.concat(lines, "\n")
 end

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154  # stop_list.lua defines $resources, $disks, $others and the functions of each resource
+# shellcheck disable=SC2154  # stop_list.lua defines $resources, $disks, $others, $proofs and each resource's functions
 # Runs the stage $1 of the guardian: stop, kill or sync. Exits with 0 only if the result is proven. The guardian has the
 # deadlines, so no loop here has one.
 
@@ -16,9 +16,18 @@ is_stopped() {
     [ "${last%%[ :]*}" = stopped ]
 }
 
+# try VERB NUMBER: runs that command of the resource. If it fails, only a status in $proofs proves a stop.
+try() {
+    "$1_$2"
+    code=$?
+    is_stopped "$2" || return 1
+    last="its $1 command has failed"
+    case "$code: $proofs " in 0:* | *" $2 "*) ;; *) return 1 ;; esac
+}
+
 # repeat VERB NUMBER: runs that command of the resource until the resource is stopped.
 repeat() {
-    until "$1_$2"; is_stopped "$2"; do
+    until try "$1" "$2"; do
         eval "name=\$name_$2"
         [ "$reported" = "$name: $last" ] || printf '%s\n' "$name: $last" >&2
         reported="$name: $last"

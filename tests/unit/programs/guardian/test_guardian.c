@@ -571,6 +571,16 @@ TEST(what_survives_its_kill_keeps_the_disk_but_no_other_resource)
     UNTIL(strstr(text_of("log"), "kill: timed out: c: running: up") != NULL);
 }
 
+/* As with a lost pid file: the status says "stopped" of a process that no command can find. */
+TEST_EACH(after_a_failed_kill_only_some_kinds_prove_a_stop_by_their_status, 2)
+{
+    expire_lease(
+        _i == 0 ? 600 : 60000,
+        _i == 0 ? "file('lost', 'false', 'false')"
+                : "file('lost', 'false', 'false', { status_is_proof = true })",
+        _i == 0 ? GUARDIAN_FAILED : GUARDIAN_FIRED);
+}
+
 TEST(a_command_gets_its_words_input_and_environment_unchanged)
 {
     expire_lease(
