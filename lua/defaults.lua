@@ -397,6 +397,21 @@ local function check_addresses(list)
     end
 end
 
+-- Otherwise the service would stay on the old node, and nobody would notice a second instance of it.
+local function check_services(list)
+    local known, is_service = {}, { unit = true, commands = true, service = true }
+    for _, r in ipairs(list) do
+        known[r.name], known[r.unit or r.name], known[(r.unit or r.name) .. ".service"] = true, true, true
+    end
+    for _, element in ipairs(group.resources) do
+        local name = is_service[element.tag] and element.attributes.name
+        if name and not known[name] then
+            error(("%s: the policy does not start or stop <%s name=%q>: add it to the policy's resources, or remove it")
+                :format(element.where, element.tag, name), 0)
+        end
+    end
+end
+
 --- Fill in all that the policy leaves out. `spec` is changed into what the host reads.
 ---@param spec PolicySpec
 ---@param host table
@@ -420,6 +435,7 @@ function defaults.complete(spec, host)
     local items = spec.remediation or {}
     if wanted then
         check_addresses(list)
+        check_services(list)
         items = complete_remediation(list, set, spec.remediation)
         spec.health = spec.health or default_health(list, merge({}, spec.probes or {}), spec.warn_only or {})
         spec.transitions = restrict_transitions(list, set, spec.transitions or default_transitions(set))

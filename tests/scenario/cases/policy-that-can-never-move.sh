@@ -23,6 +23,7 @@ is_refused() {
 configure_with ''
 check_policy || exit 2
 is_refused 'ip = {}' 'the policy does not move it'
+RESOURCES='<unit name="indexer.service"/>' is_refused '' 'does not start or stop <unit name="indexer.service">'
 is_refused 'ip.stop = function() end ip.kill = ip.stop' 'can never move'
 is_refused 'sql.stop = function() end sql.kill = sql.stop' 'can never move'
 is_refused 'sql.start = function() end' 'can never move'
