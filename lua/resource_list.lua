@@ -292,6 +292,24 @@ function List:is_idle(node)
     return true
 end
 
+-- A group of addresses has no batch that could ask for the node's boot and shutdown. A request of its own would slow
+-- down a move and load an idle node, so it is sent only when its answer may have changed. Waits.
+function List:check_shutdown(node, statuses, periodic)
+    local seen = self.seen[node]
+    local is_due = seen.shuts_down == nil
+        or node.holds and (statuses[1].state == "stopped" or node.state == "Active" and seen.prepared_boot == nil)
+    if node.transport == "ssh" and not remote.is_windows(node) and (seen.shuts_down or periodic and is_due) then
+        local request = status_request.build({ { node = true } }, node)
+        request.timeout = resource.status_timeout / 2
+        local result = node:exec(request)
+        if not result.unknown then
+            local status = result.ok and status_request.parse_line(status_request.split(result.out)[1] or "")
+            seen.shuts_down = status and status.state == "stopped" or false
+            statuses.boot, statuses.shutdown = status and status.detail or false, seen.shuts_down
+        end
+    end
+end
+
 --- Check all resources and listeners of a node. Waits.
 ---@param node Node
 ---@param periodic? boolean  no decision waits for this check, so it may use status_cache
@@ -312,6 +330,9 @@ function List:status(node, periodic)
             end
         end
         return nil, why
+    end
+    if statuses.boot == nil and not self:has_writer() then
+        self:check_shutdown(node, statuses, periodic)
     end
     local old = self:start_record().old[node]
     statuses = old and old:status(statuses) or statuses
@@ -481,6 +502,7 @@ function List:start(i, node, timeout)
         record.old[node]:prepare_start()
     end
     record:await_durable()
+    self.seen[node].prepared_boot = nil -- A soft reboot ends the unit of shutdown.lua, but not the boot.
     self.seen[node].added[i] = nil
     if record.old[node] then
         return self:finish(node, i, "running", record.old[node]:start(i, timeout, is_ready))

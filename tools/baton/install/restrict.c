@@ -173,6 +173,7 @@ static void record_node(struct recorder *recorder, struct context_group *group, 
         allow_request(recorder, &request);
     }
     run_dry(recorder, policy, node, POLICY_SERVING, 0);
+    run_dry(recorder, policy, node, POLICY_SERVING, 1);
     for (policy_checks(policy, &count); count > 0; count--) {
         run_dry(recorder, policy, node, POLICY_CHECK, count - 1);
     }
