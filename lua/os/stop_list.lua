@@ -58,7 +58,8 @@ local function format_script(list, order, shares)
     end
     add_function(lines, variables, "sync_share", { command = remote.shell(SYNC, table.unpack(shares)) })
     lines[#lines + 1] = ("resources='%s' disks='%s' others='%s' proofs='%s'")
-        :format(table.concat(order, " "), table.concat(disks, " "), table.concat(others, " "), table.concat(proofs, " "))
+        :format(table.concat(order, " "), table.concat(disks, " "), table.concat(others, " "),
+            table.concat(proofs, " "))
     lines[#lines + 1] = RUN
     return table.concat(lines, "\n")
 end

@@ -1,4 +1,4 @@
---- A systemd unit, with its members (ConsistsOf) and its triggers (TriggeredBy). Also a .mount or a .target.
+--- A systemd unit, with the units that stop with it, trigger it or are triggered by it. Also a .mount or a .target.
 
 local remote   = require "remote"
 local resource = require "resource"

@@ -16,6 +16,9 @@ elif unit_has_processes "$unit"; then
     esac
 elif [ $code = 3 ]; then
     echo 'stopped: the status command says so'
+elif $systemd && { [ -e "$outside" ] || [ -h "/run/systemd/units/invocation:$unit" ]; }; then
+    # An init script exits with 1 after a crash.
+    echo "failed: it was started, but the status command exits with $code"
 else
     printf '%s\n' "the status command exits with $code${output:+: $output}" >&2
     exit 1

@@ -3,7 +3,7 @@
 # With -p in $3 it names the process, which takes much longer.
 sockets=$(ss -Hltn ${3:+"$3"} "sport = :$1") || exit 1
 while read -r _ _ _ local _ process; do
-    address=${local%:*} address=${address%\%*} address=${address#\[}
+    address=${local%:*} address=${address%\%*} address=${address#\[} address=${address#::ffff:}
     case " * 0.0.0.0 :: 127.0.0.1 ::1 $2 " in *" ${address%\]} "*) ;; *) continue ;; esac
     case $process in
     *pid=*) name=${process#*\"} pid=${process#*pid=} && echo "running: pid ${pid%%,*} (${name%%\"*})" ;;

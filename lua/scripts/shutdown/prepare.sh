@@ -11,6 +11,7 @@ cd "/run/$1"
 printf '%s' "$2" >stop.new
 mv stop.new stop
 [ ! -h "/run/systemd/units/invocation:$1.service" ] || exit 0
+rm -f stopped seen fetched
 cat >shut-down <<'END'
 [ "$(systemctl is-system-running)" = stopping ] && sh ./stop >/dev/null && : >stopped || exit 0
 for _ in $(seq 100); do
@@ -25,4 +26,4 @@ after="$after $(sed -n 's,^.*/\(session-[^/]*\.scope\)$,\1,p' /proc/self/cgroup 
 systemd-run --quiet --collect --unit "$1" --description='Hand over to another node at shutdown' --service-type=oneshot \
     --property=RemainAfterExit=yes --property=After="$after" --property=TimeoutStopSec=330 \
     --property=WorkingDirectory="/run/$1" --property=ExecStop='/bin/sh ./shut-down' --setenv=PATH="$PATH" \
-    --setenv=HOME="$HOME" /bin/true
+    --setenv=HOME="$HOME" --property=IgnoreOnIsolate=yes /bin/true

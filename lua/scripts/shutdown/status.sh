@@ -2,6 +2,8 @@
 # Prints the ID of this boot, and whether the unit $1 of prepare.sh has run the stop list.
 read -r boot </proc/sys/kernel/random/boot_id
 [ -e "/run/$1/stopped" ] || { echo "running: $boot" && exit 0; }
+# A soft reboot keeps /run and the ID of the boot.
+case $(systemctl is-system-running 2>&1) in running | degraded | starting) echo "running: $boot" && exit 0 ;; esac
 echo "stopped: $boot"
 # The checks of the resources came first, so only a request that finds "seen" has begun after the stop.
 [ ! -e "/run/$1/seen" ] || : >"/run/$1/fetched"

@@ -1,12 +1,14 @@
 # shellcheck shell=sh
 # shellcheck disable=SC2154,SC2034  # follows linux/cgroup.sh, and another script follows
-# Functions that find the state of a unit together with its members (ConsistsOf) and its triggers (TriggeredBy).
+# Functions that find the state of a unit together with its members: the units that stop with it, trigger it or are
+# triggered by it.
 set -f
 NL='
 '
 PROPERTIES=Id,LoadState,ActiveState,SubState,Job,Result,Type,RemainAfterExit,NRestarts,ExecStop,Slice,ControlGroup
 PROPERTIES=$PROPERTIES,ConsistsOf,TriggeredBy,Wants,Requires,TimeoutStartUSec,TimeoutStopUSec,TimeoutUSec
-PROPERTIES=$PROPERTIES,ConditionResult,ConditionTimestampMonotonic,MainPID
+PROPERTIES=$PROPERTIES,ConditionResult,ConditionTimestampMonotonic,MainPID,BoundBy,PropagatesStopTo,Triggers
+PROPERTIES=$PROPERTIES,ExecMainStatus,ActiveEnterTimestampMonotonic,InactiveExitTimestampMonotonic
 
 # Sets $value to the property $1 of the unit in $properties.
 get() {
@@ -36,6 +38,14 @@ read_timeouts() {
     done
 }
 
+# True if a command has failed after the unit's last start had succeeded.
+has_failed_after_start() {
+    get Result
+    case $type:$value in *:exit-code | oneshot:timeout | oneshot:signal) ;; *) return 1 ;; esac
+    get InactiveExitTimestampMonotonic && began=$value
+    get ActiveEnterTimestampMonotonic && [ "$value" -ge "$began" ] && get ExecMainStatus && [ "$value" = 0 ]
+}
+
 # True if the unit's effect is no process, and the command that should undo the effect has failed. Other units are
 # proven stopped by their empty cgroup: their ExecStop also fails after every crash.
 has_failed_to_stop() {
@@ -45,6 +55,8 @@ has_failed_to_stop() {
         case $type:$line in
         *:ExecStop=*'ignore_errors=yes'*) ;;
         *:ExecStop=*'code=exited ; status='[1-9]* | oneshot:ExecStop=*'code=killed'*) unset IFS && return 0 ;;
+        # A daemon-reload erases the results of the commands.
+        *:ExecStop=*'code=(null)'*) has_failed_after_start && unset IFS && return 0 ;;
         esac
     done
     unset IFS
@@ -60,7 +72,6 @@ read_unit() {
     get Job && job=$value
     get Slice && slice=$value
     get ControlGroup && find_cgroup "$id" "${slice:-system.slice}" "$value"
-    get NRestarts && restarts=$((restarts + ${value:-0}))
     read_timeouts
     get ActiveState
     unit_detail="$value ($sub)"
@@ -85,7 +96,7 @@ read_unit() {
         ;;
     *) echo "systemctl shows no state for $1" >&2 && exit 1 ;;
     esac
-    [ $unit_state = stopped ] || present="$present $id"
+    [ "$unit_state" = stopped ] || present="$present $id"
     add_watch
 }
 
@@ -102,7 +113,7 @@ add_watch() {
 
 # Adds the members and triggers of the unit that was read last to $others.
 add_others() {
-    for key in ConsistsOf TriggeredBy; do
+    for key in ConsistsOf BoundBy PropagatesStopTo TriggeredBy Triggers; do
         get $key
         for word in $value; do
             case " $seen " in *" $word "*) ;; *) seen="$seen $word" others="$others $word" ;; esac
@@ -119,13 +130,14 @@ may_be_inactive() {
 
 # Lets the member that was read last change $state. A unit with a process of its own runs whatever its members do.
 merge_member() {
+    case " $needed " in *" $id "*) get NRestarts && restarts=$((restarts + ${value:-0})) ;; esac
     case $state:$unit_state in
     stopped:stopped | failed:* | *ing:running | st*ing:*) return ;;
     stopped:running) state=failed ;;
     stopped:*) state=$unit_state ;;
     running:*)
         case " $needed " in *" $id "*) ;; *) return ;; esac
-        [ $unit_state != stopped ] || ! may_be_inactive || return
+        [ "$unit_state" != stopped ] || ! may_be_inactive || return
         state=$unit_state
         [ "$state" != stopped ] || state=failed
         ;;
@@ -135,11 +147,12 @@ merge_member() {
 
 # read_state UNIT: sets $state, $detail, and $present to the units that are not stopped. $each is run for each unit.
 read_state() {
-    restarts=0 start_timeout=0 stop_timeout=0 present='' others='' needed='' unready='' watch='' watchable=yes
+    start_timeout=0 stop_timeout=0 present='' others='' needed='' unready='' watch='' watchable=yes
     read_unit "$1"
     state=$unit_state detail=$unit_detail seen=$id
+    get NRestarts && restarts=${value:-0}
     get LoadState
-    [ "$value" = loaded ] || [ $state != stopped ] || unready=' unready' detail="the unit $id is $value"
+    [ "$value" = loaded ] || [ "$state" != stopped ] || unready=' unready' detail="the unit $id is $value"
     case $id:$sub in *.target:* | *:exited) get Wants && needed=$value && get Requires && needed="$needed $value" ;; esac
     while ${each:-:}; add_others; [ -n "$others" ]; do
         others=${others# }
@@ -148,6 +161,11 @@ read_state() {
         read_unit "$next"
         merge_member
     done
+    case $seen:$needed in
+    "${id%.target}.target":*.service*)
+        echo "a stop of $id would stop none of its services: add PartOf=$id to them" >&2 && exit 1
+        ;;
+    esac
 }
 
 print_state() {

@@ -1,0 +1,67 @@
+#!/bin/bash
+# What the scripts of the resource kinds report for units and services that are easy to misjudge, on a real systemd.
+# shellcheck source=tests/lab/lab
+. "$(dirname "$0")/../../lab/lab"
+lab_enter systemd "$@"
+LAB_SERVERS=(server01)
+lab_up records
+lab_on server01 systemctl --quiet enable records && lab_serve_on server01 >/dev/null || lab_broken "can't start the service"
+
+on_server() { lab_on server01 "$@"; }
+write_unit() { printf '%s\n' "${@:2}" | lab_write server01 "/etc/systemd/system/$1"; }
+# shellcheck disable=SC2086  # a list of files
+run_scripts() { on_server sh -c "$(cd "$LAB_ROOT/lua/scripts" && cat $1)" sh "${@:2}"; }
+unit() { run_scripts "linux/cgroup.sh systemd/state.sh systemd/journal.sh systemd/$1.sh" "$2"; }
+commands() { run_scripts "linux/cgroup.sh commands/unit.sh systemd/journal.sh commands/$1.sh" baton-own "${@:2}"; }
+prints() { # PATTERN COMMAND…
+    local output
+    output=$("${@:2}" 2>&1)
+    echo "$output" && [[ $output =~ $1 ]]
+}
+
+SERVICE=('[Service]' 'ExecStart=sleep 1000')
+write_unit bound.target '[Unit]' Wants=bound.service
+write_unit bound.service '[Unit]' BindsTo=bound.target "${SERVICE[@]}" 'ExecStop=sleep 4'
+write_unit loose.target '[Unit]' Wants=loose.service
+write_unit loose.service "${SERVICE[@]}"
+write_unit job.timer '[Timer]' OnCalendar=yearly
+write_unit job.service "${SERVICE[@]}"
+write_unit compose.service '[Service]' Type=oneshot RemainAfterExit=yes ExecStart=true ExecStop=false
+write_unit unstarted.service '[Service]' Type=oneshot RemainAfterExit=yes ExecStart=false ExecStop=false
+write_unit main.service '[Unit]' Wants=exporter.service "${SERVICE[@]}"
+write_unit exporter.service '[Unit]' PartOf=main.service '[Service]' ExecStart=false Restart=always
+on_server systemctl start bound.target loose.target job.timer job.service compose main || lab_broken "can't start the units"
+
+unit stop bound.target >/dev/null
+check "a stop waits for a unit with BindsTo=" prints '^inactive' on_server systemctl is-active bound
+check "a target that leaves its service running is not stopped" prints 'PartOf=loose.target' unit stop loose.target
+unit stop job.timer >/dev/null
+check "the stop of a timer ends its job" prints '^inactive' on_server systemctl is-active job
+
+check "a failed ExecStop is noticed" prints '^failed' unit stop compose
+on_server sh -c 'systemctl start unstarted 2>/dev/null; systemctl daemon-reload'
+check "also after a daemon-reload" prints '^failed' unit stop compose
+check "a failed start is no failed stop" prints '^stopped' unit status unstarted
+
+wait_for 30 prints '^[3-9]' on_server systemctl show --value -p NRestarts exporter
+check "the crashes of a member that is not needed do not count" prints '^running restarts=0' unit status main
+
+commands start true 'exit 3'
+check "a started service whose status exits with 1 has failed" prints '^failed' commands status 'exit 1'
+commands stop true 'exit 1'
+check "after its stop that status says nothing" prints '^the status command exits' commands status 'exit 1'
+
+# Java binds IPv4 addresses in this way.
+write_unit java.socket '[Socket]' "ListenStream=[::ffff:$(lab_address server01)]:8080"
+write_unit java.service "${SERVICE[@]}"
+on_server systemctl start java.socket || lab_broken "can't listen"
+check "a listener at a mapped address is found" prints ^running run_scripts linux/listeners.sh 8080 "$(lab_address server01)"
+check "a listener at another address is ignored" prints ^stopped run_scripts linux/listeners.sh 8080 192.0.2.1
+
+# "systemctl soft-reboot" keeps /run and the ID of the boot.
+on_server sh -c 'mkdir /run/handover && : >/run/handover/stopped'
+check "the proof of an earlier shutdown is ignored" prints ^running run_scripts shutdown/status.sh handover
+run_scripts shutdown/prepare.sh handover true
+check "also with a new unit" prints ^running run_scripts shutdown/status.sh handover
+on_server systemctl isolate default.target
+check "the unit outlives systemctl isolate" on_server systemctl is-active handover
