@@ -517,6 +517,10 @@ static bool judge_parts(const json_t *group, struct verdict *verdict)
             text_of(missing, "state"));
     } else if (first_with(holder, "probes", "status", "fail") != NULL) {
         say_trouble(group, holder, verdict);
+    } else if (
+        first_with(holder, "resources", "state", "running") != NULL &&
+        first_with(holder, "resources", "state", "unknown") == NULL) {
+        SAY(verdict->text, "On %s, the service is slow or hangs.", text_of(holder, "name"));
     } else {
         SAY(verdict->text, "Only a part of it runs on %s: %s.", text_of(holder, "name"),
             text_of(holder, "status_why"));

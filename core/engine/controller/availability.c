@@ -12,6 +12,9 @@
 
 /* An interruption that Baton has planned is reported as "down" only if it lasts this long. */
 #define PLANNED_OUTAGE_MS 10000
+/* A probe waits much longer for a slow service, but after this time Baton does not say that it
+ * runs. */
+#define UNANSWERED_MS 6000
 
 /* ---- Resources ---- */
 
@@ -75,6 +78,21 @@ static int find_failed_probe(const struct group *g, int node, bool own)
     return -1;
 }
 
+static bool has_unanswered_probe(const struct controller *c, int node)
+{
+    for (int i = 0; i < c->n_slots; i++) {
+        const struct schedule_slot *slot = &c->slot[i];
+
+        if (slot->busy && slot->node == node && slot->probe != CONTROLLER_LOOK &&
+            c->group->rules.probe[slot->probe].own &&
+            c->group->rules.probe[slot->probe].patience_ms > 0 &&
+            c->group->now_ms - slot->began_ms >= UNANSWERED_MS) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* For a node on which something of the group runs. */
 static enum group_answer check_node(const struct controller *c, int node)
 {
@@ -100,7 +118,7 @@ static enum group_answer check_node(const struct controller *c, int node)
     if (find_failed_probe(g, node, true) >= 0) {
         return active ? GROUP_UNSURE : GROUP_NO; /* the policy may know that the probe is wrong */
     }
-    return GROUP_YES;
+    return has_unanswered_probe(c, node) ? GROUP_UNSURE : GROUP_YES;
 }
 
 /* `*server` is set if the answer is GROUP_YES. */
