@@ -17,6 +17,7 @@
 #define START_MS                60000 /* for the login and the start of the script */
 #define RECENT_MS               1000 /* an urgent job counts on a session that began to start so long ago */
 #define DRAIN_MS                2000 /* for the answer to a cancelled job, which saves a new session */
+#define LOGIN_TEST_MS           60000 /* until a session that only tested the login is closed */
 #define AGE_MS                  3600000 /* of a session: it holds memory, and the rights of its login */
 #define TICK_MS                 50      /* between two turns of a pool in which jobs wait */
 #define GRACE_MS                1000      /* at most, from SIGTERM to the deadline */
@@ -235,6 +236,7 @@ static void handle_answer(struct session *session)
     struct session_pool *pool = session->pool;
     struct session_job *job = session->job;
     struct frame_answer *answer = &session->answer;
+    int spare_ms = job != NULL && job->new_login ? LOGIN_TEST_MS : pool->script->spare_ms;
     bool retires = session->error[0] != '\0' || session_now_ms() - session->opened_ms >= AGE_MS;
 
     operation_update_clock(&session->clock, answer->uptime_ms, session->sent_ms, session_now_ms());
@@ -257,8 +259,7 @@ static void handle_answer(struct session *session)
         return;
     }
     session->state = SESSION_IDLE;
-    set_timer(
-        session->timer, pool->sessions == session ? pool->script->idle_ms : pool->script->spare_ms);
+    set_timer(session->timer, pool->sessions == session ? pool->script->idle_ms : spare_ms);
     event_active(pool->turn, EV_TIMEOUT, 0);
 }
 
