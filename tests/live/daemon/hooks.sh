@@ -160,6 +160,8 @@ hook unexpected-instance 10-over "$over"
 hook remediation 10-over "$over"
 touch "$work/nodes/server01.up"
 wait_for 60 is_there unexpected-instance.over || fail "that a rogue is stopped is not known"
+# A service that dies so soon after its start is moved, if another node can take it.
+ask maintenance files server01 --reason test >/dev/null || fail "no maintenance"
 rm "$work/nodes/server02.up"
 wait_for 60 is_there remediation.over || fail "that a remedy is done is not known"
 pass
