@@ -267,28 +267,6 @@ void loader_add_globals(lua_State *L)
 
 /* ---- Loading -------------------------------------------------------------------------- */
 
-/* What the group will say to these rules, said now. */
-static enum baton_err check_rules(
-    const struct loader_want *want, const struct policy *policy, struct baton_error *error)
-{
-    struct group_setup setup = {
-        .site = want->site,
-        .rules = &policy_table(policy)->rules,
-        .memory = {.holder = GROUP_NOBODY},
-        .now_ms = 1,
-    };
-    struct baton_error inner = {0};
-    struct group *group = NULL;
-    enum baton_err err;
-
-    err = group_new(&setup, &group, &inner);
-    group_free(group);
-    if (err != BATON_OK) {
-        return baton_fail(error, err, "%s: %.900s", want->file, inner.text);
-    }
-    return BATON_OK;
-}
-
 enum baton_err loader_source(
     const struct loader_want *want, const struct policy_source *source, struct policy **out,
     struct baton_error *error)
@@ -296,12 +274,6 @@ enum baton_err loader_source(
     enum baton_err err = policy_new(source, want->site, &want->limits, want->world, out, error);
 
     if (err != BATON_OK) {
-        *out = NULL;
-        return err;
-    }
-    err = check_rules(want, *out, error);
-    if (err != BATON_OK) {
-        policy_free(*out);
         *out = NULL;
     }
     return err;

@@ -24,12 +24,11 @@ struct group *some_group(const struct group_memory *memory, bool peers)
         .now_ms = NOW_MS,
         .kill_after_ms = 1000,
         .peers = peers};
-    struct baton_error error;
     struct group *group = NULL;
 
     rules.n_resources = 1;
     rules.resource[0] = (struct group_resource_rules){.name = "smtpd", .exclusive = true};
-    fuzz_must(group_new(&setup, &group, &error) == BATON_OK);
+    group = group_new(&setup);
     return group;
 }
 

@@ -198,7 +198,7 @@ static enum baton_err make_world(struct setup *setup, struct baton_error *error)
 }
 
 /* The policy looks at a group in which nothing is known yet. */
-static enum baton_err make_group(struct setup *setup, struct baton_error *error)
+static void make_group(struct setup *setup)
 {
     struct group_setup group = {
         .site = policy_of_site(setup->policy),
@@ -206,13 +206,9 @@ static enum baton_err make_group(struct setup *setup, struct baton_error *error)
         .memory = {.holder = GROUP_NOBODY},
         .now_ms = world_now_ms(setup->world),
     };
-    enum baton_err err;
 
-    err = group_new(&group, &setup->state, error);
-    if (err == BATON_OK) {
-        policy_bind(setup->policy, setup->state);
-    }
-    return err;
+    setup->state = group_new(&group);
+    policy_bind(setup->policy, setup->state);
 }
 
 /* As the policy names it, and the record. */
@@ -321,9 +317,7 @@ static enum baton_err setup_load(struct setup *setup, struct baton_error *error)
         err = loader_policy(&want, &setup->policy, error);
     }
     if (err == BATON_OK) {
-        err = make_group(setup, error);
-    }
-    if (err == BATON_OK) {
+        make_group(setup);
         err = make_units(setup, error);
     }
     return err;

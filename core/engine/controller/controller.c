@@ -185,14 +185,11 @@ static void bind_policy(struct controller *c, struct policy *policy)
     policy_bind_start_record(policy, c->group->shadow ? NULL : &c->start_record);
 }
 
-enum baton_err controller_new(
-    const struct controller_setup *setup, struct controller **out, struct baton_error *error)
+struct controller *controller_new(const struct controller_setup *setup)
 {
     struct controller *c = memory_zeroed(1, sizeof *c);
     struct group_setup group = {.site = policy_of_site(setup->policy)};
-    enum baton_err err;
 
-    *out = NULL;
     c->world = setup->world;
     c->delay_ms = setup->delay_ms;
     c->phase = setup->phase;
@@ -210,11 +207,7 @@ enum baton_err controller_new(
     lease_keeper_describe(setup, &group);
     group.now_ms = world_now_ms(c->world);
     group.wall_ms = c->world->ops->wall_ms(c->world);
-    err = group_new(&group, &c->group, error);
-    if (err != BATON_OK) {
-        memory_free(c);
-        return err;
-    }
+    c->group = group_new(&group);
     record_queue_start(c);
     memory_set_text(&c->start_record.data, setup->memory.start_record);
     bind_policy(c, setup->policy);
@@ -227,8 +220,7 @@ enum baton_err controller_new(
     drill_start(c, &setup->memory.drills);
     fencing_token_begin(c);
     arm_wake(c);
-    *out = c;
-    return BATON_OK;
+    return c;
 }
 
 void controller_free(struct controller *controller)

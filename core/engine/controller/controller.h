@@ -65,8 +65,7 @@ struct controller_setup {
 };
 
 /* Make the group and start observing. */
-enum baton_err controller_new(
-    const struct controller_setup *setup, struct controller **out, struct baton_error *error);
+struct controller *controller_new(const struct controller_setup *setup);
 
 /* Cancels everything that runs; the service is not touched. */
 void controller_free(struct controller *controller);

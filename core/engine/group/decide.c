@@ -7,7 +7,7 @@ static const struct decision_row *ask_table(const struct group *g, struct situat
     struct situation now;
 
     facts_gather(g, &g->intent, &now);
-    return facts_find_row(&now, facts);
+    return situation_facts(&now, facts);
 }
 
 const struct decision_row *group_decision(const struct group *group)

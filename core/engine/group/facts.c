@@ -296,13 +296,6 @@ void facts_gather(const struct group *g, const struct group_intent *intent, stru
     }
 }
 
-const struct decision_row *facts_find_row(
-    const struct situation *now, struct situation_facts *facts)
-{
-    situation_facts(now, facts);
-    return decision_take(facts->set);
-}
-
 /* A fact may change then, although nothing happens. */
 int64_t facts_wake_ms(const struct group *g)
 {

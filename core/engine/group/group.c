@@ -3,33 +3,7 @@
 #include "engine/group/memory.h"
 #include "internal.h"
 
-#include <string.h>
-
 /* ---- Set-up ---- */
-
-static enum baton_err check_setup(const struct group_setup *setup, struct baton_error *error)
-{
-    if (setup->site->n_nodes < 1 || setup->site->n_nodes > GROUP_NODES_MAX) {
-        return baton_fail(
-            error, BATON_INVALID, "group %s: 1 to %d nodes, not %d", setup->site->group,
-            GROUP_NODES_MAX, setup->site->n_nodes);
-    }
-    for (int i = 0; i < setup->site->n_nodes; i++) {
-        for (int j = 0; j < i; j++) {
-            if (strcmp(setup->site->node[i].name, setup->site->node[j].name) == 0) {
-                return baton_fail(
-                    error, BATON_INVALID, "group %s: two nodes are named %s", setup->site->group,
-                    setup->site->node[i].name);
-            }
-        }
-        if (i > 0 && setup->site->node[i].priority < setup->site->node[i - 1].priority) {
-            return baton_fail(
-                error, BATON_INVALID, "group %s: nodes must come in order of priority",
-                setup->site->group);
-        }
-    }
-    return group_check_rules(setup->rules, error);
-}
 
 static void make_nodes(struct group *g, const struct group_setup *setup)
 {
@@ -85,16 +59,10 @@ static void recall(struct group *g, const struct group_setup *setup)
     alert_recall(g, setup);
 }
 
-enum baton_err group_new(
-    const struct group_setup *setup, struct group **out, struct baton_error *error)
+struct group *group_new(const struct group_setup *setup)
 {
-    struct group *g;
+    struct group *g = memory_zeroed(1, sizeof *g);
 
-    *out = NULL;
-    if (check_setup(setup, error) != BATON_OK) {
-        return BATON_INVALID;
-    }
-    g = memory_zeroed(1, sizeof *g);
     SET_TEXT(g->name, setup->site->group);
     g->rules = *setup->rules;
     g->now_ms = g->born_ms = setup->now_ms;
@@ -106,14 +74,10 @@ enum baton_err group_new(
     }
     make_nodes(g, setup);
     rules_make_steps(g);
-    if (owner_init(g, setup, error) != BATON_OK) {
-        group_free(g);
-        return BATON_INVALID;
-    }
+    owner_init(g, setup);
     recall(g, setup);
     rules_rest_probes(g);
-    *out = g;
-    return BATON_OK;
+    return g;
 }
 
 void group_free(struct group *group)

@@ -47,14 +47,12 @@
 #include "engine/group/decision/decision.h"
 #include "engine/group/events.h"
 
-/* A group in GROUP_SETTLING with all nodes FSM_UNKNOWN. BATON_INVALID where the set-up
- * can't work (no node, two nodes of one name, no resource …). */
-enum baton_err group_new(
-    const struct group_setup *setup, struct group **out, struct baton_error *error);
+/* A group in GROUP_SETTLING with all nodes FSM_UNKNOWN. The site comes from a checked
+ * configuration, and the rules from a loaded policy. */
+struct group *group_new(const struct group_setup *setup);
 void group_free(struct group *group);
 
-/* Could a group work by these rules? BATON_INVALID says what is missing or out of range.
- * group_new asks this too; who only checks a policy asks it without a group. */
+/* Could a group work by these rules? BATON_INVALID says what is missing. */
 enum baton_err group_check_rules(const struct group_rules *rules, struct baton_error *error);
 
 /* Something on `node` has answered at that moment: it is not silent, whatever becomes of the look

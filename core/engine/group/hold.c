@@ -68,7 +68,9 @@ static void hold_until_clear(struct group *g, struct group_effects *fx, int node
     } else if (n->serving != GROUP_UNSURE && n->stop_fails > 0) {
         SET_TEXT(advice, ". Baton keeps trying. Repair it, or switch it off");
     } else {
-        g->owner->format_advice(g, node, advice);
+        FORMAT_TEXT(
+            advice, ". Is %s off? Then: baton confirm-stopped %s %s --reason \"how I know\"",
+            n->name, g->name, n->name);
     }
     effects_text(
         why, sizeof why - strlen(advice), "%s is not confirmed stopped: %s", n->name,

@@ -181,8 +181,6 @@ bool facts_stuck(const struct group *g, int node);
 int facts_rival(const struct group *g, int node);
 /* As if no operation were under way, and `intent` were the group's. */
 void facts_gather(const struct group *g, const struct group_intent *intent, struct situation *now);
-const struct decision_row *facts_find_row(
-    const struct situation *now, struct situation_facts *facts);
 int64_t facts_wake_ms(const struct group *g);
 
 /* decide.c */

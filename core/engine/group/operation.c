@@ -169,7 +169,7 @@ void operation_begin(
                                    .node = node,
                                    .epoch = g->epoch,
                                    .began_ms = g->now_ms,
-                                   .kill_after_ms = g->owner->kill_after_ms(g)};
+                                   .kill_after_ms = g->kill_after_ms};
     switch (row->order) {
     case DECISION_STOP:
         add_stop_list(g, (facts->set & DECISION_SERVES) != 0);

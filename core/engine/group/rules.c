@@ -7,29 +7,12 @@
 
 enum baton_err group_check_rules(const struct group_rules *rules, struct baton_error *error)
 {
-    int i;
+    bool exclusive = false;
 
-    for (i = 0; i < rules->n_probes; i++) {
-        if (rules->probe[i].rise < 1 || rules->probe[i].fall < 1) {
-            return baton_fail(
-                error, BATON_INVALID, "probe \"%s\": rise and fall must be at least 1",
-                rules->probe[i].name);
-        }
+    for (int i = 0; i < rules->n_resources; i++) {
+        exclusive = exclusive || rules->resource[i].exclusive;
     }
-    for (i = 0; i < rules->n_fences; i++) {
-        const struct group_action_rules *fence = &rules->fence[i];
-
-        if (fence->attempts < 1 || fence->deadline_ms <= 0 || fence->retry_ms < 0) {
-            return baton_fail(
-                error, BATON_INVALID,
-                "fence action \"%s\" needs a deadline above 0, a retry of 0 or more, and at least "
-                "one attempt",
-                fence->name);
-        }
-    }
-    for (i = 0; i < rules->n_resources && !rules->resource[i].exclusive; i++) {
-    }
-    if (i == rules->n_resources) {
+    if (!exclusive) {
         return baton_fail(
             error, BATON_INVALID,
             "the group has no resource that runs on only one node: add an address or a service");
@@ -37,11 +20,6 @@ enum baton_err group_check_rules(const struct group_rules *rules, struct baton_e
     if (rules->fence_unconfirmed && rules->n_fences == 0) {
         return baton_fail(
             error, BATON_INVALID, "unconfirmed = \"fence\" needs at least one fence action");
-    }
-    if (rules->settle_ms < 0 || rules->look_deadline_ms <= 0 || rules->look_fall < 1) {
-        return baton_fail(
-            error, BATON_INVALID,
-            "look_deadline must be above 0, settle 0 or more, look_fall at least 1");
     }
     return BATON_OK;
 }
@@ -93,9 +71,6 @@ enum baton_err group_may_reload(const struct group *group, struct baton_error *e
 enum baton_err group_set_rules(
     struct group *group, const struct group_rules *rules, struct baton_error *error)
 {
-    if (group_check_rules(rules, error) != BATON_OK) {
-        return BATON_INVALID;
-    }
     if (group_may_reload(group, error) != BATON_OK) {
         return BATON_REFUSED;
     }

@@ -325,10 +325,11 @@ struct group {
     struct group_node *node; /* [n_nodes], in order of priority, then of configuration */
     enum group_phase phase;
     int64_t now_ms, born_ms;
-    int64_t wall_ms; /* the wall clock at `now_ms`; only maintenance goes by it */
-    int holder;      /* node index, or GROUP_NOBODY */
-    int64_t epoch;   /* of the last grant; 0 before the first */
-    bool was_owned;  /* some node has owned the group: the next start is a failover */
+    int64_t wall_ms;       /* the wall clock at `now_ms`; only maintenance goes by it */
+    int holder;            /* node index, or GROUP_NOBODY */
+    int64_t epoch;         /* of the last grant; 0 before the first */
+    int64_t kill_after_ms; /* this node runs resources without a right: its time to stop; else 0 */
+    bool was_owned;        /* some node has owned the group: the next start is a failover */
     bool paused;
     int64_t pause_at_ms; /* a move that was under way at the pause may go on until then */
     char paused_why[GROUP_TEXT_MAX];
@@ -345,6 +346,7 @@ struct group {
     uint32_t forced_unasked; /* probes that have not answered since a restart */
     int64_t rest_until_ms;   /* no failback before: the last planned move came to nothing */
     struct group_intent intent;
+    int64_t intent_seq; /* of its record */
     struct group_repair repair;
     struct group_operation operation;
     struct group_move move;

@@ -13,6 +13,7 @@
 #define SYNC_MS               30000
 #define RETRY_MS              1000  /* between two attempts of a start */
 #define QUICK_FAILURE_MS      10000 /* a start that fails later is not tried again */
+#define FIRST_LOGIN_MS        35000 /* before a node is fenced that Baton has never reached */
 #define NO_STATUS_MS          10000 /* before a node is fenced that answers only probes */
 
 /* ---- Times ---- */
@@ -105,6 +106,9 @@ static int64_t earliest_fence_ms(const struct group *g, int node)
     int64_t no_status_ms = node_unseen_ms(g, node) + NO_STATUS_MS;
     int64_t silent_ms = n->heard_ms + GROUP_SILENT_MS;
 
+    if (n->belief == GROUP_NO_RECORD) {
+        return g->born_ms + FIRST_LOGIN_MS;
+    }
     if (facts_stuck(g, node) || n->heard_ms == 0) {
         return 0;
     }
@@ -164,7 +168,7 @@ static bool needs_journal(const struct group *g, const struct group_step_state *
         return step->node == g->holder && g->node[step->node].whole;
     default:
         return g->node[step->node].managed ||
-               (step->kind == GROUP_STEP_GRANT && g->recorded_seq < g->move.steps[0].record_seq);
+               (step->kind == GROUP_STEP_GRANT && g->recorded_seq < g->intent_seq);
     }
 }
 

@@ -117,9 +117,9 @@ static void append_group(struct daemon *daemon, struct daemon_group *slot)
     }
 }
 
-enum baton_err daemon_add_loaded(
+void daemon_add_loaded(
     struct daemon *daemon, const struct config_group *group, const struct group_memory *memory,
-    struct daemon_policy *loaded, struct baton_error *error)
+    struct daemon_policy *loaded)
 {
     struct controller_setup setup = {
         .policy = loaded->policy,
@@ -135,7 +135,6 @@ enum baton_err daemon_add_loaded(
         .headline = control_headline,
     };
     struct daemon_group *slot = calloc(1, sizeof *slot);
-    enum baton_err err;
     int turn = daemon->n_groups;
 
     *slot = (struct daemon_group){.daemon = daemon, .site = loaded->site};
@@ -144,15 +143,10 @@ enum baton_err daemon_add_loaded(
     setup.delay_ms = daemon->control == NULL ? (int64_t)turn * GROUP_TURN_MS : 0;
     setup.phase = turn * 0.6180339887 - floor(turn * 0.6180339887); /* evenly, however many */
     recall_drill(daemon, group, &setup.drilled_ms);
-    err = controller_new(&setup, &slot->controller, error);
-    if (err != BATON_OK) {
-        free(slot);
-        return err;
-    }
+    slot->controller = controller_new(&setup);
     *loaded = (struct daemon_policy){NULL, NULL};
     slot->config = daemon_config_use(daemon->config);
     append_group(daemon, slot);
-    return BATON_OK;
 }
 
 enum baton_err daemon_add_group(
@@ -163,7 +157,7 @@ enum baton_err daemon_add_group(
     enum baton_err err = daemon_policy_load(daemon, daemon->config->config, group, &loaded, error);
 
     if (err == BATON_OK) {
-        err = daemon_add_loaded(daemon, group, memory, &loaded, error);
+        daemon_add_loaded(daemon, group, memory, &loaded);
     }
     daemon_policy_fini(&loaded);
     return err;

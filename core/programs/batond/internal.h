@@ -91,9 +91,9 @@ enum baton_err daemon_add_group(
     struct daemon *daemon, const struct config_group *group, const struct group_memory *memory,
     struct baton_error *error);
 /* The same with a policy that is loaded already. */
-enum baton_err daemon_add_loaded(
+void daemon_add_loaded(
     struct daemon *daemon, const struct config_group *group, const struct group_memory *memory,
-    struct daemon_policy *loaded, struct baton_error *error);
+    struct daemon_policy *loaded);
 /* The index of a group that is watched here, or -1. */
 int daemon_find_group(const struct daemon *daemon, const char *name);
 /* Stop watching a group. Its service is not touched. */

@@ -176,7 +176,6 @@ static void take_config(struct daemon *daemon, struct daemon_config *config)
 static void take_new_groups(struct daemon *daemon, struct fresh *fresh)
 {
     const struct config *config = daemon->config->config;
-    struct baton_error error;
 
     for (int i = 0; i < config->n_groups; i++) {
         const struct config_group *group = &config->group[i];
@@ -184,13 +183,8 @@ static void take_new_groups(struct daemon *daemon, struct fresh *fresh)
         if (fresh[i].memory == NULL) {
             continue;
         }
-        if (daemon_add_loaded(daemon, group, fresh[i].memory, &fresh[i].loaded, &error) ==
-            BATON_OK) {
-            daemon_log(daemon, WORLD_INFO, group->name, "new group, from %s", group->file);
-        } else {
-            daemon_log(
-                daemon, WORLD_ALERT, group->name, "not watched: %s; then reload again", error.text);
-        }
+        daemon_add_loaded(daemon, group, fresh[i].memory, &fresh[i].loaded);
+        daemon_log(daemon, WORLD_INFO, group->name, "new group, from %s", group->file);
     }
 }
 

@@ -189,11 +189,8 @@ enum baton_err instance_watch(
         return err;
     }
     set_up(instance, &setup);
-    err = controller_new(&setup, &instance->controller, error);
-    if (err != BATON_OK) {
-        policy_free(setup.policy);
-    }
-    return err;
+    instance->controller = controller_new(&setup);
+    return BATON_OK;
 }
 
 enum baton_err instance_start(struct run *run, int index, struct baton_error *error)

@@ -83,8 +83,7 @@ void context_turn(struct context *context)
 /* ---- Groups ------------------------------------------------------------------------------ */
 
 /* The policy looks at a group in which nothing is known yet. */
-static enum baton_err make_state(
-    struct context *context, struct context_group *group, struct baton_error *error)
+static void make_state(struct context *context, struct context_group *group)
 {
     struct group_setup setup = {
         .site = policy_of_site(group->policy),
@@ -92,13 +91,9 @@ static enum baton_err make_state(
         .memory = {.holder = GROUP_NOBODY},
         .now_ms = world_now_ms(context->world),
     };
-    enum baton_err err;
 
-    err = group_new(&setup, &group->state, error);
-    if (err == BATON_OK) {
-        policy_bind(group->policy, group->state);
-    }
-    return err;
+    group->state = group_new(&setup);
+    policy_bind(group->policy, group->state);
 }
 
 static enum baton_err add_group(
@@ -111,7 +106,10 @@ static enum baton_err add_group(
     group->self = context->config->peers != NULL ? config->self : GROUP_NOBODY;
     err =
         loader_group(context->config, config, context->world, &group->site, &group->policy, error);
-    return err == BATON_OK ? make_state(context, group, error) : err;
+    if (err == BATON_OK) {
+        make_state(context, group);
+    }
+    return err;
 }
 
 static enum baton_err add_groups(

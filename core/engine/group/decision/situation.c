@@ -233,7 +233,8 @@ static unsigned find_node_fact(
                : 0;
 }
 
-void situation_facts(const struct situation *now, struct situation_facts *facts)
+const struct decision_row *situation_facts(
+    const struct situation *now, struct situation_facts *facts)
 {
     const struct decision_row *row;
 
@@ -253,7 +254,8 @@ void situation_facts(const struct situation *now, struct situation_facts *facts)
         if (fact != 0) {
             facts->set |= fact;
             facts->server[DECISION_THAT_ONE] = i;
-            return;
+            return decision_take(facts->set);
         }
     }
+    return row;
 }

@@ -55,6 +55,8 @@ struct situation_facts {
     int server[DECISION_SERVERS];
 };
 
-void situation_facts(const struct situation *now, struct situation_facts *facts);
+/* Returns the row that the facts select. */
+const struct decision_row *situation_facts(
+    const struct situation *now, struct situation_facts *facts);
 
 #endif

@@ -75,7 +75,7 @@ enum baton_err admit_intent(
         now.server[i].stop_rests = false;
         now.stuck = GROUP_NOBODY;
     }
-    row = facts_find_row(&now, &facts);
+    row = situation_facts(&now, &facts);
     if (decision_acts(row) && facts.server[DECISION_NEXT] == intent.target) {
         return BATON_OK;
     }
@@ -304,7 +304,7 @@ enum baton_err admit_repair(const struct group *g, struct baton_error *error)
     struct situation now;
 
     facts_gather(g, &g->intent, &now);
-    row = facts_find_row(&now, &facts);
+    row = situation_facts(&now, &facts);
     if (row->order != DECISION_REPAIR) {
         return baton_fail(error, BATON_REFUSED, "%s", row->why);
     }

@@ -40,6 +40,7 @@ void intent_set(
     g->intent = intent;
     enter_state(g, fx, why);
     move_begin(g, fx, intent.kind, intent.target, why);
+    g->intent_seq = g->seq;
 }
 
 void intent_load(struct group *g, const struct group_open_move *open)

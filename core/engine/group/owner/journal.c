@@ -113,12 +113,6 @@ static enum baton_err admit_by_token(
     return BATON_OK;
 }
 
-static int64_t kill_never(const struct group *g)
-{
-    (void)g;
-    return 0;
-}
-
 /* ---- Grant and release ---- */
 
 /* The first start waits until the journal has its own record, and so this one too. */
@@ -204,14 +198,6 @@ static enum baton_err resume_journal(
     return BATON_OK;
 }
 
-static void advise_confirmation(const struct group *g, int node, char text[GROUP_TEXT_MAX])
-{
-    effects_text(
-        text, GROUP_TEXT_MAX,
-        ". Is %s off? Then: baton confirm-stopped %s %s --reason \"how I know\"",
-        g->node[node].name, g->name, g->node[node].name);
-}
-
 static const struct owner by_journal = {
     .read_event = refuse_event,
     .follow = follow_nothing,
@@ -220,23 +206,21 @@ static const struct owner by_journal = {
     .wake_ms = journal_wake_ms,
     .decides = decides_always,
     .admit = admit_by_token,
-    .kill_after_ms = kill_never,
     .grant_at_once = record_grant,
     .begin_step = allow_step,
     .end_step = accept_step,
     .release = record_release,
     .resume = resume_journal,
-    .format_advice = advise_confirmation,
 };
 
 /* ---- Both implementations ---- */
 
-enum baton_err owner_init(
-    struct group *g, const struct group_setup *setup, struct baton_error *error)
+void owner_init(struct group *g, const struct group_setup *setup)
 {
     g->epoch = setup->memory.epoch;
     if (setup->peers) {
-        return peer_begin(g, setup, error);
+        peer_begin(g, setup);
+        return;
     }
     g->owner = &by_journal;
     g->holder = setup->memory.seq_max > 0 ? setup->memory.holder : GROUP_NOBODY;
@@ -248,7 +232,6 @@ enum baton_err owner_init(
         g->node[i].managed = true;
         fencing_token_recall(g, &setup->memory, i);
     }
-    return BATON_OK;
 }
 
 void owner_fini(struct group *g)

@@ -238,8 +238,9 @@ static void follow_lease(struct group *g, struct group_effects *fx)
     follow_snapshot(g, fx);
     p->lost = p->lost && !group_is_clear(self_of(g));
     let_be(g, fx);
-    if (g->operation.row != NULL && !operation_is(g, DECISION_STOP) &&
-        self_of(g)->serving == GROUP_YES && peer_has_no_right(g)) {
+    g->kill_after_ms =
+        peer_has_no_right(g) && self_of(g)->serving != GROUP_NO ? p->kill_after_ms : 0;
+    if (g->kill_after_ms > 0 && g->operation.row != NULL && !operation_is(g, DECISION_STOP)) {
         operation_abort(g, fx, "this node runs the service without the lease");
     }
     if (g->hold != GROUP_HOLD_FROZEN) {
@@ -279,11 +280,6 @@ static bool is_lease_settled(const struct group *g, struct group_effects *fx)
            (self_of(g)->serving_seen_ms > 0 || g->now_ms - g->born_ms >= g->rules.settle_ms);
 }
 
-static int64_t kill_without_lease(const struct group *g)
-{
-    return peer_has_no_right(g) && self_of(g)->serving != GROUP_NO ? g->peers->kill_after_ms : 0;
-}
-
 static bool grant_by_store(struct group *g, struct group_effects *fx)
 {
     (void)g, (void)fx;
@@ -306,13 +302,6 @@ static enum baton_err resume_lease(
     return BATON_OK;
 }
 
-static void advise_power_off(const struct group *g, int node, char text[GROUP_TEXT_MAX])
-{
-    effects_text(
-        text, GROUP_TEXT_MAX, ". Repair it, or switch it off%s",
-        node == g->holder ? ": another server takes over then" : "");
-}
-
 static const struct owner by_lease = {
     .read_event = peer_take,
     .follow = follow_lease,
@@ -321,32 +310,20 @@ static const struct owner by_lease = {
     .wake_ms = peer_wake_ms,
     .decides = peer_decides,
     .admit = peer_admit,
-    .kill_after_ms = kill_without_lease,
     .grant_at_once = grant_by_store,
     .begin_step = peer_begin_step,
     .end_step = peer_end_step,
     .release = release_lease,
     .resume = resume_lease,
-    .format_advice = advise_power_off,
 };
 
-enum baton_err peer_begin(
-    struct group *g, const struct group_setup *setup, struct baton_error *error)
+void peer_begin(struct group *g, const struct group_setup *setup)
 {
     const struct group_memory *memory = &setup->memory;
-    struct group_peers *p;
+    struct group_peers *p = g->peers = memory_zeroed(1, sizeof *p);
 
-    if (setup->shadow || setup->self < 0 || setup->self >= g->n_nodes || setup->candidate_ms < 0 ||
-        setup->forgot_ms < 0 || setup->kill_after_ms <= 0) {
-        return baton_fail(
-            error, BATON_INVALID,
-            setup->shadow ? "group %s: a shadow takes no baton, so it has no lease store"
-                          : "group %s: this node is not in the group, or a time is out of range",
-            g->name);
-    }
     g->owner = &by_lease;
     g->node[setup->self].managed = true;
-    p = g->peers = memory_zeroed(1, sizeof *p);
     p->self = setup->self;
     p->candidate_ms = setup->candidate_ms;
     p->kill_after_ms = setup->kill_after_ms;
@@ -362,5 +339,4 @@ enum baton_err peer_begin(
         (memory->open.kind != GROUP_PLAN_NONE && memory->open.target != setup->self)) {
         p->given_epoch = memory->epoch;
     }
-    return BATON_OK;
 }

@@ -5,7 +5,6 @@
  *   lease_facts.c      what that means for the decision table
  *   lease_steps.c      grants and releases in the store
  *   lease_admission.c  which peer decides on a move
- *
  */
 #ifndef BATON_ENGINE_GROUP_OWNER_LEASE_H
 #define BATON_ENGINE_GROUP_OWNER_LEASE_H
@@ -25,8 +24,7 @@ static inline bool peer_awaits(const struct group *g, enum group_step_kind kind)
 }
 
 /* lease.c */
-enum baton_err peer_begin(
-    struct group *g, const struct group_setup *setup, struct baton_error *error);
+void peer_begin(struct group *g, const struct group_setup *setup);
 void peer_set_owner(struct group *g, struct group_effects *fx, int node, const char *why);
 void peer_give_up(struct group *g, struct group_effects *fx, const char *why);
 struct group_record *peer_note_grant(

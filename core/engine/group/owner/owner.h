@@ -14,7 +14,7 @@ struct owner {
     enum baton_err (*read_event)(
         struct group *g, const struct group_event *ev, struct group_effects *fx,
         struct baton_error *error);
-    /* Brings the owner up to date. Safe to call twice. */
+    /* Brings `holder` and `kill_after_ms` up to date. Safe to call twice. */
     void (*follow)(struct group *g, struct group_effects *fx);
     /* Is enough known after the start to make decisions? */
     bool (*is_settled)(const struct group *g, struct group_effects *fx);
@@ -28,8 +28,6 @@ struct owner {
     /* Could `node` become the owner now? */
     enum baton_err (*admit)(
         const struct group *g, int node, bool by_operator, struct baton_error *error);
-    /* If the managed node has no right to run what it runs: its time for a stop. Otherwise 0. */
-    int64_t (*kill_after_ms)(const struct group *g);
 
     /* Makes the grant of the current step. False: the step has to be run for that. */
     bool (*grant_at_once)(struct group *g, struct group_effects *fx);
@@ -43,14 +41,10 @@ struct owner {
     void (*release)(struct group *g, struct group_effects *fx, const char *why);
     /* An operator is about to end a pause or a hold. */
     enum baton_err (*resume)(struct group *g, struct group_effects *fx, struct baton_error *error);
-    /* Writes what an operator can do about a node that is not clear. */
-    void (*format_advice)(const struct group *g, int node, char text[GROUP_TEXT_MAX]);
 };
 
-/* Chooses the implementation, and loads the owner and the epoch. BATON_INVALID for a wrong setup.
- */
-enum baton_err owner_init(
-    struct group *g, const struct group_setup *setup, struct baton_error *error);
+/* Chooses the implementation, and loads the owner and the epoch. */
+void owner_init(struct group *g, const struct group_setup *setup);
 void owner_fini(struct group *g);
 
 #endif

@@ -221,16 +221,13 @@ static void set_stage(struct lint *lint, int holder)
         .memory = {.seq_max = holder != GROUP_NOBODY, .holder = holder, .epoch = 1},
         .now_ms = LINT_DAY_MS,
     };
-    struct baton_error error;
-    enum baton_err err;
     int i;
 
     for (i = 0; i < rules.n_probes; i++) {
         rules.probe[i].rise = rules.probe[i].fall = 1;
     }
     rules.settle_ms = LINT_DAY_MS; /* nothing is started here */
-    err = group_new(&setup, &lint->group, &error);
-    assert(err == BATON_OK); /* policy_new has asked for these rules */
+    lint->group = group_new(&setup);
     policy_bind(lint->policy, lint->group);
     for (i = 0; i < site->n_nodes; i++) {
         struct group_event event = {.kind = GROUP_EV_LOOKED, .now_ms = setup.now_ms};

@@ -161,7 +161,7 @@ static void start_with(struct group_memory memory)
     }
     setup.policy = load(mail_lua, &error);
     ck_assert_msg(setup.policy != NULL, "%s", error.text);
-    ck_assert_msg(controller_new(&setup, &controller, &error) == BATON_OK, "%s", error.text);
+    controller = controller_new(&setup);
 }
 
 static void start(void)

@@ -103,7 +103,7 @@ static void start(void)
     setup.memory = memory;
     policy_new(&source, &site, NULL, setup.world, &setup.policy, &error);
     ck_assert_msg(setup.policy != NULL, "%s", error.text);
-    ck_assert_msg(controller_new(&setup, &controller, &error) == BATON_OK, "%s", error.text);
+    controller = controller_new(&setup);
 }
 
 static void pass(int64_t ms)

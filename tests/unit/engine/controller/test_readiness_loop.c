@@ -101,10 +101,9 @@ static void start(int64_t every_ms)
         .fact = on_fact,
         .news = on_news,
     };
-    struct baton_error error = {BATON_OK, ""};
 
     setup.policy = load();
-    ck_assert_msg(controller_new(&setup, &controller, &error) == BATON_OK, "%s", error.text);
+    controller = controller_new(&setup);
 }
 
 static void tear_down(void)

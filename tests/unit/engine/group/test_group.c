@@ -2544,36 +2544,3 @@ TEST(a_broken_policy_holds_the_group_until_other_rules_come)
     ck_assert_int_eq(s.group->holder, 1);
     story_end(&s);
 }
-
-TEST(a_setup_that_cannot_work_is_refused)
-{
-    struct site site = story_site(2);
-    struct group_setup setup = {.site = &site};
-    struct group_rules rules;
-    struct baton_error error;
-    struct group *g;
-
-    story_begin(&s, 2);
-    rules = s.rules;
-    setup.rules = &rules;
-    setup.memory.holder = GROUP_NOBODY;
-    site.node[1].name = "server01";
-    ck_assert_int_eq(group_new(&setup, &g, &error), BATON_INVALID);
-    ck_assert_str_eq(error.text, "group mail: two nodes are named server01");
-    site.node[1].name = "server02";
-    rules.n_resources = 0;
-    ck_assert_int_eq(group_new(&setup, &g, &error), BATON_INVALID);
-    ck_contains(error.text, "the group has no resource that runs on only one node");
-    rules = s.rules;
-    rules.fence_unconfirmed = true;
-    rules.n_fences = 0;
-    ck_assert_int_eq(group_new(&setup, &g, &error), BATON_INVALID);
-    rules = s.rules;
-    rules.look_fall = 0;
-    ck_assert_int_eq(group_new(&setup, &g, &error), BATON_INVALID);
-    ck_assert_str_eq(
-        error.text, "look_deadline must be above 0, settle 0 or more, look_fall at least 1");
-    rules = s.rules;
-    site.n_nodes = 0;
-    ck_assert_int_eq(group_new(&setup, &g, &error), BATON_INVALID);
-}

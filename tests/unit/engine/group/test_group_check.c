@@ -357,34 +357,12 @@ static void refused(const struct group_rules *rules, const char *why)
 TEST(rules_that_no_group_can_work_by)
 {
     struct group_rules rules = s.rules;
-    struct baton_error error;
 
-    rules.n_probes = 1;
-    snprintf(rules.probe[0].name, sizeof rules.probe[0].name, "smtp");
-    rules.probe[0].rise = 1;
-    rules.probe[0].fall = 0;
-    refused(&rules, "probe \"smtp\": rise and fall must be at least 1");
-    ck_assert_int_eq(group_set_rules(s.group, &rules, &error), BATON_INVALID);
-    rules = s.rules;
-    rules.fence[0].deadline_ms = 0;
-    refused(&rules, "needs a deadline above 0");
-    rules = s.rules;
+    rules.fence_unconfirmed = true;
+    rules.n_fences = 0;
+    refused(&rules, "needs at least one fence");
     rules.resource[0].exclusive = rules.resource[1].exclusive = false;
     refused(&rules, "the group has no resource that runs on only one node");
-}
-
-TEST(nodes_out_of_order)
-{
-    struct site site = story_site(2);
-    struct group_setup two = {.site = &site, .rules = &s.rules};
-    struct baton_error error;
-    struct group *g;
-
-    two.memory.holder = GROUP_NOBODY;
-    site.node[0].priority = 2;
-    site.node[1].priority = 1;
-    ck_assert_int_eq(group_new(&two, &g, &error), BATON_INVALID);
-    ck_assert_str_eq(error.text, "group mail: nodes must come in order of priority");
 }
 
 TEST(names_of_what_is_and_of_what_is_not)
@@ -421,7 +399,7 @@ TEST(a_new_group_has_judged_no_node)
     struct group_setup two = {.site = &site, .rules = &s.rules, .now_ms = 70, .wall_ms = 900};
     struct group *g;
 
-    ck_assert_int_eq(group_new(&two, &g, NULL), BATON_OK);
+    g = group_new(&two);
     ck_assert(g->wall_ms == 900 && g->node[1].state_since_ms == 70);
     ck_assert_str_eq(g->node[1].fit_why, "not judged yet");
     ck_assert_str_eq(g->node[1].verdict_why, "not judged yet");

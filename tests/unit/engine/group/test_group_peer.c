@@ -376,23 +376,6 @@ TEST(an_alarm_told_to_the_wrong_baton_says_whom_to_tell)
     ck_assert_msg(strstr(answer.text, "send alarms to all Batons"), "%s", answer.text);
 }
 
-TEST(a_group_that_no_store_can_serve_is_refused)
-{
-    struct site alone = story_site(1);
-    struct group_setup setup = {.site = &alone, .peers = true, .shadow = true, .kill_after_ms = 1};
-    struct group *g;
-
-    normal("");
-    setup.rules = &group_of(0)->rules;
-    setup.memory.holder = GROUP_NOBODY;
-    ck_assert_int_eq(group_new(&setup, &g, &error), BATON_INVALID);
-    ck_assert_str_eq(error.text, "group mail: a shadow takes no baton, so it has no lease store");
-    setup.shadow = false;
-    setup.self = 1;
-    ck_assert_int_eq(group_new(&setup, &g, &error), BATON_INVALID);
-    ck_assert(strstr(error.text, "this node is not in the group") != NULL);
-}
-
 TEST(a_node_with_another_configuration_is_not_fit_and_says_why)
 {
     struct group_event event = {.kind = GROUP_EV_PROVEN};

@@ -142,7 +142,7 @@ static void start(const char *name)
     setup.memory = (struct group_memory){.holder = GROUP_NOBODY};
     setup.policy = load(name, &error);
     ck_assert_msg(setup.policy != NULL, "%s", error.text);
-    ck_assert_msg(controller_new(&setup, &controller, &error) == BATON_OK, "%s", error.text);
+    controller = controller_new(&setup);
     sim_run(sim, 60000);
     ck_assert_msg(controller_group(controller)->node[0].state == FSM_ACTIVE, "%s", sim->trace);
     ck_assert_msg(controller_group(controller)->node[1].state == FSM_STANDBY, "%s", sim->trace);

@@ -299,7 +299,7 @@ TEST_EACH(ends_cleanly, read_scripts())
     setup.site = policy_of_site(fake_policy);
     setup.rules = &policy_table(fake_policy)->rules;
     setup.memory.holder = GROUP_NOBODY;
-    ck_assert_msg(group_new(&setup, &fake_group, &fake_error) == BATON_OK, "%s", fake_error.text);
+    fake_group = group_new(&setup);
     policy_bind(fake_policy, fake_group);
     run_verdicts(s);
     check_neighbour(s, "in fit");
