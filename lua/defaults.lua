@@ -432,6 +432,7 @@ function defaults.complete(spec, host)
         r.start_timeout, r.stop_timeout = r.start_timeout or seconds, r.stop_timeout or seconds
     end
     complete_probes(list, spec, set, wanted)
+    list.todays_stop_list = list:format_stop_list(list, { list:has_writer() and group.share or nil })
     local items = spec.remediation or {}
     if wanted then
         check_addresses(list)

@@ -80,7 +80,6 @@ function resource_list.new(items, host)
     for _, node in ipairs(group.nodes) do
         list.seen[node] = { changed_at = -math.huge, added = {} }
     end
-    list.todays_stop_list = stop_list and stop_list.format(list, { List.has_writer(list) and group.share or nil })
     return setmetatable(list, List)
 end
 
@@ -142,7 +141,21 @@ end
 ---@return string
 function List:stop_list(node)
     local resources = self:resources_on(node, true)
-    return resources == self and self.todays_stop_list or stop_list.format(resources, self:shares_on(node))
+    return resources == self and self.todays_stop_list or self:format_stop_list(resources, self:shares_on(node))
+end
+
+--- Format a stop list for the guardian; nil if the group has none. The requirements must be known.
+---@param resources Resource[]
+---@param shares string[]
+---@return string?
+function List:format_stop_list(resources, shares)
+    local listeners = {}
+    for _, node in ipairs(stop_list and group.nodes or {}) do
+        for i, port in ipairs(node.transport ~= "peer" and self:listener_ports() or {}) do
+            listeners[i] = status_request.listener_command(port, node)
+        end
+    end
+    return stop_list and stop_list.format(resources, shares, listeners)
 end
 
 --- Has the probe ever passed, on any node? One that has not may be wrong, and only warns.

@@ -56,6 +56,10 @@ local function listener_command(port, node, ...)
     return remote.shell(LISTENERS, port, table.concat(addresses, " "), ...)
 end
 
+--- The command that prints a status line for a port of a Linux node: "running" if a process listens on it.
+---@type fun(port: integer, node: Node): string[]
+status_request.listener_command = listener_command
+
 --- Ask which process listens on a port of a Linux node. That is too slow for each status check. Waits.
 ---@param port integer
 ---@param node Node

@@ -6,6 +6,7 @@
  *   #disk THING                the same for a disk
  *   #address CIDR INTERFACE    the guardian removes this address itself
  *   #share PATH                the resources write to this share
+ *   #ports COUNT               a listener on one of so many ports makes the stop fail
  *
  * The rest is a script for /bin/sh, or empty if the group has only addresses. Its argument is
  * "stop", "kill" or "sync", and it exits with 0 if the result is proven.

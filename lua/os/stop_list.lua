@@ -46,7 +46,7 @@ local function add_function(lines, variables, name, command)
     lines[#lines + 1] = ("%s() (%s)"):format(name, table.concat(words, " "))
 end
 
-local function format_script(list, order, shares)
+local function format_script(list, order, shares, listeners)
     local lines, variables, disks, others, proofs = {}, {}, {}, {}, {}
     for _, i in ipairs(order) do
         table.insert(list[i].disk and disks or others, i)
@@ -56,6 +56,12 @@ local function format_script(list, order, shares)
             add_function(lines, variables, verb .. "_" .. i, list[i][verb])
         end
     end
+    local ports = {}
+    for i, command in ipairs(listeners) do
+        ports[i] = "port_" .. i
+        add_function(lines, variables, ports[i], { command = command })
+    end
+    lines[#lines + 1] = ("ports='%s'"):format(table.concat(ports, " "))
     add_function(lines, variables, "sync_share", { command = remote.shell(SYNC, table.unpack(shares)) })
     lines[#lines + 1] = ("resources='%s' disks='%s' others='%s' proofs='%s'")
         :format(table.concat(order, " "), table.concat(disks, " "), table.concat(others, " "),
@@ -67,8 +73,9 @@ end
 --- Format the stop list. Raises an error for an exclusive resource whose commands are not plain data.
 ---@param list Resource[]  in start order
 ---@param shares string[]
+---@param listeners string[][]  for each port of the resources, the command that asks who listens on it
 ---@return string
-function stop_list.format(list, shares)
+function stop_list.format(list, shares, listeners)
     local header, order = {}, {}
     for rank = 1, 3 do
         for i = #list, 1, -1 do
@@ -87,7 +94,8 @@ function stop_list.format(list, shares)
     for _, share in ipairs(shares) do
         header[#header + 1] = ("#share %s\n"):format((share:gsub("%c", " ")))
     end
-    local text = table.concat(header) .. (#order > 0 and format_script(list, order, shares) or "")
+    header[#header + 1] = listeners[1] and ("#ports %d\n"):format(#listeners)
+    local text = table.concat(header) .. (#order > 0 and format_script(list, order, shares, listeners) or "")
     if #text >= SIZE_MAX then
         error(("the commands of the resources are too long for the guardian (%d bytes, at most %d): put them into "
             .. "scripts on the nodes"):format(#text, SIZE_MAX - 1), 0)

@@ -95,7 +95,10 @@ static bool stop_thing(struct sim *sim, int node, struct sim_thing *thing, int v
         return false;
     }
     exec_replace(sim, node, thing->name, UINT64_MAX);
-    if (sim_is_stopped(thing) || thing->outside || edit_model_hides(thing, version)) {
+    if (thing->outside && !sim_is_stopped(thing)) {
+        return !guard_of(sim, node)->checks_ports;
+    }
+    if (sim_is_stopped(thing) || edit_model_hides(thing, version)) {
         return true;
     }
     if (is_address || (kill && !thing->survives_kill)) {
@@ -246,6 +249,7 @@ static void set_stop_list(struct sim *sim, int node, const char *list)
     struct stop_list_line line;
 
     guard->syncs = stop_list_has(list, "share");
+    guard->checks_ports = stop_list_has(list, "ports");
     guard->n_stops = 0;
     while (guard->n_stops < SIM_THINGS_MAX && stop_list_read_line(&list, &line)) {
         bool is_thing = strcmp(line.key, "resource") == 0 || strcmp(line.key, "disk") == 0;

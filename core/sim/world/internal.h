@@ -220,6 +220,7 @@ struct sim_guard { /* of a node */
     bool kills;  /* while it fires: the stop has left something */
     bool failed; /* something has remained, and it tries again */
     bool syncs;  /* its stop list has a share */
+    bool checks_ports;
     int n_stops;
     uint8_t stop[SIM_THINGS_MAX];    /* its stop list, as indexes of the node's things */
     uint8_t version[SIM_THINGS_MAX]; /* of the commands of each: see edit_model.c */

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154  # stop_list.lua defines $resources, $disks, $others, $proofs and each resource's functions
+# shellcheck disable=SC2154  # stop_list.lua defines $resources, $disks, $others, $proofs, $ports and their functions
 # Runs the stage $1 of the guardian: stop, kill or sync. Exits with 0 only if the result is proven. The guardian has the
 # deadlines, so no loop here has one.
 
@@ -35,6 +35,13 @@ repeat() {
     done
 }
 
+# A service that was restarted outside its unit shows only by its port. It is not killed, but the stop is not proven.
+check_ports() {
+    for port in $ports; do
+        case $("$port") in running*) echo 'a process of no resource still listens on its port' >&2 && exit 1 ;; esac
+    done
+}
+
 set -f
 case $1 in
 stop)
@@ -42,6 +49,7 @@ stop)
         "stop_$number" || exit
         until is_stopped "$number"; do sleep 0.05; done
     done
+    check_ports
     ;;
 kill)
     # In parallel, so that a resource that hangs does not keep another one alive.
@@ -51,6 +59,7 @@ kill)
         pids="$pids $!"
     done
     for pid in $pids; do wait "$pid" || exit; done
+    check_ports
     # A disk is never unmounted under a running process.
     for number in $disks; do repeat stop "$number"; done
     ;;

@@ -117,7 +117,7 @@ void guardian_control_ask(struct controller *c)
 
 /* ---- Armed, disarmed ---- */
 
-/* This node serves, or may at any moment. */
+/* This node serves, or may at any moment. A listener alone must not lead to a reset. */
 static bool is_needed(const struct controller *c)
 {
     const struct lease_keeper *k = c->keeper;
@@ -125,7 +125,8 @@ static bool is_needed(const struct controller *c)
 
     return c->group->holder == k->self || c->group->peers->mine || k->snapshot.mine ||
            k->grant.arming || (grant_under_way(c) && !group_is_clear(n)) ||
-           (n->belief == GROUP_MAY_RUN && n->met);
+           (n->belief == GROUP_MAY_RUN && n->met &&
+            (n->serving == GROUP_YES || n->listener[0] == '\0'));
 }
 
 bool guardian_control_wanted(const struct controller *c)
