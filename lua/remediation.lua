@@ -96,7 +96,7 @@ function remediation.start_added()
         end
         list.starts_added = true
         return {
-            on = "holder", attempts = 3, within = 60,
+            on = "holder", attempts = 3, within = math.max(60, 3 * seconds),
             when = function(node)
                 local i = list:find_added(node)
                 return i ~= nil, i and list[i].name .. " was added to the configuration" or "nothing was added"

@@ -4,7 +4,7 @@ import os
 
 C = ctypes.CDLL(os.environ["SITUATION"])
 SERVERS_MAX = 16
-NAMES = ["", "holder", "next", "other", "hidden", "in the way"]   # in the order of enum decision_server
+NAMES = ["", "holder", "next", "other", "hidden", "in the way", "that node"]   # in the order of enum decision_server
 
 
 def fields(words, kind):
@@ -12,7 +12,8 @@ def fields(words, kind):
 
 
 class Server(ctypes.Structure):
-    _fields_ = fields("seen serves wavers badly out silent rests maintenance lacks", ctypes.c_bool) + fields("fails", ctypes.c_int)
+    _fields_ = (fields("seen serves wavers badly out silent rests maintenance lacks", ctypes.c_bool) + fields("fails", ctypes.c_int) +
+                fields("stopped stop_rests starting upkeep lease_free lease_unused", ctypes.c_bool))
 
 
 class Situation(ctypes.Structure):

@@ -56,7 +56,7 @@ void hold_begin(
 }
 
 /* The advice comes last, and is never cut. */
-static void hold_until_clear(struct group *g, struct group_effects *fx, int node)
+static void hold_until_clear(struct group *g, struct group_effects *fx, int node, bool seen)
 {
     const struct group_node *n = &g->node[node];
     char why[GROUP_TEXT_MAX], advice[GROUP_TEXT_MAX];
@@ -65,7 +65,7 @@ static void hold_until_clear(struct group *g, struct group_effects *fx, int node
         SET_TEXT(
             advice, ", and belongs to no resource. Stop that process; if it is another service, "
                     "set shared-port=\"true\"");
-    } else if (n->serving != GROUP_UNSURE && n->stop_fails > 0) {
+    } else if (seen && n->stop_fails > 0) {
         SET_TEXT(advice, ". Baton keeps trying. Repair it, or switch it off");
     } else {
         FORMAT_TEXT(
@@ -126,7 +126,10 @@ void hold_review(
     } else if (node != GROUP_NOBODY) {
         if (g->node[node].stop_fails > 0 ||
             g->now_ms >= node_unseen_ms(g, node) + GROUP_SILENT_MS) {
-            hold_until_clear(g, fx, node);
+            hold_until_clear(
+                g, fx, node,
+                g->node[node].serving != GROUP_UNSURE ||
+                    (node == g->holder && (facts->set & DECISION_PART) != 0));
         }
     } else if (g->hold == GROUP_HOLD_UNCONFIRMED) {
         hold_end(

@@ -257,7 +257,7 @@ static void end_unanswered_stop(struct group *g, struct group_effects *fx, const
     const struct group_operation *op = &g->operation;
     struct group_node *n = &g->node[op->node];
     bool again =
-        n->stop_unanswered_ms != 0 && op->began_ms - n->stop_unanswered_ms < GROUP_STOP_RETRY_MS;
+        n->stop_unanswered_ms != 0 && op->began_ms - n->stop_unanswered_ms < GROUP_STOP_AGAIN_MS;
 
     n->stop_unanswered_ms = g->now_ms;
     belief_drop_status(g, op->node, op->step.detail);

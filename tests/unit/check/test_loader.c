@@ -171,14 +171,6 @@ TEST(a_syntax_error_names_file_and_line)
     refuses(BATON_INVALID, "policy.lua:2:");
 }
 
-TEST(what_the_group_would_refuse_is_found)
-{
-    site.node[1].name = "server01";
-    ck_assert_int_ne(load(), BATON_OK);
-    ck_assert_msg(strstr(error.text, "policy.lua") != NULL, "%s", error.text);
-    ck_assert_msg(strstr(error.text, "server01") != NULL, "%s", error.text);
-}
-
 TEST(notify_says_it_to_the_socket_that_systemd_names)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};

@@ -616,6 +616,10 @@ TEST(the_probe_waits_for_a_slow_sshd_and_not_for_a_dead_one)
     probe_passes();
     sshd_freeze(&sshd);
     probe(1000, 1500);
+    if (a.outcome ==
+        WORLD_OK) { /* The answer to one periodic keepalive may have been on its way. */
+        probe(1000, 1500);
+    }
     ck_assert_int_eq(a.outcome, WORLD_FAIL);
     ck_assert_str_eq(a.detail, "connected, but no login within 1.5 s");
     sshd_thaw(&sshd);

@@ -122,7 +122,7 @@ static const struct bad {
     /* C drops the steps of an older epoch, and stops who serves without the baton; but what a
      * probe does on a node it sees only when it is done. */
     {"ignores-the-epoch", 1, EXPLORE_TWO_SERVE, "two nodes serve: server01 and server02",
-     "no moment at which two nodes serve"},
+     "two nodes never to serve at once"},
     {"fences-the-wrong-node", 1, EXPLORE_LOST_DATA, "server02.power.off was done to server02",
      "not to be said"},
     /* C ends each attempt at its deadline, undoes the start and tries elsewhere. */
