@@ -354,7 +354,7 @@ TEST(json_has_whole_commands)
 
         ck_assert_int_eq(command, text_at(entry, "command")[0] != '\0');
         if (strstr(text_at(entry, "command"), "; start-the-shop'") != NULL) {
-            expect_in(text_at(entry, "text"), "…'");
+            expect_in(text_at(entry, "text"), "server02: start shop");
             found++;
         }
     }
