@@ -399,13 +399,10 @@ end
 
 -- Otherwise the service would stay on the old node, and nobody would notice a second instance of it.
 local function check_services(list)
-    local known, is_service = {}, { unit = true, commands = true, service = true }
-    for _, r in ipairs(list) do
-        known[r.name], known[r.unit or r.name], known[(r.unit or r.name) .. ".service"] = true, true, true
-    end
+    local is_service = { unit = true, commands = true, service = true }
     for _, element in ipairs(group.resources) do
         local name = is_service[element.tag] and element.attributes.name
-        if name and not known[name] then
+        if name and not list.names[name] then
             error(("%s: the policy does not start or stop <%s name=%q>: add it to the policy's resources, or remove it")
                 :format(element.where, element.tag, name), 0)
         end

@@ -24,6 +24,7 @@ local SYNC = script_file "linux/sync.sh"
 ---@class ResourceList: { [integer]: Resource }
 ---@field probes table<string, Probe>  all of the policy
 ---@field probes_of string[][]         the names of each resource's probes
+---@field names table<string, true>    by which the configuration may name the resources
 ---@field other_ports table<integer, true>  the ports of requirements
 ---@field host { ask: function, changed: function, record: table }  `changed` makes the host ask for verdicts again
 local List = {}
@@ -79,6 +80,11 @@ function resource_list.new(items, host)
     list.host, list.probes, list.probes_of, list.other_ports, list.seen, list.loaded_at = host, {}, {}, {}, {}, now()
     for _, node in ipairs(group.nodes) do
         list.seen[node] = { changed_at = -math.huge, added = {} }
+    end
+    list.names = {}
+    for _, r in ipairs(list) do
+        local unit = r.unit or r.name
+        list.names[r.name], list.names[unit], list.names[unit .. ".service"] = true, true, true
     end
     return setmetatable(list, List)
 end
