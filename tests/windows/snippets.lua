@@ -75,7 +75,7 @@ local made = {
     preflight = function(host, m)
         return function(node)
             host.node("server02", { transport = "winrm" })
-            local spec = { probes = { share = { kind = "share" } } }
+            local spec = { resources = {}, probes = { share = { kind = "share" } } }
             for _, one in ipairs(m.checks(spec, { clock = function() end, ask = function() end })) do
                 pcall(one.run, node)
             end

@@ -155,8 +155,36 @@ static void record_actions(struct recorder *recorder, struct policy *policy, int
     for (int i = 0; i < rules->n_remedies; i++) {
         if (!policy_table(policy)->rules.remedy[i].restarts) {
             run_dry(recorder, policy, node, POLICY_REMEDY, i);
+            recorder->output =
+                "1 stopped: dry run"; /* A restart goes on only after a proven stop. */
+            run_dry(recorder, policy, node, POLICY_REMEDY, i);
+            recorder->output = "";
         }
     }
+}
+
+/* The process on a port is asked for if its resource is stopped. In the answer to a status check
+ * the ports follow the resources that have a status command. */
+static void record_listeners(struct recorder *recorder, struct policy *policy, int node)
+{
+    int count = policy_table(policy)->rules.n_resources;
+    char output[2 * GROUP_RESOURCES_MAX * sizeof "999 stopped: dry run"];
+
+    recorder->output = output;
+    for (int port_item = 2; port_item <= 2 * count; port_item++) {
+        struct text_buffer answer = {.text = output, .size = sizeof output};
+        struct baton_error error;
+        struct policy_task *task;
+
+        for (int i = 1; i <= port_item; i++) {
+            text_append(&answer, "%d %s: dry run\n", i, i == port_item ? "running" : "stopped");
+        }
+        task = policy_run(
+            policy, POLICY_SERVING, 0, node, world_now_ms(recorder->context.world) + DRY_RUN_MS,
+            on_dry_run_done, &task, &error);
+        answer_task(recorder, &task, 0);
+    }
+    recorder->output = "";
 }
 
 static void record_node(struct recorder *recorder, struct context_group *group, int node)
@@ -174,6 +202,7 @@ static void record_node(struct recorder *recorder, struct context_group *group, 
     }
     run_dry(recorder, policy, node, POLICY_SERVING, 0);
     run_dry(recorder, policy, node, POLICY_SERVING, 1);
+    record_listeners(recorder, policy, node);
     for (policy_checks(policy, &count); count > 0; count--) {
         run_dry(recorder, policy, node, POLICY_CHECK, count - 1);
     }
