@@ -243,14 +243,16 @@ static void run_step(struct group *g, struct group_effects *fx)
     send_effect(g, fx, GROUP_DO_RUN);
 }
 
+/* After a failed start the node's rests take the place of further attempts. */
 static bool is_tried_again(const struct group *g, enum group_outcome outcome)
 {
     const struct group_step_state *step = &g->operation.step;
 
     return outcome != GROUP_OK &&
            step->attempt < group_step_attempts(g, step->kind, step->action) &&
-           (step->kind != GROUP_STEP_START || (outcome == GROUP_FAIL && !step_timed_out(g) &&
-                                               g->now_ms - step->began_ms < QUICK_FAILURE_MS));
+           (step->kind != GROUP_STEP_START ||
+            (outcome == GROUP_FAIL && g->node[step->node].start_fails == 0 && !step_timed_out(g) &&
+             g->now_ms - step->began_ms < QUICK_FAILURE_MS));
 }
 
 /* A timeout is a failure if the node answers status checks. Otherwise the result is not known. */
