@@ -34,6 +34,6 @@ check "an operator's command is refused" not lab_baton failover mail --to server
 lab_on server01 ip address del "$LAB_FLOATING/24" dev $LAB_INTERFACE && lab_serve_on server02 &&
     lab_on client ip neighbour flush all || exit 2
 check "it follows a move by hand" wait_for 30 lab_is_active server02
-check "the history says why" says history 'something else moved it'
+check "the history says why" says history 'something else has moved the service'
 check "it does not call server02 a rogue" not says history unexpected-instance
 check "batond ends" lab_stop_batond

@@ -197,9 +197,9 @@ verdict "every expression is evaluated" "$(
     paste "$work/values" "$work/expressions" | grep '^error'
 )"
 
-# With the labels that it is asked by. What only leases have has no series here, but is described.
+# With the labels that it is asked by. Leases and failed starts have no series here, but are described.
 grep -oE '\b(baton|process|up)(_[a-z_]+)?(\{[^}]*\})?' "$work/expressions" | sort -u >"$work/asked"
-leases='^baton_(lease|failsafe|peer|guardian|controller)'
+leases='^baton_(lease|failsafe|peer|guardian|controller|start_failure)'
 verdict "every series that is asked for exists" "$(
     grep -vE "$leases" "$work/asked" | sed 's/.*/count(&)/' | query_all |
         paste - <(grep -vE "$leases" "$work/asked") | grep -v '^[1-9]'

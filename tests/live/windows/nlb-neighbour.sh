@@ -11,7 +11,7 @@ ip link add nlb-monitor type veth peer name nlb-switch && ip link set nlb-monito
 LUA_PATH=$(printf '%s?.lua;' "$here"/../../../lua/{,*/}) exec lua5.4 - <<'END'
 package.loaded.remote, package.loaded.powershell = {}, {}
 function script_file(name) return io.open(package.path:match "^[^?]*" .. "scripts/" .. name):read "a" end
-group, param = { addresses = { { ip = "10.9.0.100" } } }, {}
+group, param = { name = "mail", addresses = { { ip = "10.9.0.100" } } }, {}
 action = function() end
 probe = { custom = function(spec) return spec.run end }
 function exec(request)
