@@ -611,22 +611,24 @@ TEST(a_corrected_known_hosts_ends_the_pause)
     ck_assert_msg(a.outcome == WORLD_OK, "%s", a.detail);
 }
 
-TEST(the_probe_waits_for_a_slow_sshd_and_not_for_a_dead_one)
+TEST(the_probe_waits_for_a_slow_sshd)
 {
     probe_passes();
     sshd_freeze(&sshd);
     probe(1000, 1500);
-    if (a.outcome ==
-        WORLD_OK) { /* The answer to one periodic keepalive may have been on its way. */
-        probe(1000, 1500);
-    }
-    ck_assert_int_eq(a.outcome, WORLD_FAIL);
+    ck_assert_msg(a.outcome == WORLD_FAIL, "%s", a.detail);
     ck_assert_str_eq(a.detail, "connected, but no login within 1.5 s");
     sshd_thaw(&sshd);
     probe_passes();
+}
+
+/* Not after a freeze: a thawed sshd can have a second answer under way, which passes a probe. */
+TEST(the_probe_does_not_wait_for_a_dead_sshd)
+{
+    probe_passes();
     sshd_kill(&sshd);
     probe(20000, 30000);
-    ck_assert_int_eq(a.outcome, WORLD_FAIL);
+    ck_assert_msg(a.outcome == WORLD_FAIL, "%s", a.detail);
     ck_assert_msg(strstr(a.detail, "within") == NULL, "%s", a.detail);
 }
 
