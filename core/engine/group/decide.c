@@ -47,6 +47,15 @@ static void review_fence(struct group *g, struct group_effects *fx, bool ordered
     }
 }
 
+/* Another node that is not clear while the operation starts resources, or GROUP_NOBODY. */
+static int find_rival(const struct group *g, const struct situation_facts *facts)
+{
+    int node = g->operation.node, hidden = facts->server[DECISION_HIDDEN_ONE];
+
+    return node == g->holder && hidden != GROUP_NOBODY && hidden != node ? hidden
+                                                                         : facts_rival(g, node);
+}
+
 /* The fact `busy` ends with the operation. */
 static void review_operation(struct group *g, struct group_effects *fx)
 {
@@ -55,7 +64,7 @@ static void review_operation(struct group *g, struct group_effects *fx)
     const struct decision_row *row = ask_table(g, &facts);
     bool same = row->order == op->row->order && facts.server[row->server] == op->node;
     bool starts = op->node == g->holder ? step_starts_resource(g) : operation_is(g, DECISION_START);
-    int rival = starts && !g->shadow ? facts_rival(g, op->node) : GROUP_NOBODY;
+    int rival = starts && !g->shadow ? find_rival(g, &facts) : GROUP_NOBODY;
     char why[GROUP_TEXT_MAX];
 
     if (op->kill_after_ms > 0 || op->step.kind == GROUP_STEP_RELEASE ||

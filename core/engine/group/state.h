@@ -286,7 +286,7 @@ struct group_peers {
     int64_t known_at;    /* the store's revision of the last grant that is not in doubt; 0: none */
     int known_holder;    /* the node that got it by that grant */
     bool passed;         /* the last grant was made by the holder before */
-    int passed_by;       /* the last other node that owned the group */
+    int passed_by;       /* the previous owner, until it has reported that it is clear */
     enum group_plan_kind how;
     char why[GROUP_TEXT_MAX];
     int64_t holder_since_ms; /* the store has named `holder` since then */

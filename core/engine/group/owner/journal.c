@@ -78,16 +78,16 @@ static int64_t journal_wake_ms(const struct group *g)
 static void describe_journal(
     const struct group *g, const struct group_intent *intent, struct situation *now)
 {
-    const struct group_node *owner = g->holder != GROUP_NOBODY ? &g->node[g->holder] : NULL;
+    bool owned = g->holder != GROUP_NOBODY;
 
     (void)intent;
-    now->recorded = owner != NULL && !owner->met;
+    now->recorded = owned && !g->node[g->holder].met;
     for (int i = 0; i < g->n_nodes; i++) {
         const struct group_node *n = &g->node[i];
 
         now->unsure = now->unsure || (n->serving != GROUP_UNSURE && fencing_token_pending(g, i)) ||
-                      (g->paused && owner != NULL && n->serving == GROUP_YES &&
-                       owner->serving_seen_ms < n->serving_since_ms);
+                      (g->paused && owned && n->serving == GROUP_YES &&
+                       g->node[g->holder].serving_seen_ms < n->serving_since_ms);
     }
 }
 

@@ -215,6 +215,10 @@ static void follow_snapshot(struct group *g, struct group_effects *fx)
     if (g->holder != p->self && g->holder != other) {
         peer_set_owner(g, fx, other, "");
     }
+    if (g->holder == p->self && p->passed_by != GROUP_NOBODY &&
+        group_is_clear(&g->node[p->passed_by])) {
+        p->passed_by = GROUP_NOBODY;
+    }
     if (p->has_snapshot && p->held_before && (g->holder == p->self || p->holder != p->self)) {
         if (g->holder != p->self && g->epoch == p->had_epoch) {
             effects_record(g, fx, GROUP_REC_RELEASE, "the store does not name it")->node = p->self;
