@@ -10,7 +10,7 @@
 #include "engine/policy/lint/lint.h"
 #include "sim/explore/explore.h"
 
-#define REHEARSE_TIME_MS 3000 /* for one group, where nobody says another time */
+#define REHEARSE_TIME_MS 60000 /* for one group, where nobody says another time */
 
 struct rehearsal_setup {
     const char *file, *lua_directory;

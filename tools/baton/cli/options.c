@@ -69,7 +69,7 @@ const struct option_row option_rows[] = {
     {"policy check", "faults", NUMBER(faults, "N", 1, 4),
      "simulate up to N faults at once, 1 to 4 (1)"},
     {"policy check", "time", NUMBER(time_s, "SECONDS", 1, WEEK_S),
-     "time limit of the simulation (3)"},
+     "time limit of the simulation (60)"},
     {"policy check", "out", TEXT(out, "FILE"), "write the scenario of what it found"},
     {"policy check", "strict", FLAG(strict), "exit with 1 if there are warnings"},
     {"simulate,explore,hooks test", "group", TEXT(group, "GROUP"),

@@ -281,6 +281,9 @@ static const char *verdict_words(const struct policy_trial *rehearsal, char *tex
     if (rehearsal->explored && rehearsal->result.endless[0] != '\0') {
         return "loads, but never settles";
     }
+    if (rehearsal->explored && !rehearsal->result.complete) {
+        return "loads, but is not fully explored; allow more with --time";
+    }
     if (rehearsal->warnings == 0) {
         return "good";
     }

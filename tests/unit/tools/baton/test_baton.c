@@ -624,8 +624,9 @@ TEST(a_policy_is_checked_with_its_settings)
 {
     cli_run("policy check " SOURCE_DIR
             "/policies/smartermail-linux.lua --set unit=db.service --set "
-            "smtp_port=2525");
+            "smtp_port=2525 --faults 3 --time 1");
     cli_ends(0);
+    cli_says("loads, but is not fully explored");
     cli_says("2. unit db.service");
     cli_run("policy check " SOURCE_DIR "/policies/smartermail-linux.lua --set unit");
     cli_ends(2);

@@ -173,7 +173,7 @@ TEST(a_fence_without_a_program_is_said)
     static const char warning[] = "/fence.d: the fence would fail";
     char check[512], simulate[512];
 
-    snprintf(check, sizeof check, "policy check %s --config baton.xml --strict", policy);
+    snprintf(check, sizeof check, "policy check %s --config baton.xml --strict --time 1", policy);
     snprintf(simulate, sizeof simulate, "simulate baton.xml %s", scenario);
     write_config_with("policies/postfix-floating-ip.lua", "fence");
     ck_assert_int_eq(baton("explore baton.xml --faults 1 --depth 2"), 0);
@@ -200,7 +200,7 @@ TEST(a_start_whose_hook_only_the_simulated_world_has_is_said)
         "return policy { resources = require('address').floating { start_hook = 'address' } }",
         file);
     fclose(file);
-    baton("policy check hooked.lua --config baton.xml");
+    baton("policy check hooked.lua --config baton.xml --time 1");
     ck_assert_msg(strstr(out, warning) != NULL, "%s", out);
     baton("explore baton.xml --faults 1 --depth 2"); /* of another policy */
     ck_assert_msg(strstr(said, warning) == NULL, "%s", said);
