@@ -216,7 +216,9 @@ static void close_stage(struct guardian *g, struct guarded_group *guarded, const
         ssize_t n = pread(guarded->errors, errors, sizeof errors - 1, 0);
 
         for (ssize_t i = 0; i < n; i++) {
-            errors[i] = (unsigned char)errors[i] < ' ' ? ' ' : errors[i];
+            if ((unsigned char)errors[i] < ' ') {
+                errors[i] = ' ';
+            }
         }
         close(guarded->errors);
     }

@@ -322,7 +322,7 @@ static bool is_known_out(const struct player *player, const struct sim *sim, int
     if (player->course.holder >= 0 && node != player->course.holder && !player->course.by_hand) {
         return true;
     }
-    return (group->rules.fence_unconfirmed && sim->fence == SIM_FENCE_WORKS &&
+    return (group != NULL && group->rules.fence_unconfirmed && sim->fence == SIM_FENCE_WORKS &&
             !sim->no_fence_hook && !is_spared(n, group->node[node].verdict)) ||
            (is_workable(n) && stops && passes(sim, sim->monitor, SIM_NODE + node));
 }
