@@ -13,7 +13,7 @@ mv stop.new stop
 [ ! -h "/run/systemd/units/invocation:$1.service" ] || exit 0
 rm -f stopped seen fetched
 cat >shut-down <<'END'
-[ "$(systemctl is-system-running)" = stopping ] && sh ./stop >/dev/null && : >stopped || exit 0
+[ "$(systemctl is-system-running)" = stopping ] && BATON_STOP_LIST=yes sh ./stop >/dev/null && : >stopped || exit 0
 for _ in $(seq 100); do
     [ ! -e fetched ] || exec sleep 1
     sleep 0.1

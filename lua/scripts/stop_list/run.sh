@@ -43,6 +43,7 @@ check_ports() {
 }
 
 set -f
+export BATON_STOP_LIST=yes # for systemd/state.sh
 case $1 in
 stop)
     for number in $resources; do

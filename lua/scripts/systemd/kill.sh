@@ -3,7 +3,7 @@
 # Kills all processes of the unit $1 and of its members. The stop job comes first, so that Restart= does not apply.
 kill_unit() {
     [ "$unit_state" != stopped ] || return 0
-    systemctl stop --no-block -- "$id"
+    stop_units --no-block -- "$id"
     systemctl kill --signal=KILL -- "$id" 2>/dev/null
     kill_cgroup
 }

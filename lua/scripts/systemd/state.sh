@@ -168,6 +168,14 @@ read_state() {
     esac
 }
 
+# stop_units ARGUMENT…: systemctl stop. At a shutdown, the stop job of a socket or a mount would wait for the end of the
+# service that runs the stop list.
+stop_units() {
+    [ -z "${BATON_STOP_LIST:-}" ] || [ "$(systemctl is-system-running)" != stopping ] ||
+        set -- --job-mode=ignore-dependencies "$@"
+    systemctl stop "$@"
+}
+
 print_state() {
     [ -n "$unready" ] || unready=${watchable:+$watch}
     [ "$start_timeout" = 0 ] || unready="$unready start_timeout=$start_timeout"
