@@ -201,14 +201,16 @@ void operation_begin(
 
 /* ---- The end ---- */
 
-/* What Baton has stopped or failed to start counts at once. After a repair the policy decides. */
+/* What Baton has stopped or failed to start counts at once. The policy decides after a repair, and
+ * if a resource has died while a later one was starting. */
 static void end_operation(struct group *g, struct group_effects *fx, bool done, const char *why)
 {
     struct group_operation *op = &g->operation;
     struct group_node *n = &g->node[op->node];
+    bool started = operation_is(g, DECISION_REPAIR) || (done && op->step.kind == GROUP_STEP_START);
 
     if (!operation_gives_way(g) && !g->shadow) {
-        n->failing_ms = operation_is(g, DECISION_REPAIR) && !n->whole ? g->now_ms : 0;
+        n->failing_ms = started && !n->whole ? g->now_ms : 0;
     }
     op->row = NULL;
     if (g->intent.kind == GROUP_PLAN_NONE) {

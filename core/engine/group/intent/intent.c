@@ -123,6 +123,8 @@ void intent_review(
     }
     if (g->holder == target && (!g->node[target].managed || node_is_up(g, target))) {
         intent_end(g, fx, true, row->why);
+    } else if (g->holder == target && g->node[target].failing_ms != 0) {
+        intent_end(g, fx, false, g->node[target].serving_why);
     } else if (
         !decision_acts(row) || facts->server[DECISION_NEXT] != target ||
         (row->order == DECISION_ADOPT && (node != target || g->shadow))) {
