@@ -101,7 +101,9 @@ void restart_accept(struct guardian *g);
 /* `successor` is readable. Does not return if the successor has taken over. */
 void restart_read_acknowledgement(struct guardian *g);
 void restart_close(struct guardian *g);
-/* At the start: load the state of the interim guardian, if there is one. Blocks while that one runs
+/* Keeps the groups for the next guardian, in case this one is killed. */
+void restart_save(struct guardian *g);
+/* At the start: load the saved groups, or the state of an interim guardian. Blocks while that runs
  * a stop command. False: it goes on guarding, and this process must exit. */
 bool restart_take_over(struct guardian *g);
 

@@ -291,6 +291,9 @@ void guardian_loop(struct guardian *g)
             restart_accept(g);
         }
         tick(g);
+        if (g->successor < 0) {
+            restart_save(g);
+        }
         if (g->restarting && armed_group_any_armed(g) && !armed_group_any_firing(g)) {
             g->restarting = false;
             restart_fork(g);

@@ -8,10 +8,15 @@
  *              reads no more requests. It still keeps its deadlines and feeds the watchdog.
  *   successor  loads the state, and acknowledges with one byte.
  *   interim    exits. If the connection ends without the acknowledgement, it goes on as before.
+ *
+ * A guardian that is killed hands nothing over, and batond may be killed with it. So under the
+ * service manager the groups are also kept in a file of the runtime directory, which is in memory.
  */
 #include "programs/guardian/internal.h"
 
 #include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -114,6 +119,7 @@ static bool write_groups(const struct guardian *g, int fd)
 {
     for (int i = 0; i < g->n_guarded; i++) {
         const struct guarded_group *from = &g->guarded[i];
+        ssize_t length = (ssize_t)strlen(from->stop_list) + 1;
         struct saved_group saved = {
             .budget_ms = from->budget_ms,
             .until_ms = from->until_ms,
@@ -126,11 +132,12 @@ static bool write_groups(const struct guardian *g, int fd)
 
         memcpy(saved.name, from->name, sizeof saved.name);
         if (write(fd, &saved, sizeof saved) != (ssize_t)sizeof saved ||
-            write(fd, from->stop_list, STOP_LIST_MAX) != STOP_LIST_MAX) {
+            write(fd, from->stop_list, (size_t)length) != length ||
+            lseek(fd, STOP_LIST_MAX - length, SEEK_CUR) < 0) {
             return false;
         }
     }
-    return true;
+    return ftruncate(fd, lseek(fd, 0, SEEK_CUR)) == 0;
 }
 
 static bool send_state(const struct guardian *g, int groups)
@@ -275,12 +282,57 @@ static int connect_to_interim(struct guardian *g)
     return fd;
 }
 
+/* -1: there is no runtime directory, or the file can't be opened. */
+static int open_saved_groups(const struct guardian *g)
+{
+    const char *directory = g->activated ? getenv("RUNTIME_DIRECTORY") : NULL;
+    char path[PATH_MAX];
+
+    if (directory == NULL) {
+        return -1;
+    }
+    snprintf(path, sizeof path, "%s/groups.%d", directory, (int)GUARDIAN_VERSION);
+    return open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+}
+
+/* An outdated deadline would stop a service that may run, so a failed write empties the file. */
+void restart_save(struct guardian *g)
+{
+    int fd = open_saved_groups(g);
+
+    if (fd >= 0 && !write_groups(g, fd) && ftruncate(fd, 0) != 0) {
+        say(g, LOG_WARNING, "can't save the armed groups: %s", strerrordesc_np(errno));
+    }
+    close_fd(&fd);
+}
+
+/* A stop that was under way begins again. */
+static void load_saved_groups(struct guardian *g)
+{
+    int fd = open_saved_groups(g);
+
+    if (fd >= 0) {
+        read_groups(g, fd, GUARDIAN_GROUPS_MAX); /* up to the end of the file */
+        close(fd);
+    }
+    for (int i = 0; i < g->n_guarded; i++) {
+        g->guarded[i].connection = 0;
+        if (g->guarded[i].state == GUARDIAN_FIRING) {
+            g->guarded[i].state = GUARDIAN_ARMED;
+        }
+    }
+    if (armed_group_any_armed(g)) {
+        say(g, LOG_WARNING, "the previous guardian has died; its groups stay armed");
+    }
+}
+
 bool restart_take_over(struct guardian *g)
 {
     int fd = connect_to_interim(g);
     bool good;
 
     if (fd < 0) {
+        load_saved_groups(g);
         return true;
     }
     good = receive_state(g, fd);

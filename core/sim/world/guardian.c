@@ -197,7 +197,8 @@ void sim_guardian_kill(struct sim *sim, int node)
 {
     struct sim_guard *guard = guard_of(sim, node);
 
-    if (guard->there && guard->armed) {
+    if (guard->there && (guard->armed || guard->failed)) {
+        guard->saved = true;
         let_watchdog_expire(sim, node);
     }
     disarm(sim, node);
@@ -232,7 +233,7 @@ void sim_guardian_node_off(struct sim *sim, int node)
 
     queue_stop_timer(sim, &guard->watchdog);
     disarm(sim, node);
-    guard->there = false;
+    guard->there = guard->saved = false;
 }
 
 void sim_guardian_node_boots(struct sim *sim, int node)
@@ -316,9 +317,14 @@ void sim_guardian_work(struct sim *sim, struct event *event)
     uint64_t number = event->number;
 
     event->effect = false;
-    if (!guard->there) { /* its Baton starts another one, that knows nothing */
+    if (!guard->there) { /* its Baton starts another one */
         guard->there = true;
         queue_stop_timer(sim, &guard->watchdog);
+        if (guard->saved) {
+            guard->saved = false;
+            sim_guard_arm(sim, number, node, guard->until_ms, guard->epoch);
+            event = queue_find(sim, number);
+        }
     }
     if (op == WORLD_GUARD_ASK) {
         event->value = guard->until_ms;

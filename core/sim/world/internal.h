@@ -221,6 +221,7 @@ struct sim_guard { /* of a node */
     bool failed; /* something has remained, and it tries again */
     bool syncs;  /* its stop list has a share */
     bool checks_ports;
+    bool saved; /* it was armed when it was killed, so the next one is armed too */
     int n_stops;
     uint8_t stop[SIM_THINGS_MAX];    /* its stop list, as indexes of the node's things */
     uint8_t version[SIM_THINGS_MAX]; /* of the commands of each: see edit_model.c */

@@ -842,16 +842,15 @@ TEST(a_guardian_hangs_with_its_node_and_is_gone_with_it)
     ck_assert(sim_serves(sim, 0));
 }
 
-TEST(a_guardian_that_is_killed_comes_back_and_knows_nothing)
+TEST(a_guardian_that_is_killed_comes_back_with_its_deadline)
 {
     serve(0);
     ok(guard(0, WORLD_GUARD_ARM, 5000));
     strike(SIM_KILL_GUARDIAN, NODE(0));
     sim_run(sim, 20000);
     ck_assert(sim_serves(sim, 0));
-    says(guard(0, WORLD_GUARD_ASK, 0), WORLD_FAIL, "not armed");
-    ok(guard(0, WORLD_GUARD_ARM, 25000));
-    sim_run(sim, 26500);
+    ok(guard(0, WORLD_GUARD_ASK, 0));
+    sim_run(sim, 21500);
     ck_assert(!sim_serves(sim, 0));
 }
 
