@@ -4,7 +4,15 @@
 sockets=$(ss -Hltn ${3:+"$3"} "sport = :$1") || exit 1
 while read -r _ _ _ local _ process; do
     address=${local%:*} address=${address%\%*} address=${address#\[} address=${address#::ffff:}
-    case " * 0.0.0.0 :: 127.0.0.1 ::1 $2 " in *" ${address%\]} "*) ;; *) continue ;; esac
+    address=${address%\]}
+    case " * 0.0.0.0 :: 127.0.0.1 ::1 $2 " in
+    *" $address "*) ;;
+    *)
+        # $2 may have a host name, or another spelling of an IPv6 address.
+        # shellcheck disable=SC2086
+        timeout 1 getent ahosts $2 | cut -d ' ' -f 1 | grep -Fxq -- "$address" || continue
+        ;;
+    esac
     case $process in
     *pid=*) name=${process#*\"} pid=${process#*pid=} && echo "running: pid ${pid%%,*} (${name%%\"*})" ;;
     *) echo 'running: a process' ;;

@@ -56,6 +56,8 @@ write_unit java.socket '[Socket]' "ListenStream=[::ffff:$(lab_address server01)]
 write_unit java.service "${SERVICE[@]}"
 on_server systemctl start java.socket || lab_broken "can't listen"
 check "a listener at a mapped address is found" prints ^running run_scripts linux/listeners.sh 8080 "$(lab_address server01)"
+on_server sh -c "echo $(lab_address server01) java.test >>/etc/hosts"
+check "also if the node is configured by name" prints ^running run_scripts linux/listeners.sh 8080 java.test
 check "a listener at another address is ignored" prints ^stopped run_scripts linux/listeners.sh 8080 192.0.2.1
 
 # "systemctl soft-reboot" keeps /run and the ID of the boot.
