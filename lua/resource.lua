@@ -202,6 +202,9 @@ end
 
 local function parse_status(r, text)
     local status = r.parse and r.parse(text) or status_request.parse_line(text)
+    if status and status.timed_out and (r.port or r.probe or r.probes or r.check) then
+        status.state = "running"
+    end
     return status or { state = "unknown", detail = "its status command has failed: " .. text:gsub("\n", "; ") }
 end
 

@@ -318,9 +318,7 @@ function List:check_shutdown(node, statuses, periodic)
     local is_due = seen.shuts_down == nil
         or node.holds and (statuses[1].state == "stopped" or node.state == "Active" and seen.prepared_boot == nil)
     if node.transport == "ssh" and not remote.is_windows(node) and (seen.shuts_down or periodic and is_due) then
-        local request = status_request.build({ { node = true } }, node)
-        request.timeout = resource.status_timeout / 2
-        local result = node:exec(request)
+        local result = node:exec(status_request.build({ { node = true } }, node, resource.status_timeout / 2))
         if not result.unknown then
             local status = result.ok and status_request.parse_line(status_request.split(result.out)[1] or "")
             seen.shuts_down = status and status.state == "stopped" or false

@@ -49,8 +49,7 @@ function status_cache.new(items, login)
                 return last.answer
             end
         end
-        requests[node] = requests[node] or status_request.build(items, node, login)
-        requests[node].timeout = timeout
+        requests[node] = requests[node] or status_request.build(items, node, timeout, login)
         local result = node:exec(requests[node])
         if not result.ok then
             return nil, result

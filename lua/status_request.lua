@@ -3,11 +3,12 @@
 -- The request has numbered items: status commands, ports, and the node. The answer has lines "N TEXT" for the item N.
 -- TEXT is a status line, unless the resource has a parser of its own:
 --
---   STATE[ unready][ restarts=N][ start_timeout=S][ stop_timeout=S][ watch=PID]…: detail
+--   STATE[ unready][ timed_out][ restarts=N][ start_timeout=S][ stop_timeout=S][ watch=PID]…: detail
 --
 -- STATE is stopped, starting, running, stopping, failed or unknown. "unready" says that the resource could not be
 -- started on this node. A port is "stopped: …" or "running: who listens". The node is "running: BOOT", where
 -- BOOT identifies its boot, or "stopped: BOOT" if it has stopped all resources by itself while it shuts down.
+-- "timed_out" says that the resource is there but was too slow to answer: if it has probes, they decide.
 -- "watch" says that the state lasts until one of these processes ends, or systemd starts or ends any unit.
 
 local remote   = require "remote"
@@ -18,6 +19,8 @@ local status_request = {}
 local BATCH = script_file "resource/status.sh"
 local LISTENERS = script_file "linux/listeners.sh"
 
+local COMMAND_SHARE = 0.8 -- of the request's timeout, for a status command of the user
+
 local STATES = { stopped = true, starting = true, running = true, stopping = true, failed = true, unknown = true }
 
 --- What a status check found of one resource.
@@ -25,6 +28,7 @@ local STATES = { stopped = true, starting = true, running = true, stopping = tru
 ---@field state "stopped"|"starting"|"running"|"stopping"|"failed"|"unknown"
 ---@field detail string
 ---@field unready? boolean       it could not be started on this node; `detail` says why
+---@field timed_out? boolean
 ---@field restarts? integer      automatic restarts, as a counter that rises
 ---@field start_timeout? number  its own, in seconds
 ---@field stop_timeout? number
@@ -36,7 +40,8 @@ function status_request.parse_line(text)
     local status
     for state, flags, detail in ("\n" .. text):gmatch "\n(%l+)([^:\n]*): *([^\r\n]*)" do
         if STATES[state] then
-            status = { state = state, detail = detail, unready = flags:find(" unready", 1, true) and true }
+            status = { state = state, detail = detail, unready = flags:find(" unready", 1, true) and true,
+                timed_out = flags:find(" timed_out", 1, true) and true }
             for name, value in flags:gmatch " ([a-z_]+)=([0-9.]+)" do
                 status[name] = status[name] or tonumber(value)
             end
@@ -71,8 +76,9 @@ function status_request.name_listener(port, node)
     return status and status.state == "running" and status.detail or nil
 end
 
-local function build_linux(items, node, sudo)
-    local words = { "sudo", "-n", "sh", "-c", BATCH, "sh" }
+local function build_linux(items, node, sudo, timeout)
+    local script = ("status_timeout=%.2f\n"):format(timeout * COMMAND_SHARE) .. BATCH
+    local words = { "sudo", "-n", "sh", "-c", script, "sh" }
     for _, item in ipairs(items) do
         local command = item.command or item.node and shutdown.status or listener_command(item.port, node)
         local first = command[1] == "sudo" and command[2] == "-n" and sudo and 3 or 1 -- The batch runs as root.
@@ -85,12 +91,13 @@ end
 --- Build the request, for `node:exec`. It can be sent many times.
 ---@param items StatusItem[]
 ---@param node Node
+---@param timeout number  seconds
 ---@param login? { user: string, sudo: boolean }  instead of the configured one
----@return table request  without a timeout
-function status_request.build(items, node, login)
+---@return table request
+function status_request.build(items, node, timeout, login)
     local request = remote.is_windows(node) and require("windows").status_request(items)
-        or build_linux(items, node, (login or param).sudo)
-    request.login = login
+        or build_linux(items, node, (login or param).sudo, timeout)
+    request.timeout, request.login = timeout, login
     local things = {}
     for i, item in ipairs(items) do
         things[i] = item.port and "port:" .. item.port or item.node and "node" or item.thing

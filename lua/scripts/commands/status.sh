@@ -1,13 +1,18 @@
 # shellcheck shell=sh
 # shellcheck disable=SC2154  # follows unit.sh
 # Runs the status command, which exits with 0 if the resource runs and with 3 if not, and prints the state.
-output=$(sh -c "$line" 2>&1 </dev/null)
+# It may hang with the service, and the node must answer all the same. The status request sets $status_timeout.
+output=$(${status_timeout:+timeout -s KILL "$status_timeout"} sh -c "$line" 2>&1 </dev/null)
 code=$?
 if unit_has_processes "$stop_unit"; then
     echo 'stopping: the stop command runs'
 elif [ $code = 0 ]; then
     ! $systemd || unit_has_processes "$unit" || true 2>/dev/null >"$outside"
     echo 'running: the status command says so'
+elif [ $code = 137 ]; then
+    state=unknown
+    if [ -e "$outside" ] || unit_has_processes "$unit"; then state='failed timed_out'; fi
+    echo "$state: the status command does not answer"
 elif unit_has_processes "$unit"; then
     case $(systemctl is-active -- "$unit") in
     activating) echo 'starting: the start command runs' ;;
