@@ -465,6 +465,9 @@ void guardian_link_call(struct guardian_link *link, struct guardian_link_call *c
     call->link = link;
     call->sent = false;
     DL_APPEND(link->calls, call);
+    if (link->phase == LINK_UP && link->problem[0] != 0 && call->request.head.op == GUARDIAN_ARM) {
+        send_configuration(link); /* The watchdog may have become available. */
+    }
     if (link->phase == LINK_UP) {
         send_calls(link);
     } else if (link->phase == LINK_AWAY && !event_pending(link->again, EV_TIMEOUT, NULL)) {
