@@ -2,7 +2,7 @@
 # The unit of the active peer has KillMode=process, so its stop leaves a worker behind. Then batond hangs. The guardian
 # is not root, and must end the worker before the other peer starts.
 # shellcheck source=tests/live/cases/common
-. "$(dirname "$0")/common"
+. "$(dirname "$0")/../cases/common"
 lab_enter systemd "$@"
 lab_load peers
 # shellcheck disable=SC2034  # for the lab

@@ -2,7 +2,7 @@
 # The active peer is rebooted, and its service needs longer to stop than the lease lasts. The guardian must still be
 # able to kill it while the machine shuts down.
 # shellcheck source=tests/live/cases/common
-. "$(dirname "$0")/common"
+. "$(dirname "$0")/../cases/common"
 lab_enter systemd "$@"
 lab_load peers
 # shellcheck disable=SC2034  # for the lab

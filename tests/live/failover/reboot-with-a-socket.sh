@@ -2,7 +2,7 @@
 # The active node is rebooted, and there is no fence. Its service has a socket unit, as Dovecot has, which systemd
 # stops only after all services. batond has been restarted since it prepared the node for a shutdown.
 # shellcheck source=tests/live/cases/common
-. "$(dirname "$0")/common"
+. "$(dirname "$0")/../cases/common"
 lab_enter systemd "$@"
 lab_up records
 printf '[Socket]\nListenStream=/run/records.sock\n' | lab_write server01 /etc/systemd/system/records.socket

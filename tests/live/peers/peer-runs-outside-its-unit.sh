@@ -2,7 +2,7 @@
 # The service of the active peer is restarted outside its unit. Then batond dies, or etcd is cut off. The guardian sees
 # the listener, so the watchdog must reset the machine before the other peer starts.
 # shellcheck source=tests/live/cases/common
-. "$(dirname "$0")/common"
+. "$(dirname "$0")/../cases/common"
 lab_enter systemd "$@"
 lab_load peers
 # shellcheck disable=SC2034  # for the lab

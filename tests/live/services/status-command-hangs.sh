@@ -2,7 +2,7 @@
 # The status command asks the service, as redis-cli ping does, and the service hangs. The node still answers, so Baton
 # must stop the service and move it without a fence.
 # shellcheck source=tests/live/cases/common
-. "$(dirname "$0")/common"
+. "$(dirname "$0")/../cases/common"
 lab_enter systemd "$@"
 lab_up records
 use_own_commands
