@@ -353,8 +353,10 @@ function List:status(node, periodic)
     end
     local old = self:start_record().old[node]
     statuses = old and old:status(statuses) or statuses
-    self:queue_added(node, statuses)
     local listener = self:find_listener(node, statuses)
+    if not listener then
+        self:queue_added(node, statuses)
+    end
     local flat = { statuses.boot or "", statuses.shutdown or false, listener or "", #self:shares_on(node) > 0 }
     for i in ipairs(self) do
         local status = statuses[i]
