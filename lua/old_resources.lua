@@ -298,6 +298,7 @@ function Old:slot_status(i, today)
     -- A person may have stopped the old resource and started the new one.
     self.runs_today[i] = result.state == "stopped" and self:is_waiting(i) and is_present(today[i])
     result.unready = today[i].unready
+    result.awaits_move = not is_present(today[i]) and not find(self.entries, function(e) return e.index == i end)
     return self.runs_today[i] and today[i] or result
 end
 

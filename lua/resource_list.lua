@@ -17,7 +17,7 @@ local CLIENTS_TIMEOUT = 2 -- seconds for the neighbours to learn of a move
 local EXCUSE_EVERY    = 5 -- seconds between two questions whether another machine has the address
 
 -- The numbers of enum group_resource_state.
-local STATE_NUMBERS = { unknown = 0, stopped = 1, starting = 2, running = 3, stopping = 4, failed = 5 }
+local STATE_NUMBERS = { unknown = 0, stopped = 1, starting = 2, running = 3, stopping = 4, failed = 5, pending = 6 }
 
 local SYNC = script_file "linux/sync.sh"
 
@@ -232,7 +232,7 @@ function List:apply_probes(node, i, status)
 end
 
 -- If the node runs all other resources, an added one is not broken: remediation.start_added is about to start it.
--- Until then it counts as running, like one that waits for the next move. The engine would only wait for "starting".
+-- Until then it counts as running and is shown as pending, like one that waits for the next move.
 function List:queue_added(node, statuses)
     local added, queued, serves = self.seen[node].added, {}, false
     for i in ipairs(self.starts_added and next(added) and self or {}) do
@@ -366,8 +366,10 @@ function List:status(node, periodic)
                 self:apply_probes(node, i, status)
             end
         end
-        table.move({ STATE_NUMBERS[status.state], status.restarts or 0, status.start_timeout or 0,
-            status.stop_timeout or 0, status.detail, status.by_probe or false }, 1, 6, #flat + 1, flat)
+        local is_pending = status.state == "running" and (status.is_queued or status.awaits_move)
+        table.move({ STATE_NUMBERS[is_pending and "pending" or status.state], status.restarts or 0,
+            status.start_timeout or 0, status.stop_timeout or 0, status.detail, status.by_probe or false },
+            1, 6, #flat + 1, flat)
     end
     local runs, detail, share = self:summarize(statuses, listener)
     local seen = self.seen[node]

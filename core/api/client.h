@@ -2,7 +2,7 @@
  *
  * api/ takes a request and sends its answer. command.c reads its keys, queries.c and actions.c
  * answer it, control_wait.c follows a move for those who wait for its end, control_json.c says what
- * groups, plans and policies look like in JSON. control_peers.c has what all of this is where there
+ * groups, moves and policies look like in JSON. control_peers.c has what all of this is where there
  * is a Baton on every node.
  */
 #ifndef BATON_API_CLIENT_H
@@ -198,9 +198,9 @@ json_t *control_json_readiness(
  *
  * A group: {"name","addresses":["10.9.0.100/24",…],"phase":"settling|running",
  * "active_node":NODE|null,"epoch","shadow":bool,
- * ["would":null|{"kind","from","taker","time","for_ms","why","text","ended"}],"paused":bool,
+ * ["would":null|{"kind","from","target","time","for_ms","why","text","ended"}],"paused":bool,
  * ["paused_why"],"blocked":null|{"name","why",["node"],"since","for_ms"},
- * "moves":{"count","kept_ms"},"alerts":{…},"peers":null|{…},"nodes":[…],"plans":[…],"policy":{…},
+ * "moves":{"count","kept_ms"},"alerts":{…},"peers":null|{…},"nodes":[…],"move":null|{…},"policy":{…},
  * "readiness":null|{…},"drill":{…},"why":[…]}. "peers": see control_json_peers; "readiness":
  * control_json_readiness, null where no checks are made; "drill": control_json_drill.
  * A node: {"name","address","priority","state","since","for_ms","state_why","owns_group":bool,
@@ -211,13 +211,15 @@ json_t *control_json_readiness(
  * {"name","status":"ok|fail|unknown","last","resting":bool,["for_ms"],"detail"}, and unless it is
  * another peer's: "run",["age_ms"],"latency_us","value".
  * A node also has "resources":[{"name","kind","state","detail",["for_ms"]}], which keep their last
- * state while its "status" is unknown; "start_failure":null|{"step","error","time","age_ms"}; and
+ * state while its "status" is unknown; "start_failure":null|{"step","error","time","age_ms"};
+ * "stop_error":null|TEXT; and
  * "listener":null|TEXT, a process of no resource on a resource's port. A group also has
  * "waiting":null|{"what","node","for_ms",["due_in_ms"],"detail"}: see node_view_wait.
+ * "serves":"yes|no|unsure","served_by":NODE|null,"serves_why",["down_for_ms"]: node_view_service.
  * A node in maintenance also has "maintenance_since","maintenance_for_ms",
  * "maintenance_until":TIME|null,["maintenance_left_ms"],"maintenance_forgotten":bool.
- * A plan that runs: {"id","kind","from":NODE|null,"taker":NODE|null,"epoch",
- * "granted":bool,"by_operator":bool,"for_ms","why","step","steps":[…]}.
+ * A move: {"id","kind","from":NODE|null,"target":NODE|null,"epoch",
+ * "granted":bool,"by_operator":bool,"for_ms","why","steps":[…]}; the last step is the current one.
  * A step: {"what","status","node","action","attempt","attempts",["took_ms"],["due_in_ms"],
  * "detail"}.
  * A policy: {"file","memory","memory_max","entries","instructions","tasks"}.

@@ -19,7 +19,7 @@
  * "took_ms","text"} if the handover is completed, {"ok":false,…} if it has ended any other way. A
  * drill has "drill" in the place of "plan". A client that accepts application/x-ndjson gets a line
  * for each thing that happens before that:
- *   {"event":"plan","group","plan","kind","from","taker","steps","time"}
+ *   {"event":"plan","group","plan","kind","from","target","steps","time"}
  *   {"event":"step","group","plan","kind","step","steps","what","node","action","status",
  *    "attempt","attempts","took_ms","text","time"}       began, tried again, ended
  *   {"event":"notice","group","node","notice","text","time"}

@@ -98,9 +98,9 @@ static json_t *moving_json(const struct group *group)
         return json_null();
     }
     return json_pack(
-        "{s:s,s:o,s:o,s:i,s:i}", "kind", group_plan_name(plan->kind), "from",
-        node_or_null(group, plan->from), "taker", node_or_null(group, plan->target), "step",
-        plan->n_steps > 0 ? plan->n_steps - 1 : 0, "steps", plan->n_steps);
+        "{s:s,s:o,s:o,s:i}", "kind", group_plan_name(plan->kind), "from",
+        node_or_null(group, plan->from), "target", node_or_null(group, plan->target), "steps",
+        plan->n_steps);
 }
 
 /* It has no ages, which would make it a new state each second. */

@@ -1,6 +1,7 @@
 /* Each metric: its name, its type, what it says, and where its value stands. */
 #include "api/metrics/metrics_internal.h"
 #include "api/status/node_view.h"
+#include "base/text.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -353,10 +354,10 @@ static void resource_state(struct place *place)
 
     for (int i = 0; i < place->group->rules.n_resources; i++) {
         label_resource(place, i);
-        for (int each = GROUP_RESOURCE_UNKNOWN; each <= GROUP_RESOURCE_FAILED; each++) {
+        for (int each = GROUP_RESOURCE_UNKNOWN; each <= GROUP_RESOURCE_PENDING; each++) {
             with(
                 place, "state", group_resource_state_name((enum group_resource_state)each),
-                (int)place->shown->resource[i].status.state == each);
+                (int)place->shown->resource[i].shown == each);
         }
         place->labels.len = len;
     }
@@ -375,14 +376,37 @@ static void resource_age(struct place *place)
     }
 }
 
+/* Each value of a label is a time series of its own. So the error is cut short, and "#" replaces
+ * what differs between two attempts: times, and numbers of four or more digits, such as PIDs. */
+static void format_error_label(const char *error, char *label, size_t size)
+{
+    size_t used = 0;
+
+    while (*error != '\0' && used + 1 < size) {
+        size_t digits = strspn(error, "0123456789");
+        bool is_time = digits == 2 && error[2] == ':' && strspn(error, "0123456789:") >= 8;
+
+        if (digits >= 4 || is_time) {
+            label[used++] = '#';
+            error += is_time ? 8 : digits;
+        } else {
+            label[used++] = *error++;
+        }
+    }
+    label[used] = '\0';
+    text_mend(label);
+}
+
 static void start_failure(struct place *place)
 {
     const struct group_start_failure *failure =
         controller_start_failure(place->controller, place->node);
+    char error[120 + 1];
 
     if (failure != NULL) {
+        format_error_label(failure->error, error, sizeof error);
         exposition_label(&place->labels, "step", failure->step);
-        exposition_label(&place->labels, "error", failure->error);
+        exposition_label(&place->labels, "error", error);
         format_seconds(place, failure->wall_ms);
     }
 }

@@ -41,10 +41,10 @@ function take_group(group) {
     for (const one of [...group.nodes, ...group.nodes.flatMap(node => node.resources), group.waiting])
         if (one?.for_ms != null) one.began = now - one.for_ms;
     if (group.waiting?.due_in_ms) group.waiting.due = now + group.waiting.due_in_ms;
-    for (const one of group.plans) one.steps = one.steps.map(timed);
-    const plan = group.plans[0], before = known.moves.get(group.name);
-    if (plan && before?.id !== plan.id) known.moves.set(group.name, { ...plan, at: now - plan.for_ms });
-    else if (plan && !before.ended) Object.assign(before, plan, { steps: plan.steps.map((step, i) => newer(before.steps[i], step)) });
+    const { move } = group, before = known.moves.get(group.name);
+    if (move) move.steps = move.steps.map(timed);
+    if (move && before?.id !== move.id) known.moves.set(group.name, { ...move, at: now - move.for_ms });
+    else if (move && !before.ended) Object.assign(before, move, { steps: move.steps.map((step, i) => newer(before.steps[i], step)) });
     known.groups.set(group.name, brief(group));
     return group;
 }
@@ -63,14 +63,14 @@ function take_state(state) {
 function take_step(step) {
     let move = known.moves.get(step.group);
     if (move?.id !== step.plan) {
-        move = { id: step.plan, kind: step.kind ?? "move", taker: step.node, at: Date.now(), steps: [] };
+        move = { id: step.plan, kind: step.kind ?? "move", target: step.node, at: Date.now(), steps: [] };
         known.moves.set(step.group, move);
     }
-    if (step.event === "plan") return Object.assign(move, { from: step.from, taker: step.taker });
+    if (step.event === "plan") return Object.assign(move, { from: step.from, target: step.target });
     move.steps[step.step] = timed({ ...move.steps[step.step], ...step, detail: step.text });
     for (let i = 0; i < step.step; i++) // the grant has no news of its own
         if (!move.steps[i] || ["pending", "running"].includes(move.steps[i].status))
-            move.steps[i] = { what: "grant", node: move.taker, ...move.steps[i], status: "done" };
+            move.steps[i] = { what: "grant", node: move.target, ...move.steps[i], status: "done" };
 }
 
 function take_end(move, { notice, text }) {

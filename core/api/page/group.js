@@ -18,7 +18,7 @@ export function orders(group) {
     const holder = group.nodes.find(node => node.name === group.active_node);
     const others = group.nodes.filter(node => node !== holder);
     const unseen = group.blocked?.name === "unconfirmed" && group.nodes.find(node => node.name === group.blocked.node && node.status === "unknown");
-    const busy = group.plans.length ? "a move is under way" : group.shadow ? "this Baton only watches"
+    const busy = group.move ? "a move is under way" : group.shadow ? "this Baton only watches"
         : group.paused ? "it is paused" : group.phase === "settling" && !group.blocked ? "Baton has just started"
         : unseen ? `${unseen.name} may still serve` : group.peers?.stale_ms ? "etcd is unreachable"
         : group.blocked && !["unconfirmed", "ask"].includes(group.blocked.name) ? "Baton waits for your decision" : null;
@@ -77,7 +77,7 @@ function in_maintenance(group, node, me, lost) {
 const may_maintain = (group, node, me) => me.role === "operator" && !group.shadow && node.alive !== false;
 
 // The holder can only be taken out if the service can move away.
-const may_take_out = (group, node, me) => may_maintain(group, node, me) && !node.maintenance && !group.plans.length
+const may_take_out = (group, node, me) => may_maintain(group, node, me) && !node.maintenance && !group.move
     && (!node.owns_group || (!orders(group).failover.no && group.nodes.some(other => other !== node && other.healthy === "yes")));
 
 function decision(group, me) {
@@ -108,8 +108,8 @@ export function steps_list(move) {
 }
 
 export const move_title = move => !move.kind ? "Passed on to another server's Baton"
-    : move.kind === "evict" ? `Stop on ${move.taker}`
-    : `${capital(move.kind)}${move.from && move.from !== move.taker ? ` from ${move.from}` : ""} to ${move.taker}`;
+    : move.kind === "evict" ? `Stop on ${move.target}`
+    : `${capital(move.kind)}${move.from && move.from !== move.target ? ` from ${move.from}` : ""} to ${move.target}`;
 
 function move_part(move) {
     if (!move) return null;
@@ -129,7 +129,7 @@ function probe(group, node, one) {
         state !== "ok" && el("span.detail", null, one.resting ? "not asked here" : one.detail));
 }
 
-const resource_sign = { running: "ok", stopped: "idle", starting: "move", stopping: "move", failed: "fail" };
+const resource_sign = { running: "ok", stopped: "idle", pending: "idle", starting: "move", stopping: "move", failed: "fail" };
 
 // A node that does not answer keeps the last states of its resources.
 function resource(node, one) {
@@ -152,12 +152,13 @@ function node_card(group, node, me, lost) {
             el("span.state." + (sign[node.state] ?? "unknown"), null, icon(sign[node.state] ?? "unknown"), node_word(node))),
         el("p.soft", null, `for ${span(Date.now() - node.began)}`, (node.healthy === "yes" || node.maintenance) && node.state_why && `: ${node.state_why}`),
         node.healthy !== "yes" && !node.maintenance && el("p.bad", null, `${fit}: ${node.health_why}`),
-        node.owns_group && node.status !== "running" && !group.plans.length && el("p.bad", null,
+        node.owns_group && node.status !== "running" && !group.move && el("p.bad", null,
             `${node.status === "stopped" ? "Does not serve" : "Not known to serve"}: ${node.status_why || node.state_why}`),
-        !node.owns_group && node.status === "running" && !group.plans.length && el("p.bad", null, "Unexpected instance: it runs here, but this is not the active node"),
+        !node.owns_group && node.status === "running" && !group.move && el("p.bad", null, "Unexpected instance: it runs here, but this is not the active node"),
         node.alive === false && el("p.bad", null, "Its own Baton does not report"),
         node.start_failure && el("p.bad", null,
             `“${node.start_failure.step}” failed, ${moment(Date.parse(node.start_failure.time))}: ${node.start_failure.error}`),
+        node.stop_error && el("p.bad", null, `The last stop failed: ${node.stop_error}`),
         node.listener && el("p.bad", null, `Unexpected listener: ${node.listener}`),
         el("ul.resources", { "aria-label": `Resources on ${node.name}` }, node.resources?.map(one => resource(node, one))),
         el("ul.probes", null, node.probes.map(one => probe(group, node, one))),

@@ -4,12 +4,11 @@ import { capital } from "./dom.js";
 
 // A group as GET /v1/groups/G answers it, in the shape that `state` events have.
 export function brief(group) {
-    const plan = group.plans[0];
     return {
         ...group,
         sight: group.peers && { stale: group.peers.stale_ms != null, blind: group.peers.blind, failsafe_node: group.peers.failsafe.active_node },
         unready: group.readiness?.checks.filter(check => check.outcome === "fail").length,
-        moving: plan && { kind: plan.kind, from: plan.from, taker: plan.taker },
+        moving: group.move,
     };
 }
 
@@ -36,9 +35,9 @@ export function verdict(group) {
     const say = (level, line, need) => ({ level, line, need, serves });
 
     if (group.moving) {
-        const { kind, taker } = group.moving;
-        if (kind === "evict" && runs === "Runs TWICE") return say("move", runs, `Baton is stopping it on ${taker}. Wait.`);
-        return say("move", `${under_way[kind] ?? kind} ${taker}`, "Baton is working on it. Wait.");
+        const { kind, target } = group.moving;
+        if (kind === "evict" && runs === "Runs TWICE") return say("move", runs, `Baton is stopping it on ${target}. Wait.`);
+        return say("move", `${under_way[kind] ?? kind} ${target}`, "Baton is working on it. Wait.");
     }
     if (group.blocked) return say("act", runs, "Baton waits for your decision.");
     const { stale, blind, failsafe_node } = group.sight ?? {};

@@ -1,4 +1,4 @@
-/* Groups, plans, policies and news as JSON. The names are described in client.h. */
+/* Groups, moves, policies and news as JSON. The names are described in client.h. */
 #include "api/client.h"
 #include "api/status/verdict.h"
 #include "base/date.h"
@@ -132,7 +132,7 @@ static json_t *resources_json(
 
         set_status_text(object, "name", rules->resource[i].name);
         set_status_text(object, "kind", rules->resource[i].kind);
-        set_status_text(object, "state", group_resource_state_name(resource->status.state));
+        set_status_text(object, "state", group_resource_state_name(resource->shown));
         if (known) {
             set_int(object, "for_ms", ago_ms(moment, resource->since_ms));
         }
@@ -212,6 +212,7 @@ static json_t *node_status_json(
     set(object, "resources", resources_json(moment, controller, index, node));
     set(object, "start_failure",
         start_failure_json(moment, controller_start_failure(controller, index)));
+    set(object, "stop_error", node->stop_fails > 0 ? text_json(node->stop_error) : json_null());
     set(object, "listener", node->listener[0] != '\0' ? text_json(node->listener) : json_null());
     set_bool(object, "answers", group_node_answers(group, index));
     set_bool(object, "clear", group_is_clear(node));
@@ -264,24 +265,23 @@ static json_t *step_json(
     return object;
 }
 
-static json_t *plan_json(
-    const struct moment *moment, const struct group *group, const struct group_move *plan)
+static json_t *move_json(
+    const struct moment *moment, const struct group *group, const struct group_move *move)
 {
     json_t *object = json_object(), *steps = json_array();
     int i;
 
-    set_int(object, "id", plan->id);
-    set_status_text(object, "kind", group_plan_name(plan->kind));
-    set_node(object, "from", group, plan->from);
-    set_node(object, "taker", group, plan->target);
+    set_int(object, "id", move->id);
+    set_status_text(object, "kind", group_plan_name(move->kind));
+    set_node(object, "from", group, move->from);
+    set_node(object, "target", group, move->target);
     set_int(object, "epoch", group->epoch);
-    set_bool(object, "granted", plan->granted);
-    set_bool(object, "by_operator", plan->by_operator);
-    set_int(object, "for_ms", ago_ms(moment, plan->began_ms));
-    set_status_text(object, "why", plan->why);
-    set_int(object, "step", plan->n_steps > 0 ? plan->n_steps - 1 : 0);
-    for (i = 0; i < plan->n_steps; i++) {
-        json_array_append_new(steps, step_json(moment, group, &plan->steps[i]));
+    set_bool(object, "granted", move->granted);
+    set_bool(object, "by_operator", move->by_operator);
+    set_int(object, "for_ms", ago_ms(moment, move->began_ms));
+    set_status_text(object, "why", move->why);
+    for (i = 0; i < move->n_steps; i++) {
+        json_array_append_new(steps, step_json(moment, group, &move->steps[i]));
     }
     set(object, "steps", steps);
     return object;
@@ -317,7 +317,7 @@ static json_t *would_json(const struct moment *moment, const struct group *group
     object = json_object();
     set_status_text(object, "kind", group_plan_name(would->kind));
     set_node(object, "from", group, would->from);
-    set_node(object, "taker", group, would->target);
+    set_node(object, "target", group, would->target);
     set(object, "time", control_json_time(moment->wall_ms - ago_ms(moment, would->at_ms)));
     set_int(object, "for_ms", ago_ms(moment, would->at_ms));
     set_status_text(object, "why", would->why);
@@ -432,8 +432,8 @@ json_t *control_json_group(const struct controller *controller, struct world *wo
     const struct site *site = policy_of_site(controller_policy(controller));
     const struct group *group = controller_group(controller);
     struct moment moment = moment_now(world);
-    json_t *object = json_object(), *nodes = json_array(), *plans = json_array();
-    enum group_answer serves = node_view_serves(controller);
+    json_t *object = json_object(), *nodes = json_array();
+    struct controller_service service;
     int i;
 
     set_status_text(object, "name", group->name);
@@ -441,8 +441,11 @@ json_t *control_json_group(const struct controller *controller, struct world *wo
     set_status_text(object, "phase", group->phase == GROUP_SETTLING ? "settling" : "running");
     set_node(object, "active_node", group, group->holder);
     set_int(object, "epoch", group->epoch);
-    set_status_text(object, "serves", group_answer_name(serves));
-    if (serves == GROUP_NO) {
+    node_view_service(controller, &service);
+    set_status_text(object, "serves", group_answer_name(node_view_serves(controller)));
+    set_node(object, "served_by", group, service.level == SERVICE_UP ? service.node : GROUP_NOBODY);
+    set_status_text(object, "serves_why", service.why);
+    if (service.level >= SERVICE_UNREACHABLE) {
         set_int(object, "down_for_ms", ago_ms(&moment, controller_served_ms(controller)));
     }
     set_bool(object, "shadow", group->shadow);
@@ -461,10 +464,9 @@ json_t *control_json_group(const struct controller *controller, struct world *wo
         json_array_append_new(nodes, node_status_json(&moment, controller, i));
     }
     set(object, "nodes", nodes);
-    if (group->move.kind != GROUP_PLAN_NONE) {
-        json_array_append_new(plans, plan_json(&moment, group, &group->move));
-    }
-    set(object, "plans", plans);
+    set(object, "move",
+        group->move.kind != GROUP_PLAN_NONE ? move_json(&moment, group, &group->move)
+                                            : json_null());
     set(object, "waiting", waiting_json(&moment, controller));
     set(object, "policy", policy_json(controller_policy(controller)));
     set(object, "readiness",
@@ -511,7 +513,7 @@ json_t *control_json_plan_event(
     set_int(object, "plan", plan->id);
     set_status_text(object, "kind", group_plan_name(plan->kind));
     set_node(object, "from", group, plan->from);
-    set_node(object, "taker", group, plan->target);
+    set_node(object, "target", group, plan->target);
     set_int(object, "steps", plan->n_steps);
     return object;
 }

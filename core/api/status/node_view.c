@@ -69,16 +69,35 @@ bool node_view_alive(const struct controller *controller, int node)
            (controller_group(controller)->node[node].alive && !is_stale(controller, node, &sight));
 }
 
-enum group_answer node_view_serves(const struct controller *controller)
+void node_view_service(const struct controller *controller, struct controller_service *out)
 {
     const struct group *group = controller_group(controller);
+    const struct group_peers *peers = group->peers;
     struct controller_sight sight;
 
     controller_sight(controller, &sight);
-    return sight.failsafe_holder != GROUP_NOBODY ||
-                   (sight.stale_ms > 0 && group->holder != group->peers->self)
-               ? GROUP_UNSURE
-               : controller_serves(controller);
+    controller_service(controller, out);
+    if (sight.failsafe_holder != GROUP_NOBODY ||
+        (sight.stale_ms > 0 && group->holder != peers->self)) {
+        *out = (struct controller_service){SERVICE_IN_DOUBT, GROUP_NOBODY,
+                                           "The state in etcd is out of date"};
+    } else if (
+        out->level > SERVICE_IN_DOUBT && peers != NULL &&
+        (peers->holder == GROUP_STRANGER || (peers->holder == peers->self && !peers->mine))) {
+        *out = (struct controller_service){
+            SERVICE_IN_DOUBT, GROUP_NOBODY,
+            "The lease in etcd belongs to an earlier batond, or to an unknown server"};
+    }
+}
+
+enum group_answer node_view_serves(const struct controller *controller)
+{
+    struct controller_service service;
+
+    node_view_service(controller, &service);
+    return service.level == SERVICE_UP     ? GROUP_YES
+           : service.level == SERVICE_DOWN ? GROUP_NO
+                                           : GROUP_UNSURE;
 }
 
 /* The first resource on `node` that is starting or stopping, or -1. */
@@ -88,8 +107,8 @@ static int find_transition(const struct controller *controller, int node)
     const struct group_node *shown = node_view_node(controller, node, &copy);
 
     for (int i = 0; i < controller_group(controller)->rules.n_resources; i++) {
-        if (shown->resource[i].status.state == GROUP_RESOURCE_STARTING ||
-            shown->resource[i].status.state == GROUP_RESOURCE_STOPPING) {
+        if (shown->resource[i].shown == GROUP_RESOURCE_STARTING ||
+            shown->resource[i].shown == GROUP_RESOURCE_STOPPING) {
             return i;
         }
     }
@@ -130,7 +149,7 @@ bool node_view_wait(const struct controller *controller, struct node_view_wait *
             wait->node = node;
             snprintf(
                 wait->what, sizeof wait->what, "%s %s",
-                resource->status.state == GROUP_RESOURCE_STARTING ? "start" : "stop",
+                resource->shown == GROUP_RESOURCE_STARTING ? "start" : "stop",
                 group->rules.resource[i].name);
             wait->detail = controller_resource_detail(controller, node, i);
             wait->since_ms = resource->since_ms;

@@ -18,7 +18,10 @@ const char *node_view_status(enum group_answer running);
 /* Is the node's own Baton known to run? Without peers: true. */
 bool node_view_alive(const struct controller *controller, int node);
 
-/* As controller_serves, but old news of the other nodes says nothing. */
+/* As controller_service, but old news of the other nodes says nothing. */
+void node_view_service(const struct controller *controller, struct controller_service *out);
+
+/* The same in short: up, down, or neither is proven. */
 enum group_answer node_view_serves(const struct controller *controller);
 
 /* What a group is waiting for. */

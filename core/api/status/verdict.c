@@ -3,6 +3,7 @@
 
 #include "base/date.h"
 #include "base/text.h"
+#include "engine/controller/controller.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -64,19 +65,13 @@ static void say_state(const json_t *group, struct verdict *verdict)
     /* What peers say of each other comes late, so a move among them may look like two. */
     if (running > 1 && !json_is_object(json_object_get(group, "peers"))) {
         SAY(verdict->state, "runs TWICE, on %s", names);
-    } else if (is(group, "serves", "yes") && (running == 1 || holder_of(group) != NULL)) {
-        /* "running" also stands for what a failed start has left behind. */
-        const json_t *seen = first_with(group, "nodes", "status", "running");
-        bool leftover = is(holder_of(group), "status", "unknown") &&
-                        json_is_object(json_object_get(seen, "start_failure"));
-
-        SAY(verdict->state, "runs on %s",
-            running == 1 && !leftover ? names : text_of(group, "active_node"));
-    } else if (is(group, "serves", "no")) {
-        SAY(verdict->state, "is DOWN%s%s", down_ms < 1000 ? "" : " for ",
-            down_ms < 1000 ? "" : date_span(down_ms / 1000 * 1000, span, sizeof span));
+    } else if (is(group, "serves", "yes")) {
+        SAY(verdict->state, "runs on %s", text_of(group, "served_by"));
     } else {
-        SAY(verdict->state, "may be DOWN");
+        SAY(verdict->state, "%s DOWN", is(group, "serves", "no") ? "is" : "may be");
+        if (down_ms >= 1000) {
+            SAY(verdict->state, "for %s", date_span(down_ms / 1000 * 1000, span, sizeof span));
+        }
     }
 }
 
@@ -135,39 +130,27 @@ static void add_wait(const json_t *group, struct verdict *verdict)
 static void say_trouble(const json_t *group, const json_t *node, struct verdict *verdict)
 {
     const char *name = text_of(node, "name");
-    const json_t *broken = first_with(node, "resources", "state", "failed");
-    const json_t *starting = first_with(node, "resources", "state", "starting");
-    char failed[256], span[64];
+    char failed[256];
     int count = names_with(json_object_get(node, "probes"), "status", "fail", failed);
+    const json_t *probe = first_with(node, "probes", "name", failed);
 
     if (json_is_false(json_object_get(node, "alive"))) {
         SAY(verdict->text, "The Baton of %s is silent.", name);
+    } else if (is_set(node, "owns_group") && text_of(group, "serves_why")[0] != '\0') {
+        SAY(verdict->text, "%s.", text_of(group, "serves_why"));
     } else if (is(node, "status", "unknown") && count > 0 && !is_set(node, "answers")) {
         SAY(verdict->text, "%s does not answer.", name);
-    } else if (starting != NULL && broken == NULL && !is(node, "status", "unknown")) {
-        SAY(verdict->text, "On %s, %s has been starting for %s.", name, text_of(starting, "name"),
-            date_span(number_of(starting, "for_ms") / 1000 * 1000, span, sizeof span));
-    } else if ((is_set(node, "owns_group") || count == 0) && add_start_failure(node, verdict)) {
+    } else if (count == 0 && add_start_failure(node, verdict)) {
         return;
-    } else if (broken != NULL && !is(node, "status", "unknown")) {
-        SAY(verdict->text, "On %s, %s has failed: %s.", name, text_of(broken, "name"),
-            text_of(broken, "detail"));
-        if (count > 0) {
-            SAY(verdict->text, "The %s %s %s.", count == 1 ? "probe" : "probes", failed,
-                count == 1 ? "fails" : "fail");
-        }
-    } else if (
-        count == 1 && is_set(node, "owns_group") &&
-        (is(group, "serves", "yes") || is(node, "state", "Active"))) {
-        /* After "runs on", the name of a probe does not tell what is wrong. */
+    } else if (is(probe, "last", "ok")) {
+        SAY(verdict->text, "On %s, %s had failed, and has just passed again.", name, failed);
+    } else if (text_of(probe, "detail")[0] != '\0') {
         SAY(verdict->text, "On %s, the probe %s fails: %s.", name, failed,
-            text_of(first_with(node, "probes", "name", failed), "detail"));
+            text_of(probe, "detail"));
     } else if (count > 0) {
         SAY(verdict->text, "On %s, %s %s.", name, failed, count == 1 ? "fails" : "fail");
     } else if (is(node, "healthy", "no")) {
         SAY(verdict->text, "%s is unhealthy: %s.", name, text_of(node, "health_why"));
-    } else if (is(node, "state", "Active") && is(group, "serves", "no")) {
-        SAY(verdict->text, "The service is not running on %s.", name);
     } else if (is(node, "state", "Active")) { /* so the reason to leave it came from outside */
         SAY(verdict->text, "Your monitoring system has raised an alarm about %s.", name);
     } else {
@@ -228,6 +211,7 @@ static const json_t *first_unwell(const json_t *group)
 static void hold_unconfirmed(const json_t *group, const char *name, struct verdict *verdict)
 {
     const json_t *node = first_with(group, "nodes", "name", name);
+    bool stop_failed = text_of(node, "stop_error")[0] != '\0' && is_set(node, "answers");
     bool runs_unseen = is(node, "status", "unknown") && is_set(node, "answers") &&
                        is_set(node, "owns_group") && is(group, "serves", "yes");
 
@@ -238,7 +222,9 @@ static void hold_unconfirmed(const json_t *group, const char *name, struct verdi
             "Stop that process. If it is another service, set shared-port=\"true\".");
         return;
     }
-    if (is(node, "status", "running") || runs_unseen) {
+    if (stop_failed) {
+        SAY(verdict->text, "Baton can't stop it on %s (%s).", name, text_of(node, "stop_error"));
+    } else if (is(node, "status", "running") || runs_unseen) {
         SAY(verdict->text, "Baton can't stop it on %s.", name);
     } else if (is_set(node, "answers")) {
         SAY(verdict->text, "Baton can't see whether it runs on %s.", name);
@@ -255,9 +241,9 @@ static void hold_unconfirmed(const json_t *group, const char *name, struct verdi
             text_of(group, "name"));
     } else {
         SAY(verdict->advice,
-            is(node, "status", "running") ? "Switch %s off."
-            : is_set(node, "answers")     ? "Is it stopped on %s?"
-                                          : "Is %s off?",
+            stop_failed || is(node, "status", "running") ? "Switch %s off."
+            : is_set(node, "answers")                    ? "Is it stopped on %s?"
+                                                         : "Is %s off?",
             name);
         SAY(verdict->advice, "Then: baton confirm-stopped %s %s --reason \"how I know\"",
             text_of(group, "name"), name);
@@ -388,27 +374,23 @@ static bool judge_start(const json_t *group, struct verdict *verdict)
 
 static bool judge_move(const json_t *group, struct verdict *verdict)
 {
-    const json_t *plan = json_array_get(json_object_get(group, "plans"), 0);
-    bool planned = is(plan, "kind", "failback") || is(plan, "kind", "move");
-    const char *target = text_of(plan, "taker");
+    const json_t *move = json_object_get(group, "move");
+    bool planned = is(move, "kind", "failback") || is(move, "kind", "move");
+    const char *target = text_of(move, "target");
 
-    if (plan == NULL) {
+    if (!json_is_object(move)) {
         return false;
     }
-    if (planned) {
+    if (planned && number_of(group, "down_for_ms") < CONTROLLER_PLANNED_OUTAGE_MS) {
         verdict->level = VERDICT_WARNING;
         snprintf(verdict->state, sizeof verdict->state, "is moving to %s", target);
         SAY(verdict->text, "This is a planned move.");
-    } else if (is_set(plan, "granted") && is(group, "serves", "yes")) {
-        verdict->level = VERDICT_CRITICAL;
-        snprintf(verdict->state, sizeof verdict->state, "is starting on %s", target);
-        SAY(verdict->text, "Baton is checking that it works there.");
-    } else if (is(plan, "kind", "failover") || is(plan, "kind", "start")) {
+    } else if (planned || is(move, "kind", "failover") || is(move, "kind", "start")) {
         verdict->level = VERDICT_CRITICAL;
         SAY(verdict->text, "Baton is %s %s.",
-            is(plan, "kind", "start") ? "starting it on" : "moving it to", target);
+            is(move, "kind", "start") ? "starting it on" : "moving it to", target);
         add_last_start_failure(group, verdict);
-    } else if (is(plan, "kind", "evict")) {
+    } else if (is(move, "kind", "evict")) {
         bool stopped = is(first_with(group, "nodes", "name", target), "status", "stopped");
 
         verdict->level = stopped && is(group, "serves", "yes") ? VERDICT_WARNING : VERDICT_CRITICAL;
@@ -481,8 +463,10 @@ static bool judge_service(const json_t *group, struct verdict *verdict)
         return false;
     }
     verdict->level = VERDICT_CRITICAL;
-    if (holder != NULL && (!is_set(group, "paused") || is(holder, "healthy", "no"))) {
+    if (holder != NULL && (!is_set(group, "paused") || !is(group, "serves", "yes"))) {
         say_trouble(group, holder, verdict);
+    } else if (holder == NULL && is(group, "serves", "unsure")) {
+        SAY(verdict->text, "%s.", text_of(group, "serves_why"));
     } else if (holder == NULL) {
         add_last_start_failure(group, verdict);
     }
@@ -500,31 +484,14 @@ static bool judge_service(const json_t *group, struct verdict *verdict)
     return true;
 }
 
-/* The active node is still Active, but a resource is missing there or a probe of the service fails.
- */
-static bool judge_parts(const json_t *group, struct verdict *verdict)
+/* The active node is still Active, but it is not proven that clients are served. */
+static bool judge_doubt(const json_t *group, struct verdict *verdict)
 {
-    const json_t *holder = holder_of(group);
-    const json_t *missing = first_with(holder, "resources", "state", "stopping");
-
-    missing = missing != NULL ? missing : first_with(holder, "resources", "state", "stopped");
-    if (!is(group, "serves", "unsure") || !is(holder, "status", "running")) {
+    if (!is(group, "serves", "unsure")) {
         return false;
     }
     verdict->level = VERDICT_WARNING;
-    if (missing != NULL) {
-        SAY(verdict->text, "On %s, %s is %s.", text_of(holder, "name"), text_of(missing, "name"),
-            text_of(missing, "state"));
-    } else if (first_with(holder, "probes", "status", "fail") != NULL) {
-        say_trouble(group, holder, verdict);
-    } else if (
-        first_with(holder, "resources", "state", "running") != NULL &&
-        first_with(holder, "resources", "state", "unknown") == NULL) {
-        SAY(verdict->text, "On %s, the service is slow or hangs.", text_of(holder, "name"));
-    } else {
-        SAY(verdict->text, "Only a part of it runs on %s: %s.", text_of(holder, "name"),
-            text_of(holder, "status_why"));
-    }
+    SAY(verdict->text, "%s.", text_of(group, "serves_why"));
     SAY(verdict->advice, "To see what Baton waits for: baton why %s", text_of(group, "name"));
     return true;
 }
@@ -579,7 +546,7 @@ void verdict_judge(const json_t *group, struct verdict *verdict)
     static bool (*const judges[])(const json_t *, struct verdict *) = {
         judge_silence, judge_hold,     judge_sight,       judge_start,
         judge_move,    judge_service,  judge_store,       judge_pause,
-        judge_parts,   judge_standbys, judge_maintenance, verdict_judge_risks,
+        judge_doubt,   judge_standbys, judge_maintenance, verdict_judge_risks,
     };
     size_t i = 0;
 

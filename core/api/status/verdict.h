@@ -4,7 +4,8 @@
  *
  *   critical  no node is Active, or clients get no answer; or the group is blocked
  *   warning   it serves, but a move would not go well, or is not made: paused, a standby that is
- *             unhealthy or in maintenance, something not ready; or it is being moved by plan
+ *             unhealthy or in maintenance, something not ready; or it is being moved by plan;
+ *             or a node is Active, but it is not proven that it serves
  *   unknown   batond has just started and does not know yet, or can't be asked; or it is a peer
  *             that can't reach etcd, and another node held the baton last
  */

@@ -1,20 +1,13 @@
-/* What people are told about the service: whether clients get an answer, the events "down" and
- * "up", the old and the new node of a move, and the last failed start of each node.
- *
- * No decision depends on this file, and nothing of it outlives a restart of batond. */
+/* What people are told about the service: the events "down" and "up", the old and the new node of a
+ * move, and the last failed start of each node. No decision depends on this file. */
 #include "base/date.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "engine/group/memory.h"
 #include "internal.h"
 
 #include <stdio.h>
 #include <string.h>
-
-/* An interruption that Baton has planned is reported as "down" only if it lasts this long. */
-#define PLANNED_OUTAGE_MS 10000
-/* A probe waits much longer for a slow service, but after this time Baton does not say that it
- * runs. */
-#define UNANSWERED_MS 6000
 
 /* ---- Resources ---- */
 
@@ -52,7 +45,7 @@ const char *controller_resource_detail(const struct controller *controller, int 
 const struct group_start_failure *controller_start_failure(
     const struct controller *controller, int node)
 {
-    const struct group_start_failure *failure = controller->availability.start_failure[node];
+    const struct group_start_failure *failure = &controller->availability.start_failure[node];
 
     if (!controller_watches(controller, node)) {
         const struct group_member *member = lease_keeper_member(controller, node);
@@ -62,126 +55,11 @@ const struct group_start_failure *controller_start_failure(
     return failure != NULL && failure->step[0] != '\0' ? failure : NULL;
 }
 
-/* ---- Do clients get an answer? ---- */
-
-/* The first failed probe of the service itself (`own`) or of a requirement; -1 if there is none. */
-static int find_failed_probe(const struct group *g, int node, bool own)
-{
-    for (int i = 0; i < g->rules.n_probes; i++) {
-        const struct group_health *health = &g->node[node].health[i];
-
-        if ((own ? g->rules.probe[i].own : g->rules.probe[i].needed) && !health->resting &&
-            health->status == GROUP_FAIL) {
-            return i;
-        }
-    }
-    return -1;
-}
-
-static bool has_unanswered_probe(const struct controller *c, int node)
-{
-    for (int i = 0; i < c->n_slots; i++) {
-        const struct schedule_slot *slot = &c->slot[i];
-
-        if (slot->busy && slot->node == node && slot->probe != CONTROLLER_LOOK &&
-            c->group->rules.probe[slot->probe].own &&
-            c->group->rules.probe[slot->probe].patience_ms > 0 &&
-            c->group->now_ms - slot->began_ms >= UNANSWERED_MS) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* For a node on which something of the group runs. */
-static enum group_answer check_node(const struct controller *c, int node)
-{
-    const struct group *g = c->group;
-    bool active = g->node[node].state == FSM_ACTIVE;
-    bool seen_running =
-        g->node[node].serving == GROUP_YES && find_resource(g, node, GROUP_RESOURCE_RUNNING) >= 0;
-
-    if (find_failed_probe(g, node, false) >= 0 ||
-        (!active && !seen_running && controller_start_failure(c, node) != NULL)) {
-        return GROUP_NO;
-    }
-    if (g->node[node].serving == GROUP_YES) { /* otherwise the states of resources are old */
-        if (find_resource(g, node, GROUP_RESOURCE_FAILED) >= 0 ||
-            find_resource(g, node, GROUP_RESOURCE_STARTING) >= 0) {
-            return GROUP_NO;
-        }
-        if (find_resource(g, node, GROUP_RESOURCE_STOPPING) >= 0 ||
-            (seen_running && find_resource(g, node, GROUP_RESOURCE_STOPPED) >= 0)) {
-            return GROUP_UNSURE;
-        }
-    }
-    if (find_failed_probe(g, node, true) >= 0) {
-        return active ? GROUP_UNSURE : GROUP_NO; /* the policy may know that the probe is wrong */
-    }
-    return has_unanswered_probe(c, node) ? GROUP_UNSURE : GROUP_YES;
-}
-
-/* `*server` is set if the answer is GROUP_YES. */
-static enum group_answer find_server(const struct controller *c, int *server)
-{
-    const struct group *g = c->group;
-    enum group_answer answer = group_serves(g), best = GROUP_NO;
-    bool checked = false;
-
-    for (int i = 0; i < g->n_nodes && answer != GROUP_NO; i++) {
-        enum group_answer serving = g->node[i].serving, here;
-
-        if (serving == GROUP_YES || (serving == GROUP_UNSURE && i == g->holder)) {
-            here = check_node(c, i);
-            checked = true;
-            if (here == GROUP_YES && (best != GROUP_YES || i == g->holder)) {
-                *server = i;
-            }
-            best = best == GROUP_YES || here == GROUP_NO ? best : here;
-        }
-    }
-    return checked && best != GROUP_YES ? best : answer;
-}
-
-enum group_answer controller_serves(const struct controller *controller)
-{
-    int server;
-
-    return find_server(controller, &server);
-}
+/* ---- The events "down" and "up" ---- */
 
 int64_t controller_served_ms(const struct controller *controller)
 {
     return controller->availability.served_ms;
-}
-
-/* ---- The events "down" and "up" ---- */
-
-static void format_cause(const struct controller *c, char *text, size_t size)
-{
-    const struct group *g = c->group;
-    int node = g->holder >= 0 ? g->holder : c->availability.server, i;
-    const struct group_start_failure *failure;
-    const char *name = group_node_name(g, node);
-
-    if (node < 0) {
-        snprintf(text, size, "there is no active node");
-    } else if ((failure = controller_start_failure(c, node)) != NULL) {
-        snprintf(text, size, "%.60s failed on %.60s: %.120s", failure->step, name, failure->error);
-    } else if (
-        (i = find_failed_probe(g, node, false)) >= 0 ||
-        (i = find_failed_probe(g, node, true)) >= 0) {
-        snprintf(
-            text, size, "the probe %.50s fails on %.50s: %s", g->rules.probe[i].name, name,
-            g->node[node].health[i].detail);
-    } else if ((i = controller_unsettled_resource(g, node)) >= 0) {
-        snprintf(
-            text, size, "%.50s on %.50s: %s, %s", g->rules.resource[i].name, name,
-            group_resource_state_name(g->node[node].resource[i].status.state),
-            controller_resource_detail(c, node, i));
-    } else {
-        snprintf(text, size, "the service is not running on %s", name);
-    }
 }
 
 /* A peer that is not the active node can't tell a planned move from a failure. */
@@ -224,52 +102,39 @@ void availability_review(struct controller *c)
 {
     struct availability *a = &c->availability;
     const struct group *g = c->group;
-    int server = GROUP_NOBODY;
-    enum group_answer serves = find_server(c, &server);
+    struct controller_service service;
     char text[GROUP_TEXT_MAX], span[64];
 
     report_stopped_instances(c);
-    if (a->serves == GROUP_YES) { /* until this event */
+    controller_service(c, &service);
+    if (a->level == SERVICE_UP) { /* until this event */
         a->served_ms = g->now_ms;
     }
-    if (serves != GROUP_NO || a->serves != GROUP_NO) {
+    if (service.level < SERVICE_UNREACHABLE || a->level < SERVICE_UNREACHABLE) {
         a->failed_ms = g->now_ms;
     }
-    a->serves = serves;
-    if (serves == GROUP_YES && a->down) {
+    a->level = service.level;
+    if (service.level == SERVICE_UP && a->down) {
         a->down = false;
         snprintf(
             text, sizeof text, "clients are served by %s, after an outage of %s",
-            group_node_name(g, server), date_span(g->now_ms - a->served_ms, span, sizeof span));
-        send_notice(c, GROUP_NOTICE_UP, server, text);
+            group_node_name(g, service.node),
+            date_span(g->now_ms - a->served_ms, span, sizeof span));
+        send_notice(c, GROUP_NOTICE_UP, service.node, text);
     } else if (
-        serves == GROUP_NO && !a->down && g->phase == GROUP_RUNNING && !g->shadow &&
-        (!may_be_planned(c) || g->now_ms - a->failed_ms >= PLANNED_OUTAGE_MS)) {
+        service.level >= SERVICE_UNREACHABLE && !a->down && g->phase == GROUP_RUNNING &&
+        !g->shadow &&
+        (!may_be_planned(c) || g->now_ms - a->failed_ms >= CONTROLLER_PLANNED_OUTAGE_MS)) {
         a->down = true;
-        format_cause(c, text, sizeof text);
-        send_notice(c, GROUP_NOTICE_DOWN, a->server, text);
+        send_notice(c, GROUP_NOTICE_DOWN, a->server, service.why);
     }
-    if (server != GROUP_NOBODY && serves == GROUP_YES) {
-        a->server = server;
+    if (service.level == SERVICE_UP) {
+        a->server = service.node;
+        a->start_failure[service.node].step[0] = '\0';
     }
 }
 
 /* ---- Records ---- */
-
-static void record_start(struct controller *c, const struct group_record *record)
-{
-    struct group_start_failure **failure = &c->availability.start_failure[record->node];
-
-    if (record->outcome != (int)GROUP_OK) {
-        *failure = memory_resize(*failure, sizeof **failure);
-        memset(*failure, 0, sizeof **failure);
-        (*failure)->wall_ms = c->world->ops->wall_ms(c->world);
-        text_copy((*failure)->step, sizeof(*failure)->step, record->name);
-        text_copy((*failure)->error, sizeof(*failure)->error, record->text);
-    } else if (*failure != NULL && strcmp((*failure)->step, record->name) == 0) {
-        (*failure)->step[0] = '\0';
-    }
-}
 
 void availability_record(struct controller *c, const struct group_record *record)
 {
@@ -281,13 +146,10 @@ void availability_record(struct controller *c, const struct group_record *record
          kind == GROUP_PLAN_START)) {
         a->moved_from = record->from >= 0 ? record->from : a->server;
     } else if (
-        record->kind == GROUP_REC_STEP_END && record->step_kind == GROUP_STEP_START &&
+        (record->kind == GROUP_REC_STEP_END || record->kind == GROUP_REC_TRANSITION) &&
         record->node >= 0 && !c->group->shadow) {
-        record_start(c, record);
-    } else if (
-        record->kind == GROUP_REC_TRANSITION && record->to == (int)FSM_ACTIVE &&
-        a->start_failure[record->node] != NULL) {
-        a->start_failure[record->node]->step[0] = '\0';
+        group_memory_track_start(
+            &a->start_failure[record->node], record, c->world->ops->wall_ms(c->world));
     }
 }
 
@@ -308,8 +170,12 @@ void availability_nodes(
     }
 }
 
-void availability_start(struct controller *c, const struct group_memory *memory)
+void availability_start(struct controller *c, const struct group_memory *memory, int n_nodes)
 {
+    size_t size = (size_t)n_nodes * sizeof memory->start_failure[0];
+
+    c->availability.start_failure = memcpy(memory_zeroed(1, size), memory->start_failure, size);
+    c->availability.level = SERVICE_IN_DOUBT;
     c->availability.server = memory->holder;
     c->availability.moved_from = GROUP_NOBODY;
     c->availability.served_ms = world_now_ms(c->world);
@@ -317,7 +183,5 @@ void availability_start(struct controller *c, const struct group_memory *memory)
 
 void availability_stop(struct controller *c)
 {
-    for (int i = 0; i < GROUP_NODES_MAX; i++) {
-        memory_free(c->availability.start_failure[i]);
-    }
+    memory_free(c->availability.start_failure);
 }

@@ -196,7 +196,7 @@ struct controller *controller_new(const struct controller_setup *setup)
     c->news = setup->news;
     c->news_arg = setup->news_arg;
     c->headline = setup->headline;
-    availability_start(c, &setup->memory);
+    availability_start(c, &setup->memory, group.site->n_nodes);
     c->wake_ms = c->again_ms = GROUP_NEVER_MS;
     c->step.controller = c;
     group.rules = &policy_table(setup->policy)->rules;

@@ -207,9 +207,25 @@ struct controller_sight {
 };
 void controller_sight(const struct controller *controller, struct controller_sight *out);
 
-/* Do clients get an answer? GROUP_YES needs a node on which all resources run, and on which neither
- * a requirement nor a probe of the service fails. */
-enum group_answer controller_serves(const struct controller *controller);
+/* An interruption that Baton has planned is reported as "down" only if it lasts this long. */
+#define CONTROLLER_PLANNED_OUTAGE_MS 10000
+
+/* From the best to the worst. */
+enum controller_service_level {
+    SERVICE_UP = 0,      /* all resources run on a node, and its requirements and probes pass */
+    SERVICE_IN_DOUBT,    /* some evidence is missing, old or contradictory */
+    SERVICE_UNREACHABLE, /* no node is seen to serve, but one that does not answer may */
+    SERVICE_DOWN,        /* it is proven stopped or broken */
+};
+
+struct controller_service {
+    enum controller_service_level level;
+    int node;                     /* that comes closest to serving, or GROUP_NOBODY */
+    char why[2 * GROUP_TEXT_MAX]; /* a sentence without its full stop; "" if it is up */
+};
+
+/* Do clients get an answer? service.c has the rule. */
+void controller_service(const struct controller *controller, struct controller_service *out);
 /* When clients were last served, or the controller started. */
 int64_t controller_served_ms(const struct controller *controller);
 /* The first resource on `node` that has failed, else is starting, else is stopping; or -1. */

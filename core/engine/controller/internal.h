@@ -9,7 +9,8 @@
  *   fencing_token.c   what the nodes remember of the last epoch
  *   record_queue.c    records on their way to the journal, in order, none lost
  *   hook_queue.c      hooks of notices, one after another
- *   availability.c    whether clients are served; the events "down" and "up"; failed starts
+ *   service.c         whether clients are served
+ *   availability.c    the events "down" and "up"; failed starts
  *   readiness_loop.c  the checks of readiness, one after another; readiness.c what they said
  *
  *   drill.c           a planned move there and back; outage_probe.c what it costs the clients
@@ -100,14 +101,14 @@ struct hook_call {
 };
 
 struct availability {
-    bool unexpected[GROUP_NODES_MAX]; /* "unexpected-instance" was sent, and its end was not */
-    enum group_answer serves;         /* after the last event */
-    bool down;                        /* "down" was sent, and "up" is still to come */
+    bool unexpected[GROUP_NODES_MAX];    /* "unexpected-instance" was sent, and its end was not */
+    enum controller_service_level level; /* after the last event */
+    bool down;                           /* "down" was sent, and "up" is still to come */
     int64_t served_ms; /* clients were served until then, or the controller started */
-    int64_t failed_ms; /* `serves` is GROUP_NO since then */
+    int64_t failed_ms; /* the service is unreachable or down since then */
     int server;        /* the node that served last, or GROUP_NOBODY */
     int moved_from;    /* the old node of the last move, or GROUP_NOBODY */
-    struct group_start_failure *start_failure[GROUP_NODES_MAX]; /* owned; NULL: there was none */
+    struct group_start_failure *start_failure; /* [n_nodes], owned */
 };
 
 struct hook_queue {
@@ -470,7 +471,7 @@ void record_queue_add(struct controller *c, const struct group_record *record);
 void record_queue_write(struct controller *c);
 void record_queue_stop(struct controller *c);
 
-void availability_start(struct controller *c, const struct group_memory *memory);
+void availability_start(struct controller *c, const struct group_memory *memory, int n_nodes);
 /* To be called with each record of the group, before its notices are sent. */
 void availability_record(struct controller *c, const struct group_record *record);
 /* Sends "down" or "up" if the last events call for it. */

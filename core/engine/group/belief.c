@@ -86,8 +86,16 @@ bool belief_is_crash_loop(const struct group *g, int node, int resource)
 static void set_state(
     const struct group *g, struct group_resource *r, enum group_resource_state state)
 {
-    if (r->status.state != state) {
-        r->status.state = state;
+    const struct group_step_state *step = &g->operation.step;
+
+    r->status.state = state == GROUP_RESOURCE_PENDING ? GROUP_RESOURCE_RUNNING : state;
+    if (state == GROUP_RESOURCE_RUNNING && g->operation.row != NULL &&
+        step->kind == GROUP_STEP_START && step->status == GROUP_STEP_RUNNING &&
+        r == &g->node[step->node].resource[step->action]) {
+        state = GROUP_RESOURCE_STARTING; /* The start waits for its probe. */
+    }
+    if (r->shown != state) {
+        r->shown = state;
         r->since_ms = g->now_ms;
     }
 }
@@ -115,8 +123,8 @@ static void read_resource(struct group *g, int node, int i, struct group_resourc
             node_use_up_restarts(g, node);
         }
     }
-    set_state(g, r, status.state);
     r->status = status;
+    set_state(g, r, status.state);
 }
 
 /* A failing probe is left to the policy, because a probe can be wrong. */

@@ -103,32 +103,6 @@ bool group_node_answers(const struct group *group, int node)
     return facts_seen(group, node) || answers(group, node);
 }
 
-enum group_answer group_serves(const struct group *group)
-{
-    enum group_answer all = GROUP_NO;
-
-    for (int i = 0; i < group->n_nodes; i++) {
-        const struct group_node *n = &group->node[i];
-        bool unseen = n->serving == GROUP_UNSURE && (!n->managed || !group_is_clear(n)) &&
-                      (i == group->holder || group->holder == GROUP_NOBODY);
-        enum group_answer own = n->serving == GROUP_YES && n->state == FSM_ACTIVE ? GROUP_YES
-                                : n->serving == GROUP_YES || unseen ? facts_own(group, i)
-                                                                    : GROUP_NO;
-
-        if (own == GROUP_YES && unseen &&
-            (n->state == FSM_FAILING_OVER || n->state == FSM_FAILING_BACK)) {
-            own = GROUP_UNSURE; /* it has not started yet, and a probe of its disk passes anyway */
-        }
-        if (own != GROUP_NO && n->serving == GROUP_YES && !n->whole) {
-            own = GROUP_UNSURE; /* the missing part may be the address of the clients */
-        } else if (own == GROUP_YES || (own == GROUP_UNSURE && !unseen)) {
-            return GROUP_YES;
-        }
-        all = own == GROUP_UNSURE ? GROUP_UNSURE : all;
-    }
-    return all;
-}
-
 /* An active node that stops working is left to the policy for a while, which restarts or moves the
  * service. A failed start, a crash loop and what Baton has stopped count at once. */
 static bool wavers(const struct group *g, int node)

@@ -136,8 +136,6 @@ enum baton_err group_admit_move(const struct group *g, bool by_operator, struct 
 
 /* Unplanned moves within the last day that no operator wanted. */
 int group_moves(const struct group *group);
-/* Are clients served, as far as looks and the service's own probes say? */
-enum group_answer group_serves(const struct group *group);
 /* Does the machine answer at all, whatever its service does? */
 bool group_node_answers(const struct group *group, int node);
 

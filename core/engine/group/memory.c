@@ -97,6 +97,25 @@ static void remember_belief(struct group_memory *memory, const struct group_reco
     }
 }
 
+/* The journal keeps the name of a step, but not its kind. */
+void group_memory_track_start(
+    struct group_start_failure *failure, const struct group_record *record, int64_t wall_ms)
+{
+    bool is_start = record->kind == GROUP_REC_STEP_END && strncmp(record->name, "start ", 6) == 0;
+
+    if (is_start && record->outcome != (int)GROUP_OK) {
+        *failure = (struct group_start_failure){.wall_ms = wall_ms};
+        SET_TEXT(failure->step, record->name);
+        SET_TEXT(failure->error, record->text);
+    } else if (
+        (is_start && strcmp(record->name, failure->step) == 0) ||
+        (record->kind == GROUP_REC_TRANSITION &&
+         (strcmp(record->name, fsm_event_name(FSM_RECOVERED)) == 0 ||
+          strcmp(record->name, fsm_event_name(FSM_COMPLETED)) == 0))) {
+        failure->step[0] = '\0';
+    }
+}
+
 void group_memory_take(
     struct group_memory *memory, const struct group_record *record, int64_t wall_ms)
 {
@@ -106,6 +125,9 @@ void group_memory_take(
     memory->seq_max = record->seq;
     if (record->plan_id > memory->plan_id_max) {
         memory->plan_id_max = record->plan_id;
+    }
+    if (record->node >= 0) {
+        group_memory_track_start(&memory->start_failure[record->node], record, wall_ms);
     }
     switch (record->kind) {
     case GROUP_REC_PLAN_BEGIN:

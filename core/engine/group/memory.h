@@ -32,4 +32,8 @@ void group_memory_init(struct group_memory *memory);
 void group_memory_take(
     struct group_memory *memory, const struct group_record *record, int64_t wall_ms);
 
+/* Updates the last failed start of the node of `record`. */
+void group_memory_track_start(
+    struct group_start_failure *failure, const struct group_record *record, int64_t wall_ms);
+
 #endif

@@ -148,6 +148,13 @@ enum group_answer {
     GROUP_NO
 }; /* of a verdict or look */
 
+/* The last start on a node that failed, for people. The controller keeps it. */
+struct group_start_failure {
+    char step[GROUP_NAME_MAX]; /* "start postfix"; "": there is no failure */
+    char error[GROUP_TEXT_MAX];
+    int64_t wall_ms;
+};
+
 /* What a group remembers over a restart: see memory.h. Times are ms since 1970, UTC; 0: never. */
 struct group_memory {
     /* See lua/start_record.lua; NULL: there is none. The group ignores it. Whoever has loaded the
@@ -169,6 +176,7 @@ struct group_memory {
     enum group_belief belief[GROUP_NODES_MAX];
     uint32_t belief_boot[GROUP_NODES_MAX]; /* see struct group_node */
     struct group_open_move open;
+    struct group_start_failure start_failure[GROUP_NODES_MAX];
     int n_moves;
     int64_t move_wall_ms[GROUP_MOVES_MAX]; /* unplanned handovers; the newest is the last */
     struct group_drills drills;

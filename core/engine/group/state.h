@@ -30,7 +30,8 @@ enum group_resource_state {
     GROUP_RESOURCE_STARTING,    /* queued, activating, or its probe has not passed yet */
     GROUP_RESOURCE_RUNNING,
     GROUP_RESOURCE_STOPPING,
-    GROUP_RESOURCE_FAILED, /* something of it is there, and does not work */
+    GROUP_RESOURCE_FAILED,  /* something of it is there, and does not work */
+    GROUP_RESOURCE_PENDING, /* only in reports: added or renamed, and not started yet */
 };
 
 /* What a status check reports of one resource. */
@@ -60,6 +61,8 @@ struct group_resource {
     struct group_resource_status status;
     int64_t since_ms;                     /* it has that state since then */
     int64_t restart_ms[GROUP_CRASH_LOOP]; /* of its last automatic restarts, the oldest first */
+    enum group_resource_state
+        shown; /* to people. PENDING needs no repair, so `status` has RUNNING */
 };
 
 struct group_node {
@@ -412,13 +415,6 @@ struct group_prepare_request {
 struct group_prepare_reply {
     int64_t id;                   /* of the request; 0: there is no reply */
     char refusal[GROUP_TEXT_MAX]; /* the reason; "": the target agrees */
-};
-
-/* The last start on a node that failed, for people. The controller keeps it. */
-struct group_start_failure {
-    char step[GROUP_NAME_MAX]; /* "start postfix"; "": there is no failure */
-    char error[GROUP_TEXT_MAX];
-    int64_t wall_ms;
 };
 
 /* What the Baton of a node says of it, published by each for the others when it changes. */

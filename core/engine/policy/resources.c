@@ -104,7 +104,8 @@ bool resources_read_status(lua_State *L, int index, struct group_status *status)
         struct group_resource_status *one = &status->resource[i];
         int first = STATUS_HEAD + i * STATUS_FIELDS + 1;
 
-        one->state = (enum group_resource_state)read_number(L, index, first, GROUP_RESOURCE_FAILED);
+        one->state =
+            (enum group_resource_state)read_number(L, index, first, GROUP_RESOURCE_PENDING);
         one->restarts = (int)read_number(L, index, first + 1, 1e9);
         one->start_timeout_ms = (int64_t)(read_number(L, index, first + 2, 1e7) * 1000);
         one->stop_timeout_ms = (int64_t)(read_number(L, index, first + 3, 1e7) * 1000);

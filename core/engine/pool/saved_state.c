@@ -81,6 +81,16 @@ static json_t *maintenance_json(const struct group_maintenance_wall *wall)
         "reminded", (json_int_t)wall->reminded_ms);
 }
 
+static json_t *failed_start_json(const struct group_start_failure *failure)
+{
+    if (failure->step[0] == '\0') {
+        return NULL;
+    }
+    return json_pack(
+        "{s:o, s:o, s:I}", "step", text_json(failure->step), "error", text_json(failure->error),
+        "time", (json_int_t)failure->wall_ms);
+}
+
 /* What was said or begun of each server, and is not over. */
 static json_t *servers_json(const struct group_memory *memory, const struct site *group)
 {
@@ -91,12 +101,13 @@ static json_t *servers_json(const struct group_memory *memory, const struct site
         json_object_set_new(
             all, group->node[i].name,
             json_pack(
-                "{s:i, s:o, s:b, s:I, s:b, s:I, s:I, s:o}", "belief", (int)memory->belief[i],
+                "{s:i, s:o, s:b, s:I, s:b, s:I, s:I, s:o, s:o*}", "belief", (int)memory->belief[i],
                 "maintenance", text_json(memory->maintenance[i]), "leaving",
                 (int)memory->leaving[i], "boot", (json_int_t)memory->belief_boot[i], "told",
                 (int)memory->has_token[i], "told_way", (json_int_t)memory->token_way[i],
                 "token_directory", (json_int_t)memory->token_directory[i], "maintenance_times",
-                maintenance_json(&memory->maintenance_wall[i])));
+                maintenance_json(&memory->maintenance_wall[i]), "start_failure",
+                failed_start_json(&memory->start_failure[i])));
     }
     return all;
 }
@@ -195,11 +206,15 @@ static void read_servers(json_t *object, const struct site *group, struct group_
     {
         int node = names_find(NODES_OF(group), name);
         const json_t *times = json_object_get(value, "maintenance_times");
+        const json_t *failure = json_object_get(value, "start_failure");
 
         if (node != GROUP_NOBODY) {
             kept_copy(memory->maintenance[node], GROUP_TEXT_MAX, value, "maintenance");
             memory->maintenance_wall[node] = (struct group_maintenance_wall){
                 number(times, "since"), number(times, "until"), number(times, "reminded")};
+            kept_copy(memory->start_failure[node].step, GROUP_NAME_MAX, failure, "step");
+            kept_copy(memory->start_failure[node].error, GROUP_TEXT_MAX, failure, "error");
+            memory->start_failure[node].wall_ms = number(failure, "time");
             memory->leaving[node] = json_is_true(json_object_get(value, "leaving"));
             memory->belief[node] = read_belief(value);
             memory->belief_boot[node] = (uint32_t)number(value, "boot");

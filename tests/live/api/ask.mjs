@@ -69,8 +69,8 @@ const act = (what, body, more) => ask(`/v1/groups/files/${what}`, { body: { reas
 // After a resume both nodes are looked at afresh: one serves, the other stands by.
 async function steady() {
     for (let tries = 0; tries < 400; tries++) {
-        const { nodes, plans } = await group();
-        if (!plans.length && ["Active", "Standby"].every(state => nodes.some(node => node.state === state))) return;
+        const { nodes, move } = await group();
+        if (!move && ["Active", "Standby"].every(state => nodes.some(node => node.state === state))) return;
         await new Promise(resolve => setTimeout(resolve, 50));
     }
     throw new Error("no node stands by");

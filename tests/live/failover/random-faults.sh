@@ -46,7 +46,7 @@ kill_batond() { lab_baton failover; sleep "0.$2"; lab_stop_batond KILL; lab_star
 boot_if_off() { lab_is_on "$1" || lab_power_on "$1"; }
 # A fenced server stays off until the other one serves.
 is_well_again() { # RECORDS: so many were acknowledged when the fault ended
-    { lab_client_writes || ! lab_status '.plans != []'; } && lab_each boot_if_off &&
+    { lab_client_writes || ! lab_status '.move != null'; } && lab_each boot_if_off &&
         [ "$(count_records)" -ge $(($1 + 5)) ] && lab_each level_has_booted && lab_all_well "$(lab_address_owner)"
 }
 count_records() { wc -l <"$LAB_DIR/evidence/acknowledged"; }

@@ -34,7 +34,7 @@ arm_guardian() { # SERVER N
 guardian_survived() { lab_on "$1" systemctl --quiet is-active strace && lab_on "$1" systemctl stop strace; }
 
 is_steady() {
-    peers_await 0 ".active_node == \"$(lab_address_owner)\" and .blocked == null and .plans == []
+    peers_await 0 ".active_node == \"$(lab_address_owner)\" and .blocked == null and .move == null
         and any(.nodes[]; .owns_group and .state == \"Active\") and all(.nodes[]; .healthy == \"yes\")"
 }
 await_steady() { require "$victim, N = $n: all agree on one active node $1" wait_for 60 is_steady; }

@@ -42,7 +42,7 @@ wait_for() { # SECONDS COMMAND...
 baton() { "$build/tools/baton/baton" "$1" --socket "$work/control.sock" "${@:2}"; }
 state_is() { # HOLDER STATES
     baton status --json | jq -e --arg holder "$1" --arg states "$2" '.groups[0] |
-        .active_node == $holder and ([.nodes[].state] | join(" ")) == $states and (.plans | length) == 0'
+        .active_node == $holder and ([.nodes[].state] | join(" ")) == $states and .move == null'
 }
 
 # ---- The hosts, and who clients reach ------------------------------------------------------

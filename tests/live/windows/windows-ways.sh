@@ -53,7 +53,7 @@ baton() { timeout 120 "$build/tools/baton/baton" "$@"; }
 ask() { baton "$1" --socket "$work/control.sock" "${@:2}"; }
 state_is() { # HOLDER STATES
     ask status --json | jq -e --arg holder "$1" --arg states "$2" '.groups[0] |
-        .active_node == $holder and ([.nodes[].state] | join(" ")) == $states and (.plans | length) == 0'
+        .active_node == $holder and ([.nodes[].state] | join(" ")) == $states and .move == null'
 }
 
 enter='<winrm user="baton" password="windows"/>' how=NTLM

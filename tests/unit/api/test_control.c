@@ -389,10 +389,8 @@ TEST(a_pause_in_a_move_is_answered_when_that_has_ended)
     json_decref(line);
     put(pauses, "GET /v1/groups?group=mail");
     line = get(pauses);
-    ck_assert_uint_eq(
-        json_array_size(
-            json_object_get(json_array_get(json_object_get(line, "groups"), 0), "plans")),
-        0);
+    ck_assert(
+        json_is_null(json_object_get(json_array_get(json_object_get(line, "groups"), 0), "move")));
     json_decref(line);
     close(moves);
     close(pauses);

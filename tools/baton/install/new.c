@@ -328,7 +328,7 @@ static bool is_guarded(const json_t *status)
         }
         served = served || (strcmp(text_at(node, "state"), "Active") == 0 && !lacks_address(node));
     }
-    return served && json_array_size(json_object_get(group, "plans")) == 0;
+    return served && !json_is_object(json_object_get(group, "move"));
 }
 
 static bool await_service(struct wizard *wizard, const struct args *args)

@@ -62,7 +62,7 @@ static void print_step(const json_t *step)
 static void print_move_event(const json_t *line)
 {
     const char *event = text_at(line, "event");
-    const char *target = text_at(line, "taker");
+    const char *target = text_at(line, "target");
 
     if (strcmp(event, "plan") == 0) {
         printf("%s of %s", text_at(line, "kind"), text_at(line, "group"));

@@ -204,6 +204,9 @@ static void print_resource_details(FILE *out, const json_t *node)
             out, "  \"%s\" failed on %s %s ago: %s\n", text_at(failure, "step"), name,
             date_span(int_at(failure, "age_ms"), age, sizeof age), text_at(failure, "error"));
     }
+    if (text_at(node, "stop_error")[0] != '\0') {
+        fprintf(out, "  the last stop failed: %s\n", text_at(node, "stop_error"));
+    }
     if (text_at(node, "listener")[0] != '\0') {
         fprintf(out, "  unexpected listener on %s: %s\n", name, text_at(node, "listener"));
     }
@@ -361,30 +364,33 @@ static void print_steps(FILE *out, const json_t *steps)
     }
 }
 
-static void print_plan(FILE *out, const json_t *plan)
+static void print_current_move(FILE *out, const json_t *move)
 {
-    const json_t *steps = json_object_get(plan, "steps");
-    const json_t *step = json_array_get(steps, (size_t)int_at(plan, "step"));
+    const json_t *steps = json_object_get(move, "steps");
+    const json_t *step = json_array_get(steps, json_array_size(steps) - 1);
     char age[64], words[192];
 
-    fprintf(out, "  %snow%s  %s", print_colour("running"), print_plain(), text_at(plan, "kind"));
-    if (text_at(plan, "from")[0] != '\0') {
-        fprintf(out, " from %s", text_at(plan, "from"));
+    if (!json_is_object(move)) {
+        return;
     }
-    if (text_at(plan, "taker")[0] != '\0') {
+    fprintf(out, "  %snow%s  %s", print_colour("running"), print_plain(), text_at(move, "kind"));
+    if (text_at(move, "from")[0] != '\0') {
+        fprintf(out, " from %s", text_at(move, "from"));
+    }
+    if (text_at(move, "target")[0] != '\0') {
         fprintf(
-            out, " %s %s", strcmp(text_at(plan, "kind"), "evict") == 0 ? "on" : "to",
-            text_at(plan, "taker"));
+            out, " %s %s", strcmp(text_at(move, "kind"), "evict") == 0 ? "on" : "to",
+            text_at(move, "target"));
     }
-    fprintf(out, " for %s", date_span(int_at(plan, "for_ms"), age, sizeof age));
+    fprintf(out, " for %s", date_span(int_at(move, "for_ms"), age, sizeof age));
     if (step != NULL && !print_terminal()) {
         fprintf(
             out, ", step %lld: %s on %s, %s (attempt %lld of %lld)",
-            (long long)int_at(plan, "step") + 1, print_step_words(step, words, sizeof words),
+            (long long)json_array_size(steps), print_step_words(step, words, sizeof words),
             text_at(step, "node"), text_at(step, "status"), (long long)int_at(step, "attempt"),
             (long long)int_at(step, "attempts"));
     }
-    fprintf(out, "\n    why: %s\n", text_at(plan, "why"));
+    fprintf(out, "\n    why: %s\n", text_at(move, "why"));
     if (print_terminal()) {
         print_steps(out, steps);
     }
@@ -462,24 +468,20 @@ static void print_readiness(FILE *out, const json_t *group, bool names_first)
 
 static void print_group(FILE *out, const json_t *group)
 {
-    const json_t *plans = json_object_get(group, "plans"), *plan;
+    const json_t *move = json_object_get(group, "move");
     const json_t *moves = json_object_get(group, "moves");
     struct verdict verdict;
     char age[64];
-    size_t i;
 
     print_headline(out, group, &verdict);
     print_stops(out, group, &verdict);
     print_nodes(out, group);
     print_resources(out, json_object_get(group, "nodes"));
-    json_array_foreach(plans, i, plan)
-    {
-        print_plan(out, plan);
-    }
+    print_current_move(out, move);
     print_wait(out, json_object_get(group, "waiting"));
     alerts_print(out, group);
     /* In a hold the headline has the one reason. */
-    if (json_array_size(plans) == 0 && json_array_size(json_object_get(group, "why")) > 0 &&
+    if (!json_is_object(move) && json_array_size(json_object_get(group, "why")) > 0 &&
         !json_is_object(json_object_get(group, "blocked"))) {
         fprintf(out, "  why it stays\n");
         status_print_reasons(out, group, "    ");
@@ -590,16 +592,11 @@ int status_headline(const struct args *args)
 
 static void print_why(FILE *out, const json_t *group)
 {
-    const json_t *plan;
     struct verdict verdict;
-    size_t i;
 
     print_headline(out, group, &verdict);
     print_stops(out, group, &verdict);
-    json_array_foreach(json_object_get(group, "plans"), i, plan)
-    {
-        print_plan(out, plan);
-    }
+    print_current_move(out, json_object_get(group, "move"));
     print_wait(out, json_object_get(group, "waiting"));
     alerts_print(out, group);
     if (json_is_object(json_object_get(group, "decision"))) {

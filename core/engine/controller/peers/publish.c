@@ -36,7 +36,7 @@ static void describe_resources(const struct controller *c, struct group_member *
     const struct group_start_failure *failure = controller_start_failure(c, self);
 
     for (int i = 0; i < g->rules.n_resources; i++) {
-        member->resource[i] = (uint8_t)g->node[self].resource[i].status.state;
+        member->resource[i] = (uint8_t)g->node[self].resource[i].shown;
     }
     if (unsettled >= 0) {
         copy_text(member->resource_detail, controller_resource_detail(c, self, unsettled));

@@ -62,9 +62,9 @@ void controller_sight(const struct controller *controller, struct controller_sig
     *out = sight;
 }
 
-enum group_answer controller_serves(const struct controller *controller)
+void controller_service(const struct controller *controller, struct controller_service *out)
 {
-    return controller->serves;
+    out->level = controller->serves == GROUP_NO ? SERVICE_DOWN : SERVICE_UP;
 }
 
 const char *controller_resource_detail(const struct controller *controller, int node, int resource)
@@ -389,6 +389,7 @@ TEST(resources_a_wait_and_a_failed_start_are_shown)
     mail.group.rules.n_resources = 1;
     mail.group.rules.resource[0] = (struct group_resource_rules){.name = "postfix", .kind = "unit"};
     mail.resource[0][0] = (struct group_resource){.status.state = GROUP_RESOURCE_STARTING,
+                                                  .shown = GROUP_RESOURCE_STARTING,
                                                   .since_ms = now_ms - 45000};
     mail.node[0].serving = GROUP_YES;
     mail.failure = (struct group_start_failure){"start postfix", "no \"main.cf\"", 7000};
@@ -406,6 +407,18 @@ TEST(resources_a_wait_and_a_failed_start_are_shown)
     ck_line("baton_start_failure_timestamp_seconds{group=\"mail\",node=\"server02\",step=\"start "
             "postfix\",error=\"no \\\"main.cf\\\"\"} 7");
     ck_line("baton_group_active{group=\"mail\"} 0");
+}
+
+TEST(the_error_of_a_start_is_a_short_label_without_times_and_pids)
+{
+    const char *label;
+
+    mail.failure = (struct group_start_failure){"start a", "03:14:15 a[31337]: exit 203 ", 7000};
+    memset(strchr(mail.failure.error, '\0'), 'x', 200);
+    write_text();
+    label = strstr(text, "\"# a[#]: exit 203 x");
+    ck_assert_ptr_nonnull(label);
+    ck_assert_uint_eq(strcspn(label + 1, "\""), 120);
 }
 
 /* Each metric has a line "`.It Ic NAME`" in the manual, in the same order, and the other way round.

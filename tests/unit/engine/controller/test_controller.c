@@ -230,7 +230,8 @@ TEST(the_service_dies_and_the_standby_takes_over)
     normal();
     service_dies(0);
     sim_run(sim, 20000);
-    ck_trace("  13.01 probe: smtp ok → fail: connection refused\n"
+    ck_trace("  10.05 down: On server01, service is stopped\n"
+             "  13.01 probe: smtp ok → fail: connection refused\n"
              "  13.01 transition: server01 Active → Degraded: smtp failed 3/3: connection refused\n"
              "  15.01 transition: server02 Standby → FailingOver: server01 unfit for 2 s: smtp "
              "failed 3/3: connection refused\n"
@@ -239,7 +240,6 @@ TEST(the_service_dies_and_the_standby_takes_over)
              "  15.01 step: stop address on server01\n"
              "  15.11 step: stop address on server01: ok: address is stopped\n"
              "  15.11 step: stop service on server01\n"
-             "  15.11 down: the service is not running on server01\n"
              "  15.21 step: stop service on server01: ok: service is stopped\n"
              "  15.21 step: status on server01\n"
              "  15.26 step: status on server01: ok: service is stopped; address is stopped\n"
@@ -503,6 +503,37 @@ TEST(a_hook_vetoes_a_planned_move)
     tear_down();
 }
 
+TEST(a_resource_that_is_unknown_or_was_starting_is_not_said_to_serve)
+{
+    struct controller_service service;
+    struct group_node *node;
+
+    normal();
+    node = &controller->group->node[0];
+    controller->group->rules.probe[0].own = true;
+    node->resource[0].shown = GROUP_RESOURCE_UNKNOWN;
+    controller_service(controller, &service);
+    ck_assert_int_eq(service.level, SERVICE_IN_DOUBT);
+    ck_assert_ptr_nonnull(strstr(service.why, "On server01, the state of service is unknown"));
+    node->serving = GROUP_UNSURE;
+    node->resource[0].shown = GROUP_RESOURCE_STARTING;
+    controller_service(controller, &service);
+    ck_assert_int_eq(service.level, SERVICE_IN_DOUBT);
+    node->resource[0].shown = GROUP_RESOURCE_RUNNING;
+    controller_service(controller, &service);
+    ck_assert_int_eq(service.level, SERVICE_UP);
+    tear_down();
+}
+
+TEST(a_silent_active_node_fires_down)
+{
+    normal();
+    inject(SIM_CRASH, SIM_NODE, SIM_NOWHERE);
+    sim_run(sim, 20000);
+    ck_has("down: server01 does not answer");
+    tear_down();
+}
+
 TEST(hooks_are_told_of_which_plan_they_hear_the_end)
 {
     struct baton_error error;
@@ -512,9 +543,9 @@ TEST(hooks_are_told_of_which_plan_they_hear_the_end)
     sim->on_trace = listen;
     service_dies(0);
     sim_run(sim, 20000);
-    ck_assert_str_eq(heard.hooks, "failover:failover down:failover completed:failover up: ");
+    ck_assert_str_eq(heard.hooks, "down: failover:failover completed:failover up: ");
     ck_assert_str_eq(
-        heard.nodes, "failover:server01>server02 down:server01> completed:server01>server02 "
+        heard.nodes, "down:server01> failover:server01>server02 completed:server01>server02 "
                      "up:server01>server02 ");
     heard.hooks[0] = '\0';
     sim->veto = true;

@@ -123,17 +123,14 @@ TEST(the_reason_of_a_pause_or_a_hold_is_shown_for_as_long_as_it_lasts)
     }
 }
 
-TEST(the_group_serves_only_if_clients_get_an_answer)
+TEST(a_failed_probe_of_the_service_requests_a_status)
 {
     s.group->rules.probe[1].own = true;
     order(GROUP_CMD_PAUSE, GROUP_NOBODY);
-    ck_assert_int_eq(group_serves(s.group), GROUP_YES);
     story_set_resource(&s, 0, 1, GROUP_RESOURCE_STOPPED);
     story_pass(&s, 10000);
-    ck_assert_int_eq(group_serves(s.group), GROUP_UNSURE);
     story_observe(&s, 0, 1, GROUP_FAIL, 1);
     ck_assert(s.look[0].busy);
-    ck_assert_int_eq(group_serves(s.group), GROUP_NO);
     s.node[0].up = false;
     story_check(&s, 0);
     ck_assert(!group_node_answers(s.group, 0) && group_node_answers(s.group, 1));

@@ -415,19 +415,6 @@ TEST(a_target_in_maintenance_or_with_another_configuration_does_not_agree)
     ck_assert_str_eq(error.text, event.u.proven.difference);
 }
 
-TEST(a_node_that_is_still_starting_is_not_said_to_serve)
-{
-    static struct group group;
-
-    normal("");
-    group = *group_of(0);
-    group.rules.probe[0].own = true;
-    group.node[0].serving = GROUP_UNSURE;
-    ck_assert_int_eq(group_serves(&group), GROUP_YES);
-    group.node[0].state = FSM_FAILING_OVER;
-    ck_assert_int_eq(group_serves(&group), GROUP_UNSURE);
-}
-
 TEST(what_another_baton_says_of_its_probes_is_shown)
 {
     static struct group_member member = {

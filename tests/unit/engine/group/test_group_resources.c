@@ -111,7 +111,8 @@ TEST(a_foreign_listener_is_named_and_blocks_a_start_but_causes_no_kill_or_fence)
     story_expect_steps(&s, "");
     s.node[0].listener = NULL;
     story_pass(&s, 10000);
-    ck_assert_int_eq(group_serves(s.group), GROUP_YES);
+    ck_assert(s.group->holder >= 0 && s.group->node[s.group->holder].whole);
+    ck_assert_int_eq(s.group->node[s.group->holder].serving, GROUP_YES);
 }
 
 TEST(a_listener_that_survives_the_stop_list_blocks_until_its_node_is_confirmed_off)

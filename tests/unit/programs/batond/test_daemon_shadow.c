@@ -230,8 +230,8 @@ TEST(the_status_as_json_says_so)
     ck_assert(json_is_true(json_object_get(group, "shadow")));
     ck_assert_int_eq(
         json_unpack(
-            json_object_get(group, "would"), "{s:s,s:s,s:s}", "kind", &kind, "from", &from, "taker",
-            &target),
+            json_object_get(group, "would"), "{s:s,s:s,s:s}", "kind", &kind, "from", &from,
+            "target", &target),
         0);
     ck_assert_str_eq(kind, "failover");
     ck_assert_str_eq(from, "server01");

@@ -72,18 +72,14 @@ static const struct {
      {"smtp fail, imap unknown",
       "mail is DOWN for 10 s. On server01, smtp fails. No other server is ready.\n",
       "baton why mail"}},
-    {"'serves':'yes','active_node':'a','nodes':[{'name':'a','state':'Degraded','owns_group':true,'"
+    {"'served_by':'a','active_node':'a','nodes':[{'name':'a','state':'Degraded','owns_group':true,'"
      "status':"
      "'running','probes':[{'name':'announced','status':'fail','detail':'3A:28 has 10.0.0.9, "
      "too'}]}]",
      {"CRITICAL - mail runs on a. On a, the probe announced fails: 3A:28 has 10.0.0.9, too. No "}},
-    {"'serves':'unsure','active_node':'a','nodes':[{'name':'a','state':'Active','owns_group':true,'"
-     "status':"
-     "'running','status_why':'10.0.0.9 is not on a'}]",
-     {"WARNING - mail may be DOWN. Only a part of it runs on a: 10.0.0.9 is not on a. To see"}},
     {DOWN WITH_POSTFIX(
          "FailingOver", "'state':'starting','detail':'activating'",
-         "") ",'plans':[{'kind':'failover','taker':'a'}],'waiting':{'what':'start "
+         "") ",'move':{'kind':'failover','target':'a'},'waiting':{'what':'start "
              "postfix','node':'a','for_ms':45000,'due_in_ms':15000}",
      {"Baton is moving it to a. It has waited 45 s for \"start postfix\" on a.",
       "starting for 45 s  was stopped", "postfix on a: activating",
@@ -93,7 +89,7 @@ static const struct {
          ",'start_failure':{'step':'start postfix','error':'bad main.cf','age_ms':3000}"),
      {"mail is DOWN for 10 s. On a, \"start postfix\" failed: bad main.cf.",
       "\"start postfix\" failed on a 3 s ago: bad main.cf"}},
-    {DOWN WITH_POSTFIX(
+    {DOWN "'serves_why':'On a, postfix has failed: crash loop'," WITH_POSTFIX(
          "Active", "'state':'failed','detail':'crash loop'", ",'listener':'pid 7 (smtpd)'"),
      {"CRITICAL - mail is DOWN for 10 s. On a, postfix has failed: crash loop.",
       "unexpected listener on a: pid 7 (smtpd)"}},
@@ -101,15 +97,13 @@ static const struct {
          "Active", "'state':'running'",
          ",'probes':[{'name':'share','status':'fail','detail':'it hangs'}]"),
      {"CRITICAL - mail is DOWN for 10 s. On a, the probe share fails: it hangs."}},
-    {"'serves':'unsure'," WITH_POSTFIX("Active", "'state':'stopped'", ""),
+    {"'serves':'unsure','serves_why':'On a, postfix is stopped'," WITH_POSTFIX(
+         "Active", "'state':'stopped'", ""),
      {"WARNING - mail may be DOWN. On a, postfix is stopped."}},
-    {"'serves':'yes','active_node':'a','nodes':[{'name':'a','status':'unknown'},"
-     "{'name':'b','status':'running','start_failure':{'step':'start postfix'}}]",
-     {"mail runs on a."}},
-    {WELL ",'plans':[{'kind':'evict','taker':'server02'}]",
+    {WELL ",'move':{'kind':'evict','target':'server02'}",
      {"WARNING - mail runs on server01. Baton is making sure that it has stopped on server02.",
       "evict on server02"}},
-    {WELL ",'plans':[{'kind':'evict','taker':'server01'}]", {"Baton is stopping it on server01."}},
+    {WELL ",'move':{'kind':'evict','target':'server01'}", {"Baton is stopping it on server01."}},
     {WAITS("unconfirmed", "server01", "'status':'stopped','listener':'smtpd listens on port 25'"),
      {"On server01, smtpd listens on port 25 and belongs to no resource.\nStop that process."}},
     {UNSEEN("60001"),
@@ -138,7 +132,8 @@ static const struct {
     {WAITS("unconfirmed", "server01", "'answers':true"),
      {"Baton can't see whether it runs on server01.",
       "\nIs it stopped on server01? Then: baton confirm-stopped"}},
-    {"'serves':'yes','active_node':'a','blocked':{'name':'unconfirmed','node':'a'},'nodes':[{'name'"
+    {"'served_by':'a','active_node':'a','blocked':{'name':'unconfirmed','node':'a'},'nodes':[{'"
+     "name'"
      ":'a',"
      "'state':'Active','owns_group':true,'status':'unknown','answers':true}]",
      {"mail runs on a. Baton can't stop it on a.\nRepair Baton's login there. To see how: baton "
@@ -183,18 +178,17 @@ static const struct {
     {WELL ",'paused':true,'paused_why':'new disks'",
      {"mail runs on server01. Baton is paused and moves nothing (new disks).\n",
       "Is the work done? Then: baton resume mail", "WARNING"}},
-    {"'paused':true,'active_node':'a','nodes':[{'name':'a','status':'stopped'},{'name':'b','status'"
+    {"'served_by':'b','paused':true,'active_node':'a','nodes':[{'name':'a','status':'stopped'},{'"
+     "name':'b','status'"
      ":'running'}"
      "]",
      {"mail runs on b. Baton is paused"}},
     {HOLD("epoch") ",'paused':true,'paused_why':'new disks'", {"PAUSED  new disks"}},
 
-    {WELL
-     ",'plans':[{'kind':'failover','from':'server01','taker':'server02','for_ms':1500,'why':"
-     "'smtp failed','step':1,'steps':[" STEP("ok", ",'took_ms':20") "," STEP(
-         "running",
-         ",'attempt':2") "," STEP("pending", "") "," STEP("failed", ",'detail':'exit 1'") "]}]",
-     {"failover from server01 to server02 for 1.5 s", "step 2: start postfix on server02",
+    {WELL ",'move':{'kind':'failover','from':'server01','target':'server02','for_ms':1500,'why':"
+          "'smtp failed','steps':[" STEP("ok", ",'took_ms':20") "," STEP(
+              "failed", ",'detail':'exit 1'") "," STEP("running", ",'attempt':2") "]}",
+     {"failover from server01 to server02 for 1.5 s", "step 3: start postfix on server02",
       "attempt 2 of 3", "why: smtp failed", "on server02: exit 1",
       "Baton is moving it to server02. Nothing to do."}},
     {WELL ",'why':[{'node':'server02','to':'FailingOver','reason':'server01 is fit','again_in_ms':"
@@ -269,7 +263,7 @@ static const struct {
         "'plan_kind':'failover','outcome':'done','text':'in 2 s'") "," ROW("transition", "'from':'Active','to':'Degraded'") "," ROW("grant", "'epoch':8,'name':'5f0e'") "]}\n"
 #define ENDS "ends\n" /* in an answer: batond exits after it, and does not just hang up */
 #define MOVE                                                                                       \
-    "{'event':'plan','kind':'failover','group':'mail','from':'server01','taker':'server02'}\n"     \
+    "{'event':'plan','kind':'failover','group':'mail','from':'server01','target':'server02'}\n"    \
     "{'event':'passed-on','group':'mail','decides':'server02'}\n"                                  \
     "{'event':'answer','text':'server02 would'}\n"                                                 \
     "{'event':'step','step':0,'steps':2,'status':'running','what':'stop','node':'server01'}\n"     \
@@ -489,8 +483,8 @@ TEST_EACH(each_state_is_told_with_what_to_do, COUNT(cases))
 
     snprintf(
         answer, sizeof answer,
-        "{'ok':true,'groups':[{'name':'mail','epoch':7,'serves':'yes',%s}],"
-        "'group':{'name':'mail','epoch':7,'serves':'yes',%s}}"
+        "{'ok':true,'groups':[{'name':'mail','epoch':7,'serves':'yes','served_by':'server01',%s}],"
+        "'group':{'name':'mail','epoch':7,'serves':'yes','served_by':'server01',%s}}"
         "\n",
         group, group);
     answer_with(HTTP_OK, answer);

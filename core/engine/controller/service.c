@@ -1,0 +1,234 @@
+/* Whether clients are served: the one rule behind the headline, the metrics, "down" and "up".
+ *
+ * The evidence about a node is its status, the state of each resource, and the probes of its
+ * requirements and of the service. Evidence that is missing, old or contradictory leaves a doubt.
+ * A failure proves an outage only if the node still answers, because otherwise the controller may
+ * be the only one that is cut off. A node is as good as its worst evidence, and the group is as
+ * good as its best node. No decision depends on this file. */
+#include "base/date.h"
+#include "base/text.h"
+#include "internal.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#define OVERDUE_MS 6000 /* a probe that has not passed for this long is no evidence of service */
+
+/* Of equally bad findings the first is kept, so causes are checked before their effects. */
+__attribute__((format(printf, 3, 4))) static void add_finding(
+    struct controller_service *service, enum controller_service_level level, const char *format,
+    ...)
+{
+    va_list args;
+
+    if (level > service->level) {
+        service->level = level;
+        va_start(args, format);
+        vsnprintf(service->why, sizeof service->why, format, args);
+        va_end(args);
+        text_mend(service->why);
+    }
+}
+
+/* ---- Probes ---- */
+
+/* Are there probes that connect to the service as a client does, and did all of them just pass? */
+static bool answers_clients(const struct group *g, const struct group_node *n)
+{
+    bool passed = false;
+
+    for (int i = 0; i < g->rules.n_probes; i++) {
+        if (g->rules.probe[i].own && g->rules.probe[i].patience_ms > 0 && !n->health[i].resting) {
+            if (n->health[i].last != GROUP_OK) {
+                return false;
+            }
+            passed = true;
+        }
+    }
+    return passed;
+}
+
+/* For how long the probe has been tried without passing. */
+static int64_t overdue_ms(const struct controller *c, int node, int probe)
+{
+    const struct group_health *health = &c->group->node[node].health[probe];
+    int64_t ms =
+        health->last == GROUP_OK ? 0 : health->run * policy_table(c->policy)->probe[probe].every_ms;
+
+    for (int i = 0; i < c->n_slots; i++) {
+        if (c->slot[i].busy && c->slot[i].node == node && c->slot[i].probe == probe) {
+            ms += c->group->now_ms - c->slot[i].began_ms;
+        }
+    }
+    return ms;
+}
+
+static void check_probe(const struct controller *c, int probe, struct controller_service *service)
+{
+    const struct group *g = c->group;
+    const struct group_node *n = &g->node[service->node];
+    const struct group_probe_rules *rules = &g->rules.probe[probe];
+    const struct group_health *health = &n->health[probe];
+    const char *kind = rules->needed ? "requirement" : "probe";
+    bool overdue = overdue_ms(c, service->node, probe) >= OVERDUE_MS;
+
+    if (health->last == GROUP_FAIL && (health->status != GROUP_OK || overdue)) {
+        /* If the node stays Active, the policy knows that the probe may be wrong. */
+        bool counts = health->status == GROUP_FAIL && (rules->needed || n->state != FSM_ACTIVE);
+        bool reached = !n->managed || (!n->stranger && n->heard_ms >= health->since_ms &&
+                                       group_node_answers(g, service->node));
+
+        add_finding(
+            service,
+            !counts   ? SERVICE_IN_DOUBT
+            : reached ? SERVICE_DOWN
+                      : SERVICE_UNREACHABLE,
+            "On %s, the %s %s fails: %s", n->name, kind, rules->name, health->detail);
+    } else if (health->last == GROUP_UNKNOWN && health->run > 0) {
+        /* A broken login, to the node or to an API of the service, does not affect clients. */
+        if (overdue && !(answers_clients(g, n) && (rules->own || n->serving == GROUP_UNSURE))) {
+            add_finding(
+                service, SERVICE_IN_DOUBT, "On %s, the %s %s can't be checked: %s", n->name, kind,
+                rules->name, health->detail);
+        }
+    } else if (overdue || health->status == GROUP_FAIL) {
+        add_finding(
+            service, SERVICE_IN_DOUBT, "On %s, the %s %s %s", n->name, kind, rules->name,
+            overdue ? "is slow or hangs" : "had failed, and has just passed again");
+    }
+}
+
+static void check_probes(
+    const struct controller *c, bool requirements, struct controller_service *service)
+{
+    const struct group *g = c->group;
+
+    for (int i = 0; i < g->rules.n_probes; i++) {
+        if ((requirements ? g->rules.probe[i].needed : g->rules.probe[i].own) &&
+            !g->node[service->node].health[i].resting) {
+            check_probe(c, i, service);
+        }
+    }
+}
+
+/* These probes of lua/defaults.lua test the path to the floating address and the node's own disk.
+ * Clients may have another path, and the service may not need that disk. */
+static void check_indirect_probes(const struct group *g, struct controller_service *service)
+{
+    const struct group_node *n = &g->node[service->node];
+
+    for (int i = 0; i < g->rules.n_probes; i++) {
+        const char *name = g->rules.probe[i].name;
+
+        if (n->health[i].status == GROUP_FAIL && n->health[i].last == GROUP_FAIL &&
+            (strcmp(name, CONTROLLER_ANNOUNCED) == 0 || strcmp(name, "clients") == 0 ||
+             strcmp(name, "disk") == 0)) {
+            add_finding(
+                service, SERVICE_IN_DOUBT, "On %s, the probe %s fails: %s", n->name, name,
+                n->health[i].detail);
+        }
+    }
+}
+
+/* ---- Resources ---- */
+
+/* May clients be served although this resource does not run? */
+static bool may_serve_without(const struct group *g, const struct group_node *n, int resource)
+{
+    if (!g->rules.resource[resource].address) {
+        return n->listener[0] != '\0' || (n->serving == GROUP_YES && answers_clients(g, n));
+    }
+    for (int i = 0; i < g->rules.n_resources; i++) {
+        if (g->rules.resource[i].address && n->resource[i].status.state == GROUP_RESOURCE_RUNNING) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void check_resource(const struct controller *c, int i, struct controller_service *service)
+{
+    const struct group *g = c->group;
+    const struct group_node *n = &g->node[service->node];
+    const struct group_start_failure *failure = controller_start_failure(c, service->node);
+    const char *name = g->rules.resource[i].name;
+    const char *detail = controller_resource_detail(c, service->node, i);
+    const char *colon = detail[0] != '\0' ? ": " : "";
+    enum group_resource_state state = n->resource[i].shown;
+    enum controller_service_level level =
+        n->serving == GROUP_UNSURE || may_serve_without(g, n, i) ? SERVICE_IN_DOUBT : SERVICE_DOWN;
+    char span[64];
+
+    if (state == GROUP_RESOURCE_UNKNOWN) {
+        add_finding(
+            service, SERVICE_IN_DOUBT, "On %s, the state of %s is unknown%s%s", n->name, name,
+            colon, detail);
+    } else if (state == GROUP_RESOURCE_STARTING || state == GROUP_RESOURCE_STOPPING) {
+        add_finding(
+            service, level, "On %s, %s has been %s for %s", n->name, name,
+            group_resource_state_name(state),
+            date_span((g->now_ms - n->resource[i].since_ms) / 1000 * 1000, span, sizeof span));
+    } else if (failure != NULL) {
+        add_finding(
+            service, level, "On %s, \"%s\" failed: %s", n->name, failure->step, failure->error);
+    } else if (state == GROUP_RESOURCE_FAILED) {
+        add_finding(service, level, "On %s, %s has failed%s%s", n->name, name, colon, detail);
+    } else {
+        add_finding(service, level, "On %s, %s is stopped", n->name, name);
+    }
+}
+
+/* ---- Nodes ---- */
+
+static void check_node(const struct controller *c, int node, struct controller_service *service)
+{
+    const struct group *g = c->group;
+    const struct group_node *n = &g->node[node];
+
+    *service = (struct controller_service){.level = SERVICE_UP, .node = node};
+    if (n->serving == GROUP_UNSURE && n->managed && group_is_clear(n)) {
+        add_finding(service, SERVICE_DOWN, "%s is confirmed stopped", n->name);
+    } else if (n->serving == GROUP_UNSURE && !answers_clients(g, n)) {
+        if (n->state == FSM_ACTIVE || group_node_answers(g, node)) {
+            add_finding(
+                service, SERVICE_IN_DOUBT, "The status of %s is unknown: %s", n->name,
+                n->serving_why);
+        } else {
+            add_finding(service, SERVICE_UNREACHABLE, "%s does not answer", n->name);
+        }
+    }
+    check_probes(c, true, service);
+    for (int i = 0; i < g->rules.n_resources; i++) {
+        if (n->resource[i].shown != GROUP_RESOURCE_RUNNING &&
+            n->resource[i].shown != GROUP_RESOURCE_PENDING) {
+            check_resource(c, i, service);
+        }
+    }
+    check_probes(c, false, service);
+    check_indirect_probes(g, service);
+}
+
+void controller_service(const struct controller *controller, struct controller_service *out)
+{
+    const struct group *g = controller->group;
+    struct controller_service other;
+
+    if (g->holder >= 0) {
+        check_node(controller, g->holder, out);
+    } else {
+        *out = (struct controller_service){SERVICE_DOWN, GROUP_NOBODY, "There is no active node"};
+    }
+    for (int i = 0; i < g->n_nodes && out->level != SERVICE_UP; i++) {
+        enum group_answer runs = g->node[i].serving;
+
+        if (i != g->holder && (runs == GROUP_YES || (runs == GROUP_UNSURE && g->holder < 0))) {
+            check_node(controller, i, &other);
+            *out = other.level < out->level ? other : *out;
+        } else if (
+            i != g->holder && runs == GROUP_UNSURE && out->level == SERVICE_DOWN &&
+            (g->paused || !group_is_clear(&g->node[i]))) {
+            out->level = SERVICE_UNREACHABLE; /* A person may have started it on that node. */
+        }
+    }
+}

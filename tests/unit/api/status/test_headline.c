@@ -1,0 +1,180 @@
+/* The headline and the status of real controllers and policies, in simulated scenarios. */
+#include "api/client.h"
+#include "check/simulation.h"
+#include "sim/world/sim.h"
+#include "unit.h"
+
+#include <glob.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define SCENARIOS SOURCE_DIR "/tests/scenario/"
+#define GRACE_S   15 /* the interval and the timeout of the probe of a share */
+
+static struct simulation *simulation;
+static struct scenario *scenario;
+static struct run *run;
+static struct baton_error error;
+
+#define ck_ok(call) ck_assert_msg((call) == BATON_OK, "%s", error.text)
+
+static void open_configuration(const char *name)
+{
+    char file[512];
+
+    snprintf(file, sizeof file, SCENARIOS "config/%s.xml", name);
+    ck_ok(simulation_open(file, NULL, NULL, &simulation, &error));
+}
+
+static void start_scenario(const char *text)
+{
+    struct run_setup setup = {.seed = 1, .quiet = true};
+
+    ck_ok(scenario_read("test.lua", text, strlen(text), &simulation->site, &scenario, &error));
+    simulation_setup(simulation, &setup);
+    setup.scenario = scenario;
+    ck_ok(run_new(&setup, &run, &error));
+}
+
+static void end_scenario(void)
+{
+    run_free(run);
+    scenario_free(scenario);
+}
+
+static void run_until(int64_t second)
+{
+    for (bool more = true; more;) {
+        if (run_step(run, second * 1000, &more, &error) != BATON_OK) {
+            ck_abort_msg("%s", error.text);
+        }
+    }
+}
+
+/* The headline, and then the JSON. Valid until the next call. */
+static const char *read_status(void)
+{
+    static char text[1 << 15];
+    struct world *world = sim_instance_world(run_sim(run), SIM_CONTROLLER);
+    json_t *group = control_json_group(run_controller(run), world);
+    char *headline = control_headline(run_controller(run), world);
+    char *json = json_dumps(group, JSON_COMPACT);
+
+    snprintf(text, sizeof text, "%s\n%s", headline, json);
+    free(json);
+    free(headline);
+    json_decref(group);
+    return text;
+}
+
+static const struct {
+    const char *configuration, *events;
+    int from_s, to_s;
+    const char *expected[2];
+} cases[] = {
+    /* clang-format off */
+    {"generic-address", "at(60, cut('server01', 'controller'))", 70, 120,
+     {"files may be DOWN for", "server01 does not answer."}},
+    {"generic-address", "at(60, refuse_login 'server01')", 20, 120,
+     {"files runs on server01."}},
+    {"generic-unit", "at(60, refuse_login 'server01')", 70, 120,
+     {"licences may be DOWN"}},
+    {"generic-address", "at(61, cut('server01', 'share'), cut('server02', 'share'))", 76, 130,
+     {"DOWN", "On server01, the requirement share fails"}},
+    {"edited", "at(61, hang_service('server01', 'db'), reload { set = { port = 5433 } })", 70, 150,
+     {"db may be DOWN. On server01, the probe service"}},
+    {"one-resource", "at(50, delay_writes 'server01'), at(60, cut('server01', 'share'))", 200, 300,
+     {"db is DOWN for", "Baton can't stop it on server01 (sync the share on server01: "}},
+    {"generic-address", "at(30, refuse_start 'server02', failover()), at(80, kill_daemon()), at(81, start_daemon())", 95, 100,
+     {"files runs on server01.", "\"start_failure\":{\"step\":\"start vsftpd"}},
+    {"edited", "at(60, reload { set = { units = 'data other' } })", 65, 100,
+     {"db runs on server01.", "\"other\",\"kind\":\"unit\",\"state\":\"pending\""}},
+    {"edited", "at(50, pause()), at(60, reload { set = { units = 'data db cache' } })", 65, 100,
+     {"db runs on server01.", "\"cache\",\"kind\":\"unit\",\"state\":\"pending\""}},
+    {"generic-address", "at(50, pause()), at(60, bring_down('server01', 'address'))", 70, 100,
+     {"files is DOWN for", "On server01, 10.9.0.100 is stopped."}},
+    {"generic-address", "at(50, pause()), at(60, fail_unit 'server01')", 75, 100,
+     {"files may be DOWN. On server01, vsftpd.service has failed"}},
+    {"generic-address", "at(60, steal_address())", 95, 150,
+     {"files may be DOWN. On server01, the probe announced fails: another machine"}},
+    {"generic-address", "at(50, pause(), cut('server02', 'controller')), at(60, crash_service 'server01')", 70, 100,
+     {"files may be DOWN for", "On server01, vsftpd.service is stopped."}},
+    {"generic-address", "at(60, slow_start('server02', 45), failover())", 72, 100,
+     {"files is DOWN for", "s for \"start vsftpd.service\" on server02."}},
+    {"generic-address", "at(30, fill_node_disk 'server01', fill_node_disk 'server02')", 100, 150,
+     {"files may be DOWN. On server01, the probe disk fails"}},
+    {"generic-address", "at(60, jam_service 'server02', failover())", 64, 80,
+     {"\"serves\":\"no\"", "On server02, vsftpd.service has been starting for"}},
+    /* clang-format on */
+};
+
+TEST_EACH(the_status_says_what_the_evidence_proves, COUNT(cases))
+{
+    char text[512];
+
+    snprintf(text, sizeof text, "return scenario 'x' { %s, ends(300) }", cases[_i].events);
+    open_configuration(cases[_i].configuration);
+    start_scenario(text);
+    for (int second = cases[_i].from_s; second <= cases[_i].to_s; second++) {
+        run_until(second);
+        for (int i = 0; i < 2 && cases[_i].expected[i] != NULL; i++) {
+            const char *status = read_status();
+
+            ck_assert_msg(
+                strstr(status, cases[_i].expected[i]) != NULL, "no \"%s\" at %d s in: %.300s",
+                cases[_i].expected[i], second, status);
+        }
+    }
+    end_scenario();
+    simulation_close(simulation);
+}
+
+/* Neither "runs on" nor "is DOWN" may contradict the simulated client for long. */
+static void compare_with_client(const char *file)
+{
+    int64_t outage_ms = 0;
+    int wrong_s = 0;
+
+    for (int second = 1; second <= scenario->end_ms / 1000 && second <= 600; second++) {
+        struct controller_service service = {.level = SERVICE_IN_DOUBT};
+        bool served;
+
+        run_until(second);
+        served = run_figures(run).outage_ms == outage_ms;
+        outage_ms = run_figures(run).outage_ms;
+        if (run_controller(run) != NULL) {
+            controller_service(run_controller(run), &service);
+        }
+        wrong_s = service.level == (served ? SERVICE_DOWN : SERVICE_UP) ? wrong_s + 1 : 0;
+        ck_assert_msg(wrong_s <= GRACE_S, "%s at %d s: %.300s", file, second, read_status());
+    }
+}
+
+static const struct {
+    const char *configuration, *files;
+} libraries[] = {
+    {"one-resource", SCENARIOS "lifecycle/*.lua"},
+    {"generic-address", SCENARIOS "two/*.lua"},
+};
+
+TEST_EACH(the_headline_agrees_with_the_client, COUNT(libraries))
+{
+    glob_t found;
+
+    open_configuration(libraries[_i].configuration);
+    ck_assert_int_eq(glob(libraries[_i].files, 0, NULL, &found), 0);
+    for (size_t i = 0; i < found.gl_pathc; i++) {
+        FILE *file = fopen(found.gl_pathv[i], "r");
+        char text[8192];
+
+        ck_assert_ptr_nonnull(file);
+        text[fread(text, 1, sizeof text - 1, file)] = '\0';
+        fclose(file);
+        start_scenario(text);
+        compare_with_client(found.gl_pathv[i]);
+        end_scenario();
+    }
+    globfree(&found);
+    simulation_close(simulation);
+}
