@@ -139,7 +139,8 @@ script(scenario/run BUILDS baton COST 60)
 script(scenario/run-leased ALL SANITIZED BUILDS baton COST 40)
 foreach(name clock-step disk-on-both-servers failed-starts-back-off fence-that-is-not-configured
         last-server-is-not-fenced linux-policy-on-windows policy-that-can-never-move second-instance-after-a-fence
-        crash-loop queued-start restarted-outside-its-unit slow-answers slow-start windows-reboots)
+        crash-loop queued-start restarted-outside-its-unit slow-answers slow-start windows-reboots
+        documented-examples shutdown-with-only-an-address)
   script(scenario/cases/${name}.sh ALL BUILDS baton)
 endforeach()
 script(model/run ALL NICE COST 60)
@@ -196,7 +197,8 @@ foreach(name failed-unit-shows-its-journal groups-with-different-logins hostile-
 endforeach()
 script(live/peers/unit-restarts.sh LONG ALONE BUILDS programs COST 50)
 foreach(name peers/peer-leaves-a-process peers/peer-reboots-with-a-slow-stop peers/peer-runs-outside-its-unit
-        failover/reboot-with-a-socket services/status-command-hangs)
+        failover/reboot-with-a-socket services/status-command-hangs services/init-script-stops-late
+        services/unit-states)
   script(live/${name}.sh LONG BUILDS programs COST 40)
 endforeach()
 script(live/peers/idle.sh LONG BUILDS programs COST 60)

@@ -14,6 +14,8 @@ local STOP   = UNIT .. JOURNAL .. script_file "commands/stop.sh"
 local KILL   = UNIT .. JOURNAL .. script_file "commands/kill.sh" .. "\n" .. script_file "commands/stop.sh"
 local STATUS = UNIT .. script_file "commands/status.sh"
 
+local INIT = script_file "commands/init.sh" .. "\n"
+
 local START_GRACE = 30 -- seconds; a daemon may write its pid file after the start command has ended
 
 --- A word for a line of /bin/sh that stands for exactly this text.
@@ -42,12 +44,18 @@ function commands.new(options)
         end
     end
     local unit = ("baton-%s-%s"):format(group.name, name):gsub("[^%w%-]", "_")
+    local function with_init_unit(verb, script, ...)
+        if options.init then
+            return remote.shell(INIT .. script, options.init .. ".service", require("systemd").scripts[verb], ...)
+        end
+        return remote.shell(script, ...)
+    end
     return resource.new({
         kind = "commands", name = name, system = "linux", unit = options.init, start_grace = START_GRACE,
         start = remote.shell(START, unit, lines.start, lines.status),
         stop = remote.shell(STOP, unit, lines.stop, lines.status),
-        kill = remote.shell(KILL, unit, options.kill or lines.stop, lines.status),
-        status = remote.shell(STATUS, unit, lines.status),
+        kill = with_init_unit("kill", KILL, unit, options.kill or lines.stop, lines.status),
+        status = with_init_unit("status", STATUS, unit, lines.status),
     }, options)
 end
 

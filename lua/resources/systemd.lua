@@ -14,6 +14,9 @@ local KILL    = STATE .. script_file "systemd/kill.sh"
 local STATUS  = STATE .. script_file "systemd/status.sh"
 local EXPLAIN = STATE .. JOURNAL .. script_file "systemd/explain.sh"
 
+--- Scripts for the unit $1, for another kind whose processes are in a unit.
+systemd.scripts = { status = STATUS, kill = KILL }
+
 --- A unit: `systemd.unit { "postgresql@15-main", port = 5432 }`.
 ---@param options string|{ [1]: string, name?: string }  also the options of resource.new. name: as status shows it
 ---@return Resource

@@ -8,6 +8,7 @@ lab_load peers
 # shellcheck disable=SC2034  # for the lab
 LAB_NODES=(server01 server02) PEERS_MEMBERS=(server03)
 lab_up records
+# shellcheck disable=SC2034  # for the lab
 PEERS_XML='<guardian watchdog="/opt/watchdog" watchdog-timeout="2s"/>'
 lab_each lab_on mkfifo -m 666 /opt/watchdog
 
