@@ -187,6 +187,8 @@ endforeach()
 foreach(name commands-change-at-a-restart commands-change-at-a-reload
         crash-loop idle-client interface-is-renamed
         peer-stops-slower-than-its-lease peers-without-a-guardian postfix-master-dies pid-file-is-lost process-survives-its-unit
+        clock-step failed-starts-back-off hung-servers last-server-is-not-fenced second-instance-after-a-fence
+        shutdown-with-a-mount slow-answers
         restarted-outside-its-unit service-binds-the-address slow-start start-hangs
         start-waits-in-the-queue target-stops-before-its-members)
   script(live/cases/${name}.sh LONG BUILDS programs COST 40)

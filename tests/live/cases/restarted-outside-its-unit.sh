@@ -12,3 +12,5 @@ lab_baton pause --reason "a restart by hand" && lab_on server01 sh -c "systemctl
     wait_for 30 lab_on server01 bash -c ": </dev/tcp/127.0.0.1/$SERVICE_PORT" && lab_baton resume ||
     lab_broken "can't restart the service by hand"
 try_to_move
+check "status names the process" wait_for 20 lab_status '.nodes[0].listener | test("record-server")'
+check "server02 was never started" test "$(service_writers | grep -c server02)" = 0

@@ -11,5 +11,5 @@ lab_guard "${LAB_QUICK[@]}" restarts=1 deadline=8
 start_is_queued() { lab_on server02 systemctl list-jobs | grep records.service; }
 
 lab_baton failover && wait_for 60 start_is_queued || lab_broken "no start is queued on server02"
-wait_for 150 lab_is_active server01 || lab_broken "server01 does not serve again"
+require "server01 serves again" wait_for 150 lab_is_active server01
 check "no start waits on server02" not start_is_queued

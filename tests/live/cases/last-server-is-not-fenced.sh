@@ -1,0 +1,30 @@
+#!/bin/bash
+# server01 has just been fenced, and then the start and the stop fail on server02. Baton must not fence server02 in
+# favour of a server that is off. server02 serves when its commands work again.
+# shellcheck source=tests/live/cases/common
+. "$(dirname "$0")/common"
+lab_enter systemd "$@"
+lab_up records
+use_own_commands
+lab_guard "${LAB_QUICK[@]}" unconfirmed=fence deadline=5 start_attempts=1 restarts=1 restarts_within=15
+
+# After a failed start or stop, the status says that something is left.
+break_commands() {
+    lab_write "$1" /usr/local/sbin/start-stop-daemon 755 <<'END'
+#!/bin/sh
+[ "$1" != --status ] || exec test -e /run/attempts
+echo "$1" >>/run/attempts
+exit 2
+END
+}
+# The first two attempts are the stop and the kill. The fence would come next.
+has_retried_stop() { lab_is_off server02 || [ "$(lab_on server02 grep -c stop /run/attempts)" -ge 3 ]; }
+
+lab_on server01 touch /run/attempts && lab_each break_commands || lab_broken "can't break the commands"
+# shellcheck disable=SC2016  # for the server's shell
+lab_on server01 sh -c 'kill -KILL "$(cat /run/records.pid)"'
+require "server01 is fenced" wait_for 90 lab_is_off server01
+require "Baton keeps trying on server02" wait_for 90 has_retried_stop
+require "server02 is not fenced" lab_is_on server02
+lab_on server02 rm /usr/local/sbin/start-stop-daemon
+check "server02 serves" wait_for 90 lab_is_active server02
