@@ -273,6 +273,7 @@ function resource.status_checker(list, ports)
             local status = status_request.parse_line(answer[i] or "")
             if items[i].port then
                 statuses.ports[items[i].port] = status
+                    or { state = "unknown", detail = (answer[i] or "no output"):match "[^\n]*" }
             elseif status and status.state ~= "unknown" then
                 statuses.boot, statuses.shutdown = status.detail, status.state == "stopped"
             else

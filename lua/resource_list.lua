@@ -264,6 +264,17 @@ function List:find_listener(node, statuses)
     end
 end
 
+-- A resource may run outside its unit, so it is not proven stopped while the check of its port fails.
+function List:apply_unknown_ports(statuses)
+    for i, r in ipairs(self) do
+        local port = r.port and statuses.ports[r.port]
+        if port and port.state == "unknown" and statuses[i].state == "stopped" then
+            statuses[i] = { state = "unknown", unready = true,
+                detail = ("can't list the listeners on port %d: %s"):format(r.port, port.detail) }
+        end
+    end
+end
+
 function List:listener_ports()
     local ports, known = {}, {}
     for _, r in ipairs(self) do
@@ -357,6 +368,7 @@ function List:status(node, periodic)
     if not listener then
         self:queue_added(node, statuses)
     end
+    self:apply_unknown_ports(statuses)
     local flat = { statuses.boot or "", statuses.shutdown or false, listener or "", #self:shares_on(node) > 0 }
     for i in ipairs(self) do
         local status = statuses[i]

@@ -1,7 +1,22 @@
 # shellcheck shell=sh
 # Prints whether a process listens on the TCP port $1, at a wildcard address or at one of the addresses in $2.
 # With -p in $3 it names the process, which takes much longer.
-sockets=$(ss -Hltn ${3:+"$3"} "sport = :$1") || exit 1
+
+# Prints the listeners as ss does. The kernel writes each 32 bits of an address in its own byte order, so both orders
+# are printed. Any IPv6 address counts.
+read_proc() {
+    set -- "$(printf %04X "$1")" /proc/net/tcp
+    [ ! -e /proc/net/tcp6 ] || set -- "$@" /proc/net/tcp6
+    awk -v port="$1" '
+        function digit(at) { return index("123456789ABCDEF", substr($2, length($2) - 13 + at, 1)) }
+        function byte(n) { return digit(2 * n - 1) * 16 + digit(2 * n) }
+        $4 != "0A" || $2 !~ ":" port "$" { next }
+        length($2) > 13 && $2 !~ /^0000000000000000(FFFF0000|0000FFFF)/ { print "- - - *:0"; next }
+        { print "- - - " byte(1) "." byte(2) "." byte(3) "." byte(4) ":0" }
+        { print "- - - " byte(4) "." byte(3) "." byte(2) "." byte(1) ":0" }' "$2" ${3:+"$3"}
+}
+
+sockets=$(ss -Hltn ${3:+"$3"} "sport = :$1" 2>/dev/null) || sockets=$(read_proc "$1") || exit 1
 while read -r _ _ _ local _ process; do
     address=${local%:*} address=${address%\%*} address=${address#\[} address=${address#::ffff:}
     address=${address%\]}

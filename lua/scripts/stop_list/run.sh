@@ -38,7 +38,11 @@ repeat() {
 # A service that was restarted outside its unit shows only by its port. It is not killed, but the stop is not proven.
 check_ports() {
     for port in $ports; do
-        case $("$port") in running*) echo 'a process of no resource still listens on its port' >&2 && exit 1 ;; esac
+        case $("$port") in
+        stopped*) ;;
+        running*) echo 'a process of no resource still listens on its port' >&2 && exit 1 ;;
+        *) echo "the listeners on a port can't be listed" >&2 && exit 1 ;;
+        esac
     done
 }
 

@@ -14,3 +14,14 @@ lab_baton pause --reason "a restart by hand" && lab_on server01 sh -c "systemctl
 try_to_move
 check "status names the process" wait_for 20 lab_status '.nodes[0].listener | test("record-server")'
 check "server02 was never started" test "$(service_writers | grep -c server02)" = 0
+
+# Neither ss nor the kernel's table can be read. The listener is hidden then, which does not prove that it is gone.
+lab_write server01 /usr/local/bin/awk 755 <<'END'
+#!/bin/sh
+case $* in */proc/net/tcp*) echo 'Permission denied' >&2 && exit 2 ;; esac
+exec /usr/bin/awk "$@"
+END
+lab_on server01 ln -s /bin/false /usr/local/bin/ss
+check "status gives the error" wait_for 20 lab_status '.nodes[0].resources[1].detail | test("listeners.*Permission denied")'
+lab_baton failover >/dev/null 2>&1
+check "server02 is still not started" not wait_for 10 lab_on server02 pgrep record-server

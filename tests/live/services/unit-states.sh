@@ -60,6 +60,16 @@ on_server sh -c "echo $(lab_address server01) java.test >>/etc/hosts"
 check "also if the node is configured by name" prints ^running run_scripts linux/listeners.sh 8080 java.test
 check "a listener at another address is ignored" prints ^stopped run_scripts linux/listeners.sh 8080 192.0.2.1
 
+write_unit four.socket '[Socket]' "ListenStream=$(lab_address server01):8081" Service=job.service
+on_server sh -c 'systemctl start four.socket && ln -s /bin/false /usr/local/bin/ss' || lab_broken "can't break ss"
+for port in 7000 8080 8081; do
+    check "without ss, port $port has a listener" prints ^running run_scripts linux/listeners.sh $port "$(lab_address server01)"
+done
+for port in 8080 8081 8082; do
+    check "without ss, port $port has none at another address" prints ^stopped run_scripts linux/listeners.sh $port 192.0.2.1
+done
+on_server rm /usr/local/bin/ss
+
 # "systemctl soft-reboot" keeps /run and the ID of the boot.
 on_server sh -c 'mkdir /run/handover && : >/run/handover/stopped'
 check "the proof of an earlier shutdown is ignored" prints ^running run_scripts shutdown/status.sh handover
