@@ -1,5 +1,5 @@
 --- A service with commands of its own, or an init script. With systemd it runs in a transient unit, so that none of
---- its processes is overlooked.
+--- its processes is overlooked. Without systemd or root, its processes are tagged instead.
 
 local remote   = require "remote"
 local resource = require "resource"
@@ -7,11 +7,11 @@ local resource = require "resource"
 local commands = {}
 
 local UNIT    = script_file "linux/cgroup.sh" .. "\n" .. script_file "commands/unit.sh" .. "\n"
-local JOURNAL = script_file "systemd/journal.sh" .. "\n"
+local CONTROL = UNIT .. script_file "commands/tag.sh" .. "\n" .. script_file "systemd/journal.sh" .. "\n"
 
-local START  = UNIT .. JOURNAL .. script_file "commands/start.sh"
-local STOP   = UNIT .. JOURNAL .. script_file "commands/stop.sh"
-local KILL   = UNIT .. JOURNAL .. script_file "commands/kill.sh" .. "\n" .. script_file "commands/stop.sh"
+local START  = CONTROL .. script_file "commands/start.sh"
+local STOP   = CONTROL .. script_file "commands/stop.sh"
+local KILL   = CONTROL .. script_file "commands/kill.sh" .. "\n" .. script_file "commands/stop.sh"
 local STATUS = UNIT .. script_file "commands/status.sh"
 
 local INIT = script_file "commands/init.sh" .. "\n"

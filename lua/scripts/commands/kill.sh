@@ -4,3 +4,7 @@
 for one in "$stop_unit" "$unit"; do
     ! unit_has_processes "$one" || kill_cgroup
 done
+if ! $systemd; then
+    find_tag "$3"
+    while signal_tagged KILL; do sleep 0.05; done
+fi

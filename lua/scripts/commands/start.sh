@@ -1,8 +1,8 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154  # follows unit.sh and systemd/journal.sh
+# shellcheck disable=SC2154  # follows unit.sh, tag.sh and systemd/journal.sh
 # Runs the start command. $3 is the status command: what runs already is not started a second time.
 ! sh -c "$3" >/dev/null 2>&1 </dev/null || exit 0
-$systemd || { run_directly; exit; }
+$systemd || { find_tag "$3"; set_tag; run_directly; exit; }
 start() { run_in_unit "$unit" --property=RemainAfterExit=yes --description="$1, started by Baton" 2>&1; }
 error=$(start "$1") && exit 0
 case $error in

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154  # follows unit.sh and systemd/journal.sh
+# shellcheck disable=SC2154  # follows unit.sh, tag.sh and systemd/journal.sh
 # Runs the stop command, and then ends what the start command has left. Many stop commands fail if nothing runs. That
 # is harmless if the resource has run only in its unit, the unit is empty, and the status command $3 agrees.
 is_stopped() {
@@ -17,7 +17,11 @@ else
     ! unit_has_processes "$stop_unit" || systemctl stop -- "$stop_unit"
     run_in_unit "$stop_unit" --collect || is_stopped "$@" || { print_journal "$stop_unit" >&2; exit 1; }
 fi
-$systemd || exit 0
+if ! $systemd; then
+    find_tag "$3"
+    ! signal_tagged TERM || while signal_tagged CONT; do sleep 0.05; done
+    exit 0
+fi
 [ ! -e "$outside" ] || rm -f "$outside"
 # 5: there is no such unit.
 systemctl stop -- "$unit" 2>/dev/null || [ $? = 5 ]

@@ -12,7 +12,7 @@ write_unit() { printf '%s\n' "${@:2}" | lab_write server01 "/etc/systemd/system/
 # shellcheck disable=SC2086  # a list of files
 run_scripts() { on_server sh -c "$(cd "$LAB_ROOT/lua/scripts" && cat $1)" sh "${@:2}"; }
 unit() { run_scripts "linux/cgroup.sh systemd/state.sh systemd/journal.sh systemd/$1.sh" "$2"; }
-commands() { run_scripts "linux/cgroup.sh commands/unit.sh systemd/journal.sh commands/$1.sh" baton-own "${@:2}"; }
+commands() { run_scripts "linux/cgroup.sh commands/unit.sh commands/tag.sh systemd/journal.sh commands/$1.sh" baton-own "${@:2}"; }
 prints() { # PATTERN COMMAND…
     local output
     output=$("${@:2}" 2>&1)
@@ -50,6 +50,21 @@ commands start true 'exit 3'
 check "a started service whose status exits with 1 has failed" prints '^failed' commands status 'exit 1'
 commands stop true 'exit 1'
 check "after its stop that status says nothing" prints '^the status command exits' commands status 'exit 1'
+
+unprivileged() { # SECONDS SCRIPTS NAME LINE
+    # shellcheck disable=SC2086  # a list of files
+    on_server timeout "$1" setpriv --reuid admin sh -c \
+        "$(cd "$LAB_ROOT/lua/scripts/commands" && cat ../linux/cgroup.sh unit.sh tag.sh $2)" sh "$3" "$4" 'exit 3'
+}
+is_left() { on_server pgrep -xf "sleep $1"; }
+unprivileged 30 start.sh one 'env -i setsid -f sleep 1001; trap "" TERM; env -i setsid -f sleep 1002'
+unprivileged 30 start.sh other 'setsid -f sleep 1003'
+check "without root, a stop waits for a process that is left" not unprivileged 3 stop.sh one true
+check "it ends a process that obeys SIGTERM" not is_left 1001
+check "it does not kill" is_left 1002
+check "the kill succeeds" unprivileged 30 'kill.sh stop.sh' one true
+check "nothing is left then" not is_left 1002
+check "the process of another resource is left alone" is_left 1003
 
 # Java binds IPv4 addresses in this way.
 write_unit java.socket '[Socket]' "ListenStream=[::ffff:$(lab_address server01)]:8080"
