@@ -187,7 +187,9 @@ function List:record(node, i, status)
     local state, count = status.state, 0
     local since = old.state == state and old.since or now()
     local timeout = self[i].start_timeout or status.start_timeout or resource.DEFAULT_TIMEOUT
-    local works = state == "running" or state == "unknown" or state == "starting" and now() - since <= timeout
+    -- A crash before the probes have passed does not renew the timeout, so a slow crash loop is a failure too.
+    local began = old.awaits_probe and old.began or since
+    local works = state == "running" or state == "unknown" or state == "starting" and now() - began <= timeout
     if state ~= "stopped" and state ~= "unknown" and not status.is_queued then
         self.seen[node].added[i] = nil
     end
@@ -197,7 +199,7 @@ function List:record(node, i, status)
     if old.state ~= state or old.count ~= count or old.unready ~= status.unready or status.is_queued then
         self.host.changed()
     end
-    self.seen[node][i] = { state = state, since = since, count = count, detail = status.detail,
+    self.seen[node][i] = { state = state, since = since, began = began, count = count, detail = status.detail,
         is_queued = status.is_queued, unready = status.unready, timeout = timeout,
         awaits_probe = state == "starting" or state == "running" and old.awaits_probe and now() - since < timeout }
 end

@@ -37,9 +37,7 @@ static void format_thing(
     int64_t loop_ms = sim->now_ms - thing->job_ms;
     bool runs = loop_ms % LOOP_MS >= LOOP_MS * 2 / 3;
 
-    if (thing->job == SIM_JOB_LOOPING && !runs && loop_ms / LOOP_MS >= 2) {
-        snprintf(text, size, "failed restarts=%lld: crash loop", (long long)(loop_ms / LOOP_MS));
-    } else if (thing->job == SIM_JOB_LOOPING) {
+    if (thing->job == SIM_JOB_LOOPING) {
         snprintf(
             text, size, "%s restarts=%lld: %s", runs ? "running" : "starting",
             (long long)(loop_ms / LOOP_MS), runs ? "active" : "activating (auto-restart)");

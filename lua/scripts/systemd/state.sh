@@ -77,12 +77,7 @@ read_unit() {
     unit_detail="$value ($sub)"
     case $value:$job in
     active:* | reloading:* | refreshing:*) unit_state=running ;;
-    activating:*)
-        unit_state=starting
-        get NRestarts
-        [ "$sub" != auto-restart ] || [ "$value" -lt 2 ] ||
-            unit_state=failed unit_detail="crash loop: systemd has restarted it $value times, and it has ended again"
-        ;;
+    activating:*) unit_state=starting ;;
     deactivating:* | maintenance:*) unit_state=stopping ;;
     inactive:?* | failed:?*) unit_state=starting unit_detail="job $job waits in the queue of systemd" ;;
     inactive: | failed:)

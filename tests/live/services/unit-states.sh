@@ -46,6 +46,13 @@ check "a failed start is no failed stop" prints '^stopped' unit status unstarted
 wait_for 30 prints '^[3-9]' on_server systemctl show --value -p NRestarts exporter
 check "the crashes of a member that is not needed do not count" prints '^running restarts=0' unit status main
 
+write_unit twice.service "${SERVICE[@]}" Restart=always RestartSec=2
+on_server systemctl start twice
+for count in 0 1 2; do
+    wait_for 30 prints "^running restarts=$count" unit status twice && on_server systemctl kill --signal=KILL twice
+done
+check "the status only counts restarts, because it does not know their times" prints '^(starting|running)' unit status twice
+
 commands start true 'exit 3'
 check "a started service whose status exits with 1 has failed" prints '^failed' commands status 'exit 1'
 commands stop true 'exit 1'
