@@ -1,42 +1,43 @@
 --- A clean shutdown hands over. The active node has a transient unit that stops before sshd and the network. It runs
 --- the stop list, syncs the share, and waits until a status check has fetched that proof. So a reboot needs no fence.
 
-local remote = require "remote"
+local remote    = require "remote"
+local stop_list = require "stop_list"
 
 local shutdown = {}
 
 local PREPARE = script_file "shutdown/prepare.sh"
 local STATUS  = script_file "shutdown/status.sh"
 local ADDRESS = script_file "shutdown/address.sh"
-local SYNC    = script_file "linux/sync.sh"
 
 local UNIT = ("baton-%s-shutdown"):format(group.name:gsub("[^%w]", function(c) return ("_%02x"):format(c:byte()) end))
 
 --- The command for the item "node" of a status request.
 shutdown.status = { "sh", "-c", STATUS, "sh", UNIT }
 
-local function format_line(command)
-    local words = {}
-    for i = command[1] == "sudo" and command[2] == "-n" and 3 or 1, #command do
-        words[#words + 1] = "'" .. tostring(command[i]):gsub("'", "'\\''") .. "'"
-    end
-    return table.concat(words, " ") .. "\n"
+-- For a status that only the controller can read. The exit code of the stop decides on the node then.
+local UNCHECKED = { command = { "echo", "stopped" } }
+
+local function is_plain(command)
+    return type(command) == "table" and type(command.command) == "table" and not command.secrets
 end
 
--- Returns the stop list as a script, or nil if the node can't run all of it by itself. systemd unmounts only after
--- sshd has stopped, so the stop of a mount unit would wait for the unit that waits for it.
-local function format_stop_list(list, shares)
-    local lines = { "set -e\n" }
-    for i = #list, 1, -1 do
-        local stop = list[i].stop
-        if type(stop) ~= "table" or stop.input or stop.env or stop.secrets or list[i].login
-            or (list[i].unit or ""):find "%.mount$" then
+-- Returns the stop list as a script, or nil if the node can't run all of it by itself.
+local function format_stop_list(resources, shares)
+    local plain, has_disk = {}, false
+    for i, r in ipairs(resources) do
+        local is_address = type(r.stop) == "table" and r.stop.op
+        local stop = is_address and { command = { "sh", "-c", ADDRESS, "sh", r.stop.address:match "^[^/]+" } } or r.stop
+        local is_checked = is_plain(r.status) and not r.parse
+        if not is_plain(stop) or r.login or has_disk and not (is_checked or is_address) then
             return nil
         end
-        lines[#lines + 1] = format_line(stop.command or { "sh", "-c", ADDRESS, "sh", stop.address:match "^[^/]+" })
+        has_disk = has_disk or r.disk
+        plain[i] = { name = r.name, disk = r.disk, stop_timeout = r.stop_timeout, stop = stop,
+            kill = is_plain(r.kill) and r.kill or stop, status = is_checked and r.status or UNCHECKED,
+            status_is_proof = is_checked and r.status_is_proof }
     end
-    lines[#lines + 1] = shares[1] and format_line { "sh", "-c", SYNC, "sh", table.unpack(shares) } or nil
-    return table.concat(lines)
+    return stop_list.format_shutdown(plain, shares)
 end
 
 --- Leave the unit on the node. Without root or systemd this does nothing. Waits.

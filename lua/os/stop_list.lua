@@ -1,5 +1,5 @@
 --- The stop list of a group of peers: a shell script with which the guardian stops the resources, without Lua.
---- core/base/stop_list.h describes the format.
+--- core/base/stop_list.h describes the format. A node that shuts down runs a similar script.
 
 local remote = require "remote"
 
@@ -7,8 +7,10 @@ local stop_list = {}
 
 local RUN  = script_file "stop_list/run.sh"
 local SYNC = script_file "linux/sync.sh"
+local SHUTDOWN = script_file "shutdown/stop.sh"
 
 local SIZE_MAX = 96 * 1024  -- STOP_LIST_MAX
+local STOP_TIMEOUT = 60     -- seconds, as in a failover
 local SHARED_WORD_MIN = 200 -- bytes; a longer word is the script of a kind, and is written only once
 
 local function quote(word)
@@ -30,13 +32,16 @@ local function check_plain(r)
 end
 
 -- Appends a shell function that runs the command. `variables` has the long words that `lines` defines already.
+-- With `lines.as_root` sudo is left out.
 local function add_function(lines, variables, name, command)
     local words = { command.input and ("printf %%s %s | exec"):format(quote(command.input)) or "exec" }
     words[2] = command.env and "env"
     for key, value in pairs(command.env or {}) do
         words[#words + 1] = quote(key .. "=" .. tostring(value))
     end
-    for _, word in ipairs(command.command) do
+    local has_sudo = lines.as_root and command.command[1] == "sudo" and command.command[2] == "-n"
+    for i = has_sudo and 3 or 1, #command.command do
+        local word = command.command[i]
         if #tostring(word) >= SHARED_WORD_MIN and not variables[word] then
             variables[word] = ('"$word_%d"'):format(#lines)
             lines[#lines + 1] = ("word_%d=%s"):format(#lines, quote(word))
@@ -46,8 +51,8 @@ local function add_function(lines, variables, name, command)
     lines[#lines + 1] = ("%s() (%s)"):format(name, table.concat(words, " "))
 end
 
-local function format_script(list, order, shares, listeners)
-    local lines, variables, disks, others, proofs = {}, {}, {}, {}, {}
+local function format_script(list, order, shares, listeners, as_root)
+    local lines, variables, disks, others, proofs = { as_root = as_root }, {}, {}, {}, {}
     for _, i in ipairs(order) do
         table.insert(list[i].disk and disks or others, i)
         proofs[#proofs + 1] = list[i].status_is_proof and i or nil
@@ -101,6 +106,19 @@ function stop_list.format(list, shares, listeners)
             .. "scripts on the nodes"):format(#text, SIZE_MAX - 1), 0)
     end
     return text
+end
+
+--- Format the script that root runs when the node shuts down.
+---@param list Resource[]  in start order; stop, kill and status are lists of words
+---@param shares string[]
+---@return string? script  nil if it is too long for one argument
+function stop_list.format_shutdown(list, shares)
+    local order, timeouts = {}, {}
+    for i, r in ipairs(list) do
+        order[#list + 1 - i], timeouts[i] = i, ("timeout_%d=%d"):format(i, math.ceil(r.stop_timeout or STOP_TIMEOUT))
+    end
+    local script = format_script(list, order, shares, {}, true)
+    return #script < SIZE_MAX and table.concat({ script, table.concat(timeouts, " "), SHUTDOWN }, "\n") or nil
 end
 
 return stop_list

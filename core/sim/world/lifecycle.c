@@ -182,8 +182,9 @@ static void continue_shutdown(struct sim *sim, int node)
             }
         }
     }
-    at->stopped_at_shutdown = lifecycle_sync(sim, node);
-    at->off_ms = sim->now_ms + SHUTDOWN_WAIT_MS;
+    /* Windows leaves no proof, and does not wait for the controller. */
+    at->stopped_at_shutdown = lifecycle_sync(sim, node) && at->system != SIM_WINDOWS;
+    at->off_ms = sim->now_ms + (at->system == SIM_WINDOWS ? 1 : SHUTDOWN_WAIT_MS);
 }
 
 void lifecycle_shut_down(struct sim *sim, int node)

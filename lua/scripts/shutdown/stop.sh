@@ -1,0 +1,23 @@
+# shellcheck shell=sh
+# shellcheck disable=SC2154  # follows stop_list/run.sh; stop_list.lua defines $timeout_N
+# The stop list at a shutdown. It halts at a resource that is not proven stopped, so that a disk is never unmounted
+# under a running process. Exits with 0 only if all are stopped and the share is synced.
+
+read_clock() { IFS=. read -r now _ </proc/uptime; }
+
+# stop_within VERB NUMBER SECONDS: repeats that command until the resource is stopped, or the time is over.
+stop_within() {
+    read_clock
+    end=$((now + $3))
+    until try "$1" "$2"; do
+        read_clock
+        [ "$now" -le $end ] || return 1
+        sleep 0.2
+    done
+}
+
+for number in $resources; do
+    eval "name=\$name_$number timeout=\$timeout_$number"
+    stop_within stop "$number" "$timeout" || stop_within kill "$number" 10 || { echo "$name: $last" >&2 && exit 1; }
+done
+sync_share
