@@ -391,7 +391,7 @@ function List:status(node, periodic)
     -- The dry run of `baton restrict` gets an answer without a boot, and must see this request too.
     local is_due = statuses.boot == false or statuses.boot and runs and node.state == "Active"
     if is_due and seen.prepared_boot ~= statuses.boot then
-        seen.prepared_boot = statuses.boot -- first, because shadow mode ends the task at the request
+        seen.prepared_boot = statuses.boot -- first, so that a concurrent check does not send it too
         if not shutdown.prepare(self, node, resource.status_timeout) then
             seen.prepared_boot = nil
         end

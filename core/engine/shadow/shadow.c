@@ -14,6 +14,7 @@ struct unmade {
     uint64_t id;
     world_done_fn *done;
     void *arg;
+    bool housekeeping; /* it just fails, so that the status check that has sent it goes on */
     char text[SHADOW_TEXT_MAX];
     struct unmade *prev, *next;
 };
@@ -183,7 +184,11 @@ static void shadow_world_answer(void *arg, uint64_t request, const struct world_
     struct unmade *unmade = arg;
     struct unmade ended = *unmade;
     struct world_result shadowed = {
-        .outcome = WORLD_UNKNOWN, .code = -1, .out = "", .err = "", .shadowed = true};
+        .outcome = ended.housekeeping ? WORLD_FAIL : WORLD_UNKNOWN,
+        .code = -1,
+        .out = "",
+        .err = "",
+        .shadowed = !ended.housekeeping};
 
     (void)result;
     DL_DELETE(unmade->shadow->unmade, unmade);
@@ -224,6 +229,7 @@ static uint64_t shadow_world_start(
     unmade->shadow = shadow;
     unmade->done = done;
     unmade->arg = arg;
+    unmade->housekeeping = request->kind == WORLD_EXEC && request->u.exec.housekeeping;
     shadow_say(request, unmade->text, sizeof unmade->text);
     write_down(shadow, request, unmade->text);
     DL_APPEND(shadow->unmade, unmade);

@@ -36,4 +36,5 @@ lab_on server01 ip address del "$LAB_FLOATING/24" dev $LAB_INTERFACE && lab_serv
 check "it follows a move by hand" wait_for 30 lab_is_active server02
 check "the history says why" says history 'something else has moved the service'
 check "it does not call server02 a rogue" not says history unexpected-instance
+check "it has installed no unit for a shutdown" not lab_on server01 test -e /run/baton-mail-shutdown
 check "batond ends" lab_stop_batond

@@ -305,3 +305,17 @@ TEST(a_script_of_several_lines_is_said_in_one)
     shadow_say(&request, text, 30);
     ck_assert_str_eq(text, "would run on the controller: ");
 }
+
+TEST(housekeeping_fails_and_does_not_end_its_task)
+{
+    struct world_request request = {.kind = WORLD_EXEC, .timeout_ms = 1000};
+
+    request.u.exec.argv = (const char *const[]){"true", NULL};
+    request.u.exec.effect = "shutdown.prepare";
+    request.u.exec.housekeeping = true;
+    world_start(shadow, &request, on_done, &heard);
+    ck_assert_int_eq(behind.last.kind, WORLD_SLEEP);
+    behind.done(behind.arg, behind.id, &(struct world_result){.outcome = WORLD_OK});
+    ck_assert_int_eq(heard.outcome, WORLD_FAIL);
+    ck_assert(!heard.shadowed);
+}
