@@ -59,6 +59,11 @@ bool policy_tripwire_request(
         *request = (struct world_request){.kind = WORLD_TCP, .u.tcp.hold = true};
         request->u.tcp.host = mail ? asked.u.mail.host : asked.u.tcp.host;
         request->u.tcp.port = mail ? asked.u.mail.port : asked.u.tcp.port;
+        /* An SMTP session must end with QUIT, also if it is released before the greeting. */
+        if (mail ? asked.u.mail.proto == WORLD_SMTP && asked.u.mail.tls != WORLD_TLS
+                 : asked.u.tcp.expect != NULL && strncmp(asked.u.tcp.expect, "220", 3) == 0) {
+            request->u.tcp.expect = "220";
+        }
     } else {
         return false;
     }

@@ -83,6 +83,7 @@ TEST(a_tripwire_is_a_process_here_and_a_connection_elsewhere)
     ck_assert(policy_tripwire_request(fake_policy, 1, 0, &wire));
     ck_assert_int_eq(wire.kind, WORLD_TCP);
     ck_assert(wire.u.tcp.hold && wire.u.tcp.port == 25);
+    ck_assert_pstr_eq(wire.u.tcp.expect, "220");
     ck_assert_str_eq(wire.u.tcp.host, "10.9.0.11");
     ck_assert(policy_tripwire_request(fake_policy, 1, 1, &wire));
     ck_assert(wire.kind == WORLD_PROCESS && wire.u.process.port == 25);

@@ -501,8 +501,9 @@ static bool is_closed(void *arg)
     return server.n_closed == 1;
 }
 
-/* A cancelled SMTP probe, a check of the banner, and a tripwire that is released. */
-TEST_EACH(an_smtp_session_that_ends_early_ends_with_quit, 3)
+/* A cancelled SMTP probe, a check of the banner, and a tripwire that is released after or before
+ * the greeting. */
+TEST_EACH(an_smtp_session_that_ends_early_ends_with_quit, 4)
 {
     struct world_request request = {.kind = WORLD_TCP, .timeout_ms = 10000};
     uint64_t id;
@@ -510,11 +511,11 @@ TEST_EACH(an_smtp_session_that_ends_early_ends_with_quit, 3)
     server_up(&server, f.base, &smtp);
     request.u.tcp.host = "127.0.0.1";
     request.u.tcp.port = server.port;
-    request.u.tcp.expect = _i == 1 ? "220" : NULL;
-    request.u.tcp.hold = _i == 2;
+    request.u.tcp.expect = _i % 2 == 1 ? "220" : NULL;
+    request.u.tcp.hold = _i >= 2;
     request = _i == 0 ? question(WORLD_SMTP, WORLD_PLAIN) : request;
     id = world_start(f.world, &request, answer_keep, &a);
-    if (_i > 0) {
+    if (_i == 1 || _i == 2) {
         fixture_turn(&f);
     }
     world_cancel(f.world, id);
