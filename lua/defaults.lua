@@ -418,7 +418,7 @@ function defaults.complete(spec, host)
     local set = spec.settings or settings.read(SETTINGS, not wanted and {} or settings.select(SETTINGS))
     local list = resource_list.new(spec.resources, host)
     merge(list, { own = {}, required = {}, shared_requirements = {}, services = {}, bars_takeover = {},
-        recovery_ends = {}, fall = set.fall, restart_deadline = set.restart_deadline, settings = set })
+        fall = set.fall, restart_deadline = set.restart_deadline, settings = set })
     for _, key in ipairs { "probes", "requires", "remediation", "transitions", "warn_only" } do
         if spec[key] ~= nil and type(spec[key]) ~= "table" then
             error(("%s must be a table, not a %s"):format(key, type(spec[key])), 0)

@@ -47,7 +47,7 @@ end
 function requirements.find_outage(list, names)
     local why, seconds
     for _, name in ipairs(names or list.required) do
-        local ends = list.recovery_ends[name]
+        local ends = list:start_record().recovery_ends[name]
         if not requirements.is_doubtful(list, name) and fails_on_all_nodes(list, name) then
             ends, why, seconds = math.huge, name .. " fails on all nodes: there is no better place", nil
         elseif ends and list.services[name] and not list:has_writer() then
@@ -60,7 +60,7 @@ function requirements.find_outage(list, names)
                 why, seconds = name .. " had failed on all nodes: the service gets time to recover", ends - now()
             end
         end
-        list.recovery_ends[name] = ends
+        list:start_record():set_recovery_end(name, ends)
     end
     return why, seconds
 end

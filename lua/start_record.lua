@@ -1,4 +1,5 @@
---- The start record: the commands and the user of all that may run on a node, and the probes that have passed.
+--- The start record: the commands and the user of all that may run on a node, the probes that have passed, and the
+--- requirements that have failed on all nodes.
 --
 -- The controller keeps it in the journal, and hands it to the next policy after a reload or a restart. Today's
 -- resources are recorded for all nodes before the first start, so that a move has nothing to write. A node whose
@@ -21,6 +22,8 @@ local SCHEDULE = { every = true, fall = true, rise = true, on = true, tripwire =
 ---@class StartRecord
 ---@field old table<Node, OldResources>  only the nodes that differ from today's configuration
 ---@field passed table<string, integer>  the hash of each probe that has passed on some node
+---@field recovery_ends table<string, number>  by requirement, as of now(); math.huge while it fails on all nodes
+---@field outages table<string, integer|true>  the same as it is saved: a wall time, or true
 local Record = {}
 Record.__index = Record
 
@@ -70,6 +73,11 @@ end
 
 function Record:restore(saved)
     self.is_restored = true
+    for name, ends in pairs(saved.outages) do
+        if self.list.probes[name] then
+            self.outages[name], self.recovery_ends[name] = ends, ends == true and math.huge or now() + ends - wall()
+        end
+    end
     for name, hash in pairs(saved.passed) do
         self.passed[name] = self.list.probes[name] and self:hash_probe(name) == hash and hash or nil
         self.changed[name] = not self.passed[name]
@@ -88,7 +96,7 @@ end
 ---@return StartRecord
 function start_record.open(list, host)
     local self = setmetatable({ list = list, host = host, today = describe_today(list, host), old = {}, passed = {},
-        changed = {} }, Record)
+        changed = {}, recovery_ends = {}, outages = {} }, Record)
     local text = host.read_start_record()
     if text then
         self:restore(decode(text))
@@ -103,8 +111,8 @@ function Record:save()
     for _, node in ipairs(group.nodes) do
         nodes[node.name] = self.old[node] and self.old[node]:export()
     end
-    self.host.write_start_record(to_base64(
-        serial.encode { version = VERSION, today = self.today, nodes = nodes, passed = self.passed }))
+    self.host.write_start_record(to_base64(serial.encode {
+        version = VERSION, today = self.today, nodes = nodes, passed = self.passed, outages = self.outages }))
 end
 
 --- Wait until the journal has all resources that a start may use. Usually it has had them for a long time.
@@ -140,6 +148,17 @@ end
 function Record:set_passed(name)
     if not self.passed[name] then
         self.passed[name] = self:hash_probe(name)
+        self:save()
+    end
+end
+
+--- Remember when the recovery from a requirement's failure on all nodes ends.
+---@param name string
+---@param ends? number  as in `recovery_ends`; nil: it is over
+function Record:set_recovery_end(name, ends)
+    if self.recovery_ends[name] ~= ends then
+        self.recovery_ends[name] = ends
+        self.outages[name] = ends and (ends == math.huge or math.ceil(wall() + ends - now()))
         self:save()
     end
 end
