@@ -71,11 +71,14 @@ end
 local PROTOCOLS = { [25] = "smtp", [587] = "smtp", [110] = "pop3", [143] = "imap" }
 local GREETINGS = { [21] = "220", [22] = "SSH-" }
 
--- Requests that need no login. Any answer passes, also "try later". MySQL is missing on purpose: it blocks a host
--- that reads its greeting and does not log in (max_connect_errors).
+-- Requests that need no login. Any answer passes, also "try later".
 local HTTP = "OPTIONS * HTTP/1.0\r\n\r\n"
+-- A ClientHello of TLS 1.2 (RFC 5246, 7.4.1.2); an alert is an answer too. On Windows the kernel would answer it.
+local TLS = not on_windows and "\22\3\1\0\75\1\0\0\71\3\3" .. ("B"):rep(32) .. "\0" -- headers, random, no session
+    .. "\0\8\192\43\192\47\192\44\192\48\1\0" -- ECDHE with AES-GCM, no compression
+    .. "\0\22\0\10\0\6\0\4\0\23\0\24\0\13\0\8\0\6\4\3\8\4\4\1" or nil -- curves and signature algorithms
 local REQUESTS = {
-    [80] = HTTP, [8080] = HTTP,
+    [80] = HTTP, [8080] = HTTP, [443] = TLS, [8443] = TLS,
     [5432] = "\0\0\0\8\4\210\22\48", -- PostgreSQL's GSSENCRequest; unlike an SSLRequest, it is not logged
     [6379] = "PING\r\n",
 }
@@ -88,6 +91,19 @@ local function port_probe(r)
         return probe[PROTOCOLS[r.port]] { port = r.port }
     end
     return probe.tcp { port = r.port, expect = GREETINGS[r.port], send = REQUESTS[r.port] }
+end
+
+-- MySQL blocks a host that reads its greeting and does not log in (max_connect_errors), so it is asked on its node.
+local MYSQL_PORT, MYSQL = 3306, script_file "probe/mysql.sh"
+
+local function check_probe(r, set)
+    local fields = { asks = r.thing .. ".works", timeout = set.check_timeout }
+    if r.check then
+        fields.command = remote.as_root { "sh", "-c", r.check }
+    elseif r.port == MYSQL_PORT and not (r.expect or r.probe or r.probes or on_windows) then
+        fields.command, fields.every = remote.shell(MYSQL, set.check_timeout * 0.8), set.check_timeout
+    end
+    return fields.command and probe.exec(fields)
 end
 
 local function apply_schedule(p, set, on)
@@ -112,11 +128,8 @@ local function add_resource_probes(list, set)
         if r.probe or r.port and not r.probes then
             own[list.probes.service and "service" .. suffix or "service"] = r.probe or port_probe(r)
         end
-        if r.check then
-            own[list.probes.check and "check" .. suffix or "check"] = probe.exec {
-                command = remote.as_root { "sh", "-c", r.check }, asks = r.thing .. ".works",
-                timeout = set.check_timeout }
-        end
+        local check_name = list.probes.check and "check" .. suffix or "check"
+        own[check_name] = check_probe(r, set) or own[check_name]
         list.probes_of[i] = {}
         for name, p in pairs(own) do
             list.probes[name] = apply_schedule(p, set, "holder")

@@ -40,5 +40,5 @@ check "MariaDB does not complain of the probes" not wait_for 5 has_complained
 
 lab_on server01 systemctl kill --signal=STOP sql web
 for name in sql web; do
-    check "Baton finds that $name hangs" wait_for 120 has_status $name '.healthy == "no"'
+    check "Baton finds that $name hangs" wait_for 60 has_status $name '.healthy == "no"'
 done
