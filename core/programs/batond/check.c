@@ -1,5 +1,7 @@
 #include "programs/batond/check.h"
 
+#include "base/memory.h"
+#include "base/text.h"
 #include "check/certificate_expiry.h"
 #include "check/etcd_placement.h"
 #include "check/loader.h"
@@ -95,6 +97,56 @@ static enum baton_err load_all(const struct config *config, struct baton_error *
         policy_free(policy);
     }
     return error->code;
+}
+
+/* A hash of the kinds and names of the resources. 0: the group has an address, or does not load. */
+static uint64_t hash_resources(const struct config *config, const struct config_group *group)
+{
+    struct policy *policy = NULL;
+    struct baton_error ignored;
+    struct site site;
+    uint64_t hash = 0;
+
+    if (group->n_addresses == 0 && config_is_ours(config, group) &&
+        loader_group(config, group, loader_world(), &site, &policy, &ignored) == BATON_OK) {
+        const struct group_rules *rules = &policy_table(policy)->rules;
+
+        hash = TEXT_HASH;
+        for (int i = 0; i < rules->n_resources; i++) {
+            hash = text_hash(text_hash(hash, rules->resource[i].kind), rules->resource[i].name);
+        }
+    }
+    policy_free(policy);
+    return hash;
+}
+
+enum baton_err check_groups_differ(const struct config *config, struct baton_error *error)
+{
+    enum baton_err err = BATON_OK;
+    uint64_t *hash;
+
+    if (config->peers == NULL || config->n_groups < 2) {
+        return BATON_OK;
+    }
+    hash = memory_zeroed((size_t)config->n_groups, sizeof *hash);
+    for (int i = 0; i < config->n_groups && err == BATON_OK; i++) {
+        const struct config_group *group = &config->group[i];
+
+        hash[i] = hash_resources(config, group);
+        for (int j = 0; j < i && hash[i] != 0; j++) {
+            if (hash[j] == hash[i]) {
+                err = baton_fail(
+                    error, BATON_INVALID,
+                    "%s:%d: groups \"%s\" and \"%s\" have no address, and their resources have the "
+                    "same names. "
+                    "Peers would take them for one group that is being renamed: give a resource of "
+                    "one of them another name",
+                    group->file, group->line, config->group[j].name, group->name);
+            }
+        }
+    }
+    memory_free(hash);
+    return err;
 }
 
 static enum baton_err check_group(struct check *check, struct baton_error *error)
@@ -244,6 +296,9 @@ enum baton_err check_run(
     warn_of_expiry(&check);
     *error = (struct baton_error){0};
     err = load_all(config, error);
+    if (err == BATON_OK) {
+        err = check_groups_differ(config, error);
+    }
     for (i = 0; err == BATON_OK && i < config->n_groups; i++) {
         check.group = &config->group[i];
         if (is_wanted(&check, check.group) && check_group(&check, &one) != BATON_OK) {

@@ -25,4 +25,10 @@
 enum baton_err check_run(
     const char *file, const char *node, bool for_reload, struct baton_error *error);
 
+struct config;
+
+/* Peers recognize a renamed group without an address by the names of its resources. BATON_INVALID
+ * if two groups of this node can't be told apart in that way. */
+enum baton_err check_groups_differ(const struct config *config, struct baton_error *error);
+
 #endif

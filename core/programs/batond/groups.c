@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "check/loader.h"
 #include "check/readiness_facts.h"
+#include "programs/batond/check.h"
 #include "programs/batond/internal.h"
 
 #include <limits.h>
@@ -195,7 +196,7 @@ void daemon_drop_group(struct daemon *daemon, int index)
 enum baton_err daemon_start_groups(struct daemon *daemon, struct baton_error *error)
 {
     const struct config *config = daemon->config->config;
-    enum baton_err err = BATON_OK;
+    enum baton_err err = check_groups_differ(config, error);
     int i;
 
     if (config->pool != NULL && !daemon->setup.shadow) {

@@ -58,7 +58,7 @@ local service = require("resource").new {
     start_timeout = param.gate and 60 or 10, stop_timeout = 10,
 }
 
--- Peers take two groups with the same resources for one group that was renamed.
+-- Peers refuse two groups without an address whose resources have the same names.
 service.name = group.peers and group.name or service.name
 
 return policy {

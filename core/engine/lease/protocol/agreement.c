@@ -66,7 +66,10 @@ static void add_claims_of(
         {
             snprintf(
                 claim, sizeof claim, "service/%016llx/%s",
-                (unsigned long long)text_hash(TEXT_HASH, service), server);
+                (unsigned long long)text_hash(
+                    text_hash(TEXT_HASH, service),
+                    json_is_string(address) ? json_string_value(address) : ""),
+                server);
             add_claim(claims, unless, claim);
         }
     }

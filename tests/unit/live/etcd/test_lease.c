@@ -420,6 +420,22 @@ TEST_EACH(a_group_that_one_node_calls_otherwise_takes_no_baton_there, 2)
     ck_refused("differs from server02's: group is mail here, cache there");
 }
 
+TEST(the_same_unit_on_other_machines_with_the_same_names_is_another_group)
+{
+    ttl_ms = 600000;
+    group.n_nodes = 2;
+    group.floating = NULL;
+    renew(A, WORLD_OK);
+    do_it(WORLD_LEASE_ACQUIRE, A, 1, NULL);
+    ck_outcome(WORLD_OK);
+    group_name = "cache";
+    group.node[0].address = (char *)"127.0.1.1";
+    group.node[1].address = (char *)"127.0.1.2";
+    renew(B, WORLD_OK);
+    do_it(WORLD_LEASE_ACQUIRE, B, 1, NULL);
+    ck_outcome(WORLD_OK);
+}
+
 TEST(two_groups_that_share_a_second_address_do_not_both_get_a_baton)
 {
     ttl_ms = 600000;

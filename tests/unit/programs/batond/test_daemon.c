@@ -853,6 +853,15 @@ TEST(which_node_it_is_can_be_said_and_is_checked)
     ck_assert(!is_there("control.sock"));
 }
 
+TEST_EACH(a_peer_refuses_two_groups_that_it_cannot_tell_apart, 2)
+{
+    put_peers("");
+    run((char *[]){(char *)"batond", (char *)"--config", config, (char *)"--node",
+                   (char *)"server02", _i == 0 ? (char *)"--check" : NULL, NULL});
+    ck_assert_int_eq(code, 1);
+    says("groups \"mail\" and \"web\" have no address, and their resources have the same names");
+}
+
 TEST(a_lease_that_is_too_short_does_not_start)
 {
     put_peers("<lease ttl='7s'/>");
