@@ -187,8 +187,6 @@ endforeach()
 foreach(name commands-change-at-a-restart commands-change-at-a-reload
         crash-loop idle-client interface-is-renamed
         peer-stops-slower-than-its-lease peers-without-a-guardian postfix-master-dies pid-file-is-lost process-survives-its-unit
-        clock-step failed-starts-back-off hung-servers last-server-is-not-fenced second-instance-after-a-fence
-        shutdown-with-a-mount slow-answers
         restarted-outside-its-unit service-binds-the-address slow-start start-hangs
         start-waits-in-the-queue target-stops-before-its-members)
   script(live/cases/${name}.sh LONG BUILDS programs COST 40)
@@ -233,6 +231,11 @@ script(live/failover/random-faults.sh LONG ALONE BUILDS programs)
 script(live/simulator/compare.sh ALL ALONE BUILDS programs COST 250)
 script(live/simulator/random.sh LONG ALONE BUILDS programs)
 script(live/cases/idle-group-notices-changes.sh ALL BUILDS programs COST 40)
+foreach(name clock-step failed-starts-back-off hung-servers last-server-is-not-fenced second-instance-after-a-fence
+        slow-answers)
+  script(live/policy/${name}.sh LONG BUILDS programs COST 60)
+endforeach()
+script(live/services/shutdown-with-a-mount.sh ALL BUILDS programs COST 40)
 script(live/services/local-mount.sh ALL BUILDS programs COST 20)
 script(live/failover/soak.sh LONG ALONE BUILDS lab)
 script(live/daemon/valgrind.sh LONG ALONE BUILDS lab)

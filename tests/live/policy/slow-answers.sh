@@ -2,7 +2,7 @@
 # During its backup the active node answers only after two seconds, which is twice the probe's timeout. Clients wait
 # that long. The service must not be restarted, moved or fenced.
 # shellcheck source=tests/live/cases/common
-. "$(dirname "$0")/common"
+. "$(dirname "$0")/../cases/common"
 lab_enter systemd "$@"
 lab_up records
 lab_guard "${LAB_QUICK[@]}" timeout=1 unconfirmed=fence restarts=1

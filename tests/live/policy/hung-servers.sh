@@ -2,7 +2,7 @@
 # The kernel accepts connections for a MariaDB or an HTTPS server that hangs. The default probes must find both, and
 # must not make MariaDB block the controller or fill its log.
 # shellcheck source=tests/live/cases/common
-. "$(dirname "$0")/common"
+. "$(dirname "$0")/../cases/common"
 lab_enter systemd "$@"
 command -v mariadbd >/dev/null || { echo "skipped: there is no MariaDB" && exit 77; }
 LAB_SERVERS=(server01)

@@ -2,7 +2,7 @@
 # The group has a mount unit, and the service leaves a process behind. At a clean shutdown that process must end
 # before the file system is unmounted, and server02 must take over without a fence.
 # shellcheck source=tests/live/cases/common
-. "$(dirname "$0")/common"
+. "$(dirname "$0")/../cases/common"
 lab_enter systemd "$@"
 lab_up records
 install_mount() {
@@ -18,10 +18,10 @@ lab_guard "${LAB_QUICK[@]}"
 require "server01 is prepared" wait_for 30 lab_on server01 systemctl is-active baton-mail-shutdown
 
 # The proof must be the node's own, so batond gets no chance to send a stop.
-kill -STOP $LAB_BATOND
+kill -STOP "$LAB_BATOND"
 lab_on server01 systemctl --no-block exit
 check "server01 proves its stop" wait_for 60 lab_on server01 test -e /run/baton-mail-shutdown/stopped
-kill -CONT $LAB_BATOND
+kill -CONT "$LAB_BATOND"
 require "server01 shuts down" wait_for 60 systemd_is_empty server01
 lab_power_off server01
 check "server02 takes over" wait_for 45 lab_is_active server02

@@ -1,7 +1,7 @@
 #!/bin/bash
 # NTP steps the clock of the active node by 40 s. Baton must notice that, and leave the healthy service alone.
 # shellcheck source=tests/live/cases/common
-. "$(dirname "$0")/common"
+. "$(dirname "$0")/../cases/common"
 lab_enter systemd "$@"
 lab_up records
 # Containers share the kernel's clock, so only the program that Baton asks gets the step.

@@ -2,7 +2,7 @@
 # A fence has reported success, but the old server comes back with the service running while server02 is still
 # starting. Baton must stop that instance as soon as it can reach the server, and not after the move.
 # shellcheck source=tests/live/cases/common
-. "$(dirname "$0")/common"
+. "$(dirname "$0")/../cases/common"
 lab_enter systemd "$@"
 lab_up records
 extend_unit server02 'ExecStartPre=sh -c "touch /run/starting; until [ -e /run/go ]; do sleep 0.2; done"'

@@ -2,7 +2,7 @@
 # The standby is off, and the service dies and can't start on the active node. Baton must say that it is down, try
 # less and less often, and never give up.
 # shellcheck source=tests/live/cases/common
-. "$(dirname "$0")/common"
+. "$(dirname "$0")/../cases/common"
 lab_enter systemd "$@"
 lab_up records
 lab_guard "${LAB_QUICK[@]}" restarts=1

@@ -2,7 +2,7 @@
 # server01 has just been fenced, and then the start and the stop fail on server02. Baton must not fence server02 in
 # favour of a server that is off. server02 serves when its commands work again.
 # shellcheck source=tests/live/cases/common
-. "$(dirname "$0")/common"
+. "$(dirname "$0")/../cases/common"
 lab_enter systemd "$@"
 lab_up records
 use_own_commands
