@@ -2,6 +2,8 @@
 --
 -- A service whose disk is full or read-only goes on greeting its clients, and keeps nothing that they bring.
 
+local remote = require "remote"
+
 local disk = {}
 
 local WRITE = script_file "disk/write.sh"
@@ -14,8 +16,9 @@ local TIMEOUT = 12
 ---@param spec { path: string, every: number }  a folder that the login may write; seconds between two probes
 ---@return Probe
 function disk.probe(spec)
+    local command, env = remote.bounded(TIMEOUT - 3, WRITE, spec.path)
     return probe.exec {
-        command = { "sh", "-c", WRITE, "sh", spec.path, tostring(TIMEOUT - 3) }, asks = "disk.ok",
+        command = command, env = env, asks = "disk.ok",
         every = spec.every, timeout = TIMEOUT, fall = 2, rise = 1,
     }
 end

@@ -262,10 +262,11 @@ local function share_request(p, node)
         request.kind, request.node = "exec", node.name
         return request
     end
-    local seconds = ("%.2f"):format((p.timeout or 1) * 0.8)
+    local mounted = p.mounted == false and "no" or "yes"
+    local command, env = remote.bounded((p.timeout or 1) * 0.8, share_script, path, mounted)
     return {
         kind = "exec", node = node.name, asks = "share.ok", timeout = p.timeout or 1,
-        command = remote.shell(share_script, path, p.mounted == false and "no" or "yes", seconds),
+        command = remote.as_root(command), env = env,
     }
 end
 

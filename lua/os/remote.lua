@@ -49,6 +49,19 @@ function remote.shell(script, ...)
     return remote.as_root(command)
 end
 
+--- A frequent probe of a directory that may hang, at half the cost of another command. It fails after `seconds`.
+--- The script prints only errors. A process of it that may hang must have neither its stdout nor its stderr.
+---@param seconds number  less than the request's timeout
+---@param script string   for /bin/sh; sees the directory as $1, and the other arguments after it
+---@param directory string
+---@param ... string
+---@return string[] command
+---@return table<string, string> env  for the request
+function remote.bounded(seconds, script, directory, ...)
+    return { "timeout", "-s", "KILL", ("%g"):format(seconds), "sh", "-c", script, "sh", directory, ... },
+        { BATON_TIMEOUT_MESSAGE = ("%s hangs: no answer within %g s"):format(directory, seconds) }
+end
+
 local AS_OWNER = script_file "remote/as_owner.sh"
 
 --- As `shell`, for a script that works on a file or folder of somebody else's: it runs as the first user other than

@@ -238,6 +238,24 @@ def test_the_fingerprint_shows_units_processes_and_listeners(shell):
     shutil.rmtree('/run/systemd')
 
 
+def test_the_probes_of_a_share_and_a_disk_need_no_supervision(shell):
+    def probe(script, *arguments, seconds='30'):
+        command = words('timeout', '-s', 'KILL', seconds, 'sh', '-c', script, 'sh', *arguments)
+        answer = session.request(['env BATON_TIMEOUT_MESSAGE=it hangs'] + command)
+        return answer.code, answer.err.decode()
+
+    session = connect(shell)
+    share, disk = ((ROOT / 'lua/scripts' / name).read_text() for name in ('probe/share.sh', 'disk/write.sh'))
+    for script in share, disk:
+        equal((probe(script, '.', 'no'), os.listdir()), ((0, ''), []))
+        code, error = probe(script, 'missing', 'no')
+        assert code == 1 and error.startswith('missing: '), error
+    equal(probe(share, '.', 'yes'), (2, '. is not mounted'))
+    # Like a process that hangs in the kernel, this one survives the timeout.
+    equal(probe('error=$(exec 2>&1; setsid sleep 778 & echo $! >pid)', seconds='2'), (1, 'it hangs'))
+    os.kill(int(Path('pid').read_text()), signal.SIGKILL)
+
+
 def test_tokens(shell):
     session, nine = connect(shell), '9 ' + 'b' * 16
     for token, code, kept in ((None, 0, '0 0'), (nine, 0, nine), (nine, 0, nine), ('9 ' + 'c' * 16, 3, nine),

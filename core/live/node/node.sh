@@ -187,7 +187,7 @@ become_command() {
     if [ -n "$baton_perl" ]; then
         exec "$baton_perl" -e "$baton_reaper" $baton_times $baton_prefix "$@"
     else
-        exec "$baton_setsid" $baton_prefix "$@"
+        exec ${baton_setsid:+"$baton_setsid"} $baton_prefix "$@"
     fi
 }
 
@@ -254,6 +254,15 @@ run_command() {
     known=
     [ -z "$record" ] || read -r known <"$record"
     end_processes "$id" "$known" "$record" || status=blocked survivors=$remaining record=
+}
+
+# Supervision costs more than a small probe itself. remote.bounded marks a command that needs none: it
+# runs under `timeout -s KILL`, and prints only errors. $1 has the message for that timeout.
+run_bounded() {
+    errors=$(setsid='' variables=2 && become_command LANG=C "$@" </dev/null 2>&1 6>&- 7<&- 9>&-)
+    code=$?
+    [ $code != 137 ] || errors=${1#*=} code=1
+    printf '%serr\n%s' "$mark" "$errors"
 }
 
 # ---- Floating addresses -------------------------------------------------------------------------
@@ -593,7 +602,10 @@ is_allowed() {
 
 dispatch_request() {
     [ "$verb" != run ] || {
-        run_command "$@"
+        case $changes:$variables:$1 in
+        0:1:BATON_TIMEOUT_MESSAGE=*) run_bounded "$@" ;;
+        *) run_command "$@" ;;
+        esac
         return
     }
     [ "$verb" != address ] || [ -n "$helpers" ] || start_address_helpers

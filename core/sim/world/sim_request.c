@@ -324,7 +324,8 @@ static void start_on_node(struct sim *sim, struct event *event, const char *node
 /* The system for which a program is made, as far as its name tells. */
 static enum sim_system find_system(const char *program)
 {
-    static const char *const of_linux[] = {"sh", "bash", "sudo", "systemctl", "systemd-run", "ip"};
+    static const char *const of_linux[] = {"sh",          "bash", "sudo",   "systemctl",
+                                           "systemd-run", "ip",   "timeout"};
     const char *suffix = strrchr(program, '.');
 
     for (size_t i = 0; i < sizeof of_linux / sizeof of_linux[0]; i++) {
