@@ -13,18 +13,16 @@ break_commands() {
     lab_write "$1" /usr/local/sbin/start-stop-daemon 755 <<'END'
 #!/bin/sh
 [ "$1" != --status ] || exec test -e /run/attempts
-echo "$1" >>/run/attempts
+touch /run/attempts
 exit 2
 END
 }
-# The first two attempts are the stop and the kill. The fence would come next.
-has_retried_stop() { lab_is_off server02 || [ "$(lab_on server02 grep -c stop /run/attempts)" -ge 3 ]; }
 
 lab_on server01 touch /run/attempts && lab_each break_commands || lab_broken "can't break the commands"
 # shellcheck disable=SC2016  # for the server's shell
 lab_on server01 sh -c 'kill -KILL "$(cat /run/records.pid)"'
 require "server01 is fenced" wait_for 90 lab_is_off server01
-require "Baton keeps trying on server02" wait_for 90 has_retried_stop
-require "server02 is not fenced" lab_is_on server02
+require "the stop and the kill fail on server02" wait_for 60 lab_log_has 'kill mail on server02: fail'
+require "server02 is not fenced" not wait_for 15 lab_is_off server02
 lab_on server02 rm /usr/local/sbin/start-stop-daemon
 check "server02 serves" wait_for 90 lab_is_active server02
