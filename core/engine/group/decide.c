@@ -47,13 +47,15 @@ static void review_fence(struct group *g, struct group_effects *fx, bool ordered
     }
 }
 
-/* Another node that is not clear while the operation starts resources, or GROUP_NOBODY. */
+/* Another node that is not clear while the operation starts resources, or GROUP_NOBODY. A peer
+ * whose lease has run out counts only if it reports an instance. */
 static int find_rival(const struct group *g, const struct situation_facts *facts)
 {
-    int node = g->operation.node, hidden = facts->server[DECISION_HIDDEN_ONE];
+    int node = g->operation.node, peer = facts->server[DECISION_HIDDEN_ONE];
+    bool runs = peer != GROUP_NOBODY && peer != node &&
+                (g->node[peer].serving == GROUP_YES || g->node[peer].listener[0] != '\0');
 
-    return node == g->holder && hidden != GROUP_NOBODY && hidden != node ? hidden
-                                                                         : facts_rival(g, node);
+    return runs && node == g->holder ? peer : facts_rival(g, node);
 }
 
 /* The fact `busy` ends with the operation. */

@@ -422,7 +422,8 @@ struct group_member {
     int64_t reported_wall_ms; /* by its own clock; counters and measurements are of that moment */
     enum fsm_state state;
     enum group_answer serving, fit;
-    bool may_run; /* a resource was started or seen on it, and no stop has cleared it */
+    bool may_run;      /* a resource was started or seen on it, and no stop has cleared it */
+    bool has_listener; /* see struct group_status; `serving_why` names it */
     char state_why[GROUP_TEXT_MAX], fit_why[GROUP_TEXT_MAX], serving_why[GROUP_TEXT_MAX / 2];
     bool rests; /* it takes no baton now: starts there failed a moment ago, it is in maintenance, or
                    has another configuration */

@@ -59,6 +59,7 @@ static size_t publish_describe(const struct controller *c, struct group_member *
     member->state = n->state;
     member->serving = n->serving;
     member->may_run = n->belief == GROUP_MAY_RUN;
+    member->has_listener = n->listener[0] != '\0';
     member->fit = n->fit;
     copy_text(member->state_why, n->state_why);
     copy_text(member->fit_why, n->fit_why);
@@ -88,8 +89,9 @@ static bool matters(const struct group_member *now, const struct group_member *t
     int i;
 
     if (now->state != then->state || now->serving != then->serving || now->fit != then->fit ||
-        now->may_run != then->may_run || now->rests != then->rests || now->hold != then->hold ||
-        now->policy != then->policy || now->maintenance_until_ms != then->maintenance_until_ms ||
+        now->may_run != then->may_run || now->has_listener != then->has_listener ||
+        now->rests != then->rests || now->hold != then->hold || now->policy != then->policy ||
+        now->maintenance_until_ms != then->maintenance_until_ms ||
         (now->serving_why[0] == '\0') != (then->serving_why[0] == '\0') || /* its first look */
         now->request.id != then->request.id || now->n_probes != then->n_probes ||
         memcmp(now->resource, then->resource, sizeof now->resource) != 0) {

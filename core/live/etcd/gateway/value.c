@@ -171,6 +171,7 @@ static json_t *value_of_member(const struct group_member *member)
         (int)member->rests, "hold", group_hold_name((enum group_hold)member->hold), "policy",
         policy, "probes", probes);
     json_object_set_new(value, "may_run", json_boolean(member->may_run));
+    json_object_set_new(value, "listener", json_boolean(member->has_listener));
     json_object_set_new(value, "reported", json_integer(member->reported_wall_ms));
     add_resources(value, member);
     if (member->maintenance[0] != '\0') {
@@ -368,6 +369,7 @@ static bool value_to_member(
         snprintf(why, size, "%.100s", error.text);
     } else {
         member->may_run = json_is_true(json_object_get(value, "may_run"));
+        member->has_listener = json_is_true(json_object_get(value, "listener"));
         member->rests = rests != 0;
         member->reported_wall_ms = json_integer_value(json_object_get(value, "reported"));
         to_maintenance(value, member);

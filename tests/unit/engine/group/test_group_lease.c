@@ -177,6 +177,18 @@ TEST(a_passed_lease_is_used_at_once_also_in_a_pause_and_before_the_last_owner_re
     ck_traced("[completed] failback to server02");
 }
 
+TEST_EACH(only_the_report_of_an_instance_interrupts_the_start_with_a_passed_lease, 2)
+{
+    begin(2);
+    publish(2, &active);
+    receive_lease(GROUP_PLAN_FAILBACK);
+    publish(2, &(struct group_member){.serving = GROUP_NO});
+    publish(
+        2, &(struct group_member){
+               .serving = GROUP_NO, .may_run = true, .has_listener = _i, .serving_why = "pid 7"});
+    ck_assert_int_eq(s.group->operation.row == NULL, _i);
+}
+
 TEST(a_lease_that_expires_while_the_others_consent_is_taken_again_without_a_stop)
 {
     begin(SELF);
